@@ -40,16 +40,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=onsale");
     let descriptors = protox::compile(files, ["."])?;
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
-    std::fs::write(
-        out.join("descriptors.bin"),
-        prost::Message::encode_to_vec(&descriptors),
-    )?;
+    std::fs::write(out.join("descriptors.bin"), prost::Message::encode_to_vec(&descriptors))?;
     std::fs::write(out.join("methods.rs"), partner_methods(&descriptors))?;
-    let hashable = HASHABLE
-        .iter()
-        .fold(tonic_prost_build::configure(), |builder, name| {
-            builder.message_attribute(format!("onsale.channel.v1.{name}"), "#[derive(Eq, Hash)]")
-        });
+    let hashable = HASHABLE.iter().fold(tonic_prost_build::configure(), |builder, name| {
+        builder.message_attribute(format!("onsale.channel.v1.{name}"), "#[derive(Eq, Hash)]")
+    });
     let hashable = HASHABLE_IN_LOG.iter().fold(hashable, |builder, name| {
         builder.message_attribute(format!("onsale.log.v1.{name}"), "#[derive(Eq, Hash)]")
     });
@@ -70,10 +65,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .boxed(".onsale.log.v1.ReplaceKey.before")
         .boxed(".onsale.log.v1.ReplaceKey.after")
         .codec_path("crate::codec::Codec")
-        .extern_path(
-            ".onsale.channel.v1.GetSeatMapResponse",
-            "crate::seat_map::GetSeatMapResponse",
-        )
+        .extern_path(".onsale.channel.v1.GetSeatMapResponse", "crate::seat_map::GetSeatMapResponse")
         .compile_fds(descriptors)?;
     Ok(())
 }
@@ -90,13 +82,7 @@ const HASHABLE: &[&str] = &[
     "TicketActions",
 ];
 
-const HASHABLE_IN_LOG: &[&str] = &[
-    "DescribeSale",
-    "ReserveSale",
-    "SaleDetails",
-    "PlacedSale",
-    "ScheduleSale",
-];
+const HASHABLE_IN_LOG: &[&str] = &["DescribeSale", "ReserveSale", "SaleDetails", "PlacedSale", "ScheduleSale"];
 
 /// The length of `PARTNER_METHODS` is part of its released type, so these rpcs are only in `ALL_PARTNER_METHODS`.
 const ADDED_AFTER_0_3: &[&str] = &[
@@ -149,8 +135,7 @@ fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
         let methods = service.method.iter();
         methods.map(|method| (service.name(), method))
     });
-    let (added, released): (Vec<_>, Vec<_>) =
-        methods.partition(|(_, method)| ADDED_AFTER_0_3.contains(&method.name()));
+    let (added, released): (Vec<_>, Vec<_>) = methods.partition(|(_, method)| ADDED_AFTER_0_3.contains(&method.name()));
     let released_count = released.len();
     let (mut rows, mut constants, mut count) = (String::new(), String::new(), 0);
     let mut requests = String::new();
@@ -163,13 +148,11 @@ fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
         constants += &format!("pub const {constant}: usize = {count};");
         let [request, response] = [method.input_type(), method.output_type()]
             .map(|message| message.replace(".onsale.channel.v1.", "channel::v1::"));
-        let key = key_access(descriptors, method.input_type(), "self", 2).map(|body| {
-            format!("fn idempotency_key_mut(&mut self) -> Option<&mut bytes::Bytes> {{ {body} }}")
-        });
+        let key = key_access(descriptors, method.input_type(), "self", 2)
+            .map(|body| format!("fn idempotency_key_mut(&mut self) -> Option<&mut bytes::Bytes> {{ {body} }}"));
         let key = key.unwrap_or_default();
-        requests += &format!(
-            "impl Rpc for {request} {{ type Response = {response}; const METHOD: usize = {count}; {key} }}"
-        );
+        requests +=
+            &format!("impl Rpc for {request} {{ type Response = {response}; const METHOD: usize = {count}; {key} }}");
         count += 1;
     }
     format!(
@@ -199,11 +182,7 @@ fn key_access(
     let fields = &messages.find(|message| message.name() == name)?.field;
     let has = |name: &str| fields.iter().any(|field| field.name() == name);
     if has("idempotency_key") {
-        let wrap = if has("reference") {
-            "it.reference.is_empty().then_some"
-        } else {
-            "Some"
-        };
+        let wrap = if has("reference") { "it.reference.is_empty().then_some" } else { "Some" };
         return Some(format!("let it = {value}; {wrap}(&mut it.idempotency_key)"));
     }
     let mut fields = fields.iter().filter(|field| field.oneof_index.is_none());
@@ -211,12 +190,7 @@ fn key_access(
         let is_list = field.label() == prost_types::field_descriptor_proto::Label::Repeated;
         let first = if is_list { "first_mut" } else { "as_mut" };
         let value = format!("{value}.{}.{first}()?", field.name());
-        key_access(
-            descriptors,
-            field.type_name(),
-            &value,
-            depth.checked_sub(1)?,
-        )
+        key_access(descriptors, field.type_name(), &value, depth.checked_sub(1)?)
     })
 }
 

@@ -49,11 +49,7 @@ fn formats(criterion: &mut Criterion) {
     let done = Done {
         revision: Revision(7),
         deadline_ms: 9,
-        seats: SeatRuns::One(SeatRun {
-            section: 1,
-            count: 4,
-            first: 16,
-        }),
+        seats: SeatRuns::One(SeatRun { section: 1, count: 4, first: 16 }),
     };
     group.bench_function("encode 1000 answers", |bencher| {
         let mut out = Vec::new();
@@ -71,43 +67,34 @@ fn formats(criterion: &mut Criterion) {
 
 /// Holds and confirms single seats in batches of 500 pairs. Test mode lets the sale be reset when it sells out.
 fn actor(criterion: &mut Criterion) {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .expect("a runtime");
-    let rules = SaleRules {
-        test_mode: true,
-        ..SaleRules::default()
-    };
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+    let rules = SaleRules { test_mode: true, ..SaleRules::default() };
     let node = runtime.block_on(TestNode::start(Config::default(), Faults::default()));
     // Event 1, with 2,000 rows of seats.
     let sale = runtime.block_on(node.open_sale(1, 2000, &rules));
     let mut group = criterion.benchmark_group("actor");
     group.throughput(Throughput::Elements(1000));
     let mut hold: u128 = 1;
-    group.bench_function(
-        BenchmarkId::new("commands", "500 holds and confirms"),
-        |bencher| {
-            bencher.iter(|| {
-                let mut records = Vec::with_capacity(100_000);
-                for number in hold..hold + 500 {
-                    put_record(node.key(), hold_one(number), &mut records);
-                    put_record(node.key(), confirm(number), &mut records);
+    group.bench_function(BenchmarkId::new("commands", "500 holds and confirms"), |bencher| {
+        bencher.iter(|| {
+            let mut records = Vec::with_capacity(100_000);
+            for number in hold..hold + 500 {
+                put_record(node.key(), hold_one(number), &mut records);
+                put_record(node.key(), confirm(number), &mut records);
+            }
+            hold += 500;
+            runtime.block_on(async {
+                // Reset the sale every 20,000 holds, so that it never runs out of seats.
+                if hold % 20_000 < 500 {
+                    node.execute(&sale, Command::ReopenSale).await;
                 }
-                hold += 500;
-                runtime.block_on(async {
-                    // Reset the sale every 20,000 holds, so that it never runs out of seats.
-                    if hold % 20_000 < 500 {
-                        node.execute(&sale, Command::ReopenSale).await;
-                    }
-                    let mut answers = node.submit(&sale, records, Duration::from_secs(10));
-                    for _ in 0..1000 {
-                        answers.next().await;
-                    }
-                });
+                let mut answers = node.submit(&sale, records, Duration::from_secs(10));
+                for _ in 0..1000 {
+                    answers.next().await;
+                }
             });
-        },
-    );
+        });
+    });
     group.finish();
 }
 

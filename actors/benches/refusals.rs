@@ -39,11 +39,9 @@ fn main() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let quiet = runtime.block_on(refused_per_s(OtherLoad::Nothing));
     println!("quiet: {quiet:.0} refusals a second");
-    for (name, load) in [
-        ("joins", OtherLoad::Joins),
-        ("releases", OtherLoad::Releases),
-        ("expiries", OtherLoad::Expiries),
-    ] {
+    for (name, load) in
+        [("joins", OtherLoad::Joins), ("releases", OtherLoad::Releases), ("expiries", OtherLoad::Expiries)]
+    {
         let rate = runtime.block_on(refused_per_s(load));
         println!("with {name}: {rate:.0}, {:.2} of that", rate / quiet);
     }
@@ -67,13 +65,7 @@ async fn refused_per_s(load: OtherLoad) -> f64 {
     // Each caller gets its own range of hold IDs.
     for caller in 1..=CALLERS {
         let (node, sale, refused) = (node.clone(), sale.clone(), refused.clone());
-        tasks.spawn(request_seats(
-            node,
-            sale,
-            caller << 64,
-            refused,
-            held.clone(),
-        ));
+        tasks.spawn(request_seats(node, sale, caller << 64, refused, held.clone()));
     }
     // Advance the node's manual clock in real time, so that holds expire.
     let clock = node.clone();
@@ -92,11 +84,7 @@ async fn refused_per_s(load: OtherLoad) -> f64 {
             tokio::time::sleep(PAUSE).await;
             let command = match load {
                 OtherLoad::Nothing | OtherLoad::Expiries => continue,
-                OtherLoad::Joins => Command::JoinRoom {
-                    visitor: VisitorId(number),
-                    class: 0,
-                    party: 1,
-                },
+                OtherLoad::Joins => Command::JoinRoom { visitor: VisitorId(number), class: 0, party: 1 },
                 OtherLoad::Releases => match holds.recv().await {
                     Some(hold) => Command::ReleaseHold { hold },
                     None => return,
@@ -122,8 +110,7 @@ async fn request_seats(
 ) {
     for hold in (first..).step_by(CALLS_PER_BATCH as usize) {
         let mut records = Vec::new();
-        (0..CALLS_PER_BATCH)
-            .for_each(|number| put_record(node.key(), hold_one(hold + number), &mut records));
+        (0..CALLS_PER_BATCH).for_each(|number| put_record(node.key(), hold_one(hold + number), &mut records));
         let mut answers = node.submit(&sale, records, Duration::from_secs(5));
         for _ in 0..CALLS_PER_BATCH {
             match answers.next().await {

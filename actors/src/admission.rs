@@ -108,17 +108,14 @@ impl AdmissionRates {
     }
 
     fn tick_counter(&self) -> MutexGuard<'_, Arc<AtomicU64>> {
-        self.ticks_due
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.ticks_due.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn publish_pace(&self, pace: &AdmissionPacer, is_halted: bool) {
         self.is_halted.store(is_halted, Ordering::Relaxed);
         self.is_running.store(true, Ordering::Relaxed);
         self.target.store(pace.effective_rate(), Ordering::Relaxed);
-        self.capacity
-            .store(pace.capacity().unwrap_or(0), Ordering::Relaxed);
+        self.capacity.store(pace.capacity().unwrap_or(0), Ordering::Relaxed);
     }
 
     fn publish_rates(&self, rates: &Rates) {
@@ -131,13 +128,7 @@ impl AdmissionRates {
     fn reset(&self) {
         self.is_running.store(false, Ordering::Relaxed);
         self.is_halted.store(false, Ordering::Relaxed);
-        for gauge in [
-            &self.target,
-            &self.capacity,
-            &self.joined,
-            &self.released,
-            &self.sold,
-        ] {
+        for gauge in [&self.target, &self.capacity, &self.joined, &self.released, &self.sold] {
             gauge.store(0, Ordering::Relaxed);
         }
         self.reset_ticks();
@@ -161,9 +152,7 @@ impl Rates {
         let Some(last) = self.last.replace(counts) else {
             return;
         };
-        let elapsed_us = u64::try_from(elapsed.as_micros())
-            .unwrap_or(u64::MAX)
-            .max(1);
+        let elapsed_us = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX).max(1);
         // After a 250 ms tick, the new rate weighs 250 / 3,000, or 83 thousandths. The factor 10⁹ below converts a
         // count per microsecond to a count per 1,000 seconds.
         let weight = thousandths(elapsed, SMOOTHING);
@@ -221,21 +210,12 @@ impl Actor for Admission {
     type State = State;
     type Arguments = State;
 
-    async fn pre_start(
-        &self,
-        this: ActorRef<Tick>,
-        state: State,
-    ) -> Result<State, ActorProcessingErr> {
+    async fn pre_start(&self, this: ActorRef<Tick>, state: State) -> Result<State, ActorProcessingErr> {
         tokio::spawn(tick(this, Arc::clone(&state.ticks_due)));
         Ok(state)
     }
 
-    async fn handle(
-        &self,
-        this: ActorRef<Tick>,
-        _: Tick,
-        state: &mut State,
-    ) -> Result<(), ActorProcessingErr> {
+    async fn handle(&self, this: ActorRef<Tick>, _: Tick, state: &mut State) -> Result<(), ActorProcessingErr> {
         state.ticks_due.store(0, Ordering::Relaxed);
         let started = Instant::now();
         match state.sale.sample_room().await {
@@ -249,11 +229,7 @@ impl Actor for Admission {
         Ok(())
     }
 
-    async fn post_stop(
-        &self,
-        _: ActorRef<Tick>,
-        state: &mut State,
-    ) -> Result<(), ActorProcessingErr> {
+    async fn post_stop(&self, _: ActorRef<Tick>, state: &mut State) -> Result<(), ActorProcessingErr> {
         state.sale.admission_rates().reset();
         let leader_tasks = &state.sale.shared.leader_tasks;
         leader_tasks.mark_stopped(LeaderTask::Admission);
@@ -283,21 +259,13 @@ fn is_alive(admission: &ActorRef<Tick>) -> bool {
 impl State {
     /// Decides how many visitors to admit in this tick, publishes the rates, and proposes the admission.
     async fn admit(&mut self, sample: RoomSample) {
-        let RoomSample {
-            room,
-            recent_rate,
-            let_in_lately: recently_admitted,
-            plan,
-            passed: load,
-        } = sample;
+        let RoomSample { room, recent_rate, let_in_lately: recently_admitted, plan, passed: load } = sample;
         // The lower of the operator's limit and the payment providers' limit applies.
         let mut ceilings = plan.ceilings;
         let provider_limit = self.payments.per_minute(&self.sale, &room).await;
         ceilings.per_minute = ceilings.per_minute.into_iter().chain(provider_limit).min();
         let unwanted = self.unwanted_tickets(&room, plan.pass_tickets).await;
-        let pace = self
-            .pace
-            .get_or_insert_with(|| AdmissionPacer::new(ceilings).resume(recent_rate));
+        let pace = self.pace.get_or_insert_with(|| AdmissionPacer::new(ceilings).resume(recent_rate));
         pace.set_ceilings(ceilings);
         pace.set_unwanted_tickets(unwanted.unwrap_or(0));
         self.throttle.set(plan.ceilings.per_minute, &self.clock);
@@ -315,11 +283,7 @@ impl State {
             uses: load.uses,
             tickets: load.tickets,
             // Available seats do not count if they are too few for every waiting party.
-            free: if room.finds_enough {
-                room.free.into()
-            } else {
-                0
-            },
+            free: if room.finds_enough { room.free.into() } else { 0 },
             busy: thousandths(load.busy, elapsed),
             hold_p99_ms: load.hold_p99_ms,
             pass_ttl_ms: plan.pass_ttl_ms,
@@ -420,11 +384,7 @@ impl Throttle {
             while limiter.check().is_ok() {}
             limiter
         });
-        Throttle {
-            per_minute,
-            limiter,
-            read_ms: clock.now_ms(),
-        }
+        Throttle { per_minute, limiter, read_ms: clock.now_ms() }
     }
 
     fn set(&mut self, per_minute: Option<u32>, clock: &Arc<dyn Clock>) {
@@ -437,9 +397,7 @@ impl Throttle {
     /// Takes up to `wanted` tokens, and returns how many it got.
     fn acquire(&self, wanted: u64) -> u64 {
         match (&self.limiter, self.per_minute) {
-            (Some(limiter), _) => {
-                (0..wanted).take_while(|_| limiter.check().is_ok()).count() as u64
-            }
+            (Some(limiter), _) => (0..wanted).take_while(|_| limiter.check().is_ok()).count() as u64,
             // A limit of 0 has no limiter, and admits nobody.
             (None, Some(_)) => 0,
             (None, None) => wanted,

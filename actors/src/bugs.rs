@@ -29,10 +29,7 @@ pub fn rekey(records: &mut [u8], salt: u32) {
     while let Some(header) = records.get(at..at + crate::codec::record::HEADER_LEN) {
         let length = usize::from(u16::from_le_bytes([header[0], header[1]]));
         let key_end = at + crate::codec::record::HEADER_LEN;
-        for (byte, salt) in records[key_end - 4..key_end]
-            .iter_mut()
-            .zip(salt.to_le_bytes())
-        {
+        for (byte, salt) in records[key_end - 4..key_end].iter_mut().zip(salt.to_le_bytes()) {
             *byte ^= salt;
         }
         at += length.max(1);

@@ -136,13 +136,8 @@ impl Calls {
     /// Creates a batch of one command.
     pub fn one(records: Bytes, deadline: Instant) -> (Calls, Reply) {
         let (answers, reply) = reply_channel();
-        let calls = Calls {
-            records,
-            call_ids: CallIds(Bytes::from_static(&[0; ID_LEN])),
-            deadline,
-            answers,
-            trace: None,
-        };
+        let calls =
+            Calls { records, call_ids: CallIds(Bytes::from_static(&[0; ID_LEN])), deadline, answers, trace: None };
         (calls, reply)
     }
 

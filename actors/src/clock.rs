@@ -106,16 +106,12 @@ impl Clock for DisciplinedClock {
     fn now_ms(&self) -> u64 {
         let elapsed_ms = self.elapsed_ms();
         // The lock guards only arithmetic that does not panic, so it is never poisoned and 0 is never returned.
-        self.state
-            .lock()
-            .map_or(0, |mut state| state.now_ms(elapsed_ms))
+        self.state.lock().map_or(0, |mut state| state.now_ms(elapsed_ms))
     }
 
     fn latest_ms(&self) -> u64 {
         let elapsed_ms = self.elapsed_ms();
-        self.state
-            .lock()
-            .map_or(0, |mut state| state.latest_ms(elapsed_ms))
+        self.state.lock().map_or(0, |mut state| state.latest_ms(elapsed_ms))
     }
 
     fn is_set(&self) -> bool {
@@ -153,8 +149,7 @@ impl Discipline {
     /// The time at `elapsed_ms` of the monotonic clock; never earlier than an earlier reading.
     pub fn now_ms(&mut self, elapsed_ms: u64) -> u64 {
         let passed_ms = elapsed_ms.saturating_sub(self.read_at_ms);
-        let slew_max_ms =
-            i64::try_from(passed_ms.saturating_mul(SLEW_MS_PER_S) / 1000).unwrap_or(i64::MAX);
+        let slew_max_ms = i64::try_from(passed_ms.saturating_mul(SLEW_MS_PER_S) / 1000).unwrap_or(i64::MAX);
         if self.behind_ms != 0 && slew_max_ms == 0 {
             // Too little time has passed to correct by a whole millisecond. Do not store this reading, so that the time
             // accumulates.
@@ -163,10 +158,7 @@ impl Discipline {
         // One real second advances the clock by 990 to 1,010 ms, so it never runs backwards.
         let slew_ms = self.behind_ms.clamp(-slew_max_ms, slew_max_ms);
         self.behind_ms -= slew_ms;
-        self.read_ms = self
-            .read_ms
-            .saturating_add(passed_ms)
-            .saturating_add_signed(slew_ms);
+        self.read_ms = self.read_ms.saturating_add(passed_ms).saturating_add_signed(slew_ms);
         self.read_at_ms = elapsed_ms;
         self.read_ms
     }
@@ -273,11 +265,7 @@ mod tests {
 
         const NOW_MS: u64 = 1_000_000_000;
         let leap_ms = 7_200_000;
-        let public_lane = LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        };
+        let public_lane = LaneRules { channel: None, class: None, weight: 1 };
         let plan = Plan {
             lobby_at_ms: NOW_MS,
             open_at_ms: NOW_MS + 60_000,
@@ -305,11 +293,7 @@ mod tests {
         let mut ended_ms = None;
         for elapsed_ms in (0..700_000).step_by(250) {
             // The wall clocks jump forward or back every five minutes.
-            let leap_ms = if (elapsed_ms / 300_000) % 2 == 0 {
-                leap_ms
-            } else {
-                0
-            };
+            let leap_ms = if (elapsed_ms / 300_000) % 2 == 0 { leap_ms } else { 0 };
             clock.follow(elapsed_ms, NOW_MS + elapsed_ms + leap_ms);
             let now_ms = clock.now_ms(elapsed_ms);
             room.run_timers(now_ms);
@@ -325,10 +309,7 @@ mod tests {
         // Both times are accurate to about 1 %.
         let (opened_ms, ended_ms) = (opened_ms.unwrap(), ended_ms.unwrap());
         assert!((59_000..=60_000).contains(&opened_ms), "{opened_ms}");
-        assert!(
-            (594_000..=607_000).contains(&(ended_ms - opened_ms)),
-            "{ended_ms}"
-        );
+        assert!((594_000..=607_000).contains(&(ended_ms - opened_ms)), "{ended_ms}");
     }
 
     #[test]

@@ -17,10 +17,7 @@ pub struct Faults {
 impl Faults {
     pub(crate) fn inject(&self, key: IdempotencyKey) {
         self.inject_in_check(key);
-        assert!(
-            self.panic_in_change != Some(key),
-            "fault switch: change half"
-        );
+        assert!(self.panic_in_change != Some(key), "fault switch: change half");
     }
 
     pub(crate) fn inject_in_check(&self, key: IdempotencyKey) {

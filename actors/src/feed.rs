@@ -16,7 +16,9 @@ pub enum FeedItem {
         room: Reservation,
     },
     /// Changes of this sale were dropped, so the reader must reload its state.
-    Gap { sale: SaleId },
+    Gap {
+        sale: SaleId,
+    },
 }
 
 /// The queue capacity that a batch of changes occupies, released on drop. The default value occupies none.
@@ -41,10 +43,7 @@ impl DroppedHoldEndings {
     pub fn keep(&self, changes: &[Change]) {
         let mut facts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for Change { fact, .. } in changes {
-            if matches!(
-                fact,
-                Fact::HoldReleased { .. } | Fact::HoldExpired { .. } | Fact::OrderPlaced { .. }
-            ) {
+            if matches!(fact, Fact::HoldReleased { .. } | Fact::HoldExpired { .. } | Fact::OrderPlaced { .. }) {
                 if facts.len() == MISSED_MAX {
                     facts.pop_front();
                 }
@@ -119,9 +118,7 @@ impl FeedSender {
         slot.send(FeedItem::Changes {
             sale,
             changes: changes.into(),
-            room: Reservation {
-                _permit: Some(Arc::new(permit)),
-            },
+            room: Reservation { _permit: Some(Arc::new(permit)) },
         });
         true
     }
@@ -137,11 +134,7 @@ mod tests {
     fn unread_changes_are_bounded_regardless_of_batch_size() {
         let sender = FeedSender::default();
         let mut reader = sender.subscribe().expect("the first reader");
-        let change = Change {
-            revision: Revision(1),
-            at_ms: 1,
-            fact: Fact::RulesSet,
-        };
+        let change = Change { revision: Revision(1), at_ms: 1, fact: Fact::RulesSet };
         let half: Arc<[Change]> = vec![change; CHANGES_MAX / 2].into();
         for _ in 0..3 {
             sender.offer(SaleId(1), &half);
@@ -169,19 +162,13 @@ mod tests {
         let expired = |hold: usize| Change {
             revision: Revision(1),
             at_ms: 1,
-            fact: Fact::HoldExpired {
-                hold: HoldId(hold as u128),
-                buyer: BuyerId(1),
-                partner: PartnerId(1),
-            },
+            fact: Fact::HoldExpired { hold: HoldId(hold as u128), buyer: BuyerId(1), partner: PartnerId(1) },
         };
         let changes: Vec<Change> = (0..CHANGES_MAX).map(expired).collect();
         sender.offer(SaleId(1), &changes);
         assert!(sender.missed.take().is_empty(), "there was room");
         sender.offer(SaleId(1), &changes);
-        let latest = changes[CHANGES_MAX - MISSED_MAX..]
-            .iter()
-            .map(|change| change.fact);
+        let latest = changes[CHANGES_MAX - MISSED_MAX..].iter().map(|change| change.fact);
         assert!(latest.eq(sender.missed.take()));
     }
 }

@@ -26,13 +26,8 @@ pub(crate) enum LeaderTask {
 }
 
 impl LeaderTask {
-    const ALL: [LeaderTask; 5] = [
-        LeaderTask::Admission,
-        LeaderTask::Payments,
-        LeaderTask::Errands,
-        LeaderTask::Relay,
-        LeaderTask::Series,
-    ];
+    const ALL: [LeaderTask; 5] =
+        [LeaderTask::Admission, LeaderTask::Payments, LeaderTask::Errands, LeaderTask::Relay, LeaderTask::Series];
 
     fn is_needed(self, sale: &Sale) -> bool {
         match self {
@@ -44,17 +39,11 @@ impl LeaderTask {
         }
     }
 
-    async fn spawn(
-        self,
-        sale: SaleHandle,
-        context: &SaleContext,
-        supervisor: ActorCell,
-    ) -> Result<(), SpawnErr> {
+    async fn spawn(self, sale: SaleHandle, context: &SaleContext, supervisor: ActorCell) -> Result<(), SpawnErr> {
         match self {
             LeaderTask::Admission => {
                 let (clock, metrics) = (Arc::clone(&context.clock), Arc::clone(&context.metrics));
-                let (halt, providers) =
-                    (context.halt_switch.clone(), Arc::clone(&context.providers));
+                let (halt, providers) = (context.halt_switch.clone(), Arc::clone(&context.providers));
                 return admission::spawn(sale, clock, metrics, halt, providers, supervisor).await;
             }
             LeaderTask::Errands => {
@@ -94,18 +83,13 @@ impl LeaderTasks {
         }
     }
 
-    pub(crate) async fn spawn_missing(
-        sale: &SaleHandle,
-        context: &SaleContext,
-        supervisor: &ActorCell,
-    ) {
+    pub(crate) async fn spawn_missing(sale: &SaleHandle, context: &SaleContext, supervisor: &ActorCell) {
         let leader_tasks = &sale.shared.leader_tasks;
         let needed = leader_tasks.needed.load(Ordering::Acquire);
         for task in LeaderTask::ALL {
             let bit = task as u32;
             // Setting the running bit claims the task, so that it is spawned only once.
-            if needed & bit == 0 || leader_tasks.running.fetch_or(bit, Ordering::AcqRel) & bit != 0
-            {
+            if needed & bit == 0 || leader_tasks.running.fetch_or(bit, Ordering::AcqRel) & bit != 0 {
                 continue;
             }
             let result = task.spawn(sale.clone(), context, supervisor.clone()).await;

@@ -75,10 +75,7 @@ pub struct Inbox<M, N> {
 
 impl<M, N> Default for Inbox<M, N> {
     fn default() -> Self {
-        Inbox {
-            messages: VecDeque::new(),
-            notes: VecDeque::new(),
-        }
+        Inbox { messages: VecDeque::new(), notes: VecDeque::new() }
     }
 }
 
@@ -127,11 +124,7 @@ impl<M, N> Mailbox<M, N> {
     }
 
     /// Like `try_send`, but does not wake the actor while it waits for more weight.
-    pub(crate) fn try_send_weighted(
-        &self,
-        message: M,
-        weight: usize,
-    ) -> Result<(), TrySendError<M>> {
+    pub(crate) fn try_send_weighted(&self, message: M, weight: usize) -> Result<(), TrySendError<M>> {
         self.push(message, false, Wake::WhenEnough(weight))
     }
 
@@ -146,11 +139,7 @@ impl<M, N> Mailbox<M, N> {
     }
 
     /// Like `send`, but may delay the wake-up until the next `flush`.
-    pub(crate) async fn send_deferred(
-        &self,
-        message: M,
-        weight: usize,
-    ) -> Result<(), SendError<M>> {
+    pub(crate) async fn send_deferred(&self, message: M, weight: usize) -> Result<(), SendError<M>> {
         self.send_with(message, Wake::Deferred(weight)).await
     }
 
@@ -243,11 +232,7 @@ impl<M, N> Mailbox<M, N> {
             }
             self.signal.actor.register(context.waker());
             // Check again, in case the signal was set before the waker was registered.
-            if self.signal.take() {
-                Poll::Ready(())
-            } else {
-                Poll::Pending
-            }
+            if self.signal.take() { Poll::Ready(()) } else { Poll::Pending }
         })
         .await;
         !self.is_stopped()
@@ -266,10 +251,8 @@ impl<M, N> Mailbox<M, N> {
     pub fn close(&self) -> Inbox<M, N> {
         let mut queues = self.lock();
         queues.is_closed = true;
-        let remaining = Inbox {
-            messages: std::mem::take(&mut queues.messages),
-            notes: std::mem::take(&mut queues.notes),
-        };
+        let remaining =
+            Inbox { messages: std::mem::take(&mut queues.messages), notes: std::mem::take(&mut queues.notes) };
         drop(queues);
         self.has_space.notify_waiters();
         remaining
@@ -294,8 +277,7 @@ impl<M, N> Mailbox<M, N> {
             Wake::Deferred(weight) => {
                 queues.deferred_weight += weight;
                 // This must happen under the lock, because `flush` clears the flag under it.
-                !self.is_deferring.swap(true, Ordering::AcqRel)
-                    || queues.deferred_weight >= DEFERRED_MAX
+                !self.is_deferring.swap(true, Ordering::AcqRel) || queues.deferred_weight >= DEFERRED_MAX
             }
         };
         if wakes {

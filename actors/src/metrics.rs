@@ -93,38 +93,23 @@ impl SaleMetrics {
             Ok(gauge)
         };
         Ok(SaleMetrics {
-            commands: counter(
-                "onsale_sale_commands_total",
-                "Commands applied on this node's replicas.",
-            )?,
+            commands: counter("onsale_sale_commands_total", "Commands applied on this node's replicas.")?,
             done: counter("onsale_sale_done_total", "Applied commands that succeeded.")?,
-            rejected: counter(
-                "onsale_sale_rejected_total",
-                "Applied commands that were rejected.",
-            )?,
+            rejected: counter("onsale_sale_rejected_total", "Applied commands that were rejected.")?,
             refused_without_entry: counter(
                 "onsale_sale_refused_without_entry_total",
                 "Holds refused by the leader without a log entry, because no seats were left.",
             )?,
-            batches: counter(
-                "onsale_sale_batches_total",
-                "Batches proposed by this node's sales.",
-            )?,
+            batches: counter("onsale_sale_batches_total", "Batches proposed by this node's sales.")?,
             batch_commands,
             round_seconds,
             admission_seconds,
-            frozen: gauge(
-                "onsale_sale_frozen",
-                "Sales frozen on this node after a panic.",
-            )?,
+            frozen: gauge("onsale_sale_frozen", "Sales frozen on this node after a panic.")?,
             archived: gauge(
                 "onsale_sale_resting",
                 "Finished sales that this node has archived to disk and removed from memory.",
             )?,
-            loads: counter(
-                "onsale_sale_loads_total",
-                "Loads of an archived sale from disk, for a read or a command.",
-            )?,
+            loads: counter("onsale_sale_loads_total", "Loads of an archived sale from disk, for a read or a command.")?,
             peak_load: gauge(
                 "onsale_sale_rush",
                 "1 while this node prioritises selling and defers indexing and buyer statistics.",
@@ -241,38 +226,19 @@ fn register_by_size(registry: &Registry) -> Result<[SizeCounters; 3], prometheus
         "Calls rejected by sales this node leads, by the reason reported to callers.",
         &["size", "reason"],
     )?;
-    let holds_placed = by_size(
-        "onsale_sale_holds_placed_total",
-        "Holds placed in sales this node leads.",
-    )?;
+    let holds_placed = by_size("onsale_sale_holds_placed_total", "Holds placed in sales this node leads.")?;
     let holds_split = by_size(
         "onsale_sale_holds_split_total",
         "Holds whose seats are not all side by side, in sales this node leads.",
     )?;
-    let holds_expired = by_size(
-        "onsale_sale_holds_expired_total",
-        "Holds that expired unpaid, in sales this node leads.",
-    )?;
-    let holds_released = by_size(
-        "onsale_sale_holds_released_total",
-        "Holds released by buyers, in sales this node leads.",
-    )?;
-    let orders_placed = by_size(
-        "onsale_sale_orders_placed_total",
-        "Orders placed in sales this node leads.",
-    )?;
-    let orders_cancelled = by_size(
-        "onsale_sale_orders_cancelled_total",
-        "Orders cancelled in sales this node leads.",
-    )?;
-    let seats_held = by_size(
-        "onsale_sale_seats_held_total",
-        "Seats held in sales this node leads.",
-    )?;
-    let seats_sold = by_size(
-        "onsale_sale_seats_sold_total",
-        "Seats ordered in sales this node leads.",
-    )?;
+    let holds_expired =
+        by_size("onsale_sale_holds_expired_total", "Holds that expired unpaid, in sales this node leads.")?;
+    let holds_released =
+        by_size("onsale_sale_holds_released_total", "Holds released by buyers, in sales this node leads.")?;
+    let orders_placed = by_size("onsale_sale_orders_placed_total", "Orders placed in sales this node leads.")?;
+    let orders_cancelled = by_size("onsale_sale_orders_cancelled_total", "Orders cancelled in sales this node leads.")?;
+    let seats_held = by_size("onsale_sale_seats_held_total", "Seats held in sales this node leads.")?;
+    let seats_sold = by_size("onsale_sale_seats_sold_total", "Seats ordered in sales this node leads.")?;
     Ok(Size::ALL.map(|size| {
         let labelled = |counters: &IntCounterVec| counters.with_label_values(&[size.name()]);
         SizeCounters {
@@ -301,10 +267,8 @@ fn refusal_counter(all: &IntCounterVec, size: Size, number: usize) -> IntCounter
 
 /// Returns a label such as `sold_out` for the number of `REJECTION_REASON_SOLD_OUT`.
 fn reason_label(number: usize) -> String {
-    let reason = i32::try_from(number)
-        .ok()
-        .and_then(|number| RejectionReason::try_from(number).ok())
-        .unwrap_or_default();
+    let reason =
+        i32::try_from(number).ok().and_then(|number| RejectionReason::try_from(number).ok()).unwrap_or_default();
     let name = reason.as_str_name();
     let name = name.strip_prefix("REJECTION_REASON_").unwrap_or(name);
     name.to_ascii_lowercase()
@@ -390,17 +354,9 @@ mod tests {
     fn each_change_is_counted_once() {
         let registry = Registry::new();
         let metrics = SaleMetrics::new(&registry).expect("registers");
-        let fact = |fact| Change {
-            revision: Revision(1),
-            at_ms: 1,
-            fact,
-        };
+        let fact = |fact| Change { revision: Revision(1), at_ms: 1, fact };
         let held = |first| Fact::SeatsChanged {
-            run: SeatRun {
-                section: 0,
-                first,
-                count: 1,
-            },
+            run: SeatRun { section: 0, first, count: 1 },
             from: SeatState::Free,
             to: SeatState::Held,
         };
@@ -418,11 +374,7 @@ mod tests {
             fact(held(2)),
             fact(held(4)),
             fact(placed(4)),
-            fact(Fact::HoldExpired {
-                hold: HoldId(1),
-                buyer: BuyerId(1),
-                partner: PartnerId(1),
-            }),
+            fact(Fact::HoldExpired { hold: HoldId(1), buyer: BuyerId(1), partner: PartnerId(1) }),
             fact(Fact::OrderPlaced {
                 order: OrderId(1),
                 hold: HoldId(2),

@@ -48,12 +48,7 @@ pub trait ClusterAccess: Send + Sync {
     async fn change_map(&self, change: Change) -> Result<Arc<Map>, MapFailure>;
 
     /// Calls `Sales::take_step` at the group's leader, once.
-    async fn take_step(
-        &self,
-        group: GroupId,
-        sale: SaleId,
-        step: MoveStep,
-    ) -> Option<TakeStepResponse>;
+    async fn take_step(&self, group: GroupId, sale: SaleId, step: MoveStep) -> Option<TakeStepResponse>;
 
     /// Returns the maximum size of a proposal.
     fn entry_bytes_max(&self) -> usize;
@@ -105,22 +100,14 @@ const RETRY_DELAY: Duration = Duration::from_millis(20);
 impl Mover {
     /// Starts reconciling the moves of this node's groups, until the `Mover` is dropped.
     pub fn start(sales: Arc<Sales>, cluster: Arc<dyn ClusterAccess>) -> Arc<Mover> {
-        let mover = Arc::new(Mover {
-            sales,
-            cluster,
-            busy: Mutex::default(),
-        });
+        let mover = Arc::new(Mover { sales, cluster, busy: Mutex::default() });
         tokio::spawn(reconcile::run(Arc::downgrade(&mover)));
         mover
     }
 
     fn try_lock(self: &Arc<Self>, group: GroupId, sale: SaleId) -> Option<MoveGuard> {
         let mut busy = self.busy.lock().unwrap_or_else(PoisonError::into_inner);
-        busy.insert((group, sale)).then(|| MoveGuard {
-            mover: Arc::clone(self),
-            group,
-            sale,
-        })
+        busy.insert((group, sale)).then(|| MoveGuard { mover: Arc::clone(self), group, sale })
     }
 }
 
@@ -149,20 +136,14 @@ impl MoveGuard {
 
     /// Proposes a step in the guard's own group. Returns `None` unless this node leads it.
     async fn local_step(&self, number: u32, step: Step) -> Option<TakeStepResponse> {
-        let step = MoveStep {
-            number,
-            step: Some(step),
-        };
+        let step = MoveStep { number, step: Some(step) };
         let sales = &self.mover.sales;
         sales.take_step(self.group, self.sale, step).await
     }
 
     /// Proposes a step in another group. It retries until that group responds, so the caller must set a timeout.
     async fn remote_step(&self, group: GroupId, number: u32, step: Step) -> TakeStepResponse {
-        let step = MoveStep {
-            number,
-            step: Some(step),
-        };
+        let step = MoveStep { number, step: Some(step) };
         loop {
             let request = self.mover.cluster.take_step(group, self.sale, step.clone());
             match timeout(STEP_TIMEOUT, request).await {

@@ -33,12 +33,7 @@ struct Index {
 
 impl NameNormaliser {
     /// Returns the respelled records, or `None` if none changes.
-    pub(crate) fn normalise_records(
-        &mut self,
-        sale: &Sale,
-        records: &[u8],
-        scratch: &mut Scratch,
-    ) -> Option<Vec<u8>> {
+    pub(crate) fn normalise_records(&mut self, sale: &Sale, records: &[u8], scratch: &mut Scratch) -> Option<Vec<u8>> {
         // `at` is the current record's offset, and `out` covers the input up to `copied`. Unchanged records are copied
         // only once another has changed, so the usual batch is never copied.
         let (mut out, mut copied, mut at) = (Vec::new(), 0, 0);
@@ -56,12 +51,7 @@ impl NameNormaliser {
     }
 
     #[inline(never)]
-    fn normalise_record(
-        &mut self,
-        sale: &Sale,
-        record: &[u8],
-        scratch: &mut Scratch,
-    ) -> Option<Vec<u8>> {
+    fn normalise_record(&mut self, sale: &Sale, record: &[u8], scratch: &mut Scratch) -> Option<Vec<u8>> {
         let options;
         let mut request: Request<'_> = record::decode(record, scratch).ok()?;
         match &mut request.command {
@@ -74,9 +64,7 @@ impl NameNormaliser {
                 change.options = Some(&options);
             }
             Command::Service(service) => match &mut **service {
-                Service::HoldAddOns { options, .. } => {
-                    **options = self.normalise_options(sale, options)?
-                }
+                Service::HoldAddOns { options, .. } => **options = self.normalise_options(sale, options)?,
                 Service::HoldAtCounter { cart, .. } | Service::HoldForOrder { cart, .. } => {
                     cart.options = self.normalise_options(sale, &cart.options)?
                 }
@@ -88,11 +76,7 @@ impl NameNormaliser {
     }
 
     /// Returns the respelled options, or `None` if nothing changes.
-    pub(crate) fn normalise_options(
-        &mut self,
-        sale: &Sale,
-        typed: &PurchaseOptions,
-    ) -> Option<PurchaseOptions> {
+    pub(crate) fn normalise_options(&mut self, sale: &Sale, typed: &PurchaseOptions) -> Option<PurchaseOptions> {
         let mut resolved: Option<PurchaseOptions> = None;
         let copy = || typed.clone();
         // For a departure on a transport line, resolve the names of the trip's first and last stop.
@@ -102,9 +86,7 @@ impl NameNormaliser {
             let stops = Names::new(&line.stops);
             let stop = |name: ShortString| {
                 let found = stops.find(name.as_str());
-                found
-                    .and_then(|at| ShortString::new(&line.stops[at]))
-                    .unwrap_or(name)
+                found.and_then(|at| ShortString::new(&line.stops[at])).unwrap_or(name)
             };
             resolved.get_or_insert_with(copy).trip = Some((stop(trip.0), stop(trip.1)));
         }
@@ -174,9 +156,7 @@ impl Index {
         // Find the codes whose normalised hash matches, and then pick the one that was meant.
         let entries = hashes(typed).flat_map(|hash| {
             let first = self.codes.partition_point(|entry| entry.0 < hash);
-            self.codes[first..]
-                .iter()
-                .take_while(move |entry| entry.0 == hash)
+            self.codes[first..].iter().take_while(move |entry| entry.0 == hash)
         });
         let similar = entries.take(SIMILAR_MAX).filter_map(|(_, audience, at)| {
             let buyers = audiences(&self.prices.list).nth(*audience as usize)?;
@@ -203,16 +183,9 @@ fn may_have_names(record: &[u8]) -> bool {
 }
 
 /// Returns `None` if nothing changes.
-fn respell_service(
-    sale: &Sale,
-    partner: PartnerId,
-    service: &mut Service,
-    record: &[u8],
-) -> Option<()> {
+fn respell_service(sale: &Sale, partner: PartnerId, service: &mut Service, record: &[u8]) -> Option<()> {
     match service {
-        Service::DescribeOrder {
-            order, referral, ..
-        } if !referral.is_empty() => {
+        Service::DescribeOrder { order, referral, .. } if !referral.is_empty() => {
             let policy = sale.policy_of_order(*order)?;
             if policy.referral(referral).is_some() {
                 return None;
@@ -248,10 +221,7 @@ pub fn group_name(sale: &Sale, partner: PartnerId, typed: &str) -> Option<String
     let (encodings, keys) = (text::normal_forms(typed), text::keys(typed));
     let mut names = encodings.iter().chain(&keys);
     let existing = names.find(|name| sale.group(partner, name, 0).is_some());
-    existing
-        .or(keys.first())
-        .filter(|name| name.len() <= TEXT_MAX)
-        .cloned()
+    existing.or(keys.first()).filter(|name| name.len() <= TEXT_MAX).cloned()
 }
 
 /// Returns the buyer restrictions (codes and membership classes) of all ticket types and purchase limits.
@@ -265,7 +235,5 @@ fn members(list: &List) -> impl Iterator<Item = &String> {
 }
 
 fn hashes(code: &str) -> impl Iterator<Item = u64> {
-    text::keys(code)
-        .into_iter()
-        .map(|key| xxh3_64(key.as_bytes()))
+    text::keys(code).into_iter().map(|key| xxh3_64(key.as_bytes()))
 }

@@ -53,20 +53,13 @@ pub(crate) struct Deliveries {
 }
 
 fn deliveries(sale: &SaleHandle) -> MutexGuard<'_, Deliveries> {
-    sale.shared
-        .leader_tasks
-        .deliveries
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
+    sale.shared.leader_tasks.deliveries.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Allows new messages, unless leadership is about to move. Keep the result until they are recorded.
 pub fn permit(sale: &SaleHandle) -> Option<Arc<()>> {
     let state = deliveries(sale);
-    state
-        .paused_until
-        .is_none_or(|it| it <= Instant::now())
-        .then(|| Arc::clone(&state.permits))
+    state.paused_until.is_none_or(|it| it <= Instant::now()).then(|| Arc::clone(&state.permits))
 }
 
 /// Refuses permits for a while, and waits until none is held.
@@ -101,9 +94,7 @@ pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot) {
         tasks.retain(|_, task| !task.is_finished());
         if let Some(destinations) = destinations.get() {
             for name in names {
-                let spawn = |name: &String| {
-                    tokio::spawn(drain(sale.clone(), Arc::clone(destinations), name.clone()))
-                };
+                let spawn = |name: &String| tokio::spawn(drain(sale.clone(), Arc::clone(destinations), name.clone()));
                 tasks.entry(name).or_insert_with_key(spawn);
             }
         }
@@ -121,18 +112,12 @@ async fn drain(sale: SaleHandle, destinations: Arc<dyn Destinations>, name: Stri
     let mut back_off = POLL_INTERVAL;
     loop {
         let name = name.clone();
-        let read = sale.read_as_leader(move |sale, _| {
-            sale.pending_destinations()
-                .find(|due| due.destination == name)
-                .cloned()
-        });
+        let read = sale
+            .read_as_leader(move |sale, _| sale.pending_destinations().find(|due| due.destination == name).cloned());
         let Ok(Some(Some(position))) = read.await else {
             return;
         };
-        let DeliveryRound {
-            records,
-            mut failed,
-        } = destinations.deliver(&sale, position).await;
+        let DeliveryRound { records, mut failed } = destinations.deliver(&sale, position).await;
         for service in records {
             if !propose(&sale, service.into()).await {
                 // Treat unrecorded progress as a failure, and retry after the usual backoff.

@@ -38,12 +38,7 @@ use crate::sale::SaleHandle;
 pub trait Providers: Send + Sync {
     /// Makes a pending request. Returns the commands that record its result, or `None` if the provider does not
     /// respond.
-    async fn settle(
-        &self,
-        sale: SaleId,
-        due: &PaymentTask,
-        terms: PaymentLookup,
-    ) -> Option<Vec<Command<'static>>>;
+    async fn settle(&self, sale: SaleId, due: &PaymentTask, terms: PaymentLookup) -> Option<Vec<Command<'static>>>;
 
     /// Returns the holders of the accounts that a sale offers.
     fn holdings(&self, _sale: SaleId, _currency: &str) -> Vec<Holding> {
@@ -57,12 +52,7 @@ pub trait Providers: Send + Sync {
 
     /// Returns the rate at which a sale's waiting room may cause payments, given the providers of its recent ones.
     /// A room that is admitting claims a share of each account, which it keeps by asking every second.
-    fn payments_per_minute(
-        &self,
-        _sale: SaleId,
-        _recent: &[ShortString],
-        _is_admitting: bool,
-    ) -> Option<u32> {
+    fn payments_per_minute(&self, _sale: SaleId, _recent: &[ShortString], _is_admitting: bool) -> Option<u32> {
         None
     }
 }
@@ -88,12 +78,8 @@ impl PaymentLookup {
             matches!(due, PaymentTask::Refund { reference, provider, .. }
                 if *reference == charge.reference && *provider == payment.provider_of(charge))
         });
-        let mut parts = refunded
-            .into_iter()
-            .flat_map(|charge| charge.partial_refunds());
-        let part = parts.find(
-            |part| matches!(due, PaymentTask::Refund { number, .. } if *number == part.number),
-        );
+        let mut parts = refunded.into_iter().flat_map(|charge| charge.partial_refunds());
+        let part = parts.find(|part| matches!(due, PaymentTask::Refund { number, .. } if *number == part.number));
         PaymentLookup {
             money: refunded.map_or(payment.money, |charge| charge.money),
             started_ms: payment.asked_at_ms,
@@ -146,8 +132,7 @@ pub(crate) async fn run(sale: SaleHandle, providers: ProvidersSlot) {
                     let (name, key) = (name.clone(), schedule::key(first_task));
                     schedule.start(key);
                     lane.running += 1;
-                    let task =
-                        tokio::spawn(run_job(sale.clone(), Arc::clone(&providers), job, level));
+                    let task = tokio::spawn(run_job(sale.clone(), Arc::clone(&providers), job, level));
                     running.push(task.map(move |result| (name, key, result.unwrap_or(false))));
                 }
             }
@@ -177,14 +162,8 @@ async fn record_holders(sale: &SaleHandle, providers: &ProvidersSlot) -> Option<
 }
 
 /// Returns the holdings of a sale's accounts that differ from its records.
-pub(crate) fn unrecorded_holdings(
-    id: SaleId,
-    sale: &Sale,
-    providers: &dyn Providers,
-) -> Vec<Holding> {
-    let mut holdings = sale.price_list().map_or(Vec::new(), |(_, it)| {
-        providers.holdings(id, &it.list.currency)
-    });
+pub(crate) fn unrecorded_holdings(id: SaleId, sale: &Sale, providers: &dyn Providers) -> Vec<Holding> {
+    let mut holdings = sale.price_list().map_or(Vec::new(), |(_, it)| providers.holdings(id, &it.list.currency));
     holdings.retain(|it| sale.extensions().holders.is_new(it));
     holdings
 }
@@ -198,20 +177,15 @@ async fn refill(
     let now = Instant::now();
     let read = sale.read_as_leader(move |sale, now_ms| {
         let before_ms = now_ms.saturating_sub(POLL_AFTER_MS);
-        let ready = sale.payments_due(before_ms, usize::MAX, |order, step| {
-            schedule.mark_due_and_check_ready((order, step), now)
-        });
+        let ready = sale
+            .payments_due(before_ms, usize::MAX, |order, step| schedule.mark_due_and_check_ready((order, step), now));
         let job = |step: &[PaymentTask]| -> Job {
-            step.iter()
-                .map(|due| (PaymentLookup::new(sale, due), due.clone()))
-                .collect()
+            step.iter().map(|due| (PaymentLookup::new(sale, due), due.clone())).collect()
         };
         let queues = schedule.prune_and_queue(&ready, now).into_iter();
-        let queues: Vec<(LaneName, VecDeque<Job>)> = queues
-            .map(|(name, steps)| (name, steps.into_iter().map(job).collect()))
-            .collect();
-        sale.has_payments_due()
-            .then_some((schedule, sale.level(), queues))
+        let queues: Vec<(LaneName, VecDeque<Job>)> =
+            queues.map(|(name, steps)| (name, steps.into_iter().map(job).collect())).collect();
+        sale.has_payments_due().then_some((schedule, sale.level(), queues))
     });
     // Stop if the read failed, this replica no longer leads, or nothing is due.
     let (schedule, level, queues) = read.await.ok()???;
@@ -252,19 +226,9 @@ pub(crate) async fn propose(sale: &SaleHandle, command: Command<'static>) -> boo
 const PENDING_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Like `propose`, for a command whose outcome is remembered. The sale refuses those without a key.
-pub async fn propose_with_key(
-    sale: &SaleHandle,
-    key: IdempotencyKey,
-    command: Command<'static>,
-) -> bool {
+pub async fn propose_with_key(sale: &SaleHandle, key: IdempotencyKey, command: Command<'static>) -> bool {
     // Partner and channel 0 mark a command that the node itself issues.
-    let request = Request {
-        partner: PartnerId(0),
-        channel: ChannelId(0),
-        key,
-        hash: 0,
-        command,
-    };
+    let request = Request { partner: PartnerId(0), channel: ChannelId(0), key, hash: 0, command };
     let mut records = Vec::new();
     if record::encode(&request, &mut records).is_err() {
         return false;

@@ -48,11 +48,7 @@ pub(crate) struct PeakLoadDetector {
 
 impl PeakLoadDetector {
     pub(crate) fn new(rush: PeakLoad, now: Instant) -> PeakLoadDetector {
-        PeakLoadDetector {
-            rush,
-            sampled_at: now,
-            period: None,
-        }
+        PeakLoadDetector { rush, sampled_at: now, period: None }
     }
 
     /// Returns whether there is a rush now.
@@ -63,9 +59,7 @@ impl PeakLoadDetector {
             self.period = Some((self.period.map_or(now, |(first, _)| first), now));
         }
         self.period = self.period.filter(|(_, last)| now - *last < RESET_AFTER);
-        let is_on = self
-            .period
-            .is_some_and(|(first, last)| now - first < DURATION_MAX && now - last < COOLDOWN);
+        let is_on = self.period.is_some_and(|(first, last)| now - first < DURATION_MAX && now - last < COOLDOWN);
         self.rush.0.is_on.store(is_on, Ordering::Relaxed);
         is_on
     }
@@ -108,10 +102,7 @@ mod tests {
         assert!(is_rush_after(600, 9_000));
         assert!(!is_rush_after(1, 9_000));
         assert!(!is_rush_after(20, 0));
-        assert!(
-            !is_rush_after(1, 9_000),
-            "a short pause does not reset the limit"
-        );
+        assert!(!is_rush_after(1, 9_000), "a short pause does not reset the limit");
         assert!(!is_rush_after(100, 0));
         assert!(is_rush_after(1, 9_000));
     }

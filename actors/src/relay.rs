@@ -80,10 +80,7 @@ pub async fn deliver(actors: &dyn SaleClient, batch: &Batch) -> bool {
         StepReply::Gone => true,
         StepReply::Refused(_) | StepReply::Nothing => return false,
     };
-    actors
-        .ask(batch.from, &batch.acknowledgement(is_gone))
-        .await
-        == StepReply::Done
+    actors.ask(batch.from, &batch.acknowledgement(is_gone)).await == StepReply::Done
 }
 
 /// Returns the jobs that can start beside the `busy` ones. They begin after `last` and wrap around, so that none starves.
@@ -98,15 +95,12 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
     keys.sort_by_key(|key| (*key <= last, *key));
     let jobs = keys.into_iter().filter_map(|key| {
         let job = match key {
-            Key::Expiry => Job::Expire {
-                resolved_term: protocol.takeover_term,
-            },
+            Key::Expiry => Job::Expire { resolved_term: protocol.takeover_term },
             Key::Import => Job::Import(Box::new(sale.import_command_due(now_ms)?)),
             Key::Seasons => Job::AdvanceSeasons,
-            Key::Peer(peer) => Job::Deliver {
-                batch: sale.next_batch(actor, peer),
-                resolved_term: protocol.takeover_term,
-            },
+            Key::Peer(peer) => {
+                Job::Deliver { batch: sale.next_batch(actor, peer), resolved_term: protocol.takeover_term }
+            }
             Key::Legacy(key) => Job::Legacy(Box::new(legacy::job(sale, key, now_ms)?)),
         };
         Some((key, job))
@@ -124,12 +118,8 @@ async fn perform(actors: Arc<dyn SaleClient>, actor: SaleId, job: Job) {
         Job::Import(command) => actors.ask(actor, &command).await == StepReply::Done,
         Job::AdvanceSeasons => actors.ask(actor, &Service::AdvanceSeasons).await == StepReply::Done,
         // It may also have lost the report that a card is spent.
-        Job::Deliver {
-            batch,
-            resolved_term,
-        } => {
-            (resolved_term >= actors.takeover_term() || !batch.grants_gift_card())
-                && deliver(&*actors, &batch).await
+        Job::Deliver { batch, resolved_term } => {
+            (resolved_term >= actors.takeover_term() || !batch.grants_gift_card()) && deliver(&*actors, &batch).await
         }
         Job::Legacy(job) => job.perform(&*actors).await,
     };
@@ -145,9 +135,8 @@ pub(crate) async fn run(sale: SaleHandle, actors: SaleClientSlot) {
     while let Some(actors) = actors.get() {
         tasks.retain(|_, task| !task.is_finished());
         let busy = Vec::from_iter(tasks.keys().copied());
-        let read = sale.read_as_leader(move |sale, now_ms| {
-            is_needed(sale).then(|| due_jobs(sale, actor, now_ms, &busy, last))
-        });
+        let read = sale
+            .read_as_leader(move |sale, now_ms| is_needed(sale).then(|| due_jobs(sale, actor, now_ms, &busy, last)));
         let Some(jobs) = read.await.ok().flatten().flatten() else {
             break;
         };

@@ -48,8 +48,6 @@ pub(crate) use owner::SaleContext;
 pub(crate) use residence::InMemory;
 pub use stats::StatsReading;
 pub(crate) use tail::{TailChunk, TailStart};
-pub use view::{
-    Bookings, Exported, FreezeState, Remarks, SaleStats, SeatsView, SectionSeats, Summary,
-};
+pub use view::{Bookings, Exported, FreezeState, Remarks, SaleStats, SeatsView, SectionSeats, Summary};
 pub(crate) use waiting_room::RoomSample;
 pub use waiting_room::{Proof, PublishedEvidence, QueuePositions, RoomReport, RoomView};

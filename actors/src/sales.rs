@@ -173,10 +173,7 @@ impl Sales {
 
     /// All sales and organisers of this node.
     pub fn actors(&self) -> Vec<SaleHandle> {
-        self.registry
-            .read()
-            .map(|registry| registry.sales().cloned().collect())
-            .unwrap_or_default()
+        self.registry.read().map(|registry| registry.sales().cloned().collect()).unwrap_or_default()
     }
 
     /// The sales and organisers of this node that are not archived, in order. Only these can have pending work.
@@ -189,9 +186,7 @@ impl Sales {
     /// ones, whose writes are stopped for a move to another group.
     pub fn active(&self) -> Vec<SaleHandle> {
         let mut active = Vec::new();
-        self.context
-            .active
-            .for_each(|sale| active.push(sale.clone()));
+        self.context.active.for_each(|sale| active.push(sale.clone()));
         active
     }
 
@@ -336,18 +331,9 @@ impl Sales {
     }
 
     /// Like `create`, for an organiser.
-    pub async fn create_organiser(
-        &self,
-        group: &dyn Group,
-        id: SaleId,
-        name: &str,
-    ) -> Result<(), CreateFailure> {
+    pub async fn create_organiser(&self, group: &dyn Group, id: SaleId, name: &str) -> Result<(), CreateFailure> {
         // An organiser has no seats, so the layout's field carries its name.
-        let create = log::CreateSale {
-            layout: name.to_owned().into(),
-            hash_seed: id.0,
-            ..Default::default()
-        };
+        let create = log::CreateSale { layout: name.to_owned().into(), hash_seed: id.0, ..Default::default() };
         self.propose_creation(group, id, create).await
     }
 
@@ -368,9 +354,7 @@ impl Sales {
             }
             tokio::time::sleep(TICK).await;
         }
-        let proposal = self
-            .next_creation
-            .fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        let proposal = self.next_creation.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let entry = self.entry(sale, proposal, log::part::Body::CreateSale(create));
         let bytes = entry.len();
         let (done, created) = oneshot::channel();
@@ -403,8 +387,7 @@ impl Sales {
     /// Proposes to delete a sale. A sale that is in use survives, which the caller can detect with `get`.
     pub async fn delete(&self, sale: &SaleHandle) -> ProposalOutcome {
         // Deletions and audit principals were introduced at the same log level.
-        let principal =
-            onsale_cluster::author::audit_record(onsale_cluster::author::LEVEL).unwrap_or_default();
+        let principal = onsale_cluster::author::audit_record(onsale_cluster::author::LEVEL).unwrap_or_default();
         let delete = log::part::Body::DeleteSale(log::DeleteSale { principal });
         let entry = self.entry(sale.id(), 0, delete);
         propose(sale.shared.group.as_ref(), entry).await
@@ -416,8 +399,7 @@ impl Sales {
         group: GroupId,
         scope: AuditScope,
         wanted: impl Fn(SaleId) -> bool,
-    ) -> Result<Vec<(SaleId, Arc<onsale_domain::audit_log::AuditLog>)>, crate::sale::ReadFailure>
-    {
+    ) -> Result<Vec<(SaleId, Arc<onsale_domain::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
         let machine = self.machine(group);
         let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
         machine.audit_logs(scope, wanted).await
@@ -426,11 +408,7 @@ impl Sales {
     /// Returns the latest wall time of any node in Unix milliseconds, or `u64::MAX` until the clock is set.
     pub fn latest_ms(&self) -> u64 {
         let clock = &self.context.clock;
-        if clock.is_set() {
-            clock.latest_ms()
-        } else {
-            u64::MAX
-        }
+        if clock.is_set() { clock.latest_ms() } else { u64::MAX }
     }
 
     /// Keeps calls, timers and leader tasks away from groups below a log level, which then only replay. Call it before

@@ -35,14 +35,8 @@ pub enum Stage {
 }
 
 impl Stage {
-    pub const ALL: [Stage; 6] = [
-        Stage::Sent,
-        Stage::Taken,
-        Stage::SetAside,
-        Stage::Proposed,
-        Stage::Committed,
-        Stage::Answered,
-    ];
+    pub const ALL: [Stage; 6] =
+        [Stage::Sent, Stage::Taken, Stage::SetAside, Stage::Proposed, Stage::Committed, Stage::Answered];
 }
 
 /// The trace of one caller's batch of calls on this node.
@@ -122,18 +116,12 @@ pub(crate) struct TracedBatch {
 
 impl TracedBatch {
     /// `None` when none of the batch's calls is traced.
-    pub fn new(
-        calls: Vec<Arc<CallTrace>>,
-        in_flight: &Arc<AtomicUsize>,
-    ) -> Option<Box<TracedBatch>> {
+    pub fn new(calls: Vec<Arc<CallTrace>>, in_flight: &Arc<AtomicUsize>) -> Option<Box<TracedBatch>> {
         if calls.is_empty() {
             return None;
         }
         in_flight.fetch_add(1, Ordering::Relaxed);
-        Some(Box::new(TracedBatch {
-            calls,
-            in_flight: Arc::clone(in_flight),
-        }))
+        Some(Box::new(TracedBatch { calls, in_flight: Arc::clone(in_flight) }))
     }
 
     pub fn record_stage(&self, stage: Stage) {
@@ -142,9 +130,7 @@ impl TracedBatch {
     }
 
     pub(crate) fn record_commit(&self, at: Option<Instant>, log_index: u64, commands: u32) {
-        self.calls
-            .iter()
-            .for_each(|call| call.commit(at, log_index, commands));
+        self.calls.iter().for_each(|call| call.commit(at, log_index, commands));
     }
 }
 

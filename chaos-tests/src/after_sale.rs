@@ -118,8 +118,8 @@ impl Simulation {
             3 => Feature::Reversals.level(),
             _ => Feature::HIGHEST_LEVEL,
         };
-        let sale = Sale::new(&samples::venue(), SaleRules::default(), seed, level)
-            .map_err(|error| error.to_string())?;
+        let sale =
+            Sale::new(&samples::venue(), SaleRules::default(), seed, level).map_err(|error| error.to_string())?;
         let mut sim = Simulation {
             replica: sale.clone(),
             sale,
@@ -135,15 +135,8 @@ impl Simulation {
             past_revenue: None,
             failure: None,
         };
-        let flat = Arc::new(PriceList {
-            list: List::plain(&FLAT_PRICES),
-            source: String::new(),
-        });
-        sim.apply(Command::SetPrices(if sim.has_flat_prices {
-            flat
-        } else {
-            prices::list((seed / 2) as u8, 2)
-        }));
+        let flat = Arc::new(PriceList { list: List::plain(&FLAT_PRICES), source: String::new() });
+        sim.apply(Command::SetPrices(if sim.has_flat_prices { flat } else { prices::list((seed / 2) as u8, 2) }));
         sim.apply(Command::OpenSale);
         sim.change_policy();
         Ok(sim)
@@ -154,23 +147,13 @@ impl Simulation {
         // The key is laid out as a UUIDv7: timestamp, version and a unique number.
         let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.next_id());
         let (mut bytes, mut scratch) = (Vec::new(), Scratch::default());
-        let request = Request {
-            partner: PARTNER,
-            channel: ChannelId(1),
-            key,
-            hash: 0,
-            command,
-        };
+        let request = Request { partner: PARTNER, channel: ChannelId(1), key, hash: 0, command };
         record::encode(&request, &mut bytes).expect("a short command");
         let request = record::decode(&bytes, &mut scratch).expect("the record was just encoded");
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         let other = self.replica.apply(self.now_ms, &request, &mut Vec::new());
         self.expect_eq("the restored replica's outcome", &other, &outcome);
-        self.expect_eq(
-            "the restored replica's digest",
-            self.replica.digest(),
-            self.sale.digest(),
-        );
+        self.expect_eq("the restored replica's digest", self.replica.digest(), self.sale.digest());
         let succeeded = matches!(outcome, Outcome::Done(_));
         let name = request.command.kind().about().name;
         *self.report.entry(name).or_default() += u64::from(succeeded);
@@ -189,18 +172,13 @@ impl Simulation {
     /// Records the first mismatch, which the next `check` returns.
     fn expect_eq<T: PartialEq + std::fmt::Debug>(&mut self, subject: &str, actual: T, expected: T) {
         if actual != expected {
-            self.failure.get_or_insert(format!(
-                "command {}: {subject} is {actual:?}, not {expected:?}",
-                self.last_id
-            ));
+            self.failure.get_or_insert(format!("command {}: {subject} is {actual:?}, not {expected:?}", self.last_id));
         }
     }
 
     /// Adds a new order's tickets to the model. Returns `false` if the order has not been placed.
     fn add_tickets(&mut self, order: OrderId) -> bool {
-        let (Ok(tickets), Some(priced)) =
-            (self.sale.tickets(order), self.sale.price_of_order(order))
-        else {
+        let (Ok(tickets), Some(priced)) = (self.sale.tickets(order), self.sale.price_of_order(order)) else {
             return false;
         };
         for (ticket, paid) in tickets.into_iter().zip(&priced.price.tickets) {
@@ -226,19 +204,14 @@ impl Simulation {
         self.expect_eq("the list of violations", violations, Vec::new());
         let valid = self.tickets.iter().filter(|it| it.is_valid);
         let valid = valid.map(|it| it.ticket).collect();
-        let sold: Vec<Ticket> = self
-            .sale
-            .orders()
-            .filter_map(|order| self.sale.tickets(order.id).ok())
-            .flatten()
-            .collect();
+        let sold: Vec<Ticket> =
+            self.sale.orders().filter_map(|order| self.sale.tickets(order.id).ok()).flatten().collect();
         self.expect_eq("the list of valid tickets", sold, valid);
         self.check_revenue();
         let state = self.replica.export();
         self.expect_eq("the replica's hash", state.hash(), self.sale.full_hash());
         self.failure.take().map_or(Ok(()), Err)?;
-        let decoded =
-            chapters::read(&chapters::write(&state)).map_err(|error| error.to_string())?;
+        let decoded = chapters::read(&chapters::write(&state)).map_err(|error| error.to_string())?;
         self.replica = Sale::restore(decoded).map_err(|error| error.to_string())?;
         Ok(())
     }

@@ -51,11 +51,7 @@ impl Case {
             })
         });
         let seeds_needed = seeds_needed.collect();
-        Detection {
-            seeds_needed,
-            violation,
-            false_positives,
-        }
+        Detection { seeds_needed, violation, false_positives }
     }
 }
 

@@ -200,10 +200,7 @@ impl Simulation {
         let hold = self.next_id();
         let quantity = self.rng.random_range(1..=3);
         let lines = match self.rng.random_range(0..4) {
-            0 => [HoldLine::General {
-                section: 1,
-                quantity,
-            }],
+            0 => [HoldLine::General { section: 1, quantity }],
             _ => [HoldLine::BestAvailable {
                 quantity,
                 category: CategoryChoice::Any,
@@ -237,11 +234,7 @@ impl Simulation {
         let started = self.apply(Command::StartPayment {
             hold,
             order: OrderId(order),
-            provider: short_string(if is_transfer {
-                Payment::BANK_TRANSFER
-            } else {
-                PROVIDERS[0]
-            }),
+            provider: short_string(if is_transfer { Payment::BANK_TRANSFER } else { PROVIDERS[0] }),
         });
         if matches!(started, Outcome::Done(_)) {
             let due = self.sale.payment(OrderId(order)).map(|it| it.money);
@@ -260,14 +253,8 @@ impl Simulation {
             return;
         };
         let money = match self.rng.random_range(0..20) {
-            0 => Money {
-                amount: due.amount - 1,
-                ..due
-            },
-            1 => Money {
-                currency: *b"CHF",
-                ..due
-            },
+            0 => Money { amount: due.amount - 1, ..due },
+            1 => Money { currency: *b"CHF", ..due },
             _ => due,
         };
         match self.rng.random_range(0..12) {
@@ -302,11 +289,11 @@ impl Simulation {
         let was_over = self.check_finality(order)?;
         let payment = self.sale.payment(OrderId(order));
         // While an open payment still has its hold, a charge of the exact price must create the order.
-        let waiting = payment.filter(|it| {
-            it.is_open && self.sale.hold(it.hold).is_some() && !self.given_up.contains(&order)
-        });
+        let waiting =
+            payment.filter(|it| it.is_open && self.sale.hold(it.hold).is_some() && !self.given_up.contains(&order));
         let is_waiting = waiting.is_some();
-        let must_create_order = matches!(&command, Command::RecordCharge { money, .. } if waiting.is_some_and(|it| it.money == *money));
+        let must_create_order =
+            matches!(&command, Command::RecordCharge { money, .. } if waiting.is_some_and(|it| it.money == *money));
         if waiting.is_some_and(Payment::allows_slow) && command == slow::pending(order) {
             self.debits_holding_seats.insert(order);
         }
@@ -351,9 +338,7 @@ impl Simulation {
         let order = OrderId(self.next_id());
         let payment = reference(PARTNER_PAYMENT);
         let orders = self.started.iter().map(|(order, _)| OrderId(*order));
-        let orders: Vec<_> = orders
-            .chain(self.transfers.keys().copied().map(OrderId))
-            .collect();
+        let orders: Vec<_> = orders.chain(self.transfers.keys().copied().map(OrderId)).collect();
         match self.rng.random_range(0..5) {
             0 => {
                 self.given_up.insert(hold.0);
@@ -363,13 +348,7 @@ impl Simulation {
                 let ttl_ms = 90_000;
                 self.apply(Command::ExtendHold { hold, ttl_ms });
             }
-            2 => {
-                _ = self.apply(Command::ConfirmHold {
-                    hold,
-                    order,
-                    payment,
-                })
-            }
+            2 => _ = self.apply(Command::ConfirmHold { hold, order, payment }),
             3 => {
                 if let Some(&(order, _)) = self.started.last() {
                     self.given_up.insert(order);
@@ -392,8 +371,7 @@ impl Simulation {
         let unmatched = self.sale.unmatched_payments().next();
         let found = unmatched.and_then(|payment| {
             let mut charges = payment.charges.iter();
-            let charge =
-                charges.find(|charge| charge.disposition == ChargeDisposition::Unmatched)?;
+            let charge = charges.find(|charge| charge.disposition == ChargeDisposition::Unmatched)?;
             Some((payment.order, charge.reference.clone()))
         });
         if let Some((order, reference)) = found {
@@ -407,11 +385,7 @@ impl Simulation {
         let hash = state.hash();
         let state = chapters::read(&chapters::write(&state)).map_err(|error| error.to_string())?;
         self.sale = Sale::restore(state).map_err(|error| format!("not restored: {error}"))?;
-        if self.sale.full_hash() == hash {
-            Ok(())
-        } else {
-            Err("the sale differs after a restore".to_owned())
-        }
+        if self.sale.full_hash() == hash { Ok(()) } else { Err("the sale differs after a restore".to_owned()) }
     }
 
     fn check_invariants(&self) -> Result<(), Violation> {

@@ -105,8 +105,7 @@ pub fn run(
     features: &Arc<Features>,
     directory: &Path,
 ) -> Result<Tally> {
-    let mut operator =
-        Operator::start(seed, routines, programs, features, directory).context("setup")?;
+    let mut operator = Operator::start(seed, routines, programs, features, directory).context("setup")?;
     for routine in routines {
         operator.perform(*routine).context(*routine)?;
     }
@@ -146,16 +145,13 @@ impl Operator {
         let released = programs.released.as_ref().filter(|_| upgrades_in_time);
         let installed = released.unwrap_or(&programs.current);
         let shifts_clocks = routines.iter().any(|it| matches!(it, Clock | SingleClock));
-        let library =
-            shifts_clocks.then(|| fake_time().context("cannot shift clocks: install libfaketime"));
+        let library = shifts_clocks.then(|| fake_time().context("cannot shift clocks: install libfaketime"));
         let libfaketime = library.transpose()?;
         let fleet = Fleet::bootstrap(&programs.current, installed, libfaketime, directory)?;
         let shop = Arc::new(Shop::open(&fleet)?);
         let [mut buyer, buyers @ ..] = [(); 3].map(|()| Buyer::new(&shop, rng.random()));
         // Create one person for each routine that may erase one, and one more who is never erased.
-        let erasures = routines
-            .iter()
-            .filter(|it| matches!(it, Erase | RestoreEarlier));
+        let erasures = routines.iter().filter(|it| matches!(it, Erase | RestoreEarlier));
         let people = (0..=erasures.count()).map(|_| buyer.buy_with_email());
         let mut operator = Operator {
             staff: Staff::new(features, &fleet.network, &shop, &mut rng)?,
@@ -225,15 +221,10 @@ impl Operator {
         let node = self.any_member();
         let first = self.spawn_with_crash(node, args)?;
         self.fleet.finish(first).or_else(|_| {
-            self.fleet
-                .retry_until(&format!("`{args}` succeeds"), |fleet| {
-                    match fleet.ctl(node, args) {
-                        Err(error) if done.is_some_and(|done| error.to_string().contains(done)) => {
-                            Ok(String::new())
-                        }
-                        outcome => outcome,
-                    }
-                })
+            self.fleet.retry_until(&format!("`{args}` succeeds"), |fleet| match fleet.ctl(node, args) {
+                Err(error) if done.is_some_and(|done| error.to_string().contains(done)) => Ok(String::new()),
+                outcome => outcome,
+            })
         })
     }
 
@@ -282,9 +273,7 @@ fn retry_until<T>(goal: &str, mut attempt: impl FnMut() -> Result<Result<T>>) ->
             Err(error) if started.elapsed() > TIMEOUT => {
                 return Err(error.context(format!("timed out waiting until {goal}")));
             }
-            Err(_) => std::thread::sleep(
-                Duration::from_millis(50) + started.elapsed().min(TIMEOUT / 10) / 4,
-            ),
+            Err(_) => std::thread::sleep(Duration::from_millis(50) + started.elapsed().min(TIMEOUT / 10) / 4),
         }
     }
 }

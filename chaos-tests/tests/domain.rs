@@ -59,9 +59,7 @@ fn run_and_sum(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -
     let (mut report, mut failures) = (money::Report::new(), Vec::new());
     for seed in 0..seeds {
         match run(seed) {
-            Ok(result) => result
-                .into_iter()
-                .for_each(|(name, times)| *report.entry(name).or_default() += times),
+            Ok(result) => result.into_iter().for_each(|(name, times)| *report.entry(name).or_default() += times),
             Err(error) => failures.push(format!("seed {seed}: {error}")),
         }
     }
@@ -90,13 +88,7 @@ fn charges_pay_or_are_refunded_or_unmatched_on_more_seeds() {
 /// has the common situations, and the second the rare ones.
 fn check_payments(seeds: u64) {
     let report = run_and_sum(seeds, |seed| money::run(seed, 400));
-    for case in [
-        "paid",
-        "paid late",
-        "refunded",
-        "unmatched",
-        "refund failed later",
-    ] {
+    for case in ["paid", "paid late", "refunded", "unmatched", "refund failed later"] {
         assert!(report[case] > seeds / 2, "{case}");
     }
     for case in [
@@ -123,11 +115,7 @@ fn check_payments(seeds: u64) {
 #[test]
 fn the_same_seed_gives_the_same_run() {
     for seed in 0..20 {
-        assert_eq!(
-            run(seed, 500).expect("nothing is wrong"),
-            run(seed, 500).expect("nothing is wrong"),
-            "seed {seed}"
-        );
+        assert_eq!(run(seed, 500).expect("nothing is wrong"), run(seed, 500).expect("nothing is wrong"), "seed {seed}");
     }
 }
 
@@ -146,23 +134,13 @@ fn failure_shrinks_to_the_necessary_events() {
     let events = vec![
         Event::Snapshot { replica: 0 },
         Event::Inspect { replica: 1 },
-        Event::Crash {
-            replica: plan.replicas + 7,
-            keeps_snapshot: true,
-        },
+        Event::Crash { replica: plan.replicas + 7, keeps_snapshot: true },
     ];
     let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-        events
-            .iter()
-            .cloned()
-            .try_for_each(|event| harness.step(event).map(|_| ()))
+        events.iter().cloned().try_for_each(|event| harness.step(event).map(|_| ()))
     }));
     assert!(result.is_err(), "there is no such replica");
-    let failure = Failure {
-        plan,
-        violation: "no such replica".to_owned(),
-        events,
-    };
+    let failure = Failure { plan, violation: "no such replica".to_owned(), events };
     let (shrunk, _) = shrink(&failure, Duration::from_secs(5));
     assert_eq!(describe(&shrunk).len(), 1, "{shrunk:?}");
 }
@@ -180,17 +158,9 @@ fn after_sale_matches_a_naive_model_on_more_seeds() {
 
 fn check_after_sale(seeds: u64) {
     let report = run_and_sum(seeds, |seed| onsale_chaos_tests::after_sale::run(seed, 300));
-    for case in [
-        "record_outside_refund",
-        "reversal",
-        "dispute settled in part",
-        "note_payment",
-        "record_manual_refund",
-    ] {
+    for case in ["record_outside_refund", "reversal", "dispute settled in part", "note_payment", "record_manual_refund"]
+    {
         assert!(report.contains_key(case), "{case}");
     }
-    assert!(
-        report.len() >= 20 && report.values().all(|done| *done >= seeds / 4),
-        "{report:?}"
-    );
+    assert!(report.len() >= 20 && report.values().all(|done| *done >= seeds / 4), "{report:?}");
 }

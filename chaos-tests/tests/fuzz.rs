@@ -37,10 +37,7 @@ fn every_request_type_has_a_fuzz_target() {
             .collect()
     };
     let bodies = extract_names("node/services/api/src/requests", "pub struct ", " {");
-    let bodies: BTreeSet<String> = bodies
-        .iter()
-        .map(|name| name.trim_end_matches("<'a>").to_owned())
-        .collect();
+    let bodies: BTreeSet<String> = bodies.iter().map(|name| name.trim_end_matches("<'a>").to_owned()).collect();
     // These types are parts of bodies, or are derived from one.
     let parts = [
         "Channel",
@@ -61,10 +58,7 @@ fn every_request_type_has_a_fuzz_target() {
     ] {
         assert!(names.len() >= 8, "{names:?}");
         let fuzzed: BTreeSet<&str> = fuzzed.iter().chain(except).copied().collect();
-        let missing: Vec<_> = names
-            .iter()
-            .filter(|name| !fuzzed.contains(&name[..]))
-            .collect();
+        let missing: Vec<_> = names.iter().filter(|name| !fuzzed.contains(&name[..])).collect();
         assert!(missing.is_empty(), "no fuzz target covers {missing:?}");
     }
 }
@@ -125,10 +119,7 @@ fn cargo_fuzz_knows_every_target() {
     let manifest = include_str!("../fuzz/Cargo.toml");
     let bins: Vec<&str> = manifest
         .lines()
-        .filter_map(|line| {
-            line.strip_prefix("path = \"fuzz_targets/")?
-                .strip_suffix(".rs\"")
-        })
+        .filter_map(|line| line.strip_prefix("path = \"fuzz_targets/")?.strip_suffix(".rs\""))
         .collect();
     let listed: Vec<&str> = TARGETS.iter().map(|target| target.name).collect();
     assert_eq!(bins, listed);

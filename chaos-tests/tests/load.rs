@@ -21,10 +21,7 @@ fn seconds(seconds: u64) -> Duration {
 #[test]
 #[ignore = "slow: overloads three nodes"]
 fn load_tests_run_on_three_nodes() {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .expect("a runtime");
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {
         let executable = Path::new(env!("CARGO_BIN_EXE_load"));
         let (mut cluster, target) = Cluster::start(executable, 3).await.expect("a cluster");
@@ -33,11 +30,9 @@ fn load_tests_run_on_three_nodes() {
         // The load curve: offer a fifth of the measured capacity, and then four times as much.
         let factors = [0.2, 4.0];
         let mut reports = 0;
-        let curve = curve::measure(&cluster, &target, SEED, seconds(1), &factors, &mut |_| {
-            reports += 1
-        })
-        .await
-        .expect("a curve");
+        let curve = curve::measure(&cluster, &target, SEED, seconds(1), &factors, &mut |_| reports += 1)
+            .await
+            .expect("a curve");
         eprintln!("{curve:?}");
         assert_eq!(reports, factors.len());
         assert!(curve.capacity_per_s > CAPACITY_MIN_PER_S);
@@ -51,34 +46,19 @@ fn load_tests_run_on_three_nodes() {
             let counts = point.visitors;
             let total = counts.served + counts.late + counts.refused + counts.sold_out;
             let total = total + counts.unknown + counts.not_taken;
-            assert!(
-                total <= counts.offered && total * 10 >= counts.offered * 9,
-                "{counts:?}"
-            );
+            assert!(total <= counts.offered && total * 10 >= counts.offered * 9, "{counts:?}");
         }
 
         // The soak test: steady load, while the memory growth of each of the three nodes is measured.
-        let soak = soak::measure(&cluster, &target, SEED, seconds(2), curve.capacity_per_s)
-            .await
-            .expect("a soak");
-        assert!(
-            soak.slope_mib_per_h.len() == 3 && soak.goodput_per_s > 0.0,
-            "{soak:?}"
-        );
+        let soak = soak::measure(&cluster, &target, SEED, seconds(2), curve.capacity_per_s).await.expect("a soak");
+        assert!(soak.slope_mib_per_h.len() == 3 && soak.goodput_per_s > 0.0, "{soak:?}");
 
         // The retry storm: kill the leader under load. The rate is fixed, because a share of the measured capacity
         // would overload a machine that has become busier since.
         let per_s = CAPACITY_MIN_PER_S;
-        let times = Phases {
-            base_load: storm::BASE_LOAD,
-            before: seconds(2),
-            trigger: seconds(3),
-            after: seconds(12),
-        };
+        let times = Phases { base_load: storm::BASE_LOAD, before: seconds(2), trigger: seconds(3), after: seconds(12) };
         let trigger = Trigger::LeaderKilled;
-        let storm = storm::measure(&mut cluster, &target, SEED, trigger, times, per_s)
-            .await
-            .expect("a storm");
+        let storm = storm::measure(&mut cluster, &target, SEED, trigger, times, per_s).await.expect("a storm");
         eprintln!("{storm:?}");
         assert!(storm.visitors.retried > 0, "no call was retried: {storm:?}");
         assert!(storm.worst_per_s < storm.before_per_s);

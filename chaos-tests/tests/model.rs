@@ -112,17 +112,11 @@ impl SaleModel {
             sections: vec![SectionPlan::Seated {
                 focal_x: 0,
                 focal_y: 0,
-                rows: vec![RowPlan {
-                    seats: vec![SeatPlan::default()],
-                }],
+                rows: vec![RowPlan { seats: vec![SeatPlan::default()] }],
             }],
         };
-        let rules = SaleRules {
-            hold_ttl_ms: u32::from(TTL),
-            ..SaleRules::default()
-        };
-        let mut sale = Sale::new(&venue, rules, 1, onsale_domain::Feature::HIGHEST_LEVEL)
-            .expect("a valid venue");
+        let rules = SaleRules { hold_ttl_ms: u32::from(TTL), ..SaleRules::default() };
+        let mut sale = Sale::new(&venue, rules, 1, onsale_domain::Feature::HIGHEST_LEVEL).expect("a valid venue");
         apply(&mut sale, 0, 0, Action::Open);
         let mut answer = Answer::Rejected;
         for entry in entries {
@@ -187,16 +181,10 @@ fn action(op: Op) -> Action {
             buyer: u128::from(buyer),
             ttl_ms: 0,
             lines: vec![HoldLine::Seats { count: 1 }],
-            seats: vec![SeatRef {
-                section: 0,
-                seat: 0,
-            }],
+            seats: vec![SeatRef { section: 0, seat: 0 }],
             sections: Vec::new(),
         })),
-        Op::Confirm(buyer) => Action::Confirm {
-            hold: u128::from(buyer),
-            order: u128::from(buyer),
-        },
+        Op::Confirm(buyer) => Action::Confirm { hold: u128::from(buyer), order: u128::from(buyer) },
     }
 }
 
@@ -229,10 +217,7 @@ impl Model for SaleModel {
             term: 0,
             tick: 0,
             buyers: [Buyer::default(); 2],
-            view: View {
-                is_valid: true,
-                ..View::default()
-            },
+            view: View { is_valid: true, ..View::default() },
         }]
     }
 
@@ -240,8 +225,7 @@ impl Model for SaleModel {
         if state.tick < TICK_MAX {
             steps.push(Step::Tick);
         }
-        let has_room =
-            state.proposed.len() < PROPOSED_MAX && state.log.len() + state.proposed.len() < LOG_MAX;
+        let has_room = state.proposed.len() < PROPOSED_MAX && state.log.len() + state.proposed.len() < LOG_MAX;
         for number in 0..2 {
             let buyer = &state.buyers[usize::from(number)];
             if !buyer.is_waiting {
@@ -253,9 +237,8 @@ impl Model for SaleModel {
             }
             steps.push(Step::TimeOut(number));
             // Only the leader that proposed an entry can answer it, so entries of earlier terms do not count.
-            let is_answer = |(entry, _): &(Entry, Answer)| {
-                entry.term == state.term && Some(entry.op) == buyer.next_op(number)
-            };
+            let is_answer =
+                |(entry, _): &(Entry, Answer)| entry.term == state.term && Some(entry.op) == buyer.next_op(number);
             if state.log.iter().any(is_answer) {
                 steps.push(Step::Respond(number));
             }
@@ -278,11 +261,7 @@ impl Model for SaleModel {
         let mut propose = |op: Op| {
             // A leader's timestamps never go back within its term, but the next leader's may.
             let last = state.proposed.last().map_or(0, |entry| entry.at);
-            next.proposed.push(Entry {
-                at: state.clock().max(last),
-                term: state.term,
-                op,
-            });
+            next.proposed.push(Entry { at: state.clock().max(last), term: state.term, op });
         };
         match step {
             Step::Tick => next.tick += 1,
@@ -322,26 +301,21 @@ impl Model for SaleModel {
         vec![
             Property::always("the seat has one owner", |_, state: &State| {
                 let view = &state.view;
-                let owners = usize::from(view.held_by.is_some())
-                    + view.orders.iter().filter(|order| **order).count();
+                let owners = usize::from(view.held_by.is_some()) + view.orders.iter().filter(|order| **order).count();
                 view.is_valid && owners <= 1
             }),
             Property::always("an acknowledged order exists", |_, state: &State| {
-                let is_acked =
-                    |buyer: usize| matches!(state.buyers[buyer].order, Some(Answer::Done(_)));
+                let is_acked = |buyer: usize| matches!(state.buyers[buyer].order, Some(Answer::Done(_)));
                 (0..2).all(|buyer| !is_acked(buyer) || state.view.orders[buyer])
             }),
-            Property::always(
-                "an acknowledged hold lasts until its deadline",
-                |_, state: &State| {
-                    (0..2).all(|buyer| match state.buyers[buyer].hold {
-                        Some(Answer::Done(deadline)) if state.view.now < deadline => {
-                            state.view.orders[buyer] || state.view.held_by == Some(buyer as u8)
-                        }
-                        _ => true,
-                    })
-                },
-            ),
+            Property::always("an acknowledged hold lasts until its deadline", |_, state: &State| {
+                (0..2).all(|buyer| match state.buyers[buyer].hold {
+                    Some(Answer::Done(deadline)) if state.view.now < deadline => {
+                        state.view.orders[buyer] || state.view.held_by == Some(buyer as u8)
+                    }
+                    _ => true,
+                })
+            }),
             Property::always("no hold outlives its deadline", |_, state: &State| {
                 state.view.held_by.is_none() || state.view.deadline > state.view.now
             }),
@@ -359,20 +333,15 @@ impl Model for SaleModel {
             }),
             // Each remaining property must hold in at least one state. They show that the bounds are wide enough to
             // reach the cases that matter.
-            Property::sometimes(
-                "a retry after a failover is answered as the first",
-                |_, state: &State| {
-                    let is_retry = |(entry, answer): &(Entry, Answer)| {
-                        let before = |(other, _): &(Entry, Answer)| {
-                            other.op == entry.op && other.term < entry.term
-                        };
-                        matches!(entry.op, Op::Confirm(_))
-                            && matches!(answer, Answer::Done(_))
-                            && state.log.iter().any(before)
-                    };
-                    state.log.iter().any(is_retry)
-                },
-            ),
+            Property::sometimes("a retry after a failover is answered as the first", |_, state: &State| {
+                let is_retry = |(entry, answer): &(Entry, Answer)| {
+                    let before = |(other, _): &(Entry, Answer)| other.op == entry.op && other.term < entry.term;
+                    matches!(entry.op, Op::Confirm(_))
+                        && matches!(answer, Answer::Done(_))
+                        && state.log.iter().any(before)
+                };
+                state.log.iter().any(is_retry)
+            }),
             Property::sometimes("a confirmation comes too late", |_, state: &State| {
                 let mut buyers = state.buyers.iter();
                 buyers.any(|buyer| buyer.order == Some(Answer::TooLate))
@@ -384,12 +353,9 @@ impl Model for SaleModel {
                     first_held && state.view.orders[1]
                 },
             ),
-            Property::sometimes(
-                "an order exists that was never acknowledged",
-                |_, state: &State| {
-                    state.term > 0 && state.view.orders[0] && state.buyers[0].order.is_none()
-                },
-            ),
+            Property::sometimes("an order exists that was never acknowledged", |_, state: &State| {
+                state.term > 0 && state.view.orders[0] && state.buyers[0].order.is_none()
+            }),
         ]
     }
 }
@@ -398,11 +364,7 @@ impl Model for SaleModel {
 #[ignore = "slow: visits every state of the model"]
 fn every_interleaving_is_safe() {
     let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    let checker = SaleModel::without_bug()
-        .checker()
-        .threads(threads)
-        .spawn_bfs()
-        .join();
+    let checker = SaleModel::without_bug().checker().threads(threads).spawn_bfs().join();
     println!("{} states", checker.unique_state_count());
     checker.assert_properties();
 }
@@ -412,19 +374,10 @@ fn every_interleaving_is_safe() {
 fn model_detects_deliberate_bugs() {
     use onsale_domain::bugs::Bug;
 
-    for bug in [
-        Bug::KeyForgotten,
-        Bug::StampIsTime,
-        Bug::OnlySweepsExpire,
-        Bug::DeadlineOffByOne,
-    ] {
+    for bug in [Bug::KeyForgotten, Bug::StampIsTime, Bug::OnlySweepsExpire, Bug::DeadlineOffByOne] {
         let model = SaleModel { bug: Some(bug) };
-        let checker = model
-            .checker()
-            .finish_when(stateright::HasDiscoveries::AnyFailures)
-            .threads(1)
-            .spawn_bfs()
-            .join();
+        let checker =
+            model.checker().finish_when(stateright::HasDiscoveries::AnyFailures).threads(1).spawn_bfs().join();
         let broken = checker.discoveries();
         let broken = broken.keys().filter(|name| {
             let kind = checker.discovery_classification(name);

@@ -52,12 +52,10 @@ fn run_scenario(name: &str) {
 fn run_with_release(release: Option<&str>, name: &str) {
     let work = tempfile::tempdir_in(cluster::default_work_dir()).expect("a directory");
     let mut options = options(work.path());
-    options.plan.second_binary = release.map(|commit| {
-        released::find_commit(commit).expect("chaos-tests/released has built the release")
-    });
+    options.plan.second_binary =
+        release.map(|commit| released::find_commit(commit).expect("chaos-tests/released has built the release"));
     let has_second = options.plan.second_binary.is_some();
-    let facilities =
-        Facilities::probe(&options.plan.work_dir, has_second).expect("the machine is probed");
+    let facilities = Facilities::probe(&options.plan.work_dir, has_second).expect("the machine is probed");
     let scenario = scenario::by_name(name).expect("a scenario");
     let report = scenario.run(&options, &facilities);
     // The test runner would capture `eprintln!` and drop it when the test passes.
@@ -78,15 +76,11 @@ fn startup_failure_is_reported_as_the_only_cause() {
     let work = tempfile::tempdir_in(cluster::default_work_dir()).expect("a directory");
     let mut options = options(work.path());
     options.plan.binary = work.path().join("no such program");
-    let facilities =
-        Facilities::probe(&options.plan.work_dir, false).expect("the machine is probed");
+    let facilities = Facilities::probe(&options.plan.work_dir, false).expect("the machine is probed");
     let scenario = scenario::by_name("kill_leader").expect("a scenario");
     match scenario.run(&options, &facilities).outcome {
         Outcome::Failed(reasons) => {
-            assert!(
-                reasons.len() == 1 && reasons[0].starts_with("no fault struck: "),
-                "{reasons:#?}"
-            );
+            assert!(reasons.len() == 1 && reasons[0].starts_with("no fault struck: "), "{reasons:#?}");
         }
         outcome => panic!("{outcome:?}"),
     }
@@ -161,9 +155,7 @@ fn cleanup_removes_resources_of_a_killed_harness() {
     let dir = work.path().to_string_lossy().into_owned();
     assert!(!mounts.contains(&dir), "{mounts}");
     let remaining = std::fs::read_dir(work.path()).expect("the directory exists");
-    let remaining: Vec<_> = remaining
-        .map(|entry| entry.expect("an entry").file_name())
-        .collect();
+    let remaining: Vec<_> = remaining.map(|entry| entry.expect("an entry").file_name()).collect();
     assert_eq!(remaining, [name]);
 }
 
@@ -183,12 +175,7 @@ fn unprivileged_run_reports_skipped_scenarios() {
     command
         .args(["--profile", "default", "--buyers", "4", "--scenario"])
         .arg("kill_leader,clients_cut_off,partition_halves,disk_slow")
-        .args([
-            Path::new("--json"),
-            &report,
-            Path::new("--work"),
-            home.path(),
-        ])
+        .args([Path::new("--json"), &report, Path::new("--work"), home.path()])
         .env("TMPDIR", home.path())
         .current_dir(home.path());
     if user_id() == 0 {
@@ -211,9 +198,7 @@ fn read_all(records_dir: &Path) -> String {
     let Ok(entries) = std::fs::read_dir(records_dir) else {
         return String::new();
     };
-    let read = |entry: std::io::Result<std::fs::DirEntry>| {
-        std::fs::read_to_string(entry.ok()?.path()).ok()
-    };
+    let read = |entry: std::io::Result<std::fs::DirEntry>| std::fs::read_to_string(entry.ok()?.path()).ok();
     entries.filter_map(read).collect()
 }
 

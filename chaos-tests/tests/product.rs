@@ -11,9 +11,7 @@ use onsale_domain::command::CommandKind;
 
 #[track_caller]
 fn run(seed: u64) -> Report {
-    memory::run(seed).unwrap_or_else(|error| {
-        panic!("{error}\nrepeat it: sim --in-memory --seed {seed} --log debug")
-    })
+    memory::run(seed).unwrap_or_else(|error| panic!("{error}\nrepeat it: sim --in-memory --seed {seed} --log debug"))
 }
 
 /// A generator whose command is always refused does not count.
@@ -32,9 +30,7 @@ fn every_command_is_generated_or_exempt() {
             return;
         }
     }
-    panic!(
-        "{missing:?} never succeeded. Add a generator or an exemption in src/product/generators.rs."
-    );
+    panic!("{missing:?} never succeeded. Add a generator or an exemption in src/product/generators.rs.");
 }
 
 #[test]
@@ -48,10 +44,7 @@ fn seats_and_money_are_conserved_across_actors() {
 fn event_keeps_selling_while_its_organiser_has_no_quorum() {
     let observed = outage::observe(0).expect("the scenario runs");
     assert_eq!(observed.tickets, 2, "{observed:?}");
-    assert!(
-        observed.slowest_call < Duration::from_millis(500),
-        "{observed:?}"
-    );
+    assert!(observed.slowest_call < Duration::from_millis(500), "{observed:?}");
     assert!(observed.waiting_messages > 0, "{observed:?}");
     assert_eq!(observed.code_worked, [true, false, true]);
     assert_eq!(observed.violations, [""; 0]);

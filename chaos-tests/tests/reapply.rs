@@ -35,12 +35,7 @@ fn histories() -> impl Iterator<Item = History> {
         let [base, last] = [0, 120].map(|more| branch(seed, base_steps(seed), 1, more).unwrap());
         let recording = Recording::new(base.export(), last.export()).unwrap();
         let text = recording.encode().unwrap();
-        History {
-            seed,
-            base,
-            last,
-            recording: Recording::decode(&text).unwrap(),
-        }
+        History { seed, base, last, recording: Recording::decode(&text).unwrap() }
     })
 }
 
@@ -64,20 +59,9 @@ impl History {
         for order in last.orders() {
             assert_eq!(view(sale, order.id), view(last, order.id), "seed {seed}");
         }
-        assert!(
-            sale.ledger().balances().eq(last.ledger().balances()),
-            "seed {seed}"
-        );
-        assert_eq!(
-            sale.export().payments,
-            last.export().payments,
-            "seed {seed}"
-        );
-        assert_eq!(
-            sale.after_sale_header().tally,
-            last.after_sale_header().tally,
-            "seed {seed}"
-        );
+        assert!(sale.ledger().balances().eq(last.ledger().balances()), "seed {seed}");
+        assert_eq!(sale.export().payments, last.export().payments, "seed {seed}");
+        assert_eq!(sale.after_sale_header().tally, last.after_sale_header().tally, "seed {seed}");
         assert_eq!(sale.policy(), self.base.policy(), "seed {seed}");
         assert!(fed_scans(sale).is_superset(&fed_scans(last)), "seed {seed}");
     }
@@ -113,23 +97,11 @@ fn fed_scans(sale: &Sale) -> BTreeSet<(OrderId, u16, u64)> {
 fn view(sale: &Sale, id: OrderId) -> String {
     let tickets = sale.tickets(id).unwrap_or_default();
     let ticket_records = Vec::from_iter(tickets.iter().map(|it| {
-        let stub = sale
-            .ticket_record(it.number)
-            .map(|stub| (&stub.scans, stub.offer, stub.is_given));
+        let stub = sale.ticket_record(it.number).map(|stub| (&stub.scans, stub.offer, stub.is_given));
         (stub, sale.holder(it.number))
     }));
     let total = sale.price_of_order(id).map(|it| it.price.total);
-    format!(
-        "{:?}",
-        (
-            sale.order(id),
-            &tickets,
-            ticket_records,
-            total,
-            sale.funds(id),
-            sale.contact(id)
-        )
-    )
+    format!("{:?}", (sale.order(id), &tickets, ticket_records, total, sale.funds(id), sale.contact(id)))
 }
 
 #[test]
@@ -148,28 +120,16 @@ fn recording_brings_back_every_ticket_and_the_ledger() {
 fn skipped_order_shifts_no_number_and_can_come_back_later() {
     let mut restored = 0;
     for history in histories() {
-        let History {
-            seed, base, last, ..
-        } = &history;
-        let changed_orders: Vec<OrderId> = last
-            .orders()
-            .map(|it| it.id)
-            .filter(|id| base.order(*id) != last.order(*id))
-            .collect();
+        let History { seed, base, last, .. } = &history;
+        let changed_orders: Vec<OrderId> =
+            last.orders().map(|it| it.id).filter(|id| base.order(*id) != last.order(*id)).collect();
         let skipped = changed_orders[*seed as usize % changed_orders.len()];
-        let choices = Choices {
-            skipped: [skipped.0].into(),
-            ..Choices::default()
-        };
+        let choices = Choices { skipped: [skipped.0].into(), ..Choices::default() };
         let (sale, report) = history.merge(base, &choices);
         for id in changed_orders {
             let is_excluded = id == skipped || report.unfit.contains_key(&id);
             restored += u64::from(!is_excluded);
-            assert_eq!(
-                view(&sale, id),
-                view(if is_excluded { base } else { last }, id),
-                "seed {seed}"
-            );
+            assert_eq!(view(&sale, id), view(if is_excluded { base } else { last }, id), "seed {seed}");
         }
         history.assert_complete(&history.merge(&sale, &Choices::default()).0);
     }
@@ -180,14 +140,9 @@ fn skipped_order_shifts_no_number_and_can_come_back_later() {
 fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
     let (mut restored, mut renumbered) = (0, 0);
     for (history, allows_new_codes) in histories().zip([false, false, true].into_iter().cycle()) {
-        let History {
-            seed, base, last, ..
-        } = &history;
+        let History { seed, base, last, .. } = &history;
         let current = branch(*seed, base_steps(*seed), 2, 1 + *seed as usize % 20).unwrap();
-        let choices = Choices {
-            skipped: BTreeSet::new(),
-            allows_new_codes,
-        };
+        let choices = Choices { skipped: BTreeSet::new(), allows_new_codes };
         let (sale, report) = history.merge(&current, &choices);
         assert!(allows_new_codes || report.renumbered.is_empty());
         renumbered += report.renumbered.len();
@@ -199,11 +154,7 @@ fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
         // An order that only the recording has is either re-applied or reported as unfit.
         let recorded_ids = last.orders().map(|it| it.id);
         for id in recorded_ids.filter(|id| current.order(*id).or(base.order(*id)).is_none()) {
-            assert_eq!(
-                sale.order(id).is_none(),
-                report.unfit.contains_key(&id),
-                "seed {seed}"
-            );
+            assert_eq!(sale.order(id).is_none(), report.unfit.contains_key(&id), "seed {seed}");
             if sale.order(id).is_some() && !report.renumbered.contains(&id) {
                 assert_eq!(view(&sale, id), view(last, id), "seed {seed}");
                 restored += 1;
@@ -211,24 +162,15 @@ fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
         }
         // The ledger is only appended to.
         let mut postings = current.ledger().postings().zip(sale.ledger().postings());
-        assert!(
-            postings.all(|(before, after)| before == after),
-            "seed {seed}"
-        );
+        assert!(postings.all(|(before, after)| before == after), "seed {seed}");
     }
-    assert!(
-        restored > 3 * SEEDS && renumbered > 0,
-        "{restored} {renumbered}"
-    );
+    assert!(restored > 3 * SEEDS && renumbered > 0, "{restored} {renumbered}");
 }
 
 #[test]
 fn recording_of_another_event_is_refused() {
     let (history, other) = (histories().next().unwrap(), branch(1, 0, 1, 0).unwrap());
-    let refusal = history
-        .recording
-        .merge(&other.export(), &Choices::default(), other.now_ms())
-        .unwrap_err();
+    let refusal = history.recording.merge(&other.export(), &Choices::default(), other.now_ms()).unwrap_err();
     assert!(refusal.to_string().contains("belongs to another event"));
 }
 
@@ -242,13 +184,8 @@ fn refund_that_a_provider_has_paid_is_never_skipped_silently() {
             amounts.sum::<i64>()
         };
         let mut orders = history.base.orders().map(|it| it.id);
-        if let Some(id) =
-            orders.find(|id| refunds(&history.last, *id) > refunds(&history.base, *id))
-        {
-            let choices = Choices {
-                skipped: [id.0].into(),
-                ..Choices::default()
-            };
+        if let Some(id) = orders.find(|id| refunds(&history.last, *id) > refunds(&history.base, *id)) {
+            let choices = Choices { skipped: [id.0].into(), ..Choices::default() };
             let (_, report) = history.merge(&history.base, &choices);
             assert!(report.unfit[&id].contains("Put its line back"));
             refunded += 1;
@@ -274,15 +211,8 @@ fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
         copy.apply(last.now_ms() + 3_600_000, &expiry, &mut Vec::new());
         let (sale, report) = history.merge(&copy, &Choices::default());
         assert!(report.unfit.is_empty(), "seed {seed}: {report:?}");
-        assert!(
-            last.orders()
-                .all(|it| sale.tickets(it.id) == last.tickets(it.id)),
-            "seed {seed}"
-        );
-        assert!(
-            sale.ledger().balances().eq(last.ledger().balances()),
-            "seed {seed}"
-        );
+        assert!(last.orders().all(|it| sale.tickets(it.id) == last.tickets(it.id)), "seed {seed}");
+        assert!(sale.ledger().balances().eq(last.ledger().balances()), "seed {seed}");
     }
 }
 
@@ -301,13 +231,8 @@ fn lost_ticket_secret_changes_codes_only_if_allowed() {
     let lost = Vec::from_iter(valid.iter().filter(|id| base.order(**id).is_none()));
     assert!(!lost.is_empty() && lost.len() < valid.len());
     let merge = |secret, allows_new_codes| {
-        let choices = Choices {
-            allows_new_codes,
-            ..Choices::default()
-        };
-        let (sale, report) = recording
-            .merge(&with_secret(&base, secret), &choices, base.now_ms())
-            .unwrap();
+        let choices = Choices { allows_new_codes, ..Choices::default() };
+        let (sale, report) = recording.merge(&with_secret(&base, secret), &choices, base.now_ms()).unwrap();
         assert_eq!(sale.ticket_secret(), secret);
         report
     };

@@ -16,17 +16,12 @@ pub fn of_commit(count: u64) -> Range<u64> {
     let test = thread.name().unwrap_or("a test");
     // The test runner would capture `eprintln!` and drop it when the test passes.
     let line = format!("{test}: seeds {seeds:?}; repeat with ONSALE_SEED={first}\n");
-    std::io::stderr()
-        .write_all(line.as_bytes())
-        .expect("standard error is open");
+    std::io::stderr().write_all(line.as_bytes()).expect("standard error is open");
     seeds
 }
 
 fn commit() -> Option<u64> {
-    let output = Command::new("git")
-        .args(["rev-parse", "HEAD"])
-        .output()
-        .ok()?;
+    let output = Command::new("git").args(["rev-parse", "HEAD"]).output().ok()?;
     let id = String::from_utf8(output.stdout).ok()?;
     u64::from_str_radix(id.get(..8)?, 16).ok()
 }

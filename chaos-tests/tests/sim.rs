@@ -25,10 +25,7 @@ fn run_ok(args: &[&str]) -> String {
 fn run_commit_seeds(count: u64, args: &[&str]) {
     let seeds = format!("{:?}", crate::seeds::of_commit(count));
     let output = run_ok(&[args, &["--seeds", &seeds]].concat());
-    assert!(
-        output.contains(&format!("\n{count} seeds, 0 violations")),
-        "{output}"
-    );
+    assert!(output.contains(&format!("\n{count} seeds, 0 violations")), "{output}");
 }
 
 /// `.ci/full/simulation` runs 200 seeds, beginning with these.
@@ -70,10 +67,7 @@ fn payments_match_the_provider_under_faults() {
         Activity::Bounce,
     ]) {
         let never = format!("{} was enabled and NEVER HAPPENED", activity.name());
-        assert!(
-            output.contains(activity.name()) && !output.contains(&never),
-            "{activity:?}: {output}"
-        );
+        assert!(output.contains(activity.name()) && !output.contains(&never), "{activity:?}: {output}");
     }
 }
 
@@ -91,10 +85,7 @@ fn automatic_repair_loses_no_order() {
     let output = run_ok(&["--repairs", "--seeds", "0..2"]);
     for activity in [Activity::NodeAbsent, Activity::NodePresent] {
         let never = format!("{} was enabled and NEVER HAPPENED", activity.name());
-        assert!(
-            output.contains(activity.name()) && !output.contains(&never),
-            "{output}"
-        );
+        assert!(output.contains(activity.name()) && !output.contains(&never), "{output}");
     }
 }
 
@@ -120,10 +111,7 @@ fn logic_faults_are_contained() {
 fn sales_that_are_moved_lose_nothing() {
     let faults = "kill_leader,power_cut_one,partition_halves";
     let output = run_ok(&["--moves", "--faults", faults, "--seeds", "0..2"]);
-    assert!(
-        !output.contains("move_sale was enabled and NEVER"),
-        "{output}"
-    );
+    assert!(!output.contains("move_sale was enabled and NEVER"), "{output}");
 }
 
 /// Runs seeds until one exercises all the named faults and activities. The first usually does, but any change of timing
@@ -135,8 +123,7 @@ fn run_until_covered(first_seed: u64, faults: &str, names: &[&str]) {
         let output = run_ok(&["--seed", &seed, "--inventory", "--faults", faults]);
         // The summary has a `NAME COUNT` row for each fault or activity that occurred.
         let rows = output.lines().filter_map(|it| it.trim().split_once(' '));
-        let counted =
-            rows.filter(|(name, count)| names.contains(name) && count.parse::<u64>().is_ok());
+        let counted = rows.filter(|(name, count)| names.contains(name) && count.parse::<u64>().is_ok());
         counted.count() == names.len()
     });
     assert!(has_all, "no seed counts all of {names:?}");
@@ -147,24 +134,14 @@ fn passes_trips_and_slots_survive_planned_takeovers() {
     run_until_covered(
         1,
         "kill_node,planned_takeover",
-        &[
-            "planned_takeover",
-            "multi_day_pass_sold",
-            "trip_sold",
-            "slot_sold",
-            "closed_slot_refused",
-        ],
+        &["planned_takeover", "multi_day_pass_sold", "trip_sold", "slot_sold", "closed_slot_refused"],
     );
 }
 
 /// A standby's fast clock must not make its copy appear newer than it is.
 #[test]
 fn a_forced_takeover_loses_only_what_it_announces() {
-    run_until_covered(
-        3,
-        "clock_drift,forced_takeover",
-        &["forced_takeover", "order_lost_as_announced"],
-    );
+    run_until_covered(3, "clock_drift,forced_takeover", &["forced_takeover", "order_lost_as_announced"]);
 }
 
 #[test]

@@ -28,10 +28,7 @@ impl WorkerSpawner for Threads {
                 .expect("the runtime should build")
                 .block_on(future);
         };
-        std::thread::Builder::new()
-            .name(name.to_owned())
-            .spawn(worker)
-            .expect("the thread should start");
+        std::thread::Builder::new().name(name.to_owned()).spawn(worker).expect("the thread should start");
     }
 }
 
@@ -66,10 +63,7 @@ async fn append_loop(mut store: GroupLog<TokioRuntime>, batch: u64, in_flight: u
     let mut acks = std::collections::VecDeque::new();
     while started.elapsed() < RUN_DURATION {
         let entries = (next..next + batch).map(|index| Entry {
-            log_id: LogId {
-                leader_id: CommittedLeaderId::new(1),
-                index,
-            },
+            log_id: LogId { leader_id: CommittedLeaderId::new(1), index },
             payload: EntryPayload::Normal(Payload(Bytes::from_static(PAYLOAD))),
         });
         let entries: Vec<Entry> = entries.collect();
@@ -87,10 +81,7 @@ async fn append_loop(mut store: GroupLog<TokioRuntime>, batch: u64, in_flight: u
         if next % 100_000 < batch {
             let leader_id = CommittedLeaderId::new(1);
             let index = next.saturating_sub(50_000).max(1);
-            store
-                .purge(LogId { leader_id, index })
-                .await
-                .expect("a purge");
+            store.purge(LogId { leader_id, index }).await.expect("a purge");
         }
     }
     for ack in acks {
@@ -102,13 +93,7 @@ async fn append_loop(mut store: GroupLog<TokioRuntime>, batch: u64, in_flight: u
 async fn run(dir: &Path, load: &Load) -> Throughput {
     let disk = Arc::new(DirectoryDisk::open(dir).expect("the directory opens"));
     let metrics = LogMetrics::unregistered().expect("metrics");
-    let log = Log::open(
-        disk,
-        Config::default(),
-        Arc::new(Abort),
-        Arc::new(Threads),
-        metrics,
-    );
+    let log = Log::open(disk, Config::default(), Arc::new(Abort), Arc::new(Threads), metrics);
     let log = log.await.expect("the log opens");
     let started = Instant::now();
     let mut callers = JoinSet::new();
@@ -119,10 +104,7 @@ async fn run(dir: &Path, load: &Load) -> Throughput {
     let seconds = started.elapsed().as_secs_f64();
     let fsyncs = log.metrics().fsyncs() as f64;
     log.close().await;
-    Throughput {
-        entries: entries as f64 / seconds,
-        fsyncs: fsyncs / seconds,
-    }
+    Throughput { entries: entries as f64 / seconds, fsyncs: fsyncs / seconds }
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
@@ -135,11 +117,7 @@ async fn main() {
         ("8 x 1000 entries in flight", 1, 1000, 8),
     ];
     for (name, callers, batch, in_flight) in loads {
-        let load = Load {
-            callers,
-            batch,
-            in_flight,
-        };
+        let load = Load { callers, batch, in_flight };
         let mut runs = Vec::new();
         for _ in 0..3 {
             let dir = tempfile::tempdir_in(&parent).expect("the directory should be writable");
@@ -148,8 +126,6 @@ async fn main() {
         runs.sort_by(|left, right| left.entries.total_cmp(&right.entries));
         let Throughput { entries, fsyncs } = runs[1];
         let appends = entries / batch as f64;
-        println!(
-            "{name:28} {entries:>10.0} entries/s {appends:>8.0} appends/s {fsyncs:>7.0} fsyncs/s"
-        );
+        println!("{name:28} {entries:>10.0} entries/s {appends:>8.0} appends/s {fsyncs:>7.0} fsyncs/s");
     }
 }

@@ -25,18 +25,12 @@ tokio::task_local! {
 
 impl Author {
     pub fn new(record: &Byline) -> Arc<Author> {
-        Arc::new(Author {
-            record: record.encode_to_vec().into(),
-            is_recorded: AtomicBool::new(false),
-        })
+        Arc::new(Author { record: record.encode_to_vec().into(), is_recorded: AtomicBool::new(false) })
     }
 
     /// Returns the same author, for the record of a call that may or may not have taken effect.
     pub fn with_unknown_outcome(&self) -> Arc<Author> {
-        Author::new(&Byline {
-            is_outcome_unknown: true,
-            ..Byline::decode(self.record.clone()).unwrap_or_default()
-        })
+        Author::new(&Byline { is_outcome_unknown: true, ..Byline::decode(self.record.clone()).unwrap_or_default() })
     }
 
     /// Returns whether a proposal carries the audit record, or the request was forwarded to another node.
@@ -58,10 +52,7 @@ pub async fn scope<F: Future>(author: Option<Arc<Author>>, work: F) -> F::Output
 /// it. Replicas store the record without decoding it, so this needs no new log level.
 pub async fn with_organiser<F: Future>(organiser: &str, proposal: F) -> F::Output {
     let author = audit_record(LEVEL).map(|record| {
-        Author::new(&Byline {
-            organiser: organiser.into(),
-            ..Byline::decode(record).unwrap_or_default()
-        })
+        Author::new(&Byline { organiser: organiser.into(), ..Byline::decode(record).unwrap_or_default() })
     });
     scope(author, proposal).await
 }

@@ -28,9 +28,7 @@ impl ChangedIds {
 
     /// Returns the IDs since a reader's position, which starts at 0, and advances it. `None` stands for all IDs.
     pub fn read(&self, position: &mut u64) -> Option<Vec<u64>> {
-        let count = self
-            .end
-            .checked_sub(std::mem::replace(position, self.end))?;
+        let count = self.end.checked_sub(std::mem::replace(position, self.end))?;
         let first = self.ids.len().checked_sub(count.try_into().ok()?)?;
         Some(self.ids.range(first..).copied().collect())
     }

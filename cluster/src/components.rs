@@ -40,29 +40,18 @@ pub struct InboundConnection {
 impl InboundConnection {
     /// Wraps a connection that has no client certificate.
     pub fn plain(io: impl Io) -> InboundConnection {
-        InboundConnection {
-            io: Box::new(io),
-            certified: ClientIdentity::Nobody,
-        }
+        InboundConnection { io: Box::new(io), certified: ClientIdentity::Nobody }
     }
 }
 
 impl AsyncRead for InboundConnection {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.io).poll_read(cx, buf)
     }
 }
 
 impl AsyncWrite for InboundConnection {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.io).poll_write(cx, bytes)
     }
 
@@ -178,9 +167,7 @@ impl Components {
         F: Future<Output = T> + Send,
     {
         let mut output = None;
-        self.scope
-            .enter(Box::pin(async { output = Some(future.await) }))
-            .await;
+        self.scope.enter(Box::pin(async { output = Some(future.await) })).await;
         output.expect("a scope runs its future to the end")
     }
 }

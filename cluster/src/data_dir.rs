@@ -37,10 +37,7 @@ impl fmt::Display for Identity {
 impl Identity {
     pub(crate) fn parse(text: &str) -> Option<Identity> {
         let (node, incarnation) = text.split_once('/')?;
-        Some(Identity {
-            node: node.parse().ok()?,
-            incarnation: u64::from_str_radix(incarnation, 16).ok()?,
-        })
+        Some(Identity { node: node.parse().ok()?, incarnation: u64::from_str_radix(incarnation, 16).ok()? })
     }
 }
 
@@ -74,11 +71,7 @@ pub enum DataDirError {
          directory, restart, and run `onsale ctl nodes replace {node}`"
     )]
     // Only part of the directory exists: `gone` names the missing part, and `left` the remaining one.
-    Half {
-        gone: &'static str,
-        left: &'static str,
-        node: NodeId,
-    },
+    Half { gone: &'static str, left: &'static str, node: NodeId },
     #[error(
         "the data directory belongs to node {found}, but node.id is {configured}. Correct \
          node.id or node.data_dir"
@@ -100,10 +93,7 @@ pub(crate) struct Inspection {
 
 impl Inspection {
     /// Inspects the data directory without changing it.
-    pub(crate) async fn read(
-        components: &Components,
-        node: NodeId,
-    ) -> Result<Inspection, DataDirError> {
+    pub(crate) async fn read(components: &Components, node: NodeId) -> Result<Inspection, DataDirError> {
         let logs = components.log_disk.list().await?;
         let snapshots = components.snapshot_disk.list().await?;
         let has_log = logs.iter().any(|name| log::is_segment_file(name));
@@ -114,29 +104,20 @@ impl Inspection {
         };
         let incarnation = read(&*components.snapshot_disk, INCARNATION_FILE).await?;
         if !has_log && (identity.is_some() || incarnation.is_some() || has_snapshots) {
-            let left = if identity.is_some() {
-                "identity"
-            } else {
-                "snapshot directory"
-            };
+            let left = if identity.is_some() { "identity" } else { "snapshot directory" };
             let gone = "log";
             return Err(DataDirError::Half { gone, left, node });
         }
         Ok(Inspection {
             node,
             identity,
-            snapshot_incarnation: incarnation
-                .and_then(|text| u64::from_str_radix(text.trim(), 16).ok()),
+            snapshot_incarnation: incarnation.and_then(|text| u64::from_str_radix(text.trim(), 16).ok()),
         })
     }
 
     /// Validates the directory once the log is open, and records this start. `is_used` says whether the log contains
     /// any group.
-    pub(crate) async fn claim(
-        self,
-        components: &Components,
-        is_used: bool,
-    ) -> Result<DataDir, DataDirError> {
+    pub(crate) async fn claim(self, components: &Components, is_used: bool) -> Result<DataDir, DataDirError> {
         let node = self.node;
         let random_id = |purpose: &[u8]| xxh3_64_with_seed(purpose, components.seed).max(1);
         let run_id = random_id(b"run");
@@ -146,10 +127,7 @@ impl Inspection {
                 // deliberate bug in mutation tests.
                 let is_foreign = stored.id.node != node;
                 if is_used && is_foreign && !planted(Bug::ForeignDataDirAccepted) {
-                    return Err(DataDirError::OtherNode {
-                        found: stored.id.node,
-                        configured: node,
-                    });
+                    return Err(DataDirError::OtherNode { found: stored.id.node, configured: node });
                 }
                 let is_incomplete = self.snapshot_incarnation != Some(stored.id.incarnation);
                 if is_used && is_incomplete && !planted(Bug::PartialDataDirAccepted) {
@@ -165,10 +143,7 @@ impl Inspection {
                 }
             }
             None => DataDir {
-                id: Identity {
-                    node,
-                    incarnation: random_id(b"life"),
-                },
+                id: Identity { node, incarnation: random_id(b"life") },
                 is_legacy: is_used,
                 starts: 1,
                 run_id,
@@ -185,23 +160,15 @@ impl Inspection {
 }
 
 fn encode(dir: &DataDir) -> String {
-    let DataDir {
-        id: Identity { node, incarnation },
-        is_legacy,
-        starts,
-        run_id: _,
-    } = dir;
-    let text = format!(
-        "{FORMAT}\nnode {node}\nlife {incarnation:016x}\nbefore_lives {is_legacy}\nstarts {starts}\n"
-    );
+    let DataDir { id: Identity { node, incarnation }, is_legacy, starts, run_id: _ } = dir;
+    let text = format!("{FORMAT}\nnode {node}\nlife {incarnation:016x}\nbefore_lives {is_legacy}\nstarts {starts}\n");
     let checksum = crc32fast::hash(text.as_bytes());
     format!("{text}checksum {checksum:08x}\n")
 }
 
 fn parse(text: &str) -> Result<DataDir, &'static str> {
     let (body, checksum) = text.rsplit_once("checksum ").ok_or("it has no checksum")?;
-    let checksum = u32::from_str_radix(checksum.trim(), 16)
-        .map_err(|_| "its checksum is not a valid number")?;
+    let checksum = u32::from_str_radix(checksum.trim(), 16).map_err(|_| "its checksum is not a valid number")?;
     if checksum != crc32fast::hash(body.as_bytes()) {
         return Err("its checksum does not match");
     }
@@ -217,17 +184,10 @@ fn parse(text: &str) -> Result<DataDir, &'static str> {
     let incarnation = value("life").and_then(|value| u64::from_str_radix(value, 16).ok());
     let is_legacy = value("before_lives").and_then(|value| value.parse().ok());
     let starts = value("starts").and_then(|value| value.parse().ok());
-    let (Some(node), Some(incarnation), Some(is_legacy), Some(starts)) =
-        (node, incarnation, is_legacy, starts)
-    else {
+    let (Some(node), Some(incarnation), Some(is_legacy), Some(starts)) = (node, incarnation, is_legacy, starts) else {
         return Err("a line is missing");
     };
-    Ok(DataDir {
-        id: Identity { node, incarnation },
-        is_legacy,
-        starts,
-        run_id: 0,
-    })
+    Ok(DataDir { id: Identity { node, incarnation }, is_legacy, starts, run_id: 0 })
 }
 
 async fn read(disk: &dyn Disk, name: &str) -> io::Result<Option<String>> {
@@ -259,15 +219,7 @@ mod tests {
 
     #[test]
     fn identity_file_round_trips_and_detects_corruption() {
-        let dir = DataDir {
-            id: Identity {
-                node: 3,
-                incarnation: 0x41d0,
-            },
-            is_legacy: true,
-            starts: 7,
-            run_id: 0,
-        };
+        let dir = DataDir { id: Identity { node: 3, incarnation: 0x41d0 }, is_legacy: true, starts: 7, run_id: 0 };
         let text = encode(&dir);
         assert_eq!(parse(&text), Ok(dir));
         for at in 0..text.len() - 1 {
@@ -280,10 +232,7 @@ mod tests {
 
     #[test]
     fn identity_round_trips_as_text() {
-        let name = Identity {
-            node: 12,
-            incarnation: 9,
-        };
+        let name = Identity { node: 12, incarnation: 9 };
         assert_eq!(Identity::parse(&name.to_string()), Some(name));
         assert_eq!(Identity::parse("3"), None);
     }

@@ -80,8 +80,5 @@ pub trait Disk: Send + Sync + 'static {
 
 /// Returns whether a call failed for lack of space. Nothing is damaged then, and the call can be retried later.
 pub(crate) fn is_full(error: &io::Error) -> bool {
-    matches!(
-        error.kind(),
-        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
-    )
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }

@@ -25,15 +25,9 @@ pub fn lane_request(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let mut frame = pb::LaneRequest::decode(frame)?;
     frame.request = Some(match frame.request.take() {
         None => return Err(Malformed("the frame has no request").into()),
-        Some(Request::Append(append)) => {
-            Request::Append(wire::encode_append(wire::decode_append(append)?))
-        }
-        Some(Request::Vote(ballot)) => {
-            Request::Vote(wire::encode_ballot(&wire::decode_ballot(ballot)?))
-        }
-        Some(Request::PreVote(ballot)) => {
-            Request::PreVote(wire::encode_ballot(&wire::decode_ballot(ballot)?))
-        }
+        Some(Request::Append(append)) => Request::Append(wire::encode_append(wire::decode_append(append)?)),
+        Some(Request::Vote(ballot)) => Request::Vote(wire::encode_ballot(&wire::decode_ballot(ballot)?)),
+        Some(Request::PreVote(ballot)) => Request::PreVote(wire::encode_ballot(&wire::decode_ballot(ballot)?)),
         Some(Request::TransferLeader(transfer)) => {
             let from = wire::decode_vote(transfer.from)?;
             let last = transfer.last_log_id.map(wire::decode_log_id);
@@ -53,15 +47,15 @@ pub fn lane_response(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let mut frame = pb::LaneResponse::decode(frame)?;
     frame.response = Some(match frame.response.take() {
         None => return Err(Malformed("the frame has no response").into()),
-        Some(Response::Append(append)) => Response::Append(wire::encode_append_result(
-            wire::decode_append_result(append)?,
-        )),
-        Some(Response::Vote(answer)) => Response::Vote(wire::encode_ballot_result(
-            &wire::decode_ballot_result(answer)?,
-        )),
-        Some(Response::PreVote(answer)) => Response::PreVote(wire::encode_ballot_result(
-            &wire::decode_ballot_result(answer)?,
-        )),
+        Some(Response::Append(append)) => {
+            Response::Append(wire::encode_append_result(wire::decode_append_result(append)?))
+        }
+        Some(Response::Vote(answer)) => {
+            Response::Vote(wire::encode_ballot_result(&wire::decode_ballot_result(answer)?))
+        }
+        Some(Response::PreVote(answer)) => {
+            Response::PreVote(wire::encode_ballot_result(&wire::decode_ballot_result(answer)?))
+        }
         Some(other @ (Response::TransferLeader(_) | Response::Refused(_))) => other,
     });
     Ok(frame.encode_to_vec())
@@ -76,19 +70,15 @@ pub fn snapshot_chunk(chunk: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let membership = header.membership.take();
     let membership = membership.ok_or(Malformed("the membership is missing"))?;
     let stored = wire::decode_membership(membership)?;
-    header.membership = Some(wire::encode_membership(
-        stored.log_id().as_ref(),
-        stored.membership(),
-    ));
+    header.membership = Some(wire::encode_membership(stored.log_id().as_ref(), stored.membership()));
     Ok(request.encode_to_vec())
 }
 
 /// Decodes a snapshot file, and returns its state and the re-encoded file.
 pub fn snapshot_file(group: GroupId, file: &[u8]) -> Result<(Vec<u8>, Vec<u8>), Unreadable> {
     let unreadable = Unreadable::Snapshot;
-    let (head, state) =
-        format::decode(group, file).map_err(|damage| unreadable(damage.to_string()))?;
-    let encoded = format::encode(group, &head.meta, &state, head.level)
-        .map_err(|error| unreadable(error.to_string()))?;
+    let (head, state) = format::decode(group, file).map_err(|damage| unreadable(damage.to_string()))?;
+    let encoded =
+        format::encode(group, &head.meta, &state, head.level).map_err(|error| unreadable(error.to_string()))?;
     Ok((state, encoded))
 }

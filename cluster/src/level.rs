@@ -60,20 +60,16 @@ pub struct UnsupportedLevel {
 pub fn from_proto(stored: Option<&LogLevel>) -> Result<Level, UnsupportedLevel> {
     match stored {
         None => Ok(FIRST),
-        Some(LogLevel { level, release }) if *level > HIGHEST => Err(UnsupportedLevel {
-            level: *level,
-            release: release.clone(),
-        }),
+        Some(LogLevel { level, release }) if *level > HIGHEST => {
+            Err(UnsupportedLevel { level: *level, release: release.clone() })
+        }
         Some(LogLevel { level, release: _ }) => Ok(FIRST.max(*level)),
     }
 }
 
 /// Encodes a level. The first is omitted, so that the first release sees no unknown field.
 pub fn to_proto(level: Level) -> Option<LogLevel> {
-    (level > FIRST).then(|| LogLevel {
-        level,
-        release: first_release(level).to_owned(),
-    })
+    (level > FIRST).then(|| LogLevel { level, release: first_release(level).to_owned() })
 }
 
 /// The cluster's log level as far as this node knows. The root state machine raises it, and file writers read it.
@@ -99,19 +95,12 @@ mod tests {
         for level in FIRST..=HIGHEST {
             assert_eq!(from_proto(to_proto(level).as_ref()), Ok(level));
         }
-        assert_eq!(
-            to_proto(FIRST),
-            None,
-            "the first release rejects this field"
-        );
+        assert_eq!(to_proto(FIRST), None, "the first release rejects this field");
     }
 
     #[test]
     fn unsupported_level_error_names_the_required_release() {
-        let later = LogLevel {
-            level: HIGHEST + 1,
-            release: "9.8.7".into(),
-        };
+        let later = LogLevel { level: HIGHEST + 1, release: "9.8.7".into() };
         let error = from_proto(Some(&later)).unwrap_err().to_string();
         assert!(error.contains("start onsale 9.8.7 or later"), "{error}");
     }

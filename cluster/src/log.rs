@@ -62,11 +62,7 @@ pub struct Config {
 
 impl Default for Config {
     fn default() -> Self {
-        Config {
-            segment_bytes: 64 << 20,
-            cache_bytes: 64 << 20,
-            mark_after_ms: 50,
-        }
+        Config { segment_bytes: 64 << 20, cache_bytes: 64 << 20, mark_after_ms: 50 }
     }
 }
 
@@ -77,11 +73,7 @@ pub enum OpenError {
     Io(#[from] io::Error),
     /// The log is damaged. It is left untouched, and the node must be rebuilt from its peers.
     #[error("segment {segment} of the log is corrupt at byte {offset}: {why}")]
-    Corrupt {
-        segment: u64,
-        offset: u64,
-        why: &'static str,
-    },
+    Corrupt { segment: u64, offset: u64, why: &'static str },
     /// The file that records how much of the log was acknowledged is damaged.
     #[error("the log's acknowledgement mark is corrupt: {0}")]
     Mark(&'static str),
@@ -102,11 +94,7 @@ pub(crate) async fn is_removed_below(disk: &dyn Disk, number: u64) -> io::Result
 }
 
 fn corrupt(segment: u64, offset: u64, reason: &'static str) -> OpenError {
-    OpenError::Corrupt {
-        segment,
-        offset,
-        why: reason,
-    }
+    OpenError::Corrupt { segment, offset, why: reason }
 }
 
 /// A cheaply cloneable handle to the log. The log stops when the last handle is dropped, or on [`Log::close`].
@@ -131,14 +119,8 @@ impl Log {
         spawner: Arc<dyn WorkerSpawner>,
         metrics: LogMetrics,
     ) -> Result<Log, OpenError> {
-        let Recovered {
-            mut groups,
-            segments,
-            position,
-            prepared,
-            next_number,
-            mark_file,
-        } = recover(&*disk, config.segment_bytes).await?;
+        let Recovered { mut groups, segments, position, prepared, next_number, mark_file } =
+            recover(&*disk, config.segment_bytes).await?;
         // A deliberate bug for mutation tests.
         if planted(Bug::VoteForgotten) {
             for group in groups.values_mut() {
@@ -180,21 +162,11 @@ impl Log {
             marked,
             mark_after: Duration::from_millis(config.mark_after_ms),
         };
-        let reader = Reader {
-            shared: shared.clone(),
-            queue: read_queue,
-        };
+        let reader = Reader { shared: shared.clone(), queue: read_queue };
         spawn_worker(&*spawner, "log", &shared, writer.run());
         spawn_worker(&*spawner, "log-files", &shared, files.run());
         spawn_worker(&*spawner, "log-read", &shared, reader.run());
-        Ok(Log {
-            inner: Arc::new(Inner {
-                requests,
-                reads,
-                shared,
-                entry_bytes_max: config.segment_bytes / 2,
-            }),
-        })
+        Ok(Log { inner: Arc::new(Inner { requests, reads, shared, entry_bytes_max: config.segment_bytes / 2 }) })
     }
 
     /// Returns the maximum size of an entry. Proposers must check it, because appending a larger entry is a storage
@@ -273,10 +245,7 @@ impl Log {
             return Vec::new();
         }
         let bytes = |group| state.groups.get(&group).map_or(0, |state| state.bytes);
-        state
-            .pinning_groups()
-            .map(|group| (group, bytes(group)))
-            .collect()
+        state.pinning_groups().map(|group| (group, bytes(group))).collect()
     }
 
     /// Returns the size of a group's live entries in bytes.
@@ -320,8 +289,7 @@ impl Log {
             let stored = state.groups.get(&group).and_then(|state| state.meta.vote);
             // The stored vote is kept only if its term is higher. In the same term, `vote` wins, as it names the
             // leader.
-            let is_newer =
-                |stored: &Vote| vote.is_none_or(|vote| vote.leader_id.term < stored.leader_id.term);
+            let is_newer = |stored: &Vote| vote.is_none_or(|vote| vote.leader_id.term < stored.leader_id.term);
             let vote = stored.filter(is_newer).or(vote);
             state.forget(group, vote);
             vote

@@ -67,17 +67,13 @@ pub trait Machine: Send + Sync + 'static {
     async fn deliver(&self, entry: Committed) -> Result<(), MachineError>;
 
     /// Queues a snapshot barrier. The returned future resolves to the whole state once all actors have responded.
-    async fn snapshot(
-        &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError>;
+    async fn snapshot(&self) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError>;
 
     /// Replaces the state, and returns once all actors have done so. Pending requests get an unknown outcome.
     async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError>;
 
     /// Like `snapshot`, for a state that need not fit in memory. Replicas call this one.
-    async fn capture(
-        &self,
-    ) -> Result<BoxFuture<'static, Result<Captured, MachineError>>, MachineError> {
+    async fn capture(&self) -> Result<BoxFuture<'static, Result<Captured, MachineError>>, MachineError> {
         let pending = self.snapshot().await?;
         Ok(Box::pin(async move { pending.await.map(in_one_piece) }))
     }

@@ -44,8 +44,7 @@ use std::sync::Arc;
 
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{
-    LogLevel, PutBrake, PutIdentityProvider, PutMailServer, PutPaymentAccount, PutRelease,
-    PutSeriesMember,
+    LogLevel, PutBrake, PutIdentityProvider, PutMailServer, PutPaymentAccount, PutRelease, PutSeriesMember,
 };
 
 use crate::level::{self, Level};

@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use prometheus::core::Collector;
 use prometheus::{
-    Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec,
-    Opts, Registry,
+    Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };
 
 use crate::types::{GroupId, Term};
@@ -47,12 +46,8 @@ pub(crate) struct ClusterMetrics {
 
 impl ClusterMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
-        let gauge = |name: &str, help: &str| {
-            register(registry, IntGaugeVec::new(Opts::new(name, help), GROUP)?)
-        };
-        let counter = |name: &str, help: &str| {
-            register(registry, IntCounterVec::new(Opts::new(name, help), GROUP)?)
-        };
+        let gauge = |name: &str, help: &str| register(registry, IntGaugeVec::new(Opts::new(name, help), GROUP)?);
+        let counter = |name: &str, help: &str| register(registry, IntCounterVec::new(Opts::new(name, help), GROUP)?);
         let snapshot_seconds = |name: &str, help: &str| {
             let options = HistogramOpts::new(name, help).buckets(SNAPSHOT_SECONDS.to_vec());
             register(registry, Histogram::with_opts(options)?)
@@ -62,15 +57,11 @@ impl ClusterMetrics {
             "Unix time at which this replica last wrote or installed a snapshot, or its \
              start time if it has done neither since it started.",
         );
-        let batch_sizes = HistogramOpts::new(
-            "onsale_raft_proposals_per_entry",
-            "Proposals batched into one log entry.",
-        )
-        .buckets(prometheus::exponential_buckets(1.0, 2.0, 9)?);
-        let silent_peers = IntGauge::new(
-            "onsale_cluster_silent_peers",
-            "Peers that did not respond to this node's last request.",
-        )?;
+        let batch_sizes =
+            HistogramOpts::new("onsale_raft_proposals_per_entry", "Proposals batched into one log entry.")
+                .buckets(prometheus::exponential_buckets(1.0, 2.0, 9)?);
+        let silent_peers =
+            IntGauge::new("onsale_cluster_silent_peers", "Peers that did not respond to this node's last request.")?;
         let unreachable_from = IntGauge::new(
             "onsale_cluster_unreachable_from_peers",
             "Peers that respond to this node, but report that they cannot reach it.",
@@ -103,14 +94,8 @@ impl ClusterMetrics {
                 "1 if this node leads the group and a quorum has recently confirmed it.",
             )?,
             term: gauge("onsale_raft_term", "The group's Raft term on this node.")?,
-            commit_index: gauge(
-                "onsale_raft_commit_index",
-                "Index of the last committed entry.",
-            )?,
-            apply_index: gauge(
-                "onsale_raft_apply_index",
-                "Index of the last entry applied.",
-            )?,
+            commit_index: gauge("onsale_raft_commit_index", "Index of the last committed entry.")?,
+            apply_index: gauge("onsale_raft_apply_index", "Index of the last entry applied.")?,
             snapshot_index: gauge(
                 "onsale_raft_snapshot_index",
                 "Index of the last entry in this replica's snapshot. The log is retained \
@@ -130,18 +115,9 @@ impl ClusterMetrics {
                 "onsale_raft_in_flight_entries",
                 "Entries proposed by this node that have no outcome yet.",
             )?,
-            elections_won: counter(
-                "onsale_raft_elections_won_total",
-                "Elections won by this node.",
-            )?,
-            pre_votes: counter(
-                "onsale_raft_pre_votes_total",
-                "Pre-votes requested by this node.",
-            )?,
-            entries: counter(
-                "onsale_raft_entries_total",
-                "Entries proposed by this node.",
-            )?,
+            elections_won: counter("onsale_raft_elections_won_total", "Elections won by this node.")?,
+            pre_votes: counter("onsale_raft_pre_votes_total", "Pre-votes requested by this node.")?,
+            entries: counter("onsale_raft_entries_total", "Entries proposed by this node.")?,
             proposals_per_entry: register(registry, Histogram::with_opts(batch_sizes)?)?,
             digest_agreed: gauge(
                 "onsale_raft_digest_agreed_index",
@@ -224,10 +200,7 @@ impl ClusterMetrics {
     }
 }
 
-pub(crate) fn register<C: Collector + Clone + 'static>(
-    registry: &Registry,
-    collector: C,
-) -> prometheus::Result<C> {
+pub(crate) fn register<C: Collector + Clone + 'static>(registry: &Registry, collector: C) -> prometheus::Result<C> {
     registry.register(Box::new(collector.clone()))?;
     Ok(collector)
 }
@@ -297,14 +270,7 @@ impl GroupMetrics {
         self.snapshot_install_seconds.observe(elapsed.as_secs_f64());
     }
 
-    pub(crate) fn set_progress(
-        &self,
-        leads: bool,
-        term: Term,
-        committed: u64,
-        applied: u64,
-        in_flight: usize,
-    ) {
+    pub(crate) fn set_progress(&self, leads: bool, term: Term, committed: u64, applied: u64, in_flight: usize) {
         self.leader.set(leads.into());
         self.term.set(saturating_i64(term));
         self.commit_index.set(saturating_i64(committed));

@@ -36,8 +36,8 @@ use openraft::AsyncRuntime;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
-    StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult,
+    TransferLeaderRequest, VoteRequest, VoteResponse,
 };
 
 use crate::data_dir::Identity;
@@ -74,22 +74,11 @@ impl<R> Network<R> {
         rivals: Arc<Rivals>,
         is_always_busy: bool,
     ) -> Self {
-        Network {
-            group,
-            spare: SpareFollower::new(is_always_busy),
-            acks,
-            rivals,
-            peers,
-            metrics,
-            runtime: PhantomData,
-        }
+        Network { group, spare: SpareFollower::new(is_always_busy), acks, rivals, peers, metrics, runtime: PhantomData }
     }
 
     fn client(&self, target: NodeId, peer: &Peer, kind: Kind) -> Client<R> {
-        let id = Identity {
-            node: target,
-            incarnation: peer.incarnation,
-        };
+        let id = Identity { node: target, incarnation: peer.incarnation };
         Client {
             group: self.group,
             target,
@@ -141,23 +130,13 @@ pub(crate) struct Client<R> {
 impl<R: AsyncRuntime> Client<R> {
     async fn call(&self, request: Request) -> Result<Response, RPCError<Types<R>>> {
         let connection = self.link.control.connection().await.map_err(rpc_error)?;
-        connection
-            .call(self.group, request)
-            .await
-            .map_err(rpc_error)
+        connection.call(self.group, request).await.map_err(rpc_error)
     }
 
     async fn append(&self, request: Append) -> Result<AppendResult, RPCError<Types<R>>> {
-        match self
-            .call(Request::Append(wire::encode_append(request)))
-            .await?
-        {
-            Response::Append(response) => {
-                wire::decode_append_result(response).map_err(network_error)
-            }
-            _ => Err(network_error(wire::Malformed(
-                "unexpected response to an append request",
-            ))),
+        match self.call(Request::Append(wire::encode_append(request))).await? {
+            Response::Append(response) => wire::decode_append_result(response).map_err(network_error),
+            _ => Err(network_error(wire::Malformed("unexpected response to an append request"))),
         }
     }
 
@@ -190,9 +169,7 @@ impl<R: AsyncRuntime> Client<R> {
                     last_log_id: response.last_log_id,
                 })
             }
-            _ => Err(network_error(wire::Malformed(
-                "unexpected response to a vote request",
-            ))),
+            _ => Err(network_error(wire::Malformed("unexpected response to a vote request"))),
         }
     }
 }
@@ -218,10 +195,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         _option: RPCOption,
     ) -> BoxFuture<
         's,
-        Result<
-            BoxStream<'s, Result<StreamAppendResult<Types<R>>, RPCError<Types<R>>>>,
-            RPCError<Types<R>>,
-        >,
+        Result<BoxStream<'s, Result<StreamAppendResult<Types<R>>, RPCError<Types<R>>>>, RPCError<Types<R>>>,
     >
     where
         S: Stream<Item = AppendEntriesRequest<Types<R>>> + Send + Unpin + 'static,
@@ -229,9 +203,8 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         Box::pin(async move {
             if self.kind == Kind::Heartbeat {
                 let client = &*self;
-                let responses = input.then(move |request| async move {
-                    client.heartbeat(untyped(request)).await.map(stream_result)
-                });
+                let responses = input
+                    .then(move |request| async move { client.heartbeat(untyped(request)).await.map(stream_result) });
                 return Ok(responses.boxed());
             }
             let lane = &self.link.log;
@@ -318,9 +291,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         match self.call(Request::TransferLeader(transfer)).await? {
             Response::TransferLeader(response) if response.accepted => Ok(Ok(())),
             Response::TransferLeader(response) => Err(network_error(response.why)),
-            _ => Err(network_error(wire::Malformed(
-                "unexpected response to a leadership transfer",
-            ))),
+            _ => Err(network_error(wire::Malformed("unexpected response to a leadership transfer"))),
         }
     }
 
@@ -358,9 +329,7 @@ fn network_error<R: AsyncRuntime>(reason: impl ToString) -> RPCError<Types<R>> {
 fn rpc_error<R: AsyncRuntime>(failure: LaneError) -> RPCError<Types<R>> {
     match failure {
         // Openraft backs off only after `Unreachable`. A lane that has just broken is retried at once.
-        LaneError::Unreachable(_) | LaneError::Refused(_) => {
-            RPCError::Unreachable(Unreachable::from_string(failure))
-        }
+        LaneError::Unreachable(_) | LaneError::Refused(_) => RPCError::Unreachable(Unreachable::from_string(failure)),
         LaneError::Broken | LaneError::TimedOut | LaneError::Malformed(_) => network_error(failure),
     }
 }

@@ -68,9 +68,7 @@ pub use history::LogPiece;
 pub use level::{Levels, RaiseFailure};
 pub use migration::MigrationObstacle;
 pub use start::{StartCluster, StartFailure};
-pub use takeover::{
-    AcceptedLoss, BestCopy as StandbyCopy, ForcedTakeover, SiteProgress, endangered,
-};
+pub use takeover::{AcceptedLoss, BestCopy as StandbyCopy, ForcedTakeover, SiteProgress, endangered};
 
 pub use crate::machine::Machines;
 
@@ -80,11 +78,8 @@ pub struct Cluster {
     inner: Arc<Node>,
 }
 
-type StartSaleReplica = Box<
-    dyn Fn(GroupId) -> BoxFuture<'static, Result<Arc<dyn Replica>, ReplicaStartFailure>>
-        + Send
-        + Sync,
->;
+type StartSaleReplica =
+    Box<dyn Fn(GroupId) -> BoxFuture<'static, Result<Arc<dyn Replica>, ReplicaStartFailure>> + Send + Sync>;
 
 pub(crate) struct Node {
     config: Config,
@@ -215,19 +210,13 @@ impl Cluster {
     /// Returns the groups whose local replica was stopped because it diverged from the majority.
     pub fn stopped_groups(&self) -> Vec<GroupId> {
         let statuses = self.digest_statuses().into_iter();
-        statuses
-            .filter(|(_, status)| status.is_stopped())
-            .map(|(group, _)| group)
-            .collect()
+        statuses.filter(|(_, status)| status.is_stopped()).map(|(group, _)| group).collect()
     }
 
     /// Returns the groups whose local replica differs from another, without a majority to decide which is right.
     pub fn disputed_groups(&self) -> Vec<GroupId> {
         let statuses = self.digest_statuses().into_iter();
-        statuses
-            .filter(|(_, status)| matches!(status, DigestStatus::Disputed { .. }))
-            .map(|(group, _)| group)
-            .collect()
+        statuses.filter(|(_, status)| matches!(status, DigestStatus::Disputed { .. })).map(|(group, _)| group).collect()
     }
 
     /// Returns each peer's last wall-clock reading in Unix milliseconds, and when it was taken.
@@ -321,10 +310,8 @@ impl Node {
         let root = self.replicas.get(ROOT_GROUP);
         // Right after a start, the newest membership is not yet known to be committed, so fall back to it. An
         // incarnation of 0 matches any data directory.
-        let incarnation = root.and_then(|root| {
-            root.committed_incarnation(node)
-                .or_else(|| root.member_incarnation(node))
-        });
+        let incarnation =
+            root.and_then(|root| root.committed_incarnation(node).or_else(|| root.member_incarnation(node)));
         let incarnation = incarnation.unwrap_or(0);
         Some(self.peers.link_at(Identity { node, incarnation }, &address))
     }
@@ -344,9 +331,7 @@ impl Node {
     }
 
     pub(crate) fn leads_root(&self) -> bool {
-        self.replicas
-            .get(ROOT_GROUP)
-            .is_some_and(|root| root.handle().leadership().leader == Some(self.config.node_id))
+        self.replicas.get(ROOT_GROUP).is_some_and(|root| root.handle().leadership().leader == Some(self.config.node_id))
     }
 
     fn track_task(&self, task: JoinHandle<()>) {

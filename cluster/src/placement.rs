@@ -13,9 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::map::{Map, NodeState};
 use crate::types::{GroupId, NodeId};
 
-pub(crate) use members::{
-    MemberStep, Members, lacks_founders, sale_members, step as member_step, tolerated_failures,
-};
+pub(crate) use members::{MemberStep, Members, lacks_founders, sale_members, step as member_step, tolerated_failures};
 pub(crate) use repair::check_repair;
 pub(crate) use replicas::place_on;
 pub(crate) use zones::{critical_zones, spread_root_members};
@@ -48,27 +46,14 @@ pub(crate) struct ObservedGroup {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     /// Sets a group's replicas, unless its epoch has changed.
-    Place {
-        group: GroupId,
-        replicas: Vec<NodeId>,
-        expected_epoch: u64,
-    },
+    Place { group: GroupId, replicas: Vec<NodeId>, expected_epoch: u64 },
     /// Transfers a group's leadership.
-    MoveLeader {
-        group: GroupId,
-        from: NodeId,
-        to: NodeId,
-    },
+    MoveLeader { group: GroupId, from: NodeId, to: NodeId },
 }
 
 /// Returns the next steps. New groups are placed all at once. Any other change is made one step at a time, and only
 /// after the previous step has taken effect.
-pub(crate) fn plan(
-    map: &Map,
-    observed: &ObservedCluster,
-    sale_groups: u32,
-    replicas: usize,
-) -> Vec<Step> {
+pub(crate) fn plan(map: &Map, observed: &ObservedCluster, sale_groups: u32, replicas: usize) -> Vec<Step> {
     let new = replicas::place_new(map, sale_groups, replicas);
     if !new.is_empty() {
         return new;
@@ -80,9 +65,7 @@ pub(crate) fn plan(
 /// Returns the nodes that may hold replicas and vote.
 fn active_nodes(map: &Map) -> impl Iterator<Item = NodeId> + '_ {
     let active = map.nodes.values();
-    active
-        .filter(|node| node.state == NodeState::Active && !map.is_absent(node.id))
-        .map(|node| node.id)
+    active.filter(|node| node.state == NodeState::Active && !map.is_absent(node.id)).map(|node| node.id)
 }
 
 #[cfg(test)]

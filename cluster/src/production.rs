@@ -13,9 +13,7 @@ use rand::rngs::SysRng;
 use tokio::net::{TcpListener, TcpStream, lookup_host};
 use tokio_stream::wrappers::TcpListenerStream;
 
-use crate::components::{
-    Components, Halt, InboundConnection, Incoming, Io, Net, RaftScope, WallClock, WorkerSpawner,
-};
+use crate::components::{Components, Halt, InboundConnection, Incoming, Io, Net, RaftScope, WallClock, WorkerSpawner};
 use crate::disk::directory::DirectoryDisk;
 
 /// Creates the production components, which store their data in `log` and `snapshots` under `data_dir`.

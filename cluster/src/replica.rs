@@ -41,10 +41,7 @@ pub enum ReplicaStartFailure {
     #[error("group {group}: {why}")]
     Raft { group: GroupId, why: String },
     #[error("group {group}: {source}")]
-    Snapshot {
-        group: GroupId,
-        source: std::io::Error,
-    },
+    Snapshot { group: GroupId, source: std::io::Error },
 }
 
 /// The reason why a leadership transfer was refused.
@@ -114,10 +111,7 @@ pub(crate) trait Replica: Send + Sync + 'static {
     /// Requests a digest of the current state.
     async fn request_digest(&self);
 
-    fn append_stream(
-        &self,
-        input: BoxStream<'static, Append>,
-    ) -> BoxStream<'static, Result<AppendResult, String>>;
+    fn append_stream(&self, input: BoxStream<'static, Append>) -> BoxStream<'static, Result<AppendResult, String>>;
     async fn append(&self, append: Append) -> Result<AppendResult, String>;
     async fn vote(&self, ballot: Ballot) -> Result<BallotResult, String>;
     async fn pre_vote(&self, ballot: Ballot) -> Result<BallotResult, String>;
@@ -128,12 +122,7 @@ pub(crate) trait Replica: Send + Sync + 'static {
         to: NodeId,
         last_log_id: Option<LogId>,
     ) -> Result<Result<(), String>, String>;
-    async fn install(
-        &self,
-        vote: Vote,
-        meta: SnapshotMeta,
-        file: SnapshotFile,
-    ) -> Result<Vote, String>;
+    async fn install(&self, vote: Vote, meta: SnapshotMeta, file: SnapshotFile) -> Result<Vote, String>;
 
     /// Writes the first membership. Does nothing if the replica already has one.
     async fn initialize(&self, members: BTreeMap<NodeId, Peer>) -> Result<(), MembersFailure>;

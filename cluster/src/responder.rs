@@ -14,9 +14,7 @@ pub struct Callback<T> {
 impl<T> Callback<T> {
     /// `call` runs in Raft's tasks: it must not block.
     pub fn new(call: impl FnOnce(Option<T>) + Send + 'static) -> Self {
-        Callback {
-            call: Some(Box::new(call)),
-        }
+        Callback { call: Some(Box::new(call)) }
     }
 }
 

@@ -20,8 +20,7 @@ use crate::map::{Map, NodeEntry, Placement, RootAuditLog};
 use crate::network::fence::Fence;
 use crate::snapshot::SnapshotStore;
 use crate::types::{
-    CommittedLeaderId, GroupId, LogId, Membership, Peer, ROOT_GROUP, SnapshotMeta,
-    StoredMembership, Vote,
+    CommittedLeaderId, GroupId, LogId, Membership, Peer, ROOT_GROUP, SnapshotMeta, StoredMembership, Vote,
 };
 
 pub use crate::snapshot::format::unpack as stream_snapshot;
@@ -111,22 +110,10 @@ pub struct Contents {
 }
 
 /// Writes the contents into empty disks. Returns when they are durable.
-pub async fn write_data_dir(
-    components: &Components,
-    config: log::Config,
-    contents: Contents,
-) -> io::Result<()> {
-    let Contents {
-        node,
-        mut map,
-        audit_log,
-        mut states,
-        index,
-    } = contents;
+pub async fn write_data_dir(components: &Components, config: log::Config, contents: Contents) -> io::Result<()> {
+    let Contents { node, mut map, audit_log, mut states, index } = contents;
     if !map.groups.keys().eq(states.keys()) {
-        return Err(io::Error::other(
-            "the groups to restore do not match the cluster map",
-        ));
+        return Err(io::Error::other("the groups to restore do not match the cluster map"));
     }
     let id = node.id;
     let inspection = Inspection::read(components, id).await;
@@ -138,22 +125,16 @@ pub async fn write_data_dir(
 
     let write = async {
         if !log.groups().is_empty() {
-            return Err(io::Error::other(
-                "the data directory already contains data: restore into an empty one",
-            ));
+            return Err(io::Error::other("the data directory already contains data: restore into an empty one"));
         }
         let level = SharedLevel::default();
         level.raise(map.log_level());
         let snapshots = SnapshotStore::open(components, level).await?;
         let dir = inspection.claim(components, false).await;
-        snapshots
-            .write_metadata(RESTORED_FILE, format!("at index {index}\n"))
-            .await?;
+        snapshots.write_metadata(RESTORED_FILE, format!("at index {index}\n")).await?;
         // Every group starts from a snapshot at `index` whose only member is this node.
-        let peer = Peer {
-            address: node.peer_address.clone(),
-            incarnation: dir.map_err(io::Error::other)?.id.incarnation,
-        };
+        let peer =
+            Peer { address: node.peer_address.clone(), incarnation: dir.map_err(io::Error::other)?.id.incarnation };
         let members = Membership::new(vec![BTreeSet::from([id])], BTreeMap::from([(id, peer)]));
         let last = LogId::new(CommittedLeaderId::new(1), index);
         let meta = SnapshotMeta {
@@ -166,16 +147,11 @@ pub async fn write_data_dir(
         // The fence makes this node refuse the calls of expelled nodes.
         Fence::open(&snapshots).await?.extend(&map.fencing).await?;
         if !map.fencing.expelled.is_empty() {
-            snapshots
-                .write_metadata(UNCHECKED_FILE, "yes\n".into())
-                .await?;
+            snapshots.write_metadata(UNCHECKED_FILE, "yes\n".into()).await?;
         }
         for placement in map.groups.values_mut() {
             // In epoch 1, the group would be initialised again.
-            *placement = Placement {
-                replicas: vec![id],
-                epoch: placement.epoch.max(1).saturating_add(1),
-            };
+            *placement = Placement { replicas: vec![id], epoch: placement.epoch.max(1).saturating_add(1) };
         }
         states.insert(ROOT_GROUP, audit_log.encode_after(map.encode()));
         for (group, state) in states {

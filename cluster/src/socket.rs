@@ -18,11 +18,7 @@ pub fn listen(address: impl ToSocketAddrs) -> io::Result<TcpListener> {
 }
 
 fn bind(address: SocketAddr) -> io::Result<TcpListener> {
-    let socket = if address.is_ipv4() {
-        TcpSocket::new_v4()
-    } else {
-        TcpSocket::new_v6()
-    }?;
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)?.into_std()
@@ -37,8 +33,7 @@ mod tests {
     async fn burst_of_connections_waits_in_the_backlog() {
         let listener = super::listen("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
-        let connect =
-            |_: &u32| TcpStream::connect_timeout(&address, Duration::from_secs(5)).is_ok();
+        let connect = |_: &u32| TcpStream::connect_timeout(&address, Duration::from_secs(5)).is_ok();
         assert_eq!((0..300).take_while(connect).count(), 300);
     }
 }

@@ -29,21 +29,13 @@ pub enum UploadFailure {
 
 /// Returns the ID of an organiser's picture.
 pub fn id_of(organiser: &str, content: &[u8]) -> String {
-    let hash = Sha256::new()
-        .chain_update(Sha256::digest(organiser))
-        .chain_update(content)
-        .finalize();
-    let id = hash[..16]
-        .iter()
-        .fold(0, |id: u128, byte| id << 8 | u128::from(*byte));
+    let hash = Sha256::new().chain_update(Sha256::digest(organiser)).chain_update(content).finalize();
+    let id = hash[..16].iter().fold(0, |id: u128, byte| id << 8 | u128::from(*byte));
     format!("{id:032x}")
 }
 
 pub fn is_id(text: &str) -> bool {
-    text.len() == 32
-        && text
-            .bytes()
-            .all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+    text.len() == 32 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
 }
 
 /// Returns whether `content` is the upload's picture.
@@ -67,9 +59,5 @@ pub fn file_name(id: &str) -> String {
 
 /// Returns the entry that describes an upload once its picture is in a file.
 pub(crate) fn file_entry(upload: &PutUpload) -> PutUpload {
-    PutUpload {
-        file_bytes: size(upload) as u32,
-        content: Bytes::new(),
-        ..upload.clone()
-    }
+    PutUpload { file_bytes: size(upload) as u32, content: Bytes::new(), ..upload.clone() }
 }

@@ -6,8 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use onsale_proto::cluster::v1 as pb;
 
 use crate::types::{
-    CommittedLeaderId, Entry, EntryPayload, LeaderId, LogId, Membership, Payload, Peer,
-    StoredMembership, Vote,
+    CommittedLeaderId, Entry, EntryPayload, LeaderId, LogId, Membership, Payload, Peer, StoredMembership, Vote,
 };
 
 /// The error for a frame that no correct peer would send.
@@ -45,69 +44,40 @@ pub(crate) struct BallotResult {
 }
 
 pub(crate) fn encode_vote(vote: &Vote) -> pb::Vote {
-    pb::Vote {
-        term: vote.leader_id.term,
-        node_id: vote.leader_id.voted_for,
-        committed: vote.committed,
-    }
+    pb::Vote { term: vote.leader_id.term, node_id: vote.leader_id.voted_for, committed: vote.committed }
 }
 
 pub(crate) fn decode_vote(vote: Option<pb::Vote>) -> Result<Vote, Malformed> {
     let vote = vote.ok_or(Malformed("the vote is missing"))?;
-    Ok(Vote {
-        leader_id: LeaderId {
-            term: vote.term,
-            voted_for: vote.node_id,
-        },
-        committed: vote.committed,
-    })
+    Ok(Vote { leader_id: LeaderId { term: vote.term, voted_for: vote.node_id }, committed: vote.committed })
 }
 
 pub(crate) fn encode_log_id(id: &LogId) -> pb::LogId {
-    pb::LogId {
-        term: id.leader_id.term,
-        index: id.index,
-    }
+    pb::LogId { term: id.leader_id.term, index: id.index }
 }
 
 pub(crate) fn decode_log_id(id: pb::LogId) -> LogId {
-    LogId {
-        leader_id: CommittedLeaderId::new(id.term),
-        index: id.index,
-    }
+    LogId { leader_id: CommittedLeaderId::new(id.term), index: id.index }
 }
 
 pub(crate) fn encode_membership(id: Option<&LogId>, membership: &Membership) -> pb::Membership {
     let voter_sets = membership.get_joint_config().iter();
-    let configs = voter_sets.map(|voters| pb::VoterSet {
-        node_ids: voters.iter().copied().collect(),
-    });
+    let configs = voter_sets.map(|voters| pb::VoterSet { node_ids: voters.iter().copied().collect() });
     let members = membership.nodes().map(|(id, peer)| pb::Member {
         node_id: *id,
         peer_address: peer.address.clone(),
         incarnation: peer.incarnation,
     });
-    pb::Membership {
-        log_id: id.map(encode_log_id),
-        configs: configs.collect(),
-        members: members.collect(),
-    }
+    pb::Membership { log_id: id.map(encode_log_id), configs: configs.collect(), members: members.collect() }
 }
 
 pub(crate) fn decode_membership(from: pb::Membership) -> Result<StoredMembership, Malformed> {
-    let configs: Vec<BTreeSet<u64>> = from
-        .configs
-        .into_iter()
-        .map(|set| set.node_ids.into_iter().collect())
-        .collect();
+    let configs: Vec<BTreeSet<u64>> = from.configs.into_iter().map(|set| set.node_ids.into_iter().collect()).collect();
     let members: BTreeMap<u64, Peer> = from
         .members
         .into_iter()
         .map(|member| {
-            let peer = Peer {
-                address: member.peer_address,
-                incarnation: member.incarnation,
-            };
+            let peer = Peer { address: member.peer_address, incarnation: member.incarnation };
             (member.node_id, peer)
         })
         .collect();
@@ -116,8 +86,7 @@ pub(crate) fn decode_membership(from: pb::Membership) -> Result<StoredMembership
         // An uninitialised group has openraft's empty membership.
         return Ok(StoredMembership::new(log_id, Membership::default()));
     }
-    let membership =
-        Membership::new(configs, members).map_err(|_| Malformed("invalid membership"))?;
+    let membership = Membership::new(configs, members).map_err(|_| Malformed("invalid membership"))?;
     Ok(StoredMembership::new(log_id, membership))
 }
 
@@ -158,14 +127,9 @@ fn decode_entry(from: pb::LogEntry) -> Result<Entry, Malformed> {
     let payload = match from.payload.ok_or(Malformed("an entry has no payload"))? {
         From::Blank(pb::Blank {}) => EntryPayload::Blank,
         From::Application(bytes) => EntryPayload::Normal(Payload(bytes)),
-        From::Membership(members) => {
-            EntryPayload::Membership(decode_membership(members)?.membership().clone())
-        }
+        From::Membership(members) => EntryPayload::Membership(decode_membership(members)?.membership().clone()),
     };
-    let log_id = LogId {
-        leader_id: CommittedLeaderId::new(from.term),
-        index: from.index,
-    };
+    let log_id = LogId { leader_id: CommittedLeaderId::new(from.term), index: from.index };
     Ok(Entry { log_id, payload })
 }
 
@@ -173,20 +137,16 @@ pub(crate) fn encode_append_result(outcome: AppendResult) -> pb::AppendResponse 
     use pb::append_response::Outcome;
     pb::AppendResponse {
         outcome: Some(match outcome {
-            Ok(matching) => Outcome::Accepted(pb::AppendAccepted {
-                matching: matching.as_ref().map(encode_log_id),
-            }),
-            Err(AppendRefused::Conflict(at)) => Outcome::Conflict(pb::AppendConflict {
-                conflict: Some(encode_log_id(&at)),
-            }),
+            Ok(matching) => Outcome::Accepted(pb::AppendAccepted { matching: matching.as_ref().map(encode_log_id) }),
+            Err(AppendRefused::Conflict(at)) => {
+                Outcome::Conflict(pb::AppendConflict { conflict: Some(encode_log_id(&at)) })
+            }
             Err(AppendRefused::HigherVote(higher)) => Outcome::HigherVote(encode_vote(&higher)),
         }),
     }
 }
 
-pub(crate) fn decode_append_result(
-    response: pb::AppendResponse,
-) -> Result<AppendResult, Malformed> {
+pub(crate) fn decode_append_result(response: pb::AppendResponse) -> Result<AppendResult, Malformed> {
     use pb::append_response::Outcome;
     let outcome = response.outcome;
     Ok(match outcome.ok_or(Malformed("the outcome is missing"))? {

@@ -26,15 +26,9 @@ fn main() -> anyhow::Result<ExitCode> {
 }
 
 fn compare() -> anyhow::Result<Value> {
-    let argument = |index, default| {
-        std::env::args()
-            .nth(index)
-            .map_or(Ok(default), |text| text.parse::<u32>())
-    };
+    let argument = |index, default| std::env::args().nth(index).map_or(Ok(default), |text| text.parse::<u32>());
     let events = argument(1, 10).context("how many events?")?;
-    let sections = argument(2, 20_000)
-        .context("how many seats per event?")?
-        .div_ceil(1_000);
+    let sections = argument(2, 20_000).context("how many seats per event?")?.div_ceil(1_000);
     Ok(json!({
         "events": events,
         "seats_each": sections * 1_000,

@@ -35,11 +35,7 @@ impl Source for Revisions {
     }
 
     async fn bookings(&self, _: SaleId) -> Option<Bookings> {
-        Some(Bookings {
-            revision: Revision(0),
-            holds: Vec::new(),
-            orders: Vec::new(),
-        })
+        Some(Bookings { revision: Revision(0), holds: Vec::new(), orders: Vec::new() })
     }
 }
 
@@ -56,11 +52,7 @@ impl Sale {
         let at_ms = 1_700_000_000_000 + round * 20;
         let mut add = |fact| {
             self.revision += 1;
-            changes.push(Change {
-                revision: Revision(self.revision),
-                at_ms,
-                fact,
-            });
+            changes.push(Change { revision: Revision(self.revision), at_ms, fact });
         };
         let order = |hold: u128| Fact::OrderPlaced {
             // Flipping one bit derives a distinct order ID from the hold's.
@@ -98,19 +90,10 @@ async fn run(orders: u64, directory: &Path) -> Result<f64, Box<dyn std::error::E
     let (feed, inbox) = mpsc::channel(4096);
     let (ticker, ticks) = mpsc::channel(1);
     let metrics = IndexMetrics::new(&prometheus::Registry::new())?;
-    let config = Config {
-        rows_per_s_max: u32::MAX,
-    };
+    let config = Config { rows_per_s_max: u32::MAX };
     let opener = Box::new(SledOpener::new(directory, 64));
     let source = Arc::new(Revisions((0..SALES).map(|_| AtomicU64::new(0)).collect()));
-    let (index, worker) = Index::with_ticks(
-        config,
-        opener,
-        source.clone(),
-        inbox,
-        metrics.clone(),
-        ticks,
-    );
+    let (index, worker) = Index::with_ticks(config, opener, source.clone(), inbox, metrics.clone(), ticks);
     std::thread::spawn(move || {
         if let Ok(runtime) = tokio::runtime::Builder::new_current_thread().build() {
             runtime.block_on(worker.run());
@@ -130,12 +113,7 @@ async fn run(orders: u64, directory: &Path) -> Result<f64, Box<dyn std::error::E
         let revision = sales[number as usize].revision;
         source.0[number as usize].store(revision, Ordering::Release);
         let sale = SaleId(number);
-        feed.send(FeedItem::Changes {
-            sale,
-            changes,
-            room: Reservation::default(),
-        })
-        .await?;
+        feed.send(FeedItem::Changes { sale, changes, room: Reservation::default() }).await?;
         // Four batches are about what arrives in one tick at 40,000 orders per second.
         if round % 4 == 3 {
             ticker.send(1).await?;

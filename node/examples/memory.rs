@@ -69,13 +69,6 @@ fn settled_mb(local: &LocalCluster) -> f64 {
 }
 
 fn open_event(local: &LocalCluster, name: &str, plan: &[u8]) -> anyhow::Result<u64> {
-    let event = NewEvent {
-        name,
-        venue: "Memory",
-        test_mode: true,
-        hold_ttl_s: 1800,
-        plan,
-        dedupe: false,
-    };
+    let event = NewEvent { name, venue: "Memory", test_mode: true, hold_ttl_s: 1800, plan, dedupe: false };
     Ok(local.api().open_event(&event)?.event_id)
 }

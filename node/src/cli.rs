@@ -7,11 +7,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 #[derive(Parser, Debug)]
-#[command(
-    name = "onsale",
-    version,
-    about = "A ticketing backend for high-demand on-sales"
-)]
+#[command(name = "onsale", version, about = "A ticketing backend for high-demand on-sales")]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
@@ -106,16 +102,9 @@ impl Cli {
         }
     }
 
-    fn parse_with(
-        names: &onsale_ctl::EventNames,
-        arguments: &[OsString],
-    ) -> Result<Cli, clap::Error> {
+    fn parse_with(names: &onsale_ctl::EventNames, arguments: &[OsString]) -> Result<Cli, clap::Error> {
         let command = with_one_line_errors(Cli::command()).mut_subcommands(|command| {
-            if matches!(command.get_name(), "ctl" | "verify-queue") {
-                names.accept(command)
-            } else {
-                command
-            }
+            if matches!(command.get_name(), "ctl" | "verify-queue") { names.accept(command) } else { command }
         });
         Cli::from_arg_matches(&command.try_get_matches_from(arguments)?)
     }
@@ -137,18 +126,13 @@ const EXIT_USAGE: u8 = 2;
 
 /// Makes a missing subcommand an ordinary error instead of a help page.
 fn with_one_line_errors(command: clap::Command) -> clap::Command {
-    command
-        .arg_required_else_help(false)
-        .mut_subcommands(with_one_line_errors)
+    command.arg_required_else_help(false).mut_subcommands(with_one_line_errors)
 }
 
 /// Reduces a clap error to one line, without the usage text that follows it.
 fn usage_line(text: &str) -> String {
     let text = text.strip_prefix("error: ").unwrap_or(text);
-    let end = ["\nUsage:", "\nFor more information"]
-        .iter()
-        .filter_map(|marker| text.find(marker))
-        .min();
+    let end = ["\nUsage:", "\nFor more information"].iter().filter_map(|marker| text.find(marker)).min();
     let message = one_line(&text[..end.unwrap_or(text.len())]);
     format!("{message} (see --help)")
 }
@@ -183,9 +167,7 @@ impl Command {
             Command::SandboxPay(args) => onsale_tools::sandbox::run(args),
             Command::SandboxCaptcha(args) => onsale_tools::sandbox_captcha::run(args),
             Command::TryProvider(args) => onsale_server::commands::try_provider::run(args),
-            Command::FetchStatement(args) => {
-                onsale_server::commands::try_provider::fetch_statement(args)
-            }
+            Command::FetchStatement(args) => onsale_server::commands::try_provider::fetch_statement(args),
             Command::Completion { shell } => print_completion(shell),
         }
     }
@@ -215,10 +197,7 @@ mod tests {
     fn cause_is_not_printed_twice() {
         let cause = || std::io::Error::other("the mark is missing");
         let quoting = anyhow::Error::from(QuotesCause(cause())).context("node 1");
-        assert_eq!(
-            error_chain(&quoting),
-            "node 1: the log cannot be opened: the mark is missing"
-        );
+        assert_eq!(error_chain(&quoting), "node 1: the log cannot be opened: the mark is missing");
         let plain = Err::<(), _>(cause()).context("node 1").unwrap_err();
         assert_eq!(error_chain(&plain), "node 1: the mark is missing");
     }

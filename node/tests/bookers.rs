@@ -43,15 +43,11 @@ fn everybody_gets_a_seat_while_there_is_one() {
     let api = local.api();
     let partner = api.create_partner("Bookers").unwrap();
     let plan = venue::plan("Eight thousand", 8, 1000);
-    let event = api
-        .open_event(&new_event("Bookers", "Eight thousand", 1800, &plan))
-        .unwrap();
+    let event = api.open_event(&new_event("Bookers", "Eight thousand", 1800, &plan)).unwrap();
     let runtime = new_runtime();
     let sale = sell(local.partner_addresses(), &partner.key, event.event_id);
     runtime.block_on(async {
-        tokio::time::timeout(Duration::from_secs(120), sale)
-            .await
-            .expect("the event sells out in time");
+        tokio::time::timeout(Duration::from_secs(120), sale).await.expect("the event sells out in time");
     });
 }
 
@@ -64,12 +60,8 @@ async fn sell(nodes: Vec<String>, key: &str, event: u64) {
     assert_eq!(before.sold, 0);
     let (sold_out, is_sold_out) = watch::channel(false);
 
-    let watcher = tokio::spawn(free_seat_history(
-        seats_client(&net, &nodes[1], &key).await,
-        event,
-        before.revision,
-        sold_out,
-    ));
+    let watcher =
+        tokio::spawn(free_seat_history(seats_client(&net, &nodes[1], &key).await, event, before.revision, sold_out));
     let mut bookers = JoinSet::new();
     for number in 0..BOOKERS {
         let booker = Booker {
@@ -100,21 +92,11 @@ async fn sell(nodes: Vec<String>, key: &str, event: u64) {
 
     assert!(!refusals.is_empty(), "the last bookers are refused");
     for refusal in refusals {
-        assert_eq!(
-            refusal.reason,
-            RejectionReason::SoldOut as u16,
-            "{refusal:?}"
-        );
+        assert_eq!(refusal.reason, RejectionReason::SoldOut as u16, "{refusal:?}");
         assert!(refusal.revision > 0, "a refusal names its revision");
         // Look up the number of free seats after the last change at or before the refusal.
-        let free = free_after
-            .range(..=refusal.revision)
-            .next_back()
-            .map_or(SEATS, |(_, free)| *free);
-        assert!(
-            free < refusal.quantity,
-            "{free} seats were free: {refusal:?}"
-        );
+        let free = free_after.range(..=refusal.revision).next_back().map_or(SEATS, |(_, free)| *free);
+        assert!(free < refusal.quantity, "{free} seats were free: {refusal:?}");
     }
 }
 
@@ -163,16 +145,8 @@ impl Booker {
             sections: Vec::new(),
         };
         let place = hold_call(hold, 0, vec![line]);
-        if let Answer::Rejected {
-            revision,
-            why: rejection,
-        } = self.call(hold, place).await
-        {
-            outcome.refusals.push(Refusal {
-                quantity: quantity.into(),
-                revision,
-                reason: rejection.reason,
-            });
+        if let Answer::Rejected { revision, why: rejection } = self.call(hold, place).await {
+            outcome.refusals.push(Refusal { quantity: quantity.into(), revision, reason: rejection.reason });
             return false;
         }
         let confirm = confirm_call(hold, order, "bookers".to_owned());
@@ -186,10 +160,7 @@ impl Booker {
     }
 
     async fn call(&self, key: [u8; 16], call: Call) -> Answer {
-        self.client
-            .call(self.event, key, call, TIMEOUT)
-            .await
-            .unwrap()
+        self.client.call(self.event, key, call, TIMEOUT).await.unwrap()
     }
 }
 
@@ -205,10 +176,7 @@ struct Counts {
 }
 
 async fn seats_now(seats: &mut Seats, event: u64) -> Counts {
-    let request = GetSeatsRequest {
-        event_id: event,
-        linearizable: true,
-    };
+    let request = GetSeatsRequest { event_id: event, linearizable: true };
     let response = seats.get_seats(request).await.unwrap().into_inner();
     let ones = |bitmap: &[u8]| -> u64 { bitmap.iter().map(|b| u64::from(b.count_ones())).sum() };
     Counts {
@@ -225,10 +193,7 @@ async fn free_seat_history(
     from_revision: u64,
     sold_out: watch::Sender<bool>,
 ) -> BTreeMap<u64, u64> {
-    let request = WatchSeatsRequest {
-        event_id: event,
-        from_revision,
-    };
+    let request = WatchSeatsRequest { event_id: event, from_revision };
     let mut feed = seats.watch_seats(request).await.unwrap().into_inner();
     let (mut free, mut sold) = (SEATS, 0);
     let mut free_after = BTreeMap::new();

@@ -21,10 +21,7 @@ fn assert_generated(path: &str, text: &str) {
     if std::env::var("DOCS").is_ok_and(|mode| mode == "write") {
         std::fs::write(in_repository(path), text).unwrap();
     }
-    assert!(
-        page(path) == text,
-        "{path} is out of date. Run `DOCS=write cargo test --workspace manual::`."
-    );
+    assert!(page(path) == text, "{path} is out of date. Run `DOCS=write cargo test --workspace manual::`.");
 }
 
 #[test]

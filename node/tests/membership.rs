@@ -38,26 +38,16 @@ type Sold = Arc<Mutex<BTreeSet<(u16, u32)>>>;
 fn a_node_joins_and_another_leaves_while_the_sale_runs() {
     let mut local = three_nodes();
     // Do not query the node that leaves, because it stops receiving updates.
-    let staying = local.nodes()[1..]
-        .iter()
-        .map(|node| node.http_address.clone())
-        .collect();
+    let staying = local.nodes()[1..].iter().map(|node| node.http_address.clone()).collect();
     let api = Api::new(staying, local.operator_key());
     let partner = api.create_partner("Crowd").unwrap();
     let event = open_event(&api);
-    let crowd = Crowd::start(
-        Arc::new(Tcp),
-        local.partner_addresses(),
-        &partner.key,
-        event,
-    );
+    let crowd = Crowd::start(Arc::new(Tcp), local.partner_addresses(), &partner.key, event);
     crowd.await_sales("before anything happens");
 
     let index = local.join_one().expect("the fourth node joins");
     assert_eq!(local.nodes()[index].id, NEW);
-    wait("the new node is known", || {
-        state(&api, NEW).as_deref() == Some("learner")
-    });
+    wait("the new node is known", || state(&api, NEW).as_deref() == Some("learner"));
     crowd.await_sales("beside a learner");
     api.promote(NEW).expect("the node is promoted");
     wait("the new node votes", || is_voter(&api, NEW));
@@ -119,15 +109,10 @@ fn cluster_switches_to_tls_during_a_sale() {
     let plain = new_runtime().block_on(async {
         let channel = connect::connect(&(Arc::new(Tcp) as _), node).await?;
         let key = Bearer::new(&partner.key)?;
-        let seats = SeatsServiceClient::with_interceptor(channel, key)
-            .get_seats(GetSeatsRequest::default())
-            .await;
+        let seats = SeatsServiceClient::with_interceptor(channel, key).get_seats(GetSeatsRequest::default()).await;
         anyhow::Ok(seats.map(|_| ()).map_err(|status| status.code()))
     });
-    assert!(
-        !matches!(plain, Ok(Ok(()) | Err(Code::NotFound))),
-        "a call was accepted without TLS: {plain:?}"
-    );
+    assert!(!matches!(plain, Ok(Ok(()) | Err(Code::NotFound))), "a call was accepted without TLS: {plain:?}");
 }
 
 /// Checks that a client certificate replaces an API key, both for a partner and for an operator's call that involves
@@ -142,13 +127,8 @@ fn assert_certificate_login(local: &LocalCluster, dir: &Path, key: &str, event: 
     let net = onsale_tls::Client::new(Arc::new(Tcp), &ca_cert, Some((&certificate, &tls_key)));
     let net: Arc<dyn Net> = Arc::new(net.unwrap());
     let response = new_runtime().block_on(async {
-        let channel = connect::connect(&net, &local.nodes()[1].partner_address)
-            .await
-            .unwrap();
-        let request = GetSeatsRequest {
-            event_id: event,
-            linearizable: true,
-        };
+        let channel = connect::connect(&net, &local.nodes()[1].partner_address).await.unwrap();
+        let request = GetSeatsRequest { event_id: event, linearizable: true };
         SeatsServiceClient::new(channel).get_seats(request).await
     });
     response.expect("the certificate is accepted");
@@ -156,10 +136,7 @@ fn assert_certificate_login(local: &LocalCluster, dir: &Path, key: &str, event: 
     let url = format!("https://{}", local.nodes()[2].http_address);
     let ctl = |args: &[&str]| {
         let mut command = std::process::Command::new(ONSALE);
-        command
-            .args(["ctl", "--json", "--url", &url])
-            .arg("--ca-cert")
-            .arg(&ca_cert);
+        command.args(["ctl", "--json", "--url", &url]).arg("--ca-cert").arg(&ca_cert);
         let output = stdout_of(command.args(args)).unwrap();
         serde_json::from_str::<serde_json::Value>(&output).unwrap()
     };
@@ -275,10 +252,7 @@ fn sold_seats(net: &Arc<dyn Net>, node: &str, key: &str, event: u64) -> BTreeSet
     let key = Bearer::new(key).unwrap();
     let response = new_runtime().block_on(async {
         let channel = connect::connect(net, node).await.unwrap();
-        let request = GetSeatsRequest {
-            event_id: event,
-            linearizable: true,
-        };
+        let request = GetSeatsRequest { event_id: event, linearizable: true };
         SeatsServiceClient::with_interceptor(channel, key)
             .get_seats(request)
             .await
@@ -299,10 +273,7 @@ fn sold_seats(net: &Arc<dyn Net>, node: &str, key: &str, event: u64) -> BTreeSet
 fn wait(condition: &str, mut done: impl FnMut() -> bool) {
     let deadline = Instant::now() + STEP_TIMEOUT;
     while !done() {
-        assert!(
-            Instant::now() < deadline,
-            "not within {STEP_TIMEOUT:?}: {condition}"
-        );
+        assert!(Instant::now() < deadline, "not within {STEP_TIMEOUT:?}: {condition}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }

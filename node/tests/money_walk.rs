@@ -74,12 +74,8 @@ const STEPS: [(&str, usize, Step); 24] = [
     ("referral", 1, changes::referral),
     ("dispute", 1, changes::dispute),
     ("partial dispute", 2, changes::partial_dispute),
-    ("partial outside refund", 2, |walk| {
-        changes::outside_refund(walk, false)
-    }),
-    ("full outside refund", 2, |walk| {
-        changes::outside_refund(walk, true)
-    }),
+    ("partial outside refund", 2, |walk| changes::outside_refund(walk, false)),
+    ("full outside refund", 2, |walk| changes::outside_refund(walk, true)),
     ("debit", 1, |walk| purchases::debit(walk, true)),
     ("failed debit", 1, |walk| purchases::debit(walk, false)),
     ("rate limit", 1, purchases::rate_limited_refund),
@@ -132,9 +128,7 @@ impl<'a> Walk<'a> {
     fn new(site: &'a Site, seed: u64) -> Self {
         let terms = if seed & 1 == 0 { "" } else { TERMS_WITH_FEES };
         let (included, price_step) = (seed & 2 == 0, if seed & 4 == 0 { 1 } else { 5 });
-        let prices = format!(
-            "step = \"0.0{price_step}\"\ntax = {{ rate = 7, included = {included} }}{PRICES}"
-        );
+        let prices = format!("step = \"0.0{price_step}\"\ntax = {{ rate = 7, included = {included} }}{PRICES}");
         Walk {
             site,
             random: StdRng::seed_from_u64(seed),
@@ -176,9 +170,7 @@ impl<'a> Walk<'a> {
     fn remove_tickets(&mut self, from: &Order, places: &[u32]) {
         let is_same = |order: &&mut Order| (order.event, &order.id) == (from.event, &from.id);
         let left = &mut self.orders.iter_mut().find(is_same).unwrap().places;
-        left.as_mut()
-            .unwrap()
-            .retain(|place| !places.contains(place));
+        left.as_mut().unwrap().retain(|place| !places.contains(place));
     }
 }
 
@@ -190,16 +182,9 @@ impl Order {
 
 /// Returns the seeds and the length of the long walks.
 fn long_walks(default_count: u64) -> (Range<u64>, usize) {
-    let setting =
-        |name: &str, default: u64| std::env::var(name).map_or(default, |it| it.parse().unwrap());
-    let (first, count) = (
-        setting("ONSALE_SEED", 8),
-        setting("ONSALE_WALKS", default_count),
-    );
-    (
-        first..first + count,
-        setting("ONSALE_WALK_STEPS", 100) as usize,
-    )
+    let setting = |name: &str, default: u64| std::env::var(name).map_or(default, |it| it.parse().unwrap());
+    let (first, count) = (setting("ONSALE_SEED", 8), setting("ONSALE_WALKS", default_count));
+    (first..first + count, setting("ONSALE_WALK_STEPS", 100) as usize)
 }
 
 fn run(seeds: Range<u64>, steps: usize) {

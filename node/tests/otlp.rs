@@ -8,12 +8,8 @@ use onsale_cluster::production::SystemWallClock;
 use onsale_engine::trace::otlp::Collector;
 use onsale_engine::trace::{ForwardedSpan, Settings, Tracer, Value, context};
 use onsale_tools::local::process::Process;
-use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{
-    TraceService, TraceServiceServer,
-};
-use opentelemetry_proto::tonic::collector::trace::v1::{
-    ExportTraceServiceRequest, ExportTraceServiceResponse,
-};
+use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{TraceService, TraceServiceServer};
+use opentelemetry_proto::tonic::collector::trace::v1::{ExportTraceServiceRequest, ExportTraceServiceResponse};
 use opentelemetry_proto::tonic::common::v1::any_value::Value as Any;
 use opentelemetry_proto::tonic::trace::v1::Span;
 use opentelemetry_proto::tonic::trace::v1::span::SpanKind;
@@ -41,10 +37,7 @@ impl TraceService for Receiver {
     }
 }
 
-async fn start_collector() -> (
-    SocketAddr,
-    mpsc::UnboundedReceiver<ExportTraceServiceRequest>,
-) {
+async fn start_collector() -> (SocketAddr, mpsc::UnboundedReceiver<ExportTraceServiceRequest>) {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let (sender, requests) = mpsc::unbounded_channel();
@@ -56,10 +49,7 @@ async fn start_collector() -> (
 
 fn tracer(endpoint: &str) -> (Tracer, prometheus::Registry) {
     let registry = prometheus::Registry::new();
-    let settings = Settings {
-        ratio: 0.0,
-        calls_per_s: 100_000,
-    };
+    let settings = Settings { ratio: 0.0, calls_per_s: 100_000 };
     let wall = Arc::new(SystemWallClock);
     let tracer = Tracer::new(3, wall, 7, &settings, &registry).unwrap();
     let collector = Collector::start(endpoint, 3, tracer.metrics().clone()).unwrap();
@@ -88,12 +78,8 @@ fn trace_call(tracer: &Tracer) {
 /// Reads the counter of spans with this outcome. Exported spans have the label `told`.
 fn span_count(registry: &prometheus::Registry, outcome: &str) -> u64 {
     let families = registry.gather();
-    let family = families
-        .iter()
-        .find(|family| family.name() == "onsale_trace_spans_total")
-        .unwrap();
-    let has_outcome =
-        |metric: &&prometheus::proto::Metric| metric.get_label()[0].value() == outcome;
+    let family = families.iter().find(|family| family.name() == "onsale_trace_spans_total").unwrap();
+    let has_outcome = |metric: &&prometheus::proto::Metric| metric.get_label()[0].value() == outcome;
     let metric = family.get_metric().iter().find(has_outcome).unwrap();
     metric.get_counter().get_value() as u64
 }
@@ -107,9 +93,7 @@ async fn collector_receives_spans_unchanged() {
     let timeout = Duration::from_secs(20);
     let request = tokio::time::timeout(timeout, requests.recv()).await;
     let request = request.expect("no timeout").unwrap();
-    let [resource] = &request.resource_spans[..] else {
-        panic!("{request:?}")
-    };
+    let [resource] = &request.resource_spans[..] else { panic!("{request:?}") };
     let attributes = &resource.resource.as_ref().unwrap().attributes;
     let instance = attributes.iter().find(|a| a.key == "service.instance.id");
     let instance = instance.and_then(|a| a.value.clone()?.value);
@@ -120,10 +104,7 @@ async fn collector_receives_spans_unchanged() {
         *found.unwrap_or_else(|| panic!("{name} in {exported:?}"))
     };
     for span in &exported {
-        assert_eq!(
-            span.trace_id,
-            0x4bf92f3577b34da6a3ce929d0e0e4736_u128.to_be_bytes()
-        );
+        assert_eq!(span.trace_id, 0x4bf92f3577b34da6a3ce929d0e0e4736_u128.to_be_bytes());
         assert_eq!(span.trace_state, "shop=1");
         assert_eq!(span.span_id.len(), 8);
         assert!(span.start_time_unix_nano <= span.end_time_unix_nano);
@@ -134,10 +115,7 @@ async fn collector_receives_spans_unchanged() {
     assert_eq!(call.kind(), SpanKind::Server);
     let status = call.status.as_ref().unwrap();
     assert_eq!(status.code(), StatusCode::Error);
-    let code = call
-        .attributes
-        .iter()
-        .find(|a| a.key == "rpc.grpc.status_code");
+    let code = call.attributes.iter().find(|a| a.key == "rpc.grpc.status_code");
     let code = code.and_then(|a| a.value.clone()?.value);
     assert_eq!(code, Some(Any::IntValue(14)));
     let gateway = named("gateway");

@@ -35,10 +35,7 @@ fn two_blocks() -> String {
 }
 
 fn with_dedupe() -> Options {
-    Options {
-        dedupe: true,
-        ..Options::default()
-    }
+    Options { dedupe: true, ..Options::default() }
 }
 
 #[test]
@@ -50,8 +47,7 @@ fn blocks_with_the_same_numbering_are_deduplicated() {
     };
     assert_eq!((ids, seats), (21, 42));
 
-    let imported =
-        onsale_plan::read(text.as_bytes(), &with_dedupe()).expect("the UUIDs are unique");
+    let imported = onsale_plan::read(text.as_bytes(), &with_dedupe()).expect("the UUIDs are unique");
     assert_eq!(imported.report.seats, 45);
     assert_eq!(imported.report.renamed_seats, 42);
     assert_eq!(imported.report.aisles, 0);
@@ -97,10 +93,7 @@ fn hall_with_slanted_blocks_is_imported() {
 #[test]
 #[ignore = "external-data: needs ../shared/data/plans"]
 fn real_stadium_is_imported() {
-    let path = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../shared/data/plans/stadium.json"
-    );
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/data/plans/stadium.json");
     let bytes = std::fs::read(path).expect("the published plan");
     let imported = import_deduped(&bytes, 126, 546);
     let report = &imported.report;

@@ -21,20 +21,14 @@ const CATEGORIES: [&str; 7] = [
 
 fn rows() -> impl Strategy<Value = Vec<Row>> {
     let seat = (-30..60_i8, -20..20_i8, 0..CATEGORIES.len());
-    let row = (
-        0..9_000_i32,
-        0..9_000_i32,
-        prop::collection::vec(seat, 0..12),
-    );
+    let row = (0..9_000_i32, 0..9_000_i32, prop::collection::vec(seat, 0..12));
     prop::collection::vec(row, 0..6)
 }
 
 /// Writes a plan as JSON. Each zone has its rows, and optionally the capacity of a standing area.
 fn plan_text(zones: &[(Vec<Row>, Option<u32>)]) -> String {
-    let categories: Vec<String> = CATEGORIES
-        .iter()
-        .map(|name| format!("{{\"name\":\"{name}\",\"color\":\"#12ab9f\"}}"))
-        .collect();
+    let categories: Vec<String> =
+        CATEGORIES.iter().map(|name| format!("{{\"name\":\"{name}\",\"color\":\"#12ab9f\"}}")).collect();
     let mut text = format!(
         "{{\"name\":\"Plän \\\"1\\\"\",\"categories\":[{}],\"size\":{{\"width\":900.5,\"height\":9e2}},",
         categories.join(",")

@@ -79,18 +79,11 @@ impl Partner {
 
     /// Tries to hold the best `quantity` seats.
     async fn hold(&self, event: u64, key: Id, buyer: Id, pass: &str, quantity: u16) -> HoldResult {
-        let call = Call::PlaceHold {
-            pass: pass.to_owned(),
-            hold: key,
-            buyer,
-            ttl_s: 0,
-            lines: vec![Line::best(quantity)],
-        };
+        let call =
+            Call::PlaceHold { pass: pass.to_owned(), hold: key, buyer, ttl_s: 0, lines: vec![Line::best(quantity)] };
         match self.client.call(event, key, call, TIMEOUT).await {
             Ok(Answer::Done { .. }) => Ok(()),
-            Ok(Answer::Rejected { why, .. }) => {
-                Err(RejectionReason::try_from(i32::from(why.reason)).unwrap())
-            }
+            Ok(Answer::Rejected { why, .. }) => Err(RejectionReason::try_from(i32::from(why.reason)).unwrap()),
             Err(error) => panic!("no answer: {error}"),
         }
     }
@@ -105,12 +98,8 @@ fn waiting_room_survives_leader_failures() {
     let crowd_key = api.create_partner("Crowd").unwrap().key;
     let club_info = api.create_partner("Club").unwrap();
     let plan = venue::plan("Hall", 10, 500);
-    let event = api
-        .create_event(&new_event("Night", "Hall", 1800, &plan))
-        .unwrap()
-        .event_id;
-    api.enable_waiting_room(event, &room_settings())
-        .expect("the waiting room is enabled");
+    let event = api.create_event(&new_event("Night", "Hall", 1800, &plan)).unwrap().event_id;
+    api.enable_waiting_room(event, &room_settings()).expect("the waiting room is enabled");
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let flood_joins = runtime.block_on(async {
@@ -133,9 +122,7 @@ fn waiting_room_survives_leader_failures() {
         local.restart(leader).expect("the node restarts");
         let admitted = positions::first_admitted(event, &crowd).await;
         positions::assert_unchanged(event, &crowd, &before).await;
-        local
-            .wait_ready(leader, TIMEOUT)
-            .expect("the node is ready");
+        local.wait_ready(leader, TIMEOUT).expect("the node is ready");
 
         let (visitor, pass) = &admitted[0];
         keys.tick(tokio::time::Instant::now());
@@ -162,11 +149,7 @@ fn waiting_room_survives_leader_failures() {
 
 /// Configures two lanes. The club's members (class 1) get two of every three admissions.
 fn room_settings() -> EnableQueue {
-    let lane = |class, weight| QueueLane {
-        channel: None,
-        class,
-        weight,
-    };
+    let lane = |class, weight| QueueLane { channel: None, class, weight };
     EnableQueue {
         high_demand: false,
         lobby_at: time_in(Duration::ZERO),

@@ -42,12 +42,7 @@ const ROUNDS: usize = 3;
 
 /// The deprecated route and request fields that the release still promises: payment providers were given the route, and
 /// responses show the fields.
-const DEPRECATED_BUT_KEPT: [&str; 4] = [
-    "/payments/{provider}/news",
-    "at_the_desk",
-    "hold_life_max_s",
-    "pass_life_s",
-];
+const DEPRECATED_BUT_KEPT: [&str; 4] = ["/payments/{provider}/news", "at_the_desk", "hold_life_max_s", "pass_life_s"];
 
 /// Arguments select parts by name. The default is all of them.
 const PARTS: [(&str, fn()); 8] = [
@@ -64,18 +59,13 @@ const PARTS: [(&str, fn()); 8] = [
 fn main() {
     let selected = Vec::from_iter(std::env::args().skip(1));
     let mut committed = Command::new("git");
-    committed
-        .args(["ls-files", "--error-unmatch"])
-        .arg(RELEASE.path("backup.json"));
+    committed.args(["ls-files", "--error-unmatch"]).arg(RELEASE.path("backup.json"));
     assert!(
         !committed.output().expect("git starts").status.success(),
         "{RELEASE} is already recorded: set RELEASE to the new release"
     );
     let names = PARTS.map(|(name, _)| name);
-    assert!(
-        selected.iter().all(|name| names.contains(&name.as_str())),
-        "the parts are {names:?}"
-    );
+    assert!(selected.iter().all(|name| names.contains(&name.as_str())), "the parts are {names:?}");
     for (name, record) in PARTS {
         if selected.is_empty() || selected.iter().any(|it| it == name) {
             record();
@@ -85,14 +75,12 @@ fn main() {
 
 fn program() -> PathBuf {
     let path = std::env::var_os("ONSALE_RELEASED");
-    path.expect("ONSALE_RELEASED names the released program")
-        .into()
+    path.expect("ONSALE_RELEASED names the released program").into()
 }
 
 fn record_interfaces() {
     let local = support::nodes::start_program(&program(), 1, Config::default());
-    let document =
-        HttpClient::new(&local.nodes()[0].http_address).call("", "GET", "/v1/openapi.json", &[]);
+    let document = HttpClient::new(&local.nodes()[0].http_address).call("", "GET", "/v1/openapi.json", &[]);
     let mut document = document.json();
     remove_deprecated(&mut document);
     write("openapi.json", format!("{document:#}\n"));
@@ -170,8 +158,7 @@ fn record_outcomes() {
         };
         record(&program(), "outcome.jsonl");
         for (script, delay_s) in unfinished::TIMED_SCRIPTS {
-            let (_directory, later) =
-                unfinished::with_clock(&program(), unfinished::RECORDED_AT_S + delay_s);
+            let (_directory, later) = unfinished::with_clock(&program(), unfinished::RECORDED_AT_S + delay_s);
             record(&later, script);
         }
     }

@@ -17,25 +17,15 @@ struct Generated {
 
 #[test]
 fn encoding_matches_the_generated_message() {
-    let seat_map = SeatMap {
-        name: "The Bowl".into(),
-        ..SeatMap::default()
-    };
-    let generated = Generated {
-        etag: "7".into(),
-        seat_map: Some(seat_map.clone()),
-        next_page_token: "8".into(),
-    };
+    let seat_map = SeatMap { name: "The Bowl".into(), ..SeatMap::default() };
+    let generated = Generated { etag: "7".into(), seat_map: Some(seat_map.clone()), next_page_token: "8".into() };
     let handwritten = GetSeatMapResponse {
         etag: "7".into(),
         seat_map: Some(seat_map.encode_to_vec().into()),
         next_page_token: "8".into(),
     };
     assert_eq!(handwritten.encode_to_vec(), generated.encode_to_vec());
-    assert_eq!(
-        Generated::decode(&handwritten.encode_to_vec()[..]),
-        Ok(generated)
-    );
+    assert_eq!(Generated::decode(&handwritten.encode_to_vec()[..]), Ok(generated));
     let empty = GetSeatMapResponse::default();
     assert_eq!(empty.encode_to_vec(), Generated::default().encode_to_vec());
 }
@@ -45,15 +35,7 @@ fn fields_match_the_proto_file() {
     let text = include_str!("../onsale/channel/v1/catalogue.proto");
     let from = text.find("message GetSeatMapResponse").expect("is there");
     let message = &text[from..from + text[from..].find('}').expect("ends")];
-    let fields: Vec<&str> = message
-        .lines()
-        .map(str::trim)
-        .filter(|line| line.ends_with(';'))
-        .collect();
-    let expected = [
-        "string etag = 1;",
-        "SeatMap seat_map = 2;",
-        "string next_page_token = 3;",
-    ];
+    let fields: Vec<&str> = message.lines().map(str::trim).filter(|line| line.ends_with(';')).collect();
+    let expected = ["string etag = 1;", "SeatMap seat_map = 2;", "string next_page_token = 3;"];
     assert_eq!(fields, expected);
 }

@@ -3,19 +3,12 @@
 //! Each result is the mean over a sale that repeatedly sells out and reopens, so it covers both an empty and a nearly
 //! full venue. `place_hold` measures `PlaceHold` alone, including its idempotency check.
 
-#![allow(
-    missing_docs,
-    clippy::disallowed_macros,
-    clippy::disallowed_methods,
-    clippy::disallowed_types
-)]
+#![allow(missing_docs, clippy::disallowed_macros, clippy::disallowed_methods, clippy::disallowed_types)]
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use onsale_domain::Sale;
 use onsale_domain::change::Change;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use onsale_domain::outcome::Outcome;
 use onsale_domain::price::{Kind, Rule, RuleInputs, Scratch, Terms, Ticket};
@@ -36,14 +29,10 @@ fn venue(sections: usize) -> Venue {
         focal_x: 0,
         focal_y: -400,
         rows: (0..rows as i32)
-            .map(|row| RowPlan {
-                seats: (0..25).map(|number| seat(row, number)).collect(),
-            })
+            .map(|row| RowPlan { seats: (0..25).map(|number| seat(row, number)).collect() })
             .collect(),
     };
-    Venue {
-        sections: (0..sections).map(section).collect(),
-    }
+    Venue { sections: (0..sections).map(section).collect() }
 }
 
 struct Driver {
@@ -54,16 +43,9 @@ struct Driver {
 
 impl Driver {
     fn new(sections: usize) -> Driver {
-        let rules = SaleRules {
-            test_mode: true,
-            ..SaleRules::default()
-        };
+        let rules = SaleRules { test_mode: true, ..SaleRules::default() };
         let sale = Sale::new(&venue(sections), rules, 7, onsale_domain::sale::FIRST_LEVEL).unwrap();
-        let mut driver = Driver {
-            sale,
-            changes: Vec::with_capacity(1 << 16),
-            sequence: 0,
-        };
+        let mut driver = Driver { sale, changes: Vec::with_capacity(1 << 16), sequence: 0 };
         driver.apply(Command::OpenSale);
         driver
     }
@@ -74,20 +56,13 @@ impl Driver {
         let at_ms = 1_000_000 + self.sequence / 2_000;
         let random = self.sequence.wrapping_mul(0x9E37_79B9_7F4A_7C15);
         let key = IdempotencyKey(u128::from(at_ms) << 80 | u128::from(random));
-        let request = Request {
-            partner: PartnerId(1),
-            channel: ChannelId(1),
-            key,
-            hash: random,
-            command,
-        };
+        let request = Request { partner: PartnerId(1), channel: ChannelId(1), key, hash: random, command };
         self.changes.clear();
         self.sale.apply(at_ms, &request, &mut self.changes)
     }
 
     fn unique_id(&self) -> u128 {
-        u128::from(self.sequence) << 64
-            | u128::from(self.sequence.wrapping_mul(0xD6E8_FEB8_6659_FD93))
+        u128::from(self.sequence) << 64 | u128::from(self.sequence.wrapping_mul(0xD6E8_FEB8_6659_FD93))
     }
 
     fn place(&mut self, quantity: u16) -> Option<HoldId> {
@@ -117,20 +92,11 @@ impl Driver {
 
     fn confirm(&mut self, hold: HoldId) {
         let payment = PaymentReference::new(b"pay_0123456789abcdef").unwrap();
-        black_box(self.apply(Command::ConfirmHold {
-            hold,
-            order: OrderId(hold.0),
-            payment,
-        }));
+        black_box(self.apply(Command::ConfirmHold { hold, order: OrderId(hold.0), payment }));
     }
 
     /// Places `operations` holds, reopening the sale when it sells out. Returns the time taken, without the reopening.
-    fn sell_through(
-        &mut self,
-        operations: u64,
-        mut size: impl FnMut(u64) -> u16,
-        confirm: bool,
-    ) -> Duration {
+    fn sell_through(&mut self, operations: u64, mut size: impl FnMut(u64) -> u16, confirm: bool) -> Duration {
         let mut elapsed = Duration::ZERO;
         let mut done = 0;
         let mut open: Vec<HoldId> = Vec::new();
@@ -270,13 +236,7 @@ fn refusals(c: &mut Criterion) {
             let now_ms = driver.sale.now_ms();
             let key = IdempotencyKey(u128::from(now_ms + 1_000) << 80 | n);
             let command = Command::PlaceHold(place);
-            let request = Request {
-                partner: PartnerId(1),
-                channel: ChannelId(1),
-                key,
-                hash: 1,
-                command,
-            };
+            let request = Request { partner: PartnerId(1), channel: ChannelId(1), key, hash: 1, command };
             black_box(driver.sale.early_rejection(&request, now_ms))
         });
     });
@@ -288,15 +248,8 @@ fn prices(c: &mut Criterion) {
     let kinds = [
         Kind::Percent { off_ppm: 10_000 },
         Kind::Amount { off: 10 },
-        Kind::Cheapest {
-            group: 2,
-            take: 1,
-            off_ppm: 5_000,
-        },
-        Kind::Bundle {
-            of: vec![(0, 2), (1, 2)],
-            price: 17_000,
-        },
+        Kind::Cheapest { group: 2, take: 1, off_ppm: 5_000 },
+        Kind::Bundle { of: vec![(0, 2), (1, 2)], price: 17_000 },
         Kind::Set { price: 4_900 },
     ];
     let rules = kinds.iter().cycle().take(50).map(|kind| Rule {
@@ -313,19 +266,9 @@ fn prices(c: &mut Criterion) {
         gives_rest: false,
     });
     let terms = Terms::new(1, 100, rules.collect()).unwrap();
-    let context = RuleInputs {
-        now_ms: 1,
-        eligible_rules: u64::MAX,
-        stock: &[],
-        is_remainder: false,
-    };
+    let context = RuleInputs { now_ms: 1, eligible_rules: u64::MAX, stock: &[], is_remainder: false };
     // Two tickets of each of the two types, which completes the bundle.
-    let undiscounted = [0, 0, 1, 1].map(|kind| Ticket {
-        kind,
-        section: None,
-        price: 5_000,
-        rules: 0,
-    });
+    let undiscounted = [0, 0, 1, 1].map(|kind| Ticket { kind, section: None, price: 5_000, rules: 0 });
     let mut scratch = Scratch::default();
     c.bench_function("price/four_tickets_fifty_rules", |b| {
         b.iter(|| {

@@ -4,11 +4,7 @@
 //! Linux, times are CPU time, so other processes hardly affect them.
 
 // The purity lints are meant for the library. This example prints, and uses atomics and a clock.
-#![allow(
-    clippy::disallowed_macros,
-    clippy::disallowed_types,
-    clippy::disallowed_methods
-)]
+#![allow(clippy::disallowed_macros, clippy::disallowed_types, clippy::disallowed_methods)]
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -74,11 +70,7 @@ fn main() {
         Some(text) => text.parse().expect("the argument is a number of visitors"),
         None => 1_000_000,
     };
-    let public_lane = LaneRules {
-        channel: None,
-        class: None,
-        weight: 1,
-    };
+    let public_lane = LaneRules { channel: None, class: None, weight: 1 };
     let plan = Plan {
         lobby_at_ms: 0,
         open_at_ms: 1_000_000,
@@ -92,13 +84,8 @@ fn main() {
     let before = ALLOCATED.load(Ordering::Relaxed);
     let mut room = WaitingRoom::new(1, plan).expect("a valid plan");
     measure("joins", visitors, |visitor| {
-        let arrival = Arrival {
-            visitor: id(visitor),
-            partner: PartnerId(1),
-            channel: ChannelId(1),
-            class: 0,
-            party: 1,
-        };
+        let arrival =
+            Arrival { visitor: id(visitor), partner: PartnerId(1), channel: ChannelId(1), class: 0, party: 1 };
         room.join(&arrival, visitor / 1_000).unwrap();
     });
     let megabytes = |bytes: usize| bytes as f64 / 1e6;
@@ -120,9 +107,7 @@ fn main() {
     assert_eq!(sum, visitors * (visitors - 1) / 2);
     let mut released = 0;
     measure("admissions", visitors, |visitor| {
-        room.admit_up_to(visitor + 1, u32::MAX, 1_000_000 + visitor / 1_000, |_| {
-            released += 1
-        });
+        room.admit_up_to(visitor + 1, u32::MAX, 1_000_000 + visitor / 1_000, |_| released += 1);
     });
     assert_eq!(released, visitors);
     let proof = || assert_eq!(verify(&room.evidence(), &room.evidence_entries()), Ok(()));

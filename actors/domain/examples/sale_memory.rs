@@ -9,9 +9,7 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use onsale_domain::Sale;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::outcome::Outcome;
 use onsale_domain::rules::SaleRules;
@@ -38,35 +36,15 @@ unsafe impl GlobalAlloc for CountingAllocator {
 static ALLOCATOR: CountingAllocator = CountingAllocator;
 
 fn venue(rows: i32) -> Venue {
-    let seat = |x: i32, y: i32| SeatPlan {
-        x: x * 50,
-        y: y * 80,
-        ..SeatPlan::default()
-    };
-    let rows = (0..rows)
-        .map(|y| RowPlan {
-            seats: (0..25).map(|x| seat(x, y)).collect(),
-        })
-        .collect();
-    Venue {
-        sections: vec![SectionPlan::Seated {
-            focal_x: 600,
-            focal_y: -400,
-            rows,
-        }],
-    }
+    let seat = |x: i32, y: i32| SeatPlan { x: x * 50, y: y * 80, ..SeatPlan::default() };
+    let rows = (0..rows).map(|y| RowPlan { seats: (0..25).map(|x| seat(x, y)).collect() }).collect();
+    Venue { sections: vec![SectionPlan::Seated { focal_x: 600, focal_y: -400, rows }] }
 }
 
 fn apply(sale: &mut Sale, n: u64, command: Command<'_>) -> Outcome {
     // A key is a UUIDv7, whose top 48 bits are a timestamp.
     let key = IdempotencyKey(u128::from(1_000_000 + n / 1_000) << 80 | u128::from(n + 1));
-    let request = Request {
-        partner: PartnerId(1),
-        channel: ChannelId(1),
-        key,
-        hash: n,
-        command,
-    };
+    let request = Request { partner: PartnerId(1), channel: ChannelId(1), key, hash: n, command };
     sale.apply(1_000_000 + n / 1_000, &request, &mut Vec::new())
 }
 
@@ -75,45 +53,23 @@ fn main() {
     let small = venue(20);
     let venue_bytes = ALLOCATED.load(Ordering::Relaxed) - before;
     let sales: Vec<Sale> = (0..100)
-        .filter_map(|seed| {
-            Sale::new(
-                &small,
-                SaleRules::default(),
-                seed,
-                onsale_domain::sale::FIRST_LEVEL,
-            )
-            .ok()
-        })
+        .filter_map(|seed| Sale::new(&small, SaleRules::default(), seed, onsale_domain::sale::FIRST_LEVEL).ok())
         .collect();
     let used = ALLOCATED.load(Ordering::Relaxed) - before - venue_bytes;
     println!("idle sale of 500 seats: {} bytes", used / sales.len());
     drop(sales);
 
     let before = ALLOCATED.load(Ordering::Relaxed);
-    let Ok(mut sale) = Sale::new(
-        &venue(4_000),
-        SaleRules::default(),
-        1,
-        onsale_domain::sale::FIRST_LEVEL,
-    ) else {
+    let Ok(mut sale) = Sale::new(&venue(4_000), SaleRules::default(), 1, onsale_domain::sale::FIRST_LEVEL) else {
         return;
     };
-    println!(
-        "new sale of 100,000 seats: {} KB",
-        (ALLOCATED.load(Ordering::Relaxed) - before) / 1_000
-    );
+    println!("new sale of 100,000 seats: {} KB", (ALLOCATED.load(Ordering::Relaxed) - before) / 1_000);
     apply(&mut sale, 0, Command::OpenSale);
     let mut n = 1_u64;
     loop {
         let quantity = 1 + (n % 4) as u16;
         let category = CategoryChoice::Any;
-        let lines = [HoldLine::BestAvailable {
-            quantity,
-            category,
-            section_count: 0,
-            accessible: false,
-            split: true,
-        }];
+        let lines = [HoldLine::BestAvailable { quantity, category, section_count: 0, accessible: false, split: true }];
         let hold = HoldId(u128::from(n) << 64 | 7);
         let place = PlaceHold {
             token: None,
@@ -128,17 +84,10 @@ fn main() {
         if let Outcome::Rejected(_) = apply(&mut sale, n, Command::PlaceHold(place)) {
             break;
         }
-        let confirm = Command::ConfirmHold {
-            hold,
-            order: OrderId(hold.0),
-            payment: PaymentReference::new(b"pay").unwrap(),
-        };
+        let confirm =
+            Command::ConfirmHold { hold, order: OrderId(hold.0), payment: PaymentReference::new(b"pay").unwrap() };
         apply(&mut sale, n + 1, confirm);
         n += 2;
     }
-    println!(
-        "the same sold out: {} KB, {:?}",
-        (ALLOCATED.load(Ordering::Relaxed) - before) / 1_000,
-        sale.counts()
-    );
+    println!("the same sold out: {} KB, {:?}", (ALLOCATED.load(Ordering::Relaxed) - before) / 1_000, sale.counts());
 }

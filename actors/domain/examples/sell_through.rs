@@ -10,18 +10,12 @@
 //! Best-available seating is measured at log levels (rule versions) 1 and 2. Level 2 seats the pieces of a split party
 //! near each other.
 
-#![allow(
-    clippy::disallowed_macros,
-    clippy::disallowed_methods,
-    clippy::disallowed_types
-)]
+#![allow(clippy::disallowed_macros, clippy::disallowed_methods, clippy::disallowed_types)]
 
 use std::time::Instant;
 
 use onsale_domain::change::Change;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use onsale_domain::outcome::{Outcome, SeatRun};
 use onsale_domain::rules::SaleRules;
@@ -150,12 +144,7 @@ impl SeatMap {
     fn new(venue: &Venue) -> SeatMap {
         let (mut stretches, mut distance) = (Vec::new(), Vec::new());
         for section in &venue.sections {
-            let SectionPlan::Seated {
-                focal_x,
-                focal_y,
-                rows,
-            } = section
-            else {
+            let SectionPlan::Seated { focal_x, focal_y, rows } = section else {
                 continue;
             };
             for row in rows {
@@ -171,11 +160,7 @@ impl SeatMap {
                 }
             }
         }
-        SeatMap {
-            taken: vec![false; distance.len()],
-            stretches,
-            distance,
-        }
+        SeatMap { taken: vec![false; distance.len()], stretches, distance }
     }
 
     /// Returns the length of each run of adjacent available seats.
@@ -270,8 +255,7 @@ fn spread(venue: &Venue, runs: &[SeatRun]) -> u64 {
         };
         let seats = rows.iter().flat_map(|row| {
             let last = row.seats.len() - 1;
-            let ends =
-                move |(at, seat): (usize, &SeatPlan)| (*seat, seat.aisle_after || at == last);
+            let ends = move |(at, seat): (usize, &SeatPlan)| (*seat, seat.aisle_after || at == last);
             row.seats.iter().enumerate().map(ends)
         });
         // `ends` marks the last seat before an aisle or a row's end. `continues` is set if the previous seat was not
@@ -289,9 +273,7 @@ fn spread(venue: &Venue, runs: &[SeatRun]) -> u64 {
     pieces.sort_by_key(|piece| std::cmp::Reverse(piece.len()));
     let centres = pieces.iter().map(|piece| {
         let count = piece.len() as i64;
-        let sum = piece
-            .iter()
-            .fold((0, 0), |sum, (x, y)| (sum.0 + x, sum.1 + y));
+        let sum = piece.iter().fold((0, 0), |sum, (x, y)| (sum.0 + x, sum.1 + y));
         (sum.0 / count, sum.1 / count)
     });
     let centres: Vec<(i64, i64)> = centres.collect();
@@ -420,14 +402,7 @@ fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
             continue;
         };
         let payment = PaymentReference::new(b"paid").unwrap();
-        apply(
-            &mut sale,
-            Command::ConfirmHold {
-                hold,
-                order: OrderId(hold.0),
-                payment,
-            },
-        );
+        apply(&mut sale, Command::ConfirmHold { hold, order: OrderId(hold.0), payment });
         elapsed_ns += started.elapsed().as_nanos();
         report.spread += spread(venue, done.seats.as_slice());
         // Mirror the sale in the seat map, and measure the party's pieces. An aisle or a new row starts a new piece.
@@ -451,9 +426,7 @@ fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
     // Cross-check the count against the sale's own bitmaps of sold seats.
     let sold: u32 = (0..SECTIONS as u16)
         .map(|section| match sale.planes(section) {
-            Some(SectionPlanes::Seated { sold, .. }) => {
-                sold.iter().map(|word| word.count_ones()).sum()
-            }
+            Some(SectionPlanes::Seated { sold, .. }) => sold.iter().map(|word| word.count_ones()).sum(),
             _ => 0,
         })
         .sum();
@@ -462,10 +435,7 @@ fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
 }
 
 fn main() {
-    let seeds: u64 = std::env::args()
-        .nth(1)
-        .and_then(|seeds| seeds.parse().ok())
-        .unwrap_or(3);
+    let seeds: u64 = std::env::args().nth(1).and_then(|seeds| seeds.parse().ok()).unwrap_or(3);
     let venue = arena();
     for seed in 1..=seeds {
         println!("seed {seed}, {} seats", SECTIONS * ROWS * SEATS);

@@ -84,15 +84,9 @@ impl Sale {
     /// Returns how many more of each add-on the orders allow. `held` has the section of each add-on that is on hold.
     fn spare_add_ons(&self, orders: &[OrderId], held: &[u16]) -> Vec<(u16, u32)> {
         let mut tickets = self.tickets_of_all(orders);
-        let balances = |tickets: &[Ticket]| {
-            self.seating
-                .add_on_balances(&[&sections(tickets)[..], held].concat())
-        };
+        let balances = |tickets: &[Ticket]| self.seating.add_on_balances(&[&sections(tickets)[..], held].concat());
         let of_all = balances(&tickets);
-        tickets.retain(|ticket| {
-            self.ticket_record(ticket.number)
-                .is_none_or(|it| !it.is_given && it.offer.is_none())
-        });
+        tickets.retain(|ticket| self.ticket_record(ticket.number).is_none_or(|it| !it.is_given && it.offer.is_none()));
         let both = of_all.into_iter().zip(balances(&tickets));
         both.map(|((section, all), (_, own))| (section, u32::try_from(all.min(own)).unwrap_or(0)))
             .filter(|(_, spare)| *spare > 0)
@@ -106,9 +100,7 @@ impl Sale {
         };
         let others = party.holds.iter().filter(|it| **it != hold);
         let others = others.filter_map(|it| self.seating.hold(*it));
-        let held = others
-            .flat_map(|it| self.places_of(&it.seats))
-            .map(|it| it.section);
+        let held = others.flat_map(|it| self.places_of(&it.seats)).map(|it| it.section);
         let held = Vec::from_iter(held.filter(|it| self.seating.is_add_on(*it)));
         self.spare_add_ons(&party.orders, &held)
     }
@@ -133,9 +125,7 @@ impl Sale {
         }
         let size = |it: &Party| it.orders.len().saturating_add(it.holds.len());
         if self.party_of(order).map_or(0, size) >= PARTY_MAX {
-            return Err(Rejection::TooMuchToKeep {
-                max: PARTY_MAX as u32,
-            });
+            return Err(Rejection::TooMuchToKeep { max: PARTY_MAX as u32 });
         }
         // If `place` fails, `settle_add_ons` removes the link before the command ends.
         self.changing = true;
@@ -155,11 +145,7 @@ impl Sale {
     }
 
     /// Checks places that an order keeps or gets in an exchange. The add-ons of a party are checked as a whole instead.
-    pub(crate) fn check_places_of_order(
-        &self,
-        order: OrderId,
-        places: &SeatRuns,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_places_of_order(&self, order: OrderId, places: &SeatRuns) -> Result<(), Rejection> {
         if self.is_linked_order(order) {
             self.seating.check_whole(places)
         } else {
@@ -168,11 +154,7 @@ impl Sale {
     }
 
     /// Checks that a party's add-ons still have tickets if the `new` places replace the `old` tickets.
-    pub(crate) fn check_party_after(
-        &self,
-        old: &Removal,
-        new: Option<&SeatRuns>,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_party_after(&self, old: &Removal, new: Option<&SeatRuns>) -> Result<(), Rejection> {
         let Some(party) = self.party_of(old.order.id) else {
             return Ok(());
         };
@@ -186,17 +168,11 @@ impl Sale {
         }
         let balances = self.seating.add_on_balances(&all);
         let lacking = balances.into_iter().find(|(_, balance)| *balance < 0);
-        lacking.map_or(Ok(()), |(section, _)| {
-            Err(Rejection::AdditionAlone { section })
-        })
+        lacking.map_or(Ok(()), |(section, _)| Err(Rejection::AdditionAlone { section }))
     }
 
     /// Works like `check_party_after` for an exchange into a hold, which may not rely on another party's tickets.
-    pub(crate) fn check_party_with_hold(
-        &self,
-        old: &Removal,
-        hold: &Hold,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_party_with_hold(&self, old: &Removal, hold: &Hold) -> Result<(), Rejection> {
         if self.party_of_hold(hold.id) != self.party_of(old.order.id) {
             self.seating.check_valid_combination(&hold.seats)?;
         }
@@ -221,19 +197,12 @@ impl Sale {
         }
         let links = self.extensions.add_ons.iter();
         for key in Vec::from_iter(links.flat_map(|it| it.unsettled.iter().copied())) {
-            let mut party = self
-                .add_on_links()
-                .parties
-                .get(&key)
-                .cloned()
-                .unwrap_or_default();
+            let mut party = self.add_on_links().parties.get(&key).cloned().unwrap_or_default();
             // A cancellation refunds every order anyway. After a refusal, the next command tries again.
             let is_cancelled = self.after_sale_header().status == EventStatus::Cancelled;
             if is_cancelled || self.end_orphans(&party, changes).is_ok() {
                 party.orders.retain(|order| self.is_paid(*order));
-                party
-                    .holds
-                    .retain(|hold| self.seating.hold(*hold).is_some());
+                party.holds.retain(|hold| self.seating.hold(*hold).is_some());
                 self.add_on_links().settle(key, party);
             }
         }
@@ -249,14 +218,10 @@ impl Sale {
                 }
                 links.unlink_hold(hold);
             }
-            Fact::HoldReleased { hold, .. } | Fact::HoldExpired { hold, .. }
-                if self.is_linked_hold(hold) =>
-            {
+            Fact::HoldReleased { hold, .. } | Fact::HoldExpired { hold, .. } if self.is_linked_hold(hold) => {
                 self.add_on_links().unlink_hold(hold);
             }
-            Fact::OrderShrunk { order, .. } | Fact::OrderCancelled { order }
-                if self.is_linked_order(order) =>
-            {
+            Fact::OrderShrunk { order, .. } | Fact::OrderCancelled { order } if self.is_linked_order(order) => {
                 let links = self.add_on_links();
                 links.unsettled.extend(links.orders.get(&order));
             }
@@ -271,11 +236,7 @@ impl Sale {
 
     /// Works like `orphans` for all parties, as if the `lost` tickets were gone.
     pub(crate) fn orphans_without(&self, lost: &BTreeSet<TicketNumber>) -> Vec<(bool, Ticket)> {
-        let parties = self
-            .extensions
-            .add_ons
-            .iter()
-            .flat_map(|it| it.parties.values());
+        let parties = self.extensions.add_ons.iter().flat_map(|it| it.parties.values());
         Vec::from_iter(parties.flat_map(|party| {
             let mut tickets = self.tickets_of_all(&party.orders);
             tickets.retain(|it| !lost.contains(&it.number));
@@ -284,17 +245,12 @@ impl Sale {
     }
 
     fn orphans_among(&self, tickets: &[Ticket]) -> Vec<(bool, Ticket)> {
-        let is_used = |it: &Ticket| {
-            self.ticket_record(it.number)
-                .is_some_and(TicketRecord::has_entered)
-        };
+        let is_used = |it: &Ticket| self.ticket_record(it.number).is_some_and(TicketRecord::has_entered);
         let mut candidates = Vec::from_iter(tickets.iter().rev().map(|it| (is_used(it), *it)));
         candidates.sort_by_key(|(is_used, _)| *is_used);
         let mut orphans = Vec::new();
         for (section, balance) in self.seating.add_on_balances(&sections(tickets)) {
-            let all = candidates
-                .iter()
-                .filter(|(_, it)| it.place.section == section);
+            let all = candidates.iter().filter(|(_, it)| it.place.section == section);
             orphans.extend(all.take(balance.min(0).unsigned_abs() as usize).copied());
         }
         orphans
@@ -303,12 +259,8 @@ impl Sale {
     /// Refunds the unused orphans, and voids the used ones.
     fn end_orphans(&mut self, party: &Party, changes: &mut Vec<Change>) -> Result<(), Rejection> {
         let orphans = self.orphans(party);
-        for (is_used, order) in
-            BTreeSet::from_iter(orphans.iter().map(|(is_used, it)| (*is_used, it.order)))
-        {
-            let own = orphans
-                .iter()
-                .filter(|it| (it.0, it.1.order) == (is_used, order));
+        for (is_used, order) in BTreeSet::from_iter(orphans.iter().map(|(is_used, it)| (*is_used, it.order))) {
+            let own = orphans.iter().filter(|it| (it.0, it.1.order) == (is_used, order));
             let places = Vec::from_iter(own.map(|(_, it)| it.number.place));
             self.check_unpinned_order(order)?;
             self.check_credited(order)?;
@@ -352,36 +304,20 @@ impl Sale {
     }
 
     pub(crate) fn check_add_ons(&self, claim: &mut InvariantReporter<'_>) {
-        if self.inventory().additions.is_empty()
-            || self.after_sale_header().status == EventStatus::Cancelled
-        {
+        if self.inventory().additions.is_empty() || self.after_sale_header().status == EventStatus::Cancelled {
             return;
         }
-        let holds = self
-            .seating
-            .holds()
-            .filter(|it| !self.is_linked_hold(it.id));
+        let holds = self.seating.holds().filter(|it| !self.is_linked_hold(it.id));
         let orders = self.orders.records().map(|(id, _)| id);
         let orders = orders.filter(|id| self.is_paid(*id) && !self.is_linked_order(*id));
         let sold = orders.filter_map(|id| self.order(id)).map(|it| it.seats);
         let mut alone = holds.map(|it| it.seats.clone()).chain(sold);
         let broken = alone.find(|it| self.seating.check_valid_combination(it).is_err());
-        claim(
-            "every add-on has a ticket",
-            broken.is_none(),
-            format!("{broken:?}"),
-        );
+        claim("every add-on has a ticket", broken.is_none(), format!("{broken:?}"));
         if let Some(links) = &self.extensions.add_ons {
-            let mut settled = links
-                .parties
-                .iter()
-                .filter(|(key, _)| !links.unsettled.contains(key));
+            let mut settled = links.parties.iter().filter(|(key, _)| !links.unsettled.contains(key));
             let broken = settled.find(|(_, party)| !self.orphans(party).is_empty());
-            claim(
-                "every add-on of a party has a ticket",
-                broken.is_none(),
-                format!("{broken:?}"),
-            );
+            claim("every add-on of a party has a ticket", broken.is_none(), format!("{broken:?}"));
         }
     }
 }

@@ -22,14 +22,10 @@ pub use crate::orders::Deal;
 pub(crate) use debts::DEBTS_MAX;
 pub use debts::{Creditor, Debt, VoucherLabel};
 pub use groups::{Group, GroupMembership, GroupStage};
-pub use invoice::{
-    Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, InvoiceLine, InvoicedOrder, TaxSubtotal,
-};
+pub use invoice::{Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, InvoiceLine, InvoicedOrder, TaxSubtotal};
 pub use lineage::Lineage;
 pub use money::{OCCUPIED, OrderMoney, Premium, Reversal, ReversalReason};
-pub use outbox::{
-    Anomaly, CodeChange, FlaggedOrder, OutboxCursor, OutboxEntry, OutboxTopic, SlowPaymentStage,
-};
+pub use outbox::{Anomaly, CodeChange, FlaggedOrder, OutboxCursor, OutboxEntry, OutboxTopic, SlowPaymentStage};
 pub use rebooking::{RebookDecision, Rebooking, TradeIn};
 pub use record::{AfterSaleRecord, Fund, FundSource, Lease, LeaseStage};
 pub(crate) use state::AfterSaleImage;
@@ -201,16 +197,10 @@ impl AfterSale {
     /// Appends an entry to the outbox, if the event has a destination that may want it.
     pub(crate) fn notify(&mut self, level: u32, at_ms: u64, subject: u32, topic: OutboxTopic) {
         // These topics are for integrations such as webhooks, so the default email to buyers never needs them.
-        let is_for_systems = matches!(
-            topic,
-            OutboxTopic::Placed | OutboxTopic::PaymentChanged | OutboxTopic::Posting
-        );
-        if self.header.has_chosen_destinations()
-            || !is_for_systems && self.header.uses_default_email()
-        {
+        let is_for_systems = matches!(topic, OutboxTopic::Placed | OutboxTopic::PaymentChanged | OutboxTopic::Posting);
+        if self.header.has_chosen_destinations() || !is_for_systems && self.header.uses_default_email() {
             if topic.is_level_2_invoicing() {
-                self.level_2_invoicing
-                    .insert((subject, self.outbox.len() as u32));
+                self.level_2_invoicing.insert((subject, self.outbox.len() as u32));
             }
             let entry = OutboxEntry::new(level, at_ms, subject, topic);
             self.outbox.push(entry);
@@ -220,8 +210,7 @@ impl AfterSale {
     /// Increments a buyer's unfinished payments and returns the count, or 0 if the table is full.
     pub(crate) fn count_payment_try(&mut self, key: u128) -> u32 {
         if self.payment_tries.len() < ROWS_MAX || self.payment_tries.contains(key) {
-            self.payment_tries
-                .update(key, |count| *count = count.saturating_add(1));
+            self.payment_tries.update(key, |count| *count = count.saturating_add(1));
         }
         self.payment_tries.get(key).copied().unwrap_or(0)
     }

@@ -37,11 +37,7 @@ pub struct AuditLog {
 
 impl AuditLog {
     pub fn new(records: Vec<Record>) -> AuditLog {
-        AuditLog {
-            records: records.into_iter().collect(),
-            test_run: None,
-            ledger: Ledger::default(),
-        }
+        AuditLog { records: records.into_iter().collect(), test_run: None, ledger: Ledger::default() }
     }
 
     pub fn records_len(&self) -> usize {

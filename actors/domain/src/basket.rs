@@ -85,10 +85,7 @@ impl Basket {
     }
 
     pub fn total(&self) -> Money {
-        Money {
-            currency: self.currency,
-            amount: sum(self.parts.iter().map(|part| part.total)),
-        }
+        Money { currency: self.currency, amount: sum(self.parts.iter().map(|part| part.total)) }
     }
 
     pub(crate) fn part(&self, event: SaleId) -> Result<BasketPart, Rejection> {
@@ -99,9 +96,7 @@ impl Basket {
     /// Returns the deal of its payment.
     pub(crate) fn deal(&self) -> Deal {
         let parts = self.parts.iter().map(|part| (part.event, part.total));
-        Deal::AcrossEvents {
-            parts: parts.collect(),
-        }
+        Deal::AcrossEvents { parts: parts.collect() }
     }
 }
 
@@ -132,11 +127,7 @@ impl Sale {
     }
 
     /// Brings back the records of the orders, payments and holds that a reinstatement has brought back.
-    pub fn reinstate_baskets(
-        &mut self,
-        recorded: &Baskets,
-        is_reinstated: impl Fn(OrderId) -> bool,
-    ) {
+    pub fn reinstate_baskets(&mut self, recorded: &Baskets, is_reinstated: impl Fn(OrderId) -> bool) {
         for (&order, record) in &recorded.records {
             let hold = record.own.hold;
             let starts_waiting = is_reinstated(order)
@@ -191,11 +182,7 @@ impl Sale {
             }
         }
         self.remove_basket(basket.order);
-        let record = Record {
-            basket: Arc::clone(basket),
-            own,
-            shares_email,
-        };
+        let record = Record { basket: Arc::clone(basket), own, shares_email };
         self.baskets_mut().records.insert(basket.order, record);
     }
 
@@ -209,30 +196,19 @@ impl Sale {
     }
 
     /// Checks that this event would sell its part at the price that the buyer was shown.
-    pub(crate) fn check_basket_part(
-        &self,
-        basket: &Basket,
-        own: BasketPart,
-    ) -> Result<CheckedHold, Rejection> {
+    pub(crate) fn check_basket_part(&self, basket: &Basket, own: BasketPart) -> Result<CheckedHold, Rejection> {
         let held = self.check_basket_hold(basket, own)?;
         self.check_checkout(held.hold())?;
         Ok(held)
     }
 
     /// Works like `check_basket_part`, but also after admission has ended.
-    fn check_basket_hold(
-        &self,
-        basket: &Basket,
-        own: BasketPart,
-    ) -> Result<CheckedHold, Rejection> {
+    fn check_basket_hold(&self, basket: &Basket, own: BasketPart) -> Result<CheckedHold, Rejection> {
         let held = self.seating.check_hold(own.hold, basket.partner)?;
         if self.awaited_basket(own.hold) != Some(basket.order) {
             self.check_unpinned_checkout(own.hold, basket.order, basket.partner)?;
         }
-        if self
-            .coordinated_basket(basket.order)
-            .is_none_or(|it| **it != *basket)
-        {
+        if self.coordinated_basket(basket.order).is_none_or(|it| **it != *basket) {
             self.orders.check_no_open_payment(own.hold)?;
             let _free = self.orders.check_new(basket.order)?;
         }
@@ -246,10 +222,7 @@ impl Sale {
             return Err(Rejection::OnlyInTestMode);
         }
         // A group that fails would cancel only this event's part.
-        if self
-            .price_of_hold(own.hold)
-            .is_some_and(|it| self.needs_group(&it.price))
-        {
+        if self.price_of_hold(own.hold).is_some_and(|it| self.needs_group(&it.price)) {
             return Err(Rejection::GroupOpen);
         }
         self.basket_credit(basket, own)?;

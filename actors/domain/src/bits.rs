@@ -17,7 +17,5 @@ pub(crate) fn set_bits(words: &[u64]) -> impl Iterator<Item = u32> {
 
 /// Returns a mask of the lowest `count` bits. All bits are set if `count` is 64 or more.
 pub(crate) fn low_bits(count: u32) -> u64 {
-    u64::MAX
-        .checked_shr(64_u32.saturating_sub(count))
-        .unwrap_or(0)
+    u64::MAX.checked_shr(64_u32.saturating_sub(count)).unwrap_or(0)
 }

@@ -49,10 +49,7 @@ stored!(CheckoutLimits: awaited_per_buyer awaited_percent post_cutoff_days);
 
 impl From<&Tags> for Inbox {
     fn from(tags: &Tags) -> Inbox {
-        Inbox {
-            mailbox: tags.mailbox,
-            mail: tags.mail,
-        }
+        Inbox { mailbox: tags.mailbox, mail: tags.mail }
     }
 }
 
@@ -65,12 +62,7 @@ impl CheckoutLimits {
 impl Sale {
     /// Returns whether a rule of the current price list is limited per buyer.
     pub fn has_discounts_per_buyer(&self) -> bool {
-        self.price_list().is_some_and(|(_, it)| {
-            it.list
-                .limits
-                .iter()
-                .any(|rule| rule.uses_per_buyer.is_some())
-        })
+        self.price_list().is_some_and(|(_, it)| it.list.limits.iter().any(|rule| rule.uses_per_buyer.is_some()))
     }
 
     /// Checks a checkout against its buyer's other orders. Returns the unpaid ones that must end to make room.
@@ -82,9 +74,7 @@ impl Sale {
         check: BuyerCheck,
         is_transfer: bool,
     ) -> Result<Vec<(OrderId, Option<HoldId>)>, Rejection> {
-        let held = hold
-            .map(|id| self.seating.check_hold(id, partner))
-            .transpose()?;
+        let held = hold.map(|id| self.seating.check_hold(id, partner)).transpose()?;
         let new = Claim {
             is_awaited: is_transfer,
             ..match &held {
@@ -106,13 +96,9 @@ impl Sale {
         }
         let (mut displaced, mut needs_consent) = (Vec::new(), false);
         while let Err(limit) = self.check_claim(&new, &others) {
-            let in_the_way = others
-                .iter()
-                .rposition(|it| it.standing >= Standing::Unpaid && it.adds_to(limit, &new));
+            let in_the_way = others.iter().rposition(|it| it.standing >= Standing::Unpaid && it.adds_to(limit, &new));
             let other = in_the_way.map(|at| others.remove(at));
-            let is_expired = other
-                .as_ref()
-                .is_some_and(|it| it.standing == Standing::Expired);
+            let is_expired = other.as_ref().is_some_and(|it| it.standing == Standing::Expired);
             if check == BuyerCheck::Unverified && !is_expired {
                 return Err(Rejection::AddressUnverified);
             }
@@ -136,26 +122,19 @@ impl Sale {
     ) -> Result<(), Rejection> {
         let moved = match hold.and_then(|id| self.seating.hold(id)) {
             Some(hold) => vec![self.hold_claim(order, hold)],
-            None => Vec::from_iter(
-                self.exchange_family(order)
-                    .into_iter()
-                    .filter_map(|it| self.order_claim(it)),
-            ),
+            None => Vec::from_iter(self.exchange_family(order).into_iter().filter_map(|it| self.order_claim(it))),
         };
         let Some(first) = moved.first() else {
             return Ok(());
         };
         let mut others = self.claims_beside(first, partner, Inbox::from(&contact.tags));
-        others.retain(|it| {
-            it.standing != Standing::Readdressed && moved.iter().all(|own| own.order != it.order)
-        });
+        others.retain(|it| it.standing != Standing::Readdressed && moved.iter().all(|own| own.order != it.order));
         // An order that exceeds a limit on its own, because staff sold it or lowered the limit, can still be corrected.
         if others.is_empty() {
             return Ok(());
         }
         for claim in moved {
-            self.check_claim(&claim, &others)
-                .map_err(|_| Rejection::AddressUnverified)?;
+            self.check_claim(&claim, &others).map_err(|_| Rejection::AddressUnverified)?;
             others.push(claim);
         }
         Ok(())
@@ -171,9 +150,8 @@ impl Sale {
 
     fn check_claim(&self, new: &Claim<'_>, others: &[Claim<'_>]) -> Result<(), Rejection> {
         let tickets = |only_awaited: bool| {
-            let counted = others.iter().filter(|it| {
-                (it.is_awaited || !only_awaited) && !self.seating.is_corporate(it.channel)
-            });
+            let counted =
+                others.iter().filter(|it| (it.is_awaited || !only_awaited) && !self.seating.is_corporate(it.channel));
             counted.map(|it| it.tickets).fold(0, u32::saturating_add)
         };
         if !self.seating.is_corporate(new.channel) {
@@ -187,9 +165,7 @@ impl Sale {
                 return Err(Rejection::TransferLimit { max });
             }
         }
-        new.used_up(others)
-            .next()
-            .map_or(Ok(()), |_| Err(Rejection::DiscountUsed))
+        new.used_up(others).next().map_or(Ok(()), |_| Err(Rejection::DiscountUsed))
     }
 
     /// Ends an unpaid order. Money that still arrives for it is refunded.

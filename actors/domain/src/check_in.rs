@@ -138,13 +138,11 @@ impl Reason {
 impl EntryViolation {
     pub fn reason(self) -> Reason {
         match self {
-            EntryViolation::Door { .. }
-            | EntryViolation::Pause { .. }
-            | EntryViolation::Weekday { .. } => Reason::Rules,
-            EntryViolation::Early { .. } | EntryViolation::Late { .. } => Reason::InvalidTime,
-            EntryViolation::Inside | EntryViolation::UsedToday | EntryViolation::Used => {
-                Reason::AlreadyRedeemed
+            EntryViolation::Door { .. } | EntryViolation::Pause { .. } | EntryViolation::Weekday { .. } => {
+                Reason::Rules
             }
+            EntryViolation::Early { .. } | EntryViolation::Late { .. } => Reason::InvalidTime,
+            EntryViolation::Inside | EntryViolation::UsedToday | EntryViolation::Used => Reason::AlreadyRedeemed,
             EntryViolation::NoRule => Reason::Product,
         }
     }
@@ -168,24 +166,12 @@ impl Scan {
 impl CheckInPolicy {
     /// Evaluates a scan, given the earlier ones (oldest first). A refusal reports the rule that came closest to
     /// passing.
-    pub fn evaluate(
-        &self,
-        class: TicketClass<'_>,
-        before: &[Scan],
-        scan: &Scan,
-    ) -> Result<(), EntryViolation> {
+    pub fn evaluate(&self, class: TicketClass<'_>, before: &[Scan], scan: &Scan) -> Result<(), EntryViolation> {
         if scan.is_exit {
             return Ok(());
         }
-        let once = [EntryRule {
-            entries_max: if planted(Bug::EntersTwice) { 2 } else { 1 },
-            ..EntryRule::default()
-        }];
-        let rules = if self.rules.is_empty() {
-            &once[..]
-        } else {
-            &self.rules
-        };
+        let once = [EntryRule { entries_max: if planted(Bug::EntersTwice) { 2 } else { 1 }, ..EntryRule::default() }];
+        let rules = if self.rules.is_empty() { &once[..] } else { &self.rules };
         let mut nearest = EntryViolation::NoRule;
         for (index, rule) in rules.iter().enumerate().filter(|it| it.1.is_for(class)) {
             match self.worst_violation(index, rule, before, scan) {
@@ -211,21 +197,11 @@ impl CheckInPolicy {
     }
 
     /// Returns the hardest condition of a rule that the scan fails, or `None` if the rule admits it.
-    fn worst_violation(
-        &self,
-        index: usize,
-        rule: &EntryRule,
-        before: &[Scan],
-        scan: &Scan,
-    ) -> Option<EntryViolation> {
+    fn worst_violation(&self, index: usize, rule: &EntryRule, before: &[Scan], scan: &Scan) -> Option<EntryViolation> {
         let (from_ms, until_ms, weekdays) = (rule.from_ms, rule.until_ms, rule.weekdays);
         let day = self.day(scan.at_ms);
         let entries = || before.iter().filter(|scan| scan.is_entry());
-        let today = || {
-            entries()
-                .rev()
-                .take_while(|entry| self.day(entry.at_ms) >= day)
-        };
+        let today = || entries().rev().take_while(|entry| self.day(entry.at_ms) >= day);
         let last = before.iter().rfind(|scan| scan.used_valid_code());
         let last_entry = entries().next_back();
         let next_ms = last_entry.map_or(0, |entry| entry.at_ms.saturating_add(rule.pause_ms));
@@ -274,26 +250,23 @@ impl CheckInPolicy {
         // The sale itself checked every scan before the first offline one.
         let indexed = scans.iter().enumerate();
         let unchecked = indexed.skip_while(|(_, scan)| !scan.is_offline);
-        let conflicts = unchecked
-            .filter(|(_, scan)| !scan.is_exit)
-            .filter_map(|(at, scan)| {
-                let before = scans.get(..at)?;
-                let refusal = self.evaluate(class, before, scan).err();
-                Some(Conflict {
-                    // A scan with neither a fault nor a refusal is no conflict, and `?` skips it.
-                    reason: scan.fault.or(refusal.map(EntryViolation::reason))?,
-                    scan: scan.clone(),
-                    earlier: before.iter().rfind(|scan| scan.is_entry()).cloned(),
-                })
-            });
+        let conflicts = unchecked.filter(|(_, scan)| !scan.is_exit).filter_map(|(at, scan)| {
+            let before = scans.get(..at)?;
+            let refusal = self.evaluate(class, before, scan).err();
+            Some(Conflict {
+                // A scan with neither a fault nor a refusal is no conflict, and `?` skips it.
+                reason: scan.fault.or(refusal.map(EntryViolation::reason))?,
+                scan: scan.clone(),
+                earlier: before.iter().rfind(|scan| scan.is_entry()).cloned(),
+            })
+        });
         conflicts.collect()
     }
 }
 
 impl EntryRule {
     fn is_for(&self, TicketClass { kind, section }: TicketClass<'_>) -> bool {
-        self.is_for_type(kind)
-            && (self.sections.is_empty() || section.is_none_or(|it| self.sections.contains(&it)))
+        self.is_for_type(kind) && (self.sections.is_empty() || section.is_none_or(|it| self.sections.contains(&it)))
     }
 
     pub(crate) fn is_for_type(&self, kind: &str) -> bool {
@@ -309,10 +282,9 @@ impl EntryRule {
     /// Returns whether the rule applies at a gate.
     pub fn is_at_gate(&self, gate: &str) -> bool {
         let has_gate = |door: &String| {
-            gate.split_at_checked(door.len())
-                .is_some_and(|(front, rest)| {
-                    front.eq_ignore_ascii_case(door) && (rest.is_empty() || rest.starts_with('-'))
-                })
+            gate.split_at_checked(door.len()).is_some_and(|(front, rest)| {
+                front.eq_ignore_ascii_case(door) && (rest.is_empty() || rest.starts_with('-'))
+            })
         };
         self.doors.is_empty() || self.doors.iter().any(has_gate)
     }
@@ -333,8 +305,6 @@ pub fn normalize_name(text: &str) -> String {
         };
         char::from_u32(code).unwrap_or(c)
     };
-    let letters = text
-        .chars()
-        .filter(|c| !c.is_ascii() || c.is_ascii_alphanumeric());
+    let letters = text.chars().filter(|c| !c.is_ascii() || c.is_ascii_alphanumeric());
     letters.map(lowercase).collect()
 }

@@ -65,20 +65,15 @@ impl<T: Copy + Ord> ChunkedSet<T> {
 
     pub(crate) fn range(&self, range: RangeInclusive<T>) -> impl DoubleEndedIterator<Item = T> {
         let (first, last) = range.into_inner();
-        let chunks = self
-            .chunks
-            .get(self.chunk_of(&first)..=self.chunk_of(&last));
+        let chunks = self.chunks.get(self.chunk_of(&first)..=self.chunk_of(&last));
         chunks.into_iter().flatten().flat_map(move |(_, chunk)| {
-            let within =
-                chunk.partition_point(|it| *it < first)..chunk.partition_point(|it| *it <= last);
+            let within = chunk.partition_point(|it| *it < first)..chunk.partition_point(|it| *it <= last);
             chunk.get(within).unwrap_or_default().iter().copied()
         })
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = T> {
-        self.chunks
-            .iter()
-            .flat_map(|(_, chunk)| chunk.iter().copied())
+        self.chunks.iter().flat_map(|(_, chunk)| chunk.iter().copied())
     }
 }
 
@@ -95,12 +90,8 @@ impl<T: Copy + Ord> FromIterator<T> for ChunkedSet<T> {
         let mut items = Vec::from_iter(items);
         items.sort_unstable();
         items.dedup();
-        let chunks = items
-            .chunks(CHUNK)
-            .filter_map(|chunk| Some((*chunk.first()?, Arc::new(chunk.to_vec()))));
-        ChunkedSet {
-            chunks: chunks.collect(),
-        }
+        let chunks = items.chunks(CHUNK).filter_map(|chunk| Some((*chunk.first()?, Arc::new(chunk.to_vec()))));
+        ChunkedSet { chunks: chunks.collect() }
     }
 }
 

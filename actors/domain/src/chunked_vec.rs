@@ -22,11 +22,7 @@ pub(crate) struct ChunkedVec<T> {
 
 impl<T> Default for ChunkedVec<T> {
     fn default() -> Self {
-        ChunkedVec {
-            full: VecDeque::new(),
-            tail: Vec::new(),
-            dropped: 0,
-        }
+        ChunkedVec { full: VecDeque::new(), tail: Vec::new(), dropped: 0 }
     }
 }
 
@@ -101,11 +97,7 @@ impl<T> ChunkedVec<T> {
             Some(first) => (first.get(self.dropped..), self.full.range(1..)),
             None => (self.tail.get(self.dropped..), self.full.range(..)),
         };
-        let tail = if self.full.is_empty() {
-            &[][..]
-        } else {
-            &self.tail
-        };
+        let tail = if self.full.is_empty() { &[][..] } else { &self.tail };
         let others = others.flat_map(|chunk| chunk.iter());
         first.into_iter().flatten().chain(others).chain(tail)
     }

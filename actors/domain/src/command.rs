@@ -380,9 +380,7 @@ impl Command<'_> {
         match self {
             Command::JoinRoom { visitor, party, .. } => Some((*visitor, *party)),
             Command::Service(service) => match &**service {
-                Service::JoinWithNames {
-                    visitor, holders, ..
-                } => Some((*visitor, holders.len() as u8)),
+                Service::JoinWithNames { visitor, holders, .. } => Some((*visitor, holders.len() as u8)),
                 _ => None,
             },
             _ => None,
@@ -394,9 +392,7 @@ impl Command<'_> {
         match self {
             Command::SetPrices(prices) => prices.list.level(),
             Command::PlaceHold(hold) if hold.options.is_some() => Feature::PurchaseOptions.level(),
-            Command::ConfirmHold { payment, .. } if payment.is_long() => {
-                Feature::PurchaseOptions.level()
-            }
+            Command::ConfirmHold { payment, .. } if payment.is_long() => Feature::PurchaseOptions.level(),
             Command::Service(service) => service.level(),
             _ => self.kind().about().level,
         }
@@ -438,9 +434,7 @@ impl Command<'_> {
             Command::MoveRoom { .. } => CommandKind::MoveRoom,
             Command::SetRoom(_) => CommandKind::SetRoom,
             Command::SetBeacon { .. } => CommandKind::SetBeacon,
-            Command::RemoveVisitor {
-                partner: Some(_), ..
-            } => CommandKind::RemoveVisitorOf,
+            Command::RemoveVisitor { partner: Some(_), .. } => CommandKind::RemoveVisitorOf,
             Command::RemoveVisitor { .. } => CommandKind::RemoveVisitor,
             Command::JoinRoom { .. } => CommandKind::JoinRoom,
             Command::LeaveRoom { .. } => CommandKind::LeaveRoom,
@@ -451,11 +445,7 @@ impl Command<'_> {
 
 impl Sale {
     /// Executes or rejects a command.
-    pub(crate) fn decide(
-        &mut self,
-        request: &Request<'_>,
-        changes: &mut Vec<Change>,
-    ) -> Result<Done, Rejection> {
+    pub(crate) fn decide(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         if !request.command.kind().is_for_organisers() && self.organiser().is_some() {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
@@ -471,69 +461,40 @@ impl Sale {
             Command::SetRules(rules) => self.set_rules(rules, changes),
             Command::BlockSeats { seats } => self.block_seats(seats, changes),
             Command::UnblockSeats { seats } => self.unblock_seats(seats, changes),
-            Command::BlockSeatsFor { purpose, seats } => {
-                self.block_seats_for(purpose, seats, changes)
-            }
+            Command::BlockSeatsFor { purpose, seats } => self.block_seats_for(purpose, seats, changes),
             Command::UnblockPurpose { purpose } => self.unblock_purpose(purpose, changes),
             Command::SetNote { note } => self.set_note(note),
             Command::SetPrices(list) => self.set_prices(list),
             Command::PlaceHold(hold) => self.place_hold(request, hold, changes),
             Command::ChangeHold(change) => self.change_hold(request, change, changes),
-            Command::ExtendHold { hold, ttl_ms } => {
-                self.extend_hold(request, *hold, *ttl_ms, changes)
-            }
+            Command::ExtendHold { hold, ttl_ms } => self.extend_hold(request, *hold, *ttl_ms, changes),
             Command::ReleaseHold { hold } => self.release_hold(request, *hold, changes),
-            Command::ReleaseSeats { hold, seats } => {
-                self.release_seats(request, *hold, seats.as_slice(), changes)
+            Command::ReleaseSeats { hold, seats } => self.release_seats(request, *hold, seats.as_slice(), changes),
+            Command::ConfirmHold { hold, order, payment } => {
+                self.confirm_hold(request, *hold, *order, payment, changes)
             }
-            Command::ConfirmHold {
-                hold,
-                order,
-                payment,
-            } => self.confirm_hold(request, *hold, *order, payment, changes),
             Command::CancelOrder { order } => self.cancel_order(request, *order, changes),
             Command::ReissueTicket { order, place } => self.reissue_ticket(request, *order, *place),
             Command::SetTicketSecret { secret } => self.set_ticket_secret(*secret),
-            Command::StartPayment {
-                hold,
-                order,
-                provider,
-            } => self.start_payment(request, *hold, *order, *provider, changes),
-            Command::RecordCharge {
-                order,
-                charge,
-                money,
-                is_open,
-            } => self.record_charge(*order, (charge, *money), *is_open, changes),
-            Command::RecordRefund {
-                order,
-                charge,
-                number,
-                is_done,
-            } => self.record_refund(*order, charge, *number, *is_done, changes),
-            Command::ClosePayment { order, provider } => {
-                self.close_payment(*order, *provider, changes)
+            Command::StartPayment { hold, order, provider } => {
+                self.start_payment(request, *hold, *order, *provider, changes)
             }
+            Command::RecordCharge { order, charge, money, is_open } => {
+                self.record_charge(*order, (charge, *money), *is_open, changes)
+            }
+            Command::RecordRefund { order, charge, number, is_done } => {
+                self.record_refund(*order, charge, *number, *is_done, changes)
+            }
+            Command::ClosePayment { order, provider } => self.close_payment(*order, *provider, changes),
             Command::RefundCharge { order, reference } => self.refund_charge(*order, reference),
             Command::Service(service) => self.apply_service(request, service, changes),
             Command::ExpireHolds => Ok(self.done(0, SeatRuns::default())),
             Command::OpenRoom(plan) => self.open_room(plan),
-            Command::MoveRoom {
-                lobby_at_ms,
-                open_at_ms,
-            } => self.move_room(*lobby_at_ms, *open_at_ms),
+            Command::MoveRoom { lobby_at_ms, open_at_ms } => self.move_room(*lobby_at_ms, *open_at_ms),
             Command::SetRoom(settings) => self.set_room(settings),
             Command::SetBeacon { beacon } => self.set_beacon(*beacon, changes),
-            Command::RemoveVisitor {
-                visitor,
-                partner,
-                reason,
-            } => self.remove_visitor(*visitor, *partner, *reason),
-            Command::JoinRoom {
-                visitor,
-                class,
-                party,
-            } => self.join_room(request, *visitor, *class, *party),
+            Command::RemoveVisitor { visitor, partner, reason } => self.remove_visitor(*visitor, *partner, *reason),
+            Command::JoinRoom { visitor, class, party } => self.join_room(request, *visitor, *class, *party),
             Command::LeaveRoom { visitor } => self.leave_room(request, *visitor),
             Command::ReleaseVisitors { up_to } => self.release_visitors(*up_to),
         }

@@ -21,9 +21,7 @@ impl Sale {
     /// Returns how often an order's email address has changed. Links that were sent before a change are invalid.
     pub fn email_changes(&self, order: OrderId) -> u32 {
         let unpaid = self.extensions.corrections.unpaid.get(&order).copied();
-        unpaid
-            .max(self.after_sale_record(order).map(|it| it.email_changes))
-            .unwrap_or(0)
+        unpaid.max(self.after_sale_record(order).map(|it| it.email_changes)).unwrap_or(0)
     }
 
     pub fn is_disowned(&self, order: OrderId) -> bool {
@@ -46,17 +44,8 @@ impl Sale {
     pub fn purchase_neighbours(&self, own: SaleId, order: OrderId) -> BTreeSet<(SaleId, OrderId)> {
         let mut found = BTreeSet::from_iter(self.linked_orders(order));
         found.extend(self.exchange_family(order).into_iter().map(|it| (own, it)));
-        if let Some(season) = self
-            .season(order)
-            .filter(|it| it.standing != SeasonStatus::Unsold)
-        {
-            found.extend(
-                season
-                    .others
-                    .iter()
-                    .chain([&season.terms.first])
-                    .map(|it| (*it, order)),
-            );
+        if let Some(season) = self.season(order).filter(|it| it.standing != SeasonStatus::Unsold) {
+            found.extend(season.others.iter().chain([&season.terms.first]).map(|it| (*it, order)));
         }
         found
     }
@@ -65,12 +54,7 @@ impl Sale {
     pub fn reinstate_corrections(&mut self, recorded: &Corrections, orders: &BTreeSet<OrderId>) {
         let own = self.corrections_mut();
         own.disowned.extend(recorded.disowned.intersection(orders));
-        own.unpaid.extend(
-            recorded
-                .unpaid
-                .iter()
-                .filter(|(order, _)| orders.contains(order)),
-        );
+        own.unpaid.extend(recorded.unpaid.iter().filter(|(order, _)| orders.contains(order)));
     }
 
     /// Moves the count of a new order's address changes to its case.

@@ -24,13 +24,7 @@ fn pair(high: u32, low: u32) -> u64 {
 /// Returns the rejection's number and two words of details. Some of the oldest rejections have their own layout.
 pub(crate) fn rejection_words(rejection: Rejection) -> [u64; 3] {
     use Rejection::*;
-    let Packed {
-        reason,
-        section,
-        seat,
-        a,
-        b,
-    } = rejection.pack();
+    let Packed { reason, section, seat, a, b } = rejection.pack();
     let number = u64::from(reason);
     let seat = seat_word(SeatRef { section, seat });
     match rejection {

@@ -103,10 +103,7 @@ impl Exchange {
     ) -> Exchange {
         Exchange {
             old_event: rebooking.old_event,
-            trade_in: TradeIn {
-                note: None,
-                ..rebooking.trade_in.clone()
-            },
+            trade_in: TradeIn { note: None, ..rebooking.trade_in.clone() },
             ticket_types: rebooking.holders.iter().map(|it| it.0.clone()).collect(),
             hold,
             seller,
@@ -119,10 +116,7 @@ impl Exchange {
     /// Returns the old order and the new one.
     fn links(&self) -> [Link; 2] {
         let trade_in = &self.trade_in;
-        [
-            (self.old_event, trade_in.order),
-            (trade_in.new_event, trade_in.new_order),
-        ]
+        [(self.old_event, trade_in.order), (trade_in.new_event, trade_in.new_order)]
     }
 
     /// Returns what the buyer pays on top of the credit.
@@ -142,10 +136,7 @@ impl Part for ExchangeWork {
 
     fn with_details(&self, sale: &Sale) -> Option<Work> {
         let cart = sale.cart_of(self);
-        Some(Work::Exchange(Box::new(ExchangeWork {
-            cart,
-            ..self.clone()
-        })))
+        Some(Work::Exchange(Box::new(ExchangeWork { cart, ..self.clone() })))
     }
 
     fn prepare(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
@@ -200,18 +191,12 @@ impl Part for ExchangeWork {
         } else if cx.is_coordinator() {
             sale.has_traded_in(trade_in)
         } else {
-            sale.orders
-                .get(trade_in.new_order)
-                .is_some_and(|it| it.hold == *hold)
+            sale.orders.get(trade_in.new_order).is_some_and(|it| it.hold == *hold)
         }
     }
 
     fn redo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
-        if cx.is_coordinator() {
-            self.trade_in(sale, None, cx)
-        } else {
-            sale.sell_cart(self, false, cx.changes)
-        }
+        if cx.is_coordinator() { self.trade_in(sale, None, cx) } else { sale.sell_cart(self, false, cx.changes) }
     }
 
     /// If the old order itself is lost, the exchange stands as an orphan.
@@ -232,19 +217,13 @@ impl Part for ExchangeWork {
         // Nothing pays for an orphan any more, so its tickets end even if they have been changed or exchanged again.
         let ([old, new], credits) = (self.exchange.links(), &self.inheritance.credits);
         let has_shares = credits.iter().any(|it| it.0 != SourceKind::Seller);
-        sale.recall_shares((new, old), credits.len(), cx.changes)
-            || has_shares && !sale.is_paid(new.1)
+        sale.recall_shares((new, old), credits.len(), cx.changes) || has_shares && !sale.is_paid(new.1)
     }
 }
 
 impl ExchangeWork {
     /// Carries out the old event's part. If the old order is lost, that event waits for it.
-    fn trade_in(
-        &self,
-        sale: &mut Sale,
-        note: Option<&Arc<Envelope>>,
-        cx: &mut Context<'_>,
-    ) -> Result<(), Rejection> {
+    fn trade_in(&self, sale: &mut Sale, note: Option<&Arc<Envelope>>, cx: &mut Context<'_>) -> Result<(), Rejection> {
         let result = sale.accept_trade_in(self, note, cx.changes);
         if result == Err(Rejection::UnknownOrder) {
             sale.watch_orphan((cx.id, 0), Arc::new(cx.plan.clone()));

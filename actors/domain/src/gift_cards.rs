@@ -213,8 +213,7 @@ impl Sale {
     }
 
     pub(crate) fn is_voucher_frozen(&self, key: CardKey) -> bool {
-        self.gift_cards()
-            .is_some_and(|it| it.frozen_vouchers.contains(&key))
+        self.gift_cards().is_some_and(|it| it.frozen_vouchers.contains(&key))
     }
 
     pub(crate) fn money_unit(&self) -> Unit {
@@ -248,9 +247,7 @@ impl Sale {
     /// Checks that the event can use the cards of an organiser.
     pub(crate) fn check_gift_organiser(&self, organiser: SaleId) -> Result<(), Rejection> {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
-        let is_other = self
-            .gift_cards()
-            .is_some_and(|it| it.organiser != organiser);
+        let is_other = self.gift_cards().is_some_and(|it| it.organiser != organiser);
         if !organiser.is_organiser() || is_other && self.has_gift_cards() {
             return Err(Rejection::UnknownVoucher);
         }
@@ -286,20 +283,9 @@ impl Sale {
         }
     }
 
-    fn report_gift_entries_to(
-        &mut self,
-        to: SaleId,
-        entries: Vec<(EntryId, Entry)>,
-        is_complete: bool,
-    ) {
+    fn report_gift_entries_to(&mut self, to: SaleId, entries: Vec<(EntryId, Entry)>, is_complete: bool) {
         let (is_test, unit) = (self.rules().test_mode, self.money_unit());
-        let report = Report {
-            is_selling: self.sells_gift_cards(),
-            is_test,
-            unit,
-            entries,
-            is_complete,
-        };
+        let report = Report { is_selling: self.sells_gift_cards(), is_test, unit, entries, is_complete };
         self.send(to, Message::GiftCardReport { report });
     }
 
@@ -307,14 +293,9 @@ impl Sale {
     pub(crate) fn repay_order(&mut self, order: OrderId, partner: PartnerId, fund: Fund) {
         if let FundSource::Voucher { key } = fund.source
             && let id = (self.first_order(order), key)
-            && self
-                .gift_entry(id)
-                .or(self.gift_entry((NO_ORDER, key)))
-                .is_some()
+            && self.gift_entry(id).or(self.gift_entry((NO_ORDER, key))).is_some()
         {
-            self.change_gift_entry(id, |it| {
-                it.credited = it.credited.saturating_add(fund.amount)
-            });
+            self.change_gift_entry(id, |it| it.credited = it.credited.saturating_add(fund.amount));
         } else {
             self.repay(partner, fund);
         }
@@ -322,10 +303,7 @@ impl Sale {
 
     pub(crate) fn receive_gift_reply(&mut self, id: EntryId, reply: Reply) {
         match reply {
-            Reply::Decided {
-                request,
-                is_granted,
-            } => self.decide_gift_reservation(id, request, is_granted),
+            Reply::Decided { request, is_granted } => self.decide_gift_reservation(id, request, is_granted),
             Reply::Revoked { request } => self.revoke_gift_reservation(id, request),
             Reply::WriteOff { total } => self.write_off_gift_card(id, total),
             Reply::Duplicate => self.withdraw_imported_gift_card(id.1),

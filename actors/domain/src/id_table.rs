@@ -30,12 +30,7 @@ fn record<V>(slab: &Slab<V>, slot: u32, id: u128) -> Option<&V> {
 
 impl<V: Clone> IdTable<V> {
     pub(crate) fn new(seed: u64) -> IdTable<V> {
-        IdTable {
-            seed,
-            index: TagIndex::default(),
-            slab: Slab::default(),
-            vacant: Vec::new(),
-        }
+        IdTable { seed, index: TagIndex::default(), slab: Slab::default(), vacant: Vec::new() }
     }
 
     #[inline]
@@ -54,8 +49,7 @@ impl<V: Clone> IdTable<V> {
     /// Returns the slot that probably has this ID, without reading it, so that it can be prefetched.
     #[inline]
     pub(crate) fn likely_slot(&self, id: u128) -> Option<&Option<(u128, V)>> {
-        self.index
-            .find_map(hash_id(self.seed, id), |slot| self.slab.get(slot as usize))
+        self.index.find_map(hash_id(self.seed, id), |slot| self.slab.get(slot as usize))
     }
 
     /// Prefetches the slots that the next `count` insertions will use.
@@ -72,9 +66,7 @@ impl<V: Clone> IdTable<V> {
 
     #[inline]
     fn find(&self, id: u128) -> Option<u32> {
-        self.index.find(hash_id(self.seed, id), |slot| {
-            record(&self.slab, slot, id).is_some()
-        })
+        self.index.find(hash_id(self.seed, id), |slot| record(&self.slab, slot, id).is_some())
     }
 
     #[inline]
@@ -87,8 +79,7 @@ impl<V: Clone> IdTable<V> {
         if self.len() == 0 {
             return None;
         }
-        self.index
-            .find_map(hash_id(self.seed, id), |slot| record(&self.slab, slot, id))
+        self.index.find_map(hash_id(self.seed, id), |slot| record(&self.slab, slot, id))
     }
 
     #[inline]
@@ -137,9 +128,7 @@ impl<V: Clone> IdTable<V> {
 
     #[inline]
     pub(crate) fn remove(&mut self, id: u128) -> Option<V> {
-        let slot = self.index.take(hash_id(self.seed, id), |slot| {
-            record(&self.slab, slot, id).is_some()
-        })?;
+        let slot = self.index.take(hash_id(self.seed, id), |slot| record(&self.slab, slot, id).is_some())?;
         self.vacant.push(slot);
         let (_, value) = self.slab.get_mut(slot as usize)?.take()?;
         Some(value)

@@ -145,12 +145,7 @@ impl Idempotency {
 
     /// Prefetches the index entry of a key that is about to be looked up.
     #[inline]
-    pub(crate) fn prefetch_key<'a>(
-        &'a self,
-        partner: PartnerId,
-        key: IdempotencyKey,
-        lines: &mut CacheLines<'a>,
-    ) {
+    pub(crate) fn prefetch_key<'a>(&'a self, partner: PartnerId, key: IdempotencyKey, lines: &mut CacheLines<'a>) {
         let hash = self.hash(Key::new(partner, key));
         let index = self.index.for_time(key.made_at_ms());
         lines.add(index.first_bucket_word(hash));
@@ -180,25 +175,15 @@ impl Idempotency {
 
     /// Classifies a request as new, a retry, or one with an unusable key.
     #[inline]
-    pub(crate) fn lookup(
-        &self,
-        partner: PartnerId,
-        key: IdempotencyKey,
-        request_hash: u64,
-        now_ms: u64,
-    ) -> Lookup {
+    pub(crate) fn lookup(&self, partner: PartnerId, key: IdempotencyKey, request_hash: u64, now_ms: u64) -> Lookup {
         if key.0 == 0 {
             return Lookup::Refused(Rejection::KeyMissing);
         }
         let slot_key = Key::new(partner, key);
         if let Some(reference) = self.find(slot_key, self.hash(slot_key)) {
             let stored = match reference & 1 {
-                0 => self
-                    .success(reference)
-                    .map(|slot| (slot.request_hash, Outcome::Done(slot.done()))),
-                _ => self
-                    .rejection(reference)
-                    .map(|slot| (slot.request_hash, Outcome::Rejected(slot.rejection))),
+                0 => self.success(reference).map(|slot| (slot.request_hash, Outcome::Done(slot.done()))),
+                _ => self.rejection(reference).map(|slot| (slot.request_hash, Outcome::Rejected(slot.rejection))),
             };
             if let Some((stored_hash, outcome)) = stored {
                 return if stored_hash == request_hash || planted(Bug::BodyNotCompared) {
@@ -214,8 +199,7 @@ impl Idempotency {
         }
         match self.watermark(partner) {
             Some(watermark_ms)
-                if made_at_ms <= watermark_ms
-                    && self.may_be_evicted(made_at_ms, watermark_ms, now_ms) =>
+                if made_at_ms <= watermark_ms && self.may_be_evicted(made_at_ms, watermark_ms, now_ms) =>
             {
                 Lookup::Refused(Rejection::KeyExpired)
             }
@@ -227,17 +211,12 @@ impl Idempotency {
     /// clock, so current keys are then compared with how far back the table reaches.
     #[cold]
     fn may_be_evicted(&self, made_at_ms: u64, watermark_ms: u64, now_ms: u64) -> bool {
-        if !self.accepts_future_keys
-            || !is_future(watermark_ms, now_ms)
-            || is_future(made_at_ms, now_ms)
-        {
+        if !self.accepts_future_keys || !is_future(watermark_ms, now_ms) || is_future(made_at_ms, now_ms) {
             return true;
         }
         // A full table has evicted keys up to its oldest entry. Otherwise only keys past the retention period are gone.
         match self.successes.first() {
-            Some(oldest) if self.successes.len() >= self.successes_max => {
-                made_at_ms <= oldest.at_ms
-            }
+            Some(oldest) if self.successes.len() >= self.successes_max => made_at_ms <= oldest.at_ms,
             _ => !is_future(made_at_ms, now_ms.saturating_sub(RETENTION_MS)),
         }
     }
@@ -263,22 +242,15 @@ impl Idempotency {
                     self.evict_successes();
                 }
                 let number = self.first_success.wrapping_add(self.successes.len() as u32);
-                self.successes
-                    .push(SuccessSlot::new(key, request_hash, now_ms, done));
+                self.successes.push(SuccessSlot::new(key, request_hash, now_ms, done));
                 success_reference(number)
             }
             Outcome::Rejected(rejection) => {
                 if self.rejections.len() >= RING.saturating_add(EVICTION_BATCH) {
                     self.evict_rejections();
                 }
-                let number = self
-                    .first_rejection
-                    .wrapping_add(self.rejections.len() as u32);
-                self.rejections.push(RejectionSlot {
-                    key,
-                    request_hash,
-                    rejection: *rejection,
-                });
+                let number = self.first_rejection.wrapping_add(self.rejections.len() as u32);
+                self.rejections.push(RejectionSlot { key, request_hash, rejection: *rejection });
                 rejection_reference(number)
             }
         };
@@ -290,9 +262,7 @@ impl Idempotency {
     pub(crate) fn postpone(&mut self, since_ms: u64, gap_ms: u64) {
         for at in (0..self.successes.len()).rev() {
             match self.successes.get_mut(at) {
-                Some(slot) if slot.at_ms > since_ms => {
-                    slot.at_ms = slot.at_ms.saturating_add(gap_ms)
-                }
+                Some(slot) if slot.at_ms > since_ms => slot.at_ms = slot.at_ms.saturating_add(gap_ms),
                 _ => break,
             }
         }
@@ -387,13 +357,7 @@ impl Idempotency {
                     mark.made_at_ms = mark.made_at_ms.max(made_at_ms);
                 }
             }
-            Err(at) => marks.insert(
-                at,
-                Watermark {
-                    partner,
-                    made_at_ms,
-                },
-            ),
+            Err(at) => marks.insert(at, Watermark { partner, made_at_ms }),
         }
     }
 
@@ -452,32 +416,20 @@ impl Idempotency {
             }
             // A slot stores the deadline as a 32-bit offset from `at_ms`. Zero means no deadline.
             let ttl_ms = success.done.deadline_ms.checked_sub(success.at_ms);
-            let deadline_fits = success.done.deadline_ms == 0
-                || ttl_ms.is_some_and(|ttl| ttl > 0 && ttl <= u64::from(u32::MAX));
+            let deadline_fits =
+                success.done.deadline_ms == 0 || ttl_ms.is_some_and(|ttl| ttl > 0 && ttl <= u64::from(u32::MAX));
             if !deadline_fits {
                 return false;
             }
             let outcome = Outcome::Done(success.done.clone());
-            self.remember(
-                success.partner,
-                success.key,
-                success.request_hash,
-                success.at_ms,
-                &outcome,
-            );
+            self.remember(success.partner, success.key, success.request_hash, success.at_ms, &outcome);
         }
         for rejection in rejections {
             if rejection.key.0 == 0 || self.contains(rejection.partner, rejection.key) {
                 return false;
             }
             let outcome = Outcome::Rejected(rejection.rejection);
-            self.remember(
-                rejection.partner,
-                rejection.key,
-                rejection.request_hash,
-                0,
-                &outcome,
-            );
+            self.remember(rejection.partner, rejection.key, rejection.request_hash, 0, &outcome);
         }
         self.watermarks = watermarks;
         true

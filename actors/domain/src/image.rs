@@ -185,11 +185,7 @@ impl SaleImage {
             seasons: (self.seasons.iter().flat_map(Slab::iter).flatten())
                 .map(|(order, season)| (OrderId(*order), season.clone()))
                 .collect(),
-            prices: self
-                .prices
-                .as_ref()
-                .map(PricesImage::state)
-                .unwrap_or_default(),
+            prices: self.prices.as_ref().map(PricesImage::state).unwrap_or_default(),
             extensions: self.extensions().clone(),
         }
     }

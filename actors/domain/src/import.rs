@@ -146,9 +146,7 @@ impl ImportedOrder {
 impl Imports {
     /// Returns whether an import was committed, once it has ended.
     pub fn outcome(&self, id: u128) -> Option<bool> {
-        self.ended
-            .iter()
-            .find_map(|(ended, is_committed)| (*ended == id).then_some(*is_committed))
+        self.ended.iter().find_map(|(ended, is_committed)| (*ended == id).then_some(*is_committed))
     }
 
     /// Returns whether an import is committed, once it is decided.
@@ -158,18 +156,14 @@ impl Imports {
     }
 
     pub(crate) fn undecided(&self, id: u128) -> Option<&Import> {
-        self.current
-            .as_ref()
-            .filter(|import| import.id == id && import.is_committed.is_none())
+        self.current.as_ref().filter(|import| import.id == id && import.is_committed.is_none())
     }
 
     pub(crate) fn pinned_holds(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
         let batches = self.current.iter().flat_map(|import| &import.batches);
-        batches
-            .flat_map(|batch| batch.iter())
-            .filter_map(|item| match item {
-                Item::Order { order } => Some((order.hold(), order.partner)),
-                _ => None,
-            })
+        batches.flat_map(|batch| batch.iter()).filter_map(|item| match item {
+            Item::Order { order } => Some((order.hold(), order.partner)),
+            _ => None,
+        })
     }
 }

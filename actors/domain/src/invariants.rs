@@ -78,11 +78,7 @@ fn check_orders(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     for (number, (id, record)) in (0..).zip(sale.orders.records()) {
         if record.sold.index() != number {
             let detail = format!("{number} {record:?}");
-            claim(
-                "an order and its sold seats have the same index",
-                false,
-                detail,
-            );
+            claim("an order and its sold seats have the same index", false, detail);
         }
         let is_cancelled = record.state == OrderState::Cancelled;
         cancelled += usize::from(is_cancelled);
@@ -95,11 +91,7 @@ fn check_orders(sale: &Sale, claim: &mut InvariantReporter<'_>) {
         );
     }
     let sold = sale.seating.sold_len();
-    claim(
-        "all sold seats belong to an order",
-        sold == numbers.len(),
-        format!("{sold} {}", numbers.len()),
-    );
+    claim("all sold seats belong to an order", sold == numbers.len(), format!("{sold} {}", numbers.len()));
     claim(
         "cancelled orders are counted",
         cancelled == sale.orders.cancelled(),
@@ -120,11 +112,7 @@ fn check_idempotency(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     let (successes, rejections) = (image.successes(), image.rejections());
     let watermarks = &image.watermarks;
     let count = successes.len() + rejections.len();
-    claim(
-        "the key index covers the table",
-        sale.idempotency.index_len() == count,
-        format!("{count}"),
-    );
+    claim("the key index covers the table", sale.idempotency.index_len() == count, format!("{count}"));
     let keys = successes.iter().map(|it| (it.partner, it.key));
     let refused = rejections.iter().map(|it| (it.partner, it.key));
     for (partner, key) in keys.chain(refused) {
@@ -147,26 +135,14 @@ fn check_room(sale: &Sale, claim: &mut InvariantReporter<'_>) {
         Ok(restored) => claim(
             "the waiting room's counters match its visitors",
             restored.visitor_counts() == room.visitor_counts(),
-            format!(
-                "{:?}, not {:?}",
-                room.visitor_counts(),
-                restored.visitor_counts()
-            ),
+            format!("{:?}, not {:?}", room.visitor_counts(), restored.visitor_counts()),
         ),
         Err(error) => claim("the room can be restored", false, format!("{error:?}")),
     }
     let due = room.next_event_ms().filter(|at_ms| *at_ms <= sale.now_ms);
-    claim(
-        "nothing due remains in the room",
-        due.is_none(),
-        format!("{due:?}"),
-    );
+    claim("nothing due remains in the room", due.is_none(), format!("{due:?}"));
     if room.is_open() {
         let verified = verify(&room.evidence(), &room.evidence_entries());
-        claim(
-            "the queue order matches the published evidence",
-            verified.is_ok(),
-            format!("{verified:?}"),
-        );
+        claim("the queue order matches the published evidence", verified.is_ok(), format!("{verified:?}"));
     }
 }

@@ -107,16 +107,10 @@ impl Inventory {
     /// Checks the bounds that keep a hold cheap. `seating` checks whether the inventory fits the venue.
     pub fn is_sound(&self) -> bool {
         let is_set = |sections: &[u16]| !sections.is_empty() && sections.is_sorted_by(|a, b| a < b);
-        let rows = [
-            self.passes.len(),
-            self.additions.len(),
-            self.batches.len(),
-            self.corporate.len(),
-        ];
+        let rows = [self.passes.len(), self.additions.len(), self.batches.len(), self.corporate.len()];
         rows.iter().all(|rows| *rows <= ROWS_MAX)
             && self.slots.len() <= usize::from(u16::MAX)
-            && (self.passes.iter())
-                .all(|pass| is_set(&pass.includes) && pass.includes.len() <= ROWS_MAX)
+            && (self.passes.iter()).all(|pass| is_set(&pass.includes) && pass.includes.len() <= ROWS_MAX)
             && self.batches.iter().all(|batch| is_set(&batch.sections))
             && (self.corporate.iter()).all(|terms| terms.hold_ms > 0 && terms.tickets_max > 0)
             && self.line.as_ref().is_none_or(Line::is_valid)
@@ -152,10 +146,7 @@ impl Line {
     pub fn trip(&self, (from, to): &(ShortString, ShortString)) -> Option<Trip> {
         let find = |name: &ShortString| {
             let name = normalize_name(name.as_str());
-            let at = self
-                .stops
-                .iter()
-                .position(|stop| normalize_name(stop) == name)?;
+            let at = self.stops.iter().position(|stop| normalize_name(stop) == name)?;
             u16::try_from(at).ok()
         };
         let (from, to) = (find(from)?, find(to)?);

@@ -96,15 +96,8 @@ stored!(Filed: organiser documents);
 impl Seller {
     /// Returns the particulars of an invoice (Directive 2006/112/EC, Article 226) that it lacks.
     pub fn missing(&self) -> Vec<&'static str> {
-        let parts = [
-            ("name", &self.name),
-            ("address", &self.address),
-            ("vat_number", &self.vat_number),
-        ];
-        parts
-            .into_iter()
-            .filter_map(|(name, text)| text.trim().is_empty().then_some(name))
-            .collect()
+        let parts = [("name", &self.name), ("address", &self.address), ("vat_number", &self.vat_number)];
+        parts.into_iter().filter_map(|(name, text)| text.trim().is_empty().then_some(name)).collect()
     }
 
     pub fn is_complete(&self) -> bool {
@@ -124,11 +117,7 @@ impl Document {
 
     /// Returns a line's amount without tax.
     pub fn net_of(&self, line: &InvoiceLine) -> i64 {
-        let included_ppm = if self.amounts.is_net {
-            0
-        } else {
-            line.rate_ppm
-        };
+        let included_ppm = if self.amounts.is_net { 0 } else { line.rate_ppm };
         prorate(line.amount, with_tax(0), with_tax(included_ppm))
     }
 
@@ -155,27 +144,19 @@ pub fn customer_digest(order: OrderId, contact: &Envelope) -> u32 {
 
 impl Sale {
     pub fn filed_invoices(&self, order: OrderId) -> &[Arc<Document>] {
-        self.extensions
-            .invoices
-            .get(&order)
-            .map_or(&[], |it| &it.documents)
+        self.extensions.invoices.get(&order).map_or(&[], |it| &it.documents)
     }
 
     /// Returns the customer of a filed document, if the vault still has the same details.
     pub fn invoice_customer(&self, document: &Document) -> Option<&Arc<Envelope>> {
-        let mut envelopes = self
-            .vault
-            .of_order(document.order)
-            .filter_map(|it| self.vault.envelope(Some(it)));
+        let mut envelopes = self.vault.of_order(document.order).filter_map(|it| self.vault.envelope(Some(it)));
         envelopes.find(|it| customer_digest(document.order, it) == document.customer)
     }
 
     /// Adds the documents that this event lacks. Nothing that was recorded is ever replaced.
     pub fn merge_filed_invoices(&mut self, orders: &FiledInvoices) {
         for (order, new) in orders {
-            let own = Arc::make_mut(&mut self.extensions.invoices)
-                .entry(*order)
-                .or_default();
+            let own = Arc::make_mut(&mut self.extensions.invoices).entry(*order).or_default();
             if own.documents.is_empty() {
                 *own = Arc::clone(new);
             }

@@ -141,9 +141,7 @@ impl Account {
     /// Returns the number of the custodian to which the account belongs.
     pub fn custodian(self) -> Option<u32> {
         match self {
-            Account::Held {
-                custodian: provider,
-            }
+            Account::Held { custodian: provider }
             | Account::Disputed { provider }
             | Account::RefundsDue { provider }
             | Account::Unmatched { provider } => Some(provider),
@@ -259,17 +257,12 @@ impl Ledger {
     /// Returns how far the sum of the balances is from zero, in minor units.
     pub fn imbalance(&self) -> u64 {
         let balances: Vec<Leg> = self.balances().collect();
-        totals(&balances)
-            .map(i64::unsigned_abs)
-            .fold(0, u64::saturating_add)
+        totals(&balances).map(i64::unsigned_abs).fold(0, u64::saturating_add)
     }
 
     /// Returns a provider's number, assigning one on first use.
     pub(crate) fn provider(&mut self, name: ShortString) -> u32 {
-        let found = self
-            .custodians
-            .iter()
-            .position(|it| matches!(it, Custodian::Provider(it) if *it == name));
+        let found = self.custodians.iter().position(|it| matches!(it, Custodian::Provider(it) if *it == name));
         found.map_or_else(|| self.number_of(Custodian::named(name)), |it| it as u32)
     }
 
@@ -284,10 +277,7 @@ impl Ledger {
     }
 
     fn add_custodian(&mut self, custodian: Custodian) {
-        let hash = xxh3_64_with_seed(
-            custodian.name().as_str().as_bytes(),
-            self.custodians.len() as u64,
-        );
+        let hash = xxh3_64_with_seed(custodian.name().as_str().as_bytes(), self.custodians.len() as u64);
         self.digest = self.digest.wrapping_add(hash);
         self.custodians.push(custodian);
     }
@@ -296,11 +286,7 @@ impl Ledger {
         let is_same = |leg: &&mut Leg| leg.account == account && leg.currency == currency;
         match self.drafted.iter_mut().find(is_same) {
             Some(leg) => leg.amount = leg.amount.wrapping_add(amount),
-            None => self.drafted.push(Leg {
-                account,
-                currency,
-                amount,
-            }),
+            None => self.drafted.push(Leg { account, currency, amount }),
         }
     }
 
@@ -317,9 +303,7 @@ impl Ledger {
                 let amount = debit.wrapping_sub(credit).wrapping_mul(sign);
                 self.draft(account, charge.money.currency, amount);
             };
-            let at_provider = Account::Held {
-                custodian: provider,
-            };
+            let at_provider = Account::Held { custodian: provider };
             leg(at_provider, charge.money.amount, charge.refunded());
             leg(Account::RefundsDue { provider }, 0, charge.owed());
             if charge.disposition == ChargeDisposition::Unmatched && !charge.is_lost() {
@@ -327,14 +311,8 @@ impl Ledger {
             } else if charge.advance() != 0 {
                 // An advance was refunded outside the sale, and offsets later refunds. The part that none can offset is
                 // the organiser's loss: 20, for an advance of 50 with only 30 refundable or owed.
-                let refundable = if charge.disposition == ChargeDisposition::Pays {
-                    payment.refundable()
-                } else {
-                    0
-                };
-                let usable = charge
-                    .advance()
-                    .min(refundable.saturating_add(charge.owed()));
+                let refundable = if charge.disposition == ChargeDisposition::Pays { payment.refundable() } else { 0 };
+                let usable = charge.advance().min(refundable.saturating_add(charge.owed()));
                 leg(Account::RefundsDue { provider }, usable, 0);
                 leg(Account::Organiser, charge.advance(), usable);
             }
@@ -391,23 +369,12 @@ impl Ledger {
 
     /// Works like `post` for legs that `take_draft` has returned.
     #[inline]
-    pub(crate) fn post_legs(
-        &mut self,
-        at_ms: u64,
-        cause: Cause,
-        order: OrderId,
-        legs: Arc<[Leg]>,
-    ) -> Option<u32> {
+    pub(crate) fn post_legs(&mut self, at_ms: u64, cause: Cause, order: OrderId, legs: Arc<[Leg]>) -> Option<u32> {
         if legs.is_empty() {
             return None;
         }
         let number = self.postings.len() as u32;
-        self.append(Posting {
-            at_ms,
-            cause,
-            order,
-            legs,
-        });
+        self.append(Posting { at_ms, cause, order, legs });
         Some(number)
     }
 
@@ -415,8 +382,7 @@ impl Ledger {
     fn append(&mut self, posting: Posting) {
         let order = posting.order.0;
         let number_and_cause = (self.postings.len() as u64) << 8 | posting.cause as u64;
-        let mut hash =
-            mix(number_and_cause, posting.at_ms) ^ mix(order as u64, (order >> 64) as u64);
+        let mut hash = mix(number_and_cause, posting.at_ms) ^ mix(order as u64, (order >> 64) as u64);
         // Both lists are sorted, and a sale usually moves every account, so the next balance is tried first.
         let mut at = 0;
         for leg in posting.legs.iter() {
@@ -449,11 +415,7 @@ mod tests {
         for kind in 0..=u8::MAX {
             for number in [0, 1, 256, u32::MAX] {
                 if let Some(account) = Account::take(&mut (kind, number).to_bytes().as_slice()) {
-                    legs.extend([*b"EUR", *b"CNY", *b"CHF"].map(|currency| Leg {
-                        account,
-                        currency,
-                        amount: 0,
-                    }));
+                    legs.extend([*b"EUR", *b"CNY", *b"CHF"].map(|currency| Leg { account, currency, amount: 0 }));
                 }
             }
         }
@@ -468,28 +430,14 @@ mod tests {
 
     #[test]
     fn digest_keeps_its_value() {
-        let accounts =
-            (1..=14_u8).map(|kind| Account::take(&mut (kind, 7_u32).to_bytes().as_slice()));
-        let legs: Arc<[Leg]> = accounts
-            .flatten()
-            .zip(-5..)
-            .map(|(account, amount)| Leg {
-                account,
-                currency: *b"EUR",
-                amount,
-            })
-            .collect();
+        let accounts = (1..=14_u8).map(|kind| Account::take(&mut (kind, 7_u32).to_bytes().as_slice()));
+        let legs: Arc<[Leg]> =
+            accounts.flatten().zip(-5..).map(|(account, amount)| Leg { account, currency: *b"EUR", amount }).collect();
         let causes = (1..=10_u8).filter_map(|cause| Cause::take(&mut [cause].as_slice()));
-        let postings = causes.map(|cause| Posting {
-            at_ms: 1_000,
-            cause,
-            order: OrderId(3 << 64 | 5),
-            legs: Arc::clone(&legs),
-        });
-        let ledger = Ledger::new(
-            Vec::from_iter(ShortString::new("stripe").map(Custodian::Provider)),
-            postings.collect(),
-        );
+        let postings =
+            causes.map(|cause| Posting { at_ms: 1_000, cause, order: OrderId(3 << 64 | 5), legs: Arc::clone(&legs) });
+        let ledger =
+            Ledger::new(Vec::from_iter(ShortString::new("stripe").map(Custodian::Provider)), postings.collect());
         assert_eq!((legs.len(), ledger.postings_len()), (14, 10));
         assert_eq!(ledger.digest(), 0x632b_243f_2166_33ee);
     }

@@ -133,9 +133,9 @@ pub use features::Feature;
 pub use image::{Earnings, EarningsLine, SaleImage};
 pub use orders::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use orders::{
-    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold,
-    FeedState, Forfeit, Money, OrderCursor, OrderUpdates, OutsideKind, OutsideRefund,
-    OutsideRefunds, Payment, PriceList, PricesState, Refund, RefundStop, Stage,
+    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold, FeedState, Forfeit,
+    Money, OrderCursor, OrderUpdates, OutsideKind, OutsideRefund, OutsideRefunds, Payment, PriceList, PricesState,
+    Refund, RefundStop, Stage,
 };
 pub use sale::Sale;
 pub use seating::{Availability, Purpose, SectionPlanes};

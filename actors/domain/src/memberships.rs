@@ -89,19 +89,13 @@ impl Plan {
 
 /// Returns whether a plan may have this policy. It cannot see which cards were used, so only staff may refund one.
 pub fn suits_plan(policy: &crate::policy::Policy) -> bool {
-    policy
-        .returns
-        .as_ref()
-        .is_some_and(|it| it.refund_tiers.is_empty() && it.exchange.is_none())
+    policy.returns.as_ref().is_some_and(|it| it.refund_tiers.is_empty() && it.exchange.is_none())
 }
 
 impl Memberships {
     /// Returns what remains when the event loses its orders.
     pub fn without_orders(&self) -> Option<Arc<Memberships>> {
-        Some(Arc::new(Memberships {
-            plan: Some(self.plan.clone()?),
-            ..Memberships::default()
-        }))
+        Some(Arc::new(Memberships { plan: Some(self.plan.clone()?), ..Memberships::default() }))
     }
 
     /// Applies the rules of a point-in-time restore: the later dates and endings of cards are kept, as are visits.
@@ -144,13 +138,8 @@ impl Sale {
             return BTreeSet::new();
         };
         let (types, rules) = (prices.list.types.iter(), prices.list.limits.iter());
-        let classes = types
-            .flat_map(|it| &it.audience.members)
-            .chain(rules.flat_map(|it| &it.audience.members));
-        classes
-            .map(|it| it.to_ascii_lowercase())
-            .filter(|it| it != SEASON_CLASS)
-            .collect()
+        let classes = types.flat_map(|it| &it.audience.members).chain(rules.flat_map(|it| &it.audience.members));
+        classes.map(|it| it.to_ascii_lowercase()).filter(|it| it != SEASON_CLASS).collect()
     }
 
     pub fn memberships(&self) -> Option<&Memberships> {
@@ -183,24 +172,15 @@ impl Sale {
         let Some(all) = self.memberships() else {
             return;
         };
-        let reversed: ChunkedSet<_> = all
-            .cards_by_hold
-            .iter()
-            .map(|(hold, card)| (card, hold))
-            .collect();
+        let reversed: ChunkedSet<_> = all.cards_by_hold.iter().map(|(hold, card)| (card, hold)).collect();
         claim(
             "the holds of members are indexed by their cards",
-            reversed == all.holds_by_card
-                && reversed
-                    .iter()
-                    .all(|(_, hold)| all.claims.get(hold).is_some()),
+            reversed == all.holds_by_card && reversed.iter().all(|(_, hold)| all.claims.get(hold).is_some()),
             String::new(),
         );
         claim(
             "contacts are retained until the last card ends",
-            all.cards
-                .iter()
-                .all(|(_, it)| it.period.last <= all.last_day),
+            all.cards.iter().all(|(_, it)| it.period.last <= all.last_day),
             String::new(),
         );
     }

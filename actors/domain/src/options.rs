@@ -28,12 +28,8 @@ stored!(EventOptions:
 impl EventOptions {
     pub(crate) fn is_valid(&self) -> bool {
         questions::are_valid(&self.questions)
-            && self
-                .reminder_ms
-                .is_none_or(|it| (1..=crate::organiser::mailings::REMINDER_MS_MAX).contains(&it))
-            && self
-                .waitlist_reserve_ms
-                .is_none_or(|it| (1..=crate::waitlist::RESERVE_MS_MAX).contains(&it))
+            && self.reminder_ms.is_none_or(|it| (1..=crate::organiser::mailings::REMINDER_MS_MAX).contains(&it))
+            && self.waitlist_reserve_ms.is_none_or(|it| (1..=crate::waitlist::RESERVE_MS_MAX).contains(&it))
     }
 }
 

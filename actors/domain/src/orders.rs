@@ -17,8 +17,8 @@ pub(crate) use feed::{Feed, FeedTag};
 pub use feed::{FeedState, OrderCursor, OrderUpdates};
 pub use payments::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use payments::{
-    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold,
-    Money, OutsideKind, OutsideRefund, OutsideRefunds, Payment, Refund, RefundStop, Stage,
+    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold, Money, OutsideKind,
+    OutsideRefund, OutsideRefunds, Payment, Refund, RefundStop, Stage,
 };
 pub(crate) use payments::{ChargeMatch, Payments};
 pub use price_list::PriceList;
@@ -128,15 +128,11 @@ impl Orders {
 
     /// Iterates from oldest to newest.
     pub(crate) fn records(&self) -> impl Iterator<Item = (OrderId, &OrderRecord)> {
-        self.records
-            .entries()
-            .map(|(id, record)| (OrderId(id), record))
+        self.records.entries().map(|(id, record)| (OrderId(id), record))
     }
 
     pub(crate) fn newest_first(&self) -> impl Iterator<Item = (OrderId, &OrderRecord)> {
-        self.records
-            .newest_first()
-            .map(|(id, record)| (OrderId(id), record))
+        self.records.newest_first().map(|(id, record)| (OrderId(id), record))
     }
 
     /// Returns a copy-on-write snapshot of all records.
@@ -162,21 +158,13 @@ impl Orders {
         Ok(NewOrder(id))
     }
 
-    pub(crate) fn check_cancel(
-        &self,
-        order: OrderId,
-        partner: PartnerId,
-    ) -> Result<CancellableOrder, Rejection> {
+    pub(crate) fn check_cancel(&self, order: OrderId, partner: PartnerId) -> Result<CancellableOrder, Rejection> {
         let sold = self.check_paid(order, partner)?;
         Ok(CancellableOrder { order, sold })
     }
 
     /// Checks that an order is the partner's and not cancelled, and returns the index of its seats in `seating`.
-    pub(crate) fn check_paid(
-        &self,
-        id: OrderId,
-        partner: PartnerId,
-    ) -> Result<SoldNumber, Rejection> {
+    pub(crate) fn check_paid(&self, id: OrderId, partner: PartnerId) -> Result<SoldNumber, Rejection> {
         match self.get(id) {
             None => Err(Rejection::UnknownOrder),
             Some(record) if record.partner != partner => Err(Rejection::OrderOfAnotherPartner),
@@ -355,21 +343,14 @@ impl Orders {
     }
 
     /// Closes an order's payment, unless the provider reports that it is still open.
-    pub(crate) fn close_payment_unless_open(
-        &mut self,
-        is_open: bool,
-        order: OrderId,
-        provider: ShortString,
-    ) {
+    pub(crate) fn close_payment_unless_open(&mut self, is_open: bool, order: OrderId, provider: ShortString) {
         if !is_open && let Some(payments) = &mut self.payments {
             payments.close(order, provider);
         }
     }
 
     pub(crate) fn payments_mut(&mut self) -> Result<&mut Payments, Rejection> {
-        self.payments
-            .as_deref_mut()
-            .ok_or(Rejection::UnknownPayment)
+        self.payments.as_deref_mut().ok_or(Rejection::UnknownPayment)
     }
 
     #[inline]
@@ -413,18 +394,12 @@ impl Orders {
                 // A deal, such as an exchange, may be partly paid by credit, so its amount need not be the hold's
                 // price.
                 payments.awaited_by(payment.hold) == Some(payment.order)
-                    && (payment.deal.is_some()
-                        || self.owed_for(payment.hold) == Some(payment.money))
+                    && (payment.deal.is_some() || self.owed_for(payment.hold) == Some(payment.money))
             }
             // A season ticket's payment precedes its order. `check_seasons` covers it.
             _ if payment.spans_events() => true,
             // A charge with a history, such as retained, credited or lost money, can outlive its order.
-            _ if payment
-                .paying_charge()
-                .is_some_and(|it| it.history.is_some()) =>
-            {
-                true
-            }
+            _ if payment.paying_charge().is_some_and(|it| it.history.is_some()) => true,
             _ => (self.get(payment.order)).is_some_and(|record| record.state == OrderState::Paid),
         };
         payments.indexes_are_valid() && payments.inconsistent(is_consistent).next().is_none()
@@ -440,18 +415,8 @@ impl Orders {
     }
 
     /// Restores prices, after their holds and orders. Returns `false` if they are inconsistent.
-    pub(crate) fn restore_prices(
-        &mut self,
-        state: PricesState,
-        hash_seed: u64,
-        seating: &Seating,
-    ) -> bool {
-        let PricesState {
-            lists,
-            of_holds,
-            of_orders,
-            codes,
-        } = state;
+    pub(crate) fn restore_prices(&mut self, state: PricesState, hash_seed: u64, seating: &Seating) -> bool {
+        let PricesState { lists, of_holds, of_orders, codes } = state;
         for list in lists {
             if !list.list.is_sound() || !self.has_room_for(&list) {
                 return false;
@@ -504,8 +469,7 @@ impl Orders {
     /// Drops the payments made in test mode, unless their money may be real or a season ticket refers to them.
     pub(crate) fn end_test_payments(&mut self, hash_seed: u64, ends_transfers: bool) {
         let old = self.payments.take();
-        let remaining =
-            old.map(|old| Box::new(old.retained_after_test_mode(hash_seed, ends_transfers)));
+        let remaining = old.map(|old| Box::new(old.retained_after_test_mode(hash_seed, ends_transfers)));
         self.payments = remaining.filter(|it| it.all().next().is_some());
     }
 
@@ -517,21 +481,8 @@ impl Orders {
 
 impl Order {
     pub(crate) fn from_parts(id: OrderId, record: &OrderRecord, sold: &SoldSeats) -> Order {
-        let OrderRecord {
-            hold,
-            partner,
-            payment,
-            placed_at_ms,
-            state,
-            sold: _,
-        } = record;
-        let SoldSeats {
-            partner: _,
-            buyer,
-            channel,
-            seats,
-            is_returned: _,
-        } = sold;
+        let OrderRecord { hold, partner, payment, placed_at_ms, state, sold: _ } = record;
+        let SoldSeats { partner: _, buyer, channel, seats, is_returned: _ } = sold;
         Order {
             id,
             hold: *hold,

@@ -166,10 +166,7 @@ impl Query for IsMigrated {
 
 impl Organiser {
     pub fn new(name: &str) -> Organiser {
-        Organiser {
-            name: name.to_owned(),
-            ..Organiser::default()
-        }
+        Organiser { name: name.to_owned(), ..Organiser::default() }
     }
 
     /// Takes over records from the cluster map. A late repetition cannot undo what has happened since.
@@ -190,11 +187,7 @@ impl Organiser {
         let mut notes = Vec::new();
         for session in later.tills.sessions() {
             if Arc::make_mut(&mut self.tills).merge(session) {
-                notes.push(format!(
-                    "kept: till {:?} ({})",
-                    session.name,
-                    uuid(session.id)
-                ));
+                notes.push(format!("kept: till {:?} ({})", session.name, uuid(session.id)));
             }
         }
         for hall in self.halls.changed_in(&later.halls) {
@@ -237,12 +230,7 @@ impl SaleId {
 impl Sale {
     /// Creates the actor of an organiser.
     pub fn named_organiser(name: &str, hash_seed: u64) -> Result<Sale, VenueError> {
-        let mut host = Sale::new(
-            &Venue::default(),
-            SaleRules::default(),
-            hash_seed,
-            Feature::Organisers.level(),
-        )?;
+        let mut host = Sale::new(&Venue::default(), SaleRules::default(), hash_seed, Feature::Organisers.level())?;
         host.extensions.organiser = Some(Arc::new(Organiser::new(name)));
         Ok(host)
     }

@@ -17,10 +17,7 @@ const INLINE_MAX: usize = 38;
 
 impl Default for PaymentReference {
     fn default() -> PaymentReference {
-        PaymentReference(Repr::Inline {
-            len: 0,
-            bytes: [0; INLINE_MAX],
-        })
+        PaymentReference(Repr::Inline { len: 0, bytes: [0; INLINE_MAX] })
     }
 }
 

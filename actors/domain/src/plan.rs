@@ -136,9 +136,7 @@ impl PlanState {
 
     /// Returns the category that a place had at `at_ms`, if that has changed since.
     pub(crate) fn former_category(&self, place: SeatRef, at_ms: u64) -> Option<u16> {
-        let mut later = self
-            .former_categories
-            .range((place, at_ms)..=(place, u64::MAX));
+        let mut later = self.former_categories.range((place, at_ms)..=(place, u64::MAX));
         later.next().map(|(_, category)| *category)
     }
 }
@@ -159,21 +157,15 @@ impl Sale {
 
     /// Returns whether a seat, or the section of a standing place, is retired.
     pub fn is_retired(&self, place: SeatRef) -> bool {
-        self.seating.is_retired(place)
-            || self.section_status(place.section) == SectionStatus::Retired
+        self.seating.is_retired(place) || self.section_status(place.section) == SectionStatus::Retired
     }
 
     /// Returns the sections that are closed or cancelled, apart from time slots without seats.
     pub fn closed_sections(&self) -> impl Iterator<Item = u16> {
-        let closed = self
-            .extensions
-            .plan
-            .statuses
-            .iter()
-            .filter(|(_, it)| **it != SectionStatus::Retired);
-        closed.map(|(section, _)| *section).filter(|it| {
-            self.seating.is_seated(*it) || self.after_sale.timetable.slot(*it).is_none()
-        })
+        let closed = self.extensions.plan.statuses.iter().filter(|(_, it)| **it != SectionStatus::Retired);
+        closed
+            .map(|(section, _)| *section)
+            .filter(|it| self.seating.is_seated(*it) || self.after_sale.timetable.slot(*it).is_none())
     }
 
     pub fn retired_seats(&self) -> &[SeatRun] {
@@ -182,10 +174,7 @@ impl Sale {
 
     /// Identifies the current policy with its options.
     pub fn policy_fingerprint(&self) -> u64 {
-        xxh3_64_with_seed(
-            &self.policy().to_bytes(),
-            xxh3_64(&self.options().to_bytes()),
-        )
+        xxh3_64_with_seed(&self.policy().to_bytes(), xxh3_64(&self.options().to_bytes()))
     }
 
     /// Returns the category of a held or sold place that was priced at `at_ms`.
@@ -202,8 +191,7 @@ impl Sale {
     pub(crate) fn index_plan(&mut self) {
         let plan = &self.extensions.plan;
         self.idempotency.grow(plan.places_max);
-        self.seating
-            .withdraw(&plan.retired, plan.statuses.keys().copied());
+        self.seating.withdraw(&plan.retired, plan.statuses.keys().copied());
         self.has_cancelled_sections = plan.sections(SectionStatus::Cancelled).next().is_some();
     }
 
@@ -212,11 +200,7 @@ impl Sale {
         let plan = self.plan_mut();
         plan.to_refund.clear();
         plan.refunded.clear();
-        for status in plan
-            .statuses
-            .values_mut()
-            .filter(|it| **it == SectionStatus::Cancelled)
-        {
+        for status in plan.statuses.values_mut().filter(|it| **it == SectionStatus::Cancelled) {
             *status = SectionStatus::Closed;
         }
         self.has_cancelled_sections = false;

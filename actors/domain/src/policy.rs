@@ -111,11 +111,7 @@ pub struct RefundTier {
 impl RefundTier {
     /// The terms of an event without a policy: a full refund until the event ends. It applies only from version 3 of
     /// the replicated log's rules on.
-    pub const UNTIL_END: RefundTier = RefundTier {
-        before_ms: u64::MAX,
-        share_ppm: WHOLE_PPM,
-        fee: 0,
-    };
+    pub const UNTIL_END: RefundTier = RefundTier { before_ms: u64::MAX, share_ppm: WHOLE_PPM, fee: 0 };
 }
 
 /// The ways in which a ticket may change hands. Each includes those before it.
@@ -227,9 +223,10 @@ impl Policy {
             && self.inventory.is_sound()
             && self.slow_payment_ms <= SLOW_PAYMENT_MAX_MS
             && transfer.is_none_or(|it| it.keep_ms() <= SLOW_PAYMENT_MAX_MS)
-            && self.groups.as_ref().is_none_or(|groups| {
-                (2..=GROUP_MAX).contains(&groups.buyers) && groups.types.len() <= TYPES_MAX
-            })
+            && self
+                .groups
+                .as_ref()
+                .is_none_or(|groups| (2..=GROUP_MAX).contains(&groups.buyers) && groups.types.len() <= TYPES_MAX)
     }
 
     pub fn seller(&self, partner: PartnerId) -> Option<&Seller> {
@@ -240,9 +237,7 @@ impl Policy {
     pub fn is_rotating_only_for(&self, partner: PartnerId) -> bool {
         let is_box_office = partner == PartnerId(0);
         let is_point_of_sale = |seller: &Seller| seller.kind == SellerKind::PointOfSale;
-        self.is_rotating_only
-            && !is_box_office
-            && !self.seller(partner).is_some_and(is_point_of_sale)
+        self.is_rotating_only && !is_box_office && !self.seller(partner).is_some_and(is_point_of_sale)
     }
 
     pub fn referral(&self, code: &str) -> Option<&Referral> {

@@ -25,10 +25,7 @@ impl<'a> CacheLines<'a> {
     /// Prefetches the cache lines that `collect` adds.
     #[inline]
     pub(crate) fn prefetch(collect: impl FnOnce(&mut CacheLines<'a>)) {
-        let mut lines = CacheLines {
-            words: [&0; LINES_MAX],
-            len: 0,
-        };
+        let mut lines = CacheLines { words: [&0; LINES_MAX], len: 0 };
         collect(&mut lines);
         lines.read();
     }

@@ -25,9 +25,7 @@ mod tax;
 
 pub(crate) use carry::{PriceWithSections, UnearnedDiscounts};
 pub use fee::{Fee, FeeLine, FeePer};
-pub use list::{
-    Audience, CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, PricingError, TYPES_MAX, TicketType,
-};
+pub use list::{Audience, CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, PricingError, TYPES_MAX, TicketType};
 pub use marks::TicketFlags;
 pub use options::{PurchaseOptions, ShortString, TicketChoice};
 pub(crate) use order_price::apply_fare;
@@ -235,12 +233,7 @@ impl Kind {
 
 impl Default for Terms {
     fn default() -> Terms {
-        Terms {
-            step: 1,
-            floor: 0,
-            rules: Vec::new(),
-            is_corrected: false,
-        }
+        Terms { step: 1, floor: 0, rules: Vec::new(), is_corrected: false }
     }
 }
 
@@ -249,9 +242,7 @@ impl Terms {
         if rules.len() > RULES_MAX {
             return Err(TermsError::TooManyRules);
         }
-        let amounts = rules
-            .iter()
-            .flat_map(|rule| [rule.kind.amount(), rule.min_total]);
+        let amounts = rules.iter().flat_map(|rule| [rule.kind.amount(), rule.min_total]);
         let is_amount = |amount: i64| (0..=AMOUNT_MAX).contains(&amount);
         if step < 1 || ![step, floor].into_iter().chain(amounts).all(is_amount) {
             return Err(TermsError::Amount);
@@ -264,12 +255,7 @@ impl Terms {
                 return Err(TermsError::BestOfApart { rule: at });
             }
         }
-        Ok(Terms {
-            step,
-            floor,
-            rules,
-            is_corrected: false,
-        })
+        Ok(Terms { step, floor, rules, is_corrected: false })
     }
 
     /// Binds the rules to an event. `resolve` returns each rule's `sections` and `misses_slot`.
@@ -281,10 +267,7 @@ impl Terms {
     }
 
     /// Sets each rule's `add_on_slots`.
-    pub fn with_add_on_slots(
-        mut self,
-        slots: impl IntoIterator<Item = Option<AddOnSlots>>,
-    ) -> Terms {
+    pub fn with_add_on_slots(mut self, slots: impl IntoIterator<Item = Option<AddOnSlots>>) -> Terms {
         for (rule, slots) in self.rules.iter_mut().zip(slots) {
             rule.add_on_slots = slots;
         }

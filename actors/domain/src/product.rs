@@ -91,13 +91,7 @@ impl Sale {
             .map(|slot| slot.starts_ms)
             .or_else(|| self.departs_ms(section))
             .or_else(|| self.own_day_ms(*periods.first()?));
-        Product {
-            kind,
-            related,
-            slot,
-            periods,
-            starts_ms,
-        }
+        Product { kind, related, slot, periods, starts_ms }
     }
 
     /// Returns the start of an entry period, unless it merely opens the doors for the event's start.
@@ -105,9 +99,8 @@ impl Sale {
         let event_ms = self.event_starts_ms().unwrap_or(self.policy().starts_at_ms);
         // A warm-up day is over when other tickets still enter. If none do, the event just has no late entry.
         let gates_close_ms = self.after_sale.timetable.gates_close_ms();
-        let is_warm_up = from_ms > 0
-            && (1..=event_ms).contains(&until_ms)
-            && gates_close_ms.is_none_or(|at_ms| at_ms > event_ms);
+        let is_warm_up =
+            from_ms > 0 && (1..=event_ms).contains(&until_ms) && gates_close_ms.is_none_or(|at_ms| at_ms > event_ms);
         (from_ms > event_ms || is_warm_up).then_some(from_ms)
     }
 

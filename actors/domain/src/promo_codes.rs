@@ -51,10 +51,7 @@ stored_as! {
 
 impl Target {
     pub fn new(kind: TargetKind, id: &str) -> Target {
-        Target {
-            kind,
-            id: id.to_ascii_lowercase(),
-        }
+        Target { kind, id: id.to_ascii_lowercase() }
     }
 
     fn matches(&self, kind: TargetKind, id: &str) -> bool {
@@ -69,15 +66,12 @@ impl Target {
 
     /// Returns the target's eligibility conditions in `list`, if they require a code.
     pub fn audience_in<'a>(&self, list: &'a List) -> Option<&'a Audience> {
-        list.code_targets()
-            .find_map(|(kind, id, audience)| self.matches(kind, id).then_some(audience))
+        list.code_targets().find_map(|(kind, id, audience)| self.matches(kind, id).then_some(audience))
     }
 
     /// Returns whether a use of the target's codes is released when its tickets are returned.
     fn reopens_in(&self, list: &List) -> bool {
-        list.limits
-            .iter()
-            .all(|rule| rule.reopens || !self.matches(TargetKind::Rule, &rule.id))
+        list.limits.iter().all(|rule| rule.reopens || !self.matches(TargetKind::Rule, &rule.id))
     }
 }
 
@@ -103,15 +97,12 @@ impl List {
     pub fn code_targets(&self) -> impl Iterator<Item = (TargetKind, &str, &Audience)> {
         let types = (self.types.iter()).map(|it| (TargetKind::TicketType, &*it.id, &it.audience));
         let rules = (self.limits.iter()).map(|it| (TargetKind::Rule, &*it.id, &it.audience));
-        types
-            .chain(rules)
-            .filter(|(_, _, audience)| audience.needs_code())
+        types.chain(rules).filter(|(_, _, audience)| audience.needs_code())
     }
 
     /// Returns whether the list has `uses_per_code`, which needs log level 3.
     pub(crate) fn limits_codes(&self) -> bool {
-        self.code_targets()
-            .any(|(_, _, audience)| audience.uses_per_code.is_some())
+        self.code_targets().any(|(_, _, audience)| audience.uses_per_code.is_some())
     }
 }
 
@@ -125,25 +116,15 @@ impl Sale {
     /// Returns the added codes together with those that the event shares with others.
     pub fn added_and_shared_codes(&self) -> AddedCodes {
         let mut all = self.added_codes();
-        for (target, shared) in self
-            .orders
-            .prices()
-            .into_iter()
-            .flat_map(|it| &it.codes.shared.0)
-        {
+        for (target, shared) in self.orders.prices().into_iter().flat_map(|it| &it.codes.shared.0) {
             let merge = |own: &mut Arc<Codes>| Arc::make_mut(own).extend(Codes::clone(shared));
-            all.0
-                .entry(target.clone())
-                .and_modify(merge)
-                .or_insert_with(|| Arc::clone(shared));
+            all.0.entry(target.clone()).and_modify(merge).or_insert_with(|| Arc::clone(shared));
         }
         all
     }
 
     /// Returns how many holds and purchases count against the code with this stored spelling.
     pub fn code_uses(&self, target: &Target, code: &str) -> u32 {
-        self.orders
-            .prices()
-            .map_or(0, |it| it.codes.uses(target, code))
+        self.orders.prices().map_or(0, |it| it.codes.uses(target, code))
     }
 }

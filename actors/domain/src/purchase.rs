@@ -147,11 +147,7 @@ fn share_id(lender: Link, borrower: Link, index: u32) -> ShareId {
 
 impl Sale {
     pub fn purchase(&self, order: OrderId) -> Option<&Purchase> {
-        self.extensions
-            .purchases
-            .orders
-            .get(&order)
-            .map(Arc::as_ref)
+        self.extensions.purchases.orders.get(&order).map(Arc::as_ref)
     }
 
     /// Returns the order of the checkout, if the purchase came to this order from another event.
@@ -162,10 +158,7 @@ impl Sale {
     /// Returns the orders in other events that are directly connected to this one, in either direction.
     pub fn linked_orders(&self, order: OrderId) -> Vec<Link> {
         // An exchange from before log level 4 has only its decision.
-        let decisions = self
-            .after_sale_record(order)
-            .into_iter()
-            .flat_map(|it| &it.rebooked);
+        let decisions = self.after_sale_record(order).into_iter().flat_map(|it| &it.rebooked);
         let accepted = decisions.filter(|it| it.reversal.is_some());
         let mut links = Vec::from_iter(accepted.map(|it| (it.event, it.order)));
         if let Some(purchase) = self.purchase(order) {
@@ -193,11 +186,9 @@ impl Sale {
         let first = self.first_order(order);
         let mut entries = self.till_entries(first).chain(self.till_entries(order));
         // Before log level 4, the credit of an exchange was recorded as `Method::Other`.
-        let paid = entries.rfind(|it| {
-            it.amount > 0 && (it.purpose, it.tender.method) != (Purpose::Exchange, Method::Other)
-        });
-        paid.map(|it| it.tender.method)
-            .or_else(|| self.purchase(first)?.method)
+        let paid =
+            entries.rfind(|it| it.amount > 0 && (it.purpose, it.tender.method) != (Purpose::Exchange, Method::Other));
+        paid.map(|it| it.tender.method).or_else(|| self.purchase(first)?.method)
     }
 
     /// Returns the policy whose return terms the buyer accepted.

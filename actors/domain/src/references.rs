@@ -53,27 +53,17 @@ fn subject_of(partner: PartnerId, command: &Command<'_>) -> Option<(Subject, boo
     match command {
         Command::PlaceHold(it) => of_hold(&it.hold, true),
         Command::ChangeHold(it) => of_hold(&it.hold, false),
-        Command::ExtendHold { hold, .. }
-        | Command::ReleaseHold { hold }
-        | Command::ReleaseSeats { hold, .. } => of_hold(hold, false),
-        Command::ConfirmHold { order, .. } | Command::StartPayment { order, .. } => {
-            of_order(order, true)
+        Command::ExtendHold { hold, .. } | Command::ReleaseHold { hold } | Command::ReleaseSeats { hold, .. } => {
+            of_hold(hold, false)
         }
-        Command::CancelOrder { order } | Command::ReissueTicket { order, .. } => {
-            of_order(order, false)
-        }
+        Command::ConfirmHold { order, .. } | Command::StartPayment { order, .. } => of_order(order, true),
+        Command::CancelOrder { order } | Command::ReissueTicket { order, .. } => of_order(order, false),
         Command::Service(service) => match &**service {
-            Service::HoldAddOns { hold, .. } | Service::HoldRenewal { hold, .. } => {
-                of_hold(hold, true)
-            }
+            Service::HoldAddOns { hold, .. } | Service::HoldRenewal { hold, .. } => of_hold(hold, true),
             Service::MakeDeal { ask } => of_order(&ask.order, true),
             Service::PayBasket { basket, .. } => of_order(&basket.order, true),
-            Service::RequestExchange { exchange, .. } => {
-                of_order(&exchange.trade_in.new_order, true)
-            }
-            Service::BuySeason { order, .. } | Service::PaySeason { order, .. } => {
-                of_order(order, true)
-            }
+            Service::RequestExchange { exchange, .. } => of_order(&exchange.trade_in.new_order, true),
+            Service::BuySeason { order, .. } | Service::PaySeason { order, .. } => of_order(order, true),
             Service::AcceptGift { order, .. }
             | Service::CancelSeason { order }
             | Service::DescribeBuyer { order, .. }
@@ -108,11 +98,10 @@ impl Sale {
         };
         let mut is_new = false;
         let outcome = self.apply_with(at_ms, request, changes, |sale, request, changes| {
-            sale.answer_by_reference(request, subject, creates)
-                .unwrap_or_else(|| {
-                    is_new = true;
-                    sale.decide_uncached(request, changes)
-                })
+            sale.answer_by_reference(request, subject, creates).unwrap_or_else(|| {
+                is_new = true;
+                sale.decide_uncached(request, changes)
+            })
         });
         if is_new && let Outcome::Done(done) = &outcome {
             self.changing = true;
@@ -120,12 +109,7 @@ impl Sale {
             let call = has_key.then(|| Call::new(request, done));
             let mut shared = self.extensions.references.take().unwrap_or_default();
             let table = Arc::make_mut(&mut shared);
-            table.record(
-                subject,
-                call,
-                creates.then_some(reference),
-                self.is_placed_subject(subject),
-            );
+            table.record(subject, call, creates.then_some(reference), self.is_placed_subject(subject));
             table.sweep(|subject| self.has_subject(subject));
             self.extensions.references = Some(shared);
             self.digest = mix(self.digest, xxh3_64(reference.as_bytes()));
@@ -135,15 +119,8 @@ impl Sale {
     }
 
     /// Works like `early_rejection` for a call with a reference.
-    pub fn early_referenced_rejection(
-        &mut self,
-        mut request: Request<'_>,
-        now_ms: u64,
-    ) -> Option<Rejection> {
-        if self
-            .references()
-            .is_some_and(|it| it.call(&request).is_some())
-        {
+    pub fn early_referenced_rejection(&mut self, mut request: Request<'_>, now_ms: u64) -> Option<Rejection> {
+        if self.references().is_some_and(|it| it.call(&request).is_some()) {
             return None;
         }
         // A derived key has no real timestamp, and must not count as expired.
@@ -158,19 +135,15 @@ impl Sale {
 
     /// Returns the references by which an order can be found.
     pub fn order_references(&self, order: OrderId) -> impl Iterator<Item = &str> {
-        let entry = self
-            .references()
-            .and_then(|table| table.entry(Subject::order(self.orders.get(order)?.partner, order)));
+        let entry =
+            self.references().and_then(|table| table.entry(Subject::order(self.orders.get(order)?.partner, order)));
         entry.into_iter().flat_map(|entry| entry.references())
     }
 
     /// Returns a partner's orders that were held or placed with a reference.
     pub fn orders_by_reference(&self, partner: PartnerId, reference: &str) -> Vec<OrderId> {
         let hash = fingerprint(partner, reference);
-        let candidates = self
-            .references()
-            .into_iter()
-            .flat_map(|it| it.orders_with(hash));
+        let candidates = self.references().into_iter().flat_map(|it| it.orders_with(hash));
         candidates
             .filter(|id| self.orders.get(*id).is_some_and(|it| it.partner == partner))
             .filter(|id| self.order_references(*id).any(|it| it == reference))
@@ -192,12 +165,7 @@ impl Sale {
     }
 
     /// Returns the outcome of a call that must not be executed.
-    fn answer_by_reference(
-        &self,
-        request: &Request<'_>,
-        subject: Subject,
-        creates: bool,
-    ) -> Option<Outcome> {
+    fn answer_by_reference(&self, request: &Request<'_>, subject: Subject, creates: bool) -> Option<Outcome> {
         use CommandKind::*;
         let table = self.references()?;
         if let Some((earlier, call)) = table.call(request) {
@@ -209,16 +177,11 @@ impl Sale {
                 return Some(Outcome::Rejected(Rejection::KeyReused));
             }
         }
-        let is_exempt = matches!(
-            request.command.kind(),
-            ReleaseHold | ReleaseSeats | CancelOrder | CancelSeason | ReturnTickets
-        );
+        let is_exempt =
+            matches!(request.command.kind(), ReleaseHold | ReleaseSeats | CancelOrder | CancelSeason | ReturnTickets);
         let is_full = table.entry(subject)?.calls.len() >= CALLS_MAX;
-        let refusal = Rejection::TooMuchToKeep {
-            max: CALLS_MAX as u32,
-        };
-        (is_full && !is_exempt && (subject.is_order || !creates))
-            .then_some(Outcome::Rejected(refusal))
+        let refusal = Rejection::TooMuchToKeep { max: CALLS_MAX as u32 };
+        (is_full && !is_exempt && (subject.is_order || !creates)).then_some(Outcome::Rejected(refusal))
     }
 
     fn is_placed_subject(&self, subject: Subject) -> bool {
@@ -249,20 +212,12 @@ impl Sale {
                 Fact::HoldPlaced { hold, partner, .. } => {
                     // The ID of an ended hold is being used again.
                     let hold = Subject::hold(partner, hold);
-                    if table.entry(hold).is_some()
-                        && subject_of(partner, &request.command) == Some((hold, true))
-                    {
+                    if table.entry(hold).is_some() && subject_of(partner, &request.command) == Some((hold, true)) {
                         Arc::make_mut(table).remove(hold);
                     }
                 }
-                Fact::OrderPlaced {
-                    order,
-                    hold,
-                    partner,
-                    ..
-                } => {
-                    let (hold, order) =
-                        (Subject::hold(partner, hold), Subject::order(partner, order));
+                Fact::OrderPlaced { order, hold, partner, .. } => {
+                    let (hold, order) = (Subject::hold(partner, hold), Subject::order(partner, order));
                     if table.entry(hold).or(table.entry(order)).is_some() {
                         Arc::make_mut(table).place(hold, order);
                     }

@@ -74,9 +74,7 @@ impl HoldReferrals {
     }
 
     fn sweep(&mut self, now_ms: u64, is_live: impl Fn(HoldId) -> bool) {
-        let rest = self
-            .claims
-            .range(HoldId(self.sweep_from), HoldId(u128::MAX));
+        let rest = self.claims.range(HoldId(self.sweep_from), HoldId(u128::MAX));
         let step = Vec::from_iter(rest.take(SWEEP_STEP));
         let last = step.last().filter(|_| step.len() == SWEEP_STEP);
         self.sweep_from = last.map_or(0, |(hold, _)| hold.0.wrapping_add(1));
@@ -96,10 +94,7 @@ impl Sale {
 
     /// Returns an order's commission: that of its policy or, if the link had ended by then, the one that it kept.
     pub(crate) fn referral_terms(&self, order: OrderId) -> Option<&Referral> {
-        let code = &self
-            .after_sale_record(order)
-            .filter(|it| !it.referral.is_empty())?
-            .referral;
+        let code = &self.after_sale_record(order).filter(|it| !it.referral.is_empty())?.referral;
         self.policy_of_order(order)?.referral(code).or_else(|| {
             let kept = self.extensions.referrals.as_ref()?.of_order(order);
             kept.filter(|it| it.code.eq_ignore_ascii_case(code))
@@ -122,9 +117,7 @@ impl Sale {
             && referrals.codes.len() >= CODES_MAX
             && referrals.codes.iter().all(|it| it != code)
         {
-            return Err(Rejection::TooMuchToKeep {
-                max: CODES_MAX as u32,
-            });
+            return Err(Rejection::TooMuchToKeep { max: CODES_MAX as u32 });
         }
         self.changing = true;
         let referrals = Arc::make_mut(self.extensions.referrals.get_or_insert_default());
@@ -142,10 +135,7 @@ impl Sale {
         {
             Arc::make_mut(referrals).remove(hold);
             // An exchange keeps the code of its purchase.
-            if self
-                .after_sale_record(order)
-                .is_none_or(|it| it.referral.is_empty())
-            {
+            if self.after_sale_record(order).is_none_or(|it| it.referral.is_empty()) {
                 self.keep_link_terms(order, &terms);
                 self.change_after_sale_record(order, |record| record.referral = terms.code);
             }
@@ -186,10 +176,7 @@ impl EventQuery for GetReferralCodes {
     fn run(&self, sale: &Sale, _: u64) -> Result<Self::Output, Rejection> {
         let _own = sale.seating.check_hold(self.hold, self.partner)?;
         let codes = sale.policy().referrals.iter().map(|it| it.code.clone());
-        Ok((
-            codes.collect(),
-            sale.referral_of_hold(self.hold).map(str::to_owned),
-        ))
+        Ok((codes.collect(), sale.referral_of_hold(self.hold).map(str::to_owned)))
     }
 }
 
@@ -200,11 +187,7 @@ mod tests {
     #[test]
     fn claims_of_ended_holds_are_bounded_and_live_ones_stay() {
         let mut referrals = HoldReferrals::default();
-        let radio = Referral {
-            code: "radio".into(),
-            partner: PartnerId(0),
-            share_ppm: 0,
-        };
+        let radio = Referral { code: "radio".into(), partner: PartnerId(0), share_ppm: 0 };
         let is_live = |hold: HoldId| hold.0 == 1;
         for hold in 1..55_000 {
             referrals.sweep(0, is_live);
@@ -214,9 +197,6 @@ mod tests {
         for _ in 0..CLAIMS_MAX {
             referrals.sweep(u64::MAX, is_live);
         }
-        assert_eq!(
-            (referrals.count, referrals.get(HoldId(1))),
-            (1, Some(&radio))
-        );
+        assert_eq!((referrals.count, referrals.get(HoldId(1))), (1, Some(&radio)));
     }
 }

@@ -34,9 +34,7 @@ impl Phase {
     }
 
     pub fn from_number(number: u64) -> Option<Phase> {
-        Phase::ALL
-            .into_iter()
-            .find(|phase| phase.number() == number)
+        Phase::ALL.into_iter().find(|phase| phase.number() == number)
     }
 }
 
@@ -363,9 +361,7 @@ impl Rejection {
     pub fn retry(self) -> Retry {
         use Rejection::*;
         match self {
-            NotOnSale {
-                phase: Phase::Announced | Phase::Paused,
-            } => Retry::Later,
+            NotOnSale { phase: Phase::Announced | Phase::Paused } => Retry::Later,
             SectionNotOnSale { .. } if self.is_future_batch() => Retry::Later,
             SoldOut { held, .. } if held > 0 => Retry::Later,
             // A smaller party may find room.

@@ -112,10 +112,7 @@ impl Sale {
             venue: &revision.venue,
             leaving: revision.retired_sections.iter().copied().collect(),
             blocked: [&revision.blocked[..], &revision.retired_seats[..]].concat(),
-            policy: revision
-                .policy
-                .as_ref()
-                .map_or(self.policy(), |it| &it.policy),
+            policy: revision.policy.as_ref().map_or(self.policy(), |it| &it.policy),
             prices: revision.prices.as_ref().map(|it| &it.list.list),
         };
         let mut hall = Hall::new(self, &new, &moves.sections);
@@ -131,13 +128,11 @@ impl Sale {
         };
         let is_stuck = |seats: &SeatRuns| {
             let sections = seats.as_slice().iter().map(|run| run.section);
-            sections
-                .filter(|it| new.leaving.contains(it))
-                .find_map(|section| {
-                    let is_cancelled = self.section_status(section) == SectionStatus::Cancelled;
-                    let composed = hall.is_composed(section).then_some(Obstacle::Incomplete);
-                    composed.or(is_cancelled.then_some(Obstacle::Busy))
-                })
+            sections.filter(|it| new.leaving.contains(it)).find_map(|section| {
+                let is_cancelled = self.section_status(section) == SectionStatus::Cancelled;
+                let composed = hall.is_composed(section).then_some(Obstacle::Incomplete);
+                composed.or(is_cancelled.then_some(Obstacle::Busy))
+            })
         };
         let ticket = |number, from: SeatRef, bought, priced_ms| MovedTicket {
             number,
@@ -148,39 +143,28 @@ impl Sale {
             bought,
             category: self.category_at(bought, priced_ms),
         };
-        let orders =
-            self.orders.records().filter_map(|(id, record)| {
-                let sold = self
-                    .seating
-                    .sold(record.sold)
-                    .filter(|it| is_affected(&it.seats))?;
-                let tickets = self.tickets(id).ok()?;
-                let priced_ms = self
-                    .orders
-                    .price_of(id)
-                    .map_or(record.placed_at_ms, |it| it.at_ms);
-                let is_listed = tickets.len() == self.seating.tickets_in(&sold.seats) as usize;
-                let leased = self.check_unleased(id).err().map(|_| Obstacle::Leased);
-                Some(Party {
-                    order: Some(id),
-                    order_number: Some(record.sold.index()),
-                    hold: record.hold,
-                    tickets: Vec::from_iter(tickets.iter().map(|it| {
-                        ticket(it.number.place, it.place, self.bought_place(it), priced_ms)
-                    })),
-                    is_split: false,
-                    obstacle: is_stuck(&sold.seats)
-                        .or(leased)
-                        .or((!is_listed).then_some(Obstacle::Incomplete)),
-                })
-            });
+        let orders = self.orders.records().filter_map(|(id, record)| {
+            let sold = self.seating.sold(record.sold).filter(|it| is_affected(&it.seats))?;
+            let tickets = self.tickets(id).ok()?;
+            let priced_ms = self.orders.price_of(id).map_or(record.placed_at_ms, |it| it.at_ms);
+            let is_listed = tickets.len() == self.seating.tickets_in(&sold.seats) as usize;
+            let leased = self.check_unleased(id).err().map(|_| Obstacle::Leased);
+            Some(Party {
+                order: Some(id),
+                order_number: Some(record.sold.index()),
+                hold: record.hold,
+                tickets: Vec::from_iter(
+                    tickets.iter().map(|it| ticket(it.number.place, it.place, self.bought_place(it), priced_ms)),
+                ),
+                is_split: false,
+                obstacle: is_stuck(&sold.seats).or(leased).or((!is_listed).then_some(Obstacle::Incomplete)),
+            })
+        });
         let holds = self.seating.holds_where(|hold| is_affected(&hold.seats));
         let holds = holds.into_iter().map(|hold| {
             let heads = self.seating.primary_places(&hold.seats);
             let places = (0..=u16::MAX).zip(self.places_of(&heads));
-            let tickets = Vec::from_iter(
-                places.map(|(number, place)| ticket(number, place, place, hold.placed_at_ms)),
-            );
+            let tickets = Vec::from_iter(places.map(|(number, place)| ticket(number, place, place, hold.placed_at_ms)));
             let is_listed = tickets.len() == heads.seats() as usize;
             let busy = (hold.deadline_ms == PINNED_MS).then_some(Obstacle::Busy);
             Party {
@@ -189,9 +173,7 @@ impl Sale {
                 hold: hold.id,
                 tickets,
                 is_split: false,
-                obstacle: is_stuck(&hold.seats)
-                    .or(busy)
-                    .or((!is_listed).then_some(Obstacle::Incomplete)),
+                obstacle: is_stuck(&hold.seats).or(busy).or((!is_listed).then_some(Obstacle::Incomplete)),
             }
         });
         orders.chain(holds).collect()
@@ -202,10 +184,7 @@ impl Sale {
 fn assign(hall: &mut Hall<'_>, parties: &mut [Party], assigned: &[Assignment]) {
     let mut chosen: BTreeMap<_, VecDeque<SeatRef>> = BTreeMap::new();
     for it in assigned {
-        chosen
-            .entry((it.party, it.from))
-            .or_default()
-            .push_back(it.to);
+        chosen.entry((it.party, it.from)).or_default().push_back(it.to);
     }
     for party in parties {
         let ids = [party.id(), party.hold.0];

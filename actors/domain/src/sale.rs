@@ -121,12 +121,7 @@ pub struct Sale {
 impl Sale {
     /// Creates an announced sale with all seats available. `hash_seed` comes from the log entry that creates it, and
     /// `level` is the log level at that entry.
-    pub fn new(
-        venue: &Venue,
-        rules: SaleRules,
-        hash_seed: u64,
-        level: u32,
-    ) -> Result<Sale, VenueError> {
+    pub fn new(venue: &Venue, rules: SaleRules, hash_seed: u64, level: u32) -> Result<Sale, VenueError> {
         let seating = Seating::new(venue, rules, hash_seed)?;
         let mut sale = Sale {
             venue: Arc::new(venue.clone()),
@@ -183,22 +178,12 @@ impl Sale {
     #[inline]
     pub(crate) fn emit(&mut self, changes: &mut Vec<Change>, fact: Fact) {
         self.revision = Revision(self.revision.0.wrapping_add(1));
-        changes.push(Change {
-            revision: self.revision,
-            at_ms: self.now_ms,
-            fact,
-        });
+        changes.push(Change { revision: self.revision, at_ms: self.now_ms, fact });
     }
 
     /// Emits a state change for each run of seats.
     #[inline]
-    pub(crate) fn emit_seats(
-        &mut self,
-        runs: &[SeatRun],
-        from: SeatState,
-        to: SeatState,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn emit_seats(&mut self, runs: &[SeatRun], from: SeatState, to: SeatState, changes: &mut Vec<Change>) {
         for &run in runs {
             self.emit(changes, Fact::SeatsChanged { run, from, to });
         }

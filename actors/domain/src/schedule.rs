@@ -101,17 +101,11 @@ impl Timetable {
         let last = slots.keys().next_back().copied().unwrap_or(0);
         Timetable {
             untimed: (0..last).filter(|it| !slots.contains_key(it)).collect(),
-            sold_for_ms: by_start
-                .iter()
-                .map(|it| it.sold_until_ms.saturating_sub(it.starts_ms))
-                .max()
-                .unwrap_or(0),
+            sold_for_ms: by_start.iter().map(|it| it.sold_until_ms.saturating_sub(it.starts_ms)).max().unwrap_or(0),
             by_start,
             slots,
             rules,
-            is_selective: all
-                .iter()
-                .any(|it| !it.types.is_empty() || !it.sections.is_empty() || it.weekdays != 0),
+            is_selective: all.iter().any(|it| !it.types.is_empty() || !it.sections.is_empty() || it.weekdays != 0),
             has_gaps: false,
             first_end_ms: all.iter().filter_map(end_of).min(),
             last_end_ms: all.iter().filter_map(end_of).max(),
@@ -125,11 +119,7 @@ impl Timetable {
 
     /// Returns those of the first `count` sections that have no slot, in order.
     pub(crate) fn untimed(&self, count: u16) -> impl Iterator<Item = u16> {
-        let next = self
-            .slots
-            .keys()
-            .next_back()
-            .map_or(0, |last| last.saturating_add(1));
+        let next = self.slots.keys().next_back().map_or(0, |last| last.saturating_add(1));
         self.untimed.iter().copied().chain(next..count)
     }
 
@@ -140,11 +130,7 @@ impl Timetable {
 
     /// Returns the end of the last entry rule. A rule without an end lasts until `ends_ms`, or else a day from its own
     /// or the event's start.
-    pub(crate) fn event_ends_ms(
-        &self,
-        starts_ms: Option<u64>,
-        ends_ms: Option<u64>,
-    ) -> Option<u64> {
+    pub(crate) fn event_ends_ms(&self, starts_ms: Option<u64>, ends_ms: Option<u64>) -> Option<u64> {
         self.gates_close_ms().or_else(|| {
             if ends_ms == Some(Schedule::NO_END) {
                 return None;
@@ -158,11 +144,7 @@ impl Timetable {
     }
 
     /// Returns the entry rules of a section. `policy` is the one that was indexed.
-    pub(crate) fn rules_in<'a>(
-        &'a self,
-        policy: &'a Policy,
-        section: u16,
-    ) -> impl Iterator<Item = &'a EntryRule> {
+    pub(crate) fn rules_in<'a>(&'a self, policy: &'a Policy, section: u16) -> impl Iterator<Item = &'a EntryRule> {
         let keys = [None, Some(section)].into_iter();
         let positions = keys.filter_map(move |key| self.rules.get(&key)).flatten();
         positions.filter_map(move |at| policy.entry.rules.get(*at))

@@ -145,9 +145,7 @@ pub(crate) fn first_and_others(events: &[SaleId]) -> Result<(SaleId, &[SaleId]),
     let mut sorted = events.to_vec();
     sorted.sort_unstable();
     match events {
-        [first, others @ ..] if !others.is_empty() && sorted.is_sorted_by(|a, b| a < b) => {
-            Ok((*first, others))
-        }
+        [first, others @ ..] if !others.is_empty() && sorted.is_sorted_by(|a, b| a < b) => Ok((*first, others)),
         _ => Err(Rejection::EmptyHold),
     }
 }
@@ -170,15 +168,7 @@ impl Season {
 
     /// Returns the record at the beginning of a cancellation.
     pub(crate) fn pinned_for(self, round: u32, since_ms: u64) -> Season {
-        Season {
-            round,
-            refusal: None,
-            stage: Stage::Pinned {
-                since_ms,
-                deadline_ms: 0,
-            },
-            ..self
-        }
+        Season { round, refusal: None, stage: Stage::Pinned { since_ms, deadline_ms: 0 }, ..self }
     }
 
     /// Returns whether this record belongs to the coordinating event.
@@ -196,9 +186,7 @@ impl Season {
 
     /// Returns the rejection that directs a caller to the first event.
     fn redirect_to_coordinator(&self) -> Rejection {
-        Rejection::PartOfSeason {
-            first_event_id: self.terms.first.0,
-        }
+        Rejection::PartOfSeason { first_event_id: self.terms.first.0 }
     }
 }
 
@@ -211,9 +199,7 @@ impl Sale {
     pub fn season_of(&self, order: OrderId, partner: PartnerId) -> Result<&Season, Rejection> {
         match self.season(order) {
             None => Err(Rejection::UnknownOrder),
-            Some(season) if season.terms.partner != partner => {
-                Err(Rejection::OrderOfAnotherPartner)
-            }
+            Some(season) if season.terms.partner != partner => Err(Rejection::OrderOfAnotherPartner),
             Some(season) if !season.is_coordinator() => Err(season.redirect_to_coordinator()),
             Some(season) => Ok(season),
         }

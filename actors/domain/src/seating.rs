@@ -95,11 +95,7 @@ pub(crate) struct Seating {
 
 impl Seating {
     /// Creates the seating with all seats available.
-    pub(crate) fn new(
-        venue: &Venue,
-        rules: SaleRules,
-        hash_seed: u64,
-    ) -> Result<Seating, VenueError> {
+    pub(crate) fn new(venue: &Venue, rules: SaleRules, hash_seed: u64) -> Result<Seating, VenueError> {
         let seating = Seating {
             hash_seed,
             level: FIRST_LEVEL,
@@ -145,21 +141,13 @@ impl Seating {
 
     pub(crate) fn prefetch_seats(&self, seats: &[SeatRef]) {
         // Prefetch only scattered seats. Best available fills one section at a time, so those rows are already cached.
-        if seats
-            .windows(2)
-            .any(|pair| matches!(pair, [a, b] if a.section != b.section))
-        {
+        if seats.windows(2).any(|pair| matches!(pair, [a, b] if a.section != b.section)) {
             self.seats.prefetch_seats(seats);
         }
     }
 
     #[inline]
-    pub(crate) fn prefetch_buyer<'a>(
-        &'a self,
-        partner: PartnerId,
-        buyer: BuyerId,
-        lines: &mut CacheLines<'a>,
-    ) {
+    pub(crate) fn prefetch_buyer<'a>(&'a self, partner: PartnerId, buyer: BuyerId, lines: &mut CacheLines<'a>) {
         self.usage.prefetch_buyer(partner, buyer, lines);
     }
 
@@ -218,8 +206,7 @@ impl Seating {
     pub(crate) fn oversold_seats(&self) -> u64 {
         let taken = |state| u64::from(self.seats_in(state));
         let taken = taken(SeatState::Held).saturating_add(taken(SeatState::Sold));
-        let double_booked =
-            (self.usage.total()).saturating_sub(taken.saturating_sub(self.taken_uncounted()));
+        let double_booked = (self.usage.total()).saturating_sub(taken.saturating_sub(self.taken_uncounted()));
         let over_capacity = self.seats.generals.iter().map(|general| {
             let taken = u64::from(general.held).saturating_add(general.sold.into());
             taken.saturating_sub(general.capacity.into())
@@ -235,15 +222,12 @@ impl Seating {
             && rules.hold_ttl_ms <= rules.hold_lifetime_max_ms
             && rules.hold_seats_max > 0
             && rules.channels.is_sorted_by(|a, b| a.channel < b.channel)
-            && rules.channels.iter().all(|channel| {
-                channel.floor <= channel.cap && channel.hold_ttl_ms <= rules.hold_lifetime_max_ms
-            })
+            && rules
+                .channels
+                .iter()
+                .all(|channel| channel.floor <= channel.cap && channel.hold_ttl_ms <= rules.hold_lifetime_max_ms)
             && reserved <= u64::from(self.seats_total().saturating_sub(self.retired_count()));
-        if valid {
-            Ok(())
-        } else {
-            Err(Rejection::RulesInvalid)
-        }
+        if valid { Ok(()) } else { Err(Rejection::RulesInvalid) }
     }
 
     pub(crate) fn set_rules(&mut self, rules: &SaleRules) {

@@ -32,8 +32,7 @@ impl Sellers {
             return self.is_restricted || !self.exceptions.is_empty();
         };
         (self.history != current.history || self.map_version >= current.map_version)
-            && (self.is_restricted != current.is_restricted
-                || self.exceptions != current.exceptions)
+            && (self.is_restricted != current.is_restricted || self.exceptions != current.exceptions)
     }
 }
 
@@ -41,9 +40,7 @@ impl Sale {
     #[inline]
     pub(crate) fn check_seller(&self, partner: PartnerId) -> Result<(), Rejection> {
         match &self.extensions.sellers {
-            Some(it) if it.exceptions.contains(&partner) != it.is_restricted => {
-                Err(Rejection::PartnerNotAdmitted)
-            }
+            Some(it) if it.exceptions.contains(&partner) != it.is_restricted => Err(Rejection::PartnerNotAdmitted),
             _ => Ok(()),
         }
     }
@@ -60,10 +57,6 @@ impl Sale {
             }
             _ => false,
         };
-        if is_new {
-            self.check_seller(request.partner)
-        } else {
-            Ok(())
-        }
+        if is_new { self.check_seller(request.partner) } else { Ok(()) }
     }
 }

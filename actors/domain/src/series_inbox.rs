@@ -50,10 +50,7 @@ impl SeriesInbox {
         for it in inherited.values_mut() {
             it.details = Arc::default();
         }
-        SeriesInbox {
-            inherited,
-            ..SeriesInbox::default()
-        }
+        SeriesInbox { inherited, ..SeriesInbox::default() }
     }
 
     /// Drops the waiting edits, one of which could open a sale that a restore keeps closed.
@@ -76,11 +73,8 @@ impl Sale {
         only_inherits: impl Fn(&SeriesUpdate) -> bool,
     ) -> Option<(u64, &SeriesUpdate)> {
         let inbox = &self.extensions.series;
-        let (index, update) = (0_u64..)
-            .zip(&inbox.updates)
-            .find(|(_, it)| !only_inherits(it))?;
-        (index > 0 && update.details.version <= update.since)
-            .then_some((inbox.finished.wrapping_add(index), update))
+        let (index, update) = (0_u64..).zip(&inbox.updates).find(|(_, it)| !only_inherits(it))?;
+        (index > 0 && update.details.version <= update.since).then_some((inbox.finished.wrapping_add(index), update))
     }
 
     pub(crate) fn series_inbox_mut(&mut self) -> &mut SeriesInbox {
@@ -97,34 +91,19 @@ impl Sale {
     ) {
         let inbox = self.series_inbox_mut();
         let inherited = inbox.inherited.entry(organiser).or_default();
-        let (since, is_full) = (
-            inherited.details.version,
-            inbox.updates.len() >= UPDATES_MAX,
-        );
-        let skipped =
-            edit.take_if(|it| is_full || is_restated && it.version <= inherited.edit_version);
+        let (since, is_full) = (inherited.details.version, inbox.updates.len() >= UPDATES_MAX);
+        let skipped = edit.take_if(|it| is_full || is_restated && it.version <= inherited.edit_version);
         if !is_full && (edit.is_some() || details.version > since) {
             if details.version >= since {
                 inherited.details = details;
             }
-            inherited.edit_version = edit
-                .as_ref()
-                .map_or(inherited.edit_version, |it| it.version);
+            inherited.edit_version = edit.as_ref().map_or(inherited.edit_version, |it| it.version);
             let details = Arc::clone(&inherited.details);
-            inbox.updates.push_back(SeriesUpdate {
-                organiser,
-                details,
-                since,
-                edit,
-            });
+            inbox.updates.push_back(SeriesUpdate { organiser, details, since, edit });
         }
         // The organiser may still wait for a report. An edit that is queued will send its own.
         if let Some(Edit { id, .. }) = skipped
-            && !inbox
-                .updates
-                .iter()
-                .flat_map(|it| &it.edit)
-                .any(|it| it.id == id)
+            && !inbox.updates.iter().flat_map(|it| &it.edit).any(|it| it.id == id)
         {
             let report = Vec::new();
             self.send(organiser, Message::SeriesReport { id, report });
@@ -140,12 +119,7 @@ impl Sale {
                 continue;
             }
             if inbox.updates.is_empty() {
-                let update = SeriesUpdate {
-                    organiser,
-                    details: Arc::clone(&details),
-                    since,
-                    edit: None,
-                };
+                let update = SeriesUpdate { organiser, details: Arc::clone(&details), since, edit: None };
                 self.series_inbox_mut().updates.push_back(update);
             }
             self.send(organiser, Message::InheritedDetails { details });

@@ -84,24 +84,13 @@ pub struct Participation {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ToOrganiser {
     /// Asks for all of `need`, instead of what the hold was granted before.
-    Reserve {
-        hold: HoldId,
-        request: Serial,
-        need: Amounts,
-    },
+    Reserve { hold: HoldId, request: Serial, need: Amounts },
     /// Has the new values of the counters that changed, and ends the reservations of the `settled` holds.
     Update { used: Amounts, settled: Vec<HoldId> },
     /// Has all counters, and ends all reservations.
-    Statement {
-        used: Amounts,
-        participation: Participation,
-    },
+    Statement { used: Amounts, participation: Participation },
     /// Says what the event knows after a loss of data.
-    Recap {
-        epoch: u64,
-        current: VersionedTerms,
-        added: VersionedCodes,
-    },
+    Recap { epoch: u64, current: VersionedTerms, added: VersionedCodes },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -144,9 +133,7 @@ stored!(ToEvent: 1 Terms { current }, 2 Codes { added }, 3 Granted { hold reques
 impl Terms {
     /// Returns terms with the limits of a price list, if it requires a code for the target.
     pub fn from_list(list: &List, target: Target, series: Option<u64>) -> Option<Terms> {
-        let rule = target
-            .rule_in(list)
-            .and_then(|at| list.limits.get(usize::from(at)));
+        let rule = target.rule_in(list).and_then(|at| list.limits.get(usize::from(at)));
         Some(Terms {
             series,
             uses: rule.and_then(|rule| rule.uses),
@@ -179,9 +166,7 @@ impl Terms {
 
 impl Counter {
     pub(crate) fn discount_in(list: &List) -> Counter {
-        Counter::Discount {
-            currency: (list.currency.clone(), list.decimals),
-        }
+        Counter::Discount { currency: (list.currency.clone(), list.decimals) }
     }
 
     /// Returns the counter under which the organiser adds this one up. Price lists may spell a code differently.
@@ -197,23 +182,14 @@ impl Counter {
 
 impl Allowance {
     pub(crate) fn is_used_up(&self, target: &Target, code: &str) -> bool {
-        self.target == *target
-            && self.left.get(&Counter::Code {
-                code: code.to_owned(),
-            }) == Some(&0)
+        self.target == *target && self.left.get(&Counter::Code { code: code.to_owned() }) == Some(&0)
     }
 
     /// Lowers the stock of the offer's rule to what is left.
     pub(crate) fn restrict(&self, list: &List, stock: &mut [RuleStock]) {
-        if let Some(stock) = self
-            .target
-            .rule_in(list)
-            .and_then(|at| stock.get_mut(usize::from(at)))
-        {
+        if let Some(stock) = self.target.rule_in(list).and_then(|at| stock.get_mut(usize::from(at))) {
             let no_uses = self.left.get(&Counter::Uses).filter(|left| **left == 0);
-            let limits = no_uses
-                .into_iter()
-                .chain(self.left.get(&Counter::discount_in(list)));
+            let limits = no_uses.into_iter().chain(self.left.get(&Counter::discount_in(list)));
             stock.budget = limits.copied().chain(stock.budget).min();
         }
     }
@@ -223,11 +199,8 @@ impl List {
     /// Returns the rules and ticket types that list a code for one use, which a copy of the list would multiply.
     pub fn single_use_targets(&self) -> impl Iterator<Item = Target> {
         self.code_targets().filter_map(|(kind, id, audience)| {
-            let has_one_use = kind == TargetKind::Rule
-                && self
-                    .limits
-                    .iter()
-                    .any(|it| it.id == id && it.uses == Some(1));
+            let has_one_use =
+                kind == TargetKind::Rule && self.limits.iter().any(|it| it.id == id && it.uses == Some(1));
             let is_single_use = has_one_use || audience.uses_per_code == Some(1);
             (is_single_use && !audience.codes.is_empty()).then(|| Target::new(kind, id))
         })

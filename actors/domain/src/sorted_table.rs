@@ -15,10 +15,7 @@ impl<K: Copy + Ord, V: Copy + Ord> Default for Table<K, V> {
 
 impl<K: Copy + Ord, V: Copy + Ord> Table<K, V> {
     pub(crate) fn get(&self, key: K) -> Option<V> {
-        self.0
-            .range(((key, false), None)..=((key, true), None))
-            .next()?
-            .1
+        self.0.range(((key, false), None)..=((key, true), None)).next()?.1
     }
 
     pub(crate) fn remove(&mut self, key: K) {
@@ -36,9 +33,7 @@ impl<K: Copy + Ord, V: Copy + Ord> Table<K, V> {
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (K, V)> {
-        self.0
-            .iter()
-            .filter_map(|((key, _), value)| Some((key, value?)))
+        self.0.iter().filter_map(|((key, _), value)| Some((key, value?)))
     }
 }
 
@@ -49,11 +44,6 @@ impl<K: Copy + Ord + Stored, V: Copy + Ord + Stored> Stored for Table<K, V> {
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
         let entries = Vec::<(K, V)>::take(bytes).filter(|it| it.is_sorted_by(|a, b| a.0 < b.0))?;
-        Some(Table(
-            entries
-                .into_iter()
-                .map(|(key, value)| ((key, false), Some(value)))
-                .collect(),
-        ))
+        Some(Table(entries.into_iter().map(|(key, value)| ((key, false), Some(value))).collect()))
     }
 }

@@ -226,11 +226,7 @@ impl<T: Stored> Stored for Option<T> {
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
-        if bool::take(bytes)? {
-            T::take(bytes).map(Some)
-        } else {
-            Some(None)
-        }
+        if bool::take(bytes)? { T::take(bytes).map(Some) } else { Some(None) }
     }
 }
 

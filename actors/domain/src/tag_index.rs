@@ -71,10 +71,7 @@ impl Bucket {
 impl TagIndex {
     /// Returns an index that takes `len` references without growing.
     pub(crate) fn with_capacity(len: usize) -> TagIndex {
-        TagIndex {
-            buckets: vec![Bucket::default(); len.div_ceil(LOAD_MAX).next_power_of_two()],
-            len: 0,
-        }
+        TagIndex { buckets: vec![Bucket::default(); len.div_ceil(LOAD_MAX).next_power_of_two()], len: 0 }
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -94,11 +91,7 @@ impl TagIndex {
 
     /// Returns the first result that `read` has for a reference with this hash.
     #[inline(always)]
-    pub(crate) fn find_map<T>(
-        &self,
-        hash: u64,
-        mut read: impl FnMut(u32) -> Option<T>,
-    ) -> Option<T> {
+    pub(crate) fn find_map<T>(&self, hash: u64, mut read: impl FnMut(u32) -> Option<T>) -> Option<T> {
         let tag = tag_of(hash);
         for at in self.probe(tag) {
             let bucket = self.buckets.get(at)?;
@@ -193,8 +186,7 @@ impl TagIndex {
     fn probe(&self, tag: u32) -> impl Iterator<Item = usize> + use<> {
         let mask = self.buckets.len().wrapping_sub(1);
         let step = (tag >> 24 | 1) as usize;
-        (0..self.buckets.len())
-            .map(move |attempt| attempt.wrapping_mul(step).wrapping_add(tag as usize) & mask)
+        (0..self.buckets.len()).map(move |attempt| attempt.wrapping_mul(step).wrapping_add(tag as usize) & mask)
     }
 
     #[inline]

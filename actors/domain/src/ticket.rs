@@ -46,8 +46,7 @@ pub struct TicketCodes {
 
 impl TicketCodes {
     fn find(&self, ticket: TicketNumber) -> Result<usize, usize> {
-        self.reissued
-            .binary_search_by_key(&ticket, |entry| entry.ticket)
+        self.reissued.binary_search_by_key(&ticket, |entry| entry.ticket)
     }
 
     pub(crate) fn generation(&self, ticket: TicketNumber) -> u16 {
@@ -88,8 +87,7 @@ impl TicketCodes {
         self.reissued.is_sorted_by(|a, b| a.ticket < b.ticket)
             && (self.reissued.iter()).all(|entry| {
                 entry.generation > 0
-                    && count(entry.ticket.order)
-                        .is_some_and(|count| u32::from(entry.ticket.place) < count)
+                    && count(entry.ticket.order).is_some_and(|count| u32::from(entry.ticket.place) < count)
             })
     }
 }

@@ -59,9 +59,5 @@ stored!(TillEntry: at_ms order purpose amount tender);
 
 /// Returns the counter that holds a partner's money. An organiser and its own clerks share that of partner 0.
 pub fn counter_of(partner: PartnerId) -> PartnerId {
-    if partner == HOUSE_BOX_OFFICE {
-        PartnerId(0)
-    } else {
-        partner
-    }
+    if partner == HOUSE_BOX_OFFICE { PartnerId(0) } else { partner }
 }

@@ -186,13 +186,10 @@ impl Origin {
             | Origin::Recipient { .. }
             | Origin::Note { .. }
             | Origin::Checkout { place: None, .. } => Purpose::Contact,
-            Origin::Ticket { .. }
-            | Origin::Checkout { .. }
-            | Origin::Entrant { .. }
-            | Origin::Booking { .. } => Purpose::Admission,
-            Origin::Reminder { .. } | Origin::Visitor { .. } | Origin::Waitlist { .. } => {
-                Purpose::Reminder
+            Origin::Ticket { .. } | Origin::Checkout { .. } | Origin::Entrant { .. } | Origin::Booking { .. } => {
+                Purpose::Admission
             }
+            Origin::Reminder { .. } | Origin::Visitor { .. } | Origin::Waitlist { .. } => Purpose::Reminder,
         }
     }
 }
@@ -213,12 +210,10 @@ impl VaultEntry {
     /// Returns the time before which no further identity document number may be tried at a gate. The third miss locks
     /// for 1 minute, the fourth for 2 and the fifth for 4.
     pub fn locked_until_ms(&self) -> u64 {
-        self.misses
-            .checked_sub(MISSES_UNTIL_LOCKOUT)
-            .map_or(0, |doublings| {
-                let wait_ms = FIRST_LOCKOUT_MS.saturating_mul(2u64.saturating_pow(doublings));
-                self.missed_ms.saturating_add(wait_ms)
-            })
+        self.misses.checked_sub(MISSES_UNTIL_LOCKOUT).map_or(0, |doublings| {
+            let wait_ms = FIRST_LOCKOUT_MS.saturating_mul(2u64.saturating_pow(doublings));
+            self.missed_ms.saturating_add(wait_ms)
+        })
     }
 }
 
@@ -273,9 +268,7 @@ impl Vault {
 
     /// Returns the tags of all envelopes, sorted.
     pub fn tags(&self) -> impl Iterator<Item = Tag> {
-        self.tagged
-            .range(..(Tags::UNFOLDED, 0))
-            .map(|(tag, _)| *tag)
+        self.tagged.range(..(Tags::UNFOLDED, 0)).map(|(tag, _)| *tag)
     }
 
     /// Returns the `Envelope::master` that all stored envelopes share.
@@ -309,8 +302,7 @@ impl Vault {
         Purpose::ALL.into_iter().flat_map(move |purpose| {
             // Envelopes are numbered in time order, so within one purpose the overdue ones come first.
             self.with_purpose(purpose).take_while(move |number| {
-                self.get(*number)
-                    .is_some_and(|entry| self.retained_until_ms(entry, ends_ms) <= now_ms)
+                self.get(*number).is_some_and(|entry| self.retained_until_ms(entry, ends_ms) <= now_ms)
             })
         })
     }
@@ -326,10 +318,7 @@ impl Vault {
     }
 
     /// Works like `check_new` for a batch of envelopes.
-    pub(crate) fn check_all<'a>(
-        &self,
-        envelopes: impl Iterator<Item = &'a Arc<Envelope>>,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_all<'a>(&self, envelopes: impl Iterator<Item = &'a Arc<Envelope>>) -> Result<(), Rejection> {
         // An empty vault accepts any master key, so the batch must also agree with itself.
         let mut master = None;
         for (number, envelope) in (self.total_stored()..).zip(envelopes) {
@@ -354,9 +343,7 @@ impl Vault {
         &self,
         orders: RangeInclusive<OrderId>,
     ) -> impl Iterator<Item = (OrderId, u32, &VaultEntry)> {
-        let found = self
-            .checkouts
-            .range((*orders.start(), 0)..=(*orders.end(), u32::MAX));
+        let found = self.checkouts.range((*orders.start(), 0)..=(*orders.end(), u32::MAX));
         found.filter_map(|(order, number)| Some((*order, *number, self.get(*number)?)))
     }
 
@@ -398,10 +385,7 @@ impl Vault {
     /// Gives an entry of the waiting list another party size, or makes it a visitor. Its purpose stays the same.
     pub(crate) fn change_waitlisted(&mut self, number: u32, origin: Origin) {
         self.set_origin(number, origin);
-        if let Origin::Visitor {
-            number: visitor, ..
-        } = origin
-        {
+        if let Origin::Visitor { number: visitor, .. } = origin {
             self.waitlist.remove(&number);
             self.visitors.insert(visitor, number);
         }
@@ -431,9 +415,7 @@ impl Vault {
             self.by_purpose.insert((entry.origin.purpose(), number));
             match entry.origin {
                 Origin::Checkout { order, .. } => _ = self.checkouts.insert((order, number)),
-                Origin::Visitor {
-                    number: visitor, ..
-                } => _ = self.visitors.insert(visitor, number),
+                Origin::Visitor { number: visitor, .. } => _ = self.visitors.insert(visitor, number),
                 Origin::Waitlist { .. } => _ = self.waitlist.insert(number),
                 Origin::Booking { id } => _ = self.bookings.insert((id, number)),
                 origin => self.by_order.extend(origin.order().map(|it| (it, number))),
@@ -502,10 +484,7 @@ impl Vault {
         let Some(Some(entry)) = self.entries.get_mut(number as usize) else {
             return;
         };
-        let new = Arc::new(Envelope {
-            key: key.to_vec(),
-            ..Envelope::clone(&entry.envelope)
-        });
+        let new = Arc::new(Envelope { key: key.to_vec(), ..Envelope::clone(&entry.envelope) });
         if new.fingerprint() == fingerprint && new.is_valid() {
             let old = core::mem::replace(&mut entry.envelope, Arc::clone(&new));
             self.count_key(&old, -1);
@@ -531,19 +510,10 @@ impl Vault {
 
     /// Returns `None` if the state is invalid.
     pub(crate) fn restore(state: VaultState) -> Option<Vault> {
-        let VaultState {
-            ledger: header,
-            kept: entries,
-        } = state;
+        let VaultState { ledger: header, kept: entries } = state;
         let is_valid = header.terms.iter().all(|(_, terms)| terms.is_sound())
-            && entries
-                .iter()
-                .flatten()
-                .is_sorted_by_key(|entry| entry.at_ms);
-        let mut vault = Vault {
-            header,
-            ..Vault::default()
-        };
+            && entries.iter().flatten().is_sorted_by_key(|entry| entry.at_ms);
+        let mut vault = Vault { header, ..Vault::default() };
         for entry in entries {
             if let Some(entry) = &entry {
                 vault.check_new(&entry.envelope).ok()?;
@@ -556,9 +526,6 @@ impl Vault {
 
 impl VaultImage {
     pub(crate) fn state(&self) -> VaultState {
-        VaultState {
-            ledger: self.0.clone(),
-            kept: self.1.iter().cloned().collect(),
-        }
+        VaultState { ledger: self.0.clone(), kept: self.1.iter().cloned().collect() }
     }
 }

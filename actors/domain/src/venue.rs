@@ -94,21 +94,11 @@ impl core::fmt::Display for VenueError {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {
             VenueError::TooManySections { sections } => {
-                write!(
-                    f,
-                    "the venue has {sections} sections, but the limit is 65,535"
-                )
+                write!(f, "the venue has {sections} sections, but the limit is 65,535")
             }
             VenueError::TooManySeats { max } => write!(f, "the venue has more than {max} seats"),
-            VenueError::RowTooLong {
-                section,
-                row,
-                seats,
-            } => {
-                write!(
-                    f,
-                    "row {row} of section {section} has {seats} seats, more than 65,535"
-                )
+            VenueError::RowTooLong { section, row, seats } => {
+                write!(f, "row {row} of section {section} has {seats} seats, more than 65,535")
             }
             VenueError::RulesInvalid => write!(f, "the rules of the sale are not valid"),
         }

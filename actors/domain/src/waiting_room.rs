@@ -240,17 +240,12 @@ impl WaitingRoom {
     }
 
     /// Returns an empty copy of this room with a stricter plan and visitor aliases. Fails once the lobby has closed.
-    pub(crate) fn for_high_demand(
-        &self,
-        hash_seed: u64,
-        alias_secret: Hash,
-    ) -> Result<WaitingRoom, Refusal> {
+    pub(crate) fn for_high_demand(&self, hash_seed: u64, alias_secret: Hash) -> Result<WaitingRoom, Refusal> {
         if self.phase != RoomPhase::Gathering {
             return Err(Refusal::LobbyClosed);
         }
         let plan = self.plan.for_high_demand();
-        let mut room =
-            WaitingRoom::new(hash_seed, plan)?.with_partner_scoped_keys(self.visitors.own_keys);
+        let mut room = WaitingRoom::new(hash_seed, plan)?.with_partner_scoped_keys(self.visitors.own_keys);
         room.alias_secret = Some(alias_secret);
         (room.is_paused, room.is_closed) = (self.is_paused, self.is_closed);
         Ok(room)
@@ -327,8 +322,7 @@ impl WaitingRoom {
         if weights.len() != self.lanes.len() || weights.contains(&0) {
             return Err(Refusal::PlanInvalid);
         }
-        for ((lane, rules), weight) in self.lanes.iter_mut().zip(&mut self.plan.lanes).zip(weights)
-        {
+        for ((lane, rules), weight) in self.lanes.iter_mut().zip(&mut self.plan.lanes).zip(weights) {
             rules.weight = *weight;
             lane.set_weight(*weight);
         }
@@ -376,9 +370,7 @@ impl WaitingRoom {
     /// Adds a visitor. One who is already present keeps their position, and one who left rejoins at the back.
     pub fn join(&mut self, arrival: &Arrival, now_ms: u64) -> Result<Joined, Refusal> {
         if now_ms < self.plan.lobby_at_ms {
-            return Err(Refusal::LobbyNotOpen {
-                lobby_at_ms: self.plan.lobby_at_ms,
-            });
+            return Err(Refusal::LobbyNotOpen { lobby_at_ms: self.plan.lobby_at_ms });
         }
         let previous = self.visitors.find(arrival.visitor, arrival.partner);
         if let Some((number, existing)) = previous {
@@ -391,10 +383,7 @@ impl WaitingRoom {
                     return Err(Refusal::ElsewhereAlready);
                 }
                 _ => {
-                    return Ok(Joined {
-                        number,
-                        is_new: false,
-                    });
+                    return Ok(Joined { number, is_new: false });
                 }
             }
         }
@@ -412,13 +401,10 @@ impl WaitingRoom {
         let number = self.visitors.next_number().ok_or(Refusal::Full)?;
         lane.add(number);
         let lane = lane_index as u8;
-        let seconds = now_ms
-            .saturating_sub(self.plan.lobby_at_ms)
-            .checked_div(1000);
+        let seconds = now_ms.saturating_sub(self.plan.lobby_at_ms).checked_div(1000);
         let joined_s = seconds.and_then(|seconds| u32::try_from(seconds).ok());
         let visitor = Visitor::new(arrival, lane);
-        self.visitors
-            .push(visitor, joined_s.unwrap_or(u32::MAX), previous);
+        self.visitors.push(visitor, joined_s.unwrap_or(u32::MAX), previous);
         // Record lobby visitors in the Merkle tree, so that each can later verify having been in the shuffle.
         if self.phase == RoomPhase::Gathering {
             let listed = self.published_id(number, arrival.visitor);
@@ -427,10 +413,7 @@ impl WaitingRoom {
         }
         self.visitor_counts.joined = self.visitor_counts.joined.saturating_add(1);
         self.visitor_counts.waiting = self.visitor_counts.waiting.saturating_add(1);
-        Ok(Joined {
-            number,
-            is_new: true,
-        })
+        Ok(Joined { number, is_new: true })
     }
 
     /// Returns whether any visitor can be admitted while `left` tickets remain.
@@ -440,13 +423,7 @@ impl WaitingRoom {
 
     /// Admits visitors until `up_to` have been admitted in total, or no waiting party fits in the `left` tickets. Calls
     /// `on_admit` for each. The target is cumulative, so repeating a call is harmless.
-    pub fn admit_up_to(
-        &mut self,
-        up_to: u64,
-        left: u32,
-        now_ms: u64,
-        mut on_admit: impl FnMut(u32),
-    ) {
+    pub fn admit_up_to(&mut self, up_to: u64, left: u32, now_ms: u64, mut on_admit: impl FnMut(u32)) {
         if self.phase != RoomPhase::Open || self.is_paused || left == 0 {
             return;
         }
@@ -480,9 +457,7 @@ impl WaitingRoom {
             // Each eligible lane gains its weight in credit. The one with the most is served, and is charged the total.
             total = total.saturating_add(lane.accrue_credit());
             chosen = match chosen {
-                Some((best, best_next)) if best.credit() >= lane.credit() => {
-                    Some((best, best_next))
-                }
+                Some((best, best_next)) if best.credit() >= lane.credit() => Some((best, best_next)),
                 _ => Some((lane, next)),
             };
         }
@@ -497,11 +472,7 @@ impl WaitingRoom {
         let seed = self.plan.seed.mixed_with(self.beacon.as_ref());
         // A deliberate bug for mutation tests.
         #[cfg(feature = "bugs")]
-        let seed = if planted(Bug::SeedOfReplica) {
-            seed.mixed_with(Some(&crate::bugs::draw()))
-        } else {
-            seed
-        };
+        let seed = if planted(Bug::SeedOfReplica) { seed.mixed_with(Some(&crate::bugs::draw())) } else { seed };
         for (number, lane) in (0_u8..).zip(&mut self.lanes) {
             lane.shuffle(&seed, number);
         }
@@ -511,9 +482,7 @@ impl WaitingRoom {
 
     fn lane_of(&self, arrival: &Arrival) -> Option<usize> {
         self.plan.lanes.iter().position(|rules| {
-            rules
-                .channel
-                .is_none_or(|channel| channel == arrival.channel)
+            rules.channel.is_none_or(|channel| channel == arrival.channel)
                 && rules.class.is_none_or(|class| class == arrival.class)
         })
     }

@@ -80,26 +80,18 @@ impl Sale {
     /// Returns the parties that have a reservation, and then the others in their order.
     pub fn waitlist_places(&self) -> impl Iterator<Item = Place<'_>> {
         let list = &self.extensions.waitlist;
-        let reserved = list
-            .reserved
-            .iter()
-            .filter_map(|party| Some((party, Some(self.seating.hold(party.hold)?))));
+        let reserved = list.reserved.iter().filter_map(|party| Some((party, Some(self.seating.hold(party.hold)?))));
         let waiting = list.waiting.iter().map(|party| (party, None));
         reserved.chain(waiting).filter_map(|(party, reservation)| {
             let contact = self.vault.visitor(party.visitor)?;
-            Some(Place {
-                party,
-                contact,
-                reservation,
-            })
+            Some(Place { party, contact, reservation })
         })
     }
 
     /// Returns the hold that is reserved for the party with this visitor number.
     pub fn waitlist_reservation(&self, visitor: u32) -> Option<&Hold> {
         let mut parties = self.extensions.waitlist.reserved.iter();
-        self.seating
-            .hold(parties.find(|party| party.visitor == visitor)?.hold)
+        self.seating.hold(parties.find(|party| party.visitor == visitor)?.hold)
     }
 
     /// Returns whether a hold is a reservation of the list that has not been extended.
@@ -119,11 +111,7 @@ impl Sale {
         let list = &self.extensions.waitlist;
         let mut holds = std::collections::BTreeSet::new();
         let repeated = list.parties().find(|party| !holds.insert(party.id));
-        claim(
-            "a party is on the waiting list once",
-            repeated.is_none(),
-            format!("{repeated:?}"),
-        );
+        claim("a party is on the waiting list once", repeated.is_none(), format!("{repeated:?}"));
         claim(
             "parties wait in the order in which they joined",
             list.waiting.is_sorted_by_key(|party| party.visitor),

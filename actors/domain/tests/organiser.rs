@@ -56,27 +56,12 @@ impl Actor {
 
 /// Every session has the same name, and each clerk has a thousand consecutive IDs.
 fn session(id: u128, action: Action, call: u128) -> Session {
-    let step = Step {
-        action,
-        call,
-        clerk: (id / 1_000).to_string(),
-        note: "x".repeat(500),
-        ..Step::default()
-    };
-    Session {
-        id,
-        steps: vec![step],
-        ..Session::default()
-    }
+    let step = Step { action, call, clerk: (id / 1_000).to_string(), note: "x".repeat(500), ..Step::default() };
+    Session { id, steps: vec![step], ..Session::default() }
 }
 
 fn hall(id: &str, version: u32, bytes: usize) -> Hall {
-    Hall {
-        id: id.into(),
-        version,
-        content: vec![1; bytes].into(),
-        ..Hall::default()
-    }
+    Hall { id: id.into(), version, content: vec![1; bytes].into(), ..Hall::default() }
 }
 
 #[test]
@@ -119,11 +104,7 @@ fn closed_sessions_are_all_kept_and_paged_in_order() {
     assert!((0..3_000).all(|id| state.tills.get(id).is_some()));
     let page = |clerk: Option<&str>, first, count| {
         let clerk = clerk.map(str::to_owned);
-        let query = ListSessions {
-            clerk,
-            first,
-            count,
-        };
+        let query = ListSessions { clerk, first, count };
         Vec::from_iter(query.run(&state).iter().map(|it| it.id))
     };
     assert_eq!(page(None, 2_900, 4_000), Vec::from_iter((0..=2_900).rev()));
@@ -186,32 +167,13 @@ fn visits_count_once_start_again_after_test_mode_and_are_bounded() {
 
     let (mut actor, shop) = (Actor::new(), PartnerId(1));
     let mut count = |report: u64, is_test: bool, events: std::ops::Range<u64>| {
-        let visits = Visits {
-            is_test,
-            event_views: 5,
-            ..Visits::default()
-        };
-        let (report, events) = (
-            report.into(),
-            events.map(|it| (SaleId(it), visits)).collect(),
-        );
-        actor
-            .run(Service::CountVisits {
-                shop,
-                report,
-                events,
-            })
-            .unwrap();
+        let visits = Visits { is_test, event_views: 5, ..Visits::default() };
+        let (report, events) = (report.into(), events.map(|it| (SaleId(it), visits)).collect());
+        actor.run(Service::CountVisits { shop, report, events }).unwrap();
         let shops = GetVisits { event: SaleId(1) }.run(actor.state());
         shops.get(&shop).map(|it| it.1.event_views)
     };
-    for (report, is_test, views) in [
-        (1, true, 5),
-        (2, false, 5),
-        (3, false, 10),
-        (2, false, 10),
-        (4, true, 10),
-    ] {
+    for (report, is_test, views) in [(1, true, 5), (2, false, 5), (3, false, 10), (2, false, 10), (4, true, 10)] {
         assert_eq!(count(report, is_test, 1..2), Some(views));
     }
     for first in (200..ENTRIES_MAX as u64).step_by(200) {
@@ -227,10 +189,7 @@ fn rewind_keeps_cash_sessions_and_undoes_halls() {
     let mut restored = actor.state().clone();
     actor.append(1, Action::Close, 0).unwrap();
     actor.save("studio", 1, 1).unwrap();
-    let notes = [
-        r#"kept: till "" (00000000-0000-0000-0000-000000000001)"#,
-        r#"undone: hall "" (studio)"#,
-    ];
+    let notes = [r#"kept: till "" (00000000-0000-0000-0000-000000000001)"#, r#"undone: hall "" (studio)"#];
     assert_eq!(restored.rewind_records(actor.state()), notes);
     assert_eq!(restored.tills, actor.state().tills);
     assert!(ListHalls.run(&restored).is_empty());
@@ -238,17 +197,10 @@ fn rewind_keeps_cash_sessions_and_undoes_halls() {
 
 impl Actor {
     fn mail(&mut self, id: u128, reminded_starts_ms: &[u64]) -> Result<(), Rejection> {
-        let filter = Filter {
-            reminded_starts_ms: reminded_starts_ms.iter().copied().collect(),
-            ..Filter::default()
-        };
+        let filter = Filter { reminded_starts_ms: reminded_starts_ms.iter().copied().collect(), ..Filter::default() };
         let content = Box::new(Content {
             id,
-            audience: Audience::Holders {
-                event: onsale_domain::ids::SaleId(1),
-                series: None,
-                filter,
-            },
+            audience: Audience::Holders { event: onsale_domain::ids::SaleId(1), series: None, filter },
             texts: Vec::new(),
             send_at_ms: NOW_MS - 1,
             expected: 0,
@@ -257,22 +209,12 @@ impl Actor {
     }
 
     fn record_one_email(&mut self, id: u128, step: u32, next: Option<u128>) {
-        let progress = Box::new(Progress {
-            id,
-            step,
-            next,
-            sent: 1,
-            ..Progress::default()
-        });
+        let progress = Box::new(Progress { id, step, next, sent: 1, ..Progress::default() });
         self.run(Service::RecordMailing { progress }).unwrap();
     }
 
     fn check_mailing(&mut self, id: u128, starts_ms: u64, is_cancelled: bool) {
-        let events = [(
-            onsale_domain::ids::SaleId(1),
-            (Some(starts_ms), is_cancelled),
-        )]
-        .into();
+        let events = [(onsale_domain::ids::SaleId(1), (Some(starts_ms), is_cancelled))].into();
         self.run(Service::CheckMailing { id, events }).unwrap();
     }
 
@@ -280,10 +222,7 @@ impl Actor {
     fn set_contacts(&mut self, version: u64, contacts: &[(u32, u128)], replaced: &[(u32, u32)]) {
         let update = Box::new(Update {
             event: onsale_domain::ids::SaleId(1),
-            base: Mirror {
-                checksum: version,
-                erased: 0,
-            },
+            base: Mirror { checksum: version, erased: 0 },
             erased: 0,
             blocks: vec![Block {
                 index: 0,
@@ -343,8 +282,7 @@ fn mailings_are_bounded() {
 #[test]
 fn address_that_joins_during_a_mailing_is_not_missed() {
     let mut actor = Actor::new();
-    let waiting =
-        |actor: &Actor| Vec::from_iter(actor.state().mailings.all[0].retries.keys().copied());
+    let waiting = |actor: &Actor| Vec::from_iter(actor.state().mailings.all[0].retries.keys().copied());
     actor.set_contacts(0, &[(0, 10), (1, 20), (2, 80), (3, 90)], &[]);
     actor.mail(1, &[]).unwrap();
     actor.check_mailing(1, NOW_MS, false);
@@ -390,9 +328,7 @@ fn tag_of_an_unfinished_campaign_cannot_be_deleted() {
     let mut actor = Actor::new();
     let content = Box::new(Content {
         id: 1,
-        audience: Audience::Subscribers {
-            tag: Some((1, "Opera".into())),
-        },
+        audience: Audience::Subscribers { tag: Some((1, "Opera".into())) },
         texts: Vec::new(),
         send_at_ms: NOW_MS + 1,
         expected: 0,

@@ -10,14 +10,12 @@
 use std::sync::Arc;
 
 use onsale_domain::Feature;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
 use onsale_domain::price::{
-    Audience, Fee, FeePer, Kind, Limits, List, Price, PriceLocation, PurchaseOptions, Rule,
-    ShortString, Skip, Step, TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketChoice, TicketType,
+    Audience, Fee, FeePer, Kind, Limits, List, Price, PriceLocation, PurchaseOptions, Rule, ShortString, Skip, Step,
+    TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketChoice, TicketType,
 };
 use onsale_domain::rejection::Rejection;
 use onsale_domain::rules::SaleRules;
@@ -33,34 +31,14 @@ mod partial_release;
 const ADULT: u16 = 0;
 const CHILD: u16 = 1;
 /// A seat in the more expensive row.
-const FRONT: PriceLocation = PriceLocation {
-    category: 0,
-    section: Some(0),
-};
+const FRONT: PriceLocation = PriceLocation { category: 0, section: Some(0) };
 
 /// Returns two rows of ten seats and a standing section. The second row is in the cheaper category.
 fn venue() -> Venue {
-    let row = |category| RowPlan {
-        seats: (0..10)
-            .map(|x| SeatPlan {
-                x,
-                category,
-                ..SeatPlan::default()
-            })
-            .collect(),
-    };
-    let seated = SectionPlan::Seated {
-        focal_x: 5,
-        focal_y: 0,
-        rows: vec![row(0), row(1)],
-    };
-    let general = SectionPlan::General {
-        capacity: 50,
-        category: 1,
-    };
-    Venue {
-        sections: vec![seated, general],
-    }
+    let row = |category| RowPlan { seats: (0..10).map(|x| SeatPlan { x, category, ..SeatPlan::default() }).collect() };
+    let seated = SectionPlan::Seated { focal_x: 5, focal_y: 0, rows: vec![row(0), row(1)] };
+    let general = SectionPlan::General { capacity: 50, category: 1 };
+    Venue { sections: vec![seated, general] }
 }
 
 fn rule(kind: Kind) -> Rule {
@@ -105,16 +83,9 @@ fn list(rules: Vec<(Rule, Limits)>) -> List {
     List {
         currency: "EUR".into(),
         decimals: 2,
-        taxes: Taxes {
-            included: true,
-            per: TaxRoundingLevel::Rate,
-            round: TaxRounding::HalfUp,
-        },
+        taxes: Taxes { included: true, per: TaxRoundingLevel::Rate, round: TaxRounding::HalfUp },
         types: vec![kind("Adult"), kind("child")],
-        prices: vec![
-            vec![Some(6_000), Some(3_000)],
-            vec![Some(4_000), Some(2_000)],
-        ],
+        prices: vec![vec![Some(6_000), Some(3_000)], vec![Some(4_000), Some(2_000)]],
         fees: vec![Fee {
             name: "Booking".into(),
             amount: 200,
@@ -142,18 +113,9 @@ impl TestEvent {
     }
 
     fn at_level(level: u32, rules: Vec<(Rule, Limits)>) -> TestEvent {
-        let sale_rules = SaleRules {
-            test_mode: true,
-            ..SaleRules::default()
-        };
+        let sale_rules = SaleRules { test_mode: true, ..SaleRules::default() };
         let sale = Sale::new(&venue(), sale_rules, 7, level).unwrap();
-        let mut event = TestEvent {
-            sale,
-            partner: PartnerId(1),
-            buyer: None,
-            now_ms: 1_800_000_000_000,
-            key: 0,
-        };
+        let mut event = TestEvent { sale, partner: PartnerId(1), buyer: None, now_ms: 1_800_000_000_000, key: 0 };
         event.run(Command::OpenSale);
         event.set_prices(list(rules)).unwrap();
         event
@@ -194,12 +156,7 @@ impl TestEvent {
     }
 
     /// Holds the given seats of the first section.
-    fn hold(
-        &mut self,
-        id: u128,
-        seats: &[u32],
-        options: &PurchaseOptions,
-    ) -> Result<Price, Rejection> {
+    fn hold(&mut self, id: u128, seats: &[u32], options: &PurchaseOptions) -> Result<Price, Rejection> {
         let seat_ref = |&seat: &u32| SeatRef { section: 0, seat };
         let seats: Vec<SeatRef> = seats.iter().map(seat_ref).collect();
         let count = seats.len() as u16;
@@ -268,30 +225,17 @@ fn no_options() -> PurchaseOptions {
 }
 
 fn types(counts: &[(&str, u16)]) -> PurchaseOptions {
-    let choice = |(kind, count): &(&str, u16)| TicketChoice {
-        kind: ShortString::new(kind).unwrap(),
-        count: *count,
-    };
-    PurchaseOptions {
-        tickets: counts.iter().map(choice).collect(),
-        ..PurchaseOptions::default()
-    }
+    let choice = |(kind, count): &(&str, u16)| TicketChoice { kind: ShortString::new(kind).unwrap(), count: *count };
+    PurchaseOptions { tickets: counts.iter().map(choice).collect(), ..PurchaseOptions::default() }
 }
 
 fn code(code: &str) -> PurchaseOptions {
-    PurchaseOptions {
-        codes: vec![ShortString::new(code).unwrap()],
-        ..PurchaseOptions::default()
-    }
+    PurchaseOptions { codes: vec![ShortString::new(code).unwrap()], ..PurchaseOptions::default() }
 }
 
 /// Returns the command that releases one seat of a hold.
 fn release_seat(hold: u128, section: u16, seat: u32) -> Command<'static> {
-    let seats = SeatRuns::One(SeatRun {
-        section,
-        count: 1,
-        first: seat,
-    });
+    let seats = SeatRuns::One(SeatRun { section, count: 1, first: seat });
     let hold = HoldId(hold);
     Command::ReleaseSeats { hold, seats }
 }
@@ -316,10 +260,7 @@ fn each_seat_gets_its_requested_ticket_type() {
     assert_eq!(paid(&family), seats);
 
     let standing = [
-        HoldLine::General {
-            section: 1,
-            quantity: 2,
-        },
+        HoldLine::General { section: 1, quantity: 2 },
         HoldLine::BestAvailable {
             quantity: 1,
             category: CategoryChoice::Exactly(0),
@@ -352,17 +293,11 @@ fn pricing_rejection_holds_no_seats() {
     let reason = rejection(&mut event, &[0], &types(&[("senior", 1)]));
     assert_eq!(reason, Rejection::UnknownTicketType { at: 0 });
     let reason = rejection(&mut event, &[0, 1], &types(&[("child", 1)]));
-    let mismatch = Rejection::TicketTypesUneven {
-        named: 1,
-        tickets: 2,
-    };
+    let mismatch = Rejection::TicketTypesUneven { named: 1, tickets: 2 };
     assert_eq!(reason, mismatch);
     let reason = rejection(&mut event, &[0], &code("friends"));
     assert_eq!(reason, Rejection::UnknownCode { at: 0 });
-    let cheap = PurchaseOptions {
-        total_max: Some(6_199),
-        ..no_options()
-    };
+    let cheap = PurchaseOptions { total_max: Some(6_199), ..no_options() };
     let reason = rejection(&mut event, &[0], &cheap);
     assert_eq!(reason, Rejection::PriceAboveMaximum { total: 6_200 });
 
@@ -370,10 +305,7 @@ fn pricing_rejection_holds_no_seats() {
     let reason = rejection(&mut event, &[0], &types(&[("child", 1)]));
     assert_eq!(reason, Rejection::TicketTypeForOthers { ticket_type: 1 });
     let reason = rejection(&mut event, &[10], &no_options());
-    let not_sold = Rejection::TicketTypeNotSoldHere {
-        ticket_type: 0,
-        category: 1,
-    };
+    let not_sold = Rejection::TicketTypeNotSoldHere { ticket_type: 0, category: 1 };
     assert_eq!(reason, not_sold);
 }
 
@@ -381,10 +313,7 @@ fn pricing_rejection_holds_no_seats() {
 #[test]
 fn a_budget_is_never_overspent() {
     let friends = Limits {
-        audience: Audience {
-            codes: vec!["FRIENDS".into()],
-            ..Audience::default()
-        },
+        audience: Audience { codes: vec!["FRIENDS".into()], ..Audience::default() },
         budget: Some(2_500),
         ..limits("friends")
     };
@@ -406,15 +335,9 @@ fn a_budget_is_never_overspent() {
     assert_eq!(totals(&mut event, [6, 7, 8]), [5_200, 5_200, 6_200]);
 
     // A new list inherits the amount that was spent under the old one.
-    let permanent = Limits {
-        reopens: false,
-        budget: Some(3_000),
-        ..friends
-    };
-    let rules = vec![
-        (rule(Kind::Percent { off_ppm: 0 }), limits("none")),
-        (rule(Kind::Amount { off: 1_000 }), permanent),
-    ];
+    let permanent = Limits { reopens: false, budget: Some(3_000), ..friends };
+    let rules =
+        vec![(rule(Kind::Percent { off_ppm: 0 }), limits("none")), (rule(Kind::Amount { off: 1_000 }), permanent)];
     event.set_prices(list(rules)).unwrap();
     // The budget covers one more discount. Seat 10 is in the cheaper row, so 4,200 is its full price.
     assert_eq!(totals(&mut event, [9, 10, 11])[..2], [5_200, 4_200]);
@@ -422,10 +345,7 @@ fn a_budget_is_never_overspent() {
 
 #[test]
 fn early_tier_applies_until_it_sells_out() {
-    let tier = Kind::First {
-        until_sold: 3,
-        price: 3_500,
-    };
+    let tier = Kind::First { until_sold: 3, price: 3_500 };
     let mut event = TestEvent::new(vec![(rule(tier), limits("early"))]);
     let two = event.hold(1, &[0, 1], &no_options()).unwrap();
     let next = event.hold(2, &[2, 3], &no_options()).unwrap();
@@ -472,19 +392,14 @@ fn a_hold_keeps_its_price_when_the_list_changes() {
 #[test]
 fn earnings_are_reported_by_category_and_type() {
     let mut event = TestEvent::new(vec![]);
-    event
-        .hold(1, &[0, 1, 10], &types(&[("adult", 2), ("child", 1)]))
-        .unwrap();
+    event.hold(1, &[0, 1, 10], &types(&[("adult", 2), ("child", 1)])).unwrap();
     event.hold(2, &[2], &no_options()).unwrap();
     event.hold(3, &[3], &no_options()).unwrap();
     event.hold(4, &[4], &no_options()).unwrap();
     (1..=3).for_each(|hold| event.confirm(hold));
     event.run(Command::CancelOrder { order: OrderId(3) });
     let earnings = event.sale.image().earnings();
-    let rows = earnings
-        .earned
-        .iter()
-        .map(|row| (row.category, row.kind, row.tickets, row.amount));
+    let rows = earnings.earned.iter().map(|row| (row.category, row.kind, row.tickets, row.amount));
     let rows: Vec<_> = rows.collect();
     assert_eq!(rows, [(0, ADULT, 3, 18_000), (1, CHILD, 1, 2_000)]);
     assert_eq!((earnings.orders, earnings.total), (2, 20_000 + 4 * 200));
@@ -506,10 +421,8 @@ fn a_list_must_fit_the_event() {
     assert_eq!(result, Err(Rejection::AnotherCurrency));
     event.run(Command::ReleaseHold { hold: HoldId(1) });
     event.set_prices(foreign).expect("nobody has paid in euros");
-    let duplicate_ids = vec![
-        (rule(Kind::Amount { off: 1 }), limits("welcome")),
-        (rule(Kind::Amount { off: 2 }), limits("Welcome")),
-    ];
+    let duplicate_ids =
+        vec![(rule(Kind::Amount { off: 1 }), limits("welcome")), (rule(Kind::Amount { off: 2 }), limits("Welcome"))];
     let result = event.set_prices(list(duplicate_ids));
     assert_eq!(result, Err(Rejection::PricesInvalid));
     let mut bad_section = rule(Kind::Amount { off: 1 });
@@ -517,8 +430,7 @@ fn a_list_must_fit_the_event() {
     let bad_section = list(vec![(bad_section, limits("pit"))]);
     assert_eq!(event.set_prices(bad_section), Err(Rejection::PricesInvalid));
 
-    let mut unpriced =
-        Sale::new(&venue(), SaleRules::default(), 7, Feature::HIGHEST_LEVEL).unwrap();
+    let mut unpriced = Sale::new(&venue(), SaleRules::default(), 7, Feature::HIGHEST_LEVEL).unwrap();
     let request = |command| Request {
         partner: PartnerId(1),
         channel: ChannelId(3),
@@ -535,10 +447,7 @@ fn a_list_must_fit_the_event() {
         options: &no_options(),
         spots: &[FRONT],
     };
-    assert_eq!(
-        unpriced.quote(&enquiry, &[], |_| {}),
-        Err(Rejection::NoPrices)
-    );
+    assert_eq!(unpriced.quote(&enquiry, &[], |_| {}), Err(Rejection::NoPrices));
 }
 
 /// A list is retained only while a hold or an order is priced by it.
@@ -586,13 +495,7 @@ fn best_available_prefers_seats_sold_for_the_ticket_type() {
     restricted.prices[0][usize::from(CHILD)] = None;
     event.set_prices(restricted).unwrap();
     let best = |category| {
-        [HoldLine::BestAvailable {
-            quantity: 2,
-            category,
-            section_count: 0,
-            accessible: false,
-            split: false,
-        }]
+        [HoldLine::BestAvailable { quantity: 2, category, section_count: 0, accessible: false, split: false }]
     };
     let family = types(&[("adult", 1), ("child", 1)]);
     let any = best(CategoryChoice::Any);
@@ -602,10 +505,7 @@ fn best_available_prefers_seats_sold_for_the_ticket_type() {
     assert_eq!(paid(&two), [(ADULT, 6_000); 2]);
     let front = best(CategoryChoice::Exactly(0));
     let result = event.place(3, &front, &[], &types(&[("child", 2)]));
-    let not_sold = Rejection::TicketTypeNotSoldHere {
-        ticket_type: CHILD,
-        category: 0,
-    };
+    let not_sold = Rejection::TicketTypeNotSoldHere { ticket_type: CHILD, category: 0 };
     assert_eq!(result, Err(not_sold));
 }
 
@@ -614,15 +514,9 @@ fn retried_hold_returns_only_its_own_price() {
     let mut event = TestEvent::new(vec![]);
     // Returns the total that a retry would report to `partner`, if the original answer had `count` seats.
     let total = |event: &TestEvent, partner, count| {
-        let run = SeatRun {
-            section: 0,
-            count,
-            first: 0,
-        };
+        let run = SeatRun { section: 0, count, first: 0 };
         let places = &SeatRuns::One(run);
-        let priced = event
-            .sale
-            .reported_price(HoldId(1), PartnerId(partner), places);
+        let priced = event.sale.reported_price(HoldId(1), PartnerId(partner), places);
         priced.map(|priced| priced.price.total)
     };
     event.hold(1, &[0, 1], &no_options()).unwrap();
@@ -631,8 +525,6 @@ fn retried_hold_returns_only_its_own_price() {
     assert_eq!(total(&event, 1, 3), None);
     event.confirm(1);
     assert_eq!(total(&event, 1, 2), Some(12_400));
-    event
-        .hold(1, &[5], &no_options())
-        .expect("the id is free again");
+    event.hold(1, &[5], &no_options()).expect("the id is free again");
     assert_eq!(total(&event, 1, 2), None);
 }

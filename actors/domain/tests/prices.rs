@@ -8,8 +8,8 @@
 use std::collections::BTreeMap;
 
 use onsale_domain::price::{
-    Kind, Rule, RuleInputs, RuleStock, Scratch, Skip, Step, TaxRounding, TaxRoundingLevel, Taxes,
-    Terms, TermsError, Ticket, WHOLE_PPM,
+    Kind, Rule, RuleInputs, RuleStock, Scratch, Skip, Step, TaxRounding, TaxRoundingLevel, Taxes, Terms, TermsError,
+    Ticket, WHOLE_PPM,
 };
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -42,29 +42,20 @@ impl Case<'_> {
         let mut types = BTreeMap::new();
         for ticket in case["tickets"].as_array().unwrap() {
             let next = types.len() as u16;
-            types
-                .entry(ticket["type"].as_str().unwrap().to_owned())
-                .or_insert(next);
+            types.entry(ticket["type"].as_str().unwrap().to_owned()).or_insert(next);
         }
         let rules = case["rules"].as_array().unwrap();
         let number = |rule: &Value, name: &str| rule[name].as_i64().unwrap_or(0);
         let mut best_of_groups: Vec<&str> = Vec::new();
         let parse_kind = |rule: &Value| match rule["kind"].as_str().unwrap() {
-            "percent" => Kind::Percent {
-                off_ppm: ppm(&rule["off"]),
-            },
-            "amount" => Kind::Amount {
-                off: number(rule, "off"),
-            },
+            "percent" => Kind::Percent { off_ppm: ppm(&rule["off"]) },
+            "amount" => Kind::Amount { off: number(rule, "off") },
             "cheapest" => Kind::Cheapest {
                 group: number(rule, "group") as u16,
                 take: number(rule, "take") as u16,
                 off_ppm: ppm(&rule["off"]),
             },
-            "first" => Kind::First {
-                until_sold: number(rule, "until_sold") as u32,
-                price: number(rule, "price"),
-            },
+            "first" => Kind::First { until_sold: number(rule, "until_sold") as u32, price: number(rule, "price") },
             "bundle" => Kind::Bundle {
                 of: (rule["of"].as_object().unwrap().iter())
                     .map(|(name, count)| (types[name], count.as_u64().unwrap() as u16))
@@ -94,12 +85,7 @@ impl Case<'_> {
             budget: rule["budget"].as_i64(),
             is_at_buyer_limit: false,
         });
-        Case {
-            case,
-            types,
-            terms,
-            stock: stock.collect(),
-        }
+        Case { case, types, terms, stock: stock.collect() }
     }
 
     fn tickets(&self) -> Vec<Ticket> {
@@ -125,10 +111,7 @@ impl Case<'_> {
             is_remainder,
         };
         let mut steps = Vec::new();
-        self.terms
-            .price(&context, tickets, &mut Scratch::default(), |step| {
-                steps.push(step)
-            });
+        self.terms.price(&context, tickets, &mut Scratch::default(), |step| steps.push(step));
         steps
     }
 
@@ -136,25 +119,12 @@ impl Case<'_> {
     fn taxes(&self, prices: &[i64], per: &str) -> (i64, i64) {
         let taxes = &self.case["taxes"];
         let included = taxes["included"] == true;
-        let round = if taxes["round"] == "down" {
-            TaxRounding::Down
-        } else {
-            TaxRounding::HalfUp
-        };
-        let per = if per == "ticket" {
-            TaxRoundingLevel::Ticket
-        } else {
-            TaxRoundingLevel::Rate
-        };
+        let round = if taxes["round"] == "down" { TaxRounding::Down } else { TaxRounding::HalfUp };
+        let per = if per == "ticket" { TaxRoundingLevel::Ticket } else { TaxRoundingLevel::Rate };
         let tickets = self.case["tickets"].as_array().unwrap().iter();
         let rates = tickets.map(|ticket| ppm(&ticket["tax"]));
         let priced = Vec::from_iter(prices.iter().copied().zip(rates));
-        let tax = Taxes {
-            included,
-            per,
-            round,
-        }
-        .of(&priced);
+        let tax = Taxes { included, per, round }.of(&priced);
         let sum: i64 = prices.iter().sum();
         (tax, if included { sum } else { sum + tax })
     }
@@ -186,11 +156,7 @@ impl Case<'_> {
         let (mut trace, mut skipped) = (vec![], vec![]);
         for step in &steps {
             match *step {
-                Step::Off {
-                    rule,
-                    ticket,
-                    amount,
-                } => {
+                Step::Off { rule, ticket, amount } => {
                     let rule_id = &rules[usize::from(rule)]["id"];
                     trace.push(json!([rule_id, ids[usize::from(ticket)], -amount]));
                 }
@@ -219,8 +185,7 @@ impl Case<'_> {
         }
         if let Some(per) = case["taxes"]["per"].as_str() {
             let (tax, total) = self.taxes(&prices, per);
-            (actual["tax"], actual["total"], actual["net"]) =
-                (json!(tax), json!(total), json!(total - tax));
+            (actual["tax"], actual["total"], actual["net"]) = (json!(tax), json!(total), json!(total - tax));
         }
         // Some cases also expect the tax under each rounding mode, or the refunds for one or two successive returns.
         let expected = &case["expect"];
@@ -242,8 +207,7 @@ impl Case<'_> {
                 let mut result = json!({"tickets": returned, "refund": refund});
                 if let Some(then) = entry["then"]["tickets"].as_array() {
                     let both: Vec<Value> = returned.iter().chain(then).cloned().collect();
-                    result["then"] =
-                        json!({"tickets": then, "refund": self.refund(sum, &steps, &both, refund)});
+                    result["then"] = json!({"tickets": then, "refund": self.refund(sum, &steps, &both, refund)});
                 }
                 result
             });
@@ -290,21 +254,12 @@ fn plain_rule(kind: Kind) -> Rule {
 
 #[test]
 fn invalid_terms_are_rejected() {
-    let off = |off, best_of| Rule {
-        best_of,
-        ..plain_rule(Kind::Amount { off })
-    };
+    let off = |off, best_of| Rule { best_of, ..plain_rule(Kind::Amount { off }) };
     let error = |step, rules| Terms::new(step, 0, rules).err();
     assert_eq!(error(1, vec![off(1, None); 64]), None);
-    assert_eq!(
-        error(1, vec![off(1, None); 65]),
-        Some(TermsError::TooManyRules)
-    );
+    assert_eq!(error(1, vec![off(1, None); 65]), Some(TermsError::TooManyRules));
     assert_eq!(error(0, vec![]), Some(TermsError::Amount));
-    assert_eq!(
-        error(1, vec![off(i64::MAX, None)]),
-        Some(TermsError::Amount)
-    );
+    assert_eq!(error(1, vec![off(i64::MAX, None)]), Some(TermsError::Amount));
     assert_eq!(error(1, vec![off(-1, None)]), Some(TermsError::Amount));
     let apart = vec![off(1, Some(0)), off(1, None), off(1, Some(0))];
     assert_eq!(error(1, apart), Some(TermsError::BestOfApart { rule: 2 }));
@@ -316,24 +271,13 @@ fn any_rule() -> impl Strategy<Value = Rule> {
     let kind = prop_oneof![
         off.clone().prop_map(|off_ppm| Kind::Percent { off_ppm }),
         price.clone().prop_map(|off| Kind::Amount { off }),
-        (1..5_u16, 1..3_u16, off).prop_map(|(group, take, off_ppm)| Kind::Cheapest {
-            group,
-            take,
-            off_ppm
-        }),
+        (1..5_u16, 1..3_u16, off).prop_map(|(group, take, off_ppm)| Kind::Cheapest { group, take, off_ppm }),
         (0..8_u32, price.clone()).prop_map(|(until_sold, price)| Kind::First { until_sold, price }),
-        (1..3_u16, 1..3_u16, price.clone()).prop_map(|(adults, children, price)| Kind::Bundle {
-            of: vec![(0, adults), (1, children)],
-            price
-        }),
+        (1..3_u16, 1..3_u16, price.clone())
+            .prop_map(|(adults, children, price)| Kind::Bundle { of: vec![(0, adults), (1, children)], price }),
         price.prop_map(|price| Kind::Set { price }),
     ];
-    let limits = (
-        0..5_u16,
-        0..30_000_i64,
-        prop::option::of(0..2_u8),
-        any::<bool>(),
-    );
+    let limits = (0..5_u16, 0..30_000_i64, prop::option::of(0..2_u8), any::<bool>());
     let types = prop::collection::vec(0..2_u16, 0..2);
     let sections = prop::collection::btree_set(0..3_u16, 0..3);
     (kind, types, sections, limits).prop_map(|(kind, types, sections, limits)| {

@@ -10,11 +10,7 @@ use onsale_domain::command::CommandKind;
 fn collect_paths(directory: &Path, paths: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
-        if path.is_dir() {
-            collect_paths(&path, paths)
-        } else {
-            paths.push(path)
-        }
+        if path.is_dir() { collect_paths(&path, paths) } else { paths.push(path) }
     }
 }
 
@@ -36,10 +32,7 @@ fn files() -> Vec<(String, String)> {
 fn domain_depends_only_on_hash_crates() {
     let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml");
     let manifest = std::fs::read_to_string(manifest).unwrap();
-    let dependencies = manifest
-        .split("[dependencies]")
-        .nth(1)
-        .and_then(|rest| rest.split("\n[").next());
+    let dependencies = manifest.split("[dependencies]").nth(1).and_then(|rest| rest.split("\n[").next());
     let names: Vec<&str> = dependencies
         .expect("dependencies")
         .lines()
@@ -94,8 +87,7 @@ fn every_file_has_a_header_and_stays_small() {
 fn every_command_has_a_file_of_its_own() {
     let paths: Vec<String> = files().into_iter().map(|(path, _)| path).collect();
     for kind in CommandKind::ALL {
-        let files =
-            ["command", "replay/seasons"].map(|it| format!("src/{it}/{}.rs", kind.about().name));
+        let files = ["command", "replay/seasons"].map(|it| format!("src/{it}/{}.rs", kind.about().name));
         let exists = |file: &String| paths.iter().any(|path| path.ends_with(file));
         assert!(files.iter().any(exists), "{}", files[0]);
     }

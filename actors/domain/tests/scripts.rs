@@ -28,9 +28,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use onsale_domain::Feature;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
 use onsale_domain::rejection::Rejection;
@@ -56,29 +54,16 @@ impl Hall {
         self.names.push(name.trim().to_owned());
         if let Some(capacity) = plan.trim().strip_prefix("standing ") {
             let capacity = capacity.parse().expect("a capacity");
-            self.venue.sections.push(SectionPlan::General {
-                capacity,
-                category: 0,
-            });
+            self.venue.sections.push(SectionPlan::General { capacity, category: 0 });
             self.rows.push(Vec::new());
             return;
         }
-        let rows: Vec<RowPlan> = (0..)
-            .zip(plan.split_whitespace())
-            .map(|(y, row)| row_plan(row, y))
-            .collect();
-        self.rows
-            .push(rows.iter().map(|row| row.seats.len() as u32).collect());
+        let rows: Vec<RowPlan> = (0..).zip(plan.split_whitespace()).map(|(y, row)| row_plan(row, y)).collect();
+        self.rows.push(rows.iter().map(|row| row.seats.len() as u32).collect());
         // Seats are ranked by distance from the focal point, which is in front of the middle of the first row. Seats
         // are 10 units apart, so the middle of 4 seats is at 15.
-        let middle = rows
-            .first()
-            .map_or(0, |row| (row.seats.len() as i32 - 1) * 5);
-        self.venue.sections.push(SectionPlan::Seated {
-            focal_x: middle,
-            focal_y: -10,
-            rows,
-        });
+        let middle = rows.first().map_or(0, |row| (row.seats.len() as i32 - 1) * 5);
+        self.venue.sections.push(SectionPlan::Seated { focal_x: middle, focal_y: -10, rows });
     }
 
     /// Returns a section's index. An unknown name gets an invalid index, so that scripts can test its rejection.
@@ -93,10 +78,7 @@ impl Hall {
         let number: u32 = name[1..].parse().expect("a seat number");
         let row_lengths = self.rows.get(usize::from(section)).into_iter().flatten();
         let before: u32 = row_lengths.take(usize::from(row)).sum();
-        SeatRef {
-            section,
-            seat: before + number - 1,
-        }
+        SeatRef { section, seat: before + number - 1 }
     }
 
     fn name(&self, seat: SeatRef) -> String {
@@ -147,13 +129,7 @@ fn row_plan(row: &str, y: i32) -> RowPlan {
         };
         let category = symbol.to_digit(10).unwrap_or(0) as u16;
         let x = seats.len() as i32 * 10;
-        seats.push(SeatPlan {
-            x,
-            y: y * 10,
-            category,
-            attributes,
-            aisle_after: false,
-        });
+        seats.push(SeatPlan { x, y: y * 10, category, attributes, aisle_after: false });
     }
     RowPlan { seats }
 }
@@ -255,19 +231,12 @@ impl Runner {
         let at_ms = MIDNIGHT_MS + minutes(words.remove(0)) * 60_000;
         // In a `rules` request, `channel` belongs to the rules and does not identify the caller.
         let is_rules = words.first() == Some(&"rules");
-        let caller = if is_rules {
-            &mut Vec::new()
-        } else {
-            &mut words
-        };
-        let partner =
-            take(caller, "partner").map_or(1, |partner| partner.parse().expect("a partner"));
-        let channel =
-            take(caller, "channel").map_or(1, |channel| channel.parse().expect("a channel"));
+        let caller = if is_rules { &mut Vec::new() } else { &mut words };
+        let partner = take(caller, "partner").map_or(1, |partner| partner.parse().expect("a partner"));
+        let channel = take(caller, "channel").map_or(1, |channel| channel.parse().expect("a channel"));
         words.retain(|word| !matches!(*word, "by" | "over"));
         let key: u128 = take(&mut words, "key").map_or(0, |key| key.parse().expect("a key"));
-        let key_ms =
-            take(&mut words, "made").map_or(at_ms, |time| MIDNIGHT_MS + minutes(time) * 60_000);
+        let key_ms = take(&mut words, "made").map_or(at_ms, |time| MIDNIGHT_MS + minutes(time) * 60_000);
         // Key 0 means that the request has no key, so it gets no timestamp.
         let key = if key == 0 {
             0
@@ -281,13 +250,7 @@ impl Runner {
         let (sale, hall) = (&mut self.sale, &self.hall);
         let mut apply = |command: Command<'_>| {
             let (partner, channel) = (PartnerId(partner), ChannelId(channel));
-            let request = Request {
-                partner,
-                channel,
-                key: IdempotencyKey(key),
-                hash,
-                command,
-            };
+            let request = Request { partner, channel, key: IdempotencyKey(key), hash, command };
             describe(hall, &sale.apply(at_ms, &request, &mut Vec::new()))
         };
 
@@ -301,32 +264,17 @@ impl Runner {
             "reopen" => apply(Command::ReopenSale),
             "sweep" => apply(Command::ExpireHolds),
             "rules" => apply(Command::SetRules(Box::new(parse_rules(&rest(1))))),
-            "block" => apply(Command::BlockSeats {
-                seats: &self.hall.seats(&rest(1)),
-            }),
-            "unblock" => apply(Command::UnblockSeats {
-                seats: &self.hall.seats(&rest(1)),
-            }),
+            "block" => apply(Command::BlockSeats { seats: &self.hall.seats(&rest(1)) }),
+            "unblock" => apply(Command::UnblockSeats { seats: &self.hall.seats(&rest(1)) }),
             "extend" => {
-                let ttl_ms = words
-                    .get(3)
-                    .map_or(0, |time| time.parse::<u32>().expect("minutes") * 60_000);
-                apply(Command::ExtendHold {
-                    hold: HoldId(id(words[1])),
-                    ttl_ms,
-                })
+                let ttl_ms = words.get(3).map_or(0, |time| time.parse::<u32>().expect("minutes") * 60_000);
+                apply(Command::ExtendHold { hold: HoldId(id(words[1])), ttl_ms })
             }
-            "release" => apply(Command::ReleaseHold {
-                hold: HoldId(id(words[1])),
-            }),
+            "release" => apply(Command::ReleaseHold { hold: HoldId(id(words[1])) }),
             "free" => {
                 let hold = HoldId(id(take(&mut words, "of").expect("of HOLD")));
                 let seats = self.hall.seats(&words[1..].join(" "));
-                let run = |seat: &SeatRef| SeatRun {
-                    section: seat.section,
-                    count: 1,
-                    first: seat.seat,
-                };
+                let run = |seat: &SeatRef| SeatRun { section: seat.section, count: 1, first: seat.seat };
                 let runs: Vec<SeatRun> = seats.iter().map(run).collect();
                 let seats = SeatRuns::from_slice(&runs);
                 apply(Command::ReleaseSeats { hold, seats })
@@ -334,29 +282,19 @@ impl Runner {
             "confirm" => {
                 let (hold, order) = (HoldId(id(words[1])), OrderId(id(words[3])));
                 let payment = PaymentReference::new(b"card 1").unwrap();
-                apply(Command::ConfirmHold {
-                    hold,
-                    order,
-                    payment,
-                })
+                apply(Command::ConfirmHold { hold, order, payment })
             }
-            "cancel" => apply(Command::CancelOrder {
-                order: OrderId(id(words[1])),
-            }),
+            "cancel" => apply(Command::CancelOrder { order: OrderId(id(words[1])) }),
             "seats" => self.seat_map(words[1]),
             "look" => {
                 let counts = self.sale.counts();
-                format!(
-                    "{} free, {} held, {} sold, {} blocked",
-                    counts.free, counts.held, counts.sold, counts.blocked
-                )
+                format!("{} free, {} held, {} sold, {} blocked", counts.free, counts.held, counts.sold, counts.blocked)
             }
             buyer => {
                 assert_eq!(words.get(1), Some(&"holds"), "unknown request: {line}");
                 let mut spec = words[2..].to_vec();
                 let hold = HoldId(id(take(&mut spec, "as").expect("as HOLD")));
-                let ttl_ms = take(&mut spec, "for")
-                    .map_or(0, |time| time.parse::<u32>().expect("minutes") * 60_000);
+                let ttl_ms = take(&mut spec, "for").map_or(0, |time| time.parse::<u32>().expect("minutes") * 60_000);
                 spec.retain(|word| *word != "min");
                 let spec = spec.join(" ");
                 let (mut lines, mut seats, mut sections) = (Vec::new(), Vec::new(), Vec::new());
@@ -382,13 +320,7 @@ impl Runner {
     /// Draws a section's seats as held (`h`), sold (`s`), blocked (`x`) or available (`.`).
     fn seat_map(&self, section: &str) -> String {
         let section = self.hall.section(section);
-        let Some(SectionPlanes::Seated {
-            held,
-            sold,
-            blocked,
-            ..
-        }) = self.sale.planes(section)
-        else {
+        let Some(SectionPlanes::Seated { held, sold, blocked, .. }) = self.sale.planes(section) else {
             return "no seats".to_owned();
         };
         let bit = |plane: &[u64], seat: usize| plane[seat / 64] >> (seat % 64) & 1 == 1;
@@ -396,14 +328,12 @@ impl Runner {
         let mut text = String::new();
         for len in &self.hall.rows[usize::from(section)] {
             for _ in 0..*len {
-                text.push(
-                    match (bit(&held, seat), bit(&sold, seat), bit(&blocked, seat)) {
-                        (true, _, _) => 'h',
-                        (_, true, _) => 's',
-                        (_, _, true) => 'x',
-                        _ => '.',
-                    },
-                );
+                text.push(match (bit(&held, seat), bit(&sold, seat), bit(&blocked, seat)) {
+                    (true, _, _) => 'h',
+                    (_, true, _) => 's',
+                    (_, _, true) => 'x',
+                    _ => '.',
+                });
                 seat += 1;
             }
             text.push(' ');
@@ -414,37 +344,22 @@ impl Runner {
 
 /// Parses `best 4 [together|split] [accessible] [category N|category N or cheaper] [in a, b]`,
 /// `3 standing in floor`, or a list of seats. Appends the seats and sections that it names.
-fn hold_line(
-    hall: &Hall,
-    line: &str,
-    seats: &mut Vec<SeatRef>,
-    sections: &mut Vec<u16>,
-) -> HoldLine {
+fn hold_line(hall: &Hall, line: &str, seats: &mut Vec<SeatRef>, sections: &mut Vec<u16>) -> HoldLine {
     let mut words: Vec<&str> = line.split_whitespace().collect();
     if words.get(1) == Some(&"standing") {
         let quantity = words[0].parse().expect("a quantity");
-        return HoldLine::General {
-            section: hall.section(words[3]),
-            quantity,
-        };
+        return HoldLine::General { section: hall.section(words[3]), quantity };
     }
     if words.first() != Some(&"best") {
-        let chosen = if line == "nothing" {
-            Vec::new()
-        } else {
-            hall.seats(line)
-        };
+        let chosen = if line == "nothing" { Vec::new() } else { hall.seats(line) };
         seats.extend(&chosen);
-        return HoldLine::Seats {
-            count: chosen.len() as u16,
-        };
+        return HoldLine::Seats { count: chosen.len() as u16 };
     }
     let quantity = words[1].parse().expect("a quantity");
     let split = take_flag(&mut words, "split");
     let accessible = take_flag(&mut words, "accessible");
     let cheaper = take_flag(&mut words, "cheaper");
-    let category =
-        take(&mut words, "category").map(|category| category.parse().expect("a category"));
+    let category = take(&mut words, "category").map(|category| category.parse().expect("a category"));
     let mut section_count = 0;
     if let Some(at) = words.iter().position(|word| *word == "in") {
         for section in &words[at + 1..] {
@@ -457,13 +372,7 @@ fn hold_line(
         (Some(category), false) => CategoryChoice::Exactly(category),
         (Some(category), true) => CategoryChoice::AtMost(category),
     };
-    HoldLine::BestAvailable {
-        quantity,
-        category,
-        section_count,
-        accessible,
-        split,
-    }
+    HoldLine::BestAvailable { quantity, category, section_count, accessible, split }
 }
 
 /// Formats an outcome as scripts write it.
@@ -474,15 +383,8 @@ fn describe(hall: &Hall, outcome: &Outcome) -> String {
     };
     let mut parts: BTreeMap<u16, String> = BTreeMap::new();
     for run in done.seats.as_slice() {
-        let text = parts
-            .entry(run.section)
-            .or_insert_with(|| hall.names[usize::from(run.section)].clone());
-        let seat = |seat: u32| {
-            hall.name(SeatRef {
-                section: run.section,
-                seat,
-            })
-        };
+        let text = parts.entry(run.section).or_insert_with(|| hall.names[usize::from(run.section)].clone());
+        let seat = |seat: u32| hall.name(SeatRef { section: run.section, seat });
         let (first, last) = (run.first, run.first + u32::from(run.count) - 1);
         let _ = if hall.rows[usize::from(run.section)].is_empty() {
             write!(text, " {} standing", run.count)
@@ -497,11 +399,7 @@ fn describe(hall: &Hall, outcome: &Outcome) -> String {
         0 => String::new(),
         deadline_ms => format!(", until {}", format_time(deadline_ms)),
     };
-    if seats.is_empty() {
-        format!("done{until}")
-    } else {
-        format!("done: {}{until}", seats.join(", "))
-    }
+    if seats.is_empty() { format!("done{until}") } else { format!("done: {}{until}", seats.join(", ")) }
 }
 
 fn refusal(hall: &Hall, rejection: Rejection) -> String {
@@ -521,30 +419,16 @@ fn refusal(hall: &Hall, rejection: Rejection) -> String {
         Rejection::UnknownSection { .. } => "there is no such section".to_owned(),
         Rejection::WrongSectionKind { .. } => "seated and standing mixed up".to_owned(),
         Rejection::EmptyHold => "nothing was asked for".to_owned(),
-        Rejection::TooManySeats {
-            asked: requested,
-            max,
-        } => format!("{requested} seats are more than {max}"),
+        Rejection::TooManySeats { asked: requested, max } => format!("{requested} seats are more than {max}"),
         Rejection::NotOnSale { phase } | Rejection::PhaseForbids { phase } => {
             format!("the sale is {phase:?}").to_lowercase()
         }
         Rejection::NotEnoughAdjacent { longest, free } => {
             format!("at most {longest} side by side, {free} free")
         }
-        Rejection::SoldOut {
-            free,
-            held,
-            next_deadline_ms: 0,
-        } => format!("{free} free, {held} held"),
-        Rejection::SoldOut {
-            free,
-            held,
-            next_deadline_ms,
-        } => {
-            format!(
-                "{free} free, {held} held, the first until {}",
-                format_time(next_deadline_ms)
-            )
+        Rejection::SoldOut { free, held, next_deadline_ms: 0 } => format!("{free} free, {held} held"),
+        Rejection::SoldOut { free, held, next_deadline_ms } => {
+            format!("{free} free, {held} held, the first until {}", format_time(next_deadline_ms))
         }
         Rejection::LimitPerBuyer { limit, already } => {
             format!("limit {limit} a buyer, has {already}")
@@ -561,11 +445,8 @@ fn refusal(hall: &Hall, rejection: Rejection) -> String {
 fn run(name: &str, script: &str, level: u32) -> Vec<String> {
     let mut hall = Hall::default();
     let mut sale_rules = SaleRules::default();
-    let mut lines = script
-        .lines()
-        .enumerate()
-        .filter(|(_, line)| !line.trim().is_empty() && !line.starts_with('#'))
-        .peekable();
+    let mut lines =
+        script.lines().enumerate().filter(|(_, line)| !line.trim().is_empty() && !line.starts_with('#')).peekable();
     assert_eq!(lines.next().map(|(_, line)| line), Some("hall"), "{name}");
     while let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with(' ')) {
         hall.add(line);
@@ -586,17 +467,10 @@ fn run(name: &str, script: &str, level: u32) -> Vec<String> {
             return Vec::new();
         }
     }
-    let mut runner = Runner {
-        hall,
-        sale,
-        last_key: 0,
-        last_request: String::new(),
-    };
+    let mut runner = Runner { hall, sale, last_key: 0, last_request: String::new() };
     let mut failures = Vec::new();
     for (number, line) in lines {
-        let (request, expected) = line
-            .split_once("->")
-            .unwrap_or_else(|| panic!("{name}: no -> in {line}"));
+        let (request, expected) = line.split_once("->").unwrap_or_else(|| panic!("{name}: no -> in {line}"));
         let actual = runner.execute(request.trim());
         if actual != expected.trim() {
             failures.push(format!(

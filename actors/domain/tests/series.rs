@@ -25,24 +25,14 @@ fn empty(id: SaleId) -> Sale {
     if id.is_organiser() {
         return Sale::named_organiser("Opera", 1).unwrap();
     }
-    Sale::new(
-        &Venue::default(),
-        SaleRules::default(),
-        1,
-        onsale_domain::Feature::HIGHEST_LEVEL,
-    )
-    .unwrap()
+    Sale::new(&Venue::default(), SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL).unwrap()
 }
 
 struct Actors(BTreeMap<SaleId, Sale>);
 
 impl Actors {
     fn new() -> Actors {
-        Actors(
-            [DATES[0], DATES[1], organiser()]
-                .map(|id| (id, empty(id)))
-                .into(),
-        )
+        Actors([DATES[0], DATES[1], organiser()].map(|id| (id, empty(id))).into())
     }
 
     fn run(&mut self, id: SaleId, command: Service) {
@@ -53,11 +43,7 @@ impl Actors {
             hash: 0,
             command: command.into(),
         };
-        let outcome =
-            self.0
-                .get_mut(&id)
-                .unwrap()
-                .apply(1_800_000_000_000, &request, &mut Vec::new());
+        let outcome = self.0.get_mut(&id).unwrap().apply(1_800_000_000_000, &request, &mut Vec::new());
         assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     }
 
@@ -86,10 +72,7 @@ impl Actors {
                 self.run(batch.from, batch.acknowledgement(!exists));
                 continue;
             }
-            let due = self
-                .0
-                .iter()
-                .find_map(|(id, it)| Some((*id, it.next_series_update()?)));
+            let due = self.0.iter().find_map(|(id, it)| Some((*id, it.next_series_update()?)));
             let Some((date, (number, update))) = due else {
                 return edits;
             };
@@ -140,9 +123,7 @@ fn edit_overtakes_waiting_details_once() {
     }
     let sale = &actors.0[&date];
     assert_eq!(sale.overtaking_series_update(|_| false), None);
-    let (number, _) = sale
-        .overtaking_series_update(|it| it.details.version > it.since)
-        .unwrap();
+    let (number, _) = sale.overtaking_series_update(|it| it.details.version > it.since).unwrap();
     for report in [vec![1], vec![2]] {
         actors.run(date, Service::FinishSeriesUpdate { number, report });
     }
@@ -154,8 +135,7 @@ fn lost_details_come_back_from_any_date() {
     let mut actors = Actors::new();
     actors.rename(7, "Twelfth");
     actors.settle();
-    let read =
-        |actors: &Actors| GetSeries { series: 1 }.run(actors.0[&organiser()].organiser().unwrap());
+    let read = |actors: &Actors| GetSeries { series: 1 }.run(actors.0[&organiser()].organiser().unwrap());
     let before = read(&actors).unwrap();
     actors.0.insert(organiser(), empty(organiser()));
     assert_eq!(actors.resolve(1), []);
@@ -171,25 +151,16 @@ fn deleted_date_is_not_waited_for() {
     actors.run(organiser(), Service::LeaveSeries { date: DATES[0] });
     let state = actors.0[&organiser()].organiser().unwrap();
     let reports = GetReports { id: 7 }.run(state).unwrap();
-    assert_eq!(
-        Vec::from_iter(reports.into_values()),
-        [Some(vec![1]), Some(vec![])]
-    );
+    assert_eq!(Vec::from_iter(reports.into_values()), [Some(vec![1]), Some(vec![])]);
     assert!(state.series.all.is_empty());
 }
 
 #[test]
 fn event_that_owns_its_date_ignores_stale_changes() {
     let (mut actors, date) = (Actors::new(), DATES[0]);
-    let at = |start_ms| Schedule {
-        starts_at_ms: Some(start_ms),
-        ..Schedule::default()
-    };
+    let at = |start_ms| Schedule { starts_at_ms: Some(start_ms), ..Schedule::default() };
     for start_ms in [1, 2] {
-        let mut new = Box::new(NewSchedule {
-            schedule: at(start_ms),
-            ..NewSchedule::default()
-        });
+        let mut new = Box::new(NewSchedule { schedule: at(start_ms), ..NewSchedule::default() });
         new.entry.details = Arc::new(vec![1]);
         actors.run(date, Service::Reschedule { new });
     }

@@ -25,12 +25,7 @@ pub(super) struct PaymentCeiling {
 
 impl PaymentCeiling {
     pub fn new(providers: ProvidersSlot) -> PaymentCeiling {
-        PaymentCeiling {
-            providers,
-            per_minute: None,
-            updated: None,
-            sold_before: None,
-        }
+        PaymentCeiling { providers, per_minute: None, updated: None, sold_before: None }
     }
 
     /// Returns how many visitors per minute the providers can take payments from, or `None` if there is no limit.
@@ -49,8 +44,7 @@ impl PaymentCeiling {
         }
         let sold = u64::from(room.sold);
         let sold = sold.saturating_sub(*self.sold_before.get_or_insert(sold));
-        let is_admitting =
-            room.census.waiting > 0 && room.free > 0 && room.is_admitting() && !room.is_paused;
+        let is_admitting = room.census.waiting > 0 && room.free > 0 && room.is_admitting() && !room.is_paused;
         self.per_minute = if recent.is_empty() && sold >= SOLD_WITHOUT_PROVIDER {
             None
         } else {

@@ -90,13 +90,7 @@ const RUNS_MAX: usize = (u16::MAX as usize - HEADER_LEN - 10) / 8;
 const TICKETS_MAX: usize = 1_000;
 
 /// Like `put_done`, but appends the price after the seats.
-pub(crate) fn put_priced(
-    call_id: u32,
-    log_index: u64,
-    done: &Done,
-    price: &Price,
-    out: &mut Vec<u8>,
-) {
+pub(crate) fn put_priced(call_id: u32, log_index: u64, done: &Done, price: &Price, out: &mut Vec<u8>) {
     let start = out.len();
     put_done(call_id, log_index, done, out);
     let tickets = price.tickets.get(..TICKETS_MAX).unwrap_or(&price.tickets);
@@ -115,13 +109,7 @@ pub(crate) fn put_priced(
 }
 
 /// Like `put_done`, but appends the status of the order's payment after the seats.
-pub(crate) fn put_payment(
-    call_id: u32,
-    log_index: u64,
-    done: &Done,
-    payment: &Payment,
-    out: &mut Vec<u8>,
-) {
+pub(crate) fn put_payment(call_id: u32, log_index: u64, done: &Done, payment: &Payment, out: &mut Vec<u8>) {
     let start = out.len();
     put_done(call_id, log_index, done, out);
     let Ok(len) = u16::try_from(out.len() - start + payment.encoded_len()) else {
@@ -133,26 +121,14 @@ pub(crate) fn put_payment(
 }
 
 pub fn put_done(call_id: u32, log_index: u64, done: &Done, out: &mut Vec<u8>) {
-    let Done {
-        revision,
-        deadline_ms,
-        seats,
-    } = done;
+    let Done { revision, deadline_ms, seats } = done;
     let runs = seats.as_slice();
     let runs = runs.get(..RUNS_MAX).unwrap_or(runs);
-    let at = DecidedAt {
-        revision: *revision,
-        log_index,
-    };
+    let at = DecidedAt { revision: *revision, log_index };
     put_header(out, 10 + runs.len() * 8, DONE, 0, call_id, at);
     out.extend_from_slice(&deadline_ms.to_le_bytes());
     out.extend_from_slice(&(runs.len() as u16).to_le_bytes());
-    for SeatRun {
-        section,
-        count,
-        first,
-    } in runs
-    {
+    for SeatRun { section, count, first } in runs {
         out.extend_from_slice(&section.to_le_bytes());
         out.extend_from_slice(&count.to_le_bytes());
         out.extend_from_slice(&first.to_le_bytes());
@@ -165,13 +141,7 @@ pub fn put_rejected(call_id: u32, at: DecidedAt, rejection: Rejection, out: &mut
         Retry::Later => 1,
         Retry::WithOtherSeats => 2,
     };
-    let Packed {
-        reason,
-        section,
-        seat,
-        a,
-        b,
-    } = rejection.pack();
+    let Packed { reason, section, seat, a, b } = rejection.pack();
     put_header(out, REJECTED_BODY_LEN, REJECTED, retry, call_id, at);
     out.extend_from_slice(&reason.to_le_bytes());
     out.extend_from_slice(&section.to_le_bytes());
@@ -203,10 +173,7 @@ pub fn encode(call_id: u32, answer: &Answer, out: &mut Vec<u8>) {
     match answer {
         Answer::Done { log_index, done } => put_done(call_id, *log_index, done, out),
         Answer::Rejected { at, rejection } => put_rejected(call_id, *at, *rejection, out),
-        Answer::Failed {
-            reason,
-            retry_after_ms,
-        } => put_failed(call_id, *reason, *retry_after_ms, out),
+        Answer::Failed { reason, retry_after_ms } => put_failed(call_id, *reason, *retry_after_ms, out),
         Answer::Unknown => put_unknown(call_id, out),
     }
 }
@@ -236,11 +203,7 @@ pub fn decode(packed: &[u8]) -> impl Iterator<Item = (u32, Answer, Option<Answer
 fn decode_cost(fields: &mut FieldReader<'_>) -> Option<Cost> {
     let (total, tax) = (fields.u64()? as i64, fields.u64()? as i64);
     let tickets = (0..fields.u16()?).map(|_| Some(fields.u64()? as i64));
-    Some(Cost {
-        total,
-        tax,
-        tickets: tickets.collect::<Option<_>>()?,
-    })
+    Some(Cost { total, tax, tickets: tickets.collect::<Option<_>>()? })
 }
 
 fn decode_one(fields: &mut FieldReader<'_>) -> Option<(u32, Answer)> {
@@ -248,32 +211,16 @@ fn decode_one(fields: &mut FieldReader<'_>) -> Option<(u32, Answer)> {
     let status = fields.u8()?;
     let _retry = fields.u8()?;
     let call_id = fields.u32()?;
-    let at = DecidedAt {
-        revision: Revision(fields.u64()?),
-        log_index: fields.u64()?,
-    };
+    let at = DecidedAt { revision: Revision(fields.u64()?), log_index: fields.u64()? };
     let answer = match status {
         DONE => {
             let deadline_ms = fields.u64()?;
             let count = fields.u16()?;
             let runs = (0..count)
-                .map(|_| {
-                    Some(SeatRun {
-                        section: fields.u16()?,
-                        count: fields.u16()?,
-                        first: fields.u32()?,
-                    })
-                })
+                .map(|_| Some(SeatRun { section: fields.u16()?, count: fields.u16()?, first: fields.u32()? }))
                 .collect::<Option<Vec<_>>>()?;
             let seats = SeatRuns::from_slice(&runs);
-            Answer::Done {
-                log_index: at.log_index,
-                done: Done {
-                    revision: at.revision,
-                    deadline_ms,
-                    seats,
-                },
-            }
+            Answer::Done { log_index: at.log_index, done: Done { revision: at.revision, deadline_ms, seats } }
         }
         REJECTED => {
             let packed = Packed {
@@ -283,10 +230,7 @@ fn decode_one(fields: &mut FieldReader<'_>) -> Option<(u32, Answer)> {
                 a: fields.u64()?,
                 b: fields.u64()?,
             };
-            Answer::Rejected {
-                at,
-                rejection: Rejection::unpack(packed)?,
-            }
+            Answer::Rejected { at, rejection: Rejection::unpack(packed)? }
         }
         FAILED => Answer::Failed {
             reason: FailureReason::try_from(i32::from(fields.u16()?)).ok()?,
@@ -306,44 +250,19 @@ mod tests {
 
     #[test]
     fn answers_round_trip() {
-        let run = SeatRun {
-            section: 3,
-            count: 4,
-            first: 17,
-        };
-        let at = DecidedAt {
-            revision: Revision(9),
-            log_index: 11,
-        };
+        let run = SeatRun { section: 3, count: 4, first: 17 };
+        let at = DecidedAt { revision: Revision(9), log_index: 11 };
         let answers = [
             Answer::Done {
                 log_index: 11,
-                done: Done {
-                    revision: Revision(9),
-                    deadline_ms: 5,
-                    seats: SeatRuns::from_slice(&[run]),
-                },
+                done: Done { revision: Revision(9), deadline_ms: 5, seats: SeatRuns::from_slice(&[run]) },
             },
             Answer::Done {
                 log_index: 12,
-                done: Done {
-                    revision: Revision(10),
-                    deadline_ms: 0,
-                    seats: SeatRuns::from_slice(&[run, run]),
-                },
+                done: Done { revision: Revision(10), deadline_ms: 0, seats: SeatRuns::from_slice(&[run, run]) },
             },
-            Answer::Rejected {
-                at,
-                rejection: Rejection::SoldOut {
-                    free: 1,
-                    held: 2,
-                    next_deadline_ms: 3,
-                },
-            },
-            Answer::Failed {
-                reason: FailureReason::Busy,
-                retry_after_ms: 50,
-            },
+            Answer::Rejected { at, rejection: Rejection::SoldOut { free: 1, held: 2, next_deadline_ms: 3 } },
+            Answer::Failed { reason: FailureReason::Busy, retry_after_ms: 50 },
             Answer::Unknown,
         ];
         let mut packed = Vec::new();
@@ -351,43 +270,24 @@ mod tests {
             encode(call_id as u32, answer, &mut packed);
         }
         let paid = |price| PricedTicket::new(0, price);
-        let price = Price {
-            total: 10_400,
-            tax: 700,
-            tickets: vec![paid(6_000), paid(4_000)],
-            ..Price::default()
-        };
-        let done = Done {
-            seats: SeatRuns::from_slice(&[run]),
-            ..Done::default()
-        };
+        let price = Price { total: 10_400, tax: 700, tickets: vec![paid(6_000), paid(4_000)], ..Price::default() };
+        let done = Done { seats: SeatRuns::from_slice(&[run]), ..Done::default() };
         let mut priced = packed.clone();
         put_priced(99, 13, &done, &price, &mut priced);
         let detail = decode(&priced).map(|(call_id, _, detail)| (call_id, detail));
         let detail: Vec<_> = detail.filter(|(_, detail)| detail.is_some()).collect();
-        let cost = AnswerDetail::Cost(Cost {
-            total: 10_400,
-            tax: 700,
-            tickets: vec![6_000, 4_000],
-        });
+        let cost = AnswerDetail::Cost(Cost { total: 10_400, tax: 700, tickets: vec![6_000, 4_000] });
         assert_eq!(detail, [(99, Some(cost))]);
 
-        let payment = Payment {
-            amount: 10_400,
-            ..Payment::default()
-        };
+        let payment = Payment { amount: 10_400, ..Payment::default() };
         let mut with_payment = Vec::new();
         put_payment(7, 14, &done, &payment, &mut with_payment);
         encode(8, &Answer::Unknown, &mut with_payment);
-        let detail: Vec<_> = decode(&with_payment)
-            .map(|(call_id, _, detail)| (call_id, detail))
-            .collect();
+        let detail: Vec<_> = decode(&with_payment).map(|(call_id, _, detail)| (call_id, detail)).collect();
         let payment = AnswerDetail::Payment(Box::new(payment));
         assert_eq!(detail, [(7, Some(payment)), (8, None)]);
 
-        let decoded: Vec<_> = decode(&packed)
-            .map(|(call_id, answer, _)| (call_id, answer))
-            .collect();
+        let decoded: Vec<_> = decode(&packed).map(|(call_id, answer, _)| (call_id, answer)).collect();
         assert_eq!(decoded.len(), answers.len());
         for (call_id, (id, answer)) in decoded.iter().enumerate() {
             assert_eq!(*id, call_id as u32);

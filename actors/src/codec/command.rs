@@ -93,11 +93,7 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
                 put_run(*run, out);
             }
         }
-        Command::ConfirmHold {
-            hold,
-            order,
-            payment,
-        } => {
+        Command::ConfirmHold { hold, order, payment } => {
             out.extend_from_slice(&hold.0.to_be_bytes());
             out.extend_from_slice(&order.0.to_be_bytes());
             out.push(payment.as_bytes().len() as u8);
@@ -119,43 +115,25 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
             let message = waiting_room::plan_to_proto(plan);
             message.encode(out).map_err(|_| Malformed)?;
         }
-        Command::MoveRoom {
-            lobby_at_ms,
-            open_at_ms,
-        } => {
+        Command::MoveRoom { lobby_at_ms, open_at_ms } => {
             out.extend_from_slice(&lobby_at_ms.to_le_bytes());
             out.extend_from_slice(&open_at_ms.to_le_bytes());
         }
-        Command::SetRoom(SetRoom {
-            is_paused,
-            is_closed,
-            ceilings,
-            weights,
-        }) => {
+        Command::SetRoom(SetRoom { is_paused, is_closed, ceilings, weights }) => {
             let paused = if *is_paused { ROOM_PAUSED } else { 0 };
             out.push(paused | if *is_closed { ROOM_CLOSED } else { 0 });
             encode_ceilings(ceilings, out);
-            weights
-                .iter()
-                .for_each(|weight| out.extend_from_slice(&weight.to_le_bytes()));
+            weights.iter().for_each(|weight| out.extend_from_slice(&weight.to_le_bytes()));
         }
         Command::SetBeacon { beacon } => out.extend_from_slice(beacon),
-        Command::RemoveVisitor {
-            visitor,
-            partner,
-            reason,
-        } => {
+        Command::RemoveVisitor { visitor, partner, reason } => {
             out.extend_from_slice(&visitor.0.to_be_bytes());
             out.extend_from_slice(&reason.to_le_bytes());
             if let Some(partner) = partner {
                 out.extend_from_slice(&partner.0.to_le_bytes());
             }
         }
-        Command::JoinRoom {
-            visitor,
-            class,
-            party,
-        } => {
+        Command::JoinRoom { visitor, class, party } => {
             out.extend_from_slice(&visitor.0.to_be_bytes());
             out.push(*class);
             // A party of one is the default and is omitted.
@@ -184,11 +162,7 @@ fn encode_purpose(purpose: &str, out: &mut Vec<u8>) -> Result<(), Malformed> {
 
 /// Encodes a waiting room's limits. `max_active` limits how many admitted visitors may shop at once.
 fn encode_ceilings(ceilings: &AdmissionLimits, out: &mut Vec<u8>) {
-    let AdmissionLimits {
-        per_minute,
-        max_active,
-        hold_ms,
-    } = *ceilings;
+    let AdmissionLimits { per_minute, max_active, hold_ms } = *ceilings;
     for ceiling in [per_minute, max_active] {
         out.extend_from_slice(&ceiling.unwrap_or(NO_CEILING).to_le_bytes());
     }
@@ -211,11 +185,7 @@ fn put_seat(seat: SeatRef, out: &mut Vec<u8>) {
 }
 
 fn put_run(run: SeatRun, out: &mut Vec<u8>) {
-    let SeatRun {
-        section,
-        count,
-        first: seat,
-    } = run;
+    let SeatRun { section, count, first: seat } = run;
     put_seat(SeatRef { section, seat }, out);
     out.extend_from_slice(&count.to_le_bytes());
 }
@@ -231,14 +201,10 @@ pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
             .and_then(|pass_len| (body.len() - 2).checked_sub(u16::from_le_bytes(*pass_len).into()))
             .is_some_and(|hold_len| place_hold::BODY_LENS.contains(&hold_len)),
         // Two IDs, a length byte, and a nonempty payment reference.
-        CommandKind::ConfirmHold => {
-            (body.get(32)).is_some_and(|len| *len > 0 && body.len() == 33 + usize::from(*len))
-        }
+        CommandKind::ConfirmHold => (body.get(32)).is_some_and(|len| *len > 0 && body.len() == 33 + usize::from(*len)),
         // One 16-byte ID, followed by a 4-byte TTL in `ExtendHold` and a class byte in `JoinRoom`.
         CommandKind::ExtendHold => body.len() == 20,
-        CommandKind::ReleaseHold | CommandKind::CancelOrder | CommandKind::LeaveRoom => {
-            body.len() == 16
-        }
+        CommandKind::ReleaseHold | CommandKind::CancelOrder | CommandKind::LeaveRoom => body.len() == 16,
         CommandKind::JoinRoom => body.len() == 17,
         // Only the node creates a `PlaceHoldWithToken`, from a hold with a pass. The others have their own RPCs.
         CommandKind::PlaceHoldWithToken
@@ -293,11 +259,7 @@ pub fn decode_body<'a>(
         CommandKind::ConfirmHold => decode_confirmation(level, &mut fields).ok_or(Malformed)?,
         _ => decode_fields(kind, level, &mut fields, scratch).ok_or(Malformed)?,
     };
-    if fields.is_empty() {
-        Ok(command)
-    } else {
-        Err(Malformed)
-    }
+    if fields.is_empty() { Ok(command) } else { Err(Malformed) }
 }
 
 #[inline(always)]
@@ -309,11 +271,7 @@ fn decode_confirmation<'a>(level: u8, fields: &mut FieldReader<'_>) -> Option<Co
     if level < OPTIONS_LEVEL && payment.is_long() {
         return None;
     }
-    Some(Command::ConfirmHold {
-        hold,
-        order,
-        payment,
-    })
+    Some(Command::ConfirmHold { hold, order, payment })
 }
 
 #[inline(never)]
@@ -331,29 +289,21 @@ fn decode_fields<'a>(
         CommandKind::ReopenSale => Command::ReopenSale,
         CommandKind::ExpireHolds => Command::ExpireHolds,
         CommandKind::SetRules => {
-            let message =
-                onsale_proto::log::v1::SaleRules::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message = onsale_proto::log::v1::SaleRules::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::SetRules(Box::new(rules::from_proto(&message)?))
         }
-        CommandKind::BlockSeats => Command::BlockSeats {
-            seats: decode_seats(fields, &mut scratch.seats)?,
-        },
-        CommandKind::UnblockSeats => Command::UnblockSeats {
-            seats: decode_seats(fields, &mut scratch.seats)?,
-        },
+        CommandKind::BlockSeats => Command::BlockSeats { seats: decode_seats(fields, &mut scratch.seats)? },
+        CommandKind::UnblockSeats => Command::UnblockSeats { seats: decode_seats(fields, &mut scratch.seats)? },
         CommandKind::BlockSeatsFor => Command::BlockSeatsFor {
             purpose: decode_purpose(fields, &mut scratch.text)?,
             seats: decode_seats(fields, &mut scratch.seats)?,
         },
-        CommandKind::UnblockPurpose => Command::UnblockPurpose {
-            purpose: decode_purpose(fields, &mut scratch.text)?,
-        },
-        CommandKind::SetNote => Command::SetNote {
-            note: decode_text(std::mem::take(&mut fields.0), &mut scratch.text)?,
-        },
+        CommandKind::UnblockPurpose => Command::UnblockPurpose { purpose: decode_purpose(fields, &mut scratch.text)? },
+        CommandKind::SetNote => {
+            Command::SetNote { note: decode_text(std::mem::take(&mut fields.0), &mut scratch.text)? }
+        }
         CommandKind::SetPrices => {
-            let message =
-                onsale_proto::log::v1::PriceList::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message = onsale_proto::log::v1::PriceList::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::SetPrices(Arc::new(prices::from_proto(&message)?))
         }
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
@@ -366,13 +316,8 @@ fn decode_fields<'a>(
             // Reject fields that a change cannot carry, because they would not re-encode to the same bytes.
             (change.to_place_hold(BuyerId(0)) == hold).then_some(Command::ChangeHold(change))?
         }
-        CommandKind::ExtendHold => Command::ExtendHold {
-            hold: HoldId(fields.id()?),
-            ttl_ms: decode_ttl(fields)?,
-        },
-        CommandKind::ReleaseHold => Command::ReleaseHold {
-            hold: HoldId(fields.id()?),
-        },
+        CommandKind::ExtendHold => Command::ExtendHold { hold: HoldId(fields.id()?), ttl_ms: decode_ttl(fields)? },
+        CommandKind::ReleaseHold => Command::ReleaseHold { hold: HoldId(fields.id()?) },
         CommandKind::ReleaseSeats => {
             let hold = HoldId(fields.id()?);
             let mut runs = Vec::new();
@@ -384,26 +329,13 @@ fn decode_fields<'a>(
         }
         CommandKind::ConfirmHold => decode_confirmation(level, fields)?,
         CommandKind::PlaceHoldWithToken => {
-            let token = Token {
-                ends_ms: fields.u64()?,
-                tickets: fields.u16()?,
-            };
+            let token = Token { ends_ms: fields.u64()?, tickets: fields.u16()? };
             let place_hold = place_hold::decode(level, fields, scratch)?;
-            Command::PlaceHold(PlaceHold {
-                token: Some(token),
-                ..place_hold
-            })
+            Command::PlaceHold(PlaceHold { token: Some(token), ..place_hold })
         }
-        CommandKind::CancelOrder => Command::CancelOrder {
-            order: OrderId(fields.id()?),
-        },
-        CommandKind::ReissueTicket => Command::ReissueTicket {
-            order: OrderId(fields.id()?),
-            place: fields.u16()?,
-        },
-        CommandKind::SetTicketSecret => Command::SetTicketSecret {
-            secret: fields.take(32)?.try_into().ok()?,
-        },
+        CommandKind::CancelOrder => Command::CancelOrder { order: OrderId(fields.id()?) },
+        CommandKind::ReissueTicket => Command::ReissueTicket { order: OrderId(fields.id()?), place: fields.u16()? },
+        CommandKind::SetTicketSecret => Command::SetTicketSecret { secret: fields.take(32)?.try_into().ok()? },
         CommandKind::StartPayment
         | CommandKind::RecordCharge
         | CommandKind::RecordRefund
@@ -414,14 +346,10 @@ fn decode_fields<'a>(
             Command::from(Service::take(&mut fields.0).filter(|service| service.kind() == kind)?)
         }
         CommandKind::OpenRoom => {
-            let message =
-                onsale_proto::log::v1::RoomPlan::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message = onsale_proto::log::v1::RoomPlan::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::OpenRoom(Box::new(waiting_room::plan_from_proto(&message)?))
         }
-        CommandKind::MoveRoom => Command::MoveRoom {
-            lobby_at_ms: fields.u64()?,
-            open_at_ms: fields.u64()?,
-        },
+        CommandKind::MoveRoom => Command::MoveRoom { lobby_at_ms: fields.u64()?, open_at_ms: fields.u64()? },
         CommandKind::SetRoom => {
             let flags = fields.u8()?;
             if flags & !(ROOM_PAUSED | ROOM_CLOSED) != 0 {
@@ -439,14 +367,10 @@ fn decode_fields<'a>(
                 weights: &scratch.sections,
             })
         }
-        CommandKind::SetBeacon => Command::SetBeacon {
-            beacon: fields.take(32)?.try_into().ok()?,
-        },
-        CommandKind::RemoveVisitor => Command::RemoveVisitor {
-            visitor: VisitorId(fields.id()?),
-            reason: fields.u32()?,
-            partner: None,
-        },
+        CommandKind::SetBeacon => Command::SetBeacon { beacon: fields.take(32)?.try_into().ok()? },
+        CommandKind::RemoveVisitor => {
+            Command::RemoveVisitor { visitor: VisitorId(fields.id()?), reason: fields.u32()?, partner: None }
+        }
         CommandKind::RemoveVisitorOf => Command::RemoveVisitor {
             visitor: VisitorId(fields.id()?),
             reason: fields.u32()?,
@@ -462,12 +386,8 @@ fn decode_fields<'a>(
                 fields.u8().filter(|party| *party > 1)?
             },
         },
-        CommandKind::LeaveRoom => Command::LeaveRoom {
-            visitor: VisitorId(fields.id()?),
-        },
-        CommandKind::ReleaseVisitors => Command::ReleaseVisitors {
-            up_to: fields.u64()?,
-        },
+        CommandKind::LeaveRoom => Command::LeaveRoom { visitor: VisitorId(fields.id()?) },
+        CommandKind::ReleaseVisitors => Command::ReleaseVisitors { up_to: fields.u64()? },
     })
 }
 
@@ -477,25 +397,15 @@ fn decode_ttl(fields: &mut FieldReader<'_>) -> Option<u32> {
 }
 
 fn decode_seat(fields: &mut FieldReader<'_>) -> Option<SeatRef> {
-    Some(SeatRef {
-        section: fields.u16()?,
-        seat: fields.u32()?,
-    })
+    Some(SeatRef { section: fields.u16()?, seat: fields.u32()? })
 }
 
 fn decode_run(fields: &mut FieldReader<'_>) -> Option<SeatRun> {
     let SeatRef { section, seat } = decode_seat(fields)?;
-    Some(SeatRun {
-        section,
-        count: fields.u16()?,
-        first: seat,
-    })
+    Some(SeatRun { section, count: fields.u16()?, first: seat })
 }
 
-fn decode_seats<'a>(
-    fields: &mut FieldReader<'_>,
-    seats: &'a mut Vec<SeatRef>,
-) -> Option<&'a [SeatRef]> {
+fn decode_seats<'a>(fields: &mut FieldReader<'_>, seats: &'a mut Vec<SeatRef>) -> Option<&'a [SeatRef]> {
     let count = fields.u32()?;
     seats.clear();
     for _ in 0..count {

@@ -9,13 +9,7 @@ use super::command::{Malformed, Scratch, encode_body};
 use super::record::{Header, read};
 
 pub fn to_proto(request: &Request<'_>) -> Result<log::Document, Malformed> {
-    let Request {
-        partner,
-        channel,
-        key,
-        hash: _,
-        command,
-    } = request;
+    let Request { partner, channel, key, hash: _, command } = request;
     let mut body = Vec::new();
     encode_body(command, &mut body)?;
     Ok(log::Document {
@@ -28,10 +22,7 @@ pub fn to_proto(request: &Request<'_>) -> Result<log::Document, Malformed> {
     })
 }
 
-pub fn from_proto<'a>(
-    document: &'a log::Document,
-    scratch: &'a mut Scratch,
-) -> Result<Request<'a>, Malformed> {
+pub fn from_proto<'a>(document: &'a log::Document, scratch: &'a mut Scratch) -> Result<Request<'a>, Malformed> {
     let log::Document {
         kind,
         partner,
@@ -43,10 +34,7 @@ pub fn from_proto<'a>(
     } = document;
     let key: [u8; 16] = key.as_ref().try_into().map_err(|_| Malformed)?;
     let header = Header {
-        kind: u8::try_from(*kind)
-            .ok()
-            .and_then(CommandKind::from_number)
-            .ok_or(Malformed)?,
+        kind: u8::try_from(*kind).ok().and_then(CommandKind::from_number).ok_or(Malformed)?,
         // A document needs no newer log format than its kind does.
         body_level: 0,
         partner: PartnerId(*partner),

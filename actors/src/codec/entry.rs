@@ -115,9 +115,7 @@ mod tests {
                 records: Bytes::copy_from_slice(part.records),
             })),
         });
-        log::Entry {
-            parts: parts.collect(),
-        }
+        log::Entry { parts: parts.collect() }
     }
 
     proptest! {

@@ -9,9 +9,7 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::PriceWithList;
 use onsale_domain::season::{PURCHASE_ROUND, Season, SeasonStatus};
 use onsale_domain::{Charge, Sale, Stage};
-use onsale_proto::channel::v1::{
-    BankTransfer, BasketHold, GetBasketResponse, Payment, PaymentState,
-};
+use onsale_proto::channel::v1::{BankTransfer, BasketHold, GetBasketResponse, Payment, PaymentState};
 
 /// The payment page closes this long before the hold expires, or a quarter of the hold's lifetime if that is less, so
 /// that a buyer who pays at the last second still gets the seats.
@@ -23,11 +21,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         // A free basket has no payment, but its events need time to decide.
         let basket = sale.coordinated_basket(id);
         if basket.is_some_and(|it| it.partner == partner) && sale.is_basket_settling(id) {
-            return Ok(Payment {
-                order_id: bytes(id.0),
-                state: PaymentState::Closing.into(),
-                ..Payment::default()
-            });
+            return Ok(Payment { order_id: bytes(id.0), state: PaymentState::Closing.into(), ..Payment::default() });
         }
         return match (sale.order(id), sale.price_of_order(id)) {
             (Some(order), Some(priced)) if order.partner == partner => free_status(&order, &priced),
@@ -42,22 +36,16 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         payment
             .charges
             .iter()
-            .filter(|it| {
-                payment.transfer().is_none() || it.money.currency == payment.money.currency
-            })
+            .filter(|it| payment.transfer().is_none() || it.money.currency == payment.money.currency)
             .map(part)
             .fold(0, i64::saturating_add)
     };
     // An exchange, resale or voucher purchase (a *deal*) may have its own deadline. Like the hold below, it matters
     // only while the payment is still awaited.
-    let deal_ends_ms = payment
-        .deal_ends_ms()
-        .filter(|_| payment.stage == Stage::Awaiting);
+    let deal_ends_ms = payment.deal_ends_ms().filter(|_| payment.stage == Stage::Awaiting);
     // The order has an after-sale record, and no valid tickets left.
     let is_cancelled = || sale.after_sale_record(id).is_some() && sale.tickets(id).is_err();
-    let hold = sale
-        .hold(payment.hold)
-        .filter(|_| payment.stage == Stage::Awaiting);
+    let hold = sale.hold(payment.hold).filter(|_| payment.stage == Stage::Awaiting);
     Ok(Payment {
         order_id: bytes(payment.order.0),
         hold_id: bytes(payment.hold.0),
@@ -65,9 +53,9 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
             Stage::Awaiting if payment.is_processing() => PaymentState::Processing,
             Stage::Awaiting => PaymentState::Awaiting,
             Stage::Paid if sale.is_exchange_deciding(id) => PaymentState::Closing,
-            Stage::Paid if payment.is_for_exchange() => sale
-                .tickets(id)
-                .map_or(PaymentState::Over, |_| PaymentState::Paid),
+            Stage::Paid if payment.is_for_exchange() => {
+                sale.tickets(id).map_or(PaymentState::Over, |_| PaymentState::Paid)
+            }
             Stage::Paid if sale.basket(id).is_some() => basket_state(sale, id),
             Stage::Paid if payment.spans_events() => season_state(sale.season(id)),
             Stage::Paid if is_cancelled() => PaymentState::Over,
@@ -83,8 +71,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         url: String::new(),
         statement_descriptor: sale.policy().statement_descriptor.clone(),
         // Only the other events of a basket know their tickets.
-        ticket_count: (hold.filter(|_| sale.basket(id).is_none()))
-            .map_or(0, |hold| sale.counted_tickets(&hold.seats)),
+        ticket_count: (hold.filter(|_| sale.basket(id).is_none())).map_or(0, |hold| sale.counted_tickets(&hold.seats)),
         started_at_ms: payment.asked_at_ms,
         pay_until_ms: match deal_ends_ms {
             Some(end_ms) => end_ms - MARGIN_MS,
@@ -110,8 +97,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         refund_due: sum(Charge::owed),
         refunded: sum(Charge::refunded),
         // Part of a bank transfer that waits for the rest is not reported as unmatched.
-        unmatched: sum(Charge::unmatched)
-            - payment.instalments().map_or(0, |(_, money)| money.amount),
+        unmatched: sum(Charge::unmatched) - payment.instalments().map_or(0, |(_, money)| money.amount),
     })
 }
 
@@ -125,9 +111,7 @@ fn season_state(season: Option<&Season>) -> PaymentState {
     // the decision, and *idle* once every event has acknowledged it.
     match season.standing {
         SeasonStatus::Unsold if season.is_pinned() => PaymentState::Closing,
-        SeasonStatus::Sold if season.round == PURCHASE_ROUND && !season.is_idle() => {
-            PaymentState::Closing
-        }
+        SeasonStatus::Sold if season.round == PURCHASE_ROUND && !season.is_idle() => PaymentState::Closing,
         SeasonStatus::Sold => PaymentState::Paid,
         SeasonStatus::Unsold | SeasonStatus::Cancelled => PaymentState::Over,
     }
@@ -179,8 +163,7 @@ fn free_status(order: &Order, priced: &PriceWithList) -> Result<Payment, Rejecti
 /// Returns when the payment page closes: 30 seconds before a 10-minute hold expires, or 15 before a 1-minute one.
 fn pay_until_ms(hold: &Hold) -> u64 {
     let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
-    hold.deadline_ms
-        .saturating_sub(MARGIN_MS.min(lifetime_ms / 4))
+    hold.deadline_ms.saturating_sub(MARGIN_MS.min(lifetime_ms / 4))
 }
 
 fn bytes(id: u128) -> Bytes {

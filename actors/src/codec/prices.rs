@@ -12,8 +12,8 @@ use std::sync::Arc;
 
 use onsale_domain::PriceList;
 use onsale_domain::price::{
-    AddOnSlots, AppliedDiscount, Audience, Fee, FeePer, Kind, Limits, List, Price, PricedTicket,
-    Rule, TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketType,
+    AddOnSlots, AppliedDiscount, Audience, Fee, FeePer, Kind, Limits, List, Price, PricedTicket, Rule, TaxRounding,
+    TaxRoundingLevel, Taxes, Terms, TicketType,
 };
 use onsale_domain::stored::Stored;
 use onsale_proto::log::v1 as log;
@@ -27,21 +27,8 @@ const HAS_CODES: u32 = 1 << 31;
 
 pub fn to_proto(price_list: &PriceList) -> log::PriceList {
     let PriceList { list, source } = price_list;
-    let List {
-        currency,
-        decimals,
-        taxes,
-        types,
-        prices,
-        fees,
-        limits,
-        terms,
-    } = list;
-    let Taxes {
-        included,
-        per,
-        round,
-    } = taxes;
+    let List { currency, decimals, taxes, types, prices, fees, limits, terms } = list;
+    let Taxes { included, per, round } = taxes;
     let row = |row: &Vec<Option<i64>>| log::CategoryPrices {
         prices: row.iter().map(|price| price.unwrap_or(NOT_SOLD)).collect(),
     };
@@ -59,9 +46,7 @@ pub fn to_proto(price_list: &PriceList) -> log::PriceList {
         types: types.iter().map(type_to_proto).collect(),
         prices: prices.iter().map(row).collect(),
         fees: fees.iter().map(fee_to_proto).collect(),
-        rules: rules
-            .map(|(rule, limits)| rule_to_proto(rule, limits))
-            .collect(),
+        rules: rules.map(|(rule, limits)| rule_to_proto(rule, limits)).collect(),
     }
 }
 
@@ -85,9 +70,7 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
     let (rules, limits) = rules.collect::<Option<Vec<_>>>()?.into_iter().unzip();
     let row = |row: &log::CategoryPrices| {
         let prices = row.prices.iter().copied();
-        prices
-            .map(|price| (price != NOT_SOLD).then_some(price))
-            .collect()
+        prices.map(|price| (price != NOT_SOLD).then_some(price)).collect()
     };
     let mut terms = Terms::new(*step, *floor, rules).ok()?;
     terms.set_corrected(*corrected);
@@ -96,16 +79,8 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
         decimals: u8::try_from(*decimals).ok()?,
         taxes: Taxes {
             included: *tax_included,
-            per: if *tax_per_ticket {
-                TaxRoundingLevel::Ticket
-            } else {
-                TaxRoundingLevel::Rate
-            },
-            round: if *tax_rounds_down {
-                TaxRounding::Down
-            } else {
-                TaxRounding::HalfUp
-            },
+            per: if *tax_per_ticket { TaxRoundingLevel::Ticket } else { TaxRoundingLevel::Rate },
+            round: if *tax_rounds_down { TaxRounding::Down } else { TaxRounding::HalfUp },
         },
         types: types.iter().map(type_from_proto).collect::<Option<_>>()?,
         prices: prices.iter().map(row).collect(),
@@ -127,12 +102,7 @@ fn narrow(numbers: &[u32]) -> Option<Vec<u16>> {
 }
 
 fn buyers_to_proto(buyers: &Audience) -> Option<log::Buyers> {
-    let Audience {
-        channels,
-        members,
-        codes,
-        uses_per_code,
-    } = buyers;
+    let Audience { channels, members, codes, uses_per_code } = buyers;
     (*buyers != Audience::default()).then(|| log::Buyers {
         channels: widen(channels),
         uses_per_code: *uses_per_code,
@@ -145,12 +115,7 @@ fn buyers_from_proto(buyers: Option<&log::Buyers>) -> Option<Audience> {
     let Some(buyers) = buyers else {
         return Some(Audience::default());
     };
-    let log::Buyers {
-        channels,
-        members,
-        codes,
-        uses_per_code,
-    } = buyers;
+    let log::Buyers { channels, members, codes, uses_per_code } = buyers;
     Some(Audience {
         channels: narrow(channels)?,
         uses_per_code: *uses_per_code,
@@ -160,19 +125,8 @@ fn buyers_from_proto(buyers: Option<&log::Buyers>) -> Option<Audience> {
 }
 
 fn type_to_proto(kind: &TicketType) -> log::TicketType {
-    let TicketType {
-        id,
-        names,
-        tax_ppm,
-        most,
-        from_ms,
-        until_ms,
-        audience: buyers,
-    } = kind;
-    let name = |(language, name): &(String, String)| log::LocalName {
-        language: language.clone(),
-        name: name.clone(),
-    };
+    let TicketType { id, names, tax_ppm, most, from_ms, until_ms, audience: buyers } = kind;
+    let name = |(language, name): &(String, String)| log::LocalName { language: language.clone(), name: name.clone() };
     log::TicketType {
         id: id.clone(),
         names: names.iter().map(name).collect(),
@@ -185,15 +139,7 @@ fn type_to_proto(kind: &TicketType) -> log::TicketType {
 }
 
 fn type_from_proto(stored: &log::TicketType) -> Option<TicketType> {
-    let log::TicketType {
-        id,
-        names,
-        tax,
-        most,
-        from_ms,
-        until_ms,
-        buyers,
-    } = stored;
+    let log::TicketType { id, names, tax, most, from_ms, until_ms, buyers } = stored;
     let name = |name: &log::LocalName| (name.language.clone(), name.name.clone());
     Some(TicketType {
         id: id.clone(),
@@ -207,17 +153,7 @@ fn type_from_proto(stored: &log::TicketType) -> Option<TicketType> {
 }
 
 fn fee_to_proto(fee: &Fee) -> log::Fee {
-    let Fee {
-        name,
-        amount,
-        per,
-        tax_ppm,
-        channels,
-        share_ppm,
-        types,
-        on_free_tickets,
-        by_post,
-    } = fee;
+    let Fee { name, amount, per, tax_ppm, channels, share_ppm, types, on_free_tickets, by_post } = fee;
     log::Fee {
         name: name.clone(),
         amount: *amount,
@@ -232,17 +168,7 @@ fn fee_to_proto(fee: &Fee) -> log::Fee {
 }
 
 fn fee_from_proto(stored: &log::Fee) -> Option<Fee> {
-    let log::Fee {
-        name,
-        amount,
-        per_order,
-        tax,
-        channels,
-        share,
-        types,
-        on_free_tickets,
-        by_post,
-    } = stored;
+    let log::Fee { name, amount, per_order, tax, channels, share, types, on_free_tickets, by_post } = stored;
     Some(Fee {
         name: name.clone(),
         amount: *amount,
@@ -250,11 +176,7 @@ fn fee_from_proto(stored: &log::Fee) -> Option<Fee> {
         types: narrow(types)?,
         on_free_tickets: *on_free_tickets,
         by_post: *by_post,
-        per: if *per_order {
-            FeePer::Order
-        } else {
-            FeePer::Ticket
-        },
+        per: if *per_order { FeePer::Order } else { FeePer::Ticket },
         tax_ppm: *tax,
         channels: narrow(channels)?,
     })
@@ -274,30 +196,14 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
         best_of,
         gives_rest,
     } = rule;
-    let Limits {
-        id,
-        audience: buyers,
-        budget,
-        uses,
-        uses_per_buyer,
-        reopens,
-    } = limits;
+    let Limits { id, audience: buyers, budget, uses, uses_per_buyer, reopens } = limits;
     let kind = match kind {
         Kind::Percent { off_ppm } => RuleKind::Percent(*off_ppm),
         Kind::Amount { off } => RuleKind::Amount(*off),
-        Kind::Cheapest {
-            group,
-            take,
-            off_ppm,
-        } => RuleKind::Cheapest(log::CheapestRule {
-            group: u32::from(*group),
-            take: u32::from(*take),
-            off: *off_ppm,
-        }),
-        Kind::First { until_sold, price } => RuleKind::First(log::FirstRule {
-            until_sold: *until_sold,
-            price: *price,
-        }),
+        Kind::Cheapest { group, take, off_ppm } => {
+            RuleKind::Cheapest(log::CheapestRule { group: u32::from(*group), take: u32::from(*take), off: *off_ppm })
+        }
+        Kind::First { until_sold, price } => RuleKind::First(log::FirstRule { until_sold: *until_sold, price: *price }),
         Kind::Bundle { of: items, price } => RuleKind::Bundle(log::BundleRule {
             types: items.iter().map(|(kind, _)| u32::from(*kind)).collect(),
             counts: items.iter().map(|(_, count)| u32::from(*count)).collect(),
@@ -313,10 +219,9 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
         stays_used: !reopens,
         types: widen(types),
         sections: widen(sections),
-        add_on_slots: add_on_slots.as_ref().map(|add_ons| log::AddOnSlots {
-            untimed: widen(&add_ons.untimed),
-            slots: widen(&add_ons.slots),
-        }),
+        add_on_slots: add_on_slots
+            .as_ref()
+            .map(|add_ons| log::AddOnSlots { untimed: widen(&add_ons.untimed), slots: widen(&add_ons.slots) }),
         misses_slot: *misses_slot,
         uses_per_buyer: *uses_per_buyer,
         from_ms: *from_ms,
@@ -352,29 +257,17 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
     let kind = match kind.as_ref()? {
         RuleKind::Percent(off_ppm) => Kind::Percent { off_ppm: *off_ppm },
         RuleKind::Amount(off) => Kind::Amount { off: *off },
-        RuleKind::Cheapest(log::CheapestRule { group, take, off }) => Kind::Cheapest {
-            group: u16::try_from(*group).ok()?,
-            take: u16::try_from(*take).ok()?,
-            off_ppm: *off,
-        },
-        RuleKind::First(log::FirstRule { until_sold, price }) => Kind::First {
-            until_sold: *until_sold,
-            price: *price,
-        },
-        RuleKind::Bundle(log::BundleRule {
-            types,
-            counts,
-            price,
-        }) => {
+        RuleKind::Cheapest(log::CheapestRule { group, take, off }) => {
+            Kind::Cheapest { group: u16::try_from(*group).ok()?, take: u16::try_from(*take).ok()?, off_ppm: *off }
+        }
+        RuleKind::First(log::FirstRule { until_sold, price }) => Kind::First { until_sold: *until_sold, price: *price },
+        RuleKind::Bundle(log::BundleRule { types, counts, price }) => {
             let (types, counts) = (narrow(types)?, narrow(counts)?);
             if types.len() != counts.len() {
                 return None;
             }
             let items = types.into_iter().zip(counts).collect();
-            Kind::Bundle {
-                of: items,
-                price: *price,
-            }
+            Kind::Bundle { of: items, price: *price }
         }
         RuleKind::Set(price) => Kind::Set { price: *price },
     };
@@ -383,10 +276,9 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
         types: narrow(types)?,
         sections: narrow(sections)?,
         add_on_slots: match add_on_slots {
-            Some(log::AddOnSlots { untimed, slots }) => Some(AddOnSlots {
-                untimed: narrow(untimed)?,
-                slots: narrow(slots)?,
-            }),
+            Some(log::AddOnSlots { untimed, slots }) => {
+                Some(AddOnSlots { untimed: narrow(untimed)?, slots: narrow(slots)? })
+            }
             None => None,
         },
         misses_slot: *misses_slot,
@@ -416,17 +308,7 @@ const ORIGIN_FOLLOWS: u16 = u16::MAX;
 
 /// Appends the price of a hold or an order under its id.
 pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
-    let Price {
-        version,
-        origin,
-        at_ms,
-        eligible_rules,
-        tickets,
-        discounts,
-        tax,
-        total,
-        codes,
-    } = price;
+    let Price { version, origin, at_ms, eligible_rules, tickets, discounts, tax, total, codes } = price;
     out.extend_from_slice(&id.to_be_bytes());
     out.extend_from_slice(&version.to_le_bytes());
     for word in [*at_ms, *eligible_rules, *tax as u64, *total as u64] {
@@ -446,12 +328,7 @@ pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
     if !codes.is_empty() {
         codes.put(out);
     }
-    for AppliedDiscount {
-        rule,
-        ticket,
-        amount,
-    } in discounts
-    {
+    for AppliedDiscount { rule, ticket, amount } in discounts {
         out.push(*rule);
         out.extend_from_slice(&ticket.to_le_bytes());
         out.extend_from_slice(&amount.to_le_bytes());
@@ -474,9 +351,7 @@ pub(crate) fn price(fields: &mut FieldReader<'_>) -> Option<(u128, Arc<Price>)> 
         tickets = fields.u16()?;
     }
     for _ in 0..tickets {
-        price
-            .tickets
-            .push(PricedTicket::unpack(fields.u16()?, fields.u64()? as i64));
+        price.tickets.push(PricedTicket::unpack(fields.u16()?, fields.u64()? as i64));
     }
     let count = fields.u32()?;
     if count & HAS_CODES != 0 {

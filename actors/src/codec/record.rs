@@ -58,22 +58,12 @@ impl Header {
 
 /// Returns the value of [`Header::body_level`] for a command.
 pub fn min_level_of(command: &Command<'_>) -> u8 {
-    if command.level() > command.kind().about().level {
-        command.level() as u8
-    } else {
-        0
-    }
+    if command.level() > command.kind().about().level { command.level() as u8 } else { 0 }
 }
 
 /// Starts a record; the caller appends `body_len` bytes of body. `None` when it would be too long.
 pub fn put_header(out: &mut Vec<u8>, header: Header, body_len: usize) -> Option<()> {
-    let Header {
-        kind,
-        body_level: level,
-        partner,
-        channel,
-        key,
-    } = header;
+    let Header { kind, body_level: level, partner, channel, key } = header;
     let len = u16::try_from(HEADER_LEN + body_len).ok()?;
     let mut bytes = [0; HEADER_LEN];
     bytes[0..2].copy_from_slice(&len.to_le_bytes());
@@ -89,13 +79,7 @@ pub fn put_header(out: &mut Vec<u8>, header: Header, body_len: usize) -> Option<
 /// Appends the record of a request. It checks that the record decodes, because nothing else does before it reaches the
 /// log. The request's `hash` is not stored, because it is derived from the bytes.
 pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed> {
-    let Request {
-        partner,
-        channel,
-        key,
-        hash: _,
-        command,
-    } = request;
+    let Request { partner, channel, key, hash: _, command } = request;
     let start = out.len();
     let header = Header {
         kind: command.kind(),
@@ -108,13 +92,7 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
     put_header(out, header, 0).ok_or(Malformed)?;
     encode_body(command, out)?;
     let body = out.get(start + HEADER_LEN..).unwrap_or_default();
-    let is_valid = decode_body(
-        header.kind,
-        header.body_level,
-        body,
-        &mut Scratch::default(),
-    )
-    .is_ok();
+    let is_valid = decode_body(header.kind, header.body_level, body, &mut Scratch::default()).is_ok();
     match u16::try_from(out.len() - start) {
         Ok(len) if is_valid => {
             out[start..start + 2].copy_from_slice(&len.to_le_bytes());
@@ -149,16 +127,7 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
         }
         level = (level & !FLAGS).max(FLAGS_LEVEL);
     }
-    Some((
-        Header {
-            kind,
-            body_level: level,
-            partner,
-            channel,
-            key,
-        },
-        fields.0,
-    ))
+    Some((Header { kind, body_level: level, partner, channel, key }, fields.0))
 }
 
 /// Splits the bytes after the header into body and principal.
@@ -213,10 +182,7 @@ pub fn kind_number(record: &[u8]) -> u8 {
 
 /// Marks a `PLACE_HOLD` record as having a verified waiting-room pass.
 pub fn mark_pass_verified(record: &mut [u8]) {
-    if let Some(at) = record
-        .get_mut(2)
-        .filter(|at| **at == CommandKind::PlaceHold as u8)
-    {
+    if let Some(at) = record.get_mut(2).filter(|at| **at == CommandKind::PlaceHold as u8) {
         *at = CommandKind::PlaceHoldWithPass as u8;
     }
 }
@@ -224,10 +190,7 @@ pub fn mark_pass_verified(record: &mut [u8]) {
 /// Inserts an admission token into the `PLACE_HOLD` record that extends from `start` to the end of `out`.
 pub fn put_token(out: &mut Vec<u8>, start: usize, token: Token) {
     let Token { ends_ms, tickets } = token;
-    let encoded = ends_ms
-        .to_le_bytes()
-        .into_iter()
-        .chain(tickets.to_le_bytes());
+    let encoded = ends_ms.to_le_bytes().into_iter().chain(tickets.to_le_bytes());
     let body = start + HEADER_LEN;
     if out.len() < body {
         return;
@@ -299,14 +262,10 @@ fn hash_without_attempt(record: &[u8], scratch: &mut Scratch) -> Option<u64> {
         if record[3] & HAS_DEFAULT_TTL != 0 {
             return hash_without_ttl(header.kind, &original);
         }
-    } else if matches!(
-        header.kind,
-        CommandKind::HoldAddOns | CommandKind::HoldRenewal
-    ) {
+    } else if matches!(header.kind, CommandKind::HoldAddOns | CommandKind::HoldRenewal) {
         let mut command = decode_body(header.kind, header.body_level, body, scratch).ok()?;
         if let Command::Service(service) = &mut command
-            && let Service::HoldAddOns { hold, .. } | Service::HoldRenewal { hold, .. } =
-                &mut **service
+            && let Service::HoldAddOns { hold, .. } | Service::HoldRenewal { hold, .. } = &mut **service
         {
             *hold = attempt::canonical(*hold, header.key);
         }
@@ -342,11 +301,7 @@ pub(crate) fn prefetch_hint(record: &[u8]) -> Option<PrefetchHint> {
         }
         _ => PrefetchIds::Unknown,
     };
-    Some(PrefetchHint {
-        partner: header.partner,
-        key: header.key,
-        touches,
-    })
+    Some(PrefetchHint { partner: header.partner, key: header.key, touches })
 }
 
 /// Returns the first seat that a hold names, so that the sale can prefetch it.
@@ -380,13 +335,7 @@ pub(super) fn read<'a>(
     original_hash: Option<u64>,
     scratch: &'a mut Scratch,
 ) -> Result<Request<'a>, Malformed> {
-    let Header {
-        kind,
-        body_level: level,
-        partner,
-        channel,
-        key,
-    } = header;
+    let Header { kind, body_level: level, partner, channel, key } = header;
     let mut hash = original_hash.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
     let command = decode_body(kind, level, body, scratch)?;
     // Some commands differ between retries, for example in their encryption, so their canonical form is hashed.
@@ -396,13 +345,7 @@ pub(super) fn read<'a>(
     {
         hash = xxh3_64_with_seed(&original, hash_seed(kind));
     }
-    Ok(Request {
-        partner,
-        channel,
-        key,
-        hash,
-        command,
-    })
+    Ok(Request { partner, channel, key, hash, command })
 }
 
 /// Iterates over concatenated records. It stops at a truncated record, which then remains in `rest`.

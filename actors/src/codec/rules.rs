@@ -16,19 +16,12 @@ pub fn to_proto(rules: &SaleRules) -> log::SaleRules {
     } = rules;
     let channels = channels
         .iter()
-        .map(
-            |ChannelRules {
-                 channel,
-                 floor,
-                 cap,
-                 hold_ttl_ms,
-             }| log::ChannelRules {
-                channel: u32::from(channel.0),
-                floor: *floor,
-                cap: *cap,
-                hold_ttl_ms: *hold_ttl_ms,
-            },
-        )
+        .map(|ChannelRules { channel, floor, cap, hold_ttl_ms }| log::ChannelRules {
+            channel: u32::from(channel.0),
+            floor: *floor,
+            cap: *cap,
+            hold_ttl_ms: *hold_ttl_ms,
+        })
         .collect();
     log::SaleRules {
         hold_ttl_ms: *hold_ttl_ms,
@@ -54,22 +47,10 @@ pub fn from_proto(rules: &log::SaleRules) -> Option<SaleRules> {
     } = rules;
     let channels = channels
         .iter()
-        .map(
-            |log::ChannelRules {
-                 channel,
-                 floor,
-                 cap,
-                 hold_ttl_ms,
-             }| {
-                let channel = ChannelId(u16::try_from(*channel).ok()?);
-                Some(ChannelRules {
-                    channel,
-                    floor: *floor,
-                    cap: *cap,
-                    hold_ttl_ms: *hold_ttl_ms,
-                })
-            },
-        )
+        .map(|log::ChannelRules { channel, floor, cap, hold_ttl_ms }| {
+            let channel = ChannelId(u16::try_from(*channel).ok()?);
+            Some(ChannelRules { channel, floor: *floor, cap: *cap, hold_ttl_ms: *hold_ttl_ms })
+        })
         .collect::<Option<Vec<_>>>()?;
     Some(SaleRules {
         hold_ttl_ms: *hold_ttl_ms,

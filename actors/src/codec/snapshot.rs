@@ -13,9 +13,7 @@ use bytes::Bytes;
 use onsale_cluster::level::Level;
 use onsale_domain::command::PaymentReference;
 use onsale_domain::hold::Hold;
-use onsale_domain::ids::{
-    BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision,
-};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
 use onsale_domain::order::{Order, OrderState};
 use onsale_domain::outcome::{Done, SeatRun, SeatRuns};
 use onsale_domain::rejection::{Packed, Rejection};
@@ -59,10 +57,7 @@ pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
 }
 
 /// Restores a sale from either format.
-pub fn read(
-    contents: Option<&log::SaleContents>,
-    chapters: &[log::Chapter],
-) -> Result<Sale, SnapshotDecodeError> {
+pub fn read(contents: Option<&log::SaleContents>, chapters: &[log::Chapter]) -> Result<Sale, SnapshotDecodeError> {
     match contents {
         Some(contents) => restore(contents),
         None => Sale::restore(chapters::read(chapters)?).map_err(inconsistent),
@@ -79,10 +74,7 @@ pub(super) fn pack<T>(items: &[T], put: fn(&T, &mut Vec<u8>)) -> Bytes {
     out.into()
 }
 
-pub(super) fn unpack<T>(
-    bytes: &[u8],
-    read: fn(&mut FieldReader<'_>) -> Option<T>,
-) -> Option<Vec<T>> {
+pub(super) fn unpack<T>(bytes: &[u8], read: fn(&mut FieldReader<'_>) -> Option<T>) -> Option<Vec<T>> {
     let mut fields = FieldReader(bytes);
     let mut items = Vec::new();
     while !fields.is_empty() {
@@ -98,11 +90,7 @@ fn put_runs(seats: &SeatRuns, out: &mut Vec<u8>) {
 }
 
 fn put_run(run: &SeatRun, out: &mut Vec<u8>) {
-    let SeatRun {
-        section,
-        count,
-        first,
-    } = run;
+    let SeatRun { section, count, first } = run;
     out.extend_from_slice(&section.to_le_bytes());
     out.extend_from_slice(&count.to_le_bytes());
     out.extend_from_slice(&first.to_le_bytes());
@@ -112,32 +100,18 @@ fn runs(fields: &mut FieldReader<'_>) -> Option<SeatRuns> {
     match fields.u16()? {
         1 => Some(SeatRuns::One(run(fields)?)),
         count => {
-            let runs = (0..count)
-                .map(|_| run(fields))
-                .collect::<Option<Vec<_>>>()?;
+            let runs = (0..count).map(|_| run(fields)).collect::<Option<Vec<_>>>()?;
             Some(SeatRuns::from_slice(&runs))
         }
     }
 }
 
 fn run(fields: &mut FieldReader<'_>) -> Option<SeatRun> {
-    Some(SeatRun {
-        section: fields.u16()?,
-        count: fields.u16()?,
-        first: fields.u32()?,
-    })
+    Some(SeatRun { section: fields.u16()?, count: fields.u16()?, first: fields.u32()? })
 }
 
 fn put_hold(item: &Hold, out: &mut Vec<u8>) {
-    let Hold {
-        id,
-        buyer,
-        partner,
-        channel,
-        placed_at_ms,
-        deadline_ms,
-        seats,
-    } = item;
+    let Hold { id, buyer, partner, channel, placed_at_ms, deadline_ms, seats } = item;
     out.extend_from_slice(&id.0.to_be_bytes());
     out.extend_from_slice(&buyer.0.to_be_bytes());
     out.extend_from_slice(&partner.0.to_le_bytes());
@@ -160,17 +134,7 @@ fn hold(fields: &mut FieldReader<'_>) -> Option<Hold> {
 }
 
 fn put_order(item: &Order, out: &mut Vec<u8>) {
-    let Order {
-        id,
-        hold,
-        buyer,
-        partner,
-        channel,
-        payment,
-        placed_at_ms,
-        seats,
-        state,
-    } = item;
+    let Order { id, hold, buyer, partner, channel, payment, placed_at_ms, seats, state } = item;
     out.extend_from_slice(&id.0.to_be_bytes());
     out.extend_from_slice(&hold.0.to_be_bytes());
     out.extend_from_slice(&buyer.0.to_be_bytes());
@@ -200,17 +164,7 @@ fn order(fields: &mut FieldReader<'_>) -> Option<Order> {
     };
     let payment_len = usize::from(fields.u8()?);
     let payment = PaymentReference::new(fields.take(payment_len)?)?;
-    Some(Order {
-        id,
-        hold,
-        buyer,
-        partner,
-        channel,
-        payment,
-        placed_at_ms,
-        seats: runs(fields)?,
-        state,
-    })
+    Some(Order { id, hold, buyer, partner, channel, payment, placed_at_ms, seats: runs(fields)?, state })
 }
 
 fn put_ended(item: &EndedHold, out: &mut Vec<u8>) {
@@ -236,18 +190,8 @@ fn ended_hold(fields: &mut FieldReader<'_>) -> Option<EndedHold> {
 
 /// Appends a success that is stored under its idempotency key, so that a retry gets the same answer.
 fn put_success(item: &RememberedSuccess, out: &mut Vec<u8>) {
-    let RememberedSuccess {
-        partner,
-        key,
-        request_hash,
-        at_ms,
-        done,
-    } = item;
-    let Done {
-        revision,
-        deadline_ms,
-        seats,
-    } = done;
+    let RememberedSuccess { partner, key, request_hash, at_ms, done } = item;
+    let Done { revision, deadline_ms, seats } = done;
     out.extend_from_slice(&partner.0.to_le_bytes());
     out.extend_from_slice(&key.0.to_be_bytes());
     out.extend_from_slice(&request_hash.to_le_bytes());
@@ -263,29 +207,14 @@ fn success(fields: &mut FieldReader<'_>) -> Option<RememberedSuccess> {
         key: IdempotencyKey(fields.id()?),
         request_hash: fields.u64()?,
         at_ms: fields.u64()?,
-        done: Done {
-            revision: Revision(fields.u64()?),
-            deadline_ms: fields.u64()?,
-            seats: runs(fields)?,
-        },
+        done: Done { revision: Revision(fields.u64()?), deadline_ms: fields.u64()?, seats: runs(fields)? },
     })
 }
 
 fn put_rejection(item: &RememberedRejection, out: &mut Vec<u8>) {
-    let RememberedRejection {
-        partner,
-        key,
-        request_hash,
-        rejection,
-    } = item;
+    let RememberedRejection { partner, key, request_hash, rejection } = item;
     // Every rejection packs into the same fields. The meaning of `a` and `b` depends on `reason`.
-    let Packed {
-        reason,
-        section,
-        seat,
-        a,
-        b,
-    } = rejection.pack();
+    let Packed { reason, section, seat, a, b } = rejection.pack();
     out.extend_from_slice(&partner.0.to_le_bytes());
     out.extend_from_slice(&key.0.to_be_bytes());
     out.extend_from_slice(&request_hash.to_le_bytes());
@@ -307,76 +236,41 @@ fn remembered_rejection(fields: &mut FieldReader<'_>) -> Option<RememberedReject
         a: fields.u64()?,
         b: fields.u64()?,
     };
-    Some(RememberedRejection {
-        partner,
-        key,
-        request_hash,
-        rejection: Rejection::unpack(packed)?,
-    })
+    Some(RememberedRejection { partner, key, request_hash, rejection: Rejection::unpack(packed)? })
 }
 
 /// Appends the creation time up to which a partner's idempotency keys may have been evicted.
 fn put_watermark(item: &Watermark, out: &mut Vec<u8>) {
-    let Watermark {
-        partner,
-        made_at_ms,
-    } = item;
+    let Watermark { partner, made_at_ms } = item;
     out.extend_from_slice(&partner.0.to_le_bytes());
     out.extend_from_slice(&made_at_ms.to_le_bytes());
 }
 
 fn watermark(fields: &mut FieldReader<'_>) -> Option<Watermark> {
-    Some(Watermark {
-        partner: PartnerId(fields.u32()?),
-        made_at_ms: fields.u64()?,
-    })
+    Some(Watermark { partner: PartnerId(fields.u32()?), made_at_ms: fields.u64()? })
 }
 
 /// Converts a section's *planes*: its bitmaps of held, sold and blocked seats, or its counts if it has no seats.
 fn planes_to_proto(planes: &SectionPlanes) -> log::SectionPlanes {
     match planes {
-        SectionPlanes::Seated {
-            seats,
-            held,
-            sold,
-            blocked,
-        } => log::SectionPlanes {
+        SectionPlanes::Seated { seats, held, sold, blocked } => log::SectionPlanes {
             seats: *seats,
             held: words_to_bytes(held),
             sold: words_to_bytes(sold),
             blocked: words_to_bytes(blocked),
             ..Default::default()
         },
-        SectionPlanes::General {
-            capacity,
-            held,
-            sold,
-        } => log::SectionPlanes {
-            capacity: *capacity,
-            held_count: *held,
-            sold_count: *sold,
-            ..Default::default()
-        },
+        SectionPlanes::General { capacity, held, sold } => {
+            log::SectionPlanes { capacity: *capacity, held_count: *held, sold_count: *sold, ..Default::default() }
+        }
     }
 }
 
 fn planes_from_proto(planes: &log::SectionPlanes) -> Option<SectionPlanes> {
-    let log::SectionPlanes {
-        seats,
-        held,
-        sold,
-        blocked,
-        capacity,
-        held_count,
-        sold_count,
-    } = planes;
+    let log::SectionPlanes { seats, held, sold, blocked, capacity, held_count, sold_count } = planes;
     // A general-admission section has no numbered seats.
     if *seats == 0 {
-        return Some(SectionPlanes::General {
-            capacity: *capacity,
-            held: *held_count,
-            sold: *sold_count,
-        });
+        return Some(SectionPlanes::General { capacity: *capacity, held: *held_count, sold: *sold_count });
     }
     Some(SectionPlanes::Seated {
         seats: *seats,
@@ -392,8 +286,7 @@ pub fn words_to_bytes(words: &[u64]) -> Bytes {
 
 fn bytes_to_words(bytes: &[u8]) -> Option<Vec<u64>> {
     let (words, rest) = bytes.as_chunks::<8>();
-    rest.is_empty()
-        .then(|| words.iter().map(|word| u64::from_le_bytes(*word)).collect())
+    rest.is_empty().then(|| words.iter().map(|word| u64::from_le_bytes(*word)).collect())
 }
 
 #[cfg(test)]

@@ -7,32 +7,17 @@ use super::FieldReader;
 
 pub fn to_proto(venue: &Venue) -> log::Venue {
     let Venue { sections } = venue;
-    log::Venue {
-        sections: sections.iter().map(section_to_proto).collect(),
-    }
+    log::Venue { sections: sections.iter().map(section_to_proto).collect() }
 }
 
 fn section_to_proto(section: &SectionPlan) -> log::VenueSection {
     match section {
-        SectionPlan::General { capacity, category } => log::VenueSection {
-            capacity: *capacity,
-            category: u32::from(*category),
-            ..Default::default()
-        },
-        SectionPlan::Seated {
-            focal_x,
-            focal_y,
-            rows,
-        } => {
+        SectionPlan::General { capacity, category } => {
+            log::VenueSection { capacity: *capacity, category: u32::from(*category), ..Default::default() }
+        }
+        SectionPlan::Seated { focal_x, focal_y, rows } => {
             let mut seats = Vec::new();
-            for SeatPlan {
-                x,
-                y,
-                category,
-                attributes,
-                aisle_after,
-            } in rows.iter().flat_map(|row| &row.seats)
-            {
+            for SeatPlan { x, y, category, attributes, aisle_after } in rows.iter().flat_map(|row| &row.seats) {
                 seats.extend_from_slice(&x.to_le_bytes());
                 seats.extend_from_slice(&y.to_le_bytes());
                 seats.extend_from_slice(&category.to_le_bytes());
@@ -59,19 +44,9 @@ pub fn from_proto(venue: &log::Venue) -> Option<Venue> {
 }
 
 fn section_from_proto(section: &log::VenueSection) -> Option<SectionPlan> {
-    let log::VenueSection {
-        capacity,
-        category,
-        focal_x,
-        focal_y,
-        rows,
-        seats,
-    } = section;
+    let log::VenueSection { capacity, category, focal_x, focal_y, rows, seats } = section;
     if rows.is_empty() {
-        return Some(SectionPlan::General {
-            capacity: *capacity,
-            category: u16::try_from(*category).ok()?,
-        });
+        return Some(SectionPlan::General { capacity: *capacity, category: u16::try_from(*category).ok()? });
     }
     let mut fields = FieldReader(seats);
     let read_row = |count: &u32| {
@@ -79,11 +54,7 @@ fn section_from_proto(section: &log::VenueSection) -> Option<SectionPlan> {
         seats.map(|seats| RowPlan { seats })
     };
     let rows = rows.iter().map(read_row).collect::<Option<Vec<_>>>()?;
-    fields.is_empty().then_some(SectionPlan::Seated {
-        focal_x: *focal_x,
-        focal_y: *focal_y,
-        rows,
-    })
+    fields.is_empty().then_some(SectionPlan::Seated { focal_x: *focal_x, focal_y: *focal_y, rows })
 }
 
 fn seat_from_fields(fields: &mut FieldReader<'_>) -> Option<SeatPlan> {

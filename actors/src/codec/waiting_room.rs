@@ -14,9 +14,7 @@ use bytes::Bytes;
 use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
 use onsale_domain::waiting_room::pace::AdmissionLimits;
 use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::state::{
-    PassState, RoomState, TokenUsageState, VisitorList, VisitorState,
-};
+use onsale_domain::waiting_room::state::{PassState, RoomState, TokenUsageState, VisitorList, VisitorState};
 use onsale_domain::waiting_room::{LaneRules, Plan, Reason, Removal, RoomPhase, VisitorPhase};
 use onsale_proto::log::v1 as log;
 
@@ -24,22 +22,9 @@ use super::FieldReader;
 use super::snapshot::{pack, unpack};
 
 pub(crate) fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
-    let Plan {
-        lobby_at_ms,
-        open_at_ms,
-        seed,
-        waits_for_beacon,
-        pass_ttl_ms,
-        pass_tickets,
-        ceilings,
-        lanes,
-    } = plan;
+    let Plan { lobby_at_ms, open_at_ms, seed, waits_for_beacon, pass_ttl_ms, pass_tickets, ceilings, lanes } = plan;
     let lanes = lanes.iter().map(|lane| {
-        let LaneRules {
-            channel,
-            class,
-            weight,
-        } = *lane;
+        let LaneRules { channel, class, weight } = *lane;
         log::RoomLane {
             channel: channel.map(|channel| channel.0.into()),
             class: class.map(u32::from),
@@ -60,22 +45,10 @@ pub(crate) fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
 
 /// Returns `None` if a number is out of range or the seed has the wrong length.
 pub(crate) fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
-    let log::RoomPlan {
-        lobby_at_ms,
-        open_at_ms,
-        seed,
-        waits_for_beacon,
-        pass_ttl_ms,
-        pass_tickets,
-        lanes,
-        ceilings,
-    } = plan;
+    let log::RoomPlan { lobby_at_ms, open_at_ms, seed, waits_for_beacon, pass_ttl_ms, pass_tickets, lanes, ceilings } =
+        plan;
     let lane = |lane: &log::RoomLane| {
-        let log::RoomLane {
-            channel,
-            class,
-            weight,
-        } = *lane;
+        let log::RoomLane { channel, class, weight } = *lane;
         Some(LaneRules {
             channel: channel.map(u16::try_from).transpose().ok()?.map(ChannelId),
             class: class.map(u8::try_from).transpose().ok()?,
@@ -95,29 +68,13 @@ pub(crate) fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
 }
 
 fn ceilings_to_proto(ceilings: &AdmissionLimits) -> log::RoomCeilings {
-    let AdmissionLimits {
-        per_minute,
-        max_active,
-        hold_ms,
-    } = *ceilings;
-    log::RoomCeilings {
-        per_minute,
-        max_active,
-        hold_ms,
-    }
+    let AdmissionLimits { per_minute, max_active, hold_ms } = *ceilings;
+    log::RoomCeilings { per_minute, max_active, hold_ms }
 }
 
 fn ceilings_from_proto(ceilings: &log::RoomCeilings) -> AdmissionLimits {
-    let log::RoomCeilings {
-        per_minute,
-        max_active,
-        hold_ms,
-    } = *ceilings;
-    AdmissionLimits {
-        per_minute,
-        max_active,
-        hold_ms,
-    }
+    let log::RoomCeilings { per_minute, max_active, hold_ms } = *ceilings;
+    AdmissionLimits { per_minute, max_active, hold_ms }
 }
 
 pub(super) fn to_proto(room: &RoomState) -> log::RoomContents {
@@ -189,11 +146,7 @@ pub(super) fn from_proto(room: &log::RoomContents) -> Option<RoomState> {
         is_paused: *paused,
         is_closed: *closed,
         own_keys: *own_keys,
-        beacon: if beacon.is_empty() {
-            None
-        } else {
-            Some(beacon.as_ref().try_into().ok()?)
-        },
+        beacon: if beacon.is_empty() { None } else { Some(beacon.as_ref().try_into().ok()?) },
         lobby_len: *lobby_len,
         visitors: unpack(visitors, read_visitor)?.into_iter().collect(),
         credits: unpack(credits, |fields| fields.u64().map(|bits| bits as i64))?,
@@ -215,15 +168,7 @@ fn pack_visitors(visitors: &VisitorList) -> Bytes {
 const VISITOR_LEN: usize = 28;
 
 fn put_visitor(visitor: &VisitorState, out: &mut Vec<u8>) {
-    let VisitorState {
-        visitor,
-        partner,
-        joined_s,
-        lane,
-        phase,
-        party,
-        passed_with,
-    } = visitor;
+    let VisitorState { visitor, partner, joined_s, lane, phase, party, passed_with } = visitor;
     out.extend_from_slice(&visitor.0.to_be_bytes());
     out.extend_from_slice(&partner.0.to_le_bytes());
     out.extend_from_slice(&joined_s.to_le_bytes());
@@ -260,11 +205,7 @@ fn read_visitor(fields: &mut FieldReader<'_>) -> Option<VisitorState> {
 }
 
 fn put_removal(removal: &Removal, out: &mut Vec<u8>) {
-    let Removal {
-        number,
-        at_ms,
-        reason,
-    } = removal;
+    let Removal { number, at_ms, reason } = removal;
     let (by_rule, rule) = match reason {
         Reason::Left => (0, 0),
         Reason::Rule(rule) => (1, *rule),
@@ -282,31 +223,18 @@ fn read_removal(fields: &mut FieldReader<'_>) -> Option<Removal> {
         (1, rule) => Reason::Rule(rule),
         _ => return None,
     };
-    Some(Removal {
-        number,
-        at_ms,
-        reason,
-    })
+    Some(Removal { number, at_ms, reason })
 }
 
 fn put_pass(pass: &PassState, out: &mut Vec<u8>) {
-    let PassState {
-        number,
-        ends_ms,
-        spent,
-    } = pass;
+    let PassState { number, ends_ms, spent } = pass;
     out.extend_from_slice(&number.to_le_bytes());
     out.extend_from_slice(&ends_ms.to_le_bytes());
     out.extend_from_slice(&spent.to_le_bytes());
 }
 
 fn put_token_usage(state: &TokenUsageState, out: &mut Vec<u8>) {
-    let TokenUsageState {
-        partner,
-        visitor,
-        ends_ms,
-        taken,
-    } = state;
+    let TokenUsageState { partner, visitor, ends_ms, taken } = state;
     out.extend_from_slice(&partner.0.to_le_bytes());
     out.extend_from_slice(&visitor.0.to_be_bytes());
     out.extend_from_slice(&ends_ms.to_le_bytes());
@@ -323,11 +251,7 @@ fn read_token_usage(fields: &mut FieldReader<'_>) -> Option<TokenUsageState> {
 }
 
 fn read_pass(fields: &mut FieldReader<'_>) -> Option<PassState> {
-    Some(PassState {
-        number: fields.u32()?,
-        ends_ms: fields.u64()?,
-        spent: fields.u16()?,
-    })
+    Some(PassState { number: fields.u32()?, ends_ms: fields.u64()?, spent: fields.u16()? })
 }
 
 #[cfg(test)]
@@ -352,11 +276,7 @@ mod tests {
             VisitorPhase::Left,
             VisitorPhase::Removed,
         ];
-        let removal = |number, reason| Removal {
-            number,
-            at_ms: 5,
-            reason,
-        };
+        let removal = |number, reason| Removal { number, at_ms: 5, reason };
         RoomState {
             plan: Plan {
                 lobby_at_ms: 1,
@@ -365,22 +285,10 @@ mod tests {
                 waits_for_beacon: true,
                 pass_ttl_ms: 3,
                 pass_tickets: 4,
-                ceilings: AdmissionLimits {
-                    per_minute: Some(0),
-                    max_active: None,
-                    hold_ms: 250,
-                },
+                ceilings: AdmissionLimits { per_minute: Some(0), max_active: None, hold_ms: 250 },
                 lanes: vec![
-                    LaneRules {
-                        channel: Some(ChannelId(9)),
-                        class: Some(2),
-                        weight: 5,
-                    },
-                    LaneRules {
-                        channel: None,
-                        class: None,
-                        weight: 1,
-                    },
+                    LaneRules { channel: Some(ChannelId(9)), class: Some(2), weight: 5 },
+                    LaneRules { channel: None, class: None, weight: 1 },
                 ],
             },
             phase: RoomPhase::Open,
@@ -389,24 +297,12 @@ mod tests {
             own_keys: true,
             beacon: Some([6; 32]),
             lobby_len: 4,
-            visitors: (0..)
-                .zip(phases)
-                .map(|(n, phase)| visitor(n, phase))
-                .collect(),
+            visitors: (0..).zip(phases).map(|(n, phase)| visitor(n, phase)).collect(),
             credits: vec![-7, i64::MAX],
             removals: vec![removal(4, Reason::Left), removal(5, Reason::Rule(u32::MAX))],
             released: vec![3, 1, 2],
-            passes: vec![PassState {
-                number: 1,
-                ends_ms: u64::MAX,
-                spent: 3,
-            }],
-            outside: vec![TokenUsageState {
-                partner: PartnerId(1),
-                visitor: VisitorId(1 << 90),
-                ends_ms: 9,
-                taken: 2,
-            }],
+            passes: vec![PassState { number: 1, ends_ms: u64::MAX, spent: 3 }],
+            outside: vec![TokenUsageState { partner: PartnerId(1), visitor: VisitorId(1 << 90), ends_ms: 9, taken: 2 }],
         }
     }
 

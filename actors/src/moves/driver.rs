@@ -41,11 +41,7 @@ struct MoveDriver {
 
 impl Mover {
     /// Moves a sale whose group this node leads. Once started, the move continues even if this future is dropped.
-    pub async fn move_sale(
-        self: &Arc<Self>,
-        sale: SaleId,
-        to: GroupId,
-    ) -> Result<MoveStats, MoveFailure> {
+    pub async fn move_sale(self: &Arc<Self>, sale: SaleId, to: GroupId) -> Result<MoveStats, MoveFailure> {
         self.begin(sale, to).await?.spawn(None).await
     }
 
@@ -83,17 +79,13 @@ impl Mover {
             _ => return Err(busy()),
         };
         if handle.summary().await.is_ok_and(|it| it.frozen.is_some()) {
-            return Err(refuse(
-                "its sale is frozen: run `onsale ctl events release` first",
-            ));
+            return Err(refuse("its sale is frozen: run `onsale ctl events release` first"));
         }
         // A sale's moves are numbered from 1. The new number must exceed both the latest in the map and `came_by`, the
         // move that brought this copy here (0 if none).
         let moves = assignment.moves.max(came_by) + 1;
         if moves > MOVES_MAX {
-            return Err(refuse(&format!(
-                "it has reached the limit of {MOVES_MAX} moves"
-            )));
+            return Err(refuse(&format!("it has reached the limit of {MOVES_MAX} moves")));
         }
         // Even a rollback needs a response from the target, so probe it first. A step with move number 0 has no effect.
         let probe = guard.remote_step(to, 0, Step::Open(OpenArrival {}));
@@ -101,12 +93,7 @@ impl Mover {
             return Err(refuse(&format!("group {to} has no reachable leader")));
         }
         let stage = MoveStage::Copying;
-        let copying = Assignment {
-            came_by,
-            moves,
-            moving: Some(Move { from, to, stage }),
-            ..assignment.clone()
-        };
+        let copying = Assignment { came_by, moves, moving: Some(Move { from, to, stage }), ..assignment.clone() };
         let change = assignment.change_to(sale.0, &copying);
         match self.cluster.change_map(change).await {
             Ok(_) => {}
@@ -139,11 +126,7 @@ impl MoveDriver {
             Some(rewrite) => self.transfer_rewritten(rewrite).await,
         };
         match &result {
-            Ok(MoveStats {
-                pause,
-                copied_bytes,
-                ..
-            }) => {
+            Ok(MoveStats { pause, copied_bytes, .. }) => {
                 tracing::info!(sale, from, to, ?pause, copied_bytes, "sale moved");
             }
             Err(error) => {
@@ -163,28 +146,20 @@ impl MoveDriver {
         let limit_ms = self.guard.mover.sales.config().move_pause_max_ms;
         let copied = timeout(Duration::from_millis(limit_ms), self.copy_rest()).await;
         let timed_out = |_| Err(format!("the pause took more than {limit_ms} ms"));
-        copied
-            .unwrap_or_else(timed_out)
-            .map_err(MoveFailure::Undone)?;
+        copied.unwrap_or_else(timed_out).map_err(MoveFailure::Undone)?;
         self.finish(paused_at, precopied).await
     }
 
     async fn transfer_rewritten(&mut self, rewrite: Rewrite) -> Result<MoveStats, MoveFailure> {
         let paused_at = Instant::now();
-        self.copy_rewritten(rewrite)
-            .await
-            .map_err(MoveFailure::Undone)?;
+        self.copy_rewritten(rewrite).await.map_err(MoveFailure::Undone)?;
         self.finish(paused_at, 0).await
     }
 
     /// Fences the sale first, so that there is no tail, and sends its rewritten image.
     async fn copy_rewritten(&mut self, rewrite: Rewrite) -> Result<(), String> {
         self.fence().await?;
-        let TailStart {
-            mut part,
-            level,
-            keep_alive: _keep_alive,
-        } = self.handle.begin_tail().await?;
+        let TailStart { mut part, level, keep_alive: _keep_alive } = self.handle.begin_tail().await?;
         let rest = self.take_tail().await?;
         // Only a fenced sale reports a final digest.
         if rest.last_digest.is_none() || !rest.parts.is_empty() {
@@ -209,9 +184,7 @@ impl MoveDriver {
     /// Commits the move and activates the target's copy. `precopied` bytes were sent before the pause.
     async fn finish(&self, paused_at: Instant, precopied: u64) -> Result<MoveStats, MoveFailure> {
         self.commit().await?;
-        let open =
-            self.guard
-                .remote_step(self.to, self.assignment.moves, Step::Open(OpenArrival {}));
+        let open = self.guard.remote_step(self.to, self.assignment.moves, Step::Open(OpenArrival {}));
         let is_open = timeout(STEP_TIMEOUT, open)
             .await
             // `is_whole` means that the target has the complete sale. The move is committed even without this reply;
@@ -228,11 +201,7 @@ impl MoveDriver {
     /// Sends an image and then the tail, until the target is at most one piece behind. The sale keeps recording its
     /// tail until the returned value is dropped.
     async fn precopy(&mut self) -> Result<Arc<()>, String> {
-        let TailStart {
-            part,
-            level,
-            keep_alive,
-        } = self.handle.begin_tail().await?;
+        let TailStart { part, level, keep_alive } = self.handle.begin_tail().await?;
         self.has_vault = part.body.has_vault();
         // The *head* is the encoded image, which precedes the tail.
         let work = move || encode_head(&part, level);
@@ -259,9 +228,7 @@ impl MoveDriver {
     }
 
     async fn fence(&self) -> Result<(), String> {
-        let fence = Step::Fence(FenceSale {
-            came_by: self.assignment.came_by,
-        });
+        let fence = Step::Fence(FenceSale { came_by: self.assignment.came_by });
         let fenced = self.guard.local_step(self.assignment.moves, fence).await;
         fenced.ok_or("this node no longer leads its group")?;
         Ok(())
@@ -270,9 +237,7 @@ impl MoveDriver {
     async fn copy_rest(&mut self) -> Result<(), String> {
         self.fence().await?;
         let rest = self.take_tail().await?;
-        let digest = rest
-            .last_digest
-            .ok_or("the sale could not be paused for the move")?;
+        let digest = rest.last_digest.ok_or("the sale could not be paused for the move")?;
         self.send(rest.parts, Some(digest)).await
     }
 
@@ -296,20 +261,12 @@ impl MoveDriver {
             let (offset, digest) = (self.sent, last_digest.take_if(|_| rest.is_empty()));
             self.sent += bytes.len() as u64;
             let has_vault = self.has_vault;
-            let piece = Step::Piece(MovePiece {
-                offset,
-                bytes,
-                has_vault,
-                digest,
-            });
+            let piece = Step::Piece(MovePiece { offset, bytes, has_vault, digest });
             let request = self.guard.remote_step(to, self.assignment.moves, piece);
             let response = timeout(PIECE_TIMEOUT, request).await;
             let response = response.map_err(|_| format!("group {to} has no reachable leader"))?;
             if !response.fault.is_empty() {
-                return Err(format!(
-                    "group {to} cannot use the copy: {}",
-                    response.fault
-                ));
+                return Err(format!("group {to} cannot use the copy: {}", response.fault));
             } else if response.received != self.sent || response.is_whole != digest.is_some() {
                 return Err(format!("group {to} did not accept the copy"));
             }
@@ -329,9 +286,7 @@ impl MoveDriver {
         match self.guard.mover.cluster.change_map(change).await {
             Ok(_) => Ok(()),
             Err(MapFailure::Unknown) => Err(MoveFailure::Map(MapFailure::Unknown)),
-            Err(MapFailure::Rejected(_)) => {
-                Err(MoveFailure::Undone("its group's leader has changed".into()))
-            }
+            Err(MapFailure::Rejected(_)) => Err(MoveFailure::Undone("its group's leader has changed".into())),
             Err(failure) => Err(MoveFailure::Undone(failure.to_string())),
         }
     }

@@ -37,10 +37,8 @@ pub(super) async fn run(mover: Weak<Mover>) {
         for machine in mover.sales.machines().iter().filter(|it| it.is_leader()) {
             let group = machine.group();
             // Check the sales that have been moved according to either the map or the group.
-            let assignments = map
-                .assignments
-                .iter()
-                .filter(|(_, assignment)| is_full_scan || assignment.moving.is_some());
+            let assignments =
+                map.assignments.iter().filter(|(_, assignment)| is_full_scan || assignment.moving.is_some());
             let mut sales: BTreeSet<SaleId> = assignments.map(|(id, _)| SaleId(*id)).collect();
             sales.extend(machine.moved_sales(is_full_scan).await);
             for sale in sales {
@@ -63,12 +61,7 @@ impl MoveGuard {
     /// Performs the next step. Returns `None` if there is none or it failed.
     pub(super) async fn reconcile(&self) -> Option<()> {
         let (step, copy, assignment) = self.find_step().await?;
-        tracing::debug!(
-            sale = self.sale.0,
-            group = self.group,
-            ?step,
-            "reconciling an event move"
-        );
+        tracing::debug!(sale = self.sale.0, group = self.group, ?step, "reconciling an event move");
         match step {
             NextStep::Lift(number) => self.propose(number, Step::Lift(LiftFence {})).await,
             NextStep::Open(number) => self.propose(number, Step::Open(OpenArrival {})).await,
@@ -106,11 +99,7 @@ impl MoveGuard {
         let machine = self.mover.sales.machine(self.group)?;
         let read_copy = || async {
             // Only a confirmed leader is certain to read the latest state.
-            if machine.confirm_leadership().await {
-                Some(machine.copy_state(self.sale).await)
-            } else {
-                None
-            }
+            if machine.confirm_leadership().await { Some(machine.copy_state(self.sale).await) } else { None }
         };
         let copy = read_copy().await?;
         let assignment = self.latest_map().await.ok()?.assignment(self.sale.0);
@@ -134,12 +123,7 @@ impl MoveGuard {
         let open = self.remote_step(assignment.group, assignment.came_by, step);
         if !timeout(STEP_TIMEOUT, open).await.ok()?.is_whole {
             let (sale, group, named) = (self.sale.0, self.group, assignment.group);
-            tracing::warn!(
-                sale,
-                group,
-                named,
-                "the cluster map assigns the sale to a group that has no copy of it"
-            );
+            tracing::warn!(sale, group, named, "the cluster map assigns the sale to a group that has no copy of it");
             let claimed = Assignment {
                 group,
                 came_by,
@@ -153,9 +137,7 @@ impl MoveGuard {
         // step.
         if let CopyState::Active { came_by } = copy {
             let number = assignment.moves.max(last_move).max(1);
-            return self
-                .propose(number, Step::Fence(FenceSale { came_by }))
-                .await;
+            return self.propose(number, Step::Fence(FenceSale { came_by })).await;
         }
         // Keep the copy for a while, so that backups that end at slightly different times still contain a complete one.
         if assignment.moving.map(|it| it.stage) == Some(MoveStage::Committed) {
@@ -166,16 +148,8 @@ impl MoveGuard {
     }
 
     /// Removes the move from the map, and records up to which index the `cleared` group's log may hold personal data.
-    async fn end(
-        &self,
-        assignment: &Assignment,
-        cleared: GroupId,
-        erased_index: u64,
-    ) -> Option<()> {
-        let mut ended = Assignment {
-            moving: None,
-            ..assignment.clone()
-        };
+    async fn end(&self, assignment: &Assignment, cleared: GroupId, erased_index: u64) -> Option<()> {
+        let mut ended = Assignment { moving: None, ..assignment.clone() };
         if erased_index > 0 {
             ended.traces.insert(cleared, erased_index);
         }

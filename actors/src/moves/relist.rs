@@ -59,20 +59,12 @@ impl Mover {
             let Some(assignment) = map.assignment(sale_id) else {
                 continue;
             };
-            if entry.state == SaleState::Reserved
-                || self.sales.has_whole_copy(SaleId(sale_id)).await
-            {
+            if entry.state == SaleState::Reserved || self.sales.has_whole_copy(SaleId(sale_id)).await {
                 continue;
             }
-            tracing::warn!(
-                organiser = entry.organiser,
-                "an organiser's state was lost; it restarts empty"
-            );
+            tracing::warn!(organiser = entry.organiser, "an organiser's state was lost; it restarts empty");
             if assignment.moving.is_some() {
-                let ended = Assignment {
-                    moving: None,
-                    ..assignment.clone()
-                };
+                let ended = Assignment { moving: None, ..assignment.clone() };
                 let end = assignment.change_to(sale_id, &ended);
                 self.cluster.change_map(end).await?;
             }
@@ -116,19 +108,12 @@ impl Mover {
             ..ReserveSale::default()
         });
         self.cluster.change_map(reserve).await?;
-        tracing::warn!(
-            sale_id,
-            "restored an event that was missing from the cluster map"
-        );
+        tracing::warn!(sale_id, "restored an event that was missing from the cluster map");
         Ok(())
     }
 
     /// Marks a sale as created if it was moved, froze or went on sale, all of which require a finished creation.
-    async fn finish_creation(
-        &self,
-        machine: &GroupSales,
-        copy: &WholeSale,
-    ) -> Result<(), RelistFailure> {
+    async fn finish_creation(&self, machine: &GroupSales, copy: &WholeSale) -> Result<(), RelistFailure> {
         let sale_id = copy.sale_id;
         let listed = self.cluster.map().actor(sale_id).map(|it| it.state);
         if listed != Some(SaleState::Reserved) {
@@ -150,25 +135,15 @@ impl Mover {
 
     /// Records the number of the move that brought a sale to its assigned group. That number is needed to interpret the
     /// sale's log indexes.
-    async fn catch_up_with_moves(
-        &self,
-        machine: &GroupSales,
-        copy: &WholeSale,
-    ) -> Result<(), MapFailure> {
+    async fn catch_up_with_moves(&self, machine: &GroupSales, copy: &WholeSale) -> Result<(), MapFailure> {
         let is_behind = |assignment: &Assignment| {
-            assignment.group == machine.group()
-                && assignment.moving.is_none()
-                && assignment.moves < copy.came_by
+            assignment.group == machine.group() && assignment.moving.is_none() && assignment.moves < copy.came_by
         };
         let assignment = self.cluster.map().assignment(copy.sale_id);
         let Some(assignment) = assignment.filter(is_behind) else {
             return Ok(());
         };
-        let next = Assignment {
-            came_by: copy.came_by,
-            moves: copy.came_by.max(copy.stopped_by),
-            ..assignment.clone()
-        };
+        let next = Assignment { came_by: copy.came_by, moves: copy.came_by.max(copy.stopped_by), ..assignment.clone() };
         let change = assignment.change_to(copy.sale_id, &next);
         self.cluster.change_map(change).await.map(drop)
     }

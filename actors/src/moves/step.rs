@@ -31,11 +31,7 @@ pub(super) enum NextStep {
 }
 
 /// Returns a group's next step, assuming that its leader is not driving a move of the sale.
-pub(super) fn next_step(
-    group: GroupId,
-    copy: CopyState,
-    assignment: Option<&Assignment>,
-) -> Option<NextStep> {
+pub(super) fn next_step(group: GroupId, copy: CopyState, assignment: Option<&Assignment>) -> Option<NextStep> {
     // The map does not know the sale, so only an incomplete copy is safe to discard.
     let Some(assignment) = assignment else {
         return match copy {
@@ -59,13 +55,9 @@ pub(super) fn next_step(
     // The sale is assigned to another group. While it is being copied, that group's leader is in charge.
     match (copy, stage) {
         (_, Some(MoveStage::Copying)) => None,
-        (CopyState::None, Some(MoveStage::Committed)) if assignment.moving?.from == group => {
-            Some(NextStep::End)
-        }
+        (CopyState::None, Some(MoveStage::Committed)) if assignment.moving?.from == group => Some(NextStep::End),
         (CopyState::None, _) => None,
         (CopyState::Arriving(number), _) => Some(NextStep::Discard(number)),
-        (CopyState::Arrived(_) | CopyState::Fenced { .. } | CopyState::Active { .. }, _) => {
-            Some(NextStep::GiveWay)
-        }
+        (CopyState::Arrived(_) | CopyState::Fenced { .. } | CopyState::Active { .. }, _) => Some(NextStep::GiveWay),
     }
 }

@@ -65,9 +65,7 @@ impl Schedule {
     pub(crate) fn mark_due_and_check_ready(&self, key: Key, now: Instant) -> bool {
         self.0.get(&key).is_none_or(|attempts| {
             attempts.is_due.set(true);
-            attempts
-                .last_ended
-                .is_some_and(|at| at + attempts.delay() <= now)
+            attempts.last_ended.is_some_and(|at| at + attempts.delay() <= now)
         })
     }
 
@@ -79,8 +77,7 @@ impl Schedule {
     ) -> BTreeMap<LaneName, Vec<&'a [PaymentTask]>> {
         // Forget the steps that are no longer due, and clear the marks of the others. A step that is running or has
         // just ended is kept, so that it cannot bypass its delay if it becomes due again.
-        self.0
-            .retain(|_, it| it.is_due.take() || it.last_ended.is_none_or(|at| now < at + INTERVAL));
+        self.0.retain(|_, it| it.is_due.take() || it.last_ended.is_none_or(|at| now < at + INTERVAL));
         let mut lanes: BTreeMap<_, Vec<&[PaymentTask]>> = BTreeMap::new();
         // All refunds of one order are one step.
         for step in ready.chunk_by(|a, b| key(a) == key(b)) {
@@ -89,14 +86,10 @@ impl Schedule {
                 Step::Close => 1,
                 Step::Refund { .. } => 2,
             };
-            lanes
-                .entry((step[0].provider().as_str(), kind))
-                .or_default()
-                .push(step);
+            lanes.entry((step[0].provider().as_str(), kind)).or_default().push(step);
         }
         let sorted = lanes.into_iter().map(|((provider, kind), mut steps)| {
-            steps
-                .sort_by_cached_key(|step| self.0.get(&key(&step[0])).and_then(|it| it.last_ended));
+            steps.sort_by_cached_key(|step| self.0.get(&key(&step[0])).and_then(|it| it.last_ended));
             steps.truncate(QUEUE_MAX);
             ((provider.to_owned(), kind), steps)
         });
@@ -111,11 +104,7 @@ impl Schedule {
         let attempts = self.0.entry(key).or_default();
         attempts.last_ended = Some(now);
         attempts.answers += u32::from(is_answered);
-        attempts.failures = if is_answered {
-            0
-        } else {
-            attempts.failures + 1
-        };
+        attempts.failures = if is_answered { 0 } else { attempts.failures + 1 };
     }
 }
 
@@ -126,8 +115,7 @@ mod tests {
     /// Simulates `payments` pending payments, of which `per_s` can be polled each second. Returns how often each was
     /// polled.
     fn poll_counts(payments: usize, per_s: usize, seconds: u64, is_answered: bool) -> Vec<u32> {
-        let (mut schedule, start, mut counts) =
-            (Schedule::default(), Instant::now(), vec![0; payments]);
+        let (mut schedule, start, mut counts) = (Schedule::default(), Instant::now(), vec![0; payments]);
         for second in 0..seconds {
             let now = start + Duration::from_secs(second);
             let due = (0..payments as u128).map(|order| PaymentTask::Ask {
@@ -135,9 +123,7 @@ mod tests {
                 provider: Default::default(),
                 is_over: false,
             });
-            let ready: Vec<_> = due
-                .filter(|due| schedule.mark_due_and_check_ready(key(due), now))
-                .collect();
+            let ready: Vec<_> = due.filter(|due| schedule.mark_due_and_check_ready(key(due), now)).collect();
             let lanes = schedule.prune_and_queue(&ready, now);
             for step in lanes.into_values().flatten().take(per_s) {
                 let key = key(&step[0]);

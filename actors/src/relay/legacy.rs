@@ -65,9 +65,7 @@ impl Job {
     /// Returns whether the work has advanced.
     pub(super) async fn perform(self, events: &dyn SaleClient) -> bool {
         match self {
-            Job::Exchange(old_event, trade_in) => {
-                finish_exchange(events, old_event, trade_in).await
-            }
+            Job::Exchange(old_event, trade_in) => finish_exchange(events, old_event, trade_in).await,
             Job::Import(import, step) => take_import_step(events, &import, step).await,
             Job::Season { step, now_ms } => take_season_step(events, &step, now_ms).await,
         }
@@ -87,17 +85,10 @@ pub async fn take_season_step(events: &dyn SaleClient, step: &SeasonStep, now_ms
 
 /// Has the old event decide an exchange, and records the decision in the new one. Returns whether that succeeded. The
 /// clerk's request may take the same steps at the same time.
-async fn finish_exchange(
-    events: &dyn SaleClient,
-    old_event: SaleId,
-    trade_in: Box<TradeIn>,
-) -> bool {
+async fn finish_exchange(events: &dyn SaleClient, old_event: SaleId, trade_in: Box<TradeIn>) -> bool {
     let (new_event, order) = (trade_in.new_event, trade_in.new_order);
     let step = Box::new(RebookStep::Decide { trade_in });
-    let is_agreed = match events
-        .ask_for_seats(old_event, &Service::Rebook { step })
-        .await
-    {
+    let is_agreed = match events.ask_for_seats(old_event, &Service::Rebook { step }).await {
         (StepReply::Done, Some(seats)) => seats > 0,
         // The tickets of a deleted event are gone, so the buyer keeps the new ones.
         (StepReply::Gone, _) => true,
@@ -120,8 +111,5 @@ pub async fn take_import_step(events: &dyn SaleClient, import: &Import, mut step
         };
         step = Step::Decide { is_committed };
     }
-    events
-        .ask(import.event, &Service::Import { id, step })
-        .await
-        == StepReply::Done
+    events.ask(import.event, &Service::Import { id, step }).await == StepReply::Done
 }

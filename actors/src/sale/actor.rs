@@ -99,13 +99,7 @@ pub(crate) async fn spawn(
     group: Arc<dyn Group>,
     supervisor: ActorCell,
 ) -> Result<SaleHandle, SpawnErr> {
-    let SpawnArgs {
-        id,
-        creation,
-        applied_index,
-        level,
-        origin,
-    } = args;
+    let SpawnArgs { id, creation, applied_index, level, origin } = args;
     let mut recent = Vec::new();
     let group_index = onsale_cluster::map::index_in_group(applied_index);
     let mut feed_marks = FeedMarks::new(group_index);
@@ -127,8 +121,7 @@ pub(crate) async fn spawn(
     let capacity = change_log_capacity(&state, context.config.changes_kept);
     let previous_revision = |first: &Change| Revision(first.revision.0.saturating_sub(1));
     // Seeding the log lets watchers resume after a move.
-    let (mut change_log, revisions) =
-        ChangeLog::new(recent.first().map_or(revision, previous_revision), capacity);
+    let (mut change_log, revisions) = ChangeLog::new(recent.first().map_or(revision, previous_revision), capacity);
     change_log.push(&recent);
     let shared = Arc::new(Shared {
         id,
@@ -188,11 +181,7 @@ pub(crate) async fn spawn(
         changes: Vec::new(),
     };
     owner.publish_residence(Some(&owner.state));
-    let worker = Box::new(Worker {
-        owner,
-        inbox: Inbox::default(),
-        rounds: 0,
-    });
+    let worker = Box::new(Worker { owner, inbox: Inbox::default(), rounds: 0 });
     // The actor is unnamed, because ractor's registry is global and simulated nodes share a process.
     let (actor, _joined) = Actor::spawn_linked(None, SaleActor, Some(worker), supervisor).await?;
     shared.mailbox.connect(actor);
@@ -215,21 +204,12 @@ impl Actor for SaleActor {
     type State = ActorState;
     type Arguments = ActorState;
 
-    async fn pre_start(
-        &self,
-        _: ActorRef<Begin>,
-        state: ActorState,
-    ) -> Result<ActorState, ActorProcessingErr> {
+    async fn pre_start(&self, _: ActorRef<Begin>, state: ActorState) -> Result<ActorState, ActorProcessingErr> {
         Ok(state)
     }
 
     /// Runs the worker until the sale leaves this node.
-    async fn handle(
-        &self,
-        _: ActorRef<Begin>,
-        _: Begin,
-        state: &mut ActorState,
-    ) -> Result<(), ActorProcessingErr> {
+    async fn handle(&self, _: ActorRef<Begin>, _: Begin, state: &mut ActorState) -> Result<(), ActorProcessingErr> {
         let Some(worker) = state.take() else {
             return Ok(());
         };
@@ -267,9 +247,7 @@ impl Drop for Worker {
     fn drop(&mut self) {
         let Worker { owner, inbox, .. } = self;
         let remaining = owner.shared.mailbox.close();
-        let messages = std::mem::take(&mut inbox.messages)
-            .into_iter()
-            .chain(remaining.messages);
+        let messages = std::mem::take(&mut inbox.messages).into_iter().chain(remaining.messages);
         let has_failed = std::thread::panicking();
         // The same bug may panic again, and a second uncaught panic would abort the process.
         let result = catch_unwind(AssertUnwindSafe(|| {
@@ -279,10 +257,7 @@ impl Drop for Worker {
             owner.shut_down(messages);
         }));
         if result.is_err() {
-            tracing::error!(
-                sale = owner.id.0,
-                "cannot notify all callers of a failed actor"
-            );
+            tracing::error!(sale = owner.id.0, "cannot notify all callers of a failed actor");
         }
         owner.publish_residence(None);
         if owner.state.is_frozen() {
@@ -293,11 +268,7 @@ impl Drop for Worker {
 
 /// Handles up to one round of messages from the inbox. Returns whether any remain.
 fn run_round(worker: &mut Worker) -> bool {
-    let Worker {
-        owner,
-        inbox,
-        rounds,
-    } = worker;
+    let Worker { owner, inbox, rounds } = worker;
     let is_timed = rounds.is_multiple_of(TIMED_EVERY);
     *rounds = rounds.wrapping_add(1);
     let has_waiting_room = owner.has_waiting_room();

@@ -53,15 +53,7 @@ impl Owner {
         if self.tail.is_some() {
             self.add_to_tail(&delivery);
         }
-        let Delivery {
-            index,
-            at_ms,
-            proposer,
-            proposal,
-            level,
-            body,
-            committed_at,
-        } = delivery;
+        let Delivery { index, at_ms, proposer, proposal, level, body, committed_at } = delivery;
         self.applied_index = index;
         let feed_before = self.state.feed_end();
         self.adopt_log_level(level);
@@ -100,8 +92,7 @@ impl Owner {
         }
         let feed_after = self.state.feed_end();
         if feed_after != feed_before {
-            self.feed_marks
-                .record(index_in_group(index), feed_before, feed_after);
+            self.feed_marks.record(index_in_group(index), feed_before, feed_after);
         }
         self.time.advance_to(at_ms);
         self.publish_references();
@@ -150,20 +141,9 @@ impl Owner {
 
     /// Applies a batch in order, answers its callers and journals it. Freezes the sale if a command panics while
     /// changing it.
-    fn apply_records(
-        &mut self,
-        index: u64,
-        at_ms: u64,
-        commands: u32,
-        records: Bytes,
-        callers: Vec<Caller>,
-    ) {
+    fn apply_records(&mut self, index: u64, at_ms: u64, commands: u32, records: Bytes, callers: Vec<Caller>) {
         // `planted` is true only when a mutation test switches on this deliberate bug.
-        let at_ms = if planted(Bug::ExpiryByOwnClock) {
-            self.context.clock.now_ms().max(at_ms)
-        } else {
-            at_ms
-        };
+        let at_ms = if planted(Bug::ExpiryByOwnClock) { self.context.clock.now_ms().max(at_ms) } else { at_ms };
         let mut responder = Responder::new(callers);
         let mut panicked: Option<(u32, String)> = None;
         let mut has_erased = false;
@@ -200,21 +180,15 @@ impl Owner {
                             self.context.metrics.observe_refusal(self.size, rejection);
                         }
                         if let Some(buyer) = buyer {
-                            self.meter
-                                .record_hold(sale, revision_before, buyer, &outcome);
+                            self.meter.record_hold(sale, revision_before, buyer, &outcome);
                         }
                         // Answer with a price or payment status if the command has one, else with the outcome.
                         let is_answered = match (&outcome, detail.filter(|_| has_callers)) {
-                            (Outcome::Done(done), Some(detail)) => {
-                                detail.respond(sale, index, done, &mut responder)
-                            }
+                            (Outcome::Done(done), Some(detail)) => detail.respond(sale, index, done, &mut responder),
                             _ => false,
                         };
                         if !is_answered {
-                            let at = DecidedAt {
-                                revision: sale.revision(),
-                                log_index: index,
-                            };
+                            let at = DecidedAt { revision: sale.revision(), log_index: index };
                             responder.put(at, &outcome);
                         }
                     }
@@ -246,15 +220,9 @@ impl Owner {
                 }
             }
         }
-        self.context
-            .metrics
-            .observe_outcomes(count.done, count.rejected);
+        self.context.metrics.observe_outcomes(count.done, count.rejected);
         if let Some((command, message)) = panicked {
-            self.freeze(FreezeState {
-                log_index: index,
-                command,
-                why: message,
-            });
+            self.freeze(FreezeState { log_index: index, command, why: message });
         }
         if has_erased {
             self.compact_journal();
@@ -269,13 +237,7 @@ impl Owner {
 
     /// Like `apply_records`, for one oversized command. It is not journaled; a new checkpoint is taken after it
     /// instead.
-    fn apply_document(
-        &mut self,
-        index: u64,
-        at_ms: u64,
-        document: &log::Document,
-        callers: Vec<Caller>,
-    ) {
+    fn apply_document(&mut self, index: u64, at_ms: u64, document: &log::Document, callers: Vec<Caller>) {
         let mut responder = Responder::new(callers);
         let State::Live { sale, journal } = &mut self.state else {
             responder.put_failed(FailureReason::SaleFrozen);
@@ -283,9 +245,7 @@ impl Owner {
         };
         let (changes, faults) = (&mut self.changes, &self.context.faults);
         let applied = match document::from_proto(document, &mut self.scratch) {
-            Ok(request) => {
-                apply_request(sale, at_ms, &request, &document.principal, changes, faults)
-            }
+            Ok(request) => apply_request(sale, at_ms, &request, &document.principal, changes, faults),
             // The document was validated before it was proposed.
             Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
         };
@@ -295,22 +255,13 @@ impl Owner {
             Applied::Decided(outcome) => {
                 let mut count = OutcomeCount::default();
                 count.add(&outcome);
-                self.context
-                    .metrics
-                    .observe_outcomes(count.done, count.rejected);
-                let at = DecidedAt {
-                    revision: sale.revision(),
-                    log_index: index,
-                };
+                self.context.metrics.observe_outcomes(count.done, count.rejected);
+                let at = DecidedAt { revision: sale.revision(), log_index: index };
                 responder.put(at, &outcome);
                 *journal = Journal::new(sale, self.context.config.journal_bytes);
             }
             Applied::Panicked(message) => {
-                self.freeze(FreezeState {
-                    log_index: index,
-                    command: 0,
-                    why: message,
-                });
+                self.freeze(FreezeState { log_index: index, command: 0, why: message });
                 responder.put_failed(FailureReason::SaleFrozen);
             }
         }
@@ -320,12 +271,7 @@ impl Owner {
         if planted(Bug::PanicPassesBy) {
             return;
         }
-        tracing::error!(
-            sale = self.id.0,
-            index = freeze_state.log_index,
-            why = freeze_state.why,
-            "sale frozen"
-        );
+        tracing::error!(sale = self.id.0, index = freeze_state.log_index, why = freeze_state.why, "sale frozen");
         let State::Live { journal, .. } = &mut self.state else {
             return;
         };
@@ -341,11 +287,7 @@ impl Owner {
         };
         match replay(&frozen.checkpoint, &frozen.journal, &self.context.faults) {
             Ok(sale) => (frozen.checkpoint, frozen.journal) = (sale.image().into(), Vec::new()),
-            Err(why) => tracing::error!(
-                sale = self.id.0,
-                why,
-                "cannot remove erased personal data from a frozen sale"
-            ),
+            Err(why) => tracing::error!(sale = self.id.0, why, "cannot remove erased personal data from a frozen sale"),
         }
     }
 
@@ -356,11 +298,7 @@ impl Owner {
         let State::Frozen(frozen) = &self.state else {
             return;
         };
-        let journal = if planted(Bug::JournalForgotten) {
-            &[][..]
-        } else {
-            &frozen.journal
-        };
+        let journal = if planted(Bug::JournalForgotten) { &[][..] } else { &frozen.journal };
         match replay(&frozen.checkpoint, journal, &self.context.faults) {
             Ok(sale) => {
                 tracing::warn!(sale = self.id.0, "frozen sale released");
@@ -384,18 +322,12 @@ impl DetailRequest {
     fn for_request(request: &Request<'_>) -> Option<DetailRequest> {
         let partner = request.partner;
         match &request.command {
-            Command::PlaceHold(it) if it.options.is_some() => {
-                Some(DetailRequest::Price(it.hold, partner))
-            }
+            Command::PlaceHold(it) if it.options.is_some() => Some(DetailRequest::Price(it.hold, partner)),
             Command::StartPayment { order, .. } => Some(DetailRequest::Payment(*order, partner)),
             Command::Service(service) => match &**service {
-                Service::MakeDeal { ask: deal } => {
-                    Some(DetailRequest::Payment(deal.order, partner))
-                }
+                Service::MakeDeal { ask: deal } => Some(DetailRequest::Payment(deal.order, partner)),
                 Service::PaySeason { order, .. } => Some(DetailRequest::Payment(*order, partner)),
-                Service::PayBasket { basket, .. } => {
-                    Some(DetailRequest::Payment(basket.order, partner))
-                }
+                Service::PayBasket { basket, .. } => Some(DetailRequest::Payment(basket.order, partner)),
                 _ => None,
             },
             _ => None,
@@ -483,11 +415,7 @@ fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
 }
 
 /// Rebuilds a sale from a checkpoint and a journal.
-fn replay(
-    checkpoint: &SaleImage,
-    journal: &[JournalEntry],
-    faults: &Faults,
-) -> Result<Sale, String> {
+fn replay(checkpoint: &SaleImage, journal: &[JournalEntry], faults: &Faults) -> Result<Sale, String> {
     let mut sale = Sale::restore(checkpoint.state()).map_err(|error| format!("{error:?}"))?;
     let mut scratch = Scratch::default();
     let mut changes = Vec::new();
@@ -522,15 +450,11 @@ pub(crate) fn apply_part(
         }
     };
     match &part.body {
-        Some(log::part::Body::Commands(commands)) => {
-            Records::new(&commands.records).try_for_each(|bytes| {
-                let request = record::decode(bytes, &mut scratch);
-                apply(request, record::principal(bytes))
-            })
-        }
-        Some(log::part::Body::Document(it)) => {
-            apply(document::from_proto(it, &mut scratch), &it.principal)
-        }
+        Some(log::part::Body::Commands(commands)) => Records::new(&commands.records).try_for_each(|bytes| {
+            let request = record::decode(bytes, &mut scratch);
+            apply(request, record::principal(bytes))
+        }),
+        Some(log::part::Body::Document(it)) => apply(document::from_proto(it, &mut scratch), &it.principal),
         _ => Err("a part has no commands".into()),
     }
 }

@@ -84,14 +84,10 @@ fn is_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> bool {
     if sale.organiser().is_some() || (!has_waited && sale.now_ms() > now_ms) {
         return false;
     }
-    let scheduled_ms = sale
-        .after_sale_header()
-        .schedule
-        .and_then(|it| it.starts_at_ms);
+    let scheduled_ms = sale.after_sale_header().schedule.and_then(|it| it.starts_at_ms);
     let starts_at_ms = starts_at_ms.max(scheduled_ms.unwrap_or(0));
     // The event has a known end (not 0) that is long enough ago, and its sales window is not still open.
-    let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS))
-        .contains(&sale.retention_starts_ms(starts_at_ms))
+    let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS)).contains(&sale.retention_starts_ms(starts_at_ms))
         && sale.sale_closes_ms() <= Some(now_ms);
     // No work or money may be outstanding. The last condition checks that the counts, which stay in memory, cannot
     // change with time alone.
@@ -125,16 +121,11 @@ impl Resident {
     }
 
     /// Writes the snapshot to the archive, blocking. If that fails, the sale stays in memory.
-    fn store(
-        self,
-        snapshot: &log::SaleSnapshot,
-        context: &SaleContext,
-    ) -> Option<Arc<ArchivedSale>> {
+    fn store(self, snapshot: &log::SaleSnapshot, context: &SaleContext) -> Option<Arc<ArchivedSale>> {
         let bytes = snapshot.encode_to_vec();
         let stored = context.archive.get()?.put(bytes);
-        let stored = stored.inspect_err(
-            |error| tracing::warn!(%error, "cannot archive a finished sale; it stays in memory"),
-        );
+        let stored =
+            stored.inspect_err(|error| tracing::warn!(%error, "cannot archive a finished sale; it stays in memory"));
         Some(Arc::new(ArchivedSale {
             stored: stored.ok()?,
             has_vault: self.has_vault,
@@ -153,10 +144,7 @@ impl Resident {
 impl ArchiveCandidate {
     /// Encodes the sale and writes it to the archive, with blocking I/O.
     pub fn store(self) -> Option<Arc<ArchivedSale>> {
-        let snapshot = log::SaleSnapshot {
-            layout: self.layout,
-            ..write(&self.image.state(), self.level)
-        };
+        let snapshot = log::SaleSnapshot { layout: self.layout, ..write(&self.image.state(), self.level) };
         self.resident.store(&snapshot, &self.context)
     }
 }
@@ -179,8 +167,7 @@ impl ArchivedSale {
             *allowance = rest;
             return None;
         }
-        Resident::new(SaleId(snapshot.sale_id), sale, &snapshot.layout, context)?
-            .store(snapshot, context)
+        Resident::new(SaleId(snapshot.sale_id), sale, &snapshot.layout, context)?.store(snapshot, context)
     }
 
     /// Returns the sale and its layout. Blocks.
@@ -190,17 +177,12 @@ impl ArchivedSale {
             let sale = read(it.contents.as_ref(), &it.chapters).map_err(io::Error::other)?;
             Ok((Box::new(sale), Bytes::copy_from_slice(&it.layout)))
         });
-        let loaded =
-            loaded.inspect_err(|error| tracing::error!(%error, "cannot load an archived sale"));
+        let loaded = loaded.inspect_err(|error| tracing::error!(%error, "cannot load an archived sale"));
         loaded.ok()
     }
 
     /// Reads the cached summary. Returns `None` if it has expired, is not an `N`, or does not give `read` its answer.
-    pub(super) fn read_cached<N: 'static, T>(
-        &self,
-        now_ms: u64,
-        read: impl FnOnce(&N) -> Option<T>,
-    ) -> Option<T> {
+    pub(super) fn read_cached<N: 'static, T>(&self, now_ms: u64, read: impl FnOnce(&N) -> Option<T>) -> Option<T> {
         let cached = self.cached();
         let content = cached.content.downcast_ref::<N>();
         content.filter(|_| now_ms < cached.until_ms).and_then(read)
@@ -242,9 +224,7 @@ impl SaleHandle {
     /// Frees the sale's state, unless it has been used since `archive_candidate`.
     async fn offload(&self, archived: Arc<ArchivedSale>, scan: u64) {
         // If the actor has stopped, its memory is already free.
-        let _stopped = self
-            .inspect(move |owner| owner.offload(archived, scan))
-            .await;
+        let _stopped = self.inspect(move |owner| owner.offload(archived, scan)).await;
     }
 
     /// Like `read_now`, for periodic scans of all sales. It does not keep a sale in memory. An archived sale is
@@ -255,8 +235,7 @@ impl SaleHandle {
         read_cached: impl FnOnce(&N) -> Option<T> + Send + 'static,
     ) -> Result<T, ReadFailure> {
         let mut read_cached = Some(read_cached);
-        if let Some(Some(value)) = self.archived_summary(|summary: &N| read_cached.take()?(summary))
-        {
+        if let Some(Some(value)) = self.archived_summary(|summary: &N| read_cached.take()?(summary)) {
             return Ok(value);
         }
         // The inner `Err` is not a failure: it hands an archived sale back, to be read outside the actor.
@@ -299,8 +278,7 @@ impl SaleHandle {
 
     /// Returns whether the sale is archived, and has no unmatched money.
     pub fn is_archived_and_settled(&self) -> bool {
-        self.settled_archive()
-            .is_some_and(|it| it.stats.payments.unmatched == 0)
+        self.settled_archive().is_some_and(|it| it.stats.payments.unmatched == 0)
     }
 
     /// Returns the period that the sale's audit log covers, if the sale is archived.
@@ -349,15 +327,13 @@ impl SaleHandle {
         &self,
         read: impl FnOnce(&Sale) -> T + Send + 'static,
     ) -> Result<T, ReadFailure> {
-        self.read_or_cached(|sale, _| read(sale), |(): &()| None)
-            .await
+        self.read_or_cached(|sale, _| read(sale), |(): &()| None).await
     }
 
     /// Returns the sale's last applied log index and its image at that index.
     pub(super) async fn image(&self) -> Result<(u64, SaleImage), ReadFailure> {
         loop {
-            let inspect =
-                |owner: &mut Owner| (owner.applied_index, owner.live().map(Sale::image).ok());
+            let inspect = |owner: &mut Owner| (owner.applied_index, owner.live().map(Sale::image).ok());
             let (index, image) = self.inspect(inspect).await?;
             if let Some(image) = image {
                 return Ok((index, image));
@@ -372,11 +348,7 @@ impl SaleHandle {
 }
 
 impl Owner {
-    fn archive_candidate(
-        &mut self,
-        starts_at_ms: u64,
-        is_urgent: bool,
-    ) -> Option<ArchiveCandidate> {
+    fn archive_candidate(&mut self, starts_at_ms: u64, is_urgent: bool) -> Option<ArchiveCandidate> {
         self.archive_scans += 1;
         // Each scan clears `was_used`, so a sale qualifies only after a whole interval between scans without use.
         if std::mem::take(&mut self.was_used) || !self.is_idle() {
@@ -411,9 +383,7 @@ impl Owner {
         }
         self.set_state(State::Archived(archived));
         self.feed_marks.shrink_for_archive();
-        self.creation = Arc::new(Creation {
-            layout: Bytes::new(),
-        });
+        self.creation = Arc::new(Creation { layout: Bytes::new() });
         self.change_log.restart(self.revision());
         (self.scratch, self.waiting, self.meter, self.in_flight) = Default::default();
     }
@@ -427,11 +397,7 @@ impl Owner {
         let State::Archived(archived) = &self.state else {
             return Some(message);
         };
-        let attempts = if matches!(message, Message::Deliver(_)) {
-            DELIVERY_ATTEMPTS
-        } else {
-            1
-        };
+        let attempts = if matches!(message, Message::Deliver(_)) { DELIVERY_ATTEMPTS } else { 1 };
         if let Some((sale, layout)) = (0..attempts).find_map(|_| archived.load(&self.context)) {
             self.creation = Arc::new(Creation { layout });
             self.set_state(State::live(*sale, self.context.config.journal_bytes));
@@ -443,9 +409,7 @@ impl Owner {
                 self.leave_queue(calls.call_ids.len());
                 fail_calls(calls, FailureReason::Busy, RETRY_MS);
             }
-            Message::Document(mut import) => {
-                import.caller.answer_failed(FailureReason::Busy, RETRY_MS)
-            }
+            Message::Document(mut import) => import.caller.answer_failed(FailureReason::Busy, RETRY_MS),
             // Dropping a read closes its reply channel.
             _ => {}
         }

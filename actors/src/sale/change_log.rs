@@ -73,14 +73,7 @@ const PAGE_SIZE: usize = 4096;
 impl ChangeLog {
     pub fn new(at: Revision, capacity: usize) -> (ChangeLog, watch::Receiver<Revision>) {
         let (sender, latest) = watch::channel(at);
-        let log = ChangeLog {
-            ring: VecDeque::new(),
-            capacity,
-            from: at,
-            to: at,
-            latest: sender,
-            cached: None,
-        };
+        let log = ChangeLog { ring: VecDeque::new(), capacity, from: at, to: at, latest: sender, cached: None };
         (log, latest)
     }
 
@@ -129,10 +122,7 @@ impl ChangeLog {
         let start = self.ring.partition_point(|change| change.revision <= after);
         let end = self.ring.len().min(start + PAGE_SIZE);
         let changes: Arc<[WatchedChange]> = self.ring.range(start..end).copied().collect();
-        self.cached = Some(CachedQuery {
-            after,
-            changes: Arc::clone(&changes),
-        });
+        self.cached = Some(CachedQuery { after, changes: Arc::clone(&changes) });
         Ok(changes)
     }
 
@@ -159,11 +149,7 @@ pub struct ChangeFeed {
 }
 
 impl ChangeFeed {
-    pub(crate) fn new(
-        sale: SaleHandle,
-        at: Revision,
-        latest: watch::Receiver<Revision>,
-    ) -> ChangeFeed {
+    pub(crate) fn new(sale: SaleHandle, at: Revision, latest: watch::Receiver<Revision>) -> ChangeFeed {
         sale.shared.watchers.fetch_add(1, Ordering::Relaxed);
         ChangeFeed { sale, at, latest }
     }
@@ -177,10 +163,7 @@ impl ChangeFeed {
                 self.at = last.revision;
                 return Ok(changes);
             }
-            self.latest
-                .changed()
-                .await
-                .map_err(|_| WatchFailure::Stopped)?;
+            self.latest.changed().await.map_err(|_| WatchFailure::Stopped)?;
         }
     }
 }
@@ -196,13 +179,7 @@ mod tests {
     use super::*;
 
     fn changes(revisions: std::ops::RangeInclusive<u64>) -> Vec<Change> {
-        revisions
-            .map(|revision| Change {
-                revision: Revision(revision),
-                at_ms: 0,
-                fact: Fact::RulesSet,
-            })
-            .collect()
+        revisions.map(|revision| Change { revision: Revision(revision), at_ms: 0, fact: Fact::RulesSet }).collect()
     }
 
     fn revisions(log: &mut ChangeLog, after: u64) -> Result<Vec<u64>, WatchFailure> {

@@ -55,11 +55,7 @@ impl Owner {
         self.skip_gap();
         // Only the leader has a `term`. A `stalled` proposal found the group's queue full, and must go first. Calls
         // also wait until the clock is set, because a wrong timestamp would irreversibly expire holds.
-        while self.term.is_some()
-            && self.context.clock.is_set()
-            && self.stalled.is_none()
-            && self.may_propose()
-        {
+        while self.term.is_some() && self.context.clock.is_set() && self.stalled.is_none() && self.may_propose() {
             self.sync_sellers();
             self.sync_holders();
             if self.stalled.is_some() {
@@ -123,10 +119,8 @@ impl Owner {
     /// actor, because the next log entry or tick will. Returns `None` if every call must wake it, as with a waiting
     /// room, which measures each call's latency from its arrival.
     pub(super) fn commands_awaited(&self) -> Option<usize> {
-        let is_batching = self.in_flight.len() > 0
-            && self.term.is_some()
-            && !self.has_waiting_room()
-            && !self.may_overlap();
+        let is_batching =
+            self.in_flight.len() > 0 && self.term.is_some() && !self.has_waiting_room() && !self.may_overlap();
         let queued = self.shared.queued.load(Ordering::Relaxed);
         is_batching.then(|| self.partial_commands_min().saturating_sub(queued))
     }
@@ -154,44 +148,26 @@ impl Owner {
         let waiting = self.waiting.iter().take(commands_max);
         let bytes: usize = waiting.map(|waiting| waiting.calls.records.len()).sum();
         batch.records.reserve(bytes.min(bytes_max));
-        while let Some(Waiting {
-            calls,
-            since,
-            must_propose,
-        }) = self.waiting.pop_front()
-        {
+        while let Some(Waiting { calls, since, must_propose }) = self.waiting.pop_front() {
             if calls.deadline <= now {
                 self.fail_queued(calls, FailureReason::DeadlinePassed);
                 continue;
             }
             let space = commands_max - batch.commands;
-            if space == 0
-                || (batch.commands > 0 && batch.records.len() + calls.records.len() > bytes_max)
-            {
-                self.waiting.push_front(Waiting {
-                    calls,
-                    since,
-                    must_propose,
-                });
+            if space == 0 || (batch.commands > 0 && batch.records.len() + calls.records.len() > bytes_max) {
+                self.waiting.push_front(Waiting { calls, since, must_propose });
                 break;
             }
             let calls = if calls.call_ids.len() > space {
                 let (front, rest) = split_calls(calls, space);
-                self.waiting.push_front(Waiting {
-                    calls: rest,
-                    since,
-                    must_propose,
-                });
+                self.waiting.push_front(Waiting { calls: rest, since, must_propose });
                 front
             } else {
                 calls
             };
             // Calls that will probably be rejected are set aside (*parked*), to be answered without a log entry.
-            let calls = if must_propose {
-                Some(calls)
-            } else {
-                self.try_park(calls, batch.frees_seats, batch.seat_requests)
-            };
+            let calls =
+                if must_propose { Some(calls) } else { self.try_park(calls, batch.frees_seats, batch.seat_requests) };
             if let Some(calls) = calls {
                 self.leave_queue(calls.call_ids.len());
                 batch.since = batch.since.or(since);
@@ -204,13 +180,7 @@ impl Owner {
     /// Adds calls to a batch. A call is answered at once instead if its kind is unknown, it lacks a required pass, or
     /// its key is from the future.
     fn add(&mut self, calls: Calls, batch: &mut Batch) {
-        let Calls {
-            records,
-            call_ids,
-            deadline,
-            answers,
-            trace,
-        } = calls;
+        let Calls { records, call_ids, deadline, answers, trace } = calls;
         batch.traced.extend(trace);
         // These rejections hold regardless of which node leads, so they report no revision.
         let at = DecidedAt::default();
@@ -270,10 +240,7 @@ impl Owner {
             answers.answer(refused.into(), refused_count);
             accepted.into_iter().collect()
         };
-        debug_assert_eq!(
-            accepted.len(),
-            Records::new(&batch.records[start..]).count()
-        );
+        debug_assert_eq!(accepted.len(), Records::new(&batch.records[start..]).count());
         batch.commands += accepted.len();
         batch.callers.push(Caller::new(answers, accepted, deadline));
     }
@@ -311,16 +278,11 @@ impl Owner {
 
     /// Proposes an oversized command as its own entry, ahead of any waiting calls. It is as large as many batches.
     pub(super) fn propose_document(&mut self, import: DocumentCall) {
-        let DocumentCall {
-            document,
-            mut caller,
-        } = import;
+        let DocumentCall { document, mut caller } = import;
         let failure = match &self.state {
             _ if self.term.is_none() => Some(FailureReason::NoLeader),
             State::Frozen(_) => Some(FailureReason::SaleFrozen),
-            _ if self.stalled.is_some() || !self.context.clock.is_set() => {
-                Some(FailureReason::Busy)
-            }
+            _ if self.stalled.is_some() || !self.context.clock.is_set() => Some(FailureReason::Busy),
             _ => None,
         };
         let request = document::from_proto(&document, &mut self.scratch);
@@ -329,9 +291,7 @@ impl Owner {
             (None, Err(_)) => return caller.answer_failed(FailureReason::BadRequest, 0),
             (None, Ok(ids)) => ids,
         };
-        if key.made_at_ms() > self.now_ms().saturating_add(AHEAD_OF_LOG_MAX_MS)
-            && self.is_future_key(partner, key)
-        {
+        if key.made_at_ms() > self.now_ms().saturating_add(AHEAD_OF_LOG_MAX_MS) && self.is_future_key(partner, key) {
             let outcome = Outcome::Rejected(Rejection::KeyFromFuture);
             return Responder::new(vec![caller]).put(DecidedAt::default(), &outcome);
         }
@@ -351,13 +311,7 @@ impl Owner {
 
     fn entry(&mut self, proposal: u64, body: log::part::Body) -> Bytes {
         let at_ms = self.stamp();
-        let part = log::Part {
-            sale_id: self.id.0,
-            at_ms,
-            proposer: self.context.proposer,
-            proposal,
-            body: Some(body),
-        };
+        let part = log::Part { sale_id: self.id.0, at_ms, proposer: self.context.proposer, proposal, body: Some(body) };
         log::Entry { parts: vec![part] }.encode_to_vec().into()
     }
 
@@ -416,9 +370,7 @@ impl Owner {
         let State::Live { sale, .. } = &self.state else {
             return;
         };
-        let due = sale
-            .next_deadline_ms()
-            .is_some_and(|deadline_ms| deadline_ms <= self.now_ms());
+        let due = sale.next_deadline_ms().is_some_and(|deadline_ms| deadline_ms <= self.now_ms());
         if !due
             || !self.context.clock.is_set()
             || self.term.is_none()
@@ -452,9 +404,7 @@ impl Owner {
     fn skip_gap(&mut self) {
         if self.term.is_some()
             && self.stalled.is_none()
-            && let Some(Gap {
-                since_ms, to_ms, ..
-            }) = self.gap()
+            && let Some(Gap { since_ms, to_ms, .. }) = self.gap()
         {
             self.propose_internal(Service::SkipGap { since_ms, to_ms }.into());
             self.time.advance_to(to_ms);
@@ -463,18 +413,9 @@ impl Owner {
 
     pub(super) fn propose_internal(&mut self, command: Command<'_>) {
         // Partner, channel and key 0 mark a command that the node itself issues.
-        let request = Request {
-            partner: PartnerId(0),
-            channel: ChannelId(0),
-            key: IdempotencyKey(0),
-            hash: 0,
-            command,
-        };
-        let mut batch = Batch {
-            commands: 1,
-            frees_seats: true,
-            ..Batch::default()
-        };
+        let request =
+            Request { partner: PartnerId(0), channel: ChannelId(0), key: IdempotencyKey(0), hash: 0, command };
+        let mut batch = Batch { commands: 1, frees_seats: true, ..Batch::default() };
         if record::encode(&request, &mut batch.records).is_ok() {
             self.propose(batch);
         }

@@ -34,10 +34,7 @@ fn length(cursor: OrderCursor) -> u64 {
 impl FeedMarks {
     /// Starts without knowledge of anything before `index`.
     pub fn new(index: u64) -> FeedMarks {
-        FeedMarks {
-            changed_index: index,
-            earlier: Vec::new(),
-        }
+        FeedMarks { changed_index: index, earlier: Vec::new() }
     }
 
     /// Records that the entry at `index` moved the feed's end. A frozen sale has none.
@@ -46,11 +43,7 @@ impl FeedMarks {
         let Some((end, after)) = before.zip(after).filter(|(a, b)| a.epoch == b.epoch) else {
             return self.earlier.clear();
         };
-        self.earlier.push(Mark {
-            from,
-            until: index,
-            end,
-        });
+        self.earlier.push(Mark { from, until: index, end });
         if length(end) / THIN_EVERY != length(after) / THIN_EVERY {
             // A mark goes only if its successor is close enough to the last one that stays.
             let successors = Vec::from_iter(self.earlier.iter().skip(1).map(|it| length(it.end)));
@@ -73,55 +66,29 @@ impl FeedMarks {
         (self.changed_index > after).then(|| {
             let start = self.earlier.iter().rfind(|mark| mark.from <= after);
             let end = self.earlier.iter().find(|mark| mark.until > through);
-            (
-                start.map(|it| it.end).unwrap_or_default(),
-                end.map(|it| it.end),
-            )
+            (start.map(|it| it.end).unwrap_or_default(), end.map(|it| it.end))
         })
     }
 
     pub(crate) fn shrink_for_archive(&mut self) {
-        self.earlier
-            .drain(..self.earlier.len().saturating_sub(ARCHIVED_MAX));
+        self.earlier.drain(..self.earlier.len().saturating_sub(ARCHIVED_MAX));
         self.earlier.shrink_to_fit();
     }
 
     pub(crate) fn to_words(&self) -> Vec<u64> {
         let marks = self.earlier.iter().flat_map(|&Mark { from, until, end }| {
-            [
-                from,
-                until,
-                end.epoch.into(),
-                end.placed.into(),
-                end.changed.into(),
-            ]
+            [from, until, end.epoch.into(), end.placed.into(), end.changed.into()]
         });
         std::iter::once(self.changed_index).chain(marks).collect()
     }
 
     pub(crate) fn from_words(words: &[u64]) -> Option<FeedMarks> {
         let (&changed_index, marks) = words.split_first()?;
-        let marks =
-            marks
-                .as_chunks::<5>()
-                .0
-                .iter()
-                .map(|&[from, until, epoch, placed, changed]| {
-                    let [epoch, placed, changed] = [epoch, placed, changed].map(|it| it as u32);
-                    Mark {
-                        from,
-                        until,
-                        end: OrderCursor {
-                            epoch,
-                            placed,
-                            changed,
-                        },
-                    }
-                });
-        Some(FeedMarks {
-            changed_index,
-            earlier: marks.collect(),
-        })
+        let marks = marks.as_chunks::<5>().0.iter().map(|&[from, until, epoch, placed, changed]| {
+            let [epoch, placed, changed] = [epoch, placed, changed].map(|it| it as u32);
+            Mark { from, until, end: OrderCursor { epoch, placed, changed } }
+        });
+        Some(FeedMarks { changed_index, earlier: marks.collect() })
     }
 }
 
@@ -130,11 +97,7 @@ mod tests {
     use super::*;
 
     fn end(epoch: u32, placed: u32) -> Option<OrderCursor> {
-        Some(OrderCursor {
-            epoch,
-            placed,
-            changed: 0,
-        })
+        Some(OrderCursor { epoch, placed, changed: 0 })
     }
 
     #[test]
@@ -146,10 +109,7 @@ mod tests {
             marks.record((2 * order).into(), end(0, order - 1), end(0, order));
         }
         assert!(marks.earlier.len() < 600);
-        assert_eq!(
-            FeedMarks::from_words(&marks.to_words()).as_ref(),
-            Some(&marks)
-        );
+        assert_eq!(FeedMarks::from_words(&marks.to_words()).as_ref(), Some(&marks));
         for index in (0..2 * ORDERS).rev().step_by(7) {
             let (start, end) = marks.span(index.into(), index.into()).unwrap();
             let (start, end) = (start.placed, end.map_or(ORDERS, |it| it.placed));

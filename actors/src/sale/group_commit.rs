@@ -61,11 +61,8 @@ impl GroupCommit {
 
     /// Counts a batch outside a window, and returns whether to begin one.
     fn record_batch(&mut self, callers: usize, now: Instant) -> bool {
-        self.overlap = if callers > 1 {
-            (self.overlap + OVERLAP_STEP).min(OVERLAP_MIN)
-        } else {
-            self.overlap.saturating_sub(1)
-        };
+        self.overlap =
+            if callers > 1 { (self.overlap + OVERLAP_STEP).min(OVERLAP_MIN) } else { self.overlap.saturating_sub(1) };
         if self.overlap < OVERLAP_MIN || self.paused_until.is_some_and(|until| now < until) {
             return false;
         }
@@ -77,11 +74,7 @@ impl GroupCommit {
     fn record_window(&mut self, window: &Window) -> bool {
         // Background commands alone, such as admissions, must not make a window look useful.
         let is_useful = window.arrivals > 2 && 8 * window.late_arrivals >= window.arrivals;
-        self.credit = if is_useful {
-            (self.credit + 1).min(CREDIT_MAX)
-        } else {
-            self.credit - 1
-        };
+        self.credit = if is_useful { (self.credit + 1).min(CREDIT_MAX) } else { self.credit - 1 };
         if self.credit == CREDIT_MAX {
             self.pause = Duration::ZERO;
         } else if self.credit == 0 && window.arrivals > 0 {
@@ -159,11 +152,7 @@ impl Owner {
 
     fn begin_window(&mut self) {
         let end = Instant::now() + WINDOW;
-        self.group_commit.window = Some(Window {
-            end,
-            arrivals: 0,
-            late_arrivals: 0,
-        });
+        self.group_commit.window = Some(Window { end, arrivals: 0, late_arrivals: 0 });
         self.shared.readers.lock().get_or_insert_default();
         let shared = Arc::clone(&self.shared);
         tokio::spawn(async move {

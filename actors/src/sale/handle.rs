@@ -100,12 +100,7 @@ impl SaleHandle {
     }
 
     /// Proposes one command of any length. It is answered exactly once, with call ID 0.
-    pub fn import(
-        &self,
-        document: log::Document,
-        answers: Arc<dyn AnswerReceiver>,
-        deadline: Instant,
-    ) {
+    pub fn import(&self, document: log::Document, answers: Arc<dyn AnswerReceiver>, deadline: Instant) {
         let caller = Caller::new(answers, [0].into_iter().collect(), deadline);
         let import = Message::Document(Box::new(DocumentCall { document, caller }));
         let Err(error) = self.shared.mailbox.try_send(import) else {
@@ -194,9 +189,7 @@ impl SaleHandle {
     }
 
     /// Requests the sale's part of a snapshot, taken after all earlier messages.
-    pub(crate) async fn request_snapshot_part(
-        &self,
-    ) -> Result<oneshot::Receiver<SalePart>, ReadFailure> {
+    pub(crate) async fn request_snapshot_part(&self) -> Result<oneshot::Receiver<SalePart>, ReadFailure> {
         self.queue(Message::Inspect, Owner::snapshot_part).await
     }
 

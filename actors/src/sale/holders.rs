@@ -20,17 +20,13 @@ impl Owner {
         };
         let holders = &sale.extensions().holders;
         let comparison = self.term.map(|term| (term, holders.records.len()));
-        if comparison == self.holders_compared
-            || self.stalled.is_some()
-            || sale.price_list().is_none()
-        {
+        if comparison == self.holders_compared || self.stalled.is_some() || sale.price_list().is_none() {
             return;
         }
         let mut holdings = unrecorded_holdings(self.id, sale, &**providers);
         // A stored account has the time of its change. A first record without a fee can wait for a payment.
         holdings.retain(|it| {
-            it.from_ms == 0
-                && (it.fee.is_some() || holders.holder(Custodian::Provider(it.provider)).is_some())
+            it.from_ms == 0 && (it.fee.is_some() || holders.holder(Custodian::Provider(it.provider)).is_some())
         });
         self.holders_compared = comparison;
         if !holdings.is_empty() {

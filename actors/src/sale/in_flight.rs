@@ -35,9 +35,7 @@ impl InFlights {
 
     /// Returns the callers of the proposal that is expected to commit next.
     pub(crate) fn next_callers(&self) -> &[Caller] {
-        self.proposals
-            .front()
-            .map_or(&[], |oldest| &oldest.callers[..])
+        self.proposals.front().map_or(&[], |oldest| &oldest.callers[..])
     }
 
     pub fn push(&mut self, in_flight: InFlight) {

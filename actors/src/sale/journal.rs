@@ -48,17 +48,13 @@ impl StateImage {
             return false;
         }
         let gift_cards = state.extensions.gift_cards.iter();
-        if gift_cards
-            .flat_map(|it| it.entries())
-            .any(|(_, it)| it.net() != 0 || it.written_off != 0)
-        {
+        if gift_cards.flat_map(|it| it.entries()).any(|(_, it)| it.net() != 0 || it.written_off != 0) {
             return false;
         }
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
         let mut vouchers = state.after_sale.iter().flat_map(|it| &it.vouchers);
-        let is_settled = payments.all(Payment::is_closed_and_repaid)
-            && vouchers.all(|(_, balance)| *balance == 0);
+        let is_settled = payments.all(Payment::is_closed_and_repaid) && vouchers.all(|(_, balance)| *balance == 0);
         // A season ticket spans several events. The others may still wait for this event's decision on one, or its
         // buyer for a refund.
         let mut seasons = state.seasons.iter().map(|(_, season)| season);
@@ -112,13 +108,7 @@ impl Journal {
 
     fn with_checkpoint(checkpoint: Arc<SaleImage>, bytes_max: usize) -> Journal {
         let limit = size_limit(ROW_BYTES * checkpoint.rows());
-        Journal {
-            checkpoint,
-            chunks: Vec::new(),
-            len: 0,
-            bytes_max,
-            limit: limit.min(bytes_max),
-        }
+        Journal { checkpoint, chunks: Vec::new(), len: 0, bytes_max, limit: limit.min(bytes_max) }
     }
 
     /// Loads the end of the journal into the CPU cache.
@@ -170,9 +160,7 @@ impl Journal {
 }
 
 fn size_limit(checkpoint_bytes: usize) -> usize {
-    (2 * checkpoint_bytes)
-        .clamp(LIMIT_MIN, LIMIT_LARGE)
-        .max(checkpoint_bytes / 8)
+    (2 * checkpoint_bytes).clamp(LIMIT_MIN, LIMIT_LARGE).max(checkpoint_bytes / 8)
 }
 
 fn split(mut entries: Bytes) -> Vec<JournalEntry> {
@@ -194,27 +182,12 @@ mod tests {
     use super::*;
 
     fn sale() -> Sale {
-        let venue = Venue {
-            sections: vec![SectionPlan::General {
-                capacity: 10,
-                category: 0,
-            }],
-        };
-        Sale::new(
-            &venue,
-            SaleRules::default(),
-            1,
-            onsale_domain::Feature::HIGHEST_LEVEL,
-        )
-        .expect("a valid venue")
+        let venue = Venue { sections: vec![SectionPlan::General { capacity: 10, category: 0 }] };
+        Sale::new(&venue, SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL).expect("a valid venue")
     }
 
     fn freeze_state() -> FreezeState {
-        FreezeState {
-            log_index: 1,
-            command: 0,
-            why: String::new(),
-        }
+        FreezeState { log_index: 1, command: 0, why: String::new() }
     }
 
     #[test]
@@ -225,10 +198,7 @@ mod tests {
             journal.add(at_ms, records);
         }
         let restored = journal.freeze(freeze_state()).journal;
-        let restored: Vec<(u64, &[u8])> = restored
-            .iter()
-            .map(|entry| (entry.at_ms, &entry.records[..]))
-            .collect();
+        let restored: Vec<(u64, &[u8])> = restored.iter().map(|entry| (entry.at_ms, &entry.records[..])).collect();
         assert_eq!(restored, entries);
         assert!(journal.freeze(freeze_state()).journal.is_empty());
     }
@@ -241,9 +211,7 @@ mod tests {
         for number in 0..20 {
             journal.add(number as u64, &entry(number));
         }
-        let len: usize = (0..20)
-            .map(|number| ENTRY_HEADER_LEN + entry(number).len())
-            .sum();
+        let len: usize = (0..20).map(|number| ENTRY_HEADER_LEN + entry(number).len()).sum();
         assert_eq!(journal.len, len);
         assert!(journal.chunks.len() > 6, "{}", journal.chunks.len());
         let restored = journal.freeze(freeze_state()).journal;
@@ -295,10 +263,7 @@ mod tests {
 
     #[test]
     fn large_sale_keeps_a_journal_shorter_than_its_state() {
-        assert_eq!(
-            [1, 10, 80].map(|mib| size_limit(mib << 20) >> 20),
-            [2, 4, 10]
-        );
+        assert_eq!([1, 10, 80].map(|mib| size_limit(mib << 20) >> 20), [2, 4, 10]);
     }
 
     #[test]

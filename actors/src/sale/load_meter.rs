@@ -54,11 +54,7 @@ impl LoadMeter {
         let Some(status) = room.status(VisitorId(buyer.0), partner) else {
             return;
         };
-        let QueueState::Admitted {
-            ends_ms,
-            tickets_left,
-        } = status.turn
-        else {
+        let QueueState::Admitted { ends_ms, tickets_left } = status.turn else {
             return;
         };
         let (seats, plan) = (sale.counted_tickets(&done.seats), room.plan());
@@ -152,9 +148,7 @@ mod tests {
     #[test]
     fn buckets_are_narrow_and_cover_long_latencies() {
         assert!((0..BUCKETS - 1).all(|bucket| upper_bound(bucket) <= upper_bound(bucket + 1)));
-        assert!(
-            (8..BUCKETS - 1).all(|bucket| upper_bound(bucket + 1) * 4 <= upper_bound(bucket) * 5)
-        );
+        assert!((8..BUCKETS - 1).all(|bucket| upper_bound(bucket + 1) * 4 <= upper_bound(bucket) * 5));
         assert!(upper_bound(BUCKETS - 2) > 40_000);
     }
 }

@@ -157,10 +157,7 @@ impl Owner {
         if !matches!(message, Message::Calls(_) | Message::Deliver(_)) {
             self.publish_changes();
         }
-        if matches!(
-            message,
-            Message::Calls(_) | Message::Document(_) | Message::Deliver(_) | Message::Read(_)
-        ) {
+        if matches!(message, Message::Calls(_) | Message::Document(_) | Message::Deliver(_) | Message::Read(_)) {
             self.was_used = true;
             if self.state.is_archived() {
                 if let Some(message) = self.load_for(message) {
@@ -213,9 +210,7 @@ impl Owner {
             calls.record_stage(Stage::Taken);
             self.group_commit.record_arrival();
             if let State::Live { sale, .. } = &self.state
-                && let Some(records) =
-                    self.normalizer
-                        .normalise_records(sale, &calls.records, &mut self.scratch)
+                && let Some(records) = self.normalizer.normalise_records(sale, &calls.records, &mut self.scratch)
             {
                 calls.records = records.into();
             }
@@ -372,9 +367,7 @@ impl Owner {
         let clock_ms = self.context.clock.now_ms();
         // Convert the deadline from the sale's time to the node's clock. If the sale is at 1,200 and the clock at
         // 1,000, a deadline of 1,500 becomes 1,300.
-        let hold_ms = deadline_ms.map_or(u64::MAX, |at| {
-            clock_ms + at.saturating_sub(self.time.now_ms(clock_ms))
-        });
+        let hold_ms = deadline_ms.map_or(u64::MAX, |at| clock_ms + at.saturating_sub(self.time.now_ms(clock_ms)));
         let wake_at_ms = if !self.context.clock.is_set() && (has_callers || hold_ms < u64::MAX) {
             // An unset clock may still step backwards and never reach the deadline, so tick at once.
             0
@@ -429,21 +422,12 @@ impl Owner {
     }
 
     fn restore(&mut self, part: SalePart) {
-        let SalePart {
-            sale: _,
-            applied_index,
-            feed_marks,
-            creation,
-            body,
-        } = part;
+        let SalePart { sale: _, applied_index, feed_marks, creation, body } = part;
         self.fail_waiting(FailureReason::NoLeader);
         self.forget_proposals();
         self.applied_index = applied_index;
         self.feed_marks = feed_marks;
-        self.shared.delivered_index.store(
-            onsale_cluster::map::index_in_group(applied_index),
-            Ordering::Relaxed,
-        );
+        self.shared.delivered_index.store(onsale_cluster::map::index_in_group(applied_index), Ordering::Relaxed);
         self.creation = creation;
         self.tail = None;
         self.was_used = true;
@@ -459,9 +443,7 @@ impl Owner {
         self.size = state.size().unwrap_or(self.size);
         self.publish_residence(Some(&state));
         *self.shared.fingerprints() = super::references::Fingerprints::of(&state);
-        self.shared
-            .is_frozen
-            .store(state.is_frozen(), Ordering::Relaxed);
+        self.shared.is_frozen.store(state.is_frozen(), Ordering::Relaxed);
         self.state = state;
         self.normalizer = NameNormaliser::default();
         match (was_frozen, self.state.is_frozen()) {
@@ -520,10 +502,7 @@ impl State {
 
     pub fn live(sale: Sale, journal_bytes: usize) -> State {
         let journal = Journal::new(&sale, journal_bytes);
-        State::Live {
-            sale: Box::new(sale),
-            journal,
-        }
+        State::Live { sale: Box::new(sale), journal }
     }
 
     pub(crate) fn from_body(body: StateImage, journal_bytes: usize) -> State {

@@ -26,35 +26,18 @@ impl Shared {
     pub(crate) fn prefetch(&self) {
         self.mailbox.prefetch();
         black_box((self.delivered.load(Relaxed), self.watchers.load(Relaxed)));
-        black_box((
-            self.is_listed.load(Relaxed),
-            self.delivered_index.load(Relaxed),
-        ));
+        black_box((self.is_listed.load(Relaxed), self.delivered_index.load(Relaxed)));
     }
 }
 
 impl Owner {
     /// Prefetches the fields that the actor reads each time it wakes.
     pub(super) fn prefetch(&self) {
-        black_box((
-            self.term,
-            self.is_fenced,
-            self.applied_index,
-            self.context.proposer,
-        ));
-        black_box((
-            self.stalled.is_some(),
-            self.waiting.len(),
-            self.changes.len(),
-        ));
+        black_box((self.term, self.is_fenced, self.applied_index, self.context.proposer));
+        black_box((self.stalled.is_some(), self.waiting.len(), self.changes.len()));
         black_box(self.in_flight.next_callers().len());
         if let State::Live { sale, .. } = &self.state {
-            black_box((
-                sale.level(),
-                sale.feed_end(),
-                sale.next_deadline_ms(),
-                sale.available_admissions(),
-            ));
+            black_box((sale.level(), sale.feed_end(), sale.next_deadline_ms(), sale.available_admissions()));
             black_box((sale.vault().header().erasures, sale.sale_closes_ms()));
             black_box(sale.policy().entry.rules.is_empty());
         }
@@ -92,10 +75,9 @@ impl Owner {
 
 fn commands_of(message: &Message) -> Option<(u32, &[u8])> {
     match message {
-        Message::Deliver(Delivery {
-            body: DeliveryBody::Commands { count, records },
-            ..
-        }) => Some((*count, &records[..])),
+        Message::Deliver(Delivery { body: DeliveryBody::Commands { count, records }, .. }) => {
+            Some((*count, &records[..]))
+        }
         _ => None,
     }
 }

@@ -10,11 +10,7 @@ use super::owner::Owner;
 
 impl SaleHandle {
     /// Returns why this replica would reject a new key. An archived sale is not loaded, and rejects none.
-    pub async fn key_rejection(
-        &self,
-        partner: PartnerId,
-        key: IdempotencyKey,
-    ) -> Option<Rejection> {
+    pub async fn key_rejection(&self, partner: PartnerId, key: IdempotencyKey) -> Option<Rejection> {
         let check = move |owner: &mut Owner| {
             // Check the sale's own rules first, so that a probe's key never counts as evidence that an unconfirmed
             // clock is right.

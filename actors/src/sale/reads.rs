@@ -50,10 +50,7 @@ impl SaleHandle {
     ) -> Result<T, ReadFailure> {
         let query = move |owner: &mut Owner| {
             if let State::Live { sale, .. } = &owner.state {
-                options = owner
-                    .normalizer
-                    .normalise_options(sale, &options)
-                    .unwrap_or(options);
+                options = owner.normalizer.normalise_options(sale, &options).unwrap_or(options);
             }
             let now_ms = owner.now_ms();
             owner.live().map(|sale| read(sale, now_ms, options))
@@ -109,8 +106,7 @@ impl SaleHandle {
         if linearizable {
             self.read_barrier().await?;
         }
-        self.query(|owner| Ok(seats_view(owner.live()?, owner.applied_index)))
-            .await?
+        self.query(|owner| Ok(seats_view(owner.live()?, owner.applied_index))).await?
     }
 
     /// Returns the operators' notes for the box office.
@@ -143,11 +139,7 @@ impl SaleHandle {
     /// Returns all holds and orders, for rebuilding derived data.
     pub async fn bookings(&self) -> Result<Bookings, ReadFailure> {
         let (_, image) = self.image().await?;
-        Ok(Bookings {
-            revision: image.revision(),
-            holds: image.holds(),
-            orders: image.orders(),
-        })
+        Ok(Bookings { revision: image.revision(), holds: image.holds(), orders: image.orders() })
     }
 
     /// Returns the revenue from paid orders.
@@ -159,10 +151,7 @@ impl SaleHandle {
     /// The whole state.
     pub async fn export(&self) -> Result<Exported, ReadFailure> {
         let (applied_index, image) = self.image().await?;
-        Ok(Exported {
-            applied_index,
-            state: image.state(),
-        })
+        Ok(Exported { applied_index, state: image.state() })
     }
 
     /// Returns the visitors' queue positions, or `None` if the sale has no waiting room.
@@ -170,8 +159,7 @@ impl SaleHandle {
         &self,
         visitors: Vec<(VisitorId, PartnerId)>,
     ) -> Result<Option<QueuePositions>, ReadFailure> {
-        self.query_room(move |owner| owner.queue_positions(&visitors))
-            .await
+        self.query_room(move |owner| owner.queue_positions(&visitors)).await
     }
 
     /// The waiting room, if the sale has one.
@@ -185,13 +173,8 @@ impl SaleHandle {
     }
 
     /// Returns the Merkle proof of a visitor's entry in that evidence.
-    pub async fn proof(
-        &self,
-        visitor: VisitorId,
-        partner: PartnerId,
-    ) -> Result<Option<Proof>, ReadFailure> {
-        self.query_room(move |owner| owner.proof(visitor, partner))
-            .await
+    pub async fn proof(&self, visitor: VisitorId, partner: PartnerId) -> Result<Option<Proof>, ReadFailure> {
+        self.query_room(move |owner| owner.proof(visitor, partner)).await
     }
 
     pub(crate) async fn sample_room(&self) -> Result<Option<RoomSample>, ReadFailure> {
@@ -217,10 +200,7 @@ impl SaleHandle {
         Ok(ChangeFeed::new(self.clone(), from, latest))
     }
 
-    pub(super) async fn changes_after(
-        &self,
-        after: Revision,
-    ) -> Result<Arc<[WatchedChange]>, WatchFailure> {
+    pub(super) async fn changes_after(&self, after: Revision) -> Result<Arc<[WatchedChange]>, WatchFailure> {
         let changes = self.inspect(move |owner| match owner.change_log.after(after) {
             // A fenced copy gets no more changes, so end the feed once it has caught up.
             Ok(changes) if changes.is_empty() && owner.is_fenced => Err(WatchFailure::Stopped),
@@ -275,9 +255,7 @@ impl Owner {
     pub(super) fn stats(&self) -> Option<SaleStats> {
         self.term?;
         match &self.state {
-            State::Live { sale, .. } => {
-                Some(SaleStats::new(sale, self.applied_index, self.now_ms()))
-            }
+            State::Live { sale, .. } => Some(SaleStats::new(sale, self.applied_index, self.now_ms())),
             State::Archived(archived) => {
                 let mut stats = archived.stats.clone();
                 if let Some(room) = &mut stats.room {

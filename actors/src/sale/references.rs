@@ -21,14 +21,8 @@ pub(crate) struct Fingerprints {
 
 impl Fingerprints {
     pub(super) fn new(extensions: &Extensions) -> Fingerprints {
-        let all = extensions
-            .references
-            .iter()
-            .flat_map(|it| it.fingerprints());
-        Fingerprints {
-            sorted: BTreeSet::from_iter(all).into_iter().collect(),
-            added: BTreeSet::new(),
-        }
+        let all = extensions.references.iter().flat_map(|it| it.fingerprints());
+        Fingerprints { sorted: BTreeSet::from_iter(all).into_iter().collect(), added: BTreeSet::new() }
     }
 
     pub(super) fn of(state: &State) -> Fingerprints {
@@ -36,20 +30,10 @@ impl Fingerprints {
             State::Live { sale, .. } => Fingerprints::new(sale.extensions()),
             State::Archived(archived) => archived.references.clone(),
             State::Frozen(frozen) => {
-                let records = frozen
-                    .journal
-                    .iter()
-                    .flat_map(|it| Records::new(&it.records));
-                let added = records.filter_map(|it| {
-                    Some(fingerprint(
-                        record::split(it)?.0.partner,
-                        record::reference(it)?,
-                    ))
-                });
-                Fingerprints {
-                    added: added.collect(),
-                    ..Fingerprints::new(frozen.checkpoint.extensions())
-                }
+                let records = frozen.journal.iter().flat_map(|it| Records::new(&it.records));
+                let added =
+                    records.filter_map(|it| Some(fingerprint(record::split(it)?.0.partner, record::reference(it)?)));
+                Fingerprints { added: added.collect(), ..Fingerprints::new(frozen.checkpoint.extensions()) }
             }
         }
     }
@@ -57,9 +41,7 @@ impl Fingerprints {
 
 impl Shared {
     pub(super) fn fingerprints(&self) -> MutexGuard<'_, Fingerprints> {
-        self.references
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.references.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -73,9 +55,7 @@ impl Owner {
             let mut fingerprints = self.shared.fingerprints();
             for change in &self.changes {
                 if let Fact::OrderPlaced { order, partner, .. } = change.fact {
-                    let added = sale
-                        .order_references(order)
-                        .map(|it| fingerprint(partner, it));
+                    let added = sale.order_references(order).map(|it| fingerprint(partner, it));
                     fingerprints.added.extend(added);
                 }
             }

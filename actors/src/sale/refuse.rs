@@ -69,10 +69,7 @@ impl ParkedCalls {
 
     /// Removes the most recently parked calls.
     pub fn pop(&mut self) -> Option<Calls> {
-        let last = self
-            .arrived
-            .pop_back()
-            .or_else(|| self.awaiting_barrier.pop_back());
+        let last = self.arrived.pop_back().or_else(|| self.awaiting_barrier.pop_back());
         let last = last.or_else(|| self.undecided.pop());
         last.map(|parked| parked.calls)
     }
@@ -93,12 +90,7 @@ impl ParkedCalls {
 impl Owner {
     /// Parks calls that are certain or likely to be rejected, or returns them if they must be proposed. `frees_seats`
     /// and `seat_requests` describe the calls that are already in the batch for the next proposal.
-    pub(super) fn try_park(
-        &mut self,
-        calls: Calls,
-        frees_seats: bool,
-        seat_requests: usize,
-    ) -> Option<Calls> {
+    pub(super) fn try_park(&mut self, calls: Calls, frees_seats: bool, seat_requests: usize) -> Option<Calls> {
         let outlook = self.outlook(seat_requests);
         if matches!(outlook, Outlook::Good) {
             return Some(calls);
@@ -126,11 +118,7 @@ impl Owner {
         };
         if can_wait {
             calls.record_stage(Stage::SetAside);
-            self.refusals.arrived.push_back(Parked {
-                calls,
-                after_proposal,
-                waits: 0,
-            });
+            self.refusals.arrived.push_back(Parked { calls, after_proposal, waits: 0 });
             None
         } else {
             Some(calls)
@@ -147,8 +135,7 @@ impl Owner {
         if sale.phase_at(sale.now_ms()) != Phase::Open || free == 0 {
             Outlook::Hopeless
         } else if free <= FEW_SEATS
-            && (!self.refusals.is_empty()
-                || seat_requests + self.in_flight.seat_requests() >= free as usize)
+            && (!self.refusals.is_empty() || seat_requests + self.in_flight.seat_requests() >= free as usize)
         {
             Outlook::Contended
         } else {
@@ -162,10 +149,7 @@ impl Owner {
         let State::Live { sale, .. } = &mut self.state else {
             return false;
         };
-        let at = DecidedAt {
-            revision: sale.revision(),
-            log_index: self.applied_index,
-        };
+        let at = DecidedAt { revision: sale.revision(), log_index: self.applied_index };
         let mut rejections = Vec::new();
         for (call_id, bytes) in calls.call_ids.iter().zip(Records::new(&calls.records)) {
             let (scratch, faults) = (&mut self.scratch, &self.context.faults);
@@ -192,9 +176,7 @@ impl Owner {
         while let Some(parked) = self.refusals.arrived.front()
             && !parked.after_proposal.is_some_and(|it| self.is_pending(it))
         {
-            self.refusals
-                .awaiting_barrier
-                .extend(self.refusals.arrived.pop_front());
+            self.refusals.awaiting_barrier.extend(self.refusals.arrived.pop_front());
         }
         if self.refusals.awaiting_barrier.is_empty() {
             return;
@@ -211,8 +193,7 @@ impl Owner {
     /// Returns whether a proposal, or one before it, may still be decided.
     pub(super) fn is_pending(&self, proposal: u64) -> bool {
         let mut stalled = self.stalled.iter();
-        self.in_flight.has_any_up_to(proposal)
-            || stalled.any(|(in_flight, _)| in_flight.proposal <= proposal)
+        self.in_flight.has_any_up_to(proposal) || stalled.any(|(in_flight, _)| in_flight.proposal <= proposal)
     }
 
     /// Handles the barrier's result. Each waiting call is rejected, parked again or proposed.
@@ -248,11 +229,7 @@ impl Owner {
             if after_proposal.is_none() {
                 seat_requests += count;
             }
-            self.refusals.undecided.push(Parked {
-                calls,
-                after_proposal,
-                waits: waits + 1,
-            });
+            self.refusals.undecided.push(Parked { calls, after_proposal, waits: waits + 1 });
         }
         // Pushing to the front in reverse preserves the order.
         while let Some(parked) = self.refusals.undecided.pop() {
@@ -266,11 +243,7 @@ impl Owner {
     /// Queues parked calls to be proposed after all.
     fn return_to_log(&mut self, calls: Calls) {
         if self.term.is_some() {
-            self.waiting.push_front(Waiting {
-                calls,
-                since: None,
-                must_propose: true,
-            });
+            self.waiting.push_front(Waiting { calls, since: None, must_propose: true });
         } else {
             self.fail_queued(calls, FailureReason::NoLeader);
         }
@@ -279,10 +252,8 @@ impl Owner {
 
 /// Returns whether all calls request seats. Other commands must not be parked.
 fn only_requests_seats(calls: &Calls) -> bool {
-    Records::new(&calls.records).all(|bytes| {
-        record::split(bytes)
-            .is_some_and(|(header, _)| header.kind.about().seats == SeatEffect::Takes)
-    })
+    Records::new(&calls.records)
+        .all(|bytes| record::split(bytes).is_some_and(|(header, _)| header.kind.about().seats == SeatEffect::Takes))
 }
 
 /// Returns the rejection that a record is certain to get. If the check panics, it returns `None`, so that the command

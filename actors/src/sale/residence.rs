@@ -34,9 +34,7 @@ impl InMemory {
 
 impl Shared {
     pub(super) fn residence(&self) -> MutexGuard<'_, Residence> {
-        self.residence
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.residence.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -69,8 +67,7 @@ impl SaleHandle {
 
     /// Reads the summary of an archived sale, unless it can still change with time.
     pub fn archived_summary<N: 'static, T>(&self, read: impl FnOnce(&N) -> T) -> Option<T> {
-        self.settled_archive()?
-            .read_cached(u64::MAX - 1, |summary: &N| Some(read(summary)))
+        self.settled_archive()?.read_cached(u64::MAX - 1, |summary: &N| Some(read(summary)))
     }
 
     /// Returns the archived sale, if it includes every delivered entry and may be read.

@@ -8,9 +8,7 @@ use onsale_proto::channel::v1::Payment;
 use tokio::time::Instant;
 
 use crate::calls::{AnswerReceiver, CallIds, Calls};
-use crate::codec::answer::{
-    DecidedAt, FailureReason, put_failed, put_outcome, put_payment, put_priced, put_unknown,
-};
+use crate::codec::answer::{DecidedAt, FailureReason, put_failed, put_outcome, put_payment, put_priced, put_unknown};
 use crate::codec::record::Records;
 
 /// One caller's consecutive commands in a batch.
@@ -26,19 +24,12 @@ const ANSWER_LEN: usize = 42;
 
 impl Caller {
     pub fn new(answers: Arc<dyn AnswerReceiver>, call_ids: CallIds, deadline: Instant) -> Caller {
-        Caller {
-            call_ids,
-            deadline,
-            answers: Some(answers),
-        }
+        Caller { call_ids, deadline, answers: Some(answers) }
     }
 
     /// Reads the call IDs and the receiver's reference count, only to load them into the CPU cache.
     pub(crate) fn prefetch(&self) {
-        std::hint::black_box((
-            self.call_ids.get(0),
-            self.answers.as_ref().map(Arc::strong_count),
-        ));
+        std::hint::black_box((self.call_ids.get(0), self.answers.as_ref().map(Arc::strong_count)));
     }
 
     pub fn answer_unknown(&mut self) {
@@ -54,9 +45,7 @@ impl Caller {
             return;
         };
         let mut packed = Vec::with_capacity(self.call_ids.len() * ANSWER_LEN);
-        self.call_ids
-            .iter()
-            .for_each(|call_id| put(call_id, &mut packed));
+        self.call_ids.iter().for_each(|call_id| put(call_id, &mut packed));
         if !self.call_ids.is_empty() {
             answers.answer(packed.into(), self.call_ids.len() as u32);
         }
@@ -72,8 +61,7 @@ impl Drop for Caller {
 
 /// Answers calls that were not put into a batch.
 pub(crate) fn fail_calls(calls: Calls, reason: FailureReason, retry_after_ms: u32) {
-    Caller::new(calls.answers, calls.call_ids, calls.deadline)
-        .answer_failed(reason, retry_after_ms);
+    Caller::new(calls.answers, calls.call_ids, calls.deadline).answer_failed(reason, retry_after_ms);
 }
 
 /// Collects a batch's outcomes in order, and sends each caller's answers as soon as they are complete.
@@ -86,12 +74,7 @@ pub(crate) struct Responder {
 
 impl Responder {
     pub fn new(callers: Vec<Caller>) -> Responder {
-        let mut responder = Responder {
-            callers: callers.into_iter(),
-            current: None,
-            answered: 0,
-            packed: Vec::new(),
-        };
+        let mut responder = Responder { callers: callers.into_iter(), current: None, answered: 0, packed: Vec::new() };
         responder.advance();
         responder
     }
@@ -136,10 +119,7 @@ impl Responder {
         self.answered += 1;
         if self.answered == caller.call_ids.len() {
             if let Some(answers) = caller.answers.take() {
-                answers.answer(
-                    std::mem::take(&mut self.packed).into(),
-                    self.answered as u32,
-                );
+                answers.answer(std::mem::take(&mut self.packed).into(), self.answered as u32);
             }
             self.advance();
         }

@@ -14,8 +14,7 @@ use super::owner::{Owner, State};
 type Stamp = (u64, u64);
 
 /// Returns an event's sellers, unless the given stamp is still current or the directory cannot answer.
-pub(crate) type SellerSource =
-    Box<dyn Fn(SaleId, Option<Stamp>) -> Option<(Stamp, Arc<Sellers>)> + Send + Sync>;
+pub(crate) type SellerSource = Box<dyn Fn(SaleId, Option<Stamp>) -> Option<(Stamp, Arc<Sellers>)> + Send + Sync>;
 pub(crate) type SellerSourceSlot = Arc<OnceLock<SellerSource>>;
 
 #[derive(Default)]
@@ -28,8 +27,7 @@ pub(super) struct SellerSync {
 
 impl Owner {
     pub(super) fn sync_sellers(&mut self) {
-        let (Some(source), State::Live { sale, .. }) = (self.context.sellers.get(), &self.state)
-        else {
+        let (Some(source), State::Live { sale, .. }) = (self.context.sellers.get(), &self.state) else {
             return;
         };
         if let Some(newer) = source(self.id, self.sellers.wanted.as_ref().map(|it| it.0)) {

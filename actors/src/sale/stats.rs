@@ -49,8 +49,7 @@ impl Owner {
         // may do so within the lifetime, the reading expires at once.
         let changes_with_time = stats.room.is_some()
             || self.live().is_ok_and(|sale| {
-                sale.phase_at(later_ms) != stats.phase
-                    || sale.after_sale_counts(later_ms) != stats.after_sale
+                sale.phase_at(later_ms) != stats.phase || sale.after_sale_counts(later_ms) != stats.after_sale
             });
         let until_ms = if self.state.is_archived() {
             u64::MAX

@@ -55,9 +55,7 @@ impl SaleHandle {
 
 impl Owner {
     pub(super) fn is_being_copied(&self) -> bool {
-        self.tail
-            .as_ref()
-            .is_some_and(|tail| tail.keep_alive.strong_count() > 0)
+        self.tail.as_ref().is_some_and(|tail| tail.keep_alive.strong_count() > 0)
     }
 
     fn begin_tail(&mut self) -> Result<TailStart, &'static str> {
@@ -65,16 +63,8 @@ impl Owner {
             return Err(FROZEN);
         }
         let (level, keep_alive) = (self.level.get(), Arc::new(()));
-        self.tail = Some(Box::new(Tail {
-            parts: Ok(Vec::new()),
-            level,
-            keep_alive: Arc::downgrade(&keep_alive),
-        }));
-        Ok(TailStart {
-            part: self.snapshot_part(),
-            level,
-            keep_alive,
-        })
+        self.tail = Some(Box::new(Tail { parts: Ok(Vec::new()), level, keep_alive: Arc::downgrade(&keep_alive) }));
+        Ok(TailStart { part: self.snapshot_part(), level, keep_alive })
     }
 
     fn take_tail(&mut self) -> Result<TailChunk, &'static str> {
@@ -92,8 +82,7 @@ impl Owner {
 
     /// Records a committed entry if a move is under way. The tail of an abandoned move is dropped.
     pub(super) fn add_to_tail(&mut self, delivery: &Delivery) {
-        self.tail
-            .take_if(|tail| tail.keep_alive.strong_count() == 0);
+        self.tail.take_if(|tail| tail.keep_alive.strong_count() == 0);
         if let Some(tail) = &mut self.tail
             && let Err(error) = tail.add(delivery, self.state.is_frozen())
         {
@@ -111,8 +100,7 @@ fn erases(delivery: &Delivery) -> bool {
     let DeliveryBody::Commands { records, .. } = &delivery.body else {
         return false;
     };
-    let mut kinds =
-        Records::new(records).filter_map(|it| CommandKind::from_number(kind_number(it)));
+    let mut kinds = Records::new(records).filter_map(|it| CommandKind::from_number(kind_number(it)));
     kinds.any(CommandKind::erases)
 }
 
@@ -127,19 +115,14 @@ impl Tail {
             return Err("the sale changes faster than it can be copied");
         }
         let body = match &delivery.body {
-            DeliveryBody::Commands { count, records } => log::part::Body::Commands(log::Commands {
-                count: *count,
-                records: records.clone(),
-            }),
+            DeliveryBody::Commands { count, records } => {
+                log::part::Body::Commands(log::Commands { count: *count, records: records.clone() })
+            }
             DeliveryBody::Document(document) => log::part::Body::Document((**document).clone()),
             // This has no effect on a sale that is not frozen.
             DeliveryBody::Unfreeze => return Ok(()),
         };
-        let part = log::Part {
-            at_ms: delivery.at_ms,
-            body: Some(body),
-            ..log::Part::default()
-        };
+        let part = log::Part { at_ms: delivery.at_ms, body: Some(body), ..log::Part::default() };
         parts.extend(part.encode_length_delimited_to_vec());
         Ok(())
     }

@@ -17,10 +17,7 @@ pub(super) struct SaleTime {
 impl SaleTime {
     /// Starts at the sale's log time.
     pub fn new(now_ms: u64) -> SaleTime {
-        SaleTime {
-            last_ms: now_ms,
-            updated_at: Instant::now(),
-        }
+        SaleTime { last_ms: now_ms, updated_at: Instant::now() }
     }
 
     pub fn last_ms(&self) -> u64 {
@@ -33,8 +30,7 @@ impl SaleTime {
             return clock_ms;
         }
         let elapsed_ms = u64::try_from(self.updated_at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let counted_ms =
-            elapsed_ms.saturating_sub(elapsed_ms.saturating_mul(SLOWER_BY_PERCENT) / 100);
+        let counted_ms = elapsed_ms.saturating_sub(elapsed_ms.saturating_mul(SLOWER_BY_PERCENT) / 100);
         self.last_ms.saturating_add(counted_ms)
     }
 

@@ -142,35 +142,22 @@ impl Owner {
         RoomView::new(self.room()?.0, self.applied_index, self.now_ms())
     }
 
-    pub(super) fn queue_positions(
-        &self,
-        visitors: &[(VisitorId, PartnerId)],
-    ) -> Option<QueuePositions> {
+    pub(super) fn queue_positions(&self, visitors: &[(VisitorId, PartnerId)]) -> Option<QueuePositions> {
         let (_, room) = self.room()?;
         Some(QueuePositions {
             room: self.room_view()?,
-            statuses: visitors
-                .iter()
-                .map(|(id, partner)| room.status(*id, *partner))
-                .collect(),
+            statuses: visitors.iter().map(|(id, partner)| room.status(*id, *partner)).collect(),
         })
     }
 
     pub(super) fn room_report(&self) -> Option<RoomReport> {
         let (_, room) = self.room()?;
-        Some(RoomReport {
-            room: self.room_view()?,
-            plan: room.plan().clone(),
-            lanes: room.lanes().collect(),
-        })
+        Some(RoomReport { room: self.room_view()?, plan: room.plan().clone(), lanes: room.lanes().collect() })
     }
 
     pub(super) fn room_evidence(&self) -> Option<PublishedEvidence> {
         let (_, room) = self.room()?;
-        Some(PublishedEvidence {
-            evidence: room.evidence(),
-            lines: room.evidence_entries(),
-        })
+        Some(PublishedEvidence { evidence: room.evidence(), lines: room.evidence_entries() })
     }
 
     pub(super) fn proof(&self, visitor: VisitorId, partner: PartnerId) -> Option<Proof> {
@@ -179,9 +166,7 @@ impl Owner {
         Some(Proof {
             number: status.number,
             status,
-            path: room
-                .inclusion_proof(visitor, partner)
-                .map_or(Vec::new(), |(_, path)| path),
+            path: room.inclusion_proof(visitor, partner).map_or(Vec::new(), |(_, path)| path),
             salt: room.salt(status.number),
             evidence: room.evidence(),
         })
@@ -194,13 +179,7 @@ impl Owner {
         let (sale, state) = self.room()?;
         let (plan, recent_rate) = (state.plan().clone(), state.resume_rate(sale.now_ms()));
         let recently_admitted = state.recently_admitted(sale.now_ms());
-        Some(RoomSample {
-            room,
-            recent_rate,
-            let_in_lately: recently_admitted,
-            plan,
-            passed: self.meter.take(),
-        })
+        Some(RoomSample { room, recent_rate, let_in_lately: recently_admitted, plan, passed: self.meter.take() })
     }
 }
 

@@ -116,13 +116,9 @@ impl IncomingMove {
     /// Resolves once this replica has applied what has been received so far.
     pub fn applied(&self) -> impl Future<Output = Result<(), String>> + use<> {
         let mut progress = self.progress.clone();
-        let goal = Applied {
-            bytes: self.received,
-            is_complete: self.is_complete,
-        };
+        let goal = Applied { bytes: self.received, is_complete: self.is_complete };
         async move {
-            let is_reached_or_failed =
-                |it: &Result<Applied, _>| !it.as_ref().is_ok_and(|it| *it < goal);
+            let is_reached_or_failed = |it: &Result<Applied, _>| !it.as_ref().is_ok_and(|it| *it < goal);
             match progress.wait_for(is_reached_or_failed).await {
                 Ok(reached) => reached.clone().map(drop),
                 Err(_) => Err("the copy was not built".into()),
@@ -158,16 +154,13 @@ async fn build(
                 }
             }
         }
-        let applied = Ok(Applied {
-            bytes: piece.offset + piece.bytes.len() as u64,
-            is_complete: piece.digest.is_some(),
-        });
+        let applied =
+            Ok(Applied { bytes: piece.offset + piece.bytes.len() as u64, is_complete: piece.digest.is_some() });
         let Some(digest) = piece.digest else {
             report.send_modify(|progress| *progress = applied);
             continue;
         };
-        let complete =
-            rebuilt.filter(|rebuilt| unread.is_empty() && rebuilt.sale.digest() == digest);
+        let complete = rebuilt.filter(|rebuilt| unread.is_empty() && rebuilt.sale.digest() == digest);
         let complete = complete.ok_or("the copy's digest does not match the sale's")?;
         report.send_modify(|progress| *progress = applied);
         return Ok(complete);
@@ -195,8 +188,7 @@ fn take_message(unread: &mut BytesMut) -> Option<Bytes> {
 impl RebuiltSale {
     fn read(message: Bytes) -> Result<RebuiltSale, String> {
         let head = log::GroupSnapshot::decode(message).map_err(|error| error.to_string())?;
-        let level =
-            level::from_proto(head.log_level.as_ref()).map_err(|error| error.to_string())?;
+        let level = level::from_proto(head.log_level.as_ref()).map_err(|error| error.to_string())?;
         let [snapshot] = &head.sales[..] else {
             return Err("the copy does not start with exactly one sale".into());
         };
@@ -218,8 +210,7 @@ impl RebuiltSale {
         let mut changes = Vec::new();
         apply_part(&mut self.sale, &part, &mut changes, faults)?;
         self.recent.extend(changes);
-        self.recent
-            .drain(..self.recent.len().saturating_sub(CHANGES_KEPT));
+        self.recent.drain(..self.recent.len().saturating_sub(CHANGES_KEPT));
         Ok(())
     }
 

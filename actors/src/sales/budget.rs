@@ -61,20 +61,14 @@ impl Sales {
         for (sale, mut seen) in sweep.next_round(self, Scope::default()) {
             let entries = delivered(&sale);
             if seen.entries != entries {
-                seen = Seen {
-                    entries,
-                    changed_in: *round,
-                    weight: None,
-                };
+                seen = Seen { entries, changed_in: *round, weight: None };
             } else if seen.weight.is_none() || weighs_all {
                 seen.weight = Some(sale.finished_weight(starts_at_ms(sale.id())).await);
             }
             sweep.put(&sale, seen, seen.weight.is_some());
         }
         let mut finished = Vec::from_iter(
-            sweep
-                .states()
-                .filter_map(|(id, seen)| Some((id, *seen, seen.weight.filter(|it| *it > 0)?))),
+            sweep.states().filter_map(|(id, seen)| Some((id, *seen, seen.weight.filter(|it| *it > 0)?))),
         );
         finished.sort_by_key(|(_, seen, _)| seen.changed_in);
         let mut total: usize = finished.iter().map(|(_, _, weight)| weight).sum();

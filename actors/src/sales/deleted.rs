@@ -33,10 +33,9 @@ impl DeletedSales {
     }
 
     pub fn write(&self) -> Vec<log::RetiredSale> {
-        let sales = self.iter().map(|(sale, audit_log)| log::RetiredSale {
-            sale_id: sale.0,
-            audit_log: audit_log.to_bytes().into(),
-        });
+        let sales = self
+            .iter()
+            .map(|(sale, audit_log)| log::RetiredSale { sale_id: sale.0, audit_log: audit_log.to_bytes().into() });
         sales.collect()
     }
 

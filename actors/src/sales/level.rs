@@ -18,12 +18,8 @@ const _: () = {
     assert!(level::UPLOAD_FILES == Feature::UploadFiles.level());
     assert!(level::OPEN_ENDED_EVENTS == Feature::OpenEndedEvents.level());
     assert!(level::ORGANISERS == Feature::Organisers.level());
-    assert!(
-        onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.start).is_organiser()
-    );
-    assert!(
-        onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.end - 1).is_organiser()
-    );
+    assert!(onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.start).is_organiser());
+    assert!(onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.end - 1).is_organiser());
 };
 
 /// The level never decreases. A sale may read it before applying earlier entries, which is safe: anything that it then

@@ -40,9 +40,7 @@ use super::{AuditScope, CreateFailure, Sales};
 use crate::codec::entry::CommandsPart;
 use crate::codec::record::{Records, kind_number};
 use crate::codec::{rules, venue};
-use crate::sale::{
-    Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, SpawnArgs, spawn,
-};
+use crate::sale::{Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, SpawnArgs, spawn};
 
 /// An entry of this age is being replayed, and no caller waits for it.
 const REPLAY_AGE_MS: u64 = 30_000;
@@ -155,11 +153,7 @@ impl GroupSales {
         let term = self.sales_term(registry);
         for sale in registry.sales.values() {
             if sale.set_leader_term(term).await.is_err() {
-                tracing::error!(
-                    group = self.group,
-                    sale = sale.id().0,
-                    "a sale actor has stopped"
-                );
+                tracing::error!(group = self.group, sale = sale.id().0, "a sale actor has stopped");
             }
         }
     }
@@ -195,19 +189,8 @@ impl GroupSales {
         Ok(audit_logs)
     }
 
-    async fn deliver_part(
-        &self,
-        registry: &mut Registry,
-        index: u64,
-        part: log::Part,
-    ) -> Result<(), MachineError> {
-        let log::Part {
-            sale_id,
-            at_ms,
-            proposer,
-            proposal,
-            body,
-        } = part;
+    async fn deliver_part(&self, registry: &mut Registry, index: u64, part: log::Part) -> Result<(), MachineError> {
+        let log::Part { sale_id, at_ms, proposer, proposal, body } = part;
         let sale = SaleId(sale_id);
         let body = match body {
             Some(log::part::Body::Commands(log::Commands { count, records })) => {
@@ -220,11 +203,8 @@ impl GroupSales {
             }
             Some(log::part::Body::ReleaseSale(log::ReleaseSale {})) => DeliveryBody::Unfreeze,
             Some(log::part::Body::RaiseLevel(raise)) => {
-                let raised =
-                    level::from_proto(Some(&raise)).map_err(|error| MachineError::Unreadable {
-                        index,
-                        why: error.to_string(),
-                    })?;
+                let raised = level::from_proto(Some(&raise))
+                    .map_err(|error| MachineError::Unreadable { index, why: error.to_string() })?;
                 let was_served = self.is_served();
                 self.level.raise(raised);
                 if !was_served && self.sales_term(registry).is_some() {
@@ -238,9 +218,7 @@ impl GroupSales {
                 return Ok(());
             }
             Some(log::part::Body::DeleteSale(log::DeleteSale { principal })) => {
-                return self
-                    .delete(registry, index, at_ms, sale, principal.to_vec())
-                    .await;
+                return self.delete(registry, index, at_ms, sale, principal.to_vec()).await;
             }
             Some(log::part::Body::MoveStep(step)) => {
                 return self.apply_step(registry, index, at_ms, sale, step).await;
@@ -251,15 +229,7 @@ impl GroupSales {
                 return Err(MachineError::Unreadable { index, why });
             }
         };
-        let delivery = Delivery {
-            index,
-            at_ms,
-            proposer,
-            proposal,
-            level: self.level.get(),
-            body,
-            committed_at: None,
-        };
+        let delivery = Delivery { index, at_ms, proposer, proposal, level: self.level.get(), body, committed_at: None };
         self.enqueue(registry, sale, delivery).await
     }
 
@@ -271,9 +241,7 @@ impl GroupSales {
         parts: Vec<CommandsPart<'_>>,
     ) -> Result<(), MachineError> {
         let mut registry = self.registry.lock().await;
-        let sales = parts
-            .iter()
-            .filter_map(|part| registry.sales.get(&SaleId(part.sale_id)));
+        let sales = parts.iter().filter_map(|part| registry.sales.get(&SaleId(part.sale_id)));
         // Do all lookups before prefetching, so that the cache misses overlap.
         let sales: Vec<&SaleHandle> = sales.collect();
         for sale in &sales {
@@ -287,14 +255,10 @@ impl GroupSales {
                 proposer: part.proposer,
                 proposal: part.proposal,
                 level: self.level.get(),
-                body: DeliveryBody::Commands {
-                    count: part.count,
-                    records: payload.slice_ref(part.records),
-                },
+                body: DeliveryBody::Commands { count: part.count, records: payload.slice_ref(part.records) },
                 committed_at: None,
             };
-            self.enqueue(&mut registry, SaleId(part.sale_id), delivery)
-                .await?;
+            self.enqueue(&mut registry, SaleId(part.sale_id), delivery).await?;
         }
         Ok(())
     }
@@ -308,12 +272,7 @@ impl GroupSales {
     }
 
     /// Queues a delivery for its sale, with the group's log index converted to the sale's.
-    async fn enqueue(
-        &self,
-        registry: &mut Registry,
-        sale: SaleId,
-        mut delivery: Delivery,
-    ) -> Result<(), MachineError> {
+    async fn enqueue(&self, registry: &mut Registry, sale: SaleId, mut delivery: Delivery) -> Result<(), MachineError> {
         registry.digests.remove(&sale);
         let Some(handle) = registry.sales.get(&sale) else {
             // The sale does not exist here, so the part has no effect and no caller to answer.
@@ -341,12 +300,7 @@ impl GroupSales {
         if registry.sales.contains_key(&id) || registry.copies.is_arriving(id) {
             return Ok(());
         }
-        let log::CreateSale {
-            layout,
-            venue: plan,
-            rules: sale_rules,
-            hash_seed,
-        } = create;
+        let log::CreateSale { layout, venue: plan, rules: sale_rules, hash_seed } = create;
         let invalid = |reason: &str| CreateFailure::Invalid(reason.to_owned());
         let level = self.level.get();
         let (mut sale, layout) = if id.is_organiser() && plan.is_none() {
@@ -358,10 +312,8 @@ impl GroupSales {
             let plan = plan.ok_or_else(|| invalid("venue"))?;
             let sale_rules = sale_rules.as_ref().and_then(rules::from_proto);
             let sale_rules = sale_rules.ok_or_else(|| invalid("rules"))?;
-            let result = catch_unwind(AssertUnwindSafe(|| {
-                Sale::new(&plan, sale_rules, hash_seed, level)
-            }))
-            .map_err(|_| invalid("the sale's logic panicked"))?;
+            let result = catch_unwind(AssertUnwindSafe(|| Sale::new(&plan, sale_rules, hash_seed, level)))
+                .map_err(|_| invalid("the sale's logic panicked"))?;
             let sale = result.map_err(|error| CreateFailure::Invalid(format!("{error:?}")))?;
             (sale, layout)
         };
@@ -374,9 +326,7 @@ impl GroupSales {
             level: self.level.clone(),
             origin: Origin::Created(Box::new(sale)),
         };
-        self.spawn_sale(registry, args)
-            .await
-            .map_err(|_| CreateFailure::Unknown)
+        self.spawn_sale(registry, args).await.map_err(|_| CreateFailure::Unknown)
     }
 
     /// Deletes a sale if it is unused, and keeps its audit log. Every replica decides on the same state.
@@ -416,14 +366,7 @@ impl GroupSales {
     /// Replaces the state with a snapshot that has been read to its end.
     async fn install(&self, reader: GroupReader<'_>) -> Result<(), MachineError> {
         let (parts, rest) = reader.finish()?;
-        let log::GroupSnapshot {
-            sales: _,
-            log_level,
-            retired: deleted,
-            erased_index,
-            moved,
-            arrivals,
-        } = rest;
+        let log::GroupSnapshot { sales: _, log_level, retired: deleted, erased_index, moved, arrivals } = rest;
         let level = level::from_proto(log_level.as_ref()).map_err(bad_snapshot)?;
         let deleted = DeletedSales::read(&deleted)
             .ok_or_else(|| bad_snapshot("the audit logs of deleted sales are not valid"))?;
@@ -468,18 +411,12 @@ impl GroupSales {
     /// Lets archiving keep up while old entries are replayed, which can finish sales much faster than a timer notices.
     async fn pace_replay(&self, payload: &Bytes) {
         let len = payload.len() as u64;
-        if self.delivered_bytes.fetch_add(len, Ordering::Relaxed) % REPLAY_ROUND_BYTES + len
-            < REPLAY_ROUND_BYTES
-        {
+        if self.delivered_bytes.fetch_add(len, Ordering::Relaxed) % REPLAY_ROUND_BYTES + len < REPLAY_ROUND_BYTES {
             return;
         }
         let clock = &self.sales.context.clock;
-        let parts = log::Entry::decode(payload.clone())
-            .unwrap_or_default()
-            .parts;
-        let age_ms = parts
-            .first()
-            .map_or(0, |it| clock.now_ms().saturating_sub(it.at_ms));
+        let parts = log::Entry::decode(payload.clone()).unwrap_or_default().parts;
+        let age_ms = parts.first().map_or(0, |it| clock.now_ms().saturating_sub(it.at_ms));
         if !self.is_leader() && (age_ms > REPLAY_AGE_MS || !clock.is_set()) {
             Box::pin(self.sales.archive_excess(|_| 0)).await;
         }
@@ -494,16 +431,11 @@ impl GroupSales {
         }
     }
 
-    async fn spawn_sale(
-        &self,
-        registry: &mut Registry,
-        args: SpawnArgs,
-    ) -> Result<(), MachineError> {
+    async fn spawn_sale(&self, registry: &mut Registry, args: SpawnArgs) -> Result<(), MachineError> {
         let context = self.sales.context.clone();
         let supervisor = self.sales.supervisor.clone();
-        let handle = spawn(args, context, Arc::clone(&self.handle), supervisor)
-            .await
-            .map_err(|_| MachineError::Stopped)?;
+        let handle =
+            spawn(args, context, Arc::clone(&self.handle), supervisor).await.map_err(|_| MachineError::Stopped)?;
         if let Some(term) = self.sales_term(registry) {
             let result = handle.set_leader_term(Some(term)).await;
             result.map_err(|_| MachineError::Stopped)?;
@@ -515,8 +447,7 @@ impl GroupSales {
 }
 
 /// The error with which a replica stops at an entry that it does not understand.
-const NEWER_VERSION_ERROR: &str =
-    "a later version of onsale wrote it: start that version on this node";
+const NEWER_VERSION_ERROR: &str = "a later version of onsale wrote it: start that version on this node";
 
 /// Fails on a record of an unknown kind, because a replica that skipped it would diverge from those that applied it. A
 /// malformed record of a known kind is safe, because every version rejects it.
@@ -551,12 +482,7 @@ fn has_unknown_fields(entry: &log::Entry, len: usize) -> bool {
 #[async_trait]
 impl Machine for GroupSales {
     async fn deliver(&self, entry: Committed) -> Result<(), MachineError> {
-        let Committed {
-            group: _,
-            term: _,
-            index,
-            payload,
-        } = entry;
+        let Committed { group: _, term: _, index, payload } = entry;
         self.pace_replay(&payload).await;
         if let Some(parts) = CommandsPart::parse_entry(&payload) {
             return self.deliver_commands(index, &payload, parts).await;
@@ -574,22 +500,17 @@ impl Machine for GroupSales {
         Ok(())
     }
 
-    async fn snapshot(
-        &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
+    async fn snapshot(&self) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
         let pending = self.capture().await?;
         Ok(Box::pin(async move {
             // Encode now, while an unreadable archive file can still be reported as an error.
             let state = pending.await?;
-            let pieces: Result<Vec<Bytes>, MachineError> =
-                (0..usize::MAX).map_while(&*state).collect();
+            let pieces: Result<Vec<Bytes>, MachineError> = (0..usize::MAX).map_while(&*state).collect();
             pieces.map(|pieces| Box::new(move || Bytes::from(pieces.concat())) as Encode)
         }))
     }
 
-    async fn capture(
-        &self,
-    ) -> Result<BoxFuture<'static, Result<Captured, MachineError>>, MachineError> {
+    async fn capture(&self) -> Result<BoxFuture<'static, Result<Captured, MachineError>>, MachineError> {
         let registry = self.registry.lock().await;
         let (level, erased_index) = (self.level.get(), self.erased());
         let deleted = registry.deleted.clone();

@@ -28,9 +28,7 @@ impl NodeRegistry {
 
     /// Returns each sale once.
     pub fn sales(&self) -> impl Iterator<Item = &SaleHandle> {
-        self.0
-            .values()
-            .filter_map(|copies| Some(&copies.last()?.handle))
+        self.0.values().filter_map(|copies| Some(&copies.last()?.handle))
     }
 
     pub fn ids(&self) -> Vec<SaleId> {
@@ -41,11 +39,7 @@ impl NodeRegistry {
         let (copies, group) = (self.0.entry(handle.id()).or_default(), handle.group());
         copies.retain(|copy| copy.group != group);
         copies.reserve_exact(1);
-        copies.push(Entry {
-            move_number,
-            group,
-            handle,
-        });
+        copies.push(Entry { move_number, group, handle });
         copies.sort_by_key(|copy| copy.move_number);
     }
 

@@ -18,16 +18,11 @@ use super::budget::GROUP_ALLOWANCE;
 use crate::codec::snapshot::chapters::encode_prices;
 use crate::codec::snapshot::{SnapshotDecodeError, read, to_proto, write};
 use crate::sale::{
-    ArchivedSale, Creation, FeedMarks, FreezeState, Frozen, JournalEntry, SaleContext, SalePart,
-    StateImage,
+    ArchivedSale, Creation, FeedMarks, FreezeState, Frozen, JournalEntry, SaleContext, SalePart, StateImage,
 };
 
 /// Encodes one sale in the legacy snapshot format, as audits read it.
-pub fn encode_sale(
-    sale: SaleId,
-    layout: Bytes,
-    exported: &crate::sale::Exported,
-) -> log::SaleSnapshot {
+pub fn encode_sale(sale: SaleId, layout: Bytes, exported: &crate::sale::Exported) -> log::SaleSnapshot {
     log::SaleSnapshot {
         sale_id: sale.0,
         applied_index: exported.applied_index,
@@ -48,10 +43,7 @@ pub(super) fn capture_group(
 ) -> Captured {
     Arc::new(move |number: usize| {
         let message = match parts.get(number).map(|part| part_to_proto(part, level)) {
-            Some(Ok(sale)) => log::GroupSnapshot {
-                sales: vec![sale],
-                ..log::GroupSnapshot::default()
-            },
+            Some(Ok(sale)) => log::GroupSnapshot { sales: vec![sale], ..log::GroupSnapshot::default() },
             Some(Err(error)) => {
                 tracing::error!(%error, "cannot read an archived sale");
                 return Some(Err(MachineError::Stopped));
@@ -119,18 +111,9 @@ pub(super) fn bad_snapshot(reason: impl std::fmt::Display) -> MachineError {
 
 /// Encodes a sale in the format of the group's log level. An archived sale's bytes are copied without rebuilding it.
 pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::SaleSnapshot> {
-    let SalePart {
-        sale,
-        applied_index,
-        creation,
-        feed_marks,
-        body,
-    } = part;
-    let feed_marks = if onsale_domain::Feature::PartnerFeed.is_active_at(level) {
-        feed_marks.to_words()
-    } else {
-        Vec::new()
-    };
+    let SalePart { sale, applied_index, creation, feed_marks, body } = part;
+    let feed_marks =
+        if onsale_domain::Feature::PartnerFeed.is_active_at(level) { feed_marks.to_words() } else { Vec::new() };
     let (state, frozen) = match body {
         StateImage::Live(image) => (image.state(), None),
         StateImage::Archived(archived) => {
@@ -141,29 +124,13 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
                 ..archived.snapshot()?
             });
         }
-        StateImage::Frozen(Frozen {
-            freeze_state,
-            checkpoint,
-            journal,
-        }) => {
-            let FreezeState {
-                log_index,
-                command,
-                why,
-            } = freeze_state;
+        StateImage::Frozen(Frozen { freeze_state, checkpoint, journal }) => {
+            let FreezeState { log_index, command, why } = freeze_state;
             let journal = journal
                 .iter()
-                .map(|JournalEntry { at_ms, records }| log::JournalEntry {
-                    at_ms: *at_ms,
-                    records: records.clone(),
-                })
+                .map(|JournalEntry { at_ms, records }| log::JournalEntry { at_ms: *at_ms, records: records.clone() })
                 .collect();
-            let frozen = log::FrozenSale {
-                log_index: *log_index,
-                command: *command,
-                why: why.clone(),
-                journal,
-            };
+            let frozen = log::FrozenSale { log_index: *log_index, command: *command, why: why.clone(), journal };
             (checkpoint.state(), Some(frozen))
         }
     };
@@ -185,17 +152,8 @@ fn part_from_proto(
 ) -> Result<SalePart, SnapshotDecodeError> {
     let sale = read(snapshot.contents.as_ref(), &snapshot.chapters)?;
     let live = snapshot.frozen.is_none().then_some(&sale);
-    let archived =
-        live.and_then(|sale| ArchivedSale::from_restored(sale, &snapshot, allowance, context));
-    let log::SaleSnapshot {
-        sale_id,
-        applied_index,
-        layout,
-        contents: _,
-        frozen,
-        chapters: _,
-        feed_marks,
-    } = snapshot;
+    let archived = live.and_then(|sale| ArchivedSale::from_restored(sale, &snapshot, allowance, context));
+    let log::SaleSnapshot { sale_id, applied_index, layout, contents: _, frozen, chapters: _, feed_marks } = snapshot;
     let mut feed_marks = FeedMarks::from_words(&feed_marks)
         .unwrap_or_else(|| FeedMarks::new(onsale_cluster::map::index_in_group(applied_index)));
     if archived.is_some() {
@@ -206,17 +164,8 @@ fn part_from_proto(
     let image = Arc::new(sale.image());
     let body = match frozen {
         None => archived.map_or(StateImage::Live(image), StateImage::Archived),
-        Some(log::FrozenSale {
-            log_index,
-            command,
-            why,
-            journal,
-        }) => StateImage::Frozen(Frozen {
-            freeze_state: FreezeState {
-                log_index,
-                command,
-                why,
-            },
+        Some(log::FrozenSale { log_index, command, why, journal }) => StateImage::Frozen(Frozen {
+            freeze_state: FreezeState { log_index, command, why },
             checkpoint: image,
             journal: journal
                 .into_iter()
@@ -224,11 +173,5 @@ fn part_from_proto(
                 .collect(),
         }),
     };
-    Ok(SalePart {
-        sale: SaleId(sale_id),
-        applied_index,
-        feed_marks,
-        creation: Arc::new(Creation { layout }),
-        body,
-    })
+    Ok(SalePart { sale: SaleId(sale_id), applied_index, feed_marks, creation: Arc::new(Creation { layout }), body })
 }

@@ -38,16 +38,12 @@ pub fn led_groups(cluster: &Cluster) -> BTreeSet<GroupId> {
 impl Scope {
     /// The sales that this node leads and has in memory.
     pub fn led(cluster: &Cluster) -> Scope {
-        Scope {
-            groups: Some(led_groups(cluster)),
-            includes_archived: false,
-        }
+        Scope { groups: Some(led_groups(cluster)), includes_archived: false }
     }
 
     fn contains(&self, sale: &SaleHandle) -> bool {
         let groups = self.groups.as_ref();
-        groups.is_none_or(|it| it.contains(&sale.group()))
-            && (self.includes_archived || !sale.is_archived())
+        groups.is_none_or(|it| it.contains(&sale.group())) && (self.includes_archived || !sale.is_archived())
     }
 }
 

@@ -20,10 +20,7 @@ use tokio::time::Instant;
 
 use crate::solo::*;
 
-const NO_LEADER: Answer = Answer::Failed {
-    reason: FailureReason::NoLeader,
-    retry_after_ms: 0,
-};
+const NO_LEADER: Answer = Answer::Failed { reason: FailureReason::NoLeader, retry_after_ms: 0 };
 
 struct PanickingSink;
 

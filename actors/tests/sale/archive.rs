@@ -37,10 +37,7 @@ impl Archive for MockArchive {
 
     /// Returns the cached value that answers scans without loading the sale. Here it is just its creation time.
     fn note(&self, _: &Sale, now_ms: u64) -> CachedSummary {
-        CachedSummary {
-            content: Box::new(now_ms),
-            until_ms: now_ms + DAY_MS,
-        }
+        CachedSummary { content: Box::new(now_ms), until_ms: now_ms + DAY_MS }
     }
 }
 
@@ -113,11 +110,7 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
         let _open = sale_with_order(&node, 2, false).await;
         node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
         let observe = async || {
-            let views = (
-                sale.summary().await,
-                sale.leader_stats().await,
-                sale.remarks().await,
-            );
+            let views = (sale.summary().await, sale.leader_stats().await, sale.remarks().await);
             (replica_state(&node).await, format!("{views:?}"))
         };
         let before = observe().await;
@@ -155,8 +148,7 @@ async fn sale_archived_during_an_upgrade_agrees_with_replayed_and_restored_repli
     let before = checkpoint().await;
     raise(HIGHEST).await;
     let after = checkpoint().await;
-    node.execute(&sale, Command::CancelOrder { order: OrderId(1) })
-        .await;
+    node.execute(&sale, Command::CancelOrder { order: OrderId(1) }).await;
     assert_eq!(sale.read(|sale| sale.ledger().postings_len()).await, Ok(2));
 
     // Rebuild from the log alone, and from snapshots taken before and after the upgrade.
@@ -182,29 +174,18 @@ async fn late_command_loads_the_sale_and_removes_it_from_the_archive() {
     node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
     assert_eq!(run_archiver(&node, 0).await, 1.0);
     // Returns the note's creation time, or 0 if the sale had to be loaded.
-    let read_note = async || {
-        sale.read_or_cached(|_, _| 0, |at_ms: &u64| Some(*at_ms))
-            .await
-            .unwrap()
-    };
+    let read_note = async || sale.read_or_cached(|_, _| 0, |at_ms: &u64| Some(*at_ms)).await.unwrap();
     assert_eq!(read_note().await, NOW_MS + DAY_MS);
     assert_eq!(node.metric("onsale_sale_loads_total"), 0.0);
     node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
     assert_eq!(read_note().await, 0, "the note has expired");
-    assert_eq!(
-        read_note().await,
-        NOW_MS + 2 * DAY_MS,
-        "the note was renewed"
-    );
+    assert_eq!(read_note().await, NOW_MS + 2 * DAY_MS, "the note was renewed");
     assert_eq!(sale.bookings().await.unwrap().orders.len(), 1);
     assert_eq!(node.metric("onsale_sale_resting"), 1.0);
     // One reference belongs to the archive, and one to the stored sale.
     assert_eq!(Arc::strong_count(&archive.0), 2);
     let cancel = Command::CancelOrder { order: OrderId(1) };
-    assert!(matches!(
-        node.execute(&sale, cancel).await,
-        Answer::Done { .. }
-    ));
+    assert!(matches!(node.execute(&sale, cancel).await, Answer::Done { .. }));
     assert_eq!(sale.summary().await.unwrap().counts.sold, 0);
     assert_eq!(run_archiver(&node, 0).await, 0.0);
     assert_eq!(Arc::strong_count(&archive.0), 1);
@@ -220,8 +201,7 @@ async fn overlapping_scans_do_not_archive_a_stale_copy() {
     let mut slow = Box::pin(node.sales.archive_all_finished(|_| 0));
     assert!(slow.as_mut().now_or_never().is_none());
     assert_eq!(sale.summary().await.unwrap().counts.sold, 1);
-    node.execute(&sale, Command::CancelOrder { order: OrderId(1) })
-        .await;
+    node.execute(&sale, Command::CancelOrder { order: OrderId(1) }).await;
     node.sales.archive_all_finished(|_| 0).await;
     slow.await;
     assert_eq!(sale.summary().await.unwrap().counts.sold, 0);
@@ -236,10 +216,7 @@ async fn sweep_skips_an_archived_sale_unless_asked_for_it() {
     node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
     assert_eq!(run_archiver(&node, 0).await, 1.0);
     assert_eq!(visit(&node, sweep, in_memory, &[]).await, []);
-    let all = Scope {
-        includes_archived: true,
-        ..Scope::default()
-    };
+    let all = Scope { includes_archived: true, ..Scope::default() };
     let visited = visit(&node, &mut Sweep::default(), &all, &[]).await;
     assert_eq!(visited, [(1, 1)]);
 
@@ -272,30 +249,16 @@ async fn events_that_are_over_are_archived_early_only_beyond_the_budget() {
     let in_use = node.sales.get(SaleId(1)).unwrap();
     for _ in 0..5 {
         in_use.read(|_| ()).await.unwrap();
-        node.sales
-            .archive_excess(|id| {
-                if id.0 == 2 {
-                    NOW_MS
-                } else {
-                    NOW_MS - 2 * DAY_MS
-                }
-            })
-            .await;
+        node.sales.archive_excess(|id| if id.0 == 2 { NOW_MS } else { NOW_MS - 2 * DAY_MS }).await;
     }
     assert_eq!(node.sales.in_memory().len(), 501);
     let is_archived = |id| node.sales.get(SaleId(id)).unwrap().is_archived();
     assert_eq!([1, 2, 3].map(is_archived), [false, false, true]);
 
     let sale = node.sales.get(SaleId(3)).unwrap();
-    assert!(
-        sale.revision().now_or_never().is_some(),
-        "the actor is not asked"
-    );
+    assert!(sale.revision().now_or_never().is_some(), "the actor is not asked");
     node.execute(&sale, Command::CloseSale).await;
-    assert_eq!(
-        (sale.is_archived(), node.sales.in_memory().len()),
-        (false, 502)
-    );
+    assert_eq!((sale.is_archived(), node.sales.in_memory().len()), (false, 502));
 }
 
 #[tokio::test(start_paused = true)]
@@ -312,22 +275,12 @@ async fn snapshot_streams_one_sale_at_a_time_and_takes_effect_only_at_its_end() 
     replica.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
     for is_intact in [false, true] {
         let archive = Arc::clone(&archive);
-        let bytes = pieces
-            .clone()
-            .into_iter()
-            .enumerate()
-            .flat_map(move |(number, piece)| {
-                assert_eq!(
-                    Arc::strong_count(&archive.0),
-                    1 + number,
-                    "earlier sales are archived"
-                );
-                piece.into_iter().map(|byte| Ok(Bytes::from(vec![byte])))
-            });
+        let bytes = pieces.clone().into_iter().enumerate().flat_map(move |(number, piece)| {
+            assert_eq!(Arc::strong_count(&archive.0), 1 + number, "earlier sales are archived");
+            piece.into_iter().map(|byte| Ok(Bytes::from(vec![byte])))
+        });
         let end = (!is_intact).then(|| Err(io::Error::other("wrong checksum")));
-        let restored = replica
-            .machine
-            .restore_from(Box::pin(stream::iter(bytes.chain(end))));
+        let restored = replica.machine.restore_from(Box::pin(stream::iter(bytes.chain(end))));
         assert_eq!(restored.await.is_ok(), is_intact);
         assert_eq!(replica.sales.ids().is_empty(), !is_intact);
     }

@@ -39,13 +39,9 @@ async fn call_as(
 async fn records(node: &TestNode) -> Vec<(u8, bool, String)> {
     let sales = node.sales.audit_logs(1, AuditScope::All, |_| true).await;
     let sales = sales.unwrap();
-    let records = sales
-        .iter()
-        .flat_map(|(_, log)| (0..).map_while(|at| log.record(at)));
+    let records = sales.iter().flat_map(|(_, log)| (0..).map_while(|at| log.record(at)));
     let text = |principal: &[u8]| String::from_utf8_lossy(principal).into_owned();
-    records
-        .map(|it| (it.kind, it.rejection == 0, text(&it.principal)))
-        .collect()
+    records.map(|it| (it.kind, it.rejection == 0, text(&it.principal))).collect()
 }
 
 async fn restored(node: &TestNode) -> TestNode {
@@ -100,22 +96,13 @@ async fn a_deleted_sale_leaves_its_records_in_the_group() {
     let empty = node.digest().await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     call_as(&node, &sale, node.key(), Command::CloseSale, "anna").await;
-    let bo = Byline {
-        actor: "bo".into(),
-        ..Byline::default()
-    };
+    let bo = Byline { actor: "bo".into(), ..Byline::default() };
     author::scope(Some(Author::new(&bo)), node.sales.delete(&sale)).await;
     assert!(node.sales.get(SaleId(1)).is_none());
     let bo = String::from_utf8(bo.encode_to_vec()).expect("is text");
-    let expected = [
-        (CommandKind::CloseSale as u8, true, "anna".to_owned()),
-        (DELETION, true, bo),
-    ];
+    let expected = [(CommandKind::CloseSale as u8, true, "anna".to_owned()), (DELETION, true, bo)];
     assert_eq!(CommandKind::from_number(DELETION), None);
-    let undeleted = node
-        .sales
-        .audit_logs(1, AuditScope::Undeleted, |_| true)
-        .await;
+    let undeleted = node.sales.audit_logs(1, AuditScope::Undeleted, |_| true).await;
     assert!(undeleted.unwrap().is_empty());
     assert_eq!(records(&node).await, expected);
     assert_eq!(records(&restored(&node).await).await, expected);
@@ -126,10 +113,7 @@ async fn a_deleted_sale_leaves_its_records_in_the_group() {
 async fn audit_records_survive_freezing() {
     // The command with this UUIDv7 key panics, which freezes the sale until `unfreeze`.
     let poison = IdempotencyKey(u128::from(NOW_MS) << 80 | 7 << 76 | 0xdead);
-    let faults = Faults {
-        panic_in_change: Some(poison),
-        ..Faults::default()
-    };
+    let faults = Faults { panic_in_change: Some(poison), ..Faults::default() };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     call_as(&node, &sale, node.key(), hold_one(1), "anna").await;
@@ -137,10 +121,7 @@ async fn audit_records_survive_freezing() {
     let all = node.sales.audit_logs(1, AuditScope::All, |_| true).await;
     assert!(all.is_err(), "an incomplete audit log must not be returned");
     node.open_sale(2, 1, &SaleRules::default()).await;
-    let others = node
-        .sales
-        .audit_logs(1, AuditScope::Unfrozen, |_| true)
-        .await;
+    let others = node.sales.audit_logs(1, AuditScope::Unfrozen, |_| true).await;
     assert!(others.unwrap().iter().map(|(id, _)| id.0).eq([2]));
     node.sales.unfreeze(&sale).await;
     let expected = [(CommandKind::PlaceHold as u8, true, "anna".to_owned())];

@@ -27,26 +27,13 @@ fn submit_holds(node: &TestNode, sale: &SaleHandle, count: usize) -> AnswerStrea
 
 #[tokio::test]
 async fn only_full_batches_deepen_the_pipeline() {
-    let config = Config {
-        batch_commands: 200,
-        queue_commands: 1200,
-        ..Config::default()
-    };
+    let config = Config { batch_commands: 200, queue_commands: 1200, ..Config::default() };
     let node = TestNode::start(config, Faults::default()).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
     node.set_committing(false);
     // Each step is the number of new calls, and the proposals in flight afterwards. The first call is proposed at once,
     // the next three batches need 128 calls, and later ones must be full.
-    let steps = [
-        (1, 1),
-        (127, 1),
-        (1, 2),
-        (128, 3),
-        (128, 4),
-        (199, 4),
-        (1, 5),
-        (600, 6),
-    ];
+    let steps = [(1, 1), (127, 1), (1, 2), (128, 3), (128, 4), (199, 4), (1, 5), (600, 6)];
     for (calls, in_flight) in steps {
         submit_holds(&node, &sale, calls);
         assert_eq!(settled(&sale).await.in_flight, in_flight);

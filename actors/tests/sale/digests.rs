@@ -53,10 +53,7 @@ async fn replicas_with_the_same_log_have_the_same_digest() {
 
 #[tokio::test]
 async fn skipped_command_changes_the_digest_permanently() {
-    let faults = Faults {
-        passed_over: Some(FAULT_KEY),
-        ..Faults::default()
-    };
+    let faults = Faults { passed_over: Some(FAULT_KEY), ..Faults::default() };
     let left = replica(Config::default(), Faults::default()).await;
     let right = replica(Config::default(), faults).await;
     assert_ne!(left.digest().await, right.digest().await);
@@ -67,16 +64,10 @@ async fn skipped_command_changes_the_digest_permanently() {
 
 #[tokio::test]
 async fn frozen_replicas_agree_with_each_other_but_not_with_a_healthy_one() {
-    let faults = Faults {
-        panic_in_change: Some(FAULT_KEY),
-        ..Faults::default()
-    };
+    let faults = Faults { panic_in_change: Some(FAULT_KEY), ..Faults::default() };
     let left = replica(Config::default(), faults).await;
     // This replica takes a checkpoint after every batch, so it freezes with a different one.
-    let eager = Config {
-        journal_bytes: 1,
-        ..Config::default()
-    };
+    let eager = Config { journal_bytes: 1, ..Config::default() };
     let right = replica(eager, faults).await;
     let healthy = replica(Config::default(), Faults::default()).await;
     let sale = left.sales.get(SaleId(1)).unwrap();
@@ -101,10 +92,7 @@ async fn populated() -> (TestNode, log::GroupSnapshot) {
         node.execute(&sale, hold_one(hold)).await;
     }
     let release = Command::ReleaseHold { hold: HoldId(1) };
-    let seats = [SeatRef {
-        section: 0,
-        seat: 29,
-    }];
+    let seats = [SeatRef { section: 0, seat: 29 }];
     let block = Command::BlockSeats { seats: &seats };
     let too_many: [HoldLine; 1] = [best_available(200)];
     for command in [release, confirm(2), block, hold_lines(9, &too_many)] {
@@ -142,11 +130,7 @@ async fn flipped_bit_in_a_snapshot_is_detected() {
             }
         }
     }
-    assert!(
-        refused > bytes.len() * 7,
-        "{refused} of {}",
-        bytes.len() * 8
-    );
+    assert!(refused > bytes.len() * 7, "{refused} of {}", bytes.len() * 8);
 }
 
 #[tokio::test]

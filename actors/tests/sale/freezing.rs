@@ -23,10 +23,7 @@ fn is_frozen(answer: &Answer) -> bool {
 
 #[tokio::test]
 async fn a_panic_while_checking_is_rejected_as_a_bug_and_changes_nothing() {
-    let faults = Faults {
-        panic_in_check: Some(POISON),
-        ..Faults::default()
-    };
+    let faults = Faults { panic_in_check: Some(POISON), ..Faults::default() };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     let answer = node.execute_with_key(&sale, POISON, hold_one(1)).await;
@@ -38,17 +35,13 @@ async fn a_panic_while_checking_is_rejected_as_a_bug_and_changes_nothing() {
 /// Otherwise the panic would stop the leader's replica, and a retry would stop the next leader's too.
 #[tokio::test]
 async fn panic_in_the_sold_out_fast_path_is_rejected_as_a_bug() {
-    let faults = Faults {
-        panic_in_check: Some(POISON),
-        ..Faults::default()
-    };
+    let faults = Faults { panic_in_check: Some(POISON), ..Faults::default() };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
         node.execute(&sale, hold_one(hold)).await;
     }
-    let rejection = async |key, hold| match node.execute_with_key(&sale, key, hold_one(hold)).await
-    {
+    let rejection = async |key, hold| match node.execute_with_key(&sale, key, hold_one(hold)).await {
         Answer::Rejected { rejection, .. } => rejection,
         answer => panic!("{answer:?}"),
     };
@@ -61,14 +54,8 @@ async fn panic_in_the_sold_out_fast_path_is_rejected_as_a_bug() {
 
 #[tokio::test]
 async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
-    let faults = Faults {
-        panic_in_change: Some(POISON),
-        ..Faults::default()
-    };
-    let config = Config {
-        journal_bytes: 300,
-        ..Config::default()
-    };
+    let faults = Faults { panic_in_change: Some(POISON), ..Faults::default() };
+    let config = Config { journal_bytes: 300, ..Config::default() };
     let node = TestNode::start(config, faults).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
     let other = node.open_sale(2, 10, &SaleRules::default()).await;
@@ -87,18 +74,12 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
     assert!(is_frozen(&answers.next().await.1), "after it");
 
     assert!(is_frozen(&node.execute(&sale, hold_one(13)).await));
-    assert_eq!(
-        sale.seats(false).await.err(),
-        Some(ReadFailure::Frozen),
-        "a half-changed sale is never read"
-    );
+    assert_eq!(sale.seats(false).await.err(), Some(ReadFailure::Frozen), "a half-changed sale is never read");
     // Reads must fail, instead of wrongly reporting that an order or room does not exist.
     let frozen_read = ReadFailure::Frozen;
     assert_eq!(sale.hold(HoldId(1)).await, Err(frozen_read));
     assert_eq!(sale.order(OrderId(1)).await, Err(frozen_read));
-    let places = sale
-        .queue_positions(vec![(VisitorId(1), PartnerId(1))])
-        .await;
+    let places = sale.queue_positions(vec![(VisitorId(1), PartnerId(1))]).await;
     assert_eq!(places.err(), Some(frozen_read));
     assert_eq!(sale.room().await.err(), Some(frozen_read));
     assert_eq!(sale.room_evidence().await.err(), Some(frozen_read));
@@ -121,10 +102,7 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
         assert_eq!(node.metric("onsale_sale_frozen"), 1.0);
         assert_eq!(node.sales.frozen_events(1).await.unwrap(), [1]);
         let result = node.sales.unfreeze(sale).await;
-        assert!(matches!(
-            result,
-            onsale_cluster::group::ProposalOutcome::Committed { .. }
-        ));
+        assert!(matches!(result, onsale_cluster::group::ProposalOutcome::Committed { .. }));
         assert_eq!(sale.summary().await.unwrap().frozen, None);
         assert_eq!(node.metric("onsale_sale_frozen"), 0.0);
         assert!(node.sales.frozen_events(1).await.unwrap().is_empty());
@@ -139,25 +117,13 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
 #[tokio::test]
 async fn freezing_right_after_an_erasure_retains_no_erased_data() {
     const KEY: &[u8] = b"the wrapped key of an envelope";
-    let faults = Faults {
-        panic_in_change: Some(POISON),
-        ..Faults::default()
-    };
+    let faults = Faults { panic_in_change: Some(POISON), ..Faults::default() };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     // An envelope is a buyer's encrypted personal data. Only its key matters here.
-    let envelope = Envelope {
-        master: 1,
-        key: KEY.into(),
-        sealed: vec![2],
-        fingerprint: 3,
-        ..Envelope::default()
-    };
-    let describe = Service::DescribeOrder {
-        order: OrderId(1),
-        contact: Some(envelope.into()),
-        referral: String::new(),
-    };
+    let envelope = Envelope { master: 1, key: KEY.into(), sealed: vec![2], fingerprint: 3, ..Envelope::default() };
+    let describe =
+        Service::DescribeOrder { order: OrderId(1), contact: Some(envelope.into()), referral: String::new() };
     for command in [hold_one(1), confirm(1), describe.into()] {
         assert_done(&node.execute(&sale, command).await);
     }

@@ -22,11 +22,7 @@ async fn start() -> (TestNode, SaleHandle) {
 }
 
 fn join(node: &TestNode) -> Command<'static> {
-    Command::JoinRoom {
-        visitor: VisitorId(node.key().0),
-        class: 0,
-        party: 1,
-    }
+    Command::JoinRoom { visitor: VisitorId(node.key().0), class: 0, party: 1 }
 }
 
 /// Has one visitor join and read in each millisecond.

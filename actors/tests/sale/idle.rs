@@ -29,12 +29,7 @@ async fn sale_is_active_only_until_its_hold_expires() {
 }
 
 /// Runs a round of a task that counts its visits, and returns each visited sale with its count.
-pub async fn visit(
-    node: &TestNode,
-    sweep: &mut Sweep<u32>,
-    scope: &Scope,
-    unfinished: &[u64],
-) -> Vec<(u64, u32)> {
+pub async fn visit(node: &TestNode, sweep: &mut Sweep<u32>, scope: &Scope, unfinished: &[u64]) -> Vec<(u64, u32)> {
     sleep(Duration::from_secs(1)).await;
     let visits = sweep.next_round(&node.sales, scope.clone());
     Vec::from_iter(visits.into_iter().map(|(sale, count)| {
@@ -70,10 +65,8 @@ async fn sweep_forgets_its_states_until_the_node_leads_a_group_again() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     let sweep = &mut Sweep::default();
-    let [none, led] = [BTreeSet::new(), [sale.group()].into()].map(|groups| Scope {
-        groups: Some(groups),
-        ..Scope::default()
-    });
+    let [none, led] =
+        [BTreeSet::new(), [sale.group()].into()].map(|groups| Scope { groups: Some(groups), ..Scope::default() });
     for _ in 0..2 {
         assert_eq!(visit(&node, sweep, &none, &[]).await, []);
         assert_eq!(visit(&node, sweep, &led, &[]).await, [(1, 1)]);

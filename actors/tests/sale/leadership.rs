@@ -28,11 +28,7 @@ async fn follower_answers_no_leader() {
 
 #[tokio::test]
 async fn losing_leadership_resolves_every_caller() {
-    let config = Config {
-        batch_commands: 5,
-        in_flight: 2,
-        ..Config::default()
-    };
+    let config = Config { batch_commands: 5, in_flight: 2, ..Config::default() };
     let node = TestNode::start(config, Faults::default()).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
     node.set_committing(false);
@@ -93,10 +89,7 @@ async fn assert_deadline_passed(node: &TestNode, mut answers: AnswerStream) {
     let ticking = tick(node);
     let answer = tokio::time::timeout(Duration::from_secs(10), answers.next()).await;
     ticking.abort();
-    let expected = Answer::Failed {
-        reason: FailureReason::DeadlinePassed,
-        retry_after_ms: 0,
-    };
+    let expected = Answer::Failed { reason: FailureReason::DeadlinePassed, retry_after_ms: 0 };
     assert_eq!(answer.expect("answered in time").1, expected);
 }
 
@@ -169,10 +162,7 @@ async fn sold_out_call_is_proposed_after_one_failed_barrier() {
 #[tokio::test]
 async fn holds_expire_under_a_leader_whose_clock_is_behind() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
-    let rules = SaleRules {
-        hold_ttl_ms: 200,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { hold_ttl_ms: 200, ..SaleRules::default() };
     let sale = node.open_sale(1, 1, &rules).await;
     node.execute(&sale, hold_one(1)).await;
     assert_eq!(sale.summary().await.unwrap().counts.held, 1);

@@ -50,15 +50,10 @@ fn seats(count: u32) -> Vec<SeatRef> {
 async fn command_is_not_proposed_before_the_group_reaches_its_level() {
     let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    let note = Command::SetNote {
-        note: "Doors at 18:30",
-    };
+    let note = Command::SetNote { note: "Doors at 18:30" };
     let entries = node.group.log().len();
     let refused = node.execute(&sale, note.clone()).await;
-    let no_leader = Answer::Failed {
-        reason: FailureReason::NoLeader,
-        retry_after_ms: 0,
-    };
+    let no_leader = Answer::Failed { reason: FailureReason::NoLeader, retry_after_ms: 0 };
     assert_eq!(refused, no_leader, "the gateway tries again");
     assert_eq!(node.group.log().len(), entries, "nothing was proposed");
 
@@ -75,10 +70,7 @@ async fn group_below_the_served_level_proposes_nothing_until_it_is_raised() {
     node.sales.serve_from(SERVED);
     node.machine.lead(Some(1)).await;
     let entries = node.group.log().len();
-    let no_leader = Answer::Failed {
-        reason: FailureReason::NoLeader,
-        retry_after_ms: 0,
-    };
+    let no_leader = Answer::Failed { reason: FailureReason::NoLeader, retry_after_ms: 0 };
     assert_eq!(node.execute(&sale, hold_one(1)).await, no_leader);
     assert_eq!(node.group.log().len(), entries, "nothing was proposed");
     assert!(!node.sales.serves_all_groups());
@@ -87,11 +79,7 @@ async fn group_below_the_served_level_proposes_nothing_until_it_is_raised() {
     while sale.summary().await.unwrap().leads.is_none() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    assert_eq!(
-        sale.level().await.unwrap(),
-        FIRST,
-        "it has had no command yet"
-    );
+    assert_eq!(sale.level().await.unwrap(), FIRST, "it has had no command yet");
     assert_done(&node.execute(&sale, hold_one(1)).await);
     assert_eq!(sale.level().await.unwrap(), SERVED);
 }
@@ -109,8 +97,7 @@ async fn only_an_unused_sale_can_be_deleted() {
     assert_done(&node.execute(&sale, hold_one(1)).await);
     node.execute(&sale, Command::CloseSale).await;
     assert!(!try_delete().await, "somebody holds a seat");
-    node.execute(&sale, Command::ReleaseHold { hold: HoldId(1) })
-        .await;
+    node.execute(&sale, Command::ReleaseHold { hold: HoldId(1) }).await;
     assert!(try_delete().await);
 
     // Any order prevents deletion, even a cancelled one.
@@ -141,24 +128,11 @@ async fn open_payment_prevents_deletion() {
     let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     raise_log_level(&node).await;
-    let prices = PriceList {
-        list: List::plain(&[1_000; 4]),
-        source: String::new(),
-    };
+    let prices = PriceList { list: List::plain(&[1_000; 4]), source: String::new() };
     let (order, provider) = (OrderId(1), ShortString::new("sandbox").expect("short"));
-    let start = Command::StartPayment {
-        hold: HoldId(1),
-        order,
-        provider,
-    };
+    let start = Command::StartPayment { hold: HoldId(1), order, provider };
     let release = Command::ReleaseHold { hold: HoldId(1) };
-    let commands = [
-        Command::SetPrices(Arc::new(prices)),
-        hold_one(1),
-        start,
-        release,
-        Command::CloseSale,
-    ];
+    let commands = [Command::SetPrices(Arc::new(prices)), hold_one(1), start, release, Command::CloseSale];
     for command in commands {
         assert_done(&node.execute(&sale, command).await);
     }
@@ -181,10 +155,7 @@ async fn snapshot_uses_the_legacy_format_until_the_level_rises() {
 
     raise_log_level(&node).await;
     let blocked = seats(2);
-    let block = Command::BlockSeatsFor {
-        purpose: "camera",
-        seats: &blocked[1..],
-    };
+    let block = Command::BlockSeatsFor { purpose: "camera", seats: &blocked[1..] };
     assert_done(&node.execute(&sale, block).await);
     let bytes = node.snapshot().await;
     let after = log::GroupSnapshot::decode(bytes.clone()).expect("decodes");
@@ -192,10 +163,7 @@ async fn snapshot_uses_the_legacy_format_until_the_level_rises() {
     assert!(after.sales[0].contents.is_none() && after.sales[0].chapters.len() == 4);
 
     // Another replica can restore either snapshot, and adopts its level.
-    for (from, level) in [
-        (Bytes::from(before.encode_to_vec()), None),
-        (bytes, Some(2)),
-    ] {
+    for (from, level) in [(Bytes::from(before.encode_to_vec()), None), (bytes, Some(2))] {
         let replica = TestNode::at_level(FIRST, Config::default()).await;
         replica.machine.restore(from).await.unwrap();
         let restored = log::GroupSnapshot::decode(replica.snapshot().await).expect("decodes");
@@ -219,10 +187,7 @@ async fn a_chapter_or_a_level_of_a_later_version_stops_the_restore() {
     let mut newer = valid.clone();
     newer.sales[0].chapters[0].version = 2;
     let mut later = valid.clone();
-    later.log_level = Some(log::LogLevel {
-        level: 77,
-        release: "9.8.7".into(),
-    });
+    later.log_level = Some(log::LogLevel { level: 77, release: "9.8.7".into() });
     let mut damaged = valid;
     damaged.sales[0].chapters[1].hash ^= 1;
     for (snapshot, expected) in [
@@ -243,21 +208,13 @@ async fn a_chapter_or_a_level_of_a_later_version_stops_the_restore() {
 async fn a_level_of_a_later_version_stops_the_replica() {
     let node = TestNode::at_level(FIRST, Config::default()).await;
     node.open_sale(1, 1, &SaleRules::default()).await;
-    let raise = log::LogLevel {
-        level: 77,
-        release: "9.8.7".into(),
-    };
+    let raise = log::LogLevel { level: 77, release: "9.8.7".into() };
     let entry = log::Entry {
-        parts: vec![log::Part {
-            body: Some(log::part::Body::RaiseLevel(raise)),
-            ..log::Part::default()
-        }],
+        parts: vec![log::Part { body: Some(log::part::Body::RaiseLevel(raise)), ..log::Part::default() }],
     };
     let last = node.group.log().last().expect("entries").clone();
-    let delivered = node.machine.deliver(onsale_cluster::machine::Committed {
-        payload: entry.encode_to_vec().into(),
-        ..last
-    });
+    let delivered =
+        node.machine.deliver(onsale_cluster::machine::Committed { payload: entry.encode_to_vec().into(), ..last });
     match delivered.await {
         Err(MachineError::Unreadable { why, .. }) => assert!(why.contains("9.8.7"), "{why}"),
         other => panic!("{other:?}"),
@@ -278,10 +235,7 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
         channel: ChannelId(0),
         key: node.key(),
         hash: 0,
-        command: Command::BlockSeatsFor {
-            purpose: "rehearsal",
-            seats: &all,
-        },
+        command: Command::BlockSeatsFor { purpose: "rehearsal", seats: &all },
     };
     let mut first = None;
     for _ in 0..2 {
@@ -303,10 +257,7 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
     let Answer::Rejected { rejection, .. } = refused else {
         panic!("{refused:?}");
     };
-    assert!(
-        matches!(rejection, Rejection::SoldOut { free: 0, .. }),
-        "{rejection:?}"
-    );
+    assert!(matches!(rejection, Rejection::SoldOut { free: 0, .. }), "{rejection:?}");
 
     // A replica that replays the log reaches the same digest.
     let log = node.group.log().clone();
@@ -323,22 +274,12 @@ async fn voucher_with_a_balance_prevents_deletion() {
     let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.announce_sale(1, 1, &SaleRules::default()).await;
     raise_log_level(&node).await;
-    let prices = PriceList {
-        list: List::plain(&[1_000; 4]),
-        source: String::new(),
-    };
+    let prices = PriceList { list: List::plain(&[1_000; 4]), source: String::new() };
     node.execute(&sale, Command::SetPrices(prices.into())).await;
     // Sell a voucher, and then reverse the sale.
     for amount in [500_i64, -500] {
-        let transfer = Transfer::VoucherSold {
-            key: 1,
-            provider: None,
-        };
-        let record = Service::RecordTransfer {
-            reference: amount.to_string(),
-            transfer,
-            amount,
-        };
+        let transfer = Transfer::VoucherSold { key: 1, provider: None };
+        let record = Service::RecordTransfer { reference: amount.to_string(), transfer, amount };
         node.execute(&sale, record.into()).await;
         node.sales.delete(&sale).await;
         assert_eq!(node.sales.get(SaleId(1)).is_some(), amount > 0);

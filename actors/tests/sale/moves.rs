@@ -69,8 +69,7 @@ async fn idempotency_keys_and_watchers_survive_a_move_and_a_move_back() {
 async fn sale_with_postings_keeps_its_digest_in_a_move() {
     let fixture = MoveFixture::selling(false).await;
     let (node, sale) = (&fixture.groups[0], fixture.routed_sale().unwrap());
-    node.execute(&sale, Command::ReleaseHold { hold: HoldId(1) })
-        .await;
+    node.execute(&sale, Command::ReleaseHold { hold: HoldId(1) }).await;
     node.sell_at_a_price(&sale, 900).await;
     let movers = fixture.movers();
     movers[0].move_sale(SALE, 2).await.expect("moves");
@@ -124,20 +123,14 @@ async fn every_truncation_of_the_three_logs_recovers_to_one_sale() {
         }
     }
     println!("cuts that end in the source and in the target: {final_owners:?}");
-    assert!(
-        final_owners.iter().all(|count| *count > 10),
-        "{final_owners:?}"
-    );
+    assert!(final_owners.iter().all(|count| *count > 10), "{final_owners:?}");
 }
 
 #[tokio::test(start_paused = true)]
 async fn fenced_sale_fails_calls_and_cannot_be_deleted() {
     let fixture = MoveFixture::selling(true).await;
     let (node, sale) = (&fixture.groups[0], fixture.routed_sale().unwrap());
-    let fence = MoveStep {
-        number: 1,
-        step: Some(Step::Fence(FenceSale { came_by: 0 })),
-    };
+    let fence = MoveStep { number: 1, step: Some(Step::Fence(FenceSale { came_by: 0 })) };
     // Pause commits, so that a hold is proposed right behind the fence.
     node.set_committing(false);
     let mut records = Vec::new();
@@ -150,8 +143,7 @@ async fn fenced_sale_fails_calls_and_cannot_be_deleted() {
         answers
     });
     let (_, answer) = answers.next().await;
-    let failed =
-        matches!(answer, Answer::Failed { reason, .. } if reason == FailureReason::NoLeader);
+    let failed = matches!(answer, Answer::Failed { reason, .. } if reason == FailureReason::NoLeader);
     assert!(failed, "{answer:?}");
     node.sales.delete(&sale).await;
     // The map knows no such move, so the fence is lifted.
@@ -172,19 +164,10 @@ async fn move_is_rolled_back_if_the_target_stops_responding_during_the_pause() {
         !is_silent
     });
     let failure = movers[0].move_sale(SALE, 2).await.expect_err("is undone");
-    assert!(
-        failure.to_string().contains("the pause took more than"),
-        "{failure}"
-    );
+    assert!(failure.to_string().contains("the pause took more than"), "{failure}");
     fixture.is_buying.store(false, Ordering::SeqCst);
-    assert!(
-        fixture.buy().await,
-        "it sells while the target is still silent"
-    );
-    assert_eq!(
-        fixture.assignment().moving.unwrap().stage,
-        MoveStage::Undone
-    );
+    assert!(fixture.buy().await, "it sells while the target is still silent");
+    assert_eq!(fixture.assignment().moving.unwrap().stage, MoveStage::Undone);
     *fixture.hook.lock().unwrap() = Box::new(|_| true);
     assert_eq!(fixture.wait_for_move().await.group(), 1);
     movers[0].move_sale(SALE, 2).await.expect("moves now");
@@ -197,31 +180,16 @@ async fn a_second_move_and_a_removal_wait_for_the_first() {
     let fixture = MoveFixture::selling(true).await;
     let [mover, _] = fixture.movers();
     let (first, second) = tokio::join!(mover.move_sale(SALE, 2), mover.move_sale(SALE, 2));
-    assert!(
-        first.is_ok() && matches!(second, Err(MoveFailure::Refused(_))),
-        "{first:?} {second:?}"
-    );
-    assert!(matches!(
-        mover.move_sale(SALE, 1).await,
-        Err(MoveFailure::Refused(_))
-    ));
+    assert!(first.is_ok() && matches!(second, Err(MoveFailure::Refused(_))), "{first:?} {second:?}");
+    assert!(matches!(mover.move_sale(SALE, 1).await, Err(MoveFailure::Refused(_))));
     // A removal names the number of moves that it expects. `EpochMoved` is the map's conflict error.
-    let remove = |moves| {
-        fixture.change_map(Change::RemoveSale(RemoveSale {
-            sale_id: SALE.0,
-            moves,
-        }))
-    };
-    let is_refused =
-        |removed| matches!(removed, Err(MapFailure::Rejected(MapRejection::EpochMoved)));
+    let remove = |moves| fixture.change_map(Change::RemoveSale(RemoveSale { sale_id: SALE.0, moves }));
+    let is_refused = |removed| matches!(removed, Err(MapFailure::Rejected(MapRejection::EpochMoved)));
     assert!(is_refused(remove(1).await));
     fixture.wait_for_move().await;
     assert!(is_refused(remove(0).await), "the move count is stale");
     // Group 9 does not exist.
-    assert!(matches!(
-        mover.move_sale(SALE, 9).await,
-        Err(MoveFailure::Refused(_))
-    ));
+    assert!(matches!(mover.move_sale(SALE, 9).await, Err(MoveFailure::Refused(_))));
 }
 
 #[tokio::test(start_paused = true)]
@@ -233,19 +201,12 @@ async fn frozen_sale_cannot_be_moved() {
     node.group.commit_ms.store(10, Ordering::SeqCst);
     let (moved, _) = tokio::join!(mover.move_sale(SALE, 2), async {
         sleep(Duration::from_millis(5)).await;
-        node.execute_with_key(&sale, POISON, Command::PauseSale)
-            .await
+        node.execute_with_key(&sale, POISON, Command::PauseSale).await
     });
-    assert!(
-        matches!(&moved, Err(MoveFailure::Undone(reason)) if reason.contains("frozen")),
-        "{moved:?}"
-    );
+    assert!(matches!(&moved, Err(MoveFailure::Undone(reason)) if reason.contains("frozen")), "{moved:?}");
     assert_eq!(fixture.wait_for_move().await.group(), 1);
     let retry = mover.move_sale(SALE, 2).await;
-    assert!(
-        matches!(&retry, Err(MoveFailure::Refused(reason)) if reason.contains("frozen")),
-        "{retry:?}"
-    );
+    assert!(matches!(&retry, Err(MoveFailure::Refused(reason)) if reason.contains("frozen")), "{retry:?}");
     node.sales.unfreeze(&sale).await;
     mover.move_sale(SALE, 2).await.expect("moves once unfrozen");
     let held = fixture.held.lock().unwrap().clone();
@@ -257,9 +218,7 @@ async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
     let fixture = MoveFixture::selling(false).await;
     let movers = fixture.movers();
     let failed = movers[0].rewrite_sale(SALE, 2, Box::new(|_| Err("it does not fit".into())));
-    assert!(
-        matches!(failed.await, Err(MoveFailure::Undone(reason)) if reason == "it does not fit")
-    );
+    assert!(matches!(failed.await, Err(MoveFailure::Undone(reason)) if reason == "it does not fit"));
     assert_eq!(fixture.wait_for_move().await.group(), 1);
 
     let rewrite = |image: &onsale_domain::SaleImage| {
@@ -267,10 +226,7 @@ async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
         state.note = "rewritten".into();
         Ok(onsale_domain::Sale::restore(state).unwrap())
     };
-    movers[0]
-        .rewrite_sale(SALE, 2, Box::new(rewrite))
-        .await
-        .unwrap();
+    movers[0].rewrite_sale(SALE, 2, Box::new(rewrite)).await.unwrap();
     let rewritten = fixture.wait_for_move().await;
     let note = rewritten.read(|sale| sale.export().note).await;
     assert_eq!(note.unwrap(), "rewritten");

@@ -29,10 +29,7 @@ async fn sample_log() -> (TestNode, Vec<Committed>) {
 }
 
 /// Replays the log on a new replica, with `change` applied to each `RELEASE_HOLD` record. Stops at the first error.
-async fn deliver(
-    log: Vec<Committed>,
-    change: impl Fn(&mut Vec<u8>),
-) -> (TestNode, Option<MachineError>) {
+async fn deliver(log: Vec<Committed>, change: impl Fn(&mut Vec<u8>)) -> (TestNode, Option<MachineError>) {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     for committed in log {
         let mut entry = log::Entry::decode(committed.payload.clone()).expect("an entry");
@@ -46,10 +43,7 @@ async fn deliver(
             }
         }
         let payload = Bytes::from(entry.encode_to_vec());
-        let delivered = node.machine.deliver(Committed {
-            payload,
-            ..committed
-        });
+        let delivered = node.machine.deliver(Committed { payload, ..committed });
         if let Err(error) = delivered.await {
             return (node, Some(error));
         }
@@ -66,17 +60,10 @@ async fn a_command_of_an_unknown_kind_stops_the_replica() {
         panic!("the replica did not stop: {error:?}");
     };
     assert_eq!(index, entries - 1, "at the entry that it does not know");
-    assert!(
-        why.contains("kind 200") && why.contains("later version"),
-        "{why}"
-    );
+    assert!(why.contains("kind 200") && why.contains("later version"), "{why}");
     let sale = older.sales.get(SaleId(1)).unwrap();
     let counts = sale.summary().await.unwrap().counts;
-    assert_eq!(
-        (counts.free, counts.held),
-        (9, 1),
-        "no later entry was applied"
-    );
+    assert_eq!((counts.free, counts.held), (9, 1), "no later entry was applied");
 }
 
 #[tokio::test]
@@ -98,16 +85,10 @@ async fn malformed_command_of_a_known_kind_is_rejected_without_stopping() {
 async fn an_unknown_part_stops_the_replica() {
     let (node, log) = sample_log().await;
     let index = log.len() as u64 + 1;
-    let entry = log::Entry {
-        parts: vec![log::Part::default()],
-    };
+    let entry = log::Entry { parts: vec![log::Part::default()] };
     let payload = Bytes::from(entry.encode_to_vec());
     let last = log.last().expect("entries").clone();
-    let delivered = node.machine.deliver(Committed {
-        index,
-        payload,
-        ..last
-    });
+    let delivered = node.machine.deliver(Committed { index, payload, ..last });
     let error = delivered.await.unwrap_err();
     assert!(error.to_string().contains("later version"), "{error}");
 }
@@ -120,10 +101,7 @@ async fn unknown_field_in_a_creation_entry_stops_the_replica() {
     // Append varint field 100, which Protobuf decoding silently skips.
     payload.extend_from_slice(&[0xa0, 0x06, 0x01]);
     let older = TestNode::start(Config::default(), Faults::default()).await;
-    let delivered = older.machine.deliver(Committed {
-        payload: payload.into(),
-        ..created
-    });
+    let delivered = older.machine.deliver(Committed { payload: payload.into(), ..created });
     assert!(delivered.await.is_err());
     assert!(older.sales.get(SaleId(1)).is_none());
 }

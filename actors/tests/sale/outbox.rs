@@ -27,44 +27,22 @@ impl Destinations for Receivers {
         let (destination, next) = (from.destination, from.next);
         if destination == "down" && Instant::now() < self.recovers_at {
             self.failures.fetch_add(1, Ordering::Relaxed);
-            return DeliveryRound {
-                records: Vec::new(),
-                failed: Some(Duration::ZERO),
-            };
+            return DeliveryRound { records: Vec::new(), failed: Some(Duration::ZERO) };
         }
-        let delivery = Delivery {
-            destination,
-            from: next,
-            next: next + 1,
-            ..Delivery::default()
-        };
-        DeliveryRound {
-            records: vec![Service::RecordDelivery { delivery }],
-            failed: None,
-        }
+        let delivery = Delivery { destination, from: next, next: next + 1, ..Delivery::default() };
+        DeliveryRound { records: vec![Service::RecordDelivery { delivery }], failed: None }
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn destination_that_is_down_gets_backoff_delays_no_other_and_catches_up() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
-    let receivers = Arc::new(Receivers {
-        recovers_at: Instant::now() + Duration::from_secs(86_400),
-        failures: 0.into(),
-    });
+    let receivers =
+        Arc::new(Receivers { recovers_at: Instant::now() + Duration::from_secs(86_400), failures: 0.into() });
     node.sales.set_destinations(Arc::clone(&receivers) as _);
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    let policy = Arc::new(Policy {
-        destinations: vec!["down".into(), "up".into()],
-        ..Policy::default()
-    });
-    for command in [
-        Service::SetPolicy { policy }.into(),
-        hold_one(1),
-        confirm(1),
-        hold_one(2),
-        confirm(2),
-    ] {
+    let policy = Arc::new(Policy { destinations: vec!["down".into(), "up".into()], ..Policy::default() });
+    for command in [Service::SetPolicy { policy }.into(), hold_one(1), confirm(1), hold_one(2), confirm(2)] {
         node.execute(&sale, command).await;
     }
     // Each step is the minutes to wait, and the messages delivered to `down` and `up` by then. The outage lasts 1,440

@@ -40,8 +40,7 @@ use onsale_domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, SeasonStatus, 
 use onsale_domain::{Feature, Sale, TicketNumber};
 
 use self::simulation::{
-    CRASHES, Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, START_MS, Simulation, TTL_MS, buy,
-    payment,
+    CRASHES, Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, START_MS, Simulation, TTL_MS, buy, payment,
 };
 
 /// The first log level with season tickets.
@@ -101,20 +100,12 @@ fn refusal(event: usize, why: Rejection) -> Option<Refusal> {
 }
 
 fn scan() -> Service {
-    Service::RecordScan {
-        ticket: TicketNumber::default(),
-        generation: 0,
-        scan: Scan::default(),
-    }
+    Service::RecordScan { ticket: TicketNumber::default(), generation: 0, scan: Scan::default() }
 }
 
 fn confirm(hold: HoldId, order: OrderId) -> Command<'static> {
     let payment = payment();
-    Command::ConfirmHold {
-        hold,
-        order,
-        payment,
-    }
+    Command::ConfirmHold { hold, order, payment }
 }
 
 fn purchase_survives_any_one_or_two_crashes(level: u32) {
@@ -155,11 +146,7 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step(level: u32) {
             let _result = sim.apply(event, Command::ReleaseHold { hold: HOLD });
         }),
         ("loses a place", |sim, event| {
-            let seats = SeatRuns::One(SeatRun {
-                section: 0,
-                count: 1,
-                first: 0,
-            });
+            let seats = SeatRuns::One(SeatRun { section: 0, count: 1, first: 0 });
             let _result = sim.apply(event, Command::ReleaseSeats { hold: HOLD, seats });
         }),
         ("is bought alone", |sim, event| {
@@ -167,11 +154,7 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step(level: u32) {
         }),
         ("waits for a provider", |sim, event| {
             let (order, provider) = (OrderId(99), ShortString::new("sandbox").expect("is short"));
-            let start = Command::StartPayment {
-                hold: HOLD,
-                order,
-                provider,
-            };
+            let start = Command::StartPayment { hold: HOLD, order, provider };
             let _result = sim.apply(event, start);
         }),
         ("loses its order's id", |sim, event| {
@@ -187,9 +170,7 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step(level: u32) {
     let held = Simulation::with_holds(level);
     for (name, interfere) in interferences {
         let mut outcomes = Vec::new();
-        for (at, event) in
-            (0..commands(level)).flat_map(|at| (0..EVENTS).map(move |event| (at, event)))
-        {
+        for (at, event) in (0..commands(level)).flat_map(|at| (0..EVENTS).map(move |event| (at, event))) {
             for crashes in crashes_at(at) {
                 let case = format!("hold {event} {name} before command {at}, {crashes:?}");
                 let mut sim = held.clone();
@@ -248,16 +229,11 @@ fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines(level: u32
     sim.advance(1);
     assert_eq!(sim.season().refusal, refusal(2, Rejection::SeasonTimedOut));
     assert_eq!(deadlines(&sim), [None, Some(START_MS + 60_000), None]);
-    assert!(
-        sim.sales[0].has_seasons_due(),
-        "event 2 must still be notified"
-    );
+    assert!(sim.sales[0].has_seasons_due(), "event 2 must still be notified");
 
     // Event 2 is deleted before it responds.
     let end = if Feature::Protocol.is_active_at(level) {
-        sim.sales[0]
-            .next_batch(SaleId(0), SaleId(2))
-            .acknowledgement(true)
+        sim.sales[0].next_batch(SaleId(0), SaleId(2)).acknowledgement(true)
     } else {
         let step = sim.sales[0].next_season_step(ORDER).expect("is due");
         let end = step.conclude(&[StepReply::Done, StepReply::Gone], sim.now_ms);
@@ -283,11 +259,7 @@ fn pin_that_arrives_after_the_abort_has_no_effect() {
 
 #[test]
 fn first_logged_decision_wins_between_two_leaders() {
-    let decide = |refusal| Service::DecideSeason {
-        order: ORDER,
-        round: 0,
-        refusal,
-    };
+    let decide = |refusal| Service::DecideSeason { order: ORDER, round: 0, refusal };
     let abort = refusal(1, Rejection::SeasonTimedOut);
     for (first, second, orders) in [(None, abort, Some(Paid)), (abort, None, None)] {
         let mut sim = Simulation::with_holds(LEGACY);
@@ -304,8 +276,7 @@ fn first_logged_decision_wins_between_two_leaders() {
 fn ticket_scanned_during_a_cancellation_is_never_refunded(level: u32) {
     let bought = bought(level);
     let mut refused = 0;
-    for (at, event) in (0..commands(level)).flat_map(|at| (0..EVENTS).map(move |event| (at, event)))
-    {
+    for (at, event) in (0..commands(level)).flat_map(|at| (0..EVENTS).map(move |event| (at, event))) {
         for crashes in crashes_at(at) {
             let mut sim = bought.clone();
             let enter: Interference = |sim, event| _ = sim.apply(event, scan());
@@ -333,11 +304,7 @@ fn only_the_organiser_can_cancel_a_single_part(level: u32) {
     let rejected = Err(Rejection::PartOfSeason { first_event_id });
     for event in 0..EVENTS {
         assert_eq!(sim.apply(event, Command::CancelOrder { order }), rejected);
-        let partial_return = Service::ReturnTickets {
-            order,
-            places: vec![0],
-            refund_least: 0,
-        };
+        let partial_return = Service::ReturnTickets { order, places: vec![0], refund_least: 0 };
         assert_eq!(sim.apply(event, partial_return), rejected);
     }
     assert_eq!(sim.apply(1, CANCEL), rejected);

@@ -29,10 +29,7 @@ async fn delivered_but_unapplied_entries_are_counted() {
     for number in 1..=9_u64 {
         let mut records = Vec::new();
         put_record(node.key(), hold_one(number.into()), &mut records);
-        let commands = log::Commands {
-            count: 1,
-            records: records.into(),
-        };
+        let commands = log::Commands { count: 1, records: records.into() };
         let part = log::Part {
             sale_id: 1,
             at_ms: NOW_MS,
@@ -40,12 +37,7 @@ async fn delivered_but_unapplied_entries_are_counted() {
             ..log::Part::default()
         };
         let entry = log::Entry { parts: vec![part] };
-        let committed = Committed {
-            group: 1,
-            term: 1,
-            index: 100 + number,
-            payload: entry.encode_to_vec().into(),
-        };
+        let committed = Committed { group: 1, term: 1, index: 100 + number, payload: entry.encode_to_vec().into() };
         // The runtime has one thread, so the actor cannot run until this task yields.
         node.machine.deliver(committed).await.expect("delivers");
         assert_eq!(sale.unapplied_entries(), number);
@@ -59,15 +51,11 @@ async fn delivered_but_unapplied_entries_are_counted() {
 async fn a_seat_is_held_and_sold() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 2, &SaleRules::default()).await;
-    let Answer::Done { done, log_index } = node.execute(&sale, hold_one(1)).await else {
-        panic!("held")
-    };
+    let Answer::Done { done, log_index } = node.execute(&sale, hold_one(1)).await else { panic!("held") };
     assert_eq!(done.seats.seats(), 1);
     assert_eq!(log_index, 3, "create, open, hold");
     assert_eq!(done.deadline_ms, NOW_MS + 30 * 60 * 1000);
-    let Answer::Done { done, .. } = node.execute(&sale, confirm(1)).await else {
-        panic!("sold")
-    };
+    let Answer::Done { done, .. } = node.execute(&sale, confirm(1)).await else { panic!("sold") };
     assert_eq!(done.seats.seats(), 1);
     let summary = sale.summary().await.unwrap();
     assert_eq!((summary.counts.sold, summary.counts.free), (1, 19));
@@ -80,13 +68,9 @@ async fn a_retry_gets_the_first_answer() {
     let sale = node.open_sale(1, 2, &SaleRules::default()).await;
     let key = node.key();
     let first = node.execute_with_key(&sale, key, hold_one(1)).await;
-    let Answer::Done { done: first, .. } = first else {
-        panic!("held")
-    };
+    let Answer::Done { done: first, .. } = first else { panic!("held") };
     let retry = node.execute_with_key(&sale, key, hold_one(1)).await;
-    let Answer::Done { done: retry, .. } = retry else {
-        panic!("the same")
-    };
+    let Answer::Done { done: retry, .. } = retry else { panic!("the same") };
     assert_eq!(first, retry);
     let other = node.execute_with_key(&sale, key, hold_one(2)).await;
     assert_eq!(rejection(&other), Some(Rejection::KeyReused), "{other:?}");
@@ -94,10 +78,7 @@ async fn a_retry_gets_the_first_answer() {
 
 #[tokio::test]
 async fn a_thousand_calls_are_batched_and_each_is_answered_once() {
-    let config = Config {
-        batch_commands: 100,
-        ..Config::default()
-    };
+    let config = Config { batch_commands: 100, ..Config::default() };
     let node = TestNode::start(config, Faults::default()).await;
     let sale = node.open_sale(1, 100, &SaleRules::default()).await;
     let before = node.group.entries.load(Ordering::SeqCst);
@@ -110,10 +91,7 @@ async fn a_thousand_calls_are_batched_and_each_is_answered_once() {
     for _ in 0..1000 {
         let (call_id, answer) = answers.next().await;
         assert_done(&answer);
-        assert!(
-            !std::mem::replace(&mut answered[call_id as usize], true),
-            "answered twice"
-        );
+        assert!(!std::mem::replace(&mut answered[call_id as usize], true), "answered twice");
     }
     let new_entries = node.group.entries.load(Ordering::SeqCst) - before;
     assert_eq!(new_entries, 10, "a hundred per entry");
@@ -142,10 +120,7 @@ async fn invalid_record_fails_without_affecting_its_batch() {
     all.sort_by_key(|(call_id, _)| *call_id);
     let failed = |answer: &Answer| failure(answer) == Some(FailureReason::BadRequest);
     let done = |answer: &Answer| matches!(answer, Answer::Done { .. });
-    assert!(
-        done(&all[0].1) && failed(&all[1].1) && done(&all[2].1) && failed(&all[3].1),
-        "{all:?}"
-    );
+    assert!(done(&all[0].1) && failed(&all[1].1) && done(&all[2].1) && failed(&all[3].1), "{all:?}");
 }
 
 #[tokio::test]
@@ -186,13 +161,8 @@ async fn call_ids_that_repeat_do_not_mix_up_the_answers_of_others() {
         }
     }
     assert_eq!(done, [7, 8, 9]);
-    let Answer::Done { done, .. } = second.next().await.1 else {
-        panic!("confirmed")
-    };
-    assert_eq!(
-        done.deadline_ms, 0,
-        "the answer to a confirmation, not to a hold"
-    );
+    let Answer::Done { done, .. } = second.next().await.1 else { panic!("confirmed") };
+    assert_eq!(done.deadline_ms, 0, "the answer to a confirmation, not to a hold");
 }
 
 #[tokio::test]
@@ -205,13 +175,7 @@ async fn sold_out_is_refused_without_an_entry_after_leadership_is_proved() {
     let entries = node.group.entries.load(Ordering::SeqCst);
     let barriers = node.group.barriers.load(Ordering::SeqCst);
     let answer = node.execute(&sale, hold_one(2)).await;
-    let Answer::Rejected {
-        rejection: Rejection::SoldOut {
-            free: 0, held: 0, ..
-        },
-        at,
-    } = answer
-    else {
+    let Answer::Rejected { rejection: Rejection::SoldOut { free: 0, held: 0, .. }, at } = answer else {
         panic!("{answer:?}")
     };
     assert_eq!(at.revision, sale.summary().await.unwrap().revision);
@@ -242,17 +206,14 @@ async fn hold_is_not_rejected_while_a_release_is_in_flight() {
 async fn rejections_wait_for_a_pending_release_without_a_log_entry() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.execute(&sale, hold_lines(1, &[best_available(10)]))
-        .await;
+    node.execute(&sale, hold_lines(1, &[best_available(10)])).await;
     let entries = node.group.entries.load(Ordering::SeqCst);
     node.set_committing(false);
     // This hold does not exist, so the release frees nothing.
     let release = Command::ReleaseHold { hold: HoldId(77) };
     let others = (2..=20).map(hold_one);
-    let mut callers: Vec<_> = std::iter::once(release)
-        .chain(others)
-        .map(|command| node.submit_one(&sale, command))
-        .collect();
+    let mut callers: Vec<_> =
+        std::iter::once(release).chain(others).map(|command| node.submit_one(&sale, command)).collect();
     node.set_committing(true);
     for answers in &mut callers {
         let (_, answer) = answers.next().await;
@@ -266,15 +227,10 @@ async fn rejections_wait_for_a_pending_release_without_a_log_entry() {
 async fn retry_is_not_rejected_while_its_first_attempt_is_in_flight() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    node.execute(&sale, hold_lines(1, &[best_available(10)]))
-        .await;
+    node.execute(&sale, hold_lines(1, &[best_available(10)])).await;
     node.set_committing(false);
     let mut attempt = Vec::new();
-    put_record(
-        node.key(),
-        hold_lines(2, &[best_available(10)]),
-        &mut attempt,
-    );
+    put_record(node.key(), hold_lines(2, &[best_available(10)]), &mut attempt);
     // The first attempt follows a release, so it will succeed. Until both commit, the event looks sold out to the
     // retry.
     let mut both = Vec::new();
@@ -316,11 +272,8 @@ async fn one_free_seat_sends_one_caller_into_the_log() {
         node.execute(&sale, hold_one(hold)).await;
     }
     let release = Command::ReleaseHold { hold: HoldId(1) };
-    let mut callers: Vec<_> = (11..=30)
-        .map(hold_one)
-        .chain([release])
-        .map(|command| node.submit_one(&sale, command))
-        .collect();
+    let mut callers: Vec<_> =
+        (11..=30).map(hold_one).chain([release]).map(|command| node.submit_one(&sale, command)).collect();
     let (_, served) = callers[0].next().await;
     assert_done(&served);
     for answers in &mut callers[1..20] {
@@ -333,10 +286,7 @@ async fn one_free_seat_sends_one_caller_into_the_log() {
 #[tokio::test]
 async fn hold_status_reports_how_it_ended() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
-    let rules = SaleRules {
-        hold_ttl_ms: 1000,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { hold_ttl_ms: 1000, ..SaleRules::default() };
     let sale = node.open_sale(1, 1, &rules).await;
     for hold in 1..=3 {
         node.execute(&sale, hold_one(hold)).await;
@@ -370,10 +320,7 @@ async fn hold_status_reports_how_it_ended() {
 #[tokio::test]
 async fn a_hold_expires_by_the_clock_and_its_seats_come_back() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
-    let rules = SaleRules {
-        hold_ttl_ms: 1000,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { hold_ttl_ms: 1000, ..SaleRules::default() };
     let sale = node.open_sale(1, 1, &rules).await;
     assert_done(&node.execute(&sale, hold_one(1)).await);
     let revision = sale.summary().await.unwrap().revision;
@@ -381,9 +328,7 @@ async fn a_hold_expires_by_the_clock_and_its_seats_come_back() {
     node.clock.0.fetch_add(999, Ordering::SeqCst);
     assert_eq!(sale.summary().await.unwrap().counts.held, 1);
     node.clock.0.fetch_add(1, Ordering::SeqCst);
-    let expired = tokio::time::timeout(Duration::from_secs(10), feed.next())
-        .await
-        .expect("expires");
+    let expired = tokio::time::timeout(Duration::from_secs(10), feed.next()).await.expect("expires");
     assert!(!expired.unwrap().is_empty());
     let summary = sale.summary().await.unwrap();
     assert_eq!((summary.counts.held, summary.counts.free), (0, 10));
@@ -393,11 +338,7 @@ async fn a_hold_expires_by_the_clock_and_its_seats_come_back() {
 
 #[tokio::test]
 async fn full_queue_refuses_calls_and_expired_calls_are_not_proposed() {
-    let config = Config {
-        queue_commands: 10,
-        in_flight: 1,
-        ..Config::default()
-    };
+    let config = Config { queue_commands: 10, in_flight: 1, ..Config::default() };
     let node = TestNode::start(config, Faults::default()).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
     // The first call occupies the only proposal slot. The next ten, already past their deadline, fill the queue.

@@ -18,9 +18,7 @@ use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, 
 use onsale_cluster::level::{self, Level};
 use onsale_cluster::machine::{Committed, Machine, Machines};
 use onsale_cluster::types::{GroupId, Term};
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::rules::SaleRules;
@@ -73,9 +71,7 @@ impl Group for MockGroup {
 
     fn propose(&self, term: Term, entry: Bytes, reply: ProposeReply) -> Result<(), ProposeReply> {
         let proposal = Proposal { term, entry, reply };
-        self.proposals
-            .try_send(proposal)
-            .map_err(|refused| refused.into_inner().reply)
+        self.proposals.try_send(proposal).map_err(|refused| refused.into_inner().reply)
     }
 
     async fn read_barrier(&self) -> Result<u64, BarrierFailure> {
@@ -88,10 +84,7 @@ impl Group for MockGroup {
 
     fn leadership(&self) -> Leadership {
         let leads = self.leads.load(Ordering::SeqCst);
-        Leadership {
-            leader: leads.then_some(1),
-            term: self.term.load(Ordering::SeqCst),
-        }
+        Leadership { leader: leads.then_some(1), term: self.term.load(Ordering::SeqCst) }
     }
 }
 
@@ -125,12 +118,7 @@ async fn commit(
             continue;
         }
         let index = group.entries.fetch_add(1, Ordering::SeqCst) + 1;
-        let committed = Committed {
-            group: group.id,
-            term,
-            index,
-            payload: entry,
-        };
+        let committed = Committed { group: group.id, term, index, payload: entry };
         group.log().push(committed.clone());
         if machine.deliver(committed).await.is_err() {
             group.leads.store(false, Ordering::SeqCst);
@@ -168,23 +156,14 @@ impl TestNode {
         let clock = Arc::new(ManualClock(AtomicU64::new(NOW_MS)));
         let registry = prometheus::Registry::new();
         let metrics = SaleMetrics::new(&registry).expect("registers");
-        let sales = Sales::start(config, clock.clone(), metrics, faults, 77)
-            .await
-            .expect("starts");
+        let sales = Sales::start(config, clock.clone(), metrics, faults, 77).await.expect("starts");
         TestNode::lead_group(group, level, sales, clock, registry).await
     }
 
     /// Starts another group on the same node.
     pub async fn add_group(&self) -> TestNode {
         let (sales, clock) = (self.sales.clone(), self.clock.clone());
-        TestNode::lead_group(
-            self.group.id + 1,
-            level::HIGHEST,
-            sales,
-            clock,
-            self.registry.clone(),
-        )
-        .await
+        TestNode::lead_group(self.group.id + 1, level::HIGHEST, sales, clock, self.registry.clone()).await
     }
 
     async fn lead_group(
@@ -211,24 +190,11 @@ impl TestNode {
         });
         let machine = SaleMachines(Arc::clone(&sales)).machine(id, group.clone());
         // A snapshot sets the level without an entry, so the log has only what the test proposes.
-        let empty = GroupSnapshot {
-            log_level: level::to_proto(level),
-            ..GroupSnapshot::default()
-        };
-        machine
-            .restore(empty.encode_to_vec().into())
-            .await
-            .expect("restores");
+        let empty = GroupSnapshot { log_level: level::to_proto(level), ..GroupSnapshot::default() };
+        machine.restore(empty.encode_to_vec().into()).await.expect("restores");
         machine.lead(Some(1)).await;
         tokio::spawn(commit(group.clone(), machine.clone(), queue, enabled));
-        TestNode {
-            sales,
-            group,
-            machine,
-            clock,
-            registry,
-            next_id: AtomicU64::new(1),
-        }
+        TestNode { sales, group, machine, clock, registry, next_id: AtomicU64::new(1) }
     }
 
     pub async fn snapshot(&self) -> Bytes {
@@ -274,24 +240,15 @@ impl TestNode {
     pub async fn announce_sale(&self, id: u64, rows: usize, rules: &SaleRules) -> SaleHandle {
         let layout = Bytes::from_static(b"layout");
         let id = SaleId(id);
-        self.sales
-            .create(self.group.as_ref(), id, layout, &venue(rows), rules, 42)
-            .await
-            .expect("creates");
+        self.sales.create(self.group.as_ref(), id, layout, &venue(rows), rules, 42).await.expect("creates");
         self.sales.get(id).unwrap()
     }
 
     /// Sells a priced ticket, which creates a ledger posting.
     pub async fn sell_at_a_price(&self, sale: &SaleHandle, hold: u128) {
-        let prices = onsale_domain::PriceList {
-            list: onsale_domain::price::List::plain(&[1_000; 4]),
-            source: String::new(),
-        };
-        for command in [
-            Command::SetPrices(prices.into()),
-            hold_one(hold),
-            confirm(hold),
-        ] {
+        let prices =
+            onsale_domain::PriceList { list: onsale_domain::price::List::plain(&[1_000; 4]), source: String::new() };
+        for command in [Command::SetPrices(prices.into()), hold_one(hold), confirm(hold)] {
             assert_done(&self.execute(sale, command).await);
         }
     }
@@ -307,12 +264,7 @@ impl TestNode {
         self.execute_with_key(sale, self.key(), command).await
     }
 
-    pub async fn execute_with_key(
-        &self,
-        sale: &SaleHandle,
-        key: IdempotencyKey,
-        command: Command<'_>,
-    ) -> Answer {
+    pub async fn execute_with_key(&self, sale: &SaleHandle, key: IdempotencyKey, command: Command<'_>) -> Answer {
         let mut records = Vec::new();
         put_record(key, command, &mut records);
         let mut answers = self.submit(sale, records, Duration::from_secs(5));
@@ -362,13 +314,7 @@ pub fn failure(answer: &Answer) -> Option<FailureReason> {
 }
 
 pub fn put_record(key: IdempotencyKey, command: Command<'_>, records: &mut Vec<u8>) {
-    let request = Request {
-        partner: PartnerId(1),
-        channel: ChannelId(1),
-        key,
-        hash: 0,
-        command,
-    };
+    let request = Request { partner: PartnerId(1), channel: ChannelId(1), key, hash: 0, command };
     record::encode(&request, records).expect("encodes");
 }
 
@@ -376,9 +322,7 @@ pub struct Collector(Mutex<mpsc::UnboundedSender<(u32, Answer)>>);
 
 impl AnswerReceiver for Collector {
     fn answer(&self, packed: Bytes, count: u32) {
-        let answers: Vec<_> = decode(&packed)
-            .map(|(call_id, answer, _)| (call_id, answer))
-            .collect();
+        let answers: Vec<_> = decode(&packed).map(|(call_id, answer, _)| (call_id, answer)).collect();
         assert_eq!(answers.len(), count as usize);
         let sender = self.0.lock().expect("unpoisoned");
         for answer in answers {
@@ -394,10 +338,7 @@ pub struct AnswerStream(mpsc::UnboundedReceiver<(u32, Answer)>);
 impl AnswerStream {
     pub fn new() -> (Arc<Collector>, AnswerStream) {
         let (sender, receiver) = mpsc::unbounded_channel();
-        (
-            Arc::new(Collector(Mutex::new(sender))),
-            AnswerStream(receiver),
-        )
+        (Arc::new(Collector(Mutex::new(sender))), AnswerStream(receiver))
     }
 
     pub async fn next(&mut self) -> (u32, Answer) {
@@ -424,13 +365,7 @@ pub fn venue(rows: usize) -> Venue {
                 .collect(),
         })
         .collect();
-    Venue {
-        sections: vec![SectionPlan::Seated {
-            focal_x: 45,
-            focal_y: 0,
-            rows,
-        }],
-    }
+    Venue { sections: vec![SectionPlan::Seated { focal_x: 45, focal_y: 0, rows }] }
 }
 
 const ONE_BEST: [HoldLine; 1] = [best_available(1)];
@@ -464,9 +399,5 @@ pub fn hold_lines(hold: u128, lines: &[HoldLine]) -> Command<'_> {
 
 pub fn confirm(hold: u128) -> Command<'static> {
     let payment = PaymentReference::new(b"paid").expect("short");
-    Command::ConfirmHold {
-        hold: HoldId(hold),
-        order: OrderId(hold),
-        payment,
-    }
+    Command::ConfirmHold { hold: HoldId(hold), order: OrderId(hold), payment }
 }

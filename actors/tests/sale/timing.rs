@@ -44,11 +44,7 @@ pub async fn open_room(node: &TestNode) -> SaleHandle {
         pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
-        lanes: vec![LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        }],
+        lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     };
     let mut commands = vec![Command::OpenRoom(Box::new(plan))];
     commands.extend((1..=VISITORS).map(|visitor| Command::JoinRoom {

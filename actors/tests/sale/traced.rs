@@ -15,11 +15,7 @@ use crate::solo::*;
 
 fn traced_hold(node: &TestNode, hold: u128) -> (Calls, AnswerStream, Arc<CallTrace>) {
     let (collector, answers) = AnswerStream::new();
-    let traced = Arc::new(CallTrace::begin(Context {
-        trace_id: 7,
-        span_id: 8,
-        state: "".into(),
-    }));
+    let traced = Arc::new(CallTrace::begin(Context { trace_id: 7, span_id: 8, state: "".into() }));
     let mut records = Vec::new();
     put_record(node.key(), hold_one(hold), &mut records);
     let calls = Calls {
@@ -39,9 +35,7 @@ async fn traced_call_reaches_each_stage_in_order() {
     let (calls, mut answers, traced) = traced_hold(&node, 1);
     assert!(sale.submit(calls).is_ok());
     let answer = answers.next().await.1;
-    let Answer::Done { log_index, .. } = answer else {
-        panic!("{answer:?}")
-    };
+    let Answer::Done { log_index, .. } = answer else { panic!("{answer:?}") };
     let at = |stage| traced.reached_at(stage).unwrap();
     assert!(traced.began() <= at(Stage::Taken));
     assert!(at(Stage::Taken) <= at(Stage::Proposed));

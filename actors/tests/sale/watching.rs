@@ -29,10 +29,7 @@ async fn watcher_sees_every_change_once_and_in_order() {
 
 #[tokio::test]
 async fn lagging_watcher_gets_compacted() {
-    let config = Config {
-        changes_kept: 8,
-        ..Config::default()
-    };
+    let config = Config { changes_kept: 8, ..Config::default() };
     let node = TestNode::start(config, Faults::default()).await;
     let sale = node.open_sale(1, 10, &SaleRules::default()).await;
     let mut feed = sale.watch(Revision(0)).await.unwrap();
@@ -40,14 +37,8 @@ async fn lagging_watcher_gets_compacted() {
         assert_done(&node.execute(&sale, hold_one(hold)).await);
     }
     assert_eq!(feed.next().await.err(), Some(WatchFailure::Compacted));
-    assert_eq!(
-        sale.watch(Revision(1)).await.err(),
-        Some(WatchFailure::Compacted)
-    );
-    assert_eq!(
-        sale.watch(Revision(1_000_000)).await.err(),
-        Some(WatchFailure::FromTheFuture)
-    );
+    assert_eq!(sale.watch(Revision(1)).await.err(), Some(WatchFailure::Compacted));
+    assert_eq!(sale.watch(Revision(1_000_000)).await.err(), Some(WatchFailure::FromTheFuture));
     let now = sale.summary().await.unwrap().revision;
     assert!(sale.watch(now).await.is_ok());
 }

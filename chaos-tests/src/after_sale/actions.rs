@@ -8,8 +8,7 @@ use onsale_domain::Feature;
 use onsale_domain::after_sale::Deal;
 use onsale_domain::check_in::Scan;
 use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Service,
-    Transfer,
+    CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Service, Transfer,
 };
 use onsale_domain::ids::{BuyerId, HoldId, OrderId};
 use onsale_domain::outcome::SeatRun;
@@ -68,19 +67,10 @@ impl Simulation {
         if self.sale.has(Feature::SlowPayments) {
             policy.slow_payment_ms = 300_000;
         }
-        self.apply_service(Service::SetPolicy {
-            policy: Arc::new(policy),
-        });
+        self.apply_service(Service::SetPolicy { policy: Arc::new(policy) });
         let reference = self.next_id().to_string();
-        let transfer = Transfer::VoucherSold {
-            key: VOUCHER,
-            provider: None,
-        };
-        self.apply_service(Service::RecordTransfer {
-            reference,
-            transfer,
-            amount: 700,
-        });
+        let transfer = Transfer::VoucherSold { key: VOUCHER, provider: None };
+        self.apply_service(Service::RecordTransfer { reference, transfer, amount: 700 });
     }
 
     fn place_hold(&mut self, quantity: u16) -> HoldId {
@@ -92,14 +82,7 @@ impl Simulation {
             accessible: false,
             split: true,
         };
-        let lines = &[if self.rng.random() {
-            best
-        } else {
-            HoldLine::General {
-                section: 1,
-                quantity,
-            }
-        }];
+        let lines = &[if self.rng.random() { best } else { HoldLine::General { section: 1, quantity } }];
         self.apply(Command::PlaceHold(PlaceHold {
             hold,
             buyer: BuyerId(hold.0),
@@ -118,47 +101,23 @@ impl Simulation {
         let (hold, order) = (self.place_hold(quantity), OrderId(self.next_id()));
         match self.rng.random_range(0..4) {
             0 => return self.make_deal(hold, Deal::Voucher { key: VOUCHER }, None),
-            1 => self.apply(Command::ConfirmHold {
-                hold,
-                order,
-                payment: PaymentReference::default(),
-            }),
-            _ => self.apply(Command::StartPayment {
-                hold,
-                order,
-                provider: provider::name(),
-            }),
+            1 => self.apply(Command::ConfirmHold { hold, order, payment: PaymentReference::default() }),
+            _ => self.apply(Command::StartPayment { hold, order, provider: provider::name() }),
         };
         self.track_order(order, None);
-        self.apply_service(Service::DescribeOrder {
-            order,
-            contact: None,
-            referral: "RADIO".into(),
-        });
+        self.apply_service(Service::DescribeOrder { order, contact: None, referral: "RADIO".into() });
     }
 
     /// Buys with a voucher, or makes an exchange or resale that replaces `old_ticket`.
     fn make_deal(&mut self, hold: HoldId, deal: Deal, old_ticket: Option<usize>) {
         let order = OrderId(self.next_id());
         let payer = match self.rng.random_range(0..3) {
-            0 => Payer::Partner {
-                reference: PaymentReference::default(),
-                most: i64::MAX,
-            },
-            _ => Payer::Provider {
-                provider: provider::name(),
-            },
+            0 => Payer::Partner { reference: PaymentReference::default(), most: i64::MAX },
+            _ => Payer::Provider { provider: provider::name() },
         };
         let was_allowed = old_ticket.is_none_or(|at| self.can_give_up(at));
-        if self.apply_service(Service::MakeDeal {
-            ask: MakeDeal {
-                order,
-                hold,
-                buyer: BuyerId(order.0),
-                deal,
-                payer,
-            },
-        }) {
+        if self.apply_service(Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(order.0), deal, payer } })
+        {
             self.expect_eq("whether the old ticket was released", true, was_allowed);
             self.track_order(order, old_ticket);
         }
@@ -170,11 +129,7 @@ impl Simulation {
             let payment = self.sale.payment(order);
             if let Some(payment) = payment.filter(|it| it.charges.is_empty()) {
                 let money = payment.money;
-                self.provider.checkouts.push(provider::Checkout {
-                    order,
-                    money,
-                    old_ticket,
-                });
+                self.provider.checkouts.push(provider::Checkout { order, money, old_ticket });
             }
         } else if let Some(at) = old_ticket {
             let is_unused = self.tickets[at].is_valid && !self.tickets[at].has_entered;
@@ -185,10 +140,7 @@ impl Simulation {
                 let refund_percent = self.tickets[at].refund_percent;
                 let tickets = self.tickets.iter_mut();
                 let new = tickets.filter(|it| it.ticket.order == order);
-                let money = self
-                    .sale
-                    .after_sale_record(order)
-                    .and_then(|record| record.money.as_ref());
+                let money = self.sale.after_sale_record(order).and_then(|record| record.money.as_ref());
                 for model in new {
                     model.refund_percent = refund_percent;
                     // After a goodwill refund, the model no longer knows what each ticket is worth.
@@ -221,47 +173,24 @@ impl Simulation {
 
     /// Scans a ticket's current or previous code, online or offline. The scan may be uploaded twice.
     fn scan(&mut self, at: usize) {
-        let ModelTicket {
-            ticket,
-            is_valid,
-            has_entered,
-            offer,
-            ..
-        } = self.tickets[at];
+        let ModelTicket { ticket, is_valid, has_entered, offer, .. } = self.tickets[at];
         // The generation counts how often the code was reissued, so one less is the previous code.
-        let generation = self
-            .rng
-            .random_range(ticket.generation.saturating_sub(1)..=ticket.generation);
-        let is_admissible = is_valid
-            && generation == ticket.generation
-            && offer.is_none()
-            && !self.is_disputed(ticket.order);
+        let generation = self.rng.random_range(ticket.generation.saturating_sub(1)..=ticket.generation);
+        let is_admissible =
+            is_valid && generation == ticket.generation && offer.is_none() && !self.is_disputed(ticket.order);
         let (is_offline, id) = (self.rng.random_bool(0.3), self.next_id() as u64);
         let at_ms = self.now_ms - self.rng.random_range(0..200_000);
-        let scan = Scan {
-            id,
-            at_ms,
-            gate: "north".into(),
-            is_offline,
-            ..Scan::default()
-        };
+        let scan = Scan { id, at_ms, gate: "north".into(), is_offline, ..Scan::default() };
         // An offline scan of the previous code counts if it happened before the ticket was reissued.
-        let was_admissible = is_valid
-            && is_offline
-            && generation < ticket.generation
-            && at_ms < self.tickets[at].reissued_ms;
+        let was_admissible =
+            is_valid && is_offline && generation < ticket.generation && at_ms < self.tickets[at].reissued_ms;
         // An offline gate has already let the holder in, so it uses up even a ticket that is on offer or disputed.
-        let is_used = is_admissible
-            || was_admissible
-            || is_valid && is_offline && generation == ticket.generation;
+        let is_used = is_admissible || was_admissible || is_valid && is_offline && generation == ticket.generation;
         let enters = (is_admissible || was_admissible) && !has_entered;
         let before = self.sale.conflicts(ticket.number).len();
         for _ in 0..self.rng.random_range(1..=2) {
-            let is_stored = self.apply_service(Service::RecordScan {
-                ticket: ticket.number,
-                generation,
-                scan: scan.clone(),
-            });
+            let is_stored =
+                self.apply_service(Service::RecordScan { ticket: ticket.number, generation, scan: scan.clone() });
             self.expect_eq("whether a scan is stored", is_stored, enters || is_offline);
         }
         // An offline scan that should have been refused must leave at least one conflict. The exact number depends on
@@ -281,29 +210,16 @@ impl Simulation {
     fn return_ticket(&mut self, at: usize) {
         let ((order, place), model) = (self.order_and_place(at), self.tickets[at]);
         let premium = self.refundable_premium(order);
-        let service = Service::ReturnTickets {
-            order,
-            places: vec![place],
-            refund_least: 0,
-        };
+        let service = Service::ReturnTickets { order, places: vec![place], refund_least: 0 };
         // The refund is a percentage of what was paid, capped at the list price. Adding 50 rounds to the nearest cent.
-        let refund =
-            |paid: i64| ((paid + premium).min(model.list_price) * model.refund_percent + 50) / 100;
+        let refund = |paid: i64| ((paid + premium).min(model.list_price) * model.refund_percent + 50) / 100;
         self.refund(at, service, self.can_give_up(at), model.paid.map(refund));
     }
 
     /// Applies a command that invalidates a ticket, and checks its outcome and the refunded amount.
-    pub(super) fn refund(
-        &mut self,
-        at: usize,
-        service: Service,
-        is_allowed: bool,
-        amount: Option<i64>,
-    ) {
+    pub(super) fn refund(&mut self, at: usize, service: Service, is_allowed: bool, amount: Option<i64>) {
         let returned = |sim: &Simulation| {
-            sim.sale
-                .after_sale_record(sim.order_and_place(at).0)
-                .map_or(0, |record| record.returned)
+            sim.sale.after_sale_record(sim.order_and_place(at).0).map_or(0, |record| record.returned)
         };
         let before = returned(self);
         let succeeded = self.apply_service(service);
@@ -320,11 +236,7 @@ impl Simulation {
     fn exchange(&mut self, at: usize) {
         let (old, place) = self.order_and_place(at);
         let (places, quantity) = (vec![place], self.rng.random_range(0..=2));
-        let seats = vec![SeatRun {
-            section: 0,
-            count: 1,
-            first: self.rng.random_range(0..16),
-        }];
+        let seats = vec![SeatRun { section: 0, count: 1, first: self.rng.random_range(0..16) }];
         let (hold, deal) = match quantity {
             0 => (HoldId(self.next_id()), Deal::Move { old, places, seats }),
             quantity => (self.place_hold(quantity), Deal::Exchange { old, places }),
@@ -344,16 +256,8 @@ impl Simulation {
         let number = model.ticket.number;
         let is_allowed = self.can_give_up(at) && !self.sale.has_pending_resale(number, self.now_ms);
         let succeeded = self.apply_service(match price {
-            None => Service::GiveTicket {
-                order,
-                place,
-                holder: None,
-            },
-            price => Service::OfferTicket {
-                order,
-                place,
-                price,
-            },
+            None => Service::GiveTicket { order, place, holder: None },
+            price => Service::OfferTicket { order, place, price },
         });
         self.expect_eq("whether a ticket changes hands", succeeded, is_allowed);
         if succeeded {
@@ -365,67 +269,34 @@ impl Simulation {
 
     /// Starts a lease if there is none. Otherwise reports a sale under the lease, or tries to end it by force.
     fn advance_lease(&mut self) {
-        let Some(Lease {
-            order,
-            until_ms,
-            mut reported,
-        }) = self.lease.take()
-        else {
+        let Some(Lease { order, until_ms, mut reported }) = self.lease.take() else {
             let (order, until_ms) = (OrderId(self.next_id()), self.now_ms + 100_000);
             self.apply_service(Service::LeaseSeats {
                 order,
-                seats: vec![SeatRun {
-                    section: 1,
-                    count: 4,
-                    first: 0,
-                }],
+                seats: vec![SeatRun { section: 1, count: 4, first: 0 }],
                 until_ms,
             });
-            self.lease = self.add_tickets(order).then_some(Lease {
-                order,
-                until_ms,
-                reported: Vec::new(),
-            });
+            self.lease = self.add_tickets(order).then_some(Lease { order, until_ms, reported: Vec::new() });
             return;
         };
         let (is_forced, is_last) = (self.rng.random_bool(0.3), self.rng.random_bool(0.3));
-        let sold = if is_forced {
-            Vec::new()
-        } else {
-            vec![self.rng.random_range(0..4)]
-        };
+        let sold = if is_forced { Vec::new() } else { vec![self.rng.random_range(0..4)] };
         reported.extend(&sold);
         // When the lease ends, the tickets that were neither reported as sold nor scanned become invalid.
         let is_unsold = |model: &ModelTicket| {
-            model.ticket.order == order
-                && !model.has_entered
-                && !reported.contains(&model.ticket.number.place)
+            model.ticket.order == order && !model.has_entered && !reported.contains(&model.ticket.number.place)
         };
         let unreported = self.tickets.iter().filter(|model| is_unsold(model)).count() as u32;
         let succeeded = self.apply_service(if is_forced {
             Service::EndLease { order, unreported }
         } else {
-            Service::ReportLease {
-                order,
-                sold,
-                is_last,
-            }
+            Service::ReportLease { order, sold, is_last }
         });
-        self.expect_eq(
-            "whether a lease is reported or ended",
-            succeeded,
-            !is_forced || self.now_ms >= until_ms,
-        );
+        self.expect_eq("whether a lease is reported or ended", succeeded, !is_forced || self.now_ms >= until_ms);
         if succeeded && (is_forced || is_last) {
-            self.tickets
-                .iter_mut()
-                .for_each(|model| model.is_valid &= !is_unsold(model));
+            self.tickets.iter_mut().for_each(|model| model.is_valid &= !is_unsold(model));
         } else {
-            self.lease = Some(Lease {
-                order,
-                until_ms,
-                reported,
-            });
+            self.lease = Some(Lease { order, until_ms, reported });
         }
     }
 }

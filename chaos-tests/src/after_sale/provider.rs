@@ -10,9 +10,7 @@ use onsale_domain::ids::OrderId;
 use onsale_domain::ledger::Account;
 use onsale_domain::price::ShortString;
 use onsale_domain::sale::PaymentTask;
-use onsale_domain::{
-    ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment,
-};
+use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
 use rand::RngExt as _;
 
 use super::Simulation;
@@ -49,8 +47,7 @@ impl Charge {
     }
 
     fn is_disputed(&self) -> bool {
-        self.dispute
-            .is_some_and(|dispute| dispute.stage == DisputeStage::Open)
+        self.dispute.is_some_and(|dispute| dispute.stage == DisputeStage::Open)
     }
 }
 
@@ -59,10 +56,7 @@ pub(super) fn name() -> ShortString {
 }
 
 fn charge_name() -> Box<ChargeName> {
-    Box::new(ChargeName {
-        provider: name(),
-        reference: PaymentReference::new(b"ch").unwrap_or_default(),
-    })
+    Box::new(ChargeName { provider: name(), reference: PaymentReference::new(b"ch").unwrap_or_default() })
 }
 
 impl Simulation {
@@ -88,12 +82,7 @@ impl Simulation {
                     dispute: None,
                 },
             );
-            self.notify(Command::RecordCharge {
-                order,
-                charge: charge_name(),
-                money,
-                is_open: false,
-            });
+            self.notify(Command::RecordCharge { order, charge: charge_name(), money, is_open: false });
             self.track_order(order, checkout.old_ticket);
         }
     }
@@ -101,11 +90,7 @@ impl Simulation {
     /// Reports a pending direct debit for the newest checkout.
     pub(super) fn report_pending_debit(&mut self) {
         if let Some(&Checkout { order, .. }) = self.provider.checkouts.last() {
-            self.notify(Service::NotePayment {
-                order,
-                provider: name(),
-                note: PaymentNote::Pending,
-            });
+            self.notify(Service::NotePayment { order, provider: name(), note: PaymentNote::Pending });
         }
     }
 
@@ -131,29 +116,15 @@ impl Simulation {
         // This also affects the orders that the payment has funded through exchanges. The model can no longer predict
         // their refunds, and a reversal voids their tickets unless nothing was left to refund.
         let mut related = vec![order];
-        related.extend(
-            self.sale
-                .after_sale_record(order)
-                .into_iter()
-                .flat_map(|it| &it.funded_orders),
-        );
+        related.extend(self.sale.after_sale_record(order).into_iter().flat_map(|it| &it.funded_orders));
         for model in &mut self.tickets {
             if related.contains(&model.ticket.order) {
                 model.paid = None;
                 model.is_valid &= !is_reversal || refundable == 0;
             }
         }
-        let refund = OutsideRefund {
-            reference,
-            amount,
-            kind,
-            has_failed: false,
-        };
-        self.notify(Service::RecordOutsideRefund {
-            order,
-            charge: *charge_name(),
-            refund,
-        });
+        let refund = OutsideRefund { reference, amount, kind, has_failed: false };
+        self.notify(Service::RecordOutsideRefund { order, charge: *charge_name(), refund });
     }
 
     /// Records manual refunds in place of those that the provider has refused, or that have failed too often.
@@ -168,20 +139,13 @@ impl Simulation {
                 force: false,
             });
             let is_allowed = !self.provider.charges[&order].is_disputed();
-            self.expect_eq(
-                "whether a refund by hand is recorded",
-                succeeded,
-                is_allowed,
-            );
+            self.expect_eq("whether a refund by hand is recorded", succeeded, is_allowed);
         }
     }
 
     /// Returns whether the charge of the order `payment` funds `order` or its resale premium, as after an exchange.
     fn pays_for(&self, payment: OrderId, order: OrderId) -> bool {
-        let money = self
-            .sale
-            .after_sale_record(order)
-            .and_then(|it| it.money.as_ref());
+        let money = self.sale.after_sale_record(order).and_then(|it| it.money.as_ref());
         let premium = money.and_then(|it| Some(it.premium?.fund));
         self.sale
             .funds(order)
@@ -201,24 +165,12 @@ impl Simulation {
         // The range includes one index past the end, so sometimes no refund fails.
         let nth = self.rng.random_range(0..=self.provider.charges.len());
         let old = self.provider.charges.iter_mut().nth(nth);
-        if let Some((order, (number, _))) =
-            old.and_then(|(order, charge)| Some((*order, charge.refunds.pop_first()?)))
+        if let Some((order, (number, _))) = old.and_then(|(order, charge)| Some((*order, charge.refunds.pop_first()?)))
         {
-            self.notify(Command::RecordRefund {
-                order,
-                charge: charge_name(),
-                number,
-                is_done: false,
-            });
+            self.notify(Command::RecordRefund { order, charge: charge_name(), number, is_done: false });
         }
         for due in self.sale.payments_due(0, usize::MAX, |_, _| true) {
-            if let PaymentTask::Refund {
-                order,
-                number,
-                money,
-                ..
-            } = due
-            {
+            if let PaymentTask::Refund { order, number, money, .. } = due {
                 if self.sale.has(Feature::RefundFailures) && self.rng.random_bool(0.1) {
                     self.notify(Service::StopRefund {
                         order,
@@ -230,19 +182,10 @@ impl Simulation {
                     continue;
                 }
                 let charge = self.provider.charges.get_mut(&order).expect("a paid order");
-                let is_new_and_covered = charge.refunds.insert(number, money.amount).is_none()
-                    && charge.remaining() >= 0;
-                self.expect_eq(
-                    "whether a refund is new and covered",
-                    is_new_and_covered,
-                    true,
-                );
-                self.notify(Command::RecordRefund {
-                    order,
-                    charge: charge_name(),
-                    number,
-                    is_done: true,
-                });
+                let is_new_and_covered =
+                    charge.refunds.insert(number, money.amount).is_none() && charge.remaining() >= 0;
+                self.expect_eq("whether a refund is new and covered", is_new_and_covered, true);
+                self.notify(Command::RecordRefund { order, charge: charge_name(), number, is_done: true });
             }
         }
     }
@@ -251,9 +194,9 @@ impl Simulation {
     pub(super) fn advance_dispute(&mut self) {
         let mut charges = self.provider.charges.iter();
         let open = charges.clone().find(|(_, charge)| charge.is_disputed());
-        let Some((&order, charge)) = open.or_else(|| {
-            charges.rfind(|(_, charge)| charge.dispute.is_none() && !charge.is_reversed)
-        }) else {
+        let Some((&order, charge)) =
+            open.or_else(|| charges.rfind(|(_, charge)| charge.dispute.is_none() && !charge.is_reversed))
+        else {
             return;
         };
         let opened = Dispute {
@@ -261,36 +204,22 @@ impl Simulation {
             amount: charge.remaining() / self.rng.random_range(1..=2),
             fee: 2_000,
         };
-        let verdict = if self.rng.random() {
-            DisputeStage::Won
-        } else {
-            DisputeStage::Lost
-        };
+        let verdict = if self.rng.random() { DisputeStage::Won } else { DisputeStage::Lost };
         // An open dispute gets the verdict. Otherwise the charge gets a newly opened dispute.
-        let mut dispute = charge.dispute.map_or(opened, |it| Dispute {
-            stage: verdict,
-            ..it
-        });
+        let mut dispute = charge.dispute.map_or(opened, |it| Dispute { stage: verdict, ..it });
         if dispute.stage == DisputeStage::Lost && self.rng.random() {
             dispute.amount /= 5;
             *self.report.entry("dispute settled in part").or_default() += 1;
         }
         // A lost dispute voids every ticket that the charge has paid for.
         for at in 0..self.tickets.len() {
-            self.tickets[at].is_valid &= dispute.stage != DisputeStage::Lost
-                || !self.pays_for(order, self.tickets[at].ticket.order);
+            self.tickets[at].is_valid &=
+                dispute.stage != DisputeStage::Lost || !self.pays_for(order, self.tickets[at].ticket.order);
         }
-        self.provider
-            .charges
-            .entry(order)
-            .and_modify(|charge| charge.dispute = Some(dispute));
+        self.provider.charges.entry(order).and_modify(|charge| charge.dispute = Some(dispute));
         // The webhook that opened the dispute is delivered again after the one that closed it.
         for dispute in [dispute, opened] {
-            self.notify(Service::RecordDispute {
-                order,
-                charge: *charge_name(),
-                dispute,
-            });
+            self.notify(Service::RecordDispute { order, charge: *charge_name(), dispute });
         }
     }
 

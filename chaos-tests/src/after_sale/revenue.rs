@@ -30,29 +30,22 @@ impl Simulation {
             self.sale.partner_items_of_order(number, add);
         }
         let unexplained: i64 = unexplained.values().map(|it| it.abs()).sum();
-        self.expect_eq(
-            "the balances that no statement explains",
-            unexplained,
-            0_i64,
-        );
+        self.expect_eq("the balances that no statement explains", unexplained, 0_i64);
     }
 
     pub(super) fn check_revenue(&mut self) {
         self.check_statements();
         let mut sums = Sums::new();
-        self.sale
-            .revenue_lines(0..self.sale.revenue_len(), &mut |line| {
-                *sums.entry((line.at_ms, line.item)).or_default() += line.amount;
-            });
+        self.sale.revenue_lines(0..self.sale.revenue_len(), &mut |line| {
+            *sums.entry((line.at_ms, line.item)).or_default() += line.amount;
+        });
         sums.retain(|_, sum| *sum != 0);
         // Sales net of refunds must equal the shares that are distributed to taxes, fees and recipients.
         let (mut tickets, mut unexplained) = (0, 0);
         for ((_, item), sum) in &sums {
             match item {
                 Sales | Refunds => unexplained += sum,
-                Tax { .. } | Organiser | Fees | Commission | PlatformDiscounts => {
-                    unexplained -= sum
-                }
+                Tax { .. } | Organiser | Fees | Commission | PlatformDiscounts => unexplained -= sum,
                 Tickets => tickets += sum,
                 Discounts | Vouchers | ProviderFees => {}
             }
@@ -71,9 +64,6 @@ impl Simulation {
             self.expect_eq("the revenue of the past", before(end_ms), reported);
         }
         let now_ms = self.sale.now_ms();
-        self.past_revenue = self
-            .sale
-            .has(Feature::Reversals)
-            .then(|| (now_ms, before(now_ms)));
+        self.past_revenue = self.sale.has(Feature::Reversals).then(|| (now_ms, before(now_ms)));
     }
 }

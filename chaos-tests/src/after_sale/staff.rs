@@ -15,21 +15,14 @@ impl Simulation {
     pub(super) fn refundable_premium(&self, order: OrderId) -> i64 {
         let tickets = self.tickets.iter();
         let valid = tickets.filter(|it| it.is_valid && it.ticket.order == order);
-        if self.sale.has(Feature::ResalePremiums) && valid.count() == 1 {
-            self.sale.premium(order)
-        } else {
-            0
-        }
+        if self.sale.has(Feature::ResalePremiums) && valid.count() == 1 { self.sale.premium(order) } else { 0 }
     }
 
     /// Cancels a ticket with a full refund, whatever the return policy says.
     pub(super) fn cancel_with_refund(&mut self, at: usize) {
         let ((order, place), model) = (self.order_and_place(at), self.tickets[at]);
         let premium = self.refundable_premium(order);
-        let service = Service::TakeBack {
-            order,
-            places: vec![place],
-        };
+        let service = Service::TakeBack { order, places: vec![place] };
         let is_blocked = self.sale.has(Feature::DisputeSettlement) && self.is_disputed(order);
         let is_allowed = model.is_valid && !self.is_leased(order) && !is_blocked;
         let amount = model.paid.map(|paid| paid + premium);
@@ -39,10 +32,7 @@ impl Simulation {
     /// Cancels a ticket without a refund.
     pub(super) fn void(&mut self, at: usize) {
         let (order, place) = self.order_and_place(at);
-        let service = Service::VoidTickets {
-            order,
-            places: vec![place],
-        };
+        let service = Service::VoidTickets { order, places: vec![place] };
         let is_allowed = self.tickets[at].is_valid && !self.is_leased(order);
         self.refund(at, service, is_allowed, Some(0));
     }
@@ -70,10 +60,7 @@ impl Simulation {
         let debts = Vec::from_iter(self.sale.debts().map(|it| (it.creditor, it.amount)));
         if !debts.is_empty() {
             let settle = Service::SettleDebts { debts };
-            let outcomes = [
-                self.apply_service(settle.clone()),
-                self.apply_service(settle),
-            ];
+            let outcomes = [self.apply_service(settle.clone()), self.apply_service(settle)];
             self.expect_eq("whether debts are settled twice", outcomes, [true, false]);
         }
         self.expect_eq("whether debts are left", self.sale.has_debts(), false);

@@ -38,9 +38,7 @@ mod search {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     use clap::Parser;
-    use onsale_chaos_tests::bugs::{
-        Case, Detection, layer1_cases, layer2_cases, median, protocol_cases, simulate_bug,
-    };
+    use onsale_chaos_tests::bugs::{Case, Detection, layer1_cases, layer2_cases, median, protocol_cases, simulate_bug};
     use serde_json::json;
 
     /// Enable each deliberate bug in turn, and count the seeds needed to detect it.
@@ -89,27 +87,13 @@ mod search {
                 return ExitCode::FAILURE;
             }
         };
-        let domain = layer1_cases()
-            .into_iter()
-            .chain(protocol_cases())
-            .map(|case| (case, args.rounds));
+        let domain = layer1_cases().into_iter().chain(protocol_cases()).map(|case| (case, args.rounds));
         let cluster = layer2_cases(&executable).into_iter();
         let cluster = cluster.map(|case| (case, args.cluster_rounds));
-        let is_selected = |case: &Case| {
-            args.only
-                .as_ref()
-                .is_none_or(|only| case.name.contains(only))
-        };
-        let cases: Vec<_> = domain
-            .chain(cluster)
-            .filter(|(case, _)| is_selected(case))
-            .collect();
+        let is_selected = |case: &Case| args.only.as_ref().is_none_or(|only| case.name.contains(only));
+        let cases: Vec<_> = domain.chain(cluster).filter(|(case, _)| is_selected(case)).collect();
         let results = search_all(&args, &cases);
-        if report(&args, &cases, &results) {
-            ExitCode::SUCCESS
-        } else {
-            ExitCode::FAILURE
-        }
+        if report(&args, &cases, &results) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
     }
 
     fn run_one(args: &Args, name: &str, seed: u64) -> ExitCode {
@@ -131,9 +115,8 @@ mod search {
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         let work = || {
             while let Some((case, rounds)) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
-                let rounds: Vec<Range<u64>> = (1..=*rounds)
-                    .map(|round| round * 1_000_000..round * 1_000_000 + args.seeds_max)
-                    .collect();
+                let rounds: Vec<Range<u64>> =
+                    (1..=*rounds).map(|round| round * 1_000_000..round * 1_000_000 + args.seeds_max).collect();
                 let result = case.search(&rounds);
                 eprintln!("{}: {:?}", case.name, result.seeds_needed);
                 // Compare addresses, because two layers may have a case with the same name.
@@ -162,10 +145,7 @@ mod search {
             let median = result.as_ref().and_then(Detection::median);
             medians.extend(median);
             let needed = median.map_or("not found".to_owned(), |seeds| seeds.to_string());
-            println!(
-                "| {} | {} | {needed} ({rounds} rounds) |",
-                case.name, case.layer
-            );
+            println!("| {} | {} | {needed} ({rounds} rounds) |", case.name, case.layer);
             let spurious = result.as_ref().map(|it| &it.false_positives);
             for (seed, violation) in spurious.into_iter().flatten() {
                 false_positives += 1;
@@ -188,10 +168,7 @@ mod search {
             "false_alarms": false_positives,
             "table": rows,
         });
-        println!(
-            "{found} of {bugs} found, median {} seeds, {false_positives} false alarms",
-            report["median_seeds"]
-        );
+        println!("{found} of {bugs} found, median {} seeds, {false_positives} false alarms", report["median_seeds"]);
         if let Some(path) = &args.json
             && let Err(error) = std::fs::write(path, format!("{report:#}\n"))
         {

@@ -30,12 +30,8 @@ struct Args {
 }
 
 fn parse_range(text: &str) -> Result<Range<u64>, String> {
-    let parsed = text
-        .split_once("..")
-        .and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
-    parsed
-        .filter(|seeds: &Range<u64>| !seeds.is_empty())
-        .ok_or_else(|| format!("{text} is not a range like 0..1000"))
+    let parsed = text.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
+    parsed.filter(|seeds: &Range<u64>| !seeds.is_empty()).ok_or_else(|| format!("{text} is not a range like 0..1000"))
 }
 
 /// The number of final events that are printed for a failure.
@@ -76,11 +72,8 @@ fn main() -> ExitCode {
     let seconds = started.elapsed().as_secs_f64();
     let cpu_seconds = cpu_seconds();
     let commands_per_s = (commands as f64 / cpu_seconds) as u64;
-    let (missing_faults, missing_commands) = if commands >= COVERAGE_THRESHOLD {
-        (faults.missing(), successes.missing())
-    } else {
-        (Vec::new(), Vec::new())
-    };
+    let (missing_faults, missing_commands) =
+        if commands >= COVERAGE_THRESHOLD { (faults.missing(), successes.missing()) } else { (Vec::new(), Vec::new()) };
     let by_kind = successes.iter().collect::<BTreeMap<_, _>>();
     let report = json!({
         "seeds": seeds.end - seeds.start,
@@ -119,16 +112,11 @@ fn cpu_seconds() -> f64 {
 
 fn print_failure(failure: &Failure) {
     let (seed, commands) = (failure.plan.seed, failure.plan.commands);
-    let command =
-        format!("cargo run -p onsale-chaos-tests --release --bin domain -- --seed {seed}");
+    let command = format!("cargo run -p onsale-chaos-tests --release --bin domain -- --seed {seed}");
     eprintln!("seed {seed}: {}", failure.violation);
     eprintln!("repeat it: {command} --commands {commands}");
     let (events, violation) = shrink(failure, Duration::from_secs(5));
-    eprintln!(
-        "{} events, shrunk to {}, after which: {violation}",
-        failure.events.len(),
-        events.len()
-    );
+    eprintln!("{} events, shrunk to {}, after which: {violation}", failure.events.len(), events.len());
     eprintln!("{:?}", failure.plan.rules);
     let lines = describe(&events);
     for line in &lines[lines.len().saturating_sub(TAIL)..] {

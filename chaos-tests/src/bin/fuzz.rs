@@ -48,14 +48,10 @@ fn parse_target(name: &str) -> Result<&'static str, String> {
 
 fn main() -> ExitCode {
     let args = Args::parse();
-    let targets: Vec<&Target> = TARGETS
-        .iter()
-        .filter(|target| args.target.is_none_or(|name| name == target.name))
-        .collect();
+    let targets: Vec<&Target> =
+        TARGETS.iter().filter(|target| args.target.is_none_or(|name| name == target.name)).collect();
     if args.list {
-        targets
-            .iter()
-            .for_each(|target| println!("{}", target.name));
+        targets.iter().for_each(|target| println!("{}", target.name));
         return ExitCode::SUCCESS;
     }
     if let Some(dir) = &args.corpus {

@@ -73,12 +73,8 @@ fn main() -> ExitCode {
         return onsale::Cli::run(std::env::args_os());
     }
     let args = Args::parse();
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build();
-    let result = runtime
-        .context("cannot start a runtime")
-        .and_then(|runtime| runtime.block_on(measure(&args)));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let result = runtime.context("cannot start a runtime").and_then(|runtime| runtime.block_on(measure(&args)));
     let report = match result {
         Ok(report) => report,
         Err(error) => {
@@ -94,19 +90,12 @@ fn main() -> ExitCode {
         eprintln!("{}: {error}", file.display());
         return ExitCode::FAILURE;
     }
-    if report.accepted {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    }
+    if report.accepted { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 async fn measure(args: &Args) -> anyhow::Result<Report> {
     let seconds = Duration::from_secs(args.seconds);
-    let mut report = Report {
-        cores: std::thread::available_parallelism().map_or(0, usize::from),
-        ..Report::default()
-    };
+    let mut report = Report { cores: std::thread::available_parallelism().map_or(0, usize::from), ..Report::default() };
     let is_selected = |shape| args.shape == shape || args.shape == Shape::All;
     if is_selected(Shape::Curve) {
         let (cluster, target) = start(args).await?;
@@ -129,9 +118,7 @@ async fn measure(args: &Args) -> anyhow::Result<Report> {
                 eprintln!("          {shortfall}");
             }
         };
-        report.curve = Some(
-            curve::measure(&cluster, &target, args.seed, seconds, &FACTORS, &mut print).await?,
-        );
+        report.curve = Some(curve::measure(&cluster, &target, args.seed, seconds, &FACTORS, &mut print).await?);
     }
     if is_selected(Shape::Storm) {
         let all = [Trigger::Nothing, Trigger::LeaderKilled, Trigger::Overload];
@@ -139,14 +126,8 @@ async fn measure(args: &Args) -> anyhow::Result<Report> {
         for &trigger in triggers {
             let (mut cluster, target) = start(args).await?;
             let per_s = capacity(&target, args.seed, seconds / 2).await?;
-            let phases = Phases {
-                base_load: args.calm,
-                before: seconds,
-                trigger: seconds / 2,
-                after: 3 * seconds,
-            };
-            let storm =
-                storm::measure(&mut cluster, &target, args.seed, trigger, phases, per_s).await?;
+            let phases = Phases { base_load: args.calm, before: seconds, trigger: seconds / 2, after: 3 * seconds };
+            let storm = storm::measure(&mut cluster, &target, args.seed, trigger, phases, per_s).await?;
             eprintln!("{storm:?}");
             report.storms.push(storm);
         }
@@ -159,8 +140,8 @@ async fn measure(args: &Args) -> anyhow::Result<Report> {
         eprintln!("{soak:?}");
         report.soak = Some(soak);
     }
-    report.accepted = report.curve.as_ref().is_none_or(|curve| curve.accepted)
-        && report.storms.iter().all(|storm| storm.accepted);
+    report.accepted =
+        report.curve.as_ref().is_none_or(|curve| curve.accepted) && report.storms.iter().all(|storm| storm.accepted);
     Ok(report)
 }
 

@@ -40,14 +40,8 @@ fn parse_range(text: &str) -> Result<Range<u64>> {
 
 fn main() -> Result<ExitCode> {
     let args = Args::parse();
-    let find = |path: &PathBuf| {
-        path.canonicalize()
-            .with_context(|| format!("cannot find {}", path.display()))
-    };
-    let programs = Programs {
-        current: find(&args.onsale)?,
-        released: args.released.as_ref().map(find).transpose()?,
-    };
+    let find = |path: &PathBuf| path.canonicalize().with_context(|| format!("cannot find {}", path.display()));
+    let programs = Programs { current: find(&args.onsale)?, released: args.released.as_ref().map(find).transpose()? };
     let features = Arc::new(Features::load()?);
     let next = AtomicU64::new(args.seeds.start);
     let (sender, outcomes) = std::sync::mpsc::channel();
@@ -56,9 +50,7 @@ fn main() -> Result<ExitCode> {
             scope.spawn(|| {
                 let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
                 let mut seeds = seeds.take_while(|seed| args.seeds.contains(seed));
-                seeds.try_for_each(|seed| {
-                    sender.send((seed, run(&args, &programs, &features, seed)))
-                })
+                seeds.try_for_each(|seed| sender.send((seed, run(&args, &programs, &features, seed))))
             });
         }
     });
@@ -81,12 +73,7 @@ fn main() -> Result<ExitCode> {
 }
 
 /// Runs one seed and prints its outcome. Returns `None` if it failed.
-fn run(
-    args: &Args,
-    programs: &Programs,
-    features: &Arc<Features>,
-    seed: u64,
-) -> Result<Option<Tally>> {
+fn run(args: &Args, programs: &Programs, features: &Arc<Features>, seed: u64) -> Result<Option<Tally>> {
     let mut flags = format!("--onsale {}", programs.current.display());
     if let Some(released) = &programs.released {
         flags += &format!(" --released {}", released.display());

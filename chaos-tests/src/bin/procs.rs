@@ -17,10 +17,8 @@ use onsale_chaos_tests::procs::{BoxError, error_chain, leftovers, released};
 
 /// Inject faults into real nodes while buyers use the public API.
 #[derive(Parser)]
-#[command(
-    after_help = "`procs serve --config FILE` runs a node, like `onsale serve`. Without --binary, \
-                        that node is tested unless this tool's directory has an `onsale` that is at least as new."
-)]
+#[command(after_help = "`procs serve --config FILE` runs a node, like `onsale serve`. Without --binary, \
+                        that node is tested unless this tool's directory has an `onsale` that is at least as new.")]
 struct Args {
     /// Scenarios to run, separated by commas, or `all`.
     #[arg(long, value_delimiter = ',', default_value = "all")]
@@ -100,8 +98,7 @@ fn run(args: &Args) -> Result<bool, BoxError> {
     let scenarios = choose(&args.scenario)?;
     let options = options(args)?;
     println!("procs: the node is {}", options.plan.binary.display());
-    let facilities =
-        Facilities::probe(&options.plan.work_dir, options.plan.second_binary.is_some())?;
+    let facilities = Facilities::probe(&options.plan.work_dir, options.plan.second_binary.is_some())?;
     if let Some(reason) = facilities.unavailable_reason(Requirement::Namespaces) {
         println!("procs: {reason}: nodes stand on loopback, buyers come through a proxy");
     }
@@ -131,9 +128,10 @@ fn choose(names: &[String]) -> Result<Vec<&'static Scenario>, BoxError> {
     for name in names {
         match name.as_str() {
             "all" => scenarios.extend(scenario::ALL),
-            name => scenarios.push(scenario::by_name(name).ok_or_else(|| {
-                format!("there is no scenario {name}; `procs --list` names them")
-            })?),
+            name => scenarios.push(
+                scenario::by_name(name)
+                    .ok_or_else(|| format!("there is no scenario {name}; `procs --list` names them"))?,
+            ),
         }
     }
     Ok(scenarios)

@@ -132,11 +132,7 @@ fn init_logging(args: &Args) -> std::io::Result<()> {
         let discard = tracing::subscriber::NoSubscriber::new();
         return tracing::subscriber::set_global_default(discard).map_err(std::io::Error::other);
     };
-    tracing_subscriber::fmt()
-        .with_env_filter(filter)
-        .with_writer(std::io::stderr)
-        .without_time()
-        .init();
+    tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).without_time().init();
     Ok(())
 }
 
@@ -208,11 +204,7 @@ fn run_seeds(args: &Args, seeds: Range<u64>) -> std::io::Result<Summary> {
             }
             let output = run_child(args, seed)?;
             print!("{}", output.text);
-            let is_same = if args.twice {
-                Some(is_deterministic(args, seed, &output)?)
-            } else {
-                None
-            };
+            let is_same = if args.twice { Some(is_deterministic(args, seed, &output)?) } else { None };
             let mut summary = summary.lock().unwrap_or_else(PoisonError::into_inner);
             match output.summary {
                 Some(part) => summary.merge(&part),
@@ -226,9 +218,7 @@ fn run_seeds(args: &Args, seeds: Range<u64>) -> std::io::Result<Summary> {
     std::thread::scope(|scope| {
         let workers: Vec<_> = (0..jobs).map(|_| scope.spawn(work)).collect();
         let panicked = || Err(std::io::Error::other("a worker panicked"));
-        let results = workers
-            .into_iter()
-            .map(|it| it.join().unwrap_or_else(|_| panicked()));
+        let results = workers.into_iter().map(|it| it.join().unwrap_or_else(|_| panicked()));
         results.collect::<std::io::Result<Vec<()>>>()
     })?;
     Ok(summary.into_inner().unwrap_or_else(PoisonError::into_inner))
@@ -272,15 +262,9 @@ fn run_child(args: &Args, seed: u64) -> std::io::Result<ChildOutput> {
     let summary = Summary::decode(stats);
     if summary.is_none() {
         let reason = stderr.join().unwrap_or_default();
-        text.push_str(&format!(
-            "--- seed {seed} FAILED: {status}, without statistics: {reason}\n"
-        ));
+        text.push_str(&format!("--- seed {seed} FAILED: {status}, without statistics: {reason}\n"));
     }
-    Ok(ChildOutput {
-        text,
-        trace,
-        summary,
-    })
+    Ok(ChildOutput { text, trace, summary })
 }
 
 /// Runs the seed again in another process, and returns whether the traces match.
@@ -385,15 +369,7 @@ fn build_plan(args: &Args, seed: u64) -> Plan {
 
 /// Prints everything in one call, so that the output of parallel seeds does not interleave.
 fn print_outcome(args: &Args, plan: &Plan, outcome: &RunResult, elapsed: Duration) {
-    let RunResult {
-        seed,
-        violations,
-        simulated,
-        commands,
-        hash,
-        trace_tail: last,
-        ..
-    } = outcome;
+    let RunResult { seed, violations, simulated, commands, hash, trace_tail: last, .. } = outcome;
     let mut text = format!(
         "{plan}\n    {:.1} s simulated in {:.1} s, {commands} calls, trace {hash:016x}",
         simulated.as_secs_f64(),
@@ -405,9 +381,7 @@ fn print_outcome(args: &Args, plan: &Plan, outcome: &RunResult, elapsed: Duratio
             text.push_str("\n    ");
             text.push_str(violation);
         }
-        let mut command = format!(
-            "cargo run -p onsale-chaos-tests --release --bin sim -- --seed {seed} --trace t.txt"
-        );
+        let mut command = format!("cargo run -p onsale-chaos-tests --release --bin sim -- --seed {seed} --trace t.txt");
         for argument in plan_arguments(args) {
             command.push(' ');
             command.push_str(&argument);

@@ -19,19 +19,14 @@ pub fn cases() -> Vec<Case> {
     let sales = (Bug::OF_SALES.iter()).map(|bug| case(*bug, "domain by seed", run_sale));
     let payments = (Bug::OF_MONEY.iter()).map(|bug| case(*bug, "payments by seed", run_money));
     let run_service = |seed| after_sale::run(seed, STEPS).err();
-    let services =
-        (Bug::OF_SERVICE.iter()).map(|bug| case(*bug, "after the sale by seed", run_service));
+    let services = (Bug::OF_SERVICE.iter()).map(|bug| case(*bug, "after the sale by seed", run_service));
     sales.chain(payments).chain(services).collect()
 }
 
 /// Returns the bugs in the protocol between actors, which the product workload must detect.
 pub fn protocol_cases() -> Vec<Case> {
     let run_actors = |seed| crate::product::memory::run(seed).err();
-    Vec::from_iter(
-        Bug::OF_PROTOCOL
-            .iter()
-            .map(|bug| case(*bug, "actors in memory", run_actors)),
-    )
+    Vec::from_iter(Bug::OF_PROTOCOL.iter().map(|bug| case(*bug, "actors in memory", run_actors)))
 }
 
 fn case(bug: Bug, layer: &str, run_seed: fn(u64) -> Option<String>) -> Case {

@@ -86,18 +86,14 @@ impl Bug {
         use Replication::*;
         match self {
             Bug::Domain(bug) => match bug {
-                Domain::PlacesRepeated => {
-                    Conditions::Tuned(&[Kind::KillNode, Kind::KillLeader], tune::waiting_rooms)
-                }
+                Domain::PlacesRepeated => Conditions::Tuned(&[Kind::KillNode, Kind::KillLeader], tune::waiting_rooms),
                 Domain::PassedOverUnrecorded | Domain::PassedOverNeedlessly => {
                     Conditions::Tuned(&[Kind::KillLeader], tune::scarce_tickets)
                 }
                 Domain::PauseNotInSnapshot | Domain::TokenUnspent | Domain::RemovalUnrecorded => {
                     Conditions::Tuned(&[Kind::KillLeader], tune::rooms_with_operator)
                 }
-                _ if Domain::OF_MONEY.contains(&bug) => {
-                    Conditions::Tuned(&[Kind::KillLeader], tune::paying)
-                }
+                _ if Domain::OF_MONEY.contains(&bug) => Conditions::Tuned(&[Kind::KillLeader], tune::paying),
                 _ => Conditions::Tuned(&[Kind::KillLeader], tune::waiting_rooms),
             },
             Bug::Replication(bug) => match bug {
@@ -106,9 +102,7 @@ impl Bug {
                 SyncSkipped | SnapshotUnsynced => Conditions::Faults(&[Kind::PowerCutOne]),
                 SyncRetried => Conditions::Faults(&[Kind::FailedSync, Kind::PowerCutOne]),
                 VoteForgotten => Conditions::Faults(&[Kind::KillAll, Kind::KillLeader]),
-                TornTailKept => {
-                    Conditions::Tuned(&[Kind::PowerCutAll, Kind::PowerCutOne], tune::torn_writes)
-                }
+                TornTailKept => Conditions::Tuned(&[Kind::PowerCutAll, Kind::PowerCutOne], tune::torn_writes),
                 ReadUnproved => Conditions::Tuned(&[Kind::LeaderInMinority], tune::many_readers),
                 ReadOvertakes => Conditions::Tuned(&[Kind::KillLeader], tune::slow_apply),
                 TruncatedAtDamage => Conditions::Faults(&[Kind::LogBitFlip, Kind::KillLeader]),
@@ -119,38 +113,26 @@ impl Bug {
                 StandsAsAnother | LeaveUnnoted => {
                     Conditions::Tuned(&[Kind::DrainAndPromote], tune::grown_from_one_node)
                 }
-                NameUnchecked | FoundedAlone => {
-                    Conditions::Tuned(&[Kind::EmptyDisk], tune::founded_together)
-                }
+                NameUnchecked | FoundedAlone => Conditions::Tuned(&[Kind::EmptyDisk], tune::founded_together),
                 ForeignDataDirAccepted => Conditions::Faults(&[Kind::CopiedDataDir]),
                 PartialDataDirAccepted => Conditions::Faults(&[Kind::PartialDataDir]),
                 StopForgotten => Conditions::Faults(&[Kind::ReplicaDiffers, Kind::KillNode]),
             },
             Bug::Actors(bug) => match bug {
                 Actors::ExpiryByOwnClock => Conditions::Random,
-                Actors::WallClockStamps => {
-                    Conditions::Faults(&[Kind::ClockForward, Kind::KillLeader])
-                }
+                Actors::WallClockStamps => Conditions::Faults(&[Kind::ClockForward, Kind::KillLeader]),
                 Actors::DedupByNode => Conditions::Tuned(
                     &[Kind::KillLeader, Kind::LeaderTransfer, Kind::DuplicateCall],
                     tune::repeated_calls,
                 ),
-                Actors::RefusedUnproved => {
-                    Conditions::Tuned(&[Kind::LeaderDeposed], tune::sold_out)
-                }
+                Actors::RefusedUnproved => Conditions::Tuned(&[Kind::LeaderDeposed], tune::sold_out),
                 Actors::OverdueIsFailed => Conditions::Tuned(&[Kind::SlowDisk], tune::timeouts),
-                Actors::PanicPassesBy | Actors::JournalForgotten => {
-                    Conditions::Faults(&[Kind::PoisonPill])
-                }
+                Actors::PanicPassesBy | Actors::JournalForgotten => Conditions::Faults(&[Kind::PoisonPill]),
                 Actors::AskedIsDone => Conditions::Tuned(&[Kind::KillLeader], tune::paying),
-                Actors::FreezeNotInSnapshot => {
-                    Conditions::Faults(&[Kind::PoisonPill, Kind::KillNode])
-                }
+                Actors::FreezeNotInSnapshot => Conditions::Faults(&[Kind::PoisonPill, Kind::KillNode]),
             },
             Bug::Gateway(bug) => match bug {
-                Gateway::OrderUnproved => {
-                    Conditions::Tuned(&[Kind::LeaderDeposed], tune::deposed_leader)
-                }
+                Gateway::OrderUnproved => Conditions::Tuned(&[Kind::LeaderDeposed], tune::deposed_leader),
                 Gateway::PlaceUnproved | Gateway::ClaimUnproved => {
                     Conditions::Tuned(&[Kind::LeaderDeposed], tune::stale_rooms)
                 }
@@ -181,10 +163,7 @@ impl Conditions {
             }
         };
         // None of these bugs needs the extra sale whose tickets are scanned, returned and exchanged.
-        Plan {
-            theatre: false,
-            ..plan
-        }
+        Plan { theatre: false, ..plan }
     }
 
     fn layer(&self) -> String {
@@ -222,11 +201,7 @@ pub fn cases(executable: &Path) -> Vec<Case> {
 }
 
 /// Runs one seed with the named bug in this process, and returns the first violation.
-pub fn simulate_bug(
-    name: &str,
-    seed: u64,
-    trace: Option<&Path>,
-) -> std::io::Result<Option<String>> {
+pub fn simulate_bug(name: &str, seed: u64, trace: Option<&Path>) -> std::io::Result<Option<String>> {
     let (name, is_control) = match name.strip_prefix(CONTROL) {
         Some(name) => (name, true),
         None => (name, false),

@@ -3,9 +3,9 @@
 use bytes::Bytes;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
-    self, AddKey, AddPartner, Beacon, ChangeEvent, CreateEvent, CreateEventQuery, DecidePrices,
-    EnableQueue, Invite, Join, MoveQueue, Note, ProposePrices, QueueSettings, RefundCharge,
-    RemoveVisitor, Replace, Rules, SEATS_MAX, SearchQuery, SeatList, TicketCode, Transfer, Trust,
+    self, AddKey, AddPartner, Beacon, ChangeEvent, CreateEvent, CreateEventQuery, DecidePrices, EnableQueue, Invite,
+    Join, MoveQueue, Note, ProposePrices, QueueSettings, RefundCharge, RemoveVisitor, Replace, Rules, SEATS_MAX,
+    SearchQuery, SeatList, TicketCode, Transfer, Trust,
 };
 use onsale_api::timestamp;
 use onsale_domain::ids::IdempotencyKey;
@@ -106,10 +106,7 @@ pub fn run(data: &[u8]) {
             let event = event.into_event(key, &body, false)?;
             let plan = event.plan.as_ptr() as usize;
             let start = body.as_ptr() as usize;
-            assert!(
-                (start..=start + body.len()).contains(&plan),
-                "the plan must borrow from the body"
-            );
+            assert!((start..=start + body.len()).contains(&plan), "the plan must borrow from the body");
             assert_valid_name(&event.name);
             Ok(())
         }),
@@ -147,23 +144,15 @@ pub fn run(data: &[u8]) {
             assert!(open_at_ms >= lobby_at_ms);
             Ok(())
         }),
-        13 => check(read::<Beacon>(&body), |beacon| {
-            beacon.into_domain().map(drop)
-        }),
-        14 => check(read::<RemoveVisitor>(&body), |visitor| {
-            visitor.into_domain().map(drop)
-        }),
+        13 => check(read::<Beacon>(&body), |beacon| beacon.into_domain().map(drop)),
+        14 => check(read::<RemoveVisitor>(&body), |visitor| visitor.into_domain().map(drop)),
         15 => check(read::<Trust>(&body), |trust| trust.into_domain().map(drop)),
         16 => check(read::<ProposePrices>(&body), |prices| {
             let categories = prices.into_categories()?;
-            categories
-                .iter()
-                .for_each(|category| assert_valid_name(&category.name));
+            categories.iter().for_each(|category| assert_valid_name(&category.name));
             Ok(())
         }),
-        17 => check(read::<DecidePrices>(&body), |decision| {
-            decision.into_decision().map(drop)
-        }),
+        17 => check(read::<DecidePrices>(&body), |decision| decision.into_decision().map(drop)),
         18 => check(read::<Note>(&body), |note| {
             let text = note.into_text()?;
             assert!(!text.chars().any(|it| it.is_control() && it != '\n'));
@@ -189,24 +178,18 @@ pub fn run(data: &[u8]) {
             assert_eq!(id.len(), 32);
             Ok(())
         }),
-        24 => check(read::<requests::Redeem>(&body), |request| {
-            request.checked().map(drop)
-        }),
-        25 => check(read::<requests::Upload>(&body), |request| {
-            request.checked().map(drop)
-        }),
+        24 => check(read::<requests::Redeem>(&body), |request| request.checked().map(drop)),
+        25 => check(read::<requests::Upload>(&body), |request| request.checked().map(drop)),
         26 => check(read::<requests::TakeBack>(&body), |request| {
             requests::ticket_indexes("places", &request.places).map(drop)
         }),
         27 => check(read::<requests::ReportLease>(&body), |request| {
             requests::ticket_indexes("sold", &request.sold).map(drop)
         }),
-        28 => check(read::<requests::TakeLease>(&body), |it| {
-            it.until_ms(1).and(it.runs(&SeatMap::default())).map(drop)
-        }),
-        29 => check(read::<requests::Period>(&body), |request| {
-            request.bounds().map(drop)
-        }),
+        28 => {
+            check(read::<requests::TakeLease>(&body), |it| it.until_ms(1).and(it.runs(&SeatMap::default())).map(drop))
+        }
+        29 => check(read::<requests::Period>(&body), |request| request.bounds().map(drop)),
         30 => check(read::<requests::BookTransfer>(&body), |request| {
             let euro = onsale_prices::Currency::from_code("EUR").expect("a valid currency");
             request.into_service(&euro, None, None).map(drop)
@@ -219,9 +202,7 @@ pub fn run(data: &[u8]) {
         34 => check(read::<requests::Through>(&body), |_| Ok(())),
         35 => check(read::<requests::Receipt>(&body), |_| Ok(())),
         36 => check(read::<requests::Collected>(&body), |_| Ok(())),
-        37 => check(read::<requests::CatalogueQuery>(&body), |request| {
-            request.into_request().map(drop)
-        }),
+        37 => check(read::<requests::CatalogueQuery>(&body), |request| request.into_request().map(drop)),
         38 => check(read(&body), |listing| {
             for medium in &requests::listing(1, listing)?.media {
                 assert!(medium.url.to_lowercase().starts_with("http"));
@@ -232,20 +213,14 @@ pub fn run(data: &[u8]) {
             assert!(request.into_request(1, key)?.lines.len() <= 100);
             Ok(())
         }),
-        40 => check(read::<requests::CounterOrder>(&body), |request| {
-            request.into_domain().map(drop)
-        }),
+        40 => check(read::<requests::CounterOrder>(&body), |request| request.into_domain().map(drop)),
         41 => check(read::<requests::OrderQuery>(&body), |request| {
             assert!((1..=1_000).contains(&request.filter().and(request.page())?.0));
             Ok(())
         }),
-        42 => check(read::<requests::ReportQuery>(&body), |request| {
-            request.compared().map(drop)
-        }),
+        42 => check(read::<requests::ReportQuery>(&body), |request| request.compared().map(drop)),
         43 => check(read::<requests::FormatQuery>(&body), |_| Ok(())),
-        44 => check(read::<requests::Holder>(&body), |request| {
-            request.into_person().map(drop)
-        }),
+        44 => check(read::<requests::Holder>(&body), |request| request.into_person().map(drop)),
         45 => check(read::<requests::OnePlace>(&body), |request| {
             requests::ticket_indexes("place", request.place.as_slice()).map(drop)
         }),
@@ -254,34 +229,22 @@ pub fn run(data: &[u8]) {
             assert!(request.apply_to(Default::default())?.is_sound());
             Ok(())
         }),
-        48 => check(read::<requests::SubjectQuery>(&body), |request| {
-            request.criterion().map(drop)
-        }),
-        49 => check(read::<requests::ErasureQuery>(&body), |request| {
-            request.indexes().map(drop)
-        }),
-        50 => check(read::<requests::Reinstate>(&body), |request| {
-            request.checked().map(drop)
-        }),
-        51 => check(read::<requests::TakeOver>(&body), |request| {
-            request.loss().map(drop)
-        }),
+        48 => check(read::<requests::SubjectQuery>(&body), |request| request.criterion().map(drop)),
+        49 => check(read::<requests::ErasureQuery>(&body), |request| request.indexes().map(drop)),
+        50 => check(read::<requests::Reinstate>(&body), |request| request.checked().map(drop)),
+        51 => check(read::<requests::TakeOver>(&body), |request| request.loss().map(drop)),
         52 => check(read::<requests::MoveEvent>(&body), |_| Ok(())),
-        53 => check(read::<requests::SetShedding>(&body), |request| {
-            request.checked().map(drop)
-        }),
-        54 => check(read::<requests::SetBreaker>(&body), |request| {
-            request.checked().map(drop)
-        }),
+        53 => check(read::<requests::SetShedding>(&body), |request| request.checked().map(drop)),
+        54 => check(read::<requests::SetBreaker>(&body), |request| request.checked().map(drop)),
         55 => check(read::<requests::SetRelease>(&body), |request| {
             assert!(request.apply_to(None, [0; 16])?.buckets <= 10_000);
             Ok(())
         }),
         56 => check(read::<requests::Recover>(&body), |_| Ok(())),
         57 => check(read::<requests::SetAddresses>(&body), |it| it.check()),
-        58 => check(read::<requests::Reapply>(&body), |request| {
-            onsale_backup::reapply::read_request(&request).map(drop)
-        }),
+        58 => {
+            check(read::<requests::Reapply>(&body), |request| onsale_backup::reapply::read_request(&request).map(drop))
+        }
         59 => check(read::<requests::Goodwill>(&body), |_| Ok(())),
         60 => check(read::<requests::DebtQuery>(&body), |_| Ok(())),
         61 => check(read::<requests::DebtPaid>(&body), |_| Ok(())),
@@ -291,10 +254,9 @@ pub fn run(data: &[u8]) {
             onsale_api::promo_codes::generate(b"", &prefix, request.count.min(10)).map(drop)
         }),
         // Any input serves as the file, and one that is JSON also as the options.
-        64 => check(
-            Some(read::<requests::ImportCodes>(&body).unwrap_or_default()),
-            |request| onsale_api::promo_codes::read_file(&body, &request).map(drop),
-        ),
+        64 => check(Some(read::<requests::ImportCodes>(&body).unwrap_or_default()), |request| {
+            onsale_api::promo_codes::read_file(&body, &request).map(drop)
+        }),
         65 => check(read::<requests::RemoveCodes>(&body), |request| {
             requests::code_target(&request.rule, &request.ticket_type).map(drop)
         }),
@@ -303,12 +265,8 @@ pub fn run(data: &[u8]) {
         68 => check(read::<requests::EmailPart>(&body), |_| Ok(())),
         69 => check(read::<requests::EmailQuery>(&body), |_| Ok(())),
         70 => check(read::<requests::TestMessage>(&body), |_| Ok(())),
-        71 => check(read::<requests::QueueOptions>(&body), |options| {
-            options.into_domain([7; 32]).map(drop)
-        }),
-        72 => check(read::<requests::Reserve>(&body), |request| {
-            request.person().map(drop)
-        }),
+        71 => check(read::<requests::QueueOptions>(&body), |options| options.into_domain([7; 32]).map(drop)),
+        72 => check(read::<requests::Reserve>(&body), |request| request.person().map(drop)),
         73 => check(read::<requests::VoucherCode>(&body), |_| Ok(())),
         74 => check(read::<requests::ConfirmClock>(&body), |_| Ok(())),
         75 => check(read(&body), check_shared_limits),
@@ -403,39 +361,24 @@ pub fn corpus() -> Vec<Vec<u8>> {
     // Each number is an index into `BODIES`.
     let inputs: [(u8, &str); 38] = [
         (2, r#"{"hold_ttl_s":600,"hold_lifetime_max_s":7200}"#),
-        (
-            10,
-            r#"{"lobby_at":"2026-09-01","opens_at":"2026-09-02","pass_ttl_s":60,"max_active":50}"#,
-        ),
-        (
-            23,
-            r#"{"id":"00112233445566778899aabbccddeeff","sealed":"AAAA"}"#,
-        ),
+        (10, r#"{"lobby_at":"2026-09-01","opens_at":"2026-09-02","pass_ttl_s":60,"max_active":50}"#),
+        (23, r#"{"id":"00112233445566778899aabbccddeeff","sealed":"AAAA"}"#),
         (
             0,
             r#"{"name":"Concert","venue":"Hall","organiser":"us","starts_at":"2026-09-01T19:30:00Z","test_mode":true,
                 "rules":{"hold_ttl_s":600,"buyer_limit":4,"channels":[{"channel":2,"floor":5,"cap":9}]},
                 "plan":{"zones":[]},"dedupe":true}"#,
         ),
-        (
-            1,
-            r#"{"name":"Concert","hold_ttl_s":600,"buyer_limit":4,"dedupe":true}"#,
-        ),
+        (1, r#"{"name":"Concert","hold_ttl_s":600,"buyer_limit":4,"dedupe":true}"#),
         (
             2,
             r#"{"hold_ttl_s":600,"hold_lifetime_max_s":7200,"buyer_limit":4,"hold_seats_max":8,
                 "channels":[{"channel":2,"floor":5,"cap":9,"hold_ttl_s":60},{"channel":1}]}"#,
         ),
-        (
-            3,
-            r#"{"seats":[{"section":1,"seat":4},{"section":2,"seat":0,"count":50}]}"#,
-        ),
+        (3, r#"{"seats":[{"section":1,"seat":4},{"section":2,"seat":0,"count":50}]}"#),
         (4, r#"{"partner_id":4,"name":"shop","channel":2}"#),
         (5, r#"{"partner_id":4}"#),
-        (
-            6,
-            r#"{"node_id":4,"peer_address":"a:1","partner_address":"a:2","http_address":"a:3"}"#,
-        ),
+        (6, r#"{"node_id":4,"peer_address":"a:1","partner_address":"a:2","http_address":"a:3"}"#),
         (7, r#"{"to":3}"#),
         (
             8,
@@ -447,57 +390,24 @@ pub fn corpus() -> Vec<Vec<u8>> {
             r#"{"lobby_at":"2026-09-01T09:00:00Z","opens_at":"2026-09-01T10:00:00Z","beacon":true,"per_minute":600,
                 "max_active":50,"lanes":[{"channel":2,"class":1,"weight":3},{"weight":1}]}"#,
         ),
-        (
-            11,
-            r#"{"paused":false,"closed":true,"per_minute":null,"max_active":9,"hold_ms":500,"weights":[3,1]}"#,
-        ),
-        (
-            12,
-            r#"{"lobby_at":"2026-09-01T09:00:00Z","opens_at":"2026-09-01T10:00:00Z"}"#,
-        ),
-        (
-            13,
-            r#"{"beacon":"000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"}"#,
-        ),
-        (
-            14,
-            r#"{"visitor":"00000000-0000-0000-0000-000000000001","reason":7}"#,
-        ),
+        (11, r#"{"paused":false,"closed":true,"per_minute":null,"max_active":9,"hold_ms":500,"weights":[3,1]}"#),
+        (12, r#"{"lobby_at":"2026-09-01T09:00:00Z","opens_at":"2026-09-01T10:00:00Z"}"#),
+        (13, r#"{"beacon":"000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"}"#),
+        (14, r#"{"visitor":"00000000-0000-0000-0000-000000000001","reason":7}"#),
         (
             15,
             r#"{"partner_id":4,"public_key":"000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f",
                 "purpose":"enqueue"}"#,
         ),
-        (
-            16,
-            r#"{"categories":[{"name":"Stalls","price":5000,"floor":4000,"cap":9000,"step":500}]}"#,
-        ),
-        (
-            17,
-            r#"{"proposal_id":"0192f000-0000-7000-8000-000000000001","approve":true}"#,
-        ),
-        (
-            24,
-            r#"{"gate":"north","number":"7-1","exit":true,"scan_id":9}"#,
-        ),
-        (
-            25,
-            r#"{"clock_ms":5,"scans":[{"ticket":"7-1-0-00000a","scan_id":1,"at_ms":4,"gate":"n"}]}"#,
-        ),
+        (16, r#"{"categories":[{"name":"Stalls","price":5000,"floor":4000,"cap":9000,"step":500}]}"#),
+        (17, r#"{"proposal_id":"0192f000-0000-7000-8000-000000000001","approve":true}"#),
+        (24, r#"{"gate":"north","number":"7-1","exit":true,"scan_id":9}"#),
+        (25, r#"{"clock_ms":5,"scans":[{"ticket":"7-1-0-00000a","scan_id":1,"at_ms":4,"gate":"n"}]}"#),
         (26, r#"{"places":[1],"reason":"ill"}"#),
-        (
-            28,
-            r#"{"partner_id":1,"until":"2026-09-01","seats":["A/1-4"],"standing":{"Floor":2}}"#,
-        ),
+        (28, r#"{"partner_id":1,"until":"2026-09-01","seats":["A/1-4"],"standing":{"Floor":2}}"#),
         (29, r#"{"from":"2026-09-01","until":"2026-10-01"}"#),
-        (
-            30,
-            r#"{"kind":"tax_paid","amount":"-1.234,50 €","reference":"r","rate":"7"}"#,
-        ),
-        (
-            37,
-            r#"{"q":"aida","from":"2026-09-01","currency":"eur","price_most":"12,50","order":"hot"}"#,
-        ),
+        (30, r#"{"kind":"tax_paid","amount":"-1.234,50 €","reference":"r","rate":"7"}"#),
+        (37, r#"{"q":"aida","from":"2026-09-01","currency":"eur","price_most":"12,50","order":"hot"}"#),
         (
             38,
             r#"{"zone":"Europe/Berlin","texts":{"zh-Hant":{"title":"a"}},"media":[{"url":"https://a.example/b","language":"en"}]}"#,
@@ -510,10 +420,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
             40,
             r#"{"hold_id":"0192f000-0000-7000-8000-000000000001","payment_reference":"cash","name":"a","email":"a@b"}"#,
         ),
-        (
-            41,
-            r#"{"q":"7-1","state":"paid","from":"2026-09-01","page":"12.500","page_size":10}"#,
-        ),
+        (41, r#"{"q":"7-1","state":"paid","from":"2026-09-01","page":"12.500","page_size":10}"#),
         (42, r#"{"format":"csv","step":"day","compare":"1,2"}"#),
         (18, r#"{"note":"Doors at seven\nNo lift"}"#),
         (19, r#"{"peer_address":"node-3:7300"}"#),

@@ -11,24 +11,17 @@ use onsale_tools::load::packed::{Answers, Outcome};
 
 /// The input is a sequence of packed answers.
 pub fn run(data: &[u8]) {
-    let decoded: Vec<(u32, Answer)> = answer::decode(data)
-        .map(|(call_id, answer, _)| (call_id, answer))
-        .collect();
+    let decoded: Vec<(u32, Answer)> = answer::decode(data).map(|(call_id, answer, _)| (call_id, answer)).collect();
     let mut encoded = Vec::new();
     for (call_id, answer) in &decoded {
         answer::encode(*call_id, answer, &mut encoded);
     }
-    let reread: Vec<(u32, Answer)> = answer::decode(&encoded)
-        .map(|(call_id, answer, _)| (call_id, answer))
-        .collect();
+    let reread: Vec<(u32, Answer)> = answer::decode(&encoded).map(|(call_id, answer, _)| (call_id, answer)).collect();
     assert_eq!(reread, decoded);
     // The gateway reads only the headers, so it may continue past an answer that the codec rejects.
     let scanned: Vec<u32> = iter_packed(data).map(|head| head.call_id).collect();
     let call_ids: Vec<u32> = decoded.iter().map(|(call_id, _)| *call_id).collect();
-    assert!(
-        scanned.starts_with(&call_ids),
-        "{scanned:?} but {call_ids:?}"
-    );
+    assert!(scanned.starts_with(&call_ids), "{scanned:?} but {call_ids:?}");
     // The client does not validate reason codes, so it may continue too.
     let client_answers = Answers::new(data).map_while(Result::ok);
     for (packed, (call_id, answer)) in client_answers.zip(&decoded) {
@@ -43,13 +36,9 @@ pub fn run(data: &[u8]) {
             (Outcome::Rejected(_), Answer::Rejected { at, .. }) => {
                 assert_eq!(packed.revision, at.revision.0);
             }
-            (
-                Outcome::Failed { retry_after_ms, .. },
-                Answer::Failed {
-                    retry_after_ms: expected,
-                    ..
-                },
-            ) => assert_eq!(retry_after_ms, *expected),
+            (Outcome::Failed { retry_after_ms, .. }, Answer::Failed { retry_after_ms: expected, .. }) => {
+                assert_eq!(retry_after_ms, *expected)
+            }
             (Outcome::Unknown, Answer::Unknown) => {}
             (outcome, answer) => panic!("{answer:?} was decoded as {outcome:?}"),
         }
@@ -57,38 +46,21 @@ pub fn run(data: &[u8]) {
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let run = |first| SeatRun {
-        section: 1,
-        count: 2,
-        first,
-    };
+    let run = |first| SeatRun { section: 1, count: 2, first };
     let done = |runs: &[SeatRun]| Answer::Done {
         log_index: 5,
-        done: Done {
-            revision: Revision(4),
-            deadline_ms: 3,
-            seats: SeatRuns::from_slice(runs),
-        },
+        done: Done { revision: Revision(4), deadline_ms: 3, seats: SeatRuns::from_slice(runs) },
     };
     let mut answers = vec![
         done(&[]),
         done(&[run(0)]),
         done(&[run(0), run(7)]),
-        Answer::Failed {
-            reason: FailureReason::Busy,
-            retry_after_ms: 50,
-        },
+        Answer::Failed { reason: FailureReason::Busy, retry_after_ms: 50 },
         Answer::Unknown,
     ];
-    let at = DecidedAt {
-        revision: Revision(4),
-        log_index: 5,
-    };
+    let at = DecidedAt { revision: Revision(4), log_index: 5 };
     answers.extend(Rejection::NUMBERS.iter().filter_map(|reason| {
-        let packed = Packed {
-            reason: *reason,
-            ..Packed::default()
-        };
+        let packed = Packed { reason: *reason, ..Packed::default() };
         Rejection::unpack(packed).map(|rejection| Answer::Rejected { at, rejection })
     }));
     let mut inputs = Vec::new();

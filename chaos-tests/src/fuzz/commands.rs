@@ -39,18 +39,12 @@ fn assert_round_trip(request: &Request<'_>) {
     let mut twice = Vec::new();
     record::encode(&decoded, &mut twice).expect("as long as before");
     assert_eq!(twice, once);
-    let unhashed =
-        |it: &Request<'_>| format!("{:?}", (it.partner, it.channel, it.key, &it.command));
+    let unhashed = |it: &Request<'_>| format!("{:?}", (it.partner, it.channel, it.key, &it.command));
     assert_eq!(unhashed(&decoded), unhashed(request));
 }
 
 /// Applies a command to two replicas, and asserts that they agree and keep the invariants.
-pub(crate) fn apply_to_both(
-    sale: &mut Sale,
-    replica: &mut Sale,
-    at_ms: u64,
-    request: &Request<'_>,
-) {
+pub(crate) fn apply_to_both(sale: &mut Sale, replica: &mut Sale, at_ms: u64, request: &Request<'_>) {
     let (mut changes, mut replicated) = (Vec::new(), Vec::new());
     let outcome = sale.apply(at_ms, request, &mut changes);
     assert!(!sale.is_changing());

@@ -51,11 +51,7 @@ pub fn drive(target: &Target, saved: &[Vec<u8>], seed: u64, until: Until) -> Res
     }
     let mut pool: Vec<Vec<u8>> = Vec::new();
     while !until.is_over(tried) {
-        let source = if pool.is_empty() || rng.random_bool(0.7) {
-            &corpus
-        } else {
-            &pool
-        };
+        let source = if pool.is_empty() || rng.random_bool(0.7) { &corpus } else { &pool };
         let mut input = source[rng.random_range(0..source.len())].clone();
         mutate(&mut input, &mut rng, &corpus, target.words);
         attempt(target, &input)?;
@@ -78,9 +74,7 @@ fn attempt(target: &Target, input: &[u8]) -> Result<(), Crash> {
 
 /// Runs the target on one input, and returns the message if it panics.
 pub fn catch_panic(target: &Target, input: &[u8]) -> Option<String> {
-    catch_unwind(AssertUnwindSafe(|| (target.run)(input)))
-        .err()
-        .map(|panic| panic_text(panic.as_ref()))
+    catch_unwind(AssertUnwindSafe(|| (target.run)(input))).err().map(|panic| panic_text(panic.as_ref()))
 }
 
 /// Removes ever smaller chunks from the input for as long as it still fails, with any message.
@@ -106,9 +100,7 @@ fn shrink(target: &Target, mut input: Vec<u8>, mut message: String) -> Crash {
 
 /// Loads the inputs on which this target once failed. Each is a file of hexadecimal digits in the source tree.
 pub fn regressions(name: &str) -> std::io::Result<Vec<Vec<u8>>> {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("corpus/fuzz")
-        .join(name);
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus/fuzz").join(name);
     if !dir.is_dir() {
         return Ok(Vec::new());
     }

@@ -69,12 +69,7 @@ fn check_create_sale(create: &log::CreateSale) {
     assert_eq!(decoded.as_ref(), Some(&plan));
     let decoded = rules::from_proto(&rules::to_proto(&sale_rules));
     assert_eq!(decoded.as_ref(), Some(&sale_rules));
-    if let Ok(sale) = Sale::new(
-        &plan,
-        sale_rules,
-        create.hash_seed,
-        onsale_domain::sale::FIRST_LEVEL,
-    ) {
+    if let Ok(sale) = Sale::new(&plan, sale_rules, create.hash_seed, onsale_domain::sale::FIRST_LEVEL) {
         assert_eq!(invariants::check(&sale), []);
         assert_restores(&sale);
     }
@@ -93,9 +88,7 @@ fn check_map_snapshot(bytes: &[u8]) {
         return;
     };
     assert_round_trip(&map);
-    let entry = log::MapEntry {
-        changes: changes().into_iter().map(proposal).collect(),
-    };
+    let entry = log::MapEntry { changes: changes().into_iter().map(proposal).collect() };
     apply(&mut map, &entry);
 }
 
@@ -117,13 +110,7 @@ fn assert_round_trip(map: &Map) {
 }
 
 fn proposal(change: Change) -> log::MapChange {
-    log::MapChange {
-        proposer: 1,
-        proposal: 2,
-        at_ms: START_MS,
-        record: None,
-        change: Some(change),
-    }
+    log::MapChange { proposer: 1, proposal: 2, at_ms: START_MS, record: None, change: Some(change) }
 }
 
 /// Returns sample changes, which add and remove nodes, groups, a sale, keys and settings.
@@ -138,11 +125,7 @@ fn changes() -> Vec<Change> {
         })
     };
     let group = |replicas: &[u64], expected_epoch| {
-        Change::PutGroup(log::PutGroup {
-            group_id: 1,
-            replicas: replicas.to_vec(),
-            expected_epoch,
-        })
+        Change::PutGroup(log::PutGroup { group_id: 1, replicas: replicas.to_vec(), expected_epoch })
     };
     vec![
         node(1, log::NodeState::Active),
@@ -160,10 +143,7 @@ fn changes() -> Vec<Change> {
             details: None,
             test_mode: true,
         }),
-        Change::SetSaleState(log::SetSaleState {
-            sale_id: 9,
-            state: log::SaleState::Opened.into(),
-        }),
+        Change::SetSaleState(log::SetSaleState { sale_id: 9, state: log::SaleState::Opened.into() }),
         Change::DescribeSale(log::DescribeSale {
             sale_id: 9,
             name: "Concert, postponed".to_owned(),
@@ -172,11 +152,7 @@ fn changes() -> Vec<Change> {
             starts_at_ms: 7,
             details: None,
         }),
-        Change::PutPartner(log::PutPartner {
-            partner_id: 1,
-            name: "shop".to_owned(),
-            channel: 2,
-        }),
+        Change::PutPartner(log::PutPartner { partner_id: 1, name: "shop".to_owned(), channel: 2 }),
         Change::PutKey(log::PutKey {
             key_id: "00010203".to_owned(),
             partner_id: 1,
@@ -199,17 +175,10 @@ fn changes() -> Vec<Change> {
             ..Default::default()
         }),
         Change::PutKeyring(log::PutKeyring {
-            keyring: Some(log::Keyring {
-                revision: 1,
-                key_ids: vec![3, 5],
-                ..Default::default()
-            }),
+            keyring: Some(log::Keyring { revision: 1, key_ids: vec![3, 5], ..Default::default() }),
             shop_key: None,
         }),
-        Change::ReplaceSecret(log::ReplaceSecret {
-            old_salt: vec![1; 32].into(),
-            encrypted: vec![2; 50].into(),
-        }),
+        Change::ReplaceSecret(log::ReplaceSecret { old_salt: vec![1; 32].into(), encrypted: vec![2; 50].into() }),
         Change::PutIdentityProvider(log::PutIdentityProvider {
             issuer: "https://login.example".to_owned(),
             client_id: "console".to_owned(),
@@ -221,19 +190,11 @@ fn changes() -> Vec<Change> {
             action: Some(log::change_sellers::Action::AddAgent("Kiosk".to_owned())),
         }),
         Change::SetReferenceSalt(vec![7; 16].into()),
-        Change::RequireSecondFactor(log::RequireSecondFactor {
-            organiser: "us".to_owned(),
-            is_required: true,
-        }),
-        Change::RevokeKey(log::RevokeKey {
-            key_id: "00010203".to_owned(),
-        }),
+        Change::RequireSecondFactor(log::RequireSecondFactor { organiser: "us".to_owned(), is_required: true }),
+        Change::RevokeKey(log::RevokeKey { key_id: "00010203".to_owned() }),
         node(2, log::NodeState::Draining),
         Change::RemoveNode(log::RemoveNode { node_id: 2 }),
-        Change::RemoveSale(log::RemoveSale {
-            sale_id: 9,
-            moves: 0,
-        }),
+        Change::RemoveSale(log::RemoveSale { sale_id: 9, moves: 0 }),
         Change::PutStray(log::PutStray {
             sale_id: 9,
             order_id: vec![3; 16].into(),
@@ -258,53 +219,27 @@ fn changes() -> Vec<Change> {
         }),
         Change::AppendToTill(log::Till {
             id: "01".to_owned(),
-            steps: vec![log::TillStep {
-                action: log::TillAction::Open.into(),
-                ..log::TillStep::default()
-            }],
+            steps: vec![log::TillStep { action: log::TillAction::Open.into(), ..log::TillStep::default() }],
             ..log::Till::default()
         }),
-        Change::PutHall(log::PutHall {
-            id: "01".to_owned(),
-            version: 1,
-            ..log::PutHall::default()
-        }),
-        Change::RemoveHall(log::RemoveHall {
-            id: "01".to_owned(),
-            organiser: String::new(),
-        }),
+        Change::PutHall(log::PutHall { id: "01".to_owned(), version: 1, ..log::PutHall::default() }),
+        Change::RemoveHall(log::RemoveHall { id: "01".to_owned(), organiser: String::new() }),
         Change::PutUpload(log::PutUpload {
             id: "01".to_owned(),
             content: vec![7; 40].into(),
             ..log::PutUpload::default()
         }),
-        Change::OfferLanguages(log::OfferLanguages {
-            organiser: String::new(),
-            languages: vec!["de".to_owned()],
-        }),
-        Change::PutProfile(log::PutProfile {
-            logo_id: "01".to_owned(),
-            ..log::PutProfile::default()
-        }),
+        Change::OfferLanguages(log::OfferLanguages { organiser: String::new(), languages: vec!["de".to_owned()] }),
+        Change::PutProfile(log::PutProfile { logo_id: "01".to_owned(), ..log::PutProfile::default() }),
         Change::PutPaymentAccount(log::PutPaymentAccount {
             name: "opera".to_owned(),
             kind: "stripe".to_owned(),
             revision: 1,
             ..log::PutPaymentAccount::default()
         }),
-        Change::BindPaymentAccounts(log::BindPaymentAccounts {
-            sale_id: 9,
-            names: vec!["opera".to_owned()],
-        }),
-        Change::PutMailServer(log::PutMailServer {
-            host: "mail.example".to_owned(),
-            ..log::PutMailServer::default()
-        }),
-        Change::ScheduleSale(log::ScheduleSale {
-            sale_id: 9,
-            starts_at_ms: 16,
-            ..log::ScheduleSale::default()
-        }),
+        Change::BindPaymentAccounts(log::BindPaymentAccounts { sale_id: 9, names: vec!["opera".to_owned()] }),
+        Change::PutMailServer(log::PutMailServer { host: "mail.example".to_owned(), ..log::PutMailServer::default() }),
+        Change::ScheduleSale(log::ScheduleSale { sale_id: 9, starts_at_ms: 16, ..log::ScheduleSale::default() }),
         Change::ChangeOwnerEmails(log::ChangeOwnerEmails {
             step: Some(log::change_owner_emails::Step::Prepare(Default::default())),
         }),
@@ -316,40 +251,24 @@ fn changes() -> Vec<Change> {
             steps: vec![log::RehearsalStep::default()],
             ..log::PutRehearsal::default()
         }),
-        Change::SetTestMode(log::SetTestMode {
-            sale_id: 9,
-            test_mode: false,
-        }),
+        Change::SetTestMode(log::SetTestMode { sale_id: 9, test_mode: false }),
         Change::PutUploadSettings(log::UploadSettings::default()),
         Change::PinUploads(log::PinUploads::default()),
         Change::FreeUploads(log::FreeUploads { now_ms: 1 }),
-        Change::RemoveUpload(log::RemoveUpload {
-            id: "01".to_owned(),
-        }),
-        Change::TakeInvitation(log::TakeInvitation {
-            id: "00ff".to_owned(),
-        }),
+        Change::RemoveUpload(log::RemoveUpload { id: "01".to_owned() }),
+        Change::TakeInvitation(log::TakeInvitation { id: "00ff".to_owned() }),
     ]
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let part = |body| log::Part {
-        sale_id: 9,
-        at_ms: START_MS,
-        proposer: 1,
-        proposal: 2,
-        body: Some(body),
-    };
+    let part = |body| log::Part { sale_id: 9, at_ms: START_MS, proposer: 1, proposal: 2, body: Some(body) };
     let create = log::CreateSale {
         layout: vec![1, 2, 3].into(),
         venue: Some(venue::to_proto(&samples::venue())),
         rules: Some(rules::to_proto(&samples::rules())),
         hash_seed: 7,
     };
-    let commands = log::Commands {
-        count: 18,
-        records: samples::records().into(),
-    };
+    let commands = log::Commands { count: 18, records: samples::records().into() };
     let entry = log::Entry {
         parts: vec![
             part(log::part::Body::CreateSale(create)),
@@ -358,9 +277,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
             part(log::part::Body::DeleteSale(log::DeleteSale::default())),
         ],
     };
-    let map_entry = log::MapEntry {
-        changes: changes().into_iter().map(proposal).collect(),
-    };
+    let map_entry = log::MapEntry { changes: changes().into_iter().map(proposal).collect() };
     let mut map = Map::default();
     for change in changes().iter().take(10) {
         // Rejected changes are simply left out of the sample.

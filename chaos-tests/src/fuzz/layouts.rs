@@ -40,19 +40,11 @@ pub fn corpus() -> Vec<Vec<u8>> {
     };
     let layout = pb::SeatMap {
         name: "Hall".to_owned(),
-        categories: ["A", "B"]
-            .map(|name| pb::Category {
-                name: name.to_owned(),
-                color: "#336699".to_owned(),
-            })
-            .to_vec(),
+        categories: ["A", "B"].map(|name| pb::Category { name: name.to_owned(), color: "#336699".to_owned() }).to_vec(),
         sections: vec![
             pb::Section {
                 name: "Stalls".to_owned(),
-                rows: vec![pb::Row {
-                    label: "1".to_owned(),
-                    seats: (0..6).map(seat).collect(),
-                }],
+                rows: vec![pb::Row { label: "1".to_owned(), seats: (0..6).map(seat).collect() }],
                 ..Default::default()
             },
             pb::Section {

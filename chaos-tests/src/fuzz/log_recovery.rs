@@ -49,11 +49,8 @@ pub fn run(data: &[u8]) {
     for (number, bytes) in files {
         disk.put(&file_name(number), bytes);
     }
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .start_paused(true)
-        .build()
-        .expect("a runtime");
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
     // Paused time advances only when every task is idle, so a hang is detected immediately.
     let recovery = async { tokio::time::timeout(Duration::from_secs(3600), recover(&disk)).await };
     runtime.block_on(recovery).expect("recovery must not hang");
@@ -78,20 +75,14 @@ async fn recover(disk: &MemoryDisk) {
 
 fn all_bytes(disk: &MemoryDisk) -> BTreeMap<String, Vec<u8>> {
     let names = disk.names().into_iter();
-    names
-        .filter_map(|name| Some((name.clone(), disk.bytes(&name)?)))
-        .collect()
+    names.filter_map(|name| Some((name.clone(), disk.bytes(&name)?))).collect()
 }
 
 type Contents = BTreeMap<GroupId, Vec<Entry>>;
 
 /// Opens the log, reads all of it and closes it.
 async fn contents(disk: &MemoryDisk) -> Result<Contents, onsale_cluster::log::OpenError> {
-    let config = Config {
-        segment_bytes: 4096,
-        cache_bytes: 1 << 16,
-        mark_after_ms: 1,
-    };
+    let config = Config { segment_bytes: 4096, cache_bytes: 1 << 16, mark_after_ms: 1 };
     let halted = Arc::new(Halted::default());
     let metrics = LogMetrics::unregistered().expect("fixed names");
     let spawner = Arc::new(TokioSpawner);
@@ -143,8 +134,7 @@ fn repair_files(files: &mut BTreeMap<u64, Vec<u8>>) {
         bytes[16..24].copy_from_slice(&len.to_le_bytes());
         put_crc(bytes, 24, 0);
         let mut at = SECTOR;
-        while let Some(sectors) = repair_batch(*number, &mut bytes[at..], &mut chain, &mut sequence)
-        {
+        while let Some(sectors) = repair_batch(*number, &mut bytes[at..], &mut chain, &mut sequence) {
             chains.insert(sequence, chain);
             at += sectors * SECTOR;
         }
@@ -163,12 +153,7 @@ fn repair_files(files: &mut BTreeMap<u64, Vec<u8>>) {
 
 /// Repairs one batch and returns its length in sectors, or `None` if no batch starts here. The first batch keeps its
 /// sequence number, and later ones are renumbered to follow it.
-fn repair_batch(
-    segment: u64,
-    bytes: &mut [u8],
-    chain: &mut u32,
-    sequence: &mut Option<u64>,
-) -> Option<usize> {
+fn repair_batch(segment: u64, bytes: &mut [u8], chain: &mut u32, sequence: &mut Option<u64>) -> Option<usize> {
     if !bytes.get(..SECTOR)?.starts_with(b"BTSH") {
         return None;
     }

@@ -7,20 +7,8 @@ use crate::layer1::Rng;
 /// No input grows beyond this.
 const LEN_MAX: usize = 64 << 10;
 
-const BOUNDARIES: [u64; 12] = [
-    0,
-    1,
-    0x7f,
-    0x80,
-    0xff,
-    0x7fff,
-    0xffff,
-    0x7fff_ffff,
-    0xffff_ffff,
-    0x7fff_ffff_ffff_ffff,
-    u64::MAX - 1,
-    u64::MAX,
-];
+const BOUNDARIES: [u64; 12] =
+    [0, 1, 0x7f, 0x80, 0xff, 0x7fff, 0xffff, 0x7fff_ffff, 0xffff_ffff, 0x7fff_ffff_ffff_ffff, u64::MAX - 1, u64::MAX];
 
 /// Applies one to eight mutations to `input`. They may splice in parts of `others` and dictionary `words`.
 pub fn mutate(input: &mut Vec<u8>, rng: &mut Rng, others: &[Vec<u8>], words: &[&str]) {
@@ -74,11 +62,7 @@ fn mutate_once(input: &mut Vec<u8>, rng: &mut Rng, others: &[Vec<u8>], words: &[
         }
         11 => {
             let end = (at + chunk_len(len, rng)).min(len);
-            let value = if rng.random_bool(0.5) {
-                0
-            } else {
-                rng.random()
-            };
+            let value = if rng.random_bool(0.5) { 0 } else { rng.random() };
             input[at..end].fill(value);
         }
         _ => insert(input, at, &[0]),

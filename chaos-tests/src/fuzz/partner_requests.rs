@@ -14,10 +14,7 @@ use onsale_proto::channel::v1::session_call::Call;
 use prost::Message;
 
 /// The authenticated caller, which the gateway writes into every record.
-pub(crate) const STAMP: CallerIdentity = CallerIdentity {
-    partner: PartnerId(3),
-    channel: ChannelId(4),
-};
+pub(crate) const STAMP: CallerIdentity = CallerIdentity { partner: PartnerId(3), channel: ChannelId(4) };
 
 /// Defines `MESSAGES` and `run` from a table with each message's index, name and check.
 macro_rules! messages {
@@ -227,10 +224,7 @@ fn check(record: &[u8]) {
 
 pub fn corpus() -> Vec<Vec<u8>> {
     let id = |byte: u8| bytes::Bytes::from(vec![byte; 16]);
-    let line = |line| pb::HoldLine {
-        line: Some(line),
-        tickets: Vec::new(),
-    };
+    let line = |line| pb::HoldLine { line: Some(line), tickets: Vec::new() };
     let mut place = pb::PlaceHoldRequest {
         trip: None,
         pass_token: String::new(),
@@ -241,10 +235,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         ttl_s: 600,
         lines: vec![
             line(Line::Seats(pb::ChosenSeats {
-                seats: vec![pb::SeatRef {
-                    section: 1,
-                    seat: 2,
-                }],
+                seats: vec![pb::SeatRef { section: 1, seat: 2 }],
                 ..Default::default()
             })),
             line(Line::BestAvailable(pb::BestAvailable {
@@ -255,10 +246,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
                 accessible: true,
                 allow_split: true,
             })),
-            line(Line::GeneralAdmission(pb::GeneralAdmission {
-                section: 3,
-                quantity: 9,
-            })),
+            line(Line::GeneralAdmission(pb::GeneralAdmission { section: 3, quantity: 9 })),
         ],
         codes: vec!["FRIENDS".into()],
         member: "gold".into(),
@@ -266,23 +254,10 @@ pub fn corpus() -> Vec<Vec<u8>> {
         tell_price: true,
         ..Default::default()
     };
-    place.lines[2].tickets = vec![pb::TicketCount {
-        ticket_type: "child".into(),
-        count: 9,
-    }];
-    let extend = pb::ExtendHoldRequest {
-        event_id: 1,
-        idempotency_key: id(1),
-        hold_id: id(2),
-        ttl_s: 60,
-        ..Default::default()
-    };
-    let release = pb::ReleaseHoldRequest {
-        event_id: 1,
-        idempotency_key: id(1),
-        hold_id: id(2),
-        ..Default::default()
-    };
+    place.lines[2].tickets = vec![pb::TicketCount { ticket_type: "child".into(), count: 9 }];
+    let extend =
+        pb::ExtendHoldRequest { event_id: 1, idempotency_key: id(1), hold_id: id(2), ttl_s: 60, ..Default::default() };
+    let release = pb::ReleaseHoldRequest { event_id: 1, idempotency_key: id(1), hold_id: id(2), ..Default::default() };
     let confirm = pb::ConfirmHoldRequest {
         event_id: 1,
         idempotency_key: id(1),
@@ -291,12 +266,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         payment_reference: "pay".to_owned(),
         ..Default::default()
     };
-    let cancel = pb::CancelOrderRequest {
-        event_id: 1,
-        idempotency_key: id(1),
-        order_id: id(4),
-        ..Default::default()
-    };
+    let cancel = pb::CancelOrderRequest { event_id: 1, idempotency_key: id(1), order_id: id(4), ..Default::default() };
     let calls = [
         Call::PlaceHold(place.clone()),
         Call::ExtendHold(extend.clone()),
@@ -305,20 +275,10 @@ pub fn corpus() -> Vec<Vec<u8>> {
         Call::CancelOrder(cancel.clone()),
     ];
     let session = pb::SessionRequest {
-        calls: (7..)
-            .zip(calls)
-            .map(|(call_id, call)| pb::SessionCall {
-                call_id,
-                call: Some(call),
-            })
-            .collect(),
+        calls: (7..).zip(calls).map(|(call_id, call)| pb::SessionCall { call_id, call: Some(call) }).collect(),
         packed: bytes::Bytes::new(),
     };
-    let get_hold = pb::GetHoldRequest {
-        event_id: 1,
-        hold_id: id(2),
-        name_seats: false,
-    };
+    let get_hold = pb::GetHoldRequest { event_id: 1, hold_id: id(2), name_seats: false };
     let join = pb::JoinRequest {
         event_id: 1,
         visitor: id(5),
@@ -334,46 +294,25 @@ pub fn corpus() -> Vec<Vec<u8>> {
         party_sizes: vec![1, 2],
         ..pb::JoinManyRequest::default()
     };
-    let leave = pb::LeaveRequest {
-        event_id: 1,
-        visitor: id(5),
-    };
-    let status_many = pb::StatusManyRequest {
-        event_id: 1,
-        visitors: vec![id(5), id(6)],
-        linearizable: true,
-    };
+    let leave = pb::LeaveRequest { event_id: 1, visitor: id(5) };
+    let status_many = pb::StatusManyRequest { event_id: 1, visitors: vec![id(5), id(6)], linearizable: true };
     let release_seats = pb::ReleaseSeatsRequest {
         event_id: 1,
         idempotency_key: id(1),
         hold_id: id(2),
-        seats: vec![pb::SeatRun {
-            section: 1,
-            first: 5,
-            count: 2,
-        }],
+        seats: vec![pb::SeatRun { section: 1, first: 5, count: 2 }],
         ..Default::default()
     };
-    let list = pb::ListEventsRequest {
-        page_size: 10,
-        page_token: "1f".to_owned(),
-    };
+    let list = pb::ListEventsRequest { page_size: 10, page_token: "1f".to_owned() };
     let seat_map = pb::GetSeatMapRequest {
         event_id: 1,
         if_none_match: "etag".to_owned(),
         page_bytes: 1 << 20,
         page_token: "etag.1.2".to_owned(),
     };
-    let old = pb::Exchange {
-        order_id: id(3),
-        places: vec![1, 2],
-        seats: release_seats.seats.clone(),
-    };
+    let old = pb::Exchange { order_id: id(3), places: vec![1, 2], seats: release_seats.seats.clone() };
     let deal = pb::MakeDealRequest {
-        order: Some(pb::StartPaymentRequest {
-            idempotency_key: id(1),
-            ..Default::default()
-        }),
+        order: Some(pb::StartPaymentRequest { idempotency_key: id(1), ..Default::default() }),
         deal: Some(pb::make_deal_request::Deal::Exchange(old)),
         ..Default::default()
     };

@@ -38,10 +38,7 @@ impl PassKeys for Keys {
     }
 
     fn trust(&self, event: SaleId, partner: PartnerId) -> Option<Trust> {
-        let trust = Trust {
-            key: key().public,
-            purpose: Purpose::Enqueue,
-        };
+        let trust = Trust { key: key().public, purpose: Purpose::Enqueue };
         ((event, partner) == (EVENT, PARTNER)).then_some(trust)
     }
 }
@@ -183,8 +180,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
     let (header, claims) = (part(0), part(1));
     let evt = EVENT.0;
     let sub = VISITOR.0;
-    let external =
-        format!(r#"{{"evt":{evt},"sub":"{sub:032x}","exp":1800000060,"max":2,"iss":"club"}}"#);
+    let external = format!(r#"{{"evt":{evt},"sub":"{sub:032x}","exp":1800000060,"max":2,"iss":"club"}}"#);
     let join = format!(r#"{{"evt":{evt},"sub":"{sub:032x}","exp":1800000060,"cls":1}}"#);
     vec![
         pass.clone().into_bytes(),

@@ -93,17 +93,11 @@ fn round_trip<M: Message + Default + PartialEq + Debug>(bytes: &[u8]) {
 
 pub fn corpus() -> Vec<Vec<u8>> {
     // Raft's messages.
-    let vote = Some(pb::Vote {
-        term: 3,
-        node_id: 1,
-        committed: true,
-    });
+    let vote = Some(pb::Vote { term: 3, node_id: 1, committed: true });
     let id = |index| Some(pb::LogId { term: 3, index });
     let membership = pb::Membership {
         log_id: id(4),
-        configs: Vec::from(
-            [vec![1, 2, 3], vec![2, 3, 4]].map(|node_ids| pb::VoterSet { node_ids }),
-        ),
+        configs: Vec::from([vec![1, 2, 3], vec![2, 3, 4]].map(|node_ids| pb::VoterSet { node_ids })),
         members: (1..=5)
             .map(|node_id| pb::Member {
                 node_id,
@@ -112,11 +106,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
             })
             .collect(),
     };
-    let entry = |index, payload| pb::LogEntry {
-        term: 3,
-        index,
-        payload: Some(payload),
-    };
+    let entry = |index, payload| pb::LogEntry { term: 3, index, payload: Some(payload) };
     let append = pb::AppendRequest {
         vote,
         prev_log_id: id(7),
@@ -127,40 +117,15 @@ pub fn corpus() -> Vec<Vec<u8>> {
             entry(10, log_entry::Payload::Blank(pb::Blank {})),
         ],
     };
-    let request = |request| pb::LaneRequest {
-        group_id: 2,
-        stream_epoch: 1,
-        request_id: 5,
-        request: Some(request),
-    };
-    let response = |response| pb::LaneResponse {
-        group_id: 2,
-        stream_epoch: 1,
-        request_id: 5,
-        response: Some(response),
-    };
-    let ballot = pb::VoteRequest {
-        vote,
-        last_log_id: id(7),
-        leadership_transfer: true,
-    };
-    let answer = pb::VoteResponse {
-        vote,
-        last_log_id: id(7),
-        granted: true,
-    };
-    let outcome = |outcome| {
-        response(lane_response::Response::Append(pb::AppendResponse {
-            outcome: Some(outcome),
-        }))
-    };
+    let request = |request| pb::LaneRequest { group_id: 2, stream_epoch: 1, request_id: 5, request: Some(request) };
+    let response =
+        |response| pb::LaneResponse { group_id: 2, stream_epoch: 1, request_id: 5, response: Some(response) };
+    let ballot = pb::VoteRequest { vote, last_log_id: id(7), leadership_transfer: true };
+    let answer = pb::VoteResponse { vote, last_log_id: id(7), granted: true };
+    let outcome = |outcome| response(lane_response::Response::Append(pb::AppendResponse { outcome: Some(outcome) }));
     let accepted = pb::append_response::Outcome::Accepted(pb::AppendAccepted { matching: id(9) });
     let conflict = pb::append_response::Outcome::Conflict(pb::AppendConflict { conflict: id(9) });
-    let transfer = pb::TransferLeaderRequest {
-        from: vote,
-        to: 2,
-        last_log_id: id(7),
-    };
+    let transfer = pb::TransferLeaderRequest { from: vote, to: 2, last_log_id: id(7) };
     let chunk = pb::InstallSnapshotRequest {
         header: Some(pb::SnapshotHeader {
             group_id: 2,
@@ -175,22 +140,14 @@ pub fn corpus() -> Vec<Vec<u8>> {
         chunk: vec![9; 9].into(),
     };
     // The other rpcs between nodes.
-    let digests = pb::ListDigestsRequest {
-        known: vec![pb::KnownDigests {
-            group_id: 2,
-            incarnation: 1,
-            index: 256,
-        }],
-    };
+    let digests = pb::ListDigestsRequest { known: vec![pb::KnownDigests { group_id: 2, incarnation: 1, index: 256 }] };
     let change = pb::ChangeMapRequest {
         change: Some(log::MapChange {
             proposer: 1,
             proposal: 2,
             at_ms: 3,
             record: None,
-            change: Some(log::map_change::Change::RemoveNode(log::RemoveNode {
-                node_id: 4,
-            })),
+            change: Some(log::map_change::Change::RemoveNode(log::RemoveNode { node_id: 4 })),
         }),
     };
     let batch = pb::ForwardBatch {
@@ -201,19 +158,9 @@ pub fn corpus() -> Vec<Vec<u8>> {
         timeout_ms: 100,
         trace: vec![7; 24].into(),
     };
-    let forward = pb::ForwardRequest {
-        batches: vec![batch],
-    };
-    let meet = pb::MeetRequest {
-        node_id: 1,
-        incarnation: 2 << 60,
-        run: 3 << 60,
-        expelled: None,
-    };
-    let replace = pb::ReplaceNodeRequest {
-        node_id: 3,
-        peer_address: "node-3:7300".to_owned(),
-    };
+    let forward = pb::ForwardRequest { batches: vec![batch] };
+    let meet = pb::MeetRequest { node_id: 1, incarnation: 2 << 60, run: 3 << 60, expelled: None };
+    let replace = pb::ReplaceNodeRequest { node_id: 3, peer_address: "node-3:7300".to_owned() };
     // Each tag is the message's index in `MESSAGES`.
     vec![
         tagged(0, &request(lane_request::Request::Append(append))),
@@ -223,10 +170,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         tagged(1, &outcome(accepted)),
         tagged(1, &outcome(conflict)),
         tagged(1, &response(lane_response::Response::Vote(answer))),
-        tagged(
-            1,
-            &response(lane_response::Response::Refused("no".to_owned())),
-        ),
+        tagged(1, &response(lane_response::Response::Refused("no".to_owned()))),
         tagged(2, &chunk),
         tagged(3, &digests),
         tagged(4, &change),

@@ -14,11 +14,7 @@ pub fn run(data: &[u8]) {
     let Some((flags, text)) = data.split_first() else {
         return;
     };
-    let options = Options {
-        dedupe: flags & 1 == 1,
-        seats_max: SEATS_MAX,
-        ..Options::default()
-    };
+    let options = Options { dedupe: flags & 1 == 1, seats_max: SEATS_MAX, ..Options::default() };
     match onsale_plan::read(text, &options) {
         Ok(imported) => assert_valid(&imported),
         Err(error) => {
@@ -44,12 +40,7 @@ fn assert_valid(imported: &Imported) {
     for seat in &imported.blocked {
         assert!(usize::from(seat.section) < sections);
     }
-    if let Ok(sale) = Sale::new(
-        &imported.venue,
-        SaleRules::default(),
-        1,
-        onsale_domain::Feature::HIGHEST_LEVEL,
-    ) {
+    if let Ok(sale) = Sale::new(&imported.venue, SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL) {
         assert_eq!(invariants::check(&sale), []);
     }
     let (etag, packed) = onsale_plan::layout_bytes(&imported.seat_map).expect("in memory");

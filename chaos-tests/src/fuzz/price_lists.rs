@@ -29,12 +29,7 @@ pub fn run(data: &[u8]) {
 
 /// Asserts that no ticket has a negative price, and that prices, fees and tax add up to the total.
 fn check_quotes(parsed: &PriceList) {
-    let PriceList {
-        list,
-        categories,
-        sections,
-        ..
-    } = parsed;
+    let PriceList { list, categories, sections, .. } = parsed;
     let name = |Section { name, .. }: &Section| name.clone();
     let names: Vec<String> = sections.iter().map(name).collect();
     let event = Event {
@@ -69,11 +64,7 @@ fn check_quotes(parsed: &PriceList) {
             });
             let parts = parts.chain(quote.fees.iter().map(|(_, fee)| *fee));
             let sum = parts.fold(0, i64::saturating_add);
-            let total = if list.taxes.included {
-                sum
-            } else {
-                sum.saturating_add(quote.tax)
-            };
+            let total = if list.taxes.included { sum } else { sum.saturating_add(quote.tax) };
             assert_eq!(quote.total, total);
         }
     }

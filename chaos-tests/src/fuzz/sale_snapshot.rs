@@ -56,8 +56,5 @@ pub fn corpus() -> Vec<Vec<u8>> {
         input.extend(samples::records());
         input
     };
-    vec![
-        input(&samples::sale(onsale_domain::sale::FIRST_LEVEL)),
-        input(&samples::sale_with_orders()),
-    ]
+    vec![input(&samples::sale(onsale_domain::sale::FIRST_LEVEL)), input(&samples::sale_with_orders())]
 }

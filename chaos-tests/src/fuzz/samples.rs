@@ -3,12 +3,9 @@
 use std::sync::LazyLock;
 
 use onsale_domain::command::{
-    CategoryChoice, Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request, Retry,
-    SetRoom,
+    CategoryChoice, Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request, Retry, SetRoom,
 };
-use onsale_domain::ids::{
-    BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId,
-};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId};
 use onsale_domain::outcome::{SeatRun, SeatRuns};
 use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
 use onsale_domain::rules::{ChannelRules, SaleRules};
@@ -38,27 +35,14 @@ pub fn venue() -> Venue {
         x: x * 10,
         y: y * 10,
         category: (y % 2) as u16,
-        attributes: if x == 7 {
-            Attributes::ACCESSIBLE
-        } else {
-            Attributes::default()
-        },
+        attributes: if x == 7 { Attributes::ACCESSIBLE } else { Attributes::default() },
         aisle_after: x == 3,
     };
-    let row = |y| RowPlan {
-        seats: (0..8).map(|x| seat(x, y)).collect(),
-    };
+    let row = |y| RowPlan { seats: (0..8).map(|x| seat(x, y)).collect() };
     Venue {
         sections: vec![
-            SectionPlan::Seated {
-                focal_x: 40,
-                focal_y: -20,
-                rows: vec![row(0), row(1)],
-            },
-            SectionPlan::General {
-                capacity: 20,
-                category: 1,
-            },
+            SectionPlan::Seated { focal_x: 40, focal_y: -20, rows: vec![row(0), row(1)] },
+            SectionPlan::General { capacity: 20, category: 1 },
         ],
     }
 }
@@ -68,12 +52,7 @@ pub fn rules() -> SaleRules {
         hold_ttl_ms: 600_000,
         buyer_limit: 6,
         test_mode: true,
-        channels: vec![ChannelRules {
-            channel: ChannelId(2),
-            floor: 2,
-            cap: 20,
-            hold_ttl_ms: 0,
-        }],
+        channels: vec![ChannelRules { channel: ChannelId(2), floor: 2, cap: 20, hold_ttl_ms: 0 }],
         ..SaleRules::default()
     }
 }
@@ -85,13 +64,7 @@ pub fn sale(level: u32) -> Sale {
 
 const CHOSEN: &[SeatRef] = &[seat(1), seat(2)];
 const BLOCKED: &[SeatRef] = &[seat(12)];
-const LINES: &[HoldLine] = &[
-    HoldLine::Seats { count: 2 },
-    HoldLine::General {
-        section: 1,
-        quantity: 2,
-    },
-];
+const LINES: &[HoldLine] = &[HoldLine::Seats { count: 2 }, HoldLine::General { section: 1, quantity: 2 }];
 const BEST: &[HoldLine] = &[HoldLine::BestAvailable {
     quantity: 3,
     category: CategoryChoice::AtMost(0),
@@ -126,10 +99,7 @@ fn place_hold(hold: u128, token: Option<Token>) -> Command<'static> {
 fn hold_with_options() -> Command<'static> {
     static OPTIONS: LazyLock<PurchaseOptions> = LazyLock::new(|| {
         let word = |text| ShortString::new(text).unwrap_or_default();
-        let choice = |kind, count| TicketChoice {
-            kind: word(kind),
-            count,
-        };
+        let choice = |kind, count| TicketChoice { kind: word(kind), count };
         PurchaseOptions {
             trip: None,
             tickets: vec![choice("adult", 2), choice("", 1)],
@@ -139,10 +109,7 @@ fn hold_with_options() -> Command<'static> {
         }
     });
     match place_hold(6, None) {
-        Command::PlaceHold(place) => Command::PlaceHold(PlaceHold {
-            options: Some(&OPTIONS),
-            ..place
-        }),
+        Command::PlaceHold(place) => Command::PlaceHold(PlaceHold { options: Some(&OPTIONS), ..place }),
         other => other,
     }
 }
@@ -170,11 +137,7 @@ fn room_plan() -> Plan {
             max_active: None,
             hold_ms: 60_000,
         },
-        lanes: vec![LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        }],
+        lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     }
 }
 
@@ -212,11 +175,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         CommandKind::ReleaseHold => vec![(8, Command::ReleaseHold { hold: HoldId(2) })],
         CommandKind::ReleaseSeats => {
             let (hold, count) = (HoldId(4), 1);
-            let seats = SeatRuns::One(SeatRun {
-                section: 0,
-                count,
-                first: 0,
-            });
+            let seats = SeatRuns::One(SeatRun { section: 0, count, first: 0 });
             vec![(17, Command::ReleaseSeats { hold, seats })]
         }
         CommandKind::CancelOrder => vec![(9, Command::CancelOrder { order: OrderId(13) })],
@@ -230,11 +189,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         }
         CommandKind::StartPayment => {
             let (hold, order) = (HoldId(4), OrderId(14));
-            let start = Command::StartPayment {
-                hold,
-                order,
-                provider,
-            };
+            let start = Command::StartPayment { hold, order, provider };
             vec![(18, start)]
         }
         CommandKind::RecordCharge => {
@@ -265,10 +220,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         }
         CommandKind::UnblockSeats => vec![(10, Command::UnblockSeats { seats: BLOCKED })],
         CommandKind::SetRules => {
-            let rules = SaleRules {
-                buyer_limit: 0,
-                ..rules()
-            };
+            let rules = SaleRules { buyer_limit: 0, ..rules() };
             vec![(11, Command::SetRules(Box::new(rules)))]
         }
         CommandKind::ExpireHolds => vec![(12, Command::ExpireHolds)],
@@ -293,46 +245,26 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         CommandKind::OpenRoom => vec![(22, Command::OpenRoom(Box::new(room_plan())))],
         CommandKind::MoveRoom => {
             let (lobby_at_ms, open_at_ms) = (START_MS, START_MS + 5000);
-            let times = Command::MoveRoom {
-                lobby_at_ms,
-                open_at_ms,
-            };
+            let times = Command::MoveRoom { lobby_at_ms, open_at_ms };
             vec![(23, times)]
         }
         CommandKind::SetRoom => {
-            let set = SetRoom {
-                is_paused: true,
-                is_closed: false,
-                ceilings: room_plan().ceilings,
-                weights: &[2],
-            };
+            let set = SetRoom { is_paused: true, is_closed: false, ceilings: room_plan().ceilings, weights: &[2] };
             vec![(24, Command::SetRoom(set))]
         }
         CommandKind::SetBeacon => vec![(25, Command::SetBeacon { beacon: [7; 32] })],
         CommandKind::JoinRoom => {
-            let join = |party| Command::JoinRoom {
-                visitor,
-                class: 1,
-                party,
-            };
+            let join = |party| Command::JoinRoom { visitor, class: 1, party };
             vec![(26, join(1)), (27, join(3))]
         }
         CommandKind::RemoveVisitor => {
             let (partner, reason) = (None, 3);
-            let removal = Command::RemoveVisitor {
-                visitor,
-                partner,
-                reason,
-            };
+            let removal = Command::RemoveVisitor { visitor, partner, reason };
             vec![(28, removal)]
         }
         CommandKind::RemoveVisitorOf => {
             let (partner, reason) = (Some(PartnerId(2)), 3);
-            let removal = Command::RemoveVisitor {
-                visitor,
-                partner,
-                reason,
-            };
+            let removal = Command::RemoveVisitor { visitor, partner, reason };
             vec![(28, removal)]
         }
         onsale_domain::service_kinds!() => {
@@ -358,9 +290,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::plan())
                     .chain(services::payments()),
             );
-            all.filter(|(_, service)| service.kind() == kind)
-                .map(|(rank, service)| (rank, service.into()))
-                .collect()
+            all.filter(|(_, service)| service.kind() == kind).map(|(rank, service)| (rank, service.into())).collect()
         }
         CommandKind::LeaveRoom => vec![(29, Command::LeaveRoom { visitor })],
         CommandKind::ReleaseVisitors => vec![(30, Command::ReleaseVisitors { up_to: 9 })],
@@ -377,11 +307,7 @@ pub fn commands(visit: &mut dyn FnMut(Request<'_>)) {
         visit(Request {
             partner: PartnerId(1),
             channel: ChannelId(1),
-            key: if needs_key {
-                key(number)
-            } else {
-                IdempotencyKey(0)
-            },
+            key: if needs_key { key(number) } else { IdempotencyKey(0) },
             hash: number,
             command,
         });

@@ -24,12 +24,7 @@ pub fn run(data: &[u8]) {
     let mut reader = Reader::new(data);
     let plan = Plan::from_seed(reader.u64(), EVENTS_MAX);
     let mut harness = Harness::new(&plan).expect("a generated venue is valid");
-    let mut decoder = Decoder {
-        venue: &plan.venue,
-        replicas: plan.replicas,
-        at_ms: START_MS,
-        keys: Vec::new(),
-    };
+    let mut decoder = Decoder { venue: &plan.venue, replicas: plan.replicas, at_ms: START_MS, keys: Vec::new() };
     play(&mut harness, Event::Commit(decoder.open()));
     while !reader.is_empty() && harness.events.len() < EVENTS_MAX {
         let event = decoder.event(&mut reader);
@@ -63,27 +58,12 @@ impl Decoder<'_> {
     fn event(&mut self, reader: &mut Reader<'_>) -> Event {
         let replica = |reader: &mut Reader<'_>| reader.u8() as usize % self.replicas;
         match reader.u8() {
-            0..8 => Event::Advance {
-                replica: replica(reader),
-                entries: usize::from(reader.u8()),
-            },
-            8..12 => Event::Snapshot {
-                replica: replica(reader),
-            },
-            12..18 => Event::Crash {
-                replica: replica(reader),
-                keeps_snapshot: reader.u8().is_multiple_of(2),
-            },
-            18..20 => Event::Install {
-                from: replica(reader),
-                to: replica(reader),
-            },
-            20..24 => Event::Lead {
-                replica: replica(reader),
-            },
-            24..26 => Event::Inspect {
-                replica: replica(reader),
-            },
+            0..8 => Event::Advance { replica: replica(reader), entries: usize::from(reader.u8()) },
+            8..12 => Event::Snapshot { replica: replica(reader) },
+            12..18 => Event::Crash { replica: replica(reader), keeps_snapshot: reader.u8().is_multiple_of(2) },
+            18..20 => Event::Install { from: replica(reader), to: replica(reader) },
+            20..24 => Event::Lead { replica: replica(reader) },
+            24..26 => Event::Inspect { replica: replica(reader) },
             _ => Event::Commit(self.commit(reader)),
         }
     }
@@ -140,34 +120,16 @@ impl Decoder<'_> {
             }
             10..18 => Action::Block(self.seats(reader)),
             18..23 => Action::Unblock(self.seats(reader)),
-            23 => Action::BlockFor {
-                purpose: (reader.u8() % 4).to_string(),
-                seats: self.seats(reader),
-            },
+            23 => Action::BlockFor { purpose: (reader.u8() % 4).to_string(), seats: self.seats(reader) },
             24 => Action::UnblockPurpose((reader.u8() % 4).to_string()),
             25 => Action::SetNote(reader.u8().to_string()),
-            26 => Action::SetPrices {
-                number: reader.u8() % 8,
-                categories: self.venue.categories() as u16,
-            },
+            26 => Action::SetPrices { number: reader.u8() % 8, categories: self.venue.categories() as u16 },
             27 => Action::TicketSecret(reader.u8()),
-            28..30 => Action::Reissue {
-                order: id(reader),
-                place: reader.below(4) as u16,
-            },
-            30..60 => Action::Confirm {
-                hold: id(reader),
-                order: id(reader),
-            },
+            28..30 => Action::Reissue { order: id(reader), place: reader.below(4) as u16 },
+            30..60 => Action::Confirm { hold: id(reader), order: id(reader) },
             60..70 => Action::Release { hold: id(reader) },
-            70..76 => Action::ReleaseSeats {
-                hold: id(reader),
-                seats: self.runs(reader),
-            },
-            76..92 => Action::Extend {
-                hold: id(reader),
-                ttl_ms: reader.below(1_000_000),
-            },
+            70..76 => Action::ReleaseSeats { hold: id(reader), seats: self.runs(reader) },
+            76..92 => Action::Extend { hold: id(reader), ttl_ms: reader.below(1_000_000) },
             92..108 => Action::Cancel { order: id(reader) },
             108..116 => Action::Expire,
             _ => Action::Place(Box::new(self.hold_request(reader))),
@@ -175,11 +137,8 @@ impl Decoder<'_> {
     }
 
     fn runs(&self, reader: &mut Reader<'_>) -> SeatRuns {
-        let run = |seat: &SeatRef| SeatRun {
-            section: seat.section,
-            count: 1 + (seat.seat % 3) as u16,
-            first: seat.seat,
-        };
+        let run =
+            |seat: &SeatRef| SeatRun { section: seat.section, count: 1 + (seat.seat % 3) as u16, first: seat.seat };
         let runs: Vec<SeatRun> = self.seats(reader).iter().map(run).collect();
         SeatRuns::from_slice(&runs)
     }
@@ -215,10 +174,7 @@ impl Decoder<'_> {
                 request.seats.extend(chosen);
                 HoldLine::Seats { count }
             }
-            1 => HoldLine::General {
-                section: self.section(reader),
-                quantity: reader.below(6) as u16,
-            },
+            1 => HoldLine::General { section: self.section(reader), quantity: reader.below(6) as u16 },
             _ => {
                 let count = reader.u8() % 3;
                 let sections = (0..count).map(|_| self.section(reader));
@@ -246,9 +202,7 @@ impl Decoder<'_> {
     fn seats(&self, reader: &mut Reader<'_>) -> Vec<SeatRef> {
         let section = self.section(reader);
         let seats: u32 = match self.venue.sections.get(usize::from(section)) {
-            Some(SectionPlan::Seated { rows, .. }) => {
-                rows.iter().map(|row| row.seats.len() as u32).sum()
-            }
+            Some(SectionPlan::Seated { rows, .. }) => rows.iter().map(|row| row.seats.len() as u32).sum(),
             _ => 3,
         };
         let first = reader.below(seats + 1);
@@ -256,15 +210,9 @@ impl Decoder<'_> {
         (0..u32::from(reader.u8() % 6))
             .map(|at| {
                 if adjacent {
-                    SeatRef {
-                        section,
-                        seat: first + at,
-                    }
+                    SeatRef { section, seat: first + at }
                 } else {
-                    SeatRef {
-                        section: self.section(reader),
-                        seat: reader.below(seats + 1),
-                    }
+                    SeatRef { section: self.section(reader), seat: reader.below(seats + 1) }
                 }
             })
             .collect()

@@ -60,46 +60,22 @@ pub fn corpus() -> Vec<Vec<u8>> {
     let mut writer = Writer::default();
     let id = |byte: u8| [byte; 16];
     let calls = [
-        Call::PlaceHold {
-            pass: "of.no.key".into(),
-            hold: id(4),
-            buyer: id(2),
-            ttl_s: 60,
-            lines: vec![Line::best(2)],
-        },
+        Call::PlaceHold { pass: "of.no.key".into(), hold: id(4), buyer: id(2), ttl_s: 60, lines: vec![Line::best(2)] },
         Call::PlaceHold {
             pass: String::new(),
             hold: id(1),
             buyer: id(2),
             ttl_s: 60,
-            lines: vec![
-                Line::best(2),
-                Line::Seats(vec![(0, 1), (0, 2)]),
-                Line::General {
-                    section: 1,
-                    quantity: 3,
-                },
-            ],
+            lines: vec![Line::best(2), Line::Seats(vec![(0, 1), (0, 2)]), Line::General { section: 1, quantity: 3 }],
         },
-        Call::ExtendHold {
-            hold: id(1),
-            ttl_s: 90,
-        },
+        Call::ExtendHold { hold: id(1), ttl_s: 90 },
         Call::ReleaseHold { hold: id(1) },
-        Call::ConfirmHold {
-            hold: id(1),
-            order: id(3),
-            payment: "pay".to_owned(),
-        },
+        Call::ConfirmHold { hold: id(1), order: id(3), payment: "pay".to_owned() },
         Call::CancelOrder { order: id(3) },
     ];
     for (call_id, call) in (0..).zip(&calls) {
         for event in 1..4 {
-            let head = CallHeader {
-                call_id,
-                event,
-                key: id(9),
-            };
+            let head = CallHeader { call_id, event, key: id(9) };
             writer.call(head, call);
         }
     }

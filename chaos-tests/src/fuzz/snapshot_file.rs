@@ -112,10 +112,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
                 log_index: 12,
                 command: 1,
                 why: "a panic".to_owned(),
-                journal: vec![log::JournalEntry {
-                    at_ms: samples::START_MS,
-                    records: samples::records().into(),
-                }],
+                journal: vec![log::JournalEntry { at_ms: samples::START_MS, records: samples::records().into() }],
             }),
             chapters: Vec::new(),
         }],
@@ -124,12 +121,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
     .encode_to_vec();
     let input = |flags: u8, file: Vec<u8>| [vec![flags], file].concat();
     let valid = build_file(&state, state.len() as u64);
-    vec![
-        input(0, valid.clone()),
-        input(1, valid),
-        input(1, build_file(&[], 0)),
-        input(1, oversized_file()),
-    ]
+    vec![input(0, valid.clone()), input(1, valid), input(1, build_file(&[], 0)), input(1, oversized_file())]
 }
 
 /// Returns a file that is valid, except that both its header and its zstd frame claim an enormous size.

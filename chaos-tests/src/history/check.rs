@@ -61,10 +61,7 @@ pub fn check(records: &[Record]) -> (Verdict, Tally) {
             Record::Final(state) => sales.entry(state.sale).or_default().finals.push(state),
         }
     }
-    let mut tally = Tally {
-        sales: sales.len(),
-        ..Tally::default()
-    };
+    let mut tally = Tally { sales: sales.len(), ..Tally::default() };
     let mut verdict = Verdict::Legal;
     for (sale, SaleRecords { setup, ops, finals }) in sales {
         tally.ops += ops.len();
@@ -77,9 +74,7 @@ pub fn check(records: &[Record]) -> (Verdict, Tally) {
         // The first illegal sale decides the verdict, and takes precedence over undecided ones.
         match (&verdict, result) {
             (Verdict::Illegal(_), _) | (_, Verdict::Legal) => {}
-            (_, Verdict::Illegal(reason)) => {
-                verdict = Verdict::Illegal(format!("sale {sale}: {reason}"))
-            }
+            (_, Verdict::Illegal(reason)) => verdict = Verdict::Illegal(format!("sale {sale}: {reason}")),
             (_, Verdict::Undecided(reason)) => {
                 verdict = Verdict::Undecided(format!("sale {sale}: {reason}"));
             }
@@ -111,12 +106,7 @@ struct Branch {
 }
 
 /// Replays the items in order. On a mismatch, backtracks to the latest gap that has another explanation.
-fn replay(
-    mut state: State,
-    items: &[Item<'_>],
-    pending: &[Pending<'_>],
-    effort: Effort,
-) -> Verdict {
+fn replay(mut state: State, items: &[Item<'_>], pending: &[Pending<'_>], effort: Effort) -> Verdict {
     let mut branches: VecDeque<Branch> = VecDeque::new();
     let (mut gave_up, mut backtracks) = (false, 0);
     let mut first_mismatch = None;
@@ -128,23 +118,17 @@ fn replay(
         // likely one, saving the alternatives as a branch.
         let result = match next_path.take() {
             Some(path) => gaps::apply(&mut state, &path, pending),
-            None => gaps::explain(&mut state, item, pending, effort, &mut gave_up).and_then(
-                |mut paths| {
-                    let first = paths.remove(0);
-                    if !paths.is_empty() {
-                        branches.push_back(Branch {
-                            at,
-                            state: state.clone(),
-                            untried: paths,
-                        });
-                        if branches.len() > BRANCHES_MAX {
-                            branches.pop_front();
-                            gave_up = true;
-                        }
+            None => gaps::explain(&mut state, item, pending, effort, &mut gave_up).and_then(|mut paths| {
+                let first = paths.remove(0);
+                if !paths.is_empty() {
+                    branches.push_back(Branch { at, state: state.clone(), untried: paths });
+                    if branches.len() > BRANCHES_MAX {
+                        branches.pop_front();
+                        gave_up = true;
                     }
-                    gaps::apply(&mut state, &first, pending)
-                },
-            ),
+                }
+                gaps::apply(&mut state, &first, pending)
+            }),
         };
         match result.and_then(|()| state.replay(item)) {
             Ok(()) => at += 1,

@@ -12,8 +12,8 @@ use onsale_domain::{SectionPlanes, command::CategoryChoice, command::HoldLine, i
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::history::record::{
-    Call, Done, Final, FinalHold, FinalOrder, Id, Op, Outcome, Reason, Record, Rejected, Run,
-    SeatView, SectionSize, Setup,
+    Call, Done, Final, FinalHold, FinalOrder, Id, Op, Outcome, Reason, Record, Rejected, Run, SeatView, SectionSize,
+    Setup,
 };
 use crate::layer1::Rng;
 use crate::layer1::entry::{self, Action, HoldRequest};
@@ -76,33 +76,18 @@ pub fn generate(options: &Options) -> Vec<Record> {
     let rows = (0..options.rows as i32)
         .map(|row| RowPlan {
             seats: (0..options.seats_in_row as i32)
-                .map(|at| SeatPlan {
-                    x: at * 10,
-                    y: row * 10,
-                    ..SeatPlan::default()
-                })
+                .map(|at| SeatPlan { x: at * 10, y: row * 10, ..SeatPlan::default() })
                 .collect(),
         })
         .collect();
-    let venue = Venue {
-        sections: vec![SectionPlan::Seated {
-            focal_x: 0,
-            focal_y: 0,
-            rows,
-        }],
-    };
+    let venue = Venue { sections: vec![SectionPlan::Seated { focal_x: 0, focal_y: 0, rows }] };
     let rules = SaleRules {
         hold_ttl_ms: options.hold_ttl_ms,
         hold_lifetime_max_ms: options.hold_ttl_ms.saturating_mul(4),
         ..SaleRules::default()
     };
-    let sale = Sale::new(
-        &venue,
-        rules,
-        options.seed,
-        onsale_domain::Feature::HIGHEST_LEVEL,
-    )
-    .expect("the venue is valid");
+    let sale =
+        Sale::new(&venue, rules, options.seed, onsale_domain::Feature::HIGHEST_LEVEL).expect("the venue is valid");
     let mut generator = Generator {
         options: *options,
         rng: Rng::seed_from_u64(options.seed),
@@ -116,10 +101,8 @@ pub fn generate(options: &Options) -> Vec<Record> {
         ops: Vec::new(),
     };
     generator.run();
-    let mut records = vec![Record::House(Setup {
-        sale: 1,
-        sections: vec![SectionSize::Seats(options.rows * options.seats_in_row)],
-    })];
+    let mut records =
+        vec![Record::House(Setup { sale: 1, sections: vec![SectionSize::Seats(options.rows * options.seats_in_row)] })];
     let finals = (0..options.finals).map(|replica| generator.final_state(replica));
     let finals: Vec<Record> = finals.map(Record::Final).collect();
     let mut ops = generator.ops;
@@ -132,17 +115,10 @@ pub fn generate(options: &Options) -> Vec<Record> {
 impl Generator {
     fn run(&mut self) {
         // Open the sale at time 1, under a client number that no buyer uses.
-        let open = Op {
-            client: u32::MAX - 2,
-            ..self.op(0, Call::Govern, None)
-        };
+        let open = Op { client: u32::MAX - 2, ..self.op(0, Call::Govern, None) };
         self.execute(1, 0, open, true, true);
         for number in 0..self.options.clients {
-            self.clients.push(Client {
-                number,
-                holds: Vec::new(),
-                orders: Vec::new(),
-            });
+            self.clients.push(Client { number, holds: Vec::new(), orders: Vec::new() });
             let at = 20 + self.rng.random_range(0..20);
             self.schedule(at, number as usize, Event::Invoke { retry: None });
         }
@@ -178,8 +154,7 @@ impl Generator {
             key,
             call,
             asked: chosen,
-            ttl_ms: matches!(call, Call::Place { .. })
-                .then_some(u64::from(self.options.hold_ttl_ms)),
+            ttl_ms: matches!(call, Call::Place { .. }).then_some(u64::from(self.options.hold_ttl_ms)),
             invoke,
             returned: None,
             outcome: Outcome::Unknown,
@@ -217,10 +192,7 @@ impl Generator {
         let order = orders.get(self.rng.random_range(0..orders.len().max(1)));
         let (hold, order) = (hold.map(|(hold, _)| *hold), order.copied());
         let call = match (self.rng.random_range(0..100), hold, order) {
-            (0..30, Some(hold), _) => Call::Confirm {
-                hold,
-                order: self.id(),
-            },
+            (0..30, Some(hold), _) => Call::Confirm { hold, order: self.id() },
             (30..38, Some(hold), _) => Call::Release { hold },
             (38..44, Some(hold), _) => Call::Extend { hold },
             (44..58, _, Some(order)) => Call::Cancel { order },
@@ -247,12 +219,7 @@ impl Generator {
                 let (line, seats) = match chosen {
                     Some(Run(section, first, count)) => (
                         HoldLine::Seats { count: *count },
-                        (*first..*first + u32::from(*count))
-                            .map(|seat| SeatRef {
-                                section: *section,
-                                seat,
-                            })
-                            .collect(),
+                        (*first..*first + u32::from(*count)).map(|seat| SeatRef { section: *section, seat }).collect(),
                     ),
                     None => (
                         HoldLine::BestAvailable {
@@ -274,15 +241,9 @@ impl Generator {
                     sections: Vec::new(),
                 }))
             }
-            Call::Extend { hold } => Action::Extend {
-                hold: hold.0,
-                ttl_ms: 0,
-            },
+            Call::Extend { hold } => Action::Extend { hold: hold.0, ttl_ms: 0 },
             Call::Release { hold } => Action::Release { hold: hold.0 },
-            Call::Confirm { hold, order } => Action::Confirm {
-                hold: hold.0,
-                order: order.0,
-            },
+            Call::Confirm { hold, order } => Action::Confirm { hold: hold.0, order: order.0 },
             Call::Cancel { order } => Action::Cancel { order: order.0 },
             Call::Block | Call::Unblock | Call::Govern | Call::Read { .. } => Action::Open,
         }
@@ -338,11 +299,7 @@ impl Generator {
             self.clients[client].number = self.next_client;
             self.next_client += 1;
         }
-        let retry = retry.then_some(Op {
-            outcome: Outcome::Unknown,
-            returned: None,
-            ..op
-        });
+        let retry = retry.then_some(Op { outcome: Outcome::Unknown, returned: None, ..op });
         self.schedule(later + 1, client, Event::Invoke { retry });
     }
 
@@ -368,18 +325,10 @@ impl Generator {
 
     fn view(&self) -> SeatView {
         let (held, sold) = match self.sale.planes(0) {
-            Some(SectionPlanes::Seated { held, sold, .. }) => {
-                (bitmap_runs(&held), bitmap_runs(&sold))
-            }
+            Some(SectionPlanes::Seated { held, sold, .. }) => (bitmap_runs(&held), bitmap_runs(&sold)),
             _ => (Vec::new(), Vec::new()),
         };
-        SeatView {
-            index: self.index,
-            revision: self.sale.revision().0,
-            held,
-            sold,
-            blocked: Vec::new(),
-        }
+        SeatView { index: self.index, revision: self.sale.revision().0, held, sold, blocked: Vec::new() }
     }
 
     fn final_state(&self, replica: u32) -> Final {
@@ -426,8 +375,7 @@ impl Client {
 
 fn runs(seats: &SeatRuns) -> Vec<Run> {
     let runs = seats.as_slice().iter();
-    runs.map(|run| Run(run.section, run.first, run.count))
-        .collect()
+    runs.map(|run| Run(run.section, run.first, run.count)).collect()
 }
 
 /// Converts a bitmap of seats to runs of adjacent seats.
@@ -447,10 +395,7 @@ fn bitmap_runs(bitmap: &[u64]) -> Vec<Run> {
 
 fn reason(rejection: Rejection) -> Reason {
     match rejection {
-        Rejection::SeatTaken { seat, .. } => Reason::SeatTaken {
-            section: seat.section,
-            seat: seat.seat,
-        },
+        Rejection::SeatTaken { seat, .. } => Reason::SeatTaken { section: seat.section, seat: seat.seat },
         Rejection::HoldIdInUse => Reason::HoldInUse,
         Rejection::HoldReleased => Reason::HoldReleased,
         Rejection::HoldExpired => Reason::HoldExpired,
@@ -459,8 +404,6 @@ fn reason(rejection: Rejection) -> Reason {
         Rejection::OrderIdInUse => Reason::OrderInUse,
         Rejection::UnknownOrder => Reason::UnknownOrder,
         Rejection::OrderCancelled => Reason::OrderCancelled,
-        other => Reason::Other {
-            name: format!("{other:?}"),
-        },
+        other => Reason::Other { name: format!("{other:?}") },
     }
 }

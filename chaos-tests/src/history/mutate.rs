@@ -23,13 +23,8 @@ pub enum Mutation {
 }
 
 impl Mutation {
-    pub const ALL: [Mutation; 5] = [
-        Mutation::Swap,
-        Mutation::Drop,
-        Mutation::Duplicate,
-        Mutation::StaleRead,
-        Mutation::Forge,
-    ];
+    pub const ALL: [Mutation; 5] =
+        [Mutation::Swap, Mutation::Drop, Mutation::Duplicate, Mutation::StaleRead, Mutation::Forge];
 }
 
 /// Returns a mutated copy, or `None` if the mutation does not apply.
@@ -83,8 +78,7 @@ pub fn mutate(records: &[Record], mutation: Mutation, rng: &mut Rng) -> Option<V
             let is_read = |op: &Op| matches!(op.outcome, Outcome::Seen(_));
             let from = pick(&records, rng, &is_read)?;
             let old = op(&records, from)?;
-            let newer =
-                |op: &Op| is_read(op) && op.invoke > old.invoke && op.outcome != old.outcome;
+            let newer = |op: &Op| is_read(op) && op.invoke > old.invoke && op.outcome != old.outcome;
             let at = pick(&records, rng, &newer)?;
             let mut read = op(&records, at)?;
             read.outcome = old.outcome;

@@ -221,8 +221,8 @@ pub fn read(reader: impl BufRead) -> io::Result<Vec<Record>> {
         if line.trim().is_empty() {
             continue;
         }
-        let record = serde_json::from_str(&line)
-            .map_err(|error| io::Error::other(format!("line {}: {error}", number + 1)))?;
+        let record =
+            serde_json::from_str(&line).map_err(|error| io::Error::other(format!("line {}: {error}", number + 1)))?;
         records.push(record);
     }
     Ok(records)

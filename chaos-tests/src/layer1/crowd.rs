@@ -53,9 +53,7 @@ pub struct Crowd {
 impl Crowd {
     pub fn new(plan: &Plan, rng: Rng) -> Crowd {
         let seats = |section: &SectionPlan| match section {
-            SectionPlan::Seated { rows, .. } => {
-                Some(rows.iter().map(|row| row.seats.len() as u32).sum())
-            }
+            SectionPlan::Seated { rows, .. } => Some(rows.iter().map(|row| row.seats.len() as u32).sum()),
             SectionPlan::General { .. } => None,
         };
         Crowd {
@@ -112,8 +110,7 @@ impl Crowd {
         if self.chance(self.rates.duplicate) {
             for _ in 0..self.rng.random_range(1..=3) {
                 let due_ms = self.now_ms + self.rng.random_range(0..30_000);
-                self.queue
-                    .add(due_ms, call.clone(), Some(Fault::DuplicateCallback));
+                self.queue.add(due_ms, call.clone(), Some(Fault::DuplicateCallback));
             }
         }
         if self.chance(self.rates.old_key) {
@@ -230,15 +227,9 @@ impl Crowd {
             _ => owner,
         };
         let action = match self.rng.random_range(0..8) {
-            0 | 1 => Action::Confirm {
-                hold,
-                order: self.fresh_id(),
-            },
+            0 | 1 => Action::Confirm { hold, order: self.fresh_id() },
             2 => Action::Confirm { hold, order },
-            6 => Action::Reissue {
-                order,
-                place: self.rng.random_range(0..3),
-            },
+            6 => Action::Reissue { order, place: self.rng.random_range(0..3) },
             3 => Action::Release { hold },
             5 => Action::ReleaseSeats {
                 hold,
@@ -248,10 +239,7 @@ impl Crowd {
                     first: self.rng.random_range(0..60),
                 }),
             },
-            4 => Action::Extend {
-                hold,
-                ttl_ms: self.rng.random_range(0..2_000_000),
-            },
+            4 => Action::Extend { hold, ttl_ms: self.rng.random_range(0..2_000_000) },
             _ => Action::Cancel { order },
         };
         self.call(partner, action)
@@ -274,10 +262,9 @@ impl Crowd {
                 }
                 Action::SetRules(Box::new(new_rules))
             }
-            15 if self.rng.random_range(0..4) > 0 => Action::SetPrices {
-                number: self.rng.random_range(0..8),
-                categories: self.venue.categories() as u16,
-            },
+            15 if self.rng.random_range(0..4) > 0 => {
+                Action::SetPrices { number: self.rng.random_range(0..8), categories: self.venue.categories() as u16 }
+            }
             15 => Action::TicketSecret(self.rng.random_range(0..8)),
             _ => Action::Expire,
         };
@@ -288,10 +275,7 @@ impl Crowd {
     fn purpose_action(&mut self) -> Action {
         let purpose = ["sponsor", "camera"][self.rng.random_range(0..2)].to_owned();
         match self.rng.random_range(0..4) {
-            0 | 1 => Action::BlockFor {
-                purpose,
-                seats: self.chosen_seats(4),
-            },
+            0 | 1 => Action::BlockFor { purpose, seats: self.chosen_seats(4) },
             2 => Action::UnblockPurpose(purpose),
             _ => Action::SetNote(format!("{purpose} at {}", self.now_ms)),
         }
@@ -301,9 +285,9 @@ impl Crowd {
     pub fn observe(&mut self, call: &Call, outcome: &Outcome) {
         let done = match outcome {
             Outcome::Done(done) => done,
-            Outcome::Rejected(Rejection::SoldOut {
-                next_deadline_ms, ..
-            }) => return self.on_sold_out(*next_deadline_ms),
+            Outcome::Rejected(Rejection::SoldOut { next_deadline_ms, .. }) => {
+                return self.on_sold_out(*next_deadline_ms);
+            }
             Outcome::Rejected(Rejection::ChannelQuota { .. }) => {
                 return self.on_sold_out(self.now_ms);
             }
@@ -362,10 +346,7 @@ impl Crowd {
         } else if roll < pays + releases {
             let action = match self.rng.random_range(0..2) {
                 0 => Action::Release { hold },
-                _ => Action::ReleaseSeats {
-                    hold,
-                    seats: self.subset(&done.seats),
-                },
+                _ => Action::ReleaseSeats { hold, seats: self.subset(&done.seats) },
             };
             self.schedule(partner, action, 40_000);
         } else if roll < pays + releases + extends {
@@ -385,11 +366,7 @@ impl Crowd {
             let first = run.first + u32::from(skipped);
             let count = self.rng.random_range(0..=run.count - skipped);
             if count > 0 {
-                runs.push(SeatRun {
-                    first,
-                    count,
-                    ..*run
-                });
+                runs.push(SeatRun { first, count, ..*run });
             }
         }
         SeatRuns::from_slice(&runs)

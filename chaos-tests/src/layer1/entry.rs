@@ -2,9 +2,7 @@
 
 use std::fmt;
 
-use onsale_domain::command::{
-    Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use onsale_domain::outcome::SeatRuns;
 use onsale_domain::rules::SaleRules;
@@ -165,9 +163,7 @@ impl Action {
             Action::BlockFor { purpose, seats } => Command::BlockSeatsFor { purpose, seats },
             Action::UnblockPurpose(purpose) => Command::UnblockPurpose { purpose },
             Action::SetNote(note) => Command::SetNote { note },
-            Action::SetPrices { number, categories } => {
-                Command::SetPrices(prices::list(*number, *categories))
-            }
+            Action::SetPrices { number, categories } => Command::SetPrices(prices::list(*number, *categories)),
             Action::Place(place) => Command::PlaceHold(PlaceHold {
                 token: None,
                 options: None,
@@ -178,32 +174,17 @@ impl Action {
                 seats: &place.seats,
                 sections: &place.sections,
             }),
-            Action::Extend { hold, ttl_ms } => Command::ExtendHold {
-                hold: HoldId(*hold),
-                ttl_ms: *ttl_ms,
-            },
-            Action::Release { hold } => Command::ReleaseHold {
-                hold: HoldId(*hold),
-            },
-            Action::ReleaseSeats { hold, seats } => Command::ReleaseSeats {
-                hold: HoldId(*hold),
-                seats: seats.clone(),
-            },
+            Action::Extend { hold, ttl_ms } => Command::ExtendHold { hold: HoldId(*hold), ttl_ms: *ttl_ms },
+            Action::Release { hold } => Command::ReleaseHold { hold: HoldId(*hold) },
+            Action::ReleaseSeats { hold, seats } => Command::ReleaseSeats { hold: HoldId(*hold), seats: seats.clone() },
             Action::Confirm { hold, order } => Command::ConfirmHold {
                 hold: HoldId(*hold),
                 order: OrderId(*order),
                 payment: PaymentReference::new(b"paid").expect("a short reference"),
             },
-            Action::Cancel { order } => Command::CancelOrder {
-                order: OrderId(*order),
-            },
-            Action::Reissue { order, place } => Command::ReissueTicket {
-                order: OrderId(*order),
-                place: *place,
-            },
-            Action::TicketSecret(byte) => Command::SetTicketSecret {
-                secret: [*byte; 32],
-            },
+            Action::Cancel { order } => Command::CancelOrder { order: OrderId(*order) },
+            Action::Reissue { order, place } => Command::ReissueTicket { order: OrderId(*order), place: *place },
+            Action::TicketSecret(byte) => Command::SetTicketSecret { secret: [*byte; 32] },
             Action::Expire => Command::ExpireHolds,
         }
     }
@@ -211,13 +192,7 @@ impl Action {
 
 impl fmt::Display for LogEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Call {
-            partner,
-            channel,
-            key,
-            hash,
-            action,
-        } = &self.call;
+        let Call { partner, channel, key, hash, action } = &self.call;
         // The key is a UUIDv7, with the timestamp in its top 48 bits.
         let (key_ms, number) = (key >> 80, key & u128::from(u64::MAX));
         write!(

@@ -79,9 +79,7 @@ impl Counts {
     }
 
     pub fn to_json(self) -> Value {
-        let pairs = Fault::ALL
-            .iter()
-            .map(|fault| (fault.name().to_owned(), self.get(*fault).into()));
+        let pairs = Fault::ALL.iter().map(|fault| (fault.name().to_owned(), self.get(*fault).into()));
         Value::Object(pairs.collect::<Map<String, Value>>())
     }
 }

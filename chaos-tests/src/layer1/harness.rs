@@ -91,11 +91,7 @@ impl Harness {
     pub fn new(plan: &Plan) -> Result<Harness, Violation> {
         let blank = Sale::new(&plan.venue, plan.rules.clone(), plan.seed, plan.level)
             .map_err(|error| format!("invalid venue or rules: {error:?}"))?;
-        let replica = |_| Replica {
-            sale: blank.clone(),
-            applied: 0,
-            snapshot: None,
-        };
+        let replica = |_| Replica { sale: blank.clone(), applied: 0, snapshot: None };
         Ok(Harness {
             seed: plan.seed,
             reference: Reference::new(&plan.venue, plan.rules.clone(), plan.level),
@@ -144,10 +140,7 @@ impl Harness {
                 self.replicas[replica].snapshot = Some((*applied, sale.export()));
                 Ok(None)
             }
-            Event::Crash {
-                replica,
-                keeps_snapshot,
-            } => self.crash(replica, keeps_snapshot).map(|()| None),
+            Event::Crash { replica, keeps_snapshot } => self.crash(replica, keeps_snapshot).map(|()| None),
             Event::Install { from, to } => self.install(from, to).map(|()| None),
             Event::Lead { replica } => {
                 self.leader = replica;
@@ -182,10 +175,7 @@ impl Harness {
         self.applied += 1;
         // The model has no prices, so it takes the new total from the sale, provided that it really is higher.
         self.reference.higher_total = match (&outcome, &committed.call.action) {
-            (
-                Outcome::Rejected(Rejection::PriceAboveMaximum { total }),
-                Action::ReleaseSeats { hold, .. },
-            ) => {
+            (Outcome::Rejected(Rejection::PriceAboveMaximum { total }), Action::ReleaseSeats { hold, .. }) => {
                 let priced = sale.price_of_hold(HoldId(*hold));
                 let old = priced.map_or(0, |priced| priced.price.total);
                 Some(*total).filter(|total| i64::try_from(*total).is_ok_and(|total| total > old))
@@ -210,11 +200,7 @@ impl Harness {
                 _ => {}
             }
         }
-        self.log.push(Expected {
-            event,
-            digest: sale.digest(),
-            changes_end: self.changes.len(),
-        });
+        self.log.push(Expected { event, digest: sale.digest(), changes_end: self.changes.len() });
         Ok(outcome)
     }
 
@@ -235,9 +221,7 @@ impl Harness {
             };
             self.scratch.clear();
             let request = committed.call.request();
-            replica
-                .sale
-                .apply(committed.at_ms, &request, &mut self.scratch);
+            replica.sale.apply(committed.at_ms, &request, &mut self.scratch);
             replica.applied += 1;
             self.applied += 1;
             if replica.sale.digest() != entry.digest {
@@ -280,11 +264,7 @@ impl Harness {
         let state = self.replicas[from].sale.export();
         let applied = self.replicas[from].applied;
         let sale = restore(state.clone(), to)?;
-        self.replicas[to] = Replica {
-            sale,
-            applied,
-            snapshot: Some((applied, state)),
-        };
+        self.replicas[to] = Replica { sale, applied, snapshot: Some((applied, state)) };
         Ok(())
     }
 
@@ -330,22 +310,14 @@ fn splits(sale: &Sale, at_ms: u64, call: &Call) -> Vec<SeatRuns> {
     for (number, line) in whole.lines.iter().enumerate() {
         match line {
             HoldLine::Seats { count } => seats += usize::from(*count),
-            HoldLine::BestAvailable { section_count, .. } => {
-                sections += usize::from(*section_count)
-            }
+            HoldLine::BestAvailable { section_count, .. } => sections += usize::from(*section_count),
             HoldLine::General { .. } => {}
         }
         let mut picked = SeatRuns::default();
         if let HoldLine::BestAvailable { split: true, .. } = line
-            && let (Some(seats), Some(sections)) =
-                (whole.seats.get(..seats), whole.sections.get(..sections))
+            && let (Some(seats), Some(sections)) = (whole.seats.get(..seats), whole.sections.get(..sections))
         {
-            let command = Command::PlaceHold(PlaceHold {
-                lines: &whole.lines[..=number],
-                seats,
-                sections,
-                ..*whole
-            });
+            let command = Command::PlaceHold(PlaceHold { lines: &whole.lines[..=number], seats, sections, ..*whole });
             let first_lines = Request { command, ..request };
             if let Outcome::Done(done) = sale.clone().apply(at_ms, &first_lines, &mut Vec::new()) {
                 picked = done.seats;

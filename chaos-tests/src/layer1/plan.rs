@@ -72,11 +72,7 @@ impl Plan {
         let older_levels = u64::from(Feature::HIGHEST_LEVEL - FIRST_LEVEL);
         Plan {
             seed,
-            level: if seed % 4 == 3 {
-                FIRST_LEVEL + (seed / 4 % older_levels) as u32
-            } else {
-                Feature::HIGHEST_LEVEL
-            },
+            level: if seed % 4 == 3 { FIRST_LEVEL + (seed / 4 % older_levels) as u32 } else { Feature::HIGHEST_LEVEL },
             commands,
             replicas: rng.random_range(2..=4),
             rules,
@@ -91,16 +87,11 @@ impl Plan {
 fn venue(rng: &mut Rng) -> Venue {
     let sections = (0..rng.random_range(1..=3))
         .map(|_| match rng.random_range(0..4) {
-            0 => SectionPlan::General {
-                capacity: rng.random_range(0..40),
-                category: 0,
-            },
+            0 => SectionPlan::General { capacity: rng.random_range(0..40), category: 0 },
             _ => SectionPlan::Seated {
                 focal_x: rng.random_range(0..120),
                 focal_y: -20,
-                rows: (0..rng.random_range(1..=5))
-                    .map(|y| row(rng, y * 10))
-                    .collect(),
+                rows: (0..rng.random_range(1..=5)).map(|y| row(rng, y * 10)).collect(),
             },
         })
         .collect();
@@ -150,9 +141,7 @@ pub(crate) fn total_capacity(venue: &Venue) -> u32 {
 pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
     let seats = total_capacity(venue);
     let limits_channels = rng.random_bool(0.6);
-    let channels = (1..=4)
-        .filter(|_| limits_channels && rng.random_bool(0.6))
-        .collect::<Vec<u16>>();
+    let channels = (1..=4).filter(|_| limits_channels && rng.random_bool(0.6)).collect::<Vec<u16>>();
     let channels = channels
         .into_iter()
         .map(|channel| {
@@ -160,16 +149,8 @@ pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
             ChannelRules {
                 channel: ChannelId(channel),
                 floor,
-                cap: if rng.random_bool(0.5) {
-                    u32::MAX
-                } else {
-                    floor + rng.random_range(seats / 8..=seats)
-                },
-                hold_ttl_ms: if rng.random_bool(0.3) {
-                    rng.random_range(20_000..300_000)
-                } else {
-                    0
-                },
+                cap: if rng.random_bool(0.5) { u32::MAX } else { floor + rng.random_range(seats / 8..=seats) },
+                hold_ttl_ms: if rng.random_bool(0.3) { rng.random_range(20_000..300_000) } else { 0 },
             }
         })
         .collect();
@@ -177,11 +158,7 @@ pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
     SaleRules {
         hold_ttl_ms,
         hold_lifetime_max_ms: rng.random_range(600_000..1_800_000),
-        buyer_limit: if rng.random_bool(0.5) {
-            rng.random_range(4..12)
-        } else {
-            0
-        },
+        buyer_limit: if rng.random_bool(0.5) { rng.random_range(4..12) } else { 0 },
         hold_seats_max: rng.random_range(6..30),
         shared_buyers: false,
         test_mode: rng.random_bool(0.6),
@@ -190,13 +167,7 @@ pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
 }
 
 fn workload(rng: &mut Rng) -> Workload {
-    let weights = [0_u32; 5].map(|_| {
-        if rng.random_bool(0.7) {
-            rng.random_range(1..100_u32)
-        } else {
-            0
-        }
-    });
+    let weights = [0_u32; 5].map(|_| if rng.random_bool(0.7) { rng.random_range(1..100_u32) } else { 0 });
     let sum = weights.iter().sum::<u32>().max(1);
     let [rush, families, hoarders, resellers, bots] = weights.map(|weight| weight * 100 / sum);
     Workload {
@@ -219,11 +190,7 @@ fn fault_rates(rng: &mut Rng, commands: usize) -> FaultRates {
     // take and restore no more snapshots than short ones.
     let snapshot_rate_scale = (1_000_000 / commands.max(100)) as u32;
     let mut rate = |max: u32| {
-        if rng.random_bool(0.5) {
-            rng.random_range(1..=max.max(1))
-        } else {
-            0
-        }
+        if rng.random_bool(0.5) { rng.random_range(1..=max.max(1)) } else { 0 }
     };
     FaultRates {
         crash: rate(snapshot_rate_scale / 40),

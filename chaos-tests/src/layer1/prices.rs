@@ -30,16 +30,12 @@ pub fn list(number: u8, categories: u16) -> Arc<PriceList> {
         reopens: !number.is_multiple_of(5),
     };
     let rules = vec![
-        rule(Kind::First {
-            until_sold: 6,
-            price: 500,
-        }),
+        rule(Kind::First { until_sold: 6, price: 500 }),
         rule(Kind::Amount { off: 300 }),
         rule(Kind::Percent { off_ppm: 125_000 }),
     ];
-    let prices: Vec<i64> = (0..categories)
-        .map(|category| 1_000 + 100 * i64::from(category) + i64::from(number))
-        .collect();
+    let prices: Vec<i64> =
+        (0..categories).map(|category| 1_000 + 100 * i64::from(category) + i64::from(number)).collect();
     let mut list = List::plain(&prices);
     let lucky_per_buyer = number.is_multiple_of(4).then_some(1);
     // One entry for each rule above: unlimited, with a budget of money, and with a limited number of uses.

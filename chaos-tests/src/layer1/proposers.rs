@@ -31,18 +31,8 @@ pub(crate) enum Delivery {
 
 impl Proposers {
     pub fn new(plan: &Plan, mut rng: Rng) -> Proposers {
-        let offsets_ms = (0..plan.replicas)
-            .map(|_| rng.random_range(-2_000..2_000))
-            .collect();
-        Proposers {
-            rng,
-            rates: plan.faults,
-            offsets_ms,
-            leader: 0,
-            term: 1,
-            stamp_ms: 0,
-            left_in_batch: 0,
-        }
+        let offsets_ms = (0..plan.replicas).map(|_| rng.random_range(-2_000..2_000)).collect();
+        Proposers { rng, rates: plan.faults, offsets_ms, leader: 0, term: 1, stamp_ms: 0, left_in_batch: 0 }
     }
 
     fn chance(&mut self, in_10_000: u32) -> bool {

@@ -144,10 +144,7 @@ impl Reference {
         let accepts_old_key = self.has(Feature::OldKeysStayUsable)
             && matches!(call.action, Action::Confirm { hold, .. } if self.holds.contains_key(&hold));
         let accepts_future_key = self.has(Feature::ProvisionalTime);
-        if let Some(outcome) =
-            self.keys
-                .lookup(call, self.now_ms, accepts_old_key, accepts_future_key)
-        {
+        if let Some(outcome) = self.keys.lookup(call, self.now_ms, accepts_old_key, accepts_future_key) {
             return outcome;
         }
         let outcome = self.decide(call).unwrap_or_else(Outcome::Rejected);
@@ -161,10 +158,8 @@ impl Reference {
         {
             if let Some(hold) = self.take_hold(id) {
                 self.move_seats(&hold.runs, State::Held, State::Free);
-                self.usage
-                    .remove((hold.buyer, hold.partner), hold.channel, hold.runs.seats());
-                self.released
-                    .record(id, self.revision, Rejection::HoldExpired);
+                self.usage.remove((hold.buyer, hold.partner), hold.channel, hold.runs.seats());
+                self.released.record(id, self.revision, Rejection::HoldExpired);
                 self.revision += 1;
             }
         }
@@ -182,11 +177,7 @@ impl Reference {
 
     /// Returns a success. `deadline_ms` is that of the hold, or 0 if the command leaves none.
     fn done(&self, deadline_ms: u64, seats: SeatRuns) -> Outcome {
-        Outcome::Done(Done {
-            revision: Revision(self.revision),
-            deadline_ms,
-            seats,
-        })
+        Outcome::Done(Done { revision: Revision(self.revision), deadline_ms, seats })
     }
 
     fn decide(&mut self, call: &Call) -> Result<Outcome, Rejection> {
@@ -194,10 +185,7 @@ impl Reference {
             Action::Open => self.set_phase(&[Phase::Announced], Phase::Open),
             Action::Pause => self.set_phase(&[Phase::Open], Phase::Paused),
             Action::Resume => self.set_phase(&[Phase::Paused], Phase::Open),
-            Action::Close => self.set_phase(
-                &[Phase::Announced, Phase::Open, Phase::Paused],
-                Phase::Closed,
-            ),
+            Action::Close => self.set_phase(&[Phase::Announced, Phase::Open, Phase::Paused], Phase::Closed),
             Action::Reopen => self.reopen(),
             Action::SetRules(rules) => self.set_rules(rules),
             Action::Block(seats) => self.change_blocking(seats, State::Free, State::Blocked),
@@ -214,9 +202,7 @@ impl Reference {
             Action::Place(place) => self.place_hold(call, place),
             Action::Extend { hold, ttl_ms } => self.extend(call, *hold, *ttl_ms),
             Action::Release { hold } => self.release(call, *hold),
-            Action::ReleaseSeats { hold, seats } => {
-                self.release_seats(call, *hold, seats.as_slice())
-            }
+            Action::ReleaseSeats { hold, seats } => self.release_seats(call, *hold, seats.as_slice()),
             Action::Confirm { hold, order } => self.confirm(call, *hold, *order),
             Action::Cancel { order } => self.cancel(call, *order),
             Action::Reissue { order, place } => self.reissue(call, *order, *place),
@@ -244,11 +230,7 @@ impl Reference {
             Some(_) => Err(Rejection::HoldOfAnotherPartner),
             None => {
                 // If an ID was used twice, its latest ending counts. At older levels, a release or expiry comes first.
-                let mut endings = self
-                    .released
-                    .explain(id)
-                    .into_iter()
-                    .chain(self.confirmed.explain(id));
+                let mut endings = self.released.explain(id).into_iter().chain(self.confirmed.explain(id));
                 let ending = if self.has(Feature::LatestHoldEnding) {
                     endings.max_by_key(|(revision, _)| *revision)
                 } else {
@@ -288,20 +270,13 @@ impl Reference {
         self.own_hold(call, id)?;
         let hold = self.take_hold(id).ok_or(Rejection::UnknownHold)?;
         self.move_seats(&hold.runs, State::Held, State::Free);
-        self.usage
-            .remove((hold.buyer, hold.partner), hold.channel, hold.runs.seats());
-        self.released
-            .record(id, self.revision, Rejection::HoldReleased);
+        self.usage.remove((hold.buyer, hold.partner), hold.channel, hold.runs.seats());
+        self.released.record(id, self.revision, Rejection::HoldReleased);
         self.revision += 1;
         Ok(self.done(0, hold.runs))
     }
 
-    fn release_seats(
-        &mut self,
-        call: &Call,
-        id: u128,
-        requested: &[SeatRun],
-    ) -> Result<Outcome, Rejection> {
+    fn release_seats(&mut self, call: &Call, id: u128, requested: &[SeatRun]) -> Result<Outcome, Rejection> {
         let hold = self.own_hold(call, id)?.clone();
         let mut requested = requested.to_vec();
         requested.sort_by_key(|run| (run.section, run.first, run.count));
@@ -332,8 +307,7 @@ impl Reference {
         }
         let (freed, remaining) = (self.runs_of(&freed), self.runs_of(&remaining));
         self.move_seats(&freed, State::Held, State::Free);
-        self.usage
-            .remove((hold.buyer, hold.partner), hold.channel, freed.seats());
+        self.usage.remove((hold.buyer, hold.partner), hold.channel, freed.seats());
         self.revision += 1;
         if let Some(hold) = self.holds.get_mut(&id) {
             hold.runs = remaining;
@@ -350,10 +324,7 @@ impl Reference {
     fn places(&self, run: &SeatRun) -> impl Iterator<Item = SeatRef> + use<> {
         let (section, first) = (run.section, run.first);
         let is_general = self.is_general(section);
-        (0..u32::from(run.count)).map(move |at| SeatRef {
-            section,
-            seat: if is_general { 0 } else { first + at },
-        })
+        (0..u32::from(run.count)).map(move |at| SeatRef { section, seat: if is_general { 0 } else { first + at } })
     }
 
     /// Merges sorted places into runs.
@@ -361,11 +332,8 @@ impl Reference {
         let (standing, seats): (Vec<SeatRef>, Vec<SeatRef>) =
             (places.iter()).partition(|place| self.is_general(place.section));
         let general = standing.chunk_by(|a, b| a.section == b.section);
-        let general = general.map(|places| SeatRun {
-            section: places[0].section,
-            count: places.len() as u16,
-            first: 0,
-        });
+        let general =
+            general.map(|places| SeatRun { section: places[0].section, count: places.len() as u16, first: 0 });
         merge_runs(&seats, general.collect())
     }
 
@@ -376,20 +344,13 @@ impl Reference {
         }
         let hold = self.take_hold(id).ok_or(Rejection::UnknownHold)?;
         self.move_seats(&hold.runs, State::Held, State::Sold);
-        self.confirmed
-            .record(id, self.revision, Rejection::HoldConfirmed);
+        self.confirmed.record(id, self.revision, Rejection::HoldConfirmed);
         self.revision += 1;
         let outcome = self.done(0, hold.runs.clone());
         self.order_ids.push(order);
         self.orders.insert(
             order,
-            Order {
-                buyer: hold.buyer,
-                partner: hold.partner,
-                channel: hold.channel,
-                runs: hold.runs,
-                paid: true,
-            },
+            Order { buyer: hold.buyer, partner: hold.partner, channel: hold.channel, runs: hold.runs, paid: true },
         );
         Ok(outcome)
     }
@@ -420,8 +381,7 @@ impl Reference {
         order.paid = false;
         let (buyer, channel, runs) = (order.buyer, order.channel, order.runs.clone());
         self.move_seats(&runs, State::Sold, State::Free);
-        self.usage
-            .remove((buyer, call.partner), channel, runs.seats());
+        self.usage.remove((buyer, call.partner), channel, runs.seats());
         self.revision += 1;
         Ok(self.done(0, runs))
     }
@@ -439,11 +399,7 @@ impl Reference {
             if let Some(order) = self.orders.remove(&id)
                 && order.paid
             {
-                self.usage.remove(
-                    (order.buyer, order.partner),
-                    order.channel,
-                    order.runs.seats(),
-                );
+                self.usage.remove((order.buyer, order.partner), order.channel, order.runs.seats());
             }
         }
         // Each run of adjacent sold seats takes one revision, even if it spans several orders.
@@ -460,12 +416,7 @@ impl Reference {
     }
 
     /// Blocks or unblocks seats.
-    fn change_blocking(
-        &mut self,
-        seats: &[SeatRef],
-        from: State,
-        to: State,
-    ) -> Result<Outcome, Rejection> {
+    fn change_blocking(&mut self, seats: &[SeatRef], from: State, to: State) -> Result<Outcome, Rejection> {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
         }
@@ -523,16 +474,10 @@ impl Reference {
 fn merge_runs(sorted: &[SeatRef], mut runs: Vec<SeatRun>) -> SeatRuns {
     for seat in sorted {
         match runs.last_mut() {
-            Some(run)
-                if run.section == seat.section && run.first + u32::from(run.count) == seat.seat =>
-            {
+            Some(run) if run.section == seat.section && run.first + u32::from(run.count) == seat.seat => {
                 run.count += 1;
             }
-            _ => runs.push(SeatRun {
-                section: seat.section,
-                count: 1,
-                first: seat.seat,
-            }),
+            _ => runs.push(SeatRun { section: seat.section, count: 1, first: seat.seat }),
         }
     }
     runs.sort_by_key(|run| (run.section, run.first));

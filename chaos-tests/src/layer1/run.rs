@@ -87,11 +87,7 @@ pub fn run(seed: u64, commands: usize) -> Result<Report, Box<Failure>> {
         Ok(harness) => harness,
         Err(violation) => {
             let events = Vec::new();
-            return Err(Box::new(Failure {
-                plan,
-                violation,
-                events,
-            }));
+            return Err(Box::new(Failure { plan, violation, events }));
         }
     };
     // A panic in the domain is reported like any other violation.
@@ -101,41 +97,28 @@ pub fn run(seed: u64, commands: usize) -> Result<Report, Box<Failure>> {
         Ok(Err(violation)) => violation,
         Err(panic) => panic_text(panic.as_ref()),
     };
-    Err(Box::new(Failure {
-        plan,
-        violation,
-        events: harness.events,
-    }))
+    Err(Box::new(Failure { plan, violation, events: harness.events }))
 }
 
 /// Describes a caught panic.
 pub(crate) fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
-    let text = panic
-        .downcast_ref::<String>()
-        .map(String::as_str)
-        .or_else(|| panic.downcast_ref::<&str>().copied());
+    let text = panic.downcast_ref::<String>().map(String::as_str).or_else(|| panic.downcast_ref::<&str>().copied());
     format!("panicked: {}", text.unwrap_or("no message"))
 }
 
 /// Commits calls and injects faults until the log has the planned length. `Crowd` generates the clients' calls,
 /// `Proposers` models leader changes and lost messages, and `Harness` applies each event and checks the replicas.
 fn simulate(plan: &Plan, harness: &mut Harness) -> Result<Report, Violation> {
-    let rng_stream =
-        |number: u64| Rng::seed_from_u64(plan.seed.wrapping_mul(8).wrapping_add(number));
+    let rng_stream = |number: u64| Rng::seed_from_u64(plan.seed.wrapping_mul(8).wrapping_add(number));
     let mut crowd = Crowd::new(plan, rng_stream(1));
     let mut proposers = Proposers::new(plan, rng_stream(2));
-    let mut injector = Injector {
-        rng: rng_stream(3),
-        resume_at: vec![0; plan.replicas],
-    };
+    let mut injector = Injector { rng: rng_stream(3), resume_at: vec![0; plan.replicas] };
     let mut faults = Counts::default();
     let mut report = Report::default();
     while harness.len() < plan.commands {
         let mut at_ms = proposers.next_timestamp_ms(crowd.now_ms, &mut faults);
         if proposers.leader != harness.leader() {
-            harness.step(Event::Lead {
-                replica: proposers.leader,
-            })?;
+            harness.step(Event::Lead { replica: proposers.leader })?;
         }
         let due_ms = harness.next_deadline_ms().filter(|due_ms| *due_ms <= at_ms);
         if let Some(due_ms) = due_ms
@@ -171,24 +154,12 @@ fn simulate(plan: &Plan, harness: &mut Harness) -> Result<Report, Violation> {
     }
     harness.finish()?;
     faults.add(&crowd.fault_counts);
-    Ok(Report {
-        commands: harness.len() as u64,
-        applied: harness.applied,
-        faults,
-        digest: harness.digest(),
-        ..report
-    })
+    Ok(Report { commands: harness.len() as u64, applied: harness.applied, faults, digest: harness.digest(), ..report })
 }
 
 /// Returns the command that a leader proposes when a hold is due to expire.
 fn expiry() -> Call {
-    Call {
-        partner: 0,
-        channel: 0,
-        key: 0,
-        hash: 0,
-        action: Action::Expire,
-    }
+    Call { partner: 0, channel: 0, key: 0, hash: 0, action: Action::Expire }
 }
 
 /// Injects snapshots, crashes and lag into replicas.
@@ -203,12 +174,7 @@ impl Injector {
         in_10_000 > 0 && self.rng.random_range(0..10_000) < in_10_000
     }
 
-    fn inject(
-        &mut self,
-        plan: &Plan,
-        harness: &mut Harness,
-        faults: &mut Counts,
-    ) -> Result<(), Violation> {
+    fn inject(&mut self, plan: &Plan, harness: &mut Harness, faults: &mut Counts) -> Result<(), Violation> {
         let rates = plan.faults;
         let at = self.rng.random_range(0..plan.replicas);
         if self.chance(rates.snapshot) {
@@ -217,15 +183,8 @@ impl Injector {
         }
         if self.chance(rates.crash) {
             let keeps_snapshot = harness.len() > REPLAY_MAX || self.rng.random_range(0..4) > 0;
-            faults.count(if keeps_snapshot {
-                Fault::CrashToSnapshot
-            } else {
-                Fault::CrashToNothing
-            });
-            harness.step(Event::Crash {
-                replica: at,
-                keeps_snapshot,
-            })?;
+            faults.count(if keeps_snapshot { Fault::CrashToSnapshot } else { Fault::CrashToNothing });
+            harness.step(Event::Crash { replica: at, keeps_snapshot })?;
         }
         if self.chance(rates.install) && at != harness.leader() {
             faults.count(Fault::SnapshotInstalled);

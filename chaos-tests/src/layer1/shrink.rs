@@ -43,10 +43,7 @@ fn replay(plan: &Plan, events: Vec<Event>) -> Option<(Vec<Event>, Violation)> {
     let mut harness = Harness::new(plan).ok()?;
     let len = events.len();
     let result = catch_unwind(AssertUnwindSafe(|| {
-        events
-            .into_iter()
-            .try_for_each(|event| harness.step(event).map(|_| ()))
-            .and_then(|()| harness.finish())
+        events.into_iter().try_for_each(|event| harness.step(event).map(|_| ())).and_then(|()| harness.finish())
     }));
     let violation = match result {
         Ok(Ok(())) => return None,

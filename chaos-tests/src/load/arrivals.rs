@@ -26,20 +26,8 @@ pub struct Arrivals {
 impl Arrivals {
     /// `share` is this generator's fraction of all visitors. A random subset of a Poisson process is itself one.
     pub fn new(rng: Rng, steps: &[Step], share: f64) -> Arrivals {
-        let steps: Vec<Step> = steps
-            .iter()
-            .map(|step| Step {
-                per_s: step.per_s * share,
-                ..*step
-            })
-            .collect();
-        let mut arrivals = Arrivals {
-            rng,
-            step_end_us: micros(steps.first()),
-            steps,
-            at: 0,
-            next_us: 0.0,
-        };
+        let steps: Vec<Step> = steps.iter().map(|step| Step { per_s: step.per_s * share, ..*step }).collect();
+        let mut arrivals = Arrivals { rng, step_end_us: micros(steps.first()), steps, at: 0, next_us: 0.0 };
         arrivals.advance();
         arrivals
     }
@@ -110,10 +98,7 @@ mod tests {
     use super::*;
 
     fn step(seconds: u64, per_s: f64) -> Step {
-        Step {
-            duration: Duration::from_secs(seconds),
-            per_s,
-        }
+        Step { duration: Duration::from_secs(seconds), per_s }
     }
 
     fn arrival_times(seed: u64, steps: &[Step]) -> Vec<u64> {

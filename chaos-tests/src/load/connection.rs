@@ -98,13 +98,7 @@ const RETRY_MIN: Duration = Duration::from_millis(20);
 const RETRY_MAX: Duration = Duration::from_secs(1);
 
 impl Connection {
-    pub fn new(
-        target: Rc<Target>,
-        shared: Rc<Shared>,
-        pace: Pace,
-        keys: IdGenerator,
-        rng: Rng,
-    ) -> Connection {
+    pub fn new(target: Rc<Target>, shared: Rc<Shared>, pace: Pace, keys: IdGenerator, rng: Rng) -> Connection {
         Connection {
             node: target.leader,
             target,
@@ -155,11 +149,7 @@ impl Connection {
     }
 
     fn new_visitor(&mut self, arrived_us: u64) -> Visitor {
-        let visitor = Visitor {
-            arrived_us,
-            attempts: 0,
-            key: self.keys.next_id(),
-        };
+        let visitor = Visitor { arrived_us, attempts: 0, key: self.keys.next_id() };
         self.count(&visitor, |counts| counts.offered += 1);
         visitor
     }
@@ -177,11 +167,7 @@ impl Connection {
     }
 
     /// Returns `true` when the run is over, and `false` if the connection broke.
-    async fn drive_stream(
-        &mut self,
-        mut stream: Stream,
-        deadline: Instant,
-    ) -> anyhow::Result<bool> {
+    async fn drive_stream(&mut self, mut stream: Stream, deadline: Instant) -> anyhow::Result<bool> {
         loop {
             self.now = Instant::now();
             self.keys.tick(self.now);
@@ -271,11 +257,7 @@ impl Connection {
         match self.pending.insert(visitor) {
             Err(visitor) => self.drop_call(visitor),
             Ok(call_id) => {
-                let head = CallHeader {
-                    call_id,
-                    event: self.target.event,
-                    key,
-                };
+                let head = CallHeader { call_id, event: self.target.event, key };
                 let lines = &self.target.lines;
                 self.writer.place_hold(head, &key, &key, HOLD_S, lines);
                 self.written.push((call_id, arrived_us));
@@ -342,9 +324,7 @@ impl Connection {
         };
         visitor.attempts += 1;
         let backoff = RETRY_MIN * 2_u32.pow(visitor.attempts.min(6));
-        let delay = retry_after
-            .max(backoff.min(RETRY_MAX))
-            .mul_f64(self.rng.random_range(0.5..1.5));
+        let delay = retry_after.max(backoff.min(RETRY_MAX)).mul_f64(self.rng.random_range(0.5..1.5));
         let due = self.now + delay;
         let until_us = visitor.arrived_us + patience.as_micros() as u64;
         if self.tokens < 1.0 || self.shared.elapsed_us(due) > until_us {

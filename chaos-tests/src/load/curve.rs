@@ -97,10 +97,7 @@ async fn point(
     let warmup = seconds / 3;
     let load = Load {
         seed,
-        steps: vec![Step {
-            duration: warmup + seconds,
-            per_s: capacity_per_s * factor,
-        }],
+        steps: vec![Step { duration: warmup + seconds, per_s: capacity_per_s * factor }],
         closed: None,
         timeout: TIMEOUT,
         retries: None,

@@ -62,10 +62,7 @@ impl Cluster {
             wall: Arc::new(MachineClock),
             key: Bearer::new(&key).context("the partner key is not a valid header")?,
             event,
-            lines: vec![Line::General {
-                section: 0,
-                quantity: 1,
-            }],
+            lines: vec![Line::General { section: 0, quantity: 1 }],
             addresses: local.partner_addresses(),
             leader: leader(&local, &api, group).await?,
         };
@@ -82,9 +79,7 @@ impl Cluster {
 
     pub fn resident_mib(&self) -> Vec<f64> {
         let usage = self.local.usage().into_iter();
-        usage
-            .map(|usage| usage.resident_bytes as f64 / f64::from(1 << 20))
-            .collect()
+        usage.map(|usage| usage.resident_bytes as f64 / f64::from(1 << 20)).collect()
     }
 }
 
@@ -141,9 +136,7 @@ fn pin(cores: Cores) {
     // SAFETY: an all-zero set is an empty one; the macros only set bits of it; the call reads it.
     unsafe {
         let mut set: libc::cpu_set_t = std::mem::zeroed();
-        selected
-            .iter()
-            .for_each(|core| libc::CPU_SET(*core, &mut set));
+        selected.iter().for_each(|core| libc::CPU_SET(*core, &mut set));
         // Failure is ignored, because it only makes the measurement less accurate.
         libc::sched_setaffinity(0, size_of::<libc::cpu_set_t>(), &set);
     }

@@ -60,11 +60,7 @@ pub async fn run<T>(
         let rng = Rng::seed_from_u64(seed);
         let pace = match load.closed {
             Some(max) => Pace::Closed(max / CONNECTIONS),
-            None => Pace::Open(Arrivals::new(
-                rng.clone(),
-                &load.steps,
-                1.0 / CONNECTIONS as f64,
-            )),
+            None => Pace::Open(Arrivals::new(rng.clone(), &load.steps, 1.0 / CONNECTIONS as f64)),
         };
         // Idempotency keys must differ between runs and connections.
         let keys = IdGenerator::new(seed ^ target.wall.now_ms() << 16, &target.wall);
@@ -91,10 +87,7 @@ pub async fn capacity(target: &Rc<Target>, seed: u64, time: Duration) -> anyhow:
     let warmup = 2 * time;
     let load = Load {
         seed,
-        steps: vec![Step {
-            duration: warmup + time,
-            per_s: 0.0,
-        }],
+        steps: vec![Step { duration: warmup + time, per_s: 0.0 }],
         closed: Some(OUTSTANDING),
         timeout: Duration::from_secs(60),
         retries: None,

@@ -39,10 +39,7 @@ pub async fn measure(
     let offered_per_s = capacity_per_s * LOAD_FACTOR;
     let load = Load {
         seed,
-        steps: vec![Step {
-            duration: time,
-            per_s: offered_per_s,
-        }],
+        steps: vec![Step { duration: time, per_s: offered_per_s }],
         closed: None,
         timeout: Duration::from_secs(5),
         retries: None,
@@ -66,11 +63,7 @@ pub async fn measure(
         let points = half.iter().map(|(hours, mib)| (*hours, mib[node]));
         slope(&points.collect::<Vec<_>>())
     };
-    let at = |index: usize| {
-        samples
-            .get(index)
-            .map_or(Vec::new(), |(_, mib)| mib.clone())
-    };
+    let at = |index: usize| samples.get(index).map_or(Vec::new(), |(_, mib)| mib.clone());
     let us = |time: Duration| time.as_micros() as u64;
     let tally = &shared.tally;
     Ok(Soak {
@@ -104,9 +97,7 @@ fn slope(points: &[(f64, f64)]) -> f64 {
 mod tests {
     #[test]
     fn slope_of_a_straight_line_is_exact() {
-        let points: Vec<(f64, f64)> = (0..9)
-            .map(|x| (f64::from(x), 3.0 - f64::from(x) * 0.5))
-            .collect();
+        let points: Vec<(f64, f64)> = (0..9).map(|x| (f64::from(x), 3.0 - f64::from(x) * 0.5)).collect();
         assert!((super::slope(&points) + 0.5).abs() < 1e-9);
         assert_eq!(super::slope(&[(1.0, 2.0)]), 0.0);
     }

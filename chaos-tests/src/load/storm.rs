@@ -77,27 +77,17 @@ pub async fn measure(
     capacity_per_s: f64,
 ) -> anyhow::Result<Storm> {
     let offered_per_s = capacity_per_s * phases.base_load;
-    let step = |time, factor: f64| Step {
-        duration: time,
-        per_s: offered_per_s * factor,
-    };
+    let step = |time, factor: f64| Step { duration: time, per_s: offered_per_s * factor };
     let trigger_factor = match trigger {
         Trigger::LeaderKilled | Trigger::Nothing => 1.0,
         Trigger::Overload => OVERLOAD / phases.base_load,
     };
     let load = Load {
         seed,
-        steps: vec![
-            step(phases.before, 1.0),
-            step(phases.trigger, trigger_factor),
-            step(phases.after, 1.0),
-        ],
+        steps: vec![step(phases.before, 1.0), step(phases.trigger, trigger_factor), step(phases.after, 1.0)],
         closed: None,
         timeout: Duration::from_secs(10),
-        retries: Some(Retries {
-            budget: 1.0,
-            patience: Duration::from_secs(5),
-        }),
+        retries: Some(Retries { budget: 1.0, patience: Duration::from_secs(5) }),
         warmup: phases.before / 3,
     };
     let leader = target.leader;
@@ -122,9 +112,7 @@ pub async fn measure(
     let before_per_s = tally.goodput_per_s(us(load.warmup)..trigger_start);
     let windows = |from: u64| (from..end - WINDOW_US).step_by(SLOT_US as usize);
     let goodput = |from: u64| tally.goodput_per_s(from..from + WINDOW_US);
-    let worst_per_s = windows(trigger_start)
-        .map(goodput)
-        .fold(f64::INFINITY, f64::min);
+    let worst_per_s = windows(trigger_start).map(goodput).fold(f64::INFINITY, f64::min);
     let counts_at = |from: u64| tally.sum(from..from + WINDOW_US);
     // `at_once` counts the visitors who were served within a second.
     let is_slow = |from: &u64| {
@@ -149,9 +137,8 @@ pub async fn measure(
     let even_s = recovery_s(windows(trigger_end).filter(has_low_goodput).last());
 
     let seconds_from = |start: u64| (start..end).step_by(WINDOW_US as usize);
-    let at_once_percent = seconds_from(trigger_end)
-        .map(counts_at)
-        .map(|counts| counts.at_once * 100 / counts.offered.max(1));
+    let at_once_percent =
+        seconds_from(trigger_end).map(counts_at).map(|counts| counts.at_once * 100 / counts.offered.max(1));
     Ok(Storm {
         trigger,
         seed,
@@ -164,8 +151,6 @@ pub async fn measure(
         within_s: RECOVERY_MAX.as_secs_f64(),
         each_s: seconds_from(0).map(|from| goodput(from) as u64).collect(),
         visitors: tally.sum(0..end),
-        accepted: was_healthy
-            && had_effect
-            && recovered_s.is_some_and(|seconds| seconds <= RECOVERY_MAX.as_secs_f64()),
+        accepted: was_healthy && had_effect && recovered_s.is_some_and(|seconds| seconds <= RECOVERY_MAX.as_secs_f64()),
     })
 }

@@ -41,19 +41,8 @@ pub struct Counts {
 
 impl Counts {
     fn add(&mut self, other: &Counts) {
-        let Counts {
-            offered,
-            sent,
-            retried,
-            served,
-            at_once,
-            late,
-            refused,
-            sold_out,
-            unknown,
-            not_taken,
-            gave_up,
-        } = other;
+        let Counts { offered, sent, retried, served, at_once, late, refused, sold_out, unknown, not_taken, gave_up } =
+            other;
         self.offered += offered;
         self.sent += sent;
         self.retried += retried;

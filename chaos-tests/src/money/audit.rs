@@ -26,12 +26,7 @@ impl Balances {
 
 impl Simulation {
     /// Fails unless `condition` holds. The error shows both sides' view of the order, and the commands that led to it.
-    pub(super) fn require(
-        &self,
-        condition: bool,
-        order: u128,
-        message: &str,
-    ) -> Result<(), Violation> {
+    pub(super) fn require(&self, condition: bool, order: u128, message: &str) -> Result<(), Violation> {
         if condition {
             return Ok(());
         }
@@ -78,33 +73,21 @@ impl Simulation {
         }
         for order in self.sale.orders() {
             let id = order.id.0;
-            let is_covered = paying.contains(&id)
-                || order.payment.as_bytes() == PARTNER_PAYMENT
-                || self.total(id) == 0;
+            let is_covered = paying.contains(&id) || order.payment.as_bytes() == PARTNER_PAYMENT || self.total(id) == 0;
             self.require(is_covered || !self.is_paid(id), id, "nobody has paid")?;
         }
         let ledger = self.ledger_balances();
-        if ledger == expected {
-            Ok(())
-        } else {
-            Err(format!("the ledger has {ledger:?}, expected {expected:?}"))
-        }
+        if ledger == expected { Ok(()) } else { Err(format!("the ledger has {ledger:?}, expected {expected:?}")) }
     }
 
     /// Checks that a charge pays for an order, was refunded exactly once, or is listed as unmatched. Returns whether it
     /// pays for an order.
-    fn compare_charge(
-        &mut self,
-        key: &ChargeKey,
-        record: &Charge,
-        expected: &mut Balances,
-    ) -> Result<bool, Violation> {
+    fn compare_charge(&mut self, key: &ChargeKey, record: &Charge, expected: &mut Balances) -> Result<bool, Violation> {
         let (order, provider, name) = (key.order, key.provider, key.reference.as_slice());
         // References are unique only within one provider.
         let charge = self.sale.payment(OrderId(order)).and_then(|payment| {
             let mut charges = payment.charges.iter();
-            charges
-                .find(|it| it.reference.as_bytes() == name && payment.provider_of(it).is(provider))
+            charges.find(|it| it.reference.as_bytes() == name && payment.provider_of(it).is(provider))
         });
         let Some(charge) = charge else {
             // The webhook may have been lost. The sale polls only for payments that it started, at the first provider.
@@ -128,8 +111,8 @@ impl Simulation {
             self.require(is_linked && has_right_price, order, "the wrong charge pays")?;
             let is_funded = net > 0 && !is_dispute_lost;
             self.require(is_funded, order, "tickets valid but unpaid")?;
-            let is_right = self.sale.refundable(OrderId(order)) == Ok(net)
-                && net >= record.money.amount - refunded_outside;
+            let is_right =
+                self.sale.refundable(OrderId(order)) == Ok(net) && net >= record.money.amount - refunded_outside;
             self.require(is_right, order, "the refundable amount is wrong")?;
         } else if is_unmatched {
             let is_right = net > 0 && net == charge.unmatched();

@@ -8,9 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::OrderId;
 use onsale_domain::sale::PaymentTask;
-use onsale_domain::{
-    ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment,
-};
+use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
 use rand::RngExt as _;
 
 use super::{Message, PROVIDERS, Simulation, Violation, reference, short_string};
@@ -24,11 +22,7 @@ pub(super) struct ChargeKey {
 
 impl ChargeKey {
     fn new(order: u128, provider: &'static str, reference: &[u8]) -> ChargeKey {
-        ChargeKey {
-            order,
-            provider,
-            reference: reference.to_vec(),
-        }
+        ChargeKey { order, provider, reference: reference.to_vec() }
     }
 }
 
@@ -58,77 +52,37 @@ impl Charge {
     /// the provider still accepts money for the order.
     fn facts(&self, key: &ChargeKey, is_open: bool) -> Vec<Command<'static>> {
         let (order, money) = (OrderId(key.order), self.money);
-        let mut facts = vec![Command::RecordCharge {
-            order,
-            charge: Box::new(charge_name(key)),
-            money,
-            is_open,
-        }];
+        let mut facts = vec![Command::RecordCharge { order, charge: Box::new(charge_name(key)), money, is_open }];
         for (&number, &(_, is_done)) in &self.refunds {
             let charge = Box::new(charge_name(key));
-            facts.push(Command::RecordRefund {
-                order,
-                charge,
-                number,
-                is_done,
-            });
+            facts.push(Command::RecordRefund { order, charge, number, is_done });
         }
         for refund in self.outside.iter().cloned() {
-            facts.push(Command::from(Service::RecordOutsideRefund {
-                order,
-                charge: charge_name(key),
-                refund,
-            }));
+            facts.push(Command::from(Service::RecordOutsideRefund { order, charge: charge_name(key), refund }));
         }
         if let Some(dispute) = self.dispute {
-            facts.push(Command::from(Service::RecordDispute {
-                order,
-                charge: charge_name(key),
-                dispute,
-            }));
+            facts.push(Command::from(Service::RecordDispute { order, charge: charge_name(key), dispute }));
         }
         facts
     }
 
     fn add_outside_refund(&mut self, amount: i64, kind: OutsideKind) {
         let reference = format!("re_{}", self.outside.len());
-        self.outside.push(OutsideRefund {
-            reference,
-            amount,
-            kind,
-            has_failed: false,
-        });
+        self.outside.push(OutsideRefund { reference, amount, kind, has_failed: false });
     }
 }
 
 fn charge_name(key: &ChargeKey) -> ChargeName {
-    ChargeName {
-        provider: short_string(key.provider),
-        reference: reference(&key.reference),
-    }
+    ChargeName { provider: short_string(key.provider), reference: reference(&key.reference) }
 }
 
 fn refusal(key: &ChargeKey, number: u16, is_permanent: bool) -> Vec<Command<'static>> {
     let (order, charge) = (OrderId(key.order), charge_name(key));
     let (reason, request_id) = ("refused".into(), "req_1".into());
     vec![if is_permanent {
-        Service::StopRefund {
-            order,
-            charge,
-            number,
-            reason,
-            request_id,
-        }
-        .into()
+        Service::StopRefund { order, charge, number, reason, request_id }.into()
     } else {
-        Service::DelayRefund {
-            order,
-            charge,
-            number,
-            reason,
-            request_id,
-        }
-        .into()
+        Service::DelayRefund { order, charge, number, reason, request_id }.into()
     }]
 }
 
@@ -141,12 +95,8 @@ impl Simulation {
         }
         let name = format!("ch_{}", self.charges_of(order, provider).count());
         let key = ChargeKey::new(order, provider, name.as_bytes());
-        let record = Charge {
-            money,
-            balance: money.amount,
-            is_too_old: self.rng.random_bool(0.1),
-            ..Charge::default()
-        };
+        let record =
+            Charge { money, balance: money.amount, is_too_old: self.rng.random_bool(0.1), ..Charge::default() };
         self.charges.insert(key, record);
         // A provider usually closes a payment after its first charge.
         if self.rng.random_bool(0.75) {
@@ -156,11 +106,7 @@ impl Simulation {
         self.send_webhook(order, &self.status(order, provider), was_closed);
     }
 
-    fn charges_of(
-        &self,
-        order: u128,
-        provider: &'static str,
-    ) -> impl Iterator<Item = (&ChargeKey, &Charge)> {
+    fn charges_of(&self, order: u128, provider: &'static str) -> impl Iterator<Item = (&ChargeKey, &Charge)> {
         let entries = self.charges.range(ChargeKey::new(order, provider, &[])..);
         entries.take_while(move |(key, _)| key.order == order && key.provider == provider)
     }
@@ -171,21 +117,13 @@ impl Simulation {
         let records = self.charges_of(order, provider);
         let mut facts = Vec::from_iter(records.flat_map(|(key, it)| it.facts(key, is_open)));
         if facts.is_empty() && !is_open {
-            facts.push(Command::ClosePayment {
-                order: OrderId(order),
-                provider: short_string(provider),
-            });
+            facts.push(Command::ClosePayment { order: OrderId(order), provider: short_string(provider) });
         }
         facts
     }
 
     /// Sends a webhook up to three times, mostly soon. It may be lost if polling would make up for it.
-    pub(super) fn send_webhook(
-        &mut self,
-        order: u128,
-        facts: &[Command<'static>],
-        must_arrive: bool,
-    ) {
+    pub(super) fn send_webhook(&mut self, order: u128, facts: &[Command<'static>], must_arrive: bool) {
         for _ in 0..self.rng.random_range(u8::from(must_arrive)..4) {
             let within_ms = match self.rng.random_range(0..8) {
                 0 => 24 * 3_600_000,
@@ -193,11 +131,7 @@ impl Simulation {
                 _ => 3_000,
             };
             let at_ms = self.now_ms + self.rng.random_range(0..within_ms);
-            self.in_flight.push(Message {
-                at_ms,
-                order,
-                commands: facts.to_vec(),
-            });
+            self.in_flight.push(Message { at_ms, order, commands: facts.to_vec() });
         }
     }
 
@@ -241,32 +175,18 @@ impl Simulation {
                     self.closed.extend(is_over.then_some((order, provider)));
                     self.status(order, provider)
                 }
-                PaymentTask::Refund {
-                    reference,
-                    number,
-                    money,
-                    ..
-                } => {
+                PaymentTask::Refund { reference, number, money, .. } => {
                     let key = ChargeKey::new(order, provider, reference.as_bytes());
                     self.refund(&key, number, money.amount)?
                 }
             };
-            self.in_flight.push(Message {
-                at_ms: self.now_ms,
-                order,
-                commands: answer,
-            });
+            self.in_flight.push(Message { at_ms: self.now_ms, order, commands: answer });
         }
         Ok(())
     }
 
     /// Handles a refund request as the provider would. Returns the response, which is empty if it gets lost.
-    fn refund(
-        &mut self,
-        key: &ChargeKey,
-        number: u16,
-        amount: i64,
-    ) -> Result<Vec<Command<'static>>, Violation> {
+    fn refund(&mut self, key: &ChargeKey, number: u16, amount: i64) -> Result<Vec<Command<'static>>, Violation> {
         if key.provider == Payment::BANK_TRANSFER {
             // No provider can send a bank transfer back. The permanent refusal hands the refund to staff.
             return Ok(refusal(key, number, true));
@@ -278,8 +198,7 @@ impl Simulation {
             return Ok(record.facts(key, true));
         }
         // The sale may request an impossible refund only while the message that would tell it so is in flight.
-        let is_futile =
-            amount > record.balance - record.paid_manually || record.refused.contains(&number);
+        let is_futile = amount > record.balance - record.paid_manually || record.refused.contains(&number);
         self.require(
             !is_futile || !self.is_quiet(key.order),
             key.order,
@@ -319,11 +238,7 @@ impl Simulation {
             0..4 if record.has_dispute(DisputeStage::Open) => self.resolve_dispute(&mut record),
             0..2 if has_money && record.dispute.is_none() => {
                 record.balance -= amount;
-                record.dispute = Some(Dispute {
-                    stage: DisputeStage::Open,
-                    amount,
-                    fee: 150,
-                });
+                record.dispute = Some(Dispute { stage: DisputeStage::Open, amount, fee: 150 });
             }
             2..5 if has_money => {
                 record.balance -= amount;
@@ -331,8 +246,7 @@ impl Simulation {
             }
             // A dashboard refund fails afterwards.
             5 => {
-                let can_fail =
-                    |it: &&mut OutsideRefund| it.kind == OutsideKind::Refund && !it.has_failed;
+                let can_fail = |it: &&mut OutsideRefund| it.kind == OutsideKind::Refund && !it.has_failed;
                 if let Some(refund) = record.outside.iter_mut().find(can_fail) {
                     refund.has_failed = true;
                     record.balance += refund.amount;
@@ -341,9 +255,7 @@ impl Simulation {
             }
             // A refund that the sale requested fails afterwards.
             _ => {
-                if let Some((amount, is_done)) =
-                    record.refunds.values_mut().find(|(_, is_done)| *is_done)
-                {
+                if let Some((amount, is_done)) = record.refunds.values_mut().find(|(_, is_done)| *is_done) {
                     *is_done = false;
                     record.balance += *amount;
                     self.count("refund failed later", true);
@@ -359,16 +271,9 @@ impl Simulation {
         let amount = [0, opened.amount / 5, opened.amount][self.rng.random_range(0..3)];
         record.balance += opened.amount - amount;
         record.dispute = Some(if amount == 0 {
-            Dispute {
-                stage: DisputeStage::Won,
-                ..opened
-            }
+            Dispute { stage: DisputeStage::Won, ..opened }
         } else {
-            Dispute {
-                stage: DisputeStage::Lost,
-                amount,
-                ..opened
-            }
+            Dispute { stage: DisputeStage::Lost, amount, ..opened }
         });
         let is_partial = (1..opened.amount).contains(&amount);
         self.count("dispute settled in part", is_partial);
@@ -398,9 +303,7 @@ impl Simulation {
                 if amount == 0 {
                     continue;
                 }
-                let provider = PROVIDERS
-                    .into_iter()
-                    .find(|it| payment.provider_of(stored).is(it));
+                let provider = PROVIDERS.into_iter().find(|it| payment.provider_of(stored).is(it));
                 let provider = provider.unwrap_or(Payment::BANK_TRANSFER);
                 let key = ChargeKey::new(payment.order.0, provider, stored.reference.as_bytes());
                 let (order, charge) = (payment.order, charge_name(&key));
@@ -410,21 +313,11 @@ impl Simulation {
                     continue;
                 }
                 self.count("refund by hand", true);
-                self.charges
-                    .entry(key)
-                    .and_modify(|it| it.paid_manually += amount);
-                self.transfers
-                    .entry(order.0)
-                    .and_modify(|balance| *balance -= amount);
+                self.charges.entry(key).and_modify(|it| it.paid_manually += amount);
+                self.transfers.entry(order.0).and_modify(|balance| *balance -= amount);
                 let reference = self.next_id().to_string();
-                let record = Service::RecordManualRefund {
-                    order,
-                    charge,
-                    amount,
-                    reference,
-                    at_provider: false,
-                    force: false,
-                };
+                let record =
+                    Service::RecordManualRefund { order, charge, amount, reference, at_provider: false, force: false };
                 // Deliver it twice, because a repetition must have no effect.
                 self.deliver(order.0, record.clone().into())?;
                 self.deliver(order.0, record.into())?;

@@ -14,25 +14,14 @@ use super::{PROVIDERS, Simulation, Violation, reference, short_string};
 const KEEP_MS: u64 = 200_000;
 
 pub(super) fn policy() -> Arc<Policy> {
-    let transfer = BankTransferPolicy {
-        within_ms: KEEP_MS,
-        remind_before_ms: KEEP_MS / 2,
-        ..BankTransferPolicy::default()
-    };
-    Arc::new(Policy {
-        slow_payment_ms: KEEP_MS,
-        bank_transfer: Some(transfer),
-        ..Policy::default()
-    })
+    let transfer =
+        BankTransferPolicy { within_ms: KEEP_MS, remind_before_ms: KEEP_MS / 2, ..BankTransferPolicy::default() };
+    Arc::new(Policy { slow_payment_ms: KEEP_MS, bank_transfer: Some(transfer), ..Policy::default() })
 }
 
 pub(super) fn payment_note(order: u128, note: PaymentNote) -> Command<'static> {
     let (order, provider) = (OrderId(order), short_string(PROVIDERS[0]));
-    Command::from(Service::NotePayment {
-        order,
-        provider,
-        note,
-    })
+    Command::from(Service::NotePayment { order, provider, note })
 }
 
 pub(super) fn pending(order: u128) -> Command<'static> {
@@ -55,9 +44,7 @@ impl Simulation {
         self.apply(Command::ExpireHolds);
         // The guarantee lapses once another charge has arrived, or the buyer has released the hold.
         let payment = self.sale.payment(OrderId(order)).filter(|it| {
-            self.debits_holding_seats.contains(&order)
-                && it.charges.is_empty()
-                && !self.given_up.contains(&it.hold.0)
+            self.debits_holding_seats.contains(&order) && it.charges.is_empty() && !self.given_up.contains(&it.hold.0)
         });
         if let Some(payment) = payment {
             let age_ms = self.now_ms - payment.asked_at_ms;
@@ -93,10 +80,7 @@ impl Simulation {
         *balance += amount;
         let booking = Command::RecordCharge {
             order: OrderId(order),
-            charge: Box::new(ChargeName {
-                provider: short_string(Payment::BANK_TRANSFER),
-                reference,
-            }),
+            charge: Box::new(ChargeName { provider: short_string(Payment::BANK_TRANSFER), reference }),
             money: Money::new("EUR", amount),
             is_open: true,
         };

@@ -37,17 +37,11 @@ impl Operator {
             self.feed.check(&shop, &purchases)?;
         }
         // Refunds reach the provider after they are acknowledged.
-        self.fleet
-            .retry_until("the money matches the provider's", |fleet| {
-                check_money(fleet, &shop, &purchases)
-            })?;
+        self.fleet.retry_until("the money matches the provider's", |fleet| check_money(fleet, &shop, &purchases))?;
         for email in self.people.iter().chain(&self.erased) {
             let found = shop.http("/v1/subjects/search", Some(&json!({ "email": email })))?;
             let is_erased = self.erased.contains(email);
-            ensure!(
-                found["entries"][0].is_null() == is_erased,
-                "{email} (erased: {is_erased}) has {found}"
-            );
+            ensure!(found["entries"][0].is_null() == is_erased, "{email} (erased: {is_erased}) has {found}");
         }
         Ok(())
     }
@@ -81,28 +75,13 @@ impl Operator {
             let is_checked = purchase.order.is_certain() && !purchase.may_be_partial;
             for (label, applies) in [
                 ("checked orders", is_checked),
-                (
-                    "checked orders paid at the provider",
-                    is_checked && purchase.payment.is_certain(),
-                ),
+                ("checked orders paid at the provider", is_checked && purchase.payment.is_certain()),
                 ("checked season tickets", is_checked && purchase.is_season()),
-                (
-                    "checked refunds",
-                    is_checked && purchase.refund.is_certain(),
-                ),
+                ("checked refunds", is_checked && purchase.refund.is_certain()),
                 ("checked scans", is_checked && purchase.scan.is_certain()),
-                (
-                    "excused: orders lost or refunded in the last seconds",
-                    !purchase.lost_tickets.is_empty(),
-                ),
-                (
-                    "excused: payments lost in the last seconds",
-                    purchase.is_payment_lost,
-                ),
-                (
-                    "excused: season tickets cut by a forced takeover",
-                    purchase.may_be_partial,
-                ),
+                ("excused: orders lost or refunded in the last seconds", !purchase.lost_tickets.is_empty()),
+                ("excused: payments lost in the last seconds", purchase.is_payment_lost),
+                ("excused: season tickets cut by a forced takeover", purchase.may_be_partial),
             ] {
                 *tally.entry(label.into()).or_default() += usize::from(applies);
             }
@@ -115,10 +94,7 @@ impl Operator {
         })?;
         for node in MACHINES {
             let log = std::fs::read_to_string(self.fleet.data_dir(node).with_extension("log"));
-            ensure!(
-                !log.is_ok_and(|log| log.contains("panicked at")),
-                "node {node} has panicked"
-            );
+            ensure!(!log.is_ok_and(|log| log.contains("panicked at")), "node {node} has panicked");
         }
         Ok(())
     }
@@ -131,10 +107,7 @@ fn resolve_uncertain(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
     }
     if purchase.payment != Fact::No {
         let is_known = shop.payment(purchase)?.is_some();
-        ensure!(
-            is_known || purchase.payment == Fact::Maybe,
-            "an acknowledged payment is lost: {purchase:?}"
-        );
+        ensure!(is_known || purchase.payment == Fact::Maybe, "an acknowledged payment is lost: {purchase:?}");
         (purchase.payment, purchase.is_payment_lost) = (Fact::acknowledged(is_known), !is_known);
         purchase.payment_page.take_if(|_| !is_known);
     }
@@ -161,8 +134,7 @@ fn check_tickets(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
         purchase.tickets.clone_from(&actual);
     }
     ensure!(
-        purchase.valid_tickets().eq(&actual)
-            && (!is_sold || actual.len() == purchase.ticket_count()),
+        purchase.valid_tickets().eq(&actual) && (!is_sold || actual.len() == purchase.ticket_count()),
         "an order has other tickets than its buyer was given: {actual:?} for {purchase:?}"
     );
     Ok(())
@@ -170,21 +142,15 @@ fn check_tickets(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
 
 /// Checks that no seat is in two orders, and that the cluster has sold no others.
 fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
-    let (partial, intact): (Vec<&Purchase>, Vec<&Purchase>) =
-        purchases.iter().partition(|it| it.may_be_partial);
+    let (partial, intact): (Vec<&Purchase>, Vec<&Purchase>) = purchases.iter().partition(|it| it.may_be_partial);
     for event in &shop.events {
         let mut seats = BTreeSet::new();
         let tickets = intact.iter().flat_map(|it| it.valid_tickets());
         for ticket in tickets.filter(|it| it.event == *event) {
-            ensure!(
-                seats.insert(&ticket.seat),
-                "a seat has two valid tickets: {ticket:?}"
-            );
+            ensure!(seats.insert(&ticket.seat), "a seat has two valid tickets: {ticket:?}");
         }
         let view = shop.http(&format!("/v1/events/{event}?linearizable=true"), None)?;
-        let sold = view["seats"]["sold"]
-            .as_u64()
-            .context("the event has no count of seats")?;
+        let sold = view["seats"]["sold"].as_u64().context("the event has no count of seats")?;
         let count = seats.len();
         // Each partial season ticket may account for one more seat.
         ensure!(
@@ -202,20 +168,13 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
     for event in &shop.events {
         let path = format!("/v1/events/{event}/ledger");
         let ledger: Value = fleet.network.get(fleet.members[0], &path)?;
-        ensure!(
-            ledger["imbalance"] == 0,
-            "the ledger is unbalanced: {ledger}"
-        );
+        ensure!(ledger["imbalance"] == 0, "the ledger is unbalanced: {ledger}");
         for row in ledger["balances"].as_array().into_iter().flatten() {
             let kind = row["account"].as_str().and_then(|it| it.split(':').next());
-            let (kind, amount) = kind
-                .zip(row["amount"].as_i64())
-                .context("a balance is unreadable")?;
+            let (kind, amount) = kind.zip(row["amount"].as_i64()).context("a balance is unreadable")?;
             *accounts.entry(kind.into()).or_default() += amount;
         }
-        movements += &fleet
-            .network
-            .send(fleet.members[0], &format!("{path}/movements"), None)?;
+        movements += &fleet.network.send(fleet.members[0], &format!("{path}/movements"), None)?;
     }
     // Compute how much the provider and the partner's shop should have collected.
     let statement = fleet.provider.statement()?;
@@ -233,10 +192,7 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
             at_shop += purchase.value();
         } else {
             let net: i64 = rows.map(|row| row.amount).sum();
-            ensure!(
-                net == purchase.value(),
-                "the provider keeps {net} for {purchase:?}"
-            );
+            ensure!(net == purchase.value(), "the provider keeps {net} for {purchase:?}");
         }
     }
     let mut expected = vec![("provider", at_provider), ("refunds_due", 0)];

@@ -20,23 +20,14 @@ pub(crate) struct Browser {
 impl Browser {
     /// Opens a path, or the current page for `.`, and posts `form` unless it is empty. Returns the last page's status,
     /// and its `path` and `text`.
-    pub fn open(
-        &mut self,
-        network: &Network,
-        node: u64,
-        path: &str,
-        form: &str,
-    ) -> Result<(u16, Value)> {
+    pub fn open(&mut self, network: &Network, node: u64, path: &str, form: &str) -> Result<(u16, Value)> {
         let origin = format!("http://{}", network.shop_address(node));
         let mut path = String::from(if path == "." { &self.path } else { path });
         let mut form = (!form.is_empty()).then(|| format!("{form}{}", self.hidden));
         for _ in 0..REDIRECTS_MAX {
             let pairs = self.cookies.iter().map(|(k, v)| format!("{k}={v}"));
             let cookies = Vec::from_iter(pairs).join("; ");
-            let headers = [
-                ("content-type", "application/x-www-form-urlencoded"),
-                ("cookie", &cookies),
-            ];
+            let headers = [("content-type", "application/x-www-form-urlencoded"), ("cookie", &cookies)];
             let method = if form.is_some() { "POST" } else { "GET" };
             let body = form.take().unwrap_or_default();
             let url = format!("{origin}{path}");
@@ -44,8 +35,7 @@ impl Browser {
             for header in response.headers().get_all("set-cookie") {
                 let pair = header.to_str()?.split(';').next();
                 let cookie = pair.and_then(|it| it.split_once('='));
-                self.cookies
-                    .extend(cookie.map(|(name, value)| (name.into(), value.into())));
+                self.cookies.extend(cookie.map(|(name, value)| (name.into(), value.into())));
             }
             if let Some(location) = response.headers().get("location") {
                 path = location.to_str()?.trim_start_matches(&origin).into();

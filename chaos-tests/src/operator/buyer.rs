@@ -35,11 +35,7 @@ pub struct Buyer {
 
 impl Buyer {
     pub fn new(shop: &Arc<Shop>, seed: u64) -> Buyer {
-        Buyer {
-            purchases: Vec::new(),
-            shop: Arc::clone(shop),
-            rng: StdRng::seed_from_u64(seed),
-        }
+        Buyer { purchases: Vec::new(), shop: Arc::clone(shop), rng: StdRng::seed_from_u64(seed) }
     }
 
     fn act(&mut self) -> Result<()> {
@@ -71,11 +67,7 @@ impl Buyer {
             id: self.shop.new_id(),
             events,
             seats: seats.into(),
-            price: if self.rng.random_bool(0.3) {
-                PROMO_PRICE
-            } else {
-                FULL_PRICE
-            },
+            price: if self.rng.random_bool(0.3) { PROMO_PRICE } else { FULL_PRICE },
             is_refund_partial: seats > 1 && self.rng.random(),
             ..Purchase::default()
         };
@@ -129,10 +121,7 @@ impl Buyer {
         purchase.order = Fact::Maybe;
         provider::pay_on_page(&page)?;
         let state = self.shop.payment(purchase)?;
-        ensure!(
-            state.is_some(),
-            "an acknowledged payment is unknown: {purchase:?}"
-        );
+        ensure!(state.is_some(), "an acknowledged payment is unknown: {purchase:?}");
         record_order(&self.shop, purchase, state == Some(PaymentState::Paid))
     }
 
@@ -148,10 +137,7 @@ impl Buyer {
         if let Some(purchase) = newest_unused(&mut self.purchases) {
             purchase.scan = Fact::Maybe;
             let refusal = self.shop.scan(&purchase.tickets[0])?;
-            ensure!(
-                refusal.is_none(),
-                "the gate refuses a valid ticket as {refusal:?}: {purchase:?}"
-            );
+            ensure!(refusal.is_none(), "the gate refuses a valid ticket as {refusal:?}: {purchase:?}");
             purchase.scan = Fact::acknowledged(true);
         }
         Ok(())
@@ -163,10 +149,7 @@ fn record_order(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<(
     purchase.order = Fact::acknowledged(is_sold);
     if is_sold {
         purchase.tickets = shop.tickets(purchase)?;
-        ensure!(
-            purchase.tickets.len() == purchase.ticket_count(),
-            "an acknowledged order lacks tickets: {purchase:?}"
-        );
+        ensure!(purchase.tickets.len() == purchase.ticket_count(), "an acknowledged order lacks tickets: {purchase:?}");
         if purchase.is_season() {
             // A season ticket's other events may issue their tickets after the order is acknowledged. So record the
             // acknowledgement again, with the time at which all tickets are known to exist.
@@ -178,9 +161,7 @@ fn record_order(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<(
 
 /// Returns the newest certain, complete order that has been neither refunded nor scanned.
 fn newest_unused(purchases: &mut [Purchase]) -> Option<&mut Purchase> {
-    let mut sold = purchases
-        .iter_mut()
-        .filter(|it| it.order.is_certain() && !it.may_be_partial);
+    let mut sold = purchases.iter_mut().filter(|it| it.order.is_certain() && !it.may_be_partial);
     sold.rfind(|it| it.refund == Fact::No && it.scan == Fact::No)
 }
 
@@ -202,12 +183,7 @@ struct Pace {
 
 impl Crowd {
     pub fn new(shop: &Arc<Shop>, buyers: Vec<Buyer>) -> Crowd {
-        Crowd {
-            buyers,
-            shop: Arc::clone(shop),
-            threads: Vec::new(),
-            pace: Arc::default(),
-        }
+        Crowd { buyers, shop: Arc::clone(shop), threads: Vec::new(), pace: Arc::default() }
     }
 
     pub fn start(&mut self) {
@@ -238,9 +214,7 @@ impl Crowd {
                 self.cut_off()?;
             }
             let is_under_way = self.pace.actions.load(Relaxed) >= BURST / 3;
-            Ok(is_under_way
-                .then_some(())
-                .context("their calls get no answer"))
+            Ok(is_under_way.then_some(()).context("their calls get no answer"))
         })
     }
 

@@ -52,8 +52,7 @@ impl Operator {
         let mut lost = self.lose_members()?;
         drop(moving);
         let (backup, complete_ms) = (self.fleet.backup_dir(), backed_up_until_ms(&self.fleet)?);
-        self.fleet
-            .log(&format!("the backup is complete until {complete_ms}"));
+        self.fleet.log(&format!("the backup is complete until {complete_ms}"));
         for purchase in self.purchases() {
             purchase.allow_loss_from(complete_ms);
         }
@@ -117,10 +116,7 @@ impl Operator {
     pub(super) fn recover(&mut self) -> Result<()> {
         let survivor = self.any_member();
         let lost = self.lose_all_but(vec![survivor])?;
-        self.ctl(&format!(
-            "nodes recover --lost {},{} --accept-data-loss",
-            lost[0], lost[1]
-        ))?;
+        self.ctl(&format!("nodes recover --lost {},{} --accept-data-loss", lost[0], lost[1]))?;
         self.switch_backup()?;
         self.reopen(&lost)
     }
@@ -136,14 +132,10 @@ impl Operator {
         // time, and returns the command that accepts the loss.
         let confirmed_command = |fleet: &mut Fleet| {
             let (Ok(output) | Err(output)) = fleet.ctl(node, &force).map_err(|it| it.to_string());
-            let (_, since) = output
-                .rsplit_once("--lose-since ")
-                .context(output.clone())?;
+            let (_, since) = output.rsplit_once("--lose-since ").context(output.clone())?;
             Ok(format!("{force} --lose-since {since}"))
         };
-        let args = self
-            .fleet
-            .retry_until("the takeover states its loss", confirmed_command)?;
+        let args = self.fleet.retry_until("the takeover states its loss", confirmed_command)?;
         let first = self.spawn_with_crash(node, &args)?;
         if self.fleet.finish(first).is_err() {
             self.fleet.retry_until("the takeover succeeds", |fleet| {
@@ -169,8 +161,7 @@ impl Operator {
     /// Kills all other members during a burst, marks the writes that may be lost, and returns the killed nodes.
     fn lose_all_but(&mut self, survivors: Vec<u64>) -> Result<Vec<u64>> {
         let complete_ms = self.await_caught_up(&survivors)?;
-        self.fleet
-            .log(&format!("the survivors are complete until {complete_ms}"));
+        self.fleet.log(&format!("the survivors are complete until {complete_ms}"));
         self.fleet.members.retain(|it| !survivors.contains(it));
         let is_stale = self.sometimes(0.4, "survivors that had fallen behind");
         if is_stale {
@@ -209,10 +200,9 @@ impl Operator {
         if self.sometimes(0.5, "reboots of the lost nodes") {
             let old: Result<Vec<_>> = lost.iter().map(|node| self.fleet.boot(*node)).collect();
             for mut process in old? {
-                self.fleet
-                    .retry_until("the lost nodes are fenced off", |_| {
-                        process.try_wait()?.context("one is still running")
-                    })?;
+                self.fleet.retry_until("the lost nodes are fenced off", |_| {
+                    process.try_wait()?.context("one is still running")
+                })?;
             }
         }
         lost.iter().try_for_each(|node| self.fleet.wipe(*node))?;
@@ -248,11 +238,6 @@ impl Operator {
 
 fn backed_up_until_ms(fleet: &Fleet) -> Result<u64> {
     let backup = Backup::open(&fleet.backup_dir().to_string_lossy())?;
-    ensure!(
-        backup.groups().len() as u64 > SALE_GROUPS,
-        "the backup lacks a group"
-    );
-    backup
-        .covered_until_ms()
-        .context("the backup has no restore point")
+    ensure!(backup.groups().len() as u64 > SALE_GROUPS, "the backup lacks a group");
+    backup.covered_until_ms().context("the backup has no restore point")
 }

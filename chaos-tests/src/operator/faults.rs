@@ -27,9 +27,7 @@ impl Operator {
         let at_boot = self.rng.random();
         let when = if at_boot { "at boot" } else { "while running" };
         let size = self.fleet.members.len();
-        self.count_case(&format!(
-            "clock jumps {direction} {when}, on 1 of {size} nodes"
-        ));
+        self.count_case(&format!("clock jumps {direction} {when}, on 1 of {size} nodes"));
         self.set_clock(node, offset_s, at_boot)?;
         // A single node has no peers to compare its clock with.
         let state = match size {
@@ -96,17 +94,14 @@ impl Operator {
     /// Makes a node lead one of the buyers' events.
     fn make_leader(&mut self, node: u64) -> Result<()> {
         let event = self.shop.events[self.rng.random_range(0..self.shop.events.len())];
-        self.fleet
-            .retry_until(&format!("node {node} leads event {event}"), |fleet| {
-                let view: Value = fleet.network.get(node, &format!("/v1/events/{event}"))?;
-                let group = view["group"].as_u64().context("the event has no group")?;
-                if view["leader"] != node {
-                    let path = format!("/v1/groups/{group}/transfer");
-                    fleet
-                        .network
-                        .send(node, &path, Some(&json!({ "to": node })))?;
-                }
-                Ok(())
-            })
+        self.fleet.retry_until(&format!("node {node} leads event {event}"), |fleet| {
+            let view: Value = fleet.network.get(node, &format!("/v1/events/{event}"))?;
+            let group = view["group"].as_u64().context("the event has no group")?;
+            if view["leader"] != node {
+                let path = format!("/v1/groups/{group}/transfer");
+                fleet.network.send(node, &path, Some(&json!({ "to": node })))?;
+            }
+            Ok(())
+        })
     }
 }

@@ -48,10 +48,7 @@ pub(super) struct RestoreRule {
 
 impl Features {
     pub fn load() -> Result<Features> {
-        Ok(Features {
-            scripts: load("scripts.toml")?,
-            state: load("state.toml")?,
-        })
+        Ok(Features { scripts: load("scripts.toml")?, state: load("state.toml")? })
     }
 }
 
@@ -86,13 +83,9 @@ mod tests {
         let Features { scripts, state } = Features::load().unwrap();
         let scripts = scripts.named.values().chain(scripts.changes.values());
         // A read counts only if its response is compared.
-        let writes = scripts
-            .flat_map(|it| steps(&it.replace("UNRELEASED ", "")))
-            .filter(|it| !it.starts_with("GET "));
+        let writes = scripts.flat_map(|it| steps(&it.replace("UNRELEASED ", ""))).filter(|it| !it.starts_with("GET "));
         let used = Vec::from_iter(writes.chain(steps(&state.reads)));
-        let document: Value =
-            serde_json::from_str(include_str!("../../../node/interfaces/http/openapi.json"))
-                .unwrap();
+        let document: Value = serde_json::from_str(include_str!("../../../node/interfaces/http/openapi.json")).unwrap();
         let mut unused = BTreeSet::new();
         for (path, methods) in document["paths"].as_object().unwrap() {
             for (method, details) in methods.as_object().unwrap() {

@@ -53,12 +53,7 @@ pub struct Command {
 
 impl Fleet {
     /// Starts the payment provider and a cluster of three.
-    pub fn bootstrap(
-        current: &Path,
-        installed: &Path,
-        fake_time: Option<PathBuf>,
-        directory: &Path,
-    ) -> Result<Fleet> {
+    pub fn bootstrap(current: &Path, installed: &Path, fake_time: Option<PathBuf>, directory: &Path) -> Result<Fleet> {
         let (network, provider) = (Arc::new(Network::claim()?), Provider::new()?);
         let mut config = Config::default();
         provider.configure(&mut config);
@@ -146,9 +141,7 @@ impl Fleet {
             format!("founders = [{}]", founders.join(", "))
         } else {
             let other = self.members.iter().find(|it| **it != node);
-            let address = self
-                .network
-                .http_address(*other.context("no node is left")?);
+            let address = self.network.http_address(*other.context("no node is left")?);
             format!("join = {address:?}")
         };
         let keys = self.network.identity_config(node);
@@ -164,9 +157,7 @@ impl Fleet {
 
     /// Starts an unused machine, and waits until it has joined.
     pub fn join(&mut self) -> Result<u64> {
-        let node = MACHINES
-            .into_iter()
-            .find(|it| !self.processes.contains_key(it));
+        let node = MACHINES.into_iter().find(|it| !self.processes.contains_key(it));
         let node = node.context("all machines are in use")?;
         self.start_empty(node)?;
         self.await_ready(node)?;
@@ -183,8 +174,7 @@ impl Fleet {
     pub(crate) fn boot(&self, node: u64) -> Result<Process> {
         self.log(&format!("start node {node}"));
         self.network.booted.fetch_or(1 << node, Ordering::Relaxed);
-        let [config, log, clock] =
-            ["toml", "log", "clock"].map(|it| self.data_dir(node).with_extension(it));
+        let [config, log, clock] = ["toml", "log", "clock"].map(|it| self.data_dir(node).with_extension(it));
         let Some(library) = &self.fake_time else {
             return Ok(Process::start(&self.installed, &config, &log)?);
         };
@@ -212,9 +202,7 @@ impl Fleet {
     }
 
     pub fn kill(&mut self, node: u64) {
-        self.network
-            .booted
-            .fetch_and(!(1 << node), Ordering::Relaxed);
+        self.network.booted.fetch_and(!(1 << node), Ordering::Relaxed);
         // Dropping a `Process` kills it.
         if self.processes.remove(&node).is_some() {
             self.log(&format!("kill -9 node {node}"));
@@ -287,11 +275,7 @@ impl Fleet {
     }
 
     /// Retries until an attempt succeeds. Fails immediately if a node exits unexpectedly.
-    pub(crate) fn retry_until<T>(
-        &mut self,
-        goal: &str,
-        mut attempt: impl FnMut(&mut Fleet) -> Result<T>,
-    ) -> Result<T> {
+    pub(crate) fn retry_until<T>(&mut self, goal: &str, mut attempt: impl FnMut(&mut Fleet) -> Result<T>) -> Result<T> {
         retry_until(goal, || {
             for (node, process) in &mut self.processes {
                 if let Some(status) = process.try_wait()? {
@@ -303,17 +287,11 @@ impl Fleet {
     }
 
     pub(crate) fn await_ready(&mut self, node: u64) -> Result<()> {
-        self.retry_until(&format!("node {node} is ready"), |fleet| {
-            fleet.network.send(node, "/readyz", None).map(drop)
-        })
+        self.retry_until(&format!("node {node} is ready"), |fleet| fleet.network.send(node, "/readyz", None).map(drop))
     }
 
     /// Waits until every group meets a condition, and returns the groups.
-    pub(crate) fn await_groups(
-        &mut self,
-        goal: &str,
-        is_met: impl Fn(&GroupView) -> bool,
-    ) -> Result<Vec<GroupView>> {
+    pub(crate) fn await_groups(&mut self, goal: &str, is_met: impl Fn(&GroupView) -> bool) -> Result<Vec<GroupView>> {
         self.retry_until(goal, |fleet| {
             let GroupList { groups, .. } = fleet.network.get(fleet.members[0], "/v1/groups")?;
             ensure!(groups.len() as u64 > SALE_GROUPS, "groups are missing");
@@ -327,16 +305,13 @@ impl Fleet {
     /// Waits until every group has a leader, only members vote, and three or more members tolerate a failure.
     pub(crate) fn await_redundancy(&mut self) -> Result<Vec<GroupView>> {
         let members = self.members.clone();
-        members
-            .iter()
-            .try_for_each(|node| self.await_ready(*node))?;
+        members.iter().try_for_each(|node| self.await_ready(*node))?;
         self.await_groups(&format!("nodes {members:?} carry every group"), |group| {
             let has = |node: &u64, state| {
                 let mut replicas = group.members.iter();
                 replicas.any(|it| it.node_id == *node && it.state == state)
             };
-            let votes =
-                |node| members.contains(node) && (has(node, "leader") || has(node, "follower"));
+            let votes = |node| members.contains(node) && (has(node, "leader") || has(node, "follower"));
             !group.members_changing
                 && (members.len() < 3 || group.voters.len() >= 3)
                 && group.voters.iter().all(votes)

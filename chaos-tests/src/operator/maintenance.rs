@@ -16,10 +16,7 @@ impl Operator {
     pub(super) fn drain(&mut self) -> Result<()> {
         let node = self.any_member();
         self.ctl(&format!("nodes drain {node}"))?;
-        self.fleet
-            .await_groups("the drained node leads nothing", |group| {
-                group.leader.is_some_and(|it| it != node)
-            })?;
+        self.fleet.await_groups("the drained node leads nothing", |group| group.leader.is_some_and(|it| it != node))?;
         self.fleet.restart(node)?;
         self.fleet.await_redundancy()?;
         if self.sometimes(0.5, "disks lost during a drain") {
@@ -71,16 +68,12 @@ impl Operator {
         self.ctl(&format!("nodes drain {node}"))?;
         self.fleet.members.retain(|it| *it != node);
         self.ctl_unless(&format!("nodes remove {node} {flag}"), Some("no node"))?;
-        self.fleet
-            .retry_until("the removed node is out of service", |fleet| {
-                let is_ready = fleet.network.send(node, "/readyz", None).is_ok();
-                ensure!(!is_ready, "node {node} is still ready");
-                ensure!(
-                    !self.shop.is_served_by(node),
-                    "node {node} still accepts the shop's key"
-                );
-                Ok(())
-            })?;
+        self.fleet.retry_until("the removed node is out of service", |fleet| {
+            let is_ready = fleet.network.send(node, "/readyz", None).is_ok();
+            ensure!(!is_ready, "node {node} is still ready");
+            ensure!(!self.shop.is_served_by(node), "node {node} still accepts the shop's key");
+            Ok(())
+        })?;
         self.fleet.uses_founders = false;
         self.fleet.wipe(node)
     }
@@ -100,11 +93,7 @@ impl Operator {
 
     /// Adds standbys at the other site, where nodes join from now on.
     pub(super) fn add_standbys(&mut self, count: usize) -> Result<Vec<u64>> {
-        self.fleet.site = if self.fleet.site == "west" {
-            "east"
-        } else {
-            "west"
-        };
+        self.fleet.site = if self.fleet.site == "west" { "east" } else { "west" };
         let add = |_| {
             let node = self.fleet.join()?;
             self.ctl(&format!("standby add {node}"))?;
@@ -123,9 +112,7 @@ impl Operator {
             self.fleet.site = home;
             self.switch_site(&mut standbys)?;
         }
-        standbys
-            .into_iter()
-            .try_for_each(|node| self.remove(node, ""))
+        standbys.into_iter().try_for_each(|node| self.remove(node, ""))
     }
 
     /// Hands the cluster over to `standbys`. Afterwards, that list holds the former members.
@@ -173,10 +160,7 @@ impl Operator {
         self.ctl_unless("master-key rotate", Some("no node has a new key"))?;
         self.fleet.retry_until("the rotation has finished", |_| {
             let key = self.shop.http("/v1/master-key", None)?;
-            ensure!(
-                key["key_id"] != before["key_id"] && key["is_finished"] == true,
-                "{key}"
-            );
+            ensure!(key["key_id"] != before["key_id"] && key["is_finished"] == true, "{key}");
             Ok(())
         })?;
         install(&new)?;

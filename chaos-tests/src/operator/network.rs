@@ -33,12 +33,8 @@ impl Network {
             let host = Ipv4Addr::new(127, b, c, d);
             Some((host, TcpListener::bind((host, 6_100)).ok()?))
         });
-        let (host, _claim) =
-            claimed.context("cannot listen on port 6100 of any loopback address")?;
-        let config = ureq::Agent::config_builder()
-            .proxy(None)
-            .max_redirects(0)
-            .http_status_as_error(false);
+        let (host, _claim) = claimed.context("cannot listen on port 6100 of any loopback address")?;
+        let config = ureq::Agent::config_builder().proxy(None).max_redirects(0).http_status_as_error(false);
         Ok(Network {
             host,
             agent: config.timeout_global(Some(TIMEOUT / 8)).build().into(),
@@ -68,9 +64,7 @@ impl Network {
         let peer = self.peer_address(node);
         let partner = self.partner_address(node);
         let http = self.http_address(node);
-        format!(
-            "id = {node}, peer_address = {peer:?}, partner_address = {partner:?}, http_address = {http:?}"
-        )
+        format!("id = {node}, peer_address = {peer:?}, partner_address = {partner:?}, http_address = {http:?}")
     }
 
     /// Picks a running machine round-robin, like a load balancer without health checks.
@@ -88,27 +82,14 @@ impl Network {
     pub fn send(&self, node: u64, path: &str, body: Option<&Value>) -> Result<String> {
         let url = format!("http://{}{path}", self.http_address(node));
         let key = format!("Bearer {KEY}");
-        let headers = [
-            ("authorization", key.as_str()),
-            ("content-type", "application/json"),
-        ];
+        let headers = [("authorization", key.as_str()), ("content-type", "application/json")];
         let (method, body) = body.map_or(("GET", String::new()), |it| ("POST", it.to_string()));
         let response = self.request(method, &url, &headers, body.as_bytes())?;
-        ensure!(
-            response.status().is_success(),
-            "{path} at node {node}: {}",
-            response.body()
-        );
+        ensure!(response.status().is_success(), "{path} at node {node}: {}", response.body());
         Ok(response.into_body())
     }
 
-    pub fn request(
-        &self,
-        method: &str,
-        url: &str,
-        headers: &[(&str, &str)],
-        body: &[u8],
-    ) -> Result<Response<String>> {
+    pub fn request(&self, method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) -> Result<Response<String>> {
         let mut request = Request::builder().method(method).uri(url);
         for (name, value) in headers {
             request = request.header(*name, *value);

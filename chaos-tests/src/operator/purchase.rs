@@ -55,11 +55,7 @@ pub struct Ticket {
 
 impl Fact {
     pub fn acknowledged(has_happened: bool) -> Fact {
-        if has_happened {
-            Fact::Since(now_ms())
-        } else {
-            Fact::No
-        }
+        if has_happened { Fact::Since(now_ms()) } else { Fact::No }
     }
 
     pub(crate) fn is_certain(self) -> bool {
@@ -93,12 +89,7 @@ impl Purchase {
 
     /// Allows the cluster to have lost what it acknowledged from this time on.
     pub(crate) fn allow_loss_from(&mut self, from_ms: u64) {
-        for fact in [
-            &mut self.payment,
-            &mut self.order,
-            &mut self.refund,
-            &mut self.scan,
-        ] {
+        for fact in [&mut self.payment, &mut self.order, &mut self.refund, &mut self.scan] {
             fact.allow_loss_from(from_ms);
         }
     }
@@ -106,9 +97,9 @@ impl Purchase {
     /// Returns the tickets that were not refunded.
     pub(crate) fn valid_tickets(&self) -> impl Iterator<Item = &Ticket> {
         // A partial refund returns only the first ticket, whose number ends in `-1`.
-        self.tickets.iter().filter(|ticket| {
-            self.refund == Fact::No || (self.is_refund_partial && !ticket.number.ends_with("-1"))
-        })
+        self.tickets
+            .iter()
+            .filter(|ticket| self.refund == Fact::No || (self.is_refund_partial && !ticket.number.ends_with("-1")))
     }
 
     /// Returns the number of tickets that the order has if it exists.

@@ -41,8 +41,7 @@ impl Runner {
         let scripts = &self.features.scripts;
         let script = scripts.named.get(name).or(scripts.changes.get(name));
         for step in steps(script.with_context(|| format!("there is no script {name}"))?) {
-            self.run_step(node, &step)
-                .with_context(|| format!("script {name}, `{step}`"))?;
+            self.run_step(node, &step).with_context(|| format!("script {name}, `{step}`"))?;
         }
         Ok(())
     }
@@ -70,9 +69,7 @@ impl Runner {
         retry_until(&format!("node {node} responds as expected"), || {
             Ok(self.send(node, request, key).and_then(|(status, body)| {
                 ensure!(status < 300, "{status} {body}");
-                clauses
-                    .split_whitespace()
-                    .try_for_each(|it| self.apply_clause(it, &body))
+                clauses.split_whitespace().try_for_each(|it| self.apply_clause(it, &body))
             }))
         })
     }
@@ -104,9 +101,7 @@ impl Runner {
     /// Sends `[AS key] METHOD path [body]`. Paths outside `/v1/` go to the storefront. In a body, ` | ` is a line
     /// break.
     fn send(&mut self, node: u64, request: &str, idempotency_key: u128) -> Result<(u16, Value)> {
-        let (key, request) = request
-            .strip_prefix("AS ")
-            .map_or((KEY, request), first_word);
+        let (key, request) = request.strip_prefix("AS ").map_or((KEY, request), first_word);
         let (method, rest) = first_word(request);
         let (path, body) = first_word(rest);
         if !path.starts_with("/v1/") {
@@ -117,17 +112,12 @@ impl Runner {
         } else {
             body.replace(" | ", "\n").into_bytes()
         };
-        let (bearer, idempotency_key) =
-            (format!("Bearer {key}"), format!("{idempotency_key:032x}"));
+        let (bearer, idempotency_key) = (format!("Bearer {key}"), format!("{idempotency_key:032x}"));
         let headers = [
             ("content-type", "application/json"),
             ("idempotency-key", idempotency_key.as_str()),
             // `AS nobody` sends no credentials, like the console before sign-in.
-            if key == "nobody" {
-                ("x-onsale-console", "1")
-            } else {
-                ("authorization", bearer.as_str())
-            },
+            if key == "nobody" { ("x-onsale-console", "1") } else { ("authorization", bearer.as_str()) },
         ];
         let url = format!("http://{}{path}", self.network.http_address(node));
         let response = self.network.request(method, &url, &headers, &body)?;
@@ -167,9 +157,7 @@ impl Runner {
 /// Splits a script into steps. An indented line continues the previous one.
 pub fn steps(script: &str) -> Vec<String> {
     let joined = script.replace("\n  ", " ");
-    let lines = joined
-        .lines()
-        .filter(|it| !it.is_empty() && !it.starts_with('#'));
+    let lines = joined.lines().filter(|it| !it.is_empty() && !it.starts_with('#'));
     lines.map(String::from).collect()
 }
 
@@ -179,10 +167,7 @@ pub fn matches(pattern: &str, text: &str) -> bool {
         return pattern == text;
     };
     let (middle, suffix) = rest.rsplit_once('*').unwrap_or(("", rest));
-    let Some(inner) = text
-        .strip_prefix(prefix)
-        .and_then(|it| it.strip_suffix(suffix))
-    else {
+    let Some(inner) = text.strip_prefix(prefix).and_then(|it| it.strip_suffix(suffix)) else {
         return false;
     };
     // The parts between the stars must occur in order.

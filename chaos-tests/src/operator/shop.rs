@@ -67,9 +67,8 @@ pub struct Shop {
 /// Makes a call and returns its answer, or `None` if the event rejects it.
 macro_rules! call {
     ($shop:expr, $client:ident::$method:ident, $request:expr) => {
-        $shop.call(stringify!($method), $request, |node, request| async {
-            $client::new(node).$method(request).await
-        })?
+        $shop
+            .call(stringify!($method), $request, |node, request| async { $client::new(node).$method(request).await })?
     };
 }
 
@@ -91,12 +90,8 @@ impl Shop {
             events.push(event.event_id);
         }
         let key = Bearer::new(&api.create_partner("Shop")?.key)?;
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(1)
-            .enable_all()
-            .build()?;
-        let (net, clock): (Arc<dyn Net>, Arc<dyn WallClock>) =
-            (Arc::new(Tcp), Arc::new(MachineClock));
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+        let (net, clock): (Arc<dyn Net>, Arc<dyn WallClock>) = (Arc::new(Tcp), Arc::new(MachineClock));
         let nodes = MACHINES.map(|node| {
             let _entered = runtime.enter();
             let channel = connect_lazily(&net, &network.partner_address(node))?;
@@ -186,31 +181,23 @@ impl Shop {
                 other_event_ids: purchase.events[1..].into(),
                 totals: vec![purchase.price * purchase.seats as i64; purchase.events.len()],
             };
-            call!(self, SeasonServiceClient::start_season_payment, request)
-                .and_then(|it| it.payment)
+            call!(self, SeasonServiceClient::start_season_payment, request).and_then(|it| it.payment)
         } else {
             call!(self, PaymentsServiceClient::start_payment, start).and_then(|it| it.payment)
         };
-        Ok(payment
-            .with_context(|| format!("an acknowledged hold cannot be paid: {purchase:?}"))?
-            .url)
+        Ok(payment.with_context(|| format!("an acknowledged hold cannot be paid: {purchase:?}"))?.url)
     }
 
     /// Returns the state of a payment. If the buyer has paid, waits until it is final.
     pub fn payment(&self, purchase: &Purchase) -> Result<Option<pb::PaymentState>> {
         use pb::PaymentState::{Awaiting, Closing};
         retry_until("the payment is decided", || {
-            let request = pb::GetPaymentRequest {
-                event_id: purchase.events[0],
-                order_id: purchase.id_bytes(),
-            };
+            let request = pb::GetPaymentRequest { event_id: purchase.events[0], order_id: purchase.id_bytes() };
             let answer = call!(self, PaymentsServiceClient::get_payment, request);
             let state = answer.and_then(|it| it.payment).map(|it| it.state());
             // `Fact::No` means that the buyer certainly has no order, so there is nothing to wait for.
             let is_final = purchase.order == Fact::No || !matches!(state, Some(Awaiting | Closing));
-            Ok(is_final
-                .then_some(state)
-                .with_context(|| format!("{state:?}: {purchase:?}")))
+            Ok(is_final.then_some(state).with_context(|| format!("{state:?}: {purchase:?}")))
         })
     }
 
@@ -227,14 +214,9 @@ impl Shop {
             };
             let season = call!(self, SeasonServiceClient::get_season, request);
             let must_exist = purchase.order.is_certain();
-            ensure!(
-                season.is_some() || !must_exist,
-                "an acknowledged season ticket is unknown: {purchase:?}"
-            );
+            ensure!(season.is_some() || !must_exist, "an acknowledged season ticket is unknown: {purchase:?}");
             let is_settled = season.as_ref().is_none_or(|it| it.settled);
-            Ok(is_settled
-                .then_some(())
-                .with_context(|| format!("{season:?}: {purchase:?}")))
+            Ok(is_settled.then_some(()).with_context(|| format!("{season:?}: {purchase:?}")))
         })
     }
 
@@ -243,11 +225,8 @@ impl Shop {
         self.await_season(purchase)?;
         let mut tickets = Vec::new();
         for &event in &purchase.events {
-            let request = pb::GetTicketsRequest {
-                event_id: event,
-                order_id: purchase.id_bytes(),
-                ..Default::default()
-            };
+            let request =
+                pb::GetTicketsRequest { event_id: event, order_id: purchase.id_bytes(), ..Default::default() };
             let answer = call!(self, TicketsServiceClient::get_tickets, request);
             for ticket in answer.unwrap_or_default().tickets {
                 let seat = ticket.seat.context("a ticket has no seat")?;
@@ -263,15 +242,9 @@ impl Shop {
     }
 
     pub fn refund(&self, purchase: &Purchase) -> Result<bool> {
-        let (event_id, idempotency_key, order_id) =
-            (purchase.events[0], self.new_key(), purchase.id_bytes());
+        let (event_id, idempotency_key, order_id) = (purchase.events[0], self.new_key(), purchase.id_bytes());
         Ok(if purchase.is_season() {
-            let request = pb::CancelSeasonRequest {
-                event_id,
-                idempotency_key,
-                order_id,
-                ..Default::default()
-            };
+            let request = pb::CancelSeasonRequest { event_id, idempotency_key, order_id, ..Default::default() };
             call!(self, SeasonServiceClient::cancel_season, request).is_some()
         } else if purchase.is_refund_partial {
             let request = pb::ReturnTicketsRequest {
@@ -284,12 +257,7 @@ impl Shop {
             };
             call!(self, AfterSaleServiceClient::return_tickets, request).is_some()
         } else {
-            let request = pb::CancelOrderRequest {
-                event_id,
-                idempotency_key,
-                order_id,
-                ..Default::default()
-            };
+            let request = pb::CancelOrderRequest { event_id, idempotency_key, order_id, ..Default::default() };
             call!(self, SalesServiceClient::cancel_order, request).is_some()
         })
     }
@@ -299,32 +267,22 @@ impl Shop {
             event_id: purchase.events[0],
             idempotency_key: self.new_key(),
             order_id: purchase.id_bytes(),
-            contact: Some(pb::Contact {
-                mail: email.into(),
-                ..Default::default()
-            }),
+            contact: Some(pb::Contact { mail: email.into(), ..Default::default() }),
             ..Default::default()
         };
         Ok(call!(self, AfterSaleServiceClient::describe_order, request).is_some())
     }
 
     pub(crate) fn read_feed(&self, position: &str) -> Result<pb::ReadFeedResponse> {
-        let request = pb::ReadFeedRequest {
-            position: position.into(),
-            limit: 0,
-        };
+        let request = pb::ReadFeedRequest { position: position.into(), limit: 0 };
         let page = call!(self, AccountServiceClient::read_feed, request);
         page.context("the feed is refused")
     }
 
     /// Creates a webhook that is paused, so that sales do not change its state.
     pub(crate) fn create_webhook(&self, url: String) -> Result<()> {
-        let request = pb::CreateWebhookRequest {
-            idempotency_key: self.new_key(),
-            url,
-            paused: true,
-            ..Default::default()
-        };
+        let request =
+            pb::CreateWebhookRequest { idempotency_key: self.new_key(), url, paused: true, ..Default::default() };
         let created = call!(self, WebhookServiceClient::create_webhook, request);
         created.map(drop).context("the webhook is refused")
     }
@@ -334,16 +292,12 @@ impl Shop {
         let scan = json!({ "gate": "north", "code": ticket.code, "scan_id": self.new_id() as u32 });
         let path = format!("/v1/events/{}/gate/redeem", ticket.event);
         let verdict = self.http(&path, Some(&scan))?;
-        Ok((verdict["passes"] != true)
-            .then(|| verdict["reason"].as_str().unwrap_or_default().into()))
+        Ok((verdict["passes"] != true).then(|| verdict["reason"].as_str().unwrap_or_default().into()))
     }
 
     /// Returns whether one node answers a read with the shop's key.
     pub(crate) fn is_served_by(&self, node: u64) -> bool {
-        let request = pb::GetSeatsRequest {
-            event_id: self.events[0],
-            linearizable: false,
-        };
+        let request = pb::GetSeatsRequest { event_id: self.events[0], linearizable: false };
         let mut client = SeatsServiceClient::new(self.nodes[&node].clone());
         self.runtime.block_on(client.get_seats(request)).is_ok()
     }
@@ -364,9 +318,7 @@ impl Shop {
             let timed = async { tokio::time::timeout(TIMEOUT / 8, future).await };
             match self.runtime.block_on(timed)? {
                 Ok(answer) => Ok(Some(answer.into_inner())),
-                Err(status) if matches!(unary::classify(&status), Verdict::Rejected { .. }) => {
-                    Ok(None)
-                }
+                Err(status) if matches!(unary::classify(&status), Verdict::Rejected { .. }) => Ok(None),
                 Err(status) => Err(status.into()),
             }
         })
@@ -377,10 +329,7 @@ impl Shop {
         retry_until(&format!("{name} is answered"), || {
             ensure!(!self.is_cut_off.load(Ordering::Relaxed), CutOff);
             counter += 1;
-            let node = self
-                .network
-                .round_robin(counter)
-                .context("no node is running");
+            let node = self.network.round_robin(counter).context("no node is running");
             Ok(node.and_then(&attempt))
         })
     }

@@ -31,16 +31,10 @@ pub struct Staff {
 }
 
 impl Staff {
-    pub fn new(
-        features: &Arc<Features>,
-        network: &Arc<Network>,
-        shop: &Arc<Shop>,
-        rng: &mut StdRng,
-    ) -> Result<Staff> {
+    pub fn new(features: &Arc<Features>, network: &Arc<Network>, shop: &Arc<Shop>, rng: &mut StdRng) -> Result<Staff> {
         // Both mocks check their secrets, which shows that the nodes can still decrypt them.
-        let http = Server::start(listen(), |stream| {
-            accounts::answer(&Request::read(stream)?, stream, "sk_test_secret")
-        });
+        let http =
+            Server::start(listen(), |stream| accounts::answer(&Request::read(stream)?, stream, "sk_test_secret"));
         let smtp = Server::start(listen(), |stream| smtp::run_session(stream, drop));
         let mut runner = Runner::new(features, network, shop);
         runner.variables.extend([
@@ -64,9 +58,7 @@ impl Staff {
     /// Expands the variables in `texts` for one event. Skips texts that refer to something this seed has not created.
     fn expand(&self, texts: &[String], event: &str) -> Vec<String> {
         let texts = texts.iter().map(|it| it.replace("${event}", event));
-        texts
-            .filter_map(|it| self.runner.expand(&it).ok())
-            .collect()
+        texts.filter_map(|it| self.runner.expand(&it).ok()).collect()
     }
 
     /// Returns a response's fields, or none if its subject or the caller's key does not exist.
@@ -90,8 +82,7 @@ impl Staff {
         for event in self.runner.events() {
             for request in self.expand(&reads, &event) {
                 if !self.expected.contains_key(&request) {
-                    let fields =
-                        retry_until("the state is readable", || Ok(self.read(node, &request)))?;
+                    let fields = retry_until("the state is readable", || Ok(self.read(node, &request)))?;
                     self.expected.insert(request, fields);
                 }
             }
@@ -119,11 +110,7 @@ impl Staff {
 
     /// Returns the events that should be on sale.
     pub(crate) fn open_events(&self) -> Vec<String> {
-        let phase = |event: &String| {
-            self.expected
-                .get(&format!("GET /v1/events/{event}"))?
-                .get("/phase")
-        };
+        let phase = |event: &String| self.expected.get(&format!("GET /v1/events/{event}"))?.get("/phase");
         let mut events = self.runner.events();
         events.retain(|event| phase(event) == Some(&json!("open")));
         events
@@ -166,21 +153,20 @@ impl Operator {
         let count = self.tally.entry("checked fields of the state".into());
         *count.or_default() += pending.values().map(Fields::len).sum::<usize>();
         // A response that matches moves back into `expected`, so each retry reads only those that still differ.
-        self.fleet
-            .retry_until("the state is as it was before", |_| {
-                let mut violations = Vec::new();
-                pending.retain(|request, _| !staff.expected.contains_key(request));
-                for (request, before) in &pending {
-                    let after = staff.read(node, request)?;
-                    let differences = allowed.violations(request, before, &after);
-                    if differences.is_empty() {
-                        staff.expected.insert(request.clone(), after);
-                    }
-                    violations.extend(differences);
+        self.fleet.retry_until("the state is as it was before", |_| {
+            let mut violations = Vec::new();
+            pending.retain(|request, _| !staff.expected.contains_key(request));
+            for (request, before) in &pending {
+                let after = staff.read(node, request)?;
+                let differences = allowed.violations(request, before, &after);
+                if differences.is_empty() {
+                    staff.expected.insert(request.clone(), after);
                 }
-                ensure!(violations.is_empty(), "\n    {}", violations.join("\n    "));
-                Ok(())
-            })?;
+                violations.extend(differences);
+            }
+            ensure!(violations.is_empty(), "\n    {}", violations.join("\n    "));
+            Ok(())
+        })?;
         self.run_script(node, "use-secrets")
     }
 }

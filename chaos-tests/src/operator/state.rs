@@ -53,9 +53,7 @@ pub struct Allowed {
 impl Allowed {
     /// Compares two responses to a request, and describes each difference that is not allowed.
     pub fn violations(&self, request: &str, before: &Fields, after: &Fields) -> Vec<String> {
-        let added = after
-            .keys()
-            .filter(|it| !self.new_fields && !before.contains_key(*it));
+        let added = after.keys().filter(|it| !self.new_fields && !before.contains_key(*it));
         let mut violations = Vec::new();
         for path in before.keys().chain(added) {
             let [old, new] = [before, after].map(|it| it.get(path).unwrap_or(&Value::Null));
@@ -64,11 +62,7 @@ impl Allowed {
             }
             let field = format!("{request} {path}");
             let outcome = format!("{field} = {new}");
-            let is_in = |patterns: &[String]| {
-                patterns
-                    .iter()
-                    .any(|it| matches(it, &field) || matches(it, &outcome))
-            };
+            let is_in = |patterns: &[String]| patterns.iter().any(|it| matches(it, &field) || matches(it, &outcome));
             let at_point = self.point.get(request).and_then(|it| it.get(path));
             let is_undone = is_in(&self.undone) && at_point == after.get(path);
             if !is_undone && !is_in(&self.altered) {
@@ -110,23 +104,14 @@ mod tests {
             ..Allowed::default()
         };
         let count = |after| allowed.violations("GET /halls", &halls(2, 2), &after).len();
-        let outcomes = [
-            halls(2, 2),
-            halls(1, 2),
-            halls(3, 2),
-            halls(2, 1),
-            Fields::new(),
-        ];
+        let outcomes = [halls(2, 2), halls(1, 2), halls(3, 2), halls(2, 1), Fields::new()];
         // In order: unchanged; `a` reverted; `a` has a new value; `b` reverted without a rule; all four fields gone.
         assert_eq!(outcomes.map(count), [0, 0, 1, 1, 4]);
     }
 
     #[test]
     fn publication_and_opening_are_never_allowed() {
-        let allowed = Allowed {
-            altered: vec!["*".into()],
-            ..Allowed::default()
-        };
+        let allowed = Allowed { altered: vec!["*".into()], ..Allowed::default() };
         let hidden = fields(json!({ "draft": true, "phase": "paused" }));
         let shown = fields(json!({ "phase": "open" }));
         assert_eq!(allowed.violations("GET /listing", &hidden, &shown).len(), 2);

@@ -65,9 +65,7 @@ impl CheckInSale {
             expected: Mutex::default(),
         });
         let context = Arc::clone(harness.shop.context());
-        harness
-            .shop
-            .spawn(Arc::clone(&check_in_sale).run_visits(context));
+        harness.shop.spawn(Arc::clone(&check_in_sale).run_visits(context));
         Ok(check_in_sale)
     }
 
@@ -86,9 +84,7 @@ impl CheckInSale {
         });
         let mut state = TicketsView {
             is_cancelled: bundle["is_cancelled"] == true,
-            imbalance: ledger["imbalance"]
-                .as_u64()
-                .context("the ledger response has no imbalance")?,
+            imbalance: ledger["imbalance"].as_u64().context("the ledger response has no imbalance")?,
             revenue_cents: amounts.sum(),
             ..TicketsView::default()
         };
@@ -120,10 +116,7 @@ impl CheckInSale {
     /// Buys three tickets. Scans one at two gates at once, one during its return, and one after its return.
     pub async fn visit(&self) -> anyhow::Result<()> {
         let purchase = self.client.buy(3).await?;
-        let first = purchase
-            .tickets
-            .first()
-            .context("an order has no tickets")?;
+        let first = purchase.tickets.first().context("an order has no tickets")?;
         let order = parse_number(&first.number)?.order;
         // `place` is a ticket's index within its order.
         let ticket = |place| TicketNumber { order, place };
@@ -172,8 +165,5 @@ fn rows(list: &Value) -> impl Iterator<Item = &Value> {
 fn parse_number(text: &str) -> anyhow::Result<TicketNumber> {
     let mut parts = text.split('-');
     let (order, place) = parts.next().zip(parts.next()).context("not a ticket")?;
-    Ok(TicketNumber {
-        order: order.parse::<u32>()? - 1,
-        place: place.parse::<u16>()? - 1,
-    })
+    Ok(TicketNumber { order: order.parse::<u32>()? - 1, place: place.parse::<u16>()? - 1 })
 }

@@ -124,9 +124,7 @@ impl Cluster {
         }
         let founders: Vec<Founder> = match cluster.plan.bootstrap {
             Bootstrap::Alone => Vec::new(),
-            Bootstrap::Together | Bootstrap::BySecondBinary => {
-                cluster.nodes.iter().map(Node::founder).collect()
-            }
+            Bootstrap::Together | Bootstrap::BySecondBinary => cluster.nodes.iter().map(Node::founder).collect(),
         };
         let binary = match cluster.plan.bootstrap {
             Bootstrap::BySecondBinary => cluster.plan.second_binary.clone(),
@@ -196,16 +194,11 @@ impl Cluster {
             let suffix = format!(":{port}");
             let mut nodes = self.nodes.iter();
             nodes.any(|node| {
-                let addresses = [
-                    &node.peer_address,
-                    &node.partner_address,
-                    &node.http_address,
-                ];
+                let addresses = [&node.peer_address, &node.partner_address, &node.http_address];
                 addresses.iter().any(|address| address.ends_with(&suffix))
             })
         };
-        ports::reserve(is_taken)
-            .map_err(|error| box_error(format!("no free port on loopback: {error}")))
+        ports::reserve(is_taken).map_err(|error| box_error(format!("no free port on loopback: {error}")))
     }
 
     fn configure(&self, at: usize, founders: &[Founder], join: &str) -> Result<(), BoxError> {
@@ -270,8 +263,7 @@ impl Cluster {
             environment: &environment,
         };
         let process = Process::start(&self.cleanup, &options);
-        let process =
-            process.map_err(|error| box_error(format!("{}: {error}", node.binary.display())))?;
+        let process = process.map_err(|error| box_error(format!("{}: {error}", node.binary.display())))?;
         self.nodes[at].process = Some(process);
         Ok(())
     }
@@ -332,11 +324,9 @@ impl Cluster {
         process.signal(libc::SIGTERM);
         match process.wait(timeout)? {
             Some(status) if status.success() && !self.has_panicked(at) => Ok(()),
-            Some(status) => Err(box_error(format!(
-                "node {} ended with {status} after SIGTERM{}",
-                at + 1,
-                self.log_tail(at)
-            ))),
+            Some(status) => {
+                Err(box_error(format!("node {} ended with {status} after SIGTERM{}", at + 1, self.log_tail(at))))
+            }
             None => {
                 process.kill();
                 Err(box_error(format!("node {} does not end", at + 1)))
@@ -361,17 +351,15 @@ impl Cluster {
     }
 
     pub(crate) fn running(&self) -> Vec<usize> {
-        (0..self.nodes.len())
-            .filter(|at| self.is_running(*at))
-            .collect()
+        (0..self.nodes.len()).filter(|at| self.is_running(*at)).collect()
     }
 
     /// Waits until every running node is ready. Fails if one exits.
     pub(crate) fn wait_ready(&mut self, timeout: Duration) -> Result<(), BoxError> {
         let deadline = Instant::now() + timeout;
-        self.running().into_iter().try_for_each(|at| {
-            self.wait_one_ready(at, deadline.saturating_duration_since(Instant::now()))
-        })
+        self.running()
+            .into_iter()
+            .try_for_each(|at| self.wait_one_ready(at, deadline.saturating_duration_since(Instant::now())))
     }
 
     pub(crate) fn wait_one_ready(&mut self, at: usize, timeout: Duration) -> Result<(), BoxError> {
@@ -400,10 +388,7 @@ impl Cluster {
 
     /// Returns an HTTP API client that uses only the given nodes.
     pub(crate) fn api_of(&self, nodes: &[usize]) -> Api {
-        let addresses = nodes
-            .iter()
-            .map(|at| self.nodes[*at].http_address.clone())
-            .collect();
+        let addresses = nodes.iter().map(|at| self.nodes[*at].http_address.clone()).collect();
         Api::new(addresses, &self.operator_key)
     }
 
@@ -441,9 +426,7 @@ impl Cluster {
     /// Returns what a node has logged since its present binary was installed.
     pub(crate) fn log_of_binary(&self, at: usize) -> String {
         let log = self.log_of(at);
-        log.get(self.nodes[at].log_offset..)
-            .unwrap_or_default()
-            .to_owned()
+        log.get(self.nodes[at].log_offset..).unwrap_or_default().to_owned()
     }
 
     fn file(&self, at: usize, extension: &str) -> PathBuf {
@@ -461,14 +444,8 @@ impl Cluster {
         let tail_start = lines.len().saturating_sub(8);
         // Also include panics, which may come long before the errors that they cause in other tasks. Rust prints the
         // message on the line after "panicked at", so both lines are kept.
-        let panics = |at: &usize| {
-            lines[at.saturating_sub(1)..=*at]
-                .iter()
-                .any(|line| line.contains("panicked at"))
-        };
-        let shown = (0..tail_start)
-            .filter(panics)
-            .chain(tail_start..lines.len());
+        let panics = |at: &usize| lines[at.saturating_sub(1)..=*at].iter().any(|line| line.contains("panicked at"));
+        let shown = (0..tail_start).filter(panics).chain(tail_start..lines.len());
         let lines: Vec<&str> = shown.map(|at| lines[at]).collect();
         format!("; the end of its log:\n  {}", lines.join("\n  "))
     }
@@ -507,11 +484,7 @@ const ENTRY_BYTES_MAX: usize = 256 << 10;
 pub fn default_work_dir() -> PathBuf {
     let memory = PathBuf::from("/dev/shm");
     let free = rustix::fs::statvfs(&memory).map_or(0, |stats| stats.f_bavail * stats.f_frsize);
-    if free >= MEMORY_BYTES_MIN {
-        memory
-    } else {
-        std::env::temp_dir()
-    }
+    if free >= MEMORY_BYTES_MIN { memory } else { std::env::temp_dir() }
 }
 
 /// Enough space for five disks.

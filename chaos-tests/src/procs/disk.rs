@@ -39,12 +39,7 @@ impl Disk {
         std::fs::create_dir_all(dir)?;
         cleanup.record(Leftover::Frozen(dir.to_owned()))?;
         cleanup.record(Leftover::Mount(dir.to_owned()))?;
-        let disk = Disk {
-            image,
-            dir: dir.to_owned(),
-            cleanup: Arc::clone(cleanup),
-            watchdog: None,
-        };
+        let disk = Disk { image, dir: dir.to_owned(), cleanup: Arc::clone(cleanup), watchdog: None };
         disk.mount()?;
         Ok(disk)
     }

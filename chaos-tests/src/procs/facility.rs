@@ -49,20 +49,13 @@ const FAKE_TIME: [&str; 3] = [
 
 /// Returns the path of libfaketime, if it is installed.
 pub fn fake_time() -> Option<PathBuf> {
-    FAKE_TIME
-        .map(PathBuf::from)
-        .into_iter()
-        .find(|path| path.exists())
+    FAKE_TIME.map(PathBuf::from).into_iter().find(|path| path.exists())
 }
 
 impl Facilities {
     /// Tries out each facility. The test disk is created in `work_dir`.
     pub fn probe(work_dir: &Path, second_binary: bool) -> Result<Facilities, BoxError> {
-        let mut result = Facilities {
-            fake_time: fake_time(),
-            second_binary,
-            ..Facilities::default()
-        };
+        let mut result = Facilities { fake_time: fake_time(), second_binary, ..Facilities::default() };
         if user_id() != 0 {
             return Ok(result);
         }
@@ -77,9 +70,7 @@ impl Facilities {
         }
         result.disks = probe_mounts(&cleanup, &work_dir.join(cleanup.name())).is_ok();
         result.controllers = Controller::ALL.to_vec();
-        result
-            .controllers
-            .retain(|controller| controller.is_available());
+        result.controllers.retain(|controller| controller.is_available());
         Ok(result)
     }
 
@@ -92,29 +83,19 @@ impl Facilities {
     pub fn unavailable_reason(&self, need: Requirement) -> Option<&'static str> {
         let (is_available, reason) = match need {
             Requirement::Nothing => (true, ""),
-            Requirement::Namespaces => (
-                self.has_namespaces(),
-                "no root, no network namespaces, or no nft",
-            ),
+            Requirement::Namespaces => (self.has_namespaces(), "no root, no network namespaces, or no nft"),
             Requirement::Shaper => (self.has_namespaces() && self.shaper, "no root, or no tbf"),
             Requirement::Disks => (self.disks, "no root, or no loop mounts of ext4"),
             Requirement::Throttle => (
                 self.disks && self.has(Controller::Blkio),
                 "no root, no loop mounts, or no blkio control group (version 1)",
             ),
-            Requirement::Memory => (
-                self.has(Controller::Memory),
-                "no root, or no memory control group (version 1)",
-            ),
-            Requirement::Cpu => (
-                self.has(Controller::Cpu),
-                "no root, or no cpu control group (version 1)",
-            ),
+            Requirement::Memory => (self.has(Controller::Memory), "no root, or no memory control group (version 1)"),
+            Requirement::Cpu => (self.has(Controller::Cpu), "no root, or no cpu control group (version 1)"),
             Requirement::FakeTime => (self.fake_time.is_some(), "no libfaketime"),
-            Requirement::SecondBinary => (
-                self.second_binary,
-                "no --second-binary, and chaos-tests/released has built none",
-            ),
+            Requirement::SecondBinary => {
+                (self.second_binary, "no --second-binary, and chaos-tests/released has built none")
+            }
         };
         (!is_available).then_some(reason)
     }

@@ -33,10 +33,7 @@ const HOLD_S: u32 = 3;
 const PAY_EVERY: u32 = 10;
 /// One order in this many is not cancelled.
 const KEEP_EVERY: u32 = 10;
-const RETRIES: RetryPolicy = RetryPolicy {
-    timeout: Duration::from_millis(300),
-    pause_max: Duration::from_millis(20),
-};
+const RETRIES: RetryPolicy = RetryPolicy { timeout: Duration::from_millis(300), pause_max: Duration::from_millis(20) };
 /// Gaps within this time after a fault are attributed to it.
 const WINDOW: Duration = Duration::from_millis(1_500);
 /// The duration of a fault other than a kill. It exceeds any acceptable gap.
@@ -54,10 +51,7 @@ pub fn run(
     facilities: &Facilities,
     report: &mut Report,
 ) -> Result<RunResult, BoxError> {
-    let plan = Plan {
-        sale_groups: 8,
-        ..plan
-    };
+    let plan = Plan { sale_groups: 8, ..plan };
     let limit = Duration::from_secs(60) + Duration::from_secs(20) * options.kills;
     let mut harness = Harness::start(plan, facilities, 0, options.seed, limit)?;
     let context = Arc::clone(harness.shop.context());
@@ -153,15 +147,10 @@ impl Purchase {
         if !self.number.is_multiple_of(PAY_EVERY) || !matches!(placed, FinalOutcome::Done(_)) {
             return;
         }
-        let confirm = Call::Confirm {
-            hold: hold_id,
-            order: order_id,
-        };
+        let confirm = Call::Confirm { hold: hold_id, order: order_id };
         let confirm = self.request(pay, confirm);
         let paid = context.execute(&mut rng, &confirm, RETRIES).await;
-        if self.number.is_multiple_of(PAY_EVERY * KEEP_EVERY)
-            || !matches!(paid, FinalOutcome::Done(_))
-        {
+        if self.number.is_multiple_of(PAY_EVERY * KEEP_EVERY) || !matches!(paid, FinalOutcome::Done(_)) {
             return;
         }
         let cancel = self.request(cancel, Call::Cancel { order: order_id });
@@ -169,14 +158,6 @@ impl Purchase {
     }
 
     fn request(&self, key: u128, call: Call) -> WriteRequest {
-        WriteRequest {
-            sale: self.sale,
-            client: self.number,
-            key,
-            call,
-            lines: Vec::new(),
-            seats: None,
-            ttl_s: 0,
-        }
+        WriteRequest { sale: self.sale, client: self.number, key, call, lines: Vec::new(), seats: None, ttl_s: 0 }
     }
 }

@@ -158,9 +158,7 @@ impl Kind {
 
     pub(crate) fn mechanism(self) -> Mechanism {
         match self {
-            Kind::KillLeader | Kind::KillFollower | Kind::KillMajority | Kind::KillAll => {
-                Mechanism::Kill
-            }
+            Kind::KillLeader | Kind::KillFollower | Kind::KillMajority | Kind::KillAll => Mechanism::Kill,
             Kind::PauseLeaderShort | Kind::PauseLeader | Kind::PauseFollower => Mechanism::Pause,
             Kind::PartitionHalves
             | Kind::PartitionRing
@@ -215,9 +213,7 @@ impl Kind {
             | Kind::Duplicate
             | Kind::Reorder => Requirement::Namespaces,
             Kind::Bandwidth => Requirement::Shaper,
-            Kind::PowerCutOne | Kind::PowerCutAll | Kind::DiskFull | Kind::DiskHung => {
-                Requirement::Disks
-            }
+            Kind::PowerCutOne | Kind::PowerCutAll | Kind::DiskFull | Kind::DiskHung => Requirement::Disks,
             Kind::DiskSlow => Requirement::Throttle,
             Kind::ClockForward | Kind::ClockBackward | Kind::ClockStrobe => Requirement::FakeTime,
             Kind::MemoryLimit => Requirement::Memory,

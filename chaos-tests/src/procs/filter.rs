@@ -54,9 +54,8 @@ impl Filter {
 fn script(rules: &[Rule]) -> String {
     // Deleting a table that does not exist is an error, so it is added first.
     let mut script = format!("add table inet {TABLE}\ndelete table inet {TABLE}\n");
-    script.push_str(&format!(
-        "table inet {TABLE} {{\nchain in {{\ntype filter hook input priority 0; policy accept;\n"
-    ));
+    script
+        .push_str(&format!("table inet {TABLE} {{\nchain in {{\ntype filter hook input priority 0; policy accept;\n"));
     for rule in rules {
         let line = match rule {
             Rule::Drop(from) => format!("ip saddr {from} counter drop\n"),
@@ -74,9 +73,7 @@ fn script(rules: &[Rule]) -> String {
 /// Sums the packet counters in the output of `nft list`.
 fn packets(listing: &str) -> u64 {
     let counted = listing.split("counter packets ").skip(1);
-    counted
-        .filter_map(|rest| rest.split(' ').next()?.parse::<u64>().ok())
-        .sum()
+    counted.filter_map(|rest| rest.split(' ').next()?.parse::<u64>().ok()).sum()
 }
 
 #[cfg(test)]

@@ -116,11 +116,7 @@ impl Harness {
     /// Lets the sale run for a while. Fails if the run has passed its deadline.
     pub(crate) fn run_for(&self, time: Duration) -> Result<(), BoxError> {
         std::thread::sleep(time);
-        if Instant::now() > self.deadline {
-            Err(box_error("the run has exceeded its time limit"))
-        } else {
-            Ok(())
-        }
+        if Instant::now() > self.deadline { Err(box_error("the run has exceeded its time limit")) } else { Ok(()) }
     }
 
     /// Injects one fault, and ends it after `time`.
@@ -134,8 +130,7 @@ impl Harness {
     }
 
     pub(crate) fn wait_until_selling(&self) -> Result<(), BoxError> {
-        self.shop
-            .wait_for_writes(LIVENESS_WRITES, LIVENESS_TIMEOUT)?;
+        self.shop.wait_for_writes(LIVENESS_WRITES, LIVENESS_TIMEOUT)?;
         Ok(())
     }
 
@@ -196,8 +191,7 @@ impl Harness {
             if let Some(status) = self.cluster.exit_status(index)? {
                 let log = self.cluster.log_of(index);
                 let last = log.lines().last().unwrap_or("").to_owned();
-                self.violations
-                    .push(format!("node {} ended with {status}: {last}", index + 1));
+                self.violations.push(format!("node {} ended with {status}: {last}", index + 1));
                 self.ensure_running(index)?;
             }
         }
@@ -249,9 +243,7 @@ impl Harness {
         self.cluster.wait_ready(READY_TIMEOUT)?;
         if healed_at.elapsed() > RECOVERY {
             let seconds = healed_at.elapsed().as_secs_f64();
-            self.violations.push(format!(
-                "not ready until {seconds:.1} s after the last fault"
-            ));
+            self.violations.push(format!("not ready until {seconds:.1} s after the last fault"));
         }
         std::thread::sleep(SETTLE_TIME);
         self.shop.set_has_faults(false);
@@ -298,10 +290,7 @@ fn open_event(api: &Api, name: &str) -> Result<(u64, u32, Op), BoxError> {
         invoke: 0,
         returned: Some(1),
         // Opening is the first thing that changes a sale.
-        outcome: Outcome::Done(Done {
-            revision: 1,
-            ..Done::default()
-        }),
+        outcome: Outcome::Done(Done { revision: 1, ..Done::default() }),
     };
     Ok((event.event_id, event.group, op))
 }

@@ -65,11 +65,7 @@ impl CleanupList {
         let began = start_time(pid).unwrap_or(0);
         writeln!(file, "{}", serde_json::to_string(&Owner { pid, began })?)?;
         file.sync_data()?;
-        Ok(Arc::new(CleanupList {
-            path,
-            name,
-            state: Mutex::new((file, Vec::new())),
-        }))
+        Ok(Arc::new(CleanupList { path, name, state: Mutex::new((file, Vec::new())) }))
     }
 
     pub fn name(&self) -> &str {
@@ -122,10 +118,8 @@ fn sweep_one(path: &Path) -> io::Result<Option<String>> {
         return Ok(None);
     }
     // The last line may be torn, in which case its resource was never created.
-    let mut leftovers: Vec<Leftover> = lines
-        .map_while(Result::ok)
-        .filter_map(|line| serde_json::from_str(&line).ok())
-        .collect();
+    let mut leftovers: Vec<Leftover> =
+        lines.map_while(Result::ok).filter_map(|line| serde_json::from_str(&line).ok()).collect();
     let count = leftovers.len();
     let left = clean_up(&mut leftovers);
     if !left.is_empty() {
@@ -216,10 +210,7 @@ fn owned_cleanup_dir() -> io::Result<PathBuf> {
     if metadata.is_dir() && metadata.uid() == user_id() {
         Ok(dir)
     } else {
-        Err(io::Error::other(format!(
-            "{} belongs to another user",
-            dir.display()
-        )))
+        Err(io::Error::other(format!("{} belongs to another user", dir.display())))
     }
 }
 
@@ -245,7 +236,5 @@ fn is_mounted(dir: &Path) -> bool {
         return false;
     };
     let dir = dir.to_string_lossy();
-    mounts
-        .lines()
-        .any(|line| line.split(' ').nth(1) == Some(&dir))
+    mounts.lines().any(|line| line.split(' ').nth(1) == Some(&dir))
 }

@@ -29,9 +29,7 @@ impl Controller {
     pub(crate) fn is_available(self) -> bool {
         let name = format!("onsale-{}-probe", std::process::id());
         let probe = self.dir().join(name);
-        self.dir().join("cgroup.procs").exists()
-            && fs::create_dir(&probe).is_ok()
-            && fs::remove_dir(&probe).is_ok()
+        self.dir().join("cgroup.procs").exists() && fs::create_dir(&probe).is_ok() && fs::remove_dir(&probe).is_ok()
     }
 }
 
@@ -42,11 +40,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    pub fn create(
-        cleanup: &Arc<CleanupList>,
-        node: u64,
-        controllers: &[Controller],
-    ) -> io::Result<Limits> {
+    pub fn create(cleanup: &Arc<CleanupList>, node: u64, controllers: &[Controller]) -> io::Result<Limits> {
         let mut groups = Vec::new();
         for controller in controllers {
             let name = format!("{}-n{node}", cleanup.name());

@@ -55,10 +55,7 @@ fn kinds(facilities: &Facilities, nodes: usize) -> Vec<Kind> {
         facilities.unavailable_reason(kind.requirement()).is_none()
             && (*kind != Kind::PartitionRing || nodes >= RING_NODES_MIN)
             && kind.requirement() != Requirement::FakeTime
-            && !matches!(
-                kind,
-                Kind::JoinDrain | Kind::LostDisk | Kind::Upgrade | Kind::Patching
-            )
+            && !matches!(kind, Kind::JoinDrain | Kind::LostDisk | Kind::Upgrade | Kind::Patching)
     });
     kinds
 }
@@ -112,17 +109,12 @@ fn step(
     active: &mut Vec<(ActiveFault, Duration)>,
     chosen: &mut BTreeSet<Kind>,
 ) -> Result<(), BoxError> {
-    let is_over =
-        |(fault, duration): &(ActiveFault, Duration)| fault.started.elapsed() >= *duration;
+    let is_over = |(fault, duration): &(ActiveFault, Duration)| fault.started.elapsed() >= *duration;
     while let Some(index) = active.iter().position(is_over) {
         let (fault, _) = active.swap_remove(index);
         harness.end_fault(fault)?;
     }
-    let fits = |next: Kind| {
-        active
-            .iter()
-            .all(|(fault, _)| can_overlap(fault.kind, next))
-    };
+    let fits = |next: Kind| active.iter().all(|(fault, _)| can_overlap(fault.kind, next));
     if active.len() < CONCURRENT_MAX
         && let Some(kind) = queue.pop_if(|next| fits(*next))
     {

@@ -40,12 +40,7 @@ impl Harness {
         };
         self.shop.set_has_faults(true);
         self.faulted.extend(&nodes);
-        let mut active = ActiveFault {
-            kind,
-            nodes,
-            started: Instant::now(),
-            baseline: 0,
-        };
+        let mut active = ActiveFault { kind, nodes, started: Instant::now(), baseline: 0 };
         match kind.mechanism() {
             Mechanism::Kill => self.kill(&active)?,
             Mechanism::Pause => self.pause(&active),
@@ -162,8 +157,7 @@ impl Harness {
             }
             Kind::KillMajority => {
                 let leader = self.leader()?;
-                let mut others: Vec<usize> =
-                    healthy.into_iter().filter(|at| *at != leader).collect();
+                let mut others: Vec<usize> = healthy.into_iter().filter(|at| *at != leader).collect();
                 others.shuffle(&mut self.rng);
                 others.truncate(count / 2);
                 others.push(leader);

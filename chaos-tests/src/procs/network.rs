@@ -114,12 +114,7 @@ impl Network {
     }
 
     /// Routes all of a node's frames through a relay that delays, duplicates or reorders them.
-    pub(crate) fn start_relay(
-        &mut self,
-        index: usize,
-        impairment: Impairment,
-        seed: u64,
-    ) -> Result<(), BoxError> {
+    pub(crate) fn start_relay(&mut self, index: usize, impairment: Impairment, seed: u64) -> Result<(), BoxError> {
         // The new path is: the node's port, the relay, `far`, its veth peer `near`, and the bridge.
         let (port, near, far) = (port(index), format!("near{index}"), format!("far{index}"));
         self.bridge.ip(&format!(
@@ -137,20 +132,14 @@ impl Network {
     pub(crate) fn stop_relay(&mut self, index: usize) -> Result<RelayStats, BoxError> {
         let position = self.relays.iter().position(|(node, _)| *node == index);
         let position = position.ok_or_else(|| box_error("there is no relay"))?;
-        self.bridge
-            .ip(&format!("link set {} master br0", port(index)))?;
+        self.bridge.ip(&format!("link set {} master br0", port(index)))?;
         let stats = self.relays.swap_remove(position).1.stop()?;
         self.bridge.ip(&format!("link delete near{index}"))?;
         Ok(stats)
     }
 
     /// Limits a node to `kbit` kilobits per second in each direction. Packets wait for at most `queue`.
-    pub(crate) fn limit_bandwidth(
-        &mut self,
-        index: usize,
-        kbit: u32,
-        queue: Duration,
-    ) -> Result<(), BoxError> {
+    pub(crate) fn limit_bandwidth(&mut self, index: usize, kbit: u32, queue: Duration) -> Result<(), BoxError> {
         let (rate, latency) = (format!("{kbit}kbit"), format!("{}ms", queue.as_millis()));
         let port = port(index);
         self.shaped.push(index);
@@ -196,7 +185,5 @@ fn port(index: usize) -> String {
 /// Sums the `overlimits` in the output of `tc -s`: `… (dropped 3, overlimits 40 requeues 0)`.
 fn overlimits(text: &str) -> u64 {
     let parts = text.split("overlimits ").skip(1);
-    parts
-        .filter_map(|rest| rest.split(' ').next()?.parse::<u64>().ok())
-        .sum()
+    parts.filter_map(|rest| rest.split(' ').next()?.parse::<u64>().ok()).sum()
 }

@@ -63,20 +63,14 @@ struct Shared {
 impl RevisionMonitor {
     fn start(harness: &Harness) -> RevisionMonitor {
         let nodes = 0..harness.cluster.nodes.len();
-        let nodes: Vec<Api> = nodes
-            .map(|index| harness.cluster.api_of(&[index]))
-            .collect();
+        let nodes: Vec<Api> = nodes.map(|index| harness.cluster.api_of(&[index])).collect();
         let shared = Arc::new(Shared::default());
         // The thread inherits this thread's network namespace, which is that of the clients.
         let thread = std::thread::spawn({
             let (nodes, shared) = (nodes.clone(), Arc::clone(&shared));
             move || shared.watch(&nodes)
         });
-        RevisionMonitor {
-            nodes,
-            shared,
-            thread,
-        }
+        RevisionMonitor { nodes, shared, thread }
     }
 
     /// Waits until every node reports each sale's current revision, and makes that the new lower bound.
@@ -84,10 +78,7 @@ impl RevisionMonitor {
         for event in &harness.events {
             let revision = harness.cluster.api().event(*event)?.revision;
             harness.wait("every node shows the same revision", |_| {
-                let shows = |api: &Api| {
-                    api.event_without_retry(*event)
-                        .is_ok_and(|it| it.revision >= revision)
-                };
+                let shows = |api: &Api| api.event_without_retry(*event).is_ok_and(|it| it.revision >= revision);
                 Ok(self.nodes.iter().all(shows))
             })?;
             self.shared.floors().insert(*event, revision);

@@ -51,10 +51,7 @@ impl Process {
         let child = command.spawn()?;
         let pid = child.id() as i32;
         if let Some(start_time) = leftovers::start_time(pid) {
-            cleanup.record(Leftover::Process {
-                pid,
-                began: start_time,
-            })?;
+            cleanup.record(Leftover::Process { pid, began: start_time })?;
         }
         Ok(Process { child })
     }

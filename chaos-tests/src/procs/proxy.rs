@@ -27,10 +27,7 @@ impl Proxy {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         listener.set_nonblocking(true)?;
         let address = listener.local_addr()?.to_string();
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(1)
-            .enable_all()
-            .build()?;
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let blocked = [false; 2].map(watch::Sender::new);
         let gates = blocked.each_ref().map(watch::Sender::subscribe);
         let stalls = Arc::new(AtomicU64::new(0));
@@ -41,8 +38,7 @@ impl Proxy {
         let (to, counter) = (to.to_owned(), Arc::clone(&stalls));
         runtime.spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
-                let (to, [requests, responses], counter) =
-                    (to.clone(), gates.clone(), Arc::clone(&counter));
+                let (to, [requests, responses], counter) = (to.clone(), gates.clone(), Arc::clone(&counter));
                 tokio::spawn(async move {
                     let Ok(server) = TcpStream::connect(&to).await else {
                         return;
@@ -57,12 +53,7 @@ impl Proxy {
                 });
             }
         });
-        Ok(Proxy {
-            address,
-            blocked,
-            stalls,
-            _runtime: runtime,
-        })
+        Ok(Proxy { address, blocked, stalls, _runtime: runtime })
     }
 
     pub fn address(&self) -> &str {

@@ -45,12 +45,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Relay {
     /// Starts a relay between two interfaces of the calling thread's network namespace.
-    pub fn start(
-        first: &str,
-        second: &str,
-        impairment: Impairment,
-        seed: u64,
-    ) -> io::Result<Relay> {
+    pub fn start(first: &str, second: &str, impairment: Impairment, seed: u64) -> io::Result<Relay> {
         let sockets = [open_socket(first)?, open_socket(second)?];
         let stop = Arc::new(AtomicBool::new(false));
         let stopped = Arc::clone(&stop);
@@ -105,14 +100,9 @@ struct Forwarder {
 impl Forwarder {
     fn wait(&self) -> io::Result<()> {
         let next = self.waiting.peek().map(|Reverse(frame)| frame.due);
-        let wait = next.map_or(POLL_INTERVAL, |due| {
-            due.saturating_duration_since(Instant::now())
-        });
+        let wait = next.map_or(POLL_INTERVAL, |due| due.saturating_duration_since(Instant::now()));
         let wait = wait.min(POLL_INTERVAL);
-        let timeout = libc::timespec {
-            tv_sec: 0,
-            tv_nsec: wait.subsec_nanos().into(),
-        };
+        let timeout = libc::timespec { tv_sec: 0, tv_nsec: wait.subsec_nanos().into() };
         let mut fds = self.sockets.each_ref().map(|socket| libc::pollfd {
             fd: socket.as_raw_fd(),
             events: libc::POLLIN,
@@ -121,9 +111,7 @@ impl Forwarder {
         // SAFETY: the array and the timeout outlive the call, and the signal mask may be null.
         let count = unsafe { libc::ppoll(fds.as_mut_ptr(), 2, &timeout, std::ptr::null()) };
         match count {
-            -1 if io::Error::last_os_error().kind() != io::ErrorKind::Interrupted => {
-                Err(io::Error::last_os_error())
-            }
+            -1 if io::Error::last_os_error().kind() != io::ErrorKind::Interrupted => Err(io::Error::last_os_error()),
             _ => Ok(()),
         }
     }
@@ -179,12 +167,7 @@ impl Forwarder {
 
     fn enqueue(&mut self, due: Instant, to: usize, bytes: &[u8]) {
         self.sequence += 1;
-        self.waiting.push(Reverse(Frame {
-            due,
-            sequence: self.sequence,
-            to,
-            bytes: bytes.to_vec(),
-        }));
+        self.waiting.push(Reverse(Frame { due, sequence: self.sequence, to, bytes: bytes.to_vec() }));
     }
 
     fn send_due(&mut self) {
@@ -224,13 +207,7 @@ fn open_socket(interface: &str) -> io::Result<OwnedFd> {
         let on: libc::c_int = 1;
         // SAFETY: the pointer and length describe `on`.
         let result = unsafe {
-            libc::setsockopt(
-                raw,
-                libc::SOL_PACKET,
-                option,
-                (&raw const on).cast(),
-                size_of::<libc::c_int>() as u32,
-            )
+            libc::setsockopt(raw, libc::SOL_PACKET, option, (&raw const on).cast(), size_of::<libc::c_int>() as u32)
         };
         if result != 0 {
             return Err(io::Error::last_os_error());
@@ -248,13 +225,7 @@ fn open_socket(interface: &str) -> io::Result<OwnedFd> {
     address.sll_protocol = protocol;
     address.sll_ifindex = index as i32;
     // SAFETY: the pointer and length describe a `sockaddr_ll`.
-    let result = unsafe {
-        libc::bind(
-            raw,
-            (&raw const address).cast(),
-            size_of::<libc::sockaddr_ll>() as u32,
-        )
-    };
+    let result = unsafe { libc::bind(raw, (&raw const address).cast(), size_of::<libc::sockaddr_ll>() as u32) };
     match result {
         0 => set_promiscuous(socket, index),
         _ => Err(io::Error::last_os_error()),

@@ -152,12 +152,7 @@ impl Scenario {
         report
     }
 
-    fn execute(
-        &self,
-        options: &Options,
-        facilities: &Facilities,
-        report: &mut Report,
-    ) -> Result<RunResult, BoxError> {
+    fn execute(&self, options: &Options, facilities: &Facilities, report: &mut Report) -> Result<RunResult, BoxError> {
         let plan = self.plan(options);
         // These kinds of scenario schedule their own faults. A failover scenario lists just the one to repeat.
         if self.name.starts_with("failover") {
@@ -173,16 +168,11 @@ impl Scenario {
             return patching::run(plan, options, facilities);
         }
         let fault_ms: u64 = self.faults.iter().map(|(_, ms)| ms).sum();
-        let per_round =
-            RECOVERY_TIMEOUT * self.faults.len() as u32 + Duration::from_millis(fault_ms);
+        let per_round = RECOVERY_TIMEOUT * self.faults.len() as u32 + Duration::from_millis(fault_ms);
         let limit = BASE_TIMEOUT + per_round * options.rounds;
         let mut harness = Harness::start(plan, facilities, options.buyers, options.seed, limit)?;
         // An upgrade cannot be repeated.
-        let rounds = if self.has(Kind::Upgrade) {
-            1
-        } else {
-            options.rounds
-        };
+        let rounds = if self.has(Kind::Upgrade) { 1 } else { options.rounds };
         for _ in 0..rounds {
             if let Err(error) = self.inject_all(&mut harness) {
                 harness.abort(&error);
@@ -222,11 +212,7 @@ impl Scenario {
         Plan {
             nodes: options.nodes.unwrap_or(self.nodes),
             fake_clocks: needs(Requirement::FakeTime),
-            disk_mib: if self.has(Kind::DiskFull) {
-                SMALL_DISK_MIB
-            } else {
-                DISK_MIB
-            },
+            disk_mib: if self.has(Kind::DiskFull) { SMALL_DISK_MIB } else { DISK_MIB },
             bootstrap,
             ..options.plan.clone()
         }

@@ -42,17 +42,8 @@ const RETRY_PERIOD: Duration = Duration::from_secs(30);
 
 impl Shop {
     /// Starts the buyers in the calling thread's network namespace.
-    pub fn open(
-        addresses: &[String],
-        key: &str,
-        sales: &[u64],
-        buyers: u32,
-        seed: u64,
-    ) -> Result<Shop, BoxError> {
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(2)
-            .enable_all()
-            .build()?;
+    pub fn open(addresses: &[String], key: &str, sales: &[u64], buyers: u32, seed: u64) -> Result<Shop, BoxError> {
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
         let connections = {
             let _guard = runtime.enter();
             Connections::new(addresses, key)?
@@ -66,11 +57,7 @@ impl Shop {
             max_attempts: AtomicU32::new(0),
             retry_until_ms: AtomicU64::new(u64::MAX),
         });
-        let shop = Shop {
-            context,
-            runtime: Some(runtime),
-            buyers: Mutex::default(),
-        };
+        let shop = Shop { context, runtime: Some(runtime), buyers: Mutex::default() };
         for number in 0..buyers {
             let context = Arc::clone(&shop.context);
             shop.spawn(async move { buyer::buy(&context, number, seed).await });
@@ -111,11 +98,7 @@ impl Shop {
     }
 
     /// Waits until `count` more writes have succeeded, and returns how long that took.
-    pub(crate) fn wait_for_writes(
-        &self,
-        count: u64,
-        timeout: Duration,
-    ) -> Result<Duration, BoxError> {
+    pub(crate) fn wait_for_writes(&self, count: u64, timeout: Duration) -> Result<Duration, BoxError> {
         let started = Instant::now();
         let before = self.recorder().write_count();
         while self.recorder().write_count() < before + count {

@@ -29,14 +29,10 @@ pub(super) fn run(
     facilities: &Facilities,
 ) -> Result<RunResult, BoxError> {
     // The promise is about the default timers.
-    let plan = Plan {
-        fast: false,
-        ..plan
-    };
+    let plan = Plan { fast: false, ..plan };
     let limit = ROUND_TIMEOUT * options.rounds;
     let mut harness = Harness::start(plan, facilities, options.buyers, options.seed, limit)?;
-    let result =
-        (0..options.rounds).try_for_each(|_| round(&mut harness, kind, Duration::from_millis(ms)));
+    let result = (0..options.rounds).try_for_each(|_| round(&mut harness, kind, Duration::from_millis(ms)));
     if let Err(error) = result {
         harness.abort(&error);
     }
@@ -54,9 +50,7 @@ fn round(harness: &mut Harness, kind: Kind, time: Duration) -> Result<(), BoxErr
     }
     let count = pre_votes(harness)? - before;
     if count > 0.0 {
-        return Err(box_error(format!(
-            "healthy nodes asked for {count} pre-votes"
-        )));
+        return Err(box_error(format!("healthy nodes asked for {count} pre-votes")));
     }
     Ok(())
 }
@@ -65,25 +59,15 @@ fn round(harness: &mut Harness, kind: Kind, time: Duration) -> Result<(), BoxErr
 fn pre_votes(harness: &Harness) -> Result<f64, BoxError> {
     let mut sum = 0.0;
     for node in &harness.cluster.nodes {
-        sum += metrics::sum(
-            &api::metrics(&node.http_address)?,
-            "onsale_raft_pre_votes_total",
-        );
+        sum += metrics::sum(&api::metrics(&node.http_address)?, "onsale_raft_pre_votes_total");
     }
     Ok(sum)
 }
 
 fn slow_link(harness: &mut Harness, time: Duration) -> Result<(), BoxError> {
     let leader = harness.leader()?;
-    let impairment = Impairment {
-        delay: DELAY,
-        jitter: DELAY / 3,
-        ..Impairment::default()
-    };
-    harness
-        .cluster
-        .network()?
-        .start_relay(leader, impairment, 0)?;
+    let impairment = Impairment { delay: DELAY, jitter: DELAY / 3, ..Impairment::default() };
+    harness.cluster.network()?.start_relay(leader, impairment, 0)?;
     harness.run_for(time)?;
     let stats = harness.cluster.network()?.stop_relay(leader)?;
     harness.count_fault(Kind::Delay, stats.delayed.min(1));
@@ -105,10 +89,7 @@ fn busy_machine(harness: &mut Harness, leader_stall: Duration) -> Result<(), Box
         let result = (0..STALLS).try_for_each(|_| {
             harness.inject(Kind::PauseLeaderShort, leader_stall)?;
             harness.run_for(BETWEEN_STALLS)?;
-            for (signal, time) in [
-                (libc::SIGSTOP, MACHINE_STALL),
-                (libc::SIGCONT, BETWEEN_STALLS),
-            ] {
+            for (signal, time) in [(libc::SIGSTOP, MACHINE_STALL), (libc::SIGCONT, BETWEEN_STALLS)] {
                 for index in harness.cluster.running() {
                     harness.cluster.signal(index, signal);
                 }

@@ -85,10 +85,7 @@ pub struct Report {
 
 impl Report {
     pub fn new(name: &str) -> Report {
-        Report {
-            name: name.to_owned(),
-            ..Report::default()
-        }
+        Report { name: name.to_owned(), ..Report::default() }
     }
 
     pub fn fail(&mut self, reason: String) {
@@ -100,14 +97,7 @@ impl Report {
 
     /// Fills in the result of a run. The scenario fails if one of the `enabled` faults never occurred.
     pub(crate) fn record_result(&mut self, result: RunResult, enabled: impl Iterator<Item = Kind>) {
-        let RunResult {
-            verdict,
-            counts,
-            violations,
-            outages,
-            replacements,
-            was_aborted,
-        } = result;
+        let RunResult { verdict, counts, violations, outages, replacements, was_aborted } = result;
         self.replacements = replacements;
         self.faults = counts;
         self.is_audited = verdict.is_audited;
@@ -131,10 +121,7 @@ impl Report {
         let enabled: BTreeSet<Kind> = enabled.collect();
         for kind in enabled {
             match self.faults.get(&kind).copied().unwrap_or(0) {
-                0 if was_aborted => self.fail(format!(
-                    "{} had not happened when the run was given up",
-                    kind.name()
-                )),
+                0 if was_aborted => self.fail(format!("{} had not happened when the run was given up", kind.name())),
                 0 => self.fail(format!("{} was enabled and never happened", kind.name())),
                 _ => {}
             }
@@ -173,11 +160,7 @@ impl fmt::Display for Report {
             Outcome::Skipped(missing) => return write!(f, "SKIPPED  {:22} {missing}", self.name),
             Outcome::Failed(_) => write!(f, "FAILED   {:22}", self.name)?,
         }
-        let faults: Vec<String> = self
-            .faults
-            .iter()
-            .map(|(kind, count)| format!("{} {count}", kind.name()))
-            .collect();
+        let faults: Vec<String> = self.faults.iter().map(|(kind, count)| format!("{} {count}", kind.name())).collect();
         write!(
             f,
             " {:5.1} s, {} operations, {} orders; {}",
@@ -255,9 +238,7 @@ impl Summary {
 
     fn outages(&self, name: &str) -> Vec<f64> {
         let reports = self.reports.iter().filter(|report| report.name == name);
-        reports
-            .flat_map(|report| report.outages_ms.clone())
-            .collect()
+        reports.flat_map(|report| report.outages_ms.clone()).collect()
     }
 
     pub fn json(&self) -> String {
@@ -307,9 +288,7 @@ fn quantile(values: &[f64], share: f64) -> Option<f64> {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     let rank = (sorted.len() as f64 * share).ceil() as usize;
-    sorted
-        .get(rank.max(1) - 1)
-        .map(|ms| (ms * 10.0).round() / 10.0)
+    sorted.get(rank.max(1) - 1).map(|ms| (ms * 10.0).round() / 10.0)
 }
 
 fn quantiles(values: &[f64]) -> Value {
@@ -329,10 +308,7 @@ mod tests {
     #[test]
     fn aborted_run_reports_its_faults_and_the_cause() {
         let result = |was_aborted| RunResult {
-            verdict: Verdict {
-                acknowledged: 1,
-                ..Verdict::default()
-            },
+            verdict: Verdict { acknowledged: 1, ..Verdict::default() },
             counts: BTreeMap::from([(Kind::KillLeader, 3)]),
             violations: vec!["node 2 does not start".into()],
             outages: Vec::new(),
@@ -370,23 +346,10 @@ mod tests {
             report.record_result(result, [].into_iter());
             report.outcome
         };
-        let good = || Verdict {
-            is_audited: true,
-            acknowledged: 1,
-            ..Verdict::default()
-        };
+        let good = || Verdict { is_audited: true, acknowledged: 1, ..Verdict::default() };
         assert_eq!(outcome_of(good()), Outcome::Passed);
         let undecided = Some("too many".to_owned());
-        for verdict in [
-            Verdict {
-                acknowledged: 0,
-                ..good()
-            },
-            Verdict {
-                undecided,
-                ..good()
-            },
-        ] {
+        for verdict in [Verdict { acknowledged: 0, ..good() }, Verdict { undecided, ..good() }] {
             assert!(matches!(outcome_of(verdict), Outcome::Failed(_)));
         }
     }

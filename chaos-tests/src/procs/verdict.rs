@@ -23,9 +23,7 @@ use super::shop::call::runs_of_bitmap;
 use super::shop::recorder::AckedOrder;
 use super::{BoxError, box_error};
 use crate::history::check::{self, Tally};
-use crate::history::record::{
-    Final, FinalHold, FinalOrder, Id, Record, Run, SeatView, SectionSize, Setup,
-};
+use crate::history::record::{Final, FinalHold, FinalOrder, Id, Record, Run, SeatView, SectionSize, Setup};
 use crate::sim::coverage::Activity;
 
 #[derive(Debug, Default)]
@@ -71,16 +69,12 @@ pub(crate) fn check_run(harness: &Harness) -> Result<Verdict, BoxError> {
     verdict.acknowledged = orders.len() as u64;
     for event in &harness.events {
         let dumps = wait_converged(harness, *event)?;
-        let first = dumps
-            .first()
-            .ok_or_else(|| box_error("there is no replica"))?;
+        let first = dumps.first().ok_or_else(|| box_error("there is no replica"))?;
         records.push(Record::House(venue_record(*event, &first.state)));
         for dump in &dumps {
             let errors = dump.errors.iter();
             let node = dump.replica.node;
-            verdict
-                .violations
-                .extend(errors.map(|error| format!("sale {event} on node {node}: {error}")));
+            verdict.violations.extend(errors.map(|error| format!("sale {event} on node {node}: {error}")));
             records.push(Record::Final(final_record(*event, dump)));
         }
         audit_replicas(*event, &dumps, &orders, &mut verdict);
@@ -97,20 +91,14 @@ pub(crate) fn check_run(harness: &Harness) -> Result<Verdict, BoxError> {
 
 /// Makes one more visit to the check-in sale, and compares all its responses with the leader's state. The other
 /// replicas must have the leader's seats, orders and digest.
-fn audit_check_in(
-    harness: &Harness,
-    sale: &CheckInSale,
-    verdict: &mut Verdict,
-) -> Result<(), BoxError> {
+fn audit_check_in(harness: &Harness, sale: &CheckInSale, verdict: &mut Verdict) -> Result<(), BoxError> {
     let mut violations = Vec::new();
     let visit = async { tokio::time::timeout(VISIT_TIMEOUT, sale.visit()).await? };
     if let Err(reason) = harness.shop.block_on(visit)? {
         violations.push(format!("a visit fails after the faults: {reason:#}"));
     }
     let dumps = wait_converged(harness, sale.event)?;
-    let first = dumps
-        .first()
-        .ok_or_else(|| box_error("there is no replica"))?;
+    let first = dumps.first().ok_or_else(|| box_error("there is no replica"))?;
     let view = sale.read(&harness.cluster.api())?;
     let expected = sale.expected();
     violations.extend(expected.check(&view));
@@ -123,10 +111,7 @@ fn audit_check_in(
         }
     }
     let coverage = expected.coverage();
-    (verdict.entered, verdict.returned) = (
-        coverage.get(Activity::Enter),
-        coverage.get(Activity::Return),
-    );
+    (verdict.entered, verdict.returned) = (coverage.get(Activity::Enter), coverage.get(Activity::Return));
     if verdict.entered == 0 || verdict.returned == 0 {
         violations.push("no ticket has entered, or none was returned".into());
     }
@@ -141,9 +126,7 @@ fn wait_converged(harness: &Harness, event: u64) -> Result<Vec<ReplicaDump>, Box
     loop {
         let dumps = dump_replicas(harness, event)?;
         let position = |dump: &ReplicaDump| (dump.index, dump.state.revision, dump.state.digest);
-        let agree = dumps
-            .windows(2)
-            .all(|pair| position(&pair[0]) == position(&pair[1]));
+        let agree = dumps.windows(2).all(|pair| position(&pair[0]) == position(&pair[1]));
         if agree || Instant::now() > deadline {
             return Ok(dumps);
         }
@@ -156,18 +139,14 @@ fn dump_replicas(harness: &Harness, event: u64) -> Result<Vec<ReplicaDump>, BoxE
     let group = api.event(event)?.group;
     let groups = api.groups()?;
     let group = groups.iter().find(|it| it.group_id == group);
-    let voters = &group
-        .ok_or_else(|| box_error("the sale's group is not known"))?
-        .voters;
+    let voters = &group.ok_or_else(|| box_error("the sale's group is not known"))?.voters;
     let mut dumps = Vec::new();
     for id in voters {
         let node = &harness.cluster.nodes[*id as usize - 1];
         let dump = api.dump(&node.http_address, *id, event)?;
         let replica = audit::read(*id, &dump.bytes)?;
         let decoded = SaleSnapshot::decode(&dump.bytes[..])?;
-        let contents = decoded
-            .contents
-            .ok_or_else(|| box_error("an empty snapshot"))?;
+        let contents = decoded.contents.ok_or_else(|| box_error("an empty snapshot"))?;
         // Restoring also verifies the hash of the full state.
         let sale = snapshot::restore(&contents)?;
         let errors = onsale_domain::invariants::check(&sale);
@@ -186,29 +165,16 @@ fn venue_record(sale: u64, state: &SaleState) -> Setup {
         SectionPlanes::Seated { seats, .. } => SectionSize::Seats(*seats),
         SectionPlanes::General { capacity, .. } => SectionSize::Capacity(*capacity),
     };
-    Setup {
-        sale,
-        sections: state.planes.iter().map(size).collect(),
-    }
+    Setup { sale, sections: state.planes.iter().map(size).collect() }
 }
 
 fn final_record(sale: u64, dump: &ReplicaDump) -> Final {
-    let mut view = SeatView {
-        index: dump.index,
-        revision: dump.state.revision.0,
-        ..SeatView::default()
-    };
+    let mut view = SeatView { index: dump.index, revision: dump.state.revision.0, ..SeatView::default() };
     for (number, planes) in dump.state.planes.iter().enumerate() {
         let section = number as u16;
         match planes {
-            SectionPlanes::Seated {
-                seats,
-                held,
-                sold,
-                blocked,
-            } => {
-                let runs =
-                    |words| runs_of_bitmap(section, *seats, &snapshot::words_to_bytes(words));
+            SectionPlanes::Seated { seats, held, sold, blocked } => {
+                let runs = |words| runs_of_bitmap(section, *seats, &snapshot::words_to_bytes(words));
                 view.held.extend(runs(held));
                 view.sold.extend(runs(sold));
                 view.blocked.extend(runs(blocked));
@@ -244,23 +210,15 @@ fn final_record(sale: u64, dump: &ReplicaDump) -> Final {
 
 fn runs(seats: &SeatRuns) -> Vec<Run> {
     let runs = seats.as_slice().iter();
-    runs.map(|run| Run(run.section, run.first, run.count))
-        .collect()
+    runs.map(|run| Run(run.section, run.first, run.count)).collect()
 }
 
 /// Compares the acknowledged orders with each replica, using the demo's audit.
-fn audit_replicas(
-    event: u64,
-    dumps: &[ReplicaDump],
-    orders: &BTreeMap<(u64, Id), AckedOrder>,
-    verdict: &mut Verdict,
-) {
+fn audit_replicas(event: u64, dumps: &[ReplicaDump], orders: &BTreeMap<(u64, Id), AckedOrder>, verdict: &mut Verdict) {
     let event_orders = orders.iter().filter(|((sale, _), _)| *sale == event);
     // A cancellation may have taken effect even without a response, so only orders that nobody tried to cancel must
     // still own their seats. The others get a weaker check below.
-    let uncancelled = event_orders
-        .clone()
-        .filter(|(_, acked)| !acked.cancel_tried);
+    let uncancelled = event_orders.clone().filter(|(_, acked)| !acked.cancel_tried);
     let expected: Vec<ConfirmedOrder> = uncancelled
         .map(|((_, order), acked)| ConfirmedOrder {
             order: order.0.to_be_bytes(),
@@ -274,14 +232,10 @@ fn audit_replicas(
     verdict.oversold += findings.oversold;
     verdict.lost += findings.lost_orders;
     if !findings.replicas_agree {
-        verdict
-            .violations
-            .push(format!("sale {event}: the replicas differ"));
+        verdict.violations.push(format!("sale {event}: the replicas differ"));
     }
     let faults = findings.faults.iter();
-    verdict
-        .violations
-        .extend(faults.map(|fault| format!("sale {event}: {fault}")));
+    verdict.violations.extend(faults.map(|fault| format!("sale {event}: {fault}")));
     // An order must still exist even if it may have been cancelled.
     for ((_, order), acked) in event_orders.filter(|(_, acked)| acked.cancel_tried) {
         for dump in dumps {
@@ -306,11 +260,7 @@ fn capacity((number, planes): (usize, &SectionPlanes)) -> Option<(u16, u32)> {
 
 fn to_load(run: &Run) -> load::Run {
     let Run(section, first, count) = *run;
-    load::Run {
-        section,
-        count,
-        first,
-    }
+    load::Run { section, count, first }
 }
 
 /// Checks that the API returns every acknowledged order as it was acknowledged.
@@ -323,9 +273,7 @@ fn read_orders(
     let nodes = harness.cluster.running();
     let violations = harness.shop.block_on(async {
         let chunk_len = list.len().div_ceil(READERS).max(1);
-        let reads = list
-            .chunks(chunk_len)
-            .map(|orders| read_chunk(harness, orders, &nodes));
+        let reads = list.chunks(chunk_len).map(|orders| read_chunk(harness, orders, &nodes));
         futures::future::join_all(reads).await
     })?;
     for text in violations.into_iter().flatten() {
@@ -335,11 +283,7 @@ fn read_orders(
     Ok(())
 }
 
-async fn read_chunk(
-    harness: &Harness,
-    orders: &[(&(u64, Id), &AckedOrder)],
-    nodes: &[usize],
-) -> Vec<String> {
+async fn read_chunk(harness: &Harness, orders: &[(&(u64, Id), &AckedOrder)], nodes: &[usize]) -> Vec<String> {
     let context = harness.shop.context();
     let mut violations = Vec::new();
     for (number, ((sale, order), acked)) in orders.iter().enumerate() {
@@ -367,9 +311,7 @@ async fn read_chunk(
                 }
             }
         };
-        violations.push(format!(
-            "sale {sale}: the acknowledged order {order} {text}"
-        ));
+        violations.push(format!("sale {sale}: the acknowledged order {order} {text}"));
     }
     violations
 }
@@ -380,9 +322,7 @@ fn check_history(records: &[Record], verdict: &mut Verdict) {
     (verdict.operations, verdict.unanswered) = (ops, unknown);
     match result {
         check::Verdict::Legal => {}
-        check::Verdict::Illegal(reason) => verdict
-            .violations
-            .push(format!("the history is illegal: {reason}")),
+        check::Verdict::Illegal(reason) => verdict.violations.push(format!("the history is illegal: {reason}")),
         check::Verdict::Undecided(reason) => verdict.undecided = Some(reason),
     }
 }

@@ -23,11 +23,7 @@ pub(crate) fn book(d: &Draw<'_>, order: OrderId, amount: i64) -> Option<()> {
         number: organiser.bank.count(),
         id,
         money: Money::new("EUR", amount),
-        shares: vec![Share {
-            order,
-            name: format!("{id:x}"),
-            amount,
-        }],
+        shares: vec![Share { order, name: format!("{id:x}"), amount }],
         ..Booking::default()
     };
     d.send(Service::WriteBookings {
@@ -40,17 +36,10 @@ pub(crate) fn book(d: &Draw<'_>, order: OrderId, amount: i64) -> Option<()> {
 pub fn check(actors: &Actors) -> impl Iterator<Item = String> {
     let books = actors.values().filter_map(|it| Some(&it.organiser()?.bank));
     let bookings = books.flat_map(|book| (0..book.count()).filter_map(|it| book.get(it)));
-    bookings
-        .flat_map(|it| it.counted_shares())
-        .filter_map(|share| {
-            let transfer = actors[&share.order.0]
-                .payment(share.order.1)
-                .and_then(Transfer::of);
-            let entries = transfer.into_iter().flat_map(|it| it.entries);
-            let counted: i64 = entries
-                .filter(|it| it.0 == share.name)
-                .map(|it| it.1.amount)
-                .sum();
-            (counted != share.amount).then(|| format!("the order counts {counted} for {share:?}"))
-        })
+    bookings.flat_map(|it| it.counted_shares()).filter_map(|share| {
+        let transfer = actors[&share.order.0].payment(share.order.1).and_then(Transfer::of);
+        let entries = transfer.into_iter().flat_map(|it| it.entries);
+        let counted: i64 = entries.filter(|it| it.0 == share.name).map(|it| it.1.amount).sum();
+        (counted != share.amount).then(|| format!("the order counts {counted} for {share:?}"))
+    })
 }

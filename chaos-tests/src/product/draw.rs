@@ -6,9 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use onsale_actors::codec::record;
-use onsale_domain::command::{
-    Command, CounterCart, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{Command, CounterCart, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId, SeatRef};
 use onsale_domain::order::OrderState;
 use onsale_domain::organiser::Organiser;
@@ -60,21 +58,10 @@ impl Workload {
     }
 
     /// Runs a generator on a random date.
-    pub fn draw(
-        &self,
-        actors: &Actors,
-        now_ms: u64,
-        generator: impl FnOnce(&Draw<'_>) -> Option<()>,
-    ) -> Script {
+    pub fn draw(&self, actors: &Actors, now_ms: u64, generator: impl FnOnce(&Draw<'_>) -> Option<()>) -> Script {
         let event = DATES[self.rng.borrow_mut().random_range(0..DATES.len())];
         if let Some(sale) = actors.get(&event) {
-            generator(&Draw {
-                workload: self,
-                actors,
-                event,
-                sale,
-                now_ms,
-            });
+            generator(&Draw { workload: self, actors, event, sale, now_ms });
         }
         self.script.take()
     }
@@ -84,11 +71,7 @@ impl<'a> Draw<'a> {
     /// Continues the script in another actor.
     pub fn at(&self, event: SaleId) -> Option<Draw<'a>> {
         let sale = self.actors.get(&event)?;
-        Some(Draw {
-            event,
-            sale,
-            ..*self
-        })
+        Some(Draw { event, sale, ..*self })
     }
 
     pub fn organiser(&self) -> Option<(Draw<'a>, &'a Organiser)> {
@@ -146,8 +129,7 @@ impl<'a> Draw<'a> {
     /// Picks a paid order. It prefers recent ones, so that commands meet on the same order.
     pub fn order(&self) -> Option<OrderId> {
         let newest_first = (0..self.sale.orders_placed()).rev();
-        let orders =
-            newest_first.filter_map(|number| self.sale.order(self.sale.nth_order(number)?));
+        let orders = newest_first.filter_map(|number| self.sale.order(self.sale.nth_order(number)?));
         let paid = orders.filter(|it| it.state == OrderState::Paid);
         self.pick(paid.map(|it| it.id).take(self.pick([3, 20])?))
     }
@@ -162,50 +144,26 @@ impl<'a> Draw<'a> {
     }
 
     pub(crate) fn single_seat(&self) -> SeatRun {
-        SeatRun {
-            count: 1,
-            ..self.seats()
-        }
+        SeatRun { count: 1, ..self.seats() }
     }
 
     pub fn seats(&self) -> SeatRun {
         let count = 1 + self.below(2) as u16;
-        if self.one_in(3) {
-            SeatRun {
-                section: 0,
-                count,
-                first: self.below(SEATS - 1),
-            }
-        } else {
-            standing(count)
-        }
+        if self.one_in(3) { SeatRun { section: 0, count, first: self.below(SEATS - 1) } } else { standing(count) }
     }
 
     /// Enters a promo code half of the time. Before the organiser exists, nothing would enforce the shared limits.
     pub fn options(&self) -> PurchaseOptions {
         let is_shared = !self.sale.extensions().shares.is_empty();
         let code = self.pick(RULES).filter(|_| is_shared && self.one_in(2));
-        PurchaseOptions {
-            codes: Vec::from_iter(code.map(word)),
-            ..PurchaseOptions::default()
-        }
+        PurchaseOptions { codes: Vec::from_iter(code.map(word)), ..PurchaseOptions::default() }
     }
 
     pub(crate) fn person(&self) -> Arc<Envelope> {
         let fingerprint = self.id();
-        let tags = Tags {
-            name: fingerprint as _,
-            mail: fingerprint as _,
-            document: fingerprint as _,
-            ..Tags::default()
-        };
-        Arc::new(Envelope {
-            master: 1,
-            key: vec![2],
-            sealed: fingerprint.to_be_bytes().into(),
-            fingerprint,
-            tags,
-        })
+        let tags =
+            Tags { name: fingerprint as _, mail: fingerprint as _, document: fingerprint as _, ..Tags::default() };
+        Arc::new(Envelope { master: 1, key: vec![2], sealed: fingerprint.to_be_bytes().into(), fingerprint, tags })
     }
 
     /// Returns answers for an order and its first ticket.
@@ -218,19 +176,12 @@ impl<'a> Draw<'a> {
 
     /// Never uses `Method::Other`, by which the oracle recognises the credit of an exchange.
     pub(crate) fn tender(&self) -> Tender {
-        let sessions = self
-            .organiser()
-            .into_iter()
-            .flat_map(|(_, it)| it.tills.sessions());
+        let sessions = self.organiser().into_iter().flat_map(|(_, it)| it.tills.sessions());
         Tender {
             clerk: "clerk".into(),
             seller: PARTNER,
             session: sessions.last().map_or(0, |it| it.id),
-            method: if self.one_in(2) {
-                Method::Cash
-            } else {
-                Method::Card
-            },
+            method: if self.one_in(2) { Method::Cash } else { Method::Card },
             tendered: 0,
             defers_refund: self.one_in(3),
         }
@@ -241,12 +192,7 @@ impl<'a> Draw<'a> {
         self.hold_seats(hold, self.seats(), options).map(|()| hold)
     }
 
-    pub(crate) fn hold_seats(
-        &self,
-        hold: HoldId,
-        seats: SeatRun,
-        options: &PurchaseOptions,
-    ) -> Option<()> {
+    pub(crate) fn hold_seats(&self, hold: HoldId, seats: SeatRun, options: &PurchaseOptions) -> Option<()> {
         let cart = cart(seats);
         self.send(Command::PlaceHold(PlaceHold {
             hold,
@@ -262,32 +208,17 @@ impl<'a> Draw<'a> {
 
     pub(crate) fn confirm(&self, hold: HoldId) -> Option<OrderId> {
         let (order, payment) = (OrderId(self.id()), reference());
-        self.send(Command::ConfirmHold {
-            hold,
-            order,
-            payment,
-        })?;
+        self.send(Command::ConfirmHold { hold, order, payment })?;
         Some(order)
     }
 
     pub(crate) fn record_charge(&self, order: OrderId, money: Money) -> Option<()> {
-        self.send(Command::RecordCharge {
-            order,
-            charge: Box::new(charge()),
-            money,
-            is_open: false,
-        })
+        self.send(Command::RecordCharge { order, charge: Box::new(charge()), money, is_open: false })
     }
 }
 
 pub fn encode(key: u128, command: Command<'_>) -> Bytes {
-    let request = Request {
-        partner: PARTNER,
-        channel: ChannelId(1),
-        key: IdempotencyKey(key),
-        hash: 0,
-        command,
-    };
+    let request = Request { partner: PARTNER, channel: ChannelId(1), key: IdempotencyKey(key), hash: 0, command };
     let mut bytes = Vec::new();
     let is_encoded = record::encode(&request, &mut bytes).is_ok();
     assert!(is_encoded, "cannot encode {request:?}");
@@ -295,25 +226,14 @@ pub fn encode(key: u128, command: Command<'_>) -> Bytes {
 }
 
 pub fn standing(count: u16) -> SeatRun {
-    SeatRun {
-        section: 1,
-        count,
-        first: 0,
-    }
+    SeatRun { section: 1, count, first: 0 }
 }
 
-pub(crate) fn cart(
-    SeatRun {
-        section,
-        count,
-        first,
-    }: SeatRun,
-) -> CounterCart {
+pub(crate) fn cart(SeatRun { section, count, first }: SeatRun) -> CounterCart {
     let mut cart = CounterCart::default();
     if section == 0 {
         cart.lines.push(HoldLine::Seats { count });
-        cart.seats
-            .extend((first..first + u32::from(count)).map(|seat| SeatRef { section, seat }));
+        cart.seats.extend((first..first + u32::from(count)).map(|seat| SeatRef { section, seat }));
     } else {
         let quantity = count;
         cart.lines.push(HoldLine::General { section, quantity });
@@ -335,8 +255,5 @@ pub fn reference() -> PaymentReference {
 }
 
 pub(crate) fn charge() -> ChargeName {
-    ChargeName {
-        provider: provider(),
-        reference: reference(),
-    }
+    ChargeName { provider: provider(), reference: reference() }
 }

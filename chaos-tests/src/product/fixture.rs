@@ -5,9 +5,7 @@ use std::sync::{Arc, LazyLock};
 use bytes::Bytes;
 use onsale_domain::ids::{PartnerId, SaleId};
 use onsale_domain::outcome::SeatRun;
-use onsale_domain::policy::{
-    GroupBuyingPolicy, Policy, RefundTier, ReturnPolicy, Seller, SellerKind, TransferPolicy,
-};
+use onsale_domain::policy::{GroupBuyingPolicy, Policy, RefundTier, ReturnPolicy, Seller, SellerKind, TransferPolicy};
 use onsale_domain::promo_codes::{Target, TargetKind};
 use onsale_domain::rules::SaleRules;
 use onsale_domain::shared_codes::Terms;
@@ -56,53 +54,30 @@ pub fn contains(id: u64) -> bool {
 }
 
 pub fn venue() -> Venue {
-    let seat = |x: i32| SeatPlan {
-        x: x * 10,
-        y: 0,
-        category: 0,
-        attributes: Attributes::default(),
-        aisle_after: false,
-    };
+    let seat =
+        |x: i32| SeatPlan { x: x * 10, y: 0, category: 0, attributes: Attributes::default(), aisle_after: false };
     let seats = (0..SEATS as i32).map(seat).collect();
     Venue {
         sections: vec![
-            SectionPlan::Seated {
-                focal_x: 80,
-                focal_y: 0,
-                rows: vec![RowPlan { seats }],
-            },
-            SectionPlan::General {
-                capacity: STANDING,
-                category: 0,
-            },
-            SectionPlan::General {
-                capacity: ADD_ONS,
-                category: 0,
-            },
+            SectionPlan::Seated { focal_x: 80, focal_y: 0, rows: vec![RowPlan { seats }] },
+            SectionPlan::General { capacity: STANDING, category: 0 },
+            SectionPlan::General { capacity: ADD_ONS, category: 0 },
         ],
     }
 }
 
 /// Returns the names of the venue's places, which tickets show.
 pub(crate) fn layout() -> Bytes {
-    let seat = |number: u32| pb::Seat {
-        number: number.to_string(),
-        ..pb::Seat::default()
-    };
+    let seat = |number: u32| pb::Seat { number: number.to_string(), ..pb::Seat::default() };
     let mut map = pb::SeatMap {
         categories: vec![pb::Category::default()],
         sections: vec![pb::Section::default(); 3],
         ..pb::SeatMap::default()
     };
-    map.sections[0].rows.push(pb::Row {
-        label: "A".into(),
-        seats: (1..=SEATS).map(seat).collect(),
-    });
+    map.sections[0].rows.push(pb::Row { label: "A".into(), seats: (1..=SEATS).map(seat).collect() });
     map.sections[1].capacity = STANDING;
     map.sections[2].capacity = ADD_ONS;
-    onsale_plan::layout_bytes(&map)
-        .expect("it compresses in memory")
-        .1
+    onsale_plan::layout_bytes(&map).expect("it compresses in memory").1
 }
 
 pub fn rules(event: SaleId) -> SaleRules {
@@ -127,23 +102,15 @@ fn read_prices(adult: i64) -> Arc<PriceList> {
          [prices]\nAny = {{ adult = {adult}, group = 15 }}\n"
     );
     for id in RULES {
-        source += &format!(
-            "[[rule]]\nid = '{id}'\nkind = 'amount'\noff = {DISCOUNT_EUROS}\ncodes = ['{id}']\n"
-        );
+        source += &format!("[[rule]]\nid = '{id}'\nkind = 'amount'\noff = {DISCOUNT_EUROS}\ncodes = ['{id}']\n");
     }
     source += "[[rule]]\nid = 'members'\nkind = 'percent'\noff = 10\nmembers = ['club']\n";
-    let list = onsale_prices::PriceList::read(&source, |_| None)
-        .expect("a valid price list")
-        .list;
+    let list = onsale_prices::PriceList::read(&source, |_| None).expect("a valid price list").list;
     Arc::new(PriceList { list, source })
 }
 
 pub fn policy(refund_percent: u32) -> Arc<Policy> {
-    let tier = RefundTier {
-        before_ms: 0,
-        share_ppm: refund_percent * 10_000,
-        fee: 0,
-    };
+    let tier = RefundTier { before_ms: 0, share_ppm: refund_percent * 10_000, fee: 0 };
     Arc::new(Policy {
         starts_at_ms: STARTS_MS,
         returns: Some(ReturnPolicy {
@@ -153,25 +120,12 @@ pub fn policy(refund_percent: u32) -> Arc<Policy> {
             exchange: Some(tier),
         }),
         transfer: TransferPolicy::Free,
-        sellers: vec![Seller {
-            partner: PARTNER,
-            kind: SellerKind::PointOfSale,
-            share_ppm: 50_000,
-            per_ticket: 0,
-        }],
-        referrals: vec![onsale_domain::policy::Referral {
-            code: "radio".into(),
-            partner: PARTNER,
-            share_ppm: 20_000,
-        }],
+        sellers: vec![Seller { partner: PARTNER, kind: SellerKind::PointOfSale, share_ppm: 50_000, per_ticket: 0 }],
+        referrals: vec![onsale_domain::policy::Referral { code: "radio".into(), partner: PARTNER, share_ppm: 20_000 }],
         destinations: vec![DESTINATION.into()],
         remind_at_ms: STARTS_MS - 2,
         opens_at_ms: STARTS_MS - 1,
-        groups: Some(GroupBuyingPolicy {
-            types: vec!["group".into()],
-            buyers: 2,
-            within_ms: 3_600_000,
-        }),
+        groups: Some(GroupBuyingPolicy { types: vec!["group".into()], buyers: 2, within_ms: 3_600_000 }),
         ..Policy::default()
     })
 }

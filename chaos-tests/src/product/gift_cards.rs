@@ -14,10 +14,7 @@ use onsale_domain::{Money, PriceList, Sale};
 use super::draw::{Draw, provider, reference};
 use super::fixture::{self, DATES};
 
-const LIST: ListCards = ListCards {
-    is_test: false,
-    up_to: u32::MAX,
-};
+const LIST: ListCards = ListCards { is_test: false, up_to: u32::MAX };
 
 /// Makes one date sell cards, so that the other generators buy, refund and dispute them.
 pub(crate) fn start_selling(d: &Draw<'_>) -> Option<()> {
@@ -49,11 +46,7 @@ pub fn generate(d: &Draw<'_>) -> Option<()> {
 
 fn issue(d: &Draw<'_>, issue: Issue) -> Option<()> {
     let (organiser, secret) = (fixture::organiser(), [d.event.0 as u8; 32]);
-    d.send(Service::IssueGiftCards {
-        organiser,
-        secret,
-        issue,
-    })
+    d.send(Service::IssueGiftCards { organiser, secret, issue })
 }
 
 /// Picks one of the newest cards, so that buyers compete for a balance.
@@ -61,20 +54,9 @@ fn card(d: &Draw<'_>) -> Option<CardView> {
     d.pick(LIST.run(d.organiser()?.1).cards.into_iter().take(3))
 }
 
-pub(crate) fn reserve(
-    d: &Draw<'_>,
-    hold: HoldId,
-    order: OrderId,
-    amount_max: i64,
-) -> Option<CardKey> {
+pub(crate) fn reserve(d: &Draw<'_>, hold: HoldId, order: OrderId, amount_max: i64) -> Option<CardKey> {
     let (organiser, card) = (fixture::organiser(), card(d)?.key);
-    d.send(Service::ReserveGiftCard {
-        hold,
-        order,
-        organiser,
-        card,
-        amount_max,
-    })?;
+    d.send(Service::ReserveGiftCard { hold, order, organiser, card, amount_max })?;
     Some(card)
 }
 
@@ -84,22 +66,11 @@ fn spend(d: &Draw<'_>) -> Option<()> {
     d.hold_seats(hold, seats, &PurchaseOptions::default())?;
     let key = reserve(d, hold, order, amount)?;
     let payer = if is_online {
-        Payer::Provider {
-            provider: provider(),
-        }
+        Payer::Provider { provider: provider() }
     } else {
-        Payer::Partner {
-            reference: reference(),
-            most: 100_000,
-        }
+        Payer::Partner { reference: reference(), most: 100_000 }
     };
-    let ask = MakeDeal {
-        order,
-        hold,
-        buyer: BuyerId(hold.0),
-        deal: Deal::Voucher { key },
-        payer,
-    };
+    let ask = MakeDeal { order, hold, buyer: BuyerId(hold.0), deal: Deal::Voucher { key }, payer };
     d.send(Service::MakeDeal { ask })?;
     // Some buyers never pay the rest.
     let due = fixture::cost(d.sale, seats)? - amount;
@@ -112,10 +83,7 @@ pub fn check(actors: &BTreeMap<SaleId, Sale>, has_lost_data: bool) -> Option<Str
     let organiser = actors.get(&fixture::organiser())?.organiser()?;
     let mut posted = BTreeMap::<CardKey, i64>::new();
     let live = actors.values().filter(|it| !it.rules().test_mode);
-    for ((_, key), entry) in live
-        .flat_map(|it| &it.extensions().gift_cards)
-        .flat_map(|it| it.entries())
-    {
+    for ((_, key), entry) in live.flat_map(|it| &it.extensions().gift_cards).flat_map(|it| it.entries()) {
         *posted.entry(key).or_default() += entry.net() + entry.written_off;
     }
     let (mut cards, mut list, mut total) = (BTreeMap::new(), LIST, 0);
@@ -135,18 +103,12 @@ pub fn check(actors: &BTreeMap<SaleId, Sale>, has_lost_data: bool) -> Option<Str
     }
     let page = LIST.run(organiser);
     for card in &page.cards {
-        let holds = actors
-            .iter()
-            .flat_map(|(id, sale)| sale.holds().map(|it| card.reserved_for(*id, Some(it.id))));
-        let is_refunding = card
-            .entries
-            .iter()
-            .any(|(_, it)| it.kind == EntryKind::Sale);
+        let holds = actors.iter().flat_map(|(id, sale)| sale.holds().map(|it| card.reserved_for(*id, Some(it.id))));
+        let is_refunding = card.entries.iter().any(|(_, it)| it.kind == EntryKind::Sale);
         if !is_refunding && holds.sum::<i64>() != card.reserved() {
             return Some(format!("a reservation has outlived its hold: {card:?}"));
         }
     }
     let liability: i64 = page.liability.values().sum();
-    (liability != total)
-        .then(|| format!("the liability is {liability}, but the cards have {total}"))
+    (liability != total).then(|| format!("the liability is {liability}, but the cards have {total}"))
 }

@@ -23,11 +23,7 @@ pub(crate) fn company(d: &Draw<'_>) -> Arc<Envelope> {
 }
 
 fn filed(organiser: &Organiser, event: SaleId, order: OrderId) -> Vec<Arc<Document>> {
-    let (_, found) = GetInvoices {
-        event,
-        orders: vec![order],
-    }
-    .run(organiser);
+    let (_, found) = GetInvoices { event, orders: vec![order] }.run(organiser);
     found.into_iter().flatten().map(|it| it.document).collect()
 }
 
@@ -60,38 +56,21 @@ pub fn check(actors: &BTreeMap<SaleId, Sale>) -> Vec<String> {
     let Some(organiser) = actors.get(&fixture::organiser()).and_then(Sale::organiser) else {
         return Vec::new();
     };
-    let all = ListInvoices {
-        first: (0, 0),
-        last: (u32::MAX, u32::MAX),
-        is_newest_first: false,
-        limit: PAGE_MAX,
-    };
+    let all = ListInvoices { first: (0, 0), last: (u32::MAX, u32::MAX), is_newest_first: false, limit: PAGE_MAX };
     let (records, mut series) = (all.run(organiser).0, BTreeMap::<&str, Vec<usize>>::new());
-    for record in records
-        .iter()
-        .filter(|it| it.document.number != it.document.id)
-    {
+    for record in records.iter().filter(|it| it.document.number != it.document.id) {
         let (prefix, count) = record.document.number.rsplit_once('-').unwrap_or_default();
-        series
-            .entry(prefix)
-            .or_default()
-            .push(count.parse().unwrap_or(0));
+        series.entry(prefix).or_default().push(count.parse().unwrap_or(0));
     }
     series.retain(|_, numbers| !(1..=numbers.len()).all(|it| numbers.contains(&it)));
-    let mut violations = Vec::from_iter(
-        series
-            .iter()
-            .map(|it| format!("invoice numbers are not consecutive: {it:?}")),
-    );
+    let mut violations = Vec::from_iter(series.iter().map(|it| format!("invoice numbers are not consecutive: {it:?}")));
     for (event, sale) in actors.iter().filter(|(_, it)| !it.rules().test_mode) {
         for (&order, copy) in sale.extensions().invoices.iter() {
             let is_settled = sale.invoices(order).is_empty()
                 || sale.needs_filing(order)
                 || balance(&copy.documents) == Invoice::balance(sale.invoices(order));
             if !is_settled || !filed(organiser, *event, order).starts_with(&copy.documents) {
-                violations.push(format!(
-                    "{event:?}: the filed invoices of {order:?} differ from the sale's"
-                ));
+                violations.push(format!("{event:?}: the filed invoices of {order:?} differ from the sale's"));
             }
         }
     }

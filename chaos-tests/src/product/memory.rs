@@ -56,13 +56,8 @@ fn simulate(seed: u64) -> Result<Report, String> {
     let upgrade_at = if seed % 4 == 3 { STEPS / 2 } else { 0 };
     let mut sim = Simulation::new(Actors::new(), Workload::new(seed), seed, START_MS);
     for event in fixture::events() {
-        let sale = Sale::new(
-            &fixture::venue(),
-            fixture::rules(event),
-            seed,
-            Feature::Protocol.level() - 1,
-        )
-        .map_err(|error| error.to_string())?;
+        let sale = Sale::new(&fixture::venue(), fixture::rules(event), seed, Feature::Protocol.level() - 1)
+            .map_err(|error| error.to_string())?;
         sim.actors.insert(event, sale);
     }
     sim.run_now(generators::open_events);
@@ -88,17 +83,9 @@ fn simulate(seed: u64) -> Result<Report, String> {
     sim.finish(false)?;
 
     for (number, (cuts, backup)) in backups.into_iter().enumerate() {
-        tracing::debug!(
-            "restore {number} from {:?}",
-            Vec::from_iter(backup.values().map(|it| it.now_ms() - START_MS))
-        );
+        tracing::debug!("restore {number} from {:?}", Vec::from_iter(backup.values().map(|it| it.now_ms() - START_MS)));
         let latest_ms = backup.values().map(Sale::now_ms).max().unwrap_or(START_MS);
-        let mut restored = Simulation::new(
-            backup,
-            sim.workload.clone(),
-            sim.rng.random(),
-            latest_ms + 500,
-        );
+        let mut restored = Simulation::new(backup, sim.workload.clone(), sim.rng.random(), latest_ms + 500);
         restored.report = sim.report;
         let result = restored.recover(number == 0);
         result.map_err(|error| format!("restore {number} from the steps {cuts:?}: {error}"))?;
@@ -126,16 +113,12 @@ impl Simulation {
     fn draw_cuts(&mut self) -> Vec<(SaleId, usize)> {
         let spread = [8, 25, 80][self.rng.random_range(0..3)];
         let first = self.rng.random_range(20..STEPS - spread);
-        fixture::actors()
-            .map(|id| (id, first + self.rng.random_range(0..spread)))
-            .collect()
+        fixture::actors().map(|id| (id, first + self.rng.random_range(0..spread))).collect()
     }
 
     fn upgrade(&mut self, seed: u64) {
-        self.actors.insert(
-            fixture::organiser(),
-            Sale::named_organiser(ORGANISER, seed).expect("an empty venue is valid"),
-        );
+        self.actors
+            .insert(fixture::organiser(), Sale::named_organiser(ORGANISER, seed).expect("an empty venue is valid"));
         for sale in self.actors.values_mut() {
             sale.raise_level(Feature::HIGHEST_LEVEL);
         }
@@ -160,12 +143,7 @@ impl Simulation {
             let progress = |it: &Sale| {
                 let holds = Vec::from_iter(it.holds().map(|hold| hold.id));
                 let state = it.export();
-                (
-                    state.planes,
-                    holds,
-                    state.orders,
-                    it.ledger().postings_len(),
-                )
+                (state.planes, holds, state.orders, it.ledger().postings_len())
             };
             let before = Vec::from_iter(self.actors.values().map(progress));
             self.resolve_offline()?;
@@ -186,9 +164,7 @@ impl Simulation {
 
     fn step(&mut self) -> Result<(), String> {
         self.now_ms += self.rng.random_range(1..80);
-        let script = self
-            .workload
-            .draw(&self.actors, self.now_ms, generators::any);
+        let script = self.workload.draw(&self.actors, self.now_ms, generators::any);
         self.scripts.push((self.now_ms, script));
         for actor in Vec::from_iter(self.actors.keys().copied()) {
             match self.rng.random_range(0..1_000) {
@@ -226,9 +202,7 @@ impl Simulation {
                 // The answer is lost, so the command is sent again.
                 25..28 => _ = self.apply(*actor, record),
                 _ => match self.apply(*actor, record) {
-                    Outcome::Rejected(rejection) if rejection.is_pending() => {
-                        due_ms = self.now_ms + 100
-                    }
+                    Outcome::Rejected(rejection) if rejection.is_pending() => due_ms = self.now_ms + 100,
                     _ => _ = script.pop_front(),
                 },
             }
@@ -236,9 +210,7 @@ impl Simulation {
     }
 
     fn is_reachable(&self, actor: SaleId) -> bool {
-        self.unreachable_until_ms
-            .get(&actor)
-            .is_none_or(|until_ms| *until_ms <= self.now_ms)
+        self.unreachable_until_ms.get(&actor).is_none_or(|until_ms| *until_ms <= self.now_ms)
     }
 
     fn run_now(&mut self, generator: fn(&Draw<'_>) -> Option<()>) {
@@ -254,26 +226,14 @@ impl Simulation {
     fn apply(&mut self, actor: SaleId, record: &[u8]) -> Outcome {
         let mut scratch = Scratch::default();
         let request = record::decode(record, &mut scratch).expect("a valid record");
-        let sale = self
-            .actors
-            .get_mut(&actor)
-            .expect("an actor of the fixture");
+        let sale = self.actors.get_mut(&actor).expect("an actor of the fixture");
         let is_revision = request.command.kind() == onsale_domain::command::CommandKind::RevisePlan;
         let codes = |sale: &Sale| is_revision.then(|| super::inventory::codes(sale));
         let before = codes(sale);
-        let outcome = self.monitor.apply(
-            actor,
-            sale,
-            self.now_ms,
-            &request,
-            record::reference(record),
-        );
+        let outcome = self.monitor.apply(actor, sale, self.now_ms, &request, record::reference(record));
         assert_eq!(codes(sale), before, "a revision has changed tickets");
         if matches!(outcome, Outcome::Done(_)) {
-            *self
-                .report
-                .entry(format!("{:?}", request.command.kind()))
-                .or_default() += 1;
+            *self.report.entry(format!("{:?}", request.command.kind())).or_default() += 1;
         }
         outcome
     }
@@ -309,8 +269,7 @@ impl Simulation {
                 break;
             }
         }
-        let mut violations =
-            oracle::check(&self.actors, &self.workload.intents.borrow(), has_lost_data);
+        let mut violations = oracle::check(&self.actors, &self.workload.intents.borrow(), has_lost_data);
         violations.extend(self.monitor.check(has_lost_data));
         for outcome in oracle::outcomes(&self.actors) {
             *self.report.entry(outcome).or_default() += 1;

@@ -39,50 +39,27 @@ impl MessageMonitor {
             Some(reference) => self.apply_referenced(sale, at_ms, request, reference),
             None => sale.apply(at_ms, request, &mut Vec::new()),
         };
-        tracing::debug!(
-            "{at_ms} {actor:?} {}: {outcome:?}",
-            describe(&request.command)
-        );
-        if expected.is_some_and(|it| {
-            it.revision() != sale.revision() || it.extensions() != sale.extensions()
-        }) {
-            self.violations.push(format!(
-                "a repeated message took effect in {actor:?} at {at_ms}"
-            ));
+        tracing::debug!("{at_ms} {actor:?} {}: {outcome:?}", describe(&request.command));
+        if expected.is_some_and(|it| it.revision() != sale.revision() || it.extensions() != sale.extensions()) {
+            self.violations.push(format!("a repeated message took effect in {actor:?} at {at_ms}"));
         }
         if sale.protocol().serial != serial {
             for (peer, queue) in &sale.protocol().outgoing {
                 let sent = self.sent.entry((actor, *peer)).or_default();
                 let last = queue.iter().rposition(|it| Some(&it.serial) == sent.last());
-                sent.extend(
-                    queue
-                        .iter()
-                        .skip(last.map_or(0, |at| at + 1))
-                        .map(|it| it.serial),
-                );
+                sent.extend(queue.iter().skip(last.map_or(0, |at| at + 1)).map(|it| it.serial));
             }
         }
         outcome
     }
 
     /// Also checks that a call which moved seats gets the same answer when it is repeated.
-    fn apply_referenced(
-        &mut self,
-        sale: &mut Sale,
-        at_ms: u64,
-        request: &Request<'_>,
-        reference: &str,
-    ) -> Outcome {
-        let apply =
-            |sale: &mut Sale| sale.apply_referenced(at_ms, request, reference, &mut Vec::new());
+    fn apply_referenced(&mut self, sale: &mut Sale, at_ms: u64, request: &Request<'_>, reference: &str) -> Outcome {
+        let apply = |sale: &mut Sale| sale.apply_referenced(at_ms, request, reference, &mut Vec::new());
         let outcome = apply(sale);
-        if matches!(&outcome, Outcome::Done(done) if done.seats.seats() > 0)
-            && apply(&mut sale.clone()) != outcome
-        {
+        if matches!(&outcome, Outcome::Done(done) if done.seats.seats() > 0) && apply(&mut sale.clone()) != outcome {
             let command = describe(&request.command);
-            self.violations.push(format!(
-                "a repeated reference got another answer: {command}"
-            ));
+            self.violations.push(format!("a repeated reference got another answer: {command}"));
         }
         outcome
     }
@@ -116,9 +93,7 @@ impl MessageMonitor {
             if to != DIRECTORY && delivered != Some(sent) {
                 let (sent, delivered) = (sent.len(), delivered.map_or(0, Vec::len));
                 let counts = format!("{sent} sent, {delivered} delivered");
-                violations.push(format!(
-                    "the packets from {from:?} to {to:?} differ: {counts}"
-                ));
+                violations.push(format!("the packets from {from:?} to {to:?} differ: {counts}"));
             }
         }
         violations

@@ -43,10 +43,7 @@ pub(crate) fn unfinished(actors: &Actors) -> Option<String> {
             ("an exchange", !header.rebookings.is_empty()),
             ("an import", header.imports.current.is_some()),
             ("a series update", sale.next_series_update().is_some()),
-            (
-                "a pinned hold",
-                sale.holds().any(|it| it.deadline_ms == PINNED_MS),
-            ),
+            ("a pinned hold", sale.holds().any(|it| it.deadline_ms == PINNED_MS)),
         ];
         let (what, _) = work.into_iter().find(|(_, exists)| *exists)?;
         Some(format!("{id:?} still has {what}"))
@@ -74,23 +71,16 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
     let found = Vec::from_iter(discrepancies(actors));
     if !has_lost_data {
         violations.extend(super::invoices::check(actors));
-        violations.extend(
-            found
-                .iter()
-                .map(|it| format!("nothing was lost, but it reports {it:?}")),
-        );
+        violations.extend(found.iter().map(|it| format!("nothing was lost, but it reports {it:?}")));
     }
     let is_reported = |order: OrderId| {
-        let mut differences = found
-            .iter()
-            .filter(|it| !matches!(it.finding, Finding::Redone | Finding::Overspent { .. }));
+        let mut differences =
+            found.iter().filter(|it| !matches!(it.finding, Finding::Redone | Finding::Overspent { .. }));
         differences.any(|it| it.orders.iter().any(|(_, id)| *id == order))
     };
     for intent in intents {
         let (order, difference) = match intent {
-            Intent::Exchange(old, trade_in) => {
-                (trade_in.new_order, check_exchange(actors, *old, trade_in))
-            }
+            Intent::Exchange(old, trade_in) => (trade_in.new_order, check_exchange(actors, *old, trade_in)),
             Intent::Season(order, events) => (*order, check_season(actors, *order, events)),
             Intent::Import(order, events) => (*order, check_all_or_none(actors, *order, events)),
             Intent::Basket(order, events) => (*order, check_all_or_none(actors, *order, events)),
@@ -99,24 +89,14 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
         let difference = difference.filter(|_| !is_reported(order));
         violations.extend(difference.map(|it| format!("{it}: {intent:?}")));
     }
-    violations.extend(
-        found
-            .iter()
-            .filter_map(|it| check_orphan(actors, intents, it)),
-    );
+    violations.extend(found.iter().filter_map(|it| check_orphan(actors, intents, it)));
     violations.extend(check_clearing(actors, intents, &found));
     violations.extend(check_loans(actors, &is_reported));
-    violations.extend(
-        actors
-            .iter()
-            .filter_map(|(id, sale)| check_compensations(*id, sale)),
-    );
+    violations.extend(actors.iter().filter_map(|(id, sale)| check_compensations(*id, sale)));
     violations.extend(check_limits(actors));
     violations.extend(super::gift_cards::check(actors, has_lost_data));
     violations.extend(super::bank::check(actors));
-    violations.extend(onsale_domain::shared_codes::check(
-        &actors.iter().map(|(id, sale)| (*id, sale)).collect(),
-    ));
+    violations.extend(onsale_domain::shared_codes::check(&actors.iter().map(|(id, sale)| (*id, sale)).collect()));
     violations.extend(check_series(actors));
     violations
 }
@@ -129,9 +109,7 @@ pub(crate) fn discrepancies(actors: &Actors) -> impl Iterator<Item = &Discrepanc
 pub fn outcomes(actors: &Actors) -> impl Iterator<Item = String> {
     let records = actors.values().flat_map(|it| it.protocol().closed.values());
     let decided = records.filter(|it| it.is_coordinator());
-    decided
-        .map(|it| format!("{} {}", it.plan.work.name(), it.status.name()).replace(' ', "_"))
-        .chain(findings(actors))
+    decided.map(|it| format!("{} {}", it.plan.work.name(), it.status.name()).replace(' ', "_")).chain(findings(actors))
 }
 
 /// Names what the resolver has done about each discrepancy.
@@ -152,30 +130,22 @@ fn check_exchange(actors: &Actors, old: SaleId, trade_in: &TradeIn) -> Option<St
 
     if let Some((_, credit)) = new.exchanged_from(trade_in.new_order) {
         let taken = (new.issued_ticket_count(trade_in.new_order), credit);
-        return (given != Some(taken))
-            .then(|| format!("tickets and credit of {given:?} were exchanged for {taken:?}"));
+        return (given != Some(taken)).then(|| format!("tickets and credit of {given:?} were exchanged for {taken:?}"));
     }
     let entries = new.till_entries(trade_in.new_order);
     // Release 0.3 sells first, and voids the sale if the old event refuses.
     let is_voided = entries.clone().any(|it| it.purpose == Purpose::Void);
-    let credit = entries
-        .take(1)
-        .filter(|it| it.tender.method == Method::Other);
-    let taken = (new.order(trade_in.new_order).is_some() && !is_voided).then(|| {
-        (
-            new.issued_ticket_count(trade_in.new_order),
-            credit.map(|it| it.amount).sum(),
-        )
-    });
-    (given != taken)
-        .then(|| format!("tickets and credit of {given:?} were exchanged for {taken:?}"))
+    let credit = entries.take(1).filter(|it| it.tender.method == Method::Other);
+    let taken = (new.order(trade_in.new_order).is_some() && !is_voided)
+        .then(|| (new.issued_ticket_count(trade_in.new_order), credit.map(|it| it.amount).sum()));
+    (given != taken).then(|| format!("tickets and credit of {given:?} were exchanged for {taken:?}"))
 }
 
 /// Checks that the new tickets of an exchange whose old order is lost do not duplicate an order from which they descend.
 fn check_orphan(actors: &Actors, intents: &[Intent], lost: &Discrepancy) -> Option<String> {
     let (&(event, new), why) = (lost.orders.last()?, Rejection::UnknownOrder);
-    let is_kept = discrepancies(actors)
-        .any(|it| it.orders == lost.orders && matches!(it.finding, Finding::Kept { .. }));
+    let is_kept =
+        discrepancies(actors).any(|it| it.orders == lost.orders && matches!(it.finding, Finding::Kept { .. }));
     if lost.finding != (Finding::Lost { why }) || is_kept || actors[&event].tickets(new).is_err() {
         return None;
     }
@@ -197,20 +167,14 @@ fn check_all_or_none(actors: &Actors, order: OrderId, events: &[SaleId]) -> Opti
     if sales().any(|it| it.is_undone_order(order)) && sales().any(|it| it.tickets(order).is_ok()) {
         return Some("its import is undone in only some events".into());
     }
-    let placed = Vec::from_iter(
-        events
-            .iter()
-            .filter(|it| actors[*it].order(order).is_some()),
-    );
+    let placed = Vec::from_iter(events.iter().filter(|it| actors[*it].order(order).is_some()));
     (![0, events.len()].contains(&placed.len())).then(|| format!("only {placed:?} have the order"))
 }
 
 fn check_season(actors: &Actors, order: OrderId, events: &[SaleId]) -> Option<String> {
     let parts = Vec::from_iter(events.iter().map(|event| {
         let season = actors[event].season(order);
-        season.map_or((SeasonStatus::Unsold, true), |it| {
-            (it.standing, it.is_idle())
-        })
+        season.map_or((SeasonStatus::Unsold, true), |it| (it.standing, it.is_idle()))
     }));
     let (status, _) = parts[0];
     if parts.iter().any(|it| *it != (status, true)) {
@@ -224,8 +188,7 @@ fn check_season(actors: &Actors, order: OrderId, events: &[SaleId]) -> Option<St
             // The others keep their key while a first event has lost its secret.
             let secret = actors[&events[0]].ticket_secret();
             let card = (secret.and(sale.season_code(&ticket)), record.medium);
-            if !record.is_given && *cards.entry(ticket.number.place).or_insert(card.clone()) != card
-            {
+            if !record.is_given && *cards.entry(ticket.number.place).or_insert(card.clone()) != card {
                 return Some(format!("its card is {card:?} and {cards:?}"));
             }
         }
@@ -251,36 +214,22 @@ fn check_clearing(actors: &Actors, intents: &[Intent], found: &[&Discrepancy]) -
     });
     let postings = actors.values().flat_map(|it| it.ledger().postings());
     let shares = postings.flat_map(|posting| {
-        let legs = posting
-            .legs
-            .iter()
-            .filter(|it| it.account == Account::Clearing);
+        let legs = posting.legs.iter().filter(|it| it.account == Account::Clearing);
         legs.map(|leg| ("shares", posting.order, leg.amount))
     });
     let entries = actors.values().flat_map(Sale::all_till_entries);
-    let credits = entries
-        .filter(|it| it.tender.method == Method::Other)
-        .map(|it| ("exchange credits", it.order, it.amount));
+    let credits =
+        entries.filter(|it| it.tender.method == Method::Other).map(|it| ("exchange credits", it.order, it.amount));
 
     let parents = parents(actors, intents);
-    let purchase = |order| {
-        successors(Some(order), |it| parents.get(it).copied())
-            .last()
-            .unwrap_or(order)
-    };
-    let excused = BTreeSet::from_iter(
-        unsettled
-            .flat_map(|it| &it.orders)
-            .map(|(_, order)| purchase(*order)),
-    );
+    let purchase = |order| successors(Some(order), |it| parents.get(it).copied()).last().unwrap_or(order);
+    let excused = BTreeSet::from_iter(unsettled.flat_map(|it| &it.orders).map(|(_, order)| purchase(*order)));
     let mut sums = BTreeMap::<_, i64>::new();
     for (what, order, amount) in shares.chain(credits) {
         *sums.entry((what, purchase(order))).or_default() += amount;
     }
     sums.retain(|(_, order), sum| *sum != 0 && !excused.contains(order));
-    sums.iter()
-        .map(|((what, order), sum)| format!("the {what} of {order:?} sum to {sum}"))
-        .collect()
+    sums.iter().map(|((what, order), sum)| format!("the {what} of {order:?} sum to {sum}")).collect()
 }
 
 /// Checks that both events agree on each loan, and that no claim on it is outstanding.
@@ -308,10 +257,7 @@ fn parents(actors: &Actors, intents: &[Intent]) -> BTreeMap<OrderId, OrderId> {
     }
     for sale in actors.values() {
         for order in sale.orders() {
-            let exchanges = sale
-                .after_sale_record(order.id)
-                .into_iter()
-                .flat_map(|it| &it.exchanges);
+            let exchanges = sale.after_sale_record(order.id).into_iter().flat_map(|it| &it.exchanges);
             parents.extend(exchanges.map(|(_, new)| (*new, order.id)));
         }
     }
@@ -337,43 +283,28 @@ pub(crate) fn check_limits(actors: &Actors) -> Option<String> {
         prices.extend(paid.filter_map(|it| sale.price_of_order(it.id)));
         prices.extend(sale.holds().filter_map(|it| sale.price_of_hold(it.id)));
     }
-    let is_reported =
-        discrepancies(actors).any(|it| matches!(it.finding, Finding::Overspent { .. }));
+    let is_reported = discrepancies(actors).any(|it| matches!(it.finding, Finding::Overspent { .. }));
     (0..).zip(&RULES[..SHARED_RULES]).find_map(|(index, rule)| {
         let discounts = prices.iter().flat_map(|it| &it.price.discounts);
-        let spent: i64 = discounts
-            .filter(|it| it.rule == index)
-            .map(|it| it.amount)
-            .sum();
+        let spent: i64 = discounts.filter(|it| it.rule == index).map(|it| it.amount).sum();
         // Count uses by their worth, because an exchange or a resale can divide one between orders.
         let terms = fixture::offer(rule);
         let uses = terms.uses.or(terms.uses_per_code);
-        let limit = terms
-            .budget
-            .or(uses.map(|it| i64::from(it) * DISCOUNT_EUROS * 100))?;
-        (spent > limit && !is_reported)
-            .then(|| format!("the code {rule:?} has given {spent} of {limit}"))
+        let limit = terms.budget.or(uses.map(|it| i64::from(it) * DISCOUNT_EUROS * 100))?;
+        (spent > limit && !is_reported).then(|| format!("the code {rule:?} has given {spent} of {limit}"))
     })
 }
 
 fn check_series(actors: &Actors) -> Option<String> {
     let organiser = fixture::organiser();
     let table = &actors.get(&organiser)?.organiser()?.series;
-    if let Some(edit) = table
-        .edits
-        .iter()
-        .find(|it| it.reports.values().any(Option::is_none))
-    {
+    if let Some(edit) = table.edits.iter().find(|it| it.reports.values().any(Option::is_none)) {
         return Some(format!("a date has not reported on {edit:?}"));
     }
     let series = table.all.get(&SERIES)?;
     series.dates.iter().find_map(|date| {
         let inherited = actors[date].extensions().series.inherited.get(&organiser);
-        let (actual, expected) = (
-            inherited.map(|it| &it.details.values),
-            &series.details.values,
-        );
-        (actual != Some(expected))
-            .then(|| format!("{date:?} has inherited {actual:?}, not {expected:?}"))
+        let (actual, expected) = (inherited.map(|it| &it.details.values), &series.details.values);
+        (actual != Some(expected)).then(|| format!("{date:?} has inherited {actual:?}, not {expected:?}"))
     })
 }

@@ -46,12 +46,7 @@ struct Entry {
 
 impl ApplyMonitor {
     /// Returns a node's state machines, wrapped so that they report to this monitor.
-    pub(crate) fn machines(
-        &self,
-        sales: Arc<Sales>,
-        host: &str,
-        trace: &Trace,
-    ) -> Arc<dyn Machines> {
+    pub(crate) fn machines(&self, sales: Arc<Sales>, host: &str, trace: &Trace) -> Arc<dyn Machines> {
         Arc::new(MonitoredMachines {
             machines: SaleMachines(sales),
             monitor: self.clone(),
@@ -68,9 +63,7 @@ impl ApplyMonitor {
     pub fn entries(&self) -> Vec<(GroupId, u64, Bytes)> {
         let state = self.lock();
         let entries = state.entries.iter();
-        entries
-            .map(|((group, index), entry)| (*group, *index, entry.payload.clone()))
-            .collect()
+        entries.map(|((group, index), entry)| (*group, *index, entry.payload.clone())).collect()
     }
 
     /// Returns a group's log, with the simulated time at which each entry was first applied.
@@ -81,15 +74,7 @@ impl ApplyMonitor {
         log.take_while(|(_, entry)| std::mem::replace(&mut term, entry.term) <= entry.term)
             .map(|(&(group, index), entry)| {
                 let (term, payload) = (entry.term, entry.payload.clone());
-                (
-                    entry.first_ms,
-                    Committed {
-                        group,
-                        term,
-                        index,
-                        payload,
-                    },
-                )
+                (entry.first_ms, Committed { group, term, index, payload })
             })
             .collect()
     }
@@ -115,13 +100,9 @@ impl ApplyMonitor {
     fn check_entry(&self, host: &str, now_ms: u64, entry: &Committed, last: u64) {
         let mut state = self.lock();
         let digest = xxh3_64(&entry.payload);
-        let Committed {
-            group, term, index, ..
-        } = *entry;
+        let Committed { group, term, index, .. } = *entry;
         if index <= last {
-            state.violations.push(format!(
-                "{host} was delivered index {index} of group {group} after {last}"
-            ));
+            state.violations.push(format!("{host} was delivered index {index} of group {group} after {last}"));
         }
         if let Some(lost_ms) = state.lost_ms.clone() {
             // The lost site's history has ended, so whatever its nodes still apply is irrelevant.
@@ -131,8 +112,7 @@ impl ApplyMonitor {
             // The new history has skipped these entries, or has another in their place.
             for at in last + 1..=index {
                 let existing = state.entries.get(&(group, at));
-                let Some(lost) = existing.filter(|existing| at < index || existing.term != term)
-                else {
+                let Some(lost) = existing.filter(|existing| at < index || existing.term != term) else {
                     continue;
                 };
                 let first_ms = lost.first_ms;
@@ -147,23 +127,12 @@ impl ApplyMonitor {
         match state.entries.get(&(group, index)) {
             None => {
                 let first_host = host.to_owned();
-                let entry = Entry {
-                    term,
-                    digest,
-                    first_host,
-                    first_ms: now_ms,
-                    payload: entry.payload.clone(),
-                };
+                let entry = Entry { term, digest, first_host, first_ms: now_ms, payload: entry.payload.clone() };
                 state.entries.insert((group, index), entry);
             }
             Some(existing) if existing.term == term && existing.digest == digest => {}
             Some(existing) => {
-                let Entry {
-                    term: other_term,
-                    digest: other,
-                    first_host,
-                    ..
-                } = existing;
+                let Entry { term: other_term, digest: other, first_host, .. } = existing;
                 let violation = format!(
                     "index {index} of group {group}: {host} applied term {term} {digest:016x}, \
                      {first_host} applied term {other_term} {other:016x}"
@@ -215,8 +184,7 @@ impl MonitoredMachine {
 
     fn event(&self, kind: &str, detail: std::fmt::Arguments<'_>) {
         let group = self.group;
-        self.trace
-            .event(&self.host, kind, format_args!("g{group} {detail}"));
+        self.trace.event(&self.host, kind, format_args!("g{group} {detail}"));
     }
 }
 
@@ -234,9 +202,7 @@ impl Machine for MonitoredMachine {
         self.machine.deliver(entry).await
     }
 
-    async fn snapshot(
-        &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
+    async fn snapshot(&self) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
         self.event("snapshot", format_args!(""));
         let (monitor, group, last) = (self.monitor.clone(), self.group, *self.last());
         let pending = self.machine.snapshot().await?;

@@ -8,9 +8,7 @@ use std::task::{Context, Poll};
 use async_trait::async_trait;
 use futures::future::BoxFuture;
 use futures::stream::StreamExt as _;
-use onsale_cluster::components::{
-    Halt, InboundConnection, Incoming, Io, Net, WallClock, WorkerSpawner,
-};
+use onsale_cluster::components::{Halt, InboundConnection, Incoming, Io, Net, WallClock, WorkerSpawner};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use turmoil::net::{TcpListener, TcpStream};
 
@@ -36,8 +34,7 @@ impl Net for SimNet {
     async fn dial(&self, address: &str) -> io::Result<Box<dyn Io>> {
         let stream = TcpStream::connect(split_address(address)?).await;
         let outcome = if stream.is_ok() { "dialled" } else { "refused" };
-        self.trace
-            .event(&self.host, outcome, format_args!("{address}"));
+        self.trace.event(&self.host, outcome, format_args!("{address}"));
         Ok(Box::new(self.traced(stream?, address)?))
     }
 
@@ -46,18 +43,14 @@ impl Net for SimNet {
         let listener = TcpListener::bind(("0.0.0.0", port)).await?;
         let net = self.clone();
         let local = format!("here:{port}");
-        let accepted = futures::stream::unfold(
-            (listener, net, local),
-            |(listener, net, local)| async move {
-                let accepted = listener.accept().await;
-                let stream = accepted.and_then(|(stream, from)| {
-                    net.trace
-                        .event(&net.host, "accepted", format_args!("{from} at {local}"));
-                    Ok(InboundConnection::plain(net.traced(stream, &local)?))
-                });
-                Some((stream, (listener, net, local)))
-            },
-        );
+        let accepted = futures::stream::unfold((listener, net, local), |(listener, net, local)| async move {
+            let accepted = listener.accept().await;
+            let stream = accepted.and_then(|(stream, from)| {
+                net.trace.event(&net.host, "accepted", format_args!("{from} at {local}"));
+                Ok(InboundConnection::plain(net.traced(stream, &local)?))
+            });
+            Some((stream, (listener, net, local)))
+        });
         Ok(accepted.boxed())
     }
 }
@@ -92,21 +85,13 @@ struct TracedStream {
 }
 
 impl AsyncRead for TracedStream {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.stream).poll_read(cx, buf)
     }
 }
 
 impl AsyncWrite for TracedStream {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &[u8],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         // A process that has exited sends nothing, even before the simulator crashes its host.
         if self.computer.as_ref().is_some_and(|it| it.is_halted()) {
             return Poll::Pending;
@@ -152,8 +137,7 @@ pub(crate) struct SimHalt {
 
 impl Halt for SimHalt {
     fn halt(&self, reason: &str) {
-        self.trace
-            .event(&self.computer.name, "halt", format_args!("{reason}"));
+        self.trace.event(&self.computer.name, "halt", format_args!("{reason}"));
         self.computer.halt(reason);
     }
 }

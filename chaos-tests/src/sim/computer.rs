@@ -184,10 +184,7 @@ impl Computer {
             let files = names.filter_map(|name| disk.bytes(&name).map(|bytes| (name, bytes)));
             files.collect()
         };
-        DataDirs {
-            log: files(&self.log_disk),
-            snapshots: files(&self.snapshot_disk),
-        }
+        DataDirs { log: files(&self.log_disk), snapshots: files(&self.snapshot_disk) }
     }
 
     fn write_dirs(&self, DataDirs { log, snapshots }: DataDirs) {

@@ -15,10 +15,7 @@ thread_local! {
 }
 
 /// Runs a closure on a new thread whose system randomness and monotonic clock are constant.
-pub(crate) fn without_entropy<T: Send>(
-    seed: u64,
-    run: impl FnOnce() -> T + Send,
-) -> std::thread::Result<T> {
+pub(crate) fn without_entropy<T: Send>(seed: u64, run: impl FnOnce() -> T + Send) -> std::thread::Result<T> {
     std::thread::scope(|scope| {
         let thread = scope.spawn(|| {
             SEED.set(Some(seed));
@@ -54,10 +51,7 @@ pub unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_
 pub unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::timespec) -> c_int {
     if clock == libc::CLOCK_MONOTONIC && matches!(SEED.try_with(Cell::get), Ok(Some(_))) {
         // A time far in the past, so that no deadline derived from it makes the thread wait.
-        let frozen = libc::timespec {
-            tv_sec: 1,
-            tv_nsec: 0,
-        };
+        let frozen = libc::timespec { tv_sec: 1, tv_nsec: 0 };
         // SAFETY: the caller guarantees that `time` is writable.
         unsafe { time.write(frozen) };
         return 0;

@@ -73,12 +73,8 @@ pub(crate) const MAIN_KIND_COUNT: usize = Kind::LeaderDeposed as usize;
 pub(crate) const LOGIC_FAULTS: [Kind; 2] = [Kind::PoisonPill, Kind::ReplicaDiffers];
 
 /// A third of the runs that have any fault get one of these.
-pub(crate) const DATA_DIR_FAULTS: [Kind; 4] = [
-    Kind::EmptyDisk,
-    Kind::NotMounted,
-    Kind::CopiedDataDir,
-    Kind::PartialDataDir,
-];
+pub(crate) const DATA_DIR_FAULTS: [Kind; 4] =
+    [Kind::EmptyDisk, Kind::NotMounted, Kind::CopiedDataDir, Kind::PartialDataDir];
 
 /// A command with this key makes every replica of the sale panic.
 pub(crate) const POISON_KEY: IdempotencyKey = IdempotencyKey(key(0, 1 << 42));
@@ -126,11 +122,7 @@ impl Kind {
     pub(crate) fn needs_maintenance(self) -> bool {
         matches!(
             self,
-            Kind::DrainAndPromote
-                | Kind::EmptyDisk
-                | Kind::NotMounted
-                | Kind::CopiedDataDir
-                | Kind::PartialDataDir
+            Kind::DrainAndPromote | Kind::EmptyDisk | Kind::NotMounted | Kind::CopiedDataDir | Kind::PartialDataDir
         )
     }
 
@@ -138,11 +130,7 @@ impl Kind {
     pub(crate) fn needs_replacement(self) -> bool {
         matches!(
             self,
-            Kind::LogBitFlip
-                | Kind::SnapshotBitFlip
-                | Kind::MisdirectedWrite
-                | Kind::LostDisk
-                | Kind::MembershipChange
+            Kind::LogBitFlip | Kind::SnapshotBitFlip | Kind::MisdirectedWrite | Kind::LostDisk | Kind::MembershipChange
         )
     }
 }

@@ -34,21 +34,13 @@ const CAPACITY: u32 = 16;
 
 pub fn venue() -> Venue {
     let legs = LEGS.map(|_| seated(COACH_ROWS));
-    let standing = (DAYS.start..=LATE_SLOT).map(|_| SectionPlan::General {
-        capacity: CAPACITY,
-        category: 0,
-    });
-    Venue {
-        sections: legs.chain(standing).collect(),
-    }
+    let standing = (DAYS.start..=LATE_SLOT).map(|_| SectionPlan::General { capacity: CAPACITY, category: 0 });
+    Venue { sections: legs.chain(standing).collect() }
 }
 
 pub fn policy(plan: &Plan) -> Policy {
     let sections = |range: Range<u32>| range.map(|section| section as u16).collect::<Vec<_>>();
-    let passes = PASSES.map(|(section, days)| Pass {
-        section: section as u16,
-        includes: sections(days),
-    });
+    let passes = PASSES.map(|(section, days)| Pass { section: section as u16, includes: sections(days) });
     let slots = [EARLY_SLOT, LATE_SLOT].map(|section| Slot {
         section: section as u16,
         starts_ms: sold_until_ms(plan, section),
@@ -62,12 +54,7 @@ pub fn policy(plan: &Plan) -> Policy {
         minutes: Vec::new(),
     };
     Policy {
-        inventory: Inventory {
-            passes: passes.into(),
-            slots: slots.into(),
-            line: Some(line),
-            ..Inventory::default()
-        },
+        inventory: Inventory { passes: passes.into(), slots: slots.into(), line: Some(line), ..Inventory::default() },
         ..Policy::default()
     }
 }
@@ -103,8 +90,7 @@ pub fn check(plan: &Plan, history: &History, coverage: &mut Counts) -> Vec<Strin
             Intent::Place { lines, ttl_s, .. } => {
                 let (hold, line) = (call.hold, &lines[0]);
                 hold_lines.insert(hold, line);
-                let is_early =
-                    matches!(line, Line::Places { section, .. } if *section == EARLY_SLOT);
+                let is_early = matches!(line, Line::Places { section, .. } if *section == EARLY_SLOT);
                 match &call.outcome {
                     Outcome::Done(held) => {
                         if !is_complete(line, &held.seats) {
@@ -132,10 +118,7 @@ pub fn check(plan: &Plan, history: &History, coverage: &mut Counts) -> Vec<Strin
                 };
                 let line = hold_lines[&call.hold];
                 if !is_complete(line, &actual.seats) {
-                    report(format!(
-                        "order {order:x} of {line:?} has {:?}",
-                        actual.seats
-                    ));
+                    report(format!("order {order:x} of {line:?} has {:?}", actual.seats));
                 }
                 let activity = match line {
                     Line::Places { section, .. } if DAYS.contains(section) => continue,
@@ -188,11 +171,7 @@ mod tests {
     #[test]
     fn ticket_is_complete_only_with_exactly_its_places() {
         let has = |line: &Line, runs: &[(u32, u32, u32)]| {
-            let runs = runs.iter().map(|&(section, first, count)| Run {
-                section,
-                first,
-                count,
-            });
+            let runs = runs.iter().map(|&(section, first, count)| Run { section, first, count });
             is_complete(line, &runs.collect::<Vec<_>>())
         };
         // Each tuple is `(section, first seat, count)`. The pass in section 8 covers the days in sections 5 and 6.

@@ -173,11 +173,7 @@ impl Nemesis {
         let pause_max = if is_late { 600 } else { self.plan.fault_gap_ms };
         let pause = self.rng.random_range(200..=pause_max);
         self.next_at = sim.elapsed() + Duration::from_millis(pause);
-        let candidates = if is_late {
-            self.missing(sim)
-        } else {
-            self.plan.faults.clone()
-        };
+        let candidates = if is_late { self.missing(sim) } else { self.plan.faults.clone() };
         let Some(kind) = self.pending.pop().or_else(|| self.choose(&candidates)) else {
             return;
         };
@@ -186,8 +182,7 @@ impl Nemesis {
         }
         match self.begin(sim, kind) {
             Some(detail) => {
-                sim.trace
-                    .event("fault", kind.name(), format_args!("{detail}"));
+                sim.trace.event("fault", kind.name(), format_args!("{detail}"));
                 if !counts_on_effect(kind) {
                     self.counts.add(kind, 1);
                 }
@@ -204,9 +199,8 @@ impl Nemesis {
     /// Ends the faults that are due, and advances those that take several steps.
     pub fn advance(&mut self, sim: &mut Simulator) {
         let now = sim.elapsed();
-        let (due, rest): (Vec<ActiveFault>, _) = std::mem::take(&mut self.active)
-            .into_iter()
-            .partition(|active| active.ends_at <= now);
+        let (due, rest): (Vec<ActiveFault>, _) =
+            std::mem::take(&mut self.active).into_iter().partition(|active| active.ends_at <= now);
         self.active = rest;
         for active in due {
             self.end(sim, active.undo);
@@ -230,8 +224,7 @@ impl Nemesis {
             && maintenance.procedure.advance(sim, &mut self.rng)
         {
             self.counts.add(maintenance.kind, 1);
-            self.violations
-                .append(&mut maintenance.procedure.violations);
+            self.violations.append(&mut maintenance.procedure.violations);
             self.maintenance = None;
         }
         self.poll_lost_site(sim);
@@ -329,17 +322,13 @@ impl Nemesis {
             return None;
         }
         match kind {
-            PartitionHalves | PartitionRing | PartitionBridge | PartitionOneWay
-            | LeaderInMinority | ClientsCutOff | LinksHeld | SwizzleClog | MessageLoss | Delay => {
-                self.inject_network_fault(sim, kind)
-            }
-            KillNode | KillLeader | KillAll | GracefulRestart | PowerCutOne | PowerCutAll
-            | Suspend | LeaderTransfer | LeaderDeposed | MembershipChange | SnapshotInterrupted
-            | ClockForward | ClockBack | ClockDrift | ClockStrobe => {
-                self.inject_node_fault(sim, kind)
-            }
-            SlowDisk | HungDisk | WriteError | ReadError | FailedSync | DiskFull | LogBitFlip
-            | SnapshotBitFlip | MisdirectedWrite | LostDisk => self.inject_disk_fault(sim, kind),
+            PartitionHalves | PartitionRing | PartitionBridge | PartitionOneWay | LeaderInMinority | ClientsCutOff
+            | LinksHeld | SwizzleClog | MessageLoss | Delay => self.inject_network_fault(sim, kind),
+            KillNode | KillLeader | KillAll | GracefulRestart | PowerCutOne | PowerCutAll | Suspend
+            | LeaderTransfer | LeaderDeposed | MembershipChange | SnapshotInterrupted | ClockForward | ClockBack
+            | ClockDrift | ClockStrobe => self.inject_node_fault(sim, kind),
+            SlowDisk | HungDisk | WriteError | ReadError | FailedSync | DiskFull | LogBitFlip | SnapshotBitFlip
+            | MisdirectedWrite | LostDisk => self.inject_disk_fault(sim, kind),
             PoisonPill | ReplicaDiffers => self.inject_logic_fault(sim, kind),
             DrainAndPromote | EmptyDisk | NotMounted | CopiedDataDir | PartialDataDir => {
                 self.begin_maintenance(sim, kind)
@@ -358,11 +347,7 @@ impl Nemesis {
             Undo::Delay => sim.turmoil.set_max_message_latency(self.plan.latency.1),
             Undo::Disk(node) => self.reset_disks(sim, node),
             Undo::Clock(node) => sim.computers[&node].reset_clock(),
-            Undo::Strobe {
-                node,
-                by_ms,
-                jumps_left,
-            } => self.strobe(sim, node, by_ms, jumps_left),
+            Undo::Strobe { node, by_ms, jumps_left } => self.strobe(sim, node, by_ms, jumps_left),
             Undo::Interrupt => self.stop_interrupting(sim),
         }
         sim.trace.event("fault", "ended", format_args!(""));
@@ -383,12 +368,9 @@ impl Nemesis {
             if self.corrupted.contains_key(&id) && reason.starts_with("it does not start") {
                 self.abandon_node(sim, id);
             } else if is_corrupt {
-                self.violations.push(format!(
-                    "n{id} reports corruption that was not injected: {reason}"
-                ));
+                self.violations.push(format!("n{id} reports corruption that was not injected: {reason}"));
             } else if !self.may_exit.contains(&id) {
-                self.violations
-                    .push(format!("n{id} exited without a disk fault: {reason}"));
+                self.violations.push(format!("n{id} exited without a disk fault: {reason}"));
             }
         }
     }
@@ -401,8 +383,7 @@ impl Nemesis {
             handle.is_some_and(|handle| handle.cluster.ready())
         };
         // Stop tracking the nodes that are up and ready at their deadline. Any other overdue node is replaced.
-        self.corrupted
-            .retain(|id, until| !sim.is_up(*id) || *until > now || !is_ready(*id));
+        self.corrupted.retain(|id, until| !sim.is_up(*id) || *until > now || !is_ready(*id));
         let late = self.corrupted.iter().find(|(_, until)| **until <= now);
         if let Some(id) = late.map(|(id, _)| *id) {
             self.abandon_node(sim, id);

@@ -35,15 +35,7 @@ pub(crate) struct NodeProcess {
 
 impl NodeProcess {
     pub async fn run(self) -> turmoil::Result {
-        let NodeProcess {
-            computer,
-            mut settings,
-            detects_bots,
-            has_gates,
-            seed,
-            trace,
-            monitor,
-        } = self;
+        let NodeProcess { computer, mut settings, detects_bots, has_gates, seed, trace, monitor } = self;
         let incarnation = computer.mark_starting();
         let host = computer.name.clone();
         if computer.has_new_memory() {
@@ -56,20 +48,13 @@ impl NodeProcess {
         trace.event(&host, "start", format_args!("incarnation {incarnation}"));
         let process_id = [computer.id.to_le_bytes(), incarnation.to_le_bytes()].concat();
         let seed = xxh3_64_with_seed(&process_id, seed);
-        let net = || SimNet {
-            trace: trace.clone(),
-            host: host.clone(),
-            computer: Some(computer.clone()),
-        };
+        let net = || SimNet { trace: trace.clone(), host: host.clone(), computer: Some(computer.clone()) };
         let components = Components {
             log_disk: computer.log_disk.attach(),
             snapshot_disk: computer.snapshot_disk.attach(),
             net: Arc::new(net()),
             wall: Arc::new(SimWallClock(computer.clone())),
-            halt: Arc::new(SimHalt {
-                computer: computer.clone(),
-                trace: trace.clone(),
-            }),
+            halt: Arc::new(SimHalt { computer: computer.clone(), trace: trace.clone() }),
             lanes: Arc::new(TaskLanes),
             scope: Arc::new(SeededScope::new(seed)),
             seed,

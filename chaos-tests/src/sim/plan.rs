@@ -131,13 +131,8 @@ const THEATRE_SEED: u64 = 0x706c_6179_000e_4000;
 const EXTRAS_SEED: u64 = 0x6578_7472_6173_0000;
 
 /// The thresholds for bot detection. They are low because runs are short.
-pub(crate) const BOT_LIMITS: RiskLimits = RiskLimits {
-    address_per_min: 0,
-    device_per_min: 4,
-    slow_beyond: 3,
-    abandoned_least: 3,
-    abandoned_per_100: 50,
-};
+pub(crate) const BOT_LIMITS: RiskLimits =
+    RiskLimits { address_per_min: 0, device_per_min: 4, slow_beyond: 3, abandoned_least: 3, abandoned_per_100: 50 };
 const DIGEST_ENTRIES: u64 = 16;
 /// A run starts with one node if the top two bits of its seed times this are 01. That selects one seed in four, evenly,
 /// and none of the regression seeds in `corpus/` or the tests.
@@ -173,11 +168,7 @@ impl Plan {
             seed,
             nodes,
             solo_time: None,
-            replicas: if nodes >= 5 && rng.random_bool(0.5) {
-                5
-            } else {
-                3
-            },
+            replicas: if nodes >= 5 && rng.random_bool(0.5) { 5 } else { 3 },
             sale_groups: rng.random_range(1..=3),
             sales: rng.random_range(1..=3),
             rows: rng.random_range(3..=20),
@@ -188,24 +179,14 @@ impl Plan {
             hold_ttl_s: rng.random_range(2..=8),
             call_timeout: Duration::from_millis(rng.random_range(800..=5_000)),
             tick: Duration::from_millis(2),
-            latency: (
-                Duration::from_millis(rng.random_range(0..=1)),
-                Duration::from_millis(latency_max),
-            ),
+            latency: (Duration::from_millis(rng.random_range(0..=1)), Duration::from_millis(latency_max)),
             random_order: rng.random_bool(0.5),
-            timers: RaftTimers {
-                heartbeat,
-                election_min,
-                election_max,
-            },
+            timers: RaftTimers { heartbeat, election_min, election_max },
             keep_entries: rng.random_range(5..=200),
             snapshot_after_bytes: rng.random_range(4..=64) << 10,
             segment_bytes: rng.random_range(96..=512) << 10,
             cache_bytes: rng.random_range(16..=512) << 10,
-            disk: Faults {
-                sync_ms: Some(sync_ms),
-                ..Faults::default()
-            },
+            disk: Faults { sync_ms: Some(sync_ms), ..Faults::default() },
             faults: draw_faults(seed),
             fault_phase: Duration::from_secs(rng.random_range(15..=40)),
             fault_gap_ms: rng.random_range(1_000..=6_000),
@@ -228,11 +209,7 @@ impl Plan {
             has_inventory: false,
             has_product: false,
         };
-        let rooms = if has_rooms {
-            rooms_rng.random_range(1..=base.sales)
-        } else {
-            0
-        };
+        let rooms = if has_rooms { rooms_rng.random_range(1..=base.sales) } else { 0 };
         let base = Plan { rooms, ..base }.fit_venue();
         match seed.wrapping_mul(GROWTH_MULTIPLIER) >> 62 {
             1 => base.grown(),
@@ -314,11 +291,7 @@ impl Plan {
             pause_ms: self.pause_ms.min(100),
             watchers: rng.random_range(1..=2),
             keep_entries: if keeps_all { 2_000 } else { self.keep_entries },
-            snapshot_after_bytes: if keeps_all {
-                256 << 20
-            } else {
-                self.snapshot_after_bytes
-            },
+            snapshot_after_bytes: if keeps_all { 256 << 20 } else { self.snapshot_after_bytes },
             fault_phase: self.fault_phase + Duration::from_secs(15),
             faults,
             ..self
@@ -340,21 +313,12 @@ impl Plan {
 
     /// Gives every sale a waiting room.
     pub fn with_rooms(self) -> Plan {
-        Plan {
-            rooms: self.sales,
-            ..self
-        }
-        .fit_venue()
+        Plan { rooms: self.sales, ..self }.fit_venue()
     }
 
     /// Gives every sale a price list, and removes the waiting rooms.
     pub fn with_prices(self) -> Plan {
-        Plan {
-            rooms: 0,
-            scarce: false,
-            has_prices: true,
-            ..self
-        }
+        Plan { rooms: 0, scarce: false, has_prices: true, ..self }
     }
 
     /// Plans a run without faults, in which buyers on five nodes race for one coupon's budget.
@@ -386,14 +350,8 @@ impl Plan {
         use Kind::*;
         let mut rng = StdRng::seed_from_u64(seed ^ FAULTS_SEED);
         let crashes = [KillNode, KillLeader, PowerCutOne, PowerCutAll];
-        let partitions = [
-            PartitionHalves,
-            PartitionOneWay,
-            LeaderInMinority,
-            LinksHeld,
-        ];
-        let mut faults =
-            Vec::from([crashes, partitions].map(|it| it[rng.random_range(0..it.len())]));
+        let partitions = [PartitionHalves, PartitionOneWay, LeaderInMinority, LinksHeld];
+        let mut faults = Vec::from([crashes, partitions].map(|it| it[rng.random_range(0..it.len())]));
         faults.extend(seed.is_multiple_of(2).then_some(MoveSale));
         faults.extend((seed % 16 == 3).then_some(ForcedTakeover));
         faults.extend((seed % 16 == 6).then_some(PlannedTakeover));
@@ -404,11 +362,7 @@ impl Plan {
             pause_ms: 1_200,
             hold_ttl_s: 1,
             tick: Duration::from_millis(10),
-            timers: RaftTimers {
-                heartbeat: 150,
-                election_min: 500,
-                election_max: 750,
-            },
+            timers: RaftTimers { heartbeat: 150, election_min: 500, election_max: 750 },
             latency: (Duration::ZERO, Duration::from_millis(10)),
             fault_phase: Duration::from_secs(6),
             healed_phase: Duration::ZERO,
@@ -421,22 +375,11 @@ impl Plan {
     /// Plans five nodes in three zones, with automatic repair during kills and partitions.
     pub fn repairs(seed: u64) -> Plan {
         use Kind::*;
-        let faults = [
-            KillNode,
-            KillLeader,
-            PowerCutOne,
-            PartitionHalves,
-            PartitionBridge,
-            LeaderInMinority,
-        ];
+        let faults = [KillNode, KillLeader, PowerCutOne, PartitionHalves, PartitionBridge, LeaderInMinority];
         Plan {
             nodes: 5,
             sale_groups: 3,
-            timers: RaftTimers {
-                heartbeat: 40,
-                election_min: 150,
-                election_max: 250,
-            },
+            timers: RaftTimers { heartbeat: 40, election_min: 150, election_max: 250 },
             latency: (Duration::ZERO, Duration::from_millis(8)),
             buyers: 4,
             fault_phase: Duration::from_secs(20),
@@ -459,10 +402,7 @@ impl Plan {
             standing: 200,
             buyers: 24,
             pause_ms: 20,
-            disk: Faults {
-                sync_ms: Some(10..25),
-                ..Faults::default()
-            },
+            disk: Faults { sync_ms: Some(10..25), ..Faults::default() },
             faults: vec![Kind::PowerCutAll],
             fault_phase: Duration::from_secs(40),
             fault_gap_ms: 6_000,
@@ -501,10 +441,7 @@ impl Plan {
 
     /// Disables the room operator, and the features that require one.
     pub fn without_operators(self) -> Plan {
-        Plan {
-            operators: false,
-            ..self
-        }
+        Plan { operators: false, ..self }
     }
 
     fn has_operators(&self) -> bool {
@@ -569,16 +506,8 @@ impl Plan {
 
     /// Shrinks the venue if the plan calls for scarce tickets.
     fn fit_venue(self) -> Plan {
-        let (rows, standing) = if self.is_scarce() {
-            SCARCE
-        } else {
-            (self.rows, self.standing)
-        };
-        Plan {
-            rows,
-            standing,
-            ..self
-        }
+        let (rows, standing) = if self.is_scarce() { SCARCE } else { (self.rows, self.standing) };
+        Plan { rows, standing, ..self }
     }
 
     pub fn standing(&self) -> u32 {
@@ -623,8 +552,7 @@ impl Plan {
 
     /// Returns the ids of the events that ordinary buyers go to.
     pub(crate) fn shop_ids(&self) -> impl Iterator<Item = u64> {
-        self.sale_ids()
-            .chain(self.has_inventory.then_some(inventory::SALE))
+        self.sale_ids().chain(self.has_inventory.then_some(inventory::SALE))
     }
 
     /// Returns the ids of all events, the theatre's too.
@@ -655,11 +583,7 @@ impl Plan {
         });
         let is_founder = id <= self.founders();
         let site = if is_founder { WEST } else { EAST };
-        let RaftTimers {
-            heartbeat,
-            election_min,
-            election_max,
-        } = self.timers;
+        let RaftTimers { heartbeat, election_min, election_max } = self.timers;
         Settings {
             cluster: onsale_cluster::Config {
                 node_id: id,
@@ -669,16 +593,8 @@ impl Plan {
                 secret: SECRET.into(),
                 sale_groups: self.sale_groups,
                 replicas: self.replicas,
-                zone: if self.repairs {
-                    (id % 3).to_string()
-                } else {
-                    String::new()
-                },
-                site: if self.has_second_site() {
-                    site.name.into()
-                } else {
-                    String::new()
-                },
+                zone: if self.repairs { (id % 3).to_string() } else { String::new() },
+                site: if self.has_second_site() { site.name.into() } else { String::new() },
                 repair_after_ms: if self.repairs { 1_000 } else { 0 },
                 heartbeat_ms: heartbeat,
                 election_min_ms: election_min,
@@ -698,11 +614,7 @@ impl Plan {
                 ..onsale_cluster::Config::default()
             },
             partners: onsale_grpc::Config {
-                risk: if self.detects_bots() {
-                    BOT_LIMITS
-                } else {
-                    onsale_grpc::Config::default().risk
-                },
+                risk: if self.detects_bots() { BOT_LIMITS } else { onsale_grpc::Config::default().risk },
                 providers: if self.has_payments() {
                     Providers::from(&provider::config())
                 } else {
@@ -753,10 +665,7 @@ fn draw_faults(seed: u64) -> Vec<Kind> {
         let kind = Kind::ALL[rng.random_range(0..MAIN_KIND_COUNT)];
         // A run replaces at most one computer, since a cluster of three can lose only one.
         let has_replacement = faults.iter().any(|kind| kind.needs_replacement());
-        if kind.is_selectable()
-            && !faults.contains(&kind)
-            && !(has_replacement && kind.needs_replacement())
-        {
+        if kind.is_selectable() && !faults.contains(&kind) && !(has_replacement && kind.needs_replacement()) {
             faults.push(kind);
         }
     }
@@ -809,11 +718,7 @@ impl fmt::Display for Plan {
                 0 => String::new(),
                 rooms => format!(
                     "{rooms} waiting rooms{}{}{} for {} and company, ",
-                    if self.operators {
-                        " with an operator"
-                    } else {
-                        ""
-                    },
+                    if self.operators { " with an operator" } else { "" },
                     if self.rotates_key() { ", two keys" } else { "" },
                     if self.detects_bots() { ", wary" } else { "" },
                     self.visitors
@@ -829,16 +734,8 @@ impl fmt::Display for Plan {
                 (true, false) => "a theatre, ",
                 (false, _) => "",
             },
-            if self.has_inventory {
-                "passes, trips and slots, "
-            } else {
-                ""
-            },
-            if self.has_product {
-                "a series and its organiser, "
-            } else {
-                ""
-            },
+            if self.has_inventory { "passes, trips and slots, " } else { "" },
+            if self.has_product { "a series and its organiser, " } else { "" },
             self.timers.election_min,
             self.timers.election_max,
             self.latency.0.as_millis(),
@@ -846,11 +743,7 @@ impl fmt::Display for Plan {
             self.disk.sync_ms.clone().unwrap_or_default(),
             self.snapshot_after_bytes >> 10,
             self.fault_phase.as_secs(),
-            if names.is_empty() {
-                "none".to_owned()
-            } else {
-                names.join(", ")
-            },
+            if names.is_empty() { "none".to_owned() } else { names.join(", ") },
         )
     }
 }

@@ -83,11 +83,7 @@ pub enum Step {
 }
 
 impl Procedure {
-    pub fn new(
-        plan: &Plan,
-        targets: Vec<NodeId>,
-        steps: impl IntoIterator<Item = Step>,
-    ) -> Procedure {
+    pub fn new(plan: &Plan, targets: Vec<NodeId>, steps: impl IntoIterator<Item = Step>) -> Procedure {
         Procedure {
             targets,
             steps: steps.into_iter().collect(),
@@ -101,13 +97,7 @@ impl Procedure {
     }
 
     pub(crate) fn replacement(plan: &Plan, old: NodeId, new: NodeId) -> Procedure {
-        let steps = [
-            Step::Add(new),
-            Step::Promote(new),
-            Step::Drain(old),
-            Step::Remove(old),
-            Step::SwitchOff(old),
-        ];
+        let steps = [Step::Add(new), Step::Promote(new), Step::Drain(old), Step::Remove(old), Step::SwitchOff(old)];
         Procedure::new(plan, vec![old, new], steps)
     }
 
@@ -165,8 +155,7 @@ impl Procedure {
             }
             Step::MustNotStart(node, duration) => {
                 if sim.handle(node).is_some() {
-                    let violation =
-                        format!("n{node} runs on a copied or incomplete data directory");
+                    let violation = format!("n{node} runs on a copied or incomplete data directory");
                     self.violations.push(violation);
                     self.finish_step();
                 } else if step_start + duration <= now {
@@ -191,9 +180,7 @@ impl Procedure {
                     self.finish_step();
                 }
             }
-            Step::TakeOver(site) if self.retry_at <= now && site.is_active(sim) => {
-                self.finish_step()
-            }
+            Step::TakeOver(site) if self.retry_at <= now && site.is_active(sim) => self.finish_step(),
             // These steps poll, and their next poll is not due yet.
             Step::AwaitDrain(..) | Step::Settle if self.retry_at > now => {}
             Step::AwaitDrain(node, timeout) => {
@@ -245,9 +232,7 @@ impl Procedure {
 
 impl fmt::Display for Procedure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Procedure {
-            steps, last_error, ..
-        } = self;
+        let Procedure { steps, last_error, .. } = self;
         write!(f, "an operator is at {:?}: {last_error}", steps.front())
     }
 }
@@ -256,8 +241,7 @@ impl fmt::Display for Procedure {
 fn is_drained(sim: &Simulator, node: NodeId) -> bool {
     sim.handle(node).is_some_and(|handle| {
         let mut status = handle.cluster.status().into_iter();
-        status.all(|status| status.group == ROOT_GROUP)
-            && handle.cluster.map().groups_on(node).next().is_none()
+        status.all(|status| status.group == ROOT_GROUP) && handle.cluster.map().groups_on(node).next().is_none()
     })
 }
 
@@ -266,9 +250,7 @@ fn unsettled_reason(sim: &Simulator) -> Option<String> {
     let nodes = sim.running_nodes().into_iter();
     let handles = nodes.filter_map(|id| sim.handle(id));
     // A replaced node becomes ready only when all its groups have accepted its new directory.
-    let not_ready = handles
-        .map(|handle| handle.cluster)
-        .find(|cluster| !cluster.ready());
+    let not_ready = handles.map(|handle| handle.cluster).find(|cluster| !cluster.ready());
     if let Some(cluster) = not_ready {
         return Some(format!("n{} is not ready", cluster.node_id()));
     }
@@ -295,9 +277,7 @@ pub(crate) fn incomplete_reason(sim: &Simulator, group: GroupId) -> Option<Strin
     let status = clusters.iter().flat_map(|cluster| cluster.status());
     let replicas: Vec<_> = status.filter(|status| status.group == group).collect();
     let is_complete = replicas.iter().any(|status| {
-        status.state == ReplicaState::Leader
-            && status.settled
-            && status.voters.len() == max_voters.min(active)
+        status.state == ReplicaState::Leader && status.settled && status.voters.len() == max_voters.min(active)
     });
     (!is_complete).then(|| format!("with {active} active nodes: {replicas:?}"))
 }
@@ -323,10 +303,7 @@ async fn execute(handle: NodeHandle, monitor: ApplyMonitor, step: Step) -> Resul
             // A delayed promotion took effect after the drain. Drain again, and fail so that the removal is retried.
             Some(_) => {
                 let reason = "it had been promoted again, and is drained".into();
-                cluster
-                    .drain(node)
-                    .await
-                    .and(Err(AdminFailure::Refused(reason)))
+                cluster.drain(node).await.and(Err(AdminFailure::Refused(reason)))
             }
         },
         Step::Replace(node) => replace(cluster, node).await,

@@ -55,15 +55,10 @@ impl ProductClients {
             setup::create_sale(sim, plan, event)?;
         }
         setup::retry(sim, "the organiser exists", |sim| {
-            sim.run_on(1, CALL_TIMEOUT, |handle| async move {
-                handle.organisers.ensure(ORGANISER).await.is_ok()
-            })
+            sim.run_on(1, CALL_TIMEOUT, |handle| async move { handle.organisers.ensure(ORGANISER).await.is_ok() })
         })?;
         let mut clients = ProductClients {
-            shared: Shared(Arc::new(Mutex::new((
-                Workload::new(plan.seed),
-                Actors::new(),
-            )))),
+            shared: Shared(Arc::new(Mutex::new((Workload::new(plan.seed), Actors::new())))),
             rng: StdRng::seed_from_u64(plan.seed ^ SEED),
             running: Vec::new(),
             next_at: Duration::ZERO,
@@ -73,9 +68,7 @@ impl ProductClients {
             let actors = clients.read_all(sim)?;
             Ok(Some(fixture::actors().all(|id| actors.contains_key(&id))))
         })?;
-        clients.start(sim, |d| {
-            generators::open_events(d).and(generators::share_offers(d))
-        });
+        clients.start(sim, |d| generators::open_events(d).and(generators::share_offers(d)));
         clients.finish(sim)?;
         Ok(clients)
     }
@@ -83,9 +76,7 @@ impl ProductClients {
     /// Starts a random script, if one is due.
     pub fn tick(&mut self, sim: &Simulator) {
         if sim.elapsed() >= self.next_at {
-            let pause_ms = self
-                .rng
-                .random_range(0..sim.plan().fault_phase.as_millis() as u64 / 40);
+            let pause_ms = self.rng.random_range(0..sim.plan().fault_phase.as_millis() as u64 / 40);
             self.next_at = sim.elapsed() + Duration::from_millis(pause_ms);
             if self.count_running() < SCRIPTS_MAX {
                 self.starts_ms.push(sim.now.ms());
@@ -94,39 +85,30 @@ impl ProductClients {
         }
     }
 
-    fn start(
-        &mut self,
-        sim: &Simulator,
-        generator: impl FnOnce(&Draw<'_>) -> Option<()> + Send + 'static,
-    ) {
+    fn start(&mut self, sim: &Simulator, generator: impl FnOnce(&Draw<'_>) -> Option<()> + Send + 'static) {
         let Some(&node) = sim.running_nodes().choose(&mut self.rng) else {
             return;
         };
         let (shared, now_ms) = (self.shared.clone(), START_MS + sim.now.ms());
-        self.running
-            .push(sim.spawn_on(node, move |handle| async move {
-                shared.refresh(&handle).await;
-                let script = {
-                    let (workload, actors) = &*shared.lock();
-                    workload.draw(actors, now_ms, generator)
-                };
-                for (actor, record) in script {
-                    for _ in 0..ATTEMPTS_MAX {
-                        if setup::submit_record(&handle, actor, record.clone())
-                            .await
-                            .is_some()
-                        {
-                            break;
-                        }
-                        tokio::time::sleep(POLL_INTERVAL).await;
+        self.running.push(sim.spawn_on(node, move |handle| async move {
+            shared.refresh(&handle).await;
+            let script = {
+                let (workload, actors) = &*shared.lock();
+                workload.draw(actors, now_ms, generator)
+            };
+            for (actor, record) in script {
+                for _ in 0..ATTEMPTS_MAX {
+                    if setup::submit_record(&handle, actor, record.clone()).await.is_some() {
+                        break;
                     }
+                    tokio::time::sleep(POLL_INTERVAL).await;
                 }
-            }));
+            }
+        }));
     }
 
     fn count_running(&mut self) -> usize {
-        self.running
-            .retain_mut(|it| it.try_recv() == Err(TryRecvError::Empty));
+        self.running.retain_mut(|it| it.try_recv() == Err(TryRecvError::Empty));
         self.running.len()
     }
 
@@ -136,9 +118,7 @@ impl ProductClients {
         self.shared.lock().1.clear();
         for node in sim.running_nodes() {
             let shared = self.shared.clone();
-            sim.run_on(node, CALL_TIMEOUT, |handle| async move {
-                shared.refresh(&handle).await
-            })?;
+            sim.run_on(node, CALL_TIMEOUT, |handle| async move { shared.refresh(&handle).await })?;
         }
         Ok(self.shared.lock().1.clone())
     }
@@ -153,10 +133,10 @@ impl ProductClients {
             }
             sim.run_for(pause)?;
             let actors = self.read_all(sim)?;
-            let has_margin = actors.values().flat_map(Sale::holds).any(|hold| {
-                Duration::from_millis(hold.deadline_ms.saturating_sub(hold.placed_at_ms))
-                    >= BASKET_MARGIN
-            });
+            let has_margin = actors
+                .values()
+                .flat_map(Sale::holds)
+                .any(|hold| Duration::from_millis(hold.deadline_ms.saturating_sub(hold.placed_at_ms)) >= BASKET_MARGIN);
             match oracle::unfinished(&actors) {
                 None if has_margin => return sim.run_for(BASKET_MARGIN),
                 None => return Ok(()),
@@ -177,12 +157,7 @@ impl ProductClients {
     }
 
     /// Checks the final state, and then restores from logs that end at different times.
-    pub fn check(
-        &mut self,
-        sim: &Simulator,
-        replicas: &[Replica],
-        coverage: &mut Counts,
-    ) -> Vec<String> {
+    pub fn check(&mut self, sim: &Simulator, replicas: &[Replica], coverage: &mut Counts) -> Vec<String> {
         let (actors, workload) = (actors_of(replicas), self.shared.lock().0.clone());
         let has_lost_data = sim.monitor.lost_ms().is_some();
         let mut violations = oracle::check(&actors, &workload.intents.borrow(), has_lost_data);
@@ -204,8 +179,7 @@ impl Shared {
     async fn refresh(&self, handle: &NodeHandle) {
         for actor in fixture::actors().filter_map(|id| handle.sales.actor(id)) {
             let seen_ms = self.lock().1.get(&actor.id()).map(Sale::now_ms);
-            let read =
-                actor.read(move |sale| (Some(sale.now_ms()) > seen_ms).then(|| sale.clone()));
+            let read = actor.read(move |sale| (Some(sale.now_ms()) > seen_ms).then(|| sale.clone()));
             if let Ok(Some(sale)) = read.await {
                 self.lock().1.insert(actor.id(), sale);
             }

@@ -111,10 +111,7 @@ pub fn config() -> PaymentConfig {
         secret: SECRET.into(),
         ..ProviderConfig::default()
     };
-    PaymentConfig {
-        providers: vec![provider],
-        ..PaymentConfig::default()
-    }
+    PaymentConfig { providers: vec![provider], ..PaymentConfig::default() }
 }
 
 impl Provider {
@@ -135,30 +132,15 @@ impl Provider {
             bank.schedule(now.ms(), 3_000..15_000, Event::OutageStart);
             bank.schedule(now.ms(), 3_000..15_000, Event::UnmatchedCharge);
         }
-        Provider {
-            inner: Arc::new(Inner {
-                trace: trace.clone(),
-                now: now.clone(),
-                bank: Mutex::new(bank),
-            }),
-        }
+        Provider { inner: Arc::new(Inner { trace: trace.clone(), now: now.clone(), bank: Mutex::new(bank) }) }
     }
 
     /// Runs the provider's host.
     pub async fn run(self) -> turmoil::Result {
-        let net = Arc::new(SimNet {
-            trace: self.inner.trace.clone(),
-            host: HOST.to_owned(),
-            computer: None,
-        });
+        let net = Arc::new(SimNet { trace: self.inner.trace.clone(), host: HOST.to_owned(), computer: None });
         let forward = HttpForwarder::new(Arc::clone(&net) as _);
         let provider = self.clone();
-        tokio::spawn(async move {
-            http::serve(&net, ADDRESS, move |request| {
-                provider.clone().reply(request)
-            })
-            .await
-        });
+        tokio::spawn(async move { http::serve(&net, ADDRESS, move |request| provider.clone().reply(request)).await });
         loop {
             sleep(TICK).await;
             for event in self.take_due() {
@@ -216,30 +198,15 @@ impl Provider {
         if crate::product::fixture::contains(id.event) {
             let (amount, currency) = (request.amount, request.currency);
             bank.ledger.expect_charges(id, 1, false);
-            bank.schedule(
-                now_ms,
-                0..300,
-                Event::Charge {
-                    id,
-                    amount,
-                    currency,
-                },
-            );
+            bank.schedule(now_ms, 0..300, Event::Charge { id, amount, currency });
             return PayResult::Paid;
         }
         // A quarter of the payments are direct debits, which clear or bounce seconds later.
         if id.event != THEATRE && bank.rng.random_bool(0.25) && bank.ledger.start_debit(id) {
             bank.notify(now_ms, id);
             let (amount, currency) = (request.amount, request.currency);
-            let end = if bank.rng.random_bool(0.7) {
-                Event::Charge {
-                    id,
-                    amount,
-                    currency,
-                }
-            } else {
-                Event::Bounce(id)
-            };
+            let end =
+                if bank.rng.random_bool(0.7) { Event::Charge { id, amount, currency } } else { Event::Bounce(id) };
             bank.schedule(now_ms, 1_000..11_000, end);
             return PayResult::Paid;
         }
@@ -257,11 +224,7 @@ impl Provider {
                 0 if !bank.is_healed => 2_000..12_000,
                 _ => 0..300,
             };
-            let charge = Event::Charge {
-                id,
-                amount,
-                currency: currency.clone(),
-            };
+            let charge = Event::Charge { id, amount, currency: currency.clone() };
             bank.schedule(now_ms, delay_ms, charge);
         }
         PayResult::Paid
@@ -292,11 +255,7 @@ impl Provider {
         let now_ms = self.inner.now.ms();
         let mut bank = self.bank();
         match event {
-            Event::Charge {
-                id,
-                amount,
-                currency,
-            } => {
+            Event::Charge { id, amount, currency } => {
                 self.trace("charge", format_args!("{id} {amount} {currency}"));
                 let is_debit = bank.ledger.status(id).is_processing;
                 bank.add_charge(id, amount, currency);
@@ -385,12 +344,7 @@ impl ProviderState {
 
     fn add_charge(&mut self, id: PaymentId, amount: i64, currency: String) {
         self.sequence += 1;
-        let charge = Charge {
-            id: format!("ch_{}", self.sequence),
-            amount,
-            currency,
-            ..Charge::default()
-        };
+        let charge = Charge { id: format!("ch_{}", self.sequence), amount, currency, ..Charge::default() };
         self.ledger.add_charge(id, charge);
     }
 
@@ -415,12 +369,8 @@ mod tests {
         let mut ledger = ProviderLedger::default();
         ledger.expect_charges(id, 2, false);
         for number in 1..=2 {
-            let charge = Charge {
-                id: format!("ch_{number}"),
-                amount: 500,
-                currency: "EUR".into(),
-                ..Charge::default()
-            };
+            let charge =
+                Charge { id: format!("ch_{number}"), amount: 500, currency: "EUR".into(), ..Charge::default() };
             ledger.add_charge(id, charge);
         }
         let body = serde_json::to_vec(&ledger.status(id)).expect("JSON");
@@ -432,9 +382,7 @@ mod tests {
         };
         let providers = Providers::from(&config());
         let provider = providers.find(HOST).expect("configured");
-        let (_, commands) = provider
-            .read_sandbox_webhook(headers, &body, START_MS)
-            .expect("valid");
+        let (_, commands) = provider.read_sandbox_webhook(headers, &body, START_MS).expect("valid");
         let open = commands.iter().filter_map(|command| match command {
             Command::RecordCharge { is_open, .. } => Some(*is_open),
             _ => None,

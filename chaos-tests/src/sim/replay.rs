@@ -49,13 +49,8 @@ pub(crate) struct Replay {
 
 /// Replays `(group, index, payload)` entries, which must be in log order, as far as the replicas have applied them.
 pub(crate) fn replay_log(entries: &[(GroupId, u64, Bytes)], replicas: &[Replica]) -> Replay {
-    let last_index = replicas
-        .iter()
-        .map(|replica| (replica.sale, replica.summary.applied_index));
-    let mut replay = Replay {
-        last_index: last_index.collect(),
-        ..Replay::default()
-    };
+    let last_index = replicas.iter().map(|replica| (replica.sale, replica.summary.applied_index));
+    let mut replay = Replay { last_index: last_index.collect(), ..Replay::default() };
     let mut moves = moves::MoveTracker::default();
     // The log level is the version of a log's commands and rules. Each group raises its own.
     let mut levels = BTreeMap::<GroupId, Level>::new();
@@ -71,9 +66,7 @@ pub(crate) fn replay_log(entries: &[(GroupId, u64, Bytes)], replicas: &[Replica]
                     }
                 }
             }
-            Err(reason) => replay
-                .violations
-                .push(format!("entry {index} cannot be read: {reason}")),
+            Err(reason) => replay.violations.push(format!("entry {index} cannot be read: {reason}")),
         }
     }
     for (index, level, part) in moves.into_deferred() {
@@ -85,12 +78,7 @@ pub(crate) fn replay_log(entries: &[(GroupId, u64, Bytes)], replicas: &[Replica]
 
 impl Replay {
     fn apply_part(&mut self, index: u64, level: Level, part: log::Part) {
-        let log::Part {
-            sale_id,
-            at_ms,
-            body,
-            ..
-        } = part;
+        let log::Part { sale_id, at_ms, body, .. } = part;
         let last_index = self.last_index.get(&sale_id);
         if last_index.is_some_and(|last| index > *last) {
             return;
@@ -111,13 +99,7 @@ impl Replay {
                     if let Some(sale) = self.sales.get_mut(&sale_id)
                         && let Ok(request) = record::decode(bytes, &mut scratch)
                     {
-                        self.messages.apply(
-                            SaleId(sale_id),
-                            sale,
-                            at_ms,
-                            &request,
-                            record::reference(bytes),
-                        );
+                        self.messages.apply(SaleId(sale_id), sale, at_ms, &request, record::reference(bytes));
                     }
                 }
             }
@@ -126,9 +108,7 @@ impl Replay {
                 if let Some(sale) = sale.filter(|_| !self.frozen.contains(&sale_id)) {
                     let result = apply(sale, at_ms, &records, &mut self.coverage);
                     let violations = result.violations.into_iter();
-                    self.violations.extend(
-                        violations.map(|it| format!("sale {sale_id}, entry {index}: {it}")),
-                    );
+                    self.violations.extend(violations.map(|it| format!("sale {sale_id}, entry {index}: {it}")));
                     if result.has_pill {
                         self.frozen.insert(sale_id);
                     }
@@ -139,11 +119,7 @@ impl Replay {
             }
             // Documents and deletions do not matter here.
             Some(
-                Body::CreateSale(_)
-                | Body::Document(_)
-                | Body::DeleteSale(_)
-                | Body::MoveStep(_)
-                | Body::RaiseLevel(_),
+                Body::CreateSale(_) | Body::Document(_) | Body::DeleteSale(_) | Body::MoveStep(_) | Body::RaiseLevel(_),
             )
             | None => {}
         }
@@ -154,8 +130,7 @@ impl Replay {
         let sales = self.sales.iter().filter(|(id, _)| !fixture::contains(**id));
         for usage in sales.flat_map(|(_, sale)| discount_usage(sale).into_values()) {
             self.coverage.add(Activity::Discount, usage.orders.into());
-            self.coverage
-                .add(Activity::DiscountUsedUp, usage.is_used_up().into());
+            self.coverage.add(Activity::DiscountUsedUp, usage.is_used_up().into());
         }
     }
 
@@ -163,13 +138,7 @@ impl Replay {
     pub(crate) fn compare(self, replicas: &[Replica]) -> Vec<String> {
         let (sales, mut violations) = (self.sales, self.violations);
         for replica in replicas {
-            let Replica {
-                node,
-                sale,
-                summary,
-                full_hash,
-                ..
-            } = replica;
+            let Replica { node, sale, summary, full_hash, .. } = replica;
             let Some(replay) = sales.get(sale) else {
                 violations.push(format!("sale {sale} on n{node} was never created"));
                 continue;
@@ -177,9 +146,8 @@ impl Replay {
             let expected = (replay.revision(), replay.digest(), replay.full_hash());
             let actual = (summary.revision, summary.digest, full_hash.unwrap_or(0));
             if summary.frozen.is_none() && expected != actual {
-                violations.push(format!(
-                    "sale {sale} on n{node} has {actual:?}, but replaying its log gives {expected:?}"
-                ));
+                violations
+                    .push(format!("sale {sale} on n{node} has {actual:?}, but replaying its log gives {expected:?}"));
             }
         }
         violations
@@ -192,13 +160,7 @@ fn create_sale(id: SaleId, create: &log::CreateSale) -> Option<Sale> {
     }
     let plan = venue::from_proto(create.venue.as_ref()?)?;
     let rules = rules::from_proto(create.rules.as_ref()?)?;
-    Sale::new(
-        &plan,
-        rules,
-        create.hash_seed,
-        onsale_domain::sale::FIRST_LEVEL,
-    )
-    .ok()
+    Sale::new(&plan, rules, create.hash_seed, onsale_domain::sale::FIRST_LEVEL).ok()
 }
 
 #[derive(Default)]
@@ -240,18 +202,11 @@ fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> 
             && room.visitor_counts().released > before
         {
             let visitors = room.export().visitors;
-            let waiting: Vec<bool> = visitors
-                .iter()
-                .map(|visitor| visitor.phase == VisitorPhase::Waiting)
-                .collect();
+            let waiting: Vec<bool> = visitors.iter().map(|visitor| visitor.phase == VisitorPhase::Waiting).collect();
             // Admitting visitors takes no seats, so this count also held before the command.
             let free = sale.counts().free;
-            let checker = AdmissionCheck {
-                entries: &room.evidence_entries(),
-                waiting: &waiting,
-                free,
-                admitted_before: before,
-            };
+            let checker =
+                AdmissionCheck { entries: &room.evidence_entries(), waiting: &waiting, free, admitted_before: before };
             result.violations.extend(checker.check(up_to, coverage));
         }
     }
@@ -283,17 +238,10 @@ impl AdmissionCheck<'_> {
         if total > up_to {
             return Some(format!("{total} were admitted, but the limit is {up_to}"));
         }
-        admitted
-            .iter()
-            .find_map(|(rank, entry)| self.check_party(*rank, entry, coverage))
+        admitted.iter().find_map(|(rank, entry)| self.check_party(*rank, entry, coverage))
     }
 
-    fn check_party(
-        &self,
-        rank: u64,
-        entry: &EvidenceEntry,
-        coverage: &mut Counts,
-    ) -> Option<String> {
+    fn check_party(&self, rank: u64, entry: &EvidenceEntry, coverage: &mut Counts) -> Option<String> {
         let free = self.free;
         if u32::from(entry.party) > free {
             return Some(format!("{entry:?} was admitted with only {free} left"));
@@ -310,9 +258,7 @@ impl AdmissionCheck<'_> {
             if other.place > entry.place {
                 behind += 1;
             } else if u32::from(other.party) <= free {
-                return Some(format!(
-                    "{entry:?} was admitted before {other:?} with {free} left"
-                ));
+                return Some(format!("{entry:?} was admitted before {other:?} with {free} left"));
             } else {
                 skipped += 1;
             }
@@ -342,60 +288,27 @@ mod tests {
         });
         let raise = Body::RaiseLevel(level::to_proto(HIGHEST).unwrap());
         let commands = Body::Commands(log::Commands::default());
-        let entries = [
-            (1, 1, 0, &raise),
-            (2, 1, 7, &create),
-            (2, 2, 7, &commands),
-            (2, 3, 0, &raise),
-            (2, 4, 7, &commands),
-        ]
-        .map(|(group, index, sale_id, body)| {
-            let parts = vec![log::Part {
-                sale_id,
-                body: Some(body.clone()),
-                ..Default::default()
-            }];
-            (group, index, log::Entry { parts }.encode_to_vec().into())
-        });
+        let entries =
+            [(1, 1, 0, &raise), (2, 1, 7, &create), (2, 2, 7, &commands), (2, 3, 0, &raise), (2, 4, 7, &commands)].map(
+                |(group, index, sale_id, body)| {
+                    let parts = vec![log::Part { sale_id, body: Some(body.clone()), ..Default::default() }];
+                    (group, index, log::Entry { parts }.encode_to_vec().into())
+                },
+            );
         assert_eq!(replay_log(&entries[..3], &[]).sales[&7].level(), FIRST);
         assert_eq!(replay_log(&entries, &[]).sales[&7].level(), HIGHEST);
     }
 
-    fn entry(
-        place: u32,
-        party: u8,
-        passed_with: Option<u8>,
-        released_as: Option<u64>,
-    ) -> EvidenceEntry {
-        EvidenceEntry {
-            visitor: VisitorId(u128::from(place)),
-            lane: 0,
-            place,
-            party,
-            passed_with,
-            released_as,
-        }
+    fn entry(place: u32, party: u8, passed_with: Option<u8>, released_as: Option<u64>) -> EvidenceEntry {
+        EvidenceEntry { visitor: VisitorId(u128::from(place)), lane: 0, place, party, passed_with, released_as }
     }
 
     /// Checks a command that raises the number of admissions from `before` to at most `up_to`, with `free` tickets
     /// left.
-    fn check(
-        entries: &[EvidenceEntry],
-        free: u32,
-        before: u64,
-        up_to: u64,
-    ) -> (Option<String>, Counts) {
-        let waiting: Vec<bool> = entries
-            .iter()
-            .map(|line| line.released_as.is_none())
-            .collect();
+    fn check(entries: &[EvidenceEntry], free: u32, before: u64, up_to: u64) -> (Option<String>, Counts) {
+        let waiting: Vec<bool> = entries.iter().map(|line| line.released_as.is_none()).collect();
         let mut coverage = Counts::default();
-        let checker = AdmissionCheck {
-            entries,
-            waiting: &waiting,
-            free,
-            admitted_before: before,
-        };
+        let checker = AdmissionCheck { entries, waiting: &waiting, free, admitted_before: before };
         (checker.check(up_to, &mut coverage), coverage)
     }
 
@@ -410,11 +323,7 @@ mod tests {
         assert!(check(&skipped, 3, 5, 6).0.is_some());
         // Admissions by earlier commands are not checked again.
         assert_eq!(check(&skipped, 3, 6, 6).0, None);
-        let first = [
-            entry(0, 3, Some(2), Some(6)),
-            entry(1, 2, None, Some(5)),
-            entry(2, 1, None, None),
-        ];
+        let first = [entry(0, 3, Some(2), Some(6)), entry(1, 2, None, Some(5)), entry(2, 1, None, None)];
         let (error, coverage) = check(&first, 3, 6, 7);
         assert_eq!(error, None);
         assert_eq!(coverage.get(Activity::AdmitSkipped), 1);

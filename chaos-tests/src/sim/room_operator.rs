@@ -29,13 +29,8 @@ const KEYS: u64 = 1 << 41;
 const CALL_TIMEOUT: Duration = Duration::from_secs(7);
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// These actions are always possible, so the fault phase is extended until each has occurred.
-const REQUIRED: [Activity; 5] = [
-    Activity::Pause,
-    Activity::Resume,
-    Activity::Close,
-    Activity::Reopen,
-    Activity::Remove,
-];
+const REQUIRED: [Activity; 5] =
+    [Activity::Pause, Activity::Resume, Activity::Close, Activity::Reopen, Activity::Remove];
 
 pub struct RoomOperator {
     rooms: Vec<RoomState>,
@@ -74,8 +69,7 @@ impl RoomOperator {
     pub(crate) fn has_missing_actions(&self) -> bool {
         let is_missing = |action: &Activity| self.counts.get(*action) == 0;
         let rotation = self.rotation.as_ref();
-        !self.rooms.is_empty() && REQUIRED.iter().any(is_missing)
-            || rotation.is_some_and(|rotation| !rotation.is_done)
+        !self.rooms.is_empty() && REQUIRED.iter().any(is_missing) || rotation.is_some_and(|rotation| !rotation.is_done)
     }
 
     pub fn counts(&self) -> &Counts {
@@ -101,9 +95,7 @@ impl RoomOperator {
     pub(crate) fn unfinished(&self) -> Option<u64> {
         let is_done = |room: &&RoomState| {
             let expected = room.expected.as_ref();
-            let needs_action = |expected: &Expected| {
-                expected.is_paused || expected.is_closed || expected.needs_beacon
-            };
+            let needs_action = |expected: &Expected| expected.is_paused || expected.is_closed || expected.needs_beacon;
             room.pending.is_none() && expected.is_some_and(|expected| !needs_action(expected))
         };
         let room = self.rooms.iter().find(|room| !is_done(room));

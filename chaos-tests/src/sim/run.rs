@@ -71,11 +71,7 @@ pub fn run(plan: Plan, file: Option<&Path>) -> std::io::Result<RunResult> {
 }
 
 /// Like `run`, but first calls `before` on the run's thread.
-pub(crate) fn run_after(
-    before: impl FnOnce() + Send,
-    plan: Plan,
-    file: Option<&Path>,
-) -> std::io::Result<RunResult> {
+pub(crate) fn run_after(before: impl FnOnce() + Send, plan: Plan, file: Option<&Path>) -> std::io::Result<RunResult> {
     let result = without_entropy(plan.seed, || {
         before();
         run_on_this_thread(plan, file)
@@ -149,12 +145,7 @@ impl Runner {
         result
     }
 
-    fn run_phases(
-        &mut self,
-        sim: &mut Simulator,
-        plan: &Arc<Plan>,
-        shop: &Shop,
-    ) -> Result<(), String> {
+    fn run_phases(&mut self, sim: &mut Simulator, plan: &Arc<Plan>, shop: &Shop) -> Result<(), String> {
         let mut nemesis = Nemesis::new(plan, shop);
         let mut operator = RoomOperator::new(plan, shop);
         let mut result = self.run_workload(sim, plan, shop, &mut nemesis, &mut operator);
@@ -178,38 +169,28 @@ impl Runner {
             return;
         };
         let audit_log = handle.cluster.audit_log();
-        for (activity, suffix) in [
-            (coverage::Activity::NodeAbsent, "is absent"),
-            (coverage::Activity::NodePresent, "is present"),
-        ] {
-            let records = audit_log
-                .iter()
-                .filter(|record| record.subject.ends_with(suffix));
+        for (activity, suffix) in
+            [(coverage::Activity::NodeAbsent, "is absent"), (coverage::Activity::NodePresent, "is present")]
+        {
+            let records = audit_log.iter().filter(|record| record.subject.ends_with(suffix));
             self.coverage.add(activity, records.count() as u64);
         }
     }
 
     /// Compares the final state of all replicas with the responses that clients received.
-    fn check_final_state(
-        &mut self,
-        sim: &mut Simulator,
-        plan: &Plan,
-        shop: &Shop,
-    ) -> Result<(), String> {
+    fn check_final_state(&mut self, sim: &mut Simulator, plan: &Plan, shop: &Shop) -> Result<(), String> {
         let settled = self.settle(sim, plan);
         self.read_final_state(sim, shop)?;
         // A forced takeover by the standby site may lose acknowledged writes. Excuse those from the affected period.
         if let Some(lost_ms) = sim.monitor.lost_ms() {
-            sim.trace
-                .event("fault", "may lose", format_args!("{lost_ms:?}"));
+            sim.trace.event("fault", "may lose", format_args!("{lost_ms:?}"));
             shop.history().accept_loss(&lost_ms);
         }
         let replicas = match settled {
             Ok(replicas) => replicas,
             Err(reason) => {
                 // Acknowledged orders can be checked even if the replicas did not converge.
-                self.violations
-                    .extend(verdict::check_orders_only(&shop.history()));
+                self.violations.extend(verdict::check_orders_only(&shop.history()));
                 return Err(reason);
             }
         };
@@ -218,24 +199,18 @@ impl Runner {
         let violations = inventory::check(plan, &shop.history(), &mut self.coverage);
         self.violations.extend(violations);
         if let Some(provider) = shop.provider() {
-            let violations =
-                verdict::money::check(plan, &replicas, &provider.ledger(), &shop.history());
+            let violations = verdict::money::check(plan, &replicas, &provider.ledger(), &shop.history());
             self.violations.extend(violations);
             self.coverage.merge(&provider.coverage());
-            self.coverage.add(
-                coverage::Activity::RefundPart,
-                provider.ledger().partial_refunds(),
-            );
+            self.coverage.add(coverage::Activity::RefundPart, provider.ledger().partial_refunds());
         }
         let replayed = replay::replay_log(&sim.monitor.entries(), &replicas);
         self.coverage.merge(&replayed.coverage);
         let has_lost_data = sim.monitor.lost_ms().is_some();
-        self.violations
-            .extend(replayed.messages.check(has_lost_data));
+        self.violations.extend(replayed.messages.check(has_lost_data));
         self.violations.extend(replayed.compare(&replicas));
         if let Some(product) = &mut self.product {
-            self.violations
-                .extend(product.check(sim, &replicas, &mut self.coverage));
+            self.violations.extend(product.check(sim, &replicas, &mut self.coverage));
         }
         Ok(())
     }
@@ -297,11 +272,7 @@ impl Runner {
         shop.heal(sim.running_nodes());
         let healed_ms = sim.now.ms();
         // If every sale has a waiting room, all buyers may have to wait for the passes of no-shows to expire.
-        let timeout = if plan.rooms < plan.sales {
-            LIVENESS_TIME
-        } else {
-            ADMISSION_TIMEOUT
-        };
+        let timeout = if plan.rooms < plan.sales { LIVENESS_TIME } else { ADMISSION_TIMEOUT };
         // All buyers may be sitting out their holds, so the time limit starts with the first call.
         let limit = plan.election_limit() + timeout;
         let longest_wait = Duration::from_millis(u64::from(plan.hold_ttl_s) * 1_200);
@@ -312,8 +283,8 @@ impl Runner {
             if history.calls == calls {
                 idle_until_ms = now_ms;
             }
-            is_live = history.acknowledged_since(healed_ms) > 0
-                && now_ms > healed_ms + plan.healed_phase.as_millis() as u64;
+            is_live =
+                history.acknowledged_since(healed_ms) > 0 && now_ms > healed_ms + plan.healed_phase.as_millis() as u64;
             is_live || now_ms > idle_until_ms + limit.as_millis() as u64
         })?;
         if !is_live {
@@ -332,12 +303,7 @@ impl Runner {
     }
 
     /// Stops the clients, and lets their last holds and payments end.
-    fn stop_clients(
-        &mut self,
-        sim: &mut Simulator,
-        plan: &Plan,
-        shop: &Shop,
-    ) -> Result<(), String> {
+    fn stop_clients(&mut self, sim: &mut Simulator, plan: &Plan, shop: &Shop) -> Result<(), String> {
         shop.close();
         let timeout = (plan.call_timeout + Duration::from_secs(3)) * 24;
         if !sim.run_until(timeout, |_| shop.active_clients() == 0)? {
@@ -386,10 +352,7 @@ impl Runner {
         let mut initially_admitted: BTreeMap<u64, u64> = BTreeMap::new();
         let deadline = sim.elapsed() + plan.fault_phase + plan.election_limit() + ADMISSION_TIMEOUT;
         loop {
-            let mut stalled: BTreeMap<u64, String> = plan
-                .room_ids()
-                .map(|sale| (sale, "is not open".into()))
-                .collect();
+            let mut stalled: BTreeMap<u64, String> = plan.room_ids().map(|sale| (sale, "is not open".into())).collect();
             for id in sim.running_nodes() {
                 let states = sim.run_on(id, CALL_TIMEOUT, inspect)?.unwrap_or_default();
                 for Replica { sale, room, .. } in states {
@@ -479,12 +442,7 @@ pub(super) fn open_shop(sim: &mut Simulator, plan: &Arc<Plan>, api_keys: ApiKeys
 }
 
 /// Adds the remaining nodes one by one, during the sale and some faults.
-fn grow(
-    sim: &mut Simulator,
-    plan: &Plan,
-    shop: &Shop,
-    nemesis: &mut Nemesis,
-) -> Result<(), String> {
+fn grow(sim: &mut Simulator, plan: &Plan, shop: &Shop, nemesis: &mut Nemesis) -> Result<(), String> {
     let mut rng = StdRng::seed_from_u64(plan.seed ^ GROWTH_SEED);
     let deadline = sim.elapsed() + plan.election_limit() + GROWTH_TIMEOUT;
     let mut run_steps = |sim: &mut Simulator, steps: &[Step], targets: Vec<NodeId>| {
@@ -516,10 +474,7 @@ fn add_standbys(sim: &mut Simulator, plan: &Plan, shop: &Shop) -> Result<(), Str
     let mut rng = StdRng::seed_from_u64(plan.seed ^ GROWTH_SEED);
     EAST.nodes.into_iter().for_each(|node| sim.add(node));
     let steps = [EAST.nodes.map(Step::Add), EAST.nodes.map(Step::StandBy)];
-    let steps = steps
-        .into_iter()
-        .flatten()
-        .chain([Step::CatchUp, Step::Settle]);
+    let steps = steps.into_iter().flatten().chain([Step::CatchUp, Step::Settle]);
     let mut procedure = Procedure::new(plan, EAST.nodes.into(), steps);
     if !sim.run_until(GROWTH_TIMEOUT, |sim| procedure.advance(sim, &mut rng))? {
         return Err(format!("the second site does not join: {procedure}"));

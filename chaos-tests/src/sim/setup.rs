@@ -50,9 +50,7 @@ pub(crate) fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, S
         let ids = sim.running_nodes();
         ids.iter().all(|id| {
             let handle = sim.handle(*id);
-            handle.is_some_and(|handle| {
-                handle.cluster.ready() && handle.cluster.map().groups.len() == groups
-            })
+            handle.is_some_and(|handle| handle.cluster.ready() && handle.cluster.map().groups.len() == groups)
         })
     })?;
     if !ready {
@@ -60,10 +58,7 @@ pub(crate) fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, S
     }
     // Fixed bytes stand in for randomness. The club is a second partner, which only brings waiting-room visitors.
     let shop = key::make([7; 36]);
-    let mut api_keys = ApiKeys {
-        shop: shop.text.clone(),
-        club: String::new(),
-    };
+    let mut api_keys = ApiKeys { shop: shop.text.clone(), club: String::new() };
     for change in partner(room::SHOP, "web shop", shop) {
         change_map(sim, change)?;
     }
@@ -85,11 +80,7 @@ pub(crate) fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, S
 /// Returns the map changes that create a partner and its API key. Its channel has the same number as the partner.
 fn partner(number: u16, name: &str, new_key: NewKey) -> [Change; 2] {
     let partner_id = u32::from(number);
-    let partner = Change::PutPartner(log::PutPartner {
-        partner_id,
-        name: name.into(),
-        channel: number.into(),
-    });
+    let partner = Change::PutPartner(log::PutPartner { partner_id, name: name.into(), channel: number.into() });
     let key = Change::PutKey(log::PutKey {
         key_id: new_key.key_id,
         partner_id,
@@ -105,9 +96,7 @@ fn partner(number: u16, name: &str, new_key: NewKey) -> [Change; 2] {
 fn change_map(sim: &mut Simulator, change: Change) -> Result<(), String> {
     retry(sim, "the map is changed", |sim| {
         let change = change.clone();
-        sim.run_on(FIRST_NODE, STEP_TIMEOUT, |handle| async move {
-            handle.cluster.change_map(change).await.is_ok()
-        })
+        sim.run_on(FIRST_NODE, STEP_TIMEOUT, |handle| async move { handle.cluster.change_map(change).await.is_ok() })
     })
 }
 
@@ -131,14 +120,13 @@ pub(super) fn create_sale(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> R
             return Ok(None);
         };
         let plan = plan.clone();
-        sim.run_on(leader, STEP_TIMEOUT, move |handle| async move {
-            create_on_leader(&handle, &plan, sale, group).await
-        })
+        sim.run_on(
+            leader,
+            STEP_TIMEOUT,
+            move |handle| async move { create_on_leader(&handle, &plan, sale, group).await },
+        )
     })?;
-    let opened = log::SetSaleState {
-        sale_id: sale,
-        state: log::SaleState::Opened.into(),
-    };
+    let opened = log::SetSaleState { sale_id: sale, state: log::SaleState::Opened.into() };
     change_map(sim, Change::SetSaleState(opened))
 }
 
@@ -149,10 +137,7 @@ fn open_sale(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), Str
         if sale != THEATRE && !plan.is_coupon_race {
             put_terms(sim, sale, || {
                 // Some simulated debits take longer than this limit.
-                let policy = Arc::new(onsale_domain::policy::Policy {
-                    slow_payment_ms: 9_000,
-                    ..Default::default()
-                });
+                let policy = Arc::new(onsale_domain::policy::Policy { slow_payment_ms: 9_000, ..Default::default() });
                 Service::SetPolicy { policy }.into()
             })?;
         }
@@ -173,20 +158,13 @@ fn open_sale(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), Str
 }
 
 /// Sets a sale's price list or its policy.
-fn put_terms(
-    sim: &mut Simulator,
-    sale: u64,
-    command: impl Fn() -> Command<'static>,
-) -> Result<(), String> {
+fn put_terms(sim: &mut Simulator, sale: u64, command: impl Fn() -> Command<'static>) -> Result<(), String> {
     retry(sim, "the sale has its prices or its policy", |sim| {
         let command = command();
         sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
             // Each pair of a command kind and a sale has its own idempotency key.
             let key = shop::key(0, PRICES_KEYS + ((command.kind() as u64) << 24) + sale);
-            matches!(
-                submit(&handle, sale, key, command).await,
-                Some(Decision::Done { .. })
-            )
+            matches!(submit(&handle, sale, key, command).await, Some(Decision::Done { .. }))
         })
     })
 }
@@ -209,24 +187,10 @@ async fn create_on_leader(handle: &NodeHandle, plan: &Plan, sale: u64, group: Gr
     let rules = if fixture::contains(sale) {
         fixture::rules(SaleId(sale))
     } else {
-        SaleRules {
-            shared_buyers: shares_keys(sale),
-            ..SaleRules::default()
-        }
+        SaleRules { shared_buyers: shares_keys(sale), ..SaleRules::default() }
     };
-    let layout = if fixture::contains(sale) {
-        fixture::layout()
-    } else {
-        Bytes::from_static(b"no layout")
-    };
-    let created = handle.sales.create(
-        group.as_ref(),
-        SaleId(sale),
-        layout,
-        &venue,
-        &rules,
-        plan.seed,
-    );
+    let layout = if fixture::contains(sale) { fixture::layout() } else { Bytes::from_static(b"no layout") };
+    let created = handle.sales.create(group.as_ref(), SaleId(sale), layout, &venue, &rules, plan.seed);
     created.await.is_ok()
 }
 
@@ -239,31 +203,16 @@ pub(crate) enum Decision {
 
 /// Submits an organiser's command through a node's gateway. Returns `None` if it failed or its outcome is unknown, in
 /// which case it can be retried with the same key.
-pub(crate) async fn submit(
-    handle: &NodeHandle,
-    sale: u64,
-    key: u128,
-    command: Command<'_>,
-) -> Option<Decision> {
+pub(crate) async fn submit(handle: &NodeHandle, sale: u64, key: u128, command: Command<'_>) -> Option<Decision> {
     // Partner 0 and channel 0 stand for the organiser.
-    let request = Request {
-        partner: PartnerId(0),
-        channel: ChannelId(0),
-        key: IdempotencyKey(key),
-        hash: 0,
-        command,
-    };
+    let request = Request { partner: PartnerId(0), channel: ChannelId(0), key: IdempotencyKey(key), hash: 0, command };
     let mut records = Vec::new();
     record::encode(&request, &mut records).ok()?;
     submit_record(handle, SaleId(sale), records.into()).await
 }
 
 /// Works like `submit`, for any caller's encoded command.
-pub(crate) async fn submit_record(
-    handle: &NodeHandle,
-    actor: SaleId,
-    records: Bytes,
-) -> Option<Decision> {
+pub(crate) async fn submit_record(handle: &NodeHandle, actor: SaleId, records: Bytes) -> Option<Decision> {
     struct ReplySink(mpsc::Sender<Bytes>);
     impl AnswerReceiver for ReplySink {
         fn answer(&self, packed: Bytes, _: u32) {
@@ -321,21 +270,9 @@ pub(super) fn seated(rows: usize) -> SectionPlan {
             })
             .collect(),
     };
-    SectionPlan::Seated {
-        focal_x: 45,
-        focal_y: 0,
-        rows: (0..rows as i32).map(row).collect(),
-    }
+    SectionPlan::Seated { focal_x: 45, focal_y: 0, rows: (0..rows as i32).map(row).collect() }
 }
 
 fn venue(rows: usize, standing: u32) -> Venue {
-    Venue {
-        sections: vec![
-            seated(rows),
-            SectionPlan::General {
-                capacity: standing,
-                category: 0,
-            },
-        ],
-    }
+    Venue { sections: vec![seated(rows), SectionPlan::General { capacity: standing, category: 0 }] }
 }

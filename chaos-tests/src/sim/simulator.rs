@@ -94,8 +94,7 @@ impl Simulator {
             trace: self.trace.clone(),
             monitor: self.monitor.clone(),
         };
-        self.turmoil
-            .host(host_name(id), move || process.clone().run());
+        self.turmoil.host(host_name(id), move || process.clone().run());
     }
 
     /// Runs one tick, takes down a process that exited, and restarts those that are due.
@@ -192,10 +191,7 @@ impl Simulator {
         self.computers[&id].mark_off();
         self.turmoil.crash(host_name(id));
         self.trace.event(&host_name(id), "down", format_args!(""));
-        let down = Down {
-            until,
-            unplugged: None,
-        };
+        let down = Down { until, unplugged: None };
         self.down.insert(id, down);
     }
 
@@ -273,12 +269,7 @@ impl Simulator {
     }
 
     /// Spawns a job on a node, and runs the simulation until it finishes. Returns `Ok(None)` if it does not.
-    pub(crate) fn run_on<T, F, Fut>(
-        &mut self,
-        id: NodeId,
-        timeout: Duration,
-        job: F,
-    ) -> Result<Option<T>, String>
+    pub(crate) fn run_on<T, F, Fut>(&mut self, id: NodeId, timeout: Duration, job: F) -> Result<Option<T>, String>
     where
         T: Send + 'static,
         F: FnOnce(NodeHandle) -> Fut + Send + 'static,

@@ -20,15 +20,9 @@ pub struct Site {
 }
 
 /// The founders.
-pub(crate) const WEST: Site = Site {
-    name: "west",
-    nodes: [1, 2, 3],
-};
+pub(crate) const WEST: Site = Site { name: "west", nodes: [1, 2, 3] };
 /// The nodes that begin as standbys.
-pub(crate) const EAST: Site = Site {
-    name: "east",
-    nodes: [4, 5, 6],
-};
+pub(crate) const EAST: Site = Site { name: "east", nodes: [4, 5, 6] };
 
 impl Site {
     /// Returns whether this site leads every group, and has all their votes.
@@ -37,14 +31,10 @@ impl Site {
         let statuses = handles.flat_map(|handle| handle.cluster.status());
         // `settled` means that no membership change is in progress.
         let leaders = statuses.filter(|status| {
-            status.state == ReplicaState::Leader
-                && status.settled
-                && status.voters.iter().eq(&self.nodes)
+            status.state == ReplicaState::Leader && status.settled && status.voters.iter().eq(&self.nodes)
         });
         let led_groups: BTreeSet<_> = leaders.map(|status| status.group).collect();
-        led_groups
-            .into_iter()
-            .eq(ROOT_GROUP..=sim.plan().sale_groups)
+        led_groups.into_iter().eq(ROOT_GROUP..=sim.plan().sale_groups)
     }
 }
 
@@ -59,23 +49,12 @@ pub(crate) async fn complete_until_ms(handle: &NodeHandle) -> Result<u64, String
 }
 
 /// Runs both commands of a forced takeover: reads how far the copies are complete, and accepts any later loss.
-pub(crate) async fn force_takeover(
-    handle: &NodeHandle,
-    monitor: &ApplyMonitor,
-) -> anyhow::Result<()> {
-    let since_ms = complete_until_ms(handle)
-        .await
-        .map_err(anyhow::Error::msg)?;
+pub(crate) async fn force_takeover(handle: &NodeHandle, monitor: &ApplyMonitor) -> anyhow::Result<()> {
+    let since_ms = complete_until_ms(handle).await.map_err(anyhow::Error::msg)?;
     monitor.accept_loss(since_ms.saturating_sub(START_MS));
-    let loss = AcceptedLoss {
-        since_ms,
-        sales: BTreeSet::new(),
-    };
+    let loss = AcceptedLoss { since_ms, sales: BTreeSet::new() };
     let cluster = &handle.cluster;
-    if let Some(takeover) = cluster
-        .force_takeover(EAST.name, &loss, &BTreeSet::new())
-        .await?
-    {
+    if let Some(takeover) = cluster.force_takeover(EAST.name, &loss, &BTreeSet::new()).await? {
         // The recovered cluster map may lack sales that exist in a group, so add them.
         handle.mover.relist().await?;
         cluster.finish_takeover(&takeover).await?;

@@ -38,11 +38,7 @@ pub struct Tally<K: Ord> {
 
 impl<K: Ord> Default for Tally<K> {
     fn default() -> Tally<K> {
-        Tally {
-            counts: Counts::default(),
-            missed: Counts::default(),
-            enabled: BTreeSet::new(),
-        }
+        Tally { counts: Counts::default(), missed: Counts::default(), enabled: BTreeSet::new() }
     }
 }
 
@@ -59,11 +55,7 @@ impl<K: Named> Tally<K> {
     }
 
     fn merge(&mut self, other: &Tally<K>) {
-        let Tally {
-            counts,
-            missed,
-            enabled,
-        } = other;
+        let Tally { counts, missed, enabled } = other;
         self.counts.merge(counts);
         self.missed.merge(missed);
         self.enabled.extend(enabled);
@@ -72,9 +64,7 @@ impl<K: Named> Tally<K> {
     fn encode(&self) -> EncodedTally {
         let named = |counts: &Counts<K>| -> Vec<_> {
             let counts = counts.iter();
-            counts
-                .map(|(kind, times)| (kind.name().to_owned(), times))
-                .collect()
+            counts.map(|(kind, times)| (kind.name().to_owned(), times)).collect()
         };
         let enabled = self.enabled.iter().map(|kind| kind.name().to_owned());
         (named(&self.counts), named(&self.missed), enabled.collect())
@@ -90,11 +80,7 @@ impl<K: Named> Tally<K> {
         };
         let (counted, missed, enabled) = encoded;
         let enabled = enabled.iter().map(|name| K::by_name(name));
-        Some(Tally {
-            counts: counts(counted)?,
-            missed: counts(missed)?,
-            enabled: enabled.collect::<Option<_>>()?,
-        })
+        Some(Tally { counts: counts(counted)?, missed: counts(missed)?, enabled: enabled.collect::<Option<_>>()? })
     }
 
     /// Returns the kinds that were enabled but never occurred, and so were not really tested.
@@ -157,17 +143,7 @@ impl Summary {
     }
 
     pub fn merge(&mut self, other: &Summary) {
-        let Summary {
-            seeds,
-            violations,
-            failed_seeds,
-            faults,
-            coverage,
-            simulated,
-            elapsed,
-            commands,
-            reruns,
-        } = other;
+        let Summary { seeds, violations, failed_seeds, faults, coverage, simulated, elapsed, commands, reruns } = other;
         self.seeds += seeds;
         self.violations += violations;
         self.failed_seeds.extend(failed_seeds);
@@ -195,16 +171,7 @@ impl Summary {
     }
 
     pub fn decode(encoded: &str) -> Option<Summary> {
-        type Encoded = (
-            u64,
-            u64,
-            BTreeSet<u64>,
-            EncodedTally,
-            EncodedTally,
-            u64,
-            u64,
-            u64,
-        );
+        type Encoded = (u64, u64, BTreeSet<u64>, EncodedTally, EncodedTally, u64, u64, u64);
         let (seeds, violations, failed_seeds, faults, coverage, simulated, elapsed, commands): Encoded =
             serde_json::from_str(encoded).ok()?;
         Some(Summary {
@@ -293,9 +260,7 @@ mod tests {
         summary.coverage.add(&[Activity::Pause], &counts);
         assert!(summary.is_success());
         let mut merged = Summary::decode(&summary.encode()).expect("a valid encoding");
-        summary
-            .coverage
-            .add(&[Activity::Pause, Activity::Resume], &counts);
+        summary.coverage.add(&[Activity::Pause, Activity::Resume], &counts);
         assert!(!summary.is_success(), "nobody resumed");
         assert_eq!(summary.never_happened(), ["resume_room"]);
         assert!(summary.to_string().contains("NEVER HAPPENED"));

@@ -61,12 +61,7 @@ impl Trace {
         let mut line = std::mem::take(&mut inner.line);
         line.clear();
         // Writing to a string does not fail.
-        let _ = write!(
-            line,
-            "{:>4}.{:03} {host:<5} {kind:<10} {detail}",
-            now.as_secs(),
-            now.subsec_millis()
-        );
+        let _ = write!(line, "{:>4}.{:03} {host:<5} {kind:<10} {detail}", now.as_secs(), now.subsec_millis());
         inner.hash.update(line.as_bytes());
         inner.lines += 1;
         if inner.tail.len() == TAIL_LINES {
@@ -109,10 +104,7 @@ impl Trace {
     }
 
     pub(crate) fn flush(&self) -> io::Result<()> {
-        self.lock()
-            .file
-            .as_mut()
-            .map_or(Ok(()), |file| file.flush())
+        self.lock().file.as_mut().map_or(Ok(()), |file| file.flush())
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {

@@ -100,12 +100,7 @@ pub(crate) fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<Stri
     }
     let mut first: BTreeMap<u64, &Replica> = BTreeMap::new();
     for replica in replicas {
-        let Replica {
-            node,
-            sale,
-            summary,
-            ..
-        } = replica;
+        let Replica { node, sale, summary, .. } = replica;
         if summary.waiting_commands > 0 || summary.in_flight > 0 {
             return Some(format!("sale {sale} on n{node} has commands under way"));
         }
@@ -115,12 +110,7 @@ pub(crate) fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<Stri
         }
         let baseline = first.entry(*sale).or_insert(replica);
         let state = |replica: &Replica| {
-            let Summary {
-                applied_index,
-                revision,
-                digest,
-                ..
-            } = replica.summary;
+            let Summary { applied_index, revision, digest, .. } = replica.summary;
             (applied_index, revision, digest, replica.full_hash)
         };
         if state(baseline) != state(replica) {
@@ -189,9 +179,7 @@ fn check_orders(history: &History, errors: &mut Vec<String>) {
             continue;
         };
         let view = history.orders.get(&(call.sale, order));
-        let cancel = cancels
-            .get(&(call.sale, order))
-            .map(|cancel| &cancel.outcome);
+        let cancel = cancels.get(&(call.sale, order)).map(|cancel| &cancel.outcome);
         if let Some(error) = order_error(call, view, cancel) {
             errors.push(format!("sale {}: order {order:x} {error}", call.sale));
         }
@@ -200,20 +188,14 @@ fn check_orders(history: &History, errors: &mut Vec<String>) {
             && sorted(&sold.seats) != sorted(&hold.seats)
         {
             let (sale, sold, hold) = (call.sale, &sold.seats, &hold.seats);
-            errors.push(format!(
-                "sale {sale}: order {order:x} got {sold:?} of a hold of {hold:?}"
-            ));
+            errors.push(format!("sale {sale}: order {order:x} got {sold:?} of a hold of {hold:?}"));
         }
     }
 }
 
 /// Checks one order against the `call` that confirmed it, and the outcome of its cancellation, if one was tried. `view`
 /// is the final read: `None` if none was made, and `Some(None)` if the order does not exist.
-fn order_error(
-    call: &CallRecord,
-    view: Option<&Option<OrderView>>,
-    cancel: Option<&Outcome>,
-) -> Option<String> {
+fn order_error(call: &CallRecord, view: Option<&Option<OrderView>>, cancel: Option<&Outcome>) -> Option<String> {
     let Some(view) = view else {
         return Some("was not read".into());
     };
@@ -227,9 +209,7 @@ fn order_error(
             None | Some(Outcome::Failed(_) | Outcome::Rejected(_)) if !view.is_paid => {
                 Some("was acknowledged and is cancelled".into())
             }
-            Some(Outcome::Done(_)) if view.is_paid => {
-                Some("is paid after an acknowledged cancellation".into())
-            }
+            Some(Outcome::Done(_)) if view.is_paid => Some("is paid after an acknowledged cancellation".into()),
             _ => None,
         },
         (Outcome::Rejected(reason) | Outcome::Failed(reason), Some(_)) => {
@@ -273,9 +253,7 @@ fn check_seats(history: &History, errors: &mut Vec<String>) {
         }
         if view.held > 0 {
             let held = view.held;
-            errors.push(format!(
-                "sale {sale}: {held} seats are held after every deadline"
-            ));
+            errors.push(format!("sale {sale}: {held} seats are held after every deadline"));
         }
     }
 }
@@ -320,16 +298,13 @@ fn check_revisions(history: &History, errors: &mut Vec<String>) {
 fn check_expiry(history: &History, errors: &mut Vec<String>) {
     let mut deadlines: BTreeMap<(u64, u128), u64> = BTreeMap::new();
     for call in &history.records {
-        if let (Intent::Place { .. } | Intent::Extend, Outcome::Done(receipt)) =
-            (&call.intent, &call.outcome)
-        {
+        if let (Intent::Place { .. } | Intent::Extend, Outcome::Done(receipt)) = (&call.intent, &call.outcome) {
             let latest = deadlines.entry((call.sale, call.hold)).or_default();
             *latest = receipt.deadline_ms.max(*latest);
         }
     }
     for call in &history.records {
-        let expired =
-            matches!(&call.outcome, Outcome::Rejected(reason) if reason == "HOLD_EXPIRED");
+        let expired = matches!(&call.outcome, Outcome::Rejected(reason) if reason == "HOLD_EXPIRED");
         let deadline = deadlines.get(&(call.sale, call.hold));
         if let (true, Some(deadline_ms)) = (expired, deadline) {
             // Calls are timed from the start of the run, but deadlines are Unix times.

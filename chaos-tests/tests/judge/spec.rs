@@ -81,10 +81,7 @@ impl Spec {
 
     /// Expires the hold with the earliest deadline. Returns `false` if there is none.
     fn expire_one(&mut self) -> bool {
-        let first = self
-            .holds
-            .iter()
-            .map(|(id, deadline_ms)| (*deadline_ms, *id));
+        let first = self.holds.iter().map(|(id, deadline_ms)| (*deadline_ms, *id));
         let Some((deadline_ms, id)) = first.min() else {
             return false;
         };
@@ -164,10 +161,7 @@ impl Spec {
             }
             self.now_ms = at_ms;
         }
-        let due = self
-            .holds
-            .values()
-            .any(|deadline_ms| *deadline_ms <= self.now_ms);
+        let due = self.holds.values().any(|deadline_ms| *deadline_ms <= self.now_ms);
         self.revision == revision && !due
     }
 
@@ -179,13 +173,9 @@ impl Spec {
             Call::Cancel { order } => (Id(0), order),
             _ => (Id(0), Id(0)),
         };
-        let ended =
-            |ending| !self.holds.contains_key(&hold) && self.ended.get(&hold) == Some(&ending);
+        let ended = |ending| !self.holds.contains_key(&hold) && self.ended.get(&hold) == Some(&ending);
         match reason {
-            Reason::SeatTaken { seat, .. } => self
-                .seats
-                .get(*seat as usize)
-                .is_some_and(|seat| *seat != Seat::Free),
+            Reason::SeatTaken { seat, .. } => self.seats.get(*seat as usize).is_some_and(|seat| *seat != Seat::Free),
             Reason::HoldInUse => self.holds.contains_key(&hold),
             Reason::HoldReleased => ended(HoldEnd::Released),
             Reason::HoldExpired => ended(HoldEnd::Expired),

@@ -8,9 +8,7 @@ use std::collections::BTreeMap;
 use onsale_chaos_tests::history::check::{Verdict, check};
 use onsale_chaos_tests::history::generate::{Options, generate};
 use onsale_chaos_tests::history::mutate::{Mutation, mutate};
-use onsale_chaos_tests::history::record::{
-    Call, Id, Op, Outcome, Reason, Record, Rejected, SectionSize,
-};
+use onsale_chaos_tests::history::record::{Call, Id, Op, Outcome, Reason, Record, Rejected, SectionSize};
 use onsale_chaos_tests::layer1::Rng;
 use rand::SeedableRng as _;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
@@ -79,9 +77,7 @@ fn closing_call(records: &[Record], seed: u64) -> Record {
             revision,
             // If holds can expire, a later time would require them to have expired.
             at_ms: at_ms.filter(|_| is_lossy),
-            reason: Reason::Other {
-                name: "the end".to_owned(),
-            },
+            reason: Reason::Other { name: "the end".to_owned() },
         }),
     })
 }
@@ -131,11 +127,7 @@ fn history_checker_agrees_with_stateright() {
         };
         let unchanged = with_end(records.clone());
         assert!(is_linearizable(&unchanged), "seed {seed}: {unchanged:#?}");
-        assert_eq!(
-            check(&unchanged).0,
-            Verdict::Legal,
-            "seed {seed}: {unchanged:#?}"
-        );
+        assert_eq!(check(&unchanged).0, Verdict::Legal, "seed {seed}: {unchanged:#?}");
         let mut rng = Rng::seed_from_u64(seed);
         for mutation in Mutation::ALL {
             let Some(mutated) = mutate(&records, mutation, &mut rng) else {
@@ -145,24 +137,15 @@ fn history_checker_agrees_with_stateright() {
             let verdict = check(&mutated).0;
             if is_linearizable(&mutated) {
                 legal += 1;
-                assert_eq!(
-                    verdict,
-                    Verdict::Legal,
-                    "seed {seed}, {mutation:?}: {mutated:#?}"
-                );
+                assert_eq!(verdict, Verdict::Legal, "seed {seed}, {mutation:?}: {mutated:#?}");
             } else {
                 illegal += 1;
                 *by_kind.entry(mutation).or_insert(0) += 1;
-                assert!(
-                    matches!(verdict, Verdict::Illegal(_)),
-                    "seed {seed}, {mutation:?}: {verdict:?} {mutated:#?}"
-                );
+                assert!(matches!(verdict, Verdict::Illegal(_)), "seed {seed}, {mutation:?}: {verdict:?} {mutated:#?}");
             }
         }
     }
-    println!(
-        "{illegal} of {illegal} rejected, by kind {by_kind:?}; {legal} stayed legal; {seed} windows"
-    );
+    println!("{illegal} of {illegal} rejected, by kind {by_kind:?}; {legal} stayed legal; {seed} windows");
     assert_eq!(by_kind.len(), Mutation::ALL.len());
     assert!(by_kind.values().all(|count| *count > 200), "{by_kind:?}");
 }

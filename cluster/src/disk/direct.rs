@@ -31,12 +31,7 @@ impl Appender {
         // This also fails if the disk needs a larger alignment.
         file.read_exact_at(block, offset - filled).ok()?;
         let partial = block[..filled as usize].to_vec();
-        Some(Appender {
-            file,
-            block_offset: offset - filled,
-            partial,
-            buffer,
-        })
+        Some(Appender { file, block_offset: offset - filled, partial, buffer })
     }
 
     /// Appends `bytes`, and writes at least `zeros` zeros after them, which later appends overwrite. The call blocks,

@@ -29,17 +29,9 @@ impl DirectoryDisk {
     /// Opens the directory, creating it if necessary. Fails with `WouldBlock` if another process holds the lock.
     pub fn open(path: &Path) -> io::Result<DirectoryDisk> {
         create_dir_durably(path)?;
-        let lock = fs::OpenOptions::new()
-            .create(true)
-            .truncate(false)
-            .write(true)
-            .open(path.join(LOCK))?;
+        let lock = fs::OpenOptions::new().create(true).truncate(false).write(true).open(path.join(LOCK))?;
         rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive)?;
-        Ok(DirectoryDisk {
-            path: path.to_owned(),
-            _lock: Arc::new(lock),
-            dir: fs::File::open(path)?,
-        })
+        Ok(DirectoryDisk { path: path.to_owned(), _lock: Arc::new(lock), dir: fs::File::open(path)? })
     }
 
     /// Resolves a file name, and rejects any that could leave the directory or touch the lock file.
@@ -60,11 +52,7 @@ fn create_dir_durably(path: &Path) -> io::Result<()> {
         return Ok(());
     }
     let parent = path.parent().ok_or(io::ErrorKind::NotFound)?;
-    let parent = if parent.as_os_str().is_empty() {
-        Path::new(".")
-    } else {
-        parent
-    };
+    let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
     create_dir_durably(parent)?;
     match fs::create_dir(path) {
         // Another node on this machine may have just created it.
@@ -77,19 +65,12 @@ fn create_dir_durably(path: &Path) -> io::Result<()> {
 #[async_trait]
 impl Disk for DirectoryDisk {
     async fn create(&self, name: &str) -> io::Result<Arc<dyn File>> {
-        let file = fs::OpenOptions::new()
-            .create_new(true)
-            .read(true)
-            .write(true)
-            .open(self.path(name)?)?;
+        let file = fs::OpenOptions::new().create_new(true).read(true).write(true).open(self.path(name)?)?;
         Ok(Arc::new(OsFile(file)))
     }
 
     async fn open(&self, name: &str) -> io::Result<Arc<dyn File>> {
-        let file = fs::OpenOptions::new()
-            .read(true)
-            .write(true)
-            .open(self.path(name)?)?;
+        let file = fs::OpenOptions::new().read(true).write(true).open(self.path(name)?)?;
         Ok(Arc::new(OsFile(file)))
     }
 
@@ -127,11 +108,7 @@ impl Disk for DirectoryDisk {
         }
         let path = self.path.with_file_name(crate::uploads::DIRECTORY);
         create_dir_durably(&path)?;
-        Ok(Some(Arc::new(DirectoryDisk {
-            dir: fs::File::open(&path)?,
-            _lock: self._lock.clone(),
-            path,
-        })))
+        Ok(Some(Arc::new(DirectoryDisk { dir: fs::File::open(&path)?, _lock: self._lock.clone(), path })))
     }
 
     fn available_bytes(&self) -> Option<u64> {
@@ -186,10 +163,9 @@ impl File for OsFile {
     /// every later write into that range slower.
     async fn pave(&self, offset: u64, len: usize) -> io::Result<()> {
         let zeros = [0; 16 << 10];
-        (0..len).step_by(zeros.len()).try_for_each(|at| {
-            self.0
-                .write_all_at(&zeros[..zeros.len().min(len - at)], offset + at as u64)
-        })
+        (0..len)
+            .step_by(zeros.len())
+            .try_for_each(|at| self.0.write_all_at(&zeros[..zeros.len().min(len - at)], offset + at as u64))
     }
 
     fn appender(&self, offset: u64) -> Option<Appender> {

@@ -106,17 +106,12 @@ impl MemoryDisk {
             calls: 0,
             counts: FaultCounts::default(),
         };
-        MemoryDisk {
-            medium: Arc::new(Mutex::new(medium)),
-        }
+        MemoryDisk { medium: Arc::new(Mutex::new(medium)) }
     }
 
     /// Returns the host's view of the disk, which works until the next crash or kill.
     pub fn attach(&self) -> Arc<dyn Disk> {
-        Arc::new(Attached {
-            boot: self.lock().boot,
-            disk: self.clone(),
-        })
+        Arc::new(Attached { boot: self.lock().boot, disk: self.clone() })
     }
 
     /// Replaces the faults and resets the call counter.
@@ -295,13 +290,7 @@ impl Attached {
     }
 
     fn file(&self, inode: Arc<Mutex<Inode>>) -> Arc<dyn File> {
-        Arc::new(AttachedFile {
-            host: Attached {
-                disk: self.disk.clone(),
-                boot: self.boot,
-            },
-            inode,
-        })
+        Arc::new(AttachedFile { host: Attached { disk: self.disk.clone(), boot: self.boot }, inode })
     }
 }
 

@@ -36,14 +36,7 @@ impl Batch {
     }
 
     /// Adds a frame, and returns its offset in the batch.
-    pub(crate) fn push_frame(
-        &mut self,
-        kind: Kind,
-        group: GroupId,
-        index: u64,
-        term: u64,
-        body: &[u8],
-    ) -> usize {
+    pub(crate) fn push_frame(&mut self, kind: Kind, group: GroupId, index: u64, term: u64, body: &[u8]) -> usize {
         let header = FrameHeader::new(kind, group, index, term, body);
         let offset = self.bytes.len();
         self.put(&[0; FRAME_HEADER]);
@@ -74,12 +67,7 @@ impl Batch {
 
     /// Finishes the batch. Returns the bytes to write, and the checksum from which the next batch continues.
     pub fn finish(&mut self) -> (&[u8], u32) {
-        let header = BatchHeader::new(
-            self.pending.len() as u32,
-            self.sequence,
-            self.len as u32,
-            self.chain,
-        );
+        let header = BatchHeader::new(self.pending.len() as u32, self.sequence, self.len as u32, self.chain);
         self.patch(0, &header.encode());
         let mut chain = header.crc;
         let mut pending = std::mem::take(&mut self.pending);

@@ -57,10 +57,7 @@ const LAST: u8 = 16;
 const META_LEN: usize = 72;
 
 pub fn log_id(term: u64, index: u64) -> LogId {
-    LogId {
-        leader_id: CommittedLeaderId::new(term),
-        index,
-    }
+    LogId { leader_id: CommittedLeaderId::new(term), index }
 }
 
 pub(crate) fn entry_body(entry: &Entry) -> (Kind, Cow<'_, [u8]>) {
@@ -104,33 +101,19 @@ fn encode_membership(membership: &Membership<NodeId, Peer>) -> Vec<u8> {
     });
     wire::Membership {
         log_id: None,
-        configs: configs
-            .map(|config| wire::VoterSet {
-                node_ids: config.iter().copied().collect(),
-            })
-            .collect(),
+        configs: configs.map(|config| wire::VoterSet { node_ids: config.iter().copied().collect() }).collect(),
         members: members.collect(),
     }
     .encode_to_vec()
 }
 
 fn decode_membership(body: &[u8]) -> Option<Membership<NodeId, Peer>> {
-    let wire::Membership {
-        log_id: _,
-        configs,
-        members,
-    } = wire::Membership::decode(body).ok()?;
-    let configs = configs
-        .into_iter()
-        .map(|config| config.node_ids.into_iter().collect::<BTreeSet<_>>())
-        .collect();
+    let wire::Membership { log_id: _, configs, members } = wire::Membership::decode(body).ok()?;
+    let configs = configs.into_iter().map(|config| config.node_ids.into_iter().collect::<BTreeSet<_>>()).collect();
     let peers: BTreeMap<NodeId, Peer> = members
         .into_iter()
         .map(|member| {
-            let peer = Peer {
-                address: member.peer_address,
-                incarnation: member.incarnation,
-            };
+            let peer = Peer { address: member.peer_address, incarnation: member.incarnation };
             (member.node_id, peer)
         })
         .collect();
@@ -159,12 +142,7 @@ pub(crate) fn decode_vote(term: u64, body: &[u8]) -> Option<Vote> {
 /// Encodes the flags, padded to 8 bytes, and four pairs of `u64`: the vote's term and node, and the term and index of
 /// `committed`, `purged` and `last`.
 pub(crate) fn encode_meta(meta: &GroupMeta) -> [u8; META_LEN] {
-    let GroupMeta {
-        vote,
-        committed,
-        purged,
-        last,
-    } = meta;
+    let GroupMeta { vote, committed, purged, last } = meta;
     let mut body = [0; META_LEN];
     let mut put = |at: usize, value: u64| body[at..at + 8].copy_from_slice(&value.to_le_bytes());
     let mut flags = 0;
@@ -173,11 +151,7 @@ pub(crate) fn encode_meta(meta: &GroupMeta) -> [u8; META_LEN] {
         put(8, vote.leader_id.term);
         put(16, vote.leader_id.voted_for);
     }
-    for (flag, at, id) in [
-        (COMMITTED, 24, committed),
-        (PURGED, 40, purged),
-        (LAST, 56, last),
-    ] {
+    for (flag, at, id) in [(COMMITTED, 24, committed), (PURGED, 40, purged), (LAST, 56, last)] {
         if let Some(id) = id {
             flags |= flag;
             put(at, *id.leader_id);
@@ -193,9 +167,7 @@ pub(crate) fn decode_meta(body: &[u8]) -> Option<GroupMeta> {
         return None;
     }
     let flags = body[0];
-    let id = |flag: u8, at: usize| {
-        (flags & flag != 0).then(|| log_id(u64_at(body, at), u64_at(body, at + 8)))
-    };
+    let id = |flag: u8, at: usize| (flags & flag != 0).then(|| log_id(u64_at(body, at), u64_at(body, at + 8)));
     let vote = (flags & VOTE != 0).then(|| {
         let mut vote = Vote::new(u64_at(body, 8), u64_at(body, 16));
         vote.committed = flags & VOTE_COMMITTED != 0;
@@ -204,10 +176,5 @@ pub(crate) fn decode_meta(body: &[u8]) -> Option<GroupMeta> {
     let (committed, purged, last) = (id(COMMITTED, 24), id(PURGED, 40), id(LAST, 56));
     let ids = [committed, purged, last];
     let is_valid = ids.iter().flatten().all(|id| id.index <= COUNT_MAX);
-    is_valid.then_some(GroupMeta {
-        vote,
-        committed,
-        purged,
-        last,
-    })
+    is_valid.then_some(GroupMeta { vote, committed, purged, last })
 }

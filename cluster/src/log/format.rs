@@ -98,15 +98,7 @@ pub struct FrameHeader {
 impl FrameHeader {
     /// Creates a header without its own checksum, which [`Self::encode_chained`] adds.
     pub fn new(kind: Kind, group: GroupId, index: u64, term: u64, body: &[u8]) -> Self {
-        FrameHeader {
-            len: body.len() as u32,
-            group,
-            kind,
-            body_crc: crc(0, body),
-            index,
-            term,
-            crc: 0,
-        }
+        FrameHeader { len: body.len() as u32, group, kind, body_crc: crc(0, body), index, term, crc: 0 }
     }
 
     /// Computes the header's checksum, continuing from `chain`, and encodes the header.
@@ -167,13 +159,7 @@ pub struct BatchHeader {
 
 impl BatchHeader {
     pub fn new(frames: u32, sequence: u64, len: u32, chain: u32) -> Self {
-        let mut header = BatchHeader {
-            frames,
-            sequence,
-            len,
-            chain,
-            crc: 0,
-        };
+        let mut header = BatchHeader { frames, sequence, len, chain, crc: 0 };
         header.crc = crc(0, &header.encode()[..BATCH_HEADER - 4]);
         header
     }
@@ -244,12 +230,7 @@ pub(crate) fn end_of(offset: u64, len: usize) -> u64 {
 }
 
 /// Copies `len` bytes of data out of raw sectors, from `offset` on, leaving out the stamps.
-pub(crate) fn copy_without_stamps(
-    raw: &[u8],
-    mut offset: usize,
-    mut len: usize,
-    out: &mut Vec<u8>,
-) {
+pub(crate) fn copy_without_stamps(raw: &[u8], mut offset: usize, mut len: usize, out: &mut Vec<u8>) {
     out.reserve(len);
     while len > 0 {
         let take = (SECTOR_DATA_LEN - offset % SECTOR).min(len);
@@ -277,7 +258,5 @@ pub fn u64_at(bytes: &[u8], at: usize) -> u64 {
 }
 
 pub fn is_zero(bytes: &[u8]) -> bool {
-    bytes
-        .chunks(SECTOR)
-        .all(|it| it == &[0_u8; SECTOR][..it.len()])
+    bytes.chunks(SECTOR).all(|it| it == &[0_u8; SECTOR][..it.len()])
 }

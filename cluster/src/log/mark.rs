@@ -58,10 +58,7 @@ impl MarkFile {
     }
 
     /// Opens the files without changing them. The inner error describes corrupt content.
-    pub async fn open(
-        disk: &dyn Disk,
-        has_secondary: bool,
-    ) -> io::Result<Result<(MarkFile, Mark), &'static str>> {
+    pub async fn open(disk: &dyn Disk, has_secondary: bool) -> io::Result<Result<(MarkFile, Mark), &'static str>> {
         let primary = disk.open(PRIMARY).await?;
         let mut bytes = primary.read_at(0, 2 * SECTOR + 1).await?;
         let mut is_intact = bytes.len() == 2 * SECTOR;
@@ -91,13 +88,7 @@ impl MarkFile {
         let Some((mark, counter, at)) = newest else {
             return Ok(Err("no copy is intact"));
         };
-        let files = MarkFile {
-            primary,
-            secondary,
-            counter,
-            secondary_is_newer: at == 2,
-            damaged: is_damaged(&copies),
-        };
+        let files = MarkFile { primary, secondary, counter, secondary_is_newer: at == 2, damaged: is_damaged(&copies) };
         Ok(Ok((files, mark)))
     }
 
@@ -109,9 +100,7 @@ impl MarkFile {
         }
         if self.secondary.is_none() {
             match create_file(disk, SECONDARY, &encode(self.counter, last)).await {
-                Ok(secondary) => {
-                    (self.secondary, self.secondary_is_newer) = (Some(secondary), true)
-                }
+                Ok(secondary) => (self.secondary, self.secondary_is_newer) = (Some(secondary), true),
                 // The primary alone is enough, as in data format 1.
                 Err(error) if disk::is_full(&error) => {}
                 Err(error) => return Err(error),
@@ -186,11 +175,6 @@ fn decode(sector: &[u8]) -> Result<Option<(u64, Mark)>, ()> {
         && u64_at(sector, 8) <= COUNT_MAX
         && u32_at(sector, LEN - 4) == crc(0, &sector[..LEN - 4])
         && is_zero(&sector[LEN..]);
-    let mark = Mark {
-        sequence: u64_at(sector, 16),
-        chain: u32_at(sector, 4),
-    };
-    is_intact
-        .then_some(Some((u64_at(sector, 8), mark)))
-        .ok_or(())
+    let mark = Mark { sequence: u64_at(sector, 16), chain: u32_at(sector, 4) };
+    is_intact.then_some(Some((u64_at(sector, 8), mark))).ok_or(())
 }

@@ -39,21 +39,15 @@ impl LogMetrics {
         let from_1_frame = prometheus::exponential_buckets(1.0, 4.0, 8)?;
         Ok(LogMetrics {
             fsync_seconds: Histogram::with_opts(
-                HistogramOpts::new(
-                    "onsale_log_fsync_seconds",
-                    "Duration of a log fsync, in seconds.",
-                )
-                .buckets(from_50_us),
+                HistogramOpts::new("onsale_log_fsync_seconds", "Duration of a log fsync, in seconds.")
+                    .buckets(from_50_us),
             )?,
             write_elapsed: Gauge::new(
                 "onsale_log_write_under_way_seconds",
                 "Elapsed time of the log write in progress, including its fsync, in \
                  seconds. 0 when idle.",
             )?,
-            fsyncs: IntCounter::new(
-                "onsale_log_fsyncs_total",
-                "Log fsyncs. Each one covers a whole batch of writes.",
-            )?,
+            fsyncs: IntCounter::new("onsale_log_fsyncs_total", "Log fsyncs. Each one covers a whole batch of writes.")?,
             mark_fsyncs: IntCounter::new(
                 "onsale_log_mark_fsyncs_total",
                 "Fsyncs of the mark file, which records how much of the log was \
@@ -64,13 +58,9 @@ impl LogMetrics {
                 "Bytes written to the log, framing and padding included.",
             )?,
             batch_frames: Histogram::with_opts(
-                HistogramOpts::new("onsale_log_batch_frames", "Frames per log write.")
-                    .buckets(from_1_frame),
+                HistogramOpts::new("onsale_log_batch_frames", "Frames per log write.").buckets(from_1_frame),
             )?,
-            cache_bytes: IntGauge::new(
-                "onsale_log_cache_bytes",
-                "Bytes of recent entries kept in memory.",
-            )?,
+            cache_bytes: IntGauge::new("onsale_log_cache_bytes", "Bytes of recent entries kept in memory.")?,
             segments: IntGauge::new("onsale_log_segments", "Log segment files in use.")?,
             full: IntGauge::new(
                 "onsale_log_disk_full",

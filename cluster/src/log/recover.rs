@@ -82,34 +82,20 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
         }
         return init(disk, segment_bytes, mark_file).await;
     }
-    let LogContents {
-        mut used,
-        mut unused,
-        replay,
-        unmarked,
-        torn,
-        last,
-        tail,
-    } = read_segments(disk, &numbers, mark).await?;
+    let LogContents { mut used, mut unused, replay, unmarked, torn, last, tail } =
+        read_segments(disk, &numbers, mark).await?;
 
     // The log is valid. Rewrite the batches after the mark, erase a torn write, and sync everything.
     segment::remove_unfinished(disk).await?;
     for range in unmarked {
         let file = &used[&range.number].segment.file;
-        let bytes = file
-            .read_at(range.from, (range.to - range.from) as usize)
-            .await?;
+        let bytes = file.read_at(range.from, (range.to - range.from) as usize).await?;
         file.write_at(range.from, &bytes).await?;
     }
     if let Some(TornWrite { segment, from, to }) = torn
         && !planted(Bug::TornTailKept)
     {
-        tracing::warn!(
-            segment = segment.number,
-            from,
-            to,
-            "truncating a torn write at the end of the log"
-        );
+        tracing::warn!(segment = segment.number, from, to, "truncating a torn write at the end of the log");
         let zeros = vec![0; (to - from) as usize];
         segment.file.write_at(from, &zeros).await?;
         segment.file.sync().await?;
@@ -130,12 +116,7 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
     mark_file.resume(disk, mark, last).await?;
     let mut prepared = unused.pop();
     let position = match used.last_entry() {
-        Some(active) => Position {
-            segment: active.get().segment.clone(),
-            offset: tail,
-            unused: false,
-            last,
-        },
+        Some(active) => Position { segment: active.get().segment.clone(), offset: tail, unused: false, last },
         None => Position {
             // The first segment was prepared but never written.
             segment: prepared.take().ok_or(OpenError::Mark("no segment"))?,
@@ -145,34 +126,18 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
             last,
         },
     };
-    Ok(Recovered {
-        groups: replay.groups(),
-        segments: used,
-        position,
-        prepared,
-        next_number,
-        mark_file,
-    })
+    Ok(Recovered { groups: replay.groups(), segments: used, position, prepared, next_number, mark_file })
 }
 
 /// Initialises a log that has no segment yet.
-async fn init(
-    disk: &dyn Disk,
-    segment_bytes: u64,
-    mut mark_file: MarkFile,
-) -> Result<Recovered, OpenError> {
+async fn init(disk: &dyn Disk, segment_bytes: u64, mut mark_file: MarkFile) -> Result<Recovered, OpenError> {
     let none = Mark::default();
     mark_file.resume(disk, none, none).await?;
     let segment = segment::prepare(disk, 1, segment_bytes).await?;
     Ok(Recovered {
         groups: BTreeMap::new(),
         segments: BTreeMap::new(),
-        position: Position {
-            segment,
-            offset: super::format::SECTOR as u64,
-            unused: true,
-            last: Mark::default(),
-        },
+        position: Position { segment, offset: super::format::SECTOR as u64, unused: true, last: Mark::default() },
         prepared: None,
         next_number: 2,
         mark_file,
@@ -192,11 +157,7 @@ struct LogContents {
 }
 
 /// Reads and validates all segments without changing them.
-async fn read_segments(
-    disk: &dyn Disk,
-    numbers: &[u64],
-    mark: Mark,
-) -> Result<LogContents, OpenError> {
+async fn read_segments(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<LogContents, OpenError> {
     let mut log = LogContents::default();
     let oldest = numbers[0];
     for (at, &number) in numbers.iter().enumerate() {
@@ -224,10 +185,7 @@ async fn read_segments(
                 scanned => scanned?,
             };
             match scanned {
-                Scanned::Batch {
-                    mark: batch,
-                    frames,
-                } => {
+                Scanned::Batch { mark: batch, frames } => {
                     if planted(Bug::TruncatedAtDamage) && log.torn.is_some() {
                         break;
                     }
@@ -236,8 +194,7 @@ async fn read_segments(
                     if log.torn.is_some() || !log.unused.is_empty() {
                         return Err(corrupt(number, from, "a batch follows a torn batch"));
                     }
-                    log.replay
-                        .apply_batch(number, from, &frames, &mut highest, at == 0)?;
+                    log.replay.apply_batch(number, from, &frames, &mut highest, at == 0)?;
                     if batch.sequence == mark.sequence && batch.chain != mark.chain {
                         let reason = "the batch does not match the acknowledgement mark";
                         return Err(corrupt(number, from, reason));
@@ -285,11 +242,7 @@ async fn read_segments(
 
 /// Reads a segment up to one sector after its data. No written sector is empty, so a file system that reports the end
 /// too early cannot hide a batch.
-pub(super) async fn read_written(
-    file: &dyn File,
-    len: u64,
-    data_end: Option<u64>,
-) -> std::io::Result<Vec<u8>> {
+pub(super) async fn read_written(file: &dyn File, len: u64, data_end: Option<u64>) -> std::io::Result<Vec<u8>> {
     let end = data_end.unwrap_or(len).next_multiple_of(SECTOR as u64) as usize;
     if end + SECTOR < len as usize {
         let bytes = file.read_at(0, end + SECTOR).await?;
@@ -321,11 +274,7 @@ mod tests {
         file.write_at(0, &[1; 8_192]).await.unwrap();
         file.write_at(len / 2, &[1; 512]).await.unwrap();
         assert!(file.data_end().is_none_or(|end| end >= len / 2 + 512));
-        for (end, expected) in [
-            (Some(len / 2 + 512), len / 2 + 1_024),
-            (Some(4_096), len),
-            (None, len),
-        ] {
+        for (end, expected) in [(Some(len / 2 + 512), len / 2 + 1_024), (Some(4_096), len), (None, len)] {
             let bytes = read_written(&*file, len, end).await.unwrap();
             assert_eq!(bytes.len() as u64, expected);
         }

@@ -38,8 +38,7 @@ impl Replay {
         let begins_segment = from == super::format::SECTOR as u64;
         let mut frames = frames.iter();
         if begins_segment {
-            self.apply_checkpoint(&mut frames, is_oldest)
-                .map_err(to_error)?;
+            self.apply_checkpoint(&mut frames, is_oldest).map_err(to_error)?;
         }
         for frame in frames {
             self.apply_frame(number, frame, highest).map_err(to_error)?;
@@ -78,12 +77,8 @@ impl Replay {
             return Ok(());
         }
         let replayed = self.groups.iter();
-        let is_consistent = replayed
-            .map(|(group, replayed)| (*group, replayed.state.meta))
-            .eq(checkpoint);
-        is_consistent
-            .then_some(())
-            .ok_or("the checkpoint contradicts earlier segments")
+        let is_consistent = replayed.map(|(group, replayed)| (*group, replayed.state.meta)).eq(checkpoint);
+        is_consistent.then_some(()).ok_or("the checkpoint contradicts earlier segments")
     }
 
     fn apply_frame(
@@ -104,14 +99,8 @@ impl Replay {
             Kind::Application | Kind::Blank | Kind::Membership => {
                 decode_entry(header.kind, header.term, header.index, frame.body.clone())
                     .ok_or("an entry cannot be read")?;
-                let location = Location {
-                    segment: number,
-                    offset: frame.offset,
-                    len: header.len,
-                };
-                state
-                    .push_slot(id, header.len, 0, Some(location))
-                    .ok_or("an entry is out of order")?;
+                let location = Location { segment: number, offset: frame.offset, len: header.len };
+                state.push_slot(id, header.len, 0, Some(location)).ok_or("an entry is out of order")?;
                 let highest = highest.entry(group).or_insert(id.index);
                 *highest = id.index.max(*highest);
             }
@@ -169,9 +158,7 @@ impl Replay {
 
     pub fn groups(self) -> BTreeMap<GroupId, GroupState> {
         let groups = self.groups.into_iter();
-        groups
-            .map(|(group, replayed)| (group, replayed.state))
-            .collect()
+        groups.map(|(group, replayed)| (group, replayed.state)).collect()
     }
 }
 

@@ -70,11 +70,7 @@ impl Request {
 }
 
 pub enum Read {
-    Entries {
-        group: GroupId,
-        refs: Vec<EntryRef>,
-        reply: oneshot::Sender<io::Result<Vec<Entry>>>,
-    },
+    Entries { group: GroupId, refs: Vec<EntryRef>, reply: oneshot::Sender<io::Result<Vec<Entry>>> },
     Close,
 }
 

@@ -7,8 +7,8 @@
 use bytes::Bytes;
 
 use super::format::{
-    BATCH_HEADER, BatchHeader, COUNT_MAX, FRAME_HEADER, FrameHeader, SECTOR, SECTOR_DATA_LEN,
-    copy_without_stamps, end_of, is_zero, segment_header, stamp, u32_at,
+    BATCH_HEADER, BatchHeader, COUNT_MAX, FRAME_HEADER, FrameHeader, SECTOR, SECTOR_DATA_LEN, copy_without_stamps,
+    end_of, is_zero, segment_header, stamp, u32_at,
 };
 use super::mark::Mark;
 use super::{OpenError, corrupt};
@@ -55,13 +55,7 @@ impl<'a> Scanner<'a> {
             let reason = "the file is truncated or its header is damaged";
             return Err(corrupt(number, 0, reason));
         }
-        Ok(Scanner {
-            number,
-            bytes,
-            file_len,
-            offset: SECTOR,
-            batches: 0,
-        })
+        Ok(Scanner { number, bytes, file_len, offset: SECTOR, batches: 0 })
     }
 
     pub fn offset(&self) -> u64 {
@@ -76,10 +70,7 @@ impl<'a> Scanner<'a> {
     pub(crate) fn before_first(&self) -> Result<Mark, OpenError> {
         let header = self.bytes.get(SECTOR..).and_then(BatchHeader::decode);
         let header = header.ok_or_else(|| self.corrupt("the first batch is damaged"))?;
-        Ok(Mark {
-            sequence: header.sequence.saturating_sub(1),
-            chain: header.chain,
-        })
+        Ok(Mark { sequence: header.sequence.saturating_sub(1), chain: header.chain })
     }
 
     /// Reads the batch that follows `last`, or the end of the segment.
@@ -146,11 +137,7 @@ impl<'a> Scanner<'a> {
                 return Err(self.corrupt("the body of a frame is damaged"));
             }
             chain = frame.crc;
-            frames.push(Frame {
-                header: frame,
-                offset: end_of(self.offset as u64, at),
-                body,
-            });
+            frames.push(Frame { header: frame, offset: end_of(self.offset as u64, at), body });
             at = body_end;
         }
         if frames.len() != header.frames as usize {
@@ -158,10 +145,7 @@ impl<'a> Scanner<'a> {
         }
         self.offset += header.sectors() * SECTOR;
         self.batches += 1;
-        let mark = Mark {
-            sequence: header.sequence,
-            chain,
-        };
+        let mark = Mark { sequence: header.sequence, chain };
         Ok(Scanned::Batch { mark, frames })
     }
 
@@ -183,9 +167,7 @@ impl<'a> Scanner<'a> {
             }
             at += 1;
         }
-        Ok(Scanned::End(
-            torn_end.map_or(Tail::Clean, |to| Tail::Torn { to }),
-        ))
+        Ok(Scanned::End(torn_end.map_or(Tail::Clean, |to| Tail::Torn { to })))
     }
 
     /// Classifies sector `at` of the batch at the current offset. Returns `None` past the end of the file.

@@ -36,13 +36,7 @@ pub struct Shared {
 impl Shared {
     pub fn new(state: State, metrics: LogMetrics, halt: Arc<dyn Halt>) -> Self {
         metrics.set_segments(state.segments.len());
-        Shared {
-            state: Mutex::new(state),
-            metrics,
-            halt,
-            changed: Notify::new(),
-            exited: watch::Sender::new(0),
-        }
+        Shared { state: Mutex::new(state), metrics, halt, changed: Notify::new(), exited: watch::Sender::new(0) }
     }
 
     pub fn lock(&self) -> MutexGuard<'_, State> {
@@ -73,11 +67,7 @@ pub struct Failure {
 
 impl Failure {
     pub fn closed() -> Self {
-        Failure {
-            kind: io::ErrorKind::BrokenPipe,
-            closed: true,
-            reason: "the log is closed".to_owned(),
-        }
+        Failure { kind: io::ErrorKind::BrokenPipe, closed: true, reason: "the log is closed".to_owned() }
     }
 
     pub fn error(&self) -> io::Error {
@@ -158,30 +148,14 @@ struct Slot {
 /// A cached entry, or the location from which it must be read.
 pub enum Lookup {
     Cached(Entry),
-    Stored {
-        location: Location,
-        index: u64,
-        term: u64,
-    },
+    Stored { location: Location, index: u64, term: u64 },
 }
 
 impl State {
     /// Creates the state from the results of recovery.
-    pub fn new(
-        groups: BTreeMap<GroupId, GroupState>,
-        segments: BTreeMap<u64, SegmentUse>,
-        acknowledged: Mark,
-    ) -> Self {
-        let purged = groups
-            .iter()
-            .filter_map(|(group, state)| Some((*group, state.meta.purged?.index)));
-        State {
-            purged: purged.collect(),
-            groups,
-            segments,
-            acknowledged,
-            ..State::default()
-        }
+    pub fn new(groups: BTreeMap<GroupId, GroupState>, segments: BTreeMap<u64, SegmentUse>, acknowledged: Mark) -> Self {
+        let purged = groups.iter().filter_map(|(group, state)| Some((*group, state.meta.purged?.index)));
+        State { purged: purged.collect(), groups, segments, acknowledged, ..State::default() }
     }
 
     /// Caches new entries, and returns the first one's serial number. Fails unless they directly follow the last entry.
@@ -195,11 +169,7 @@ impl State {
             state.push_slot(entry.log_id, len, self.last_serial, None);
             state.cached.push_back(entry.clone());
             self.cached_bytes += cost(entry);
-            self.recent.push_back(CacheKey {
-                group,
-                index: entry.log_id.index,
-                serial: self.last_serial,
-            });
+            self.recent.push_back(CacheKey { group, index: entry.log_id.index, serial: self.last_serial });
         }
         Ok(first_serial)
     }
@@ -244,13 +214,7 @@ impl State {
     }
 
     /// Records where an entry was synced.
-    pub(crate) fn on_entry_synced(
-        &mut self,
-        group: GroupId,
-        index: u64,
-        serial: u64,
-        location: Location,
-    ) {
+    pub(crate) fn on_entry_synced(&mut self, group: GroupId, index: u64, serial: u64, location: Location) {
         if let Some(used) = self.segments.get_mut(&location.segment) {
             let highest = used.highest.entry(group).or_insert(index);
             *highest = index.max(*highest);
@@ -309,11 +273,7 @@ impl State {
         let oldest = self.segments.values().next();
         let groups = oldest.into_iter().flat_map(|used| &used.highest);
         groups
-            .filter(|(group, highest)| {
-                self.purged
-                    .get(group)
-                    .is_none_or(|purged| purged < *highest)
-            })
+            .filter(|(group, highest)| self.purged.get(group).is_none_or(|purged| purged < *highest))
             .map(|(group, _)| *group)
     }
 
@@ -359,10 +319,7 @@ impl State {
 
 impl GroupState {
     pub fn new(meta: GroupMeta) -> Self {
-        GroupState {
-            meta,
-            ..GroupState::default()
-        }
+        GroupState { meta, ..GroupState::default() }
     }
 
     fn first_index(&self) -> u64 {
@@ -413,22 +370,11 @@ impl GroupState {
     }
 
     /// Adds the slot for an entry. Returns `None` unless the entry directly follows the last one.
-    pub(crate) fn push_slot(
-        &mut self,
-        id: LogId,
-        len: u32,
-        serial: u64,
-        location: Option<Location>,
-    ) -> Option<()> {
+    pub(crate) fn push_slot(&mut self, id: LogId, len: u32, serial: u64, location: Option<Location>) -> Option<()> {
         if self.meta.last.is_some() && id.index != self.next_index() {
             return None;
         }
-        self.slots.push_back(Slot {
-            term: *id.leader_id,
-            serial,
-            len,
-            location,
-        });
+        self.slots.push_back(Slot { term: *id.leader_id, serial, len, location });
         self.bytes += (FRAME_HEADER as u64) + u64::from(len);
         self.meta.last = Some(id);
         Some(())
@@ -487,11 +433,7 @@ impl GroupState {
             }
             let lookup = match (index.checked_sub(cached_from), slot.location) {
                 (Some(at), _) => Lookup::Cached(self.cached[at as usize].clone()),
-                (None, Some(location)) => Lookup::Stored {
-                    location,
-                    index,
-                    term: slot.term,
-                },
+                (None, Some(location)) => Lookup::Stored { location, index, term: slot.term },
                 // Unreachable: an entry is evicted only after it has been synced.
                 (None, None) => break,
             };

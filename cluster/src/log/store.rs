@@ -44,20 +44,11 @@ impl<R> Debug for GroupLog<R> {
 
 impl<R> GroupLog<R> {
     pub(super) fn new(log: Log, group: GroupId) -> Self {
-        GroupLog {
-            log,
-            group,
-            _runtime: PhantomData,
-        }
+        GroupLog { log, group, _runtime: PhantomData }
     }
 
     /// Reads as many live entries in `from..to` as fit in `bytes_max`, but at least one if any exists.
-    pub(super) async fn read(
-        &self,
-        from: u64,
-        to: u64,
-        bytes_max: usize,
-    ) -> io::Result<Vec<Entry>> {
+    pub(super) async fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
         let inner = &self.log.inner;
         let mut refs = Vec::new();
         let mut cached = Vec::new();
@@ -69,20 +60,10 @@ impl<R> GroupLog<R> {
             for lookup in group.look_up(from, to, bytes_max) {
                 match lookup {
                     Lookup::Cached(entry) => cached.push(entry),
-                    Lookup::Stored {
-                        location,
-                        index,
-                        term,
-                    } => {
+                    Lookup::Stored { location, index, term } => {
                         let used = state.segments.get(&location.segment);
-                        let used =
-                            used.ok_or_else(|| io::Error::other("a log segment is missing"))?;
-                        refs.push(EntryRef {
-                            file: used.segment.file.clone(),
-                            location,
-                            index,
-                            term,
-                        });
+                        let used = used.ok_or_else(|| io::Error::other("a log segment is missing"))?;
+                        refs.push(EntryRef { file: used.segment.file.clone(), location, index, term });
                     }
                 }
             }
@@ -91,11 +72,7 @@ impl<R> GroupLog<R> {
             return Ok(cached);
         }
         let (reply, response) = oneshot::channel();
-        let read = Read::Entries {
-            group: self.group,
-            refs,
-            reply,
-        };
+        let read = Read::Entries { group: self.group, refs, reply };
         let failure = || self.log.failure();
         inner.reads.send(read).await.map_err(|_| failure())?;
         let mut entries = response.await.map_err(|_| failure())??;
@@ -119,33 +96,27 @@ impl<R: AsyncRuntime> RaftLogReader<Types<R>> for GroupLog<R> {
     }
 
     /// Reads in chunks, because the entries to apply may not fit in memory.
-    async fn entries_stream<RB>(
-        &mut self,
-        range: RB,
-    ) -> impl Stream<Item = io::Result<Entry>> + Send
+    async fn entries_stream<RB>(&mut self, range: RB) -> impl Stream<Item = io::Result<Entry>> + Send
     where
         RB: RangeBounds<u64> + Clone + Debug + Send,
     {
         let (from, to) = bounds(&range);
         let log = self.clone();
         let chunk = Vec::new().into_iter();
-        stream::try_unfold(
-            (log, from, chunk),
-            move |(log, mut from, mut chunk)| async move {
-                loop {
-                    if let Some(entry) = chunk.next() {
-                        let entry: Entry = entry;
-                        from = entry.log_id.index + 1;
-                        return Ok(Some((entry, (log, from, chunk))));
-                    }
-                    let entries = log.read(from, to, MESSAGE_BYTES_MAX).await?;
-                    if entries.is_empty() {
-                        return Ok(None);
-                    }
-                    chunk = entries.into_iter();
+        stream::try_unfold((log, from, chunk), move |(log, mut from, mut chunk)| async move {
+            loop {
+                if let Some(entry) = chunk.next() {
+                    let entry: Entry = entry;
+                    from = entry.log_id.index + 1;
+                    return Ok(Some((entry, (log, from, chunk))));
                 }
-            },
-        )
+                let entries = log.read(from, to, MESSAGE_BYTES_MAX).await?;
+                if entries.is_empty() {
+                    return Ok(None);
+                }
+                chunk = entries.into_iter();
+            }
+        })
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
@@ -181,10 +152,7 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for GroupLog<R> {
         let state = self.log.inner.shared.lock();
         let meta = state.groups.get(&self.group).map(|group| group.meta);
         let meta = meta.unwrap_or_default();
-        Ok(LogState {
-            last_purged_log_id: meta.purged,
-            last_log_id: meta.last,
-        })
+        Ok(LogState { last_purged_log_id: meta.purged, last_log_id: meta.last })
     }
 
     async fn get_log_reader(&mut self) -> Self {
@@ -253,10 +221,7 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for GroupLog<R> {
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {
         let permit = self.log.permit().await?;
         self.log.inner.shared.lock().purge(self.group, upto);
-        permit.send(Request::Purge {
-            group: self.group,
-            upto,
-        });
+        permit.send(Request::Purge { group: self.group, upto });
         Ok(())
     }
 }

@@ -91,10 +91,7 @@ impl Writer {
                 }
             }
         }
-        self.shared
-            .lock()
-            .failure
-            .get_or_insert_with(Failure::closed);
+        self.shared.lock().failure.get_or_insert_with(Failure::closed);
         self.refuse(pending).await;
     }
 
@@ -213,9 +210,7 @@ impl Writer {
             write.batch.push_frame(Kind::Checkpoint, 0, groups, 0, &[]);
             for (group, meta) in &self.meta {
                 let body = encode_meta(meta);
-                write
-                    .batch
-                    .push_frame(Kind::GroupState, *group, 0, 0, &body);
+                write.batch.push_frame(Kind::GroupState, *group, 0, 0, &body);
             }
         }
     }
@@ -246,12 +241,9 @@ impl Writer {
             return Some(request);
         }
         match request {
-            Request::Append {
-                group,
-                serial,
-                entries,
-                done,
-            } => return self.put_entries(write, group, serial, entries, done),
+            Request::Append { group, serial, entries, done } => {
+                return self.put_entries(write, group, serial, entries, done);
+            }
             Request::Vote { group, vote, done } => {
                 self.put_vote(write, group, &vote);
                 write.done.push(done);
@@ -293,9 +285,7 @@ impl Writer {
                 write.effects.push(Effect::Rotated);
                 write.done.push(done);
             }
-            Request::Rotate { done } => {
-                done(Err(io::Error::other("the next log segment is not ready")))
-            }
+            Request::Rotate { done } => done(Err(io::Error::other("the next log segment is not ready"))),
             Request::Close => {}
         }
         None
@@ -322,12 +312,7 @@ impl Writer {
                 let rest = entries.split_off(position);
                 self.set_last(group, last);
                 let serial = serial + position as u64;
-                let request = Request::Append {
-                    group,
-                    serial,
-                    entries: rest,
-                    done,
-                };
+                let request = Request::Append { group, serial, entries: rest, done };
                 return Some(request);
             }
             let id = entry.log_id;
@@ -376,29 +361,16 @@ impl Writer {
         let mut state = self.shared.lock();
         let segment = self.position.segment.number;
         if self.position.unused {
-            let used = SegmentUse {
-                segment: self.position.segment.clone(),
-                highest: BTreeMap::new(),
-            };
+            let used = SegmentUse { segment: self.position.segment.clone(), highest: BTreeMap::new() };
             state.segments.insert(segment, used);
             self.position.unused = false;
         }
         let mut reclaim = false;
         for effect in write.effects.drain(..) {
             match effect {
-                Effect::Stored {
-                    group,
-                    index,
-                    serial,
-                    at,
-                    len,
-                } => {
+                Effect::Stored { group, index, serial, at, len } => {
                     let offset = self.position.offset + at as u64;
-                    let location = Location {
-                        segment,
-                        offset,
-                        len,
-                    };
+                    let location = Location { segment, offset, len };
                     state.on_entry_synced(group, index, serial, location);
                 }
                 Effect::Truncated(group, after) => state.on_truncation_synced(group, after),
@@ -427,13 +399,7 @@ impl Writer {
         self.shared.changed.notify_one();
     }
 
-    async fn fail(
-        self,
-        operation: &str,
-        error: &io::Error,
-        pending: VecDeque<Request>,
-        done: Vec<CompletionCallback>,
-    ) {
+    async fn fail(self, operation: &str, error: &io::Error, pending: VecDeque<Request>, done: Vec<CompletionCallback>) {
         let failure = self.shared.fail(operation, error);
         for done in done {
             done(Err(failure.error()));
@@ -475,9 +441,7 @@ fn first_len(pending: &VecDeque<Request>) -> usize {
 
 fn min_len(request: &Request) -> usize {
     match request {
-        Request::Append { entries, .. } => entries
-            .first()
-            .map_or(0, |entry| FRAME_HEADER + entry_body(entry).1.len()),
+        Request::Append { entries, .. } => entries.first().map_or(0, |entry| FRAME_HEADER + entry_body(entry).1.len()),
         Request::Vote { .. } => VOTE_FRAME,
         Request::Forget { .. } => FRAME_HEADER + VOTE_FRAME,
         _ => FRAME_HEADER,
@@ -491,14 +455,8 @@ mod tests {
     #[test]
     fn zero_fill_follows_only_small_writes_and_stays_within_the_segment() {
         let (border, chunk) = (FILL_CHUNK, FILL_CHUNK as usize);
-        assert_eq!(
-            to_fill(border - 512, 512, 4 * border),
-            Some((border, chunk))
-        );
-        assert_eq!(
-            to_fill(border - 512, 1024, border + 2048),
-            Some((border + 512, 1536))
-        );
+        assert_eq!(to_fill(border - 512, 512, 4 * border), Some((border, chunk)));
+        assert_eq!(to_fill(border - 512, 1024, border + 2048), Some((border + 512, 1536)));
         assert_eq!(to_fill(border - 512, 512, border), None);
         assert_eq!(to_fill(border, 512, 4 * border), None);
         assert_eq!(to_fill(border - 512, 2 * SMALL_WRITE, 4 * border), None);

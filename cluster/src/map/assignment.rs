@@ -74,13 +74,7 @@ impl Assignment {
     }
 
     pub(super) fn to_proto(&self) -> pb::Stay {
-        let Assignment {
-            group,
-            came_by,
-            moves,
-            moving,
-            traces,
-        } = self;
+        let Assignment { group, came_by, moves, moving, traces } = self;
         let moving = moving.map(|Move { from, to, stage }| pb::Move {
             from_group_id: from,
             to_group_id: to,
@@ -90,27 +84,12 @@ impl Assignment {
                 MoveStage::Undone => pb::MoveStage::Undone,
             } as i32,
         });
-        let traces = traces.iter().map(|(group, index)| pb::MoveTrace {
-            group_id: *group,
-            erased_index: *index,
-        });
-        pb::Stay {
-            group_id: *group,
-            came_by: *came_by,
-            moves: *moves,
-            moving,
-            traces: traces.collect(),
-        }
+        let traces = traces.iter().map(|(group, index)| pb::MoveTrace { group_id: *group, erased_index: *index });
+        pb::Stay { group_id: *group, came_by: *came_by, moves: *moves, moving, traces: traces.collect() }
     }
 
     fn from_proto(stored: Option<&pb::Stay>) -> Result<Assignment, MapRejection> {
-        let pb::Stay {
-            group_id,
-            came_by,
-            moves,
-            moving,
-            traces,
-        } = stored.ok_or(MapRejection::BadValue)?;
+        let pb::Stay { group_id, came_by, moves, moving, traces } = stored.ok_or(MapRejection::BadValue)?;
         let moving = moving.map(|moving| {
             Ok(Move {
                 from: moving.from_group_id,
@@ -151,16 +130,8 @@ impl Map {
     /// Returns a sale's assignment, even if it was never moved.
     pub fn assignment(&self, sale_id: u64) -> Option<Assignment> {
         let group = self.actor(sale_id)?.group;
-        let initial = || Assignment {
-            group,
-            ..Assignment::default()
-        };
-        Some(
-            self.assignments
-                .get(&sale_id)
-                .cloned()
-                .unwrap_or_else(initial),
-        )
+        let initial = || Assignment { group, ..Assignment::default() };
+        Some(self.assignments.get(&sale_id).cloned().unwrap_or_else(initial))
     }
 
     /// Returns the fully created sales, with the progress of their moves.
@@ -169,9 +140,7 @@ impl Map {
         let finished = sales.filter(|sale| sale.state != SaleState::Reserved);
         let listed = finished.filter_map(|sale| {
             let current = self.assignment(sale.sale_id)?;
-            let is_undecided = current
-                .moving
-                .is_some_and(|it| it.stage == MoveStage::Copying);
+            let is_undecided = current.moving.is_some_and(|it| it.stage == MoveStage::Copying);
             Some(ListedSale {
                 sale_id: sale.sale_id,
                 group_id: current.group,
@@ -180,17 +149,12 @@ impl Map {
                 decided: current.moves - u32::from(is_undecided),
             })
         });
-        Inventory {
-            sales: Vec::new(),
-            listed: listed.collect(),
-        }
+        Inventory { sales: Vec::new(), listed: listed.collect() }
     }
 
     /// Applies a compare-and-swap. `EpochMoved` means that the assignment has changed since the proposer read it.
     pub(super) fn move_sale(&mut self, change: &pb::MoveSale) -> Result<(), MapRejection> {
-        let stored = self
-            .assignment(change.sale_id)
-            .ok_or(MapRejection::UnknownSale)?;
+        let stored = self.assignment(change.sale_id).ok_or(MapRejection::UnknownSale)?;
         if Assignment::from_proto(change.expected.as_ref())? != stored {
             return Err(MapRejection::EpochMoved);
         }
@@ -199,9 +163,7 @@ impl Map {
 
     pub(super) fn put_assignment(&mut self, change: &pb::MoveSale) -> Result<(), MapRejection> {
         let next = Assignment::from_proto(change.next.as_ref())?;
-        let stored = self
-            .assignment(change.sale_id)
-            .ok_or(MapRejection::UnknownSale)?;
+        let stored = self.assignment(change.sale_id).ok_or(MapRejection::UnknownSale)?;
         if self.log_level() < level::MOVES || !next.is_valid() || next.moves < stored.moves {
             return Err(MapRejection::BadValue);
         }

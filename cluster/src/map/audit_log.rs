@@ -67,23 +67,13 @@ impl RootAuditLog {
                 // The caller's text names no key, and may be a secret.
                 record.subject = String::new();
             }
-            let rejection = outcome
-                .err()
-                .map(|reason| onsale_proto::cluster::v1::MapRejection::from(reason) as i32);
-            self.push(AuditRecord {
-                at_ms,
-                rejection: rejection.unwrap_or(0),
-                ..record
-            });
+            let rejection = outcome.err().map(|reason| onsale_proto::cluster::v1::MapRejection::from(reason) as i32);
+            self.push(AuditRecord { at_ms, rejection: rejection.unwrap_or(0), ..record });
         }
         match change.change {
             Some(Change::ExtendTrail(extend)) => {
                 for head in extend.tree_heads {
-                    self.push(AuditRecord {
-                        at_ms,
-                        tree_head: Some(head),
-                        ..AuditRecord::default()
-                    });
+                    self.push(AuditRecord { at_ms, tree_head: Some(head), ..AuditRecord::default() });
                 }
             }
             Some(Change::PutAuditKey(put)) => {
@@ -129,10 +119,7 @@ impl RootAuditLog {
     /// Decodes the audit log from the root group's snapshot.
     pub fn decode(snapshot: Bytes) -> Result<RootAuditLog, prost::DecodeError> {
         let AuditSnapshot { records, secret } = AuditSnapshot::decode(snapshot)?;
-        let mut log = RootAuditLog {
-            secret: secret.as_ref().try_into().ok(),
-            ..RootAuditLog::default()
-        };
+        let mut log = RootAuditLog { secret: secret.as_ref().try_into().ok(), ..RootAuditLog::default() };
         records.into_iter().for_each(|record| log.push(record));
         Ok(log)
     }
@@ -146,9 +133,7 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
     let (subject, sale_id) = match change {
         Change::ExtendTrail(extend) if !extend.tree_heads.is_empty() => return None,
         Change::PutNode(put) => (format!("node {}", put.node_id), 0),
-        Change::DescribeNode(node) if node.is_absent => {
-            (format!("node {} is absent", node.node_id), 0)
-        }
+        Change::DescribeNode(node) if node.is_absent => (format!("node {} is absent", node.node_id), 0),
         Change::DescribeNode(node) => (format!("node {} is present", node.node_id), 0),
         Change::PutPartner(put) => (format!("partner {}", put.partner_id), 0),
         Change::PutKey(put) => (format!("key {}", put.key_id), 0),
@@ -156,11 +141,7 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         Change::PutIdentityProvider(put) => (format!("identity provider {:?}", put.issuer), 0),
         Change::ChangeSellers(change) => (super::sellers::describe(change)?, 0),
         Change::RequireSecondFactor(put) => {
-            let rule = if put.is_required {
-                "required"
-            } else {
-                "optional"
-            };
+            let rule = if put.is_required { "required" } else { "optional" };
             (format!("second factor {rule} for {:?}", put.organiser), 0)
         }
         Change::RevokeKey(revoke) => (format!("key {}", revoke.key_id), 0),
@@ -179,18 +160,9 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         Change::RemoveHall(remove) => (format!("hall {}", remove.id), 0),
         Change::PutUpload(put) => (format!("upload {}", put.id), 0),
         Change::RemoveUpload(remove) => (format!("upload {}", remove.id), 0),
-        Change::PutMailServer(put) => (
-            format!("mail server {:?} of {:?}", put.host, put.organiser),
-            0,
-        ),
-        Change::PutPaymentAccount(put) => (
-            format!("payment account {} of {:?}", put.name, put.organiser),
-            0,
-        ),
-        Change::BindPaymentAccounts(bind) => (
-            format!("payment accounts [{}]", bind.names.join(", ")),
-            bind.sale_id,
-        ),
+        Change::PutMailServer(put) => (format!("mail server {:?} of {:?}", put.host, put.organiser), 0),
+        Change::PutPaymentAccount(put) => (format!("payment account {} of {:?}", put.name, put.organiser), 0),
+        Change::BindPaymentAccounts(bind) => (format!("payment accounts [{}]", bind.names.join(", ")), bind.sale_id),
         Change::ScheduleSale(schedule) => (String::new(), schedule.sale_id),
         Change::SetTestMode(set) => (String::new(), set.sale_id),
         Change::RemoveWebhook(id) => (format!("webhook {id}"), 0),
@@ -239,10 +211,7 @@ mod tests {
 
     fn key(byte: u8) -> MapChange {
         let secret = vec![byte; 32].into();
-        MapChange {
-            change: Some(Change::PutAuditKey(PutAuditKey { secret })),
-            ..MapChange::default()
-        }
+        MapChange { change: Some(Change::PutAuditKey(PutAuditKey { secret })), ..MapChange::default() }
     }
 
     #[tokio::test]
@@ -265,11 +234,7 @@ mod tests {
         // Overflow one chunk, with a clock that runs backwards and varying keys. The first is `512 as u8 | 1`, or 1.
         for at_ms in (0..=CHUNK as u64).rev() {
             let record = Some(AuditRecord::default());
-            let change = MapChange {
-                at_ms,
-                record,
-                ..key(at_ms as u8 | 1)
-            };
+            let change = MapChange { at_ms, record, ..key(at_ms as u8 | 1) };
             log.apply(change, Err(MapRejection::UnknownKey));
         }
         let last = log.get(CHUNK).unwrap();

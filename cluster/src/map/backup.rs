@@ -27,11 +27,7 @@ mod tests {
 
     #[test]
     fn only_one_of_two_concurrent_destinations_is_stored() {
-        let put = |location: &str| PutBackup {
-            revision: 1,
-            location: location.into(),
-            ..Default::default()
-        };
+        let put = |location: &str| PutBackup { revision: 1, location: location.into(), ..Default::default() };
         let mut map = Map::default();
         let results = ["/a", "/a", "/b"].map(|it| map.put_backup(&put(it)).is_ok());
         assert_eq!(results, [true, true, false]);

@@ -37,13 +37,7 @@ pub(crate) struct MapChanger {
 
 impl MapChanger {
     pub(crate) fn new(published: Arc<SharedMap>, wall: Arc<dyn WallClock>, proposer: u64) -> Self {
-        MapChanger {
-            published,
-            root: OnceLock::new(),
-            wall,
-            proposer,
-            next_proposal: AtomicU64::new(0),
-        }
+        MapChanger { published, root: OnceLock::new(), wall, proposer, next_proposal: AtomicU64::new(0) }
     }
 
     pub(crate) fn set_root(&self, root: Arc<dyn Group>) {
@@ -51,11 +45,7 @@ impl MapChanger {
         self.root.set(root).ok();
     }
 
-    pub(crate) async fn propose(
-        &self,
-        change: Change,
-        record: Option<AuditRecord>,
-    ) -> ChangeOutcome {
+    pub(crate) async fn propose(&self, change: Change, record: Option<AuditRecord>) -> ChangeOutcome {
         let Some(root) = self.root.get() else {
             return ChangeOutcome::NotLeader { leader: None };
         };

@@ -17,8 +17,7 @@ fn can_give(source: &ApiKey, key: &ApiKey) -> bool {
     let has = |role| source.access.iter().flat_map(roles).any(|it| it == role);
     let is_staff = |role| matches!(role, Role::Organiser | Role::BoxOffice | Role::Scanner);
     let is_agent = key.access.as_ref().is_some_and(|it| it.is_agent);
-    let is_for_staff =
-        (key.partner == 0 || is_agent) && key.access.iter().flat_map(roles).all(is_staff);
+    let is_for_staff = (key.partner == 0 || is_agent) && key.access.iter().flat_map(roles).all(is_staff);
     source.operator || has(Role::Operator) || (has(Role::Organiser) && is_for_staff)
 }
 
@@ -82,42 +81,22 @@ mod tests {
     use super::*;
 
     fn entry(id: &str, role: Role, adjust: fn(&mut Access)) -> PutKey {
-        let mut access = Access {
-            role: role.into(),
-            ..Access::default()
-        };
+        let mut access = Access { role: role.into(), ..Access::default() };
         adjust(&mut access);
-        let hash = if access.password_hash.is_empty() {
-            "hash"
-        } else {
-            ""
-        };
-        PutKey {
-            key_id: id.into(),
-            hash: hash.into(),
-            access: Some(access),
-            ..PutKey::default()
-        }
+        let hash = if access.password_hash.is_empty() { "hash" } else { "" };
+        PutKey { key_id: id.into(), hash: hash.into(), access: Some(access), ..PutKey::default() }
     }
 
     /// A manager has created two keys and paired a phone, and one of the keys has invited somebody.
     fn team() -> Map {
-        let mut map = Map {
-            raised_to: crate::level::HIGHEST,
-            ..Map::default()
-        };
+        let mut map = Map { raised_to: crate::level::HIGHEST, ..Map::default() };
         for put in [
-            entry("manager", Role::Operator, |it| {
-                it.password_hash = "$".into()
-            }),
+            entry("manager", Role::Operator, |it| it.password_hash = "$".into()),
             entry("audit", Role::Auditor, |it| it.source = "manager".into()),
             entry("script", Role::Organiser, |it| it.source = "manager".into()),
             entry("phone", Role::Scanner, |it| {
                 (it.source, it.until_ms) = ("manager".into(), 10);
-                it.pairing = Some(Box::new(PairingLimits {
-                    until_ms: 900,
-                    ..PairingLimits::default()
-                }));
+                it.pairing = Some(Box::new(PairingLimits { until_ms: 900, ..PairingLimits::default() }));
             }),
             entry("invited", Role::BoxOffice, |it| {
                 (it.password_hash, it.invited_until_ms) = ("!".into(), 700);

@@ -27,13 +27,8 @@ impl Map {
         self.insert_flag(put, self.version.saturating_add(1))
     }
 
-    pub(super) fn insert_flag(
-        &mut self,
-        put: &PutRelease,
-        revision: u64,
-    ) -> Result<(), MapRejection> {
-        let has_room = self.feature_flags.len() < FEATURE_FLAGS_MAX
-            || self.feature_flags.contains_key(&put.name);
+    pub(super) fn insert_flag(&mut self, put: &PutRelease, revision: u64) -> Result<(), MapRejection> {
+        let has_room = self.feature_flags.len() < FEATURE_FLAGS_MAX || self.feature_flags.contains_key(&put.name);
         if !has_room || put.seed.len() != 16 || put.buckets > BUCKETS {
             return Err(MapRejection::BadValue);
         }

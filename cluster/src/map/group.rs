@@ -37,10 +37,8 @@ impl Map {
                 return Err(MapRejection::BadPlacement);
             }
         }
-        let placement = Placement {
-            replicas: put.replicas.clone(),
-            epoch: epoch.checked_add(1).ok_or(MapRejection::BadValue)?,
-        };
+        let placement =
+            Placement { replicas: put.replicas.clone(), epoch: epoch.checked_add(1).ok_or(MapRejection::BadValue)? };
         self.groups.insert(put.group_id, placement);
         Ok(())
     }

@@ -72,21 +72,14 @@ impl Halls {
     pub(super) fn put(&mut self, put: &PutHall) -> Result<(), MapRejection> {
         let current = self.get(&put.id);
         // A retry differs at most in its timestamp. Accept it here, because it would fail the version check.
-        let is_retry = |current: &Arc<PutHall>| {
-            **current
-                == PutHall {
-                    saved_at_ms: current.saved_at_ms,
-                    ..put.clone()
-                }
-        };
+        let is_retry =
+            |current: &Arc<PutHall>| **current == PutHall { saved_at_ms: current.saved_at_ms, ..put.clone() };
         if current.is_some_and(is_retry) {
             return Ok(());
         }
         // A save must carry the next version, which is 1 for a new hall, and cannot change the owner. If two editors
         // both start from version 4, only the first to save version 5 succeeds.
-        let (version, organiser) = current.map_or((0, &put.organiser), |current| {
-            (current.version, &current.organiser)
-        });
+        let (version, organiser) = current.map_or((0, &put.organiser), |current| (current.version, &current.organiser));
         if put.version.checked_sub(1) != Some(version) || *organiser != put.organiser {
             return Err(MapRejection::HallChanged);
         }
@@ -97,23 +90,15 @@ impl Halls {
 
     pub(super) fn insert(&mut self, put: &PutHall) {
         // Slices would keep the whole entry or snapshot in memory.
-        let [plan, document] =
-            [&put.plan, &put.document].map(|bytes| Bytes::copy_from_slice(bytes));
-        let hall = PutHall {
-            plan,
-            document,
-            ..put.clone()
-        };
+        let [plan, document] = [&put.plan, &put.document].map(|bytes| Bytes::copy_from_slice(bytes));
+        let hall = PutHall { plan, document, ..put.clone() };
         let stored = (Arc::new(hall), xxh3_64(&put.encode_to_vec()));
         Arc::make_mut(&mut self.0).insert(put.id.as_str().into(), stored);
     }
 
     /// Removing a hall twice is not an error.
     pub(super) fn remove(&mut self, remove: &RemoveHall) -> Result<(), MapRejection> {
-        if self
-            .get(&remove.id)
-            .is_some_and(|hall| hall.organiser != remove.organiser)
-        {
+        if self.get(&remove.id).is_some_and(|hall| hall.organiser != remove.organiser) {
             return Err(MapRejection::HallChanged);
         }
         Arc::make_mut(&mut self.0).remove(remove.id.as_str());
@@ -126,9 +111,7 @@ impl Halls {
 
     /// Folds the halls' checksums into the digest `seed`.
     pub(super) fn digest(&self, seed: u64) -> u64 {
-        self.0.values().fold(seed, |digest, (_, checksum)| {
-            xxh3_64_with_seed(&checksum.to_le_bytes(), digest)
-        })
+        self.0.values().fold(seed, |digest, (_, checksum)| xxh3_64_with_seed(&checksum.to_le_bytes(), digest))
     }
 }
 
@@ -155,18 +138,8 @@ mod tests {
     fn save_needs_the_next_version_and_the_same_organiser() {
         let mut halls = Halls::default();
         halls.put(&hall("x", "a", 1, 1)).unwrap();
-        halls
-            .put(&PutHall {
-                saved_at_ms: 9,
-                ..hall("x", "a", 1, 1)
-            })
-            .expect("a retry");
-        for stale in [
-            hall("x", "a", 1, 2),
-            hall("x", "a", 3, 2),
-            hall("x", "b", 2, 2),
-            hall("deleted", "a", 2, 2),
-        ] {
+        halls.put(&PutHall { saved_at_ms: 9, ..hall("x", "a", 1, 1) }).expect("a retry");
+        for stale in [hall("x", "a", 1, 2), hall("x", "a", 3, 2), hall("x", "b", 2, 2), hall("deleted", "a", 2, 2)] {
             assert_eq!(halls.put(&stale), Err(MapRejection::HallChanged));
         }
         assert_eq!(halls.put(&hall("x", "a", 2, 2)), Ok(()));
@@ -176,16 +149,11 @@ mod tests {
     fn quotas_count_only_the_latest_versions() {
         let (mut halls, bytes) = (Halls::default(), (2 << 20) - 100);
         let full = Err(MapRejection::HallQuotaExceeded);
-        assert_eq!(
-            halls.put(&hall("x", "a", 1, 2 * bytes)),
-            Err(MapRejection::BadValue)
-        );
+        assert_eq!(halls.put(&hall("x", "a", 1, 2 * bytes)), Err(MapRejection::BadValue));
         // Eight halls fill an organiser's quota, and four organisers fill the cluster's.
         for organiser in ["a", "b", "c", "d"] {
             for number in 0..8 {
-                halls
-                    .put(&hall(&format!("{organiser}{number}"), organiser, 1, bytes))
-                    .unwrap();
+                halls.put(&hall(&format!("{organiser}{number}"), organiser, 1, bytes)).unwrap();
             }
             assert_eq!(halls.put(&hall("x", organiser, 1, 1)), full);
         }

@@ -33,35 +33,22 @@ impl Invitation {
 impl Map {
     /// Adds an invitation, and drops those that had expired when it was created.
     pub(super) fn put_invitation(&mut self, put: &pb::PutInvitation) -> Result<(), MapRejection> {
-        let pb::PutInvitation {
-            id,
-            sealed,
-            made_at_ms,
-            until_ms,
-        } = put;
-        let is_valid =
-            (1..=ID_MAX).contains(&id.len()) && (1..=ENCRYPTED_BYTES_MAX).contains(&sealed.len());
+        let pb::PutInvitation { id, sealed, made_at_ms, until_ms } = put;
+        let is_valid = (1..=ID_MAX).contains(&id.len()) && (1..=ENCRYPTED_BYTES_MAX).contains(&sealed.len());
         if !is_valid || self.invitations.contains_key(id) {
             return Err(MapRejection::BadValue);
         }
-        self.invitations
-            .retain(|_, stored| stored.until_ms > *made_at_ms);
+        self.invitations.retain(|_, stored| stored.until_ms > *made_at_ms);
         if self.invitations.len() >= INVITATIONS_MAX {
             return Err(MapRejection::TooManyInvitations);
         }
-        let invitation = Invitation {
-            sealed: sealed.to_vec(),
-            until_ms: *until_ms,
-        };
+        let invitation = Invitation { sealed: sealed.to_vec(), until_ms: *until_ms };
         self.invitations.insert(id.clone(), invitation);
         Ok(())
     }
 
     /// Consumes an invitation. Only one of two concurrent attempts succeeds.
-    pub(super) fn take_invitation(
-        &mut self,
-        take: &pb::TakeInvitation,
-    ) -> Result<(), MapRejection> {
+    pub(super) fn take_invitation(&mut self, take: &pb::TakeInvitation) -> Result<(), MapRejection> {
         let removed = self.invitations.remove(&take.id);
         removed.map(|_| ()).ok_or(MapRejection::UnknownInvitation)
     }

@@ -36,14 +36,7 @@ impl fmt::Debug for ApiKey {
 impl ApiKey {
     /// Returns the change that stores this key.
     pub fn to_proto(&self) -> pb::PutKey {
-        let ApiKey {
-            key_id,
-            partner,
-            salt,
-            hash,
-            operator,
-            access,
-        } = self;
+        let ApiKey { key_id, partner, salt, hash, operator, access } = self;
         pb::PutKey {
             key_id: key_id.clone(),
             partner_id: *partner,
@@ -64,29 +57,15 @@ impl ApiKey {
     }
 
     pub(super) fn from_proto(put: &pb::PutKey) -> Result<Self, MapRejection> {
-        let pb::PutKey {
-            key_id,
-            partner_id,
-            salt,
-            hash,
-            operator,
-            access,
-        } = put;
-        let has_password = access
-            .as_ref()
-            .is_some_and(|access| !access.password_hash.is_empty());
+        let pb::PutKey { key_id, partner_id, salt, hash, operator, access } = put;
+        let has_password = access.as_ref().is_some_and(|access| !access.password_hash.is_empty());
         // There must be exactly one credential: an API secret or a password.
         if key_id.is_empty() || hash.is_empty() != has_password {
             return Err(MapRejection::BadValue);
         }
         if let Some(access) = access {
-            let texts = [
-                &access.organiser,
-                &access.holder,
-                &access.password_hash,
-                &access.console_url,
-                &access.language,
-            ];
+            let texts =
+                [&access.organiser, &access.holder, &access.password_hash, &access.console_url, &access.language];
             let is_short = texts.iter().all(|text| text.len() <= TEXT_MAX);
             if access.role() == pb::Role::Unspecified || *operator || !is_short {
                 return Err(MapRejection::BadValue);
@@ -132,10 +111,7 @@ impl Map {
         if after.access.is_none() || ![0, before.partner].contains(&after.partner) {
             return Err(MapRejection::BadValue);
         }
-        let stored = self
-            .keys
-            .get_mut(&after.key_id)
-            .ok_or(MapRejection::UnknownKey)?;
+        let stored = self.keys.get_mut(&after.key_id).ok_or(MapRejection::UnknownKey)?;
         if *stored != before {
             return Err(MapRejection::KeyExists);
         }
@@ -157,24 +133,13 @@ mod tests {
     use super::*;
 
     fn user(password: &str) -> pb::PutKey {
-        let access = pb::Access {
-            role: pb::Role::Sre.into(),
-            password_hash: password.into(),
-            ..Default::default()
-        };
-        pb::PutKey {
-            key_id: "anna".into(),
-            access: Some(access),
-            ..Default::default()
-        }
+        let access = pb::Access { role: pb::Role::Sre.into(), password_hash: password.into(), ..Default::default() };
+        pb::PutKey { key_id: "anna".into(), access: Some(access), ..Default::default() }
     }
 
     #[test]
     fn only_the_first_of_two_concurrent_replacements_applies() {
-        let to = |password| pb::ReplaceKey {
-            before: Some(user("old").into()),
-            after: Some(user(password).into()),
-        };
+        let to = |password| pb::ReplaceKey { before: Some(user("old").into()), after: Some(user(password).into()) };
         let mut map = Map::default();
         assert_eq!(map.replace_key(&to("first")), Err(MapRejection::UnknownKey));
         map.put_key(&user("old")).unwrap();

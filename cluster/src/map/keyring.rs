@@ -42,9 +42,7 @@ impl Map {
         let users = self.keys.values_mut();
         let factors = users.filter_map(|it| it.access.as_mut()?.second_factor.as_mut());
         let emails = self.owner_emails.values_mut();
-        let former_servers = emails
-            .flat_map(|it| &mut Arc::make_mut(it).unsent)
-            .flat_map(|it| &mut it.servers);
+        let former_servers = emails.flat_map(|it| &mut Arc::make_mut(it).unsent).flat_map(|it| &mut it.servers);
         let webhooks = self.webhooks.values_mut();
         let webhooks = webhooks.filter(|it| is_old(&it.sealed_secrets));
         // Accounts are filtered early so that `make_mut` clones only the one that changes.
@@ -73,20 +71,13 @@ mod tests {
     #[test]
     fn only_one_of_two_concurrent_keyrings_is_stored() {
         let put = |revision, key_id| PutKeyring {
-            keyring: Some(Keyring {
-                revision,
-                key_ids: vec![key_id],
-                ..Keyring::default()
-            }),
+            keyring: Some(Keyring { revision, key_ids: vec![key_id], ..Keyring::default() }),
             shop_key: None,
         };
         let mut map = Map::default();
         assert_eq!(map.put_keyring(&put(1, 7)), Ok(()));
         assert_eq!(map.put_keyring(&put(1, 7)), Ok(()));
         assert_eq!(map.put_keyring(&put(1, 9)), Err(MapRejection::KeyExists));
-        assert_eq!(
-            Map::decode(map.encode()).unwrap().keyring,
-            put(1, 7).keyring
-        );
+        assert_eq!(Map::decode(map.encode()).unwrap().keyring, put(1, 7).keyring);
     }
 }

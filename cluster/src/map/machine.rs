@@ -68,15 +68,11 @@ impl SharedMap {
     }
 
     pub(crate) fn changed_sales(&self) -> std::sync::MutexGuard<'_, ChangedIds> {
-        self.changed_sales
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.changed_sales.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn audit_log(&self) -> std::sync::MutexGuard<'_, RootAuditLog> {
-        self.audit_log
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.audit_log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn version(&self) -> watch::Receiver<u64> {
@@ -133,9 +129,7 @@ impl SharedMap {
         map
     }
 
-    fn waiting(
-        &self,
-    ) -> std::sync::MutexGuard<'_, BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>> {
+    fn waiting(&self) -> std::sync::MutexGuard<'_, BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -173,8 +167,7 @@ impl Machine for RootMachine {
         let index = entry.index;
         let unreadable = |reason: String| MachineError::Unreadable { index, why: reason };
         let len = entry.payload.len();
-        let changes =
-            MapEntry::decode(entry.payload).map_err(|error| unreadable(error.to_string()))?;
+        let changes = MapEntry::decode(entry.payload).map_err(|error| unreadable(error.to_string()))?;
         // Decoding drops fields that only a newer version knows, which makes the message shorter. Ignoring them would
         // make this replica's map diverge.
         if changes.encoded_len() != len {
@@ -187,11 +180,7 @@ impl Machine for RootMachine {
             }
         }
         let mut map = self.published.draft();
-        let applied = changes
-            .changes
-            .iter()
-            .filter_map(|it| it.change.clone())
-            .collect();
+        let applied = changes.changes.iter().filter_map(|it| it.change.clone()).collect();
         let mut outcomes = Vec::with_capacity(changes.changes.len());
         for change in changes.changes {
             let id = (change.proposer, change.proposal);
@@ -213,9 +202,7 @@ impl Machine for RootMachine {
         Ok(())
     }
 
-    async fn snapshot(
-        &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
+    async fn snapshot(&self) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
         let map = self.published.map();
         let audit_log = self.published.audit_log().clone();
         let encode: Encode = Box::new(move || audit_log.encode_after(map.encode()));
@@ -224,8 +211,7 @@ impl Machine for RootMachine {
 
     async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError> {
         let audit_log = RootAuditLog::decode(snapshot.clone());
-        let map =
-            Map::decode(snapshot).map_err(|error| MachineError::BadSnapshot(error.to_string()))?;
+        let map = Map::decode(snapshot).map_err(|error| MachineError::BadSnapshot(error.to_string()))?;
         let audit_log = audit_log.map_err(|error| MachineError::BadSnapshot(error.to_string()))?;
         *self.published.audit_log() = audit_log;
         // Dropped channels tell the proposers that the outcome is unknown.
@@ -271,19 +257,10 @@ mod tests {
             state: NodeState::Active.into(),
         });
         expected.apply(&put).unwrap();
-        let changes = [put, Change::RemoveSale(RemoveSale::default())].map(|change| MapChange {
-            change: Some(change),
-            ..MapChange::default()
-        });
-        let entry = MapEntry {
-            changes: changes.into(),
-        };
-        let committed = Committed {
-            group: 0,
-            term: 1,
-            index: node_id,
-            payload: entry.encode_to_vec().into(),
-        };
+        let changes = [put, Change::RemoveSale(RemoveSale::default())]
+            .map(|change| MapChange { change: Some(change), ..MapChange::default() });
+        let entry = MapEntry { changes: changes.into() };
+        let committed = Committed { group: 0, term: 1, index: node_id, payload: entry.encode_to_vec().into() };
         machine.deliver(committed).await.unwrap();
         assert_eq!(*machine.published.map(), *expected);
     }
@@ -293,10 +270,7 @@ mod tests {
         let machine = RootMachine::new(SharedMap::new(SharedLevel::default()));
         let mut expected = Map::default();
         // A clone would lose this capacity.
-        let marked = Map {
-            pass_keys: Vec::with_capacity(1),
-            ..Map::default()
-        };
+        let marked = Map { pass_keys: Vec::with_capacity(1), ..Map::default() };
         machine.published.publish(marked, None);
         for node in 1..=6 {
             add_node(&machine, &mut expected, node).await;

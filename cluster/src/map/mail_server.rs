@@ -25,16 +25,9 @@ mod tests {
     #[test]
     fn mail_server_survives_a_snapshot_until_it_is_removed() {
         let mut map = Map::default();
-        let mut put = PutMailServer {
-            organiser: "Opera".into(),
-            host: "mail.example".into(),
-            ..Default::default()
-        };
+        let mut put = PutMailServer { organiser: "Opera".into(), host: "mail.example".into(), ..Default::default() };
         map.put_mail_server(&put).unwrap();
-        assert_eq!(
-            Map::decode(map.encode()).unwrap().mail_servers["Opera"],
-            put
-        );
+        assert_eq!(Map::decode(map.encode()).unwrap().mail_servers["Opera"], put);
         put.host.clear();
         map.put_mail_server(&put).unwrap();
         assert_eq!(map, Map::default());

@@ -29,13 +29,7 @@ pub struct NodeEntry {
 impl NodeEntry {
     /// Returns the change that stores this entry.
     pub fn to_proto(&self) -> pb::PutNode {
-        let NodeEntry {
-            id,
-            peer_address,
-            partner_address,
-            http_address,
-            state,
-        } = self;
+        let NodeEntry { id, peer_address, partner_address, http_address, state } = self;
         pb::PutNode {
             node_id: *id,
             peer_address: peer_address.clone(),
@@ -51,13 +45,7 @@ impl NodeEntry {
     }
 
     pub(super) fn from_proto(put: &pb::PutNode) -> Result<Self, MapRejection> {
-        let pb::PutNode {
-            node_id,
-            peer_address,
-            partner_address,
-            http_address,
-            state: _,
-        } = put;
+        let pb::PutNode { node_id, peer_address, partner_address, http_address, state: _ } = put;
         if *node_id == 0 || peer_address.is_empty() {
             return Err(MapRejection::BadValue);
         }
@@ -80,10 +68,7 @@ impl NodeEntry {
 impl Map {
     /// Returns the groups that have a replica on `node`.
     pub fn groups_on(&self, node: NodeId) -> impl Iterator<Item = u32> + '_ {
-        self.groups
-            .iter()
-            .filter(move |(_, placement)| placement.replicas.contains(&node))
-            .map(|(group, _)| *group)
+        self.groups.iter().filter(move |(_, placement)| placement.replicas.contains(&node)).map(|(group, _)| *group)
     }
 
     pub(super) fn put_node(&mut self, put: &pb::PutNode) -> Result<(), MapRejection> {

@@ -12,12 +12,8 @@ use crate::types::GroupId;
 impl SaleEntry {
     /// Returns the entry of an organiser whose actor exists.
     pub fn of_organiser(id: u64, group: GroupId, name: &str) -> SaleEntry {
-        let reserve = pb::ReserveSale {
-            sale_id: id,
-            group_id: group,
-            organiser: name.to_owned(),
-            ..Default::default()
-        };
+        let reserve =
+            pb::ReserveSale { sale_id: id, group_id: group, organiser: name.to_owned(), ..Default::default() };
         SaleEntry::from_proto(&reserve, SaleState::Opened)
     }
 }
@@ -53,8 +49,7 @@ impl Map {
     }
 
     pub fn has_records_of(&self, organiser: &str) -> bool {
-        self.halls.of(Some(organiser)).next().is_some()
-            || self.tills.iter().any(|till| till.organiser == organiser)
+        self.halls.of(Some(organiser)).next().is_some() || self.tills.iter().any(|till| till.organiser == organiser)
     }
 
     pub(super) fn has_actor_for(&self, organiser: &str) -> bool {
@@ -97,16 +92,11 @@ mod tests {
                 ..Default::default()
             })
         };
-        let drop = Change::DropMigrated(pb::DropMigrated {
-            organiser: "a".into(),
-        });
+        let drop = Change::DropMigrated(pb::DropMigrated { organiser: "a".into() });
         let mut map = Map::default();
         map.apply(&hall("a")).unwrap();
         map.apply(&hall("b")).unwrap();
-        map.tills.insert(pb::Till {
-            organiser: "a".into(),
-            ..Default::default()
-        });
+        map.tills.insert(pb::Till { organiser: "a".into(), ..Default::default() });
         assert_eq!(map.apply(&drop), Err(MapRejection::BadValue));
         map.insert_actor(SaleEntry::of_organiser(Map::ORGANISER_IDS.start, 1, "a"));
         assert_eq!(map.apply(&hall("a")), Err(MapRejection::EpochMoved));

@@ -23,8 +23,7 @@ impl Map {
     }
 
     pub(super) fn insert_override(&mut self, put: &PutBrake) -> Result<(), MapRejection> {
-        let has_room =
-            self.overrides.len() < OVERRIDES_MAX || self.overrides.contains_key(&put.breaker);
+        let has_room = self.overrides.len() < OVERRIDES_MAX || self.overrides.contains_key(&put.breaker);
         if !has_room || put.breaker.len() > NAME_MAX {
             return Err(MapRejection::BadValue);
         }
@@ -60,12 +59,7 @@ mod tests {
             ("lifted recently", RETAIN_MS, 0),
             ("new", 2 * RETAIN_MS, 0),
         ] {
-            let put = PutBrake {
-                breaker: breaker.into(),
-                classes: 0,
-                set_at_ms,
-                until_ms,
-            };
+            let put = PutBrake { breaker: breaker.into(), classes: 0, set_at_ms, until_ms };
             map.apply(&Change::PutBrake(put)).unwrap();
         }
         assert!(map.overrides.keys().eq(["", "lifted recently", "new"]));

@@ -12,10 +12,7 @@ const ORGANISER_BYTES_MAX: usize = 512 << 10;
 const BYTES_MAX: usize = 16 << 20;
 
 impl Map {
-    pub(super) fn change_owner_emails(
-        &mut self,
-        change: &ChangeOwnerEmails,
-    ) -> Result<(), MapRejection> {
+    pub(super) fn change_owner_emails(&mut self, change: &ChangeOwnerEmails) -> Result<(), MapRejection> {
         let step = change.step.as_ref().ok_or(MapRejection::Empty)?;
         let id = match step {
             Step::Prepare(emails) | Step::Update(emails) => emails.id,
@@ -50,8 +47,7 @@ impl Map {
         if own > ORGANISER_BYTES_MAX || all > BYTES_MAX {
             return Err(MapRejection::TooLarge);
         }
-        self.owner_emails
-            .insert(emails.id, Arc::new(emails.clone()));
+        self.owner_emails.insert(emails.id, Arc::new(emails.clone()));
         Ok(())
     }
 }
@@ -61,13 +57,7 @@ mod tests {
     use super::*;
 
     fn prepare(organiser: String) -> Step {
-        Step::Prepare(OwnerEmails {
-            id: 7,
-            organiser,
-            due_ms: 60,
-            undecided: 1,
-            ..Default::default()
-        })
+        Step::Prepare(OwnerEmails { id: 7, organiser, due_ms: 60, undecided: 1, ..Default::default() })
     }
 
     /// Returns when the emails are due after these steps, a snapshot and a restore to an earlier point.
@@ -75,8 +65,7 @@ mod tests {
         let (mut map, mut restored) = (Map::default(), Map::default());
         for &step in steps {
             let step = Some(step.clone());
-            map.change_owner_emails(&ChangeOwnerEmails { step })
-                .unwrap();
+            map.change_owner_emails(&ChangeOwnerEmails { step }).unwrap();
         }
         restored.rewind(&Map::decode(map.encode()).unwrap(), &Default::default());
         restored.owner_emails.get(&7).map(|it| it.due_ms)
@@ -84,8 +73,7 @@ mod tests {
 
     #[test]
     fn owner_emails_remain_unless_every_change_was_refused() {
-        let (prepare, confirm, cancel) =
-            (&prepare(String::new()), &Step::Confirm(7), &Step::Cancel(7));
+        let (prepare, confirm, cancel) = (&prepare(String::new()), &Step::Confirm(7), &Step::Cancel(7));
         assert_eq!(due_after(&[prepare]), Some(60));
         assert_eq!(due_after(&[prepare, prepare, cancel]), Some(60));
         assert_eq!(due_after(&[prepare, prepare, cancel, cancel]), None);

@@ -15,28 +15,16 @@ impl Partner {
     /// Returns the change that stores this partner.
     pub fn to_proto(&self) -> pb::PutPartner {
         let Partner { id, name, channel } = self;
-        pb::PutPartner {
-            partner_id: *id,
-            name: name.clone(),
-            channel: (*channel).into(),
-        }
+        pb::PutPartner { partner_id: *id, name: name.clone(), channel: (*channel).into() }
     }
 
     pub(super) fn from_proto(put: &pb::PutPartner) -> Result<Self, MapRejection> {
-        let pb::PutPartner {
-            partner_id,
-            name,
-            channel,
-        } = put;
+        let pb::PutPartner { partner_id, name, channel } = put;
         let channel = u16::try_from(*channel).map_err(|_| MapRejection::BadValue)?;
         if *partner_id == 0 {
             return Err(MapRejection::BadValue);
         }
-        Ok(Partner {
-            id: *partner_id,
-            name: name.clone(),
-            channel,
-        })
+        Ok(Partner { id: *partner_id, name: name.clone(), channel })
     }
 }
 

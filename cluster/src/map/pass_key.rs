@@ -31,12 +31,7 @@ impl fmt::Debug for PassKey {
 impl PassKey {
     /// Returns the change that stores this key.
     pub fn to_proto(&self) -> pb::PutPassKey {
-        let PassKey {
-            key_id,
-            secret,
-            public,
-            made_at_ms,
-        } = self;
+        let PassKey { key_id, secret, public, made_at_ms } = self;
         pb::PutPassKey {
             key_id: key_id.clone(),
             secret: secret.to_vec().into(),
@@ -46,22 +41,12 @@ impl PassKey {
     }
 
     pub(super) fn from_proto(put: &pb::PutPassKey) -> Result<Self, MapRejection> {
-        let pb::PutPassKey {
-            key_id,
-            secret,
-            public,
-            made_at_ms,
-        } = put;
+        let pb::PutPassKey { key_id, secret, public, made_at_ms } = put;
         let bytes = |bytes: &[u8]| bytes.try_into().map_err(|_| MapRejection::BadValue);
         if key_id.is_empty() {
             return Err(MapRejection::BadValue);
         }
-        Ok(PassKey {
-            key_id: key_id.clone(),
-            secret: bytes(secret)?,
-            public: bytes(public)?,
-            made_at_ms: *made_at_ms,
-        })
+        Ok(PassKey { key_id: key_id.clone(), secret: bytes(secret)?, public: bytes(public)?, made_at_ms: *made_at_ms })
     }
 }
 

@@ -10,20 +10,12 @@ use super::{Map, MapRejection};
 const ACCOUNTS_MAX: usize = 20;
 
 impl Map {
-    pub fn payment_accounts_of<'a>(
-        &'a self,
-        organiser: &'a str,
-    ) -> impl Iterator<Item = &'a Arc<PutPaymentAccount>> {
-        self.payment_accounts
-            .values()
-            .filter(move |it| it.organiser == organiser)
+    pub fn payment_accounts_of<'a>(&'a self, organiser: &'a str) -> impl Iterator<Item = &'a Arc<PutPaymentAccount>> {
+        self.payment_accounts.values().filter(move |it| it.organiser == organiser)
     }
 
     /// Creates or updates an account. An empty `kind` deletes it.
-    pub(super) fn put_payment_account(
-        &mut self,
-        put: &PutPaymentAccount,
-    ) -> Result<(), MapRejection> {
+    pub(super) fn put_payment_account(&mut self, put: &PutPaymentAccount) -> Result<(), MapRejection> {
         let stored = self.payment_accounts.get(&put.name);
         // The proposing node may repeat a change whose outcome it does not know. So it is not an error to delete a
         // missing account, or to store an identical one.
@@ -51,35 +43,28 @@ impl Map {
         if stored.is_none() && self.payment_accounts_of(&put.organiser).count() >= ACCOUNTS_MAX {
             return Err(MapRejection::TooManyPaymentAccounts);
         }
-        self.payment_accounts
-            .insert(put.name.clone(), Arc::new(put.clone()));
+        self.payment_accounts.insert(put.name.clone(), Arc::new(put.clone()));
         Ok(())
     }
 
     /// Sets the accounts that an event offers. The names are not checked here, because they may refer to accounts in a
     /// node's configuration file. Nodes check ownership whenever they use one.
-    pub(super) fn bind_payment_accounts(
-        &mut self,
-        bind: &BindPaymentAccounts,
-    ) -> Result<(), MapRejection> {
+    pub(super) fn bind_payment_accounts(&mut self, bind: &BindPaymentAccounts) -> Result<(), MapRejection> {
         if !self.sales.contains_key(&bind.sale_id) {
             return Err(MapRejection::UnknownSale);
         }
         if bind.names.is_empty() {
             self.payment_bindings.remove(&bind.sale_id);
         } else {
-            self.payment_bindings
-                .insert(bind.sale_id, bind.names.clone());
+            self.payment_bindings.insert(bind.sale_id, bind.names.clone());
         }
         Ok(())
     }
 
     /// Gives a new performance the accounts of the first event of its series.
     pub(super) fn inherit_payment_accounts(&mut self, sale_id: u64) {
-        let first = self.series_of(sale_id).and_then(|series| {
-            self.series_members(series)
-                .min_by_key(|it| it.planned_start_ms)
-        });
+        let first =
+            self.series_of(sale_id).and_then(|series| self.series_members(series).min_by_key(|it| it.planned_start_ms));
         if let Some(names) = first.and_then(|first| self.payment_bindings.get(&first.sale_id)) {
             self.payment_bindings.insert(sale_id, names.clone());
         }
@@ -118,29 +103,24 @@ mod tests {
         let mut map = Map::default();
         // The second 2 is a retry.
         for revision in [1, 2, 2] {
-            map.put_payment_account(&account("a", "Opera", "stripe", revision))
-                .unwrap();
+            map.put_payment_account(&account("a", "Opera", "stripe", revision)).unwrap();
         }
-        for stale in [
-            account("a", "Club", "stripe", 3),
-            account("a", "Club", "", 3),
-            account("a", "Opera", "stripe", 1),
-        ] {
+        for stale in
+            [account("a", "Club", "stripe", 3), account("a", "Club", "", 3), account("a", "Opera", "stripe", 1)]
+        {
             let result = map.put_payment_account(&stale);
             assert_eq!(result, Err(MapRejection::PaymentAccountChanged));
         }
         assert_eq!(Map::decode(map.encode()).unwrap(), map);
-        map.put_payment_account(&account("a", "Opera", "", 3))
-            .unwrap();
+        map.put_payment_account(&account("a", "Opera", "", 3)).unwrap();
         assert_eq!(map, Map::default());
     }
 
     #[test]
     fn payment_accounts_are_limited_for_each_organiser() {
         let mut map = Map::default();
-        let mut add = |name: usize, organiser| {
-            map.put_payment_account(&account(&name.to_string(), organiser, "stripe", 1))
-        };
+        let mut add =
+            |name: usize, organiser| map.put_payment_account(&account(&name.to_string(), organiser, "stripe", 1));
         (0..ACCOUNTS_MAX).for_each(|name| add(name, "Opera").unwrap());
         assert_eq!(add(99, "Opera"), Err(MapRejection::TooManyPaymentAccounts));
         assert_eq!(add(99, "Club"), Ok(()));

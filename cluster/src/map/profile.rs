@@ -21,8 +21,7 @@ impl Map {
 
     /// Returns the languages that an organiser has chosen to offer, with its default first.
     pub fn offered_languages(&self, organiser: &str) -> Vec<String> {
-        self.profile(organiser)
-            .map_or_else(Vec::new, |profile| profile.languages.clone())
+        self.profile(organiser).map_or_else(Vec::new, |profile| profile.languages.clone())
     }
 
     pub(super) fn offer_languages(&mut self, offer: &OfferLanguages) -> Result<(), MapRejection> {
@@ -36,10 +35,7 @@ impl Map {
 
     pub(super) fn change_profile(&mut self, put: &PutProfile) -> Result<(), MapRejection> {
         let languages = self.offered_languages(&put.organiser);
-        self.put_profile(&PutProfile {
-            languages,
-            ..put.clone()
-        })?;
+        self.put_profile(&PutProfile { languages, ..put.clone() })?;
         self.note_upload_shown(&put.logo_id);
         Ok(())
     }
@@ -49,10 +45,7 @@ impl Map {
         if !put.logo_id.is_empty() && owner != Some(&put.organiser) {
             return Err(MapRejection::UnknownUpload);
         }
-        let empty = PutProfile {
-            organiser: put.organiser.clone(),
-            ..PutProfile::default()
-        };
+        let empty = PutProfile { organiser: put.organiser.clone(), ..PutProfile::default() };
         if *put == empty {
             self.profiles.remove(&put.organiser);
         } else {

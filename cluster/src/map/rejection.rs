@@ -39,15 +39,11 @@ pub enum MapRejection {
     UnknownInvitation,
     #[error("no such upload: see `onsale ctl uploads list`")]
     UnknownUpload,
-    #[error(
-        "the upload is the organiser's logo or an event's picture: change the profile or listing first"
-    )]
+    #[error("the upload is the organiser's logo or an event's picture: change the profile or listing first")]
     UploadInUse,
     #[error("the quota for uploads is used up: delete some first, or ask an operator to raise it")]
     UploadQuotaExceeded,
-    #[error(
-        "somebody saved or deleted this hall after you opened it: save yours as a copy, or reload it"
-    )]
+    #[error("somebody saved or deleted this hall after you opened it: save yours as a copy, or reload it")]
     HallChanged,
     #[error(
         "halls are limited to 16 MiB for an organiser and 64 MiB for the cluster: delete a hall or a background picture"
@@ -57,13 +53,9 @@ pub enum MapRejection {
     TillAlreadyOpen,
     #[error("this till has been closed: open a new one")]
     TillClosed,
-    #[error(
-        "an organiser can have 200 open tills, each with 100 cash movements and joins: close a till first"
-    )]
+    #[error("an organiser can have 200 open tills, each with 100 cash movements and joins: close a till first")]
     TillLimitReached,
-    #[error(
-        "the change does not fit into a log entry: increase log.segment_mib to 8 or more on every node"
-    )]
+    #[error("the change does not fit into a log entry: increase log.segment_mib to 8 or more on every node")]
     TooLarge,
     #[error("the payment account was changed by someone else: reload it and try again")]
     PaymentAccountChanged,

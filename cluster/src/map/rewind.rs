@@ -53,8 +53,7 @@ impl Map {
         // The log level is the version of the replicated log's rules. A restore never lowers it.
         if self.log_level() < later.log_level() {
             // Older levels never close a sale by themselves, and raising the level must not change that.
-            if self.log_level() < level::SCHEDULES && later.log_level() >= level::OPEN_ENDED_EVENTS
-            {
+            if self.log_level() < level::SCHEDULES && later.log_level() >= level::OPEN_ENDED_EVENTS {
                 self.keep_sales_open_ended();
             }
             report.note_kept("log level", [later.raised_to]);
@@ -112,16 +111,8 @@ impl Map {
 
         // Take the later version of everything that is kept.
         report.keep("partner", partners, &later.partners);
-        report.keep(
-            "mail server of organiser",
-            mail_servers,
-            &later.mail_servers,
-        );
-        report.keep(
-            "single sign-on of organiser",
-            identity_providers,
-            &later.identity_providers,
-        );
+        report.keep("mail server of organiser", mail_servers, &later.mail_servers);
+        report.keep("single sign-on of organiser", identity_providers, &later.identity_providers);
         report.note_kept(
             "second-factor requirement of organiser",
             second_factor_teams.symmetric_difference(&later.second_factor_teams),
@@ -132,23 +123,15 @@ impl Map {
         let mut kept = super::Sellers::clone(&later.sellers);
         // An event that was deleted later comes back with its invitations, and as restricted as it was.
         kept.restore_grants(sellers, later);
-        kept.restricted.extend(
-            sellers
-                .restricted
-                .iter()
-                .filter(|it| !later.sales.contains_key(it)),
-        );
+        kept.restricted.extend(sellers.restricted.iter().filter(|it| !later.sales.contains_key(it)));
         kept.restricted.retain(|it| sales.contains_key(it));
         if **sellers != kept {
             *sellers = Arc::new(kept);
-            report
-                .notes
-                .push("kept: agents, their invitations and excluded partners".into());
+            report.notes.push("kept: agents, their invitations and excluded partners".into());
         }
         owner_emails.clone_from(&later.owner_emails);
         report.rewind_webhooks(webhooks, keys, later);
-        let changed_charges =
-            changed(&*unmatched_payments, &later.unmatched_payments).map(|id| &id.charge);
+        let changed_charges = changed(&*unmatched_payments, &later.unmatched_payments).map(|id| &id.charge);
         report.note_kept("unmatched charge", changed_charges);
         unmatched_payments.clone_from(&later.unmatched_payments);
         if *keyring != later.keyring {
@@ -178,8 +161,7 @@ impl Map {
         report.keep("payment accounts of event", payment_bindings, &bindings);
         // Take the latest trusted keys, except those of later events, which the restore drops.
         let mut trusted = later.trusts.clone();
-        trusted
-            .retain(|(event, _), _| sales.contains_key(event) || !later.sales.contains_key(event));
+        trusted.retain(|(event, _), _| sales.contains_key(event) || !later.sales.contains_key(event));
         report.keep("trusted key of event and partner", trusts, &trusted);
         report.rewind_series(series, later, sales);
         *version = later.version.max(*version);
@@ -199,8 +181,7 @@ impl Map {
         // An assignment's `traces` lists the groups that must still erase an old copy of a sale. A new data directory
         // has no such copy.
         assignments.values_mut().for_each(|it| it.traces.clear());
-        let [old, last] =
-            [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
+        let [old, last] = [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
         for id in changed(old, last) {
             // A hall that has moved to its organiser was not deleted.
             let deleted = halls.get(id);
@@ -225,10 +206,7 @@ impl Map {
     /// Makes an event a draft, if the log level has drafts.
     pub fn unpublish(&mut self, sale_id: u64) {
         if self.log_level() > level::FIRST && self.sales.contains_key(&sale_id) {
-            let listing = self
-                .listings
-                .entry(sale_id)
-                .or_insert_with(|| Listing(Arc::default()));
+            let listing = self.listings.entry(sale_id).or_insert_with(|| Listing(Arc::default()));
             let listing = Arc::make_mut(&mut listing.0);
             (listing.sale_id, listing.is_draft) = (sale_id, true);
         }
@@ -245,8 +223,7 @@ impl Map {
             let mut entry = entry.clone();
             (entry.group, entry.state) = stored.unwrap_or((*group, SaleState::Reserved));
             self.sales.insert(*event, entry);
-            self.listings
-                .extend(later.listings.get(event).map(|it| (*event, it.clone())));
+            self.listings.extend(later.listings.get(event).map(|it| (*event, it.clone())));
             self.series.remove(event);
         }
     }
@@ -335,17 +312,8 @@ impl RewindReport {
             return true;
         }
         let empty = pb::PutListing::default();
-        let [old, last] =
-            [listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
-        let pb::PutListing {
-            sale_id: _,
-            kind,
-            city,
-            zone,
-            texts,
-            media,
-            is_draft,
-        } = old;
+        let [old, last] = [listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
+        let pb::PutListing { sale_id: _, kind, city, zone, texts, media, is_draft } = old;
         let undone = self.events.entry(event).or_default();
         let is_changed = [kind, city, zone] != [&last.kind, &last.city, &last.zone];
         undone.record_if_changed("listing", is_changed);
@@ -381,14 +349,9 @@ impl RewindReport {
         keys: &BTreeMap<String, ApiKey>,
         later: &Map,
     ) {
-        let [old, last] =
-            [&*webhooks, &later.webhooks].map(|all| all.iter().map(|(id, it)| (id, it.revision)));
+        let [old, last] = [&*webhooks, &later.webhooks].map(|all| all.iter().map(|(id, it)| (id, it.revision)));
         for id in changed(old, last) {
-            if later
-                .webhooks
-                .get(id)
-                .is_some_and(|it| !keys.contains_key(&it.key_id))
-            {
+            if later.webhooks.get(id).is_some_and(|it| !keys.contains_key(&it.key_id)) {
                 self.note_undone("partner's webhook", [id]);
             } else {
                 self.note_kept("partner's webhook", [id]);
@@ -398,12 +361,7 @@ impl RewindReport {
     }
 
     /// Revoked keys stay revoked, and users keep their latest passwords, second factors and roles. New keys are undone.
-    fn rewind_keys(
-        &mut self,
-        keys: &mut BTreeMap<String, ApiKey>,
-        later: &Map,
-        has_user_roles: bool,
-    ) {
+    fn rewind_keys(&mut self, keys: &mut BTreeMap<String, ApiKey>, later: &Map, has_user_roles: bool) {
         for (id, key) in &later.keys {
             match keys.get_mut(id) {
                 Some(stored) if *stored == *key => {}
@@ -421,9 +379,8 @@ impl RewindReport {
                     let staff = if key.operator { "an operator" } else { "staff" };
                     let partner = later.partners.get(&key.partner);
                     let owner = partner.map_or(staff, |it| &it.name);
-                    self.notes.push(format!(
-                        "key {id} of {owner} was created later and is not restored. Create a new key"
-                    ));
+                    self.notes
+                        .push(format!("key {id} of {owner} was created later and is not restored. Create a new key"));
                 }
             }
         }
@@ -478,10 +435,7 @@ impl RewindReport {
             self.notes.push("kept: upload settings".into());
         }
         uploads.pins.extend(before.pins.clone());
-        for upload in before
-            .entries()
-            .filter(|it| later.upload_entry(&it.id).is_none())
-        {
+        for upload in before.entries().filter(|it| later.upload_entry(&it.id).is_none()) {
             if used.contains(&upload.id) {
                 uploads.insert(upload);
                 self.note_undone("deletion of upload", [&upload.id]);

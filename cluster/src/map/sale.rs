@@ -29,17 +29,7 @@ pub struct SaleEntry {
 impl SaleEntry {
     /// Returns the change that reserves this sale.
     pub fn to_reserve_change(&self) -> pb::ReserveSale {
-        let SaleEntry {
-            sale_id,
-            group,
-            name,
-            venue,
-            organiser,
-            starts_at_ms,
-            test_mode,
-            state: _,
-            details,
-        } = self;
+        let SaleEntry { sale_id, group, name, venue, organiser, starts_at_ms, test_mode, state: _, details } = self;
         pb::ReserveSale {
             sale_id: *sale_id,
             group_id: *group,
@@ -94,16 +84,7 @@ impl SaleEntry {
     }
 
     pub(super) fn from_proto(reserve: &pb::ReserveSale, state: SaleState) -> Self {
-        let pb::ReserveSale {
-            sale_id,
-            group_id,
-            name,
-            venue,
-            organiser,
-            starts_at_ms,
-            test_mode,
-            details,
-        } = reserve;
+        let pb::ReserveSale { sale_id, group_id, name, venue, organiser, starts_at_ms, test_mode, details } = reserve;
         SaleEntry {
             sale_id: *sale_id,
             group: *group_id,
@@ -160,18 +141,8 @@ impl Map {
         Ok(())
     }
 
-    pub(super) fn describe_sale(
-        &mut self,
-        describe: &pb::DescribeSale,
-    ) -> Result<(), MapRejection> {
-        let pb::DescribeSale {
-            sale_id,
-            name,
-            venue,
-            organiser,
-            starts_at_ms,
-            details,
-        } = describe;
+    pub(super) fn describe_sale(&mut self, describe: &pb::DescribeSale) -> Result<(), MapRejection> {
+        let pb::DescribeSale { sale_id, name, venue, organiser, starts_at_ms, details } = describe;
         let sale = self.sales.get_mut(sale_id);
         let sale = sale.ok_or(MapRejection::UnknownSale)?;
         sale.name.clone_from(name);
@@ -222,9 +193,7 @@ impl Map {
     }
 
     pub(super) fn remove_sale(&mut self, remove: &pb::RemoveSale) -> Result<(), MapRejection> {
-        let assignment = self
-            .assignment(remove.sale_id)
-            .ok_or(MapRejection::UnknownSale)?;
+        let assignment = self.assignment(remove.sale_id).ok_or(MapRejection::UnknownSale)?;
         // If the sale has moved, the group that deleted it may no longer be the one that holds it.
         if assignment.moves != remove.moves || assignment.moving.is_some() {
             return Err(MapRejection::EpochMoved);
@@ -237,8 +206,7 @@ impl Map {
         self.payment_bindings.remove(&remove.sale_id);
         self.remove_series_member(remove.sale_id);
         self.remove_sellers_of(remove.sale_id);
-        self.trusts
-            .retain(|(sale_id, _), _| *sale_id != remove.sale_id);
+        self.trusts.retain(|(sale_id, _), _| *sale_id != remove.sale_id);
         Ok(())
     }
 

@@ -22,10 +22,7 @@ pub fn differs_only_by_attempts(one: &pb::PutKey, other: &pb::PutKey) -> bool {
 }
 
 impl Map {
-    pub(super) fn require_second_factor(
-        &mut self,
-        put: &pb::RequireSecondFactor,
-    ) -> Result<(), MapRejection> {
+    pub(super) fn require_second_factor(&mut self, put: &pb::RequireSecondFactor) -> Result<(), MapRejection> {
         if put.is_required {
             self.second_factor_teams.insert(put.organiser.clone());
         } else {
@@ -63,11 +60,7 @@ mod tests {
     }
 
     fn factor(secret: &'static str, last_step: u64) -> Option<pb::SecondFactor> {
-        Some(pb::SecondFactor {
-            sealed_secret: secret.into(),
-            last_step,
-            ..Default::default()
-        })
+        Some(pb::SecondFactor { sealed_secret: secret.into(), last_step, ..Default::default() })
     }
 
     #[test]
@@ -78,10 +71,7 @@ mod tests {
         later.raised_to = crate::level::HIGHEST;
         later.second_factor_teams.insert(String::new());
         assert!(later.lacks_second_factor(&earlier.keys["user"]));
-        let rotation = pb::ReplaceSecret {
-            old_salt: "old".into(),
-            encrypted: "new".into(),
-        };
+        let rotation = pb::ReplaceSecret { old_salt: "old".into(), encrypted: "new".into() };
         later.replace_secret(&rotation).unwrap();
         earlier.rewind(&Map::decode(later.encode()).unwrap(), &Default::default());
         assert_eq!(earlier.keys["user"].to_proto(), user(factor("new", 7)));

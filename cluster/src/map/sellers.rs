@@ -47,14 +47,7 @@ impl Sellers {
 
     /// Returns the organiser that created a partner as its agent.
     pub fn owner(&self, partner: u32) -> Option<&str> {
-        Some(
-            &self
-                .agents
-                .get(&partner)?
-                .values()
-                .find(|it| it.is_own)?
-                .organiser,
-        )
+        Some(&self.agents.get(&partner)?.values().find(|it| it.is_own)?.organiser)
     }
 
     /// An organiser knows the platform's partners and its own agents.
@@ -65,13 +58,10 @@ impl Sellers {
     /// Takes back the `earlier` invitations that ended with an event or a series, for a restore that undoes its deletion.
     pub(super) fn restore_grants(&mut self, earlier: &Sellers, later: &Map) {
         let series = BTreeSet::from_iter(later.series.values().map(|it| it.series_id));
-        let exists = |it: &AgentGrant| {
-            later.sales.contains_key(&it.id) || it.is_series && series.contains(&it.id)
-        };
+        let exists = |it: &AgentGrant| later.sales.contains_key(&it.id) || it.is_series && series.contains(&it.id);
         for agent in self.agents.values_mut().flat_map(BTreeMap::values_mut) {
             // An agent that was removed has lost its keys, and gets nothing back.
-            let is_active =
-                !agent.is_own || later.keys.values().any(|it| it.partner == agent.partner_id);
+            let is_active = !agent.is_own || later.keys.values().any(|it| it.partner == agent.partner_id);
             if is_active && let Some(old) = earlier.agent(&agent.organiser, agent.partner_id) {
                 for grant in old.grants.iter().filter(|it| !exists(it)) {
                     if !agent.grants.contains(grant) {
@@ -92,10 +82,7 @@ impl Map {
     /// Returns a partner's invitations that cover an event, including withdrawn ones.
     pub fn grants(&self, event: &SaleEntry, partner: u32) -> impl Iterator<Item = &AgentGrant> {
         // A series takes the ID of its first event.
-        let (id, series) = (
-            event.sale_id,
-            self.series_of(event.sale_id).unwrap_or(event.sale_id),
-        );
+        let (id, series) = (event.sale_id, self.series_of(event.sale_id).unwrap_or(event.sale_id));
         let agent = self.sellers.agent(&event.organiser, partner);
         let all = agent.into_iter().flat_map(|it| &it.grants);
         all.filter(move |it| it.id == if it.is_series { series } else { id })
@@ -114,45 +101,23 @@ impl Map {
             set_member(&mut Arc::make_mut(&mut self.sellers).shops, id, *runs_shop);
             return Ok(());
         }
-        let count = self
-            .sellers
-            .agents()
-            .filter(|it| it.organiser == *organiser)
-            .count();
+        let count = self.sellers.agents().filter(|it| it.organiser == *organiser).count();
         let mut agent = match self.sellers.agent(organiser, id) {
             Some(agent) => agent.clone(),
             None if count >= AGENTS_MAX => return Err(MapRejection::TooLarge),
-            None => Agent {
-                organiser: organiser.clone(),
-                partner_id: id,
-                ..Agent::default()
-            },
+            None => Agent { organiser: organiser.clone(), partner_id: id, ..Agent::default() },
         };
         match action {
             Action::AddAgent(name) => {
                 let channel = u16::try_from(id).map_err(|_| MapRejection::BadValue)?;
-                if id == 0
-                    || self
-                        .partners
-                        .values()
-                        .any(|it| it.id == id || it.channel == channel)
-                {
+                if id == 0 || self.partners.values().any(|it| it.id == id || it.channel == channel) {
                     return Err(MapRejection::EpochMoved);
                 }
-                self.partners.insert(
-                    id,
-                    Partner {
-                        id,
-                        name: name.clone(),
-                        channel,
-                    },
-                );
+                self.partners.insert(id, Partner { id, name: name.clone(), channel });
                 agent.is_own = true;
             }
             Action::Grant(grant) => {
-                agent
-                    .grants
-                    .retain(|it| (it.id, it.is_series) != (grant.id, grant.is_series));
+                agent.grants.retain(|it| (it.id, it.is_series) != (grant.id, grant.is_series));
                 if agent.grants.len() >= GRANTS_MAX {
                     let oldest = agent.grants.iter().position(|it| it.is_withdrawn);
                     agent.grants.remove(oldest.ok_or(MapRejection::TooLarge)?);
@@ -190,9 +155,7 @@ impl Map {
         let sellers = Arc::make_mut(&mut self.sellers);
         sellers.restricted.remove(&event);
         for agent in sellers.agents.values_mut().flat_map(BTreeMap::values_mut) {
-            agent.grants.retain(|it| {
-                self.sales.contains_key(&it.id) || it.is_series && series.contains(&it.id)
-            });
+            agent.grants.retain(|it| self.sales.contains_key(&it.id) || it.is_series && series.contains(&it.id));
         }
     }
 }
@@ -213,11 +176,7 @@ pub(super) fn describe(change: &ChangeSellers) -> Option<String> {
             return Some(format!("{who} partners admitted"));
         }
         Action::Grant(it) => {
-            let verb = if it.is_withdrawn {
-                "withdrawn from"
-            } else {
-                "invited to"
-            };
+            let verb = if it.is_withdrawn { "withdrawn from" } else { "invited to" };
             let kind = if it.is_series { "series" } else { "event" };
             &format!("{verb} {kind} {}", it.id)
         }
@@ -240,16 +199,10 @@ mod tests {
         let agents = [(1, false), (2, true)].map(|(partner_id, is_own)| Agent {
             partner_id,
             is_own,
-            grants: vec![AgentGrant {
-                id: 5,
-                ..AgentGrant::default()
-            }],
+            grants: vec![AgentGrant { id: 5, ..AgentGrant::default() }],
             ..Agent::default()
         });
-        let mut map = Map {
-            sellers: Sellers::new(agents.into(), Vec::new(), Vec::new()).into(),
-            ..Map::default()
-        };
+        let mut map = Map { sellers: Sellers::new(agents.into(), Vec::new(), Vec::new()).into(), ..Map::default() };
         let mut later = map.clone();
         later.remove_sellers_of(5);
         let counts = |map: &Map| Vec::from_iter(map.sellers.agents().map(|it| it.grants.len()));
@@ -262,19 +215,12 @@ mod tests {
     fn agent_belongs_to_one_organiser_and_survives_a_snapshot_and_a_restore() {
         let mut map = Map::default();
         let mut change = |organiser: &str, action| {
-            map.change_sellers(&ChangeSellers {
-                organiser: organiser.into(),
-                partner_id: 7,
-                action: Some(action),
-            })
+            map.change_sellers(&ChangeSellers { organiser: organiser.into(), partner_id: 7, action: Some(action) })
         };
         let add = Action::AddAgent("Kiosk".into());
         change("Opera", add.clone()).unwrap();
         assert_eq!(change("Club", add), Err(MapRejection::EpochMoved));
-        assert_eq!(
-            change("Club", Action::Remove(true)),
-            Err(MapRejection::UnknownPartner)
-        );
+        assert_eq!(change("Club", Action::Remove(true)), Err(MapRejection::UnknownPartner));
         change("Opera", Action::Grant(AgentGrant::default())).unwrap();
         assert_eq!(map.sellers.owner(7), Some("Opera"));
         assert_eq!(Map::decode(map.encode()).unwrap(), map);

@@ -14,9 +14,7 @@ impl Map {
 
     /// Includes the performances whose events do not exist yet.
     pub fn series_members(&self, series_id: u64) -> impl Iterator<Item = &PutSeriesMember> {
-        self.series
-            .values()
-            .filter(move |member| member.series_id == series_id)
+        self.series.values().filter(move |member| member.series_id == series_id)
     }
 
     pub(super) fn put_series_member(&mut self, put: &PutSeriesMember) -> Result<(), MapRejection> {
@@ -28,9 +26,8 @@ impl Map {
         let event_exists = self.sales.contains_key(&put.sale_id);
         let current_series = self.series_of(put.sale_id);
         if is_planned {
-            let is_date_taken = self
-                .series_members(put.series_id)
-                .any(|member| member.planned_start_ms == put.planned_start_ms);
+            let is_date_taken =
+                self.series_members(put.series_id).any(|member| member.planned_start_ms == put.planned_start_ms);
             if event_exists || current_series.is_some() || is_date_taken {
                 return Err(MapRejection::SaleExists);
             }

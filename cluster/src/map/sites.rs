@@ -49,12 +49,7 @@ impl NodeDescription {
     pub const LEVEL: Level = level::SITES;
 
     pub fn to_proto(&self, node_id: NodeId) -> pb::DescribeNode {
-        pb::DescribeNode {
-            node_id,
-            site: self.site.clone(),
-            zone: self.zone.clone(),
-            is_absent: self.is_absent,
-        }
+        pb::DescribeNode { node_id, site: self.site.clone(), zone: self.zone.clone(), is_absent: self.is_absent }
     }
 }
 
@@ -70,10 +65,7 @@ impl ExpelledDir {
 
 impl Fencing {
     pub(crate) fn to_proto(&self) -> pb::Seizure {
-        pb::Seizure {
-            term: self.term,
-            expelled: self.expelled.iter().map(ExpelledDir::to_proto).collect(),
-        }
+        pb::Seizure { term: self.term, expelled: self.expelled.iter().map(ExpelledDir::to_proto).collect() }
     }
 
     pub(crate) fn from_proto(put: &pb::Seizure) -> Fencing {
@@ -82,10 +74,7 @@ impl Fencing {
             incarnation: dir.incarnation,
             peer_address: dir.peer_address.clone(),
         });
-        Fencing {
-            term: put.term,
-            expelled: expelled.collect(),
-        }
+        Fencing { term: put.term, expelled: expelled.collect() }
     }
 
     /// Returns the fencing for a restored cluster, which also expels the nodes of the cluster that it replaces.
@@ -134,9 +123,7 @@ impl Map {
     }
 
     pub fn is_absent(&self, node: NodeId) -> bool {
-        self.descriptions
-            .get(&node)
-            .is_some_and(|node| node.is_absent)
+        self.descriptions.get(&node).is_some_and(|node| node.is_absent)
     }
 
     pub fn absent(&self) -> impl Iterator<Item = NodeId> + '_ {
@@ -164,21 +151,13 @@ impl Map {
     pub fn replicated_groups(&self, node: NodeId) -> impl Iterator<Item = GroupId> + '_ {
         let is_standby = self.is_standby(node);
         let groups = self.groups.iter();
-        groups
-            .filter(move |(_, placement)| is_standby || placement.replicas.contains(&node))
-            .map(|(group, _)| *group)
+        groups.filter(move |(_, placement)| is_standby || placement.replicas.contains(&node)).map(|(group, _)| *group)
     }
 
     /// Validates a change into or out of the standby state. A standby becomes a voter only through a site switch.
-    pub(super) fn check_standby(
-        &self,
-        entry: &NodeEntry,
-        in_use: bool,
-    ) -> Result<(), MapRejection> {
+    pub(super) fn check_standby(&self, entry: &NodeEntry, in_use: bool) -> Result<(), MapRejection> {
         match entry.state {
-            NodeState::Standby if self.log_level() < NodeDescription::LEVEL => {
-                Err(MapRejection::BadValue)
-            }
+            NodeState::Standby if self.log_level() < NodeDescription::LEVEL => Err(MapRejection::BadValue),
             NodeState::Standby if in_use => Err(MapRejection::NodeInUse),
             NodeState::Active if self.is_standby(entry.id) => Err(MapRejection::BadValue),
             _ => Ok(()),
@@ -186,23 +165,14 @@ impl Map {
     }
 
     pub(super) fn describe_node(&mut self, put: &pb::DescribeNode) -> Result<(), MapRejection> {
-        let pb::DescribeNode {
-            node_id,
-            site,
-            zone,
-            is_absent,
-        } = put;
+        let pb::DescribeNode { node_id, site, zone, is_absent } = put;
         if self.log_level() < NodeDescription::LEVEL || site.len().max(zone.len()) > NAME_MAX {
             return Err(MapRejection::BadValue);
         }
         if !self.nodes.contains_key(node_id) {
             return Err(MapRejection::UnknownNode);
         }
-        let description = NodeDescription {
-            site: site.clone(),
-            zone: zone.clone(),
-            is_absent: *is_absent,
-        };
+        let description = NodeDescription { site: site.clone(), zone: zone.clone(), is_absent: *is_absent };
         if description == NodeDescription::default() {
             self.descriptions.remove(node_id);
         } else {

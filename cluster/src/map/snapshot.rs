@@ -26,12 +26,7 @@ impl Map {
         self.encode_with(Vec::new(), Vec::new(), Vec::new())
     }
 
-    fn encode_with(
-        &self,
-        uploads: Vec<pb::PutUpload>,
-        halls: Vec<pb::PutHall>,
-        tills: Vec<pb::Till>,
-    ) -> Bytes {
+    fn encode_with(&self, uploads: Vec<pb::PutUpload>, halls: Vec<pb::PutHall>, tills: Vec<pb::Till>) -> Bytes {
         let Map {
             nodes,
             descriptions,
@@ -72,9 +67,7 @@ impl Map {
         } = self;
         let snapshot = pb::MapSnapshot {
             nodes: nodes.values().map(NodeEntry::to_proto).collect(),
-            descriptions: (descriptions.iter())
-                .map(|(node, description)| description.to_proto(*node))
-                .collect(),
+            descriptions: (descriptions.iter()).map(|(node, description)| description.to_proto(*node)).collect(),
             fencing: (fencing.term > 0).then(|| fencing.to_proto()),
             groups: groups
                 .iter()
@@ -103,22 +96,13 @@ impl Map {
             partners: partners.values().map(Partner::to_proto).collect(),
             keys: keys.values().map(ApiKey::to_proto).collect(),
             pass_keys: pass_keys.iter().map(PassKey::to_proto).collect(),
-            trusts: trusts
-                .iter()
-                .map(|((sale_id, partner_id), trust)| trust.to_proto(*sale_id, *partner_id))
-                .collect(),
+            trusts: trusts.iter().map(|((sale_id, partner_id), trust)| trust.to_proto(*sale_id, *partner_id)).collect(),
             version: *version,
             keyring: keyring.clone(),
             backup: backup.clone(),
             log_level: level::to_proto(*raised_to),
-            unmatched_payments: unmatched_payments
-                .iter()
-                .map(|(id, it)| it.to_proto(id))
-                .collect(),
-            invitations: invitations
-                .iter()
-                .map(|(id, invitation)| invitation.to_proto(id))
-                .collect(),
+            unmatched_payments: unmatched_payments.iter().map(|(id, it)| it.to_proto(id)).collect(),
+            invitations: invitations.iter().map(|(id, invitation)| invitation.to_proto(id)).collect(),
             series: series.values().cloned().collect(),
             owner_emails: owner_emails.values().map(|it| (**it).clone()).collect(),
             webhooks: webhooks.values().map(|it| (**it).clone()).collect(),
@@ -126,10 +110,7 @@ impl Map {
             payment_accounts: payment_accounts.values().map(|it| (**it).clone()).collect(),
             payment_bindings: payment_bindings
                 .iter()
-                .map(|(sale_id, names)| pb::BindPaymentAccounts {
-                    sale_id: *sale_id,
-                    names: names.clone(),
-                })
+                .map(|(sale_id, names)| pb::BindPaymentAccounts { sale_id: *sale_id, names: names.clone() })
                 .collect(),
             mail_servers: mail_servers.values().cloned().collect(),
             overrides: overrides.values().cloned().collect(),
@@ -146,22 +127,15 @@ impl Map {
             restricted_events: sellers.restricted.iter().copied().collect(),
             shop_partners: sellers.shops.iter().copied().collect(),
             identity_providers: identity_providers.values().cloned().collect(),
-            profiles: profiles
-                .values()
-                .map(|profile| pb::PutProfile::clone(&profile.0))
-                .collect(),
-            listings: listings
-                .values()
-                .map(|listing| pb::PutListing::clone(&listing.0))
-                .collect(),
+            profiles: profiles.values().map(|profile| pb::PutProfile::clone(&profile.0)).collect(),
+            listings: listings.values().map(|listing| pb::PutListing::clone(&listing.0)).collect(),
         };
         snapshot.encode_to_vec().into()
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, BadMapSnapshot> {
         let invalid = |rejection: super::MapRejection| BadMapSnapshot(rejection.to_string());
-        let snapshot =
-            pb::MapSnapshot::decode(bytes).map_err(|error| BadMapSnapshot(error.to_string()))?;
+        let snapshot = pb::MapSnapshot::decode(bytes).map_err(|error| BadMapSnapshot(error.to_string()))?;
         let pb::MapSnapshot {
             nodes,
             descriptions,
@@ -218,9 +192,7 @@ impl Map {
             backup,
             version,
             raised_to,
-            fencing: (fencing.filter(|fencing| fencing.term > 0).as_ref())
-                .map(Fencing::from_proto)
-                .unwrap_or_default(),
+            fencing: (fencing.filter(|fencing| fencing.term > 0).as_ref()).map(Fencing::from_proto).unwrap_or_default(),
             series: series.into_iter().map(|put| (put.sale_id, put)).collect(),
             ..Map::default()
         };
@@ -234,10 +206,7 @@ impl Map {
             map.describe_node(describe).map_err(invalid)?;
         }
         for placed in groups {
-            let placement = Placement {
-                replicas: placed.replicas,
-                epoch: placed.epoch,
-            };
+            let placement = Placement { replicas: placed.replicas, epoch: placed.epoch };
             map.groups.insert(placed.group_id, placement);
         }
         // Load unmatched payments before the sales. They are refused for a known sale, but a sale with the same ID may
@@ -248,8 +217,7 @@ impl Map {
         for placed in &sales {
             let state = SaleState::from_proto(placed.state()).map_err(invalid)?;
             let sale = placed.sale.as_ref();
-            let sale =
-                sale.ok_or_else(|| BadMapSnapshot("a state refers to an unknown sale".into()))?;
+            let sale = sale.ok_or_else(|| BadMapSnapshot("a state refers to an unknown sale".into()))?;
             let sale = SaleEntry::from_proto(sale, state);
             map.insert_actor(sale);
         }
@@ -265,8 +233,7 @@ impl Map {
             map.keys.insert(key.key_id.clone(), key);
         }
         for put in &pass_keys {
-            map.pass_keys
-                .push(PassKey::from_proto(put).map_err(invalid)?);
+            map.pass_keys.push(PassKey::from_proto(put).map_err(invalid)?);
         }
         for put in &trusts {
             map.put_trust(put).map_err(invalid)?;

@@ -20,11 +20,7 @@ fn node(id: NodeId, state: pb::NodeState) -> Change {
 }
 
 fn group(group_id: GroupId, replicas: &[NodeId], expected_epoch: u64) -> Change {
-    Change::PutGroup(pb::PutGroup {
-        group_id,
-        replicas: replicas.to_vec(),
-        expected_epoch,
-    })
+    Change::PutGroup(pb::PutGroup { group_id, replicas: replicas.to_vec(), expected_epoch })
 }
 
 fn reserve(sale_id: u64, group_id: GroupId) -> Change {
@@ -45,18 +41,11 @@ fn remove_sale(sale_id: u64) -> Change {
 }
 
 fn sale_state(sale_id: u64, state: pb::SaleState) -> Change {
-    Change::SetSaleState(pb::SetSaleState {
-        sale_id,
-        state: state as i32,
-    })
+    Change::SetSaleState(pb::SetSaleState { sale_id, state: state as i32 })
 }
 
 fn partner(partner_id: u32, channel: u32) -> Change {
-    Change::PutPartner(pb::PutPartner {
-        partner_id,
-        name: "Web shop".into(),
-        channel,
-    })
+    Change::PutPartner(pb::PutPartner { partner_id, name: "Web shop".into(), channel })
 }
 
 fn key(key_id: &str, partner_id: u32, hash: &'static [u8]) -> Change {
@@ -71,9 +60,7 @@ fn key(key_id: &str, partner_id: u32, hash: &'static [u8]) -> Change {
 }
 
 fn revoke(key_id: &str) -> Change {
-    Change::RevokeKey(pb::RevokeKey {
-        key_id: key_id.into(),
-    })
+    Change::RevokeKey(pb::RevokeKey { key_id: key_id.into() })
 }
 
 /// Returns a map with active nodes 1 and 2, learner 3, groups 1 and 2 at epoch 1, the open sale 77, and partner 5 with
@@ -166,13 +153,7 @@ fn sale_can_be_updated_and_removed() {
 
 #[test]
 fn listing_survives_a_snapshot_and_is_removed_with_its_sale() {
-    let listing = |sale_id| {
-        Change::PutListing(pb::PutListing {
-            sale_id,
-            city: "Köln".into(),
-            ..Default::default()
-        })
-    };
+    let listing = |sale_id| Change::PutListing(pb::PutListing { sale_id, city: "Köln".into(), ..Default::default() });
     let mut map = full_map();
     assert_eq!(map.apply(&listing(1)), Err(MapRejection::UnknownSale));
     assert_eq!(map.apply(&listing(77)), Ok(()));
@@ -194,10 +175,7 @@ fn changes_are_idempotent() {
     ] {
         assert_eq!(map.apply(&change), Ok(()), "{change:?}");
     }
-    let unversioned = Map {
-        version: full_map().version,
-        ..map
-    };
+    let unversioned = Map { version: full_map().version, ..map };
     assert_eq!(unversioned, full_map());
 }
 
@@ -207,10 +185,7 @@ fn draining_node_keeps_its_groups_but_gets_no_new_ones() {
     map.apply(&node(2, pb::NodeState::Draining)).unwrap();
     assert_eq!(map.apply(&group(1, &[2, 1], 1)), Ok(()));
     assert_eq!(map.groups[&1].epoch, 2);
-    assert_eq!(
-        map.apply(&group(3, &[2], 0)),
-        Err(MapRejection::BadPlacement)
-    );
+    assert_eq!(map.apply(&group(3, &[2], 0)), Err(MapRejection::BadPlacement));
 }
 
 #[test]
@@ -224,10 +199,7 @@ fn snapshot_round_trips() {
 #[test]
 fn explicit_first_level_equals_an_omitted_one() {
     let snapshot = pb::MapSnapshot {
-        log_level: Some(pb::LogLevel {
-            level: crate::level::FIRST,
-            release: String::new(),
-        }),
+        log_level: Some(pb::LogLevel { level: crate::level::FIRST, release: String::new() }),
         ..Default::default()
     };
     let map = Map::decode(snapshot.encode_to_vec().into());
@@ -240,9 +212,8 @@ fn first_versions_snapshot_is_readable() {
     let map = full_map();
     let hex = String::from_iter(map.encode().iter().map(|byte| format!("{byte:02x}")));
     assert_eq!(hex, GOLDEN);
-    let golden: Vec<u8> = (0..GOLDEN.len() / 2)
-        .map(|at| u8::from_str_radix(&GOLDEN[2 * at..2 * at + 2], 16).expect("hex"))
-        .collect();
+    let golden: Vec<u8> =
+        (0..GOLDEN.len() / 2).map(|at| u8::from_str_radix(&GOLDEN[2 * at..2 * at + 2], 16).expect("hex")).collect();
     assert_eq!(Map::decode(golden.into()).expect("readable"), map);
 }
 
@@ -279,19 +250,12 @@ fn two_newest_pass_keys_are_kept_and_invalid_ones_rejected() {
 #[test]
 fn partner_key_is_trusted_for_one_purpose_until_revoked() {
     let trust_for = |purpose: i32, partner_id, key: &'static [u8]| {
-        Change::PutTrust(pb::PutTrust {
-            sale_id: 77,
-            partner_id,
-            public_key: key.into(),
-            purpose,
-        })
+        Change::PutTrust(pb::PutTrust { sale_id: 77, partner_id, public_key: key.into(), purpose })
     };
     let room = pb::TrustPurpose::Room as i32;
     let trust = |partner_id, key| trust_for(room, partner_id, key);
-    let [room, enqueue] = [TrustPurpose::Room, TrustPurpose::Enqueue].map(|purpose| TrustedKey {
-        key: [7; 32],
-        purpose,
-    });
+    let [room, enqueue] =
+        [TrustPurpose::Room, TrustPurpose::Enqueue].map(|purpose| TrustedKey { key: [7; 32], purpose });
     let mut map = full_map();
     let partner = *map.partners.keys().next().expect("a partner");
     assert_eq!(map.apply(&trust(partner, &[7; 32])), Ok(()));
@@ -310,10 +274,7 @@ fn partner_key_is_trusted_for_one_purpose_until_revoked() {
     assert_eq!(short, Err(MapRejection::BadValue));
     let unknown = map.apply(&trust(partner + 1, &[7; 32]));
     assert_eq!(unknown, Err(MapRejection::UnknownPartner));
-    assert_eq!(
-        map.apply(&Change::PutTrust(TrustedKey::revocation(77, partner))),
-        Ok(())
-    );
+    assert_eq!(map.apply(&Change::PutTrust(TrustedKey::revocation(77, partner))), Ok(()));
     assert!(map.trusts.is_empty());
 }
 
@@ -340,16 +301,9 @@ fn unmatched_payment_is_listed_until_it_is_refunded() {
     assert_eq!(map.apply(&Change::PutStray(payment(404, "ch_2"))), Ok(()));
     assert_eq!(map.unmatched_payments.len(), 2);
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
-    let refunded = pb::PutStray {
-        is_refunded: true,
-        ..payment(404, "ch_1")
-    };
+    let refunded = pb::PutStray { is_refunded: true, ..payment(404, "ch_1") };
     assert_eq!(map.apply(&Change::PutStray(refunded)), Ok(()));
-    let left: Vec<&str> = map
-        .unmatched_payments
-        .keys()
-        .map(|id| id.charge.as_str())
-        .collect();
+    let left: Vec<&str> = map.unmatched_payments.keys().map(|id| id.charge.as_str()).collect();
     assert_eq!(left, ["ch_2"]);
     let nameless = map.apply(&Change::PutStray(payment(404, "")));
     assert_eq!(nameless, Err(MapRejection::BadValue));
@@ -383,13 +337,7 @@ async fn deliver(payload: Vec<u8>) -> (Arc<Map>, Result<(), crate::machine::Mach
 }
 
 fn entry(change: Option<Change>) -> Vec<u8> {
-    let changes = vec![pb::MapChange {
-        proposer: 3,
-        proposal: 4,
-        at_ms: 5,
-        record: None,
-        change,
-    }];
+    let changes = vec![pb::MapChange { proposer: 3, proposal: 4, at_ms: 5, record: None, change }];
     pb::MapEntry { changes }.encode_to_vec()
 }
 
@@ -419,18 +367,12 @@ async fn change_from_a_newer_version_stops_the_replica() {
 /// end, but not sale 78, which is only reserved. A `DescribeSale` that was built before the upgrade must not undo that.
 #[test]
 fn running_sale_stays_open_ended_unless_an_earlier_upgrade_gave_it_an_end() {
-    for (levels, is_open_ended) in [
-        (&[4][..], true),
-        (&[2, 4], true),
-        (&[3], false),
-        (&[3, 4], false),
-    ] {
+    for (levels, is_open_ended) in [(&[4][..], true), (&[2, 4], true), (&[3], false), (&[3, 4], false)] {
         let mut map = full_map();
         let stale = Change::DescribeSale(map.sales[&77].to_describe_change());
         map.apply(&reserve(78, 1)).unwrap();
         for raised in levels {
-            map.apply(&Change::RaiseLevel(level::to_proto(*raised).unwrap()))
-                .unwrap();
+            map.apply(&Change::RaiseLevel(level::to_proto(*raised).unwrap())).unwrap();
         }
         map.apply(&stale).unwrap();
         assert_eq!(map.sales[&77].details.open_ended, is_open_ended);

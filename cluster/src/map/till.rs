@@ -44,14 +44,11 @@ impl CashSessions {
     }
 
     pub fn open_sessions(&self) -> impl Iterator<Item = &Till> {
-        self.iter()
-            .filter(|till| CashSessions::closing(till).is_none())
+        self.iter().filter(|till| CashSessions::closing(till).is_none())
     }
 
     pub fn closing(till: &Till) -> Option<&TillStep> {
-        till.steps
-            .last()
-            .filter(|step| step.action() == TillAction::Close)
+        till.steps.last().filter(|step| step.action() == TillAction::Close)
     }
 
     /// Appends the only step of `change` to its session. A retry changes nothing.
@@ -61,19 +58,14 @@ impl CashSessions {
             _ => return Err(MapRejection::BadValue),
         };
         // `call` identifies the request that added a step.
-        let is_retry = |it: &TillStep| {
-            (&it.call, it.action, it.amount) == (&step.call, step.action, step.amount)
-        };
+        let is_retry = |it: &TillStep| (&it.call, it.action, it.amount) == (&step.call, step.action, step.amount);
         let till = match (self.get(&change.id), step.action()) {
             (Some(stored), _) if stored.organiser != change.organiser => {
                 return Err(MapRejection::BadValue);
             }
             (Some(stored), _) if stored.steps.iter().any(is_retry) => return Ok(()),
             (None, TillAction::Open) => {
-                let open = || {
-                    self.open_sessions()
-                        .filter(|till| till.organiser == change.organiser)
-                };
+                let open = || self.open_sessions().filter(|till| till.organiser == change.organiser);
                 if open().any(|till| till.name.eq_ignore_ascii_case(&change.name)) {
                     return Err(MapRejection::TillAlreadyOpen);
                 }
@@ -90,9 +82,7 @@ impl CashSessions {
                 return Err(MapRejection::TillClosed);
             }
             // The opening step does not count towards the limit, hence `>`. A full session can still be closed.
-            (Some(stored), action)
-                if action != TillAction::Close && stored.steps.len() > STEPS_MAX =>
-            {
+            (Some(stored), action) if action != TillAction::Close && stored.steps.len() > STEPS_MAX => {
                 return Err(MapRejection::TillLimitReached);
             }
             (Some(stored), _) => {
@@ -112,10 +102,8 @@ impl CashSessions {
 
     /// Removes the oldest closed sessions of an organiser, or of all, until the rest fit in `bytes_max`.
     fn prune(&mut self, organiser: Option<&str>, bytes_max: usize) {
-        let is_counted = |till: &Till| {
-            CashSessions::closing(till).is_some()
-                && organiser.is_none_or(|name| name == till.organiser)
-        };
+        let is_counted =
+            |till: &Till| CashSessions::closing(till).is_some() && organiser.is_none_or(|name| name == till.organiser);
         let counted = self.0.values().filter(|stored| is_counted(&stored.till));
         let mut bytes: usize = counted.map(|stored| stored.bytes).sum();
         Arc::make_mut(&mut self.0).retain(|_, stored| {
@@ -129,11 +117,7 @@ impl CashSessions {
 
     pub(super) fn insert(&mut self, till: Till) {
         let (id, encoded) = (Arc::from(till.id.as_str()), till.encode_to_vec());
-        let stored = Stored {
-            till,
-            bytes: encoded.len(),
-            checksum: xxh3_64(&encoded),
-        };
+        let stored = Stored { till, bytes: encoded.len(), checksum: xxh3_64(&encoded) };
         Arc::make_mut(&mut self.0).insert(id, Arc::new(stored));
     }
 
@@ -143,9 +127,7 @@ impl CashSessions {
 
     /// Folds the sessions' checksums into the digest `seed`.
     pub(super) fn digest(&self, seed: u64) -> u64 {
-        self.0.values().fold(seed, |digest, stored| {
-            xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest)
-        })
+        self.0.values().fold(seed, |digest, stored| xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest))
     }
 }
 
@@ -155,17 +137,8 @@ mod tests {
     use crate::map::Map;
 
     fn change(id: &str, action: TillAction, call: usize) -> Till {
-        let step = TillStep {
-            action: action.into(),
-            call: call.to_string(),
-            ..TillStep::default()
-        };
-        Till {
-            id: id.into(),
-            name: id.into(),
-            steps: vec![step],
-            ..Till::default()
-        }
+        let step = TillStep { action: action.into(), call: call.to_string(), ..TillStep::default() };
+        Till { id: id.into(), name: id.into(), steps: vec![step], ..Till::default() }
     }
 
     #[test]
@@ -176,10 +149,7 @@ mod tests {
         }
         assert_eq!(tills.get("a").unwrap().steps.len(), 3);
         for action in [TillAction::Join, TillAction::MoveCash, TillAction::Close] {
-            assert_eq!(
-                tills.append(&change("a", action, 1)),
-                Err(MapRejection::TillClosed)
-            );
+            assert_eq!(tills.append(&change("a", action, 1)), Err(MapRejection::TillClosed));
         }
     }
 
@@ -188,18 +158,10 @@ mod tests {
         let mut tills = CashSessions::default();
         tills.append(&change("a", TillAction::Open, 0)).unwrap();
         for call in 0..STEPS_MAX {
-            tills
-                .append(&change("a", TillAction::MoveCash, call))
-                .unwrap();
+            tills.append(&change("a", TillAction::MoveCash, call)).unwrap();
         }
-        assert_eq!(
-            tills.append(&change("a", TillAction::Join, 0)),
-            Err(MapRejection::TillLimitReached)
-        );
-        assert_eq!(
-            tills.append(&change("A", TillAction::Open, 0)),
-            Err(MapRejection::TillAlreadyOpen)
-        );
+        assert_eq!(tills.append(&change("a", TillAction::Join, 0)), Err(MapRejection::TillLimitReached));
+        assert_eq!(tills.append(&change("A", TillAction::Open, 0)), Err(MapRejection::TillAlreadyOpen));
         tills.append(&change("a", TillAction::Close, 0)).unwrap();
         assert_eq!(tills.append(&change("A", TillAction::Open, 0)), Ok(()));
     }
@@ -209,17 +171,11 @@ mod tests {
         let mut tills = CashSessions::default();
         let closed = |id| change(id, TillAction::Close, 0);
         tills.insert(change("a", TillAction::Open, 0));
-        tills.insert(Till {
-            organiser: "Opera".into(),
-            ..closed("b")
-        });
+        tills.insert(Till { organiser: "Opera".into(), ..closed("b") });
         tills.insert(closed("c"));
         tills.insert(closed("d"));
         tills.prune(Some(""), closed("d").encoded_len());
-        assert_eq!(
-            String::from_iter(tills.iter().map(|till| till.id.as_str())),
-            "abd"
-        );
+        assert_eq!(String::from_iter(tills.iter().map(|till| till.id.as_str())), "abd");
     }
 
     #[test]

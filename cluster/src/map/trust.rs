@@ -40,33 +40,19 @@ impl TrustPurpose {
 impl TrustedKey {
     pub fn to_proto(&self, sale_id: u64, partner_id: u32) -> pb::PutTrust {
         let TrustedKey { key, purpose } = self;
-        pb::PutTrust {
-            sale_id,
-            partner_id,
-            public_key: key.to_vec().into(),
-            purpose: purpose.to_proto() as i32,
-        }
+        pb::PutTrust { sale_id, partner_id, public_key: key.to_vec().into(), purpose: purpose.to_proto() as i32 }
     }
 
     /// Returns the change that revokes a partner's key for an event, whatever its purpose.
     pub fn revocation(sale_id: u64, partner_id: u32) -> pb::PutTrust {
-        pb::PutTrust {
-            sale_id,
-            partner_id,
-            ..pb::PutTrust::default()
-        }
+        pb::PutTrust { sale_id, partner_id, ..pb::PutTrust::default() }
     }
 }
 
 impl Map {
     /// Replaces a partner's trusted key for an event. An empty key revokes it.
     pub(super) fn put_trust(&mut self, put: &pb::PutTrust) -> Result<(), MapRejection> {
-        let pb::PutTrust {
-            sale_id,
-            partner_id,
-            public_key,
-            purpose,
-        } = put;
+        let pb::PutTrust { sale_id, partner_id, public_key, purpose } = put;
         if !self.partners.contains_key(partner_id) {
             return Err(MapRejection::UnknownPartner);
         }

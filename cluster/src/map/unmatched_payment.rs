@@ -31,17 +31,8 @@ pub struct UnmatchedPayment {
 
 impl UnmatchedPayment {
     pub fn to_proto(&self, id: &UnmatchedId) -> pb::PutStray {
-        let UnmatchedId {
-            sale_id,
-            order,
-            provider,
-            charge,
-        } = id;
-        let UnmatchedPayment {
-            currency,
-            amount,
-            failed_refunds,
-        } = self;
+        let UnmatchedId { sale_id, order, provider, charge } = id;
+        let UnmatchedPayment { currency, amount, failed_refunds } = self;
         pb::PutStray {
             sale_id: *sale_id,
             order_id: order.to_be_bytes().to_vec().into(),
@@ -58,16 +49,7 @@ impl UnmatchedPayment {
 impl Map {
     /// Stores or updates an unmatched payment, or removes it once it is refunded.
     pub(super) fn put_unmatched_payment(&mut self, put: &pb::PutStray) -> Result<(), MapRejection> {
-        let pb::PutStray {
-            sale_id,
-            order_id,
-            provider,
-            charge,
-            currency,
-            amount,
-            failed_refunds,
-            is_refunded,
-        } = put;
+        let pb::PutStray { sale_id, order_id, provider, charge, currency, amount, failed_refunds, is_refunded } = put;
         if self.sales.contains_key(sale_id) {
             return Err(MapRejection::SaleExists);
         }
@@ -86,16 +68,10 @@ impl Map {
             self.unmatched_payments.remove(&id);
             return Ok(());
         }
-        if self.unmatched_payments.len() >= UNMATCHED_PAYMENTS_MAX
-            && !self.unmatched_payments.contains_key(&id)
-        {
+        if self.unmatched_payments.len() >= UNMATCHED_PAYMENTS_MAX && !self.unmatched_payments.contains_key(&id) {
             return Err(MapRejection::TooManyStrays);
         }
-        let payment = UnmatchedPayment {
-            currency: currency.clone(),
-            amount: *amount,
-            failed_refunds: *failed_refunds,
-        };
+        let payment = UnmatchedPayment { currency: currency.clone(), amount: *amount, failed_refunds: *failed_refunds };
         self.unmatched_payments.insert(id, payment);
         Ok(())
     }

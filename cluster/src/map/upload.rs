@@ -83,13 +83,7 @@ impl Uploads {
             && loaded.get().is_none()
             && let Some(content) = self.reader.0.read(entry)
         {
-            loaded.get_or_init(|| {
-                Arc::new(PutUpload {
-                    content,
-                    file_bytes: 0,
-                    ..entry.clone()
-                })
-            });
+            loaded.get_or_init(|| Arc::new(PutUpload { content, file_bytes: 0, ..entry.clone() }));
         }
         loaded.get().unwrap_or(&stored.upload)
     }
@@ -106,10 +100,7 @@ impl Uploads {
 
     /// Returns the quota used by an organiser, or by the whole cluster for `None`.
     pub fn used_bytes(&self, organiser: Option<&str>) -> usize {
-        self.entries()
-            .filter(|upload| organiser.is_none_or(|name| name == upload.organiser))
-            .map(counted_bytes)
-            .sum()
+        self.entries().filter(|upload| organiser.is_none_or(|name| name == upload.organiser)).map(counted_bytes).sum()
     }
 
     /// Returns the most that any one organiser uses.
@@ -256,15 +247,12 @@ impl Map {
         if !self.has_upload_files() || !is_id(&put.id) {
             return Err(MapRejection::BadValue);
         }
-        self.uploads.update(&put.id, |upload| {
-            *upload = crate::uploads::file_entry(upload)
-        });
+        self.uploads.update(&put.id, |upload| *upload = crate::uploads::file_entry(upload));
         Ok(())
     }
 
     pub(super) fn remove_upload(&mut self, remove: &RemoveUpload) -> Result<(), MapRejection> {
-        self.upload_entry(&remove.id)
-            .ok_or(MapRejection::UnknownUpload)?;
+        self.upload_entry(&remove.id).ok_or(MapRejection::UnknownUpload)?;
         if self.uploads_in_use().contains(remove.id.as_str()) {
             return Err(MapRejection::UploadInUse);
         }
@@ -282,9 +270,10 @@ impl Map {
     pub(super) fn digest(&self) -> u64 {
         let seed = self.halls.digest(xxh3_64(&self.encode_without_uploads()));
         let seed = self.tills.digest(seed);
-        self.uploads.entries.values().fold(seed, |digest, stored| {
-            xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest)
-        })
+        self.uploads
+            .entries
+            .values()
+            .fold(seed, |digest, stored| xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest))
     }
 }
 

@@ -40,37 +40,18 @@ impl Map {
         if put.encoded_len() > BYTES_MAX {
             return Err(MapRejection::BadValue);
         }
-        let own = self
-            .webhooks
-            .values()
-            .filter(|it| it.partner_id == put.partner_id && it.organiser == put.organiser);
-        if stored.is_none()
-            && (own.count() >= WEBHOOKS_PER_ACCOUNT_MAX || self.webhooks.len() >= WEBHOOKS_MAX)
-        {
+        let own = self.webhooks.values().filter(|it| it.partner_id == put.partner_id && it.organiser == put.organiser);
+        if stored.is_none() && (own.count() >= WEBHOOKS_PER_ACCOUNT_MAX || self.webhooks.len() >= WEBHOOKS_MAX) {
             return Err(MapRejection::TooLarge);
         }
         let progress = stored.map_or(&put.progress, |it| &it.progress).clone();
-        self.webhooks.insert(
-            put.id.clone(),
-            Arc::new(PartnerWebhook {
-                progress,
-                ..put.clone()
-            }),
-        );
+        self.webhooks.insert(put.id.clone(), Arc::new(PartnerWebhook { progress, ..put.clone() }));
         Ok(())
     }
 
-    pub(super) fn put_webhook_progress(
-        &mut self,
-        put: &WebhookProgress,
-    ) -> Result<(), MapRejection> {
-        let webhook = self
-            .webhooks
-            .get_mut(&put.webhook_id)
-            .ok_or(MapRejection::EpochMoved)?;
-        if put.revision.checked_sub(1)
-            != Some(webhook.progress.as_ref().map_or(0, |it| it.revision))
-        {
+    pub(super) fn put_webhook_progress(&mut self, put: &WebhookProgress) -> Result<(), MapRejection> {
+        let webhook = self.webhooks.get_mut(&put.webhook_id).ok_or(MapRejection::EpochMoved)?;
+        if put.revision.checked_sub(1) != Some(webhook.progress.as_ref().map_or(0, |it| it.revision)) {
             return Err(MapRejection::EpochMoved);
         }
         if put.encoded_len() > BYTES_MAX {
@@ -86,8 +67,7 @@ impl Map {
     }
 
     pub(super) fn end_webhooks(&mut self) {
-        self.webhooks
-            .retain(|_, it| belongs_to(it, self.keys.get(&it.key_id)));
+        self.webhooks.retain(|_, it| belongs_to(it, self.keys.get(&it.key_id)));
     }
 }
 
@@ -99,41 +79,21 @@ mod tests {
 
     fn map_and_webhook() -> (Map, PartnerWebhook) {
         let mut map = Map::default();
-        let key = PutKey {
-            key_id: "key".into(),
-            hash: "hash".into(),
-            operator: true,
-            ..Default::default()
-        };
+        let key = PutKey { key_id: "key".into(), hash: "hash".into(), operator: true, ..Default::default() };
         map.put_key(&key).unwrap();
         let key_digest = map.keys["key"].access_digest();
-        (
-            map,
-            PartnerWebhook {
-                revision: 1,
-                key_id: key.key_id,
-                key_digest,
-                ..Default::default()
-            },
-        )
+        (map, PartnerWebhook { revision: 1, key_id: key.key_id, key_digest, ..Default::default() })
     }
 
     #[test]
     fn webhook_settings_and_progress_do_not_overwrite_each_other() {
         let (mut map, put) = map_and_webhook();
-        let progress = WebhookProgress {
-            revision: 1,
-            ..Default::default()
-        };
+        let progress = WebhookProgress { revision: 1, ..Default::default() };
         map.put_webhook(&put).unwrap();
         map.put_webhook_progress(&progress).unwrap();
         assert_eq!(map.put_webhook(&put), Err(MapRejection::EpochMoved));
-        map.put_webhook(&PartnerWebhook { revision: 2, ..put })
-            .unwrap();
-        assert_eq!(
-            map.put_webhook_progress(&progress),
-            Err(MapRejection::EpochMoved)
-        );
+        map.put_webhook(&PartnerWebhook { revision: 2, ..put }).unwrap();
+        assert_eq!(map.put_webhook_progress(&progress), Err(MapRejection::EpochMoved));
     }
 
     #[test]
@@ -145,11 +105,7 @@ mod tests {
             restored.rewind(&Map::decode(later.encode()).unwrap(), &Default::default());
             assert_eq!(restored.webhooks.len(), count);
         }
-        later
-            .revoke_key(&RevokeKey {
-                key_id: "key".into(),
-            })
-            .unwrap();
+        later.revoke_key(&RevokeKey { key_id: "key".into() }).unwrap();
         assert!(later.webhooks.is_empty());
         assert_eq!(later.put_webhook(&put), Err(MapRejection::UnknownKey));
     }

@@ -62,10 +62,7 @@ impl Connection {
         address: &str,
         timeout: Duration,
     ) -> Result<Arc<Self>, LaneError> {
-        let channel = dialer
-            .connect(address)
-            .await
-            .map_err(LaneError::Unreachable)?;
+        let channel = dialer.connect(address).await.map_err(LaneError::Unreachable)?;
         let mut client = PeerServiceClient::with_interceptor(channel, introduction)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
@@ -127,13 +124,7 @@ impl Connection {
             waiting.calls.insert(request_id, sender);
         }
         let _guard = CallGuard(self, request_id);
-        self.send(pb::LaneRequest {
-            group_id: group,
-            stream_epoch: 0,
-            request_id,
-            request: Some(request),
-        })
-        .await?;
+        self.send(pb::LaneRequest { group_id: group, stream_epoch: 0, request_id, request: Some(request) }).await?;
         match tokio::time::timeout(self.timeout, receiver).await {
             Ok(Ok(pb::lane_response::Response::Refused(reason))) => Err(LaneError::Refused(reason)),
             Ok(Ok(response)) => Ok(response),
@@ -169,11 +160,7 @@ impl Connection {
         }
         waiting.streams.insert((group, epoch), sender);
         drop(waiting);
-        let subscription = Subscription {
-            connection: self.clone(),
-            group,
-            epoch,
-        };
+        let subscription = Subscription { connection: self.clone(), group, epoch };
         Ok((subscription, receiver))
     }
 
@@ -192,10 +179,7 @@ impl Connection {
         self.ended.notify_waiters();
         let mut waiting = self.lock();
         // Dropping the senders wakes all waiting callers.
-        *waiting = Waiting {
-            closed: true,
-            ..Waiting::default()
-        };
+        *waiting = Waiting { closed: true, ..Waiting::default() };
     }
 
     fn deliver(&self, response: pb::LaneResponse) {

@@ -26,11 +26,7 @@ impl<S> Layer<S> for DateLayer {
     type Service = Dated<S>;
 
     fn layer(&self, inner: S) -> Dated<S> {
-        Dated {
-            inner,
-            wall: self.wall.clone(),
-            last: None,
-        }
+        Dated { inner, wall: self.wall.clone(), last: None }
     }
 }
 
@@ -59,14 +55,9 @@ where
         let now_ms = self.wall.now_ms();
         let second = now_ms / 1000;
         if self.last.as_ref().is_none_or(|(last, _)| *last != second) {
-            self.last = HeaderValue::try_from(http_date(now_ms))
-                .ok()
-                .map(|date| (second, date));
+            self.last = HeaderValue::try_from(http_date(now_ms)).ok().map(|date| (second, date));
         }
-        Dating {
-            inner: self.inner.call(request),
-            date: self.last.as_ref().map(|(_, date)| date.clone()),
-        }
+        Dating { inner: self.inner.call(request), date: self.last.as_ref().map(|(_, date)| date.clone()) }
     }
 }
 

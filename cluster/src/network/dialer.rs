@@ -47,11 +47,7 @@ impl Dialer {
 
     /// Returns a dialer for one peer, whose connections record when it was heard.
     pub(crate) fn watched(&self, liveness: Arc<Liveness>, on_silence: OnSilence) -> Dialer {
-        let net = WatchedNet {
-            net: self.net.clone(),
-            liveness,
-            on_silence,
-        };
+        let net = WatchedNet { net: self.net.clone(), liveness, on_silence };
         Dialer::new(Arc::new(net), self.timeout)
     }
 
@@ -74,8 +70,7 @@ impl Dialer {
 
     /// Returns a channel that connects on first use, and reconnects as needed.
     pub(crate) fn lazy(&self, address: Address) -> Channel {
-        self.endpoint()
-            .connect_with_connector_lazy(self.connector(address))
+        self.endpoint().connect_with_connector_lazy(self.connector(address))
     }
 
     fn endpoint(&self) -> Endpoint {

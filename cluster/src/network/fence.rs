@@ -80,14 +80,7 @@ fn parse(text: &str) -> Option<Fencing> {
     let expelled = lines.map(|line| {
         let (id, address) = line.split_once(' ')?;
         let Identity { node, incarnation } = Identity::parse(id)?;
-        Some(ExpelledDir {
-            node,
-            incarnation,
-            peer_address: address.into(),
-        })
+        Some(ExpelledDir { node, incarnation, peer_address: address.into() })
     });
-    Some(Fencing {
-        term,
-        expelled: expelled.collect::<Option<_>>()?,
-    })
+    Some(Fencing { term, expelled: expelled.collect::<Option<_>>()? })
 }

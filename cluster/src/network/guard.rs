@@ -102,11 +102,7 @@ impl Callers {
             Some(caller) => caller.last_call = now,
             None => {
                 callers.truncate(RUNS_MAX - 1);
-                let caller = Caller {
-                    run_id,
-                    first_call: now,
-                    last_call: now,
-                };
+                let caller = Caller { run_id, first_call: now, last_call: now };
                 callers.insert(0, caller);
             }
         }
@@ -134,22 +130,14 @@ impl GuardLayer {
         callers: Arc<Callers>,
         fence: Arc<Fence>,
     ) -> Self {
-        GuardLayer {
-            secret,
-            dir,
-            misaddressed,
-            callers,
-            fence,
-        }
+        GuardLayer { secret, dir, misaddressed, callers, fence }
     }
 
     fn check<B>(&self, request: &http::Request<B>) -> Result<(), Status> {
         let headers = request.headers();
         let is_handshake = request.uri().path() == MEET;
         if !self.secret.verify(headers, is_handshake) {
-            return Err(Status::unauthenticated(
-                "the caller is not authenticated as a peer",
-            ));
+            return Err(Status::unauthenticated("the caller is not authenticated as a peer"));
         }
         let text = |header| headers.get(header).and_then(|value| value.to_str().ok());
         let identity = |header| text(header).and_then(Identity::parse);
@@ -172,10 +160,7 @@ impl GuardLayer {
             self.callers.record(from, run);
         }
         // A caller whose membership has no incarnation IDs does not send this header.
-        let to = identity(TO_HEADER).unwrap_or(Identity {
-            node: self.dir.id.node,
-            incarnation: 0,
-        });
+        let to = identity(TO_HEADER).unwrap_or(Identity { node: self.dir.id.node, incarnation: 0 });
         // `planted` enables a deliberate bug in mutation tests.
         let is_addressed = self.dir.matches(to.incarnation) || planted(Bug::NameUnchecked);
         if to.node == self.dir.id.node && is_addressed {
@@ -185,15 +170,10 @@ impl GuardLayer {
         // volume. Remember the call, so that the node can report this.
         if to.node == self.dir.id.node {
             let at = Instant::now();
-            self.misaddressed.record(MisaddressedCall {
-                caller: identity(FROM_HEADER),
-                at,
-            });
+            self.misaddressed.record(MisaddressedCall { caller: identity(FROM_HEADER), at });
         }
         let here = self.dir.id;
-        Err(Status::failed_precondition(format!(
-            "{WRONG_INCARNATION}: this is {here}, not {to}"
-        )))
+        Err(Status::failed_precondition(format!("{WRONG_INCARNATION}: this is {here}, not {to}")))
     }
 }
 
@@ -201,10 +181,7 @@ impl<S> Layer<S> for GuardLayer {
     type Service = Guarded<S>;
 
     fn layer(&self, inner: S) -> Guarded<S> {
-        Guarded {
-            inner,
-            guard: self.clone(),
-        }
+        Guarded { inner, guard: self.clone() }
     }
 }
 

@@ -39,13 +39,9 @@ impl HeartbeatAcks {
         voters: impl Fn() -> Vec<BTreeSet<NodeId>>,
     ) {
         let is_proof = |latest: &BTreeMap<NodeId, (Term, u64)>| {
-            let is_fresh =
-                |&(ack_term, heartbeat): &(Term, u64)| ack_term == term && heartbeat > read;
-            let agrees =
-                |node: &&NodeId| **node == leader || latest.get(node).is_some_and(is_fresh);
-            voters()
-                .iter()
-                .all(|set| 2 * set.iter().filter(agrees).count() > set.len())
+            let is_fresh = |&(ack_term, heartbeat): &(Term, u64)| ack_term == term && heartbeat > read;
+            let agrees = |node: &&NodeId| **node == leader || latest.get(node).is_some_and(is_fresh);
+            voters().iter().all(|set| 2 * set.iter().filter(agrees).count() > set.len())
         };
         // `self` holds the sender, so the wait cannot fail.
         self.latest.subscribe().wait_for(is_proof).await.ok();
@@ -73,9 +69,6 @@ mod tests {
         assert!(!is_proved(&[&[1, 2, 3]]));
         acks.record(2, 7, after);
         assert!(is_proved(&[&[1, 2, 3]]));
-        assert!(
-            !is_proved(&[&[1, 2, 3], &[3, 4, 5]]),
-            "a joint membership needs both"
-        );
+        assert!(!is_proved(&[&[1, 2, 3], &[3, 4, 5]]), "a joint membership needs both");
     }
 }

@@ -39,17 +39,11 @@ impl IdentityInterceptor {
 
     /// Returns the interceptor for a handshake, which earlier releases must accept even during a migration.
     pub(crate) fn for_handshake(&self) -> Self {
-        IdentityInterceptor {
-            secret: self.secret.with_isolation(None),
-            ..self.clone()
-        }
+        IdentityInterceptor { secret: self.secret.with_isolation(None), ..self.clone() }
     }
 
     pub(crate) fn to(&self, id: Identity) -> Self {
-        IdentityInterceptor {
-            to: Some(header_value(&id.to_string())),
-            ..self.clone()
-        }
+        IdentityInterceptor { to: Some(header_value(&id.to_string())), ..self.clone() }
     }
 }
 

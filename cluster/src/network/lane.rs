@@ -33,14 +33,7 @@ impl Lane {
         introduction: IdentityInterceptor,
         dialing: Arc<DialContext>,
     ) -> Self {
-        Lane {
-            dialer,
-            address,
-            introduction,
-            dialing,
-            open: Mutex::new(None),
-            attempts: tokio::sync::Mutex::default(),
-        }
+        Lane { dialer, address, introduction, dialing, open: Mutex::new(None), attempts: tokio::sync::Mutex::default() }
     }
 
     pub(crate) async fn connection(&self) -> Result<Arc<Connection>, LaneError> {
@@ -55,13 +48,8 @@ impl Lane {
             return Err(LaneError::Unreachable("waiting to reconnect".into()));
         }
         let dialing = &self.dialing;
-        let result = Connection::open(
-            &self.dialer,
-            self.introduction.clone(),
-            &self.address.get(),
-            dialing.timeout,
-        )
-        .await;
+        let result =
+            Connection::open(&self.dialer, self.introduction.clone(), &self.address.get(), dialing.timeout).await;
         match result {
             Ok(connection) => {
                 *attempts = Attempts::default();
@@ -147,15 +135,7 @@ mod tests {
         let net = Arc::new(RefusingNet::default());
         let limit = Duration::from_secs(1);
         let dialer = Dialer::new(net.clone(), limit);
-        let dir = DataDir {
-            id: Identity {
-                node: 1,
-                incarnation: 1,
-            },
-            is_legacy: false,
-            starts: 1,
-            run_id: 1,
-        };
+        let dir = DataDir { id: Identity { node: 1, incarnation: 1 }, is_legacy: false, starts: 1, run_id: 1 };
         let introduction = IdentityInterceptor::new(PeerSecret::new("secret").unwrap(), &dir);
         let peers = Peers::new(dialer.clone(), introduction.clone(), limit, 1);
         let address = Address::new("nowhere:1");

@@ -23,10 +23,7 @@ pub(crate) struct Liveness {
 
 impl Default for Liveness {
     fn default() -> Liveness {
-        Liveness {
-            heard_at: Mutex::new(Instant::now()),
-            is_silent: watch::Sender::new(false),
-        }
+        Liveness { heard_at: Mutex::new(Instant::now()), is_silent: watch::Sender::new(false) }
     }
 }
 
@@ -108,11 +105,7 @@ impl Net for WatchedNet {
         if result.as_ref().is_err_and(is_response) {
             self.liveness.mark_heard();
         }
-        let io = WatchedIo {
-            io: result?,
-            liveness: self.liveness.clone(),
-            broken: Some(broken),
-        };
+        let io = WatchedIo { io: result?, liveness: self.liveness.clone(), broken: Some(broken) };
         Ok(Box::new(io))
     }
 
@@ -124,10 +117,7 @@ impl Net for WatchedNet {
 /// Returns whether the peer has refused the connection or its TLS handshake. Callers should see that cause.
 fn is_response(error: &io::Error) -> bool {
     use io::ErrorKind::{ConnectionRefused, ConnectionReset, InvalidData, UnexpectedEof};
-    matches!(
-        error.kind(),
-        ConnectionRefused | ConnectionReset | InvalidData | UnexpectedEof
-    )
+    matches!(error.kind(), ConnectionRefused | ConnectionReset | InvalidData | UnexpectedEof)
 }
 
 fn silent() -> io::Error {
@@ -143,11 +133,7 @@ struct WatchedIo {
 
 impl WatchedIo {
     /// Fails an operation that would wait for a silent peer.
-    fn or_broken<T>(
-        &mut self,
-        cx: &mut Context<'_>,
-        poll: Poll<io::Result<T>>,
-    ) -> Poll<io::Result<T>> {
+    fn or_broken<T>(&mut self, cx: &mut Context<'_>, poll: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
         if poll.is_ready() {
             return poll;
         }
@@ -160,16 +146,10 @@ impl WatchedIo {
 }
 
 impl AsyncRead for WatchedIo {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         let poll = Pin::new(&mut self.io).poll_read(cx, buffer);
-        if buffer.filled().len() > before
-            || matches!(&poll, Poll::Ready(Err(error)) if is_response(error))
-        {
+        if buffer.filled().len() > before || matches!(&poll, Poll::Ready(Err(error)) if is_response(error)) {
             self.liveness.mark_heard();
         }
         self.or_broken(cx, poll)
@@ -177,11 +157,7 @@ impl AsyncRead for WatchedIo {
 }
 
 impl AsyncWrite for WatchedIo {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let poll = Pin::new(&mut self.io).poll_write(cx, bytes);
         self.or_broken(cx, poll)
     }

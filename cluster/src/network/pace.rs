@@ -283,10 +283,7 @@ mod tests {
 
     /// Returns a request with the entries after `prev`, up to `last`.
     fn request(prev: u64, last: u64, committed: u64) -> Append {
-        let entry = |index| Entry {
-            log_id: id(index),
-            payload: EntryPayload::Blank,
-        };
+        let entry = |index| Entry { log_id: id(index), payload: EntryPayload::Blank };
         Append {
             vote: Vote::new_committed(1, 1),
             prev_log_id: Some(id(prev)),
@@ -333,12 +330,9 @@ mod tests {
     async fn uncommitted_entries_repeat_the_commit_index_briefly() {
         let mut follower = Follower::new(&SpareFollower::new(false));
         // Row 2 repeats the old index. Row 3 comes too late for that, and row 4 has no uncommitted entry.
-        for (pause, last, committed, reported) in [
-            (Duration::ZERO, 2, 1, 1),
-            (Duration::ZERO, 3, 2, 1),
-            (COMMIT_REPEAT, 4, 3, 3),
-            (Duration::ZERO, 5, 5, 5),
-        ] {
+        for (pause, last, committed, reported) in
+            [(Duration::ZERO, 2, 1, 1), (Duration::ZERO, 3, 2, 1), (COMMIT_REPEAT, 4, 3, 3), (Duration::ZERO, 5, 5, 5)]
+        {
             tokio::time::advance(pause).await;
             follower.paced.acknowledged.set(Some(id(last - 1)));
             let append = request(last - 1, last, committed);
@@ -372,11 +366,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_step_is_extended_while_the_others_commit_small_entries() {
         // The step is ended by the limit on extensions, by the end of commits, and by a large backlog, respectively.
-        for (commits, bytes, steps) in [
-            (9, 100, 1 + EXTENSIONS_MAX),
-            (2, 100, 3),
-            (9, BACKLOG_BYTES as usize, 1),
-        ] {
+        for (commits, bytes, steps) in [(9, 100, 1 + EXTENSIONS_MAX), (2, 100, 3), (9, BACKLOG_BYTES as usize, 1)] {
             let role = SpareFollower::new(false);
             let (mut spare, mut prompt) = (Follower::new(&role), Follower::new(&role));
             spare.wait(request(2, 3, 2)).await;
@@ -384,8 +374,7 @@ mod tests {
                 sleep(STEP / 2).await;
                 for prev in 3..3 + commits {
                     let mut request = request(prev, prev + 1, prev);
-                    request.entries[0].payload =
-                        EntryPayload::Normal(Payload(vec![0; bytes].into()));
+                    request.entries[0].payload = EntryPayload::Normal(Payload(vec![0; bytes].into()));
                     prompt.paced.acknowledged.set(Some(id(prev)));
                     assert_eq!(prompt.wait(request).await, Duration::ZERO);
                     sleep(STEP).await;
@@ -426,11 +415,9 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn full_batches_make_a_group_busy_but_single_calls_do_not() {
         // The work is 500 * 1, 3 * 32 and 40 * 32. Only the last reaches `BUSY_WORK`.
-        for (entries, bytes, wait) in [
-            (500, 150, Duration::ZERO),
-            (3, 1 << 20, Duration::ZERO),
-            (40, 64 << 10, COMMIT_WAIT),
-        ] {
+        for (entries, bytes, wait) in
+            [(500, 150, Duration::ZERO), (3, 1 << 20, Duration::ZERO), (40, 64 << 10, COMMIT_WAIT)]
+        {
             let mut follower = Follower::new(&SpareFollower::new(false));
             sleep(2 * PAUSE).await;
             for prev in 0..entries {

@@ -80,12 +80,7 @@ pub(crate) struct Peers {
 }
 
 impl Peers {
-    pub(crate) fn new(
-        dialer: Dialer,
-        introduction: IdentityInterceptor,
-        timeout: Duration,
-        seed: u64,
-    ) -> Self {
+    pub(crate) fn new(dialer: Dialer, introduction: IdentityInterceptor, timeout: Duration, seed: u64) -> Self {
         Peers {
             dialing: Arc::new(DialContext {
                 dialer,
@@ -166,14 +161,7 @@ impl Peers {
             0 => dialing.introduction.clone(),
             _ => dialing.introduction.to(id),
         };
-        let lane = || {
-            Lane::new(
-                dialer(OnSilence::Wait),
-                address.clone(),
-                introduction.clone(),
-                dialing.clone(),
-            )
-        };
+        let lane = || Lane::new(dialer(OnSilence::Wait), address.clone(), introduction.clone(), dialing.clone());
         let link = Arc::new(PeerLink {
             address: address.clone(),
             log: lane(),
@@ -186,11 +174,7 @@ impl Peers {
     }
 
     /// Asks the node at `address` for its identity.
-    pub(crate) async fn handshake(
-        &self,
-        address: &str,
-        own_dir: &DataDir,
-    ) -> Result<pb::MeetResponse, HandshakeError> {
+    pub(crate) async fn handshake(&self, address: &str, own_dir: &DataDir) -> Result<pb::MeetResponse, HandshakeError> {
         self.handshake_and_notify(address, own_dir, None).await
     }
 
@@ -214,9 +198,7 @@ impl Peers {
                 expelled,
             };
             let result = client.meet(request).await;
-            result
-                .map(Response::into_inner)
-                .map_err(|status| HandshakeError(status.message().into()))
+            result.map(Response::into_inner).map_err(|status| HandshakeError(status.message().into()))
         };
         match tokio::time::timeout(dialing.timeout, handshake).await {
             Ok(result) => result,

@@ -100,18 +100,13 @@ impl<S: Stream<Item = Append> + Unpin> Pipeline<S> {
     async fn send(&mut self, request: Append) -> Result<(), LaneError> {
         let connection = &self.subscription.connection;
         let request_id = connection.next_id();
-        self.in_flight.push_back(InFlight {
-            request_id,
-            deadline: Instant::now() + connection.timeout,
-        });
+        self.in_flight.push_back(InFlight { request_id, deadline: Instant::now() + connection.timeout });
         connection
             .send(pb::LaneRequest {
                 group_id: self.subscription.group,
                 stream_epoch: self.subscription.epoch,
                 request_id,
-                request: Some(pb::lane_request::Request::Append(wire::encode_append(
-                    request,
-                ))),
+                request: Some(pb::lane_request::Request::Append(wire::encode_append(request))),
             })
             .await
     }
@@ -121,17 +116,13 @@ impl<S: Stream<Item = Append> + Unpin> Pipeline<S> {
         let expected = self.in_flight.pop_front().map(|sent| sent.request_id);
         match frame.response {
             Some(pb::lane_response::Response::Refused(reason)) => Err(LaneError::Refused(reason)),
-            Some(pb::lane_response::Response::Append(response))
-                if expected == Some(frame.request_id) =>
-            {
+            Some(pb::lane_response::Response::Append(response)) if expected == Some(frame.request_id) => {
                 wire::decode_append_result(response).map_err(LaneError::Malformed)
             }
             _ => {
                 // After an out-of-order response, nothing on this connection can be trusted.
                 self.subscription.connection.close();
-                Err(LaneError::Malformed(wire::Malformed(
-                    "a response arrived out of order",
-                )))
+                Err(LaneError::Malformed(wire::Malformed("a response arrived out of order")))
             }
         }
     }

@@ -17,15 +17,11 @@ pub(crate) struct Rivals {
 impl Rivals {
     pub(crate) fn new(heartbeat: Duration) -> Rivals {
         // This is shorter than a turn in `replica::failover`, so a rival that fails costs nobody their turn.
-        Rivals {
-            head_start: heartbeat / 3,
-            granted: Mutex::default(),
-        }
+        Rivals { head_start: heartbeat / 3, granted: Mutex::default() }
     }
 
     pub(crate) fn record_grant(&self, candidate: NodeId) {
-        *self.granted.lock().unwrap_or_else(PoisonError::into_inner) =
-            Some((candidate, Instant::now()));
+        *self.granted.lock().unwrap_or_else(PoisonError::into_inner) = Some((candidate, Instant::now()));
     }
 
     /// Returns the candidate that has just got this replica's pre-vote.

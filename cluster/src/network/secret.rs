@@ -31,17 +31,11 @@ impl PeerSecret {
     pub(crate) fn new(secret: &str) -> Result<Self, BadSecret> {
         let mut value: MetadataValue<Ascii> = secret.parse().map_err(|_| BadSecret)?;
         value.set_sensitive(true);
-        Ok(PeerSecret {
-            value,
-            isolation: None,
-        })
+        Ok(PeerSecret { value, isolation: None })
     }
 
     pub(crate) fn with_isolation(&self, isolation: Option<SharedLevel>) -> PeerSecret {
-        PeerSecret {
-            value: self.value.clone(),
-            isolation,
-        }
+        PeerSecret { value: self.value.clone(), isolation }
     }
 
     fn is_isolated(&self) -> bool {

@@ -90,20 +90,12 @@ async fn send_chunks(
     let mut header = Some(header);
     let mut offset = 0;
     while offset < file.length() || header.is_some() {
-        let chunk = file
-            .read(offset, CHUNK_BYTES)
-            .await
-            .map_err(SendError::Unreadable)?;
+        let chunk = file.read(offset, CHUNK_BYTES).await.map_err(SendError::Unreadable)?;
         if chunk.is_empty() {
-            return Err(SendError::Unreadable(
-                std::io::ErrorKind::UnexpectedEof.into(),
-            ));
+            return Err(SendError::Unreadable(std::io::ErrorKind::UnexpectedEof.into()));
         }
         offset += chunk.len() as u64;
-        let request = pb::InstallSnapshotRequest {
-            header: header.take(),
-            chunk: chunk.into(),
-        };
+        let request = pb::InstallSnapshotRequest { header: header.take(), chunk: chunk.into() };
         match tokio::time::timeout(CHUNK_TIMEOUT, chunks.send(request)).await {
             Ok(Ok(())) => {}
             // The peer ended the call, and its response has the reason.

@@ -46,10 +46,7 @@ pub(crate) struct PeerServer {
 impl PeerService for PeerServer {
     type LaneStream = ReceiverStream<Result<pb::LaneResponse, Status>>;
 
-    async fn lane(
-        &self,
-        request: Request<Streaming<pb::LaneRequest>>,
-    ) -> Result<Response<Self::LaneStream>, Status> {
+    async fn lane(&self, request: Request<Streaming<pb::LaneRequest>>) -> Result<Response<Self::LaneStream>, Status> {
         let (responses, receiver) = mpsc::channel(RESPONSE_QUEUE_LEN);
         let from = request.metadata().get(FROM_HEADER);
         let server = LaneServer {
@@ -79,18 +76,11 @@ impl PeerService for PeerServer {
             done.send(installed).ok();
         });
         let vote = outcome.await.map_err(|_| shutting_down())??;
-        Ok(Response::new(pb::InstallSnapshotResponse {
-            vote: Some(wire::encode_vote(&vote)),
-        }))
+        Ok(Response::new(pb::InstallSnapshotResponse { vote: Some(wire::encode_vote(&vote)) }))
     }
 
-    async fn get_clock(
-        &self,
-        _: Request<pb::GetClockRequest>,
-    ) -> Result<Response<pb::GetClockResponse>, Status> {
-        Ok(Response::new(pb::GetClockResponse {
-            wall_ms: self.components.wall.system_ms(),
-        }))
+    async fn get_clock(&self, _: Request<pb::GetClockRequest>) -> Result<Response<pb::GetClockResponse>, Status> {
+        Ok(Response::new(pb::GetClockResponse { wall_ms: self.components.wall.system_ms() }))
     }
 
     /// Answers a gossip poll with the groups that this node leads, those that it could lead (`able`), its location and
@@ -118,15 +108,10 @@ impl PeerService for PeerServer {
             catching_up: electable.len() < self.replicas.all().len(),
             highest_log_level: crate::level::HIGHEST,
             allows_migration: (self.node.upgrade()).is_some_and(|node| node.allows_migration()),
-            able: Some(pb::Able {
-                groups: electable.into_iter().collect(),
-            }),
-            clock: Some(pb::GetClockResponse {
-                wall_ms: self.components.wall.system_ms(),
-            }),
-            digests: digest_request.map(|it| pb::ListDigestsResponse {
-                groups: self.digest_check.report(&self.replicas, &it.known),
-            }),
+            able: Some(pb::Able { groups: electable.into_iter().collect() }),
+            clock: Some(pb::GetClockResponse { wall_ms: self.components.wall.system_ms() }),
+            digests: digest_request
+                .map(|it| pb::ListDigestsResponse { groups: self.digest_check.report(&self.replicas, &it.known) }),
         }))
     }
 
@@ -145,29 +130,18 @@ impl PeerService for PeerServer {
     ) -> Result<Response<pb::ChangeMapResponse>, Status> {
         use pb::change_map_response::Outcome;
         let proposal = request.into_inner().change.unwrap_or_default();
-        let change = proposal
-            .change
-            .ok_or_else(|| Status::invalid_argument("the request contains no change"))?;
+        let change = proposal.change.ok_or_else(|| Status::invalid_argument("the request contains no change"))?;
         let outcome = match self.map.propose(change, proposal.record).await {
             ChangeOutcome::Applied(map) => Outcome::Version(map.version),
-            ChangeOutcome::Rejected(rejection) => {
-                Outcome::Rejection(pb::MapRejection::from(rejection) as i32)
-            }
-            ChangeOutcome::NotLeader { leader } => Outcome::NotLeader(pb::NotLeader {
-                leader: leader.unwrap_or(0),
-            }),
+            ChangeOutcome::Rejected(rejection) => Outcome::Rejection(pb::MapRejection::from(rejection) as i32),
+            ChangeOutcome::NotLeader { leader } => Outcome::NotLeader(pb::NotLeader { leader: leader.unwrap_or(0) }),
             ChangeOutcome::Unknown => Outcome::Unknown(pb::MapUnknown {}),
         };
-        Ok(Response::new(pb::ChangeMapResponse {
-            outcome: Some(outcome),
-        }))
+        Ok(Response::new(pb::ChangeMapResponse { outcome: Some(outcome) }))
     }
 
     /// Answers the handshake in which nodes exchange their identities.
-    async fn meet(
-        &self,
-        request: Request<pb::MeetRequest>,
-    ) -> Result<Response<pb::MeetResponse>, Status> {
+    async fn meet(&self, request: Request<pb::MeetRequest>) -> Result<Response<pb::MeetResponse>, Status> {
         let node = self.node.upgrade().ok_or_else(shutting_down)?;
         let request = request.into_inner();
         if let Some(expelled) = &request.expelled {
@@ -177,10 +151,7 @@ impl PeerService for PeerServer {
     }
 
     /// Runs one step of a standby site's forced takeover.
-    async fn take_over(
-        &self,
-        request: Request<pb::TakeOverRequest>,
-    ) -> Result<Response<pb::TakeOverResponse>, Status> {
+    async fn take_over(&self, request: Request<pb::TakeOverRequest>) -> Result<Response<pb::TakeOverResponse>, Status> {
         let node = self.node.upgrade().ok_or_else(shutting_down)?;
         let step = node.takeover_step(request.into_inner().step);
         let result = self.components.enter(step).await;
@@ -204,16 +175,11 @@ impl PeerService for PeerServer {
         } else {
             Outcome::NotLeader(pb::NotLeader { leader: 0 })
         };
-        Ok(Response::new(pb::ReplaceNodeResponse {
-            outcome: Some(outcome),
-        }))
+        Ok(Response::new(pb::ReplaceNodeResponse { outcome: Some(outcome) }))
     }
 
     /// Transfers the leadership of a group to another node.
-    async fn hand_over(
-        &self,
-        request: Request<pb::HandOverRequest>,
-    ) -> Result<Response<pb::HandOverResponse>, Status> {
+    async fn hand_over(&self, request: Request<pb::HandOverRequest>) -> Result<Response<pb::HandOverResponse>, Status> {
         use pb::hand_over_response::Outcome;
         let request = request.into_inner();
         let replica = self
@@ -222,14 +188,12 @@ impl PeerService for PeerServer {
             .ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
         let outcome = match self.components.enter(replica.transfer_to(request.to)).await {
             Ok(()) => Outcome::Begun(pb::Begun {}),
-            Err(TransferRefused::NotLeader { leader }) => Outcome::NotLeader(pb::NotLeader {
-                leader: leader.unwrap_or(0),
-            }),
+            Err(TransferRefused::NotLeader { leader }) => {
+                Outcome::NotLeader(pb::NotLeader { leader: leader.unwrap_or(0) })
+            }
             Err(error) => Outcome::Refused(error.to_string()),
         };
-        Ok(Response::new(pb::HandOverResponse {
-            outcome: Some(outcome),
-        }))
+        Ok(Response::new(pb::HandOverResponse { outcome: Some(outcome) }))
     }
 }
 
@@ -260,15 +224,9 @@ impl LaneServer {
             if let Some(liveness) = &liveness {
                 liveness.mark_heard();
             }
-            let id = FrameId {
-                group: frame.group_id,
-                epoch: frame.stream_epoch,
-                request: frame.request_id,
-            };
+            let id = FrameId { group: frame.group_id, epoch: frame.stream_epoch, request: frame.request_id };
             let result = match frame.request {
-                Some(pb::lane_request::Request::Append(append)) if id.epoch != 0 => {
-                    self.feed(id, append).await
-                }
+                Some(pb::lane_request::Request::Append(append)) if id.epoch != 0 => self.feed(id, append).await,
                 Some(request) => {
                     self.spawn_call(id, request);
                     Ok(())
@@ -287,8 +245,7 @@ impl LaneServer {
         let append = wire::decode_append(append)?;
         if !self.feeds.has_epoch(id) {
             let Some(replica) = self.replicas.get(id.group) else {
-                self.respond(id, refused("this node has no replica of the group"))
-                    .await;
+                self.respond(id, refused("this node has no replica of the group")).await;
                 return Ok(());
             };
             let responses = self.responses.clone();
@@ -303,9 +260,7 @@ impl LaneServer {
         let responses = self.responses.clone();
         self.components.spawn(async move {
             let response = match replica {
-                Some(replica) => handle(replica.as_ref(), request)
-                    .await
-                    .unwrap_or_else(refused),
+                Some(replica) => handle(replica.as_ref(), request).await.unwrap_or_else(refused),
                 None => refused("this node has no replica of the group"),
             };
             // The lane may have closed in the meantime.

@@ -34,9 +34,7 @@ pub(super) struct AbsenceTracker {
 impl AbsenceTracker {
     /// Starts a check, and discards observations from another term or from before a gap.
     fn start_check(&mut self, term: Term, now: Instant, gap_max: Duration) {
-        let has_gap = self
-            .checked_at
-            .is_none_or(|checked_at| now - checked_at > gap_max);
+        let has_gap = self.checked_at.is_none_or(|checked_at| now - checked_at > gap_max);
         if term != self.term || has_gap {
             *self = AbsenceTracker::default();
         }
@@ -128,23 +126,15 @@ impl Node {
                 tracker.since.remove(&node);
                 self.record_absence(node, &next).await;
             } else if next != current {
-                self.propose_change(Change::DescribeNode(next.to_proto(node)))
-                    .await;
+                self.propose_change(Change::DescribeNode(next.to_proto(node))).await;
             }
         }
     }
 
     /// Returns whether an active node has been silent long enough, and its replicas can be moved safely.
-    fn may_mark_absent(
-        &self,
-        map: &Map,
-        node: NodeId,
-        silence: Duration,
-        tracker: &mut AbsenceTracker,
-    ) -> bool {
+    fn may_mark_absent(&self, map: &Map, node: NodeId, silence: Duration, tracker: &mut AbsenceTracker) -> bool {
         let timeout = Duration::from_millis(self.config.repair_after_ms);
-        let is_active =
-            (map.nodes.get(&node)).is_some_and(|entry| entry.state == NodeState::Active);
+        let is_active = (map.nodes.get(&node)).is_some_and(|entry| entry.state == NodeState::Active);
         if timeout.is_zero() || silence < timeout || !is_active {
             return false;
         }
@@ -152,11 +142,7 @@ impl Node {
             return true;
         };
         if tracker.logged.get(&node) != Some(&reason) {
-            tracing::warn!(
-                node,
-                why = reason,
-                "cannot move the replicas of an unreachable node"
-            );
+            tracing::warn!(node, why = reason, "cannot move the replicas of an unreachable node");
             tracker.logged.insert(node, reason);
         }
         false
@@ -166,10 +152,7 @@ impl Node {
     /// itself.
     async fn record_absence(&self, node: NodeId, next: &NodeDescription) {
         if next.is_absent {
-            tracing::warn!(
-                node,
-                "marking an unreachable node absent and moving its replicas and its vote"
-            );
+            tracing::warn!(node, "marking an unreachable node absent and moving its replicas and its vote");
         } else {
             tracing::info!(node, "an absent node is back");
         }

@@ -48,19 +48,12 @@ impl Cluster {
 
 impl Node {
     /// Checks that a member answers at an address with the data directory that the cluster knows.
-    async fn verify_address(
-        &self,
-        node: NodeId,
-        address: &str,
-    ) -> Result<pb::MeetResponse, String> {
+    async fn verify_address(&self, node: NodeId, address: &str) -> Result<pb::MeetResponse, String> {
         let peer = self.peers.handshake(address, &self.dir).await.map_err(|reason| {
             format!("no node answers at {address} ({reason}). Restart node {node} with its new addresses first")
         })?;
         if peer.node_id != node {
-            return Err(format!(
-                "node {} answers at {address}, not node {node}",
-                peer.node_id
-            ));
+            return Err(format!("node {} answers at {address}, not node {node}", peer.node_id));
         }
         let root = self.replicas.get(ROOT_GROUP);
         let listed = root.and_then(|root| root.member_incarnation(node));
@@ -92,9 +85,7 @@ impl Node {
                     || differs(&entry.http_address, &this.http_address)
             } else {
                 // A different peer address is fine as long as it still reaches this node.
-                self.verify_address(node, &entry.peer_address)
-                    .await
-                    .is_err()
+                self.verify_address(node, &entry.peer_address).await.is_err()
             };
             if is_stale {
                 tracing::warn!(

@@ -21,9 +21,7 @@ pub enum MapFailure {
     Rejected(MapRejection),
     #[error("the root group has no reachable leader: check that a majority of nodes is running")]
     NoLeader,
-    #[error(
-        "data of an earlier release is being migrated: run `onsale ctl upgrade` to see the progress"
-    )]
+    #[error("data of an earlier release is being migrated: run `onsale ctl upgrade` to see the progress")]
     Migrating,
     #[error("the outcome is unknown: the change may still take effect")]
     Unknown,
@@ -84,20 +82,14 @@ impl Cluster {
             return Err(AdminFailure::Refused(reason.into()));
         }
         if !inner.digest_check.is_stopped(group) {
-            let reason = format!(
-                "this node's replica of group {group} has not stopped, so it needs no rebuild"
-            );
+            let reason = format!("this node's replica of group {group} has not stopped, so it needs no rebuild");
             return Err(AdminFailure::Refused(reason));
         }
         let map = self.map();
         let placement = map.groups.get(&group);
         let placement = placement.ok_or(AdminFailure::UnknownGroup(group))?;
         // Advance the epoch, because an empty replica in the first epoch would initialise the group again.
-        let put = PutGroup {
-            group_id: group,
-            replicas: placement.replicas.clone(),
-            expected_epoch: placement.epoch,
-        };
+        let put = PutGroup { group_id: group, replicas: placement.replicas.clone(), expected_epoch: placement.epoch };
         self.change_map(Change::PutGroup(put)).await?;
         inner.digest_check.rebuild(group);
         Ok(())
@@ -109,16 +101,10 @@ impl Cluster {
             return Ok(());
         }
         if self.map().fencing.bans_id(node.node_id) {
-            let reason = format!(
-                "a takeover has expelled node {}: give the new node another id",
-                node.node_id
-            );
+            let reason = format!("a takeover has expelled node {}: give the new node another id", node.node_id);
             return Err(AdminFailure::Refused(reason));
         }
-        let node = PutNode {
-            state: onsale_proto::log::v1::NodeState::Learner as i32,
-            ..node
-        };
+        let node = PutNode { state: onsale_proto::log::v1::NodeState::Learner as i32, ..node };
         self.change_map(Change::PutNode(node)).await?;
         Ok(())
     }
@@ -156,11 +142,7 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) async fn set_node_state(
-        &self,
-        node: NodeId,
-        state: NodeState,
-    ) -> Result<(), AdminFailure> {
+    pub(super) async fn set_node_state(&self, node: NodeId, state: NodeState) -> Result<(), AdminFailure> {
         let map = self.map();
         let entry = map.nodes.get(&node);
         let entry = entry.ok_or(MapFailure::Rejected(MapRejection::UnknownNode))?;
@@ -199,8 +181,7 @@ impl Node {
                 return Ok(());
             };
             if started.elapsed() > self.leader_timeout() {
-                let reason =
-                    format!("group {pending} may still depend on the node: try again later");
+                let reason = format!("group {pending} may still depend on the node: try again later");
                 return Err(AdminFailure::Refused(reason));
             }
             sleep(self.config.heartbeat()).await;
@@ -211,10 +192,7 @@ impl Node {
     fn leader_report(&self, group: GroupId, since: Instant) -> Option<LeaderReport> {
         let local = self.replicas.led_groups().into_iter();
         let local = local.filter(|report| report.group == group);
-        let remote = self
-            .gossip
-            .leader_report(group, Some(since))
-            .map(|(_, report)| report);
+        let remote = self.gossip.leader_report(group, Some(since)).map(|(_, report)| report);
         local.chain(remote).max_by_key(|report| report.term)
     }
 
@@ -229,9 +207,7 @@ impl Node {
             let leader = self.leader(ROOT_GROUP).or(leader_hint.take());
             let outcome = match leader {
                 Some(leader) if leader == self.config.node_id => {
-                    self.map_changer
-                        .propose(change.clone(), record.clone())
-                        .await
+                    self.map_changer.propose(change.clone(), record.clone()).await
                 }
                 Some(leader) => self.forward(leader, change.clone(), record.clone()).await?,
                 None => ChangeOutcome::NotLeader { leader: None },
@@ -258,13 +234,8 @@ impl Node {
         let Some(link) = self.link(leader) else {
             return Ok(ChangeOutcome::NotLeader { leader: None });
         };
-        let request = pb::ChangeMapRequest {
-            change: Some(MapChange {
-                change: Some(change),
-                record,
-                ..MapChange::default()
-            }),
-        };
+        let request =
+            pb::ChangeMapRequest { change: Some(MapChange { change: Some(change), record, ..MapChange::default() }) };
         let mut client = link.client();
         let call = client.change_map(request);
         let response = match timeout(self.config.proposal_timeout(), call).await {
@@ -283,13 +254,10 @@ impl Node {
                 }
             }
             Some(Outcome::Rejection(rejection)) => {
-                let rejection =
-                    pb::MapRejection::try_from(rejection).unwrap_or(pb::MapRejection::Unspecified);
+                let rejection = pb::MapRejection::try_from(rejection).unwrap_or(pb::MapRejection::Unspecified);
                 ChangeOutcome::Rejected(rejection.into())
             }
-            Some(Outcome::NotLeader(to)) => ChangeOutcome::NotLeader {
-                leader: (to.leader != 0).then_some(to.leader),
-            },
+            Some(Outcome::NotLeader(to)) => ChangeOutcome::NotLeader { leader: (to.leader != 0).then_some(to.leader) },
             Some(Outcome::Unknown(_)) | None => ChangeOutcome::Unknown,
         })
     }

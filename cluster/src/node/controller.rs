@@ -79,8 +79,7 @@ impl Node {
         }
         // Stop waiting for an unresponsive founder after a while. Every version that can found a cluster with this one
         // knows the lowest served level.
-        since.elapsed() > self.gossip_period() * FOUNDERS_PERIODS
-            && self.propose_change(raise_to_served()).await
+        since.elapsed() > self.gossip_period() * FOUNDERS_PERIODS && self.propose_change(raise_to_served()).await
     }
 
     async fn write_founders(&self) {
@@ -114,16 +113,8 @@ impl Node {
         for step in steps {
             tracing::info!(?step, "placement");
             match step {
-                Step::Place {
-                    group,
-                    replicas,
-                    expected_epoch,
-                } => {
-                    let put = PutGroup {
-                        group_id: group,
-                        replicas,
-                        expected_epoch,
-                    };
+                Step::Place { group, replicas, expected_epoch } => {
+                    let put = PutGroup { group_id: group, replicas, expected_epoch };
                     if !self.propose_change(Change::PutGroup(put)).await {
                         return;
                     }

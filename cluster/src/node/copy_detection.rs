@@ -30,10 +30,7 @@ impl Node {
             let is_same_dir = listed == incarnation || listed == 0;
             let index = status.last_log.saturating_sub(*status.lag.get(&node)?);
             let leads = status.state == ReplicaState::Leader;
-            (leads && is_same_dir && index > 0).then_some(pb::Acknowledged {
-                group_id: group,
-                index,
-            })
+            (leads && is_same_dir && index > 0).then_some(pb::Acknowledged { group_id: group, index })
         });
         acknowledged.collect()
     }
@@ -100,9 +97,7 @@ impl Node {
         };
         let status = root.status();
         let members = status.voters.iter().chain(&status.learners);
-        let links = members
-            .filter(|node| **node != self.config.node_id)
-            .filter_map(|node| self.link(*node));
+        let links = members.filter(|node| **node != self.config.node_id).filter_map(|node| self.link(*node));
         let calls = join_all(links.map(|link| async move {
             let result = self.peers.handshake(&link.address.get(), &self.dir).await;
             result.ok()

@@ -71,17 +71,9 @@ struct PeerDigests {
 impl CrossCheck {
     /// `stopped` lists the replicas that were stopped before this process started.
     pub(crate) fn new(metrics: ClusterMetrics, stopped: Vec<GroupId>) -> Self {
-        let stopped = stopped
-            .into_iter()
-            .map(|group| (group, DigestStatus::Stopped));
-        let state = State {
-            statuses: stopped.collect(),
-            ..State::default()
-        };
-        CrossCheck {
-            metrics,
-            inner: Mutex::new(state),
-        }
+        let stopped = stopped.into_iter().map(|group| (group, DigestStatus::Stopped));
+        let state = State { statuses: stopped.collect(), ..State::default() };
+        CrossCheck { metrics, inner: Mutex::new(state) }
     }
 
     pub(crate) fn statuses(&self) -> BTreeMap<GroupId, DigestStatus> {
@@ -95,18 +87,12 @@ impl CrossCheck {
     }
 
     /// Returns this node's digests for a peer, omitting those that it already has.
-    pub(crate) fn report(
-        &self,
-        replicas: &Replicas,
-        known: &[pb::KnownDigests],
-    ) -> Vec<pb::GroupDigests> {
+    pub(crate) fn report(&self, replicas: &Replicas, known: &[pb::KnownDigests]) -> Vec<pb::GroupDigests> {
         let running = replicas.all().into_iter().map(|(group, replica)| {
             let digests = replica.digests();
             let incarnation = digests.incarnation();
             // The peer's position counts only if it refers to this run (`incarnation`) of the replica.
-            let known = known
-                .iter()
-                .find(|known| known.group_id == group && known.incarnation == incarnation);
+            let known = known.iter().find(|known| known.group_id == group && known.incarnation == incarnation);
             let fresh = match known {
                 Some(known) => digests.after(known.index),
                 None => digests.all(),
@@ -114,10 +100,7 @@ impl CrossCheck {
             pb::GroupDigests {
                 group_id: group,
                 incarnation,
-                digests: fresh
-                    .into_iter()
-                    .map(|(index, digest)| pb::Digest { index, digest })
-                    .collect(),
+                digests: fresh.into_iter().map(|(index, digest)| pb::Digest { index, digest }).collect(),
                 rebuilding: false,
             }
         });
@@ -153,15 +136,11 @@ impl CrossCheck {
         for report in groups {
             let peer = by_group.entry(report.group_id).or_default();
             if peer.incarnation != report.incarnation {
-                *peer = PeerDigests {
-                    incarnation: report.incarnation,
-                    ..PeerDigests::default()
-                };
+                *peer = PeerDigests { incarnation: report.incarnation, ..PeerDigests::default() };
             }
             peer.rebuilding = report.rebuilding;
             let digests = report.digests.into_iter();
-            peer.digests
-                .extend(digests.map(|digest| (digest.index, digest.digest)));
+            peer.digests.extend(digests.map(|digest| (digest.index, digest.digest)));
             while peer.digests.len() > digests_max {
                 peer.digests.pop_first();
             }
@@ -187,9 +166,7 @@ impl CrossCheck {
     fn stopped_here(&self) -> Vec<(GroupId, Option<Instant>)> {
         let state = self.lock();
         let stopped = state.statuses.iter().filter(|(_, it)| it.is_stopped());
-        stopped
-            .map(|(group, _)| (*group, state.rebuilding.get(group).copied()))
-            .collect()
+        stopped.map(|(group, _)| (*group, state.rebuilding.get(group).copied())).collect()
     }
 
     pub(crate) fn rebuild(&self, group: GroupId) {
@@ -245,13 +222,7 @@ impl CrossCheck {
         status == DigestStatus::Stopped
     }
 
-    fn verdict(
-        &self,
-        node: NodeId,
-        group: GroupId,
-        voters: &BTreeSet<NodeId>,
-        own: &BTreeMap<u64, u64>,
-    ) -> Verdict {
+    fn verdict(&self, node: NodeId, group: GroupId, voters: &BTreeSet<NodeId>, own: &BTreeMap<u64, u64>) -> Verdict {
         let state = self.lock();
         let peers = state.peers.iter().filter_map(|(peer, groups)| {
             let reported = groups.get(&group)?;
@@ -278,9 +249,7 @@ impl Node {
             let is_due = group != ROOT_GROUP || round.is_multiple_of(root_rounds as u64);
             if is_idle && is_due && !replica.digests().has(applied) {
                 // If the digest times out, the replica's actors are still busy.
-                timeout(self.config.heartbeat(), replica.request_digest())
-                    .await
-                    .ok();
+                timeout(self.config.heartbeat(), replica.request_digest()).await.ok();
             }
         }
         *before = now;
@@ -288,12 +257,9 @@ impl Node {
 
     /// Polls a peer for its gossip and digests.
     pub(super) async fn poll_with_digests(&self, node: NodeId) {
-        let request = pb::ListDigestsRequest {
-            known: self.digest_check.latest_from(node),
-        };
+        let request = pb::ListDigestsRequest { known: self.digest_check.latest_from(node) };
         if let Some(response) = self.poll_peer(node, Some(request)).await {
-            self.digest_check
-                .record(node, response.groups, crate::replica::digests::RETAINED);
+            self.digest_check.record(node, response.groups, crate::replica::digests::RETAINED);
         }
     }
 
@@ -327,8 +293,7 @@ impl Node {
             let placement = map.groups.get(&group);
             // A group without a placement counts as local. So does every group on a standby, which replicates all.
             let placed_here = placement.is_none_or(|it| it.replicas.contains(&node));
-            let should_delete =
-                rebuild_requested_at.is_some() || !(placed_here || map.is_standby(node));
+            let should_delete = rebuild_requested_at.is_some() || !(placed_here || map.is_standby(node));
             if !should_delete {
                 continue;
             }

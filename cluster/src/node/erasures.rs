@@ -56,21 +56,10 @@ impl Erasures {
             Some((group.parse().ok()?, index.parse().ok()?))
         };
         // A malformed file counts as no progress, which only causes one extra scrub.
-        let lines: Option<Indexes> = String::from_utf8_lossy(&contents)
-            .lines()
-            .map(parse_line)
-            .collect();
+        let lines: Option<Indexes> = String::from_utf8_lossy(&contents).lines().map(parse_line).collect();
         let scrubbed = lines.unwrap_or_default();
-        let state = State {
-            erased: scrubbed.clone(),
-            scrubbed,
-            ..State::default()
-        };
-        Ok(Erasures {
-            state: Mutex::new(state),
-            writing: tokio::sync::Mutex::default(),
-            store,
-        })
+        let state = State { erased: scrubbed.clone(), scrubbed, ..State::default() };
+        Ok(Erasures { state: Mutex::new(state), writing: tokio::sync::Mutex::default(), store })
     }
 
     pub(super) fn record(&self, group: GroupId, index: u64) {
@@ -146,9 +135,7 @@ impl Erasures {
     async fn write(&self, scrubbed: Indexes) -> io::Result<()> {
         let lines = scrubbed.iter();
         let lines = lines.map(|(group, index)| format!("{group} {index}\n"));
-        self.store
-            .write_metadata(PROGRESS_FILE, lines.collect())
-            .await?;
+        self.store.write_metadata(PROGRESS_FILE, lines.collect()).await?;
         self.lock().scrubbed = scrubbed;
         Ok(())
     }
@@ -178,11 +165,8 @@ impl Cluster {
         let (map, none) = (self.map(), Indexes::new());
         let state = self.inner.erasures.lock();
         let (scrubbed, pending) = map.nodes.keys().partition(|node| {
-            let scrubbed = if **node == self.node_id() {
-                &state.scrubbed
-            } else {
-                state.peers.get(node).unwrap_or(&none)
-            };
+            let scrubbed =
+                if **node == self.node_id() { &state.scrubbed } else { state.peers.get(node).unwrap_or(&none) };
             erasures.iter().all(|erasure| covers(scrubbed, erasure))
         });
         ScrubReport { scrubbed, pending }

@@ -25,10 +25,7 @@ impl Node {
     /// or a test beside a live cluster, and an expulsion is irreversible.
     pub(super) async fn check_predecessors(&self) -> Result<(), StartFailure> {
         let unchecked_marker = self.snapshots.read_metadata(UNCHECKED_FILE).await;
-        if unchecked_marker
-            .map_err(StartFailure::Snapshots)?
-            .is_empty()
-        {
+        if unchecked_marker.map_err(StartFailure::Snapshots)?.is_empty() {
             return Ok(());
         }
         let fencing = self.fence.fencing();
@@ -88,10 +85,7 @@ impl Node {
             incarnation: self.dir.id.incarnation,
             peer_address: self.config.listen_address.clone(),
         };
-        let fencing = Fencing {
-            term: 0,
-            expelled: vec![this],
-        };
+        let fencing = Fencing { term: 0, expelled: vec![this] };
         if let Err(error) = self.fence.extend(&fencing).await {
             tracing::error!(%error, "cannot record that this data directory was expelled");
         }

@@ -20,8 +20,7 @@ impl Cluster {
     /// longer than an election takes.
     pub fn is_stale(&self, group: GroupId) -> bool {
         let limit = STALE_AFTER.max(self.inner.config.election_max() * STALE_AFTER_ELECTIONS);
-        self.current_at(group)
-            .is_some_and(|at| at.elapsed() > limit)
+        self.current_at(group).is_some_and(|at| at.elapsed() > limit)
             && self.inner.leader(group) != Some(self.node_id())
     }
 

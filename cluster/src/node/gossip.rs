@@ -59,12 +59,7 @@ impl LastReport {
 
 impl Gossip {
     pub(super) fn new(metrics: ClusterMetrics) -> Gossip {
-        Gossip {
-            reports: Mutex::default(),
-            silent: Mutex::default(),
-            unrecognised: Mutex::default(),
-            metrics,
-        }
+        Gossip { reports: Mutex::default(), silent: Mutex::default(), unrecognised: Mutex::default(), metrics }
     }
 
     /// Stores a report unless a later poll has already returned, since an operator's poll may overtake the regular one.
@@ -78,10 +73,7 @@ impl Gossip {
 
     pub(super) fn clocks(&self) -> BTreeMap<NodeId, (u64, Instant)> {
         let reports = self.lock();
-        reports
-            .iter()
-            .map(|(node, it)| (*node, (it.wall_ms, it.received_at)))
-            .collect()
+        reports.iter().map(|(node, it)| (*node, (it.wall_ms, it.received_at))).collect()
     }
 
     /// Returns the peer that claims to lead a group in the highest term.
@@ -112,21 +104,13 @@ impl Gossip {
     pub(super) fn migration_consents(&self, since: Instant) -> BTreeMap<NodeId, bool> {
         let reports = self.lock();
         let fresh = reports.iter().filter(|(_, it)| it.polled_at >= since);
-        fresh
-            .map(|(node, it)| (*node, it.allows_migration))
-            .collect()
+        fresh.map(|(node, it)| (*node, it.allows_migration)).collect()
     }
 
     /// Returns a group's leader in the highest term and its report, ignoring polls before `since`.
-    pub(super) fn leader_report(
-        &self,
-        group: GroupId,
-        since: Option<Instant>,
-    ) -> Option<(NodeId, LeaderReport)> {
+    pub(super) fn leader_report(&self, group: GroupId, since: Option<Instant>) -> Option<(NodeId, LeaderReport)> {
         let reports = self.lock();
-        let fresh = reports
-            .iter()
-            .filter(|(_, report)| since.is_none_or(|since| report.polled_at > since));
+        let fresh = reports.iter().filter(|(_, report)| since.is_none_or(|since| report.polled_at > since));
         let claims = fresh.flat_map(|(node, report)| {
             let leads = report.leads.iter().filter(|it| it.group == group);
             leads.map(|leadership| (*node, leadership))
@@ -138,10 +122,7 @@ impl Gossip {
     /// Returns each peer's latest outlook, and when it was polled.
     pub(super) fn outlooks(&self) -> BTreeMap<NodeId, (Instant, pb::Outlook)> {
         let reports = self.lock();
-        reports
-            .iter()
-            .filter_map(|(node, it)| Some((*node, (it.polled_at, it.outlook.clone()?))))
-            .collect()
+        reports.iter().filter_map(|(node, it)| Some((*node, (it.polled_at, it.outlook.clone()?)))).collect()
     }
 
     /// Returns the peers that did not answer the last request.
@@ -215,9 +196,7 @@ impl Node {
     pub(super) fn alive(&self) -> BTreeSet<NodeId> {
         let limit = self.gossip_period() * 3;
         let reports = self.gossip.lock();
-        let recent = reports
-            .iter()
-            .filter(|(_, it)| it.received_at.elapsed() < limit);
+        let recent = reports.iter().filter(|(_, it)| it.received_at.elapsed() < limit);
         let recent = recent.map(|(node, _)| *node);
         recent.chain([self.config.node_id]).collect()
     }
@@ -250,8 +229,7 @@ impl Node {
                     electable.contains(&group)
                 } else {
                     reports.get(node).is_some_and(|it| {
-                        it.electable.contains(&group)
-                            && !lacks_majority(it.silent(), &leadership.voters)
+                        it.electable.contains(&group) && !lacks_majority(it.silent(), &leadership.voters)
                     })
                 }
             };
@@ -264,11 +242,7 @@ impl Node {
             };
             (group, observed)
         });
-        ObservedCluster {
-            groups: groups.collect(),
-            alive,
-            full,
-        }
+        ObservedCluster { groups: groups.collect(), alive, full }
     }
 
     pub(super) async fn gossip_loop(self: Arc<Self>) {
@@ -292,9 +266,7 @@ impl Node {
             if is_yielding {
                 self.transfer_to_better_peers(&reachability).await;
             }
-            self.gossip
-                .metrics
-                .set_absent_nodes(self.shared_map.map().absent().count());
+            self.gossip.metrics.set_absent_nodes(self.shared_map.map().absent().count());
             let reduced = self.underreplicated_groups().len();
             self.gossip.metrics.set_underreplicated_groups(reduced);
             // On a standby, this updates the replication lag.
@@ -325,8 +297,7 @@ impl Node {
     fn reachability(&self, since: Instant) -> Reachability {
         let (map, own) = (self.shared_map.map(), self.config.node_id);
         let state = |node: &NodeId| map.nodes.get(node).map(|entry| entry.state);
-        let is_voter =
-            |node: &NodeId| matches!(state(node), Some(NodeState::Active | NodeState::Draining));
+        let is_voter = |node: &NodeId| matches!(state(node), Some(NodeState::Active | NodeState::Draining));
         let silent = self.gossip.silent_peers();
         // This node is never its own successor, so only its broken links matter.
         let local = View {

@@ -56,8 +56,7 @@ impl Node {
         let misaddressed = self.misaddressed.last();
         if !is_member(root.as_ref()) {
             let has_lost_dir = self.has_lost_dir.load(Ordering::Acquire);
-            return (misaddressed.is_some() || has_lost_dir)
-                .then_some(Exclusion::EmptyDataDir { node });
+            return (misaddressed.is_some() || has_lost_dir).then_some(Exclusion::EmptyDataDir { node });
         }
         if self.is_removed.load(Ordering::Acquire) {
             return Some(Exclusion::Removed { node });
@@ -69,35 +68,22 @@ impl Node {
         }
         // If the caller is not a member of this cluster, this node once belonged to the caller's cluster.
         let caller = misaddressed?.caller?;
-        root.member_incarnation(caller.node)
-            .is_none()
-            .then_some(Exclusion::OtherCluster { node })
+        root.member_incarnation(caller.node).is_none().then_some(Exclusion::OtherCluster { node })
     }
 
     /// Builds the response to a peer's handshake.
     pub(crate) fn handshake_response(&self, request: &pb::MeetRequest) -> pb::MeetResponse {
-        let caller = Identity {
-            node: request.node_id,
-            incarnation: request.incarnation,
-        };
+        let caller = Identity { node: request.node_id, incarnation: request.incarnation };
         // Another process that has called with the same identity.
         let other = self.callers.other(caller, request.run);
         let root = self.replicas.get(ROOT_GROUP);
-        let Founder {
-            id: _,
-            peer_address,
-            partner_address,
-            http_address,
-        } = self.config.this.clone();
+        let Founder { id: _, peer_address, partner_address, http_address } = self.config.this.clone();
         let fencing = self.fence.fencing();
         pb::MeetResponse {
             node_id: self.dir.id.node,
             incarnation: self.dir.id.incarnation,
             is_member: root.as_ref().is_some_and(|root| is_member(root.as_ref())),
-            members_at: root
-                .as_ref()
-                .and_then(|root| root.membership_log_id())
-                .map(|at| wire::encode_log_id(&at)),
+            members_at: root.as_ref().and_then(|root| root.membership_log_id()).map(|at| wire::encode_log_id(&at)),
             known_incarnation: root.and_then(|root| root.committed_incarnation(request.node_id)),
             founders: founders_hash(&self.config.founders),
             version: VERSION.into(),
@@ -124,8 +110,7 @@ impl Node {
             if self.is_stopping() {
                 return;
             }
-            self.misaddressed
-                .expire(self.gossip_period() * RECENT_PERIODS);
+            self.misaddressed.expire(self.gossip_period() * RECENT_PERIODS);
             let current = self.exclusion();
             if current != exclusion {
                 match current {
@@ -178,9 +163,7 @@ impl Node {
             let (id, peer_address) = (&founder.id, &founder.peer_address);
             match response {
                 Ok(peer) => match self.bootstrap_obstacle(*id, &peer) {
-                    Some(reason) => {
-                        missing.push(format!("node {id} at {peer_address}, which {reason}"))
-                    }
+                    Some(reason) => missing.push(format!("node {id} at {peer_address}, which {reason}")),
                     None => drop(incarnations.insert(*id, peer.incarnation)),
                 },
                 Err(_) => missing.push(format!("node {id} at {peer_address}")),
@@ -221,15 +204,11 @@ impl Node {
         if peer.founders != founders_hash(&self.config.founders) {
             return Some("has a different list of founders".into());
         }
-        (peer.version != VERSION)
-            .then(|| format!("runs version {} instead of {VERSION}", peer.version))
+        (peer.version != VERSION).then(|| format!("runs version {} instead of {VERSION}", peer.version))
     }
 
     /// Writes the first membership. The founders never matter again, because a root group cannot be initialised twice.
-    pub(super) async fn bootstrap(
-        &self,
-        incarnations: &BTreeMap<NodeId, u64>,
-    ) -> Result<(), MembersFailure> {
+    pub(super) async fn bootstrap(&self, incarnations: &BTreeMap<NodeId, u64>) -> Result<(), MembersFailure> {
         let Some(root) = self.replicas.get(ROOT_GROUP) else {
             return Ok(());
         };
@@ -249,9 +228,7 @@ impl Node {
         let this = self.config.node_id;
         let since = Instant::now().checked_sub(self.gossip_period() * RECENT_PERIODS);
         let report = self.gossip.leader_report(ROOT_GROUP, since);
-        let is_listed = |report: &LeaderReport| {
-            report.voters.contains(&this) || report.learners.contains(&this)
-        };
+        let is_listed = |report: &LeaderReport| report.voters.contains(&this) || report.learners.contains(&this);
         if self.leads_root() || report.is_some_and(|(_, report)| is_listed(&report)) {
             return self.is_removed.store(false, Ordering::Release);
         }
@@ -278,9 +255,7 @@ impl Node {
         for peer in self.handshake_with_members().await {
             // A lagging peer may know an older data directory, which is harmless.
             let is_newer = peer.members_at.map(wire::decode_log_id) > own_at;
-            let knows_another = peer
-                .known_incarnation
-                .is_some_and(|incarnation| !self.dir.matches(incarnation));
+            let knows_another = peer.known_incarnation.is_some_and(|incarnation| !self.dir.matches(incarnation));
             if knows_another && is_newer {
                 let reason = format!(
                     "this data directory was replaced: the cluster knows node {this} by a \
@@ -307,14 +282,8 @@ pub(super) fn is_member(root: &dyn crate::replica::Replica) -> bool {
 
 /// Hashes a list of founders for comparison. An empty list gives 0.
 fn founders_hash(founders: &[Founder]) -> u64 {
-    let mut entries: Vec<String> = founders
-        .iter()
-        .map(|founder| format!("{}={}", founder.id, founder.peer_address))
-        .collect();
+    let mut entries: Vec<String> =
+        founders.iter().map(|founder| format!("{}={}", founder.id, founder.peer_address)).collect();
     entries.sort_unstable();
-    if entries.is_empty() {
-        0
-    } else {
-        xxh3_64(entries.join(",").as_bytes())
-    }
+    if entries.is_empty() { 0 } else { xxh3_64(entries.join(",").as_bytes()) }
 }

@@ -21,21 +21,12 @@ pub enum LogPiece {
     /// The entry was purged, and only a snapshot covers it.
     Purged,
     /// The entries up to `last_index`, except Raft's blank and membership entries.
-    Entries {
-        entries: Vec<Committed>,
-        last_index: u64,
-        last_term: Term,
-    },
+    Entries { entries: Vec<Committed>, last_index: u64, last_term: Term },
 }
 
 impl Cluster {
     /// Reads committed entries of the local replica from an index on: about `bytes_max` of them, and at least one.
-    pub async fn read_committed(
-        &self,
-        group: GroupId,
-        from: u64,
-        bytes_max: usize,
-    ) -> io::Result<LogPiece> {
+    pub async fn read_committed(&self, group: GroupId, from: u64, bytes_max: usize) -> io::Result<LogPiece> {
         let inner = &self.inner;
         let replica = inner.replicas.get(group).ok_or_else(|| no_replica(group))?;
         let applied = replica.status().applied;
@@ -51,19 +42,12 @@ impl Cluster {
         }
         let (last_index, last_term) = (last.log_id.index, last.log_id.leader_id.term);
         let entries = entries.into_iter().filter_map(|entry| match entry.payload {
-            EntryPayload::Normal(Payload(payload)) => Some(Committed {
-                group,
-                term: entry.log_id.leader_id.term,
-                index: entry.log_id.index,
-                payload,
-            }),
+            EntryPayload::Normal(Payload(payload)) => {
+                Some(Committed { group, term: entry.log_id.leader_id.term, index: entry.log_id.index, payload })
+            }
             EntryPayload::Blank | EntryPayload::Membership(_) => None,
         });
-        Ok(LogPiece::Entries {
-            entries: entries.collect(),
-            last_index,
-            last_term,
-        })
+        Ok(LogPiece::Entries { entries: entries.collect(), last_index, last_term })
     }
 
     /// Returns the recent digests of the local replica from an index on, by index.
@@ -84,11 +68,7 @@ impl Cluster {
     }
 
     /// Like `snapshot_file`, but reads the file on demand, in parts of at most `bytes_max`.
-    pub async fn snapshot_parts(
-        &self,
-        group: GroupId,
-        bytes_max: usize,
-    ) -> io::Result<Option<(u64, ByteStream)>> {
+    pub async fn snapshot_parts(&self, group: GroupId, bytes_max: usize) -> io::Result<Option<(u64, ByteStream)>> {
         let newest = self.inner.snapshots.newest(group).await?;
         Ok(newest.and_then(|(meta, file)| Some((meta.last_log_id?.index, file.stream(bytes_max)))))
     }
@@ -114,9 +94,7 @@ impl Cluster {
         if let Some(root) = inner.replicas.get(ROOT_GROUP) {
             let status = root.status();
             let members = status.voters.iter().chain(&status.learners);
-            ids.extend(
-                members.filter_map(|node| Some((*node, root.committed_incarnation(*node)?))),
-            );
+            ids.extend(members.filter_map(|node| Some((*node, root.committed_incarnation(*node)?))));
         }
         // Memberships from the first release have no incarnation IDs, so ask those nodes.
         if ids.iter().any(|(_, incarnation)| *incarnation == 0) {
@@ -162,11 +140,7 @@ impl PurgeDelay {
 impl Node {
     /// Returns the index, at most `upto`, up to which a group's log may be purged now.
     pub(super) fn purgeable(&self, group: GroupId, upto: u64, applied: u64) -> u64 {
-        let patience_s = self
-            .shared_map
-            .map()
-            .active_backup()
-            .map_or(0, |it| it.patience_s);
+        let patience_s = self.shared_map.map().active_backup().map_or(0, |it| it.patience_s);
         let delay = match self.config.purge_delay_ms {
             0 => Duration::from_secs(patience_s.into()),
             delay_ms => Duration::from_millis(delay_ms),

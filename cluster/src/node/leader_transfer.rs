@@ -20,11 +20,7 @@ impl Node {
     }
 
     /// Checks that a node would lead a group if it were handed over now.
-    pub(super) async fn check_successor(
-        &self,
-        node: NodeId,
-        group: GroupId,
-    ) -> Result<(), TransferRefused> {
+    pub(super) async fn check_successor(&self, node: NodeId, group: GroupId) -> Result<(), TransferRefused> {
         let is_ready = if node == self.config.node_id {
             self.replicas.electable().contains(&group)
         } else {
@@ -32,8 +28,7 @@ impl Node {
             // The successor cannot win the election if too many of the voters are peers that it cannot reach.
             let unreachable = report.outlook.unwrap_or_default().silent;
             let replica = self.replicas.get(group);
-            let would_lose =
-                replica.is_some_and(|it| lacks_majority(&unreachable, &it.status().voters));
+            let would_lose = replica.is_some_and(|it| lacks_majority(&unreachable, &it.status().voters));
             // `able` lists the groups that it is ready to lead.
             !would_lose && report.able.is_some_and(|it| it.groups.contains(&group))
         };
@@ -41,10 +36,7 @@ impl Node {
     }
 
     /// Fetches a peer's gossip report now, instead of relying on the last periodic one.
-    async fn fetch_report(
-        &self,
-        node: NodeId,
-    ) -> Result<pb::ListLedGroupsResponse, TransferRefused> {
+    async fn fetch_report(&self, node: NodeId) -> Result<pb::ListLedGroupsResponse, TransferRefused> {
         let link = self.link(node).ok_or(TransferRefused::NotAVoter(node))?;
         let mut client = link.client();
         let call = client.list_led_groups(pb::ListLedGroupsRequest::default());
@@ -74,10 +66,7 @@ impl Node {
         }
         let link = self.link(leader).ok_or(AdminFailure::NoLeader(group))?;
         let mut client = link.client();
-        let call = client.hand_over(pb::HandOverRequest {
-            group_id: group,
-            to,
-        });
+        let call = client.hand_over(pb::HandOverRequest { group_id: group, to });
         let response = match timeout(self.config.request_timeout() + PREPARE_TIMEOUT, call).await {
             Ok(Ok(response)) => response.into_inner(),
             Ok(Err(status)) => return Err(AdminFailure::Refused(status.message().into())),
@@ -103,9 +92,7 @@ impl Node {
                     return;
                 }
                 for (replica, status) in remaining {
-                    if !started.contains(&status.group)
-                        && self.try_transfer(&*replica, &status).await
-                    {
+                    if !started.contains(&status.group) && self.try_transfer(&*replica, &status).await {
                         started.insert(status.group);
                     }
                 }
@@ -152,9 +139,7 @@ impl Node {
     /// Starts a transfer to the best candidate that is ready, and returns whether there was one.
     async fn try_transfer(&self, replica: &dyn Replica, status: &GroupStatus) -> bool {
         for to in self.candidates(status) {
-            if self.check_successor(to, status.group).await.is_ok()
-                && replica.transfer_at_once(to).await.is_ok()
-            {
+            if self.check_successor(to, status.group).await.is_ok() && replica.transfer_at_once(to).await.is_ok() {
                 return true;
             }
         }
@@ -164,9 +149,11 @@ impl Node {
     /// Returns the other live voters that have disk space, ordered by replication lag.
     fn candidates(&self, status: &GroupStatus) -> Vec<NodeId> {
         let (alive, full) = (self.alive(), self.gossip.peers_with_full_disk());
-        let others = status.voters.iter().copied().filter(|voter| {
-            *voter != self.config.node_id && alive.contains(voter) && !full.contains(voter)
-        });
+        let others = status
+            .voters
+            .iter()
+            .copied()
+            .filter(|voter| *voter != self.config.node_id && alive.contains(voter) && !full.contains(voter));
         let mut nodes: Vec<NodeId> = others.collect();
         nodes.sort_by_key(|voter| (status.lag.get(voter).copied().unwrap_or(u64::MAX), *voter));
         nodes

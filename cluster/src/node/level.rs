@@ -100,10 +100,7 @@ impl Node {
         let others = self.other_nodes().into_iter();
         let others = others.map(|node| (node, reported.get(&node).copied()));
         let local = (self.config.node_id, Some(level::HIGHEST));
-        Levels {
-            reached: self.shared_map.map().log_level(),
-            known: others.chain([local]).collect(),
-        }
+        Levels { reached: self.shared_map.map().log_level(), known: others.chain([local]).collect() }
     }
 
     /// Returns the time from which a peer's report counts as current.
@@ -154,10 +151,7 @@ impl Node {
             }
             match self.snapshots.level(ROOT_GROUP).await {
                 Ok(written) if written >= Some(current) => {
-                    tracing::info!(
-                        level = current,
-                        "older versions of onsale can no longer open this data directory"
-                    );
+                    tracing::info!(level = current, "older versions of onsale can no longer open this data directory");
                     snapshot_level = current;
                 }
                 Ok(_) => self.snapshot_root().await,
@@ -184,20 +178,14 @@ mod tests {
     use super::*;
 
     fn levels(reached: Level, supported: [Option<Level>; 3]) -> Levels {
-        Levels {
-            reached,
-            known: (1..).zip(supported).collect(),
-        }
+        Levels { reached, known: (1..).zip(supported).collect() }
     }
 
     #[test]
     fn error_names_outdated_and_unreachable_nodes() {
         let levels = levels(1, [Some(2), Some(1), None]);
         assert_eq!(levels.highest(), 2);
-        let failure = RaiseFailure::Missing {
-            wanted: levels.highest(),
-            missing: levels.blocking_nodes(),
-        };
+        let failure = RaiseFailure::Missing { wanted: levels.highest(), missing: levels.blocking_nodes() };
         assert_eq!(
             failure.to_string(),
             "cannot raise the log level to 2: node 2 knows log levels up to 1 only, node 3 does not answer"

@@ -22,11 +22,7 @@ struct Watchdog {
 
 impl Watchdog {
     fn new(now: Instant, gap_max: Duration) -> Watchdog {
-        Watchdog {
-            checked_at: now,
-            stuck_for: Duration::ZERO,
-            gap_max,
-        }
+        Watchdog { checked_at: now, stuck_for: Duration::ZERO, gap_max }
     }
 
     /// Returns how long the sync has been stuck. `writing_for` is the age of the sync in progress, if any.
@@ -70,8 +66,7 @@ impl Node {
                 );
                 // Spawn a task, so that this loop keeps watching.
                 let inner = self.clone();
-                self.components
-                    .spawn(async move { inner.transfer_all().await });
+                self.components.spawn(async move { inner.transfer_all().await });
             }
             if !slow {
                 last_try = None;
@@ -101,11 +96,7 @@ impl Node {
             let pins = pinning.contains(&group);
             let has_current_snapshot = status.snapshot == status.applied;
             // An idle group that pins a segment also purges the entries that are kept for lagging followers.
-            let retained = if pins && has_current_snapshot {
-                0
-            } else {
-                self.config.keep_entries
-            };
+            let retained = if pins && has_current_snapshot { 0 } else { self.config.keep_entries };
             let upto = status.snapshot.saturating_sub(retained);
             let upto = self.purgeable(group, upto, status.applied);
             let mut result = Ok(());

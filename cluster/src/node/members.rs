@@ -13,9 +13,7 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::Node;
 use crate::map::{Map, NodeState};
-use crate::placement::{
-    MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members,
-};
+use crate::placement::{MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members};
 use crate::replica::{GroupStatus, Replica, ReplicaState, TransferRefused};
 use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP};
 
@@ -75,28 +73,19 @@ impl Node {
         if status.group != ROOT_GROUP {
             // A new standby cannot be added until the root group lists it, and must not hold up the voters' changes.
             let root = self.replicas.get(ROOT_GROUP)?;
-            let new = map
-                .standbys()
-                .filter(|it| replica.member_incarnation(*it).is_none());
+            let new = map.standbys().filter(|it| replica.member_incarnation(*it).is_none());
             excluded.extend(new.filter(|node| root.committed_incarnation(*node).is_none()));
         }
         let step = next_step(map, self.config.node_id, status, &excluded, &self.alive())?;
         // A failed or unfinished step is planned again on the next tick.
         let result = timeout(self.leader_timeout(), self.execute(replica, map, &step)).await;
         let result = result.unwrap_or_else(|_| Err("the request timed out".to_owned()));
-        Some(Attempt {
-            step: format!("{step:?}"),
-            error: result.err().unwrap_or_default(),
-        })
+        Some(Attempt { step: format!("{step:?}"), error: result.err().unwrap_or_default() })
     }
 
     /// Returns the members that are listed with a data directory which they no longer have. They are removed and then
     /// added as new members, because the old directory's votes and acknowledgements are lost.
-    async fn replaced_members(
-        &self,
-        replica: &dyn Replica,
-        status: &GroupStatus,
-    ) -> BTreeSet<NodeId> {
+    async fn replaced_members(&self, replica: &dyn Replica, status: &GroupStatus) -> BTreeSet<NodeId> {
         let members = status.voters.iter().chain(&status.learners).copied();
         if status.group != ROOT_GROUP {
             let Some(root) = self.replicas.get(ROOT_GROUP) else {
@@ -147,45 +136,27 @@ impl Node {
     }
 
     /// Returns the incarnation ID under which a node should join a group.
-    async fn incarnation_to_add(
-        &self,
-        group: GroupId,
-        node: NodeId,
-        address: &str,
-    ) -> Result<u64, String> {
+    async fn incarnation_to_add(&self, group: GroupId, node: NodeId, address: &str) -> Result<u64, String> {
         if group != ROOT_GROUP {
             let root = self.replicas.get(ROOT_GROUP);
             let root = root.ok_or("the node is shutting down")?;
             let incarnation = root.committed_incarnation(node);
-            return incarnation
-                .ok_or_else(|| format!("the root group does not list node {node} yet"));
+            return incarnation.ok_or_else(|| format!("the root group does not list node {node} yet"));
         }
         // Compare incarnations, because the cluster from which this one was restored also knows this node's ID.
         let is_own = |incarnation| self.dir.matches(incarnation);
         match self.peers.handshake(address, &self.dir).await {
-            Ok(peer) if peer.node_id != node => Err(format!(
-                "the address {address} belongs to node {}",
-                peer.node_id
-            )),
-            Ok(peer) if peer.is_member && !peer.known_incarnation.is_some_and(is_own) => {
-                Err(format!(
-                    "node {node} at {address} belongs to another cluster: empty its data \
+            Ok(peer) if peer.node_id != node => Err(format!("the address {address} belongs to node {}", peer.node_id)),
+            Ok(peer) if peer.is_member && !peer.known_incarnation.is_some_and(is_own) => Err(format!(
+                "node {node} at {address} belongs to another cluster: empty its data \
                      directory first"
-                ))
-            }
-            Ok(peer) => Ok(peer.incarnation),
-            Err(reason) => Err(format!(
-                "node {node} does not answer at {address}: {reason}"
             )),
+            Ok(peer) => Ok(peer.incarnation),
+            Err(reason) => Err(format!("node {node} does not answer at {address}: {reason}")),
         }
     }
 
-    async fn execute(
-        &self,
-        replica: &dyn Replica,
-        map: &Map,
-        step: &MemberStep,
-    ) -> Result<(), String> {
+    async fn execute(&self, replica: &dyn Replica, map: &Map, step: &MemberStep) -> Result<(), String> {
         match step.clone() {
             MemberStep::AddLearner(node) => {
                 let entry = map.nodes.get(&node);
@@ -193,10 +164,7 @@ impl Node {
                 let address = entry.peer_address.clone();
                 let group = replica.handle().id();
                 let incarnation = self.incarnation_to_add(group, node, &address).await?;
-                let peer = Peer {
-                    address,
-                    incarnation,
-                };
+                let peer = Peer { address, incarnation };
                 let added = replica.add_learner(node, peer).await;
                 added.map_err(|failure| failure.to_string())
             }
@@ -204,9 +172,7 @@ impl Node {
                 // A newcomer's last known lag says nothing about whether it still runs.
                 for node in voters.difference(&replica.status().voters) {
                     if !self.is_reachable(*node).await {
-                        return Err(format!(
-                            "node {node} does not answer, so it cannot become a voter"
-                        ));
+                        return Err(format!("node {node} does not answer, so it cannot become a voter"));
                     }
                 }
                 let set = replica.set_voters(voters).await;
@@ -235,12 +201,7 @@ fn log_attempt(logged: &mut BTreeMap<GroupId, Attempt>, group: GroupId, attempt:
     if error.is_empty() {
         tracing::info!(group, step, "members");
     } else {
-        tracing::info!(
-            group,
-            step,
-            why = error,
-            "the membership change is not complete yet"
-        );
+        tracing::info!(group, step, why = error, "the membership change is not complete yet");
     }
     logged.insert(group, attempt);
 }
@@ -281,7 +242,6 @@ fn next_step(
         let has = |node: &NodeId, state| map.nodes.get(node).is_some_and(|it| it.state == state);
         let is_ready = |it: &&NodeId| has(it, NodeState::Active) && members.has_caught_up(it);
         let successor = members.voters.intersection(alive).find(is_ready)?;
-        (is_root && members.settled && has(&node, NodeState::Draining))
-            .then_some(MemberStep::HandOver(*successor))
+        (is_root && members.settled && has(&node, NodeState::Draining)).then_some(MemberStep::HandOver(*successor))
     })
 }

@@ -21,10 +21,7 @@ pub(super) struct Progress {
 
 impl Progress {
     pub(super) fn new(migrates: bool) -> Progress {
-        Progress {
-            is_prepared: AtomicBool::new(!migrates),
-            has_ended: AtomicBool::new(!migrates),
-        }
+        Progress { is_prepared: AtomicBool::new(!migrates), has_ended: AtomicBool::new(!migrates) }
     }
 }
 

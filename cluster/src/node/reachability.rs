@@ -117,10 +117,7 @@ mod tests {
             electable: [1].into(),
         };
         let answering = (1..=3).filter(|node| !links.contains(&(1, *node)));
-        Reachability {
-            own: 1,
-            views: answering.map(|node| (node, view(node))).collect(),
-        }
+        Reachability { own: 1, views: answering.map(|node| (node, view(node))).collect() }
     }
 
     fn successors(view: &Reachability) -> Vec<NodeId> {

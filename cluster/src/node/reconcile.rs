@@ -93,8 +93,7 @@ impl Node {
         for group in self.own_groups() {
             let is_running = self.replicas.get(group).is_some();
             let may_start = self.log.has_entries(group) || self.has_current_map();
-            if is_running || !may_start || self.digest_check.is_stopped(group) || self.is_stopping()
-            {
+            if is_running || !may_start || self.digest_check.is_stopped(group) || self.is_stopping() {
                 continue;
             }
             if !self.log.has_entries(group)
@@ -240,9 +239,7 @@ impl Node {
         let saved = if planted(Bug::LeaveUnnoted) {
             Ok(())
         } else {
-            self.snapshots
-                .save_removal(group, removal.members_index)
-                .await
+            self.snapshots.save_removal(group, removal.members_index).await
         };
         if let Err(error) = saved {
             tracing::warn!(group, %error, "keeping a moved group's data: cannot record that it left this node");
@@ -267,11 +264,7 @@ impl Node {
 mod tests {
     use super::Removal;
 
-    const REMOVAL: Removal = Removal {
-        term: 3,
-        leader: 1,
-        members_index: 10,
-    };
+    const REMOVAL: Removal = Removal { term: 3, leader: 1, members_index: 10 };
 
     #[test]
     fn removal_is_outdated_if_the_replica_rejoined() {

@@ -24,9 +24,7 @@ impl Cluster {
         let map = self.map();
         let state = map.nodes.get(&node).map(|entry| entry.state);
         if state == Some(NodeState::Active) {
-            return Err(AdminFailure::Refused(format!(
-                "node {node} is active: drain it first"
-            )));
+            return Err(AdminFailure::Refused(format!("node {node} is active: drain it first")));
         }
         if state != Some(NodeState::Draining) {
             return Ok(());
@@ -40,11 +38,7 @@ impl Cluster {
         for group in map.groups_on(node) {
             let mut placement = map.groups[&group].clone();
             placement.replicas.retain(|replica| *replica != node);
-            let put = PutGroup {
-                group_id: group,
-                replicas: placement.replicas,
-                expected_epoch: placement.epoch,
-            };
+            let put = PutGroup { group_id: group, replicas: placement.replicas, expected_epoch: placement.epoch };
             self.change_map(Change::PutGroup(put)).await?;
         }
         self.set_node_state(node, NodeState::Learner).await

@@ -51,20 +51,12 @@ impl Node {
 
     /// Forwards the request to the root leader. Returns `false` if it should be retried, and an error if it was
     /// refused.
-    async fn forward_replace(
-        &self,
-        leader: NodeId,
-        node: NodeId,
-        at: Option<&str>,
-    ) -> Result<bool, AdminFailure> {
+    async fn forward_replace(&self, leader: NodeId, node: NodeId, at: Option<&str>) -> Result<bool, AdminFailure> {
         use pb::replace_node_response::Outcome;
         let Some(link) = self.link(leader) else {
             return Ok(false);
         };
-        let request = pb::ReplaceNodeRequest {
-            node_id: node,
-            peer_address: at.unwrap_or_default().into(),
-        };
+        let request = pb::ReplaceNodeRequest { node_id: node, peer_address: at.unwrap_or_default().into() };
         let mut client = link.client();
         // The leader first contacts all nodes, and then waits up to `leader_timeout` for its group.
         match timeout(self.leader_timeout() * 2, client.replace_node(request)).await {
@@ -116,10 +108,7 @@ impl Node {
             }
         };
         if peer.node_id != node {
-            return Err(format!(
-                "the address {address} belongs to node {}",
-                peer.node_id
-            ));
+            return Err(format!("the address {address} belongs to node {}", peer.node_id));
         }
         if root.committed_incarnation(node) == Some(peer.incarnation) {
             return Err(format!(
@@ -169,23 +158,15 @@ impl Node {
         peer: &pb::MeetResponse,
         moved: bool,
     ) -> Result<(), String> {
-        let new_groups = map.groups.iter().filter(|(_, placement)| {
-            placement.epoch == 1 && placement.replicas.contains(&entry.id)
-        });
+        let new_groups =
+            map.groups.iter().filter(|(_, placement)| placement.epoch == 1 && placement.replicas.contains(&entry.id));
         for (group, placement) in new_groups {
-            let put = PutGroup {
-                group_id: *group,
-                replicas: placement.replicas.clone(),
-                expected_epoch: placement.epoch,
-            };
+            let put =
+                PutGroup { group_id: *group, replicas: placement.replicas.clone(), expected_epoch: placement.epoch };
             self.write_for_replacement(Change::PutGroup(put)).await?;
         }
         let reported_or = |reported: &String, current: &String| {
-            if reported.is_empty() {
-                current.clone()
-            } else {
-                reported.clone()
-            }
+            if reported.is_empty() { current.clone() } else { reported.clone() }
         };
         let put = PutNode {
             peer_address: reported_or(&peer.peer_address, &entry.peer_address),
@@ -201,24 +182,17 @@ impl Node {
 
     async fn write_for_replacement(&self, change: Change) -> Result<(), String> {
         let result = self.change_map(change).await;
-        result
-            .map(drop)
-            .map_err(|failure| format!("{failure}. Repeat the command"))
+        result.map(drop).map_err(|failure| format!("{failure}. Repeat the command"))
     }
 
     /// Locks the pending replacements: each node with the incarnation ID of its new data directory.
     pub(super) fn replacing(&self) -> MutexGuard<'_, BTreeMap<NodeId, u64>> {
-        self.replacing
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.replacing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Returns the sale groups whose only replica is on `node`.
 fn sole_replicas(map: &Map, node: NodeId) -> Vec<GroupId> {
     let groups = map.groups.iter();
-    groups
-        .filter(|(_, placement)| placement.replicas == [node])
-        .map(|(group, _)| *group)
-        .collect()
+    groups.filter(|(_, placement)| placement.replicas == [node]).map(|(group, _)| *group).collect()
 }

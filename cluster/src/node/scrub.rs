@@ -68,9 +68,7 @@ impl Node {
             return replica.status().applied >= index;
         }
         let map = self.shared_map.map();
-        let is_placed_here = map
-            .replicated_groups(self.config.node_id)
-            .any(|own| own == group);
+        let is_placed_here = map.replicated_groups(self.config.node_id).any(|own| own == group);
         self.has_current_map() && !is_placed_here && !self.log.has_entries(group)
     }
 
@@ -93,8 +91,7 @@ impl Node {
                 // The group's snapshot must cover its old entries, its erasure, and any goal that was raised above.
                 let indexes = [&live, pending, &raised_goals].map(|indexes| indexes.get(&group));
                 // The goal is at least 1, because a snapshot index of 0 means that there is no snapshot.
-                let Some(goal) = indexes.into_iter().flatten().max().map(|goal| 1.max(*goal))
-                else {
+                let Some(goal) = indexes.into_iter().flatten().max().map(|goal| 1.max(*goal)) else {
                     continue;
                 };
                 let may_purge = self.purgeable(group, goal, status.applied) >= goal;
@@ -116,11 +113,7 @@ impl Node {
             if warned_at.elapsed() > WARN_EVERY {
                 warned_at = Instant::now();
                 let groups = live.keys();
-                tracing::warn!(
-                    ?groups,
-                    failure,
-                    "erased data is still in this node's files"
-                );
+                tracing::warn!(?groups, failure, "erased data is still in this node's files");
             }
             sleep(self.gossip_period()).await;
         }
@@ -130,9 +123,7 @@ impl Node {
     async fn try_finish_scrub(&self, segment: u64, pending: &Indexes) -> io::Result<bool> {
         let disk = Arc::clone(&self.components.log_disk);
         // Run on the snapshot thread, because disk calls block.
-        let is_gone = self
-            .snapshots
-            .run(move |_| async move { crate::log::is_removed_below(&*disk, segment).await });
+        let is_gone = self.snapshots.run(move |_| async move { crate::log::is_removed_below(&*disk, segment).await });
         let is_clean = is_gone.await? && self.snapshots.has_nothing_before(pending.clone()).await?;
         if is_clean {
             self.erasures.finish_scrub(pending.clone()).await?;

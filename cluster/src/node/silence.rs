@@ -32,20 +32,11 @@ struct Quiet {
 
 impl Quiet {
     fn new(heard_at: Instant) -> Quiet {
-        Quiet {
-            heard_at,
-            duration: Duration::ZERO,
-            probed_after: Duration::ZERO,
-        }
+        Quiet { heard_at, duration: Duration::ZERO, probed_after: Duration::ZERO }
     }
 
     /// Adds the time since the last check, and returns whether a probe is due.
-    fn check(
-        &mut self,
-        heard_at: Instant,
-        (last, now): (Instant, Instant),
-        interval: Duration,
-    ) -> bool {
+    fn check(&mut self, heard_at: Instant, (last, now): (Instant, Instant), interval: Duration) -> bool {
         if heard_at != self.heard_at {
             *self = Quiet::new(heard_at);
         }
@@ -88,11 +79,7 @@ impl Node {
                 let heard_at = liveness.heard_at();
                 let quiet = peers.entry(node).or_insert_with(|| Quiet::new(heard_at));
                 if quiet.check(heard_at, (last, now), interval) {
-                    calls.push(
-                        timeout(limit, self.probe_quiet_peer(node).boxed())
-                            .map(drop)
-                            .boxed(),
-                    );
+                    calls.push(timeout(limit, self.probe_quiet_peer(node).boxed()).map(drop).boxed());
                 }
                 if quiet.duration < limit {
                     pause = pause.min(limit - quiet.duration);
@@ -120,10 +107,7 @@ impl Node {
         let liveness = self.peers.liveness(node);
         let mut client = if liveness.is_silent() {
             let dialer = self.peers.dialing.dialer.watched(liveness, OnSilence::Wait);
-            PeerServiceClient::with_interceptor(
-                dialer.lazy(link.address.clone()),
-                link.introduction.clone(),
-            )
+            PeerServiceClient::with_interceptor(dialer.lazy(link.address.clone()), link.introduction.clone())
         } else {
             link.client()
         };
@@ -133,9 +117,7 @@ impl Node {
     fn leads_remote_group(&self, node: NodeId) -> bool {
         let map = self.shared_map.map();
         let mut groups = map.groups.keys().copied();
-        groups.any(|group| {
-            self.replicas.get(group).is_none() && self.gossip.leader(group) == Some(node)
-        })
+        groups.any(|group| self.replicas.get(group).is_none() && self.gossip.leader(group) == Some(node))
     }
 }
 

@@ -64,14 +64,8 @@ impl StandbyProgress {
             Some((group.parse().ok()?, Progress { until_ms, goal }))
         };
         let text = String::from_utf8_lossy(&contents);
-        let state = State {
-            groups: text.lines().filter_map(parse_line).collect(),
-            ..State::default()
-        };
-        StandbyProgress {
-            state: Mutex::new(state),
-            metrics,
-        }
+        let state = State { groups: text.lines().filter_map(parse_line).collect(), ..State::default() };
+        StandbyProgress { state: Mutex::new(state), metrics }
     }
 
     /// Durably resets the progress of a group's earlier replica.
@@ -98,9 +92,7 @@ impl StandbyProgress {
 
 impl State {
     fn until_ms(&self, group: GroupId) -> u64 {
-        self.groups
-            .get(&group)
-            .map_or(0, |progress| progress.until_ms)
+        self.groups.get(&group).map_or(0, |progress| progress.until_ms)
     }
 
     /// Returns the lag of the slowest replica. One that was never complete counts from when the node became a standby.
@@ -114,9 +106,7 @@ impl State {
 
     fn encode(&self) -> String {
         let lines = self.groups.iter();
-        lines
-            .map(|(group, progress)| format!("{group} {}\n", progress.until_ms))
-            .collect()
+        lines.map(|(group, progress)| format!("{group} {}\n", progress.until_ms)).collect()
     }
 }
 
@@ -127,13 +117,10 @@ impl Cluster {
         let mut versions = self.map_version();
         let is_new = |map: &Map| {
             let entry = map.nodes.get(&node);
-            entry.is_some_and(|entry| entry.state == NodeState::Learner)
-                && map.site(node).is_empty()
+            entry.is_some_and(|entry| entry.state == NodeState::Learner) && map.site(node).is_empty()
         };
         let has_site = versions.wait_for(|_| !is_new(&self.map()));
-        tokio::time::timeout(self.inner.gossip_period() * 3, has_site)
-            .await
-            .ok();
+        tokio::time::timeout(self.inner.gossip_period() * 3, has_site).await.ok();
         let map = self.map();
         if !map.nodes.contains_key(&node) {
             return Err(MapFailure::Rejected(MapRejection::UnknownNode).into());
@@ -146,10 +133,7 @@ impl Cluster {
 fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
     // The log level is the version of the replicated log's commands and rules that the cluster has agreed to use.
     if map.log_level() < NodeDescription::LEVEL {
-        return Err(
-            "standbys need log level 2: wait for the migration, which `onsale ctl upgrade` shows"
-                .into(),
-        );
+        return Err("standbys need log level 2: wait for the migration, which `onsale ctl upgrade` shows".into());
     }
     let is_active = |node: &NodeId| map.nodes[node].state == NodeState::Active;
     if is_active(&node) || map.groups_on(node).next().is_some() {
@@ -157,15 +141,11 @@ fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
     }
     let site = map.site(node);
     if site.is_empty() {
-        return Err(format!(
-            "node {node} has no site: set node.site and restart it"
-        ));
+        return Err(format!("node {node} has no site: set node.site and restart it"));
     }
     let mut active = map.nodes.keys().copied().filter(is_active);
     if let Some(other) = active.find(|other| map.site(*other) == site) {
-        return Err(format!(
-            "node {other} sells at site {site}: a standby must be at a different site"
-        ));
+        return Err(format!("node {other} sells at site {site}: a standby must be at a different site"));
     }
     match map.standbys().find(|other| map.site(*other) != site) {
         Some(other) => Err(format!(
@@ -185,11 +165,7 @@ impl Node {
         }
         let replicas = self.replicas.all().into_iter();
         let led = replicas.filter(|(group, _)| self.leader(*group) == Some(self.config.node_id));
-        led.map(|(group_id, replica)| pb::Acknowledged {
-            group_id,
-            index: replica.status().committed,
-        })
-        .collect()
+        led.map(|(group_id, replica)| pb::Acknowledged { group_id, index: replica.status().committed }).collect()
     }
 
     /// Returns the Unix time with which progress is dated, capped by the peers' clocks. Progress never decreases, so

@@ -74,8 +74,7 @@ pub enum StartFailure {
 pub type ClusterStart<'a> = BoxFuture<'a, Result<Cluster, StartFailure>>;
 
 /// `Cluster::start`, or `Cluster::start_seeded`.
-pub type StartCluster =
-    fn(Config, Components, Arc<dyn Machines>, Routes, &Registry) -> ClusterStart<'_>;
+pub type StartCluster = fn(Config, Components, Arc<dyn Machines>, Routes, &Registry) -> ClusterStart<'_>;
 
 impl Cluster {
     /// Starts on tokio's runtime. `services` are served on the peer listener, and require the shared secret.
@@ -164,19 +163,14 @@ async fn start_inner<R: AsyncRuntime>(
     }
     let fence = Fence::open(&snapshots).await;
     let fence = fence.map_err(StartFailure::Snapshots)?;
-    let dir = inspection
-        .claim(&components, !log.groups().is_empty())
-        .await?;
+    let dir = inspection.claim(&components, !log.groups().is_empty()).await?;
     if fence.is_expelled(dir.id) {
         return Err(StartFailure::Expelled);
     }
     let standby_progress = super::standby::StandbyProgress::open(&snapshots, metrics.clone()).await;
     if dir.starts == 1 && !dir.is_legacy {
         let node = config.node_id;
-        tracing::info!(
-            node,
-            "the data directory was empty: this node starts without events or orders"
-        );
+        tracing::info!(node, "the data directory was empty: this node starts without events or orders");
     }
     let restored = snapshots.read_metadata(crate::restore::RESTORED_FILE).await;
     let is_restored = !restored.map_err(StartFailure::Snapshots)?.is_empty();
@@ -218,11 +212,7 @@ async fn start_inner<R: AsyncRuntime>(
     };
     let (stop, stopped) = watch::channel(false);
     let node = Arc::new(Node {
-        uploads: super::uploads::UploadState::start(
-            &components,
-            registry,
-            &shared_map.file_reader,
-        )?,
+        uploads: super::uploads::UploadState::start(&components, registry, &shared_map.file_reader)?,
         migration: super::migration::Progress::new(config.migrates),
         config,
         dir,

@@ -82,11 +82,8 @@ impl Cluster {
         }
         let survey = self.site_progress(Some(site)).await;
         let since_ms = (self.inner.confirmed_now_ms()).saturating_sub(PLANNED_LAG_MAX_MS);
-        survey
-            .check_caught_up(since_ms)
-            .map_err(AdminFailure::Refused)?;
-        self.change_map(self.inner.site_change(&map, nodes, None))
-            .await?;
+        survey.check_caught_up(since_ms).map_err(AdminFailure::Refused)?;
+        self.change_map(self.inner.site_change(&map, nodes, None)).await?;
         Ok(())
     }
 
@@ -99,9 +96,7 @@ impl Cluster {
         without: &BTreeSet<NodeId>,
     ) -> Result<Option<ForcedTakeover>, AdminFailure> {
         let inner = &self.inner;
-        let takeover = inner
-            .components
-            .enter(inner.force_takeover(site, loss, without));
+        let takeover = inner.components.enter(inner.force_takeover(site, loss, without));
         takeover.await.map_err(AdminFailure::Refused)
     }
 
@@ -139,13 +134,12 @@ impl Node {
         }
         nodes.retain(|node| !without.contains(node));
         if !nodes.contains(&self.config.node_id) {
-            return Err(format!(
-                "a forced takeover must run on a node of site {site}: select one with --url"
-            ));
+            return Err(format!("a forced takeover must run on a node of site {site}: select one with --url"));
         }
-        let reports = self.run_on_all(&nodes, |_| None).await.map_err(|reason| {
-            format!("{reason}. If that node is permanently lost, exclude it with --without")
-        })?;
+        let reports = self
+            .run_on_all(&nodes, |_| None)
+            .await
+            .map_err(|reason| format!("{reason}. If that node is permanently lost, exclude it with --without"))?;
         let takeover = self.expel_others(&map, site, nodes, reports, loss).await;
         takeover.map(Some)
     }
@@ -164,8 +158,7 @@ impl Node {
         let survey = SiteProgress::new(map, site, &nodes, &reports);
         survey.check_complete(loss.since_ms)?;
         let (members, mut fencing) = survey::partition_members(&reports, &nodes)?;
-        self.check_unreachable(site, &nodes, &fencing, &reports)
-            .await?;
+        self.check_unreachable(site, &nodes, &fencing, &reports).await?;
         match survey.check_sales(loss, survey.is_unfinished) {
             Err(reason) if survey.is_unfinished => return Err(interrupted(reason)),
             Err(reason) => return Err(format!("{reason}. Nothing was changed")),
@@ -187,15 +180,11 @@ impl Node {
             Some(Step::Force(pb::ForceMembers {
                 term: fencing.term,
                 members: members.clone(),
-                groups: best
-                    .map(|(group, _)| survey::forced_membership(&reports, *group))
-                    .collect(),
+                groups: best.map(|(group, _)| survey::forced_membership(&reports, *group)).collect(),
             }))
         };
         self.run_on_all(&nodes, force).await.map_err(interrupted)?;
-        self.await_leaders(fencing.term)
-            .await
-            .map_err(interrupted)?;
+        self.await_leaders(fencing.term).await.map_err(interrupted)?;
         Ok(ForcedTakeover { survey, fencing })
     }
 
@@ -216,17 +205,13 @@ impl Node {
         let probe = |_| Some(Step::Probe(targets.to_proto()));
         let reports = self.run_on_all(nodes, probe).await?;
         let peers = self.gossip.outlooks();
-        let is_same_site = |node| {
-            peers
-                .get(node)
-                .is_some_and(|(_, it)| it.site == self.config.site)
-        };
+        let is_same_site = |node| peers.get(node).is_some_and(|(_, it)| it.site == self.config.site);
         match reports.values().flat_map(|report| &report.answering).min() {
             None => Ok(()),
             // Only a recovery (`recovery.rs`) has no site name.
-            Some(node) if site.is_empty() => Err(format!(
-                "node {node} still answers, so it is not lost. Leave it out of --lost, or stop it first"
-            )),
+            Some(node) if site.is_empty() => {
+                Err(format!("node {node} still answers, so it is not lost. Leave it out of --lost, or stop it first"))
+            }
             Some(node) if is_same_site(node) => Err(format!(
                 "node {node} of this site still answers, but this node does not know it as \
                  a standby. Try another standby, whose cluster map may be newer. If node \
@@ -270,8 +255,7 @@ impl Node {
         let (groups, alive) = (self.observe().groups, self.alive());
         let leaders = map.groups.keys().map(|id| Some(groups.get(id)?.leader));
         let mut leaders = leaders.chain([self.leader(ROOT_GROUP)]);
-        leaders
-            .all(|leader| leader.is_some_and(|node| nodes.contains(&node) && alive.contains(&node)))
+        leaders.all(|leader| leader.is_some_and(|node| nodes.contains(&node) && alive.contains(&node)))
     }
 
     fn site_change(&self, map: &Map, nodes: Vec<NodeId>, fencing: Option<&Fencing>) -> Change {
@@ -289,11 +273,7 @@ impl Node {
 
     /// Runs a step on all nodes, and fails with the first node that failed. Without a step, a node only reports its
     /// state.
-    async fn run_on_all(
-        &self,
-        nodes: &[NodeId],
-        step: impl Fn(NodeId) -> Option<Step>,
-    ) -> Result<Reports, String> {
+    async fn run_on_all(&self, nodes: &[NodeId], step: impl Fn(NodeId) -> Option<Step>) -> Result<Reports, String> {
         let reports = self.try_on_all(nodes, step).await.into_iter();
         let results = reports.map(|(node, result)| match result {
             Ok(report) => Ok((node, report)),
@@ -311,11 +291,7 @@ impl Node {
         nodes.iter().copied().zip(join_all(calls).await).collect()
     }
 
-    async fn run_on(
-        &self,
-        node: NodeId,
-        step: Option<Step>,
-    ) -> Result<pb::TakeOverResponse, String> {
+    async fn run_on(&self, node: NodeId, step: Option<Step>) -> Result<pb::TakeOverResponse, String> {
         if node == self.config.node_id {
             return self.takeover_step(step).await;
         }
@@ -324,9 +300,7 @@ impl Node {
         let call = client.take_over(pb::TakeOverRequest { step });
         match timeout(self.leader_timeout(), call).await {
             Ok(Ok(report)) => Ok(report.into_inner()),
-            Ok(Err(status)) if status.code() == tonic::Code::Aborted => {
-                Err(status.message().into())
-            }
+            Ok(Err(status)) if status.code() == tonic::Code::Aborted => Err(status.message().into()),
             Ok(Err(_)) | Err(_) => Err("it does not answer".into()),
         }
     }
@@ -342,9 +316,7 @@ fn nodes_at(map: &Map, site: &str) -> Vec<NodeId> {
 fn require_nodes_at(map: &Map, site: &str) -> Result<Vec<NodeId>, String> {
     let nodes = nodes_at(map, site);
     if site.is_empty() || nodes.is_empty() {
-        return Err(format!(
-            "site {site:?} has no standby nodes: `onsale ctl nodes list` shows the sites"
-        ));
+        return Err(format!("site {site:?} has no standby nodes: `onsale ctl nodes list` shows the sites"));
     }
     Ok(nodes)
 }

@@ -18,8 +18,7 @@ use super::Node;
 use crate::map::Fencing;
 use crate::replica::Replica;
 use crate::types::{
-    CommittedLeaderId, Entry, EntryPayload, GroupId, LogId, Membership, NodeId, Payload, Peer,
-    ROOT_GROUP, Term, Vote,
+    CommittedLeaderId, Entry, EntryPayload, GroupId, LogId, Membership, NodeId, Payload, Peer, ROOT_GROUP, Term, Vote,
 };
 use crate::wire::{self, Append};
 
@@ -34,17 +33,12 @@ const UNAPPLIED_MAX: u64 = 1_024;
 
 impl Node {
     /// Performs an idempotent step, and reports the state of the local replicas.
-    pub(crate) async fn takeover_step(
-        &self,
-        step: Option<Step>,
-    ) -> Result<pb::TakeOverResponse, String> {
+    pub(crate) async fn takeover_step(&self, step: Option<Step>) -> Result<pb::TakeOverResponse, String> {
         let mut answering = Vec::new();
         let needs_inventory = matches!(step, None | Some(Step::Fence(_)));
         match step {
             None => {}
-            Some(Step::Probe(targets)) => {
-                answering = self.probe(&Fencing::from_proto(&targets)).await
-            }
+            Some(Step::Probe(targets)) => answering = self.probe(&Fencing::from_proto(&targets)).await,
             Some(Step::Fence(fencing)) => self.apply_fence(&Fencing::from_proto(&fencing)).await?,
             Some(Step::Force(force)) => self.force_members(force).await?,
         }
@@ -70,15 +64,11 @@ impl Node {
         let copies = join_all(copies).await.into_iter();
         let members = self.replicas.get(ROOT_GROUP).map(|root| root.members());
         let map = self.shared_map.map();
-        let members = members
-            .into_iter()
-            .flatten()
-            .map(|(node_id, peer)| pb::Member {
-                node_id,
-                peer_address: (map.nodes.get(&node_id))
-                    .map_or(peer.address, |node| node.peer_address.clone()),
-                incarnation: peer.incarnation,
-            });
+        let members = members.into_iter().flatten().map(|(node_id, peer)| pb::Member {
+            node_id,
+            peer_address: (map.nodes.get(&node_id)).map_or(peer.address, |node| node.peer_address.clone()),
+            incarnation: peer.incarnation,
+        });
         let unfinished = self.fence.pending_fencing(&map);
         Ok(pb::TakeOverResponse {
             copies: copies.filter(|copy| !copy.term_ends.is_empty()).collect(),
@@ -90,12 +80,7 @@ impl Node {
 
     /// Returns the sales that a replica would have after applying its log up to `last`, all of which a takeover
     /// commits.
-    async fn inventory(
-        &self,
-        group: GroupId,
-        replica: &dyn Replica,
-        last: u64,
-    ) -> Option<pb::Inventory> {
+    async fn inventory(&self, group: GroupId, replica: &dyn Replica, last: u64) -> Option<pb::Inventory> {
         let status = replica.status();
         if status.committed.saturating_sub(status.applied) > UNAPPLIED_MAX {
             return None;
@@ -122,9 +107,7 @@ impl Node {
         for _ in 0..PROBES {
             let calls = join_all(targets.expelled.iter().map(|dir| async {
                 let result = self.peers.handshake(&dir.peer_address, &self.dir).await;
-                result
-                    .ok()
-                    .filter(|it| targets.is_expelled(it.node_id, it.incarnation))
+                result.ok().filter(|it| targets.is_expelled(it.node_id, it.incarnation))
             }));
             answering.extend(calls.await.into_iter().flatten().map(|it| it.node_id));
             if !answering.is_empty() {
@@ -144,8 +127,7 @@ impl Node {
         self.erasures.forget_unscrubbed();
         tracing::warn!(term = fencing.term, "starting a forced takeover");
         let replicas = self.replicas.all();
-        let appends = (replicas.iter())
-            .map(|(_, replica)| append(replica.as_ref(), fencing.term, None, Vec::new()));
+        let appends = (replicas.iter()).map(|(_, replica)| append(replica.as_ref(), fencing.term, None, Vec::new()));
         join_all(appends).await.into_iter().collect()
     }
 
@@ -156,17 +138,10 @@ impl Node {
         }
         let peers = force.members.into_iter().map(|member| {
             let (address, incarnation) = (member.peer_address, member.incarnation);
-            (
-                member.node_id,
-                Peer {
-                    address,
-                    incarnation,
-                },
-            )
+            (member.node_id, Peer { address, incarnation })
         });
         let peers: BTreeMap<NodeId, Peer> = peers.collect();
-        let forced =
-            (force.groups.iter()).map(|group| self.force_group(group, force.term, peers.clone()));
+        let forced = (force.groups.iter()).map(|group| self.force_group(group, force.term, peers.clone()));
         join_all(forced).await.into_iter().collect()
     }
 
@@ -182,49 +157,29 @@ impl Node {
         let replica = self.replicas.get(group);
         let (_, mut term_ends) = self.log.tail(group);
         let last = term_ends.pop();
-        let (replica, last) =
-            (replica.zip(last)).ok_or_else(|| format!("there is no copy of group {group}"))?;
+        let (replica, last) = (replica.zip(last)).ok_or_else(|| format!("there is no copy of group {group}"))?;
         if last.leader_id.term >= term {
             // An earlier attempt has already appended the membership.
             return Ok(());
         }
-        tracing::warn!(
-            group,
-            last = last.index,
-            "this replica continues without the lost site"
-        );
+        tracing::warn!(group, last = last.index, "this replica continues without the lost site");
         // Openraft takes a membership as committed once another follows it. But after an earlier attempt, the others may
         // elect a leader that discards the entries of later attempts.
-        let payload = if replica.has_membership(&members) && replica.status().last_log == last.index
-        {
+        let payload = if replica.has_membership(&members) && replica.status().last_log == last.index {
             EntryPayload::Blank
         } else {
             EntryPayload::Membership(members)
         };
-        let entry = Entry {
-            log_id: LogId::new(CommittedLeaderId::new(term), last.index + 1),
-            payload,
-        };
+        let entry = Entry { log_id: LogId::new(CommittedLeaderId::new(term), last.index + 1), payload };
         append(replica.as_ref(), term, Some(last), vec![entry]).await
     }
 }
 
 /// Appends as the leader of the takeover's term, and returns once that is durable.
-async fn append(
-    replica: &dyn Replica,
-    term: Term,
-    after: Option<LogId>,
-    entries: Vec<Entry>,
-) -> Result<(), String> {
-    let append = Append {
-        vote: Vote::new_committed(term, TAKEOVER_LEADER),
-        prev_log_id: after,
-        entries,
-        leader_commit: None,
-    };
+async fn append(replica: &dyn Replica, term: Term, after: Option<LogId>, entries: Vec<Entry>) -> Result<(), String> {
+    let append =
+        Append { vote: Vote::new_committed(term, TAKEOVER_LEADER), prev_log_id: after, entries, leader_commit: None };
     let group = replica.handle().id();
     let appended = replica.append(append).await?;
-    appended
-        .map(drop)
-        .map_err(|_| format!("group {group} has advanced to a later term"))
+    appended.map(drop).map_err(|_| format!("group {group} has advanced to a later term"))
 }

@@ -57,9 +57,7 @@ impl Cluster {
     /// Stores an upload that has its `content`. Repeating it replaces lost files.
     pub async fn put_upload(&self, upload: PutUpload) -> Result<(), UploadFailure> {
         // The map enforces the quota, but checking it first keeps a refused picture off the disks.
-        self.map()
-            .check_upload(&upload)
-            .map_err(MapFailure::Rejected)?;
+        self.map().check_upload(&upload).map_err(MapFailure::Rejected)?;
         if !self.map().has_upload_files() {
             self.change_map(Change::PutUpload(upload)).await?;
             return Ok(());
@@ -78,21 +76,13 @@ impl Cluster {
         match inner.uploads.files.read(upload).await {
             Some(content) => Some(content),
             // The maintenance loop replaces the local file.
-            None => {
-                inner
-                    .fetch_upload(upload, &mut inner.upload_sources())
-                    .await
-            }
+            None => inner.fetch_upload(upload, &mut inner.upload_sources()).await,
         }
     }
 
     /// Works like `read_upload`, but blocks and asks no other node.
     pub fn read_local_upload(&self, upload: &PutUpload) -> Option<Bytes> {
-        if is_file(upload) {
-            self.inner.uploads.files.read_blocking(upload)
-        } else {
-            Some(upload.content.clone())
-        }
+        if is_file(upload) { self.inner.uploads.files.read_blocking(upload) } else { Some(upload.content.clone()) }
     }
 
     /// Returns whether this node has an upload's file, as far as it knows.
@@ -141,15 +131,10 @@ impl Node {
     }
 
     async fn replicate_upload(&self, upload: &PutUpload) -> Result<(), UploadFailure> {
-        let status = self
-            .replicas
-            .get(ROOT_GROUP)
-            .ok_or(MapFailure::NoLeader)?
-            .status();
+        let status = self.replicas.get(ROOT_GROUP).ok_or(MapFailure::NoLeader)?.status();
         let next_voters = status.pending_voters.as_ref().unwrap_or(&status.voters);
-        let has_quorum = |stored: &BTreeSet<NodeId>| {
-            is_majority(stored, &status.voters) && is_majority(stored, next_voters)
-        };
+        let has_quorum =
+            |stored: &BTreeSet<NodeId>| is_majority(stored, &status.voters) && is_majority(stored, next_voters);
         let mut writes = FuturesUnordered::new();
         for node in &status.voters | next_voters {
             writes.push(async move { (node, self.send_upload(node, upload).await) });
@@ -166,9 +151,7 @@ impl Node {
                 deadline = deadline.min(Instant::now() + self.config.heartbeat());
             }
         }
-        has_quorum(&stored)
-            .then_some(())
-            .ok_or(UploadFailure::NoQuorum(reason))
+        has_quorum(&stored).then_some(()).ok_or(UploadFailure::NoQuorum(reason))
     }
 
     async fn send_upload(&self, node: NodeId, upload: &PutUpload) -> Result<(), String> {
@@ -177,11 +160,7 @@ impl Node {
             let result = self.write_upload(upload, content).await;
             return result.map_err(|error| error.to_string());
         }
-        let request = pb::StoreFileRequest {
-            id: upload.id.clone(),
-            organiser: upload.organiser.clone(),
-            content,
-        };
+        let request = pb::StoreFileRequest { id: upload.id.clone(), organiser: upload.organiser.clone(), content };
         let mut client = self.upload_client(node).ok_or("its address is unknown")?;
         match client.store_file(request).await {
             Ok(_) => Ok(()),
@@ -192,10 +171,7 @@ impl Node {
 
     async fn write_upload(&self, upload: &PutUpload, content: Bytes) -> io::Result<()> {
         let reserve_bytes = RESERVED_SEGMENTS * self.config.log.segment_bytes;
-        self.uploads
-            .files
-            .write(upload, content, reserve_bytes)
-            .await
+        self.uploads.files.write(upload, content, reserve_bytes).await
     }
 
     /// Returns the other nodes, starting with those that respond and are at this site.
@@ -212,10 +188,7 @@ impl Node {
             let Some(mut client) = self.upload_client(node) else {
                 continue;
             };
-            let request = pb::FetchFileRequest {
-                id: upload.id.clone(),
-                organiser: upload.organiser.clone(),
-            };
+            let request = pb::FetchFileRequest { id: upload.id.clone(), organiser: upload.organiser.clone() };
             match timeout(self.leader_timeout(), client.fetch_file(request)).await {
                 Ok(Ok(file)) if is_intact(upload, &file.get_ref().content) => {
                     return Some(file.into_inner().content);

@@ -54,16 +54,9 @@ fn rebalance(observed: &ObservedCluster, leads: &BTreeMap<NodeId, usize>) -> Opt
 /// Returns the electable follower that leads the fewest groups.
 fn least_loaded(group: &ObservedGroup, leads: &BTreeMap<NodeId, usize>) -> Option<NodeId> {
     let others = group.electable.iter().filter(|node| **node != group.leader);
-    others
-        .filter_map(|node| leads.get(node).map(|count| (*count, *node)))
-        .min()
-        .map(|(_, node)| node)
+    others.filter_map(|node| leads.get(node).map(|count| (*count, *node))).min().map(|(_, node)| node)
 }
 
 fn step(id: GroupId, group: &ObservedGroup, to: NodeId) -> Step {
-    Step::MoveLeader {
-        group: id,
-        from: group.leader,
-        to,
-    }
+    Step::MoveLeader { group: id, from: group.leader, to }
 }

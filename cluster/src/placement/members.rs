@@ -65,11 +65,7 @@ pub(crate) fn lacks_founders(map: &Map, root_voters: &BTreeSet<NodeId>) -> bool 
 /// Returns the root group's target members. Every node holds that group, and up to five vote. Active voters stay, and a
 /// *silent* node (one that is not in `alive`) gets no vote. A draining node keeps its vote while the group would
 /// tolerate fewer failures without it.
-pub(crate) fn root_members(
-    map: &Map,
-    voters: &BTreeSet<NodeId>,
-    alive: &BTreeSet<NodeId>,
-) -> Option<Target> {
+pub(crate) fn root_members(map: &Map, voters: &BTreeSet<NodeId>, alive: &BTreeSet<NodeId>) -> Option<Target> {
     let active: BTreeSet<NodeId> = active_nodes(map).collect();
     if active.is_empty() {
         // The map is not written yet, so keep the founders' membership.
@@ -83,13 +79,8 @@ pub(crate) fn root_members(
     if size > active.len() && tolerated_failures(size - 1) == tolerated_failures(size) {
         size -= 1;
     }
-    let newcomers = active
-        .difference(voters)
-        .filter(|node| alive.contains(node));
-    let by_preference = active
-        .intersection(voters)
-        .chain(newcomers)
-        .chain(&draining);
+    let newcomers = active.difference(voters).filter(|node| alive.contains(node));
+    let by_preference = active.intersection(voters).chain(newcomers).chain(&draining);
     let mut wanted: BTreeSet<NodeId> = by_preference.take(size).copied().collect();
     if !voters.is_subset(&wanted) && tolerated_failures(wanted.len()) < tolerated_failures(size) {
         // Some voters are leaving, as in a takeover, and too few live nodes can replace them. Add silent nodes to the
@@ -111,18 +102,12 @@ pub(crate) fn root_members(
         wanted = fewer;
     }
     let learners = map.nodes.keys().filter(|node| !wanted.contains(node));
-    Some(Target {
-        learners: learners.copied().collect(),
-        voters: wanted,
-    })
+    Some(Target { learners: learners.copied().collect(), voters: wanted })
 }
 
 pub(crate) fn sale_members(map: &Map, group: GroupId) -> Option<Target> {
     let placement = map.groups.get(&group)?;
-    Some(Target {
-        voters: placement.replicas.iter().copied().collect(),
-        learners: map.standbys().collect(),
-    })
+    Some(Target { voters: placement.replicas.iter().copied().collect(), learners: map.standbys().collect() })
 }
 
 /// Returns the next change towards `wanted`, or `None` if the group has reached it or must wait.
@@ -137,8 +122,7 @@ pub(crate) fn step(members: &Members, wanted: &Target) -> Option<MemberStep> {
         let successor = members.voters.iter().find(|it| members.has_caught_up(it))?;
         return Some(MemberStep::HandOver(*successor));
     }
-    let is_member =
-        |node: &NodeId| members.voters.contains(node) || members.learners.contains(node);
+    let is_member = |node: &NodeId| members.voters.contains(node) || members.learners.contains(node);
     let mut all = wanted.voters.union(&wanted.learners);
     if let Some(missing) = all.find(|node| !is_member(node)) {
         return Some(MemberStep::AddLearner(*missing));

@@ -11,23 +11,13 @@ use crate::types::NodeId;
 const LIVE_MIN: usize = 3;
 
 /// Checks that all of a dead node's replicas can be moved now. The error explains the obstacle.
-pub(crate) fn check_repair(
-    map: &Map,
-    observed: &ObservedCluster,
-    dead: NodeId,
-) -> Result<(), String> {
+pub(crate) fn check_repair(map: &Map, observed: &ObservedCluster, dead: NodeId) -> Result<(), String> {
     if let Some(other) = map.absent().find(|it| map.groups_on(*it).next().is_some()) {
-        return Err(format!(
-            "the replicas of node {other} are still being moved"
-        ));
+        return Err(format!("the replicas of node {other} are still being moved"));
     }
-    let live: BTreeSet<NodeId> = active_nodes(map)
-        .filter(|node| observed.alive.contains(node))
-        .collect();
+    let live: BTreeSet<NodeId> = active_nodes(map).filter(|node| observed.alive.contains(node)).collect();
     if live.len() * 2 <= active_nodes(map).count() {
-        return Err(
-            "at least half of the nodes are unreachable, which suggests a network partition".into(),
-        );
+        return Err("at least half of the nodes are unreachable, which suggests a network partition".into());
     }
     if live.len() < LIVE_MIN {
         return Err(format!("only {} nodes would be left", live.len()));
@@ -39,13 +29,9 @@ pub(crate) fn check_repair(
         if actual.voters.intersection(&observed.alive).count() * 2 <= actual.voters.len() {
             return Err(format!("group {group} has no majority"));
         }
-        let has_room = live
-            .iter()
-            .any(|node| !placement.replicas.contains(node) && !observed.full.contains(node));
+        let has_room = live.iter().any(|node| !placement.replicas.contains(node) && !observed.full.contains(node));
         if placement.replicas.contains(&dead) && !has_room {
-            return Err(format!(
-                "no other node can take its replica of group {group}"
-            ));
+            return Err(format!("no other node can take its replica of group {group}"));
         }
     }
     Ok(())

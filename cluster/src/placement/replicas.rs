@@ -17,21 +17,12 @@ pub(super) fn place_new(map: &Map, sale_groups: u32, replicas: usize) -> Vec<Ste
     }
     let missing = (1..=sale_groups).filter(|group| !map.groups.contains_key(group));
     missing
-        .map(|group| Step::Place {
-            group,
-            replicas: place_on(map, &nodes, group, replicas),
-            expected_epoch: 0,
-        })
+        .map(|group| Step::Place { group, replicas: place_on(map, &nodes, group, replicas), expected_epoch: 0 })
         .collect()
 }
 
 /// Chooses a group's replicas among some nodes: round robin, each in a zone that has the fewest so far.
-pub(crate) fn place_on(
-    map: &Map,
-    nodes: &[NodeId],
-    group: GroupId,
-    replicas: usize,
-) -> Vec<NodeId> {
+pub(crate) fn place_on(map: &Map, nodes: &[NodeId], group: GroupId, replicas: usize) -> Vec<NodeId> {
     // The first replica leads first: rotating it spreads the leaders too.
     let first = group.saturating_sub(1) as usize;
     let rotated = (0..nodes.len()).map(|k| nodes[(first + k) % nodes.len()]);
@@ -62,34 +53,25 @@ fn all_settled(map: &Map, observed: &ObservedCluster) -> bool {
         observed.groups.get(group).is_some_and(|actual| {
             actual.learners.iter().all(|node| map.is_standby(*node))
                 && actual.voters.len() == placement.replicas.len()
-                && placement
-                    .replicas
-                    .iter()
-                    .all(|id| actual.voters.contains(id))
+                && placement.replicas.iter().all(|id| actual.voters.contains(id))
         })
     })
 }
 
 /// Redirects or reverts a move whose target has failed or started draining before it became a voter.
-fn redirect_move(
-    map: &Map,
-    observed: &ObservedCluster,
-    load: &BTreeMap<NodeId, usize>,
-) -> Option<Step> {
+fn redirect_move(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
     map.groups.iter().find_map(|(group, placement)| {
         let voters = &observed.groups.get(group)?.voters;
         let newcomers = placement.replicas.iter();
         let mut newcomers = newcomers.filter(|node| !voters.contains(node));
-        let failed_target = newcomers
-            .find(|node| must_evacuate(map, **node) || !observed.alive.contains(node))
-            .copied()?;
+        let failed_target =
+            newcomers.find(|node| must_evacuate(map, **node) || !observed.alive.contains(node)).copied()?;
         // Prefer the replica that the target was to replace, because it already has the data.
         let mut leaving = voters.iter().copied();
         let leaving = leaving.find(|node| !placement.replicas.contains(node));
         let is_usable = |node: &NodeId| load.contains_key(node) && observed.alive.contains(node);
         let substitute = leaving.filter(is_usable);
-        let substitute =
-            substitute.or_else(|| candidate(map, placement, Some(failed_target), observed, load));
+        let substitute = substitute.or_else(|| candidate(map, placement, Some(failed_target), observed, load));
         // A target that is merely unreachable may return, so without a substitute the move keeps waiting for it.
         if !must_evacuate(map, failed_target) {
             return Some(replace(*group, placement, failed_target, substitute?));
@@ -145,12 +127,7 @@ fn candidate(
 }
 
 /// Moves one replica off a node that must give it up.
-fn evacuate(
-    map: &Map,
-    observed: &ObservedCluster,
-    load: &BTreeMap<NodeId, usize>,
-    replicas: usize,
-) -> Option<Step> {
+fn evacuate(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>, replicas: usize) -> Option<Step> {
     for (group, placement) in &map.groups {
         let mut leaving = placement.replicas.iter();
         let Some(leaving) = leaving.find(|node| must_evacuate(map, **node)) else {
@@ -162,21 +139,14 @@ fn evacuate(
         // No node can take the replica. Drop it only if the group is above its target size, or tolerates as many
         // failures without it.
         let count = placement.replicas.len();
-        if count > replicas
-            || (count > 1 && tolerated_failures(count - 1) == tolerated_failures(count))
-        {
+        if count > replicas || (count > 1 && tolerated_failures(count - 1) == tolerated_failures(count)) {
             return Some(place(*group, placement, staying(placement, Some(*leaving))));
         }
     }
     None
 }
 
-fn add_missing(
-    map: &Map,
-    observed: &ObservedCluster,
-    load: &BTreeMap<NodeId, usize>,
-    replicas: usize,
-) -> Option<Step> {
+fn add_missing(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>, replicas: usize) -> Option<Step> {
     map.groups.iter().find_map(|(group, placement)| {
         if placement.replicas.len() >= replicas {
             return None;
@@ -203,13 +173,8 @@ fn spread(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>)
 }
 
 /// Moves a replica to a node that has at least two fewer, unless that worsens the spread over zones.
-fn rebalance(
-    map: &Map,
-    observed: &ObservedCluster,
-    load: &BTreeMap<NodeId, usize>,
-) -> Option<Step> {
-    let mut by_load: Vec<(usize, NodeId)> =
-        load.iter().map(|(node, count)| (*count, *node)).collect();
+fn rebalance(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
+    let mut by_load: Vec<(usize, NodeId)> = load.iter().map(|(node, count)| (*count, *node)).collect();
     by_load.sort_unstable();
     // Try sources from the fullest node down, and targets from the emptiest up. Take the first pair between which some
     // group may move.
@@ -218,8 +183,7 @@ fn rebalance(
         let mut live = emptier.filter(|(_, to)| observed.alive.contains(to));
         live.find_map(|(_, to)| {
             let mut groups = map.groups.iter();
-            let (group, placement) =
-                groups.find(|(_, placed)| may_move(map, placed, *from, *to))?;
+            let (group, placement) = groups.find(|(_, placed)| may_move(map, placed, *from, *to))?;
             Some(replace(*group, placement, *from, *to))
         })
     })
@@ -239,9 +203,5 @@ fn replace(group: GroupId, placement: &Placement, from: NodeId, to: NodeId) -> S
 }
 
 fn place(group: GroupId, placement: &Placement, replicas: Vec<NodeId>) -> Step {
-    Step::Place {
-        group,
-        replicas,
-        expected_epoch: placement.epoch,
-    }
+    Step::Place { group, replicas, expected_epoch: placement.epoch }
 }

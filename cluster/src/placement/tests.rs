@@ -26,10 +26,7 @@ fn map(nodes: &[(NodeId, NodeState)], groups: &[(GroupId, &[NodeId])]) -> Map {
         map.nodes.insert(*id, entry);
     }
     for (group, replicas) in groups {
-        let placement = Placement {
-            replicas: replicas.to_vec(),
-            epoch: 1,
-        };
+        let placement = Placement { replicas: replicas.to_vec(), epoch: 1 };
         map.groups.insert(*group, placement);
     }
     map
@@ -39,19 +36,10 @@ fn map(nodes: &[(NodeId, NodeState)], groups: &[(GroupId, &[NodeId])]) -> Map {
 fn observed(map: &Map, leaders: &[(GroupId, NodeId)]) -> ObservedCluster {
     let groups = leaders.iter().map(|&(group, leader)| {
         let voters = BTreeSet::from_iter(map.groups[&group].replicas.clone());
-        let state = ObservedGroup {
-            leader,
-            electable: voters.clone(),
-            voters,
-            learners: BTreeSet::new(),
-        };
+        let state = ObservedGroup { leader, electable: voters.clone(), voters, learners: BTreeSet::new() };
         (group, state)
     });
-    ObservedCluster {
-        alive: map.nodes.keys().copied().collect(),
-        full: BTreeSet::new(),
-        groups: groups.collect(),
-    }
+    ObservedCluster { alive: map.nodes.keys().copied().collect(), full: BTreeSet::new(), groups: groups.collect() }
 }
 
 // Abbreviations that keep the lists of nodes short.
@@ -60,11 +48,7 @@ const D: NodeState = NodeState::Draining;
 const L: NodeState = NodeState::Learner;
 
 fn place_step(group: GroupId, replicas: &[NodeId], expected_epoch: u64) -> Step {
-    Step::Place {
-        group,
-        replicas: replicas.to_vec(),
-        expected_epoch,
-    }
+    Step::Place { group, replicas: replicas.to_vec(), expected_epoch }
 }
 
 fn transfer_step(group: GroupId, from: NodeId, to: NodeId) -> Step {
@@ -87,10 +71,7 @@ fn new_groups_are_spread_and_so_are_their_first_leaders() {
 #[test]
 fn groups_are_placed_even_with_fewer_nodes_than_replicas() {
     let map = map(&[(7, A)], &[]);
-    assert_eq!(
-        plan(&map, &ObservedCluster::default(), 1, 3),
-        [place_step(1, &[7], 0)]
-    );
+    assert_eq!(plan(&map, &ObservedCluster::default(), 1, 3), [place_step(1, &[7], 0)]);
 }
 
 #[test]
@@ -190,10 +171,7 @@ fn leadership_moves_only_to_electable_replicas() {
 
 #[test]
 fn leaderships_leave_a_draining_node_first() {
-    let map = map(
-        &[(1, D), (2, A), (3, A)],
-        &[(1, &[1, 2, 3]), (2, &[1, 2, 3])],
-    );
+    let map = map(&[(1, D), (2, A), (3, A)], &[(1, &[1, 2, 3]), (2, &[1, 2, 3])]);
     let observed = observed(&map, &[(1, 1), (2, 2)]);
     assert_eq!(plan(&map, &observed, 2, 3), [transfer_step(1, 1, 3)]);
 }
@@ -307,20 +285,12 @@ fn settle(map: &mut Map, leaders: &mut BTreeMap<GroupId, NodeId>, groups: u32) {
         }
         for step in steps {
             match step {
-                Step::Place {
-                    group,
-                    replicas,
-                    expected_epoch,
-                } => {
+                Step::Place { group, replicas, expected_epoch } => {
                     let leader = leaders.get(&group).copied();
                     if leader.is_none_or(|leader| !replicas.contains(&leader)) {
                         leaders.insert(group, replicas[0]);
                     }
-                    let put = pb::PutGroup {
-                        group_id: group,
-                        replicas,
-                        expected_epoch,
-                    };
+                    let put = pb::PutGroup { group_id: group, replicas, expected_epoch };
                     map.apply(&Change::PutGroup(put)).expect("plans are valid");
                 }
                 Step::MoveLeader { group, from, to } => {

@@ -14,8 +14,7 @@ const VOTERS_MIN: usize = 3;
 /// Counts the nodes in `among` that share `node`'s zone, including `node` itself.
 pub(super) fn zone_count(map: &Map, node: NodeId, among: &[NodeId]) -> usize {
     let zone = |node| (map.site(node), map.zone(node));
-    let shares_zone =
-        |other: NodeId| other == node || (!map.zone(node).is_empty() && zone(other) == zone(node));
+    let shares_zone = |other: NodeId| other == node || (!map.zone(node).is_empty() && zone(other) == zone(node));
     among.iter().filter(|other| shares_zone(**other)).count()
 }
 
@@ -33,11 +32,7 @@ pub(crate) fn critical_zones(map: &Map, voters: &[NodeId]) -> Vec<NodeId> {
 
 /// Returns the root group's target members, with the voters spread over the zones. It uses fewer than five voters if
 /// only that survives the loss of a zone. A silent node keeps its vote, but never gains one.
-pub(crate) fn spread_root_members(
-    map: &Map,
-    voters: &BTreeSet<NodeId>,
-    alive: &BTreeSet<NodeId>,
-) -> Option<Target> {
+pub(crate) fn spread_root_members(map: &Map, voters: &BTreeSet<NodeId>, alive: &BTreeSet<NodeId>) -> Option<Target> {
     let unzoned = root_members(map, voters, alive)?;
     if active_nodes(map).all(|node| map.zone(node).is_empty()) {
         return Some(unzoned);
@@ -47,12 +42,8 @@ pub(crate) fn spread_root_members(
     // Pick voters one by one from the least used zone, preferring current voters.
     let mut chosen = Vec::new();
     for _ in 0..ROOT_VOTERS_MAX {
-        let left = eligible
-            .iter()
-            .copied()
-            .filter(|node| !chosen.contains(node));
-        let next =
-            left.min_by_key(|node| (zone_count(map, *node, &chosen), !voters.contains(node)));
+        let left = eligible.iter().copied().filter(|node| !chosen.contains(node));
+        let next = left.min_by_key(|node| (zone_count(map, *node, &chosen), !voters.contains(node)));
         chosen.extend(next);
     }
     // Keep the longest prefix that survives the loss of any zone, or all if none does.
@@ -62,10 +53,8 @@ pub(crate) fn spread_root_members(
     let live = chosen.iter().filter(|node| alive.contains(node)).count();
     let are_enough = chosen.len() >= VOTERS_MIN.min(unzoned.voters.len());
     let draining = draining(map, voters);
-    let needs_draining =
-        !draining.is_empty() && tolerated_failures(chosen.len()) < tolerated_failures(voters.len());
-    let may_stay =
-        |node: &NodeId| eligible.contains(node) || needs_draining && draining.contains(node);
+    let needs_draining = !draining.is_empty() && tolerated_failures(chosen.len()) < tolerated_failures(voters.len());
+    let may_stay = |node: &NodeId| eligible.contains(node) || needs_draining && draining.contains(node);
     // Switch to the chosen voters only if they are enough, have a live majority, and do not lower fault tolerance by
     // dropping a draining voter. Otherwise keep the current voters if possible, and as a last resort ignore zones.
     let voters: BTreeSet<NodeId> = if are_enough && !needs_draining && live * 2 > chosen.len() {
@@ -76,8 +65,5 @@ pub(crate) fn spread_root_members(
         return Some(unzoned);
     };
     let learners = map.nodes.keys().filter(|node| !voters.contains(node));
-    Some(Target {
-        learners: learners.copied().collect(),
-        voters,
-    })
+    Some(Target { learners: learners.copied().collect(), voters })
 }

@@ -20,8 +20,7 @@ use crate::machine::{Captured, Committed, Machine, MachineError};
 use crate::metrics::GroupMetrics;
 use crate::snapshot::{SnapshotFile, SnapshotStore};
 use crate::types::{
-    CommittedLeaderId, EntryPayload, GroupId, LogId, NodeId, Payload, Peer, SnapshotMeta,
-    StoredMembership, Term, Types,
+    CommittedLeaderId, EntryPayload, GroupId, LogId, NodeId, Payload, Peer, SnapshotMeta, StoredMembership, Term, Types,
 };
 
 /// How long to wait before a snapshot that could not be written is tried again.
@@ -118,22 +117,11 @@ impl Adapter {
         progress: Arc<Progress>,
         digests: Arc<Digests>,
     ) -> Self {
-        Adapter {
-            group,
-            machine,
-            store,
-            progress,
-            digests,
-            applied: None,
-            membership: StoredMembership::default(),
-        }
+        Adapter { group, machine, store, progress, digests, applied: None, membership: StoredMembership::default() }
     }
 
     fn meta(&self) -> SnapshotMeta {
-        SnapshotMeta {
-            last_log_id: self.applied,
-            last_membership: self.membership.clone(),
-        }
+        SnapshotMeta { last_log_id: self.applied, last_membership: self.membership.clone() }
     }
 
     fn set_applied(&mut self, log_id: LogId) {
@@ -163,15 +151,9 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
             match entry.payload {
                 EntryPayload::Normal(Payload(payload)) => {
                     let bytes = payload.len() as u64;
-                    self.progress
-                        .bytes_since_snapshot
-                        .fetch_add(bytes, Ordering::Relaxed);
-                    let committed = Committed {
-                        group: self.group,
-                        term: log_id.leader_id.term,
-                        index: log_id.index,
-                        payload,
-                    };
+                    self.progress.bytes_since_snapshot.fetch_add(bytes, Ordering::Relaxed);
+                    let committed =
+                        Committed { group: self.group, term: log_id.leader_id.term, index: log_id.index, payload };
                     let delivered = self.machine.deliver(committed).await;
                     delivered.map_err(|error| self.progress.fail(error))?;
                 }
@@ -200,11 +182,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
         self.builder().await
     }
 
-    async fn install_snapshot(
-        &mut self,
-        meta: &SnapshotMeta,
-        file: SnapshotFile,
-    ) -> io::Result<()> {
+    async fn install_snapshot(&mut self, meta: &SnapshotMeta, file: SnapshotFile) -> io::Result<()> {
         let started = Instant::now();
         let file = self.store.adopt(self.group, meta, file).await?;
         let state = file.state(self.group, meta)?;
@@ -218,9 +196,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
         let progress = &self.progress;
         progress.bytes_since_snapshot.store(0, Ordering::Relaxed);
         progress.set_newest(meta.clone(), file);
-        progress
-            .metrics
-            .observe_snapshot_installed(started.elapsed());
+        progress.metrics.observe_snapshot_installed(started.elapsed());
         Ok(())
     }
 
@@ -254,9 +230,7 @@ impl Adapter {
     /// Asks the machine for its state immediately. The request is a barrier in the machine's queues, so the snapshot
     /// matches exactly the entries delivered so far.
     async fn builder(&mut self) -> Builder {
-        self.progress
-            .bytes_since_snapshot
-            .store(0, Ordering::Relaxed);
+        self.progress.bytes_since_snapshot.store(0, Ordering::Relaxed);
         Builder {
             started: Instant::now(),
             group: self.group,
@@ -295,13 +269,8 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Builder {
         let state = state.map_err(fail)?.await.map_err(fail)?;
         let file = self.save(state).await?;
         self.progress.set_newest(self.meta.clone(), file.clone());
-        self.progress
-            .metrics
-            .observe_snapshot_written(self.started.elapsed());
-        Ok(Snapshot {
-            meta: self.meta.clone(),
-            snapshot: file,
-        })
+        self.progress.metrics.observe_snapshot_written(self.started.elapsed());
+        Ok(Snapshot { meta: self.meta.clone(), snapshot: file })
     }
 }
 

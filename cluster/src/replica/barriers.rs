@@ -51,9 +51,7 @@ async fn quorum_round<R: AsyncRuntime>(
     let linearizer = match raft.get_read_linearizer(option).await {
         Ok(linearizer) => linearizer,
         Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(to))) => {
-            return Err(BarrierFailure::NotLeader {
-                leader: to.leader_id,
-            });
+            return Err(BarrierFailure::NotLeader { leader: to.leader_id });
         }
         Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(_))) => {
             return Err(BarrierFailure::Unproved);
@@ -79,9 +77,7 @@ async fn quorum_round<R: AsyncRuntime>(
 }
 
 /// Responds from the replica's local view, without proof. Only the deliberate bugs use this.
-fn unproved<R: AsyncRuntime>(
-    raft: &openraft::Raft<Types<R>, Adapter>,
-) -> Result<u64, BarrierFailure> {
+fn unproved<R: AsyncRuntime>(raft: &openraft::Raft<Types<R>, Adapter>) -> Result<u64, BarrierFailure> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     match metrics.state {

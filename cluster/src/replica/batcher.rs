@@ -72,12 +72,7 @@ impl<R: AsyncRuntime> Batcher<R> {
     }
 
     /// Collects more proposals until the entry is full, or `slots` lets a small entry start.
-    async fn gather(
-        &self,
-        waiting: &mut VecDeque<Proposal>,
-        queue: &mut mpsc::Receiver<Proposal>,
-        slot: &mut Slot,
-    ) {
+    async fn gather(&self, waiting: &mut VecDeque<Proposal>, queue: &mut mpsc::Receiver<Proposal>, slot: &mut Slot) {
         let mut bytes: usize = waiting.iter().map(|proposal| proposal.entry.len()).sum();
         loop {
             while waiting.len() < RECV_MAX
@@ -110,9 +105,8 @@ impl<R: AsyncRuntime> Batcher<R> {
             return;
         }
         let outcome = self.not_leader();
-        let (stale, current): (VecDeque<_>, VecDeque<_>) = std::mem::take(waiting)
-            .into_iter()
-            .partition(|proposal| Some(proposal.term) != leader_term);
+        let (stale, current): (VecDeque<_>, VecDeque<_>) =
+            std::mem::take(waiting).into_iter().partition(|proposal| Some(proposal.term) != leader_term);
         *waiting = current;
         for proposal in stale {
             (proposal.reply)(outcome);
@@ -143,16 +137,9 @@ impl<R: AsyncRuntime> Batcher<R> {
         self.metrics.observe_entry(replies.len());
         let deadline = Instant::now() + self.proposal_timeout;
         let id = self.outstanding.insert(term, deadline, replies, slot);
-        let pending = PendingId {
-            outstanding: self.outstanding.clone(),
-            id,
-        };
+        let pending = PendingId { outstanding: self.outstanding.clone(), id };
         let responder = Callback::new(move |result| pending.resolve(outcome::<R>(result)));
-        let writing = self
-            .raft
-            .write(Payload(entry))
-            .with_leader(CommittedLeaderId::new(term))
-            .responder(responder);
+        let writing = self.raft.write(Payload(entry)).with_leader(CommittedLeaderId::new(term)).responder(responder);
         // A stopped replica drops the responder, which notifies the callers.
         writing.await.ok();
     }
@@ -164,9 +151,7 @@ impl<R: AsyncRuntime> Batcher<R> {
 
     fn not_leader(&self) -> ProposalOutcome {
         let leader = self.leadership.borrow().leader;
-        ProposalOutcome::NotLeader {
-            leader: leader.filter(|id| *id != self.node),
-        }
+        ProposalOutcome::NotLeader { leader: leader.filter(|id| *id != self.node) }
     }
 }
 
@@ -216,17 +201,11 @@ fn merge(waiting: &mut VecDeque<Proposal>, bytes_max: usize) -> (Term, Bytes, Ve
 
 fn outcome<R: AsyncRuntime>(result: Option<ClientWriteResult<Types<R>>>) -> ProposalOutcome {
     match result {
-        Some(Ok(written)) => ProposalOutcome::Committed {
-            index: written.log_id.index,
-        },
+        Some(Ok(written)) => ProposalOutcome::Committed { index: written.log_id.index },
         // Never appended.
-        Some(Err(ClientWriteError::ForwardToLeader(to))) => ProposalOutcome::NotLeader {
-            leader: to.leader_id,
-        },
+        Some(Err(ClientWriteError::ForwardToLeader(to))) => ProposalOutcome::NotLeader { leader: to.leader_id },
         // A deliberate bug, which only mutation tests enable.
-        Some(Err(_)) | None if planted(Bug::DiscardedIsFailed) => {
-            ProposalOutcome::NotLeader { leader: None }
-        }
+        Some(Err(_)) | None if planted(Bug::DiscardedIsFailed) => ProposalOutcome::NotLeader { leader: None },
         // Discarded here, but perhaps committed elsewhere; or the replica stopped.
         Some(Err(_)) | None => ProposalOutcome::Unknown,
     }
@@ -237,11 +216,7 @@ mod tests {
     use super::*;
 
     fn proposal(term: Term, bytes: &'static [u8]) -> Proposal {
-        Proposal {
-            term,
-            entry: Bytes::from_static(bytes),
-            reply: Box::new(|_| {}),
-        }
+        Proposal { term, entry: Bytes::from_static(bytes), reply: Box::new(|_| {}) }
     }
 
     #[test]

@@ -34,12 +34,7 @@ pub(crate) struct Digests {
 impl Digests {
     pub(crate) fn new(incarnation: u64, interval: u64) -> (Self, mpsc::Receiver<PendingDigest>) {
         let (pending, queue) = mpsc::channel(PENDING_MAX);
-        let digests = Digests {
-            incarnation,
-            interval: interval.max(1),
-            pending,
-            by_index: Mutex::default(),
-        };
+        let digests = Digests { incarnation, interval: interval.max(1), pending, by_index: Mutex::default() };
         (digests, queue)
     }
 
@@ -53,11 +48,7 @@ impl Digests {
     }
 
     /// Queues a digest barrier. `index` is the last entry that was delivered.
-    pub(crate) async fn request(
-        &self,
-        machine: &dyn Machine,
-        index: u64,
-    ) -> Result<(), MachineError> {
+    pub(crate) async fn request(&self, machine: &dyn Machine, index: u64) -> Result<(), MachineError> {
         let Ok(permit) = self.pending.try_reserve() else {
             return Ok(());
         };

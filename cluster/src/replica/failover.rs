@@ -32,19 +32,13 @@ pub(super) struct RestoredLease(AtomicBool);
 
 impl RestoredLease {
     /// Returns whether a pre-vote must be refused, because the leader was heard recently.
-    pub(super) async fn holds<R: AsyncRuntime>(
-        &self,
-        raft: &openraft::Raft<Types<R>, Adapter>,
-    ) -> bool {
+    pub(super) async fn holds<R: AsyncRuntime>(&self, raft: &openraft::Raft<Types<R>, Adapter>) -> bool {
         if !self.0.load(Ordering::Acquire) {
             return false;
         }
         let lease = Duration::from_millis(raft.config().election_timeout_max);
-        let is_recent = raft.with_raft_state(move |state| {
-            state
-                .vote_last_modified()
-                .is_some_and(|at| at.elapsed() < lease)
-        });
+        let is_recent =
+            raft.with_raft_state(move |state| state.vote_last_modified().is_some_and(|at| at.elapsed() < lease));
         is_recent.await.unwrap_or(false)
     }
 }
@@ -82,17 +76,12 @@ impl<R: AsyncRuntime> Failover<R> {
     /// this replica follows no leader or has stopped.
     async fn watch(&self, view: RaftServerMetrics<Types<R>>) -> Option<()> {
         let is_follower = view.state == ServerState::Follower;
-        let leader = view
-            .current_leader
-            .filter(|id| is_follower && *id != view.id)?;
+        let leader = view.current_leader.filter(|id| is_follower && *id != view.id)?;
         let members = view.membership_config.membership();
         let peer = members.get_node(&leader)?;
         let followers: Vec<_> = members.voter_ids().filter(|id| *id != leader).collect();
         let position = followers.iter().position(|id| *id == view.id)?;
-        let id = Identity {
-            node: leader,
-            incarnation: peer.incarnation,
-        };
+        let id = Identity { node: leader, incarnation: peer.incarnation };
         let link = self.peers.link(id, &peer.address);
         let liveness = self.peers.liveness(leader);
         let is_silent = tokio::select! {

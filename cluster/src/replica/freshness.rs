@@ -20,11 +20,7 @@ struct State {
 
 impl Freshness {
     pub(super) fn new(started: Instant) -> Self {
-        Freshness(Mutex::new(State {
-            current_at: started,
-            awaited: [None; 2],
-            ignored: None,
-        }))
+        Freshness(Mutex::new(State { current_at: started, awaited: [None; 2], ignored: None }))
     }
 
     /// Returns when the replica was last up to date, or else when it started.

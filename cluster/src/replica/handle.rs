@@ -43,18 +43,8 @@ impl Handle {
         let (proposals, proposals_rx) = mpsc::channel(PROPOSALS_MAX);
         let (barriers, barriers_rx) = mpsc::channel(BARRIERS_MAX);
         let (leadership, leadership_rx) = watch::channel(Leadership::default());
-        let handle = Handle {
-            id,
-            node,
-            proposals,
-            barriers,
-            leadership: leadership_rx,
-        };
-        let queues = Queues {
-            proposals: proposals_rx,
-            barriers: barriers_rx,
-            leadership,
-        };
+        let handle = Handle { id, node, proposals, barriers, leadership: leadership_rx };
+        let queues = Queues { proposals: proposals_rx, barriers: barriers_rx, leadership };
         (Arc::new(handle), queues)
     }
 
@@ -72,9 +62,7 @@ impl Group for Handle {
 
     fn propose(&self, term: Term, entry: Bytes, reply: ProposeReply) -> Result<(), ProposeReply> {
         let proposal = Proposal { term, entry, reply };
-        self.proposals
-            .try_send(proposal)
-            .map_err(|error| error.into_inner().reply)
+        self.proposals.try_send(proposal).map_err(|error| error.into_inner().reply)
     }
 
     async fn read_barrier(&self) -> Result<u64, BarrierFailure> {

@@ -99,11 +99,7 @@ impl<R: AsyncRuntime> Watcher<R> {
     }
 
     async fn update_leadership(&mut self, leading_term: &mut Option<Term>) {
-        let Observation {
-            leader,
-            term,
-            leads,
-        } = self.observe();
+        let Observation { leader, term, leads } = self.observe();
         // Update the handle before notifying the machine, so that the machine's first proposals are accepted. This node
         // names itself as the leader only once it can act as one.
         self.publish(leader.filter(|id| leads || *id != self.node), term);
@@ -119,14 +115,7 @@ impl<R: AsyncRuntime> Watcher<R> {
         }
         self.machine.lead(new_term).await;
         *leading_term = new_term;
-        tracing::info!(
-            group = self.group,
-            node = self.node,
-            ?leader,
-            term,
-            leads,
-            "leadership"
-        );
+        tracing::info!(group = self.group, node = self.node, ?leader, term, leads, "leadership");
         if leads {
             self.metrics.count_election_won();
         }
@@ -138,16 +127,10 @@ impl<R: AsyncRuntime> Watcher<R> {
         let term = metrics.current_term;
         let applied = *self.applied_term.borrow() == term || planted(Bug::ReadOvertakes);
         let alone = metrics.membership_config.voter_ids().count() == 1;
-        let has_quorum = metrics
-            .last_quorum_acked
-            .is_some_and(|acked| acked.elapsed() <= self.quorum_timeout);
+        let has_quorum = metrics.last_quorum_acked.is_some_and(|acked| acked.elapsed() <= self.quorum_timeout);
         let has_quorum = has_quorum || planted(Bug::ReadUnproved);
         let leads = metrics.state == ServerState::Leader && applied && (alone || has_quorum);
-        Observation {
-            leader: metrics.current_leader,
-            term,
-            leads,
-        }
+        Observation { leader: metrics.current_leader, term, leads }
     }
 
     fn is_running(&self) -> bool {
@@ -175,8 +158,7 @@ impl<R: AsyncRuntime> Watcher<R> {
 
     fn publish(&self, leader: Option<NodeId>, term: Term) {
         let new = Leadership { leader, term };
-        self.leadership
-            .send_if_modified(|old| std::mem::replace(old, new) != new);
+        self.leadership.send_if_modified(|old| std::mem::replace(old, new) != new);
     }
 
     /// Times out overdue proposals, and updates the replica's freshness, metrics and readiness.
@@ -194,8 +176,7 @@ impl<R: AsyncRuntime> Watcher<R> {
             let acked = metrics.last_quorum_acked.filter(|_| !is_alone);
             let age = acked.map_or(Duration::ZERO, |acked| acked.elapsed());
             let committed = index(&metrics.local_committed);
-            self.freshness
-                .record_commit(self.node, committed, Instant::now() - age);
+            self.freshness.record_commit(self.node, committed, Instant::now() - age);
         }
         self.freshness.record_applied(applied);
         self.metrics.set_progress(

@@ -32,22 +32,11 @@ struct Waiting {
 
 impl PendingProposals {
     /// Registers the callbacks of one entry, and returns the ID with which to resolve them.
-    pub(crate) fn insert(
-        &self,
-        term: Term,
-        deadline: Instant,
-        replies: Vec<ProposeReply>,
-        slot: Slot,
-    ) -> u64 {
+    pub(crate) fn insert(&self, term: Term, deadline: Instant, replies: Vec<ProposeReply>, slot: Slot) -> u64 {
         let mut entries = self.lock();
         entries.next += 1;
         let id = entries.next;
-        let waiting = Waiting {
-            term,
-            deadline,
-            replies,
-            _slot: slot,
-        };
+        let waiting = Waiting { term, deadline, replies, _slot: slot };
         entries.by_id.insert(id, waiting);
         id
     }

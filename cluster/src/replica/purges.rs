@@ -34,11 +34,7 @@ mod tests {
         assert_eq!(steps, [37, 38, 39, 40, 40, 40]);
         assert_eq!(purges.next_index(41), 41);
         assert_eq!(purges.next_index(100), 97);
-        assert_eq!(
-            purges.next_index(2),
-            2,
-            "a log that was replaced begins lower"
-        );
+        assert_eq!(purges.next_index(2), 2, "a log that was replaced begins lower");
         assert_eq!(purges.next_index(6), 3);
     }
 }

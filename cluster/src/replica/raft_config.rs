@@ -50,15 +50,8 @@ mod tests {
 
     #[test]
     fn config_is_valid_and_has_the_safety_settings() {
-        for (heartbeat_ms, election_min_ms, election_max_ms) in
-            [(250, 1_000, 1_500), (40, 150, 250)]
-        {
-            let config = Config {
-                heartbeat_ms,
-                election_min_ms,
-                election_max_ms,
-                ..Config::default()
-            };
+        for (heartbeat_ms, election_min_ms, election_max_ms) in [(250, 1_000, 1_500), (40, 150, 250)] {
+            let config = Config { heartbeat_ms, election_min_ms, election_max_ms, ..Config::default() };
             let raft = build(&config).unwrap();
             assert_eq!(raft.enable_leader_restore, Some(false));
             assert_eq!(raft.enable_pre_vote, Some(true));

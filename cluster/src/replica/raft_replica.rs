@@ -9,8 +9,8 @@ use futures::stream::{BoxStream, StreamExt};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, InitializeError, RaftError};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult,
-    TransferLeaderRequest, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult, TransferLeaderRequest,
+    VoteRequest, VoteResponse,
 };
 use openraft::{AsyncRuntime, ChangeMembers};
 use tokio::task::JoinHandle;
@@ -29,8 +29,8 @@ use super::outstanding::PendingProposals;
 use super::purges::Purges;
 use super::slots::Slots;
 use super::{
-    GroupStatus, MembersFailure, Replica, ReplicaStartFailure, ReplicaState, TransferRefused,
-    barriers, raft_config, status,
+    GroupStatus, MembersFailure, Replica, ReplicaStartFailure, ReplicaState, TransferRefused, barriers, raft_config,
+    status,
 };
 use crate::components::Components;
 use crate::config::Config;
@@ -104,17 +104,9 @@ pub(crate) async fn start<R: AsyncRuntime>(
     let run_id = xxh3_64_with_seed(&run.to_le_bytes(), context.components.seed);
     let (digests, mut pending) = Digests::new(run_id, config.digest_entries);
     let digests = Arc::new(digests);
-    let adapter = Adapter::new(
-        group,
-        machine.clone(),
-        context.snapshots.clone(),
-        progress.clone(),
-        digests.clone(),
-    );
+    let adapter = Adapter::new(group, machine.clone(), context.snapshots.clone(), progress.clone(), digests.clone());
     let collector = digests.clone();
-    let digest_task = context
-        .components
-        .spawn(async move { while collector.collect(&mut pending).await.is_some() {} });
+    let digest_task = context.components.spawn(async move { while collector.collect(&mut pending).await.is_some() {} });
     let acks = Arc::new(HeartbeatAcks::default());
     let rivals = Arc::new(Rivals::new(config.heartbeat()));
     let raft = Raft::<R>::new(
@@ -306,31 +298,21 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
     async fn request_digest(&self) {
         // `with_state_machine` would log an error whenever the caller has stopped waiting.
         let (sender, finished) = tokio::sync::oneshot::channel();
-        let call = self
-            .raft
-            .external_state_machine_request(move |adapter: &mut Adapter| {
-                Box::pin(async move {
-                    // A stopped machine reports its error to openraft with the next entry.
-                    adapter.request_digest().await.ok();
-                    sender.send(()).ok();
-                })
-            });
+        let call = self.raft.external_state_machine_request(move |adapter: &mut Adapter| {
+            Box::pin(async move {
+                // A stopped machine reports its error to openraft with the next entry.
+                adapter.request_digest().await.ok();
+                sender.send(()).ok();
+            })
+        });
         if call.await.is_ok() {
             finished.await.ok();
         }
     }
 
-    fn append_stream(
-        &self,
-        input: BoxStream<'static, Append>,
-    ) -> BoxStream<'static, Result<AppendResult, String>> {
+    fn append_stream(&self, input: BoxStream<'static, Append>) -> BoxStream<'static, Result<AppendResult, String>> {
         let outcomes = self.raft.stream_append(input.map(to_append_request::<R>));
-        outcomes
-            .map(|it| {
-                it.map(from_append_result)
-                    .map_err(|fatal| fatal.to_string())
-            })
-            .boxed()
+        outcomes.map(|it| it.map(from_append_result).map_err(|fatal| fatal.to_string())).boxed()
     }
 
     async fn append(&self, append: Append) -> Result<AppendResult, String> {
@@ -345,16 +327,13 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
             && committed.committed_leader_id().term == sender.term
             && !matches!(response, AppendEntriesResponse::HigherVote(_))
         {
-            self.freshness
-                .record_commit(sender.voted_for, committed.index, at);
+            self.freshness.record_commit(sender.voted_for, committed.index, at);
         }
         // Openraft's conversion assumes that a conflict has a previous log ID.
         if matches!(response, AppendEntriesResponse::Conflict) && previous.is_none() {
             return Err("a conflict before the first entry".into());
         }
-        Ok(from_append_result(
-            response.into_stream_result(previous, last),
-        ))
+        Ok(from_append_result(response.into_stream_result(previous, last)))
     }
 
     async fn vote(&self, ballot: Ballot) -> Result<BallotResult, String> {
@@ -362,9 +341,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
             return Err(NO_VOTE.into());
         }
         let response = self.raft.vote(to_vote_request::<R>(ballot)).await;
-        response
-            .map(from_vote_response)
-            .map_err(|error| error.to_string())
+        response.map(from_vote_response).map_err(|error| error.to_string())
     }
 
     async fn pre_vote(&self, ballot: Ballot) -> Result<BallotResult, String> {
@@ -373,14 +350,9 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         }
         let (candidate, candidate_last) = (ballot.vote.leader_id.voted_for, ballot.last_log_id);
         let response = self.raft.pre_vote(to_vote_request::<R>(ballot)).await;
-        let response = response
-            .map(from_vote_response)
-            .map_err(|error| error.to_string())?;
+        let response = response.map(from_vote_response).map_err(|error| error.to_string())?;
         if response.vote.committed && self.lease.holds(&self.raft).await {
-            return Ok(BallotResult {
-                granted: false,
-                ..response
-            });
+            return Ok(BallotResult { granted: false, ..response });
         }
         if response.granted {
             self.rivals.record_grant(candidate);
@@ -414,20 +386,10 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         }
     }
 
-    async fn install(
-        &self,
-        vote: Vote,
-        meta: SnapshotMeta,
-        file: SnapshotFile,
-    ) -> Result<Vote, String> {
-        let snapshot = openraft::Snapshot {
-            meta,
-            snapshot: file,
-        };
+    async fn install(&self, vote: Vote, meta: SnapshotMeta, file: SnapshotFile) -> Result<Vote, String> {
+        let snapshot = openraft::Snapshot { meta, snapshot: file };
         let installed = self.raft.install_full_snapshot(vote, snapshot).await;
-        installed
-            .map(|response| response.vote)
-            .map_err(|fatal| fatal.to_string())
+        installed.map(|response| response.vote).map_err(|fatal| fatal.to_string())
     }
 
     async fn initialize(&self, members: BTreeMap<NodeId, Peer>) -> Result<(), MembersFailure> {
@@ -463,15 +425,10 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         if status.state == ReplicaState::Leader
             && to != self.node
             && status.voters.contains(&to)
-            && status
-                .lag
-                .get(&to)
-                .is_some_and(|lag| *lag <= TRANSFER_LAG_MAX)
+            && status.lag.get(&to).is_some_and(|lag| *lag <= TRANSFER_LAG_MAX)
             && let Some(machine) = self.machine.upgrade()
         {
-            tokio::time::timeout(super::PREPARE_TIMEOUT, machine.prepare_transfer())
-                .await
-                .ok();
+            tokio::time::timeout(super::PREPARE_TIMEOUT, machine.prepare_transfer()).await.ok();
         }
         self.transfer_at_once(to).await
     }
@@ -479,9 +436,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
     async fn transfer_at_once(&self, to: NodeId) -> Result<(), TransferRefused> {
         let status = self.status();
         if status.state != ReplicaState::Leader {
-            return Err(TransferRefused::NotLeader {
-                leader: status.leader,
-            });
+            return Err(TransferRefused::NotLeader { leader: status.leader });
         }
         if to == self.node {
             return Ok(());
@@ -548,28 +503,18 @@ fn from_append_result<R: AsyncRuntime>(result: StreamAppendResult<Types<R>>) -> 
 }
 
 fn to_vote_request<R: AsyncRuntime>(ballot: Ballot) -> VoteRequest<Types<R>> {
-    VoteRequest {
-        vote: ballot.vote,
-        last_log_id: ballot.last_log_id,
-        leadership_transfer: ballot.leadership_transfer,
-    }
+    VoteRequest { vote: ballot.vote, last_log_id: ballot.last_log_id, leadership_transfer: ballot.leadership_transfer }
 }
 
 fn from_vote_response<R: AsyncRuntime>(response: VoteResponse<Types<R>>) -> BallotResult {
-    BallotResult {
-        vote: response.vote,
-        last_log_id: response.last_log_id,
-        granted: response.vote_granted,
-    }
+    BallotResult { vote: response.vote, last_log_id: response.last_log_id, granted: response.vote_granted }
 }
 
-fn members_failure<R: AsyncRuntime>(
-    error: RaftError<Types<R>, ClientWriteError<Types<R>>>,
-) -> MembersFailure {
+fn members_failure<R: AsyncRuntime>(error: RaftError<Types<R>, ClientWriteError<Types<R>>>) -> MembersFailure {
     match error {
-        RaftError::APIError(ClientWriteError::ForwardToLeader(to)) => MembersFailure::NotLeader {
-            leader: to.leader_id,
-        },
+        RaftError::APIError(ClientWriteError::ForwardToLeader(to)) => {
+            MembersFailure::NotLeader { leader: to.leader_id }
+        }
         other => MembersFailure::Refused(other.to_string()),
     }
 }

@@ -78,19 +78,12 @@ impl Replicas {
 
     /// Returns the groups whose local replica has caught up and may lead.
     pub(crate) fn electable(&self) -> BTreeSet<GroupId> {
-        if self.declines_leadership.load(Ordering::Relaxed)
-            || self.is_yielding.load(Ordering::Relaxed)
-        {
+        if self.declines_leadership.load(Ordering::Relaxed) || self.is_yielding.load(Ordering::Relaxed) {
             return BTreeSet::new();
         }
-        let is_electable = |replica: &dyn Replica| {
-            replica.is_ready() && replica.may_lead() && replica.backlog() <= BACKLOG_MAX
-        };
-        self.all()
-            .into_iter()
-            .filter(|(_, replica)| is_electable(replica.as_ref()))
-            .map(|(group, _)| group)
-            .collect()
+        let is_electable =
+            |replica: &dyn Replica| replica.is_ready() && replica.may_lead() && replica.backlog() <= BACKLOG_MAX;
+        self.all().into_iter().filter(|(_, replica)| is_electable(replica.as_ref())).map(|(group, _)| group).collect()
     }
 
     /// Returns the groups that this node leads.

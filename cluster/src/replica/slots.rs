@@ -27,19 +27,13 @@ pub(super) struct Slot {
 
 impl Slots {
     pub fn new(all: usize) -> Slots {
-        Slots {
-            all: Arc::new(Semaphore::new(all)),
-            small: Arc::new(Semaphore::new(SMALL_AT_ONCE)),
-        }
+        Slots { all: Arc::new(Semaphore::new(all)), small: Arc::new(Semaphore::new(SMALL_AT_ONCE)) }
     }
 
     /// Waits for a slot, which is enough for a full entry. Returns `None` if the semaphore is closed.
     pub async fn acquire(&self) -> Option<Slot> {
         let permit = self.all.clone().acquire_owned().await.ok()?;
-        Some(Slot {
-            _permit: permit,
-            small_permit: None,
-        })
+        Some(Slot { _permit: permit, small_permit: None })
     }
 
     pub fn is_full(&self, bytes: usize) -> bool {

@@ -39,10 +39,7 @@ pub struct GroupStatus {
     pub pending_voters: Option<BTreeSet<NodeId>>,
 }
 
-pub(super) fn from_metrics<R: openraft::AsyncRuntime>(
-    group: GroupId,
-    metrics: &RaftMetrics<Types<R>>,
-) -> GroupStatus {
+pub(super) fn from_metrics<R: openraft::AsyncRuntime>(group: GroupId, metrics: &RaftMetrics<Types<R>>) -> GroupStatus {
     let index = |id: &Option<crate::types::LogId>| id.map_or(0, |id| id.index);
     let last_log = metrics.last_log_index.unwrap_or(0);
     let membership = metrics.membership_config.membership();
@@ -73,9 +70,6 @@ pub(super) fn from_metrics<R: openraft::AsyncRuntime>(
             .collect(),
         members_index: index(metrics.membership_config.log_id()),
         settled: joint.len() == 1 && is_committed,
-        pending_voters: joint
-            .last()
-            .filter(|_| joint.len() > 1 && is_committed)
-            .cloned(),
+        pending_voters: joint.last().filter(|_| joint.len() > 1 && is_committed).cloned(),
     }
 }

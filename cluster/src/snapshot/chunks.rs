@@ -12,11 +12,7 @@ use crate::types::GroupId;
 const SYNC_BYTES: u64 = 16 << 20;
 
 /// Writes and syncs a file, and returns its length and CRC-32.
-pub(super) async fn write(
-    file: &dyn File,
-    mut encoder: Encoder,
-    state: Captured,
-) -> io::Result<(u64, u32)> {
+pub(super) async fn write(file: &dyn File, mut encoder: Encoder, state: Captured) -> io::Result<(u64, u32)> {
     let (mut body_checksum, mut number) = (crc32fast::Hasher::new(), 0);
     while let Some(piece) = state(number) {
         number += 1;
@@ -53,10 +49,7 @@ pub(super) async fn write(
 }
 
 /// Returns a file's head, length and CRC-32, or its damage.
-pub(super) async fn verify(
-    group: GroupId,
-    file: &dyn File,
-) -> io::Result<Result<(Head, u64, u32), DecodeError>> {
+pub(super) async fn verify(group: GroupId, file: &dyn File) -> io::Result<Result<(Head, u64, u32), DecodeError>> {
     let length = file.len().await?;
     let (mut verifier, mut checksum) = (Verifier::new(group), crc32fast::Hasher::new());
     for offset in (0..length).step_by(CHUNK_BYTES) {
@@ -67,7 +60,5 @@ pub(super) async fn verify(
             return Ok(Err(damage));
         }
     }
-    Ok(verifier
-        .finish()
-        .map(|head| (head, length, checksum.finalize())))
+    Ok(verifier.finish().map(|head| (head, length, checksum.finalize())))
 }

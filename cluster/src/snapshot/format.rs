@@ -168,10 +168,7 @@ pub(super) struct Verifier {
 
 impl Verifier {
     pub(super) fn new(group: GroupId) -> Verifier {
-        Verifier {
-            group,
-            ..Verifier::default()
-        }
+        Verifier { group, ..Verifier::default() }
     }
 
     /// Takes the file's next bytes, and returns those that belong to the compressed state.
@@ -246,9 +243,7 @@ impl Decoder {
         }
         let mut state = Vec::<u8>::with_capacity(CHUNK_BYTES);
         let mut input = InBuffer::around(&self.input);
-        let result = self
-            .zstd
-            .run(&mut input, &mut OutBuffer::around(&mut state));
+        let result = self.zstd.run(&mut input, &mut OutBuffer::around(&mut state));
         let read = input.pos();
         self.input.advance(read);
         self.has_output = state.len() == state.capacity();
@@ -289,19 +284,11 @@ pub fn unpack(group: GroupId, index: u64, file: ByteStream) -> io::Result<ByteSt
         }
         Ok(None)
     };
-    Ok(Box::pin(futures::stream::try_unfold(
-        (Decoder::new(group)?, file),
-        next,
-    )))
+    Ok(Box::pin(futures::stream::try_unfold((Decoder::new(group)?, file), next)))
 }
 
 /// Builds a file in memory.
-pub(crate) fn encode(
-    group: GroupId,
-    meta: &SnapshotMeta,
-    state: &[u8],
-    level: Level,
-) -> io::Result<Vec<u8>> {
+pub(crate) fn encode(group: GroupId, meta: &SnapshotMeta, state: &[u8], level: Level) -> io::Result<Vec<u8>> {
     let mut encoder = Encoder::new(group, meta, level)?;
     let compressed = encoder.push(state)?.unwrap_or_default();
     let (head, tail) = encoder.finish()?;

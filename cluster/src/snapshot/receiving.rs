@@ -25,29 +25,16 @@ impl IncomingSnapshot {
         let count = store.next_count();
         let name = format!("received-{group}-{count}{TEMP_SUFFIX}");
         let file_name = name.clone();
-        let file = store
-            .run(move |disk| async move { recreate(&disk, &file_name).await })
-            .await?;
-        let temp = Arc::new(TempFile {
-            store: store.clone(),
-            name,
-        });
-        Ok(IncomingSnapshot {
-            store,
-            file,
-            temp,
-            length: 0,
-            hasher: crc32fast::Hasher::new(),
-        })
+        let file = store.run(move |disk| async move { recreate(&disk, &file_name).await }).await?;
+        let temp = Arc::new(TempFile { store: store.clone(), name });
+        Ok(IncomingSnapshot { store, file, temp, length: 0, hasher: crc32fast::Hasher::new() })
     }
 
     pub(crate) async fn write(&mut self, chunk: Bytes) -> io::Result<()> {
         self.hasher.update(&chunk);
         let (file, offset) = (self.file.clone(), self.length);
         self.length += chunk.len() as u64;
-        self.store
-            .run(move |_| async move { file.write_at(offset, &chunk).await })
-            .await
+        self.store.run(move |_| async move { file.write_at(offset, &chunk).await }).await
     }
 
     pub(crate) async fn finish(self, length: u64, checksum: u32) -> io::Result<SnapshotFile> {
@@ -59,9 +46,7 @@ impl IncomingSnapshot {
         let file = self.file.clone();
         // Mutation tests can enable a deliberate bug that skips the sync.
         if !planted(Bug::InstalledUnsynced) {
-            self.store
-                .run(move |_| async move { file.sync().await })
-                .await?;
+            self.store.run(move |_| async move { file.sync().await }).await?;
         }
         let name = self.temp.name.clone();
         let received = Some(self.temp);

@@ -104,9 +104,7 @@ impl SnapshotFile {
 
     pub(crate) async fn read(&self, offset: u64, len: usize) -> io::Result<Vec<u8>> {
         let file = self.file.clone();
-        self.store
-            .run(move |_| async move { file.read_at(offset, len).await })
-            .await
+        self.store.run(move |_| async move { file.read_at(offset, len).await }).await
     }
 }
 
@@ -135,21 +133,12 @@ impl SnapshotStore {
             }
         };
         spawner.run_behind("snapshots", NICENESS, Box::pin(work));
-        SnapshotStore {
-            jobs,
-            count: Arc::default(),
-            level,
-        }
+        SnapshotStore { jobs, count: Arc::default(), level }
     }
 
     /// Compresses and writes a snapshot. Returns once it is durable and the group's other snapshots are deleted. If a
     /// newer snapshot was received meanwhile, this one is discarded instead, because the log between the two is gone.
-    pub(crate) async fn save(
-        &self,
-        group: GroupId,
-        meta: &SnapshotMeta,
-        state: Captured,
-    ) -> io::Result<SnapshotFile> {
+    pub(crate) async fn save(&self, group: GroupId, meta: &SnapshotMeta, state: Captured) -> io::Result<SnapshotFile> {
         // The state was captured earlier, so it contains nothing of a higher level.
         let level = self.level.get();
         let name = file_name(group, meta, level);
@@ -179,10 +168,7 @@ impl SnapshotStore {
 
     /// Returns a group's newest intact snapshot, and logs damaged ones. If all are damaged, it fails, because the
     /// entries that they cover may have been purged.
-    pub(crate) async fn newest(
-        &self,
-        group: GroupId,
-    ) -> io::Result<Option<(SnapshotMeta, SnapshotFile)>> {
+    pub(crate) async fn newest(&self, group: GroupId) -> io::Result<Option<(SnapshotMeta, SnapshotFile)>> {
         let store = self.clone();
         self.run(move |disk| async move {
             let mut names = list_snapshots(&disk, group).await?;
@@ -274,8 +260,7 @@ impl SnapshotStore {
     /// Records the log index of the membership that removed the local replica. The file outlives the group's other
     /// data, until the group has returned and its log has reached that index.
     pub(crate) async fn save_removal(&self, group: GroupId, index: u64) -> io::Result<()> {
-        self.write_file(removal_file(group), index.to_string())
-            .await
+        self.write_file(removal_file(group), index.to_string()).await
     }
 
     pub(crate) async fn removal_index(&self, group: GroupId) -> io::Result<Option<u64>> {
@@ -298,8 +283,7 @@ impl SnapshotStore {
     }
 
     pub(crate) async fn clear_removal(&self, group: GroupId) -> io::Result<()> {
-        self.run(move |disk| async move { remove_if_exists(&disk, &removal_file(group)).await })
-            .await
+        self.run(move |disk| async move { remove_if_exists(&disk, &removal_file(group)).await }).await
     }
 
     /// Returns whether no temporary file exists, and none of these groups has a snapshot from before its index.
@@ -380,14 +364,7 @@ impl SnapshotStore {
         checksum: u32,
         received: Option<Arc<TempFile>>,
     ) -> SnapshotFile {
-        SnapshotFile {
-            store: self.clone(),
-            file,
-            name,
-            length,
-            checksum,
-            _received: received,
-        }
+        SnapshotFile { store: self.clone(), file, name, length, checksum, _received: received }
     }
 
     /// Runs a job on the snapshot thread.
@@ -420,10 +397,7 @@ fn is_incomplete(name: &str) -> bool {
 
 /// Returns the log level of a group's newest intact snapshot, without changing the directory. Fails with `InvalidData`
 /// if the group has snapshots, but this version can read none.
-pub(crate) async fn stored_level(
-    disk: &Arc<dyn Disk>,
-    group: GroupId,
-) -> io::Result<Option<Level>> {
+pub(crate) async fn stored_level(disk: &Arc<dyn Disk>, group: GroupId) -> io::Result<Option<Level>> {
     let names = list_snapshots(disk, group).await?;
     for name in names.iter().rev() {
         let file = disk.open(name).await?;
@@ -431,11 +405,7 @@ pub(crate) async fn stored_level(
             return Ok(Some(head.level));
         }
     }
-    if names.is_empty() {
-        Ok(None)
-    } else {
-        Err(io::ErrorKind::InvalidData.into())
-    }
+    if names.is_empty() { Ok(None) } else { Err(io::ErrorKind::InvalidData.into()) }
 }
 
 /// Names a snapshot file. If the first release cannot read it, the name includes the release that can. After a
@@ -444,18 +414,13 @@ fn file_name(group: GroupId, meta: &SnapshotMeta, level: Level) -> String {
     let stem = file_stem(group, meta);
     match level {
         ..=level::FIRST => format!("{stem}{SUFFIX}"),
-        _ => format!(
-            "{stem}-needs-onsale-{}{SUFFIX}",
-            level::first_release(level)
-        ),
+        _ => format!("{stem}-needs-onsale-{}{SUFFIX}", level::first_release(level)),
     }
 }
 
 /// The stems of one group sort by log index, which is unique among committed entries.
 fn file_stem(group: GroupId, meta: &SnapshotMeta) -> String {
-    let (term, index) = meta
-        .last_log_id
-        .map_or((0, 0), |id| (id.leader_id.term, id.index));
+    let (term, index) = meta.last_log_id.map_or((0, 0), |id| (id.leader_id.term, id.index));
     format!("g{group:010}-i{index:020}-t{term:020}")
 }
 

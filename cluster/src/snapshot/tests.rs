@@ -21,21 +21,12 @@ fn meta(term: u64, index: u64) -> SnapshotMeta {
     let log_id = LogId::new(CommittedLeaderId::new(term), index);
     let peers = [1, 2, 3].map(|id| {
         let address = format!("node-{id}");
-        (
-            id,
-            Peer {
-                address,
-                incarnation: 7,
-            },
-        )
+        (id, Peer { address, incarnation: 7 })
     });
     let voters = vec![[1, 2, 3].into_iter().collect()];
     let peers: std::collections::BTreeMap<_, _> = peers.into();
     let membership = Membership::new(voters, peers).expect("a membership");
-    SnapshotMeta {
-        last_log_id: Some(log_id),
-        last_membership: StoredMembership::new(Some(log_id), membership),
-    }
+    SnapshotMeta { last_log_id: Some(log_id), last_membership: StoredMembership::new(Some(log_id), membership) }
 }
 
 #[test]
@@ -147,9 +138,7 @@ fn piece(number: usize) -> Bytes {
         return vec![0; 3 * CHUNK_BYTES].into();
     }
     let word = |at: usize| xxhash_rust::xxh3::xxh3_64_with_seed(&at.to_le_bytes(), number as u64);
-    (0..CHUNK_BYTES / 8)
-        .flat_map(|at| word(at).to_le_bytes())
-        .collect()
+    (0..CHUNK_BYTES / 8).flat_map(|at| word(at).to_le_bytes()).collect()
 }
 
 #[tokio::test]
@@ -163,31 +152,17 @@ async fn large_snapshot_is_read_in_chunks_and_keeps_the_released_format() {
     let bytes = read_to_end(saved.clone().stream(usize::MAX)).await.unwrap();
     assert_eq!(saved.checksum(), crc32fast::hash(&bytes));
     let compressed = &bytes[46 + usize::from(bytes[14])..];
-    assert_eq!(
-        bytes[34..42],
-        xxhash_rust::xxh3::xxh3_64(compressed).to_le_bytes()
-    );
+    assert_eq!(bytes[34..42], xxhash_rust::xxh3::xxh3_64(compressed).to_le_bytes());
     assert!(zstd::decode_all(compressed).unwrap() == expected);
 
     let (meta, file) = store.newest(GROUP).await.unwrap().unwrap();
-    assert_eq!(
-        (file.length(), file.checksum()),
-        (saved.length(), saved.checksum())
-    );
-    let chunks: Vec<Bytes> = file
-        .state(GROUP, &meta)
-        .unwrap()
-        .try_collect()
-        .await
-        .unwrap();
+    assert_eq!((file.length(), file.checksum()), (saved.length(), saved.checksum()));
+    let chunks: Vec<Bytes> = file.state(GROUP, &meta).unwrap().try_collect().await.unwrap();
     assert!(chunks.iter().all(|it| it.len() <= CHUNK_BYTES) && chunks.concat() == expected);
 
     // This damage appears after the file was verified, and zstd does not notice it.
     disk.flip(file.name(), 1_000, 1);
-    let error = read_to_end(file.state(GROUP, &meta).unwrap())
-        .await
-        .err()
-        .unwrap();
+    let error = read_to_end(file.state(GROUP, &meta).unwrap()).await.err().unwrap();
     assert!(error.to_string().contains(file.name()), "{error}");
 }
 
@@ -195,17 +170,8 @@ async fn large_snapshot_is_read_in_chunks_and_keeps_the_released_format() {
 async fn failure_in_the_middle_of_a_snapshot_keeps_the_previous_one() {
     let disk = MemoryDisk::new(1);
     let store = store(&disk).await;
-    let previous = store
-        .save(GROUP, &meta(1, 9), state_of("state"))
-        .await
-        .unwrap();
-    let state: Captured = Arc::new(|number| {
-        Some(
-            (number < 3)
-                .then(|| piece(number))
-                .ok_or(MachineError::Stopped),
-        )
-    });
+    let previous = store.save(GROUP, &meta(1, 9), state_of("state")).await.unwrap();
+    let state: Captured = Arc::new(|number| Some((number < 3).then(|| piece(number)).ok_or(MachineError::Stopped)));
     let error = store.save(GROUP, &meta(1, 10), state).await.err().unwrap();
     assert!(error.downcast::<MachineError>().is_ok());
     assert_eq!(disk.names(), [previous.name()]);
@@ -240,9 +206,7 @@ async fn store(disk: &MemoryDisk) -> SnapshotStore {
         scope: Arc::new(NoScope),
         seed: 1,
     };
-    SnapshotStore::open(&components, SharedLevel::default())
-        .await
-        .expect("opened")
+    SnapshotStore::open(&components, SharedLevel::default()).await.expect("opened")
 }
 
 /// The store uses only its disk and a worker, which runs as a task here.

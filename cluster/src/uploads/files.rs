@@ -59,11 +59,7 @@ struct Index {
 }
 
 impl Files {
-    pub(crate) fn start(
-        components: &Components,
-        metrics: UploadMetrics,
-        for_maps: &FileReader,
-    ) -> Files {
+    pub(crate) fn start(components: &Components, metrics: UploadMetrics, for_maps: &FileReader) -> Files {
         let [reader, writer] = ["upload-reads", "upload-writes"].map(|name| {
             let (queue, mut jobs): (Queue, _) = mpsc::channel(QUEUE_LEN);
             let work = async move {
@@ -74,17 +70,10 @@ impl Files {
             components.lanes.run(name, Box::pin(work));
             queue
         });
-        let directory = Arc::new(Directory {
-            snapshot_disk: components.snapshot_disk.clone(),
-            index: Mutex::default(),
-            metrics,
-        });
+        let directory =
+            Arc::new(Directory { snapshot_disk: components.snapshot_disk.clone(), index: Mutex::default(), metrics });
         for_maps.0.get_or_init(|| Arc::downgrade(&directory));
-        Files {
-            directory,
-            reader,
-            writer,
-        }
+        Files { directory, reader, writer }
     }
 
     pub(crate) fn metrics(&self) -> &UploadMetrics {
@@ -110,12 +99,7 @@ impl Files {
     }
 
     /// Verifies a picture and stores it durably, unless fewer than `reserve_bytes` are free.
-    pub(crate) async fn write(
-        &self,
-        upload: &PutUpload,
-        content: Bytes,
-        reserve_bytes: u64,
-    ) -> io::Result<()> {
+    pub(crate) async fn write(&self, upload: &PutUpload, content: Bytes, reserve_bytes: u64) -> io::Result<()> {
         let (directory, upload) = (self.directory.clone(), upload.clone());
         let write = async move { directory.write(&upload, &content, reserve_bytes).await };
         run(&self.writer, write).await
@@ -184,17 +168,9 @@ impl Directory {
         result.ok()
     }
 
-    async fn write(
-        &self,
-        upload: &PutUpload,
-        content: &[u8],
-        reserve_bytes: u64,
-    ) -> io::Result<()> {
+    async fn write(&self, upload: &PutUpload, content: &[u8], reserve_bytes: u64) -> io::Result<()> {
         let (key, disk) = (verify(upload, content)?, self.open()?);
-        if disk
-            .available_bytes()
-            .is_some_and(|free| free < reserve_bytes)
-        {
+        if disk.available_bytes().is_some_and(|free| free < reserve_bytes) {
             let reason = "the disk is almost full";
             return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
         }

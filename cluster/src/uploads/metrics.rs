@@ -25,19 +25,10 @@ impl UploadMetrics {
             "Files of uploads on this node that were unreadable or did not match their hash.",
         )?;
         Ok(UploadMetrics {
-            used: gauge(
-                "onsale_uploads_stored_bytes",
-                "How much of the cluster's quota for uploads is used.",
-            )?,
-            quota: gauge(
-                "onsale_uploads_quota_bytes",
-                "The cluster's quota for uploads.",
-            )?,
+            used: gauge("onsale_uploads_stored_bytes", "How much of the cluster's quota for uploads is used.")?,
+            quota: gauge("onsale_uploads_quota_bytes", "The cluster's quota for uploads.")?,
             fullest: register(registry, fullest)?,
-            missing: gauge(
-                "onsale_uploads_missing_files",
-                "Uploads of which this node has no intact file.",
-            )?,
+            missing: gauge("onsale_uploads_missing_files", "Uploads of which this node has no intact file.")?,
             damaged: register(registry, damaged)?,
         })
     }
@@ -46,7 +37,6 @@ impl UploadMetrics {
         self.used.set(map.uploads.used_bytes(None) as i64);
         self.quota.set(map.upload_quota_bytes(None) as i64);
         let quota = map.upload_quota_bytes(Some("")).max(1);
-        self.fullest
-            .set(map.uploads.largest_usage() as f64 / quota as f64);
+        self.fullest.set(map.uploads.largest_usage() as f64 / quota as f64);
     }
 }

@@ -13,8 +13,7 @@ use onsale_cluster::types::{GroupId, Vote};
 use openraft::storage::RaftLogStorage;
 
 use crate::log::support::{
-    Content, Store, append, begin_append, contents, entries, entry, log_config, log_id, open,
-    unmarked_config,
+    Content, Store, append, begin_append, contents, entries, entry, log_config, log_id, open, unmarked_config,
 };
 
 const SEGMENT: u64 = 3 * 1024;
@@ -37,9 +36,7 @@ async fn write_log(marked: bool) -> (MemoryDisk, Contents) {
     one.truncate_after(Some(log_id(1, 3))).await.unwrap();
     one.purge(log_id(1, 1)).await.unwrap();
     // The payload is zeros, so only the stamp at the end of each sector distinguishes it from an unwritten one.
-    append(&mut one, vec![entry(3, 4, vec![0; 1300])])
-        .await
-        .unwrap();
+    append(&mut one, vec![entry(3, 4, vec![0; 1300])]).await.unwrap();
     let contents = contents(&log).await;
     assert!(log.segments() >= 3);
     if marked {
@@ -225,12 +222,7 @@ async fn unacknowledged() -> (MemoryDisk, LastWrite) {
     // If the write began a new segment, it starts after that segment's header sector.
     let from = if from_name == to_name { from } else { SECTOR };
     assert!(to - from >= 2 * SECTOR);
-    let write = LastWrite {
-        before,
-        after,
-        segment: to_name,
-        bytes: from..to,
-    };
+    let write = LastWrite { before, after, segment: to_name, bytes: from..to };
     (disk, write)
 }
 

@@ -96,10 +96,7 @@ async fn acknowledged_writes_survive_a_failure_of_any_disk_call() {
         for power_cut in [false, true] {
             let case = format!("call {call} of {calls}, power cut {power_cut}");
             let disk = MemoryDisk::new(call);
-            disk.set_faults(Faults {
-                fail_call: Some(call),
-                ..Faults::default()
-            });
+            disk.set_faults(Faults { fail_call: Some(call), ..Faults::default() });
             let halts = Arc::new(Halts::default());
             let mut acknowledged = Acknowledged::default();
             // A log that cannot be opened has acknowledged nothing.

@@ -24,23 +24,12 @@ async fn write(disk: &MemoryDisk) {
     let mut vote = Vote::new(3, 7);
     vote.committed = true;
     one.save_vote(&vote).await.unwrap();
-    let peer = |address: &str| Peer {
-        address: address.to_owned(),
-        incarnation: 0,
-    };
+    let peer = |address: &str| Peer { address: address.to_owned(), incarnation: 0 };
     let peers = BTreeMap::from([(7, peer("a:1")), (8, peer("b:2"))]);
     let membership = Membership::new(vec![[7].into(), [7, 8].into()], peers).unwrap();
-    let change = Entry {
-        log_id: log_id(3, 0),
-        payload: EntryPayload::Membership(membership),
-    };
-    let blank = Entry {
-        log_id: log_id(3, 1),
-        payload: EntryPayload::Blank,
-    };
-    append(&mut one, vec![change, blank, entry(3, 2, "hold")])
-        .await
-        .unwrap();
+    let change = Entry { log_id: log_id(3, 0), payload: EntryPayload::Membership(membership) };
+    let blank = Entry { log_id: log_id(3, 1), payload: EntryPayload::Blank };
+    append(&mut one, vec![change, blank, entry(3, 2, "hold")]).await.unwrap();
     one.save_committed(Some(log_id(3, 1))).await.unwrap();
     append(&mut two, entries(5, 1, 2)).await.unwrap();
     // Do not await this, so that the next append shares its batch.
@@ -49,13 +38,9 @@ async fn write(disk: &MemoryDisk) {
     append(&mut two, entries(6, 2, 1)).await.unwrap();
     assert!(two.truncate_after(None).now_or_never().is_none());
     one.purge(log_id(3, 0)).await.unwrap();
-    append(&mut two, vec![entry(6, 4, vec![9; 600])])
-        .await
-        .unwrap();
+    append(&mut two, vec![entry(6, 4, vec![9; 600])]).await.unwrap();
     // The next segment begins with a checkpoint.
-    append(&mut one, vec![entry(6, 3, vec![8; 900])])
-        .await
-        .unwrap();
+    append(&mut one, vec![entry(6, 3, vec![8; 900])]).await.unwrap();
     log.close().await;
 }
 
@@ -100,12 +85,8 @@ async fn written_bytes_match_the_golden_files() {
 async fn log_of_data_format_1_is_readable() {
     let current = MemoryDisk::new(1);
     write(&current).await;
-    let current = open(current.attach(), unmarked_config(SEGMENT))
-        .await
-        .unwrap();
-    let old = open(load(GOLDEN).attach(), unmarked_config(SEGMENT))
-        .await
-        .unwrap();
+    let current = open(current.attach(), unmarked_config(SEGMENT)).await.unwrap();
+    let old = open(load(GOLDEN).attach(), unmarked_config(SEGMENT)).await.unwrap();
     let old_contents = contents(&old).await;
     assert_eq!(old_contents, contents(&current).await);
     assert_eq!(old_contents[&1].entries.len(), 3);

@@ -13,8 +13,7 @@ use rand::{RngExt, SeedableRng};
 use tokio::task::JoinHandle;
 
 use crate::log::support::{
-    Content, Store, append, begin_append, content, contents, entries, entry, log_config, log_id,
-    open,
+    Content, Store, append, begin_append, content, contents, entries, entry, log_config, log_id, open,
 };
 
 /// The model of one group. The disk may hold more than was acknowledged, but never less.
@@ -31,10 +30,7 @@ struct Model {
 async fn run_with_crashes(seed: u64) {
     let mut rng = StdRng::seed_from_u64(seed);
     let disk = MemoryDisk::new(seed);
-    disk.set_faults(Faults {
-        sync_ms: Some(0..20),
-        ..Faults::default()
-    });
+    disk.set_faults(Faults { sync_ms: Some(0..20), ..Faults::default() });
     let mut models: BTreeMap<GroupId, Model> = BTreeMap::new();
     for boot in 1..=6 {
         let mut config = log_config(rng.random_range(8..40) * 512);
@@ -84,9 +80,8 @@ async fn run_with_crashes(seed: u64) {
                     let count = rng.random_range(1..4);
                     let len = rng.random_range(0..1500);
                     let first = model.queued.len() as u64 + 1;
-                    let batch: Vec<Entry> = (first..first + count)
-                        .map(|index| entry(boot, index, vec![index as u8; len]))
-                        .collect();
+                    let batch: Vec<Entry> =
+                        (first..first + count).map(|index| entry(boot, index, vec![index as u8; len])).collect();
                     model.queued.extend(batch.iter().cloned());
                     let len = model.queued.len();
                     let ack = begin_append(&mut store, batch).await.unwrap();
@@ -153,10 +148,7 @@ async fn recovered_commit_never_refers_to_a_truncated_entry() {
         let log = open(disk.attach(), log_config(16 << 20)).await.unwrap();
         let (mut one, mut two): (Store, Store) = (log.group(1), log.group(2));
         append(&mut one, entries(1, 1, 8)).await.unwrap();
-        disk.set_faults(Faults {
-            sync_ms: Some(5..6),
-            ..Faults::default()
-        });
+        disk.set_faults(Faults { sync_ms: Some(5..6), ..Faults::default() });
         // These entries are too large to share a write.
         let first = entry(1, 1, vec![1; 3 << 20]);
         let first = begin_append(&mut two, vec![first]).await.unwrap();
@@ -164,10 +156,7 @@ async fn recovered_commit_never_refers_to_a_truncated_entry() {
         let second = begin_append(&mut two, vec![second]).await.unwrap();
         // The truncation stays queued although its future is dropped.
         let result = one.truncate_after(Some(log_id(1, 5))).now_or_never();
-        assert!(
-            result.is_none(),
-            "seed {seed}: it did not wait for its sync"
-        );
+        assert!(result.is_none(), "seed {seed}: it did not wait for its sync");
         let third = begin_append(&mut one, entries(2, 6, 3)).await.unwrap();
         one.save_committed(Some(log_id(2, 7))).await.unwrap();
         first.await.unwrap();

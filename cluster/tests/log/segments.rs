@@ -82,10 +82,7 @@ async fn full_disk_is_reported_and_writes_resume_when_space_is_freed() {
     let log = open(disk.attach(), log_config(TINY)).await.unwrap();
     let mut store: Store = log.group(1);
     append(&mut store, entries(1, 1, 1)).await.unwrap();
-    disk.set_faults(Faults {
-        capacity_bytes: Some(3 * TINY),
-        ..Faults::default()
-    });
+    disk.set_faults(Faults { capacity_bytes: Some(3 * TINY), ..Faults::default() });
     let mut index = 2;
     while !log.is_full() {
         append(&mut store, entries(1, index, 1)).await.unwrap();

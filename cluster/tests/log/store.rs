@@ -23,26 +23,11 @@ async fn all_state_survives_a_restart() {
     append(&mut one, entries(4, 1, 5)).await.unwrap();
     append(&mut two, entries(9, 0, 3)).await.unwrap();
     let address = "here:1".to_owned();
-    let peers = [
-        (
-            1,
-            Peer {
-                address,
-                incarnation: 5,
-            },
-        ),
-        (2, Peer::default()),
-    ];
+    let peers = [(1, Peer { address, incarnation: 5 }), (2, Peer::default())];
     let voters = vec![[1].into(), [1, 2].into()];
     let membership = Membership::new(voters, std::collections::BTreeMap::from(peers)).unwrap();
-    let change = Entry {
-        log_id: log_id(4, 6),
-        payload: EntryPayload::Membership(membership),
-    };
-    let blank = Entry {
-        log_id: log_id(5, 7),
-        payload: EntryPayload::Blank,
-    };
+    let change = Entry { log_id: log_id(4, 6), payload: EntryPayload::Membership(membership) };
+    let blank = Entry { log_id: log_id(5, 7), payload: EntryPayload::Blank };
     append(&mut one, vec![change, blank]).await.unwrap();
     one.truncate_after(Some(log_id(4, 6))).await.unwrap();
     one.purge(log_id(4, 2)).await.unwrap();
@@ -97,9 +82,7 @@ async fn reads_are_limited_by_size_and_combine_disk_and_cache() {
     let mut store: Store = log.group(1);
     let body = |index: u64| vec![index as u8; 100 << 10];
     for index in 1..=30 {
-        append(&mut store, vec![entry(1, index, body(index))])
-            .await
-            .unwrap();
+        append(&mut store, vec![entry(1, index, body(index))]).await.unwrap();
     }
     let message = store.limited_get_log_entries(1, 31).await.unwrap();
     assert_eq!(message.len(), 10);
@@ -165,12 +148,6 @@ async fn root_group_caches_only_its_newest_entries() {
     append(&mut root, entries(1, 0, 300)).await.unwrap();
     append(&mut root, entries(1, 300, 1)).await.unwrap();
     let calls = disk.calls();
-    assert_eq!(
-        root.try_get_log_entries(..).await.unwrap(),
-        entries(1, 0, 301)
-    );
-    assert!(
-        disk.calls() > calls,
-        "the oldest entries are read from the disk"
-    );
+    assert_eq!(root.try_get_log_entries(..).await.unwrap(), entries(1, 0, 301));
+    assert!(disk.calls() > calls, "the oldest entries are read from the disk");
 }

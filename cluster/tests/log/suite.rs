@@ -7,9 +7,7 @@ use futures::{Stream, StreamExt};
 use onsale_cluster::disk::memory::{Faults, MemoryDisk};
 use onsale_cluster::types::{LogId, StoredMembership, Types, Vote};
 use openraft::impls::TokioRuntime;
-use openraft::storage::{
-    EntryResponder, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine, StorageHelper,
-};
+use openraft::storage::{EntryResponder, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine, StorageHelper};
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, StorageError};
@@ -32,10 +30,7 @@ impl RaftSnapshotBuilder<Raft> for Machine {
 
     async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<Raft, ()>> {
         let mut state = self.0.lock().await;
-        let meta = SnapshotMetaOf::<Raft> {
-            last_log_id: state.applied,
-            last_membership: state.membership.clone(),
-        };
+        let meta = SnapshotMetaOf::<Raft> { last_log_id: state.applied, last_membership: state.membership.clone() };
         let snapshot = SnapshotOf::<Raft, ()> { meta, snapshot: () };
         state.snapshot = Some(snapshot.clone());
         Ok(snapshot)
@@ -76,18 +71,11 @@ impl RaftStateMachine<Raft> for Machine {
         self.clone()
     }
 
-    async fn install_snapshot(
-        &mut self,
-        meta: &SnapshotMetaOf<Raft>,
-        snapshot: (),
-    ) -> io::Result<()> {
+    async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<Raft>, snapshot: ()) -> io::Result<()> {
         let mut state = self.0.lock().await;
         state.applied = meta.last_log_id;
         state.membership = meta.last_membership.clone();
-        state.snapshot = Some(SnapshotOf::<Raft, ()> {
-            meta: meta.clone(),
-            snapshot,
-        });
+        state.snapshot = Some(SnapshotOf::<Raft, ()> { meta: meta.clone(), snapshot });
         Ok(())
     }
 
@@ -130,17 +118,12 @@ async fn snapshot_after_a_truncation_survives_a_power_cut() {
         let mut store: Store = log.group(1);
         append(&mut store, entries(1, 1, 10)).await.unwrap();
         store.save_vote(&Vote::new(2, 2)).await.unwrap();
-        disk.set_faults(Faults {
-            sync_ms: Some(5..6),
-            ..Faults::default()
-        });
+        disk.set_faults(Faults { sync_ms: Some(5..6), ..Faults::default() });
         store.truncate_after(Some(log_id(1, 4))).await.unwrap();
         // The snapshot is synced separately, and may become durable before the log's next write.
         let mut machine = Machine::default();
-        let meta = SnapshotMetaOf::<Raft> {
-            last_log_id: Some(log_id(2, 5)),
-            last_membership: StoredMembership::default(),
-        };
+        let meta =
+            SnapshotMetaOf::<Raft> { last_log_id: Some(log_id(2, 5)), last_membership: StoredMembership::default() };
         machine.install_snapshot(&meta, ()).await.unwrap();
         disk.crash();
 

@@ -10,9 +10,7 @@ use futures::future::BoxFuture;
 use onsale_cluster::components::{Halt, WorkerSpawner};
 use onsale_cluster::disk::Disk;
 use onsale_cluster::log::{Config, GroupLog, Log, LogMetrics, OpenError};
-use onsale_cluster::types::{
-    CommittedLeaderId, Entry, EntryPayload, GroupId, LogId, Payload, Types, Vote,
-};
+use onsale_cluster::types::{CommittedLeaderId, Entry, EntryPayload, GroupId, LogId, Payload, Types, Vote};
 use openraft::impls::TokioRuntime;
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
 use openraft::type_config::TypeConfigExt;
@@ -46,46 +44,29 @@ impl Halt for Halts {
 
 /// Returns a configuration that writes the acknowledgement mark almost immediately.
 pub fn log_config(segment_bytes: u64) -> Config {
-    Config {
-        segment_bytes,
-        cache_bytes: 1 << 20,
-        mark_after_ms: 1,
-    }
+    Config { segment_bytes, cache_bytes: 1 << 20, mark_after_ms: 1 }
 }
 
 /// Returns a configuration that does not write the mark until the log is closed.
 pub fn unmarked_config(segment_bytes: u64) -> Config {
-    Config {
-        mark_after_ms: 3_600_000,
-        ..log_config(segment_bytes)
-    }
+    Config { mark_after_ms: 3_600_000, ..log_config(segment_bytes) }
 }
 
 pub async fn open(disk: Arc<dyn Disk>, config: Config) -> Result<Log, OpenError> {
     open_halting(disk, config, Arc::default()).await
 }
 
-pub async fn open_halting(
-    disk: Arc<dyn Disk>,
-    config: Config,
-    halts: Arc<Halts>,
-) -> Result<Log, OpenError> {
+pub async fn open_halting(disk: Arc<dyn Disk>, config: Config, halts: Arc<Halts>) -> Result<Log, OpenError> {
     let metrics = LogMetrics::unregistered().unwrap();
     Log::open(disk, config, halts, Arc::new(Tasks), metrics).await
 }
 
 pub fn log_id(term: u64, index: u64) -> LogId {
-    LogId {
-        leader_id: CommittedLeaderId::new(term),
-        index,
-    }
+    LogId { leader_id: CommittedLeaderId::new(term), index }
 }
 
 pub fn entry(term: u64, index: u64, payload: impl Into<Vec<u8>>) -> Entry {
-    Entry {
-        log_id: log_id(term, index),
-        payload: EntryPayload::Normal(Payload(Bytes::from(payload.into()))),
-    }
+    Entry { log_id: log_id(term, index), payload: EntryPayload::Normal(Payload(Bytes::from(payload.into()))) }
 }
 
 /// Returns `count` small entries, starting at index `first`.

@@ -32,8 +32,7 @@ fn replace(test: &Harness, via: NodeId, node: NodeId) -> Result<(), AdminFailure
     let started = Instant::now();
     loop {
         match test.run_on(via, test.node(via).cluster.replace(node, None)) {
-            Err(error)
-                if error.to_string().contains("has no leader") && started.elapsed() < TIMEOUT => {}
+            Err(error) if error.to_string().contains("has no leader") && started.elapsed() < TIMEOUT => {}
             result => return result,
         }
     }
@@ -73,9 +72,7 @@ fn wiped_node_cannot_elect_a_leader_that_lacks_a_commit() {
         test.applied_numbers(behind, GROUP) == [1, 2] && test.node(leader).cluster.ready()
     });
     let cluster = test.node(behind).cluster.clone();
-    test.wait_until("the wiped node is replaceable", |_| {
-        cluster.replaceable().contains(&wiped)
-    });
+    test.wait_until("the wiped node is replaceable", |_| cluster.replaceable().contains(&wiped));
     assert_eq!(cluster.replaceable(), [wiped].into());
     replace(&test, behind, wiped).expect("replaced");
     test.wait_until("it votes again", |test| votes_everywhere(test, wiped));
@@ -119,9 +116,7 @@ fn bootstrap_waits_for_all_founders() {
     std::thread::sleep(SEVERAL_ELECTIONS);
     assert!(!has_membership(&test, 1) && !has_membership(&test, 2));
     test.start(3);
-    test.wait_until("the cluster is founded", |test| {
-        test.nodes.values().all(|node| node.cluster.ready())
-    });
+    test.wait_until("the cluster is founded", |test| test.nodes.values().all(|node| node.cluster.ready()));
     test.commit(GROUP, 1);
 }
 
@@ -137,9 +132,7 @@ fn the_first_node_of_a_cluster_that_grew_is_replaced() {
         test.add_node(node_id, 1);
         test.promote(node_id, 1);
     }
-    test.wait_until("all three vote", |test| {
-        (2..=3).all(|node| votes_everywhere(test, node))
-    });
+    test.wait_until("all three vote", |test| (2..=3).all(|node| votes_everywhere(test, node)));
 
     // With its original configuration, it bootstraps a separate cluster, and then detects that.
     test.lose_disks(1);
@@ -173,9 +166,7 @@ fn node_halts_on_a_replaced_data_directory() {
 
     test.start_on(3, log, snapshots);
     test.wait_until("it halts", |test| test.has_halted(3));
-    test.wait_until("the others have both entries", |test| {
-        (1..=2).all(|id| test.applied_numbers(id, GROUP) == [1, 2])
-    });
+    test.wait_until("the others have both entries", |test| (1..=2).all(|id| test.applied_numbers(id, GROUP) == [1, 2]));
 }
 
 #[test]
@@ -276,10 +267,7 @@ fn incomplete_data_directory_is_rejected_or_treated_as_new() {
         assert_complete_or_inactive(&mut test, started.is_ok(), &name);
     }
     assert!(tried >= 5, "{tried} files");
-    for (log, snapshots) in [
-        (MemoryDisk::new(9), snapshots.fork(9)),
-        (log.fork(9), MemoryDisk::new(9)),
-    ] {
+    for (log, snapshots) in [(MemoryDisk::new(9), snapshots.fork(9)), (log.fork(9), MemoryDisk::new(9))] {
         let started = test.try_start_on(3, log, snapshots);
         let error = started.expect_err("half of it is gone").to_string();
         assert!(error.contains("onsale ctl nodes replace 3"), "{error}");

@@ -67,9 +67,7 @@ fn others(test: &Harness, node: NodeId) -> Vec<NodeId> {
 fn idle_group_is_compared_at_its_last_entry() {
     let test = Harness::new(3, |_| {});
     let last = test.commit(GROUP, 7);
-    test.wait_until("all agree on the last entry", |test| {
-        (1..=3).all(|node| agrees(test, node, last))
-    });
+    test.wait_until("all agree on the last entry", |test| (1..=3).all(|node| agrees(test, node, last)));
 }
 
 #[test]
@@ -81,23 +79,16 @@ fn a_follower_that_differs_stops_and_is_rebuilt_from_its_peers() {
     corrupt(&test, follower);
     let last = keep_committing(&test, 10);
     test.wait_until("it stops", |test| {
-        digest_status(test, follower) == Some(DigestStatus::Stopped)
-            && !replica_runs(test, follower)
+        digest_status(test, follower) == Some(DigestStatus::Stopped) && !replica_runs(test, follower)
     });
     assert!(!test.node(follower).cluster.ready());
     test.wait_until("its gauges are removed", |test| {
         let gauges = ["onsale_raft_leader", "onsale_raft_apply_index"];
-        !gauges
-            .iter()
-            .any(|it| test.exports_metric(follower, it, GROUP))
+        !gauges.iter().any(|it| test.exports_metric(follower, it, GROUP))
     });
     let count = test.metric(follower, "onsale_raft_digest_mismatches_total", Some(GROUP));
     assert!(count >= 1.0, "counters should remain");
-    test.wait_until("the others agree", |test| {
-        others(test, follower)
-            .iter()
-            .all(|node| agrees(test, *node, last))
-    });
+    test.wait_until("the others agree", |test| others(test, follower).iter().all(|node| agrees(test, *node, last)));
     // Purge the log, so that the rebuild needs a snapshot.
     for node in others(&test, follower) {
         test.snapshot(node, GROUP);
@@ -106,15 +97,10 @@ fn a_follower_that_differs_stops_and_is_rebuilt_from_its_peers() {
     test.restart(follower);
     assert_eq!(digest_status(&test, follower), Some(DigestStatus::Stopped));
     keep_committing(&test, 10);
-    assert!(
-        !replica_runs(&test, follower),
-        "a restart must not resume it"
-    );
+    assert!(!replica_runs(&test, follower), "a restart must not resume it");
 
     let cluster = test.node(follower).cluster.clone();
-    test.wait_until("it has the map", |_| {
-        cluster.map().groups.contains_key(&GROUP)
-    });
+    test.wait_until("it has the map", |_| cluster.map().groups.contains_key(&GROUP));
     test.run_on(follower, cluster.rebuild(GROUP)).unwrap();
     test.wait_until("it votes again", |test| {
         let status = test.status(follower, GROUP);
@@ -140,11 +126,7 @@ fn diverged_leader_stops_and_the_others_continue() {
     });
     let last = keep_committing(&test, 10);
     assert_ne!(test.leader(GROUP), leader);
-    test.wait_until("the others agree", |test| {
-        others(test, leader)
-            .iter()
-            .all(|node| agrees(test, *node, last))
-    });
+    test.wait_until("the others agree", |test| others(test, leader).iter().all(|node| agrees(test, *node, last)));
     let other_group = test.commit(2, 1);
     assert!(other_group > 0, "other groups should be unaffected");
 }
@@ -171,13 +153,9 @@ fn dispute_between_two_replicas_is_settled_by_the_third() {
     }
     keep_committing(&test, 10);
     test.start_on(absent, log, snapshots);
-    test.wait_until("the third decides", |test| {
-        digest_status(test, corrupted) == Some(DigestStatus::Stopped)
-    });
+    test.wait_until("the third decides", |test| digest_status(test, corrupted) == Some(DigestStatus::Stopped));
     let last = keep_committing(&test, 10);
-    test.wait_until("the others agree", |test| {
-        agrees(test, leader, last) && agrees(test, absent, last)
-    });
+    test.wait_until("the others agree", |test| agrees(test, leader, last) && agrees(test, absent, last));
 }
 
 #[test]
@@ -191,17 +169,13 @@ fn snapshots_and_restarts_cause_no_mismatch() {
     let last = keep_committing(&test, 30);
     // Either survivor may lead when the node returns, so both must have purged the entries that it needs.
     for node in others(&test, offline) {
-        test.wait_until("it has applied all entries", |test| {
-            test.status(node, GROUP).unwrap().applied >= last
-        });
+        test.wait_until("it has applied all entries", |test| test.status(node, GROUP).unwrap().applied >= last);
         test.snapshot(node, GROUP);
         test.until_purged(&[node], GROUP, first_missed);
     }
     test.start_on(offline, log, snapshots);
     let last = keep_committing(&test, 10);
-    test.wait_until("all agree after a snapshot", |test| {
-        (1..=3).all(|node| agrees(test, node, last))
-    });
+    test.wait_until("all agree after a snapshot", |test| (1..=3).all(|node| agrees(test, node, last)));
     let restored = test.node(offline).machines.get(GROUP).unwrap().state();
     assert!(restored.restores > 0, "it should have received a snapshot");
 
@@ -209,9 +183,7 @@ fn snapshots_and_restarts_cause_no_mismatch() {
         test.restart(node);
     }
     let last = keep_committing(&test, 20);
-    test.wait_until("all agree after restarts", |test| {
-        (1..=3).all(|node| agrees(test, node, last))
-    });
+    test.wait_until("all agree after restarts", |test| (1..=3).all(|node| agrees(test, node, last)));
 }
 
 #[test]
@@ -223,38 +195,26 @@ fn a_root_replica_that_differs_stops_and_its_node_is_not_ready() {
     // The map changes before the status does, and an earlier snapshot may already cover the old status.
     let root = test.node(leader).cluster.group(ROOT_GROUP).unwrap();
     let index = test.run_on(leader, root.read_barrier()).unwrap();
-    test.wait_until("it has the partner", |test| {
-        test.status(corrupted, ROOT_GROUP).unwrap().applied >= index
-    });
+    test.wait_until("it has the partner", |test| test.status(corrupted, ROOT_GROUP).unwrap().applied >= index);
     test.snapshot_and_wait(corrupted, ROOT_GROUP);
     let (log, snapshots) = test.kill(corrupted);
     forge_root(&snapshots, "forged");
     // The node reports the stop first, then records it on this disk, and only then removes the replica.
-    snapshots.set_faults(Faults {
-        sync_ms: Some(50..60),
-        ..Faults::default()
-    });
+    snapshots.set_faults(Faults { sync_ms: Some(50..60), ..Faults::default() });
     test.start_on(corrupted, log, snapshots);
     let cluster = test.node(corrupted).cluster.clone();
-    test.wait_until("it stops", |_| {
-        cluster.stopped_groups() == [ROOT_GROUP] && cluster.group(ROOT_GROUP).is_none()
-    });
+    test.wait_until("it stops", |_| cluster.stopped_groups() == [ROOT_GROUP] && cluster.group(ROOT_GROUP).is_none());
     assert!(!cluster.ready());
     assert_eq!(cluster.map().partners[&1].name, "forged");
     let result = test.run_on(corrupted, cluster.rebuild(ROOT_GROUP));
-    assert!(
-        matches!(result, Err(AdminFailure::Refused(_))),
-        "{result:?}"
-    );
+    assert!(matches!(result, Err(AdminFailure::Refused(_))), "{result:?}");
 
     let healthy = others(&test, corrupted);
     put_partner(&test, healthy[0], 2, "another");
     test.wait_until("the others continue and agree", |test| {
         healthy.iter().all(|node| {
             let cluster = &test.node(*node).cluster;
-            cluster.ready()
-                && cluster.map().partners.contains_key(&2)
-                && agrees_on(test, *node, ROOT_GROUP, 1)
+            cluster.ready() && cluster.map().partners.contains_key(&2) && agrees_on(test, *node, ROOT_GROUP, 1)
         })
     });
 
@@ -264,11 +224,7 @@ fn a_root_replica_that_differs_stops_and_its_node_is_not_ready() {
 }
 
 fn put_partner(test: &Harness, at: NodeId, partner_id: u32, name: &str) {
-    let partner = PutPartner {
-        partner_id,
-        name: name.into(),
-        channel: partner_id,
-    };
+    let partner = PutPartner { partner_id, name: name.into(), channel: partner_id };
     let cluster = test.node(at).cluster.clone();
     let change = Change::PutPartner(partner);
     test.run_on(at, cluster.change_map(change)).unwrap();

@@ -86,9 +86,7 @@ fn silent_leader_is_replaced_in_one_term_before_its_lease_ends() {
     let before = follower.leadership();
     test.net.isolate(&address(leader));
     for group in [0, 1] {
-        test.wait_until("another node leads", |test| {
-            (1..=3).any(|id| id != leader && test.leads(id, group))
-        });
+        test.wait_until("another node leads", |test| (1..=3).any(|id| id != leader && test.leads(id, group)));
     }
     test.wait_until("the follower knows", |_| follower.leadership() != before);
     assert_eq!(follower.leadership().term, before.term + 1);
@@ -107,17 +105,11 @@ fn suspended_machine_and_slow_disks_cause_no_election() {
     let (before, leader) = (pre_votes(), test.leader(1));
     for id in 1..=3 {
         // The followers wake first, and have heard nothing for longer than the limit.
-        test.freeze(
-            id,
-            Duration::from_millis(if id == leader { 2_300 } else { 2_000 }),
-        );
+        test.freeze(id, Duration::from_millis(if id == leader { 2_300 } else { 2_000 }));
     }
     test.commit(1, 2);
     for node in test.nodes.values() {
-        node.log_disk.set_faults(Faults {
-            sync_ms: Some(600..601),
-            ..Faults::default()
-        });
+        node.log_disk.set_faults(Faults { sync_ms: Some(600..601), ..Faults::default() });
     }
     for number in 3..6 {
         test.commit(1, number);

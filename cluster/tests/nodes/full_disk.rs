@@ -12,10 +12,7 @@ use onsale_proto::log::v1::map_change::Change;
 use crate::nodes::harness::Harness;
 
 fn full() -> Faults {
-    Faults {
-        capacity_bytes: Some(0),
-        ..Faults::default()
-    }
+    Faults { capacity_bytes: Some(0), ..Faults::default() }
 }
 
 /// Starts one node with segments that a few hundred small entries fill.
@@ -55,19 +52,13 @@ fn a_full_disk_refuses_before_anything_is_appended_and_recovers_by_itself() {
 
     // Reads and the root group still work, because an operator must be able to free space.
     test.run_on(1, handle.read_barrier()).unwrap();
-    let partner = Change::PutPartner(PutPartner {
-        partner_id: 7,
-        ..PutPartner::default()
-    });
+    let partner = Change::PutPartner(PutPartner { partner_id: 7, ..PutPartner::default() });
     let changed = test.run_on(1, test.node(1).cluster.change_map(partner));
     changed.expect("the map changes");
 
     test.node(1).log_disk.set_faults(Faults::default());
     test.wait_until("there is room again", |test| {
-        matches!(
-            test.propose(1, 1, 30_000),
-            ProposalOutcome::Committed { .. }
-        )
+        matches!(test.propose(1, 1, 30_000), ProposalOutcome::Committed { .. })
     });
     assert_eq!(test.metric(1, "onsale_log_disk_full", None), 0.0);
     let expected: Vec<u64> = (1..=last).chain([30_000]).collect();
@@ -94,14 +85,10 @@ fn snapshot_is_retried_until_there_is_space() {
     test.commit(1, 1);
     test.node(1).snapshot_disk.set_faults(full());
     test.snapshot(1, 1);
-    test.wait_until("it was tried", |test| {
-        test.node(1).snapshot_disk.calls() > 0
-    });
+    test.wait_until("it was tried", |test| test.node(1).snapshot_disk.calls() > 0);
     test.commit(1, 2);
     test.node(1).snapshot_disk.set_faults(Faults::default());
-    test.wait_until("it is written", |test| {
-        test.status(1, 1).is_some_and(|it| it.snapshot > 0)
-    });
+    test.wait_until("it is written", |test| test.status(1, 1).is_some_and(|it| it.snapshot > 0));
     test.commit(1, 3);
     test.until_all_have(1, &[1, 2, 3]);
 }

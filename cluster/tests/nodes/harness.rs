@@ -64,20 +64,11 @@ impl Harness {
     }
 
     pub fn on_runtime(runtime: RaftRuntime, founders: u64, configure: fn(&mut Config)) -> Self {
-        let mut test = Harness {
-            net: Network::new(),
-            nodes: BTreeMap::new(),
-            founders,
-            configure,
-            runtime,
-            starts: 0,
-        };
+        let mut test = Harness { net: Network::new(), nodes: BTreeMap::new(), founders, configure, runtime, starts: 0 };
         for id in 1..=founders {
             test.start(id);
         }
-        test.wait_until("all nodes are ready", |test| {
-            test.nodes.values().all(|node| node.cluster.ready())
-        });
+        test.wait_until("all nodes are ready", |test| test.nodes.values().all(|node| node.cluster.ready()));
         test
     }
 
@@ -89,11 +80,7 @@ impl Harness {
     /// Starts a node on empty disks, and adds it as a learner through the node `via`.
     pub fn add_node(&mut self, node_id: NodeId, via: NodeId) {
         self.start(node_id);
-        let node = PutNode {
-            node_id,
-            peer_address: address(node_id),
-            ..PutNode::default()
-        };
+        let node = PutNode { node_id, peer_address: address(node_id), ..PutNode::default() };
         self.administer(via, |cluster| cluster.add_node(node.clone()));
     }
 
@@ -110,12 +97,10 @@ impl Harness {
     where
         F: Future<Output = Result<(), AdminFailure>>,
     {
-        self.wait_until("the map has changed", |_| {
-            match self.run_on(via, change(&self.node(via).cluster)) {
-                Ok(()) => true,
-                Err(AdminFailure::Map(MapFailure::Unknown | MapFailure::NoLeader)) => false,
-                Err(failure) => panic!("refused: {failure}"),
-            }
+        self.wait_until("the map has changed", |_| match self.run_on(via, change(&self.node(via).cluster)) {
+            Ok(()) => true,
+            Err(AdminFailure::Map(MapFailure::Unknown | MapFailure::NoLeader)) => false,
+            Err(failure) => panic!("refused: {failure}"),
         });
     }
 
@@ -163,11 +148,8 @@ impl Harness {
         snapshot_disk: MemoryDisk,
     ) -> Result<(), StartFailure> {
         self.starts += 1;
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(1)
-            .enable_all()
-            .build()
-            .expect("a runtime");
+        let runtime =
+            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
         let halted = Arc::new(AtomicBool::new(false));
         let components = Components {
             log_disk: log_disk.attach(),
@@ -188,12 +170,8 @@ impl Harness {
         config.listen_address = address(alias);
         let starting = async {
             match self.runtime {
-                RaftRuntime::Production => {
-                    Cluster::start(config, components, machines, services, &registry).await
-                }
-                RaftRuntime::Seeded => {
-                    Cluster::start_seeded(config, components, machines, services, &registry).await
-                }
+                RaftRuntime::Production => Cluster::start(config, components, machines, services, &registry).await,
+                RaftRuntime::Seeded => Cluster::start_seeded(config, components, machines, services, &registry).await,
             }
         };
         let cluster = match runtime.block_on(starting) {
@@ -203,42 +181,23 @@ impl Harness {
                 return Err(failure);
             }
         };
-        let node = Node {
-            cluster,
-            machines: toys,
-            halted,
-            registry,
-            log_disk,
-            snapshot_disk,
-            runtime: Some(runtime),
-        };
+        let node = Node { cluster, machines: toys, halted, registry, log_disk, snapshot_disk, runtime: Some(runtime) };
         self.nodes.insert(alias, node);
         Ok(())
     }
 
     fn config(&self, id: NodeId) -> Config {
-        let founders = (1..=self.founders).map(|id| Founder {
-            id,
-            peer_address: address(id),
-            ..Founder::default()
-        });
+        let founders = (1..=self.founders).map(|id| Founder { id, peer_address: address(id), ..Founder::default() });
         let mut config = Config {
             node_id: id,
-            founders: if id <= self.founders {
-                founders.collect()
-            } else {
-                Vec::new()
-            },
+            founders: if id <= self.founders { founders.collect() } else { Vec::new() },
             listen_address: address(id),
             secret: SECRET.into(),
             sale_groups: 2,
             heartbeat_ms: 60,
             election_min_ms: 400,
             election_max_ms: 600,
-            log: onsale_cluster::log::Config {
-                segment_bytes: 1 << 20,
-                ..Default::default()
-            },
+            log: onsale_cluster::log::Config { segment_bytes: 1 << 20, ..Default::default() },
             ..Config::default()
         };
         (self.configure)(&mut config);
@@ -265,8 +224,7 @@ impl Harness {
 
     /// Starts a snapshot, without waiting for it.
     pub fn snapshot(&self, id: NodeId, group: GroupId) {
-        self.run_on(id, self.node(id).cluster.snapshot(group))
-            .unwrap();
+        self.run_on(id, self.node(id).cluster.snapshot(group)).unwrap();
     }
 
     /// Takes a snapshot that covers everything which the replica has applied so far.
@@ -371,9 +329,7 @@ impl Harness {
             .iter()
             .filter(|metric| {
                 let mut labels = metric.get_label().iter();
-                group
-                    .as_deref()
-                    .is_none_or(|group| labels.any(|label| label.value() == group))
+                group.as_deref().is_none_or(|group| labels.any(|label| label.value() == group))
             })
             .map(|metric| {
                 // A metric has only one of these three types, and the other two read as 0.

@@ -36,11 +36,7 @@ fn stopped_replica_cannot_lead_but_its_node_can_lead_other_groups() {
             false
         }
     });
-    test.node(3)
-        .machines
-        .get(damaged_group)
-        .expect("a replica")
-        .corrupt();
+    test.node(3).machines.get(damaged_group).expect("a replica").corrupt();
     test.wait_until("the replica that differs has stopped", |test| {
         test.commit(damaged_group, 1);
         test.node(3).cluster.group(damaged_group).is_none()
@@ -56,9 +52,7 @@ fn stopped_replica_cannot_lead_but_its_node_can_lead_other_groups() {
 fn leadership_does_not_return_to_a_node_that_is_shutting_down() {
     let test = Harness::new(3, slow_to_elect);
     let transfer = |to: NodeId| {
-        test.wait_until("the transfer is complete", |test| {
-            try_transfer(test, 1, to).is_ok() && test.leader(1) == to
-        });
+        test.wait_until("the transfer is complete", |test| try_transfer(test, 1, to).is_ok() && test.leader(1) == to);
     };
     transfer(3);
     test.node(3).cluster.decline_leadership();
@@ -78,9 +72,7 @@ fn shutdown_finds_a_successor_although_a_peer_has_just_restarted() {
         }
     });
     test.restart(1);
-    test.wait_until("node 1 follows the leader again", |test| {
-        test.node(1).cluster.leader(1) == Some(3)
-    });
+    test.wait_until("node 1 follows the leader again", |test| test.node(1).cluster.leader(1) == Some(3));
     let before = term(&test, 2, 1);
     let leaving = test.node(3).cluster.clone();
     test.run_on(3, leaving.shutdown());

@@ -19,9 +19,7 @@ fn a_node_joins_takes_over_and_another_leaves() {
     }
     test.add_node(4, 2);
     let cluster = test.node(2).cluster.clone();
-    test.wait_until("the new node has the map", |test| {
-        test.node(4).cluster.map().nodes.contains_key(&4)
-    });
+    test.wait_until("the new node has the map", |test| test.node(4).cluster.map().nodes.contains_key(&4));
     let state = test.node(4).cluster.map().nodes[&4].state;
     assert_eq!(state, NodeState::Learner);
 
@@ -53,9 +51,7 @@ fn a_node_joins_takes_over_and_another_leaves() {
     test.kill(1);
     for group in [1, 2] {
         test.commit(group, 2);
-        test.wait_until("the new node has everything", |test| {
-            test.applied_numbers(4, group) == [1, 2]
-        });
+        test.wait_until("the new node has everything", |test| test.applied_numbers(4, group) == [1, 2]);
     }
     let map = test.node(4).cluster.map();
     assert!(!map.nodes.contains_key(&1));
@@ -94,9 +90,7 @@ fn cancelled_move_leaves_no_replica_behind() {
     test.wait_until("it stops", |test| test.status(target, 1).is_none());
 
     place_on(&test, target);
-    test.wait_until("a later move succeeds", |test| {
-        test.applied_numbers(target, 1) == [1]
-    });
+    test.wait_until("a later move succeeds", |test| test.applied_numbers(target, 1) == [1]);
 }
 
 #[test]
@@ -109,9 +103,7 @@ fn node_is_removed_only_when_no_group_depends_on_it() {
     let via = (1..=4).find(|id| *id != leaver).expect("another node");
     let cluster = test.node(via).cluster.clone();
     test.drain(leaver, via);
-    test.wait_until("it is removed", |test| {
-        test.run_on(via, cluster.remove(leaver)).is_ok()
-    });
+    test.wait_until("it is removed", |test| test.run_on(via, cluster.remove(leaver)).is_ok());
     // From now on, the operator may switch it off.
     let dependants: Vec<_> = test
         .nodes
@@ -138,19 +130,14 @@ fn group_without_a_majority_does_not_block_other_groups() {
     test.wait_until("one node leads both groups", |test| {
         let root = test.leader(ROOT_GROUP);
         let cluster = test.node(root).cluster.clone();
-        root == leader
-            || test
-                .run_on(root, cluster.transfer_leader(ROOT_GROUP, leader))
-                .is_ok()
+        root == leader || test.run_on(root, cluster.transfer_leader(ROOT_GROUP, leader)).is_ok()
     });
     for id in &lost {
         test.kill(*id);
     }
     let status = |test: &Harness, group| test.status(leader, group).unwrap();
     test.drain(lost[0], leader);
-    test.wait_until("the group without a majority takes a step", |test| {
-        !status(test, 1).settled
-    });
+    test.wait_until("the group without a majority takes a step", |test| !status(test, 1).settled);
     test.drain(lost[1], leader);
     test.wait_until("the root group drops both voters", |test| {
         let voters = status(test, ROOT_GROUP).voters;
@@ -179,7 +166,5 @@ fn departing_replica_runs_until_its_group_removes_it() {
     test.restart(leaver);
     test.kill(lost);
     test.commit(1, 2);
-    test.wait_until("it has what was committed", |test| {
-        test.applied_numbers(leaver, 1) == [1, 2]
-    });
+    test.wait_until("it has what was committed", |test| test.applied_numbers(leaver, 1) == [1, 2]);
 }

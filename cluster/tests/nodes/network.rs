@@ -40,18 +40,12 @@ impl Cuts {
 
 impl Network {
     pub fn new() -> Self {
-        Network {
-            ports: Arc::default(),
-            cut: watch::Sender::new(Cuts::default()),
-        }
+        Network { ports: Arc::default(), cut: watch::Sender::new(Cuts::default()) }
     }
 
     /// Returns the transport for the node at `address`.
     pub fn net(&self, address: &str) -> Arc<dyn Net> {
-        Arc::new(Node {
-            net: self.clone(),
-            address: address.into(),
-        })
+        Arc::new(Node { net: self.clone(), address: address.into() })
     }
 
     pub fn isolate(&self, address: &str) {
@@ -157,15 +151,9 @@ impl Connection {
 }
 
 impl AsyncRead for Connection {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         std::task::ready!(self.poll_open(cx));
-        if !self.ports.lock().unwrap().contains_key(&self.ends[1])
-            || self.cut.borrow().rejected.contains(&self.ends)
-        {
+        if !self.ports.lock().unwrap().contains_key(&self.ends[1]) || self.cut.borrow().rejected.contains(&self.ends) {
             return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
         }
         Pin::new(&mut self.stream).poll_read(cx, buf)
@@ -173,11 +161,7 @@ impl AsyncRead for Connection {
 }
 
 impl AsyncWrite for Connection {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         std::task::ready!(self.poll_open(cx));
         Pin::new(&mut self.stream).poll_write(cx, bytes)
     }

@@ -16,9 +16,7 @@ fn isolated_leader_resolves_its_proposals_and_fails_read_barriers() {
     let handle = test.node(old).cluster.group(1).expect("a replica");
     test.net.isolate(&address(old));
 
-    let replies: Vec<_> = (100..200)
-        .map(|number| propose(handle.as_ref(), number))
-        .collect();
+    let replies: Vec<_> = (100..200).map(|number| propose(handle.as_ref(), number)).collect();
     let read = test.run_on(old, handle.read_barrier());
     assert!(read.is_err(), "a barrier without a quorum: {read:?}");
     let mut unknown = 0;
@@ -39,14 +37,9 @@ fn isolated_leader_resolves_its_proposals_and_fails_read_barriers() {
         changes.is_some_and(|changes| changes.last() == Some(&None))
     });
     let read = test.run_on(old, handle.read_barrier());
-    assert!(
-        matches!(read, Err(BarrierFailure::NotLeader { .. })),
-        "{read:?}"
-    );
+    assert!(matches!(read, Err(BarrierFailure::NotLeader { .. })), "{read:?}");
     // Openraft still considers it the leader, but the metric requires a quorum.
-    test.wait_until("its leader gauge is 0", |test| {
-        test.metric(old, "onsale_raft_leader", Some(1)) == 0.0
-    });
+    test.wait_until("its leader gauge is 0", |test| test.metric(old, "onsale_raft_leader", Some(1)) == 0.0);
 
     // The others continue without it.
     let successor = || (1..=3).find(|id| *id != old && test.leads(*id, 1));
@@ -54,10 +47,7 @@ fn isolated_leader_resolves_its_proposals_and_fails_read_barriers() {
     assert!((1..=3).all(|id| test.node(id).cluster.group(1).is_some()));
     let new = successor().unwrap();
     let outcome = test.propose(new, 1, 2);
-    assert!(
-        matches!(outcome, ProposalOutcome::Committed { .. }),
-        "{outcome:?}"
-    );
+    assert!(matches!(outcome, ProposalOutcome::Committed { .. }), "{outcome:?}");
 
     test.net.heal();
     test.wait_until("all replicas agree", |test| {
@@ -71,17 +61,13 @@ fn isolated_leader_resolves_its_proposals_and_fails_read_barriers() {
 fn silent_peers_gauge_follows_a_partition() {
     let test = Harness::new(3, |_| {});
     let silent = |test: &Harness, id| test.metric(id, "onsale_cluster_silent_peers", None);
-    test.wait_until("no peer is silent", |test| {
-        (1..=3).all(|id| silent(test, id) == 0.0)
-    });
+    test.wait_until("no peer is silent", |test| (1..=3).all(|id| silent(test, id) == 0.0));
     test.net.isolate(&address(3));
     test.wait_until("both sides report the partition", |test| {
         silent(test, 3) == 2.0 && silent(test, 1) == 1.0 && silent(test, 2) == 1.0
     });
     test.net.heal();
-    test.wait_until("no peer is silent any more", |test| {
-        (1..=3).all(|id| silent(test, id) == 0.0)
-    });
+    test.wait_until("no peer is silent any more", |test| (1..=3).all(|id| silent(test, id) == 0.0));
 }
 
 /// No other node is left to report that the group has no leader.
@@ -90,15 +76,11 @@ fn leader_without_followers_stops_reporting_leadership() {
     let mut test = Harness::new(3, |_| {});
     test.commit(1, 1);
     let leader = test.leader(1);
-    test.wait_until("its leader gauge is 1", |test| {
-        test.metric(leader, "onsale_raft_leader", Some(1)) == 1.0
-    });
+    test.wait_until("its leader gauge is 1", |test| test.metric(leader, "onsale_raft_leader", Some(1)) == 1.0);
     for follower in (1..=3).filter(|id| *id != leader) {
         test.kill(follower);
     }
-    test.wait_until("its leader gauge is 0", |test| {
-        test.metric(leader, "onsale_raft_leader", Some(1)) == 0.0
-    });
+    test.wait_until("its leader gauge is 0", |test| test.metric(leader, "onsale_raft_leader", Some(1)) == 0.0);
 }
 
 #[test]

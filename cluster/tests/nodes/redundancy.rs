@@ -13,16 +13,13 @@ const UNDERREPLICATED: &str = "onsale_cluster_underreplicated_groups";
 /// it.
 pub fn all_vote(test: &Harness, at: NodeId, voters: &[NodeId]) -> bool {
     let status = test.node(at).cluster.status();
-    status.len() == 3
-        && (status.iter()).all(|group| group.settled && group.voters.iter().eq(voters))
+    status.len() == 3 && (status.iter()).all(|group| group.settled && group.voters.iter().eq(voters))
 }
 
 /// Starts a node on empty disks and adds it through another.
 pub fn join(test: &mut Harness, node_id: NodeId, through: NodeId) {
     test.add_node(node_id, through);
-    test.wait_until("the new node is ready", |test| {
-        test.node(node_id).cluster.ready()
-    });
+    test.wait_until("the new node is ready", |test| test.node(node_id).cluster.ready());
 }
 
 #[test]
@@ -34,16 +31,12 @@ fn three_nodes_survive_a_lost_disk_after_a_drain() {
     // Wait long enough that a wrong removal of its vote would have happened.
     std::thread::sleep(Duration::from_secs(2));
     test.lose_disks(1);
-    test.wait_until("the loss is reported", |test| {
-        test.metric(2, UNDERREPLICATED, None) == 3.0
-    });
+    test.wait_until("the loss is reported", |test| test.metric(2, UNDERREPLICATED, None) == 3.0);
     test.wait_until("node 1 is replaced", |test| {
         test.run_on(2, cluster.replace(1, None)).ok();
         test.node(1).cluster.ready() && all_vote(test, 1, &[1, 2, 3])
     });
-    test.wait_until("the report ends", |test| {
-        test.metric(2, UNDERREPLICATED, None) == 0.0
-    });
+    test.wait_until("the report ends", |test| test.metric(2, UNDERREPLICATED, None) == 0.0);
 }
 
 #[test]
@@ -54,13 +47,9 @@ fn removing_one_of_three_needs_the_operators_consent() {
     assert!(error.to_string().contains("drain it first"), "{error}");
     test.drain(3, 1);
     let error = test.run_on(1, cluster.remove(3)).unwrap_err();
-    assert!(
-        error.to_string().contains("--accept-reduced-redundancy"),
-        "{error}"
-    );
+    assert!(error.to_string().contains("--accept-reduced-redundancy"), "{error}");
     test.wait_until("node 3 is removed", |test| {
-        test.run_on(1, cluster.reduce_redundancy(3)).is_ok()
-            && test.run_on(1, cluster.remove(3)).is_ok()
+        test.run_on(1, cluster.reduce_redundancy(3)).is_ok() && test.run_on(1, cluster.remove(3)).is_ok()
     });
     test.wait_until("two voters are reported", |test| {
         all_vote(test, 1, &[1, 2]) && cluster.underreplicated_groups() == [0, 1, 2]
@@ -76,21 +65,15 @@ fn removed_node_is_not_ready_even_if_it_missed_its_removal() {
     }
     test.net.isolate(&address(3));
     for node in [2, 3] {
-        test.wait_until("it is removed", |test| {
-            test.run_on(1, cluster.remove(node)).is_ok()
-        });
+        test.wait_until("it is removed", |test| test.run_on(1, cluster.remove(node)).is_ok());
     }
-    test.wait_until("neither is a member", |_| {
-        cluster.status()[0].learners.is_empty()
-    });
+    test.wait_until("neither is a member", |_| cluster.status()[0].learners.is_empty());
     test.net.heal();
     let is_removed = |test: &Harness, node| {
         let cluster = &test.node(node).cluster;
         cluster.exclusion() == Some(Exclusion::Removed { node }) && !cluster.ready()
     };
-    test.wait_until("both know", |test| {
-        is_removed(test, 2) && is_removed(test, 3)
-    });
+    test.wait_until("both know", |test| is_removed(test, 2) && is_removed(test, 3));
     test.restart(2);
     test.wait_until("it knows after a restart", |test| is_removed(test, 2));
 }
@@ -116,8 +99,7 @@ fn cluster_follows_a_node_to_its_new_address() {
     const MOVED: NodeId = 13;
     let mut test = Harness::new(3, |_| {});
     let cluster = test.node(1).cluster.clone();
-    let set =
-        |test: &Harness, at| test.run_on(1, cluster.set_addresses(3, &address(at), None, None));
+    let set = |test: &Harness, at| test.run_on(1, cluster.set_addresses(3, &address(at), None, None));
     let (log, snapshots) = test.kill(3);
     for (at, message) in [(MOVED, "no node answers"), (2, "not node 3")] {
         assert!(set(&test, at).unwrap_err().to_string().contains(message));
@@ -131,7 +113,5 @@ fn cluster_follows_a_node_to_its_new_address() {
         test.restart(node);
     }
     test.kill(2);
-    test.wait_until("nodes 1 and 3 make a majority", |test| {
-        test.node(1).cluster.ready()
-    });
+    test.wait_until("nodes 1 and 3 make a majority", |test| test.node(1).cluster.ready());
 }

@@ -40,10 +40,7 @@ fn waiting_proposals_are_batched_in_order() {
     let leader = test.leader(1);
     let handle = test.node(leader).cluster.group(1).expect("a replica");
     let numbers: Vec<u64> = (0..2_000).collect();
-    let replies: Vec<_> = numbers
-        .iter()
-        .map(|number| propose(handle.as_ref(), *number))
-        .collect();
+    let replies: Vec<_> = numbers.iter().map(|number| propose(handle.as_ref(), *number)).collect();
     let mut entries = std::collections::BTreeSet::new();
     for reply in replies {
         match test.run_on(leader, reply).expect("every reply fires") {
@@ -68,10 +65,7 @@ fn a_proposal_fenced_to_another_term_is_not_appended() {
     let queued = handle.propose(term + 1, vec![0; 8].into(), reply);
     assert!(queued.is_ok());
     let outcome = test.run_on(leader, outcome).expect("every reply fires");
-    assert!(
-        matches!(outcome, ProposalOutcome::NotLeader { .. }),
-        "{outcome:?}"
-    );
+    assert!(matches!(outcome, ProposalOutcome::NotLeader { .. }), "{outcome:?}");
     test.commit(1, 7);
     assert_eq!(test.applied_numbers(leader, 1), [7]);
 }
@@ -103,12 +97,8 @@ fn leadership_transfer_notifies_both_state_machines() {
         let machine = test.node(id).machines.get(1)?;
         machine.state().leadership_changes.last().copied()
     };
-    test.wait_until("the new leader is established", |test| {
-        matches!(last_change(test, to), Some(Some(_)))
-    });
-    test.wait_until("the old leader knows", |test| {
-        last_change(test, from) == Some(None)
-    });
+    test.wait_until("the new leader is established", |test| matches!(last_change(test, to), Some(Some(_))));
+    test.wait_until("the old leader knows", |test| last_change(test, from) == Some(None));
     test.commit(1, 2);
     test.until_all_have(1, &[1, 2]);
 }
@@ -126,33 +116,21 @@ fn leadership_is_not_transferred_to_a_dead_node() {
     let transfer = cluster.transfer_leader(1, dead);
     assert!(test.run_on(leader, transfer).is_err());
     let outcome = test.propose(leader, 1, 2);
-    assert!(
-        matches!(outcome, ProposalOutcome::Committed { .. }),
-        "{outcome:?}"
-    );
+    assert!(matches!(outcome, ProposalOutcome::Committed { .. }), "{outcome:?}");
 }
 
 #[test]
 fn the_map_is_changed_from_any_node_and_seen_by_the_caller() {
     let test = Harness::new(3, |_| {});
     for id in 1..=3u32 {
-        let partner = PutPartner {
-            partner_id: id,
-            name: format!("partner {id}"),
-            channel: id,
-        };
+        let partner = PutPartner { partner_id: id, name: format!("partner {id}"), channel: id };
         let cluster = &test.node(id.into()).cluster;
-        let map = test
-            .run_on(id.into(), cluster.change_map(Change::PutPartner(partner)))
-            .expect("the change is applied");
+        let map =
+            test.run_on(id.into(), cluster.change_map(Change::PutPartner(partner))).expect("the change is applied");
         assert_eq!(map.partners[&id].name, format!("partner {id}"));
         assert_eq!(cluster.map().partners[&id].channel, id as u16);
     }
-    let sale = ReserveSale {
-        sale_id: 5,
-        group_id: 99,
-        ..ReserveSale::default()
-    };
+    let sale = ReserveSale { sale_id: 5, group_id: 99, ..ReserveSale::default() };
     let cluster = &test.node(2).cluster;
     let result = test.run_on(2, cluster.change_map(Change::ReserveSale(sale)));
     assert!(matches!(result, Err(MapFailure::Rejected(UnknownGroup))));
@@ -163,8 +141,7 @@ fn the_map_is_changed_from_any_node_and_seen_by_the_caller() {
 fn leaders_are_balanced_and_clocks_are_exchanged() {
     let test = Harness::new(3, |config| config.sale_groups = 6);
     test.wait_until("two leaderships on each node", |test| {
-        let leads =
-            |id| (1..=6).filter(move |group| test.node(id).cluster.leader(*group) == Some(id));
+        let leads = |id| (1..=6).filter(move |group| test.node(id).cluster.leader(*group) == Some(id));
         (1..=3).all(|id| leads(id).count() == 2)
     });
     test.wait_until("each node knows the others' clocks", |test| {

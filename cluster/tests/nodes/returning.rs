@@ -28,9 +28,7 @@ fn run_scenario(restarts: bool) {
         test.add_node(node_id, 1);
         test.promote(node_id, 1);
     }
-    test.wait_until("three vote", |test| {
-        status(test, 1).is_some_and(|it| it.voters.len() == 3)
-    });
+    test.wait_until("three vote", |test| status(test, 1).is_some_and(|it| it.voters.len() == 3));
     test.drain(1, 3);
     test.wait_until("it is gone", |test| status(test, 1).is_none());
     // Drain another node, so that a replica moves back to node 1.
@@ -52,15 +50,8 @@ fn run_scenario(restarts: bool) {
             }
         }
         let numbers = test.applied_numbers(1, GROUP).len();
-        assert_ne!(
-            replica.state,
-            ReplicaState::Leader,
-            "with {numbers} of {NUMBERS} numbers"
-        );
-        assert!(
-            cut_at.is_some() || (numbers as u64) < NUMBERS,
-            "it never replayed the single-voter membership"
-        );
+        assert_ne!(replica.state, ReplicaState::Leader, "with {numbers} of {NUMBERS} numbers");
+        assert!(cut_at.is_some() || (numbers as u64) < NUMBERS, "it never replayed the single-voter membership");
     }
 
     test.net.heal();

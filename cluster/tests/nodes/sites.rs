@@ -45,10 +45,7 @@ fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
     let mut test = with_standbys(&[2, 3, 4]);
     let (node_2, no_dead_nodes) = (test.node(2).cluster.clone(), BTreeSet::new());
     let refusal = |test: &Harness, since_ms, without: &BTreeSet<u64>| {
-        let loss = AcceptedLoss {
-            since_ms,
-            ..AcceptedLoss::default()
-        };
+        let loss = AcceptedLoss { since_ms, ..AcceptedLoss::default() };
         let result = test.run_on(2, node_2.force_takeover("east", &loss, without));
         result.err().unwrap().to_string()
     };
@@ -68,9 +65,7 @@ fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
     test.commit(1, 3);
     // The takeover is refused while node 4 is down but not declared dead, and if no loss at all is accepted.
     assert!(refusal(&test, 0, &no_dead_nodes).contains("--without"));
-    test.wait_until("too much would be lost", |test| {
-        refusal(test, u64::MAX, &[4].into()).contains("may lack")
-    });
+    test.wait_until("too much would be lost", |test| refusal(test, u64::MAX, &[4].into()).contains("may lack"));
     test.start_on(4, disks.0, disks.1);
 
     // The coordinator dies before the last step, and another node repeats the takeover.
@@ -117,43 +112,19 @@ fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
 fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
     let mut test = with_standbys(&[2]);
     let (west, east) = (test.node(1).cluster.clone(), test.node(2).cluster.clone());
-    let reserve = |sale_id| {
-        Change::ReserveSale(ReserveSale {
-            sale_id,
-            group_id: 1,
-            ..ReserveSale::default()
-        })
-    };
-    let set = |sale_id, state: SaleState| {
-        Change::SetSaleState(SetSaleState {
-            sale_id,
-            state: state.into(),
-        })
-    };
+    let reserve = |sale_id| Change::ReserveSale(ReserveSale { sale_id, group_id: 1, ..ReserveSale::default() });
+    let set = |sale_id, state: SaleState| Change::SetSaleState(SetSaleState { sale_id, state: state.into() });
     // The toy state machines hold no sales. Sale 9 is only reserved, so it does not count.
-    for change in [
-        reserve(7),
-        set(7, SaleState::Opened),
-        reserve(8),
-        set(8, SaleState::Closed),
-        reserve(9),
-    ] {
-        test.wait_until("the map changes", |test| {
-            test.run_on(1, west.change_map(change.clone())).is_ok()
-        });
+    for change in [reserve(7), set(7, SaleState::Opened), reserve(8), set(8, SaleState::Closed), reserve(9)] {
+        test.wait_until("the map changes", |test| test.run_on(1, west.change_map(change.clone())).is_ok());
     }
     test.wait_until("the standby has the map", |_| east.map().sales.len() == 3);
     test.kill(1);
     test.wait_until("the survey names them", |test| {
-        test.run_on(2, east.site_progress(Some("east")))
-            .endangered_sales(0)
-            == Ok(vec![7, 8])
+        test.run_on(2, east.site_progress(Some("east"))).endangered_sales(0) == Ok(vec![7, 8])
     });
     let force = |sales: &[u64]| {
-        let loss = AcceptedLoss {
-            since_ms: 0,
-            sales: sales.iter().copied().collect(),
-        };
+        let loss = AcceptedLoss { since_ms: 0, sales: sales.iter().copied().collect() };
         test.run_on(2, east.force_takeover("east", &loss, &BTreeSet::new()))
     };
     // The refusal lists the missing sales whose loss was not accepted.
@@ -168,12 +139,7 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
     // A sale counts even if the entry that opens it is only in the log, and not yet applied to the map.
     let root = StandaloneRoot::default().machine();
     let change = Some(set(9, SaleState::Opened));
-    let entry = MapEntry {
-        changes: vec![MapChange {
-            change,
-            ..MapChange::default()
-        }],
-    };
+    let entry = MapEntry { changes: vec![MapChange { change, ..MapChange::default() }] };
     test.run_on(2, root.restore(east.map().encode())).unwrap();
     let inventory = test.run_on(2, root.inventory(vec![entry.encode_to_vec().into()]));
     assert_eq!(inventory.listed.len(), 3);
@@ -187,9 +153,7 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
 fn forced_takeover_works_if_some_nodes_lack_a_group() {
     let mut test = with_standbys(&[2, 3, 4, 5]);
     let east = test.node(2).cluster.clone();
-    test.wait_until("the site takes over", |test| {
-        test.run_on(2, east.switch_site("east")).is_ok()
-    });
+    test.wait_until("the site takes over", |test| test.run_on(2, east.switch_site("east")).is_ok());
     test.wait_until("node 2 has dropped a group", |_| east.status().len() == 2);
     // Two of the first group's three voters die with the other site.
     for id in [1, 3, 4] {
@@ -218,15 +182,12 @@ fn isolated_root_leader_is_the_only_node_marked_absent() {
     test.net.isolate(&address(isolated));
     test.wait_until("its replicas and vote have moved", |_| {
         let mut root = other.status().into_iter().take(1);
-        other.map().groups_on(isolated).next().is_none()
-            && root.all(|root| !root.voters.contains(&isolated))
+        other.map().groups_on(isolated).next().is_none() && root.all(|root| !root.voters.contains(&isolated))
     });
     assert_eq!(Vec::from_iter(other.map().absent()), [isolated]);
     assert_eq!(test.node(isolated).cluster.map().absent().count(), 0);
     test.net.heal();
-    test.wait_until("it holds replicas again", |_| {
-        other.map().groups_on(isolated).next().is_some()
-    });
+    test.wait_until("it holds replicas again", |_| other.map().groups_on(isolated).next().is_some());
     let records = Vec::from_iter(other.audit_log().iter().map(|it| it.subject.clone()));
     let expected = ["absent", "present"].map(|state| format!("node {isolated} is {state}"));
     assert_eq!(records, expected);

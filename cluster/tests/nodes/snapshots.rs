@@ -8,10 +8,7 @@ use onsale_cluster::disk::memory::{Call, Faults};
 use crate::nodes::harness::{Harness, address};
 
 fn next_fails(call: Call) -> Faults {
-    Faults {
-        fail_next: Some(call),
-        ..Faults::default()
-    }
+    Faults { fail_next: Some(call), ..Faults::default() }
 }
 
 fn snapshot_index(test: &Harness, id: u64) -> u64 {
@@ -28,9 +25,7 @@ fn a_snapshot_that_cannot_be_written_is_tried_again() {
         let before = snapshot_index(&test, 1);
         test.node(1).snapshot_disk.set_faults(next_fails(call));
         test.snapshot(1, 1);
-        test.wait_until("the retry succeeds", |test| {
-            snapshot_index(test, 1) > before
-        });
+        test.wait_until("the retry succeeds", |test| snapshot_index(test, 1) > before);
     }
     test.commit(1, 9);
     numbers.push(9);
@@ -44,11 +39,9 @@ fn snapshot_time_and_duration_are_exported() {
         config.sale_groups = 1;
         config.keep_entries = 1;
     });
-    let snapshot_time =
-        |test: &Harness, id| test.metric(id, "onsale_raft_snapshot_timestamp_seconds", Some(1));
+    let snapshot_time = |test: &Harness, id| test.metric(id, "onsale_raft_snapshot_timestamp_seconds", Some(1));
     let written = |test: &Harness, id| test.metric(id, "onsale_raft_snapshot_write_seconds", None);
-    let installed =
-        |test: &Harness, id| test.metric(id, "onsale_raft_snapshot_install_seconds", None);
+    let installed = |test: &Harness, id| test.metric(id, "onsale_raft_snapshot_install_seconds", None);
     let started = snapshot_time(&test, 1);
     assert!(started > 1.7e9, "it should default to the start time");
     let (log, snapshots) = test.kill(3);
@@ -82,9 +75,7 @@ fn disk_fault_during_installation_halts_the_node() {
     test.commit(1, 0);
     test.until_all_have(1, &[0]);
     // Each node snapshots the root group once the log level is raised. That snapshot must not meet the fault.
-    test.wait_until("the root group has its snapshot", |test| {
-        test.node(3).cluster.status()[0].snapshot > 0
-    });
+    test.wait_until("the root group has its snapshot", |test| test.node(3).cluster.status()[0].snapshot > 0);
     let (log, snapshots) = test.kill(3);
     let numbers: Vec<u64> = (0..60).collect();
     for number in &numbers[1..] {

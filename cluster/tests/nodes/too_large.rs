@@ -31,15 +31,9 @@ fn oversized_proposal_is_refused_and_the_node_continues() {
     test.leader(1);
     for bytes in [ENTRY_BYTES_MAX + 8, 2 * ENTRY_BYTES_MAX, 4 << 20] {
         let bytes_max = ENTRY_BYTES_MAX;
-        assert_eq!(
-            propose(&test, 1, bytes),
-            ProposalOutcome::TooLarge { bytes_max }
-        );
+        assert_eq!(propose(&test, 1, bytes), ProposalOutcome::TooLarge { bytes_max });
     }
     let longest = propose(&test, 1, ENTRY_BYTES_MAX);
-    assert!(
-        matches!(longest, ProposalOutcome::Committed { .. }),
-        "{longest:?}"
-    );
+    assert!(matches!(longest, ProposalOutcome::Committed { .. }), "{longest:?}");
     test.commit(1, 7);
 }

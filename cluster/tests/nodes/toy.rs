@@ -24,8 +24,7 @@ impl TestMachines {
     /// Returns whether the group's replica has dropped its state machine.
     pub fn is_dropped(&self, group: GroupId) -> bool {
         let toys = self.toys.lock().unwrap();
-        toys.get(&group)
-            .is_none_or(|toy| Arc::strong_count(toy) == 1)
+        toys.get(&group).is_none_or(|toy| Arc::strong_count(toy) == 1)
     }
 }
 
@@ -79,9 +78,7 @@ impl Machine for Toy {
         Ok(())
     }
 
-    async fn snapshot(
-        &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
+    async fn snapshot(&self) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
         let state = self.state();
         let mut bytes = BytesMut::new();
         bytes.put_u64(state.last_index);
@@ -106,11 +103,9 @@ impl Machine for Toy {
     async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineError>>, MachineError> {
         let numbers = self.state.lock().unwrap().numbers.clone();
         // Any hash will do that depends on all numbers and on their order.
-        let digest = numbers.iter().fold(1u64, |digest, number| {
-            (digest ^ number)
-                .wrapping_mul(0x9E37_79B9_7F4A_7C15)
-                .rotate_left(17)
-        });
+        let digest = numbers
+            .iter()
+            .fold(1u64, |digest, number| (digest ^ number).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(17));
         Ok(Box::pin(std::future::ready(Ok(digest))))
     }
 

@@ -12,11 +12,7 @@ const MISSING: &str = "onsale_uploads_missing_files";
 
 fn picture(byte: u8) -> PutUpload {
     let content = vec![byte; 20_000];
-    PutUpload {
-        id: id_of("", &content),
-        content: content.into(),
-        ..PutUpload::default()
-    }
+    PutUpload { id: id_of("", &content), content: content.into(), ..PutUpload::default() }
 }
 
 fn put(test: &Harness, at: NodeId, upload: &PutUpload) -> Result<(), UploadFailure> {
@@ -24,8 +20,7 @@ fn put(test: &Harness, at: NodeId, upload: &PutUpload) -> Result<(), UploadFailu
 }
 
 fn change(test: &Harness, change: Change) {
-    test.run_on(1, test.node(1).cluster.change_map(change))
-        .unwrap();
+    test.run_on(1, test.node(1).cluster.change_map(change)).unwrap();
 }
 
 fn has_file(test: &Harness, at: NodeId, upload: &PutUpload) -> bool {
@@ -34,24 +29,16 @@ fn has_file(test: &Harness, at: NodeId, upload: &PutUpload) -> bool {
 }
 
 fn until_all_have(test: &Harness, upload: &PutUpload) {
-    test.wait_until("all nodes have the file", |test| {
-        test.nodes.keys().all(|node| has_file(test, *node, upload))
-    });
+    test.wait_until("all nodes have the file", |test| test.nodes.keys().all(|node| has_file(test, *node, upload)));
 }
 
 fn read(test: &Harness, at: NodeId, upload: &PutUpload) -> Option<bytes::Bytes> {
     let cluster = &test.node(at).cluster;
-    test.run_on(
-        at,
-        cluster.read_upload(cluster.map().upload_entry(&upload.id).unwrap()),
-    )
+    test.run_on(at, cluster.read_upload(cluster.map().upload_entry(&upload.id).unwrap()))
 }
 
 fn limit_disk(test: &Harness, node: NodeId, capacity_bytes: Option<u64>) {
-    let faults = onsale_cluster::disk::memory::Faults {
-        capacity_bytes,
-        ..Default::default()
-    };
+    let faults = onsale_cluster::disk::memory::Faults { capacity_bytes, ..Default::default() };
     test.node(node).snapshot_disk.set_faults(faults);
 }
 
@@ -75,10 +62,7 @@ fn upload_is_acknowledged_only_when_a_majority_has_synced_it() {
     let (test, upload) = (Harness::new(3, |_| {}), picture(1));
     fill_disk(&test, 2);
     fill_disk(&test, 3);
-    assert!(matches!(
-        put(&test, 1, &upload),
-        Err(UploadFailure::NoQuorum(_))
-    ));
+    assert!(matches!(put(&test, 1, &upload), Err(UploadFailure::NoQuorum(_))));
     assert_eq!(test.node(1).cluster.map().upload(&upload.id), None);
 
     limit_disk(&test, 2, None);
@@ -111,13 +95,9 @@ fn damaged_files_are_never_served_and_are_repaired() {
         test.node(node).snapshot_disk.flip(&name, 100, 0);
     }
     assert_eq!(read(&test, 1, &upload), None);
-    test.wait_until("the loss is reported", |test| {
-        test.metric(3, MISSING, None) == 1.0
-    });
+    test.wait_until("the loss is reported", |test| test.metric(3, MISSING, None) == 1.0);
     put(&test, 2, &upload).unwrap();
-    test.wait_until("the file is back", |test| {
-        test.metric(3, MISSING, None) == 0.0
-    });
+    test.wait_until("the file is back", |test| test.metric(3, MISSING, None) == 0.0);
 }
 
 #[test]
@@ -136,9 +116,7 @@ fn uploads_survive_the_replacement_of_every_node() {
             cluster.ready() && cluster.has_copied_uploads()
         });
         assert!(has_file(&test, node, &upload));
-        test.wait_until("it votes", |test| {
-            (1..=3).all(|at| all_vote(test, at, &[1, 2, 3]))
-        });
+        test.wait_until("it votes", |test| (1..=3).all(|at| all_vote(test, at, &[1, 2, 3])));
     }
 }
 
@@ -168,9 +146,7 @@ fn picture_in_the_map_is_migrated_by_whichever_node_leads() {
     test.restart(test.leader(ROOT_GROUP));
     (1..=3).for_each(|node| limit_disk(&test, node, None));
     until_all_have(&test, &upload);
-    test.wait_until("the map drops the content", |test| {
-        test.node(1).cluster.map().uploads.files().count() == 1
-    });
+    test.wait_until("the map drops the content", |test| test.node(1).cluster.map().uploads.files().count() == 1);
     assert!(read(&test, 1, &upload).unwrap() == upload.content);
 }
 
@@ -178,32 +154,16 @@ fn picture_in_the_map_is_migrated_by_whichever_node_leads() {
 fn replaced_logo_is_deleted_from_the_disk() {
     // Short timeouts shorten the time for which an unlisted file is kept.
     let test = Harness::new(1, |config| {
-        (
-            config.heartbeat_ms,
-            config.election_min_ms,
-            config.election_max_ms,
-        ) = (20, 100, 150);
+        (config.heartbeat_ms, config.election_min_ms, config.election_max_ms) = (20, 100, 150);
     });
-    let settings = UploadSettings {
-        keep_unused_hours: 0,
-        ..test.node(1).cluster.map().upload_settings()
-    };
+    let settings = UploadSettings { keep_unused_hours: 0, ..test.node(1).cluster.map().upload_settings() };
     change(&test, Change::PutUploadSettings(settings));
     let [old, new] = [1, 2].map(picture);
     for logo in [&old, &new] {
         put(&test, 1, logo).unwrap();
-        change(
-            &test,
-            Change::PutProfile(PutProfile {
-                logo_id: logo.id.clone(),
-                ..PutProfile::default()
-            }),
-        );
+        change(&test, Change::PutProfile(PutProfile { logo_id: logo.id.clone(), ..PutProfile::default() }));
     }
     test.wait_until("the old file is gone", |test| !has_file(test, 1, &old));
     assert!(has_file(&test, 1, &new));
-    assert_eq!(
-        test.metric(1, "onsale_uploads_stored_bytes", None),
-        32_768.0
-    );
+    assert_eq!(test.metric(1, "onsale_uploads_stored_bytes", None), 32_768.0);
 }

@@ -168,18 +168,13 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
         AfterSaleCommand::Policy(Policy::Set { event, file }) => {
             let text = crate::files::read_policy(&file)?.into_bytes();
             let path = format!("/v1/events/{event}/policy");
-            let (applied, is_same) = unchanged::run_and_compare(client, &path, || {
-                client.put_text::<Applied>(&path, text)
-            })?;
+            let (applied, is_same) =
+                unchanged::run_and_compare(client, &path, || client.put_text::<Applied>(&path, text))?;
             crate::terminal::warn(&applied.warnings);
             // The same text can have a new effect, because it refers to the price list and to partners.
-            let outcome = if is_same {
-                "the policy is the same as before, and was applied again"
-            } else {
-                "policy set"
-            };
-            let text =
-                format!("event {event}: {outcome}. Existing orders keep their purchase terms");
+            let outcome =
+                if is_same { "the policy is the same as before, and was applied again" } else { "policy set" };
+            let text = format!("event {event}: {outcome}. Existing orders keep their purchase terms");
             Output::new(&applied, text)?
         }
         AfterSaleCommand::Policy(Policy::Show { event }) => {
@@ -196,9 +191,7 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
                 &[("areas", "name inside"), conflicts],
             )
         }
-        AfterSaleCommand::Notifications(Notifications::Show { event }) => {
-            undelivered::show(client, event)?
-        }
+        AfterSaleCommand::Notifications(Notifications::Show { event }) => undelivered::show(client, event)?,
         AfterSaleCommand::Notifications(Notifications::Resend { messages, to }) => {
             undelivered::resolve(client, "resend", "queued for delivery", messages, to)?
         }
@@ -207,26 +200,18 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
         }
         AfterSaleCommand::Notifications(Notifications::Test { to, destination }) => {
             let body = json!({ "to": to, "destination": destination });
-            let sent: onsale_api::responses::TestMessageSent =
-                client.post("/v1/notifications/test", &body)?;
+            let sent: onsale_api::responses::TestMessageSent = client.post("/v1/notifications/test", &body)?;
             let text = format!(
                 "destination {:?} accepted a test message to {to} from node {}",
                 sent.destination, sent.node_id
             );
             Output::new(&sent, text)?
         }
-        AfterSaleCommand::Notifications(Notifications::Redeliver {
-            event,
-            destination,
-            through,
-        }) => {
+        AfterSaleCommand::Notifications(Notifications::Redeliver { event, destination, through }) => {
             let destination = percent_encode(&destination);
             let path = format!("/v1/events/{event}/notifications/{destination}/redeliver");
             client.call("POST", &path, &json!({ "through": through }))?;
-            run(
-                client,
-                AfterSaleCommand::Notifications(Notifications::Show { event }),
-            )?
+            run(client, AfterSaleCommand::Notifications(Notifications::Show { event }))?
         }
         AfterSaleCommand::Unusual { event, reviewed } => {
             let path = format!("/v1/events/{event}/unusual");
@@ -254,10 +239,7 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
         Output::new(&applied, tables::applied(&applied, outcome))
     };
     let response = match verb {
-        Returns::Show {
-            event,
-            order: Some(order),
-        } => {
+        Returns::Show { event, order: Some(order) } => {
             let order = percent_encode(&order);
             let response = client.get(&format!("/v1/events/{event}/orders/{order}"))?;
             let fields = "state total resale_premium returned refund_due refunded refund_owed kept refundable \
@@ -266,56 +248,31 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             let lists = [("tickets", columns), ("receipts", "destination text")];
             return Ok(report(response, fields, &lists));
         }
-        Returns::Refund {
-            event,
-            order,
-            places,
-            reason,
-        } => {
+        Returns::Refund { event, order, places, reason } => {
             let body = json!({ "places": places, "reason": reason });
             return change_order(event, &order, "refund", body, "refund accepted");
         }
-        Returns::Goodwill {
-            event,
-            order,
-            amount,
-            reason,
-        } => {
+        Returns::Goodwill { event, order, amount, reason } => {
             let body = json!({ "amount": amount, "reason": reason });
             return change_order(event, &order, "goodwill", body, "refund accepted");
         }
-        Returns::Void {
-            event,
-            order,
-            places,
-            reason,
-        } => {
+        Returns::Void { event, order, places, reason } => {
             let body = json!({ "places": places, "reason": reason });
             return change_order(event, &order, "void", body, "cancelled without a refund");
         }
-        Returns::Show { event, order: None } => {
-            client.get(&format!("/v1/events/{event}/returns"))?
-        }
-        Returns::Postpone {
-            event,
-            to,
-            answer_until,
-        } => {
+        Returns::Show { event, order: None } => client.get(&format!("/v1/events/{event}/returns"))?,
+        Returns::Postpone { event, to, answer_until } => {
             let body = json!({ "starts_at": to, "answer_until": answer_until });
             let path = format!("/v1/events/{event}");
-            let (response, is_same) = unchanged::run_and_compare(client, &path, || {
-                client.post::<Value>(&format!("{path}/postpone"), &body)
-            })?;
+            let (response, is_same) =
+                unchanged::run_and_compare(client, &path, || client.post::<Value>(&format!("{path}/postpone"), &body))?;
             let mut output = report(response, fields, &[]);
             output.table += "\nNo order is refunded automatically. Buyers can request a refund until the deadline.";
-            return Ok(
-                output.unchanged_if(is_same, "the event was already postponed with these times")
-            );
+            return Ok(output.unchanged_if(is_same, "the event was already postponed with these times"));
         }
-        Returns::CancelEvent { event, name } => client.post(
-            &format!("/v1/events/{event}/cancel"),
-            &json!({ "name": name }),
-        )?,
+        Returns::CancelEvent { event, name } => {
+            client.post(&format!("/v1/events/{event}/cancel"), &json!({ "name": name }))?
+        }
     };
     Ok(report(response, fields, &[]))
 }

@@ -114,10 +114,7 @@ impl Owner {
 
 impl Dates {
     fn path(&self, tail: &str) -> String {
-        format!(
-            "/v1/events/{}/sellers{tail}?series={}",
-            self.event, self.series
-        )
+        format!("/v1/events/{}/sellers{tail}?series={}", self.event, self.series)
     }
 }
 
@@ -125,11 +122,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let (method, path, body) = match verb {
         Verb::List(owner) => {
             let columns = "partner_id name is_own is_excluded series_ids event_ids";
-            return Ok(report(
-                client.get(&owner.path(""))?,
-                "",
-                &[("agents", columns)],
-            ));
+            return Ok(report(client.get(&owner.path(""))?, "", &[("agents", columns)]));
         }
         Verb::Show { event } => {
             let columns = "partner_id name may_sell invited_to allotment used percent per_ticket";
@@ -137,47 +130,21 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             return Ok(report(sellers, "invited_only", &[("sellers", columns)]));
         }
         Verb::Invite { name, email, owner } => {
-            let invited: Value =
-                client.post(&owner.path(""), &json!({ "name": name, "email": email }))?;
+            let invited: Value = client.post(&owner.path(""), &json!({ "name": name, "email": email }))?;
             let (partner, sent) = (&invited["partner_id"], &invited["invitation"]);
             let link = sent["link"].as_str().unwrap_or_default();
-            let text = format!(
-                "partner: {partner}\nemailed: {}\nlink: {link}",
-                sent["emailed"]
-            );
+            let text = format!("partner: {partner}\nemailed: {}\nlink: {link}", sent["emailed"]);
             return Output::new(&invited, text);
         }
-        Verb::Assign {
-            dates,
-            partner,
-            terms,
-        } => ("PUT", dates.path(&format!("/{partner}")), json!(terms)),
-        Verb::Paid { event, payment } => (
-            "POST",
-            format!("/v1/events/{event}/agent-payments"),
-            json!(payment),
-        ),
-        Verb::Withdraw { dates, partner } => {
-            ("DELETE", dates.path(&format!("/{partner}")), Value::Null)
-        }
+        Verb::Assign { dates, partner, terms } => ("PUT", dates.path(&format!("/{partner}")), json!(terms)),
+        Verb::Paid { event, payment } => ("POST", format!("/v1/events/{event}/agent-payments"), json!(payment)),
+        Verb::Withdraw { dates, partner } => ("DELETE", dates.path(&format!("/{partner}")), Value::Null),
         Verb::Restrict { dates, undo } => ("PUT", dates.path(""), json!({ "invited_only": !undo })),
-        Verb::Exclude {
-            partner,
-            undo,
-            owner,
-        } => (
-            "PUT",
-            owner.path(&format!("/{partner}/exclusion")),
-            json!({ "is_excluded": !undo }),
-        ),
-        Verb::Remove { partner, owner } => {
-            ("DELETE", owner.path(&format!("/{partner}")), Value::Null)
+        Verb::Exclude { partner, undo, owner } => {
+            ("PUT", owner.path(&format!("/{partner}/exclusion")), json!({ "is_excluded": !undo }))
         }
-        Verb::Shop { partner, undo } => (
-            "PUT",
-            format!("/v1/partners/{partner}/shop"),
-            json!({ "is_shop": !undo }),
-        ),
+        Verb::Remove { partner, owner } => ("DELETE", owner.path(&format!("/{partner}")), Value::Null),
+        Verb::Shop { partner, undo } => ("PUT", format!("/v1/partners/{partner}/shop"), json!({ "is_shop": !undo })),
     };
     client.call(method, &path, &body)?;
     Output::new(&json!({}), "saved".to_owned())

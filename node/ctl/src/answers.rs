@@ -25,14 +25,9 @@ pub struct Args {
 }
 
 pub fn run(client: &Client, args: &Args) -> anyhow::Result<Output> {
-    let path = format!(
-        "/v1/events/{}/orders/{}/answers",
-        args.event,
-        id_text(requests::id("order", &args.order)?)
-    );
+    let path = format!("/v1/events/{}/orders/{}/answers", args.event, id_text(requests::id("order", &args.order)?));
     if let Some(id) = &args.question {
-        let answer =
-            json!({ "question_id": id, "place": args.place.unwrap_or(0), "value": args.value });
+        let answer = json!({ "question_id": id, "place": args.place.unwrap_or(0), "value": args.value });
         client.patch::<Value>(&path, &json!({ "answers": [answer] }))?;
     }
     let found: Value = client.get(&path)?;
@@ -41,8 +36,7 @@ pub fn run(client: &Client, args: &Args) -> anyhow::Result<Output> {
         if answer["place"] != 0 {
             text += &format!("ticket {}, ", answer["place"]);
         }
-        let [id, label, value] =
-            ["question_id", "label", "value"].map(|key| answer[key].as_str().unwrap_or_default());
+        let [id, label, value] = ["question_id", "label", "value"].map(|key| answer[key].as_str().unwrap_or_default());
         text += &format!("{label} ({id}): {value}\n");
     }
     if text.is_empty() {

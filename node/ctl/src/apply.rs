@@ -118,10 +118,7 @@ fn confirm(plan: &str) -> anyhow::Result<bool> {
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return Ok(false);
     }
-    eprint!(
-        "{}\nApply these changes? [y/N] ",
-        onsale_units::text::safe_lines(plan)
-    );
+    eprint!("{}\nApply these changes? [y/N] ", onsale_units::text::safe_lines(plan));
     std::io::stderr().flush()?;
     let mut answer = String::new();
     std::io::stdin().read_line(&mut answer)?;
@@ -142,9 +139,8 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
     let is_named = |event: &&EventEntry| event.name.trim() == spec.name.trim();
     let named: Vec<&EventEntry> = events.iter().filter(is_named).collect();
     let unix_ms = |text: &Option<String>| timestamp::parse(text.as_deref()?);
-    let matching = named.iter().filter(|event| {
-        spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at)
-    });
+    let matching =
+        named.iter().filter(|event| spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at));
     let matching: Vec<&EventEntry> = matching.copied().collect();
     let list = |events: &[&EventEntry]| {
         let items = events.iter().map(|event| match &event.starts_at {
@@ -207,10 +203,7 @@ fn execute(
                 venue: spec.venue.as_deref().unwrap_or_default(),
                 organiser: spec.organiser.as_deref().unwrap_or_default(),
                 starts_at: spec.starts_at.as_deref(),
-                details: Details {
-                    sale_opens_at: None,
-                    ..spec.details()
-                },
+                details: Details { sale_opens_at: None, ..spec.details() },
                 test_mode: spec.test_mode,
                 dedupe: spec.dedupe,
                 stage: spec.stage.as_deref(),
@@ -226,12 +219,8 @@ fn execute(
         Step::UpdateDetails { change, .. } => {
             crate::terminal::warn(&client.patch::<ChangedEvent>(&path, &change)?.warnings)
         }
-        Step::Listing(listing) => {
-            _ = client.put::<serde_json::Value>(&format!("{path}/listing"), &listing)?
-        }
-        Step::OpenAt(time) => {
-            _ = client.patch::<EventEntry>(&path, &json!({ "sale_opens_at": time }))?
-        }
+        Step::Listing(listing) => _ = client.put::<serde_json::Value>(&format!("{path}/listing"), &listing)?,
+        Step::OpenAt(time) => _ = client.patch::<EventEntry>(&path, &json!({ "sale_opens_at": time }))?,
         Step::Rules { to, .. } => {
             client.put::<Applied>(&format!("{path}/rules"), &to)?;
             events::warn_of_closed_channels(&to);

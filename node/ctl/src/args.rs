@@ -16,9 +16,7 @@ pub use self::access::{Keys, Partners};
 pub use self::events::Relocate;
 pub use self::events::Revise;
 pub use self::events::Sections;
-pub use self::events::{
-    Apply, Change, ChannelChange, Create, EditListing, Events, RuleChanges, Seats, SetRules,
-};
+pub use self::events::{Apply, Change, ChannelChange, Create, EditListing, Events, RuleChanges, Seats, SetRules};
 pub use self::nodes::{Groups, Nodes, Upgrade};
 pub use self::orders::{Holds, OrderOrHold, Orders, Payments, Search, Tickets};
 pub use self::plans::Plan;

@@ -60,8 +60,7 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Output> {
             })?;
             let verdict = onsale_audit::command::check(&file, &[], None);
             let name = file.display();
-            let verdict =
-                verdict.with_context(|| format!("{name} was written, but failed verification"))?;
+            let verdict = verdict.with_context(|| format!("{name} was written, but failed verification"))?;
             let text = format!(
                 "exported {} records in {} logs. Verify them with `onsale verify-audit \
                  {name} --checkpoint FILE`",
@@ -86,10 +85,7 @@ fn page(client: &Client, path: &str) -> anyhow::Result<Vec<u8>> {
 }
 
 /// Writes a new file, and removes it on failure. An older checkpoint or export is evidence, so it is never replaced.
-fn write_new<T>(
-    file: &Path,
-    fill: impl FnOnce(&mut BufWriter<File>) -> anyhow::Result<T>,
-) -> anyhow::Result<T> {
+fn write_new<T>(file: &Path, fill: impl FnOnce(&mut BufWriter<File>) -> anyhow::Result<T>) -> anyhow::Result<T> {
     let handle = File::create_new(file);
     let handle = handle.with_context(|| format!("cannot create {}", file.display()))?;
     let mut out = BufWriter::new(handle);

@@ -56,17 +56,8 @@ pub enum Verb {
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::Show => {}
-        Verb::Set {
-            location,
-            endpoint,
-            region,
-            virtual_hosted,
-            access_key_id,
-            secret_file,
-            keep_days,
-        } => {
-            let secret = secret_file
-                .map(|it| crate::files::read_text(&it, onsale_units::file::SETTINGS_BYTES_MAX));
+        Verb::Set { location, endpoint, region, virtual_hosted, access_key_id, secret_file, keep_days } => {
+            let secret = secret_file.map(|it| crate::files::read_text(&it, onsale_units::file::SETTINGS_BYTES_MAX));
             let destination = BackupDestination {
                 location,
                 endpoint: endpoint.unwrap_or_default(),

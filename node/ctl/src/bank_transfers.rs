@@ -149,58 +149,27 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             Ok(report(response, "awaited", &[("transfers", columns)]))
         }
         BankTransfers::Import(args) => import(client, &args, as_json),
-        BankTransfers::Upload {
-            statement,
-            organiser,
-        } => {
+        BankTransfers::Upload { statement, organiser } => {
             let file = files::read_bytes(&statement.file, FILE_BYTES_MAX)?;
-            let path = format!(
-                "/v1/bank/statements?{}",
-                statement.query(organiser.as_deref())?
-            );
+            let path = format!("/v1/bank/statements?{}", statement.query(organiser.as_deref())?);
             let response: Value = client.with_election_retries().post_text(&path, file)?;
             let unread = response["unread_events"].as_array().into_iter().flatten();
-            let mut failures = Vec::from_iter(
-                unread.map(|it| format!("event {it} did not answer. Upload the file again")),
-            );
-            let missing = response["mapping"]["missing"]
-                .as_array()
-                .into_iter()
-                .flatten();
-            failures.extend(
-                missing.map(|it| format!("no column has the field {it}. Assign one with --map")),
-            );
-            finish(
-                response,
-                "line booked_on amount outcome reference text detail",
-                failures,
-                as_json,
-            )
+            let mut failures =
+                Vec::from_iter(unread.map(|it| format!("event {it} did not answer. Upload the file again")));
+            let missing = response["mapping"]["missing"].as_array().into_iter().flatten();
+            failures.extend(missing.map(|it| format!("no column has the field {it}. Assign one with --map")));
+            finish(response, "line booked_on amount outcome reference text detail", failures, as_json)
         }
-        BankTransfers::Bookings {
-            all,
-            page,
-            organiser,
-        } => {
-            let query = serde_urlencoded::to_string((
-                ("all", all),
-                ("page", page),
-                ("organiser", organiser),
-            ))?;
+        BankTransfers::Bookings { all, page, organiser } => {
+            let query = serde_urlencoded::to_string((("all", all), ("page", page), ("organiser", organiser)))?;
             let mut response: Value = client.get(&format!("/v1/bank/bookings?{query}"))?;
             for booking in response["bookings"].as_array_mut().into_iter().flatten() {
                 let orders = booking["orders"].as_array().into_iter().flatten();
                 booking["references"] =
-                    Vec::from_iter(orders.filter_map(|it| it["reference"].as_str()))
-                        .join(" ")
-                        .into();
+                    Vec::from_iter(orders.filter_map(|it| it["reference"].as_str())).join(" ").into();
             }
             let columns = "booking_id booked_on amount unassigned state reason references text";
-            Ok(report(
-                response,
-                "organiser open next_page",
-                &[("bookings", columns)],
-            ))
+            Ok(report(response, "organiser open next_page", &[("bookings", columns)]))
         }
         BankTransfers::Decide(args) => {
             let named = args.event.zip(args.order);
@@ -209,22 +178,10 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             let body = json!({
                 "action": args.action, "organiser": args.organiser, "event_id": args.event, "order_id": order, "amount": amount,
             });
-            let path = format!(
-                "/v1/bank/bookings/{}/decision",
-                percent_encode(&args.booking_id)
-            );
-            Ok(report(
-                client.post(&path, &body)?,
-                "booked_on amount unassigned state",
-                &[],
-            ))
+            let path = format!("/v1/bank/bookings/{}/decision", percent_encode(&args.booking_id));
+            Ok(report(client.post(&path, &body)?, "booked_on amount unassigned state", &[]))
         }
-        BankTransfers::Record {
-            event,
-            reference,
-            amount,
-            booked_on,
-        } => {
+        BankTransfers::Record { event, reference, amount, booked_on } => {
             let (order, amount) = find(client, event, &reference, amount)?;
             let path = format!("/v1/events/{event}/bank-transfers/{order}/receipts");
             let body = json!({ "amount": amount, "booked_on": booked_on });
@@ -235,28 +192,17 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
 }
 
 /// Returns the order ID of a transfer, and a decimal amount in the minor units of its currency.
-fn find(
-    client: &Client,
-    event: u64,
-    reference: &str,
-    amount: Option<String>,
-) -> anyhow::Result<(String, Option<i64>)> {
+fn find(client: &Client, event: u64, reference: &str, amount: Option<String>) -> anyhow::Result<(String, Option<i64>)> {
     let response = list(client, event, Some(reference))?;
     let transfer = &response["transfers"][0];
     let text = |field: &str| transfer[field].as_str().unwrap_or_default();
-    let is_named =
-        |field| onsale_units::text::fold(text(field)) == onsale_units::text::fold(reference);
+    let is_named = |field| onsale_units::text::fold(text(field)) == onsale_units::text::fold(reference);
     if transfer.is_null() || !(is_named("reference") || is_named("order_id")) {
-        bail!(
-            "the event has no transfer {reference:?}. Find it with `bank-transfers list --search`"
-        );
+        bail!("the event has no transfer {reference:?}. Find it with `bank-transfers list --search`");
     }
-    let currency = onsale_prices::Currency::from_code(text("currency"))
-        .context("the order's currency is unknown")?;
+    let currency = onsale_prices::Currency::from_code(text("currency")).context("the order's currency is unknown")?;
     let amount = amount.map(|amount| onsale_prices::amount(&amount, &currency));
-    let amount = amount
-        .transpose()
-        .map_err(|error| anyhow!("--amount: {error}"))?;
+    let amount = amount.transpose().map_err(|error| anyhow!("--amount: {error}"))?;
     Ok((text("order_id").into(), amount))
 }
 
@@ -272,10 +218,7 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
     let (mut lines, mut unmatched, mut failures) = (Vec::new(), None::<Vec<Value>>, Vec::new());
     for event in ledger::event_ids(client, &args.events, true)? {
         let path = format!("/v1/events/{event}/bank-transfers/statement?{query}");
-        let mut response: Value = match client
-            .with_election_retries()
-            .post_text(&path, file.clone())
-        {
+        let mut response: Value = match client.with_election_retries().post_text(&path, file.clone()) {
             Ok(response) => response,
             Err(error) => {
                 failures.push(format!("event {event}: {error:#}"));
@@ -289,9 +232,8 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
                 summary[field] = response[field].take();
             }
         }
-        let (unmatched_here, matches): (Vec<_>, Vec<_>) = results
-            .into_iter()
-            .partition(|it| it["order_id"].is_null() && it["outcome"] != "ambiguous");
+        let (unmatched_here, matches): (Vec<_>, Vec<_>) =
+            results.into_iter().partition(|it| it["order_id"].is_null() && it["outcome"] != "ambiguous");
         lines.extend(matches.into_iter().map(|mut line| {
             line["event_id"] = event.into();
             line
@@ -302,10 +244,7 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
             let is_unreadable = |line: &&Value| line["outcome"] == "unreadable";
             lines.iter().filter(is_unreadable).count()
         };
-        unmatched = unmatched
-            .into_iter()
-            .chain([unmatched_here])
-            .min_by_key(unreadable);
+        unmatched = unmatched.into_iter().chain([unmatched_here]).min_by_key(unreadable);
     }
 
     // Add the lines that no event has matched, and count the outcomes.
@@ -324,17 +263,9 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
     finish(summary, columns, failures, as_json)
 }
 
-fn finish(
-    summary: Value,
-    columns: &str,
-    mut failures: Vec<String>,
-    as_json: bool,
-) -> anyhow::Result<Output> {
+fn finish(summary: Value, columns: &str, mut failures: Vec<String>, as_json: bool) -> anyhow::Result<Output> {
     let mut output = report(summary, "other_debits open", &[("lines", columns)]);
-    for line in Reading::deserialize(&output.json)
-        .iter()
-        .flat_map(Reading::lines)
-    {
+    for line in Reading::deserialize(&output.json).iter().flat_map(Reading::lines) {
         output.table += &format!("\n{line}");
     }
     if let Some(count) = output.json["counts"].get("unreadable") {

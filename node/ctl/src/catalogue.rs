@@ -38,10 +38,7 @@ impl Catalogue {
     pub fn read(client: &Client) -> Catalogue {
         let (mut events, mut next) = (BTreeMap::new(), Some(String::new()));
         while let Some(token) = next {
-            let path = format!(
-                "/v1/catalogue?page_size=1000&page={}",
-                percent_encode(&token)
-            );
+            let path = format!("/v1/catalogue?page_size=1000&page={}", percent_encode(&token));
             let Ok(page) = client.get::<Page>(&path) else {
                 break;
             };
@@ -52,11 +49,7 @@ impl Catalogue {
     }
 
     pub(crate) fn read_if(client: &Client, is_needed: bool) -> Catalogue {
-        if is_needed {
-            Catalogue::read(client)
-        } else {
-            Catalogue::default()
-        }
+        if is_needed { Catalogue::read(client) } else { Catalogue::default() }
     }
 
     pub fn phase(&self, event: u64) -> &str {
@@ -75,10 +68,7 @@ impl Catalogue {
 
     pub fn starts_at(&self, entry: &EventEntry) -> String {
         let listed = self.0.get(&entry.event_id);
-        listed
-            .and_then(|it| date(it.starts_at.as_deref()?))
-            .or_else(|| local_start(entry))
-            .unwrap_or_default()
+        listed.and_then(|it| date(it.starts_at.as_deref()?)).or_else(|| local_start(entry)).unwrap_or_default()
     }
 
     /// Returns a timestamp in the time zone of an event.

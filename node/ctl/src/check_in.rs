@@ -50,21 +50,10 @@ pub struct Args {
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
     /// URLs of the nodes' HTTP APIs, separated by commas.
-    #[arg(
-        long,
-        env = "ONSALE_URL",
-        value_delimiter = ',',
-        default_value = "http://127.0.0.1:7200"
-    )]
+    #[arg(long, env = "ONSALE_URL", value_delimiter = ',', default_value = "http://127.0.0.1:7200")]
     url: Vec<String>,
     /// API key that can check tickets in, such as a scanner's.
-    #[arg(
-        long,
-        env = "ONSALE_KEY",
-        hide_env_values = true,
-        default_value = "",
-        hide_default_value = true
-    )]
+    #[arg(long, env = "ONSALE_KEY", hide_env_values = true, default_value = "", hide_default_value = true)]
     key: String,
     /// CA certificate (PEM) used to verify the nodes. Defaults to the system trust store.
     #[arg(long, env = "ONSALE_CA_CERT", value_name = "FILE")]
@@ -148,22 +137,15 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             // A document number repeats the waiting scan with that number. Any other line drops the waiting scan and
             // starts a new one.
             let request = match awaiting_document.take().zip(args.document(text)) {
-                Some((request, number)) => Redeem {
-                    document: Some(number.into()),
-                    ..request
-                },
+                Some((request, number)) => Redeem { document: Some(number.into()), ..request },
                 None => args.request(text)?,
             };
             let (mut verdict, is_offline) = gate.scan(&request)?;
-            let needs_document = [
-                onsale_tickets::DOCUMENT_NEEDED,
-                onsale_tickets::DOCUMENT_DIFFERS,
-            ]
-            .contains(&&*verdict.reason);
+            let needs_document =
+                [onsale_tickets::DOCUMENT_NEEDED, onsale_tickets::DOCUMENT_DIFFERS].contains(&&*verdict.reason);
             if needs_document && args.by != "code" {
                 let advice = &verdict.advice;
-                verdict.advice =
-                    format!("{advice} (type {DOCUMENT_MARK} before the number)").into();
+                verdict.advice = format!("{advice} (type {DOCUMENT_MARK} before the number)").into();
             }
             awaiting_document = needs_document.then_some(request);
             writeln!(std::io::stdout(), "{}", args.format(&verdict, is_offline))?;
@@ -180,8 +162,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 /// would accept any document.
 fn refusal_for_key(error: &anyhow::Error) -> Option<Verdict> {
     let problem = error.downcast_ref::<Problem>()?;
-    let reasons =
-        [Rejection::NoMasterKey, Rejection::OtherMasterKey].map(|it| Problem::rejected(it).reason);
+    let reasons = [Rejection::NoMasterKey, Rejection::OtherMasterKey].map(|it| Problem::rejected(it).reason);
     reasons.contains(&problem.reason).then(|| Verdict {
         reason: problem.reason.to_lowercase(),
         advice: "this node cannot check the holder: call the operator".into(),
@@ -280,11 +261,7 @@ impl Gate {
         let mut state = self.state();
         // `state.node` is the index of the node in use, or `None` while the gate is offline.
         if let Some(node) = state.node {
-            let query = if request.number.is_some() {
-                "?typed=true"
-            } else {
-                ""
-            };
+            let query = if request.number.is_some() { "?typed=true" } else { "" };
             let path = format!("{}/redeem{query}", self.path);
             match self.nodes[node].with_timeout(TIMEOUT).post(&path, request) {
                 Ok(verdict) => {
@@ -333,19 +310,12 @@ impl Gate {
     /// Uploads until nothing is left, and then goes online. An empty upload proves that the node serves this gate.
     fn upload(&self, node: usize) -> anyhow::Result<()> {
         loop {
-            let upload = Upload {
-                scans: self.state().unsent(),
-                clock_ms: Some(files::now_ms()),
-            };
+            let upload = Upload { scans: self.state().unsent(), clock_ms: Some(files::now_ms()) };
             let limit = TIMEOUT * 2 + Duration::from_millis(10) * upload.scans.len() as u32;
-            let response: Value = self.nodes[node]
-                .with_timeout(limit)
-                .post(&format!("{}/scans", self.path), &upload)?;
+            let response: Value =
+                self.nodes[node].with_timeout(limit).post(&format!("{}/scans", self.path), &upload)?;
             if response["unknown"] != 0 {
-                eprintln!(
-                    "{} uploaded scans are for tickets that this event does not have",
-                    response["unknown"]
-                );
+                eprintln!("{} uploaded scans are for tickets that this event does not have", response["unknown"]);
             }
             if response["conflicts"].get(0).is_some() {
                 let columns = ("conflicts", "ticket reason gate at earlier_gate earlier_at");

@@ -32,12 +32,7 @@ pub struct Client {
 }
 
 impl Client {
-    pub fn new(
-        url: &str,
-        key: &str,
-        trust: Trust<'_>,
-        idempotency_key: Option<&str>,
-    ) -> anyhow::Result<Client> {
+    pub fn new(url: &str, key: &str, trust: Trust<'_>, idempotency_key: Option<&str>) -> anyhow::Result<Client> {
         let url = url.trim_end_matches('/');
         let is_https = url.starts_with("https://");
         if !is_https && !url.starts_with("http://") {
@@ -65,35 +60,24 @@ impl Client {
 
     /// Returns a client that shares the connections, but has another timeout.
     pub fn with_timeout(&self, timeout: Duration) -> Client {
-        Client {
-            timeout,
-            ..self.clone()
-        }
+        Client { timeout, ..self.clone() }
     }
 
     /// Returns a client that retries a call that an election interrupted. All its calls must be safe to repeat.
     pub(crate) fn with_election_retries(&self) -> Client {
-        Client {
-            waits_for_leader: true,
-            ..self.clone()
-        }
+        Client { waits_for_leader: true, ..self.clone() }
     }
 
     /// Returns a client for the node at `host:port`, with the same scheme, key and trust.
     pub(crate) fn for_address(&self, address: &str) -> Client {
         let (scheme, _) = self.url.split_once("://").unwrap_or_default();
-        Client {
-            url: format!("{scheme}://{address}"),
-            ..self.clone()
-        }
+        Client { url: format!("{scheme}://{address}"), ..self.clone() }
     }
 
     /// Returns the node's metrics. The key is sent only if the node asks for it.
     pub fn metrics(&self) -> anyhow::Result<String> {
         let request = Request::get(format!("{}/metrics", self.url)).body(())?;
-        let mut response = self
-            .run(request)
-            .map_err(|error| self.transport_error(&error))?;
+        let mut response = self.run(request).map_err(|error| self.transport_error(&error))?;
         if response.status() == 401 {
             response = self.send("GET", "/metrics", Vec::new())?;
         }
@@ -107,8 +91,7 @@ impl Client {
 
     fn run(&self, request: Request<impl ureq::AsSendBody>) -> Result<Response<Body>, ureq::Error> {
         let request = self.agent.configure_request(request);
-        self.agent
-            .run(request.timeout_global(Some(self.timeout)).build())
+        self.agent.run(request.timeout_global(Some(self.timeout)).build())
     }
 
     pub fn url(&self) -> &str {
@@ -124,11 +107,7 @@ impl Client {
     }
 
     /// Like `get`, but returns `None` for an error with this reason code.
-    pub(crate) fn get_optional<T: DeserializeOwned>(
-        &self,
-        reason: &str,
-        path: &str,
-    ) -> anyhow::Result<Option<T>> {
+    pub(crate) fn get_optional<T: DeserializeOwned>(&self, reason: &str, path: &str) -> anyhow::Result<Option<T>> {
         match self.read_json(self.send("GET", path, Vec::new())?) {
             Ok(value) => Ok(Some(value)),
             Err(error) => match error.downcast_ref::<Problem>() {
@@ -142,20 +121,12 @@ impl Client {
         self.read_body(self.send("GET", path, Vec::new())?)
     }
 
-    pub fn post<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: &impl Serialize,
-    ) -> anyhow::Result<T> {
+    pub fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> anyhow::Result<T> {
         self.read_json(self.send("POST", path, serde_json::to_vec(body)?)?)
     }
 
     /// Like `post`, with a body that is already encoded.
-    pub(crate) fn post_text<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: Vec<u8>,
-    ) -> anyhow::Result<T> {
+    pub(crate) fn post_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
         self.read_json(self.send("POST", path, body)?)
     }
 
@@ -164,19 +135,11 @@ impl Client {
     }
 
     /// Like `put`, with a body that is already encoded.
-    pub(crate) fn put_text<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: Vec<u8>,
-    ) -> anyhow::Result<T> {
+    pub(crate) fn put_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
         self.read_json(self.send("PUT", path, body)?)
     }
 
-    pub fn patch<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: &impl Serialize,
-    ) -> anyhow::Result<T> {
+    pub fn patch<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> anyhow::Result<T> {
         self.read_json(self.send("PATCH", path, serde_json::to_vec(body)?)?)
     }
 
@@ -193,10 +156,7 @@ impl Client {
         let mut key = self.idempotency_key.clone();
         loop {
             let mut response = self.send_once(method, path, &body, key.as_deref())?;
-            if !self.waits_for_leader
-                || !response.status().is_server_error()
-                || Instant::now() > deadline
-            {
+            if !self.waits_for_leader || !response.status().is_server_error() || Instant::now() > deadline {
                 return Ok(response);
             }
             let text = response.body_mut().read_to_vec()?;
@@ -226,9 +186,7 @@ impl Client {
         if self.key.is_empty() && !self.has_certificate {
             bail!("an API key is required. Pass --key or set ONSALE_KEY");
         }
-        let mut request = Request::builder()
-            .method(method)
-            .uri(format!("{}{path}", self.url));
+        let mut request = Request::builder().method(method).uri(format!("{}{path}", self.url));
         if !self.key.is_empty() {
             request = request.header("authorization", format!("Bearer {}", self.key));
         }
@@ -248,8 +206,7 @@ impl Client {
 
     fn read_json<T: DeserializeOwned>(&self, response: Response<Body>) -> anyhow::Result<T> {
         let text = self.read_body(response)?;
-        serde_json::from_slice(&text)
-            .map_err(|error| anyhow!("{} returned an unexpected response: {error}", self.url))
+        serde_json::from_slice(&text).map_err(|error| anyhow!("{} returned an unexpected response: {error}", self.url))
     }
 
     /// Returns the body of a successful response, and turns any other into an error.
@@ -311,10 +268,7 @@ mod tests {
         let no_leader = Problem::new(Reason::NoLeader, "an election is running");
         let json = |problem: &Problem| serde_json::to_string(problem).unwrap();
         let responses = [
-            (
-                503,
-                json(&no_leader.clone().with("idempotency_key", "first")),
-            ),
+            (503, json(&no_leader.clone().with("idempotency_key", "first"))),
             (504, json(&Problem::unknown_outcome())),
             (200, "7".to_owned()),
             (503, json(&no_leader)),
@@ -329,9 +283,7 @@ mod tests {
                 request.header("idempotency-key") == "first"
             })
         });
-        let client = Client::new(&url, "key", Trust::default(), None)
-            .unwrap()
-            .with_election_retries();
+        let client = Client::new(&url, "key", Trust::default(), None).unwrap().with_election_retries();
         let post = || client.post_text::<u32>("/v1/events", b"end\n".to_vec());
         assert_eq!(post().unwrap(), 7);
         let error = post().unwrap_err().to_string();

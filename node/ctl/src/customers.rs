@@ -74,76 +74,35 @@ pub struct Customer {
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let path = |it: &Customer| format!("/v1/customers/{}", percent_encode(&it.customer_id));
-    let post = |it: &Customer, action: &str, body: Value| {
-        client.post::<Value>(&format!("{}/{action}", path(it)), &body)
-    };
+    let post =
+        |it: &Customer, action: &str, body: Value| client.post::<Value>(&format!("{}/{action}", path(it)), &body);
     let shown = match verb {
-        Verb::List {
-            search,
-            organiser,
-            tag,
-            page,
-        } => {
-            let given = [
-                ("q", search),
-                ("organiser", organiser),
-                ("tag", tag),
-                ("page", page),
-            ]
-            .into_iter();
+        Verb::List { search, organiser, tag, page } => {
+            let given = [("q", search), ("organiser", organiser), ("tag", tag), ("page", page)].into_iter();
             let query =
-                Vec::from_iter(given.filter_map(|(name, value)| {
-                    Some(format!("{name}={}", percent_encode(&value?)))
-                }));
+                Vec::from_iter(given.filter_map(|(name, value)| Some(format!("{name}={}", percent_encode(&value?)))));
             let list = client.get(&format!("/v1/customers?{}", query.join("&")))?;
             let columns = "customer_id name email phone organiser";
-            return Ok(report(
-                list,
-                "total next_page has_more is_complete",
-                &[("customers", columns)],
-            ));
+            return Ok(report(list, "total next_page has_more is_complete", &[("customers", columns)]));
         }
         Verb::Export(customer) => return post(&customer, "export", json!({})).map(render_entries),
         Verb::Erase(customer) => return render_erased(post(&customer, "erase", json!({}))?),
-        Verb::CorrectEmail {
-            customer,
-            email,
-            keep_codes,
-        } => {
-            let corrected = post(
-                &customer,
-                "correct-email",
-                json!({ "email": email, "keep_codes": keep_codes }),
-            )?;
+        Verb::CorrectEmail { customer, email, keep_codes } => {
+            let corrected = post(&customer, "correct-email", json!({ "email": email, "keep_codes": keep_codes }))?;
             return Ok(report(corrected, "customer_id unchanged", &[]));
         }
         Verb::Show(customer) => customer,
-        Verb::Merge {
-            customer,
-            duplicate,
-        } => {
+        Verb::Merge { customer, duplicate } => {
             post(&customer, "merge", json!({ "duplicate_id": duplicate }))?;
             customer
         }
-        Verb::Tag {
-            customer,
-            add,
-            remove,
-        } => {
+        Verb::Tag { customer, add, remove } => {
             post(&customer, "tags", json!({ "add": add, "remove": remove }))?;
             let mut details: Value = client.get(&path(&customer))?;
-            return Ok(report(
-                details["marketing"].take(),
-                "",
-                &[("tags", "name by_staff by_rule")],
-            ));
+            return Ok(report(details["marketing"].take(), "", &[("tags", "name by_staff by_rule")]));
         }
         Verb::Unsubscribe(customer) => {
-            return Ok(report(
-                post(&customer, "unsubscribe", json!({}))?,
-                "log_index",
-                &[],
-            ));
+            return Ok(report(post(&customer, "unsubscribe", json!({}))?, "log_index", &[]));
         }
         Verb::Separate(customer) => {
             post(&customer, "separate", json!({}))?;
@@ -152,9 +111,5 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     };
     let lines = "customer_id organiser name email phone merged has_more is_complete";
     let columns = "at kind event_id event order_id tickets total currency";
-    Ok(report(
-        client.get(&path(&shown))?,
-        lines,
-        &[("history", columns)],
-    ))
+    Ok(report(client.get(&path(&shown))?, lines, &[("history", columns)]))
 }

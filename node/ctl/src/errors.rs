@@ -11,9 +11,8 @@ use crate::events;
 /// Drops a title that adds nothing, and adds a hint. Titles of server errors stay, because scripts retry on them.
 pub(crate) fn for_terminal(mut problem: Problem) -> Problem {
     let (title, detail) = (problem.title.to_lowercase(), problem.detail.to_lowercase());
-    let title_is_redundant = title
-        .split(' ')
-        .all(|word| ["no", "such", "unknown"].contains(&word) || detail.contains(word));
+    let title_is_redundant =
+        title.split(' ').all(|word| ["no", "such", "unknown"].contains(&word) || detail.contains(word));
     let is_jargon = ["BAD_REQUEST", "PHASE_FORBIDS"].contains(&problem.reason.as_str());
     if problem.status < 500 && (title_is_redundant || is_jargon) {
         problem.title.clear();
@@ -36,34 +35,22 @@ pub(crate) fn for_terminal(mut problem: Problem) -> Problem {
         _ => return problem,
     };
     // Drop the details that the message already ends with.
-    problem
-        .in_the_way
-        .retain(|_, value| !detail.ends_with(value.as_str()));
-    problem.detail = format!(
-        "{}. Find the ID with `onsale ctl {noun} list`",
-        problem.detail
-    )
-    .into();
+    problem.in_the_way.retain(|_, value| !detail.ends_with(value.as_str()));
+    problem.detail = format!("{}. Find the ID with `onsale ctl {noun} list`", problem.detail).into();
     problem
 }
 
 /// Explains why the state of a sale rules out `verb`. Returns any other error as it is.
-pub(crate) fn wrong_state(
-    client: &Client,
-    event: u64,
-    verb: &str,
-    error: anyhow::Error,
-) -> anyhow::Error {
+pub(crate) fn wrong_state(client: &Client, event: u64, verb: &str, error: anyhow::Error) -> anyhow::Error {
     // A refusal by a waiting room has `opens_at`, and its own advice.
     let phase = error
         .downcast_ref::<Problem>()
         .filter(|it| it.reason == "PHASE_FORBIDS" && !it.in_the_way.contains_key("opens_at"))
         .and_then(|it| it.in_the_way.get("phase").cloned());
     match phase {
-        Some(phase) => anyhow!(
-            "cannot {verb} event {event}, so nothing was changed. {}",
-            state_advice(client, event, &phase)
-        ),
+        Some(phase) => {
+            anyhow!("cannot {verb} event {event}, so nothing was changed. {}", state_advice(client, event, &phase))
+        }
         None => error,
     }
 }
@@ -81,9 +68,7 @@ pub(crate) fn state_advice(client: &Client, event: u64, phase: &str) -> String {
         "open" => ("is already open", "pause"),
         "paused" => ("is paused", "resume"),
         "closed" if events::is_cancelled(client, event) => {
-            return format!(
-                "The event is cancelled. See its refunds with `onsale ctl returns show {event}`"
-            );
+            return format!("The event is cancelled. See its refunds with `onsale ctl returns show {event}`");
         }
         "closed" => {
             return "The sale is closed. If it closed by itself, give it a later date or --sale-closes-at. Only an event in test mode can be reset, with `onsale ctl events reopen`".into();

@@ -36,10 +36,7 @@ impl EventNames {
     }
 
     /// Finds the IDs. Calls the cluster only if there are names.
-    pub(crate) fn look_up(
-        &self,
-        client: impl FnOnce() -> anyhow::Result<Client>,
-    ) -> anyhow::Result<()> {
+    pub(crate) fn look_up(&self, client: impl FnOnce() -> anyhow::Result<Client>) -> anyhow::Result<()> {
         let mut ids = self.ids();
         let Some(first) = ids.keys().find(|text| matches!(id(text), Ok(None))) else {
             return Ok(());
@@ -72,10 +69,7 @@ impl EventNames {
 pub fn id(text: &str) -> anyhow::Result<Option<u64>> {
     let id: Option<u64> = text.trim().parse().ok();
     let is_name = text.trim().bytes().any(|byte| !byte.is_ascii_digit());
-    ensure!(
-        id.is_some() || is_name,
-        "{text:?} is not a valid event ID or name"
-    );
+    ensure!(id.is_some() || is_name, "{text:?} is not a valid event ID or name");
     Ok(id.filter(|_| !is_name))
 }
 
@@ -106,14 +100,10 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
         0 if similar.is_empty() => {
             bail!("no event is named {text:?}. List events with `onsale ctl events list`")
         }
-        0 => bail!(
-            "no event is named {text:?}. Similar names: {}",
-            describe(similar)
-        ),
-        count => bail!(
-            "{count} events are named {text:?}. Add the date to the name, or use an ID: {}",
-            describe(matching)
-        ),
+        0 => bail!("no event is named {text:?}. Similar names: {}", describe(similar)),
+        count => {
+            bail!("{count} events are named {text:?}. Add the date to the name, or use an ID: {}", describe(matching))
+        }
     }
 }
 
@@ -122,9 +112,7 @@ pub(crate) fn find_in_series(events: &[EventEntry], text: &str) -> anyhow::Resul
     let mut matching = named(events, text);
     matching.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
     let is_one_series = matching.iter().all(|event| {
-        event.series_id.is_some()
-            && event.series_id == matching[0].series_id
-            && same_in_order(&event.name, text)
+        event.series_id.is_some() && event.series_id == matching[0].series_id && same_in_order(&event.name, text)
     });
     match matching.first() {
         Some(first) if is_one_series && id(text)?.is_none() => Ok(first.event_id),
@@ -145,17 +133,10 @@ fn named<'a>(events: &'a [EventEntry], text: &str) -> Vec<&'a EventEntry> {
         names.any(|name| same_in_order(&event.name, name.trim_end_matches([' ', ','])))
     };
     // Try the strictest comparison first, so that a loosely equal name cannot make an exact one ambiguous.
-    let tests: [&dyn Fn(&EventEntry) -> bool; 3] = [
-        &|event| folded(&event.name) == exact,
-        &|event| same_in_order(&event.name, text),
-        &has_date,
-    ];
-    let mut matches = tests
-        .into_iter()
-        .map(|test| Vec::from_iter(events.iter().filter(|event| test(event))));
-    matches
-        .find(|matches| !matches.is_empty())
-        .unwrap_or_default()
+    let tests: [&dyn Fn(&EventEntry) -> bool; 3] =
+        [&|event| folded(&event.name) == exact, &|event| same_in_order(&event.name, text), &has_date];
+    let mut matches = tests.into_iter().map(|test| Vec::from_iter(events.iter().filter(|event| test(event))));
+    matches.find(|matches| !matches.is_empty()).unwrap_or_default()
 }
 
 fn describe(mut events: Vec<&EventEntry>) -> String {

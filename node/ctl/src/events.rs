@@ -4,12 +4,9 @@ use std::path::Path;
 
 use anyhow::{Context as _, bail};
 use onsale_api::performance::Details;
-use onsale_api::requests::{
-    Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList,
-};
+use onsale_api::requests::{Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList};
 use onsale_api::responses::{
-    Applied, Blocked, EventList, EventSummary, Forecast, Moved, PriceDecision, PriceProposal,
-    RecommendationList,
+    Applied, Blocked, EventList, EventSummary, Forecast, Moved, PriceDecision, PriceProposal, RecommendationList,
 };
 use onsale_api::revision::EventLayout;
 use onsale_api::section_status::NewSectionStatus;
@@ -39,20 +36,15 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
         Events::Copy { event, copy } => crate::series::copy(client, event, &copy),
         Events::Relocate(args) => crate::hall_move::relocate(client, *args),
         Events::Revise(args) => crate::revision::revise(client, args),
-        Events::Capacity {
-            event,
-            section,
-            places,
-            dry_run,
-        } => crate::revision::set_capacity(client, event, section, places, dry_run),
+        Events::Capacity { event, section, places, dry_run } => {
+            crate::revision::set_capacity(client, event, section, places, dry_run)
+        }
         Events::Apply(apply) => apply::run(client, apply),
         Events::CloseSections(args) => set_status(client, args, NewSectionStatus::Closed, false),
         Events::ReopenSections(args) => set_status(client, args, NewSectionStatus::Open, false),
-        Events::CancelSections {
-            selection,
-            keep_passes,
-            yes: _,
-        } => set_status(client, selection, NewSectionStatus::Cancelled, keep_passes),
+        Events::CancelSections { selection, keep_passes, yes: _ } => {
+            set_status(client, selection, NewSectionStatus::Cancelled, keep_passes)
+        }
         Events::Show { event } => {
             let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
             let mut displayed = summary.clone();
@@ -71,9 +63,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
         Events::Pause { event } => change_phase(client, event, "pause", "the sale is paused"),
         Events::Resume { event } => change_phase(client, event, "resume", "the sale is open again"),
         Events::Close { event } => change_phase(client, event, "close", "the sale is closed"),
-        Events::Reopen { event } => {
-            change_phase(client, event, "reopen", "the test sale was reset")
-        }
+        Events::Reopen { event } => change_phase(client, event, "reopen", "the test sale was reset"),
         Events::Release { event } => {
             client.call("POST", &format!("/v1/events/{event}/release"), &json!({}))?;
             Ok(Output::done(&format!("event {event} is no longer frozen")))
@@ -88,16 +78,10 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             let layout: EventLayout = client.get(&format!("/v1/events/{event}/layout"))?;
             Output::new(&layout, tables::layout(&layout))
         }
-        Events::Block {
-            event,
-            seats,
-            purpose,
-        } => block_or_unblock(client, event, "block", seat_list(seats, purpose)),
-        Events::Unblock {
-            event,
-            seats,
-            purpose,
-        } => block_or_unblock(client, event, "unblock", seat_list(seats, purpose)),
+        Events::Block { event, seats, purpose } => block_or_unblock(client, event, "block", seat_list(seats, purpose)),
+        Events::Unblock { event, seats, purpose } => {
+            block_or_unblock(client, event, "unblock", seat_list(seats, purpose))
+        }
         Events::Blocked { event } => {
             let blocked: Blocked = client.get(&format!("/v1/events/{event}/blocked"))?;
             Output::new(&blocked, tables::blocked(&blocked))
@@ -121,16 +105,8 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             let proposal: PriceProposal = client.post(&path, &ProposePrices { categories })?;
             Output::new(&proposal, tables::price_proposal(&proposal))
         }
-        Events::DecidePrices {
-            event,
-            proposal,
-            approve,
-            refuse: _,
-        } => {
-            let body = DecidePrices {
-                proposal_id: proposal,
-                approve,
-            };
+        Events::DecidePrices { event, proposal, approve, refuse: _ } => {
+            let body = DecidePrices { proposal_id: proposal, approve };
             let path = format!("/v1/events/{event}/price-decisions");
             let decision: PriceDecision = client.post(&path, &body)?;
             Output::new(&decision, tables::price_decision(&decision))
@@ -140,14 +116,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
 }
 
 fn moved_text(moved: &Moved) -> String {
-    let Moved {
-        event_id,
-        from_group,
-        to_group,
-        pause_ms,
-        copied_bytes,
-        paused_bytes,
-    } = moved;
+    let Moved { event_id, from_group, to_group, pause_ms, copied_bytes, paused_bytes } = moved;
     let done = format!("event {event_id} has moved from group {from_group} to group {to_group}");
     match pause_ms {
         _ if from_group == to_group => format!("event {event_id} is already in group {to_group}"),
@@ -197,8 +166,7 @@ pub(crate) struct NewEvent<'a> {
 pub(crate) fn create(client: &Client, new: &NewEvent<'_>) -> anyhow::Result<EventSummary> {
     let file = new.plan.display();
     let text = plans::read(new.plan)?;
-    let plan: &RawValue =
-        serde_json::from_slice(&text).with_context(|| format!("{file} is not valid JSON"))?;
+    let plan: &RawValue = serde_json::from_slice(&text).with_context(|| format!("{file} is not valid JSON"))?;
     let body = serde_json::to_vec(&Body {
         name: new.name,
         venue: new.venue,
@@ -249,9 +217,7 @@ fn run_create(client: &Client, new: Create) -> anyhow::Result<Output> {
 pub(super) fn merge_rules(rules: Rules, changes: RuleChanges) -> Rules {
     Rules {
         hold_ttl_s: changes.hold_ttl_s.unwrap_or(rules.hold_ttl_s),
-        hold_lifetime_max_s: changes
-            .hold_lifetime_max_s
-            .unwrap_or(rules.hold_lifetime_max_s),
+        hold_lifetime_max_s: changes.hold_lifetime_max_s.unwrap_or(rules.hold_lifetime_max_s),
         buyer_limit: changes.buyer_limit.unwrap_or(rules.buyer_limit),
         hold_seats_max: changes.hold_seats_max.unwrap_or(rules.hold_seats_max),
         shared_buyers: changes.shared_buyers.unwrap_or(rules.shared_buyers),
@@ -267,12 +233,7 @@ pub(super) fn merge_rules(rules: Rules, changes: RuleChanges) -> Rules {
 fn merge_channel(existing: &[Channel], change: ChannelChange) -> Channel {
     let before = existing.iter().find(|it| it.channel == change.channel);
     let hold_ttl_s = change.hold_ttl_s.or(before.map(|it| it.hold_ttl_s));
-    Channel {
-        channel: change.channel,
-        floor: change.floor,
-        cap: change.cap,
-        hold_ttl_s: hold_ttl_s.unwrap_or(0),
-    }
+    Channel { channel: change.channel, floor: change.floor, cap: change.cap, hold_ttl_s: hold_ttl_s.unwrap_or(0) }
 }
 
 /// Asks the sale, and falls back on the catalogue, which lags but is readable by more roles.
@@ -290,9 +251,7 @@ fn change_phase(client: &Client, event: u64, verb: &str, outcome: &str) -> anyho
     // A summary with an older revision predates this change, and says nothing about its effect.
     let is_off_sale = || {
         let summary = client.get::<EventSummary>(&format!("/v1/events/{event}"));
-        summary.is_ok_and(|it| {
-            it.revision >= applied.revision && ["announced", "closed"].contains(&it.phase.as_str())
-        })
+        summary.is_ok_and(|it| it.revision >= applied.revision && ["announced", "closed"].contains(&it.phase.as_str()))
     };
     if ["open", "resume", "reopen"].contains(&verb) && is_off_sale() {
         eprintln!(
@@ -303,10 +262,7 @@ fn change_phase(client: &Client, event: u64, verb: &str, outcome: &str) -> anyho
 }
 
 fn seat_list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
-    let mut list = SeatList {
-        purpose,
-        ..SeatList::default()
-    };
+    let mut list = SeatList { purpose, ..SeatList::default() };
     for seats in seats {
         match seats {
             Seats::Named(name) => list.names.push(name),
@@ -316,12 +272,7 @@ fn seat_list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
     list
 }
 
-fn block_or_unblock(
-    client: &Client,
-    event: u64,
-    verb: &str,
-    list: SeatList,
-) -> anyhow::Result<Output> {
+fn block_or_unblock(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Output> {
     let path = format!("/v1/events/{event}/{verb}");
     let blocked_path = format!("/v1/events/{event}/blocked");
     let blocked = || client.get::<Value>(&blocked_path).ok();
@@ -334,8 +285,7 @@ fn block_or_unblock(
             output = output.unchanged_if(true, &format!("no seat is blocked for {purpose:?}"));
         }
         (Some(purpose), 0) => {
-            output.table =
-                format!("The seats were already blocked. Their reason was changed to {purpose:?}.");
+            output.table = format!("The seats were already blocked. Their reason was changed to {purpose:?}.");
             let is_same = before.is_some() && before == blocked();
             let reason = format!("the seats are already blocked for {purpose:?}");
             output = output.unchanged_if(is_same, &reason);

@@ -77,16 +77,8 @@ pub fn run(client: &Client, verb: Flags) -> anyhow::Result<Output> {
                 remove: false,
             }
         }
-        Flags::Off { name } => SetRelease {
-            name,
-            percent: Some(0.0),
-            ..SetRelease::default()
-        },
-        Flags::Remove { name } => SetRelease {
-            name,
-            remove: true,
-            ..SetRelease::default()
-        },
+        Flags::Off { name } => SetRelease { name, percent: Some(0.0), ..SetRelease::default() },
+        Flags::Remove { name } => SetRelease { name, remove: true, ..SetRelease::default() },
     };
     let before = client.get::<ReleaseList>("/v1/feature-flags").ok();
     let after: ReleaseList = client.put("/v1/feature-flags", &request)?;
@@ -97,19 +89,7 @@ pub fn run(client: &Client, verb: Flags) -> anyhow::Result<Output> {
 /// Returns what `set` can change, without the counts of calls.
 fn settings(list: &ReleaseList) -> Vec<Value> {
     let flags = list.releases.iter();
-    flags
-        .map(|it| {
-            json!([
-                it.name,
-                it.state,
-                it.percent,
-                it.value,
-                it.channels,
-                it.event_ids,
-                it.tolerance
-            ])
-        })
-        .collect()
+    flags.map(|it| json!([it.name, it.state, it.percent, it.value, it.channels, it.event_ids, it.tolerance])).collect()
 }
 
 fn render(list: &ReleaseList) -> anyhow::Result<Output> {

@@ -16,9 +16,7 @@ use serde::de::DeserializeOwned;
 pub(crate) const SAVED_BYTES_MAX: usize = 256 << 20;
 
 pub fn now_ms() -> u64 {
-    UNIX_EPOCH
-        .elapsed()
-        .map_or(0, |since| since.as_millis() as u64)
+    UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis() as u64)
 }
 
 fn with_suffix(file: &Path, suffix: &str) -> PathBuf {
@@ -29,22 +27,18 @@ fn with_suffix(file: &Path, suffix: &str) -> PathBuf {
 
 /// Locks a file against other processes until the result is dropped.
 pub fn lock(file: &Path) -> anyhow::Result<File> {
-    let lock =
-        File::create(with_suffix(file, ".lock")).with_context(|| file.display().to_string())?;
-    lock.try_lock()
-        .with_context(|| format!("another onsale process is using {}", file.display()))?;
+    let lock = File::create(with_suffix(file, ".lock")).with_context(|| file.display().to_string())?;
+    lock.try_lock().with_context(|| format!("another onsale process is using {}", file.display()))?;
     Ok(lock)
 }
 
 pub(crate) fn read_bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
-    onsale_units::file::read(file, bytes_max)
-        .with_context(|| format!("cannot read {}", file.display()))
+    onsale_units::file::read(file, bytes_max).with_context(|| format!("cannot read {}", file.display()))
 }
 
 pub(crate) fn read_text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
     let bytes = read_bytes(file, bytes_max)?;
-    let text = onsale_units::file::decode(&bytes)
-        .map_err(|error| anyhow!("{}: {error}", file.display()))?;
+    let text = onsale_units::file::decode(&bytes).map_err(|error| anyhow!("{}: {error}", file.display()))?;
     Ok(text.into_owned())
 }
 
@@ -61,18 +55,14 @@ pub(crate) fn read_policy(file: &Path) -> anyhow::Result<String> {
 
 /// Reads a JSON file that Onsale wrote.
 pub fn read_json<T: DeserializeOwned>(file: &Path) -> anyhow::Result<T> {
-    serde_json::from_str(&read_text(file, SAVED_BYTES_MAX)?)
-        .with_context(|| file.display().to_string())
+    serde_json::from_str(&read_text(file, SAVED_BYTES_MAX)?).with_context(|| file.display().to_string())
 }
 
 /// Reads the next line of a stream. An overlong line is skipped with a warning, so that it does not stop a scanner.
 pub fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     const LINE_BYTES_MAX: u64 = 1 << 20;
     let mut line = Vec::new();
-    let length = input
-        .by_ref()
-        .take(LINE_BYTES_MAX)
-        .read_until(b'\n', &mut line)?;
+    let length = input.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line)?;
     if length as u64 == LINE_BYTES_MAX && !line.ends_with(b"\n") {
         eprintln!("warning: skipping an input line that is longer than 1 MiB");
         input.skip_until(b'\n')?;
@@ -86,12 +76,7 @@ pub fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
 pub(crate) fn write_json(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
     let write = || {
         let new = with_suffix(file, ".new");
-        let mut out = File::options()
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(&new)?;
+        let mut out = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
         out.write_all(&serde_json::to_vec(value)?)?;
         out.sync_all()?;
         std::fs::rename(new, file)?;

@@ -59,54 +59,29 @@ pub enum Verb {
 
 impl Owner {
     fn path(&self, tail: &str) -> String {
-        let organiser = self
-            .organiser
-            .as_ref()
-            .map(|it| format!("&organiser={}", percent_encode(it)));
-        format!(
-            "/v1/gift-cards{tail}?test_mode={}{}",
-            self.test_mode,
-            organiser.unwrap_or_default()
-        )
+        let organiser = self.organiser.as_ref().map(|it| format!("&organiser={}", percent_encode(it)));
+        format!("/v1/gift-cards{tail}?test_mode={}{}", self.test_mode, organiser.unwrap_or_default())
     }
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     Ok(match verb {
         Verb::List { page, owner } => report(
-            client.get(&format!(
-                "{}&page={}",
-                owner.path(""),
-                page.unwrap_or(u32::MAX)
-            ))?,
+            client.get(&format!("{}&page={}", owner.path(""), page.unwrap_or(u32::MAX)))?,
             "next_page",
             &[
                 ("liability", "currency amount"),
-                (
-                    "cards",
-                    "number code_ending currency issued balance reserved is_blocked",
-                ),
+                ("cards", "number code_ending currency issued balance reserved is_blocked"),
             ],
         ),
         Verb::Show { code, owner } => report(
             client.post(&owner.path("/lookup"), &json!({ "code": code }))?,
             "number currency issued balance reserved is_blocked is_disputed",
-            &[(
-                "entries",
-                "kind event_id order_id credited debited written_off",
-            )],
+            &[("entries", "kind event_id order_id credited debited written_off")],
         ),
-        Verb::Block {
-            number,
-            undo,
-            owner,
-        } => {
+        Verb::Block { number, undo, owner } => {
             let path = owner.path(&format!("/{number}/status"));
-            report(
-                client.put(&path, &json!({ "is_blocked": !undo }))?,
-                "log_index",
-                &[],
-            )
+            report(client.put(&path, &json!({ "is_blocked": !undo }))?, "log_index", &[])
         }
         Verb::Sell { event_id } => {
             let path = format!("/v1/events/{event_id}/gift-card-sales");
@@ -114,11 +89,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         }
         Verb::Convert { event_id } => {
             let path = format!("/v1/events/{event_id}/vouchers/convert");
-            report(
-                client.post_text(&path, Vec::new())?,
-                "converted skipped",
-                &[],
-            )
+            report(client.post_text(&path, Vec::new())?, "converted skipped", &[])
         }
     })
 }

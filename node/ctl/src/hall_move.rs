@@ -39,19 +39,15 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
     }
     if let Some(file) = args.assign {
         let text = crate::files::read_text(&file, crate::files::SAVED_BYTES_MAX)?;
-        let saved: Proposal = serde_json::from_str(&text).with_context(|| {
-            format!("{} is not a proposal. Save one with --json", file.display())
-        })?;
+        let saved: Proposal = serde_json::from_str(&text)
+            .with_context(|| format!("{} is not a proposal. Save one with --json", file.display()))?;
         request.parties = saved.parties;
     }
     let path = format!("/v1/events/{}/plan/moves", args.event);
     let result: HallMove = client.with_timeout(TIMEOUT).post(&path, &request)?;
     terminal::warn(&result.warnings);
     let text = if result.applied {
-        format!(
-            "the event has moved to {}; buyers can get a full refund until {}",
-            request.venue, result.refund_until
-        )
+        format!("the event has moved to {}; buyers can get a full refund until {}", request.venue, result.refund_until)
     } else {
         describe(&result)?
     };
@@ -61,9 +57,7 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
 fn describe(proposal: &HallMove) -> anyhow::Result<String> {
     let mut table = tables::new_table(&["order", "from", "to", "note"]);
     for party in &proposal.parties {
-        let name = party
-            .order_number
-            .map_or_else(|| format!("hold {}", party.id), |it| it.to_string());
+        let name = party.order_number.map_or_else(|| format!("hold {}", party.id), |it| it.to_string());
         for ticket in &party.tickets {
             let notes = [
                 ticket.is_wheelchair.then_some("wheelchair"),
@@ -71,10 +65,8 @@ fn describe(proposal: &HallMove) -> anyhow::Result<String> {
                 party.is_split.then_some("split"),
                 party.obstacle.map(|it| it.explanation()),
             ];
-            let (to, note) = (
-                ticket.to_name.clone().unwrap_or_default(),
-                Vec::from_iter(notes.into_iter().flatten()).join(", "),
-            );
+            let (to, note) =
+                (ticket.to_name.clone().unwrap_or_default(), Vec::from_iter(notes.into_iter().flatten()).join(", "));
             table.add_row(vec![name.clone(), ticket.from_name.clone(), to, note]);
         }
     }
@@ -82,17 +74,8 @@ fn describe(proposal: &HallMove) -> anyhow::Result<String> {
     for (new, own) in proposal.categories.iter().filter(|(new, own)| new != own) {
         writeln!(text, "the new category {new} is sold as {own}")?;
     }
-    match proposal
-        .parties
-        .iter()
-        .filter(|it| it.obstacle.is_some())
-        .count()
-    {
-        0 => write!(
-            text,
-            "nothing was changed. To move, add --confirm {}",
-            proposal.plan_version
-        )?,
+    match proposal.parties.iter().filter(|it| it.obstacle.is_some()).count() {
+        0 => write!(text, "nothing was changed. To move, add --confirm {}", proposal.plan_version)?,
         stuck => write!(
             text,
             "orders and holds that cannot move: {stuck}. Try --category, --section, --allow-worse-places or --assign"

@@ -12,8 +12,7 @@ use crate::client::Client;
 use crate::mapping::MapArgs;
 use crate::reports::report;
 
-const FIELDS: &str =
-    "import_id imported_at tickets vouchers house_seats event_ids undone_at undo_note";
+const FIELDS: &str = "import_id imported_at tickets vouchers house_seats event_ids undone_at undo_note";
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -56,16 +55,9 @@ pub struct Add {
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     Ok(match verb {
         Verb::Add(args) => add(client, &args)?,
-        Verb::List { event } => report(
-            client.get(&format!("/v1/events/{event}/imports"))?,
-            "",
-            &[("imports", FIELDS)],
-        ),
+        Verb::List { event } => report(client.get(&format!("/v1/events/{event}/imports"))?, "", &[("imports", FIELDS)]),
         Verb::Undo { event, import_id } => {
-            let path = format!(
-                "/v1/events/{event}/imports/{}/undo",
-                percent_encode(&import_id)
-            );
+            let path = format!("/v1/events/{event}/imports/{}/undo", percent_encode(&import_id));
             report(client.post(&path, &json!({}))?, FIELDS, &[])
         }
     })
@@ -73,20 +65,14 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
 
 fn add(client: &Client, args: &Add) -> anyhow::Result<Output> {
     let check = if args.dry_run { "/check" } else { "" };
-    let mut path = format!(
-        "/v1/events/{}/imports{check}?kind={}",
-        args.event,
-        percent_encode(&args.kind)
-    );
+    let mut path = format!("/v1/events/{}/imports{check}?kind={}", args.event, percent_encode(&args.kind));
     let mapping = args.map.json()?.map(|json| format!("mapping={json}"));
     for option in args.options.iter().chain(&mapping) {
-        let (name, value) = option
-            .split_once('=')
-            .with_context(|| format!("{option:?} is not a valid option. Write NAME=VALUE"))?;
+        let (name, value) =
+            option.split_once('=').with_context(|| format!("{option:?} is not a valid option. Write NAME=VALUE"))?;
         path += &format!("&{}={}", percent_encode(name), percent_encode(value));
     }
-    let bytes = std::fs::read(&args.file)
-        .with_context(|| format!("cannot read {}", args.file.display()))?;
+    let bytes = std::fs::read(&args.file).with_context(|| format!("cannot read {}", args.file.display()))?;
     Ok(report(
         client.post_text(&path, bytes)?,
         "import_id rows added existing skipped notes error_count",

@@ -68,16 +68,14 @@ pub struct Period {
 impl Owner {
     fn url(self, path: &str, more: Vec<(&str, Option<String>)>) -> String {
         let given = more.into_iter().chain([("organiser", self.organiser)]);
-        let query =
-            given.filter_map(|(name, value)| Some(format!("{name}={}", percent_encode(&value?))));
+        let query = given.filter_map(|(name, value)| Some(format!("{name}={}", percent_encode(&value?))));
         format!("/v1/invoices{path}?{}", Vec::from_iter(query).join("&"))
     }
 }
 
 impl Period {
     fn url(self, path: &str, more: (&str, Option<String>)) -> String {
-        self.owner
-            .url(path, vec![("from", self.from), ("until", self.until), more])
+        self.owner.url(path, vec![("from", self.from), ("until", self.until), more])
     }
 }
 
@@ -86,23 +84,13 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         Verb::List { period, page } => {
             let list = client.get(&period.url("", ("page", page)))?;
             let columns = "number kind issued_on customer total event invoice_id";
-            Ok(report(
-                list,
-                "organiser missing zero_rate_reason next_page",
-                &[("invoices", columns)],
-            ))
+            Ok(report(list, "organiser missing zero_rate_reason next_page", &[("invoices", columns)]))
         }
         Verb::Export { file, period } => {
-            let format = file
-                .extension()
-                .map(|it| it.to_string_lossy().to_lowercase());
+            let format = file.extension().map(|it| it.to_string_lossy().to_lowercase());
             download(client, &period.url("/export", ("format", format)), &file)
         }
-        Verb::Pdf {
-            invoice_id,
-            file,
-            owner,
-        } => {
+        Verb::Pdf { invoice_id, file, owner } => {
             let path = format!("/{}/pdf", percent_encode(&invoice_id));
             download(client, &owner.url(&path, Vec::new()), &file)
         }
@@ -117,9 +105,5 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
 fn download(client: &Client, url: &str, file: &Path) -> anyhow::Result<Output> {
     let (bytes, name) = (client.get_bytes(url)?, file.display().to_string());
     std::fs::write(file, &bytes).with_context(|| format!("cannot write {name}"))?;
-    Ok(report(
-        json!({ "file": name, "bytes": bytes.len() }),
-        "file bytes",
-        &[],
-    ))
+    Ok(report(json!({ "file": name, "bytes": bytes.len() }), "file bytes", &[]))
 }

@@ -102,29 +102,15 @@ const CLOCK_SLACK_MS: u64 = 180_000;
 pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
     let mut is_repeat = false;
     let response = match verb {
-        Leases::Take {
-            event,
-            file,
-            partner,
-            until,
-            seats,
-        } => {
+        Leases::Take { event, file, partner, until, seats } => {
             let _lock = files::lock(&file)?;
-            ensure!(
-                !file.exists(),
-                "{} already exists and may contain sales. Choose another file",
-                file.display()
-            );
+            ensure!(!file.exists(), "{} already exists and may contain sales. Choose another file", file.display());
             let (mut named, mut standing) = (Vec::new(), BTreeMap::<_, u32>::new());
             for name in &seats {
                 // A standing area is written `SECTION=COUNT`. Anything else names seats.
                 let parts = name.rsplit_once('=');
-                match parts
-                    .and_then(|(area, count)| Some((area, count.trim().parse::<u16>().ok()?)))
-                {
-                    Some((section, count)) => {
-                        *standing.entry(section).or_default() += u32::from(count)
-                    }
+                match parts.and_then(|(area, count)| Some((area, count.trim().parse::<u16>().ok()?))) {
+                    Some((section, count)) => *standing.entry(section).or_default() += u32::from(count),
                     None => named.push(name),
                 }
             }
@@ -138,11 +124,7 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
             lease.seen_ms = lease.seen_ms.max(files::now_ms());
             return Ok(lease.show(lease.unsold(), "number place price"));
         }
-        Leases::Sell {
-            file,
-            tickets,
-            draw,
-        } => return sell(&file, &tickets, draw.as_deref()),
+        Leases::Sell { file, tickets, draw } => return sell(&file, &tickets, draw.as_deref()),
         Leases::Report { file, last } => {
             let _lock = files::lock(&file)?;
             let mut lease: Lease = files::read_json(&file)?;
@@ -160,24 +142,17 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
             lease.is_closed |= is_cancelled || row["state"] != "selling";
             files::write_json(&file, &lease)?;
             if is_cancelled {
-                eprintln!(
-                    "the event is cancelled, so this lease has ended. Refund the tickets that you sold"
-                );
+                eprintln!("the event is cancelled, so this lease has ended. Refund the tickets that you sold");
             }
             response
         }
         Leases::List { event } => client.get(&format!("/v1/events/{event}/leases"))?,
-        Leases::End {
-            event,
-            lease,
-            accept_unreported,
-        } => {
+        Leases::End { event, lease, accept_unreported } => {
             let path = format!("/v1/events/{event}/leases/{}/end", percent_encode(&lease));
             client.post(&path, &json!({ "accept_unreported": accept_unreported }))?
         }
     };
-    let columns =
-        "lease_id partner_id state until leased reported_sold unreported lost refund_owed";
+    let columns = "lease_id partner_id state until leased reported_sold unreported lost refund_owed";
     let output = report(response, "", &[("leases", columns)]);
     Ok(output.unchanged_if(is_repeat, "there are no new sales to report"))
 }
@@ -185,9 +160,7 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
 fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<Output> {
     let _lock = files::lock(file)?;
     let mut lease: Lease = files::read_json(file)?;
-    draw.map(std::fs::create_dir_all)
-        .transpose()
-        .context("--draw")?;
+    draw.map(std::fs::create_dir_all).transpose().context("--draw")?;
     let sold = lease.sell(numbers, files::now_ms());
     // Save even after a refusal, so that the latest time seen is remembered.
     files::write_json(file, &lease)?;
@@ -211,8 +184,7 @@ impl Lease {
         (1..=self.tickets.len()).filter(|position| {
             let end_ms = self.sale_ends_ms.get(position - 1);
             // Tickets stay listed after the whole lease has ended, so that the unsold ones can still be counted.
-            let has_ended =
-                end_ms.is_some_and(|end_ms| *end_ms <= self.seen_ms && *end_ms < self.until_ms);
+            let has_ended = end_ms.is_some_and(|end_ms| *end_ms <= self.seen_ms && *end_ms < self.until_ms);
             !self.sold.contains(position) && !has_ended
         })
     }
@@ -223,26 +195,19 @@ impl Lease {
             !self.is_closed && self.seen_ms < self.until_ms,
             "the lease has ended. Send its final report with `onsale ctl leases report`"
         );
-        ensure!(
-            self.seen_ms - now_ms <= CLOCK_SLACK_MS,
-            "this computer's clock is behind. Correct it before selling"
-        );
+        ensure!(self.seen_ms - now_ms <= CLOCK_SLACK_MS, "this computer's clock is behind. Correct it before selling");
         let requested = numbers.iter().map(|number| {
             let short = onsale_tickets::TicketId::parse_display_number(self.event_id, number)
                 .map(onsale_tickets::TicketId::short);
             let short = short.with_context(|| format!("ticket {number}"))?;
-            let position = self
-                .unsold()
-                .find(|position| self.tickets[position - 1]["number"] == short.as_str());
-            position.with_context(|| {
-                format!("ticket {number} is already sold, no longer on sale, or not in this lease")
-            })
+            let position = self.unsold().find(|position| self.tickets[position - 1]["number"] == short.as_str());
+            position
+                .with_context(|| format!("ticket {number} is already sold, no longer on sale, or not in this lease"))
         });
         let mut positions: BTreeSet<usize> = requested.collect::<Result<_, _>>()?;
         if positions.is_empty() {
             let next = self.unsold().next();
-            positions
-                .insert(next.context("all tickets in the lease are sold or no longer on sale")?);
+            positions.insert(next.context("all tickets in the lease are sold or no longer on sale")?);
         }
         self.sold.extend(&positions);
         Ok(positions)

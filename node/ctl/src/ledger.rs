@@ -96,11 +96,9 @@ pub struct Reconcile {
 
 pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output> {
     Ok(match verb {
-        Money::Balances { event } => report(
-            client.get(&path(event, ""))?,
-            "imbalance closed",
-            &[("balances", "account amount")],
-        ),
+        Money::Balances { event } => {
+            report(client.get(&path(event, ""))?, "imbalance closed", &[("balances", "account amount")])
+        }
         Money::Postings { event, after } => {
             let json: Value = client.get(&path(event, &format!("/postings?after={after}")))?;
             // A posting has one *leg* for each account. Each leg gets a row, and only the first shows the posting.
@@ -115,19 +113,14 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
                 }
             }
             let columns = ("postings", "number at cause order_id account amount");
-            Output {
-                json,
-                ..report(json!({ "postings": legs }), "", &[columns])
-            }
+            Output { json, ..report(json!({ "postings": legs }), "", &[columns]) }
         }
         Money::Settle { events, period } => {
             let mut ids = event_ids(client, &events, false)?;
             if events.eq_ignore_ascii_case("all") {
                 match former_events(client, &ids) {
                     Ok(former) => ids.extend(former),
-                    Err(error) => eprintln!(
-                        "note: events that moved to another organiser are left out: {error:#}"
-                    ),
+                    Err(error) => eprintln!("note: events that moved to another organiser are left out: {error:#}"),
                 }
             }
             settle(client, &ids, &period)?
@@ -137,9 +130,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
             for event in event_ids(client, &events, false)? {
                 client.call("POST", &path(event, "/close"), &json!({ "until": until }))?;
                 let ledger: Value = client.get(&path(event, ""))?;
-                closed.push(
-                    json!({ "event_id": event, "closed_until": rows(&ledger["closed"]).last() }),
-                );
+                closed.push(json!({ "event_id": event, "closed_until": rows(&ledger["closed"]).last() }));
             }
             let lists = [("events", "event_id closed_until")];
             report(json!({ "events": closed }), "", &lists)
@@ -179,39 +170,26 @@ fn rows(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Resolves `1,Aida` or `all` to event IDs. If `all` skips events in test mode, it prints how many.
-pub(crate) fn event_ids(
-    client: &Client,
-    events: &str,
-    with_test_mode: bool,
-) -> anyhow::Result<Vec<u64>> {
+pub(crate) fn event_ids(client: &Client, events: &str, with_test_mode: bool) -> anyhow::Result<Vec<u64>> {
     if events.eq_ignore_ascii_case("all") {
         // A `reserved` event was never fully created, so it has no ledger.
         let all = client.get::<EventList>("/v1/events")?.events.into_iter();
-        let (chosen, skipped): (Vec<_>, Vec<_>) = all
-            .filter(|event| event.state != "reserved")
-            .partition(|event| with_test_mode || !event.test_mode);
+        let (chosen, skipped): (Vec<_>, Vec<_>) =
+            all.filter(|event| event.state != "reserved").partition(|event| with_test_mode || !event.test_mode);
         if !skipped.is_empty() {
-            eprintln!(
-                "note: events in test mode skipped: {}. Name an event to include it",
-                skipped.len()
-            );
+            eprintln!("note: events in test mode skipped: {}. Name an event to include it", skipped.len());
         }
         return Ok(chosen.iter().map(|event| event.event_id).collect());
     }
     let parts = || events.split(',').map(str::trim);
     let has_names = parts().any(|part| part.parse::<u64>().is_err());
-    let all = if has_names {
-        event_names::list(client, events)?
-    } else {
-        Vec::new()
-    };
+    let all = if has_names { event_names::list(client, events)? } else { Vec::new() };
     // A name may have a comma in it.
     let whole = event_names::folded(events);
     if all.iter().any(|it| event_names::folded(&it.name) == whole) {
         return Ok(vec![event_names::find(&all, events)?]);
     }
-    let ids: anyhow::Result<BTreeSet<u64>> =
-        parts().map(|part| event_names::find(&all, part)).collect();
+    let ids: anyhow::Result<BTreeSet<u64>> = parts().map(|part| event_names::find(&all, part)).collect();
     ids.map(Vec::from_iter)
 }
 
@@ -242,11 +220,7 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
     let options = onsale_statements::Options {
         from_ms,
         until_ms,
-        prefixes: events
-            .iter()
-            .filter(|_| is_subset)
-            .map(|event| format!("{event}-"))
-            .collect(),
+        prefixes: events.iter().filter(|_| is_subset).map(|event| format!("{event}-")).collect(),
         time_zone: args.time_zone,
         reference_column: args.reference_column,
         date_order: args.date_order,
@@ -268,14 +242,10 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
         let line = if as_json { json.to_string() } else { text };
         drop(crate::terminal::print(&line, as_json))
     };
-    let mappings = onsale_sheets::mapping::Mappings {
-        given: args.map.mapping()?,
-        ..Default::default()
-    };
-    let (summary, readings) =
-        onsale_statements::reconcile(&args.files, orders, &options, &mappings, |difference| {
-            print(json!(difference), difference.to_string())
-        })?;
+    let mappings = onsale_sheets::mapping::Mappings { given: args.map.mapping()?, ..Default::default() };
+    let (summary, readings) = onsale_statements::reconcile(&args.files, orders, &options, &mappings, |difference| {
+        print(json!(difference), difference.to_string())
+    })?;
     for (file, reading) in args.files.iter().zip(readings).filter(|_| !as_json) {
         for line in reading.lines() {
             print(Value::Null, format!("{}: {line}", file.display()));

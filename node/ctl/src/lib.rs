@@ -87,20 +87,12 @@ struct Output {
 
 impl Output {
     fn new<T: Serialize>(value: &T, table: String) -> anyhow::Result<Output> {
-        Ok(Output {
-            json: serde_json::to_value(value)?,
-            table,
-            unchanged: None,
-        })
+        Ok(Output { json: serde_json::to_value(value)?, table, unchanged: None })
     }
 
     /// Builds a plain acknowledgement.
     fn done(message: &str) -> Output {
-        Output {
-            json: serde_json::json!({ "done": message }),
-            table: message.to_owned(),
-            unchanged: None,
-        }
+        Output { json: serde_json::json!({ "done": message }), table: message.to_owned(), unchanged: None }
     }
 
     /// Marks a command that succeeded without effect. A bare acknowledgement would contradict that, so it is dropped.
@@ -192,9 +184,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 }
 
 fn print(output: Output, json: bool) -> anyhow::Result<()> {
-    let notice = output
-        .unchanged
-        .map(|reason| format!("Nothing was changed: {reason}."));
+    let notice = output.unchanged.map(|reason| format!("Nothing was changed: {reason}."));
     let text = match notice {
         notice if json => {
             if let Some(notice) = notice {

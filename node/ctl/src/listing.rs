@@ -60,10 +60,7 @@ fn apply_edit(mut listing: Listing, edit: EditListing) -> Listing {
             listing.media.retain(|medium| medium.video != video);
         }
         for url in urls.into_iter().filter(|url| !url.is_empty()) {
-            let mut medium = Medium {
-                video,
-                ..Medium::default()
-            };
+            let mut medium = Medium { video, ..Medium::default() };
             match uploads::upload_id(&url) {
                 Ok(upload) => medium.upload = upload,
                 Err(_) => medium.url = url,

@@ -39,9 +39,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         ),
     };
     if matches!(verb, Verb::RevokeLinks) && key.retired_key_ids.is_empty() {
-        eprintln!(
-            "warning: the master key was never rotated. If it has leaked, rotate it and revoke the links again"
-        );
+        eprintln!("warning: the master key was never rotated. If it has leaked, rotate it and revoke the links again");
     }
     let fields = "key_id retired_key_ids is_finished link_revocations";
     let columns = "node_id state new_key_id remaining unread_events file_error";
@@ -56,10 +54,7 @@ fn rotate(client: &Client) -> anyhow::Result<MasterKey> {
     let mut key: MasterKey = client.get(PATH)?;
     for node in &key.nodes {
         if let Some(error) = &node.file_error {
-            bail!(
-                "node {} cannot read its master key file: {error}",
-                node.node_id
-            );
+            bail!("node {} cannot read its master key file: {error}", node.node_id);
         }
     }
     let remaining = |key: &MasterKey| key.nodes.iter().map(|node| node.remaining).sum::<u64>();

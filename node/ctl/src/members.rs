@@ -60,43 +60,19 @@ pub enum Verb {
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     Ok(match verb {
-        Verb::Plans => report(
-            client.get("/v1/membership-plans")?,
-            "",
-            &[("plans", "event_id name organiser is_on_sale")],
-        ),
-        Verb::List {
-            event_id,
-            search,
-            page,
-        } => {
-            let (q, page) = (
-                percent_encode(&search.unwrap_or_default()),
-                page.unwrap_or(u32::MAX),
-            );
-            let list = client.get(&format!("/v1/events/{event_id}/members?q={q}&page={page}"))?;
-            report(
-                list,
-                "next_page",
-                &[(
-                    "members",
-                    "order_id place card name email valid_until status",
-                )],
-            )
+        Verb::Plans => {
+            report(client.get("/v1/membership-plans")?, "", &[("plans", "event_id name organiser is_on_sale")])
         }
-        Verb::Import {
-            event_id,
-            file,
-            preview,
-            map,
-        } => {
+        Verb::List { event_id, search, page } => {
+            let (q, page) = (percent_encode(&search.unwrap_or_default()), page.unwrap_or(u32::MAX));
+            let list = client.get(&format!("/v1/events/{event_id}/members?q={q}&page={page}"))?;
+            report(list, "next_page", &[("members", "order_id place card name email valid_until status")])
+        }
+        Verb::Import { event_id, file, preview, map } => {
             let mapping = percent_encode(&map.json()?.unwrap_or_default());
-            let bytes =
-                std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
+            let bytes = std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
             let result = client.post_text(
-                &format!(
-                    "/v1/events/{event_id}/members/import?preview={preview}&mapping={mapping}"
-                ),
+                &format!("/v1/events/{event_id}/members/import?preview={preview}&mapping={mapping}"),
                 bytes,
             )?;
             report(
@@ -105,18 +81,10 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
                 &[("errors", "row field message")],
             )
         }
-        Verb::Change {
-            event_id,
-            order_id,
-            place,
-            valid_until,
-            end,
-            resume,
-        } => {
+        Verb::Change { event_id, order_id, place, valid_until, end, resume } => {
             let order = percent_encode(&order_id);
             let path = format!("/v1/events/{event_id}/orders/{order}/tickets/{place}/membership");
-            let body =
-                json!({ "valid_until": valid_until, "is_ended": (end || resume).then_some(end) });
+            let body = json!({ "valid_until": valid_until, "is_ended": (end || resume).then_some(end) });
             report(client.patch::<Value>(&path, &body)?, "log_index", &[])
         }
     })

@@ -16,9 +16,7 @@ pub fn promote(client: &Client, node: u64) -> anyhow::Result<Output> {
     } else {
         ""
     };
-    Ok(Output::done(&format!(
-        "node {node} can host replicas and vote{condition}"
-    )))
+    Ok(Output::done(&format!("node {node} can host replicas and vote{condition}")))
 }
 
 pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
@@ -29,12 +27,10 @@ pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
     // A group keeps an odd number of voters, so the node keeps its vote if too few others can fill that number.
     // `silent` means that a node is not responding.
     let others = nodes.nodes.iter().filter(|it| it.node_id != node);
-    let candidates = others
-        .filter(|it| it.state == "active" && !it.silent)
-        .count();
+    let candidates = others.filter(|it| it.state == "active" && !it.silent).count();
     let mut voter_sets = groups.groups.iter().map(|group| &group.voters);
-    let is_needed = voter_sets
-        .any(|voters| voters.contains(&node) && voters.len() % 2 == 1 && candidates < voters.len());
+    let is_needed =
+        voter_sets.any(|voters| voters.contains(&node) && voters.len() % 2 == 1 && candidates < voters.len());
     Ok(Output::done(&if is_needed {
         format!(
             "node {node} is draining. It keeps the votes that the cluster needs until another node can take them \
@@ -46,21 +42,13 @@ pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
 }
 
 pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> anyhow::Result<Output> {
-    let query = if may_reduce_redundancy {
-        "?accept_reduced_redundancy=true"
-    } else {
-        ""
-    };
+    let query = if may_reduce_redundancy { "?accept_reduced_redundancy=true" } else { "" };
     client.call("DELETE", &format!("/v1/nodes/{node}{query}"), &json!({}))?;
-    Ok(Output::done(&format!(
-        "node {node} was removed from the cluster"
-    )))
+    Ok(Output::done(&format!("node {node} was removed from the cluster")))
 }
 
 pub fn recover(client: &Client, request: &Recover) -> anyhow::Result<Output> {
-    let takeover: TakenOver = client
-        .with_timeout(standby::WATCH_TIMEOUT)
-        .post("/v1/cluster/recover", request)?;
+    let takeover: TakenOver = client.with_timeout(standby::WATCH_TIMEOUT).post("/v1/cluster/recover", request)?;
     // `forced_from` is set only if a takeover was actually forced.
     if takeover.forced_from.is_none() {
         let output = Output::new(&takeover, String::new())?;
@@ -68,10 +56,13 @@ pub fn recover(client: &Client, request: &Recover) -> anyhow::Result<Output> {
     }
     let mut lines = vec![
         "Sales have resumed on the surviving nodes. The last orders before the failure may \
-         be missing.".to_owned(),
-        "Keep the lost nodes off the network until their data directories are empty. Then join and promote them.".into(),
+         be missing."
+            .to_owned(),
+        "Keep the lost nodes off the network until their data directories are empty. Then join and promote them."
+            .into(),
         "If the cluster has a backup, set backup.to to an empty location on every node, and \
-         keep the old backup.".into(),
+         keep the old backup."
+            .into(),
     ];
     lines.extend(standby::affected_events(&takeover));
     Output::new(&takeover, lines.join("\n"))

@@ -4,8 +4,8 @@ use onsale_api::invitation;
 use onsale_api::partner_webhooks::PartnerWebhookList;
 use onsale_api::requests::{AddKey, AddPartner, Invite, Join, Recover, SetAddresses, Transfer};
 use onsale_api::responses::{
-    Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage,
-    OrderRow, PartnerList, PartnerView, Sampling,
+    Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage, OrderRow, PartnerList,
+    PartnerView, Sampling,
 };
 use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
@@ -31,10 +31,7 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Outpu
         }
         Orders::Show { order } => {
             let row: OrderRow = client.get(&format!("/v1/orders/{}", percent_encode(&order)))?;
-            let page = OrderPage {
-                orders: vec![row.clone()],
-                ..OrderPage::default()
-            };
+            let page = OrderPage { orders: vec![row.clone()], ..OrderPage::default() };
             Output::new(&row, table(&page) + &tables::seat_list(&row.places))
         }
         Orders::Answers(args) => crate::answers::run(client, &args),
@@ -59,10 +56,7 @@ pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Output>
         }
         Holds::Show { hold } => {
             let row: HoldRow = client.get(&format!("/v1/holds/{}", percent_encode(&hold)))?;
-            let page = HoldPage {
-                holds: vec![row.clone()],
-                ..HoldPage::default()
-            };
+            let page = HoldPage { holds: vec![row.clone()], ..HoldPage::default() };
             Output::new(&row, table(&page) + &tables::seat_list(&row.places))
         }
         Holds::Release(OrderOrHold { id, event }) => {
@@ -84,8 +78,7 @@ pub fn partners(client: &Client, verb: Partners) -> anyhow::Result<Output> {
         }
         Partners::Webhooks => {
             let list: PartnerWebhookList = client.get("/v1/partner-webhooks")?;
-            let mut table =
-                tables::new_table(&["webhook", "partner", "key", "receiver", "refused", "status"]);
+            let mut table = tables::new_table(&["webhook", "partner", "key", "receiver", "refused", "status"]);
             for it in &list.webhooks {
                 let status = it.error.as_deref().unwrap_or("active");
                 table.add_row([
@@ -105,15 +98,9 @@ pub fn partners(client: &Client, verb: Partners) -> anyhow::Result<Output> {
             Ok(Output::done(&format!("webhook {webhook_id} is removed")))
         }
         Partners::Add { name, id, channel } => {
-            let body = AddPartner {
-                partner_id: id,
-                name,
-                channel,
-            };
+            let body = AddPartner { partner_id: id, name, channel };
             let partner: PartnerView = client.post("/v1/partners", &body)?;
-            let list = PartnerList {
-                partners: vec![partner.clone()],
-            };
+            let list = PartnerList { partners: vec![partner.clone()] };
             Output::new(&partner, tables::partners(&list))
         }
     }
@@ -125,21 +112,8 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
             let list: KeyList = client.get("/v1/keys")?;
             Output::new(&list, tables::keys(&list))
         }
-        Keys::Add {
-            partner,
-            operator,
-            role,
-            organiser,
-            from,
-            until,
-            holder,
-            log_in,
-            all_orders,
-            own_orders,
-        } => {
-            let password = std::env::var("ONSALE_PASSWORD")
-                .ok()
-                .filter(|_| log_in.is_some());
+        Keys::Add { partner, operator, role, organiser, from, until, holder, log_in, all_orders, own_orders } => {
+            let password = std::env::var("ONSALE_PASSWORD").ok().filter(|_| log_in.is_some());
             let has_password = password.is_some();
             let body = AddKey {
                 partner_id: partner,
@@ -160,35 +134,22 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
             let table = if has_password {
                 format!("{name} can now sign in")
             } else {
-                format!(
-                    "{}\nSave this secret now. It will not be shown again.",
-                    key.key
-                )
+                format!("{}\nSave this secret now. It will not be shown again.", key.key)
             };
             Output::new(&key, table)
         }
         Keys::TakeOver { key_id } => {
             let path = format!("/v1/team/{}/take-over-keys", percent_encode(&key_id));
             client.call("POST", &path, &json!({}))?;
-            Ok(Output::done(&format!(
-                "the keys of {key_id} no longer end with that member"
-            )))
+            Ok(Output::done(&format!("the keys of {key_id} no longer end with that member")))
         }
         Keys::ResetSecondFactor { key_id } => {
             let path = format!("/v1/team/{}/second-factor", percent_encode(&key_id));
             client.call("DELETE", &path, &json!({}))?;
-            Ok(Output::done(&format!(
-                "{key_id} can sign in without a code, and set up a new second factor"
-            )))
+            Ok(Output::done(&format!("{key_id} can sign in without a code, and set up a new second factor")))
         }
-        Keys::Revoke {
-            key_id,
-            with_created,
-        } => {
-            let path = format!(
-                "/v1/keys/{}?with_created={with_created}",
-                percent_encode(&key_id)
-            );
+        Keys::Revoke { key_id, with_created } => {
+            let path = format!("/v1/keys/{}?with_created={with_created}", percent_encode(&key_id));
             let mut ended: KeyList = client.get("/v1/keys").unwrap_or_default();
             client.call("DELETE", &path, &json!({}))?;
             // The list is not available to a caller who has revoked their own key.
@@ -197,15 +158,10 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
                 let remains = remaining.keys.iter().any(|it| it.key_id == key.key_id);
                 !remains && !remaining.keys.is_empty() && key.key_id != key_id
             });
-            remaining
-                .keys
-                .retain(|key| key.created_by.as_ref() == Some(&key_id));
+            remaining.keys.retain(|key| key.created_by.as_ref() == Some(&key_id));
             let mut message = format!("key {key_id} is revoked");
             if !remaining.keys.is_empty() {
-                message += &format!(
-                    "\nIt created these keys, which remain valid:\n{}",
-                    tables::keys(&remaining)
-                );
+                message += &format!("\nIt created these keys, which remain valid:\n{}", tables::keys(&remaining));
                 if !with_created {
                     message += "\nTo revoke them too, repeat the command with --with-created.";
                 }
@@ -226,22 +182,10 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Output> {
             let list: NodeList = client.get("/v1/nodes")?;
             Output::new(&list, tables::nodes(&list))
         }
-        Nodes::Join {
-            node,
-            peer_address,
-            partner_address,
-            http_address,
-        } => {
-            let body = Join {
-                node_id: node,
-                peer_address,
-                partner_address,
-                http_address,
-            };
+        Nodes::Join { node, peer_address, partner_address, http_address } => {
+            let body = Join { node_id: node, peer_address, partner_address, http_address };
             client.call("POST", "/v1/nodes", &body)?;
-            Ok(Output::done(&format!(
-                "node {node} has joined. Next, run `onsale ctl nodes promote {node}`"
-            )))
+            Ok(Output::done(&format!("node {node} has joined. Next, run `onsale ctl nodes promote {node}`")))
         }
         Nodes::Invite { node, certs, hosts } => {
             let (id, sealed, text) = invitation::make(&certs, node, &hosts)?;
@@ -254,39 +198,16 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Output> {
         Nodes::Promote { node } => nodes::promote(client, node),
         Nodes::Drain { node } => nodes::drain(client, node),
         Nodes::Replace { node, at } => replacement::replace(client, node, at),
-        Nodes::SetAddress {
-            node,
-            peer_address,
-            partner_address,
-            http_address,
-        } => {
-            let body = SetAddresses {
-                peer_address,
-                partner_address,
-                http_address,
-            };
+        Nodes::SetAddress { node, peer_address, partner_address, http_address } => {
+            let body = SetAddresses { peer_address, partner_address, http_address };
             client.call("PUT", &format!("/v1/nodes/{node}/addresses"), &body)?;
-            Ok(Output::done(&format!(
-                "node {node} now has the peer address {}",
-                body.peer_address
-            )))
+            Ok(Output::done(&format!("node {node} now has the peer address {}", body.peer_address)))
         }
-        Nodes::Recover {
-            lost,
-            accept_data_loss,
-            lose_event,
-        } => {
-            let request = Recover {
-                lost_nodes: lost,
-                accept_data_loss,
-                lose_events: lose_event,
-            };
+        Nodes::Recover { lost, accept_data_loss, lose_event } => {
+            let request = Recover { lost_nodes: lost, accept_data_loss, lose_events: lose_event };
             nodes::recover(client, &request)
         }
-        Nodes::Remove {
-            node,
-            accept_reduced_redundancy,
-        } => nodes::remove(client, node, accept_reduced_redundancy),
+        Nodes::Remove { node, accept_reduced_redundancy } => nodes::remove(client, node, accept_reduced_redundancy),
         Nodes::LogFilter { node, filter } => {
             let path = format!("/v1/nodes/{node}/log-filter");
             let response: LogFilter = match filter {
@@ -305,10 +226,7 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Output> {
             // Round the percentage to hide floating-point error.
             let percent = (response.ratio * 1e6).round() / 1e4;
             let words = "of its calls, plus those whose caller requests tracing";
-            Output::new(
-                &response,
-                format!("node {node} traces {percent} % {words}\n"),
-            )
+            Output::new(&response, format!("node {node} traces {percent} % {words}\n"))
         }
     }
 }
@@ -322,21 +240,15 @@ pub fn groups(client: &Client, verb: Groups) -> anyhow::Result<Output> {
         Groups::Transfer { group, to } => {
             let path = format!("/v1/groups/{group}/transfer");
             client.call("POST", &path, &Transfer { to })?;
-            Ok(Output::done(&format!(
-                "transferring leadership of group {group} to node {to}"
-            )))
+            Ok(Output::done(&format!("transferring leadership of group {group} to node {to}")))
         }
         Groups::Rebuild { group } => {
             client.call("POST", &format!("/v1/groups/{group}/rebuild"), &json!({}))?;
-            Ok(Output::done(&format!(
-                "rebuilding the replica of group {group}"
-            )))
+            Ok(Output::done(&format!("rebuilding the replica of group {group}")))
         }
         Groups::Snapshot { group } => {
             client.call("POST", &format!("/v1/groups/{group}/snapshot"), &json!({}))?;
-            Ok(Output::done(&format!(
-                "requested a snapshot of group {group}"
-            )))
+            Ok(Output::done(&format!("requested a snapshot of group {group}")))
         }
     }
 }

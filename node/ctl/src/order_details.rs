@@ -32,8 +32,7 @@ pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
         let query = format!("event={event}&from={from}&until={until}&page_size=1000");
         let mut page = String::new();
         for _ in 0..PAGES_MAX {
-            let Ok(report) = client.get::<Value>(&format!("/v1/reports/orders?{query}{page}"))
-            else {
+            let Ok(report) = client.get::<Value>(&format!("/v1/reports/orders?{query}{page}")) else {
                 break;
             };
             let rows = report["rows"].as_array().into_iter().flatten();
@@ -54,10 +53,7 @@ fn details(columns: &Value, row: &Value) -> (String, Details) {
         let text = at.and_then(|at| row[at].as_str()).unwrap_or_default();
         onsale_units::text::safe_line(text).into_owned()
     };
-    let details = Details {
-        name: cell("name"),
-        state: cell("state"),
-        total: format!("{} {}", cell("total"), cell("currency")),
-    };
+    let details =
+        Details { name: cell("name"), state: cell("state"), total: format!("{} {}", cell("total"), cell("currency")) };
     (cell("order_id"), details)
 }

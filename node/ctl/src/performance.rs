@@ -26,10 +26,7 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Output> {
     };
     let path = format!("/v1/events/{event}");
     // With an idempotency key, this may be a retry whose first attempt made the change, so do not compare.
-    let before = client
-        .get::<EventEntry>(&path)
-        .ok()
-        .filter(|_| !client.has_idempotency_key());
+    let before = client.get::<EventEntry>(&path).ok().filter(|_| !client.has_idempotency_key());
     let changed: ChangedEvent = client.patch(&path, &body)?;
     terminal::warn(&changed.warnings);
     let mut lines = vec![format!("event {event}: {}", changed.entry.label())];
@@ -44,8 +41,7 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Output> {
         ));
     }
     let is_same = before.as_ref() == Some(&changed.entry) && changed.refund_until.is_none();
-    Ok(Output::new(&changed, lines.join("\n"))?
-        .unchanged_if(is_same, "the event already has these details"))
+    Ok(Output::new(&changed, lines.join("\n"))?.unchanged_if(is_same, "the event already has these details"))
 }
 
 /// Returns table rows for an event's details other than its start and venue.
@@ -53,15 +49,11 @@ pub fn rows(entry: &EventEntry) -> impl Iterator<Item = (&'static str, String)> 
     let time = |text: &Option<String>| text.as_deref().map(at_venue);
     let rows = [
         ("ends at", time(&entry.ends_at)),
-        (
-            "time zone",
-            entry.time_zone.clone().filter(|zone| zone != "UTC"),
-        ),
+        ("time zone", entry.time_zone.clone().filter(|zone| zone != "UTC")),
         ("season", entry.season.clone()),
         ("address", entry.address.clone()),
         ("sale opens at", time(&entry.sale_opens_at)),
         ("sale closes at", time(&entry.sale_closes_at)),
     ];
-    rows.into_iter()
-        .filter_map(|(name, value)| Some((name, value?)))
+    rows.into_iter().filter_map(|(name, value)| Some((name, value?)))
 }

@@ -10,32 +10,17 @@ use onsale_plan::{self, Options, StageChoice};
 
 pub fn run(verb: Plan) -> anyhow::Result<Output> {
     match verb {
-        Plan::Check {
-            file,
-            dedupe,
-            stage,
-        } => check(&file, dedupe, stage.as_deref()),
-        Plan::Convert {
-            file,
-            dedupe,
-            pretix,
-        } => convert(&file, dedupe, pretix),
+        Plan::Check { file, dedupe, stage } => check(&file, dedupe, stage.as_deref()),
+        Plan::Convert { file, dedupe, pretix } => convert(&file, dedupe, pretix),
     }
 }
 
 fn convert(file: &Path, dedupe: bool, is_for_pretix: bool) -> anyhow::Result<Output> {
-    let options = Options {
-        dedupe,
-        ..Options::default()
-    };
-    let parsed = onsale_plan::normalise(&read(file)?, &options)
-        .map_err(|error| anyhow!("{}: {error}", file.display()))?;
+    let options = Options { dedupe, ..Options::default() };
+    let parsed =
+        onsale_plan::normalise(&read(file)?, &options).map_err(|error| anyhow!("{}: {error}", file.display()))?;
     crate::terminal::warn(&parsed.report.warnings);
-    let plan = if is_for_pretix {
-        parsed.plan.for_pretix()
-    } else {
-        parsed.plan
-    };
+    let plan = if is_for_pretix { parsed.plan.for_pretix() } else { parsed.plan };
     let json = serde_json::to_string(&plan)?;
     Output::new(&plan, onsale_units::text::safe_json(&json).to_string())
 }
@@ -43,13 +28,8 @@ fn convert(file: &Path, dedupe: bool, is_for_pretix: bool) -> anyhow::Result<Out
 fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Output> {
     let name = file.display();
     let bytes = read(file)?;
-    let options = Options {
-        dedupe,
-        stage: stage.map(StageChoice::from),
-        ..Options::default()
-    };
-    let imported =
-        onsale_plan::read(&bytes, &options).map_err(|error| anyhow!("{name}: {error}"))?;
+    let options = Options { dedupe, stage: stage.map(StageChoice::from), ..Options::default() };
+    let imported = onsale_plan::read(&bytes, &options).map_err(|error| anyhow!("{name}: {error}"))?;
     Output::new(&imported.report, tables::plan(&imported.report))
 }
 

@@ -53,18 +53,11 @@ fn set(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
     }
     // With an explicit key, this may be a retry of the request that made the change.
     let is_same = before == Some(prices.version) && !client.has_idempotency_key();
-    let reason = format!(
-        "the event already uses this price list (version {})",
-        prices.version
-    );
+    let reason = format!("the event already uses this price list (version {})", prices.version);
     Ok(Output::new(&applied, table)?.unchanged_if(is_same, &reason))
 }
 
-fn get_prices(
-    client: &Client,
-    event: u64,
-    version: Option<u32>,
-) -> anyhow::Result<responses::Prices> {
+fn get_prices(client: &Client, event: u64, version: Option<u32>) -> anyhow::Result<responses::Prices> {
     let query = version.map_or(String::new(), |version| format!("?version={version}"));
     client.get(&format!("/v1/events/{event}/prices{query}"))
 }
@@ -91,10 +84,7 @@ fn check(file: &Path, plan: Option<&Path>) -> anyhow::Result<Output> {
 }
 
 fn seat_map(plan: &Path) -> anyhow::Result<SeatMap> {
-    let options = Options {
-        dedupe: true,
-        ..Options::default()
-    };
+    let options = Options { dedupe: true, ..Options::default() };
     let parsed = onsale_plan::read(&plans::read(plan)?, &options);
     let map = parsed.map_err(|error| anyhow!("{}: {error}", plan.display()))?;
     Ok(map.seat_map)
@@ -114,10 +104,9 @@ fn preview(client: &Client, args: Explain) -> anyhow::Result<Output> {
     };
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
     let quote = match args.event {
-        Some(event) => client.post_text(
-            &format!("/v1/events/{event}/prices/explain?{}", query(question)?),
-            bytes(&args.file)?,
-        )?,
+        Some(event) => {
+            client.post_text(&format!("/v1/events/{event}/prices/explain?{}", query(question)?), bytes(&args.file)?)?
+        }
         None => price_preview::explain(&list, question, now_ms)?,
     };
     Output::new(&quote, tables::quote(&quote, &list.currency()))

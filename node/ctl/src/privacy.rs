@@ -87,16 +87,8 @@ fn purposes() -> [PossibleValue; 3] {
 
 pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Output> {
     Ok(match verb {
-        Privacy::Show { event } => {
-            render_terms(client.get(&format!("/v1/events/{event}/privacy"))?)
-        }
-        Privacy::Set {
-            event,
-            real_names,
-            purpose,
-            statement,
-            keep_days,
-        } => {
+        Privacy::Show { event } => render_terms(client.get(&format!("/v1/events/{event}/privacy"))?),
+        Privacy::Set { event, real_names, purpose, statement, keep_days } => {
             let mut change = json!({ "real_names": real_names });
             if let Some(purpose) = purpose {
                 change[purpose] = json!({ "statement": statement, "keep_days": keep_days });
@@ -137,15 +129,10 @@ pub(crate) fn render_entries(json: Value) -> Output {
     let mut flattened = json.clone();
     for entry in flattened["entries"].as_array_mut().into_iter().flatten() {
         let texts = entry["texts"].as_object().into_iter().flatten();
-        let texts =
-            texts.map(|(name, text)| format!("{name}: {}", text.as_str().unwrap_or_default()));
+        let texts = texts.map(|(name, text)| format!("{name}: {}", text.as_str().unwrap_or_default()));
         entry["texts"] = texts.collect();
     }
     let columns = "entry partner_id purpose kept_until texts";
     let table = report(flattened, "", &[("entries", columns)]).table;
-    Output {
-        json,
-        table,
-        unchanged: None,
-    }
+    Output { json, table, unchanged: None }
 }

@@ -31,12 +31,9 @@ pub struct ProblemEvent {
 }
 
 pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
-    let EventList {
-        events: mut open, ..
-    } = client.get("/v1/events")?;
+    let EventList { events: mut open, .. } = client.get("/v1/events")?;
     open.retain(|entry| entry.state == "opened");
-    let check_all =
-        |entries: &[EventEntry]| Vec::from_iter(entries.iter().filter_map(|it| check(client, it)));
+    let check_all = |entries: &[EventEntry]| Vec::from_iter(entries.iter().filter_map(|it| check(client, it)));
     let chunks = open.chunks(open.len().div_ceil(THREADS).max(1));
     let mut events: Vec<ProblemEvent> = thread::scope(|scope| {
         let threads = Vec::from_iter(chunks.map(|chunk| scope.spawn(move || check_all(chunk))));
@@ -44,10 +41,7 @@ pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
         results.flatten().collect()
     });
     events.sort_by_key(|event| event.event_id);
-    Ok(ProblemList {
-        events,
-        asked: open.len(),
-    })
+    Ok(ProblemList { events, asked: open.len() })
 }
 
 fn check(client: &Client, entry: &EventEntry) -> Option<ProblemEvent> {

@@ -123,11 +123,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::Show(owner) => render(&client.get(&owner.path()?)?),
         Verb::Set(changes) => set(client, *changes),
-        Verb::Languages {
-            owner,
-            offered,
-            all,
-        } => {
+        Verb::Languages { owner, offered, all } => {
             let path = format!("/v1/profile/languages?{}", owner.query()?);
             if offered.is_empty() && !all {
                 return render_languages(&client.get(&path)?);
@@ -176,8 +172,7 @@ fn set(client: &Client, changes: Changes) -> anyhow::Result<Output> {
         profile.clone().into_stored(String::new())?;
         let content = uploads::read(file)?;
         Logo::decode(&content).with_context(|| file.display().to_string())?;
-        profile.logo_id =
-            uploads::add(client, file, content, changes.owner.organiser.clone())?.upload_id;
+        profile.logo_id = uploads::add(client, file, content, changes.owner.organiser.clone())?.upload_id;
     }
     let after: Profile = client.put(&path, &profile)?;
     // The change has succeeded, so a failure of this check is ignored.
@@ -216,11 +211,9 @@ fn render(profile: &Profile) -> anyhow::Result<Output> {
     for (language, text) in &profile.texts {
         row(&format!("message ({language})"), &text.message);
         row(&format!("footer ({language})"), &text.footer);
-        for (name, legal) in [
-            ("terms", &text.terms),
-            ("privacy", &text.privacy),
-            ("accessibility", &text.accessibility),
-        ] {
+        for (name, legal) in
+            [("terms", &text.terms), ("privacy", &text.privacy), ("accessibility", &text.accessibility)]
+        {
             if !legal.is_empty() {
                 let length = format!("{} characters", legal.chars().count());
                 row(&format!("{name} ({language})"), &length);
@@ -233,20 +226,12 @@ fn render(profile: &Profile) -> anyhow::Result<Output> {
 fn render_languages(languages: &OfferedLanguages) -> anyhow::Result<Output> {
     let mut table = tables::new_table(&["tag", "language", "offered"]);
     for language in &languages.available {
-        let state = match languages
-            .offered
-            .iter()
-            .position(|tag| *tag == language.tag)
-        {
+        let state = match languages.offered.iter().position(|tag| *tag == language.tag) {
             Some(0) => "default",
             None if !languages.offered.is_empty() => "no",
             _ => "yes",
         };
-        table.add_row([
-            language.tag.clone(),
-            language.name.clone(),
-            state.to_owned(),
-        ]);
+        table.add_row([language.tag.clone(), language.name.clone(), state.to_owned()]);
     }
     Output::new(languages, table.trim_fmt())
 }

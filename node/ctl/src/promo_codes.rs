@@ -67,61 +67,35 @@ pub enum Codes {
 
 pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
     match verb {
-        Codes::Generate {
-            event,
-            ask: request,
-        } => {
-            let added: CodesAdded =
-                client.post(&format!("/v1/events/{event}/codes/generate"), &request)?;
+        Codes::Generate { event, ask: request } => {
+            let added: CodesAdded = client.post(&format!("/v1/events/{event}/codes/generate"), &request)?;
             if added.uses_per_code.is_none() {
                 eprintln!("{}", describe_use_limit(&added));
             }
             Output::new(&added, added.codes.join("\n"))
         }
-        Codes::Import {
-            event,
-            file,
-            ask: request,
-        } => import(client, event, &file, &request),
+        Codes::Import { event, file, ask: request } => import(client, event, &file, &request),
         Codes::Share { event, request } => {
             show_shared(&client.put(&format!("/v1/events/{event}/codes/shared"), &request)?)
         }
-        Codes::Shared { event } => {
-            show_shared(&client.get(&format!("/v1/events/{event}/codes/shared"))?)
-        }
+        Codes::Shared { event } => show_shared(&client.get(&format!("/v1/events/{event}/codes/shared"))?),
         Codes::List { event, out: None } => list(client, event),
-        Codes::List {
-            event,
-            out: Some(file),
-        } => export(client, event, &file),
-        Codes::Remove {
-            event,
-            ask: request,
-        } => {
-            let result: CodesRemoved =
-                client.post(&format!("/v1/events/{event}/codes/remove"), &request)?;
+        Codes::List { event, out: Some(file) } => export(client, event, &file),
+        Codes::Remove { event, ask: request } => {
+            let result: CodesRemoved = client.post(&format!("/v1/events/{event}/codes/remove"), &request)?;
             let mut text = format!("codes removed: {}", result.removed);
             if !result.unknown.is_empty() {
                 text += &format!("\nnot found: {}", result.unknown.join(", "));
             }
-            Ok(Output::new(&result, text)?
-                .unchanged_if(result.removed == 0, "there are no such codes"))
+            Ok(Output::new(&result, text)?.unchanged_if(result.removed == 0, "there are no such codes"))
         }
     }
 }
 
-fn import(
-    client: &Client,
-    event: u64,
-    file: &Path,
-    options: &ImportCodes,
-) -> anyhow::Result<Output> {
+fn import(client: &Client, event: u64, file: &Path, options: &ImportCodes) -> anyhow::Result<Output> {
     let bytes = files::read_bytes(file, FILE_BYTES_MAX)?;
     read_file(&bytes, options).map_err(|problem| {
-        let reason = problem
-            .detail
-            .replace("the option `", "`--")
-            .replace("--no_header", "--no-header");
+        let reason = problem.detail.replace("the option `", "`--").replace("--no_header", "--no-header");
         anyhow!("{}: {reason}", file.display())
     })?;
     let query = serde_urlencoded::to_string(options)?;
@@ -130,39 +104,23 @@ fn import(
     let text = format!(
         "{}\n{}: {}\nadded before: {}\nduplicates in the file: {}\n{}",
         result.notes.join("\n"),
-        if options.dry_run {
-            "codes to add (dry run)"
-        } else {
-            "codes added"
-        },
+        if options.dry_run { "codes to add (dry run)" } else { "codes added" },
         result.added,
         result.codes.len() - result.added,
         result.duplicates,
         describe_use_limit(&result)
     );
-    Ok(Output::new(&result, text)?
-        .unchanged_if(result.added == 0, "all these codes were added before"))
+    Ok(Output::new(&result, text)?.unchanged_if(result.added == 0, "all these codes were added before"))
 }
 
 fn show_shared(shared: &SharedOffers) -> anyhow::Result<Output> {
     let mut lines = Vec::new();
     for offer in &shared.offers {
-        let name = offer
-            .rule
-            .as_deref()
-            .or(offer.ticket_type.as_deref())
-            .unwrap_or_default();
-        let scope = if offer.scope == CodeScope::Series {
-            "the series"
-        } else {
-            "all events"
-        };
+        let name = offer.rule.as_deref().or(offer.ticket_type.as_deref()).unwrap_or_default();
+        let scope = if offer.scope == CodeScope::Series { "the series" } else { "all events" };
         let mode = if offer.test_mode { " (test mode)" } else { "" };
-        let currency = onsale_prices::Currency {
-            code: offer.currency.clone(),
-            exponent: offer.decimals.into(),
-            step: 1,
-        };
+        let currency =
+            onsale_prices::Currency { code: offer.currency.clone(), exponent: offer.decimals.into(), step: 1 };
         let money = |amount| format!("{} {}", currency.format_amount(amount), currency.code);
         let count = |limit: Option<u32>| limit.map_or("unlimited".into(), |it| it.to_string());
         lines.extend([
@@ -170,18 +128,9 @@ fn show_shared(shared: &SharedOffers) -> anyhow::Result<Output> {
             format!("  events that offer it: {}", offer.events.len()),
             format!("  uses: {} of {}", offer.used, count(offer.uses)),
             format!("  uses per code: {}", count(offer.uses_per_code)),
-            format!(
-                "  discount: {} of {}",
-                money(offer.discount),
-                offer.budget.map_or("unlimited".into(), money)
-            ),
+            format!("  discount: {} of {}", money(offer.discount), offer.budget.map_or("unlimited".into(), money)),
         ]);
-        lines.extend(
-            offer
-                .waiting_for
-                .iter()
-                .map(|event| format!("  waiting for event {event}")),
-        );
+        lines.extend(offer.waiting_for.iter().map(|event| format!("  waiting for event {event}")));
     }
     if lines.is_empty() {
         lines.push("no shared codes".into());
@@ -201,9 +150,7 @@ fn describe_use_limit(added: &CodesAdded) -> String {
 
 fn list(client: &Client, event: u64) -> anyhow::Result<Output> {
     let lines = client.get_bytes(&format!("/v1/events/{event}/codes?format=ndjson"))?;
-    let codes: Vec<Value> = serde_json::Deserializer::from_slice(&lines)
-        .into_iter()
-        .collect::<Result<_, _>>()?;
+    let codes: Vec<Value> = serde_json::Deserializer::from_slice(&lines).into_iter().collect::<Result<_, _>>()?;
     let columns = "code rule ticket_type source uses left orders order_numbers discount currency";
     Ok(report(json!({ "codes": codes }), "", &[("codes", columns)]))
 }
@@ -216,13 +163,7 @@ fn export(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
         "cannot tell the format of {name}. End its name in .csv, .xlsx or .ndjson"
     );
     let bytes = client.get_bytes(&format!("/v1/events/{event}/codes?format={format}"))?;
-    let out = std::fs::File::options()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(file);
-    out.and_then(|mut out| out.write_all(&bytes))
-        .with_context(|| format!("cannot write {name}"))?;
+    let out = std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(file);
+    out.and_then(|mut out| out.write_all(&bytes)).with_context(|| format!("cannot write {name}"))?;
     Ok(Output::done(&format!("wrote {name}")))
 }

@@ -28,19 +28,11 @@ pub fn run(client: &Client, options: Rehearse, json: bool) -> anyhow::Result<()>
     let report: RehearsalReport = if options.last {
         client.get(&path)?
     } else {
-        client.post(
-            &path,
-            &StartRehearsal {
-                to: options.to.unwrap_or_default(),
-                ..Default::default()
-            },
-        )?
+        client.post(&path, &StartRehearsal { to: options.to.unwrap_or_default(), ..Default::default() })?
     };
     let summary = &report.summary;
-    let at = summary
-        .rehearsed_at
-        .as_ref()
-        .context("the event has not been rehearsed. Run this command without --last")?;
+    let at =
+        summary.rehearsed_at.as_ref().context("the event has not been rehearsed. Run this command without --last")?;
     let text = format!(
         "{}\n{} passed, {} failed, {} not proven ({})",
         String::from_iter(report.steps.iter().map(lines)),
@@ -50,14 +42,8 @@ pub fn run(client: &Client, options: Rehearse, json: bool) -> anyhow::Result<()>
         crate::venue_time::show(at),
     );
     crate::print(Output::new(&report, text)?, json)?;
-    ensure!(
-        !summary.is_stale,
-        "this result is out of date. Rehearse again"
-    );
-    ensure!(
-        summary.failed == 0,
-        "the rehearsal failed. Apply the remedies, and rehearse again"
-    );
+    ensure!(!summary.is_stale, "this result is out of date. Rehearse again");
+    ensure!(summary.failed == 0, "the rehearsal failed. Apply the remedies, and rehearse again");
     ensure!(
         !options.strict || summary.not_proven == 0,
         "some steps are not proven, which --strict counts as a failure"

@@ -92,20 +92,12 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
     // Lines that free seats come first. Orders follow in their original order, so that they get the same numbers.
     lines.sort_by_key(|line| {
         let stage = line.request.acknowledged.min(Acknowledged::Confirmed);
-        (
-            line.event_id,
-            stage,
-            line.request.number.unwrap_or(u32::MAX),
-        )
+        (line.event_id, stage, line.request.number.unwrap_or(u32::MAX))
     });
-    let mut report = Report {
-        dry_run: args.dry_run,
-        ..Report::default()
-    };
+    let mut report = Report { dry_run: args.dry_run, ..Report::default() };
     let reapplied = recorded::reapply(client, &gap.recordings, lines, args, &mut report);
-    let mut lines = reapplied.context(
-        "stopped early, so the seats of lost orders may be on sale. Run the command again",
-    )?;
+    let mut lines =
+        reapplied.context("stopped early, so the seats of lost orders may be on sale. Run the command again")?;
     if args.dry_run {
         report.untried = std::mem::take(&mut lines).len();
     }
@@ -114,8 +106,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
             price.may_differ |= args.at_any_price;
         }
         line.request.keep_codes = !args.allow_new_codes;
-        let result =
-            enter(client, &line).and_then(|outcome| record(client, &line, outcome, &mut report));
+        let result = enter(client, &line).and_then(|outcome| record(client, &line, outcome, &mut report));
         result.with_context(|| {
             format!(
                 "stopped after {count} lines, so the seats of the other lines may be on \
@@ -134,11 +125,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
         return Ok(output.unchanged_if(is_unchanged, "there is nothing left to reinstate"));
     }
     // Conflicts make the command fail, so print the report before returning the error.
-    let text = if json {
-        format!("{:#}", output.json)
-    } else {
-        output.table
-    };
+    let text = if json { format!("{:#}", output.json) } else { output.table };
     crate::terminal::print(&text, json)?;
     anyhow::ensure!(!args.dry_run, "{} lines would conflict", report.unfit.len());
     let has_seats = report.unfit.iter().any(|remark| !remark.seats.is_empty());
@@ -164,19 +151,11 @@ fn enter(client: &Client, line: &Line) -> anyhow::Result<Outcome> {
 }
 
 /// Adds an outcome to the report, and blocks the seats of a conflicting order.
-fn record(
-    client: &Client,
-    line: &Line,
-    outcome: Outcome,
-    report: &mut Report,
-) -> anyhow::Result<()> {
+fn record(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -> anyhow::Result<()> {
     let is_confirmed = line.request.acknowledged == Acknowledged::Confirmed;
     let sold = line.request.seats.iter().filter(|_| is_confirmed);
-    let last =
-        |run: &ReinstatedSeats| (u64::from(run.first) + u64::from(run.count)).saturating_sub(1);
-    let seats: Vec<String> = sold
-        .map(|run| format!("{}:{}-{}", run.section, run.first, last(run)))
-        .collect();
+    let last = |run: &ReinstatedSeats| (u64::from(run.first) + u64::from(run.count)).saturating_sub(1);
+    let seats: Vec<String> = sold.map(|run| format!("{}:{}-{}", run.section, run.first, last(run))).collect();
     let remark = |reason: String| Remark {
         partner_id: line.request.partner_id,
         channel: line.request.channel,
@@ -192,11 +171,7 @@ fn record(
         Err(reason) => {
             let seats = (!report.dry_run).then(|| block_seats(client, line));
             let Reinstated { kept, not_kept, .. } = seats.transpose()?.unwrap_or_default();
-            report.unfit.push(Remark {
-                kept,
-                not_kept,
-                ..remark(reason)
-            });
+            report.unfit.push(Remark { kept, not_kept, ..remark(reason) });
             return Ok(());
         }
     };
@@ -269,46 +244,28 @@ fn is_line_error(problem: &Problem) -> bool {
 impl Report {
     fn text(&self) -> String {
         let remarks = self.new_codes.iter().chain(&self.unfit).map(|remark| {
-            let Remark {
-                partner_id,
-                channel,
-                event_id,
-                id,
-                seats,
-                why: reason,
-                kept,
-                not_kept,
-            } = remark;
+            let Remark { partner_id, channel, event_id, id, seats, why: reason, kept, not_kept } = remark;
             let listed = |title: &str, places: &[String]| match places {
                 [] => String::new(),
                 _ => format!("; {title}: {}", places.join(", ")),
             };
             let (kept, not_kept) = (listed("KEPT", kept), listed("NOT KEPT", not_kept));
-            let seats = if seats.is_empty() {
-                String::new()
-            } else {
-                format!(" [seats {}]", seats.join(" "))
-            };
+            let seats = if seats.is_empty() { String::new() } else { format!(" [seats {}]", seats.join(" ")) };
             format!(
                 "partner {partner_id}, channel {channel}, event {event_id}, {id}: {reason}{seats}{kept}{not_kept}\n"
             )
         });
         let mut text: String = remarks.collect();
         if self.other_changes > 0 {
-            text += &format!(
-                "{} other changes: scans, names, payments, transfers or seating plans\n",
-                self.other_changes
-            );
+            text +=
+                &format!("{} other changes: scans, names, payments, transfers or seating plans\n", self.other_changes);
         }
         if self.repeat_erasures {
             text += "these orders restore personal data: repeat the erasures made since the \
                  restore\n";
         }
         if self.untried > 0 {
-            text += &format!(
-                "{} lines have no recording, so a dry run cannot test them\n",
-                self.untried
-            );
+            text += &format!("{} lines have no recording, so a dry run cannot test them\n", self.untried);
         }
         let (done, already, conflicts) = (self.reinstated, self.already_so, self.unfit.len());
         if self.dry_run {

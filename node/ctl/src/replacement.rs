@@ -36,9 +36,7 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
             eprintln!("  group {group}: node {node} is a voter again");
         }
         if behind.is_empty() {
-            return Ok(Output::done(&format!(
-                "node {node} has rejoined all its groups"
-            )));
+            return Ok(Output::done(&format!("node {node} has rejoined all its groups")));
         }
         if started.elapsed() > WATCH_TIMEOUT {
             let behind: Vec<String> = behind.iter().map(u32::to_string).collect();
@@ -63,10 +61,7 @@ fn pending_groups(groups: &GroupList, node: u64) -> BTreeSet<u32> {
         })
     };
     let groups = groups.groups.iter();
-    groups
-        .filter(|group| group.replicas.contains(&node) && !votes(group))
-        .map(|group| group.group_id)
-        .collect()
+    groups.filter(|group| group.replicas.contains(&node) && !votes(group)).map(|group| group.group_id).collect()
 }
 
 #[cfg(test)]
@@ -81,11 +76,7 @@ mod tests {
             group_id,
             replicas: replicas.to_vec(),
             voters: replicas.to_vec(),
-            members: vec![MemberView {
-                node_id: 3,
-                state: state.into(),
-                ..MemberView::default()
-            }],
+            members: vec![MemberView { node_id: 3, state: state.into(), ..MemberView::default() }],
             ..GroupView::default()
         };
         let groups = GroupList {

@@ -44,61 +44,38 @@ const AMOUNTS: &[&str] = &[
 ];
 
 /// The fields that hold timestamps, which are shown in the venue's time zone.
-const TIMES: &[&str] = &[
-    "at",
-    "earlier_at",
-    "answer_until",
-    "deadline",
-    "until",
-    "waiting_since",
-    "next_attempt",
-    "counted_from",
-];
+const TIMES: &[&str] =
+    &["at", "earlier_at", "answer_until", "deadline", "until", "waiting_since", "next_attempt", "counted_from"];
 
 /// Renders each field in `lines`, then a table for each list and its columns in `tables`. Names are space-separated.
 pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Output {
     let cell = |row: &Value, field: &str| {
         let currency = row["currency"].as_str().or(json["currency"].as_str());
         match (row[field].as_i64(), currency) {
-            (Some(amount), Some(currency)) if AMOUNTS.contains(&field) => {
-                ledger::format_amount(amount, currency)
-            }
-            _ if TIMES.contains(&field) && row[field].is_string() => {
-                crate::venue_time::show(&plain(&row[field]))
-            }
+            (Some(amount), Some(currency)) if AMOUNTS.contains(&field) => ledger::format_amount(amount, currency),
+            _ if TIMES.contains(&field) && row[field].is_string() => crate::venue_time::show(&plain(&row[field])),
             // Prefer the ticket number that staff type, which includes check letters.
-            _ if field == "number" && row["typed_number"].is_string() => {
-                plain(&row["typed_number"])
-            }
+            _ if field == "number" && row["typed_number"].is_string() => plain(&row["typed_number"]),
             _ => plain(&row[field]),
         }
     };
 
-    let lines = lines
-        .split_whitespace()
-        .map(|field| (title(field), cell(&json, field)));
+    let lines = lines.split_whitespace().map(|field| (title(field), cell(&json, field)));
     let lines = lines.filter(|(_, text)| !text.is_empty());
-    let mut parts: Vec<String> = lines
-        .map(|(title, text)| format!("{title}: {text}"))
-        .collect();
+    let mut parts: Vec<String> = lines.map(|(title, text)| format!("{title}: {text}")).collect();
     for (list, columns) in tables {
         let Some(rows) = json[list].as_array().filter(|rows| !rows.is_empty()) else {
             parts.push(format!("no {list}"));
             continue;
         };
         let titles: Vec<String> = columns.split_whitespace().map(title).collect();
-        let mut table =
-            crate::tables::new_table(&titles.iter().map(String::as_str).collect::<Vec<_>>());
+        let mut table = crate::tables::new_table(&titles.iter().map(String::as_str).collect::<Vec<_>>());
         for row in rows {
             table.add_row(columns.split_whitespace().map(|field| cell(row, field)));
         }
         parts.push(table.trim_fmt());
     }
-    Output {
-        table: parts.join("\n"),
-        json,
-        unchanged: None,
-    }
+    Output { table: parts.join("\n"), json, unchanged: None }
 }
 
 /// Returns the heading for a field of the API.

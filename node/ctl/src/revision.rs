@@ -19,11 +19,7 @@ pub(crate) fn revise(client: &Client, args: Revise) -> anyhow::Result<Output> {
     let mut request = RevisePlan {
         match_ids: args.match_ids,
         renames: args.rename.into_iter().collect(),
-        prices: args
-            .price
-            .into_iter()
-            .map(|(name, amount)| (name, CategoryPrice::Same(amount)))
-            .collect(),
+        prices: args.price.into_iter().map(|(name, amount)| (name, CategoryPrice::Same(amount))).collect(),
         preview: args.dry_run,
         ..RevisePlan::default()
     };
@@ -45,11 +41,7 @@ pub(crate) fn set_capacity(
     preview: bool,
 ) -> anyhow::Result<Output> {
     let section = SectionChoice::Name(section);
-    let request = RevisePlan {
-        capacities: vec![NewCapacity { section, capacity }],
-        preview,
-        ..RevisePlan::default()
-    };
+    let request = RevisePlan { capacities: vec![NewCapacity { section, capacity }], preview, ..RevisePlan::default() };
     send(client, event, &request)
 }
 
@@ -67,18 +59,12 @@ pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> anyhow::
 pub(crate) fn hall_id(client: &Client, text: &str) -> anyhow::Result<String> {
     let list: Value = client.get("/v1/halls")?;
     let halls = list["halls"].as_array().into_iter().flatten();
-    let halls =
-        Vec::from_iter(halls.filter_map(|it| it["hall_id"].as_str().zip(it["name"].as_str())));
-    let mut found = halls
-        .iter()
-        .filter(|(id, name)| *id == text || onsale_units::text::same_in_order(name, text));
+    let halls = Vec::from_iter(halls.filter_map(|it| it["hall_id"].as_str().zip(it["name"].as_str())));
+    let mut found = halls.iter().filter(|(id, name)| *id == text || onsale_units::text::same_in_order(name, text));
     let only = found.next().filter(|_| found.next().is_none());
     only.map(|(id, _)| (*id).to_owned()).with_context(|| {
         let known = Vec::from_iter(halls.iter().map(|(id, name)| format!("{name} ({id})")));
-        format!(
-            "{text:?} does not name exactly one saved hall. The halls are: [{}]",
-            known.join(", ")
-        )
+        format!("{text:?} does not name exactly one saved hall. The halls are: [{}]", known.join(", "))
     })
 }
 
@@ -92,61 +78,28 @@ fn send(client: &Client, event: u64, request: &RevisePlan) -> anyhow::Result<Out
     terminal::warn(&revised.warnings);
     let mut text = String::new();
     if !revised.changes.is_empty() {
-        let mut table = tables::new_table(&[
-            "section",
-            "added",
-            "retired",
-            "relabelled",
-            "recategorised",
-            "places",
-        ]);
+        let mut table = tables::new_table(&["section", "added", "retired", "relabelled", "recategorised", "places"]);
         for it in &revised.changes {
-            let name = it
-                .previous_name
-                .as_ref()
-                .map_or_else(|| it.name.clone(), |old| format!("{} (was {old})", it.name));
-            let counts = [
-                it.added,
-                it.retired,
-                it.relabelled,
-                it.recategorised,
-                it.capacity,
-            ];
-            table.add_row(Vec::from_iter(
-                [name]
-                    .into_iter()
-                    .chain(counts.map(|count| count.to_string())),
-            ));
+            let name =
+                it.previous_name.as_ref().map_or_else(|| it.name.clone(), |old| format!("{} (was {old})", it.name));
+            let counts = [it.added, it.retired, it.relabelled, it.recategorised, it.capacity];
+            table.add_row(Vec::from_iter([name].into_iter().chain(counts.map(|count| count.to_string()))));
         }
         writeln!(text, "{table}")?;
     }
     for category in &revised.unpriced {
-        writeln!(
-            text,
-            "{category} needs a price: add --price \"{category}=AMOUNT\""
-        )?;
+        writeln!(text, "{category} needs a price: add --price \"{category}=AMOUNT\"")?;
     }
     for it in &revised.conflicts {
-        let kind = if it.order_id.is_some() {
-            "order"
-        } else {
-            "hold"
-        };
-        let id = it
-            .order_id
-            .as_deref()
-            .or(it.hold_id.as_deref())
-            .unwrap_or_default();
+        let kind = if it.order_id.is_some() { "order" } else { "hold" };
+        let id = it.order_id.as_deref().or(it.hold_id.as_deref()).unwrap_or_default();
         writeln!(text, "prevented by {kind} {id}: {}", it.places.join(", "))?;
     }
     let (before, after) = (revised.capacity_before, revised.capacity);
     if revised.applied {
         write!(text, "the plan was revised from {before} to {after} places")?;
     } else if revised.changed {
-        write!(
-            text,
-            "the plan would go from {before} to {after} places; nothing was changed"
-        )?;
+        write!(text, "the plan would go from {before} to {after} places; nothing was changed")?;
     } else {
         text += "the event already has this plan";
     }

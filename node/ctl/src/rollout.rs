@@ -48,12 +48,7 @@ pub struct Rollout {
     #[arg(long, value_name = "URL")]
     prometheus: Option<String>,
     /// Alerts that do not stop the rollout, such as UnusualOrders,IndexLag.
-    #[arg(
-        long,
-        value_name = "ALERTS",
-        value_delimiter = ',',
-        requires = "prometheus"
-    )]
+    #[arg(long, value_name = "ALERTS", value_delimiter = ',', requires = "prometheus")]
     ignore_alert: Vec<String>,
     /// Continue even if a group has fewer than three voters. Its sales then stop during a restart.
     #[arg(long)]
@@ -71,12 +66,8 @@ struct Runner {
 pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
     let alerts = args.prometheus.as_deref();
     let alerts = alerts.map(|url| Alerts::new(url, &args.ignore_alert));
-    let mut runner = Runner {
-        alerts: alerts.transpose()?,
-        poller: Poller::new(client, Vec::new()),
-        args,
-        done: Vec::new(),
-    };
+    let mut runner =
+        Runner { alerts: alerts.transpose()?, poller: Poller::new(client, Vec::new()), args, done: Vec::new() };
     let mut remaining = runner.plan()?;
     let mut restarted = Vec::new();
     while !remaining.is_empty() {
@@ -133,9 +124,8 @@ impl Runner {
             to.as_ref().is_none_or(|to| !to.is_older_than(&oldest)),
             "the upgrade was finished, and versions before {oldest} cannot read the cluster's log"
         );
-        let is_due = |node: &&Node| {
-            (nodes.is_empty() || nodes.contains(&node.id)) && (to.is_none() || node.version != *to)
-        };
+        let is_due =
+            |node: &&Node| (nodes.is_empty() || nodes.contains(&node.id)) && (to.is_none() || node.version != *to);
         let due = health.nodes.iter().filter(is_due);
         Ok(due.map(|node| node.id).collect())
     }
@@ -143,9 +133,7 @@ impl Runner {
     /// Restarts one of the remaining nodes, and returns its ID.
     fn step(&mut self, remaining: &BTreeSet<u64>) -> anyhow::Result<u64> {
         let interrupt = self.args.interrupt;
-        let node = self.wait(GRACE, |health| {
-            health.next_to_restart(remaining, interrupt).cloned()
-        })?;
+        let node = self.wait(GRACE, |health| health.next_to_restart(remaining, interrupt).cloned())?;
         eprintln!("node {}: running the command", node.id);
         self.restart(&node)?;
         let timeout = Duration::from_secs(self.args.within_s);
@@ -153,20 +141,13 @@ impl Runner {
         let version = after.version.as_ref();
         let version = version.map_or("an unknown version".to_owned(), Version::to_string);
         if let Some(to) = &self.args.to {
-            ensure!(
-                after.version.as_ref() == Some(to),
-                "node {} restarted with {version} instead of {to}",
-                node.id
-            );
+            ensure!(after.version.as_ref() == Some(to), "node {} restarted with {version} instead of {to}", node.id);
         }
         self.done.push(after);
         let done = self.done.clone();
         self.wait(timeout, |health| health.check_stable(&done))?;
         let watch_s = self.args.watch_s;
-        eprintln!(
-            "node {}: restarted with {version}; monitoring for {watch_s} s",
-            node.id
-        );
+        eprintln!("node {}: restarted with {version}; monitoring for {watch_s} s", node.id);
         self.watch()?;
         Ok(node.id)
     }
@@ -185,11 +166,7 @@ impl Runner {
     }
 
     /// Polls until `check` succeeds, or returns its last error after the timeout.
-    fn wait<T>(
-        &mut self,
-        timeout: Duration,
-        check: impl Fn(&Health) -> anyhow::Result<T>,
-    ) -> anyhow::Result<T> {
+    fn wait<T>(&mut self, timeout: Duration, check: impl Fn(&Health) -> anyhow::Result<T>) -> anyhow::Result<T> {
         let until = Instant::now() + timeout;
         loop {
             let is_last = Instant::now() >= until;
@@ -210,20 +187,12 @@ impl Runner {
             .stdout(Stdio::from(std::io::stderr()))
             .status()
             .context("cannot start sh")?;
-        ensure!(
-            status.success(),
-            "the command for node {} failed with {status}",
-            node.id
-        );
+        ensure!(status.success(), "the command for node {} failed with {status}", node.id);
         Ok(())
     }
 }
 
 fn join_ids<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
     let ids: Vec<String> = ids.into_iter().map(u64::to_string).collect();
-    if ids.is_empty() {
-        "none".to_owned()
-    } else {
-        ids.join(",")
-    }
+    if ids.is_empty() { "none".to_owned() } else { ids.join(",") }
 }

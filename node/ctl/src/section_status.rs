@@ -21,16 +21,8 @@ pub(crate) fn set(
         keep_passes,
         preview: args.dry_run,
     };
-    let change: SectionStatusChange = client.post(
-        &format!("/v1/events/{}/sections/status", args.event),
-        &request,
-    )?;
-    let SectionStatusChange {
-        orders,
-        tickets,
-        holds,
-        ..
-    } = change;
+    let change: SectionStatusChange = client.post(&format!("/v1/events/{}/sections/status", args.event), &request)?;
+    let SectionStatusChange { orders, tickets, holds, .. } = change;
     let count = change.sections.len();
     let mut text = match status {
         NewSectionStatus::Open => format!("sections reopened: {count}"),

@@ -10,8 +10,7 @@ use onsale_api::responses::{EventEntry, EventList};
 use onsale_api::series::PerformanceOutcome::{Changed, Created, Failed, Pending, Unchanged};
 use onsale_api::series::details::{DescribeSeries, SeriesDescription};
 use onsale_api::series::{
-    self, ChangeSeries, CopiedEvent, CopyEvent, PerformanceFilter, Repetition, SeriesResult,
-    SeriesState,
+    self, ChangeSeries, CopiedEvent, CopyEvent, PerformanceFilter, Repetition, SeriesResult, SeriesState,
 };
 use serde_json::json;
 
@@ -101,39 +100,23 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
     };
     match verb {
         Series::List => list(client),
-        Series::Details(edit) => details(
-            client,
-            &format!("{}/details", path(&edit.performance)?),
-            *edit,
-            json,
-        ),
+        Series::Details(edit) => details(client, &format!("{}/details", path(&edit.performance)?), *edit, json),
         Series::Show { performance } => {
             let series: series::Series = client.get(&path(&performance)?)?;
             if series.series_id.is_none() {
                 eprintln!("note: this event is not part of a series");
             }
             for id in &series.unfinished {
-                eprintln!(
-                    "warning: event {id} is not fully set up. Repeat `onsale ctl series create`"
-                );
+                eprintln!("warning: event {id} is not fully set up. Repeat `onsale ctl series create`");
             }
-            let list = EventList {
-                events: series.events.clone(),
-                next_page: None,
-            };
+            let list = EventList { events: series.events.clone(), next_page: None };
             let catalogue = Catalogue::read_if(client, !json);
             Output::new(&series, tables::events(&list, &catalogue))
         }
-        Series::Create {
-            performance,
-            rule,
-            inherit,
-        } => {
+        Series::Create { performance, rule, inherit } => {
             let path = path(&performance)? + if inherit { "?inherit=true" } else { "" };
             if rule.dry_run {
-                return Ok(
-                    show(&client.post(&path, &rule)?)?.unchanged_if(true, "this was a dry run")
-                );
+                return Ok(show(&client.post(&path, &rule)?)?.unchanged_if(true, "this was a dry run"));
             }
             send_until_done(|| client.post(&path, &rule), json)
         }
@@ -157,34 +140,22 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
 pub(crate) fn copy(client: &Client, event: u64, copy: &CopyEvent) -> anyhow::Result<Output> {
     let copied: CopiedEvent = client.post(&format!("/v1/events/{event}/copy"), copy)?;
     terminal::warn(&copied.warnings);
-    Output::new(
-        &copied,
-        format!("event {} was created as a draft", copied.event_id),
-    )
+    Output::new(&copied, format!("event {} was created as a draft", copied.event_id))
 }
 
 fn details(client: &Client, path: &str, edit: EditDetails, json: bool) -> anyhow::Result<Output> {
     let mut series: SeriesDescription = client.get(path)?;
-    let sets_text = [&edit.name, &edit.venue, &edit.address]
-        .iter()
-        .any(|it| it.is_some());
+    let sets_text = [&edit.name, &edit.venue, &edit.address].iter().any(|it| it.is_some());
     if !sets_text && edit.listing_of.is_none() && edit.reset.is_empty() {
         let mut table = tables::new_table(&["detail", "value"]);
         for (name, value) in series.details.clone().into_values() {
             table.add_row([name, value]);
         }
-        let overrides = series
-            .overrides
-            .iter()
-            .map(|it| format!("\nevent {} overrides {}", it.event_id, it.fields.join(", ")));
-        return Output::new(
-            &series,
-            table.trim_fmt() + String::from_iter(overrides).as_str(),
-        );
+        let overrides =
+            series.overrides.iter().map(|it| format!("\nevent {} overrides {}", it.event_id, it.fields.join(", ")));
+        return Output::new(&series, table.trim_fmt() + String::from_iter(overrides).as_str());
     }
-    series
-        .overrides
-        .retain(|it| edit.reset.contains(&it.event_id));
+    series.overrides.retain(|it| edit.reset.contains(&it.event_id));
     let mut change = DescribeSeries {
         name: edit.name,
         venue: edit.venue,
@@ -202,10 +173,7 @@ fn details(client: &Client, path: &str, edit: EditDetails, json: bool) -> anyhow
 }
 
 /// Repeats a request for as long as it makes progress. Fails unless every performance is done in the end.
-fn send_until_done(
-    send: impl Fn() -> anyhow::Result<SeriesResult>,
-    json: bool,
-) -> anyhow::Result<Output> {
+fn send_until_done(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow::Result<Output> {
     let unfinished = |result: &SeriesResult| {
         let outcomes = result.performances.iter().map(|row| &row.outcome);
         outcomes.filter(|it| matches!(it, Failed | Pending)).count()
@@ -216,10 +184,7 @@ fn send_until_done(
         let earlier = std::mem::replace(&mut result, send()?);
         // A repeat reports finished performances as unchanged, so keep the outcome of the attempt that did the work.
         for (row, earlier) in result.performances.iter_mut().zip(earlier.performances) {
-            if row.outcome == Unchanged
-                && row.event_id == earlier.event_id
-                && earlier.outcome.is_done()
-            {
+            if row.outcome == Unchanged && row.event_id == earlier.event_id && earlier.outcome.is_done() {
                 *row = earlier;
             }
         }
@@ -247,9 +212,7 @@ fn show(result: &SeriesResult) -> anyhow::Result<Output> {
             tables::number(row.event_id),
             row.starts_at.as_deref().and_then(date).unwrap_or_default(),
             format!("{:?}", row.outcome).to_lowercase(),
-            row.error
-                .as_ref()
-                .map_or_else(|| row.notes.join("; "), |error| error.detail.to_string()),
+            row.error.as_ref().map_or_else(|| row.notes.join("; "), |error| error.detail.to_string()),
         ]);
     }
     let text = format!("series {}\n{}", result.series_id, table.trim_fmt());
@@ -268,18 +231,9 @@ fn list(client: &Client) -> anyhow::Result<Output> {
     let mut table = tables::new_table(&["series", "name", "performances", "first", "last"]);
     let mut rows = Vec::new();
     for (series_id, events) in all {
-        let [first, last] = [events.first(), events.last()].map(|event| {
-            event
-                .and_then(|event| date(event.starts_at_local.as_deref()?))
-                .unwrap_or_default()
-        });
-        table.add_row([
-            series_id.to_string(),
-            events[0].name.clone(),
-            events.len().to_string(),
-            first,
-            last,
-        ]);
+        let [first, last] = [events.first(), events.last()]
+            .map(|event| event.and_then(|event| date(event.starts_at_local.as_deref()?)).unwrap_or_default());
+        table.add_row([series_id.to_string(), events[0].name.clone(), events.len().to_string(), first, last]);
         rows.push(json!({ "series_id": series_id, "events": events }));
     }
     Output::new(&json!({ "series": rows }), table.trim_fmt())

@@ -45,10 +45,7 @@ pub enum Breakers {
 
 pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<Output> {
     let shedding: Shedding = if off || class.is_some() {
-        let request = SetShedding {
-            through: class,
-            for_s: time,
-        };
+        let request = SetShedding { through: class, for_s: time };
         client.put("/v1/shedding", &request)?
     } else {
         client.get("/v1/shedding")?

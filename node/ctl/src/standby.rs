@@ -63,14 +63,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             Ok(Output::done(&text))
         }
         // Without `--lose-since`, a forced takeover only shows what would be lost.
-        Verb::TakeOver {
-            site,
-            force: true,
-            lose_since: None,
-            ..
-        } => {
-            let standby: Standby =
-                client.get(&format!("/v1/standby?site={}", percent_encode(&site)))?;
+        Verb::TakeOver { site, force: true, lose_since: None, .. } => {
+            let standby: Standby = client.get(&format!("/v1/standby?site={}", percent_encode(&site)))?;
             if standby.nodes.is_empty() {
                 bail!(
                     "site {site:?} has no standby nodes. List sites with `onsale ctl nodes \
@@ -86,11 +80,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
                      event would be lost."
                 );
             }
-            let remedy = if standby.unfinished {
-                "restore a backup"
-            } else {
-                "bring the other site back or restore a backup"
-            };
+            let remedy =
+                if standby.unfinished { "restore a backup" } else { "bring the other site back or restore a backup" };
             for event in standby.endangered_events.iter().flatten() {
                 eprintln!(
                     "Event {event} may be lost, including its earlier orders, because it \
@@ -103,28 +94,14 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
                  repeat the command with --lose-since {since}"
             )
         }
-        Verb::TakeOver {
-            site,
-            lose_since,
-            lose_event,
-            without,
-            force: _,
-        } => take_over(
-            client,
-            &TakeOver {
-                site,
-                lose_since,
-                lose_events: lose_event,
-                without,
-            },
-        ),
+        Verb::TakeOver { site, lose_since, lose_event, without, force: _ } => {
+            take_over(client, &TakeOver { site, lose_since, lose_events: lose_event, without })
+        }
     }
 }
 
 fn take_over(client: &Client, request: &TakeOver) -> anyhow::Result<Output> {
-    let takeover: TakenOver = client
-        .with_timeout(WATCH_TIMEOUT)
-        .post("/v1/standby/take-over", request)?;
+    let takeover: TakenOver = client.with_timeout(WATCH_TIMEOUT).post("/v1/standby/take-over", request)?;
     let mut lines = Vec::new();
     if let Some(standby) = &takeover.forced_from {
         lines.push(table(standby));
@@ -132,9 +109,7 @@ fn take_over(client: &Client, request: &TakeOver) -> anyhow::Result<Output> {
         lines.push(format!("Sales after {since} may be lost."));
         let endangered = standby.endangered_events.iter().flatten();
         for event in endangered.filter(|event| !takeover.lost_events.contains(event)) {
-            lines.push(format!(
-                "Event {event} continues from a replica that may also lack earlier orders."
-            ));
+            lines.push(format!("Event {event} continues from a replica that may also lack earlier orders."));
         }
         lines.push(
             "This site does not write to the lost site's backup. If backup.to points there, set \
@@ -143,12 +118,8 @@ fn take_over(client: &Client, request: &TakeOver) -> anyhow::Result<Output> {
         );
     }
     lines.extend(affected_events(&takeover));
-    let replicas =
-        watch(client, &request.site).inspect_err(|_| eprintln!("{}", lines.join("\n")))?;
-    lines.push(format!(
-        "Site {} is now active, with {replicas} replicas of each group.",
-        request.site
-    ));
+    let replicas = watch(client, &request.site).inspect_err(|_| eprintln!("{}", lines.join("\n")))?;
+    lines.push(format!("Site {} is now active, with {replicas} replicas of each group.", request.site));
     Output::new(&takeover, lines.join("\n"))
 }
 
@@ -202,13 +173,7 @@ fn table(standby: &Standby) -> String {
     if standby.nodes.is_empty() {
         return "The cluster has no standbys.".into();
     }
-    let mut table = tables::new_table(&[
-        "group",
-        "best replica on",
-        "last entry",
-        "complete until",
-        "seconds ago",
-    ]);
+    let mut table = tables::new_table(&["group", "best replica on", "last entry", "complete until", "seconds ago"]);
     for group in &standby.groups {
         table.add_row([
             group.group_id.to_string(),

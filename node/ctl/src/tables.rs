@@ -11,8 +11,8 @@ use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, ContentArrangement, Table};
 use onsale_api::requests::Channel;
 use onsale_api::responses::{
-    EventEntry, EventList, EventSummary, FatalZone, GroupList, KeyList, NodeList, NodeView,
-    PartnerList, PassKeyList, Queue, Upgrade,
+    EventEntry, EventList, EventSummary, FatalZone, GroupList, KeyList, NodeList, NodeView, PartnerList, PassKeyList,
+    Queue, Upgrade,
 };
 use onsale_plan::Report;
 use serde_json::Value;
@@ -36,15 +36,7 @@ pub(crate) fn pluralise(count: impl std::fmt::Display, noun: &str) -> String {
 }
 
 pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
-    let mut headings = vec![
-        "event",
-        "name",
-        "venue",
-        "starts at",
-        "state",
-        "group",
-        "leader",
-    ];
+    let mut headings = vec!["event", "name", "venue", "starts at", "state", "group", "leader"];
     if list.events.iter().any(|entry| entry.series_id.is_some()) {
         headings.push("series");
     }
@@ -145,31 +137,16 @@ fn quota_text(quota: &Channel) -> String {
 pub fn partners(list: &PartnerList) -> String {
     let mut table = new_table(&["partner", "name", "channel"]);
     for partner in &list.partners {
-        table.add_row([
-            partner.partner_id.to_string(),
-            partner.name.clone(),
-            partner.channel.to_string(),
-        ]);
+        table.add_row([partner.partner_id.to_string(), partner.name.clone(), partner.channel.to_string()]);
     }
     align_right(&mut table, &[0, 2]);
     table.to_string()
 }
 
 pub fn keys(list: &KeyList) -> String {
-    let mut table = new_table(&[
-        "key",
-        "role",
-        "organiser",
-        "from",
-        "until",
-        "holder",
-        "created",
-        "created by",
-    ]);
+    let mut table = new_table(&["key", "role", "organiser", "from", "until", "holder", "created", "created by"]);
     for key in &list.keys {
-        let roles = [std::slice::from_ref(&key.role), key.more_roles.as_slice()]
-            .concat()
-            .join("+");
+        let roles = [std::slice::from_ref(&key.role), key.more_roles.as_slice()].concat().join("+");
         // Partner 0 means that the key belongs to no partner.
         let role = match (roles.as_str(), key.partner_id) {
             ("partner", partner) => format!("partner {partner}"),
@@ -181,11 +158,7 @@ pub fn keys(list: &KeyList) -> String {
             Some(false) => ", own orders",
             None => "",
         };
-        let revoked = if key.creator_revoked {
-            " (revoked)"
-        } else {
-            ""
-        };
+        let revoked = if key.creator_revoked { " (revoked)" } else { "" };
         let organiser = match key.organiser.as_str() {
             "" => "all",
             organiser => organiser,
@@ -206,16 +179,7 @@ pub fn keys(list: &KeyList) -> String {
 }
 
 pub fn nodes(list: &NodeList) -> String {
-    let mut header = vec![
-        "node",
-        "state",
-        "groups",
-        "leads",
-        "peers",
-        "partners",
-        "http",
-        "log level",
-    ];
+    let mut header = vec!["node", "state", "groups", "leads", "peers", "partners", "http", "log level"];
     let has_location = |node: &NodeView| !node.site.is_empty() || !node.zone.is_empty();
     if list.nodes.iter().any(has_location) {
         header.extend(["site", "zone"]);
@@ -282,23 +246,14 @@ fn zones(list: &NodeList) -> String {
         text += "\nEvery group keeps a majority if any one zone fails.";
     }
     for node in active().filter(|node| node.zone.is_empty()) {
-        text += &format!(
-            "\nNode {} has no zone, so it counts as a zone of its own.",
-            node.node_id
-        );
+        text += &format!("\nNode {} has no zone, so it counts as a zone of its own.", node.node_id);
     }
     text
 }
 
 /// Renders the progress of an upgrade. The *log level* is the version of the replicated log's format.
 pub fn upgrade(upgrade: &Upgrade) -> String {
-    let Upgrade {
-        log_level,
-        highest_log_level,
-        finished,
-        nodes,
-        ..
-    } = upgrade;
+    let Upgrade { log_level, highest_log_level, finished, nodes, .. } = upgrade;
     let mut table = new_table(&["node", "supported log level", "blocked by"]);
     for node in nodes {
         let supported = node.knows_log_level.map(|level| level.to_string());
@@ -344,12 +299,7 @@ pub fn groups(list: &GroupList) -> String {
         "digest",
     ]);
     for group in &list.groups {
-        let head = [
-            group.group_id.to_string(),
-            group.sales.to_string(),
-            number(group.leader),
-            group.term.to_string(),
-        ];
+        let head = [group.group_id.to_string(), group.sales.to_string(), number(group.leader), group.term.to_string()];
         if group.members.is_empty() {
             let replicas: Vec<String> = group.replicas.iter().map(u64::to_string).collect();
             let tail = [replicas.join(","), "no response".to_owned()];
@@ -413,10 +363,7 @@ pub fn plan(report: &Report) -> String {
         ("companion", report.companion.to_string()),
         ("restricted view", report.restricted_view.to_string()),
         ("blocked", report.blocked.to_string()),
-        (
-            "seats with duplicate IDs",
-            report.duplicate_seats.to_string(),
-        ),
+        ("seats with duplicate IDs", report.duplicate_seats.to_string()),
         ("seats given new IDs", report.renamed_seats.to_string()),
     ];
     let mut text = key_values(&rows);
@@ -424,10 +371,7 @@ pub fn plan(report: &Report) -> String {
         text.push_str(&format!("\nduplicate: {duplicate}"));
     }
     for renamed in &report.renamed {
-        text.push_str(&format!(
-            "\nrenamed: {} from {:?} to {:?}",
-            renamed.place, renamed.from, renamed.to
-        ));
+        text.push_str(&format!("\nrenamed: {} from {:?} to {:?}", renamed.place, renamed.from, renamed.to));
     }
     for warning in &report.warnings {
         text.push_str(&format!("\nwarning: {warning}"));
@@ -441,11 +385,7 @@ pub fn plan(report: &Report) -> String {
 pub fn queue(queue: &Queue) -> String {
     let ceiling = |ceiling: Option<u32>| ceiling.map_or("none".to_owned(), |max| max.to_string());
     let per_s = |rate: f64| format!("{rate:.1}/s");
-    let share = |share: Option<f64>| {
-        share.map_or("unknown".to_owned(), |share| {
-            format!("{:.1} %", share * 100.0)
-        })
-    };
+    let share = |share: Option<f64>| share.map_or("unknown".to_owned(), |share| format!("{:.1} %", share * 100.0));
     let mut rows = vec![
         ("event", queue.event_id.to_string()),
         ("phase", queue.phase.clone()),
@@ -464,32 +404,17 @@ pub fn queue(queue: &Queue) -> String {
         ("inflow", per_s(queue.inflow_per_s)),
         ("outflow", per_s(queue.outflow_per_s)),
         ("outflow target", per_s(queue.outflow_target_per_s)),
-        (
-            "capacity",
-            queue.capacity_per_s.map_or("unknown".into(), per_s),
-        ),
+        ("capacity", queue.capacity_per_s.map_or("unknown".into(), per_s)),
         ("abandonment", share(queue.abandonment)),
         ("conversion", share(queue.conversion)),
         ("available", queue.free.to_string()),
         ("held", queue.held.to_string()),
         ("sold", queue.sold.to_string()),
-        (
-            "sold out in",
-            queue
-                .sell_out_in_s
-                .map_or("unknown".into(), |seconds| format!("{seconds} s")),
-        ),
+        ("sold out in", queue.sell_out_in_s.map_or("unknown".into(), |seconds| format!("{seconds} s"))),
         ("max per minute", ceiling(queue.per_minute)),
         ("max active", ceiling(queue.at_the_desk_max)),
         ("hold latency limit", format!("{} ms", queue.hold_ms)),
-        (
-            "pass",
-            format!(
-                "{} s, {}",
-                queue.pass_life_s,
-                pluralise(queue.pass_tickets, "ticket")
-            ),
-        ),
+        ("pass", format!("{} s, {}", queue.pass_life_s, pluralise(queue.pass_tickets, "ticket"))),
         ("commitment", queue.commitment.clone()),
         ("high demand", queue.high_demand.to_string()),
     ];
@@ -515,19 +440,9 @@ pub(crate) fn waiting_list(list: &onsale_api::waitlist::WaitingList) -> String {
     let mut table = new_table(&["contact", "tickets", "for", "joined at", "reserved until"]);
     for party in &list.parties {
         let until = party.reserved_until.clone().unwrap_or_default();
-        table.add_row([
-            &party.contact,
-            &party.tickets.to_string(),
-            &party.wants,
-            &party.joined_at,
-            &until,
-        ]);
+        table.add_row([&party.contact, &party.tickets.to_string(), &party.wants, &party.joined_at, &until]);
     }
-    format!(
-        "{table}\n{} on the list, for {}",
-        list.party_count,
-        pluralise(list.ticket_count, "ticket")
-    )
+    format!("{table}\n{} on the list, for {}", list.party_count, pluralise(list.ticket_count, "ticket"))
 }
 
 pub fn pass_keys(list: &PassKeyList) -> String {
@@ -549,9 +464,7 @@ fn key_values(rows: &[(&str, String)]) -> String {
 /// Creates a table. A header of only empty names is omitted.
 pub(crate) fn new_table(header: &[&str]) -> Table {
     let mut table = Table::new();
-    table
-        .load_style(NOTHING)
-        .set_content_arrangement(ContentArrangement::Disabled);
+    table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Disabled);
     if header.iter().any(|name| !name.is_empty()) {
         table.set_header(header);
     }
@@ -571,12 +484,7 @@ pub(crate) fn number(value: Option<u64>) -> String {
 }
 
 /// Renders one page of search results, with notes on missing events and on the next page.
-fn paged(
-    table: Table,
-    next_page: Option<&str>,
-    events_missing: usize,
-    events_elsewhere: usize,
-) -> String {
+fn paged(table: Table, next_page: Option<&str>, events_missing: usize, events_elsewhere: usize) -> String {
     let mut text = table.to_string();
     if events_missing > 0 {
         text += &format!(

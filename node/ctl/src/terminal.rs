@@ -13,11 +13,7 @@ macro_rules! eprintln {
 
 /// Prints text or JSON on standard output. A closed pipe, as after `| head`, is not an error.
 pub(crate) fn print(text: &str, is_json: bool) -> anyhow::Result<()> {
-    let text = if is_json {
-        safe_json(text)
-    } else {
-        safe_lines(text)
-    };
+    let text = if is_json { safe_json(text) } else { safe_lines(text) };
     match writeln!(io::stdout(), "{text}") {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         result => Ok(result?),

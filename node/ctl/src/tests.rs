@@ -4,8 +4,8 @@ use anyhow::anyhow;
 use clap::Parser;
 use onsale_api::requests::{Channel, Rules, Span};
 use onsale_api::responses::{
-    Blocked, EventEntry, EventList, EventSummary, GroupList, GroupView, Kept, MemberView,
-    OrderPage, Place, Queue, SeatCounts,
+    Blocked, EventEntry, EventList, EventSummary, GroupList, GroupView, Kept, MemberView, OrderPage, Place, Queue,
+    SeatCounts,
 };
 use onsale_units::url::percent_encode;
 
@@ -41,24 +41,10 @@ fn entry() -> EventEntry {
 fn seats_are_parsed_by_number_and_by_name() {
     let args = parse("events block 42 0:15 2:20-29 Stalls/A/5-8 --json").unwrap();
     assert!(args.json);
-    let Noun::Events {
-        verb:
-            Events::Block {
-                event,
-                seats,
-                purpose: None,
-            },
-    } = args.noun
-    else {
+    let Noun::Events { verb: Events::Block { event, seats, purpose: None } } = args.noun else {
         panic!("parsed as the wrong command");
     };
-    let span = |section, seat, count| {
-        Seats::Numbered(Span {
-            section,
-            seat,
-            count,
-        })
-    };
+    let span = |section, seat, count| Seats::Numbered(Span { section, seat, count });
     let named = Seats::Named("Stalls/A/5-8".into());
     let expected = vec![span(0, 15, 1), span(2, 20, 10), named];
     assert_eq!((event, seats), (42, expected));
@@ -82,43 +68,22 @@ fn all_blocked_seats_are_listed() {
         spans: Vec::new(),
         places: (1..=200).map(place).collect(),
     };
-    let blocked = Blocked {
-        seats: 200,
-        purposes: vec![group],
-        ..Blocked::default()
-    };
+    let blocked = Blocked { seats: 200, purposes: vec![group], ..Blocked::default() };
     let table = tables::blocked(&blocked);
     assert!(table.contains("Stalls/1/1, ") && table.contains("Stalls/200/1"));
 }
 
 #[test]
 fn channel_keeps_its_hold_time_unless_one_is_given() {
-    let channel = |channel, floor, cap, hold_ttl_s| Channel {
-        channel,
-        floor,
-        cap,
-        hold_ttl_s,
-    };
-    let before = Rules {
-        channels: vec![channel(2, 1, None, 90), channel(4, 1, None, 0)],
-        ..Rules::default()
-    };
-    let line =
-        "events rules 42 --channel 2:100:500 --channel 3:5 --channel 4:6:7:8 --channel 5:0::9";
-    let Noun::Events {
-        verb: Events::Rules(rules),
-    } = parse(line).unwrap().noun
-    else {
+    let channel = |channel, floor, cap, hold_ttl_s| Channel { channel, floor, cap, hold_ttl_s };
+    let before = Rules { channels: vec![channel(2, 1, None, 90), channel(4, 1, None, 0)], ..Rules::default() };
+    let line = "events rules 42 --channel 2:100:500 --channel 3:5 --channel 4:6:7:8 --channel 5:0::9";
+    let Noun::Events { verb: Events::Rules(rules) } = parse(line).unwrap().noun else {
         panic!("parsed as the wrong command");
     };
     assert_eq!(
         super::events::merge_rules(before.clone(), rules.rules).channels,
-        vec![
-            channel(2, 100, Some(500), 90),
-            channel(3, 5, None, 0),
-            channel(4, 6, Some(7), 8),
-            channel(5, 0, None, 9),
-        ]
+        vec![channel(2, 100, Some(500), 90), channel(3, 5, None, 0), channel(4, 6, Some(7), 8), channel(5, 0, None, 9),]
     );
     let unchanged = super::events::merge_rules(before.clone(), Default::default());
     assert_eq!(unchanged.channels, before.channels);
@@ -152,19 +117,10 @@ fn invalid_arguments_are_rejected() {
 
 #[test]
 fn events_are_listed_in_a_table() {
-    let list = EventList {
-        events: vec![entry()],
-        next_page: None,
-    };
-    let lines: Vec<String> = tables::events(&list, &Catalogue::default())
-        .lines()
-        .map(str::to_owned)
-        .collect();
+    let list = EventList { events: vec![entry()], next_page: None };
+    let lines: Vec<String> = tables::events(&list, &Catalogue::default()).lines().map(str::to_owned).collect();
     let cells = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(
-        cells(&lines[0]),
-        "event name venue starts at state group leader"
-    );
+    assert_eq!(cells(&lines[0]), "event name venue starts at state group leader");
     assert_eq!(cells(&lines[1]), "42 Aida (test) Arena unknown 3 2");
 }
 
@@ -213,22 +169,11 @@ fn summary() -> EventSummary {
         phase: "open".into(),
         cancelled: false,
         has_waiting_room: false,
-        seats: SeatCounts {
-            total: 100,
-            free: 60,
-            held: 10,
-            sold: 30,
-            blocked: 0,
-        },
+        seats: SeatCounts { total: 100, free: 60, held: 10, sold: 30, blocked: 0 },
         holds: 5,
         orders: 12,
         rules: Rules {
-            channels: vec![Channel {
-                channel: 2,
-                floor: 100,
-                cap: Some(500),
-                hold_ttl_s: 0,
-            }],
+            channels: vec![Channel { channel: 2, floor: 100, cap: Some(500), hold_ttl_s: 0 }],
             ..Rules::default()
         },
         revision: 9,
@@ -243,48 +188,23 @@ fn summary() -> EventSummary {
 
 #[test]
 fn event_problems_are_diagnosed() {
-    let healthy = || EventSummary {
-        frozen: None,
-        ..summary()
-    };
-    let diagnose =
-        |entry: &EventEntry, summary, queue| problems::diagnose(entry, summary, queue).join("; ");
+    let healthy = || EventSummary { frozen: None, ..summary() };
+    let diagnose = |entry: &EventEntry, summary, queue| problems::diagnose(entry, summary, queue).join("; ");
     assert_eq!(diagnose(&entry(), Ok(healthy()), Ok(None)), "");
     let frozen = diagnose(&entry(), Ok(summary()), Err(anyhow!("frozen")));
     assert_eq!(frozen, "frozen: command 3 of entry 11");
-    let leaderless = EventEntry {
-        leader: None,
-        ..entry()
-    };
-    let silent = diagnose(
-        &leaderless,
-        Err(anyhow!("no leader")),
-        Err(anyhow!("neither")),
-    );
+    let leaderless = EventEntry { leader: None, ..entry() };
+    let silent = diagnose(&leaderless, Err(anyhow!("no leader")), Err(anyhow!("neither")));
     assert_eq!(silent, "group 3 has no leader; not responding: no leader");
-    let room = |phase: &str, paused, outflow_per_s| Queue {
-        phase: phase.into(),
-        paused,
-        outflow_per_s,
-        ..queue()
-    };
+    let room = |phase: &str, paused, outflow_per_s| Queue { phase: phase.into(), paused, outflow_per_s, ..queue() };
     let check = |queue| diagnose(&entry(), Ok(healthy()), Ok(Some(queue)));
     assert_eq!(check(room("open", false, 0.5)), "");
     assert_eq!(check(room("gathering", true, 0.0)), "", "not yet");
-    assert_eq!(
-        check(room("awaits_beacon", false, 0.0)),
-        "waiting room needs its beacon, 9 waiting"
-    );
-    assert_eq!(
-        check(room("open", true, 0.0)),
-        "waiting room is paused, 9 waiting"
-    );
+    assert_eq!(check(room("awaits_beacon", false, 0.0)), "waiting room needs its beacon, 9 waiting");
+    assert_eq!(check(room("open", true, 0.0)), "waiting room is paused, 9 waiting");
     let stalled = check(room("open", false, 0.0));
     assert!(stalled.starts_with("no recent admissions: 9 waiting, 2 active"));
-    let sold_out = Queue {
-        free: 0,
-        ..room("open", false, 0.0)
-    };
+    let sold_out = Queue { free: 0, ..room("open", false, 0.0) };
     assert_eq!(check(sold_out), "");
     let list = ProblemList {
         events: vec![ProblemEvent {
@@ -297,14 +217,8 @@ fn event_problems_are_diagnosed() {
         asked: 7,
     };
     let text = tables::problems(&list);
-    assert!(
-        text.contains("42") && text.contains("no recent admissions"),
-        "{text}"
-    );
-    let none = ProblemList {
-        events: Vec::new(),
-        asked: 7,
-    };
+    assert!(text.contains("42") && text.contains("no recent admissions"), "{text}");
+    let none = ProblemList { events: Vec::new(), asked: 7 };
     assert!(tables::problems(&none).starts_with("no problems found in 7 events"));
 }
 
@@ -335,28 +249,16 @@ fn group_table_lists_members_and_unresponsive_nodes() {
         lag,
         ..MemberView::default()
     };
-    let differs = MemberView {
-        digest: "differs".into(),
-        ..member(3, "stopped", None)
-    };
+    let differs = MemberView { digest: "differs".into(), ..member(3, "stopped", None) };
     let list = GroupList {
         groups: vec![
             GroupView {
                 group_id: 1,
                 leader: Some(2),
-                members: vec![
-                    member(1, "follower", Some(3)),
-                    member(2, "leader", None),
-                    differs,
-                ],
+                members: vec![member(1, "follower", Some(3)), member(2, "leader", None), differs],
                 ..GroupView::default()
             },
-            GroupView {
-                group_id: 2,
-                replicas: vec![3, 4],
-                members_changing: true,
-                ..GroupView::default()
-            },
+            GroupView { group_id: 2, replicas: vec![3, 4], members_changing: true, ..GroupView::default() },
         ],
         silent_nodes: vec![3, 4],
     };
@@ -370,10 +272,7 @@ fn group_table_lists_members_and_unresponsive_nodes() {
 
 #[test]
 fn url_components_are_escaped() {
-    assert_eq!(
-        percent_encode("2026-09-01T19:30+02:00"),
-        "2026-09-01T19%3A30%2B02%3A00"
-    );
+    assert_eq!(percent_encode("2026-09-01T19:30+02:00"), "2026-09-01T19%3A30%2B02%3A00");
     assert_eq!(percent_encode("a/../b?c&d"), "a%2F..%2Fb%3Fc%26d");
 }
 
@@ -401,10 +300,7 @@ fn errors_are_one_line() {
         "events create --key x --name n --plan /dev/zero",
     ] {
         let text = run(line);
-        assert!(
-            text.starts_with("cannot read /dev/zero: the file is larger than the limit"),
-            "{text}"
-        );
+        assert!(text.starts_with("cannot read /dev/zero: the file is larger than the limit"), "{text}");
     }
 }
 
@@ -417,9 +313,7 @@ fn incomplete_results_are_marked() {
     page.next_page = Some("abc".into());
     let text = table(&page);
     assert!(
-        text.ends_with(
-            "incomplete: the index is behind for 2 or more events. Try again later\nmore: --page abc"
-        ),
+        text.ends_with("incomplete: the index is behind for 2 or more events. Try again later\nmore: --page abc"),
         "{text}"
     );
     page.events_missing = 0;

@@ -9,11 +9,7 @@ use crate::client::Client;
 
 pub fn run(client: &Client, verb: Tickets, as_json: bool) -> anyhow::Result<Output> {
     match verb {
-        Tickets::Check {
-            event,
-            code,
-            exit_zero,
-        } => {
+        Tickets::Check { event, code, exit_zero } => {
             let path = format!("/v1/events/{event}/tickets/check");
             let check: TicketCheck = client.post(&path, &json!({ "code": code }))?;
             let output = Output::new(&check, describe(&check))?;
@@ -35,11 +31,7 @@ fn describe(check: &TicketCheck) -> String {
         return format!("invalid: {}", check.why);
     }
     let place = check.place.as_deref().unwrap_or_default();
-    let mut parts = vec![
-        check.typed_number.as_str(),
-        check.ticket_type.as_str(),
-        place,
-    ];
+    let mut parts = vec![check.typed_number.as_str(), check.ticket_type.as_str(), place];
     parts.retain(|part| !part.is_empty());
     format!("valid: {}", parts.join(", "))
 }

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onsale_api::transactions::{
-    ITEMS_MAX, ResolverStarted, TransactionList, name_actor, name_work,
-};
+use onsale_api::transactions::{ITEMS_MAX, ResolverStarted, TransactionList, name_actor, name_work};
 use onsale_units::url::percent_encode;
 use serde_json::json;
 
@@ -37,9 +35,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         Verb::Resolve { actor } => {
             let started = resolve(client, actor)?;
             let actors = tables::pluralise(started.actors, "actor");
-            let text = format!(
-                "the resolver has started in {actors}. See its results with `onsale ctl transactions list`"
-            );
+            let text =
+                format!("the resolver has started in {actors}. See its results with `onsale ctl transactions list`");
             Output::new(&started, text)
         }
         Verb::Dismiss { id } => {
@@ -52,8 +49,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
 
 pub fn resolve(client: &Client, actor: Option<u64>) -> anyhow::Result<ResolverStarted> {
     let query = actor.map_or_else(String::new, |id| format!("?actor_id={id}"));
-    let started: ResolverStarted =
-        client.post(&format!("/v1/transactions/resolve{query}"), &json!({}))?;
+    let started: ResolverStarted = client.post(&format!("/v1/transactions/resolve{query}"), &json!({}))?;
     anyhow::ensure!(
         started.unreachable_actors.is_empty(),
         "cannot start the resolver in {}: there was no answer in time. Check `onsale ctl groups list`, and repeat \
@@ -78,17 +74,10 @@ fn describe(list: &TransactionList) -> String {
             name_work(&tables::pluralise(work.count, &work.subject), &work.orders),
         ]);
     }
-    let mut lines = vec![if list.pending.is_empty() {
-        "nothing is pending".into()
-    } else {
-        table.to_string()
-    }];
+    let mut lines = vec![if list.pending.is_empty() { "nothing is pending".into() } else { table.to_string() }];
     for found in &list.discrepancies {
         let (id, age_s) = (&found.discrepancy_id, found.age_s);
-        lines.push(format!(
-            "discrepancy {id}, {age_s} s old:\n  {}",
-            found.detail
-        ));
+        lines.push(format!("discrepancy {id}, {age_s} s old:\n  {}", found.detail));
     }
     if list.pending.len().max(list.discrepancies.len()) >= ITEMS_MAX {
         lines.push(format!("only the oldest {ITEMS_MAX} are listed"));

@@ -27,14 +27,11 @@ pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
         return None;
     }
     let client = client.with_timeout(READ_TIMEOUT);
-    if let Noun::Events {
-        verb: Events::Rules(set),
-    } = noun
+    if let Noun::Events { verb: Events::Rules(set) } = noun
         && set.rules != RuleChanges::default()
     {
         let current: EventSummary = client.get(&format!("/v1/events/{}", set.event)).ok()?;
-        let is_same =
-            events::merge_rules(current.rules.clone(), set.rules.clone()) == current.rules;
+        let is_same = events::merge_rules(current.rules.clone(), set.rules.clone()) == current.rules;
         return is_same.then_some("the event already has these rules");
     }
     let (path, desired, reason) = event_goal(noun).or_else(|| cluster_goal(noun))?;
@@ -60,45 +57,20 @@ pub(crate) fn run_and_compare<T>(
 }
 
 fn event_goal(noun: &Noun) -> Option<Goal> {
-    let utc = |text: &str| {
-        timestamp::parse(text)
-            .map(timestamp::format)
-            .unwrap_or_default()
-    };
+    let utc = |text: &str| timestamp::parse(text).map(timestamp::format).unwrap_or_default();
     Some(match noun {
-        Noun::Events {
-            verb: Events::Note { event, note },
-        } => (
-            format!("/v1/events/{event}"),
-            json!({ "note": note }),
-            "the event already has this note",
-        ),
-        Noun::Queue {
-            verb:
-                Queue::Move {
-                    event,
-                    lobby_at,
-                    opens_at,
-                },
-        } => (
+        Noun::Events { verb: Events::Note { event, note } } => {
+            (format!("/v1/events/{event}"), json!({ "note": note }), "the event already has this note")
+        }
+        Noun::Queue { verb: Queue::Move { event, lobby_at, opens_at } } => (
             format!("/v1/events/{event}/queue"),
             json!({ "lobby_at": utc(lobby_at), "opens_at": utc(opens_at) }),
             "the waiting room already has these times",
         ),
-        Noun::AfterSaleCommand(AfterSaleCommand::Returns(Returns::CancelEvent {
-            event, ..
-        })) => (
-            format!("/v1/events/{event}/returns"),
-            json!({ "fate": "cancelled" }),
-            "the event was already cancelled",
-        ),
-        Noun::Privacy(Privacy::Set {
-            event,
-            real_names,
-            purpose,
-            statement,
-            keep_days,
-        }) => (
+        Noun::AfterSaleCommand(AfterSaleCommand::Returns(Returns::CancelEvent { event, .. })) => {
+            (format!("/v1/events/{event}/returns"), json!({ "fate": "cancelled" }), "the event was already cancelled")
+        }
+        Noun::Privacy(Privacy::Set { event, real_names, purpose, statement, keep_days }) => (
             format!("/v1/events/{event}/privacy"),
             json!({
                 "real_names": real_names,
@@ -119,12 +91,7 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
         Noun::Nodes { verb } => match verb {
             Nodes::Promote { node } => in_state(*node, "active", "the node is already active"),
             Nodes::Drain { node } => in_state(*node, "draining", "the node is already draining"),
-            Nodes::SetAddress {
-                node,
-                peer_address,
-                partner_address,
-                http_address,
-            } => (
+            Nodes::SetAddress { node, peer_address, partner_address, http_address } => (
                 "/v1/nodes".to_owned(),
                 json!({ "nodes": [{
                     "node_id": node, "peer_address": peer_address,
@@ -132,30 +99,18 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
                 }] }),
                 "the node already has these addresses",
             ),
-            Nodes::LogFilter {
-                node,
-                filter: Some(filter),
-            } => (
+            Nodes::LogFilter { node, filter: Some(filter) } => (
                 format!("/v1/nodes/{node}/log-filter"),
                 json!({ "filter": filter }),
                 "the node already uses this filter",
             ),
-            Nodes::Sampling {
-                node,
-                ratio: Some(ratio),
-            } => (
-                format!("/v1/nodes/{node}/sampling"),
-                json!({ "ratio": ratio }),
-                "the node already uses this ratio",
-            ),
+            Nodes::Sampling { node, ratio: Some(ratio) } => {
+                (format!("/v1/nodes/{node}/sampling"), json!({ "ratio": ratio }), "the node already uses this ratio")
+            }
             _ => return None,
         },
-        Noun::Standby(standby::Verb::Add { node }) => {
-            in_state(*node, "standby", "the node is already a standby")
-        }
-        Noun::Groups {
-            verb: Groups::Transfer { group, to },
-        } => (
+        Noun::Standby(standby::Verb::Add { node }) => in_state(*node, "standby", "the node is already a standby"),
+        Noun::Groups { verb: Groups::Transfer { group, to } } => (
             "/v1/groups".to_owned(),
             json!({ "groups": [{ "group_id": group, "leader": to }] }),
             "that node already leads the group",
@@ -165,18 +120,12 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
             json!({ "breakers": [{ "name": name, "state": "closed", "failures": 0 }] }),
             "the breaker was already closed",
         ),
-        Noun::Upgrade {
-            verb: Some(crate::args::Upgrade::Finish { dry_run: false, .. }),
-        } => (
-            "/v1/upgrade".to_owned(),
-            json!({ "finished": true }),
-            "the upgrade was already finished",
-        ),
-        Noun::Shed(shed) if shed.off => (
-            "/v1/shedding".to_owned(),
-            json!({ "by_hand": "" }),
-            "manual shedding was already off",
-        ),
+        Noun::Upgrade { verb: Some(crate::args::Upgrade::Finish { dry_run: false, .. }) } => {
+            ("/v1/upgrade".to_owned(), json!({ "finished": true }), "the upgrade was already finished")
+        }
+        Noun::Shed(shed) if shed.off => {
+            ("/v1/shedding".to_owned(), json!({ "by_hand": "" }), "manual shedding was already off")
+        }
         _ => return None,
     })
 }
@@ -187,9 +136,9 @@ fn contains(current: &Value, desired: &Value) -> bool {
         (_, Value::Null) => true,
         (Value::Null, Value::String(text)) => text.is_empty(),
         (_, Value::Object(fields)) => fields.iter().all(|(name, it)| contains(&current[name], it)),
-        (Value::Array(current), Value::Array(items)) => items
-            .iter()
-            .all(|item| current.iter().any(|it| contains(it, item))),
+        (Value::Array(current), Value::Array(items)) => {
+            items.iter().all(|item| current.iter().any(|it| contains(it, item)))
+        }
         _ => current == desired,
     }
 }

@@ -34,15 +34,8 @@ pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
 }
 
 fn migration(report: &MigrationReport) -> String {
-    let verb = if report.finished {
-        "has migrated"
-    } else {
-        "is migrating"
-    };
-    let mut text = format!(
-        "\n\nThis node {verb} its data from log level {}.",
-        report.from_log_level
-    );
+    let verb = if report.finished { "has migrated" } else { "is migrating" };
+    let mut text = format!("\n\nThis node {verb} its data from log level {}.", report.from_log_level);
     if let Some(copy) = &report.copy {
         text += &format!(" The copy for going back is in {copy}, and may hold personal data.");
     }
@@ -91,9 +84,6 @@ mod tests {
             { "event_id": 2, "name": "Fair", "examined": true, "changes": [a, b, c] },
         ]);
         let events: Vec<AffectedEvent> = serde_json::from_value(events).unwrap();
-        assert_eq!(
-            changes(&events),
-            "\n\nFair (event 2):\n  - C\n\nPlay (event 1), Fair (event 2):\n  - A\n  - B"
-        );
+        assert_eq!(changes(&events), "\n\nFair (event 2):\n  - C\n\nPlay (event 1), Fair (event 2):\n  - A\n  - B");
     }
 }

@@ -60,9 +60,7 @@ pub enum Verb {
 
 pub fn upload_id(text: &str) -> Result<String, &'static str> {
     let is_id = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    is_id
-        .then(|| text.to_owned())
-        .ok_or("an upload ID has 32 hexadecimal digits. See `onsale ctl uploads list`")
+    is_id.then(|| text.to_owned()).ok_or("an upload ID has 32 hexadecimal digits. See `onsale ctl uploads list`")
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
@@ -78,26 +76,15 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         }
         Verb::Download { id, file } => {
             let content = client.get_bytes(&format!("/v1/uploads/{id}"))?;
-            std::fs::write(&file, content)
-                .with_context(|| format!("cannot write {}", file.display()))?;
+            std::fs::write(&file, content).with_context(|| format!("cannot write {}", file.display()))?;
             Ok(Output::done(&format!("saved {}", file.display())))
         }
         Verb::Remove { id } => {
             client.call("DELETE", &format!("/v1/uploads/{id}"), &())?;
             Ok(Output::done("upload deleted"))
         }
-        Verb::Settings {
-            organiser_mib,
-            cluster_mib,
-            keep_unused_hours,
-            free_never_shown,
-        } => {
-            let change = UploadSettings {
-                organiser_mib,
-                cluster_mib,
-                keep_unused_hours,
-                free_never_shown,
-            };
+        Verb::Settings { organiser_mib, cluster_mib, keep_unused_hours, free_never_shown } => {
+            let change = UploadSettings { organiser_mib, cluster_mib, keep_unused_hours, free_never_shown };
             settings(client, &change)
         }
     }

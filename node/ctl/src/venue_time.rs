@@ -24,9 +24,7 @@ pub(crate) fn use_event(client: &Client, event: u64) {
 pub fn show(text: &str) -> String {
     let read = || {
         let (client, event) = EVENT.get()?;
-        client
-            .get::<Listing>(&format!("/v1/events/{event}/listing"))
-            .ok()
+        client.get::<Listing>(&format!("/v1/events/{event}/listing")).ok()
     };
     in_zone(text, ZONE.get_or_init(|| read().unwrap_or_default().zone))
 }

@@ -22,13 +22,7 @@ pub struct Args {
     #[arg(long, env = "ONSALE_URL", default_value = "http://127.0.0.1:7200")]
     pub url: String,
     /// API key.
-    #[arg(
-        long,
-        env = "ONSALE_KEY",
-        hide_env_values = true,
-        default_value = "",
-        hide_default_value = true
-    )]
+    #[arg(long, env = "ONSALE_KEY", hide_env_values = true, default_value = "", hide_default_value = true)]
     pub key: String,
     /// CA certificate (PEM) used to verify the node. Defaults to the system trust store.
     #[arg(long, env = "ONSALE_CA_CERT", value_name = "FILE")]
@@ -48,10 +42,7 @@ impl Args {
     }
 
     fn client(&self) -> anyhow::Result<Client> {
-        let trust = Trust {
-            ca_cert: self.ca_cert.as_deref(),
-            shows: None,
-        };
+        let trust = Trust { ca_cert: self.ca_cert.as_deref(), shows: None };
         Client::new(&self.url, &self.key, trust, None)
     }
 }
@@ -76,11 +67,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             verdict.lobby,
             verdict.released,
             verdict.removed,
-            if verdict.has_beacon {
-                "with a public beacon"
-            } else {
-                "with the seed only"
-            },
+            if verdict.has_beacon { "with a public beacon" } else { "with the seed only" },
             verdict.key_id,
         )
     };

@@ -24,99 +24,61 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
             Output::new(&queue, tables::queue(&queue))
         }
         Queue::Pause { event } => update_settings(client, event, |settings| settings.paused = true),
-        Queue::Resume { event } => {
-            update_settings(client, event, |settings| settings.paused = false)
-        }
-        Queue::Drain { event, undo } => {
-            update_settings(client, event, |settings| settings.closed = !undo)
-        }
+        Queue::Resume { event } => update_settings(client, event, |settings| settings.paused = false),
+        Queue::Drain { event, undo } => update_settings(client, event, |settings| settings.closed = !undo),
         Queue::Set(set) => set_queue(client, set),
         Queue::HighDemand { event, off } => {
             let was_on = get_queue(client, event)?.high_demand;
             let turns_on = !off;
             // With an idempotency key, this may be a retry whose first attempt made the change.
             let is_same = was_on == turns_on && !client.has_idempotency_key();
-            let options = QueueOptions {
-                high_demand: Some(turns_on),
-                message: None,
-            };
+            let options = QueueOptions { high_demand: Some(turns_on), message: None };
             Ok(put_setting(client, event, "options", &options)?
                 .unchanged_if(is_same, "the waiting room is already in this state"))
         }
-        Queue::Message {
-            event,
-            text,
-            language,
-        } => {
+        Queue::Message { event, text, language } => {
             let mut translations = get_queue(client, event)?.message;
             if language.is_none() {
                 // The text replaces the message in all languages.
                 translations.clear();
             }
             translations.insert(language.as_deref().unwrap_or("en").to_lowercase(), text);
-            let options = QueueOptions {
-                high_demand: None,
-                message: Some(translations),
-            };
+            let options = QueueOptions { high_demand: None, message: Some(translations) };
             put_setting(client, event, "options", &options)
         }
-        Queue::Move {
-            event,
-            lobby_at,
-            opens_at,
-        } => {
+        Queue::Move { event, lobby_at, opens_at } => {
             let times = describe_times(&lobby_at, &opens_at);
             let mut moved = put_setting(client, event, "times", &MoveQueue { lobby_at, opens_at })?;
             moved.table += &times;
             Ok(moved)
         }
         Queue::Beacon { event, beacon } => put_setting(client, event, "beacon", &Beacon { beacon }),
-        Queue::Remove {
-            event,
-            visitor,
-            partner,
-            reason,
-        } => {
+        Queue::Remove { event, visitor, partner, reason } => {
             let path = format!("/v1/events/{event}/queue/removals");
-            let removal = RemoveVisitor {
-                visitor,
-                partner_id: partner,
-                reason,
-            };
+            let removal = RemoveVisitor { visitor, partner_id: partner, reason };
             let applied: Applied = client.post(&path, &removal)?;
             Output::new(&applied, tables::applied(&applied, "visitor removed"))
         }
         Queue::WaitingList { event } => {
-            let list: onsale_api::waitlist::WaitingList =
-                client.get(&format!("/v1/events/{event}/waiting-list"))?;
+            let list: onsale_api::waitlist::WaitingList = client.get(&format!("/v1/events/{event}/waiting-list"))?;
             Output::new(&list, tables::waiting_list(&list))
         }
         Queue::Evidence { event, file } => {
             let bytes = evidence(client, event)?;
-            std::fs::write(&file, &bytes)
-                .with_context(|| format!("cannot write {}", file.display()))?;
+            std::fs::write(&file, &bytes).with_context(|| format!("cannot write {}", file.display()))?;
             Ok(Output::done(&format!(
                 "wrote {} bytes. Verify them with `onsale verify-queue {}`",
                 bytes.len(),
                 file.display()
             )))
         }
-        Queue::Trust {
-            event,
-            partner,
-            public_key,
-            purpose,
-        } => {
+        Queue::Trust { event, partner, public_key, purpose } => {
             let effect = match (&public_key, purpose) {
                 (Some(_), TrustPurpose::Room) => "its tokens are accepted as passes",
                 (Some(_), TrustPurpose::Enqueue) => "its visitors need one of its tokens to join",
                 (None, _) => "its tokens are no longer accepted",
             };
-            let body = Trust {
-                partner_id: partner,
-                public_key,
-                purpose,
-            };
+            let body = Trust { partner_id: partner, public_key, purpose };
             client.call("PUT", &format!("/v1/events/{event}/queue/trust"), &body)?;
             Ok(Output::done(&format!("partner {partner}: {effect}")))
         }
@@ -167,13 +129,7 @@ fn describe_times(lobby_at: &str, opens_at: &str) -> String {
 }
 
 fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
-    let SetQueue {
-        event,
-        per_minute,
-        max_active,
-        hold_ms,
-        weights,
-    } = set;
+    let SetQueue { event, per_minute, max_active, hold_ms, weights } = set;
     if per_minute.is_none() && max_active.is_none() && hold_ms.is_none() && weights.is_empty() {
         bail!("nothing was changed: specify at least one setting (see --help)");
     }
@@ -191,11 +147,7 @@ fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
 }
 
 /// Reads the waiting room's settings, applies `edit`, and writes them back.
-fn update_settings(
-    client: &Client,
-    event: u64,
-    edit: impl FnOnce(&mut QueueSettings),
-) -> anyhow::Result<Output> {
+fn update_settings(client: &Client, event: u64, edit: impl FnOnce(&mut QueueSettings)) -> anyhow::Result<Output> {
     let queue = get_queue(client, event)?;
     let mut settings = QueueSettings {
         paused: queue.paused,
@@ -220,12 +172,7 @@ fn update_settings(
     Ok(output.unchanged_if(is_same, "the waiting room is already in this state"))
 }
 
-fn put_setting(
-    client: &Client,
-    event: u64,
-    setting: &str,
-    body: &impl serde::Serialize,
-) -> anyhow::Result<Output> {
+fn put_setting(client: &Client, event: u64, setting: &str, body: &impl serde::Serialize) -> anyhow::Result<Output> {
     let applied: Applied = client.put(&format!("/v1/events/{event}/queue/{setting}"), body)?;
     let outcome = format!("waiting room {setting} set");
     Output::new(&applied, tables::applied(&applied, &outcome))

@@ -36,9 +36,7 @@ pub fn resident_mb(local: &LocalCluster) -> f64 {
 
 /// Sells each seat as a separate order, which is the worst case for memory. `key` is a partner's API key.
 pub fn sell_out(local: &LocalCluster, key: &str, event: u64, seats: u32) -> anyhow::Result<()> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let clock: Arc<dyn WallClock> = Arc::new(MachineClock);
         let client = Client::session(Arc::new(Tcp), local.partner_addresses(), Bearer::new(key)?);
@@ -58,21 +56,10 @@ pub fn sell_out(local: &LocalCluster, key: &str, event: u64, seats: u32) -> anyh
 async fn buy(client: &Client, event: u64, ids: [[u8; 16]; 5]) -> anyhow::Result<()> {
     let [hold, buyer, order, place_key, confirm_key] = ids;
     let (pass, lines, payment) = (String::new(), vec![Line::best(1)], "paid".into());
-    let place = Call::PlaceHold {
-        pass,
-        hold,
-        buyer,
-        ttl_s: 0,
-        lines,
-    };
-    let confirm = Call::ConfirmHold {
-        hold,
-        order,
-        payment,
-    };
+    let place = Call::PlaceHold { pass, hold, buyer, ttl_s: 0, lines };
+    let confirm = Call::ConfirmHold { hold, order, payment };
     for (key, call) in [(place_key, place), (confirm_key, confirm)] {
-        if let Answer::Rejected { why: reason, .. } = client.call(event, key, call, TIMEOUT).await?
-        {
+        if let Answer::Rejected { why: reason, .. } = client.call(event, key, call, TIMEOUT).await? {
             bail!("refused: {reason:?}");
         }
     }

@@ -11,9 +11,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut entries = String::new();
     for name in names {
         let path = format!("/console/{name}");
-        entries += &format!(
-            "({name:?}, include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),"
-        );
+        entries += &format!("({name:?}, include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),");
     }
     let out = std::env::var("OUT_DIR")?;
     std::fs::write(Path::new(&out).join("console.rs"), format!("&[{entries}]"))?;

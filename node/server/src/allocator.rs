@@ -5,9 +5,7 @@
 
 use std::alloc::{GlobalAlloc, Layout};
 
-use libmimalloc_sys::{
-    mi_free, mi_malloc, mi_malloc_aligned, mi_realloc_aligned, mi_zalloc, mi_zalloc_aligned,
-};
+use libmimalloc_sys::{mi_free, mi_malloc, mi_malloc_aligned, mi_realloc_aligned, mi_zalloc, mi_zalloc_aligned};
 
 /// Every block has at least this alignment.
 const WORD_BYTES: usize = size_of::<usize>();

@@ -88,8 +88,7 @@ impl Default for NodeConfig {
             site: String::new(),
             zone: String::new(),
             log_format: "text".into(),
-            log_filter: "info,openraft=error,openraft::raft::stream_append=off,actix_server=warn"
-                .into(),
+            log_filter: "info,openraft=error,openraft::raft::stream_append=off,actix_server=warn".into(),
             log_lines_per_s: 100,
         }
     }
@@ -118,9 +117,7 @@ impl ClusterConfig {
     pub(crate) fn join_address(&self) -> &str {
         let address = self.join.trim();
         let plain = address.strip_prefix("http://");
-        let address = plain
-            .or(address.strip_prefix("https://"))
-            .unwrap_or(address);
+        let address = plain.or(address.strip_prefix("https://")).unwrap_or(address);
         address.strip_suffix('/').unwrap_or(address)
     }
 }
@@ -192,11 +189,7 @@ pub struct LogConfig {
 
 impl Default for LogConfig {
     fn default() -> Self {
-        LogConfig {
-            segment_mib: 64,
-            cache_mib: 16,
-            sync_max_ms: 2000,
-        }
+        LogConfig { segment_mib: 64, cache_mib: 16, sync_max_ms: 2000 }
     }
 }
 
@@ -273,11 +266,7 @@ pub struct IndexConfig {
 
 impl Default for IndexConfig {
     fn default() -> Self {
-        IndexConfig {
-            enabled: true,
-            cache_mib: 64,
-            rows_per_s_max: 50_000,
-        }
+        IndexConfig { enabled: true, cache_mib: 64, rows_per_s_max: 50_000 }
     }
 }
 
@@ -312,10 +301,7 @@ pub struct AccessConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     #[error("{}: cannot be read", file.display())]
-    Unreadable {
-        file: PathBuf,
-        source: std::io::Error,
-    },
+    Unreadable { file: PathBuf, source: std::io::Error },
     #[error("{}: line {line}: {}{why}", file.display(), key_prefix(key))]
     Malformed {
         file: PathBuf,
@@ -325,10 +311,7 @@ pub enum ConfigError {
         why: String,
     },
     #[error("{}: {fault}", file.display())]
-    Invalid {
-        file: PathBuf,
-        fault: onsale_api::setting::SettingError,
-    },
+    Invalid { file: PathBuf, fault: onsale_api::setting::SettingError },
 }
 
 fn key_prefix(key: &str) -> String {
@@ -345,22 +328,15 @@ impl Config {
     }
 
     pub(crate) fn read_text(path: &Path) -> Result<String, ConfigError> {
-        let unreadable = |source| ConfigError::Unreadable {
-            file: path.into(),
-            source,
-        };
-        onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)
-            .map_err(unreadable)
+        let unreadable = |source| ConfigError::Unreadable { file: path.into(), source };
+        onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX).map_err(unreadable)
     }
 
     /// Parses and validates a file's text.
     pub(crate) fn validate(text: &str, path: &Path) -> Result<Config, ConfigError> {
         let config = Config::parse(text, path)?;
         let checked = config.check().and_then(|()| config.https.hosts(&config));
-        checked.map_err(|fault| ConfigError::Invalid {
-            file: path.into(),
-            fault,
-        })?;
+        checked.map_err(|fault| ConfigError::Invalid { file: path.into(), fault })?;
         Ok(config)
     }
 
@@ -368,12 +344,7 @@ impl Config {
     pub fn parse(text: &str, path: &Path) -> Result<Config, ConfigError> {
         let malformed = |offset: usize, reason: String| {
             let (line, key) = locate(text, offset);
-            ConfigError::Malformed {
-                file: path.into(),
-                line,
-                key,
-                why: reason,
-            }
+            ConfigError::Malformed { file: path.into(), line, key, why: reason }
         };
         let from_toml = |error: toml::de::Error| {
             // Only the first line of the parser's message is needed.

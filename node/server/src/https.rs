@@ -89,35 +89,20 @@ pub fn start(
     let console = listen("127.0.0.1:0")?;
     let mut settings = config.shop.settings()?;
     crate::shop::limit_connections(&mut settings);
-    let sites = Arc::new(Sites {
-        hosts: Arc::clone(&hosts),
-        shop,
-        settings,
-        console: console.local_addr()?,
-    });
+    let sites = Arc::new(Sites { hosts: Arc::clone(&hosts), shop, settings, console: console.local_addr()? });
     let mut tls = ServerConfig::builder_with_provider(onsale_tls::cryptography())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_cert_resolver(Arc::clone(&hosts) as _);
     tls.alpn_protocols = vec![b"http/1.1".to_vec()];
-    for (key, address, tls) in [
-        ("https.address", &https.address, Some(Arc::new(tls))),
-        ("https.http_address", &https.http_address, None),
-    ] {
+    for (key, address, tls) in
+        [("https.address", &https.address, Some(Arc::new(tls))), ("https.http_address", &https.http_address, None)]
+    {
         let socket = tokio::net::TcpListener::from_std(bind(key, address)?)?;
-        tokio::spawn(listener::serve(
-            socket,
-            tls,
-            Arc::clone(&sites),
-            stopping.clone(),
-        ));
+        tokio::spawn(listener::serve(socket, tls, Arc::clone(&sites), stopping.clone()));
     }
     for host in hosts.0.values() {
-        tokio::spawn(renewal::run(
-            Arc::clone(host),
-            Arc::clone(&acme),
-            Arc::clone(admin),
-        ));
+        tokio::spawn(renewal::run(Arc::clone(host), Arc::clone(&acme), Arc::clone(admin)));
     }
     Ok(Some(console))
 }
@@ -132,7 +117,8 @@ pub fn bind(key: &str, address: &str) -> anyhow::Result<TcpListener> {
         let reason = match error.kind() {
             ErrorKind::AddrInUse => {
                 "the port is in use. Find the program with `ss -ltnp`, and stop it. To keep a web server, use it as a \
-                 reverse proxy: see docs/operator/reverse-proxy.md".into()
+                 reverse proxy: see docs/operator/reverse-proxy.md"
+                    .into()
             }
             ErrorKind::PermissionDenied => {
                 "a port below 1024 needs CAP_NET_BIND_SERVICE. Use the package's systemd unit".into()

@@ -21,12 +21,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Sends join requests to `address` until the cluster accepts this node, or rejects it permanently. A node that has
 /// ever joined sends none, so a removed node cannot rejoin.
-pub async fn join(
-    config: &Config,
-    address: &str,
-    forward: &HttpForwarder,
-    cluster: &Cluster,
-) -> anyhow::Result<()> {
+pub async fn join(config: &Config, address: &str, forward: &HttpForwarder, cluster: &Cluster) -> anyhow::Result<()> {
     let node = &config.node;
     let body = serde_json::to_vec(&Join {
         node_id: node.id,
@@ -34,11 +29,7 @@ pub async fn join(
         partner_address: node.partner_address.clone(),
         http_address: node.http_address.clone(),
     })?;
-    let token = if config.cluster.secret.is_empty() {
-        &config.http.operator_key
-    } else {
-        &config.cluster.secret
-    };
+    let token = if config.cluster.secret.is_empty() { &config.http.operator_key } else { &config.cluster.secret };
     let request = ForwardedRequest {
         method: "POST".into(),
         path_and_query: "/v1/nodes".into(),
@@ -65,11 +56,7 @@ pub async fn join(
                         bail!("cluster.join: {address} refused this node: {problem}")
                     }
                     (status, _) => {
-                        tracing::warn!(
-                            address,
-                            status,
-                            "the cluster has not accepted this node yet; retrying"
-                        );
+                        tracing::warn!(address, status, "the cluster has not accepted this node yet; retrying");
                     }
                 }
             }
@@ -81,11 +68,7 @@ pub async fn join(
 
 /// Waits until this *founder*, one of the configured initial nodes, belongs to a cluster. If another founder (the
 /// *inviter*) already runs a restored or recovered cluster, this node joins that one.
-pub(crate) async fn found_or_join(
-    config: &Config,
-    forward: &HttpForwarder,
-    cluster: &Cluster,
-) -> anyhow::Result<()> {
+pub(crate) async fn found_or_join(config: &Config, forward: &HttpForwarder, cluster: &Cluster) -> anyhow::Result<()> {
     while !cluster.has_joined() {
         let mut founders = config.cluster.founders.iter();
         if let Some(inviter) = founders.find(|founder| Some(founder.id) == cluster.inviter()) {

@@ -85,11 +85,7 @@ pub struct Engine {
 
 impl Engine {
     /// Starts on tokio's runtime.
-    pub async fn start(
-        settings: Settings,
-        components: &Components,
-        registry: &Registry,
-    ) -> anyhow::Result<Engine> {
+    pub async fn start(settings: Settings, components: &Components, registry: &Registry) -> anyhow::Result<Engine> {
         let machines = |sales| Arc::new(SaleMachines(sales)) as _;
         Self::start_with(Cluster::start, settings, components, registry, machines).await
     }
@@ -119,21 +115,13 @@ impl Engine {
         let archive_after = Duration::from_millis(sales_config.archive_after_ms);
         // All components use the node's clock instead of the raw wall clock.
         let clock = Arc::new(NodeClock::new(Arc::clone(&components.wall)));
-        let components = &Components {
-            wall: Arc::clone(&clock) as _,
-            ..components.clone()
-        };
+        let components = &Components { wall: Arc::clone(&clock) as _, ..components.clone() };
         // Start the sale actors, and give them their background threads (`lanes`), the archive and the payment
         // providers.
-        let sales = Sales::start(
-            sales_config,
-            Arc::clone(&clock) as _,
-            SaleMetrics::new(registry)?,
-            faults,
-            components.seed,
-        )
-        .await
-        .context("cannot start the sale actors")?;
+        let sales =
+            Sales::start(sales_config, Arc::clone(&clock) as _, SaleMetrics::new(registry)?, faults, components.seed)
+                .await
+                .context("cannot start the sale actors")?;
         sales.serve_from(onsale_cluster::level::SERVED);
         sales.set_background_threads(Arc::clone(&components.lanes));
         if let Some(archive) = &archive {
@@ -156,10 +144,8 @@ impl Engine {
         let routes = routes.add_service(MoveServiceServer::new(MoveStepServer(Arc::clone(&sales))));
         let routes = routes.add_service(ActorServer::service(Arc::clone(&router)));
         let routes = routes.add_service(NoticeServiceServer::new(grpc_config.notifier.clone()));
-        let peers = Forwarding::add_to(
-            routes,
-            Forwarding::service(Arc::clone(&router) as _, &gateway_config, tracer.clone()),
-        );
+        let peers =
+            Forwarding::add_to(routes, Forwarding::service(Arc::clone(&router) as _, &gateway_config, tracer.clone()));
         let cluster = start(
             cluster_config,
             peer_components(components, tls.as_ref()),
@@ -182,19 +168,12 @@ impl Engine {
         )?;
         if archive.is_some() {
             let sales = Arc::downgrade(&sales);
-            tokio::spawn(onsale_engine::archive::run(
-                sales,
-                cluster.clone(),
-                archive_after,
-            ));
+            tokio::spawn(onsale_engine::archive::run(sales, cluster.clone(), archive_after));
         }
         let metrics = GatewayMetrics::new(registry)?;
         let gateway = Gateway::new(gateway_config, Arc::clone(&router) as _, metrics);
         // Let a sale send commands to the other events of a season ticket.
-        let sale_access = Arc::new(SaleAccess {
-            gateway: gateway.clone(),
-            cluster: cluster.clone(),
-        });
+        let sale_access = Arc::new(SaleAccess { gateway: gateway.clone(), cluster: cluster.clone() });
         sales.set_events_client(Arc::new(OtherEvents::through(&sale_access)));
         tokio::spawn(onsale_engine::resolver::run(
             Arc::downgrade(&sales),
@@ -202,10 +181,7 @@ impl Engine {
             OtherEvents::through(&sale_access),
             onsale_engine::resolver::Metrics::new(registry)?,
         ));
-        let transport = MoveStepClient {
-            sales: Arc::clone(&sales),
-            cluster: cluster.clone(),
-        };
+        let transport = MoveStepClient { sales: Arc::clone(&sales), cluster: cluster.clone() };
         let mover = Mover::start(Arc::clone(&sales), Arc::new(transport));
         // Serve the partner API, over the network and over in-process connections. It accepts API keys, and tokens from
         // the OIDC issuers.

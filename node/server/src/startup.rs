@@ -188,17 +188,12 @@ impl Running {
         export_traces(&config, &tracer)?;
         let data_dir = &config.node.data_dir;
         let shipping = BackupService::start(&config.backup, store, data_dir, &cluster, &registry)?;
-        tokio::spawn(onsale_backup::in_place::promote_returning_nodes(
-            cluster.clone(),
-            config.node.data_dir.clone(),
-        ));
+        tokio::spawn(onsale_backup::in_place::promote_returning_nodes(cluster.clone(), config.node.data_dir.clone()));
 
         // Start notifications, load shedding and feature flags.
         let mut dispatcher = Dispatcher::new(&config.notifications, &router, &breakers)?;
         dispatcher.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
-        let dispatcher = Arc::new(
-            dispatcher.with_metrics_and_priority(&registry, config.node.background_niceness)?,
-        );
+        let dispatcher = Arc::new(dispatcher.with_metrics_and_priority(&registry, config.node.background_niceness)?);
         let shedding = shedding::Watch {
             config: config.shedding.clone(),
             shedder: Arc::clone(&shedder),
@@ -227,12 +222,8 @@ impl Running {
         let feed = index_feed(&config, &sales, risk_scorer)?;
         let index = start_index(&config, &components, &cluster, &sales, feed, &registry)?;
         let forecasts = start_forecasts(&config, &components, &cluster, &registry)?;
-        let source = monitoring::Source {
-            sales,
-            cluster: cluster.clone(),
-            book: Arc::clone(&forecasts),
-            waits: wait_times,
-        };
+        let source =
+            monitoring::Source { sales, cluster: cluster.clone(), book: Arc::clone(&forecasts), waits: wait_times };
         start_monitoring(&config, &components, source, &is_stopping, &registry)?;
 
         // Start the admin service, its tasks for data retention and schedules, and the HTTP API.
@@ -333,17 +324,8 @@ fn warn_without_email(config: &onsale_post::Config) {
 }
 
 /// Loads the node's certificates, and reloads them when they change. Returns `None` if TLS is off.
-fn start_tls(
-    config: &Config,
-    components: &Components,
-    registry: &Registry,
-) -> anyhow::Result<Option<Arc<Tls>>> {
-    let TlsConfig {
-        directory,
-        certificate,
-        key,
-        allow_plaintext,
-    } = &config.tls;
+fn start_tls(config: &Config, components: &Components, registry: &Registry) -> anyhow::Result<Option<Arc<Tls>>> {
+    let TlsConfig { directory, certificate, key, allow_plaintext } = &config.tls;
     if !config.tls.is_on() {
         if !config.is_loopback_only() {
             tracing::warn!(
@@ -398,8 +380,7 @@ fn export_traces(config: &Config, tracer: &Tracer) -> anyhow::Result<()> {
     let endpoint = &config.trace.otlp_endpoint;
     if !endpoint.is_empty() {
         let metrics = tracer.metrics().clone();
-        let collector =
-            onsale_engine::trace::otlp::Collector::start(endpoint, config.node.id, metrics)?;
+        let collector = onsale_engine::trace::otlp::Collector::start(endpoint, config.node.id, metrics)?;
         tracer.send_to(Arc::new(collector));
     }
     Ok(())
@@ -442,10 +423,7 @@ fn start_forecasts(
     let worker = forecast::refresh_forecasts(
         Arc::clone(&store),
         Box::new(forecast::Smoothing::DEFAULT),
-        forecast::ClosingTimes {
-            cluster: cluster.clone(),
-            wall: Arc::clone(&components.wall),
-        },
+        forecast::ClosingTimes { cluster: cluster.clone(), wall: Arc::clone(&components.wall) },
         forecast::ForecastMetrics::new(registry)?,
     );
     let (lanes, niceness) = (&components.lanes, config.node.background_niceness);
@@ -460,9 +438,7 @@ fn index_feed(
     sales: &Arc<Sales>,
     risk: Arc<dyn RiskScorer>,
 ) -> anyhow::Result<Option<mpsc::Receiver<FeedItem>>> {
-    let scores_holds = onsale_grpc::Config::from(&config.partner)
-        .risk
-        .tracks_abandoned_holds();
+    let scores_holds = onsale_grpc::Config::from(&config.partner).risk.tracks_abandoned_holds();
     if !config.index.enabled && !scores_holds {
         return Ok(None);
     }
@@ -476,13 +452,7 @@ fn index_feed(
     let sender = config.index.enabled.then_some(sender);
     // `dropped_hold_endings` buffers the hold outcomes that were dropped from the feed.
     let peak_load = sales.peak_load();
-    tokio::spawn(hold_outcomes::follow(
-        risk,
-        feed,
-        sender,
-        sales.dropped_hold_endings(),
-        move || peak_load.is_on(),
-    ));
+    tokio::spawn(hold_outcomes::follow(risk, feed, sender, sales.dropped_hold_endings(), move || peak_load.is_on()));
     Ok(config.index.enabled.then_some(receiver))
 }
 
@@ -499,16 +469,11 @@ fn start_index(
         return Ok(None);
     };
     let cluster = cluster.clone();
-    let source = SaleActors {
-        sales: Arc::clone(sales),
-        ready: move || cluster.ready(),
-    };
+    let source = SaleActors { sales: Arc::clone(sales), ready: move || cluster.ready() };
     let dir = config.node.data_dir.join("index");
     let (lanes, niceness) = (&components.lanes, config.node.background_niceness);
     let index = Index::start(
-        onsale_index::Config {
-            rows_per_s_max: config.index.rows_per_s_max,
-        },
+        onsale_index::Config { rows_per_s_max: config.index.rows_per_s_max },
         Box::new(SledOpener::new(&dir, config.index.cache_mib)),
         Arc::new(source),
         feed,
@@ -519,12 +484,7 @@ fn start_index(
 }
 
 /// Joins a cluster or, on the node that creates one, generates the first operator key.
-async fn bootstrap_node(
-    config: Config,
-    net: Arc<dyn Net>,
-    cluster: Cluster,
-    admin: Arc<Admin>,
-) -> anyhow::Result<()> {
+async fn bootstrap_node(config: Config, net: Arc<dyn Net>, cluster: Cluster, admin: Arc<Admin>) -> anyhow::Result<()> {
     let forward = HttpForwarder::new(net);
     if !config.cluster.join.is_empty() {
         return joining::join(&config, config.cluster.join_address(), &forward, &cluster).await;

@@ -15,9 +15,7 @@ use tonic::{Code, Request, Status};
 
 use crate::admin::backup::{metric, open_event};
 use crate::admin::client::until;
-use crate::admin::matrix::fixture::{
-    CIRCUS, OPERA, TestNode, best_hold, id, id_text, now_ms, rfc3339,
-};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id, id_text, now_ms, rfc3339};
 use crate::support::nodes::start;
 use crate::support::partner::new_runtime;
 use crate::support::program::{as_operator, stdout_of};
@@ -32,12 +30,7 @@ pub struct Reader {
 
 impl Reader {
     pub fn new(key: &str) -> Reader {
-        Reader {
-            key: key.into(),
-            node: 0,
-            position: String::new(),
-            runtime: new_runtime(),
-        }
+        Reader { key: key.into(), node: 0, position: String::new(), runtime: new_runtime() }
     }
 
     fn request<T>(&self, message: T) -> Request<T> {
@@ -62,23 +55,15 @@ impl Reader {
                 payment_reference: "cash".into(),
                 ..Default::default()
             };
-            self.runtime
-                .block_on(client.buy_tickets(self.request(buy)))
-                .ok()
+            self.runtime.block_on(client.buy_tickets(self.request(buy))).ok()
         });
         hold.idempotency_key
     }
 
     fn page(&self, local: &LocalCluster) -> Result<pb::ReadFeedResponse, Status> {
         let mut client = AccountServiceClient::new(self.channel(local));
-        let request = self.request(pb::ReadFeedRequest {
-            position: self.position.clone(),
-            limit: 2,
-        });
-        Ok(self
-            .runtime
-            .block_on(client.read_feed(request))?
-            .into_inner())
+        let request = self.request(pb::ReadFeedRequest { position: self.position.clone(), limit: 2 });
+        Ok(self.runtime.block_on(client.read_feed(request))?.into_inner())
     }
 
     fn catch_up(&mut self, local: &LocalCluster) -> Vec<pb::FeedEntry> {
@@ -95,10 +80,7 @@ impl Reader {
 
     /// Returns the sorted IDs of the orders that the feed reports as new.
     pub fn new_orders(&mut self, local: &LocalCluster) -> Vec<Bytes> {
-        let placed = self
-            .catch_up(local)
-            .into_iter()
-            .filter(|it| it.kind() == OrderPlaced);
+        let placed = self.catch_up(local).into_iter().filter(|it| it.kind() == OrderPlaced);
         let mut orders = Vec::from_iter(placed.map(|it| it.order.unwrap().order_id));
         orders.sort();
         orders
@@ -107,11 +89,7 @@ impl Reader {
 
 fn priced_event(node: &TestNode, organiser: &str) -> u64 {
     let event = node.add_event(organiser);
-    node.call_ok(
-        "PATCH",
-        &format!("/v1/events/{event}"),
-        r#"{"starts_at": "2099-01-01"}"#,
-    );
+    node.call_ok("PATCH", &format!("/v1/events/{event}"), r#"{"starts_at": "2099-01-01"}"#);
     node.put_on_sale(event);
     let policy = "sellers = { partner = 1, kind = 'reseller', percent = 10 }";
     node.put(&format!("/v1/events/{event}/policy"), policy);
@@ -119,27 +97,17 @@ fn priced_event(node: &TestNode, organiser: &str) -> u64 {
 }
 
 fn kinds(entries: &[pb::FeedEntry]) -> Vec<FeedEntryKind> {
-    entries
-        .iter()
-        .map(|it| it.kind())
-        .filter(|it| *it != OrderChanged)
-        .collect()
+    entries.iter().map(|it| it.kind()).filter(|it| *it != OrderChanged).collect()
 }
 
 #[test]
 fn feed_has_each_of_a_partners_own_changes_once() {
     let mut node = TestNode::start();
     node.post("/v1/partners", r#"{"partner_id": 2, "name": "Other"}"#);
-    let [mut all, mut bound, mut other] = [
-        json!({ "partner_id": 1 }),
-        json!({ "partner_id": 1, "organiser": CIRCUS }),
-        json!({ "partner_id": 2 }),
-    ]
-    .map(|key| Reader::new(&node.add_key(key).1));
-    let (local, [opera, circus]) = (
-        &node.local,
-        [OPERA, CIRCUS].map(|it| priced_event(&node, it)),
-    );
+    let [mut all, mut bound, mut other] =
+        [json!({ "partner_id": 1 }), json!({ "partner_id": 1, "organiser": CIRCUS }), json!({ "partner_id": 2 })]
+            .map(|key| Reader::new(&node.add_key(key).1));
+    let (local, [opera, circus]) = (&node.local, [OPERA, CIRCUS].map(|it| priced_event(&node, it)));
     let post = |route: &str, body: &str| node.post(&format!("/v1/events/{opera}/{route}"), body);
     let orders = [opera, opera, opera, circus].map(|event| all.buy(local, event));
     let foreign = other.buy(local, circus);
@@ -151,17 +119,11 @@ fn feed_has_each_of_a_partners_own_changes_once() {
     assert_eq!(kinds(&scans), [CheckIn]);
     post("gate/undo", r#"{"ticket": "1-1"}"#);
     post(&format!("orders/{}/cancel", id_text(&orders[1])), "");
-    post(
-        "postpone",
-        r#"{"starts_at": "2099-06-01", "answer_until": "2099-01-01"}"#,
-    );
+    post("postpone", r#"{"starts_at": "2099-06-01", "answer_until": "2099-01-01"}"#);
     let changes = all.catch_up(local);
     assert_eq!(kinds(&changes), [CheckInUndone, Refund, DateChanged]);
     assert_eq!(changes[0].check_in.as_ref().unwrap().undone_id, scans[0].id);
-    assert_eq!(
-        changes.iter().find_map(|it| it.refund).unwrap().by_partner,
-        3_000
-    );
+    assert_eq!(changes.iter().find_map(|it| it.refund).unwrap().by_partner, 3_000);
     assert_eq!(bound.new_orders(local), orders[3..]);
     let [own] = other.catch_up(local).try_into().unwrap();
     assert_eq!(own.order.unwrap().order_id, foreign);
@@ -173,8 +135,7 @@ fn feed_has_each_of_a_partners_own_changes_once() {
     assert!(bound.catch_up(local).is_empty());
 
     // A move may repeat entries, under their IDs.
-    let ids =
-        |entries: Vec<pb::FeedEntry>| BTreeSet::from_iter(entries.into_iter().map(|it| it.id));
+    let ids = |entries: Vec<pb::FeedEntry>| BTreeSet::from_iter(entries.into_iter().map(|it| it.id));
     let known = ids(Reader::new(&all.key).catch_up(local));
     assert!(known.is_superset(&ids(changes)));
     all.buy(local, opera);
@@ -204,11 +165,7 @@ fn statement_agrees_with_the_settlement() {
         ..Default::default()
     };
     node.shop_send("start_payment", payment).unwrap();
-    let finish = pb::FinishTestPaymentRequest {
-        event_id,
-        order_id: order_id.clone(),
-        abandon: false,
-    };
+    let finish = pb::FinishTestPaymentRequest { event_id, order_id: order_id.clone(), abandon: false };
     node.shop_send("finish_test_payment", finish).unwrap();
     let pause = || std::thread::sleep(std::time::Duration::from_millis(50));
     pause();
@@ -221,77 +178,37 @@ fn statement_agrees_with_the_settlement() {
     for order in [&orders[2], &id_text(&order_id)] {
         post(&format!("orders/{order}/counter-refund"), refund);
     }
-    post(
-        "ledger/transfers",
-        r#"{"kind": "partner_paid", "partner_id": 1, "amount": "-100", "reference": "1"}"#,
-    );
+    post("ledger/transfers", r#"{"kind": "partner_paid", "partner_id": 1, "amount": "-100", "reference": "1"}"#);
 
-    let names = [
-        "gross",
-        "refunds",
-        "commission",
-        "net",
-        "collected_by_others",
-        "opening",
-        "settled",
-        "owed",
-    ];
+    let names = ["gross", "refunds", "commission", "net", "collected_by_others", "opening", "settled", "owed"];
     for (from, until, expected) in [
         ("", "", [300, 90, 21, 189, 30, 0, 100, 59]),
         ("", middle.as_str(), [300, 0, 30, 270, 90, 0, 0, 180]),
         (middle.as_str(), "", [0, 90, -9, -81, -60, 180, 100, 59]),
     ] {
-        let request = pb::GetStatementRequest {
-            from: from.into(),
-            until: until.into(),
-            test_mode: true,
-            from_event_id: 0,
-        };
+        let request =
+            pb::GetStatementRequest { from: from.into(), until: until.into(), test_mode: true, from_event_id: 0 };
         let statement: pb::GetStatementResponse = node.shop_rpc("get_statement", request).unwrap();
         assert_eq!(statement.lines[0].commission_ppm, 100_000);
         let it = &statement.totals[0];
-        let amounts = [
-            it.gross,
-            it.refunds,
-            it.commission,
-            it.net,
-            it.collected_by_others,
-            it.opening,
-            it.settled,
-            it.owed,
-        ];
+        let amounts =
+            [it.gross, it.refunds, it.commission, it.net, it.collected_by_others, it.opening, it.settled, it.owed];
         assert_eq!(amounts, expected.map(|major: i64| major * 100));
 
-        let bounds = [("from", from), ("until", until)]
-            .into_iter()
-            .filter(|it| !it.1.is_empty());
+        let bounds = [("from", from), ("until", until)].into_iter().filter(|it| !it.1.is_empty());
         let query = Vec::from_iter(bounds.map(|(name, at)| format!("{name}={at}"))).join("&");
         let settlement = node.get(&format!("/v1/events/{event_id}/ledger/settlement?{query}"));
-        assert_eq!(
-            names.map(|name| settlement["partners"][0][name].as_i64().unwrap()),
-            amounts
-        );
+        assert_eq!(names.map(|name| settlement["partners"][0][name].as_i64().unwrap()), amounts);
         let mut parties = settlement["parties"].as_array().unwrap().iter();
-        assert_eq!(
-            parties.find(|it| it["account"] == "partner:1").unwrap()["owed"],
-            -it.owed
-        );
+        assert_eq!(parties.find(|it| it["account"] == "partner:1").unwrap()["owed"], -it.owed);
     }
     let get = |path: &str| node.call_as(&key, "GET", path, "");
     let csv = get("/v1/statement?test_mode=true&format=csv").text();
     assert!(csv.contains("300.00,90.00,21.00,189.00"), "{csv}");
     assert_eq!(get("/v1/statement").json()["rows_in_all"], 0);
     assert_eq!(get("/v1/statement?from=March").status, 400);
-    let shown = stdout_of(&mut as_operator(
-        &node.local,
-        0,
-        &format!("ctl money settle {event_id}"),
-    ))
-    .unwrap();
-    assert!(
-        shown.contains("300.00 EUR") && shown.contains("21.00 EUR"),
-        "{shown}"
-    );
+    let shown = stdout_of(&mut as_operator(&node.local, 0, &format!("ctl money settle {event_id}"))).unwrap();
+    assert!(shown.contains("300.00 EUR") && shown.contains("21.00 EUR"), "{shown}");
 }
 
 #[test]
@@ -308,15 +225,8 @@ fn statement_of_a_moved_event_has_each_organisers_own_sales() {
     }
     let amounts = readers.map(|reader| {
         let mut client = AccountServiceClient::new(reader.channel(&node.local));
-        let request = reader.request(pb::GetStatementRequest {
-            test_mode: true,
-            ..Default::default()
-        });
-        let statement = reader
-            .runtime
-            .block_on(client.get_statement(request))
-            .unwrap()
-            .into_inner();
+        let request = reader.request(pb::GetStatementRequest { test_mode: true, ..Default::default() });
+        let statement = reader.runtime.block_on(client.get_statement(request)).unwrap().into_inner();
         assert_eq!(statement.lines.len(), 1);
         let it = &statement.totals[0];
         [it.gross, it.opening, it.owed].map(|minor| minor / 100)
@@ -333,9 +243,7 @@ fn archived_event_is_loaded_only_for_what_it_has() {
     reader.catch_up(local);
     let last = reader.buy(local, event);
     node.post(&format!("/v1/events/{event}/close"), "");
-    until("the event is archived", || {
-        (metric(local, 0, "onsale_sale_resting") > 0.0).then_some(())
-    });
+    until("the event is archived", || (metric(local, 0, "onsale_sale_resting") > 0.0).then_some(()));
     assert_eq!(reader.new_orders(local), [last]);
     let loads = metric(local, 0, "onsale_sale_loads_total");
     assert!(reader.catch_up(local).is_empty());
@@ -358,20 +266,9 @@ fn feed_resumes_on_another_node_and_ends_without_a_quorum() {
     assert_eq!(reader.new_orders(&local), second);
 
     let mut client = AccountServiceClient::new(reader.channel(&local));
-    let watch = reader.request(pb::WatchFeedRequest {
-        position: reader.position.clone(),
-    });
-    let mut stream = reader
-        .runtime
-        .block_on(client.watch_feed(watch))
-        .unwrap()
-        .into_inner();
-    let mut next = || {
-        reader
-            .runtime
-            .block_on(stream.message())
-            .map(Option::unwrap)
-    };
+    let watch = reader.request(pb::WatchFeedRequest { position: reader.position.clone() });
+    let mut stream = reader.runtime.block_on(client.watch_feed(watch)).unwrap().into_inner();
+    let mut next = || reader.runtime.block_on(stream.message()).map(Option::unwrap);
     for heartbeat in [next().unwrap(), next().unwrap()] {
         assert!(heartbeat.caught_up && heartbeat.entries.is_empty());
     }

@@ -24,18 +24,13 @@ prices = { Any = 5000 }
 /// Creates an event and sells two tickets. Returns its ID, its path and the order's path.
 fn sell(node: &TestNode, prices: &str, starts_ms: u64, test_mode: bool) -> (u64, String, String) {
     let plan = String::from_utf8(onsale_tools::load::venue::plan("Hall", 1, 600)).unwrap();
-    let create = format!(
-        "/v1/events?name=Aida&organiser={OPERA}&test_mode={test_mode}&starts_at={}",
-        rfc3339(starts_ms)
-    );
+    let create =
+        format!("/v1/events?name=Aida&organiser={OPERA}&test_mode={test_mode}&starts_at={}", rfc3339(starts_ms));
     let id = node.post(&create, &plan)["event_id"].as_u64().unwrap();
     let path = format!("/v1/events/{id}");
     node.put(&format!("{path}/prices"), prices);
     node.post(&format!("{path}/open"), "");
-    let cart = node.post(
-        &format!("{path}/counter/holds"),
-        r#"{"lines": [{"quantity": 2}]}"#,
-    );
+    let cart = node.post(&format!("{path}/counter/holds"), r#"{"lines": [{"quantity": 2}]}"#);
     let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
     let order = node.post(&format!("{path}/counter/orders"), &order.to_string());
     let order = format!("{path}/orders/{}", order["order_id"].as_str().unwrap());
@@ -74,10 +69,7 @@ fn report_keeps_currencies_and_test_money_apart() {
                 by,
                 "currency tickets gross tax_7_percent tax_10_percent tax_19_percent net fee_income commission discounts"
             ),
-            [
-                "EUR 4 451.80 28.00 0.00 3.80 420.00 20.00 0.00 107.00",
-                "JPY 2 11000 0 1000 0 10000 0 0 0"
-            ]
+            ["EUR 4 451.80 28.00 0.00 3.80 420.00 20.00 0.00 107.00", "JPY 2 11000 0 1000 0 10000 0 0 0"]
         );
     }
     let gross = |query: &str| report(&node, query, "gross").join(" ");
@@ -92,34 +84,18 @@ fn report_keeps_currencies_and_test_money_apart() {
     assert_eq!(gross("organiser=Nobody"), "");
 
     let get = |path: &str| node.call("GET", path, "");
-    for query in [
-        format!("events={first},{test}").as_str(),
-        "events=",
-        "from=May",
-        "from=2030-01-02&until=2030-01-01",
-    ] {
+    for query in [format!("events={first},{test}").as_str(), "events=", "from=May", "from=2030-01-02&until=2030-01-01"]
+    {
         let response = get(&format!("/v1/reports/accounting?{query}"));
         assert_eq!(response.status, 400, "{query}");
     }
     // Unlike the accounting report, the lists of orders and tickets include the test event.
-    assert_eq!(
-        totals(&node, "/v1/reports/orders", "discount fees tax"),
-        ["160.50 35.70 47.70", "0 0 1000"]
-    );
-    assert_eq!(
-        totals(&node, "/v1/reports/tickets", "discount"),
-        ["160.50", "0"]
-    );
-    for file in [
-        "/v1/reports/accounting".into(),
-        format!("{path}/reports/sales"),
-        format!("{path}/reports/settlement"),
-    ] {
+    assert_eq!(totals(&node, "/v1/reports/orders", "discount fees tax"), ["160.50 35.70 47.70", "0 0 1000"]);
+    assert_eq!(totals(&node, "/v1/reports/tickets", "discount"), ["160.50", "0"]);
+    for file in ["/v1/reports/accounting".into(), format!("{path}/reports/sales"), format!("{path}/reports/settlement")]
+    {
         let text = get(&format!("{file}?format=csv")).text();
-        assert!(
-            text.contains(&format!("\"Aida\",{}", &rfc3339(soon)[..16])),
-            "{text}"
-        );
+        assert!(text.contains(&format!("\"Aida\",{}", &rfc3339(soon)[..16])), "{text}");
     }
 }
 
@@ -131,48 +107,28 @@ fn closed_period_survives_a_refund_and_archiving() {
     until("the period is over", || (now_ms() > end_ms).then_some(()));
     let end = rfc3339(end_ms);
     // Close the accounting period, then refund one ticket. The refund must fall into the next period.
-    node.post(
-        &format!("{path}/ledger/close"),
-        &json!({ "until": end }).to_string(),
-    );
-    node.post(
-        &format!("{order}/refund"),
-        r#"{"places": [1], "reason": "ill"}"#,
-    );
+    node.post(&format!("{path}/ledger/close"), &json!({ "until": end }).to_string());
+    node.post(&format!("{order}/refund"), r#"{"places": [1], "reason": "ill"}"#);
     node.post(&format!("{order}/refund-paid"), r#"{"amount": "107"}"#);
     let assert_both_periods = || {
         let names = "tickets sales refunds tax ticket_income commission discounts";
-        assert_eq!(
-            report(&node, &format!("until={end}"), names),
-            ["2 225.90 0.00 15.90 200.00 0.00 53.50"]
-        );
-        assert_eq!(
-            report(&node, &format!("from={end}"), names),
-            ["-1 0.00 -107.00 -7.00 -100.00 0.00 0.00"]
-        );
+        assert_eq!(report(&node, &format!("until={end}"), names), ["2 225.90 0.00 15.90 200.00 0.00 53.50"]);
+        assert_eq!(report(&node, &format!("from={end}"), names), ["-1 0.00 -107.00 -7.00 -100.00 0.00 0.00"]);
     };
     assert_both_periods();
     // The amount owed to the organiser, in the first row of the settlement.
-    let owed =
-        |query: &str| node.get(&format!("{path}/reports/settlement?{query}"))["rows"][0][5].take();
-    assert_eq!(
-        [owed(&format!("until={end}")), owed("")],
-        ["200.00", "100.00"]
-    );
+    let owed = |query: &str| node.get(&format!("{path}/reports/settlement?{query}"))["rows"][0][5].take();
+    assert_eq!([owed(&format!("until={end}")), owed("")], ["200.00", "100.00"]);
 
     node.post(&format!("{path}/close"), "");
     let is_archived = || {
-        let metrics =
-            onsale_tools::local::api::metrics(&node.local.nodes()[0].http_address).unwrap();
+        let metrics = onsale_tools::local::api::metrics(&node.local.nodes()[0].http_address).unwrap();
         metrics.lines().any(|line| line == "onsale_sale_resting 1")
     };
-    until(
-        "the event is archived, although it is being reported",
-        || {
-            assert_both_periods();
-            is_archived().then_some(())
-        },
-    );
+    until("the event is archived, although it is being reported", || {
+        assert_both_periods();
+        is_archived().then_some(())
+    });
     assert_both_periods();
     assert!(is_archived());
 }
@@ -182,10 +138,7 @@ fn close_period(node: &TestNode, path: &str) -> String {
     let end_ms = now_ms() + 1;
     until("the period is over", || (now_ms() > end_ms).then_some(()));
     let end = rfc3339(end_ms);
-    node.post(
-        &format!("{path}/ledger/close"),
-        &json!({ "until": end }).to_string(),
-    );
+    node.post(&format!("{path}/ledger/close"), &json!({ "until": end }).to_string());
     end
 }
 
@@ -195,17 +148,9 @@ fn closed_period_keeps_its_time_zone_and_organiser() {
     // The two offsets are a day apart, so they never have the same date.
     let (east, west) = ("2083-07-09T20:00+13:00", "2083-07-09T20:00-11:00");
     for (method, route, body) in [
-        (
-            "PATCH",
-            "",
-            json!({ "time_zone": "Pacific/Niue" }).to_string(),
-        ),
+        ("PATCH", "", json!({ "time_zone": "Pacific/Niue" }).to_string()),
         ("PATCH", "", json!({ "starts_at": west }).to_string()),
-        (
-            "PUT",
-            "/listing",
-            json!({ "zone": "Pacific/Niue" }).to_string(),
-        ),
+        ("PUT", "/listing", json!({ "zone": "Pacific/Niue" }).to_string()),
         ("PUT", "/policy", "time_zone = 'Pacific/Niue'".into()),
         ("PATCH", "", json!({ "organiser": CIRCUS }).to_string()),
     ] {
@@ -229,20 +174,13 @@ fn closed_period_keeps_its_time_zone_and_organiser() {
 fn event_with_a_balance_or_a_closed_period_cannot_be_deleted() {
     let node = TestNode::start();
     let plan = String::from_utf8(onsale_tools::load::venue::plan("Hall", 1, 600)).unwrap();
-    for (amounts, closes, is_kept) in [
-        (&["10"][..], false, true),
-        (&["10", "-10"], true, true),
-        (&["10", "-10"], false, false),
-        (&[], true, false),
-    ] {
-        let path = format!(
-            "/v1/events/{}",
-            node.post("/v1/events?name=Aida", &plan)["event_id"]
-        );
+    for (amounts, closes, is_kept) in
+        [(&["10"][..], false, true), (&["10", "-10"], true, true), (&["10", "-10"], false, false), (&[], true, false)]
+    {
+        let path = format!("/v1/events/{}", node.post("/v1/events?name=Aida", &plan)["event_id"]);
         node.put(&format!("{path}/prices"), EUROS);
         for amount in amounts {
-            let advance =
-                json!({ "kind": "organiser_paid", "amount": amount, "reference": amount });
+            let advance = json!({ "kind": "organiser_paid", "amount": amount, "reference": amount });
             node.post(&format!("{path}/ledger/transfers"), &advance.to_string());
         }
         if closes {

@@ -62,20 +62,10 @@ impl TestSale {
         let key = api.create_partner("Shop").unwrap().key;
         api.set_prices(event, PRICES).unwrap();
         if !policy.is_empty() {
-            until("the leader knows the partner", || {
-                api.set_policy(event, policy).ok()
-            });
+            until("the leader knows the partner", || api.set_policy(event, policy).ok());
         }
-        let shop = runtime
-            .block_on(async { TicketClient::new(&local.partner_addresses(), &key, event, 1) })
-            .unwrap();
-        TestSale {
-            event,
-            local,
-            provider,
-            shop,
-            runtime,
-        }
+        let shop = runtime.block_on(async { TicketClient::new(&local.partner_addresses(), &key, event, 1) }).unwrap();
+        TestSale { event, local, provider, shop, runtime }
     }
 
     #[track_caller]
@@ -116,14 +106,10 @@ impl TestSale {
         until(args, || {
             let output = self.run(0, &command, "");
             let stderr = String::from_utf8_lossy(&output.stderr);
-            let is_transient = [
-                "No leader at the moment",
-                "Node unreachable",
-                "The node is not ready",
-                "idempotency_key",
-            ]
-            .iter()
-            .any(|word| stderr.contains(word));
+            let is_transient =
+                ["No leader at the moment", "Node unreachable", "The node is not ready", "idempotency_key"]
+                    .iter()
+                    .any(|word| stderr.contains(word));
             assert!(
                 output.status.success() || is_transient,
                 "{args}: {stderr}{}",
@@ -136,14 +122,9 @@ impl TestSale {
     /// Buys `count` seats starting at `first`, pays at the provider, and returns the order's ID.
     fn buy_by_card(&self, first: u32, count: u32) -> bytes::Bytes {
         let hold_id = self.shop.next_key();
-        let seats = (first..first + count)
-            .map(|seat| pb::SeatRef { section: 0, seat })
-            .collect();
+        let seats = (first..first + count).map(|seat| pb::SeatRef { section: 0, seat }).collect();
         let line = pb::HoldLine {
-            line: Some(pb::hold_line::Line::Seats(pb::ChosenSeats {
-                seats,
-                ..Default::default()
-            })),
+            line: Some(pb::hold_line::Line::Seats(pb::ChosenSeats { seats, ..Default::default() })),
             tickets: Vec::new(),
         };
         let hold = pb::PlaceHoldRequest {
@@ -166,11 +147,7 @@ impl TestSale {
     fn pay(&self, payment: Option<pb::Payment>) -> bytes::Bytes {
         let payment = payment.unwrap();
         pay_on_page(&payment.url).unwrap();
-        until("the order is paid", || {
-            self.runtime
-                .block_on(self.shop.tickets(&payment.order_id))
-                .ok()
-        });
+        until("the order is paid", || self.runtime.block_on(self.shop.tickets(&payment.order_id)).ok());
         payment.order_id
     }
 
@@ -189,9 +166,7 @@ impl TestSale {
     }
 
     fn restart_leader(&mut self) {
-        let leader = until("a leader is elected", || {
-            self.local.api().event(self.event).ok()?.leader
-        });
+        let leader = until("a leader is elected", || self.local.api().event(self.event).ok()?.leader);
         let node = self.local.index_of(leader).unwrap();
         self.local.kill(node);
         self.restart(node);
@@ -199,9 +174,7 @@ impl TestSale {
 
     fn restart(&mut self, node: usize) {
         self.local.restart(node).unwrap();
-        self.local
-            .wait_ready(node, std::time::Duration::from_secs(60))
-            .unwrap();
+        self.local.wait_ready(node, std::time::Duration::from_secs(60)).unwrap();
     }
 
     /// Scans a ticket at the north gate. Returns the reason for refusing entry, or "" if it is admitted.

@@ -54,10 +54,7 @@ fn order_search_loads_only_the_archived_events_that_match() {
     let mut paths = Vec::new();
     for (number, text) in texts.iter_mut().enumerate() {
         let path = create(&node, &format!("Upper Balcony{number}"));
-        let hold = node.post(
-            &format!("{path}/counter/holds"),
-            r#"{"lines": [{"section": 0, "quantity": 1}]}"#,
-        );
+        let hold = node.post(&format!("{path}/counter/holds"), r#"{"lines": [{"section": 0, "quantity": 1}]}"#);
         let order = json!({
             "hold_id": hold["hold_id"],
             "payment_reference": format!("CARD-{number}"),
@@ -67,14 +64,8 @@ fn order_search_loads_only_the_archived_events_that_match() {
         });
         let mut order = node.post(&format!("{path}/counter/orders"), &order.to_string());
         order["hold_id"] = hold["hold_id"].clone();
-        let ticket = format!(
-            "{path}/orders/{}/tickets/1",
-            order["order_id"].as_str().unwrap()
-        );
-        node.put(
-            &format!("{ticket}/medium"),
-            &json!({ "medium": format!("BAND{number}") }).to_string(),
-        );
+        let ticket = format!("{path}/orders/{}/tickets/1", order["order_id"].as_str().unwrap());
+        node.put(&format!("{ticket}/medium"), &json!({ "medium": format!("BAND{number}") }).to_string());
         if let Some(value) = order.pointer(text) {
             *text = value.as_str().unwrap().into();
         }
@@ -90,12 +81,7 @@ fn order_search_loads_only_the_archived_events_that_match() {
         // A search would keep an event in memory that is still there.
         (metric(&node, "onsale_sale_resting") == paths.len()).then_some(())?;
         assert_eq!(search(&node, "Zoë Nobody"), json!([]));
-        for path in [
-            "attention",
-            "open-orders",
-            "reports/accounting?from=2080-01-01",
-            "takings?from=2080-01-01",
-        ] {
+        for path in ["attention", "open-orders", "reports/accounting?from=2080-01-01", "takings?from=2080-01-01"] {
             node.get(&format!("/v1/{path}"));
         }
         (loads() == before).then_some(())
@@ -115,13 +101,7 @@ fn newest_events_follow_moves_and_deletions() {
     let [first, second, third] = [(); 3].map(|()| create(&node, "Floor"));
     let newest = || {
         let events = node.get("/v1/events?newest=1")["events"].take();
-        Vec::from_iter(
-            events
-                .as_array()
-                .unwrap()
-                .iter()
-                .map(|it| format!("/v1/events/{}", it["event_id"])),
-        )
+        Vec::from_iter(events.as_array().unwrap().iter().map(|it| format!("/v1/events/{}", it["event_id"])))
     };
     assert_eq!(newest(), [third.as_str()]);
     node.call("PATCH", &first, &json!({ "organiser": CIRCUS }).to_string());

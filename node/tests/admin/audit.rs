@@ -17,11 +17,7 @@ use crate::support::program::{as_operator, stdout_of};
 /// Returns the command or ledger cause of each record in a page of search results, oldest first.
 fn commands(page: &Value) -> Vec<&str> {
     let records = page["records"].as_array().unwrap().iter().rev();
-    let names = records.map(|it| {
-        it["change"]["command"]
-            .as_str()
-            .or(it["money"]["cause"].as_str())
-    });
+    let names = records.map(|it| it["change"]["command"].as_str().or(it["money"]["cause"].as_str()));
     names.map(Option::unwrap_or_default).collect()
 }
 
@@ -31,19 +27,11 @@ fn onsale(cluster: &LocalCluster, node: usize, args: &str) -> Result<String, Str
 }
 
 /// Calls a node, and retries with the same idempotency key until it succeeds.
-fn call(
-    cluster: &LocalCluster,
-    node: usize,
-    method: &'static str,
-    path: &str,
-    body: &str,
-) -> Value {
+fn call(cluster: &LocalCluster, node: usize, method: &'static str, path: &str, body: &str) -> Value {
     let key = id_text(&id());
     until(path, || {
         let request = ApiCall::new(cluster, method, path).header("idempotency-key", &key);
-        let response = request
-            .body(body)
-            .send_to(&cluster.nodes()[node].http_address);
+        let response = request.body(body).send_to(&cluster.nodes()[node].http_address);
         (response.status < 300).then(|| serde_json::from_slice(&response.body).unwrap_or_default())
     })
 }
@@ -62,8 +50,7 @@ fn three_nodes(replicas: u32) -> LocalCluster {
 /// Deletes an event. Accepts 404, because an earlier attempt may have succeeded without a response.
 fn delete(cluster: &LocalCluster, node: usize, path: &str) {
     until("the event is deleted", || {
-        let response =
-            ApiCall::new(cluster, "DELETE", path).send_to(&cluster.nodes()[node].http_address);
+        let response = ApiCall::new(cluster, "DELETE", path).send_to(&cluster.nodes()[node].http_address);
         matches!(response.status, 204 | 404).then_some(())
     });
 }
@@ -92,8 +79,7 @@ fn roles_see_only_records_of_resources_they_may_read() {
     let order = id_text(&node.order(best_hold(ours, 1)));
     node.post(&format!("{path}/orders/{order}/cancel"), "");
 
-    let search =
-        |key: &str, query: &str| node.call_as(key, "GET", &format!("/v1/audit?{query}"), "");
+    let search = |key: &str, query: &str| node.call_as(key, "GET", &format!("/v1/audit?{query}"), "");
     let by_actor = search(&auditor, &format!("actor={key_id}")).json();
     assert_eq!(commands(&by_actor), ["set_prices", "resume_sale"]);
     assert_eq!(by_actor["records"][0]["change"]["outcome"], "PHASE_FORBIDS");
@@ -102,11 +88,7 @@ fn roles_see_only_records_of_resources_they_may_read() {
     assert_eq!(change["object"], format!("{path}/prices"));
     let hash = ring::digest::digest(&ring::digest::SHA256, PRICES.as_bytes());
     assert_eq!(change["body_sha256"], hex::encode(hash.as_ref()));
-    assert_eq!(
-        commands(&search(&auditor, "route=/close").json()),
-        [""; 0],
-        "an unauthorised call is not recorded"
-    );
+    assert_eq!(commands(&search(&auditor, "route=/close").json()), [""; 0], "an unauthorised call is not recorded");
 
     let own = search(&own_key, "").json();
     // The organiser sees their event and the creation of their own key, but not the other two keys.
@@ -114,10 +96,7 @@ fn roles_see_only_records_of_resources_they_may_read() {
     let (key_records, event_records): (Vec<_>, Vec<_>) =
         records.partition(|record| record["change"]["command"] == "put_key");
     assert_eq!(key_records.len(), 1, "{key_records:?}");
-    assert!(
-        key_records[0].to_string().contains(&key_id),
-        "{key_records:?}"
-    );
+    assert!(key_records[0].to_string().contains(&key_id), "{key_records:?}");
     let audited = search(&auditor, &format!("event_id={ours}")).json();
     assert_eq!(json!(event_records), audited["records"]);
     // The SRE role sees operations on events, but neither money, orders nor keys.
@@ -127,10 +106,7 @@ fn roles_see_only_records_of_resources_they_may_read() {
         assert!(own.contains(&name) && sre_view.contains(&name), "{name}");
     }
     for name in ["sale", "return", "cancel_order"] {
-        assert!(
-            own.contains(&name) && !sre_view.contains(&name),
-            "{name}: {own:?}"
-        );
+        assert!(own.contains(&name) && !sre_view.contains(&name), "{name}: {own:?}");
     }
     assert!(!sre_view.contains(&"put_key"));
     let foreign_event = search(&own_key, &format!("event_id={others}"));
@@ -143,10 +119,7 @@ fn roles_see_only_records_of_resources_they_may_read() {
     node.post(&format!("{path}/reopen"), "");
     onsale(&node.local, 0, "ctl audit export all").unwrap();
     let output = onsale(&node.local, 0, "verify-audit all --checkpoint kept").unwrap();
-    assert!(
-        output.contains(&format!("Not checked: \"event/{ours}/trial-0/")),
-        "{output}"
-    );
+    assert!(output.contains(&format!("Not checked: \"event/{ours}/trial-0/")), "{output}");
 }
 
 #[test]
@@ -178,9 +151,7 @@ fn reused_event_id_does_not_expose_the_deleted_events_records() {
     let create = |organiser: &str| {
         let path = format!("/v1/events?name=Aida&dedupe=true&organiser={organiser}");
         let request = ApiCall::new(&node.local, "POST", &path).header("idempotency-key", &key);
-        let created = request
-            .body(HALL)
-            .send_to(&node.local.nodes()[0].http_address);
+        let created = request.body(HALL).send_to(&node.local.nodes()[0].http_address);
         created.json()["event_id"].as_u64().unwrap()
     };
     let event = create(CIRCUS);
@@ -192,10 +163,7 @@ fn reused_event_id_does_not_expose_the_deleted_events_records() {
     let own = node.call_as(&own_key, "GET", "/v1/audit", "").json();
     let (all, own) = (commands(&all), commands(&own));
     for name in ["set_prices", "delete_sale", "remove_sale"] {
-        assert!(
-            all.contains(&name) && !own.contains(&name),
-            "{name}: {own:?}"
-        );
+        assert!(all.contains(&name) && !own.contains(&name), "{name}: {own:?}");
     }
     let creations = own.iter().filter(|name| **name == "reserve_sale");
     assert_eq!(creations.count(), 1);
@@ -214,10 +182,7 @@ fn forwarded_call_is_recorded_once_and_found_from_any_node() {
     delete(&cluster, 1, &path);
     for node in 0..3 {
         let search = |query: &str| call(&cluster, node, "GET", &format!("/v1/audit?{query}"), "");
-        assert_eq!(
-            commands(&search(&format!("event_id={event}&route=note"))),
-            ["set_note"; 3]
-        );
+        assert_eq!(commands(&search(&format!("event_id={event}&route=note"))), ["set_note"; 3]);
         // A sampling change is no command, so its record has an empty name. It may be committed after the response.
         let recorded = || (commands(&search("route=sampling")) == [""; 3]).then_some(());
         until("each change of a node's sampling has one record", recorded);
@@ -228,10 +193,7 @@ fn forwarded_call_is_recorded_once_and_found_from_any_node() {
         onsale(&cluster, node, &format!("ctl audit export {node}")).unwrap();
     }
     let table = onsale(&cluster, 2, "ctl audit search --route note --page-size 2").unwrap();
-    assert!(
-        table.contains("http.operator_key (operator)") && table.contains("more: --page"),
-        "{table}"
-    );
+    assert!(table.contains("http.operator_key (operator)") && table.contains("more: --page"), "{table}");
 }
 
 #[test]
@@ -243,17 +205,13 @@ fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
     let transfers = format!("{path}/ledger/transfers");
     call(&cluster, 1, "POST", &transfers, transfer);
     call(&cluster, 2, "PUT", &format!("{deleted}/prices"), PRICES);
-    let output = until("a checkpoint is saved", || {
-        onsale(&cluster, 0, "ctl audit checkpoint kept").ok()
-    });
+    let output = until("a checkpoint is saved", || onsale(&cluster, 0, "ctl audit checkpoint kept").ok());
     let key = output.split_whitespace().last().unwrap();
     let error = onsale(&cluster, 0, "ctl audit checkpoint kept").expect_err("the file exists");
     assert!(error.contains("cannot create kept"), "{error}");
     delete(&cluster, 0, &deleted);
 
-    let leader = until("there is a leader", || {
-        call(&cluster, 0, "GET", &path, "")["leader"].as_u64()
-    });
+    let leader = until("there is a leader", || call(&cluster, 0, "GET", &path, "")["leader"].as_u64());
     let leader = cluster.index_of(leader).unwrap();
     cluster.kill(leader);
     let survivor = (leader + 1) % 3;
@@ -287,16 +245,10 @@ fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
         onsale(&cluster, 0, &args)
     };
     let output = verify(&file).unwrap();
-    assert!(
-        output.starts_with("verified: ") && output.contains(" in 4 audit logs"),
-        "{output}"
-    );
+    assert!(output.starts_with("verified: ") && output.contains(" in 4 audit logs"), "{output}");
     assert_eq!(file.matches(r#""command":"open_sale""#).count(), 1);
     let error = verify(&file.replacen(r#""amount":1250"#, r#""amount":1350"#, 1)).unwrap_err();
-    assert!(
-        error.contains(&format!("record 1 of \"event/{event}/money/")),
-        "{error}"
-    );
+    assert!(error.contains(&format!("record 1 of \"event/{event}/money/")), "{error}");
 }
 
 #[test]

@@ -48,11 +48,7 @@ fn event_creation_is_idempotent() {
 
 #[test]
 fn events_are_listed_in_pages_on_request() {
-    let created = [
-        create_event("Paged1"),
-        create_event("Paged2"),
-        create_event("Paged3"),
-    ];
+    let created = [create_event("Paged1"), create_event("Paged2"), create_event("Paged3")];
     until("the pages have the new events", || {
         let (mut ids, mut path) = (Vec::<u64>::new(), "/v1/events?page_size=2&page=".to_owned());
         loop {
@@ -77,12 +73,7 @@ fn events_are_listed_in_pages_on_request() {
 #[test]
 fn commands_change_the_phase_and_a_rejection_names_the_conflict() {
     let event = create_event("Tosca");
-    let steps = [
-        ("open", "open"),
-        ("pause", "paused"),
-        ("resume", "open"),
-        ("close", "closed"),
-    ];
+    let steps = [("open", "open"), ("pause", "paused"), ("resume", "open"), ("close", "closed")];
     for (suffix, (verb, phase)) in (2..).zip(steps) {
         let key = idempotency_key(suffix);
         let command = post(&format!("/v1/events/{event}/{verb}"), "");
@@ -92,10 +83,7 @@ fn commands_change_the_phase_and_a_rejection_names_the_conflict() {
         assert_eq!(get_event(event)["phase"], phase);
     }
     let retry = post(&format!("/v1/events/{event}/open"), "").send(0);
-    assert_eq!(
-        (retry.status, &*retry.problem_reason()),
-        (409, "PHASE_FORBIDS")
-    );
+    assert_eq!((retry.status, &*retry.problem_reason()), (409, "PHASE_FORBIDS"));
     assert_eq!(retry.json()["in_the_way"]["phase"], "closed");
 }
 
@@ -118,10 +106,7 @@ fn seats_are_blocked_one_by_one_in_runs_and_for_a_purpose() {
     let blocks = get(&format!("/v1/events/{event}/blocked")).send(1).json();
     assert_eq!(blocks["purposes"][0]["purpose"], "camera");
     assert_eq!(call("unblock", camera).problem_reason(), "BAD_REQUEST");
-    assert_eq!(
-        call("unblock", r#"{"purpose": "camera"}"#).json()["seats"],
-        2
-    );
+    assert_eq!(call("unblock", r#"{"purpose": "camera"}"#).json()["seats"], 2);
 }
 
 #[test]
@@ -138,10 +123,7 @@ fn event_is_renamed_and_postponed() {
     });
     let untimed = change(r#"{"venue": "Arena", "starts_at": ""}"#).json();
     assert_eq!(untimed["name"], "Lulu, new date");
-    assert_eq!(
-        (&untimed["venue"], &untimed["starts_at"]),
-        (&json!("Arena"), &Value::Null)
-    );
+    assert_eq!((&untimed["venue"], &untimed["starts_at"]), (&json!("Arena"), &Value::Null));
     let expected = "name: must not be empty";
     assert_eq!(change(r#"{"name": " "}"#).json()["detail"], expected);
     assert_eq!(change("{}").problem_reason(), "BAD_REQUEST");
@@ -153,10 +135,7 @@ fn unsold_event_can_be_deleted_once_closed() {
     let path = format!("/v1/events/{event}");
     assert_eq!(post(&format!("{path}/open"), "").send(0).status, 200);
     let on_sale = delete(&path).send(1);
-    assert_eq!(
-        (on_sale.status, &*on_sale.problem_reason()),
-        (409, "CONFLICT")
-    );
+    assert_eq!((on_sale.status, &*on_sale.problem_reason()), (409, "CONFLICT"));
     assert_eq!(on_sale.json()["in_the_way"]["phase"], "open");
     assert_eq!(post(&format!("{path}/close"), "").send(0).status, 200);
     assert_eq!(delete(&path).send(2).status, 204);
@@ -180,10 +159,7 @@ fn rules_and_the_note_are_replaced() {
     let too_high = rules(r#"{"channels": [{"channel": 1, "floor": 5000}]}"#);
     assert_eq!(too_high.json()["in_the_way"]["floors"], "5000");
 
-    let note = put(
-        &format!("/v1/events/{event}/note"),
-        r#"{"note": "Row C is wet"}"#,
-    );
+    let note = put(&format!("/v1/events/{event}/note"), r#"{"note": "Row C is wet"}"#);
     assert_eq!(note.send(2).status, 200);
     assert_eq!(get_event(event)["note"], "Row C is wet");
 }
@@ -220,11 +196,7 @@ fn dump_is_local_and_reports_its_applied_index() {
     // A dump request is never forwarded, because audits compare the dumps of different nodes.
     let (here, elsewhere): (Vec<_>, Vec<_>) = dumps.partition(|dump| dump.status == 200);
     assert_eq!((here.len(), elsewhere.len()), (1, 2));
-    assert!(
-        elsewhere
-            .iter()
-            .all(|it| it.problem_reason() == "NO_REPLICA_HERE")
-    );
+    assert!(elsewhere.iter().all(|it| it.problem_reason() == "NO_REPLICA_HERE"));
     let index: u64 = here[0].header("x-applied-index").parse().unwrap();
     assert!(index > 0 && !here[0].body.is_empty());
 }
@@ -241,14 +213,9 @@ fn partners_get_keys_that_are_shown_once() {
     assert!(created["key"].as_str().unwrap().starts_with("onsale_"));
     let listed = get("/v1/keys").send(2).json();
     let listed = listed["keys"].as_array().unwrap().iter();
-    let entry = listed
-        .clone()
-        .find(|listed| listed["key_id"] == created["key_id"]);
+    let entry = listed.clone().find(|listed| listed["key_id"] == created["key_id"]);
     let entry = entry.unwrap_or_else(|| panic!("{listed:?}"));
-    assert_eq!(
-        (&entry["partner_id"], &entry["operator"]),
-        (id, &json!(false))
-    );
+    assert_eq!((&entry["partner_id"], &entry["operator"]), (id, &json!(false)));
     assert_eq!(entry["role"], "partner");
     let path = format!("/v1/keys/{}", created["key_id"].as_str().unwrap());
     assert_eq!(delete(&path).send(2).status, 204);
@@ -266,11 +233,7 @@ fn groups_are_moved_and_snapshotted() {
     };
     assert_eq!(transfer("9").problem_reason(), "UNKNOWN_NODE");
     let other = if *leader == 1 { "2" } else { "1" };
-    assert_eq!(
-        transfer(other).problem_reason(),
-        "CONFLICT",
-        "it has no replica there"
-    );
+    assert_eq!(transfer(other).problem_reason(), "CONFLICT", "it has no replica there");
     let snapshot = post("/v1/groups/0/snapshot", "").send(0);
     assert_eq!(snapshot.status, 204, "{}", snapshot.text());
 }

@@ -34,18 +34,9 @@ const SHOPS: [(&str, &str); 8] = [
     ("turnstile", "asks = 'everybody'\naction = 'join'"),
     ("hcaptcha", "asks = 'everybody'"),
     ("recaptcha-v2", "asks = 'everybody'"),
-    (
-        "recaptcha-v3",
-        "asks = 'everybody'\naction = 'join'\nscore_min = 0.7",
-    ),
-    (
-        "turnstile",
-        "asks = 'everybody'\nwhen_down = 'wait'\ntimeout_ms = 100",
-    ),
-    (
-        "turnstile",
-        "asks = 'everybody'\nsecret = 'a mistyped secret'",
-    ),
+    ("recaptcha-v3", "asks = 'everybody'\naction = 'join'\nscore_min = 0.7"),
+    ("turnstile", "asks = 'everybody'\nwhen_down = 'wait'\ntimeout_ms = 100"),
+    ("turnstile", "asks = 'everybody'\nsecret = 'a mistyped secret'"),
     ("hcaptcha", ""),
     ("hcaptcha", "asks = 'everybody'\nevents = [0]"),
 ];
@@ -89,23 +80,14 @@ impl Room {
         }
         let local = crate::admin::start(2, toml::from_str(&config).unwrap());
         let api = local.api();
-        let keys = (0..=SHOPS.len())
-            .map(|at| api.create_partner(&format!("Shop {at}")).unwrap().key)
-            .collect();
+        let keys = (0..=SHOPS.len()).map(|at| api.create_partner(&format!("Shop {at}")).unwrap().key).collect();
         let plan = venue::plan("Hall", 1, 50);
         let event = new_event("Aida", "Hall", 600, &plan);
         let event = api.create_event(&event).unwrap().event_id;
         let times = json!({ "lobby_at": time_in(Duration::ZERO), "opens_at": time_in(Duration::from_secs(3600)) });
-        api.enable_waiting_room(event, &serde_json::from_value(times).unwrap())
-            .unwrap();
-        let room = Room {
-            local,
-            _service: service,
-            event,
-            keys,
-            runtime: Runtime::new().unwrap(),
-            visitors: Cell::new(0),
-        };
+        api.enable_waiting_room(event, &serde_json::from_value(times).unwrap()).unwrap();
+        let room =
+            Room { local, _service: service, event, keys, runtime: Runtime::new().unwrap(), visitors: Cell::new(0) };
         for node in 0..2 {
             until("a partner without a CAPTCHA can add a visitor", || {
                 room.join_at(node, SHOPS.len(), &room.visitor("")).ok()
@@ -140,9 +122,7 @@ impl Room {
     fn join_at(&self, node: usize, shop: usize, join: &pb::JoinRequest) -> Result<(), Refusal> {
         until("the join is answered", || {
             let response = self.runtime.block_on(async {
-                let mut client = AdmissionServiceClient::connect(self.address(node))
-                    .await
-                    .unwrap();
+                let mut client = AdmissionServiceClient::connect(self.address(node)).await.unwrap();
                 client.join(self.request(shop, join.clone())).await
             });
             let Err(status) = response else {
@@ -186,15 +166,9 @@ fn token_admits_one_visitor(room: &Room) {
             (&*reason, &*metadata["captcha"], &*metadata["site_key"]),
             ("CHALLENGE_REQUIRED", SHOPS[shop].0, "site")
         );
-        assert_eq!(
-            metadata.contains_key("action"),
-            matches!(shop, TURNSTILE | V3)
-        );
+        assert_eq!(metadata.contains_key("action"), matches!(shop, TURNSTILE | V3));
         let token = format!("good.{shop}");
-        let malformed = pb::JoinRequest {
-            party_size: 300,
-            ..room.visitor(&token)
-        };
+        let malformed = pb::JoinRequest { party_size: 300, ..room.visitor(&token) };
         assert_eq!(room.outcome(shop, &malformed), "BAD_REQUEST");
         let join = room.visitor(&token);
         assert_eq!(room.outcome(shop, &join), "in");
@@ -243,9 +217,7 @@ fn proof_of_work_replaces_an_unavailable_service(room: &Room) {
     let (_, metadata) = room.join_at(0, HCAPTCHA, &join).unwrap_err();
     let visitor = VisitorId(room.visitors.get());
     let hardness = metadata["hardness"].parse().unwrap();
-    let is_solution = |answer: &[u8; 8]| {
-        ProofOfWork::zero_bits(&metadata["challenge"], visitor, answer) >= hardness
-    };
+    let is_solution = |answer: &[u8; 8]| ProofOfWork::zero_bits(&metadata["challenge"], visitor, answer) >= hardness;
     let solution = (0_u64..).map(u64::to_be_bytes).find(is_solution).unwrap();
     join.proof_of_work = solution.to_vec().into();
     // The proof counts only while the service is failing.
@@ -258,10 +230,7 @@ fn proof_of_work_replaces_an_unavailable_service(room: &Room) {
 fn only_suspects_are_challenged_by_default(room: &Room) {
     // The configuration allows one join per device and minute without a challenge.
     let outcomes = ["", "", "good.suspect"].map(|token| {
-        let join = pb::JoinRequest {
-            device_hash: "one phone".into(),
-            ..room.visitor(token)
-        };
+        let join = pb::JoinRequest { device_hash: "one phone".into(), ..room.visitor(token) };
         room.outcome(SUSPECTS_ONLY, &join)
     });
     assert_eq!(outcomes, ["in", "widget", "in"]);
@@ -269,35 +238,21 @@ fn only_suspects_are_challenged_by_default(room: &Room) {
 
 fn session_verifies_each_join_separately(room: &Room) {
     let joins = ["good.session", "", "forged", "gateway"].map(|token| room.visitor(token));
-    let calls = (0..).zip(&joins).map(|(call_id, join)| pb::SessionCall {
-        call_id,
-        call: Some(pb::session_call::Call::Join(join.clone())),
-    });
-    let message = pb::SessionRequest {
-        calls: calls.collect(),
-        ..Default::default()
-    };
+    let calls = (0..)
+        .zip(&joins)
+        .map(|(call_id, join)| pb::SessionCall { call_id, call: Some(pb::session_call::Call::Join(join.clone())) });
+    let message = pb::SessionRequest { calls: calls.collect(), ..Default::default() };
     let (outcomes, places) = room.runtime.block_on(async {
-        let mut client = SessionServiceClient::connect(room.address(0))
-            .await
-            .unwrap();
-        let responses = client
-            .session(room.request(V3, tokio_stream::once(message)))
-            .await;
+        let mut client = SessionServiceClient::connect(room.address(0)).await.unwrap();
+        let responses = client.session(room.request(V3, tokio_stream::once(message))).await;
         let (mut responses, mut outcomes) = (responses.unwrap().into_inner(), HashMap::new());
         while let Some(response) = responses.message().await.unwrap() {
             let results = response.results.into_iter();
             outcomes.extend(results.map(|it| (it.call_id, it.result.unwrap())));
         }
         let visitors = joins.iter().map(|join| join.visitor.clone()).collect();
-        let request = pb::StatusManyRequest {
-            event_id: room.event,
-            visitors,
-            linearizable: true,
-        };
-        let mut client = AdmissionServiceClient::connect(room.address(0))
-            .await
-            .unwrap();
+        let request = pb::StatusManyRequest { event_id: room.event, visitors, linearizable: true };
+        let mut client = AdmissionServiceClient::connect(room.address(0)).await.unwrap();
         let statuses = client.status_many(room.request(V3, request)).await.unwrap();
         (outcomes, statuses.into_inner().places)
     });
@@ -310,9 +265,7 @@ fn session_verifies_each_join_separately(room: &Room) {
     let refused = ("recaptcha-v3", "invalid", 0);
     let proof_of_work = ("", "", 16);
     assert_eq!(challenges, [widget, refused, proof_of_work]);
-    let in_lobby = places
-        .iter()
-        .map(|place| place.phase() == pb::VisitorPhase::Lobby);
+    let in_lobby = places.iter().map(|place| place.phase() == pb::VisitorPhase::Lobby);
     assert_eq!(Vec::from_iter(in_lobby), [true, false, false, false]);
 }
 
@@ -322,26 +275,13 @@ fn config_error_names_its_key_and_hides_the_secret() {
         ("recaptcha-v3", "", "action"),
         ("hcaptcha", "action = 'join'", "action"),
         ("turnstile", "score_min = 0.5", "score_min"),
-        (
-            "recaptcha-v3",
-            "action = 'join'\nscore_min = 5.0",
-            "score_min",
-        ),
-        (
-            "turnstile",
-            "address = 'http://localhost.example/'",
-            "address",
-        ),
+        ("recaptcha-v3", "action = 'join'\nscore_min = 5.0", "score_min"),
+        ("turnstile", "address = 'http://localhost.example/'", "address"),
         ("turnstile", "timeout_ms = 0", "timeout_ms"),
     ] {
-        let text = format!(
-            "[[access.captchas]]\nservice = '{service}'\nsite_key = 'site'\nsecret = 'hush'\n{extra}"
-        );
+        let text = format!("[[access.captchas]]\nservice = '{service}'\nsite_key = 'site'\nsecret = 'hush'\n{extra}");
         let config: Config = toml::from_str(&text).unwrap();
-        assert_eq!(
-            config.check().unwrap_err().key,
-            format!("access.captchas.{key}")
-        );
+        assert_eq!(config.check().unwrap_err().key, format!("access.captchas.{key}"));
         assert!(!format!("{config:?}").contains("hush"));
     }
 }

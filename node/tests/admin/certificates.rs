@@ -28,10 +28,7 @@ impl TlsNode {
     fn start(mut base: Config) -> TlsNode {
         let dir = tempfile::tempdir().unwrap();
         base.tls.directory = dir.path().join("certs");
-        let node = TlsNode {
-            local: start(1, base),
-            dir,
-        };
+        let node = TlsNode { local: start(1, base), dir };
         node.ctl("upgrade finish");
         node
     }
@@ -47,19 +44,13 @@ impl TlsNode {
     /// Runs `onsale` in the directory that contains the certificates. Returns its output or its error.
     fn run(&self, args: &str) -> Result<String, String> {
         let mut command = Command::new(ONSALE);
-        command
-            .current_dir(&self.dir)
-            .args(args.split_whitespace())
-            .env_remove("ONSALE_KEY");
-        command
-            .env("ONSALE_URL", self.url())
-            .env("ONSALE_CA_CERT", "certs/nodes.pem");
+        command.current_dir(&self.dir).args(args.split_whitespace()).env_remove("ONSALE_KEY");
+        command.env("ONSALE_URL", self.url()).env("ONSALE_CA_CERT", "certs/nodes.pem");
         stdout_of(&mut command)
     }
 
     fn ctl(&self, args: &str) -> String {
-        self.run(&format!("ctl --key {} {args}", self.local.operator_key()))
-            .unwrap()
+        self.run(&format!("ctl --key {} {args}", self.local.operator_key())).unwrap()
     }
 
     fn new_key_id(&self) -> String {
@@ -71,16 +62,9 @@ impl TlsNode {
     /// status line.
     async fn forward_as(&self, dir: &Path, key_id: &str) -> String {
         let (certificate, key) = (dir.join("peer.pem"), dir.join("peer.key"));
-        let client = onsale_tls::Client::new(
-            Arc::new(Tcp),
-            &dir.join("nodes.pem"),
-            Some((&certificate, &key)),
-        );
+        let client = onsale_tls::Client::new(Arc::new(Tcp), &dir.join("nodes.pem"), Some((&certificate, &key)));
         let client = client.unwrap().for_http_1();
-        let mut stream = client
-            .dial(&self.local.nodes()[0].http_address)
-            .await
-            .unwrap();
+        let mut stream = client.dial(&self.local.nodes()[0].http_address).await.unwrap();
         let request = format!("GET /v1/keys HTTP/1.1\r\nhost: a\r\nx-onsale-for: {key_id}\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
         stream.flush().await.unwrap();
@@ -110,14 +94,11 @@ async fn invitation_works_once_and_only_members_may_forward_calls() {
 async fn client_library_verifies_the_node_and_presents_its_certificate() {
     let node = TlsNode::start(Config::default());
     node.ctl("partners add Shop --id 7");
-    let key: serde_json::Value =
-        serde_json::from_str(&node.ctl("--json keys add --partner 7")).unwrap();
+    let key: serde_json::Value = serde_json::from_str(&node.ctl("--json keys add --partner 7")).unwrap();
     let key = key["key"].as_str().unwrap().to_owned();
     let authorities = Authorities::read(&node.path("certs")).unwrap();
     let now_s = MachineClock.now_ms() / 1000;
-    let caller = authorities
-        .issue_caller(key.split('_').nth(1).unwrap(), now_s)
-        .unwrap();
+    let caller = authorities.issue_caller(key.split('_').nth(1).unwrap(), now_s).unwrap();
     Authorities::make(&node.path("others"), "others", now_s).unwrap();
     let read = |path: PathBuf| std::fs::read(path).unwrap();
     let trusting = |ca: &str| {
@@ -130,12 +111,8 @@ async fn client_library_verifies_the_node_and_presents_its_certificate() {
     };
     call(trusting("certs").api_key(&key)).await.unwrap();
     let [certificate, private_key] = ["caller.pem", CALLER_KEY].map(|it| read(caller.join(it)));
-    call(trusting("certs").identity(certificate, private_key))
-        .await
-        .unwrap();
-    let error = call(trusting("others").api_key(&key).retry_if(|_| false))
-        .await
-        .unwrap_err();
+    call(trusting("certs").identity(certificate, private_key)).await.unwrap();
+    let error = call(trusting("others").api_key(&key).retry_if(|_| false)).await.unwrap_err();
     assert!(error.message.contains("certificate"), "{error}");
 }
 
@@ -146,8 +123,7 @@ fn certificate_errors_state_the_cause_and_the_fix() {
     let now_s = MachineClock.now_ms() / 1000;
     let ours = Authorities::read(&node.path("certs")).unwrap();
     let others = Authorities::make(&node.path("others"), "local", now_s).unwrap();
-    let call_with =
-        |dir: &str| node.run(&format!("ctl --certificate {dir}/key-{key_id} keys list"));
+    let call_with = |dir: &str| node.run(&format!("ctl --certificate {dir}/key-{key_id} keys list"));
     // A connection reset may swallow the node's TLS alert, so retry until it arrives.
     let assert_refused = |dir: &str, cause: &str| {
         until(cause, || {
@@ -163,9 +139,7 @@ fn certificate_errors_state_the_cause_and_the_fix() {
     call_with("certs").unwrap();
     std::fs::copy(foreign.join(CALLER_KEY), own.join(CALLER_KEY)).unwrap();
     assert_refused("certs", "does not match");
-    let untrusted = node
-        .run("ctl --key k --ca-cert others/nodes.pem keys list")
-        .unwrap_err();
+    let untrusted = node.run("ctl --key k --ca-cert others/nodes.pem keys list").unwrap_err();
     assert!(untrusted.contains("an unknown CA"), "{untrusted}");
 }
 
@@ -195,31 +169,15 @@ fn sandbox_webhook_arrives_over_tls() {
     };
     std::thread::spawn(move || sandbox::run(args).unwrap());
     let request = PaymentRequest {
-        payment: onsale_payments::PaymentId {
-            event: 404,
-            order: 7,
-        }
-        .to_string(),
+        payment: onsale_payments::PaymentId { event: 404, order: 7 }.to_string(),
         amount: 2_500,
         currency: "EUR".into(),
         until_s: MachineClock.now_ms() / 1000 + 600,
         back: String::new(),
         options: String::new(),
     };
-    let page = format!(
-        "http://{provider}{PAGE}?{}",
-        request.to_query(Key::read(SECRET).secret())
-    );
-    until("the buyer has paid", || {
-        ureq::post(&page).send("do=pay").ok()
-    });
-    let list = format!(
-        "ctl --key {} --json payments list 404",
-        node.local.operator_key()
-    );
-    until("the money is listed", || {
-        node.run(&list)
-            .ok()
-            .filter(|listed| listed.contains("2500"))
-    });
+    let page = format!("http://{provider}{PAGE}?{}", request.to_query(Key::read(SECRET).secret()));
+    until("the buyer has paid", || ureq::post(&page).send("do=pay").ok());
+    let list = format!("ctl --key {} --json payments list 404", node.local.operator_key());
+    until("the money is listed", || node.run(&list).ok().filter(|listed| listed.contains("2500")));
 }

@@ -26,35 +26,24 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
     let node = TestNode::start();
     let (event, other) = (node.add_event(OPERA), node.add_event(OPERA));
     node.put_on_sale(event);
-    node.put(
-        &format!("/v1/events/{event}/policy"),
-        "entry.doors = 'north'",
-    );
+    node.put(&format!("/v1/events/{event}/policy"), "entry.doors = 'north'");
     sell(&node, event, 1, "Ada");
     let mut request = json!({ "name": "Sam", "events": [event], "doors": ["north"] });
     let pairing = node.post("/v1/gate/pairings", &request.to_string());
     // The response warns that a phone could not reach a loopback address.
     assert_eq!(pairing["problem"], "loopback");
     // The pairing code is not a key. Only the first phone can exchange it for one, and may retry.
-    let get_device =
-        |key: &Value| node.call_as(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
+    let get_device = |key: &Value| node.call_as(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
     assert_eq!(get_device(&pairing["code"]).status, 401);
     let key = pair(&node, &pairing, "a").json()["key"].clone();
     assert_eq!(pair(&node, &pairing, "a").json()["key"], key);
     assert_eq!(pair(&node, &pairing, "b").status, 401);
     assert_eq!(pair(&node, &json!({ "code": key }), "b").status, 401);
-    assert_eq!(
-        get_device(&key).json()["events"].as_array().unwrap().len(),
-        1
-    );
+    assert_eq!(get_device(&key).json()["events"].as_array().unwrap().len(), 1);
 
     // The key allows only check-in, for its own event and door. `1-1` is ticket 1 of order 1.
     let call = |method, event: u64, tail: &str, body: Value| {
-        let body = if body.is_null() {
-            String::new()
-        } else {
-            body.to_string()
-        };
+        let body = if body.is_null() { String::new() } else { body.to_string() };
         let path = format!("/v1/events/{event}/{tail}");
         node.call_as(key.as_str().unwrap(), method, &path, &body)
     };
@@ -89,11 +78,7 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
 
     request["until"] = json!(rfc3339(now_ms() + 3_000));
     let expiring = node.post("/v1/gate/pairings", &request.to_string());
-    until("the code expires", || {
-        node.get("/v1/gate/pairings")["pairings"][0]
-            .is_null()
-            .then_some(())
-    });
+    until("the code expires", || node.get("/v1/gate/pairings")["pairings"][0].is_null().then_some(()));
     assert_eq!(pair(&node, &expiring, "a").status, 401);
 }
 
@@ -106,12 +91,7 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     for step in ["leave-test-mode", "open"] {
         node.post(&format!("/v1/events/{event}/{step}"), "");
     }
-    for (quantity, name) in [
-        (2, "Zoë Müller"),
-        (1, "王小明"),
-        (1, "王小明"),
-        (1, "Le Van"),
-    ] {
+    for (quantity, name) in [(2, "Zoë Müller"), (1, "王小明"), (1, "王小明"), (1, "Le Van")] {
         sell(&node, event, quantity, name);
     }
     let redeem = |field: &str, text: &str, scan_id: u64| {
@@ -121,14 +101,7 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     let test_ticket = test_ticket.as_str().unwrap();
     assert_eq!(redeem("number", test_ticket, 1), "invalid");
     // A search matches parts of names in any spelling, and ticket numbers.
-    for (q, count) in [
-        ("uell", 2),
-        ("MULL zo", 2),
-        ("小明", 2),
-        ("2-1", 1),
-        ("-", 0),
-        (test_ticket, 0),
-    ] {
+    for (q, count) in [("uell", 2), ("MULL zo", 2), ("小明", 2), ("2-1", 1), ("-", 0), (test_ticket, 0)] {
         let found = post(&node, event, "gate/search", json!({ "q": q }));
         assert_eq!(found["tickets"].as_array().unwrap().len(), count, "{q}");
     }
@@ -144,11 +117,7 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     // Counts the people who have entered, who are inside, and who are in the first area.
     let counts = || {
         let report = node.get(&format!("/v1/events/{event}/gate"));
-        json!([
-            report["entered"],
-            report["inside"],
-            report["areas"][0]["inside"]
-        ])
+        json!([report["entered"], report["inside"], report["areas"][0]["inside"]])
     };
     assert_eq!(counts(), json!([2, 2, 2]));
     post(&node, event, "gate/undo", json!({ "ticket": "1-2" }));

@@ -13,31 +13,19 @@ fn checklist_says_what_is_missing_and_previews_only_its_own_draft() {
         node.put(&format!("/v1/events/{id}/listing"), r#"{"draft": true}"#);
     }
     let read = || node.get(&format!("/v1/events/{event}/checklist"));
-    let fields = [
-        "currency",
-        "sends_email",
-        "missing_legal",
-        "payment_providers",
-    ];
+    let fields = ["currency", "sends_email", "missing_legal", "payment_providers"];
     let facts = || Value::from_iter(fields.map(|name| read()[name].take()));
-    assert_eq!(
-        facts(),
-        json!([null, true, ["address", "email", "terms", "privacy"], []])
-    );
+    assert_eq!(facts(), json!([null, true, ["address", "email", "terms", "privacy"], []]));
     node.put(&format!("/v1/events/{event}/prices"), PRICES);
     node.put(&format!("/v1/events/{event}/policy"), "notifications = []");
-    node.put(
-        "/v1/profile?organiser=Opera",
-        r#"{"address": "1 Main St", "texts": {"zh": {"terms": "条款"}}}"#,
-    );
+    node.put("/v1/profile?organiser=Opera", r#"{"address": "1 Main St", "texts": {"zh": {"terms": "条款"}}}"#);
     assert_eq!(facts(), json!(["EUR", false, ["email", "privacy"], []]));
 
     let open = |url: &str| {
         let (address, path) = url.trim_start_matches("http://").split_once('/').unwrap();
         ApiCall::anonymous("GET", &format!("/en/{path}")).send_to(address)
     };
-    let [preview, page] =
-        ["preview_url", "shop_url"].map(|name| read()[name].as_str().unwrap().to_owned());
+    let [preview, page] = ["preview_url", "shop_url"].map(|name| read()[name].as_str().unwrap().to_owned());
     until("the shop shows the preview", || {
         let text = open(&preview).text();
         text.contains("This is a preview").then_some(())
@@ -52,9 +40,7 @@ fn checklist_says_what_is_missing_and_previews_only_its_own_draft() {
 fn series_leaves_test_mode_once_and_without_its_test_data() {
     let node = TestNode::start();
     let event = node.add_event(OPERA);
-    let call = |method, tail: &str, body: &str| {
-        node.call_ok(method, &format!("/v1/events/{event}{tail}"), body)
-    };
+    let call = |method, tail: &str, body: &str| node.call_ok(method, &format!("/v1/events/{event}{tail}"), body);
     let tomorrow = json!({ "starts_at": rfc3339(now_ms() + 86_400_000) });
     call("PATCH", "", &tomorrow.to_string());
     node.put_on_sale(event);

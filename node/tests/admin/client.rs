@@ -50,9 +50,7 @@ pub fn create_event(name: &str) -> u64 {
     // Each node learns of it from the log.
     let path = format!("/v1/events/{event}");
     for node in 0..CLUSTER.nodes().len() {
-        until("every node knows the event", || {
-            (get(&path).send(node).status == 200).then_some(())
-        });
+        until("every node knows the event", || (get(&path).send(node).status == 200).then_some(()));
     }
     event
 }
@@ -78,13 +76,7 @@ impl ApiCall {
     }
 
     pub fn anonymous(method: &'static str, path: &str) -> ApiCall {
-        ApiCall {
-            method,
-            path: path.to_owned(),
-            redirects_max: 10,
-            headers: Vec::new(),
-            body: Vec::new(),
-        }
+        ApiCall { method, path: path.to_owned(), redirects_max: 10, headers: Vec::new(), body: Vec::new() }
     }
 
     pub fn header(mut self, name: &'static str, value: &str) -> ApiCall {
@@ -125,20 +117,12 @@ impl ApiCall {
     /// Sends the request, and returns as soon as the response headers arrive.
     #[track_caller]
     pub fn stream(self, address: &str) -> Response<Body> {
-        let ApiCall {
-            method,
-            path,
-            headers,
-            redirects_max,
-            body,
-        } = self;
+        let ApiCall { method, path, headers, redirects_max, body } = self;
         let config = Agent::config_builder()
             .timeout_global(Some(TIMEOUT))
             .max_redirects(redirects_max)
             .http_status_as_error(false);
-        let mut request = Request::builder()
-            .method(method)
-            .uri(format!("http://{address}{path}"));
+        let mut request = Request::builder().method(method).uri(format!("http://{address}{path}"));
         for (name, value) in headers {
             request = request.header(name, value);
         }
@@ -165,8 +149,7 @@ impl Reply {
 
     #[track_caller]
     pub fn json(&self) -> Value {
-        serde_json::from_slice(&self.body)
-            .unwrap_or_else(|error| panic!("{error}: {}", self.text()))
+        serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {}", self.text()))
     }
 
     /// Checks that the body is a problem document (RFC 9457), and returns its `reason`.

@@ -69,9 +69,7 @@ impl Shop {
             runtime,
             local,
         };
-        until("the shop can sell", || {
-            shop.hold(&best_hold(shop.event, 1)).ok()
-        });
+        until("the shop can sell", || shop.hold(&best_hold(shop.event, 1)).ok());
         shop
     }
 
@@ -88,21 +86,15 @@ impl Shop {
 
     /// Runs `onsale ctl` against the first node, and retries while the root group has no leader.
     fn ctl(&self, args: &str) -> Result<String, String> {
-        until(args, || {
-            match stdout_of(&mut as_operator(&self.local, 0, &format!("ctl {args}"))) {
-                Err(error) if error.contains("No leader") || error.contains("Unknown outcome") => {
-                    None
-                }
-                result => Some(result),
-            }
+        until(args, || match stdout_of(&mut as_operator(&self.local, 0, &format!("ctl {args}"))) {
+            Err(error) if error.contains("No leader") || error.contains("Unknown outcome") => None,
+            result => Some(result),
         })
     }
 
     fn get(&self, node: usize, path: &str) -> Value {
         let request = ApiCall::new(&self.local, "GET", path);
-        request
-            .send_to(&self.local.nodes()[node].http_address)
-            .json()
+        request.send_to(&self.local.nodes()[node].http_address).json()
     }
 
     fn assert_top_shows(&self, text: &str) {
@@ -141,12 +133,9 @@ impl Shop {
     {
         until(label, || {
             let response = self.start_rpc(label, message.clone());
-            let response =
-                response.and_then(|mut responses| self.runtime.block_on(responses.message()));
+            let response = response.and_then(|mut responses| self.runtime.block_on(responses.message()));
             let transient = [Code::Unavailable, Code::Unknown, Code::DeadlineExceeded];
-            let is_transient = response
-                .as_ref()
-                .is_err_and(|it| transient.contains(&it.code()));
+            let is_transient = response.as_ref().is_err_and(|it| transient.contains(&it.code()));
             (!is_transient).then(|| response.map(Option::unwrap))
         })
     }
@@ -170,11 +159,7 @@ impl Shop {
     ) -> Vec<CallResult> {
         let mut writer = Writer::default();
         for index in 0..calls {
-            let head = CallHeader {
-                call_id: index as u32,
-                event: self.event,
-                key: packed(&id()),
-            };
+            let head = CallHeader { call_id: index as u32, event: self.event, key: packed(&id()) };
             write(&mut writer, index, head);
         }
         self.runtime.block_on(session.send(writer.take())).unwrap();
@@ -185,10 +170,7 @@ impl Shop {
                 results[response.call_id as usize] = Some(match response.outcome {
                     Outcome::Done { deadline_ms, .. } => CallResult::Done { deadline_ms },
                     Outcome::Rejected(_) => CallResult::Rejected,
-                    Outcome::Failed {
-                        reason,
-                        retry_after_ms,
-                    } if reason == pb::FailureReason::Busy as u16 => {
+                    Outcome::Failed { reason, retry_after_ms } if reason == pb::FailureReason::Busy as u16 => {
                         CallResult::Busy { retry_after_ms }
                     }
                     Outcome::Failed { .. } | Outcome::Unknown => CallResult::Undecided,

@@ -22,37 +22,18 @@ pub fn later_parking(node: &TestNode) -> pb::HoldAddOnsRequest {
     let one = |section| {
         let quantity = 1;
         let standing = pb::GeneralAdmission { section, quantity };
-        vec![pb::HoldLine {
-            line: Some(pb::hold_line::Line::GeneralAdmission(standing)),
-            ..Default::default()
-        }]
+        vec![pb::HoldLine { line: Some(pb::hold_line::Line::GeneralAdmission(standing)), ..Default::default() }]
     };
-    let order_id = node.order(pb::PlaceHoldRequest {
-        event_id,
-        idempotency_key: id(),
-        lines: one(0),
-        ..Default::default()
-    });
-    pb::HoldAddOnsRequest {
-        event_id,
-        idempotency_key: id(),
-        order_id,
-        lines: one(1),
-        ..Default::default()
-    }
+    let order_id =
+        node.order(pb::PlaceHoldRequest { event_id, idempotency_key: id(), lines: one(0), ..Default::default() });
+    pb::HoldAddOnsRequest { event_id, idempotency_key: id(), order_id, lines: one(1), ..Default::default() }
 }
 
 /// Reserves two seats as the operator, and returns the hold's ID.
 pub fn reserve(node: &TestNode, event: u64) -> String {
-    let cart = node.post(
-        &format!("/v1/events/{event}/counter/holds"),
-        r#"{"lines": [{"quantity": 2}]}"#,
-    );
+    let cart = node.post(&format!("/v1/events/{event}/counter/holds"), r#"{"lines": [{"quantity": 2}]}"#);
     let hold = cart["hold_id"].as_str().unwrap();
-    node.put(
-        &format!("/v1/events/{event}/holds/{hold}/reservation"),
-        &reservation().to_string(),
-    );
+    node.put(&format!("/v1/events/{event}/holds/{hold}/reservation"), &reservation().to_string());
     hold.into()
 }
 
@@ -61,26 +42,18 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
     let mut node = TestNode::start();
     // The venue's clerk may handle all orders, and an outside agency only its own.
     let [clerk, agency] = [true, false].map(|all| {
-        let grant =
-            json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all });
+        let grant = json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all });
         let (_, key) = node.add_key(grant);
         key
     });
     let event = node.add_event(OPERA);
     node.put_on_sale(event);
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
-    let listed = |key: &str| {
-        node.call_as(key, "GET", &path("/reservations"), "").json()["reservations"].take()
-    };
+    let listed = |key: &str| node.call_as(key, "GET", &path("/reservations"), "").json()["reservations"].take();
     let hold = reserve(&node, event);
     assert_eq!(listed(&agency), json!([]));
     assert_eq!(listed(&clerk)[0]["name"], "Ada Lovelace");
-    for (field, bad) in [
-        ("name", " "),
-        ("phone", "ask Bob"),
-        ("until", "2020-01-01"),
-        ("until", "soon"),
-    ] {
+    for (field, bad) in [("name", " "), ("phone", "ask Bob"), ("until", "2020-01-01"), ("until", "soon")] {
         let mut body = reservation();
         body[field] = bad.into();
         let url = path(&format!("/holds/{hold}/reservation"));
@@ -88,9 +61,7 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
         assert_eq!(response.status, 400, "{bad}");
     }
 
-    let total = listed(&clerk)[0]["cart"]["price"]["total"]
-        .as_i64()
-        .unwrap();
+    let total = listed(&clerk)[0]["cart"]["price"]["total"].as_i64().unwrap();
     let order = id_text(&id());
     let sell = |key: &str, total: i64, tendered: i64| {
         let body = json!({ "hold_id": hold, "payment_reference": "cash", "name": "Ada", "total": total, "tendered": tendered });

@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 use crate::admin::client::{ApiCall, until};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, id, id_text, now_ms, rfc3339};
 
-const POLICY: &str = "[returns]\nrefund_tiers = [{ before = '1 h', percent = 50 }]\nexchange = { before = '1 h', fee = 2 }";
+const POLICY: &str =
+    "[returns]\nrefund_tiers = [{ before = '1 h', percent = 50 }]\nexchange = { before = '1 h', fee = 2 }";
 
 struct Staff<'a> {
     node: &'a TestNode,
@@ -31,13 +32,7 @@ impl Staff<'_> {
                 .body(&body.to_string())
                 .send_to(&self.node.local.nodes()[0].http_address)
         });
-        assert_eq!(
-            first.status,
-            second.status,
-            "{} then {}",
-            first.text(),
-            second.text()
-        );
+        assert_eq!(first.status, second.status, "{} then {}", first.text(), second.text());
         second.json()
     }
 
@@ -57,20 +52,14 @@ impl Staff<'_> {
 }
 
 fn order_path(event: u64, order: &Value) -> String {
-    let id = order["order_id"]
-        .as_str()
-        .unwrap_or_else(|| panic!("{order}"));
+    let id = order["order_id"].as_str().unwrap_or_else(|| panic!("{order}"));
     format!("/v1/events/{event}/orders/{id}")
 }
 
 fn open_event(node: &TestNode, organiser: &str) -> u64 {
     let event = node.add_event(organiser);
     let starts_at = rfc3339(now_ms() + 30 * 86_400_000);
-    node.call_ok(
-        "PATCH",
-        &format!("/v1/events/{event}"),
-        &json!({ "starts_at": starts_at }).to_string(),
-    );
+    node.call_ok("PATCH", &format!("/v1/events/{event}"), &json!({ "starts_at": starts_at }).to_string());
     node.put_on_sale(event);
     node.put(&format!("/v1/events/{event}/policy"), POLICY);
     event
@@ -89,8 +78,7 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     let event = open_event(&node, OPERA);
     let [clerk, manager] = ["box-office", "organiser"].map(|role| staff(&node, role));
     // Returns an order's total refund, and the part of it that has not been paid out yet.
-    let refunded_and_owed =
-        |order: &str| ["returned", "refund_owed"].map(|field| node.get(order)[field].clone());
+    let refunded_and_owed = |order: &str| ["returned", "refund_owed"].map(|field| node.get(order)[field].clone());
     let mistake = clerk.sell(event, 2);
     let voided = clerk.post(&format!("{mistake}/cancel"), json!({}));
     assert_eq!(voided["seats"], 2);
@@ -104,10 +92,7 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     clerk.post(&route, json!({ "places": [1], "difference": -1_500 }));
     assert_eq!(refunded_and_owed(&order), [1_500, 1_500]);
     let full = |reason: &str| json!({ "terms": "full", "places": [2], "method": "cash", "reason": reason });
-    assert_eq!(
-        clerk.post(&route, full("Ada is ill"))["reason"],
-        "FORBIDDEN"
-    );
+    assert_eq!(clerk.post(&route, full("Ada is ill"))["reason"], "FORBIDDEN");
     assert_eq!(manager.post(&route, full(" "))["reason"], "BAD_REQUEST");
     manager.post(&route, full("Ada is ill"));
     assert_eq!(refunded_and_owed(&order), [4_500, 1_500]);
@@ -119,16 +104,11 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     assert_eq!(payments(), [9_000, -3_000]);
     node.post(&format!("{order}/refund-paid"), r#"{"amount": "15.00"}"#);
     assert_eq!(payments(), [9_000, -3_000, -1_500]);
-    manager.post(
-        &format!("{order}/refund"),
-        json!({ "reason": "Ada is away" }),
-    );
+    manager.post(&format!("{order}/refund"), json!({ "reason": "Ada is away" }));
 
     // Reasons are personal data: masked for auditors, encrypted in the state, and erased with the buyer.
-    let notes = |key: &str| {
-        [1_usize, 2]
-            .map(|at| node.call_as(key, "GET", &order, "").json()["reversals"][at]["note"].clone())
-    };
+    let notes =
+        |key: &str| [1_usize, 2].map(|at| node.call_as(key, "GET", &order, "").json()["reversals"][at]["note"].clone());
     assert_eq!(notes(&clerk.key), ["Ada is ill", "Ada is away"]);
     let auditor = node.post("/v1/keys", r#"{"role": "auditor"}"#);
     assert_eq!(notes(auditor["key"].as_str().unwrap()), ["***"; 2]);
@@ -144,10 +124,7 @@ fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
     let [friday, saturday, foreign] = [OPERA, OPERA, CIRCUS].map(|it| open_event(&node, it));
     let clerk = staff(&node, "box-office");
     let seats = json!([{ "section": 0, "seat": 0 }]);
-    node.post(
-        &format!("/v1/events/{friday}/block"),
-        &json!({ "seats": seats, "purpose": "Director" }).to_string(),
-    );
+    node.post(&format!("/v1/events/{friday}/block"), &json!({ "seats": seats, "purpose": "Director" }).to_string());
     let order = clerk.sell(friday, 2);
     let route = format!("{order}/exchange");
     let exchanged = clerk.post(&route, json!({ "places": [1], "seats": seats }));
@@ -165,10 +142,7 @@ fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
     let quote = clerk.post(&format!("{route}/quote"), to(saturday, 3_000));
     assert_eq!(quote["difference"], 200);
     let pair = json!({ "event_id": saturday, "hold_id": clerk.hold(saturday, 2)["hold_id"], "total": 6_000 });
-    assert_eq!(
-        clerk.post(&format!("{route}/quote"), json!({ "other_event": pair }))["reason"],
-        "EXCHANGE_UNEVEN"
-    );
+    assert_eq!(clerk.post(&format!("{route}/quote"), json!({ "other_event": pair }))["reason"], "EXCHANGE_UNEVEN");
     let rebooked = order_path(saturday, &clerk.post(&route, to(saturday, 3_000)));
     assert_eq!(node.get(&rebooked)["tickets"][0]["holder"], "Bo");
     assert_eq!(node.get(&order)["state"], "cancelled");
@@ -200,12 +174,8 @@ fn interrupt_exchanges(node: &mut TestNode) -> [u64; 2] {
     let [old, new] = [OPERA; 2].map(|it| open_event(node, it));
     let clerk = staff(node, "box-office");
     let requests = Vec::from_iter((0..EXCHANGES).map(|_| {
-        let cart =
-            json!({ "event_id": new, "hold_id": clerk.hold(new, 1)["hold_id"], "total": 3_000 });
-        (
-            format!("{}/exchange", clerk.sell(old, 1)),
-            json!({ "other_event": cart, "method": "cash" }).to_string(),
-        )
+        let cart = json!({ "event_id": new, "hold_id": clerk.hold(new, 1)["hold_id"], "total": 3_000 });
+        (format!("{}/exchange", clerk.sell(old, 1)), json!({ "other_event": cart, "method": "cash" }).to_string())
     }));
     // Time one complete exchange. Then send the others an eighth of that apart, without waiting for their responses.
     let started = Instant::now();
@@ -214,12 +184,9 @@ fn interrupt_exchanges(node: &mut TestNode) -> [u64; 2] {
     let (pause, address) = (started.elapsed() / 8, &node.local.nodes()[0].http_address);
     let _unanswered = Vec::from_iter(requests[1..].iter().map(|(path, body)| {
         let (key, length) = (&clerk.key, body.len());
-        let head =
-            format!("host: {address}\r\nauthorization: Bearer {key}\r\ncontent-length: {length}");
+        let head = format!("host: {address}\r\nauthorization: Bearer {key}\r\ncontent-length: {length}");
         let mut stream = TcpStream::connect(address).unwrap();
-        stream
-            .write_all(format!("POST {path} HTTP/1.1\r\n{head}\r\n\r\n{body}").as_bytes())
-            .unwrap();
+        stream.write_all(format!("POST {path} HTTP/1.1\r\n{head}\r\n\r\n{body}").as_bytes()).unwrap();
         std::thread::sleep(pause);
         stream
     }));
@@ -238,18 +205,10 @@ fn node_finishes_date_exchanges_that_a_crash_interrupted() {
     let [left, moved] = sold(&node, events);
     assert_eq!(left + moved, EXCHANGES);
     // The cash takings are the original sales, plus one fee for each completed exchange.
-    let totals =
-        events.map(|event| node.get(&format!("/v1/events/{event}/takings"))["totals"].take());
+    let totals = events.map(|event| node.get(&format!("/v1/events/{event}/takings"))["totals"].take());
     let net = |method: &str| -> i64 {
-        let rows = totals
-            .iter()
-            .flat_map(|rows| rows.as_array().unwrap())
-            .filter(|row| row["method"] == method);
-        rows.map(|row| row["taken"].as_i64().unwrap() - row["paid_out"].as_i64().unwrap())
-            .sum()
+        let rows = totals.iter().flat_map(|rows| rows.as_array().unwrap()).filter(|row| row["method"] == method);
+        rows.map(|row| row["taken"].as_i64().unwrap() - row["paid_out"].as_i64().unwrap()).sum()
     };
-    assert_eq!(
-        [net("cash"), net("other")],
-        [(EXCHANGES * 3_000 + moved * 200) as i64, 0]
-    );
+    assert_eq!([net("cash"), net("other")], [(EXCHANGES * 3_000 + moved * 200) as i64, 0]);
 }

@@ -37,9 +37,7 @@ fn request_is_forwarded_at_most_once() {
     let second = get(&path).header("x-onsale-hop", "1").send(other);
     assert_eq!(second.problem_reason(), "NO_LEADER");
     assert_eq!(second.json()["retry"], "later");
-    let change = post(&format!("{path}/release"), "")
-        .header("x-onsale-hop", "1")
-        .send(other);
+    let change = post(&format!("{path}/release"), "").header("x-onsale-hop", "1").send(other);
     assert_eq!(change.problem_reason(), "NO_LEADER");
     assert!(change.json()["in_the_way"]["idempotency_key"].is_string());
 }
@@ -50,9 +48,7 @@ fn forwarded_response_without_a_body_ends_with_its_headers() {
     let (_, other) = leader_and_other(&CLUSTER, event);
     let address = &CLUSTER.nodes()[other].http_address;
     let key = CLUSTER.operator_key();
-    let headers = format!(
-        "host: {address}\r\nauthorization: Bearer {key}\r\nif-none-match: *\r\nconnection: close"
-    );
+    let headers = format!("host: {address}\r\nauthorization: Bearer {key}\r\nif-none-match: *\r\nconnection: close");
     let responses = [("GET", "/layout"), ("DELETE", "")].map(|(method, rest)| {
         let request = format!("{method} /v1/events/{event}{rest} HTTP/1.1\r\n{headers}\r\n\r\n");
         let (mut stream, mut response) = (TcpStream::connect(address).unwrap(), String::new());
@@ -105,8 +101,7 @@ fn error_names_the_unreachable_node() {
     let id = cluster.nodes()[leader].id.to_string();
     cluster.kill(leader);
     let path = format!("/v1/events/{event}");
-    let response =
-        ApiCall::new(&cluster, "GET", &path).send_to(&cluster.nodes()[other].http_address);
+    let response = ApiCall::new(&cluster, "GET", &path).send_to(&cluster.nodes()[other].http_address);
     assert_eq!(response.problem_reason(), "NODE_UNREACHABLE");
     assert_eq!(response.json()["in_the_way"]["node_id"], id);
 }
@@ -139,19 +134,13 @@ fn linearizable_read_needs_a_majority() {
             .send_to(&cluster.nodes()[node].http_address)
     };
     for node in 0..3 {
-        let response = until("a leader answers", || {
-            Some(read(&cluster, node, "linearizable=true")).filter(|it| it.status == 200)
-        });
+        let response =
+            until("a leader answers", || Some(read(&cluster, node, "linearizable=true")).filter(|it| it.status == 200));
         assert_eq!(response.json()["phase"], "open");
     }
-    until("other parameters are ignored", || {
-        (read(&cluster, 0, "_=1").status == 200).then_some(())
-    });
+    until("other parameters are ignored", || (read(&cluster, 0, "_=1").status == 200).then_some(()));
     cluster.kill(1);
     cluster.kill(2);
     let problem = read(&cluster, 0, "linearizable=true").problem_reason();
-    assert!(
-        problem == "NO_LEADER" || problem == "NODE_UNREACHABLE",
-        "{problem}"
-    );
+    assert!(problem == "NO_LEADER" || problem == "NODE_UNREACHABLE", "{problem}");
 }

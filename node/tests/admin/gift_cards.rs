@@ -22,23 +22,16 @@ pub fn add_card(node: &TestNode) -> Card {
     let seller = add_seller(node);
     let (order, code) = join(node, seller);
     Card {
-        number: await_balance(node, &code, 5_000)["number"]
-            .as_u64()
-            .unwrap(),
+        number: await_balance(node, &code, 5_000)["number"].as_u64().unwrap(),
         order: format!("/v1/events/{seller}/orders/{order}"),
         code,
     }
 }
 
 fn await_balance(node: &TestNode, code: &str, balance: i64) -> Value {
-    let (path, body) = (
-        format!("/v1/gift-cards/lookup?{OWNER}"),
-        json!({ "code": code }).to_string(),
-    );
+    let (path, body) = (format!("/v1/gift-cards/lookup?{OWNER}"), json!({ "code": code }).to_string());
     let card = || node.call("POST", &path, &body).json();
-    crate::admin::client::until("the card has its balance", || {
-        Some(card()).filter(|it| it["balance"] == balance)
-    })
+    crate::admin::client::until("the card has its balance", || Some(card()).filter(|it| it["balance"] == balance))
 }
 
 fn add_show(node: &TestNode, organiser: &str, currency: &str) -> String {
@@ -53,39 +46,20 @@ fn add_show(node: &TestNode, organiser: &str, currency: &str) -> String {
 
 /// Sells a ticket for the card and `cash`. Returns the order's path, or `None` if the sale is refused.
 fn spend(node: &TestNode, event: &str, code: &str, cash: i64) -> Option<String> {
-    let hold = node.post(
-        &format!("{event}/counter/holds"),
-        r#"{"lines": [{"quantity": 1}]}"#,
-    );
+    let hold = node.post(&format!("{event}/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#);
     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "voucher": code, "total": cash });
-    let sold = node
-        .call(
-            "POST",
-            &format!("{event}/counter/orders"),
-            &order.to_string(),
-        )
-        .json();
+    let sold = node.call("POST", &format!("{event}/counter/orders"), &order.to_string()).json();
     Some(format!("{event}/orders/{}", sold["order_id"].as_str()?))
 }
 
 #[test]
 fn card_pays_in_parts_and_is_refunded_only_unspent() {
     let node = &TestNode::start();
-    let Card {
-        code,
-        number,
-        order,
-    } = &add_card(node);
+    let Card { code, number, order } = &add_card(node);
     let [first, second] = [(); 2].map(|()| add_show(node, OPERA, "EUR"));
-    let refund = |order: &str, how: &str| {
-        node.call("POST", &format!("{order}/{how}"), r#"{"reason": "ill"}"#)
-            .json()
-    };
+    let refund = |order: &str, how: &str| node.call("POST", &format!("{order}/{how}"), r#"{"reason": "ill"}"#).json();
     let block = |is_blocked: bool| {
-        node.put(
-            &format!("/v1/gift-cards/{number}/status?{OWNER}"),
-            &json!({ "is_blocked": is_blocked }).to_string(),
-        );
+        node.put(&format!("/v1/gift-cards/{number}/status?{OWNER}"), &json!({ "is_blocked": is_blocked }).to_string());
     };
 
     assert_eq!(spend(node, &add_show(node, CIRCUS, "EUR"), code, 0), None);
@@ -102,13 +76,8 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
     assert_eq!(spend(node, &second, lost, 1_000), None);
     let partly = spend(node, &second, code, 1_000).unwrap();
     assert_eq!(refund(order, "refund")["reason"], "GIFT_CARD_SPENT");
-    let moved = node
-        .call("PATCH", &first, &json!({ "organiser": CIRCUS }).to_string())
-        .json();
-    assert!(
-        moved["detail"].as_str().unwrap().contains("gift cards"),
-        "{moved}"
-    );
+    let moved = node.call("PATCH", &first, &json!({ "organiser": CIRCUS }).to_string()).json();
+    assert!(moved["detail"].as_str().unwrap().contains("gift cards"), "{moved}");
 
     refund(&whole, "refund");
     let new = refund(&partly, "gift-card-refund");
@@ -116,8 +85,5 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
     await_balance(node, code, 5_000);
     refund(order, "refund");
     await_balance(node, code, 0);
-    assert_eq!(
-        node.get(&format!("/v1/gift-cards?{OWNER}"))["liability"][0]["amount"],
-        1_000
-    );
+    assert_eq!(node.get(&format!("/v1/gift-cards?{OWNER}"))["liability"][0]["amount"], 1_000);
 }

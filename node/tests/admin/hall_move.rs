@@ -9,32 +9,19 @@ use super::revision::sketch;
 fn old_code_admits_to_the_new_seat_under_the_old_entry_rule() {
     let node = TestNode::start();
     let old = sketch(&["name = 'Stalls'; rows = 2; seats = 4"]);
-    let event = node.post(
-        "/v1/events?name=Aida&venue=Opera&test_mode=true",
-        &old.to_string(),
-    )["event_id"]
-        .as_u64()
-        .unwrap();
+    let event =
+        node.post("/v1/events?name=Aida&venue=Opera&test_mode=true", &old.to_string())["event_id"].as_u64().unwrap();
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
     let post = |tail: &str, body: &Value| node.call("POST", &path(tail), &body.to_string()).json();
-    node.put(
-        &path("/policy"),
-        "[[entry]]\nsections = 'Stalls'\ndoors = 'north'",
-    );
+    node.put(&path("/policy"), "[[entry]]\nsections = 'Stalls'\ndoors = 'north'");
     node.post(&path("/open"), "");
     let order = id_text(&node.order(best_hold(event, 2)));
     let code = node.get(&path(&format!("/orders/{order}/tickets")))["tickets"][0]["code"].take();
 
-    let plan = sketch(&[
-        "name = 'Floor'; rows = 1; seats = 9",
-        "name = 'Gallery'; rows = 1; seats = 9",
-    ]);
+    let plan = sketch(&["name = 'Floor'; rows = 1; seats = 9", "name = 'Gallery'; rows = 1; seats = 9"]);
     let mut request = json!({ "plan": plan, "venue": "Annex", "plan_version": 0 });
     let refused = post("/plan/moves", &request);
-    assert!(
-        refused["status"] == 409 && refused.to_string().contains(&order),
-        "{refused}"
-    );
+    assert!(refused["status"] == 409 && refused.to_string().contains(&order), "{refused}");
 
     (request["sections"], request["preview"]) = (json!({ "Stalls": "Floor" }), json!(true));
     request["parties"] = post("/plan/moves", &request)["parties"].take();
@@ -44,16 +31,10 @@ fn old_code_admits_to_the_new_seat_under_the_old_entry_rule() {
     assert_eq!(post("/plan/moves", &request)["applied"], true);
     assert_eq!(post("/plan/moves", &request)["reason"], "PLAN_CHANGED");
     let summary = node.get(&path(""));
-    assert_eq!(
-        (&summary["venue"], &summary["seats"]["sold"]),
-        (&json!("Annex"), &json!(5))
-    );
+    assert_eq!((&summary["venue"], &summary["seats"]["sold"]), (&json!("Annex"), &json!(5)));
 
     let scan = |gate: &str| post("/gate/redeem", &json!({ "gate": gate, "code": code }));
     assert_eq!(scan("south")["passes"], false);
     let verdict = scan("north");
-    assert_eq!(
-        (&verdict["passes"], &verdict["place"]),
-        (&json!(true), &json!("Floor/1/9"))
-    );
+    assert_eq!((&verdict["passes"], &verdict["place"]), (&json!(true), &json!("Floor/1/9")));
 }

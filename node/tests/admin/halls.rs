@@ -31,15 +31,10 @@ fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
     let noise = (0..1_u32 << 17).map(|at| format!("{:08x}", at.wrapping_mul(2_654_435_761)));
     let document = json!({ "background": noise.collect::<String>() });
     let path = format!("/v1/halls/{}", save(&node));
-    let body =
-        json!({ "name": "Arena", "version": 1, "plan": plan, "document": document }).to_string();
+    let body = json!({ "name": "Arena", "version": 1, "plan": plan, "document": document }).to_string();
     for _attempt in 0..2 {
         let saved = call("PUT", &path, &body).json();
-        assert_eq!(
-            [&saved["version"], &saved["seats"], &saved["wheelchair"]],
-            [2, 20_000, 4],
-            "{saved}"
-        );
+        assert_eq!([&saved["version"], &saved["seats"], &saved["wheelchair"]], [2, 20_000, 4], "{saved}");
     }
     let stale = call("PUT", &path, &empty_plan_request(1).to_string());
     assert_eq!(stale.problem_reason(), "HALL_CHANGED");
@@ -54,9 +49,7 @@ fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
     let export = call("GET", &format!("{path}/plan?form=pretix"), "").text();
     assert!(!export.contains("aisle_after") && !export.contains("\"stage\""));
     let event = call("POST", "/v1/events?name=Gala", &export).json()["event_id"].take();
-    let layout = |base: &str| {
-        call("GET", &format!("{base}/layout?form=positions"), "").json()["sections"].take()
-    };
+    let layout = |base: &str| call("GET", &format!("{base}/layout?form=positions"), "").json()["sections"].take();
     let sections = layout(&path);
     assert_eq!(call("DELETE", &path, "").status, 204);
     assert_eq!(call("GET", &path, "").problem_reason(), "UNKNOWN_HALL");
@@ -68,20 +61,14 @@ fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
     let mut node = TestNode::start();
     // The venue's clerk may handle all orders, and an outside agency only its own.
     let [clerk, agency] = [true, false].map(|all| {
-        node.add_key(
-            json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all }),
-        )
-        .1
+        node.add_key(json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all })).1
     });
     let event = node.add_event(OPERA);
     node.put_on_sale(event);
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
     node.call_ok("PATCH", &path(""), r#"{"starts_at": "2099-01-01"}"#);
     let seats = json!([{ "section": 0, "seat": 2, "count": 2 }]);
-    node.post(
-        &path("/block"),
-        &json!({ "seats": seats, "purpose": "Press" }).to_string(),
-    );
+    node.post(&path("/block"), &json!({ "seats": seats, "purpose": "Press" }).to_string());
     let blocks = node.get(&path("/blocked"))["purposes"].take();
     assert_eq!(blocks[0]["house_seats"], true);
     let hold = |key: &str, house_seats: bool| {
@@ -90,8 +77,7 @@ fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
     };
     assert_eq!(hold(&agency, true).status, 403, "agencies may not ask");
     assert_eq!(hold(&clerk, false).status, 409, "the clerk must ask");
-    let order =
-        json!({ "hold_id": hold(&clerk, true).json()["hold_id"], "payment_reference": "cash" });
+    let order = json!({ "hold_id": hold(&clerk, true).json()["hold_id"], "payment_reference": "cash" });
     let sold = node.call_as(&clerk, "POST", &path("/counter/orders"), &order.to_string());
     assert_eq!(sold.status, 200);
     assert_eq!(node.get(&path("/blocked"))["purposes"], json!([]));

@@ -25,10 +25,7 @@ fn promo_codes_are_added_all_or_none() {
     let import = |file: &str| post(&format!("{path}/imports?kind=promo-codes"), file);
     let error = import("Code\nAB-12\n1.2E+11\n").send(0).text();
     assert!(error.contains("row 3"));
-    for (file, added_and_existing) in [
-        ("Code\nAB-12\nn/a\n", [1, 0]),
-        ("Code\nab12\nCD-34\n", [1, 1]),
-    ] {
+    for (file, added_and_existing) in [("Code\nAB-12\nn/a\n", [1, 0]), ("Code\nab12\nCD-34\n", [1, 1])] {
         let report = send_ok(import(file));
         assert_eq!([&report["added"], &report["existing"]], added_and_existing);
     }
@@ -45,15 +42,10 @@ fn priced_event(name: &str) -> u64 {
 #[test]
 fn own_exports_are_imported() {
     let [from, to] = ["Exported", "Imported"].map(priced_event);
-    let import = |query: &str, file: &str| {
-        send_ok(post(&format!("/v1/events/{from}/imports?{query}"), file))
-    };
+    let import = |query: &str, file: &str| send_ok(post(&format!("/v1/events/{from}/imports?{query}"), file));
     import("kind=guests", "Name,Section,Row,Seat\nAda,Stalls,A,8-9\n");
     let codes = "Code,Status\nAB-12,unused\nAB-13,unused\nAB-14,used\n";
-    send_ok(post(
-        &format!("/v1/events/{from}/codes/import?rule=vip"),
-        codes,
-    ));
+    send_ok(post(&format!("/v1/events/{from}/codes/import?rule=vip"), codes));
     for format in ["csv", "xlsx"] {
         for (export, kind) in [
             (format!("/v1/reports/tickets?event={from}&"), "orders"),
@@ -63,10 +55,8 @@ fn own_exports_are_imported() {
             for (event, count) in [(to, "added"), (from, "existing")] {
                 until(&format!("two rows of {export}{format} are {count}"), || {
                     let file = get(&format!("{export}format={format}")).send(1).body;
-                    let report = send_ok(
-                        post(&format!("/v1/events/{event}/imports/check?kind={kind}"), "")
-                            .bytes(&file),
-                    );
+                    let report =
+                        send_ok(post(&format!("/v1/events/{event}/imports/check?kind={kind}"), "").bytes(&file));
                     (report[count] == 2 && report["error_count"] == 0).then_some(())
                 });
             }
@@ -88,19 +78,14 @@ fn voucher_has_one_balance_across_events_until_its_import_is_undone() {
         let path = format!("/v1/events/{event}");
         send_ok(patch(&path, r#"{"organiser": "Voucher imports"}"#));
         until("every node knows the organiser", || {
-            (0..3)
-                .all(|node| get(&path).send(node).text().contains("Voucher imports"))
-                .then_some(())
+            (0..3).all(|node| get(&path).send(node).text().contains("Voucher imports")).then_some(())
         });
     }
     for as_cards in [false, true, true] {
         let id = send_ok(import(first, as_cards))["import_id"].take();
         assert!(import(second, false).send(1).text().contains("spent twice"));
         assert_ne!(import(second, true).send(1).json()["added"], 1);
-        send_ok(post(
-            &format!("/v1/events/{first}/imports/{}/undo", id.as_str().unwrap()),
-            "",
-        ));
+        send_ok(post(&format!("/v1/events/{first}/imports/{}/undo", id.as_str().unwrap()), ""));
     }
     assert_eq!(send_ok(import(second, true))["added"], 1);
 }
@@ -109,9 +94,7 @@ fn voucher_has_one_balance_across_events_until_its_import_is_undone() {
 fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     let local = crate::support::nodes::start(1, Config::default());
     let call = |method, path: &str, body: &str| {
-        let response = ApiCall::new(&local, method, path)
-            .body(body)
-            .send_to(&local.nodes()[0].http_address);
+        let response = ApiCall::new(&local, method, path).body(body).send_to(&local.nodes()[0].http_address);
         assert!(response.status < 300, "{path}: {}", response.text());
         response.json()
     };
@@ -148,11 +131,8 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     let bundle = call("GET", &path("gate/bundle"), "");
     assert!(!bundle.to_string().contains("Byron"));
     let offline = onsale_tickets::Scanner::new(serde_json::from_value(bundle).unwrap()).unwrap();
-    let reasons = ["0555", "77-123"].map(|code| {
-        offline
-            .decide(&offline.read(code, 0).unwrap(), &Default::default())
-            .reason
-    });
+    let reasons =
+        ["0555", "77-123"].map(|code| offline.decide(&offline.read(code, 0).unwrap(), &Default::default()).reason);
     assert_eq!(reasons, ["", "revoked"]);
 
     let refund = path(&format!("orders/{order}/refund"));
@@ -167,49 +147,31 @@ fn cluster_ends_the_import_of_a_node_that_died() {
     const GUESTS: u64 = 3_000;
     let mut local = crate::support::nodes::start(3, Config::default());
     let addresses = Vec::from_iter(local.nodes().iter().map(|node| node.http_address.clone()));
-    let created =
-        ApiCall::new(&local, "POST", "/v1/events?name=Gala").bytes(&venue::plan("Hall", 1, 4_000));
-    let event = created.send_to(&addresses[0]).json()["event_id"]
-        .as_u64()
-        .unwrap();
+    let created = ApiCall::new(&local, "POST", "/v1/events?name=Gala").bytes(&venue::plan("Hall", 1, 4_000));
+    let event = created.send_to(&addresses[0]).json()["event_id"].as_u64().unwrap();
     let find_leader = || local.api().event(event).ok()?.leader;
     let leader_id = until("there is a leader", find_leader);
     let leader = local.index_of(leader_id).unwrap();
     let (path, survivor) = (format!("/v1/events/{event}"), &addresses[(leader + 1) % 3]);
-    let file = format!(
-        "Name\n{}",
-        String::from_iter((0..GUESTS).map(|number| format!("Guest{number}\n")))
-    );
+    let file = format!("Name\n{}", String::from_iter((0..GUESTS).map(|number| format!("Guest{number}\n"))));
     let import = |local: &onsale_tools::local::LocalCluster| {
         ApiCall::new(local, "POST", &format!("{path}/imports?kind=guests")).body(&file)
     };
     let held_and_sold = |local: &onsale_tools::local::LocalCluster| {
         let summary = ApiCall::new(local, "GET", &path).send_to(survivor).json();
-        summary["seats"]["held"]
-            .as_u64()
-            .zip(summary["seats"]["sold"].as_u64())
+        summary["seats"]["held"].as_u64().zip(summary["seats"]["sold"].as_u64())
     };
 
     let first = import(&local);
     std::thread::scope(|scope| {
         scope.spawn(move || first.send_to(survivor).status);
-        until("rows are staged", || {
-            held_and_sold(&local).filter(|seats| *seats != (0, 0))
-        });
+        until("rows are staged", || held_and_sold(&local).filter(|seats| *seats != (0, 0)));
         local.kill(leader);
     });
     // An undecided import is aborted only after this delay. Sleep through it, or the next `until` could time out.
-    std::thread::sleep(std::time::Duration::from_millis(
-        onsale_domain::import::ABORT_AFTER_MS,
-    ));
-    let (_, sold) = until("no seat is held", || {
-        held_and_sold(&local).filter(|(held, _)| *held == 0)
-    });
+    std::thread::sleep(std::time::Duration::from_millis(onsale_domain::import::ABORT_AFTER_MS));
+    let (_, sold) = until("no seat is held", || held_and_sold(&local).filter(|(held, _)| *held == 0));
     assert!([0, GUESTS].contains(&sold), "{sold}");
-    until("the import is repeated", || {
-        (import(&local).send_to(survivor).status == 200).then_some(())
-    });
-    until("each guest has one seat", || {
-        held_and_sold(&local).filter(|seats| *seats == (0, GUESTS))
-    });
+    until("the import is repeated", || (import(&local).send_to(survivor).status == 200).then_some(()));
+    until("each guest has one seat", || held_and_sold(&local).filter(|seats| *seats == (0, GUESTS)));
 }

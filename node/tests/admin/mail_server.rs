@@ -22,21 +22,14 @@ fn with_oauth(server: &Smtp, token_url: &str, secret: &str) -> Value {
 
 fn token_endpoint() -> String {
     let address = onsale_mocks::http::serve(|request, stream| {
-        assert!(
-            request
-                .text()
-                .ends_with("refresh_token=HUSH&client_id=onsale&client_secret=hush")
-        );
+        assert!(request.text().ends_with("refresh_token=HUSH&client_id=onsale&client_secret=hush"));
         onsale_mocks::http::respond(stream, 200, r#"{"access_token": "token"}"#)
     });
     format!("http://{address}/token")
 }
 
 fn any_file_contains(directory: &Path, text: &str) -> bool {
-    let found = std::process::Command::new("grep")
-        .args(["-rqsF", text])
-        .arg(directory)
-        .status();
+    let found = std::process::Command::new("grep").args(["-rqsF", text]).arg(directory).status();
     found.unwrap().success()
 }
 
@@ -44,9 +37,7 @@ fn any_file_contains(directory: &Path, text: &str) -> bool {
 fn events_on_every_node_use_their_organisers_server_without_a_restart() {
     let local = crate::support::nodes::start(2, Config::default());
     let call = |node: usize, method, path: &str, body: &str| {
-        let response = ApiCall::new(&local, method, path)
-            .body(body)
-            .send_to(&local.nodes()[node].http_address);
+        let response = ApiCall::new(&local, method, path).body(body).send_to(&local.nodes()[node].http_address);
         assert!(response.status < 300, "{path}: {}", response.text());
         serde_json::from_slice::<Value>(&response.body).unwrap_or_default()
     };
@@ -65,8 +56,7 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
             call(0, "POST", &path, &body.to_string())
         };
         let hold = post("holds", json!({ "lines": [{ "quantity": 1 }] }));
-        let order =
-            json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": email });
+        let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": email });
         post("orders", order);
     };
     // The opera has its own server, at first with a wrong password (SMTP 535). The circus uses the shared one.
@@ -75,9 +65,7 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
     call(0, "PUT", "/v1/mail-server", &shared.settings().to_string());
     let mistyped = with(own.settings(), "password", "a typo");
     call(1, "PUT", path, &mistyped.to_string());
-    until("the other node has the settings", || {
-        call(0, "GET", path, "")["server"].is_object().then_some(())
-    });
+    until("the other node has the settings", || call(0, "GET", path, "")["server"].is_object().then_some(()));
     sell(&opera, "ada@buyer.example");
     sell(&circus, "bob@buyer.example");
     until("the login has failed", || {
@@ -86,14 +74,11 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
     });
 
     call(0, "PUT", path, &own.settings().to_string());
-    until("both have their tickets", || {
-        (own.has_email_to("ada@") && shared.has_email_to("bob@")).then_some(())
-    });
+    until("both have their tickets", || (own.has_email_to("ada@") && shared.has_email_to("bob@")).then_some(()));
     assert!(!own.has_email_to("bob@") && !shared.has_email_to("ada@"));
     // An empty password selects the stored one, which is never returned or written in plain text.
     for node in 0..2 {
-        let test =
-            json!({ "server": with(own.settings(), "password", ""), "to": "eve@opera.example" });
+        let test = json!({ "server": with(own.settings(), "password", ""), "to": "eve@opera.example" });
         let route = "/v1/mail-server/test?organiser=Opera";
         call(node, "POST", route, &test.to_string());
         assert!(!call(node, "GET", path, "").to_string().contains("password"));
@@ -103,13 +88,9 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
     assert!(!any_file_contains(directory, PASSWORD));
 
     call(0, "DELETE", path, "");
-    until("the other node has removed it", || {
-        call(1, "GET", path, "")["server"].is_null().then_some(())
-    });
+    until("the other node has removed it", || call(1, "GET", path, "")["server"].is_null().then_some(()));
     sell(&opera, "cem@buyer.example");
-    until("the shared server takes over", || {
-        shared.has_email_to("cem@").then_some(())
-    });
+    until("the shared server takes over", || shared.has_email_to("cem@").then_some(()));
 }
 
 #[test]
@@ -118,10 +99,7 @@ fn stored_password_stays_with_its_server_and_private_hosts_need_an_operator() {
     let mut node = TestNode::start_with(|config| config.notifications.allow_private.clear());
     let (_, key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let (first, second) = (Smtp::start(), Smtp::start());
-    node.put(
-        "/v1/mail-server?organiser=Opera",
-        &first.settings().to_string(),
-    );
+    node.put("/v1/mail-server?organiser=Opera", &first.settings().to_string());
     let send_test_email = |server: Value| {
         let body = json!({ "server": server, "to": "eve@opera.example" });
         node.call_as(&key, "POST", "/v1/mail-server/test", &body.to_string())
@@ -130,21 +108,12 @@ fn stored_password_stays_with_its_server_and_private_hosts_need_an_operator() {
     let saved = with(first.settings(), "password", "");
     assert_eq!(send_test_email(saved.clone()).status, 204);
     for (server, error) in [
-        (
-            with(saved.clone(), "port", second.port),
-            "password: is required",
-        ),
+        (with(saved.clone(), "port", second.port), "password: is required"),
         (with(saved, "sender", "box office"), "sender: is not"),
         (second.settings(), "not a public address"),
-        (
-            with_oauth(&second, &token_url, "hush"),
-            "oauth.token_url: 127.0.0.1 is not a public address",
-        ),
+        (with_oauth(&second, &token_url, "hush"), "oauth.token_url: 127.0.0.1 is not a public address"),
         (with(second.settings(), "hots", ""), "unknown field"),
-        (
-            with(second.settings(), "host", "localhost"),
-            "only an operator",
-        ),
+        (with(second.settings(), "host", "localhost"), "only an operator"),
     ] {
         let text = send_test_email(server).text();
         assert!(text.contains(error), "{text}");
@@ -152,16 +121,10 @@ fn stored_password_stays_with_its_server_and_private_hosts_need_an_operator() {
     assert_eq!((first.received().len(), second.received().len()), (1, 0));
 
     // OAuth secrets stay with their token URL too.
-    node.put(
-        "/v1/mail-server?organiser=Opera",
-        &with_oauth(&second, &token_url, " hush ").to_string(),
-    );
+    node.put("/v1/mail-server?organiser=Opera", &with_oauth(&second, &token_url, " hush ").to_string());
     let shown = node.call_as(&key, "GET", "/v1/mail-server", "").text();
     assert!(shown.contains(&token_url) && !shown.contains("hush"));
-    assert_eq!(
-        send_test_email(with_oauth(&second, &token_url, "")).status,
-        204
-    );
+    assert_eq!(send_test_email(with_oauth(&second, &token_url, "")).status, 204);
     let text = send_test_email(with_oauth(&second, &token_endpoint(), "")).text();
     assert!(text.contains("refresh token is required"), "{text}");
     assert_eq!(second.received().len(), 1);
@@ -184,23 +147,15 @@ fn sign_in_links_avoid_an_organisers_server_once_it_has_a_competitor() {
             ..Default::default()
         };
         node.shop_send("send_link", request).unwrap();
-        until("the link arrives", || {
-            server.has_email_to(email).then_some(())
-        });
+        until("the link arrives", || server.has_email_to(email).then_some(()));
     };
-    let is_off =
-        || node.call_as(&key, "GET", "/v1/mail-server", "").json()["is_sign_in_off"] == true;
+    let is_off = || node.call_as(&key, "GET", "/v1/mail-server", "").json()["is_sign_in_off"] == true;
     sign_in("ada@buyer.example", &own);
     assert!(!is_off());
     // A second organiser appears. The opera must no longer see sign-in links, so they go through the shared server.
     node.post("/v1/events?name=Clowns&dedupe=true&organiser=Circus", HALL);
     assert!(is_off());
-    until("the operator is warned", || {
-        node.get("/v1/problems")
-            .to_string()
-            .contains("buyers of Opera")
-            .then_some(())
-    });
+    until("the operator is warned", || node.get("/v1/problems").to_string().contains("buyers of Opera").then_some(()));
     node.put("/v1/mail-server", &shared.settings().to_string());
     assert!(!is_off());
     sign_in("bob@buyer.example", &shared);

@@ -44,26 +44,21 @@ fn authorised_result(row: &str) -> &'static str {
     let exceptions = include_str!("matrix/never_done.txt").lines();
     assert!(exceptions.clone().count() <= 5, "the list may only shrink");
     let mut exceptions = exceptions.filter_map(|line| line.split_once(": "));
-    exceptions
-        .find(|(name, _)| *name == row)
-        .map_or(DONE, |(_, result)| result)
+    exceptions.find(|(name, _)| *name == row).map_or(DONE, |(_, result)| result)
 }
 
 /// Returns the cells of a row that are not as expected.
 fn check_row(node: &TestNode, row: &dyn Row, credentials: &[Credential]) -> Vec<String> {
     let name = row.name();
-    let (authorised, refused): (Vec<_>, Vec<_>) = credentials
-        .iter()
-        .partition(|credential| row.refusal(credential).is_none());
+    let (authorised, refused): (Vec<_>, Vec<_>) =
+        credentials.iter().partition(|credential| row.refusal(credential).is_none());
     let mut unexpected = Vec::new();
     let mut check_cell = |sample: &Sample<'_>, credential: &Credential| {
         let refusal = row.refusal(credential);
         let expected = refusal.unwrap_or_else(|| authorised_result(&name));
         // Retry an authorised call while the node lags, and an unauthorised one only on NOT_READY, which is no refusal.
         // Once a cell has failed, stop retrying, so that the test does not wait for every timeout.
-        let may_retry = |actual: &str| {
-            (refusal.is_none() || actual == "503 NOT_READY") && unexpected.is_empty()
-        };
+        let may_retry = |actual: &str| (refusal.is_none() || actual == "503 NOT_READY") && unexpected.is_empty();
         let start = Instant::now();
         let mut actual = sample(credential);
         while actual != expected && may_retry(&actual) && start.elapsed() < TIMEOUT {
@@ -71,10 +66,7 @@ fn check_row(node: &TestNode, row: &dyn Row, credentials: &[Credential]) -> Vec<
             actual = sample(credential);
         }
         if actual != expected {
-            unexpected.push(format!(
-                "{name} with {}: {actual}, not {expected}",
-                credential.name
-            ));
+            unexpected.push(format!("{name} with {}: {actual}, not {expected}", credential.name));
         }
     };
     let mut sample = row.sample(node);
@@ -95,9 +87,7 @@ fn check_row(node: &TestNode, row: &dyn Row, credentials: &[Credential]) -> Vec<
 #[test]
 fn every_route_and_rpc_enforces_its_permission() {
     let mut node = TestNode::start();
-    let standby = node
-        .local
-        .join_with(|config| config.node.site = "east".into());
+    let standby = node.local.join_with(|config| config.node.site = "east".into());
     standby.expect("node 2 joins");
     let mut credentials = node.credentials();
     let (mut cells, mut unexpected) = (0, Vec::new());
@@ -105,15 +95,11 @@ fn every_route_and_rpc_enforces_its_permission() {
         credentials.iter_mut().for_each(|it| node.renew(it));
         if row.name() == routes::ROTATE_KEYS {
             // This route invalidates the cluster's own tokens, so try each of them once, with the refused ones first.
-            let is_own_token =
-                |credential: &mut Credential| credential.name.starts_with("own token");
+            let is_own_token = |credential: &mut Credential| credential.name.starts_with("own token");
             let mut tokens: Vec<_> = credentials.extract_if(.., is_own_token).collect();
             tokens.sort_by_key(|token| row.refusal(token).is_none());
             for token in tokens {
-                assert_eq!(
-                    row.sample(&node)(&token),
-                    row.refusal(&token).unwrap_or(DONE)
-                );
+                assert_eq!(row.sample(&node)(&token), row.refusal(&token).unwrap_or(DONE));
                 cells += 1;
             }
         }

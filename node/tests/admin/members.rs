@@ -4,8 +4,7 @@ use serde_json::{Value, json};
 
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode};
 
-pub const TERMS: &str =
-    r#"{"class": "club", "months": 12, "tickets_per_event": 2, "enters_all": true}"#;
+pub const TERMS: &str = r#"{"class": "club", "months": 12, "tickets_per_event": 2, "enters_all": true}"#;
 const PRICES: &str = "currency = 'EUR'
 type = [{ id = 'adult' }, { id = 'member', members = 'club' }]
 prices = { Front = { adult = 30, member = 18 }, Middle = { adult = 30, member = 18 }, Back = { adult = 30, member = 18 } }";
@@ -23,15 +22,9 @@ pub fn add_undated(node: &TestNode, setting: &str, body: &str) -> u64 {
     let area = json!({ "shape": "rectangle", "rectangle": size, "rotation": 0, "position": position, "text": text });
     let zone = json!({ "name": "Card", "position": position, "rows": [], "areas": [area] });
     let layout = json!({ "name": "Card", "size": size, "categories": [{ "name": "Card" }], "zones": [zone] });
-    let created = node.post(
-        "/v1/events?name=Friends&test_mode=true&dedupe=true&organiser=Opera",
-        &layout.to_string(),
-    );
+    let created = node.post("/v1/events?name=Friends&test_mode=true&dedupe=true&organiser=Opera", &layout.to_string());
     let path = format!("/v1/events/{}", created["event_id"]);
-    node.put(
-        &format!("{path}/prices"),
-        "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Card = 50 }",
-    );
+    node.put(&format!("{path}/prices"), "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Card = 50 }");
     node.put(&format!("{path}/policy"), "[returns]");
     node.put(&format!("{path}/{setting}"), body);
     node.post(&format!("{path}/open"), "");
@@ -41,10 +34,7 @@ pub fn add_undated(node: &TestNode, setting: &str, body: &str) -> u64 {
 /// Sells a card at the counter, and returns its order's ID and its code.
 pub fn join(node: &TestNode, plan: u64) -> (String, String) {
     let path = format!("/v1/events/{plan}/counter");
-    let hold = node.post(
-        &format!("{path}/holds"),
-        r#"{"lines": [{"section": 0, "quantity": 1}]}"#,
-    );
+    let hold = node.post(&format!("{path}/holds"), r#"{"lines": [{"section": 0, "quantity": 1}]}"#);
     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "name": "Ada Byron", "email": "ada@buyer.example" });
     let sold = node.post(&format!("{path}/orders"), &order.to_string());
     (text(&sold["order_id"]), text(&sold["tickets"][0]["code"]))
@@ -69,22 +59,10 @@ fn card_gives_limited_benefits_until_it_is_replaced_ended_or_refunded() {
     let (order, code) = join(node, plan);
     let order = format!("/v1/events/{plan}/orders/{order}");
     let hold = |member: Option<&str>| {
-        let body =
-            json!({ "member": member, "lines": [{ "quantity": 2, "ticket_type": "member" }] });
-        node.call(
-            "POST",
-            &format!("/v1/events/{event}/counter/holds"),
-            &body.to_string(),
-        )
-        .json()
+        let body = json!({ "member": member, "lines": [{ "quantity": 2, "ticket_type": "member" }] });
+        node.call("POST", &format!("/v1/events/{event}/counter/holds"), &body.to_string()).json()
     };
-    let found = || {
-        node.post(
-            &format!("/v1/events/{event}/counter/members"),
-            r#"{"q": "byron"}"#,
-        )["matches"][0]
-            .clone()
-    };
+    let found = || node.post(&format!("/v1/events/{event}/counter/members"), r#"{"q": "byron"}"#)["matches"][0].clone();
 
     assert_eq!(hold(None)["reason"], "TICKET_TYPE_FOR_OTHERS");
     assert_eq!(found()["ticket_types"], json!(["member"]));
@@ -92,14 +70,8 @@ fn card_gives_limited_benefits_until_it_is_replaced_ended_or_refunded() {
     assert_eq!(found()["tickets_left"], 0);
     assert_eq!(hold(Some(&code))["status"], 400);
 
-    let real = node.post(
-        "/v1/events?name=Real&dedupe=true&organiser=Opera",
-        crate::admin::HALL,
-    );
-    assert_eq!(
-        scan(node, real["event_id"].as_u64().unwrap(), &code),
-        "product"
-    );
+    let real = node.post("/v1/events?name=Real&dedupe=true&organiser=Opera", crate::admin::HALL);
+    assert_eq!(scan(node, real["event_id"].as_u64().unwrap(), &code), "product");
     assert_eq!(scan(node, node.add_event(CIRCUS), &code), "invalid");
     assert_eq!(scan(node, event, "1-1"), "invalid");
     let lounge = node.add_event(OPERA);
@@ -109,30 +81,18 @@ fn card_gives_limited_benefits_until_it_is_replaced_ended_or_refunded() {
         "entry = [{ doors = 'south' }, { doors = 'north', types = 'adult' }]",
     );
     assert_eq!(scan(node, lounge, &code), "product");
-    assert_eq!(
-        [(); 2].map(|()| scan(node, event, &code)),
-        ["", "already_redeemed"]
-    );
+    assert_eq!([(); 2].map(|()| scan(node, event, &code)), ["", "already_redeemed"]);
     for (change, reason) in [
         (r#"{"is_ended": true}"#, "canceled"),
-        (
-            r#"{"is_ended": false, "valid_from": "2020-01-01", "valid_until": "2020-12-31"}"#,
-            "invalid_time",
-        ),
+        (r#"{"is_ended": false, "valid_from": "2020-01-01", "valid_until": "2020-12-31"}"#, "invalid_time"),
     ] {
         node.call_ok("PATCH", &format!("{order}/tickets/1/membership"), change);
-        assert_eq!(
-            [event, plan].map(|door| scan(node, door, &code)),
-            [reason; 2]
-        );
+        assert_eq!([event, plan].map(|door| scan(node, door, &code)), [reason; 2]);
     }
     node.post(&format!("{order}/tickets/1/reissue"), "");
     assert_eq!(scan(node, event, &code), "revoked");
     node.post(&format!("{order}/refund"), r#"{"reason": "moved"}"#);
-    assert_eq!(
-        (scan(node, event, &code).as_str(), found()),
-        ("canceled", Value::Null)
-    );
+    assert_eq!((scan(node, event, &code).as_str(), found()), ("canceled", Value::Null));
 }
 
 #[test]
@@ -149,30 +109,19 @@ fn imported_members_follow_their_customers() {
     let history = node.get(&format!("/v1/events/{plan}/imports"));
     assert!(text(&history["imports"][0]["undo_note"]).contains("older cards stay"));
     assert_eq!(scan(node, event, "88002"), "invalid_time");
-    let exported = node
-        .call("GET", &format!("{path}/export"), "")
-        .text()
-        .to_string();
+    let exported = node.call("GET", &format!("{path}/export"), "").text().to_string();
     assert_eq!(import(&exported), 0);
     assert_eq!(import(&exported.replace("2020-", "2021-")), 1);
     assert_eq!(import(&file.replace("2020", "2090")), 1);
     assert_eq!(scan(node, event, "88002"), "");
 
-    let [ada, bob] = ["ada", "bob"].map(|name| text(&node.get(&format!("/v1/customers?q={name}@buyer.example"))["customers"][0]["customer_id"]));
+    let [ada, bob] = ["ada", "bob"]
+        .map(|name| text(&node.get(&format!("/v1/customers?q={name}@buyer.example"))["customers"][0]["customer_id"]));
     let customer = format!("/v1/customers/{ada}");
-    node.post(
-        &format!("{customer}/merge"),
-        &json!({ "duplicate_id": bob }).to_string(),
-    );
-    node.post(
-        &format!("{customer}/correct-email"),
-        r#"{"email": "new@buyer.example"}"#,
-    );
+    node.post(&format!("{customer}/merge"), &json!({ "duplicate_id": bob }).to_string());
+    node.post(&format!("{customer}/correct-email"), r#"{"email": "new@buyer.example"}"#);
     let last = node.get(&customer)["memberships"][1].take();
-    assert_eq!(
-        [&last["email"], &last["valid_until"]],
-        ["new@buyer.example", "2090-02-01"]
-    );
+    assert_eq!([&last["email"], &last["valid_until"]], ["new@buyer.example", "2090-02-01"]);
     node.post(&format!("{customer}/erase"), "");
     import(file);
     assert_eq!(node.get(&format!("{path}?q=example"))["members"], json!([]));

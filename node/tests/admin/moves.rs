@@ -34,13 +34,7 @@ struct Load {
 /// Groups have one replica each, so that the source, the target and the node that is called differ.
 #[test]
 fn no_call_fails_and_no_order_is_lost_while_an_event_moves() {
-    move_under_load(Load {
-        replicas: 1,
-        sections: 20,
-        buyers: 4,
-        pause: Duration::from_millis(20),
-        orders: 50,
-    });
+    move_under_load(Load { replicas: 1, sections: 20, buyers: 4, pause: Duration::from_millis(20), orders: 50 });
 }
 
 #[test]
@@ -69,18 +63,11 @@ fn erasure_waits_until_the_old_copy_of_a_moved_event_is_deleted() {
 
     let address = &local.nodes()[0].http_address;
     let body = json!({ "email": mail }).to_string();
-    let erased = ApiCall::new(&local, "POST", "/v1/subjects/erase")
-        .body(&body)
-        .send_to(address);
+    let erased = ApiCall::new(&local, "POST", "/v1/subjects/erase").body(&body).send_to(address);
     assert_eq!(erased.status, 200, "{}", erased.text());
     assert_eq!(erased.json()["erased"], 1);
-    let summary = ApiCall::new(&local, "GET", &format!("/v1/events/{event}"))
-        .send_to(address)
-        .json();
-    assert!(
-        summary["group"] == 3 - group && summary["moving"].is_null(),
-        "{summary}"
-    );
+    let summary = ApiCall::new(&local, "GET", &format!("/v1/events/{event}")).send_to(address).json();
+    assert!(summary["group"] == 3 - group && summary["moving"].is_null(), "{summary}");
 }
 
 #[derive(Default)]
@@ -107,8 +94,7 @@ fn move_under_load(load: Load) {
     for node in local.nodes() {
         until("the node knows the key and the event", || {
             let path = format!("/v1/events/{event}");
-            let as_partner =
-                ApiCall::anonymous("GET", &path).header("authorization", &format!("Bearer {key}"));
+            let as_partner = ApiCall::anonymous("GET", &path).header("authorization", &format!("Bearer {key}"));
             let status = |request: ApiCall| request.send_to(&node.http_address).status;
             let partner_status = status(as_partner);
             let admin_status = status(ApiCall::new(&local, "GET", &path));
@@ -157,12 +143,7 @@ fn move_under_load(load: Load) {
     }
 }
 
-fn request_move(
-    local: &LocalCluster,
-    node: usize,
-    event: u64,
-    group: u32,
-) -> crate::admin::client::Reply {
+fn request_move(local: &LocalCluster, node: usize, event: u64, group: u32) -> crate::admin::client::Reply {
     let request = ApiCall::new(local, "POST", &format!("/v1/events/{event}/move"));
     let request = request.body(&json!({ "group": group }).to_string());
     request.send_to(&local.nodes()[node].http_address)
@@ -172,43 +153,24 @@ fn request_move(
 fn move_to(local: &LocalCluster, node: usize, event: u64, group: u32) -> Value {
     until("the event moves", || {
         let response = request_move(local, node, event, group);
-        assert!(
-            [200, 409, 503, 504].contains(&response.status),
-            "{}",
-            response.text()
-        );
+        assert!([200, 409, 503, 504].contains(&response.status), "{}", response.text());
         (response.status == 200).then(|| response.json())
     })
 }
 
 /// Buys one seat at a time until it is stopped, and returns the seats.
-async fn buy(
-    client: &Client,
-    event: u64,
-    seed: u64,
-    load: Load,
-    progress: &Progress,
-) -> Vec<String> {
+async fn buy(client: &Client, event: u64, seed: u64, load: Load, progress: &Progress) -> Vec<String> {
     let (mut keys, mut sold, mut last_index) = (new_keys(seed), Vec::new(), 0);
     while !progress.stop.load(Ordering::SeqCst) {
         keys.tick(tokio::time::Instant::now());
         let [hold, buyer, order] = std::array::from_fn(|_| keys.next_id());
         let (pass, lines, payment) = (String::new(), vec![Line::best(1)], "paid".into());
-        let place = Call::PlaceHold {
-            pass,
-            hold,
-            buyer,
-            ttl_s: 0,
-            lines,
-        };
+        let place = Call::PlaceHold { pass, hold, buyer, ttl_s: 0, lines };
         let mut seat = String::new();
         for call in [place, confirm_call(hold, order, payment)] {
             let sent_at = Instant::now();
             let response = client.call(event, keys.next_id(), call, TIMEOUT).await;
-            let Ok(Answer::Done {
-                log_index, seats, ..
-            }) = response
-            else {
+            let Ok(Answer::Done { log_index, seats, .. }) = response else {
                 panic!("{response:?}");
             };
             let elapsed_ms = sent_at.elapsed().as_millis() as u64;

@@ -37,11 +37,7 @@ fn on_sale(node: &TestNode) -> u64 {
 }
 
 fn get_offer(node: &TestNode, event_id: u64, etag: &str) -> pb::GetOfferResponse {
-    let request = pb::GetOfferRequest {
-        event_id,
-        if_none_match: etag.to_owned(),
-        ..Default::default()
-    };
+    let request = pb::GetOfferRequest { event_id, if_none_match: etag.to_owned(), ..Default::default() };
     node.shop_rpc("get_offer", request).unwrap()
 }
 
@@ -55,11 +51,7 @@ fn all_in_prices_equal_the_total_of_a_hold(node: &TestNode) {
     let mut etag = String::new();
     // The first two tickets cost 40 plus 20 in fees, and later ones 100 plus 20. Each iteration holds one. `tier` is
     // the number of tickets left at this price, and the total after those. The API's amounts are in cents.
-    for (total, tier) in [
-        (6_000, Some((2, 12_000))),
-        (6_000, Some((1, 12_000))),
-        (12_000, None),
-    ] {
+    for (total, tier) in [(6_000, Some((2, 12_000))), (6_000, Some((1, 12_000))), (12_000, None)] {
         let response = get_offer(node, event_id, &etag);
         // Ticket types and discounts that need a code must stay hidden.
         let text = format!("{response:?}").to_lowercase();
@@ -79,16 +71,12 @@ fn all_in_prices_equal_the_total_of_a_hold(node: &TestNode) {
         assert_eq!(actual, tier);
         let range = event.prices.unwrap();
         assert_eq!((range.least, range.all_in_least), (10_000, total));
-        let list: pb::GetPriceListResponse = node
-            .shop_rpc("get_price_list", pb::GetPriceListRequest { event_id })
-            .unwrap();
+        let list: pb::GetPriceListResponse =
+            node.shop_rpc("get_price_list", pb::GetPriceListRequest { event_id }).unwrap();
         let all_in = list.categories[0].prices.iter().map(|price| price.all_in);
         // The press ticket needs a code, so it has no public all-in price.
         assert!(all_in.eq([Some(total), None]));
-        let hold = pb::PlaceHoldRequest {
-            tell_price: true,
-            ..best_hold(event_id, 1)
-        };
+        let hold = pb::PlaceHoldRequest { tell_price: true, ..best_hold(event_id, 1) };
         assert_eq!(node.hold(hold).price.unwrap().total, total);
     }
     for (max, count) in [(10_000, 0), (12_000, 1)] {
@@ -112,9 +100,7 @@ fn seats_of_another_channel_are_sold_out(node: &TestNode) {
     assert_eq!((offer.tickets, offer.categories[0].tickets), (2, 2));
 
     node.order(best_hold(event_id, 2));
-    let response: pb::GetEventResponse = node
-        .shop_rpc("get_event", pb::GetEventRequest { event_id })
-        .unwrap();
+    let response: pb::GetEventResponse = node.shop_rpc("get_event", pb::GetEventRequest { event_id }).unwrap();
     let event = response.event.unwrap();
     assert_eq!((event.sold_out, event.tickets_available), (true, 0));
     assert_eq!(event.seats.unwrap().free, floor);
@@ -139,11 +125,7 @@ fn listings_carry_pictures_names_and_facets(node: &TestNode) {
     }
     let deleted = node.call_as(key, "DELETE", &format!("/v1/uploads/{picture}"), "");
     assert_eq!(deleted.problem_reason(), "CONFLICT");
-    let request = pb::SearchEventsRequest {
-        place: "科隆".into(),
-        with_facets: true,
-        ..Default::default()
-    };
+    let request = pb::SearchEventsRequest { place: "科隆".into(), with_facets: true, ..Default::default() };
     let found = search(node, request);
     let media = &found.events[0].listing.as_ref().unwrap().media;
     assert_eq!(media[0].upload_id, picture);
@@ -157,18 +139,12 @@ fn events_are_found_by_what_their_buyers_also_bought(node: &TestNode) {
     for _ in 0..5 {
         let buyer = id();
         for event in [first, second] {
-            node.order(pb::PlaceHoldRequest {
-                buyer: buyer.clone(),
-                ..best_hold(event, 1)
-            });
+            node.order(pb::PlaceHoldRequest { buyer: buyer.clone(), ..best_hold(event, 1) });
         }
         node.order(best_hold(unrelated, 1));
     }
     until("the node has learned from the orders", || {
-        let request = pb::SearchEventsRequest {
-            bought_with_event_id: first,
-            ..Default::default()
-        };
+        let request = pb::SearchEventsRequest { bought_with_event_id: first, ..Default::default() };
         let found = search(node, request).events.into_iter();
         found.map(|event| event.event_id).eq([second]).then_some(())
     });
@@ -176,9 +152,7 @@ fn events_are_found_by_what_their_buyers_also_bought(node: &TestNode) {
 
 fn lowest_price_excludes_concessions_and_accessible_seats(node: &TestNode) {
     let plan = include_str!("../../../config/plans/theatre.json");
-    let event_id = node.post("/v1/events?name=Tosca", plan)["event_id"]
-        .as_u64()
-        .unwrap();
+    let event_id = node.post("/v1/events?name=Tosca", plan)["event_id"].as_u64().unwrap();
     let prices = r#"currency = "EUR"
 type = [{ id = "adult" }, { id = "child" }]
 prices = { "Stalls front" = 30, Stalls = { adult = 20, child = 5 }, Boxes = 30, Balcony = 30 }"#;
@@ -210,18 +184,12 @@ fn reminders_need_no_policy(node: &TestNode) {
     let event_id = node.add_event(OPERA);
     let reminders_and_email = || {
         let response = get_offer(node, event_id, "");
-        (
-            response.event.unwrap().takes_reminders,
-            response.offer.unwrap().sends_email,
-        )
+        (response.event.unwrap().takes_reminders, response.offer.unwrap().sends_email)
     };
     assert_eq!(reminders_and_email(), (false, true));
     node.post(&format!("/v1/events/{event_id}/queue"), ROOM);
     assert_eq!(reminders_and_email(), (true, true));
-    node.put(
-        &format!("/v1/events/{event_id}/policy"),
-        "notifications = []",
-    );
+    node.put(&format!("/v1/events/{event_id}/policy"), "notifications = []");
     assert_eq!(reminders_and_email(), (false, false));
 }
 
@@ -231,16 +199,9 @@ fn archived_offers_are_complete_unless_skipped(node: &TestNode) {
     let before = get_offer(node, event_id, "");
     let brief = until("the event is archived", || {
         // `onsale_sale_resting` counts the archived events.
-        let metrics =
-            onsale_tools::local::api::metrics(&node.local.nodes()[0].http_address).ok()?;
-        metrics
-            .lines()
-            .find(|line| *line == "onsale_sale_resting 1")?;
-        let request = pb::GetOfferRequest {
-            event_id,
-            skip_archive: true,
-            ..Default::default()
-        };
+        let metrics = onsale_tools::local::api::metrics(&node.local.nodes()[0].http_address).ok()?;
+        metrics.lines().find(|line| *line == "onsale_sale_resting 1")?;
+        let request = pb::GetOfferRequest { event_id, skip_archive: true, ..Default::default() };
         let brief: pb::GetOfferResponse = node.shop_rpc("get_offer", request).unwrap();
         brief.offer.as_ref()?.categories.is_empty().then_some(brief)
     });

@@ -23,10 +23,7 @@ pub struct Receiver {
 
 impl Receiver {
     pub fn start(status: u16) -> Receiver {
-        let (status, accepted) = (
-            Arc::new(AtomicU16::new(status)),
-            Arc::new(Mutex::new(Vec::new())),
-        );
+        let (status, accepted) = (Arc::new(AtomicU16::new(status)), Arc::new(Mutex::new(Vec::new())));
         let shared = (Arc::clone(&status), Arc::clone(&accepted));
         let address = http::serve(move |request, stream| {
             let status = shared.0.load(Ordering::SeqCst);
@@ -37,11 +34,7 @@ impl Receiver {
             }
             http::respond(stream, status, "private")
         });
-        Receiver {
-            url: format!("http://{address}/hook?token=hidden"),
-            status,
-            accepted,
-        }
+        Receiver { url: format!("http://{address}/hook?token=hidden"), status, accepted }
     }
 
     pub fn respond_with(&self, status: u16) {
@@ -49,11 +42,7 @@ impl Receiver {
     }
 
     pub fn request(&self) -> pb::CreateWebhookRequest {
-        pb::CreateWebhookRequest {
-            idempotency_key: id(),
-            url: self.url.clone(),
-            ..Default::default()
-        }
+        pb::CreateWebhookRequest { idempotency_key: id(), url: self.url.clone(), ..Default::default() }
     }
 
     /// Waits for the oldest accepted message, and removes it.
@@ -68,10 +57,7 @@ impl Receiver {
 
 pub fn paused() -> pb::CreateWebhookRequest {
     static RECEIVER: LazyLock<Receiver> = LazyLock::new(|| Receiver::start(200));
-    pb::CreateWebhookRequest {
-        paused: true,
-        ..RECEIVER.request()
-    }
+    pb::CreateWebhookRequest { paused: true, ..RECEIVER.request() }
 }
 
 pub fn redelivery(id: &str, position: Option<&str>) -> pb::RedeliverWebhookRequest {
@@ -104,8 +90,7 @@ struct Partner<'a>(&'a TestNode, &'a str);
 impl Partner<'_> {
     fn call<R: onsale_proto::Rpc>(&self, request: R) -> Result<R::Response, Status> {
         let label = onsale_proto::ALL_PARTNER_METHODS[R::METHOD].label;
-        self.0
-            .rpc(Some(&format!("Bearer {}", self.1)), label, request)
+        self.0.rpc(Some(&format!("Bearer {}", self.1)), label, request)
     }
 
     fn list(&self) -> Vec<pb::Webhook> {
@@ -115,12 +100,8 @@ impl Partner<'_> {
     fn buy(&self, event: u64) -> String {
         let hold = best_hold(event, 1);
         let order = id_text(&hold.idempotency_key);
-        self.call(pb::BuyTicketsRequest {
-            hold: Some(hold),
-            payment_reference: "cash".into(),
-            ..Default::default()
-        })
-        .unwrap();
+        self.call(pb::BuyTicketsRequest { hold: Some(hold), payment_reference: "cash".into(), ..Default::default() })
+            .unwrap();
         order
     }
 }
@@ -128,10 +109,7 @@ impl Partner<'_> {
 fn is_signed(request: &Request, secret: &str) -> bool {
     let [id, timestamp] = ["webhook-id", "webhook-timestamp"].map(|it| request.header(it));
     let expected = sign(Key::read(secret).secret(), id, timestamp, &request.body);
-    request
-        .header("webhook-signature")
-        .split(' ')
-        .any(|it| it == expected)
+    request.header("webhook-signature").split(' ').any(|it| it == expected)
 }
 
 #[test]
@@ -139,13 +117,8 @@ fn webhook_carries_only_what_its_key_reaches_and_ends_with_it() {
     let mut node = TestNode::start();
     node.post("/v1/partners", r#"{"partner_id": 2, "name": "Other"}"#);
     let limited = json!({ "partner_id": 1, "organiser": OPERA });
-    let keys = [
-        limited.clone(),
-        limited,
-        json!({ "partner_id": 1, "organiser": CIRCUS }),
-        json!({ "partner_id": 2 }),
-    ]
-    .map(|it| node.add_key(it));
+    let keys = [limited.clone(), limited, json!({ "partner_id": 1, "organiser": CIRCUS }), json!({ "partner_id": 2 })]
+        .map(|it| node.add_key(it));
     let [own, successor, sibling, stranger] = keys.each_ref().map(|it| Partner(&node, &it.1));
     let [opera, circus] = [OPERA, CIRCUS].map(|it| node.add_event(it));
     node.put_on_sale(opera);
@@ -153,12 +126,7 @@ fn webhook_carries_only_what_its_key_reaches_and_ends_with_it() {
     own.buy(opera);
     let (receiver, stalled) = (Receiver::start(200), Receiver::start(0));
     stranger.call(stalled.request()).unwrap();
-    let webhook_id = own
-        .call(receiver.request())
-        .unwrap()
-        .webhook
-        .unwrap()
-        .webhook_id;
+    let webhook_id = own.call(receiver.request()).unwrap().webhook.unwrap().webhook_id;
     stranger.buy(opera);
     sibling.buy(circus);
     let order = own.buy(opera);
@@ -176,10 +144,7 @@ fn webhook_carries_only_what_its_key_reaches_and_ends_with_it() {
     let delete = pb::DeleteWebhookRequest { webhook_id };
     for other in [&sibling, &stranger] {
         assert!(other.list().iter().all(|it| it.url != receiver.url));
-        assert_eq!(
-            error_reason(other.call(take_over.clone())),
-            "UNKNOWN_WEBHOOK"
-        );
+        assert_eq!(error_reason(other.call(take_over.clone())), "UNKNOWN_WEBHOOK");
         assert!(!other.call(delete.clone()).unwrap().deleted);
     }
     successor.call(take_over).unwrap();
@@ -197,62 +162,37 @@ fn webhook_carries_only_what_its_key_reaches_and_ends_with_it() {
 fn partner_rotates_tests_and_redelivers_its_webhook() {
     let mut node = TestNode::start();
     let (_, key) = node.add_key(json!({ "partner_id": 1 }));
-    let (partner, receiver, event) = (
-        Partner(&node, &key),
-        Receiver::start(422),
-        node.add_event(OPERA),
-    );
+    let (partner, receiver, event) = (Partner(&node, &key), Receiver::start(422), node.add_event(OPERA));
     node.put_on_sale(event);
     let order = partner.buy(event);
-    let create = pb::CreateWebhookRequest {
-        include_history: true,
-        ..receiver.request()
-    };
+    let create = pb::CreateWebhookRequest { include_history: true, ..receiver.request() };
     let created = partner.call(create.clone()).unwrap();
     assert_eq!(partner.call(create.clone()).unwrap().secret, created.secret);
     let url = receiver.url.replace("127.0.0.1", "localhost");
     let unlisted = pb::CreateWebhookRequest { url, ..create };
     assert_eq!(error_reason(partner.call(unlisted.clone())), "KEY_REUSED");
     let webhook_id = created.webhook.unwrap().webhook_id;
-    let moved = pb::UpdateWebhookRequest {
-        webhook_id: webhook_id.clone(),
-        url: unlisted.url,
-        ..Default::default()
-    };
+    let moved = pb::UpdateWebhookRequest { webhook_id: webhook_id.clone(), url: unlisted.url, ..Default::default() };
     assert_eq!(error_reason(partner.call(moved)), "BAD_REQUEST");
 
     let failure = until("the refusal is listed", || partner.list()[0].failures.pop());
-    assert_eq!(
-        (id_text(&failure.order_id), &*failure.error),
-        (order, "HTTP 422")
-    );
+    assert_eq!((id_text(&failure.order_id), &*failure.error), (order, "HTTP 422"));
     receiver.respond_with(200);
     partner.call(redelivery(&webhook_id, None)).unwrap();
     let message = receiver.take();
     assert_eq!(message.header("webhook-id"), failure.entry_id);
     assert!(is_signed(&message, &created.secret));
     assert_eq!(partner.list()[0].failure_count, 0);
-    assert_eq!(
-        error_reason(partner.call(redelivery(&webhook_id, Some("nonsense")))),
-        "BAD_REQUEST"
-    );
+    assert_eq!(error_reason(partner.call(redelivery(&webhook_id, Some("nonsense")))), "BAD_REQUEST");
 
     let mut previous = created.secret;
     for revoke_previous in [false, true] {
         let webhook_id = webhook_id.to_uppercase();
-        let rotate = pb::RotateWebhookSecretRequest {
-            idempotency_key: id(),
-            webhook_id: webhook_id.clone(),
-            revoke_previous,
-        };
+        let rotate =
+            pb::RotateWebhookSecretRequest { idempotency_key: id(), webhook_id: webhook_id.clone(), revoke_previous };
         let secret = partner.call(rotate.clone()).unwrap().secret;
         assert_eq!(partner.call(rotate).unwrap().secret, secret);
-        assert!(
-            partner
-                .call(pb::TestWebhookRequest { webhook_id })
-                .unwrap()
-                .delivered
-        );
+        assert!(partner.call(pb::TestWebhookRequest { webhook_id }).unwrap().delivered);
         let message = receiver.take();
         assert!(is_signed(&message, &secret));
         assert_eq!(is_signed(&message, &previous), !revoke_previous);
@@ -260,11 +200,8 @@ fn partner_rotates_tests_and_redelivers_its_webhook() {
     }
 
     let pause = |paused| {
-        let update = pb::UpdateWebhookRequest {
-            webhook_id: webhook_id.clone(),
-            paused: Some(paused),
-            ..Default::default()
-        };
+        let update =
+            pb::UpdateWebhookRequest { webhook_id: webhook_id.clone(), paused: Some(paused), ..Default::default() };
         partner.call(update).unwrap()
     };
     pause(true);
@@ -273,11 +210,6 @@ fn partner_rotates_tests_and_redelivers_its_webhook() {
     assert!(receiver.accepted.lock().unwrap().is_empty());
     pause(false);
     assert_eq!(receiver.take().json()["subject"], order);
-    assert!(
-        partner
-            .call(pb::DeleteWebhookRequest { webhook_id })
-            .unwrap()
-            .deleted
-    );
+    assert!(partner.call(pb::DeleteWebhookRequest { webhook_id }).unwrap().deleted);
     assert!(partner.list().is_empty());
 }

@@ -28,8 +28,7 @@ use crate::support::partner::{hold_call, new_keys};
 const SECRET: &str = "a secret of some length";
 /// Long enough for the leader to poll a provider again after an outage.
 const TIMEOUT: Duration = Duration::from_secs(60);
-const PRICES: &str =
-    "currency = \"EUR\"\n[[type]]\nid = \"adult\"\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
+const PRICES: &str = "currency = \"EUR\"\n[[type]]\nid = \"adult\"\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
 
 struct Shop {
     cluster: LocalCluster,
@@ -69,10 +68,8 @@ impl Shop {
 
         let api = cluster.api();
         let partner = api.create_partner("A shop").unwrap();
-        let event = api.create_event(&NewEvent {
-            dedupe: true,
-            ..new_event("Paid on a page", "Hall", 120, HALL.as_bytes())
-        });
+        let event =
+            api.create_event(&NewEvent { dedupe: true, ..new_event("Paid on a page", "Hall", 120, HALL.as_bytes()) });
         let event = event.unwrap().event_id;
         api.set_prices(event, PRICES).unwrap();
         api.command(event, "open").unwrap();
@@ -97,9 +94,7 @@ impl Shop {
     /// Sets the faults that the provider injects from now on.
     fn set_faults(&self, faults: Value) {
         let url = format!("http://{}/v1/switches", self.provider);
-        let response = ureq::put(url)
-            .header("authorization", format!("Bearer {SECRET}"))
-            .send_json(faults);
+        let response = ureq::put(url).header("authorization", format!("Bearer {SECRET}")).send_json(faults);
         assert_eq!(response.unwrap().status(), 200);
     }
 
@@ -203,9 +198,7 @@ async fn payments_settle_despite_outages_double_charges_and_underpayment() {
     // A duplicate charge is refunded, even if the first refund attempts fail.
     shop.set_faults(json!({ "twice": 1.0, "refund_fails": 0.5 }));
     let twice = shop.buy().await;
-    let settled = shop
-        .await_payment(&twice, |payment| payment.refunded > 0)
-        .await;
+    let settled = shop.await_payment(&twice, |payment| payment.refunded > 0).await;
     assert_eq!(settled.state(), PaymentState::Paid);
     assert_eq!(settled.refunded, 2_500);
     shop.await_payment(&unreported, is_paid).await;
@@ -213,14 +206,11 @@ async fn payments_settle_despite_outages_double_charges_and_underpayment() {
     // A payment that is one cent short is listed for an operator to resolve.
     shop.set_faults(json!({ "short": 1.0 }));
     let short = shop.buy().await;
-    let found = shop
-        .await_payment(&short, |payment| payment.unmatched > 0)
-        .await;
+    let found = shop.await_payment(&short, |payment| payment.unmatched > 0).await;
     assert_eq!(found.state(), PaymentState::Over);
     assert_eq!(found.unmatched, 2_499);
     let path = format!("/v1/events/{}/payments", shop.event);
-    let listed =
-        ApiCall::new(&shop.cluster, "GET", &path).send_to(&shop.cluster.nodes()[1].http_address);
+    let listed = ApiCall::new(&shop.cluster, "GET", &path).send_to(&shop.cluster.nodes()[1].http_address);
     let listed = listed.json();
     assert_eq!(listed["unmatched"], 1);
     let charge = &listed["payments"][0]["charges"][0];
@@ -230,8 +220,7 @@ async fn payments_settle_despite_outages_double_charges_and_underpayment() {
     let refunded = ApiCall::new(&shop.cluster, "POST", &refund).body(&body);
     let refunded = refunded.send_to(&shop.cluster.nodes()[2].http_address);
     assert_eq!(refunded.status, 200, "{}", refunded.text());
-    shop.await_payment(&short, |payment| payment.refunded == 2_499)
-        .await;
+    shop.await_payment(&short, |payment| payment.refunded == 2_499).await;
 }
 
 /// The provider has already used refund number 0 for 5.00, unknown to the cluster. Cancelling the order uses that
@@ -241,8 +230,7 @@ async fn reused_refund_number_is_not_settled_by_a_late_webhook() {
     let mut shop = Shop::open();
     for pays_remainder in [true, false] {
         let order = shop.buy().await;
-        shop.await_payment(&order, |it| it.state() == PaymentState::Paid)
-            .await;
+        shop.await_payment(&order, |it| it.state() == PaymentState::Paid).await;
         let id = |event| {
             let order = u128::from_be_bytes(order);
             PaymentId { event, order }.to_string()
@@ -250,20 +238,13 @@ async fn reused_refund_number_is_not_settled_by_a_late_webhook() {
         let payment = id(shop.event);
         let close = format!("/v1/payments/{payment}/close");
         let charge = shop.call_provider(&close, json!({}))["charges"][0]["id"].take();
-        let unrecorded_refund =
-            json!({ "payment": payment, "charge": charge, "number": 0, "amount": 500 });
+        let unrecorded_refund = json!({ "payment": payment, "charge": charge, "number": 0, "amount": 500 });
         let mut late_webhook = shop.call_provider("/v1/refunds", unrecorded_refund);
 
         shop.set_faults(json!({ "is_down": !pays_remainder }));
-        let cancel = format!(
-            "/v1/events/{}/orders/{}/cancel",
-            shop.event,
-            uuid::Uuid::from_bytes(order)
-        );
+        let cancel = format!("/v1/events/{}/orders/{}/cancel", shop.event, uuid::Uuid::from_bytes(order));
         let node = &shop.cluster.nodes()[0].http_address;
-        let cancelled = ApiCall::new(&shop.cluster, "POST", &cancel)
-            .body("{}")
-            .send_to(node);
+        let cancelled = ApiCall::new(&shop.cluster, "POST", &cancel).body("{}").send_to(node);
         assert_eq!(cancelled.status, 200, "{}", cancelled.text());
         if pays_remainder {
             // The provider is up, so the remaining 20.00 is refunded. If that refund later fails, it is owed again.
@@ -330,8 +311,7 @@ async fn payment_for_an_unknown_event_is_listed_and_refundable() {
     pay_for_unknown_order(&shop, 404).await;
 
     let node = |index: usize| shop.cluster.nodes()[index].http_address.clone();
-    let listed =
-        |path: &str, index: usize| ApiCall::new(&shop.cluster, "GET", path).send_to(&node(index));
+    let listed = |path: &str, index: usize| ApiCall::new(&shop.cluster, "GET", path).send_to(&node(index));
     let started = tokio::time::Instant::now();
     let unmatched = loop {
         let response = listed("/v1/payments", 1).json();

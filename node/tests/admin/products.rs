@@ -7,19 +7,11 @@ use super::matrix::fixture::TestNode;
 /// Creates one of the examples in `config/`, and returns its path.
 fn example(node: &TestNode, name: &str) -> String {
     let read = |kind: &str| {
-        std::fs::read_to_string(format!(
-            "{}/../config/{kind}/{name}.toml",
-            env!("CARGO_MANIFEST_DIR")
-        ))
-        .unwrap()
+        std::fs::read_to_string(format!("{}/../config/{kind}/{name}.toml", env!("CARGO_MANIFEST_DIR"))).unwrap()
     };
-    let query =
-        "name=Example&test_mode=true&time_zone=Europe/Berlin&starts_at=2083-07-09T10:00:00Z";
+    let query = "name=Example&test_mode=true&time_zone=Europe/Berlin&starts_at=2083-07-09T10:00:00Z";
     let plan = onsale_plan::to_plan_json(read("plans").into_bytes()).unwrap();
-    let event = node.post(
-        &format!("/v1/events?{query}"),
-        &String::from_utf8(plan).unwrap(),
-    );
+    let event = node.post(&format!("/v1/events?{query}"), &String::from_utf8(plan).unwrap());
     let path = format!("/v1/events/{}", event["event_id"]);
     node.put(&format!("{path}/prices"), &read("prices"));
     node.put(&format!("{path}/policy"), &read("policies"));
@@ -27,10 +19,7 @@ fn example(node: &TestNode, name: &str) -> String {
 }
 
 fn edit(node: &TestNode, path: &str, products: Value) -> Value {
-    node.post(
-        &format!("{path}/products"),
-        &json!({ "products": products }).to_string(),
-    )
+    node.post(&format!("{path}/products"), &json!({ "products": products }).to_string())
 }
 
 fn products(node: &TestNode, path: &str) -> Vec<Value> {
@@ -46,27 +35,16 @@ fn examples_are_listed_and_survive_an_edit() {
         ("festival", 7, ["Weekend", "pass"]),
     ] {
         let path = example(&node, name);
-        let (listed, terms) = (products(&node, &path), || {
-            node.get(&format!("{path}/terms"))
-        });
+        let (listed, terms) = (products(&node, &path), || node.get(&format!("{path}/terms")));
         assert_eq!(listed.len(), count);
         assert_eq!(json!([listed[1]["name"], listed[1]["kind"]]), json!(second));
         let before = terms();
         let keys = "id name kind capacity prices from until entry doors includes requires";
-        let form = |it: &Value| {
-            Map::from_iter(keys.split(' ').map(|key| (key.to_owned(), it[key].clone())))
-        };
-        assert_eq!(
-            edit(&node, &path, listed.iter().map(form).collect())["changed"],
-            false
-        );
+        let form = |it: &Value| Map::from_iter(keys.split(' ').map(|key| (key.to_owned(), it[key].clone())));
+        assert_eq!(edit(&node, &path, listed.iter().map(form).collect())["changed"], false);
         assert_eq!(terms(), before);
         for new in ["Renamed", second[0]] {
-            edit(
-                &node,
-                &path,
-                json!([{ "id": listed[1]["id"], "name": new }]),
-            );
+            edit(&node, &path, json!([{ "id": listed[1]["id"], "name": new }]));
             assert_eq!(products(&node, &path)[1]["name"], new);
         }
         assert_eq!(products(&node, &path), listed);
@@ -86,10 +64,7 @@ fn products_are_repriced_removed_and_closed_one_by_one() {
     );
     let after = products(&node, &path);
     assert_eq!(after[..3], before[1..4]);
-    assert_eq!(
-        after[3]["prices"],
-        json!({ "adult": "95.00", "youth": "50.00" })
-    );
+    assert_eq!(after[3]["prices"], json!({ "adult": "95.00", "youth": "50.00" }));
     assert_eq!(after[3]["until"], "2083-07-11T04:00");
     assert_eq!(after[5]["requires"], json!(["Weekend"]));
 
@@ -116,53 +91,30 @@ fn festival_grows_while_it_sells() {
     assert_eq!(node.call("POST", create, &body.to_string()).status, 400);
     assert_eq!(node.get("/v1/events"), events);
     body["edits"]["currency"] = json!("EUR");
-    let path = format!(
-        "/v1/events/{}",
-        node.post(create, &body.to_string())["event_id"]
-    );
+    let path = format!("/v1/events/{}", node.post(create, &body.to_string())["event_id"]);
     node.post(&format!("{path}/open"), "");
     let sell = |section: u16| {
         let lines = json!({ "lines": [{ "section": section, "quantity": 1 }] });
         let hold = node.post(&format!("{path}/counter/holds"), &lines.to_string());
         let payment = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
         let order = node.post(&format!("{path}/counter/orders"), &payment.to_string());
-        let receipt = node.get(&format!(
-            "{path}/orders/{}/receipt",
-            order["order_id"].as_str().unwrap()
-        ));
-        let start = receipt["lines"][0]["starts_at"]
-            .as_str()
-            .unwrap_or_default();
+        let receipt = node.get(&format!("{path}/orders/{}/receipt", order["order_id"].as_str().unwrap()));
+        let start = receipt["lines"][0]["starts_at"].as_str().unwrap_or_default();
         format!("{start:.10}")
     };
     assert_eq!([sell(1), sell(2)], ["2083-07-17", ""]);
 
     let too_small = json!({ "products": [{ "id": 1, "capacity": 1 }] });
-    assert_eq!(
-        node.call("POST", &format!("{path}/products"), &too_small.to_string())
-            .status,
-        409
-    );
+    assert_eq!(node.call("POST", &format!("{path}/products"), &too_small.to_string()).status, 409);
     let longer = json!({ "id": 2, "includes": ["Friday", "Saturday", "Sunday"] });
     let edits = json!([{ "id": 1, "capacity": 2 }, day("Thursday", 15), day("Sunday", 18), longer]);
     let edits = json!({ "products": edits, "plan_version": 0 }).to_string();
     for is_first in [true, false] {
-        assert_eq!(
-            node.post(&format!("{path}/products"), &edits)["applied"],
-            is_first
-        );
+        assert_eq!(node.post(&format!("{path}/products"), &edits)["applied"], is_first);
     }
     assert_eq!(sell(3), "2083-07-15");
     let listed = products(&node, &path);
     assert_eq!(listed[2]["until"], "2083-07-18T23:00");
-    assert_eq!(
-        Value::from_iter(listed.iter().map(|it| it["taken"].clone())),
-        json!([1, 2, 1, 1, 1])
-    );
-    assert!(
-        node.get(&path)["ends_at"]
-            .as_str()
-            .unwrap()
-            .starts_with("2083-07-18")
-    );
+    assert_eq!(Value::from_iter(listed.iter().map(|it| it["taken"].clone())), json!([1, 2, 1, 1, 1]));
+    assert!(node.get(&path)["ends_at"].as_str().unwrap().starts_with("2083-07-18"));
 }

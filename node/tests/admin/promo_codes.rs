@@ -7,8 +7,7 @@ use crate::admin::client::{ApiCall, create_event, delete, get, patch, post, put,
 use crate::admin::prices::quote;
 use crate::support::partner::new_runtime;
 
-const PRICES: &str =
-    "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = 30, Middle = 30, Back = 30 }\n";
+const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = 30, Middle = 30, Back = 30 }\n";
 const RULE: &str = "rule = { id = 'guests', kind = 'percent', off = 50, uses_per_code = 1 }";
 
 fn send(request: ApiCall, node: usize) -> Value {
@@ -40,20 +39,13 @@ fn added_codes_work_once_and_survive_the_price_file() {
     send(put(&path("prices"), &raised), 1);
     for code in [generated["codes"][7].as_str().unwrap(), "00 grun"] {
         let [first, second] = [0, 1].map(|node| send(hold(code), node));
-        assert_eq!(
-            [&first["price"]["total"], &second["price"]["total"]],
-            [2000, 4000]
-        );
+        assert_eq!([&first["price"]["total"], &second["price"]["total"]], [2000, 4000]);
         assert_eq!(second["unused_codes"][0]["reason"], "USED_UP");
         let order = json!({ "hold_id": first["hold_id"], "payment_reference": "cash" });
         send(post(&path("counter/orders"), &order.to_string()), 2);
     }
-    let row = json!([
-        "00-GRÜN", "guests", null, "added", 1, 0, 1, "2", "20.00", "EUR"
-    ]);
-    until("the report has the order", || {
-        (send(get(&path("codes")), 0)["rows"][0] == row).then_some(())
-    });
+    let row = json!(["00-GRÜN", "guests", null, "added", 1, 0, 1, "2", "20.00", "EUR"]);
+    until("the report has the order", || (send(get(&path("codes")), 0)["rows"][0] == row).then_some(()));
 
     let remove = r#"{"rule": "guests", "all": true}"#;
     let removed = send(post(&path("codes/remove"), remove), 0);
@@ -65,30 +57,21 @@ fn added_codes_work_once_and_survive_the_price_file() {
 /// Holds one ticket with a code, and returns the cart.
 fn cart(event: u64, code: &str, node: usize) -> Value {
     let cart = json!({ "lines": [{ "quantity": 1 }], "codes": [code] });
-    post(
-        &format!("/v1/events/{event}/counter/holds"),
-        &cart.to_string(),
-    )
-    .send(node)
-    .json()
+    post(&format!("/v1/events/{event}/counter/holds"), &cart.to_string()).send(node).json()
 }
 
 #[test]
 fn single_use_code_works_once_over_added_dates() {
     let event = create_event("SharedDates");
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
-    let rule = RULE.replace(
-        "uses_per_code",
-        "codes = 'ONCE', budget = 30, uses_per_code",
-    );
+    let rule = RULE.replace("uses_per_code", "codes = 'ONCE', budget = 30, uses_per_code");
     send(patch(&path(""), r#"{"starts_at": "2099-01-01"}"#), 0);
     send(put(&path("/prices"), &format!("{PRICES}{rule}")), 0);
     send(post(&path("/series"), r#"{"every": "day", "count": 3}"#), 1);
     send(patch(&path("/series"), r#"{"state": "open"}"#), 1);
     let series = send(get(&path("/series")), 1);
     let dates = [2, 1, 0].map(|at| series["events"][at]["event_id"].as_u64().unwrap());
-    let totals =
-        |code: &str| [0, 1, 2].map(|at| cart(dates[at], code, at)["price"]["total"].clone());
+    let totals = |code: &str| [0, 1, 2].map(|at| cart(dates[at], code, at)["price"]["total"].clone());
     assert_eq!(totals("once"), [1500, 3000, 3000]);
     let key = CLUSTER.api().create_partner("Shared codes").unwrap().key;
     until("quotes know that another date has used the code", || {
@@ -97,31 +80,13 @@ fn single_use_code_works_once_over_added_dates() {
     });
 
     // Generated codes are valid on every date, within the one budget.
-    let generated = send(
-        post(
-            &path("/codes/generate"),
-            r#"{"rule": "guests", "count": 3000}"#,
-        ),
-        2,
-    );
+    let generated = send(post(&path("/codes/generate"), r#"{"rule": "guests", "count": 3000}"#), 2);
     let code = |at: usize| generated["codes"][at].as_str().unwrap();
-    assert_eq!(
-        [totals(code(0)), totals(code(1))],
-        [[1500, 3000, 3000], [3000; 3]]
-    );
+    assert_eq!([totals(code(0)), totals(code(1))], [[1500, 3000, 3000], [3000; 3]]);
     let offer = &send(get(&path("/codes/shared")), 0)["offers"][0];
-    assert_eq!(
-        [&offer["used"], &offer["discount"], &offer["codes"]],
-        [2, 3000, 3000]
-    );
+    assert_eq!([&offer["used"], &offer["discount"], &offer["codes"]], [2, 3000, 3000]);
 
-    send(
-        put(
-            &path("/codes/shared"),
-            r#"{"rule": "guests", "scope": "event", "allow_reuse": true}"#,
-        ),
-        1,
-    );
+    send(put(&path("/codes/shared"), r#"{"rule": "guests", "scope": "event", "allow_reuse": true}"#), 1);
     assert_eq!(cart(event, code(1), 0)["price"]["total"], 1500);
     until("the other dates have lost the codes", || {
         (cart(dates[0], code(2), 0)["reason"] == "UNKNOWN_CODE").then_some(())
@@ -149,13 +114,8 @@ fn limits_saved_for_a_series_are_not_lost_by_accident() {
     let transfer = r#"{"organiser": "Next company"}"#;
     assert_eq!(patch(&path(""), transfer).send(0).status, 409);
 
-    let copy = post(&path("/copy"), r#"{"name": "SharedCopy"}"#)
-        .send(0)
-        .json();
-    assert!(
-        copy["warnings"].to_string().contains("as its own"),
-        "{copy}"
-    );
+    let copy = post(&path("/copy"), r#"{"name": "SharedCopy"}"#).send(0).json();
+    assert!(copy["warnings"].to_string().contains("as its own"), "{copy}");
     let copy = copy["event_id"].as_u64().unwrap();
     send(post(&format!("/v1/events/{copy}/open"), ""), 0);
     assert_eq!([total(copy, "one"), total(copy, "two")], [1500, 3000]);
@@ -164,13 +124,7 @@ fn limits_saved_for_a_series_are_not_lost_by_accident() {
 #[test]
 fn organisers_limit_covers_later_events_until_they_are_handed_over() {
     let hand_over = |event: u64, organiser: &str| {
-        send(
-            patch(
-                &format!("/v1/events/{event}"),
-                &json!({ "organiser": organiser }).to_string(),
-            ),
-            0,
-        )
+        send(patch(&format!("/v1/events/{event}"), &json!({ "organiser": organiser }).to_string()), 0)
     };
     let open = |name: &str| {
         let event = create_event(name);
@@ -191,10 +145,7 @@ fn organisers_limit_covers_later_events_until_they_are_handed_over() {
     until("the event has left", || {
         let cart = cart(later, "all", 0);
         if let Some(hold) = cart["hold_id"].as_str() {
-            send(
-                post(&format!("/v1/events/{later}/holds/{hold}/release"), ""),
-                0,
-            );
+            send(post(&format!("/v1/events/{later}/holds/{hold}/release"), ""), 0);
         }
         (cart["price"]["total"] == 1500).then_some(())
     });
@@ -206,12 +157,6 @@ fn organisers_limit_covers_later_events_until_they_are_handed_over() {
     // The report that a new price list causes does not stand in the way of a deletion.
     let unused = create_event("SharedUnused");
     hand_over(unused, "Sharing company");
-    send(
-        put(
-            &format!("/v1/events/{unused}/prices"),
-            &format!("{PRICES}{RULE}"),
-        ),
-        0,
-    );
+    send(put(&format!("/v1/events/{unused}/prices"), &format!("{PRICES}{RULE}")), 0);
     assert_eq!(delete(&format!("/v1/events/{unused}")).send(0).status, 204);
 }

@@ -13,11 +13,7 @@ use crate::admin::shop_health::until_health;
 fn sell(node: &TestNode, event_id: u64, codes: &[&str]) -> String {
     let hold_id = node.hold(best_hold(event_id, 1)).hold_id;
     let codes = codes.iter().map(|it| (*it).to_owned()).collect();
-    let attach = pb::AttachReferralRequest {
-        event_id,
-        hold_id: hold_id.clone(),
-        codes,
-    };
+    let attach = pb::AttachReferralRequest { event_id, hold_id: hold_id.clone(), codes };
     let attached: pb::AttachReferralResponse = node.shop_rpc("attach_referral", attach).unwrap();
     let confirm = pb::ConfirmHoldRequest {
         event_id,
@@ -42,23 +38,14 @@ fn referral_link_covers_a_series_and_its_commission_is_guarded() {
     node.call_ok("PATCH", &path, r#"{"starts_at": "2090-05-01T19:00:00Z"}"#);
     node.put_on_sale(event);
     node.post(&format!("{path}/series"), r#"{"every": "day", "count": 2}"#);
-    let second = node.get(&format!("{path}/series"))["events"][1]["event_id"]
-        .as_u64()
-        .unwrap();
+    let second = node.get(&format!("{path}/series"))["events"][1]["event_id"].as_u64().unwrap();
     node.put_on_sale(second);
-    node.post(
-        "/v1/partners",
-        r#"{"name": "Radio", "partner_id": 76, "channel": 8}"#,
-    );
-    let (one, all) = (
-        format!("{path}/referral-links"),
-        format!("{path}/referral-links?series=true"),
-    );
+    node.post("/v1/partners", r#"{"name": "Radio", "partner_id": 76, "channel": 8}"#);
+    let (one, all) = (format!("{path}/referral-links"), format!("{path}/referral-links?series=true"));
     let link = r#"{"code": "Café", "partner_id": 76, "percent": "10", "only_new": true}"#;
 
-    let (_, temporary) = node.add_key(
-        json!({ "role": "organiser", "organiser": OPERA, "until": "2098-01-01T00:00:00Z" }),
-    );
+    let (_, temporary) =
+        node.add_key(json!({ "role": "organiser", "organiser": OPERA, "until": "2098-01-01T00:00:00Z" }));
     for path in [&one, &all] {
         assert_eq!(node.call_as(&temporary, "POST", path, link).status, 403);
     }
@@ -74,29 +61,14 @@ fn referral_link_covers_a_series_and_its_commission_is_guarded() {
     }
     assert_eq!(sell(&node, event, &["unknown", " CAFÉ "]), "Café");
     assert_eq!(sell(&node, second, &["cafe"]), "Café");
-    assert_eq!(
-        first_row(&node.get(&one)),
-        json!(["Café", "active", "Radio", "10", 1, 1, "30.00", "3.00"])
-    );
+    assert_eq!(first_row(&node.get(&one)), json!(["Café", "active", "Radio", "10", 1, 1, "30.00", "3.00"]));
     let (_, auditor) = node.add_key(json!({ "role": "auditor" }));
-    let export = node
-        .call_as(&auditor, "GET", &format!("{all}&format=csv"), "")
-        .text();
-    assert!(
-        export.contains("60.00,6.00") && !export.contains("Caf"),
-        "{export}"
-    );
+    let export = node.call_as(&auditor, "GET", &format!("{all}&format=csv"), "").text();
+    assert!(export.contains("60.00,6.00") && !export.contains("Caf"), "{export}");
 
-    assert_eq!(
-        node.call("POST", &all, r#"{"code": "café", "ended": true}"#)
-            .status,
-        204
-    );
+    assert_eq!(node.call("POST", &all, r#"{"code": "café", "ended": true}"#).status, 204);
     assert_eq!(sell(&node, second, &["Café"]), "");
-    assert_eq!(
-        first_row(&node.get(&all)),
-        json!(["Café", "ended", "Radio", "", 2, 2, "60.00", "6.00"])
-    );
+    assert_eq!(first_row(&node.get(&all)), json!(["Café", "ended", "Radio", "", 2, 2, "60.00", "6.00"]));
     assert!(!node.get("/v1/audit").to_string().contains("Café"));
 }
 
@@ -108,33 +80,17 @@ fn visits_add_up_and_survive_a_restart() {
     let path = format!("/v1/events/{event_id}");
     node.put(&format!("{path}/listing"), r#"{"kind": "opera"}"#);
     node.order(best_hold(event_id, 1));
-    let visits = |event_id| pb::EventVisits {
-        event_id,
-        event_views: 10,
-        picker_views: 4,
-        baskets: 2,
-    };
-    let report = pb::ReportVisitsRequest {
-        report_id: id(),
-        events: vec![visits(event_id), visits(999)],
-    };
+    let visits = |event_id| pb::EventVisits { event_id, event_views: 10, picker_views: 4, baskets: 2 };
+    let report = pb::ReportVisitsRequest { report_id: id(), events: vec![visits(event_id), visits(999)] };
     for _ in 0..2 {
         node.shop_send("report_visits", report.clone()).unwrap();
     }
-    let (shop, page) = (
-        until_health(&node.local, 0, 200, "ok"),
-        format!("/en/e/{event_id}"),
-    );
+    let (shop, page) = (until_health(&node.local, 0, 200, "ok"), format!("/en/e/{event_id}"));
     let first = ApiCall::anonymous("GET", &page).send_to(&shop);
     assert_eq!(first.status, 200);
-    for (name, value) in [
-        ("if-none-match", first.header("etag")),
-        ("accept", "text/html"),
-        ("sec-purpose", "prefetch"),
-    ] {
-        ApiCall::anonymous("GET", &page)
-            .header(name, value)
-            .send_to(&shop);
+    for (name, value) in [("if-none-match", first.header("etag")), ("accept", "text/html"), ("sec-purpose", "prefetch")]
+    {
+        ApiCall::anonymous("GET", &page).header(name, value).send_to(&shop);
     }
     node.local.terminate(0, Duration::from_secs(30)).unwrap();
     node.local.restart(0).unwrap();
@@ -143,8 +99,5 @@ fn visits_add_up_and_survive_a_restart() {
         Some(node.call("GET", &format!("{path}/shop-funnel"), "")).filter(|it| it.status == 200)
     })
     .json();
-    assert_eq!(
-        [0, 1, 2, 3].map(|stage: usize| funnel["rows"][stage][1].as_u64()),
-        [13, 4, 2, 1].map(Some)
-    );
+    assert_eq!([0, 1, 2, 3].map(|stage: usize| funnel["rows"][stage][1].as_u64()), [13, 4, 2, 1].map(Some));
 }

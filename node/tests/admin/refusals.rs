@@ -11,17 +11,9 @@ fn routes_refuse_missing_invalid_and_partner_keys() {
     let partner_auth = format!("Bearer {key}");
     for path in ["/v1/events", "/v1/events/1/seats", "/v1/groups", "/v1/keys"] {
         let reply = ApiCall::anonymous("GET", path).send(0);
-        assert_eq!(
-            (reply.status, &*reply.problem_reason()),
-            (401, "UNAUTHENTICATED")
-        );
+        assert_eq!((reply.status, &*reply.problem_reason()), (401, "UNAUTHENTICATED"));
         assert_eq!(reply.header("www-authenticate"), "Bearer");
-        for (header, status) in [
-            ("Bearer wrong", 401),
-            ("Bearer ", 401),
-            ("Basic YTpi", 401),
-            (&partner_auth, 403),
-        ] {
+        for (header, status) in [("Bearer wrong", 401), ("Bearer ", 401), ("Basic YTpi", 401), (&partner_auth, 403)] {
             let request = ApiCall::anonymous("GET", path).header("authorization", header);
             assert_eq!(request.send(0).status, status, "{header}");
         }
@@ -30,42 +22,18 @@ fn routes_refuse_missing_invalid_and_partner_keys() {
 
 #[test]
 fn errors_for_bad_bodies_name_the_cause() {
-    let deep = format!(
-        r#"{{"name": "x", "plan": {}1{}}}"#,
-        "[".repeat(400),
-        "]".repeat(400)
-    );
+    let deep = format!(r#"{{"name": "x", "plan": {}1{}}}"#, "[".repeat(400), "]".repeat(400));
     let cases = [
         ("/v1/events", "", "a JSON body is required"),
         ("/v1/events", "{", "EOF"),
         ("/v1/events", "[]", "body: "),
         ("/v1/events", r#"{"plan": {}}"#, "missing field `name`"),
         ("/v1/events", r#"{"name": "x"}"#, "missing field `plan`"),
-        (
-            "/v1/events",
-            r#"{"name": 5, "plan": {}}"#,
-            "invalid type: integer",
-        ),
-        (
-            "/v1/events",
-            r#"{"name": " ", "plan": {}}"#,
-            "name: must not be empty",
-        ),
-        (
-            "/v1/events",
-            r#"{"name": "a\u0007", "plan": {}}"#,
-            "name: must not contain control",
-        ),
-        (
-            "/v1/events",
-            r#"{"name": "x", "plan": {}, "hold_ttl": 5}"#,
-            "unknown field `hold_ttl`",
-        ),
-        (
-            "/v1/events",
-            r#"{"name": "x", "plan": {}, "rules": {"hold_ttl_s": -5}}"#,
-            "invalid value: integer `-5`",
-        ),
+        ("/v1/events", r#"{"name": 5, "plan": {}}"#, "invalid type: integer"),
+        ("/v1/events", r#"{"name": " ", "plan": {}}"#, "name: must not be empty"),
+        ("/v1/events", r#"{"name": "a\u0007", "plan": {}}"#, "name: must not contain control"),
+        ("/v1/events", r#"{"name": "x", "plan": {}, "hold_ttl": 5}"#, "unknown field `hold_ttl`"),
+        ("/v1/events", r#"{"name": "x", "plan": {}, "rules": {"hold_ttl_s": -5}}"#, "invalid value: integer `-5`"),
         (
             "/v1/events",
             r#"{"name": "x", "plan": {}, "rules": {"hold_ttl_s": 5000000}}"#,
@@ -104,59 +72,27 @@ fn errors_for_bad_bodies_name_the_cause() {
             "starts_at: \"soon\" is not a valid timestamp",
         ),
         ("/v1/events", deep.as_str(), "expected a seating plan"),
-        (
-            "/v1/events/1/block",
-            r#"{"seats": []}"#,
-            "seats: must list at least one seat",
-        ),
-        (
-            "/v1/events/1/block",
-            r#"{"seats": [{"section": 1}]}"#,
-            "missing field `seat`",
-        ),
-        (
-            "/v1/events/1/block",
-            r#"{"seats": [{"section": 70000, "seat": 1}]}"#,
-            "70000",
-        ),
+        ("/v1/events/1/block", r#"{"seats": []}"#, "seats: must list at least one seat"),
+        ("/v1/events/1/block", r#"{"seats": [{"section": 1}]}"#, "missing field `seat`"),
+        ("/v1/events/1/block", r#"{"seats": [{"section": 70000, "seat": 1}]}"#, "70000"),
         (
             "/v1/events/1/block",
             r#"{"seats": [{"section": 1, "seat": 4294967295, "count": 2}]}"#,
             "no section has a seat 4294967295",
         ),
         ("/v1/partners", r#"{"name": ""}"#, "name: must not be empty"),
-        (
-            "/v1/partners",
-            r#"{"name": "x", "partner_id": 0}"#,
-            "partner_id: must be 1",
-        ),
+        ("/v1/partners", r#"{"name": "x", "partner_id": 0}"#, "partner_id: must be 1"),
         ("/v1/keys", r#"{}"#, "either a partner (partner_id)"),
-        (
-            "/v1/keys",
-            r#"{"partner_id": 1, "operator": true}"#,
-            "either a partner (partner_id)",
-        ),
-        (
-            "/v1/nodes",
-            r#"{"node_id": 4}"#,
-            "missing field `peer_address`",
-        ),
+        ("/v1/keys", r#"{"partner_id": 1, "operator": true}"#, "either a partner (partner_id)"),
+        ("/v1/nodes", r#"{"node_id": 4}"#, "missing field `peer_address`"),
         (
             "/v1/nodes",
             r#"{"node_id": 4, "peer_address": "nowhere", "partner_address": "h:2",
                 "http_address": "h:3"}"#,
             "peer_address: must be host:port",
         ),
-        (
-            "/v1/groups/1/transfer",
-            r#"{"to": "two"}"#,
-            "invalid type: string",
-        ),
-        (
-            "/v1/groups/one/transfer",
-            r#"{"to": 2}"#,
-            "group_id: \"one\" is not a number",
-        ),
+        ("/v1/groups/1/transfer", r#"{"to": "two"}"#, "invalid type: string"),
+        ("/v1/groups/one/transfer", r#"{"to": 2}"#, "group_id: \"one\" is not a number"),
     ];
     for (path, body, detail) in cases {
         let response = post(path, body).send(0);
@@ -173,10 +109,7 @@ fn oversized_request_is_refused() {
     // A plan may be larger than other bodies. This cluster accepts up to 2 MiB.
     let plan = format!(r#"{{"name": "x", "plan": "{}"}}"#, "x".repeat(2 << 20));
     let response = post("/v1/events", &plan).send(0);
-    assert_eq!(
-        (response.status, &*response.problem_reason()),
-        (413, "TOO_LARGE")
-    );
+    assert_eq!((response.status, &*response.problem_reason()), (413, "TOO_LARGE"));
     let name = format!(r#"{{"name": "{}"}}"#, "x".repeat(1 << 20));
     assert_eq!(post("/v1/partners", &name).send(0).status, 413);
     let seats = r#"{"seats": [{"section": 0, "seat": 0, "count": 4000000000}]}"#;

@@ -81,10 +81,7 @@ fn replay_matches_the_recorded_digests_and_simulates_a_quota() {
         if *sold == 2 * PAIRS && report["proof"]["commands_unchecked"] == 0 {
             break (report, stderr);
         }
-        assert!(
-            !stderr.contains("DIFFER") && Instant::now() < deadline,
-            "{stderr}"
-        );
+        assert!(!stderr.contains("DIFFER") && Instant::now() < deadline, "{stderr}");
         std::thread::sleep(Duration::from_millis(500));
     };
     assert!(stderr.contains("Digests equal"), "{stderr}");
@@ -94,8 +91,5 @@ fn replay_matches_the_recorded_digests_and_simulates_a_quota() {
     assert_eq!(capped["turned_away_by_allotment"], PAIRS - 5);
 
     let (_, stderr) = replay(&[]);
-    assert!(
-        stderr.contains("--event") && stderr.contains(&event),
-        "{stderr}"
-    );
+    assert!(stderr.contains("--event") && stderr.contains(&event), "{stderr}");
 }

@@ -46,24 +46,18 @@ impl SmallSale {
         call("POST", &cancel, Value::Null);
         let refund = format!("/orders/{}/refund", orders[2]);
         call("POST", &refund, json!({ "places": [2], "reason": "ill" }));
-        let lines = ["adult", "child"]
-            .map(|kind| json!({ "quantity": 1, "category": 0, "ticket_type": kind }));
+        let lines = ["adult", "child"].map(|kind| json!({ "quantity": 1, "category": 0, "ticket_type": kind }));
         let cart = call("POST", "/counter/holds", json!({ "lines": lines }));
         assert_eq!(cart["price"]["total"], 4_450);
         let buyer = json!({ "hold_id": cart["hold_id"], "payment_reference": "Slip 7", "name": "Zoë Müller", "email": "zoe@example.org" });
         let counter_order = call("POST", "/counter/orders", buyer);
         let scan = json!({ "gate": "north", "code": counter_order["tickets"][0]["code"] });
         call("POST", "/gate/redeem", scan);
-        SmallSale {
-            node,
-            event,
-            counter_order,
-        }
+        SmallSale { node, event, counter_order }
     }
 
     fn report(&self, name: &str) -> Value {
-        self.node
-            .get(&format!("/v1/events/{}/reports/{name}", self.event))
+        self.node.get(&format!("/v1/events/{}/reports/{name}", self.event))
     }
 
     fn text(&self, path: &str) -> String {
@@ -73,9 +67,7 @@ impl SmallSale {
     /// Returns the numbers of the orders that a query finds, concatenated: "32" is order 3, then order 2.
     fn search(&self, query: &[(&str, &str)]) -> String {
         let encoded = |text: &str| String::from_iter(text.bytes().map(|it| format!("%{it:02x}")));
-        let pairs = query
-            .iter()
-            .map(|(name, value)| format!("{name}={}", encoded(value)));
+        let pairs = query.iter().map(|(name, value)| format!("{name}={}", encoded(value)));
         let path = format!("/v1/reports/orders?{}", Vec::from_iter(pairs).join("&"));
         let numbers = column(&self.node.get(&path), "number");
         numbers.iter().filter_map(Value::as_str).collect()
@@ -89,8 +81,7 @@ fn column_index(table: &Value, name: &str) -> usize {
 
 fn column(table: &Value, name: &str) -> Vec<Value> {
     let rows = table["rows"].as_array().unwrap().iter();
-    rows.map(|row| row[column_index(table, name)].clone())
-        .collect()
+    rows.map(|row| row[column_index(table, name)].clone()).collect()
 }
 
 fn total(table: &Value, name: &str) -> Value {
@@ -106,9 +97,7 @@ fn report_totals_match_the_ledger() {
         assert_eq!(total(&report, "tickets"), 6, "{name}");
         assert_eq!(total(&report, "amount"), "162.50", "{name}");
     }
-    let earnings = sale
-        .node
-        .get(&format!("/v1/events/{}/earnings", sale.event));
+    let earnings = sale.node.get(&format!("/v1/events/{}/earnings", sale.event));
     assert_eq!(earnings["total"], 16_850);
     let channels = sale.report("channels");
     let orders = sale.node.get("/v1/reports/orders");
@@ -126,14 +115,8 @@ fn report_totals_match_the_ledger() {
     assert_eq!(total(&orders, "returned"), "62.00");
     assert_eq!(column(&sale.report("funnel"), "count"), [4, 3, 1]);
     let settlement = sale.report("settlement");
-    assert_eq!(
-        column(&settlement, "account"),
-        ["organiser", "partner:0", "partner:1", "fee_income"]
-    );
-    assert_eq!(
-        column(&settlement, "owed")[1..],
-        ["-44.50", "-124.00", "6.00"]
-    );
+    assert_eq!(column(&settlement, "account"), ["organiser", "partner:0", "partner:1", "fee_income"]);
+    assert_eq!(column(&settlement, "owed")[1..], ["-44.50", "-124.00", "6.00"]);
     assert_eq!(total(&settlement, "owed"), "0.00");
     assert_eq!(column(&settlement, "name")[2], "Shop");
 
@@ -149,12 +132,7 @@ fn report_totals_match_the_ledger() {
 fn search_finds_an_order_by_any_identifier() {
     let sale = SmallSale::sell();
     let ticket = &sale.counter_order["tickets"][1];
-    let texts = [
-        &ticket["code"],
-        &ticket["place"],
-        &sale.counter_order["order_id"],
-    ]
-    .map(|text| text.as_str().unwrap());
+    let texts = [&ticket["code"], &ticket["place"], &sale.counter_order["order_id"]].map(|text| text.as_str().unwrap());
     let typed = ["MÜLLER zoë", "zoe@", "slip 7", "4", "#4", "4-2"];
     for query in texts.into_iter().chain(typed) {
         let found = sale.search(&[("q", query), ("state", "paid")]);
@@ -175,16 +153,13 @@ fn search_finds_an_order_by_any_identifier() {
 #[test]
 fn exports_have_the_same_rows_as_the_json_table() {
     let sale = SmallSale::sell();
-    let event_reports = ["sales", "prices", "heat", "settlement"]
-        .map(|name| format!("/v1/events/{}/reports/{name}?", sale.event));
+    let event_reports =
+        ["sales", "prices", "heat", "settlement"].map(|name| format!("/v1/events/{}/reports/{name}?", sale.event));
     let lists = ["/v1/reports/orders?state=paid&", "/v1/reports/tickets?"];
     for path in event_reports.iter().map(String::as_str).chain(lists) {
         let table = sale.node.get(path);
         let lines = sale.text(&format!("{path}format=ndjson"));
-        let lines: Vec<Value> = lines
-            .lines()
-            .map(|line| serde_json::from_str(line).unwrap())
-            .collect();
+        let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let columns = table["columns"].as_array().unwrap();
         for name in columns.iter().filter_map(|column| column["name"].as_str()) {
             let exported = Vec::from_iter(lines.iter().map(|line| line[name].clone()));
@@ -200,28 +175,19 @@ fn export_spans_batches_and_events_without_a_gap() {
     let node = TestNode::start();
     let plan = String::from_utf8(onsale_tools::load::venue::plan("Hall", 1, 700)).unwrap();
     for orders in [2, 0, 601] {
-        let event = node.post("/v1/events?name=Derby", &plan)["event_id"]
-            .as_u64()
-            .unwrap();
+        let event = node.post("/v1/events?name=Derby", &plan)["event_id"].as_u64().unwrap();
         let prices = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 10 }";
         node.put(&format!("/v1/events/{event}/prices"), prices);
         node.post(&format!("/v1/events/{event}/open"), "");
         std::thread::scope(|threads| {
             for thread in 0..8 {
                 let node = &node;
-                threads.spawn(move || {
-                    (thread..orders)
-                        .step_by(8)
-                        .for_each(|_| drop(node.order(best_hold(event, 1))))
-                });
+                threads.spawn(move || (thread..orders).step_by(8).for_each(|_| drop(node.order(best_hold(event, 1)))));
             }
         });
     }
     let file = node.call("GET", "/v1/reports/orders?format=csv", "").text();
-    let numbers = file
-        .lines()
-        .skip(1)
-        .map(|line| line.split('"').nth(1).unwrap().parse::<u32>().unwrap());
+    let numbers = file.lines().skip(1).map(|line| line.split('"').nth(1).unwrap().parse::<u32>().unwrap());
     // Newest first: the last event's 601 orders, then the first event's two.
     assert!(numbers.eq((1..=601).rev().chain([2, 1])));
     let accounting = node.get("/v1/reports/accounting");
@@ -231,11 +197,7 @@ fn export_spans_batches_and_events_without_a_gap() {
 
 #[test]
 fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
-    let SmallSale {
-        node,
-        event,
-        counter_order,
-    } = &SmallSale::sell();
+    let SmallSale { node, event, counter_order } = &SmallSale::sell();
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
     let id = counter_order["order_id"].as_str().unwrap();
     let order = path(&format!("/orders/{id}"));
@@ -256,9 +218,9 @@ fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
         let indexed = node.call("GET", &format!("/v1/orders/{id}"), "").json();
         indexed.get("hold_id").cloned()
     });
-    let retry =
-        ApiCall::new(&node.local, "POST", &path("/counter/orders")).header("idempotency-key", id);
-    let buyer = json!({ "hold_id": hold_id, "payment_reference": "Slip 7", "name": "Zoë Müller", "email": "zoe@example.org" });
+    let retry = ApiCall::new(&node.local, "POST", &path("/counter/orders")).header("idempotency-key", id);
+    let buyer =
+        json!({ "hold_id": hold_id, "payment_reference": "Slip 7", "name": "Zoë Müller", "email": "zoe@example.org" });
     let retry = retry.body(&buyer.to_string());
     let reply = retry.send_to(&node.local.nodes()[0].http_address);
     assert_eq!(reply.problem_reason(), "ORDER_CANCELLED");
@@ -266,11 +228,7 @@ fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
 
 #[test]
 fn goodwill_above_the_ticket_prices_reduces_the_fees() {
-    let SmallSale {
-        node,
-        event,
-        counter_order,
-    } = SmallSale::sell();
+    let SmallSale { node, event, counter_order } = SmallSale::sell();
     let order_id = counter_order["order_id"].as_str().unwrap();
     let order = format!("/v1/events/{event}/orders/{order_id}");
     // The order cost 42.50 in tickets and 2.00 in fees, so refunding 44.00 leaves 50 cents.

@@ -35,10 +35,7 @@ fn waiting_room_settings_accept_both_names() {
                 (room["pass_life_s"] == 77 && room["at_the_desk_max"] == limit).then_some(())
             });
         };
-        node.post(
-            &queue,
-            &ROOM.replace('}', &format!(r#", "{ttl}": 77, "{max_active}": 5}}"#)),
-        );
+        node.post(&queue, &ROOM.replace('}', &format!(r#", "{ttl}": 77, "{max_active}": 5}}"#)));
         wait_for_limit(5);
         let settings = json!({ "paused": false, "closed": false, "hold_ms": 250, max_active: 6 });
         node.put(&queue, &settings.to_string());
@@ -54,17 +51,10 @@ fn email_address_is_accepted_under_both_names() {
     let counter = format!("/v1/events/{event}/counter");
     for field in ["email", "mail"] {
         let address = format!("{field}@example.org");
-        let hold = node.post(
-            &format!("{counter}/holds"),
-            r#"{"lines": [{"quantity": 1}]}"#,
-        );
-        let order =
-            json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", field: address });
+        let hold = node.post(&format!("{counter}/holds"), r#"{"lines": [{"quantity": 1}]}"#);
+        let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", field: address });
         node.post(&format!("{counter}/orders"), &order.to_string());
-        let found = node.post(
-            "/v1/subjects/search",
-            &json!({ field: address }).to_string(),
-        );
+        let found = node.post("/v1/subjects/search", &json!({ field: address }).to_string());
         assert!(found["entries"][0].is_object(), "{found}");
     }
 }

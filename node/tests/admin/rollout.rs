@@ -26,8 +26,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// The rollout's restart command. It writes the node's ID to the file `due`, and waits until the test has restarted the
 /// node and deleted the file.
-const RESTART_HOOK: &str =
-    "echo $ROLLOUT_NODE >next && mv next due; while [ -e due ]; do sleep 0.1; done";
+const RESTART_HOOK: &str = "echo $ROLLOUT_NODE >next && mv next due; while [ -e due ]; do sleep 0.1; done";
 
 struct Deployment {
     local: LocalCluster,
@@ -46,9 +45,7 @@ impl Deployment {
         let address = |id: usize, kind: usize| format!("127.0.0.1:{}", taken[(id - 1) * 3 + kind]);
         let node = |id: usize| {
             let (peer, partner, http) = (address(id, 0), address(id, 1), address(id, 2));
-            format!(
-                "id = {id}\npeer_address = {peer:?}\npartner_address = {partner:?}\nhttp_address = {http:?}\n"
-            )
+            format!("id = {id}\npeer_address = {peer:?}\npartner_address = {partner:?}\nhttp_address = {http:?}\n")
         };
         let founders = [1, 2, 3].map(|id| format!("[[cluster.founders]]\n{}", node(id)));
         let files = [1, 2, 3].map(|id| {
@@ -90,11 +87,7 @@ impl Deployment {
         }
         let output = rollout.wait_with_output().unwrap();
         let text = |bytes| String::from_utf8(bytes).unwrap();
-        if output.status.success() {
-            Ok(text(output.stdout))
-        } else {
-            Err(text(output.stderr))
-        }
+        if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
     }
 
     fn wait_until_ready(&mut self) {
@@ -167,46 +160,24 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
     let mut cluster = Deployment::start(Path::new(ONSALE));
     let shop = Shop::open(&cluster.local);
     let output = cluster.roll_out(current, &["--to", VERSION]).unwrap();
-    assert_eq!(
-        output.trim(),
-        "nodes restarted: none\nNothing was changed: no node needed a restart."
-    );
+    assert_eq!(output.trim(), "nodes restarted: none\nNothing was changed: no node needed a restart.");
     let refused = cluster.roll_out(current, &["--to", "0.1.0"]).unwrap_err();
-    assert!(
-        refused.contains("cannot read the cluster's log"),
-        "{refused}"
-    );
+    assert!(refused.contains("cannot read the cluster's log"), "{refused}");
 
     // Node 3 is stopped and stays down. No other node may be restarted meanwhile.
-    let stopped = cluster
-        .roll_out(None, &["--nodes", "3", "--within-s", "2"])
-        .unwrap_err();
-    assert!(
-        stopped.contains("node 3 has not come back. Nodes done: none; remaining: 3"),
-        "{stopped}"
-    );
+    let stopped = cluster.roll_out(None, &["--nodes", "3", "--within-s", "2"]).unwrap_err();
+    assert!(stopped.contains("node 3 has not come back. Nodes done: none; remaining: 3"), "{stopped}");
     let refused = cluster.roll_out(current, &["--nodes", "2"]).unwrap_err();
     assert!(refused.contains("node 3 is not responding"), "{refused}");
     assert!(cluster.local.is_running(1), "node 2 was stopped");
-    let unhealthy = cluster
-        .roll_out(current, &["--nodes", "2", "--to", VERSION])
-        .unwrap_err();
-    assert!(
-        unhealthy.contains("the cluster is unhealthy"),
-        "{unhealthy}"
-    );
+    let unhealthy = cluster.roll_out(current, &["--nodes", "2", "--to", VERSION]).unwrap_err();
+    assert!(unhealthy.contains("the cluster is unhealthy"), "{unhealthy}");
 
     // The next rollout begins with the node that is down.
     let output = cluster.roll_out(current, &[]).unwrap();
-    assert!(
-        ["nodes restarted: 3,1,2", "nodes restarted: 3,2,1"].contains(&output.trim()),
-        "{output}"
-    );
+    assert!(["nodes restarted: 3,1,2", "nodes restarted: 3,2,1"].contains(&output.trim()), "{output}");
     let stopped = cluster.roll_out(current, &["--to", "99.0.0"]).unwrap_err();
-    assert!(
-        stopped.contains(&format!("restarted with {VERSION} instead of 99.0.0")),
-        "{stopped}"
-    );
+    assert!(stopped.contains(&format!("restarted with {VERSION} instead of 99.0.0")), "{stopped}");
     shop.stop_and_verify(&cluster.local);
 }
 
@@ -248,8 +219,7 @@ fn node_that_is_upgraded_alone_waits_for_the_nodes_of_d47903f1() {
     let log = &cluster.local.nodes()[2].log;
     until("node 3 says what it waits for", || {
         let text = std::fs::read_to_string(log).unwrap();
-        text.contains("node 1 does not answer, or runs an older version")
-            .then_some(())
+        text.contains("node 1 does not answer, or runs an older version").then_some(())
     });
     for id in [1, 2] {
         cluster.reinstall(id, Some(Path::new(ONSALE)));

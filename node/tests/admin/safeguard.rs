@@ -25,8 +25,7 @@ fn policy(iban: &str) -> String {
 
 fn account(secret_key: &str) -> Value {
     // No test pays, so the provider needs only an address.
-    static PROVIDER: LazyLock<TcpListener> =
-        LazyLock::new(|| TcpListener::bind("127.0.0.1:0").unwrap());
+    static PROVIDER: LazyLock<TcpListener> = LazyLock::new(|| TcpListener::bind("127.0.0.1:0").unwrap());
     let api = format!("http://{}", PROVIDER.local_addr().unwrap());
     let settings = json!({ "api": api, "secret_key": secret_key, "webhook_secret": "whsec_1" });
     json!({ "organiser": OPERA, "kind": "stripe", "public_url": "https://office.example", "settings": settings })
@@ -42,10 +41,7 @@ fn add_series(node: &TestNode) -> String {
     node.call_ok("PATCH", &event, r#"{"starts_at": "2090-05-01T19:00:00Z"}"#);
     node.put(&format!("{event}/prices"), PRICES);
     node.put(&format!("{event}/policy"), &policy(OWN));
-    let dates = node.post(
-        &format!("{event}/series"),
-        r#"{"every": "day", "count": 2}"#,
-    );
+    let dates = node.post(&format!("{event}/series"), r#"{"every": "day", "count": 2}"#);
     assert_eq!(dates["complete"], true, "{dates}");
     event
 }
@@ -56,32 +52,17 @@ fn no_route_lets_temporary_staff_change_a_destination() {
     let (_, key) = node.add_key(temporary_key(OPERA));
     let event = add_series(&node);
     // Another organiser's use of an account does not count.
-    node.put(
-        &format!("/v1/events/{}/policy", node.add_event(CIRCUS)),
-        &policy(OTHER),
-    );
-    node.put(
-        "/v1/mail-server?organiser=Opera",
-        &Smtp::start().settings().to_string(),
-    );
+    node.put(&format!("/v1/events/{}/policy", node.add_event(CIRCUS)), &policy(OTHER));
+    node.put("/v1/mail-server?organiser=Opera", &Smtp::start().settings().to_string());
     for name in ["main", "spare"] {
-        node.put(
-            &format!("/v1/payment-accounts/{name}"),
-            &account(SECRET).to_string(),
-        );
+        node.put(&format!("/v1/payment-accounts/{name}"), &account(SECRET).to_string());
     }
-    node.put(
-        &format!("{event}/payment-accounts"),
-        r#"{"accounts": ["main"]}"#,
-    );
+    node.put(&format!("{event}/payment-accounts"), r#"{"accounts": ["main"]}"#);
     let destinations = || {
         let mut all = vec![node.get("/v1/profile?organiser=Opera")["email"].take()];
         all.push(node.get("/v1/mail-server?organiser=Opera")["server"].take());
         all.push(node.get("/v1/payment-accounts"));
-        for date in node.get(&format!("{event}/series"))["events"]
-            .as_array()
-            .unwrap()
-        {
+        for date in node.get(&format!("{event}/series"))["events"].as_array().unwrap() {
             for part in ["policy", "payment-accounts"] {
                 all.push(node.get(&format!("/v1/events/{}/{part}", date["event_id"])));
             }
@@ -105,12 +86,8 @@ fn no_route_lets_temporary_staff_change_a_destination() {
     let bodies = Vec::from_iter(bodies.iter().map(Value::to_string).chain([policy(OTHER)]));
     let mut refused = BTreeSet::new();
     for (method, route, access) in policies() {
-        let path = route
-            .replace("/v1/events/{event_id}", &event)
-            .replace("{account}", "main");
-        let method = ["POST", "PUT", "PATCH", "DELETE"]
-            .into_iter()
-            .find(|it| method == *it);
+        let path = route.replace("/v1/events/{event_id}", &event).replace("{account}", "main");
+        let method = ["POST", "PUT", "PATCH", "DELETE"].into_iter().find(|it| method == *it);
         if let Some(method) = method
             && matches!(access.right, Right::ManageEvents | Right::ManageKeys | Right::Refund)
             && !path.contains('{')
@@ -143,10 +120,7 @@ fn no_route_lets_temporary_staff_change_a_destination() {
     }
 
     let new = format!("/v1/events/{}/policy", node.add_event(OPERA));
-    let commission = format!(
-        "sellers = {{ partner = 1, kind = 'reseller', percent = 90 }}\n{}",
-        policy(OWN)
-    );
+    let commission = format!("sellers = {{ partner = 1, kind = 'reseller', percent = 90 }}\n{}", policy(OWN));
     for (text, status) in [
         (policy(OTHER), 403),
         (policy(OWN), 200),
@@ -160,22 +134,12 @@ fn no_route_lets_temporary_staff_change_a_destination() {
     }
     let renamed = node.call_as(&key, "PUT", "/v1/profile", r#"{"name": "Grand Opera"}"#);
     assert_eq!(renamed.status, 200, "{}", renamed.text());
-    let (_, operator) =
-        node.add_key(json!({ "role": "operator", "until": "2098-01-01T00:00:00Z" }));
+    let (_, operator) = node.add_key(json!({ "role": "operator", "until": "2098-01-01T00:00:00Z" }));
     for (method, tail, body) in [
         ("PATCH", "", json!({ "organiser": CIRCUS })),
-        (
-            "POST",
-            "/ledger/holders",
-            json!({ "account": OWN, "holder": "platform" }),
-        ),
+        ("POST", "/ledger/holders", json!({ "account": OWN, "holder": "platform" })),
     ] {
-        let reply = node.call_as(
-            &operator,
-            method,
-            &new.replace("/policy", tail),
-            &body.to_string(),
-        );
+        let reply = node.call_as(&operator, method, &new.replace("/policy", tail), &body.to_string());
         assert_eq!(reply.status, 403, "{}", reply.text());
     }
 }
@@ -187,9 +151,7 @@ fn temporary_staff_neither_divert_shares_nor_silence_an_event() {
     let series = format!("{}/series", add_series(&node));
     let body = json!({ "policy": policy(OTHER) }).to_string();
     assert_eq!(node.call_as(&key, "PATCH", &series, &body).status, 403);
-    let audit = node
-        .call_as(&key, "GET", &format!("/v1/audit?actor={id}"), "")
-        .json();
+    let audit = node.call_as(&key, "GET", &format!("/v1/audit?actor={id}"), "").json();
     assert_eq!(audit["records"].as_array().unwrap().len(), 1, "{audit}");
     assert_eq!(audit["records"][0]["change"]["object"], series);
     assert_eq!(audit["records"][0]["change"]["outcome"], "FORBIDDEN");
@@ -202,8 +164,7 @@ fn temporary_staff_neither_divert_shares_nor_silence_an_event() {
     node.put(&first, shares);
     let server = Smtp::start();
     node.put("/v1/mail-server", &server.settings().to_string());
-    let owner =
-        json!({ "email": "owner@opera.example", "roles": ["organiser"], "organiser": OPERA });
+    let owner = json!({ "email": "owner@opera.example", "roles": ["organiser"], "organiser": OPERA });
     accept(&node, &node.call("POST", "/v1/team", &owner.to_string()));
     for (path, text, status) in [
         (&first, shares.replace("hush", "mine"), 403),
@@ -216,25 +177,17 @@ fn temporary_staff_neither_divert_shares_nor_silence_an_event() {
         assert_eq!(reply.status, status, "{text}: {}", reply.text());
     }
     until("the owner learns of the adopted share", || {
-        server
-            .take()
-            .into_iter()
-            .find(|it| it.text.contains("Please check a change"))
+        server.take().into_iter().find(|it| it.text.contains("Please check a change"))
     });
     node.put(&first, &shares.replace("']", "', 'Circle']"));
     let audit = node.get("/v1/audit?destinations=true").to_string();
     assert_eq!(audit.matches("80% of Stalls").count(), 2, "{audit}");
-    assert!(
-        audit.contains("referral_code") && !audit.contains("hush"),
-        "{audit}"
-    );
+    assert!(audit.contains("referral_code") && !audit.contains("hush"), "{audit}");
 }
 
 #[test]
 fn temporary_staff_copy_an_event_with_its_account_to_other_nodes() {
-    let key = client::post("/v1/keys", &temporary_key("Revue").to_string())
-        .send(0)
-        .json();
+    let key = client::post("/v1/keys", &temporary_key("Revue").to_string()).send(0).json();
     let bearer = format!("Bearer {}", key["key"].as_str().unwrap());
     let created = client::post("/v1/events?name=Revue&dedupe=true&organiser=Revue", HALL).send(0);
     let event = format!("/v1/events/{}", created.json()["event_id"]);
@@ -243,26 +196,14 @@ fn temporary_staff_copy_an_event_with_its_account_to_other_nodes() {
             let read = ApiCall::anonymous("GET", &event).header("authorization", &bearer);
             (read.send(node).status == 200).then_some(())
         });
-        assert_eq!(
-            client::put(&format!("{event}/policy"), &policy(OWN))
-                .send(node)
-                .status,
-            200
-        );
+        assert_eq!(client::put(&format!("{event}/policy"), &policy(OWN)).send(node).status, 200);
     }
     for node in 0..CLUSTER.nodes().len() {
-        let copy =
-            ApiCall::anonymous("POST", &format!("{event}/copy")).header("authorization", &bearer);
+        let copy = ApiCall::anonymous("POST", &format!("{event}/copy")).header("authorization", &bearer);
         let copy = copy.body(r#"{"name": "Revue"}"#).send(node);
         assert_eq!(copy.status, 200, "{}", copy.text());
         let path = format!("/v1/events/{}/policy", copy.json()["event_id"]);
-        until("the copy has the account", || {
-            client::get(&path)
-                .send(node)
-                .text()
-                .contains(OWN)
-                .then_some(())
-        });
+        until("the copy has the account", || client::get(&path).send(node).text().contains(OWN).then_some(()));
     }
 }
 
@@ -273,19 +214,10 @@ fn owners_and_the_audit_log_get_the_old_and_new_values() {
     let (_, outsider) = node.add_key(json!({ "role": "organiser", "organiser": CIRCUS }));
     let (event, [shared, old, new]) = (add_series(&node), [(); 3].map(|()| Smtp::start()));
     node.put("/v1/mail-server", &shared.settings().to_string());
-    node.put(
-        "/v1/mail-server?organiser=Opera",
-        &old.settings().to_string(),
-    );
-    for (email, role) in [
-        ("owner@opera.example", "organiser"),
-        ("clerk@opera.example", "box-office"),
-    ] {
+    node.put("/v1/mail-server?organiser=Opera", &old.settings().to_string());
+    for (email, role) in [("owner@opera.example", "organiser"), ("clerk@opera.example", "box-office")] {
         let member = json!({ "email": email, "roles": [role], "organiser": OPERA });
-        assert_eq!(
-            accept(&node, &node.call("POST", "/v1/team", &member.to_string())).status,
-            200
-        );
+        assert_eq!(accept(&node, &node.call("POST", "/v1/team", &member.to_string())).status, 200);
     }
     let change = |method, path: &str, body: Value| {
         let reply = node.call_as(&key, method, path, &body.to_string());
@@ -300,55 +232,32 @@ fn owners_and_the_audit_log_get_the_old_and_new_values() {
             Some(email.text.replace("=\r\n", "").replace("=\n", ""))
         })
     };
-    change(
-        "PATCH",
-        &format!("{event}/series"),
-        json!({ "policy": policy(OTHER) }),
-    );
+    change("PATCH", &format!("{event}/series"), json!({ "policy": policy(OTHER) }));
     let text = next_email(&old);
     assert!(text.contains(OWN) && text.contains(OTHER), "{text}");
     change("PUT", "/v1/payment-accounts/main", account(SECRET));
     let text = next_email(&old);
     assert!(text.contains("stripe") && !text.contains(SECRET), "{text}");
     // A label is not a destination, so the next email is about the server.
-    change(
-        "PUT",
-        "/v1/payment-accounts/main",
-        json!({ "label": "Main" }),
-    );
+    change("PUT", "/v1/payment-accounts/main", json!({ "label": "Main" }));
     change("PUT", "/v1/mail-server", new.settings());
     for server in [&old, &shared] {
         assert!(next_email(server).contains(&format!("127.0.0.1:{}", new.port)));
     }
     assert!(new.received().is_empty());
 
-    let search = |key: &str| {
-        node.call_as(key, "GET", "/v1/audit?destinations=true&max_scan=1000", "")
-            .json()
-    };
+    let search = |key: &str| node.call_as(key, "GET", "/v1/audit?destinations=true&max_scan=1000", "").json();
     let (own, replaced) = (search(&key), format!("iban: \"{OWN}\" → \"{OTHER}\""));
     let records = own["records"].as_array().unwrap().iter();
-    assert_eq!(
-        records
-            .filter(|it| it["change"]["subject"] == replaced)
-            .count(),
-        2,
-        "{own}"
-    );
+    assert_eq!(records.filter(|it| it["change"]["subject"] == replaced).count(), 2, "{own}");
     let text = own.to_string();
-    assert!(
-        text.contains("secret_key") && !text.contains(SECRET) && !text.contains(PASSWORD),
-        "{text}"
-    );
+    assert!(text.contains("secret_key") && !text.contains(SECRET) && !text.contains(PASSWORD), "{text}");
     assert_eq!(search(&outsider)["records"], json!([]));
     // Both organisers see a move, but the new one does not see what came before it.
     node.call_ok("PATCH", &event, r#"{"organiser": "Circus"}"#);
     assert!(next_email(&new).contains(CIRCUS));
     let moved = search(&key)["records"][0].take();
-    assert_eq!(
-        moved["change"]["subject"],
-        "organiser: \"Opera\" → \"Circus\""
-    );
+    assert_eq!(moved["change"]["subject"], "organiser: \"Opera\" → \"Circus\"");
     assert_eq!(search(&outsider)["records"], json!([moved]));
     let export = String::from_utf8(node.local.api().audit_export().unwrap()).unwrap();
     verify(export.as_bytes(), &[], None).unwrap();
@@ -358,8 +267,7 @@ fn owners_and_the_audit_log_get_the_old_and_new_values() {
 #[test]
 fn owners_email_survives_a_crash_and_uses_the_replaced_server() {
     let mut node = TestNode::start();
-    let owner =
-        json!({ "email": "owner@opera.example", "roles": ["organiser"], "organiser": OPERA });
+    let owner = json!({ "email": "owner@opera.example", "roles": ["organiser"], "organiser": OPERA });
     accept(&node, &node.call("POST", "/v1/team", &owner.to_string()));
     let (old, new) = (TcpListener::bind("127.0.0.1:0").unwrap(), Smtp::start());
     let mut settings = new.settings();
@@ -375,19 +283,12 @@ fn owners_email_survives_a_crash_and_uses_the_replaced_server() {
     std::thread::spawn(move || {
         // The first attempt after the restart fails.
         for stream in old.incoming().flatten().skip(1) {
-            let _closed =
-                onsale_mocks::smtp::run_session(&stream, |email| drop(sender.send(email)));
+            let _closed = onsale_mocks::smtp::run_session(&stream, |email| drop(sender.send(email)));
         }
     });
     node.local.restart(0).unwrap();
-    let email = emails
-        .recv_timeout(std::time::Duration::from_secs(90))
-        .unwrap();
+    let email = emails.recv_timeout(std::time::Duration::from_secs(90)).unwrap();
     assert!(email.recipient.contains("owner@opera.example"));
-    assert!(
-        email.text.contains("Please check a change"),
-        "{}",
-        email.text
-    );
+    assert!(email.text.contains("Please check a change"), "{}", email.text);
     assert!(new.received().is_empty());
 }

@@ -30,25 +30,12 @@ pub fn renewal(node: &TestNode) -> pb::GetRenewalRequest {
     node.put_on_sale(old);
     let hold = node.post(&format!("/v1/events/{old}/season/holds"), CART);
     let payment = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
-    let order = node.post(
-        &format!("/v1/events/{old}/season/orders"),
-        &payment.to_string(),
-    );
+    let order = node.post(&format!("/v1/events/{old}/season/orders"), &payment.to_string());
     let period = json!({ "previous_season": name, "until": "2098-01-01T12:00" });
-    node.post(
-        &format!("/v1/events/{event_id}/season/renewals"),
-        &period.to_string(),
-    );
+    node.post(&format!("/v1/events/{event_id}/season/renewals"), &period.to_string());
     let season = node.get(&format!("/v1/events/{old}/{}/season", order_path(&order)));
-    let code: uuid::Uuid = season["renewal"]["renewal_code"]
-        .as_str()
-        .unwrap()
-        .parse()
-        .unwrap();
-    pb::GetRenewalRequest {
-        event_id,
-        renewal_code: code.as_bytes().to_vec().into(),
-    }
+    let code: uuid::Uuid = season["renewal"]["renewal_code"].as_str().unwrap().parse().unwrap();
+    pb::GetRenewalRequest { event_id, renewal_code: code.as_bytes().to_vec().into() }
 }
 
 fn order_path(order: &Value) -> String {
@@ -57,9 +44,7 @@ fn order_path(order: &Value) -> String {
 
 fn call(method: &'static str, event: u64, tail: &str, body: &str) -> Reply {
     let path = format!("/v1/events/{event}/{tail}");
-    ApiCall::new(&CLUSTER, method, path.trim_end_matches('/'))
-        .body(body)
-        .send(0)
+    ApiCall::new(&CLUSTER, method, path.trim_end_matches('/')).body(body).send(0)
 }
 
 #[track_caller]
@@ -74,8 +59,7 @@ fn season<const N: usize>() -> (String, [u64; N]) {
     let name = format!("League {}", unique_number());
     let matches = std::array::from_fn(|at| {
         let event = create_event("Match");
-        let details =
-            json!({ "season": name, "starts_at": format!("2099-0{}-01T15:00:00Z", at + 1) });
+        let details = json!({ "season": name, "starts_at": format!("2099-0{}-01T15:00:00Z", at + 1) });
         ok("PATCH", event, "", &details.to_string());
         ok("PUT", event, "prices", PRICES);
         ok("PUT", event, "policy", "season_code = true");
@@ -84,15 +68,8 @@ fn season<const N: usize>() -> (String, [u64; N]) {
     });
     for node in 0..CLUSTER.nodes().len() {
         until("every node knows the season", || {
-            let read = ApiCall::new(
-                &CLUSTER,
-                "GET",
-                &format!("/v1/events/{}/season", matches[0]),
-            );
-            read.send(node).json()["events"]
-                .as_array()
-                .filter(|it| it.len() == N)
-                .map(drop)
+            let read = ApiCall::new(&CLUSTER, "GET", &format!("/v1/events/{}/season", matches[0]));
+            read.send(node).json()["events"].as_array().filter(|it| it.len() == N).map(drop)
         });
     }
     (name, matches)
@@ -106,19 +83,11 @@ fn sell(event: u64, cart: &str) -> Value {
 
 /// Returns whether a code is valid online, and whether an offline scanner admits it.
 fn admits(event: u64, code: &Value) -> [bool; 2] {
-    let online = ok(
-        "POST",
-        event,
-        "tickets/check",
-        &json!({ "code": code }).to_string(),
-    );
+    let online = ok("POST", event, "tickets/check", &json!({ "code": code }).to_string());
     let bundle = serde_json::from_value(ok("GET", event, "gate/bundle", "")).unwrap();
     let scanner = Scanner::new(bundle).unwrap();
     let claim = scanner.read(code.as_str().unwrap(), 0);
-    [
-        online["is_good"] == true,
-        claim.is_ok_and(|it| scanner.decide(&it, &Passage::default()).passes),
-    ]
+    [online["is_good"] == true, claim.is_ok_and(|it| scanner.decide(&it, &Passage::default()).passes)]
 }
 
 #[test]
@@ -129,35 +98,15 @@ fn card_is_reissued_and_linked_for_all_matches_except_a_refunded_one() {
     assert_eq!(matches.map(|it| admits(it, lost)), [[true; 2]; 3]);
 
     // The first match passes changes on although it no longer has the ticket.
-    ok(
-        "POST",
-        first,
-        &format!("{path}/refund"),
-        r#"{"reason": "away"}"#,
-    );
+    ok("POST", first, &format!("{path}/refund"), r#"{"reason": "away"}"#);
     let reissued = ok("POST", second, &format!("{path}/tickets/1/reissue"), "");
     let code = &reissued["tickets"][0]["code"];
-    until("the reissue arrives", || {
-        (admits(third, code) == [true; 2]).then_some(())
-    });
+    until("the reissue arrives", || (admits(third, code) == [true; 2]).then_some(()));
     assert_eq!(matches.map(|it| admits(it, lost)), [[false; 2]; 3]);
     assert_eq!(admits(first, code), [false; 2]);
 
-    ok(
-        "PUT",
-        third,
-        &format!("{path}/tickets/1/medium"),
-        r#"{"medium": "04A2"}"#,
-    );
-    let scan = |event| {
-        ok(
-            "POST",
-            event,
-            "gate/redeem",
-            r#"{"medium": "04A2", "gate": "a"}"#,
-        )["passes"]
-            == true
-    };
+    ok("PUT", third, &format!("{path}/tickets/1/medium"), r#"{"medium": "04A2"}"#);
+    let scan = |event| ok("POST", event, "gate/redeem", r#"{"medium": "04A2", "gate": "a"}"#)["passes"] == true;
     until("the card is linked", || scan(second).then_some(()));
     assert_eq!(matches.map(scan), [false, false, true]);
 }
@@ -172,31 +121,21 @@ fn season_without_the_setting_shows_signed_codes_and_reissues_them_all() {
     let code = ok("GET", second, &format!("{path}/tickets"), "")["tickets"][0]["code"].take();
     assert_eq!(matches.map(|it| admits(it, &code)), [[false; 2], [true; 2]]);
     ok("POST", first, &format!("{path}/tickets/1/reissue"), "");
-    until("the reissue arrives", || {
-        (admits(second, &code) == [false; 2]).then_some(())
-    });
+    until("the reissue arrives", || (admits(second, &code) == [false; 2]).then_some(()));
 }
 
 #[test]
 fn void_at_the_counter_pays_back_every_match() {
     let (_, matches @ [first, second]) = season();
     let order = sell(first, CART);
-    let (path, share) = (
-        order_path(&order),
-        order["price"]["total"].as_i64().unwrap(),
-    );
-    let void = |difference: i64| {
-        json!({ "terms": "void", "method": "cash", "difference": difference }).to_string()
-    };
+    let (path, share) = (order_path(&order), order["price"]["total"].as_i64().unwrap());
+    let void = |difference: i64| json!({ "terms": "void", "method": "cash", "difference": difference }).to_string();
     let refund = format!("{path}/counter-refund");
     assert_eq!(call("POST", second, &refund, &void(-share)).status, 409);
     ok("POST", second, &refund, &void(-2 * share));
     for event in matches {
         let payments = ok("GET", event, &format!("{path}/receipt"), "")["payments"].take();
-        assert_eq!(
-            [&payments[0]["amount"], &payments[1]["amount"]],
-            [share, -share]
-        );
+        assert_eq!([&payments[0]["amount"], &payments[1]["amount"]], [share, -share]);
     }
 }
 
@@ -212,32 +151,21 @@ fn seat_is_kept_for_its_holder_until_the_deadline() {
     assert_eq!(open(3_600_000)["orders"], 2);
     let [own, other] = codes.map(|path| {
         let mut cart: Value = serde_json::from_str(CART).unwrap();
-        cart["renewal_code"] =
-            ok("GET", old, &format!("{path}/season"), "")["renewal"]["renewal_code"].take();
+        cart["renewal_code"] = ok("GET", old, &format!("{path}/season"), "")["renewal"]["renewal_code"].take();
         cart.to_string()
     });
     let refusal = |cart: &str| call("POST", later, "season/holds", cart).json()["reason"].take();
     assert_eq!(refusal(&other), "SEASON_SEATS_DIFFER");
     // The seat is still kept after an abandoned checkout, and a second checkout replaces the first.
     let abandoned = ok("POST", new, "season/holds", &own);
-    ok(
-        "POST",
-        new,
-        &format!(
-            "season/holds/{}/release",
-            abandoned["hold_id"].as_str().unwrap()
-        ),
-        "",
-    );
+    ok("POST", new, &format!("season/holds/{}/release", abandoned["hold_id"].as_str().unwrap()), "");
     assert_eq!(refusal(CART), "SEAT_BLOCKED");
     ok("POST", new, "season/holds", &own);
     sell(new, &own);
     assert_eq!(refusal(&own), "HOLD_CONFIRMED");
 
     open(1_000);
-    until("the other seat is released", || {
-        refusal(&other_cart).is_null().then_some(())
-    });
+    until("the other seat is released", || refusal(&other_cart).is_null().then_some(()));
     assert_eq!(refusal(CART), "SEAT_TAKEN");
 }
 
@@ -248,8 +176,7 @@ fn offer_renewals(event: u64, previous: &str) {
 
 fn renewal_cart(event: u64, path: &str) -> String {
     let mut cart: Value = serde_json::from_str(CART).unwrap();
-    cart["renewal_code"] =
-        ok("GET", event, &format!("{path}/season"), "")["renewal"]["renewal_code"].take();
+    cart["renewal_code"] = ok("GET", event, &format!("{path}/season"), "")["renewal"]["renewal_code"].take();
     cart.to_string()
 }
 
@@ -264,15 +191,8 @@ fn corrected_address_replaces_the_renewal_code() {
     offer_renewals(new, &name);
     let misdirected = renewal_cart(old, &path);
 
-    ok(
-        "PATCH",
-        old,
-        &format!("{path}/contact"),
-        r#"{"email": "holder@example.org"}"#,
-    );
-    until("the old code is refused", || {
-        (hold_refusal(new, &misdirected) == "UNKNOWN_ORDER").then_some(())
-    });
+    ok("PATCH", old, &format!("{path}/contact"), r#"{"email": "holder@example.org"}"#);
+    until("the old code is refused", || (hold_refusal(new, &misdirected) == "UNKNOWN_ORDER").then_some(()));
     let cart = renewal_cart(old, &path);
     sell(new, &cart);
     assert_eq!(hold_refusal(new, &cart), "HOLD_CONFIRMED");
@@ -286,12 +206,7 @@ fn update_of_holders_releases_a_seat_once_all_its_matches_are_refunded() {
     let cart = renewal_cart(first, &path);
     for event in [second, first] {
         assert_eq!(hold_refusal(new, CART), "SEAT_BLOCKED");
-        ok(
-            "POST",
-            event,
-            &format!("{path}/refund"),
-            r#"{"reason": "away"}"#,
-        );
+        ok("POST", event, &format!("{path}/refund"), r#"{"reason": "away"}"#);
         offer_renewals(new, &name);
     }
     assert_eq!(hold_refusal(new, &cart), "UNKNOWN_ORDER");
@@ -304,16 +219,8 @@ fn revision_cannot_retire_a_seat_that_is_kept_for_renewal() {
     sell(old, CART);
     offer_renewals(new, &name);
     let mut plan = ok("GET", new, "plan", "")["plan"].take();
-    plan["zones"][0]["rows"][0]["seats"]
-        .as_array_mut()
-        .unwrap()
-        .remove(3);
-    let reply = call(
-        "POST",
-        new,
-        "plan/revisions",
-        &json!({ "plan": plan }).to_string(),
-    );
+    plan["zones"][0]["rows"][0]["seats"].as_array_mut().unwrap().remove(3);
+    let reply = call("POST", new, "plan/revisions", &json!({ "plan": plan }).to_string());
     assert_eq!(reply.status, 409, "{}", reply.text());
     assert!(reply.text().contains("season ticket renewals"));
 }

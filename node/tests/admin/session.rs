@@ -22,10 +22,7 @@ fn cookie() -> String {
         Some(request.send(0)).filter(|it| it.status == 200)
     });
     let (cookie, attributes) = response.header("set-cookie").split_once(';').unwrap();
-    assert!(
-        attributes.contains("HttpOnly; SameSite=Strict")
-            && !cookie.contains(CLUSTER.operator_key())
-    );
+    assert!(attributes.contains("HttpOnly; SameSite=Strict") && !cookie.contains(CLUSTER.operator_key()));
     for node in 0..3 {
         until("the node has the signing key", || {
             let request = ApiCall::anonymous("GET", "/v1/session").header("cookie", cookie);
@@ -47,16 +44,14 @@ fn writes_with_a_cookie_need_the_console_header() {
         };
         assert_eq!(note().send(node).problem_reason(), "FORBIDDEN");
         assert_eq!(note().header(CSRF.0, CSRF.1).send(node).status, 200);
-        let plan = ApiCall::anonymous("GET", &format!("/v1/events/{event}/plan"))
-            .header("cookie", &cookie);
+        let plan = ApiCall::anonymous("GET", &format!("/v1/events/{event}/plan")).header("cookie", &cookie);
         assert_eq!(plan.send(node).status, 200, "also when forwarded");
     }
     let without_header = sign_in(CLUSTER.operator_key());
     assert_eq!(without_header.send(0).problem_reason(), "FORBIDDEN");
     let wrong_key = sign_in("wrong").header(CSRF.0, CSRF.1);
     assert_eq!(wrong_key.send(0).problem_reason(), "UNAUTHENTICATED");
-    let forged =
-        ApiCall::anonymous("GET", "/v1/events").header("cookie", &cookie[..cookie.len() - 4]);
+    let forged = ApiCall::anonymous("GET", "/v1/events").header("cookie", &cookie[..cookie.len() - 4]);
     assert_eq!(forged.send(0).problem_reason(), "UNAUTHENTICATED");
 }
 
@@ -64,10 +59,7 @@ fn writes_with_a_cookie_need_the_console_header() {
 fn live_stream_resumes_from_a_revision_or_sends_a_snapshot() {
     let (cookie, event) = (cookie(), create_event("Live"));
     let block = |seat| {
-        post(
-            &format!("/v1/events/{event}/block"),
-            &json!({ "seats": [{ "section": 0, "seat": seat }] }).to_string(),
-        )
+        post(&format!("/v1/events/{event}/block"), &json!({ "seats": [{ "section": 0, "seat": seat }] }).to_string())
     };
     let before = block(1).send(0).json()["revision"].to_string();
     block(2).send(0);
@@ -81,9 +73,7 @@ fn live_stream_resumes_from_a_revision_or_sends_a_snapshot() {
             }
             let response = request.stream(&node.http_address);
             assert_eq!(response.headers()["x-accel-buffering"], "no");
-            let lines = BufReader::new(response.into_body().into_reader())
-                .lines()
-                .map(|line| line.unwrap());
+            let lines = BufReader::new(response.into_body().into_reader()).lines().map(|line| line.unwrap());
             let lines = lines.skip_while(|line| line != "event: seats" && line != "event: changes");
             lines.take(3).collect::<Vec<_>>().join("\n")
         };

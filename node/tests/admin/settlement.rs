@@ -25,11 +25,7 @@ impl Counter {
 
     fn sell_in(node: TestNode, event: u64) -> Counter {
         node.put_on_sale(event);
-        let mut counter = Counter {
-            node,
-            event: format!("/v1/events/{event}"),
-            order: String::new(),
-        };
+        let mut counter = Counter { node, event: format!("/v1/events/{event}"), order: String::new() };
         let lines = json!({ "lines": [{ "quantity": 2, "category": 0 }] });
         let cart = counter.post("counter/holds", lines);
         let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
@@ -56,11 +52,8 @@ impl Counter {
     fn post_twice(&self, tail: &str, body: Value) {
         let (local, key) = (&self.node.local, id_text(&id()));
         for _ in 0..2 {
-            let request =
-                ApiCall::new(local, "POST", &self.path(tail)).header("idempotency-key", &key);
-            let response = request
-                .body(&body.to_string())
-                .send_to(&local.nodes()[0].http_address);
+            let request = ApiCall::new(local, "POST", &self.path(tail)).header("idempotency-key", &key);
+            let response = request.body(&body.to_string()).send_to(&local.nodes()[0].http_address);
             assert_eq!(response.status, 200, "{}", response.text());
         }
     }
@@ -82,18 +75,14 @@ fn counter_cash_is_handed_in_or_kept() {
     };
     assert_eq!(payout(), [6_000, 6_000, 0]);
     // A negative payment to the partner is cash that it hands in. Repeating it under the same reference has no effect.
-    let mut handed_in =
-        json!({ "kind": "partner_paid", "partner_id": 0, "amount": "-20", "reference": "bag 1" });
+    let mut handed_in = json!({ "kind": "partner_paid", "partner_id": 0, "amount": "-20", "reference": "bag 1" });
     for _ in 0..2 {
         counter.post("ledger/transfers", handed_in.clone());
     }
     handed_in["amount"] = "-21".into();
     counter.assert_error("ledger/transfers", handed_in, "REFERENCE_IN_USE");
     assert_eq!(payout(), [6_000, 4_000, 2_000]);
-    counter.post(
-        "ledger/transfers",
-        json!({ "kind": "counter_cash_kept", "amount": "40", "reference": "May" }),
-    );
+    counter.post("ledger/transfers", json!({ "kind": "counter_cash_kept", "amount": "40", "reference": "May" }));
     assert_eq!(payout(), [2_000, 0, 2_000]);
     assert_eq!(counter.get("ledger/movements?partner_id=0")["tickets"], 2);
 }
@@ -101,25 +90,17 @@ fn counter_cash_is_handed_in_or_kept() {
 #[test]
 fn former_organiser_keeps_its_debt_until_it_pays_in() {
     let node = TestNode::start();
-    let real = node.post(
-        "/v1/events?name=Aida&dedupe=true&organiser=Opera",
-        crate::admin::HALL,
-    );
+    let real = node.post("/v1/events?name=Aida&dedupe=true&organiser=Opera", crate::admin::HALL);
     let mut counter = Counter::sell_in(node, real["event_id"].as_u64().unwrap());
-    let (_, key) = counter
-        .node
-        .add_key(json!({ "role": "organiser", "organiser": OPERA }));
+    let (_, key) = counter.node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let advance = json!({ "kind": "organiser_paid", "amount": "10", "reference": "advance" });
     counter.post("ledger/transfers", advance);
-    let moved = counter
-        .node
-        .call("PATCH", &counter.event, r#"{"organiser":"Jazz"}"#);
+    let moved = counter.node.call("PATCH", &counter.event, r#"{"organiser":"Jazz"}"#);
     assert_eq!(moved.status, 200, "{}", moved.text());
     let payouts = || -> Value {
         let settlement = counter.get("ledger/settlement");
         let rows = settlement["payouts"].as_array().unwrap().iter();
-        rows.map(|row| json!([row["organiser"], row["net"]]))
-            .collect()
+        rows.map(|row| json!([row["organiser"], row["net"]])).collect()
     };
     assert_eq!(payouts(), json!([[OPERA, -1_000]]));
     let mut settle = as_operator(&counter.node.local, 0, "ctl money settle all");
@@ -134,9 +115,7 @@ fn former_organiser_keeps_its_debt_until_it_pays_in() {
     let expected = counter.get("ledger/settlement")["payouts"].take();
     let advance = json!({ "kind": "organiser_paid", "amount": "7", "reference": "new" });
     counter.post("ledger/transfers", advance);
-    let own = counter
-        .node
-        .call_as(&key, "GET", &counter.path("ledger/settlement"), "");
+    let own = counter.node.call_as(&key, "GET", &counter.path("ledger/settlement"), "");
     assert_eq!(own.json()["payouts"], expected);
     assert!(!own.text().contains("Jazz"), "{}", own.text());
 }
@@ -151,10 +130,7 @@ fn goodwill_keeps_the_tickets_and_is_paid_once() {
     counter.post_twice("ORDER/refund-paid", json!({ "amount": "2.50" }));
     let order = counter.get("ORDER");
     assert_eq!(order["state"], "paid");
-    assert_eq!(
-        ["total", "returned", "refund_owed"].map(|field| order[field].clone()),
-        [4_750, 1_250, 1_000]
-    );
+    assert_eq!(["total", "returned", "refund_owed"].map(|field| order[field].clone()), [4_750, 1_250, 1_000]);
     assert_eq!(counter.get("reports/sales")["totals"][4], "47.50");
     counter.post("ORDER/refund-paid", json!({ "amount": "10" }));
     counter.assert_error("ORDER/refund-paid", json!({ "amount": "10" }), "nothing is");
@@ -188,20 +164,12 @@ fn cancelled_event_lists_its_debts_until_they_are_paid() {
     counter.post("ledger/transfers", voucher);
     assert_eq!(counter.get("debts")["count"], 0);
     counter.post("cancel", json!({ "name": "Aida" }));
-    let owed = until("both are listed", || {
-        Some(counter.get("debts")).filter(|owed| owed["total"] == 8_500)
-    });
+    let owed = until("both are listed", || Some(counter.get("debts")).filter(|owed| owed["total"] == 8_500));
     let returns = counter.get("returns");
-    assert!(
-        returns["unpaid_refunds"] == 1 && returns["unpaid_vouchers"] == 1,
-        "{returns}"
-    );
+    assert!(returns["unpaid_refunds"] == 1 && returns["unpaid_vouchers"] == 1, "{returns}");
     assert_eq!(counter.get("debts?partner_id=0")["total"], 6_000);
     assert_eq!(counter.get("debts?offset=1")["debts"][0], owed["debts"][1]);
-    assert_eq!(
-        counter.get("ledger/settlement")["debts"][1]["amount"],
-        2_500
-    );
+    assert_eq!(counter.get("ledger/settlement")["debts"][1]["amount"], 2_500);
     let alerts = || counter.node.get("/v1/attention")["matters"].to_string();
     assert!(alerts().contains("unpaid_debts"));
     for debt in owed["debts"].as_array().unwrap() {

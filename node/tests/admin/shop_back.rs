@@ -7,10 +7,8 @@ use super::shop_health::until_health;
 use crate::admin::client::{Reply, until};
 use crate::admin::matrix::fixture::TestNode;
 
-const PLAN: &str =
-    "[[section]]\nname = 'Floor'\nplaces = 900\n[[section]]\nname = 'Camping'\nplaces = 900";
-const PRICES: &str =
-    "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Floor = 30, Camping = 7 }";
+const PLAN: &str = "[[section]]\nname = 'Floor'\nplaces = 900\n[[section]]\nname = 'Camping'\nplaces = 900";
+const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Floor = 30, Camping = 7 }";
 
 /// Follows all redirects, and returns the last URL with its page.
 fn follow(buyer: &mut Buyer<'_>, url: &str, form: &str) -> (String, Reply) {
@@ -23,17 +21,10 @@ fn follow(buyer: &mut Buyer<'_>, url: &str, form: &str) -> (String, Reply) {
 
 /// Pays a basket, and returns the order's URL.
 fn pay(buyer: &mut Buyer<'_>, (url, page): &(String, Reply)) -> String {
-    let details = [
-        ("name", "Ada"),
-        ("email", "ada@example.org"),
-        ("provider", "onsale-test"),
-        ("do", "pay"),
-    ];
+    let details = [("name", "Ada"), ("email", "ada@example.org"), ("provider", "onsale-test"), ("do", "pay")];
     let (provider, page) = follow(buyer, url, &filled(page, &details));
     let (back, _) = follow(buyer, &provider, &filled(&page, &[("choice", "pay")]));
-    let order = until("the order exists", || {
-        Some(follow(buyer, &back, "").0).filter(|it| it.contains("/o/"))
-    });
+    let order = until("the order exists", || Some(follow(buyer, &back, "").0).filter(|it| it.contains("/o/")));
     order.split('?').next().unwrap().to_owned()
 }
 
@@ -53,23 +44,13 @@ fn earlier_choice_of_another_date_can_be_restored() {
     let event = format!("/v1/events/{id}");
     node.call_ok("PATCH", &event, r#"{"starts_at": "2099-01-01"}"#);
     node.put(&format!("{event}/prices"), PRICES);
-    node.put(
-        &format!("{event}/policy"),
-        "returns.exchange = { before = '2 h' }",
-    );
-    let series = node.post(
-        &format!("{event}/series"),
-        r#"{"every": "day", "count": 2}"#,
-    );
+    node.put(&format!("{event}/policy"), "returns.exchange = { before = '2 h' }");
+    let series = node.post(&format!("{event}/series"), r#"{"every": "day", "count": 2}"#);
     let other = &series["performances"][1]["event_id"];
     for date in [&id, other] {
         node.post(&format!("/v1/events/{date}/open"), "");
     }
-    let mut buyer = Buyer {
-        node: &node,
-        shop: until_health(&node.local, 0, 200, "ok"),
-        cookies: BTreeMap::new(),
-    };
+    let mut buyer = Buyer { node: &node, shop: until_health(&node.local, 0, 200, "ok"), cookies: BTreeMap::new() };
     let single = format!("/en/e/{id}/places");
     let form = filled(&buyer.open(&single, ""), &[("n.0.adult", "2")]);
     let mut quote = follow(&mut buyer, &single, &form);
@@ -100,16 +81,9 @@ fn each_earlier_choice_can_be_restored_and_is_paid_once() {
     let [id, _] = ["2099-01-01", "2099-02-01"].map(|day| {
         let id = node.post("/v1/events?name=Aida&test_mode=true", &plan)["event_id"].clone();
         let event = format!("/v1/events/{id}");
-        node.call_ok(
-            "PATCH",
-            &event,
-            &format!(r#"{{"starts_at": "{day}", "season": "Winter"}}"#),
-        );
+        node.call_ok("PATCH", &event, &format!(r#"{{"starts_at": "{day}", "season": "Winter"}}"#));
         node.put(&format!("{event}/prices"), PRICES);
-        node.put(
-            &format!("{event}/policy"),
-            "[[addition]]\nsection = 'Camping'",
-        );
+        node.put(&format!("{event}/policy"), "[[addition]]\nsection = 'Camping'");
         node.post(&format!("{event}/open"), "");
         id
     });
@@ -117,14 +91,8 @@ fn each_earlier_choice_can_be_restored_and_is_paid_once() {
     let (single, season) = (format!("/en/e/{id}/places"), format!("/en/e/{id}/season"));
 
     // `a` and `b` are tickets, `S` and `T` season tickets, and `x` and `y` add-ons. `-` releases the basket.
-    for steps in [
-        "STSSTS", "xyxx", "xax", "xaya", "xaSa", "aSa", "a-a", "ab-b", "S-S", "x-x",
-    ] {
-        let mut buyer = Buyer {
-            node: &node,
-            shop: shop.clone(),
-            cookies: BTreeMap::new(),
-        };
+    for steps in ["STSSTS", "xyxx", "xax", "xaya", "xaSa", "aSa", "a-a", "ab-b", "S-S", "x-x"] {
+        let mut buyer = Buyer { node: &node, shop: shop.clone(), cookies: BTreeMap::new() };
         let picker = until("the season is on sale", || {
             Some(buyer.open(&season, "").text()).filter(|it| it.contains("name=\"places\""))
         });
@@ -148,19 +116,12 @@ fn each_earlier_choice_can_be_restored_and_is_paid_once() {
         );
         for step in steps.chars() {
             let Some((url, form, total)) = choices.get(&step) else {
-                follow(
-                    &mut buyer,
-                    &basket.0,
-                    &filled(&basket.1, &[("do", "release")]),
-                );
+                follow(&mut buyer, &basket.0, &filled(&basket.1, &[("do", "release")]));
                 continue;
             };
             basket = follow(&mut buyer, url, form);
             let page = basket.1.text();
-            assert!(
-                page.contains(&format!("name=\"total\" value=\"{total}\"")),
-                "{step} in {steps}: {page}"
-            );
+            assert!(page.contains(&format!("name=\"total\" value=\"{total}\"")), "{step} in {steps}: {page}");
         }
         let order = pay(&mut buyer, &basket);
         let (url, form, _) = &choices[&steps.chars().last().unwrap()];

@@ -32,8 +32,7 @@ impl Buyer<'_> {
         assert!(reply.status < 400, "{path}: {}", reply.text());
         for cookie in reply.headers.get_all("set-cookie") {
             let pair = between(cookie.to_str().unwrap(), "", ";").unwrap();
-            self.cookies
-                .insert(between(pair, "", "=").unwrap().into(), pair.into());
+            self.cookies.insert(between(pair, "", "=").unwrap().into(), pair.into());
         }
         reply
     }
@@ -60,13 +59,8 @@ impl Buyer<'_> {
     fn calls(&self) -> BTreeMap<String, usize> {
         let metrics = api::metrics(&self.node.local.nodes()[0].http_address).unwrap();
         let counts = metrics.lines().filter_map(|line| {
-            let (rpc, count) = line
-                .strip_prefix("onsale_shop_engine_calls_total{method=\"")?
-                .split_once("\"} ")?;
-            SHARED
-                .split(' ')
-                .all(|it| it != rpc)
-                .then(|| (rpc.to_owned(), count.parse().unwrap()))
+            let (rpc, count) = line.strip_prefix("onsale_shop_engine_calls_total{method=\"")?.split_once("\"} ")?;
+            SHARED.split(' ').all(|it| it != rpc).then(|| (rpc.to_owned(), count.parse().unwrap()))
         });
         counts.collect()
     }
@@ -79,11 +73,7 @@ fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
 /// Returns what a page's inputs submit after these changes.
 pub fn filled(page: &Reply, changes: &[(&str, &str)]) -> String {
     let (text, mut fields) = (page.text(), BTreeMap::new());
-    for input in text
-        .split("<input")
-        .skip(1)
-        .filter_map(|it| between(it, "", ">"))
-    {
+    for input in text.split("<input").skip(1).filter_map(|it| between(it, "", ">")) {
         let is_choice = input.contains("\"radio\"") || input.contains("\"checkbox\"");
         if let Some(name) = between(input, " name=\"", "\"")
             && (!is_choice || input.contains(" checked"))
@@ -102,39 +92,20 @@ fn purchase_through_a_waiting_room_fetches_nothing_twice() {
     let event = node.add_event(OPERA);
     node.put(&format!("/v1/events/{event}/prices"), PRICES);
     node.fill_lobby(event, ROOM);
-    let mut buyer = Buyer {
-        node: &node,
-        shop: until_health(&node.local, 0, 200, "ok"),
-        cookies: BTreeMap::new(),
-    };
+    let mut buyer = Buyer { node: &node, shop: until_health(&node.local, 0, 200, "ok"), cookies: BTreeMap::new() };
     let location = |reply: Reply| reply.header("location").to_owned();
 
-    let place = location(buyer.expect(
-        &format!("/en/e/{event}/queue/join"),
-        "party=2",
-        "join_batch",
-    ));
+    let place = location(buyer.expect(&format!("/en/e/{event}/queue/join"), "party=2", "join_batch"));
     buyer.expect(&place, "", "");
     node.close_lobby(event);
     let tickets = format!("/en/e/{event}/tickets");
-    until("the visitor can choose", || {
-        buyer
-            .open(&tickets, "")
-            .text()
-            .contains("name=\"category\"")
-            .then_some(())
-    });
+    until("the visitor can choose", || buyer.open(&tickets, "").text().contains("name=\"category\"").then_some(()));
     buyer.expect(&format!("{place}?check=1"), "", "status_many");
     let form = filled(&buyer.expect(&tickets, "", "claim"), &[("quantity", "2")]);
     let basket = location(buyer.expect(&tickets, &form, "claim place_hold"));
     // A repeated form reads the hold, and must arrive at the link that was made from the hold's response.
     assert_eq!(location(buyer.open(&tickets, &form)), basket);
-    let details = [
-        ("name", "Buyer"),
-        ("email", "buyer@example.org"),
-        ("provider", "onsale-test"),
-        ("do", "pay"),
-    ];
+    let details = [("name", "Buyer"), ("email", "buyer@example.org"), ("provider", "onsale-test"), ("do", "pay")];
     let form = filled(&buyer.expect(&basket, "", "get_hold get_terms"), &details);
     let provider = location(buyer.expect(&basket, &form, "get_hold get_terms start_payment"));
     let form = filled(&buyer.open(&provider, ""), &[("choice", "pay")]);
@@ -149,17 +120,9 @@ fn buyer_sees_each_change_before_paying() {
     let node = TestNode::start_with(|config| config.payment.providers.clear());
     let id = node.add_event(OPERA);
     let (event, tickets) = (format!("/v1/events/{id}"), format!("/en/e/{id}/tickets"));
-    node.call_ok(
-        "PATCH",
-        &event,
-        r#"{"starts_at": "2099-01-01", "venue": "Hall"}"#,
-    );
+    node.call_ok("PATCH", &event, r#"{"starts_at": "2099-01-01", "venue": "Hall"}"#);
     node.put_on_sale(id);
-    let mut buyer = Buyer {
-        node: &node,
-        shop: until_health(&node.local, 0, 200, "ok"),
-        cookies: BTreeMap::new(),
-    };
+    let mut buyer = Buyer { node: &node, shop: until_health(&node.local, 0, 200, "ok"), cookies: BTreeMap::new() };
     let picker = until("tickets are on sale", || {
         Some(buyer.open(&tickets, "")).filter(|it| it.text().contains("name=\"category\""))
     });
@@ -167,13 +130,7 @@ fn buyer_sees_each_change_before_paying() {
     let basket = placed.header("location");
 
     // Going back keeps the form's key.
-    for (quantity, is_new) in [
-        ("2", false),
-        ("3", true),
-        ("2", true),
-        ("3", true),
-        ("3", false),
-    ] {
+    for (quantity, is_new) in [("2", false), ("3", true), ("2", true), ("3", true), ("3", false)] {
         let page = buyer.submit(&tickets, &filled(&picker, &[("quantity", quantity)]));
         assert!(page.contains(&format!("<h2>{quantity} tickets")), "{page}");
         assert_eq!(page.contains("replace your earlier choice"), is_new);
@@ -181,17 +138,10 @@ fn buyer_sees_each_change_before_paying() {
 
     let earlier_release = [("do", "pay"), ("conditions", "0"), ("wording", "")];
     let form = filled(&buyer.open(basket, ""), &earlier_release);
-    assert!(
-        buyer
-            .submit(basket, &form)
-            .contains("page has been updated")
-    );
+    assert!(buyer.submit(basket, &form).contains("page has been updated"));
 
     let form = filled(&buyer.open(basket, ""), &[("do", "pay")]);
     node.call_ok("PATCH", &event, r#"{"venue": "The Barn"}"#);
     let page = buyer.submit(basket, &form);
-    assert!(
-        page.contains("terms have changed") && page.contains("The Barn"),
-        "{page}"
-    );
+    assert!(page.contains("terms have changed") && page.contains("The Barn"), "{page}");
 }

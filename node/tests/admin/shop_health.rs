@@ -28,25 +28,20 @@ pub(super) fn until_health(local: &LocalCluster, node: usize, status: u16, reaso
 #[test]
 fn probe_validates_its_key_ignores_events_and_has_no_effect() {
     let node = TestNode::start();
-    let probe =
-        |idempotency_key| node.shop_send("probe_sales", pb::ProbeSalesRequest { idempotency_key });
+    let probe = |idempotency_key| node.shop_send("probe_sales", pb::ProbeSalesRequest { idempotency_key });
     probe(id()).expect("needs no event");
     let event = node.add_event(OPERA);
     node.put_on_sale(event);
     let hold = best_hold(event, 1);
     probe(hold.idempotency_key.clone()).unwrap();
-    node.shop_send("place_hold", hold)
-        .expect("the key is unused");
+    node.shop_send("place_hold", hold).expect("the key is unused");
     node.fill_lobby(node.add_event(OPERA), ROOM);
     probe(id()).expect("needs no pass");
 
     // A key is a UUIDv7, whose first six bytes are a timestamp. This one is two minutes ahead.
     let future_key = [&(now_ms() + 120_000).to_be_bytes()[2..], &id()[6..]].concat();
     let refusal = probe(future_key.into()).unwrap_err();
-    assert_eq!(
-        refusal.get_details_error_info().unwrap().reason,
-        "KEY_FROM_FUTURE"
-    );
+    assert_eq!(refusal.get_details_error_info().unwrap().reason, "KEY_FROM_FUTURE");
 }
 
 #[test]
@@ -79,9 +74,7 @@ fn shop_that_cannot_start_exports_metrics_and_sends_proxies_elsewhere() {
     local.kill(0);
     let other_key = local.directory().join("other.key");
     std::fs::write(&other_key, "0123456789abcdef".repeat(4)).unwrap();
-    local
-        .reconfigure(0, |config| config.privacy.master_key = other_key)
-        .unwrap();
+    local.reconfigure(0, |config| config.privacy.master_key = other_key).unwrap();
     local.restart(0).unwrap();
     until("the node has restarted", || {
         let log = std::fs::read_to_string(&local.nodes()[0].log).ok()?;

@@ -12,10 +12,7 @@ use crate::admin::matrix::fixture::{OPERA, TestNode, best_hold, id, now_ms, rfc3
 fn nodes_share_one_key_that_the_first_visit_creates() {
     let local = crate::support::nodes::start(2, Config::default());
     let call = |method, path: &str, body: &str| {
-        ApiCall::new(&local, method, path)
-            .body(body)
-            .send_to(&local.nodes()[0].http_address)
-            .json()
+        ApiCall::new(&local, method, path).body(body).send_to(&local.nodes()[0].http_address).json()
     };
     assert_eq!(call("GET", "/v1/partners", "")["partners"], json!([]));
     for node in local.nodes() {
@@ -41,9 +38,7 @@ fn nodes_share_one_key_that_the_first_visit_creates() {
 fn built_in_sandbox_pays_and_refunds_only_its_own_test_payments() {
     let node = TestNode::start();
     let test = node.add_event(OPERA);
-    let real = node.post("/v1/events?name=Real&dedupe=true", HALL)["event_id"]
-        .as_u64()
-        .unwrap();
+    let real = node.post("/v1/events?name=Real&dedupe=true", HALL)["event_id"].as_u64().unwrap();
     node.put_on_sale(test);
     node.put_on_sale(real);
     let start = |event_id, provider: &str| {
@@ -58,13 +53,8 @@ fn built_in_sandbox_pays_and_refunds_only_its_own_test_payments() {
         started.map(|started| started.payment.unwrap().order_id)
     };
     let finish = |order_id, abandon| {
-        let request = pb::FinishTestPaymentRequest {
-            event_id: test,
-            order_id,
-            abandon,
-        };
-        let finished =
-            node.shop_rpc::<pb::FinishTestPaymentResponse>("finish_test_payment", request);
+        let request = pb::FinishTestPaymentRequest { event_id: test, order_id, abandon };
+        let finished = node.shop_rpc::<pb::FinishTestPaymentResponse>("finish_test_payment", request);
         finished.map(|finished| finished.payment.unwrap())
     };
     // `onsale-test` is the built-in provider, and `sandbox` an external one. The flag of `finish` abandons the payment.
@@ -85,45 +75,27 @@ fn built_in_sandbox_pays_and_refunds_only_its_own_test_payments() {
         ..Default::default()
     };
     node.shop_send("cancel_order", cancel).unwrap();
-    until("the refund is complete", || {
-        (finish(order_id.clone(), false).ok()?.refunded == paid.amount).then_some(())
-    });
+    until("the refund is complete", || (finish(order_id.clone(), false).ok()?.refunded == paid.amount).then_some(()));
 }
 
 #[test]
 fn offer_lists_a_season_and_the_only_organiser_brands_the_shop() {
     let node = TestNode::start();
-    let [later, earlier, other] =
-        [(9, "Winter"), (2, " Winter"), (5, "Summer")].map(|(days, season)| {
-            let event = node.add_event(OPERA);
-            let change =
-                json!({ "season": season, "starts_at": rfc3339(now_ms() + days * 86_400_000) });
-            node.call_ok("PATCH", &format!("/v1/events/{event}"), &change.to_string());
-            event
-        });
+    let [later, earlier, other] = [(9, "Winter"), (2, " Winter"), (5, "Summer")].map(|(days, season)| {
+        let event = node.add_event(OPERA);
+        let change = json!({ "season": season, "starts_at": rfc3339(now_ms() + days * 86_400_000) });
+        node.call_ok("PATCH", &format!("/v1/events/{event}"), &change.to_string());
+        event
+    });
     let season = |event_id| {
-        let response = node.shop_rpc::<pb::GetOfferResponse>(
-            "get_offer",
-            pb::GetOfferRequest {
-                event_id,
-                ..Default::default()
-            },
-        );
+        let response =
+            node.shop_rpc::<pb::GetOfferResponse>("get_offer", pb::GetOfferRequest { event_id, ..Default::default() });
         response.unwrap().offer.unwrap().season_event_ids
     };
-    assert_eq!(
-        (season(later), season(other)),
-        (vec![earlier, later], vec![])
-    );
+    assert_eq!((season(later), season(other)), (vec![earlier, later], vec![]));
 
-    node.put(
-        &format!("/v1/profile?organiser={OPERA}"),
-        r#"{"color": "C00", "texts": {"en": {"terms": "No dogs."}}}"#,
-    );
-    let profile = || {
-        node.shop_rpc::<pb::GetProfileResponse>("get_profile", pb::GetProfileRequest::default())
-            .unwrap()
-    };
+    node.put(&format!("/v1/profile?organiser={OPERA}"), r#"{"color": "C00", "texts": {"en": {"terms": "No dogs."}}}"#);
+    let profile = || node.shop_rpc::<pb::GetProfileResponse>("get_profile", pb::GetProfileRequest::default()).unwrap();
     assert_eq!([profile().color, profile().terms], ["#cc0000", "No dogs."]);
     node.add_event("Circus");
     assert_eq!(profile(), pb::GetProfileResponse::default());

@@ -22,10 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 fn until(condition: &str, mut is_met: impl FnMut() -> bool) {
     let started = Instant::now();
     while !is_met() {
-        assert!(
-            started.elapsed() < TIMEOUT,
-            "timed out waiting until {condition}"
-        );
+        assert!(started.elapsed() < TIMEOUT, "timed out waiting until {condition}");
         std::thread::sleep(Duration::from_millis(200));
     }
 }
@@ -44,10 +41,7 @@ fn ctl_until(local: &LocalCluster, index: usize, command: &str, expected: &str) 
         if output.contains(expected) {
             return output;
         }
-        assert!(
-            started.elapsed() < TIMEOUT,
-            "`{command}` does not say {expected:?}: {output}"
-        );
+        assert!(started.elapsed() < TIMEOUT, "`{command}` does not say {expected:?}: {output}");
         std::thread::sleep(Duration::from_millis(300));
     }
 }
@@ -77,15 +71,11 @@ fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 
 #[test]
 fn replicas_of_a_dead_node_move_within_its_zone_and_return() {
-    let mut local = start(1, |base| {
-        (base.node.zone, base.cluster.repair_after_s) = ("a".into(), 3)
-    });
+    let mut local = start(1, |base| (base.node.zone, base.cluster.repair_after_s) = ("a".into(), 3));
     let warning = "Without zone a these groups have no majority: 0, 1, 2.";
     ctl_until(&local, 0, "nodes list", warning);
     for zone in ["b", "c", "c"] {
-        let index = local
-            .join_with(|config| config.node.zone = zone.into())
-            .unwrap();
+        let index = local.join_with(|config| config.node.zone = zone.into()).unwrap();
         let promote = format!("nodes promote {}", index + 1);
         ctl_until(&local, 0, &promote, "can host replicas");
     }
@@ -93,26 +83,15 @@ fn replicas_of_a_dead_node_move_within_its_zone_and_return() {
     let voters = |local: &LocalCluster| -> Vec<Vec<u64>> {
         let groups = local.api().groups().unwrap_or_default().into_iter();
         groups
-            .map(|group| {
-                if group.group_id == 0 || group.learners.is_empty() {
-                    group.voters
-                } else {
-                    Vec::new()
-                }
-            })
+            .map(|group| if group.group_id == 0 || group.learners.is_empty() { group.voters } else { Vec::new() })
             .collect()
     };
     // Nodes 3 and 4, both in zone c, each host one of the two sale groups. Index 0 is the root group.
     let is_balanced = |local: &LocalCluster| {
         let voters = voters(local);
-        voters.len() == 3
-            && [vec![1, 2, 3], vec![1, 2, 4]]
-                .iter()
-                .all(|placement| voters[1..].contains(placement))
+        voters.len() == 3 && [vec![1, 2, 3], vec![1, 2, 4]].iter().all(|placement| voters[1..].contains(placement))
     };
-    until("the nodes of zone c share its replicas", || {
-        is_balanced(&local)
-    });
+    until("the nodes of zone c share its replicas", || is_balanced(&local));
     ctl_until(&local, 0, "nodes list", "Every group keeps a majority");
 
     // Kill the node of zone c that hosts the event. `dead` is 3 or 4, so `7 - dead` is the other.
@@ -120,21 +99,14 @@ fn replicas_of_a_dead_node_move_within_its_zone_and_return() {
     let group = local.api().event(shop.event).unwrap().group as usize;
     let mut dead = 0;
     until("the event's group is seen", || {
-        dead = voters(&local)
-            .get(group)
-            .and_then(|voters| voters.get(2).copied())
-            .unwrap_or(0);
+        dead = voters(&local).get(group).and_then(|voters| voters.get(2).copied()).unwrap_or(0);
         dead > 0
     });
     let (before, killed) = (shop.await_orders(), Instant::now());
     local.kill(dead as usize - 1);
-    until("the zone's other node hosts every group", || {
-        voters(&local) == vec![vec![1, 2, 7 - dead]; 3]
-    });
+    until("the zone's other node hosts every group", || voters(&local) == vec![vec![1, 2, 7 - dead]; 3]);
     let (took, pause) = (killed.elapsed(), shop.longest_pause(before));
-    println!(
-        "repaired {took:.1?} after kill -9, with repair_after_s = 3; longest pause {pause:.0?}"
-    );
+    println!("repaired {took:.1?} after kill -9, with repair_after_s = 3; longest pause {pause:.0?}");
     ctl_until(&local, 0, "nodes list", "active, absent");
 
     let before = shop.await_orders();
@@ -157,9 +129,7 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
         backup_config = base.clone();
     });
     for _ in 0..3 {
-        let index = local
-            .join_with(|config| config.node.site = "east".into())
-            .unwrap();
+        let index = local.join_with(|config| config.node.site = "east".into()).unwrap();
         let add = format!("standby add {}", index + 1);
         ctl_until(&local, 0, &add, "is now a standby");
     }
@@ -212,37 +182,22 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
     }
     shop.await_orders();
     let (acked, surviving) = shop.close(&local);
-    println!(
-        "forced takeover: longest pause {pause:.1?}, {} of {acked} orders lost",
-        acked.saturating_sub(surviving)
-    );
-    assert!(
-        (sold..=acked).contains(&surviving),
-        "{sold} <= {surviving} <= {acked}"
-    );
+    println!("forced takeover: longest pause {pause:.1?}, {} of {acked} orders lost", acked.saturating_sub(surviving));
+    assert!((sold..=acked).contains(&surviving), "{sold} <= {surviving} <= {acked}");
 
     // The history has diverged from the old backup, which must stay untouched. Backups resume in a new location.
-    until(
-        "the new site refuses the old backup, and falls behind",
-        || {
-            (0..3).any(|index| {
-                let log = std::fs::read_to_string(&local.nodes()[index].log).unwrap();
-                log.contains("from before the forced takeover")
-                    && metric(&local, index, "onsale_backup_lag_seconds") > 2.0
-            })
-        },
-    );
+    until("the new site refuses the old backup, and falls behind", || {
+        (0..3).any(|index| {
+            let log = std::fs::read_to_string(&local.nodes()[index].log).unwrap();
+            log.contains("from before the forced takeover") && metric(&local, index, "onsale_backup_lag_seconds") > 2.0
+        })
+    });
     backup_config.backup.to = new_backup.display().to_string();
     for index in 0..3 {
         local.kill(index);
-        local
-            .reconfigure(index, |config| config.backup = backup_config.backup.clone())
-            .unwrap();
+        local.reconfigure(index, |config| config.backup = backup_config.backup.clone()).unwrap();
         local.restart(index).unwrap();
     }
     until_backed_up(&backup_config);
-    assert!(
-        files(&old_backup) == old_files,
-        "the old backup has changed"
-    );
+    assert!(files(&old_backup) == old_files, "the old backup has changed");
 }

@@ -3,17 +3,13 @@
 use serde_json::{Value, json};
 
 use crate::admin::client::{self, ApiCall, Reply, until};
-use crate::admin::matrix::fixture::{
-    CIRCUS, OPERA, TestNode, best_hold, id, id_text, now_ms, rfc3339,
-};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id, id_text, now_ms, rfc3339};
 
 pub const PASSWORD: &str = "correct horse battery";
 
 pub fn post_public(node: &TestNode, path: &str, body: Value) -> Reply {
     let request = ApiCall::anonymous("POST", path).header("x-onsale-console", "1");
-    request
-        .body(&body.to_string())
-        .send_to(&node.local.nodes()[0].http_address)
+    request.body(&body.to_string()).send_to(&node.local.nodes()[0].http_address)
 }
 
 /// Follows an invitation or reset link, and sets `PASSWORD`.
@@ -39,19 +35,14 @@ fn invite(node: &TestNode, caller: &str, email: &str, roles: &[&str]) -> Reply {
 
 #[test]
 fn invited_clerk_joins_sells_and_changes_the_password() {
-    let mut node = TestNode::start_with(|config| {
-        config.http.public_url = "https://office.example/tickets/".into()
-    });
+    let mut node = TestNode::start_with(|config| config.http.public_url = "https://office.example/tickets/".into());
     let (_, owner) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let email = " Kim+Till@Bühne.example";
     let path = "/v1/team/kim%2Btill%40xn--bhne-0ra.example";
     let first = invite(&node, &owner, email, &["scanner", "Box office"]);
     let link = "https://office.example/tickets/#invite=";
     assert!(first.text().contains(link), "{}", first.text());
-    assert_eq!(
-        invite(&node, &owner, email, &["scanner"]).problem_reason(),
-        "ALREADY_EXISTS"
-    );
+    assert_eq!(invite(&node, &owner, email, &["scanner"]).problem_reason(), "ALREADY_EXISTS");
     let no_password = json!({ "name": email, "password": "" });
     assert_eq!(post_public(&node, "/v1/session", no_password).status, 401);
 
@@ -75,15 +66,8 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
     let order_id = order["order_id"].as_str().unwrap();
     let sold = node.get(&format!("/v1/events/{event}/orders/{order_id}"));
     assert!(sold.to_string().contains(r#""partner_id":60001"#), "{sold}");
-    assert_eq!(
-        node.post("/v1/partners", r#"{"name": "Kiosk"}"#)["partner_id"],
-        2
-    );
-    let as_partner = node.rpc::<_, ()>(
-        Some(&format!("Bearer {clerk}")),
-        "place_hold",
-        best_hold(event, 1),
-    );
+    assert_eq!(node.post("/v1/partners", r#"{"name": "Kiosk"}"#)["partner_id"], 2);
+    let as_partner = node.rpc::<_, ()>(Some(&format!("Bearer {clerk}")), "place_hold", best_hold(event, 1));
     assert_eq!(as_partner.unwrap_err().code(), tonic::Code::Unauthenticated);
 
     // A role change applies to the running session. A password change ends it, and invalidates pending links.
@@ -101,13 +85,8 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
     let status = |key: &str| node.call_as(key, "GET", "/v1/session", "").status;
     assert_eq!([status(&clerk), status(&changed)], [401, 200]);
     assert_eq!(accept(&node, &reset).status, 401);
-    let audit = node
-        .call_as(&owner, "GET", "/v1/audit?route=password", "")
-        .json();
-    assert_eq!(
-        audit["records"][1]["change"]["actor"],
-        "kim+till@xn--bhne-0ra.example"
-    );
+    let audit = node.call_as(&owner, "GET", "/v1/audit?route=password", "").json();
+    assert_eq!(audit["records"][1]["change"]["actor"], "kim+till@xn--bhne-0ra.example");
 
     // Inviting a removed member again revives neither old sessions nor old links.
     let removal = node.call_as(&owner, "DELETE", &path.replace("team", "keys"), "");
@@ -123,13 +102,10 @@ fn organiser_cannot_gain_more_access_through_the_team() {
     let operator = node.local.operator_key().to_owned();
     let invitation = invite(&node, &operator, "owner@opera.example", &["organiser"]);
     let owner = session(&accept(&node, &invitation));
-    let (_, temporary) = node.add_key(
-        json!({ "role": "organiser", "organiser": OPERA, "until": rfc3339(now_ms() + 86_400_000) }),
-    );
+    let (_, temporary) =
+        node.add_key(json!({ "role": "organiser", "organiser": OPERA, "until": rfc3339(now_ms() + 86_400_000) }));
     let (_, outsider) = node.add_key(json!({ "role": "organiser", "organiser": CIRCUS }));
-    node.add_key(
-        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "log_in": "agency" }),
-    );
+    node.add_key(json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "log_in": "agency" }));
     let edit = |caller: &str, name: &str, roles: &[&str]| {
         let (path, body) = (format!("/v1/team/{name}"), json!({ "roles": roles }));
         node.call_as(caller, "PUT", &path, &body.to_string()).status
@@ -140,8 +116,7 @@ fn organiser_cannot_gain_more_access_through_the_team() {
 
     // An organiser cannot grant a role that it lacks, or access that outlasts its own.
     let link = invite(&node, &owner, "eve@opera.example", &["scanner"]);
-    let invite_new =
-        |caller: &str, roles: &[&str]| invite(&node, caller, "new@opera.example", roles).status;
+    let invite_new = |caller: &str, roles: &[&str]| invite(&node, caller, "new@opera.example", roles).status;
     for role in ["operator", "auditor", "sre"] {
         assert_eq!(invite_new(&owner, &["scanner", role]), 403);
         let self_promotion = edit(&owner, "owner@opera.example", &["organiser", role]);
@@ -149,20 +124,9 @@ fn organiser_cannot_gain_more_access_through_the_team() {
     }
     assert_eq!(invite_new(&owner, &["partner"]), 400);
     assert_eq!(invite_new(&temporary, &["scanner"]), 403);
-    assert_eq!(
-        edit(&owner, "owner@opera.example", &["scanner"]),
-        403,
-        "nobody would be left to manage the team"
-    );
-    assert_eq!(
-        edit(&operator, "eve@opera.example", &["scanner", "auditor"]),
-        200
-    );
-    assert_eq!(
-        accept(&node, &link).status,
-        401,
-        "the organiser's link does not open an auditor's account"
-    );
+    assert_eq!(edit(&owner, "owner@opera.example", &["scanner"]), 403, "nobody would be left to manage the team");
+    assert_eq!(edit(&operator, "eve@opera.example", &["scanner", "auditor"]), 200);
+    assert_eq!(accept(&node, &link).status, 401, "the organiser's link does not open an auditor's account");
     // Nor can it reset or edit a member who has more access, or who belongs to another organiser.
     for (caller, name, status) in [
         (&owner, "eve@opera.example", 403),
@@ -203,51 +167,26 @@ fn keys_and_links_end_with_the_access_behind_them() {
     let status = |key: &str| node.call_as(key, "GET", "/v1/gate/device", "").status;
     let owner = rotate(create(node.local.operator_key()));
     let pairing = json!({ "name": "Phone", "events": [node.add_event(OPERA)] }).to_string();
-    for (method, route, body) in [
-        ("PUT", "team", r#"{"roles": ["scanner"]}"#),
-        ("DELETE", "keys", ""),
-    ] {
-        let [name, joined, invited] =
-            ["manager", "joined", "invited"].map(|it| format!("{it}@{route}.example"));
-        let manager = session(&accept(
-            &node,
-            &invite(&node, &owner, &name, &["organiser"]),
-        ));
+    for (method, route, body) in [("PUT", "team", r#"{"roles": ["scanner"]}"#), ("DELETE", "keys", "")] {
+        let [name, joined, invited] = ["manager", "joined", "invited"].map(|it| format!("{it}@{route}.example"));
+        let manager = session(&accept(&node, &invite(&node, &owner, &name, &["organiser"])));
         let key = rotate(create(&manager));
-        let colleague = session(&accept(
-            &node,
-            &invite(&node, &manager, &joined, &["scanner"]),
-        ));
+        let colleague = session(&accept(&node, &invite(&node, &manager, &joined, &["scanner"])));
         let reset = node.call_as(&manager, "POST", &format!("/v1/team/{joined}/link"), "{}");
         let invitation = invite(&node, &key, &invited, &["organiser"]);
-        let code = node
-            .call_as(&key, "POST", "/v1/gate/pairings", &pairing)
-            .json();
+        let code = node.call_as(&key, "POST", "/v1/gate/pairings", &pairing).json();
         let pair = json!({ "code": code["code"], "device": "0123456789abcdef" });
         let phone = post_public(&node, "/v1/gate/pair", pair).json();
-        let holders = [
-            key.as_str(),
-            phone["key"].as_str().unwrap(),
-            colleague.as_str(),
-        ];
+        let holders = [key.as_str(), phone["key"].as_str().unwrap(), colleague.as_str()];
 
         let preview = |query: &str| node.get(&format!("/v1/team/{name}/derived-access{query}"));
-        assert_eq!(
-            preview("?roles=scanner,organiser"),
-            json!({ "keys": [], "links": [] })
-        );
+        assert_eq!(preview("?roles=scanner,organiser"), json!({ "keys": [], "links": [] }));
         assert_eq!(preview("")["links"], json!([invited, joined]));
-        assert_eq!(
-            preview("?roles=scanner")["keys"].as_array().unwrap().len(),
-            2
-        );
+        assert_eq!(preview("?roles=scanner")["keys"].as_array().unwrap().len(), 2);
         assert_eq!(holders.map(status), [200; 3]);
         node.call_ok(method, &format!("/v1/{route}/{name}"), body);
         assert_eq!(holders.map(status), [401, 401, 200]);
-        assert_eq!(
-            [reset, invitation].map(|it| accept(&node, &it).status),
-            [401; 2]
-        );
+        assert_eq!([reset, invitation].map(|it| accept(&node, &it).status), [401; 2]);
         let again = node.call_as(&owner, "POST", &format!("/v1/team/{invited}/link"), "{}");
         assert_eq!(accept(&node, &again).status, 200);
     }
@@ -258,9 +197,7 @@ fn leaver_keeps_neither_a_login_nor_an_invitation() {
     let node = TestNode::start();
     let create = |caller: &str, log_in: Option<&str>| {
         let body = json!({ "role": "organiser", "organiser": OPERA, "log_in": log_in });
-        let key = node
-            .call_as(caller, "POST", "/v1/keys", &body.to_string())
-            .json();
+        let key = node.call_as(caller, "POST", "/v1/keys", &body.to_string()).json();
         key["key"].as_str().unwrap().to_owned()
     };
     let owner = create(node.local.operator_key(), None);
@@ -283,35 +220,21 @@ fn leaver_keeps_neither_a_login_nor_an_invitation() {
 #[test]
 fn retried_requests_add_one_key_or_member() {
     let send = |path: &str, key: &str, body: &Value, node| {
-        client::post(path, &body.to_string())
-            .header("idempotency-key", key)
-            .send(node)
+        client::post(path, &body.to_string()).header("idempotency-key", key).send(node)
     };
     for log_in in [None, Some("retried")] {
         let key = id_text(&id());
         let mut body = json!({ "role": "scanner", "organiser": "Retries", "log_in": log_in });
         // Send the request twice to the first node, then to the second.
-        let [first, second, elsewhere] =
-            [0, 0, 1].map(|node| send("/v1/keys", &key, &body, node).json());
-        assert!(
-            first["key"].is_string() && elsewhere["key"].is_string(),
-            "{first} {elsewhere}"
-        );
+        let [first, second, elsewhere] = [0, 0, 1].map(|node| send("/v1/keys", &key, &body, node).json());
+        assert!(first["key"].is_string() && elsewhere["key"].is_string(), "{first} {elsewhere}");
         assert_eq!(first, second);
         body["role"] = "organiser".into();
-        assert_eq!(
-            send("/v1/keys", &key, &body, 1).problem_reason(),
-            "KEY_REUSED"
-        );
+        assert_eq!(send("/v1/keys", &key, &body, 1).problem_reason(), "KEY_REUSED");
     }
-    let (key, body) = (
-        id_text(&id()),
-        json!({ "email": "kim@retries.example", "roles": ["scanner"], "organiser": "Retries" }),
-    );
-    assert_eq!(
-        [0, 1].map(|node| send("/v1/team", &key, &body, node).status),
-        [200, 200]
-    );
+    let (key, body) =
+        (id_text(&id()), json!({ "email": "kim@retries.example", "roles": ["scanner"], "organiser": "Retries" }));
+    assert_eq!([0, 1].map(|node| send("/v1/team", &key, &body, node).status), [200, 200]);
     until("each request has left one entry", || {
         let keys = client::get("/v1/keys").send(1).text();
         (keys.matches("Retries").count() == 3).then_some(())

@@ -15,16 +15,12 @@ fn edit(from: &str, to: &str) -> Value {
 fn simultaneous_editors_do_not_overwrite_each_other() {
     let event = create_event("Edited");
     let path = &format!("/v1/events/{event}/terms");
-    assert_eq!(
-        put(&path.replace("terms", "prices"), PRICES).send(0).status,
-        200
-    );
+    assert_eq!(put(&path.replace("terms", "prices"), PRICES).send(0).status, 200);
     // The first two edits change the same price, so one must conflict. The third is merged.
     let edits = [(0, "30", "31"), (1, "30", "32"), (2, "25", "26")];
     let statuses = std::thread::scope(|scope| {
-        let saves = edits.map(|(node, from, to)| {
-            scope.spawn(move || patch(path, &edit(from, to).to_string()).send(node).status)
-        });
+        let saves = edits
+            .map(|(node, from, to)| scope.spawn(move || patch(path, &edit(from, to).to_string()).send(node).status));
         saves.map(|save| save.join().unwrap())
     });
     let front = match statuses {
@@ -71,16 +67,10 @@ fn sale_opens_on_time_and_refund_matches_the_preview() {
     let example = call("POST", "/terms/preview", &change)["examples"].take();
     call("PATCH", "/terms", &change);
     let read = |tail: &str| node.get(&format!("/v1/events/{event_id}{tail}"));
-    until("the sale opens", || {
-        (read("")["phase"] == "open").then_some(())
-    });
+    until("the sale opens", || (read("")["phase"] == "open").then_some(()));
     let order_id = node.order(best_hold(event_id, 3));
     assert_eq!(example["quote"]["total"], read("/earnings")["total"]);
-    let request = pb::QuoteReturnRequest {
-        event_id,
-        order_id,
-        ..Default::default()
-    };
+    let request = pb::QuoteReturnRequest { event_id, order_id, ..Default::default() };
     let quote: pb::QuoteReturnResponse = node.shop_rpc("quote_return", request).unwrap();
     assert_eq!(example["refunds"][0]["amount"], quote.refund);
 }
@@ -88,17 +78,11 @@ fn sale_opens_on_time_and_refund_matches_the_preview() {
 #[test]
 fn warning_is_given_only_by_the_change_that_causes_it() {
     let path = format!("/v1/events/{}/terms", create_event("Warned"));
-    let list = format!(
-        "{PRICES}rule = {{ id = 'old', kind = 'percent', off = 5, until = 2020-01-01T00:00:00Z }}"
-    );
+    let list = format!("{PRICES}rule = {{ id = 'old', kind = 'percent', off = 5, until = 2020-01-01T00:00:00Z }}");
     let taxed = format!("tax = 7\n{list}");
     for (base, text, warnings) in [("", &list, 1), (list.as_str(), &taxed, 0)] {
         let body = json!({ "prices": { "base": base, "text": text } });
         let saved = patch(&path, &body.to_string()).send(0).json();
-        assert_eq!(
-            saved["warnings"].as_array().map(Vec::len),
-            Some(warnings),
-            "{saved}"
-        );
+        assert_eq!(saved["warnings"].as_array().map(Vec::len), Some(warnings), "{saved}");
     }
 }

@@ -8,11 +8,10 @@ mod hosting;
 use serde_json::{Value, json};
 
 use crate::admin::client::{ApiCall, Reply, until};
-use crate::admin::matrix::fixture::{
-    CIRCUS, OPERA, TestNode, best_hold, id, id_text, unique_number,
-};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id, id_text, unique_number};
 
-const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = '20.50', Middle = '20.50', Back = '20.50' }";
+const PRICES: &str =
+    "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = '20.50', Middle = '20.50', Back = '20.50' }";
 
 /// Returns the body of a request to open a till.
 pub fn open_request() -> Value {
@@ -21,10 +20,7 @@ pub fn open_request() -> Value {
 
 /// Opens a till of partner 1's counter, and returns its ID.
 pub fn open(node: &TestNode) -> String {
-    let clerk = Staff::new(
-        node,
-        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1 }),
-    );
+    let clerk = Staff::new(node, json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1 }));
     text(&clerk.post("/v1/tills", open_request())["till_id"])
 }
 
@@ -40,19 +36,12 @@ struct Staff {
 impl Staff {
     fn new(node: &TestNode, access: Value) -> Staff {
         let key = text(&node.post("/v1/keys", &access.to_string())["key"]);
-        Staff {
-            address: node.local.nodes()[0].http_address.clone(),
-            key,
-        }
+        Staff { address: node.local.nodes()[0].http_address.clone(), key }
     }
 
     fn send(&self, method: &'static str, path: &str, body: &str, call_id: &[u8]) -> Reply {
-        let request = ApiCall::anonymous(method, path)
-            .header("authorization", &format!("Bearer {}", self.key));
-        request
-            .header("idempotency-key", &id_text(call_id))
-            .body(body)
-            .send_to(&self.address)
+        let request = ApiCall::anonymous(method, path).header("authorization", &format!("Bearer {}", self.key));
+        request.header("idempotency-key", &id_text(call_id)).body(body).send_to(&self.address)
     }
 
     #[track_caller]
@@ -73,27 +62,19 @@ impl Staff {
     }
 
     fn refusal(&self, path: &str, body: Value) -> String {
-        self.send("POST", path, &body.to_string(), &id())
-            .problem_reason()
+        self.send("POST", path, &body.to_string(), &id()).problem_reason()
     }
 
     /// Returns the till's path.
     fn open_till(&self, opening: Value) -> String {
-        format!(
-            "/v1/tills/{}",
-            text(&self.post("/v1/tills", opening)["till_id"])
-        )
+        format!("/v1/tills/{}", text(&self.post("/v1/tills", opening)["till_id"]))
     }
 
     /// Sells one ticket, and returns the order's path.
     fn sell(&self, event: u64, reference: &str, name: &str) -> String {
         let path = format!("/v1/events/{event}");
-        let cart = self.post(
-            &format!("{path}/counter/holds"),
-            json!({ "lines": [{ "quantity": 1 }] }),
-        );
-        let order =
-            json!({ "hold_id": cart["hold_id"], "payment_reference": reference, "name": name });
+        let cart = self.post(&format!("{path}/counter/holds"), json!({ "lines": [{ "quantity": 1 }] }));
+        let order = json!({ "hold_id": cart["hold_id"], "payment_reference": reference, "name": name });
         let order = self.post(&format!("{path}/counter/orders"), order);
         format!("{path}/orders/{}", text(&order["order_id"]))
     }
@@ -121,15 +102,9 @@ fn open_event(node: &TestNode) -> u64 {
 fn totals(report: &Value) -> Vec<String> {
     let events = report["events"].as_array().unwrap().iter();
     let rows = events.flat_map(|event| event["totals"].as_array().unwrap());
-    let mut rows = Vec::from_iter(rows.map(|it| {
-        format!(
-            "{} {} {} {}",
-            text(&it["clerk"]),
-            text(&it["method"]),
-            it["taken"],
-            it["paid_out"]
-        )
-    }));
+    let mut rows = Vec::from_iter(
+        rows.map(|it| format!("{} {} {} {}", text(&it["clerk"]), text(&it["method"]), it["taken"], it["paid_out"])),
+    );
     rows.sort();
     rows
 }
@@ -137,8 +112,7 @@ fn totals(report: &Value) -> Vec<String> {
 #[test]
 fn former_organiser_keeps_its_takings_and_sees_no_later_ones() {
     let node = TestNode::start();
-    let [old, new] = [OPERA, CIRCUS]
-        .map(|name| Staff::new(&node, json!({ "role": "organiser", "organiser": name })));
+    let [old, new] = [OPERA, CIRCUS].map(|name| Staff::new(&node, json!({ "role": "organiser", "organiser": name })));
     let (event, till) = (open_event(&node), old.open_till(open_request()));
     let path = format!("/v1/events/{event}");
     old.sell(event, "cash", "");
@@ -169,16 +143,10 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
     bob.sell(first, "cash", "");
     manager.post(&format!("{till}/join"), json!({}));
     manager.sell(second, "cash", "");
-    ann.post(
-        &format!("{till}/movements"),
-        json!({ "amount": -5_000, "note": "Safe" }),
-    );
+    ann.post(&format!("{till}/movements"), json!({ "amount": -5_000, "note": "Safe" }));
 
     // Bob has not joined the till, so his sale appears only in his takings.
-    assert_eq!(
-        totals(&bob.get(&till)),
-        ["Ann card 2050 0", "Ann cash 2050 0", "Max cash 2050 0"]
-    );
+    assert_eq!(totals(&bob.get(&till)), ["Ann card 2050 0", "Ann cash 2050 0", "Max cash 2050 0"]);
     assert_eq!(totals(&bob.get("/v1/takings")), ["Bob cash 2050 0"]);
     assert_eq!(totals(&manager.get("/v1/takings")).len(), 4);
     assert!(totals(&manager.get("/v1/takings?until=2020-01-01")).is_empty());
@@ -190,10 +158,7 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
         let outsider = Staff::new(&node, access);
         assert_eq!(outsider.get("/v1/tills")["open"], json!([]));
         assert!(totals(&outsider.get("/v1/takings")).is_empty());
-        assert_eq!(
-            outsider.refusal(&close, json!({ "counted": 0 })),
-            "UNKNOWN_TILL"
-        );
+        assert_eq!(outsider.refusal(&close, json!({ "counted": 0 })), "UNKNOWN_TILL");
     }
 
     // The till should hold 91.00: the float and two cash sales, minus 50.00. A stale figure or a second close fails.
@@ -221,38 +186,25 @@ fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
     let order = ann.sell(event, "cash", "Ada");
     let till = ann.open_till(open_request());
     ann.sell(event, "card", "Zoë");
-    let agency_payout = format!(
-        "/v1/events/{event}/orders/{}/payout",
-        id_text(&node.order(best_hold(event, 1)))
-    );
+    let agency_payout = format!("/v1/events/{event}/orders/{}/payout", id_text(&node.order(best_hold(event, 1))));
     node.post(&format!("/v1/events/{event}/cancel"), r#"{"name": "Aida"}"#);
-    until("all orders are refunded", || {
-        (ann.get(&agency_payout)["amount"] == 2_050).then_some(())
-    });
+    until("all orders are refunded", || (ann.get(&agency_payout)["amount"] == 2_050).then_some(()));
     // Each counter sees the refunds that it owes: two for Ann's orders, and one for partner 1's.
     assert_eq!(ann.get("/v1/refunds-owed")["events"][0]["total"], 4_100);
-    let kiosk = Staff::new(
-        &node,
-        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": false }),
-    );
+    let kiosk =
+        Staff::new(&node, json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": false }));
     assert_eq!(kiosk.get("/v1/refunds-owed")["events"][0]["total"], 2_050);
 
     // Paying two refunds in cash leaves 59.00 of the float.
     let (payout, call_id) = (format!("{order}/payout"), id());
     let cash = json!({ "amount": 2_050, "method": "cash" });
-    let pay = || {
-        ann.send("POST", &payout, &cash.to_string(), &call_id)
-            .status
-    };
+    let pay = || ann.send("POST", &payout, &cash.to_string(), &call_id).status;
     assert_eq!(pay(), 200);
     assert_eq!(ann.refusal(&payout, cash.clone()), "AMOUNT_NOT_ALLOWED");
     assert_eq!(kiosk.get(&agency_payout)["is_asked_of_partner"], false);
     assert_eq!(ann.get(&agency_payout)["is_asked_of_partner"], true);
     ann.post(&agency_payout, cash.clone());
-    assert_eq!(
-        ann.post(&format!("{till}/close"), json!({ "counted": 5_900 }))["difference"],
-        0
-    );
+    assert_eq!(ann.post(&format!("{till}/close"), json!({ "counted": 5_900 }))["difference"], 0);
     assert_eq!(pay(), 200, "a retry succeeds after the till is closed");
 
     let unpaid = ann.get("/v1/refunds-owed")["events"][0]["refunds"].take();
@@ -283,10 +235,7 @@ fn clerks_cash_is_owed_and_settled_like_the_organisers() {
 
     // Cancelling an untouched sale would void it and return the cash at once. After goodwill, the money stays owed.
     let order = ann.sell(event, "cash", "");
-    manager.post(
-        &format!("{order}/goodwill"),
-        json!({ "amount": "1", "reason": "late start" }),
-    );
+    manager.post(&format!("{order}/goodwill"), json!({ "amount": "1", "reason": "late start" }));
     ann.post(&format!("{order}/cancel"), json!({}));
     assert_eq!(ann.get("/v1/refunds-owed")["events"][0]["total"], 2_050);
 }
@@ -296,10 +245,12 @@ fn till_spans_nodes_and_can_be_closed_while_one_is_down() {
     let mut base = onsale_server::config::Config::default();
     base.cluster.replicas = 1;
     let mut local = super::start(3, base);
-    let nodes = Vec::from_iter(local.nodes().iter().map(|node| Staff {
-        address: node.http_address.clone(),
-        key: local.operator_key().to_owned(),
-    }));
+    let nodes = Vec::from_iter(
+        local
+            .nodes()
+            .iter()
+            .map(|node| Staff { address: node.http_address.clone(), key: local.operator_key().to_owned() }),
+    );
     let clerk = &nodes[0];
     let till = clerk.open_till(open_request());
     let group = clerk.get("/v1/organiser-actors")["organisers"][0]["group_id"].as_u64();
@@ -328,14 +279,9 @@ fn till_spans_nodes_and_can_be_closed_while_one_is_down() {
         assert_eq!(clerk.get(path)["unavailable"][0]["event_id"], event);
     }
     let (close, call_id) = (format!("{till}/close"), id());
-    assert_eq!(
-        clerk.refusal(&close, json!({ "counted": 12_050 })),
-        "CONFLICT"
-    );
+    assert_eq!(clerk.refusal(&close, json!({ "counted": 12_050 })), "CONFLICT");
     let forced = json!({ "counted": 12_050, "allow_incomplete": true }).to_string();
-    until("the till is closed", || {
-        (clerk.send("POST", &close, &forced, &call_id).status == 200).then_some(())
-    });
+    until("the till is closed", || (clerk.send("POST", &close, &forced, &call_id).status == 200).then_some(()));
     local.restart(host).unwrap();
     await_sale(clerk);
 }

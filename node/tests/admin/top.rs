@@ -29,14 +29,9 @@ fn top_shows_nodes_and_events_and_reports_a_dead_node() {
     cluster.api().command(event, "open").unwrap();
     let view = until("only the backup is missing", || {
         let view: Value = serde_json::from_str(&top(&cluster, &["--json"]).ok()?).unwrap();
-        let lines = view["attention"]
-            .as_array()?
-            .iter()
-            .filter_map(|it| it.as_str()?.split('.').next());
+        let lines = view["attention"].as_array()?.iter().filter_map(|it| it.as_str()?.split('.').next());
         // Ignore the disk warning, which depends on the machine that runs the tests.
-        let is_healthy = lines
-            .filter(|it| *it != "A disk is nearly full")
-            .eq(["There is no backup"]);
+        let is_healthy = lines.filter(|it| *it != "A disk is nearly full").eq(["There is no backup"]);
         (is_healthy && view["events"][0]["orders_per_s"] == 0.0).then_some(view)
     });
     assert_eq!(view["events"][0]["phase"], "open", "{view}");

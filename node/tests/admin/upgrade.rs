@@ -17,30 +17,15 @@ fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
     let mut cluster = Fixture::start_program(F52B6D6E, "one-node", &V0_4.program());
     let plan = "[[section]]\nname = 'Floor'\nplaces = 8\n[[section]]\nname = 'Roof'\nplaces = 8";
     for (name, starts_at, policy) in [
-        (
-            "Exhibition",
-            "2020-01-01T10:00:00Z",
-            "entry.sections = 'Floor'",
-        ),
-        (
-            "Misdated",
-            "2083-06-01T10:00:00Z",
-            "entry.until = 2083-01-01T10:00:00Z",
-        ),
+        ("Exhibition", "2020-01-01T10:00:00Z", "entry.sections = 'Floor'"),
+        ("Misdated", "2083-06-01T10:00:00Z", "entry.until = 2083-01-01T10:00:00Z"),
     ] {
         let event = format!("name = '{name}'\nplan = 'plan.toml'");
-        for (file, text) in [
-            ("event.toml", event.as_str()),
-            ("plan.toml", plan),
-            ("policy.toml", policy),
-        ] {
+        for (file, text) in [("event.toml", event.as_str()), ("plan.toml", plan), ("policy.toml", policy)] {
             std::fs::write(cluster.local().directory().join(file), text).unwrap();
         }
         ctl(&cluster, "events apply event.toml --yes");
-        ctl(
-            &cluster,
-            &format!("events change {name} --starts-at {starts_at}"),
-        );
+        ctl(&cluster, &format!("events change {name} --starts-at {starts_at}"));
         ctl(&cluster, &format!("policy set {name} policy.toml"));
         ctl(&cluster, &format!("events open {name}"));
     }
@@ -52,23 +37,12 @@ fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
     let reported = |name: &str| events.iter().find(|event| event["name"] == name).unwrap();
     let caller = HttpClient::new(&cluster.local().nodes()[0].http_address);
     let key = cluster.local().operator_key();
-    for (name, warning) in [
-        ("Exhibition", "no entry rule admits"),
-        ("Misdated", "end before the event"),
-    ] {
+    for (name, warning) in [("Exhibition", "no entry rule admits"), ("Misdated", "end before the event")] {
         let text = reported(name).to_string();
-        assert!(
-            text.contains(warning) && !text.contains("Resale needs"),
-            "{text}"
-        );
+        assert!(text.contains(warning) && !text.contains("Resale needs"), "{text}");
         let path = format!("/v1/events/{}", reported(name)["event_id"]);
         let roof = json!({ "lines": [{ "quantity": 1, "section": 1 }] }).to_string();
-        let held = caller.call(
-            key,
-            "POST",
-            &format!("{path}/counter/holds"),
-            roof.as_bytes(),
-        );
+        let held = caller.call(key, "POST", &format!("{path}/counter/holds"), roof.as_bytes());
         assert!(held.status < 300, "{name}: {}", held.json());
         // The file has the new rule too, and is still valid.
         let source = caller.read(key, &format!("{path}/policy"))["source"].take();
@@ -80,15 +54,11 @@ fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
 
     // Despite its past start, the event stays open until it gets an end. A PATCH updates the phase before it responds.
     let exhibition = reported("Exhibition");
-    assert!(
-        exhibition.to_string().contains("does not end a day"),
-        "{exhibition}"
-    );
+    assert!(exhibition.to_string().contains("does not end a day"), "{exhibition}");
     let path = format!("/v1/events/{}", exhibition["event_id"]);
-    for (change, phase) in [
-        (json!({ "address": "1 High Street" }), "open"),
-        (json!({ "ends_at": "2020-03-01T18:00:00Z" }), "closed"),
-    ] {
+    for (change, phase) in
+        [(json!({ "address": "1 High Street" }), "open"), (json!({ "ends_at": "2020-03-01T18:00:00Z" }), "closed")]
+    {
         let changed = caller.call(key, "PATCH", &path, change.to_string().as_bytes());
         assert_eq!(changed.status, 200, "{}", changed.json());
         assert_eq!(caller.read(key, &path)["phase"], phase);
@@ -99,11 +69,7 @@ fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
 fn report_survives_a_restart_and_lists_a_frozen_sale_as_not_examined() {
     let mut cluster = Fixture::start(DE4AF26, "one-node-frozen");
     let events = ctl(&cluster, "upgrade")["migration"]["events"].take();
-    let unexamined = events
-        .as_array()
-        .unwrap()
-        .iter()
-        .filter(|event| event["examined"] == false);
+    let unexamined = events.as_array().unwrap().iter().filter(|event| event["examined"] == false);
     let [frozen] = Vec::from_iter(unexamined)[..] else {
         panic!("expected one frozen sale: {events}");
     };
@@ -112,14 +78,8 @@ fn report_survives_a_restart_and_lists_a_frozen_sale_as_not_examined() {
     cluster.restart();
     assert_eq!(ctl(&cluster, "upgrade")["migration"]["events"], events);
     let text = stdout_of(&mut as_operator(cluster.local(), 0, "ctl upgrade")).unwrap();
-    assert!(
-        text.contains("before-migration") && text.contains("Frozen (event"),
-        "{text}"
-    );
-    assert_eq!(
-        ctl(&cluster, "upgrade finish --dry-run")["events"],
-        Value::Null
-    );
+    assert!(text.contains("before-migration") && text.contains("Frozen (event"), "{text}");
+    assert_eq!(ctl(&cluster, "upgrade finish --dry-run")["events"], Value::Null);
 }
 
 /// Linking the events of a season needs a log level that release 0.2 lacks.
@@ -128,19 +88,13 @@ fn season_file_links_its_events_right_after_the_migration() {
     let cluster = Fixture::start(F52B6D6E, "one-node");
     let season = "name = 'Spring'\nplan = 'plan.toml'\nseason = [\
         { name = 'A', starts_at = '2083-03-01T19:00:00Z' }, { name = 'B', starts_at = '2083-04-01T19:00:00Z' }]";
-    for (name, text) in [
-        ("season.toml", season),
-        ("plan.toml", "[[section]]\nname = 'Floor'\nplaces = 8"),
-    ] {
+    for (name, text) in [("season.toml", season), ("plan.toml", "[[section]]\nname = 'Floor'\nplaces = 8")] {
         std::fs::write(cluster.local().directory().join(name), text).unwrap();
     }
     let report = ctl(&cluster, "events apply season.toml --yes");
     let caller = HttpClient::new(&cluster.local().nodes()[0].http_address);
     let path = format!("/v1/events/{}", report["event_ids"][1]);
-    assert_eq!(
-        caller.read(cluster.local().operator_key(), &path)["season"],
-        "Spring"
-    );
+    assert_eq!(caller.read(cluster.local().operator_key(), &path)["season"], "Spring");
 }
 
 fn ctl(cluster: &Fixture, args: &str) -> Value {

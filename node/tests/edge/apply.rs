@@ -56,11 +56,7 @@ fn file_creates_and_updates_an_event() {
     assert_eq!(again["changes"], serde_json::json!([]), "{again}");
 
     // Adding a policy is one change.
-    let policy = concat!(
-        "policy = '",
-        env!("CARGO_MANIFEST_DIR"),
-        "/../config/policies/theatre.toml'"
-    );
+    let policy = concat!("policy = '", env!("CARGO_MANIFEST_DIR"), "/../config/policies/theatre.toml'");
     edit(&file, "# policy = \"../policies/theatre.toml\"", policy);
     let applied = node.ctl(&apply).unwrap();
     assert_eq!(applied["changes"].as_array().map(Vec::len), Some(1));
@@ -92,10 +88,7 @@ fn file_creates_and_updates_an_event() {
     let current = node.ctl(&["events", "show", &event]).unwrap();
     assert_eq!(current["rules"]["hold_life_max_s"], 5000, "{current}");
     let no_op = String::from_utf8(node.run_ctl(&apply).stdout).unwrap();
-    assert!(
-        no_op.contains("Nothing was changed: the file has no"),
-        "{no_op}"
-    );
+    assert!(no_op.contains("Nothing was changed: the file has no"), "{no_op}");
 
     // A new start could mean a rescheduled event or an additional one, so the file must say which.
     edit(&file, "02-01T19:30", "02-02T19:30");
@@ -117,8 +110,5 @@ fn file_creates_and_updates_an_event() {
 
     edit(&file, "hold_ttl_s = 900", "hold_ttl = 900");
     let error = node.ctl(&apply).unwrap_err();
-    assert!(
-        error.contains("hold_ttl_s") && error.contains("line"),
-        "{error}"
-    );
+    assert!(error.contains("hold_ttl_s") && error.contains("line"), "{error}");
 }

@@ -50,27 +50,18 @@ fn send_http_calls(address: &str) -> usize {
     let reader = std::thread::spawn(move || {
         let mut responses = Vec::new();
         read_half.read_to_end(&mut responses).unwrap();
-        String::from_utf8_lossy(&responses)
-            .matches("HTTP/1.1 4")
-            .count()
+        String::from_utf8_lossy(&responses).matches("HTTP/1.1 4").count()
     });
     let mut out = BufWriter::new(stream);
     for number in 0..HTTP_CALLS {
         let (method, path) = match number % 5 {
             0 => ("GET".to_owned(), format!("/{number}/nowhere")),
             1 => ("GET".to_owned(), format!("/v1/events/{number}")),
-            2 => (
-                "GET".to_owned(),
-                format!("/v1/orders/{number}?page={number}"),
-            ),
+            2 => ("GET".to_owned(), format!("/v1/orders/{number}?page={number}")),
             3 => (format!("ODD{number}"), "/v1/events".to_owned()),
             _ => (format!("ODD{number}"), format!("/v1/{number}")),
         };
-        let close_header = if number + 1 == HTTP_CALLS {
-            "connection: close\r\n"
-        } else {
-            ""
-        };
+        let close_header = if number + 1 == HTTP_CALLS { "connection: close\r\n" } else { "" };
         write!(
             out,
             "{method} {path} HTTP/1.1\r\nhost: h{number}\r\nuser-agent: Browser/{number}\r\n\
@@ -116,21 +107,11 @@ async fn place_holds(node: &Node) {
             // No event has an ID this high.
             1 << 40 | number as u64
         };
-        let line = Line::General {
-            section: (number / KNOWN_EVERY) as u16,
-            quantity: 1,
-        };
+        let line = Line::General { section: (number / KNOWN_EVERY) as u16, quantity: 1 };
         let key = keys.next_id();
         let call = hold_call(key, 0, vec![line]);
         let call_id = number as u32;
-        writer.call(
-            CallHeader {
-                call_id,
-                event,
-                key,
-            },
-            &call,
-        );
+        writer.call(CallHeader { call_id, event, key }, &call);
         if writer.count() == BATCH {
             session.send(Vec::new(), writer.take()).await;
             session.receive(BATCH).await;
@@ -165,8 +146,7 @@ async fn fill_waiting_room(node: &Node, event: u64) {
     let mut admission = AdmissionServiceClient::new(node.channel().await);
     for batch in 0..VISITORS / BATCH {
         let numbers = batch * BATCH..(batch + 1) * BATCH;
-        let visitors =
-            numbers.map(|number| Bytes::copy_from_slice(&(1 + number as u128).to_be_bytes()));
+        let visitors = numbers.map(|number| Bytes::copy_from_slice(&(1 + number as u128).to_be_bytes()));
         let request = node.with_key(JoinManyRequest {
             event_id: event,
             visitors: visitors.collect(),
@@ -180,12 +160,8 @@ async fn fill_waiting_room(node: &Node, event: u64) {
 /// Holds seats of one event through many channels.
 async fn sell_through_channels(node: &Node) {
     for number in 0..CHANNELS {
-        let partner = node
-            .api()
-            .create_partner(&format!("Shop {number}"))
-            .unwrap();
-        node.hold_best(&partner.key, node.keys(number).next_id())
-            .await;
+        let partner = node.api().create_partner(&format!("Shop {number}")).unwrap();
+        node.hold_best(&partner.key, node.keys(number).next_id()).await;
     }
 }
 

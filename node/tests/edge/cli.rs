@@ -25,8 +25,7 @@ fn error_line(arguments: &[&str]) -> String {
     let lines: Vec<&str> = stderr.lines().collect();
     assert_eq!(lines.len(), 1, "{arguments:?}:\n{stderr}");
     let line = lines[0].strip_prefix("onsale: ");
-    line.unwrap_or_else(|| panic!("{arguments:?}: {stderr}"))
-        .to_owned()
+    line.unwrap_or_else(|| panic!("{arguments:?}: {stderr}")).to_owned()
 }
 
 #[track_caller]
@@ -46,14 +45,8 @@ fn bad_flags_end_with_one_clear_line() {
         (&["demo", "--seats"], &["--seats"]),
         (&["demo", "--seats", "many"], &["--seats", "many"]),
         (&["demo", "--dedupe"], &["--plan"]),
-        (
-            &["demo", "--plan", "a", "--seats", "500"],
-            &["--plan", "--seats"],
-        ),
-        (
-            &["demo", "--profile", "slow"],
-            &["--profile", "default", "fast"],
-        ),
+        (&["demo", "--plan", "a", "--seats", "500"], &["--plan", "--seats"]),
+        (&["demo", "--profile", "slow"], &["--profile", "default", "fast"]),
         (&["bench", "--workload", "cold"], &["--workload", "uniform"]),
         (&["bench", "--mode", "telex"], &["--mode"]),
         (&["serve", "now"], &["now"]),
@@ -73,14 +66,8 @@ fn bad_flags_end_with_one_clear_line() {
 #[test]
 fn out_of_range_values_are_refused_not_clamped() {
     for (arguments, expected) in [
-        (
-            &["demo", "--seats", "0"][..],
-            &["--seats", "0", "100000"][..],
-        ),
-        (
-            &["demo", "--seats", "1000000"],
-            &["--seats", "1000000", "100000"],
-        ),
+        (&["demo", "--seats", "0"][..], &["--seats", "0", "100000"][..]),
+        (&["demo", "--seats", "1000000"], &["--seats", "1000000", "100000"]),
         (&["demo", "--seats=-5"], &["--seats", "-5"]),
         (&["demo", "--kills", "1001"], &["--kills", "1000"]),
         (&["demo", "--seconds", "0"], &["--seconds"]),
@@ -90,14 +77,8 @@ fn out_of_range_values_are_refused_not_clamped() {
         (&["bench", "--seconds", "99999"], &["--seconds"]),
         (&["bench", "--nodes", "17"], &["--nodes"]),
         (&["bench", "--overload", "1"], &["--overload"]),
-        (
-            &["ctl", "orders", "list", "--page-size", "0"],
-            &["1..=1000"],
-        ),
-        (
-            &["ctl", "orders", "list", "--page-size", "1001"],
-            &["1..=1000"],
-        ),
+        (&["ctl", "orders", "list", "--page-size", "0"], &["1..=1000"]),
+        (&["ctl", "orders", "list", "--page-size", "1001"], &["1..=1000"]),
     ] {
         assert_error(arguments, expected);
     }
@@ -117,44 +98,18 @@ fn bad_files_end_with_one_clear_line() {
     let range = file("range.toml", "[sale]\nqueue_commands = 1\n");
     let text = file("text.toml", "this is\nno TOML\n");
     for (arguments, expected) in [
-        (
-            &["demo", "--plan", "/no/such/plan.json"][..],
-            &["/no/such/plan.json"][..],
-        ),
+        (&["demo", "--plan", "/no/such/plan.json"][..], &["/no/such/plan.json"][..]),
         (&["demo", "--plan", &plan], &["plan.json"]),
-        (
-            &["demo", "--json", "/no/such/folder/x.json"],
-            &["/no/such/folder"],
-        ),
-        (
-            &["bench", "--json", "/no/such/folder/x.json"],
-            &["/no/such/folder"],
-        ),
-        (
-            &["serve", "--config", "/no/such/node.toml"],
-            &["/no/such/node.toml"],
-        ),
+        (&["demo", "--json", "/no/such/folder/x.json"], &["/no/such/folder"]),
+        (&["bench", "--json", "/no/such/folder/x.json"], &["/no/such/folder"]),
+        (&["serve", "--config", "/no/such/node.toml"], &["/no/such/node.toml"]),
         (&["serve", "--config", &key], &["key.toml", "colour"]),
         (&["serve", "--config", &kind], &["kind.toml", "node.id"]),
         (&["serve", "--config", &range], &["sale.queue_commands"]),
         (&["serve", "--config", &text], &["text.toml"]),
-        (
-            &["ctl", "plan", "check", "/no/such/plan.json"],
-            &["/no/such/plan.json"],
-        ),
+        (&["ctl", "plan", "check", "/no/such/plan.json"], &["/no/such/plan.json"]),
         (&["ctl", "plan", "check", &plan], &["plan.json"]),
-        (
-            &[
-                "ctl",
-                "events",
-                "create",
-                "--name",
-                "X",
-                "--plan",
-                "/no/such/plan.json",
-            ],
-            &["/no/such/plan.json"],
-        ),
+        (&["ctl", "events", "create", "--name", "X", "--plan", "/no/such/plan.json"], &["/no/such/plan.json"]),
     ] {
         assert_error(arguments, expected);
     }
@@ -180,12 +135,7 @@ fn unreachable_node_is_reported_in_one_line() {
 
 #[test]
 fn help_and_version_succeed() {
-    for arguments in [
-        &["--help"][..],
-        &["--version"],
-        &["demo", "--help"],
-        &["ctl", "events", "create", "--help"],
-    ] {
+    for arguments in [&["--help"][..], &["--version"], &["demo", "--help"], &["ctl", "events", "create", "--help"]] {
         let output = onsale(arguments);
         assert!(output.status.success(), "{arguments:?}");
         assert!(!output.stdout.is_empty() && output.stderr.is_empty());
@@ -204,11 +154,8 @@ fn bash_completes_commands_and_flags() {
         ("ctl events forec", "forecast\n"),
         ("ctl top --ev", "--every\n"),
     ] {
-        let output = Command::new("bash")
-            .args(["-c", script, ONSALE])
-            .args(typed.split(' '))
-            .output()
-            .expect("bash starts");
+        let output =
+            Command::new("bash").args(["-c", script, ONSALE]).args(typed.split(' ')).output().expect("bash starts");
         assert_eq!(String::from_utf8_lossy(&output.stdout), offered, "{typed}");
     }
     assert_error(&["completion", "sh"], &["bash", "fish", "zsh"]);
@@ -219,18 +166,8 @@ fn global_options_have_their_own_heading() {
     let help = onsale(&["ctl", "events", "create", "--help"]).stdout;
     let help = String::from_utf8(help).unwrap();
     let (own, global) = help.split_once("Global options:").unwrap();
-    assert!(
-        own.contains("--plan") && !global.contains("--plan"),
-        "{help}"
-    );
-    for option in [
-        "--url",
-        "--key",
-        "--ca-cert",
-        "--certificate",
-        "--json",
-        "--idempotency-key",
-    ] {
+    assert!(own.contains("--plan") && !global.contains("--plan"), "{help}");
+    for option in ["--url", "--key", "--ca-cert", "--certificate", "--json", "--idempotency-key"] {
         assert!(global.contains(option) && !own.contains(option), "{help}");
     }
 }
@@ -243,10 +180,7 @@ fn ca_certificate_comes_from_the_option_or_the_variable() {
         "verify-queue --event 7 --url https://127.0.0.1:0",
         "sandbox-pay --secret s --listen 127.0.0.1:0 --webhook-url https://127.0.0.1:0/webhook",
     ] {
-        for (option, expected) in [
-            (None, "/no/variable"),
-            (Some("--ca-cert=/no/option"), "/no/option"),
-        ] {
+        for (option, expected) in [(None, "/no/variable"), (Some("--ca-cert=/no/option"), "/no/option")] {
             // The missing file ends the command before it connects.
             let output = Command::new(ONSALE)
                 .args(line.split(' ').chain(option))
@@ -267,9 +201,6 @@ fn benchmark_batches_the_calls_of_the_client_library() {
     assert!(output.status.success(), "{output:?}");
     let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert!(report["ops"].as_u64() > Some(0), "{report}");
-    assert!(
-        report["commands_per_entry"].as_f64() > Some(2.0),
-        "{report}"
-    );
+    assert!(report["commands_per_entry"].as_f64() > Some(2.0), "{report}");
     assert_eq!(report["refused"], 0);
 }

@@ -67,11 +67,7 @@ impl Partner {
     pub async fn connect(node: &Node) -> Partner {
         let channel = node.channel().await;
         let service = InterceptedService::new(channel.clone(), node.bearer());
-        Partner {
-            session: Session::open(node, channel.clone()).await.unwrap(),
-            sales: Sales::new(service),
-            channel,
-        }
+        Partner { session: Session::open(node, channel.clone()).await.unwrap(), sales: Sales::new(service), channel }
     }
 
     pub async fn call(&mut self, form: Form, event: u64, key: Id, call: &Call) -> Reply {
@@ -87,11 +83,7 @@ impl Partner {
             }
             Form::Packed => {
                 let mut writer = Writer::default();
-                let header = CallHeader {
-                    call_id: 1,
-                    event,
-                    key,
-                };
+                let header = CallHeader { call_id: 1, event, key };
                 writer.call(header, call);
                 self.session.send(Vec::new(), writer.take()).await;
                 self.session.receive(1).await.remove(0).1
@@ -111,10 +103,7 @@ impl Session {
         let (requests, outgoing) = mpsc::channel(16);
         let request = node.with_key(ReceiverStream::new(outgoing));
         let responses = SessionServiceClient::new(channel).session(request).await?;
-        Ok(Session {
-            requests,
-            responses: responses.into_inner(),
-        })
+        Ok(Session { requests, responses: responses.into_inner() })
     }
 
     pub async fn send(&self, calls: Vec<SessionCall>, packed: Bytes) {
@@ -160,13 +149,7 @@ pub fn nested(call_id: u32, event_id: u64, key: Id, call: &Call) -> SessionCall 
     let bytes = |id: &Id| Bytes::copy_from_slice(id);
     let idempotency_key = bytes(&key);
     let call = match call {
-        Call::PlaceHold {
-            pass: _,
-            hold,
-            buyer,
-            ttl_s,
-            lines,
-        } => Nested::PlaceHold(PlaceHoldRequest {
+        Call::PlaceHold { pass: _, hold, buyer, ttl_s, lines } => Nested::PlaceHold(PlaceHoldRequest {
             pass_token: String::new(),
             event_id,
             idempotency_key,
@@ -189,11 +172,7 @@ pub fn nested(call_id: u32, event_id: u64, key: Id, call: &Call) -> SessionCall 
             hold_id: bytes(hold),
             ..Default::default()
         }),
-        Call::ConfirmHold {
-            hold,
-            order,
-            payment,
-        } => Nested::ConfirmHold(ConfirmHoldRequest {
+        Call::ConfirmHold { hold, order, payment } => Nested::ConfirmHold(ConfirmHoldRequest {
             event_id,
             idempotency_key,
             hold_id: bytes(hold),
@@ -208,10 +187,7 @@ pub fn nested(call_id: u32, event_id: u64, key: Id, call: &Call) -> SessionCall 
             ..Default::default()
         }),
     };
-    SessionCall {
-        call_id,
-        call: Some(call),
-    }
+    SessionCall { call_id, call: Some(call) }
 }
 
 fn from_status(status: &Status) -> Reply {
@@ -222,9 +198,7 @@ fn from_status(status: &Status) -> Reply {
     }
     let delay = details.retry_info().and_then(|info| info.retry_delay);
     // Temporary refusals must say when to retry. An exhausted quota shares their status code, but has no delay.
-    if matches!(status.code(), Code::ResourceExhausted | Code::Unavailable)
-        && info.reason != "CHANNEL_QUOTA"
-    {
+    if matches!(status.code(), Code::ResourceExhausted | Code::Unavailable) && info.reason != "CHANNEL_QUOTA" {
         assert!(delay.is_some(), "{status:?} has no retry delay");
     }
     Reply::Refused(info.reason.clone(), delay)
@@ -249,10 +223,7 @@ fn from_packed(outcome: &Outcome<'_>) -> Reply {
             let reason = RejectionReason::try_from(i32::from(rejection.reason)).unwrap();
             refusal(reason.as_str_name(), 0)
         }
-        Outcome::Failed {
-            reason,
-            retry_after_ms,
-        } => {
+        Outcome::Failed { reason, retry_after_ms } => {
             let reason = FailureReason::try_from(i32::from(*reason)).unwrap();
             refusal(reason.as_str_name(), *retry_after_ms)
         }

@@ -55,10 +55,7 @@ fn refused_creation_leaves_nothing_and_retries_must_be_identical() {
     // This reserves a minimum (floor) of four million seats for channel 1, in a plan of 500.
     let too_high = request(&plan, &["--channel", "1:4000000"]);
     let error = too_high.run(&node).unwrap_err();
-    assert!(
-        error.contains("floors") && error.contains("4000000"),
-        "{error}"
-    );
+    assert!(error.contains("floors") && error.contains("4000000"), "{error}");
     assert_eq!(list_events(&node), [], "nothing is left of it");
 
     let first = request(&plan, &["--buyer-limit", "4"]);
@@ -83,16 +80,12 @@ fn refused_creation_leaves_nothing_and_retries_must_be_identical() {
     assert_eq!(summary["seats"]["blocked"], 0);
 
     // A retry still matches after the event's rules have changed.
-    node.ctl(&["events", "rules", &id, "--buyer-limit", "9"])
-        .expect("the rules are set");
+    node.ctl(&["events", "rules", &id, "--buyer-limit", "9"]).expect("the rules are set");
     let retry = first.run(&node).unwrap();
     assert_eq!(retry["rules"]["buyer_limit"], 9);
     let error = node.ctl(&["events", "rules", &id, "--channel", "1:4000000"]);
     let error = error.unwrap_err();
-    assert!(
-        error.contains("floors") && error.contains("4000000"),
-        "{error}"
-    );
+    assert!(error.contains("floors") && error.contains("4000000"), "{error}");
 }
 
 #[test]
@@ -103,11 +96,7 @@ fn partly_created_event_cannot_go_on_sale() {
     block_a_seat(&mut plan);
     let plan = write_plan(dir.path(), "plan.json", &plan);
     // Creation fails halfway: blocking the seats reuses this key, and the sale rejects a key from the future.
-    let creation = Creation {
-        key: id_at(MachineClock.now_ms() + 3_600_000),
-        plan: &plan,
-        rules: &[],
-    };
+    let creation = Creation { key: id_at(MachineClock.now_ms() + 3_600_000), plan: &plan, rules: &[] };
     let error = creation.run(&node).unwrap_err();
     assert!(error.to_lowercase().contains("future"), "{error}");
     let events = list_events(&node);
@@ -121,10 +110,7 @@ fn partly_created_event_cannot_go_on_sale() {
 }
 
 fn block_a_seat(plan: &mut Plan) {
-    plan.categories.push(onsale_plan::Category {
-        name: "blocked".into(),
-        ..Default::default()
-    });
+    plan.categories.push(onsale_plan::Category { name: "blocked".into(), ..Default::default() });
     let mut rows = plan.zones.iter_mut().flat_map(|zone| &mut zone.rows);
     let seat = rows.find_map(|row| row.seats.first_mut());
     seat.unwrap().category = "blocked".into();
@@ -139,17 +125,10 @@ fn plan_larger_than_a_log_entry_is_refused_without_harm() {
     let dir = tempfile::tempdir().unwrap();
     let large = write_plan(dir.path(), "large.json", &onsale_plan::bowl(100_000));
     let small = write_plan(dir.path(), "small.json", &onsale_plan::bowl(500));
-    let request = |plan| Creation {
-        key: id_at(MachineClock.now_ms()),
-        plan,
-        rules: &[],
-    };
+    let request = |plan| Creation { key: id_at(MachineClock.now_ms()), plan, rules: &[] };
     for _ in 0..2 {
         let error = request(&large).run(&node).unwrap_err();
-        assert!(
-            error.contains("exceeds the maximum size of a log entry"),
-            "{error}"
-        );
+        assert!(error.contains("exceeds the maximum size of a log entry"), "{error}");
     }
     assert_eq!(list_events(&node), [], "nothing is left of it");
     request(&small).run(&node).unwrap();

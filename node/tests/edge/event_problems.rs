@@ -43,36 +43,18 @@ async fn waiting_room_that_needs_its_beacon_is_counted_and_listed() {
     let event = event_id.to_string();
     let lobby = time_in(Duration::ZERO);
     let opening = time_in(crate::support::nodes::FAR_AHEAD);
-    let enabled = node.ctl(&[
-        "queue",
-        "enable",
-        &event,
-        "--lobby-at",
-        &lobby,
-        "--opens-at",
-        &opening,
-        "--beacon",
-    ]);
+    let enabled = node.ctl(&["queue", "enable", &event, "--lobby-at", &lobby, "--opens-at", &opening, "--beacon"]);
     enabled.expect("the waiting room is enabled");
     let error = node.ctl(&["events", "open", &event]).unwrap_err();
     assert!(error.contains("the waiting room opens"), "{error}");
     let mut admission = AdmissionServiceClient::new(node.channel().await);
     let visitors = (1..=VISITORS).map(|id| Bytes::copy_from_slice(&id.to_be_bytes()));
-    let request = node.with_key(JoinManyRequest {
-        event_id,
-        visitors: visitors.collect(),
-        ..JoinManyRequest::default()
-    });
-    admission
-        .join_many(request)
-        .await
-        .expect("the visitors join");
+    let request =
+        node.with_key(JoinManyRequest { event_id, visitors: visitors.collect(), ..JoinManyRequest::default() });
+    admission.join_many(request).await.expect("the visitors join");
     crate::support::nodes::close_lobby(&node.api(), event_id);
 
-    wait_until("the metric counts the blocked room", || {
-        node.metric("onsale_queue_held_up_rooms") == 1.0
-    })
-    .await;
+    wait_until("the metric counts the blocked room", || node.metric("onsale_queue_held_up_rooms") == 1.0).await;
     let events = problem_events(&node);
     assert_eq!(events.len(), 1, "{events:?}");
     assert_eq!(events[0]["event_id"], event_id);

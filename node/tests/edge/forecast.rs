@@ -22,13 +22,7 @@ const PHASE_CHANGES: &str = "onsale_sale_phase_changes_total";
 
 async fn buy(client: &Client, keys: &mut IdGenerator, event: u64, buyer: [u8; 16]) {
     let hold = keys.next_id();
-    let place = Call::PlaceHold {
-        pass: String::new(),
-        hold,
-        buyer,
-        ttl_s: 0,
-        lines: vec![Line::best(2)],
-    };
+    let place = Call::PlaceHold { pass: String::new(), hold, buyer, ttl_s: 0, lines: vec![Line::best(2)] };
     let confirm = confirm_call(hold, keys.next_id(), "paid".into());
     for (key, call) in [(hold, place), (keys.next_id(), confirm)] {
         let response = client.call(event, key, call, TIMEOUT).await;
@@ -82,8 +76,7 @@ async fn node_forecasts_sales_proposes_prices_and_recommends_events() {
     let third = third.to_string();
     let args = ["events", "forecast", &third];
     // The forecast lags by a few seconds.
-    let is_current =
-        |forecast: &Value| forecast["sold"] == 2 * OTHERS && forecast["model"].is_string();
+    let is_current = |forecast: &Value| forecast["sold"] == 2 * OTHERS && forecast["model"].is_string();
     let forecast = until(&node, &args, is_current).await;
     assert_eq!(forecast["size"], "middle", "{forecast}");
     let seconds = forecast["closes_in_s"].as_u64().unwrap();

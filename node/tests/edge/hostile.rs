@@ -32,10 +32,7 @@ async fn stalled_client_is_disconnected() {
     let grpc = node.partner_addresses().remove(0);
     let waits: Vec<_> = [
         (node.http_address(), &b"GET / HTTP/1.1\r\nhost"[..]),
-        (
-            node.http_address(),
-            b"POST /v1/log-in HTTP/1.1\r\nhost: a\r\ncontent-length: 99\r\n\r\n{",
-        ),
+        (node.http_address(), b"POST /v1/log-in HTTP/1.1\r\nhost: a\r\ncontent-length: 99\r\n\r\n{"),
         (grpc.clone(), b""),
         (grpc, b"PRI * HTTP/2.0"),
     ]
@@ -59,9 +56,7 @@ fn rapid_reset(address: &str) -> usize {
         [&length[1..], &[kind, flags], &stream.to_be_bytes(), body].concat()
     };
     let mut stream = TcpStream::connect(address).unwrap();
-    stream
-        .write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
-        .unwrap();
+    stream.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").unwrap();
     stream.write_all(&frame(SETTINGS, 0, 0, &[])).unwrap();
     // HPACK for method POST, scheme http, path / and authority "a".
     let head = [0x83, 0x86, 0x84, 0x01, 0x01, b'a'];
@@ -114,8 +109,7 @@ async fn call_without_a_key_is_refused_before_its_body_arrives() {
 /// Sends a login request with these headers, and returns the raw response.
 fn log_in(address: &str, headers: &str, body: &[u8]) -> String {
     let mut stream = TcpStream::connect(address).unwrap();
-    let head =
-        format!("POST /v1/log-in HTTP/1.1\r\nhost: a\r\nconnection: close\r\n{headers}\r\n\r\n");
+    let head = format!("POST /v1/log-in HTTP/1.1\r\nhost: a\r\nconnection: close\r\n{headers}\r\n\r\n");
     stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
     let mut response = String::new();
     // A node that has not read the whole request may reset the connection after responding.
@@ -129,10 +123,7 @@ async fn huge_and_compressed_bodies_are_refused_unread() {
     let huge = log_in(&node.http_address(), "content-length: 1073741824", b"{");
     assert!(huge.starts_with("HTTP/1.1 413"), "{huge}");
     let compressed = zstd::encode_all(std::io::repeat(b' ').take(64 << 20), 1).unwrap();
-    let headers = format!(
-        "content-encoding: zstd\r\ncontent-length: {}",
-        compressed.len()
-    );
+    let headers = format!("content-encoding: zstd\r\ncontent-length: {}", compressed.len());
     let refused = log_in(&node.http_address(), &headers, &compressed);
     assert!(refused.contains("send the body uncompressed"), "{refused}");
 }
@@ -147,15 +138,11 @@ async fn login_flood_is_throttled_while_others_can_buy() {
         let busy = AtomicUsize::new(0);
         let guess = || {
             while let number @ ..1000 = sent.fetch_add(1, Ordering::Relaxed) {
-                let body =
-                    format!(r#"{{"name": "guest{number}", "password": "a guessed password"}}"#);
+                let body = format!(r#"{{"name": "guest{number}", "password": "a guessed password"}}"#);
                 let header = format!("content-length: {}", body.len());
                 let response = log_in(&address, &header, body.as_bytes());
                 let is_busy = response.contains("too many people are signing in at once");
-                assert!(
-                    is_busy || response.starts_with("HTTP/1.1 401"),
-                    "{response}"
-                );
+                assert!(is_busy || response.starts_with("HTTP/1.1 401"), "{response}");
                 busy.fetch_add(is_busy.into(), Ordering::Relaxed);
             }
         };

@@ -15,10 +15,9 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The allowed label names. A new label multiplies the series, so it must be added here deliberately.
 const LABELS: [&str; 32] = [
-    "ahead", "bound", "by", "cause", "channel", "class", "code", "command", "ending", "entry",
-    "event", "fate", "fault", "form", "group", "kind", "le", "method", "model", "outcome", "phase",
-    "priority", "reason", "route", "side", "size", "state", "status", "to", "version", "why",
-    "work",
+    "ahead", "bound", "by", "cause", "channel", "class", "code", "command", "ending", "entry", "event", "fate",
+    "fault", "form", "group", "kind", "le", "method", "model", "outcome", "phase", "priority", "reason", "route",
+    "side", "size", "state", "status", "to", "version", "why", "work",
 ];
 
 /// A parsed response in the Prometheus text format.
@@ -59,17 +58,10 @@ pub fn lint(scrape: &Scrape) {
     for (name, kind) in &scrape.kinds {
         let help = scrape.helps.get(name).map_or("", String::as_str);
         assert!(help.len() > 10, "{name} is not explained: {help:?}");
-        assert!(
-            name.starts_with("onsale_") || name.starts_with("process_"),
-            "{name}"
-        );
+        assert!(name.starts_with("onsale_") || name.starts_with("process_"), "{name}");
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
         assert!(name.chars().all(plain), "{name}");
-        assert_eq!(
-            kind == "counter",
-            name.ends_with("_total"),
-            "{name}: {kind}"
-        );
+        assert_eq!(kind == "counter", name.ends_with("_total"), "{name}: {kind}");
         for unit in ["_ms", "_us", "_ns", "_minutes", "_kib", "_mib", "_percent"] {
             assert!(!name.contains(unit), "{name} does not use a base unit");
         }
@@ -98,10 +90,7 @@ async fn metrics_follow_conventions_and_report_a_sale() {
     assert!(node.metric("onsale_raft_snapshot_timestamp_seconds") > 1.7e9);
     assert_eq!(node.metric("onsale_build_info"), 1.0);
     assert!(node.metric("onsale_node_cpus") >= 1.0);
-    assert!(scrape.series.contains(&format!(
-        "onsale_build_info{{version=\"{}\"}}",
-        env!("CARGO_PKG_VERSION")
-    )));
+    assert!(scrape.series.contains(&format!("onsale_build_info{{version=\"{}\"}}", env!("CARGO_PKG_VERSION"))));
 }
 
 #[test]

@@ -63,10 +63,7 @@ impl Node {
 
     /// Reads the seat map, and fills in `seated` and `standing`.
     pub async fn load_sections(&mut self) {
-        let request = self.with_key(GetSeatMapRequest {
-            event_id: self.event,
-            ..Default::default()
-        });
+        let request = self.with_key(GetSeatMapRequest { event_id: self.event, ..Default::default() });
         let mut catalogue = CatalogueServiceClient::new(self.channel().await);
         let response = catalogue.get_seat_map(request).await.unwrap();
         let map = response.into_inner().seat_map.unwrap();

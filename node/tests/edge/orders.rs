@@ -79,9 +79,7 @@ async fn seats_are_shown_and_accepted_by_their_printed_names() {
     assert_eq!(blocks["purposes"][0]["places"][0]["name"], *three);
     // A seat's index counts through its section: two full rows and one seat precede the block.
     let rows = section["rows"].as_array().unwrap().iter();
-    let before = rows
-        .take(2)
-        .map(|row| row["seats"].as_array().unwrap().len());
+    let before = rows.take(2).map(|row| row["seats"].as_array().unwrap().len());
     let seat_index = before.sum::<usize>() + 1;
     assert_eq!(blocks["purposes"][0]["spans"][0]["seat"], seat_index);
     let retry = node.ctl(&["events", "block", &event, &first]);
@@ -96,13 +94,7 @@ async fn seats_are_shown_and_accepted_by_their_printed_names() {
     let (client, mut keys) = (client.unwrap(), node.keys(12));
     let (hold, order, mut buyer) = (keys.next_id(), keys.next_id(), Id::default());
     buyer[..4].copy_from_slice(b"1001");
-    let place = Call::PlaceHold {
-        pass: String::new(),
-        hold,
-        buyer,
-        ttl_s: 0,
-        lines: vec![Line::best(2)],
-    };
+    let place = Call::PlaceHold { pass: String::new(), hold, buyer, ttl_s: 0, lines: vec![Line::best(2)] };
     let confirm = confirm_call(hold, order, "cash".into());
     for call in [place, confirm] {
         let response = client.call(node.event, keys.next_id(), call, TIMEOUT).await;

@@ -53,14 +53,7 @@ fn message_larger_than_the_queue_is_refused_with_a_delay() {
                 let key = keys.next_id();
                 if packed {
                     let event = node.event;
-                    writer.call(
-                        CallHeader {
-                            call_id,
-                            event,
-                            key,
-                        },
-                        &hold(key),
-                    );
+                    writer.call(CallHeader { call_id, event, key }, &hold(key));
                 } else {
                     calls.push(nested(call_id, node.event, key, &hold(key)));
                 }
@@ -89,10 +82,7 @@ fn at_ten_times_the_load_memory_is_bounded_and_sales_continue() {
 #[ignore = "slow: compares two rates, which needs a steady machine"]
 fn at_ten_times_the_load_goodput_holds() {
     let (peak, flooded) = sell_under_overload();
-    assert!(
-        peak > 0.0 && flooded >= GOODPUT_MIN * peak,
-        "{flooded:.0} of {peak:.0}"
-    );
+    assert!(peak > 0.0 && flooded >= GOODPUT_MIN * peak, "{flooded:.0} of {peak:.0}");
 }
 
 /// Checks refusals and memory, and returns the best rates at full load and at ten times that load.
@@ -153,11 +143,7 @@ impl<'a> Crowd<'a> {
             let channel = node.channel().await;
             sessions.push(Session::open(node, channel).await.unwrap());
         }
-        Crowd {
-            node,
-            sessions,
-            keys: node.keys(SEED),
-        }
+        Crowd { node, sessions, keys: node.keys(SEED) }
     }
 
     /// Runs `buyers` concurrent buyers for `time`, and then releases their remaining holds.
@@ -173,10 +159,7 @@ impl<'a> Crowd<'a> {
         }
         let counts = futures::future::join_all(runs).await;
         let done: u64 = counts.iter().map(|(done, _)| done).sum();
-        Stats {
-            done_per_s: done as f64 / time.as_secs_f64(),
-            busy: counts.iter().map(|(_, busy)| busy).sum(),
-        }
+        Stats { done_per_s: done as f64 / time.as_secs_f64(), busy: counts.iter().map(|(_, busy)| busy).sum() }
     }
 }
 
@@ -189,13 +172,7 @@ async fn run_session(
     time: Duration,
 ) -> (u64, u64) {
     let deadline = Instant::now() + time;
-    let mut buyers: Vec<Buyer> = ids
-        .into_iter()
-        .map(|hold| Buyer {
-            hold,
-            has_hold: false,
-        })
-        .collect();
+    let mut buyers: Vec<Buyer> = ids.into_iter().map(|hold| Buyer { hold, has_hold: false }).collect();
     let mut ready: VecDeque<usize> = (0..buyers.len()).collect();
     let mut retries: VecDeque<(Instant, usize)> = VecDeque::new();
     let (mut done, mut busy, mut outstanding) = (0, 0, 0);
@@ -220,19 +197,9 @@ async fn run_session(
             for buyer in ready.drain(..ready.len().min(BATCH_MAX)) {
                 let call_id = buyer as u32;
                 let Buyer { hold: id, has_hold } = buyers[buyer];
-                let (key, call) = if has_hold {
-                    (keys.next_id(), Call::ReleaseHold { hold: id })
-                } else {
-                    (id, hold(id))
-                };
-                writer.call(
-                    CallHeader {
-                        call_id,
-                        event,
-                        key,
-                    },
-                    &call,
-                );
+                let (key, call) =
+                    if has_hold { (keys.next_id(), Call::ReleaseHold { hold: id }) } else { (id, hold(id)) };
+                writer.call(CallHeader { call_id, event, key }, &call);
                 outstanding += 1;
             }
             session.send(Vec::new(), writer.take()).await;
@@ -242,9 +209,7 @@ async fn run_session(
         }
         // Wait for replies, or until the next retry is due.
         let replies = if outstanding > 0 {
-            let due = retries
-                .front()
-                .map_or(now + Duration::from_secs(60), |(at, _)| *at);
+            let due = retries.front().map_or(now + Duration::from_secs(60), |(at, _)| *at);
             match tokio::time::timeout_at(due, session.receive_some()).await {
                 Ok(replies) => replies,
                 Err(_) => continue,

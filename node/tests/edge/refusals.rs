@@ -36,11 +36,7 @@ struct BadHold {
 }
 
 fn bad(name: &'static str, lines: Vec<Line>, reasons: [&'static str; 2]) -> BadHold {
-    BadHold {
-        name,
-        lines,
-        reasons,
-    }
+    BadHold { name, lines, reasons }
 }
 
 fn general(section: u16, quantity: u16) -> Vec<Line> {
@@ -56,66 +52,18 @@ fn bad_holds(node: &Node) -> Vec<BadHold> {
     vec![
         bad("no lines", vec![], ["BAD_REQUEST", "EMPTY_HOLD"]),
         bad("no seats", chosen(&[]), ["BAD_REQUEST", "EMPTY_HOLD"]),
-        bad(
-            "zero seats",
-            vec![Line::best(0)],
-            ["BAD_REQUEST", "EMPTY_HOLD"],
-        ),
-        bad(
-            "minus one seat",
-            vec![Line::best(minus_one)],
-            ["BAD_REQUEST", "TOO_MANY_SEATS"],
-        ),
-        bad(
-            "zero places",
-            general(standing, 0),
-            ["BAD_REQUEST", "EMPTY_HOLD"],
-        ),
-        bad(
-            "minus one place",
-            general(standing, minus_one),
-            ["BAD_REQUEST", "TOO_MANY_SEATS"],
-        ),
-        bad(
-            "too many seats",
-            vec![Line::best(101)],
-            ["TOO_MANY_SEATS"; 2],
-        ),
-        bad(
-            "an unknown section",
-            chosen(&[(60_000, 0)]),
-            ["UNKNOWN_SECTION"; 2],
-        ),
-        bad(
-            "an unknown seat",
-            chosen(&[(section, seats)]),
-            ["UNKNOWN_SEAT"; 2],
-        ),
-        bad(
-            "the largest seat number",
-            chosen(&[(section, u32::MAX)]),
-            ["UNKNOWN_SEAT"; 2],
-        ),
-        bad(
-            "a seat in a standing section",
-            chosen(&[(standing, 0)]),
-            ["WRONG_SECTION_KIND"; 2],
-        ),
-        bad(
-            "standing in a seated section",
-            general(section, 1),
-            ["WRONG_SECTION_KIND"; 2],
-        ),
-        bad(
-            "a seat twice",
-            chosen(&[(section, 1), (section, 1)]),
-            ["DUPLICATE_SEAT"; 2],
-        ),
-        bad(
-            "a seat in two lines",
-            [chosen(&[(section, 1)]), chosen(&[(section, 1)])].concat(),
-            ["DUPLICATE_SEAT"; 2],
-        ),
+        bad("zero seats", vec![Line::best(0)], ["BAD_REQUEST", "EMPTY_HOLD"]),
+        bad("minus one seat", vec![Line::best(minus_one)], ["BAD_REQUEST", "TOO_MANY_SEATS"]),
+        bad("zero places", general(standing, 0), ["BAD_REQUEST", "EMPTY_HOLD"]),
+        bad("minus one place", general(standing, minus_one), ["BAD_REQUEST", "TOO_MANY_SEATS"]),
+        bad("too many seats", vec![Line::best(101)], ["TOO_MANY_SEATS"; 2]),
+        bad("an unknown section", chosen(&[(60_000, 0)]), ["UNKNOWN_SECTION"; 2]),
+        bad("an unknown seat", chosen(&[(section, seats)]), ["UNKNOWN_SEAT"; 2]),
+        bad("the largest seat number", chosen(&[(section, u32::MAX)]), ["UNKNOWN_SEAT"; 2]),
+        bad("a seat in a standing section", chosen(&[(standing, 0)]), ["WRONG_SECTION_KIND"; 2]),
+        bad("standing in a seated section", general(section, 1), ["WRONG_SECTION_KIND"; 2]),
+        bad("a seat twice", chosen(&[(section, 1), (section, 1)]), ["DUPLICATE_SEAT"; 2]),
+        bad("a seat in two lines", [chosen(&[(section, 1)]), chosen(&[(section, 1)])].concat(), ["DUPLICATE_SEAT"; 2]),
     ]
 }
 
@@ -133,21 +81,10 @@ fn bad_input_is_refused_with_its_reason_in_every_form() {
         let mut partner = Partner::connect(&node).await;
         let before = node.counts();
         for form in FORMS {
-            for BadHold {
-                name,
-                lines,
-                reasons: [message, packed],
-            } in bad_holds(&node)
-            {
-                let reason = if form == Form::Packed {
-                    packed
-                } else {
-                    message
-                };
+            for BadHold { name, lines, reasons: [message, packed] } in bad_holds(&node) {
+                let reason = if form == Form::Packed { packed } else { message };
                 let key = keys.next_id();
-                let reply = partner
-                    .call(form, node.event, key, &place(key, lines))
-                    .await;
+                let reply = partner.call(form, node.event, key, &place(key, lines)).await;
                 assert_eq!(reply.reason(), reason, "{name}, {form:?}");
             }
             check_unknown_ids(&node, &mut partner, form, &mut || keys.next_id()).await;
@@ -157,12 +94,7 @@ fn bad_input_is_refused_with_its_reason_in_every_form() {
     });
 }
 
-async fn check_unknown_ids(
-    node: &Node,
-    partner: &mut Partner,
-    form: Form,
-    key: &mut impl FnMut() -> Id,
-) {
+async fn check_unknown_ids(node: &Node, partner: &mut Partner, form: Form, key: &mut impl FnMut() -> Id) {
     let unknown = key();
     let payment = "edge".to_owned();
     let hold = unknown;
@@ -181,24 +113,12 @@ async fn check_unknown_ids(
 }
 
 /// Checks idempotency keys that are missing, from the future, or reused.
-async fn check_bad_keys(
-    node: &Node,
-    partner: &mut Partner,
-    form: Form,
-    key: &mut impl FnMut() -> Id,
-) {
+async fn check_bad_keys(node: &Node, partner: &mut Partner, form: Form, key: &mut impl FnMut() -> Id) {
     use onsale_cluster::components::WallClock as _;
     let now_ms = MachineClock.now_ms();
     let hour_ms = 3_600_000;
-    let missing = if form == Form::Packed {
-        "KEY_MISSING"
-    } else {
-        "BAD_REQUEST"
-    };
-    for (bad, reason) in [
-        ([0; 16], missing),
-        (id_at(now_ms + hour_ms), "KEY_FROM_FUTURE"),
-    ] {
+    let missing = if form == Form::Packed { "KEY_MISSING" } else { "BAD_REQUEST" };
+    for (bad, reason) in [([0; 16], missing), (id_at(now_ms + hour_ms), "KEY_FROM_FUTURE")] {
         let call = place(key(), vec![Line::best(1)]);
         let reply = partner.call(form, node.event, bad, &call).await;
         assert_eq!(reply.reason(), reason, "{form:?}");
@@ -231,10 +151,7 @@ fn unreadable_message_ends_only_its_own_stream() {
         // Field 2 is bytes in all these messages, and a number here.
         for method in ["SalesService/PlaceHold", "SessionService/Session"] {
             let status = send_malformed(&node, &channel, method).await;
-            assert_eq!(
-                decode(&status),
-                (Code::InvalidArgument, "BAD_REQUEST".into())
-            );
+            assert_eq!(decode(&status), (Code::InvalidArgument, "BAD_REQUEST".into()));
         }
 
         let large = Bytes::from(vec![0; 64 << 10]);
@@ -245,15 +162,9 @@ fn unreadable_message_ends_only_its_own_stream() {
             buyer: large.clone(),
             ..PlaceHoldRequest::default()
         };
-        let status = sales
-            .place_hold(node.with_key(request.clone()))
-            .await
-            .unwrap_err();
+        let status = sales.place_hold(node.with_key(request.clone())).await.unwrap_err();
         assert_eq!(decode(&status), (Code::InvalidArgument, "TOO_LARGE".into()));
-        let nested = SessionCall {
-            call_id: 1,
-            call: Some(session_call::Call::PlaceHold(request)),
-        };
+        let nested = SessionCall { call_id: 1, call: Some(session_call::Call::PlaceHold(request)) };
         for (calls, packed) in [(vec![], large), (vec![nested], Bytes::new())] {
             let mut session = Session::open(&node, channel.clone()).await.unwrap();
             session.send(calls, packed).await;
@@ -293,10 +204,7 @@ async fn send_malformed(node: &Node, channel: &Channel, method: &str) -> Status 
         responses.into_inner().message().await.unwrap_err()
     } else {
         let codec = tonic_prost::ProstCodec::<Wrong, PlaceHoldResponse>::default();
-        client
-            .client_streaming(wrong, path, codec)
-            .await
-            .unwrap_err()
+        client.client_streaming(wrong, path, codec).await.unwrap_err()
     }
 }
 
@@ -322,10 +230,7 @@ fn call_with_an_expired_deadline_is_not_executed() {
         let request = late(node.with_key(message));
         let status = sales.place_hold(request).await.unwrap_err();
         // The transport may notice first.
-        assert!(
-            matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled),
-            "{status:?}"
-        );
+        assert!(matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled), "{status:?}");
 
         // A session ends when its deadline expires.
         let outgoing = futures::stream::pending::<SessionRequest>();
@@ -338,10 +243,7 @@ fn call_with_an_expired_deadline_is_not_executed() {
             Ok(responses) => responses.into_inner().message().await.unwrap_err(),
             Err(status) => status,
         };
-        assert!(
-            matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled),
-            "{status:?}"
-        );
+        assert!(matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled), "{status:?}");
         assert_eq!(node.counts(), before, "nothing is held");
 
         // The expired call did not use up its idempotency key.
@@ -373,11 +275,7 @@ fn every_service_requires_a_valid_key() {
 }
 
 /// Calls each service with this `authorization` header, and returns the errors.
-async fn all_services(
-    channel: &Channel,
-    event_id: u64,
-    key: Option<&str>,
-) -> Vec<(&'static str, Status)> {
+async fn all_services(channel: &Channel, event_id: u64, key: Option<&str>) -> Vec<(&'static str, Status)> {
     fn with_key<T>(message: T, key: Option<&str>) -> Request<T> {
         let mut request = Request::new(message);
         if let Some(key) = key {
@@ -392,52 +290,16 @@ async fn all_services(
     let mut sessions = SessionServiceClient::new(channel.clone());
     let list = with_key(ListEventsRequest::default(), key);
     let event = with_key(GetEventRequest { event_id }, key);
-    let map = with_key(
-        GetSeatMapRequest {
-            event_id,
-            ..Default::default()
-        },
-        key,
-    );
-    let snapshot = with_key(
-        GetSeatsRequest {
-            event_id,
-            ..Default::default()
-        },
-        key,
-    );
-    let watch = with_key(
-        WatchSeatsRequest {
-            event_id,
-            ..Default::default()
-        },
-        key,
-    );
-    let hold = with_key(
-        PlaceHoldRequest {
-            event_id,
-            ..Default::default()
-        },
-        key,
-    );
-    let order = with_key(
-        GetOrderRequest {
-            event_id,
-            ..Default::default()
-        },
-        key,
-    );
+    let map = with_key(GetSeatMapRequest { event_id, ..Default::default() }, key);
+    let snapshot = with_key(GetSeatsRequest { event_id, ..Default::default() }, key);
+    let watch = with_key(WatchSeatsRequest { event_id, ..Default::default() }, key);
+    let hold = with_key(PlaceHoldRequest { event_id, ..Default::default() }, key);
+    let order = with_key(GetOrderRequest { event_id, ..Default::default() }, key);
     let session = with_key(futures::stream::pending(), key);
     vec![
-        (
-            "list events",
-            catalogue.list_events(list).await.unwrap_err(),
-        ),
+        ("list events", catalogue.list_events(list).await.unwrap_err()),
         ("get event", catalogue.get_event(event).await.unwrap_err()),
-        (
-            "get seat map",
-            catalogue.get_seat_map(map).await.unwrap_err(),
-        ),
+        ("get seat map", catalogue.get_seat_map(map).await.unwrap_err()),
         ("get seats", seats.get_seats(snapshot).await.unwrap_err()),
         ("watch seats", seats.watch_seats(watch).await.unwrap_err()),
         ("place hold", sales.place_hold(hold).await.unwrap_err()),
@@ -456,9 +318,7 @@ fn partner_over_its_quota_is_refused_in_every_form() {
         let mut partner = Partner::connect(&node).await;
         let key = keys.next_id();
         let full_quota = place(key, vec![Line::best(QUOTA)]);
-        let reply = partner
-            .call(Form::Unary, node.event, key, &full_quota)
-            .await;
+        let reply = partner.call(Form::Unary, node.event, key, &full_quota).await;
         assert_eq!(reply, Reply::Done);
         for form in FORMS {
             let key = keys.next_id();
@@ -491,10 +351,7 @@ fn rate_limited_partner_gets_a_retry_delay_in_every_form() {
                 }
             }
             let refused = refused.expect("the rate limit applies");
-            assert!(
-                matches!(refused.reason(), "RATE_LIMITED" | "BUSY"),
-                "{refused:?}, {form:?}"
-            );
+            assert!(matches!(refused.reason(), "RATE_LIMITED" | "BUSY"), "{refused:?}, {form:?}");
             let delay = refused.delay().unwrap();
             assert!(delay <= Duration::from_secs(1), "{delay:?}");
         }

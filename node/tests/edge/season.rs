@@ -49,10 +49,7 @@ fn hold_request(event_id: u64, idempotency_key: Bytes, seat: u32) -> pb::PlaceHo
         event_id,
         idempotency_key,
         lines: vec![pb::HoldLine {
-            line: Some(Line::Seats(pb::ChosenSeats {
-                seats,
-                ..Default::default()
-            })),
+            line: Some(Line::Seats(pb::ChosenSeats { seats, ..Default::default() })),
             tickets: Vec::new(),
         }],
         ..Default::default()
@@ -60,11 +57,7 @@ fn hold_request(event_id: u64, idempotency_key: Bytes, seat: u32) -> pb::PlaceHo
 }
 
 fn season_hold(hold: pb::PlaceHoldRequest, other_events: &[u64]) -> pb::HoldSeasonRequest {
-    pb::HoldSeasonRequest {
-        renewal_code: Default::default(),
-        hold: Some(hold),
-        other_event_ids: other_events.to_vec(),
-    }
+    pb::HoldSeasonRequest { renewal_code: Default::default(), hold: Some(hold), other_event_ids: other_events.to_vec() }
 }
 
 /// Returns the reason of a refusal and the event that it names.
@@ -81,10 +74,7 @@ fn invalid_file_creates_nothing_and_valid_file_can_be_reapplied() {
     for (change, expected) in [
         (("\"Brahms\"", "\"Haydn\""), "twice"),
         (("2083-12-18", "2020-12-18"), "starts_at is in the past"),
-        (
-            ("2083-12-18T19:30:00+01:00", "2083-12-18T19:30:00"),
-            "offset",
-        ),
+        (("2083-12-18T19:30:00+01:00", "2083-12-18T19:30:00"), "offset"),
         (("open = true", "event = 7"), "in each [[season]] table"),
     ] {
         let error = apply(&node, change).expect_err(expected);
@@ -136,32 +126,19 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
     assert!(seasons.hold_season(taken).await.is_err());
 
     // The price limit applies to the whole season.
-    let capped = pb::PlaceHoldRequest {
-        total_max: Some(MEMBER_TOTAL - 1),
-        ..seat_hold(event_id, id(), 1)
-    };
+    let capped = pb::PlaceHoldRequest { total_max: Some(MEMBER_TOTAL - 1), ..seat_hold(event_id, id(), 1) };
     let (reason, _) = refusal(seasons.hold_season(season_hold(capped, &others)).await);
     assert_eq!(reason, "PRICE_ABOVE_MAXIMUM");
 
     // The list of other events must not be empty, repeat the first event, or name an unknown one.
-    for (others, reason) in [
-        (&[][..], "BAD_REQUEST"),
-        (&[event_id], "BAD_REQUEST"),
-        (&[5], "UNKNOWN_EVENT"),
-    ] {
+    for (others, reason) in [(&[][..], "BAD_REQUEST"), (&[event_id], "BAD_REQUEST"), (&[5], "UNKNOWN_EVENT")] {
         let request = season_hold(seat_hold(event_id, id(), 1), others);
         assert_eq!(refusal(seasons.hold_season(request).await).0, reason);
     }
     // The fixture's own event has a different plan, which also has seats in section 1.
     let mut elsewhere = seat_hold(event_id, id(), 0);
-    let seats = vec![pb::SeatRef {
-        section: 1,
-        seat: 0,
-    }];
-    elsewhere.lines[0].line = Some(Line::Seats(pb::ChosenSeats {
-        seats,
-        ..Default::default()
-    }));
+    let seats = vec![pb::SeatRef { section: 1, seat: 0 }];
+    elsewhere.lines[0].line = Some(Line::Seats(pb::ChosenSeats { seats, ..Default::default() }));
     let elsewhere = season_hold(elsewhere, &[node.event]);
     let refused = refusal(seasons.hold_season(elsewhere).await);
     assert_eq!(refused, in_event("SEASON_SEATS_DIFFER", node.event));
@@ -177,11 +154,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
         payment_reference: "cash".into(),
         ..Default::default()
     };
-    let get = |event_id, order_id| pb::GetSeasonRequest {
-        event_id,
-        order_id,
-        with_orders: true,
-    };
+    let get = |event_id, order_id| pb::GetSeasonRequest { event_id, order_id, with_orders: true };
     let (hold_id, order_id) = (id(), id());
     let request = season_hold(seat_hold(event_id, hold_id.clone(), 0), &others);
     seasons.hold_season(request).await.unwrap();
@@ -210,10 +183,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
     let (held, order_id) = (held.unwrap().into_inner(), id());
     assert_eq!((held.total, held.prices.len()), (MEMBER_TOTAL, 4));
     let bought = confirm(order_id.clone(), held.hold_id);
-    let unpaid = pb::ConfirmSeasonRequest {
-        payment_reference: String::new(),
-        ..bought.clone()
-    };
+    let unpaid = pb::ConfirmSeasonRequest { payment_reference: String::new(), ..bought.clone() };
     let error = seasons.confirm_season(unpaid).await.unwrap_err();
     assert!(error.message().contains("through a provider"), "{error}");
     for _ in 0..2 {
@@ -233,16 +203,11 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
     assert_eq!(refusal(refused).0, "PART_OF_SEASON");
 
     // Read the season before and after cancelling it. The second cancellation is a retry.
-    let cancel = pb::CancelSeasonRequest {
-        event_id,
-        idempotency_key: id(),
-        order_id: order_id.clone(),
-        ..Default::default()
-    };
-    for (season, order) in [
-        (SeasonState::Sold, pb::OrderState::Paid),
-        (SeasonState::Cancelled, pb::OrderState::Cancelled),
-    ] {
+    let cancel =
+        pb::CancelSeasonRequest { event_id, idempotency_key: id(), order_id: order_id.clone(), ..Default::default() };
+    for (season, order) in
+        [(SeasonState::Sold, pb::OrderState::Paid), (SeasonState::Cancelled, pb::OrderState::Cancelled)]
+    {
         let response = seasons.get_season(get(event_id, order_id.clone())).await;
         let response = response.unwrap().into_inner();
         assert_eq!((response.state(), response.settled), (season, true));
@@ -256,10 +221,7 @@ async fn season_is_held_bought_read_and_cancelled_atomically() {
 async fn until(condition: &str, mut is_met: impl AsyncFnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(60);
     while !is_met().await {
-        assert!(
-            Instant::now() < deadline,
-            "timed out waiting until {condition}"
-        );
+        assert!(Instant::now() < deadline, "timed out waiting until {condition}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
@@ -312,10 +274,7 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
         let response = payments.get_payment(pb::GetPaymentRequest { event_id, order_id });
         response.await.unwrap().into_inner().payment.unwrap()
     };
-    until("paid", async || {
-        payment().await.state() == pb::PaymentState::Paid
-    })
-    .await;
+    until("paid", async || payment().await.state() == pb::PaymentState::Paid).await;
     let sold = || -> Vec<u64> {
         let sold = |event: &u64| node.api().event(*event).unwrap().seats.sold;
         events.iter().map(sold).collect()
@@ -330,10 +289,7 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
     let route = format!("orders/{order}/refund");
     let body = serde_json::json!({ "reason": "ill" });
     node.api().post::<Value>(events[2], &route, &body).unwrap();
-    until("one part is refunded", async || {
-        payment().await.refunded == 6_000
-    })
-    .await;
+    until("one part is refunded", async || payment().await.refunded == 6_000).await;
     let cancel = pb::CancelSeasonRequest {
         event_id,
         idempotency_key: cancel_key,
@@ -341,10 +297,7 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
         ..Default::default()
     };
     seasons.cancel_season(cancel).await.unwrap();
-    until("all is refunded", async || {
-        payment().await.refunded == 24_000
-    })
-    .await;
+    until("all is refunded", async || payment().await.refunded == 24_000).await;
     let statement = sandbox.statement().unwrap();
     let mut amounts: Vec<i64> = statement.iter().map(|row| row.amount).collect();
     amounts.sort_unstable();
@@ -366,9 +319,7 @@ async fn no_payment_starts_if_a_later_event_is_cancelled() {
     let later = events[1].to_string();
     let summary: Value = node.ctl(&["events", "show", &later]).unwrap();
     let name = summary["name"].as_str().unwrap();
-    let _: Value = node
-        .ctl(&["returns", "cancel-event", &later, "--name", name])
-        .unwrap();
+    let _: Value = node.ctl(&["returns", "cancel-event", &later, "--name", name]).unwrap();
     let refused = seasons.start_season_payment(pb::StartSeasonPaymentRequest {
         payment: Some(pb::StartPaymentRequest {
             event_id: events[0],
@@ -379,8 +330,5 @@ async fn no_payment_starts_if_a_later_event_is_cancelled() {
         other_event_ids: vec![events[1]],
         totals: vec![6_000; 2],
     });
-    assert_eq!(
-        refusal(refused.await),
-        ("EVENT_CANCELLED".into(), Some(events[1]))
-    );
+    assert_eq!(refusal(refused.await), ("EVENT_CANCELLED".into(), Some(events[1])));
 }

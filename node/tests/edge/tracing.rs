@@ -17,12 +17,8 @@ fn ctl(node: &Node, arguments: &[&str]) -> String {
 /// Returns the log lines of the traces with this name.
 fn traces(node: &Node, name: &str) -> Vec<Value> {
     let log = node.log();
-    let lines = log
-        .lines()
-        .filter_map(|line| serde_json::from_str(line).ok());
-    let is_named = |line: &Value| {
-        line["target"] == "onsale::trace" && line["fields"]["name"].as_str() == Some(name)
-    };
+    let lines = log.lines().filter_map(|line| serde_json::from_str(line).ok());
+    let is_named = |line: &Value| line["target"] == "onsale::trace" && line["fields"]["name"].as_str() == Some(name);
     lines.filter(is_named).collect()
 }
 

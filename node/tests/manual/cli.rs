@@ -62,11 +62,7 @@ fn section(path: &str, command: &Command) -> String {
     args.sort_by_key(|arg| !arg.is_positional());
     if !args.is_empty() {
         let is_global = args.iter().all(|arg| arg.is_global_set());
-        let heading = if is_global {
-            "Global option"
-        } else {
-            "Argument"
-        };
+        let heading = if is_global { "Global option" } else { "Argument" };
         text += &format!("\n| {heading} | Description |\n|---|---|\n");
         for arg in args {
             text += &row(&format!("`{}`", syntax(arg)), &description(arg));
@@ -86,11 +82,7 @@ fn section(path: &str, command: &Command) -> String {
 fn syntax(arg: &Arg) -> String {
     let name = arg.get_value_names().and_then(|names| names.first());
     let name = name.map_or("VALUE", |name| name.as_str());
-    let more = if matches!(arg.get_action(), ArgAction::Append) {
-        "..."
-    } else {
-        ""
-    };
+    let more = if matches!(arg.get_action(), ArgAction::Append) { "..." } else { "" };
     match arg.get_long() {
         Some(long) if arg.get_action().takes_values() => format!("--{long} <{name}>{more}"),
         Some(long) => format!("--{long}"),

@@ -31,10 +31,7 @@ fn settings(defaults: &str) -> String {
             continue;
         }
         let description = std::mem::take(&mut comment).join(" ");
-        assert!(
-            line.is_empty() || !description.is_empty(),
-            "`{line}` has no comment"
-        );
+        assert!(line.is_empty() || !description.is_empty(), "`{line}` has no comment");
         if let Some((key, default)) = line.split_once(" = ") {
             parts.push(format!("| `{key}` | `{default}` | {description} |\n"));
         } else if line.starts_with('[') {
@@ -77,10 +74,7 @@ fn missing_keys_and_values_are_found_at_every_depth() {
     ] {
         let name = format!("`{name}`");
         let missing = undocumented(&page(PAGE).replace(&name, ""));
-        assert!(
-            missing.iter().any(|(_, text)| text.contains(&name)),
-            "{name}"
-        );
+        assert!(missing.iter().any(|(_, text)| text.contains(&name)), "{name}");
     }
 }
 
@@ -96,8 +90,7 @@ fn undocumented(text: &str) -> Entries {
     entries.retain(|(table, entry)| {
         !text.split("\n## ").any(|section| {
             let heading = section.lines().next().unwrap_or_default();
-            heading.trim_matches(['`', '[', ']']) == table.as_str()
-                && section.contains(entry.as_str())
+            heading.trim_matches(['`', '[', ']']) == table.as_str() && section.contains(entry.as_str())
         })
     });
     entries

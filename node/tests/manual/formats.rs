@@ -23,17 +23,11 @@ fn price_list_reference_has_every_key() {
 #[test]
 fn price_list_reference_has_every_kind_of_rule() {
     let error = read_prices(&format!("rule.kind = '{PROBE}'")).unwrap_err();
-    let (kinds, text) = (
-        suggested_names(&error),
-        page("docs/reference/price-lists.md"),
-    );
+    let (kinds, text) = (suggested_names(&error), page("docs/reference/price-lists.md"));
     assert_eq!(first_column(&text, "Kind"), kinds);
     assert!(!kinds.is_empty(), "{error}");
     for kind in kinds {
-        assert!(
-            text.contains(&format!("kind = \"{kind}\"")),
-            "{kind} needs an example"
-        );
+        assert!(text.contains(&format!("kind = \"{kind}\"")), "{kind} needs an example");
     }
 }
 
@@ -48,19 +42,12 @@ fn policy_reference_has_every_key() {
         rules: names("friends"),
         seats: [vec![Some(80); seated.len()], vec![None; standing.len()]].concat(),
         sections: [seated, standing].concat(),
-        partners: (1..)
-            .map(PartnerId)
-            .zip(names("Kiosk,City Radio"))
-            .collect(),
+        partners: (1..).map(PartnerId).zip(names("Kiosk,City Radio")).collect(),
         destinations: names("email,accounting"),
         starts_at_ms: 3_567_225_600_000,
     };
-    let pages = [
-        "reference/event-policy",
-        "organiser/ticket-types",
-        "organiser/refunds",
-        "box-office/offline-box-office",
-    ];
+    let pages =
+        ["reference/event-policy", "organiser/ticket-types", "organiser/refunds", "box-office/offline-box-office"];
     let starts = onsale_prices::SlotStart::from_names(&context.sections);
     assert_complete(&pages, |text| {
         let policy = onsale_prices::policy::read(text, &context, &starts, timestamp::parse);
@@ -87,17 +74,9 @@ fn event_file_reference_has_every_key() {
     let missing_plan = events.join("../plans/theatre.json").display().to_string();
     assert_complete(&["reference/event-files"], |text| {
         std::fs::write(&file, text).unwrap();
-        let output = Command::new(ONSALE)
-            .args(["ctl", "events", "apply"])
-            .arg(&file)
-            .output()
-            .unwrap();
+        let output = Command::new(ONSALE).args(["ctl", "events", "apply"]).arg(&file).output().unwrap();
         let error = String::from_utf8(output.stderr).unwrap();
-        if error.contains(&missing_plan) {
-            Ok(())
-        } else {
-            Err(error)
-        }
+        if error.contains(&missing_plan) { Ok(()) } else { Err(error) }
     });
 }
 
@@ -118,11 +97,7 @@ fn assert_complete(pages: &[&str], read: impl Fn(&str) -> Result<(), String>) {
             // Tables such as [prices] take the organiser's own names.
             let error = read(&text).err().unwrap_or_default();
             if error.contains("unknown key") || error.contains("unknown field") {
-                accepted.extend(
-                    suggested_names(&error)
-                        .iter()
-                        .map(|key| format!("{prefix}{key}")),
-                );
+                accepted.extend(suggested_names(&error).iter().map(|key| format!("{prefix}{key}")));
             }
         }
     }
@@ -180,19 +155,14 @@ fn probes(value: &Value, prefix: &str, shown: &mut BTreeSet<String>) -> Vec<(Str
 fn suggested_names(error: &str) -> BTreeSet<String> {
     let (_, rest) = error.split_once(", expected ").unwrap();
     let list = rest.lines().next().unwrap().trim_start_matches("one of");
-    let names = list
-        .split([' ', ',', ':', '`'])
-        .filter(|name| !matches!(*name, "" | "or"));
+    let names = list.split([' ', ',', ':', '`']).filter(|name| !matches!(*name, "" | "or"));
     names.map(String::from).collect()
 }
 
 /// Returns the names in the first column of the tables with this first heading.
 fn first_column(text: &str, heading: &str) -> BTreeSet<String> {
     let header = format!("| {heading} |");
-    let tables = text
-        .split("\n\n")
-        .filter(|table| table.starts_with(&header));
+    let tables = text.split("\n\n").filter(|table| table.starts_with(&header));
     let rows = tables.flat_map(|table| table.lines().skip(2));
-    rows.map(|row| row.split('`').nth(1).unwrap().to_owned())
-        .collect()
+    rows.map(|row| row.split('`').nth(1).unwrap().to_owned()).collect()
 }

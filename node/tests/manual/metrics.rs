@@ -108,12 +108,7 @@ async fn hold_a_seat(local: &LocalCluster) {
     let partner = api.create_partner("Shop").unwrap();
     let event = api.open_event(&NewEvent {
         test_mode: true,
-        ..new_event(
-            "Metrics",
-            "Bowl",
-            1800,
-            &onsale_plan::bowl(10_000).to_json(),
-        )
+        ..new_event("Metrics", "Bowl", 1800, &onsale_plan::bowl(10_000).to_json())
     });
     let event = event.unwrap().event_id;
     let net = local.net().unwrap();

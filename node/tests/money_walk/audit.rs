@@ -108,25 +108,16 @@ impl Walk<'_> {
             let tickets = self.site.tickets(order);
             let places = Vec::from_iter(tickets.iter().map(|(position, _)| *position));
             // `order.places` is `None` if the walk has no expectation of which tickets are valid.
-            ensure!(
-                order.places.iter().all(|expected| *expected == places),
-                "{} has {places:?}",
-                order.route()
-            );
+            ensure!(order.places.iter().all(|expected| *expected == places), "{} has {places:?}", order.route());
             valid.push(places);
         }
         // A buyer's orders may be worth less than was paid, because of kept money, but never more.
         for (buyer, (net, total)) in net.iter().zip(&order_totals).enumerate() {
-            ensure!(
-                total <= net,
-                "buyer {buyer} has paid {net}, and the orders show {total}"
-            );
+            ensure!(total <= net, "buyer {buyer} has paid {net}, and the orders show {total}");
         }
         // A refund can cost a related order its discount. Money withheld for that is kept according to the order, but
         // the reports count it as sales.
-        let reported = self
-            .events
-            .map(|event| self.report_total(event, "refunds", "kept"));
+        let reported = self.events.map(|event| self.report_total(event, "refunds", "kept"));
         let withheld = kept - reported.iter().sum::<i64>();
         ensure!(withheld >= 0);
         for name in ["sales", "channels"] {
@@ -141,13 +132,8 @@ impl Walk<'_> {
         ensure!(balance(&ledger, "partner:1") == cash);
         ensure!(balance(&ledger, "resale_profit") == -profit);
         ensure!(ledger.values().sum::<i64>() == 0);
-        let settled = self.accounts("ledger/settlement", "accounts", |row| {
-            -row["owed"].as_i64().unwrap()
-        });
-        ensure!(
-            settled == ledger,
-            "the settlement has {settled:?}, the ledger {ledger:?}"
-        );
+        let settled = self.accounts("ledger/settlement", "accounts", |row| -row["owed"].as_i64().unwrap());
+        ensure!(settled == ledger, "the settlement has {settled:?}, the ledger {ledger:?}");
         let revenue = net.iter().sum::<i64>() - profit;
         self.compare_revenue(&ledger, revenue, valid.concat().len())?;
         Ok((valid, net))
@@ -157,16 +143,10 @@ impl Walk<'_> {
     fn compare_revenue(&self, ledger: &Balances, paid: i64, tickets: usize) -> Result<()> {
         let events = self.events.map(|event| self.site.get(event, "revenue"));
         let sum = |field: &str| -> i64 {
-            let days = events
-                .iter()
-                .flat_map(|event| event["days"].as_array().unwrap());
-            days.filter_map(|day| day["revenue"].pointer(field)?.as_i64())
-                .sum()
+            let days = events.iter().flat_map(|event| event["days"].as_array().unwrap());
+            days.filter_map(|day| day["revenue"].pointer(field)?.as_i64()).sum()
         };
-        ensure!(
-            sum("/sales") + sum("/refunds") == paid,
-            "buyers paid {paid}: {events:?}"
-        );
+        ensure!(sum("/sales") + sum("/refunds") == paid, "buyers paid {paid}: {events:?}");
         ensure!(sum("/tickets") == tickets as i64);
         ensure!(sum("/provider_fees") == self.dispute_fees());
         for (field, account) in [
@@ -178,10 +158,7 @@ impl Walk<'_> {
             ("/platform_discounts", "promotion_cost"),
             ("/voucher_change", "vouchers"),
         ] {
-            ensure!(
-                sum(field) == -balance(ledger, account),
-                "{account} in {ledger:?}: {events:?}"
-            );
+            ensure!(sum(field) == -balance(ledger, account), "{account} in {ledger:?}: {events:?}");
         }
         Ok(())
     }
@@ -209,12 +186,9 @@ impl Walk<'_> {
     pub fn cancel_and_settle(&mut self) {
         let site = self.site;
         for event in self.events {
-            site.post(event, "cancel", json!({ "name": EVENT_NAME }))
-                .unwrap();
+            site.post(event, "cancel", json!({ "name": EVENT_NAME })).unwrap();
         }
-        self.orders
-            .iter_mut()
-            .for_each(|order| order.places = Some(Vec::new()));
+        self.orders.iter_mut().for_each(|order| order.places = Some(Vec::new()));
         self.audit();
         for order in &self.orders {
             if let kept @ 1.. = site.refundable(order) {
@@ -237,10 +211,7 @@ impl Walk<'_> {
         assert_eq!(self.audit(), vec![0; self.paid.len()]);
         self.reconcile();
         let fees = self.dispute_fees();
-        let mut expected = Balances::from([
-            ("provider:sandbox".into(), -fees),
-            ("provider_cost".into(), fees),
-        ]);
+        let mut expected = Balances::from([("provider:sandbox".into(), -fees), ("provider_cost".into(), fees)]);
         expected.retain(|_, amount| *amount != 0);
         assert_eq!(self.ledger(), expected);
     }

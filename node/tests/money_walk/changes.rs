@@ -18,11 +18,7 @@ use crate::support::partner::rpc;
 pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
     let (order, places) = walk.pick_tickets()?;
     let (site, event_id) = (walk.site, order.event);
-    let quote = pb::QuoteReturnRequest {
-        event_id,
-        order_id: order.id.clone(),
-        places: places.clone(),
-    };
+    let quote = pb::QuoteReturnRequest { event_id, order_id: order.id.clone(), places: places.clone() };
     let ask = || rpc!(site, AfterSale.quote_return, quote.clone()).map(|quote| quote.refund);
     let mut quoted = ask();
     let before = site.case(&order).returned;
@@ -34,16 +30,12 @@ pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
         refund_least: 0,
         ..Default::default()
     };
-    let refund =
-        rpc!(site, AfterSale.return_tickets, request).map(|_| site.case(&order).returned - before);
+    let refund = rpc!(site, AfterSale.return_tickets, request).map(|_| site.case(&order).returned - before);
     // A dispute reaches a basket's other event by a message, which can arrive between the two calls.
     if matches!(&refund, Err(it) if it.to_string().ends_with("ORDER_DISPUTED")) {
         quoted = ask();
     }
-    assert_eq!(
-        refund.as_ref().map_err(ToString::to_string),
-        quoted.as_ref().map_err(ToString::to_string)
-    );
+    assert_eq!(refund.as_ref().map_err(ToString::to_string), quoted.as_ref().map_err(ToString::to_string));
     print!("refund {}: ", refund?);
     walk.remove_tickets(&order, &places);
     Ok(())
@@ -60,8 +52,7 @@ fn cancel_as_staff(walk: &mut Walk<'_>, verb: &str) -> Result<(i64, i64)> {
     };
     let (returned, total) = (site.case(&order).returned, retained());
     let body = json!({ "places": places, "reason": "complaint" });
-    site.post(order.event, &format!("{}/{verb}", order.route()), body)
-        .unwrap();
+    site.post(order.event, &format!("{}/{verb}", order.route()), body).unwrap();
     walk.remove_tickets(&order, &places);
     Ok((site.case(&order).returned - returned, total - retained()))
 }
@@ -79,8 +70,7 @@ pub fn void(walk: &mut Walk<'_>) -> Result<()> {
 pub fn goodwill(walk: &mut Walk<'_>) -> Result<()> {
     let (site, (order, _)) = (walk.site, walk.pick_tickets()?);
     let (max, before) = (site.refundable(&order), site.case(&order).returned);
-    site.goodwill(&order, max + walk.price_step)
-        .expect_err("the amount is too high");
+    site.goodwill(&order, max + walk.price_step).expect_err("the amount is too high");
     ensure!(max > 0, "nothing is left");
     let amount = walk.random.random_range(1..=max / walk.price_step) * walk.price_step;
     print!("{amount} of {max}: ");
@@ -203,11 +193,7 @@ pub fn cancel_season(walk: &mut Walk<'_>) -> Result<()> {
     let cancelled = rpc!(site, Seasons.cancel_season, request);
     // Whether or not it was refused, wait until every event of the season has applied the outcome.
     eventually(|| {
-        let request = pb::GetSeasonRequest {
-            event_id,
-            order_id: order_id.clone(),
-            with_orders: false,
-        };
+        let request = pb::GetSeasonRequest { event_id, order_id: order_id.clone(), with_orders: false };
         ensure!(rpc!(site, Seasons.get_season, request)?.settled);
         Ok(())
     });

@@ -31,34 +31,22 @@ impl Walk<'_> {
                 contact: Some(Box::new(self.contact("buyer", self.paid.len()))),
                 ..self.checkout(event, hold)
             });
-            requests.push(pb::BasketPart {
-                payment,
-                total,
-                ..Default::default()
-            });
+            requests.push(pb::BasketPart { payment, total, ..Default::default() });
             parts.push((event, party.iter().sum()));
         }
         let total: i64 = requests.iter().map(|part| part.total).sum();
         let payment = if event_count == 1 {
             let request = requests.remove(0).payment.unwrap();
-            rpc!(self.site, Payments.start_payment, request)
-                .unwrap()
-                .payment
+            rpc!(self.site, Payments.start_payment, request).unwrap().payment
         } else {
             let request = pb::StartBasketPaymentRequest { parts: requests };
-            rpc!(self.site, Baskets.start_basket_payment, request)
-                .unwrap()
-                .payment
+            rpc!(self.site, Baskets.start_basket_payment, request).unwrap().payment
         };
         let (payment, buyer) = (payment.unwrap(), self.paid.len());
         assert_eq!(payment.amount, total);
         self.paid.push(0);
         self.named.insert(buyer);
-        Ok(Checkout {
-            buyer,
-            payment,
-            parts,
-        })
+        Ok(Checkout { buyer, payment, parts })
     }
 
     fn record_checkout(&mut self, checkout: Checkout) {
@@ -72,28 +60,17 @@ impl Walk<'_> {
     fn record_and_await(&mut self, event: u64, id: &Bytes, tickets: u32, buyer: usize) {
         self.record(event, id.clone(), tickets, 0, Some(buyer));
         let order = self.orders.last().unwrap();
-        eventually(|| {
-            self.site
-                .tickets(order)
-                .pop()
-                .context("the order has no tickets")
-        });
+        eventually(|| self.site.tickets(order).pop().context("the order has no tickets"));
     }
 
     /// Sends the refunds of bank transfers back by hand, as staff do.
     pub fn pay_bank_refunds(&self) {
         for event in self.events {
-            for payment in self.site.get(event, "payments")["payments"]
-                .as_array()
-                .unwrap()
-            {
+            for payment in self.site.get(event, "payments")["payments"].as_array().unwrap() {
                 for charge in payment["charges"].as_array().unwrap() {
                     let amount = charge["refund_due"].as_i64().unwrap();
                     if charge["provider"] == BANK && amount > 0 {
-                        let route = format!(
-                            "payments/{}/record-refund",
-                            payment["order_id"].as_str().unwrap()
-                        );
+                        let route = format!("payments/{}/record-refund", payment["order_id"].as_str().unwrap());
                         let body = json!({ "charge": charge["charge"], "amount": amount, "method": "bank" });
                         self.site.post(event, &route, body).unwrap();
                         self.bank.update(|balance| balance - amount);
@@ -122,12 +99,9 @@ pub fn transfer_arrives(walk: &mut Walk<'_>) -> Result<()> {
     let checkout = walk.awaited.pop().context("no transfer is awaited")?;
     let (event, id) = (checkout.parts[0].0, &checkout.payment.order_id);
     let route = format!("bank-transfers/{}/receipts", uuid::Uuid::from_slice(id)?);
-    walk.site
-        .post(event, &route, json!({ "booked_on": "2026-09-05" }))
-        .unwrap();
+    walk.site.post(event, &route, json!({ "booked_on": "2026-09-05" })).unwrap();
     walk.site.await_payment(event, id, pb::PaymentState::Paid);
-    walk.bank
-        .update(|balance| balance + checkout.payment.amount);
+    walk.bank.update(|balance| balance + checkout.payment.amount);
     walk.record_checkout(checkout);
     Ok(())
 }
@@ -139,16 +113,8 @@ pub fn exchange(walk: &mut Walk<'_>) -> Result<()> {
     let count = places.len() as u32;
     let party = walk.pick(&[[count, 0, 0], [0, count, 0]])?;
     let (hold_id, _) = walk.hold(event_id, party);
-    let tickets = Some(pb::OldTickets {
-        event_id: old.event,
-        order_id: old.id.clone(),
-        places: places.clone(),
-    });
-    let request = pb::QuoteDateExchangeRequest {
-        event_id,
-        hold_id: hold_id.clone(),
-        tickets: tickets.clone(),
-    };
+    let tickets = Some(pb::OldTickets { event_id: old.event, order_id: old.id.clone(), places: places.clone() });
+    let request = pb::QuoteDateExchangeRequest { event_id, hold_id: hold_id.clone(), tickets: tickets.clone() };
     let quote = rpc!(site, AfterSale.quote_date_exchange, request)?;
     let before = site.case(&old).returned;
     let request = pb::ExchangeDateRequest {
@@ -158,16 +124,11 @@ pub fn exchange(walk: &mut Walk<'_>) -> Result<()> {
         refund_least: quote.refund,
     };
     let started = rpc!(site, AfterSale.exchange_date, request).unwrap();
-    let paid = started
-        .payment
-        .map_or(0, |payment| site.pay(event_id, payment));
+    let paid = started.payment.map_or(0, |payment| site.pay(event_id, payment));
     print!("{quote:?}: ");
     walk.paid[old.buyer] += paid;
     walk.remove_tickets(&old, &places);
     walk.record_and_await(event_id, &started.order_id, count, old.buyer);
-    assert_eq!(
-        (paid, site.case(&old).returned - before),
-        (quote.due, quote.refund)
-    );
+    assert_eq!((paid, site.case(&old).returned - before), (quote.due, quote.refund));
     Ok(())
 }

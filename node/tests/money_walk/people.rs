@@ -16,11 +16,8 @@ impl Walk<'_> {
     }
 
     fn details(&self, order: &Order) -> pb::GetOrderDetailsResponse {
-        let request = pb::GetOrderDetailsRequest {
-            event_id: order.event,
-            order_id: order.id.clone(),
-            with_actions: true,
-        };
+        let request =
+            pb::GetOrderDetailsRequest { event_id: order.event, order_id: order.id.clone(), with_actions: true };
         rpc!(self.site, AfterSale.get_order_details, request).unwrap()
     }
 }
@@ -40,56 +37,19 @@ pub fn gift(walk: &mut Walk<'_>) -> Result<()> {
         };
     }
     let recipient = Some(walk.contact("friend", order.buyer));
-    send!(
-        offer_gift,
-        OfferGiftRequest {
-            recipient,
-            ..Default::default()
-        }
-    )?;
-    let gifts = walk
-        .details(&order)
-        .tickets
-        .into_iter()
-        .filter_map(|ticket| ticket.gift);
+    send!(offer_gift, OfferGiftRequest { recipient, ..Default::default() })?;
+    let gifts = walk.details(&order).tickets.into_iter().filter_map(|ticket| ticket.gift);
     let gift_id = gifts.map(|gift| gift.id).max().unwrap();
     let ending = walk.pick(&["pending", "recalled", "accepted", "given back"])?;
     print!("{ending}: ");
     if ending == "recalled" {
-        send!(
-            recall_gift,
-            RecallGiftRequest {
-                gift_id,
-                ..Default::default()
-            }
-        )
-        .unwrap();
+        send!(recall_gift, RecallGiftRequest { gift_id, ..Default::default() }).unwrap();
     } else if ending != "pending" {
-        send!(
-            accept_gift,
-            AcceptGiftRequest {
-                gift_id,
-                ..Default::default()
-            }
-        )
-        .unwrap();
-        send!(
-            recall_gift,
-            RecallGiftRequest {
-                gift_id,
-                ..Default::default()
-            }
-        )
-        .expect_err("the gift was accepted");
+        send!(accept_gift, AcceptGiftRequest { gift_id, ..Default::default() }).unwrap();
+        send!(recall_gift, RecallGiftRequest { gift_id, ..Default::default() }).expect_err("the gift was accepted");
     }
     if ending == "given back" {
-        send!(
-            give_back_gift,
-            GiveBackGiftRequest {
-                gift_id,
-                ..Default::default()
-            }
-        )?;
+        send!(give_back_gift, GiveBackGiftRequest { gift_id, ..Default::default() })?;
     }
     Ok(())
 }
@@ -103,12 +63,7 @@ pub fn erasure(walk: &mut Walk<'_>) -> Result<()> {
         known_by: Some(pb::person::KnownBy::Mail(walk.contact(role, buyer).mail)),
         ..Default::default()
     });
-    rpc!(
-        walk.site,
-        AfterSale.erase_subject,
-        pb::EraseSubjectRequest { person }
-    )
-    .unwrap();
+    rpc!(walk.site, AfterSale.erase_subject, pb::EraseSubjectRequest { person }).unwrap();
     if role == "buyer" {
         walk.named.remove(&buyer);
     }

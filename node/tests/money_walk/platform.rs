@@ -127,18 +127,11 @@ impl Walk<'_> {
 
     /// Divides the price of some of an order's tickets. A negative number takes it back.
     fn share_out(&mut self, order: &Order, tickets: i64) {
-        let commission = if order.seller == Seller::Reseller {
-            1_000
-        } else {
-            0
-        };
+        let commission = if order.seller == Seller::Reseller { 1_000 } else { 0 };
         let organiser = self.events[order.event].organiser;
-        for (party, share) in [
-            (organiser, 10_000 - commission),
-            (RESELLER, commission),
-            (TAX_OFFICE, 700),
-            (PLATFORM, 300),
-        ] {
+        for (party, share) in
+            [(organiser, 10_000 - commission), (RESELLER, commission), (TAX_OFFICE, 700), (PLATFORM, 300)]
+        {
             self.earned.add(party, share * tickets);
         }
     }
@@ -147,9 +140,7 @@ impl Walk<'_> {
 /// To narrow a failure down, name steps to leave out in `ONSALE_WALK_SKIP`, separated by commas.
 fn run(seeds: Range<u64>, length: usize) {
     let skipped = std::env::var("ONSALE_WALK_SKIP").unwrap_or_default();
-    let all = STEPS
-        .iter()
-        .filter(|step| !skipped.split(',').any(|it| it == step.0));
+    let all = STEPS.iter().filter(|step| !skipped.split(',').any(|it| it == step.0));
     let weighted = Vec::from_iter(all.flat_map(|step| vec![*step; step.1]));
     let mut untested = BTreeSet::from_iter(weighted.iter().map(|step| step.0));
     for seed in seeds {

@@ -13,40 +13,19 @@ use super::{Order, Walk};
 use crate::support::partner::rpc;
 
 /// These lie on both sides of the discounts' thresholds.
-pub const PARTIES: [[u32; 3]; 8] = [
-    [1, 0, 0],
-    [2, 0, 1],
-    [1, 1, 0],
-    [2, 2, 0],
-    [2, 2, 1],
-    [4, 4, 0],
-    [5, 0, 0],
-    [3, 2, 0],
-];
+pub const PARTIES: [[u32; 3]; 8] =
+    [[1, 0, 0], [2, 0, 1], [1, 1, 0], [2, 2, 0], [2, 2, 1], [4, 4, 0], [5, 0, 0], [3, 2, 0]];
 
 impl Walk<'_> {
     fn unused_seats(&mut self, count: u32) -> pb::SeatRun {
         self.next_seat += count;
-        pb::SeatRun {
-            section: self.random.random_range(0..2),
-            first: self.next_seat - count,
-            count,
-        }
+        pb::SeatRun { section: self.random.random_range(0..2), first: self.next_seat - count, count }
     }
 
     fn basket(&mut self, event_id: u64, party: [u32; 3]) -> pb::PlaceHoldRequest {
-        let pb::SeatRun {
-            section,
-            first,
-            count,
-        } = self.unused_seats(party.iter().sum());
-        let seats = (first..first + count)
-            .map(|seat| pb::SeatRef { section, seat })
-            .collect();
-        let types = ["adult", "child", "infant"]
-            .into_iter()
-            .zip(party)
-            .filter(|(_, count)| *count > 0);
+        let pb::SeatRun { section, first, count } = self.unused_seats(party.iter().sum());
+        let seats = (first..first + count).map(|seat| pb::SeatRef { section, seat }).collect();
+        let types = ["adult", "child", "infant"].into_iter().zip(party).filter(|(_, count)| *count > 0);
         let codes = Vec::from_iter(self.random.random_bool(0.3).then(|| "coupon".to_owned()));
         print!("{party:?} {codes:?} in section {section}: ");
         pb::PlaceHoldRequest {
@@ -54,16 +33,8 @@ impl Walk<'_> {
             idempotency_key: self.site.shop.next_key(),
             buyer: self.site.shop.next_key(),
             lines: vec![pb::HoldLine {
-                line: Some(pb::hold_line::Line::Seats(pb::ChosenSeats {
-                    seats,
-                    ..Default::default()
-                })),
-                tickets: types
-                    .map(|(name, count)| pb::TicketCount {
-                        ticket_type: name.into(),
-                        count,
-                    })
-                    .collect(),
+                line: Some(pb::hold_line::Line::Seats(pb::ChosenSeats { seats, ..Default::default() })),
+                tickets: types.map(|(name, count)| pb::TicketCount { ticket_type: name.into(), count }).collect(),
             }],
             codes,
             tell_price: true,
@@ -74,10 +45,7 @@ impl Walk<'_> {
     /// Returns a hold and its total, which must be the quoted one.
     pub fn hold(&mut self, event_id: u64, party: [u32; 3]) -> (Bytes, i64) {
         let basket = self.basket(event_id, party);
-        let line = |tickets| pb::QuoteLine {
-            tickets: Some(tickets),
-            ..Default::default()
-        };
+        let line = |tickets| pb::QuoteLine { tickets: Some(tickets), ..Default::default() };
         let quote = pb::QuoteTicketsRequest {
             event_id,
             lines: basket.lines[0].tickets.iter().cloned().map(line).collect(),
@@ -93,13 +61,7 @@ impl Walk<'_> {
 
     pub fn checkout(&self, event_id: u64, hold_id: Bytes) -> pb::StartPaymentRequest {
         let key = self.site.shop.next_key();
-        pb::StartPaymentRequest {
-            event_id,
-            hold_id,
-            idempotency_key: key.clone(),
-            order_id: key,
-            ..Default::default()
-        }
+        pb::StartPaymentRequest { event_id, hold_id, idempotency_key: key.clone(), order_id: key, ..Default::default() }
     }
 
     fn start_payment(&self, event: u64, hold: Bytes) -> pb::Payment {
@@ -111,11 +73,8 @@ impl Walk<'_> {
     /// Applies a deal (a voucher, exchange or resale) and pays the rest by card. Returns the new order's ID and the
     /// amount paid by card.
     fn deal(&self, event: u64, hold: Bytes, deal: Deal) -> Result<(Bytes, i64)> {
-        let request = pb::MakeDealRequest {
-            order: Some(self.checkout(event, hold)),
-            deal: Some(deal),
-            ..Default::default()
-        };
+        let request =
+            pb::MakeDealRequest { order: Some(self.checkout(event, hold)), deal: Some(deal), ..Default::default() };
         let response = rpc!(self.site, AfterSale.make_deal, request)?;
         // A response with seats is already an order, so nothing is left to pay.
         let pending = response.payment.filter(|_| response.seats.is_empty());
@@ -124,26 +83,14 @@ impl Walk<'_> {
     }
 
     /// Records an order, for a new buyer unless one is given. Returns the buyer.
-    pub fn record(
-        &mut self,
-        event: u64,
-        id: Bytes,
-        tickets: u32,
-        paid: i64,
-        buyer: Option<usize>,
-    ) -> usize {
+    pub fn record(&mut self, event: u64, id: Bytes, tickets: u32, paid: i64, buyer: Option<usize>) -> usize {
         assert_eq!(paid % self.price_step, 0, "{paid} is not rounded");
         let buyer = buyer.unwrap_or_else(|| {
             self.paid.push(0);
             self.paid.len() - 1
         });
         self.paid[buyer] += paid;
-        let order = Order {
-            event,
-            id,
-            buyer,
-            places: Some((1..=tickets).collect()),
-        };
+        let order = Order { event, id, buyer, places: Some((1..=tickets).collect()) };
         print!("buyer {buyer} pays {paid} for {}: ", order.route());
         self.orders.push(order);
         buyer
@@ -159,9 +106,7 @@ pub fn buy(walk: &mut Walk<'_>) -> Result<()> {
     if walk.random.random_bool(0.7) {
         checkout.contact = Some(Box::new(walk.contact("buyer", walk.paid.len())));
         walk.named.insert(walk.paid.len());
-        let payment = rpc!(site, Payments.start_payment, checkout)
-            .unwrap()
-            .payment;
+        let payment = rpc!(site, Payments.start_payment, checkout).unwrap().payment;
         assert_eq!(site.pay(event_id, payment.unwrap()), total);
     } else {
         let request = pb::ConfirmHoldRequest {
@@ -250,15 +195,9 @@ pub fn season(walk: &mut Walk<'_>) -> Result<()> {
         let request = pb::StartSeasonPaymentRequest {
             payment: Some(checkout),
             other_event_ids: vec![second],
-            totals: held
-                .prices
-                .into_iter()
-                .map(|part| part.price.unwrap().total)
-                .collect(),
+            totals: held.prices.into_iter().map(|part| part.price.unwrap().total).collect(),
         };
-        let payment = rpc!(site, Seasons.start_season_payment, request)
-            .unwrap()
-            .payment;
+        let payment = rpc!(site, Seasons.start_season_payment, request).unwrap().payment;
         assert_eq!(site.pay(first, payment.unwrap()), held.total);
     } else {
         let request = pb::ConfirmSeasonRequest {
@@ -291,11 +230,7 @@ pub fn exchange(walk: &mut Walk<'_>) -> Result<()> {
         count = party.iter().sum();
         (walk.hold(old.event, party).0, Vec::new())
     };
-    let exchange = pb::Exchange {
-        order_id: old.id.clone(),
-        places: places.clone(),
-        seats,
-    };
+    let exchange = pb::Exchange { order_id: old.id.clone(), places: places.clone(), seats };
     let (id, paid) = walk.deal(old.event, hold, Deal::Exchange(exchange))?;
     walk.remove_tickets(&old, &places);
     walk.record(old.event, id, count, paid, Some(old.buyer));
@@ -318,14 +253,8 @@ pub fn resale(walk: &mut Walk<'_>) -> Result<()> {
     rpc!(site, AfterSale.offer_ticket, offer)?;
     let mut tickets = site.tickets(&old).into_iter();
     let (_, ticket) = tickets.find(|(at, _)| *at == place).unwrap();
-    let resale = Deal::Resale(pb::Resale {
-        ticket,
-        price,
-        buyer: site.shop.next_key(),
-    });
-    let (id, paid) = walk
-        .deal(old.event, Bytes::new(), resale)
-        .expect("an offer can be bought");
+    let resale = Deal::Resale(pb::Resale { ticket, price, buyer: site.shop.next_key() });
+    let (id, paid) = walk.deal(old.event, Bytes::new(), resale).expect("an offer can be bought");
     walk.remove_tickets(&old, &[place]);
     walk.record(old.event, id, 1, paid, None);
     assert_eq!(site.price(walk.orders.last().unwrap()).total, paid);

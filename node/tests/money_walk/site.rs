@@ -55,14 +55,8 @@ impl Site {
         let provider = provider.start(Path::new(ONSALE), &local, 0.0).unwrap();
         let [key, _] = ["Shop", "Radio"].map(|name| local.api().create_partner(name).unwrap().key);
         let runtime = Runtime::new().unwrap();
-        let shop = runtime
-            .block_on(async { TicketClient::new(&local.partner_addresses(), &key, 0, 1).unwrap() });
-        Site {
-            local,
-            provider,
-            shop,
-            runtime,
-        }
+        let shop = runtime.block_on(async { TicketClient::new(&local.partner_addresses(), &key, 0, 1).unwrap() });
+        Site { local, provider, shop, runtime }
     }
 
     pub fn open_event(&self, prices: &str, policy: &str) -> u64 {
@@ -96,24 +90,13 @@ impl Site {
         if payment.state() != pb::PaymentState::Paid {
             pay_on_page(&payment.url).unwrap();
         }
-        self.await_payment(event_id, &payment.order_id, pb::PaymentState::Paid)
-            .amount
+        self.await_payment(event_id, &payment.order_id, pb::PaymentState::Paid).amount
     }
 
-    pub fn await_payment(
-        &self,
-        event_id: u64,
-        order: &Bytes,
-        state: pb::PaymentState,
-    ) -> pb::Payment {
-        let request = pb::GetPaymentRequest {
-            event_id,
-            order_id: order.clone(),
-        };
+    pub fn await_payment(&self, event_id: u64, order: &Bytes, state: pb::PaymentState) -> pb::Payment {
+        let request = pb::GetPaymentRequest { event_id, order_id: order.clone() };
         eventually(|| {
-            let payment = rpc!(self, Payments.get_payment, request.clone())?
-                .payment
-                .unwrap();
+            let payment = rpc!(self, Payments.get_payment, request.clone())?.payment.unwrap();
             ensure!(payment.state() == state, "{payment:?}");
             Ok(payment)
         })
@@ -121,20 +104,13 @@ impl Site {
 
     /// Returns an order's after-sale record, which includes the amounts refunded so far.
     pub fn case(&self, order: &Order) -> pb::GetCaseResponse {
-        let request = pb::GetCaseRequest {
-            event_id: order.event,
-            order_id: order.id.clone(),
-        };
+        let request = pb::GetCaseRequest { event_id: order.event, order_id: order.id.clone() };
         rpc!(self, AfterSale.get_case, request).unwrap()
     }
 
     /// Returns the price of an order, which is zero once it is cancelled.
     pub fn price(&self, order: &Order) -> pb::Price {
-        let request = pb::GetOrderRequest {
-            event_id: order.event,
-            order_id: order.id.clone(),
-            name_seats: false,
-        };
+        let request = pb::GetOrderRequest { event_id: order.event, order_id: order.id.clone(), name_seats: false };
         let response = rpc!(self, Sales.get_order, request).unwrap();
         let is_paid = response.state() == pb::OrderState::Paid;
         response.price.filter(|_| is_paid).unwrap_or_default()
@@ -142,25 +118,14 @@ impl Site {
 
     /// Returns each valid ticket's position in the order, and its ticket number.
     pub fn tickets(&self, order: &Order) -> Vec<(u32, String)> {
-        let request = pb::GetTicketsRequest {
-            event_id: order.event,
-            order_id: order.id.clone(),
-            ..Default::default()
-        };
-        let tickets = rpc!(self, Tickets.get_tickets, request)
-            .unwrap_or_default()
-            .tickets;
+        let request = pb::GetTicketsRequest { event_id: order.event, order_id: order.id.clone(), ..Default::default() };
+        let tickets = rpc!(self, Tickets.get_tickets, request).unwrap_or_default().tickets;
         let position = |number: &str| number.split_once('-').unwrap().1.parse().unwrap();
-        tickets
-            .into_iter()
-            .map(|ticket| (position(&ticket.number), ticket.number))
-            .collect()
+        tickets.into_iter().map(|ticket| (position(&ticket.number), ticket.number)).collect()
     }
 
     pub fn refundable(&self, order: &Order) -> i64 {
-        self.get(order.event, &order.route())["refundable"]
-            .as_i64()
-            .unwrap()
+        self.get(order.event, &order.route())["refundable"].as_i64().unwrap()
     }
 
     /// Refunds an amount without cancelling any ticket.

@@ -38,9 +38,7 @@ async fn call_without_a_valid_key_is_refused() {
     assert_status(&missing, Code::Unauthenticated, "API_KEY_MISSING");
     let mut wrong = Request::new(new_hold(&node, best(1)));
     let key = "Bearer onsale_01010101_00000000000000000000000000000000";
-    wrong
-        .metadata_mut()
-        .insert("authorization", key.parse().unwrap());
+    wrong.metadata_mut().insert("authorization", key.parse().unwrap());
     let wrong = sales.place_hold(wrong).await.unwrap_err();
     assert_status(&wrong, Code::Unauthenticated, "API_KEY_INVALID");
 }
@@ -54,11 +52,7 @@ async fn bad_fields_are_named() {
     let status = sales.place_hold(node.auth(request)).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument);
     let bad = status.get_details_bad_request().expect("has BadRequest");
-    let fields: Vec<_> = bad
-        .field_violations
-        .iter()
-        .map(|bad| bad.field.as_str())
-        .collect();
+    let fields: Vec<_> = bad.field_violations.iter().map(|bad| bad.field.as_str()).collect();
     assert_eq!(fields, ["hold_id", "lines[0].quantity"]);
 }
 
@@ -67,11 +61,8 @@ async fn bad_fields_are_named() {
 async fn only_the_first_ten_bad_fields_are_listed() {
     let node = TestNode::open(1, 5).await;
     let mut admission = AdmissionServiceClient::new(node.channel.clone());
-    let request = JoinManyRequest {
-        event_id: EVENT,
-        visitors: vec![vec![1; 256].into(); 1_000],
-        ..JoinManyRequest::default()
-    };
+    let request =
+        JoinManyRequest { event_id: EVENT, visitors: vec![vec![1; 256].into(); 1_000], ..JoinManyRequest::default() };
     let status = admission.join_many(node.auth(request)).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument, "{status:?}");
     assert!(status.message().ends_with("; and 990 more"), "{status:?}");
@@ -89,17 +80,8 @@ async fn unknown_ids_and_duplicates_are_refused_with_a_reason() {
     assert_status(&status, Code::NotFound, "UNKNOWN_EVENT");
 
     let seats = |seats: &[(u32, u32)]| {
-        let seats = seats
-            .iter()
-            .map(|&(section, seat)| SeatRef { section, seat })
-            .collect();
-        vec![HoldLine {
-            line: Some(Line::Seats(ChosenSeats {
-                seats,
-                ..Default::default()
-            })),
-            ..Default::default()
-        }]
+        let seats = seats.iter().map(|&(section, seat)| SeatRef { section, seat }).collect();
+        vec![HoldLine { line: Some(Line::Seats(ChosenSeats { seats, ..Default::default() })), ..Default::default() }]
     };
     for (lines, reason) in [
         (seats(&[(0, 1), (0, 1)]), "DUPLICATE_SEAT"),
@@ -116,10 +98,7 @@ async fn unknown_ids_and_duplicates_are_refused_with_a_reason() {
 
 #[tokio::test]
 async fn an_oversized_message_is_refused() {
-    let config = Config {
-        message_bytes_max: 4096,
-        ..Config::default()
-    };
+    let config = Config { message_bytes_max: 4096, ..Config::default() };
     let node = TestNode::open_with(config, onsale_actors::Config::default(), 1, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut request = new_hold(&node, best(1));
@@ -189,10 +168,7 @@ async fn send_malformed(node: &TestNode, method: &str, edit: impl Fn(&mut Metada
     client.ready().await.unwrap();
     let codec = tonic_prost::ProstCodec::<ListEventsResponse, PlaceHoldResponse>::default();
     let path = format!("/onsale.channel.v1.{method}");
-    let malformed = ListEventsResponse {
-        events: vec![Event::default()],
-        next_page_token: String::new(),
-    };
+    let malformed = ListEventsResponse { events: vec![Event::default()], next_page_token: String::new() };
     let mut request = node.auth(malformed);
     edit(request.metadata_mut());
     let path = path.parse().unwrap();
@@ -204,23 +180,15 @@ async fn call_past_its_deadline_is_not_attempted() {
     let node = TestNode::open(1, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut request = node.auth(new_hold(&node, best(1)));
-    request
-        .metadata_mut()
-        .insert("grpc-timeout", "0S".parse().unwrap());
+    request.metadata_mut().insert("grpc-timeout", "0S".parse().unwrap());
     let status = sales.place_hold(request).await.unwrap_err();
-    assert!(
-        matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled),
-        "{status:?}"
-    );
+    assert!(matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled), "{status:?}");
 }
 
 #[tokio::test]
 async fn uncommitted_call_times_out_with_unknown_outcome() {
     // Only the node has a timeout. A client with one would give up first.
-    let config = Config {
-        timeout: Duration::from_millis(300),
-        ..Config::default()
-    };
+    let config = Config { timeout: Duration::from_millis(300), ..Config::default() };
     let node = TestNode::open_with(config, onsale_actors::Config::default(), 1, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     node.set_committing(false);
@@ -232,10 +200,7 @@ async fn uncommitted_call_times_out_with_unknown_outcome() {
 
 #[tokio::test]
 async fn rate_limited_partner_gets_a_retry_delay() {
-    let config = Config {
-        calls_per_s: 2,
-        ..Config::default()
-    };
+    let config = Config { calls_per_s: 2, ..Config::default() };
     let node = TestNode::open_with(config, onsale_actors::Config::default(), 2, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut refused = None;
@@ -258,9 +223,7 @@ async fn rate_limited_partner_gets_a_retry_delay() {
 async fn health_reports_readiness_and_idle_node_shuts_down() {
     let node = TestNode::open(1, 5).await;
     let mut health = HealthClient::new(node.channel.clone());
-    let check = HealthCheckRequest {
-        service: "onsale.channel.v1.SalesService".into(),
-    };
+    let check = HealthCheckRequest { service: "onsale.channel.v1.SalesService".into() };
     let mut status = async || loop {
         // The health service does not know the name until its status is first set.
         if let Ok(response) = health.check(check.clone()).await {
@@ -290,11 +253,7 @@ async fn paused_sale_reports_its_phase() {
     assert_eq!(details.error_info().unwrap().metadata["phase"], "paused");
     assert!(details.retry_info().is_some());
     let missing = sales
-        .get_order(node.auth(GetOrderRequest {
-            event_id: EVENT,
-            order_id: node.key(),
-            name_seats: false,
-        }))
+        .get_order(node.auth(GetOrderRequest { event_id: EVENT, order_id: node.key(), name_seats: false }))
         .await
         .unwrap_err();
     assert_eq!(missing.code(), Code::NotFound);
@@ -303,17 +262,11 @@ async fn paused_sale_reports_its_phase() {
 /// Reads have a separate rate limit.
 #[tokio::test]
 async fn a_flood_of_reads_does_not_stop_the_same_partner_from_selling() {
-    let config = Config {
-        reports_per_s: 1,
-        ..Config::default()
-    };
+    let config = Config { reports_per_s: 1, ..Config::default() };
     let node = TestNode::open_with(config, onsale_actors::Config::default(), 2, 5).await;
     let read = || async {
         let mut seats = SeatsServiceClient::new(node.channel.clone());
-        let request = GetSeatsRequest {
-            event_id: EVENT,
-            linearizable: false,
-        };
+        let request = GetSeatsRequest { event_id: EVENT, linearizable: false };
         seats.get_seats(node.auth(request)).await
     };
     read().await.unwrap();
@@ -323,10 +276,7 @@ async fn a_flood_of_reads_does_not_stop_the_same_partner_from_selling() {
     let mut sales = SalesServiceClient::new(node.channel.clone());
     // A search settles unknown outcomes, so it is admitted. It then fails because this fixture has no cluster.
     let search = node.auth(onsale_proto::channel::v1::FindOrdersRequest::default());
-    assert_eq!(
-        sales.find_orders(search).await.unwrap_err().code(),
-        Code::Unavailable
-    );
+    assert_eq!(sales.find_orders(search).await.unwrap_err().code(), Code::Unavailable);
     for _ in 0..3 {
         let held = sales.place_hold(node.auth(new_hold(&node, best(1)))).await;
         held.unwrap();

@@ -16,19 +16,10 @@ use super::prices::priced_node;
 use super::selling::{best, new_hold};
 
 fn seats(numbers: &[u32], ticket_type: &str) -> HoldLine {
-    let seats = numbers
-        .iter()
-        .map(|&seat| SeatRef { section: 0, seat })
-        .collect();
+    let seats = numbers.iter().map(|&seat| SeatRef { section: 0, seat }).collect();
     HoldLine {
-        line: Some(hold_line::Line::Seats(ChosenSeats {
-            seats,
-            ..Default::default()
-        })),
-        tickets: vec![TicketCount {
-            ticket_type: ticket_type.into(),
-            count: numbers.len() as u32,
-        }],
+        line: Some(hold_line::Line::Seats(ChosenSeats { seats, ..Default::default() })),
+        tickets: vec![TicketCount { ticket_type: ticket_type.into(), count: numbers.len() as u32 }],
     }
 }
 
@@ -39,10 +30,7 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
     let request = new_hold(&node, vec![seats(&[1, 2, 3], "adult")]);
     let held = sales.place_hold(node.auth(request)).await;
     let held = held.unwrap().into_inner();
-    let watch = node.auth(WatchSeatsRequest {
-        event_id: EVENT,
-        from_revision: held.revision,
-    });
+    let watch = node.auth(WatchSeatsRequest { event_id: EVENT, from_revision: held.revision });
     let mut watcher = SeatsServiceClient::new(node.channel.clone());
     let mut changes = watcher.watch_seats(watch).await.unwrap().into_inner();
     // The change swaps seat 1 for seat 4, and makes seat 2 a child's. An invalid change must have no effect.
@@ -56,26 +44,16 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
     };
     let unknown_code = node.auth(change("wrong"));
     assert!(sales.change_hold(unknown_code).await.is_err());
-    let without_lines = ChangeHoldRequest {
-        lines: Vec::new(),
-        ..change("friends")
-    };
+    let without_lines = ChangeHoldRequest { lines: Vec::new(), ..change("friends") };
     let refused = sales.change_hold(node.auth(without_lines)).await;
     assert_eq!(refused.unwrap_err().code(), Code::InvalidArgument);
     let full_width_code = node.auth(change("ｆｒｉｅｎｄｓ"));
     sales.change_hold(full_width_code).await.unwrap();
 
     let updates = changes.message().await.unwrap().unwrap().changes;
-    let updates: Vec<_> = updates
-        .iter()
-        .map(|it| (it.first, it.count, it.to()))
-        .collect();
+    let updates: Vec<_> = updates.iter().map(|it| (it.first, it.count, it.to())).collect();
     assert_eq!(updates, [(1, 1, SeatState::Free), (4, 1, SeatState::Held)]);
-    let read = GetHoldRequest {
-        event_id: EVENT,
-        hold_id: held.hold_id.clone(),
-        name_seats: false,
-    };
+    let read = GetHoldRequest { event_id: EVENT, hold_id: held.hold_id.clone(), name_seats: false };
     let hold = sales.get_hold(node.auth(read)).await.unwrap().into_inner();
     let price = hold.price.unwrap();
     assert_eq!(hold.tickets[0].seat, Some(2));
@@ -89,23 +67,12 @@ async fn node_without_a_provider_sells_only_free_tickets() {
     let node = TestNode::open(2, 50).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
-    for (price, expected) in [
-        (0, Ok(PaymentState::Paid)),
-        (100, Err(Code::InvalidArgument)),
-    ] {
-        let list = PriceList {
-            list: List::plain(&[price; 2]),
-            source: String::new(),
-        };
+    for (price, expected) in [(0, Ok(PaymentState::Paid)), (100, Err(Code::InvalidArgument))] {
+        let list = PriceList { list: List::plain(&[price; 2]), source: String::new() };
         node.apply(Command::SetPrices(Arc::new(list))).await;
         let held = sales.place_hold(node.auth(new_hold(&node, best(1)))).await;
         let hold_id = held.unwrap().into_inner().hold_id;
-        let start = StartPaymentRequest {
-            event_id: EVENT,
-            idempotency_key: node.key(),
-            hold_id,
-            ..Default::default()
-        };
+        let start = StartPaymentRequest { event_id: EVENT, idempotency_key: node.key(), hold_id, ..Default::default() };
         let started = payments.start_payment(node.auth(start)).await;
         let state = started.map(|it| it.into_inner().payment.unwrap().state());
         assert_eq!(state.map_err(|status| status.code()), expected);

@@ -21,12 +21,7 @@ const DEAD: &str = "127.0.0.1:0";
 
 fn builder(node: &TestNode) -> Builder {
     let request = node.auth(());
-    let bearer = request
-        .metadata()
-        .get("authorization")
-        .unwrap()
-        .to_str()
-        .unwrap();
+    let bearer = request.metadata().get("authorization").unwrap().to_str().unwrap();
     Client::builder()
         .channels(vec![node.channel.clone()])
         .api_key(bearer.trim_start_matches("Bearer"))
@@ -56,10 +51,7 @@ fn hold_of(line: Line) -> api::PlaceHoldRequest {
 
 fn seat(seat: u32) -> Line {
     let seats = vec![api::SeatRef { section: 0, seat }];
-    Line::Seats(api::ChosenSeats {
-        seats,
-        ..Default::default()
-    })
+    Line::Seats(api::ChosenSeats { seats, ..Default::default() })
 }
 
 #[tokio::test]
@@ -71,33 +63,19 @@ async fn concurrent_calls_share_messages_and_get_their_own_answers() {
         let client = client.clone();
         tokio::spawn(async move {
             // This call is dropped after it was queued.
-            assert!(
-                client
-                    .hold(hold_of(seat(200 + number)))
-                    .now_or_never()
-                    .is_none()
-            );
+            assert!(client.hold(hold_of(seat(200 + number))).now_or_never().is_none());
             let held = client.hold(hold_of(seat(number))).await.unwrap();
             let order = client.confirm(Confirm::new(&held, "paid")).await.unwrap();
             assert_eq!([held.seats[0].first, order.seats[0].first], [number; 2]);
             order.order_id.to_vec()
         })
     });
-    let orders: BTreeSet<_> = join_all(sales)
-        .await
-        .into_iter()
-        .map(Result::unwrap)
-        .collect();
+    let orders: BTreeSet<_> = join_all(sales).await.into_iter().map(Result::unwrap).collect();
     assert_eq!(orders.len(), 200);
     assert_eq!(*rpcs.lock().unwrap(), ["list_pass_keys", "session"]);
     let metrics = node.scrape();
-    let messages = metrics
-        .lines()
-        .find_map(|it| it.strip_prefix("onsale_session_messages_total "));
-    assert!(
-        messages.unwrap().parse::<u32>().unwrap() < 60,
-        "{messages:?}"
-    );
+    let messages = metrics.lines().find_map(|it| it.strip_prefix("onsale_session_messages_total "));
+    assert!(messages.unwrap().parse::<u32>().unwrap() < 60, "{messages:?}");
 }
 
 #[tokio::test]
@@ -126,19 +104,9 @@ async fn unary_retry_of_a_batched_call_has_the_same_result() {
             allow_split: true,
         })
     };
-    let standing = Line::GeneralAdmission(api::GeneralAdmission {
-        section: 1,
-        quantity: 3,
-    });
+    let standing = Line::GeneralAdmission(api::GeneralAdmission { section: 1, quantity: 3 });
     // The last two are rejected, one of them with a delay.
-    let lines = [
-        seat(3),
-        best(None),
-        best(Some(0)),
-        standing.clone(),
-        seat(3),
-        standing,
-    ];
+    let lines = [seat(3), best(None), best(Some(0)), standing.clone(), seat(3), standing];
     for (index, line) in lines.into_iter().enumerate() {
         let request = api::PlaceHoldRequest {
             idempotency_key: node.key(),
@@ -146,10 +114,7 @@ async fn unary_retry_of_a_batched_call_has_the_same_result() {
             ttl_s: 20,
             ..hold_of(line)
         };
-        match (
-            client.hold(request.clone()).await,
-            unary.hold(request).await,
-        ) {
+        match (client.hold(request.clone()).await, unary.hold(request).await) {
             (Ok(first), Ok(mut again)) if index < 4 => {
                 again.log_index = first.log_index;
                 assert_eq!(first, again);
@@ -176,28 +141,11 @@ async fn unary_retry_of_a_batched_call_has_the_same_result() {
         }};
     }
     let hold = client.hold(Hold::best(EVENT, 1)).await.unwrap().hold_id;
-    twice!(
-        extend,
-        ExtendHoldRequest {
-            hold_id: hold.clone(),
-            ttl_s: 900,
-        }
-    );
+    twice!(extend, ExtendHoldRequest { hold_id: hold.clone(), ttl_s: 900 });
     twice!(release, ReleaseHoldRequest { hold_id: hold });
     let hold = client.hold(Hold::best(EVENT, 1)).await.unwrap().hold_id;
-    let order = twice!(
-        confirm,
-        ConfirmHoldRequest {
-            hold_id: hold,
-            payment_reference: "paid".into(),
-        }
-    );
-    twice!(
-        cancel,
-        CancelOrderRequest {
-            order_id: order.order_id,
-        }
-    );
+    let order = twice!(confirm, ConfirmHoldRequest { hold_id: hold, payment_reference: "paid".into() });
+    twice!(cancel, CancelOrderRequest { order_id: order.order_id });
     assert_eq!(*rpcs.lock().unwrap(), ["session"]);
 
     let error = client.hold(Hold::best(EVENT, 65_537)).await.unwrap_err();
@@ -209,10 +157,7 @@ async fn unary_retry_of_a_batched_call_has_the_same_result() {
 async fn wrong_clock_does_not_matter() {
     let node = TestNode::open(4, 5).await;
     for now_ms in [0, NOW_MS + 15_000, 2 * NOW_MS] {
-        let client = builder(&node)
-            .deterministic(now_ms, now_ms)
-            .build()
-            .unwrap();
+        let client = builder(&node).deterministic(now_ms, now_ms).build().unwrap();
         let order = sell(&client, Hold::best(EVENT, 1)).await;
         let made_ms = u64::from_be_bytes(order.order_id[..8].try_into().unwrap()) >> 16;
         assert!(made_ms.abs_diff(NOW_MS) <= 10_000, "{made_ms}");
@@ -226,19 +171,12 @@ async fn dead_and_hung_nodes_are_left_and_get_no_more_calls() {
     let addresses = [DEAD.to_owned(), hung.local_addr().unwrap().to_string()];
     for is_batching in [true, false] {
         let builder = builder(&node).addresses(&addresses).batching(is_batching);
-        let client = builder
-            .attempt_timeout(Duration::from_secs(1))
-            .build()
-            .unwrap();
+        let client = builder.attempt_timeout(Duration::from_secs(1)).build().unwrap();
         for _ in 0..10 {
             sell(&client, Hold::best(EVENT, 1).key(node.key())).await;
         }
         // A busy machine can add a timeout of the working node.
-        assert!(
-            (2..8).contains(&client.stats().retries),
-            "{:?}",
-            client.stats()
-        );
+        assert!((2..8).contains(&client.stats().retries), "{:?}", client.stats());
     }
 }
 
@@ -255,13 +193,8 @@ async fn silent_node_is_left_before_the_timeout_only_if_another_responds() {
         sell(&client, hold()).await;
         assert_eq!(client.stats().retries, 1);
     }
-    let builder = Client::builder()
-        .addresses([&hung, &hung])
-        .attempt_timeout(PATIENT);
-    let client = builder
-        .timeout(Duration::from_millis(1_500))
-        .build()
-        .unwrap();
+    let builder = Client::builder().addresses([&hung, &hung]).attempt_timeout(PATIENT);
+    let client = builder.timeout(Duration::from_millis(1_500)).build().unwrap();
     client.hold(hold()).await.unwrap_err();
     assert_eq!(client.stats().retries, 0);
 }
@@ -272,10 +205,7 @@ async fn unreachable_cluster_is_not_an_unknown_outcome() {
     for is_batching in [true, false] {
         let builder = Client::builder().addresses([DEAD]).batching(is_batching);
         let client = builder.retry_if(|_| false).build().unwrap();
-        let error = client
-            .hold(Hold::best(EVENT, 1).key(node.key()))
-            .await
-            .unwrap_err();
+        let error = client.hold(Hold::best(EVENT, 1).key(node.key())).await.unwrap_err();
         assert!(matches!(error, Error::Unavailable(_)), "{error}");
         assert!(error.message.contains(DEAD), "{error}");
     }
@@ -288,13 +218,9 @@ async fn unknown_outcome_has_the_key_that_resolves_it() {
     let confirm = Confirm::new(&client.hold(Hold::best(EVENT, 1)).await.unwrap(), "paid");
     node.set_committing(false);
     let result = client.with_timeout(BRIEF).confirm(confirm.clone()).await;
-    let Err(Error::Unknown(failure)) = result else {
-        panic!("{result:?}")
-    };
+    let Err(Error::Unknown(failure)) = result else { panic!("{result:?}") };
     node.set_committing(true);
-    let order = client
-        .confirm(confirm.key(failure.idempotency_key.clone()))
-        .await;
+    let order = client.confirm(confirm.key(failure.idempotency_key.clone())).await;
     assert_eq!(order.unwrap().order_id, failure.idempotency_key);
 }
 
@@ -312,19 +238,9 @@ async fn revoked_key_does_not_settle_an_unknown_attempt() {
         node.revoke();
     };
     let (result, ()) = tokio::join!(client.confirm(confirm), revoke);
-    assert!(
-        matches!(&result, Err(Error::Unknown(it)) if it.reason == "API_KEY_INVALID"),
-        "{result:?}"
-    );
-    let result = builder(&node)
-        .build()
-        .unwrap()
-        .hold(Hold::best(EVENT, 1))
-        .await;
-    assert!(
-        matches!(&result, Err(Error::Refused(it)) if it.reason == "API_KEY_INVALID"),
-        "{result:?}"
-    );
+    assert!(matches!(&result, Err(Error::Unknown(it)) if it.reason == "API_KEY_INVALID"), "{result:?}");
+    let result = builder(&node).build().unwrap().hold(Hold::best(EVENT, 1)).await;
+    assert!(matches!(&result, Err(Error::Refused(it)) if it.reason == "API_KEY_INVALID"), "{result:?}");
 }
 
 #[tokio::test]
@@ -332,13 +248,7 @@ async fn settings_are_checked() {
     for address in [" HTTP://LocalHost:7100/ ", "[::1]:7100"] {
         Client::new([address, ""], " key\n").unwrap();
     }
-    for address in [
-        "",
-        "localhost",
-        "localhost:99999",
-        "ftp://localhost:1",
-        "localhost:1/v1",
-    ] {
+    for address in ["", "localhost", "localhost:99999", "ftp://localhost:1", "localhost:1/v1"] {
         let error = Client::new([address], "key").unwrap_err().to_string();
         assert!(error.contains("address"), "{error}");
     }
@@ -354,52 +264,24 @@ fn bound_key_sells_in_a_session_and_its_feed_resumes() {
     node.put_on_sale(foreign);
     let Process { runtime, local, .. } = &mut node;
     runtime.block_on(async {
-        let builder = Client::builder()
-            .addresses(local.partner_addresses())
-            .api_key(&key);
+        let builder = Client::builder().addresses(local.partner_addresses()).api_key(&key);
         let (client, rpcs) = observed(builder.attempt_timeout(PATIENT));
         let packed = |event| Hold::best(event, 1);
-        let nested = |event| {
-            packed(event)
-                .tickets("adult", 1)
-                .reference("ORD-1")
-                .buyer("cus_a-buyer-with-a-long-id")
-        };
-        let mut orders = vec![
-            sell(&client, packed(own)).await.order_id,
-            sell(&client, nested(own)).await.order_id,
-        ];
+        let nested = |event| packed(event).tickets("adult", 1).reference("ORD-1").buyer("cus_a-buyer-with-a-long-id");
+        let mut orders = vec![sell(&client, packed(own)).await.order_id, sell(&client, nested(own)).await.order_id];
         assert_eq!(sell(&client, nested(own)).await.order_id, orders[1]);
         assert_eq!(*rpcs.lock().unwrap(), ["list_pass_keys", "session"]);
 
-        let holds = [
-            packed(own),
-            packed(foreign),
-            packed(foreign),
-            nested(foreign),
-        ];
+        let holds = [packed(own), packed(foreign), packed(foreign), nested(foreign)];
         let results = join_all(holds.map(|hold| client.hold(hold))).await;
         assert!(results[0].is_ok());
         for result in &results[1..] {
             assert_eq!(result.as_ref().unwrap_err().reason, "UNKNOWN_EVENT");
         }
-        let status = api::StatusManyRequest {
-            event_id: foreign,
-            visitors: vec!["1".into()],
-            ..Default::default()
-        };
-        let call = api::SessionCall {
-            call_id: 1,
-            call: Some(api::session_call::Call::Status(status)),
-        };
-        let request = api::SessionRequest {
-            calls: vec![call],
-            ..Default::default()
-        };
-        let mut session = client
-            .stream(futures::stream::iter([request]))
-            .await
-            .unwrap();
+        let status = api::StatusManyRequest { event_id: foreign, visitors: vec!["1".into()], ..Default::default() };
+        let call = api::SessionCall { call_id: 1, call: Some(api::session_call::Call::Status(status)) };
+        let request = api::SessionRequest { calls: vec![call], ..Default::default() };
+        let mut session = client.stream(futures::stream::iter([request])).await.unwrap();
         let response = format!("{:?}", session.next().await.unwrap());
         assert!(response.contains("UnknownEvent"), "{response}");
 
@@ -411,9 +293,7 @@ fn bound_key_sells_in_a_session_and_its_feed_resumes() {
                 placed.extend(new.map(|it| it.order.unwrap().order_id));
             }
         };
-        tokio::time::timeout(3 * PATIENT, read_until(2))
-            .await
-            .unwrap();
+        tokio::time::timeout(3 * PATIENT, read_until(2)).await.unwrap();
         local.kill(0);
         local.restart(0).unwrap();
         let buy = api::BuyTicketsRequest {
@@ -422,20 +302,13 @@ fn bound_key_sells_in_a_session_and_its_feed_resumes() {
             ..Default::default()
         };
         orders.push(client.call(buy).await.unwrap().order_id);
-        tokio::time::timeout(3 * PATIENT, read_until(3))
-            .await
-            .unwrap();
+        tokio::time::timeout(3 * PATIENT, read_until(3)).await.unwrap();
         assert_eq!(placed, orders);
     });
 
-    node.put(
-        "/v1/agents/1/exclusion?organiser=Opera",
-        r#"{"is_excluded": true}"#,
-    );
+    node.put("/v1/agents/1/exclusion?organiser=Opera", r#"{"is_excluded": true}"#);
     node.runtime.block_on(async {
-        let builder = Client::builder()
-            .addresses(node.local.partner_addresses())
-            .api_key(&key);
+        let builder = Client::builder().addresses(node.local.partner_addresses()).api_key(&key);
         let (client, rpcs) = observed(builder.attempt_timeout(PATIENT));
         // The first call is packed, and the second nested.
         for hold in [Hold::best(own, 1), Hold::best(own, 1).reference("ORD-2")] {
@@ -443,10 +316,7 @@ fn bound_key_sells_in_a_session_and_its_feed_resumes() {
             assert_eq!(error.reason, "PARTNER_NOT_ADMITTED");
         }
         assert_eq!(*rpcs.lock().unwrap(), ["list_pass_keys", "session"]);
-        let error = client
-            .hold(Hold::best(own, 1).reference(""))
-            .await
-            .unwrap_err();
+        let error = client.hold(Hold::best(own, 1).reference("")).await.unwrap_err();
         assert_eq!(error.reason, "BAD_REQUEST");
     });
 }

@@ -89,9 +89,7 @@ impl Node {
         let services = reads.add_service(forwarding);
         sales.set_cluster_level(onsale_cluster::level::HIGHEST);
         let machines = Arc::new(SaleMachines(sales.clone()));
-        let cluster = Cluster::start(config, components, machines, services, &registry)
-            .await
-            .unwrap();
+        let cluster = Cluster::start(config, components, machines, services, &registry).await.unwrap();
         router.set_cluster(cluster.clone());
         let metrics = GatewayMetrics::new(&registry).unwrap();
         let gateway = Gateway::new(gateway_config, router.clone(), metrics);
@@ -113,22 +111,11 @@ impl Node {
         let incoming = TcpListenerStream::new(listener).map(|io| io.map(InboundConnection::plain));
         tokio::spawn(onsale_grpc::serve(partners, incoming));
         let channel = Endpoint::from_shared(format!("http://{address}")).unwrap();
-        Node {
-            cluster,
-            sales,
-            gateway,
-            channel: channel.connect_lazy(),
-            traces,
-            shutdown,
-            _dir: dir,
-        }
+        Node { cluster, sales, gateway, channel: channel.connect_lazy(), traces, shutdown, _dir: dir }
     }
 
     async fn change_map(&self, change: Change) {
-        wait_for("the map is changed", async || {
-            self.cluster.change_map(change.clone()).await.ok()
-        })
-        .await;
+        wait_for("the map is changed", async || self.cluster.change_map(change.clone()).await.ok()).await;
     }
 }
 
@@ -142,9 +129,7 @@ async fn wait_for<T>(condition: &str, mut ready: impl AsyncFnMut() -> Option<T>)
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(TIMEOUT, poll)
-        .await
-        .unwrap_or_else(|_| panic!("timed out waiting for: {condition}"))
+    tokio::time::timeout(TIMEOUT, poll).await.unwrap_or_else(|_| panic!("timed out waiting for: {condition}"))
 }
 
 pub struct TestCluster {
@@ -167,13 +152,8 @@ impl TestCluster {
         // Founders must be known before any of them starts.
         let founders: Vec<_> = (1..=nodes)
             .map(|id| {
-                let [port, ..] =
-                    onsale_tools::local::ports::reserve(|_| false).expect("a port is free");
-                Founder {
-                    id,
-                    peer_address: format!("127.0.0.1:{port}"),
-                    ..Founder::default()
-                }
+                let [port, ..] = onsale_tools::local::ports::reserve(|_| false).expect("a port is free");
+                Founder { id, peer_address: format!("127.0.0.1:{port}"), ..Founder::default() }
             })
             .collect();
         let mut started = Vec::new();
@@ -181,31 +161,18 @@ impl TestCluster {
             started.push(Node::start(id, &founders, replicas).await);
         }
         let api_key = key::make([7; 36]);
-        let cluster = TestCluster {
-            nodes: started,
-            bearer: format!("Bearer {}", api_key.text),
-            next_key: AtomicU64::new(1),
-        };
+        let cluster =
+            TestCluster { nodes: started, bearer: format!("Bearer {}", api_key.text), next_key: AtomicU64::new(1) };
         cluster.create_partner_and_event(api_key).await;
         cluster
     }
 
     async fn create_partner_and_event(&self, api_key: key::NewKey) {
         let first = &self.nodes[0];
-        wait_for("nodes are ready", async || {
-            self.nodes
-                .iter()
-                .all(|node| node.cluster.ready())
-                .then_some(())
-        })
-        .await;
+        wait_for("nodes are ready", async || self.nodes.iter().all(|node| node.cluster.ready()).then_some(())).await;
         let group = *first.cluster.map().groups.keys().next().unwrap();
         first
-            .change_map(Change::PutPartner(log::PutPartner {
-                partner_id: 1,
-                name: "web shop".into(),
-                channel: 1,
-            }))
+            .change_map(Change::PutPartner(log::PutPartner { partner_id: 1, name: "web shop".into(), channel: 1 }))
             .await;
         first
             .change_map(Change::PutKey(log::PutKey {
@@ -232,9 +199,7 @@ impl TestCluster {
             let layout = Bytes::from(zstd::encode_all(&b""[..], 1).unwrap());
             let venue = venue(20, 5);
             let rules = SaleRules::default();
-            let created =
-                node.sales
-                    .create(group.as_ref(), SaleId(EVENT), layout, &venue, &rules, 1);
+            let created = node.sales.create(group.as_ref(), SaleId(EVENT), layout, &venue, &rules, 1);
             created.await.ok()
         })
         .await;
@@ -248,8 +213,7 @@ impl TestCluster {
             let knows = |node: &Node| {
                 let map = node.cluster.map();
                 let sale = map.sales.get(&EVENT);
-                map.keys.len() == 1
-                    && sale.is_some_and(|it| it.state == onsale_cluster::map::SaleState::Opened)
+                map.keys.len() == 1 && sale.is_some_and(|it| it.state == onsale_cluster::map::SaleState::Opened)
             };
             self.nodes.iter().all(knows).then_some(())
         })
@@ -294,26 +258,16 @@ impl TestCluster {
 async fn any_node_forwards_writes_and_reads_to_the_owner() {
     // Three nodes but one replica, so two nodes must forward every call.
     let cluster = TestCluster::open(3, 1).await;
-    let replicas = cluster
-        .nodes
-        .iter()
-        .filter(|node| node.sales.get(SaleId(EVENT)).is_some());
+    let replicas = cluster.nodes.iter().filter(|node| node.sales.get(SaleId(EVENT)).is_some());
     assert_eq!(replicas.count(), 1);
     let mut holds = Vec::new();
     for node in &cluster.nodes {
         let mut sales = SalesServiceClient::new(node.channel.clone());
-        let placed = sales
-            .place_hold(cluster.auth(cluster.hold_request()))
-            .await
-            .unwrap();
+        let placed = sales.place_hold(cluster.auth(cluster.hold_request())).await.unwrap();
         holds.push(placed.into_inner());
     }
     for (node, held) in cluster.nodes.iter().zip(holds.iter().rev()) {
-        let request = GetHoldRequest {
-            event_id: EVENT,
-            hold_id: held.hold_id.clone(),
-            name_seats: false,
-        };
+        let request = GetHoldRequest { event_id: EVENT, hold_id: held.hold_id.clone(), name_seats: false };
         let mut sales = SalesServiceClient::new(node.channel.clone());
         let response = sales.get_hold(cluster.auth(request)).await;
         let hold = response.unwrap().into_inner();
@@ -326,16 +280,10 @@ async fn any_node_forwards_writes_and_reads_to_the_owner() {
         assert_eq!(event.event.unwrap().seats.unwrap().held, 3);
 
         let mut seats = SeatsServiceClient::new(node.channel.clone());
-        let request = GetSeatsRequest {
-            event_id: EVENT,
-            linearizable: true,
-        };
+        let request = GetSeatsRequest { event_id: EVENT, linearizable: true };
         let response = seats.get_seats(cluster.auth(request)).await;
         let snapshot = response.unwrap().into_inner();
-        let request = WatchSeatsRequest {
-            event_id: EVENT,
-            from_revision: 0,
-        };
+        let request = WatchSeatsRequest { event_id: EVENT, from_revision: 0 };
         let response = seats.watch_seats(cluster.auth(request)).await;
         let mut changes = response.unwrap().into_inner();
         let mut change_count = 0;
@@ -370,37 +318,13 @@ async fn streams_survive_an_election_and_end_on_a_stale_node() {
     let open_room = super::waiting_room::open_room(SystemWallClock.now_ms());
     super::fixture::apply(&node.gateway, EVENT, cluster.key_array(), open_room).await;
     let visitor = Bytes::from_static(&[7; 16]);
-    let join = JoinRequest {
-        event_id: EVENT,
-        visitor: visitor.clone(),
-        ..Default::default()
-    };
+    let join = JoinRequest { event_id: EVENT, visitor: visitor.clone(), ..Default::default() };
     room.join(cluster.auth(join)).await.unwrap();
 
-    let orders = |heartbeats| {
-        cluster.auth(WatchOrdersRequest {
-            event_id: EVENT,
-            position: String::new(),
-            heartbeats,
-        })
-    };
-    let changes = || {
-        cluster.auth(WatchSeatsRequest {
-            event_id: EVENT,
-            from_revision: 0,
-        })
-    };
-    let place = || {
-        cluster.auth(WatchPlaceRequest {
-            event_id: EVENT,
-            visitor: visitor.clone(),
-        })
-    };
-    let mut plain = sales
-        .watch_orders(orders(false))
-        .await
-        .unwrap()
-        .into_inner();
+    let orders = |heartbeats| cluster.auth(WatchOrdersRequest { event_id: EVENT, position: String::new(), heartbeats });
+    let changes = || cluster.auth(WatchSeatsRequest { event_id: EVENT, from_revision: 0 });
+    let place = || cluster.auth(WatchPlaceRequest { event_id: EVENT, visitor: visitor.clone() });
+    let mut plain = sales.watch_orders(orders(false)).await.unwrap().into_inner();
     let mut heartbeats = sales.watch_orders(orders(true)).await.unwrap().into_inner();
     assert!(heartbeats.message().await.unwrap().unwrap().caught_up);
     let seat_stream = seats.watch_seats(changes()).await.unwrap().into_inner();
@@ -432,10 +356,7 @@ async fn calls_succeed_during_leader_transfers() {
     let buy = async |node: &Node| {
         let mut sales = SalesServiceClient::new(node.channel.clone());
         for _ in 0..30 {
-            sales
-                .place_hold(cluster.auth(cluster.hold_request()))
-                .await
-                .unwrap();
+            sales.place_hold(cluster.auth(cluster.hold_request())).await.unwrap();
         }
     };
     let transfer = async {
@@ -450,12 +371,7 @@ async fn calls_succeed_during_leader_transfers() {
             .await;
         }
     };
-    tokio::join!(
-        buy(&cluster.nodes[0]),
-        buy(&cluster.nodes[1]),
-        buy(&cluster.nodes[2]),
-        transfer
-    );
+    tokio::join!(buy(&cluster.nodes[0]), buy(&cluster.nodes[1]), buy(&cluster.nodes[2]), transfer);
     cluster.shut_down().await;
 }
 
@@ -477,20 +393,11 @@ async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
         ..log::ReserveSale::default()
     };
     first.change_map(Change::ReserveSale(reserve)).await;
-    let command = onsale_domain::command::Service::FinishSeason {
-        order: onsale_domain::ids::OrderId(1),
-        round: 0,
-    };
+    let command = onsale_domain::command::Service::FinishSeason { order: onsale_domain::ids::OrderId(1), round: 0 };
     for node in &cluster.nodes {
-        let access = Arc::new(SaleAccess {
-            gateway: node.gateway.clone(),
-            cluster: node.cluster.clone(),
-        });
+        let access = Arc::new(SaleAccess { gateway: node.gateway.clone(), cluster: node.cluster.clone() });
         let events = OtherEvents::through(&access);
-        assert_eq!(
-            events.ask(SaleId(unfinished), &command).await,
-            StepReply::Nothing
-        );
+        assert_eq!(events.ask(SaleId(unfinished), &command).await, StepReply::Nothing);
         wait_for("the event is gone", async || {
             let reply = events.ask(SaleId(deleted), &command).await;
             (reply == StepReply::Gone).then_some(())

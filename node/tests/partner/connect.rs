@@ -33,19 +33,12 @@ impl Client {
         let socket = TcpStream::connect(address).await.unwrap();
         socket.set_nodelay(true).unwrap();
         let headers = node.auth(()).metadata().clone().into_headers();
-        Client {
-            socket: BufReader::new(socket),
-            authorization: headers["authorization"].to_str().unwrap().to_owned(),
-        }
+        Client { socket: BufReader::new(socket), authorization: headers["authorization"].to_str().unwrap().to_owned() }
     }
 
     /// `header` comes first, so it takes precedence over the usual ones.
     async fn send_head(&mut self, path: &str, header: &str, length: usize) {
-        let header = if header.is_empty() {
-            "accept: */*"
-        } else {
-            header
-        };
+        let header = if header.is_empty() { "accept: */*" } else { header };
         let head = format!(
             "POST {path} HTTP/1.1\r\n{header}\r\nhost: a\r\nauthorization: {}\r\n\
              content-type: application/json; charset=UTF-8\r\ncontent-length: {length}\r\n\r\n",
@@ -59,9 +52,7 @@ impl Client {
         while !head.ends_with("\r\n\r\n") {
             assert_ne!(self.socket.read_line(&mut head).await.unwrap(), 0);
         }
-        let length = head
-            .lines()
-            .find_map(|it| it.strip_prefix("content-length: "));
+        let length = head.lines().find_map(|it| it.strip_prefix("content-length: "));
         let mut body = vec![0; length.unwrap().parse().unwrap()];
         self.socket.read_exact(&mut body).await.unwrap();
         Reply { head, body }
@@ -95,9 +86,7 @@ fn hold(node: &TestNode) -> Vec<u8> {
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut compressed = Vec::new();
-    GzEncoder::new(bytes, flate2::Compression::fast())
-        .read_to_end(&mut compressed)
-        .unwrap();
+    GzEncoder::new(bytes, flate2::Compression::fast()).read_to_end(&mut compressed).unwrap();
     compressed
 }
 
@@ -105,19 +94,12 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 async fn json_and_protobuf_sell_and_are_metered() {
     let node = TestNode::open(2, 1).await;
     let mut client = Client::open(&node).await;
-    let held = client
-        .post(HOLD, "content-encoding: gzip", &gzip(&hold(&node)))
-        .await
-        .json(200);
-    assert_eq!(
-        held["seats"],
-        json!([{ "section": 0, "first": 0, "count": 1 }])
-    );
+    let held = client.post(HOLD, "content-encoding: gzip", &gzip(&hold(&node))).await.json(200);
+    assert_eq!(held["seats"], json!([{ "section": 0, "first": 0, "count": 1 }]));
     let key = new_key(&node);
-    let confirm = json!({ "event_id": EVENT, "idempotency_key": key, "hold_id": held["holdId"], "payment_reference": "p" });
-    let order = client
-        .post(CONFIRM, "", confirm.to_string().as_bytes())
-        .await;
+    let confirm =
+        json!({ "event_id": EVENT, "idempotency_key": key, "hold_id": held["holdId"], "payment_reference": "p" });
+    let order = client.post(CONFIRM, "", confirm.to_string().as_bytes()).await;
     assert_eq!(order.json(200)["order_id"], key);
 
     let taken = client.post(HOLD, "", &hold(&node)).await.json(400);
@@ -126,17 +108,9 @@ async fn json_and_protobuf_sell_and_are_metered() {
     assert_eq!(taken["details"][0]["debug"]["reason"], "SEAT_TAKEN");
 
     let request = new_hold(&node, best(2)).encode_to_vec();
-    let held = client
-        .post(HOLD, "content-type: application/proto", &request)
-        .await;
-    assert_eq!(
-        PlaceHoldResponse::decode(&*held.body).unwrap().seats[0].count,
-        2
-    );
-    assert!(
-        node.scrape()
-            .contains("onsale_rpc_seconds_count{method=\"place_hold\"} 3")
-    );
+    let held = client.post(HOLD, "content-type: application/proto", &request).await;
+    assert_eq!(PlaceHoldResponse::decode(&*held.body).unwrap().seats[0].count, 2);
+    assert!(node.scrape().contains("onsale_rpc_seconds_count{method=\"place_hold\"} 3"));
     node.shut_down().await;
 }
 
@@ -152,9 +126,7 @@ async fn every_unary_method_checks_the_key_before_the_body_and_then_its_fields()
         }
         let message = reply.json(400)["message"].to_string();
         assert!(message.contains("misspelt: is not a field"), "{message}");
-        client
-            .send_head(method.path, "authorization: Bearer wrong", 2)
-            .await;
+        client.send_head(method.path, "authorization: Bearer wrong", 2).await;
         assert_eq!(client.reply().await.json(401)["code"], "unauthenticated");
         client.socket.write_all(b"{}").await.unwrap();
     }
@@ -162,59 +134,31 @@ async fn every_unary_method_checks_the_key_before_the_body_and_then_its_fields()
 
 #[tokio::test]
 async fn unusable_requests_are_refused_without_effect() {
-    let config = Config {
-        message_bytes_max: 1000,
-        ..Config::default()
-    };
+    let config = Config { message_bytes_max: 1000, ..Config::default() };
     let node = TestNode::open_with(config, Default::default(), 1, 1).await;
     let mut client = Client::open(&node).await;
     let (entries, valid, large) = (node.entries(), hold(&node), vec![b' '; 50_000]);
     let compressed = gzip(&large);
     for (path, header, body, status, reason) in [
         (HOLD, "", &large, 400, "TOO_LARGE"),
-        (
-            HOLD,
-            "content-encoding: gzip",
-            &compressed,
-            400,
-            "TOO_LARGE",
-        ),
+        (HOLD, "content-encoding: gzip", &compressed, 400, "TOO_LARGE"),
         (HOLD, "content-encoding: gzip", &valid, 400, "BAD_REQUEST"),
-        (
-            HOLD,
-            "content-encoding: br",
-            &valid,
-            501,
-            "ENCODING_UNKNOWN",
-        ),
+        (HOLD, "content-encoding: br", &valid, 501, "ENCODING_UNKNOWN"),
         (HOLD, "content-type: text/plain", &valid, 415, "BAD_REQUEST"),
         (HOLD, "connect-timeout-ms: 1s", &valid, 400, "BAD_REQUEST"),
-        (
-            HOLD,
-            "connect-protocol-version: 2",
-            &valid,
-            400,
-            "BAD_REQUEST",
-        ),
+        (HOLD, "connect-protocol-version: 2", &valid, 400, "BAD_REQUEST"),
         ("/v1/events", "", &valid, 404, "UNKNOWN_METHOD"),
         ("/grpc.health.v1.Health/Check", "", &large, 400, "TOO_LARGE"),
     ] {
         let error = client.post(path, header, body).await.json(status);
-        assert_eq!(
-            [&error["reason"], &error["retry"]],
-            [reason, "never"],
-            "{header}"
-        );
+        assert_eq!([&error["reason"], &error["retry"]], [reason, "never"], "{header}");
     }
     assert_eq!(node.entries(), entries);
 }
 
 #[tokio::test]
 async fn timeout_and_rate_limit_ask_for_the_same_request() {
-    let config = Config {
-        calls_per_s: 1,
-        ..Config::default()
-    };
+    let config = Config { calls_per_s: 1, ..Config::default() };
     let node = TestNode::open_with(config, Default::default(), 1, 1).await;
     let mut client = Client::open(&node).await;
     client.send_head(HOLD, "connect-timeout-ms: 20", 2).await;
@@ -237,12 +181,8 @@ async fn large_response_is_compressed_on_request() {
     let mut client = Client::open(&node).await;
     let path = "/onsale.channel.v1.SeatsService/GetSeats";
     let request = json!({ "event_id": EVENT }).to_string().into_bytes();
-    let plain = client
-        .post(path, "accept-encoding: gzip;q=0", &request)
-        .await;
-    let compressed = client
-        .post(path, "accept-encoding: br, gzip", &request)
-        .await;
+    let plain = client.post(path, "accept-encoding: gzip;q=0", &request).await;
+    let compressed = client.post(path, "accept-encoding: br, gzip", &request).await;
     let inflated: Value = serde_json::from_reader(GzDecoder::new(&*compressed.body)).unwrap();
     assert_eq!(inflated, plain.json(200));
 }

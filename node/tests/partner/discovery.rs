@@ -45,12 +45,7 @@ async fn reflection_v1alpha_describes_services_and_error_details() {
 
     let node = TestNode::open(1, 1).await;
     let mut client = ServerReflectionClient::new(node.channel.clone());
-    for symbol in [
-        SERVICES[2],
-        "google.rpc.ErrorInfo",
-        "google.rpc.RetryInfo",
-        "grpc.reflection.v1.ServerReflection",
-    ] {
+    for symbol in [SERVICES[2], "google.rpc.ErrorInfo", "google.rpc.RetryInfo", "grpc.reflection.v1.ServerReflection"] {
         let request = v1alpha::ServerReflectionRequest {
             host: String::new(),
             message_request: Some(MessageRequest::FileContainingSymbol(symbol.into())),
@@ -70,9 +65,7 @@ async fn each_service_reports_its_health() {
     let node = TestNode::open(1, 1).await;
     let mut health = HealthClient::new(node.channel.clone());
     let mut status = async |service: &str| {
-        let request = HealthCheckRequest {
-            service: service.into(),
-        };
+        let request = HealthCheckRequest { service: service.into() };
         let response = health.check(request).await.unwrap();
         response.into_inner().status
     };

@@ -76,9 +76,7 @@ impl Group for FakeGroup {
     }
 
     fn propose(&self, term: Term, entry: Bytes, reply: ProposeReply) -> Result<(), ProposeReply> {
-        self.proposals
-            .try_send((term, entry, reply))
-            .map_err(|error| error.into_inner().2)
+        self.proposals.try_send((term, entry, reply)).map_err(|error| error.into_inner().2)
     }
 
     async fn read_barrier(&self) -> Result<u64, BarrierFailure> {
@@ -93,10 +91,7 @@ impl Group for FakeGroup {
 
     fn leadership(&self) -> Leadership {
         let leads = self.is_leader.load(Ordering::SeqCst);
-        Leadership {
-            leader: leads.then_some(1),
-            term: 1,
-        }
+        Leadership { leader: leads.then_some(1), term: 1 }
     }
 }
 
@@ -120,12 +115,7 @@ async fn run_log(
             continue;
         }
         let index = group.entries.fetch_add(1, Ordering::SeqCst) + 1;
-        let entry = Committed {
-            group: 1,
-            term,
-            index,
-            payload,
-        };
+        let entry = Committed { group: 1, term, index, payload };
         machine.deliver(entry).await.unwrap();
         reply(ProposalOutcome::Committed { index });
     }
@@ -174,12 +164,7 @@ impl Router for FakeRouter {
     fn events_after(&self, after: SaleId, count: usize) -> Vec<EventEntry> {
         let mut sales: Vec<_> = self.sales.all().iter().map(SaleHandle::id).collect();
         sales.sort();
-        sales
-            .into_iter()
-            .filter(|sale| *sale > after)
-            .take(count)
-            .filter_map(|sale| self.event(sale))
-            .collect()
+        sales.into_iter().filter(|sale| *sale > after).take(count).filter_map(|sale| self.event(sale)).collect()
     }
 
     fn replica(&self, sale: SaleId) -> Option<SaleHandle> {
@@ -192,11 +177,7 @@ impl Router for FakeRouter {
 
     /// Returns which node leads the sale.
     fn leader_location(&self, _: SaleId) -> LeaderLocation {
-        if self.group.is_leader.load(Ordering::SeqCst) {
-            LeaderLocation::Here
-        } else {
-            LeaderLocation::Nobody
-        }
+        if self.group.is_leader.load(Ordering::SeqCst) { LeaderLocation::Here } else { LeaderLocation::Nobody }
     }
 
     fn is_ready(&self) -> bool {
@@ -334,10 +315,8 @@ impl TestNode {
         });
         let machine = SaleMachines(sales.clone()).machine(1, group.clone());
         // A snapshot sets the level without an entry, so the log has only what the test proposes.
-        let empty = onsale_proto::log::v1::GroupSnapshot {
-            log_level: level::to_proto(level::HIGHEST),
-            ..Default::default()
-        };
+        let empty =
+            onsale_proto::log::v1::GroupSnapshot { log_level: level::to_proto(level::HIGHEST), ..Default::default() };
         machine.restore(empty.encode_to_vec().into()).await.unwrap();
         machine.lead(Some(1)).await;
         tokio::spawn(run_log(group.clone(), machine.clone(), queue, enabled));
@@ -435,14 +414,7 @@ impl TestNode {
             ..pb::SeatMap::default()
         };
         let layout = zstd::encode_all(&layout.encode_to_vec()[..], 1).unwrap();
-        let created = self.sales.create(
-            self.group.as_ref(),
-            SaleId(event),
-            layout.into(),
-            &venue,
-            &rules,
-            42,
-        );
+        let created = self.sales.create(self.group.as_ref(), SaleId(event), layout.into(), &venue, &rules, 42);
         created.await.unwrap();
     }
 
@@ -485,9 +457,7 @@ impl TestNode {
     pub fn auth_as<T>(&self, partner: usize, message: T) -> Request<T> {
         let mut request = Request::new(message);
         let bearer = format!("Bearer {}", self.api_keys[partner]);
-        request
-            .metadata_mut()
-            .insert("authorization", bearer.parse().expect("ASCII"));
+        request.metadata_mut().insert("authorization", bearer.parse().expect("ASCII"));
         request
     }
 
@@ -587,15 +557,8 @@ pub fn venue(rows: usize, standing: u32) -> Venue {
     };
     Venue {
         sections: vec![
-            SectionPlan::Seated {
-                focal_x: 45,
-                focal_y: 0,
-                rows: (0..rows as i32).map(row).collect(),
-            },
-            SectionPlan::General {
-                capacity: standing,
-                category: 0,
-            },
+            SectionPlan::Seated { focal_x: 45, focal_y: 0, rows: (0..rows as i32).map(row).collect() },
+            SectionPlan::General { capacity: standing, category: 0 },
         ],
     }
 }
@@ -606,17 +569,10 @@ fn map_section((number, section): (u16, &SectionPlan)) -> pb::Section {
         SectionPlan::Seated { rows, .. } => &rows[..],
         SectionPlan::General { .. } => &[],
     };
-    let seat = |at: usize| pb::Seat {
-        number: (at + 1).to_string(),
-        ..pb::Seat::default()
-    };
+    let seat = |at: usize| pb::Seat { number: (at + 1).to_string(), ..pb::Seat::default() };
     let rows = (1..).zip(rows).map(|(label, row): (usize, _)| pb::Row {
         label: label.to_string(),
         seats: (0..row.seats.len()).map(seat).collect(),
     });
-    pb::Section {
-        name: format!("Section {number}"),
-        rows: rows.collect(),
-        ..pb::Section::default()
-    }
+    pb::Section { name: format!("Section {number}"), rows: rows.collect(), ..pb::Section::default() }
 }

@@ -70,10 +70,8 @@ async fn connections_are_counted_while_they_are_open() {
 async fn sessions_are_counted_by_message_and_when_they_end() {
     let node = TestNode::open(5, 5).await;
     let mut session = Session::open(&node).await;
-    let nested = |call_id, quantity| SessionCall {
-        call_id,
-        call: Some(Call::PlaceHold(new_hold(&node, best(quantity)))),
-    };
+    let nested =
+        |call_id, quantity| SessionCall { call_id, call: Some(Call::PlaceHold(new_hold(&node, best(quantity)))) };
     // One message carries four calls in the packed binary form, and two as nested protobuf, one of them invalid.
     let packed = (1..=4).flat_map(|id| hold_one(id, &node.key())).collect();
     session.send(vec![nested(5, 1), nested(6, 0)], packed).await;

@@ -22,10 +22,7 @@ fn metric(node: &TestNode, series: &str) -> u32 {
 }
 
 fn hold(node: &TestNode) -> api::PlaceHoldRequest {
-    api::PlaceHoldRequest {
-        idempotency_key: node.key(),
-        ..Hold::best(EVENT, 1).into()
-    }
+    api::PlaceHoldRequest { idempotency_key: node.key(), ..Hold::best(EVENT, 1).into() }
 }
 
 fn call<R: Rpc>(request: R) -> api::MultiplexCall {
@@ -62,14 +59,8 @@ async fn client(node: &TestNode, channels: Vec<Channel>) -> Client {
     let request = node.auth(());
     let bearer = request.metadata().get("authorization").unwrap();
     let key = bearer.to_str().unwrap().trim_start_matches("Bearer");
-    let builder = Client::builder()
-        .channels(channels)
-        .api_key(key)
-        .multiplexing(true);
-    let client = builder
-        .attempt_timeout(Duration::from_secs(20))
-        .build()
-        .unwrap();
+    let builder = Client::builder().channels(channels).api_key(key).multiplexing(true);
+    let client = builder.attempt_timeout(Duration::from_secs(20)).build().unwrap();
     for _ in 0..10 {
         client.call(hold(node)).await.unwrap();
     }
@@ -78,58 +69,32 @@ async fn client(node: &TestNode, channels: Vec<Channel>) -> Client {
 
 #[tokio::test]
 async fn each_call_has_the_checks_and_metrics_of_its_rpc() {
-    let config = Config {
-        message_bytes_max: 1000,
-        session_calls: 2,
-        ..Config::default()
-    };
+    let config = Config { message_bytes_max: 1000, session_calls: 2, ..Config::default() };
     let node = TestNode::open_with(config, Default::default(), 4, 5).await;
     let calls = vec![
         call(hold(&node)),
-        call(api::PlaceHoldRequest {
-            pass_token: "x".repeat(1000),
-            ..hold(&node)
-        }),
-        api::MultiplexCall {
-            request: vec![0xff].into(),
-            ..call(hold(&node))
-        },
-        api::MultiplexCall {
-            timeout_ms: 1,
-            ..call(hold(&node))
-        },
+        call(api::PlaceHoldRequest { pass_token: "x".repeat(1000), ..hold(&node) }),
+        api::MultiplexCall { request: vec![0xff].into(), ..call(hold(&node)) },
+        api::MultiplexCall { timeout_ms: 1, ..call(hold(&node)) },
         call(api::MultiplexRequest::default()),
     ];
     let (results, messages) = exchange(&node, 0, calls).await;
     assert_eq!(
         Vec::from_iter(results.iter().map(|it| Code::from_i32(it.code))),
-        [
-            Code::Ok,
-            Code::InvalidArgument,
-            Code::InvalidArgument,
-            Code::DeadlineExceeded,
-            Code::Unimplemented
-        ]
+        [Code::Ok, Code::InvalidArgument, Code::InvalidArgument, Code::DeadlineExceeded, Code::Unimplemented]
     );
     assert!(results[1].message.contains("1000 bytes"));
     assert!(messages >= 3, "only two calls may be outstanding");
     assert_eq!(metric(&node, HOLDS), 4);
     let held = api::PlaceHoldResponse::decode(results[0].payload.clone()).unwrap();
-    let read = call(api::GetHoldRequest {
-        event_id: EVENT,
-        hold_id: held.hold_id,
-        name_seats: false,
-    });
+    let read = call(api::GetHoldRequest { event_id: EVENT, hold_id: held.hold_id, name_seats: false });
     for (partner, is_allowed) in [(0, true), (1, false)] {
         let (results, _) = exchange(&node, partner, vec![read.clone()]).await;
         assert_eq!(results[0].code == 0, is_allowed);
         assert!(results[0].is_leader);
     }
     node.set_leader(false).await;
-    let read = api::MultiplexCall {
-        timeout_ms: 20,
-        ..read
-    };
+    let read = api::MultiplexCall { timeout_ms: 20, ..read };
     assert!(!exchange(&node, 0, vec![read]).await.0[0].is_leader);
 }
 
@@ -144,10 +109,7 @@ async fn concurrent_callers_get_their_own_results_until_the_key_is_revoked() {
         assert_eq!(result.unwrap().hold_id, hold.idempotency_key);
     }
     let invalid = api::PlaceHoldRequest::from(Hold::best(EVENT, 65_537));
-    assert_eq!(
-        client.call(invalid).await.unwrap_err().fields,
-        ["lines[0].quantity"]
-    );
+    assert_eq!(client.call(invalid).await.unwrap_err().fields, ["lines[0].quantity"]);
 
     node.set_committing(false);
     let hurried = client.with_timeout(Duration::from_millis(300));
@@ -181,16 +143,10 @@ async fn calls_stay_with_a_leader_until_it_stops() {
 
 #[tokio::test]
 async fn timeout_includes_the_wait_behind_other_calls() {
-    let config = Config {
-        session_calls: 1,
-        ..Config::default()
-    };
+    let config = Config { session_calls: 1, ..Config::default() };
     let node = TestNode::open_with(config, Default::default(), 4, 5).await;
     node.set_committing(false);
-    let calls = [300, 100, 1].map(|timeout_ms| api::MultiplexCall {
-        timeout_ms,
-        ..call(hold(&node))
-    });
+    let calls = [300, 100, 1].map(|timeout_ms| api::MultiplexCall { timeout_ms, ..call(hold(&node)) });
     let (results, _) = exchange(&node, 0, calls.into()).await;
     // Only the first was proposed, and has an unknown outcome.
     assert_ne!(results[1].message, results[0].message);

@@ -34,26 +34,14 @@ async fn full_disk_refuses_writes_but_serves_reads() {
     node.set_disk_full(true);
 
     let request = new_hold(&node, best(1));
-    let status = sales
-        .place_hold(node.auth(request.clone()))
-        .await
-        .unwrap_err();
+    let status = sales.place_hold(node.auth(request.clone())).await.unwrap_err();
     assert_retryable(&status, "DISK_FULL");
     // A session refuses calls too, both as nested protobuf messages and in its packed binary form.
-    let nested = SessionCall {
-        call_id: 1,
-        call: Some(Call::PlaceHold(new_hold(&node, best(1)))),
-    };
+    let nested = SessionCall { call_id: 1, call: Some(Call::PlaceHold(new_hold(&node, best(1)))) };
     session.send(vec![nested], hold_one(2, &node.key())).await;
     let (packed, nested) = session.receive(1, 1).await;
     assert!(
-        matches!(
-            packed[0].1,
-            Answer::Failed {
-                reason: FailureReason::DiskFull,
-                retry_after_ms: 1..,
-            }
-        ),
+        matches!(packed[0].1, Answer::Failed { reason: FailureReason::DiskFull, retry_after_ms: 1.. }),
         "{packed:?}"
     );
     let Some(Outcome::Failed(failed)) = &nested[0].result else {
@@ -62,10 +50,7 @@ async fn full_disk_refuses_writes_but_serves_reads() {
     assert_eq!(failed.reason(), FailureReason::DiskFull);
     assert!(failed.retry_after_ms > 0);
 
-    let seats = GetSeatsRequest {
-        event_id: EVENT,
-        linearizable: true,
-    };
+    let seats = GetSeatsRequest { event_id: EVENT, linearizable: true };
     let mut reads = SeatsServiceClient::new(node.channel.clone());
     let snapshot = reads.get_seats(node.auth(seats)).await.unwrap();
     let held = &snapshot.get_ref().sections[0].held;

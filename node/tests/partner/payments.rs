@@ -31,14 +31,8 @@ async fn start_node() -> TestNode {
         secret: "a secret of some length".into(),
         ..ProviderConfig::default()
     };
-    let payment = PaymentConfig {
-        providers: vec![provider],
-        ..PaymentConfig::default()
-    };
-    let config = onsale_grpc::Config {
-        providers: Providers::from(&payment),
-        ..onsale_grpc::Config::default()
-    };
+    let payment = PaymentConfig { providers: vec![provider], ..PaymentConfig::default() };
+    let config = onsale_grpc::Config { providers: Providers::from(&payment), ..onsale_grpc::Config::default() };
     with_prices(TestNode::open_with(config, onsale_actors::Config::default(), 2, 50).await).await
 }
 
@@ -61,10 +55,7 @@ fn start_request(node: &TestNode, hold_id: &Bytes) -> StartPaymentRequest {
 
 async fn get_payment(node: &TestNode, partner: usize, order_id: &Bytes) -> Result<Payment, Status> {
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
-    let request = GetPaymentRequest {
-        event_id: EVENT,
-        order_id: order_id.clone(),
-    };
+    let request = GetPaymentRequest { event_id: EVENT, order_id: order_id.clone() };
     let response = payments.get_payment(node.auth_as(partner, request)).await;
     response.map(|response| response.into_inner().payment.unwrap())
 }
@@ -90,10 +81,7 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     let hold_id = hold(&node).await;
     let card = start_request(&node, &hold_id);
-    let abandon = AbandonPaymentRequest {
-        event_id: EVENT,
-        order_id: card.idempotency_key.clone(),
-    };
+    let abandon = AbandonPaymentRequest { event_id: EVENT, order_id: card.idempotency_key.clone() };
     payments.start_payment(node.auth(card)).await.unwrap();
     let by_other_partner = payments.abandon_payment(node.auth_as(1, abandon.clone()));
     assert_eq!(error_reason(by_other_partner.await), "UNKNOWN_PAYMENT");
@@ -101,21 +89,11 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
     let ended = ended.unwrap().into_inner();
     assert_eq!(ended.payment.unwrap().state(), PaymentState::Closing);
 
-    let transfer = || StartPaymentRequest {
-        provider: "Bank_Transfer".into(),
-        ..start_request(&node, &hold_id)
-    };
-    assert_eq!(
-        error_reason(payments.start_payment(node.auth(transfer())).await),
-        "BANK_TRANSFER_NOT_OFFERED"
-    );
+    let transfer = || StartPaymentRequest { provider: "Bank_Transfer".into(), ..start_request(&node, &hold_id) };
+    assert_eq!(error_reason(payments.start_payment(node.auth(transfer())).await), "BANK_TRANSFER_NOT_OFFERED");
     let text = "bank_transfer = { account_holder = 'A', iban = 'GB82WEST12345698765432', pay_within = '1 h' }";
-    let policy = onsale_prices::policy::read(text, &Default::default(), &[], |_| None)
-        .unwrap()
-        .0
-        .into();
-    node.apply(onsale_domain::command::Service::SetPolicy { policy }.into())
-        .await;
+    let policy = onsale_prices::policy::read(text, &Default::default(), &[], |_| None).unwrap().0.into();
+    node.apply(onsale_domain::command::Service::SetPolicy { policy }.into()).await;
     let started = payments.start_payment(node.auth(transfer())).await;
     let started = started.unwrap().into_inner().payment.unwrap();
     assert_eq!(started.state(), PaymentState::Processing);
@@ -151,10 +129,7 @@ async fn hold_becomes_an_order_when_its_charge_arrives() {
     };
     let refused = sales.confirm_hold(node.auth(confirm)).await;
     assert_eq!(error_reason(refused), "PAYMENT_OPEN");
-    assert_eq!(
-        error_reason(get_payment(&node, 1, &started.order_id).await),
-        "UNKNOWN_PAYMENT"
-    );
+    assert_eq!(error_reason(get_payment(&node, 1, &started.order_id).await), "UNKNOWN_PAYMENT");
 
     // A repeated webhook is not a second charge.
     record_charge(&node, &started.order_id, "ch_1", 14_600).await;
@@ -180,17 +155,10 @@ async fn charge_for_a_released_hold_is_refunded() {
     let node = start_node().await;
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     let hold_id = hold(&node).await;
-    let started = payments
-        .start_payment(node.auth(start_request(&node, &hold_id)))
-        .await;
+    let started = payments.start_payment(node.auth(start_request(&node, &hold_id))).await;
     let started = started.unwrap().into_inner().payment;
     let order_id = started.unwrap().order_id;
-    let release = ReleaseHoldRequest {
-        event_id: EVENT,
-        idempotency_key: node.key(),
-        hold_id,
-        ..Default::default()
-    };
+    let release = ReleaseHoldRequest { event_id: EVENT, idempotency_key: node.key(), hold_id, ..Default::default() };
     let mut sales = SalesServiceClient::new(node.channel.clone());
     sales.release_hold(node.auth(release)).await.unwrap();
     // It is not yet known whether the buyer has paid.
@@ -212,42 +180,22 @@ async fn payments_can_start_in_a_session() {
         call_id,
         call: Some(Nested::StartPayment(request.clone())),
     };
-    let unknown_provider = StartPaymentRequest {
-        provider: "bank".into(),
-        ..request.clone()
-    };
-    let unknown_hold = StartPaymentRequest {
-        hold_id: node.key(),
-        idempotency_key: node.key(),
-        ..request.clone()
-    };
+    let unknown_provider = StartPaymentRequest { provider: "bank".into(), ..request.clone() };
+    let unknown_hold = StartPaymentRequest { hold_id: node.key(), idempotency_key: node.key(), ..request.clone() };
     let mut session = Session::open(&node).await;
-    let with_contact = StartPaymentRequest {
-        contact: Some(Box::default()),
-        ..request.clone()
-    };
-    let calls = vec![
-        call(1, &request),
-        call(2, &unknown_provider),
-        call(3, &unknown_hold),
-        call(4, &with_contact),
-    ];
+    let with_contact = StartPaymentRequest { contact: Some(Box::default()), ..request.clone() };
+    let calls = vec![call(1, &request), call(2, &unknown_provider), call(3, &unknown_hold), call(4, &with_contact)];
     session.send(calls, vec![]).await;
     let (_, mut results) = session.receive(0, 4).await;
     results.sort_by_key(|result| result.call_id);
-    assert!(
-        matches!(&results[3].result, Some(Outcome::Failed(failed)) if failed.detail.contains("unary"))
-    );
+    assert!(matches!(&results[3].result, Some(Outcome::Failed(failed)) if failed.detail.contains("unary")));
     let Some(Outcome::Payment(started)) = &results[0].result else {
         panic!("{results:?}");
     };
     let Some(Outcome::Failed(failed)) = &results[1].result else {
         panic!("{results:?}");
     };
-    assert!(
-        failed.detail.contains("configured providers: sandbox"),
-        "{failed:?}"
-    );
+    assert!(failed.detail.contains("configured providers: sandbox"), "{failed:?}");
     let Some(Outcome::Rejected(rejected)) = &results[2].result else {
         panic!("{results:?}");
     };
@@ -265,9 +213,7 @@ async fn node_without_providers_names_the_missing_setting() {
     let node = priced_node().await;
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     let hold_id = hold(&node).await;
-    let refused = payments
-        .start_payment(node.auth(start_request(&node, &hold_id)))
-        .await;
+    let refused = payments.start_payment(node.auth(start_request(&node, &hold_id))).await;
     let status = refused.unwrap_err();
     let details = status.get_details_bad_request().unwrap();
     let violation = &details.field_violations[0];
@@ -281,9 +227,7 @@ async fn order_feed_reports_a_partners_own_orders_and_their_changes() {
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut orders = Vec::new();
     for partner in [0, 1, 0] {
-        let held = sales
-            .place_hold(node.auth_as(partner, family_hold(&node)))
-            .await;
+        let held = sales.place_hold(node.auth_as(partner, family_hold(&node))).await;
         let confirm = ConfirmHoldRequest {
             event_id: EVENT,
             idempotency_key: node.key(),
@@ -295,11 +239,8 @@ async fn order_feed_reports_a_partners_own_orders_and_their_changes() {
         let order = sales.confirm_hold(node.auth_as(partner, confirm)).await;
         orders.push(order.unwrap().into_inner().order_id);
     }
-    let follow = |position: &str| WatchOrdersRequest {
-        event_id: EVENT,
-        position: position.to_owned(),
-        heartbeats: false,
-    };
+    let follow =
+        |position: &str| WatchOrdersRequest { event_id: EVENT, position: position.to_owned(), heartbeats: false };
     let feed = sales.watch_orders(node.auth(follow(""))).await;
     let mut feed = feed.unwrap().into_inner();
     let first = feed.message().await.unwrap().unwrap();

@@ -39,19 +39,10 @@ fn list() -> List {
     child.names = vec![("de".into(), "Kind".into())];
     list.types.push(child);
     list.prices.iter_mut().for_each(|row| row.push(Some(3_000)));
-    list.fees = vec![Fee {
-        name: "Booking".into(),
-        amount: 200,
-        per: FeePer::Ticket,
-        tax_ppm: 0,
-        ..Fee::default()
-    }];
+    list.fees = vec![Fee { name: "Booking".into(), amount: 200, per: FeePer::Ticket, tax_ppm: 0, ..Fee::default() }];
     list.limits = vec![Limits {
         id: "friends".into(),
-        audience: Audience {
-            codes: vec!["FRIENDS".into()],
-            ..Audience::default()
-        },
+        audience: Audience { codes: vec!["FRIENDS".into()], ..Audience::default() },
         budget: Some(1_500),
         uses: None,
         uses_per_buyer: None,
@@ -67,19 +58,13 @@ pub async fn priced_node() -> TestNode {
 
 pub async fn with_prices(node: TestNode) -> TestNode {
     let source = String::new();
-    let command = Command::SetPrices(Arc::new(PriceList {
-        list: list(),
-        source,
-    }));
+    let command = Command::SetPrices(Arc::new(PriceList { list: list(), source }));
     node.apply(command).await;
     node
 }
 
 fn tickets(ticket_type: &str, count: u32) -> TicketCount {
-    TicketCount {
-        ticket_type: ticket_type.into(),
-        count,
-    }
+    TicketCount { ticket_type: ticket_type.into(), count }
 }
 
 /// Builds a hold for two adults and a child, with the promo code.
@@ -101,11 +86,8 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
     assert_eq!(list.ticket_types[1].names["de"], "Kind");
     assert_eq!(list.categories[0].prices[1].price, 3_000);
 
-    let line = |ticket_type, count| QuoteLine {
-        category: 0,
-        tickets: Some(tickets(ticket_type, count)),
-        section: None,
-    };
+    let line =
+        |ticket_type, count| QuoteLine { category: 0, tickets: Some(tickets(ticket_type, count)), section: None };
     let quote = QuoteTicketsRequest {
         event_id: EVENT,
         lines: vec![line("adult", 2), line("child", 1)],
@@ -136,10 +118,7 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
     // shown.
     let mut next = family_hold(&node);
     next.total_max = Some(shown.total);
-    let refused = sales
-        .place_hold(node.auth(next))
-        .await
-        .expect_err("the price has risen");
+    let refused = sales.place_hold(node.auth(next)).await.expect_err("the price has risen");
     assert_eq!(status_reason(&refused), "PRICE_ABOVE_MAXIMUM");
     let info = refused.get_details_error_info().unwrap();
     assert_eq!(info.metadata["total"], (shown.total + 1_000).to_string());
@@ -154,11 +133,8 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
         ..Default::default()
     };
     let order = sales.confirm_hold(node.auth(confirm)).await.unwrap();
-    let request = node.auth(GetOrderRequest {
-        event_id: EVENT,
-        order_id: order.into_inner().order_id,
-        name_seats: false,
-    });
+    let request =
+        node.auth(GetOrderRequest { event_id: EVENT, order_id: order.into_inner().order_id, name_seats: false });
     let order = sales.get_order(request).await.unwrap().into_inner();
     assert_eq!(order.price, Some(price));
     assert_eq!(order.payment_reference.len(), 66);
@@ -168,14 +144,8 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
 async fn session_returns_the_prices_of_holds() {
     let node = priced_node().await;
     let mut session = Session::open(&node).await;
-    let call = |call_id, request| SessionCall {
-        call_id,
-        call: Some(Call::PlaceHold(request)),
-    };
-    let calls = vec![
-        call(1, family_hold(&node)),
-        call(2, new_hold(&node, best(1))),
-    ];
+    let call = |call_id, request| SessionCall { call_id, call: Some(Call::PlaceHold(request)) };
+    let calls = vec![call(1, family_hold(&node)), call(2, new_hold(&node, best(1)))];
     session.send(calls, vec![]).await;
     let mut prices = [None, None];
     let (_, results) = session.receive(0, 2).await;
@@ -197,24 +167,15 @@ async fn ticket_types_need_a_price_list() {
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let refused = sales.place_hold(node.auth(family_hold(&node))).await;
     let refused = refused.unwrap_err();
-    assert_eq!(
-        (refused.code(), &*status_reason(&refused)),
-        (Code::FailedPrecondition, "NO_PRICES")
-    );
+    assert_eq!((refused.code(), &*status_reason(&refused)), (Code::FailedPrecondition, "NO_PRICES"));
     let mut request = new_hold(&node, best(1));
     request.tell_price = true;
-    let held = sales
-        .place_hold(node.auth(request))
-        .await
-        .expect("the seats are available");
+    let held = sales.place_hold(node.auth(request)).await.expect("the seats are available");
     assert_eq!(held.into_inner().price, None);
 
     let mut mismatched = family_hold(&node);
     mismatched.lines[0].tickets.pop();
     let refused = sales.place_hold(node.auth(mismatched)).await;
     let refused = refused.expect_err("two types for three seats");
-    assert!(
-        refused.message().contains("lines[0].tickets"),
-        "{refused:?}"
-    );
+    assert!(refused.message().contains("lines[0].tickets"), "{refused:?}");
 }

@@ -17,14 +17,8 @@ use crate::support::partner::{error_reason, status_reason};
 
 /// Requests the best available seats.
 pub fn best(quantity: u32) -> Vec<HoldLine> {
-    let best = BestAvailable {
-        quantity,
-        ..BestAvailable::default()
-    };
-    vec![HoldLine {
-        line: Some(Line::BestAvailable(best)),
-        ..Default::default()
-    }]
+    let best = BestAvailable { quantity, ..BestAvailable::default() };
+    vec![HoldLine { line: Some(Line::BestAvailable(best)), ..Default::default() }]
 }
 
 pub fn new_hold(node: &TestNode, lines: Vec<HoldLine>) -> PlaceHoldRequest {
@@ -43,18 +37,10 @@ async fn partitioned_leader_is_unavailable_instead_of_denying_an_order() {
     let node = TestNode::open(2, 50).await;
     node.partition();
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let order = GetOrderRequest {
-        event_id: EVENT,
-        order_id: node.key(),
-        name_seats: false,
-    };
+    let order = GetOrderRequest { event_id: EVENT, order_id: node.key(), name_seats: false };
     let refused = sales.get_order(node.auth(order)).await.unwrap_err();
     assert_eq!(refused.code(), Code::Unavailable);
-    let hold = GetHoldRequest {
-        event_id: EVENT,
-        hold_id: node.key(),
-        name_seats: false,
-    };
+    let hold = GetHoldRequest { event_id: EVENT, hold_id: node.key(), name_seats: false };
     let refused = sales.get_hold(node.auth(hold)).await.unwrap_err();
     assert_eq!(refused.code(), Code::Unavailable);
 }
@@ -69,22 +55,14 @@ async fn a_buyer_takes_a_ticket_out_of_the_basket() {
         event_id: EVENT,
         idempotency_key: node.key(),
         hold_id: held.hold_id.clone(),
-        seats: vec![SeatRun {
-            section,
-            first,
-            count: 1,
-        }],
+        seats: vec![SeatRun { section, first, count: 1 }],
         ..Default::default()
     };
     let SeatRun { section, first, .. } = held.seats[0];
     let freed = sales.release_seats(node.auth(seat(section, first))).await;
     let freed = freed.unwrap().into_inner().seats;
     assert_eq!(freed, seat(section, first).seats);
-    let hold = GetHoldRequest {
-        event_id: EVENT,
-        hold_id: held.hold_id.clone(),
-        name_seats: false,
-    };
+    let hold = GetHoldRequest { event_id: EVENT, hold_id: held.hold_id.clone(), name_seats: false };
     let rest = sales.get_hold(node.auth(hold)).await.unwrap();
     let rest = rest.into_inner();
     assert_eq!(rest.deadline_ms, held.deadline_ms);
@@ -107,17 +85,10 @@ async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
     // A retry gets the first answer.
     let response = sales.place_hold(node.auth(request)).await;
     let retry = response.unwrap().into_inner();
-    assert_eq!(
-        (retry.hold_id, retry.seats, retry.revision),
-        (held.hold_id.clone(), held.seats.clone(), held.revision)
-    );
+    assert_eq!((retry.hold_id, retry.seats, retry.revision), (held.hold_id.clone(), held.seats.clone(), held.revision));
 
     // Only the partner that placed the hold can read it.
-    let hold = GetHoldRequest {
-        event_id: EVENT,
-        hold_id: held.hold_id.clone(),
-        name_seats: false,
-    };
+    let hold = GetHoldRequest { event_id: EVENT, hold_id: held.hold_id.clone(), name_seats: false };
     let response = sales.get_hold(node.auth(hold.clone())).await;
     let stored = response.unwrap().into_inner();
     assert_eq!(stored.deadline_ms, held.deadline_ms);
@@ -152,11 +123,7 @@ async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
         .unwrap()
         .into_inner();
     assert_eq!(confirmed.seats, held.seats);
-    let order = GetOrderRequest {
-        event_id: EVENT,
-        order_id: confirmed.order_id.clone(),
-        name_seats: true,
-    };
+    let order = GetOrderRequest { event_id: EVENT, order_id: confirmed.order_id.clone(), name_seats: true };
     let response = sales.get_order(node.auth(order.clone())).await;
     let stored = response.unwrap().into_inner();
     assert_eq!(stored.state(), OrderState::Paid);
@@ -188,10 +155,7 @@ async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
         .unwrap();
     assert_eq!(event.phase(), EventPhase::Open);
     let seats = event.seats.unwrap();
-    assert_eq!(
-        (seats.total, seats.free, seats.held, seats.sold),
-        (70, 70, 0, 0)
-    );
+    assert_eq!((seats.total, seats.free, seats.held, seats.sold), (70, 70, 0, 0));
 }
 
 #[tokio::test]
@@ -224,11 +188,7 @@ async fn ended_hold_reports_how_it_ended() {
     sold.unwrap();
 
     let mut get_error = async |partner: usize, hold_id: Bytes| {
-        let request = GetHoldRequest {
-            event_id: EVENT,
-            hold_id,
-            name_seats: false,
-        };
+        let request = GetHoldRequest { event_id: EVENT, hold_id, name_seats: false };
         let refused = sales.get_hold(node.auth_as(partner, request)).await;
         let refused = refused.unwrap_err();
         let info = refused.get_details_error_info().unwrap();
@@ -236,10 +196,7 @@ async fn ended_hold_reports_how_it_ended() {
         (refused.code(), info.reason, order)
     };
     let error = get_error(0, released).await;
-    assert_eq!(
-        error,
-        (Code::FailedPrecondition, "HOLD_RELEASED".into(), None)
-    );
+    assert_eq!(error, (Code::FailedPrecondition, "HOLD_RELEASED".into(), None));
     let order = uuid::Uuid::from_slice(&order).unwrap().to_string();
     let (_, reason, order_id) = get_error(0, confirmed.clone()).await;
     assert_eq!((reason, order_id), ("HOLD_CONFIRMED".into(), Some(order)));
@@ -255,10 +212,7 @@ async fn rejections_include_details() {
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let request = new_hold(&node, best(10));
     sales.place_hold(node.auth(request.clone())).await.unwrap();
-    let status = sales
-        .place_hold(node.auth(new_hold(&node, best(2))))
-        .await
-        .unwrap_err();
+    let status = sales.place_hold(node.auth(new_hold(&node, best(2)))).await.unwrap_err();
     let details = status.get_error_details();
     let info = details.error_info().expect("has ErrorInfo");
     assert_eq!(info.domain, "onsale.dev");
@@ -277,10 +231,7 @@ async fn rejections_include_details() {
         hold_id: request.idempotency_key,
         ..Default::default()
     };
-    let status = sales
-        .release_hold(node.auth_as(1, foreign))
-        .await
-        .unwrap_err();
+    let status = sales.release_hold(node.auth_as(1, foreign)).await.unwrap_err();
     assert_eq!(status.code(), Code::PermissionDenied);
 }
 
@@ -288,42 +239,20 @@ async fn rejections_include_details() {
 async fn catalogue_supports_pagination_and_etags() {
     let node = TestNode::open(1, 5).await;
     let mut catalogue = CatalogueServiceClient::new(node.channel.clone());
-    let list = |page_size, page_token: &str| ListEventsRequest {
-        page_size,
-        page_token: page_token.into(),
-    };
-    let page = catalogue
-        .list_events(node.auth(list(0, "")))
-        .await
-        .unwrap()
-        .into_inner();
+    let list = |page_size, page_token: &str| ListEventsRequest { page_size, page_token: page_token.into() };
+    let page = catalogue.list_events(node.auth(list(0, ""))).await.unwrap().into_inner();
     assert_eq!(page.events.len(), 1);
     assert_eq!(page.events[0].event_id, EVENT);
     assert_eq!(page.next_page_token, "");
     for (size, token) in [(1001, ""), (1, "not a token")] {
-        let status = catalogue
-            .list_events(node.auth(list(size, token)))
-            .await
-            .unwrap_err();
+        let status = catalogue.list_events(node.auth(list(size, token))).await.unwrap_err();
         assert_eq!(status.code(), Code::InvalidArgument);
     }
-    let map = |if_none_match: String| GetSeatMapRequest {
-        event_id: EVENT,
-        if_none_match,
-        ..Default::default()
-    };
-    let first = catalogue
-        .get_seat_map(node.auth(map(String::new())))
-        .await
-        .unwrap()
-        .into_inner();
+    let map = |if_none_match: String| GetSeatMapRequest { event_id: EVENT, if_none_match, ..Default::default() };
+    let first = catalogue.get_seat_map(node.auth(map(String::new()))).await.unwrap().into_inner();
     let layout = SeatMap::decode(first.seat_map.unwrap()).unwrap();
     assert_eq!(layout.name, "The Bowl");
-    let second = catalogue
-        .get_seat_map(node.auth(map(first.etag.clone())))
-        .await
-        .unwrap()
-        .into_inner();
+    let second = catalogue.get_seat_map(node.auth(map(first.etag.clone()))).await.unwrap().into_inner();
     assert_eq!((second.etag, second.seat_map), (first.etag.clone(), None));
 
     // Each page of a seat map lists all sections, with some of their rows.
@@ -349,11 +278,7 @@ async fn catalogue_supports_pagination_and_etags() {
         let mut wrong = map(String::new());
         (wrong.page_bytes, wrong.page_token) = (page_bytes, page_token.to_owned());
         let status = catalogue.get_seat_map(node.auth(wrong)).await.unwrap_err();
-        assert_eq!(
-            status.code(),
-            Code::InvalidArgument,
-            "{page_bytes} {page_token}"
-        );
+        assert_eq!(status.code(), Code::InvalidArgument, "{page_bytes} {page_token}");
     }
 }
 

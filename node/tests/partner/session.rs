@@ -33,42 +33,23 @@ impl Session {
         Session::open_as(0, node, node.channel.clone(), None).await
     }
 
-    async fn open_as(
-        partner: usize,
-        node: &TestNode,
-        connection: Channel,
-        timeout: Option<Duration>,
-    ) -> Session {
+    async fn open_as(partner: usize, node: &TestNode, connection: Channel, timeout: Option<Duration>) -> Session {
         let (requests, outgoing) = mpsc::channel(16);
         let mut request = node.auth_as(partner, ReceiverStream::new(outgoing));
         if let Some(timeout) = timeout {
             request.set_timeout(timeout);
         }
-        let responses = SessionServiceClient::new(connection)
-            .session(request)
-            .await
-            .unwrap()
-            .into_inner();
-        Session {
-            requests,
-            responses,
-        }
+        let responses = SessionServiceClient::new(connection).session(request).await.unwrap().into_inner();
+        Session { requests, responses }
     }
 
     pub async fn send(&self, calls: Vec<SessionCall>, packed: Vec<u8>) {
-        let request = SessionRequest {
-            calls,
-            packed: packed.into(),
-        };
+        let request = SessionRequest { calls, packed: packed.into() };
         self.requests.send(request).await.unwrap();
     }
 
     /// Waits for exactly `packed` answers to packed calls and `nested` results of nested calls.
-    pub async fn receive(
-        &mut self,
-        packed: usize,
-        nested: usize,
-    ) -> (Vec<(u32, Answer)>, Vec<SessionResult>) {
+    pub async fn receive(&mut self, packed: usize, nested: usize) -> (Vec<(u32, Answer)>, Vec<SessionResult>) {
         let (mut answers, mut results) = (Vec::new(), Vec::new());
         while answers.len() < packed || results.len() < nested {
             let response = self.responses.message().await.unwrap().unwrap();
@@ -126,23 +107,11 @@ async fn packed_and_nested_calls_can_be_mixed() {
     let node = TestNode::open(10, 5).await;
     let mut session = Session::open(&node).await;
     let keys: Vec<Bytes> = (0..50).map(|_| node.key()).collect();
-    let packed = (0..)
-        .zip(&keys)
-        .flat_map(|(id, key)| hold_one(id, key))
-        .collect();
+    let packed = (0..).zip(&keys).flat_map(|(id, key)| hold_one(id, key)).collect();
     let nested = vec![
-        SessionCall {
-            call_id: 100,
-            call: Some(Call::PlaceHold(new_hold(&node, best(2)))),
-        },
-        SessionCall {
-            call_id: 101,
-            call: Some(Call::PlaceHold(new_hold(&node, best(0)))),
-        },
-        SessionCall {
-            call_id: 102,
-            call: None,
-        },
+        SessionCall { call_id: 100, call: Some(Call::PlaceHold(new_hold(&node, best(2)))) },
+        SessionCall { call_id: 101, call: Some(Call::PlaceHold(new_hold(&node, best(0)))) },
+        SessionCall { call_id: 102, call: None },
     ];
     session.send(nested, packed).await;
     let (answers, results) = session.receive(50, 3).await;
@@ -168,28 +137,17 @@ async fn packed_and_nested_calls_can_be_mixed() {
 
     // A repeated confirmation with the same key gets the same answer.
     let confirm_key = node.key();
-    let packed = [
-        confirm(1, &confirm_key, &keys[0]),
-        confirm(2, &confirm_key, &keys[0]),
-        confirm(3, &node.key(), &node.key()),
-    ]
-    .concat();
+    let packed =
+        [confirm(1, &confirm_key, &keys[0]), confirm(2, &confirm_key, &keys[0]), confirm(3, &node.key(), &node.key())]
+            .concat();
     session.send(vec![], packed).await;
     let (answers, _) = session.receive(3, 0).await;
     let answers: HashMap<_, _> = answers.into_iter().collect();
-    let (Answer::Done { done: first, .. }, Answer::Done { done: second, .. }) =
-        (&answers[&1], &answers[&2])
-    else {
+    let (Answer::Done { done: first, .. }, Answer::Done { done: second, .. }) = (&answers[&1], &answers[&2]) else {
         panic!("{answers:?}");
     };
     assert_eq!(first, second);
-    assert!(matches!(
-        answers[&3],
-        Answer::Rejected {
-            rejection: Rejection::UnknownHold,
-            ..
-        }
-    ));
+    assert!(matches!(answers[&3], Answer::Rejected { rejection: Rejection::UnknownHold, .. }));
 }
 
 /// Some libraries send each message in a separate frame. HTTP/2 counts small unread frames, and too many of them close
@@ -206,16 +164,10 @@ async fn small_messages_wait_for_slow_readers() {
         sessions.push(session);
         writers.push(tokio::spawn(async move {
             for call_id in 0..CALLS {
-                let join = JoinRequest {
-                    event_id: EVENT,
-                    visitor: vec![7; 16].into(),
-                    ..JoinRequest::default()
-                };
+                let join = JoinRequest { event_id: EVENT, visitor: vec![7; 16].into(), ..JoinRequest::default() };
                 let call = Some(Call::Join(join));
-                let request = SessionRequest {
-                    calls: vec![SessionCall { call_id, call }],
-                    ..SessionRequest::default()
-                };
+                let request =
+                    SessionRequest { calls: vec![SessionCall { call_id, call }], ..SessionRequest::default() };
                 requests.send(request).await.unwrap();
                 // Wait until the transport has taken this message, so that it gets its own frame.
                 while requests.capacity() < requests.max_capacity() {
@@ -272,10 +224,7 @@ async fn a_malformed_call_does_not_end_the_stream() {
 
 #[tokio::test]
 async fn a_flood_is_answered_busy_and_nothing_is_lost() {
-    let config = Config {
-        session_calls: 64,
-        ..Config::default()
-    };
+    let config = Config { session_calls: 64, ..Config::default() };
     let node = TestNode::open_with(config, onsale_actors::Config::default(), 10, 5).await;
     let mut session = Session::open(&node).await;
     node.set_committing(false);
@@ -300,15 +249,8 @@ async fn a_flood_is_answered_busy_and_nothing_is_lost() {
 #[tokio::test]
 async fn refused_session_is_throttled_to_the_refusal_rate() {
     const PER_S: u32 = 1_000;
-    let config = Config {
-        session_calls: 50,
-        refusals_per_s: PER_S,
-        ..Config::default()
-    };
-    let actors_config = onsale_actors::Config {
-        queue_commands: 10,
-        ..onsale_actors::Config::default()
-    };
+    let config = Config { session_calls: 50, refusals_per_s: PER_S, ..Config::default() };
+    let actors_config = onsale_actors::Config { queue_commands: 10, ..onsale_actors::Config::default() };
     let node = TestNode::open_with(config, actors_config, 10, 5).await;
     let mut session = Session::open(&node).await;
     let start = tokio::time::Instant::now();
@@ -327,14 +269,8 @@ async fn refused_session_is_throttled_to_the_refusal_rate() {
 /// One partner has half a minute of refusals ahead of it. The other partner must not wait for them.
 #[tokio::test]
 async fn throttled_session_does_not_slow_other_partners() {
-    let config = Config {
-        refusals_per_s: 100,
-        ..Config::default()
-    };
-    let actors_config = onsale_actors::Config {
-        queue_commands: 10,
-        ..onsale_actors::Config::default()
-    };
+    let config = Config { refusals_per_s: 100, ..Config::default() };
+    let actors_config = onsale_actors::Config { queue_commands: 10, ..onsale_actors::Config::default() };
     let node = TestNode::open_with(config, actors_config, 10, 5).await;
     let mut flood = Session::open(&node).await;
     let requests = flood.requests.clone();
@@ -346,10 +282,7 @@ async fn throttled_session_does_not_slow_other_partners() {
         .collect();
     let sending = tokio::spawn(async move {
         for packed in messages {
-            let request = SessionRequest {
-                calls: vec![],
-                packed: packed.into(),
-            };
+            let request = SessionRequest { calls: vec![], packed: packed.into() };
             // The stream closes when the test ends.
             if requests.send(request).await.is_err() {
                 return;
@@ -379,10 +312,7 @@ async fn throttled_session_does_not_slow_other_partners() {
 
 #[tokio::test]
 async fn sale_with_a_full_queue_answers_busy() {
-    let actors_config = onsale_actors::Config {
-        queue_commands: 100,
-        ..onsale_actors::Config::default()
-    };
+    let actors_config = onsale_actors::Config { queue_commands: 100, ..onsale_actors::Config::default() };
     let node = TestNode::open_with(Config::default(), actors_config, 10, 5).await;
     let mut session = Session::open(&node).await;
     let packed: Vec<u8> = (0..101).flat_map(|id| hold_one(id, &node.key())).collect();
@@ -399,10 +329,7 @@ async fn a_revoked_key_ends_its_streams() {
     session.send(vec![], hold_one(1, &node.key())).await;
     session.receive(1, 0).await;
     let mut seats = SeatsServiceClient::new(node.channel.clone())
-        .watch_seats(node.auth(WatchSeatsRequest {
-            event_id: EVENT,
-            from_revision: 0,
-        }))
+        .watch_seats(node.auth(WatchSeatsRequest { event_id: EVENT, from_revision: 0 }))
         .await
         .unwrap()
         .into_inner();
@@ -422,19 +349,13 @@ async fn pending_calls_are_answered_by_the_streams_deadline() {
     let node = TestNode::open(2, 5).await;
     let mut session = Session::open_as(0, &node, node.channel.clone(), Some(second)).await;
     node.set_leader(false).await;
-    let nested = SessionCall {
-        call_id: 1,
-        call: Some(Call::PlaceHold(new_hold(&node, best(1)))),
-    };
+    let nested = SessionCall { call_id: 1, call: Some(Call::PlaceHold(new_hold(&node, best(1)))) };
     session.send(vec![nested], hold_one(2, &node.key())).await;
     let answered = tokio::time::timeout(2 * second, session.receive(1, 1)).await;
     let (packed, nested) = answered.expect("no timeout");
     let reason = FailureReason::NoLeader;
     assert!(failed_with(&packed[0].1, reason), "{packed:?}");
-    assert!(
-        matches!(&nested[0].result, Some(Outcome::Failed(failed)) if failed.reason() == reason),
-        "{nested:?}"
-    );
+    assert!(matches!(&nested[0].result, Some(Outcome::Failed(failed)) if failed.reason() == reason), "{nested:?}");
     let end = session.responses.message().await.unwrap_err();
     assert_eq!(end.code(), Code::DeadlineExceeded);
 }

@@ -35,12 +35,7 @@ async fn tickets(
     client: &mut TicketsServiceClient<Channel>,
     order_id: &Bytes,
 ) -> Result<Vec<Ticket>, Status> {
-    let request = GetTicketsRequest {
-        event_id: EVENT,
-        order_id: order_id.clone(),
-        draw: true,
-        places: vec![],
-    };
+    let request = GetTicketsRequest { event_id: EVENT, order_id: order_id.clone(), draw: true, places: vec![] };
     let response = client.get_tickets(node.auth_as(partner, request)).await;
     response.map(|response| response.into_inner().tickets)
 }
@@ -54,10 +49,7 @@ async fn tickets_are_neither_shown_nor_denied_without_proof_of_leadership() {
     node.partition();
     // Another leader may have cancelled the first order, and confirmed the second.
     for order in [order, node.key()] {
-        assert_eq!(
-            error_reason(tickets(&node, 0, &mut client, &order).await),
-            "NO_LEADER"
-        );
+        assert_eq!(error_reason(tickets(&node, 0, &mut client, &order).await), "NO_LEADER");
     }
 }
 
@@ -68,10 +60,7 @@ async fn paid_order_has_one_reissuable_ticket_per_seat() {
     let mut client = TicketsServiceClient::new(node.channel.clone());
     let first = tickets(&node, 0, &mut client, &order).await.unwrap();
     assert_eq!(first.len(), 3);
-    assert_eq!(
-        (&*first[2].number, &*first[2].ticket_type),
-        ("1-3", "child")
-    );
+    assert_eq!((&*first[2].number, &*first[2].ticket_type), ("1-3", "child"));
     let seat = first[0].seat.as_ref().unwrap();
     assert!(!seat.section.is_empty() && !seat.first.is_empty());
     assert!(first[0].drawn.contains("<svg"));
@@ -79,12 +68,7 @@ async fn paid_order_has_one_reissuable_ticket_per_seat() {
     let again = tickets(&node, 0, &mut client, &order).await.unwrap();
     assert_eq!(again, first);
 
-    let last = GetTicketsRequest {
-        event_id: EVENT,
-        order_id: order.clone(),
-        draw: false,
-        places: vec![3],
-    };
+    let last = GetTicketsRequest { event_id: EVENT, order_id: order.clone(), draw: false, places: vec![3] };
     let last = client.get_tickets(node.auth(last)).await.unwrap();
     assert_eq!(last.into_inner().tickets[0].number, "1-3");
 
@@ -127,11 +111,7 @@ async fn paid_order_has_one_reissuable_ticket_per_seat() {
 async fn buy_tickets_holds_confirms_and_issues_in_one_call() {
     let node = priced_node().await;
     let mut client = TicketsServiceClient::new(node.channel.clone());
-    let buy = BuyTicketsRequest {
-        hold: Some(family_hold(&node)),
-        payment_reference: "bill 17".into(),
-        draw: true,
-    };
+    let buy = BuyTicketsRequest { hold: Some(family_hold(&node)), payment_reference: "bill 17".into(), draw: true };
     let bought = client.buy_tickets(node.auth(buy.clone())).await;
     let bought = bought.unwrap().into_inner();
     assert_eq!(bought.tickets.len(), 3);
@@ -144,17 +124,11 @@ async fn buy_tickets_holds_confirms_and_issues_in_one_call() {
 
     let mut cheap = family_hold(&node);
     cheap.total_max = Some(1);
-    let cheap = BuyTicketsRequest {
-        hold: Some(cheap),
-        ..buy.clone()
-    };
+    let cheap = BuyTicketsRequest { hold: Some(cheap), ..buy.clone() };
     let refused = client.buy_tickets(node.auth(cheap)).await;
     let refused = refused.unwrap_err();
     assert_eq!(refused.code(), tonic::Code::FailedPrecondition);
-    let unpaid = BuyTicketsRequest {
-        payment_reference: String::new(),
-        ..buy
-    };
+    let unpaid = BuyTicketsRequest { payment_reference: String::new(), ..buy };
     let refused = client.buy_tickets(node.auth(unpaid)).await;
     let refused = refused.unwrap_err();
     assert_eq!(refused.code(), tonic::Code::InvalidArgument);

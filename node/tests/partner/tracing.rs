@@ -53,10 +53,7 @@ fn attr(span: &Span, key: &str) -> Option<Value> {
 
 fn assert_within(inner: &Span, outer: &Span) {
     assert!(inner.from_ns <= inner.to_ns, "{inner:?}");
-    assert!(
-        outer.from_ns <= inner.from_ns && inner.to_ns <= outer.to_ns,
-        "{inner:?} in {outer:?}"
-    );
+    assert!(outer.from_ns <= inner.from_ns && inner.to_ns <= outer.to_ns, "{inner:?} in {outer:?}");
 }
 
 /// Asserts that span IDs are unique, and that each span's parent is another span or the caller.
@@ -65,10 +62,7 @@ fn assert_connected(parts: &[TracePart], caller: u64) {
     let ids: BTreeSet<u64> = spans.iter().map(|span| span.id).collect();
     assert_eq!(ids.len(), spans.len());
     for span in spans {
-        assert!(
-            span.parent_id == caller || ids.contains(&span.parent_id),
-            "{span:?}"
-        );
+        assert!(span.parent_id == caller || ids.contains(&span.parent_id), "{span:?}");
     }
 }
 
@@ -122,10 +116,7 @@ async fn one_trace_covers_the_node_that_was_called_and_the_owner() {
     // The owner: the sale's span contains its four stages, in order.
     let sale = find_span(&parts[1].spans, "sale");
     assert_eq!((sale.parent_id, sale.kind), (gateway.id, Kind::Server));
-    assert_eq!(
-        attr(sale, "onsale.log_index"),
-        Some(Value::Number(log_index))
-    );
+    assert_eq!(attr(sale, "onsale.log_index"), Some(Value::Number(log_index)));
     // The nodes share this machine's clock, so the owner's span lies within the gateway's.
     assert_within(sale, gateway);
     let mut from_ns = sale.from_ns;
@@ -218,9 +209,7 @@ async fn malformed_message_is_traced_only_if_authenticated() {
     let node = TestNode::open(5, 5).await;
     let mut client = tonic::client::Grpc::new(node.channel.clone());
     let path = PathAndQuery::from_static("/onsale.channel.v1.SalesService/PlaceHold");
-    let message = || Unreadable {
-        event_id: "tonight".into(),
-    };
+    let message = || Unreadable { event_id: "tonight".into() };
     for request in [Request::new(message()), node.auth(message())] {
         let is_anonymous = request.metadata().get("authorization").is_none();
         client.ready().await.unwrap();
@@ -250,10 +239,7 @@ async fn each_message_of_a_sampled_session_has_a_span() {
                 ..new_hold(&node, best(1))
             })),
         }];
-        let message = SessionRequest {
-            calls,
-            packed: packed.into(),
-        };
+        let message = SessionRequest { calls, packed: packed.into() };
         requests.send(message).await.unwrap();
         let (mut packed, mut nested) = (0, 0);
         while packed < 4 || nested < 1 {
@@ -270,15 +256,10 @@ async fn each_message_of_a_sampled_session_has_a_span() {
         *names.entry(&part.spans[0].name).or_default() += 1;
         assert_eq!(part.spans[0].parent_id, caller());
     }
-    assert_eq!(
-        names,
-        HashMap::from([("session", 1), ("session_message", 2)])
-    );
+    assert_eq!(names, HashMap::from([("session", 1), ("session_message", 2)]));
     for message in parts.iter().filter(|part| part.spans.len() > 1) {
         let gateways = message.spans.iter().filter(|span| span.name == "gateway");
-        let events: BTreeSet<_> = gateways
-            .map(|span| format!("{:?}", attr(span, "onsale.event_id")))
-            .collect();
+        let events: BTreeSet<_> = gateways.map(|span| format!("{:?}", attr(span, "onsale.event_id"))).collect();
         assert_eq!(events.len(), 2, "one for each sale of the message");
         assert_within(find_span(&message.spans, "reply"), &message.spans[0]);
     }
@@ -288,10 +269,8 @@ async fn each_message_of_a_sampled_session_has_a_span() {
 async fn traces_contain_no_buyers_or_keys() {
     let node = TestNode::open(5, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let request = PlaceHoldRequest {
-        buyer: bytes::Bytes::from_static(b"jane.doe@example"),
-        ..new_hold(&node, best(1))
-    };
+    let request =
+        PlaceHoldRequest { buyer: bytes::Bytes::from_static(b"jane.doe@example"), ..new_hold(&node, best(1)) };
     let (buyer, key) = (request.buyer.clone(), request.idempotency_key.clone());
     let request = traced(node.auth(request), true);
     sales.place_hold(request).await.unwrap();

@@ -43,8 +43,7 @@ async fn open_lobby() -> (TestNode, AdmissionServiceClient<Channel>) {
 async fn open_lobby_with(rules: SaleRules) -> (TestNode, AdmissionServiceClient<Channel>) {
     let node = TestNode::open(4, 5).await;
     node.add_event(EVENT).await;
-    node.apply_to(EVENT, Command::SetRules(Box::new(rules)))
-        .await;
+    node.apply_to(EVENT, Command::SetRules(Box::new(rules))).await;
     node.apply_to(EVENT, open_room(NOW_MS)).await;
     let client = AdmissionServiceClient::new(node.channel.clone());
     (node, client)
@@ -59,11 +58,7 @@ pub(super) fn open_room(now_ms: u64) -> Command<'static> {
         pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
-        lanes: vec![LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        }],
+        lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     };
     Command::OpenRoom(Box::new(plan))
 }
@@ -77,11 +72,7 @@ fn bytes(visitor: u128) -> Bytes {
 }
 
 fn join(event_id: u64, visitor: u128) -> JoinRequest {
-    JoinRequest {
-        event_id,
-        visitor: bytes(visitor),
-        ..JoinRequest::default()
-    }
+    JoinRequest { event_id, visitor: bytes(visitor), ..JoinRequest::default() }
 }
 
 async fn places(node: &TestNode, partner: usize, visitors: &[u128]) -> Vec<Place> {
@@ -98,29 +89,15 @@ async fn places(node: &TestNode, partner: usize, visitors: &[u128]) -> Vec<Place
 #[tokio::test]
 async fn batch_screens_each_join_and_returns_its_place() {
     let (node, mut client) = open_lobby().await;
-    let mut joins = vec![JoinRequest {
-        rejoin: true,
-        ..join(EVENT, 99)
-    }];
+    let mut joins = vec![JoinRequest { rejoin: true, ..join(EVENT, 99) }];
     joins.extend((0..100).map(|_| join(0, 1)));
     joins.push(join(EVENT, 31));
-    let request = node.auth(JoinBatchRequest {
-        event_id: EVENT,
-        joins,
-    });
-    let results = client
-        .join_batch(request)
-        .await
-        .unwrap()
-        .into_inner()
-        .results;
+    let request = node.auth(JoinBatchRequest { event_id: EVENT, joins });
+    let results = client.join_batch(request).await.unwrap().into_inner().results;
     assert_eq!(results[0].reason, "BAD_REQUEST");
     assert_eq!(results[100].reason, "RATE_LIMITED");
     let stored = places(&node, 0, &[1, 31, 99]).await;
-    assert_eq!(
-        [results[1].place, results[101].place],
-        [Some(stored[0]), Some(stored[1])]
-    );
+    assert_eq!([results[1].place, results[101].place], [Some(stored[0]), Some(stored[1])]);
     assert_eq!(stored[1].phase(), VisitorPhase::Lobby);
     assert_eq!(stored[2].phase(), VisitorPhase::Unknown);
 }
@@ -178,11 +155,7 @@ async fn joins_for_unknown_events_leave_no_state() {
                 0 => 1 << 40,
                 _ => 1 << 41 | number,
             };
-            let head = CallHeader {
-                call_id,
-                event,
-                key: [0; 16],
-            };
+            let head = CallHeader { call_id, event, key: [0; 16] };
             writer.join(head, &id(number.into()), 0);
         }
         session.send(vec![], writer.take().to_vec()).await;
@@ -203,11 +176,8 @@ async fn joins_for_unknown_events_leave_no_state() {
         let refused = client.join(node.auth(join(1 << 40, 1))).await;
         assert_eq!(error_reason(refused), "UNKNOWN_EVENT");
     }
-    let many = JoinManyRequest {
-        event_id: 1 << 40,
-        visitors: (1..=1000).map(bytes).collect(),
-        ..JoinManyRequest::default()
-    };
+    let many =
+        JoinManyRequest { event_id: 1 << 40, visitors: (1..=1000).map(bytes).collect(), ..JoinManyRequest::default() };
     let response = client.join_many(node.auth(many)).await.unwrap();
     let JoinManyResponse { joined, refused } = response.into_inner();
     assert_eq!((joined, refused.len()), (0, 1000));
@@ -225,10 +195,7 @@ async fn visitor_keys_are_scoped_to_their_partner() {
         let joined = client.join(node.auth_as(partner, join(EVENT, 7))).await;
         joined.unwrap();
     }
-    let leave = LeaveRequest {
-        event_id: EVENT,
-        visitor: bytes(7),
-    };
+    let leave = LeaveRequest { event_id: EVENT, visitor: bytes(7) };
     let left = client.leave(node.auth_as(0, leave)).await;
     left.unwrap();
     let first = places(&node, 0, &[7]).await;
@@ -241,17 +208,10 @@ async fn visitor_keys_are_scoped_to_their_partner() {
 /// Two partners that share buyer keys add the same hundred visitors concurrently. Each visitor belongs to exactly one.
 #[tokio::test]
 async fn visitor_who_joins_through_two_partners_belongs_to_the_first() {
-    let (node, client) = open_lobby_with(SaleRules {
-        shared_buyers: true,
-        ..SaleRules::default()
-    })
-    .await;
+    let (node, client) = open_lobby_with(SaleRules { shared_buyers: true, ..SaleRules::default() }).await;
     let join_all = |partner: usize| {
-        let many = JoinManyRequest {
-            event_id: EVENT,
-            visitors: (1..=100).map(bytes).collect(),
-            ..JoinManyRequest::default()
-        };
+        let many =
+            JoinManyRequest { event_id: EVENT, visitors: (1..=100).map(bytes).collect(), ..JoinManyRequest::default() };
         let (mut client, request) = (client.clone(), node.auth_as(partner, many));
         async move { client.join_many(request).await.unwrap().into_inner() }
     };
@@ -291,10 +251,7 @@ async fn visitor_who_rejoins_goes_to_the_back() {
         joined.unwrap();
     }
     for round in 0..5 {
-        let leave = LeaveRequest {
-            event_id: EVENT,
-            visitor: bytes(1),
-        };
+        let leave = LeaveRequest { event_id: EVENT, visitor: bytes(1) };
         client.leave(node.auth(leave)).await.unwrap();
         let phase = places(&node, 0, &[1]).await[0].phase();
         assert_eq!(phase, VisitorPhase::Left);
@@ -321,10 +278,7 @@ async fn visitors_see_a_rescheduled_opening_and_keep_their_numbers() {
     let before = places(&node, 0, &visitors).await;
     assert!(before.iter().all(|place| place.opens_at_ms == OPENS_AT_MS));
     for open_at_ms in [OPENS_AT_MS + 600_000, NOW_MS + 10_000] {
-        let moved = Command::MoveRoom {
-            lobby_at_ms: NOW_MS - 60_000,
-            open_at_ms,
-        };
+        let moved = Command::MoveRoom { lobby_at_ms: NOW_MS - 60_000, open_at_ms };
         node.apply_to(EVENT, moved).await;
         let after = places(&node, 0, &visitors).await;
         for (before, after) in before.iter().zip(&after) {
@@ -334,10 +288,7 @@ async fn visitors_see_a_rescheduled_opening_and_keep_their_numbers() {
         }
     }
     // The lobby's own start moves into the future. Visitors who are in it stay, but others must wait until it opens.
-    let moved = Command::MoveRoom {
-        lobby_at_ms: NOW_MS + 5_000,
-        open_at_ms: OPENS_AT_MS,
-    };
+    let moved = Command::MoveRoom { lobby_at_ms: NOW_MS + 5_000, open_at_ms: OPENS_AT_MS };
     node.apply_to(EVENT, moved).await;
     let after = places(&node, 0, &visitors).await;
     let is_unchanged = |(before, after): (&Place, &Place)| after.number == before.number;
@@ -354,10 +305,7 @@ async fn all_visitors_are_notified_when_the_sale_closes() {
     for visitor in &visitors {
         let joined = client.join(node.auth(join(EVENT, *visitor))).await;
         joined.unwrap();
-        let watch = WatchPlaceRequest {
-            event_id: EVENT,
-            visitor: bytes(*visitor),
-        };
+        let watch = WatchPlaceRequest { event_id: EVENT, visitor: bytes(*visitor) };
         let response = client.watch_place(node.auth(watch)).await;
         streams.push(response.unwrap().into_inner());
     }
@@ -390,10 +338,7 @@ fn token(visitor: u128) -> String {
 }
 
 fn trust(purpose: Purpose) -> Trust {
-    Trust {
-        key: signer().verifying_key().to_bytes(),
-        purpose,
-    }
+    Trust { key: signer().verifying_key().to_bytes(), purpose }
 }
 
 /// Covers single, bulk, nested and packed joins. Only the partner with a trusted key needs tokens.
@@ -401,10 +346,7 @@ fn trust(purpose: Purpose) -> Trust {
 async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
     let (node, mut client) = open_lobby().await;
     node.trust(EVENT, 1, trust(Purpose::Enqueue));
-    let join_with = |visitor: u128, token: String| JoinRequest {
-        enqueue_token: token,
-        ..join(EVENT, visitor)
-    };
+    let join_with = |visitor: u128, token: String| JoinRequest { enqueue_token: token, ..join(EVENT, visitor) };
     let without = client.join(node.auth(join(EVENT, 1))).await;
     assert_eq!(error_reason(without), "PASS_INVALID");
     let foreign = client.join(node.auth(join_with(1, token(2)))).await;
@@ -424,10 +366,7 @@ async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
     let JoinManyResponse { joined, refused } = response.into_inner();
     assert_eq!(joined, 2);
     let detail = |fault: PassFault| format!("the pass is not valid here: {}", fault.description());
-    let refused: Vec<_> = refused
-        .iter()
-        .map(|r| (r.at, r.reason.as_str(), r.detail.clone()))
-        .collect();
+    let refused: Vec<_> = refused.iter().map(|r| (r.at, r.reason.as_str(), r.detail.clone())).collect();
     let foreign = (1, "PASS_INVALID", detail(PassFault::AnotherVisitor));
     let missing = (3, "PASS_INVALID", detail(PassFault::Missing));
     assert_eq!(refused, [foreign, missing]);
@@ -440,21 +379,10 @@ async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
 
     // In a session, only visitor 8 has a valid token. Visitor 11 joins in the packed binary form, without one.
     let mut session = Session::open(&node).await;
-    let nested = [
-        join_with(8, token(8)),
-        join_with(9, token(8)),
-        join(EVENT, 10),
-    ];
-    let nested = (8..).zip(nested).map(|(call_id, join)| SessionCall {
-        call_id,
-        call: Some(Call::Join(join)),
-    });
+    let nested = [join_with(8, token(8)), join_with(9, token(8)), join(EVENT, 10)];
+    let nested = (8..).zip(nested).map(|(call_id, join)| SessionCall { call_id, call: Some(Call::Join(join)) });
     let mut writer = Writer::default();
-    let head = |event| CallHeader {
-        call_id: 11,
-        event,
-        key: [0; 16],
-    };
+    let head = |event| CallHeader { call_id: 11, event, key: [0; 16] };
     writer.join(head(EVENT), &id(11), 0);
     let packed = writer.take().to_vec();
     session.send(nested.collect(), packed).await;
@@ -493,12 +421,8 @@ async fn required_enqueue_token_is_checked_on_every_kind_of_join() {
 async fn enqueue_tokens_and_passes_are_not_interchangeable() {
     let (node, mut client) = open_lobby().await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let request = PlaceHoldRequest {
-        event_id: EVENT,
-        buyer: bytes(1),
-        pass_token: token(1),
-        ..new_hold(&node, best(1))
-    };
+    let request =
+        PlaceHoldRequest { event_id: EVENT, buyer: bytes(1), pass_token: token(1), ..new_hold(&node, best(1)) };
     node.trust(EVENT, 1, trust(Purpose::Enqueue));
     let refused = sales.place_hold(node.auth(request.clone())).await;
     let info = refused.unwrap_err().get_details_error_info().unwrap();
@@ -509,10 +433,7 @@ async fn enqueue_tokens_and_passes_are_not_interchangeable() {
     node.trust(EVENT, 1, trust(Purpose::Room));
     let refused = sales.place_hold(node.auth(request)).await;
     assert_eq!(error_reason(refused), "NOT_ON_SALE");
-    let with_token = JoinRequest {
-        enqueue_token: token(1),
-        ..join(EVENT, 1)
-    };
+    let with_token = JoinRequest { enqueue_token: token(1), ..join(EVENT, 1) };
     let refused = client.join(node.auth(with_token)).await;
     assert_eq!(error_reason(refused), "PASS_INVALID");
     let plain = client.join(node.auth(join(EVENT, 1))).await;
@@ -525,10 +446,7 @@ async fn partitioned_leader_is_unavailable_instead_of_denying_a_pass() {
     let (node, mut client) = open_lobby().await;
     let joined = client.join(node.auth(join(EVENT, 1))).await;
     joined.unwrap();
-    let claim = ClaimRequest {
-        event_id: EVENT,
-        visitor: bytes(1),
-    };
+    let claim = ClaimRequest { event_id: EVENT, visitor: bytes(1) };
     let refused = client.claim(node.auth(claim.clone())).await;
     assert_eq!(error_reason(refused), "QUEUE_REQUIRED");
     node.partition();

@@ -13,10 +13,7 @@ use super::selling::{best, new_hold};
 use crate::support::partner::status_reason;
 
 fn watch(from_revision: u64) -> WatchSeatsRequest {
-    WatchSeatsRequest {
-        event_id: EVENT,
-        from_revision,
-    }
+    WatchSeatsRequest { event_id: EVENT, from_revision }
 }
 
 /// Holds the best `quantity` seats.
@@ -28,10 +25,7 @@ async fn hold(node: &TestNode, quantity: u32) {
 
 async fn snapshot(node: &TestNode) -> GetSeatsResponse {
     SeatsServiceClient::new(node.channel.clone())
-        .get_seats(node.auth(GetSeatsRequest {
-            event_id: EVENT,
-            linearizable: true,
-        }))
+        .get_seats(node.auth(GetSeatsRequest { event_id: EVENT, linearizable: true }))
         .await
         .unwrap()
         .into_inner()
@@ -39,9 +33,7 @@ async fn snapshot(node: &TestNode) -> GetSeatsResponse {
 
 fn held(snapshot: &GetSeatsResponse) -> Vec<u32> {
     let bitmap = &snapshot.sections[0].held;
-    (0..snapshot.sections[0].seat_count)
-        .filter(|seat| bitmap[(seat / 8) as usize] >> (seat % 8) & 1 == 1)
-        .collect()
+    (0..snapshot.sections[0].seat_count).filter(|seat| bitmap[(seat / 8) as usize] >> (seat % 8) & 1 == 1).collect()
 }
 
 #[tokio::test]
@@ -66,10 +58,7 @@ async fn snapshot_plus_changes_equals_the_next_snapshot() {
         assert!(next.revision > revision);
         for change in &next.changes {
             assert!(change.revision > revision && change.revision <= next.revision);
-            assert_eq!(
-                (change.from(), change.to()),
-                (SeatState::Free, SeatState::Held)
-            );
+            assert_eq!((change.from(), change.to()), (SeatState::Free, SeatState::Held));
             seats.extend(change.first..change.first + change.count);
         }
         revision = next.revision;
@@ -89,14 +78,9 @@ async fn replica_serves_no_reads_while_catching_up() {
     let node = TestNode::open(4, 5).await;
     node.set_leader(false).await;
     let read = async || {
-        let mut request = node.auth(GetSeatsRequest {
-            event_id: EVENT,
-            linearizable: false,
-        });
+        let mut request = node.auth(GetSeatsRequest { event_id: EVENT, linearizable: false });
         request.set_timeout(Duration::from_millis(300));
-        SeatsServiceClient::new(node.channel.clone())
-            .get_seats(request)
-            .await
+        SeatsServiceClient::new(node.channel.clone()).get_seats(request).await
     };
     node.set_caught_up(false);
     let result = read().await;
@@ -107,10 +91,7 @@ async fn replica_serves_no_reads_while_catching_up() {
 
 #[tokio::test]
 async fn watch_from_a_compacted_or_future_revision_is_refused() {
-    let actors_config = onsale_actors::Config {
-        changes_kept: 4,
-        ..onsale_actors::Config::default()
-    };
+    let actors_config = onsale_actors::Config { changes_kept: 4, ..onsale_actors::Config::default() };
     let node = TestNode::open_with(onsale_grpc::Config::default(), actors_config, 4, 5).await;
     for _ in 0..8 {
         hold(&node, 1).await;
@@ -129,11 +110,8 @@ async fn watch_from_a_compacted_or_future_revision_is_refused() {
 #[tokio::test]
 async fn shutdown_ends_watch_streams() {
     let node = TestNode::open(1, 5).await;
-    let mut changes = SeatsServiceClient::new(node.channel.clone())
-        .watch_seats(node.auth(watch(0)))
-        .await
-        .unwrap()
-        .into_inner();
+    let mut changes =
+        SeatsServiceClient::new(node.channel.clone()).watch_seats(node.auth(watch(0))).await.unwrap().into_inner();
     node.begin_shutdown();
     let status = loop {
         if let Err(status) = changes.next().await.expect("the stream ends with a status") {

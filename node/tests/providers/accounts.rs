@@ -39,16 +39,10 @@ pub fn form(env: &TestEnv) -> Value {
     settings.remove("connect");
     if let Some(keys) = settings.remove("wechatpay_keys") {
         let (id, file) = keys.as_object().unwrap().iter().next().unwrap();
-        settings.extend([
-            ("wechatpay_key_id".to_owned(), json!(id)),
-            ("wechatpay_key".to_owned(), file.clone()),
-        ]);
+        settings.extend([("wechatpay_key_id".to_owned(), json!(id)), ("wechatpay_key".to_owned(), file.clone())]);
     }
     for value in settings.values_mut() {
-        if let Some(file) = value
-            .as_str()
-            .filter(|text| Path::new(text).starts_with(env.dir.path()))
-        {
+        if let Some(file) = value.as_str().filter(|text| Path::new(text).starts_with(env.dir.path())) {
             *value = json!(std::fs::read_to_string(file).unwrap().replace('\n', "\r\n"));
         }
     }
@@ -58,10 +52,7 @@ pub fn form(env: &TestEnv) -> Value {
 /// Makes a genuine charge for a payment at an account that Onsale did not send the buyer to.
 fn pay_elsewhere(env: &TestEnv, event: u64, payment: &Payment) {
     let order = u128::from_be_bytes(payment.order_id[..].try_into().unwrap());
-    env.buy(&PaymentTerms {
-        id: PaymentId { event, order },
-        ..env.terms(payment.amount, "CNY")
-    });
+    env.buy(&PaymentTerms { id: PaymentId { event, order }, ..env.terms(payment.amount, "CNY") });
 }
 
 /// Asserts that no file under `path` contains the secret.
@@ -72,17 +63,9 @@ fn assert_absent(path: &Path, secret: &str) {
     let mut bytes = Vec::new();
     if path.is_file() {
         // The rest of a log segment is preallocated and empty.
-        std::fs::File::open(path)
-            .unwrap()
-            .take(2 << 20)
-            .read_to_end(&mut bytes)
-            .unwrap();
+        std::fs::File::open(path).unwrap().take(2 << 20).read_to_end(&mut bytes).unwrap();
     }
-    assert!(
-        !String::from_utf8_lossy(&bytes).contains(secret),
-        "{}",
-        path.display()
-    );
+    assert!(!String::from_utf8_lossy(&bytes).contains(secret), "{}", path.display());
 }
 
 #[test]
@@ -103,17 +86,11 @@ fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
         site.buy(opera.event, env, &env.config.name);
     }
     let list = site.ok(&opera.key, "GET /v1/payment-accounts", Null);
-    let output = format!(
-        "{list} {}",
-        String::from_utf8(site.local.api().audit_export().unwrap()).unwrap()
-    );
+    let output = format!("{list} {}", String::from_utf8(site.local.api().audit_export().unwrap()).unwrap());
     assert!(output.contains("主账户") && output.contains("payment account stripe"));
     site.local.kill(0);
     let stripe = form(&envs[0]);
-    for secret in [
-        stripe["settings"]["secret_key"].as_str().unwrap(),
-        "PRIVATE KEY-----\\r",
-    ] {
+    for secret in [stripe["settings"]["secret_key"].as_str().unwrap(), "PRIVATE KEY-----\\r"] {
         assert!(!output.contains(secret));
         assert_absent(site.local.directory(), secret);
     }
@@ -124,17 +101,11 @@ fn account_serves_only_the_events_of_its_organiser() {
     let (site, opera, club) = Site::start(1, LOOPBACK);
     let (opera_env, club_env) = (TestEnv::new("stripe"), TestEnv::new("stripe"));
     site.ok(&opera.key, SAVE_ACCOUNT, form(&opera_env));
-    assert_eq!(
-        [site.offered(opera.event), site.offered(club.event)],
-        [json!(["opera"]), json!(["sandbox"])]
-    );
+    assert_eq!([site.offered(opera.event), site.offered(club.event)], [json!(["opera"]), json!(["sandbox"])]);
     site.fails(&club.key, SAVE_ACCOUNT, form(&club_env), "already in use");
     let reserved_name = "PUT /v1/payment-accounts/Sandbox";
     site.fails(&club.key, reserved_name, form(&club_env), "already in use");
-    assert_eq!(
-        site.ok(&club.key, "GET /v1/payment-accounts", Null)["accounts"],
-        json!([])
-    );
+    assert_eq!(site.ok(&club.key, "GET /v1/payment-accounts", Null)["accounts"], json!([]));
     site.ok(&club.key, "PUT /v1/payment-accounts/club", form(&club_env));
 
     // Club's account can neither be attached to Opera's event, nor pay for it with a genuine charge.
@@ -142,10 +113,7 @@ fn account_serves_only_the_events_of_its_organiser() {
     let foreign = json!({ "accounts": ["club"] });
     site.fails(&site.operator, &bind, foreign, "event's organiser");
     for other in ["club", "sandbox"] {
-        assert_eq!(
-            site.start_payment(opera.event, other).unwrap_err().code(),
-            tonic::Code::InvalidArgument
-        );
+        assert_eq!(site.start_payment(opera.event, other).unwrap_err().code(), tonic::Code::InvalidArgument);
     }
     let payment = site.start_payment(opera.event, "").unwrap();
     pay_elsewhere(&club_env, opera.event, &payment);
@@ -158,10 +126,7 @@ fn account_serves_only_the_events_of_its_organiser() {
     site.pay(&opera_env, &payment);
     site.deliver(&opera_env, &["again", "opera"]);
     let usage = site.ok(&opera.key, &bind.replace("PUT", "GET"), Null)["usage"].take();
-    assert_eq!(
-        usage,
-        json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } })
-    );
+    assert_eq!(usage, json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } }));
 
     // Only an operator can attach the sandbox. Names ignore case, and duplicates are dropped.
     let sandbox = json!({ "accounts": ["sandbox"] });
@@ -179,9 +144,7 @@ fn account_serves_only_the_events_of_its_organiser() {
     site.deliver(&opera_env, &["opera"]);
     assert_eq!(site.state(opera.event, &later), PaymentState::Awaiting);
     site.cancel(opera.event, &payment);
-    wait_for("the former account refunds", || {
-        (opera_env.server.store().refunds.len() == 1).then_some(())
-    });
+    wait_for("the former account refunds", || (opera_env.server.store().refunds.len() == 1).then_some(()));
 }
 
 #[test]
@@ -190,9 +153,7 @@ fn node_without_a_replica_does_not_count_a_merchant_twice() {
     let env = TestEnv::new("stripe");
     site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     site.ok(&opera.key, "PUT /v1/payment-accounts/again", form(&env));
-    let payment = wait_for("the account is offered", || {
-        site.start_payment(opera.event, "opera").ok()
-    });
+    let payment = wait_for("the account is offered", || site.start_payment(opera.event, "opera").ok());
     site.pay(&env, &payment);
     let webhook = env.webhook();
     // The fourth node cannot look up the payment's account, so it answers 503 and the provider retries.
@@ -235,16 +196,12 @@ fn removed_account_stays_until_its_refunds_are_done() {
 
     env.server.store().new_refunds = RefundState::Pending;
     site.cancel(opera.event, &payment);
-    wait_for("the refund begins", || {
-        (env.server.store().refunds.len() == 1).then_some(())
-    });
+    wait_for("the refund begins", || (env.server.store().refunds.len() == 1).then_some(()));
     assert_eq!(remove("?force=true")["is_deleted"], false);
     env.server.store().refunds[0].state = RefundState::Done;
     env.server.queue_refund_webhook(0);
     site.deliver(&env, &["opera"]);
-    wait_for("the account is deleted", || {
-        (remove("")["is_deleted"] == true).then_some(())
-    });
+    wait_for("the account is deleted", || (remove("")["is_deleted"] == true).then_some(()));
 }
 
 #[test]
@@ -252,11 +209,7 @@ fn test_payment_is_opened_and_expired_so_that_stripe_sends_a_webhook() {
     let (site, opera, _) = Site::start(1, LOOPBACK);
     let env = TestEnv::new("stripe");
     site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
-    site.ok(
-        &opera.key,
-        "POST /v1/payment-accounts/opera/test?payment_in=usd",
-        json!({}),
-    );
+    site.ok(&opera.key, "POST /v1/payment-accounts/opera/test?payment_in=usd", json!({}));
     assert_eq!(env.server.store().trades[0].state, State::Closed);
 }
 
@@ -278,24 +231,14 @@ fn stored_account_reads_no_file_and_keeps_to_allowed_addresses() {
     by_operator["organiser"] = json!("Opera");
     site.ok(&site.operator, SAVE_ACCOUNT, by_operator);
     let file = json!(env.config.account)["private_key"].take();
-    site.fails(
-        &site.operator,
-        SAVE_ACCOUNT,
-        json!({ "settings": { "private_key": file } }),
-        "private_key: is not",
-    );
+    site.fails(&site.operator, SAVE_ACCOUNT, json!({ "settings": { "private_key": file } }), "private_key: is not");
     site.fails(
         &site.operator,
         SAVE_ACCOUNT,
         json!({ "settings": { "api": form(&other)["settings"]["api"] } }),
         "private_key: is required",
     );
-    site.fails(
-        &opera.key,
-        SAVE_ACCOUNT,
-        form(&other),
-        "not a public address",
-    );
+    site.fails(&opera.key, SAVE_ACCOUNT, form(&other), "not a public address");
     site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     site.ok(&opera.key, TEST_ACCOUNT, json!({}));
 }

@@ -9,15 +9,9 @@ use crate::providers::test_env::TIMEOUT;
 /// Sends one request and follows no redirect.
 pub fn send(method: &str, url: &str, message: &Message) -> Reply {
     assert!(url.starts_with("http://127.0.0.1:"), "{url}");
-    let settings = ureq::Agent::config_builder()
-        .proxy(None)
-        .max_redirects(0)
-        .http_status_as_error(false);
+    let settings = ureq::Agent::config_builder().proxy(None).max_redirects(0).http_status_as_error(false);
     let agent: ureq::Agent = settings.timeout_global(Some(TIMEOUT)).build().into();
-    let mut request = ureq::http::Request::builder()
-        .method(method)
-        .uri(url)
-        .header(BUYER, "1");
+    let mut request = ureq::http::Request::builder().method(method).uri(url).header(BUYER, "1");
     for (name, value) in &message.headers {
         request = request.header(name, value);
     }
@@ -26,13 +20,8 @@ pub fn send(method: &str, url: &str, message: &Message) -> Reply {
         _ => agent.run(request.body(&message.body[..]).unwrap()),
     };
     let mut response = response.unwrap();
-    let reply = Reply::text(
-        response.status().as_u16(),
-        response.body_mut().read_to_vec().unwrap(),
-    );
-    (response.headers().iter()).fold(reply, |reply, (name, value)| {
-        reply.header(name.as_str(), value.to_str().unwrap())
-    })
+    let reply = Reply::text(response.status().as_u16(), response.body_mut().read_to_vec().unwrap());
+    (response.headers().iter()).fold(reply, |reply, (name, value)| reply.header(name.as_str(), value.to_str().unwrap()))
 }
 
 pub fn get(url: &str) -> Reply {
@@ -51,10 +40,9 @@ pub fn pay(api: &str, action: &NextAction) -> Reply {
         NextAction::Address(url) if url.contains("/pay?") => post(url, "do=pay".into()),
         NextAction::Address(url) => get(url),
         NextAction::Form(url, fields) => post(url, serde_urlencoded::to_string(fields).unwrap()),
-        NextAction::Code(code) => get(&format!(
-            "{api}/scan?{}",
-            serde_urlencoded::to_string([("code", code)]).unwrap()
-        )),
+        NextAction::Code(code) => {
+            get(&format!("{api}/scan?{}", serde_urlencoded::to_string([("code", code)]).unwrap()))
+        }
         NextAction::Ended => Reply::text(410, ""),
     }
 }
@@ -74,9 +62,6 @@ pub fn next_step(reply: &Reply) -> Option<NextAction> {
         assert!(html.contains("<svg"));
         return Some(NextAction::Code(code));
     }
-    let fields = values("name")
-        .into_iter()
-        .filter(|name| name != "viewport")
-        .zip(values("value"));
+    let fields = values("name").into_iter().filter(|name| name != "viewport").zip(values("value"));
     Some(NextAction::Form(values("action").pop()?, fields.collect()))
 }

@@ -41,9 +41,7 @@ fn a_burst_of_buyers_waits_and_opens_no_breaker() {
     venue.env.server.limits.enable();
     open_links(&venue, &venue.start_payments(100), Duration::ZERO);
     let refused = u64::from(venue.env.server.limits.refused());
-    wait_for("every 429 is counted", || {
-        (venue.metric("onsale_provider_rate_limited_total") >= refused).then_some(())
-    });
+    wait_for("every 429 is counted", || (venue.metric("onsale_provider_rate_limited_total") >= refused).then_some(()));
     let deferred = venue.metric("onsale_breaker_deferred_calls_total{kind=\"payment\"}");
     assert_eq!(deferred, 0);
     assert_eq!(venue.env.server.store().trades.len(), 100);
@@ -58,18 +56,9 @@ fn waiting_rooms_on_three_nodes_share_the_accounts_budget() {
         let times = format!("--lobby-at {lobby} --opens-at {opening}");
         venue.ctl(&format!("queue enable {event_id} {times}"));
         wait_for("the visitors join", || {
-            let visitors = (1..=1_000_u128)
-                .map(|it| it.to_be_bytes().to_vec().into())
-                .collect();
-            let mut request = tonic::Request::new(JoinManyRequest {
-                event_id,
-                visitors,
-                ..Default::default()
-            });
-            request.metadata_mut().insert(
-                "authorization",
-                format!("Bearer {}", venue.partner_key).parse().unwrap(),
-            );
+            let visitors = (1..=1_000_u128).map(|it| it.to_be_bytes().to_vec().into()).collect();
+            let mut request = tonic::Request::new(JoinManyRequest { event_id, visitors, ..Default::default() });
+            request.metadata_mut().insert("authorization", format!("Bearer {}", venue.partner_key).parse().unwrap());
             let node = format!("http://{}", venue.local.partner_addresses()[0]);
             let join = async {
                 let mut client = AdmissionServiceClient::connect(node).await.unwrap();
@@ -86,13 +75,9 @@ fn waiting_rooms_on_three_nodes_share_the_accounts_budget() {
         room.released > 0 && (room.outflow_target_per_s - per_s).abs() < 0.1
     };
     let all_admit = |events: &[u64], per_s| events.iter().all(|it| admits(it, per_s)).then_some(());
-    wait_for("each admits a third", || {
-        all_admit(&venue.events, 20.0 / 3.0)
-    });
+    wait_for("each admits a third", || all_admit(&venue.events, 20.0 / 3.0));
     api.pause_queue(venue.events[0]).unwrap();
-    wait_for("the others admit half", || {
-        all_admit(&venue.events[1..], 10.0)
-    });
+    wait_for("the others admit half", || all_admit(&venue.events[1..], 10.0));
 }
 
 #[test]
@@ -110,9 +95,7 @@ fn benchmark_buyers_with_5000_payments_open() {
         let waits = open_links(&venue, &buyers, Duration::from_millis(50));
         let (polls, refused) = (polls() - polls_before, venue.env.server.limits.refused());
         let (p50, p99) = (waits[waits.len() / 2], waits[waits.len() * 99 / 100]);
-        println!(
-            "{nodes} nodes: no error page, p50 {p50:?}, p99 {p99:?}, {polls} polls, {refused} HTTP 429"
-        );
+        println!("{nodes} nodes: no error page, p50 {p50:?}, p99 {p99:?}, {polls} polls, {refused} HTTP 429");
         let events = venue.events.iter();
         let open = events.map(|it| venue.local.api().payments(*it).unwrap().open);
         assert_eq!(open.sum::<u32>(), 5_800);
@@ -146,13 +129,9 @@ fn benchmark_refunds_of_cancelled_events() {
         scope(|threads| {
             // Stripe sends a webhook for every refunded charge, and handling it costs a request too.
             for refund in 0..ORDERS {
-                let trade = wait_for("a refund is made", || {
-                    Some(server.store().refunds.get(refund)?.trade)
-                });
-                let webhook = stripe::event(
-                    &server.store(),
-                    json!({ "object": "charge", "id": format!("ch_{trade:06}") }),
-                );
+                let trade = wait_for("a refund is made", || Some(server.store().refunds.get(refund)?.trade));
+                let webhook =
+                    stripe::event(&server.store(), json!({ "object": "charge", "id": format!("ch_{trade:06}") }));
                 threads.spawn(move || assert_eq!(venue.deliver(&webhook), 200));
             }
         });
@@ -161,10 +140,7 @@ fn benchmark_refunds_of_cancelled_events() {
             venue.events.iter().all(is_settled).then_some(())
         });
         let per_s = ORDERS as f64 / start.elapsed().as_secs_f64();
-        println!(
-            "{nodes} nodes: {per_s:.1} refunds/s, {} HTTP 429",
-            server.limits.refused()
-        );
+        println!("{nodes} nodes: {per_s:.1} refunds/s, {} HTTP 429", server.limits.refused());
         assert_eq!(server.store().refunds.len(), ORDERS);
         assert!(per_s >= 0.8 * PER_ENDPOINT);
     }

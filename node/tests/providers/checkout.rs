@@ -35,16 +35,8 @@ use crate::support::nodes::new_event;
 use crate::support::partner::{hold_call, new_keys};
 use crate::support::program::{ONSALE, as_operator, stdout_of};
 
-const NAMES: [&str; 6] = [
-    "sandbox",
-    "stripe",
-    "paypal",
-    "alipay",
-    "wechatpay",
-    "unionpay",
-];
-const PRICES: &str =
-    "currency = \"CNY\"\n[[type]]\nid = \"adult\"\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
+const NAMES: [&str; 6] = ["sandbox", "stripe", "paypal", "alipay", "wechatpay", "unionpay"];
+const PRICES: &str = "currency = \"CNY\"\n[[type]]\nid = \"adult\"\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
 const SHOP: &str = "https://shop.invalid/thanks?order=1";
 
 /// A shared node with all providers. It runs until this process exits.
@@ -66,21 +58,12 @@ impl TestNode {
         let local = crate::support::nodes::start(1, base);
         let api = local.api();
         let plan = include_bytes!("../plans/hall.json");
-        let event = api.create_event(&NewEvent {
-            dedupe: true,
-            ..new_event("Paid everywhere", "Hall", 600, plan)
-        });
+        let event = api.create_event(&NewEvent { dedupe: true, ..new_event("Paid everywhere", "Hall", 600, plan) });
         let event = event.unwrap().event_id;
         api.set_prices(event, PRICES).unwrap();
         api.command(event, "open").unwrap();
         let partner_key = api.create_partner("A shop").unwrap().key;
-        TestNode {
-            local,
-            envs,
-            event,
-            partner_key,
-            keys: Mutex::new(new_keys(7)),
-        }
+        TestNode { local, envs, event, partner_key, keys: Mutex::new(new_keys(7)) }
     }
 
     fn key(&self) -> Id {
@@ -113,13 +96,8 @@ impl TestNode {
             return_url: SHOP.into(),
             ..StartPaymentRequest::default()
         });
-        request.metadata_mut().insert(
-            "authorization",
-            format!("Bearer {}", self.partner_key).parse().unwrap(),
-        );
-        let mut client = PaymentsServiceClient::connect(format!("http://{}", nodes[0]))
-            .await
-            .unwrap();
+        request.metadata_mut().insert("authorization", format!("Bearer {}", self.partner_key).parse().unwrap());
+        let mut client = PaymentsServiceClient::connect(format!("http://{}", nodes[0])).await.unwrap();
         let response = client.start_payment(request).await.unwrap();
         response.into_inner().payment.unwrap()
     }
@@ -152,16 +130,9 @@ impl TestNode {
             for _ in 0..2 {
                 let reply = self.visit("POST", &url, webhook);
                 let text = String::from_utf8_lossy(&reply.message.body);
-                assert!(
-                    env.server.mock.is_ack(reply.status, &text),
-                    "{} {text}",
-                    reply.status
-                );
+                assert!(env.server.mock.is_ack(reply.status, &text), "{} {text}", reply.status);
             }
-            let forged = Message {
-                body: b"{}".into(),
-                ..webhook.clone()
-            };
+            let forged = Message { body: b"{}".into(), ..webhook.clone() };
             assert_eq!(self.visit("POST", &url, &forged).status, 401);
         }
         webhooks.len()
@@ -194,9 +165,7 @@ pub fn a_node_sells_refunds_and_reconciles(name: &str) {
         NextAction::Address(payment.url.clone())
     };
     assert!(env.pay(&page));
-    wait_for("a webhook arrives", || {
-        (node.deliver(env) > 0).then_some(())
-    });
+    wait_for("a webhook arrives", || (node.deliver(env) > 0).then_some(()));
     assert_eq!(node.reload(&payment).state(), PaymentState::Paid);
     if is_real {
         assert_return_completes_order(node, env);
@@ -211,24 +180,17 @@ pub fn a_node_sells_refunds_and_reconciles(name: &str) {
     }
     if name == "unionpay" {
         // UnionPay only acknowledges a refund, and sends the result in a webhook.
-        wait_for("the refund is sent", || {
-            env.server.store().refunds.first().map(drop)
-        });
+        wait_for("the refund is sent", || env.server.store().refunds.first().map(drop));
         env.server.queue_refund_webhook(0);
     }
     node.deliver(env);
-    wait_for("the money is back", || {
-        (node.reload(&payment).refunded == 2_500).then_some(())
-    });
+    wait_for("the money is back", || (node.reload(&payment).refunded == 2_500).then_some(()));
 
     // The statement must match the ledger: the charge, its refund and, for a real provider, the returning buyer's
     // charge.
     if is_real {
         write_config(env);
-        node.run(
-            env,
-            &format!("fetch-statement {name} --config node.toml --day 2026-09-01 --out day"),
-        );
+        node.run(env, &format!("fetch-statement {name} --config node.toml --day 2026-09-01 --out day"));
     } else {
         let request = Reply::text(0, "").header("authorization", format!("Bearer {SECRET}"));
         let url = format!("{}/v1/statement", env.config.page);
@@ -238,10 +200,7 @@ pub fn a_node_sells_refunds_and_reconciles(name: &str) {
     let reconcile = format!("ctl --json money reconcile {event} day --provider {name}");
     let summary: Value = serde_json::from_str(&node.run(env, &reconcile)).unwrap();
     let rows = if is_real { 3 } else { 2 };
-    assert!(
-        summary["rows"] == rows && summary["matched"] == rows,
-        "{summary}"
-    );
+    assert!(summary["rows"] == rows && summary["matched"] == rows, "{summary}");
 }
 
 /// Checks that the buyer's return to the shop completes the order, even though no webhook is delivered.
@@ -265,24 +224,15 @@ fn assert_return_completes_order(node: &TestNode, env: &TestEnv) {
             Some(NextAction::Address(link.split('"').next().unwrap().into()))
         }
     };
-    let Some(NextAction::Address(back)) = back else {
-        panic!("{back:?}")
-    };
+    let Some(NextAction::Address(back)) = back else { panic!("{back:?}") };
     let relative_url = back.strip_prefix(PUBLIC_URL).unwrap();
     let path = relative_url.split('?').next().unwrap();
-    assert!(
-        attributes.contains(&format!("Path={path};")) && attributes.contains("Secure"),
-        "{attributes}"
-    );
+    assert!(attributes.contains(&format!("Path={path};")) && attributes.contains("Secure"), "{attributes}");
     let with_cookie = Reply::text(0, "").header("cookie", cookie).message;
     let returned = node.visit("GET", &back, &with_cookie);
     assert_eq!(next_step(&returned), Some(NextAction::Address(SHOP.into())));
     assert_eq!(node.reload(&payment).state(), PaymentState::Paid);
-    assert_eq!(
-        node.visit("GET", &back, &empty).status,
-        200,
-        "without the cookie there is a notice"
-    );
+    assert_eq!(node.visit("GET", &back, &empty).status, 200, "without the cookie there is a notice");
 }
 
 fn assert_link_expires_with_hold(node: &TestNode, env: &TestEnv) {
@@ -327,16 +277,11 @@ fn partial_refund_reaches_unionpay_with_a_timestamp_from_the_log() {
     let body = json!({ "places": [1], "reason": "ill" });
     let route = format!("orders/{order}/refund");
     let _: Value = node.local.api().post(node.event, &route, &body).unwrap();
-    let refund = wait_for("the refund is sent", || {
-        env.server.store().refunds.first().cloned()
-    });
+    let refund = wait_for("the refund is sent", || env.server.store().refunds.first().cloned());
     // The mock keys each transaction as "number@timestamp".
     let time = |key: &str| key.split_once('@').unwrap().1.to_owned();
     let paid_at = time(&env.server.store().trades[0].key);
-    assert!(
-        refund.amount == 2_500 && time(&refund.key) >= paid_at,
-        "{refund:?} of {paid_at}"
-    );
+    assert!(refund.amount == 2_500 && time(&refund.key) >= paid_at, "{refund:?} of {paid_at}");
 
     // Only the webhook has the result, and its amount is checked against the sale.
     env.server.store().quirk = "finds no refund";
@@ -350,9 +295,7 @@ fn try_provider_names_the_step_that_fails() {
     let env = TestEnv::new("stripe");
     env.server.store().fault = Some((1, Fault::Busy(401, 0)));
     let mut program = Command::new(ONSALE);
-    program
-        .args(["try-provider", "stripe", "--currency=EUR", "--config"])
-        .arg(write_config(&env));
+    program.args(["try-provider", "stripe", "--currency=EUR", "--config"]).arg(write_config(&env));
     let output = program.output().unwrap();
     assert!(!output.status.success());
     assert_eq!(

@@ -17,13 +17,7 @@ use crate::providers::test_env::TestEnv;
 pub fn paid_order(name: &str) -> (TestEnv, RefundRequest) {
     let env = TestEnv::new(name);
     let terms = env.terms(10_000, "CNY");
-    let refund = RefundRequest {
-        charge: env.buy(&terms),
-        terms,
-        number: 0,
-        amount: 10_000,
-        numbered_s: now_s(),
-    };
+    let refund = RefundRequest { charge: env.buy(&terms), terms, number: 0, amount: 10_000, numbered_s: now_s() };
     (env, refund)
 }
 
@@ -62,11 +56,7 @@ fn dashboard_refunds_are_reported_with_their_own_ids_and_amounts() {
             assert_eq!(charge, charge_from(&env, &webhook), "{name}");
             assert_eq!(charge.refunds, [], "{name}");
             let last = charge.outside.pop().unwrap();
-            assert_eq!(
-                (last.amount, last.state, last.overlaps_dispute),
-                (amount, RefundState::Done, false),
-                "{name}"
-            );
+            assert_eq!((last.amount, last.state, last.overlaps_dispute), (amount, RefundState::Done, false), "{name}");
             last.id
         });
         assert_ne!(ids[0], ids[1], "{name}");
@@ -90,18 +80,12 @@ fn refund_discovers_a_dashboard_refund_whose_webhook_was_lost() {
 
 #[test]
 fn lost_dispute_has_the_amount_that_moved() {
-    for (name, quirk) in [
-        ("stripe", "dispute lost"),
-        ("paypal", "dispute RESOLVED_BUYER_FAVOUR"),
-    ] {
+    for (name, quirk) in [("stripe", "dispute lost"), ("paypal", "dispute RESOLVED_BUYER_FAVOUR")] {
         let (env, refund) = paid_order(name);
         env.server.store().quirk = quirk;
         env.server.store().settled = Some(2_000);
         let webhook = match name {
-            "stripe" => stripe::event(
-                &env.server.store(),
-                json!({ "object": "dispute", "charge": refund.charge }),
-            ),
+            "stripe" => stripe::event(&env.server.store(), json!({ "object": "dispute", "charge": refund.charge })),
             _ => paypal_dispute(&env),
         };
         let dispute = charge_from(&env, &webhook).dispute.unwrap();
@@ -128,20 +112,13 @@ fn paypal_dispute_counts_once_and_a_further_refund_is_added() {
 fn paypal_reversal_is_reported_with_the_outcome_of_its_dispute() {
     for (quirk, state, remaining) in [
         ("dispute RESOLVED_BUYER_FAVOUR", RefundState::Done, 8_000),
-        (
-            "dispute RESOLVED_SELLER_FAVOUR",
-            RefundState::Failed,
-            10_000,
-        ),
+        ("dispute RESOLVED_SELLER_FAVOUR", RefundState::Failed, 10_000),
     ] {
         let (env, _) = paid_order("paypal");
         env.server.store().quirk = quirk;
         env.server.store().settled = Some(2_000);
         let charge = charge_from(&env, &paypal_reversal(&env, 2_000));
-        assert_eq!(
-            (charge.outside[0].state, charge.remaining_amount()),
-            (state, remaining)
-        );
+        assert_eq!((charge.outside[0].state, charge.remaining_amount()), (state, remaining));
     }
 }
 
@@ -161,8 +138,5 @@ fn paypal_reversal_counts_if_the_api_confirms_it() {
 fn paypal_dispute_about_an_unknown_transaction_is_ignored() {
     let (env, _) = paid_order("paypal");
     env.server.store().quirk = "knows no captures";
-    assert_eq!(
-        new_client(&env, 0).hear(&paypal_dispute(&env)),
-        Ok(WebhookEvent::Nothing)
-    );
+    assert_eq!(new_client(&env, 0).hear(&paypal_dispute(&env)), Ok(WebhookEvent::Nothing));
 }

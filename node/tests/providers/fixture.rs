@@ -104,10 +104,7 @@ impl Venue {
                     keys.tick(tokio::time::Instant::now());
                     keys.next_id()
                 });
-                let lines = vec![Line::General {
-                    section: 0,
-                    quantity: 1,
-                }];
+                let lines = vec![Line::General { section: 0, quantity: 1 }];
                 let call = hold_call(hold, 0, lines);
                 let held = sales.call(event, hold, call, TIMEOUT).await;
                 assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");

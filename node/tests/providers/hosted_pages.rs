@@ -7,9 +7,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use onsale_payments::account::{
-    AccountConfig, Connect, NextAction, PaymentTerms, Purchase, WebhookEvent,
-};
+use onsale_payments::account::{AccountConfig, Connect, NextAction, PaymentTerms, Purchase, WebhookEvent};
 use onsale_payments::link::Link;
 
 use crate::providers::mock_apis::{now_s, stripe};
@@ -33,9 +31,7 @@ fn concert() -> Purchase {
 
 /// Opens the page through a new client, like a node that has never seen the payment.
 fn visit(env: &TestEnv, terms: &PaymentTerms, purchase: &Purchase) -> NextAction {
-    new_client(env, 0)
-        .begin(terms, now_s() + 600, purchase, None)
-        .unwrap()
+    new_client(env, 0).begin(terms, now_s() + 600, purchase, None).unwrap()
 }
 
 fn last_request(env: &TestEnv) -> String {
@@ -49,10 +45,7 @@ fn last_form(env: &TestEnv) -> BTreeMap<String, String> {
 #[test]
 fn page_describes_the_purchase_and_a_changed_description_finds_the_same_payment() {
     let expected: [(&str, &[&str]); 4] = [
-        (
-            "stripe",
-            &[SUMMARY, "de", "ada@example.org", "ARENA", "sepa_debit"],
-        ),
+        ("stripe", &[SUMMARY, "de", "ada@example.org", "ARENA", "sepa_debit"]),
         ("paypal", &[SUMMARY, "de-DE", "ada@example.org", "ARENA"]),
         ("alipay", &[SUMMARY]),
         ("wechatpay", &[SUMMARY]),
@@ -62,20 +55,13 @@ fn page_describes_the_purchase_and_a_changed_description_finds_the_same_payment(
         let terms = env.terms(5_000, "CNY");
         let first = visit(&env, &terms, &concert());
         if matches!(name, "stripe" | "paypal") {
-            let renamed = Purchase {
-                event: "Autumn concert".into(),
-                ..concert()
-            };
+            let renamed = Purchase { event: "Autumn concert".into(), ..concert() };
             assert_eq!(visit(&env, &terms, &renamed), first);
         }
         assert!(env.pay(&first));
         charge_of(&terms, &env.poll(&terms).unwrap());
         assert_eq!(env.tally(&terms).created, 1);
-        let sent = if name == "stripe" {
-            format!("{:?}", last_form(&env))
-        } else {
-            last_request(&env)
-        };
+        let sent = if name == "stripe" { format!("{:?}", last_form(&env)) } else { last_request(&env) };
         for value in values {
             assert!(sent.contains(&format!("{value:?}")), "{value}: {sent}");
         }
@@ -96,10 +82,7 @@ fn page_names_the_event_although_polling_came_first() {
 #[test]
 fn stripe_page_is_retried_without_a_rejected_parameter() {
     let env = TestEnv::new("stripe");
-    for quirk in [
-        "rejects customer_email",
-        "rejects excluded_payment_method_types",
-    ] {
+    for quirk in ["rejects customer_email", "rejects excluded_payment_method_types"] {
         env.server.store().quirk = quirk;
         assert!(env.pay(&visit(&env, &env.terms(5_000, "EUR"), &concert())));
     }
@@ -132,20 +115,12 @@ fn polling_stripe_from_another_node_creates_nothing_and_lists_once() {
 
 #[test]
 fn stripe_connect_takes_and_returns_the_fee_and_ignores_other_accounts() {
-    for (fee_basis_points, fee_fixed, fee) in [
-        (250, 30, Some("155")),
-        (0, 9_000, Some("5000")),
-        (0, 0, None),
-    ] {
+    for (fee_basis_points, fee_fixed, fee) in [(250, 30, Some("155")), (0, 9_000, Some("5000")), (0, 0, None)] {
         let mut env = TestEnv::new("stripe");
         env.server.store().connected = "acct_1";
         env.restart(|config| {
             if let Some(AccountConfig::Stripe { connect, .. }) = &mut config.account {
-                *connect = Some(Connect {
-                    account: "acct_1".into(),
-                    fee_basis_points,
-                    fee_fixed,
-                });
+                *connect = Some(Connect { account: "acct_1".into(), fee_basis_points, fee_fixed });
             }
         });
         let terms = env.terms(5_000, "EUR");
@@ -159,20 +134,14 @@ fn stripe_connect_takes_and_returns_the_fee_and_ignores_other_accounts() {
             store.connected = other;
             let webhook = stripe::event(&store, stripe::session(&store, 0));
             drop(store);
-            assert_eq!(
-                new_client(&env, 0).hear(&webhook),
-                Ok(WebhookEvent::Nothing)
-            );
+            assert_eq!(new_client(&env, 0).hear(&webhook), Ok(WebhookEvent::Nothing));
         }
     }
 }
 
 #[test]
 fn phone_gets_the_mobile_product_where_that_is_possible() {
-    let on_phone = Purchase {
-        phone: Some([127, 0, 0, 9].into()),
-        ..concert()
-    };
+    let on_phone = Purchase { phone: Some([127, 0, 0, 9].into()), ..concert() };
     for (name, expected) in [("alipay", "QUICK_WAP_WAY"), ("wechatpay", "127.0.0.9")] {
         let env = TestEnv::new(name);
         let terms = env.terms(5_000, "CNY");
@@ -187,22 +156,14 @@ fn phone_gets_the_mobile_product_where_that_is_possible() {
     let code = visit(&env, &terms, &concert());
     assert_eq!(visit(&env, &terms, &on_phone), code);
     env.server.store().quirk = "no H5 contract";
-    assert!(matches!(
-        visit(&env, &env.terms(5_000, "CNY"), &on_phone),
-        NextAction::Code(_)
-    ));
+    assert!(matches!(visit(&env, &env.terms(5_000, "CNY"), &on_phone), NextAction::Code(_)));
 }
 
 #[test]
 fn link_carries_the_purchase_without_showing_it() {
-    let link = Link {
-        purchase: concert(),
-        ..Link::for_return(&TestEnv::new("stripe").terms(5_000, "EUR"))
-    };
+    let link = Link { purchase: concert(), ..Link::for_return(&TestEnv::new("stripe").terms(5_000, "EUR")) };
     let sealed = link.sign(b"secret");
     assert_eq!(sealed, link.sign(b"secret"));
     assert_eq!(Link::verify(&sealed, b"secret"), Some(link));
-    assert!(
-        !String::from_utf8_lossy(&URL_SAFE_NO_PAD.decode(sealed).unwrap()).contains("example.org")
-    );
+    assert!(!String::from_utf8_lossy(&URL_SAFE_NO_PAD.decode(sealed).unwrap()).contains("example.org"));
 }

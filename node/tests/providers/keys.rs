@@ -3,9 +3,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use ring::signature::{
-    RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_SHA256, RsaKeyPair, UnparsedPublicKey,
-};
+use ring::signature::{RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_SHA256, RsaKeyPair, UnparsedPublicKey};
 use std::sync::LazyLock;
 
 pub static MERCHANT: LazyLock<Key> = LazyLock::new(|| Key::from_primes(105, 179));
@@ -54,10 +52,7 @@ impl Key {
     }
 
     fn public_key_info(&self) -> Vec<u8> {
-        der(
-            0x30,
-            &[algorithm(1), bit_string(self.pair.public().as_ref())].concat(),
-        )
+        der(0x30, &[algorithm(1), bit_string(self.pair.public().as_ref())].concat())
     }
 
     /// Issues a certificate for this key that expires at the end of the two-digit `year`.
@@ -66,10 +61,7 @@ impl Key {
             let pair = [der(6, &[0x55, 4, 3]), der(0x0c, common.as_bytes())].concat();
             der(0x30, &der(0x31, &der(0x30, &pair)))
         };
-        let validity = [
-            der(0x17, b"200101000000Z"),
-            der(0x17, format!("{year}1231235959Z").as_bytes()),
-        ];
+        let validity = [der(0x17, b"200101000000Z"), der(0x17, format!("{year}1231235959Z").as_bytes())];
         // The X.509 fields: version 3, serial number, algorithm, issuer, validity, subject and public key.
         let fields = [
             der(0xa0, &integer(&[2])),
@@ -82,25 +74,18 @@ impl Key {
         ];
         let signed = der(0x30, &fields.concat());
         let signature = bit_string(&STANDARD.decode(issuer.sign(&signed)).unwrap());
-        pem(
-            "CERTIFICATE",
-            &der(0x30, &[signed, algorithm(11), signature].concat()),
-        )
+        pem("CERTIFICATE", &der(0x30, &[signed, algorithm(11), signature].concat()))
     }
 
     pub fn sign(&self, text: impl AsRef<[u8]>) -> String {
         let (mut signature, random) = ([0; 256], ring::rand::SystemRandom::new());
-        self.pair
-            .sign(&RSA_PKCS1_SHA256, &random, text.as_ref(), &mut signature)
-            .unwrap();
+        self.pair.sign(&RSA_PKCS1_SHA256, &random, text.as_ref(), &mut signature).unwrap();
         STANDARD.encode(signature)
     }
 
     pub fn verify(&self, text: &str, signature: &str) -> bool {
         let key = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, self.pair.public().as_ref());
-        STANDARD
-            .decode(signature)
-            .is_ok_and(|signature| key.verify(text.as_bytes(), &signature).is_ok())
+        STANDARD.decode(signature).is_ok_and(|signature| key.verify(text.as_bytes(), &signature).is_ok())
     }
 }
 
@@ -176,8 +161,5 @@ fn algorithm(number: u8) -> Vec<u8> {
 }
 
 fn pem(label: &str, der: &[u8]) -> String {
-    format!(
-        "-----BEGIN {label}-----\r\n{}\r\n-----END {label}-----",
-        STANDARD.encode(der)
-    )
+    format!("-----BEGIN {label}-----\r\n{}\r\n-----END {label}-----", STANDARD.encode(der))
 }

@@ -29,21 +29,16 @@ impl MockApi for LimitedPaypal {
         }
         let query = request.fields();
         let times = TIMES.iter().map(|time| format!("2026-09-01T{time}Z"));
-        let rows = times
-            .filter(|at| query["start_date"] <= *at && *at <= query["end_date"])
-            .map(|at| {
-                json!({ "transaction_info": {
+        let rows = times.filter(|at| query["start_date"] <= *at && *at <= query["end_date"]).map(|at| {
+            json!({ "transaction_info": {
                 "transaction_event_code": "T0006",
                 "transaction_initiation_date": at,
                 "transaction_amount": { "currency_code": "EUR", "value": "50.00" },
             } })
-            });
+        });
         match Vec::from_iter(rows) {
             rows if rows.len() > 2 => Reply::json(400, json!({ "name": "RESULTSET_TOO_LARGE" })),
-            rows => Reply::json(
-                200,
-                json!({ "transaction_details": rows, "total_pages": 1 }),
-            ),
+            rows => Reply::json(200, json!({ "transaction_details": rows, "total_pages": 1 })),
         }
     }
 
@@ -58,11 +53,7 @@ fn busy_day_is_split_without_gaps_or_overlaps() {
     let server = Server::start(|_| Arc::new(LimitedPaypal));
     let account = LimitedPaypal.account(&server.store().api, env.dir.path());
     env.restart(|config| config.account = account);
-    let file = env
-        .provider()
-        .live_account()
-        .unwrap()
-        .statement(jiff::civil::date(2026, 9, 1));
+    let file = env.provider().live_account().unwrap().statement(jiff::civil::date(2026, 9, 1));
     let file = String::from_utf8(file.unwrap()).unwrap();
     assert_eq!(TIMES.map(|time| file.matches(time).count()), [1; 5]);
 }

@@ -57,10 +57,7 @@ pub trait MockApi: Send + Sync {
         let refunds = refunds.filter(|refund| store.trades[refund.trade].payment == payment);
         Tally {
             created: trades.clone().count(),
-            charges: trades
-                .filter(|trade| trade.state == State::Paid)
-                .map(|trade| trade.amount)
-                .collect(),
+            charges: trades.filter(|trade| trade.state == State::Paid).map(|trade| trade.amount).collect(),
             refunds: refunds.map(|refund| refund.amount).collect(),
         }
     }
@@ -217,11 +214,7 @@ impl Store {
     }
 
     fn signer(&self) -> &'static Key {
-        if self.uses_wrong_key {
-            &MERCHANT
-        } else {
-            &PROVIDER
-        }
+        if self.uses_wrong_key { &MERCHANT } else { &PROVIDER }
     }
 
     fn trade(&self, key: &str) -> Option<usize> {
@@ -239,27 +232,18 @@ impl Store {
 
     fn refunded(&self, trade: usize) -> i64 {
         let refunds = self.refunds.iter();
-        let valid =
-            refunds.filter(|refund| refund.trade == trade && refund.state != RefundState::Failed);
+        let valid = refunds.filter(|refund| refund.trade == trade && refund.state != RefundState::Failed);
         valid.map(|refund| refund.amount).sum()
     }
 
     /// Adds a refund and returns its index, unless the trade is unpaid or too little of it is left.
     fn add_refund(&mut self, trade: usize, key: &str, note: &str, amount: i64) -> Option<usize> {
         let original = &self.trades[trade];
-        (original.state == State::Paid && self.refunded(trade) + amount <= original.amount).then(
-            || {
-                let (key, note, state) = (key.into(), note.into(), self.new_refunds);
-                self.refunds.push(Refund {
-                    trade,
-                    key,
-                    note,
-                    amount,
-                    state,
-                });
-                self.refunds.len() - 1
-            },
-        )
+        (original.state == State::Paid && self.refunded(trade) + amount <= original.amount).then(|| {
+            let (key, note, state) = (key.into(), note.into(), self.new_refunds);
+            self.refunds.push(Refund { trade, key, note, amount, state });
+            self.refunds.len() - 1
+        })
     }
 
     /// Makes a refund as staff do in the provider's dashboard.
@@ -270,21 +254,12 @@ impl Store {
 
     /// Returns the state that a payment has once the buyer's part is done.
     fn submitted(&self) -> State {
-        if self.quirk == "slow" {
-            State::Processing
-        } else {
-            State::Paid
-        }
+        if self.quirk == "slow" { State::Processing } else { State::Paid }
     }
 
     /// Handles the buyer's submission of the payment page. Redirects to the return URL, or responds with 410 if the
     /// payment is no longer open.
-    fn pay(
-        &mut self,
-        trade: usize,
-        state: State,
-        webhook: impl FnOnce(&Store) -> Message,
-    ) -> Reply {
+    fn pay(&mut self, trade: usize, state: State, webhook: impl FnOnce(&Store) -> Message) -> Reply {
         if self.trades[trade].state != State::Waiting {
             return Reply::text(410, "");
         }
@@ -315,10 +290,7 @@ pub fn now_s() -> u64 {
 }
 
 fn beijing_now(format: &str) -> String {
-    Offset::constant(8)
-        .to_datetime(Timestamp::now())
-        .strftime(format)
-        .to_string()
+    Offset::constant(8).to_datetime(Timestamp::now()).strftime(format).to_string()
 }
 
 fn decimal(cents: i64) -> String {
@@ -336,9 +308,7 @@ fn is_order_number(text: &str, lengths: std::ops::RangeInclusive<usize>) -> bool
 fn zip_files(members: &[(&str, &str)]) -> Vec<u8> {
     let mut archive = zip::ZipWriter::new(std::io::Cursor::new(Vec::new()));
     for (name, text) in members {
-        archive
-            .start_file(*name, zip::write::SimpleFileOptions::default())
-            .unwrap();
+        archive.start_file(*name, zip::write::SimpleFileOptions::default()).unwrap();
         archive.write_all(text.as_bytes()).unwrap();
     }
     archive.finish().unwrap().into_inner()

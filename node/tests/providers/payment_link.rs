@@ -21,12 +21,7 @@ fn page_distinguishes_refusals_outages_and_rate_limits() {
         (Fault::Busy(503, 0), 503, "cannot be reached", Awaiting),
         (Fault::Busy(401, 0), 422, "at present", Awaiting),
         (Fault::Busy(400, 0), 422, "HTTP 400", Over),
-        (
-            Fault::Busy(429, 60),
-            202,
-            "continues automatically",
-            Awaiting,
-        ),
+        (Fault::Busy(429, 60), 202, "continues automatically", Awaiting),
     ] {
         let payment = venue.start_payments(1).remove(0);
         venue.env.server.fail_request(1, fault);
@@ -62,11 +57,7 @@ fn a_phone_gets_a_link_to_wechat_pay_instead_of_a_code() {
         assert!(text(&page).contains(expected), "{agent}: {}", text(&page));
     }
     assert_eq!(venue.reload(&payments[0]).state(), PaymentState::Awaiting);
-    assert!(
-        venue.env.server.store().trades[0]
-            .request
-            .contains("203.0.113.9")
-    );
+    assert!(venue.env.server.store().trades[0].request.contains("203.0.113.9"));
 }
 
 #[test]
@@ -74,15 +65,11 @@ fn rejected_webhooks_are_counted_and_logged_once() {
     for provider in ["sandbox", "stripe"] {
         let venue = Venue::open(provider, 1);
         let unsigned = Reply::text(0, "{}").message;
-        assert_eq!(
-            [venue.deliver(&unsigned), venue.deliver(&unsigned)],
-            [401; 2]
-        );
+        assert_eq!([venue.deliver(&unsigned), venue.deliver(&unsigned)], [401; 2]);
         wait_for("both are counted, and one is logged", || {
             let counted = venue.metric("onsale_provider_webhooks_total{outcome=\"rejected\"}");
             let log = std::fs::read_to_string(&venue.local.nodes()[0].log).unwrap();
-            (counted == 2 && log.matches("a payment webhook was rejected").count() == 1)
-                .then_some(())
+            (counted == 2 && log.matches("a payment webhook was rejected").count() == 1).then_some(())
         });
     }
 }
@@ -91,9 +78,7 @@ fn rejected_webhooks_are_counted_and_logged_once() {
 fn webhook_for_an_unknown_account_counts_as_rejected() {
     let venue = Venue::open("sandbox", 1);
     let call = crate::admin::client::ApiCall::anonymous("POST", "/payments/misspelt/webhook");
-    let reply = call
-        .body("{}")
-        .send_to(&venue.local.nodes()[0].http_address);
+    let reply = call.body("{}").send_to(&venue.local.nodes()[0].http_address);
     assert_eq!(reply.status, 404);
     wait_for("it is counted", || {
         (venue.metric("onsale_provider_webhooks_total{outcome=\"rejected\"}") == 1).then_some(())

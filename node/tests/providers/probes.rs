@@ -34,19 +34,12 @@ fn working_account_passes_and_no_money_moves() {
         let probes = env.runtime.block_on(env.provider().probe());
         assert_eq!(probes.len(), 8, "{name}: {probes:?}");
         for probe in probes {
-            let needs_buyer =
-                probe.subject == Subject::Sale && ["alipay", "unionpay"].contains(&name);
-            let expected = if needs_buyer {
-                Verdict::NotProven
-            } else {
-                Verdict::Passed
-            };
+            let needs_buyer = probe.subject == Subject::Sale && ["alipay", "unionpay"].contains(&name);
+            let expected = if needs_buyer { Verdict::NotProven } else { Verdict::Passed };
             assert_eq!(probe.verdict, expected, "{name}: {probe:?}");
         }
         let store = env.server.store();
-        assert!(
-            store.refunds.is_empty() && store.trades[1..].iter().all(|it| it.state != State::Paid)
-        );
+        assert!(store.refunds.is_empty() && store.trades[1..].iter().all(|it| it.state != State::Paid));
     }
 }
 
@@ -82,27 +75,11 @@ fn missing_permission_is_named() {
 #[test]
 fn wrong_registration_is_named_but_does_not_fail_the_form() {
     for (name, registration, words) in [
-        (
-            "stripe",
-            json!({ "url": "https://old.invalid/webhook" }),
-            "no webhook",
-        ),
+        ("stripe", json!({ "url": "https://old.invalid/webhook" }), "no webhook"),
         ("stripe", json!({ "status": "disabled" }), "disabled"),
-        (
-            "stripe",
-            json!({ "enabled_events": ["charge.refunded"] }),
-            "charge.dispute.created",
-        ),
-        (
-            "paypal",
-            json!({ "url": "https://old.invalid/webhook" }),
-            "old.invalid",
-        ),
-        (
-            "paypal",
-            json!({ "event_types": [] }),
-            "PAYMENT.CAPTURE.REFUNDED",
-        ),
+        ("stripe", json!({ "enabled_events": ["charge.refunded"] }), "charge.dispute.created"),
+        ("paypal", json!({ "url": "https://old.invalid/webhook" }), "old.invalid"),
+        ("paypal", json!({ "event_types": [] }), "PAYMENT.CAPTURE.REFUNDED"),
     ] {
         let env = TestEnv::new(name);
         env.server.store().registration = registration;
@@ -137,10 +114,7 @@ fn paypal_refund_counts_despite_a_mistyped_merchant_id() {
     env.buy(&env.terms(5_000, "EUR"));
     let refund = env.server.store().refund_in_dashboard(0, 5_000);
     let event = new_client(&env, 0).hear(&env.server.refund_webhook(refund).unwrap());
-    assert!(
-        matches!(&event, Ok(WebhookEvent::Stands(it)) if it.charges[0].remaining_amount() == 0),
-        "{event:?}"
-    );
+    assert!(matches!(&event, Ok(WebhookEvent::Stands(it)) if it.charges[0].remaining_amount() == 0), "{event:?}");
 }
 
 #[test]
@@ -148,35 +122,18 @@ fn wrong_decryption_key_is_not_taken_for_a_forgery() {
     let env = with_setting("wechatpay", "api_v3_key", &"X".repeat(32));
     env.buy(&env.terms(5_000, "CNY"));
     let event = new_client(&env, 0).hear(&env.webhook());
-    assert!(
-        matches!(&event, Err(Failure::Blocked(it)) if it.contains("API v3 key")),
-        "{event:?}"
-    );
+    assert!(matches!(&event, Err(Failure::Blocked(it)) if it.contains("API v3 key")), "{event:?}");
 }
 
 #[test]
 fn webhook_of_another_mode_or_product_is_ignored() {
     let env = with_setting("stripe", "secret_key", "sk_live_mock");
     env.server.store().quirk = "test mode";
-    let webhook = stripe::event(
-        &env.server.store(),
-        json!({ "object": "charge", "id": "ch_000000" }),
-    );
-    assert_eq!(
-        new_client(&env, 0).hear(&webhook),
-        Ok(WebhookEvent::Nothing)
-    );
+    let webhook = stripe::event(&env.server.store(), json!({ "object": "charge", "id": "ch_000000" }));
+    assert_eq!(new_client(&env, 0).hear(&webhook), Ok(WebhookEvent::Nothing));
 
     let env = TestEnv::new("paypal");
     env.server.store().quirk = "knows no captures";
-    let webhook = paypal::event(
-        &env.server.store(),
-        "PAYMENT.CAPTURE.COMPLETED",
-        "capture",
-        json!({ "id": "OTHER" }),
-    );
-    assert_eq!(
-        new_client(&env, 0).hear(&webhook),
-        Ok(WebhookEvent::Nothing)
-    );
+    let webhook = paypal::event(&env.server.store(), "PAYMENT.CAPTURE.COMPLETED", "capture", json!({ "id": "OTHER" }));
+    assert_eq!(new_client(&env, 0).hear(&webhook), Ok(WebhookEvent::Nothing));
 }

@@ -9,9 +9,7 @@ use std::sync::Arc;
 
 use onsale_engine::providers::{PaymentConfig, Providers};
 use onsale_payments::account::wire::{Request, Response, Transport};
-use onsale_payments::account::{
-    Account, AccountContext, Failure, PaymentTerms, RefundRequest, WebhookEvent,
-};
+use onsale_payments::account::{Account, AccountContext, Failure, PaymentTerms, RefundRequest, WebhookEvent};
 use onsale_payments::sandbox::{DisputeState, RefundState};
 use onsale_server::config::Config;
 use serde_json::json;
@@ -22,10 +20,7 @@ use crate::providers::server::{Fault, Reply};
 use crate::providers::test_env::{Record, TestEnv, charge_of, refund_result, wait_for};
 
 fn backdate(terms: PaymentTerms, hours: u64) -> PaymentTerms {
-    PaymentTerms {
-        started_s: now_s() - hours * 3_600,
-        ..terms
-    }
+    PaymentTerms { started_s: now_s() - hours * 3_600, ..terms }
 }
 
 #[test]
@@ -44,15 +39,8 @@ fn stripe_payment_link_with_our_reference_is_ignored() {
     let terms = env.terms(5_000, "EUR");
     env.server.store().quirk = "a payment link";
     assert!(env.pay(&env.begin(&terms).unwrap()));
-    let result = env
-        .provider()
-        .live_account()
-        .unwrap()
-        .parse_webhook(env.webhook());
-    assert!(matches!(
-        env.runtime.block_on(result),
-        Ok((WebhookEvent::Nothing, _))
-    ));
+    let result = env.provider().live_account().unwrap().parse_webhook(env.webhook());
+    assert!(matches!(env.runtime.block_on(result), Ok((WebhookEvent::Nothing, _))));
 }
 
 #[test]
@@ -80,11 +68,7 @@ fn nothing_is_created_once_the_idempotency_key_is_forgotten() {
         env.restart(|_| {});
         let commands = env.close(&backdate(terms.clone(), hours)).unwrap();
         // PayPal has no search that would find the payment, so only its webhook reports it.
-        let commands = if name == "stripe" {
-            commands
-        } else {
-            env.receive(&terms, &env.webhook()).unwrap()
-        };
+        let commands = if name == "stripe" { commands } else { env.receive(&terms, &env.webhook()).unwrap() };
         assert_eq!(charge_of(&terms, &commands), charge);
         assert_eq!(env.tally(&terms).created, 1);
     }
@@ -125,10 +109,7 @@ fn dispute_webhook_reports_the_current_state() {
         let charge = env.buy(&env.terms(5_000, "EUR"));
         env.server.store().quirk = quirk;
         let webhook = match name {
-            "stripe" => stripe::event(
-                &env.server.store(),
-                json!({ "object": "dispute", "charge": charge }),
-            ),
+            "stripe" => stripe::event(&env.server.store(), json!({ "object": "dispute", "charge": charge })),
             _ => paypal::event(
                 &env.server.store(),
                 "CUSTOMER.DISPUTE.UPDATED",
@@ -136,15 +117,8 @@ fn dispute_webhook_reports_the_current_state() {
                 json!({ "dispute_id": "PP-D-000000" }),
             ),
         };
-        let result = env.runtime.block_on(
-            env.provider()
-                .live_account()
-                .unwrap()
-                .parse_webhook(webhook),
-        );
-        let Ok((WebhookEvent::Stands(status), _)) = result else {
-            panic!("{result:?}")
-        };
+        let result = env.runtime.block_on(env.provider().live_account().unwrap().parse_webhook(webhook));
+        let Ok((WebhookEvent::Stands(status), _)) = result else { panic!("{result:?}") };
         let dispute = status.charges[0].dispute;
         let actual = dispute.map(|it| (it.state, it.fee));
         assert_eq!(actual, expected, "{name} {quirk}");
@@ -170,14 +144,9 @@ fn paypal_certificates_are_fetched_only_from_the_configured_api() {
     let terms = env.terms(5_000, "EUR");
     env.buy(&terms);
     let mut webhook = env.webhook();
-    for (name, is_accepted) in [
-        ("CERT-2", false),
-        ("../../oauth2/token", false),
-        ("CERT-1", true),
-    ] {
+    for (name, is_accepted) in [("CERT-2", false), ("../../oauth2/token", false), ("CERT-1", true)] {
         // The last header is the certificate's URL. Only its file name may be used, never its host.
-        webhook.headers.last_mut().unwrap().1 =
-            format!("{}/v1/notifications/certs/{name}", other.server.store().api);
+        webhook.headers.last_mut().unwrap().1 = format!("{}/v1/notifications/certs/{name}", other.server.store().api);
         let commands = env.receive(&terms, &webhook);
         assert_eq!(commands.is_some(), is_accepted, "{name}");
     }
@@ -214,11 +183,7 @@ fn only_unionpays_own_valid_certificate_is_trusted() {
     let env = TestEnv::new("unionpay");
     let terms = env.terms(5_000, "CNY");
     env.buy(&terms);
-    for quirk in [
-        "a merchant's certificate",
-        "the test system's certificate",
-        "an old certificate",
-    ] {
+    for quirk in ["a merchant's certificate", "the test system's certificate", "an old certificate"] {
         env.server.store().quirk = quirk;
         assert_eq!(env.poll(&terms), None, "{quirk}");
     }
@@ -231,35 +196,18 @@ fn message_to_another_merchant_cannot_be_resplit_into_one_to_us() {
     let terms = env.terms(5_000, "CNY");
     env.server.store().quirk = "another merchant";
     let (our_id, order) = (unionpay::MERCHANT_ID, terms.id.short().unwrap());
-    let injected = [
-        ("currencyCode", "156"),
-        ("merId", our_id),
-        ("orderId", &order),
-        ("queryId", "1"),
-        ("respCode", "00"),
-    ];
+    let injected =
+        [("currencyCode", "156"), ("merId", our_id), ("orderId", &order), ("queryId", "1"), ("respCode", "00")];
     // Another merchant has UnionPay sign our fields inside its free-text field.
     let payload = format!("x&{}", unionpay::join_fields(&unionpay::fields(&injected)));
-    let original = [
-        ("accessType", "0"),
-        ("reqReserved", &payload),
-        ("txnAmt", "5000"),
-        ("txnType", "01"),
-    ];
+    let original = [("accessType", "0"), ("reqReserved", &payload), ("txnAmt", "5000"), ("txnType", "01")];
     let mut forged = unionpay::sign(&env.server.store(), unionpay::fields(&original));
     let genuine = onsale_payments::signature::unionpay::signed_text(&forged);
     // It then moves the field boundaries, so that the injected fields become the real ones.
     forged.remove("reqReserved");
-    forged.insert(
-        "accessType".into(),
-        format!("0&merId={}&reqReserved=x", forged["merId"]),
-    );
+    forged.insert("accessType".into(), format!("0&merId={}&reqReserved=x", forged["merId"]));
     forged.extend(unionpay::fields(&injected));
-    assert_eq!(
-        onsale_payments::signature::unionpay::signed_text(&forged),
-        genuine,
-        "the signature is still valid"
-    );
+    assert_eq!(onsale_payments::signature::unionpay::signed_text(&forged), genuine, "the signature is still valid");
     let webhook = Reply::text(0, serde_urlencoded::to_string(forged).unwrap()).message;
     assert_eq!(env.receive(&terms, &webhook), None);
 }
@@ -269,8 +217,7 @@ pub fn new_client(env: &TestEnv, hours: u64) -> Arc<dyn Account> {
     struct ShiftedWire(u64);
     impl Transport for ShiftedWire {
         fn send(&self, request: &Request) -> Result<Response, Failure> {
-            let Reply { status, message } =
-                browser::send(request.method, &request.url, &request.message);
+            let Reply { status, message } = browser::send(request.method, &request.url, &request.message);
             Ok(Response { status, message })
         }
 
@@ -284,24 +231,13 @@ pub fn new_client(env: &TestEnv, hours: u64) -> Arc<dyn Account> {
         webhook_url: format!("{PUBLIC_URL}/payments/{}/news", env.config.name),
         return_url: Box::new(|_| format!("{PUBLIC_URL}/back")),
     };
-    env.config
-        .account
-        .as_ref()
-        .unwrap()
-        .open(shop, &onsale_payments::account::read_key_file)
-        .unwrap()
+    env.config.account.as_ref().unwrap().open(shop, &onsale_payments::account::read_key_file).unwrap()
 }
 
 /// Makes a payment. Returns a function that sends its refund a given number of hours from now.
 fn refund_at_unionpay(env: &TestEnv, amount: i64) -> impl Fn(u64) -> RefundState {
     let terms = backdate(env.terms(5_000, "CNY"), 48);
-    let refund = RefundRequest {
-        charge: env.buy(&terms),
-        terms,
-        number: 0,
-        amount,
-        numbered_s: now_s(),
-    };
+    let refund = RefundRequest { charge: env.buy(&terms), terms, number: 0, amount, numbered_s: now_s() };
     move |hours| new_client(env, hours).refund(&refund).unwrap().charges[0].refunds[0].state
 }
 
@@ -326,10 +262,7 @@ fn a_partial_refund_at_unionpay_is_one_transaction_whenever_it_is_sent() {
 fn a_whole_refund_at_unionpay_is_found_under_the_hour_in_which_it_was_sent() {
     let env = TestEnv::new("unionpay");
     let send_after = refund_at_unionpay(&env, 5_000);
-    assert_eq!(
-        [0, 20].map(send_after),
-        [RefundState::Pending, RefundState::Done]
-    );
+    assert_eq!([0, 20].map(send_after), [RefundState::Pending, RefundState::Done]);
     assert_eq!(env.server.store().refunds.len(), 1);
 }
 
@@ -345,11 +278,7 @@ fn wechat_pay_abnormal_refund_stays_pending_and_corrupt_statement_is_rejected() 
     let commands = env.receive(&terms, &webhook).unwrap();
     assert_eq!(refund_result(&commands, 0), None);
     env.server.store().quirk = "damages the bill";
-    let bill = env
-        .provider()
-        .live_account()
-        .unwrap()
-        .statement(jiff::civil::date(2026, 9, 1));
+    let bill = env.provider().live_account().unwrap().statement(jiff::civil::date(2026, 9, 1));
     assert!(matches!(bill, Err(Failure::Signature(_))));
 }
 
@@ -371,44 +300,22 @@ fn retry_after_pauses_all_requests() {
 #[test]
 fn invalid_account_setting_is_named_and_secrets_are_not_printed() {
     let env = TestEnv::new("wechatpay");
-    let payment = PaymentConfig {
-        providers: vec![env.config.clone()],
-        ..PaymentConfig::default()
-    };
-    let text = toml::to_string(&Config {
-        payment,
-        ..Config::default()
-    })
-    .unwrap();
+    let payment = PaymentConfig { providers: vec![env.config.clone()], ..PaymentConfig::default() };
+    let text = toml::to_string(&Config { payment, ..Config::default() }).unwrap();
     let load_with_replacement = |from: &str, to: &str| {
         assert!(text.contains(from));
-        let config = Config::parse(&text.replace(from, to), "node.toml".as_ref())
-            .map_err(|error| error.to_string())?;
+        let config = Config::parse(&text.replace(from, to), "node.toml".as_ref()).map_err(|error| error.to_string())?;
         config.check().map_err(|error| error.to_string())?;
-        Providers::from(&config.payment)
-            .open()
-            .map_err(|error| error.to_string())?;
+        Providers::from(&config.payment).open().map_err(|error| error.to_string())?;
         Ok::<_, String>(format!("{config:?}"))
     };
-    assert!(
-        !load_with_replacement("", "")
-            .unwrap()
-            .contains("0123456789abcdef")
-    );
+    assert!(!load_with_replacement("", "").unwrap().contains("0123456789abcdef"));
     for (from, to, expected) in [
-        (
-            "api = \"http://127.0.0.1",
-            "api = \"http://mock.invalid",
-            "account.api: must begin with https://",
-        ),
+        ("api = \"http://127.0.0.1", "api = \"http://mock.invalid", "account.api: must begin with https://"),
         ("abcdef\"", "\"", "account.api_v3_key: must have 32"),
         ("app_id =", "appid =", "unknown field `appid`"),
         ("merchant.pem", "missing.pem", "missing.pem"),
-        (
-            "merchant.pem",
-            "wechatpay.pem",
-            "is not an unencrypted RSA private key",
-        ),
+        ("merchant.pem", "wechatpay.pem", "is not an unencrypted RSA private key"),
         ("wechatpay.pem", "merchant.pem", "is not an RSA public key"),
     ] {
         let error = load_with_replacement(from, to).unwrap_err();

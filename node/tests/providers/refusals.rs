@@ -14,22 +14,12 @@ use crate::providers::test_env::TestEnv;
 
 #[test]
 fn refund_errors_are_classified_and_explained() {
-    let kinds = [
-        "refused:",
-        "refused for now:",
-        "no usable response:",
-        "rate limited:",
-    ];
+    let kinds = ["refused:", "refused for now:", "no usable response:", "rate limited:"];
     // Each provider's HTTP statuses and error codes, in the order of `kinds`.
     let errors: [(&str, &[(u16, &str)]); 5] = [
         (
             "stripe",
-            &[
-                (400, "charge_already_refunded"),
-                (400, "balance_insufficient"),
-                (500, "api_error"),
-                (429, "rate_limit"),
-            ],
+            &[(400, "charge_already_refunded"), (400, "balance_insufficient"), (500, "api_error"), (429, "rate_limit")],
         ),
         (
             "paypal",
@@ -42,44 +32,23 @@ fn refund_errors_are_classified_and_explained() {
         ),
         (
             "wechatpay",
-            &[
-                (403, "USER_ACCOUNT_ABNORMAL"),
-                (403, "NOT_ENOUGH"),
-                (500, "SYSTEM_ERROR"),
-                (429, "FREQUENCY_LIMITED"),
-            ],
+            &[(403, "USER_ACCOUNT_ABNORMAL"), (403, "NOT_ENOUGH"), (500, "SYSTEM_ERROR"), (429, "FREQUENCY_LIMITED")],
         ),
         (
             "alipay",
-            &[
-                (200, "ACQ.TRADE_HAS_FINISHED"),
-                (200, "ACQ.SELLER_BALANCE_NOT_ENOUGH"),
-                (200, "ACQ.SYSTEM_ERROR"),
-            ],
+            &[(200, "ACQ.TRADE_HAS_FINISHED"), (200, "ACQ.SELLER_BALANCE_NOT_ENOUGH"), (200, "ACQ.SYSTEM_ERROR")],
         ),
-        (
-            "unionpay",
-            &[(200, "39"), (200, "64"), (200, "06"), (200, "37")],
-        ),
+        ("unionpay", &[(200, "39"), (200, "64"), (200, "06"), (200, "37")]),
     ];
     for (name, errors) in errors {
         let (env, refund) = paid_order(name);
         for (&(status, code), kind) in errors.iter().zip(kinds) {
             env.server.store().refusal = Some((status, code));
             let error = new_client(&env, 0).refund(&refund).unwrap_err().to_string();
-            assert!(
-                error.starts_with(kind) && error.contains(code),
-                "{name}: {error}"
-            );
-            assert!(
-                status == 200 || error.ends_with("(request ID req_1)"),
-                "{error}"
-            );
+            assert!(error.starts_with(kind) && error.contains(code), "{name}: {error}");
+            assert!(status == 200 || error.ends_with("(request ID req_1)"), "{error}");
             // The mock's message quotes the secret key, which must be redacted.
-            assert!(
-                name != "stripe" || error.contains("it quotes … "),
-                "{error}"
-            );
+            assert!(name != "stripe" || error.contains("it quotes … "), "{error}");
         }
     }
 }
@@ -90,10 +59,7 @@ fn failed_stripe_refund_has_its_reason() {
     env.server.store().new_refunds = RefundState::Failed;
     let mut status = new_client(&env, 0).refund(&refund).unwrap();
     let charge = status.charges.remove(0);
-    assert_eq!(
-        charge.refund_failure.unwrap(),
-        "expired_or_canceled_card: refund re_000000"
-    );
+    assert_eq!(charge.refund_failure.unwrap(), "expired_or_canceled_card: refund re_000000");
 }
 
 #[test]
@@ -124,20 +90,14 @@ fn refused_paypal_capture_ends_the_payment_or_sends_the_buyer_back() {
         let status = account.ask(&terms).unwrap();
         assert_eq!(status.is_open, goes_back, "{issue}");
         if goes_back {
-            assert_eq!(
-                account.begin(&terms, 0, &Default::default(), None),
-                Ok(page)
-            );
+            assert_eq!(account.begin(&terms, 0, &Default::default(), None), Ok(page));
             env.server.store().refusal = None;
             assert_eq!(account.ask(&terms).unwrap().charges.len(), 1);
         } else {
             assert!(status.refusal.unwrap().contains(issue));
         }
         assert_eq!(account.page_to_revisit(terms.id), None);
-        assert_eq!(
-            account.begin(&terms, 0, &Default::default(), None),
-            Ok(NextAction::Ended)
-        );
+        assert_eq!(account.begin(&terms, 0, &Default::default(), None), Ok(NextAction::Ended));
     }
 }
 
@@ -157,11 +117,7 @@ fn processing_payment_stays_open_until_it_clears_or_fails() {
             let status = account.close(&terms).unwrap();
             // Exactly one holds: open while processing, refused once failed, or charged once paid.
             assert_eq!(
-                [
-                    status.is_open,
-                    status.refusal.is_some(),
-                    !status.charges.is_empty()
-                ],
+                [status.is_open, status.refusal.is_some(), !status.charges.is_empty()],
                 [State::Processing, State::Failed, State::Paid].map(|it| it == state),
                 "{name}"
             );
@@ -183,20 +139,12 @@ fn credentials_test_moves_no_money_and_notices_a_wrong_key() {
         assert_eq!(trades.len(), usize::from(name == "paypal"));
         assert!(trades.iter().all(|it| it.state == State::Waiting));
         match env.config.account.as_mut().unwrap() {
-            AccountConfig::Stripe {
-                secret_key: key, ..
+            AccountConfig::Stripe { secret_key: key, .. } | AccountConfig::Paypal { client_secret: key, .. } => {
+                key.0.push('x')
             }
-            | AccountConfig::Paypal {
-                client_secret: key, ..
-            } => key.0.push('x'),
-            _ => {
-                std::fs::write(env.dir.path().join("merchant.pem"), PROVIDER.private_pem()).unwrap()
-            }
+            _ => std::fs::write(env.dir.path().join("merchant.pem"), PROVIDER.private_pem()).unwrap(),
         }
         let result = new_client(&env, 0).test();
-        assert!(
-            matches!(result, Err(Failure::Blocked(_))),
-            "{name}: {result:?}"
-        );
+        assert!(matches!(result, Err(Failure::Blocked(_))), "{name}: {result:?}");
     }
 }

@@ -21,8 +21,7 @@ use crate::providers::mock_apis::{State, stripe};
 use crate::providers::test_env::{TestEnv, wait_for};
 use crate::support::program::{as_operator, output_of};
 
-const PRICES: &str =
-    "currency = 'EUR'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
+const PRICES: &str = "currency = 'EUR'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
 const ACCOUNT: &str = "/v1/payment-accounts/stripe";
 const MAIL_SERVER: &str = "/v1/mail-server?organiser=Opera";
 
@@ -50,21 +49,10 @@ impl Venue {
         let local = crate::support::nodes::start(1, config);
         *console.upstream.lock().unwrap() = local.nodes()[0].http_address.clone();
         let webhook_url = format!("{console_url}/payments/stripe/webhook");
-        let mut venue = Venue {
-            local,
-            shop,
-            console,
-            webhook_url,
-            stripe: TestEnv::new("stripe"),
-            smtp: Smtp::start(),
-            event: 0,
-        };
+        let mut venue =
+            Venue { local, shop, console, webhook_url, stripe: TestEnv::new("stripe"), smtp: Smtp::start(), event: 0 };
         let plan = serde_json::from_str(include_str!("../plans/hall.json")).unwrap();
-        let event = venue.call(
-            "POST",
-            "/v1/events?name=Gala&dedupe=true&organiser=Opera",
-            plan,
-        );
+        let event = venue.call("POST", "/v1/events?name=Gala&dedupe=true&organiser=Opera", plan);
         venue.event = event["event_id"].as_u64().unwrap();
         venue.local.api().set_prices(venue.event, PRICES).unwrap();
         venue.stripe.server.store().registration = json!({ "url": venue.webhook_url });
@@ -76,14 +64,8 @@ impl Venue {
     }
 
     fn call(&self, method: &'static str, path: &str, body: Value) -> Value {
-        let body = if body.is_null() {
-            String::new()
-        } else {
-            body.to_string()
-        };
-        let reply = ApiCall::new(&self.local, method, path)
-            .body(&body)
-            .send_to(&self.local.nodes()[0].http_address);
+        let body = if body.is_null() { String::new() } else { body.to_string() };
+        let reply = ApiCall::new(&self.local, method, path).body(&body).send_to(&self.local.nodes()[0].http_address);
         assert!(reply.status < 300, "{path}: {}", reply.text());
         serde_json::from_slice(&reply.body).unwrap_or_default()
     }
@@ -101,18 +83,10 @@ impl Venue {
         let call = ApiCall::new(&self.local, "POST", &self.path("/checklist/rehearsal"));
         let address = self.local.nodes()[0].http_address.clone();
         let mut next = self.stripe.server.store().trades.len();
-        let running = thread::spawn(move || {
-            call.body(r#"{"to": " ada@opera.example "}"#)
-                .send_to(&address)
-                .json()
-        });
+        let running = thread::spawn(move || call.body(r#"{"to": " ada@opera.example "}"#).send_to(&address).json());
         wait_for("the rehearsal ends", || {
             let store = self.stripe.server.store();
-            if store
-                .trades
-                .get(next)
-                .is_some_and(|it| it.state == State::Closed)
-            {
+            if store.trades.get(next).is_some_and(|it| it.state == State::Closed) {
                 let webhook = stripe::event(&store, stripe::session(&store, next));
                 drop(store);
                 browser::send("POST", &self.webhook_url, &webhook);
@@ -133,22 +107,13 @@ impl Venue {
             format!("{}:{}", step["name"], step["code"]).replace('"', "")
         }));
         let expected = expected.split_whitespace().chain(["backup:no_backup"]);
-        assert_eq!(
-            found,
-            BTreeSet::from_iter(expected.map(String::from)),
-            "{report}"
-        );
+        assert_eq!(found, BTreeSet::from_iter(expected.map(String::from)), "{report}");
         report
     }
 }
 
 fn step<'a>(report: &'a Value, name: &str) -> &'a Value {
-    report["steps"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .find(|it| it["name"] == name)
-        .unwrap()
+    report["steps"].as_array().unwrap().iter().find(|it| it["name"] == name).unwrap()
 }
 
 #[test]
@@ -156,68 +121,35 @@ fn rehearsal_names_each_planted_misconfiguration() {
     let venue = Venue::start();
     assert!(venue.get("/checklist")["rehearsal"]["rehearsed_at"].is_null());
     // The shop's English pages then redirect.
-    venue.call(
-        "PUT",
-        "/v1/profile/languages?organiser=Opera",
-        json!({ "offered": ["de"] }),
-    );
+    venue.call("PUT", "/v1/profile/languages?organiser=Opera", json!({ "offered": ["de"] }));
     // A draft that is on sale has a preview link which redirects.
     venue.call("PUT", &venue.path("/listing"), json!({ "draft": true }));
     venue.local.api().command(venue.event, "open").unwrap();
     let report = venue.assert_failures("");
-    for name in [
-        "selling",
-        "client_address",
-        "live_pages",
-        "streams",
-        "email",
-        "webhook_secret",
-    ] {
+    for name in ["selling", "client_address", "live_pages", "streams", "email", "webhook_secret"] {
         assert_eq!(step(&report, name)["verdict"], "passed", "{report}");
     }
     assert_eq!(step(&report, "shop_https")["verdict"], "not_proven");
-    assert!(
-        step(&report, "payee")["note"]
-            .to_string()
-            .contains("The money goes to")
-    );
+    assert!(step(&report, "payee")["note"].to_string().contains("The money goes to"));
     assert!(venue.smtp.has_email_to("ada@opera.example"));
     assert_eq!(venue.get("/checklist/rehearsal"), report);
     assert_eq!(report["is_stale"], false);
     assert_eq!(venue.get("")["holds"], 0);
 
     // An organiser learns that the backup step failed, but not why.
-    let key = venue.call(
-        "POST",
-        "/v1/keys",
-        json!({ "role": "organiser", "organiser": "Opera" }),
-    );
+    let key = venue.call("POST", "/v1/keys", json!({ "role": "organiser", "organiser": "Opera" }));
     let mut command = as_operator(&venue.local, 0, "ctl rehearse gala --last");
-    assert!(
-        output_of(&mut command)
-            .unwrap_err()
-            .contains("No backup is set up")
-    );
+    assert!(output_of(&mut command).unwrap_err().contains("No backup is set up"));
     let text = output_of(command.env("ONSALE_KEY", key["key"].as_str().unwrap())).unwrap_err();
-    assert!(
-        text.contains("Ask the operator") && !text.contains("No backup"),
-        "{text}"
-    );
+    assert!(text.contains("Ask the operator") && !text.contains("No backup"), "{text}");
 
     let mut mistyped = venue.smtp.settings();
     mistyped["password"] = json!("a typo");
     venue.call("PUT", MAIL_SERVER, mistyped);
     assert_eq!(venue.get("/checklist")["rehearsal"]["is_stale"], true);
     venue.stripe.server.store().uses_wrong_key = true;
-    venue
-        .shop
-        .plant(&["four hours", "no address", "drops cookie", "own scripts"]);
-    venue.console.plant(&[
-        "metrics",
-        "small bodies",
-        "no address",
-        "drops authorization",
-    ]);
+    venue.shop.plant(&["four hours", "no address", "drops cookie", "own scripts"]);
+    venue.console.plant(&["metrics", "small bodies", "no address", "drops authorization"]);
     venue.assert_failures(
         "email:reported webhook_secret:webhook_rejected live_pages:cache_header client_address:address_lost \
          cookies:cookies event_page:misrouted metrics:metrics uploads:too_large console_address:address_lost \
@@ -232,26 +164,13 @@ fn rehearsal_names_each_planted_misconfiguration() {
         "refund:reported private_pages:private_cached live_pages:live_cached client_address:address_forged \
          streams:buffered webhook_path:header webhook_secret:webhook_rejected",
     );
-    assert!(
-        venue
-            .stripe
-            .server
-            .store()
-            .trades
-            .iter()
-            .all(|it| it.state == State::Closed)
-    );
+    assert!(venue.stripe.server.store().trades.iter().all(|it| it.state == State::Closed));
 
-    venue.call(
-        "PUT",
-        &venue.path("/payment-accounts"),
-        json!({ "accounts": ["stripe"] }),
-    );
+    venue.call("PUT", &venue.path("/payment-accounts"), json!({ "accounts": ["stripe"] }));
     venue.call("PUT", ACCOUNT, json!({ "is_active": false }));
     venue.shop.plant(&["default site"]);
     venue.console.plant(&["redirects"]);
-    let report =
-        venue.assert_failures("payment_methods:account_missing shop:misrouted console:redirect");
+    let report = venue.assert_failures("payment_methods:account_missing shop:misrouted console:redirect");
     assert_eq!(step(&report, "cookies")["verdict"], "not_proven");
 }
 
@@ -259,40 +178,16 @@ fn rehearsal_names_each_planted_misconfiguration() {
 #[ignore = "slow: waits for several rounds of the schedule"]
 fn on_sale_is_rehearsed_once_and_its_failure_is_reported() {
     let mut venue = Venue::start();
-    venue.call(
-        "POST",
-        "/v1/keys",
-        json!({ "log_in": "eve@opera.example", "role": "organiser", "organiser": "Opera" }),
-    );
+    venue.call("POST", "/v1/keys", json!({ "log_in": "eve@opera.example", "role": "organiser", "organiser": "Opera" }));
     let [lobby_at, opens_at] = [900, 1_800].map(|it| time_in(Duration::from_secs(it)));
-    venue.call(
-        "POST",
-        &venue.path("/queue"),
-        json!({ "lobby_at": lobby_at, "opens_at": opens_at }),
-    );
+    venue.call("POST", &venue.path("/queue"), json!({ "lobby_at": lobby_at, "opens_at": opens_at }));
     wait_for("the problem is listed", || {
         let problems = venue.call("GET", "/v1/problems", Value::Null);
-        problems
-            .to_string()
-            .contains("rehearsal_failed")
-            .then_some(())
+        problems.to_string().contains("rehearsal_failed").then_some(())
     });
-    let emails = |smtp: &Smtp| {
-        smtp.received()
-            .iter()
-            .filter(|it| it.contains("rehearsal for Gala failed"))
-            .count()
-    };
-    wait_for("the email arrives", || {
-        (emails(&venue.smtp) > 0).then_some(())
-    });
-    assert!(
-        venue
-            .smtp
-            .received()
-            .iter()
-            .any(|it| it.contains("Test message: the rehearsal for Gala"))
-    );
+    let emails = |smtp: &Smtp| smtp.received().iter().filter(|it| it.contains("rehearsal for Gala failed")).count();
+    wait_for("the email arrives", || (emails(&venue.smtp) > 0).then_some(()));
+    assert!(venue.smtp.received().iter().any(|it| it.contains("Test message: the rehearsal for Gala")));
     let problems = venue.call("GET", "/v1/problems", Value::Null).to_string();
     assert!(problems.contains("Gala #"), "{problems}");
     let report = venue.get("/checklist/rehearsal");

@@ -13,18 +13,13 @@ use crate::providers::server::Reply;
 use crate::providers::test_env::{TestEnv, wait_for};
 
 fn call(venue: &Venue, method: &'static str, path: &str) -> Value {
-    ApiCall::new(&venue.local, method, path)
-        .send_to(&venue.local.nodes()[0].http_address)
-        .json()
+    ApiCall::new(&venue.local, method, path).send_to(&venue.local.nodes()[0].http_address).json()
 }
 
 /// Returns the cause of a problem, if the console shows it.
 fn problem(venue: &Venue, kind: &str) -> Option<String> {
     let list = call(venue, "GET", "/v1/problems");
-    let found = list["problems"]
-        .as_array()?
-        .iter()
-        .find(|it| it["kind"] == kind)?;
+    let found = list["problems"].as_array()?.iter().find(|it| it["kind"] == kind)?;
     Some(found["cause"].to_string())
 }
 
@@ -53,37 +48,22 @@ fn missing_permission_raises_problems_that_name_it() {
         let cause = wait_slowly(kind, || problem(&venue, kind));
         assert!(cause.contains("stripe (cannot read charges"), "{cause}");
     }
-    assert_eq!(
-        venue.metric("onsale_provider_failing_accounts{work=\"payment\"}"),
-        1
-    );
+    assert_eq!(venue.metric("onsale_provider_failing_accounts{work=\"payment\"}"), 1);
 
     venue.env.server.store().denied.clear();
     assert_eq!(venue.deliver(&webhook), 200);
     assert_eq!(venue.reload(&payment).state(), PaymentState::Paid);
-    let (page, order) = (
-        return_page(&venue),
-        uuid::Uuid::from_slice(&payment.order_id).unwrap(),
-    );
-    assert!(
-        page.contains("Payment received") && page.contains("Concert"),
-        "{page}"
-    );
+    let (page, order) = (return_page(&venue), uuid::Uuid::from_slice(&payment.order_id).unwrap());
+    assert!(page.contains("Payment received") && page.contains("Concert"), "{page}");
 
     venue.env.server.store().refusal = Some((400, "charge_expired"));
-    call(
-        &venue,
-        "POST",
-        &format!("/v1/events/{}/orders/{order}/cancel", venue.events[0]),
-    );
+    call(&venue, "POST", &format!("/v1/events/{}/orders/{order}/cancel", venue.events[0]));
     // The mock's own payments are for an event that the node does not have.
     venue.env.buy(&venue.env.terms(5_000, "CNY"));
     assert_eq!(venue.deliver(&venue.env.webhook()), 200);
     let cause = wait_slowly("the refund stops", || problem(&venue, "refunds_failing"));
     assert!(cause.contains("charge_expired"), "{cause}");
-    wait_slowly("the money is unmatched", || {
-        problem(&venue, "money_unmatched")
-    });
+    wait_slowly("the money is unmatched", || problem(&venue, "money_unmatched"));
     assert_eq!(problem(&venue, "payments_unconfirmed"), None);
 }
 
@@ -117,30 +97,18 @@ fn test_money_is_refunded_and_bars_its_account() {
     venue.env.server.store().quirk = "test mode";
     assert_eq!(venue.deliver(&pay(&venue, &payments[0])), 200);
     assert_ne!(venue.reload(&payments[0]).state(), PaymentState::Paid);
-    wait_for("it is refunded", || {
-        venue.env.server.store().refunds.first().cloned()
-    });
+    wait_for("it is refunded", || venue.env.server.store().refunds.first().cloned());
     assert!(return_page(&venue).contains("being returned"));
 
     assert_eq!(venue.visit(&payments[1], &Message::default()).status, 422);
     assert!(venue.reload(&payments[1]).refusal.contains("test mode"));
-    let offered = |event: u64| {
-        call(
-            &venue,
-            "GET",
-            &format!("/v1/events/{event}/payment-accounts"),
-        )["accounts"]
-            .take()
-    };
+    let offered = |event: u64| call(&venue, "GET", &format!("/v1/events/{event}/payment-accounts"))["accounts"].take();
     assert_eq!(offered(venue.events[0]), json!([]));
     let cause = wait_slowly("the bar is a problem", || problem(&venue, "test_account"));
     assert!(cause.contains("Concert"), "{cause}");
     let created = venue.ctl("--json events create --name Practice --plan plan.toml --test-mode");
     let created: Value = serde_json::from_slice(&created).unwrap();
-    assert_eq!(
-        offered(created["event_id"].as_u64().unwrap()),
-        json!(["stripe"])
-    );
+    assert_eq!(offered(created["event_id"].as_u64().unwrap()), json!(["stripe"]));
 }
 
 #[test]
@@ -148,17 +116,8 @@ fn signature_test_of_wechat_pay_is_rejected_without_an_alert() {
     let venue = Venue::open("wechatpay", 1);
     let test = Reply::text(0, "{}").header("wechatpay-signature", "WECHATPAY/SIGNTEST/abc");
     assert_eq!(venue.deliver(&test.message), 401);
-    assert_eq!(
-        venue.deliver(&pay(&venue, &venue.start_payments(1)[0])),
-        204
-    );
-    let count = |outcome: &str| {
-        venue.metric(&format!(
-            "onsale_provider_webhooks_total{{outcome=\"{outcome}\"}}"
-        ))
-    };
-    wait_for("the genuine one is counted", || {
-        (count("accepted") == 1).then_some(())
-    });
+    assert_eq!(venue.deliver(&pay(&venue, &venue.start_payments(1)[0])), 204);
+    let count = |outcome: &str| venue.metric(&format!("onsale_provider_webhooks_total{{outcome=\"{outcome}\"}}"));
+    wait_for("the genuine one is counted", || (count("accepted") == 1).then_some(()));
     assert_eq!(count("rejected"), 0);
 }

@@ -45,11 +45,7 @@ impl Server {
     pub fn start(mock: impl FnOnce(&str) -> Arc<dyn MockApi>) -> Server {
         let listener = onsale_mocks::listen();
         let api = format!("http://{}", listener.local_addr().unwrap());
-        let server = Server {
-            mock: mock(&api),
-            limits: Arc::default(),
-            store: Arc::new(Mutex::new(Store::new(api))),
-        };
+        let server = Server { mock: mock(&api), limits: Arc::default(), store: Arc::new(Mutex::new(Store::new(api))) };
         let serving = server.clone();
         onsale_mocks::Server::start(listener, move |stream| serving.serve(stream)).detach();
         server
@@ -88,9 +84,7 @@ impl Server {
         }
         let mut reply = match fault {
             _ if !is_allowed => Reply::text(429, ""),
-            Some(Fault::Busy(status, pause_s)) => {
-                Reply::text(status, "").header("retry-after", pause_s)
-            }
+            Some(Fault::Busy(status, pause_s)) => Reply::text(status, "").header("retry-after", pause_s),
             _ if store.denies(&request) => Reply::text(403, ""),
             _ => self.mock.respond(&mut store, &request),
         };
@@ -103,10 +97,7 @@ impl Server {
             _ => {}
         }
         let Message { headers, body } = reply.message;
-        let headers: String = headers
-            .iter()
-            .map(|(name, value)| format!("\r\n{name}: {value}"))
-            .collect();
+        let headers: String = headers.iter().map(|(name, value)| format!("\r\n{name}: {value}")).collect();
         let head = format!("{} -\r\nconnection: close{headers}", reply.status);
         http::respond_with(stream, &head, body)
     }
@@ -116,21 +107,12 @@ impl Server {
 pub fn message_of(request: &Request) -> Message {
     let headers = request.headers();
     let headers = headers.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    Message {
-        headers: headers.collect(),
-        body: request.body.clone(),
-    }
+    Message { headers: headers.collect(), body: request.body.clone() }
 }
 
 impl Reply {
     pub fn text(status: u16, body: impl Into<Vec<u8>>) -> Reply {
-        Reply {
-            status,
-            message: Message {
-                headers: Vec::new(),
-                body: body.into(),
-            },
-        }
+        Reply { status, message: Message { headers: Vec::new(), body: body.into() } }
     }
 
     pub fn json(status: u16, body: Value) -> Reply {
@@ -138,9 +120,7 @@ impl Reply {
     }
 
     pub fn header(mut self, name: &str, value: impl ToString) -> Reply {
-        self.message
-            .headers
-            .push((name.to_owned(), value.to_string()));
+        self.message.headers.push((name.to_owned(), value.to_string()));
         self
     }
 }

@@ -18,11 +18,7 @@ use crate::providers::server::Fault;
 use crate::providers::test_env::{Record, TestEnv, charge_of, money, refund_result, wait_for};
 
 fn paid_once(charge: i64, refunds: &[i64]) -> Tally {
-    Tally {
-        created: 1,
-        charges: vec![charge],
-        refunds: refunds.into(),
-    }
+    Tally { created: 1, charges: vec![charge], refunds: refunds.into() }
 }
 
 pub fn payment_is_started_paid_and_refunded(name: &str) {
@@ -43,11 +39,7 @@ pub fn payment_is_started_paid_and_refunded(name: &str) {
             result.filter(|is_done| *is_done)
         });
     }
-    assert_eq!(
-        env.refund(&terms, &charge, 2, 100),
-        Some(None),
-        "a refusal is neither done nor failed"
-    );
+    assert_eq!(env.refund(&terms, &charge, 2, 100), Some(None), "a refusal is neither done nor failed");
     assert_eq!(env.tally(&terms), paid_once(12_850, &[850, 12_000]));
 }
 
@@ -55,13 +47,7 @@ pub fn payment_is_started_paid_and_refunded(name: &str) {
 /// once.
 pub fn fault_at_any_request_duplicates_nothing(name: &str) {
     let mut env = TestEnv::new(name);
-    for fault in [
-        Fault::Lost,
-        Fault::BadGateway,
-        Fault::Busy(500, 0),
-        Fault::Busy(429, 0),
-        Fault::Silent,
-    ] {
+    for fault in [Fault::Lost, Fault::BadGateway, Fault::Busy(500, 0), Fault::Busy(429, 0), Fault::Silent] {
         if fault == Fault::Silent {
             env.restart(|config| config.timeout_ms = Some(100));
         }
@@ -73,11 +59,7 @@ pub fn fault_at_any_request_duplicates_nothing(name: &str) {
             // The refund is partial, because the provider itself would refuse to repeat a full one.
             let refund = || env.refund(&terms, &charge, 0, 1_000).flatten();
             assert!(wait_for("the refund finishes", refund));
-            assert_eq!(
-                env.tally(&terms),
-                paid_once(5_000, &[1_000]),
-                "{fault:?} at request {nth}"
-            );
+            assert_eq!(env.tally(&terms), paid_once(5_000, &[1_000]), "{fault:?} at request {nth}");
             // If the fault never fired, the purchase took fewer than `nth` requests, so all have been covered.
             if env.server.store().fault.take().is_some() {
                 assert!(nth > 2, "polling and refunding each need a request");
@@ -127,10 +109,7 @@ pub fn repeated_and_late_webhooks_report_the_same_charge(name: &str) {
     assert!(env.pay(&env.begin(&terms).unwrap()));
     let webhook = env.webhook();
     let charge = charge_of(&terms, &env.receive(&terms, &webhook).unwrap());
-    assert_eq!(
-        charge_of(&terms, &env.receive(&terms, &webhook).unwrap()),
-        charge
-    );
+    assert_eq!(charge_of(&terms, &env.receive(&terms, &webhook).unwrap()), charge);
     assert_eq!(
         charge_of(&terms, &env.poll(&terms).unwrap()),
         charge,
@@ -142,10 +121,7 @@ pub fn repeated_and_late_webhooks_report_the_same_charge(name: &str) {
     late.append(&mut env.server.store().webhooks);
     for webhook in late {
         let mut commands = env.receive(&terms, &webhook).unwrap();
-        let refund = Record::Refund {
-            number: 0,
-            is_done: true,
-        };
+        let refund = Record::Refund { number: 0, is_done: true };
         commands.retain(|it| *it != refund);
         assert_eq!(commands, [Record::Charge(charge.clone(), money(&terms))]);
     }
@@ -160,16 +136,9 @@ pub fn forged_webhooks_are_rejected(name: &str) {
     let mut tampered = webhook.clone();
     let digit = tampered.body.iter_mut().find(|it| it.is_ascii_digit());
     *digit.unwrap() ^= 1;
-    let unsigned = Message {
-        headers: Vec::new(),
-        body: String::from_utf8_lossy(&webhook.body)
-            .replace("sign", "note")
-            .into(),
-    };
-    let empty = Message {
-        body: Vec::new(),
-        ..webhook.clone()
-    };
+    let unsigned =
+        Message { headers: Vec::new(), body: String::from_utf8_lossy(&webhook.body).replace("sign", "note").into() };
+    let empty = Message { body: Vec::new(), ..webhook.clone() };
     for forged in [tampered, unsigned, empty] {
         assert_eq!(env.receive(&terms, &forged), None);
     }
@@ -180,11 +149,7 @@ pub fn forged_webhooks_are_rejected(name: &str) {
     env.server.store().webhooks.clear();
     env.server.store().uses_wrong_key = true;
     assert!(env.pay(&page));
-    assert_eq!(
-        env.receive(&terms, &env.webhook()),
-        None,
-        "signed with another key"
-    );
+    assert_eq!(env.receive(&terms, &env.webhook()), None, "signed with another key");
 }
 
 pub fn pending_refund_finishes_later(name: &str) {
@@ -201,11 +166,7 @@ pub fn pending_refund_finishes_later(name: &str) {
         // Finish the mock's latest refund, and build its webhook if the provider sends one.
         let webhook = store.refunds.len().checked_sub(1).map(|last| {
             drop(store);
-            assert_eq!(
-                env.refund(&terms, &charge, 0, 2_000),
-                Some(None),
-                "it is still pending"
-            );
+            assert_eq!(env.refund(&terms, &charge, 0, 2_000), Some(None), "it is still pending");
             let mut store = env.server.store();
             store.refunds[last].state = state;
             env.server.mock.refund_webhook(&store, last)
@@ -273,11 +234,7 @@ pub fn amounts_and_order_numbers_respect_the_providers_limits(name: &str) {
     let env = TestEnv::new(name);
     // The currency, the amount in Onsale's minor units, and the amount in the provider's units if it is accepted.
     let amounts: &[(&str, i64, Option<i64>)] = match name {
-        "sandbox" => &[
-            ("ISK", 4_500, Some(450_000)),
-            ("MGA", 150_000, Some(1_500)),
-            ("MGA", 150_050, None),
-        ],
+        "sandbox" => &[("ISK", 4_500, Some(450_000)), ("MGA", 150_000, Some(1_500)), ("MGA", 150_050, None)],
         "stripe" => &[
             ("JPY", 4_500, Some(4_500)),
             ("ISK", 4_500, Some(450_000)),
@@ -294,44 +251,21 @@ pub fn amounts_and_order_numbers_respect_the_providers_limits(name: &str) {
             ("HUF", 450_050, None),
             ("KWD", 1_250, None),
         ],
-        _ => &[
-            ("CNY", 1, Some(1)),
-            ("CNY", 100_005, Some(100_005)),
-            ("CNY", i64::MAX, None),
-            ("EUR", 1_905, None),
-        ],
+        _ => &[("CNY", 1, Some(1)), ("CNY", 100_005, Some(100_005)), ("CNY", i64::MAX, None), ("EUR", 1_905, None)],
     };
     for &(currency, amount, converted) in amounts {
         let terms = env.terms(amount, currency);
-        assert_eq!(
-            env.link(&terms).is_some(),
-            converted.is_some(),
-            "{amount} {currency}"
-        );
+        assert_eq!(env.link(&terms).is_some(), converted.is_some(), "{amount} {currency}");
         match converted {
             Some(converted) => {
                 let charge = env.buy(&terms);
                 env.assert_refunded(&terms, &charge, 0, amount);
-                assert_eq!(
-                    env.tally(&terms),
-                    paid_once(converted, &[converted]),
-                    "{amount} {currency}"
-                );
+                assert_eq!(env.tally(&terms), paid_once(converted, &[converted]), "{amount} {currency}");
             }
-            None => assert_eq!(
-                env.close(&terms),
-                Some(vec![Record::Closed]),
-                "{amount} {currency}"
-            ),
+            None => assert_eq!(env.close(&terms), Some(vec![Record::Closed]), "{amount} {currency}"),
         }
     }
-    let terms_for = |event| PaymentTerms {
-        id: PaymentId {
-            event,
-            order: u128::MAX,
-        },
-        ..env.terms(5_000, "CNY")
-    };
+    let terms_for = |event| PaymentTerms { id: PaymentId { event, order: u128::MAX }, ..env.terms(5_000, "CNY") };
     // The short order numbers of the Chinese providers have room for event IDs of up to 53 bits.
     let longest = terms_for((1 << 53) - 1);
     let charge = env.buy(&longest);

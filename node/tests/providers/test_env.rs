@@ -13,9 +13,7 @@ use onsale_domain::command::{Command, PaymentReference};
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::sale::PaymentTask;
 use onsale_engine::forward::HttpForwarder;
-use onsale_engine::providers::{
-    PageOptions, PaymentConfig, Provider, ProviderClient, ProviderConfig, Providers,
-};
+use onsale_engine::providers::{PageOptions, PaymentConfig, Provider, ProviderClient, ProviderConfig, Providers};
 use onsale_payments::PaymentId;
 use onsale_payments::account::wire::Message;
 use onsale_payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent};
@@ -79,10 +77,7 @@ impl TestEnv {
     /// Makes the terms of a new payment.
     pub fn terms(&self, amount: i64, currency: &str) -> PaymentTerms {
         PaymentTerms {
-            id: PaymentId {
-                event: 7,
-                order: self.next_order.fetch_add(1, Ordering::Relaxed).into(),
-            },
+            id: PaymentId { event: 7, order: self.next_order.fetch_add(1, Ordering::Relaxed).into() },
             amount,
             currency: currency.into(),
             started_s: now_s(),
@@ -91,20 +86,15 @@ impl TestEnv {
 
     /// Returns the URL that `StartPayment` would return.
     pub fn link(&self, terms: &PaymentTerms) -> Option<String> {
-        self.provider().checkout_url(
-            terms.clone(),
-            (now_s() + 600) * 1_000,
-            &PageOptions::default(),
-        )
+        self.provider().checkout_url(terms.clone(), (now_s() + 600) * 1_000, &PageOptions::default())
     }
 
     /// Creates the payment at the provider, and returns the buyer's next action.
     pub fn begin(&self, terms: &PaymentTerms) -> Option<NextAction> {
         match self.provider().live_account() {
-            Some(real) => self
-                .runtime
-                .block_on(real.begin(terms.clone(), now_s() + 600, Default::default(), None))
-                .ok(),
+            Some(real) => {
+                self.runtime.block_on(real.begin(terms.clone(), now_s() + 600, Default::default(), None)).ok()
+            }
             None => self.link(terms).map(NextAction::Address),
         }
     }
@@ -132,22 +122,13 @@ impl TestEnv {
     }
 
     fn poll_or_close(&self, terms: &PaymentTerms, should_close: bool) -> Option<Vec<Record>> {
-        let task = PaymentTask::Ask {
-            order: OrderId(terms.id.order),
-            provider: self.provider().name,
-            is_over: should_close,
-        };
+        let task =
+            PaymentTask::Ask { order: OrderId(terms.id.order), provider: self.provider().name, is_over: should_close };
         self.run_task(terms, task)
     }
 
     /// Requests a refund. Returns `None` without a usable response, and otherwise the result of [`refund_result`].
-    pub fn refund(
-        &self,
-        terms: &PaymentTerms,
-        charge: &str,
-        number: u16,
-        amount: i64,
-    ) -> Option<Option<bool>> {
+    pub fn refund(&self, terms: &PaymentTerms, charge: &str, number: u16, amount: i64) -> Option<Option<bool>> {
         let task = PaymentTask::Refund {
             order: OrderId(terms.id.order),
             provider: self.provider().name,
@@ -157,8 +138,7 @@ impl TestEnv {
             is_part: amount != terms.amount,
             parts: 0,
         };
-        self.run_task(terms, task)
-            .map(|commands| refund_result(&commands, number))
+        self.run_task(terms, task).map(|commands| refund_result(&commands, number))
     }
 
     /// Repeats a refund until it finishes, and asserts that it succeeded.
@@ -175,9 +155,7 @@ impl TestEnv {
             started_ms: terms.started_s * 1_000,
             numbered_ms: self.created_s * 1_000,
         };
-        let commands =
-            self.runtime
-                .block_on(self.client.settle(SaleId(terms.id.event), &task, details));
+        let commands = self.runtime.block_on(self.client.settle(SaleId(terms.id.event), &task, details));
         commands.map(simplify)
     }
 
@@ -206,9 +184,7 @@ impl TestEnv {
                     timestamp: webhook.header("webhook-timestamp"),
                     signature: webhook.header("webhook-signature"),
                 };
-                provider
-                    .read_sandbox_webhook(headers, &webhook.body, now_s() * 1_000)
-                    .ok()?
+                provider.read_sandbox_webhook(headers, &webhook.body, now_s() * 1_000).ok()?
             }
         };
         assert_eq!(payment, terms.id);
@@ -221,34 +197,18 @@ impl TestEnv {
 }
 
 fn new_client(config: &ProviderConfig) -> ProviderClient {
-    let providers = Providers::from(&PaymentConfig {
-        providers: vec![config.clone()],
-        ..PaymentConfig::default()
-    });
+    let providers = Providers::from(&PaymentConfig { providers: vec![config.clone()], ..PaymentConfig::default() });
     providers.open().unwrap();
-    ProviderClient {
-        providers,
-        forward: HttpForwarder::new(Arc::new(Tcp)),
-    }
+    ProviderClient { providers, forward: HttpForwarder::new(Arc::new(Tcp)) }
 }
 
 fn simplify(commands: Vec<Command<'static>>) -> Vec<Record> {
     let records = commands.into_iter().map(|command| match command {
-        Command::RecordCharge {
-            charge,
-            money,
-            is_open,
-            ..
-        } => {
+        Command::RecordCharge { charge, money, is_open, .. } => {
             assert!(!is_open);
-            Record::Charge(
-                String::from_utf8_lossy(charge.reference.as_bytes()).into(),
-                money,
-            )
+            Record::Charge(String::from_utf8_lossy(charge.reference.as_bytes()).into(), money)
         }
-        Command::RecordRefund {
-            number, is_done, ..
-        } => Record::Refund { number, is_done },
+        Command::RecordRefund { number, is_done, .. } => Record::Refund { number, is_done },
         Command::ClosePayment { .. } => Record::Closed,
         _ => Record::Other,
     });

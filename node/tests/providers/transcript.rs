@@ -18,9 +18,7 @@ static FILE: LazyLock<Option<Mutex<File>>> = LazyLock::new(|| {
         std::fs::write(directory.join(format!("{name}.key")), key.private_pem()).unwrap();
         std::fs::write(directory.join(format!("{name}.pub")), key.public_pem()).unwrap();
     }
-    Some(Mutex::new(
-        File::create(directory.join("exchanges.jsonl")).unwrap(),
-    ))
+    Some(Mutex::new(File::create(directory.join("exchanges.jsonl")).unwrap()))
 });
 
 /// Appends a request, its response and the latest webhook that waits for delivery.
@@ -28,9 +26,8 @@ pub fn record(store: &Store, request: &Request, reply: &Reply) {
     let Some(file) = FILE.as_ref().filter(|_| !store.uses_wrong_key) else {
         return;
     };
-    let message = |it: &Message| -> Value {
-        json!({ "headers": it.headers, "body": String::from_utf8_lossy(&it.body) })
-    };
+    let message =
+        |it: &Message| -> Value { json!({ "headers": it.headers, "body": String::from_utf8_lossy(&it.body) }) };
     let exchange = json!({
         "method": request.method,
         "target": request.target,
@@ -39,8 +36,5 @@ pub fn record(store: &Store, request: &Request, reply: &Reply) {
         "response": message(&reply.message),
         "webhook": store.webhooks.last().map(message),
     });
-    file.lock()
-        .unwrap()
-        .write_all(format!("{exchange}\n").as_bytes())
-        .unwrap();
+    file.lock().unwrap().write_all(format!("{exchange}\n").as_bytes()).unwrap();
 }

@@ -24,11 +24,7 @@ const RELEASES: u32 = 10;
 /// Too many joins from one address trigger a challenge, and solving it lets the visitor join.
 pub async fn check_address_flood(event_id: u64, partner: &Partner, keys: &mut IdGenerator) {
     let mut node = partner.nodes[1].clone();
-    let mut join = JoinRequest {
-        event_id,
-        address_hash: b"one address".to_vec().into(),
-        ..JoinRequest::default()
-    };
+    let mut join = JoinRequest { event_id, address_hash: b"one address".to_vec().into(), ..JoinRequest::default() };
     for _ in 0..FLOOD - 1 {
         join.visitor = keys.next_id().to_vec().into();
         // Join at a human pace.
@@ -37,10 +33,7 @@ pub async fn check_address_flood(event_id: u64, partner: &Partner, keys: &mut Id
     }
     let visitor = keys.next_id();
     join.visitor = visitor.to_vec().into();
-    let refused = node
-        .join(join.clone())
-        .await
-        .expect_err("the join is challenged");
+    let refused = node.join(join.clone()).await.expect_err("the join is challenged");
     let details = refused.get_error_details();
     let info = details.error_info().unwrap();
     assert_eq!(info.reason, "CHALLENGE_REQUIRED");
@@ -65,10 +58,7 @@ pub async fn check_device_flood(event_id: u64, partner: &Partner, keys: &mut IdG
     };
     let flood: Vec<Id> = (0..2 * FLOOD).map(|_| keys.next_id()).collect();
     let calls = (0..).zip(&flood).map(|(i, visitor)| join(i, visitor, &[]));
-    let message = SessionRequest {
-        calls: calls.collect(),
-        ..SessionRequest::default()
-    };
+    let message = SessionRequest { calls: calls.collect(), ..SessionRequest::default() };
     let (results, _) = exchange(partner, message).await;
     let joined = results.values().filter(|it| matches!(it, Outcome::Done(_)));
     let joined = joined.count();
@@ -78,38 +68,24 @@ pub async fn check_device_flood(event_id: u64, partner: &Partner, keys: &mut IdG
     };
     let visitor = &flood[last as usize];
     let answer = solve(&puzzle.challenge, *visitor, puzzle.hardness);
-    let message = SessionRequest {
-        calls: vec![join(1, visitor, &answer)],
-        ..SessionRequest::default()
-    };
+    let message = SessionRequest { calls: vec![join(1, visitor, &answer)], ..SessionRequest::default() };
     let (results, _) = exchange(partner, message).await;
     assert!(matches!(results[&1], Outcome::Done(_)), "{results:?}");
     joined + 1
 }
 
 /// Every node challenges a visitor who repeatedly holds and releases seats.
-pub async fn check_hold_churn(
-    event_id: u64,
-    partner: &Partner,
-    keys: &mut IdGenerator,
-    (visitor, pass): &(Id, Pass),
-) {
+pub async fn check_hold_churn(event_id: u64, partner: &Partner, keys: &mut IdGenerator, (visitor, pass): &(Id, Pass)) {
     for _ in 0..RELEASES {
         let hold = keys.next_id();
         let held = partner.hold(event_id, hold, *visitor, &pass.text, 1).await;
         assert_eq!(held, Ok(()));
         let release = Call::ReleaseHold { hold };
-        let released = partner
-            .client
-            .call(event_id, keys.next_id(), release, TIMEOUT);
+        let released = partner.client.call(event_id, keys.next_id(), release, TIMEOUT);
         let released = released.await.unwrap();
         assert!(matches!(released, Answer::Done { .. }));
     }
-    let join = JoinRequest {
-        event_id,
-        visitor: visitor.to_vec().into(),
-        ..JoinRequest::default()
-    };
+    let join = JoinRequest { event_id, visitor: visitor.to_vec().into(), ..JoinRequest::default() };
     let deadline = Instant::now() + TIMEOUT;
     for node in &partner.nodes {
         let mut node = node.clone();

@@ -6,9 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use onsale_proto::channel::v1::{
-    LeaveRequest, Place, ProofRequest, VisitorPhase, WatchPlaceRequest,
-};
+use onsale_proto::channel::v1::{LeaveRequest, Place, ProofRequest, VisitorPhase, WatchPlaceRequest};
 use onsale_tools::load::Pass;
 use onsale_tools::load::call::Id;
 use onsale_tools::local::LocalCluster;
@@ -18,13 +16,7 @@ use super::{CROWD, Partner, TIMEOUT, leader};
 use crate::support::partner::error_reason;
 
 /// Adds all visitors to the lobby, some of them twice, and kills the leader halfway through.
-pub async fn fill_lobby(
-    local: &mut LocalCluster,
-    api: &Api,
-    event: u64,
-    crowd: &Partner,
-    club: &Partner,
-) {
+pub async fn fill_lobby(local: &mut LocalCluster, api: &Api, event: u64, crowd: &Partner, club: &Partner) {
     let (first, second) = crowd.ids.split_at(CROWD / 2);
     // Everyone is a party of one. The last argument of `join` is the class: 0 for the public, 1 for members.
     let singles = |ids: &[Id]| -> Vec<(Id, u8)> { ids.iter().map(|id| (*id, 1)).collect() };
@@ -32,28 +24,21 @@ pub async fn fill_lobby(
     crowd.visitors.join(event, &first, 0).await.unwrap();
     let leader = leader(local, api, event);
     local.kill(leader);
-    let (crowd_joined, club_joined) = tokio::join!(
-        crowd.visitors.join(event, &second, 0),
-        club.visitors.join(event, &members, 1),
-    );
+    let (crowd_joined, club_joined) =
+        tokio::join!(crowd.visitors.join(event, &second, 0), club.visitors.join(event, &members, 1),);
     crowd_joined.unwrap();
     club_joined.unwrap();
     local.restart(leader).expect("the node restarts");
     crowd.visitors.join(event, &first, 0).await.unwrap();
     // Later steps call individual nodes without retrying, so all of them must be up.
-    local
-        .wait_ready(leader, TIMEOUT)
-        .expect("the node is ready");
+    local.wait_ready(leader, TIMEOUT).expect("the node is ready");
     let places = crowd.places(event).await;
     let numbers: BTreeSet<u32> = places.iter().map(|place| place.number).collect();
     assert_eq!(numbers.len(), CROWD, "visitor numbers are unique");
     assert!(places.iter().all(|it| it.phase() == VisitorPhase::Lobby));
     // One member leaves, so that the room's published audit data has a removal. These clients do not retry, so try each
     // node in turn.
-    let leave = LeaveRequest {
-        event_id: event,
-        visitor: club.ids[0].to_vec().into(),
-    };
+    let leave = LeaveRequest { event_id: event, visitor: club.ids[0].to_vec().into() };
     let mut left = false;
     for node in club.nodes.iter().cycle().take(9) {
         left |= node.clone().leave(leave.clone()).await.is_ok();
@@ -117,11 +102,7 @@ pub async fn first_admitted(event: u64, crowd: &Partner) -> Vec<(Id, Pass)> {
     loop {
         let places = crowd.places(event).await;
         let admitted = crowd.ids.iter().zip(&places);
-        let admitted: Vec<Id> = admitted
-            .filter(|(_, place)| is_admitted(place))
-            .map(|(id, _)| *id)
-            .take(3)
-            .collect();
+        let admitted: Vec<Id> = admitted.filter(|(_, place)| is_admitted(place)).map(|(id, _)| *id).take(3).collect();
         if admitted.len() == 3 {
             let mut passes = Vec::new();
             for id in admitted {
@@ -136,18 +117,10 @@ pub async fn first_admitted(event: u64, crowd: &Partner) -> Vec<(Id, Pass)> {
 }
 
 /// A waiting visitor is notified when the event closes, and then the stream ends.
-pub async fn check_watch_until_close(
-    api: &Api,
-    event_id: u64,
-    crowd: &Partner,
-    before: &BTreeMap<Id, Place>,
-) {
+pub async fn check_watch_until_close(api: &Api, event_id: u64, crowd: &Partner, before: &BTreeMap<Id, Place>) {
     let last_in_queue = before.iter().max_by_key(|(_, place)| place.place);
     let (visitor, _) = last_in_queue.unwrap();
-    let watch = WatchPlaceRequest {
-        event_id,
-        visitor: visitor.to_vec().into(),
-    };
+    let watch = WatchPlaceRequest { event_id, visitor: visitor.to_vec().into() };
     let mut node = crowd.nodes[2].clone();
     let mut stream = node.watch_place(watch).await.unwrap().into_inner();
     let place = stream.message().await.unwrap().unwrap();

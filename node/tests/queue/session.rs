@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use onsale_proto::channel::v1::session_result::Result as Outcome;
 use onsale_proto::channel::v1::{
-    JoinRequest, Place, RejectionReason, SessionCall, SessionRequest, StatusManyRequest,
-    VisitorPhase, session_call,
+    JoinRequest, Place, RejectionReason, SessionCall, SessionRequest, StatusManyRequest, VisitorPhase, session_call,
 };
 use onsale_tools::load::call::Id;
 use onsale_tools::load::keys::IdGenerator;
@@ -21,22 +20,13 @@ pub const JOINED: usize = 2;
 pub async fn check_calls(event_id: u64, partner: &Partner, keys: &mut IdGenerator) {
     let (single, party) = (keys.next_id(), keys.next_id());
     let mut writer = Writer::default();
-    let head = |call_id, key| CallHeader {
-        call_id,
-        event: event_id,
-        key,
-    };
+    let head = |call_id, key| CallHeader { call_id, event: event_id, key };
     // Calls 1 and 2 are packed: a join, and a hold with an invalid pass. Calls 3 to 5 are nested: a party's join, the
     // status of a known and an unknown visitor, and an invalid empty query.
     writer.join(head(1, [0; 16]), &single, 0);
     let key = keys.next_id();
-    let hold = Call::PlaceHold {
-        pass: "of.no.key".into(),
-        hold: key,
-        buyer: single,
-        ttl_s: 0,
-        lines: vec![Line::best(1)],
-    };
+    let hold =
+        Call::PlaceHold { pass: "of.no.key".into(), hold: key, buyer: single, ttl_s: 0, lines: vec![Line::best(1)] };
     writer.call(head(2, key), &hold);
     let bytes = |id: &Id| bytes::Bytes::copy_from_slice(id);
     let join = session_call::Call::Join(JoinRequest {
@@ -46,16 +36,9 @@ pub async fn check_calls(event_id: u64, partner: &Partner, keys: &mut IdGenerato
         ..JoinRequest::default()
     });
     let status = |visitors: Vec<bytes::Bytes>| {
-        session_call::Call::Status(StatusManyRequest {
-            event_id,
-            visitors,
-            linearizable: true,
-        })
+        session_call::Call::Status(StatusManyRequest { event_id, visitors, linearizable: true })
     };
-    let call = |call_id, call| SessionCall {
-        call_id,
-        call: Some(call),
-    };
+    let call = |call_id, call| SessionCall { call_id, call: Some(call) };
     let message = SessionRequest {
         calls: vec![
             call(3, join),
@@ -82,10 +65,7 @@ pub async fn check_calls(event_id: u64, partner: &Partner, keys: &mut IdGenerato
 
 /// Sends one session message. Returns the results of its nested calls and the debug text of its packed calls' results,
 /// by call ID.
-pub async fn exchange(
-    partner: &Partner,
-    message: SessionRequest,
-) -> (BTreeMap<u32, Outcome>, BTreeMap<u32, String>) {
+pub async fn exchange(partner: &Partner, message: SessionRequest) -> (BTreeMap<u32, Outcome>, BTreeMap<u32, String>) {
     let (requests, queued) = tokio::sync::mpsc::channel(1);
     requests.send(message).await.unwrap();
     let mut session = partner.session.clone();

@@ -8,9 +8,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ed25519_dalek::{Signer as _, SigningKey};
 use onsale_api::requests::TrustPurpose;
 use onsale_cluster::components::WallClock as _;
-use onsale_proto::channel::v1::{
-    JoinManyRequest, JoinManyResponse, JoinRequest, RejectionReason, VisitorPhase,
-};
+use onsale_proto::channel::v1::{JoinManyRequest, JoinManyResponse, JoinRequest, RejectionReason, VisitorPhase};
 use onsale_tools::load::Pass;
 use onsale_tools::load::call::Id;
 use onsale_tools::load::connect::MachineClock;
@@ -40,13 +38,9 @@ pub async fn check_pass_ownership(
     forged.replace_range(forged.len() - 1.., flipped);
     let forged = crowd.hold(event, keys.next_id(), *owner, &forged, 1).await;
     assert_eq!(forged, invalid);
-    let borrowed = crowd
-        .hold(event, keys.next_id(), *owner, &other_pass.text, 1)
-        .await;
+    let borrowed = crowd.hold(event, keys.next_id(), *owner, &other_pass.text, 1).await;
     assert_eq!(borrowed, invalid);
-    let via_club = club
-        .hold(event, keys.next_id(), *owner, &pass.text, 1)
-        .await;
+    let via_club = club.hold(event, keys.next_id(), *owner, &pass.text, 1).await;
     assert_eq!(via_club, invalid);
     let without = crowd.hold(event, keys.next_id(), *other, "", 1).await;
     assert_eq!(without, Err(RejectionReason::QueueRequired));
@@ -55,17 +49,9 @@ pub async fn check_pass_ownership(
 }
 
 /// Presents one pass on all nodes at once. Together, the holds must not exceed its ticket limit.
-pub async fn check_pass_limit(
-    event: u64,
-    crowd: &Partner,
-    keys: &mut IdGenerator,
-    visitor: Id,
-    pass: &Pass,
-) {
+pub async fn check_pass_limit(event: u64, crowd: &Partner, keys: &mut IdGenerator, visitor: Id, pass: &Pass) {
     let hold_keys: Vec<Id> = (0..6).map(|_| keys.next_id()).collect();
-    let holds = hold_keys
-        .iter()
-        .map(|key| crowd.hold(event, *key, visitor, &pass.text, 2));
+    let holds = hold_keys.iter().map(|key| crowd.hold(event, *key, visitor, &pass.text, 2));
     let held = futures::future::join_all(holds).await;
     let done = held.iter().filter(|held| held.is_ok()).count();
     assert_eq!(done, usize::from(PASS_TICKETS / 2), "{held:?}");
@@ -74,28 +60,17 @@ pub async fn check_pass_limit(
 }
 
 /// The club runs an external waiting room. Once its key is trusted, its token buys as many tickets as it claims.
-pub async fn check_external_room(
-    api: &Api,
-    event: u64,
-    club: &Partner,
-    partner_id: u32,
-    keys: &mut IdGenerator,
-) {
+pub async fn check_external_room(api: &Api, event: u64, club: &Partner, partner_id: u32, keys: &mut IdGenerator) {
     let key = SigningKey::from_bytes(&[5; 32]);
     let buyer = keys.next_id();
     let token = token(&key, event, &buyer, r#""max":3"#);
     let untrusted = club.hold(event, keys.next_id(), buyer, &token, 1).await;
     assert_eq!(untrusted, Err(RejectionReason::PassInvalid));
     let public = key.verifying_key().to_bytes();
-    api.trust(event, partner_id, &public, TrustPurpose::Room)
-        .unwrap();
+    api.trust(event, partner_id, &public, TrustPurpose::Room).unwrap();
     let deadline = Instant::now() + TIMEOUT;
     // A node may learn of the key with a short delay.
-    while club
-        .hold(event, keys.next_id(), buyer, &token, 2)
-        .await
-        .is_err()
-    {
+    while club.hold(event, keys.next_id(), buyer, &token, 2).await.is_err() {
         assert!(Instant::now() < deadline, "the token is not accepted");
     }
     let more = club.hold(event, keys.next_id(), buyer, &token, 2).await;
@@ -106,31 +81,18 @@ pub async fn check_external_room(
 
 /// Once the club's key is trusted for enqueue tokens, none of its visitors can join without one, on any node. Such a
 /// token is not valid as a pass.
-pub async fn check_enqueue_tokens(
-    api: &Api,
-    event_id: u64,
-    club: &Partner,
-    partner_id: u32,
-    keys: &mut IdGenerator,
-) {
+pub async fn check_enqueue_tokens(api: &Api, event_id: u64, club: &Partner, partner_id: u32, keys: &mut IdGenerator) {
     let key = SigningKey::from_bytes(&[6; 32]);
     let public = key.verifying_key().to_bytes();
-    api.trust(event_id, partner_id, &public, TrustPurpose::Enqueue)
-        .unwrap();
+    api.trust(event_id, partner_id, &public, TrustPurpose::Enqueue).unwrap();
     let ids: Vec<Id> = (0..JOINED + 1).map(|_| keys.next_id()).collect();
     let bytes = |id: &Id| bytes::Bytes::copy_from_slice(id);
     // The claim `cls` is the visitor's class, and class 1 selects the members' lane.
     let member = |id: &Id| token(&key, event_id, id, r#""cls":1"#);
-    let good = JoinRequest {
-        event_id,
-        visitor: bytes(&ids[0]),
-        enqueue_token: member(&ids[0]),
-        ..JoinRequest::default()
-    };
-    let wrong = ["", "no.good.token", &member(&ids[1])].map(|token| JoinRequest {
-        enqueue_token: token.to_owned(),
-        ..good.clone()
-    });
+    let good =
+        JoinRequest { event_id, visitor: bytes(&ids[0]), enqueue_token: member(&ids[0]), ..JoinRequest::default() };
+    let wrong = ["", "no.good.token", &member(&ids[1])]
+        .map(|token| JoinRequest { enqueue_token: token.to_owned(), ..good.clone() });
     let deadline = Instant::now() + TIMEOUT;
     for node in &club.nodes {
         let mut node = node.clone();
@@ -157,9 +119,7 @@ pub async fn check_enqueue_tokens(
     assert_eq!([places[0].lane, places[1].lane], [0, 0], "members' lane");
     assert_eq!(places[JOINED].phase(), VisitorPhase::Unknown);
     let as_pass = member(&ids[0]);
-    let held = club
-        .hold(event_id, keys.next_id(), ids[0], &as_pass, 1)
-        .await;
+    let held = club.hold(event_id, keys.next_id(), ids[0], &as_pass, 1).await;
     assert_eq!(held, Err(RejectionReason::PassInvalid));
 }
 

@@ -37,11 +37,10 @@ pub fn interrupt(player: &mut Player, step: &Step) {
         let was_interrupted = calls.iter().any(is_unanswered);
         replace(crashed.path(), &data);
         start(player);
-        let has_recovered = step.crash_at.iter().all(|check| {
-            player
-                .attempt(check)
-                .is_some_and(|answer| player.is_expected(check, &answer))
-        });
+        let has_recovered = step
+            .crash_at
+            .iter()
+            .all(|check| player.attempt(check).is_some_and(|answer| player.is_expected(check, &answer)));
         player.local.kill(0);
         if was_interrupted && has_recovered {
             eprintln!("killed after {writes} log writes: {}", step.name());
@@ -68,24 +67,16 @@ fn send(player: &Player, step: &Step) -> TcpStream {
         body.len()
     );
     let mut stream = TcpStream::connect(address).expect("the node listens");
-    stream
-        .write_all(&[head.as_bytes(), &body].concat())
-        .unwrap();
+    stream.write_all(&[head.as_bytes(), &body].concat()).unwrap();
     stream
 }
 
 fn read_log(data: &Path) -> Vec<Vec<u8>> {
-    pack::entries(&data.join("log"))
-        .iter()
-        .flat_map(std::fs::read)
-        .collect()
+    pack::entries(&data.join("log")).iter().flat_map(std::fs::read).collect()
 }
 
 fn replace(directory: &Path, source: &Path) {
     std::fs::remove_dir_all(directory).unwrap();
-    let copied = Command::new("cp")
-        .arg("-a")
-        .args([source, directory])
-        .status();
+    let copied = Command::new("cp").arg("-a").args([source, directory]).status();
     assert!(copied.expect("cp starts").success());
 }

@@ -17,11 +17,8 @@ use crate::released::{data_dirs, pack, scenario, unfinished};
 use crate::{RELEASE, play_all, program, write, write_lines};
 
 /// The name of each recording of `history.jsonl`, its number of nodes, and whether they take snapshots.
-pub const HISTORIES: [(&str, u16, bool); 3] = [
-    ("one-node", 1, false),
-    ("one-node-snapshots", 1, true),
-    ("three-nodes-snapshots", 3, true),
-];
+pub const HISTORIES: [(&str, u16, bool); 3] =
+    [("one-node", 1, false), ("one-node-snapshots", 1, true), ("three-nodes-snapshots", 3, true)];
 /// Neither the kernel nor other tests' clusters allocate ports in this range. Each release gets a hundred.
 const FIRST_PORT: u16 = 32_301;
 const PORTS_EACH: u16 = 20;
@@ -47,14 +44,7 @@ const EVENT_READS: [&str; 12] = [
 /// Fields that reading changes, and one that needs the mock destinations, which the packed configurations lack.
 const NEVER_COMPARED: [&str; 4] = ["made_at", "made_at_ms", "readings", "tracking_number"];
 /// Fields in the answers to `reads.txt` that describe the program or its configuration, not the data.
-const NOT_STORED: [&str; 6] = [
-    "available",
-    "configured",
-    "grantable_roles",
-    "is_sending",
-    "quota_bytes",
-    "used_bytes",
-];
+const NOT_STORED: [&str; 6] = ["available", "configured", "grantable_roles", "is_sending", "quota_bytes", "used_bytes"];
 /// The rpcs with which a partner reads each of its orders.
 const ORDER_READS: [&str; 7] = [
     "AfterSaleService/GetOrderDetails",
@@ -115,9 +105,8 @@ fn continue_previous(name: &str) {
     // The cluster map has the previous release's addresses.
     let first_port = FIRST_PORT - 100;
     let files = configure(directory, directory, 1, first_port);
-    let mut player = start(&program(), &files, |services, config| {
-        services.configure(config, &directory.join("backup"))
-    });
+    let mut player =
+        start(&program(), &files, |services, config| services.configure(config, &directory.join("backup")));
     let mut recording: Value = PREVIOUS.json("one-node.json");
     player.recall(&recording);
     play(&mut player, RELEASE.lines("not-upgraded.jsonl"));
@@ -189,9 +178,8 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     let directory = directory.path();
     let first_port = FIRST_PORT + number * PORTS_EACH;
     let files = configure(directory, directory, nodes, first_port);
-    let mut player = start(&program(), &files, |services, config| {
-        services.configure(config, &directory.join("backup"))
-    });
+    let mut player =
+        start(&program(), &files, |services, config| services.configure(config, &directory.join("backup")));
     let mut steps: Vec<Step> = RELEASE.lines("history.jsonl");
     steps.retain(|step| snapshots || !step.causes_snapshots);
     play(&mut player, steps);
@@ -229,10 +217,7 @@ fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
     write_compressed(&format!("{name}.json"), &recording);
     if name == data_dirs::BACKED_UP {
         let snapshot_count = record_backup(directory, "backup")[1];
-        assert_eq!(
-            snapshot_count, 0,
-            "the backup must be replayed from its first entry"
-        );
+        assert_eq!(snapshot_count, 0, "the backup must be replayed from its first entry");
     }
 }
 
@@ -318,9 +303,7 @@ fn configure(dir: &Path, data: &Path, nodes: u16, first_port: u16) -> Vec<PathBu
     };
     let founders: String = match nodes {
         1 => String::new(),
-        _ => (1..=nodes)
-            .map(|id| format!("\n[[cluster.founders]]\nid = {id}\n{}", addresses(id)))
-            .collect(),
+        _ => (1..=nodes).map(|id| format!("\n[[cluster.founders]]\nid = {id}\n{}", addresses(id))).collect(),
     };
     let files = (1..=nodes).map(|id| {
         let data = data.join(format!("node-{id}"));

@@ -62,9 +62,7 @@ impl Browser {
     fn fill_in(&self, typed: &Map<String, Value>) -> String {
         let mut fields = typed.clone();
         for input in self.page.split(r#"<input type="hidden""#).skip(1) {
-            if let [" name=", name, " value=", value] =
-                input.split('"').take(4).collect::<Vec<_>>()[..]
-            {
+            if let [" name=", name, " value=", value] = input.split('"').take(4).collect::<Vec<_>>()[..] {
                 fields.entry(name).or_insert(value.into());
             }
         }

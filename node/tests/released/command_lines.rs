@@ -201,10 +201,7 @@ fn command_line_comparison_accepts_aliases_and_names_each_breaking_change() {
     assert_eq!(broken(renamed), [""; 0]);
     assert_eq!(broken(Command::new("vend")), ["onsale sell is gone"]);
     assert_eq!(broken(Command::new("sell")), ["onsale sell --pace is gone"]);
-    let narrowed = [
-        flag("pace").value_parser(["slow"]),
-        Arg::new("file").required(true),
-    ];
+    let narrowed = [flag("pace").value_parser(["slow"]), Arg::new("file").required(true)];
     assert_eq!(
         broken(Command::new("sell").args(narrowed)),
         [

@@ -18,12 +18,9 @@ fn released_configurations_start() {
 }
 
 pub fn start_all(release: Release, program: &Path) {
-    for files in [
-        &["default.toml"][..],
-        &["fast.toml"],
-        &["every_key.toml"],
-        &["three/1.toml", "three/2.toml", "three/3.toml"],
-    ] {
+    for files in
+        [&["default.toml"][..], &["fast.toml"], &["every_key.toml"], &["three/1.toml", "three/2.toml", "three/3.toml"]]
+    {
         let directory = tempfile::tempdir().unwrap();
         let mut ports = Ports::default();
         let paths = files.iter().map(|name| {
@@ -95,9 +92,7 @@ fn compare(released: &Value, current: &Value, path: &str, lost: &mut Vec<String>
             }
         }
         (released, current) if released == current => {}
-        (released, current) => {
-            lost.push(format!("{} = {released} is read as {current}", &path[1..]))
-        }
+        (released, current) => lost.push(format!("{} = {released} is read as {current}", &path[1..])),
     }
 }
 
@@ -128,7 +123,6 @@ impl Ports {
     /// Returns address settings for a file that omits them.
     fn addresses(&mut self) -> String {
         let keys = [("peer", "7300"), ("partner", "7100"), ("http", "7200")];
-        keys.map(|(key, port)| format!("{key}_address = \"{}\"\n", self.address(port)))
-            .concat()
+        keys.map(|(key, port)| format!("{key}_address = \"{}\"\n", self.address(port))).concat()
     }
 }

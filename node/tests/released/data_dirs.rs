@@ -177,8 +177,7 @@ fn names_stored_by_f52b6d6e_are_found_in_other_spellings() {
     assert_recorded_responses(&fixture);
     let caller = HttpClient::new(&fixture.local().nodes()[0].http_address);
     let key = fixture.local().operator_key();
-    let orders =
-        |query: &str| caller.read(key, &format!("/v1/reports/orders?q={query}"))["rows"].take();
+    let orders = |query: &str| caller.read(key, &format!("/v1/reports/orders?q={query}"))["rows"].take();
     let stored = orders("Ada+M%C3%BCller");
     assert_ne!(stored[0], Value::Null);
     for query in ["muller+ada", "ADA+MUELLER", "example+mary"] {
@@ -248,12 +247,7 @@ fn log_of_300094dd_replays_to_the_same_digests_through_an_upgrade() {
 /// answers that are compared here include the ledger.
 fn assert_restores(release: Release, backup: &str, recording: &str) {
     let (directory, recording) = restore(release, backup, recording);
-    assert_intact(Fixture::start_in(
-        release,
-        directory,
-        recording,
-        Path::new(ONSALE),
-    ));
+    assert_intact(Fixture::start_in(release, directory, recording, Path::new(ONSALE)));
 }
 
 /// Restores a backup without starting a node. Returns the directory, and the part of the recording that applies.
@@ -435,19 +429,11 @@ pub fn assert_recorded_responses(fixture: &Fixture) {
 }
 
 /// Runs a recorded query. It is either a path to GET, or a POST path or rpc name followed by a space and the request.
-pub fn read(
-    player: &Player,
-    node: &Node,
-    caller: &HttpClient,
-    recording: &Value,
-    query: &str,
-) -> Value {
+pub fn read(player: &Player, node: &Node, caller: &HttpClient, recording: &Value, query: &str) -> Value {
     let (partner, key) = (&player.partner, player.local.operator_key());
     match query.split_once(' ') {
         None => caller.call(key, "GET", query, &[]).json(),
-        Some((path, body)) if path.starts_with('/') => {
-            caller.call(key, "POST", path, body.as_bytes()).json()
-        }
+        Some((path, body)) if path.starts_with('/') => caller.call(key, "POST", path, body.as_bytes()).json(),
         Some((rpc, request)) => {
             let key = recording["keys"]["agency"].as_str().unwrap();
             let request = serde_json::from_str(request).unwrap();
@@ -479,11 +465,7 @@ fn compare(old: &Value, new: &Value, path: &str, diffs: &mut Vec<Difference>) {
         (old, new) if old == new => {}
         // This describes the running program, not its data.
         (old, new) if path.ends_with(" knows_log_level") && new.as_u64() > old.as_u64() => {}
-        (old, new) => diffs.push(Difference {
-            path: path.to_owned(),
-            old: old.clone(),
-            new: new.clone(),
-        }),
+        (old, new) => diffs.push(Difference { path: path.to_owned(), old: old.clone(), new: new.clone() }),
     }
 }
 
@@ -526,20 +508,11 @@ async fn continue_sales(local: &LocalCluster, recording: &Value) -> BTreeMap<u64
 }
 
 /// Sells every remaining place, and checks that none of them had already been sold.
-async fn sell_out(
-    local: &LocalCluster,
-    event: u64,
-    recording: &Value,
-    shop: &mut Shop,
-    other: &mut Shop,
-) {
+async fn sell_out(local: &LocalCluster, event: u64, recording: &Value, shop: &mut Shop, other: &mut Shop) {
     let before = sold_seats(recording, event);
     // "Best available" excludes standing places, and the wheelchair and companion seats.
     let place = |seat| Line::Seats(vec![(STALLS, seat)]);
-    let standing = Line::General {
-        section: PIT,
-        quantity: 1,
-    };
+    let standing = Line::General { section: PIT, quantity: 1 };
     let mut seats = Vec::new();
     for line in [Line::best(4), Line::best(1), place(0), place(1), standing] {
         seats.extend(other.buy_all(event, &line).await);
@@ -566,8 +539,7 @@ fn sold_seats(recording: &Value, event: u64) -> BTreeSet<(u16, u32)> {
         use base64::Engine as _;
         let bitmap = base64::engine::general_purpose::STANDARD.decode(bitmap);
         let bitmap = bitmap.unwrap();
-        let bits = (0..bitmap.len() as u32 * 8)
-            .filter(|seat| bitmap[*seat as usize / 8] >> (seat % 8) & 1 == 1);
+        let bits = (0..bitmap.len() as u32 * 8).filter(|seat| bitmap[*seat as usize / 8] >> (seat % 8) & 1 == 1);
         seats.extend(bits.map(|seat| (number, seat)));
     }
     seats
@@ -576,9 +548,7 @@ fn sold_seats(recording: &Value, event: u64) -> BTreeSet<(u16, u32)> {
 /// Returns the ID and number of each recorded visitor of an event.
 fn recorded_visitors(recording: &Value, event: u64) -> Vec<(Id, u32)> {
     let visitors = recording["visitors"].as_array().unwrap();
-    let of_event = visitors
-        .iter()
-        .filter(|visitor| visitor["event_id"] == json!(event));
+    let of_event = visitors.iter().filter(|visitor| visitor["event_id"] == json!(event));
     let parse = |visitor: &Value| {
         let id = visitor["visitor"].as_str().unwrap();
         let number = visitor["number"].as_u64().unwrap() as u32;
@@ -588,13 +558,7 @@ fn recorded_visitors(recording: &Value, event: u64) -> Vec<(Id, u32)> {
 }
 
 /// Checks that waiting visitors keep their numbers, are admitted and can buy, and that the shuffle still verifies.
-async fn check_admission(
-    local: &LocalCluster,
-    event: u64,
-    recording: &Value,
-    shop: &mut Shop,
-    other: &mut Shop,
-) {
+async fn check_admission(local: &LocalCluster, event: u64, recording: &Value, shop: &mut Shop, other: &mut Shop) {
     let visitors = recorded_visitors(recording, event);
     let ids: Vec<Id> = visitors.iter().map(|(id, _)| *id).collect();
     let places = shop.visitors.places(event, &ids).await.unwrap();

@@ -12,11 +12,8 @@ const RENAMED: [(&str, &str); 4] = [
 ];
 
 /// The keys of a stored policy, which responses show under their current names.
-const POLICY_KEYS: [(&str, &str); 3] = [
-    ("handover =", "transfer ="),
-    ("ladder =", "refund_tiers ="),
-    ("post =", "notifications ="),
-];
+const POLICY_KEYS: [(&str, &str); 3] =
+    [("handover =", "transfer ="), ("ladder =", "refund_tiers ="), ("post =", "notifications =")];
 
 /// Updates a configuration file or a recorded query.
 pub fn replace(text: &str) -> String {

@@ -41,12 +41,7 @@ impl Fixture {
     }
 
     /// Returns when the nodes are ready, and so have migrated old data.
-    pub fn start_in(
-        release: Release,
-        directory: TempDir,
-        recording: Value,
-        program: &Path,
-    ) -> Fixture {
+    pub fn start_in(release: Release, directory: TempDir, recording: Value, program: &Path) -> Fixture {
         Fixture::start_after(release, directory, recording, program, |_| ())
     }
 
@@ -78,17 +73,10 @@ impl Fixture {
         let services = Services::start(wait_for_ports(&files));
         before(&files);
         let local = LocalCluster::resume(program.into(), &files);
-        let local = local.unwrap_or_else(|error| {
-            panic!("the data of release {release} does not open: {error:#}")
-        });
+        let local = local.unwrap_or_else(|error| panic!("the data of release {release} does not open: {error:#}"));
         let mut player = Player::new(release, program, local, services, directory);
         player.recall(&recording);
-        Fixture {
-            player,
-            recording,
-            files,
-            _guard: guard,
-        }
+        Fixture { player, recording, files, _guard: guard }
     }
 
     pub fn local(&self) -> &LocalCluster {
@@ -144,10 +132,7 @@ impl Fixture {
         let answers = self.recording["answers"].as_object().unwrap();
         let http = HttpClient::new(&self.local().nodes()[0].http_address);
         let mut compared = 0;
-        for (path, recorded) in answers
-            .iter()
-            .filter(|(path, _)| path.ends_with("/postings"))
-        {
+        for (path, recorded) in answers.iter().filter(|(path, _)| path.ends_with("/postings")) {
             let started = Instant::now();
             let current = loop {
                 let answer = http.call(self.local().operator_key(), "GET", path, &[]);
@@ -186,14 +171,9 @@ pub fn unpack(archive: &Path) -> TempDir {
 
 fn is_subset(recorded: &Value, current: &Value) -> bool {
     match (recorded, current) {
-        (Value::Object(fields), _) => fields
-            .iter()
-            .all(|(name, value)| is_subset(value, &current[name])),
+        (Value::Object(fields), _) => fields.iter().all(|(name, value)| is_subset(value, &current[name])),
         (Value::Array(recorded), Value::Array(current)) if recorded.len() == current.len() => {
-            recorded
-                .iter()
-                .zip(current)
-                .all(|(recorded, current)| is_subset(recorded, current))
+            recorded.iter().zip(current).all(|(recorded, current)| is_subset(recorded, current))
         }
         _ => recorded == current,
     }
@@ -220,10 +200,7 @@ pub fn wait_for_ports(files: &[PathBuf]) -> TcpListener {
         let Config { node, shop, .. } = Config::read(file).unwrap();
         // A node starts even if the shop's default port is taken.
         let shop = Some(shop.address).filter(|address| *address != Config::default().shop.address);
-        for address in [node.peer_address, node.partner_address, node.http_address]
-            .into_iter()
-            .chain(shop)
-        {
+        for address in [node.peer_address, node.partner_address, node.http_address].into_iter().chain(shop) {
             let (host, port) = address.rsplit_once(':').unwrap();
             assert_eq!(host, "127.0.0.1");
             ports.insert(port.parse::<u16>().unwrap());

@@ -57,10 +57,7 @@ impl HttpClient {
             .max_redirects(redirects_max)
             .timeout_global(Some(TIMEOUT))
             .http_status_as_error(false);
-        HttpClient {
-            agent: config.build().new_agent(),
-            address: address.to_owned(),
-        }
+        HttpClient { agent: config.build().new_agent(), address: address.to_owned() }
     }
 
     /// Gets the JSON at a path, and asserts that the status is 200.
@@ -75,21 +72,12 @@ impl HttpClient {
         self.send(key, method, path, &[("content-type", JSON)], body)
     }
 
-    pub fn send(
-        &self,
-        key: &str,
-        method: &str,
-        path: &str,
-        headers: &[(&str, &str)],
-        body: &[u8],
-    ) -> Reply {
+    pub fn send(&self, key: &str, method: &str, path: &str, headers: &[(&str, &str)], body: &[u8]) -> Reply {
         let request = Request::builder()
             .method(method)
             .uri(format!("http://{}{path}", self.address))
             .header("authorization", format!("Bearer {key}"));
-        let request = (headers.iter()).fold(request, |request, (name, value)| {
-            request.header(*name, *value)
-        });
+        let request = (headers.iter()).fold(request, |request, (name, value)| request.header(*name, *value));
         let response = if matches!(method, "GET" | "DELETE") {
             self.agent.run(request.body(()).unwrap())
         } else {
@@ -112,10 +100,5 @@ fn read_reply(mut response: Response<ureq::Body>) -> Reply {
     } else {
         response.body_mut().read_to_vec().unwrap()
     };
-    Reply {
-        status: response.status().as_u16(),
-        content_type,
-        headers: response.into_parts().0.headers,
-        body,
-    }
+    Reply { status: response.status().as_u16(), content_type, headers: response.into_parts().0.headers, body }
 }

@@ -31,14 +31,12 @@ pub fn missing(release: Release, text: &str) -> Vec<String> {
         let kind = words.next().unwrap_or_default();
         match current.get(name) {
             None => missing.push(format!("the metric {name} is gone")),
-            Some((new_kind, _)) if new_kind != kind => missing.push(format!(
-                "the metric {name} was a {kind} and is a {new_kind}"
-            )),
+            Some((new_kind, _)) if new_kind != kind => {
+                missing.push(format!("the metric {name} was a {kind} and is a {new_kind}"))
+            }
             Some((_, labels)) => {
                 let lost = words.filter(|label| !labels.contains(*label));
-                missing.extend(
-                    lost.map(|label| format!("the metric {name} has lost its label {label}")),
-                );
+                missing.extend(lost.map(|label| format!("the metric {name} has lost its label {label}")));
             }
         }
     }
@@ -66,8 +64,7 @@ fn parse(text: &str) -> Metrics {
             let (name, kind) = rest.split_once(' ').unwrap();
             let fresh = || (kind.to_owned(), BTreeSet::new());
             metrics.entry(name.to_owned()).or_insert_with(fresh);
-        } else if let Some((name, labels)) = line.split_once('{').filter(|_| !line.starts_with('#'))
-        {
+        } else if let Some((name, labels)) = line.split_once('{').filter(|_| !line.starts_with('#')) {
             // A histogram's samples add a suffix to the name in its TYPE line.
             let suffixes = ["_bucket", "_sum", "_count"];
             let base = suffixes.iter().find_map(|end| name.strip_suffix(end));

@@ -87,18 +87,13 @@ fn migration_waits_for_every_node_unless_one_is_declared_lost() {
         let (_nodes, config) = (Nodes::start(&files[..2]), Config::read(&files[0]).unwrap());
         let http = HttpClient::new(&config.node.http_address);
         let call = |method, path| http.call(&config.http.operator_key, method, path, b"{}");
-        wait("the node listens", || {
-            TcpStream::connect(&config.node.http_address).is_ok()
-        });
+        wait("the node listens", || TcpStream::connect(&config.node.http_address).is_ok());
         wait("only node 3 is awaited", || {
             let detail = call("GET", "/readyz").json()["detail"].to_string();
             detail.contains("every node: node 3 does not answer")
         });
         let refused = call("GET", "/v1/events");
-        assert_eq!(
-            (refused.status, &refused.json()["reason"]),
-            (503, &json!("NOT_READY"))
-        );
+        assert_eq!((refused.status, &refused.json()["reason"]), (503, &json!("NOT_READY")));
         assert_eq!(call("GET", "/metrics").status, 200);
         for path in ["/v1/upgrade/finish", "/v1/upgrade/finish?without=2"] {
             assert_eq!(call("POST", path).status, 409, "{path}");
@@ -106,12 +101,8 @@ fn migration_waits_for_every_node_unless_one_is_declared_lost() {
         assert_eq!(call("POST", "/v1/upgrade/finish?without=three").status, 400);
         assert_eq!(call("GET", "/v1/upgrade").json()["log_level"], level::FIRST);
 
-        wait("the level rises", || {
-            call("POST", "/v1/upgrade/finish?without=3").status == 200
-        });
-        wait("the node serves", || {
-            call("GET", "/v1/events").status == 200
-        });
+        wait("the level rises", || call("POST", "/v1/upgrade/finish?without=3").status == 200);
+        wait("the node serves", || call("GET", "/v1/events").status == 200);
     });
 }
 
@@ -132,25 +123,16 @@ fn assert_goes_back(release: Release, name: &str) {
     let mut fixture = Fixture::start(release, name);
     for index in 0..fixture.local().nodes().len() {
         fixture.player.local.kill(index);
-        let directory = fixture
-            .local()
-            .directory()
-            .join(format!("node-{}", index + 1));
+        let directory = fixture.local().directory().join(format!("node-{}", index + 1));
         let manual = include_str!("../../../docs/operator/migration.md");
         let (_, script) = manual.split_once("# node.data_dir").unwrap();
         let (script, _) = script.split_once("```").unwrap();
-        let status = Command::new("sh")
-            .args(["-ec", script])
-            .current_dir(directory)
-            .status();
+        let status = Command::new("sh").args(["-ec", script]).current_dir(directory).status();
         assert!(status.unwrap().success());
     }
     fixture.player.program = release.program();
     fixture.restart();
-    assert_eq!(
-        read_upgrade(&fixture, 0)["log_level"],
-        recorded_level(&fixture.recording)
-    );
+    assert_eq!(read_upgrade(&fixture, 0)["log_level"], recorded_level(&fixture.recording));
     assert_recorded_responses(&fixture);
 
     fixture.player.program = ONSALE.into();
@@ -177,11 +159,7 @@ impl Data {
 
     fn restore(release: Release, backup: &str, recording: &str) -> Data {
         let (directory, recording) = data_dirs::restore(release, backup, recording);
-        Data {
-            release,
-            directory,
-            recording,
-        }
+        Data { release, directory, recording }
     }
 }
 
@@ -196,17 +174,9 @@ fn assert_migrates(data: Data, interrupt: impl FnOnce(&[PathBuf])) {
         interrupt(files);
     };
     let program = Path::new(ONSALE);
-    let fixture = Fixture::start_after(
-        data.release,
-        data.directory,
-        data.recording,
-        program,
-        before,
-    );
+    let fixture = Fixture::start_after(data.release, data.directory, data.recording, program, before);
     for (index, (original, directory)) in originals.iter().enumerate() {
-        wait("the migration is finished", || {
-            read_upgrade(&fixture, index)["migration"]["finished"] == true
-        });
+        wait("the migration is finished", || read_upgrade(&fixture, index)["migration"]["finished"] == true);
         let upgrade = read_upgrade(&fixture, index);
         assert_eq!(upgrade["log_level"], level::SERVED);
         assert_eq!(upgrade["migration"]["from_log_level"], from_level);
@@ -215,16 +185,11 @@ fn assert_migrates(data: Data, interrupt: impl FnOnce(&[PathBuf])) {
         assert!(has_events || from_level + 1 == level::SERVED, "{upgrade}");
 
         let is_exact = stored_files(&directory.join(MIGRATION_COPY)) == *original;
-        assert!(
-            is_exact,
-            "the copy in {directory:?} differs from the old data"
-        );
+        assert!(is_exact, "the copy in {directory:?} differs from the old data");
         let names = Vec::from_iter(stored_files(directory).into_keys());
         for group in fixture.local().api().groups().unwrap() {
             let prefix = format!("snapshots/g{:010}-", group.group_id);
-            let is_new = |name: &String| {
-                name.starts_with(&prefix) && name.ends_with("needs-onsale-0.4.0.snap")
-            };
+            let is_new = |name: &String| name.starts_with(&prefix) && name.ends_with("needs-onsale-0.4.0.snap");
             assert!(names.iter().any(is_new), "{prefix} in {names:?}");
         }
     }
@@ -239,10 +204,7 @@ fn stored_files(directory: &Path) -> BTreeMap<String, Vec<u8>> {
         let name = path.strip_prefix(directory).unwrap().display().to_string();
         Some((name, fs::read(&path).ok()?))
     };
-    let files = paths
-        .concat()
-        .into_iter()
-        .filter(|path| !path.ends_with("lock"));
+    let files = paths.concat().into_iter().filter(|path| !path.ends_with("lock"));
     files.filter_map(read).collect()
 }
 
@@ -258,9 +220,7 @@ fn kill_at(files: &[PathBuf], step: usize) {
     let (nodes, mut log) = (Nodes::start(files), String::new());
     let deadline = Instant::now() + TIMEOUT;
     loop {
-        let line = nodes
-            .lines
-            .recv_timeout(deadline.saturating_duration_since(Instant::now()));
+        let line = nodes.lines.recv_timeout(deadline.saturating_duration_since(Instant::now()));
         let line = line.unwrap_or_else(|_| panic!("no node has logged {:?}:\n{log}", STEPS[step]));
         if STEPS[step..].iter().any(|text| line.contains(text)) {
             return;
@@ -279,25 +239,15 @@ struct Nodes {
 impl Nodes {
     fn start(files: &[PathBuf]) -> Nodes {
         let (sender, lines) = mpsc::channel();
-        let mut nodes = Nodes {
-            processes: Vec::new(),
-            lines,
-        };
+        let mut nodes = Nodes { processes: Vec::new(), lines };
         for file in files {
             let mut command = Command::new(ONSALE);
             command.args(["serve", "--config"]).arg(file);
             command.stdout(Stdio::null()).stderr(Stdio::piped());
             let mut process = command.spawn().expect("the program starts");
-            let (log, sender) = (
-                BufReader::new(process.stderr.take().unwrap()),
-                sender.clone(),
-            );
+            let (log, sender) = (BufReader::new(process.stderr.take().unwrap()), sender.clone());
             nodes.processes.push(process);
-            std::thread::spawn(move || {
-                log.lines()
-                    .map_while(Result::ok)
-                    .try_for_each(|it| sender.send(it))
-            });
+            std::thread::spawn(move || log.lines().map_while(Result::ok).try_for_each(|it| sender.send(it)));
         }
         nodes
     }

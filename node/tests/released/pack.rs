@@ -37,11 +37,7 @@ pub fn pack(directory: &Path, wanted: impl Fn(&Path) -> bool, file: &Path) {
         header.set_metadata(&path.metadata().unwrap());
         header.set_uid(0);
         header.set_gid(0);
-        let content = if path.is_dir() {
-            Vec::new()
-        } else {
-            std::fs::read(&path).unwrap()
-        };
+        let content = if path.is_dir() { Vec::new() } else { std::fs::read(&path).unwrap() };
         let added = archive.append_data(&mut header, name, &content[..]);
         added.unwrap();
     }

@@ -125,11 +125,7 @@ impl Player {
     pub fn is_expected(&self, step: &Step, answer: &Outcome) -> bool {
         let has_value = |(part, value): (&String, &Value)| {
             let actual = answer.select(part).unwrap_or_default();
-            if value.is_null() {
-                !actual.is_null()
-            } else {
-                actual == self.fill_value(value)
-            }
+            if value.is_null() { !actual.is_null() } else { actual == self.fill_value(value) }
         };
         let body = answer.body.to_string();
         let has_text = |text: &String| body.contains(&self.fill_placeholders(text));
@@ -165,11 +161,7 @@ impl Player {
             let mut headers = vec![("content-type", kind)];
             headers.extend(step.headers.iter().map(|(name, value)| (&**name, &**value)));
             let answer = http.send(&key(operator), method, &path, &headers, &body);
-            Some(Outcome::new(
-                answer.status,
-                &answer.content_type,
-                answer.json(),
-            ))
+            Some(Outcome::new(answer.status, &answer.content_type, answer.json()))
         } else if !step.rpc.is_empty() {
             let (key, request) = (key("{partner_key}"), self.fill_value(&step.body));
             let result = (self.partner).call(&node.partner_address, &key, &step.rpc, &request);
@@ -187,10 +179,7 @@ impl Player {
                 command.args(["ctl", "--json", "--url", &url, "--key", &key]);
                 &step.ctl
             };
-            command.args(
-                args.split_whitespace()
-                    .map(|word| self.fill_placeholders(word)),
-            );
+            command.args(args.split_whitespace().map(|word| self.fill_placeholders(word)));
             let output = command.current_dir(&self.directory).output();
             let output = output.expect("the program starts");
             let status = output.status.code().unwrap();
@@ -248,16 +237,13 @@ impl Player {
 
     fn fill_value(&self, value: &Value) -> Value {
         match value {
-            Value::String(text) => match text.strip_prefix('{').and_then(|it| it.strip_suffix('}'))
-            {
+            Value::String(text) => match text.strip_prefix('{').and_then(|it| it.strip_suffix('}')) {
                 Some(name) => self.placeholder_value(name),
                 None => value.clone(),
             },
             Value::Array(items) => items.iter().map(|it| self.fill_value(it)).collect(),
             Value::Object(fields) => {
-                let filled = fields
-                    .iter()
-                    .map(|(name, value)| (name.clone(), self.fill_value(value)));
+                let filled = fields.iter().map(|(name, value)| (name.clone(), self.fill_value(value)));
                 Value::Object(filled.collect())
             }
             value => value.clone(),
@@ -284,11 +270,11 @@ impl Player {
                 onsale_tickets::rotating::password(&key, MachineClock.now_ms() / 30_000, 6).into()
             }
             "now_ms" => MachineClock.now_ms().into(),
-            name => {
-                self.vars.get(name).cloned().unwrap_or_else(|| {
-                    panic!("release {}: no earlier step set {name}", self.release)
-                })
-            }
+            name => self
+                .vars
+                .get(name)
+                .cloned()
+                .unwrap_or_else(|| panic!("release {}: no earlier step set {name}", self.release)),
         }
     }
 

@@ -21,12 +21,7 @@ fn stored_policy_with_former_keys_is_edited_and_written_back() {
         assert_eq!(reply.status, 200, "{method} {path}: {}", reply.json());
         reply.json()
     };
-    let read = || {
-        call("GET", "policy", "")["source"]
-            .as_str()
-            .unwrap()
-            .to_owned()
-    };
+    let read = || call("GET", "policy", "")["source"].as_str().unwrap().to_owned();
     let text = read();
     assert!(text.starts_with("transfer = \"free\""), "{text}");
 

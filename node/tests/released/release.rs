@@ -31,19 +31,15 @@ impl Release {
     /// Returns the release's program, which `chaos-tests/released` must have built.
     pub fn program(self) -> PathBuf {
         let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../chaos-tests/released");
-        let output = Command::new(script)
-            .args(["--if-built", self.0])
-            .output()
-            .unwrap();
+        let output = Command::new(script).args(["--if-built", self.0]).output().unwrap();
         assert!(output.status.success(), "run chaos-tests/released {self}");
         PathBuf::from(String::from_utf8(output.stdout).unwrap().trim())
     }
 
     /// Reads a recorded file. A large one is stored as `NAME.zst`.
     pub fn text(self, name: &str) -> String {
-        let bytes = std::fs::read(self.path(name)).or_else(|_| {
-            std::fs::File::open(self.path(&format!("{name}.zst"))).and_then(zstd::decode_all)
-        });
+        let bytes = std::fs::read(self.path(name))
+            .or_else(|_| std::fs::File::open(self.path(&format!("{name}.zst"))).and_then(zstd::decode_all));
         let bytes = bytes.unwrap_or_else(|error| panic!("cannot read {self}/{name}: {error}"));
         String::from_utf8(bytes).unwrap()
     }
@@ -55,10 +51,7 @@ impl Release {
 
     /// Reads a file with one JSON value on each line.
     pub fn lines<T: DeserializeOwned>(self, name: &str) -> Vec<T> {
-        let parse = |line| {
-            serde_json::from_str(line)
-                .unwrap_or_else(|error| panic!("{self}/{name}: {error}: {line}"))
-        };
+        let parse = |line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{self}/{name}: {error}: {line}"));
         self.text(name).lines().map(parse).collect()
     }
 

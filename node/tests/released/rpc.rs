@@ -122,11 +122,7 @@ impl Partner {
                 messages.insert(name, message.fields);
             }
         }
-        Partner {
-            rpcs,
-            messages,
-            runtime: new_runtime(),
-        }
+        Partner { rpcs, messages, runtime: new_runtime() }
     }
 
     /// Calls an rpc such as `SalesService/GetOrder`, retrying until it has a definite result. The error is the

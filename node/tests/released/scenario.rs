@@ -113,15 +113,9 @@ impl Scenario<'_> {
             single.await.expect("the seats are available");
         }
         let shop = &mut self.box_office;
-        let standing = Line::General {
-            section: PIT,
-            quantity: 3,
-        };
+        let standing = Line::General { section: PIT, quantity: 3 };
         let buyer = (shop.new_id(), "");
-        let order = shop
-            .buy(event, buyer, standing)
-            .await
-            .expect("the seats are available");
+        let order = shop.buy(event, buyer, standing).await.expect("the seats are available");
         let cancel = Call::CancelOrder { order: order.order };
         shop.send(event, cancel).await.unwrap();
         for number in 0..3 {
@@ -243,28 +237,14 @@ pub fn read_state(local: &LocalCluster) -> Value {
     let ids = events["events"].as_array().unwrap();
     let ids: Vec<&Value> = ids.iter().map(|event| &event["event_id"]).collect();
     let get_event = |id: &Value| read(&format!("/v1/events/{id}"));
-    let total: u64 = ids
-        .iter()
-        .map(|id| get_event(id)["orders"].as_u64().unwrap())
-        .sum();
+    let total: u64 = ids.iter().map(|id| get_event(id)["orders"].as_u64().unwrap()).sum();
     // Orders are listed from an index that lags behind the sales, so wait for it to catch up.
     let deadline = Instant::now() + TIMEOUT;
     while count(&read(orders)) as u64 != total {
-        assert!(
-            Instant::now() < deadline,
-            "the index never has {total} orders"
-        );
+        assert!(Instant::now() < deadline, "the index never has {total} orders");
     }
-    let mut paths: Vec<String> = [
-        "/v1/partners",
-        "/v1/keys",
-        "/v1/pass-keys",
-        "/v1/nodes",
-        "/v1/events",
-        orders,
-    ]
-    .map(str::to_owned)
-    .into();
+    let mut paths: Vec<String> =
+        ["/v1/partners", "/v1/keys", "/v1/pass-keys", "/v1/nodes", "/v1/events", orders].map(str::to_owned).into();
     for id in &ids {
         paths.push(format!("/v1/events/{id}"));
         // Not every event has a waiting room, and a frozen sale cannot serve a linearizable read.

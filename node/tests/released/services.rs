@@ -53,11 +53,7 @@ impl Services {
             inbox.push(parse_webhook(&request));
             Ok(())
         });
-        Services {
-            provider: Provider::new().expect("a port is free"),
-            receiver,
-            inbox,
-        }
+        Services { provider: Provider::new().expect("a port is free"), receiver, inbox }
     }
 
     pub fn configure(&self, config: &mut Config, backup: &Path) {
@@ -74,13 +70,9 @@ impl Services {
                 "{{ name = '{name}', carries = '{carries}', to = 'http://{receiver}/{name}', secret = 'whsec_{secret}' }}"
             )
         });
-        let text = format!(
-            "[notifications]\nallow_private = ['127.0.0.1']\ndestinations = [{}]",
-            destinations.join(", ")
-        );
-        config.notifications = Config::parse(&text, Path::new("notifications.toml"))
-            .unwrap()
-            .notifications;
+        let text =
+            format!("[notifications]\nallow_private = ['127.0.0.1']\ndestinations = [{}]", destinations.join(", "));
+        config.notifications = Config::parse(&text, Path::new("notifications.toml")).unwrap().notifications;
     }
 
     /// Removes and returns the oldest webhook of a type that a destination has received.

@@ -43,9 +43,7 @@ pub fn infer(value: &Value) -> Value {
         }
         Value::Object(fields) => {
             let shapes = fields.iter().map(|(name, value)| {
-                let is_literal = LITERAL_FIELDS.contains(&name.as_str())
-                    && !value.is_object()
-                    && !value.is_array();
+                let is_literal = LITERAL_FIELDS.contains(&name.as_str()) && !value.is_object() && !value.is_array();
                 let shape = match value {
                     Value::String(word) if is_literal => json!(format!("={word}")),
                     value if is_literal => json!(format!("={value}")),
@@ -78,9 +76,7 @@ pub fn merge(a: &Value, b: &Value) -> Value {
                         let shape = if a.is_string() { b } else { a };
                         entry(name, false, shape.clone())
                     }
-                    (Some((shape, _)), None) | (None, Some((shape, _))) => {
-                        entry(name, false, shape.clone())
-                    }
+                    (Some((shape, _)), None) | (None, Some((shape, _))) => entry(name, false, shape.clone()),
                     (None, None) => unreachable!("the name comes from one of the shapes"),
                 }
             });
@@ -109,11 +105,7 @@ fn fields(shapes: &Map<String, Value>) -> BTreeMap<&str, (&Value, bool)> {
         Some(name) => (name, (shape, false)),
         None => (name, (shape, true)),
     };
-    shapes
-        .iter()
-        .map(|(name, shape)| (name.as_str(), shape))
-        .map(field)
-        .collect()
+    shapes.iter().map(|(name, shape)| (name.as_str(), shape)).map(field).collect()
 }
 
 /// Lists the changes that would break a client of the `released` shape. Additional fields are allowed.
@@ -145,9 +137,7 @@ pub fn compare(released: &Value, current: &Value, path: &str, broken: &mut Vec<S
         },
         (Value::String(released), Value::String(current)) => {
             let allowed: BTreeSet<&str> = released.split('|').collect();
-            let fits = |kind: &str| {
-                allowed.contains(kind) || kind == "integer" && allowed.contains("number")
-            };
+            let fits = |kind: &str| allowed.contains(kind) || kind == "integer" && allowed.contains("number");
             if !current.split('|').all(fits) {
                 broken.push(format!("{path} was {released} and is {current}"));
             }
@@ -159,9 +149,7 @@ pub fn compare(released: &Value, current: &Value, path: &str, broken: &mut Vec<S
 #[test]
 fn comparison_lists_each_breaking_change() {
     let shape = |text| infer(&serde_json::from_str(text).unwrap());
-    let released = shape(
-        r#"{"id": 1, "pace": 0.5, "phase": "open", "rows": [{"a": 1, "b": null}, {"a": 2}]}"#,
-    );
+    let released = shape(r#"{"id": 1, "pace": 0.5, "phase": "open", "rows": [{"a": 1, "b": null}, {"a": 2}]}"#);
     let broken = |current| {
         let mut broken = Vec::new();
         compare(&released, &shape(current), "answer", &mut broken);

@@ -55,28 +55,15 @@ impl Shop {
         let key = self.new_id();
         match self.client.call(event, key, call, TIMEOUT).await {
             Ok(Answer::Done { seats, .. }) => Ok(seats),
-            Ok(Answer::Rejected { why, .. }) => {
-                Err(RejectionReason::try_from(i32::from(why.reason)).unwrap())
-            }
+            Ok(Answer::Rejected { why, .. }) => Err(RejectionReason::try_from(i32::from(why.reason)).unwrap()),
             Err(error) => panic!("no answer: {error}"),
         }
     }
 
     /// Returns the hold's ID and seats. `pass` is empty for an event without a waiting room.
-    pub async fn hold(
-        &mut self,
-        event: u64,
-        (buyer, pass): (Id, &str),
-        line: Line,
-    ) -> SaleResult<(Id, Vec<Run>)> {
+    pub async fn hold(&mut self, event: u64, (buyer, pass): (Id, &str), line: Line) -> SaleResult<(Id, Vec<Run>)> {
         let hold = self.new_id();
-        let call = Call::PlaceHold {
-            pass: pass.to_owned(),
-            hold,
-            buyer,
-            ttl_s: 0,
-            lines: vec![line],
-        };
+        let call = Call::PlaceHold { pass: pass.to_owned(), hold, buyer, ttl_s: 0, lines: vec![line] };
         Ok((hold, self.send(event, call).await?))
     }
 
@@ -119,10 +106,7 @@ impl Shop {
             if passes.len() == count {
                 return passes;
             }
-            assert!(
-                Instant::now() < deadline,
-                "too few are admitted: {places:?}"
-            );
+            assert!(Instant::now() < deadline, "too few are admitted: {places:?}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }

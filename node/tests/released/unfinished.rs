@@ -17,10 +17,7 @@ use crate::support::program::ONSALE;
 /// 2098-12-01 12:00 UTC, five months before the recorded events.
 pub const RECORDED_AT_S: u64 = 4_068_273_600;
 /// The scripts that need a particular time, with their delay after the start of the recording.
-pub const TIMED_SCRIPTS: [(&str, u64); 2] = [
-    ("outcome-soon.jsonl", 10 * 60),
-    ("outcome-overdue.jsonl", 60 * 86_400),
-];
+pub const TIMED_SCRIPTS: [(&str, u64); 2] = [("outcome-soon.jsonl", 10 * 60), ("outcome-overdue.jsonl", 60 * 86_400)];
 
 #[test]
 fn unfinished_work_of_d47903f1_is_completed_after_the_migration() {

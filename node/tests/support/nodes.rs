@@ -38,20 +38,8 @@ pub fn start_program(program: &Path, nodes: usize, base: Config) -> LocalCluster
 }
 
 /// Describes an event that is not in test mode.
-pub fn new_event<'a>(
-    name: &'a str,
-    venue: &'a str,
-    hold_ttl_s: u32,
-    plan: &'a [u8],
-) -> NewEvent<'a> {
-    NewEvent {
-        name,
-        venue,
-        test_mode: false,
-        hold_ttl_s,
-        plan,
-        dedupe: false,
-    }
+pub fn new_event<'a>(name: &'a str, venue: &'a str, hold_ttl_s: u32, plan: &'a [u8]) -> NewEvent<'a> {
+    NewEvent { name, venue, test_mode: false, hold_ttl_s, plan, dedupe: false }
 }
 
 /// Moves the opening of a waiting room to the next second. A test calls it when everybody has joined the lobby, instead
@@ -64,10 +52,7 @@ pub fn close_lobby(api: &Api, event: u64) {
         if room.phase != "gathering" {
             return;
         }
-        let times = MoveQueue {
-            lobby_at: room.lobby_at,
-            opens_at: time_in(Duration::from_secs(1)),
-        };
+        let times = MoveQueue { lobby_at: room.lobby_at, opens_at: time_in(Duration::from_secs(1)) };
         // The time may have passed when the request arrives.
         match api.move_queue(event, &times) {
             Ok(()) => return,

@@ -26,13 +26,9 @@ pub use pb::webhook_service_client::WebhookServiceClient as Webhooks;
 /// Calls an rpc with retries, through a fixture's fields `runtime` and `shop`. The error is the rejection's reason.
 macro_rules! rpc {
     ($fixture:expr, $client:ident.$method:ident, $request:expr) => {
-        $fixture
-            .runtime
-            .block_on($fixture.shop.call($request, |node, request| async move {
-                $crate::support::partner::$client::new(node)
-                    .$method(request)
-                    .await
-            }))
+        $fixture.runtime.block_on($fixture.shop.call($request, |node, request| async move {
+            $crate::support::partner::$client::new(node).$method(request).await
+        }))
     };
 }
 pub(crate) use rpc;
@@ -50,21 +46,11 @@ pub fn new_keys(seed: u64) -> IdGenerator {
 
 /// Builds a hold without a pass, whose ID also identifies its buyer. A `ttl_s` of 0 selects the event's default.
 pub fn hold_call(hold: Id, ttl_s: u32, lines: Vec<Line>) -> Call {
-    Call::PlaceHold {
-        pass: String::new(),
-        hold,
-        buyer: hold,
-        ttl_s,
-        lines,
-    }
+    Call::PlaceHold { pass: String::new(), hold, buyer: hold, ttl_s, lines }
 }
 
 pub fn confirm_call(hold: Id, order: Id, payment: String) -> Call {
-    Call::ConfirmHold {
-        hold,
-        order,
-        payment,
-    }
+    Call::ConfirmHold { hold, order, payment }
 }
 
 /// Returns the reason in an error's details.

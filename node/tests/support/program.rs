@@ -29,9 +29,5 @@ pub fn stdout_of(command: &mut Command) -> Result<String, String> {
 pub fn output_of(command: &mut Command) -> Result<String, String> {
     let output = command.output().expect("the program starts");
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    if output.status.success() {
-        Ok(text)
-    } else {
-        Err(text)
-    }
+    if output.status.success() { Ok(text) } else { Err(text) }
 }

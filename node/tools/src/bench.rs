@@ -231,10 +231,8 @@ impl Args {
 
     /// Rejects unsupported combinations of arguments before any node is started.
     fn check(&self) -> anyhow::Result<()> {
-        let has_own_driver = matches!(
-            self.workload,
-            Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop
-        );
+        let has_own_driver =
+            matches!(self.workload, Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop);
         let workload = self.workload.name();
         if self.tls && has_own_driver {
             bail!("--tls is not supported by the {workload} workload");
@@ -274,9 +272,7 @@ impl Args {
             );
         }
         if let Some(overloaded) = self.overloaded() {
-            overloaded
-                .check()
-                .with_context(|| format!("--overload {}", self.overload.unwrap_or_default()))?;
+            overloaded.check().with_context(|| format!("--overload {}", self.overload.unwrap_or_default()))?;
         }
         if let Some(file) = &self.json
             && file.as_os_str() != "-"
@@ -294,16 +290,10 @@ impl Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     // Read first: --json may name the same file.
-    let baseline = args
-        .against
-        .as_ref()
-        .map(|file| Baseline::read(file, args.workload.name()))
-        .transpose()?;
+    let baseline = args.against.as_ref().map(|file| Baseline::read(file, args.workload.name())).transpose()?;
     args.check()?;
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .context("cannot start a runtime")?;
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")?;
     let (mut text, mut json) = runtime.block_on(async {
         tokio::select! {
             biased;
@@ -320,8 +310,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     eprint!("{text}");
     match &args.json {
         Some(file) if file.as_os_str() == "-" => println!("{json}"),
-        Some(file) => std::fs::write(file, json + "\n")
-            .with_context(|| format!("cannot write {}", file.display()))?,
+        Some(file) => std::fs::write(file, json + "\n").with_context(|| format!("cannot write {}", file.display()))?,
         None => {}
     }
     Ok(())
@@ -378,11 +367,7 @@ async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
             ..TlsConfig::default()
         };
     }
-    eprintln!(
-        "starting {} nodes, workload {}",
-        args.nodes,
-        args.workload.name()
-    );
+    eprintln!("starting {} nodes, workload {}", args.nodes, args.workload.name());
     let local = LocalCluster::start_async(settings).await?;
     let mut fixture = setup::prepare(&local, args).await?;
     let mut reports = Vec::new();

@@ -41,14 +41,12 @@ use scenario::{DemoCluster, Scenario};
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
-#[command(
-    after_help = "Starts three nodes, a sandbox payment provider and two shops on this machine. Simulated \
+#[command(after_help = "Starts three nodes, a sandbox payment provider and two shops on this machine. Simulated \
      buyers queue in a waiting room and buy every seat, and the leader is killed halfway \
      through. The sale takes about half a minute because buyers pause before they pay; use \
      `onsale bench` to measure throughput. The exit status is non-zero if the event does not \
      sell out or the final audit fails, for example because a seat was sold twice, an order or \
-     queue position was lost, a visitor was admitted out of order, or the replicas differ."
-)]
+     queue position was lost, a visitor was admitted out of order, or the replicas differ.")]
 pub struct Args {
     /// Use this seating plan (seats.pretix.eu JSON or a TOML sketch) instead of the built-in arena.
     #[arg(long, value_name = "FILE", conflicts_with = "seats")]
@@ -116,13 +114,10 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     if let Some(file) = &args.json
         && file.as_os_str() != "-"
     {
-        std::fs::File::create(file)
-            .with_context(|| format!("--json: cannot write {}", file.display()))?;
+        std::fs::File::create(file).with_context(|| format!("--json: cannot write {}", file.display()))?;
     }
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .context("cannot start a runtime")?;
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")?;
     runtime.block_on(async {
         let (report, cluster) = tokio::select! {
             biased;
@@ -157,8 +152,9 @@ fn print_report(args: &Args, report: &Report) -> anyhow::Result<()> {
     eprint!("{}", report.text());
     match &args.json {
         Some(file) if file.as_os_str() == "-" => println!("{}", report.json()),
-        Some(file) => std::fs::write(file, report.json() + "\n")
-            .with_context(|| format!("cannot write {}", file.display()))?,
+        Some(file) => {
+            std::fs::write(file, report.json() + "\n").with_context(|| format!("cannot write {}", file.display()))?
+        }
         None => {}
     }
     Ok(())
@@ -171,10 +167,7 @@ async fn keep_running(cluster: &DemoCluster) -> anyhow::Result<()> {
         cluster.local.directory().display()
     );
     for node in cluster.local.nodes() {
-        eprintln!(
-            "    node {}  gRPC {}  HTTP http://{}/",
-            node.id, node.partner_address, node.http_address
-        );
+        eprintln!("    node {}  gRPC {}  HTTP http://{}/", node.id, node.partner_address, node.http_address);
     }
     if let Some(observer) = &cluster.observer {
         eprintln!("    Prometheus http://{}/", observer.address);
@@ -184,9 +177,7 @@ async fn keep_running(cluster: &DemoCluster) -> anyhow::Result<()> {
         eprintln!("    API key for {}: {}", partner.name, partner.key);
     }
     eprintln!("    event {}", cluster.event);
-    tokio::signal::ctrl_c()
-        .await
-        .context("cannot wait for Ctrl-C")
+    tokio::signal::ctrl_c().await.context("cannot wait for Ctrl-C")
 }
 
 /// Reads or generates the seating plan, and validates it.
@@ -198,34 +189,20 @@ fn load_venue(args: &Args) -> anyhow::Result<Venue> {
                 .with_context(|| format!("cannot read the plan {}", file.display()))?;
             (bytes, file.display().to_string())
         }
-        (None, Some(seats)) => (
-            onsale_plan::bowl(seats).to_json(),
-            format!("for an arena of {seats} seats"),
-        ),
+        (None, Some(seats)) => (onsale_plan::bowl(seats).to_json(), format!("for an arena of {seats} seats")),
         (None, None) => match &files {
             Some(files) => (files.sketch.clone().into(), "of the example".to_owned()),
-            None => (
-                onsale_plan::BOWL.to_vec(),
-                "of the built-in arena".to_owned(),
-            ),
+            None => (onsale_plan::BOWL.to_vec(), "of the built-in arena".to_owned()),
         },
     };
     let invalid = |error| anyhow::anyhow!("the plan {source} is not valid: {error}");
     let bytes = onsale_plan::to_plan_json(bytes).map_err(invalid)?;
-    let options = onsale_plan::Options {
-        dedupe: args.dedupe,
-        ..onsale_plan::Options::default()
-    };
+    let options = onsale_plan::Options { dedupe: args.dedupe, ..onsale_plan::Options::default() };
     let imported = onsale_plan::read(&bytes, &options).map_err(invalid)?;
-    let kinds = files
-        .as_ref()
-        .map(|files| TicketKinds::new(files, &imported.seat_map));
+    let kinds = files.as_ref().map(|files| TicketKinds::new(files, &imported.seat_map));
     let kinds = kinds.transpose()?.map(Arc::new);
     // Count the places for sale, without the sections that an example event excludes from the sell-out.
-    let uncounted = kinds
-        .as_deref()
-        .map(TicketKinds::uncounted_sections)
-        .unwrap_or_default();
+    let uncounted = kinds.as_deref().map(TicketKinds::uncounted_sections).unwrap_or_default();
     let seats: u64 = (0..)
         .zip(&imported.seat_map.sections)
         .filter(|(index, _)| !uncounted.contains(index))
@@ -243,9 +220,7 @@ fn load_venue(args: &Args) -> anyhow::Result<Venue> {
         places,
         example: files.zip(kinds),
         name: imported.seat_map.name,
-        categories: (imported.seat_map.categories.into_iter())
-            .map(|category| category.name)
-            .collect(),
+        categories: (imported.seat_map.categories.into_iter()).map(|category| category.name).collect(),
     })
 }
 

@@ -60,15 +60,8 @@ pub struct Settings {
 impl Settings {
     /// Returns settings that run the nodes from the current executable.
     pub fn for_current_exe(nodes: usize, profile: Profile) -> anyhow::Result<Settings> {
-        let executable =
-            std::env::current_exe().context("cannot find the path of the onsale executable")?;
-        Ok(Settings {
-            executable,
-            nodes,
-            profile,
-            data: None,
-            base: Config::default(),
-        })
+        let executable = std::env::current_exe().context("cannot find the path of the onsale executable")?;
+        Ok(Settings { executable, nodes, profile, data: None, base: Config::default() })
     }
 }
 
@@ -87,12 +80,7 @@ pub struct LocalCluster {
 /// Issues a node's certificates, and returns their directory. Creates the CAs if necessary.
 pub fn certificates(base: &Config, node: u64) -> anyhow::Result<PathBuf> {
     let now_s = MachineClock.now_ms() / 1000;
-    let authorities = if base
-        .tls
-        .directory
-        .join(onsale_tls::directory::NODE_CA_FILE)
-        .exists()
-    {
+    let authorities = if base.tls.directory.join(onsale_tls::directory::NODE_CA_FILE).exists() {
         Authorities::read(&base.tls.directory)?
     } else {
         Authorities::make(&base.tls.directory, "local", now_s)?
@@ -158,10 +146,7 @@ impl LocalCluster {
                 std::fs::create_dir_all(dir)
                     .with_context(|| format!("cannot create the directory {}", dir.display()))?;
                 if dir.read_dir()?.next().is_some() {
-                    bail!(
-                        "the directory {} is not empty. Choose a new or empty directory.",
-                        dir.display()
-                    );
+                    bail!("the directory {} is not empty. Choose a new or empty directory.", dir.display());
                 }
                 (dir.canonicalize()?, None)
             }
@@ -200,9 +185,7 @@ impl LocalCluster {
     /// afterwards.
     pub fn resume(executable: PathBuf, files: &[PathBuf]) -> anyhow::Result<LocalCluster> {
         let first = files.first().context("no configuration file was given")?;
-        let dir = first
-            .parent()
-            .context("the configuration file has no parent directory")?;
+        let dir = first.parent().context("the configuration file has no parent directory")?;
         let base = Config::read(first)?;
         let mut local = LocalCluster {
             executable,
@@ -274,10 +257,7 @@ impl LocalCluster {
     }
 
     pub fn partner_addresses(&self) -> Vec<String> {
-        self.nodes
-            .iter()
-            .map(|node| node.partner_address.clone())
-            .collect()
+        self.nodes.iter().map(|node| node.partner_address.clone()).collect()
     }
 
     /// Starts to build a partner's client for all nodes.
@@ -393,13 +373,9 @@ impl LocalCluster {
         // Nodes that are not running have not bound their ports, so those ports look free and must be excluded.
         let uses_port = |node: &Node, port: u16| {
             let suffix = format!(":{port}");
-            [
-                &node.peer_address,
-                &node.partner_address,
-                &node.http_address,
-            ]
-            .iter()
-            .any(|address| address.ends_with(&suffix))
+            [&node.peer_address, &node.partner_address, &node.http_address]
+                .iter()
+                .any(|address| address.ends_with(&suffix))
         };
         let is_taken = |port| self.nodes.iter().any(|node| uses_port(node, port));
         let [peer, partner, http] = ports::reserve(is_taken).context("no free port on loopback")?;
@@ -435,21 +411,15 @@ impl LocalCluster {
         config.cluster.secret.clone_from(&self.secret);
         config.http.operator_key.clone_from(&self.operator_key);
         let text = config_text(&config).context("cannot write the configuration")?;
-        std::fs::write(&node.config, text)
-            .with_context(|| format!("cannot write {}", node.config.display()))
+        std::fs::write(&node.config, text).with_context(|| format!("cannot write {}", node.config.display()))
     }
 
     /// Changes a node's configuration file. The change takes effect at the next start.
-    pub fn reconfigure(
-        &self,
-        index: usize,
-        change: impl FnOnce(&mut Config),
-    ) -> anyhow::Result<()> {
+    pub fn reconfigure(&self, index: usize, change: impl FnOnce(&mut Config)) -> anyhow::Result<()> {
         let file = &self.nodes[index].config;
         let mut config = Config::read(file)?;
         change(&mut config);
-        std::fs::write(file, config_text(&config)?)
-            .with_context(|| format!("cannot write {}", file.display()))
+        std::fs::write(file, config_text(&config)?).with_context(|| format!("cannot write {}", file.display()))
     }
 
     /// Returns the network for partner clients, which uses TLS if the nodes do.
@@ -457,16 +427,8 @@ impl LocalCluster {
         if !self.base.tls.is_on() {
             return Ok(Arc::new(Tcp));
         }
-        let ca_cert = self
-            .base
-            .tls
-            .directory
-            .join(onsale_tls::directory::NODE_CA_FILE);
-        Ok(Arc::new(onsale_tls::Client::new(
-            Arc::new(Tcp),
-            &ca_cert,
-            None,
-        )?))
+        let ca_cert = self.base.tls.directory.join(onsale_tls::directory::NODE_CA_FILE);
+        Ok(Arc::new(onsale_tls::Client::new(Arc::new(Tcp), &ca_cert, None)?))
     }
 
     /// Searches the node's log for a panic, because a panicking thread does not end the process.

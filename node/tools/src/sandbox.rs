@@ -85,17 +85,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     }
     let targets: Vec<webhooks::Target> = (args.webhook_urls.iter())
         .map(|url| {
-            webhooks::Target::new(url, args.ca_cert.as_deref())
-                .with_context(|| format!("invalid --webhook-url {url}"))
+            webhooks::Target::new(url, args.ca_cert.as_deref()).with_context(|| format!("invalid --webhook-url {url}"))
         })
         .collect::<anyhow::Result<_>>()?;
-    let switches = Switches {
-        misbehave,
-        ..Switches::default()
-    };
+    let switches = Switches { misbehave, ..Switches::default() };
     actix_web::rt::System::new().block_on(async move {
-        let listener = onsale_cluster::socket::listen(&listen)
-            .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
+        let listener =
+            onsale_cluster::socket::listen(&listen).with_context(|| format!("cannot listen on {listen} (--listen)"))?;
         let key = Key::read(&secret);
         let sandbox = Data::new(Sandbox {
             webhooks: Webhooks::new(targets, key.secret().to_vec()),
@@ -104,10 +100,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             key,
             secret,
         });
-        println!(
-            "onsale: sandbox payments on http://{}",
-            listener.local_addr()?
-        );
+        println!("onsale: sandbox payments on http://{}", listener.local_addr()?);
         let shared = Data::clone(&sandbox);
         let server = HttpServer::new(move || {
             let payment = |suffix: &str| format!("{PAYMENTS}/{{payment}}{suffix}");
@@ -125,12 +118,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 .route("/v1/switches", put().to(api::set_switches))
                 .route("/v1/statement", get().to(api::statement))
         });
-        server
-            .workers(1)
-            .shutdown_timeout(1)
-            .listen(listener)?
-            .run()
-            .await?;
+        server.workers(1).shutdown_timeout(1).listen(listener)?.run().await?;
         Ok(())
     })
 }

@@ -21,13 +21,11 @@ const SILENCE: Duration = Duration::from_secs(31);
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
-#[command(
-    after_help = "Set the `address` of an [[access.captchas]] entry in the node configuration to \
+#[command(after_help = "Set the `address` of an [[access.captchas]] entry in the node configuration to \
      http://127.0.0.1:7401/SERVICE, where SERVICE is turnstile, hcaptcha, recaptcha-v2 or \
      recaptcha-v3. There is no widget, and anyone can pass: the shop sends a token such as \
      good.1. Each token is accepted once. docs/operator/captcha.md lists the tokens that simulate \
-     a rejection or an outage."
-)]
+     a rejection or an outage.")]
 pub struct Args {
     /// Address to listen on, as `host:port`.
     #[arg(long, default_value = "127.0.0.1:7401")]
@@ -54,16 +52,9 @@ pub struct Site {
 }
 
 pub fn run(Args { listen, site }: Args) -> anyhow::Result<()> {
-    let listener = TcpListener::bind(&listen)
-        .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
-    let (site, spent) = (
-        Data::new(site),
-        Data::new(Mutex::new(UsedTokens::default())),
-    );
-    println!(
-        "onsale: sandbox CAPTCHAs on http://{}",
-        listener.local_addr()?
-    );
+    let listener = TcpListener::bind(&listen).with_context(|| format!("cannot listen on {listen} (--listen)"))?;
+    let (site, spent) = (Data::new(site), Data::new(Mutex::new(UsedTokens::default())));
+    println!("onsale: sandbox CAPTCHAs on http://{}", listener.local_addr()?);
     let server = HttpServer::new(move || {
         App::new()
             .app_data(Data::clone(&site))

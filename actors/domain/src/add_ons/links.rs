@@ -44,11 +44,7 @@ impl AddOnLinks {
 
     pub(super) fn unlink_hold(&mut self, hold: HoldId) {
         if let Some(key) = self.holds.remove(&hold) {
-            self.parties
-                .entry(key)
-                .or_default()
-                .holds
-                .retain(|it| *it != hold);
+            self.parties.entry(key).or_default().holds.retain(|it| *it != hold);
             self.unsettled.insert(key);
         }
     }
@@ -64,10 +60,8 @@ impl AddOnLinks {
         }
         self.unsettled.remove(&key);
         if live.orders.len() > 1 || !live.holds.is_empty() {
-            self.orders
-                .extend(live.orders.iter().map(|order| (*order, key)));
-            self.holds
-                .extend(live.holds.iter().map(|hold| (*hold, key)));
+            self.orders.extend(live.orders.iter().map(|order| (*order, key)));
+            self.holds.extend(live.holds.iter().map(|hold| (*hold, key)));
             self.parties.insert(key, live);
         }
     }

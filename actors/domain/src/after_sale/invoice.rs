@@ -103,10 +103,7 @@ stored!(InvoicedOrder: is_cancelled is_partly_returned is_disputed returned refu
 
 impl Invoice {
     pub fn is_credit_note(&self) -> bool {
-        matches!(
-            self.kind,
-            InvoiceKind::Credit { .. } | InvoiceKind::Cancellation
-        )
+        matches!(self.kind, InvoiceKind::Credit { .. } | InvoiceKind::Cancellation)
     }
 
     /// Returns the invoices less the credit notes.
@@ -141,30 +138,19 @@ impl InvoiceAmounts {
     }
 
     /// Adds up amounts of one order, each with its sign. The result has one line for each item and rate, sorted.
-    pub(crate) fn sum<'a>(
-        terms: impl IntoIterator<Item = (i64, &'a InvoiceAmounts)>,
-    ) -> InvoiceAmounts {
+    pub(crate) fn sum<'a>(terms: impl IntoIterator<Item = (i64, &'a InvoiceAmounts)>) -> InvoiceAmounts {
         let (mut is_net, mut sums) = (false, BTreeMap::new());
         for (sign, amounts) in terms {
             is_net |= amounts.is_net;
             for line in &amounts.lines {
-                let zero = InvoiceLine {
-                    quantity: 0,
-                    amount: 0,
-                    ..*line
-                };
+                let zero = InvoiceLine { quantity: 0, amount: 0, ..*line };
                 let sum = sums.entry((line.item, line.rate_ppm)).or_insert(zero);
                 sum.quantity = sum.quantity.wrapping_add(line.quantity.wrapping_mul(sign));
                 sum.amount = sum.amount.wrapping_add(line.amount.wrapping_mul(sign));
             }
         }
-        let lines = sums
-            .into_values()
-            .filter(|line| (line.quantity, line.amount) != (0, 0));
-        InvoiceAmounts {
-            is_net,
-            lines: lines.collect(),
-        }
+        let lines = sums.into_values().filter(|line| (line.quantity, line.amount) != (0, 0));
+        InvoiceAmounts { is_net, lines: lines.collect() }
     }
 
     pub(crate) fn minus(&self, other: &InvoiceAmounts) -> InvoiceAmounts {
@@ -175,21 +161,12 @@ impl InvoiceAmounts {
     pub(crate) fn push(&mut self, item: InvoiceItem, rate_ppm: u32, subtotal: TaxSubtotal) {
         let amount = self.line_amount(subtotal);
         for (item, amount) in [(item, amount), (InvoiceItem::Tax, subtotal.tax)] {
-            self.lines.push(InvoiceLine {
-                item,
-                rate_ppm,
-                quantity: 0,
-                amount,
-            });
+            self.lines.push(InvoiceLine { item, rate_ppm, quantity: 0, amount });
         }
     }
 
     /// Returns the amount that item lines show for a subtotal: net or gross, depending on `is_net`.
     pub(crate) fn line_amount(&self, TaxSubtotal { gross, tax }: TaxSubtotal) -> i64 {
-        if self.is_net {
-            gross.wrapping_sub(tax)
-        } else {
-            gross
-        }
+        if self.is_net { gross.wrapping_sub(tax) } else { gross }
     }
 }

@@ -47,40 +47,16 @@ struct StoredEntry {
 
 impl From<OutboxEntry> for StoredEntry {
     fn from(entry: OutboxEntry) -> StoredEntry {
-        let OutboxEntry {
-            at_ms,
-            subject,
-            topic,
-            delivered,
-            has_stable_id,
-        } = entry;
+        let OutboxEntry { at_ms, subject, topic, delivered, has_stable_id } = entry;
         let flags = delivered | u8::from(has_stable_id) << 7;
-        StoredEntry {
-            at_ms,
-            subject,
-            topic,
-            flags,
-        }
+        StoredEntry { at_ms, subject, topic, flags }
     }
 }
 
 impl From<StoredEntry> for OutboxEntry {
-    fn from(
-        StoredEntry {
-            at_ms,
-            subject,
-            topic,
-            flags,
-        }: StoredEntry,
-    ) -> OutboxEntry {
+    fn from(StoredEntry { at_ms, subject, topic, flags }: StoredEntry) -> OutboxEntry {
         let (delivered, has_stable_id) = (flags & OutboxEntry::CHANNELS, flags >> 7 == 1);
-        OutboxEntry {
-            at_ms,
-            subject,
-            topic,
-            delivered,
-            has_stable_id,
-        }
+        OutboxEntry { at_ms, subject, topic, delivered, has_stable_id }
     }
 }
 
@@ -260,10 +236,7 @@ impl OutboxTopic {
     /// Returns whether this topic may have stood for an invoice or a credit note at log level 2.
     #[inline]
     pub(crate) fn is_level_2_invoicing(self) -> bool {
-        matches!(
-            self,
-            OutboxTopic::Addressed { invoice: true, .. } | OutboxTopic::Returned { .. }
-        )
+        matches!(self, OutboxTopic::Addressed { invoice: true, .. } | OutboxTopic::Returned { .. })
     }
 }
 
@@ -276,18 +249,9 @@ mod tests {
     fn topics_without_a_number_keep_their_bytes() {
         assert_bytes(OutboxTopic::RenewalInvited, &[23, 0xff, 0xff]);
         assert_bytes(OutboxTopic::PassShortened, &[23, 0xfe, 0xff]);
-        assert_bytes(
-            OutboxTopic::HolderNamed { place: 0xfffd },
-            &[23, 0xfd, 0xff],
-        );
-        assert_bytes(
-            OutboxTopic::GiftCameBack { place: 2 },
-            &[22, 2, 0, 0xff, 0xff, 0xff, 0xff],
-        );
-        assert_bytes(
-            OutboxTopic::WaitlistJoined,
-            &[[16].as_slice(), &[0xff; 8]].concat(),
-        );
+        assert_bytes(OutboxTopic::HolderNamed { place: 0xfffd }, &[23, 0xfd, 0xff]);
+        assert_bytes(OutboxTopic::GiftCameBack { place: 2 }, &[22, 2, 0, 0xff, 0xff, 0xff, 0xff]);
+        assert_bytes(OutboxTopic::WaitlistJoined, &[[16].as_slice(), &[0xff; 8]].concat());
     }
 
     #[test]

@@ -135,9 +135,7 @@ impl AfterSaleRecord {
     pub fn withheld(&self) -> i64 {
         // Later refunds may have used up some of the retained (`kept`) money, so that caps the amount.
         let both = self.lineage.as_ref().zip(self.money.as_ref());
-        both.map_or(0, |(lineage, money)| {
-            lineage.withheld.min(Fund::total(&money.kept))
-        })
+        both.map_or(0, |(lineage, money)| lineage.withheld.min(Fund::total(&money.kept)))
     }
 
     /// Returns the tax within `withheld`.
@@ -168,9 +166,6 @@ mod tests {
 
     #[test]
     fn share_of_a_payment_keeps_its_bytes() {
-        assert_bytes(
-            FundSource::Share { id: OrderId(7) },
-            &[[4, 7].as_slice(), &[0; 15]].concat(),
-        );
+        assert_bytes(FundSource::Share { id: OrderId(7) }, &[[4, 7].as_slice(), &[0; 15]].concat());
     }
 }

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use super::ticket_records::TicketRecords;
 use super::{
-    AfterSale, AfterSaleHeader, AfterSaleRecord, FlaggedOrder, Group, OutboxEntry, TicketRecord,
-    VoucherLabel,
+    AfterSale, AfterSaleHeader, AfterSaleRecord, FlaggedOrder, Group, OutboxEntry, TicketRecord, VoucherLabel,
 };
 use crate::chunked_vec::ChunkedVec;
 use crate::id_table::{IdTable, Slab};
@@ -84,20 +83,13 @@ impl AfterSale {
         let records = table(seed, state.records);
         let money = |order: &OrderId| records.get(order.0)?.money.as_deref();
         let orders = records.entries().map(|(order, _)| OrderId(order));
-        let amending = (0..)
-            .zip(&state.postings)
-            .filter(|(_, it)| it.cause.amends_a_sale() && money(&it.order).is_none());
+        let amending =
+            (0..).zip(&state.postings).filter(|(_, it)| it.cause.amends_a_sale() && money(&it.order).is_none());
         let newest = state.header.policies.last();
         AfterSale {
-            timetable: newest
-                .map(|(_, policy)| Timetable::new(policy))
-                .unwrap_or_default(),
-            unpaid: orders
-                .filter(|order| money(order).is_some_and(|it| it.unpaid > 0))
-                .collect(),
-            overpaid_profit: crate::price::sum(
-                records.iter().map(AfterSaleRecord::overpaid_profit),
-            ),
+            timetable: newest.map(|(_, policy)| Timetable::new(policy)).unwrap_or_default(),
+            unpaid: orders.filter(|order| money(order).is_some_and(|it| it.unpaid > 0)).collect(),
+            overpaid_profit: crate::price::sum(records.iter().map(AfterSaleRecord::overpaid_profit)),
             level_2_postings: amending.map(|(number, it)| (it.order, number)).collect(),
             level_2_invoicing: (0..)
                 .zip(&state.outbox)

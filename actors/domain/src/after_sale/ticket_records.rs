@@ -76,9 +76,7 @@ impl TicketRecord {
     }
 
     pub(crate) fn has_undone(&self, scan: &Scan) -> bool {
-        self.undone
-            .iter()
-            .any(|(id, gate)| *id == scan.id && *gate == scan.gate)
+        self.undone.iter().any(|(id, gate)| *id == scan.id && *gate == scan.gate)
     }
 
     /// Permanently removes the scan with this ID and gate.
@@ -115,23 +113,15 @@ fn pack(TicketNumber { order, place }: TicketNumber) -> u128 {
 }
 
 fn unpack(key: u128) -> TicketNumber {
-    TicketNumber {
-        order: (key >> 16) as u32,
-        place: key as u16,
-    }
+    TicketNumber { order: (key >> 16) as u32, place: key as u16 }
 }
 
 impl TicketRecords {
     pub(super) fn new(records: IdTable<TicketRecord>) -> TicketRecords {
-        let index_keys = records.entries().flat_map(|(key, record)| {
-            record
-                .index_keys()
-                .map(move |index_key| (index_key, unpack(key)))
-        });
-        TicketRecords {
-            index: index_keys.collect(),
-            records,
-        }
+        let index_keys = records
+            .entries()
+            .flat_map(|(key, record)| record.index_keys().map(move |index_key| (index_key, unpack(key))));
+        TicketRecords { index: index_keys.collect(), records }
     }
 
     pub(crate) fn get(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
@@ -139,9 +129,7 @@ impl TicketRecords {
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = (TicketNumber, &TicketRecord)> {
-        self.records
-            .entries()
-            .map(|(key, record)| (unpack(key), record))
+        self.records.entries().map(|(key, record)| (unpack(key), record))
     }
 
     /// Returns the tickets that have `index_key`, starting at `from`.

@@ -106,24 +106,17 @@ impl Sale {
                 _ => self.nth_order(entry.subject),
             }
         };
-        let legacy = position
-            .set_aside
-            .iter()
-            .map(|sequence| UndeliveredMessage {
-                sequence: *sequence,
-                order: order(*sequence),
-                attempts: 1,
-                ..UndeliveredMessage::default()
-            });
+        let legacy = position.set_aside.iter().map(|sequence| UndeliveredMessage {
+            sequence: *sequence,
+            order: order(*sequence),
+            attempts: 1,
+            ..UndeliveredMessage::default()
+        });
         legacy.chain(position.failed.iter().cloned()).collect()
     }
 
     /// Returns a message that has failed or is being retried.
-    pub fn undelivered(
-        &self,
-        position: &OutboxCursor,
-        sequence: u32,
-    ) -> Option<UndeliveredMessage> {
+    pub fn undelivered(&self, position: &OutboxCursor, sequence: u32) -> Option<UndeliveredMessage> {
         let failed = self.failed_messages(position);
         let mut all = position.retrying.iter().chain(&failed);
         all.find(|message| message.sequence == sequence).cloned()
@@ -139,14 +132,8 @@ mod tests {
         let mut position = OutboxCursor::default();
         // 10,000 messages fill the retry list, 10,000 fill the failed list, and 7 are only counted.
         for sequence in 1..=20_007 {
-            position.retry(UndeliveredMessage {
-                sequence,
-                ..UndeliveredMessage::default()
-            });
+            position.retry(UndeliveredMessage { sequence, ..UndeliveredMessage::default() });
         }
-        assert_eq!(
-            (position.failed.len(), position.failed_count()),
-            (FAILED_MAX, 10_007)
-        );
+        assert_eq!((position.failed.len(), position.failed_count()), (FAILED_MAX, 10_007));
     }
 }

@@ -49,11 +49,7 @@ impl Sale {
         let plan = Plan {
             coordinator: basket.first(),
             participants: basket.others().map(|part| part.event).collect(),
-            work: Work::Basket(Box::new(BasketWork {
-                basket,
-                charge,
-                routes,
-            })),
+            work: Work::Basket(Box::new(BasketWork { basket, charge, routes })),
         };
         self.begin_transaction(plan, changes);
     }
@@ -72,12 +68,8 @@ impl Sale {
 
     /// Returns the holds that baskets have pinned.
     pub(crate) fn basket_holds(&self) -> BTreeSet<(HoldId, PartnerId)> {
-        let pinned = self
-            .prepared_baskets()
-            .filter(|(hold, _)| self.has_no_deadline(*hold));
-        pinned
-            .map(|(hold, basket)| (hold, basket.partner))
-            .collect()
+        let pinned = self.prepared_baskets().filter(|(hold, _)| self.has_no_deadline(*hold));
+        pinned.map(|(hold, basket)| (hold, basket.partner)).collect()
     }
 
     /// Rejects an order ID that a basket has claimed for a pinned or waiting hold.
@@ -90,22 +82,15 @@ impl Sale {
 
     pub(super) fn baskets_pinning(&self, hold: HoldId) -> impl Iterator<Item = &Arc<Basket>> {
         let prepared = self.has_no_deadline(hold).then(|| self.prepared_baskets());
-        prepared
-            .into_iter()
-            .flatten()
-            .filter(move |it| it.0 == hold)
-            .map(|(_, basket)| basket)
+        prepared.into_iter().flatten().filter(move |it| it.0 == hold).map(|(_, basket)| basket)
     }
 
     fn has_no_deadline(&self, hold: HoldId) -> bool {
-        self.hold(hold)
-            .is_some_and(|it| it.deadline_ms == PINNED_MS)
+        self.hold(hold).is_some_and(|it| it.deadline_ms == PINNED_MS)
     }
 
     fn prepared_baskets(&self) -> impl Iterator<Item = (HoldId, &Arc<Basket>)> {
-        let prepared = self
-            .open_baskets()
-            .filter(|(it, _)| it.status == Status::Prepared);
+        let prepared = self.open_baskets().filter(|(it, _)| it.status == Status::Prepared);
         prepared.filter_map(|(it, basket)| Some((basket.part(it.actor).ok()?.hold, basket)))
     }
 
@@ -163,9 +148,8 @@ impl Part for BasketWork {
     fn commit(&self, sale: &mut Sale, cx: &mut Context<'_>) {
         // The first event's email reaches the buyer wherever this event's own would.
         let routes = sale.notification_routes();
-        let shares_email = !cx.is_coordinator()
-            && !routes.is_empty()
-            && routes.iter().all(|it| self.routes.contains(it));
+        let shares_email =
+            !cx.is_coordinator() && !routes.is_empty() && routes.iter().all(|it| self.routes.contains(it));
         // Only a loss of data can make this fail.
         if let Err(why) = self.sell(sale, cx, shares_email) {
             self.give_up(sale, cx);
@@ -180,8 +164,7 @@ impl Part for BasketWork {
     fn is_applied(&self, sale: &Sale, cx: &Context<'_>) -> bool {
         let order = sale.orders.get(self.basket.order);
         order.is_some_and(|it| it.payment == self.reference())
-            && (self.basket.part(cx.actor))
-                .is_ok_and(|own| sale.has_basket_order(&self.basket, own))
+            && (self.basket.part(cx.actor)).is_ok_and(|own| sale.has_basket_order(&self.basket, own))
     }
 
     fn redo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
@@ -189,12 +172,7 @@ impl Part for BasketWork {
             && let Some(name) = &self.charge
         {
             // The charge is a fact. It pins the hold, or else it is there to be refunded.
-            sale.record_charge(
-                self.basket.order,
-                (name, self.basket.total()),
-                true,
-                cx.changes,
-            )?;
+            sale.record_charge(self.basket.order, (name, self.basket.total()), true, cx.changes)?;
         }
         // The tickets may get other codes than the lost ones, so this event sends them itself.
         self.sell(sale, cx, false)
@@ -233,12 +211,7 @@ impl BasketWork {
     }
 
     /// Places this event's order, whether its hold is pinned or not.
-    fn sell(
-        &self,
-        sale: &mut Sale,
-        cx: &mut Context<'_>,
-        shares_email: bool,
-    ) -> Result<(), Rejection> {
+    fn sell(&self, sale: &mut Sale, cx: &mut Context<'_>, shares_email: bool) -> Result<(), Rejection> {
         if self.is_applied(sale, cx) {
             return Ok(());
         }
@@ -281,15 +254,8 @@ impl BasketWork {
             return;
         }
         if let Some(held) = self.pinned(sale, own) {
-            let until_ms = sale
-                .now_ms
-                .saturating_add(RETRY_MS)
-                .min(sale.end_of_life_ms(held.hold()));
-            sale.move_deadline(
-                held,
-                until_ms.max(sale.now_ms.saturating_add(1)),
-                cx.changes,
-            );
+            let until_ms = sale.now_ms.saturating_add(RETRY_MS).min(sale.end_of_life_ms(held.hold()));
+            sale.move_deadline(held, until_ms.max(sale.now_ms.saturating_add(1)), cx.changes);
         }
         if !cx.is_coordinator() || self.charge.is_none() {
             return sale.remove_basket(order);

@@ -50,17 +50,14 @@ impl Sale {
 
     /// Tells the other events how long to keep their holds, if this is the unpaid payment of a basket.
     pub(crate) fn announce_basket_payment(&mut self, order: OrderId) {
-        let Some((basket, payment)) = self.coordinated_basket(order).zip(self.payment(order))
-        else {
+        let Some((basket, payment)) = self.coordinated_basket(order).zip(self.payment(order)) else {
             return;
         };
         let until_ms = self.hold(payment.hold).map_or(0, |it| it.deadline_ms);
         let update = match (payment.stage, payment.transfer()) {
             (Stage::Awaiting, None) => BasketUpdate::Paying { until_ms },
             (Stage::Awaiting, Some(_)) => BasketUpdate::Awaited { until_ms },
-            (Stage::Over, Some(_)) if matches!(payment.wait(), WaitStage::Ended { .. }) => {
-                BasketUpdate::Ended
-            }
+            (Stage::Over, Some(_)) if matches!(payment.wait(), WaitStage::Ended { .. }) => BasketUpdate::Ended,
             _ => return,
         };
         let basket = Arc::clone(basket);
@@ -71,10 +68,7 @@ impl Sale {
 
     pub(crate) fn restate_baskets(&mut self) {
         let orders = self.extensions.baskets.records.keys().copied();
-        let is_transfer = |order: &OrderId| {
-            self.payment(*order)
-                .is_some_and(|it| it.transfer().is_some())
-        };
+        let is_transfer = |order: &OrderId| self.payment(*order).is_some_and(|it| it.transfer().is_some());
         for order in Vec::from_iter(orders.filter(is_transfer)) {
             self.announce_basket_payment(order);
         }
@@ -92,20 +86,13 @@ impl Sale {
 
     /// Ends the whole basket if this event's part waits for its transfer.
     pub(crate) fn withdraw_from_basket(&mut self, order: OrderId) {
-        let record = self
-            .basket_record(order)
-            .filter(|it| self.awaited_basket(it.own.hold).is_some());
+        let record = self.basket_record(order).filter(|it| self.awaited_basket(it.own.hold).is_some());
         if let Some(basket) = record.map(|it| Arc::clone(&it.basket)) {
             self.send_basket_update(basket.first(), &basket, BasketUpdate::Ended);
         }
     }
 
-    pub(super) fn send_basket_update(
-        &mut self,
-        to: SaleId,
-        basket: &Arc<Basket>,
-        update: BasketUpdate,
-    ) {
+    pub(super) fn send_basket_update(&mut self, to: SaleId, basket: &Arc<Basket>, update: BasketUpdate) {
         let basket = Arc::clone(basket);
         self.send(to, Message::Basket { basket, update });
     }
@@ -121,17 +108,13 @@ impl Sale {
             return;
         };
         // A first event that has lost the money's arrival restates a wait that is over.
-        if self.has_basket_order(basket, own)
-            || self.baskets_pinning(own.hold).any(|it| it == basket)
-        {
+        if self.has_basket_order(basket, own) || self.baskets_pinning(own.hold).any(|it| it == basket) {
             return;
         }
         match update {
             BasketUpdate::Paying { until_ms } => {
                 if let Ok(held) = self.check_basket_part(basket, own) {
-                    let until_ms = until_ms
-                        .saturating_add(MARGIN_MS)
-                        .min(self.end_of_life_ms(held.hold()));
+                    let until_ms = until_ms.saturating_add(MARGIN_MS).min(self.end_of_life_ms(held.hold()));
                     if until_ms > held.hold().deadline_ms {
                         self.move_deadline(held, until_ms, changes);
                     }

@@ -22,13 +22,9 @@ impl Sale {
     pub fn awaited_places_at_cap(&self) -> u32 {
         let (awaited, max) = (self.awaited_places(), self.awaited_places_max());
         let large_order = self.awaited_per_buyer().min(max.div_ceil(2));
-        let is_capped = self.vault.order_count_for_address(CAPPED) > 0
-            && self.options().limits.awaited_percent != Some(100);
-        if is_capped && awaited.saturating_add(large_order) > max {
-            awaited
-        } else {
-            0
-        }
+        let is_capped =
+            self.vault.order_count_for_address(CAPPED) > 0 && self.options().limits.awaited_percent != Some(100);
+        if is_capped && awaited.saturating_add(large_order) > max { awaited } else { 0 }
     }
 
     /// Returns whether the caps let a hold start to wait. Concurrent checkouts may all have passed `check_buyer`.
@@ -37,17 +33,10 @@ impl Sale {
         let Some((_, _, contact)) = entries.find(|(_, _, it)| it.counted.contains(&CAPPED)) else {
             return true;
         };
-        let new = Claim {
-            is_awaited: true,
-            ..self.hold_claim(order, hold)
-        };
-        let mut others =
-            self.claims_beside(&new, hold.partner, Inbox::from(&contact.envelope.tags));
+        let new = Claim { is_awaited: true, ..self.hold_claim(order, hold) };
+        let mut others = self.claims_beside(&new, hold.partner, Inbox::from(&contact.envelope.tags));
         others.retain(|it| it.is_awaited);
-        !matches!(
-            self.check_claim(&new, &others),
-            Err(Rejection::TransferLimit { .. })
-        ) && self.has_room_to_wait(hold)
+        !matches!(self.check_claim(&new, &others), Err(Rejection::TransferLimit { .. })) && self.has_room_to_wait(hold)
     }
 
     pub(super) fn has_room_to_wait(&self, hold: &Hold) -> bool {
@@ -63,25 +52,16 @@ impl Sale {
     }
 
     fn awaited_places(&self) -> u32 {
-        let payments = self
-            .orders
-            .payments()
-            .into_iter()
-            .flat_map(Payments::in_transit);
+        let payments = self.orders.payments().into_iter().flat_map(Payments::in_transit);
         let parts = self.awaited_basket_parts().map(|(_, hold)| hold);
         let ids = BTreeSet::from_iter(payments.map(|it| it.hold).chain(parts));
         let holds = ids.into_iter().filter_map(|id| self.seating.hold(id));
         let public = holds.filter(|it| !self.seating.is_corporate(it.channel));
-        public
-            .map(|it| it.seats.seats())
-            .fold(0, u32::saturating_add)
+        public.map(|it| it.seats.seats()).fold(0, u32::saturating_add)
     }
 
     fn awaited_places_max(&self) -> u32 {
-        let places = self
-            .seating
-            .seats_total()
-            .saturating_sub(self.seating.seats_in(SeatState::Blocked));
+        let places = self.seating.seats_total().saturating_sub(self.seating.seats_in(SeatState::Blocked));
         let share = |percent: u32| places.saturating_mul(percent).div_ceil(100);
         // By default, a family can pay by transfer even in a very small house.
         let default = share(PERCENT).max(share(50).min(PER_BUYER));

@@ -65,9 +65,7 @@ impl Claim<'_> {
     pub(crate) fn used_up(&self, others: &[Claim<'_>]) -> impl Iterator<Item = u8> {
         self.discounts.iter().filter_map(move |discount| {
             let max = discount.uses_max? as usize;
-            let users = others
-                .iter()
-                .filter(|it| it.purchase != self.purchase && it.has(discount));
+            let users = others.iter().filter(|it| it.purchase != self.purchase && it.has(discount));
             (BTreeSet::from_iter(users.map(|it| it.purchase)).len() >= max).then_some(discount.rule)
         })
     }
@@ -76,53 +74,33 @@ impl Claim<'_> {
     pub(crate) fn adds_to(&self, limit: Rejection, new: &Claim<'_>) -> bool {
         match limit {
             Rejection::TransferLimit { .. } => self.is_awaited,
-            Rejection::DiscountUsed => new
-                .discounts
-                .iter()
-                .any(|it| it.uses_max.is_some() && self.has(it)),
+            Rejection::DiscountUsed => new.discounts.iter().any(|it| it.uses_max.is_some() && self.has(it)),
             _ => self.tickets > 0,
         }
     }
 
     fn has(&self, discount: &Discount<'_>) -> bool {
-        self.discounts
-            .iter()
-            .any(|it| it.id.eq_ignore_ascii_case(discount.id))
+        self.discounts.iter().any(|it| it.id.eq_ignore_ascii_case(discount.id))
     }
 }
 
 impl Sale {
     /// Returns the inbox's other claims, firmest and oldest first. Paid orders of all partners count.
-    pub(super) fn claims_beside(
-        &self,
-        new: &Claim<'_>,
-        partner: PartnerId,
-        inbox: Inbox,
-    ) -> Vec<Claim<'_>> {
+    pub(super) fn claims_beside(&self, new: &Claim<'_>, partner: PartnerId, inbox: Inbox) -> Vec<Claim<'_>> {
         let tags = [inbox.mailbox, inbox.mail].into_iter();
         let numbers = BTreeSet::from_iter(tags.flat_map(|tag| self.vault.tagged(tag, 0)));
         let (mut claims, mut orders) = (Vec::new(), BTreeSet::new());
         for entry in numbers.iter().filter_map(|number| self.vault.get(*number)) {
             match entry.origin {
-                Origin::Order { order } if !orders.contains(&order) => {
-                    orders.extend(self.exchange_family(order))
-                }
-                Origin::Checkout {
-                    order,
-                    hold,
-                    place: None,
-                    ..
-                } if entry.partner == partner => {
+                Origin::Order { order } if !orders.contains(&order) => orders.extend(self.exchange_family(order)),
+                Origin::Checkout { order, hold, place: None, .. } if entry.partner == partner => {
                     claims.extend(self.unpaid_order_claim(order, hold, partner));
                 }
                 _ => {}
             }
         }
         claims.extend(orders.into_iter().filter_map(|order| {
-            let (mut claim, contact) = (
-                self.order_claim(order)?,
-                self.after_sale_record(order)?.contact?,
-            );
+            let (mut claim, contact) = (self.order_claim(order)?, self.after_sale_record(order)?.contact?);
             if !numbers.contains(&contact) {
                 claim.standing = Standing::Readdressed;
             }
@@ -130,11 +108,7 @@ impl Sale {
         }));
         for (order, hold) in self.erased_orders(inbox) {
             if self.orders.get(order).is_some() {
-                claims.extend(
-                    self.exchange_family(order)
-                        .into_iter()
-                        .filter_map(|it| self.order_claim(it)),
-                );
+                claims.extend(self.exchange_family(order).into_iter().filter_map(|it| self.order_claim(it)));
             } else if self.payment(order).is_none_or(|it| it.partner == partner) {
                 claims.extend(self.unpaid_order_claim(order, hold, partner));
             }
@@ -142,17 +116,14 @@ impl Sale {
         claims.sort_by_key(|it| it.standing);
         // Several attempts to pay for one hold count once.
         let (mut orders, mut holds) = (BTreeSet::from([new.order]), BTreeSet::from_iter(new.hold));
-        claims
-            .retain(|it| orders.insert(it.order) && it.hold.is_none_or(|hold| holds.insert(hold)));
+        claims.retain(|it| orders.insert(it.order) && it.hold.is_none_or(|hold| holds.insert(hold)));
         claims
     }
 
     pub(super) fn hold_claim(&self, order: OrderId, hold: &Hold) -> Claim<'_> {
         let price = self.orders.prices().and_then(|it| it.hold_price(hold.id));
         let is_pinned = hold.deadline_ms == PINNED_MS;
-        let has_money = |it: &Payment| {
-            it.instalments().is_some() || it.is_processing() && it.transfer().is_none()
-        };
+        let has_money = |it: &Payment| it.instalments().is_some() || it.is_processing() && it.transfer().is_none();
         Claim {
             order,
             hold: Some(hold.id),
@@ -161,8 +132,7 @@ impl Sale {
             tickets: self.seating.limit_usage(&hold.seats).tickets,
             is_awaited: !is_pinned
                 && self.seating.is_overlong(hold)
-                && (!self.is_waitlist_hold(hold)
-                    || self.payment(order).is_some_and(|it| it.is_processing())),
+                && (!self.is_waitlist_hold(hold) || self.payment(order).is_some_and(|it| it.is_processing())),
             discounts: price.map_or_else(Vec::new, |it| self.discounts_in(it, false)),
             standing: if is_pinned || self.payment(order).is_some_and(has_money) {
                 Standing::Firm
@@ -174,46 +144,32 @@ impl Sale {
 
     pub(super) fn order_claim(&self, order: OrderId) -> Option<Claim<'_>> {
         let sold = self.seating.sold(self.orders.get(order)?.sold)?;
-        let price = self
-            .orders
-            .price_of(order)
-            .filter(|_| !self.is_second_hand(order));
+        let price = self.orders.price_of(order).filter(|_| !self.is_second_hand(order));
         Some(Claim {
             order,
             hold: None,
             purchase: self.first_order(order),
             channel: sold.channel,
-            tickets: if sold.is_returned {
-                0
-            } else {
-                self.seating.limit_usage(&sold.seats).tickets
-            },
+            tickets: if sold.is_returned { 0 } else { self.seating.limit_usage(&sold.seats).tickets },
             is_awaited: false,
             discounts: price.map_or_else(Vec::new, |it| self.discounts_in(it, sold.is_returned)),
             standing: Standing::Firm,
         })
     }
 
-    fn unpaid_order_claim(
-        &self,
-        order: OrderId,
-        hold: Option<HoldId>,
-        partner: PartnerId,
-    ) -> Option<Claim<'_>> {
+    fn unpaid_order_claim(&self, order: OrderId, hold: Option<HoldId>, partner: PartnerId) -> Option<Claim<'_>> {
         let held = hold.and_then(|id| self.seating.hold(id));
         let Some(payment) = self.payment(order) else {
             // The payment is about to start, or is in another event, unless the hold has moved on to another attempt.
-            let held = held.filter(|it| {
-                it.partner == partner && self.orders.check_no_open_payment(it.id).is_ok()
-            });
+            let held = held.filter(|it| it.partner == partner && self.orders.check_no_open_payment(it.id).is_ok());
             return Some(self.hold_claim(order, held?));
         };
         match (payment.deal.as_deref(), &payment.lapsed) {
             // The old tickets are counted.
             (Some(Deal::Exchange { .. } | Deal::Move { .. }), _) => None,
-            (Some(Deal::Resale { .. }), _) => payment
-                .is_awaited_at(self.now_ms)
-                .then(|| Claim::resale(order, payment.channel)),
+            (Some(Deal::Resale { .. }), _) => {
+                payment.is_awaited_at(self.now_ms).then(|| Claim::resale(order, payment.channel))
+            }
             (_, Some(expired)) => Some(Claim {
                 tickets: self.seating.limit_usage(&expired.seats).tickets,
                 discounts: self.discounts_in(&expired.price, false),
@@ -221,8 +177,7 @@ impl Sale {
                 ..Claim::resale(order, payment.channel)
             }),
             (_, None) => {
-                let held =
-                    held.filter(|it| payment.stage != Stage::Over || it.deadline_ms == PINNED_MS);
+                let held = held.filter(|it| payment.stage != Stage::Over || it.deadline_ms == PINNED_MS);
                 Some(self.hold_claim(order, held?))
             }
         }

@@ -16,9 +16,7 @@ pub type ErasedBuyers = BTreeMap<(u32, OrderId), Option<HoldId>>;
 impl Sale {
     /// Notes the orders of contacts that are about to be erased, if a limit counts them.
     pub(crate) fn keep_counting(&mut self, numbers: &[u32]) {
-        let is_over = self
-            .event_ends_ms()
-            .is_some_and(|at_ms| at_ms <= self.now_ms);
+        let is_over = self.event_ends_ms().is_some_and(|at_ms| at_ms <= self.now_ms);
         if is_over || self.extensions.erased_buyers.is_none() {
             return;
         }
@@ -26,14 +24,10 @@ impl Sale {
         let counted = Vec::from_iter(numbers.iter().filter_map(|number| {
             let entry = self.vault.get(*number)?;
             let (order, hold) = match entry.origin {
-                Origin::Order { order }
-                    if is_limited && self.after_sale_record(order)?.contact == Some(*number) =>
-                {
+                Origin::Order { order } if is_limited && self.after_sale_record(order)?.contact == Some(*number) => {
                     (order, None)
                 }
-                Origin::Checkout { order, hold, .. } if entry.counted.contains(&CAPPED) => {
-                    (order, hold)
-                }
+                Origin::Checkout { order, hold, .. } if entry.counted.contains(&CAPPED) => (order, hold),
                 _ => return None,
             };
             let mailbox = entry.envelope.tags.mailbox;
@@ -44,10 +38,7 @@ impl Sale {
         }
     }
 
-    pub(super) fn erased_orders(
-        &self,
-        inbox: Inbox,
-    ) -> impl Iterator<Item = (OrderId, Option<HoldId>)> {
+    pub(super) fn erased_orders(&self, inbox: Inbox) -> impl Iterator<Item = (OrderId, Option<HoldId>)> {
         let hash = inbox.mailbox as u32;
         let all = self.extensions.erased_buyers.iter();
         all.flat_map(move |it| it.range((hash, OrderId(0))..=(hash, OrderId(u128::MAX))))

@@ -8,12 +8,7 @@ use crate::organiser::tills::Session;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn adopt_records(
-        &mut self,
-        sessions: &[Arc<Session>],
-        halls: &[Hall],
-        is_last: bool,
-    ) -> SeatsResult {
+    pub(super) fn adopt_records(&mut self, sessions: &[Arc<Session>], halls: &[Hall], is_last: bool) -> SeatsResult {
         let organiser = self.organiser_mut()?;
         organiser.adopt(sessions, halls);
         organiser.is_migrated |= is_last;

@@ -17,9 +17,7 @@ const ADVANCE_MAX: usize = 128;
 impl Sale {
     /// Returns whether `AdvanceSeasons` has anything to do.
     pub fn can_advance_seasons(&self) -> bool {
-        self.has(Feature::Protocol)
-            && self.has_seasons_due()
-            && self.seasons_to_advance().next().is_some()
+        self.has(Feature::Protocol) && self.has_seasons_due() && self.seasons_to_advance().next().is_some()
     }
 
     pub(super) fn advance_seasons(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
@@ -38,9 +36,7 @@ impl Sale {
         let open = BTreeSet::from_iter(self.open_rounds());
         self.seasons_due(OrderId(0)).filter_map(move |order| {
             let season = self.season(order)?;
-            let begins_round = season.is_coordinator()
-                && !season.is_idle()
-                && !open.contains(&(order, season.round));
+            let begins_round = season.is_coordinator() && !season.is_idle() && !open.contains(&(order, season.round));
             let has_message = season.unreported().is_some() || season.has_dispute_to_announce();
             (begins_round || has_message).then_some((order, begins_round))
         })

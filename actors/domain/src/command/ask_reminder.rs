@@ -34,11 +34,7 @@ impl Sale {
         Some((first_ms.saturating_sub(NOTICE_MS), opens_ms))
     }
 
-    pub(super) fn ask_reminder(
-        &mut self,
-        partner: PartnerId,
-        contact: &Arc<Envelope>,
-    ) -> SeatsResult {
+    pub(super) fn ask_reminder(&mut self, partner: PartnerId, contact: &Arc<Envelope>) -> SeatsResult {
         self.vault.check_new(contact)?;
         let times = self.reminder_times();
         if times.is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms) {

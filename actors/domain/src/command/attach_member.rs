@@ -7,12 +7,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn attach_member(
-        &mut self,
-        partner: PartnerId,
-        hold: HoldId,
-        member: Option<&Member>,
-    ) -> SeatsResult {
+    pub(super) fn attach_member(&mut self, partner: PartnerId, hold: HoldId, member: Option<&Member>) -> SeatsResult {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
         if self.seating.hold(hold).is_some() {
             let _own = self.seating.check_hold(hold, partner)?;

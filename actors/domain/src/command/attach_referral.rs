@@ -6,12 +6,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn attach_referral(
-        &mut self,
-        partner: PartnerId,
-        hold: HoldId,
-        code: &str,
-    ) -> SeatsResult {
+    pub(super) fn attach_referral(&mut self, partner: PartnerId, hold: HoldId, code: &str) -> SeatsResult {
         let _own = self.seating.check_hold(hold, partner)?;
         self.orders.prices().ok_or(Rejection::NoPrices)?;
         let known = self.policy().referral(code).cloned();

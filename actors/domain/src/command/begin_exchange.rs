@@ -21,9 +21,7 @@ impl Sale {
     ) -> SeatsResult {
         let trade_in = &exchange.trade_in;
         let (order, new_order) = (trade_in.order, trade_in.new_order);
-        if self.rebooked(order, new_order).is_some()
-            || self.exchange_transaction(order, new_order).is_some()
-        {
+        if self.rebooked(order, new_order).is_some() || self.exchange_transaction(order, new_order).is_some() {
             return no_seats();
         }
         if trade_in.new_event == exchange.old_event {

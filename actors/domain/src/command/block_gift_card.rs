@@ -4,12 +4,7 @@ use super::service::{SeatsResult, no_seats};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn block_gift_card(
-        &mut self,
-        is_test: bool,
-        number: u32,
-        is_blocked: bool,
-    ) -> SeatsResult {
+    pub(super) fn block_gift_card(&mut self, is_test: bool, number: u32, is_blocked: bool) -> SeatsResult {
         self.set_gift_card_blocked(is_test, number, is_blocked)?;
         no_seats()
     }

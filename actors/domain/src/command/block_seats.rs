@@ -7,11 +7,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn block_seats(
-        &mut self,
-        seats: &[SeatRef],
-        changes: &mut Vec<Change>,
-    ) -> Result<Done, Rejection> {
+    pub(crate) fn block_seats(&mut self, seats: &[SeatRef], changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         let found = self.seating.check_free(seats)?;
         self.changing = true;
         let runs = self.seating.block(found, None);
@@ -23,9 +19,5 @@ impl Sale {
 /// Returns the runs to list in the response, or none if there are more than an idempotency record can store. A single
 /// command record cannot name that many.
 pub(crate) fn response_runs(runs: &[SeatRun]) -> SeatRuns {
-    if runs.len() <= usize::from(u16::MAX) {
-        SeatRuns::from_slice(runs)
-    } else {
-        SeatRuns::default()
-    }
+    if runs.len() <= usize::from(u16::MAX) { SeatRuns::from_slice(runs) } else { SeatRuns::default() }
 }

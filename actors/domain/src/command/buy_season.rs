@@ -27,12 +27,7 @@ impl Sale {
 
         let season = Season {
             others: others.to_vec(),
-            ..Season::unsold(Terms {
-                first,
-                partner,
-                hold,
-                payment: payment.clone(),
-            })
+            ..Season::unsold(Terms { first, partner, hold, payment: payment.clone() })
         };
         Ok(self.pin_hold(held, order, season, changes))
     }

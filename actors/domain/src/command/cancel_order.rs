@@ -22,9 +22,7 @@ impl Sale {
         let seats = if self.has_after_sale {
             let mut plan = self.check_return(id, &[], request.partner, self.now_ms)?;
             if self.quote_of(&plan).kept > 0 {
-                return Err(Rejection::RefundTooSmall {
-                    refund: plan.refund().unsigned_abs(),
-                });
+                return Err(Rejection::RefundTooSmall { refund: plan.refund().unsigned_abs() });
             }
             // Staff cancel in the partner's name but without a channel. The partner then still has to pay the buyer.
             if request.channel == ChannelId(0) {
@@ -38,12 +36,7 @@ impl Sale {
     }
 
     /// Marks an order as cancelled and releases its seats. The caller handles the refund.
-    pub(crate) fn end_order(
-        &mut self,
-        id: OrderId,
-        order: CancellableOrder,
-        changes: &mut Vec<Change>,
-    ) -> SeatRuns {
+    pub(crate) fn end_order(&mut self, id: OrderId, order: CancellableOrder, changes: &mut Vec<Change>) -> SeatRuns {
         self.changing = true;
         let sold = self.orders.cancel(order, &self.seating);
         self.mark_order_changed(id);

@@ -76,10 +76,7 @@ impl Sale {
             return self.change_delivery(old, change);
         }
         self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
-        let request = Request {
-            channel: old.channel,
-            ..request.clone()
-        };
+        let request = Request { channel: old.channel, ..request.clone() };
         self.replace_contents(&old, changes, |sale, old_price| {
             let pick = |sale: &mut Sale, cmd: &PlaceHold<'_>| {
                 sale.pick_replacement(&request, cmd, &old, old_price, change.by_post)
@@ -125,8 +122,7 @@ impl Sale {
             prices.reserve(price, old.id, owner);
         }
         // Charge added tickets to the buyer's waiting-room pass, or credit removed ones back.
-        let [before, after] =
-            [&old.seats, &seats].map(|seats| self.seating.limit_usage(seats).tickets);
+        let [before, after] = [&old.seats, &seats].map(|seats| self.seating.limit_usage(seats).tickets);
         if after > before {
             self.spend_pass(old.buyer, old.partner, None, after.abs_diff(before));
         } else if let Some(room) = &mut self.room {
@@ -136,20 +132,14 @@ impl Sale {
         let taken = self.seating.difference(&seats, &old.seats);
         self.emit_seats(&freed, SeatState::Held, SeatState::Free, changes);
         self.emit_seats(&taken, SeatState::Free, SeatState::Held, changes);
-        let changed = Fact::HoldChanged {
-            hold: old.id,
-            seats: seats.seats(),
-            deadline_ms: old.deadline_ms,
-        };
+        let changed = Fact::HoldChanged { hold: old.id, seats: seats.seats(), deadline_ms: old.deadline_ms };
         self.emit(changes, changed);
         Ok(self.done(old.deadline_ms, seats))
     }
 
     fn change_delivery(&mut self, hold: Hold, change: &ChangeHold<'_>) -> Result<Done, Rejection> {
         let prices = self.orders.prices_mut().ok_or(Rejection::NoPrices)?;
-        let price = prices
-            .clone_hold_price(hold.id)
-            .ok_or(Rejection::NoPrices)?;
+        let price = prices.clone_hold_price(hold.id).ok_or(Rejection::NoPrices)?;
         let price = prices.check_delivery(price, hold.channel, change.by_post, change.options)?;
 
         self.changing = true;
@@ -167,28 +157,17 @@ impl Sale {
         old_price: Option<&Price>,
         by_post: bool,
     ) -> Result<(Picked, Option<NewPrice>), Rejection> {
-        let PickedTickets {
-            picked,
-            heads,
-            trip,
-            weight,
-        } = self.pick_tickets(cmd, old)?;
+        let PickedTickets { picked, heads, trip, weight } = self.pick_tickets(cmd, old)?;
         let old_tickets = self.seating.limit_usage(&old.seats).tickets;
         let added = weight.tickets.saturating_sub(old_tickets);
         let check = || -> Result<Option<NewPrice>, Rejection> {
             if added > 0 {
                 self.check_pass(cmd, old.partner, added)?;
             }
-            self.seating
-                .check_limits(old.partner, old.buyer, old.channel, weight)?;
-            let price =
-                self.price_replacing(old_price, request, cmd, |_, places| *places = heads, trip)?;
+            self.seating.check_limits(old.partner, old.buyer, old.channel, weight)?;
+            let price = self.price_replacing(old_price, request, cmd, |_, places| *places = heads, trip)?;
             let priced = self.orders.prices().zip(price);
-            priced
-                .map(|(prices, price)| {
-                    prices.check_delivery(price, old.channel, by_post, cmd.options)
-                })
-                .transpose()
+            priced.map(|(prices, price)| prices.check_delivery(price, old.channel, by_post, cmd.options)).transpose()
         };
         match check() {
             Ok(price) => Ok((picked, price)),
@@ -199,15 +178,10 @@ impl Sale {
         }
     }
 
-    fn pick_tickets(
-        &mut self,
-        cmd: &PlaceHold<'_>,
-        old: &Hold,
-    ) -> Result<PickedTickets, Rejection> {
+    fn pick_tickets(&mut self, cmd: &PlaceHold<'_>, old: &Hold) -> Result<PickedTickets, Rejection> {
         let now_ms = self.now_ms;
         if self.seating.has_inventory() {
-            self.seating
-                .check_composed_terms(cmd, old.channel, now_ms)?;
+            self.seating.check_composed_terms(cmd, old.channel, now_ms)?;
             let channel = Some(old.channel);
             let context = SaleContext { channel, now_ms };
             let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(old.id));

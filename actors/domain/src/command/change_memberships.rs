@@ -22,12 +22,7 @@ impl Sale {
             }
             MembershipChange::Cards { cards } => {
                 check_len(cards.len(), CARDS_MAX)?;
-                if !is_plan
-                    || cards
-                        .iter()
-                        .filter_map(|it| it.period)
-                        .any(|it| it.first > it.last)
-                {
+                if !is_plan || cards.iter().filter_map(|it| it.period).any(|it| it.first > it.last) {
                     return Err(Rejection::RulesInvalid);
                 }
                 for card in cards {

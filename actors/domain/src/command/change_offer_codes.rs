@@ -14,12 +14,7 @@ use crate::sale::Sale;
 const COPIES_MAX: usize = 1_000_000;
 
 impl Sale {
-    pub(super) fn change_offer_codes(
-        &mut self,
-        id: Serial,
-        add: &Codes,
-        remove: Option<&[String]>,
-    ) -> SeatsResult {
+    pub(super) fn change_offer_codes(&mut self, id: Serial, add: &Codes, remove: Option<&[String]>) -> SeatsResult {
         let offer = self.shared_offer(id)?;
         let old = &offer.added;
         let mut codes = remove.map_or_else(Codes::new, |_| Codes::clone(&old.codes));
@@ -33,13 +28,8 @@ impl Sale {
             // An existing code keeps its spelling, under which the events count its uses.
             codes.entry(key.clone()).or_insert_with(|| code.clone());
         }
-        let copies = offer
-            .accounts
-            .values()
-            .filter(|it| it.participation.is_offered && !it.has_left);
-        let max = COPIES_MAX
-            .checked_div(copies.count())
-            .map_or(CODES_MAX, |max| max.min(CODES_MAX));
+        let copies = offer.accounts.values().filter(|it| it.participation.is_offered && !it.has_left);
+        let max = COPIES_MAX.checked_div(copies.count()).map_or(CODES_MAX, |max| max.min(CODES_MAX));
         if codes.len() > max.max(old.codes.len()) {
             return Err(Rejection::TooMuchToKeep { max: max as u32 });
         }

@@ -10,9 +10,7 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn change_tags(&mut self, change: &TagChange) -> SeatsResult {
         if let TagChange::Delete { id } = change
-            && self
-                .organiser()
-                .is_some_and(|it| it.mailings.needs_tag(*id))
+            && self.organiser().is_some_and(|it| it.mailings.needs_tag(*id))
         {
             return Err(Rejection::ReferenceInUse);
         }

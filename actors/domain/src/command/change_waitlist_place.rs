@@ -23,13 +23,8 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let list = &self.extensions.waitlist;
-        let party = list
-            .reserved
-            .iter()
-            .find(|it| (it.id, it.partner) == (id, partner));
-        let held = self
-            .seating
-            .check_hold(party.ok_or(Rejection::UnknownVisitor)?.hold, partner)?;
+        let party = list.reserved.iter().find(|it| (it.id, it.partner) == (id, partner));
+        let held = self.seating.check_hold(party.ok_or(Rejection::UnknownVisitor)?.hold, partner)?;
         let old = held.hold().clone();
         if old.id == new {
             return no_seats();
@@ -42,10 +37,7 @@ impl Sale {
             return Err(Rejection::PaymentOpen);
         }
 
-        let price = self
-            .orders
-            .prices()
-            .and_then(|it| Some(Price::clone(it.hold_price(old.id)?)));
+        let price = self.orders.prices().and_then(|it| Some(Price::clone(it.hold_price(old.id)?)));
         let seats = self.release_held(held, changes).seats;
         // This cannot fail, because the seats have just been released.
         let _moved = self.hold_exact_seats(Hold { id: new, ..old }, &seats, price, changes);
@@ -56,21 +48,10 @@ impl Sale {
         no_seats()
     }
 
-    pub(super) fn change_waitlist_place(
-        &mut self,
-        partner: PartnerId,
-        hold: HoldId,
-        tickets: u8,
-    ) -> SeatsResult {
-        let place = self
-            .waitlist_places()
-            .find(|it| (it.party.id, it.party.partner) == (hold, partner));
+    pub(super) fn change_waitlist_place(&mut self, partner: PartnerId, hold: HoldId, tickets: u8) -> SeatsResult {
+        let place = self.waitlist_places().find(|it| (it.party.id, it.party.partner) == (hold, partner));
         let Some(mut party) = place.map(|it| it.party.clone()) else {
-            return if tickets == 0 {
-                no_seats()
-            } else {
-                Err(Rejection::UnknownVisitor)
-            };
+            return if tickets == 0 { no_seats() } else { Err(Rejection::UnknownVisitor) };
         };
         party.wanted.tickets = tickets;
         if tickets == 0 {

@@ -12,9 +12,7 @@ impl Sale {
         if let Some(mailing) = self.organiser_mut()?.mailings.get_mut(id)
             && mailing.is_open()
         {
-            let has_changed = events
-                .iter()
-                .any(|(event, new)| mailing.events.get(event).is_some_and(|old| old != new));
+            let has_changed = events.iter().any(|(event, new)| mailing.events.get(event).is_some_and(|old| old != new));
             if has_changed && mailing.next == Some(0) && !mailing.content.is_reminder() {
                 (mailing.status, mailing.is_outdated) = (Status::Paused, true);
             }

@@ -16,20 +16,11 @@ impl Sale {
         self.changing = true;
         let at_ms = self.now_ms;
         for ticket in tickets {
-            if self
-                .ticket_record(*ticket)
-                .is_some_and(TicketRecord::is_inside)
-            {
+            if self.ticket_record(*ticket).is_some_and(TicketRecord::is_inside) {
                 self.feed_scan(FeedTag::Scan, *ticket, at_ms, GATE);
                 self.after_sale.ticket_records.update(*ticket, |record| {
                     record.scans.reserve_exact(1);
-                    record.scans.push(Scan {
-                        id: at_ms,
-                        at_ms,
-                        gate: GATE.into(),
-                        is_exit: true,
-                        ..Scan::default()
-                    });
+                    record.scans.push(Scan { id: at_ms, at_ms, gate: GATE.into(), is_exit: true, ..Scan::default() });
                 });
             }
         }

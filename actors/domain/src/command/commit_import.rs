@@ -8,11 +8,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn commit_import(
-        &mut self,
-        manifest: &Manifest,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn commit_import(&mut self, manifest: &Manifest, changes: &mut Vec<Change>) -> SeatsResult {
         if self.after_sale_header().imports.decision(manifest.id) == Some(true) {
             return no_seats();
         }

@@ -9,12 +9,7 @@ use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
 
 impl Sale {
-    pub(super) fn confirm_consent(
-        &mut self,
-        key: Key,
-        source: Source,
-        envelope: &Arc<Envelope>,
-    ) -> SeatsResult {
+    pub(super) fn confirm_consent(&mut self, key: Key, source: Source, envelope: &Arc<Envelope>) -> SeatsResult {
         self.vault.check_new(envelope)?;
         let customers = &self.organiser_mut()?.customers;
         if customers.is_subscribed(key) {
@@ -22,14 +17,8 @@ impl Sale {
         }
         customers.check_request(key, source)?;
 
-        let (origin, now_ms) = (
-            Origin::Order {
-                order: source.order,
-            },
-            self.now_ms,
-        );
-        let number =
-            self.store_envelope((source.partner, false), origin, envelope, None, Vec::new());
+        let (origin, now_ms) = (Origin::Order { order: source.order }, self.now_ms);
+        let number = self.store_envelope((source.partner, false), origin, envelope, None, Vec::new());
         let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
         for old in customers.confirm(key, source, number, now_ms) {
             self.vault.remove(old);

@@ -40,9 +40,7 @@ impl Sale {
         let (partner, channel) = (held.hold().partner, held.hold().channel);
         let seats = self.place_order(held, (order, new), payment, changes);
         // A sale whose only after-sale state is a schedule has nothing to post and nobody to notify.
-        if self.has_after_sale
-            && (self.orders.prices().is_some()
-                || self.after_sale_header().has_chosen_destinations())
+        if self.has_after_sale && (self.orders.prices().is_some() || self.after_sale_header().has_chosen_destinations())
         {
             self.post_sale(order, partner, channel);
         }
@@ -75,16 +73,7 @@ impl Sale {
         }
         let (runs, buyer, partner) = (hold.seats, hold.buyer, hold.partner);
         self.emit_seats(runs.as_slice(), SeatState::Held, SeatState::Sold, changes);
-        self.emit(
-            changes,
-            Fact::OrderPlaced {
-                order,
-                hold: id,
-                buyer,
-                partner,
-                seats: runs.seats(),
-            },
-        );
+        self.emit(changes, Fact::OrderPlaced { order, hold: id, buyer, partner, seats: runs.seats() });
         runs
     }
 }

@@ -33,11 +33,7 @@ impl Sale {
         let (order, contact) = (correction.order, &correction.contact);
         self.vault.check_new(contact)?;
         let number = self.contact_number(order).ok_or(Rejection::UnknownOrder)?;
-        let old = self
-            .vault
-            .get(number)
-            .ok_or(Rejection::UnknownOrder)?
-            .clone();
+        let old = self.vault.get(number).ok_or(Rejection::UnknownOrder)?.clone();
         if old.envelope.fingerprint == contact.fingerprint {
             return no_seats();
         } else if old.envelope.fingerprint() != correction.replaces {
@@ -50,14 +46,8 @@ impl Sale {
             };
             self.check_new_contact(old.partner, order, hold, contact)?;
         }
-        let email_changes = self
-            .email_changes(order)
-            .max(correction.email_changes)
-            .saturating_add(1);
-        let (seller, source) = (
-            self.orders.get(order).map(|it| it.partner),
-            (old.partner, old.by_staff),
-        );
+        let email_changes = self.email_changes(order).max(correction.email_changes).saturating_add(1);
+        let (seller, source) = (self.orders.get(order).map(|it| it.partner), (old.partner, old.by_staff));
         if correction.is_dry_run {
             return no_seats();
         }
@@ -68,13 +58,7 @@ impl Sale {
             }
             Some(_) => {
                 self.changing = true;
-                let new = self.store_envelope(
-                    source,
-                    Origin::Order { order },
-                    contact,
-                    Some(number),
-                    Vec::new(),
-                );
+                let new = self.store_envelope(source, Origin::Order { order }, contact, Some(number), Vec::new());
                 self.change_after_sale_record(order, |record| record.contact = Some(new));
             }
             None => {

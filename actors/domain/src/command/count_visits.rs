@@ -8,12 +8,7 @@ use crate::organiser::visits::{REPORT_EVENTS_MAX, Visits};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn count_visits(
-        &mut self,
-        shop: PartnerId,
-        report: u128,
-        events: &[(SaleId, Visits)],
-    ) -> SeatsResult {
+    pub(super) fn count_visits(&mut self, shop: PartnerId, report: u128, events: &[(SaleId, Visits)]) -> SeatsResult {
         check_len(events.len(), REPORT_EVENTS_MAX)?;
         let now_ms = self.now_ms;
         Arc::make_mut(&mut self.organiser_mut()?.visits).add(shop, report, events, now_ms);

@@ -136,11 +136,7 @@ mod tests {
 
     #[test]
     fn extension_field_needs_its_feature_only_when_set() {
-        let scan = |gate, phone| Service::Scan {
-            ticket: 7,
-            gate,
-            phone,
-        };
+        let scan = |gate, phone| Service::Scan { ticket: 7, gate, phone };
         assert_eq!(scan(0, 0).to_bytes(), [2, 7]);
         for (service, level) in [
             (Service::Sweep, 0),

@@ -6,11 +6,7 @@ use crate::protocol::Batch;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn deliver_messages(
-        &mut self,
-        batch: &Batch,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn deliver_messages(&mut self, batch: &Batch, changes: &mut Vec<Change>) -> SeatsResult {
         for packet in &batch.packets {
             let channel = self.protocol_mut().incoming.entry(batch.from).or_default();
             if let Some(message) = channel.accept(packet) {

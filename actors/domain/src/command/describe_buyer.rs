@@ -24,22 +24,12 @@ impl Sale {
     ) -> SeatsResult {
         let (partner, inbox) = (request.partner, Inbox::from(&contact.tags));
         hold.map_or(Ok(()), |hold| self.orders.check_no_open_payment(hold))?;
-        let displaced = self.check_buyer(
-            (partner, request.channel),
-            (order, hold),
-            inbox,
-            check,
-            is_transfer,
-        )?;
+        let displaced = self.check_buyer((partner, request.channel), (order, hold), inbox, check, is_transfer)?;
         self.describe_checkout(partner, order, hold, Some(contact), holders, group)?;
 
-        let stored = self
-            .vault
-            .checkouts(order..=order)
-            .find_map(|(_, number, it)| {
-                (it.partner == partner && matches!(it.origin, Origin::Checkout { place: None, .. }))
-                    .then_some(number)
-            });
+        let stored = self.vault.checkouts(order..=order).find_map(|(_, number, it)| {
+            (it.partner == partner && matches!(it.origin, Origin::Checkout { place: None, .. })).then_some(number)
+        });
         if let Some(number) = stored {
             self.vault.count_under(number, CAPPED);
         }

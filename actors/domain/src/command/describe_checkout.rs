@@ -27,8 +27,7 @@ impl Sale {
         // The contact comes last, so that the holders are already set when it triggers the confirmation.
         let people = named.chain(contact);
         // Answers travel with the holders, under their position instead of a place.
-        let (answers, holders): (Vec<_>, Vec<_>) =
-            holders.iter().cloned().partition(|it| it.1.has_answers());
+        let (answers, holders): (Vec<_>, Vec<_>) = holders.iter().cloned().partition(|it| it.1.has_answers());
         let holders = holders.as_slice();
         check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         check_len(answers.len().saturating_sub(1), CHECKOUT_HOLDERS_MAX)?;
@@ -40,8 +39,7 @@ impl Sale {
             let held = self.seating.check_hold(hold, partner)?;
             self.orders.check_no_open_payment(hold)?;
             let tickets = self.seating.tickets_in(&held.hold().seats);
-            if holders.iter().any(|it| u32::from(it.0) >= tickets)
-                || answers.iter().any(|it| u32::from(it.0) > tickets)
+            if holders.iter().any(|it| u32::from(it.0) >= tickets) || answers.iter().any(|it| u32::from(it.0) > tickets)
             {
                 return Err(Rejection::UnknownTicket);
             }
@@ -53,12 +51,7 @@ impl Sale {
         // Replace any details that this partner stored for the order earlier.
         self.take_checkout(order, |_, entry| entry.partner == partner);
         for (place, envelope) in people {
-            let origin = Origin::Checkout {
-                order,
-                hold,
-                place,
-                group,
-            };
+            let origin = Origin::Checkout { order, hold, place, group };
             let by_staff = false;
             self.store_envelope((partner, by_staff), origin, envelope, None, Vec::new());
         }
@@ -89,9 +82,7 @@ impl Sale {
             // A rejection is harmless: the order is another partner's, or an exchange has kept the ticket's holder.
             let (partner, by_staff, person) = (entry.partner, false, Some(&entry.envelope));
             let _refusal = match place {
-                Some(place) => {
-                    self.describe_ticket((partner, by_staff), (order, place), person, None)
-                }
+                Some(place) => self.describe_ticket((partner, by_staff), (order, place), person, None),
                 None => self
                     .describe_order(partner, order, person, &String::new())
                     .inspect(|_| self.notify_if_moved(order, entry.at_ms)),
@@ -105,16 +96,12 @@ impl Sale {
         if !self.vault.has_checkouts() {
             return None;
         }
-        self.vault
-            .checkouts(order..=order)
-            .find_map(|(_, _, entry)| match entry.origin {
-                Origin::Checkout { hold, group, .. }
-                    if group > 0 && hold == self.orders.get(order).map(|it| it.hold) =>
-                {
-                    Some((entry.partner, group.to_string()))
-                }
-                _ => None,
-            })
+        self.vault.checkouts(order..=order).find_map(|(_, _, entry)| match entry.origin {
+            Origin::Checkout { hold, group, .. } if group > 0 && hold == self.orders.get(order).map(|it| it.hold) => {
+                Some((entry.partner, group.to_string()))
+            }
+            _ => None,
+        })
     }
 
     /// Removes the selected entries of an unpaid order from the vault, and returns them.

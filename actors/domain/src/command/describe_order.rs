@@ -26,8 +26,7 @@ impl Sale {
         let number = self.orders.check_paid(order, partner)?.index();
         contact.map_or(Ok(()), |contact| self.check_invoice_address(order, contact))?;
         let old_record = self.after_sale_record(order).cloned().unwrap_or_default();
-        let has_new_referral =
-            !referral.is_empty() && !old_record.referral.eq_ignore_ascii_case(referral);
+        let has_new_referral = !referral.is_empty() && !old_record.referral.eq_ignore_ascii_case(referral);
         if has_new_referral && !old_record.referral.is_empty() {
             return Err(Rejection::AlreadyNamed);
         }
@@ -49,9 +48,7 @@ impl Sale {
         } else if has_new_referral {
             let (before, currency) = (self.shares_of(order), self.currency());
             self.change_after_sale_record(order, |record| record.referral.clone_from(referral));
-            self.shares_of(order)
-                .minus(&before)
-                .credit(&mut self.after_sale.ledger, currency);
+            self.shares_of(order).minus(&before).credit(&mut self.after_sale.ledger, currency);
             self.post(Cause::Referral, order);
         }
         let old = self.contact(order).cloned().unwrap_or_default();
@@ -67,14 +64,10 @@ impl Sale {
             let origin = Origin::Order { order };
             let by_staff = false;
             let source = (partner, by_staff);
-            let envelope =
-                self.store_envelope(source, origin, contact, old_record.contact, counted);
+            let envelope = self.store_envelope(source, origin, contact, old_record.contact, counted);
             self.set_contact(order, envelope);
             // Counting the change invalidates the links that were sent to the old email address.
-            if self.has(Feature::EmailChanges)
-                && old_record.contact.is_some()
-                && new.mail != old.mail
-            {
+            if self.has(Feature::EmailChanges) && old_record.contact.is_some() && new.mail != old.mail {
                 self.change_after_sale_record(order, |record| {
                     record.email_changes = record.email_changes.saturating_add(1)
                 });

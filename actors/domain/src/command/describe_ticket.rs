@@ -31,9 +31,7 @@ impl Sale {
         let unnamed = number.filter(|number| self.holder(*number).is_none());
         let done = self.describe_ticket(caller, (order, place), holder, medium)?;
         // Send the newly named ticket to its gift recipient, or else to the buyer.
-        if let Some(number) =
-            unnamed.filter(|_| self.has(Feature::TicketNotifications) && holder.is_some())
-        {
+        if let Some(number) = unnamed.filter(|_| self.has(Feature::TicketNotifications) && holder.is_some()) {
             if self.recipient(number).is_some() {
                 self.send_gift(number);
             } else if self.contact(order).is_some() {
@@ -58,29 +56,23 @@ impl Sale {
         let old_id = self.ticket_record(number).and_then(|record| record.holder);
         let current = self.holder(number);
         // After an erasure, `old_id` remains but `current` is gone, so every name counts as another person.
-        let is_other =
-            |new: &Arc<Envelope>| current.is_none_or(|old| !adds_to(&new.tags, &old.tags));
+        let is_other = |new: &Arc<Envelope>| current.is_none_or(|old| !adds_to(&new.tags, &old.tags));
         if old_id.is_some() && holder.is_some_and(is_other) {
             return Err(Rejection::AlreadyNamed);
         }
         // An unchanged holder is not stored again.
-        let holder =
-            holder.filter(|new| current.is_none_or(|old| old.fingerprint != new.fingerprint));
+        let holder = holder.filter(|new| current.is_none_or(|old| old.fingerprint != new.fingerprint));
         holder.map_or(Ok(()), |holder| self.check_document(&ticket, holder))?;
         // A wristband or card can belong to only one ticket.
-        let bound = medium.and_then(|id| {
-            self.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default())
-                .next()
-        });
+        let bound = medium
+            .and_then(|id| self.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default()).next());
         if bound.is_some_and(|other| other != number) {
             return Err(Rejection::MediumInUse);
         }
 
         self.changing = true;
         let origin = Origin::Ticket { order, place };
-        let holder = holder.map(|holder| {
-            self.store_envelope((partner, by_staff), origin, holder, old_id, Vec::new())
-        });
+        let holder = holder.map(|holder| self.store_envelope((partner, by_staff), origin, holder, old_id, Vec::new()));
         self.after_sale.ticket_records.update(number, |record| {
             record.holder = holder.or(record.holder);
             medium.inspect(|medium| record.medium.clone_from(medium));

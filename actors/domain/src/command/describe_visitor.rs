@@ -22,9 +22,7 @@ impl Sale {
     ) -> SeatsResult {
         self.vault.check_new(contact)?;
         let room = self.room.as_ref().ok_or(Rejection::NoRoom)?;
-        let status = room
-            .status(visitor, partner)
-            .ok_or(Rejection::UnknownVisitor)?;
+        let status = room.status(visitor, partner).ok_or(Rejection::UnknownVisitor)?;
         if status.partner != partner {
             return Err(Rejection::VisitorOfAnotherPartner);
         }
@@ -32,13 +30,10 @@ impl Sale {
         // message.
         let is_waitlisted = match status.turn {
             QueueState::Lobby | QueueState::Admitted { .. } => false,
-            QueueState::Waiting { .. } => {
-                self.tickets_left(self.now_ms).0 < u32::from(status.party)
+            QueueState::Waiting { .. } => self.tickets_left(self.now_ms).0 < u32::from(status.party),
+            QueueState::Served | QueueState::Expired | QueueState::Left | QueueState::Removed { .. } => {
+                return no_seats();
             }
-            QueueState::Served
-            | QueueState::Expired
-            | QueueState::Left
-            | QueueState::Removed { .. } => return no_seats(),
         };
         let number = status.number;
         let existing = self.vault.visitor(number);
@@ -48,10 +43,7 @@ impl Sale {
 
         self.changing = true;
         self.vault.remove_visitor(number);
-        let origin = Origin::Visitor {
-            number,
-            is_waitlisted,
-        };
+        let origin = Origin::Visitor { number, is_waitlisted };
         self.store_envelope((partner, false), origin, contact, None, Vec::new());
         if let QueueState::Admitted { ends_ms, .. } = status.turn {
             self.notify_visitor(number, ends_ms);

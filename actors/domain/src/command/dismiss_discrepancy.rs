@@ -6,9 +6,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn dismiss_discrepancy(&mut self, serial: Serial) -> SeatsResult {
-        self.protocol_mut()
-            .discrepancies
-            .retain(|it| it.serial != serial);
+        self.protocol_mut().discrepancies.retain(|it| it.serial != serial);
         no_seats()
     }
 }

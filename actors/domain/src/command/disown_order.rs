@@ -9,12 +9,7 @@ use crate::sale::Sale;
 
 impl Sale {
     /// `contact` is the fingerprint of the contact that the calling node has checked.
-    pub(super) fn disown_order(
-        &mut self,
-        order: OrderId,
-        contact: u128,
-        is_disowned: bool,
-    ) -> SeatsResult {
+    pub(super) fn disown_order(&mut self, order: OrderId, contact: u128, is_disowned: bool) -> SeatsResult {
         let current = self.contact_entry(order);
         if current.is_none_or(|it| it.envelope.fingerprint() != contact) {
             return Err(Rejection::UnknownOrder);

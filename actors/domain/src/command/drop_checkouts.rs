@@ -32,11 +32,7 @@ impl Sale {
     }
 
     /// Examines a bounded number of checkouts from `from` on. Returns the orders for `DropCheckouts`, and where to continue.
-    pub fn abandoned_checkouts(
-        &self,
-        from: OrderId,
-        now_ms: u64,
-    ) -> (Vec<OrderId>, Option<OrderId>) {
+    pub fn abandoned_checkouts(&self, from: OrderId, now_ms: u64) -> (Vec<OrderId>, Option<OrderId>) {
         let mut entries = self.vault.checkouts(from..=OrderId(u128::MAX));
         let page = entries.by_ref().take(ENVELOPES_PER_COMMAND_MAX);
         let abandoned = page.filter(|(_, _, entry)| self.is_abandoned(entry, now_ms));

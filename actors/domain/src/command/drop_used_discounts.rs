@@ -12,12 +12,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn drop_used_discounts(
-        &mut self,
-        partner: PartnerId,
-        id: HoldId,
-        inbox: Inbox,
-    ) -> SeatsResult {
+    pub(super) fn drop_used_discounts(&mut self, partner: PartnerId, id: HoldId, inbox: Inbox) -> SeatsResult {
         let held = self.seating.check_hold(id, partner)?;
         self.orders.check_no_open_payment(id)?;
         let hold = held.hold();
@@ -26,9 +21,7 @@ impl Sale {
             return no_seats();
         }
         let (buyer, add_ons) = (self.seating.buyer(partner, hold.buyer), self.add_ons());
-        let sections = self
-            .seating
-            .remaining_sections(&hold.seats, &SeatRuns::default());
+        let sections = self.seating.remaining_sections(&hold.seats, &SeatRuns::default());
         let prices = self.orders.prices_mut().ok_or(Rejection::NoPrices)?;
         let mut price = Price::clone(prices.hold_price(id).ok_or(Rejection::NoPrices)?);
         let list = prices.list(price.version);
@@ -36,15 +29,12 @@ impl Sale {
             price.eligible_rules &= !1_u64.wrapping_shl(rule.into());
             for code in price.codes.all_mut() {
                 if list.and_then(|it| code.target.rule_in(&it.list)) == Some(rule) {
-                    code.state = CodeState::Skipped {
-                        why: Skip::UsesPerBuyer,
-                    };
+                    code.state = CodeState::Skipped { why: Skip::UsesPerBuyer };
                 }
             }
         }
-        let price = prices
-            .price_remaining(&price, (hold.channel, buyer), &sections, &add_ons)
-            .ok_or(Rejection::NoPrices)?;
+        let price =
+            prices.price_remaining(&price, (hold.channel, buyer), &sections, &add_ons).ok_or(Rejection::NoPrices)?;
 
         self.changing = true;
         self.digest = mix(self.digest, price.total as u64);

@@ -18,21 +18,18 @@ impl Sale {
         (order, place, gift): (OrderId, u16, u32),
         by_giver: bool,
     ) -> SeatsResult {
-        let (ticket, gift) =
-            self.check_end_gift(partner, (order, place, gift), by_giver, self.now_ms)?;
+        let (ticket, gift) = self.check_end_gift(partner, (order, place, gift), by_giver, self.now_ms)?;
 
         self.changing = true;
         let own_holder = self.holder_before_gift(&ticket);
         let (mut recipient, mut holder) = (None, None);
-        self.after_sale
-            .ticket_records
-            .update(ticket.number, |record| {
-                recipient = record.recipient.take();
-                if record.is_given {
-                    holder = core::mem::replace(&mut record.holder, own_holder);
-                    (record.medium, record.offer, record.is_given) = (String::new(), None, false);
-                }
-            });
+        self.after_sale.ticket_records.update(ticket.number, |record| {
+            recipient = record.recipient.take();
+            if record.is_given {
+                holder = core::mem::replace(&mut record.holder, own_holder);
+                (record.medium, record.offer, record.is_given) = (String::new(), None, false);
+            }
+        });
         // The recipient's personal data must not pass to the buyer with the ticket.
         for number in recipient.into_iter().chain(holder) {
             self.vault.remove(number);
@@ -57,14 +54,8 @@ impl Sale {
         for number in self.vault.of_order(order) {
             let entry = self.vault.get(number)?;
             // A transfer stores its holder directly before its recipient.
-            let next = self
-                .vault
-                .get(number.saturating_add(1))
-                .filter(|it| it.at_ms == entry.at_ms);
-            let is_gift = next
-                .into_iter()
-                .chain([entry])
-                .any(|it| it.origin == Origin::Recipient { order, place });
+            let next = self.vault.get(number.saturating_add(1)).filter(|it| it.at_ms == entry.at_ms);
+            let is_gift = next.into_iter().chain([entry]).any(|it| it.origin == Origin::Recipient { order, place });
             if is_gift || Some(number) == current {
                 break;
             }
@@ -88,8 +79,7 @@ impl Sale {
             return Ok((ticket, gift));
         }
         // A recipient without a contact never hears of a new date, so the refund would be lost to both.
-        let is_refund_stranded =
-            self.recipient(ticket.number).is_none() && self.has_full_refund(order, now_ms);
+        let is_refund_stranded = self.recipient(ticket.number).is_none() && self.has_full_refund(order, now_ms);
         if by_giver && !is_refund_stranded {
             return Err(Rejection::TicketGivenAway);
         }

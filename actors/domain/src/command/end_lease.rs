@@ -13,15 +13,8 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn end_lease(
-        &mut self,
-        order: OrderId,
-        accepted: u32,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
-        let Lease {
-            stage, until_ms, ..
-        } = *self.lease(order)?;
+    pub(super) fn end_lease(&mut self, order: OrderId, accepted: u32, changes: &mut Vec<Change>) -> SeatsResult {
+        let Lease { stage, until_ms, .. } = *self.lease(order)?;
         if stage != LeaseStage::Open {
             return no_seats();
         }

@@ -9,9 +9,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn end_offer(&mut self, id: Serial) -> SeatsResult {
-        self.change_offer(id, |offer, _, outbox| {
-            offer.cover(&Events::new(), Cause::NewTerms, outbox)
-        });
+        self.change_offer(id, |offer, _, outbox| offer.cover(&Events::new(), Cause::NewTerms, outbox));
         let offers = &mut self.organiser_mut()?.offers;
         if offers.all.remove(&id).is_some() {
             Arc::make_mut(&mut offers.ended).insert(id);

@@ -12,9 +12,7 @@ impl Sale {
     pub(super) fn end_turn(&mut self, request: &Request<'_>, visitor: VisitorId) -> SeatsResult {
         let room = self.room().ok_or(Rejection::NoRoom)?;
         let status = room.status(visitor, request.partner);
-        if status
-            .is_some_and(|status| matches!(status.turn, QueueState::Served | QueueState::Expired))
-        {
+        if status.is_some_and(|status| matches!(status.turn, QueueState::Served | QueueState::Expired)) {
             self.leave_room(request, visitor)?;
         }
         no_seats()

@@ -43,19 +43,11 @@ impl Sale {
         self.seating.complete_places(heads, trip)
     }
 
-    pub fn quote_counter_exchange(
-        &self,
-        cmd: &CounterExchange,
-        now_ms: u64,
-    ) -> Result<CounterQuote, Rejection> {
+    pub fn quote_counter_exchange(&self, cmd: &CounterExchange, now_ms: u64) -> Result<CounterQuote, Rejection> {
         Ok(self.check_counter_move(cmd, now_ms.max(self.now_ms))?.1)
     }
 
-    pub(super) fn exchange_at_counter(
-        &mut self,
-        cmd: &CounterExchange,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn exchange_at_counter(&mut self, cmd: &CounterExchange, changes: &mut Vec<Change>) -> SeatsResult {
         let (deal, quote, house_seats) = self.check_counter_move(cmd, self.now_ms)?;
         quote.check(cmd.difference)?;
         let new = self.orders.check_new(cmd.new_order)?;

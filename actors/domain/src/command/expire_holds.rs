@@ -11,22 +11,14 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn expire_due(&mut self, changes: &mut Vec<Change>) {
-        let now_ms = if planted(Bug::DeadlineOffByOne) {
-            self.now_ms.saturating_sub(1)
-        } else {
-            self.now_ms
-        };
+        let now_ms = if planted(Bug::DeadlineOffByOne) { self.now_ms.saturating_sub(1) } else { self.now_ms };
         for hold in self.seating.expire(now_ms) {
             self.orders.expire_hold(&hold, &self.seating);
             let seats = hold.seats.as_slice();
             self.emit_seats(seats, SeatState::Held, SeatState::Free, changes);
             // The tickets no longer count against the buyer's waiting-room pass.
             self.credit_pass(hold.buyer, hold.partner, &hold.seats);
-            let expired = Fact::HoldExpired {
-                hold: hold.id,
-                buyer: hold.buyer,
-                partner: hold.partner,
-            };
+            let expired = Fact::HoldExpired { hold: hold.id, buyer: hold.buyer, partner: hold.partner };
             self.emit(changes, expired);
             self.digest = mix(self.digest ^ hold.id.0 as u64, hold.deadline_ms);
         }

@@ -24,14 +24,7 @@ impl Sale {
 
         self.changing = true;
         let seats = self.seating.extend(held, deadline_ms);
-        self.emit(
-            changes,
-            Fact::HoldChanged {
-                hold: id,
-                seats: seats.seats(),
-                deadline_ms,
-            },
-        );
+        self.emit(changes, Fact::HoldChanged { hold: id, seats: seats.seats(), deadline_ms });
         Ok(self.done(deadline_ms, seats))
     }
 }

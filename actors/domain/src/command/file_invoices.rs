@@ -11,26 +11,18 @@ use crate::vault::Origin;
 impl Sale {
     pub(super) fn file_invoices(&mut self, filing: &Filing) -> SeatsResult {
         let records = filing.orders.iter().flat_map(|(_, records)| records);
-        self.vault
-            .check_all(records.filter_map(|it| it.customer.as_ref()))?;
+        self.vault.check_all(records.filter_map(|it| it.customer.as_ref()))?;
 
         for (count, records) in &filing.orders {
             let invoices = &self.organiser_mut()?.invoices;
-            if records
-                .first()
-                .map(|it| invoices.count_of_order(&it.document))
-                != Some(*count as usize)
-            {
+            if records.first().map(|it| invoices.count_of_order(&it.document)) != Some(*count as usize) {
                 continue;
             }
             for record in records {
-                let origin = Origin::Order {
-                    order: record.document.order,
-                };
+                let origin = Origin::Order { order: record.document.order };
                 let customer = record.customer.as_ref();
-                let customer = customer.map(|it| {
-                    self.store_envelope((PartnerId(0), true), origin, it, None, Vec::new())
-                });
+                let customer =
+                    customer.map(|it| self.store_envelope((PartnerId(0), true), origin, it, None, Vec::new()));
                 let invoices = Arc::make_mut(&mut self.organiser_mut()?.invoices);
                 invoices.insert(filing, Arc::clone(&record.document), customer);
             }

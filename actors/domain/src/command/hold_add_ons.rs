@@ -20,22 +20,13 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         self.orders.check_paid(order, request.partner)?;
-        let is_add_on = |line: &HoldLine| matches!(line, HoldLine::General { section, .. } if self.seating.is_add_on(*section));
+        let is_add_on =
+            |line: &HoldLine| matches!(line, HoldLine::General { section, .. } if self.seating.is_add_on(*section));
         if !lines.iter().all(is_add_on) {
             return Err(Rejection::NoSuchSeats);
         }
-        let cmd = PlaceHold {
-            hold,
-            buyer,
-            ttl_ms: 0,
-            lines,
-            seats: &[],
-            sections: &[],
-            token: None,
-            options: Some(options),
-        };
-        self.hold_in_party(order, hold, |sale| {
-            Ok(sale.place_hold(request, &cmd, changes)?.seats)
-        })
+        let cmd =
+            PlaceHold { hold, buyer, ttl_ms: 0, lines, seats: &[], sections: &[], token: None, options: Some(options) };
+        self.hold_in_party(order, hold, |sale| Ok(sale.place_hold(request, &cmd, changes)?.seats))
     }
 }

@@ -72,10 +72,7 @@ impl Sale {
             Some(id) => Some(self.check_cart(id, request.partner)?.hold().clone()),
             None => None,
         };
-        let request = &Request {
-            channel: old.as_ref().map_or(request.channel, |old| old.channel),
-            ..request.clone()
-        };
+        let request = &Request { channel: old.as_ref().map_or(request.channel, |old| old.channel), ..request.clone() };
         let cmd = PlaceHold {
             hold: old.as_ref().map_or(hold, |old| old.id),
             buyer: BuyerId(0),
@@ -87,29 +84,18 @@ impl Sale {
             options: Some(&cart.options),
         };
         self.seating.check_places(&cmd)?;
-        let run = |seat: &SeatRef| SeatRun {
-            section: seat.section,
-            count: 1,
-            first: seat.seat,
-        };
+        let run = |seat: &SeatRef| SeatRun { section: seat.section, count: 1, first: seat.seat };
         let mut named = Vec::from_iter(cart.seats.iter().map(run));
         named.sort_unstable_by_key(|run| (run.section, run.first));
-        let house_seats = if cart.takes_house_seats {
-            SeatRuns::from_slice(&named)
-        } else {
-            SeatRuns::default()
-        };
-        let is_reserved = old
-            .as_ref()
-            .is_some_and(|old| self.is_within_reservation(old, cart, &named));
+        let house_seats = if cart.takes_house_seats { SeatRuns::from_slice(&named) } else { SeatRuns::default() };
+        let is_reserved = old.as_ref().is_some_and(|old| self.is_within_reservation(old, cart, &named));
 
         // Temporarily unblock (*lend*) the named house seats. If no other seat is named, the cart has only house seats.
         self.with_house_seats(&house_seats, changes, |sale, changes| {
             let is_named = |line: &HoldLine| matches!(line, HoldLine::Seats { .. });
             let is_all_named = cart.lines.iter().all(is_named);
-            let is_exempt = is_reserved
-                || cart.is_complimentary
-                || (is_all_named && sale.seating.without_lent(&named).is_empty());
+            let is_exempt =
+                is_reserved || cart.is_complimentary || (is_all_named && sale.seating.without_lent(&named).is_empty());
             let mode = if is_reserved {
                 SaleAction::Checkout
             } else if is_exempt {
@@ -127,8 +113,7 @@ impl Sale {
                 let done = sale.hold_picked(request, &cmd, terms, picked, changes);
                 return Ok(done.seats);
             };
-            let done = sale
-                .replace_contents(old, changes, |sale, old_price| Ok(pick(sale, old_price)?.1))?;
+            let done = sale.replace_contents(old, changes, |sale, old_price| Ok(pick(sale, old_price)?.1))?;
             // Each change restarts the hold's timer (a TTL of 0 means the default). A reservation keeps its deadline.
             if let Ok(held) = sale.seating.check_hold(old.id, old.partner)
                 && let Ok(deadline_ms) = sale.seating.check_extension(&held, 0, sale.now_ms)
@@ -147,11 +132,7 @@ impl Sale {
         for line in &cart.lines {
             match *line {
                 HoldLine::Seats { .. } => {}
-                HoldLine::General { section, quantity } => places.push(SeatRun {
-                    section,
-                    count: quantity,
-                    first: 0,
-                }),
+                HoldLine::General { section, quantity } => places.push(SeatRun { section, count: quantity, first: 0 }),
                 HoldLine::BestAvailable { .. } => return false,
             }
         }
@@ -176,44 +157,26 @@ impl Sale {
         let (partner, channel) = (request.partner, request.channel);
         // An exempt cart may exceed the limit per hold, up to the most tickets that can be priced.
         let terms = match self.seating.check_composed_terms(cmd, channel, self.now_ms) {
-            Err(Rejection::TooManySeats { asked, .. })
-                if is_exempt && asked as usize <= TICKETS_MAX =>
-            {
-                Terms {
-                    seats: asked,
-                    ttl_ms: self.seating.default_ttl_ms(channel),
-                }
+            Err(Rejection::TooManySeats { asked, .. }) if is_exempt && asked as usize <= TICKETS_MAX => {
+                Terms { seats: asked, ttl_ms: self.seating.default_ttl_ms(channel) }
             }
             checked => checked?,
         };
         // A counter must not jump the queue: only the venue itself may sell, and only while nobody is waiting.
-        let room = self
-            .room()
-            .filter(|_| terms.seats > 0 || !self.is_linked_hold(cmd.hold));
-        if !is_exempt
-            && room.is_some_and(|room| !cart.is_in_house || room.visitor_counts().waiting > 0)
-        {
+        let room = self.room().filter(|_| terms.seats > 0 || !self.is_linked_hold(cmd.hold));
+        if !is_exempt && room.is_some_and(|room| !cart.is_in_house || room.visitor_counts().waiting > 0) {
             return Err(Rejection::QueueRequired);
         }
         // A ticket can span several places, and `heads` has the first of each. `weight` counts both tickets and places.
-        let PickedTickets {
-            picked,
-            heads,
-            trip,
-            weight,
-        } = self.pick_places(cmd, channel, is_exempt)?;
+        let PickedTickets { picked, heads, trip, weight } = self.pick_places(cmd, channel, is_exempt)?;
         // Zero tickets skips the buyer's limit. The places still count against the channel's quota.
         let tickets = if is_exempt { 0 } else { weight.tickets };
         let usage = LimitUsage { tickets, ..weight };
-        let limits = self
-            .seating
-            .check_limits(partner, cmd.buyer, channel, usage);
+        let limits = self.seating.check_limits(partner, cmd.buyer, channel, usage);
         let priced = limits.and_then(|()| {
             if cart.is_complimentary {
                 let prices = self.orders.prices();
-                return prices
-                    .map(|prices| prices.complimentary(&cart.options, &heads, self.now_ms))
-                    .transpose();
+                return prices.map(|prices| prices.complimentary(&cart.options, &heads, self.now_ms)).transpose();
             }
             // A changed cart keeps its earlier prices, unless it was complimentary.
             let old_price = old_price.filter(|price| price.total > 0);
@@ -238,24 +201,14 @@ impl Sale {
         if !self.seating.has_inventory() {
             let picked = self.seating.pick(cmd, &closed)?;
             let heads = self.seating.places(cmd, &picked);
-            return Ok(PickedTickets {
-                weight: LimitUsage::from_seats(heads.len() as u32),
-                picked,
-                heads,
-                trip: None,
-            });
+            return Ok(PickedTickets { weight: LimitUsage::from_seats(heads.len() as u32), picked, heads, trip: None });
         }
-        let mut context = SaleContext {
-            channel: (!is_exempt).then_some(channel),
-            now_ms: self.now_ms,
-        };
+        let mut context = SaleContext { channel: (!is_exempt).then_some(channel), now_ms: self.now_ms };
         let spare = self.spare_for_hold(cmd.hold);
         loop {
             match self.seating.compose(cmd, &closed, context, &spare) {
                 // An exempt cart may take places that go on sale later, so retry as of that time.
-                Err(Rejection::SectionNotOnSale { from_ms, .. })
-                    if is_exempt && from_ms > context.now_ms =>
-                {
+                Err(Rejection::SectionNotOnSale { from_ms, .. }) if is_exempt && from_ms > context.now_ms => {
                     context.now_ms = from_ms
                 }
                 composed => return composed,

@@ -17,8 +17,6 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         // A cart that replaces a live hold keeps that hold's ID, and so stays with the order that it had.
-        self.hold_in_party(order, hold, |sale| {
-            sale.hold_at_counter(request, hold, cart, changes)
-        })
+        self.hold_in_party(order, hold, |sale| sale.hold_at_counter(request, hold, cart, changes))
     }
 }

@@ -48,9 +48,7 @@ impl Sale {
 
         // A refusal must change nothing, so if the new hold fails now, the answer is a success without seats.
         self.release_held(held, changes);
-        Ok(self
-            .hold_kept_seats(request, &cmd, code, changes)
-            .unwrap_or_default())
+        Ok(self.hold_kept_seats(request, &cmd, code, changes).unwrap_or_default())
     }
 
     fn hold_kept_seats(
@@ -60,25 +58,16 @@ impl Sale {
         code: u128,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        let kept = cmd
-            .seats
-            .iter()
-            .filter(|seat| self.is_kept_for_renewal(**seat));
-        let mut kept = Vec::from_iter(kept.map(|seat| SeatRun {
-            section: seat.section,
-            count: 1,
-            first: seat.seat,
-        }));
+        let kept = cmd.seats.iter().filter(|seat| self.is_kept_for_renewal(**seat));
+        let mut kept = Vec::from_iter(kept.map(|seat| SeatRun { section: seat.section, count: 1, first: seat.seat }));
         kept.sort_unstable_by_key(|run| (run.section, run.first));
-        let done =
-            self.with_house_seats(&SeatRuns::from_slice(&kept), changes, |sale, changes| {
-                let (terms, picked) =
-                    sale.with_open_entry_for(SaleAction::House, cmd, sale.now_ms, |sale, cmd| {
-                        let is_exempt = true;
-                        sale.pick_cart(request, cmd, &CounterCart::default(), is_exempt, None)
-                    })?;
-                Ok(sale.hold_picked(request, cmd, terms, picked, changes))
+        let done = self.with_house_seats(&SeatRuns::from_slice(&kept), changes, |sale, changes| {
+            let (terms, picked) = sale.with_open_entry_for(SaleAction::House, cmd, sale.now_ms, |sale, cmd| {
+                let is_exempt = true;
+                sale.pick_cart(request, cmd, &CounterCart::default(), is_exempt, None)
             })?;
+            Ok(sale.hold_picked(request, cmd, terms, picked, changes))
+        })?;
         let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
         if let Some(earlier) = offers.holds.insert(code, cmd.hold) {
             offers.orders.remove(&earlier);

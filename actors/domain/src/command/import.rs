@@ -19,12 +19,7 @@ const APPLY_MAX: usize = 4;
 const ENDED_MAX: usize = 1_000;
 
 impl Sale {
-    pub(super) fn import(
-        &mut self,
-        id: u128,
-        step: &Step,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn import(&mut self, id: u128, step: &Step, changes: &mut Vec<Change>) -> SeatsResult {
         let imports = &self.after_sale_header().imports;
         let current = imports.current.as_ref().filter(|import| import.id == id);
         let decision = imports.decision(id);
@@ -60,10 +55,7 @@ impl Sale {
     }
 
     /// Dry run: stages items in this copy of a sale, and returns the index and rejection of each item that fails.
-    pub fn dry_run_import<'a>(
-        mut self,
-        items: impl Iterator<Item = &'a Item>,
-    ) -> Vec<(usize, Rejection)> {
+    pub fn dry_run_import<'a>(mut self, items: impl Iterator<Item = &'a Item>) -> Vec<(usize, Rejection)> {
         let failure = |(at, item)| Some((at, self.stage_item(item, &mut Vec::new()).err()?));
         items.enumerate().filter_map(failure).collect()
     }
@@ -75,14 +67,8 @@ impl Sale {
         }
 
         self.changing = true;
-        self.after_sale.header.imports.current = Some(Import {
-            id,
-            event,
-            home,
-            heard_at_ms: self.now_ms,
-            is_committed: None,
-            batches: Vec::new(),
-        });
+        self.after_sale.header.imports.current =
+            Some(Import { id, event, home, heard_at_ms: self.now_ms, is_committed: None, batches: Vec::new() });
         self.guard_import();
         Ok(())
     }
@@ -98,9 +84,7 @@ impl Sale {
 
     fn stage_batch(&mut self, items: &Arc<Vec<Item>>, changes: &mut Vec<Change>) {
         self.changing = true;
-        let failed_at = items
-            .iter()
-            .position(|item| self.stage_item(item, changes).is_err());
+        let failed_at = items.iter().position(|item| self.stage_item(item, changes).is_err());
         self.change_import(|import| match failed_at {
             None => import.batches.push(Arc::clone(items)),
             Some(at) => {
@@ -113,12 +97,7 @@ impl Sale {
     }
 
     /// Records the decision about an undecided import, and carries it out for the first batches.
-    pub(crate) fn settle_import(
-        &mut self,
-        id: u128,
-        is_committed: bool,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn settle_import(&mut self, id: u128, is_committed: bool, changes: &mut Vec<Change>) {
         if self.after_sale_header().imports.undecided(id).is_some() {
             self.change_import(|import| import.is_committed = Some(is_committed));
             self.apply_import(is_committed, changes);

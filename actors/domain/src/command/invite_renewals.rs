@@ -10,16 +10,8 @@ use crate::season::EVENTS_MAX;
 use crate::season::renewal::{BATCH_MAX, Invitation};
 
 impl Sale {
-    pub(super) fn invite_renewals(
-        &mut self,
-        invitation: &Arc<Invitation>,
-        orders: &[OrderId],
-    ) -> SeatsResult {
-        check_texts([
-            &invitation.period.previous,
-            &invitation.season,
-            &invitation.shop_url,
-        ])?;
+    pub(super) fn invite_renewals(&mut self, invitation: &Arc<Invitation>, orders: &[OrderId]) -> SeatsResult {
+        check_texts([&invitation.period.previous, &invitation.season, &invitation.shop_url])?;
         check_len(orders.len(), BATCH_MAX)?;
         check_len(invitation.events.len(), EVENTS_MAX)?;
 

@@ -13,17 +13,10 @@ impl Sale {
             || self.orders_placed() == 0
                 && self.seating.holds().next().is_none()
                 && self.membership_plan().is_none()
-                && self
-                    .price_list()
-                    .is_some_and(|(_, it)| it.list.suits_gift_cards())
+                && self.price_list().is_some_and(|(_, it)| it.list.suits_gift_cards())
     }
 
-    pub(super) fn issue_gift_cards(
-        &mut self,
-        organiser: SaleId,
-        secret: [u8; 32],
-        issue: &Issue,
-    ) -> SeatsResult {
+    pub(super) fn issue_gift_cards(&mut self, organiser: SaleId, secret: [u8; 32], issue: &Issue) -> SeatsResult {
         self.check_gift_organiser(organiser)?;
         self.check_no_import()?;
         if *issue == Issue::Sell && !self.can_sell_gift_cards() {
@@ -34,9 +27,7 @@ impl Sale {
         match issue {
             Issue::Prepare => {}
             Issue::Sell => self.start_selling_gift_cards(),
-            Issue::Convert { vouchers } => {
-                vouchers.iter().for_each(|key| self.convert_voucher(*key))
-            }
+            Issue::Convert { vouchers } => vouchers.iter().for_each(|key| self.convert_voucher(*key)),
         }
         no_seats()
     }

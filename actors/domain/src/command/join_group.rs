@@ -11,17 +11,10 @@ use crate::rejection::Rejection;
 use crate::sale::{Sale, group_key};
 
 impl Sale {
-    pub(super) fn join_group(
-        &mut self,
-        partner: PartnerId,
-        order: OrderId,
-        name: &String,
-    ) -> SeatsResult {
+    pub(super) fn join_group(&mut self, partner: PartnerId, order: OrderId, name: &String) -> SeatsResult {
         check_texts([name])?;
         let number = self.orders.check_paid(order, partner)?.index();
-        let state = self
-            .group_membership(order)
-            .ok_or(Rejection::NotForGroups)?;
+        let state = self.group_membership(order).ok_or(Rejection::NotForGroups)?;
         let buyer = |order: &OrderId| self.order(*order).map(|order| order.buyer);
         // Members must be distinct buyers, so an anonymous one (ID 0) cannot join.
         if normalize_name(name).is_empty() || buyer(&order) == Some(BuyerId(0)) {

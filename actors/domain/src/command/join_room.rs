@@ -19,13 +19,7 @@ impl Sale {
         if phase == Phase::Closed {
             return Err(Rejection::NotOnSale { phase });
         }
-        let arrival = Arrival {
-            visitor,
-            partner: request.partner,
-            channel: request.channel,
-            class,
-            party,
-        };
+        let arrival = Arrival { visitor, partner: request.partner, channel: request.channel, class, party };
         self.update_room(|room, now_ms| room.join(&arrival, now_ms).map(|_| ()))
     }
 }

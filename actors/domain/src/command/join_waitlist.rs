@@ -22,17 +22,9 @@ const ROUND_MAX: usize = 2_000;
 const SEARCH_MAX: usize = 100;
 
 impl Sale {
-    pub(super) fn join_waitlist(
-        &mut self,
-        request: &Request<'_>,
-        contact: &Arc<Envelope>,
-        party: u8,
-    ) -> SeatsResult {
+    pub(super) fn join_waitlist(&mut self, request: &Request<'_>, contact: &Arc<Envelope>, party: u8) -> SeatsResult {
         self.check_waitlist_open(contact)?;
-        let origin = Origin::Waitlist {
-            channel: request.channel,
-            party: party.max(1),
-        };
+        let origin = Origin::Waitlist { channel: request.channel, party: party.max(1) };
         let existing = self.waitlist_entry(request.partner, contact);
         if existing.is_none() {
             check_len(self.vault.waitlist().len(), ROWS_MAX)?;
@@ -97,9 +89,7 @@ impl Sale {
         // the first and third are notified.
         let (mut round, mut covered) = (Vec::new(), 0_u32);
         for number in self.vault.waitlist().iter().take(ROUND_MAX) {
-            let Some(Origin::Waitlist { channel, party }) =
-                self.vault.get(*number).map(|entry| entry.origin)
-            else {
+            let Some(Origin::Waitlist { channel, party }) = self.vault.get(*number).map(|entry| entry.origin) else {
                 continue;
             };
             let available = *available.entry(channel).or_insert_with(|| {
@@ -118,36 +108,25 @@ impl Sale {
     /// Returns the tickets that a channel can sell now, without add-ons.
     fn tickets_for(&self, channel: ChannelId, now_ms: u64) -> u32 {
         let (sections, add_ons) = (self.availability(channel, None, now_ms), self.add_ons());
-        let admission = sections
-            .iter()
-            .filter(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
+        let admission = sections.iter().filter(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
         let tickets = admission.map(|it| it.tickets).reduce(u32::saturating_add);
         // An event without inventory rules lists no sections, so use its total.
-        tickets
-            .unwrap_or_else(|| self.tickets_left(now_ms).0)
-            .min(self.seating.quota_left(channel))
+        tickets.unwrap_or_else(|| self.tickets_left(now_ms).0).min(self.seating.quota_left(channel))
     }
 
     fn resale_count(&self, channel: ChannelId, now_ms: u64) -> u32 {
-        let offered = self
-            .tickets_indexed_under(TicketIndexKey::Offered, Default::default())
-            .take(SEARCH_MAX);
+        let offered = self.tickets_indexed_under(TicketIndexKey::Offered, Default::default()).take(SEARCH_MAX);
         let tickets = offered
             .filter(|number| !self.has_pending_resale(*number, now_ms))
             .filter_map(|number| self.ticket(number).ok());
-        tickets
-            .filter(|ticket| self.check_resellable(ticket, Some(channel), now_ms).is_ok())
-            .count() as u32
+        tickets.filter(|ticket| self.check_resellable(ticket, Some(channel), now_ms).is_ok()).count() as u32
     }
 
     pub(super) fn notify_waitlist(&mut self) {
         let until_ms = self.now_ms.saturating_add(HEAD_START_MS);
         for number in self.waitlist_round(self.now_ms) {
             // There are no visitor numbers without a waiting room, so the vault entry's number serves as one.
-            let origin = Origin::Visitor {
-                number,
-                is_waitlisted: true,
-            };
+            let origin = Origin::Visitor { number, is_waitlisted: true };
             self.vault.change_waitlisted(number, origin);
             self.notify_visitor(number, until_ms);
             self.after_sale.header.waitlist_next_ms = until_ms;

@@ -43,9 +43,7 @@ impl Sale {
         if status.is_some_and(|it| it.partner != request.partner || !room.is_present(it.number)) {
             // The visitor joined through another partner, or their turn is over. Answer as for an ordinary join, which
             // creates no new position until the visitor has left, so there are no names to store.
-            return self
-                .join_room(request, visitor, class, party)
-                .and(no_seats());
+            return self.join_room(request, visitor, class, party).and(no_seats());
         }
         let mut outdated = Vec::new();
         for (at, holder) in (0_u16..).zip(holders) {
@@ -57,17 +55,14 @@ impl Sale {
             match (status, self.registration_of(document)) {
                 // A visitor who joins again must repeat the same names.
                 (Some(status), Some(entry))
-                    if (entry.visitor, entry.name, party)
-                        == (status.number, holder.tags.name, status.party) => {}
+                    if (entry.visitor, entry.name, party) == (status.number, holder.tags.name, status.party) => {}
                 (Some(_), _) => return Err(Rejection::NamesDiffer),
                 // A new visitor's document must be neither in the queue nor on a ticket.
                 (None, Some(entry)) if room.is_present(entry.visitor) => {
                     return Err(Rejection::DocumentQueued { at });
                 }
                 (None, _) if self.document_has_ticket(document) => {
-                    return Err(Rejection::DocumentInUse {
-                        place: at.saturating_add(1),
-                    });
+                    return Err(Rejection::DocumentInUse { place: at.saturating_add(1) });
                 }
                 // Any earlier registration belongs to a visitor who is no longer there, and is replaced.
                 (None, entry) => outdated.extend(entry.map(|entry| entry.envelope)),
@@ -95,9 +90,7 @@ impl Sale {
         self.is_high_demand()
             && self.vault.terms().real_names
             && !self.seating.has_inventory()
-            && self
-                .tickets_by_holder(document)
-                .any(|it| self.ticket(it).is_ok())
+            && self.tickets_by_holder(document).any(|it| self.ticket(it).is_ok())
     }
 
     /// Returns whether a holder has the name and the document of someone whom this visitor registered.
@@ -112,11 +105,7 @@ impl Sale {
             let Origin::Entrant { number } = entry.origin else {
                 return None;
             };
-            Some(Registration {
-                envelope,
-                visitor: number,
-                name: entry.envelope.tags.name,
-            })
+            Some(Registration { envelope, visitor: number, name: entry.envelope.tags.name })
         })
     }
 

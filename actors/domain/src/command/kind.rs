@@ -42,12 +42,8 @@ pub enum MetricCategory {
 }
 
 impl MetricCategory {
-    pub const ALL: [MetricCategory; 4] = [
-        MetricCategory::Hold,
-        MetricCategory::Checkout,
-        MetricCategory::Join,
-        MetricCategory::Other,
-    ];
+    pub const ALL: [MetricCategory; 4] =
+        [MetricCategory::Hold, MetricCategory::Checkout, MetricCategory::Join, MetricCategory::Other];
 
     /// Returns the value of the `command` metric label.
     pub fn label(self) -> &'static str {
@@ -92,10 +88,7 @@ impl CommandKind {
     /// Returns whether the command takes seats without a pass, in which case a sale with a waiting room rejects it.
     #[inline]
     pub const fn lacks_pass(self) -> bool {
-        let has_pass = matches!(
-            self,
-            CommandKind::PlaceHoldWithPass | CommandKind::PlaceHoldWithToken
-        );
+        let has_pass = matches!(self, CommandKind::PlaceHoldWithPass | CommandKind::PlaceHoldWithToken);
         matches!(self.about().seats, SeatEffect::Takes) && !has_pass
     }
 }

@@ -74,8 +74,7 @@ impl Sale {
     /// ends of the ticket's time slot sale, admission and ticket type sale.
     pub fn sale_ends_ms(&self, order: OrderId, until_ms: u64) -> Vec<u64> {
         let priced = self.listed_price_of_order(order);
-        let type_end =
-            priced.and_then(|priced| Some(priced.price_list.list.types.first()?.until_ms));
+        let type_end = priced.and_then(|priced| Some(priced.price_list.list.types.first()?.until_ms));
         let tickets = self.tickets(order).unwrap_or_default();
         let ends = tickets.iter().map(|ticket| {
             let slot = self.after_sale.timetable.slot(ticket.place.section);
@@ -84,10 +83,7 @@ impl Sale {
                 self.entry_ends_ms(self.ticket_class(ticket)),
                 type_end.filter(|end_ms| *end_ms > 0),
             ];
-            ends.into_iter()
-                .flatten()
-                .filter(|_| self.has(Feature::LeaseLimits))
-                .fold(until_ms, u64::min)
+            ends.into_iter().flatten().filter(|_| self.has(Feature::LeaseLimits)).fold(until_ms, u64::min)
         });
         ends.collect()
     }
@@ -96,13 +92,8 @@ impl Sale {
     fn check_leased_type(&self, channel: ChannelId) -> Result<(), Rejection> {
         let list = self.price_list().filter(|_| self.has(Feature::LeaseLimits));
         match list.as_ref().and_then(|(_, it)| it.list.types.first()) {
-            Some(kind) if !kind.is_on_sale(self.now_ms) => {
-                Err(Rejection::TicketTypeNotOnSale { ticket_type: 0 })
-            }
-            Some(kind)
-                if kind.audience.needs_code()
-                    || !kind.audience.admits(channel, &PurchaseOptions::default()) =>
-            {
+            Some(kind) if !kind.is_on_sale(self.now_ms) => Err(Rejection::TicketTypeNotOnSale { ticket_type: 0 }),
+            Some(kind) if kind.audience.needs_code() || !kind.audience.admits(channel, &PurchaseOptions::default()) => {
                 Err(Rejection::TicketTypeForOthers { ticket_type: 0 })
             }
             _ => Ok(()),

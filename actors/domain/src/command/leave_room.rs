@@ -8,11 +8,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn leave_room(
-        &mut self,
-        request: &Request<'_>,
-        visitor: VisitorId,
-    ) -> Result<Done, Rejection> {
+    pub(crate) fn leave_room(&mut self, request: &Request<'_>, visitor: VisitorId) -> Result<Done, Rejection> {
         let may_rejoin = self.has(Feature::RejoiningQueue);
         let done = self.update_room(|room, now_ms| {
             room.leave(visitor, request.partner, now_ms)?;
@@ -22,10 +18,7 @@ impl Sale {
             }
             Ok(())
         })?;
-        if let Some(status) = self
-            .room()
-            .and_then(|room| room.status(visitor, request.partner))
-        {
+        if let Some(status) = self.room().and_then(|room| room.status(visitor, request.partner)) {
             self.vault.remove_visitor(status.number);
         }
         Ok(done)

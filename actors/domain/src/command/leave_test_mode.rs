@@ -28,8 +28,7 @@ impl Sale {
         self.withdraw_from_baskets();
         self.release_all_holds(request, changes);
         let ends_transfers = self.has(Feature::PracticeTransfers);
-        self.orders
-            .end_test_payments(self.hash_seed, ends_transfers);
+        self.orders.end_test_payments(self.hash_seed, ends_transfers);
         // Force a phase in which `reopen_sale` can reset the sale. The final phase is set below.
         self.phase = Phase::Open;
         let reset = self.reopen_sale(changes);
@@ -61,22 +60,15 @@ impl Sale {
 
     /// Returns whether the waiting room has had a visitor or reached its opening time.
     pub fn has_used_room(&self) -> bool {
-        self.room().is_some_and(|room| {
-            room.visitor_counts().joined > 0 || room.plan().open_at_ms <= self.now_ms
-        })
+        self.room().is_some_and(|room| room.visitor_counts().joined > 0 || room.plan().open_at_ms <= self.now_ms)
     }
 
     fn release_all_holds(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
         let holds = self.seating.holds();
         let holds = Vec::from_iter(holds.map(|hold| (hold.id, hold.partner, hold.channel)));
         for (hold, partner, channel) in holds {
-            let release = Request {
-                partner,
-                channel,
-                key: request.key,
-                hash: 0,
-                command: Command::ReleaseHold { hold },
-            };
+            let release =
+                Request { partner, channel, key: request.key, hash: 0, command: Command::ReleaseHold { hold } };
             let released = self.release_hold(&release, hold, changes);
             assert!(released.is_ok(), "a partner can release its own hold");
         }

@@ -7,10 +7,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn list_membership_plan(&mut self, event: SaleId) -> SeatsResult {
-        let plans = self
-            .organiser()
-            .into_iter()
-            .flat_map(|it| &it.membership_plans);
+        let plans = self.organiser().into_iter().flat_map(|it| &it.membership_plans);
         check_len(plans.filter(|it| **it != event).count(), EVENTS_MAX)?;
         self.organiser_mut()?.membership_plans.insert(event);
         no_seats()

@@ -11,11 +11,7 @@ impl Sale {
         self.check_protocol_capacity()?;
         let offers = &mut self.organiser_mut()?.offers;
         if offers.map_version <= map_version {
-            let cause = if offers.events.is_some() {
-                Cause::NewTerms
-            } else {
-                Cause::LostData
-            };
+            let cause = if offers.events.is_some() { Cause::NewTerms } else { Cause::LostData };
             (offers.map_version, offers.events) = (map_version, Some(Arc::new(events.clone())));
             self.change_offers(|offer, _, outbox| offer.cover(events, cause, outbox));
         }

@@ -76,17 +76,13 @@ impl Sale {
         let new = self.orders.check_new(cmd.order)?;
         let provider = match &cmd.payer {
             Payer::Partner { most, .. } | Payer::Quoted { most, .. } if checked.due > *most => {
-                return Err(Rejection::PriceAboveMaximum {
-                    total: checked.due.unsigned_abs(),
-                });
+                return Err(Rejection::PriceAboveMaximum { total: checked.due.unsigned_abs() });
             }
             Payer::Partner { reference, .. } => {
                 return Ok(self.execute_deal(checked, (cmd.order, new), reference, changes));
             }
             Payer::Quoted { refund_least, .. } if checked.refund() < *refund_least => {
-                return Err(Rejection::RefundTooSmall {
-                    refund: checked.refund().unsigned_abs(),
-                });
+                return Err(Rejection::RefundTooSmall { refund: checked.refund().unsigned_abs() });
             }
             Payer::Provider { .. } | Payer::Quoted { .. } if checked.due == 0 => {
                 let reference = PaymentReference::new(b"credit").unwrap_or_default();
@@ -102,14 +98,10 @@ impl Sale {
 
         // All checks have passed, and the state changes from here on.
         self.changing = true;
-        let money = Money {
-            currency: self.currency(),
-            amount: checked.due,
-        };
+        let money = Money { currency: self.currency(), amount: checked.due };
         self.release_gift_card(cmd.hold, Some(cmd.order));
         let deal = Some(Box::new(cmd.deal.clone()));
-        self.orders
-            .await_payment(new, &checked.owner, provider, money, deal, self.now_ms);
+        self.orders.await_payment(new, &checked.owner, provider, money, deal, self.now_ms);
         // Reserve the offered ticket for this buyer while they pay.
         if let Deal::Resale { ticket, .. } = cmd.deal {
             self.after_sale.ticket_records.update(ticket, |record| {
@@ -125,19 +117,11 @@ impl Sale {
 
     /// Validates a deal again when its payment has arrived. Deadlines are evaluated as of the original request.
     pub(super) fn check_paid_deal(&self, payment: &Payment, deal: &Deal) -> Option<CheckedDeal> {
-        let owner = self.transient_hold(
-            payment.hold,
-            payment.buyer,
-            payment.partner,
-            payment.channel,
-        );
-        let checked = self
-            .check_deal(deal, payment.order, owner, payment.asked_at_ms)
-            .ok();
+        let owner = self.transient_hold(payment.hold, payment.buyer, payment.partner, payment.channel);
+        let checked = self.check_deal(deal, payment.order, owner, payment.asked_at_ms).ok();
         // The deal must still cost exactly what was paid. `planted` is a deliberate bug for tests, and false in
         // production.
-        checked
-            .filter(|checked| checked.due == payment.money.amount || planted(Bug::StaleDealClosed))
+        checked.filter(|checked| checked.due == payment.money.amount || planted(Bug::StaleDealClosed))
     }
 
     /// Redeems the old tickets or the voucher, and places the new order. A provider's payment must already be in the
@@ -150,14 +134,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         self.changing = true;
-        let CheckedDeal {
-            due,
-            owner,
-            trade,
-            target,
-            price,
-            mut lineage,
-        } = checked;
+        let CheckedDeal { due, owner, trade, target, price, mut lineage } = checked;
         // 1. While the old tickets still exist, record what the new order inherits. `lineage` links it to the purchase
         // whose discounts and refund terms it keeps.
         if let Redemption::Tickets { old, .. } | Redemption::Resold { old, .. } = &trade {
@@ -187,11 +164,7 @@ impl Sale {
                 let (source, amount) = (FundSource::Voucher { key }, credit);
                 (Cause::Sale, vec![Fund { source, amount }])
             }
-            Redemption::Tickets {
-                old,
-                credit,
-                goodwill,
-            } => {
+            Redemption::Tickets { old, credit, goodwill } => {
                 let id = old.order.id;
                 let record = self.after_sale_record(id);
                 inherited = record.map(|it| (it.contact, it.email_changes, it.referral.clone()));
@@ -255,9 +228,7 @@ impl Sale {
         for payer in funding_orders(&sources) {
             self.change_after_sale_record(payer, |record| record.funded_orders.push(order));
         }
-        let source = self
-            .payment(order)
-            .map_or(FundSource::Partner, |_| FundSource::Payment { order });
+        let source = self.payment(order).map_or(FundSource::Partner, |_| FundSource::Payment { order });
         let mut at_partner = Vec::new();
         if source == FundSource::Partner && due > 0 {
             at_partner.push((self.now_ms, due));
@@ -322,13 +293,7 @@ impl Sale {
         // Tickets without a match of their type are paired in order.
         for (ticket, old) in pairs.into_iter().chain(new.into_iter().zip(others)) {
             if let Some(old) = old {
-                let record = TicketRecord {
-                    offer: None,
-                    scans: Vec::new(),
-                    undone: Vec::new(),
-                    barcode: 0,
-                    ..old
-                };
+                let record = TicketRecord { offer: None, scans: Vec::new(), undone: Vec::new(), barcode: 0, ..old };
                 let records = &mut self.after_sale.ticket_records;
                 records.update(ticket.number, |it| *it = record);
                 self.send_gift(ticket.number);

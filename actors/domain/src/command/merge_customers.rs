@@ -7,11 +7,7 @@ use crate::organiser::customers::CustomerId;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn merge_customers(
-        &mut self,
-        customer: CustomerId,
-        duplicate: CustomerId,
-    ) -> SeatsResult {
+    pub(super) fn merge_customers(&mut self, customer: CustomerId, duplicate: CustomerId) -> SeatsResult {
         Arc::make_mut(&mut self.organiser_mut()?.customers).merge(customer, duplicate)?;
         no_seats()
     }

@@ -6,17 +6,9 @@ use crate::sale::Sale;
 use crate::waiting_room::Refusal;
 
 impl Sale {
-    pub(crate) fn move_room(
-        &mut self,
-        lobby_at_ms: u64,
-        open_at_ms: u64,
-    ) -> Result<Done, Rejection> {
+    pub(crate) fn move_room(&mut self, lobby_at_ms: u64, open_at_ms: u64) -> Result<Done, Rejection> {
         self.update_room(|room, now_ms| {
-            if open_at_ms > now_ms {
-                room.reschedule(lobby_at_ms, open_at_ms)
-            } else {
-                Err(Refusal::PlanInvalid)
-            }
+            if open_at_ms > now_ms { room.reschedule(lobby_at_ms, open_at_ms) } else { Err(Refusal::PlanInvalid) }
         })
     }
 }

@@ -46,12 +46,8 @@ impl Sale {
             check_texts([reason])?;
         }
         // Only the provider of an open, unpaid payment can update it. A bank transfer has no such provider.
-        let applies = |it: &&Payment| {
-            it.is_open
-                && it.provider == provider
-                && it.stage != Stage::Paid
-                && it.transfer().is_none()
-        };
+        let applies =
+            |it: &&Payment| it.is_open && it.provider == provider && it.stage != Stage::Paid && it.transfer().is_none();
         let Some(payment) = self.payment(order).filter(applies).cloned() else {
             return no_seats();
         };

@@ -26,9 +26,7 @@ impl Sale {
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         let reversals = self.reversals(order);
         let at = index.map_or(reversals.len().saturating_sub(1), |index| index as usize);
-        let found = reversals
-            .get(at)
-            .filter(|it| index.is_some() || it.note.is_none());
+        let found = reversals.get(at).filter(|it| index.is_some() || it.note.is_none());
         found.ok_or(Rejection::UnknownPayment)?;
         self.vault.check_all(note.into_iter())?;
 
@@ -52,8 +50,7 @@ impl Sale {
 
     fn put_reversal_note(&mut self, order: OrderId, index: usize, note: Option<&Arc<Envelope>>) {
         let partner = self.orders.get(order).map(|it| it.partner);
-        let Some((partner, old)) = partner.zip(self.reversals(order).get(index).map(|it| it.note))
-        else {
+        let Some((partner, old)) = partner.zip(self.reversals(order).get(index).map(|it| it.note)) else {
             return;
         };
         self.changing = true;
@@ -75,25 +72,14 @@ impl Sale {
     /// Removes the notes of the orders to which these vault entries belong, and of their successors through exchanges.
     pub(super) fn erase_reversal_notes(&mut self, envelopes: &[u32]) {
         let order_of = |number: &u32| match self.vault.get(*number)?.origin {
-            Origin::Order { order }
-            | Origin::Ticket { order, .. }
-            | Origin::Recipient { order, .. } => Some(order),
+            Origin::Order { order } | Origin::Ticket { order, .. } | Origin::Recipient { order, .. } => Some(order),
             _ => None,
         };
         let mut orders = Vec::from_iter(envelopes.iter().filter_map(order_of));
         let (mut visited, mut notes) = (BTreeSet::new(), Vec::new());
         while let Some(order) = orders.pop() {
-            if let Some(record) = self
-                .after_sale_record(order)
-                .filter(|_| visited.insert(order))
-            {
-                orders.extend(
-                    record
-                        .exchanges
-                        .iter()
-                        .map(|(_, new)| new)
-                        .chain(&record.funded_orders),
-                );
+            if let Some(record) = self.after_sale_record(order).filter(|_| visited.insert(order)) {
+                orders.extend(record.exchanges.iter().map(|(_, new)| new).chain(&record.funded_orders));
                 notes.extend(self.reversals(order).iter().filter_map(|it| it.note));
                 notes.extend(self.exchange_notes(order));
             }

@@ -19,10 +19,7 @@ impl Sale {
     ) -> SeatsResult {
         self.vault.check_new(recipient)?;
         let (ticket, _) = self.check_transferable(partner, (order, place), TransferPolicy::Gift)?;
-        if self
-            .gift(ticket.number)
-            .is_some_and(|gift| !gift.is_pending)
-        {
+        if self.gift(ticket.number).is_some_and(|gift| !gift.is_pending) {
             return Err(Rejection::TicketGivenAway);
         }
 

@@ -15,12 +15,7 @@ use crate::sale::Sale;
 use crate::season::renewal::{BATCH_MAX, Offer, PURPOSE, Period};
 
 impl Sale {
-    pub(super) fn offer_renewals(
-        &mut self,
-        period: &Period,
-        new: &[Offer],
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn offer_renewals(&mut self, period: &Period, new: &[Offer], changes: &mut Vec<Change>) -> SeatsResult {
         let offers = &self.extensions.renewals.offers;
         check_texts([&period.previous])?;
         check_len(new.len(), BATCH_MAX)?;

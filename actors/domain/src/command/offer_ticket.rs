@@ -23,9 +23,7 @@ impl Sale {
 
         self.changing = true;
         let offer = price.map(|price| Offer { price, taker: None });
-        self.after_sale
-            .ticket_records
-            .update(ticket.number, |record| record.offer = offer);
+        self.after_sale.ticket_records.update(ticket.number, |record| record.offer = offer);
         let cause = price.map_or(CodeChange::Withdrawn, |price| CodeChange::Offered { price });
         self.reissue(&ticket, cause);
         no_seats()
@@ -40,11 +38,8 @@ impl Sale {
         now_ms: u64,
     ) -> Result<(Ticket, i64), Rejection> {
         // High-demand mode forbids transfers and resales, but an earlier offer can still be withdrawn.
-        let required = if price.is_none() && self.is_high_demand() {
-            TransferPolicy::None
-        } else {
-            TransferPolicy::FaceValue
-        };
+        let required =
+            if price.is_none() && self.is_high_demand() { TransferPolicy::None } else { TransferPolicy::FaceValue };
         let (ticket, allowed) = self.check_transferable(partner, ticket, required)?;
         let (priced, face) = self.face_value(&ticket)?;
         let max = if allowed == TransferPolicy::Free {
@@ -58,12 +53,9 @@ impl Sale {
             // rounding step of the order's price list.
             Some(price)
                 if !(0..=max).contains(&price)
-                    || price != face.price
-                        && priced.price_list.list.round_down_to_step(price) != price =>
+                    || price != face.price && priced.price_list.list.round_down_to_step(price) != price =>
             {
-                return Err(Rejection::AmountNotAllowed {
-                    most: max.unsigned_abs(),
-                });
+                return Err(Rejection::AmountNotAllowed { most: max.unsigned_abs() });
             }
             None if record.is_none_or(|it| it.offer.is_none()) => {
                 return Err(Rejection::NotOnOffer);
@@ -80,12 +72,7 @@ impl Sale {
 
     /// Checks that a ticket can be resold at `now_ms`, in any channel if `channel` is `None`. Offering, listing and
     /// buying all use this check.
-    pub fn check_resellable(
-        &self,
-        ticket: &Ticket,
-        channel: Option<ChannelId>,
-        now_ms: u64,
-    ) -> Result<(), Rejection> {
+    pub fn check_resellable(&self, ticket: &Ticket, channel: Option<ChannelId>, now_ms: u64) -> Result<(), Rejection> {
         let now_ms = now_ms.max(self.now_ms);
         self.check_on_sale(SaleAction::Resale, [self.ticket_class(ticket)], now_ms)?;
         self.check_unused(ticket.order, &[*ticket])?;
@@ -107,13 +94,8 @@ impl Sale {
     }
 
     /// Keeps a ticket within the channels of its type. A resale names no membership, so members' types are not resold.
-    fn check_resold_type(
-        &self,
-        ticket: &Ticket,
-        channel: Option<ChannelId>,
-    ) -> Result<(), Rejection> {
-        let Some((priced, ticket_type)) = self.listed_price_of_order(ticket.order).zip(ticket.kind)
-        else {
+    fn check_resold_type(&self, ticket: &Ticket, channel: Option<ChannelId>) -> Result<(), Rejection> {
+        let Some((priced, ticket_type)) = self.listed_price_of_order(ticket.order).zip(ticket.kind) else {
             return Ok(());
         };
         let kind = priced.price_list.list.types.get(usize::from(ticket_type));
@@ -131,27 +113,19 @@ impl Sale {
         if !self.seating.has_inventory() {
             return Ok(());
         }
-        self.seating
-            .check_valid_combination(&self.places_of_tickets(&[*ticket]))?;
+        self.seating.check_valid_combination(&self.places_of_tickets(&[*ticket]))?;
         self.check_removal(ticket.order, &[ticket.number.place], Repricing::Keep)
             .and_then(|removal| self.check_party_after(&removal, None))
     }
 
     /// Returns what a ticket cost its buyer before goodwill refunds, up to its original price.
     fn resale_cap(&self, ticket: &Ticket) -> Option<i64> {
-        let order = self
-            .order(ticket.order)
-            .filter(|_| self.has(Feature::ResaleLimits))?;
-        let PriceWithList {
-            price, price_list, ..
-        } = self.listed_price_of_order(order.id)?;
+        let order = self.order(ticket.order).filter(|_| self.has(Feature::ResaleLimits))?;
+        let PriceWithList { price, price_list, .. } = self.listed_price_of_order(order.id)?;
         let tickets = self.tickets(order.id).ok()?;
         let index = tickets.iter().position(|other| other == ticket)?;
-        let paid = sum([
-            Fund::total(&self.funds(order.id)),
-            self.goodwill(order.id),
-            self.premium_within_price(order.id),
-        ]);
+        let paid =
+            sum([Fund::total(&self.funds(order.id)), self.goodwill(order.id), self.premium_within_price(order.id)]);
         let reduced = price_list.list.reduced_to(&price, paid, order.channel);
         let face = reduced.tickets.get(index)?.price;
         // A ticket that was bought below face value has a *markdown*. Money paid beyond its price raises the cap by up
@@ -163,13 +137,8 @@ impl Sale {
     }
 
     /// Returns what was paid for a ticket, without fees.
-    pub(super) fn face_value(
-        &self,
-        ticket: &Ticket,
-    ) -> Result<(PriceWithList, PricedTicket), Rejection> {
-        let priced = self
-            .price_of_order(ticket.order)
-            .ok_or(Rejection::NoPrices)?;
+    pub(super) fn face_value(&self, ticket: &Ticket) -> Result<(PriceWithList, PricedTicket), Rejection> {
+        let priced = self.price_of_order(ticket.order).ok_or(Rejection::NoPrices)?;
         let tickets = self.tickets(ticket.order)?;
         let index = tickets.iter().position(|other| other == ticket);
         let paid = index.and_then(|it| priced.price.tickets.get(it)).copied();
@@ -185,9 +154,7 @@ impl Sale {
 
     /// Returns whether a buyer's order (the offer's `taker`) is paying for a ticket on offer.
     pub fn has_pending_resale(&self, ticket: TicketNumber, now_ms: u64) -> bool {
-        let taker = self
-            .ticket_record(ticket)
-            .and_then(|record| self.payment(record.offer?.taker?));
+        let taker = self.ticket_record(ticket).and_then(|record| self.payment(record.offer?.taker?));
         taker.is_some_and(|payment| payment.is_awaited_at(now_ms))
     }
 

@@ -30,11 +30,7 @@ impl Sale {
         if basket.partner != partner {
             return Err(Rejection::OrderOfAnotherPartner);
         }
-        if basket
-            .parts
-            .iter()
-            .any(|it| !(0..=AMOUNT_MAX).contains(&it.total))
-        {
+        if basket.parts.iter().any(|it| !(0..=AMOUNT_MAX).contains(&it.total)) {
             return Err(Rejection::SeasonPriceDiffers);
         }
         let (own, order, money) = (basket.part(event)?, basket.order, basket.total());
@@ -65,8 +61,7 @@ impl Sale {
             return no_seats();
         }
         let (hold, deal) = (held.hold(), Some(Box::new(basket.deal())));
-        self.orders
-            .await_payment(new, hold, provider, money, deal, self.now_ms);
+        self.orders.await_payment(new, hold, provider, money, deal, self.now_ms);
         self.flag_excess_attempts(order, partner, hold.buyer);
         self.enable_slow_payment(order, slow, changes);
         self.announce_basket_payment(order);

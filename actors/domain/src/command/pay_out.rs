@@ -16,9 +16,7 @@ impl Sale {
         self.check_credited(order)?;
         let owed = self.debt(Creditor::Buyer { order });
         if amount != owed || owed == 0 {
-            return Err(Rejection::AmountNotAllowed {
-                most: owed.unsigned_abs(),
-            });
+            return Err(Rejection::AmountNotAllowed { most: owed.unsigned_abs() });
         }
 
         self.changing = true;

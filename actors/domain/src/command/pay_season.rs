@@ -39,8 +39,7 @@ impl Sale {
 
         self.changing = true;
         let (hold, money) = (held.hold(), Money { amount, ..local });
-        self.orders
-            .await_payment(new, hold, provider, money, deal, self.now_ms);
+        self.orders.await_payment(new, hold, provider, money, deal, self.now_ms);
         self.flag_excess_attempts(order, partner, hold.buyer);
         no_seats()
     }

@@ -23,14 +23,8 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let (terms, composed) = self.compose(request, cmd, self.now_ms)?;
-        let PickedTickets {
-            picked,
-            heads,
-            trip,
-            weight,
-        } = composed;
-        let limits =
-            (self.seating).check_limits(request.partner, cmd.buyer, request.channel, weight);
+        let PickedTickets { picked, heads, trip, weight } = composed;
+        let limits = (self.seating).check_limits(request.partner, cmd.buyer, request.channel, weight);
         match limits.and_then(|()| self.price_of(request, cmd, |_, places| *places = heads, trip)) {
             Ok(price) => Ok(self.hold_picked(request, cmd, terms, (picked, price), changes)),
             Err(rejection) => {
@@ -54,12 +48,7 @@ impl Sale {
             self.check_pass(cmd, partner, terms.seats)?;
         }
         let tickets = terms.seats;
-        (self.seating).check_limits(
-            partner,
-            cmd.buyer,
-            channel,
-            LimitUsage { tickets, places: 0 },
-        )?;
+        (self.seating).check_limits(partner, cmd.buyer, channel, LimitUsage { tickets, places: 0 })?;
         let channel = Some(channel);
         let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(cmd.hold));
         let context = SaleContext { channel, now_ms };

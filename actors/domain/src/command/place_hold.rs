@@ -42,9 +42,7 @@ impl Sale {
         }
         // If admission has ended for some sections or ticket types, keep those out of the hold.
         if self.may_lack_entry(self.now_ms) {
-            return self.with_open_entry(cmd, self.now_ms, |sale, cmd| {
-                sale.pick_and_hold(request, cmd, changes)
-            });
+            return self.with_open_entry(cmd, self.now_ms, |sale, cmd| sale.pick_and_hold(request, cmd, changes));
         }
         self.pick_and_hold(request, cmd, changes)
     }
@@ -61,9 +59,7 @@ impl Sale {
         }
         let terms = self.check_place_hold(request, cmd)?;
         let picked = self.seating.pick(cmd, &self.exclusions(cmd))?;
-        let fill = |seating: &Seating, places: &mut Vec<SeatRef>| {
-            seating.push_places(cmd, &picked, places)
-        };
+        let fill = |seating: &Seating, places: &mut Vec<SeatRef>| seating.push_places(cmd, &picked, places);
         let price = match self.price_of(request, cmd, fill, None) {
             Ok(price) => price,
             Err(rejection) => {
@@ -107,17 +103,7 @@ impl Sale {
         }
         self.spend_pass(buyer, partner, cmd.token, seats);
         self.emit_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
-        self.emit(
-            changes,
-            Fact::HoldPlaced {
-                hold,
-                buyer,
-                partner,
-                channel,
-                seats: runs.seats(),
-                deadline_ms,
-            },
-        );
+        self.emit(changes, Fact::HoldPlaced { hold, buyer, partner, channel, seats: runs.seats(), deadline_ms });
         self.done(deadline_ms, runs)
     }
 
@@ -129,9 +115,7 @@ impl Sale {
         };
         let count = |line: &HoldLine| match line {
             HoldLine::Seats { count } => *count,
-            HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => {
-                *quantity
-            }
+            HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => *quantity,
         };
         let counts: Vec<u16> = cmd.lines.iter().map(count).collect();
         let default = PurchaseOptions::default();
@@ -165,26 +149,18 @@ impl Sale {
             let needs_prices = |options: &PurchaseOptions| {
                 !options.tickets.is_empty() || options.codes.iter().any(|code| !code.is_empty())
             };
-            return if cmd.options.is_some_and(needs_prices) {
-                Err(Rejection::NoPrices)
-            } else {
-                Ok(None)
-            };
+            return if cmd.options.is_some_and(needs_prices) { Err(Rejection::NoPrices) } else { Ok(None) };
         }
         let (mut places, mut locations) = core::mem::take(&mut self.pricing_buffers);
         places.clear();
         fill(&self.seating, &mut places);
         if places.len() > TICKETS_MAX {
-            return Err(Rejection::TooManySeats {
-                asked: places.len() as u32,
-                max: TICKETS_MAX as u32,
-            });
+            return Err(Rejection::TooManySeats { asked: places.len() as u32, max: TICKETS_MAX as u32 });
         }
         locations.clear();
-        locations.extend(places.iter().map(|place| PriceLocation {
-            category: self.category(*place),
-            section: Some(place.section),
-        }));
+        locations.extend(
+            places.iter().map(|place| PriceLocation { category: self.category(*place), section: Some(place.section) }),
+        );
         let fares = self.fares(&locations, trip);
         let default = PurchaseOptions::default();
         let options = cmd.options.unwrap_or(&default);
@@ -193,11 +169,7 @@ impl Sale {
         let for_member = for_member.flatten();
         let options = for_member.as_deref().unwrap_or(options);
         let may_be_shared = !options.codes.is_empty() && !self.extensions.shares.is_empty();
-        let allowances = if may_be_shared {
-            self.allowances(cmd.hold)
-        } else {
-            Vec::new()
-        };
+        let allowances = if may_be_shared { self.allowances(cmd.hold) } else { Vec::new() };
         let query = PriceQuery {
             now_ms: self.now_ms,
             channel: request.channel,
@@ -243,25 +215,14 @@ impl Sale {
     }
 
     /// Runs all checks that do not depend on seat availability.
-    pub(crate) fn check_place_hold(
-        &mut self,
-        request: &Request<'_>,
-        cmd: &PlaceHold<'_>,
-    ) -> Result<Terms, Rejection> {
+    pub(crate) fn check_place_hold(&mut self, request: &Request<'_>, cmd: &PlaceHold<'_>) -> Result<Terms, Rejection> {
         self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
         if cmd.options.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);
         }
-        let terms = self
-            .seating
-            .check_terms(cmd, request.channel, self.now_ms)?;
+        let terms = self.seating.check_terms(cmd, request.channel, self.now_ms)?;
         self.check_pass(cmd, request.partner, terms.seats)?;
-        self.seating.check_limits(
-            request.partner,
-            cmd.buyer,
-            request.channel,
-            LimitUsage::from_seats(terms.seats),
-        )?;
+        self.seating.check_limits(request.partner, cmd.buyer, request.channel, LimitUsage::from_seats(terms.seats))?;
         Ok(terms)
     }
 }

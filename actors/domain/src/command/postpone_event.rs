@@ -19,11 +19,11 @@ impl Sale {
     ) -> SeatsResult {
         match self.after_sale_header().status {
             EventStatus::Cancelled => return Err(Rejection::EventCancelled),
-            EventStatus::Postponed {
-                starts_at_ms: start,
-                answer_until_ms: until,
-                ..
-            } if (start, until) == (starts_at_ms, answer_until_ms) => return no_seats(),
+            EventStatus::Postponed { starts_at_ms: start, answer_until_ms: until, .. }
+                if (start, until) == (starts_at_ms, answer_until_ms) =>
+            {
+                return no_seats();
+            }
             _ => {}
         }
 
@@ -40,12 +40,8 @@ impl Sale {
     /// Schedules a notification for every existing order, and makes these orders fully refundable.
     pub(super) fn offer_refunds(&mut self, starts_at_ms: u64, answer_until_ms: u64) {
         let orders = self.orders_placed();
-        self.after_sale.header.status = EventStatus::Postponed {
-            starts_at_ms,
-            answer_until_ms,
-            orders,
-            at_ms: self.now_ms,
-        };
+        self.after_sale.header.status =
+            EventStatus::Postponed { starts_at_ms, answer_until_ms, orders, at_ms: self.now_ms };
         self.after_sale.header.swept = 0;
     }
 }

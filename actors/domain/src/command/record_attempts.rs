@@ -35,8 +35,8 @@ impl Sale {
         for (message, _) in messages.clone() {
             check_len(message.cause.len(), CAUSE_MAX)?;
         }
-        let is_valid = attempts.resets == self.reset_count()
-            && (attempts.from..=self.outbox_len()).contains(&attempts.next);
+        let is_valid =
+            attempts.resets == self.reset_count() && (attempts.from..=self.outbox_len()).contains(&attempts.next);
         let position = self.position_mut(&attempts.destination)?;
         if !is_valid || position.next != attempts.from {
             return no_seats();

@@ -28,10 +28,7 @@ impl Payment {
                 && it.elsewhere.is_none()
                 && bookings.iter().any(|(name, _)| *name == it.reference)
         })?;
-        let name = ChargeName {
-            provider: self.provider,
-            reference: charge.reference.clone(),
-        };
+        let name = ChargeName { provider: self.provider, reference: charge.reference.clone() };
         Some((name, charge.money))
     }
 }
@@ -61,9 +58,7 @@ impl Sale {
         let excess_name = PaymentReference::new(&[name.reference.as_bytes(), b"+"].concat());
         let excess_name = ChargeName {
             provider: name.provider,
-            reference: excess_name
-                .filter(|it| !used.contains(&it))
-                .ok_or(Rejection::UnknownPayment)?,
+            reference: excess_name.filter(|it| !used.contains(&it)).ok_or(Rejection::UnknownPayment)?,
         };
         let money_of = |amount| Money { amount, ..money };
         let (first, before) = payment.instalments().unwrap_or((name.clone(), money_of(0)));
@@ -88,9 +83,7 @@ impl Sale {
         }
         self.change_payment(order, |payment| {
             if let Some(transfer) = payment.details.as_mut().and_then(|it| it.transfer.as_mut()) {
-                transfer
-                    .bookings
-                    .push((name.reference.clone(), money.amount));
+                transfer.bookings.push((name.reference.clone(), money.amount));
             }
         });
         Ok(self.done(0, seats))
@@ -106,8 +99,7 @@ impl Sale {
     ) {
         self.changing = true;
         let now = self.now_ms;
-        let _unplaced =
-            self.update_payment_and_draft(order, |it| it.record_charge(order, name, charge, now));
+        let _unplaced = self.update_payment_and_draft(order, |it| it.record_charge(order, name, charge, now));
         self.post(Cause::Stray, order);
     }
 }

@@ -13,9 +13,7 @@ use crate::digest::mix;
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
-use crate::orders::{
-    ChargeDisposition, ChargeMatch, ChargeName, Deal, ExpiredHold, Money, Payment,
-};
+use crate::orders::{ChargeDisposition, ChargeMatch, ChargeName, Deal, ExpiredHold, Money, Payment};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::{Sale, SaleAction};
@@ -61,10 +59,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         // A node may still offer the sandbox for a moment after the sale has left test mode.
-        if self.has(Feature::LeavingTestMode)
-            && name.provider.is(Payment::TEST_PROVIDER)
-            && !self.rules().test_mode
-        {
+        if self.has(Feature::LeavingTestMode) && name.provider.is(Payment::TEST_PROVIDER) && !self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
         let verdict = self.orders.classify_charge(order, name, money)?;
@@ -73,8 +68,7 @@ impl Sale {
         let purchase = match (verdict, &payment) {
             (ChargeMatch::Duplicate, _) => {
                 self.changing = true;
-                self.orders
-                    .close_payment_unless_open(is_open, order, name.provider);
+                self.orders.close_payment_unless_open(is_open, order, name.provider);
                 return Ok(self.done(0, SeatRuns::default()));
             }
             (ChargeMatch::Pays, Some(payment)) => match payment.deal.as_deref() {
@@ -87,9 +81,7 @@ impl Sale {
                         Err(_) => Err(ChargeDisposition::Owed),
                     }
                 }
-                Some(Deal::AcrossEvents { .. } | Deal::DateExchange)
-                    if self.basket(order).is_some() =>
-                {
+                Some(Deal::AcrossEvents { .. } | Deal::DateExchange) if self.basket(order).is_some() => {
                     let checked = self.check_paid_basket(order);
                     let wrap = |(basket, held)| Purchase::Basket(basket, held);
                     checked.map(wrap).ok_or(ChargeDisposition::Owed)
@@ -107,9 +99,7 @@ impl Sale {
                 }
             },
             // The partner has seen the payment end, and may have sold the buyer other tickets.
-            (ChargeMatch::Late(_), Some(payment))
-                if self.has(Feature::LateMoneyIsRefunded) && !payment.is_open =>
-            {
+            (ChargeMatch::Late(_), Some(payment)) if self.has(Feature::LateMoneyIsRefunded) && !payment.is_open => {
                 Err(ChargeDisposition::Owed)
             }
             (ChargeMatch::Late(expired), Some(payment)) => {
@@ -124,16 +114,12 @@ impl Sale {
         // Store the charge and draft its ledger entries. Then complete the purchase, which posts them.
         self.changing = true;
         self.has_after_sale = true;
-        let disposition = purchase
-            .as_ref()
-            .map_or_else(|it| *it, |_| ChargeDisposition::Pays);
+        let disposition = purchase.as_ref().map_or_else(|it| *it, |_| ChargeDisposition::Pays);
         self.digest = mix(self.digest, disposition as u64);
         let now = self.now_ms;
-        let new = self.update_payment_and_draft(order, |orders| {
-            orders.record_charge(order, name, (money, disposition), now)
-        });
-        self.orders
-            .close_payment_unless_open(is_open, order, name.provider);
+        let new =
+            self.update_payment_and_draft(order, |orders| orders.record_charge(order, name, (money, disposition), now));
+        self.orders.close_payment_unless_open(is_open, order, name.provider);
         if let Some(payment) = payment.filter(|_| disposition == ChargeDisposition::Pays) {
             self.flag_late_payment(&payment);
         }
@@ -148,9 +134,7 @@ impl Sale {
                 self.send_exchange_request(order);
                 SeatRuns::default()
             }
-            Ok(Purchase::Deal(checked)) => {
-                self.execute_deal(*checked, (order, new), &name.reference, changes)
-            }
+            Ok(Purchase::Deal(checked)) => self.execute_deal(*checked, (order, new), &name.reference, changes),
             Ok(Purchase::Basket(basket, held)) => {
                 self.park_payment(order, money.amount);
                 self.begin_basket(basket, held, Some(name.clone()), changes);
@@ -183,8 +167,7 @@ impl Sale {
         expired: &ExpiredHold,
         changes: &mut Vec<Change>,
     ) -> Option<CheckedHold> {
-        let on_sale =
-            self.check_places_on_sale(SaleAction::Purchase, &expired.seats, Some(&expired.price));
+        let on_sale = self.check_places_on_sale(SaleAction::Purchase, &expired.seats, Some(&expired.price));
         if on_sale.is_err() || self.seating.hold(payment.hold).is_some() {
             return None;
         }
@@ -204,11 +187,8 @@ impl Sale {
         limits.ok()?;
         let hold = self.transient_hold(payment.hold, buyer, partner, channel);
         let exact = self.exact_seats(&expired.seats);
-        self.check_pass(&exact.to_request(&hold), partner, count)
-            .ok()?;
-        let held = self
-            .hold_exact_seats(hold, &expired.seats, None, changes)
-            .ok()?;
+        self.check_pass(&exact.to_request(&hold), partner, count).ok()?;
+        let held = self.hold_exact_seats(hold, &expired.seats, None, changes).ok()?;
 
         if let Some(prices) = self.orders.prices_mut() {
             prices.reserve_late(price, payment.hold, owner);

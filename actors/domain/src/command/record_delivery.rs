@@ -24,8 +24,8 @@ stored!(Delivery: destination resets from next previous set_aside);
 
 impl Sale {
     pub(super) fn record_delivery(&mut self, delivery: &Delivery) -> SeatsResult {
-        let is_valid = delivery.resets == self.reset_count()
-            && (delivery.from..=self.outbox_len()).contains(&delivery.next);
+        let is_valid =
+            delivery.resets == self.reset_count() && (delivery.from..=self.outbox_len()).contains(&delivery.next);
         let position = self.position_mut(&delivery.destination)?;
         if is_valid && position.next == delivery.from {
             (position.next, position.previous) = (delivery.next, delivery.previous);

@@ -30,14 +30,10 @@ impl Sale {
         if charge.dispute().is_some() && !is_decided {
             let is_late_win = dispute.stage == DisputeStage::Won
                 && charge.is_lost()
-                && charge
-                    .dispute()
-                    .is_some_and(|lost| lost.amount == dispute.amount);
+                && charge.dispute().is_some_and(|lost| lost.amount == dispute.amount);
             if is_late_win && self.has(Feature::DisputeSettlement) {
                 // The seats may have been sold again, so only the money comes back.
-                self.change_charge(order, index, |charge| {
-                    charge.outside_refunds_mut().reinstated = dispute.amount
-                });
+                self.change_charge(order, index, |charge| charge.outside_refunds_mut().reinstated = dispute.amount);
             }
             return no_seats();
         }
@@ -47,15 +43,10 @@ impl Sale {
         let owed_before = charge.owed();
         let record = self.orders.get(order);
         let is_orders_payment = record.is_some_and(|it| it.payment == name.reference);
-        let settles_loss = self.has(Feature::DisputeSettlement)
-            && dispute.stage == DisputeStage::Lost
-            && is_orders_payment;
+        let settles_loss =
+            self.has(Feature::DisputeSettlement) && dispute.stage == DisputeStage::Lost && is_orders_payment;
         let related = self.orders_funded_by(order);
-        let funded = if pays {
-            self.amounts_paid_by(order, &related)
-        } else {
-            Vec::new()
-        };
+        let funded = if pays { self.amounts_paid_by(order, &related) } else { Vec::new() };
 
         self.changing = true;
         if dispute.stage == DisputeStage::Open && self.has(Feature::DisputeSequence) {
@@ -81,8 +72,7 @@ impl Sale {
         let source = FundSource::Payment { order };
         if pays {
             if dispute.stage == DisputeStage::Lost {
-                replaced_for_borrowers =
-                    self.replace_borrowers_refunds(source, &related, owed_before);
+                replaced_for_borrowers = self.replace_borrowers_refunds(source, &related, owed_before);
             }
             self.dispute_season(order, dispute.stage);
             lent = self.dispute_loans(order, dispute.stage);
@@ -92,11 +82,8 @@ impl Sale {
             self.announce_source(source, SourceStatus::Lost);
         }
         let now_ms = self.now_ms;
-        let season_loss = if pays && dispute.stage == DisputeStage::Lost {
-            self.write_off_season_shares(order)
-        } else {
-            0
-        };
+        let season_loss =
+            if pays && dispute.stage == DisputeStage::Lost { self.write_off_season_shares(order) } else { 0 };
         // Store the dispute, with the total that the charge still pays for.
         let amounts = funded.iter().map(|(_, amount)| *amount);
         let claimed = sum(amounts.chain([season_loss, lent, premium, ended_premium]));
@@ -136,10 +123,8 @@ impl Sale {
         let seats = self.revoke_if_charged_back(order, changes);
         if settles_loss && let Some(charge) = self.charge_at(order, index) {
             // Update the orders' refunded totals, except for the shares that other events update.
-            let elsewhere = self
-                .season(order)
-                .map_or(0, |it| it.dispute.on_hold_for_others)
-                .saturating_add(replaced_for_borrowers);
+            let elsewhere =
+                self.season(order).map_or(0, |it| it.dispute.on_hold_for_others).saturating_add(replaced_for_borrowers);
             let change = charge.owed().saturating_sub(owed_before);
             self.adjust_refunded_totals(&related, change.saturating_add(elsewhere));
         }
@@ -167,13 +152,7 @@ impl Sale {
 
     /// Reverses the part of a lost dispute that exceeds the tickets: first a resale premium, then retained money.
     /// `ended_premium` is reversed in addition.
-    fn reverse_excess(
-        &mut self,
-        payment: OrderId,
-        related: &[OrderId],
-        mut excess: i64,
-        ended_premium: i64,
-    ) {
+    fn reverse_excess(&mut self, payment: OrderId, related: &[OrderId], mut excess: i64, ended_premium: i64) {
         for &order in related {
             let has_premium = self.has_premium_from(order, payment);
             if has_premium {
@@ -186,9 +165,7 @@ impl Sale {
             if has_premium {
                 excess = reversal.repay_premium(excess);
             }
-            excess = reversal.repay_retained(excess, |source| {
-                source == FundSource::Payment { order: payment }
-            });
+            excess = reversal.repay_retained(excess, |source| source == FundSource::Payment { order: payment });
             self.reverse(reversal);
         }
     }
@@ -214,9 +191,7 @@ impl Sale {
             // Other events count their whole shares as disputed.
             if change > 0 && (self.season(order).is_some() || !self.loans(order).is_empty()) {
                 let rest = core::mem::take(&mut change);
-                self.change_after_sale_record(order, |record| {
-                    record.returned = record.returned.saturating_add(rest)
-                });
+                self.change_after_sale_record(order, |record| record.returned = record.returned.saturating_add(rest));
             }
         }
     }

@@ -16,43 +16,27 @@ impl Sale {
     /// A `from_ms` of 0 means after the last payment that has started, whose fee its provider may already have.
     pub(super) fn record_holders(&mut self, holdings: &[Holding]) -> SeatsResult {
         let mut holders = self.extensions.holders.as_ref().clone();
-        check_len(
-            holders.records.len().saturating_add(holdings.len()),
-            RECORDS_MAX,
-        )?;
+        check_len(holders.records.len().saturating_add(holdings.len()), RECORDS_MAX)?;
         for new in holdings {
             check_texts([&new.iban, &new.organiser])?;
             if holders.is_new(new) {
-                let is_first = holders
-                    .find(new.provider, &new.iban, false, u64::MAX)
-                    .is_none();
+                let is_first = holders.find(new.provider, &new.iban, false, u64::MAX).is_none();
                 let from_ms = if is_first || new.is_override {
                     0
                 } else if new.from_ms == 0 {
                     let started = self.all_payments().filter(|it| it.provider == new.provider);
-                    let last_ms = started
-                        .map(|it| it.asked_at_ms)
-                        .chain(self.last_transfer_ms(new))
-                        .max();
+                    let last_ms = started.map(|it| it.asked_at_ms).chain(self.last_transfer_ms(new)).max();
                     last_ms.unwrap_or(0).saturating_add(1)
                 } else {
                     new.from_ms
                 };
-                holders.records.push(Holding {
-                    from_ms,
-                    ..new.clone()
-                });
+                holders.records.push(Holding { from_ms, ..new.clone() });
             }
         }
         if holders != *self.extensions.holders {
             self.changing = true;
             if self.extensions.holders.records.is_empty() {
-                holders.closed_ms = self
-                    .after_sale_header()
-                    .closed_ms
-                    .last()
-                    .copied()
-                    .unwrap_or(0);
+                holders.closed_ms = self.after_sale_header().closed_ms.last().copied().unwrap_or(0);
             }
             self.extensions.holders = Arc::new(holders);
             self.reconcile_holders();
@@ -77,8 +61,7 @@ impl Sale {
     /// Returns when an operator last recorded a fee or a payout of an account.
     fn last_transfer_ms(&self, holding: &Holding) -> Option<u64> {
         let ledger = self.ledger();
-        let is_own =
-            |account| ledger.custodian(account) == Some(Custodian::Provider(holding.provider));
+        let is_own = |account| ledger.custodian(account) == Some(Custodian::Provider(holding.provider));
         let mut transfers = ledger.postings().filter(|it| it.order == OrderId(0));
         let last = transfers.rfind(|it| it.legs.iter().any(|leg| is_own(leg.account)));
         last.map(|it| it.at_ms)
@@ -96,8 +79,7 @@ impl Sale {
     fn derive_all(&mut self) {
         let (ledger, holders) = (&mut self.after_sale.ledger, &self.extensions.holders);
         // Accounts are numbered at their first use, so all replicas must visit the payments in the same order.
-        let mut payments =
-            Vec::from_iter(self.orders.payments().into_iter().flat_map(Payments::all));
+        let mut payments = Vec::from_iter(self.orders.payments().into_iter().flat_map(Payments::all));
         payments.sort_unstable_by_key(|payment| payment.order);
         for payment in payments {
             ledger.derive_payment(holders, payment, 1);

@@ -8,30 +8,19 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn record_mailing(&mut self, progress: &Progress) -> SeatsResult {
         check_len(progress.retries.len().max(progress.failures.len()), WINDOW)?;
-        for cause in progress
-            .failures
-            .iter()
-            .map(|it| &it.1)
-            .chain([&progress.problem])
-        {
+        for cause in progress.failures.iter().map(|it| &it.1).chain([&progress.problem]) {
             check_len(cause.len(), CAUSE_MAX)?;
         }
         let organiser = self.organiser_mut()?;
         let mailing = organiser.mailings.get_mut(progress.id);
-        let Some(mailing) =
-            mailing.filter(|it| it.step == progress.step && it.status != Status::Sent)
-        else {
+        let Some(mailing) = mailing.filter(|it| it.step == progress.step && it.status != Status::Sent) else {
             return no_seats();
         };
         mailing.step = mailing.step.wrapping_add(1);
         mailing.sent = mailing.sent.saturating_add(progress.sent);
-        mailing.failed = mailing
-            .failed
-            .saturating_add(progress.failures.len() as u32);
+        mailing.failed = mailing.failed.saturating_add(progress.failures.len() as u32);
         for (key, cause) in &progress.failures {
-            mailing
-                .failures
-                .push((organiser.customers.id_of_key(*key), cause.clone()));
+            mailing.failures.push((organiser.customers.id_of_key(*key), cause.clone()));
         }
         mailing.failures.truncate(FAILURES_MAX);
         if !mailing.is_open() {

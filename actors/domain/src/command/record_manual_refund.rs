@@ -28,21 +28,13 @@ impl Sale {
         let is_transfer = name.provider.is(Payment::BANK_TRANSFER);
         let (at_provider, force) = (at_provider && !is_transfer, force || is_transfer);
         let outside = charge.outside_refunds();
-        let recorded = if at_provider {
-            &outside.refunds
-        } else {
-            &outside.manual
-        };
+        let recorded = if at_provider { &outside.refunds } else { &outside.manual };
         // A known reference is a harmless repeat if that refund did not fail and `amount` is the same or 0. Otherwise
         // it is a conflict.
         let same = recorded.iter().find(|(_, it)| it.reference == *reference);
         if let Some((_, earlier)) = same.filter(|_| !reference.is_empty()) {
             let is_repeat = [0, earlier.amount].contains(&amount) && !earlier.has_failed;
-            return if is_repeat {
-                no_seats()
-            } else {
-                Err(Rejection::AmountNotAllowed { most: 0 })
-            };
+            return if is_repeat { no_seats() } else { Err(Rejection::AmountNotAllowed { most: 0 }) };
         }
         check_len(recorded.len().saturating_add(1), ENTRIES_MAX)?;
         if charge.is_disputed() && !force {
@@ -54,19 +46,11 @@ impl Sale {
             return Err(Rejection::AmountNotAllowed { most: 0 });
         }
         let stopped = sum(charge.stopped_refunds().map(|(refund, _)| refund.amount));
-        let due = charge.unmatched().saturating_add(if force || at_provider {
-            charge.owed()
-        } else {
-            stopped
-        });
+        let due = charge.unmatched().saturating_add(if force || at_provider { charge.owed() } else { stopped });
         // A provider can refund all that is left of the charge. Other funds may only cover what is due.
         // Example: a charge of 100, with 20 refunded and 30 lost in a dispute, has 50 left.
         let max = if at_provider {
-            let lost = if charge.is_lost() {
-                charge.disputed()
-            } else {
-                0
-            };
+            let lost = if charge.is_lost() { charge.disputed() } else { 0 };
             let repaid = sum([charge.refunded(), lost]);
             charge.money.amount.saturating_sub(repaid).max(0)
         } else {
@@ -74,17 +58,11 @@ impl Sale {
         };
         let amount = if amount == 0 { due } else { amount };
         if !(1..=max).contains(&amount) {
-            return Err(Rejection::AmountNotAllowed {
-                most: max.unsigned_abs(),
-            });
+            return Err(Rejection::AmountNotAllowed { most: max.unsigned_abs() });
         }
 
-        let refund = OutsideRefund {
-            reference: reference.clone(),
-            amount,
-            kind: OutsideKind::Recorded,
-            has_failed: false,
-        };
+        let refund =
+            OutsideRefund { reference: reference.clone(), amount, kind: OutsideKind::Recorded, has_failed: false };
         if at_provider {
             return self.record_outside_refund(order, name, &refund, changes);
         }

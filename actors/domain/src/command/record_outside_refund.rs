@@ -12,9 +12,7 @@ use crate::change::Change;
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
-use crate::orders::{
-    Charge, ChargeDisposition, ChargeName, DisputeStage, OutsideKind, OutsideRefund, Payment,
-};
+use crate::orders::{Charge, ChargeDisposition, ChargeName, DisputeStage, OutsideKind, OutsideRefund, Payment};
 use crate::outcome::SeatRuns;
 use crate::purchase::SourceStatus;
 use crate::rejection::Rejection;
@@ -36,27 +34,19 @@ impl Sale {
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         // A repeated webhook has the same reference, and does not count towards the limit again.
         let recorded = charge.outside_refunds().refunds.iter();
-        let others =
-            recorded.filter(|(_, it)| it.reference.is_empty() || it.reference != refund.reference);
+        let others = recorded.filter(|(_, it)| it.reference.is_empty() || it.reference != refund.reference);
         check_len(others.count().saturating_add(1), ENTRIES_MAX)?;
         if !(1..=charge.money.amount).contains(&refund.amount) {
-            return Err(Rejection::AmountNotAllowed {
-                most: charge.money.amount.unsigned_abs(),
-            });
+            return Err(Rejection::AmountNotAllowed { most: charge.money.amount.unsigned_abs() });
         }
 
         // Winning a dispute undoes its reversal, whichever of the two is reported first.
         let is_undone = refund.kind == OutsideKind::Reversal
             && charge.dispute().map(|it| it.stage) == Some(DisputeStage::Won)
             && self.has(Feature::DisputeSequence);
-        let refund = &OutsideRefund {
-            has_failed: refund.has_failed || is_undone,
-            ..refund.clone()
-        };
+        let refund = &OutsideRefund { has_failed: refund.has_failed || is_undone, ..refund.clone() };
         let (now_ms, mut is_new) = (self.now_ms, false);
-        self.change_charge(order, index, |charge| {
-            is_new = charge.record_outside(refund, now_ms)
-        });
+        self.change_charge(order, index, |charge| is_new = charge.record_outside(refund, now_ms));
         if !is_new {
             return no_seats();
         }
@@ -70,12 +60,7 @@ impl Sale {
     }
 
     /// Changes a charge without affecting any ticket, and posts the difference to the ledger.
-    pub(super) fn change_charge(
-        &mut self,
-        order: OrderId,
-        index: usize,
-        change: impl FnOnce(&mut Charge),
-    ) {
+    pub(super) fn change_charge(&mut self, order: OrderId, index: usize, change: impl FnOnce(&mut Charge)) {
         self.changing = true;
         self.update_payment_and_draft(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
@@ -90,10 +75,7 @@ impl Sale {
 
     /// Returns an order and the orders that its payment has funded through exchanges.
     pub(crate) fn orders_funded_by(&self, order: OrderId) -> Vec<OrderId> {
-        let funded_orders = self
-            .after_sale_record(order)
-            .into_iter()
-            .flat_map(|record| &record.funded_orders);
+        let funded_orders = self.after_sale_record(order).into_iter().flat_map(|record| &record.funded_orders);
         [&order].into_iter().chain(funded_orders).copied().collect()
     }
 
@@ -107,12 +89,7 @@ impl Sale {
     }
 
     /// Assigns a charge's advance to owed refunds, cancellations or goodwill.
-    pub(super) fn assign_advance(
-        &mut self,
-        order: OrderId,
-        index: usize,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn assign_advance(&mut self, order: OrderId, index: usize, changes: &mut Vec<Change>) -> SeatsResult {
         let advance = |sale: &Sale| sale.charge_at(order, index).map_or(0, Charge::advance);
         if advance(self) == 0 {
             return no_seats();
@@ -181,12 +158,9 @@ impl Sale {
     /// Returns whether the merchant has given back only what an exchange cost on top of the old tickets.
     fn is_waived_surcharge(&self, order: OrderId, index: usize) -> bool {
         let charge = self.charge_at(order, index);
-        let mut refunds = charge
-            .into_iter()
-            .flat_map(|it| &it.outside_refunds().refunds);
-        let is_credit = |source| {
-            source != FundSource::Payment { order } && !matches!(source, FundSource::Voucher { .. })
-        };
+        let mut refunds = charge.into_iter().flat_map(|it| &it.outside_refunds().refunds);
+        let is_credit =
+            |source| source != FundSource::Payment { order } && !matches!(source, FundSource::Voucher { .. });
         self.funds(order).iter().any(|fund| is_credit(fund.source))
             && refunds.all(|(_, it)| it.kind != OutsideKind::Reversal)
     }
@@ -212,8 +186,7 @@ impl Sale {
         // amount paid above face value in a resale.
         let left = reversal.repay_retained(max, |it| it == source);
         let left = reversal.repay_source_as_goodwill(left, source);
-        if matches!(source, FundSource::Payment { order: payment } if self.has_premium_from(order, payment))
-        {
+        if matches!(source, FundSource::Payment { order: payment } if self.has_premium_from(order, payment)) {
             reversal.repay_premium(left);
         }
         self.reverse(reversal);
@@ -232,12 +205,7 @@ impl Sale {
         self.refund_from(order, FundSource::Share { id: order }, amount);
     }
 
-    fn end_refunded_season(
-        &mut self,
-        order: OrderId,
-        mut season: Season,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    fn end_refunded_season(&mut self, order: OrderId, mut season: Season, changes: &mut Vec<Change>) -> SeatsResult {
         let amount = season.take_shares();
         season.dispute.status = DisputeStatus::Refunded;
         self.repay_season(order, &season, amount);

@@ -7,12 +7,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn record_receipt(
-        &mut self,
-        order: OrderId,
-        destination: &str,
-        text: &String,
-    ) -> SeatsResult {
+    pub(super) fn record_receipt(&mut self, order: OrderId, destination: &str, text: &String) -> SeatsResult {
         check_texts([text])?;
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         self.position_mut(destination)?;

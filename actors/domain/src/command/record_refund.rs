@@ -30,9 +30,7 @@ impl Sale {
         self.changing = true;
         let now_ms = self.now_ms;
         let is_new = self.update_payment_and_draft(order, |orders| {
-            orders
-                .payments_mut()?
-                .record_refund(order, name, number, is_done, now_ms)
+            orders.payments_mut()?.record_refund(order, name, number, is_done, now_ms)
         });
         if is_lost {
             self.after_sale.ledger.draft_loss();

@@ -28,22 +28,13 @@ impl Sale {
     }
 
     /// `generation` is the version of the scanned code, which a reissue raises. `no_seats()` is plain success.
-    pub(super) fn record_scan(
-        &mut self,
-        number: TicketNumber,
-        generation: u16,
-        scan: &Scan,
-    ) -> SeatsResult {
+    pub(super) fn record_scan(&mut self, number: TicketNumber, generation: u16, scan: &Scan) -> SeatsResult {
         check_texts([&scan.gate])?;
         self.check_issued(number)?;
         let record = self.ticket_record(number);
         // A scan that staff have undone must not come back through a retry or a repeated upload.
         if record.is_some_and(|it| it.has_undone(scan)) {
-            return if scan.is_offline {
-                no_seats()
-            } else {
-                Err(Rejection::EntryRefused)
-            };
+            return if scan.is_offline { no_seats() } else { Err(Rejection::EntryRefused) };
         }
         let before = record.map_or(&[][..], |record| &record.scans);
         if before.iter().any(|it| it.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
@@ -51,19 +42,10 @@ impl Sale {
         }
         check_len(before.len().saturating_add(1), SCANS_MAX)?;
         let ticket = self.valid_ticket(number, generation);
-        let at_ms = if scan.is_offline {
-            scan.at_ms.min(self.now_ms)
-        } else {
-            self.now_ms
-        };
+        let at_ms = if scan.is_offline { scan.at_ms.min(self.now_ms) } else { self.now_ms };
         // A code that was valid when it was scanned counts, or reissuing the ticket would make it unused again.
-        let was_valid =
-            ticket == Err(Reason::Revoked) && record.is_some_and(|it| at_ms < it.reissued_ms);
-        let scan = Scan {
-            at_ms,
-            fault: ticket.err().filter(|_| !was_valid),
-            ..scan.clone()
-        };
+        let was_valid = ticket == Err(Reason::Revoked) && record.is_some_and(|it| at_ms < it.reissued_ms);
+        let scan = Scan { at_ms, fault: ticket.err().filter(|_| !was_valid), ..scan.clone() };
         let entry_rules = &self.policy().entry;
         let is_allowed = ticket.is_ok_and(|ticket| {
             let class = self.ticket_class(&ticket);

@@ -62,12 +62,7 @@ stored!(Transfer: 1 ProviderFee { provider }, 2 ProviderPayout { provider }, 3 O
 );
 
 impl Sale {
-    pub(super) fn record_transfer(
-        &mut self,
-        reference: &str,
-        transfer: Transfer,
-        amount: i64,
-    ) -> SeatsResult {
+    pub(super) fn record_transfer(&mut self, reference: &str, transfer: Transfer, amount: i64) -> SeatsResult {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
         let (id, hash) = (hash_key(reference), hash_key((transfer, amount).to_bytes()));
         match self.after_sale.transfers.get(id) {
@@ -88,14 +83,10 @@ impl Sale {
             && amount != max.saturating_neg()
             && !self.is_multiple_of_step(None, amount);
         if amount.saturating_abs() > max || is_off_step {
-            return Err(Rejection::AmountNotAllowed {
-                most: max.unsigned_abs(),
-            });
+            return Err(Rejection::AmountNotAllowed { most: max.unsigned_abs() });
         }
         let sold_voucher = match transfer {
-            Transfer::VoucherSold { key, .. } if self.has(Feature::VoucherSales) && amount > 0 => {
-                Some(key)
-            }
+            Transfer::VoucherSold { key, .. } if self.has(Feature::VoucherSales) && amount > 0 => Some(key),
             _ => None,
         };
         if sold_voucher.is_some() {
@@ -112,42 +103,25 @@ impl Sale {
         }
         let after_sale = &mut *self.after_sale;
         after_sale.transfers.insert(id, hash);
-        let mut held_by = |custodian| Account::Held {
-            custodian: after_sale.ledger.number_of(custodian),
-        };
+        let mut held_by = |custodian| Account::Held { custodian: after_sale.ledger.number_of(custodian) };
         let (debit, credit) = match transfer {
-            Transfer::ProviderFee { provider } => {
-                (Account::ProviderCost, held_by(Custodian::named(provider)))
+            Transfer::ProviderFee { provider } => (Account::ProviderCost, held_by(Custodian::named(provider))),
+            Transfer::ProviderPayout { provider } => (Account::Bank, held_by(Custodian::named(provider))),
+            Transfer::FormerOrganiserPaidIn { organiser } => {
+                (Account::Bank, held_by(Custodian::FormerOrganiser(organiser)))
             }
-            Transfer::ProviderPayout { provider } => {
-                (Account::Bank, held_by(Custodian::named(provider)))
-            }
-            Transfer::FormerOrganiserPaidIn { organiser } => (
-                Account::Bank,
-                held_by(Custodian::FormerOrganiser(organiser)),
-            ),
             Transfer::OrganiserPaid => (Account::Organiser, Account::Bank),
             Transfer::PartnerPaid { partner } => (Account::Partner { partner }, Account::Bank),
-            Transfer::CommissionBack { partner } => {
-                (Account::Partner { partner }, Account::Organiser)
+            Transfer::CommissionBack { partner } => (Account::Partner { partner }, Account::Organiser),
+            Transfer::AgentPaidIn { partner } => {
+                (held_by(Custodian::AgentPayments(partner)), Account::Partner { partner })
             }
-            Transfer::AgentPaidIn { partner } => (
-                held_by(Custodian::AgentPayments(partner)),
-                Account::Partner { partner },
-            ),
             Transfer::TaxPaid { rate_ppm } => (Account::Tax { rate_ppm }, Account::Bank),
             Transfer::TaxPassedOn { rate_ppm } => (Account::Tax { rate_ppm }, Account::Organiser),
             Transfer::ResaleProfitPaid => (Account::ResaleProfit, Account::Bank),
             Transfer::VoucherSold { key, provider } => {
-                after_sale
-                    .vouchers
-                    .update(key, |left| *left = left.wrapping_add(amount));
-                (
-                    provider
-                        .map(Custodian::named)
-                        .map_or(Account::Bank, held_by),
-                    Account::Vouchers,
-                )
+                after_sale.vouchers.update(key, |left| *left = left.wrapping_add(amount));
+                (provider.map(Custodian::named).map_or(Account::Bank, held_by), Account::Vouchers)
             }
         };
         self.draft(debit, amount);

@@ -44,9 +44,7 @@ impl Sale {
         }
         let is_on_step = amount == max || self.round_down_to_step(order, amount) == amount;
         if !self.has(Feature::GoodwillRefunds) || !(1..=max).contains(&amount) || !is_on_step {
-            return Err(Rejection::AmountNotAllowed {
-                most: max.unsigned_abs(),
-            });
+            return Err(Rejection::AmountNotAllowed { most: max.unsigned_abs() });
         }
 
         let mut reversal = self.begin_reversal(order, ReversalReason::Goodwill);

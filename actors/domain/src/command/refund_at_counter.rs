@@ -49,10 +49,7 @@ impl Sale {
         now_ms: u64,
     ) -> Result<CounterQuote, Rejection> {
         let plan = self.check_counter_refund(order, places, terms, now_ms.max(self.now_ms))?;
-        Ok(CounterQuote {
-            kept: self.quote_of(&plan).kept,
-            ..self.counter_quote(&plan, 0)
-        })
+        Ok(CounterQuote { kept: self.quote_of(&plan).kept, ..self.counter_quote(&plan, 0) })
     }
 
     fn check_counter_refund(
@@ -76,9 +73,7 @@ impl Sale {
                 }
                 // An order from an exchange has no `Sale` entry in the till, so it cannot be voided, which would bypass
                 // the refund policy.
-                let sold = self
-                    .till_entries(order)
-                    .find(|entry| entry.purpose == Purpose::Sale);
+                let sold = self.till_entries(order).find(|entry| entry.purpose == Purpose::Sale);
                 let until_ms = sold.map_or(0, |entry| entry.at_ms.saturating_add(VOIDABLE_MS));
                 let is_partial = !plan.remaining.is_empty();
                 if now_ms >= until_ms || is_partial || !self.reversals(order).is_empty() {
@@ -89,27 +84,16 @@ impl Sale {
         }
     }
 
-    pub(super) fn refund_at_counter(
-        &mut self,
-        cmd: &CounterRefund,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn refund_at_counter(&mut self, cmd: &CounterRefund, changes: &mut Vec<Change>) -> SeatsResult {
         let plan = self.check_counter_refund(cmd.order, &cmd.places, cmd.terms, self.now_ms)?;
         let quote = self.counter_quote(&plan, 0);
         quote.check(cmd.difference)?;
         self.reserve_refunded_cards(&plan)?;
-        let purpose = if cmd.terms == RefundTerms::Void {
-            Purpose::Void
-        } else {
-            Purpose::Refund
-        };
-        let is_void_without_payout =
-            purpose == Purpose::Void && (quote.at_counter == 0 || cmd.tender.defers_refund);
+        let purpose = if cmd.terms == RefundTerms::Void { Purpose::Void } else { Purpose::Refund };
+        let is_void_without_payout = purpose == Purpose::Void && (quote.at_counter == 0 || cmd.tender.defers_refund);
 
         let seats = self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
-            sale.with_till_entries(&cmd.tender, purpose, &[cmd.order], |sale| {
-                Ok(sale.refund(plan, changes))
-            })
+            sale.with_till_entries(&cmd.tender, purpose, &[cmd.order], |sale| Ok(sale.refund(plan, changes)))
         })?;
         // Every void is on record, even if no money changes hands.
         if is_void_without_payout {

@@ -11,16 +11,11 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn refund_charge(
-        &mut self,
-        order: OrderId,
-        reference: &PaymentReference,
-    ) -> Result<Done, Rejection> {
+    pub(crate) fn refund_charge(&mut self, order: OrderId, reference: &PaymentReference) -> Result<Done, Rejection> {
         self.changing = true;
         let now_ms = self.now_ms;
-        let refunded = self.update_payment_and_draft(order, |orders| {
-            orders.payments_mut()?.refund(order, reference, now_ms)
-        });
+        let refunded =
+            self.update_payment_and_draft(order, |orders| orders.payments_mut()?.refund(order, reference, now_ms));
         self.post(Cause::Stray, order);
         refunded?;
         Ok(self.done(0, SeatRuns::default()))

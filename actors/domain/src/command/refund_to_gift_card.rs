@@ -16,20 +16,14 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         self.check_not_gift_cards()?;
-        let code = self
-            .gift_code(order, None)
-            .ok_or(Rejection::NotForGiftCards)?;
+        let code = self.gift_code(order, None).ok_or(Rejection::NotForGiftCards)?;
         let plan = self.check_staff_refund(order, places)?;
         let mut funds = self.funds(order);
         let refunded = withdraw_funds(&mut funds, plan.worth);
         let is_voucher = |fund: &Fund| matches!(fund.source, FundSource::Voucher { .. });
         let (vouchers, money): (Vec<_>, Vec<_>) = refunded.into_iter().partition(is_voucher);
         // A share must go back to the event that took its payment.
-        if money.is_empty()
-            || money
-                .iter()
-                .any(|it| matches!(it.source, FundSource::Share { .. }))
-        {
+        if money.is_empty() || money.iter().any(|it| matches!(it.source, FundSource::Share { .. })) {
             return Err(Rejection::NotForGiftCards);
         }
 

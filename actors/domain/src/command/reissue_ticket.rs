@@ -37,8 +37,8 @@ impl Sale {
     /// Returns the generation from which the letters of a ticket's number are computed.
     pub fn number_generation(&self, ticket: TicketNumber) -> u16 {
         let generation = self.ticket_codes.generation(ticket);
-        let is_kept = !self.has(Feature::NewTicketNumbers)
-            || self.extensions.kept_numbers.get(&ticket) == Some(&generation);
+        let is_kept =
+            !self.has(Feature::NewTicketNumbers) || self.extensions.kept_numbers.get(&ticket) == Some(&generation);
         if is_kept { 0 } else { generation }
     }
 
@@ -48,9 +48,7 @@ impl Sale {
         for (ticket, generation) in recorded.ticket_codes.generations() {
             if (keeps_all || recorded.extensions.kept_numbers.get(&ticket) == Some(&generation))
                 && self.number_generation(ticket) == generation
-                && self
-                    .nth_order(ticket.order)
-                    .is_some_and(|it| orders.contains(&it))
+                && self.nth_order(ticket.order).is_some_and(|it| orders.contains(&it))
             {
                 Arc::make_mut(&mut self.extensions.kept_numbers).insert(ticket, generation);
             }
@@ -66,9 +64,7 @@ impl Sale {
     pub(crate) fn replace_code(&mut self, ticket: &Ticket) {
         self.ticket_codes.reissue(ticket.number);
         self.has_after_sale = true;
-        self.after_sale
-            .ticket_records
-            .update(ticket.number, |record| record.reissued_ms = self.now_ms);
+        self.after_sale.ticket_records.update(ticket.number, |record| record.reissued_ms = self.now_ms);
         self.mark_order_changed(ticket.order);
     }
 

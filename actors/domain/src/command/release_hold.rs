@@ -28,11 +28,7 @@ impl Sale {
         let (seats, buyer, partner) = (hold.seats, hold.buyer, hold.partner);
         self.credit_pass(buyer, partner, &seats);
         self.emit_seats(seats.as_slice(), SeatState::Held, SeatState::Free, changes);
-        let released = Fact::HoldReleased {
-            hold: id,
-            buyer,
-            partner,
-        };
+        let released = Fact::HoldReleased { hold: id, buyer, partner };
         self.emit(changes, released);
         self.done(0, seats)
     }

@@ -26,21 +26,13 @@ impl Sale {
             return self.release_hold(request, id, changes);
         }
         self.orders.check_no_open_payment(id)?;
-        let Hold {
-            buyer,
-            partner,
-            channel,
-            deadline_ms,
-            ..
-        } = *held.hold();
+        let Hold { buyer, partner, channel, deadline_ms, .. } = *held.hold();
 
         let owner = self.seating.buyer(partner, buyer);
         let add_ons = self.add_ons();
         let mut rest = None;
         if let Some(prices) = self.orders.prices_mut() {
-            let remaining = self
-                .seating
-                .remaining_sections(&held.hold().seats, split.freed());
+            let remaining = self.seating.remaining_sections(&held.hold().seats, split.freed());
             rest = prices.check_shrink_hold(id, channel, owner, &remaining, &add_ons)?;
         }
 
@@ -51,11 +43,7 @@ impl Sale {
         }
         self.credit_pass(buyer, partner, &freed);
         self.emit_seats(freed.as_slice(), SeatState::Held, SeatState::Free, changes);
-        let changed = Fact::HoldChanged {
-            hold: id,
-            seats: left,
-            deadline_ms,
-        };
+        let changed = Fact::HoldChanged { hold: id, seats: left, deadline_ms };
         self.emit(changes, changed);
         Ok(self.done(deadline_ms, freed))
     }

@@ -70,10 +70,7 @@ impl Sale {
         let room_options = self.after_sale_header().room_options.clone();
         // Keep the ledger's numbering of custodians. Otherwise the loop below would number them in the order in
         // which it happens to visit the payments.
-        let state = AfterSaleState {
-            custodians: self.ledger().custodians().to_vec(),
-            ..AfterSaleState::default()
-        };
+        let state = AfterSaleState { custodians: self.ledger().custodians().to_vec(), ..AfterSaleState::default() };
         *self.after_sale = AfterSale::new(self.hash_seed, state);
         self.after_sale.header.schedule = schedule;
         self.after_sale.header.imports = imports;

@@ -41,16 +41,10 @@ impl Sale {
                 lease.sold.clear();
             }
             for place in sold {
-                let is_valid = tickets
-                    .binary_search_by_key(place, |ticket| ticket.number.place)
-                    .is_ok();
+                let is_valid = tickets.binary_search_by_key(place, |ticket| ticket.number.place).is_ok();
                 // A ticket that is gone is lost, unless an earlier report had already listed it as sold.
                 let is_sold = is_valid || lease.sold.binary_search(place).is_ok();
-                let list = if is_sold {
-                    &mut lease.sold
-                } else {
-                    &mut lease.lost
-                };
+                let list = if is_sold { &mut lease.sold } else { &mut lease.lost };
                 if let Err(at) = list.binary_search(place) {
                     list.insert(at, *place);
                     newly_lost.extend((!is_sold).then_some(*place));
@@ -67,9 +61,7 @@ impl Sale {
     /// Records a refund for tickets that were reclaimed as unsold although buyers had paid for them. The box office
     /// owes exactly what it collected, so no account changes.
     fn owe_for_lost(&mut self, order: OrderId, places: &[u16]) {
-        let unsold = self
-            .recorded_money(order)
-            .map_or(&[][..], |money| &money.unsold);
+        let unsold = self.recorded_money(order).map_or(&[][..], |money| &money.unsold);
         let amount = sum(places.iter().filter_map(|place| {
             let at = unsold.binary_search_by_key(place, |it| it.0).ok()?;
             unsold.get(at).map(|(_, price)| *price)
@@ -99,9 +91,7 @@ impl Sale {
     }
 
     pub fn lease(&self, order: OrderId) -> Result<&Lease, Rejection> {
-        let lease = self
-            .after_sale_record(order)
-            .and_then(|record| record.lease.as_ref());
+        let lease = self.after_sale_record(order).and_then(|record| record.lease.as_ref());
         lease.ok_or(Rejection::UnknownOrder)
     }
 
@@ -111,11 +101,7 @@ impl Sale {
         let tickets = self.tickets(order).into_iter().flatten();
         tickets
             .map(|ticket| ticket.number)
-            .filter(|number| {
-                !self
-                    .ticket_record(*number)
-                    .is_some_and(TicketRecord::has_entered)
-            })
+            .filter(|number| !self.ticket_record(*number).is_some_and(TicketRecord::has_entered))
             .map(|number| number.place)
             .filter(|place| sold.binary_search(place).is_err())
             .collect()
@@ -125,12 +111,7 @@ impl Sale {
         self.change_after_sale_record(order, |record| record.lease.iter_mut().for_each(change));
     }
 
-    pub(super) fn close_lease(
-        &mut self,
-        order: OrderId,
-        stage: LeaseStage,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn close_lease(&mut self, order: OrderId, stage: LeaseStage, changes: &mut Vec<Change>) -> SeatsResult {
         self.changing = true;
         self.change_lease(order, |lease| lease.stage = stage);
         let unsold = self.unreported(order);
@@ -147,8 +128,7 @@ impl Sale {
                     }
                     self.put_money(order, money);
                 }
-                let (seats, _) =
-                    self.apply_removal(plan.with_reason(ReversalReason::Unsold), 0, changes);
+                let (seats, _) = self.apply_removal(plan.with_reason(ReversalReason::Unsold), 0, changes);
                 self.post(Cause::Return, order);
                 Ok(seats)
             }

@@ -17,11 +17,7 @@ use crate::vault::Envelope;
 
 impl Sale {
     /// Refuses a hold that something else has pinned.
-    pub(super) fn guard_exchange_request(
-        &self,
-        exchange: &Exchange,
-        partner: PartnerId,
-    ) -> Result<(), Rejection> {
+    pub(super) fn guard_exchange_request(&self, exchange: &Exchange, partner: PartnerId) -> Result<(), Rejection> {
         let (order, hold) = (exchange.trade_in.new_order, exchange.hold);
         match self.exchange_progress(order, hold, partner) {
             Some(_) => Ok(()),
@@ -38,27 +34,18 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let (trade_in, hold, partner) = (&exchange.trade_in, exchange.hold, request.partner);
-        let (order, due) = (
-            trade_in.new_order,
-            trade_in.total.saturating_sub(trade_in.credit),
-        );
+        let (order, due) = (trade_in.new_order, trade_in.total.saturating_sub(trade_in.credit));
         if self.exchange_progress(order, hold, partner).is_some() {
             return no_seats();
         }
-        if !exchange.by_buyer
-            || exchange.seller != partner
-            || exchange.old_event == trade_in.new_event
-        {
+        if !exchange.by_buyer || exchange.seller != partner || exchange.old_event == trade_in.new_event {
             return Err(Rejection::UnknownHold);
         }
         let (held, _) = self.check_exchange_cart(exchange)?;
         let new = self.orders.check_new(order)?;
         let ended = self.check_new_request(order)?;
         self.check_protocol_capacity()?;
-        if self
-            .price_of_hold(hold)
-            .is_some_and(|it| self.needs_group(&it.price))
-        {
+        if self.price_of_hold(hold).is_some_and(|it| self.needs_group(&it.price)) {
             return Err(Rejection::GroupOpen);
         }
         let deal = Deal::DateExchange;
@@ -69,11 +56,8 @@ impl Sale {
             self.check_slow_payment((order, held.hold()), provider, Some(&deal))?;
         }
         // Unlike staff, a buyer cannot add what the vault refuses later.
-        self.vault
-            .check_all(holders.iter().flatten().chain(contact))?;
-        let named = (0..=u16::MAX)
-            .zip(holders)
-            .take(exchange.ticket_types.len());
+        self.vault.check_all(holders.iter().flatten().chain(contact))?;
+        let named = (0..=u16::MAX).zip(holders).take(exchange.ticket_types.len());
         let named = Vec::from_iter(named.filter_map(|(place, it)| Some((place, it.clone()?))));
         named.iter().try_for_each(|(_, it)| self.check_holder(it))?;
         if named.is_empty() && self.vault.terms().real_names {
@@ -83,22 +67,14 @@ impl Sale {
         if let Some(room) = self.room().filter(|_| self.is_high_demand())
             && let Some(visitor) = room.status(VisitorId(held.hold().buyer.0), partner)
         {
-            let registered = named
-                .iter()
-                .filter(|(_, it)| self.is_registered(visitor.number, it));
+            let registered = named.iter().filter(|(_, it)| self.is_registered(visitor.number, it));
             if registered.count() < exchange.ticket_types.len() {
                 return Err(Rejection::NamesDiffer);
             }
         }
         self.check_documents(order, Some(hold), &named)?;
         let displaced = contact.zip(check).map(|(contact, check)| {
-            self.check_buyer(
-                (partner, request.channel),
-                (order, Some(hold)),
-                Inbox::from(&contact.tags),
-                check,
-                false,
-            )
+            self.check_buyer((partner, request.channel), (order, Some(hold)), Inbox::from(&contact.tags), check, false)
         });
         let displaced = displaced.transpose()?;
         // This is the last step that can refuse, and the first that changes anything.
@@ -109,18 +85,8 @@ impl Sale {
         }
         self.add_request(exchange, email_changes, &ended);
         if due > 0 {
-            let money = Money {
-                amount: due,
-                ..exchange.price
-            };
-            self.orders.await_payment(
-                new,
-                held.hold(),
-                provider,
-                money,
-                Some(Box::new(deal)),
-                self.now_ms,
-            );
+            let money = Money { amount: due, ..exchange.price };
+            self.orders.await_payment(new, held.hold(), provider, money, Some(Box::new(deal)), self.now_ms);
             self.flag_excess_attempts(order, partner, held.hold().buyer);
         } else {
             self.send_exchange_request(order);

@@ -10,11 +10,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn reschedule(
-        &mut self,
-        new: &NewSchedule,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn reschedule(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> SeatsResult {
         if self.organiser().is_some() {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
@@ -45,17 +41,10 @@ impl Sale {
         entry.map_or(0, |it| it.version)
     }
 
-    pub(crate) fn put_directory_entry(
-        &mut self,
-        new: &NewSchedule,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(crate) fn put_directory_entry(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> SeatsResult {
         let version = self.directory_version();
         self.extensions.directory_entry = Some(DirectoryEntry {
-            version: version
-                .saturating_add(1)
-                .max(new.entry.version)
-                .max(self.now_ms),
+            version: version.saturating_add(1).max(new.entry.version).max(self.now_ms),
             details: Arc::clone(&new.entry.details),
         });
         self.send_directory_entry();

@@ -36,9 +36,7 @@ impl Sale {
             return Err(Rejection::HoldExpired);
         }
         if until_ms > TIME_MAX_MS {
-            return Err(Rejection::ExtensionTooLong {
-                latest_deadline_ms: TIME_MAX_MS,
-            });
+            return Err(Rejection::ExtensionTooLong { latest_deadline_ms: TIME_MAX_MS });
         }
         if !self.is_reservation(held.hold()) {
             let count = self.reservations().len().saturating_add(1);
@@ -48,12 +46,7 @@ impl Sale {
         self.changing = true;
         // Discard any earlier contact.
         self.take_reservation_contact(id);
-        let origin = Origin::Checkout {
-            order: OrderId(id.0),
-            hold: Some(id),
-            place: None,
-            group: 0,
-        };
+        let origin = Origin::Checkout { order: OrderId(id.0), hold: Some(id), place: None, group: 0 };
         let by_staff = true;
         self.store_envelope((partner, by_staff), origin, contact, None, Vec::new());
         Ok(self.move_deadline(held, until_ms, changes))
@@ -76,40 +69,25 @@ impl Sale {
 
     /// After its contact is erased, only its long lifetime identifies a reservation. Staff must still find its seats.
     pub(super) fn is_reservation(&self, hold: &Hold) -> bool {
-        self.may_be_cart(hold)
-            && (self.seating.is_overlong(hold) || self.reservation_contact(hold.id).is_some())
+        self.may_be_cart(hold) && (self.seating.is_overlong(hold) || self.reservation_contact(hold.id).is_some())
     }
 
     /// Returns whether a hold could come from a counter: it is anonymous, is not locked by an import or a season
     /// ticket, and has no open payment.
     fn may_be_cart(&self, hold: &Hold) -> bool {
-        hold.buyer == BuyerId(0)
-            && hold.deadline_ms != PINNED_MS
-            && self.orders.check_no_open_payment(hold.id).is_ok()
+        hold.buyer == BuyerId(0) && hold.deadline_ms != PINNED_MS && self.orders.check_no_open_payment(hold.id).is_ok()
     }
 
     /// Finds the partner's own hold, or any partner's reservation.
-    pub(super) fn check_counter_hold(
-        &self,
-        id: HoldId,
-        partner: PartnerId,
-    ) -> Result<CheckedHold, Rejection> {
+    pub(super) fn check_counter_hold(&self, id: HoldId, partner: PartnerId) -> Result<CheckedHold, Rejection> {
         let reservation = self.seating.hold(id).filter(|it| self.is_reservation(it));
         let partner = reservation.map_or(partner, |hold| hold.partner);
         self.seating.check_hold(id, partner)
     }
 
     /// Works like `check_counter_hold`, but refuses the holds of shops' buyers, imports and season tickets.
-    pub(crate) fn check_cart(
-        &self,
-        id: HoldId,
-        partner: PartnerId,
-    ) -> Result<CheckedHold, Rejection> {
+    pub(crate) fn check_cart(&self, id: HoldId, partner: PartnerId) -> Result<CheckedHold, Rejection> {
         let held = self.check_counter_hold(id, partner)?;
-        if self.may_be_cart(held.hold()) {
-            Ok(held)
-        } else {
-            Err(Rejection::UnknownHold)
-        }
+        if self.may_be_cart(held.hold()) { Ok(held) } else { Err(Rejection::UnknownHold) }
     }
 }

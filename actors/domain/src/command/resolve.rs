@@ -5,12 +5,7 @@ use crate::change::Change;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn start_resolver(
-        &mut self,
-        epoch: u64,
-        since_ms: u64,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn start_resolver(&mut self, epoch: u64, since_ms: u64, changes: &mut Vec<Change>) -> SeatsResult {
         if self.protocol().serial.epoch != epoch {
             let latest = self.now_ms.saturating_add(1) << 16;
             let protocol = self.protocol_mut();

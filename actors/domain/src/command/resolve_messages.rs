@@ -43,9 +43,7 @@ impl Sale {
             let message = message.ok_or(Rejection::UnknownOrder)?;
             match self.outbox_entry(message.sequence.saturating_sub(1)) {
                 Some(entry) if entry.topic.is_for_guest() => self.correct_guest(entry, contact)?,
-                _ => {
-                    self.correct_contact(message.order.ok_or(Rejection::UnknownOrder)?, contact)?
-                }
+                _ => self.correct_contact(message.order.ok_or(Rejection::UnknownOrder)?, contact)?,
             }
         }
 
@@ -57,26 +55,16 @@ impl Sale {
         for message in messages {
             position.forget(message.sequence);
             if !resolution.is_dismissal {
-                position.retry(UndeliveredMessage {
-                    attempts: 0,
-                    due_ms: 0,
-                    ..message
-                });
+                position.retry(UndeliveredMessage { attempts: 0, due_ms: 0, ..message });
             }
         }
         no_seats()
     }
 
     /// Replaces an order's contact without adding a message. An erased contact is not brought back.
-    fn correct_contact(
-        &mut self,
-        order: OrderId,
-        contact: &Arc<Envelope>,
-    ) -> Result<(), Rejection> {
+    fn correct_contact(&mut self, order: OrderId, contact: &Arc<Envelope>) -> Result<(), Rejection> {
         self.vault.check_new(contact)?;
-        let old = self
-            .after_sale_record(order)
-            .and_then(|record| record.contact);
+        let old = self.after_sale_record(order).and_then(|record| record.contact);
         let entry = old.and_then(|number| self.vault.get(number));
         let entry = entry.ok_or(Rejection::UnknownOrder)?;
         let owner = (entry.partner, entry.by_staff);

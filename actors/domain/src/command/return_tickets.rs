@@ -21,9 +21,7 @@ impl Sale {
     ) -> SeatsResult {
         let plan = self.check_return(order, places, partner, self.now_ms)?;
         if plan.refund() < refund_min {
-            return Err(Rejection::RefundTooSmall {
-                refund: plan.refund().unsigned_abs(),
-            });
+            return Err(Rejection::RefundTooSmall { refund: plan.refund().unsigned_abs() });
         }
         Ok(self.refund(plan, changes))
     }

@@ -36,11 +36,7 @@ impl Sale {
         Ok(conflicts)
     }
 
-    pub(super) fn revise_plan(
-        &mut self,
-        revision: &PlanRevision,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn revise_plan(&mut self, revision: &PlanRevision, changes: &mut Vec<Change>) -> SeatsResult {
         let (seating, parties) = self.prepare_revision(revision)?;
         if !seating.sections.is_empty() {
             return Err(Rejection::InventoryInUse);
@@ -63,16 +59,10 @@ impl Sale {
         no_seats()
     }
 
-    fn prepare_revision(
-        &self,
-        revision: &PlanRevision,
-    ) -> Result<(RevisedSeating, Vec<Party>), Rejection> {
+    fn prepare_revision(&self, revision: &PlanRevision) -> Result<(RevisedSeating, Vec<Party>), Rejection> {
         self.check_revised_terms(revision)?;
         let retired = self.check_revised_venue(revision)?;
-        let policy = revision
-            .policy
-            .as_ref()
-            .map_or(self.policy(), |it| &it.policy);
+        let policy = revision.policy.as_ref().map_or(self.policy(), |it| &it.policy);
         let parties = self.plan_move(revision)?;
         let seating = self.seating.refit(
             (&revision.venue, &policy.inventory),
@@ -138,18 +128,9 @@ impl Sale {
         Ok(retired)
     }
 
-    fn install_seating(
-        &mut self,
-        revision: &PlanRevision,
-        seating: RevisedSeating,
-        changes: &mut Vec<Change>,
-    ) {
-        let (retired, changed) = (
-            seating.retired().to_vec(),
-            self.seating.changed_owners(&seating),
-        );
-        let (mut categories, places_before) =
-            (self.categories_in_use(), self.seating.seats_total());
+    fn install_seating(&mut self, revision: &PlanRevision, seating: RevisedSeating, changes: &mut Vec<Change>) {
+        let (retired, changed) = (seating.retired().to_vec(), self.seating.changed_owners(&seating));
+        let (mut categories, places_before) = (self.categories_in_use(), self.seating.seats_total());
         self.seating.install(seating);
         self.venue = Arc::new(revision.venue.clone());
         categories.retain(|place, category| self.category(*place) != *category);
@@ -160,16 +141,9 @@ impl Sale {
         plan.retired = retired;
         plan.layout = Arc::clone(&revision.layout);
         plan.places_max = plan.places_max.max(places);
-        plan.statuses.extend(
-            revision
-                .retired_sections
-                .iter()
-                .map(|it| (*it, SectionStatus::Retired)),
-        );
+        plan.statuses.extend(revision.retired_sections.iter().map(|it| (*it, SectionStatus::Retired)));
         for (place, category) in categories {
-            Arc::make_mut(&mut plan.former_categories)
-                .entry((place, now_ms))
-                .or_insert(category);
+            Arc::make_mut(&mut plan.former_categories).entry((place, now_ms)).or_insert(category);
         }
         self.index_plan();
         self.emit(changes, Fact::PlanRevised { version });
@@ -183,14 +157,7 @@ impl Sale {
                 }
                 Owner::Hold(hold) => {
                     let deadline_ms = self.hold(hold).map_or(0, |it| it.deadline_ms);
-                    self.emit(
-                        changes,
-                        Fact::HoldChanged {
-                            hold,
-                            seats,
-                            deadline_ms,
-                        },
-                    );
+                    self.emit(changes, Fact::HoldChanged { hold, seats, deadline_ms });
                 }
             }
         }
@@ -198,10 +165,7 @@ impl Sale {
 
     /// Returns the category of each held or sold place.
     fn categories_in_use(&self) -> BTreeMap<SeatRef, u16> {
-        let taken = self
-            .seating
-            .owners()
-            .filter(|(.., state)| *state != SeatState::Free);
+        let taken = self.seating.owners().filter(|(.., state)| *state != SeatState::Free);
         let places = taken.flat_map(|(_, places, _)| self.places_of(places));
         places.map(|place| (place, self.category(place))).collect()
     }

@@ -27,10 +27,7 @@ impl Sale {
         no_seats()
     }
 
-    pub(super) fn position_mut(
-        &mut self,
-        destination: &str,
-    ) -> Result<&mut OutboxCursor, Rejection> {
+    pub(super) fn position_mut(&mut self, destination: &str) -> Result<&mut OutboxCursor, Rejection> {
         let mut positions = self.after_sale.header.positions.iter_mut();
         let found = positions.find(|it| it.destination == destination);
         found.ok_or(Rejection::UnknownDestination)

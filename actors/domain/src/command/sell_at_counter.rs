@@ -23,45 +23,22 @@ use crate::vault::Envelope;
 impl Sale {
     /// Returns the most that a voucher can pay, or 0 if it is unknown.
     pub fn spendable(&self, voucher: u128) -> i64 {
-        let found = self
-            .voucher(voucher)
-            .filter(|_| !self.is_voucher_frozen(voucher))
-            .zip(self.price_list());
-        found.map_or(0, |(left, (_, prices))| {
-            prices.list.round_down_to_step(left)
-        })
+        let found = self.voucher(voucher).filter(|_| !self.is_voucher_frozen(voucher)).zip(self.price_list());
+        found.map_or(0, |(left, (_, prices))| prices.list.round_down_to_step(left))
     }
 
     /// Returns the number of group-buying tickets in a counter's cart, and how many it needs, if it has any. Its buyer
     /// is anonymous and cannot join a group later, so the group must buy together. Free tickets need no group.
     pub fn group_in_cart(&self, hold: &Hold) -> Option<(usize, usize)> {
-        let groups = self
-            .policy()
-            .groups
-            .as_ref()
-            .filter(|_| hold.buyer == BuyerId(0))?;
+        let groups = self.policy().groups.as_ref().filter(|_| hold.buyer == BuyerId(0))?;
         let priced = self.price_of_hold(hold.id)?;
         let tickets = self.primary_places(&hold.seats);
-        let group_tickets =
-            self.places_of(&tickets)
-                .zip(&priced.price.tickets)
-                .filter(|(_, ticket)| {
-                    let kind = priced.price_list.list.types.get(usize::from(ticket.kind));
-                    kind.is_some_and(|kind| {
-                        groups
-                            .types
-                            .iter()
-                            .any(|id| id.eq_ignore_ascii_case(&kind.id))
-                    })
-                });
-        let people = group_tickets
-            .filter(|(place, _)| !self.seating.is_add_on(place.section))
-            .count();
-        let needed = if priced.price.total == 0 {
-            0
-        } else {
-            groups.buyers.into()
-        };
+        let group_tickets = self.places_of(&tickets).zip(&priced.price.tickets).filter(|(_, ticket)| {
+            let kind = priced.price_list.list.types.get(usize::from(ticket.kind));
+            kind.is_some_and(|kind| groups.types.iter().any(|id| id.eq_ignore_ascii_case(&kind.id)))
+        });
+        let people = group_tickets.filter(|(place, _)| !self.seating.is_add_on(place.section)).count();
+        let needed = if priced.price.total == 0 { 0 } else { groups.buyers.into() };
         self.needs_group(&priced.price).then_some((people, needed))
     }
 
@@ -81,34 +58,19 @@ impl Sale {
             sale.orders.check_no_open_payment(hold)?;
             let new = sale.orders.check_new(order)?;
             sale.vault.check_all(contact.into_iter())?;
-            let group = sale
-                .group_in_cart(held.hold())
-                .filter(|_| sale.has(Feature::CounterGroups));
+            let group = sale.group_in_cart(held.hold()).filter(|_| sale.has(Feature::CounterGroups));
             if group.is_some_and(|(people, needed)| people < needed) {
                 return Err(Rejection::GroupOpen);
             }
 
             let partner = voucher.map_or(request.partner, |_| held.hold().partner);
             let seats = if let Some((key, most)) = voucher {
-                let payer = Payer::Partner {
-                    reference: payment.clone(),
-                    most,
-                };
-                let deal = MakeDeal {
-                    order,
-                    hold,
-                    buyer: held.hold().buyer,
-                    deal: Deal::Voucher { key },
-                    payer,
-                };
-                let request = Request {
-                    partner,
-                    ..request.clone()
-                };
+                let payer = Payer::Partner { reference: payment.clone(), most };
+                let deal = MakeDeal { order, hold, buyer: held.hold().buyer, deal: Deal::Voucher { key }, payer };
+                let request = Request { partner, ..request.clone() };
                 sale.make_deal(&request, &deal, changes)?
             } else {
-                sale.sell(held.sold_by(partner), (order, new), payment, changes)
-                    .seats
+                sale.sell(held.sold_by(partner), (order, new), payment, changes).seats
             };
             if group.is_some() {
                 sale.end_group_wait(order, GroupStage::Complete);

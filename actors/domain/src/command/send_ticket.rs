@@ -18,17 +18,14 @@ impl Sale {
         holder: Option<&Arc<Envelope>>,
         recipient: &Arc<Envelope>,
     ) -> SeatsResult {
-        self.vault
-            .check_all(holder.into_iter().chain([recipient]))?;
+        self.vault.check_all(holder.into_iter().chain([recipient]))?;
         self.orders.check_paid(order, partner)?;
         let number = self.ticket_of(order, place)?.number;
         self.give_ticket(partner, (order, place), holder)?;
 
         let origin = Origin::Recipient { order, place };
         let recipient = self.store_envelope((partner, false), origin, recipient, None, Vec::new());
-        self.after_sale
-            .ticket_records
-            .update(number, |record| record.recipient = Some(recipient));
+        self.after_sale.ticket_records.update(number, |record| record.recipient = Some(recipient));
         self.send_gift(number);
         no_seats()
     }

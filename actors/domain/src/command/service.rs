@@ -63,10 +63,6 @@ pub(super) fn check_len(len: usize, max: usize) -> Result<(), Rejection> {
     Ok(())
 }
 
-pub(super) fn check_texts<'a>(
-    texts: impl IntoIterator<Item = &'a String>,
-) -> Result<(), Rejection> {
-    texts
-        .into_iter()
-        .try_for_each(|text| check_len(text.len(), TEXT_MAX))
+pub(super) fn check_texts<'a>(texts: impl IntoIterator<Item = &'a String>) -> Result<(), Rejection> {
+    texts.into_iter().try_for_each(|text| check_len(text.len(), TEXT_MAX))
 }

@@ -42,12 +42,9 @@ impl Sale {
             }
             Err(Rejection::InventoryInUse) if self.has(Feature::PlanRevisions) => {
                 let plan = (&*self.venue, &policy.inventory);
-                let revised = self
-                    .seating
-                    .refit(plan, Vec::new(), &[], &BTreeMap::new())?;
+                let revised = self.seating.refit(plan, Vec::new(), &[], &BTreeMap::new())?;
                 // Only `RevisePlan` can give sold passes another day, because watchers must resynchronise.
-                if !revised.sections.is_empty() || !self.seating.changed_owners(&revised).is_empty()
-                {
+                if !revised.sections.is_empty() || !self.seating.changed_owners(&revised).is_empty() {
                     return Err(Rejection::InventoryInUse);
                 }
                 self.changing = true;
@@ -60,11 +57,7 @@ impl Sale {
     }
 
     /// Carries out `SetPolicyWithOptions`. Unlike `SetPolicy`, it leaves unpaid orders the terms of their checkout.
-    pub(super) fn replace_policy(
-        &mut self,
-        policy: &Arc<Policy>,
-        options: &Arc<EventOptions>,
-    ) -> SeatsResult {
+    pub(super) fn replace_policy(&mut self, policy: &Arc<Policy>, options: &Arc<EventOptions>) -> SeatsResult {
         let replaced = Arc::clone(self.policy());
         let done = self.set_policy_with_options(policy, options)?;
         self.keep_checkout_terms(&replaced);
@@ -100,11 +93,7 @@ impl Sale {
         positions.retain(|it| names.contains(&it.destination));
         for name in &names {
             if positions.iter().all(|it| it.destination != *name) {
-                positions.push(OutboxCursor {
-                    destination: name.clone(),
-                    next,
-                    ..OutboxCursor::default()
-                });
+                positions.push(OutboxCursor { destination: name.clone(), next, ..OutboxCursor::default() });
             }
         }
         // The default was there first, but reports list destinations in the policy's order.

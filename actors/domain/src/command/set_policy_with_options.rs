@@ -22,11 +22,7 @@ impl Service {
 }
 
 impl Sale {
-    pub(super) fn set_policy_with_options(
-        &mut self,
-        policy: &Arc<Policy>,
-        options: &Arc<EventOptions>,
-    ) -> SeatsResult {
+    pub(super) fn set_policy_with_options(&mut self, policy: &Arc<Policy>, options: &Arc<EventOptions>) -> SeatsResult {
         if !options.is_valid() {
             return Err(Rejection::RulesInvalid);
         }

@@ -13,16 +13,9 @@ use crate::venue::Venue;
 
 impl Sale {
     /// Checks that a list can be set for a venue. Returns whether it fits without dropping or abridging old versions.
-    pub(super) fn check_price_list(
-        &self,
-        list: &PriceList,
-        venue: &Venue,
-    ) -> Result<bool, Rejection> {
+    pub(super) fn check_price_list(&self, list: &PriceList, venue: &Venue) -> Result<bool, Rejection> {
         let (categories, sections) = (venue.categories(), venue.sections.len());
-        if !list.list.is_sound()
-            || list.list.prices.len() < categories
-            || !list.list.fits_sections(sections)
-        {
+        if !list.list.is_sound() || list.list.prices.len() < categories || !list.list.fits_sections(sections) {
             return Err(Rejection::PricesInvalid);
         }
         if self.orders.is_current_list(list) {
@@ -48,8 +41,8 @@ impl Sale {
         // parts that existing holds and orders need.
         let abridges = self.has(Feature::AbridgedPriceLists);
         let prices = self.orders.prices();
-        let has_room = self.orders.has_room_for(list)
-            && prices.is_none_or(|prices| !abridges || prices.fits_unabridged(list));
+        let has_room =
+            self.orders.has_room_for(list) && prices.is_none_or(|prices| !abridges || prices.fits_unabridged(list));
         if !has_room && !self.orders.can_make_room_for(list, abridges) {
             return Err(Rejection::TooManyPriceLists);
         }

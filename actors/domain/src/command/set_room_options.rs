@@ -44,11 +44,7 @@ impl Sale {
     }
 
     /// Changes nothing if it fails.
-    fn tighten_for_high_demand(
-        &mut self,
-        alias_secret: [u8; 32],
-        changes: &mut Vec<Change>,
-    ) -> Result<(), Rejection> {
+    fn tighten_for_high_demand(&mut self, alias_secret: [u8; 32], changes: &mut Vec<Change>) -> Result<(), Rejection> {
         let room = self.room().ok_or(Rejection::NoRoom)?;
         if room.visitor_counts().joined > 0 {
             return Err(Rejection::VisitorsJoined);

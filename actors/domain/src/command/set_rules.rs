@@ -12,11 +12,7 @@ use crate::rules::SaleRules;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn set_rules(
-        &mut self,
-        rules: &SaleRules,
-        changes: &mut Vec<Change>,
-    ) -> Result<Done, Rejection> {
+    pub(crate) fn set_rules(&mut self, rules: &SaleRules, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         self.seating.check_rules(rules)?;
         self.changing = true;
         let is_shared = self.seating.rules().shared_buyers;

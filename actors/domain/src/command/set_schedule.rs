@@ -8,11 +8,7 @@ use crate::sale::Sale;
 use crate::schedule::Schedule;
 
 impl Sale {
-    pub(super) fn set_schedule(
-        &mut self,
-        schedule: Schedule,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn set_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> SeatsResult {
         // An event that owns its date does not take it from the map.
         if self.extensions.directory_entry.is_some() {
             return no_seats();
@@ -20,11 +16,7 @@ impl Sale {
         self.put_schedule(schedule, changes)
     }
 
-    pub(super) fn put_schedule(
-        &mut self,
-        schedule: Schedule,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn put_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> SeatsResult {
         self.changing = true;
         let stored = &mut self.after_sale.header.schedule;
         let before = stored.replace(schedule).unwrap_or_default();

@@ -54,10 +54,7 @@ impl Sale {
             return Err(Rejection::RulesInvalid);
         }
         let named = BTreeSet::from_iter(sections.iter().copied());
-        if let Some(&section) = named
-            .last()
-            .filter(|it| usize::from(**it) >= self.venue.sections.len())
-        {
+        if let Some(&section) = named.last().filter(|it| usize::from(**it) >= self.venue.sections.len()) {
             return Err(Rejection::UnknownSection { section });
         }
         let mut changed = BTreeMap::from_iter(named.iter().map(|it| (*it, status)));
@@ -66,16 +63,9 @@ impl Sale {
             self.check_not_gift_cards()?;
             let remains = |day: &u16| !named.contains(day) && self.section_status(*day) < Cancelled;
             let is_lost = |day: &u16| named.contains(day) && self.section_status(*day) < Cancelled;
-            for pass in self
-                .inventory()
-                .passes
-                .iter()
-                .filter(|it| it.includes.iter().any(is_lost))
-            {
+            for pass in self.inventory().passes.iter().filter(|it| it.includes.iter().any(is_lost)) {
                 let is_kept = keeps_passes && pass.includes.iter().any(remains);
-                changed
-                    .entry(pass.section)
-                    .or_insert(if is_kept { Closed } else { Cancelled });
+                changed.entry(pass.section).or_insert(if is_kept { Closed } else { Cancelled });
             }
         }
         changed.retain(|section, new| {

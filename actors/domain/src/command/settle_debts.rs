@@ -27,10 +27,7 @@ impl Sale {
         });
         let after_sale = &self.after_sale;
         let records = (self.profit_owed() > 0).then(|| after_sale.records.entries());
-        let resellers = records
-            .into_iter()
-            .flatten()
-            .filter(|(_, it)| it.profit > 0);
+        let resellers = records.into_iter().flatten().filter(|(_, it)| it.profit > 0);
         let profits = resellers.map(|(id, _)| OrderId(id)).map(|order| Debt {
             creditor: Creditor::Reseller { order },
             amount: self.debt(Creditor::Reseller { order }),
@@ -39,10 +36,7 @@ impl Sale {
             reference: String::new(),
         });
         let balances = self.owes_vouchers().then(|| after_sale.vouchers.entries());
-        let unspent = balances
-            .into_iter()
-            .flatten()
-            .filter(|(key, it)| **it > 0 && !self.is_voucher_frozen(*key));
+        let unspent = balances.into_iter().flatten().filter(|(key, it)| **it > 0 && !self.is_voucher_frozen(*key));
         let vouchers = unspent.map(|(key, &amount)| {
             let label = self.after_sale.voucher_labels.get(key);
             let label = label.cloned().unwrap_or_default();
@@ -121,9 +115,7 @@ impl Sale {
             // A partial payment must be a multiple of the price list's rounding step.
             let is_on_step = amount == *owed || self.is_multiple_of_step(creditor.order(), amount);
             if !(1..=*owed).contains(&amount) || !is_on_step {
-                return Err(Rejection::AmountNotAllowed {
-                    most: owed.unsigned_abs(),
-                });
+                return Err(Rejection::AmountNotAllowed { most: owed.unsigned_abs() });
             }
             *owed = owed.saturating_sub(amount);
         }
@@ -133,9 +125,7 @@ impl Sale {
         for (creditor, unpaid) in left {
             match creditor {
                 Creditor::Reseller { order } => {
-                    let unmarked = self
-                        .after_sale_record(order)
-                        .map_or(0, AfterSaleRecord::unmarked_profit);
+                    let unmarked = self.after_sale_record(order).map_or(0, AfterSaleRecord::unmarked_profit);
                     let paid = unmarked.saturating_sub(unpaid);
                     // Money that a transfer has posted already is not posted again: if it covered 20 of the 30 paid,
                     // post 10.
@@ -156,11 +146,7 @@ impl Sale {
                     if self.has(Feature::AccountHolders)
                         && let Some(seller) = self.refunding_counter(order)
                     {
-                        let tender = Tender {
-                            seller,
-                            method: Method::Other,
-                            ..Tender::default()
-                        };
+                        let tender = Tender { seller, method: Method::Other, ..Tender::default() };
                         self.add_till_entry(&tender, Purpose::Payout, order, change);
                     }
                 }

@@ -13,24 +13,17 @@ const OFFERS_MAX: usize = 1_000;
 impl Sale {
     pub(super) fn share_offer(&mut self, id: Option<Serial>, terms: &Terms) -> SeatsResult {
         let offers = self.offers()?;
-        let old = id
-            .map(|id| self.shared_offer(id))
-            .transpose()?
-            .map(|it| &it.current);
+        let old = id.map(|id| self.shared_offer(id)).transpose()?.map(|it| &it.current);
         let mut others = offers.all.iter().filter(|(other, _)| Some(**other) != id);
         if others.any(|(_, other)| other.current.terms.overlaps(terms))
             || old.is_some_and(|old| old.terms.target != terms.target)
             || terms.target.id.len().max(terms.currency.0.len()) > ID_MAX
-            || terms
-                .budget
-                .is_some_and(|budget| !(0..=AMOUNT_MAX).contains(&budget))
+            || terms.budget.is_some_and(|budget| !(0..=AMOUNT_MAX).contains(&budget))
         {
             return Err(Rejection::RulesInvalid);
         }
         if old.is_none() && offers.all.len() >= OFFERS_MAX {
-            return Err(Rejection::TooMuchToKeep {
-                max: OFFERS_MAX as u32,
-            });
+            return Err(Rejection::TooMuchToKeep { max: OFFERS_MAX as u32 });
         }
         self.check_protocol_capacity()?;
         let current = VersionedTerms {
@@ -41,9 +34,7 @@ impl Sale {
         let id = id.unwrap_or_else(|| self.next_serial());
         let all = &mut self.organiser_mut()?.offers.all;
         all.entry(id).or_insert_with(|| Offer::new(current.clone()));
-        self.change_offer(id, |offer, events, outbox| {
-            offer.set_terms(current, events, outbox)
-        });
+        self.change_offer(id, |offer, events, outbox| offer.set_terms(current, events, outbox));
         no_seats()
     }
 }

@@ -14,19 +14,13 @@ use crate::orders::{Payment, Payments, Stage, WaitStage};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn skip_gap(
-        &mut self,
-        since_ms: u64,
-        to_ms: u64,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(super) fn skip_gap(&mut self, since_ms: u64, to_ms: u64, changes: &mut Vec<Change>) -> SeatsResult {
         let gap_ms = to_ms.min(TIME_MAX_MS).saturating_sub(self.now_ms);
         if gap_ms == 0 {
             return no_seats();
         }
         // A deadline above `TIME_MAX_MS` marks a hold that never expires, so there is nothing to postpone.
-        let is_recent =
-            |hold: &Hold| hold.placed_at_ms > since_ms && hold.deadline_ms <= TIME_MAX_MS;
+        let is_recent = |hold: &Hold| hold.placed_at_ms > since_ms && hold.deadline_ms <= TIME_MAX_MS;
         let payments = self.orders.payments().into_iter().flat_map(Payments::all);
         let (orders, awaited): (BTreeSet<_>, BTreeSet<HoldId>) = payments
             .filter(|payment| payment.stage == Stage::Awaiting)
@@ -35,12 +29,9 @@ impl Sale {
             .unzip();
         // A box-office reservation ends on the date that the clerk chose, so it is not postponed. It is recognised by
         // having no buyer (ID 0), outliving normal holds, and not waiting for a payment.
-        let is_reservation = |hold: &Hold| {
-            hold.buyer.0 == 0 && self.seating.is_overlong(hold) && !awaited.contains(&hold.id)
-        };
-        let holds = self
-            .seating
-            .holds_where(|hold| is_recent(hold) && !is_reservation(hold));
+        let is_reservation =
+            |hold: &Hold| hold.buyer.0 == 0 && self.seating.is_overlong(hold) && !awaited.contains(&hold.id);
+        let holds = self.seating.holds_where(|hold| is_recent(hold) && !is_reservation(hold));
         let holds = Vec::from_iter(holds.iter().map(|hold| (hold.id, hold.partner)));
 
         self.changing = true;

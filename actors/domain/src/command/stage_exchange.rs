@@ -27,26 +27,13 @@ impl Sale {
 
         self.changing = true;
         self.take_exchange_people(exchange);
-        let holders = (0..=u16::MAX)
-            .map(Some)
-            .zip(holders.iter().map(Option::as_ref));
+        let holders = (0..=u16::MAX).map(Some).zip(holders.iter().map(Option::as_ref));
         for (place, person) in holders.chain([(None, contact)]) {
             // The order is valid without data that the vault refuses, and staff can add it later.
             if let Some(person) = person.filter(|it| self.vault.check_new(it).is_ok()) {
-                let origin = Origin::Checkout {
-                    order,
-                    hold: Some(exchange.hold),
-                    place,
-                    group: 0,
-                };
+                let origin = Origin::Checkout { order, hold: Some(exchange.hold), place, group: 0 };
                 let by_staff = true;
-                self.store_envelope(
-                    (exchange.seller, by_staff),
-                    origin,
-                    person,
-                    None,
-                    Vec::new(),
-                );
+                self.store_envelope((exchange.seller, by_staff), origin, person, None, Vec::new());
             }
         }
         Ok(held.hold().seats.clone())

@@ -50,8 +50,7 @@ impl Sale {
         self.release_gift_card(id, None);
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());
-        self.orders
-            .await_payment(new, hold, provider, money, None, self.now_ms);
+        self.orders.await_payment(new, hold, provider, money, None, self.now_ms);
         // Flag a buyer who starts too many payments.
         self.flag_excess_attempts(order, hold.partner, hold.buyer);
         self.enable_slow_payment(order, slow, changes);

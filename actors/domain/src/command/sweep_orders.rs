@@ -41,8 +41,7 @@ impl Sale {
         for _ in 0..BATCH_MAX {
             if self.has_reminders_at(self.now_ms) {
                 let number = self.after_sale_header().reminded;
-                self.after_sale
-                    .notify(self.level, self.now_ms, number, OutboxTopic::Reminder);
+                self.after_sale.notify(self.level, self.now_ms, number, OutboxTopic::Reminder);
                 self.after_sale.header.reminded = number.saturating_add(1);
             }
         }
@@ -56,9 +55,7 @@ impl Sale {
     /// of resales.
     fn sweep_premium(&mut self, order: OrderId) {
         let premium = self.premium(order);
-        if self.has(Feature::ResalePremiums)
-            && self.after_sale_header().status == EventStatus::Cancelled
-            && premium > 0
+        if self.has(Feature::ResalePremiums) && self.after_sale_header().status == EventStatus::Cancelled && premium > 0
         {
             let mut reversal = self.begin_reversal(order, ReversalReason::Imposed);
             reversal.repay_premium(premium);

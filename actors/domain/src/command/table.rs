@@ -17,9 +17,8 @@ use std::sync::Arc;
 
 use super::service::SeatsResult;
 use super::{
-    Attempts, CallerKind, CommandInfo, CounterCart, CounterExchange, CounterRefund, Delivery,
-    MakeDeal, MetricCategory, PaymentNote, PaymentReference, RebookStep, Request, Resolution,
-    Retry, SeatEffect, Transfer,
+    Attempts, CallerKind, CommandInfo, CounterCart, CounterExchange, CounterRefund, Delivery, MakeDeal, MetricCategory,
+    PaymentNote, PaymentReference, RebookStep, Request, Resolution, Retry, SeatEffect, Transfer,
 };
 use crate::after_sale::Creditor;
 use crate::change::Change;

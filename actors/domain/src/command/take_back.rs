@@ -12,20 +12,12 @@ use crate::sale::{Removal, Repricing, ReturnQuote, Sale};
 impl Sale {
     /// Returns what `TakeBack` would refund, also to other orders of the purchase.
     /// An empty `places` means all tickets.
-    pub fn quote_take_back(
-        &self,
-        order: OrderId,
-        places: &[u16],
-    ) -> Result<ReturnQuote, Rejection> {
+    pub fn quote_take_back(&self, order: OrderId, places: &[u16]) -> Result<ReturnQuote, Rejection> {
         Ok(self.quote_of(&self.check_staff_refund(order, places)?))
     }
 
     /// Rejects a disputed order, because its refund might never be paid. Staff can void the tickets instead.
-    pub(super) fn check_staff_refund(
-        &self,
-        order: OrderId,
-        places: &[u16],
-    ) -> Result<Removal, Rejection> {
+    pub(super) fn check_staff_refund(&self, order: OrderId, places: &[u16]) -> Result<Removal, Rejection> {
         self.check_credited(order)?;
         let plan = self.check_take_back(order, places)?;
         if self.has(Feature::DisputeSettlement) && self.is_disputed(order) {
@@ -34,11 +26,7 @@ impl Sale {
         Ok(plan)
     }
 
-    pub(crate) fn check_take_back(
-        &self,
-        order: OrderId,
-        places: &[u16],
-    ) -> Result<Removal, Rejection> {
+    pub(crate) fn check_take_back(&self, order: OrderId, places: &[u16]) -> Result<Removal, Rejection> {
         self.check_unleased(order)?;
         let plan = self.check_removal(order, places, Repricing::Keep)?;
         // Also refund any amount paid above face value in a resale, and withheld money that becomes refundable.

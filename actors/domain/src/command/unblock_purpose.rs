@@ -7,11 +7,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn unblock_purpose(
-        &mut self,
-        purpose: &str,
-        changes: &mut Vec<Change>,
-    ) -> Result<Done, Rejection> {
+    pub(crate) fn unblock_purpose(&mut self, purpose: &str, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         let found = self.seating.blocked_for(purpose);
         self.changing = true;
         let runs = self.seating.unblock(found);

@@ -8,11 +8,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn unblock_seats(
-        &mut self,
-        seats: &[SeatRef],
-        changes: &mut Vec<Change>,
-    ) -> Result<Done, Rejection> {
+    pub(crate) fn unblock_seats(&mut self, seats: &[SeatRef], changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         let found = self.seating.check_blocked(seats)?;
         self.changing = true;
         let runs = self.seating.unblock(found);

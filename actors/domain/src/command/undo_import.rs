@@ -19,9 +19,7 @@ impl Sale {
         deleted: &[SaleId],
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        let record = self
-            .import_record(id)
-            .filter(|it| it.events.contains(&event));
+        let record = self.import_record(id).filter(|it| it.events.contains(&event));
         let record = record.ok_or(Rejection::UnknownOrder)?;
         if self.imports_being_undone().any(|it| it.id == id) {
             return no_seats();
@@ -29,19 +27,10 @@ impl Sale {
         self.check_undo_import(id)?;
         self.check_protocol_capacity()?;
 
-        let orders = record
-            .orders
-            .iter()
-            .take(NAMED_ORDERS_MAX)
-            .copied()
-            .collect();
+        let orders = record.orders.iter().take(NAMED_ORDERS_MAX).copied().collect();
         let mut participants = record.events.clone();
         participants.retain(|it| *it != event && !deleted.contains(it));
-        let plan = Plan {
-            coordinator: event,
-            participants,
-            work: Work::UndoImport(Box::new(Undo { id, orders })),
-        };
+        let plan = Plan { coordinator: event, participants, work: Work::UndoImport(Box::new(Undo { id, orders })) };
         self.begin_transaction(plan, changes);
         no_seats()
     }

@@ -9,11 +9,7 @@ use crate::sale::Sale;
 use crate::ticket::TicketNumber;
 
 impl Sale {
-    pub(super) fn undo_scan(
-        &mut self,
-        number: TicketNumber,
-        scan: Option<&(u64, String)>,
-    ) -> SeatsResult {
+    pub(super) fn undo_scan(&mut self, number: TicketNumber, scan: Option<&(u64, String)>) -> SeatsResult {
         self.check_issued(number)?;
         let mut record = self.ticket_record(number).cloned().unwrap_or_default();
         let last = record.last_scan().map(|last| (last.id, last.gate.clone()));
@@ -31,9 +27,7 @@ impl Sale {
         self.feed_scan(FeedTag::ScanUndone, number, scan.0, &scan.1);
         let tally = &mut self.after_sale.header.tally;
         tally.entered = tally.entered.saturating_sub(is_unused_again.into());
-        self.after_sale
-            .ticket_records
-            .update(number, |stored| *stored = record);
+        self.after_sale.ticket_records.update(number, |stored| *stored = record);
         no_seats()
     }
 }

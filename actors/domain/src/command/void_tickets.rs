@@ -7,12 +7,7 @@ use crate::ids::OrderId;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn void_tickets(
-        &mut self,
-        order: OrderId,
-        places: &[u16],
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    pub(crate) fn void_tickets(&mut self, order: OrderId, places: &[u16], changes: &mut Vec<Change>) -> SeatsResult {
         self.check_credited(order)?;
         let mut plan = self.check_take_back(order, places)?;
         // A used gift card must stay, to receive the refunds of its tickets.

@@ -33,40 +33,17 @@ impl Sale {
             return Err(Rejection::EmptyHold);
         }
         let is_same_inbox = |other: &Envelope| inbox(other) == inbox(contact);
-        if let Some(place) = self
-            .waitlist_places()
-            .find(|it| [it.party.id, it.party.hold].contains(&hold))
-        {
-            let is_retry =
-                place.party.partner == request.partner && is_same_inbox(&place.contact.envelope);
-            return if is_retry {
-                no_seats()
-            } else {
-                Err(Rejection::HoldIdInUse)
-            };
+        if let Some(place) = self.waitlist_places().find(|it| [it.party.id, it.party.hold].contains(&hold)) {
+            let is_retry = place.party.partner == request.partner && is_same_inbox(&place.contact.envelope);
+            return if is_retry { no_seats() } else { Err(Rejection::HoldIdInUse) };
         }
-        let (visitor, partner, channel) =
-            (self.vault.total_stored(), request.partner, request.channel);
-        let mut party = Party {
-            id: hold,
-            visitor,
-            hold,
-            buyer,
-            partner,
-            channel,
-            wanted: wanted.clone(),
-            reserve_ms,
-        };
+        let (visitor, partner, channel) = (self.vault.total_stored(), request.partner, request.channel);
+        let mut party = Party { id: hold, visitor, hold, buyer, partner, channel, wanted: wanted.clone(), reserve_ms };
         self.check_may_wait(&party)?;
-        check_len(
-            self.waitlist_places().count().saturating_add(1),
-            PARTIES_MAX,
-        )?;
+        check_len(self.waitlist_places().count().saturating_add(1), PARTIES_MAX)?;
 
         self.changing = true;
-        let existing = self
-            .waitlist_places()
-            .find(|it| is_same_inbox(&it.contact.envelope));
+        let existing = self.waitlist_places().find(|it| is_same_inbox(&it.contact.envelope));
         if let Some(place) = existing {
             party.visitor = place.party.visitor;
             // Anybody can type an address, so an existing place stays, and its link is sent again. However, a stranger
@@ -81,10 +58,7 @@ impl Sale {
             self.vault.remove_visitor(party.visitor);
         }
         let visitor = party.visitor;
-        let origin = Origin::Visitor {
-            number: visitor,
-            is_waitlisted: true,
-        };
+        let origin = Origin::Visitor { number: visitor, is_waitlisted: true };
         self.store_envelope((partner, false), origin, contact, None, Vec::new());
         let waiting = Arc::make_mut(&mut self.extensions.waitlist.waiting);
         waiting.retain(|it| it.visitor != visitor && self.vault.visitor(it.visitor).is_some());

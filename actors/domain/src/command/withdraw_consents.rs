@@ -10,10 +10,7 @@ impl Sale {
     pub(super) fn withdraw_consents(&mut self, keys: &[Key], by_staff: bool) -> SeatsResult {
         let now_ms = self.now_ms;
         let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
-        let envelopes = Vec::from_iter(
-            keys.iter()
-                .flat_map(|key| customers.withdraw(*key, by_staff, now_ms)),
-        );
+        let envelopes = Vec::from_iter(keys.iter().flat_map(|key| customers.withdraw(*key, by_staff, now_ms)));
         for number in envelopes {
             self.vault.remove(number);
         }

@@ -5,9 +5,7 @@ use std::sync::Arc;
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::change::Change;
 use crate::ids::{OrderId, SaleId};
-use crate::orders::{
-    ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment,
-};
+use crate::orders::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
 use crate::organiser::bank::{Booking, CHANGED, Share, Texts, Transfer};
 use crate::payment_reference::PaymentReference;
 use crate::protocol::Message;
@@ -17,16 +15,9 @@ use crate::sale::Sale;
 const BOOKINGS_MAX: usize = 1_000;
 
 impl Sale {
-    pub(super) fn write_bookings(
-        &mut self,
-        version: u64,
-        bookings: &[Arc<Booking>],
-        texts: &Texts,
-    ) -> SeatsResult {
+    pub(super) fn write_bookings(&mut self, version: u64, bookings: &[Arc<Booking>], texts: &Texts) -> SeatsResult {
         let organiser = self.organiser();
-        let book = &organiser
-            .ok_or(Rejection::PhaseForbids { phase: self.phase })?
-            .bank;
+        let book = &organiser.ok_or(Rejection::PhaseForbids { phase: self.phase })?.bank;
         check_len(bookings.len().max(texts.len()), BOOKINGS_MAX)?;
         if book.version() != version {
             let is_retry = bookings.iter().all(|it| book.get(it.number) == Some(it));
@@ -57,53 +48,29 @@ impl Sale {
         share: Share,
         changes: &mut Vec<Change>,
     ) {
-        let money = Money {
-            currency,
-            amount: share.amount,
-        };
-        if self
-            .count_share(share.order.1, &share.name, money, changes)
-            .is_none()
-        {
+        let money = Money { currency, amount: share.amount };
+        if self.count_share(share.order.1, &share.name, money, changes).is_none() {
             self.send(from, Message::BankShareRefused { id, share });
         }
     }
 
-    fn count_share(
-        &mut self,
-        order: OrderId,
-        name: &str,
-        money: Money,
-        changes: &mut Vec<Change>,
-    ) -> Option<()> {
+    fn count_share(&mut self, order: OrderId, name: &str, money: Money, changes: &mut Vec<Change>) -> Option<()> {
         let payment = self.payment(order)?.clone();
         let transfer = Transfer::of(&payment)?;
-        let reference =
-            PaymentReference::new(name.as_bytes()).filter(|_| (1..=64).contains(&name.len()))?;
+        let reference = PaymentReference::new(name.as_bytes()).filter(|_| (1..=64).contains(&name.len()))?;
         if transfer.has(name) {
             return Some(());
         }
         if money.amount > 0 {
-            let charge = ChargeName {
-                provider: payment.provider,
-                reference,
-            };
-            return self
-                .record_charge(order, (&charge, money), true, changes)
-                .ok()
-                .map(drop);
+            let charge = ChargeName { provider: payment.provider, reference };
+            return self.record_charge(order, (&charge, money), true, changes).ok().map(drop);
         }
-        let money = Money {
-            amount: money.amount.saturating_neg(),
-            ..money
-        };
+        let money = Money { amount: money.amount.saturating_neg(), ..money };
         if money.amount > transfer.held_in(money.currency) {
             return None;
         }
         let is_reversal = transfer.entries.iter().any(|(_, credit)| *credit == money);
-        self.count_debit(&payment, (name.to_owned(), money), is_reversal, changes)
-            .ok()
-            .map(drop)
+        self.count_debit(&payment, (name.to_owned(), money), is_reversal, changes).ok().map(drop)
     }
 
     /// Takes a debit first from the money that is owed back, and then from the money that pays for tickets. There, the
@@ -119,8 +86,7 @@ impl Sale {
         for is_owed in [true, false] {
             for index in 0..payment.charges.len() {
                 let charge = self.charge_at(order, index);
-                let Some(charge) = charge
-                    .filter(|it| it.money.currency == money.currency && it.elsewhere.is_none())
+                let Some(charge) = charge.filter(|it| it.money.currency == money.currency && it.elsewhere.is_none())
                 else {
                     continue;
                 };
@@ -133,36 +99,19 @@ impl Sale {
                     continue;
                 }
                 left = left.saturating_sub(amount);
-                let name = ChargeName {
-                    provider: payment.provider,
-                    reference: charge.reference.clone(),
-                };
+                let name = ChargeName { provider: payment.provider, reference: charge.reference.clone() };
                 if is_owed {
-                    self.record_manual_refund(
-                        (order, &name),
-                        (amount, &reference),
-                        (false, true),
-                        changes,
-                    )?;
+                    self.record_manual_refund((order, &name), (amount, &reference), (false, true), changes)?;
                     continue;
                 }
                 let kind = if is_reversal {
-                    let dispute = Dispute {
-                        stage: DisputeStage::Lost,
-                        amount,
-                        fee: 0,
-                    };
+                    let dispute = Dispute { stage: DisputeStage::Lost, amount, fee: 0 };
                     self.record_dispute(order, &name, dispute, changes)?;
                     OutsideKind::Reversal
                 } else {
                     OutsideKind::Refund
                 };
-                let refund = OutsideRefund {
-                    reference: reference.clone(),
-                    amount,
-                    kind,
-                    has_failed: false,
-                };
+                let refund = OutsideRefund { reference: reference.clone(), amount, kind, has_failed: false };
                 self.record_outside_refund(order, &name, &refund, changes)?;
             }
         }

@@ -57,12 +57,7 @@ impl Sale {
     }
 
     /// Returns the amount that has to fund a cart which replaces the tickets of `basis`.
-    pub fn exchange_cost(
-        &self,
-        hold: HoldId,
-        partner: PartnerId,
-        basis: &Basis,
-    ) -> Result<i64, Rejection> {
+    pub fn exchange_cost(&self, hold: HoldId, partner: PartnerId, basis: &Basis) -> Result<i64, Rejection> {
         let _own = self.seating.check_hold(hold, partner)?;
         Ok(self.cost_of_cart(hold, basis).payable)
     }
@@ -88,11 +83,7 @@ impl Sale {
         });
         // A discount lowers what is left to pay, but is never paid out.
         let discount = sum(missing).min(payable.saturating_sub(basis.worth)).max(0);
-        Cost {
-            price: Some(price),
-            payable: payable.saturating_sub(discount),
-            has_old_discount: discount > 0,
-        }
+        Cost { price: Some(price), payable: payable.saturating_sub(discount), has_old_discount: discount > 0 }
     }
 
     /// Returns the shared rules that need a code, each with what it takes off a price, including tax.

@@ -45,12 +45,7 @@ stored!(Inheritance: purchase ancestors seller buyer basis credits method return
 
 impl Sale {
     /// Collects, in the old event, what the new order inherits from the `old` tickets.
-    pub(crate) fn inheritance(
-        &self,
-        exchange: &Exchange,
-        old: &Removal,
-        at_ms: u64,
-    ) -> Result<Inheritance, Rejection> {
+    pub(crate) fn inheritance(&self, exchange: &Exchange, old: &Removal, at_ms: u64) -> Result<Inheritance, Rejection> {
         let (order, tickets) = (old.order.id, || old.tickets.iter());
         let mut returns = self.return_policy(order).returns.clone();
         // Without tiers, refunds end with the event. Moving tickets after that must not revive them.
@@ -63,10 +58,7 @@ impl Sale {
         let referral = self.after_sale_record(order).map(|it| it.referral.clone());
         let earlier = self.purchase(first.1).into_iter();
         let earlier = earlier.flat_map(|it| it.parent.iter().chain(&it.earlier).copied());
-        let ancestors = (first.1 != order)
-            .then_some(first)
-            .into_iter()
-            .chain(earlier);
+        let ancestors = (first.1 != order).then_some(first).into_iter().chain(earlier);
         Ok(Inheritance {
             purchase: self.purchase_id(order).unwrap_or(first),
             ancestors: ancestors.take(ANCESTORS_MAX).collect(),
@@ -79,9 +71,7 @@ impl Sale {
             starts_ms: starts_ms.unwrap_or(0),
             notice_ms: tickets().filter_map(|it| self.notice_ms(it)).min(),
             referral: referral.unwrap_or_default(),
-            email_changes: self
-                .after_sale_record(order)
-                .map_or(0, |it| it.email_changes),
+            email_changes: self.after_sale_record(order).map_or(0, |it| it.email_changes),
             is_imported: self.is_imported(order),
             taken_elsewhere: self.collected_by_other_counters(order),
             link_terms: self.link_terms(order),
@@ -96,8 +86,7 @@ impl Sale {
             let &(_, order) = found.orders.last()?;
             let (old, _) = self.exchanged_from(order)?;
             // An erased contact leaves its number behind, so it does not come back.
-            let is_missing =
-                self.is_paid(order) && self.after_sale_record(order)?.contact.is_none();
+            let is_missing = self.is_paid(order) && self.after_sale_record(order)?.contact.is_none();
             is_missing.then_some((order, self.orders.get(order)?.partner, old))
         }))
     }
@@ -113,19 +102,13 @@ impl Sale {
         let purchase = self.purchase_mut(order);
         (purchase.id, purchase.method) = (Some(old.purchase), old.method);
         purchase.earlier.clone_from(&old.ancestors);
-        purchase.terms = Some(Arc::new(Policy {
-            returns: old.returns.clone(),
-            ..Policy::default()
-        }));
+        purchase.terms = Some(Arc::new(Policy { returns: old.returns.clone(), ..Policy::default() }));
         // A refund tier that had ended for the old date stays closed on a later one.
         let left_ms = old.starts_ms.saturating_sub(work.at_ms);
         let tickets = self.tickets(order).unwrap_or_default();
         let notices_ms = Vec::from_iter(tickets.iter().filter_map(|ticket| {
             let delayed = (old.starts_ms < self.ticket_starts_ms(ticket)).then_some(left_ms);
-            Some((
-                ticket.number.place,
-                delayed.into_iter().chain(old.notice_ms).min()?,
-            ))
+            Some((ticket.number.place, delayed.into_iter().chain(old.notice_ms).min()?))
         }));
         self.change_lineage(order, |it| it.notices_ms = notices_ms);
         if let Some(terms) = &old.link_terms {

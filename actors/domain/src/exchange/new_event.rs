@@ -34,17 +34,9 @@ impl Sale {
         Ok(())
     }
 
-    pub(crate) fn check_exchange_cart(
-        &self,
-        exchange: &Exchange,
-    ) -> Result<(CheckedHold, NewOrder), Rejection> {
+    pub(crate) fn check_exchange_cart(&self, exchange: &Exchange) -> Result<(CheckedHold, NewOrder), Rejection> {
         let (hold, price) = (exchange.hold, exchange.price);
-        let TradeIn {
-            new_order: order,
-            total,
-            credit,
-            ..
-        } = exchange.trade_in;
+        let TradeIn { new_order: order, total, credit, .. } = exchange.trade_in;
         let held = self.check_own_cart(exchange)?;
         self.check_checkout(held.hold())?;
         self.orders.check_no_open_payment(hold)?;
@@ -60,9 +52,7 @@ impl Sale {
         }
         let cost = self.price_of_hold(hold).map_or(0, |it| it.price.total);
         if price.amount != cost || !(0..=total).contains(&credit) {
-            return Err(Rejection::AmountNotAllowed {
-                most: cost.unsigned_abs(),
-            });
+            return Err(Rejection::AmountNotAllowed { most: cost.unsigned_abs() });
         }
         Ok((held, new))
     }
@@ -81,28 +71,20 @@ impl Sale {
     /// Checks that the new order's ID is unused, except by the payment of the difference.
     fn check_exchange_order(&self, exchange: &Exchange) -> Result<NewOrder, Rejection> {
         let order = exchange.trade_in.new_order;
-        if self.is_prepaid(exchange) {
-            self.orders.check_unplaced(order)
-        } else {
-            self.orders.check_new(order)
-        }
+        if self.is_prepaid(exchange) { self.orders.check_unplaced(order) } else { self.orders.check_new(order) }
     }
 
     fn is_prepaid(&self, exchange: &Exchange) -> bool {
         let order = exchange.trade_in.new_order;
         let paid = self.payment(order).map(|it| (it.hold, it.money.amount));
-        exchange.by_buyer
-            && self.parked(order).is_some()
-            && paid == Some((exchange.hold, exchange.due()))
+        exchange.by_buyer && self.parked(order).is_some() && paid == Some((exchange.hold, exchange.due()))
     }
 
     pub(super) fn cart_of(&self, work: &ExchangeWork) -> Option<Cart> {
         let id = work.exchange.hold;
         let hold = self.seating.hold(id)?;
         Some(Cart {
-            has_old_discount: self
-                .cost_of_cart(id, &work.inheritance.basis)
-                .has_old_discount,
+            has_old_discount: self.cost_of_cart(id, &work.inheritance.basis).has_old_discount,
             is_prepaid: self.is_prepaid(&work.exchange),
             buyer: hold.buyer,
             channel: hold.channel,
@@ -112,11 +94,7 @@ impl Sale {
         })
     }
 
-    pub(super) fn pin_cart(
-        &mut self,
-        work: &ExchangeWork,
-        changes: &mut Vec<Change>,
-    ) -> Result<(), Rejection> {
+    pub(super) fn pin_cart(&mut self, work: &ExchangeWork, changes: &mut Vec<Change>) -> Result<(), Rejection> {
         if work.is_test != self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
@@ -151,15 +129,8 @@ impl Sale {
         }
         if let Some(held) = self.pinned_cart(&work.exchange) {
             // The deadline may have passed meanwhile, and that of a live hold must be in the future.
-            let deadline_ms = work
-                .cart
-                .as_ref()
-                .map_or(0, |it| it.deadline_ms.min(TIME_MAX_MS));
-            self.move_deadline(
-                held,
-                deadline_ms.max(self.now_ms.saturating_add(1)),
-                changes,
-            );
+            let deadline_ms = work.cart.as_ref().map_or(0, |it| it.deadline_ms.min(TIME_MAX_MS));
+            self.move_deadline(held, deadline_ms.max(self.now_ms.saturating_add(1)), changes);
         }
     }
 
@@ -187,10 +158,7 @@ impl Sale {
         let people = self.take_exchange_people(exchange);
         let person = |wanted: Option<u16>| {
             let is_wanted = |it: &&VaultEntry| matches!(it.origin, Origin::Checkout { place, .. } if place == wanted);
-            people
-                .iter()
-                .find(is_wanted)
-                .map(|it| Arc::clone(&it.envelope))
+            people.iter().find(is_wanted).map(|it| Arc::clone(&it.envelope))
         };
         let holders = (0..=u16::MAX).map(|place| person(Some(place)));
         let holders = Vec::from_iter(exchange.ticket_types.iter().cloned().zip(holders));
@@ -199,26 +167,15 @@ impl Sale {
         let answers = answers.take(holders.len().saturating_add(1));
         let answers = Vec::from_iter(answers.map(|place| person(Some(place))));
         self.inherit_answers(order, &exchange.ticket_types, &answers);
-        self.copy_personal_data(
-            work.inheritance.seller,
-            order,
-            &holders,
-            person(None).as_ref(),
-        );
+        self.copy_personal_data(work.inheritance.seller, order, &holders, person(None).as_ref());
         self.retry_lost_trade_ins(changes);
         self.catch_up_with_sources(order, changes);
         Ok(())
     }
 
     /// Takes the seats of a lost cart, at the price that the buyer has paid. It replaces any earlier version of the cart.
-    fn hold_cart_again(
-        &mut self,
-        work: &ExchangeWork,
-        changes: &mut Vec<Change>,
-    ) -> Result<CheckedHold, Rejection> {
-        let Exchange {
-            hold: id, seller, ..
-        } = work.exchange;
+    fn hold_cart_again(&mut self, work: &ExchangeWork, changes: &mut Vec<Change>) -> Result<CheckedHold, Rejection> {
+        let Exchange { hold: id, seller, .. } = work.exchange;
         let cart = work.cart.as_ref().ok_or(Rejection::UnknownHold)?;
         if let Some(found) = self.cart_of(work) {
             let held = self.check_own_cart(&work.exchange)?;
@@ -231,9 +188,8 @@ impl Sale {
         let places = self.check_exact_seats(&hold, &cart.seats)?;
         self.seating.check_valid_combination(&places)?;
         let price = self.check_lost_price(&work.exchange, cart, &places)?;
-        let held = self.with_house_seats(&places, changes, |sale, changes| {
-            sale.hold_exact_seats(hold, &places, None, changes)
-        })?;
+        let held = self
+            .with_house_seats(&places, changes, |sale, changes| sale.hold_exact_seats(hold, &places, None, changes))?;
         if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
             prices.reserve(price, id, self.seating.buyer(seller, cart.buyer));
         }
@@ -250,42 +206,25 @@ impl Sale {
         if cart.price.is_none() && self.orders.prices().is_none() {
             return Ok(None);
         }
-        let price = self
-            .orders
-            .prices()
-            .zip(cart.price.as_ref())
-            .and_then(|(prices, price)| {
-                let mut listed = price.clone();
-                prices
-                    .list(price.version)?
-                    .list
-                    .recompute_totals(&mut listed, cart.channel);
-                // Complimentary tickets have no fees.
-                let fits = (listed == *price || price.total == 0)
-                    && prices.is_valid(price)
-                    && exchange.price.currency == self.currency()
-                    && price.tickets.len() == self.seating.tickets_in(places) as usize;
-                fits.then(|| {
-                    prices.check_late(price, self.seating.buyer(exchange.seller, cart.buyer))
-                })?
-            });
+        let price = self.orders.prices().zip(cart.price.as_ref()).and_then(|(prices, price)| {
+            let mut listed = price.clone();
+            prices.list(price.version)?.list.recompute_totals(&mut listed, cart.channel);
+            // Complimentary tickets have no fees.
+            let fits = (listed == *price || price.total == 0)
+                && prices.is_valid(price)
+                && exchange.price.currency == self.currency()
+                && price.tickets.len() == self.seating.tickets_in(places) as usize;
+            fits.then(|| prices.check_late(price, self.seating.buyer(exchange.seller, cart.buyer)))?
+        });
         price.map(Some).ok_or(Rejection::NoPrices)
     }
 
     /// Gives the cart to the purchase's seller, buyer and channel, at the price for that channel.
-    fn adopt_cart(
-        &mut self,
-        work: &ExchangeWork,
-        held: CheckedHold,
-    ) -> Result<CheckedHold, Rejection> {
+    fn adopt_cart(&mut self, work: &ExchangeWork, held: CheckedHold) -> Result<CheckedHold, Rejection> {
         let (hold, old) = (held.hold(), &work.inheritance);
         let price = self.cost_of_cart(hold.id, &old.basis).price;
         // A buyer's own hold already counts towards their limits in this event.
-        let buyer = if work.exchange.by_buyer {
-            hold.buyer
-        } else {
-            old.buyer
-        };
+        let buyer = if work.exchange.by_buyer { hold.buyer } else { old.buyer };
         let mut detached = self.seating.detach(hold.id)?;
         detached.assign(old.seller, buyer, old.basis.channel);
         self.seating.reattach(detached, None);
@@ -315,26 +254,16 @@ impl Sale {
         self.inherit(order, work);
         let prepaid = self.unpark(order, 0);
         let collected = prepaid.map_or(exchange.due(), |_| 0);
-        funds.push(prepaid.unwrap_or(Fund {
-            source: FundSource::Partner,
-            amount: collected,
-        }));
+        funds.push(prepaid.unwrap_or(Fund { source: FundSource::Partner, amount: collected }));
         self.draft(Account::Partner { partner }, collected);
         let price = self.orders.price_of(order).map_or(0, |it| it.total);
         let goodwill = price.saturating_sub(exchange.trade_in.total);
         self.post_funded(order, funds, goodwill, Cause::Exchange);
         if collected > 0 {
             let now_ms = self.now_ms;
-            self.change_after_sale_record(order, |record| {
-                record.at_partner.push((now_ms, collected))
-            });
+            self.change_after_sale_record(order, |record| record.at_partner.push((now_ms, collected)));
             if !exchange.by_buyer {
-                self.add_till_entry(
-                    &exchange.trade_in.tender,
-                    Purpose::Exchange,
-                    order,
-                    collected,
-                );
+                self.add_till_entry(&exchange.trade_in.tender, Purpose::Exchange, order, collected);
             }
         }
         Ok(())
@@ -344,9 +273,7 @@ impl Sale {
     pub(super) fn drop_exchange_people(&mut self, exchange: &Exchange) {
         let order = exchange.trade_in.new_order;
         if self.is_charged_without_order(order) {
-            self.take_checkout(order, |_, entry| {
-                matches!(entry.origin, Origin::Checkout { place: Some(_), .. })
-            });
+            self.take_checkout(order, |_, entry| matches!(entry.origin, Origin::Checkout { place: Some(_), .. }));
         } else {
             self.take_exchange_people(exchange);
         }
@@ -375,8 +302,7 @@ impl Sale {
             let at = tickets.iter().position(has_same_type);
             let place = tickets.remove(at.unwrap_or(0)).number.place;
             if holder.is_some() {
-                let _refusal =
-                    self.describe_ticket((partner, true), (order, place), holder.as_ref(), None);
+                let _refusal = self.describe_ticket((partner, true), (order, place), holder.as_ref(), None);
             }
         }
         let _refusal = self.describe_order(partner, order, contact, &String::new());
@@ -384,11 +310,7 @@ impl Sale {
 
     /// Cancels the new order, because the old event cannot give the credit. Any difference paid is refunded.
     /// Returns `false` if the order has been used or changed.
-    pub(super) fn cancel_uncredited(
-        &mut self,
-        exchange: &Exchange,
-        changes: &mut Vec<Change>,
-    ) -> bool {
+    pub(super) fn cancel_uncredited(&mut self, exchange: &Exchange, changes: &mut Vec<Change>) -> bool {
         let (order, credit) = (exchange.trade_in.new_order, exchange.trade_in.credit);
         let Ok(removal) = self.check_take_back(order, &[]) else {
             return false;

@@ -39,8 +39,7 @@ impl Sale {
         let records = protocol.closed.values().chain(protocol.open.values());
         records.rev().find(|record| {
             let trade_in = record.exchange().map(|it| &it.exchange.trade_in);
-            record.is_coordinator()
-                && trade_in.is_some_and(|it| (it.order, it.new_order) == (order, new_order))
+            record.is_coordinator() && trade_in.is_some_and(|it| (it.order, it.new_order) == (order, new_order))
         })
     }
 
@@ -50,22 +49,11 @@ impl Sale {
     }
 
     /// Plans the removal of the tickets under the terms of `at_ms`, if they are still worth what the clerk quoted.
-    pub(crate) fn check_quoted_trade_in(
-        &self,
-        cmd: &TradeIn,
-        at_ms: u64,
-    ) -> Result<Removal, Rejection> {
-        let old = self.check_trade_in(
-            (cmd.order, &cmd.places),
-            cmd.total,
-            cmd.is_overridden,
-            at_ms,
-        )?;
+    pub(crate) fn check_quoted_trade_in(&self, cmd: &TradeIn, at_ms: u64) -> Result<Removal, Rejection> {
+        let old = self.check_trade_in((cmd.order, &cmd.places), cmd.total, cmd.is_overridden, at_ms)?;
         let quote = self.counter_quote(&old, cmd.total);
         if (quote.credit, quote.refund) != (cmd.credit, cmd.refund) {
-            return Err(Rejection::AmountNotAllowed {
-                most: quote.credit.unsigned_abs(),
-            });
+            return Err(Rejection::AmountNotAllowed { most: quote.credit.unsigned_abs() });
         }
         Ok(old)
     }
@@ -123,10 +111,7 @@ impl Sale {
         let index = self.reversals(cmd.order).len();
         self.with_reversal_note(cmd.order, note, |sale| {
             let seats = take_back(sale)?;
-            let tickets = sale
-                .reversals(cmd.order)
-                .get(index)
-                .map_or(0, |it| it.tickets);
+            let tickets = sale.reversals(cmd.order).get(index).map_or(0, |it| it.tickets);
             let tally = &mut sale.after_sale.header.tally;
             tally.exchanged = tally.exchanged.saturating_add(tickets);
             sale.release_withheld(cmd.order);
@@ -144,14 +129,8 @@ impl Sale {
         let (event, order) = (cmd.new_event, cmd.new_order);
         self.changing = true;
         self.change_after_sale_record(cmd.order, |record| {
-            record
-                .rebooked
-                .retain(|it| it.order != order || it.reversal.is_some());
-            record.rebooked.push(RebookDecision {
-                event,
-                order,
-                reversal,
-            });
+            record.rebooked.retain(|it| it.order != order || it.reversal.is_some());
+            record.rebooked.push(RebookDecision { event, order, reversal });
         });
     }
 
@@ -183,17 +162,12 @@ impl Sale {
         let order = cmd.order;
         let due = if exchange.by_buyer { 0 } else { exchange.due() };
         let mut money = self.money_of(order);
-        let Some(number) = self
-            .rebooked(order, cmd.new_order)
-            .and_then(|it| it.reversal)
-        else {
+        let Some(number) = self.rebooked(order, cmd.new_order).and_then(|it| it.reversal) else {
             return false;
         };
         let reversal = money.reversals.get_mut(number as usize);
         // An earlier compensation has changed these amounts.
-        let Some(reversal) =
-            reversal.filter(|it| (it.credit, it.amount()) == (cmd.credit, cmd.refund))
-        else {
+        let Some(reversal) = reversal.filter(|it| (it.credit, it.amount()) == (cmd.credit, cmd.refund)) else {
             return false;
         };
         let mut repaid = self.recall_from(order, new);

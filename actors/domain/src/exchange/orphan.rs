@@ -64,13 +64,11 @@ impl Sale {
         let Some([own @ (event, order), _]) = step(depth) else {
             return;
         };
-        let is_abandoned = self.protocol().transactions().any(|(_, it)| {
-            matches!(it.status, Status::Reversed { .. }) && it.plan.orders().contains(&own)
-        });
-        let watch = OrphanWatch {
-            plan: Arc::clone(&plan),
-            is_abandoned,
-        };
+        let is_abandoned = self
+            .protocol()
+            .transactions()
+            .any(|(_, it)| matches!(it.status, Status::Reversed { .. }) && it.plan.orders().contains(&own));
+        let watch = OrphanWatch { plan: Arc::clone(&plan), is_abandoned };
         self.protocol_mut().orphans.insert((id, depth), watch);
         let id = (id, depth.saturating_add(1));
         match step(id.1).filter(|_| self.orders.get(order).is_none()) {
@@ -114,9 +112,7 @@ impl Sale {
                 }
                 let (protocol, orders) = (self.protocol_mut(), plan.orders());
                 protocol.orphans.remove(&id);
-                protocol.discrepancies.retain(|it| {
-                    it.orders != orders || !matches!(it.finding, Finding::Lost { .. })
-                });
+                protocol.discrepancies.retain(|it| it.orders != orders || !matches!(it.finding, Finding::Lost { .. }));
                 self.report_discrepancy(SUBJECT, orders, Finding::Redone);
             }
         }
@@ -149,10 +145,7 @@ impl Sale {
         if let Some(watch) = self.protocol_mut().orphans.remove(&(id, 0))
             && is_orphan
         {
-            let refusal = Refusal {
-                event: id.coordinator,
-                why: Rejection::UnknownOrder,
-            };
+            let refusal = Refusal { event: id.coordinator, why: Rejection::UnknownOrder };
             let record = self.new_record(id.coordinator, watch.plan, Status::Reversed { refusal });
             self.recap(id, record, changes);
         }
@@ -171,9 +164,7 @@ impl Sale {
         let (event, order) = own;
         if self.orders.get(order).is_some() {
             let mut children = self.purchase(order).into_iter().flat_map(|it| &it.children);
-            if children.any(|(child, _)| *child == next)
-                || next.0 == event && self.orders.get(next.1).is_some()
-            {
+            if children.any(|(child, _)| *child == next) || next.0 == event && self.orders.get(next.1).is_some() {
                 return Some(Verdict::PassedOn);
             }
         } else if !is_abandoned && !self.is_money_returned(order) {
@@ -181,17 +172,14 @@ impl Sale {
         }
         // An undecided transaction may yet place the order, or exchange it.
         let mut open = self.protocol().open.values();
-        let is_undecided =
-            open.any(|it| it.status == Status::Prepared && it.plan.orders().contains(&own));
+        let is_undecided = open.any(|it| it.status == Status::Prepared && it.plan.orders().contains(&own));
         (!is_undecided).then_some(Verdict::Reverse)
     }
 
     /// Returns whether money has arrived for a missing order, and all of it goes back to the buyer.
     fn is_money_returned(&self, order: OrderId) -> bool {
-        let goes_back =
-            |it: &Charge| it.disposition != ChargeDisposition::Unmatched || it.is_lost();
-        self.payment(order)
-            .is_some_and(|it| !it.charges.is_empty() && it.charges.iter().all(goes_back))
+        let goes_back = |it: &Charge| it.disposition != ChargeDisposition::Unmatched || it.is_lost();
+        self.payment(order).is_some_and(|it| !it.charges.is_empty() && it.charges.iter().all(goes_back))
             && self.parked(order).is_none()
     }
 }

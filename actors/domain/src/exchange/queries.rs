@@ -13,9 +13,7 @@ use crate::referrals::GetReferralCodes;
 use crate::referrals::report::SumReferrals;
 use crate::rejection::Rejection;
 use crate::sale::{CounterQuote, Sale};
-use crate::season::queries::{
-    FindUnavailable, GetOverview, GetPart, GetRenewal, ListHolders, QuoteRefund,
-};
+use crate::season::queries::{FindUnavailable, GetOverview, GetPart, GetRenewal, ListHolders, QuoteRefund};
 use crate::stored::Stored;
 use crate::vault::Envelope;
 
@@ -130,18 +128,12 @@ impl EventQuery for GetOldTickets {
         let places = Vec::from_iter(tickets.iter().map(|it| it.number.place));
         let holders = tickets.iter().map(|it| sale.holder(it.number).cloned());
         Ok(OldTickets {
-            types: Vec::from_iter(
-                tickets
-                    .iter()
-                    .map(|it| sale.ticket_class(it).kind.to_owned()),
-            ),
+            types: Vec::from_iter(tickets.iter().map(|it| sale.ticket_class(it).kind.to_owned())),
             basis: sale.exchange_basis(self.order, &self.places)?,
             currency: sale.currency(),
             email_changes: sale.email_changes(self.order),
             contact: sale.contact(self.order).cloned(),
-            holders: holders
-                .chain(sale.answers_for_exchange(self.order, &places))
-                .collect(),
+            holders: holders.chain(sale.answers_for_exchange(self.order, &places)).collect(),
             places,
         })
     }
@@ -155,10 +147,7 @@ impl EventQuery for GetCost {
         let held = sale.seating.check_hold(self.hold, self.partner)?;
         let amount = sale.price_of_hold(self.hold).map_or(0, |it| it.price.total);
         Ok(CartCost {
-            price: Money {
-                currency: sale.currency(),
-                amount,
-            },
+            price: Money { currency: sale.currency(), amount },
             cost: sale.exchange_cost(self.hold, self.partner, &self.basis)?,
             tickets: sale.seating.tickets_in(&held.hold().seats),
         })

@@ -102,26 +102,13 @@ impl Payment {
 }
 
 impl Sale {
-    pub(crate) fn exchange_progress(
-        &self,
-        order: OrderId,
-        hold: HoldId,
-        partner: PartnerId,
-    ) -> Option<Progress> {
+    pub(crate) fn exchange_progress(&self, order: OrderId, hold: HoldId, partner: PartnerId) -> Option<Progress> {
         let (owner, progress) = if let Some(payment) = self.payment(order) {
-            (
-                (payment.hold, payment.partner),
-                payment.is_for_exchange().then_some(Progress::HasPayment),
-            )
+            ((payment.hold, payment.partner), payment.is_for_exchange().then_some(Progress::HasPayment))
         } else if let Some(record) = self.orders.get(order) {
-            (
-                (record.hold, record.partner),
-                self.purchase_id(order).map(|_| Progress::Done),
-            )
+            ((record.hold, record.partner), self.purchase_id(order).map(|_| Progress::Done))
         } else {
-            let Request {
-                exchange, progress, ..
-            } = self.exchange_requests().get(&order)?;
+            let Request { exchange, progress, .. } = self.exchange_requests().get(&order)?;
             ((exchange.hold, exchange.seller), *progress)
         };
         progress.filter(|_| owner == (hold, partner))
@@ -130,16 +117,13 @@ impl Sale {
     /// Returns whether the old event has been asked, and this one does not know the outcome yet.
     pub fn is_exchange_deciding(&self, order: OrderId) -> bool {
         let request = self.exchange_requests().get(&order);
-        request.is_some_and(|it| it.progress == Some(Progress::Deciding))
-            && self.orders.get(order).is_none()
+        request.is_some_and(|it| it.progress == Some(Progress::Deciding)) && self.orders.get(order).is_none()
     }
 
     pub(crate) fn awaits_difference(&self, order: OrderId) -> bool {
         let request = self.exchange_requests().get(&order);
         request.is_some_and(|it| it.progress.is_none())
-            && self
-                .payment(order)
-                .is_some_and(|it| it.stage == Stage::Awaiting && it.is_for_exchange())
+            && self.payment(order).is_some_and(|it| it.stage == Stage::Awaiting && it.is_for_exchange())
     }
 
     fn exchange_requests(&self) -> &BTreeMap<OrderId, Request> {
@@ -153,14 +137,10 @@ impl Sale {
     /// Checks that there is room for a request, and returns the ended ones that it replaces.
     pub(crate) fn check_new_request(&self, order: OrderId) -> Result<Vec<OrderId>, Rejection> {
         let requests = self.exchange_requests();
-        let ended = requests
-            .iter()
-            .filter(|(order, request)| match request.progress {
-                Some(Progress::Refused { .. }) => {
-                    request.at_ms.saturating_add(RETENTION_MS) < self.now_ms
-                }
-                _ => !self.awaits_difference(**order) && !self.is_exchange_deciding(**order),
-            });
+        let ended = requests.iter().filter(|(order, request)| match request.progress {
+            Some(Progress::Refused { .. }) => request.at_ms.saturating_add(RETENTION_MS) < self.now_ms,
+            _ => !self.awaits_difference(**order) && !self.is_exchange_deciding(**order),
+        });
         let ended = Vec::from_iter(ended.map(|(order, _)| *order));
         if requests.contains_key(&order) {
             Err(Rejection::OrderIdInUse)
@@ -171,18 +151,8 @@ impl Sale {
         }
     }
 
-    pub(crate) fn add_request(
-        &mut self,
-        exchange: &Arc<Exchange>,
-        email_changes: u32,
-        ended: &[OrderId],
-    ) {
-        let request = Request {
-            exchange: Arc::clone(exchange),
-            email_changes,
-            at_ms: self.now_ms,
-            progress: None,
-        };
+    pub(crate) fn add_request(&mut self, exchange: &Arc<Exchange>, email_changes: u32, ended: &[OrderId]) {
+        let request = Request { exchange: Arc::clone(exchange), email_changes, at_ms: self.now_ms, progress: None };
         let requests = self.exchange_requests_mut();
         for order in ended {
             requests.remove(order);
@@ -195,13 +165,7 @@ impl Sale {
         if let Some(request) = self.exchange_requests_mut().get_mut(&order) {
             request.progress = Some(Progress::Deciding);
             let (exchange, email_changes) = (Arc::clone(&request.exchange), request.email_changes);
-            self.send(
-                exchange.old_event,
-                Message::ExchangeRequest {
-                    exchange,
-                    email_changes,
-                },
-            );
+            self.send(exchange.old_event, Message::ExchangeRequest { exchange, email_changes });
         }
     }
 
@@ -213,8 +177,7 @@ impl Sale {
     ) {
         // After a correction, the new tickets would go to an address that has lost the order.
         let [(_, old), (_, new)] = exchange.links();
-        let is_repeat =
-            self.rebooked(old, new).is_some() || self.exchange_transaction(old, new).is_some();
+        let is_repeat = self.rebooked(old, new).is_some() || self.exchange_transaction(old, new).is_some();
         let begun = if is_repeat || self.email_changes(old) == email_changes {
             self.begin_exchange(exchange, None, changes)
         } else {
@@ -239,12 +202,7 @@ impl Sale {
     }
 
     /// Ends a request, refunds its difference, and removes its personal data. The buyer keeps the hold.
-    pub(crate) fn receive_exchange_refusal(
-        &mut self,
-        from: SaleId,
-        order: OrderId,
-        why: Rejection,
-    ) {
+    pub(crate) fn receive_exchange_refusal(&mut self, from: SaleId, order: OrderId, why: Rejection) {
         // A prepared part follows only its transaction.
         if (self.awaits_difference(order) || self.is_exchange_deciding(order))
             && self.check_no_exchange_into(order).is_ok()
@@ -280,13 +238,9 @@ impl Sale {
     /// Brings back the requests whose payments a reinstatement has brought back.
     pub fn reinstate_exchange_requests(&mut self, recorded: &ExchangeRequests) {
         for (order, request) in &recorded.by_order {
-            let own = self
-                .exchange_requests()
-                .get(order)
-                .and_then(|it| it.progress);
-            let fits = |it: &Payment| {
-                it.is_for_exchange() && (it.stage == Stage::Awaiting) == request.progress.is_none()
-            };
+            let own = self.exchange_requests().get(order).and_then(|it| it.progress);
+            let fits =
+                |it: &Payment| it.is_for_exchange() && (it.stage == Stage::Awaiting) == request.progress.is_none();
             if own.is_none() && self.payment(*order).is_some_and(fits) {
                 self.exchange_requests_mut().insert(*order, request.clone());
             }

@@ -68,13 +68,8 @@ impl Books {
 
 impl Book {
     pub(super) fn entries_of(&self, key: CardKey) -> impl Iterator<Item = (Source, Entry)> {
-        let (first, last) = (
-            (SaleId(0), OrderId(0)),
-            (SaleId(u64::MAX), OrderId(u128::MAX)),
-        );
-        self.entries
-            .range((key, first), (key, last))
-            .map(|((_, source), entry)| (source, entry))
+        let (first, last) = ((SaleId(0), OrderId(0)), (SaleId(u64::MAX), OrderId(u128::MAX)));
+        self.entries.range((key, first), (key, last)).map(|((_, source), entry)| (source, entry))
     }
 
     fn put_entry(&mut self, event: SaleId, id @ (order, key): EntryId, entry: Entry) {
@@ -94,15 +89,8 @@ impl Book {
             self.by_event.insert((event, id));
         }
         if let Some(mut card) = self.cards.get(key) {
-            add(
-                &mut self.liability,
-                card.unit,
-                card.balance.max(0).saturating_neg(),
-            );
-            card.balance = card
-                .balance
-                .saturating_sub(old.net())
-                .saturating_add(entry.net());
+            add(&mut self.liability, card.unit, card.balance.max(0).saturating_neg());
+            card.balance = card.balance.saturating_sub(old.net()).saturating_add(entry.net());
             add(&mut self.liability, card.unit, card.balance.max(0));
             self.cards.set(key, card);
         }
@@ -118,10 +106,8 @@ impl Book {
         for &(id @ (order, key), mut entry) in &report.entries {
             let old = self.entries.get((key, (event, order))).unwrap_or_default();
             let mut reply = |reply| outbox.push((event, Message::GiftCardReply { id, reply }));
-            let is_new_import =
-                entry.kind == EntryKind::Import && entry.net() > 0 && old.net() <= 0;
-            let is_issued =
-                |(_, it): (Source, Entry)| it.kind != EntryKind::Payment && it.net() > 0;
+            let is_new_import = entry.kind == EntryKind::Import && entry.net() > 0 && old.net() <= 0;
+            let is_issued = |(_, it): (Source, Entry)| it.kind != EntryKind::Payment && it.net() > 0;
             let is_accepted = !(is_new_import && self.entries_of(key).any(is_issued))
                 && self.open_card(key, &entry, report.unit, now_ms);
             // After a loss of data, a reservation may arrive before the issue of its card.
@@ -129,10 +115,7 @@ impl Book {
                 if is_new_import {
                     reply(Reply::Duplicate);
                 } else if let Some(request) = entry.reservation.map(|it| it.request) {
-                    reply(Reply::Decided {
-                        request,
-                        is_granted: false,
-                    });
+                    reply(Reply::Decided { request, is_granted: false });
                 }
                 continue;
             }
@@ -142,15 +125,9 @@ impl Book {
             if let Some(new) = &mut entry.reservation {
                 let request = new.request;
                 // Only a grant that is on record here counts.
-                new.is_granted = old
-                    .reservation
-                    .filter(|it| it.request == request)
-                    .and_then(|it| it.is_granted);
+                new.is_granted = old.reservation.filter(|it| it.request == request).and_then(|it| it.is_granted);
                 if let Some(is_granted) = new.is_granted {
-                    reply(Reply::Decided {
-                        request,
-                        is_granted,
-                    });
+                    reply(Reply::Decided { request, is_granted });
                 }
             }
             self.put_entry(event, id, entry);
@@ -170,16 +147,7 @@ impl Book {
                 let last = self.numbers.range(0, u32::MAX).next_back();
                 let number = last.map_or(1, |(number, _)| number.saturating_add(1));
                 self.numbers.set(number, key);
-                self.cards.set(
-                    key,
-                    Card {
-                        number,
-                        unit,
-                        issued_at_ms: now_ms,
-                        is_blocked: false,
-                        balance: 0,
-                    },
-                );
+                self.cards.set(key, Card { number, unit, issued_at_ms: now_ms, is_blocked: false, balance: 0 });
             }
             _ => return false,
         }
@@ -190,21 +158,11 @@ impl Book {
     fn forget_others(&mut self, event: SaleId, known: &BTreeSet<EntryId>, is_test: bool) {
         self.awaited.remove(&event);
         let all = (event, (OrderId(0), 0))..=(event, (OrderId(u128::MAX), u128::MAX));
-        let lost = self
-            .by_event
-            .range(all)
-            .filter(|(_, id)| !known.contains(id));
+        let lost = self.by_event.range(all).filter(|(_, id)| !known.contains(id));
         for (_, id @ (order, key)) in Vec::from_iter(lost) {
             let old = self.entries.get((key, (event, order)));
             let spent = old.filter(|it| !is_test && it.kind == EntryKind::Payment && it.net() < 0);
-            self.put_entry(
-                event,
-                id,
-                Entry {
-                    reservation: None,
-                    ..spent.unwrap_or_default()
-                },
-            );
+            self.put_entry(event, id, Entry { reservation: None, ..spent.unwrap_or_default() });
         }
     }
 
@@ -216,11 +174,9 @@ impl Book {
             let payment = it.reservation.filter(|_| it.kind == EntryKind::Payment);
             payment.map(|it| it.request.number)
         });
-        let is_usable =
-            card.is_some_and(|it| !it.is_blocked) && entries.iter().all(|(_, it)| !it.is_disputed);
+        let is_usable = card.is_some_and(|it| !it.is_blocked) && entries.iter().all(|(_, it)| !it.is_disputed);
         let balance = card.map_or(0, |it| it.balance);
-        let mut available =
-            balance.saturating_sub(sum(entries.iter().map(|(_, it)| it.reserved())));
+        let mut available = balance.saturating_sub(sum(entries.iter().map(|(_, it)| it.reserved())));
         let mut deficit = balance.min(0).saturating_neg();
         for ((event, order), mut entry) in entries {
             let id = (order, key);
@@ -235,8 +191,7 @@ impl Book {
             let Some(mut reservation) = entry.reservation else {
                 continue;
             };
-            let (request, is_allowed) =
-                (reservation.request, is_usable || reservation.hold.is_none());
+            let (request, is_allowed) = (reservation.request, is_usable || reservation.hold.is_none());
             if reservation.is_granted.is_none() {
                 let need = reservation.limit.saturating_sub(entry.debited).max(0);
                 let is_granted = is_allowed && need <= available;
@@ -244,10 +199,7 @@ impl Book {
                 entry.reservation = Some(reservation);
                 available = available.saturating_sub(entry.reserved());
                 self.entries.set((key, (event, order)), entry);
-                reply(Reply::Decided {
-                    request,
-                    is_granted,
-                });
+                reply(Reply::Decided { request, is_granted });
             } else if entry.reserved() > 0 && available < 0 {
                 reply(Reply::Revoked { request });
             }
@@ -258,12 +210,7 @@ impl Book {
 fn granted_entry(packet: &Packet) -> Option<EntryId> {
     let is_whole = packet.offset == 0 && packet.is_last;
     match Message::from_bytes(is_whole.then_some(&packet.bytes[..])?)? {
-        Message::GiftCardReply {
-            id,
-            reply: Reply::Decided {
-                is_granted: true, ..
-            },
-        } => Some(id),
+        Message::GiftCardReply { id, reply: Reply::Decided { is_granted: true, .. } } => Some(id),
         _ => None,
     }
 }
@@ -281,11 +228,7 @@ impl Sale {
             return;
         };
         let (books, mut outbox) = (Arc::make_mut(&mut organiser.gift_cards), Vec::new());
-        let book = if is_test {
-            &mut books.test
-        } else {
-            &mut books.live
-        };
+        let book = if is_test { &mut books.test } else { &mut books.live };
         change(book, &mut outbox);
         while book.awaited.is_empty()
             && let Some(key) = book.changed.pop_first()
@@ -302,17 +245,13 @@ impl Sale {
         if report.is_selling
             && let Ok(organiser) = self.organiser_mut()
         {
-            Arc::make_mut(&mut organiser.gift_cards)
-                .sellers
-                .insert(event);
+            Arc::make_mut(&mut organiser.gift_cards).sellers.insert(event);
         }
         if report.is_complete {
             // The event may have changed its mode, in a restore too.
             self.forget_gift_event_in(!report.is_test, event);
         }
-        self.change_gift_book(report.is_test, |book, outbox| {
-            book.receive(event, report, now_ms, outbox)
-        });
+        self.change_gift_book(report.is_test, |book, outbox| book.receive(event, report, now_ms, outbox));
     }
 
     pub(crate) fn forget_gift_event(&mut self, event: SaleId) {
@@ -330,16 +269,8 @@ impl Sale {
     /// Prepares the book for the recount after a forced takeover, which may have lost the reports of any of `events`.
     /// The grants that have not been delivered are decided again after it.
     pub(crate) fn distrust_gift_book(&mut self, events: &[SaleId]) {
-        let is_used = |it: &Books| {
-            !it.sellers.is_empty()
-                || it
-                    .live
-                    .events
-                    .iter()
-                    .chain(it.test.events.iter())
-                    .next()
-                    .is_some()
-        };
+        let is_used =
+            |it: &Books| !it.sellers.is_empty() || it.live.events.iter().chain(it.test.events.iter()).next().is_some();
         if !self.organiser().is_some_and(|it| is_used(&it.gift_cards)) {
             return;
         }
@@ -359,10 +290,7 @@ impl Sale {
                 }
                 for at in &grants {
                     if let Some(mut entry) = book.entries.get(*at) {
-                        entry
-                            .reservation
-                            .iter_mut()
-                            .for_each(|it| it.is_granted = None);
+                        entry.reservation.iter_mut().for_each(|it| it.is_granted = None);
                         book.entries.set(*at, entry);
                     }
                 }
@@ -374,11 +302,7 @@ impl Sale {
         for is_test in [false, true] {
             self.change_gift_book(is_test, |book, outbox| {
                 book.awaited = book.events.iter().collect();
-                outbox.extend(
-                    book.events
-                        .iter()
-                        .map(|event| (event, Message::GiftCardRecount)),
-                );
+                outbox.extend(book.events.iter().map(|event| (event, Message::GiftCardRecount)));
             });
         }
     }
@@ -390,9 +314,7 @@ impl Sale {
         is_blocked: bool,
     ) -> Result<(), Rejection> {
         let book = self.organiser().map(|it| it.gift_cards.book(is_test));
-        let key = book
-            .and_then(|it| it.numbers.get(number))
-            .ok_or(Rejection::UnknownVoucher)?;
+        let key = book.and_then(|it| it.numbers.get(number)).ok_or(Rejection::UnknownVoucher)?;
         self.change_gift_book(is_test, |book, _| {
             if let Some(card) = book.cards.get(key) {
                 book.cards.set(key, Card { is_blocked, ..card });

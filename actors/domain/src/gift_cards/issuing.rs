@@ -18,15 +18,8 @@ const ALPHABET: &[u8; 32] = b"23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
 
 fn spell(hash: u128) -> String {
     let bytes = hash.to_le_bytes();
-    let letter = |byte: &u8| {
-        ALPHABET
-            .get(usize::from(byte & 31))
-            .copied()
-            .map(char::from)
-    };
-    let groups = bytes
-        .chunks(4)
-        .map(|it| String::from_iter(it.iter().filter_map(letter)));
+    let letter = |byte: &u8| ALPHABET.get(usize::from(byte & 31)).copied().map(char::from);
+    let groups = bytes.chunks(4).map(|it| String::from_iter(it.iter().filter_map(letter)));
     Vec::from_iter(groups).join("-")
 }
 
@@ -59,19 +52,11 @@ impl Sale {
     pub(crate) fn replace_gift_code(&mut self, ticket: &Ticket) {
         if let Some(id) = self.sold_card_id(ticket)
             && let Some(entry) = self.gift_entry(id)
-            && let generation = entry
-                .new_code
-                .map_or(1, |it| it.generation.saturating_add(1))
+            && let generation = entry.new_code.map_or(1, |it| it.generation.saturating_add(1))
             && let Some(code) = self.later_gift_code(id, generation)
         {
             let (key, ending) = (voucher_key(&code), code.as_bytes().last_chunk().copied());
-            self.change_gift_entry(id, |it| {
-                it.new_code = Some(NewCode {
-                    generation,
-                    key,
-                    ending,
-                })
-            });
+            self.change_gift_entry(id, |it| it.new_code = Some(NewCode { generation, key, ending }));
         }
     }
 
@@ -90,8 +75,7 @@ impl Sale {
     /// Returns the event's own vouchers that have not become cards.
     pub fn convertible_vouchers(&self) -> Vec<u128> {
         let all = self.after_sale.vouchers.entries();
-        let own =
-            all.filter(|(key, left)| **left > 0 || self.gift_entry((NO_ORDER, *key)).is_none());
+        let own = all.filter(|(key, left)| **left > 0 || self.gift_entry((NO_ORDER, *key)).is_none());
         own.map(|(key, _)| key).collect()
     }
 
@@ -103,10 +87,7 @@ impl Sale {
 
     pub(super) fn sold_card_id(&self, ticket: &Ticket) -> Option<EntryId> {
         let place = self.sells_gift_cards().then_some(ticket.number.place)?;
-        Some((
-            ticket.order,
-            voucher_key(&self.gift_code(ticket.order, Some(place))?),
-        ))
+        Some((ticket.order, voucher_key(&self.gift_code(ticket.order, Some(place))?)))
     }
 
     /// Refuses what would pay for sold cards, or pass them on, without asking whether they are spent.
@@ -176,13 +157,7 @@ impl Sale {
         let priced = self.listed_price_of_order(ticket.order)?;
         let category = self.category_at(ticket.place, priced.price.at_ms);
         let listed = priced.price_list.list.list_price(category, ticket.kind?);
-        listed.or_else(|| {
-            priced
-                .price
-                .list_prices()
-                .get(usize::from(ticket.number.place))
-                .copied()
-        })
+        listed.or_else(|| priced.price.list_prices().get(usize::from(ticket.number.place)).copied())
     }
 
     /// A buyer cannot have both a chargeback and a card for the same payment.
@@ -191,11 +166,7 @@ impl Sale {
             return;
         };
         let is_disputed = charge.is_disputed();
-        let mut lost = if charge.is_lost() {
-            charge.disputed()
-        } else {
-            0
-        };
+        let mut lost = if charge.is_lost() { charge.disputed() } else { 0 };
         for order in self.orders_funded_by(payment) {
             if let Some((code, value)) = self.refund_gift_card(order) {
                 let part = lost.min(value);
@@ -213,8 +184,7 @@ impl Sale {
             if let Some((code, _)) = self.refund_gift_card(order) {
                 self.change_issued_card((self.first_order(order), voucher_key(&code)), |it| {
                     let part = amount.min(it.net());
-                    (it.debited, amount) =
-                        (it.debited.saturating_add(part), amount.saturating_sub(part));
+                    (it.debited, amount) = (it.debited.saturating_add(part), amount.saturating_sub(part));
                 });
             }
         }
@@ -223,27 +193,17 @@ impl Sale {
     /// Returns the card for an order's refunds, which starts empty.
     pub(crate) fn open_refund_card(&mut self, order: OrderId, code: &str) -> FundSource {
         let key = voucher_key(code);
-        self.change_gift_entry((self.first_order(order), key), |it| {
-            it.issue(EntryKind::Refund, code)
-        });
+        self.change_gift_entry((self.first_order(order), key), |it| it.issue(EntryKind::Refund, code));
         FundSource::Voucher { key }
     }
 
     pub(super) fn write_off_gift_card(&mut self, id: EntryId, total: i64) {
         self.change_issued_card(id, |it| it.written_off = total.min(it.debited).max(0));
-        let cause = if id.0 == NO_ORDER {
-            Cause::Transfer
-        } else {
-            Cause::Dispute
-        };
+        let cause = if id.0 == NO_ORDER { Cause::Transfer } else { Cause::Dispute };
         self.post(cause, id.0);
     }
 
-    pub(crate) fn check_gift_card_import(
-        &self,
-        organiser: SaleId,
-        key: CardKey,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_gift_card_import(&self, organiser: SaleId, key: CardKey) -> Result<(), Rejection> {
         self.check_gift_organiser(organiser)?;
         let issued = self.gift_entry((NO_ORDER, key)).map_or(0, |it| it.net());
         if issued > 0 || self.voucher(key).is_some_and(|left| left > 0) {

@@ -53,10 +53,7 @@ stored!(CardPage: liability cards sellers);
 impl CardView {
     /// Returns the last characters of the code, unless the card was imported.
     pub fn ending(&self) -> String {
-        let ending = self
-            .entries
-            .iter()
-            .find_map(|(_, it)| it.new_code.map_or(it.ending, |new| new.ending));
+        let ending = self.entries.iter().find_map(|(_, it)| it.new_code.map_or(it.ending, |new| new.ending));
         ending.into_iter().flatten().map(char::from).collect()
     }
 
@@ -69,15 +66,8 @@ impl CardView {
     }
 
     pub fn reserved_for(&self, event: SaleId, hold: Option<HoldId>) -> i64 {
-        let is_for_hold = |entry: &Entry| {
-            entry
-                .reservation
-                .is_some_and(|it| hold.is_some() && it.hold == hold)
-        };
-        let own = self
-            .entries
-            .iter()
-            .filter(|(source, it)| source.0 == event && is_for_hold(it));
+        let is_for_hold = |entry: &Entry| entry.reservation.is_some_and(|it| hold.is_some() && it.hold == hold);
+        let own = self.entries.iter().filter(|(source, it)| source.0 == event && is_for_hold(it));
         sum(own.map(|(_, it)| it.reserved()))
     }
 
@@ -88,18 +78,12 @@ impl CardView {
 
     /// Adds what a hold has reserved already.
     pub fn available_to(&self, event: SaleId, hold: Option<HoldId>) -> i64 {
-        self.available()
-            .saturating_add(self.reserved_for(event, hold))
-            .min(self.balance)
+        self.available().saturating_add(self.reserved_for(event, hold)).min(self.balance)
     }
 
     /// Returns the most that the card can pay in an event.
     pub fn spendable(&self, sale: &Sale, event: SaleId, hold: Option<HoldId>) -> i64 {
-        if self.is_blocked
-            || self.is_disputed()
-            || self.unit != sale.money_unit()
-            || sale.sells_gift_cards()
-        {
+        if self.is_blocked || self.is_disputed() || self.unit != sale.money_unit() || sale.sells_gift_cards() {
             return 0;
         }
         self.available_to(event, hold)
@@ -116,9 +100,7 @@ impl Book {
 
     fn view(&self, key: CardKey) -> Option<CardView> {
         let (card, entries) = (self.cards.get(key)?, Vec::from_iter(self.entries_of(key)));
-        let issues = entries
-            .iter()
-            .filter(|(_, it)| it.kind != EntryKind::Payment);
+        let issues = entries.iter().filter(|(_, it)| it.kind != EntryKind::Payment);
         Some(CardView {
             key,
             number: card.number,

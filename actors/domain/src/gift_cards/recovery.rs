@@ -35,9 +35,7 @@ impl GiftCards {
             }
         }
         for (id, mut entry) in Vec::from_iter(self.entries()) {
-            entry.new_code = entry
-                .new_code
-                .max(later.entries.get(id).and_then(|it| it.new_code));
+            entry.new_code = entry.new_code.max(later.entries.get(id).and_then(|it| it.new_code));
             // This also thaws what was a card at the restore point.
             self.store(id, entry);
         }
@@ -50,12 +48,7 @@ impl GiftCards {
     }
 
     /// Brings back what has happened to the entries of `orders` since `base`. The resolver reports them afterwards.
-    pub fn reinstate(
-        &mut self,
-        base: Option<&GiftCards>,
-        recorded: &GiftCards,
-        orders: &BTreeSet<OrderId>,
-    ) {
+    pub fn reinstate(&mut self, base: Option<&GiftCards>, recorded: &GiftCards, orders: &BTreeSet<OrderId>) {
         self.keep_settings(recorded);
         for (id, mut entry) in recorded.entries().filter(|(id, _)| orders.contains(&id.0)) {
             let current = self.entries.get(id).unwrap_or_default();
@@ -117,13 +110,7 @@ impl Sale {
             return;
         };
         let mut rebuilt = Arc::unwrap_or_clone(cards.without_orders());
-        cards
-            .entries()
-            .for_each(|(id, entry)| rebuilt.store(id, entry));
-        claim(
-            "gift card reservations are indexed",
-            rebuilt == *cards,
-            String::new(),
-        );
+        cards.entries().for_each(|(id, entry)| rebuilt.store(id, entry));
+        claim("gift card reservations are indexed", rebuilt == *cards, String::new());
     }
 }

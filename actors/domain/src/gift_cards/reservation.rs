@@ -27,10 +27,7 @@ impl Sale {
     /// Returns what a card with this much `available` pays for a hold. A card cannot buy another one, which would
     /// escape a chargeback.
     pub(crate) fn gift_card_credit(&self, hold: HoldId, available: i64) -> i64 {
-        match self
-            .price_of_hold(hold)
-            .filter(|_| !self.sells_gift_cards())
-        {
+        match self.price_of_hold(hold).filter(|_| !self.sells_gift_cards()) {
             Some(priced) if available >= priced.price.total => priced.price.total,
             Some(priced) => priced.price_list.list.round_down_to_step(available.max(0)),
             None => 0,
@@ -38,40 +35,20 @@ impl Sale {
     }
 
     /// Works like `gift_card_credit` for a hold that the partner can check out.
-    pub fn quote_gift_card(
-        &self,
-        hold: HoldId,
-        partner: PartnerId,
-        available: i64,
-    ) -> Result<i64, Rejection> {
+    pub fn quote_gift_card(&self, hold: HoldId, partner: PartnerId, available: i64) -> Result<i64, Rejection> {
         self.check_checkout(self.seating.check_hold(hold, partner)?.hold())?;
         Ok(self.gift_card_credit(hold, available))
     }
 
     /// Returns the card that is reserved for a hold and its future order, and the amount.
-    pub(crate) fn reserved_gift_card(
-        &self,
-        hold: HoldId,
-        order: OrderId,
-    ) -> Option<(CardKey, i64)> {
-        let id = self
-            .gift_cards()?
-            .holds
-            .get(hold)
-            .filter(|id| id.0 == order)?;
+    pub(crate) fn reserved_gift_card(&self, hold: HoldId, order: OrderId) -> Option<(CardKey, i64)> {
+        let id = self.gift_cards()?.holds.get(hold).filter(|id| id.0 == order)?;
         Some((id.1, self.gift_entry(id)?.reserved())).filter(|(_, amount)| *amount > 0)
     }
 
     /// Takes reserved money from a card, and drafts it.
-    pub(crate) fn spend_gift_card(
-        &mut self,
-        hold: HoldId,
-        order: OrderId,
-        amount: i64,
-    ) -> Option<Fund> {
-        let (key, _) = self
-            .reserved_gift_card(hold, order)
-            .filter(|_| amount > 0)?;
+    pub(crate) fn spend_gift_card(&mut self, hold: HoldId, order: OrderId, amount: i64) -> Option<Fund> {
+        let (key, _) = self.reserved_gift_card(hold, order).filter(|_| amount > 0)?;
         self.change_gift_entry((order, key), |entry| {
             entry.debited = entry.debited.saturating_add(amount);
             entry.reservation = None;
@@ -95,12 +72,7 @@ impl Sale {
             if let Some(hold) = hold {
                 self.release_gift_card(hold, None);
             }
-            let reservation = Reservation {
-                hold,
-                limit,
-                request: self.next_serial(),
-                is_granted: None,
-            };
+            let reservation = Reservation { hold, limit, request: self.next_serial(), is_granted: None };
             self.change_gift_entry(id, |it| it.reservation = Some(reservation));
             return Err(Rejection::CodeUnconfirmed { wait_ms: WAIT_MS });
         };
@@ -120,10 +92,7 @@ impl Sale {
 
     /// Reserves the whole value of the cards whose purchase is to be refunded.
     pub(crate) fn reserve_refunded_cards(&mut self, removal: &Removal) -> Result<(), Rejection> {
-        let cards = removal
-            .tickets
-            .iter()
-            .filter_map(|it| self.sold_card_id(it));
+        let cards = removal.tickets.iter().filter_map(|it| self.sold_card_id(it));
         let cards = cards.filter(|id| self.gift_entry(*id).is_some());
         let (ids, mut result) = (Vec::from_iter(cards), Ok(()));
         for id in &ids {
@@ -156,9 +125,8 @@ impl Sale {
     #[cold]
     pub(crate) fn release_gift_cards(&mut self, first_change: usize, changes: &[Change]) {
         for change in changes.iter().skip(first_change) {
-            if let Fact::HoldReleased { hold, .. }
-            | Fact::HoldExpired { hold, .. }
-            | Fact::OrderPlaced { hold, .. } = change.fact
+            if let Fact::HoldReleased { hold, .. } | Fact::HoldExpired { hold, .. } | Fact::OrderPlaced { hold, .. } =
+                change.fact
             {
                 self.release_gift_card(hold, None);
             }
@@ -176,17 +144,9 @@ impl Sale {
         first.map_or(u64::MAX, |(at_ms, _)| *at_ms)
     }
 
-    pub(super) fn decide_gift_reservation(
-        &mut self,
-        id: EntryId,
-        request: Serial,
-        is_granted: bool,
-    ) {
+    pub(super) fn decide_gift_reservation(&mut self, id: EntryId, request: Serial, is_granted: bool) {
         if let Some(mut entry) = self.gift_entry(id)
-            && let Some(reservation) = entry
-                .reservation
-                .as_mut()
-                .filter(|it| it.request == request)
+            && let Some(reservation) = entry.reservation.as_mut().filter(|it| it.request == request)
         {
             reservation.is_granted = Some(is_granted);
             self.gift_cards_mut().store(id, entry);
@@ -196,9 +156,7 @@ impl Sale {
     /// A pinned hold keeps its reservation, because a prepared part of a basket must not fail.
     pub(super) fn revoke_gift_reservation(&mut self, id: EntryId, request: Serial) {
         let reservation = self.gift_entry(id).and_then(|it| it.reservation);
-        let hold = reservation
-            .filter(|it| it.request == request)
-            .and_then(|it| self.hold(it.hold?));
+        let hold = reservation.filter(|it| it.request == request).and_then(|it| self.hold(it.hold?));
         if hold.is_some_and(|it| it.deadline_ms != PINNED_MS) {
             self.end_gift_reservation(id);
         }

@@ -71,13 +71,8 @@ impl Generations {
         // Keys are evicted roughly in timestamp order, so try the oldest generation before searching.
         let oldest = self.older.first();
         let is_oldest = oldest.is_some_and(|oldest| made_at_ms <= oldest.until_ms);
-        let position = if is_oldest {
-            0
-        } else {
-            self.position(made_at_ms)
-        };
-        let Generation { live, index, .. } =
-            self.older.get_mut(position).unwrap_or(&mut self.young);
+        let position = if is_oldest { 0 } else { self.position(made_at_ms) };
+        let Generation { live, index, .. } = self.older.get_mut(position).unwrap_or(&mut self.young);
         *live = live.saturating_sub(1);
         if index.len() > LARGE {
             let (hash, reference) = entry();
@@ -117,21 +112,13 @@ mod tests {
     fn run(time: impl Fn(u32) -> u64) {
         let mut keys = Generations::default();
         let is_permanent = |key: u32| key.trailing_zeros() >= 10;
-        let has = |keys: &Generations, key| {
-            keys.for_time(time(key))
-                .find(hash(key), |it| it == key)
-                .is_some()
-        };
+        let has = |keys: &Generations, key| keys.for_time(time(key)).find(hash(key), |it| it == key).is_some();
         for key in 0..230_000_u32 {
             assert!(!has(&keys, key));
             keys.insert(time(key), hash(key), key);
             if let Some(old) = key.checked_sub(WINDOW).filter(|old| !is_permanent(*old)) {
                 assert!(has(&keys, old), "{old}");
-                keys.remove(
-                    time(old),
-                    || (hash(old), old),
-                    |it| it > old || is_permanent(it),
-                );
+                keys.remove(time(old), || (hash(old), old), |it| it > old || is_permanent(it));
             }
         }
         let mut left = (0..230_000).filter(|key| *key >= 200_000 || is_permanent(*key));

@@ -16,10 +16,7 @@ pub(super) struct Key {
 impl Key {
     pub(super) fn new(partner: PartnerId, key: IdempotencyKey) -> Key {
         let [a, b, c, d] = [key.0 >> 96, key.0 >> 64, key.0 >> 32, key.0];
-        Key {
-            words: [a as u32, b as u32, c as u32, d as u32],
-            partner,
-        }
+        Key { words: [a as u32, b as u32, c as u32, d as u32], partner }
     }
 
     #[inline]
@@ -56,14 +53,7 @@ impl SuccessSlot {
     pub(super) fn new(key: Key, request_hash: u64, at_ms: u64, done: &Done) -> SuccessSlot {
         // A hold lives for less than 2^32 ms, so its deadline is never farther away than that.
         let ttl_ms = u32::try_from(done.deadline_ms.saturating_sub(at_ms)).unwrap_or(u32::MAX);
-        SuccessSlot {
-            key,
-            ttl_ms,
-            request_hash,
-            at_ms,
-            revision: done.revision,
-            seats: done.seats.clone(),
-        }
+        SuccessSlot { key, ttl_ms, request_hash, at_ms, revision: done.revision, seats: done.seats.clone() }
     }
 
     pub(super) fn done(&self) -> Done {
@@ -71,11 +61,7 @@ impl SuccessSlot {
             0 => 0,
             ttl_ms => self.at_ms.saturating_add(u64::from(ttl_ms)),
         };
-        Done {
-            revision: self.revision,
-            deadline_ms,
-            seats: self.seats.clone(),
-        }
+        Done { revision: self.revision, deadline_ms, seats: self.seats.clone() }
     }
 
     pub(super) fn export(&self) -> RememberedSuccess {

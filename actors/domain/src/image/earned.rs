@@ -85,10 +85,8 @@ impl SaleImage {
             earnings.tax = earnings.tax.saturating_add(price.tax);
             let runs = self.seating.primary_places(&order.seats);
             let places = runs.iter().flat_map(|run| {
-                let is_general = matches!(
-                    self.venue.sections.get(usize::from(run.section)),
-                    Some(SectionPlan::General { .. })
-                );
+                let is_general =
+                    matches!(self.venue.sections.get(usize::from(run.section)), Some(SectionPlan::General { .. }));
                 (0..u32::from(run.count)).map(move |at| SeatRef {
                     section: run.section,
                     seat: run.first.saturating_add(if is_general { 0 } else { at }),

@@ -46,12 +46,7 @@ impl Sale {
             card_issuer: manifest.card_issuer,
             ..Record::default()
         };
-        let batches = self
-            .after_sale_header()
-            .imports
-            .current
-            .iter()
-            .flat_map(|it| &it.batches);
+        let batches = self.after_sale_header().imports.current.iter().flat_map(|it| &it.batches);
         for item in batches.flat_map(|batch| batch.iter()) {
             match item {
                 Item::Order { order } => {
@@ -59,9 +54,7 @@ impl Sale {
                     record.tickets = record.tickets.saturating_add(order.tickets.len() as u32);
                 }
                 Item::Voucher { key, amount } => record.vouchers.push((*key, *amount)),
-                Item::Block { purpose, seats } => {
-                    record.blocks.push((purpose.clone(), seats.clone()))
-                }
+                Item::Block { purpose, seats } => record.blocks.push((purpose.clone(), seats.clone())),
                 Item::Holder { .. } => {}
             }
         }
@@ -73,10 +66,7 @@ impl Sale {
         self.changing = true;
         let history = Arc::make_mut(&mut self.extensions.imports);
         history.retain(|it| it.id != record.id);
-        history.insert(
-            history.partition_point(|it| it.at_ms <= record.at_ms),
-            Arc::new(record),
-        );
+        history.insert(history.partition_point(|it| it.at_ms <= record.at_ms), Arc::new(record));
         if history.len() > RECORDS_MAX {
             history.remove(0);
         }
@@ -84,8 +74,7 @@ impl Sale {
 
     /// Keeps only the imports of house seats, because a reset of test data deletes everything else.
     pub(crate) fn forget_imported_orders(&mut self) {
-        Arc::make_mut(&mut self.extensions.imports)
-            .retain(|it| it.orders.is_empty() && it.vouchers.is_empty());
+        Arc::make_mut(&mut self.extensions.imports).retain(|it| it.orders.is_empty() && it.vouchers.is_empty());
     }
 
     /// Brings back the records of the imports whose orders or vouchers a reinstatement has brought back.

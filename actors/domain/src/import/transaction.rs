@@ -39,12 +39,10 @@ impl Manifest {
 
     pub(crate) fn check_staged(&self, sale: &Sale, event: SaleId) -> Result<(), Rejection> {
         let import = sale.after_sale_header().imports.undecided(self.id);
-        let is_complete = import.zip(self.part_of(event)).is_some_and(|(it, part)| {
-            (it.event, it.home, it.batches.len()) == (event, NO_HOME, part.batches as usize)
-        });
-        let import = import
-            .filter(|_| is_complete)
-            .ok_or(Rejection::ImportAborted)?;
+        let is_complete = import
+            .zip(self.part_of(event))
+            .is_some_and(|(it, part)| (it.event, it.home, it.batches.len()) == (event, NO_HOME, part.batches as usize));
+        let import = import.filter(|_| is_complete).ok_or(Rejection::ImportAborted)?;
         let Some(organiser) = self.card_issuer else {
             return Ok(());
         };
@@ -64,9 +62,7 @@ impl Part for Manifest {
 
     fn orders(&self, _plan: &Plan) -> Vec<(SaleId, OrderId)> {
         let parts = self.parts.iter();
-        parts
-            .flat_map(|part| part.orders.iter().map(|order| (part.event, *order)))
-            .collect()
+        parts.flat_map(|part| part.orders.iter().map(|order| (part.event, *order))).collect()
     }
 
     /// Staging has reserved everything, and the transaction's record keeps the rows from expiring.
@@ -82,9 +78,7 @@ impl Part for Manifest {
             }
             // A reinstatement brings back the transaction and its orders, but no staged rows.
             Err(_) if self.is_applied(sale, cx) => {}
-            Err(why) => {
-                sale.report_discrepancy(self.name(), self.orders(cx.plan), Finding::Lost { why })
-            }
+            Err(why) => sale.report_discrepancy(self.name(), self.orders(cx.plan), Finding::Lost { why }),
         }
     }
 
@@ -113,8 +107,7 @@ impl Sale {
     pub(crate) fn is_staging(&self, id: u128) -> bool {
         self.after_sale_header().imports.undecided(id).is_some()
             && !self.protocol().open.values().any(|record| {
-                record.status == Status::Prepared
-                    && matches!(&record.plan.work, Work::Import(it) if it.id == id)
+                record.status == Status::Prepared && matches!(&record.plan.work, Work::Import(it) if it.id == id)
             })
     }
 
@@ -126,7 +119,6 @@ impl Sale {
             return Some(Service::Import { id, step });
         }
         let is_silent = now_ms.saturating_sub(import.heard_at_ms) >= ABORT_AFTER_MS;
-        (import.home == NO_HOME && is_silent && self.is_staging(id))
-            .then_some(Service::AbortImport { id })
+        (import.home == NO_HOME && is_silent && self.is_staging(id)).then_some(Service::AbortImport { id })
     }
 }

@@ -34,10 +34,7 @@ impl Part for Undo {
     }
 
     fn orders(&self, plan: &Plan) -> Vec<(SaleId, OrderId)> {
-        self.orders
-            .iter()
-            .map(|order| (plan.coordinator, *order))
-            .collect()
+        self.orders.iter().map(|order| (plan.coordinator, *order)).collect()
     }
 
     /// The transaction's record then keeps buyers and the door away from the orders.
@@ -75,8 +72,7 @@ impl Part for Undo {
     fn abort(&self, _sale: &mut Sale, _cx: &mut Context<'_>, _refusal: Refusal) {}
 
     fn is_applied(&self, sale: &Sale, _cx: &Context<'_>) -> bool {
-        sale.import_record(self.id)
-            .is_some_and(|it| it.undone_at_ms.is_some())
+        sale.import_record(self.id).is_some_and(|it| it.undone_at_ms.is_some())
     }
 
     /// The other events may have sold the seats again.
@@ -94,18 +90,14 @@ impl Sale {
     pub fn is_undone_order(&self, order: OrderId) -> bool {
         self.is_imported(order)
             && !self.is_paid(order)
-            && self
-                .recorded_money(order)
-                .is_some_and(|it| it.reversals.is_empty())
+            && self.recorded_money(order).is_some_and(|it| it.reversals.is_empty())
     }
 
     /// Returns whether a voucher exists, other than as the empty remainder of an undone import.
     pub fn is_voucher_issued(&self, key: u128) -> bool {
         let label = self.after_sale.voucher_labels.get(key);
-        let is_undone =
-            self.has(Feature::Protocol) && label.is_some_and(|it| it.reference == UNDONE);
-        self.voucher(key)
-            .is_some_and(|balance| balance != 0 || !is_undone)
+        let is_undone = self.has(Feature::Protocol) && label.is_some_and(|it| it.reference == UNDONE);
+        self.voucher(key).is_some_and(|balance| balance != 0 || !is_undone)
     }
 
     pub fn issued_vouchers(&self) -> Vec<u128> {
@@ -125,12 +117,7 @@ impl Sale {
         attempts
             .filter(|it| matches!(&it.plan.work, Work::UndoImport(undo) if undo.id == id))
             .max_by_key(|it| it.changed)
-            .map(|it| {
-                (
-                    it.status,
-                    it.status != Status::Prepared && it.waiting.is_empty(),
-                )
-            })
+            .map(|it| (it.status, it.status != Status::Prepared && it.waiting.is_empty()))
     }
 
     pub(crate) fn check_undo_import(&self, id: u128) -> Result<(), Rejection> {
@@ -158,20 +145,14 @@ impl Sale {
     }
 
     pub(crate) fn check_not_being_undone(&self, order: OrderId) -> Result<(), Rejection> {
-        if self.is_imported(order)
-            && self
-                .imports_being_undone()
-                .any(|it| it.orders.binary_search(&order).is_ok())
-        {
+        if self.is_imported(order) && self.imports_being_undone().any(|it| it.orders.binary_search(&order).is_ok()) {
             return Err(Rejection::ImportUnderWay);
         }
         Ok(())
     }
 
     fn live_import(&self, id: u128) -> Option<&Record> {
-        self.import_record(id)
-            .map(|it| &**it)
-            .filter(|it| it.undone_at_ms.is_none())
+        self.import_record(id).map(|it| &**it).filter(|it| it.undone_at_ms.is_none())
     }
 
     /// Returns whether anything depends on an order. A cancelled one counts only if its tickets live on in another.
@@ -182,19 +163,11 @@ impl Sale {
         if !self.is_paid(order) {
             return !record.exchanges.is_empty()
                 || record.rebooked.iter().any(|it| it.reversal.is_some())
-                || self
-                    .reversals(order)
-                    .iter()
-                    .any(|it| it.resale_profit.is_some());
+                || self.reversals(order).iter().any(|it| it.resale_profit.is_some());
         }
         let number = self.orders.get(order).map_or(0, |it| it.sold.index());
         let places = (0..=u16::MAX).take(self.issued_ticket_count(order) as usize);
-        let mut tickets = places.filter_map(|place| {
-            self.ticket_record(TicketNumber {
-                order: number,
-                place,
-            })
-        });
+        let mut tickets = places.filter_map(|place| self.ticket_record(TicketNumber { order: number, place }));
         tickets.any(|it| it.has_entered() || it.is_given || it.offer.is_some())
             || !self.reversals(order).is_empty()
             || !record.invoices.is_empty()
@@ -214,19 +187,14 @@ impl Sale {
         {
             for ticket in &removal.tickets {
                 if self.ticket_record(ticket.number).is_some() {
-                    self.after_sale
-                        .ticket_records
-                        .update(ticket.number, |it| it.barcode = 0);
+                    self.after_sale.ticket_records.update(ticket.number, |it| it.barcode = 0);
                 }
             }
             self.vacate(removal, changes);
             // Only the number of an erased contact stays, so that the next import does not bring that person back.
-            let erased = self
-                .contact_number(order)
-                .filter(|it| self.vault.get(*it).is_none());
+            let erased = self.contact_number(order).filter(|it| self.vault.get(*it).is_none());
             self.change_after_sale_record(order, |record| {
-                (record.funds, record.imported, record.contact) =
-                    (Vec::new(), Some(Box::default()), erased);
+                (record.funds, record.imported, record.contact) = (Vec::new(), Some(Box::default()), erased);
             });
             self.put_money(order, OrderMoney::default());
             envelopes.extend(self.vault.of_order(order));
@@ -245,17 +213,13 @@ impl Sale {
         self.credit_voucher(key, amount);
         self.draft(Account::Organiser, amount);
         self.post(Cause::Transfer, OrderId(0));
-        self.after_sale
-            .voucher_labels
-            .update(key, |label| label.reference = reference.into());
+        self.after_sale.voucher_labels.update(key, |label| label.reference = reference.into());
     }
 
     /// Releases the seats that are still blocked for this purpose.
     fn withdraw_block(&mut self, name: &str, seats: &[SeatRun], changes: &mut Vec<Change>) {
         let purpose = self.purposes().iter().find(|it| it.name == name);
-        let is_kept = |seat: &SeatRef| {
-            self.is_seat_blocked(*seat) && purpose.is_some_and(|it| it.contains(*seat))
-        };
+        let is_kept = |seat: &SeatRef| self.is_seat_blocked(*seat) && purpose.is_some_and(|it| it.contains(*seat));
         let mut seats = Vec::from_iter(self.places_of(&SeatRuns::from_slice(seats)));
         seats.retain(is_kept);
         let _none_left = self.unblock_seats(&seats, changes);

@@ -22,33 +22,18 @@ impl Sale {
         };
         let mut postings = self.ledger().postings();
         let unbalanced = postings.find(|posting| !posting.is_balanced());
-        check(
-            "each posting sums to zero",
-            unbalanced.map(|posting| format!("{posting:?}")),
-        );
-        check(
-            "provider account balances match the payments",
-            self.provider_mismatch(),
-        );
+        check("each posting sums to zero", unbalanced.map(|posting| format!("{posting:?}")));
+        check("provider account balances match the payments", self.provider_mismatch());
         check("refundable funds are covered", self.overdrawn());
-        check(
-            "the voucher account equals the sum of voucher balances",
-            self.voucher_mismatch(),
-        );
+        check("the voucher account equals the sum of voucher balances", self.voucher_mismatch());
         let records = &self.after_sale.ticket_records;
         let invalid = records.all().find(|(number, record)| {
             (record.offer.is_some() || !record.medium.is_empty()) && self.ticket(*number).is_err()
         });
-        check(
-            "only a valid ticket has a resale offer, wristband or card",
-            invalid.map(|ticket| format!("{ticket:?}")),
-        );
+        check("only a valid ticket has a resale offer, wristband or card", invalid.map(|ticket| format!("{ticket:?}")));
         let entered = records.all().filter(|(_, it)| it.has_entered()).count();
         let is_miscounted = entered != self.after_sale_header().tally.entered as usize;
-        check(
-            "tickets that entered are counted",
-            is_miscounted.then(|| entered.to_string()),
-        );
+        check("tickets that entered are counted", is_miscounted.then(|| entered.to_string()));
     }
 
     /// Reverses every payment and transfer in a copy of the ledger, and describes any balance left on a provider's
@@ -64,9 +49,7 @@ impl Sale {
             ledger.draft(leg.account, leg.currency, leg.amount.saturating_neg());
         }
         ledger.post(0, Cause::Transfer, OrderId(0));
-        let leftover = ledger
-            .balances()
-            .find(|it| it.account.custodian().is_some());
+        let leftover = ledger.balances().find(|it| it.account.custodian().is_some());
         leftover.map(|leg| format!("{leg:?}"))
     }
 
@@ -75,12 +58,8 @@ impl Sale {
         let mut claimed: BTreeMap<OrderId, i64> = BTreeMap::new();
         for (id, record) in self.orders.records() {
             let funds = self.funds(id);
-            let priced = self
-                .price_of_order(id)
-                .filter(|_| record.state == OrderState::Paid);
-            if sum(funds.iter().map(|fund| fund.amount))
-                > priced.map_or(0, |priced| priced.price.total)
-            {
+            let priced = self.price_of_order(id).filter(|_| record.state == OrderState::Paid);
+            if sum(funds.iter().map(|fund| fund.amount)) > priced.map_or(0, |priced| priced.price.total) {
                 return Some(format!("{id:?} {funds:?}"));
             }
             let money = self.recorded_money(id).into_iter();
@@ -88,10 +67,7 @@ impl Sale {
                 let premium = it.premium.map(|premium| premium.fund);
                 it.kept.iter().copied().chain(premium)
             });
-            for fund in retained_and_premium
-                .filter(|it| !self.has_lost_dispute(it.source))
-                .chain(funds)
-            {
+            for fund in retained_and_premium.filter(|it| !self.has_lost_dispute(it.source)).chain(funds) {
                 if let FundSource::Payment { order } = fund.source {
                     let amount = claimed.entry(order).or_default();
                     *amount = amount.saturating_add(fund.amount);

@@ -43,9 +43,7 @@ impl Sale {
         if let documents @ [_, ..] = self.invoices(order) {
             let money = self.money_of(order);
             let premium = money.premium.map_or(0, |premium| premium.fund.amount);
-            if Invoice::balance(documents).total()
-                != sum([funds, Fund::total(&money.kept), premium])
-            {
+            if Invoice::balance(documents).total() != sum([funds, Fund::total(&money.kept), premium]) {
                 return Some("invoices less credit notes equal what was paid");
             }
         }
@@ -84,9 +82,7 @@ impl Sale {
             let collected = sum(cash_flows.map(|(_, amount)| amount));
             amounts.extend(money.posted.credits());
             amounts.extend(money.posted_for_kept.credits());
-            if let Some(imported) = self
-                .after_sale_record(order)
-                .and_then(|after_sale| after_sale.imported.as_deref())
+            if let Some(imported) = self.after_sale_record(order).and_then(|after_sale| after_sale.imported.as_deref())
             {
                 amounts.extend(PostedShares::default().minus(imported).credits());
             }

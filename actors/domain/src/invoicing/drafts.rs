@@ -50,10 +50,7 @@ impl Draft {
             issued_at_ms: self.issued_at_ms,
             day: 0,
             service_at_ms: self.service_at_ms,
-            customer: self
-                .customer
-                .as_ref()
-                .map_or(0, |it| customer_digest(order, it)),
+            customer: self.customer.as_ref().map_or(0, |it| customer_digest(order, it)),
             heading: Default::default(),
             amounts: self.amounts.clone(),
             labels: Default::default(),
@@ -67,49 +64,29 @@ impl Sale {
     /// also returns the orders that are filed already.
     pub fn orders_to_file(&self, cursor: &mut Cursor, may_have_lost: bool) -> BTreeSet<OrderId> {
         let (protocol, filed) = (self.protocol(), &self.extensions.invoices);
-        let epoch = Some((
-            self.reset_count(),
-            protocol.serial.epoch,
-            protocol.reinstated_at_ms,
-        ));
+        let epoch = Some((self.reset_count(), protocol.serial.epoch, protocol.reinstated_at_ms));
         let is_new_epoch = cursor.epoch != epoch;
         let mut orders = core::mem::take(&mut cursor.unpaid);
         if is_new_epoch {
             let records = self.after_sale.records.entries();
-            orders.extend(
-                records
-                    .filter(|(_, it)| !it.invoices.is_empty())
-                    .map(|(id, _)| OrderId(id)),
-            );
+            orders.extend(records.filter(|(_, it)| !it.invoices.is_empty()).map(|(id, _)| OrderId(id)));
             let checkouts = self.vault.checkouts(OrderId(0)..=OrderId(u128::MAX));
-            orders.extend(
-                checkouts
-                    .map(|(order, ..)| order)
-                    .chain(filed.keys().copied()),
-            );
+            orders.extend(checkouts.map(|(order, ..)| order).chain(filed.keys().copied()));
         } else {
             let entries = (cursor.outbox..self.outbox_len()).filter_map(|it| self.outbox_entry(it));
             let issued = entries.filter(|it| matches!(it.topic, OutboxTopic::Invoiced { .. }));
             orders.extend(issued.filter_map(|it| self.nth_order(it.subject)));
-            let entries =
-                (cursor.vault..self.vault.total_stored()).filter_map(|it| self.vault.get(it));
+            let entries = (cursor.vault..self.vault.total_stored()).filter_map(|it| self.vault.get(it));
             let billed = entries.filter(|it| it.envelope.tags.invoice_to != 0);
             orders.extend(billed.filter_map(|it| it.origin.order()));
         }
         let unpaid = orders.iter().copied().filter(|order| {
             self.orders.get(*order).is_none()
-                && (self.billed_checkout(*order).is_some()
-                    || open_advance(self.filed_invoices(*order)).is_some())
+                && (self.billed_checkout(*order).is_some() || open_advance(self.filed_invoices(*order)).is_some())
         });
-        *cursor = Cursor {
-            epoch,
-            outbox: self.outbox_len(),
-            vault: self.vault.total_stored(),
-            unpaid: unpaid.collect(),
-        };
-        orders.retain(|order| {
-            self.needs_filing(*order) || is_new_epoch && may_have_lost && filed.contains_key(order)
-        });
+        *cursor =
+            Cursor { epoch, outbox: self.outbox_len(), vault: self.vault.total_stored(), unpaid: unpaid.collect() };
+        orders.retain(|order| self.needs_filing(*order) || is_new_epoch && may_have_lost && filed.contains_key(order));
         orders
     }
 
@@ -120,81 +97,48 @@ impl Sale {
             return !self.extensions.invoices.contains_key(&order)
                 && self.billed_checkout(order).is_some_and(|(hold, _)| {
                     self.awaited_basket(hold) == Some(order)
-                        || self
-                            .payment(order)
-                            .is_some_and(|it| it.transfer().is_some())
+                        || self.payment(order).is_some_and(|it| it.transfer().is_some())
                 });
         }
         !self.invoice_drafts(order, filed, false).is_empty()
     }
 
     /// Returns the documents that must follow the `filed` ones. `reissues` replaces the current invoice or receipt.
-    pub fn invoice_drafts(
-        &self,
-        order: OrderId,
-        filed: &[Arc<Document>],
-        reissues: bool,
-    ) -> Vec<Draft> {
+    pub fn invoice_drafts(&self, order: OrderId, filed: &[Arc<Document>], reissues: bool) -> Vec<Draft> {
         if self.orders.get(order).is_none() {
             return self.advance_drafts(order, filed);
         }
         let issued = self.invoices(order);
-        let last_filed =
-            (0..issued.len()).rfind(|index| self.filed_as(order, *index, filed).is_some());
+        let last_filed = (0..issued.len()).rfind(|index| self.filed_as(order, *index, filed).is_some());
         let mut first = last_filed.map_or(0, |index| index.saturating_add(1));
         let (mut drafts, mut is_replacement) = (Vec::new(), false);
         // The balances differ if the advance invoice was for another customer, or if a restore has undone a document.
-        let is_consistent =
-            || balance(filed) == Invoice::balance(issued.get(..first).unwrap_or_default());
+        let is_consistent = || balance(filed) == Invoice::balance(issued.get(..first).unwrap_or_default());
         if !issued.is_empty() && (reissues || first < issued.len() && !is_consistent()) {
             drafts.extend(self.void(filed));
             is_replacement = true;
             let mut earlier = issued.iter().take(first.saturating_add(1));
             first = earlier.rposition(|it| !it.is_credit_note()).unwrap_or(0);
         }
-        drafts.extend((0..).zip(issued).skip(first).map(|(index, it)| {
-            Draft {
-                source: Source::Issued {
-                    index,
-                    at_ms: it.at_ms,
-                },
-                is_credit_note: it.is_credit_note(),
-                is_legacy: !is_replacement
-                    && (it.kind == InvoiceKind::CarriedOver
-                        || Some(it.at_ms) <= self.after_sale.last_legacy_invoice_ms),
-                issued_at_ms: if is_replacement {
-                    self.now_ms
-                } else {
-                    it.at_ms
-                },
-                service_at_ms: it.service_at_ms,
-                customer: self
-                    .vault
-                    .envelope(Some(it.customer))
-                    .filter(|_| !it.is_credit_note())
-                    .cloned(),
-                amounts: it.amounts.clone(),
-            }
+        drafts.extend((0..).zip(issued).skip(first).map(|(index, it)| Draft {
+            source: Source::Issued { index, at_ms: it.at_ms },
+            is_credit_note: it.is_credit_note(),
+            is_legacy: !is_replacement
+                && (it.kind == InvoiceKind::CarriedOver || Some(it.at_ms) <= self.after_sale.last_legacy_invoice_ms),
+            issued_at_ms: if is_replacement { self.now_ms } else { it.at_ms },
+            service_at_ms: it.service_at_ms,
+            customer: self.vault.envelope(Some(it.customer)).filter(|_| !it.is_credit_note()).cloned(),
+            amounts: it.amounts.clone(),
         }));
         drafts
     }
 
     /// Returns the first document that was filed for an element of `Sale::invoices`.
-    pub fn filed_as<'a>(
-        &self,
-        order: OrderId,
-        index: usize,
-        filed: &'a [Arc<Document>],
-    ) -> Option<&'a Arc<Document>> {
+    pub fn filed_as<'a>(&self, order: OrderId, index: usize, filed: &'a [Arc<Document>]) -> Option<&'a Arc<Document>> {
         let issued = self.invoices(order).get(index)?;
-        let source = Source::Issued {
-            index: index as u32,
-            at_ms: issued.at_ms,
-        };
+        let source = Source::Issued { index: index as u32, at_ms: issued.at_ms };
         filed.iter().find(|it| it.source == source).or_else(|| {
-            let before_payment = filed
-                .split(|it| matches!(it.source, Source::Issued { .. }))
-                .next()?;
+            let before_payment = filed.split(|it| matches!(it.source, Source::Issued { .. })).next()?;
             let (_, advance) = open_advance(before_payment)?;
             let customer = self.vault.envelope(Some(issued.customer));
             let is_same = index == 0
@@ -206,11 +150,8 @@ impl Sale {
 
     fn advance_drafts(&self, order: OrderId, filed: &[Arc<Document>]) -> Vec<Draft> {
         let wanted = self.billed_checkout(order).filter(|(hold, _)| {
-            let is_awaited = self
-                .payment(order)
-                .is_some_and(|it| it.is_processing() && it.transfer().is_some());
-            filed.len() < UNPAID_DOCUMENTS_MAX
-                && (is_awaited || self.awaited_basket(*hold) == Some(order))
+            let is_awaited = self.payment(order).is_some_and(|it| it.is_processing() && it.transfer().is_some());
+            filed.len() < UNPAID_DOCUMENTS_MAX && (is_awaited || self.awaited_basket(*hold) == Some(order))
         });
         let mut drafts = Vec::new();
         if let Some((hold, advance)) = open_advance(filed) {
@@ -231,8 +172,7 @@ impl Sale {
                 is_credit_note: false,
                 is_legacy: false,
                 issued_at_ms: self.now_ms,
-                service_at_ms: self
-                    .service_at_ms(held.seats.as_slice().iter().map(|run| run.section)),
+                service_at_ms: self.service_at_ms(held.seats.as_slice().iter().map(|run| run.section)),
                 customer: Some(Arc::clone(customer)),
                 amounts: self.held_amounts(held)?,
             })
@@ -255,9 +195,7 @@ impl Sale {
 
     /// Returns the hold and the contact of an unpaid order that has a billing address.
     fn billed_checkout(&self, order: OrderId) -> Option<(HoldId, &Arc<Envelope>)> {
-        let entry = self
-            .contact_entry(order)
-            .filter(|it| it.envelope.tags.invoice_to != 0)?;
+        let entry = self.contact_entry(order).filter(|it| it.envelope.tags.invoice_to != 0)?;
         match entry.origin {
             Origin::Checkout { hold, .. } => Some((hold?, &entry.envelope)),
             _ => None,

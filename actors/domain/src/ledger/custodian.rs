@@ -17,10 +17,7 @@ pub enum Custodian {
     /// A payment provider's account, under its first holder.
     Provider(ShortString),
     /// The part of a provider's account that belongs to any other holder.
-    ProviderPart {
-        provider: ShortString,
-        holder: HolderId,
-    },
+    ProviderPart { provider: ShortString, holder: HolderId },
     /// What an organiser has received in its own bank account, or spent on its own providers' fees.
     OwnFunds(HolderId),
     /// What the platform has paid an organiser after the event moved to another.
@@ -85,10 +82,7 @@ impl Custodian {
         Some(match name {
             OWN_FUNDS => Custodian::OwnFunds(holder),
             FORMER_ORGANISER => Custodian::FormerOrganiser(holder),
-            _ => Custodian::ProviderPart {
-                provider: ShortString::new(name)?,
-                holder,
-            },
+            _ => Custodian::ProviderPart { provider: ShortString::new(name)?, holder },
         })
     }
 
@@ -117,21 +111,12 @@ mod tests {
         let (provider, holder) = (short("stripe"), HolderId(0xab));
         for (custodian, name) in [
             (Custodian::Provider(provider), "stripe"),
-            (
-                Custodian::ProviderPart { provider, holder },
-                "stripe#000000ab",
-            ),
+            (Custodian::ProviderPart { provider, holder }, "stripe#000000ab"),
             (Custodian::OwnFunds(holder), "organiser_funds#000000ab"),
-            (
-                Custodian::FormerOrganiser(holder),
-                "former_organiser#000000ab",
-            ),
+            (Custodian::FormerOrganiser(holder), "former_organiser#000000ab"),
             (Custodian::GiftCardCover, "gift_card_cover"),
             (Custodian::AgentPayments(PartnerId(12)), "agent_payments_12"),
-            (
-                Custodian::Provider(short("agent_payments_012")),
-                "agent_payments_012",
-            ),
+            (Custodian::Provider(short("agent_payments_012")), "agent_payments_012"),
         ] {
             assert_bytes(custodian, &short(name).to_bytes());
         }
@@ -141,11 +126,6 @@ mod tests {
     #[test]
     fn payment_of_a_former_organiser_keeps_its_bytes() {
         let stored = (2_u8, short("former_organiser#000000ab")).to_bytes();
-        assert_bytes(
-            Transfer::FormerOrganiserPaidIn {
-                organiser: HolderId(0xab),
-            },
-            &stored,
-        );
+        assert_bytes(Transfer::FormerOrganiserPaidIn { organiser: HolderId(0xab) }, &stored);
     }
 }

@@ -32,10 +32,7 @@ impl EventQuery for GetFee {
 
     fn run(&self, sale: &Sale, _now_ms: u64) -> Result<Fee, Rejection> {
         let payment = sale.payment(self.order).ok_or(Rejection::UnknownPayment)?;
-        if self
-            .changed_ms
-            .is_some_and(|at_ms| payment.asked_at_ms >= at_ms)
-        {
+        if self.changed_ms.is_some_and(|at_ms| payment.asked_at_ms >= at_ms) {
             return Ok(Fee::Current);
         }
         let amount = sale.extensions().holders.fee(payment);

@@ -48,9 +48,7 @@ stored!(PlatformFee: basis_points fixed step);
 
 impl PlatformFee {
     fn of(self, amount: i64) -> i64 {
-        let share = amount
-            .saturating_mul(self.basis_points.into())
-            .saturating_div(10_000);
+        let share = amount.saturating_mul(self.basis_points.into()).saturating_div(10_000);
         let fee = share.saturating_add(self.fixed).min(amount).max(0);
         fee.saturating_sub(fee.checked_rem(self.step).unwrap_or(0))
     }
@@ -69,30 +67,17 @@ impl Holders {
     pub fn holder(&self, custodian: Custodian) -> Option<&str> {
         let found = self.records.iter().find(|it| match custodian {
             Custodian::Provider(name) => it.provider == name,
-            Custodian::ProviderPart { .. } => {
-                Custodian::part_of(it.provider, &it.organiser) == custodian
-            }
-            Custodian::OwnFunds(holder) | Custodian::FormerOrganiser(holder) => {
-                HolderId::of(&it.organiser) == holder
-            }
+            Custodian::ProviderPart { .. } => Custodian::part_of(it.provider, &it.organiser) == custodian,
+            Custodian::OwnFunds(holder) | Custodian::FormerOrganiser(holder) => HolderId::of(&it.organiser) == holder,
             Custodian::GiftCardCover | Custodian::AgentPayments(_) => false,
         });
         found.map(|it| it.organiser.as_str())
     }
 
     /// Returns the record that applies to a payment which starts at `at_ms`.
-    pub(crate) fn find(
-        &self,
-        provider: ShortString,
-        iban: &str,
-        is_override: bool,
-        at_ms: u64,
-    ) -> Option<&Holding> {
+    pub(crate) fn find(&self, provider: ShortString, iban: &str, is_override: bool, at_ms: u64) -> Option<&Holding> {
         self.records.iter().rfind(|it| {
-            it.provider == provider
-                && it.iban == iban
-                && it.is_override == is_override
-                && it.from_ms <= at_ms
+            it.provider == provider && it.iban == iban && it.is_override == is_override && it.from_ms <= at_ms
         })
     }
 
@@ -106,8 +91,7 @@ impl Holders {
     pub fn is_new(&self, new: &Holding) -> bool {
         let last = self.find(new.provider, &new.iban, new.is_override, u64::MAX);
         last.is_none_or(|last| {
-            (new.iban.is_empty() || new.is_override)
-                && (&last.organiser, last.fee) != (&new.organiser, new.fee)
+            (new.iban.is_empty() || new.is_override) && (&last.organiser, last.fee) != (&new.organiser, new.fee)
         })
     }
 
@@ -121,10 +105,7 @@ impl Holders {
         if recorded.records.starts_with(&self.records) {
             return self.clone_from(recorded);
         }
-        let is_lost = |it: &&Holding| {
-            self.find(it.provider, &it.iban, it.is_override, u64::MAX)
-                .is_none()
-        };
+        let is_lost = |it: &&Holding| self.find(it.provider, &it.iban, it.is_override, u64::MAX).is_none();
         let lost = Vec::from_iter(recorded.records.iter().filter(is_lost).cloned());
         self.records.extend(lost);
     }
@@ -133,18 +114,13 @@ impl Holders {
 impl Ledger {
     /// Returns whether a posting moves costs or payouts to or from an organiser's own funds.
     pub(crate) fn moves_own_funds(&self, posting: &Posting) -> bool {
-        let is_own =
-            |leg: &Leg| matches!(self.custodian(leg.account), Some(Custodian::OwnFunds(_)));
+        let is_own = |leg: &Leg| matches!(self.custodian(leg.account), Some(Custodian::OwnFunds(_)));
         posting.cause == Cause::Transfer && posting.legs.iter().any(is_own)
     }
 
     /// Drafts the derived legs of a payment, multiplied by `sign`.
     pub(crate) fn derive_payment(&mut self, holders: &Holders, payment: &Payment, sign: i64) {
-        if holders
-            .records
-            .iter()
-            .all(|it| it.organiser.is_empty() && it.fee.is_none())
-        {
+        if holders.records.iter().all(|it| it.organiser.is_empty() && it.fee.is_none()) {
             return;
         }
         for charge in &payment.charges {
@@ -169,9 +145,7 @@ impl Ledger {
     /// Drafts the derived legs of a provider's fee, payout or voucher that an operator has recorded, if these are one.
     fn derive_transfer(&mut self, holders: &Holders, legs: &[Leg], at_ms: u64) {
         if let [first, second] = legs
-            && let Some(Custodian::Provider(name)) = self
-                .custodian(first.account)
-                .xor(self.custodian(second.account))
+            && let Some(Custodian::Provider(name)) = self.custodian(first.account).xor(self.custodian(second.account))
             && let Some(holding) = holders.holding(name, "", at_ms)
         {
             self.derive_legs(holders, holding, legs, 1);
@@ -182,10 +156,7 @@ impl Ledger {
     pub(crate) fn derive_again(&mut self, holders: &Holders, posting: &Posting) {
         let is_derived = posting.legs.iter().any(|leg| {
             leg.account == Account::FeeIncome
-                || matches!(
-                    self.custodian(leg.account),
-                    Some(Custodian::ProviderPart { .. } | Custodian::OwnFunds(_))
-                )
+                || matches!(self.custodian(leg.account), Some(Custodian::ProviderPart { .. } | Custodian::OwnFunds(_)))
         });
         if !is_derived {
             return self.derive_transfer(holders, &posting.legs, posting.at_ms);
@@ -204,13 +175,7 @@ impl Ledger {
     }
 
     /// Moves legs to their holder's accounts. Returns the number of the holder's custodian.
-    fn derive_legs(
-        &mut self,
-        holders: &Holders,
-        holding: &Holding,
-        legs: &[Leg],
-        sign: i64,
-    ) -> u32 {
+    fn derive_legs(&mut self, holders: &Holders, holding: &Holding, legs: &[Leg], sign: i64) -> u32 {
         let (name, organiser) = (holding.provider, holding.organiser.as_str());
         let provider = if holders.holder(Custodian::Provider(name)) == Some(organiser) {
             self.provider(name)
@@ -219,23 +184,16 @@ impl Ledger {
         };
         for leg in legs {
             let own = match leg.account {
-                Account::Held { .. } => Account::Held {
-                    custodian: provider,
-                },
+                Account::Held { .. } => Account::Held { custodian: provider },
                 Account::Disputed { .. } => Account::Disputed { provider },
                 Account::RefundsDue { .. } => Account::RefundsDue { provider },
                 Account::Unmatched { .. } => Account::Unmatched { provider },
-                Account::Bank | Account::ProviderCost if !organiser.is_empty() => Account::Held {
-                    custodian: self.number_of(Custodian::OwnFunds(HolderId::of(organiser))),
-                },
+                Account::Bank | Account::ProviderCost if !organiser.is_empty() => {
+                    Account::Held { custodian: self.number_of(Custodian::OwnFunds(HolderId::of(organiser))) }
+                }
                 other => other,
             };
-            self.derive(
-                own,
-                leg.account,
-                leg.currency,
-                leg.amount.wrapping_mul(sign),
-            );
+            self.derive(own, leg.account, leg.currency, leg.amount.wrapping_mul(sign));
         }
         provider
     }
@@ -263,12 +221,7 @@ impl Sale {
             let currency = self.currency();
             let ledger = &mut self.after_sale.ledger;
             let custodian = ledger.number_of(Custodian::GiftCardCover);
-            ledger.derive(
-                Account::Held { custodian },
-                Account::Organiser,
-                currency,
-                amount,
-            );
+            ledger.derive(Account::Held { custodian }, Account::Organiser, currency, amount);
         }
     }
 }

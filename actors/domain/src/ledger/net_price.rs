@@ -9,12 +9,7 @@ use crate::price::{List, Price, prorate, sum};
 
 impl List {
     /// Returns the price with a total of at most `funds`.
-    pub(crate) fn net_price(
-        &self,
-        price: &Arc<Price>,
-        funds: Option<i64>,
-        channel: ChannelId,
-    ) -> Arc<Price> {
+    pub(crate) fn net_price(&self, price: &Arc<Price>, funds: Option<i64>, channel: ChannelId) -> Arc<Price> {
         let Some(funds) = funds.filter(|funds| *funds < price.total) else {
             return Arc::clone(price);
         };
@@ -41,10 +36,9 @@ impl List {
             let mut tickets = price.tickets.clone();
             let underpaid = all_tickets.saturating_sub(others);
             // Divide the candidate amount: the other tickets get their full prices first, and underpaid ones the rest.
-            for (is_underpaid, group_amount, group_price) in [
-                (false, amount.min(others), others),
-                (true, amount.saturating_sub(others).max(0), underpaid),
-            ] {
+            for (is_underpaid, group_amount, group_price) in
+                [(false, amount.min(others), others), (true, amount.saturating_sub(others).max(0), underpaid)]
+            {
                 // Rounding the running total keeps rounding errors from adding up.
                 let (mut running, mut assigned) = (0_i64, 0);
                 let group = tickets.iter_mut();

@@ -15,10 +15,7 @@ impl Account {
     /// Returns whether the account has a share in prices.
     pub(crate) fn has_price_share(self) -> bool {
         use Account::*;
-        matches!(
-            self,
-            Organiser | Partner { .. } | Tax { .. } | FeeIncome | PromotionCost
-        )
+        matches!(self, Organiser | Partner { .. } | Tax { .. } | FeeIncome | PromotionCost)
     }
 }
 
@@ -36,19 +33,14 @@ impl PostedShares {
     }
 
     pub(crate) fn minus(&self, other: &PostedShares) -> PostedShares {
-        let debits = other
-            .credits()
-            .map(|(account, amount)| (account, amount.wrapping_neg()));
+        let debits = other.credits().map(|(account, amount)| (account, amount.wrapping_neg()));
         self.credits().chain(debits).collect()
     }
 
     /// Returns each account's part of `amount`. The largest share absorbs the rounding difference.
     pub(crate) fn portion(&self, amount: i64) -> PostedShares {
         let total = self.total();
-        let parts = || {
-            self.credits()
-                .map(|(account, credit)| (account, prorate(credit, amount, total)))
-        };
+        let parts = || self.credits().map(|(account, credit)| (account, prorate(credit, amount, total)));
         let rounding = amount.wrapping_sub(sum(parts().map(|(_, part)| part)));
         let largest = self.credits().max_by_key(|(_, credit)| *credit);
         let largest = largest.map_or(Account::Organiser, |(account, _)| account);

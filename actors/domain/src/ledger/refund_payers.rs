@@ -13,8 +13,7 @@ impl Sale {
     /// Returns an order's entries in the tills of others than its partner.
     fn other_till_entries(&self, order: OrderId) -> impl DoubleEndedIterator<Item = &TillEntry> {
         let own = self.orders.get(order).map(|it| counter_of(it.partner));
-        self.till_entries(order)
-            .filter(move |it| Some(counter_of(it.tender.seller)) != own)
+        self.till_entries(order).filter(move |it| Some(counter_of(it.tender.seller)) != own)
     }
 
     /// Returns the counter that pays an order's owed refunds in place of its partner, because it took money for it.
@@ -29,9 +28,7 @@ impl Sale {
                 .then(|| collector(self.first_order(order)).unwrap_or(PartnerId(0)))
         };
         let own = counter_of(self.orders.get(order)?.partner);
-        collector(order)
-            .or_else(inherited)
-            .filter(|it| *it != own && self.lease(order).is_err())
+        collector(order).or_else(inherited).filter(|it| *it != own && self.lease(order).is_err())
     }
 
     /// Returns the refund that a seller's till is offered. It excludes one that another partner is asked to pay.
@@ -41,11 +38,7 @@ impl Sale {
             && own.is_some_and(|it| it != PartnerId(0) && it != counter_of(seller))
             && !self.is_imported(order)
             && self.refunding_counter(order).is_none();
-        if is_asked_of_another {
-            0
-        } else {
-            self.debt(Creditor::Buyer { order })
-        }
+        if is_asked_of_another { 0 } else { self.debt(Creditor::Buyer { order }) }
     }
 
     /// Returns the total of an order's refunds that its partner pays itself.
@@ -53,13 +46,8 @@ impl Sale {
         let flows = self.partner_cash_flows(order).into_iter();
         let refunds = paid_out(flows.map(|(_, amount)| amount));
         let by_others = paid_out(self.other_till_entries(order).map(|it| it.amount));
-        let owed = self
-            .refunding_counter(order)
-            .map_or(0, |_| self.debt(Creditor::Buyer { order }));
-        refunds
-            .saturating_sub(by_others)
-            .saturating_sub(owed)
-            .max(0)
+        let owed = self.refunding_counter(order).map_or(0, |_| self.debt(Creditor::Buyer { order }));
+        refunds.saturating_sub(by_others).saturating_sub(owed).max(0)
     }
 
     /// Returns the part of a reversal's `by_partner` that another counter pays.
@@ -67,29 +55,18 @@ impl Sale {
         let has_counter = self.refunding_counter(order).is_some();
         let not_paid_at_once = |it: &Reversal| {
             // A refund that was left to a counter stays so, whichever till pays it and whatever is refunded later.
-            let was_owed = it.reason != ReversalReason::Requested
-                || it.by_partner <= self.collected_by_other_counters(order);
+            let was_owed =
+                it.reason != ReversalReason::Requested || it.by_partner <= self.collected_by_other_counters(order);
             if has_counter && was_owed {
                 return 0;
             }
-            let entries = self
-                .other_till_entries(order)
-                .filter(|entry| entry.at_ms == it.at_ms);
-            it.by_partner
-                .saturating_sub(paid_out(entries.map(|entry| entry.amount)))
-                .max(0)
+            let entries = self.other_till_entries(order).filter(|entry| entry.at_ms == it.at_ms);
+            it.by_partner.saturating_sub(paid_out(entries.map(|entry| entry.amount))).max(0)
         };
         // A counter takes over only what is still owed, so the partner's total covers the oldest refunds.
-        let earlier = self
-            .reversals(order)
-            .iter()
-            .take_while(|it| *it != reversal);
-        let left = self
-            .refunded_by_partner(order)
-            .saturating_sub(sum(earlier.map(not_paid_at_once)));
-        reversal
-            .by_partner
-            .saturating_sub(not_paid_at_once(reversal).min(left).max(0))
+        let earlier = self.reversals(order).iter().take_while(|it| *it != reversal);
+        let left = self.refunded_by_partner(order).saturating_sub(sum(earlier.map(not_paid_at_once)));
+        reversal.by_partner.saturating_sub(not_paid_at_once(reversal).min(left).max(0))
     }
 
     /// Returns the payments with a refund that is due or stopped.
@@ -107,12 +84,8 @@ impl Sale {
     pub fn is_paid_by_transfer(&self, order: OrderId) -> bool {
         let first = self.first_order(order);
         let is_transfer = |source| self.source_kind(source) == SourceKind::BankTransfer;
-        [order, first]
-            .into_iter()
-            .any(|order| is_transfer(FundSource::Payment { order }))
-            || self
-                .purchase(first)
-                .is_some_and(|it| it.has_borrowed_transfer)
+        [order, first].into_iter().any(|order| is_transfer(FundSource::Payment { order }))
+            || self.purchase(first).is_some_and(|it| it.has_borrowed_transfer)
     }
 }
 

@@ -52,14 +52,8 @@ impl Split {
     }
 
     fn portion(&self, amount: i64) -> Split {
-        let parts = self
-            .parts
-            .iter()
-            .map(|(account, part)| (*account, prorate(*part, amount, self.whole)));
-        Split {
-            whole: amount,
-            parts: parts.collect(),
-        }
+        let parts = self.parts.iter().map(|(account, part)| (*account, prorate(*part, amount, self.whole)));
+        Split { whole: amount, parts: parts.collect() }
     }
 
     fn credits(&self, rest: Account) -> impl Iterator<Item = (Account, i64)> {
@@ -76,20 +70,10 @@ impl Split {
     }
 
     /// Drafts `amount`, divided in the same proportions as the whole. A `sign` of -1 credits, and 1 debits.
-    fn draft(
-        &self,
-        ledger: &mut Ledger,
-        (rest, currency): (Account, Currency),
-        amount: i64,
-        sign: i64,
-    ) {
+    fn draft(&self, ledger: &mut Ledger, (rest, currency): (Account, Currency), amount: i64, sign: i64) {
         let mut left = amount;
         for (account, part) in &self.parts {
-            let part = if amount == self.whole {
-                *part
-            } else {
-                prorate(*part, amount, self.whole)
-            };
+            let part = if amount == self.whole { *part } else { prorate(*part, amount, self.whole) };
             ledger.draft(*account, currency, part.wrapping_mul(sign));
             left = left.wrapping_sub(part);
         }
@@ -99,12 +83,7 @@ impl Split {
 
 impl Shares {
     /// Splits a price. `sections` has the section of each ticket.
-    pub(crate) fn from_price(
-        price: &Price,
-        list: &List,
-        sections: &[u16],
-        parties: Parties<'_>,
-    ) -> Shares {
+    pub(crate) fn from_price(price: &Price, list: &List, sections: &[u16], parties: Parties<'_>) -> Shares {
         let paid = list.prices_with_tax_rates(price);
         let mut shares = Shares::default();
         shares.tickets.whole = list.gross(&paid);
@@ -136,19 +115,12 @@ impl Shares {
         shares
     }
 
-    fn add_commissions(
-        &mut self,
-        list: &List,
-        tickets: &[(i64, u32)],
-        sections: &[u16],
-        parties: Parties<'_>,
-    ) {
+    fn add_commissions(&mut self, list: &List, tickets: &[(i64, u32)], sections: &[u16], parties: Parties<'_>) {
         let mut earn = |partner, items: &[(i64, u32)], share_ppm: u32, per_ticket: i64| {
             let net = list.gross(items).wrapping_sub(list.tax(items));
             let share = prorate(net, share_ppm.into(), WHOLE_PPM.into());
             let fixed = sum(items.iter().map(|(amount, _)| per_ticket.min(*amount)));
-            self.tickets
-                .add(Account::Partner { partner }, share.wrapping_add(fixed));
+            self.tickets.add(Account::Partner { partner }, share.wrapping_add(fixed));
         };
         if let Some(seller) = parties.policy.seller(parties.partner) {
             earn(seller.partner, tickets, seller.share_ppm, seller.per_ticket);
@@ -170,18 +142,12 @@ impl Shares {
 
     /// Scales the shares to these amounts for tickets and fees.
     pub(crate) fn portion(&self, tickets: i64, fees: i64) -> Shares {
-        Shares {
-            tickets: self.tickets.portion(tickets),
-            fees: self.fees.portion(fees),
-        }
+        Shares { tickets: self.tickets.portion(tickets), fees: self.fees.portion(fees) }
     }
 
     /// Returns what `credit` drafts.
     pub(crate) fn posted(&self) -> PostedShares {
-        self.tickets
-            .credits(Account::Organiser)
-            .chain(self.fees.credits(Account::FeeIncome))
-            .collect()
+        self.tickets.credits(Account::Organiser).chain(self.fees.credits(Account::FeeIncome)).collect()
     }
 
     pub(crate) fn minus(mut self, other: &Shares) -> Shares {
@@ -207,10 +173,8 @@ impl Shares {
 
     /// Drafts a refund of these amounts for tickets and fees, debiting all parties in proportion.
     pub(crate) fn debit(&self, ledger: &mut Ledger, currency: Currency, tickets: i64, fees: i64) {
-        self.tickets
-            .draft(ledger, (Account::Organiser, currency), tickets, 1);
-        self.fees
-            .draft(ledger, (Account::FeeIncome, currency), fees, 1);
+        self.tickets.draft(ledger, (Account::Organiser, currency), tickets, 1);
+        self.fees.draft(ledger, (Account::FeeIncome, currency), fees, 1);
     }
 }
 
@@ -227,23 +191,9 @@ pub(crate) struct CachedShares {
 
 impl CachedShares {
     #[inline]
-    pub(crate) fn matches(
-        &self,
-        price: &Price,
-        policy: &Arc<Policy>,
-        seller: (PartnerId, ChannelId),
-    ) -> bool {
-        let Price {
-            version,
-            origin: _,
-            at_ms: _,
-            eligible_rules: _,
-            codes: _,
-            tickets,
-            discounts,
-            tax,
-            total,
-        } = &*self.price;
+    pub(crate) fn matches(&self, price: &Price, policy: &Arc<Policy>, seller: (PartnerId, ChannelId)) -> bool {
+        let Price { version, origin: _, at_ms: _, eligible_rules: _, codes: _, tickets, discounts, tax, total } =
+            &*self.price;
         (*total, *tax, *version, self.seller) == (price.total, price.tax, price.version, seller)
             && Arc::ptr_eq(&self.policy, policy)
             && (tickets, discounts) == (&price.tickets, &price.discounts)

@@ -46,17 +46,11 @@ stored!(Visit: day scan_id is_exit);
 
 impl Memberships {
     fn cards_of(&self, hold: HoldId) -> BTreeSet<CardKey> {
-        self.cards_by_hold
-            .range((hold, 0)..=(hold, CardKey::MAX))
-            .map(|it| it.1)
-            .collect()
+        self.cards_by_hold.range((hold, 0)..=(hold, CardKey::MAX)).map(|it| it.1).collect()
     }
 
     fn holds_of(&self, cards: &BTreeSet<CardKey>) -> BTreeSet<HoldId> {
-        let of_card = |card: &CardKey| {
-            self.holds_by_card
-                .range((*card, HoldId(0))..=(*card, HoldId(u128::MAX)))
-        };
+        let of_card = |card: &CardKey| self.holds_by_card.range((*card, HoldId(0))..=(*card, HoldId(u128::MAX)));
         cards.iter().flat_map(of_card).map(|it| it.1).collect()
     }
 
@@ -79,19 +73,8 @@ impl Memberships {
 
     pub(super) fn reinstate_claims(&mut self, recorded: &Memberships) {
         for (hold, claim) in recorded.claims.iter() {
-            if self
-                .claims
-                .get(hold)
-                .is_none_or(|own| own.order.is_none() && claim.order.is_some())
-            {
-                self.put_claim(
-                    hold,
-                    Claim {
-                        class: None,
-                        ..claim
-                    },
-                    &recorded.cards_of(hold),
-                );
+            if self.claims.get(hold).is_none_or(|own| own.order.is_none() && claim.order.is_some()) {
+                self.put_claim(hold, Claim { class: None, ..claim }, &recorded.cards_of(hold));
             }
         }
     }
@@ -110,41 +93,28 @@ impl Sale {
 
     /// Counts the tickets whose type or discount is for members only.
     fn member_tickets_in(&self, price: &Price) -> u32 {
-        let Some(list) = self
-            .orders
-            .prices()
-            .and_then(|it| it.list(price.version))
-            .map(|it| &it.list)
-        else {
+        let Some(list) = self.orders.prices().and_then(|it| it.list(price.version)).map(|it| &it.list) else {
             return 0;
         };
         let by_type = (0..=u16::MAX).zip(&price.tickets).filter(|(_, ticket)| {
-            list.types
-                .get(usize::from(ticket.kind))
-                .is_some_and(|it| !it.audience.members.is_empty())
+            list.types.get(usize::from(ticket.kind)).is_some_and(|it| !it.audience.members.is_empty())
         });
-        let by_rule = price.discounts.iter().filter(|off| {
-            list.limits
-                .get(usize::from(off.rule))
-                .is_some_and(|it| !it.audience.members.is_empty())
-        });
-        BTreeSet::from_iter(by_type.map(|it| it.0).chain(by_rule.map(|off| off.ticket))).len()
-            as u32
+        let by_rule = price
+            .discounts
+            .iter()
+            .filter(|off| list.limits.get(usize::from(off.rule)).is_some_and(|it| !it.audience.members.is_empty()));
+        BTreeSet::from_iter(by_type.map(|it| it.0).chain(by_rule.map(|off| off.ticket))).len() as u32
     }
 
     /// Returns whether a card has entered this event, or has member tickets for it.
     pub fn has_used_card(&self, card: CardKey) -> bool {
-        self.memberships().is_some_and(|it| {
-            it.visits.get(card).is_some() || self.member_tickets(&[card].into(), None) > 0
-        })
+        self.memberships()
+            .is_some_and(|it| it.visits.get(card).is_some() || self.member_tickets(&[card].into(), None) > 0)
     }
 
     /// Counts the member tickets that these cards have bought or hold, apart from one hold.
     pub fn member_tickets(&self, cards: &BTreeSet<CardKey>, except: Option<HoldId>) -> u32 {
-        let holds = self
-            .memberships()
-            .map(|it| it.holds_of(cards))
-            .unwrap_or_default();
+        let holds = self.memberships().map(|it| it.holds_of(cards)).unwrap_or_default();
         let (mut prices, mut orders) = (Vec::new(), BTreeSet::new());
         for hold in holds {
             match self.member_claim(hold).and_then(|it| it.order) {
@@ -153,16 +123,8 @@ impl Sale {
                 None => prices.extend(self.orders.prices().and_then(|it| it.hold_price(hold))),
             }
         }
-        prices.extend(
-            orders
-                .into_iter()
-                .filter(|it| self.is_paid(*it))
-                .filter_map(|it| self.orders.price_of(it)),
-        );
-        prices
-            .into_iter()
-            .map(|it| self.member_tickets_in(it))
-            .fold(0, u32::saturating_add)
+        prices.extend(orders.into_iter().filter(|it| self.is_paid(*it)).filter_map(|it| self.orders.price_of(it)));
+        prices.into_iter().map(|it| self.member_tickets_in(it)).fold(0, u32::saturating_add)
     }
 
     /// Returns whether an order has a discount that counts against an allowance, which a resale would free again.
@@ -170,11 +132,8 @@ impl Sale {
         let first = self.orders.get(self.first_order(order));
         first.is_some_and(|it| self.member_claim(it.hold).is_some())
             && self.listed_price_of_order(order).is_some_and(|it| {
-                let mut rules = it
-                    .price
-                    .discounts
-                    .iter()
-                    .filter_map(|off| it.price_list.list.limits.get(usize::from(off.rule)));
+                let mut rules =
+                    it.price.discounts.iter().filter_map(|off| it.price_list.list.limits.get(usize::from(off.rule)));
                 rules.any(|rule| !rule.audience.members.is_empty())
             })
     }
@@ -195,16 +154,9 @@ impl Sale {
 
     /// Returns the options with which a member's hold is priced.
     #[cold]
-    pub(crate) fn member_options(
-        &self,
-        hold: HoldId,
-        options: &PurchaseOptions,
-    ) -> Option<Box<PurchaseOptions>> {
+    pub(crate) fn member_options(&self, hold: HoldId, options: &PurchaseOptions) -> Option<Box<PurchaseOptions>> {
         let member = self.member_class_of(hold)?;
-        Some(Box::new(PurchaseOptions {
-            member,
-            ..options.clone()
-        }))
+        Some(Box::new(PurchaseOptions { member, ..options.clone() }))
     }
 
     /// Refuses a price beyond its member's allowance, and a card that would already have expired.
@@ -217,18 +169,12 @@ impl Sale {
             }
         }
         match self.memberships().zip(self.member_claim(hold)) {
-            Some((all, claim)) => {
-                self.check_allowance(hold, price, &all.cards_of(hold), claim.tickets_max)
-            }
+            Some((all, claim)) => self.check_allowance(hold, price, &all.cards_of(hold), claim.tickets_max),
             None => Ok(()),
         }
     }
 
-    pub(crate) fn put_member_claim(
-        &mut self,
-        hold: HoldId,
-        member: Option<&Member>,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn put_member_claim(&mut self, hold: HoldId, member: Option<&Member>) -> Result<(), Rejection> {
         let old = self.member_claim(hold);
         if old.is_some_and(|it| it.order.is_some()) {
             return Ok(());
@@ -236,32 +182,21 @@ impl Sale {
         let Some(member) = member else {
             // The hold keeps its price until it changes, so it still counts.
             if let Some(old) = old {
-                self.memberships_mut()
-                    .claims
-                    .set(hold, Claim { class: None, ..old });
+                self.memberships_mut().claims.set(hold, Claim { class: None, ..old });
             }
             return Ok(());
         };
         let classes = self.memberships().map_or(&[][..], |it| &it.classes);
-        let class = classes
-            .iter()
-            .position(|it| *it == member.class)
-            .unwrap_or(classes.len());
+        let class = classes.iter().position(|it| *it == member.class).unwrap_or(classes.len());
         if class >= CLASSES_MAX || !(1..=CARDS_MAX).contains(&member.cards.len()) {
-            return Err(Rejection::TooMuchToKeep {
-                max: CARDS_MAX as u32,
-            });
+            return Err(Rejection::TooMuchToKeep { max: CARDS_MAX as u32 });
         }
         if let Some(priced) = self.price_of_hold(hold) {
             self.check_allowance(hold, &priced.price, &member.cards, member.tickets_max)?;
         }
-        let mut idle = self
-            .memberships()
-            .map(|it| it.holds_of(&member.cards))
-            .unwrap_or_default();
+        let mut idle = self.memberships().map(|it| it.holds_of(&member.cards)).unwrap_or_default();
         idle.retain(|id| {
-            self.seating.hold(*id).is_none()
-                && self.member_claim(*id).is_some_and(|it| it.order.is_none())
+            self.seating.hold(*id).is_none() && self.member_claim(*id).is_some_and(|it| it.order.is_none())
         });
 
         let all = self.memberships_mut();
@@ -271,34 +206,20 @@ impl Sale {
         if class == all.classes.len() {
             all.classes.push(member.class);
         }
-        let claim = Claim {
-            class: Some(class as u8),
-            tickets_max: member.tickets_max,
-            order: None,
-        };
+        let claim = Claim { class: Some(class as u8), tickets_max: member.tickets_max, order: None };
         all.put_claim(hold, claim, &member.cards);
         Ok(())
     }
 
     pub(super) fn settle_member_claim(&mut self, hold: HoldId, order: OrderId) {
         if let Some(claim) = self.member_claim(hold).filter(|it| it.order.is_none()) {
-            self.memberships_mut().claims.set(
-                hold,
-                Claim {
-                    class: None,
-                    order: Some(order),
-                    ..claim
-                },
-            );
+            self.memberships_mut().claims.set(hold, Claim { class: None, order: Some(order), ..claim });
         }
     }
 
     /// A card enters once a day, and again after an exit was scanned.
     pub(crate) fn put_visit(&mut self, card: CardKey, visit: Visit) -> Result<(), Rejection> {
-        let today = self
-            .memberships()
-            .and_then(|it| it.visits.get(card))
-            .filter(|last| last.day >= visit.day);
+        let today = self.memberships().and_then(|it| it.visits.get(card)).filter(|last| last.day >= visit.day);
         if today.map_or(visit.is_exit, |last| last == visit) {
             return Ok(());
         }

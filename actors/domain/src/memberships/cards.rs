@@ -103,11 +103,7 @@ impl CardStatus {
 
 impl Record {
     fn new(period: Period) -> Record {
-        Record {
-            period,
-            is_ended: false,
-            renewed_by: None,
-        }
+        Record { period, is_ended: false, renewed_by: None }
     }
 }
 
@@ -122,12 +118,7 @@ impl Sale {
     /// An exchange or a resale does not start a new period.
     fn card_record(&self, order: OrderId, place: u16) -> Option<Record> {
         let (all, first) = (self.memberships()?, self.first_order(order));
-        let keys = [
-            (order, place),
-            (first, place),
-            (first, WHOLE_ORDER),
-            (order, WHOLE_ORDER),
-        ];
+        let keys = [(order, place), (first, place), (first, WHOLE_ORDER), (order, WHOLE_ORDER)];
         keys.into_iter().find_map(|key| all.cards.get(key))
     }
 
@@ -137,8 +128,7 @@ impl Sale {
 
     /// Describes what a ticket is for. A card has a period of its own.
     pub fn product_of_ticket(&self, ticket: &Ticket) -> crate::product::Product<'_> {
-        let mut product =
-            self.product_of_type(ticket.place.section, self.ticket_class(ticket).kind);
+        let mut product = self.product_of_type(ticket.place.section, self.ticket_class(ticket).kind);
         if let Some((plan, period)) = self.membership_plan().zip(self.card_period(ticket)) {
             let (from_ms, until_ms) = plan.bounds_ms(period);
             // Printed as 23:59, so that the following day does not look valid.
@@ -151,20 +141,12 @@ impl Sale {
     /// Returns when the last card of a plan ends.
     pub(crate) fn cards_end_ms(&self) -> Option<u64> {
         let last = Some(self.memberships()?.last_day).filter(|day| *day > 0)?;
-        Some(
-            self.membership_plan()?
-                .bounds_ms(Period { first: last, last })
-                .1,
-        )
+        Some(self.membership_plan()?.bounds_ms(Period { first: last, last }).1)
     }
 
     pub fn member_card(&self, ticket: &Ticket, now_ms: u64) -> Option<Card> {
         let (plan, Ticket { order, number, .. }) = (self.membership_plan()?, *ticket);
-        let Record {
-            period,
-            is_ended,
-            renewed_by,
-        } = self.card_record(order, number.place)?;
+        let Record { period, is_ended, renewed_by } = self.card_record(order, number.place)?;
         let today = plan.day(now_ms);
         let status = match self.entry_block_reason(ticket) {
             _ if is_ended => CardStatus::Ended,
@@ -190,11 +172,7 @@ impl Sale {
             status,
             can_renew: is_due
                 && matches!(status, CardStatus::Active | CardStatus::Expired)
-                && !renewed_by.is_some_and(|it| {
-                    self.exchange_family(it)
-                        .into_iter()
-                        .any(|it| self.is_paid(it))
-                }),
+                && !renewed_by.is_some_and(|it| self.exchange_family(it).into_iter().any(|it| self.is_paid(it))),
             contact: self.vault.envelope(self.card_contact(ticket)).cloned(),
             holder: self.holder(number).cloned(),
         })
@@ -209,19 +187,14 @@ impl Sale {
 
     /// Returns the cards that belong to these entries of the vault.
     pub fn cards_of(&self, contacts: &BTreeSet<u32>, now_ms: u64) -> Vec<Card> {
-        let orders = contacts
-            .iter()
-            .filter_map(|number| match self.vault.get(*number)?.origin {
-                Origin::Order { order } | Origin::Recipient { order, .. } => Some(order),
-                _ => None,
-            });
+        let orders = contacts.iter().filter_map(|number| match self.vault.get(*number)?.origin {
+            Origin::Order { order } | Origin::Recipient { order, .. } => Some(order),
+            _ => None,
+        });
         BTreeSet::from_iter(orders.flat_map(|it| self.exchange_family(it)))
             .into_iter()
             .flat_map(|order| self.tickets(order).unwrap_or_default())
-            .filter(|ticket| {
-                self.card_contact(ticket)
-                    .is_some_and(|it| contacts.contains(&it))
-            })
+            .filter(|ticket| self.card_contact(ticket).is_some_and(|it| contacts.contains(&it)))
             .filter_map(|ticket| self.member_card(&ticket, now_ms))
             .collect()
     }
@@ -229,8 +202,7 @@ impl Sale {
     pub(super) fn issue_cards(&mut self, order: OrderId) {
         if let Some(plan) = self.membership_plan() {
             let record = Record::new(plan.term.period_from(plan.day(self.now_ms)));
-            self.memberships_mut()
-                .put_card((order, WHOLE_ORDER), record);
+            self.memberships_mut().put_card((order, WHOLE_ORDER), record);
         }
     }
 
@@ -244,31 +216,14 @@ impl Sale {
             return;
         }
         let cards = self.cards_of(&self.vault.tagged(address, 0).collect(), self.now_ms);
-        let (new, mut old): (Vec<Card>, Vec<Card>) =
-            cards.into_iter().partition(|it| it.order == order);
+        let (new, mut old): (Vec<Card>, Vec<Card>) = cards.into_iter().partition(|it| it.order == order);
         old.retain(|it| it.can_renew);
         old.sort_by_key(|it| std::cmp::Reverse(it.period.last));
-        for (new, old) in new
-            .into_iter()
-            .filter(|it| it.status != CardStatus::Ended)
-            .zip(old)
-        {
-            let last = term
-                .period_from(old.period.last.saturating_add(1))
-                .last
-                .max(new.period.last);
+        for (new, old) in new.into_iter().filter(|it| it.status != CardStatus::Ended).zip(old) {
+            let last = term.period_from(old.period.last.saturating_add(1)).last.max(new.period.last);
             let all = self.memberships_mut();
-            all.put_card(
-                (order, new.number.place),
-                Record::new(Period { last, ..new.period }),
-            );
-            all.put_card(
-                (old.order, old.number.place),
-                Record {
-                    renewed_by: Some(order),
-                    ..Record::new(old.period)
-                },
-            );
+            all.put_card((order, new.number.place), Record::new(Period { last, ..new.period }));
+            all.put_card((old.order, old.number.place), Record { renewed_by: Some(order), ..Record::new(old.period) });
         }
     }
 
@@ -277,8 +232,7 @@ impl Sale {
         if let Some(mut record) = old.or(change.period.map(Record::new)) {
             record.period = change.period.unwrap_or(record.period);
             record.is_ended = change.is_ended.unwrap_or(record.is_ended);
-            self.memberships_mut()
-                .put_card((change.order, change.place), record);
+            self.memberships_mut().put_card((change.order, change.place), record);
         }
     }
 }

@@ -36,10 +36,7 @@ impl Term {
     pub fn period_from(self, first: Day) -> Period {
         match self {
             Term::Fixed { period } => period,
-            Term::FromPurchase { months } => Period {
-                first,
-                last: last_day(first, months).unwrap_or(Day::MAX),
-            },
+            Term::FromPurchase { months } => Period { first, last: last_day(first, months).unwrap_or(Day::MAX) },
         }
     }
 }
@@ -47,11 +44,7 @@ impl Term {
 /// Returns the day before the same date `months` later, or the end of that month if it has no such date.
 fn last_day(first: Day, months: u16) -> Option<Day> {
     let lengths = (1970..2150_u16).flat_map(|year| {
-        let february = if year.is_multiple_of(4) && year != 2100 {
-            29
-        } else {
-            28
-        };
+        let february = if year.is_multiple_of(4) && year != 2100 { 29 } else { 28 };
         [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
     });
     let all = lengths.scan(0, |next: &mut Day, length| {
@@ -61,42 +54,27 @@ fn last_day(first: Day, months: u16) -> Option<Day> {
     let mut later = all.skip_while(|month| month.end <= first).peekable();
     let offset = first.checked_sub(later.peek()?.start)?;
     let month = later.nth(months.into())?;
-    month
-        .start
-        .saturating_add(offset)
-        .min(month.end)
-        .checked_sub(1)
+    month.start.saturating_add(offset).min(month.end).checked_sub(1)
 }
 
 impl Plan {
     fn offset_ms(&self, at_ms: u64) -> i64 {
-        let end = self
-            .offsets
-            .partition_point(|(from_ms, _)| *from_ms <= at_ms);
+        let end = self.offsets.partition_point(|(from_ms, _)| *from_ms <= at_ms);
         self.offsets.get(end.saturating_sub(1)).map_or(0, |it| it.1)
     }
 
     pub fn day(&self, at_ms: u64) -> Day {
-        Day::try_from(
-            at_ms
-                .saturating_add_signed(self.offset_ms(at_ms))
-                .div_euclid(DAY_MS),
-        )
-        .unwrap_or(Day::MAX)
+        Day::try_from(at_ms.saturating_add_signed(self.offset_ms(at_ms)).div_euclid(DAY_MS)).unwrap_or(Day::MAX)
     }
 
     /// Returns the local midnights at which a period starts and ends.
     pub(crate) fn bounds_ms(&self, period: Period) -> (u64, u64) {
         let midnight = |day: Day| {
             let local_ms = u64::from(day).saturating_mul(DAY_MS);
-            let with_offset_at =
-                |at_ms| local_ms.saturating_add_signed(self.offset_ms(at_ms).saturating_neg());
+            let with_offset_at = |at_ms| local_ms.saturating_add_signed(self.offset_ms(at_ms).saturating_neg());
             with_offset_at(with_offset_at(local_ms))
         };
-        (
-            midnight(period.first),
-            midnight(period.last.saturating_add(1)),
-        )
+        (midnight(period.first), midnight(period.last.saturating_add(1)))
     }
 }
 

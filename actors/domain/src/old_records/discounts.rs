@@ -35,8 +35,7 @@ impl Terms {
             };
             note_skip(number, result.err());
             let mut last = number;
-            while let Some((number, rule)) = rules.next_if(|(_, next)| next.best_of == rule.best_of)
-            {
+            while let Some((number, rule)) = rules.next_if(|(_, next)| next.best_of == rule.best_of) {
                 last = number;
                 match self.evaluate_rule(number, rule, inputs, tickets, scratch) {
                     Ok(sum) if best.is_none_or(|(max, _)| sum > max) => {
@@ -54,23 +53,14 @@ impl Terms {
                     Some((_, best)) if best == number => {
                         self.apply_at_level_2(number, tickets, &scratch.best, &mut on_step);
                     }
-                    _ => on_step(Step::Skipped {
-                        rule: number,
-                        why: why.unwrap_or(Skip::BestOf),
-                    }),
+                    _ => on_step(Step::Skipped { rule: number, why: why.unwrap_or(Skip::BestOf) }),
                 }
             }
         }
     }
 
     /// Subtracts a rule's discount from each ticket, down to the minimum price.
-    fn apply_at_level_2(
-        &self,
-        rule: u8,
-        tickets: &mut [Ticket],
-        off: &[i64],
-        on_step: &mut impl FnMut(Step),
-    ) {
+    fn apply_at_level_2(&self, rule: u8, tickets: &mut [Ticket], off: &[i64], on_step: &mut impl FnMut(Step)) {
         let mut has_changed = false;
         for ((at, ticket), off) in (0_u16..).zip(tickets).zip(off) {
             let max = ticket.price.saturating_sub(self.floor()).max(0);
@@ -80,11 +70,7 @@ impl Terms {
                 // Bit `n` records that rule `n` has discounted this ticket.
                 ticket.rules |= 1_u64.wrapping_shl(rule.into());
                 has_changed = true;
-                on_step(Step::Off {
-                    rule,
-                    ticket: at,
-                    amount,
-                });
+                on_step(Step::Off { rule, ticket: at, amount });
             }
         }
         if !has_changed {
@@ -102,22 +88,14 @@ impl Terms {
         tickets: &[Ticket],
         scratch: &mut Scratch,
     ) -> Result<i64, Skip> {
-        let Scratch {
-            off,
-            order: indexes,
-            rests: remainders,
-            weights,
-            shares,
-            ..
-        } = scratch;
+        let Scratch { off, order: indexes, rests: remainders, weights, shares, .. } = scratch;
         off.clear();
         off.resize(tickets.len(), 0);
         // First check the rule's conditions, then compute the discount for its kind, and finally check its budget.
         rule.check_open(number, inputs)?;
         // The stock is what remains of the rule's budget, uses and early-bird tier.
         let stock = inputs.stock_of(number);
-        let is_of_type =
-            |ticket: &Ticket| rule.types.is_empty() || rule.types.contains(&ticket.kind);
+        let is_of_type = |ticket: &Ticket| rule.types.is_empty() || rule.types.contains(&ticket.kind);
         let is_in_section = |ticket: &Ticket| {
             let is_in = |section| rule.sections.binary_search(&section).is_ok();
             rule.sections.is_empty() || ticket.section.is_some_and(is_in)
@@ -128,11 +106,7 @@ impl Terms {
             (count.saturating_add(1), total.saturating_add(ticket.price))
         });
         if count == 0 {
-            return Err(if tickets.iter().any(is_of_type) {
-                Skip::Section
-            } else {
-                Skip::Incomplete
-            });
+            return Err(if tickets.iter().any(is_of_type) { Skip::Section } else { Skip::Incomplete });
         }
         if count < usize::from(rule.min_count) {
             return Err(Skip::MinCount);
@@ -141,11 +115,7 @@ impl Terms {
             return Err(Skip::MinTotal);
         }
         // The eligible tickets with their indexes in the order.
-        let indexed = || {
-            (0_u16..)
-                .zip(tickets)
-                .filter(|(_, ticket)| is_eligible(ticket))
-        };
+        let indexed = || (0_u16..).zip(tickets).filter(|(_, ticket)| is_eligible(ticket));
         let mut set_off = |at: u16, amount: i64| {
             if let Some(off) = off.get_mut(usize::from(at)) {
                 *off = amount.max(0);
@@ -153,8 +123,7 @@ impl Terms {
         };
         match &rule.kind {
             Kind::Percent { off_ppm } => {
-                indexed()
-                    .for_each(|(at, ticket)| set_off(at, self.percent_off(ticket.price, *off_ppm)));
+                indexed().for_each(|(at, ticket)| set_off(at, self.percent_off(ticket.price, *off_ppm)));
             }
             Kind::Set { price } => {
                 indexed().for_each(|(at, ticket)| set_off(at, ticket.price.saturating_sub(*price)));
@@ -162,27 +131,19 @@ impl Terms {
             Kind::First { until_sold, price } => {
                 // An early-bird tier. Tickets that remain after a return keep it if they had it, even if it is sold
                 // out.
-                let left = if inputs.is_remainder {
-                    usize::MAX
-                } else {
-                    until_sold.saturating_sub(stock.sold) as usize
-                };
+                let left =
+                    if inputs.is_remainder { usize::MAX } else { until_sold.saturating_sub(stock.sold) as usize };
                 if left == 0 {
                     return Err(Skip::Budget);
                 }
                 let had_rule = |ticket: &Ticket| ticket.rules.wrapping_shr(number.into()) & 1 == 1;
-                let pricier = indexed().filter(|(_, ticket)| {
-                    ticket.price > *price && (!inputs.is_remainder || had_rule(ticket))
-                });
+                let pricier =
+                    indexed().filter(|(_, ticket)| ticket.price > *price && (!inputs.is_remainder || had_rule(ticket)));
                 for (at, ticket) in pricier.take(left) {
                     set_off(at, ticket.price.saturating_sub(*price));
                 }
             }
-            Kind::Cheapest {
-                group,
-                take: per_group,
-                off_ppm,
-            } => {
+            Kind::Cheapest { group, take: per_group, off_ppm } => {
                 // As in "three for two": discount `per_group` of the cheapest tickets for each complete group.
                 let groups = count.checked_div(usize::from(*group)).unwrap_or(0);
                 indexes.clear();
@@ -206,14 +167,9 @@ impl Terms {
                 weights.clear();
                 weights.extend(indexed().map(|(_, ticket)| ticket.price));
                 share(amount, weights, remainders, shares);
-                indexed()
-                    .zip(shares.iter())
-                    .for_each(|((at, _), share)| set_off(at, *share));
+                indexed().zip(shares.iter()).for_each(|((at, _), share)| set_off(at, *share));
             }
-            Kind::Bundle {
-                of: contents,
-                price,
-            } => {
+            Kind::Bundle { of: contents, price } => {
                 // Fill one bundle with the first tickets of each type, and divide its saving among them by price.
                 let chosen = indexes;
                 chosen.clear();
@@ -228,18 +184,13 @@ impl Terms {
                 let prices = chosen.iter().filter_map(|at| tickets.get(usize::from(*at)));
                 weights.clear();
                 weights.extend(prices.map(|ticket| ticket.price));
-                let whole: i64 = weights
-                    .iter()
-                    .fold(0, |sum, weight| sum.saturating_add(*weight));
+                let whole: i64 = weights.iter().fold(0, |sum, weight| sum.saturating_add(*weight));
                 let amount = whole.saturating_sub(*price).max(0);
                 if amount == 0 {
                     return check_budget(stock.budget, 0);
                 }
                 share(amount, weights, remainders, shares);
-                chosen
-                    .iter()
-                    .zip(shares.iter())
-                    .for_each(|(at, share)| set_off(*at, *share));
+                chosen.iter().zip(shares.iter()).for_each(|(at, share)| set_off(*at, *share));
             }
         }
         let sum = off.iter().fold(0_i64, |sum, off| sum.saturating_add(*off));

@@ -4,8 +4,7 @@
 //! (`Addressed`) stood for an invoice, and a later return (`Returned`) for a credit note.
 
 use crate::after_sale::{
-    Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, OutboxEntry, OutboxTopic, Reversal,
-    TaxSubtotal,
+    Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, OutboxEntry, OutboxTopic, Reversal, TaxSubtotal,
 };
 use crate::ids::OrderId;
 use crate::price::prorate;
@@ -29,12 +28,9 @@ impl Sale {
         let customer = self.after_sale_record(order)?.contact?;
         // The contact's invoice address may have been erased since, so also look for a request in the outbox.
         let contact = self.contact(order);
-        let is_invoiced = contact.is_some_and(|it| it.tags.invoice_to != 0)
-            || self.level_2_entries(order).next().is_some();
-        is_invoiced.then(|| Invoice {
-            kind: InvoiceKind::CarriedOver,
-            ..self.new_invoice(order, customer)
-        })
+        let is_invoiced =
+            contact.is_some_and(|it| it.tags.invoice_to != 0) || self.level_2_entries(order).next().is_some();
+        is_invoiced.then(|| Invoice { kind: InvoiceKind::CarriedOver, ..self.new_invoice(order, customer) })
     }
 
     /// Returns an order's first request for an invoice, and the requests and returns after it, with their indexes.
@@ -50,9 +46,7 @@ impl Sale {
 
     /// Reconstructs the invoice or credit note that the outbox entry at `index` stood for.
     pub(crate) fn level_2_document(&self, index: u32, entry: OutboxEntry) -> Option<IssuedInvoice> {
-        let order = self
-            .nth_order(entry.subject)
-            .filter(|_| entry.topic.is_level_2_invoicing())?;
+        let order = self.nth_order(entry.subject).filter(|_| entry.topic.is_level_2_invoicing())?;
         let mut entries = self.level_2_entries(order);
         let is_first = entries.position(|(at, _)| at == index)? == 0;
         let remainder = self.level_2_remainder(order)?;
@@ -60,23 +54,15 @@ impl Sale {
         // Add the later returns back, to get the balance as of this entry.
         let later = self.level_2_entries(order).filter(|(at, _)| *at > index);
         let later = Vec::from_iter(later.map(|(_, topic)| credited(topic)));
-        let balance =
-            InvoiceAmounts::sum(later.iter().chain([&remainder.amounts]).map(|it| (1, it)));
+        let balance = InvoiceAmounts::sum(later.iter().chain([&remainder.amounts]).map(|it| (1, it)));
         // The first entry is the invoice, and later returns are credit notes. A later change of address would need both
         // documents, but has only one entry, so `credited` gives it no amounts.
-        let amounts = if is_first {
-            balance.clone()
-        } else {
-            credited(entry.topic)
-        };
+        let amounts = if is_first { balance.clone() } else { credited(entry.topic) };
         let kind = match entry.topic {
             OutboxTopic::Returned { .. } if amounts.total() == 0 => return None,
-            OutboxTopic::Returned { credit, .. } => InvoiceKind::Credit {
-                reversal: Box::new(Reversal {
-                    credit,
-                    ..Reversal::default()
-                }),
-            },
+            OutboxTopic::Returned { credit, .. } => {
+                InvoiceKind::Credit { reversal: Box::new(Reversal { credit, ..Reversal::default() }) }
+            }
             _ => InvoiceKind::Invoice,
         };
         Some(IssuedInvoice {
@@ -84,28 +70,15 @@ impl Sale {
             // The invoice is the order's document 0, and every later entry refers to it.
             number: is_first.then_some(0),
             refers_to: (!is_first).then_some(0),
-            document: Invoice {
-                kind,
-                at_ms: entry.at_ms,
-                amounts,
-                ..remainder
-            },
+            document: Invoice { kind, at_ms: entry.at_ms, amounts, ..remainder },
             balance,
         })
     }
 
     /// Divides a return among the tax rates, in proportion to the order's remaining tickets. If none remain, it uses
     /// the order's last listed price instead.
-    fn level_2_credit(
-        &self,
-        order: OrderId,
-        remainder: &InvoiceAmounts,
-        topic: OutboxTopic,
-    ) -> InvoiceAmounts {
-        let mut amounts = InvoiceAmounts {
-            is_net: remainder.is_net,
-            lines: Vec::new(),
-        };
+    fn level_2_credit(&self, order: OrderId, remainder: &InvoiceAmounts, topic: OutboxTopic) -> InvoiceAmounts {
+        let mut amounts = InvoiceAmounts { is_net: remainder.is_net, lines: Vec::new() };
         let OutboxTopic::Returned { amount, credit } = topic else {
             return amounts;
         };

@@ -38,10 +38,7 @@ impl Sale {
         let paid = payment.paying_charge()?.money.amount;
         let amount = paid.saturating_sub(face_value);
         let (seller, source) = (self.nth_order(ticket.order)?, FundSource::Payment { order });
-        (amount > 0).then_some(Premium {
-            seller,
-            fund: Fund { source, amount },
-        })
+        (amount > 0).then_some(Premium { seller, fund: Fund { source, amount } })
     }
 
     /// Adds up an order's sale, referral and returns. The posting of an exchange or a resale mixes two orders and is
@@ -49,10 +46,7 @@ impl Sale {
     fn posted_in_ledger(&self, order: OrderId) -> Option<PostedShares> {
         let (record, ledger) = (self.orders.get(order)?, self.ledger());
         let is_sale = |posting: &&Posting| (posting.order, posting.cause) == (order, Cause::Sale);
-        let sale = ledger
-            .postings_at(record.placed_at_ms)
-            .filter(is_sale)
-            .last()?;
+        let sale = ledger.postings_at(record.placed_at_ms).filter(is_sale).last()?;
         let index = &self.after_sale.level_2_postings;
         let later = index.range((order, 0)..=(order, u32::MAX));
         let later = later.filter_map(|(_, number)| ledger.posting(*number));
@@ -64,9 +58,8 @@ impl Sale {
             return None;
         }
         let legs = later.chain([sale]).flat_map(|posting| posting.legs.iter());
-        let credits = legs
-            .filter(|leg| leg.account.has_price_share())
-            .map(|leg| (leg.account, leg.amount.wrapping_neg()));
+        let credits =
+            legs.filter(|leg| leg.account.has_price_share()).map(|leg| (leg.account, leg.amount.wrapping_neg()));
         // The partner's account mixes its share with the money that it collected, so cancel out the latter.
         let partner = record.partner;
         let correction = (Account::Partner { partner }, sum(collected));
@@ -79,11 +72,9 @@ impl Sale {
         if let Some(payment) = self.payment(order) {
             // The heirs are the orders that this one was exchanged for.
             let is_sole = record.funded_orders.is_empty() && !payment.spans_events();
-            return (is_sole && payment.refundable() == amount)
-                .then_some(FundSource::Payment { order });
+            return (is_sole && payment.refundable() == amount).then_some(FundSource::Payment { order });
         }
         let collected = sum(record.at_partner.iter().map(|(_, amount)| *amount));
-        (self.after_sale_header().tally.exchanged == 0 && collected == amount)
-            .then_some(FundSource::Partner)
+        (self.after_sale_header().tally.exchanged == 0 && collected == amount).then_some(FundSource::Partner)
     }
 }

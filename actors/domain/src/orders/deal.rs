@@ -44,13 +44,7 @@ impl Deal {
     pub const PAYING_MS: u64 = 10 * 60 * 1_000;
 
     pub fn has_hold(&self) -> bool {
-        matches!(
-            self,
-            Deal::Exchange { .. }
-                | Deal::Voucher { .. }
-                | Deal::AcrossEvents { .. }
-                | Deal::DateExchange
-        )
+        matches!(self, Deal::Exchange { .. } | Deal::Voucher { .. } | Deal::AcrossEvents { .. } | Deal::DateExchange)
     }
 }
 
@@ -63,11 +57,6 @@ mod tests {
     fn deals_that_span_events_keep_their_bytes() {
         assert_bytes(Deal::DateExchange, &[5, 0, 0, 0, 0]);
         let parts = vec![(SaleId(7), 9)];
-        assert_bytes(
-            Deal::AcrossEvents { parts },
-            &[
-                5, 1, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0,
-            ],
-        );
+        assert_bytes(Deal::AcrossEvents { parts }, &[5, 1, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0]);
     }
 }

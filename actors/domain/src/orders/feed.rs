@@ -29,10 +29,7 @@ pub(crate) enum FeedTag {
 fn split(word: u32) -> Option<(FeedTag, u32)> {
     use FeedTag::*;
     let mut tags = [Changed, Refund, DateChange, Scan, ScanUndone, Argument].into_iter();
-    Some((
-        tags.find(|tag| *tag as u32 == word & !VALUE_MASK)?,
-        word & VALUE_MASK,
-    ))
+    Some((tags.find(|tag| *tag as u32 == word & !VALUE_MASK)?, word & VALUE_MASK))
 }
 
 /// A cursor in the feed.
@@ -79,10 +76,7 @@ impl Feed {
     }
 
     pub(crate) fn state(&self) -> FeedState {
-        FeedState {
-            epoch: self.epoch,
-            changes: self.changes.iter().copied().collect(),
-        }
+        FeedState { epoch: self.epoch, changes: self.changes.iter().copied().collect() }
     }
 }
 
@@ -101,11 +95,7 @@ impl Orders {
 
     #[inline]
     pub(crate) fn feed_end(&self) -> OrderCursor {
-        OrderCursor {
-            epoch: self.feed.epoch,
-            placed: self.len() as u32,
-            changed: self.feed.changes.len() as u32,
-        }
+        OrderCursor { epoch: self.feed.epoch, placed: self.len() as u32, changed: self.feed.changes.len() as u32 }
     }
 
     pub(crate) fn feed(&self) -> &Feed {
@@ -119,11 +109,7 @@ impl Orders {
         let is_valid = cursor.epoch == epoch
             && cursor.placed as usize <= self.len()
             && cursor.changed as usize <= self.feed.changes.len();
-        let cursor = if is_valid {
-            cursor
-        } else {
-            OrderCursor::default()
-        };
+        let cursor = if is_valid { cursor } else { OrderCursor::default() };
         let (placed, changed) = (cursor.placed, cursor.changed);
         let changes = (changed as usize..self.feed.changes.len()).take(max);
         let changed = changed.saturating_add(changes.len() as u32);
@@ -137,11 +123,7 @@ impl Orders {
         let orders = numbers.into_iter().chain(placed..end);
         OrderUpdates {
             orders: orders.filter_map(|number| self.nth(number)).collect(),
-            next: OrderCursor {
-                epoch,
-                placed: end,
-                changed,
-            },
+            next: OrderCursor { epoch, placed: end, changed },
         }
     }
 
@@ -149,9 +131,7 @@ impl Orders {
     pub(crate) fn restore_feed(&mut self, state: FeedState) -> bool {
         let FeedState { epoch, changes } = state;
         let is_valid = changes.iter().all(|word| {
-            split(*word).is_some_and(|(tag, value)| {
-                tag == FeedTag::Argument || (value as usize) < self.len()
-            })
+            split(*word).is_some_and(|(tag, value)| tag == FeedTag::Argument || (value as usize) < self.len())
         });
         self.feed.epoch = epoch;
         for number in changes {

@@ -14,9 +14,8 @@ use crate::violation::InvariantReporter;
 impl Orders {
     pub(crate) fn check(&self, seating: &Seating, claim: &mut InvariantReporter<'_>) {
         let Some(prices) = self.prices() else { return };
-        let counts_match = |places: Option<u32>, tickets: usize| {
-            places.is_some_and(|places| places as usize == tickets)
-        };
+        let counts_match =
+            |places: Option<u32>, tickets: usize| places.is_some_and(|places| places as usize == tickets);
         for (id, price) in prices.hold_prices() {
             let places = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats));
             let is_valid = counts_match(places, price.tickets.len());
@@ -33,11 +32,7 @@ impl Orders {
         let records = &self.records;
         let owners = BuyerLookup { seating, records };
         let counted = prices.recounted(&owners);
-        claim(
-            "promo codes have the uses of their holds and orders",
-            counted.codes == prices.codes,
-            String::new(),
-        );
+        claim("promo codes have the uses of their holds and orders", counted.codes == prices.codes, String::new());
         let counted = counted.usage();
         claim(
             "discount usage matches the holds and orders",
@@ -58,8 +53,7 @@ impl Prices {
     /// Returns the name of a limit that a rule exceeds even in the most generous version of the price list.
     fn exceeded_limit(&self, usage: &RuleUsage) -> Option<&'static str> {
         // `None` means unlimited, and `zip` keeps it that way once any version has no limit.
-        let (mut budget, mut uses, mut tier_tickets, mut per_buyer) =
-            (Some(0), Some(0), Some(0), Some(0));
+        let (mut budget, mut uses, mut tier_tickets, mut per_buyer) = (Some(0), Some(0), Some(0), Some(0));
         for version in 1..=self.version() {
             let Some(prices) = self.list(version) else {
                 continue;
@@ -79,9 +73,7 @@ impl Prices {
         match usage {
             _ if budget.is_some_and(|budget| usage.amount() > budget) => Some("budget"),
             _ if uses.is_some_and(|uses| usage.orders() > uses) => Some("uses"),
-            _ if per_buyer.is_some_and(|uses| usage.max_per_buyer() > uses) => {
-                Some("uses per buyer")
-            }
+            _ if per_buyer.is_some_and(|uses| usage.max_per_buyer() > uses) => Some("uses per buyer"),
             _ if tier_tickets.is_some_and(|tier| usage.tickets() > tier) => Some("tier"),
             _ => None,
         }

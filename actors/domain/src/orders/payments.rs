@@ -11,8 +11,7 @@ mod index_keys;
 
 pub use details::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use history::{
-    ChargeHistory, Dispute, DisputeStage, OutsideKind, OutsideRefund, OutsideRefunds, Refund,
-    RefundStop,
+    ChargeHistory, Dispute, DisputeStage, OutsideKind, OutsideRefund, OutsideRefunds, Refund, RefundStop,
 };
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,10 +38,7 @@ pub struct Money {
 
 impl Money {
     pub fn new(currency: &str, amount: i64) -> Money {
-        Money {
-            currency: currency.as_bytes().try_into().unwrap_or_default(),
-            amount,
-        }
+        Money { currency: currency.as_bytes().try_into().unwrap_or_default(), amount }
     }
 
     pub fn currency(&self) -> &str {
@@ -154,10 +150,7 @@ impl Payment {
     /// Returns whether it pays for a season ticket, a basket or an exchange between dates. Such a charge may precede
     /// its order.
     pub fn spans_events(&self) -> bool {
-        matches!(
-            self.deal.as_deref(),
-            Some(Deal::AcrossEvents { .. } | Deal::DateExchange)
-        )
+        matches!(self.deal.as_deref(), Some(Deal::AcrossEvents { .. } | Deal::DateExchange))
     }
 
     pub(crate) fn is_awaited_at(&self, now_ms: u64) -> bool {
@@ -167,10 +160,8 @@ impl Payment {
     /// Returns whether the payment is closed, and all its charges have been refunded or lost in disputes.
     pub fn is_closed_and_repaid(&self) -> bool {
         let is_repaid = |charge: &Charge| {
-            (charge.disposition == ChargeDisposition::Refunded || charge.is_lost())
-                && charge.owed() == 0
-                || charge.disposition == ChargeDisposition::Pays
-                    && charge.refunded() >= charge.money.amount
+            (charge.disposition == ChargeDisposition::Refunded || charge.is_lost()) && charge.owed() == 0
+                || charge.disposition == ChargeDisposition::Pays && charge.refunded() >= charge.money.amount
         };
         !self.is_open && self.charges.iter().all(is_repaid)
     }
@@ -196,9 +187,8 @@ impl Payment {
     }
 
     fn index_of(&self, name: &ChargeName) -> Option<usize> {
-        (self.charges.iter()).position(|charge| {
-            charge.reference == name.reference && self.provider_of(charge) == name.provider
-        })
+        (self.charges.iter())
+            .position(|charge| charge.reference == name.reference && self.provider_of(charge) == name.provider)
     }
 
     fn find(&self, name: &ChargeName) -> Option<&Charge> {
@@ -405,22 +395,14 @@ impl Payments {
         self.update(order, |payment| {
             payment.stage = Stage::Over;
             // Only a plain purchase can be completed late, not a deal such as an exchange.
-            payment.lapsed = price.filter(|_| payment.deal.is_none()).map(|price| {
-                Box::new(ExpiredHold {
-                    seats: hold.seats.clone(),
-                    price,
-                })
-            });
+            payment.lapsed = price
+                .filter(|_| payment.deal.is_none())
+                .map(|price| Box::new(ExpiredHold { seats: hold.seats.clone(), price }));
         });
     }
 
     /// Decides what to do with a charge.
-    pub(super) fn classify(
-        &self,
-        order: OrderId,
-        name: &ChargeName,
-        money: Money,
-    ) -> Result<ChargeMatch, Rejection> {
+    pub(super) fn classify(&self, order: OrderId, name: &ChargeName, money: Money) -> Result<ChargeMatch, Rejection> {
         let Some(payment) = self.get(order) else {
             self.check_capacity()?;
             return Ok(ChargeMatch::Unused(ChargeDisposition::Unmatched));
@@ -516,18 +498,13 @@ impl Payments {
     }
 
     /// Returns the inconsistent payments. `matches_purchase` compares a payment with its hold or order.
-    pub(super) fn inconsistent(
-        &self,
-        matches_purchase: impl Fn(&Payment) -> bool,
-    ) -> impl Iterator<Item = &Payment> {
+    pub(super) fn inconsistent(&self, matches_purchase: impl Fn(&Payment) -> bool) -> impl Iterator<Item = &Payment> {
         self.all().filter(move |payment| {
             let charges = payment.charges.iter();
             let mut paying = charges.filter(|charge| charge.disposition == ChargeDisposition::Pays);
             // A paid payment has exactly one paying charge, for the full price. No other payment has any.
             let fits = match (payment.stage, paying.next()) {
-                (Stage::Paid, Some(charge)) => {
-                    charge.money == payment.money && matches_purchase(payment)
-                }
+                (Stage::Paid, Some(charge)) => charge.money == payment.money && matches_purchase(payment),
                 (Stage::Awaiting, None) => payment.is_open && matches_purchase(payment),
                 (Stage::Over | Stage::Unknown, None) => true,
                 _ => false,

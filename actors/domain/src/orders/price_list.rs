@@ -19,10 +19,7 @@ pub struct PriceList {
 impl PriceList {
     /// Returns the placeholder for an unused version that was dropped.
     pub(super) fn tombstone() -> PriceList {
-        PriceList {
-            list: List::plain(&[]),
-            source: String::new(),
-        }
+        PriceList { list: List::plain(&[]), source: String::new() }
     }
 
     pub(crate) fn is_tombstone(&self) -> bool {
@@ -40,16 +37,11 @@ impl PriceList {
             // With its codes gone, this limit is what keeps `needs_code` true.
             audience.uses_per_code.get_or_insert(UNLIMITED);
         }
-        PriceList {
-            list,
-            source: String::new(),
-        }
+        PriceList { list, source: String::new() }
     }
 
     pub fn is_abridged(&self) -> bool {
-        self.source.is_empty()
-            && self.list.prices.len() <= 1
-            && self.list.prices.iter().flatten().all(Option::is_none)
+        self.source.is_empty() && self.list.prices.len() <= 1 && self.list.prices.iter().flatten().all(Option::is_none)
     }
 
     /// Returns whether this equals `other` or its abridged form.
@@ -67,9 +59,7 @@ impl PriceList {
     }
 
     pub(super) fn abridged_size_bytes(&self) -> usize {
-        let List {
-            types, fees, terms, ..
-        } = &self.list;
+        let List { types, fees, terms, .. } = &self.list;
         let names = types.iter().flat_map(|kind| &kind.names);
         let texts = names
             .flat_map(|(language, name)| [language, name])

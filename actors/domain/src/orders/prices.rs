@@ -27,8 +27,8 @@ use crate::ids::{ChannelId, HoldId, OrderId, SeatRef};
 use crate::ledger::Currency;
 use crate::orders::{Money, PriceList};
 use crate::price::{
-    Basket, List, Price, PriceLocation, PricedTicket, PricingError, PurchaseOptions, RuleStock,
-    Scratch, Step, TICKETS_MAX,
+    Basket, List, Price, PriceLocation, PricedTicket, PricingError, PurchaseOptions, RuleStock, Scratch, Step,
+    TICKETS_MAX,
 };
 use crate::promo_codes::{AddedCodes, CodeBook, EnteredCodes};
 use crate::recent::RecentCache;
@@ -191,11 +191,7 @@ impl Prices {
         self.usage.clear();
         let versions = core::mem::take(&mut self.versions);
         for (version, used) in versions.into_iter().zip(used) {
-            let list = if used {
-                version.stored
-            } else {
-                Arc::clone(&tombstone)
-            };
+            let list = if used { version.stored } else { Arc::clone(&tombstone) };
             // Everything is recounted below.
             let _ = self.push_version(list);
         }
@@ -222,10 +218,7 @@ impl Prices {
         let used = used.filter(|(_, used)| *used);
         used.fold((0, 0), |(rules, bytes), (version, _)| {
             let PriceList { list, source } = &*version.stored;
-            (
-                rules.saturating_add(list.limits.len()),
-                bytes.saturating_add(source.len()),
-            )
+            (rules.saturating_add(list.limits.len()), bytes.saturating_add(source.len()))
         })
     }
 
@@ -298,11 +291,7 @@ impl Prices {
     }
 
     /// Computes the current price of tickets, without reserving anything.
-    pub(crate) fn quote(
-        &self,
-        query: &PriceQuery<'_>,
-        on_step: impl FnMut(Step),
-    ) -> Result<Price, PricingError> {
+    pub(crate) fn quote(&self, query: &PriceQuery<'_>, on_step: impl FnMut(Step)) -> Result<Price, PricingError> {
         let mut stock = Vec::new();
         self.count_stock(self.version(), Some(query.buyer), &[], &mut stock);
         let basket = query.basket(&stock);
@@ -310,17 +299,8 @@ impl Prices {
             return Ok(Price::default());
         };
         let list = &current.stored.list;
-        let price = list.price_with_codes(
-            &self.codes,
-            query.allowances,
-            &basket,
-            &mut Scratch::default(),
-            on_step,
-        )?;
-        Ok(Price {
-            version: self.version(),
-            ..price
-        })
+        let price = list.price_with_codes(&self.codes, query.allowances, &basket, &mut Scratch::default(), on_step)?;
+        Ok(Price { version: self.version(), ..price })
     }
 
     /// Returns the stock of each current rule, for a buyer who has not used any.
@@ -348,16 +328,11 @@ impl Prices {
                 stock.budget = if limits.uses.is_some_and(|uses| usage.orders() >= uses) {
                     Some(0)
                 } else {
-                    stock
-                        .budget
-                        .map(|budget| budget.saturating_sub(usage.amount()).max(0))
+                    stock.budget.map(|budget| budget.saturating_sub(usage.amount()).max(0))
                 };
             }
         }
-        let basket = Basket {
-            stock: &stock,
-            ..*basket
-        };
+        let basket = Basket { stock: &stock, ..*basket };
         list.price_with_codes(&self.codes, &[], &basket, &mut Scratch::default(), on_step)
     }
 
@@ -365,9 +340,9 @@ impl Prices {
     pub(crate) fn check(&mut self, query: &PriceQuery<'_>) -> Result<NewPrice, Rejection> {
         let price = self.price(query)?;
         match query.options.total_max {
-            Some(max) if price.total > max => Err(Rejection::PriceAboveMaximum {
-                total: u64::try_from(price.total).unwrap_or(0),
-            }),
+            Some(max) if price.total > max => {
+                Err(Rejection::PriceAboveMaximum { total: u64::try_from(price.total).unwrap_or(0) })
+            }
             _ => Ok(NewPrice(price)),
         }
     }
@@ -380,17 +355,12 @@ impl Prices {
         now_ms: u64,
     ) -> Result<NewPrice, Rejection> {
         if heads.len() > TICKETS_MAX {
-            return Err(Rejection::TooManySeats {
-                asked: heads.len() as u32,
-                max: TICKETS_MAX as u32,
-            });
+            return Err(Rejection::TooManySeats { asked: heads.len() as u32, max: TICKETS_MAX as u32 });
         }
         let list = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
         let mut kinds = Vec::from_iter(heads.iter().zip(list.kinds(options, heads.len())?));
         kinds.sort_by_key(|(head, _)| **head);
-        let tickets = kinds
-            .into_iter()
-            .map(|(_, kind)| PricedTicket::new(kind, 0));
+        let tickets = kinds.into_iter().map(|(_, kind)| PricedTicket::new(kind, 0));
         let price = list.price_without_fees(self.version(), now_ms, tickets.collect());
         Ok(NewPrice::new(price))
     }
@@ -446,13 +416,12 @@ impl Prices {
         self.count_stock(price.version, Some(buyer), &price.discounts, &mut stock);
         self.restrict_to_granted(&price, &mut stock);
         let list = self.list(price.version).map(|it| &it.list);
-        let rest =
-            list.map(|list| list.price_remaining(&price, remaining, channel, &stock, add_ons));
+        let rest = list.map(|list| list.price_remaining(&price, remaining, channel, &stock, add_ons));
         self.stock = stock;
         match rest {
-            Some(rest) if rest.total > price.total => Err(Rejection::PriceAboveMaximum {
-                total: u64::try_from(rest.total).unwrap_or(0),
-            }),
+            Some(rest) if rest.total > price.total => {
+                Err(Rejection::PriceAboveMaximum { total: u64::try_from(rest.total).unwrap_or(0) })
+            }
             rest => Ok(rest.map(NewPrice::new)),
         }
     }
@@ -488,9 +457,7 @@ impl Prices {
 
     pub(crate) fn image(&self) -> PricesImage {
         PricesImage {
-            lists: (self.versions.iter())
-                .map(|version| Arc::clone(&version.stored))
-                .collect(),
+            lists: (self.versions.iter()).map(|version| Arc::clone(&version.stored)).collect(),
             of_holds: self.hold_prices.slab(),
             of_orders: self.order_prices.clone(),
             codes: self.codes.added.clone(),
@@ -507,12 +474,7 @@ impl Prices {
     }
 
     /// Works like `restore_hold` for an order.
-    pub(super) fn restore_order(
-        &mut self,
-        id: OrderId,
-        sold: SoldNumber,
-        price: Arc<Price>,
-    ) -> bool {
+    pub(super) fn restore_order(&mut self, id: OrderId, sold: SoldNumber, price: Arc<Price>) -> bool {
         let is_new = self.order_price(sold).is_none() && self.is_valid(&price);
         if is_new {
             self.order_prices.insert(sold, id, price);
@@ -530,36 +492,15 @@ impl Prices {
         let mut paid = price.tickets.iter();
         let mut off = price.discounts.iter();
         paid.all(|paid| usize::from(paid.kind) < list.types.len())
-            && off.all(|off| {
-                usize::from(off.rule) < list.limits.len() && usize::from(off.ticket) < tickets
-            })
-            && price
-                .discounts
-                .is_sorted_by_key(|off| (off.rule, off.ticket))
+            && off.all(|off| usize::from(off.rule) < list.limits.len() && usize::from(off.ticket) < tickets)
+            && price.discounts.is_sorted_by_key(|off| (off.rule, off.ticket))
     }
 }
 
 impl<'a> PriceQuery<'a> {
     fn basket(&self, stock: &'a [RuleStock]) -> Basket<'a> {
-        let PriceQuery {
-            now_ms,
-            channel,
-            buyer: _,
-            options,
-            spots,
-            fares,
-            add_ons,
-            allowances: _,
-        } = *self;
-        Basket {
-            now_ms,
-            channel,
-            options,
-            spots,
-            fares,
-            add_ons,
-            stock,
-        }
+        let PriceQuery { now_ms, channel, buyer: _, options, spots, fares, add_ons, allowances: _ } = *self;
+        Basket { now_ms, channel, options, spots, fares, add_ons, stock }
     }
 }
 
@@ -569,12 +510,8 @@ impl PricesImage {
         let mut state = PricesState {
             lists: self.lists.clone(),
             codes: self.codes.clone(),
-            of_holds: of_holds
-                .map(|(id, price)| (HoldId(*id), Arc::clone(price)))
-                .collect(),
-            of_orders: (self.of_orders.iter())
-                .map(|(id, price)| (id, Arc::clone(price)))
-                .collect(),
+            of_holds: of_holds.map(|(id, price)| (HoldId(*id), Arc::clone(price))).collect(),
+            of_orders: (self.of_orders.iter()).map(|(id, price)| (id, Arc::clone(price))).collect(),
         };
         state.of_holds.sort_unstable_by_key(|(id, _)| *id);
         state.of_orders.sort_unstable_by_key(|(id, _)| *id);

@@ -23,9 +23,7 @@ impl SharedUses {
     }
 
     pub(super) fn of_person(&self, person: u128) -> u32 {
-        self.by_person
-            .range((person, 0)..=(person, u32::MAX))
-            .count() as u32
+        self.by_person.range((person, 0)..=(person, u32::MAX)).count() as u32
     }
 }
 

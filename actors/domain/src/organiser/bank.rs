@@ -156,16 +156,11 @@ impl Booking {
     }
 
     pub fn unassigned(&self) -> i64 {
-        self.money
-            .amount
-            .saturating_sub(sum(self.shares.iter().map(|it| it.amount)))
+        self.money.amount.saturating_sub(sum(self.shares.iter().map(|it| it.amount)))
     }
 
     pub fn all_orders(&self) -> impl Iterator<Item = EventOrder> {
-        self.shares
-            .iter()
-            .map(|it| it.order)
-            .chain(self.orders.iter().copied())
+        self.shares.iter().map(|it| it.order).chain(self.orders.iter().copied())
     }
 
     pub fn keys(&self) -> BTreeSet<u64> {
@@ -191,20 +186,13 @@ impl Booking {
         };
         adds_up
             && fits(self.money.amount)
-            && self
-                .shares
-                .iter()
-                .all(|it| fits(it.amount) && is_event(it.order.0))
+            && self.shares.iter().all(|it| fits(it.amount) && is_event(it.order.0))
             && self.to_bytes().len() <= BOOKING_BYTES_MAX
     }
 
     /// Returns the shares that events have to count.
     pub fn counted_shares(&self) -> &[Share] {
-        if self.status == Status::Refund {
-            &[]
-        } else {
-            &self.shares
-        }
+        if self.status == Status::Refund { &[] } else { &self.shares }
     }
 }
 
@@ -218,15 +206,11 @@ impl Book {
     }
 
     pub fn get(&self, number: u32) -> Option<&Arc<Booking>> {
-        self.bookings
-            .get(number as usize)
-            .map(|(_, booking)| booking)
+        self.bookings.get(number as usize).map(|(_, booking)| booking)
     }
 
     fn numbers_with(&self, key: u64) -> impl Iterator<Item = u32> {
-        self.by_key
-            .range((key, 0)..=(key, u32::MAX))
-            .map(|(_, number)| number)
+        self.by_key.range((key, 0)..=(key, u32::MAX)).map(|(_, number)| number)
     }
 
     /// Replaces or appends bookings, as one new version.
@@ -240,9 +224,7 @@ impl Book {
                     self.by_key.remove(&(key, number));
                 }
                 self.open.remove(&(old.money.amount > 0, number));
-                self.open_count = self
-                    .open_count
-                    .saturating_sub(old.reason().is_some().into());
+                self.open_count = self.open_count.saturating_sub(old.reason().is_some().into());
             } else {
                 self.bookings.push(entry);
             }
@@ -270,23 +252,15 @@ impl Book {
     }
 
     fn is_valid(&self) -> bool {
-        self.bookings
-            .iter()
-            .zip(0..)
-            .all(|((_, it), number)| it.number == number && it.is_valid())
+        self.bookings.iter().zip(0..).all(|((_, it), number)| it.number == number && it.is_valid())
     }
 
     pub(crate) fn check(&self, claim: &mut InvariantReporter<'_>) {
-        claim(
-            "no bank booking is assigned beyond its amount",
-            self.is_valid(),
-            String::new(),
-        );
+        claim("no bank booking is assigned beyond its amount", self.is_valid(), String::new());
         let fresh = Book::with_indexes(0, self.bookings.clone());
         claim(
             "the indexes of the bank book match its bookings",
-            (&fresh.by_key, &fresh.open, fresh.open_count)
-                == (&self.by_key, &self.open, self.open_count),
+            (&fresh.by_key, &fresh.open, fresh.open_count) == (&self.by_key, &self.open, self.open_count),
             String::new(),
         );
     }
@@ -315,14 +289,7 @@ impl Sale {
     pub(crate) fn send_booking(&mut self, booking: &Booking) {
         let (id, currency) = (booking.id, booking.money.currency);
         for share in booking.counted_shares().iter().cloned() {
-            self.send(
-                share.order.0,
-                Message::BankShare {
-                    id,
-                    currency,
-                    share,
-                },
-            );
+            self.send(share.order.0, Message::BankShare { id, currency, share });
         }
     }
 
@@ -345,9 +312,7 @@ impl Sale {
             .find(|it| it.counted_shares().contains(share));
         if let Some(mut booking) = found.map(|it| Booking::clone(it)) {
             booking.shares.retain(|it| it != share);
-            booking.status = Status::Open {
-                reason: Reason::Refused,
-            };
+            booking.status = Status::Open { reason: Reason::Refused };
             Arc::make_mut(bank).write(&[Arc::new(booking)], now_ms);
         }
     }
@@ -383,36 +348,30 @@ impl Query for ReadBook {
         let mut excerpt = self.run(organiser);
         if !matches!(self, ReadBook::Keys { .. }) {
             let open = excerpt.bookings.iter().filter(|it| it.reason().is_some());
-            excerpt.texts = open
-                .filter_map(|it| Some((it.id, Arc::clone(vault.booking_text(it.id)?))))
-                .collect();
+            excerpt.texts = open.filter_map(|it| Some((it.id, Arc::clone(vault.booking_text(it.id)?)))).collect();
         }
         excerpt
     }
 
     fn run(&self, Organiser { bank, .. }: &Organiser) -> Excerpt {
         let numbers = match *self {
-            ReadBook::Keys { ref keys } => Vec::from_iter(BTreeSet::from_iter(
-                keys.iter().flat_map(|key| bank.numbers_with(*key)),
-            )),
+            ReadBook::Keys { ref keys } => {
+                Vec::from_iter(BTreeSet::from_iter(keys.iter().flat_map(|key| bank.numbers_with(*key))))
+            }
             ReadBook::Open { skip, limit } => {
                 let numbers = bank.open.iter().map(|(_, number)| number);
                 numbers.skip(skip as usize).take(limit as usize).collect()
             }
-            ReadBook::All { skip, limit } => (0..bank.count().saturating_sub(skip))
-                .rev()
-                .take(limit as usize)
-                .collect(),
+            ReadBook::All { skip, limit } => {
+                (0..bank.count().saturating_sub(skip)).rev().take(limit as usize).collect()
+            }
         };
         Excerpt {
             texts: Texts::new(),
             version: bank.version,
             count: bank.count(),
             open_count: bank.open_count,
-            bookings: numbers
-                .into_iter()
-                .filter_map(|it| bank.get(it).cloned())
-                .collect(),
+            bookings: numbers.into_iter().filter_map(|it| bank.get(it).cloned()).collect(),
         }
     }
 }

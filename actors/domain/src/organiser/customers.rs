@@ -11,9 +11,7 @@ mod recipients;
 pub mod tags;
 
 pub use contacts::{Contact, ContactKind, NodeCall, Scanned, Selection, Viewer, updates};
-pub use queries::{
-    Address, Customer, FindCustomers, FindEvents, GetChecksums, GetCustomerIds, GetMirrors, Lookup,
-};
+pub use queries::{Address, Customer, FindCustomers, FindEvents, GetChecksums, GetCustomerIds, GetMirrors, Lookup};
 pub use recipients::{FindContacts, KeyRange};
 
 use std::collections::BTreeMap;
@@ -95,10 +93,7 @@ impl Block {
         self.index <= u32::MAX >> BLOCK_BITS
             && (self.checksum != 0 || self.contacts.is_empty())
             && self.contacts.is_sorted_by(|a, b| a.0 < b.0)
-            && self
-                .contacts
-                .iter()
-                .all(|(number, _)| number >> BLOCK_BITS == self.index)
+            && self.contacts.iter().all(|(number, _)| number >> BLOCK_BITS == self.index)
     }
 }
 
@@ -129,22 +124,14 @@ impl Customers {
         let mut envelopes = Vec::new();
         for block in blocks {
             let listed = self.contacts_in(event, numbers_in(block.index));
-            for (number, key) in
-                Vec::from_iter(listed.filter(|it| block.contacts.binary_search(it).is_err()))
-            {
+            for (number, key) in Vec::from_iter(listed.filter(|it| block.contacts.binary_search(it).is_err())) {
                 self.contacts.remove(&((event, number), key));
                 self.contacts_by_key.remove(&(key, (event, number)));
-                let successor = successors
-                    .get(&number)
-                    .and_then(|it| self.contacts_in(event, *it..=*it).next());
+                let successor = successors.get(&number).and_then(|it| self.contacts_in(event, *it..=*it).next());
                 envelopes.extend(self.end_unused(key, successor.map(|(_, key)| key)));
             }
             let place = (event, block.index);
-            let old = self
-                .checksums
-                .range((place, 0)..=(place, u64::MAX))
-                .next()
-                .map_or(0, |it| it.1);
+            let old = self.checksums.range((place, 0)..=(place, u64::MAX)).next().map_or(0, |it| it.1);
             self.checksums.remove(&(place, old));
             if block.checksum != 0 {
                 self.checksums.insert((place, block.checksum));
@@ -183,20 +170,11 @@ impl Customers {
     }
 
     /// Gives the duplicate's keys to the customer.
-    pub(crate) fn merge(
-        &mut self,
-        customer: CustomerId,
-        duplicate: CustomerId,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn merge(&mut self, customer: CustomerId, duplicate: CustomerId) -> Result<(), Rejection> {
         if customer == duplicate || !self.has(customer) || !self.has(duplicate) {
             return Err(CHANGED);
         }
-        if self
-            .keys_of(customer)
-            .chain(self.keys_of(duplicate))
-            .count()
-            > KEYS_MAX as usize
-        {
+        if self.keys_of(customer).chain(self.keys_of(duplicate)).count() > KEYS_MAX as usize {
             return Err(Rejection::TooMuchToKeep { max: KEYS_MAX });
         }
         // An only key is the one that staff chose to keep, even if it once came from a duplicate.
@@ -256,44 +234,26 @@ impl Customers {
 
     /// Returns the customer's own key first, and then those of merged duplicates.
     fn keys_of(&self, id: CustomerId) -> impl Iterator<Item = (Key, bool)> {
-        let found = self
-            .keys_by_id
-            .range(((id, false), 0)..=((id, true), Key::MAX));
+        let found = self.keys_by_id.range(((id, false), 0)..=((id, true), Key::MAX));
         found.map(|((_, is_merged), key)| (key, is_merged))
     }
 
     /// Returns the contacts of the newest event first.
     fn contacts_of(&self, key: Key) -> impl Iterator<Item = (SaleId, u32)> {
         let all = (key, (SaleId(0), 0))..=(key, (SaleId(u64::MAX), u32::MAX));
-        self.contacts_by_key
-            .range(all)
-            .rev()
-            .map(|(_, contact)| contact)
+        self.contacts_by_key.range(all).rev().map(|(_, contact)| contact)
     }
 
-    fn contacts_in(
-        &self,
-        event: SaleId,
-        numbers: RangeInclusive<u32>,
-    ) -> impl Iterator<Item = (u32, Key)> {
+    fn contacts_in(&self, event: SaleId, numbers: RangeInclusive<u32>) -> impl Iterator<Item = (u32, Key)> {
         let all = ((event, *numbers.start()), 0)..=((event, *numbers.end()), Key::MAX);
-        self.contacts
-            .range(all)
-            .map(|((_, number), key)| (number, key))
+        self.contacts.range(all).map(|((_, number), key)| (number, key))
     }
 
     fn with_indexes(mut self) -> Customers {
-        self.contacts_by_key = self
-            .contacts
-            .iter()
-            .map(|(contact, key)| (key, contact))
-            .collect();
+        self.contacts_by_key = self.contacts.iter().map(|(contact, key)| (key, contact)).collect();
         self.keys_by_id = self.keys.iter().map(|(key, owner)| (owner, key)).collect();
         let mut last = None;
-        let firsts = self
-            .keys_by_id
-            .iter()
-            .filter(|((id, _), _)| last.replace(*id) != Some(*id));
+        let firsts = self.keys_by_id.iter().filter(|((id, _), _)| last.replace(*id) != Some(*id));
         self.count = firsts.count() as u32;
         self
     }
@@ -303,21 +263,13 @@ impl Customers {
         used.extend(self.subscribers_from(0).map(|(key, _)| key));
         used.sort_unstable();
         used.dedup();
-        claim(
-            "an assigned tag exists, and so does its key",
-            self.has_sound_tags(),
-            String::new(),
-        );
+        claim("an assigned tag exists, and so does its key", self.has_sound_tags(), String::new());
         claim(
             "a key has one customer exactly while it has a contact or an active consent",
             self.keys.iter().map(|(key, _)| key).eq(used),
             String::new(),
         );
-        claim(
-            "the indexes of customers match their tables",
-            self.clone().with_indexes() == *self,
-            String::new(),
-        );
+        claim("the indexes of customers match their tables", self.clone().with_indexes() == *self, String::new());
     }
 }
 

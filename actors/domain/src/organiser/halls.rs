@@ -107,10 +107,7 @@ impl Query for ListHalls {
 
     fn run(&self, organiser: &Organiser) -> Vec<(Hall, u64)> {
         let row = |hall: &Hall| {
-            let listed = Hall {
-                content: Arc::default(),
-                ..hall.clone()
-            };
+            let listed = Hall { content: Arc::default(), ..hall.clone() };
             (listed, hall.counted_bytes())
         };
         let halls = organiser.halls.by_id.values();

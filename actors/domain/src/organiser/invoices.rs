@@ -90,10 +90,7 @@ stored!(Filing: history series orders);
 impl Invoices {
     fn of_order(&self, event: SaleId, order: OrderId) -> impl DoubleEndedIterator<Item = &Entry> {
         let positions = self.orders.get(&event).and_then(|it| it.get(&order));
-        positions
-            .into_iter()
-            .flatten()
-            .filter_map(|(day, index)| self.days.get(day)?.get(*index as usize))
+        positions.into_iter().flatten().filter_map(|(day, index)| self.days.get(day)?.get(*index as usize))
     }
 
     pub(crate) fn count_of_order(&self, document: &Document) -> usize {
@@ -109,25 +106,10 @@ impl Invoices {
     }
 
     /// Stores a document, with the next number unless it has one.
-    pub(crate) fn insert(
-        &mut self,
-        filing: &Filing,
-        mut document: Arc<Document>,
-        customer: Option<u32>,
-    ) {
+    pub(crate) fn insert(&mut self, filing: &Filing, mut document: Arc<Document>, customer: Option<u32>) {
         if document.number.is_empty() {
-            let series = self
-                .series
-                .entry(filing.history)
-                .or_insert_with(|| filing.series.clone());
-            let prefix = format!(
-                "{}-{series}",
-                if document.heading.is_receipt {
-                    "REC"
-                } else {
-                    "INV"
-                }
-            );
+            let series = self.series.entry(filing.history).or_insert_with(|| filing.series.clone());
+            let prefix = format!("{}-{series}", if document.heading.is_receipt { "REC" } else { "INV" });
             let last = self.counters.entry(prefix.clone()).or_default();
             *last = last.saturating_add(1);
             Arc::make_mut(&mut document).number = format!("{prefix}{last:05}");
@@ -139,23 +121,14 @@ impl Invoices {
         let refers_to = invoice.map(|it| it.number).unwrap_or_default();
         let day = Arc::make_mut(self.days.entry(document.day).or_default());
         let orders = Arc::make_mut(self.orders.entry(document.event).or_default());
-        orders
-            .entry(document.order)
-            .or_default()
-            .push((document.day, day.len() as u32));
-        day.push(Entry {
-            document: Packed::new(&document),
-            refers_to,
-            customer,
-        });
+        orders.entry(document.order).or_default().push((document.day, day.len() as u32));
+        day.push(Entry { document: Packed::new(&document), refers_to, customer });
     }
 
     /// Removes a document from before a day, and returns its customer.
     pub(crate) fn pop_before(&mut self, day: u32) -> Option<Option<u32>> {
         let mut first = self.days.first_entry().filter(|it| *it.key() < day)?;
-        let Entry {
-            document, customer, ..
-        } = Arc::make_mut(first.get_mut()).pop()?;
+        let Entry { document, customer, .. } = Arc::make_mut(first.get_mut()).pop()?;
         let document = document.unpack()?;
         let position = (document.day, first.get().len() as u32);
         if first.get().is_empty() {
@@ -210,16 +183,9 @@ impl Query for GetInvoices {
 
     fn run_with_vault(&self, organiser: &Organiser, vault: &Vault) -> Self::Output {
         let invoices = &organiser.invoices;
-        let records = |order: &OrderId| {
-            invoices
-                .of_order(self.event, *order)
-                .filter_map(|it| it.record(vault))
-                .collect()
-        };
-        (
-            invoices.zero_rate_reason.clone(),
-            self.orders.iter().map(records).collect(),
-        )
+        let records =
+            |order: &OrderId| invoices.of_order(self.event, *order).filter_map(|it| it.record(vault)).collect();
+        (invoices.zero_rate_reason.clone(), self.orders.iter().map(records).collect())
     }
 }
 
@@ -235,28 +201,14 @@ impl Query for ListInvoices {
         if first > last {
             return (Vec::new(), None);
         }
-        let mut entries =
-            organiser
-                .invoices
-                .days
-                .range(first.0..=last.0)
-                .flat_map(|(&day, entries)| {
-                    let start = if day == first.0 { first.1 } else { 0 };
-                    let end = if day == last.0 {
-                        last.1.saturating_add(1)
-                    } else {
-                        u32::MAX
-                    };
-                    (start..end.min(entries.len() as u32))
-                        .filter_map(move |index| Some(((day, index), entries.get(index as usize)?)))
-                });
-        let mut ordered = core::iter::from_fn(|| {
-            if self.is_newest_first {
-                entries.next_back()
-            } else {
-                entries.next()
-            }
+        let mut entries = organiser.invoices.days.range(first.0..=last.0).flat_map(|(&day, entries)| {
+            let start = if day == first.0 { first.1 } else { 0 };
+            let end = if day == last.0 { last.1.saturating_add(1) } else { u32::MAX };
+            (start..end.min(entries.len() as u32))
+                .filter_map(move |index| Some(((day, index), entries.get(index as usize)?)))
         });
+        let mut ordered =
+            core::iter::from_fn(|| if self.is_newest_first { entries.next_back() } else { entries.next() });
         let page = ordered.by_ref().take(self.limit.min(PAGE_MAX) as usize);
         let records = page.filter_map(|(_, entry)| entry.record(vault)).collect();
         (records, ordered.next().map(|(position, _)| position))

@@ -56,11 +56,7 @@ pub struct Content {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Audience {
     /// The people who hold tickets for the event, or for any date of the series if that is set.
-    Holders {
-        event: SaleId,
-        series: Option<u64>,
-        filter: Filter,
-    },
+    Holders { event: SaleId, series: Option<u64>, filter: Filter },
     /// The consenting customers, or those with the tag of this ID and name.
     Subscribers { tag: Option<(u32, String)> },
 }
@@ -163,21 +159,12 @@ impl Mailing {
 
     /// Returns a record that changes nothing but the problem.
     pub fn progress(&self) -> Progress {
-        Progress {
-            id: self.content.id,
-            step: self.step,
-            next: self.next,
-            ..Progress::default()
-        }
+        Progress { id: self.content.id, step: self.step, next: self.next, ..Progress::default() }
     }
 
     /// Notes a key that the leader may not have listed.
     pub(crate) fn add_late(&mut self, key: Key, is_correction: bool) {
-        let max = if is_correction {
-            LATE_MAX
-        } else {
-            LATE_MAX >> 1
-        };
+        let max = if is_correction { LATE_MAX } else { LATE_MAX >> 1 };
         if self.retries.contains_key(&key) || self.late.contains(&key) {
             return;
         }
@@ -196,13 +183,7 @@ impl Mailing {
             && self.next.is_none_or(|next| key < next)
         {
             self.late.remove(&key);
-            self.retries.insert(
-                key,
-                Retry {
-                    attempts: 0,
-                    due_ms: 0,
-                },
-            );
+            self.retries.insert(key, Retry { attempts: 0, due_ms: 0 });
         }
     }
 
@@ -221,10 +202,7 @@ impl Mailings {
     }
 
     pub(crate) fn get_mut(&mut self, id: u128) -> Option<&mut Mailing> {
-        self.all
-            .iter_mut()
-            .rfind(|it| it.content.id == id)
-            .map(Arc::make_mut)
+        self.all.iter_mut().rfind(|it| it.content.id == id).map(Arc::make_mut)
     }
 
     pub(crate) fn has_active(&self) -> bool {
@@ -255,11 +233,7 @@ impl Mailings {
             if is_reminder && it.status == Status::Sent && (it.sent, it.failed) == (0, 0) {
                 return false;
             }
-            let count = if is_reminder {
-                &mut reminders
-            } else {
-                &mut others
-            };
+            let count = if is_reminder { &mut reminders } else { &mut others };
             *count = count.saturating_add(1);
             *count <= FINISHED_MAX
         });
@@ -317,12 +291,7 @@ impl Query for ListMailings {
             });
         }
         found.sort_by_key(|it| !it.is_open());
-        found
-            .into_iter()
-            .skip(self.skip as usize)
-            .take(self.count as usize)
-            .cloned()
-            .collect()
+        found.into_iter().skip(self.skip as usize).take(self.count as usize).cloned().collect()
     }
 }
 

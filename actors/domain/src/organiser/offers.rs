@@ -38,16 +38,10 @@ stored!(Offers: all events map_version ended);
 impl Offers {
     /// Describes what a restore to this state undoes.
     pub fn changes_until(&self, later: &Offers) -> Vec<String> {
-        let versions = |offers: &Offers, id: &Serial| {
-            offers
-                .all
-                .get(id)
-                .map(|it| (it.current.version, it.added.version))
-        };
+        let versions =
+            |offers: &Offers, id: &Serial| offers.all.get(id).map(|it| (it.current.version, it.added.version));
         let both = BTreeMap::from_iter(self.all.iter().chain(&later.all));
-        let changed = both
-            .into_iter()
-            .filter(|(id, _)| versions(self, id) != versions(later, id));
+        let changed = both.into_iter().filter(|(id, _)| versions(self, id) != versions(later, id));
         Vec::from_iter(changed.map(|(_, offer)| {
             let name = &offer.current.terms.target.id;
             format!("later changes to the scope, limits or codes of the shared offer {name:?} are undone")
@@ -62,18 +56,11 @@ impl Sale {
     }
 
     pub(crate) fn shared_offer(&self, id: Serial) -> Result<&Arc<Offer>, Rejection> {
-        self.offers()?
-            .all
-            .get(&id)
-            .ok_or(Rejection::UnknownCode { at: 0 })
+        self.offers()?.all.get(&id).ok_or(Rejection::UnknownCode { at: 0 })
     }
 
     /// Changes an offer, if it exists, and sends the resulting messages.
-    pub(crate) fn change_offer(
-        &mut self,
-        id: Serial,
-        change: impl FnOnce(&mut Offer, Option<&Events>, &mut Outbox),
-    ) {
+    pub(crate) fn change_offer(&mut self, id: Serial, change: impl FnOnce(&mut Offer, Option<&Events>, &mut Outbox)) {
         let mut outbox = Outbox::new();
         if let Ok(organiser) = self.organiser_mut()
             && let Some(offer) = organiser.offers.all.get_mut(&id).map(Arc::make_mut)
@@ -87,15 +74,8 @@ impl Sale {
         }
     }
 
-    pub(crate) fn change_offers(
-        &mut self,
-        change: impl Fn(&mut Offer, Option<&Events>, &mut Outbox),
-    ) {
-        let ids = Vec::from_iter(
-            self.offers()
-                .into_iter()
-                .flat_map(|it| it.all.keys().copied()),
-        );
+    pub(crate) fn change_offers(&mut self, change: impl Fn(&mut Offer, Option<&Events>, &mut Outbox)) {
+        let ids = Vec::from_iter(self.offers().into_iter().flat_map(|it| it.all.keys().copied()));
         for id in ids {
             self.change_offer(id, &change);
         }
@@ -112,26 +92,15 @@ impl Sale {
         {
             let offers = &mut organiser.offers;
             if offers.ended.contains(&id) {
-                return self.send(
-                    event,
-                    Message::Offer {
-                        offer: id,
-                        body: ToEvent::End,
-                    },
-                );
+                return self.send(event, Message::Offer { offer: id, body: ToEvent::End });
             }
-            let offer = offers
-                .all
-                .entry(id)
-                .or_insert_with(|| Offer::new(current.clone()));
+            let offer = offers.all.entry(id).or_insert_with(|| Offer::new(current.clone()));
             if !offer.accounts.contains_key(&event) {
                 // The organiser has lost this event, and perhaps others that have used the offer.
                 offers.events = None;
             }
         }
-        self.change_offer(id, |offer, events, outbox| {
-            offer.receive(event, body, events, outbox)
-        });
+        self.change_offer(id, |offer, events, outbox| offer.receive(event, body, events, outbox));
     }
 
     pub(crate) fn restate_offers(&mut self) {

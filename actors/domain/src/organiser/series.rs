@@ -98,27 +98,21 @@ impl SeriesDetails {
     /// Returns whether the series had this value, and has replaced it since a version.
     pub fn has_replaced(&self, name: &str, value: &str, since: u64) -> bool {
         let wanted = hash(name, value);
-        self.replaced
-            .iter()
-            .any(|(version, hash)| *version > since && *hash == wanted)
+        self.replaced.iter().any(|(version, hash)| *version > since && *hash == wanted)
     }
 
     /// Sets values, in a new version if any differs.
     pub fn set(&mut self, values: &Values, is_move: bool, now_ms: u64) {
         let version = self.version.saturating_add(1).max(now_ms);
         for (name, value) in values {
-            let old = self
-                .values
-                .insert(name.clone(), value.clone())
-                .unwrap_or_default();
+            let old = self.values.insert(name.clone(), value.clone()).unwrap_or_default();
             if old != *value {
                 self.version = version;
                 self.replaced.push_back((version, hash(name, &old)));
             }
         }
         self.values.retain(|_, value| !value.is_empty());
-        self.replaced
-            .drain(..self.replaced.len().saturating_sub(REPLACED_MAX));
+        self.replaced.drain(..self.replaced.len().saturating_sub(REPLACED_MAX));
         if is_move && self.version == version {
             self.moved_version = version;
         }
@@ -148,11 +142,7 @@ impl Query for GetReports {
     type Output = Option<Reports>;
 
     fn run(&self, organiser: &Organiser) -> Option<Reports> {
-        let record = organiser
-            .series
-            .edits
-            .iter()
-            .find(|it| it.edit.id == self.id);
+        let record = organiser.series.edits.iter().find(|it| it.edit.id == self.id);
         record.map(|it| it.reports.clone())
     }
 }
@@ -164,9 +154,7 @@ impl Sale {
     }
 
     pub(crate) fn receive_series_report(&mut self, date: SaleId, id: u128, report: Vec<u8>) {
-        let record = self
-            .series_mut()
-            .and_then(|table| table.edits.iter_mut().find(|it| it.edit.id == id));
+        let record = self.series_mut().and_then(|table| table.edits.iter_mut().find(|it| it.edit.id == id));
         if let Some(slot) = record.and_then(|it| it.reports.get_mut(&date)) {
             slot.get_or_insert(report);
         }
@@ -197,12 +185,7 @@ impl Sale {
         let Some(table) = self.organiser().map(|it| Arc::clone(&it.series)) else {
             return;
         };
-        for EditRecord {
-            series,
-            edit,
-            reports,
-        } in &table.edits
-        {
+        for EditRecord { series, edit, reports } in &table.edits {
             let Some(series) = table.all.get(series) else {
                 continue;
             };
@@ -226,11 +209,7 @@ impl Sale {
             series.dates.remove(&date);
             !series.dates.is_empty()
         });
-        for report in table
-            .edits
-            .iter_mut()
-            .filter_map(|it| it.reports.get_mut(&date))
-        {
+        for report in table.edits.iter_mut().filter_map(|it| it.reports.get_mut(&date)) {
             report.get_or_insert_default();
         }
     }
@@ -243,13 +222,6 @@ impl Sale {
         is_restated: bool,
     ) {
         let details = Arc::clone(details);
-        self.send(
-            date,
-            Message::SeriesUpdate {
-                details,
-                edit,
-                is_restated,
-            },
-        );
+        self.send(date, Message::SeriesUpdate { details, edit, is_restated });
     }
 }

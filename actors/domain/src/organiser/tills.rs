@@ -18,9 +18,7 @@ const CHUNK_MAX: usize = 512;
 
 pub const INVALID: Rejection = Rejection::KeyReused;
 pub const NAME_IN_USE: Rejection = Rejection::ReferenceInUse;
-pub const CLOSED: Rejection = Rejection::PhaseForbids {
-    phase: Phase::Closed,
-};
+pub const CLOSED: Rejection = Rejection::PhaseForbids { phase: Phase::Closed };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tills {
@@ -112,8 +110,7 @@ impl Tills {
             [step] if change.to_bytes().len() <= CHANGE_BYTES_MAX => step,
             _ => return Err(INVALID),
         };
-        let is_retry =
-            |it: &Step| (it.call, it.action, it.amount) == (step.call, step.action, step.amount);
+        let is_retry = |it: &Step| (it.call, it.action, it.amount) == (step.call, step.action, step.amount);
         let full = |max: usize| Err(Rejection::TooMuchToKeep { max: max as u32 });
         let session = match (self.get(change.id), step.action) {
             (Some(stored), _) if stored.steps.iter().any(is_retry) => return Ok(()),

@@ -41,13 +41,7 @@ stored!(Visits: is_test event_views picker_views baskets);
 stored!(VisitCounts: totals reports);
 
 impl VisitCounts {
-    pub(crate) fn add(
-        &mut self,
-        shop: PartnerId,
-        report: u128,
-        events: &[(SaleId, Visits)],
-        now_ms: u64,
-    ) {
+    pub(crate) fn add(&mut self, shop: PartnerId, report: u128, events: &[(SaleId, Visits)], now_ms: u64) {
         // A report stays known for as long as its shop repeats it.
         let is_repeat = self.reports.contains(&(shop, report));
         self.reports.retain(|it| *it != (shop, report));

@@ -51,45 +51,25 @@ impl Sale {
         // Each order's number of tickets, and the positions of those that are refunded.
         let mut affected = BTreeMap::<OrderId, (usize, Vec<u16>)>::new();
         for order in orders {
-            let row = match is_cancelled
-                .then(|| self.plan_refund(order, &filter))
-                .flatten()
-            {
+            let row = match is_cancelled.then(|| self.plan_refund(order, &filter)).flatten() {
                 Some(Removal { tickets, .. }) => {
                     lost.extend(tickets.iter().map(|it| it.number));
-                    (
-                        tickets.len(),
-                        tickets.iter().map(|it| it.number.place).collect(),
-                    )
+                    (tickets.len(), tickets.iter().map(|it| it.number.place).collect())
                 }
                 None => (self.split_tickets(order, &filter).0.len(), Vec::new()),
             };
             affected.insert(order, row);
         }
-        for (is_used, add_on) in self
-            .orphans_without(&lost)
-            .into_iter()
-            .filter(|_| is_cancelled)
-        {
+        for (is_used, add_on) in self.orphans_without(&lost).into_iter().filter(|_| is_cancelled) {
             let (count, places) = affected.entry(add_on.order).or_default();
             *count = count.saturating_add(1);
             places.extend((!is_used).then_some(add_on.number.place));
         }
         let orders = Vec::from_iter(affected.into_iter().map(|(order, (count, places))| {
-            let removal = places
-                .first()
-                .and_then(|_| self.check_take_back(order, &places).ok());
-            CancelledOrder {
-                order,
-                tickets: count as u32,
-                refund: removal.map_or(0, |it| it.refund()),
-            }
+            let removal = places.first().and_then(|_| self.check_take_back(order, &places).ok());
+            CancelledOrder { order, tickets: count as u32, refund: removal.map_or(0, |it| it.refund()) }
         }));
-        Ok(StatusPreview {
-            changed,
-            orders,
-            holds,
-        })
+        Ok(StatusPreview { changed, orders, holds })
     }
 
     /// Returns whether a ticket's section was cancelled. Such a ticket exists only until its refund.
@@ -101,11 +81,7 @@ impl Sale {
     pub fn is_section_refund(&self, order: OrderId, reversal: &Reversal) -> bool {
         reversal.reason == ReversalReason::Imposed
             && reversal.tickets > 0
-            && self
-                .extensions
-                .plan
-                .refunded
-                .contains(&(order, reversal.at_ms))
+            && self.extensions.plan.refunded.contains(&(order, reversal.at_ms))
     }
 
     /// Queues the refund of every order that has a ticket in a cancelled section.
@@ -120,17 +96,14 @@ impl Sale {
     pub fn cancelled_days(&self, pass: u16) -> impl Iterator<Item = u16> {
         let passes = self.inventory().passes.iter();
         let kept = passes.filter(move |it| it.section == pass && !self.cancelled()(pass));
-        kept.flat_map(|it| it.includes.iter().copied())
-            .filter(|day| self.cancelled()(*day))
+        kept.flat_map(|it| it.includes.iter().copied()).filter(|day| self.cancelled()(*day))
     }
 
     /// Notifies the buyers and holders of the passes that stay valid without one of the `changed` sections.
     pub(crate) fn notify_pass_holders(&mut self, changed: &BTreeMap<u16, SectionStatus>) {
         let passes = self.inventory().passes.iter().map(|it| it.section);
-        let passes = BTreeSet::from_iter(passes.filter(|it| {
-            self.cancelled_days(*it)
-                .any(|day| changed.contains_key(&day))
-        }));
+        let passes =
+            BTreeSet::from_iter(passes.filter(|it| self.cancelled_days(*it).any(|day| changed.contains_key(&day))));
         if passes.is_empty() {
             return;
         }
@@ -156,11 +129,7 @@ impl Sale {
 
     fn is_ticket_in(&self, ticket: &Ticket, filter: Filter<'_>) -> bool {
         filter(ticket.place.section)
-            || ticket.trip.is_some()
-                && self
-                    .places_of_ticket(ticket)
-                    .iter()
-                    .any(|it| filter(it.section))
+            || ticket.trip.is_some() && self.places_of_ticket(ticket).iter().any(|it| filter(it.section))
     }
 
     fn has_ticket_in(&self, places: &SeatRuns, filter: Filter<'_>) -> bool {
@@ -168,10 +137,7 @@ impl Sale {
         sections.filter(|it| filter(*it)).any(|section| {
             let heads = self.seating.primary_places(places);
             heads.as_slice().iter().any(|run| run.section == section)
-                || self
-                    .seating
-                    .trip_in(section, self.seating.trip_of(places))
-                    .is_some()
+                || self.seating.trip_in(section, self.seating.trip_of(places)).is_some()
         })
     }
 
@@ -239,9 +205,7 @@ impl Sale {
     pub(crate) fn queue_late_orders(&mut self, first_change: usize, changes: &[Change]) {
         for change in changes.iter().skip(first_change) {
             if let Fact::OrderPlaced { order, .. } = change.fact
-                && self
-                    .order(order)
-                    .is_some_and(|it| self.has_ticket_in(&it.seats, &self.cancelled()))
+                && self.order(order).is_some_and(|it| self.has_ticket_in(&it.seats, &self.cancelled()))
             {
                 self.plan_mut().to_refund.insert(order);
             }
@@ -251,15 +215,9 @@ impl Sale {
     /// Returns the queued orders that can be refunded now. A lease waits for its last report if it also has other
     /// sections, because the offline box office may still be selling those.
     pub(crate) fn due_section_refunds(&self) -> impl Iterator<Item = OrderId> {
-        self.extensions
-            .plan
-            .to_refund
-            .iter()
-            .copied()
-            .filter(|order| {
-                self.check_unleased(*order).is_ok()
-                    || self.split_tickets(*order, &self.cancelled()).1.is_empty()
-            })
+        self.extensions.plan.to_refund.iter().copied().filter(|order| {
+            self.check_unleased(*order).is_ok() || self.split_tickets(*order, &self.cancelled()).1.is_empty()
+        })
     }
 
     pub(crate) fn sweep_sections(&mut self, max: u32, changes: &mut Vec<Change>) {
@@ -284,15 +242,10 @@ impl Sale {
     }
 
     pub(crate) fn check_cancelled_sections(&self, claim: &mut InvariantReporter<'_>) {
-        if self.has_cancelled_sections && self.after_sale_header().status != EventStatus::Cancelled
-        {
+        if self.has_cancelled_sections && self.after_sale_header().status != EventStatus::Cancelled {
             let (mut orders, _) = self.owners_in(&self.cancelled());
             orders.retain(|order| !self.extensions.plan.to_refund.contains(order));
-            claim(
-                "tickets of cancelled sections await a refund",
-                orders.is_empty(),
-                format!("{orders:?}"),
-            );
+            claim("tickets of cancelled sections await a refund", orders.is_empty(), format!("{orders:?}"));
         }
     }
 }

@@ -25,9 +25,6 @@ impl EventQuery for GetPolicy {
     type Output = (Arc<Holders>, Arc<Policy>);
 
     fn run(&self, sale: &Sale, _: u64) -> Result<Self::Output, Rejection> {
-        Ok((
-            Arc::clone(&sale.extensions().holders),
-            Arc::clone(sale.policy()),
-        ))
+        Ok((Arc::clone(&sale.extensions().holders), Arc::clone(sale.policy())))
     }
 }

@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::discount::bit;
 use super::{
-    AppliedDiscount, Kind, List, Price, PriceLocation, PricedTicket, PurchaseOptions, Rule,
-    RuleInputs, prorate, sum,
+    AppliedDiscount, Kind, List, Price, PriceLocation, PricedTicket, PurchaseOptions, Rule, RuleInputs, prorate, sum,
 };
 use crate::ids::ChannelId;
 
@@ -21,14 +20,9 @@ impl PriceWithSections {
     /// Appends the tickets of a price that descends from the same purchase. Totals are not updated.
     pub(crate) fn join(&mut self, price: &Price, sections: &[u16]) {
         let first = self.price.tickets.len() as u16;
-        let shift = |off: &AppliedDiscount| AppliedDiscount {
-            ticket: off.ticket.saturating_add(first),
-            ..*off
-        };
+        let shift = |off: &AppliedDiscount| AppliedDiscount { ticket: off.ticket.saturating_add(first), ..*off };
         (self.price.at_ms, self.price.eligible_rules) = (price.at_ms, price.eligible_rules);
-        self.price
-            .discounts
-            .extend(price.discounts.iter().map(shift));
+        self.price.discounts.extend(price.discounts.iter().map(shift));
         self.price.tickets.extend(&price.tickets);
         self.sections.extend(sections);
     }
@@ -66,13 +60,9 @@ fn pair_tickets(old: &Price, new: &[PricedTicket]) -> Vec<Option<usize>> {
 impl List {
     /// Gives new tickets the marks (flags such as waived fees) of those that they replace, and adds their price up.
     pub(crate) fn inherit_marks(&self, old: &Price, new: &mut Price, channel: ChannelId) {
-        let waives_order_fee = old
-            .tickets
-            .iter()
-            .any(|priced| priced.marks.waives_order_fee);
+        let waives_order_fee = old.tickets.iter().any(|priced| priced.marks.waives_order_fee);
         let listed = new.tickets.iter().zip(new.list_prices());
-        let listed =
-            Vec::from_iter(listed.map(|(priced, price)| PricedTicket::new(priced.kind, price)));
+        let listed = Vec::from_iter(listed.map(|(priced, price)| PricedTicket::new(priced.kind, price)));
         for (priced, from) in new.tickets.iter_mut().zip(pair_tickets(old, &listed)) {
             let source = from.and_then(|at| old.tickets.get(at));
             priced.marks = source.map(|source| source.marks).unwrap_or_default();
@@ -121,32 +111,24 @@ impl List {
         };
         let tickets = new.price.tickets.iter().zip(new.price.list_prices());
         let mut tickets: Vec<PricedTicket> = tickets.map(undiscounted).collect::<Option<_>>()?;
-        let (old_list_prices, prior, mut off) =
-            (old.list_prices(), old.discounts_by_ticket(), Vec::new());
+        let (old_list_prices, prior, mut off) = (old.list_prices(), old.discounts_by_ticket(), Vec::new());
         let pairs = pair_tickets(old, &tickets).into_iter().zip(&new.sections);
         // Replay each old ticket's rules on its replacement, with those that it gains in its new section. `source`
         // tracks the old ticket's price before each rule.
         for ((ticket, priced), (from, section)) in (0..=u16::MAX).zip(&mut tickets).zip(pairs) {
             let Some(from) = from else { continue };
-            let mut source = PricedTicket {
-                price: *old_list_prices.get(from)?,
-                ..*old.tickets.get(from)?
-            };
+            let mut source = PricedTicket { price: *old_list_prices.get(from)?, ..*old.tickets.get(from)? };
             let prior = prior.get(from)?;
             let moved = (*old_sections.get(from)?, *section);
             let gained = self.gained_rules(gainable, prior, priced.kind, moved);
-            let rules = prior
-                .iter()
-                .fold(gained, |rules, prior| rules | bit(prior.rule));
+            let rules = prior.iter().fold(gained, |rules, prior| rules | bit(prior.rule));
             for (rule, terms) in self.terms.rules_in_mask(rules) {
                 let prior = prior.iter().find(|prior| prior.rule == rule);
                 let amount = match (prior, &terms.kind) {
-                    (Some(prior), _) => self
-                        .carried_amount(*prior, source, *priced, *section, newer, shared_budgets)
-                        .unwrap_or(0),
-                    (None, Kind::Percent { off_ppm }) => {
-                        self.terms.percent_off(priced.price, *off_ppm)
+                    (Some(prior), _) => {
+                        self.carried_amount(*prior, source, *priced, *section, newer, shared_budgets).unwrap_or(0)
                     }
+                    (None, Kind::Percent { off_ppm }) => self.terms.percent_off(priced.price, *off_ppm),
                     (None, Kind::Set { price }) => priced.price.saturating_sub(*price),
                     (None, _) => 0,
                 };
@@ -155,35 +137,21 @@ impl List {
                 source.price = source.price.saturating_sub(prior_amount);
                 if amount > 0 {
                     priced.price = priced.price.saturating_sub(amount);
-                    off.push(AppliedDiscount {
-                        rule,
-                        ticket,
-                        amount,
-                    });
+                    off.push(AppliedDiscount { rule, ticket, amount });
                 }
             }
         }
         off.sort_by_key(|off| (off.rule, off.ticket));
         let mut codes = new.price.codes.clone();
         codes.supersede(&old.codes);
-        Some(Price {
-            tickets,
-            discounts: off,
-            codes,
-            ..old.clone()
-        })
+        Some(Price { tickets, discounts: off, codes, ..old.clone() })
     }
 
     /// Returns the mask of rules that a ticket may gain in a new section. They have no minimum or restriction, applied
     /// at the time of the purchase, still apply now, and are unchanged in `newer`.
     fn gainable_rules(&self, old: &Price, newer: &List, now_ms: u64) -> u64 {
         let is_open = |number, rule: &Rule, now_ms| {
-            let inputs = RuleInputs {
-                now_ms,
-                eligible_rules: old.eligible_rules,
-                stock: &[],
-                is_remainder: true,
-            };
+            let inputs = RuleInputs { now_ms, eligible_rules: old.eligible_rules, stock: &[], is_remainder: true };
             rule.check_open(number, &inputs).is_ok()
         };
         let all = (0_u8..).zip(&self.terms.rules).zip(&self.limits);
@@ -200,23 +168,15 @@ impl List {
     }
 
     /// Returns those of `rules` that a ticket gains by moving between sections, unless it keeps a competing discount.
-    fn gained_rules(
-        &self,
-        rules: u64,
-        prior: &[AppliedDiscount],
-        kind: u16,
-        (from, to): (u16, u16),
-    ) -> u64 {
+    fn gained_rules(&self, rules: u64, prior: &[AppliedDiscount], kind: u16, (from, to): (u16, u16)) -> u64 {
         let prior = prior.iter().fold(0, |rules, prior| rules | bit(prior.rule));
         let applies = |(_, rule): &(u8, &Rule)| covers(rule, to) && rule.is_for_type(kind);
         let retained = self.terms.rules_in_mask(prior).filter(applies);
         // Rules in the same `best_of` group compete: a ticket gets at most one of them.
         let mut groups = BTreeSet::from_iter(retained.filter_map(|(_, rule)| rule.best_of));
         let new = self.terms.rules_in_mask(rules).filter(applies);
-        new.filter(|(_, rule)| {
-            !covers(rule, from) && rule.best_of.is_none_or(|name| groups.insert(name))
-        })
-        .fold(0, |rules, (number, _)| rules | bit(number))
+        new.filter(|(_, rule)| !covers(rule, from) && rule.best_of.is_none_or(|name| groups.insert(name)))
+            .fold(0, |rules, (number, _)| rules | bit(number))
     }
 
     /// Returns a rule's discount on a new ticket, given its `prior` discount on the `source` ticket. Both prices are
@@ -253,25 +213,19 @@ impl List {
             Kind::Percent { off_ppm } if is_unlimited() => {
                 return Some(self.terms.percent_off(new.price, off_ppm));
             }
-            Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => {
-                self.terms.percent_off(new.price, off_ppm)
-            }
+            Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => self.terms.percent_off(new.price, off_ppm),
             Kind::Amount { .. } => prior.amount,
             // The price that the rule set does not fall with a cheaper seat: if 100 became 60, a seat of 80 gets 20
             // off.
-            Kind::First { .. } | Kind::Bundle { .. } | Kind::Set { .. } => new
-                .price
-                .saturating_sub(source.price.saturating_sub(prior.amount)),
+            Kind::First { .. } | Kind::Bundle { .. } | Kind::Set { .. } => {
+                new.price.saturating_sub(source.price.saturating_sub(prior.amount))
+            }
         };
         Some(amount.min(prior.amount))
     }
 
     /// Returns how much more discount the tickets have, per rule, than they would get as one order.
-    pub(crate) fn unearned(
-        &self,
-        mut all: PriceWithSections,
-        add_ons: &[PriceLocation],
-    ) -> UnearnedDiscounts {
+    pub(crate) fn unearned(&self, mut all: PriceWithSections, add_ons: &[PriceLocation]) -> UnearnedDiscounts {
         let mut by_rule: BTreeMap<u8, i64> = BTreeMap::new();
         for off in &all.price.discounts {
             let amount = by_rule.entry(off.rule).or_default();

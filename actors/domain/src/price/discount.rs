@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 
 use super::groups::EFFORT_MAX;
 use super::{
-    AppliedDiscount, Kind, List, PriceLocation, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Step,
-    Terms, Ticket,
+    AppliedDiscount, Kind, List, PriceLocation, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Step, Terms, Ticket,
 };
 
 /// The facts about the list and the event that rules depend on.
@@ -98,9 +97,7 @@ impl Context<'_> {
 
     /// Returns the rules that are for add-on sections only.
     fn rules_for_add_ons(&self, terms: &Terms) -> u64 {
-        terms.select(|_, rule| {
-            !rule.sections.is_empty() && rule.sections.iter().all(|at| self.is_add_on(*at))
-        })
+        terms.select(|_, rule| !rule.sections.is_empty() && rule.sections.iter().all(|at| self.is_add_on(*at)))
     }
 }
 
@@ -121,9 +118,7 @@ impl Rule {
     }
 
     fn matches(&self, ticket: &Ticket) -> bool {
-        self.is_for_type(ticket.kind)
-            && !self.misses_slot
-            && (self.sections.is_empty() || ticket.is_in(&self.sections))
+        self.is_for_type(ticket.kind) && !self.misses_slot && (self.sections.is_empty() || ticket.is_in(&self.sections))
     }
 
     pub fn is_for_type(&self, kind: u16) -> bool {
@@ -131,24 +126,19 @@ impl Rule {
     }
 
     fn names_type(&self, kind: u16) -> bool {
-        self.types.contains(&kind)
-            || matches!(&self.kind, Kind::Bundle { of, .. } if of.iter().any(|it| it.0 == kind))
+        self.types.contains(&kind) || matches!(&self.kind, Kind::Bundle { of, .. } if of.iter().any(|it| it.0 == kind))
     }
 }
 
 impl Ticket {
     fn is_in(&self, sections: &[u16]) -> bool {
-        self.section
-            .is_some_and(|at| sections.binary_search(&at).is_ok())
+        self.section.is_some_and(|at| sections.binary_search(&at).is_ok())
     }
 }
 
 impl Terms {
     /// Iterates over the rules in a mask, with their numbers.
-    pub(super) fn rules_in_mask(
-        &self,
-        mut rules: u64,
-    ) -> impl Iterator<Item = (u8, &Rule)> + Clone {
+    pub(super) fn rules_in_mask(&self, mut rules: u64) -> impl Iterator<Item = (u8, &Rule)> + Clone {
         core::iter::from_fn(move || {
             // Take the lowest set bit and clear it. An empty mask gives 64, which is no rule and ends the iteration.
             let number = rules.trailing_zeros() as u8;
@@ -201,8 +191,7 @@ impl Terms {
         discounts.sort_unstable_by_key(|off| (off.rule, off.ticket));
         let mut by_rule = discounts.chunk_by(|a, b| a.rule == b.rule).peekable();
         for ((rule, _), why) in self.rules_in_mask(u64::MAX).zip(pricing.skips) {
-            let is_next =
-                |all: &&[AppliedDiscount]| all.first().is_some_and(|off| off.rule == rule);
+            let is_next = |all: &&[AppliedDiscount]| all.first().is_some_and(|off| off.rule == rule);
             let Some(all) = by_rule.next_if(is_next) else {
                 on_step(Step::Skipped { rule, why });
                 continue;
@@ -212,11 +201,7 @@ impl Terms {
                     ticket.price = ticket.price.saturating_sub(amount);
                     ticket.rules |= bit(rule);
                 }
-                on_step(Step::Off {
-                    rule,
-                    ticket,
-                    amount,
-                });
+                on_step(Step::Off { rule, ticket, amount });
             }
         }
         (scratch.items, scratch.discounts) = (items, discounts);
@@ -269,9 +254,7 @@ impl Pricing<'_> {
         if !context.add_ons.is_empty() {
             self.follow_slots(context, tickets, items);
         }
-        items
-            .iter_mut()
-            .for_each(|item| item.counted_by &= item.matches);
+        items.iter_mut().for_each(|item| item.counted_by &= item.matches);
         let planned = self.plannable(context);
         self.activate(self.active, |number, rule| rule.check_size(number, items));
         self.planned = planned & self.active;
@@ -286,22 +269,12 @@ impl Pricing<'_> {
             let Some(follows) = &rule.add_on_slots else {
                 continue;
             };
-            let visitors = tickets
-                .iter()
-                .filter(|ticket| ticket.is_in(&follows.slots) && !is_add_on(ticket))
-                .count();
+            let visitors = tickets.iter().filter(|ticket| ticket.is_in(&follows.slots) && !is_add_on(ticket)).count();
             let mut left = BTreeMap::new();
             for (ticket, item) in tickets.iter().zip(items.iter_mut()) {
-                if ticket.is_in(&follows.untimed)
-                    && is_add_on(ticket)
-                    && rule.is_for_type(ticket.kind)
-                {
+                if ticket.is_in(&follows.untimed) && is_add_on(ticket) && rule.is_for_type(ticket.kind) {
                     let left = left.entry(ticket.section).or_insert(visitors);
-                    item.matches = if *left > 0 {
-                        item.matches | bit(number)
-                    } else {
-                        item.matches & !bit(number)
-                    };
+                    item.matches = if *left > 0 { item.matches | bit(number) } else { item.matches & !bit(number) };
                     *left = left.saturating_sub(1);
                 }
             }
@@ -323,9 +296,7 @@ impl Pricing<'_> {
                 }
                 // Rivals of which none is a group offer compete for the whole order.
                 let stage = terms.competing_rules(number) & automatic;
-                rule.is_per_ticket()
-                    && stage & bit(number) != 0
-                    && (stage == bit(number) || stage & offers != 0)
+                rule.is_per_ticket() && stage & bit(number) != 0 && (stage == bit(number) || stage & offers != 0)
             })
     }
 
@@ -357,12 +328,7 @@ impl Pricing<'_> {
 
     /// Applies rules in file order, one stage at a time. A fixed amount per group is deferred until after the last
     /// planned rule, because such a rule could otherwise wipe out some tickets' parts of that amount.
-    pub(super) fn apply_rules(
-        &mut self,
-        items: &mut [Item],
-        mut rules: u64,
-        emit: &mut impl FnMut(AppliedDiscount),
-    ) {
+    pub(super) fn apply_rules(&mut self, items: &mut [Item], mut rules: u64, emit: &mut impl FnMut(AppliedDiscount)) {
         let groups = self.terms.rules_in_mask(rules & self.grouping);
         let amounts = groups.filter(|(_, rule)| matches!(rule.kind, Kind::Amount { .. }));
         let amount_rules = amounts.fold(0, |amount_rules, (number, _)| amount_rules | bit(number));
@@ -415,16 +381,13 @@ impl Pricing<'_> {
     fn offer_for_order(&mut self, rules: u64, items: &mut [Item]) -> bool {
         let mut has_won = false;
         for (number, rule) in self.terms.rules_in_mask(rules) {
-            let offered = rule
-                .check_size(number, items)
-                .and_then(|_| self.offer(number, rule, items, self.budget(number)));
+            let offered =
+                rule.check_size(number, items).and_then(|_| self.offer(number, rule, items, self.budget(number)));
             self.note_skip(number, offered.err().unwrap_or(Skip::BestOf));
             let mut best_offers = items.iter().filter_map(|item| item.best);
             let best = super::sum(best_offers.clone().map(|(_, amount)| amount));
             // The larger total discount wins, and a tie goes to the earlier rule.
-            if offered.is_ok_and(|sum| {
-                sum > best || (sum == best && best_offers.all(|(rule, _)| number < rule))
-            }) {
+            if offered.is_ok_and(|sum| sum > best || (sum == best && best_offers.all(|(rule, _)| number < rule))) {
                 has_won = true;
                 for item in items.iter_mut() {
                     item.best = item.offer.map(|amount| (number, amount));
@@ -448,11 +411,7 @@ impl Pricing<'_> {
         if amount > 0 {
             item.price = item.price.saturating_sub(amount);
             let ticket = item.index;
-            emit(AppliedDiscount {
-                rule,
-                ticket,
-                amount,
-            });
+            emit(AppliedDiscount { rule, ticket, amount });
         }
     }
 }

@@ -1,9 +1,6 @@
 //! The encoding of a price list that is part of a larger command.
 
-use super::{
-    Audience, Fee, FeePer, Kind, Limits, List, Rule, TaxRounding, TaxRoundingLevel, Taxes, Terms,
-    TicketType,
-};
+use super::{Audience, Fee, FeePer, Kind, Limits, List, Rule, TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketType};
 use crate::stored::Stored;
 
 stored!(List: currency decimals taxes types prices fees limits terms);
@@ -21,12 +18,7 @@ stored!(Kind: 1 Percent { off_ppm }, 2 Amount { off }, 3 Cheapest { group take o
 
 impl Stored for Terms {
     fn put(&self, out: &mut Vec<u8>) {
-        let Terms {
-            step,
-            floor,
-            rules,
-            is_corrected,
-        } = self;
+        let Terms { step, floor, rules, is_corrected } = self;
         (*step, *floor).put(out);
         rules.put(out);
         is_corrected.put(out);

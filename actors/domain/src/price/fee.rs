@@ -69,11 +69,7 @@ impl List {
             // Each chunk is charged once: a single ticket, or the whole order.
             let charged = tickets.chunks(if is_per_ticket { 1 } else { usize::MAX });
             charged.enumerate().filter_map(move |(at, tickets)| {
-                Some(FeeLine {
-                    fee,
-                    ticket: is_per_ticket.then_some(at),
-                    amount: self.fee_on(fee, tickets)?,
-                })
+                Some(FeeLine { fee, ticket: is_per_ticket.then_some(at), amount: self.fee_on(fee, tickets)? })
             })
         })
     }
@@ -86,21 +82,16 @@ impl List {
                 && (ticket.price > 0 || self.charges_free_tickets(fee))
                 && (fee.types.is_empty() || fee.types.binary_search(&ticket.kind).is_ok())
         });
-        let base = paying
-            .map(|ticket| ticket.price)
-            .reduce(i64::saturating_add)?;
+        let base = paying.map(|ticket| ticket.price).reduce(i64::saturating_add)?;
         // The fixed part of a per-order fee is not charged again after an exchange.
-        let is_waived =
-            fee.per == FeePer::Order && tickets.iter().all(|ticket| ticket.marks.waives_order_fee);
+        let is_waived = fee.per == FeePer::Order && tickets.iter().all(|ticket| ticket.marks.waives_order_fee);
         let fixed = (!is_waived).then_some(fee.amount);
         if fee.share_ppm == 0 {
             return fixed;
         }
         // Compute the share as the price that remains after the opposite discount, so that it is rounded like a price.
         // Example: for a fee of 3% on 1000, 97% off is 970, which leaves 30.
-        let rest = self
-            .terms
-            .percent_off(base, WHOLE_PPM.saturating_sub(fee.share_ppm));
+        let rest = self.terms.percent_off(base, WHOLE_PPM.saturating_sub(fee.share_ppm));
         Some(fixed.unwrap_or(0).saturating_add(base.saturating_sub(rest)))
     }
 }

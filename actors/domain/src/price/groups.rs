@@ -41,12 +41,7 @@ pub(super) struct Estimate {
 impl Order<'_> {
     /// Returns copies of some tickets. The `index` of each is its position among the items.
     fn copies(&self, members: &[usize]) -> Vec<Item> {
-        let copy = |at: &usize| {
-            Some(Item {
-                index: *at as u16,
-                ..*self.items.get(*at)?
-            })
-        };
+        let copy = |at: &usize| Some(Item { index: *at as u16, ..*self.items.get(*at)? });
         members.iter().filter_map(copy).collect()
     }
 }
@@ -56,11 +51,7 @@ impl Pricing<'_> {
     pub(super) fn form_groups(&mut self, items: &mut [Item], rules: u64) {
         self.explain_groups(items);
         items.sort_unstable_by_key(|item| (item.rank(), item.index));
-        let mut order = Order {
-            items,
-            alone: Vec::new(),
-            rules,
-        };
+        let mut order = Order { items, alone: Vec::new(), rules };
         // The baseline is each ticket's price without any group-forming rule.
         let mut alone = self.items_after(&order, &Vec::from_iter(0..items.len()), !self.grouping);
         alone.sort_unstable_by_key(|item| item.index);
@@ -70,9 +61,7 @@ impl Pricing<'_> {
             groups = self.pack(&order, saving).unwrap_or(groups);
         }
         // Tickets outside all groups get no group offer.
-        items
-            .iter_mut()
-            .for_each(|item| item.waived = self.grouping);
+        items.iter_mut().for_each(|item| item.waived = self.grouping);
         for (number, group) in (1..=u16::MAX).zip(groups) {
             for at in group.members {
                 if let Some(item) = items.get_mut(at) {
@@ -108,11 +97,7 @@ impl Pricing<'_> {
             if self.effort == 0 {
                 break;
             }
-            let mut items = self.items_after(
-                order,
-                &ungrouped,
-                self.rules_before(number) & !self.grouping,
-            );
+            let mut items = self.items_after(order, &ungrouped, self.rules_before(number) & !self.grouping);
             items.sort_unstable_by_key(|item| (item.rank(), item.index));
             let (waived, mut budget) = (self.excluded_by(number), self.budget(number));
             let mut grouped = Vec::new();
@@ -146,21 +131,11 @@ impl Pricing<'_> {
     }
 
     /// Returns copies of some tickets with the prices that these rules leave.
-    pub(super) fn items_after(
-        &mut self,
-        order: &Order<'_>,
-        members: &[usize],
-        rules: u64,
-    ) -> Vec<Item> {
+    pub(super) fn items_after(&mut self, order: &Order<'_>, members: &[usize], rules: u64) -> Vec<Item> {
         self.simulate(order, members, rules).0
     }
 
-    pub(super) fn try_group(
-        &mut self,
-        order: &Order<'_>,
-        members: &[usize],
-        waived: u64,
-    ) -> Estimate {
+    pub(super) fn try_group(&mut self, order: &Order<'_>, members: &[usize], waived: u64) -> Estimate {
         let (items, off) = self.simulate(order, members, !waived);
         let alone = members.iter().filter_map(|at| order.alone.get(*at));
         let alone = sum(alone.copied());
@@ -195,20 +170,13 @@ impl Rule {
             Vec::from_iter(selected.map(|(at, _)| at))
         };
         let chunks = |kind: Option<u16>, size: u16| {
-            let pool = pool(&|item| {
-                item.counted_by & bit(number) != 0 && kind.is_none_or(|kind| kind == item.kind)
-            });
+            let pool = pool(&|item| item.counted_by & bit(number) != 0 && kind.is_none_or(|kind| kind == item.kind));
             Vec::from_iter(pool.chunks_exact(size.max(1).into()).map(<[usize]>::to_vec))
         };
         match &self.kind {
             // The nth bundle joins the nth chunk of each of its ticket types.
             Kind::Bundle { of, .. } => (of.iter().map(|(kind, count)| chunks(Some(*kind), *count)))
-                .reduce(|all, more| {
-                    all.into_iter()
-                        .zip(more)
-                        .map(|(a, b)| [a, b].concat())
-                        .collect()
-                })
+                .reduce(|all, more| all.into_iter().zip(more).map(|(a, b)| [a, b].concat()).collect())
                 .unwrap_or_default(),
             Kind::Cheapest { group, .. } => chunks(None, *group),
             // An amount off forms a single group, however often it is repeated.

@@ -117,10 +117,7 @@ pub enum PricingError {
 impl Limits {
     /// Returns whether the rule has promo codes or limits, so that another order might not get it.
     pub fn is_restricted(&self) -> bool {
-        self.audience.needs_code()
-            || self.budget.is_some()
-            || self.uses.is_some()
-            || self.uses_per_buyer.is_some()
+        self.audience.needs_code() || self.budget.is_some() || self.uses.is_some() || self.uses_per_buyer.is_some()
     }
 }
 
@@ -153,10 +150,7 @@ impl Audience {
 }
 
 /// Returns whether no two items are the same. It takes quadratic time.
-fn are_distinct<'a, T: 'a>(
-    mut all: impl Iterator<Item = &'a T> + Clone,
-    is_same: impl Fn(&T, &T) -> bool,
-) -> bool {
+fn are_distinct<'a, T: 'a>(mut all: impl Iterator<Item = &'a T> + Clone, is_same: impl Fn(&T, &T) -> bool) -> bool {
     while let Some(item) = all.next() {
         if all.clone().any(|other| is_same(item, other)) {
             return false;
@@ -184,11 +178,7 @@ impl List {
         List {
             currency: "EUR".into(),
             decimals: 2,
-            taxes: Taxes {
-                included: true,
-                per: TaxRoundingLevel::Rate,
-                round: TaxRounding::HalfUp,
-            },
+            taxes: Taxes { included: true, per: TaxRoundingLevel::Rate, round: TaxRounding::HalfUp },
             types: vec![adult],
             prices: prices.iter().map(|price| vec![Some(*price)]).collect(),
             fees: Vec::new(),
@@ -239,8 +229,7 @@ impl List {
                     && are_distinct(bundled, |a, b| a == b)
             })
             && are_distinct(self.limits.iter(), |a, b| a.id.eq_ignore_ascii_case(&b.id))
-            && (self.types.iter())
-                .all(|kind| is_id(&kind.id) && kind.audience.is_valid() && is_tax(kind.tax_ppm))
+            && (self.types.iter()).all(|kind| is_id(&kind.id) && kind.audience.is_valid() && is_tax(kind.tax_ppm))
             && (self.fees.iter()).all(|fee| is_amount(&fee.amount) && is_tax(fee.tax_ppm))
             && (self.limits.iter()).all(|limits| is_id(&limits.id) && limits.audience.is_valid())
     }
@@ -252,11 +241,7 @@ impl List {
     }
 
     /// Returns the type index of each ticket, in request order.
-    pub(crate) fn kinds(
-        &self,
-        options: &PurchaseOptions,
-        tickets: usize,
-    ) -> Result<Vec<u16>, PricingError> {
+    pub(crate) fn kinds(&self, options: &PurchaseOptions, tickets: usize) -> Result<Vec<u16>, PricingError> {
         if options.tickets.is_empty() {
             return Ok(vec![0; tickets]);
         }
@@ -273,9 +258,7 @@ impl List {
             let found = match choice.kind.as_str() {
                 // An empty name selects the default type.
                 "" => Some(0),
-                _ => types
-                    .find(|(_, it)| choice.kind.is(&it.id))
-                    .map(|(kind, _)| kind),
+                _ => types.find(|(_, it)| choice.kind.is(&it.id)).map(|(kind, _)| kind),
             };
             let kind = found.ok_or(PricingError::UnknownType { at })?;
             kinds.extend(core::iter::repeat_n(kind, choice.count.into()));
@@ -321,12 +304,7 @@ impl List {
     }
 
     /// Returns the bit mask of the rules for which the buyer is eligible.
-    pub(super) fn eligible_rules(
-        &self,
-        options: &PurchaseOptions,
-        channel: ChannelId,
-        codes: &EnteredCodes,
-    ) -> u64 {
+    pub(super) fn eligible_rules(&self, options: &PurchaseOptions, channel: ChannelId, codes: &EnteredCodes) -> u64 {
         let eligible = (0_u32..).zip(&self.limits).filter(|(_, limits)| {
             limits.audience.admits(channel, options)
                 && (!limits.audience.needs_code() || codes.unlocks(TargetKind::Rule, &limits.id))
@@ -356,10 +334,6 @@ impl List {
         let amounts = taxed.iter().map(|(amount, _)| *amount);
         let sum = amounts.fold(0, i64::saturating_add);
         price.tax = self.tax(&taxed);
-        price.total = if self.taxes.included {
-            sum
-        } else {
-            sum.saturating_add(price.tax)
-        };
+        price.total = if self.taxes.included { sum } else { sum.saturating_add(price.tax) };
     }
 }

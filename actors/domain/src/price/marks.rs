@@ -22,11 +22,7 @@ const BY_POST: u16 = 1 << 12;
 
 impl PricedTicket {
     pub fn new(kind: u16, price: i64) -> PricedTicket {
-        PricedTicket {
-            kind,
-            price,
-            marks: TicketFlags::default(),
-        }
+        PricedTicket { kind, price, marks: TicketFlags::default() }
     }
 
     /// Returns the stored form: the ticket type, with the flags in the top four bits. Log level 2 has no flags.

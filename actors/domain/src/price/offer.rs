@@ -11,13 +11,7 @@ impl Item {
     /// Returns a key that sorts by price, highest first. Tickets with equal keys are interchangeable.
     pub(super) fn rank(&self) -> impl Ord + use<> {
         let state = (self.is_bundled, self.is_shared);
-        (
-            Reverse(self.price),
-            self.kind,
-            self.matches,
-            self.counted_by,
-            state,
-        )
+        (Reverse(self.price), self.kind, self.matches, self.counted_by, state)
     }
 }
 
@@ -26,29 +20,19 @@ impl Rule {
     pub(super) fn check_size(&self, rule_index: u8, items: &[Item]) -> Result<(), Skip> {
         // An item is a ticket. `matches` is the bit mask of the rules that may discount it, and `counted_by` of those
         // towards whose group size it counts.
-        let matching = items
-            .iter()
-            .filter(|item| item.matches & bit(rule_index) != 0);
+        let matching = items.iter().filter(|item| item.matches & bit(rule_index) != 0);
         let prices = matching.map(|item| item.price);
         let Some(total) = prices.reduce(i64::saturating_add) else {
             let has_type = items.iter().any(|item| self.is_for_type(item.kind));
-            return Err(if has_type {
-                Skip::Section
-            } else {
-                Skip::Incomplete
-            });
+            return Err(if has_type { Skip::Section } else { Skip::Incomplete });
         };
-        let members = || {
-            items
-                .iter()
-                .filter(|item| item.counted_by & bit(rule_index) != 0)
-        };
+        let members = || items.iter().filter(|item| item.counted_by & bit(rule_index) != 0);
         let count = members().count();
         let is_complete = || match &self.kind {
             Kind::Cheapest { group, .. } => count >= usize::from(*group),
-            Kind::Bundle { of, .. } => of.iter().all(|(kind, needed)| {
-                members().filter(|item| item.kind == *kind).count() >= usize::from(*needed)
-            }),
+            Kind::Bundle { of, .. } => of
+                .iter()
+                .all(|(kind, needed)| members().filter(|item| item.kind == *kind).count() >= usize::from(*needed)),
             _ => true,
         };
         if count < usize::from(self.min_count) {
@@ -78,51 +62,31 @@ impl Terms {
 
 impl Pricing<'_> {
     /// Sets each ticket's `offer` and returns their sum, which is positive. Sorts the tickets.
-    pub(super) fn offer(
-        &mut self,
-        rule_index: u8,
-        rule: &Rule,
-        items: &mut [Item],
-        budget: i64,
-    ) -> Result<i64, Skip> {
-        let counted = items
-            .iter()
-            .filter(|item| item.counted_by & bit(rule_index) != 0);
+    pub(super) fn offer(&mut self, rule_index: u8, rule: &Rule, items: &mut [Item], budget: i64) -> Result<i64, Skip> {
+        let counted = items.iter().filter(|item| item.counted_by & bit(rule_index) != 0);
         let count = counted.count();
         items.sort_unstable_by_key(|item| (item.rank(), item.index));
         items.iter_mut().for_each(|item| item.offer = None);
         let (terms, stock) = (self.terms, self.inputs.stock_of(rule_index));
         let is_matching = |item: &Item| item.matches & bit(rule_index) != 0;
         let matching = items.iter_mut().filter(|item| is_matching(item));
-        let discount_to =
-            |item: &Item, price: i64| terms.cap_discount(item, item.price.saturating_sub(price));
+        let discount_to = |item: &Item, price: i64| terms.cap_discount(item, item.price.saturating_sub(price));
         match rule.kind {
             Kind::Percent { off_ppm } => percent(terms, matching, off_ppm),
-            Kind::Set { price } => {
-                matching.for_each(|item| item.offer = Some(discount_to(item, price)))
-            }
+            Kind::Set { price } => matching.for_each(|item| item.offer = Some(discount_to(item, price))),
             Kind::First { until_sold, price } => {
                 // An early-bird tier. Tickets that remain after a return keep it, even if it has since sold out.
                 let is_remainder = self.inputs.is_remainder;
-                let left = if is_remainder {
-                    u32::MAX
-                } else {
-                    until_sold.saturating_sub(stock.sold)
-                };
+                let left = if is_remainder { u32::MAX } else { until_sold.saturating_sub(stock.sold) };
                 if left == 0 {
                     return Err(Skip::Budget);
                 }
-                let entitled = matching
-                    .filter(|item| !is_remainder || item.prior_rules & bit(rule_index) != 0);
+                let entitled = matching.filter(|item| !is_remainder || item.prior_rules & bit(rule_index) != 0);
                 for item in entitled.take(left as usize) {
                     item.offer = Some(discount_to(item, price));
                 }
             }
-            Kind::Cheapest {
-                group,
-                take,
-                off_ppm,
-            } => {
+            Kind::Cheapest { group, take, off_ppm } => {
                 let members = matching.filter(|item| item.counted_by & bit(rule_index) != 0);
                 cheapest(terms, members.collect(), group, take, off_ppm, budget)?;
             }
@@ -132,25 +96,17 @@ impl Pricing<'_> {
                 let groups = count.checked_div(rule.min_count.into());
                 let times = groups.filter(|_| self.grouping & bit(rule_index) != 0);
                 let room = matching.map(|item| terms.cap_discount(item, i64::MAX));
-                let amount = off
-                    .saturating_mul(times.unwrap_or(1) as i64)
-                    .min(room.fold(0, i64::saturating_add));
+                let amount = off.saturating_mul(times.unwrap_or(1) as i64).min(room.fold(0, i64::saturating_add));
                 if terms.in_steps(budget) == 0 && amount > 0 {
                     return Err(Skip::Budget);
                 }
                 // With `gives_rest`, a budget that is too small is used up instead of making the rule fail.
-                let amount = if rule.gives_rest {
-                    amount.min(budget)
-                } else {
-                    amount
-                };
+                let amount = if rule.gives_rest { amount.min(budget) } else { amount };
                 let all = items.iter().enumerate();
                 let chosen = all.filter_map(|(at, item)| is_matching(item).then_some(at));
                 self.spread(amount, &chosen.collect::<Vec<_>>(), items);
             }
-            Kind::Bundle { price, .. } => {
-                self.bundle(rule.groups(rule_index, items), price, items, budget)?
-            }
+            Kind::Bundle { price, .. } => self.bundle(rule.groups(rule_index, items), price, items, budget)?,
         }
         let offers = items.iter().filter_map(|item| item.offer);
         match offers.fold(0, i64::saturating_add) {
@@ -161,19 +117,9 @@ impl Pricing<'_> {
     }
 
     /// Sells each of these groups for `price`, as far as that saves money and the budget allows.
-    fn bundle(
-        &mut self,
-        groups: Vec<Vec<usize>>,
-        price: i64,
-        items: &mut [Item],
-        budget: i64,
-    ) -> Result<(), Skip> {
+    fn bundle(&mut self, groups: Vec<Vec<usize>>, price: i64, items: &mut [Item], budget: i64) -> Result<(), Skip> {
         // The reason to report if no group gets a discount.
-        let mut skip = if groups.is_empty() {
-            Skip::BestOf
-        } else {
-            Skip::Floor
-        };
+        let mut skip = if groups.is_empty() { Skip::BestOf } else { Skip::Floor };
         let mut left = budget;
         for group in groups {
             let members = || group.iter().filter_map(|at| items.get(*at));
@@ -194,15 +140,8 @@ impl Pricing<'_> {
     /// Divides a discount among the chosen tickets by price. A second pass gives what the floor blocked to the others.
     fn spread(&mut self, mut amount: i64, chosen: &[usize], items: &mut [Item]) {
         let terms = self.terms;
-        let Scratch {
-            weights,
-            rests,
-            shares,
-            ..
-        } = self.scratch;
-        let room = |item: &Item| {
-            (terms.cap_discount(item, i64::MAX)).saturating_sub(item.offer.unwrap_or(0))
-        };
+        let Scratch { weights, rests, shares, .. } = self.scratch;
+        let room = |item: &Item| (terms.cap_discount(item, i64::MAX)).saturating_sub(item.offer.unwrap_or(0));
         for by_price in [true, false] {
             let steps = amount.checked_div(terms.step).unwrap_or(0);
             if steps <= 0 {

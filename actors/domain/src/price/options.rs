@@ -42,10 +42,7 @@ impl ShortString {
 
 impl Default for ShortString {
     fn default() -> ShortString {
-        ShortString {
-            len: 0,
-            bytes: [0; ShortString::LEN_MAX],
-        }
+        ShortString { len: 0, bytes: [0; ShortString::LEN_MAX] }
     }
 }
 
@@ -82,18 +79,8 @@ impl PurchaseOptions {
     /// Compares with the default, without building one.
     #[inline]
     pub(crate) fn is_default(&self) -> bool {
-        let PurchaseOptions {
-            tickets,
-            codes,
-            member,
-            total_max,
-            trip,
-        } = self;
-        tickets.is_empty()
-            && codes.is_empty()
-            && member.is_empty()
-            && total_max.is_none()
-            && trip.is_none()
+        let PurchaseOptions { tickets, codes, member, total_max, trip } = self;
+        tickets.is_empty() && codes.is_empty() && member.is_empty() && total_max.is_none() && trip.is_none()
     }
 }
 

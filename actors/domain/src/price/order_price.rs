@@ -107,9 +107,7 @@ impl Price {
 
     /// Reorders the tickets. `order` contains the old index of the ticket at each new position.
     pub(crate) fn reorder(&mut self, order: &[u16]) {
-        let tickets = order
-            .iter()
-            .filter_map(|from| self.tickets.get(usize::from(*from)));
+        let tickets = order.iter().filter_map(|from| self.tickets.get(usize::from(*from)));
         let tickets: Vec<PricedTicket> = tickets.copied().collect();
         let mut new_indexes = vec![0_u16; order.len()];
         for (to, from) in (0_u16..).zip(order) {
@@ -146,23 +144,13 @@ impl List {
         scratch: &mut Scratch,
         mut on_step: impl FnMut(Step),
     ) -> Result<Price, PricingError> {
-        let Basket {
-            now_ms,
-            channel,
-            options,
-            spots,
-            fares,
-            add_ons,
-            stock,
-        } = *basket;
+        let Basket { now_ms, channel, options, spots, fares, add_ons, stock } = *basket;
         let kinds = self.kinds(options, spots.len())?;
         let mut tickets = Vec::with_capacity(kinds.len());
         for (spot, kind) in spots.iter().zip(kinds.iter().copied()) {
             let PriceLocation { category, section } = *spot;
             let fare = fares.get(tickets.len()).copied().unwrap_or(1);
-            let price = self
-                .list_price(category, kind)
-                .map(|listed| apply_fare(listed, fare));
+            let price = self.list_price(category, kind).map(|listed| apply_fare(listed, fare));
             tickets.push(Ticket {
                 kind,
                 section,
@@ -176,25 +164,12 @@ impl List {
         }
         let mut codes = book.enter(self, &options.codes, &kinds, allowances)?;
         self.check_buyer(&kinds, options, channel, now_ms, &codes)?;
-        let mut price = Price {
-            at_ms: now_ms,
-            eligible_rules: self.eligible_rules(options, channel, &codes),
-            ..Price::default()
-        };
-        let inputs = RuleInputs {
-            now_ms,
-            eligible_rules: price.eligible_rules,
-            stock: &stock,
-            is_remainder: false,
-        };
-        self.apply_discounts(
-            &mut price,
-            tickets,
-            &inputs,
-            add_ons,
-            scratch,
-            &mut |step| on_step(codes.explain(step, self)),
-        );
+        let mut price =
+            Price { at_ms: now_ms, eligible_rules: self.eligible_rules(options, channel, &codes), ..Price::default() };
+        let inputs = RuleInputs { now_ms, eligible_rules: price.eligible_rules, stock: &stock, is_remainder: false };
+        self.apply_discounts(&mut price, tickets, &inputs, add_ons, scratch, &mut |step| {
+            on_step(codes.explain(step, self))
+        });
         price.codes = codes;
         self.recompute_totals(&mut price, channel);
         Ok(price)
@@ -237,12 +212,8 @@ impl List {
             eligible_rules: price.eligible_rules,
             ..Price::default()
         };
-        let inputs = RuleInputs {
-            now_ms: price.at_ms,
-            eligible_rules: price.eligible_rules,
-            stock,
-            is_remainder: true,
-        };
+        let inputs =
+            RuleInputs { now_ms: price.at_ms, eligible_rules: price.eligible_rules, stock, is_remainder: true };
         let scratch = &mut Scratch::default();
         self.apply_discounts(&mut rest, tickets, &inputs, add_ons, scratch, &mut |_| {});
         rest.set_by_post(price.is_by_post());
@@ -264,12 +235,7 @@ impl List {
         // Among equal tickets, those that were discounted by earlier rules come first.
         let rank = |ticket: &Ticket| {
             let earlier_rules = Reverse(ticket.rules.reverse_bits());
-            (
-                Reverse(ticket.price),
-                ticket.kind,
-                ticket.section,
-                earlier_rules,
-            )
+            (Reverse(ticket.price), ticket.kind, ticket.section, earlier_rules)
         };
         // Stays empty if the tickets are already sorted.
         let mut indexes: Vec<u16> = Vec::new();
@@ -282,29 +248,16 @@ impl List {
         let off = &mut price.discounts;
         let context = self.context(add_ons);
         // Record each discount, and report it with the ticket's index from before the sort.
-        self.terms
-            .price_in((inputs, &context), &mut tickets, scratch, |step| {
-                on_step(match step {
-                    Step::Off {
-                        rule,
-                        ticket,
-                        amount,
-                    } => {
-                        let ticket = original_index(ticket);
-                        off.push(AppliedDiscount {
-                            rule,
-                            ticket,
-                            amount,
-                        });
-                        Step::Off {
-                            rule,
-                            ticket,
-                            amount,
-                        }
-                    }
-                    Step::Skipped { .. } => step,
-                });
+        self.terms.price_in((inputs, &context), &mut tickets, scratch, |step| {
+            on_step(match step {
+                Step::Off { rule, ticket, amount } => {
+                    let ticket = original_index(ticket);
+                    off.push(AppliedDiscount { rule, ticket, amount });
+                    Step::Off { rule, ticket, amount }
+                }
+                Step::Skipped { .. } => step,
             });
+        });
         off.sort_by_key(|off| (off.rule, off.ticket));
         price.tickets = vec![PricedTicket::new(0, 0); tickets.len()];
         for (at, ticket) in (0_u16..).zip(&tickets) {

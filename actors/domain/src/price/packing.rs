@@ -74,17 +74,13 @@ impl Pricing<'_> {
         for (number, rule) in rules {
             match &rule.kind {
                 Kind::Bundle { of, .. } => packing.add_bundle(number, of)?,
-                Kind::Cheapest { group, take, .. } => {
-                    packing.add_cheapest(number, *group, *take)?
-                }
+                Kind::Cheapest { group, take, .. } => packing.add_cheapest(number, *group, *take)?,
                 Kind::Amount { off } => packing.add_amount(number, *off, rule.min_count)?,
                 _ => {}
             }
         }
         packing.limit_tickets();
-        let solution = packing
-            .program
-            .solve(packing.steps(baseline), &mut packing.pricing.effort)?;
+        let solution = packing.program.solve(packing.steps(baseline), &mut packing.pricing.effort)?;
         packing.groups(&solution)
     }
 }
@@ -111,11 +107,7 @@ impl Packing<'_, '_> {
 
     fn add_choice(&mut self, tickets: Pattern, waived: u64, saving: i64) -> Choice {
         let variable = self.program.add_variable(self.steps(saving));
-        Choice {
-            variable,
-            tickets,
-            waived,
-        }
+        Choice { variable, tickets, waived }
     }
 
     /// Adds a variable for the tickets of a class that join a rule's groups. They lose the discounts of its rivals.
@@ -127,12 +119,7 @@ impl Packing<'_, '_> {
     }
 
     /// Returns every way to add `count` tickets from these classes to one of the patterns, sorted by their last class.
-    fn extend(
-        &mut self,
-        patterns: Vec<Pattern>,
-        classes: &[usize],
-        count: usize,
-    ) -> Option<Vec<Pattern>> {
+    fn extend(&mut self, patterns: Vec<Pattern>, classes: &[usize], count: usize) -> Option<Vec<Pattern>> {
         let ranges = classes.iter().filter_map(|class| self.classes.get(class));
         let sizes = Vec::from_iter(ranges.map(Range::len));
         let mut tickets_in_later_classes: usize = sizes.iter().sum();
@@ -175,14 +162,9 @@ impl Packing<'_, '_> {
         // earlier group discounts.
         let mut later = terms.rules_in_mask(others & !before);
         if !later.all(|(_, rule)| is_uniform(rule)) {
-            let earlier = terms
-                .rules_in_mask(others & before)
-                .filter(|(_, rule)| rule.min_count > 1);
+            let earlier = terms.rules_in_mask(others & before).filter(|(_, rule)| rule.min_count > 1);
             for (earlier, _) in earlier.take(WAIVERS_MAX) {
-                waivers = waivers
-                    .iter()
-                    .flat_map(|waived| [*waived, waived | bit(earlier)])
-                    .collect();
+                waivers = waivers.iter().flat_map(|waived| [*waived, waived | bit(earlier)]).collect();
             }
         }
         waivers
@@ -192,15 +174,11 @@ impl Packing<'_, '_> {
     fn add_bundle(&mut self, number: u8, contents: &[(u16, u16)]) -> Option<()> {
         let mut patterns = vec![Pattern::new()];
         for (kind, count) in contents {
-            let classes =
-                self.classes_with(|item| item.kind == *kind && item.counted_by & bit(number) != 0);
+            let classes = self.classes_with(|item| item.kind == *kind && item.counted_by & bit(number) != 0);
             patterns = self.extend(patterns, &classes, (*count).into())?;
         }
         let (waivers, mut costs) = (self.waivers(number), Sum::new());
-        let mut offer = Offer {
-            per_core: Some(0),
-            ..Offer::default()
-        };
+        let mut offer = Offer { per_core: Some(0), ..Offer::default() };
         for pattern in patterns {
             self.spend_effort(1)?;
             let tickets = expand(&pattern);
@@ -234,18 +212,11 @@ impl Packing<'_, '_> {
             items.sort_unstable_by_key(|item| (item.price, item.rank(), item.index));
             let ranking = Vec::from_iter(items.iter().map(|item| usize::from(item.index)));
             // Waiving more rules helps only if other tickets are then the cheapest.
-            if rankings
-                .iter()
-                .any(|(fewer, other)| fewer & !waived == 0 && *other == ranking)
-            {
+            if rankings.iter().any(|(fewer, other)| fewer & !waived == 0 && *other == ranking) {
                 continue;
             }
-            let mut offer = Offer {
-                per_core: Some(members_per_core.into()),
-                ..Offer::default()
-            };
-            let mut patterns =
-                self.extend(vec![Pattern::new()], &ranking, take.min(size).into())?;
+            let mut offer = Offer { per_core: Some(members_per_core.into()), ..Offer::default() };
+            let mut patterns = self.extend(vec![Pattern::new()], &ranking, take.min(size).into())?;
             // A core's members must cost at least as much as it does. So at each price, the members at or above that
             // price must suffice for the cores at or above it.
             // For "three for two", the constraint is `2 * cores - members <= 0`.
@@ -260,9 +231,7 @@ impl Packing<'_, '_> {
                     let tickets = [expand(&core), vec![*class; members_per_core.into()]].concat();
                     let estimate = self.pricing.try_group(self.order, &tickets, waived);
                     // The members have their own variables, so leave their saving out of the core's.
-                    let saving = estimate
-                        .saving
-                        .saturating_sub(saving.saturating_mul(members_per_core.into()));
+                    let saving = estimate.saving.saturating_sub(saving.saturating_mul(members_per_core.into()));
                     if saving > 0 {
                         let core = self.add_choice(core, waived, saving);
                         shortage.insert(core.variable, members_per_core.into());
@@ -319,9 +288,7 @@ impl Packing<'_, '_> {
     /// Adds the constraints that no ticket is used twice. The solver branches on group counts first, then on tickets.
     fn limit_tickets(&mut self) {
         self.counts.sort_by_key(|(gain, _)| *gain);
-        self.program
-            .branches
-            .extend(self.counts.drain(..).rev().map(|(_, sum)| sum));
+        self.program.branches.extend(self.counts.drain(..).rev().map(|(_, sum)| sum));
         let mut used: BTreeMap<usize, Sum> = BTreeMap::new();
         let cores = self.offers.iter().map(|offer| &offer.cores);
         for choices in cores.chain(self.offers.iter().map(|offer| &offer.members)) {
@@ -329,18 +296,14 @@ impl Packing<'_, '_> {
             for choice in choices {
                 for (class, count) in &choice.tickets {
                     for sums in [&mut used, &mut by_class] {
-                        sums.entry(*class)
-                            .or_default()
-                            .insert(choice.variable, *count as i64);
+                        sums.entry(*class).or_default().insert(choice.variable, *count as i64);
                     }
                 }
             }
             self.program.branches.extend(by_class.into_values());
         }
         let size = |class| self.classes.get(&class).map_or(0, Range::len) as i64;
-        self.program
-            .limits
-            .extend(used.into_iter().map(|(class, sum)| (sum, size(class))));
+        self.program.limits.extend(used.into_iter().map(|(class, sum)| (sum, size(class))));
     }
 
     /// Turns the solver's counts into groups of actual tickets.
@@ -348,19 +311,11 @@ impl Packing<'_, '_> {
         let times = |choice: &Choice| solution.get(&choice.variable).map_or(0, |n| *n as usize);
         let (mut groups, mut amounts) = (Vec::new(), Vec::new());
         let mut draw = |classes: Vec<usize>, waived| {
-            let members = classes
-                .iter()
-                .map(|class| self.classes.get_mut(class)?.next());
-            Some(Group {
-                members: members.collect::<Option<_>>()?,
-                waived,
-            })
+            let members = classes.iter().map(|class| self.classes.get_mut(class)?.next());
+            Some(Group { members: members.collect::<Option<_>>()?, waived })
         };
         for offer in &self.offers {
-            let mut members = offer
-                .members
-                .iter()
-                .flat_map(|member| expand(&member.tickets).repeat(times(member)));
+            let mut members = offer.members.iter().flat_map(|member| expand(&member.tickets).repeat(times(member)));
             if let Some(per_core) = offer.per_core {
                 let cores = offer.cores.iter();
                 for core in cores.flat_map(|core| core::iter::repeat_n(core, times(core))) {
@@ -375,8 +330,7 @@ impl Packing<'_, '_> {
         // Tickets that are still ungrouped join the group of an amount-off offer, unless they would lose another
         // discount.
         for (offer, mut group) in amounts {
-            let loses_nothing =
-                |member: &&Choice| self.program.gains.get(member.variable) == Some(&0);
+            let loses_nothing = |member: &&Choice| self.program.gains.get(member.variable) == Some(&0);
             let members = offer.members.iter().filter(loses_nothing);
             for class in members.flat_map(|member| member.tickets.keys()) {
                 group.members.extend(self.classes.get_mut(class)?);
@@ -389,8 +343,5 @@ impl Packing<'_, '_> {
 
 /// Returns the class of each ticket in a pattern.
 fn expand(pattern: &Pattern) -> Vec<usize> {
-    pattern
-        .iter()
-        .flat_map(|(class, count)| core::iter::repeat_n(*class, *count))
-        .collect()
+    pattern.iter().flat_map(|(class, count)| core::iter::repeat_n(*class, *count)).collect()
 }

@@ -8,9 +8,7 @@ use crate::ids::ChannelId;
 pub(crate) fn prorate(amount: i64, part: i64, whole: i64) -> i64 {
     let exact = i128::from(amount).saturating_mul(part.into());
     let twice = exact.saturating_mul(2).saturating_add(whole.into());
-    twice
-        .checked_div_euclid(i128::from(whole.max(0)).saturating_mul(2))
-        .unwrap_or(0) as i64
+    twice.checked_div_euclid(i128::from(whole.max(0)).saturating_mul(2)).unwrap_or(0) as i64
 }
 
 impl List {
@@ -25,34 +23,19 @@ impl List {
 
     /// Returns the total, including tax, of pairs of an amount and its tax rate.
     pub(crate) fn gross(&self, taxed: &[(i64, u32)]) -> i64 {
-        let added = if self.taxes.included {
-            0
-        } else {
-            self.tax(taxed)
-        };
+        let added = if self.taxes.included { 0 } else { self.tax(taxed) };
         sum(taxed.iter().map(|(amount, _)| *amount)).wrapping_add(added)
     }
 
     /// Returns whether a price omits the fees that its channel normally charges.
     pub fn waives_fees(&self, price: &Price, channel: ChannelId) -> bool {
-        self.fee_lines(&price.tickets, channel)
-            .any(|line| line.amount > 0)
+        self.fee_lines(&price.tickets, channel).any(|line| line.amount > 0)
             && price.total == self.gross(&self.prices_with_tax_rates(price))
     }
 
     /// Adds up tickets at the given prices, without fees.
-    pub(crate) fn price_without_fees(
-        &self,
-        version: u32,
-        at_ms: u64,
-        tickets: Vec<PricedTicket>,
-    ) -> Price {
-        let mut price = Price {
-            version,
-            at_ms,
-            tickets,
-            ..Price::default()
-        };
+    pub(crate) fn price_without_fees(&self, version: u32, at_ms: u64, tickets: Vec<PricedTicket>) -> Price {
+        let mut price = Price { version, at_ms, tickets, ..Price::default() };
         let taxed = self.prices_with_tax_rates(&price);
         (price.tax, price.total) = (self.tax(&taxed), self.gross(&taxed));
         price
@@ -60,12 +43,7 @@ impl List {
 
     /// Prices the tickets whose entry in `selected` is `Some`. Unlike in `price_rest`, each keeps its price and
     /// discounts, and an order without fees gets none.
-    pub(crate) fn price_subset(
-        &self,
-        price: &Price,
-        selected: &[Option<u16>],
-        channel: ChannelId,
-    ) -> Price {
+    pub(crate) fn price_subset(&self, price: &Price, selected: &[Option<u16>], channel: ChannelId) -> Price {
         let all = price.tickets.iter().zip(price.discounts_by_ticket());
         let subset = all.zip(selected).filter(|(_, selected)| selected.is_some());
         let (mut tickets, mut discounts) = (Vec::new(), Vec::new());

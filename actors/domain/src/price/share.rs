@@ -6,17 +6,10 @@ pub(super) type Remainder = (i64, u16);
 /// Splits `amount` by weight into `shares`. Each share is rounded down, and the leftover units go to the largest
 /// remainders, with ties going to the earlier share. If all weights are 0, so are all shares. `remainders` is scratch
 /// space.
-pub(crate) fn share(
-    amount: i64,
-    weights: &[i64],
-    remainders: &mut Vec<Remainder>,
-    shares: &mut Vec<i64>,
-) {
+pub(crate) fn share(amount: i64, weights: &[i64], remainders: &mut Vec<Remainder>, shares: &mut Vec<i64>) {
     shares.clear();
     remainders.clear();
-    let total_weight = weights
-        .iter()
-        .fold(0_i64, |sum, weight| sum.saturating_add(*weight));
+    let total_weight = weights.iter().fold(0_i64, |sum, weight| sum.saturating_add(*weight));
     let mut left = if total_weight == 0 { 0 } else { amount };
     for (index, weight) in (0_u16..).zip(weights) {
         let (share, remainder) = mul_div_rem(amount, *weight, total_weight);
@@ -49,8 +42,5 @@ pub(super) fn mul_div_rem(a: i64, b: i64, divisor: i64) -> (i64, i64) {
     }
     let (product, divisor) = (i128::from(a).saturating_mul(b.into()), i128::from(divisor));
     let quotient = product.checked_div_euclid(divisor).unwrap_or(0) as i64;
-    (
-        quotient,
-        product.checked_rem_euclid(divisor).unwrap_or(0) as i64,
-    )
+    (quotient, product.checked_rem_euclid(divisor).unwrap_or(0) as i64)
 }

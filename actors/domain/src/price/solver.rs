@@ -62,12 +62,7 @@ impl Program {
         best
     }
 
-    fn search(
-        &self,
-        mut best_gain: i128,
-        effort: &mut usize,
-        best: &mut Option<Sum>,
-    ) -> Option<()> {
+    fn search(&self, mut best_gain: i128, effort: &mut usize, best: &mut Option<Sum>) -> Option<()> {
         if self.gains.len().saturating_mul(self.limits.len()) > CELLS_MAX {
             return None;
         }
@@ -97,8 +92,7 @@ impl Program {
             }
             // A variable that costs more than the margin is zero in every better solution.
             node.columns.retain(|column| {
-                cell(&column.cells, 0).saturating_mul(node.denominator)
-                    <= margin.saturating_mul(column.denominator)
+                cell(&column.cells, 0).saturating_mul(node.denominator) <= margin.saturating_mul(column.denominator)
             });
             // Look for a fraction among the program's own variables. The higher-numbered ones are slack variables.
             let rows = node.basis.iter().zip(&node.values);
@@ -108,11 +102,8 @@ impl Program {
                 // The solution is integral, so it is the new best. Prune the branches that cannot beat it.
                 best_gain = node.bound()?;
                 waiting.retain(|other: &Tableau| other.bound() > Some(best_gain));
-                let to_integer =
-                    |value: &i128| i64::try_from(value.checked_div(node.denominator)?).ok();
-                *best = rows
-                    .map(|(variable, value)| Some((*variable, to_integer(value)?)))
-                    .collect();
+                let to_integer = |value: &i128| i64::try_from(value.checked_div(node.denominator)?).ok();
+                *best = rows.map(|(variable, value)| Some((*variable, to_integer(value)?))).collect();
                 continue;
             };
             // Branch on the first fractional sum: one child has `sum <= below`, the other `sum >= below + 1`.
@@ -149,9 +140,7 @@ impl Program {
 impl Tableau {
     /// Counts the cells, with `basis` and `values` as two more columns.
     fn size(&self) -> usize {
-        self.basis
-            .len()
-            .saturating_mul(self.columns.len().saturating_add(2))
+        self.basis.len().saturating_mul(self.columns.len().saturating_add(2))
     }
 
     /// Returns the most that an integer solution can gain.
@@ -168,8 +157,7 @@ impl Tableau {
     /// Returns the rows of a sum's basic variables, with their weights.
     fn weights(&self, sum: &Sum) -> Vec<(usize, i64)> {
         let rows = self.basis.iter().enumerate();
-        rows.filter_map(|(row, variable)| Some((row, *sum.get(variable)?)))
-            .collect()
+        rows.filter_map(|(row, variable)| Some((row, *sum.get(variable)?))).collect()
     }
 
     /// Adds the constraint `sign * sum <= sign * limit`.
@@ -180,12 +168,8 @@ impl Tableau {
             let weight = sum.get(&column.variable).map_or(0, |it| i128::from(*it));
             (weight, column.denominator, &mut column.cells)
         });
-        for (weight, denominator, cells) in
-            columns.chain([(limit, self.denominator, &mut self.values)])
-        {
-            let new = weight
-                .checked_mul(denominator)?
-                .checked_sub(weighted_sum(&weights, cells)?)?;
+        for (weight, denominator, cells) in columns.chain([(limit, self.denominator, &mut self.values)]) {
+            let new = weight.checked_mul(denominator)?.checked_sub(weighted_sum(&weights, cells)?)?;
             cells.push(new.checked_mul(sign)?);
         }
         self.basis.push(self.next_variable);
@@ -205,8 +189,7 @@ impl Tableau {
             };
             let entering = &self.columns.get(column)?.cells;
             let rows = self.basis.iter().zip(&self.values).zip(entering);
-            let row =
-                lowest_ratio(rows.map(|((variable, value), cell)| (*variable, *value, *cell)))?;
+            let row = lowest_ratio(rows.map(|((variable, value), cell)| (*variable, *value, *cell)))?;
             self.pivot(row, column, effort)?;
         }
         Some(())
@@ -238,41 +221,27 @@ impl Tableau {
         *effort = effort.checked_sub(self.columns.len())?;
         let old_denominator = self.denominator;
         // The leaving variable takes over the column, starting from its unit vector.
-        let Column {
-            variable,
-            denominator,
-            cells,
-        } = self.columns.get_mut(column)?;
+        let Column { variable, denominator, cells } = self.columns.get_mut(column)?;
         core::mem::swap(variable, self.basis.get_mut(row)?);
-        let entering = cells.iter_mut().map(|cell| {
-            core::mem::take(cell)
-                .checked_mul(old_denominator)?
-                .checked_div(*denominator)
-        });
+        let entering =
+            cells.iter_mut().map(|cell| core::mem::take(cell).checked_mul(old_denominator)?.checked_div(*denominator));
         let entering: Vec<i128> = entering.collect::<Option<_>>()?;
         *cells.get_mut(row)? = *denominator;
         let sign = cell(&entering, row).signum();
         let pivot = cell(&entering, row).checked_abs()?;
         // Eliminate the entering variable from the other rows. A column with 0 in the pivot row does not change.
-        let changing = self
-            .columns
-            .iter_mut()
-            .filter(|column| cell(&column.cells, row) != 0);
+        let changing = self.columns.iter_mut().filter(|column| cell(&column.cells, row) != 0);
         let changing = changing.map(|column| (&mut column.denominator, &mut column.cells));
         for (denominator, cells) in changing.chain([(&mut self.denominator, &mut self.values)]) {
             *effort = effort.checked_sub(cells.len())?;
             let factor = cell(cells, row).checked_mul(sign)?;
             for (cell, other) in cells.iter_mut().zip(&entering) {
                 if *cell != 0 || *other != 0 {
-                    let scaled = cell
-                        .checked_mul(pivot)?
-                        .checked_sub(other.checked_mul(factor)?)?;
+                    let scaled = cell.checked_mul(pivot)?.checked_sub(other.checked_mul(factor)?)?;
                     *cell = scaled.checked_div(*denominator)?;
                 }
             }
-            *cells.get_mut(row)? = factor
-                .checked_mul(old_denominator)?
-                .checked_div(*denominator)?;
+            *cells.get_mut(row)? = factor.checked_mul(old_denominator)?.checked_div(*denominator)?;
             *denominator = pivot;
         }
         Some(())
@@ -284,9 +253,9 @@ fn cell(cells: &[i128], row: usize) -> i128 {
 }
 
 fn weighted_sum(weights: &[(usize, i64)], cells: &[i128]) -> Option<i128> {
-    weights.iter().try_fold(0_i128, |sum, (row, weight)| {
-        sum.checked_add(cell(cells, *row).checked_mul((*weight).into())?)
-    })
+    weights
+        .iter()
+        .try_fold(0_i128, |sum, (row, weight)| sum.checked_add(cell(cells, *row).checked_mul((*weight).into())?))
 }
 
 /// Returns the position of the negative entry to pivot on, given each variable with its entry.

@@ -31,8 +31,7 @@ impl List {
     /// pay, so it is rounded to the list's price step. Older lists, which lack `is_corrected`, round to the minor unit.
     pub fn tax(&self, amounts: &[(i64, u32)]) -> i64 {
         let uses_step = self.terms.is_corrected && !self.taxes.included;
-        self.taxes
-            .total_tax(amounts, if uses_step { self.terms.step } else { 1 })
+        self.taxes.total_tax(amounts, if uses_step { self.terms.step } else { 1 })
     }
 }
 
@@ -45,10 +44,7 @@ impl Taxes {
     fn total_tax(&self, prices: &[(i64, u32)], step: i64) -> i64 {
         let add = |sum: i64, tax: i64| sum.saturating_add(tax);
         match self.per {
-            TaxRoundingLevel::Ticket => prices
-                .iter()
-                .map(|(price, rate)| self.tax(*price, *rate, step))
-                .fold(0, add),
+            TaxRoundingLevel::Ticket => prices.iter().map(|(price, rate)| self.tax(*price, *rate, step)).fold(0, add),
             TaxRoundingLevel::Rate => {
                 let mut sorted = Cow::from(prices);
                 if !prices.is_sorted_by_key(|(_, rate)| *rate) {
@@ -68,19 +64,14 @@ impl Taxes {
     /// Returns the tax on one price, rounded to a multiple of `step`.
     fn tax(&self, price: i64, rate_ppm: u32, step: i64) -> i64 {
         let rate = i128::from(rate_ppm);
-        let divisor = if self.included {
-            i128::from(WHOLE_PPM).saturating_add(rate)
-        } else {
-            i128::from(WHOLE_PPM)
-        };
+        let divisor = if self.included { i128::from(WHOLE_PPM).saturating_add(rate) } else { i128::from(WHOLE_PPM) };
         let divisor = divisor.saturating_mul(step.into());
         let product = i128::from(price).saturating_mul(rate);
         let rounded = match self.round {
             TaxRounding::Down => product.checked_div_euclid(divisor),
-            TaxRounding::HalfUp => product
-                .saturating_mul(2)
-                .saturating_add(divisor)
-                .checked_div_euclid(divisor.saturating_mul(2)),
+            TaxRounding::HalfUp => {
+                product.saturating_mul(2).saturating_add(divisor).checked_div_euclid(divisor.saturating_mul(2))
+            }
         };
         (rounded.unwrap_or(0) as i64).saturating_mul(step)
     }

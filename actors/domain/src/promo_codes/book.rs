@@ -22,11 +22,7 @@ pub(crate) struct CodeBook {
 impl CodeBook {
     /// Returns the same codes with nothing counted.
     pub(crate) fn uncounted(&self) -> CodeBook {
-        CodeBook {
-            added: self.added.clone(),
-            shared: self.shared.clone(),
-            uses: BTreeMap::new(),
-        }
+        CodeBook { added: self.added.clone(), shared: self.shared.clone(), uses: BTreeMap::new() }
     }
 
     fn serials(&self, target: &Target, code: &str) -> Option<&BTreeMap<u64, u32>> {
@@ -35,10 +31,7 @@ impl CodeBook {
 
     /// Returns the codes of a target that have a use.
     pub(crate) fn in_use(&self, target: &Target) -> impl Iterator<Item = &String> {
-        self.uses
-            .keys()
-            .filter(move |(it, _)| it == target)
-            .map(|(_, code)| code)
+        self.uses.keys().filter(move |(it, _)| it == target).map(|(_, code)| code)
     }
 
     pub(crate) fn uses(&self, target: &Target, code: &str) -> u32 {
@@ -46,9 +39,7 @@ impl CodeBook {
     }
 
     fn is_used_up(&self, target: &Target, code: &str, audience: &Audience) -> bool {
-        audience
-            .code_limit()
-            .is_some_and(|max| self.uses(target, code) >= max)
+        audience.code_limit().is_some_and(|max| self.uses(target, code) >= max)
     }
 
     /// Returns the stored spelling of a code, if it is one of the target's.
@@ -60,10 +51,7 @@ impl CodeBook {
         [&self.shared, &self.added].into_iter().find_map(|all| {
             let added = all.0.get(target)?;
             // A code that the price list names for another target arrives in the list's spelling, not normalized.
-            added
-                .get(&key)
-                .or_else(|| added.get(&key.replace(['-', ' ', '_', '.', '/'], "")))
-                .cloned()
+            added.get(&key).or_else(|| added.get(&key.replace(['-', ' ', '_', '.', '/'], ""))).cloned()
         })
     }
 
@@ -83,9 +71,7 @@ impl CodeBook {
                 let Some(code) = self.find(&target, audience, typed) else {
                     continue;
                 };
-                let mut chosen = kinds
-                    .iter()
-                    .filter_map(|at| list.types.get(usize::from(*at)));
+                let mut chosen = kinds.iter().filter_map(|at| list.types.get(usize::from(*at)));
                 let unlocks_target = |it: &EnteredCode| it.is_counted() && it.target == target;
                 let state = if self.is_used_up(&target, &code, audience)
                     || allowances.iter().any(|it| it.is_used_up(&target, &code))
@@ -93,20 +79,12 @@ impl CodeBook {
                     CodeState::UsedUp
                 } else if entered.iter().any(unlocks_target) {
                     CodeState::Redundant
-                } else if kind == TargetKind::TicketType
-                    && !chosen.any(|it| target.matches(kind, &it.id))
-                {
+                } else if kind == TargetKind::TicketType && !chosen.any(|it| target.matches(kind, &it.id)) {
                     CodeState::TypeNotChosen
                 } else {
                     CodeState::Used
                 };
-                entered.push(EnteredCode {
-                    at,
-                    code,
-                    target,
-                    state,
-                    serial: 0,
-                });
+                entered.push(EnteredCode { at, code, target, state, serial: 0 });
             }
             // No entry was added, so the code belongs to no target.
             if entered.len() == before {
@@ -136,18 +114,13 @@ impl CodeBook {
             let (has_effect, target) = (entry.has_effect_on(price, list), &entry.target);
             // After a return, a code stays spent if its target does not give uses back, or if the remaining tickets
             // would cost more than was paid, so that the buyer still has some of the discount.
-            let is_spent =
-                paid.is_some_and(|paid| price.total > paid.total || !target.reopens_in(list));
+            let is_spent = paid.is_some_and(|paid| price.total > paid.total || !target.reopens_in(list));
             // A code that no longer affects the price gives up its use, unless it is a discount code that is spent.
             entry.state = match entry.state {
                 CodeState::Used | CodeState::Skipped { .. } if has_effect => CodeState::Used,
-                CodeState::Used if target.kind == TargetKind::TicketType => {
-                    CodeState::TypeNotChosen
-                }
+                CodeState::Used if target.kind == TargetKind::TicketType => CodeState::TypeNotChosen,
                 CodeState::Used if is_spent => CodeState::Spent,
-                CodeState::Used => CodeState::Skipped {
-                    why: Skip::Incomplete,
-                },
+                CodeState::Used => CodeState::Skipped { why: Skip::Incomplete },
                 other => other,
             };
             if !entry.is_counted() {
@@ -161,10 +134,7 @@ impl CodeBook {
             }
             // Another buyer may take a limited code now, so its rule must not apply when this price is recalculated.
             if matches!(entry.state, CodeState::Skipped { .. })
-                && target
-                    .audience_in(list)
-                    .and_then(Audience::code_limit)
-                    .is_some()
+                && target.audience_in(list).and_then(Audience::code_limit).is_some()
                 && let Some(rule) = target.rule_in(list)
             {
                 price.eligible_rules &= !1_u64.wrapping_shl(rule.into());

@@ -80,9 +80,7 @@ impl EnteredCodes {
     }
 
     pub(crate) fn all_mut(&mut self) -> impl Iterator<Item = &mut EnteredCode> {
-        self.0
-            .iter_mut()
-            .flat_map(|all| Arc::make_mut(all).iter_mut())
+        self.0.iter_mut().flat_map(|all| Arc::make_mut(all).iter_mut())
     }
 
     pub fn counted(&self) -> impl Iterator<Item = &EnteredCode> {
@@ -91,9 +89,7 @@ impl EnteredCodes {
 
     /// Returns the entries of the codes that had no effect on any target.
     pub fn unused(&self) -> impl Iterator<Item = &EnteredCode> {
-        self.all()
-            .iter()
-            .filter(|it| self.counted().all(|used| used.code != it.code))
+        self.all().iter().filter(|it| self.counted().all(|used| used.code != it.code))
     }
 
     pub(crate) fn unlocks(&self, kind: TargetKind, id: &str) -> bool {
@@ -108,9 +104,7 @@ impl EnteredCodes {
         // If a code for this type was entered but does not count, it has no uses left.
         let mut entries = self.all().iter();
         let entry = entries.find(|it| it.target.matches(TargetKind::TicketType, id));
-        Err(entry.map_or(PricingError::ForOthers { kind }, |it| {
-            PricingError::CodeUsedUp { at: it.at }
-        }))
+        Err(entry.map_or(PricingError::ForOthers { kind }, |it| PricingError::CodeUsedUp { at: it.at }))
     }
 
     /// If this step of the price calculation skipped a discount rule, records the reason on the codes entered for it.
@@ -121,10 +115,7 @@ impl EnteredCodes {
             && let Some(rule) = list.limits.get(usize::from(*rule))
         {
             let is_unlocked = self.unlocks(TargetKind::Rule, &rule.id);
-            for entry in self
-                .all_mut()
-                .filter(|it| it.target.matches(TargetKind::Rule, &rule.id))
-            {
+            for entry in self.all_mut().filter(|it| it.target.matches(TargetKind::Rule, &rule.id)) {
                 if !is_unlocked {
                     // The buyer entered a code for this rule, but it has no uses left.
                     *reason = Skip::Budget;
@@ -140,9 +131,7 @@ impl EnteredCodes {
     pub(crate) fn inherit(&mut self, old: &EnteredCodes) {
         // Where the old order already unlocks a target, a new entry stays only if it uses a different code.
         let is_own = |it: &&EnteredCode| {
-            old.counted().all(|inherited| {
-                inherited.target != it.target || it.is_counted() && inherited.code != it.code
-            })
+            old.counted().all(|inherited| inherited.target != it.target || it.is_counted() && inherited.code != it.code)
         };
         let own = self.all().iter().filter(is_own);
         *self = EnteredCodes::new(old.counted().chain(own).cloned().collect());
@@ -161,10 +150,7 @@ impl EnteredCodes {
 
     /// Returns the codes of a resold ticket. They stay used, or the seller could buy and resell without end.
     pub(crate) fn resold(&self) -> EnteredCodes {
-        let spent = |it: &EnteredCode| EnteredCode {
-            state: CodeState::Spent,
-            ..it.clone()
-        };
+        let spent = |it: &EnteredCode| EnteredCode { state: CodeState::Spent, ..it.clone() };
         EnteredCodes::new(self.counted().map(spent).collect())
     }
 

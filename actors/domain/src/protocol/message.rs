@@ -165,42 +165,27 @@ stored!(Message:
 
 impl Sale {
     /// Applies a message from the actor `from` to this one, `to`. A receiver cannot refuse, but it can reply.
-    pub(crate) fn receive(
-        &mut self,
-        from: SaleId,
-        to: SaleId,
-        message: Message,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn receive(&mut self, from: SaleId, to: SaleId, message: Message, changes: &mut Vec<Change>) {
         match message {
-            Message::SeriesUpdate {
-                details,
-                edit,
-                is_restated,
-            } => self.receive_series_update(from, details, edit, is_restated),
+            Message::SeriesUpdate { details, edit, is_restated } => {
+                self.receive_series_update(from, details, edit, is_restated)
+            }
             Message::SeriesReport { id, report } => self.receive_series_report(from, id, report),
             Message::InheritedDetails { details } => self.receive_inherited_details(from, details),
             Message::ShareRefundDue { id, due } => self.receive_refund_due(id, due),
             Message::Basket { basket, update } => {
                 self.receive_basket_update(to, &basket, update, changes);
             }
-            Message::BankShare {
-                id,
-                currency,
-                share,
-            } => self.receive_bank_share((from, id), currency, share, changes),
+            Message::BankShare { id, currency, share } => self.receive_bank_share((from, id), currency, share, changes),
             Message::BankShareRefused { id, share } => self.reopen_booking(id, &share),
             Message::DirectoryEntry { .. } => {}
             Message::GiftCardReport { report } => self.receive_gift_report(from, &report),
             Message::GiftCardReply { id, reply } => self.receive_gift_reply(id, reply),
             Message::GiftCardRecount => self.recount_gift_cards(from),
-            Message::ExchangeRequest {
-                exchange,
-                email_changes,
-            } => self.receive_exchange_request(&exchange, email_changes, changes),
-            Message::ExchangeRefusal { order, why } => {
-                self.receive_exchange_refusal(from, order, why)
+            Message::ExchangeRequest { exchange, email_changes } => {
+                self.receive_exchange_request(&exchange, email_changes, changes)
             }
+            Message::ExchangeRefusal { order, why } => self.receive_exchange_refusal(from, order, why),
             Message::WatchOrphan { id, plan } => self.watch_orphan(id, plan),
             Message::ReverseOrphan { id } => self.reverse_orphan(id, changes),
             Message::PayBy { order, until_ms } => self.receive_pay_by(order, until_ms, changes),

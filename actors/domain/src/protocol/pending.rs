@@ -31,12 +31,7 @@ pub struct Pending {
 }
 
 impl PendingKind {
-    pub const ALL: [PendingKind; 4] = [
-        Self::Message,
-        Self::Transaction,
-        Self::Legacy,
-        Self::Reinstatement,
-    ];
+    pub const ALL: [PendingKind; 4] = [Self::Message, Self::Transaction, Self::Legacy, Self::Reinstatement];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -61,15 +56,7 @@ impl Status {
 
 impl Pending {
     fn new(kind: PendingKind, subject: &'static str, since_ms: Option<u64>) -> Pending {
-        Pending {
-            kind,
-            subject,
-            state: "waiting",
-            peers: Vec::new(),
-            orders: Vec::new(),
-            since_ms,
-            count: 1,
-        }
+        Pending { kind, subject, state: "waiting", peers: Vec::new(), orders: Vec::new(), since_ms, count: 1 }
     }
 }
 
@@ -101,10 +88,7 @@ impl Sale {
         let reinstatement = protocol
             .reinstated_at_ms
             .map(|at_ms| Pending::new(PendingKind::Reinstatement, "reinstatement", Some(at_ms)));
-        messages
-            .chain(reinstatement)
-            .chain(transactions)
-            .chain(self.pending_legacy_work(actor))
+        messages.chain(reinstatement).chain(transactions).chain(self.pending_legacy_work(actor))
     }
 
     fn pending_legacy_work(&self, actor: SaleId) -> impl Iterator<Item = Pending> {
@@ -122,9 +106,7 @@ impl Sale {
             peers: vec![it.home],
             ..Pending::new(PendingKind::Legacy, "import", Some(it.heard_at_ms))
         });
-        let steps = self
-            .seasons_due(OrderId(0))
-            .filter_map(|order| self.next_season_step(order));
+        let steps = self.seasons_due(OrderId(0)).filter_map(|order| self.next_season_step(order));
         let seasons = steps.map(move |step| Pending {
             peers: step.asks.iter().map(|(event, _)| *event).collect(),
             orders: vec![(actor, step.order)],

@@ -74,11 +74,7 @@ impl Sale {
             None => protocol.takeover_term < term && !is_default(&self.extensions),
         };
         let epoch = now_ms.max(protocol.serial.epoch.saturating_add(1));
-        is_due.then_some(Service::ResolveTakeover {
-            epoch,
-            term,
-            events: Vec::new(),
-        })
+        is_due.then_some(Service::ResolveTakeover { epoch, term, events: Vec::new() })
     }
 
     /// Brings back the transactions whose parts a reinstatement has brought back, and what was reported about its
@@ -95,11 +91,7 @@ impl Sale {
             let known = self.protocol().transaction(id);
             if record.status.rank() >= Status::Committed.rank()
                 && known.is_none_or(|it| it.status.rank() < record.status.rank())
-                && record
-                    .plan
-                    .work
-                    .part()
-                    .is_applied(self, &record.context(id, &mut Vec::new()))
+                && record.plan.work.part().is_applied(self, &record.context(id, &mut Vec::new()))
             {
                 let record = self.new_record(record.actor, Arc::clone(&record.plan), record.status);
                 self.protocol_mut().store(id, record);
@@ -107,11 +99,7 @@ impl Sale {
         }
         for found in &recorded.discrepancies {
             if found.orders.iter().any(|(_, order)| is_reinstated(*order)) {
-                self.report_discrepancy(
-                    &found.subject,
-                    found.orders.clone(),
-                    found.finding.clone(),
-                );
+                self.report_discrepancy(&found.subject, found.orders.clone(), found.finding.clone());
             }
         }
         self.protocol_mut().reinstated_at_ms = Some(now_ms);
@@ -122,13 +110,7 @@ impl Sale {
     pub fn repeat_outcome(&mut self, id: TransactionId, later: &Transaction) {
         let changes = &mut Vec::new();
         if later.status == Status::Committed && self.protocol().transaction(id).is_none() {
-            self.recover_transaction(
-                later.actor,
-                id,
-                Arc::clone(&later.plan),
-                Status::Prepared,
-                changes,
-            );
+            self.recover_transaction(later.actor, id, Arc::clone(&later.plan), Status::Prepared, changes);
         }
         let record = self.protocol().transaction(id).cloned();
         if let Some(record) = record.filter(|it| it.status.rank() < later.status.rank()) {
@@ -138,22 +120,10 @@ impl Sale {
     }
 
     /// Records a discrepancy, unless the same one is listed.
-    pub(crate) fn report_discrepancy(
-        &mut self,
-        subject: &str,
-        orders: Vec<(SaleId, OrderId)>,
-        finding: Finding,
-    ) {
-        let is_same = |it: &Discrepancy| {
-            it.orders == orders && it.finding == finding && it.subject == subject
-        };
+    pub(crate) fn report_discrepancy(&mut self, subject: &str, orders: Vec<(SaleId, OrderId)>, finding: Finding) {
+        let is_same = |it: &Discrepancy| it.orders == orders && it.finding == finding && it.subject == subject;
         if !self.protocol().discrepancies.iter().any(is_same) {
-            let discrepancy = Discrepancy {
-                serial: self.next_serial(),
-                subject: subject.to_owned(),
-                orders,
-                finding,
-            };
+            let discrepancy = Discrepancy { serial: self.next_serial(), subject: subject.to_owned(), orders, finding };
             self.protocol_mut().discrepancies.push(discrepancy);
         }
     }
@@ -161,17 +131,9 @@ impl Sale {
     /// Recaps the open transactions and those that changed since `since_ms`, in the order in which they happened here.
     pub(super) fn restate_transactions(&mut self, since_ms: u64, changes: &mut Vec<Change>) {
         let protocol = self.protocol();
-        let recent = protocol
-            .closed
-            .iter()
-            .filter(|(_, it)| it.changed.issued_at_ms() >= since_ms);
-        let recent =
-            recent.filter(|(_, it)| it.is_coordinator() || !planted(Bug::OnlyCoordinatorRecaps));
-        let mut records = Vec::from_iter(
-            recent
-                .chain(&protocol.open)
-                .map(|(id, it)| (*id, it.clone())),
-        );
+        let recent = protocol.closed.iter().filter(|(_, it)| it.changed.issued_at_ms() >= since_ms);
+        let recent = recent.filter(|(_, it)| it.is_coordinator() || !planted(Bug::OnlyCoordinatorRecaps));
+        let mut records = Vec::from_iter(recent.chain(&protocol.open).map(|(id, it)| (*id, it.clone())));
         records.sort_by_key(|(_, it)| it.changed.number);
         for (id, mut record) in records {
             if record.status == Status::Prepared {
@@ -196,11 +158,7 @@ impl Sale {
         let mut record = self.new_record(actor, plan, presumed);
         // After an abort, a part that is in effect belongs to a later attempt.
         if !matches!(theirs, Status::Aborted { .. })
-            && record
-                .plan
-                .work
-                .part()
-                .is_applied(self, &record.context(id, changes))
+            && record.plan.work.part().is_applied(self, &record.context(id, changes))
         {
             record.status = Status::Committed;
         } else if theirs == Status::Prepared && !record.is_coordinator() {
@@ -235,17 +193,12 @@ impl Sale {
                     Finding::Kept { peer }
                 })
             }
-            (_, Status::Committed)
-                if !part.is_applied(self, &cx) && !planted(Bug::LostPartIgnored) =>
-            {
+            (_, Status::Committed) if !part.is_applied(self, &cx) && !planted(Bug::LostPartIgnored) => {
                 Some(match part.redo(self, &mut cx) {
                     Ok(()) => Finding::Redone,
                     Err(why) if !part.is_reversed_by(why) => Finding::Lost { why },
                     Err(why) => {
-                        let refusal = Refusal {
-                            event: record.actor,
-                            why,
-                        };
+                        let refusal = Refusal { event: record.actor, why };
                         status = Status::Reversed { refusal };
                         Finding::Lost { why }
                     }
@@ -263,12 +216,7 @@ impl Sale {
         self.recap(id, record, changes);
     }
 
-    pub(crate) fn recap(
-        &mut self,
-        id: TransactionId,
-        record: Transaction,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn recap(&mut self, id: TransactionId, record: Transaction, changes: &mut Vec<Change>) {
         let (plan, status) = (Arc::clone(&record.plan), record.status);
         self.announce_status(id, record, Update::Recap { plan, status }, changes);
     }
@@ -279,21 +227,12 @@ impl Sale {
         let shared = shared.filter(|(id, it)| id.coordinator == peer || it.waiting.contains(&peer));
         for (id, mut record) in Vec::from_iter(shared.map(|(id, it)| (*id, it.clone()))) {
             if record.status == Status::Prepared {
-                self.raise_status(
-                    id,
-                    record,
-                    Status::aborted(peer, Rejection::EventCancelled),
-                    changes,
-                );
+                self.raise_status(id, record, Status::aborted(peer, Rejection::EventCancelled), changes);
                 continue;
             }
             let is_reported = record.status == Status::Committed && !self.seating.rules().test_mode;
             if is_reported {
-                self.report_discrepancy(
-                    record.plan.work.name(),
-                    record.plan.orders(),
-                    Finding::Kept { peer },
-                );
+                self.report_discrepancy(record.plan.work.name(), record.plan.orders(), Finding::Kept { peer });
             }
             record.waiting.remove(&peer);
             self.store_and_continue(id, record, changes);

@@ -117,11 +117,7 @@ impl Transaction {
     /// The commit returns that plan, in case the participant has lost it and voted again.
     fn report(&self) -> Update {
         let (plan, status) = (Arc::clone(&self.plan), self.status);
-        let with_plan = if self.is_coordinator() {
-            Status::Committed
-        } else {
-            Status::Prepared
-        };
+        let with_plan = if self.is_coordinator() { Status::Committed } else { Status::Prepared };
         if status == with_plan && plan.participants.len() == 1 {
             Update::Recap { plan, status }
         } else {
@@ -136,25 +132,15 @@ impl Transaction {
         (may_abort && self.status == Status::Prepared).then_some(deadline_ms)
     }
 
-    pub(super) fn context<'a>(
-        &'a self,
-        id: TransactionId,
-        changes: &'a mut Vec<Change>,
-    ) -> Context<'a> {
-        Context {
-            actor: self.actor,
-            id,
-            plan: &self.plan,
-            changes,
-        }
+    pub(super) fn context<'a>(&'a self, id: TransactionId, changes: &'a mut Vec<Change>) -> Context<'a> {
+        Context { actor: self.actor, id, plan: &self.plan, changes }
     }
 }
 
 impl Protocol {
     /// Returns the transactions that `ExpireTransactions` would abort.
     pub fn overdue(&self, now_ms: u64) -> impl Iterator<Item = (&TransactionId, &Transaction)> {
-        (self.open.iter())
-            .filter(move |(_, it)| it.deadline_ms().is_some_and(|at_ms| at_ms <= now_ms))
+        (self.open.iter()).filter(move |(_, it)| it.deadline_ms().is_some_and(|at_ms| at_ms <= now_ms))
     }
 
     /// Stores a record as open or closed, and forgets the oldest closed ones if there are too many.
@@ -168,46 +154,26 @@ impl Protocol {
         let recent_ms = record.changed.issued_at_ms().saturating_sub(CLOSED_KEPT_MS);
         let is_new = self.closed.insert(id, record).is_none();
         if is_new && self.closed.len().is_multiple_of(CLOSED_KEPT) {
-            let mut times =
-                Vec::from_iter(self.closed.values().map(|it| it.changed.issued_at_ms()));
+            let mut times = Vec::from_iter(self.closed.values().map(|it| it.changed.issued_at_ms()));
             let surplus = times.len().saturating_sub(CLOSED_KEPT);
             let kept_from_ms = recent_ms.min(*times.select_nth_unstable(surplus).1);
-            self.closed
-                .retain(|_, it| it.changed.issued_at_ms() >= kept_from_ms);
+            self.closed.retain(|_, it| it.changed.issued_at_ms() >= kept_from_ms);
         }
     }
 }
 
 impl Sale {
     /// Begins a transaction whose part in this actor, the coordinator, is prepared.
-    pub(crate) fn begin_transaction(
-        &mut self,
-        plan: Plan,
-        changes: &mut Vec<Change>,
-    ) -> TransactionId {
+    pub(crate) fn begin_transaction(&mut self, plan: Plan, changes: &mut Vec<Change>) -> TransactionId {
         let (serial, coordinator, plan) = (self.next_serial(), plan.coordinator, Arc::new(plan));
-        let id = TransactionId {
-            serial,
-            coordinator,
-        };
+        let id = TransactionId { serial, coordinator };
         let record = self.new_record(coordinator, Arc::clone(&plan), Status::Prepared);
         self.announce_status(id, record, Update::Prepare { plan }, changes);
         id
     }
 
-    pub(crate) fn new_record(
-        &mut self,
-        actor: SaleId,
-        plan: Arc<Plan>,
-        status: Status,
-    ) -> Transaction {
-        Transaction {
-            actor,
-            plan,
-            status,
-            changed: self.next_serial(),
-            waiting: BTreeSet::new(),
-        }
+    pub(crate) fn new_record(&mut self, actor: SaleId, plan: Arc<Plan>, status: Status) -> Transaction {
+        Transaction { actor, plan, status, changed: self.next_serial(), waiting: BTreeSet::new() }
     }
 
     pub(super) fn receive_update(
@@ -221,9 +187,7 @@ impl Sale {
         let Some(mut record) = self.protocol().transaction(id).cloned() else {
             match update {
                 Update::Prepare { plan } => self.vote(actor, id, plan, changes),
-                Update::Recap { plan, status } => {
-                    self.recover_transaction(actor, id, plan, status, changes)
-                }
+                Update::Recap { plan, status } => self.recover_transaction(actor, id, plan, status, changes),
                 // This actor has lost the transaction, and the sender's resolver follows with a recap.
                 Update::Status { .. } => {}
             }
@@ -242,9 +206,7 @@ impl Sale {
         };
         let status = record.status;
         let is_vote = theirs.rank() == status.rank()
-            || planted(Bug::RefusalCountsAsVote)
-                && record.is_coordinator()
-                && status == Status::Prepared;
+            || planted(Bug::RefusalCountsAsVote) && record.is_coordinator() && status == Status::Prepared;
         if record.is_coordinator() && is_vote {
             if record.waiting.remove(&from) {
                 self.store_and_continue(id, record, changes);
@@ -258,22 +220,12 @@ impl Sale {
         }
     }
 
-    pub(super) fn vote(
-        &mut self,
-        actor: SaleId,
-        id: TransactionId,
-        plan: Arc<Plan>,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(super) fn vote(&mut self, actor: SaleId, id: TransactionId, plan: Arc<Plan>, changes: &mut Vec<Change>) {
         let mut record = self.new_record(actor, plan, Status::Prepared);
         if let Some(work) = record.plan.work.part().with_details(self) {
             Arc::make_mut(&mut record.plan).work = work;
         }
-        let prepared = record
-            .plan
-            .work
-            .part()
-            .prepare(self, &mut record.context(id, changes));
+        let prepared = record.plan.work.part().prepare(self, &mut record.context(id, changes));
         let status = prepared.map_or_else(|why| Status::aborted(actor, why), |()| Status::Prepared);
         record.status = status;
         let update = record.report();
@@ -321,15 +273,9 @@ impl Sale {
     }
 
     /// Stores a record. A coordinator that has heard from all participants then decides, or finishes.
-    pub(super) fn store_and_continue(
-        &mut self,
-        id: TransactionId,
-        record: Transaction,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(super) fn store_and_continue(&mut self, id: TransactionId, record: Transaction, changes: &mut Vec<Change>) {
         let has_all = record.waiting.is_empty()
-            || planted(Bug::FirstVoteDecides)
-                && record.waiting.len() < record.plan.participants.len();
+            || planted(Bug::FirstVoteDecides) && record.waiting.len() < record.plan.participants.len();
         let complete = (record.is_coordinator() && has_all).then(|| record.clone());
         self.protocol_mut().store(id, record);
         let Some(record) = complete else {

@@ -52,11 +52,7 @@ impl Sale {
                 source,
                 amount,
                 left: amount,
-                claim: Claim {
-                    status: SourceStatus::Undisputed,
-                    limit: amount,
-                    refunded: 0,
-                },
+                claim: Claim { status: SourceStatus::Undisputed, limit: amount, refunded: 0 },
                 on_hold: 0,
             });
         }
@@ -77,13 +73,7 @@ impl Sale {
     }
 
     /// Refunds the amount by which a share has fallen.
-    pub(crate) fn receive_share_balance(
-        &mut self,
-        peer: SaleId,
-        id: ShareId,
-        share: Share,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn receive_share_balance(&mut self, peer: SaleId, id: ShareId, share: Share, changes: &mut Vec<Change>) {
         let Share { left, status, .. } = share;
         let (own @ (_, order), borrower) = (share.lender, (peer, share.order));
         let Some(mut loan) = self.loans(order).iter().find(|it| it.id == id).copied() else {
@@ -135,10 +125,7 @@ impl Sale {
 
     /// Refunds what an order has lent to a lost order. Returns the amounts by destination.
     pub(crate) fn recall_from(&mut self, order: OrderId, borrower: Link) -> Reversal {
-        let mut record = Reversal {
-            at_ms: self.now_ms,
-            ..Reversal::default()
-        };
+        let mut record = Reversal { at_ms: self.now_ms, ..Reversal::default() };
         let loans = self.loans(order).iter().copied();
         for mut loan in Vec::from_iter(loans.filter(|it| it.borrower == borrower && it.left > 0)) {
             let amount = loan.left;

@@ -31,9 +31,7 @@ impl Sale {
         self.send_share_balances(purchases.shares.clone());
         if self.after_sale_header().status == EventStatus::Cancelled {
             for order in purchases.orders.keys() {
-                if self.order_history(*order).and_then(|it| it.ending)
-                    == Some(OrderEnding::EventCancelled)
-                {
+                if self.order_history(*order).and_then(|it| it.ending) == Some(OrderEnding::EventCancelled) {
                     self.reclaim_exchange_fees(*order);
                 }
             }
@@ -56,24 +54,11 @@ impl Sale {
         }
         let (left, status) = (0, SourceStatus::Refunded);
         let open = purchases.shares.iter().filter(|(_, it)| it.left > 0);
-        self.send_share_balances(open.map(|(id, it)| {
-            (
-                *id,
-                Share {
-                    left,
-                    status,
-                    ..*it
-                },
-            )
-        }));
+        self.send_share_balances(open.map(|(id, it)| (*id, Share { left, status, ..*it })));
     }
 
     /// Brings back the records of reinstated orders.
-    pub fn reinstate_purchases(
-        &mut self,
-        recorded: &Extensions,
-        is_reinstated: impl Fn(OrderId) -> bool,
-    ) {
+    pub fn reinstate_purchases(&mut self, recorded: &Extensions, is_reinstated: impl Fn(OrderId) -> bool) {
         self.extensions.shares.reinstate_moved(&recorded.shares);
         let recorded = &recorded.purchases;
         for (order, purchase) in recorded.orders.iter().filter(|(it, _)| is_reinstated(**it)) {

@@ -18,14 +18,8 @@ impl Sale {
         if returned == 0 || self.purchase_id(order).is_none() {
             return 0;
         }
-        let (first, shares) = (
-            self.first_order(order),
-            self.extensions.purchases.shares.values(),
-        );
-        sum(shares
-            .filter(|it| it.order == first)
-            .map(|it| it.refund_due))
-        .min(returned)
+        let (first, shares) = (self.first_order(order), self.extensions.purchases.shares.values());
+        sum(shares.filter(|it| it.order == first).map(|it| it.refund_due)).min(returned)
     }
 
     /// Counts the shares with a refund that another event has yet to pay out.
@@ -44,9 +38,7 @@ impl Sale {
 
     pub(super) fn send_refund_due(&mut self, loan: Loan) {
         let owed = match loan.source {
-            FundSource::Payment { order } => self
-                .payment(order)
-                .map(|it| sum(it.charges.iter().map(Charge::owed))),
+            FundSource::Payment { order } => self.payment(order).map(|it| sum(it.charges.iter().map(Charge::owed))),
             source => self.borrowed(source).map(|it| it.refund_due),
         };
         if let Some(owed) = owed.filter(|_| loan.left < loan.amount) {

@@ -14,17 +14,10 @@ impl Sale {
     ///
     /// A payment does not record which order each refund is for. Those that a borrower asked for during the dispute are
     /// known. Earlier ones are attributed to this event's `orders` first.
-    pub(crate) fn replace_borrowers_refunds(
-        &mut self,
-        source: FundSource,
-        orders: &[OrderId],
-        unpaid: i64,
-    ) -> i64 {
+    pub(crate) fn replace_borrowers_refunds(&mut self, source: FundSource, orders: &[OrderId], unpaid: i64) -> i64 {
         let loans = self.loans_from(source);
         let mut replaced = sum(loans.iter().map(|(_, loan)| loan.on_hold));
-        let records = orders
-            .iter()
-            .filter_map(|order| self.after_sale_record(*order));
+        let records = orders.iter().filter_map(|order| self.after_sale_record(*order));
         let borrowers_least = unpaid.saturating_sub(sum(records.map(|record| record.returned)));
         for (order, mut loan) in loans {
             let earlier = loan.repaid_before_dispute();
@@ -37,12 +30,7 @@ impl Sale {
     }
 
     /// Takes the `unpaid` refunds of a lost share off its `holders`, and off the events that they have lent it to.
-    pub(super) fn replace_share_refunds(
-        &mut self,
-        source: FundSource,
-        holders: &[OrderId],
-        unpaid: i64,
-    ) {
+    pub(super) fn replace_share_refunds(&mut self, source: FundSource, holders: &[OrderId], unpaid: i64) {
         let elsewhere = self.replace_borrowers_refunds(source, holders, unpaid);
         let mut rest = unpaid.saturating_sub(elsewhere);
         let on_hold = |order| sum(self.reversals(order).iter().map(|it| it.on_hold));
@@ -50,15 +38,11 @@ impl Sale {
         let known = holders.iter().map(|order| (*order, on_hold(*order)));
         let others = holders.iter().map(|order| (*order, i64::MAX));
         for (order, most) in Vec::from_iter(known.chain(others)) {
-            let returned = self
-                .after_sale_record(order)
-                .map_or(0, |record| record.returned);
+            let returned = self.after_sale_record(order).map_or(0, |record| record.returned);
             let part = rest.min(most).min(returned);
             if part > 0 {
                 rest = rest.saturating_sub(part);
-                self.change_after_sale_record(order, |record| {
-                    record.returned = returned.saturating_sub(part)
-                });
+                self.change_after_sale_record(order, |record| record.returned = returned.saturating_sub(part));
                 self.mark_order_changed(order);
             }
         }

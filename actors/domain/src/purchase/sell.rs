@@ -104,19 +104,11 @@ impl Sale {
     /// Returns what a gift card pays for a basket's hold. `PayBasket` has ended any reservation that it does not use.
     fn gift_card_part(&self, held: &CheckedHold, order: OrderId) -> (HoldId, i64) {
         let hold = held.hold().id;
-        (
-            hold,
-            self.reserved_gift_card(hold, order).map_or(0, |it| it.1),
-        )
+        (hold, self.reserved_gift_card(hold, order).map_or(0, |it| it.1))
     }
 
     /// The card comes first, so that refunds go to the payment before it.
-    fn post_basket_part(
-        &mut self,
-        order: OrderId,
-        paid: Vec<Fund>,
-        (hold, reserved): (HoldId, i64),
-    ) {
+    fn post_basket_part(&mut self, order: OrderId, paid: Vec<Fund>, (hold, reserved): (HoldId, i64)) {
         let price = self.orders.price_of(order).map_or(0, |it| it.total);
         let credit = price.saturating_sub(Fund::total(&paid)).min(reserved);
         let mut funds = Vec::from_iter(self.spend_gift_card(hold, order, credit));
@@ -125,20 +117,12 @@ impl Sale {
     }
 
     /// Posts a new order whose funds are drafted. `goodwill` is the part of its price that the buyer need not pay.
-    pub(crate) fn post_funded(
-        &mut self,
-        order: OrderId,
-        mut funds: Vec<Fund>,
-        goodwill: i64,
-        cause: Cause,
-    ) {
+    pub(crate) fn post_funded(&mut self, order: OrderId, mut funds: Vec<Fund>, goodwill: i64, cause: Cause) {
         self.has_after_sale = true;
         funds.retain(|fund| fund.amount > 0);
         let price = self.orders.price_of(order).map_or(0, |it| it.total);
         let is_paid_in_full = Fund::total(&funds) == price;
-        self.change_after_sale_record(order, |record| {
-            (record.funds, record.at_partner) = (funds, Vec::new())
-        });
+        self.change_after_sale_record(order, |record| (record.funds, record.at_partner) = (funds, Vec::new()));
         if is_paid_in_full {
             self.draft_earnings(order);
         } else {

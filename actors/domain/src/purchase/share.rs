@@ -27,14 +27,12 @@ impl Sale {
         match source {
             FundSource::Partner => SourceKind::Seller,
             FundSource::Voucher { .. } => SourceKind::Voucher,
-            FundSource::Payment { order }
-                if self.payment(order).and_then(|it| it.transfer()).is_some() =>
-            {
+            FundSource::Payment { order } if self.payment(order).and_then(|it| it.transfer()).is_some() => {
                 SourceKind::BankTransfer
             }
-            FundSource::Payment { .. } | FundSource::Share { .. } => self
-                .borrowed(source)
-                .map_or(SourceKind::Provider, |it| it.kind),
+            FundSource::Payment { .. } | FundSource::Share { .. } => {
+                self.borrowed(source).map_or(SourceKind::Provider, |it| it.kind)
+            }
         }
     }
 
@@ -59,11 +57,7 @@ impl Sale {
         let ids = (0..count as u32).map(|index| share_id(lender, own, index));
         let shares = &self.extensions.purchases.shares;
         let left = Vec::from_iter(ids.filter(|id| shares.get(id).is_some_and(|it| it.left > 0)));
-        let claim = Claim {
-            status: SourceStatus::Refunded,
-            limit: 0,
-            refunded: 0,
-        };
+        let claim = Claim { status: SourceStatus::Refunded, limit: 0, refunded: 0 };
         for &id in &left {
             self.receive_claim(id, claim, changes);
         }
@@ -75,10 +69,7 @@ impl Sale {
         let mut holders = Vec::new();
         let mut unvisited = Vec::from_iter(self.borrowed(source).map(|it| it.order));
         while let Some(order) = unvisited.pop() {
-            let exchanges = self
-                .after_sale_record(order)
-                .into_iter()
-                .flat_map(|it| &it.exchanges);
+            let exchanges = self.after_sale_record(order).into_iter().flat_map(|it| &it.exchanges);
             unvisited.extend(exchanges.map(|(_, new)| *new));
             holders.push(order);
         }
@@ -86,12 +77,7 @@ impl Sale {
     }
 
     /// Accepts the money that a lender has passed to an order, and drafts it. Returns it as funds.
-    pub(crate) fn borrow(
-        &mut self,
-        own: Link,
-        lender: Link,
-        credits: &[(SourceKind, i64)],
-    ) -> Vec<Fund> {
+    pub(crate) fn borrow(&mut self, own: Link, lender: Link, credits: &[(SourceKind, i64)]) -> Vec<Fund> {
         let (order, mut funds) = (own.1, Vec::new());
         for (index, &(kind, amount)) in (0..).zip(credits) {
             let source = if kind == SourceKind::Seller {
@@ -136,16 +122,10 @@ impl Sale {
         }
     }
 
-    pub(super) fn send_share_balances(
-        &mut self,
-        shares: impl IntoIterator<Item = (ShareId, Share)>,
-    ) {
+    pub(super) fn send_share_balances(&mut self, shares: impl IntoIterator<Item = (ShareId, Share)>) {
         let mut by_lender = BTreeMap::<_, Vec<_>>::new();
         for (id, share) in shares {
-            by_lender
-                .entry(share.lender.0)
-                .or_default()
-                .push((id, share));
+            by_lender.entry(share.lender.0).or_default().push((id, share));
         }
         for (lender, shares) in by_lender {
             for shares in shares.chunks(SHARES_MAX).map(Vec::from) {

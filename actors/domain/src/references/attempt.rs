@@ -14,21 +14,12 @@ const MASK: u128 = 0xffff_ffff_ffff;
 
 /// Returns the ID that a request's hash covers. One that the partner chose stays as it is.
 pub fn canonical(hold: HoldId, key: IdempotencyKey) -> HoldId {
-    if (hold.0 ^ key.0) <= MASK {
-        HoldId(key.0)
-    } else {
-        hold
-    }
+    if (hold.0 ^ key.0) <= MASK { HoldId(key.0) } else { hold }
 }
 
 /// Returns the ID of the hold that answered a request for `proposed`, and leaves only real seats in `done`.
 pub fn resolve(proposed: HoldId, done: &mut Done) -> HoldId {
-    let Some((last, seats)) = done
-        .seats
-        .as_slice()
-        .split_last()
-        .filter(|it| it.0.count == 0)
-    else {
+    let Some((last, seats)) = done.seats.as_slice().split_last().filter(|it| it.0.count == 0) else {
         return proposed;
     };
     let attempt = (u128::from(last.section) << 32) | u128::from(last.first);
@@ -50,9 +41,5 @@ pub(super) fn of(command: &Command<'_>) -> u64 {
 }
 
 pub(super) fn to_run(attempt: u64) -> SeatRun {
-    SeatRun {
-        section: (attempt >> 32) as u16,
-        count: 0,
-        first: attempt as u32,
-    }
+    SeatRun { section: (attempt >> 32) as u16, count: 0, first: attempt as u32 }
 }

@@ -59,11 +59,9 @@ stored!(Call: key hash attempt revision deadline_ms seats);
 impl References {
     /// Returns the fingerprint of every reference that names an order, or may yet do so.
     pub fn fingerprints(&self) -> impl Iterator<Item = u32> {
-        self.entries.iter().flat_map(|(subject, entry)| {
-            entry
-                .references()
-                .map(move |it| fingerprint(subject.partner, it))
-        })
+        self.entries
+            .iter()
+            .flat_map(|(subject, entry)| entry.references().map(move |it| fingerprint(subject.partner, it)))
     }
 
     pub(super) fn entry(&self, subject: Subject) -> Option<&Entry> {
@@ -82,13 +80,7 @@ impl References {
     }
 
     /// Adds a call to a subject. It replaces any earlier call with the same key.
-    pub(super) fn record(
-        &mut self,
-        subject: Subject,
-        call: Option<Call>,
-        reference: Option<&str>,
-        is_placed: bool,
-    ) {
+    pub(super) fn record(&mut self, subject: Subject, call: Option<Call>, reference: Option<&str>, is_placed: bool) {
         let turn = (!is_placed).then(|| self.next_turn());
         let mut entry = self.detach(subject);
         if let Some(call) = call {
@@ -120,14 +112,7 @@ impl References {
             self.add_call(order, &mut entry, call.clone());
         }
         let (calls, turn) = (entry.calls, None);
-        self.attach(
-            order,
-            Entry {
-                calls,
-                turn,
-                ..recorded.clone()
-            },
-        );
+        self.attach(order, Entry { calls, turn, ..recorded.clone() });
     }
 
     pub(super) fn remove(&mut self, subject: Subject) {
@@ -158,57 +143,31 @@ impl References {
         References::from_entries(entries)
     }
 
-    pub(super) fn check(
-        &self,
-        is_placed: impl Fn(Subject) -> bool,
-        claim: &mut InvariantReporter<'_>,
-    ) {
+    pub(super) fn check(&self, is_placed: impl Fn(Subject) -> bool, claim: &mut InvariantReporter<'_>) {
         let calls: usize = self.entries.values().map(|it| it.calls.len()).sum();
-        let is_indexed =
-            calls == self.keys.len() && *self == References::from_entries(self.entries.clone());
-        claim(
-            "each reference has one call, and is indexed",
-            is_indexed,
-            format!("{calls} calls"),
-        );
-        let stray = self
-            .entries
-            .iter()
-            .find(|(subject, entry)| entry.turn.is_none() && !is_placed(**subject));
-        claim(
-            "only the references of orders are kept for good",
-            stray.is_none(),
-            format!("{stray:?}"),
-        );
+        let is_indexed = calls == self.keys.len() && *self == References::from_entries(self.entries.clone());
+        claim("each reference has one call, and is indexed", is_indexed, format!("{calls} calls"));
+        let stray = self.entries.iter().find(|(subject, entry)| entry.turn.is_none() && !is_placed(**subject));
+        claim("only the references of orders are kept for good", stray.is_none(), format!("{stray:?}"));
     }
 
     fn from_entries(entries: BTreeMap<Subject, Arc<Entry>>) -> References {
         let mut table = References::default();
         for (subject, entry) in entries {
-            table.keys.extend(
-                entry
-                    .calls
-                    .iter()
-                    .map(|it| ((subject.partner, it.key), subject)),
-            );
+            table.keys.extend(entry.calls.iter().map(|it| ((subject.partner, it.key), subject)));
             table.attach(subject, Arc::unwrap_or_clone(entry));
         }
         table
     }
 
     fn next_turn(&self) -> u64 {
-        self.unplaced
-            .last()
-            .map_or(0, |(turn, _)| turn.saturating_add(1))
+        self.unplaced.last().map_or(0, |(turn, _)| turn.saturating_add(1))
     }
 
     /// `entry` is the subject's, and is detached.
     fn add_call(&mut self, subject: Subject, entry: &mut Entry, call: Call) {
         if let Some(earlier) = self.keys.insert((subject.partner, call.key), subject) {
-            let owner = self
-                .entries
-                .get_mut(&earlier)
-                .map_or(&mut *entry, Arc::make_mut);
+            let owner = self.entries.get_mut(&earlier).map_or(&mut *entry, Arc::make_mut);
             owner.calls.retain(|it| it.key != call.key);
         }
         entry.calls.reserve_exact(1);
@@ -217,11 +176,7 @@ impl References {
 
     /// Takes an entry out of everything but `keys`. An unknown subject has an empty one.
     fn detach(&mut self, subject: Subject) -> Entry {
-        let entry = self
-            .entries
-            .remove(&subject)
-            .map(Arc::unwrap_or_clone)
-            .unwrap_or_default();
+        let entry = self.entries.remove(&subject).map(Arc::unwrap_or_clone).unwrap_or_default();
         match entry.turn {
             Some(turn) => _ = self.unplaced.remove(&(turn, subject)),
             None => entry.rows(subject).for_each(|it| self.orders.remove(&it)),
@@ -250,19 +205,11 @@ impl Stored for References {
 
 impl Subject {
     pub fn hold(partner: PartnerId, HoldId(id): HoldId) -> Subject {
-        Subject {
-            id,
-            partner,
-            is_order: false,
-        }
+        Subject { id, partner, is_order: false }
     }
 
     pub fn order(partner: PartnerId, OrderId(id): OrderId) -> Subject {
-        Subject {
-            id,
-            partner,
-            is_order: true,
-        }
+        Subject { id, partner, is_order: true }
     }
 }
 
@@ -274,8 +221,7 @@ impl Entry {
 
     /// Returns a placed order's rows in `References::orders`.
     fn rows(&self, order: Subject) -> impl Iterator<Item = (u32, OrderId)> {
-        self.references()
-            .map(move |it| (fingerprint(order.partner, it), OrderId(order.id)))
+        self.references().map(move |it| (fingerprint(order.partner, it), OrderId(order.id)))
     }
 }
 
@@ -296,10 +242,6 @@ impl Call {
         if attempt::of(&retry.command) != self.attempt {
             seats.push(attempt::to_run(self.attempt));
         }
-        Done {
-            revision: Revision(self.revision),
-            deadline_ms: self.deadline_ms,
-            seats: SeatRuns::from_slice(&seats),
-        }
+        Done { revision: Revision(self.revision), deadline_ms: self.deadline_ms, seats: SeatRuns::from_slice(&seats) }
     }
 }

@@ -18,14 +18,8 @@ const REUSED: Outcome = Outcome::Rejected(Rejection::KeyReused);
 
 /// Opens a sale of two places.
 fn open() -> Sale {
-    let sections = vec![SectionPlan::General {
-        capacity: 2,
-        category: 0,
-    }];
-    let rules = SaleRules {
-        test_mode: true,
-        ..SaleRules::default()
-    };
+    let sections = vec![SectionPlan::General { capacity: 2, category: 0 }];
+    let rules = SaleRules { test_mode: true, ..SaleRules::default() };
     let mut sale = Sale::new(&Venue { sections }, rules, 1, Feature::HIGHEST_LEVEL).unwrap();
     done(&mut sale, "", Command::OpenSale);
     sale
@@ -59,10 +53,7 @@ fn hold(id: u128) -> Command<'static> {
         hold: HoldId(id),
         buyer: BuyerId(id),
         ttl_ms: 0,
-        lines: &[HoldLine::General {
-            section: 0,
-            quantity: 1,
-        }],
+        lines: &[HoldLine::General { section: 0, quantity: 1 }],
         seats: &[],
         sections: &[],
     })
@@ -73,19 +64,11 @@ fn release(id: u128) -> Command<'static> {
 }
 
 fn confirm(id: u128) -> Command<'static> {
-    Command::ConfirmHold {
-        hold: HoldId(id),
-        order: OrderId(id),
-        payment: PaymentReference::new(b"paid").unwrap(),
-    }
+    Command::ConfirmHold { hold: HoldId(id), order: OrderId(id), payment: PaymentReference::new(b"paid").unwrap() }
 }
 
 fn restart_a_month_later(sale: &mut Sale) {
-    sale.apply(
-        MONTH_MS,
-        &request("", Command::ExpireHolds),
-        &mut Vec::new(),
-    );
+    sale.apply(MONTH_MS, &request("", Command::ExpireHolds), &mut Vec::new());
     assert!(crate::invariants::check(sale).is_empty());
     let mut state = sale.export();
     let bytes = state.extensions.references.to_bytes();
@@ -100,10 +83,7 @@ fn calls_are_answered_for_as_long_as_their_order_exists() {
     let first = calls().map(|(reference, command)| done(sale, reference, command));
     restart_a_month_later(sale);
     let revision = sale.revision();
-    assert_eq!(
-        calls().map(|(reference, command)| send(sale, reference, command)),
-        first
-    );
+    assert_eq!(calls().map(|(reference, command)| send(sale, reference, command)), first);
     assert_eq!(send(sale, "cart", hold(2)), REUSED);
     assert_eq!(send(sale, "ORD-1", confirm(2)), REUSED);
     assert_eq!(sale.revision(), revision);
@@ -119,15 +99,9 @@ fn reference_is_available_after_a_rejection_an_ended_hold_or_a_reset() {
     let sale = &mut open();
     done(sale, "a", hold(1));
     done(sale, "b", hold(2));
-    assert_eq!(
-        sale.early_referenced_rejection(request("a", hold(1)), 1),
-        None
-    );
+    assert_eq!(sale.early_referenced_rejection(request("a", hold(1)), 1), None);
     let sold_out = sale.early_referenced_rejection(request("c", hold(3)), 1);
-    assert_eq!(
-        send(sale, "c", hold(3)),
-        Outcome::Rejected(sold_out.unwrap())
-    );
+    assert_eq!(send(sale, "c", hold(3)), Outcome::Rejected(sold_out.unwrap()));
     for _ in 0..2 {
         done(sale, "a", hold(1));
         let released = done(sale, "a", release(1));
@@ -153,17 +127,11 @@ fn ended_holds_and_repeated_changes_take_bounded_memory() {
     assert!(sale.references().unwrap().fingerprints().count() < 1_030);
     assert_eq!(send(sale, "kept", hold(1)), kept);
 
-    let extend = || Command::ExtendHold {
-        hold: HoldId(1),
-        ttl_ms: 0,
-    };
+    let extend = || Command::ExtendHold { hold: HoldId(1), ttl_ms: 0 };
     for number in 1..CALLS_MAX {
         done(sale, &number.to_string(), extend());
     }
-    assert!(matches!(
-        send(sale, "more", extend()),
-        Outcome::Rejected(Rejection::TooMuchToKeep { .. })
-    ));
+    assert!(matches!(send(sale, "more", extend()), Outcome::Rejected(Rejection::TooMuchToKeep { .. })));
     done(sale, "kept", confirm(1));
     done(sale, "kept", CANCEL);
     restart_a_month_later(sale);
@@ -186,10 +154,7 @@ fn reinstated_order_answers_its_calls_again() {
 fn retry_learns_the_id_of_the_attempt_that_succeeded() {
     const FIRST: u128 = 0xfedc_ba98_7654;
     let place = |sale: &mut Sale, id| {
-        let call = Request {
-            hash: 1,
-            ..request("a", hold(id))
-        };
+        let call = Request { hash: 1, ..request("a", hold(id)) };
         let Outcome::Done(mut held) = sale.apply_referenced(0, &call, "a", &mut Vec::new()) else {
             return None;
         };
@@ -203,10 +168,7 @@ fn retry_learns_the_id_of_the_attempt_that_succeeded() {
     done(sale, "a", release(FIRST));
     assert_eq!(place(sale, 3), Some(3));
     done(sale, "a", release(FIRST));
-    assert!(matches!(
-        send(sale, "a", confirm(FIRST)),
-        Outcome::Rejected(_)
-    ));
+    assert!(matches!(send(sale, "a", confirm(FIRST)), Outcome::Rejected(_)));
     done(sale, "a", confirm(3));
     restart_a_month_later(sale);
     assert_eq!(place(sale, 4), Some(3));

@@ -54,27 +54,16 @@ impl EventQuery for SumReferrals {
     type Output = ReferralPage;
 
     fn run(&self, sale: &Sale, _: u64) -> Result<ReferralPage, Rejection> {
-        let end = self
-            .first
-            .saturating_add(PAGE_ORDERS)
-            .min(sale.orders_placed());
+        let end = self.first.saturating_add(PAGE_ORDERS).min(sale.orders_placed());
         let mut page = ReferralPage {
-            currency: sale
-                .price_list()
-                .map(|(_, it)| (it.list.currency.clone(), it.list.decimals)),
+            currency: sale.price_list().map(|(_, it)| (it.list.currency.clone(), it.list.decimals)),
             next: (end < sale.orders_placed()).then_some(end),
             ..ReferralPage::default()
         };
         for order in (self.first..end).filter_map(|number| sale.nth_order(number)) {
-            if let Some(record) = sale
-                .after_sale_record(order)
-                .filter(|it| !it.referral.is_empty())
-            {
+            if let Some(record) = sale.after_sale_record(order).filter(|it| !it.referral.is_empty()) {
                 let partner = sale.referral_terms(order).map(|it| it.partner);
-                let sales = page
-                    .sales
-                    .entry((record.referral.clone(), partner))
-                    .or_default();
+                let sales = page.sales.entry((record.referral.clone(), partner)).or_default();
                 sales.add(sale.referred_sales(order, partner));
             }
         }
@@ -86,9 +75,7 @@ impl Sale {
     fn referred_sales(&self, order: OrderId, referrer: Option<PartnerId>) -> ReferredSales {
         let money = self.money_of(order);
         let posted = money.posted.plus(&money.posted_for_kept);
-        let returned = self
-            .after_sale_record(order)
-            .map_or(0, |it| it.gone.len() as u32);
+        let returned = self.after_sale_record(order).map_or(0, |it| it.gone.len() as u32);
         let tickets = self.issued_ticket_count(order).saturating_sub(returned);
         ReferredSales {
             orders: self.is_paid(order).into(),
@@ -99,21 +86,13 @@ impl Sale {
     }
 
     /// A partner that also sells or supplies an order has one account for all of it, so this takes the referral's part.
-    fn referral_commission(
-        &self,
-        order: OrderId,
-        partner: PartnerId,
-        posted: &PostedShares,
-    ) -> i64 {
+    fn referral_commission(&self, order: OrderId, partner: PartnerId, posted: &PostedShares) -> i64 {
         let earned = |shares: &PostedShares| {
-            let own = shares
-                .credits()
-                .filter(|it| it.0 == Account::Partner { partner });
+            let own = shares.credits().filter(|it| it.0 == Account::Partner { partner });
             sum(own.map(|it| it.1))
         };
         let price = self.orders.price_of(order);
-        let unreferred =
-            price.and_then(|price| self.shares_with(order, price, &self.sections_of(order), None));
+        let unreferred = price.and_then(|price| self.shares_with(order, price, &self.sections_of(order), None));
         match earned(&unreferred.unwrap_or_default().posted()) {
             0 => earned(posted),
             other => {

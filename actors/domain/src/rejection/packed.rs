@@ -82,10 +82,7 @@ pub mod seat {
     }
 
     pub fn get(packed: &Packed) -> Option<SeatRef> {
-        Some(SeatRef {
-            section: packed.section,
-            seat: packed.seat,
-        })
+        Some(SeatRef { section: packed.section, seat: packed.seat })
     }
 }
 

@@ -49,8 +49,7 @@ impl PassFault {
 
     pub fn from_number(number: u64) -> PassFault {
         let mut all = PassFault::ALL.into_iter();
-        all.find(|fault| fault.number() == number)
-            .unwrap_or_default()
+        all.find(|fault| fault.number() == number).unwrap_or_default()
     }
 
     /// Returns a human-readable explanation.
@@ -59,9 +58,7 @@ impl PassFault {
             PassFault::Unsaid => "no reason was given",
             PassFault::Missing => "a token is required",
             PassFault::Unreadable => "it is not a three-part JSON Web Token signed with EdDSA",
-            PassFault::ClaimMissing => {
-                "the claim evt, sub or exp is missing, or a claim has the wrong type"
-            }
+            PassFault::ClaimMissing => "the claim evt, sub or exp is missing, or a claim has the wrong type",
             PassFault::UnknownKey => "it was signed with an unknown key",
             PassFault::NoKeyTrusted => "the partner has no trusted key for signing tokens",
             PassFault::BadSignature => "its signature is not valid",

@@ -5,15 +5,7 @@ use crate::digest_words::rejection_words;
 
 fn every_rejection() -> impl Iterator<Item = Rejection> {
     Rejection::NUMBERS.iter().filter_map(|reason| {
-        let unpack = |a| {
-            Rejection::unpack(Packed {
-                reason: *reason,
-                section: 7,
-                seat: 99,
-                a,
-                b: 3,
-            })
-        };
+        let unpack = |a| Rejection::unpack(Packed { reason: *reason, section: 7, seat: 99, a, b: 3 });
         // Fall back to a small value for rejections that store a `Phase` in `a`.
         unpack(5 << 32 | 2).or_else(|| unpack(2))
     })
@@ -38,8 +30,6 @@ fn numbers_have_no_gap() {
 fn digest_encoding_is_stable() {
     // The first release had 49 rejections. Later ones were appended.
     let words = every_rejection().take(49).flat_map(rejection_words);
-    let hash = words.fold(0_u64, |hash, word| {
-        (hash.rotate_left(7) ^ word).wrapping_mul(0x9E37_79B9_7F4A_7C15)
-    });
+    let hash = words.fold(0_u64, |hash, word| (hash.rotate_left(7) ^ word).wrapping_mul(0x9E37_79B9_7F4A_7C15));
     assert_eq!(hash, 16_609_068_567_955_998_205);
 }

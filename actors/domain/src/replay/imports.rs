@@ -14,9 +14,7 @@ impl Import {
         if self.is_committed.is_some() {
             Some(Step::Apply)
         } else if self.event == self.home {
-            (silent_ms >= ABORT_AFTER_MS).then_some(Step::Decide {
-                is_committed: false,
-            })
+            (silent_ms >= ABORT_AFTER_MS).then_some(Step::Decide { is_committed: false })
         } else {
             (silent_ms >= CHECK_AFTER_MS).then_some(Step::Check)
         }
@@ -28,11 +26,7 @@ impl Sale {
         if self.is_staging(id) {
             self.change_import(|import| import.is_committed = Some(is_committed));
         }
-        if is_committed {
-            self.check_import_committed(id)
-        } else {
-            Ok(())
-        }
+        if is_committed { self.check_import_committed(id) } else { Ok(()) }
     }
 
     pub(crate) fn check_import_committed(&self, id: u128) -> Result<(), Rejection> {

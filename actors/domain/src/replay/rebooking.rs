@@ -21,12 +21,7 @@ const PENDING_MAX: u32 = 100;
 
 /// Returns the tender (clerk and payment method) for the credit, which involves neither cash nor a card.
 fn on_account(tender: &Tender) -> Tender {
-    Tender {
-        method: Method::Other,
-        tendered: 0,
-        defers_refund: false,
-        ..tender.clone()
-    }
+    Tender { method: Method::Other, tendered: 0, defers_refund: false, ..tender.clone() }
 }
 
 impl Sale {
@@ -69,15 +64,12 @@ impl Sale {
             return Err(Rejection::AmountNotAllowed { most });
         }
 
-        let seats = self
-            .sell(held, (cmd.new_order, new), payment, changes)
-            .seats;
+        let seats = self.sell(held, (cmd.new_order, new), payment, changes).seats;
         self.take_reservation_contact(hold);
         // New tickets of 100 with a credit of 60 give a book entry of 60 and a payment of 40.
-        for (tender, amount) in [
-            (&on_account(&cmd.tender), cmd.credit),
-            (&cmd.tender, cmd.total.saturating_sub(cmd.credit)),
-        ] {
+        for (tender, amount) in
+            [(&on_account(&cmd.tender), cmd.credit), (&cmd.tender, cmd.total.saturating_sub(cmd.credit))]
+        {
             if amount > 0 {
                 self.add_till_entry(tender, Purpose::Exchange, cmd.new_order, amount);
             }
@@ -86,43 +78,25 @@ impl Sale {
         Ok(seats)
     }
 
-    pub(crate) fn decide_rebooking(
-        &mut self,
-        cmd: &TradeIn,
-        changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    pub(crate) fn decide_rebooking(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> Result<SeatRuns, Rejection> {
         // Decide only once. A repeated command returns the stored decision.
         if self.rebooked(cmd.order, cmd.new_order).is_none()
-            && self
-                .trade_in(cmd, cmd.note.as_ref(), |sale| {
-                    sale.credit_counter(cmd, changes)
-                })
-                .is_err()
+            && self.trade_in(cmd, cmd.note.as_ref(), |sale| sale.credit_counter(cmd, changes)).is_err()
         {
             self.record_rebooking(cmd, None);
         }
-        let decision = self
-            .rebooked(cmd.order, cmd.new_order)
-            .filter(|it| it.event == cmd.new_event);
+        let decision = self.rebooked(cmd.order, cmd.new_order).filter(|it| it.event == cmd.new_event);
         let reversal = decision.and_then(|it| self.reversals(cmd.order).get(it.reversal? as usize));
         let seats = reversal.into_iter().flat_map(|it| &it.seats);
         let seats = seats.map(|&(section, seat)| SeatRef { section, seat });
         Ok(self.seating.runs_of(seats))
     }
 
-    fn credit_counter(
-        &mut self,
-        cmd: &TradeIn,
-        changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    fn credit_counter(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> Result<SeatRuns, Rejection> {
         let (order, amount, now_ms) = (cmd.order, cmd.credit.saturating_neg(), self.now_ms);
         let old = self.check_quoted_trade_in(cmd, now_ms)?;
         // These steps cannot pass a share on, and only a repeat from before the upgrade still uses them.
-        if self
-            .funds(order)
-            .iter()
-            .any(|it| self.borrowed(it.source).is_some())
-        {
+        if self.funds(order).iter().any(|it| self.borrowed(it.source).is_some()) {
             return Err(Rejection::AmountNotAllowed { most: 0 });
         }
 
@@ -157,12 +131,7 @@ impl Sale {
             return Ok(SeatRuns::default());
         };
         if is_agreed {
-            self.copy_personal_data(
-                partner,
-                order,
-                &rebooking.holders,
-                rebooking.contact.as_ref(),
-            );
+            self.copy_personal_data(partner, order, &rebooking.holders, rebooking.contact.as_ref());
             return Ok(SeatRuns::default());
         }
         // The old event has refused, so cancel the new order and reverse its till entries.

@@ -36,23 +36,14 @@ impl Sale {
         let amount = sum(repaid.iter().map(|fund| fund.amount));
         let now_ms = self.now_ms;
         // The partner itself pays back what it collected, so record that as a negative cash flow (`at_partner`).
-        let by_partner = repaid
-            .iter()
-            .filter(|fund| fund.source == FundSource::Partner);
+        let by_partner = repaid.iter().filter(|fund| fund.source == FundSource::Partner);
         self.change_after_sale_record(id, |record| {
-            record
-                .at_partner
-                .extend(by_partner.map(|fund| (now_ms, fund.amount.saturating_neg())));
+            record.at_partner.extend(by_partner.map(|fund| (now_ms, fund.amount.saturating_neg())));
             record.funds = funds;
             record.returned = record.returned.saturating_add(amount);
         });
         let currency = self.currency();
-        removal.shares.debit(
-            &mut self.after_sale.ledger,
-            currency,
-            removal.ticket_refund,
-            removal.fee_refund,
-        );
+        removal.shares.debit(&mut self.after_sale.ledger, currency, removal.ticket_refund, removal.fee_refund);
         let seats = self.vacate(removal, changes);
         for fund in repaid {
             self.repay(partner, fund);
@@ -76,11 +67,8 @@ impl Sale {
     /// is the case if the order has lost more tickets than its reversals account for.
     pub(crate) fn lost_tickets_at_level_2(&self, order: OrderId) -> bool {
         self.after_sale_record(order).is_some_and(|record| {
-            let removed_tickets = if self.is_paid(order) {
-                record.gone.len() as u32
-            } else {
-                self.issued_ticket_count(order)
-            };
+            let removed_tickets =
+                if self.is_paid(order) { record.gone.len() as u32 } else { self.issued_ticket_count(order) };
             removed_tickets > self.reversals(order).iter().map(|it| it.tickets).sum()
         })
     }

@@ -52,21 +52,14 @@ impl Sale {
     /// Returns a ticket's place before any move. The order's price list, policy and invoice refer to that place.
     pub(crate) fn bought_place(&self, ticket: &Ticket) -> SeatRef {
         let moved = self.extensions.moved.orders.get(&ticket.order);
-        moved
-            .and_then(|it| it.bought(ticket.number.place))
-            .unwrap_or(ticket.place)
+        moved.and_then(|it| it.bought(ticket.number.place)).unwrap_or(ticket.place)
     }
 
     /// Returns the section of `bought_place` for each ticket that a moved order has, or had when it was cancelled.
     pub(crate) fn bought_sections(&self, order: OrderId) -> Option<Vec<u16>> {
         let moved = self.extensions.moved.orders.get(&order)?;
-        let gone = self
-            .after_sale_record(order)
-            .map_or(&[][..], |record| &record.gone);
-        let left = moved
-            .numbers
-            .iter()
-            .filter(|it| gone.binary_search(it).is_err());
+        let gone = self.after_sale_record(order).map_or(&[][..], |record| &record.gone);
+        let left = moved.numbers.iter().filter(|it| gone.binary_search(it).is_err());
         left.map(|it| Some(moved.bought(*it)?.section)).collect()
     }
 
@@ -79,10 +72,7 @@ impl Sale {
                     let sold = self.orders.get(id)?.sold;
                     (Owner::Order(sold), &self.seating.sold(sold)?.seats)
                 }
-                None => (
-                    Owner::Hold(party.hold),
-                    &self.seating.hold(party.hold)?.seats,
-                ),
+                None => (Owner::Hold(party.hold), &self.seating.hold(party.hold)?.seats),
             };
             let moved = || party.tickets.iter().filter(|it| it.to != Some(it.from));
             let vacated = BTreeSet::from_iter(moved().map(|it| it.from.section));
@@ -91,33 +81,17 @@ impl Sale {
             // The new sections follow all others, so the runs stay sorted.
             let mut places = Vec::from_iter(moved().filter_map(|it| it.to));
             places.sort_unstable();
-            let blocks =
-                places.chunk_by(|a, b| a.section == b.section && a.seat.abs_diff(b.seat) <= 1);
+            let blocks = places.chunk_by(|a, b| a.section == b.section && a.seat.abs_diff(b.seat) <= 1);
             for run in blocks.flat_map(|block| block.chunks(u16::MAX.into())) {
-                let (
-                    SeatRef {
-                        section,
-                        seat: first,
-                    },
-                    count,
-                ) = (*run.first()?, run.len() as u16);
-                runs.push(SeatRun {
-                    section,
-                    count,
-                    first,
-                });
+                let (SeatRef { section, seat: first }, count) = (*run.first()?, run.len() as u16);
+                runs.push(SeatRun { section, count, first });
             }
             Some((owner, SeatRuns::from_slice(&runs)))
         }))
     }
 
     /// Completes a move once the seating has the new places.
-    pub(crate) fn finish_move(
-        &mut self,
-        parties: Vec<Party>,
-        moves: &TicketMoves,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn finish_move(&mut self, parties: Vec<Party>, moves: &TicketMoves, changes: &mut Vec<Change>) {
         let mut reordered = BTreeMap::new();
         for party in parties {
             let mut tickets = Vec::from_iter((0..=u16::MAX).zip(&party.tickets));
@@ -128,12 +102,10 @@ impl Sale {
                 prices.reorder(sold, party.hold, &positions);
             }
             if let Some(order) = party.order {
-                let mut bought =
-                    Vec::from_iter(party.tickets.iter().map(|it| (it.number, it.bought)));
+                let mut bought = Vec::from_iter(party.tickets.iter().map(|it| (it.number, it.bought)));
                 bought.sort_unstable();
                 let numbers = Vec::from_iter(tickets.iter().map(|(_, it)| it.number));
-                Arc::make_mut(&mut self.extensions.moved.orders)
-                    .insert(order, MovedOrder { numbers, bought });
+                Arc::make_mut(&mut self.extensions.moved.orders).insert(order, MovedOrder { numbers, bought });
             } else {
                 reordered.insert(party.hold, positions);
             }
@@ -148,12 +120,7 @@ impl Sale {
         let entries = self.vault.checkouts(OrderId(0)..=OrderId(u128::MAX));
         let changed = Vec::from_iter(entries.filter_map(|(_, number, entry)| {
             let mut origin = entry.origin;
-            let Origin::Checkout {
-                hold: Some(hold),
-                place: Some(place),
-                ..
-            } = &mut origin
-            else {
+            let Origin::Checkout { hold: Some(hold), place: Some(place), .. } = &mut origin else {
                 return None;
             };
             // Answers count tickets from 1, after those for the whole order.
@@ -183,18 +150,12 @@ impl Sale {
 
     pub(crate) fn check_moved_orders(&self, claim: &mut InvariantReporter<'_>) {
         for (id, moved) in self.extensions.moved.orders.iter() {
-            let gone = self
-                .after_sale_record(*id)
-                .map_or(&[][..], |record| &record.gone);
+            let gone = self.after_sale_record(*id).map_or(&[][..], |record| &record.gone);
             let left = moved.numbers.iter().filter(|it| !gone.contains(it));
             let mut all = Vec::from_iter(left.chain(gone).map(|it| u32::from(*it)));
             all.sort_unstable();
             let is_whole = all.into_iter().eq(0..self.issued_ticket_count(*id));
-            claim(
-                "a moved order has each of its tickets once",
-                is_whole,
-                format!("{id:?} {moved:?}"),
-            );
+            claim("a moved order has each of its tickets once", is_whole, format!("{id:?} {moved:?}"));
         }
     }
 }

@@ -48,9 +48,7 @@ impl Class {
     }
 
     pub(super) fn is_worse_than(self, need: Class) -> bool {
-        self.grade < need.grade
-            || self.has(DRAWBACKS & !need.traits)
-            || need.has(WHEELCHAIR & !self.traits)
+        self.grade < need.grade || self.has(DRAWBACKS & !need.traits) || need.has(WHEELCHAIR & !self.traits)
     }
 }
 
@@ -92,10 +90,7 @@ pub(super) fn squared_distance(a: (i32, i32), b: (i32, i32)) -> u64 {
 fn composed_sections(policy: &Policy) -> impl Iterator<Item = u16> {
     let inventory = &policy.inventory;
     let passes = (inventory.passes.iter()).flat_map(|it| it.includes.iter().chain([&it.section]));
-    let legs = inventory
-        .line
-        .iter()
-        .flat_map(|it| it.coaches.iter().flatten());
+    let legs = inventory.line.iter().flat_map(|it| it.coaches.iter().flatten());
     let add_ons = inventory.additions.iter().map(|it| &it.section);
     passes.chain(legs).chain(add_ons).copied()
 }
@@ -107,11 +102,7 @@ fn grades(sale: &Sale, new: &NewHall<'_>) -> Vec<i64> {
     // A category may remain only in the tickets that were bought in it.
     let former = sale.extensions.plan.former_categories.values().max();
     let former = former.map_or(0, |it| usize::from(*it).saturating_add(1));
-    let count = new
-        .venue
-        .categories()
-        .max(sale.venue.categories())
-        .max(former);
+    let count = new.venue.categories().max(sale.venue.categories()).max(former);
     Vec::from_iter((0..count).map(|category| {
         let full_price = |list: &List| list.prices.get(category)?.iter().flatten().max().copied();
         let price = lists.into_iter().flatten().find_map(full_price);
@@ -120,20 +111,14 @@ fn grades(sale: &Sale, new: &NewHall<'_>) -> Vec<i64> {
 }
 
 impl<'a> Hall<'a> {
-    pub(super) fn new(
-        sale: &Sale,
-        new: &NewHall<'_>,
-        successors: &'a BTreeMap<u16, u16>,
-    ) -> Hall<'a> {
+    pub(super) fn new(sale: &Sale, new: &NewHall<'_>, successors: &'a BTreeMap<u16, u16>) -> Hall<'a> {
         let mut hall = Hall {
             spots: Vec::new(),
             successors,
             starts: Vec::new(),
             grades: Vec::new(),
             open_to_all: BTreeSet::new(),
-            composed: composed_sections(sale.policy())
-                .chain(composed_sections(new.policy))
-                .collect(),
+            composed: composed_sections(sale.policy()).chain(composed_sections(new.policy)).collect(),
             add_ons: Vec::new(),
         };
         let (grades, new_timetable) = (grades(sale, new), Timetable::new(new.policy));
@@ -145,9 +130,7 @@ impl<'a> Hall<'a> {
                 None => (new.policy, &new_timetable),
             };
             let rules = timetable.rules_in(policy, section);
-            let times = BTreeSet::from_iter(
-                rules.map(|it| (&it.types, it.from_ms, it.until_ms, it.weekdays)),
-            );
+            let times = BTreeSet::from_iter(rules.map(|it| (&it.types, it.from_ms, it.until_ms, it.weekdays)));
             let has_no_rules = policy.entry.rules.is_empty();
             if has_no_rules || times.iter().any(|(types, ..)| types.is_empty()) {
                 hall.open_to_all.insert(section);
@@ -156,12 +139,9 @@ impl<'a> Hall<'a> {
                 && !new.leaving.contains(&section)
                 && !hall.is_composed(section)
                 && (has_no_rules || !times.is_empty());
-            let (slot, next) = (
-                timetable.slot(section).map(|it| it.starts_ms),
-                entries.len(),
-            );
-            let add_ons = (policy.inventory.additions.iter())
-                .filter(|it| it.with.is_empty() || it.with.contains(&section));
+            let (slot, next) = (timetable.slot(section).map(|it| it.starts_ms), entries.len());
+            let add_ons =
+                (policy.inventory.additions.iter()).filter(|it| it.with.is_empty() || it.with.contains(&section));
             let add_ons = BTreeSet::from_iter(add_ons.map(|it| it.section));
             hall.add_ons.push(add_ons.clone());
             let entry = *entries.entry((times, slot, add_ons)).or_insert(next);
@@ -172,13 +152,7 @@ impl<'a> Hall<'a> {
                 ..Class::default()
             };
             let has_tables = policy.inventory.tables.contains(&section);
-            hall.add(
-                section,
-                old_plan.unwrap_or(plan),
-                class,
-                is_available,
-                has_tables,
-            );
+            hall.add(section, old_plan.unwrap_or(plan), class, is_available, has_tables);
         }
         hall.grades = grades;
         for seat in &new.blocked {
@@ -200,18 +174,11 @@ impl<'a> Hall<'a> {
         let start = self.spots.len();
         self.starts.push(start);
         let (stage, rows) = match plan {
-            SectionPlan::Seated {
-                focal_x,
-                focal_y,
-                rows,
-            } => ((*focal_x, *focal_y), rows),
+            SectionPlan::Seated { focal_x, focal_y, rows } => ((*focal_x, *focal_y), rows),
             SectionPlan::General { capacity, category } => {
                 return self.spots.push(Spot {
                     place: SeatRef { section, seat: 0 },
-                    class: Class {
-                        traits: STANDING,
-                        ..class(*category)
-                    },
+                    class: Class { traits: STANDING, ..class(*category) },
                     stretch: start,
                     free: if is_available { *capacity } else { 0 },
                     ..Spot::default()
@@ -219,10 +186,7 @@ impl<'a> Hall<'a> {
             }
         };
         for row in rows {
-            let distances = row
-                .seats
-                .iter()
-                .map(|it| squared_distance((it.x, it.y), stage));
+            let distances = row.seats.iter().map(|it| squared_distance((it.x, it.y), stage));
             let (depth, mut stretch) = (distances.min().unwrap_or(0), self.spots.len());
             for plan in &row.seats {
                 let seat = self.spots.len().saturating_sub(start) as u32;
@@ -246,10 +210,7 @@ impl<'a> Hall<'a> {
     }
 
     pub(super) fn index(&self, place: SeatRef) -> Option<usize> {
-        let at = self
-            .starts
-            .get(usize::from(place.section))?
-            .checked_add(place.seat as usize)?;
+        let at = self.starts.get(usize::from(place.section))?.checked_add(place.seat as usize)?;
         (self.spots.get(at)?.place == place).then_some(at)
     }
 
@@ -285,11 +246,7 @@ impl<'a> Hall<'a> {
 
     pub(super) fn need(&self, ticket: &MovedTicket) -> Class {
         Class {
-            grade: self
-                .grades
-                .get(usize::from(ticket.category))
-                .copied()
-                .unwrap_or(0),
+            grade: self.grades.get(usize::from(ticket.category)).copied().unwrap_or(0),
             category: ticket.category,
             entry: self.entry_for(ticket.from),
             table: self.spot(ticket.from).class.table,
@@ -302,12 +259,8 @@ impl<'a> Hall<'a> {
         for ticket in &mut party.tickets {
             let need = self.need(ticket);
             match ticket.to {
-                Some(to) => {
-                    ticket.is_worse = to != ticket.from && self.spot(to).class.is_worse_than(need)
-                }
-                None if ticket.is_wheelchair => {
-                    party.obstacle = party.obstacle.or(Some(Obstacle::NoWheelchairPlace))
-                }
+                Some(to) => ticket.is_worse = to != ticket.from && self.spot(to).class.is_worse_than(need),
+                None if ticket.is_wheelchair => party.obstacle = party.obstacle.or(Some(Obstacle::NoWheelchairPlace)),
                 None => party.obstacle = party.obstacle.or(Some(Obstacle::NoPlace)),
             }
         }
@@ -326,9 +279,7 @@ impl<'a> Hall<'a> {
 
     /// Groups sorted places into those that are side by side.
     fn blocks<'p>(&self, places: &'p [SeatRef]) -> impl Iterator<Item = &'p [SeatRef]> {
-        places.chunk_by(|a, b| {
-            a.seat.abs_diff(b.seat) <= 1 && self.spot(*a).stretch == self.spot(*b).stretch
-        })
+        places.chunk_by(|a, b| a.seat.abs_diff(b.seat) <= 1 && self.spot(*a).stretch == self.spot(*b).stretch)
     }
 
     /// Returns whether a ticket no longer qualifies for an add-on, which may be in another order.

@@ -28,11 +28,7 @@ enum Strategy {
 /// Returns the parties with the best places that any strategy finds.
 pub(super) fn place(hall: &Hall<'_>, parties: Vec<Party>, allows_worse: bool) -> Vec<Party> {
     let mut best = None;
-    for strategy in [
-        Strategy::FrontFirst,
-        Strategy::LargestFirst,
-        Strategy::SameSeats,
-    ] {
+    for strategy in [Strategy::FrontFirst, Strategy::LargestFirst, Strategy::SameSeats] {
         let mut attempt = Attempt {
             hall: hall.clone(),
             parties: parties.clone(),
@@ -97,8 +93,7 @@ impl Attempt<'_> {
             groups.retain(|group| {
                 let section = self.hall.successors.get(&group.from.place.section).copied();
                 let pool = (section.filter(|_| keeps_section), group.need);
-                keeps_section && section.is_none()
-                    || self.fill(pool, group.party, &group.tickets).is_none()
+                keeps_section && section.is_none() || self.fill(pool, group.party, &group.tickets).is_none()
             });
         }
         self.overflow(&groups, false);
@@ -112,11 +107,7 @@ impl Attempt<'_> {
     }
 
     fn give(&mut self, party: usize, ticket: usize, spot: usize) {
-        if let Some(ticket) = self
-            .parties
-            .get_mut(party)
-            .and_then(|it| it.tickets.get_mut(ticket))
-        {
+        if let Some(ticket) = self.parties.get_mut(party).and_then(|it| it.tickets.get_mut(ticket)) {
             ticket.to = self.hall.take(spot);
         }
     }
@@ -125,14 +116,9 @@ impl Attempt<'_> {
         let tickets = self.parties.iter_mut().flat_map(|it| &mut it.tickets);
         for ticket in tickets.filter(|it| it.to.is_none()) {
             let section = self.hall.successors.get(&ticket.from.section).copied();
-            let same = section.map(|section| SeatRef {
-                section,
-                ..ticket.from
-            });
+            let same = section.map(|section| SeatRef { section, ..ticket.from });
             let same = same.filter(|it| self.hall.spot(*it).class == self.hall.need(ticket));
-            ticket.to = same
-                .and_then(|it| self.hall.index(it))
-                .and_then(|at| self.hall.take(at));
+            ticket.to = same.and_then(|it| self.hall.index(it)).and_then(|at| self.hall.take(at));
         }
     }
 
@@ -146,13 +132,7 @@ impl Attempt<'_> {
         // Each entry is a party's tickets in one section, with the wheelchair users first.
         let mut groups = Vec::new();
         for (at, party) in self.parties.iter().enumerate() {
-            let open = || {
-                party
-                    .tickets
-                    .iter()
-                    .enumerate()
-                    .filter(|(_, it)| it.to.is_none())
-            };
+            let open = || party.tickets.iter().enumerate().filter(|(_, it)| it.to.is_none());
             let wheelchairs = open().filter(|(_, it)| it.is_wheelchair);
             for section in BTreeSet::from_iter(wheelchairs.map(|(_, it)| it.bought.section)) {
                 let members = open().filter(|(_, it)| it.bought.section == section);
@@ -161,9 +141,7 @@ impl Attempt<'_> {
                 groups.push((at, members));
             }
         }
-        groups.sort_by_key(|(_, members)| {
-            Reverse((members.first().map(|it| it.1.grade), members.len()))
-        });
+        groups.sort_by_key(|(_, members)| Reverse((members.first().map(|it| it.1.grade), members.len())));
         for (party, mut members) in groups {
             while let Some((_, need)) = members.first().copied().filter(|it| it.1.has(WHEELCHAIR)) {
                 let classes = ranked(anchors.keys().copied(), need, allows_worse);
@@ -171,20 +149,13 @@ impl Attempt<'_> {
                 let choices = candidates
                     .flat_map(|spots| spots.iter().take(ANCHORS_MAX))
                     .filter_map(|anchor| self.around(*anchor, &members, allows_worse));
-                let Some((_, chosen)) =
-                    choices.min_by_key(|(beside, all)| Reverse((all.len(), *beside)))
-                else {
+                let Some((_, chosen)) = choices.min_by_key(|(beside, all)| Reverse((all.len(), *beside))) else {
                     break;
                 };
                 for (spot, ticket) in chosen {
                     self.give(party, ticket, spot);
                     members.retain(|it| it.0 != ticket);
-                    if let Some(spots) = self
-                        .hall
-                        .spots
-                        .get(spot)
-                        .and_then(|it| anchors.get_mut(&it.class))
-                    {
+                    if let Some(spots) = self.hall.spots.get(spot).and_then(|it| anchors.get_mut(&it.class)) {
                         spots.remove(&spot);
                     }
                 }
@@ -209,19 +180,17 @@ impl Attempt<'_> {
             if position < wheelchairs.saturating_mul(2) {
                 need.traits |= COMPANION;
             }
-            let near =
-                (anchor.saturating_sub(REACH)..anchor.saturating_add(REACH)).filter_map(|at| {
-                    let spot = self.hall.spots.get(at)?;
-                    let is_beside = spot.stretch == centre.stretch
-                        && (at.abs_diff(low) == 1 || at.abs_diff(high) == 1);
-                    let is_usable = spot.free > 0
-                        && spot.place.section == centre.place.section
-                        && (is_beside || table == 0)
-                        && suits(spot.class, need, allows_worse)
-                        && !chosen.contains_key(&at);
-                    let distance = squared_distance(spot.point, centre.point);
-                    is_usable.then_some((!is_beside, !spot.class.has(COMPANION), distance, at))
-                });
+            let near = (anchor.saturating_sub(REACH)..anchor.saturating_add(REACH)).filter_map(|at| {
+                let spot = self.hall.spots.get(at)?;
+                let is_beside = spot.stretch == centre.stretch && (at.abs_diff(low) == 1 || at.abs_diff(high) == 1);
+                let is_usable = spot.free > 0
+                    && spot.place.section == centre.place.section
+                    && (is_beside || table == 0)
+                    && suits(spot.class, need, allows_worse)
+                    && !chosen.contains_key(&at);
+                let distance = squared_distance(spot.point, centre.point);
+                is_usable.then_some((!is_beside, !spot.class.has(COMPANION), distance, at))
+            });
             if let Some((is_apart, _, _, at)) = near.min() {
                 chosen.insert(at, ticket);
                 if !is_apart {
@@ -243,11 +212,7 @@ impl Attempt<'_> {
         runs.sort_by_key(|(first, _)| first.depth);
         for (first, gap) in runs {
             for section in [None, Some(first.place.section)] {
-                self.pools
-                    .entry((section, first.class))
-                    .or_default()
-                    .gaps
-                    .push(self.gaps.len());
+                self.pools.entry((section, first.class)).or_default().gaps.push(self.gaps.len());
             }
             self.gaps.push(gap);
         }
@@ -259,55 +224,28 @@ impl Attempt<'_> {
         let mut groups = Vec::new();
         for (party, Party { tickets, .. }) in self.parties.iter().enumerate() {
             let mut own = BTreeMap::new();
-            for (at, ticket) in tickets
-                .iter()
-                .enumerate()
-                .filter(|(_, it)| it.to.is_none() && !it.is_wheelchair)
-            {
+            for (at, ticket) in tickets.iter().enumerate().filter(|(_, it)| it.to.is_none() && !it.is_wheelchair) {
                 let (need, from) = (self.hall.need(ticket), self.hall.spot(ticket.from));
                 let traits = if by_traits { need.traits } else { 0 };
                 let table = (need.table > 0).then_some(from.stretch);
                 let key = (ticket.bought.section, table, Class { traits, ..need });
-                let group = own.entry(key).or_insert(Group {
-                    party,
-                    tickets: Vec::new(),
-                    need,
-                    from,
-                });
+                let group = own.entry(key).or_insert(Group { party, tickets: Vec::new(), need, from });
                 group.need.traits &= need.traits;
                 group.tickets.push(at);
             }
             groups.extend(own.into_values());
         }
-        groups.sort_by_key(
-            |Group {
-                 need,
-                 from,
-                 tickets,
-                 ..
-             }| {
-                let size =
-                    (self.strategy == Strategy::LargestFirst).then_some(Reverse(tickets.len()));
-                (
-                    Reverse(need.grade),
-                    need.traits,
-                    *need,
-                    size,
-                    from.depth,
-                    from.place,
-                )
-            },
-        );
+        groups.sort_by_key(|Group { need, from, tickets, .. }| {
+            let size = (self.strategy == Strategy::LargestFirst).then_some(Reverse(tickets.len()));
+            (Reverse(need.grade), need.traits, *need, size, from.depth, from.place)
+        });
         groups
     }
 
     /// Puts tickets into the first gap of a pool that is large enough.
     fn fill(&mut self, pool: (Option<u16>, Class), party: usize, tickets: &[usize]) -> Option<()> {
         let (class, size) = (pool.1, tickets.len());
-        let pool = self
-            .pools
-            .get_mut(&pool)
-            .filter(|_| [0, size].contains(&class.table))?;
+        let pool = self.pools.get_mut(&pool).filter(|_| [0, size].contains(&class.table))?;
         let skipped = pool.skipped.entry(size).or_default();
         while self.gaps.get(*pool.gaps.get(*skipped)?)?.1 < size {
             *skipped = skipped.saturating_add(1);
@@ -326,25 +264,14 @@ impl Attempt<'_> {
     fn overflow(&mut self, groups: &[Group], allows_worse: bool) {
         for alike in groups.chunk_by(|a, b| a.need == b.need) {
             let need = alike.first().map(|it| it.need).unwrap_or_default();
-            let classes = self
-                .pools
-                .keys()
-                .take_while(|it| it.0.is_none())
-                .map(|it| it.1);
+            let classes = self.pools.keys().take_while(|it| it.0.is_none()).map(|it| it.1);
             let classes = ranked(classes, need, allows_worse);
-            let mut pieces =
-                Vec::from_iter(alike.iter().map(|it| (it.party, it.tickets.as_slice())));
+            let mut pieces = Vec::from_iter(alike.iter().map(|it| (it.party, it.tickets.as_slice())));
             while !pieces.is_empty() {
                 for (party, tickets) in core::mem::take(&mut pieces) {
-                    let placed = classes
-                        .iter()
-                        .find_map(|class| self.fill((None, *class), party, tickets));
+                    let placed = classes.iter().find_map(|class| self.fill((None, *class), party, tickets));
                     if placed.is_none() && tickets.len() > 1 {
-                        pieces.extend(
-                            tickets
-                                .chunks(tickets.len().div_ceil(2))
-                                .map(|half| (party, half)),
-                        );
+                        pieces.extend(tickets.chunks(tickets.len().div_ceil(2)).map(|half| (party, half)));
                     }
                 }
             }
@@ -363,12 +290,7 @@ fn suits(offer: Class, need: Class, allows_worse: bool) -> bool {
 fn ranked(classes: impl Iterator<Item = Class>, need: Class, allows_worse: bool) -> Vec<Class> {
     let mut classes = Vec::from_iter(classes.filter(|it| suits(*it, need, allows_worse)));
     classes.sort_by_key(|it| {
-        (
-            it.is_worse_than(need),
-            it.traits ^ need.traits,
-            it.grade.abs_diff(need.grade),
-            it.category != need.category,
-        )
+        (it.is_worse_than(need), it.traits ^ need.traits, it.grade.abs_diff(need.grade), it.category != need.category)
     });
     classes
 }

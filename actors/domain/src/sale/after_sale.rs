@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use crate::after_sale::{
-    AfterSaleHeader, AfterSaleRecord, EventStatus, FlaggedOrder, LeaseStage, OutboxCursor,
-    OutboxEntry, OutboxTopic, TicketCounts,
+    AfterSaleHeader, AfterSaleRecord, EventStatus, FlaggedOrder, LeaseStage, OutboxCursor, OutboxEntry, OutboxTopic,
+    TicketCounts,
 };
 use crate::ids::OrderId;
 use crate::ledger::Ledger;
@@ -52,8 +52,7 @@ impl Sale {
 
     /// Returns whether an order was imported, or exchanged for one that was.
     pub fn is_imported(&self, order: OrderId) -> bool {
-        self.after_sale_record(order)
-            .is_some_and(|record| record.imported.is_some())
+        self.after_sale_record(order).is_some_and(|record| record.imported.is_some())
     }
 
     /// Returns the order with this number, counted from 0.
@@ -139,9 +138,7 @@ impl Sale {
     pub(crate) fn has_reminders_at(&self, now_ms: u64) -> bool {
         // `reminded` counts the reminders that have been processed.
         (self.after_sale_header().reminded as usize) < self.after_sale.reminders.len()
-            && self
-                .reminder_times()
-                .is_some_and(|(at_ms, _)| at_ms <= now_ms)
+            && self.reminder_times().is_some_and(|(at_ms, _)| at_ms <= now_ms)
             && self.after_sale_header().status != EventStatus::Cancelled
     }
 
@@ -173,15 +170,9 @@ impl Sale {
 
     pub fn after_sale_counts(&self, now_ms: u64) -> AfterSaleCounts {
         let header = self.after_sale_header();
-        let leases = header
-            .leases
-            .iter()
-            .filter_map(|order| self.after_sale_record(*order)?.lease.as_ref());
-        let overdue =
-            leases.filter(|lease| lease.stage == LeaseStage::Open && lease.until_ms < now_ms);
-        let waiting = self
-            .pending_destinations()
-            .filter_map(|position| self.outbox_entry(position.oldest_waiting()));
+        let leases = header.leases.iter().filter_map(|order| self.after_sale_record(*order)?.lease.as_ref());
+        let overdue = leases.filter(|lease| lease.stage == LeaseStage::Open && lease.until_ms < now_ms);
+        let waiting = self.pending_destinations().filter_map(|position| self.outbox_entry(position.oldest_waiting()));
         let ages_ms = waiting.map(|entry| now_ms.saturating_sub(entry.at_ms));
         let failed_counts = header.positions.iter().map(OutboxCursor::failed_count);
         AfterSaleCounts {

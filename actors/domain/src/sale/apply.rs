@@ -18,12 +18,7 @@ use crate::sale::Sale;
 impl Sale {
     /// Decides one command at log time `at_ms` and appends its effects to `changes`. Every input gets an outcome. Log
     /// time never moves backwards, even if `at_ms` does.
-    pub fn apply(
-        &mut self,
-        at_ms: u64,
-        request: &Request<'_>,
-        changes: &mut Vec<Change>,
-    ) -> Outcome {
+    pub fn apply(&mut self, at_ms: u64, request: &Request<'_>, changes: &mut Vec<Change>) -> Outcome {
         self.apply_with(at_ms, request, changes, Sale::decide_once)
     }
 
@@ -36,11 +31,7 @@ impl Sale {
         changes: &mut Vec<Change>,
         decide: impl FnOnce(&mut Sale, &Request<'_>, &mut Vec<Change>) -> Outcome,
     ) -> Outcome {
-        self.now_ms = if planted(Bug::StampIsTime) {
-            at_ms
-        } else {
-            self.now_ms.max(at_ms.min(TIME_MAX_MS))
-        };
+        self.now_ms = if planted(Bug::StampIsTime) { at_ms } else { self.now_ms.max(at_ms.min(TIME_MAX_MS)) };
         if self.due_ms <= self.now_ms {
             self.run_timers(request, changes);
         }
@@ -140,10 +131,7 @@ impl Sale {
             return self.decide_uncached(request, changes);
         }
         self.idempotency.evict_expired(self.now_ms);
-        match self
-            .idempotency
-            .lookup(request.partner, request.key, request.hash, self.now_ms)
-        {
+        match self.idempotency.lookup(request.partner, request.key, request.hash, self.now_ms) {
             Lookup::Retry(outcome) => return outcome,
             Lookup::Refused(Rejection::KeyExpired) if self.is_certainly_unpaid(request) => {}
             Lookup::Refused(rejection) => return Outcome::Rejected(rejection),
@@ -153,11 +141,9 @@ impl Sale {
         let result = match &request.command {
             Command::PlaceHold(params) => self.place_hold(request, params, changes),
             _ if self.needs_guard() => self.decide_guarded(request, changes),
-            Command::ConfirmHold {
-                hold,
-                order,
-                payment,
-            } => self.confirm_hold(request, *hold, *order, payment, changes),
+            Command::ConfirmHold { hold, order, payment } => {
+                self.confirm_hold(request, *hold, *order, payment, changes)
+            }
             _ => self.decide(request, changes),
         };
         let outcome = match result {
@@ -170,27 +156,14 @@ impl Sale {
             Err(rejection) => Outcome::Rejected(rejection),
         };
         self.changing = true;
-        self.idempotency.remember(
-            request.partner,
-            request.key,
-            request.hash,
-            self.now_ms,
-            &outcome,
-        );
+        self.idempotency.remember(request.partner, request.key, request.hash, self.now_ms, &outcome);
         outcome
     }
 
     #[inline]
-    pub(crate) fn decide_uncached(
-        &mut self,
-        request: &Request<'_>,
-        changes: &mut Vec<Change>,
-    ) -> Outcome {
-        let result = if self.needs_guard() {
-            self.decide_guarded(request, changes)
-        } else {
-            self.decide(request, changes)
-        };
+    pub(crate) fn decide_uncached(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) -> Outcome {
+        let result =
+            if self.needs_guard() { self.decide_guarded(request, changes) } else { self.decide(request, changes) };
         result.map_or_else(Outcome::Rejected, Outcome::Done)
     }
 
@@ -210,27 +183,16 @@ impl Sale {
 
     /// Builds the outcome of a successful command.
     pub(crate) fn done(&self, deadline_ms: u64, seats: SeatRuns) -> Done {
-        Done {
-            revision: self.revision,
-            deadline_ms,
-            seats,
-        }
+        Done { revision: self.revision, deadline_ms, seats }
     }
 
     #[inline(always)]
     fn update_digest(&mut self, request: &Request<'_>, outcome: &Outcome) {
         let key = request.key.0;
-        let request_hash = mix(
-            request.hash ^ u64::from(request.partner.0),
-            key as u64 ^ (key >> 64) as u64,
-        );
+        let request_hash = mix(request.hash ^ u64::from(request.partner.0), key as u64 ^ (key >> 64) as u64);
         let mut digest = mix(self.digest ^ request_hash, self.now_ms);
         match outcome {
-            Outcome::Done(Done {
-                revision,
-                deadline_ms,
-                seats,
-            }) => {
+            Outcome::Done(Done { revision, deadline_ms, seats }) => {
                 digest = mix(digest ^ revision.0, *deadline_ms);
                 for run in seats.as_slice() {
                     digest = mix(digest, run.word());

@@ -57,9 +57,6 @@ impl Sale {
     }
 
     pub(super) fn sells_add_ons_in(&self, section: u16) -> bool {
-        self.inventory()
-            .additions
-            .iter()
-            .any(|addition| addition.section == section)
+        self.inventory().additions.iter().any(|addition| addition.section == section)
     }
 }

@@ -20,10 +20,7 @@ stored!(CheckoutTerms: replaced);
 
 impl CheckoutTerms {
     fn get(&self, order: OrderId) -> Option<&Arc<Policy>> {
-        let found = self
-            .replaced
-            .iter()
-            .find(|(_, orders)| orders.contains(&order));
+        let found = self.replaced.iter().find(|(_, orders)| orders.contains(&order));
         found.map(|(terms, _)| terms)
     }
 
@@ -39,19 +36,13 @@ impl CheckoutTerms {
 }
 
 fn buyer_terms(policy: &Policy) -> Policy {
-    Policy {
-        returns: policy.returns.clone(),
-        transfer: policy.transfer,
-        ..Policy::default()
-    }
+    Policy { returns: policy.returns.clone(), transfer: policy.transfer, ..Policy::default() }
 }
 
 impl Sale {
     /// Returns the refund, exchange and transfer terms of the order with this number. Other fields may be unset.
     pub(crate) fn accepted_policy(&self, number: u32) -> &Arc<Policy> {
-        let kept = self
-            .nth_order(number)
-            .and_then(|order| self.extensions.checkout_terms.get(order));
+        let kept = self.nth_order(number).and_then(|order| self.extensions.checkout_terms.get(order));
         kept.unwrap_or_else(|| self.after_sale.policy_at(number))
     }
 
@@ -71,9 +62,7 @@ impl Sale {
             return;
         }
         let open = self.orders.payments().into_iter().flat_map(Payments::open);
-        let unpaid = open
-            .map(|payment| payment.order)
-            .chain(self.awaited_basket_parts().map(|(order, _)| order));
+        let unpaid = open.map(|payment| payment.order).chain(self.awaited_basket_parts().map(|(order, _)| order));
         // While a basket is paid by card, its later events know only its checkout.
         let checkouts = self.vault.checkouts(OrderId(0)..=OrderId(u128::MAX));
         let unpaid = unpaid.chain(checkouts.map(|(order, ..)| order));
@@ -81,27 +70,16 @@ impl Sale {
         let unpaid = BTreeSet::from_iter(unpaid.filter(|order| !is_placed(order)));
         let mut kept = CheckoutTerms::default();
         for (terms, orders) in &self.extensions.checkout_terms.replaced {
-            kept.add(
-                terms,
-                orders
-                    .iter()
-                    .copied()
-                    .filter(|it| is_placed(it) || unpaid.contains(it)),
-            );
+            kept.add(terms, orders.iter().copied().filter(|it| is_placed(it) || unpaid.contains(it)));
         }
         kept.add(&terms, unpaid.into_iter());
         self.extensions.checkout_terms = Arc::new(kept);
     }
 
     /// Gives reinstated orders the terms that they had.
-    pub fn reinstate_checkout_terms(
-        &mut self,
-        recorded: &CheckoutTerms,
-        changed: &BTreeSet<OrderId>,
-    ) {
+    pub fn reinstate_checkout_terms(&mut self, recorded: &CheckoutTerms, changed: &BTreeSet<OrderId>) {
         for (terms, orders) in &recorded.replaced {
-            Arc::make_mut(&mut self.extensions.checkout_terms)
-                .add(terms, orders.intersection(changed).copied());
+            Arc::make_mut(&mut self.extensions.checkout_terms).add(terms, orders.intersection(changed).copied());
         }
     }
 }

@@ -28,22 +28,13 @@ struct Claim {
 
 impl Claim {
     fn from_ticket(ticket: &Ticket) -> Claim {
-        Claim {
-            order: ticket.order,
-            hold: None,
-            place: ticket.number.place,
-            section: Some(ticket.place.section),
-        }
+        Claim { order: ticket.order, hold: None, place: ticket.number.place, section: Some(ticket.place.section) }
     }
 }
 
 impl Sale {
     /// Checks the document of a paid ticket's new holder.
-    pub(crate) fn check_document(
-        &self,
-        ticket: &Ticket,
-        holder: &Envelope,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_document(&self, ticket: &Ticket, holder: &Envelope) -> Result<(), Rejection> {
         self.check_claims(&[(Claim::from_ticket(ticket), holder.tags.document)])
     }
 
@@ -54,9 +45,8 @@ impl Sale {
         hold: Option<HoldId>,
         holders: &[(u16, Arc<Envelope>)],
     ) -> Result<(), Rejection> {
-        let claims = holders
-            .iter()
-            .map(|(place, holder)| (self.unpaid_claim(order, hold, *place), holder.tags.document));
+        let claims =
+            holders.iter().map(|(place, holder)| (self.unpaid_claim(order, hold, *place), holder.tags.document));
         self.check_claims(&claims.collect::<Vec<_>>())
     }
 
@@ -72,14 +62,12 @@ impl Sale {
                 .filter_map(|number| Some(Claim::from_ticket(&self.ticket(number).ok()?)));
             let paid = paid.filter(|old| (old.order, old.place) != (new.order, new.place));
             // Another attempt to pay for the same hold replaces the earlier ones.
-            let unpaid = self.unpaid_claims(*document).filter(|old| {
-                old.order != new.order && (old.hold.is_none() || old.hold != new.hold)
-            });
+            let unpaid = self
+                .unpaid_claims(*document)
+                .filter(|old| old.order != new.order && (old.hold.is_none() || old.hold != new.hold));
             let mut others = earlier.map(|(claim, _)| *claim).chain(paid).chain(unpaid);
             if others.any(|old| self.claims_conflict(old, *new)) {
-                return Err(Rejection::DocumentInUse {
-                    place: new.place.saturating_add(1),
-                });
+                return Err(Rejection::DocumentInUse { place: new.place.saturating_add(1) });
             }
         }
         Ok(())
@@ -87,33 +75,21 @@ impl Sale {
 
     fn unpaid_claim(&self, order: OrderId, hold: Option<HoldId>, place: u16) -> Claim {
         let runs = hold.and_then(|id| Some(self.seating.primary_places(&self.hold(id)?.seats)));
-        let seat = runs
-            .as_deref()
-            .and_then(|runs| self.places_of(runs).nth(place.into()));
-        Claim {
-            order,
-            hold,
-            place,
-            section: seat.map(|seat| seat.section),
-        }
+        let seat = runs.as_deref().and_then(|runs| self.places_of(runs).nth(place.into()));
+        Claim { order, hold, place, section: seat.map(|seat| seat.section) }
     }
 
     /// Returns the document's claims from checkouts that can still be paid.
     fn unpaid_claims(&self, document: Tag) -> impl Iterator<Item = Claim> {
         self.vault.tagged(document, 0).filter_map(move |number| {
-            let Origin::Checkout {
-                order, hold, place, ..
-            } = self.vault.get(number)?.origin
-            else {
+            let Origin::Checkout { order, hold, place, .. } = self.vault.get(number)?.origin else {
                 return None;
             };
             let can_be_paid = match self.payment(order) {
                 Some(payment) => payment.stage == Stage::Awaiting,
                 None => self.hold(hold?).is_some(),
             };
-            place
-                .filter(|_| can_be_paid)
-                .map(|place| self.unpaid_claim(order, hold, place))
+            place.filter(|_| can_be_paid).map(|place| self.unpaid_claim(order, hold, place))
         })
     }
 
@@ -121,10 +97,8 @@ impl Sale {
     fn claims_conflict(&self, old: Claim, new: Claim) -> bool {
         let inventory = self.inventory();
         // The event has no multi-day passes, time slots or transport line, so all sections are for the same visit.
-        let is_one_visit =
-            inventory.passes.is_empty() && inventory.slots.is_empty() && inventory.line.is_none();
+        let is_one_visit = inventory.passes.is_empty() && inventory.slots.is_empty() && inventory.line.is_none();
         let mut sections = old.section.into_iter().chain(new.section);
-        (is_one_visit || old.section == new.section)
-            && !sections.any(|section| self.sells_add_ons_in(section))
+        (is_one_visit || old.section == new.section) && !sections.any(|section| self.sells_add_ons_in(section))
     }
 }

@@ -34,13 +34,7 @@ impl ExactSeats {
 
 impl Sale {
     /// Returns an empty hold that expires after one millisecond.
-    pub(crate) fn transient_hold(
-        &self,
-        id: HoldId,
-        buyer: BuyerId,
-        partner: PartnerId,
-        channel: ChannelId,
-    ) -> Hold {
+    pub(crate) fn transient_hold(&self, id: HoldId, buyer: BuyerId, partner: PartnerId, channel: ChannelId) -> Hold {
         Hold {
             id,
             buyer,
@@ -57,35 +51,18 @@ impl Sale {
             if self.seating.is_seated(run.section) {
                 HoldLine::Seats { count: run.count }
             } else {
-                HoldLine::General {
-                    section: run.section,
-                    quantity: run.count,
-                }
+                HoldLine::General { section: run.section, quantity: run.count }
             }
         });
-        let seats = self
-            .places_of(places)
-            .filter(|place| self.seating.is_seated(place.section));
-        ExactSeats {
-            lines: lines.collect(),
-            seats: seats.collect(),
-        }
+        let seats = self.places_of(places).filter(|place| self.seating.is_seated(place.section));
+        ExactSeats { lines: lines.collect(), seats: seats.collect() }
     }
 
     /// Sorts places that a caller has named, and checks that they exist.
-    pub(crate) fn check_exact_seats(
-        &self,
-        hold: &Hold,
-        seats: &[SeatRun],
-    ) -> Result<SeatRuns, Rejection> {
-        let count = seats
-            .iter()
-            .fold(0_u32, |sum, run| sum.saturating_add(run.count.into()));
+    pub(crate) fn check_exact_seats(&self, hold: &Hold, seats: &[SeatRun]) -> Result<SeatRuns, Rejection> {
+        let count = seats.iter().fold(0_u32, |sum, run| sum.saturating_add(run.count.into()));
         if count as usize > TICKETS_MAX {
-            return Err(Rejection::TooManySeats {
-                asked: count,
-                max: TICKETS_MAX as u32,
-            });
+            return Err(Rejection::TooManySeats { asked: count, max: TICKETS_MAX as u32 });
         }
         let places = self.seating.normalize(seats)?;
         let exact = self.exact_seats(&places);
@@ -112,18 +89,13 @@ impl Sale {
             let kind = types.position(|kind| name.is_empty() || kind.id.eq_ignore_ascii_case(name));
             let kind = kind.ok_or(Rejection::UnknownTicketType { at: 0 })? as u16;
             let category = self.category(place);
-            let unsold = Rejection::TicketTypeNotSoldHere {
-                ticket_type: kind,
-                category,
-            };
+            let unsold = Rejection::TicketTypeNotSoldHere { ticket_type: kind, category };
             let listed = current.list.list_price(category, kind).ok_or(unsold)?;
             let fare = self.seating.fare(place.section, trip);
             Ok(PricedTicket::new(kind, apply_fare(listed, fare)))
         });
         let tickets = tickets.collect::<Result<_, Rejection>>()?;
-        let mut price = current
-            .list
-            .price_without_fees(version, self.now_ms, tickets);
+        let mut price = current.list.price_without_fees(version, self.now_ms, tickets);
         if let Some(channel) = fee_channel {
             current.list.recompute_totals(&mut price, channel);
         }
@@ -139,19 +111,10 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<CheckedHold, Rejection> {
         let exact = self.exact_seats(places);
-        let picked = self
-            .seating
-            .pick(&exact.to_request(&hold), &ClosedCategories::default())?;
+        let picked = self.seating.pick(&exact.to_request(&hold), &ClosedCategories::default())?;
 
         self.changing = true;
-        let Hold {
-            id,
-            buyer,
-            partner,
-            channel,
-            deadline_ms,
-            ..
-        } = hold;
+        let Hold { id, buyer, partner, channel, deadline_ms, .. } = hold;
         let runs = self.seating.place(picked, hold);
         // The ID may be that of an expired hold, which must no longer be reported as ended.
         self.seating.forget_ending(id);
@@ -159,17 +122,7 @@ impl Sale {
             prices.reserve_unchecked(price, id, self.seating.buyer(partner, buyer));
         }
         self.emit_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
-        self.emit(
-            changes,
-            Fact::HoldPlaced {
-                hold: id,
-                buyer,
-                partner,
-                channel,
-                seats: runs.seats(),
-                deadline_ms,
-            },
-        );
+        self.emit(changes, Fact::HoldPlaced { hold: id, buyer, partner, channel, seats: runs.seats(), deadline_ms });
         self.seating.check_hold(id, partner)
     }
 }

@@ -18,10 +18,7 @@ pub struct Gift {
 impl Sale {
     pub fn gift(&self, ticket: TicketNumber) -> Option<Gift> {
         let record = self.ticket_record(ticket)?;
-        let gift = Gift {
-            id: record.recipient.map_or(0, |it| it.saturating_add(1)),
-            is_pending: !record.is_given,
-        };
+        let gift = Gift { id: record.recipient.map_or(0, |it| it.saturating_add(1)), is_pending: !record.is_given };
         // A refunded ticket keeps its recipient, but is no longer marked as given.
         (record.is_given || gift.id > 0 && self.ticket(ticket).is_ok()).then_some(gift)
     }

@@ -32,22 +32,12 @@ pub(crate) fn group_key(partner: PartnerId, name: &str) -> u128 {
 impl Sale {
     pub fn group(&self, partner: PartnerId, name: &str, now_ms: u64) -> Option<BuyingGroupView> {
         let group = self.after_sale.groups.get(group_key(partner, name))?;
-        let Group {
-            until_ms,
-            buyers,
-            mut orders,
-            mut stage,
-        } = group.clone();
+        let Group { until_ms, buyers, mut orders, mut stage } = group.clone();
         if stage == GroupStage::Waiting && until_ms <= now_ms.max(self.now_ms) {
             stage = GroupStage::LetGo;
         }
         orders.retain(|order| stage != GroupStage::Waiting || self.is_paid(*order));
-        Some(BuyingGroupView {
-            stage,
-            until_ms,
-            buyers_needed: buyers,
-            orders,
-        })
+        Some(BuyingGroupView { stage, until_ms, buyers_needed: buyers, orders })
     }
 
     /// Returns an order's wait for its group, if it has a group ticket. It is stored in the after-sale record.
@@ -70,8 +60,7 @@ impl Sale {
         let Some((groups, price_list)) = self.policy().groups.as_ref().zip(price_list) else {
             return false;
         };
-        let mut kinds = (price.tickets.iter())
-            .filter_map(|paid| price_list.list.types.get(usize::from(paid.kind)));
+        let mut kinds = (price.tickets.iter()).filter_map(|paid| price_list.list.types.get(usize::from(paid.kind)));
         kinds.any(|kind| {
             let mut group_types = groups.types.iter();
             group_types.any(|id| id.eq_ignore_ascii_case(&kind.id))
@@ -92,14 +81,8 @@ impl Sale {
         // Keep the queue sorted, even if the policy's time limit has been shortened.
         let until_ms = self.now_ms.saturating_add(within_ms).max(last_ms);
         self.after_sale.group_deadlines.push((until_ms, order));
-        let membership = GroupMembership {
-            until_ms,
-            group: String::new(),
-            stage: GroupStage::Waiting,
-        };
-        self.change_after_sale_record(order, |record| {
-            record.group_membership = Some(Box::new(membership))
-        });
+        let membership = GroupMembership { until_ms, group: String::new(), stage: GroupStage::Waiting };
+        self.change_after_sale_record(order, |record| record.group_membership = Some(Box::new(membership)));
     }
 
     /// Returns the order with the next group deadline, if that deadline has been reached.
@@ -113,20 +96,12 @@ impl Sale {
     /// Refunds the orders whose deadline has passed, along with their groups. Stops after about `max_orders`.
     pub(crate) fn expire_groups(&mut self, max_orders: u32, changes: &mut Vec<Change>) {
         let mut work = 0_u32;
-        while let Some(order) = self
-            .due_group_order(self.now_ms)
-            .filter(|_| work < max_orders)
-        {
-            self.after_sale.header.processed_group_deadlines = self
-                .after_sale_header()
-                .processed_group_deadlines
-                .saturating_add(1);
+        while let Some(order) = self.due_group_order(self.now_ms).filter(|_| work < max_orders) {
+            self.after_sale.header.processed_group_deadlines =
+                self.after_sale_header().processed_group_deadlines.saturating_add(1);
             let mut to_refund = vec![order];
-            let waiting =
-                (self.group_membership(order)).filter(|it| it.stage == GroupStage::Waiting);
-            let named = waiting
-                .filter(|it| !it.group.is_empty())
-                .zip(self.orders.get(order));
+            let waiting = (self.group_membership(order)).filter(|it| it.stage == GroupStage::Waiting);
+            let named = waiting.filter(|it| !it.group.is_empty()).zip(self.orders.get(order));
             if let Some(key) = named.map(|(it, record)| group_key(record.partner, &it.group)) {
                 // The order has joined a group, whose deadline replaces its own. If that is still ahead, refund nobody
                 // yet. Otherwise dissolve the group, and refund all its members.
@@ -158,10 +133,7 @@ impl Sale {
         let is_waiting = self.check_not_awaiting_group(order).is_err();
         if is_waiting {
             self.change_after_sale_record(order, |record| {
-                record
-                    .group_membership
-                    .iter_mut()
-                    .for_each(|it| it.stage = stage);
+                record.group_membership.iter_mut().for_each(|it| it.stage = stage);
             });
         }
         is_waiting

@@ -21,22 +21,13 @@ impl OutboxTopic {
             || matches!(self, OutboxTopic::SlowPayment { .. })
             || matches!(
                 self,
-                Given { .. }
-                    | GiftMoved { .. }
-                    | GiftCancelled { .. }
-                    | GiftPassedOn { .. }
-                    | GiftCameBack { .. }
+                Given { .. } | GiftMoved { .. } | GiftCancelled { .. } | GiftPassedOn { .. } | GiftCameBack { .. }
             )
     }
 
     /// Returns whether the entry's subject is the number of a visitor.
     pub fn is_for_visitor(self) -> bool {
-        matches!(
-            self,
-            OutboxTopic::Admitted { .. }
-                | OutboxTopic::AvailableAgain { .. }
-                | OutboxTopic::WaitlistJoined
-        )
+        matches!(self, OutboxTopic::Admitted { .. } | OutboxTopic::AvailableAgain { .. } | OutboxTopic::WaitlistJoined)
     }
 }
 
@@ -61,9 +52,7 @@ impl Sale {
             OutboxTopic::GiftMoved { place } if ticket(place).is_some() => place,
             OutboxTopic::GiftCancelled { place } => place,
             OutboxTopic::GiftCameBack { .. } => {
-                return self
-                    .vault
-                    .get(self.after_sale_record(self.nth_order(order)?)?.contact?);
+                return self.vault.get(self.after_sale_record(self.nth_order(order)?)?.contact?);
             }
             OutboxTopic::GiftPassedOn { contact, .. } => return self.vault.get(contact),
             OutboxTopic::SlowPayment { .. } => return Some(self.slow_payer(entry)?.1),
@@ -73,16 +62,9 @@ impl Sale {
     }
 
     /// Replaces the contact that an entry for a guest goes to, without adding a message.
-    pub(crate) fn correct_guest(
-        &mut self,
-        entry: OutboxEntry,
-        contact: &Arc<Envelope>,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn correct_guest(&mut self, entry: OutboxEntry, contact: &Arc<Envelope>) -> Result<(), Rejection> {
         use OutboxTopic::{GiftCancelled, GiftMoved, Given};
-        if matches!(
-            entry.topic,
-            OutboxTopic::GiftPassedOn { .. } | OutboxTopic::GiftCameBack { .. }
-        ) {
+        if matches!(entry.topic, OutboxTopic::GiftPassedOn { .. } | OutboxTopic::GiftCameBack { .. }) {
             return Err(Rejection::TicketGivenAway);
         }
         self.vault.check_new(contact)?;
@@ -91,17 +73,10 @@ impl Sale {
 
         self.changing = true;
         if let Given { place, .. } | GiftMoved { place } | GiftCancelled { place } = entry.topic {
-            let ticket = TicketNumber {
-                order: entry.subject,
-                place,
-            };
-            let old = self
-                .ticket_record(ticket)
-                .and_then(|record| record.recipient);
+            let ticket = TicketNumber { order: entry.subject, place };
+            let old = self.ticket_record(ticket).and_then(|record| record.recipient);
             let new = Some(self.store_envelope(owner, origin, contact, old, Vec::new()));
-            self.after_sale
-                .ticket_records
-                .update(ticket, |record| record.recipient = new);
+            self.after_sale.ticket_records.update(ticket, |record| record.recipient = new);
         } else if let Some((old, _)) = self.slow_payer(entry) {
             self.vault.remove(old);
             self.store_envelope(owner, origin, contact, None, Vec::new());
@@ -124,9 +99,7 @@ impl Sale {
         let record = self.ticket_record(number);
         let has_code = record.is_some_and(|record| record.offer.is_none());
         if (self.invitee(number).is_some() || has_code && self.recipient(number).is_some())
-            && let Ok(Ticket {
-                order, generation, ..
-            }) = self.ticket(number)
+            && let Ok(Ticket { order, generation, .. }) = self.ticket(number)
         {
             let place = number.place;
             self.notify(order, OutboxTopic::Given { place, generation });
@@ -145,30 +118,18 @@ impl Sale {
     /// Notifies an admitted visitor who has a contact. The pass ends at `until_ms`.
     pub(crate) fn notify_visitor(&mut self, number: u32, until_ms: u64) {
         let topic = match self.vault.visitor(number).map(|contact| contact.origin) {
-            Some(Origin::Visitor {
-                is_waitlisted: true,
-                ..
-            }) => OutboxTopic::AvailableAgain { until_ms },
+            Some(Origin::Visitor { is_waitlisted: true, .. }) => OutboxTopic::AvailableAgain { until_ms },
             Some(_) => OutboxTopic::Admitted { until_ms },
             None => return,
         };
-        self.after_sale
-            .notify(self.level, self.now_ms, number, topic);
+        self.after_sale.notify(self.level, self.now_ms, number, topic);
     }
 
     /// Confirms a place on the waiting list.
     pub(crate) fn notify_waitlisted(&mut self, number: u32) {
         match self.vault.visitor(number).map(|contact| contact.origin) {
-            Some(Origin::Visitor {
-                is_waitlisted: true,
-                ..
-            }) => {
-                self.after_sale.notify(
-                    self.level,
-                    self.now_ms,
-                    number,
-                    OutboxTopic::WaitlistJoined,
-                );
+            Some(Origin::Visitor { is_waitlisted: true, .. }) => {
+                self.after_sale.notify(self.level, self.now_ms, number, OutboxTopic::WaitlistJoined);
             }
             // A visitor of the waiting room has taken over the number.
             _ => self.notify_visitor(number, u64::MAX),

@@ -33,28 +33,20 @@ impl Sale {
         }
         // Some tickets might no longer admit anyone. Consider only those that do, or reject the hold for that reason.
         if self.may_lack_entry(now_ms) || self.entry_misses_event(now_ms) {
-            let result = self.with_open_entry(params, now_ms, |sale, params| {
-                Ok(sale.hopeless_hold(request, params, now_ms))
-            });
+            let result =
+                self.with_open_entry(params, now_ms, |sale, params| Ok(sale.hopeless_hold(request, params, now_ms)));
             return result.unwrap_or_else(Some);
         }
         self.hopeless_hold(request, params, now_ms)
     }
 
     #[inline]
-    fn hopeless_hold(
-        &mut self,
-        request: &Request<'_>,
-        params: &PlaceHold<'_>,
-        now_ms: u64,
-    ) -> Option<Rejection> {
+    fn hopeless_hold(&mut self, request: &Request<'_>, params: &PlaceHold<'_>, now_ms: u64) -> Option<Rejection> {
         if self.seating.has_inventory() {
             return self.hopeless_composed(request, params, now_ms);
         }
         match self.check_place_hold(request, params) {
-            Ok(_) => self
-                .seating
-                .first_line_rejection(params, &self.exclusions(params)),
+            Ok(_) => self.seating.first_line_rejection(params, &self.exclusions(params)),
             Err(rejection @ Rejection::NotOnSale { .. }) => Some(rejection),
             Err(_) => None,
         }
@@ -62,12 +54,7 @@ impl Sale {
 
     /// Handles events with passes, trips, tables or add-ons: picks the places as `apply` would, then releases them.
     #[cold]
-    fn hopeless_composed(
-        &mut self,
-        request: &Request<'_>,
-        params: &PlaceHold<'_>,
-        now_ms: u64,
-    ) -> Option<Rejection> {
+    fn hopeless_composed(&mut self, request: &Request<'_>, params: &PlaceHold<'_>, now_ms: u64) -> Option<Rejection> {
         use Rejection::*;
         match self.compose(request, params, now_ms) {
             Ok((_, composed)) => {

@@ -28,17 +28,10 @@ impl Sale {
     /// Blocks the house seats that the changes from `first` on have left available.
     #[cold]
     pub(crate) fn recall_house_seats(&mut self, first: usize, changes: &mut Vec<Change>) {
-        let freed = changes
-            .iter()
-            .skip(first)
-            .filter_map(|change| match change.fact {
-                Fact::SeatsChanged {
-                    run,
-                    to: SeatState::Free,
-                    ..
-                } => Some(run),
-                _ => None,
-            });
+        let freed = changes.iter().skip(first).filter_map(|change| match change.fact {
+            Fact::SeatsChanged { run, to: SeatState::Free, .. } => Some(run),
+            _ => None,
+        });
         let freed: Vec<SeatRun> = freed.collect();
         self.changing = true;
         let blocked = self.seating.reblock_house_seats(&freed);

@@ -23,25 +23,15 @@ impl Sale {
     /// Resolves the stops in `options` to a trip.
     pub fn trip(&self, options: &PurchaseOptions) -> Result<Option<Trip>, Rejection> {
         let line = self.inventory().line.as_ref();
-        let find = |stops| {
-            line.and_then(|line| line.trip(stops))
-                .ok_or(Rejection::TripInvalid)
-        };
+        let find = |stops| line.and_then(|line| line.trip(stops)).ok_or(Rejection::TripInvalid);
         options.trip.as_ref().map(find).transpose()
     }
 
     /// Returns each section's availability for a channel, or nothing if the event has no inventory. With a trip, each
     /// coach appears once, under the section of the trip's first leg.
-    pub fn availability(
-        &self,
-        channel: ChannelId,
-        trip: Option<Trip>,
-        now_ms: u64,
-    ) -> Vec<Availability> {
+    pub fn availability(&self, channel: ChannelId, trip: Option<Trip>, now_ms: u64) -> Vec<Availability> {
         let (channel, now_ms) = (Some(channel), now_ms.max(self.now_ms));
-        let sections = self
-            .seating
-            .availability(trip, SaleContext { channel, now_ms });
+        let sections = self.seating.availability(trip, SaleContext { channel, now_ms });
         self.limit_to_entry(sections, now_ms)
     }
 
@@ -54,19 +44,14 @@ impl Sale {
     ) -> Vec<Availability> {
         let (channel, now_ms) = (channel.into(), now_ms.max(self.now_ms));
         let context = SaleContext { channel, now_ms };
-        let sections = self
-            .seating
-            .availability_of(sections.iter().copied(), None, context);
+        let sections = self.seating.availability_of(sections.iter().copied(), None, context);
         self.limit_to_entry(sections, now_ms)
     }
 
     /// Takes a section off sale once the entry rules would no longer admit any ticket for it.
     fn limit_to_entry(&self, mut sections: Vec<Availability>, now_ms: u64) -> Vec<Availability> {
         if self.may_lack_entry(now_ms) {
-            for it in sections
-                .iter_mut()
-                .filter(|it| !self.admits_to(it.section, now_ms))
-            {
+            for it in sections.iter_mut().filter(|it| !self.admits_to(it.section, now_ms)) {
                 (it.tickets, it.later, it.is_on_sale, it.next_batch_ms) = (0, 0, false, 0);
             }
         }
@@ -122,11 +107,7 @@ impl Sale {
     }
 
     /// Returns the primary places among the sorted `places`, in the order of `requested`.
-    pub(crate) fn primary_places_in_request_order(
-        &self,
-        requested: &SeatRuns,
-        places: &SeatRuns,
-    ) -> Vec<SeatRef> {
+    pub(crate) fn primary_places_in_request_order(&self, requested: &SeatRuns, places: &SeatRuns) -> Vec<SeatRef> {
         let (primary, _) = self.partition_places(requested, &self.seating.primary_places(places));
         primary
     }
@@ -142,11 +123,7 @@ impl Sale {
     }
 
     /// Splits `all` into the places that are also in `subset` and the rest, preserving their order.
-    pub(crate) fn partition_places(
-        &self,
-        all: &SeatRuns,
-        subset: &SeatRuns,
-    ) -> (Vec<SeatRef>, Vec<SeatRef>) {
+    pub(crate) fn partition_places(&self, all: &SeatRuns, subset: &SeatRuns) -> (Vec<SeatRef>, Vec<SeatRef>) {
         let mut counts: BTreeMap<SeatRef, u32> = BTreeMap::new();
         for place in self.places_of(subset) {
             let count = counts.entry(place).or_default();
@@ -161,9 +138,7 @@ impl Sale {
         // Each entry of `subset` matches only once, because a section's standing places all compare equal.
         self.places_of(all).map(normalize).partition(|place| {
             let count = counts.get_mut(place).filter(|count| **count > 0);
-            count
-                .map(|count| *count = count.saturating_sub(1))
-                .is_some()
+            count.map(|count| *count = count.saturating_sub(1)).is_some()
         })
     }
 
@@ -175,16 +150,13 @@ impl Sale {
         channel: ChannelId,
     ) -> Result<(), Rejection> {
         let (channel, now_ms) = (Some(channel), self.now_ms);
-        self.seating
-            .check_sellable(places, replaced, SaleContext { channel, now_ms })
+        self.seating.check_sellable(places, replaced, SaleContext { channel, now_ms })
     }
 
     /// Returns `Basket::fares` for tickets on a trip. A ticket whose section is not known yet pays the trip's fare.
     #[inline]
     pub(crate) fn fares(&self, spots: &[PriceLocation], trip: Option<Trip>) -> Vec<u16> {
-        let Some((trip, line)) =
-            trip.and_then(|trip| Some((trip, self.inventory().line.as_ref()?)))
-        else {
+        let Some((trip, line)) = trip.and_then(|trip| Some((trip, self.inventory().line.as_ref()?))) else {
             return Vec::new();
         };
         let fare = |spot: &PriceLocation| match spot.section {

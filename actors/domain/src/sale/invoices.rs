@@ -7,9 +7,7 @@ mod amounts;
 
 pub(crate) use amounts::{apportion, with_tax};
 
-use crate::after_sale::{
-    Invoice, InvoiceAmounts, InvoiceKind, InvoicedOrder, OutboxEntry, OutboxTopic, Reversal,
-};
+use crate::after_sale::{Invoice, InvoiceAmounts, InvoiceKind, InvoicedOrder, OutboxEntry, OutboxTopic, Reversal};
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::orders::Charge;
@@ -38,8 +36,7 @@ pub struct IssuedInvoice {
 impl Sale {
     /// Returns an order's invoices and credit notes, oldest first.
     pub fn invoices(&self, order: OrderId) -> &[Invoice] {
-        self.after_sale_record(order)
-            .map_or(&[], |record| &record.invoices)
+        self.after_sale_record(order).map_or(&[], |record| &record.invoices)
     }
 
     /// Returns the document that an entry of the outbox announces, if any.
@@ -61,17 +58,11 @@ impl Sale {
     }
 
     /// Refuses a contact that would correct an invoice once too often.
-    pub(crate) fn check_invoice_address(
-        &self,
-        order: OrderId,
-        contact: &Envelope,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_invoice_address(&self, order: OrderId, contact: &Envelope) -> Result<(), Rejection> {
         let documents = self.invoices(order).iter();
         let corrections = documents.filter(|it| it.kind == InvoiceKind::Cancellation);
         if corrections.count() >= CORRECTIONS_MAX && self.is_new_customer(order, contact) {
-            return Err(Rejection::TooMuchToKeep {
-                max: CORRECTIONS_MAX as u32,
-            });
+            return Err(Rejection::TooMuchToKeep { max: CORRECTIONS_MAX as u32 });
         }
         Ok(())
     }
@@ -81,11 +72,8 @@ impl Sale {
     fn is_new_customer(&self, order: OrderId, contact: &Envelope) -> bool {
         // Contacts are encrypted, so compare their `tags`, which are keyed hashes.
         let customer = |it: &Envelope| (it.tags.name, it.tags.invoice_to);
-        let previous = self
-            .vault
-            .envelope(self.invoices(order).last().map(|it| it.customer));
-        contact.tags.invoice_to != 0
-            && previous.is_none_or(|previous| customer(previous) != customer(contact))
+        let previous = self.vault.envelope(self.invoices(order).last().map(|it| it.customer));
+        contact.tags.invoice_to != 0 && previous.is_none_or(|previous| customer(previous) != customer(contact))
     }
 
     /// Marks an order so that its invoice is updated when the command ends. Call this before changing the order.
@@ -97,29 +85,19 @@ impl Sale {
         self.carry_invoice_over(order);
         // Remember the contact in the after-sale record and the number of reversals (refunds, exchanges and
         // chargebacks), so that `issue_invoices` can tell what the command changed.
-        let before = (
-            self.after_sale_record(order)
-                .and_then(|record| record.contact),
-            self.reversals(order).len(),
-        );
+        let before = (self.after_sale_record(order).and_then(|record| record.contact), self.reversals(order).len());
         self.after_sale.to_invoice.insert(order, before);
     }
 
     /// Issues the documents of the marked orders.
     #[cold]
     pub(super) fn issue_invoices(&mut self) {
-        for (order, (contact_before, first_new_reversal)) in
-            core::mem::take(&mut self.after_sale.to_invoice)
-        {
+        for (order, (contact_before, first_new_reversal)) in core::mem::take(&mut self.after_sale.to_invoice) {
             self.credit_invoice(order, first_new_reversal);
             // If the command changed the customer, cancel any existing invoice and issue a new one.
-            if let Some(customer) = self
-                .after_sale_record(order)
-                .and_then(|record| record.contact)
+            if let Some(customer) = self.after_sale_record(order).and_then(|record| record.contact)
                 && Some(customer) != contact_before
-                && self
-                    .contact(order)
-                    .is_some_and(|it| self.is_new_customer(order, it))
+                && self.contact(order).is_some_and(|it| self.is_new_customer(order, it))
             {
                 let invoiced = Invoice::balance(self.invoices(order));
                 self.issue_credit_note(order, InvoiceKind::Cancellation, invoiced);
@@ -172,13 +150,7 @@ impl Sale {
     fn issue_credit_note(&mut self, order: OrderId, kind: InvoiceKind, amounts: InvoiceAmounts) {
         if let Some(last) = self.invoices(order).last() {
             let (at_ms, status) = (self.now_ms, self.invoiced_order(order));
-            let document = Invoice {
-                kind,
-                at_ms,
-                amounts,
-                status,
-                ..*last
-            };
+            let document = Invoice { kind, at_ms, amounts, status, ..*last };
             self.issue(order, document);
         }
     }
@@ -186,10 +158,7 @@ impl Sale {
     /// Returns the start of the first time slot among the sections, or else of the event.
     pub(crate) fn service_at_ms(&self, sections: impl Iterator<Item = u16>) -> Option<u64> {
         let slots = sections.filter_map(|section| self.after_sale.timetable.slot(section));
-        slots
-            .map(|slot| slot.starts_ms)
-            .min()
-            .or(self.event_starts_ms())
+        slots.map(|slot| slot.starts_ms).min().or(self.event_starts_ms())
     }
 
     pub(crate) fn new_invoice(&self, order: OrderId, customer: u32) -> Invoice {

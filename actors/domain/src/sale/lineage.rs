@@ -19,16 +19,12 @@ impl Sale {
     }
 
     pub(crate) fn change_lineage(&mut self, order: OrderId, change: impl FnOnce(&mut Lineage)) {
-        self.change_after_sale_record(order, |record| {
-            change(record.lineage.get_or_insert_default())
-        });
+        self.change_after_sale_record(order, |record| change(record.lineage.get_or_insert_default()));
     }
 
     /// Returns the purchase from which an order descends, or the order itself.
     pub(crate) fn first_order(&self, order: OrderId) -> OrderId {
-        self.lineage(order)
-            .and_then(|lineage| lineage.first)
-            .unwrap_or(order)
+        self.lineage(order).and_then(|lineage| lineage.first).unwrap_or(order)
     }
 
     /// Returns the number of the order whose policy sets the refund terms, or `u32::MAX` for an unknown order.
@@ -40,8 +36,7 @@ impl Sale {
 
     /// Returns whether the order's discounts came with a resold ticket. Its buyer is never charged for them.
     pub(crate) fn is_second_hand(&self, order: OrderId) -> bool {
-        self.lineage(order)
-            .is_some_and(|lineage| lineage.is_second_hand)
+        self.lineage(order).is_some_and(|lineage| lineage.is_second_hand)
     }
 
     /// If a ticket was moved to a later time slot, returns how long before its old slot that happened.
@@ -67,9 +62,7 @@ impl Sale {
         let lineage = self.lineage(first);
         let later = lineage.into_iter().flat_map(|it| &it.relatives);
         let all = [first].into_iter().chain(later.copied());
-        all.filter_map(|order| Some((order, price(order)?)))
-            .filter(|(_, price)| price.origin == own.origin)
-            .collect()
+        all.filter_map(|order| Some((order, price(order)?))).filter(|(_, price)| price.origin == own.origin).collect()
     }
 
     /// Collects the valid tickets of the related orders. `with_own` includes those of `order` itself.
@@ -79,8 +72,7 @@ impl Sale {
             if self.is_paid(other) && (with_own || other != order) {
                 all.join(price, &self.sections_of(other));
                 // Count a ticket that was resold for less at its original price.
-                if let Some((paid, lineage)) = all.price.tickets.last_mut().zip(self.lineage(other))
-                {
+                if let Some((paid, lineage)) = all.price.tickets.last_mut().zip(self.lineage(other)) {
                     paid.price = paid.price.saturating_add(lineage.markdown);
                 }
             }
@@ -99,18 +91,10 @@ impl Sale {
     }
 
     /// Returns the discounts that `tickets` have but no longer qualify for.
-    pub(crate) fn unearned_discounts(
-        &self,
-        order: OrderId,
-        tickets: PriceWithSections,
-    ) -> UnearnedDiscounts {
+    pub(crate) fn unearned_discounts(&self, order: OrderId, tickets: PriceWithSections) -> UnearnedDiscounts {
         // Use the price list under which the order was sold. Without discounts, nothing can be unearned.
-        let priced = self
-            .listed_price_of_order(order)
-            .filter(|_| !tickets.price.discounts.is_empty());
-        priced
-            .map(|priced| priced.price_list.list.unearned(tickets, &self.add_ons()))
-            .unwrap_or_default()
+        let priced = self.listed_price_of_order(order).filter(|_| !tickets.price.discounts.is_empty());
+        priced.map(|priced| priced.price_list.list.unearned(tickets, &self.add_ons())).unwrap_or_default()
     }
 
     pub(crate) fn withheld(&self, order: OrderId) -> i64 {
@@ -142,9 +126,7 @@ impl Sale {
     /// Returns the part of the unearned discount that a return is not charged, because it was already paid or waived.
     pub(super) fn covered_discount(&self, order: OrderId) -> i64 {
         // If 30 are unearned and earlier returns failed to collect 10 of them, 20 are settled.
-        let settled = self
-            .unearned_now(order)
-            .saturating_sub(self.uncovered_discount(order));
+        let settled = self.unearned_now(order).saturating_sub(self.uncovered_discount(order));
         settled.max(self.total_withheld(order))
     }
 
@@ -194,9 +176,7 @@ impl Sale {
     pub(super) fn record_withheld(&mut self, removal: &Removal) {
         let order = removal.order.id;
         if removal.withheld > 0 {
-            self.change_lineage(order, |it| {
-                it.withheld = it.withheld.saturating_add(removal.withheld)
-            });
+            self.change_lineage(order, |it| it.withheld = it.withheld.saturating_add(removal.withheld));
         }
         if let Some((origin, uncovered)) = self.origin(order).zip(removal.uncovered) {
             self.change_lineage(origin, |it| it.uncovered = uncovered);
@@ -208,9 +188,7 @@ impl Sale {
     pub(crate) fn record_retained(&mut self, old: &Removal) {
         let amount = old.retained().saturating_sub(old.withheld);
         if self.has(Feature::Reversals) && amount > 0 {
-            self.change_lineage(old.order.id, |it| {
-                it.retained = it.retained.saturating_add(amount)
-            });
+            self.change_lineage(old.order.id, |it| it.retained = it.retained.saturating_add(amount));
         }
     }
 
@@ -218,9 +196,7 @@ impl Sale {
     /// covers only `order`, because the cancellation visits every order.
     fn releasable(&self, order: OrderId, removal: Option<&Removal>) -> Vec<(OrderId, i64)> {
         if self.after_sale_header().status == EventStatus::Cancelled {
-            let all = self
-                .lineage(order)
-                .map(|it| it.withheld.saturating_add(it.retained));
+            let all = self.lineage(order).map(|it| it.withheld.saturating_add(it.retained));
             return Vec::from_iter(all.map(|amount| (order, amount)));
         }
         let withheld = self.total_withheld(order);
@@ -228,9 +204,7 @@ impl Sale {
             return Vec::new();
         }
         let needed = match removal {
-            Some(removal) => self
-                .unearned_discounts(order, self.remaining_tickets(removal))
-                .gross(),
+            Some(removal) => self.unearned_discounts(order, self.remaining_tickets(removal)).gross(),
             None => self.unearned_now(order),
         };
         // Release what was withheld beyond the discount that is still unearned, starting with this order.

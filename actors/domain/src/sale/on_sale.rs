@@ -50,9 +50,7 @@ impl Sale {
         if action != SaleAction::Checkout && self.entry_misses_event(now_ms) {
             return Err(Rejection::NoEntry);
         }
-        tickets
-            .into_iter()
-            .try_for_each(|ticket| self.check_ticket_deadlines(action, ticket, now_ms))
+        tickets.into_iter().try_for_each(|ticket| self.check_ticket_deadlines(action, ticket, now_ms))
     }
 
     fn check_while_not_open(&self, action: SaleAction, phase: Phase) -> Result<(), Rejection> {
@@ -63,9 +61,7 @@ impl Sale {
             // Commands logged before this guard existed allowed the remaining actions in any phase, and must replay
             // alike.
             _ if !self.has(Feature::SalesGuard) => Ok(()),
-            SaleAction::Checkout | SaleAction::Resale if is_cancelled => {
-                Err(Rejection::EventCancelled)
-            }
+            SaleAction::Checkout | SaleAction::Resale if is_cancelled => Err(Rejection::EventCancelled),
             SaleAction::Checkout => Ok(()),
             SaleAction::Quote if phase != Phase::Closed => Ok(()),
             SaleAction::Quote | SaleAction::Resale => Err(Rejection::NotOnSale { phase }),
@@ -82,8 +78,7 @@ impl Sale {
             return Ok(());
         }
         if let Some(section) = ticket.section.filter(|it| self.seating.is_withdrawn(*it))
-            && (action != SaleAction::Checkout
-                || self.section_status(section) != SectionStatus::Closed)
+            && (action != SaleAction::Checkout || self.section_status(section) != SectionStatus::Closed)
         {
             let from_ms = 0;
             return Err(Rejection::SectionNotOnSale { section, from_ms });
@@ -94,16 +89,10 @@ impl Sale {
             && slot.sold_until_ms <= now_ms
             && action != SaleAction::Checkout
         {
-            return Err(Rejection::SectionNotOnSale {
-                section,
-                from_ms: 0,
-            });
+            return Err(Rejection::SectionNotOnSale { section, from_ms: 0 });
         }
         // The organiser may keep the sales window open past the event's end, but resale ends with the event.
-        let assumed_end = || {
-            self.event_ends_ms()
-                .filter(|_| action == SaleAction::Resale)
-        };
+        let assumed_end = || self.event_ends_ms().filter(|_| action == SaleAction::Resale);
         match self.entry_ends_ms(ticket).or_else(assumed_end) {
             Some(until_ms) if until_ms <= now_ms => Err(Rejection::EntryEnded { until_ms }),
             _ if !self.has_entry(ticket, now_ms) => Err(Rejection::NoEntry),
@@ -116,8 +105,7 @@ impl Sale {
     pub(crate) fn may_lack_entry(&self, now_ms: u64) -> bool {
         let timetable = &self.after_sale.timetable;
         let has_ended = |end_ms| end_ms <= now_ms;
-        (timetable.has_gaps || timetable.first_end_ms.is_some_and(has_ended))
-            && self.has(Feature::SalesGuard)
+        (timetable.has_gaps || timetable.first_end_ms.is_some_and(has_ended)) && self.has(Feature::SalesGuard)
     }
 
     /// Checks that a hold can be paid now.
@@ -173,9 +161,8 @@ impl Sale {
             let types = &self.orders.prices()?.list(price?.version)?.list.types;
             types.get(usize::from(price?.tickets.get(at)?.kind))
         };
-        sections.enumerate().map(move |(at, section)| TicketClass {
-            kind: kind(at).map_or("", |kind| &kind.id),
-            section,
-        })
+        sections
+            .enumerate()
+            .map(move |(at, section)| TicketClass { kind: kind(at).map_or("", |kind| &kind.id), section })
     }
 }

@@ -64,24 +64,17 @@ impl Sale {
         let is_exchange = last_exchange.is_some_and(|(reversal, _)| *reversal as usize >= index)
             || rebookings.any(|it| it.reversal == Some(index as u32));
         // `Imposed` means that the buyer did not ask for the refund. `LetGo` is a buying group that was dissolved.
-        let group = record
-            .group_membership
-            .as_ref()
-            .map(|membership| membership.stage);
+        let group = record.group_membership.as_ref().map(|membership| membership.stage);
         Some(match last.reason {
             _ if is_exchange => OrderEnding::Exchanged,
             _ if last.resale_profit.is_some() => OrderEnding::Resold,
             ReversalReason::Dispute => OrderEnding::ChargedBack,
             ReversalReason::Voided | ReversalReason::Unsold => OrderEnding::Voided,
             ReversalReason::Imposed if group == Some(GroupStage::LetGo) => OrderEnding::GroupFailed,
-            ReversalReason::Imposed
-                if self.after_sale_header().status == EventStatus::Cancelled =>
-            {
+            ReversalReason::Imposed if self.after_sale_header().status == EventStatus::Cancelled => {
                 OrderEnding::EventCancelled
             }
-            ReversalReason::Imposed | ReversalReason::Requested | ReversalReason::Goodwill => {
-                OrderEnding::Refunded
-            }
+            ReversalReason::Imposed | ReversalReason::Requested | ReversalReason::Goodwill => OrderEnding::Refunded,
         })
     }
 

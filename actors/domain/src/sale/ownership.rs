@@ -22,8 +22,7 @@ impl Sale {
             Origin::Order { order } => {
                 // An order from a partial exchange may still have the contact that the first order has replaced.
                 let is_current = |order: &OrderId| self.buyer_of(*order) == Some(number);
-                self.buyer_of(order)
-                    .filter(|it| *it == number || !self.descendants(order).iter().any(is_current))
+                self.buyer_of(order).filter(|it| *it == number || !self.descendants(order).iter().any(is_current))
             }
             Origin::Note { order } => self.buyer_of(order),
             Origin::Checkout { order, .. } => self.unpaid_contact(order, Some(entry.partner)),
@@ -66,19 +65,14 @@ impl Sale {
     /// Returns the partner of an order, also before it is paid.
     pub fn seller_of(&self, order: OrderId) -> Option<PartnerId> {
         let placed = self.orders.get(order).map(|it| it.partner);
-        placed
-            .or_else(|| Some(self.payment(order)?.partner))
-            .or_else(|| Some(self.contact_entry(order)?.partner))
+        placed.or_else(|| Some(self.payment(order)?.partner)).or_else(|| Some(self.contact_entry(order)?.partner))
     }
 
     /// Returns the orders of this event that exchanges connect with an order, including itself.
     pub fn exchange_family(&self, order: OrderId) -> Vec<OrderId> {
         let first = self.first_order(order);
         let family = self.descendants(first);
-        let is_derived = |order| {
-            self.after_sale_record(order)
-                .is_some_and(|it| it.chosen_at_ms.is_some())
-        };
+        let is_derived = |order| self.after_sale_record(order).is_some_and(|it| it.chosen_at_ms.is_some());
         let is_first_known = !is_derived(first) || self.purchase_id(first).is_some();
         if is_first_known && family.contains(&order) {
             return family.into_iter().collect();
@@ -99,9 +93,7 @@ impl Sale {
     /// Returns whether the organiser itself has sold or imported an order that is booked to this partner.
     pub fn is_sold_in_house(&self, order: OrderId, partner: PartnerId) -> bool {
         let seller = self.policy().seller(partner);
-        let first_payment = self
-            .after_sale_record(self.first_order(order))
-            .and_then(|it| it.till.first());
+        let first_payment = self.after_sale_record(self.first_order(order)).and_then(|it| it.till.first());
         [PartnerId(0), HOUSE_BOX_OFFICE].contains(&partner)
             || self.is_imported(order)
             || first_payment.is_some_and(|it| it.purpose == crate::till::Purpose::Sale)
@@ -109,21 +101,11 @@ impl Sale {
     }
 
     fn exchanged_for(&self, order: OrderId) -> impl Iterator<Item = OrderId> {
-        self.after_sale_record(order)
-            .into_iter()
-            .flat_map(|record| {
-                // Log level 2 recorded only the heirs of a payment.
-                let funded_orders = record
-                    .funded_orders
-                    .iter()
-                    .filter(|_| record.exchanges.is_empty());
-                record
-                    .exchanges
-                    .iter()
-                    .map(|(_, new)| new)
-                    .chain(funded_orders)
-                    .copied()
-            })
+        self.after_sale_record(order).into_iter().flat_map(|record| {
+            // Log level 2 recorded only the heirs of a payment.
+            let funded_orders = record.funded_orders.iter().filter(|_| record.exchanges.is_empty());
+            record.exchanges.iter().map(|(_, new)| new).chain(funded_orders).copied()
+        })
     }
 
     /// Returns an order and all that its tickets were exchanged for.
@@ -142,50 +124,30 @@ impl Sale {
         if self.is_paid(order) {
             return self.contact_number(order);
         }
-        let contacts = self
-            .descendants(order)
-            .into_iter()
-            .filter_map(|it| self.contact_number(it));
+        let contacts = self.descendants(order).into_iter().filter_map(|it| self.contact_number(it));
         // Resetting test data deletes the orders, but not their personal data.
         contacts.max().or_else(|| {
             let mut numbers = self.vault.of_order(order);
-            numbers.rfind(|it| {
-                self.vault
-                    .get(*it)
-                    .is_some_and(|it| it.origin == Origin::Order { order })
-            })
+            numbers.rfind(|it| self.vault.get(*it).is_some_and(|it| it.origin == Origin::Order { order }))
         })
     }
 
     /// Several partners may have stored a checkout under one order ID.
     fn unpaid_contact(&self, order: OrderId, partner: Option<PartnerId>) -> Option<u32> {
-        self.vault
-            .checkouts(order..=order)
-            .find_map(|(_, number, entry)| {
-                let tags = &entry.envelope.tags;
-                let is_contact = matches!(entry.origin, Origin::Checkout { place: None, .. })
-                    && [tags.mail, tags.phone, tags.name] != [0; 3];
-                (is_contact && partner.is_none_or(|it| it == entry.partner)).then_some(number)
-            })
+        self.vault.checkouts(order..=order).find_map(|(_, number, entry)| {
+            let tags = &entry.envelope.tags;
+            let is_contact = matches!(entry.origin, Origin::Checkout { place: None, .. })
+                && [tags.mail, tags.phone, tags.name] != [0; 3];
+            (is_contact && partner.is_none_or(|it| it == entry.partner)).then_some(number)
+        })
     }
 
-    fn owner_of_holder(
-        &self,
-        number: u32,
-        entry: &VaultEntry,
-        order: OrderId,
-        place: u16,
-    ) -> Option<u32> {
+    fn owner_of_holder(&self, number: u32, entry: &VaultEntry, order: OrderId, place: u16) -> Option<u32> {
         // An exchange copies the holder, so the last ticket is the current one.
-        let tickets =
-            self.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default());
+        let tickets = self.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default());
         if let Some(ticket) = tickets.last() {
             let record = self.ticket_record(ticket)?;
-            return if record.is_given {
-                record.recipient
-            } else {
-                self.buyer_of(self.nth_order(ticket.order)?)
-            };
+            return if record.is_given { record.recipient } else { self.buyer_of(self.nth_order(ticket.order)?) };
         }
         // A former holder belongs to the person who had the ticket then. A gift stores its holder just before its
         // recipient.
@@ -196,9 +158,7 @@ impl Sale {
                     && it.at_ms <= entry.at_ms
             })
         });
-        recipient
-            .map(|it| self.last_correction(it, order))
-            .or_else(|| self.buyer_of(order))
+        recipient.map(|it| self.last_correction(it, order)).or_else(|| self.buyer_of(order))
     }
 
     fn last_correction(&self, number: u32, order: OrderId) -> u32 {

@@ -72,48 +72,33 @@ impl Sale {
         let argument = |offset| Some(feed.word(at.checked_add(offset)?)?.1);
         let ticket = || {
             let place = u16::try_from(argument(1)?).ok()?;
-            let record = self.ticket_record(TicketNumber {
-                order: number,
-                place,
-            })?;
+            let record = self.ticket_record(TicketNumber { order: number, place })?;
             Some((place, record, argument(2)?))
         };
         let update = match tag {
             FeedTag::Argument => return None,
             FeedTag::DateChange => {
                 let schedule = self.after_sale_header().schedule?;
-                let is_relevant = argument(1)? == schedule.moves
-                    && (0..=number).any(|it| self.nth_order_of(partner, it).is_some());
+                let is_relevant =
+                    argument(1)? == schedule.moves && (0..=number).any(|it| self.nth_order_of(partner, it).is_some());
                 return is_relevant.then_some(Update::DateChange(schedule));
             }
             FeedTag::Changed => OrderUpdate::Changed,
             FeedTag::Refund => {
                 let index = argument(1)?;
-                let reversal = self
-                    .reversals(self.nth_order(number)?)
-                    .get(index as usize)?;
+                let reversal = self.reversals(self.nth_order(number)?).get(index as usize)?;
                 OrderUpdate::Refund { index, reversal }
             }
             FeedTag::Scan => {
                 let (place, record, hash) = ticket()?;
-                let scan = record
-                    .scans
-                    .iter()
-                    .find(|it| scan_hash(it.id, &it.gate) == hash);
+                let scan = record.scans.iter().find(|it| scan_hash(it.id, &it.gate) == hash);
                 let scan = scan.filter(|it| it.used_valid_code())?;
                 OrderUpdate::Scan { place, scan }
             }
             FeedTag::ScanUndone => {
                 let (place, record, hash) = ticket()?;
-                let (id, gate) = record
-                    .undone
-                    .iter()
-                    .find(|it| scan_hash(it.0, &it.1) == hash)?;
-                OrderUpdate::ScanUndone {
-                    place,
-                    id: *id,
-                    gate,
-                }
+                let (id, gate) = record.undone.iter().find(|it| scan_hash(it.0, &it.1) == hash)?;
+                OrderUpdate::ScanUndone { place, id: *id, gate }
             }
         };
         Some(Update::Order(self.nth_order_of(partner, number)?, update))
@@ -152,11 +137,7 @@ impl Sale {
     }
 
     pub(crate) fn feed_scan(&mut self, tag: FeedTag, ticket: TicketNumber, id: u64, gate: &str) {
-        self.feed_words(
-            tag,
-            ticket.order,
-            &[ticket.place.into(), scan_hash(id, gate)],
-        );
+        self.feed_words(tag, ticket.order, &[ticket.place.into(), scan_hash(id, gate)]);
     }
 
     fn feed_words(&mut self, tag: FeedTag, order: u32, arguments: &[u32]) {

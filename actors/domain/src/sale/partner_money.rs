@@ -60,13 +60,7 @@ impl Sale {
             read_posting(posting, |currency, item, amount| {
                 if let Some((item, signed)) = buyer_item(item, amount) {
                     add(order.partner, currency, at_ms, item, signed);
-                    add(
-                        order.partner,
-                        currency,
-                        at_ms,
-                        PartnerItem::CollectedByOthers,
-                        amount,
-                    );
+                    add(order.partner, currency, at_ms, PartnerItem::CollectedByOthers, amount);
                 }
             });
         }
@@ -79,13 +73,7 @@ impl Sale {
         };
         for leg in posting.legs.iter() {
             if let Some(partner) = partner_of(leg) {
-                add(
-                    partner,
-                    leg.currency,
-                    at_ms,
-                    item,
-                    leg.amount.wrapping_neg(),
-                );
+                add(partner, leg.currency, at_ms, item, leg.amount.wrapping_neg());
             }
         }
     }
@@ -98,13 +86,7 @@ impl Sale {
             self.read_collected(id, |at_ms, item, amount| {
                 if let Some((item, signed)) = buyer_item(item, amount) {
                     add(order.partner, self.currency(), at_ms, item, signed);
-                    add(
-                        order.partner,
-                        self.currency(),
-                        at_ms,
-                        PartnerItem::Commission,
-                        amount,
-                    );
+                    add(order.partner, self.currency(), at_ms, PartnerItem::Commission, amount);
                 }
             });
         }
@@ -119,11 +101,7 @@ impl Sale {
         PartnerSummary {
             partners: partners.into_iter().collect(),
             sellers: self.policy().sellers.clone(),
-            balances: self
-                .ledger()
-                .balances()
-                .filter(|it| partner_of(it).is_some())
-                .collect(),
+            balances: self.ledger().balances().filter(|it| partner_of(it).is_some()).collect(),
             period_ms: first_ms..last_ms.saturating_add(1),
         }
     }

@@ -11,11 +11,7 @@ use crate::sale::Sale;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PaymentTask {
     /// Polls a payment's status. If `is_over`, the payment is no longer awaited and should be closed.
-    Ask {
-        order: OrderId,
-        provider: ShortString,
-        is_over: bool,
-    },
+    Ask { order: OrderId, provider: ShortString, is_over: bool },
     Refund {
         order: OrderId,
         provider: ShortString,
@@ -92,9 +88,7 @@ impl Sale {
 
     /// Returns the exclusive upper bound of the indexes for `payment_at`.
     pub fn payment_slot_count(&self) -> u32 {
-        self.orders
-            .payments()
-            .map_or(0, |it| it.table().slot_count())
+        self.orders.payments().map_or(0, |it| it.table().slot_count())
     }
 
     /// Adds a changed order to the order feed.
@@ -139,17 +133,14 @@ impl Sale {
             is_ready(payment.order, Step::Refund { parts })
         });
         let refunds = owing.flat_map(|payment| {
-            let owed = (payment.charges.iter())
-                .flat_map(|charge| charge.due_refunds().map(move |refund| (charge, refund)));
+            let owed =
+                (payment.charges.iter()).flat_map(|charge| charge.due_refunds().map(move |refund| (charge, refund)));
             owed.map(|(charge, refund)| PaymentTask::Refund {
                 order: payment.order,
                 provider: payment.provider_of(charge),
                 reference: charge.reference.clone(),
                 number: refund.number,
-                money: Money {
-                    amount: refund.amount,
-                    ..charge.money
-                },
+                money: Money { amount: refund.amount, ..charge.money },
                 parts: refund_count(payment),
                 is_part: !charge.partial_refunds().is_empty(),
             })
@@ -175,9 +166,7 @@ impl Sale {
             let unmatched = payments.unmatched();
             let owing = payments.owing().filter(|payment| !payment.is_unmatched());
             let is_only_open = |payment: &&Payment| !payment.is_unmatched() && !payment.is_owing();
-            unmatched
-                .chain(owing)
-                .chain(payments.open().filter(is_only_open))
+            unmatched.chain(owing).chain(payments.open().filter(is_only_open))
         })
     }
 
@@ -195,11 +184,7 @@ impl Sale {
     pub fn payment_counts(&self) -> PaymentCounts {
         let counts = self.orders.payments().map_or([0; 3], Payments::counts);
         let [open, owing, unmatched] = counts.map(|count| count as u32);
-        PaymentCounts {
-            open,
-            owing,
-            unmatched,
-        }
+        PaymentCounts { open, owing, unmatched }
     }
 }
 

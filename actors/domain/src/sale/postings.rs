@@ -33,13 +33,7 @@ impl Sale {
             .and_then(Payment::paying_charge)
             .map_or(FundSource::Partner, |_| FundSource::Payment { order });
         let price = price.filter(|price| price.total > 0 && self.is_paid(order));
-        price
-            .map(|price| Fund {
-                source,
-                amount: price.total,
-            })
-            .into_iter()
-            .collect()
+        price.map(|price| Fund { source, amount: price.total }).into_iter().collect()
     }
 
     /// Returns the time and amount of each sum that the order's partner collected (positive) or must refund (negative).
@@ -54,17 +48,11 @@ impl Sale {
     }
 
     pub(crate) fn is_paid(&self, order: OrderId) -> bool {
-        self.orders
-            .get(order)
-            .is_some_and(|record| record.state == OrderState::Paid)
+        self.orders.get(order).is_some_and(|record| record.state == OrderState::Paid)
     }
 
     /// Updates an order's after-sale record, creating it if necessary.
-    pub(crate) fn change_after_sale_record(
-        &mut self,
-        order: OrderId,
-        change: impl FnOnce(&mut AfterSaleRecord),
-    ) {
+    pub(crate) fn change_after_sale_record(&mut self, order: OrderId, change: impl FnOnce(&mut AfterSaleRecord)) {
         if self.after_sale_record(order).is_none() {
             let record = AfterSaleRecord {
                 funds: self.funds(order),
@@ -104,12 +92,7 @@ impl Sale {
             referral,
         };
         let price_list = self.orders.prices()?.list(price.version)?;
-        Some(Shares::from_price(
-            price,
-            &price_list.list,
-            sections,
-            parties,
-        ))
+        Some(Shares::from_price(price, &price_list.list, sections, parties))
     }
 
     /// Splits the price of the tickets that an order has now.
@@ -138,12 +121,11 @@ impl Sale {
         self.adopt_referral(order);
         self.notify(order, OutboxTopic::Placed);
         let currency = self.currency();
-        self.draft_cached_earnings(order, currency)
-            .unwrap_or_else(|| {
-                let shares = self.shares_of(order);
-                shares.credit(&mut self.after_sale.ledger, currency);
-                shares.total()
-            })
+        self.draft_cached_earnings(order, currency).unwrap_or_else(|| {
+            let shares = self.shares_of(order);
+            shares.credit(&mut self.after_sale.ledger, currency);
+            shares.total()
+        })
     }
 
     /// Drafts the shares through a cache of recent identical orders. Returns `None` if they cannot be cached because
@@ -156,11 +138,7 @@ impl Sale {
         }
         let price = self.orders.price_of(order)?;
         let seller = (record.partner, self.seating.sold(record.sold)?.channel);
-        if let Some(cached) = self
-            .after_sale
-            .share_cache
-            .find(|cached| cached.matches(price, policy, seller))
-        {
+        if let Some(cached) = self.after_sale.share_cache.find(|cached| cached.matches(price, policy, seller)) {
             // Every test and simulation that sells twice checks the cache.
             debug_assert_eq!(cached.shares, self.shares_of(order));
             cached.shares.credit(&mut self.after_sale.ledger, currency);
@@ -185,15 +163,11 @@ impl Sale {
     pub(crate) fn post_sale(&mut self, order: OrderId, partner: PartnerId, channel: ChannelId) {
         self.adopt_referral(order);
         if let Some(legs) = self.cached_legs(order, (partner, channel)) {
-            debug_assert_eq!(
-                legs,
-                self.shares_of(order).collected_by(partner, self.currency())
-            );
+            debug_assert_eq!(legs, self.shares_of(order).collected_by(partner, self.currency()));
             self.notify(order, OutboxTopic::Placed);
             let ledger = &mut self.after_sale.ledger;
             if let Some(number) = ledger.post_legs(self.now_ms, Cause::Sale, order, legs) {
-                self.after_sale
-                    .notify(self.level, self.now_ms, number, OutboxTopic::Posting);
+                self.after_sale.notify(self.level, self.now_ms, number, OutboxTopic::Posting);
             }
         } else {
             let total = self.draft_earnings(order);
@@ -220,9 +194,7 @@ impl Sale {
         let policy = self.after_sale.policy_at(sold.index());
         let price = self.orders.prices()?.order_price(sold)?;
         let cache = &self.after_sale.share_cache;
-        let legs = &cache
-            .find(|cached| cached.matches(price, policy, seller))?
-            .collected;
+        let legs = &cache.find(|cached| cached.matches(price, policy, seller))?.collected;
         (legs.first()?.currency == self.currency()).then(|| Arc::clone(legs))
     }
 
@@ -232,11 +204,7 @@ impl Sale {
     }
 
     /// Changes an order's payment, and drafts the resulting difference in cash.
-    pub(crate) fn update_payment_and_draft<T>(
-        &mut self,
-        order: OrderId,
-        change: impl FnOnce(&mut Orders) -> T,
-    ) -> T {
+    pub(crate) fn update_payment_and_draft<T>(&mut self, order: OrderId, change: impl FnOnce(&mut Orders) -> T) -> T {
         // Take out the old balances and add the new ones, so that only the difference remains.
         self.draft_cash(order, -1);
         let result = change(&mut self.orders);
@@ -276,9 +244,7 @@ impl Sale {
     }
 
     pub(crate) fn credit_voucher(&mut self, key: u128, amount: i64) {
-        self.after_sale
-            .vouchers
-            .update(key, |balance| *balance = balance.wrapping_add(amount));
+        self.after_sale.vouchers.update(key, |balance| *balance = balance.wrapping_add(amount));
         self.draft(Account::Vouchers, amount.wrapping_neg());
     }
 
@@ -293,8 +259,7 @@ impl Sale {
             if !self.has(Feature::Reversals) && cause.amends_a_sale() {
                 self.after_sale.level_2_postings.insert((order, number));
             }
-            self.after_sale
-                .notify(self.level, self.now_ms, number, OutboxTopic::Posting);
+            self.after_sale.notify(self.level, self.now_ms, number, OutboxTopic::Posting);
         }
         if self.after_sale.ledger.draft_derived() {
             self.post(Cause::Transfer, order);
@@ -308,8 +273,7 @@ impl Sale {
             return;
         }
         if let Some(record) = self.orders.get(order) {
-            self.after_sale
-                .notify(self.level, self.now_ms, record.sold.index(), topic);
+            self.after_sale.notify(self.level, self.now_ms, record.sold.index(), topic);
         }
     }
 }
@@ -320,13 +284,7 @@ pub(crate) fn withdraw_funds(funds: &mut Vec<Fund>, mut amount: i64) -> Vec<Fund
     for fund in funds.iter_mut().rev() {
         let part = fund.amount.min(amount);
         if part > 0 {
-            drawn.insert(
-                0,
-                Fund {
-                    amount: part,
-                    ..*fund
-                },
-            );
+            drawn.insert(0, Fund { amount: part, ..*fund });
             fund.amount = fund.amount.saturating_sub(part);
             amount = amount.saturating_sub(part);
         }

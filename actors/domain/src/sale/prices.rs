@@ -9,9 +9,7 @@ use crate::features::Feature;
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::orders::{PriceList, PriceQuery};
 use crate::outcome::SeatRuns;
-use crate::price::{
-    Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, Scratch, Step,
-};
+use crate::price::{Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, Scratch, Step};
 use crate::rejection::Rejection;
 use crate::sale::{HoldLookup, Sale, SaleAction};
 use crate::shared_codes::Allowance;
@@ -59,20 +57,13 @@ impl Sale {
 
     /// Returns the price to report to the partner that placed a hold, even if the hold has since become an order.
     /// Returns `None` if the ID now refers to a hold with another partner or other places.
-    pub fn reported_price(
-        &self,
-        id: HoldId,
-        partner: PartnerId,
-        places: &SeatRuns,
-    ) -> Option<PriceWithList> {
+    pub fn reported_price(&self, id: HoldId, partner: PartnerId, places: &SeatRuns) -> Option<PriceWithList> {
         let is_same = |owner: PartnerId, seats: &SeatRuns| owner == partner && seats == places;
         // Skip the lookup in a sale without prices.
         self.orders.prices()?;
         match self.look_up_hold(id) {
             HoldLookup::Held(hold) if is_same(hold.partner, &hold.seats) => self.price_of_hold(id),
-            HoldLookup::Ordered(order) if is_same(order.partner, &order.seats) => {
-                self.price_of_order(order.id)
-            }
+            HoldLookup::Ordered(order) if is_same(order.partner, &order.seats) => self.price_of_order(order.id),
             _ => None,
         }
     }
@@ -80,16 +71,10 @@ impl Sale {
     /// Returns the price of an order's tickets. From log level 3 on it is at most the money that pays for them.
     pub fn price_of_order(&self, id: OrderId) -> Option<PriceWithList> {
         let mut priced = self.listed_price_of_order(id)?;
-        if let Some(record) = self
-            .after_sale_record(id)
-            .filter(|_| self.has(Feature::NetOrderPrices))
-        {
+        if let Some(record) = self.after_sale_record(id).filter(|_| self.has(Feature::NetOrderPrices)) {
             let channel = self.seating.sold(self.orders.get(id)?.sold)?.channel;
             let paid = record.paid(!self.is_paid(id));
-            priced.price = priced
-                .price_list
-                .list
-                .net_price(&priced.price, paid, channel);
+            priced.price = priced.price_list.list.net_price(&priced.price, paid, channel);
         }
         Some(priced)
     }
@@ -103,16 +88,13 @@ impl Sale {
     #[inline]
     pub(crate) fn add_ons(&self) -> Vec<PriceLocation> {
         let spot = |section: u16| match self.venue.sections.get(usize::from(section))? {
-            SectionPlan::General { category, .. } => Some(PriceLocation {
-                category: *category,
-                section: Some(section),
-            }),
+            SectionPlan::General { category, .. } => {
+                Some(PriceLocation { category: *category, section: Some(section) })
+            }
             SectionPlan::Seated { .. } => None,
         };
         let additions = self.inventory().additions.iter();
-        additions
-            .filter_map(|addition| spot(addition.section))
-            .collect()
+        additions.filter_map(|addition| spot(addition.section)).collect()
     }
 
     /// Assigns a section to each ticket without one, if the price is the same in all sections of its category.
@@ -124,8 +106,7 @@ impl Sale {
         now_ms: u64,
     ) -> Vec<PriceLocation> {
         let unknown = spots.iter().filter(|spot| spot.section.is_none());
-        let mut sections: BTreeMap<u16, Vec<u16>> =
-            unknown.map(|spot| (spot.category, Vec::new())).collect();
+        let mut sections: BTreeMap<u16, Vec<u16>> = unknown.map(|spot| (spot.category, Vec::new())).collect();
         if sections.is_empty() || !self.has(Feature::QuotesFindSections) {
             return spots.to_vec();
         }
@@ -134,9 +115,8 @@ impl Sale {
             let mut last = None;
             let mut add = |category| {
                 if last.replace(category) != Some(category)
-                    && let Some(candidates) = sections
-                        .get_mut(&category)
-                        .filter(|candidates| candidates.last() != Some(&index))
+                    && let Some(candidates) =
+                        sections.get_mut(&category).filter(|candidates| candidates.last() != Some(&index))
                 {
                     candidates.push(index);
                 }
@@ -145,19 +125,15 @@ impl Sale {
                 SectionPlan::General { category, .. } => add(*category),
                 // On a train or bus line, the trip decides the sections.
                 SectionPlan::Seated { .. } if self.inventory().line.is_some() => {}
-                SectionPlan::Seated { rows, .. } => rows
-                    .iter()
-                    .flat_map(|row| &row.seats)
-                    .for_each(|seat| add(seat.category)),
+                SectionPlan::Seated { rows, .. } => {
+                    rows.iter().flat_map(|row| &row.seats).for_each(|seat| add(seat.category))
+                }
             }
         }
         let is_on_sale = |index: &u16| {
             let ticket = self.ticket_classes([Some(*index)].into_iter(), None);
             // `NoEntry` is tolerated, because an entry rule may depend on the ticket type, which is not known yet.
-            matches!(
-                self.check_on_sale(SaleAction::Quote, ticket, now_ms),
-                Ok(()) | Err(Rejection::NoEntry)
-            )
+            matches!(self.check_on_sale(SaleAction::Quote, ticket, now_ms), Ok(()) | Err(Rejection::NoEntry))
         };
         // A section affects the price only through the rules that list it, and by being an add-on.
         let price_factors = |index: u16| {
@@ -167,9 +143,7 @@ impl Sale {
                 slot_lists.chain([&rule.sections])
             });
             let is_add_on = add_ons.iter().any(|spot| spot.section == Some(index));
-            lists
-                .map(move |sections| sections.binary_search(&index).is_ok())
-                .chain([is_add_on])
+            lists.map(move |sections| sections.binary_search(&index).is_ok()).chain([is_add_on])
         };
         // One section can represent a category if all its sections on sale have the same price factors.
         let pick_section = |all: Vec<u16>| {
@@ -178,14 +152,10 @@ impl Sale {
                 // None is on sale. Pick one anyway, so that a quote is rejected with that section's reason.
                 return all.last().copied();
             };
-            on_sale
-                .all(|index| price_factors(index).eq(price_factors(last)))
-                .then_some(last)
+            on_sale.all(|index| price_factors(index).eq(price_factors(last))).then_some(last)
         };
-        let picked: BTreeMap<_, _> = sections
-            .into_iter()
-            .map(|(category, all)| (category, pick_section(all)))
-            .collect();
+        let picked: BTreeMap<_, _> =
+            sections.into_iter().map(|(category, all)| (category, pick_section(all))).collect();
         let locate = |spot: &PriceLocation| PriceLocation {
             section: spot.section.or_else(|| *picked.get(&spot.category)?),
             ..*spot
@@ -194,19 +164,10 @@ impl Sale {
     }
 
     /// Prices a basket as if `list` were current, using the sale's add-ons, promo codes and discount usage.
-    pub fn preview(
-        &self,
-        list: &List,
-        basket: &Basket<'_>,
-        on_step: impl FnMut(Step),
-    ) -> Result<Price, PricingError> {
+    pub fn preview(&self, list: &List, basket: &Basket<'_>, on_step: impl FnMut(Step)) -> Result<Price, PricingError> {
         let add_ons = &self.add_ons();
         let spots = &self.assign_sections(list, basket.spots, add_ons, basket.now_ms);
-        let basket = Basket {
-            spots,
-            add_ons,
-            ..*basket
-        };
+        let basket = Basket { spots, add_ons, ..*basket };
         match self.orders.prices() {
             Some(prices) => prices.preview(list, &basket, on_step),
             None => list.price(&basket, &mut Scratch::default(), on_step),
@@ -214,10 +175,7 @@ impl Sale {
     }
 
     fn priced(&self, price: &Arc<Price>) -> Option<PriceWithList> {
-        Some(PriceWithList {
-            price: Arc::clone(price),
-            price_list: self.price_list_of(price.version)?,
-        })
+        Some(PriceWithList { price: Arc::clone(price), price_list: self.price_list_of(price.version)? })
     }
 
     /// Prices tickets, reporting each pricing step to `on_step`. A quote is not binding: only a hold locks the price.
@@ -228,14 +186,7 @@ impl Sale {
         allowances: &[Allowance],
         on_step: impl FnMut(Step),
     ) -> Result<PriceWithList, Rejection> {
-        let QuoteQuery {
-            now_ms,
-            partner,
-            channel,
-            buyer,
-            options,
-            spots,
-        } = *enquiry;
+        let QuoteQuery { now_ms, partner, channel, buyer, options, spots } = *enquiry;
         let prices = self.orders.prices().ok_or(Rejection::NoPrices)?;
         // Counting the categories visits every section, which a quote for standing places can avoid.
         let categories = core::cell::LazyCell::new(|| self.venue.categories());

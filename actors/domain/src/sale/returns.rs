@@ -123,9 +123,7 @@ impl Sale {
         let order = self.order(id).ok_or(Rejection::UnknownOrder)?;
         // Positions are 16 bits wide, so a larger order cannot be split.
         if !places.is_empty() && all.len() != self.seating.tickets_in(&order.seats) as usize {
-            return Err(Rejection::TooMuchToKeep {
-                max: u16::MAX.into(),
-            });
+            return Err(Rejection::TooMuchToKeep { max: u16::MAX.into() });
         }
         let mut places = places.to_vec();
         places.sort_unstable();
@@ -137,21 +135,16 @@ impl Sale {
             self.ticket_of(id, *place)?;
         }
         // Separate the removed tickets from the remaining ones.
-        let is_removed = |ticket: &Ticket| {
-            places.is_empty() || places.binary_search(&ticket.number.place).is_ok()
-        };
-        let remaining_sections: Vec<Option<u16>> = all
-            .iter()
-            .map(|ticket| (!is_removed(ticket)).then(|| self.bought_place(ticket).section))
-            .collect();
+        let is_removed = |ticket: &Ticket| places.is_empty() || places.binary_search(&ticket.number.place).is_ok();
+        let remaining_sections: Vec<Option<u16>> =
+            all.iter().map(|ticket| (!is_removed(ticket)).then(|| self.bought_place(ticket).section)).collect();
         let priced = self.listed_price_of_order(id);
         let paid = priced.iter().flat_map(|priced| &priced.price.tickets);
         let prices = std::iter::zip(&all, paid)
             .filter(|(ticket, _)| is_removed(ticket))
             .map(|(ticket, paid)| (ticket.number.place, paid.price))
             .collect();
-        let (tickets, remaining): (Vec<Ticket>, Vec<Ticket>) =
-            all.into_iter().partition(is_removed);
+        let (tickets, remaining): (Vec<Ticket>, Vec<Ticket>) = all.into_iter().partition(is_removed);
         if !remaining.is_empty() {
             // Otherwise the order could count towards its group without having a group ticket.
             self.check_not_awaiting_group(id)?;
@@ -162,8 +155,7 @@ impl Sale {
         }
         // Price the remaining tickets. Whatever they do not need of the order's funds is refundable.
         let priced = priced.filter(|_| !remaining.is_empty());
-        let rest = priced
-            .and_then(|priced| self.remainder(&order, &priced, &remaining_sections, repricing));
+        let rest = priced.and_then(|priced| self.remainder(&order, &priced, &remaining_sections, repricing));
         let sections: Vec<u16> = remaining_sections.into_iter().flatten().collect();
         let (worth, shares) = self.removed_value(id, rest.as_ref(), &sections);
         let rest = rest.map(|rest| rest.price);
@@ -202,9 +194,7 @@ impl Sale {
         if self.is_disputed(order) {
             return Err(Rejection::OrderDisputed);
         }
-        let mut records = tickets
-            .iter()
-            .filter_map(|ticket| self.ticket_record(ticket.number));
+        let mut records = tickets.iter().filter_map(|ticket| self.ticket_record(ticket.number));
         // `planted` is true only when a mutation test switches on that deliberate bug.
         if records.any(TicketRecord::has_entered) && !planted(Bug::UsedTicketReturned) {
             return Err(Rejection::TicketUsed);
@@ -213,13 +203,8 @@ impl Sale {
     }
 
     pub(crate) fn check_unleased(&self, order: OrderId) -> Result<(), Rejection> {
-        match self
-            .after_sale_record(order)
-            .and_then(|record| record.lease.as_ref())
-        {
-            Some(lease) if lease.stage == LeaseStage::Open => Err(Rejection::LeaseRunning {
-                until_ms: lease.until_ms,
-            }),
+        match self.after_sale_record(order).and_then(|record| record.lease.as_ref()) {
+            Some(lease) if lease.stage == LeaseStage::Open => Err(Rejection::LeaseRunning { until_ms: lease.until_ms }),
             _ => Ok(()),
         }
     }
@@ -249,20 +234,13 @@ impl Sale {
     }
 
     /// Implements `apply_removal` by recording a reversal, which divides the money into refunded, credited and retained.
-    fn reverse_tickets(
-        &mut self,
-        removal: Removal,
-        credit: i64,
-        changes: &mut Vec<Change>,
-    ) -> (SeatRuns, Vec<Fund>) {
+    fn reverse_tickets(&mut self, removal: Removal, credit: i64, changes: &mut Vec<Change>) -> (SeatRuns, Vec<Fund>) {
         let mut reversal = self.begin_reversal(removal.order.id, removal.reason);
         let funds = Fund::total(&reversal.funds);
         reversal.repay_funds(removal.price_refund().saturating_sub(credit));
         reversal.repay_premium(removal.premium);
         if removal.released_refund > 0 {
-            reversal.repay_retained(removal.released_refund, |source| {
-                !self.has_lost_dispute(source)
-            });
+            reversal.repay_retained(removal.released_refund, |source| !self.has_lost_dispute(source));
         }
         let credited = withdraw_funds(&mut reversal.funds, credit);
         let (order, retained_shares) = (removal.order.id, removal.retained_shares());
@@ -302,35 +280,25 @@ impl Sale {
 
     /// Removes the tickets from the order and releases their seats, without moving money.
     pub(crate) fn vacate(&mut self, removal: Removal, changes: &mut Vec<Change>) -> SeatRuns {
-        let Removal {
-            order,
-            tickets,
-            remaining,
-            remaining_price: rest,
-            ..
-        } = removal;
+        let Removal { order, tickets, remaining, remaining_price: rest, .. } = removal;
         self.change_after_sale_record(order.id, |after_sale| {
             if !remaining.is_empty() {
-                after_sale
-                    .gone
-                    .extend(tickets.iter().map(|ticket| ticket.number.place));
+                after_sale.gone.extend(tickets.iter().map(|ticket| ticket.number.place));
                 after_sale.gone.sort_unstable();
             }
         });
         // Reset each removed ticket's record, except for its scan history, gift recipient and barcode.
         for ticket in &tickets {
             if self.ticket_record(ticket.number).is_some() {
-                self.after_sale
-                    .ticket_records
-                    .update(ticket.number, |record| {
-                        *record = TicketRecord {
-                            scans: core::mem::take(&mut record.scans),
-                            undone: core::mem::take(&mut record.undone),
-                            recipient: record.recipient.filter(|_| record.is_given),
-                            barcode: record.barcode,
-                            ..TicketRecord::default()
-                        };
-                    });
+                self.after_sale.ticket_records.update(ticket.number, |record| {
+                    *record = TicketRecord {
+                        scans: core::mem::take(&mut record.scans),
+                        undone: core::mem::take(&mut record.undone),
+                        recipient: record.recipient.filter(|_| record.is_given),
+                        barcode: record.barcode,
+                        ..TicketRecord::default()
+                    };
+                });
             }
         }
         let Ok(cancellation) = self.orders.check_cancel(order.id, order.partner) else {
@@ -342,8 +310,7 @@ impl Sale {
         let freed = self.places_of_tickets(&tickets);
         let remaining_places = self.places_of_tickets(&remaining);
         let seats = remaining_places.seats();
-        self.seating
-            .release_sold_part(cancellation.sold(), &freed, remaining_places);
+        self.seating.release_sold_part(cancellation.sold(), &freed, remaining_places);
         if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
             let buyer = self.seating.buyer(order.partner, order.buyer);
             prices.shrink(cancellation.sold(), rest, buyer);

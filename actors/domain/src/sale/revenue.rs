@@ -46,8 +46,7 @@ pub struct RevenueLine {
 impl Sale {
     /// Returns the exclusive upper bound of the `numbers` for `revenue_lines`.
     pub fn revenue_len(&self) -> u32 {
-        self.orders_placed()
-            .max(self.ledger().postings_len() as u32)
+        self.orders_placed().max(self.ledger().postings_len() as u32)
     }
 
     /// Returns a period that contains all lines.
@@ -64,12 +63,7 @@ impl Sale {
         let mut add = |at_ms: u64, currency: Currency, item: RevenueItem, amount: i64| {
             let has_currency = currency != [0; 3];
             if amount != 0 && has_currency {
-                add(RevenueLine {
-                    at_ms,
-                    currency,
-                    item,
-                    amount,
-                });
+                add(RevenueLine { at_ms, currency, item, amount });
             }
         };
         let currency = self.currency();
@@ -84,9 +78,7 @@ impl Sale {
                 });
             }
             if let Some(order) = self.nth_order(number) {
-                self.read_tickets(order, |at_ms, item, amount| {
-                    add(at_ms, currency, item, amount)
-                });
+                self.read_tickets(order, |at_ms, item, amount| add(at_ms, currency, item, amount));
                 self.read_collected(order, |at_ms, item, amount| {
                     add(at_ms, currency, item, amount);
                     // `read_posting` counts the partner's net balance as commission, so add the collected money back.
@@ -133,11 +125,7 @@ impl Sale {
     }
 
     /// Reports each amount that the order's partner collected or refunded, at the time it was posted.
-    pub(super) fn read_collected(
-        &self,
-        order: OrderId,
-        mut add: impl FnMut(u64, RevenueItem, i64),
-    ) {
+    pub(super) fn read_collected(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
         let mut movements = self.partner_cash_flows(order);
         // Seats leased to an offline box office are posted as sold, and unsold ones are later deducted from the first
         // movement. Undo that, and report each deduction at its own time.
@@ -155,11 +143,7 @@ impl Sale {
 }
 
 fn sales_or_refunds(amount: i64) -> RevenueItem {
-    if amount < 0 {
-        RevenueItem::Refunds
-    } else {
-        RevenueItem::Sales
-    }
+    if amount < 0 { RevenueItem::Refunds } else { RevenueItem::Sales }
 }
 
 pub(super) fn read_posting(posting: &Posting, mut add: impl FnMut(Currency, RevenueItem, i64)) {
@@ -175,9 +159,7 @@ pub(super) fn read_posting(posting: &Posting, mut add: impl FnMut(Currency, Reve
             Cause::Sale | Cause::Referral | Cause::Stray => Some(Sales),
             Cause::Return | Cause::Refund | Cause::Dispute => Some(Refunds),
             // A resale premium is in the payment or refund beside it, and is not revenue.
-            Cause::Exchange | Cause::Resale if leg.account == Account::ResaleProfit => {
-                Some(sales_or_refunds(credit))
-            }
+            Cause::Exchange | Cause::Resale if leg.account == Account::ResaleProfit => Some(sales_or_refunds(credit)),
             Cause::Exchange | Cause::Resale => Some(sales_or_refunds(debit)),
         };
         match leg.account {

@@ -43,12 +43,10 @@ impl Sale {
     #[inline]
     pub(crate) fn scheduled_close_ms(&self) -> Option<u64> {
         let schedule = self.after_sale_header().schedule.as_ref()?;
-        schedule
-            .sale_closes_at_ms
-            .or_else(|| match self.after_sale.timetable.gates_close_ms() {
-                Some(_) => None,
-                None => self.event_ends_ms(),
-            })
+        schedule.sale_closes_at_ms.or_else(|| match self.after_sale.timetable.gates_close_ms() {
+            Some(_) => None,
+            None => self.event_ends_ms(),
+        })
     }
 
     /// Returns the phase that buyers see. The stored phase does not change when the sales window closes, so that moving
@@ -71,16 +69,11 @@ impl Sale {
     /// Returns when the sales window opens, if the sale is waiting for that.
     #[inline]
     pub(crate) fn opening_due_ms(&self) -> Option<u64> {
-        self.sale_opens_ms()
-            .filter(|at_ms| *at_ms > self.now_ms && self.phase != Phase::Closed)
+        self.sale_opens_ms().filter(|at_ms| *at_ms > self.now_ms && self.phase != Phase::Closed)
     }
 
     pub(crate) fn open_if_due(&mut self, changes: &mut Vec<Change>) {
-        if self.phase == Phase::Announced
-            && self
-                .sale_opens_ms()
-                .is_some_and(|at_ms| at_ms <= self.now_ms)
-        {
+        if self.phase == Phase::Announced && self.sale_opens_ms().is_some_and(|at_ms| at_ms <= self.now_ms) {
             self.set_phase(Phase::Open, changes);
         }
     }
@@ -96,10 +89,7 @@ impl Sale {
     pub fn ticket_starts_ms(&self, ticket: &Ticket) -> u64 {
         let (section, mut bought_with) = (ticket.place.section, Vec::new());
         if self.follows_slot(section) {
-            let orders = self
-                .party_orders(ticket.order)
-                .into_iter()
-                .chain([ticket.order]);
+            let orders = self.party_orders(ticket.order).into_iter().chain([ticket.order]);
             for order in orders.filter_map(|id| self.order(id)) {
                 bought_with.extend(order.seats.as_slice().iter().map(|run| run.section));
             }
@@ -109,14 +99,11 @@ impl Sale {
 
     /// Returns the end of the ticket's slot or entry rules, or else that of the event.
     pub(crate) fn ticket_ends_ms(&self, ticket: &Ticket) -> Option<u64> {
-        self.entry_ends_ms(self.ticket_class(ticket))
-            .or(self.event_ends_ms())
+        self.entry_ends_ms(self.ticket_class(ticket)).or(self.event_ends_ms())
     }
 
     /// Returns the time from which no gate admits a ticket.
     pub(crate) fn entry_ends_ms(&self, ticket: TicketClass<'_>) -> Option<u64> {
-        self.after_sale
-            .timetable
-            .entry_ends_ms(self.policy(), ticket)
+        self.after_sale.timetable.entry_ends_ms(self.policy(), ticket)
     }
 }

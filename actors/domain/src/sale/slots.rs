@@ -20,31 +20,20 @@ impl Sale {
     /// Returns the slots that start at or after `from_ms` and before `until_ms`, by start.
     pub(crate) fn slots_between(&self, from_ms: u64, until_ms: u64) -> &[Slot] {
         let position = |at_ms| self.slots().partition_point(|slot| slot.starts_ms < at_ms);
-        self.slots()
-            .get(position(from_ms)..position(until_ms))
-            .unwrap_or_default()
+        self.slots().get(position(from_ms)..position(until_ms)).unwrap_or_default()
     }
 
     /// Returns the slots whose sale has not ended, by start.
     pub fn upcoming_slots(&self, now_ms: u64) -> &[Slot] {
         let next_ms = now_ms.max(self.now_ms).saturating_add(1);
-        self.slots_between(
-            next_ms.saturating_sub(self.after_sale.timetable.sold_for_ms),
-            u64::MAX,
-        )
+        self.slots_between(next_ms.saturating_sub(self.after_sale.timetable.sold_for_ms), u64::MAX)
     }
 
     /// Returns the sections that are neither slots nor retired, in order.
     pub fn untimed_sections(&self) -> impl Iterator<Item = u16> {
-        let all = self
-            .after_sale
-            .timetable
-            .untimed(self.venue.sections.len() as u16);
+        let all = self.after_sale.timetable.untimed(self.venue.sections.len() as u16);
         all.filter(|section| {
-            !matches!(
-                self.venue.sections.get(usize::from(*section)),
-                Some(SectionPlan::General { capacity: 0, .. })
-            )
+            !matches!(self.venue.sections.get(usize::from(*section)), Some(SectionPlan::General { capacity: 0, .. }))
         })
     }
 
@@ -55,17 +44,11 @@ impl Sale {
 
     /// Returns the section from whose start a ticket's deadlines count back. For an add-on without a slot, that is the
     /// earliest slot among the sections that it was bought with.
-    pub(crate) fn deadline_section(
-        &self,
-        section: u16,
-        bought_with: impl Iterator<Item = u16>,
-    ) -> u16 {
+    pub(crate) fn deadline_section(&self, section: u16, bought_with: impl Iterator<Item = u16>) -> u16 {
         if !self.follows_slot(section) {
             return section;
         }
-        let first = bought_with
-            .filter_map(|it| self.slot(it))
-            .min_by_key(|it| it.starts_ms);
+        let first = bought_with.filter_map(|it| self.slot(it)).min_by_key(|it| it.starts_ms);
         first.map_or(section, |slot| slot.section)
     }
 
@@ -73,11 +56,7 @@ impl Sale {
         !self.slots().is_empty()
             && self.has(Feature::AddOnsFollowSlots)
             && self.slot(section).is_none()
-            && self
-                .inventory()
-                .additions
-                .iter()
-                .any(|it| it.section == section)
+            && self.inventory().additions.iter().any(|it| it.section == section)
     }
 
     pub(crate) fn allows_slots_of(&self, policy: &Policy) -> bool {

@@ -10,9 +10,7 @@ use crate::change::Change;
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
-use crate::orders::{
-    BankTransfer, ChargeDisposition, Deal, Payment, PaymentDetails, Payments, Stage, WaitStage,
-};
+use crate::orders::{BankTransfer, ChargeDisposition, Deal, Payment, PaymentDetails, Payments, Stage, WaitStage};
 use crate::policy::BankTransferPolicy;
 use crate::price::ShortString;
 use crate::rejection::Rejection;
@@ -42,9 +40,7 @@ impl Sale {
     /// Returns the contact of an order, or the people in its checkout while it is unpaid.
     pub fn payers(&self, order: OrderId) -> impl Iterator<Item = &Arc<Envelope>> {
         let unpaid = self.vault.checkouts(order..=order);
-        unpaid
-            .map(|(_, _, record)| &record.envelope)
-            .chain(self.contact(order))
+        unpaid.map(|(_, _, record)| &record.envelope).chain(self.contact(order))
     }
 
     /// Returns the payment that an `OutboxTopic::SlowPayment` is about.
@@ -62,27 +58,19 @@ impl Sale {
             return None;
         };
         // Of a basket's events, only the first has the payment.
-        let (order, payment) = (
-            OrderId(u128::from_be_bytes(order)),
-            self.slow_payment_of(entry),
-        );
+        let (order, payment) = (OrderId(u128::from_be_bytes(order)), self.slow_payment_of(entry));
         let is_current = match stage {
-            SlowPaymentStage::Started
-            | SlowPaymentStage::Reminder
-            | SlowPaymentStage::Underpaid => {
+            SlowPaymentStage::Started | SlowPaymentStage::Reminder | SlowPaymentStage::Underpaid => {
                 payment.map_or_else(|| self.basket(order).is_some(), Payment::is_processing)
                     && self.after_sale_header().status != EventStatus::Cancelled
             }
-            SlowPaymentStage::Failed | SlowPaymentStage::Lapsed | SlowPaymentStage::Cancelled => {
-                true
-            }
+            SlowPaymentStage::Failed | SlowPaymentStage::Lapsed | SlowPaymentStage::Cancelled => true,
         };
         // The buyer's contact is the checkout entry that belongs to no particular ticket (`place`).
         let mut entries = self.vault.checkouts(order..=order);
         let (_, number, record) = entries.find(|(_, _, record)| {
-            payment.map_or(self.has(Feature::AwaitedBuyers), |it| {
-                record.partner == it.partner
-            }) && matches!(record.origin, Origin::Checkout { place: None, .. })
+            payment.map_or(self.has(Feature::AwaitedBuyers), |it| record.partner == it.partner)
+                && matches!(record.origin, Origin::Checkout { place: None, .. })
         })?;
         is_current.then_some((number, record))
     }
@@ -90,25 +78,19 @@ impl Sale {
     /// Returns whether messages about a cancellation may still need the contacts of ended holds.
     pub(crate) fn is_announcing_cancellation(&self) -> bool {
         self.has(Feature::AwaitedBuyers)
-            && (self.after_sale_header().status == EventStatus::Cancelled
-                || self.has_cancelled_sections)
+            && (self.after_sale_header().status == EventStatus::Cancelled || self.has_cancelled_sections)
             && self.pending_destinations().next().is_some()
     }
 
     /// Returns when the money must have arrived: by the start or, for an event that is running, by its end.
     fn latest_wait_ms(&self, starts_ms: u64, now_ms: u64) -> u64 {
-        if starts_ms > now_ms {
-            starts_ms
-        } else {
-            self.event_ends_ms().unwrap_or(u64::MAX)
-        }
+        if starts_ms > now_ms { starts_ms } else { self.event_ends_ms().unwrap_or(u64::MAX) }
     }
 
     /// Returns the end of a wait that starts now, if the hold's tickets would still be usable then.
     fn end_of_wait(&self, hold: &Hold, wait_ms: u64) -> Option<u64> {
         let until_ms = self.now_ms.saturating_add(wait_ms);
-        let is_in_time =
-            |section| until_ms <= self.latest_wait_ms(self.section_starts_ms(section), self.now_ms);
+        let is_in_time = |section| until_ms <= self.latest_wait_ms(self.section_starts_ms(section), self.now_ms);
         let mut runs = hold.seats.as_slice().iter();
         let can_wait = wait_ms > 0
             // A restore rejects a hold whose lifetime does not fit in 32 bits.
@@ -127,17 +109,9 @@ impl Sale {
         deal: Option<&Deal>,
     ) -> Result<Option<Box<PaymentDetails>>, Rejection> {
         let is_plain = matches!(deal, None | Some(Deal::Voucher { .. }));
-        let end = |wait_ms| {
-            self.end_of_wait(hold, wait_ms)
-                .filter(|_| is_plain && self.may_wait(order, hold))
-        };
-        let details = |keep_until_ms, transfer| {
-            Box::new(PaymentDetails {
-                keep_until_ms,
-                transfer,
-                ..PaymentDetails::default()
-            })
-        };
+        let end = |wait_ms| self.end_of_wait(hold, wait_ms).filter(|_| is_plain && self.may_wait(order, hold));
+        let details =
+            |keep_until_ms, transfer| Box::new(PaymentDetails { keep_until_ms, transfer, ..PaymentDetails::default() });
         if !self.has(Feature::SlowPayments) {
             return Ok(None);
         }
@@ -180,12 +154,7 @@ impl Sale {
         }
     }
 
-    pub(crate) fn start_wait(
-        &mut self,
-        order: OrderId,
-        remind_at_ms: Option<u64>,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn start_wait(&mut self, order: OrderId, remind_at_ms: Option<u64>, changes: &mut Vec<Change>) {
         let Some(payment) = self.payment(order) else {
             return;
         };
@@ -198,12 +167,7 @@ impl Sale {
     }
 
     /// Updates the wait after a provider reports a payment's status. `was_processing` is the state before the report.
-    pub(crate) fn update_slow_payment_wait(
-        &mut self,
-        order: OrderId,
-        was_processing: bool,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn update_slow_payment_wait(&mut self, order: OrderId, was_processing: bool, changes: &mut Vec<Change>) {
         let payment = self.payment(order);
         let Some(payment) = payment.filter(|_| self.has(Feature::SlowPayments)) else {
             return;
@@ -250,9 +214,7 @@ impl Sale {
             };
             let (order, is_processing) = (payment.order, payment.is_processing());
             if self.after_sale_header().status == EventStatus::Cancelled {
-                if is_processing
-                    && let Ok(held) = self.seating.check_hold(payment.hold, payment.partner)
-                {
+                if is_processing && let Ok(held) = self.seating.check_hold(payment.hold, payment.partner) {
                     self.release_held(held, changes);
                 }
                 self.end_wait(order, Some(SlowPaymentStage::Cancelled));
@@ -268,8 +230,7 @@ impl Sale {
     /// Ends a running wait. Instalments that did not reach the price are owed back.
     pub(crate) fn end_wait(&mut self, order: OrderId, notice: Option<SlowPaymentStage>) {
         let payment = self.payment(order);
-        let Some(payment) = payment.filter(|it| matches!(it.wait(), WaitStage::Running { .. }))
-        else {
+        let Some(payment) = payment.filter(|it| matches!(it.wait(), WaitStage::Running { .. })) else {
             return;
         };
         if let Some((name, money)) = payment.instalments() {
@@ -297,8 +258,7 @@ impl Sale {
             let order = order.0.to_be_bytes();
             let topic = OutboxTopic::SlowPayment { order, stage };
             // The order has no number until it is paid, so `u32::MAX` is a placeholder.
-            self.after_sale
-                .notify(self.level, self.now_ms, u32::MAX, topic);
+            self.after_sale.notify(self.level, self.now_ms, u32::MAX, topic);
         }
     }
 }

@@ -52,11 +52,7 @@ impl Sale {
         self.filter_tickets(id, |_| true)
     }
 
-    fn filter_tickets(
-        &self,
-        id: OrderId,
-        is_wanted: impl Fn(u16) -> bool,
-    ) -> Result<Vec<Ticket>, Rejection> {
+    fn filter_tickets(&self, id: OrderId, is_wanted: impl Fn(u16) -> bool) -> Result<Vec<Ticket>, Rejection> {
         let record = self.orders.get(id).ok_or(Rejection::UnknownOrder)?;
         if record.state != OrderState::Paid {
             return Err(Rejection::OrderCancelled);
@@ -65,9 +61,7 @@ impl Sale {
         let sold = sold.ok_or(Rejection::UnknownOrder)?;
         let price = self.orders.price_of(id);
         // The after-sale record lists the returned tickets. Only mutation tests plant the bug of ignoring it.
-        let after_sale = self
-            .after_sale_record(id)
-            .filter(|_| !planted(Bug::TicketsRenumbered));
+        let after_sale = self.after_sale_record(id).filter(|_| !planted(Bug::TicketsRenumbered));
         let removed = after_sale.map_or(&[][..], |after_sale| &after_sale.gone);
         // Skip the indexes of returned tickets, so that the others keep their numbers.
         let moved = self.moved_ticket_numbers(id);
@@ -79,25 +73,18 @@ impl Sale {
         // `number` is a ticket's original index, `at` its index among the remaining tickets, and `place` its seat.
         // After the first of three is returned, the numbers 1 and 2 are at 0 and 1.
         let all = numbers.zip(self.places_of(&heads).enumerate());
-        let tickets = all
-            .filter(|(number, _)| is_wanted(*number))
-            .map(|(number, (at, place))| {
-                let number = TicketNumber {
-                    order: record.sold.index(),
-                    place: number,
-                };
-                Ticket {
-                    number,
-                    order: id,
-                    generation: self.ticket_codes.generation(number),
-                    kind: price
-                        .and_then(|price| price.tickets.get(at))
-                        .map(|paid| paid.kind),
-                    place,
-                    trip: self.seating.trip_in(place.section, trip),
-                    last_section: self.seating.last_section(place.section, trip),
-                }
-            });
+        let tickets = all.filter(|(number, _)| is_wanted(*number)).map(|(number, (at, place))| {
+            let number = TicketNumber { order: record.sold.index(), place: number };
+            Ticket {
+                number,
+                order: id,
+                generation: self.ticket_codes.generation(number),
+                kind: price.and_then(|price| price.tickets.get(at)).map(|paid| paid.kind),
+                place,
+                trip: self.seating.trip_in(place.section, trip),
+                last_section: self.seating.last_section(place.section, trip),
+            }
+        });
         Ok(tickets.collect())
     }
 
@@ -110,9 +97,7 @@ impl Sale {
     pub(crate) fn ticket_of(&self, order: OrderId, place: u16) -> Result<Ticket, Rejection> {
         match self.filter_tickets(order, |other| other == place)?.pop() {
             Some(ticket) => Ok(ticket),
-            None if u32::from(place) < self.issued_ticket_count(order) => {
-                Err(Rejection::TicketReturned)
-            }
+            None if u32::from(place) < self.issued_ticket_count(order) => Err(Rejection::TicketReturned),
             None => Err(Rejection::UnknownTicket),
         }
     }
@@ -121,12 +106,8 @@ impl Sale {
     pub fn issued_ticket_count(&self, order: OrderId) -> u32 {
         let record = self.orders.get(order);
         let sold = record.and_then(|record| self.seating.sold(record.sold));
-        let removed = self
-            .after_sale_record(order)
-            .map_or(0, |after_sale| after_sale.gone.len() as u32);
-        sold.map_or(0, |sold| {
-            self.seating.tickets_in(&sold.seats).saturating_add(removed)
-        })
+        let removed = self.after_sale_record(order).map_or(0, |after_sale| after_sale.gone.len() as u32);
+        sold.map_or(0, |sold| self.seating.tickets_in(&sold.seats).saturating_add(removed))
     }
 
     /// Returns a ticket's type and section. The type of a ticket without a price is empty.
@@ -135,10 +116,7 @@ impl Sale {
             let price_list = prices.list(self.orders.price_of(ticket.order)?.version)?;
             price_list.list.types.get(usize::from(ticket.kind?))
         });
-        TicketClass {
-            kind: kind.map_or("", |kind| &kind.id),
-            section: Some(ticket.place.section),
-        }
+        TicketClass { kind: kind.map_or("", |kind| &kind.id), section: Some(ticket.place.section) }
     }
 
     pub fn ticket_record(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
@@ -151,11 +129,7 @@ impl Sale {
     }
 
     /// Returns the tickets that are indexed under `key`, starting at `from`.
-    pub fn tickets_indexed_under(
-        &self,
-        key: TicketIndexKey,
-        from: TicketNumber,
-    ) -> impl Iterator<Item = TicketNumber> {
+    pub fn tickets_indexed_under(&self, key: TicketIndexKey, from: TicketNumber) -> impl Iterator<Item = TicketNumber> {
         self.after_sale.ticket_records.indexed_under(key, from)
     }
 
@@ -171,8 +145,7 @@ impl Sale {
             let is_season = matches!(fund.source, FundSource::Share { .. });
             self.has_open_dispute(fund.source)
                 || is_season
-                    && (self.has_lost_dispute(fund.source)
-                        || self.season(order).is_some_and(|it| it.is_refunded()))
+                    && (self.has_lost_dispute(fund.source) || self.season(order).is_some_and(|it| it.is_refunded()))
         })
     }
 
@@ -189,13 +162,9 @@ impl Sale {
 
     /// Returns why a paid ticket is currently refused at every gate, regardless of the entry rules.
     pub fn entry_block_reason(&self, ticket: &Ticket) -> Option<Reason> {
-        let is_offered = self
-            .ticket_record(ticket.number)
-            .is_some_and(|record| record.offer.is_some());
+        let is_offered = self.ticket_record(ticket.number).is_some_and(|record| record.offer.is_some());
         let is_disputed = self.is_disputed(ticket.order) && !planted(Bug::DisputedEnters);
-        if self.after_sale_header().status == EventStatus::Cancelled
-            || self.is_section_cancelled(ticket)
-        {
+        if self.after_sale_header().status == EventStatus::Cancelled || self.is_section_cancelled(ticket) {
             return Some(Reason::Canceled);
         }
         let is_waiting = self.check_not_awaiting_group(ticket.order).is_err();
@@ -216,14 +185,9 @@ impl Sale {
 
     /// Returns the scans of a ticket that offline gates accepted but should have refused.
     pub fn conflicts(&self, number: TicketNumber) -> Vec<Conflict> {
-        let scans = self
-            .ticket_record(number)
-            .map_or(&[][..], |record| &record.scans);
+        let scans = self.ticket_record(number).map_or(&[][..], |record| &record.scans);
         let ticket = self.ticket(number).ok();
-        let unknown = TicketClass {
-            kind: "",
-            section: None,
-        };
+        let unknown = TicketClass { kind: "", section: None };
         let class = ticket.map_or(unknown, |ticket| self.ticket_class(&ticket));
         let mut conflicts = self.policy().entry.conflicts(class, scans);
         // The type of a returned ticket is no longer known, so ignore conflicts about it.

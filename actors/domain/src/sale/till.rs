@@ -14,16 +14,11 @@ use crate::till::{Purpose, Tender, TillEntry, counter_of};
 impl Sale {
     /// Returns an order's till entries, oldest first.
     pub fn till_entries(&self, order: OrderId) -> std::slice::Iter<'_, TillEntry> {
-        self.after_sale_record(order)
-            .map(|record| record.till.iter())
-            .unwrap_or_default()
+        self.after_sale_record(order).map(|record| record.till.iter()).unwrap_or_default()
     }
 
     pub fn all_till_entries(&self) -> impl Iterator<Item = &TillEntry> {
-        self.after_sale
-            .records
-            .iter()
-            .flat_map(|record| &record.till)
+        self.after_sale.records.iter().flat_map(|record| &record.till)
     }
 
     /// Returns the number on an order's tickets, counted from 1.
@@ -74,24 +69,12 @@ impl Sale {
         self.put_money(order, money);
     }
 
-    pub(crate) fn add_till_entry(
-        &mut self,
-        tender: &Tender,
-        purpose: Purpose,
-        order: OrderId,
-        amount: i64,
-    ) {
+    pub(crate) fn add_till_entry(&mut self, tender: &Tender, purpose: Purpose, order: OrderId, amount: i64) {
         let Some(partner) = self.orders.get(order).map(|record| record.partner) else {
             return;
         };
         self.changing = true;
-        let entry = TillEntry {
-            at_ms: self.now_ms,
-            order,
-            purpose,
-            amount,
-            tender: tender.clone(),
-        };
+        let entry = TillEntry { at_ms: self.now_ms, order, purpose, amount, tender: tender.clone() };
         self.change_after_sale_record(order, |after_sale| {
             after_sale.till.reserve_exact(1);
             after_sale.till.push(entry);
@@ -118,7 +101,6 @@ impl Sale {
 
     /// Returns the amount that a counter other than the order's partner collected for it.
     pub(crate) fn collected_by_other_counters(&self, order: OrderId) -> i64 {
-        self.after_sale_record(order)
-            .map_or(0, |record| record.taken_elsewhere)
+        self.after_sale_record(order).map_or(0, |record| record.taken_elsewhere)
     }
 }

@@ -28,9 +28,7 @@ impl Sale {
     /// Returns the tickets whose holder matches `tag`, a keyed hash of a value such as a document number.
     pub fn tickets_by_holder(&self, tag: Tag) -> impl Iterator<Item = TicketNumber> {
         let envelopes = self.vault.tagged(tag, 0);
-        envelopes.flat_map(|number| {
-            self.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default())
-        })
+        envelopes.flat_map(|number| self.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default()))
     }
 
     /// Returns the time from which retention counts: the event's start, its end or the end of its entry, whichever is last.

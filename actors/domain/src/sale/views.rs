@@ -97,13 +97,11 @@ impl Sale {
 
     /// Works like `purposes`, but omits blocked seats that the organiser has since held or sold.
     pub fn blocked_by_purpose(&self) -> Vec<Purpose> {
-        let blocked = self.purposes().iter().map(|purpose| Purpose {
-            name: purpose.name.clone(),
-            seats: self.seating.without_lent(&purpose.seats),
-        });
-        blocked
-            .filter(|purpose| !purpose.seats.is_empty())
-            .collect()
+        let blocked = self
+            .purposes()
+            .iter()
+            .map(|purpose| Purpose { name: purpose.name.clone(), seats: self.seating.without_lent(&purpose.seats) });
+        blocked.filter(|purpose| !purpose.seats.is_empty()).collect()
     }
 
     /// Returns the blocked seats grouped by the reason for blocking, sorted by name. Seats stay listed if later sold.
@@ -158,12 +156,7 @@ impl Sale {
     }
 
     /// Returns why a new idempotency key would be rejected at `now_ms`.
-    pub fn key_rejection(
-        &self,
-        partner: PartnerId,
-        key: IdempotencyKey,
-        now_ms: u64,
-    ) -> Option<Rejection> {
+    pub fn key_rejection(&self, partner: PartnerId, key: IdempotencyKey, now_ms: u64) -> Option<Rejection> {
         match self.idempotency.lookup(partner, key, 0, now_ms) {
             crate::idempotency::Lookup::Refused(rejection) => Some(rejection),
             _ => None,

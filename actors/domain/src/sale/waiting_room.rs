@@ -46,12 +46,7 @@ impl Sale {
 
     /// Checks that the buyer's pass covers this number of seats, if the sale has a waiting room.
     #[inline]
-    pub(crate) fn check_pass(
-        &self,
-        params: &PlaceHold<'_>,
-        partner: PartnerId,
-        seats: u32,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_pass(&self, params: &PlaceHold<'_>, partner: PartnerId, seats: u32) -> Result<(), Rejection> {
         if planted(Bug::PassAtTheEdge) {
             return Ok(());
         }
@@ -59,27 +54,19 @@ impl Sale {
         let result = match (&self.room, params.token) {
             (None, _) => Ok(()),
             (Some(room), None) => room.check_pass(visitor, partner, seats),
-            (Some(room), Some(token)) => {
-                room.check_external_token(visitor, partner, token, seats, self.now_ms)
-            }
+            (Some(room), Some(token)) => room.check_external_token(visitor, partner, token, seats, self.now_ms),
         };
         result.map_err(|refusal| match refusal {
             // Until the feature is active, omit the reason, so that older replicas compute the same rejection.
-            Refusal::PassInvalid(_) if !self.has(Feature::PassFaults) => Rejection::PassInvalid {
-                fault: PassFault::Unsaid,
-            },
+            Refusal::PassInvalid(_) if !self.has(Feature::PassFaults) => {
+                Rejection::PassInvalid { fault: PassFault::Unsaid }
+            }
             refusal => refusal.into(),
         })
     }
 
     #[inline]
-    pub(crate) fn spend_pass(
-        &mut self,
-        buyer: BuyerId,
-        partner: PartnerId,
-        token: Option<Token>,
-        seats: u32,
-    ) {
+    pub(crate) fn spend_pass(&mut self, buyer: BuyerId, partner: PartnerId, token: Option<Token>, seats: u32) {
         if planted(Bug::PassAtTheEdge) {
             return;
         }

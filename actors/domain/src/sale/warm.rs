@@ -45,15 +45,11 @@ impl Sale {
     /// first.
     fn prefetch_hold_records(&self, commands: &[Option<PrefetchHint>]) {
         let touches = commands.iter().flatten().map(|command| command.touches);
-        let new_holds = touches
-            .clone()
-            .filter(|it| matches!(it, PrefetchIds::NewHold(..)))
-            .count();
-        self.seating
-            .prefetch_holds_to_sell(touches.filter_map(|it| match it {
-                PrefetchIds::NewOrder(hold, _) => Some(hold),
-                PrefetchIds::Unknown | PrefetchIds::NewHold(..) => None,
-            }));
+        let new_holds = touches.clone().filter(|it| matches!(it, PrefetchIds::NewHold(..))).count();
+        self.seating.prefetch_holds_to_sell(touches.filter_map(|it| match it {
+            PrefetchIds::NewOrder(hold, _) => Some(hold),
+            PrefetchIds::Unknown | PrefetchIds::NewHold(..) => None,
+        }));
         self.seating.prefetch_new_holds(new_holds);
         if let Some(prices) = self.orders.prices() {
             prices.prefetch_new_holds(new_holds);
@@ -67,11 +63,9 @@ impl Sale {
 
     fn collect_lines<'a>(&'a self, commands: &[Option<PrefetchHint>], lines: &mut CacheLines<'a>) {
         for command in commands.iter().flatten() {
-            self.idempotency
-                .prefetch_key(command.partner, command.key, lines);
+            self.idempotency.prefetch_key(command.partner, command.key, lines);
             if let Some(prices) = self.orders.prices()
-                && let PrefetchIds::NewHold(hold, _) | PrefetchIds::NewOrder(hold, _) =
-                    command.touches
+                && let PrefetchIds::NewHold(hold, _) | PrefetchIds::NewOrder(hold, _) = command.touches
             {
                 prices.prefetch_hold(hold, lines);
             }

@@ -66,10 +66,8 @@ pub fn is_code(text: &str) -> bool {
 
 impl Card {
     fn merged(&self, other: &Card) -> Card {
-        let (reissued_ms, is_sent) =
-            (self.reissued_ms, self.is_sent).max((other.reissued_ms, other.is_sent));
-        let (linked_ms, medium) =
-            (self.linked_ms, &self.medium).max((other.linked_ms, &other.medium));
+        let (reissued_ms, is_sent) = (self.reissued_ms, self.is_sent).max((other.reissued_ms, other.is_sent));
+        let (linked_ms, medium) = (self.linked_ms, &self.medium).max((other.linked_ms, &other.medium));
         Card {
             reissued_ms,
             is_sent,
@@ -83,9 +81,7 @@ impl Card {
 impl Sale {
     /// Returns the code that admits to all events of a season ticket. A ticket that was given away has none.
     pub fn season_code(&self, ticket: &Ticket) -> Option<String> {
-        let first = self
-            .card_issuer(ticket)
-            .filter(|_| !self.is_rotating_only(ticket.order))?;
+        let first = self.card_issuer(ticket).filter(|_| !self.is_rotating_only(ticket.order))?;
         let issuer = self.extensions.season_cards.issuers.get(&first)?;
         let (order, place) = (ticket.order, ticket.number.place);
         let card = issuer.cards.get(&(order, place));
@@ -97,9 +93,7 @@ impl Sale {
 
     /// Returns the season code if the buyer gets it in place of this event's own. Doors accept it either way.
     pub fn shown_season_code(&self, ticket: &Ticket) -> Option<String> {
-        self.options()
-            .shows_season_code
-            .then(|| self.season_code(ticket))?
+        self.options().shows_season_code.then(|| self.season_code(ticket))?
     }
 
     /// Returns the ticket that a season code names, and whether it is that ticket's current code.
@@ -113,10 +107,7 @@ impl Sale {
         if u32::from(number.place) >= self.issued_ticket_count(order) {
             return None;
         }
-        let current = self
-            .ticket(number)
-            .ok()
-            .and_then(|it| self.season_code(&it));
+        let current = self.ticket(number).ok().and_then(|it| self.season_code(&it));
         // Comparing hashes does not reveal how many characters are right.
         let presented = hash_key(code.to_ascii_uppercase());
         Some((number, current.map(hash_key) == Some(presented)))
@@ -124,34 +115,18 @@ impl Sale {
 
     /// Returns the events that may have a part of a season ticket, perhaps without this one.
     pub fn season_events(&self, order: OrderId) -> BTreeSet<SaleId> {
-        let Some(season) = self
-            .season(order)
-            .filter(|it| it.standing != SeasonStatus::Unsold)
-        else {
+        let Some(season) = self.season(order).filter(|it| it.standing != SeasonStatus::Unsold) else {
             return BTreeSet::new();
         };
-        let issuer = self
-            .extensions
-            .season_cards
-            .issuers
-            .get(&season.terms.first);
-        let peers = issuer
-            .filter(|it| !it.is_local)
-            .into_iter()
-            .flat_map(|it| &it.peers);
-        peers
-            .chain(&season.others)
-            .chain([&season.terms.first])
-            .copied()
-            .collect()
+        let issuer = self.extensions.season_cards.issuers.get(&season.terms.first);
+        let peers = issuer.filter(|it| !it.is_local).into_iter().flat_map(|it| &it.peers);
+        peers.chain(&season.others).chain([&season.terms.first]).copied().collect()
     }
 
     /// Returns the first event of the season ticket whose card covers this ticket.
     fn card_issuer(&self, ticket: &Ticket) -> Option<SaleId> {
         let season = self.season(ticket.order)?;
-        let is_given = self
-            .ticket_record(ticket.number)
-            .is_some_and(|it| it.is_given);
+        let is_given = self.ticket_record(ticket.number).is_some_and(|it| it.is_given);
         (self.has(Feature::SeasonCards) && season.standing == SeasonStatus::Sold && !is_given)
             .then_some(season.terms.first)
     }
@@ -164,10 +139,7 @@ impl Sale {
 
     fn season_card(&self, first: SaleId, id: CardId) -> Card {
         let issuer = self.extensions.season_cards.issuers.get(&first);
-        issuer
-            .and_then(|it| it.cards.get(&id))
-            .cloned()
-            .unwrap_or_default()
+        issuer.and_then(|it| it.cards.get(&id)).cloned().unwrap_or_default()
     }
 
     /// In a season ticket's first event, makes sure that the others get the key.
@@ -175,16 +147,12 @@ impl Sale {
         let Some(season) = self.season(order).filter(|it| it.is_coordinator()) else {
             return;
         };
-        let (first, others) = (
-            season.terms.first,
-            BTreeSet::from_iter(season.others.clone()),
-        );
+        let (first, others) = (season.terms.first, BTreeSet::from_iter(season.others.clone()));
         let known = self.extensions.season_cards.issuers.get(&first);
         if known.is_none_or(|it| !it.peers.is_superset(&others)) {
             // Season tickets from before the upgrade get codes from the same key, so their events need it too.
             let all = self.seasons.iter().flat_map(|it| it.all());
-            let sold =
-                all.filter(|(_, it)| it.is_coordinator() && it.standing == SeasonStatus::Sold);
+            let sold = all.filter(|(_, it)| it.is_coordinator() && it.standing == SeasonStatus::Sold);
             let earlier = BTreeSet::from_iter(sold.flat_map(|(_, it)| it.others.clone()));
             let issuer = self.issuer_mut(first);
             issuer.is_local = true;
@@ -201,9 +169,7 @@ impl Sale {
             return;
         };
         let events = issuer.peers.clone();
-        let key = self
-            .ticket_secret()
-            .map(|secret| hash_key([&b"season cards"[..], &secret].concat()));
+        let key = self.ticket_secret().map(|secret| hash_key([&b"season cards"[..], &secret].concat()));
         self.issuer_mut(first).key = key;
         for peer in &events {
             let events = events.clone();
@@ -219,9 +185,7 @@ impl Sale {
     ) {
         let issuer = self.issuer_mut(first);
         issuer.key = key.or(issuer.key);
-        issuer
-            .peers
-            .extend(events.into_iter().filter(|it| *it != own));
+        issuer.peers.extend(events.into_iter().filter(|it| *it != own));
     }
 
     /// Replaces the season code of a ticket that has just been reissued, and its own codes in the other events.
@@ -272,11 +236,7 @@ impl Sale {
     }
 
     /// Stores the changes even if the order is missing, because an import or a reinstatement may be about to add it.
-    pub(crate) fn receive_season_cards(
-        &mut self,
-        (first, own): (SaleId, SaleId),
-        cards: Vec<(CardId, Card)>,
-    ) {
+    pub(crate) fn receive_season_cards(&mut self, (first, own): (SaleId, SaleId), cards: Vec<(CardId, Card)>) {
         let mut changed = Vec::new();
         for (id, card) in cards {
             let old = self.season_card(first, id);
@@ -324,9 +284,7 @@ impl Sale {
         if card.linked_ms > 0 && linked != card.medium {
             // The latest link wins, because a card belongs to only one ticket.
             let key = TicketIndexKey::medium(&card.medium);
-            let previous = self
-                .tickets_indexed_under(key, TicketNumber::default())
-                .next();
+            let previous = self.tickets_indexed_under(key, TicketNumber::default()).next();
             let previous = previous.filter(|_| !card.medium.is_empty());
             self.has_after_sale = true;
             let records = &mut self.after_sale.ticket_records;

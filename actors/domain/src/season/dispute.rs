@@ -50,9 +50,8 @@ impl Season {
 impl Sale {
     /// Records a dispute's status in the first event, to be sent to the others.
     pub(crate) fn dispute_season(&mut self, order: OrderId, stage: DisputeStage) {
-        let is_paid_here = |season: &&Season| {
-            self.has(Feature::SeasonDisputes) && !season.kept.is_empty() && !season.is_refunded()
-        };
+        let is_paid_here =
+            |season: &&Season| self.has(Feature::SeasonDisputes) && !season.kept.is_empty() && !season.is_refunded();
         if let Some(mut season) = self.season(order).filter(is_paid_here).cloned() {
             season.dispute.status = match stage {
                 DisputeStage::Open => DisputeStatus::Open,
@@ -66,9 +65,7 @@ impl Sale {
     /// Records the status that the event `first` has announced.
     pub(crate) fn note_dispute(&mut self, order: OrderId, first: SaleId, status: DisputeStatus) {
         let is_newer = |season: &&Season| {
-            self.has(Feature::SeasonDisputes)
-                && season.terms.first == first
-                && season.dispute.announced < status
+            self.has(Feature::SeasonDisputes) && season.terms.first == first && season.dispute.announced < status
         };
         if let Some(mut season) = self.season(order).filter(is_newer).cloned() {
             if season.dispute.status < status && season.standing == SeasonStatus::Sold {
@@ -86,9 +83,7 @@ impl Sale {
     pub(super) fn drop_refunds_on_hold(&mut self, order: OrderId, season: &Season) {
         if season.is_disputed() && !season.is_coordinator() {
             let amount = sum(self.reversals(order).iter().map(|it| it.on_hold));
-            self.change_after_sale_record(order, |record| {
-                record.returned = record.returned.saturating_sub(amount)
-            });
+            self.change_after_sale_record(order, |record| record.returned = record.returned.saturating_sub(amount));
             self.mark_order_changed(order);
         }
     }

@@ -82,29 +82,16 @@ impl Sale {
         self.check_unclaimed(order)
     }
 
-    pub(crate) fn guard_deal(
-        &self,
-        params: &MakeDeal,
-        partner: PartnerId,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn guard_deal(&self, params: &MakeDeal, partner: PartnerId) -> Result<(), Rejection> {
         self.check_unpinned_checkout(params.hold, params.order, partner)?;
         match &params.deal {
-            Deal::Exchange { old, .. } | Deal::Move { old, .. } => {
-                self.check_standalone(*old, partner)
-            }
-            Deal::Voucher { .. }
-            | Deal::Resale { .. }
-            | Deal::AcrossEvents { .. }
-            | Deal::DateExchange => Ok(()),
+            Deal::Exchange { old, .. } | Deal::Move { old, .. } => self.check_standalone(*old, partner),
+            Deal::Voucher { .. } | Deal::Resale { .. } | Deal::AcrossEvents { .. } | Deal::DateExchange => Ok(()),
         }
     }
 
     /// Refuses an online scan of a pinned order. An offline scan has already happened.
-    pub(crate) fn check_unpinned_scan(
-        &self,
-        ticket: TicketNumber,
-        scan: &Scan,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_unpinned_scan(&self, ticket: TicketNumber, scan: &Scan) -> Result<(), Rejection> {
         match self.nth_order(ticket.order) {
             Some(order) if !scan.is_offline => self.check_unpinned_order(order),
             _ => Ok(()),
@@ -112,18 +99,10 @@ impl Sale {
     }
 
     /// Rejects the partner's own pinned hold. The command itself rejects another partner's hold.
-    pub(crate) fn check_unpinned_hold(
-        &self,
-        id: HoldId,
-        partner: PartnerId,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_unpinned_hold(&self, id: HoldId, partner: PartnerId) -> Result<(), Rejection> {
         match self.seating.hold(id) {
-            Some(hold) if hold.partner == partner && self.awaited_basket(id).is_some() => {
-                Err(Rejection::PaymentOpen)
-            }
-            Some(hold) if hold.deadline_ms == PINNED_MS && hold.partner == partner => {
-                Err(Rejection::SeasonUnderWay)
-            }
+            Some(hold) if hold.partner == partner && self.awaited_basket(id).is_some() => Err(Rejection::PaymentOpen),
+            Some(hold) if hold.deadline_ms == PINNED_MS && hold.partner == partner => Err(Rejection::SeasonUnderWay),
             _ => Ok(()),
         }
     }
@@ -140,8 +119,7 @@ impl Sale {
     pub(crate) fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
         self.check_no_exchange_into(order)?;
         self.check_no_basket_into(order)?;
-        self.check_unpinned_order(order)
-            .map_err(|_| Rejection::OrderIdInUse)
+        self.check_unpinned_order(order).map_err(|_| Rejection::OrderIdInUse)
     }
 
     /// Refuses to return one part of a season ticket, unless its event was postponed or cancelled.
@@ -160,15 +138,9 @@ impl Sale {
     }
 
     /// Refuses the partner's order if it is a part of a season ticket.
-    pub(crate) fn check_standalone(
-        &self,
-        order: OrderId,
-        partner: PartnerId,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn check_standalone(&self, order: OrderId, partner: PartnerId) -> Result<(), Rejection> {
         match self.season(order) {
-            Some(season)
-                if season.standing == SeasonStatus::Sold && season.terms.partner == partner =>
-            {
+            Some(season) if season.standing == SeasonStatus::Sold && season.terms.partner == partner => {
                 Err(season.redirect_to_coordinator())
             }
             _ => self.check_not_being_undone(order),

@@ -35,9 +35,7 @@ impl Sale {
         }
         for payment in self.all_payments().filter(|it| it.spans_events()) {
             // `kept` lists each event's unrefunded share of the payment, and is set only in the first event.
-            let has_shares = self
-                .season(payment.order)
-                .is_some_and(|it| !it.kept.is_empty())
+            let has_shares = self.season(payment.order).is_some_and(|it| !it.kept.is_empty())
                 || self.purchase(payment.order).is_some();
             if payment.paying_charge().is_some() && !has_shares {
                 let detail = format!("{payment:?}");
@@ -50,9 +48,7 @@ impl Sale {
         pinned_holds.extend(self.basket_holds());
         pinned_holds.sort_unstable();
         let without_deadline = self.holds().filter(|hold| hold.deadline_ms == PINNED_MS);
-        let without_deadline: Vec<_> = without_deadline
-            .map(|hold| (hold.id, hold.partner))
-            .collect();
+        let without_deadline: Vec<_> = without_deadline.map(|hold| (hold.id, hold.partner)).collect();
         report(
             "a hold has no deadline exactly if one purchase has pinned it",
             without_deadline == pinned_holds,
@@ -60,9 +56,8 @@ impl Sale {
         );
         report(
             "the indexes of unfinished season tickets match the records",
-            (self.seasons.iter()).all(|it| {
-                it.with_step == with_step && it.awaiting_coordinator == awaiting_coordinator
-            }),
+            (self.seasons.iter())
+                .all(|it| it.with_step == with_step && it.awaiting_coordinator == awaiting_coordinator),
             format!("{with_step:?} {awaiting_coordinator:?}"),
         );
     }
@@ -88,9 +83,8 @@ impl Sale {
 
     fn status_matches_order(&self, order: OrderId, season: &Season) -> bool {
         let record = self.orders.get(order);
-        let is_same_order = record.is_some_and(|record| {
-            (record.hold, record.partner) == (season.terms.hold, season.terms.partner)
-        });
+        let is_same_order =
+            record.is_some_and(|record| (record.hold, record.partner) == (season.terms.hold, season.terms.partner));
         let is_consistent = match (season.standing, season.stage) {
             // A pending purchase has no order yet, and remembers the hold's real deadline in case it is aborted.
             (SeasonStatus::Unsold, Stage::Pinned { deadline_ms, .. }) => {

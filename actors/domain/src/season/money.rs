@@ -35,11 +35,7 @@ stored!(Share: event left reported);
 
 impl Share {
     pub(crate) fn new(event: SaleId, amount: i64) -> Share {
-        Share {
-            event,
-            left: amount,
-            reported: amount,
-        }
+        Share { event, left: amount, reported: amount }
     }
 }
 
@@ -87,22 +83,14 @@ impl Sale {
             others: others.iter().map(|(event, _)| *event).collect(),
             share: Some(Share::new(first, price)),
             kept: parts.to_vec(),
-            ..Season::unsold(Terms {
-                first,
-                partner,
-                hold,
-                payment: reference.clone(),
-            })
+            ..Season::unsold(Terms { first, partner, hold, payment: reference.clone() })
         };
         Some((held, season))
     }
 
     /// Posts the sale of this event's part.
     pub(super) fn post_share(&mut self, order: OrderId, share: Share) {
-        let fund = Fund {
-            source: FundSource::Share { id: order },
-            amount: share.left,
-        };
+        let fund = Fund { source: FundSource::Share { id: order }, amount: share.left };
         self.change_after_sale_record(order, |record| {
             record.funds = Vec::from_iter((fund.amount > 0).then_some(fund));
             record.at_partner.clear();
@@ -185,9 +173,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<SeatRuns, Rejection> {
         let is_due = |season: &&Season| {
-            season.standing == SeasonStatus::Sold
-                && season.is_revocable()
-                && self.is_charged_back(order, season)
+            season.standing == SeasonStatus::Sold && season.is_revocable() && self.is_charged_back(order, season)
         };
         let Some(season) = self.season(order).filter(is_due).cloned() else {
             return Ok(SeatRuns::default());

@@ -83,22 +83,14 @@ impl Sale {
         mut season: Season,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
-        season.stage = Stage::Pinned {
-            since_ms: self.now_ms,
-            deadline_ms: held.hold().deadline_ms,
-        };
+        season.stage = Stage::Pinned { since_ms: self.now_ms, deadline_ms: held.hold().deadline_ms };
         self.put_season(order, season);
         self.move_deadline(held, PINNED_MS, changes)
     }
 
     /// Begins a cancellation if `CancelOrder` would accept this event's part, or the organiser has already cancelled
     /// it.
-    pub(crate) fn pin_order(
-        &mut self,
-        order: OrderId,
-        season: Season,
-        round: u32,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn pin_order(&mut self, order: OrderId, season: Season, round: u32) -> Result<(), Rejection> {
         self.check_part_refund(order, &season, self.now_ms)?;
 
         self.put_season(order, season.pinned_for(round, self.now_ms));
@@ -106,28 +98,17 @@ impl Sale {
     }
 
     /// Returns what cancelling a season ticket would refund for this event's part, unless the event would refuse.
-    pub(crate) fn check_part_refund(
-        &self,
-        order: OrderId,
-        season: &Season,
-        now_ms: u64,
-    ) -> Result<i64, Rejection> {
+    pub(crate) fn check_part_refund(&self, order: OrderId, season: &Season, now_ms: u64) -> Result<i64, Rejection> {
         // Refuse if staff have retained money from this part, because the first event would refund the whole share.
-        if self.has(Feature::Reversals) && season.share.is_some() && self.retained_amount(order) > 0
-        {
-            let refund = self
-                .quote_take_back(order, &[])
-                .map_or(0, |it| it.refund)
-                .unsigned_abs();
+        if self.has(Feature::Reversals) && season.share.is_some() && self.retained_amount(order) > 0 {
+            let refund = self.quote_take_back(order, &[]).map_or(0, |it| it.refund).unsigned_abs();
             return Err(Rejection::RefundTooSmall { refund });
         }
         if season.standing == SeasonStatus::Sold && self.is_paid(order) {
             let removal = self.check_return(order, &[], season.terms.partner, now_ms)?;
             // A season ticket is cancelled only if every part is refunded in full.
             if removal.retained() > 0 {
-                return Err(Rejection::RefundTooSmall {
-                    refund: removal.refund().unsigned_abs(),
-                });
+                return Err(Rejection::RefundTooSmall { refund: removal.refund().unsigned_abs() });
             }
             return Ok(removal.refund());
         }
@@ -220,10 +201,7 @@ impl Sale {
             return Ok(SeatRuns::default());
         };
         // A chargeback makes the other events refuse because their shares are too small. Report the root cause instead.
-        let (event, unpaid) = (
-            season.terms.first,
-            self.check_round_paid(order, &season).err(),
-        );
+        let (event, unpaid) = (season.terms.first, self.check_round_paid(order, &season).err());
         let refusal = unpaid.map(|why| Refusal { event, why }).or(refusal);
         let seats = self.settle_part((order, &mut season), refusal.is_none(), changes)?;
 
@@ -237,11 +215,7 @@ impl Sale {
     }
 
     /// Refuses a purchase that has lost its payment since it began.
-    pub(super) fn check_round_paid(
-        &self,
-        order: OrderId,
-        season: &Season,
-    ) -> Result<(), Rejection> {
+    pub(super) fn check_round_paid(&self, order: OrderId, season: &Season) -> Result<(), Rejection> {
         if season.round == PURCHASE_ROUND && self.is_charged_back(order, season) {
             return Err(Rejection::OrderDisputed);
         }
@@ -265,20 +239,11 @@ impl Sale {
         self.revoke_if_charged_back(order, changes)
     }
 
-    pub(crate) fn move_deadline(
-        &mut self,
-        held: CheckedHold,
-        deadline_ms: u64,
-        changes: &mut Vec<Change>,
-    ) -> SeatRuns {
+    pub(crate) fn move_deadline(&mut self, held: CheckedHold, deadline_ms: u64, changes: &mut Vec<Change>) -> SeatRuns {
         self.changing = true;
         let hold = held.hold().id;
         let seats = self.seating.extend(held, deadline_ms);
-        let changed = Fact::HoldChanged {
-            hold,
-            seats: seats.seats(),
-            deadline_ms,
-        };
+        let changed = Fact::HoldChanged { hold, seats: seats.seats(), deadline_ms };
         self.emit(changes, changed);
         seats
     }

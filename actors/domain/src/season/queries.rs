@@ -38,16 +38,11 @@ impl EventQuery for GetOverview {
     fn run(&self, sale: &Sale, _now_ms: u64) -> Result<Overview, Rejection> {
         let offers = &sale.extensions.renewals.offers;
         Ok(Overview {
-            is_over: sale.phase() == Phase::Closed
-                || sale.after_sale_header().status == EventStatus::Cancelled,
+            is_over: sale.phase() == Phase::Closed || sale.after_sale_header().status == EventStatus::Cancelled,
             shows_season_code: sale.options().shows_season_code,
             renewal: offers.period.clone(),
             offered: offers.all.len() as u32,
-            renewed: offers
-                .holds
-                .keys()
-                .filter(|it| sale.is_renewed(**it))
-                .count() as u32,
+            renewed: offers.holds.keys().filter(|it| sale.is_renewed(**it)).count() as u32,
         })
     }
 }
@@ -74,23 +69,15 @@ impl EventQuery for GetPart {
     fn run(&self, sale: &Sale, _now_ms: u64) -> Result<EventPart, Rejection> {
         let (hold, order) = (HoldId(self.id), OrderId(self.id));
         let (places, priced) = match (sale.hold(hold), sale.tickets(order)) {
-            (Some(held), _) => (
-                sale.places_of(&sale.primary_places(&held.seats)).collect(),
-                sale.price_of_hold(hold),
-            ),
-            (None, Ok(tickets)) => (
-                tickets.iter().map(|it| it.place).collect(),
-                sale.price_of_order(order),
-            ),
+            (Some(held), _) => (sale.places_of(&sale.primary_places(&held.seats)).collect(), sale.price_of_hold(hold)),
+            (None, Ok(tickets)) => (tickets.iter().map(|it| it.place).collect(), sale.price_of_order(order)),
             (None, Err(_)) => (Vec::new(), None),
         };
         Ok(EventPart {
             season: sale.season(order).cloned(),
             places,
             total: priced.as_ref().map_or(0, |it| it.price.total),
-            currency: priced
-                .map(|it| it.price_list.list.currency.clone())
-                .unwrap_or_default(),
+            currency: priced.map(|it| it.price_list.list.currency.clone()).unwrap_or_default(),
         })
     }
 }
@@ -143,19 +130,10 @@ impl EventQuery for ListHolders {
         let holders = numbers.by_ref().take(BATCH_MAX).filter_map(|number| {
             let order = sale.nth_order(number)?;
             let is_sold = sale.season(order)?.standing == SeasonStatus::Sold;
-            let tickets = if sale.is_paid(order) {
-                sale.tickets(order).ok().filter(|_| is_sold)?
-            } else {
-                Vec::new()
-            };
-            let places = tickets
-                .iter()
-                .map(|it| (it.place, sale.ticket_class(it).kind.to_owned()));
+            let tickets = if sale.is_paid(order) { sale.tickets(order).ok().filter(|_| is_sold)? } else { Vec::new() };
+            let places = tickets.iter().map(|it| (it.place, sale.ticket_class(it).kind.to_owned()));
             Some(Holder {
-                offer: Offer {
-                    order,
-                    places: places.collect(),
-                },
+                offer: Offer { order, places: places.collect() },
                 has_email: sale.contact(order).is_some_and(|it| it.tags.mail != 0),
             })
         });
@@ -176,15 +154,10 @@ impl EventQuery for FindUnavailable {
 
     fn run(&self, sale: &Sale, _now_ms: u64) -> Result<Vec<SeatRef>, Rejection> {
         let period = &sale.extensions.renewals.offers.period;
-        let open = self
-            .offers
-            .iter()
-            .filter(|it| !sale.is_renewed(period.code(it.order)));
+        let open = self.offers.iter().filter(|it| !sale.is_renewed(period.code(it.order)));
         let seats = open.flat_map(|it| &it.places).map(|(seat, _)| *seat);
         Ok(Vec::from_iter(seats.filter(|seat| {
-            sale.seating.is_seated(seat.section)
-                && !sale.is_seat_available(*seat)
-                && !sale.is_kept_for_renewal(*seat)
+            sale.seating.is_seated(seat.section) && !sale.is_seat_available(*seat) && !sale.is_kept_for_renewal(*seat)
         })))
     }
 }

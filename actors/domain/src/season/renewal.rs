@@ -98,10 +98,7 @@ impl Offers {
     fn find(&self, code: u128) -> Option<&Offer> {
         let (_, offer) = self.all.range(((code >> 64) << 64)..).next()?;
         let version = u32::try_from((code >> 48) & 0xFFFF).ok()?;
-        let is_current = self
-            .email_changes
-            .get(&offer.order)
-            .is_none_or(|it| *it <= version);
+        let is_current = self.email_changes.get(&offer.order).is_none_or(|it| *it <= version);
         (is_current && code == self.period.code_after(offer.order, version)).then_some(offer)
     }
 }
@@ -129,10 +126,7 @@ impl Sale {
 
     pub(crate) fn is_renewed(&self, code: u128) -> bool {
         let offers = &self.extensions.renewals.offers;
-        let order = offers
-            .holds
-            .get(&code)
-            .and_then(|hold| *offers.orders.get(hold)?);
+        let order = offers.holds.get(&code).and_then(|hold| *offers.orders.get(hold)?);
         order.is_some_and(|order| self.is_paid(order))
     }
 
@@ -192,10 +186,7 @@ impl Sale {
 
     /// Ends the renewals of test orders.
     pub(crate) fn clear_renewals(&mut self, changes: &mut Vec<Change>) {
-        if core::mem::take(&mut self.extensions.renewals)
-            .due_ms
-            .is_some()
-        {
+        if core::mem::take(&mut self.extensions.renewals).due_ms.is_some() {
             let _seats = self.unblock_purpose(PURPOSE, changes);
         }
     }

@@ -54,12 +54,7 @@ stored!(Purchase: seats charge shares tender);
 
 impl Sale {
     /// Begins the transaction for the first event's current round. If that is decided already, so is the transaction.
-    pub(crate) fn begin_round(
-        &mut self,
-        order: OrderId,
-        tender: Option<&Tender>,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn begin_round(&mut self, order: OrderId, tender: Option<&Tender>, changes: &mut Vec<Change>) {
         let Some(season) = self.season(order).cloned() else {
             return;
         };
@@ -70,11 +65,8 @@ impl Sale {
             terms: season.terms.clone(),
             goal: self.round_goal(order, &season, tender),
         };
-        let plan = Plan {
-            coordinator: season.terms.first,
-            participants: season.others,
-            work: Work::Season(Box::new(round)),
-        };
+        let plan =
+            Plan { coordinator: season.terms.first, participants: season.others, work: Work::Season(Box::new(round)) };
         let id = self.begin_transaction(plan, changes);
         if season.stage == Stage::Decided
             && let Some(record) = self.protocol().transaction(id).cloned()
@@ -101,13 +93,7 @@ impl Sale {
         let charge = self.payment(order).and_then(|payment| {
             let charge = payment.paying_charge()?;
             let (provider, reference) = (payment.provider_of(charge), charge.reference.clone());
-            Some((
-                ChargeName {
-                    provider,
-                    reference,
-                },
-                charge.money,
-            ))
+            Some((ChargeName { provider, reference }, charge.money))
         });
         let purchase = Box::new(Purchase {
             seats: sold.or(held).unwrap_or_default(),
@@ -136,8 +122,7 @@ impl Part for Round {
     }
 
     fn prepare(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
-        self.pin(sale, cx)
-            .inspect_err(|_| self.record_refusal(sale))
+        self.pin(sale, cx).inspect_err(|_| self.record_refusal(sale))
     }
 
     fn check_commit(&self, sale: &Sale, cx: &Context<'_>) -> Result<(), Rejection> {
@@ -210,11 +195,7 @@ impl Part for Round {
     fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, _refusal: Refusal) -> bool {
         let is_sold = |it: &&Season| self.is_purchase() && it.standing == SeasonStatus::Sold;
         if let Some(mut season) = self.record(sale).filter(is_sold).cloned() {
-            sale.cancel_part(
-                (self.order, &mut season),
-                ReversalReason::Imposed,
-                cx.changes,
-            );
+            sale.cancel_part((self.order, &mut season), ReversalReason::Imposed, cx.changes);
             let amount = season.take_shares();
             sale.repay_season(self.order, &season, amount);
             sale.put_season(self.order, season);
@@ -225,11 +206,7 @@ impl Part for Round {
 
 impl Round {
     pub fn of(transaction: &Transaction) -> Option<&Round> {
-        if let Work::Season(round) = &transaction.plan.work {
-            Some(round)
-        } else {
-            None
-        }
+        if let Work::Season(round) = &transaction.plan.work { Some(round) } else { None }
     }
 
     fn is_purchase(&self) -> bool {
@@ -272,8 +249,7 @@ impl Round {
         held: CheckedHold,
     ) -> Result<(), Rejection> {
         let share = purchase.shares.iter().find(|(event, _)| *event == cx.actor);
-        let paid = (share.zip(purchase.charge.as_ref()))
-            .map(|(&(_, amount), &(_, money))| Money { amount, ..money });
+        let paid = (share.zip(purchase.charge.as_ref())).map(|(&(_, amount), &(_, money))| Money { amount, ..money });
         sale.check_same_hold(&held, &purchase.seats, paid)?;
 
         let mut season = Season::unsold(self.terms.clone());
@@ -326,12 +302,7 @@ impl Round {
     }
 
     /// Commits or aborts the part, if this round has pinned it.
-    fn settle(
-        &self,
-        sale: &mut Sale,
-        cx: &mut Context<'_>,
-        refusal: Option<Refusal>,
-    ) -> Result<(), Rejection> {
+    fn settle(&self, sale: &mut Sale, cx: &mut Context<'_>, refusal: Option<Refusal>) -> Result<(), Rejection> {
         let Some(mut season) = self.pinned(sale).cloned() else {
             return Ok(());
         };
@@ -349,12 +320,7 @@ impl Round {
 
     /// Pins the hold of a purchase that another event has committed. The buyer has paid in time, so the sale need not
     /// be open. A lost hold cannot be replaced, because only this event knew its ticket types and discounts.
-    fn pin_again(
-        &self,
-        sale: &mut Sale,
-        cx: &mut Context<'_>,
-        purchase: &Purchase,
-    ) -> Result<(), Rejection> {
+    fn pin_again(&self, sale: &mut Sale, cx: &mut Context<'_>, purchase: &Purchase) -> Result<(), Rejection> {
         let (order, hold, partner) = (self.order, self.terms.hold, self.terms.partner);
         if cx.is_coordinator()
             && let Some((name, money)) = &purchase.charge
@@ -364,11 +330,9 @@ impl Round {
             return self.pinned(sale).map(|_| ()).ok_or(Rejection::HoldExpired);
         }
         // Its cancellation can arrive first, if that was still queued when the data was lost.
-        let committed =
-            (sale.protocol().closed.values()).filter(|it| it.status == Status::Committed);
-        let is_cancelled = committed
-            .filter_map(Round::of)
-            .any(|it| it.order == order && it.terms == self.terms && !it.is_purchase());
+        let committed = (sale.protocol().closed.values()).filter(|it| it.status == Status::Committed);
+        let is_cancelled =
+            committed.filter_map(Round::of).any(|it| it.order == order && it.terms == self.terms && !it.is_purchase());
         if is_cancelled {
             return Err(Rejection::OrderCancelled);
         }
@@ -398,9 +362,7 @@ impl Round {
             return Err(Rejection::UnknownOrder);
         }
         let reason = match self.goal {
-            Goal::Revoke {
-                status: DisputeStatus::Refunded,
-            } => ReversalReason::Imposed,
+            Goal::Revoke { status: DisputeStatus::Refunded } => ReversalReason::Imposed,
             Goal::Revoke { .. } => ReversalReason::Dispute,
             Goal::Buy { .. } | Goal::Cancel => ReversalReason::Requested,
         };

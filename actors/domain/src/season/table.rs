@@ -50,10 +50,9 @@ impl Seasons {
     }
 
     fn put(&mut self, order: OrderId, season: Season) {
-        for (orders, is_listed) in [
-            (&mut self.with_step, season.has_step()),
-            (&mut self.awaiting_coordinator, season.awaits_coordinator()),
-        ] {
+        for (orders, is_listed) in
+            [(&mut self.with_step, season.has_step()), (&mut self.awaiting_coordinator, season.awaits_coordinator())]
+        {
             if is_listed {
                 orders.insert(order);
             } else {
@@ -96,9 +95,7 @@ impl Sale {
     pub(crate) fn check_season_capacity(&self) -> Result<(), Rejection> {
         let rows = self.seasons.as_ref().map_or(0, |it| it.rows.len());
         if rows >= ROWS_MAX {
-            return Err(Rejection::TooMuchToKeep {
-                max: ROWS_MAX as u32,
-            });
+            return Err(Rejection::TooMuchToKeep { max: ROWS_MAX as u32 });
         }
         Ok(())
     }

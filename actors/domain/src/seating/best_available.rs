@@ -124,8 +124,7 @@ impl Finder {
                 dirty.clear();
             }
             None => {
-                let leaves =
-                    (0..layout.stretches.len() as u32).map(|id| leaf(layout, words, id, size));
+                let leaves = (0..layout.stretches.len() as u32).map(|id| leaf(layout, words, id, size));
                 *slot = Some(Box::new(Tree::new(leaves)));
                 self.built |= bit;
             }
@@ -165,14 +164,9 @@ impl Seats {
     }
 
     fn best_long(&mut self, filter: &SeatFilter<'_>, size: u16) -> Option<SeatRun> {
-        self.finder
-            .refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
+        self.finder.refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         filter.ranges(&self.layout, &mut self.finder.ranges);
-        let tree = self
-            .finder
-            .trees
-            .get(usize::from(LONGEST_RUN_TREE))?
-            .as_ref()?;
+        let tree = self.finder.trees.get(usize::from(LONGEST_RUN_TREE))?.as_ref()?;
         let mut best: Option<(long::Score, u32, u16)> = None;
         for (first, end) in &self.finder.ranges {
             for id in *first..*end {
@@ -195,8 +189,7 @@ impl Seats {
 
     /// Returns the length of the longest available run that matches. Accessible runs must include a wheelchair place.
     pub(crate) fn longest(&mut self, filter: &SeatFilter<'_>) -> u16 {
-        self.finder
-            .refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
+        self.finder.refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         filter.ranges(&self.layout, &mut self.finder.ranges);
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return 0;
@@ -232,9 +225,5 @@ impl Seats {
 
 fn run_at(stretch: &Stretch, start: u16, count: u16) -> SeatRun {
     let first = stretch.first_seat.saturating_add(u32::from(start));
-    SeatRun {
-        section: stretch.section,
-        count,
-        first,
-    }
+    SeatRun { section: stretch.section, count, first }
 }

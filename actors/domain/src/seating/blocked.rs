@@ -21,16 +21,12 @@ pub(crate) struct CheckedSeats {
 impl Seating {
     /// Checks that all the seats are available.
     pub(crate) fn check_free(&self, seats: &[SeatRef]) -> Result<CheckedSeats, Rejection> {
-        self.check_state(seats, SeatState::Free, |seat| Rejection::SeatNotFree {
-            seat,
-        })
+        self.check_state(seats, SeatState::Free, |seat| Rejection::SeatNotFree { seat })
     }
 
     /// Checks that all the seats are blocked.
     pub(crate) fn check_blocked(&self, seats: &[SeatRef]) -> Result<CheckedSeats, Rejection> {
-        self.check_state(seats, SeatState::Blocked, |seat| {
-            Rejection::SeatNotBlocked { seat }
-        })
+        self.check_state(seats, SeatState::Blocked, |seat| Rejection::SeatNotBlocked { seat })
     }
 
     fn check_state(
@@ -46,10 +42,7 @@ impl Seating {
         }
         let mut runs = Vec::new();
         push_seats(&sorted, &mut runs);
-        Ok(CheckedSeats {
-            seats: sorted,
-            runs,
-        })
+        Ok(CheckedSeats { seats: sorted, runs })
     }
 
     /// Checks that all the seats are available or already blocked.
@@ -65,10 +58,7 @@ impl Seating {
         }
         let mut runs = Vec::new();
         push_seats(&free, &mut runs);
-        Ok(CheckedSeats {
-            seats: sorted,
-            runs,
-        })
+        Ok(CheckedSeats { seats: sorted, runs })
     }
 
     /// Returns the seats sorted, if they exist and each is named once.
@@ -91,10 +81,7 @@ impl Seating {
     /// Returns the seats that are blocked for a purpose, which may be none.
     pub(crate) fn blocked_for(&self, purpose: &str) -> CheckedSeats {
         let runs = self.purposes.seats(purpose);
-        CheckedSeats {
-            seats: seats_of(runs).collect(),
-            runs: self.without_lent(runs),
-        }
+        CheckedSeats { seats: seats_of(runs).collect(), runs: self.without_lent(runs) }
     }
 
     /// Returns the purposes of blocked seats, sorted by name.
@@ -105,8 +92,7 @@ impl Seating {
     /// Takes seats off sale, for a purpose if there is one. Returns those that were on sale.
     pub(crate) fn block(&mut self, checked: CheckedSeats, purpose: Option<&str>) -> Vec<SeatRun> {
         self.transition_all(&checked.runs, SeatState::Free, SeatState::Blocked);
-        self.lent
-            .retain(|seat| checked.seats.binary_search(seat).is_err());
+        self.lent.retain(|seat| checked.seats.binary_search(seat).is_err());
         if let Some(purpose) = purpose {
             self.purposes.put(purpose, &checked.seats);
         }
@@ -116,8 +102,7 @@ impl Seating {
     /// Puts blocked seats on sale again, and returns them.
     pub(crate) fn unblock(&mut self, checked: CheckedSeats) -> Vec<SeatRun> {
         self.transition_all(&checked.runs, SeatState::Blocked, SeatState::Free);
-        self.lent
-            .retain(|seat| checked.seats.binary_search(seat).is_err());
+        self.lent.retain(|seat| checked.seats.binary_search(seat).is_err());
         self.purposes.forget(&checked.seats);
         checked.runs
     }

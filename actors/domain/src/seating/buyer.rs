@@ -32,10 +32,7 @@ impl Buyer {
 
     /// Returns the same buyer as if partners did not share keys.
     pub(crate) fn partner_scoped(self) -> Buyer {
-        Buyer {
-            scope: KeyScope::Partner { seed: 1 },
-            ..self
-        }
+        Buyer { scope: KeyScope::Partner { seed: 1 }, ..self }
     }
 }
 
@@ -60,11 +57,7 @@ impl KeyScope {
 impl Seating {
     #[inline]
     pub(crate) fn buyer(&self, partner: PartnerId, key: BuyerId) -> Buyer {
-        Buyer {
-            scope: self.usage.scope(),
-            partner,
-            key,
-        }
+        Buyer { scope: self.usage.scope(), partner, key }
     }
 
     pub(crate) fn buyer_of_hold(&self, id: HoldId) -> Option<Buyer> {

@@ -25,25 +25,19 @@ impl Seating {
         let entry = self.holds.remove(id.0).ok_or(Rejection::UnknownHold)?;
         let (hold, weight) = (&entry.hold, self.limit_usage(&entry.hold.seats));
         self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
-        self.usage
-            .subtract(hold.partner, hold.buyer, hold.channel, weight);
+        self.usage.subtract(hold.partner, hold.buyer, hold.channel, weight);
         Ok(DetachedHold(entry))
     }
 
     /// Restores the hold with the picked seats, or with its original ones. Returns its seats.
-    pub(crate) fn reattach(
-        &mut self,
-        DetachedHold(mut entry): DetachedHold,
-        picked: Option<Picked>,
-    ) -> SeatRuns {
+    pub(crate) fn reattach(&mut self, DetachedHold(mut entry): DetachedHold, picked: Option<Picked>) -> SeatRuns {
         let hold = &mut entry.hold;
         match picked {
             Some(picked) => hold.seats = self.take_picked(picked),
             None => self.transition_all(hold.seats.as_slice(), SeatState::Free, SeatState::Held),
         }
         let (id, seats, weight) = (hold.id, hold.seats.clone(), self.limit_usage(&hold.seats));
-        self.usage
-            .add(hold.partner, hold.buyer, hold.channel, weight);
+        self.usage.add(hold.partner, hold.buyer, hold.channel, weight);
         self.holds.insert(id.0, entry);
         seats
     }
@@ -63,8 +57,6 @@ impl Seating {
     /// Returns the time beyond which a hold cannot be extended.
     pub(crate) fn latest_deadline_ms(&self, hold: &Hold) -> u64 {
         let (_, lifetime_max_ms) = self.hold_times(hold.channel);
-        hold.placed_at_ms
-            .saturating_add(lifetime_max_ms.into())
-            .max(hold.deadline_ms)
+        hold.placed_at_ms.saturating_add(lifetime_max_ms.into()).max(hold.deadline_ms)
     }
 }

@@ -52,18 +52,8 @@ impl Deadlines {
 
     /// `is_usual` hints that the hold has the default lifetime.
     #[inline]
-    pub(crate) fn insert(
-        &mut self,
-        deadline_ms: u64,
-        hold: HoldId,
-        is_usual: bool,
-    ) -> DeadlineSlot {
-        if !is_usual
-            || self
-                .queue
-                .back()
-                .is_some_and(|(last_ms, _)| *last_ms > deadline_ms)
-        {
+    pub(crate) fn insert(&mut self, deadline_ms: u64, hold: HoldId, is_usual: bool) -> DeadlineSlot {
+        if !is_usual || self.queue.back().is_some_and(|(last_ms, _)| *last_ms > deadline_ms) {
             self.set.insert((deadline_ms, hold));
             return DeadlineSlot::Set;
         }

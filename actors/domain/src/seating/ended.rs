@@ -61,11 +61,7 @@ impl EndedHolds {
             ring.pop_front();
         }
         self.serial = self.serial.wrapping_add(self.is_ordered.into());
-        ring.push_back(Entry {
-            hold,
-            ending,
-            serial: self.serial,
-        });
+        ring.push_back(Entry { hold, ending, serial: self.serial });
     }
 
     /// Forgets that a hold was released or expired, because it is active again.
@@ -89,9 +85,7 @@ impl EndedHolds {
     pub(crate) fn iter(&self) -> impl Iterator<Item = EndedHold> {
         let mut entries: Vec<&Entry> = self.entries().collect();
         entries.sort_by_key(|entry| entry.serial);
-        entries
-            .into_iter()
-            .map(|&Entry { hold, ending, .. }| EndedHold { hold, ending })
+        entries.into_iter().map(|&Entry { hold, ending, .. }| EndedHold { hold, ending })
     }
 
     fn entries(&self) -> impl Iterator<Item = &Entry> {

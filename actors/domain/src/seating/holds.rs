@@ -86,8 +86,7 @@ impl Seating {
     pub(crate) fn is_overlong(&self, hold: &Hold) -> bool {
         let (_, lifetime_max_ms) = self.hold_times(hold.channel);
         // The rules may have been tightened since it was placed.
-        let lifetime_max_ms =
-            lifetime_max_ms.max(crate::rules::SaleRules::default().hold_lifetime_max_ms);
+        let lifetime_max_ms = lifetime_max_ms.max(crate::rules::SaleRules::default().hold_lifetime_max_ms);
         hold.deadline_ms.saturating_sub(hold.placed_at_ms) > u64::from(lifetime_max_ms)
     }
 
@@ -107,11 +106,7 @@ impl Seating {
     }
 
     /// Finds the partner's hold.
-    pub(crate) fn check_hold(
-        &self,
-        id: HoldId,
-        partner: PartnerId,
-    ) -> Result<CheckedHold, Rejection> {
+    pub(crate) fn check_hold(&self, id: HoldId, partner: PartnerId) -> Result<CheckedHold, Rejection> {
         match self.hold(id) {
             None => Err(self.missing_hold_error(id)),
             // `planted` is true only when a mutation test switches on that deliberate bug.
@@ -123,22 +118,14 @@ impl Seating {
     }
 
     /// Returns a hold's new deadline, if that is within its maximum lifetime. The deadline never moves earlier.
-    pub(crate) fn check_extension(
-        &self,
-        held: &CheckedHold,
-        ttl_ms: u32,
-        now_ms: u64,
-    ) -> Result<u64, Rejection> {
+    pub(crate) fn check_extension(&self, held: &CheckedHold, ttl_ms: u32, now_ms: u64) -> Result<u64, Rejection> {
         let hold = &held.hold;
         let (default_ms, lifetime_max_ms) = self.hold_times(hold.channel);
         let ttl_ms = if ttl_ms == 0 { default_ms } else { ttl_ms };
-        let deadline_ms = now_ms
-            .saturating_add(u64::from(ttl_ms))
-            .max(hold.deadline_ms);
+        let deadline_ms = now_ms.saturating_add(u64::from(ttl_ms)).max(hold.deadline_ms);
         let latest_deadline_ms = hold.placed_at_ms.saturating_add(lifetime_max_ms.into());
         // A hold that is already beyond the maximum may keep its deadline, but not extend it.
-        if deadline_ms > latest_deadline_ms.max(hold.deadline_ms) && !planted(Bug::ExtensionPastCap)
-        {
+        if deadline_ms > latest_deadline_ms.max(hold.deadline_ms) && !planted(Bug::ExtensionPastCap) {
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
         }
         Ok(deadline_ms)
@@ -162,9 +149,7 @@ impl Seating {
             }
             self.check_whole(&remaining)?;
             // Both halves of a split trip would pass as whole tickets, so compare the counts too.
-            let both = self
-                .tickets_in(&freed)
-                .saturating_add(self.tickets_in(&remaining));
+            let both = self.tickets_in(&freed).saturating_add(self.tickets_in(&remaining));
             if both != self.tickets_in(&held.hold.seats) {
                 let section = freed.as_slice().first().map_or(0, |run| run.section);
                 return Err(Rejection::NotWhole { section });
@@ -179,8 +164,7 @@ impl Seating {
         let seats = self.take_picked(picked);
         // Count the hold towards its buyer's limit and its channel's quota.
         let weight = self.limit_usage(&seats);
-        self.usage
-            .add(hold.partner, hold.buyer, hold.channel, weight);
+        self.usage.add(hold.partner, hold.buyer, hold.channel, weight);
         hold.seats = seats.clone();
         self.insert_hold(hold);
         seats
@@ -191,18 +175,12 @@ impl Seating {
     pub(super) fn insert_hold(&mut self, hold: Hold) {
         let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
         let has_default_ttl = lifetime_ms == u64::from(self.rules.hold_ttl_ms);
-        let slot = self
-            .deadlines
-            .insert(hold.deadline_ms, hold.id, has_default_ttl);
+        let slot = self.deadlines.insert(hold.deadline_ms, hold.id, has_default_ttl);
         self.holds.insert(hold.id.0, HoldEntry { hold, slot });
     }
 
     /// Moves the hold's deadline. Returns its seats.
-    pub(crate) fn extend(
-        &mut self,
-        CheckedHold { hold }: CheckedHold,
-        deadline_ms: u64,
-    ) -> SeatRuns {
+    pub(crate) fn extend(&mut self, CheckedHold { hold }: CheckedHold, deadline_ms: u64) -> SeatRuns {
         if let Some(entry) = self.holds.get_mut(hold.id.0) {
             self.deadlines.remove(hold.deadline_ms, hold.id, entry.slot);
             // `false`: an extended hold lacks the default lifetime, so it stays out of the FIFO queue of usual
@@ -234,18 +212,13 @@ impl Seating {
         }
         self.transition_all(freed.as_slice(), SeatState::Held, SeatState::Free);
         let weight = self.limit_usage(&freed);
-        self.usage
-            .subtract(hold.partner, hold.buyer, hold.channel, weight);
+        self.usage.subtract(hold.partner, hold.buyer, hold.channel, weight);
         (freed, left)
     }
 
     /// Returns an entry for each ticket that a hold had `before`: its section, or `None` if it was `freed`. Standing
     /// places are interchangeable, so the last ones count as freed.
-    pub(crate) fn remaining_sections(
-        &self,
-        before: &SeatRuns,
-        freed: &SeatRuns,
-    ) -> Vec<Option<u16>> {
+    pub(crate) fn remaining_sections(&self, before: &SeatRuns, freed: &SeatRuns) -> Vec<Option<u16>> {
         let (before, freed) = (self.primary_places(before), self.primary_places(freed));
         let mut sections = Vec::new();
         for run in before.as_slice() {
@@ -274,8 +247,7 @@ impl Seating {
         self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
         if !planted(Bug::ReleaseKeepsLimit) {
             let weight = self.limit_usage(&hold.seats);
-            self.usage
-                .subtract(hold.partner, hold.buyer, hold.channel, weight);
+            self.usage.subtract(hold.partner, hold.buyer, hold.channel, weight);
         }
         hold
     }
@@ -318,8 +290,7 @@ impl Seating {
                 };
                 self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
                 let weight = self.limit_usage(&hold.seats);
-                self.usage
-                    .subtract(hold.partner, hold.buyer, hold.channel, weight);
+                self.usage.subtract(hold.partner, hold.buyer, hold.channel, weight);
                 self.ended.record(*id, Ending::Expired);
                 expired.push(hold);
             }
@@ -338,10 +309,7 @@ impl Seating {
             // A record spans several cache lines, so read several of its fields to load them all.
             core::hint::black_box((*id, entry.hold.deadline_ms, entry.slot));
         }
-        let mut seats = [SeatRef {
-            section: 0,
-            seat: 0,
-        }; crate::prefetch::PREFETCH_SEATS_MAX];
+        let mut seats = [SeatRef { section: 0, seat: 0 }; crate::prefetch::PREFETCH_SEATS_MAX];
         let mut count = 0_usize;
         CacheLines::prefetch(|lines| {
             for (seat, (_, entry)) in seats.iter_mut().zip(holds) {

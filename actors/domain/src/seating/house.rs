@@ -19,10 +19,7 @@ impl Seating {
     /// Returns whether a seat is blocked, and staff may sell it.
     pub(crate) fn is_house_seat(&self, seat: SeatRef) -> bool {
         self.seats.state(seat) == Some(SeatState::Blocked)
-            && self
-                .purposes()
-                .iter()
-                .any(|purpose| purpose.contains(seat) && purpose.is_house())
+            && self.purposes().iter().any(|purpose| purpose.contains(seat) && purpose.is_house())
     }
 
     /// Makes the house seats among sorted places available, and returns them.
@@ -36,9 +33,7 @@ impl Seating {
 
     /// Blocks the places that are lent and available, and returns them.
     pub(crate) fn reblock_house_seats(&mut self, places: &[SeatRun]) -> Vec<SeatRun> {
-        let is_back = |seat: &SeatRef| {
-            self.seats.state(*seat) == Some(SeatState::Free) && self.lent.remove(seat)
-        };
+        let is_back = |seat: &SeatRef| self.seats.state(*seat) == Some(SeatState::Free) && self.lent.remove(seat);
         let mut seats = Vec::from_iter(seats_of(places).filter(is_back));
         seats.sort_unstable();
         let recalled = to_runs(&seats);
@@ -48,17 +43,12 @@ impl Seating {
 
     /// Returns sorted seats without those that are lent.
     pub(crate) fn without_lent(&self, seats: &[SeatRun]) -> Vec<SeatRun> {
-        to_runs(&Vec::from_iter(
-            seats_of(seats).filter(|seat| !self.lent.contains(seat)),
-        ))
+        to_runs(&Vec::from_iter(seats_of(seats).filter(|seat| !self.lent.contains(seat))))
     }
 
     /// Returns whether a seat's state is that of a lent one.
     pub(super) fn may_be_lent(&self, seat: SeatRef, purpose: &Purpose) -> bool {
-        let is_taken = matches!(
-            self.seats.state(seat),
-            Some(SeatState::Held | SeatState::Sold)
-        );
+        let is_taken = matches!(self.seats.state(seat), Some(SeatState::Held | SeatState::Sold));
         is_taken && Feature::HouseSeats.is_active_at(self.level) && purpose.is_house()
     }
 }

@@ -32,9 +32,7 @@ impl Seating {
         let sections = 0..self.seats.layout.sections.len() as u16;
         SeatingImage {
             rules: self.rules.clone(),
-            planes: sections
-                .filter_map(|section| self.seats.planes(section))
-                .collect(),
+            planes: sections.filter_map(|section| self.seats.planes(section)).collect(),
             holds: self.holds.slab(),
             sold: self.sold.clone(),
             ended: self.ended.iter().collect(),

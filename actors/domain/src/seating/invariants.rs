@@ -40,12 +40,12 @@ impl Seating {
     /// Runs the subset of `check` that is very cheap.
     pub(crate) fn check_cheap(&self, now_ms: u64) -> Option<Violation> {
         let sum: u32 = self.seats.totals.iter().sum();
-        let due = self
-            .next_deadline_ms()
-            .filter(|deadline_ms| *deadline_ms <= now_ms);
-        let overfull = self.seats.generals.iter().find(|general| {
-            u64::from(general.held) + u64::from(general.sold) > u64::from(general.capacity)
-        });
+        let due = self.next_deadline_ms().filter(|deadline_ms| *deadline_ms <= now_ms);
+        let overfull = self
+            .seats
+            .generals
+            .iter()
+            .find(|general| u64::from(general.held) + u64::from(general.sold) > u64::from(general.capacity));
         let (invariant, detail) = match (sum == self.seats_total(), due, overfull) {
             (true, None, None) => return None,
             (false, ..) => ("no seat appears or vanishes", format!("{sum}")),
@@ -62,11 +62,7 @@ impl Seating {
         let mut all = held.chain(paid.map(|sold| &sold.seats));
         let broken = all.find(|places| self.check_whole(places).is_err());
         let detail = format!("{broken:?}");
-        claim(
-            "holds and orders are whole tickets",
-            broken.is_none(),
-            detail,
-        );
+        claim("holds and orders are whole tickets", broken.is_none(), detail);
         let sold = self.sold.iter().filter(|sold| !sold.is_returned);
         let tickets: u32 = sold.map(|sold| self.tickets_in(&sold.seats)).sum();
         let is_counted = !self.has_inventory() || tickets == self.tickets_sold();
@@ -90,11 +86,7 @@ impl Seating {
                 );
             }
         }
-        claim(
-            "a lent seat has a purpose",
-            self.lent.is_subset(&with_purpose),
-            format!("{:?}", self.lent),
-        );
+        claim("a lent seat has a purpose", self.lent.is_subset(&with_purpose), format!("{:?}", self.lent));
     }
 
     /// Checks that each held seat belongs to exactly one hold, and each sold seat to exactly one order.
@@ -102,11 +94,7 @@ impl Seating {
         let held = self.holds.iter().flat_map(|it| it.hold.seats.as_slice());
         let held: Vec<SeatRun> = held.copied().collect();
         let sold = self.sold.iter().filter(|sold| !sold.is_returned);
-        let sold: Vec<SeatRun> = sold
-            .flat_map(|sold| sold.seats.as_slice())
-            .chain(&self.occupied)
-            .copied()
-            .collect();
+        let sold: Vec<SeatRun> = sold.flat_map(|sold| sold.seats.as_slice()).chain(&self.occupied).copied().collect();
         for (section, kind) in (0_u16..).zip(&self.seats.layout.sections) {
             let Some(planes) = self.planes(section) else {
                 let detail = format!("section {section}");
@@ -124,9 +112,8 @@ impl Seating {
                     }
                     (Section::Seated { .. }, SectionPlanes::Seated { held, sold, .. }) => {
                         let plane = if state == SeatState::Held { held } else { sold };
-                        let owned: Vec<u32> = runs
-                            .flat_map(|run| run.first..run.first + u32::from(run.count))
-                            .collect();
+                        let owned: Vec<u32> =
+                            runs.flat_map(|run| run.first..run.first + u32::from(run.count)).collect();
                         let distinct: BTreeSet<u32> = owned.iter().copied().collect();
                         let marked: BTreeSet<u32> = set_bits(plane).collect();
                         let is_unique = distinct.len() == owned.len();
@@ -147,21 +134,13 @@ impl Seating {
         let detail = format!("{expected:?} {queued:?}");
         claim("deadlines equal holds", expected == queued, detail);
         let next = queued.first().map(|(deadline_ms, _)| *deadline_ms);
-        claim(
-            "the next deadline is the first",
-            next == self.deadlines.next_ms(),
-            format!("{next:?}"),
-        );
+        claim("the next deadline is the first", next == self.deadlines.next_ms(), format!("{next:?}"));
         let none_due = next.is_none_or(|deadline_ms| deadline_ms > now_ms);
         let detail = format!("{next:?} at {now_ms}");
         claim("nothing due remains", none_due, detail);
         for hold in holds() {
             let lifetime_ms = hold.deadline_ms - hold.placed_at_ms.min(hold.deadline_ms);
-            claim(
-                "a hold's lifetime is positive",
-                lifetime_ms > 0,
-                format!("{:?}", hold.id),
-            );
+            claim("a hold's lifetime is positive", lifetime_ms > 0, format!("{:?}", hold.id));
         }
     }
 
@@ -179,8 +158,7 @@ fn check_words(seats: &Seats, claim: &mut InvariantReporter<'_>) {
         let words = seats.words.iter().skip(stretch.word as usize);
         for (bit, [free, held, sold, blocked]) in (0..len).step_by(64).zip(words) {
             let valid = low_bits(len.saturating_sub(bit));
-            let ones =
-                free.count_ones() + held.count_ones() + sold.count_ones() + blocked.count_ones();
+            let ones = free.count_ones() + held.count_ones() + sold.count_ones() + blocked.count_ones();
             let all = free | held | sold | blocked;
             let is_partition = all == valid && ones == valid.count_ones();
             let detail = format!("stretch {id} from bit {bit}");
@@ -218,8 +196,7 @@ fn check_tallies(seats: &Seats, claim: &mut InvariantReporter<'_>) {
         claim("group counts are sums of pools", sum == *tally, detail);
     }
     for general in &seats.generals {
-        let within =
-            u64::from(general.held) + u64::from(general.sold) <= u64::from(general.capacity);
+        let within = u64::from(general.held) + u64::from(general.sold) <= u64::from(general.capacity);
         let detail = format!("{general:?}");
         claim("general admission within capacity", within, detail);
         add_counts(&mut totals, [general.free(), general.held, general.sold, 0]);

@@ -59,12 +59,7 @@ impl Usage {
 
     /// Prefetches the entry of a buyer who is about to be counted.
     #[inline]
-    pub(crate) fn prefetch_buyer<'a>(
-        &'a self,
-        partner: PartnerId,
-        buyer: BuyerId,
-        lines: &mut CacheLines<'a>,
-    ) {
+    pub(crate) fn prefetch_buyer<'a>(&'a self, partner: PartnerId, buyer: BuyerId, lines: &mut CacheLines<'a>) {
         if self.counts_buyers
             && let Some(person) = self.scope.person(partner, buyer)
         {
@@ -154,10 +149,7 @@ impl Usage {
     }
 
     pub(crate) fn of_channel(&self, channel: ChannelId) -> u32 {
-        self.channel_index(channel)
-            .ok()
-            .and_then(|at| self.channels.get(at))
-            .map_or(0, |(_, used)| *used)
+        self.channel_index(channel).ok().and_then(|at| self.channels.get(at)).map_or(0, |(_, used)| *used)
     }
 
     pub(crate) fn sorted(&self) -> SortedUsage {
@@ -213,11 +205,7 @@ impl Seating {
             return Ok(());
         }
         let left = self.quota_left(channel);
-        if places > left {
-            Err(Rejection::ChannelQuota { left })
-        } else {
-            Ok(())
-        }
+        if places > left { Err(Rejection::ChannelQuota { left }) } else { Ok(()) }
     }
 
     /// Returns the channel's remaining quota, regardless of whether that many seats are available.
@@ -246,26 +234,13 @@ impl Seating {
         let within_floor = u64::from(floor.saturating_sub(used));
         let within_quota = within_floor.saturating_add(shared.saturating_sub(shared_used));
         let within_cap = cap.saturating_sub(used);
-        u32::try_from(within_quota)
-            .unwrap_or(u32::MAX)
-            .min(within_cap)
+        u32::try_from(within_quota).unwrap_or(u32::MAX).min(within_cap)
     }
 
     fn channel_rules(&self, channel: ChannelId) -> ChannelRules {
-        let at = self
-            .rules
-            .channels
-            .binary_search_by_key(&channel, |rules| rules.channel);
-        let unlisted = ChannelRules {
-            channel,
-            floor: 0,
-            cap: u32::MAX,
-            hold_ttl_ms: 0,
-        };
-        at.ok()
-            .and_then(|at| self.rules.channels.get(at))
-            .copied()
-            .unwrap_or(unlisted)
+        let at = self.rules.channels.binary_search_by_key(&channel, |rules| rules.channel);
+        let unlisted = ChannelRules { channel, floor: 0, cap: u32::MAX, hold_ttl_ms: 0 };
+        at.ok().and_then(|at| self.rules.channels.get(at)).copied().unwrap_or(unlisted)
     }
 
     /// Returns the default and the maximum lifetime of a hold in this channel.

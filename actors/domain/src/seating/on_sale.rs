@@ -52,10 +52,7 @@ struct BatchStock {
 }
 
 /// Half the maximum, so that `count` can add places back without saturating.
-const UNLIMITED: BatchStock = BatchStock {
-    places: i64::MAX >> 1,
-    held: 0,
-};
+const UNLIMITED: BatchStock = BatchStock { places: i64::MAX >> 1, held: 0 };
 
 impl BatchAvailability<'_> {
     /// Returns the largest stock among a section's running batches, and when its next batch starts (0 for never).
@@ -65,9 +62,7 @@ impl BatchAvailability<'_> {
             return (None, 0);
         }
         let info = self.roles.info(section);
-        let Some(info) =
-            info.filter(|info| info.slot.is_none_or(|slot| now_ms < slot.sold_until_ms))
-        else {
+        let Some(info) = info.filter(|info| info.slot.is_none_or(|slot| now_ms < slot.sold_until_ms)) else {
             return (None, 0);
         };
         if info.batches.is_empty() {
@@ -76,9 +71,7 @@ impl BatchAvailability<'_> {
         let all = &self.roles.inventory.batches;
         let batches = (info.batches.iter()).filter_map(|at| all.get(*at).zip(self.stocks.get(*at)));
         let batches = batches.filter(|(batch, _)| batch.is_for(channel));
-        let running = batches
-            .clone()
-            .filter(|(batch, _)| batch.is_running(now_ms));
+        let running = batches.clone().filter(|(batch, _)| batch.is_running(now_ms));
         let starts = batches.map(|(batch, _)| batch.from_ms);
         let next_ms = starts.filter(|from_ms| *from_ms > now_ms).min();
         (running.map(|(_, stock)| *stock).max(), next_ms.unwrap_or(0))
@@ -105,9 +98,7 @@ impl BatchAvailability<'_> {
             }),
             (_, from_ms) => Err(Rejection::SectionNotOnSale { section, from_ms }),
         };
-        self.required_sections(head, trip)
-            .into_iter()
-            .try_for_each(check)
+        self.required_sections(head, trip).into_iter().try_for_each(check)
     }
 
     /// Deducts places from the batches' stock, or adds them back if `sign` is -1.
@@ -128,9 +119,7 @@ impl BatchAvailability<'_> {
         let (mut heads, trip) = (self.roles.primary_places(runs), self.roles.trip_of(runs));
         // Asking for 0 more tickets checks that the section is on sale and its stock is not negative.
         heads.dedup_by_key(|head| head.section);
-        heads
-            .iter()
-            .try_for_each(|head| self.check(head.section, trip, 0))
+        heads.iter().try_for_each(|head| self.check(head.section, trip, 0))
     }
 }
 
@@ -142,16 +131,9 @@ impl Seating {
         }
         let pools = roles.info(section).into_iter().flat_map(|info| &info.pools);
         let tallies = pools.filter_map(|pool| self.seats.tallies.get(*pool));
-        tallies.fold(
-            [0; 3],
-            |[free, held, sold], [pool_free, pool_held, pool_sold, _]| {
-                [
-                    free.saturating_add(*pool_free),
-                    held.saturating_add(*pool_held),
-                    sold.saturating_add(*pool_sold),
-                ]
-            },
-        )
+        tallies.fold([0; 3], |[free, held, sold], [pool_free, pool_held, pool_sold, _]| {
+            [free.saturating_add(*pool_free), held.saturating_add(*pool_held), sold.saturating_add(*pool_sold)]
+        })
     }
 
     pub(super) fn batch_availability<'a>(
@@ -164,10 +146,7 @@ impl Seating {
             if batch.up_to == 0 || !batch.is_running(context.now_ms) {
                 return UNLIMITED;
             }
-            let mut stock = BatchStock {
-                places: batch.up_to.into(),
-                held: 0,
-            };
+            let mut stock = BatchStock { places: batch.up_to.into(), held: 0 };
             for [_, held, sold] in batch.sections.iter().map(|it| self.tally(roles, *it)) {
                 let taken = held.saturating_add(sold);
                 stock.places = stock.places.saturating_sub(taken.into());
@@ -213,11 +192,7 @@ impl Seating {
 
     /// Returns each section's availability. With a trip, a coach appears only under its first leg, with the seats that
     /// are available on every leg.
-    pub(crate) fn availability(
-        &self,
-        trip: Option<Trip>,
-        context: SaleContext,
-    ) -> Vec<Availability> {
+    pub(crate) fn availability(&self, trip: Option<Trip>, context: SaleContext) -> Vec<Availability> {
         self.availability_of(0..self.seats.layout.sections.len() as u16, trip, context)
     }
 
@@ -245,21 +220,14 @@ impl Seating {
                 let free = sections.iter().map(|it| self.tally(roles, *it));
                 free.map(|[free, ..]| free).min().unwrap_or(0)
             };
-            let status = on_sale
-                .required_sections(section, trip)
-                .into_iter()
-                .map(|it| on_sale.status(it));
+            let status = on_sale.required_sections(section, trip).into_iter().map(|it| on_sale.status(it));
             // The most restricted leg limits a trip.
             let (running, next_batch_ms) = status.min().unwrap_or_default();
             let tickets = running.map_or(0, |stock| stock.places.clamp(0, free.into()) as u32);
             Availability {
                 section,
                 tickets,
-                later: if next_batch_ms > 0 {
-                    free.saturating_sub(tickets)
-                } else {
-                    0
-                },
+                later: if next_batch_ms > 0 { free.saturating_sub(tickets) } else { 0 },
                 is_on_sale: running.is_some(),
                 next_batch_ms,
             }
@@ -277,12 +245,8 @@ impl Seating {
         let channel = None;
         let all = self.availability(None, SaleContext { channel, now_ms });
         let counted = all.iter().filter(|it| !roles.is_add_on(it.section));
-        counted.fold((0_u32, 0_u32), |(now, later), it| {
-            (
-                now.saturating_add(it.tickets),
-                later.saturating_add(it.later),
-            )
-        })
+        counted
+            .fold((0_u32, 0_u32), |(now, later), it| (now.saturating_add(it.tickets), later.saturating_add(it.later)))
     }
 
     /// Returns the number of available places, excluding the sections of passes and add-ons.
@@ -292,11 +256,7 @@ impl Seating {
         // `uncounted` is those sections' capacity. If it is 50 and 20 are taken, 30 of the free places are theirs.
         match &self.roles {
             None => free,
-            Some(roles) => free.saturating_sub(
-                roles
-                    .uncounted
-                    .saturating_sub(self.taken_uncounted() as u32),
-            ),
+            Some(roles) => free.saturating_sub(roles.uncounted.saturating_sub(self.taken_uncounted() as u32)),
         }
     }
 }

@@ -158,11 +158,7 @@ impl Seating {
 
     /// Picks seats for every line, or changes nothing.
     #[inline]
-    pub(crate) fn pick(
-        &mut self,
-        params: &PlaceHold<'_>,
-        closed: &ClosedCategories,
-    ) -> Result<Picked, Rejection> {
+    pub(crate) fn pick(&mut self, params: &PlaceHold<'_>, closed: &ClosedCategories) -> Result<Picked, Rejection> {
         match self.pick_lines(params, closed) {
             Ok(()) => Ok(Picked(())),
             Err(rejection) => {
@@ -185,23 +181,14 @@ impl Seating {
     }
 
     /// Appends what `places` returns.
-    pub(crate) fn push_places(
-        &self,
-        params: &PlaceHold<'_>,
-        _: &Picked,
-        places: &mut Vec<SeatRef>,
-    ) {
+    pub(crate) fn push_places(&self, params: &PlaceHold<'_>, _: &Picked, places: &mut Vec<SeatRef>) {
         let mut chosen = params.seats.iter().copied();
         let mut at = places.len();
         for run in &self.scratch.picked {
             let is_general = self.seats.general(run.section).is_some();
-            places.extend((0..u32::from(run.count)).map(|offset| {
-                SeatRef {
-                    section: run.section,
-                    seat: run
-                        .first
-                        .saturating_add(if is_general { 0 } else { offset }),
-                }
+            places.extend((0..u32::from(run.count)).map(|offset| SeatRef {
+                section: run.section,
+                seat: run.first.saturating_add(if is_general { 0 } else { offset }),
             }));
         }
         for line in params.lines {
@@ -209,14 +196,10 @@ impl Seating {
                 HoldLine::Seats { count } => {
                     // Picking sorted these seats, so restore the request's order.
                     let of_line = places.iter_mut().skip(at).take(usize::from(*count));
-                    of_line
-                        .zip(&mut chosen)
-                        .for_each(|(place, seat)| *place = seat);
+                    of_line.zip(&mut chosen).for_each(|(place, seat)| *place = seat);
                     count
                 }
-                HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => {
-                    quantity
-                }
+                HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => quantity,
             };
             at = at.saturating_add(usize::from(*count));
         }
@@ -231,15 +214,9 @@ impl Seating {
 
     /// Marks all picked seats as held, and returns them with adjacent runs merged.
     pub(super) fn take_picked(&mut self, _: Picked) -> SeatRuns {
-        let Scratch {
-            picked, reserved, ..
-        } = &mut self.scratch;
+        let Scratch { picked, reserved, .. } = &mut self.scratch;
         for (at, run) in picked.iter().enumerate() {
-            let from = if at < *reserved {
-                RESERVED
-            } else {
-                SeatState::Free
-            };
+            let from = if at < *reserved { RESERVED } else { SeatState::Free };
             self.seats.transition(*run, from, SeatState::Held);
         }
         *reserved = 0;
@@ -253,9 +230,7 @@ impl Seating {
 
     /// Makes the seats picked so far unavailable to later lines.
     fn reserve_picked(&mut self) {
-        let Scratch {
-            picked, reserved, ..
-        } = &mut self.scratch;
+        let Scratch { picked, reserved, .. } = &mut self.scratch;
         // Update the count first, so that `is_picking` detects a panic in the loop.
         let before = core::mem::replace(reserved, picked.len());
         for run in picked.iter().skip(before) {
@@ -264,9 +239,7 @@ impl Seating {
     }
 
     fn release_picked(&mut self) {
-        let Scratch {
-            picked, reserved, ..
-        } = &mut self.scratch;
+        let Scratch { picked, reserved, .. } = &mut self.scratch;
         for run in picked.iter().take(*reserved) {
             if planted(Bug::HalfAHold) {
                 break;
@@ -279,11 +252,7 @@ impl Seating {
 
     /// Picks seats for every line. On rejection, the caller must call `release_picked`.
     #[inline]
-    fn pick_lines(
-        &mut self,
-        params: &PlaceHold<'_>,
-        closed: &ClosedCategories,
-    ) -> Result<(), Rejection> {
+    fn pick_lines(&mut self, params: &PlaceHold<'_>, closed: &ClosedCategories) -> Result<(), Rejection> {
         self.scratch.picked.clear();
         self.scratch.reserved = 0;
         let (mut seats, mut sections) = (params.seats, params.sections);
@@ -301,13 +270,7 @@ impl Seating {
                     self.scratch.sorted.sort_unstable();
                     push_seats(&self.scratch.sorted, &mut self.scratch.picked);
                 }
-                HoldLine::BestAvailable {
-                    quantity,
-                    category,
-                    section_count,
-                    accessible,
-                    split,
-                } => {
+                HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
                     let (wanted, rest) = split_off(sections, *section_count);
                     sections = rest;
                     let mut sections = core::mem::take(&mut self.scratch.sections);
@@ -324,11 +287,7 @@ impl Seating {
                 }
                 HoldLine::General { section, quantity } => {
                     self.check_general(*section, *quantity)?;
-                    let run = SeatRun {
-                        section: *section,
-                        count: *quantity,
-                        first: 0,
-                    };
+                    let run = SeatRun { section: *section, count: *quantity, first: 0 };
                     self.scratch.picked.push(run);
                 }
             }
@@ -341,19 +300,11 @@ impl Seating {
         if filter.closed.is_empty() || self.seats.has_match(&filter) {
             filter
         } else {
-            SeatFilter {
-                closed: &[],
-                ..filter
-            }
+            SeatFilter { closed: &[], ..filter }
         }
     }
 
-    fn pick_best(
-        &mut self,
-        filter: &SeatFilter<'_>,
-        quantity: u16,
-        split: bool,
-    ) -> Result<(), Rejection> {
+    fn pick_best(&mut self, filter: &SeatFilter<'_>, quantity: u16, split: bool) -> Result<(), Rejection> {
         match self.offer(filter, quantity, split)? {
             Offer::Together(run) => {
                 self.scratch.picked.push(run);
@@ -365,18 +316,11 @@ impl Seating {
 
     /// Finds the best seats for a party, splitting it if necessary and allowed.
     #[inline]
-    fn offer(
-        &mut self,
-        filter: &SeatFilter<'_>,
-        quantity: u16,
-        split: bool,
-    ) -> Result<Offer, Rejection> {
+    fn offer(&mut self, filter: &SeatFilter<'_>, quantity: u16, split: bool) -> Result<Offer, Rejection> {
         let mut best = self.seats.best(filter, quantity);
         if filter.accessible && Feature::CompanionSeats.is_active_at(self.level) {
             let is_free = |seat| self.seats.state(seat) == Some(SeatState::Free);
-            best = self
-                .seats
-                .best_with_companions(filter, quantity, best, &is_free);
+            best = self.seats.best_with_companions(filter, quantity, best, &is_free);
         }
         if let Some(run) = best {
             return Ok(Offer::Together(run));
@@ -387,19 +331,12 @@ impl Seating {
                 && free == 0
                 && held == 0
                 && !self.seats.has_match(filter);
-            return Err(if has_no_match {
-                Rejection::NoSuchSeats
-            } else {
-                self.sold_out(free, held)
-            });
+            return Err(if has_no_match { Rejection::NoSuchSeats } else { self.sold_out(free, held) });
         }
         if split && let Some(plan) = self.seats.split(filter, quantity) {
             return Ok(Offer::Apart(plan));
         }
-        Err(Rejection::NotEnoughAdjacent {
-            longest: self.seats.longest(filter),
-            free,
-        })
+        Err(Rejection::NotEnoughAdjacent { longest: self.seats.longest(filter), free })
     }
 
     /// Seats a split party: close together if possible, or else each piece in the best seats for its size.
@@ -412,21 +349,13 @@ impl Seating {
             return Ok(());
         }
         let section = plan.section.map(|section| [section]);
-        let sections = section
-            .as_ref()
-            .map_or(filter.sections, |section| section.as_slice());
-        let narrowed = SeatFilter {
-            sections,
-            ..*filter
-        };
+        let sections = section.as_ref().map_or(filter.sections, |section| section.as_slice());
+        let narrowed = SeatFilter { sections, ..*filter };
         for size in &plan.sizes {
             let Some(run) = self.seats.best(&narrowed, *size) else {
                 // Unreachable: see the proof in `best_available/split.rs`.
                 let (free, _) = self.seats.free_and_held(filter);
-                return Err(Rejection::NotEnoughAdjacent {
-                    longest: self.seats.longest(filter),
-                    free,
-                });
+                return Err(Rejection::NotEnoughAdjacent { longest: self.seats.longest(filter), free });
             };
             self.scratch.picked.push(run);
             self.reserve_picked();
@@ -444,26 +373,13 @@ impl Seating {
                 Some(SeatState::Blocked) => &mut blocked,
                 Some(SeatState::Held | SeatState::Sold) | None => &mut taken,
             };
-            found
-                .get_or_insert(Conflicts {
-                    first_at: at,
-                    seat: *seat,
-                    count: 0,
-                    mask: 0,
-                })
-                .add(at);
+            found.get_or_insert(Conflicts { first_at: at, seat: *seat, count: 0, mask: 0 }).add(at);
         }
         match (taken, blocked) {
-            (Some(taken), _) => Err(Rejection::SeatTaken {
-                seat: taken.seat,
-                count: taken.count,
-                which: taken.mask,
-            }),
-            (None, Some(blocked)) => Err(Rejection::SeatBlocked {
-                seat: blocked.seat,
-                count: blocked.count,
-                which: blocked.mask,
-            }),
+            (Some(taken), _) => Err(Rejection::SeatTaken { seat: taken.seat, count: taken.count, which: taken.mask }),
+            (None, Some(blocked)) => {
+                Err(Rejection::SeatBlocked { seat: blocked.seat, count: blocked.count, which: blocked.mask })
+            }
             (None, None) => Ok(()),
         }
     }
@@ -472,16 +388,8 @@ impl Seating {
         let Some(general) = self.seats.general(section) else {
             return Err(Rejection::WrongSectionKind { section });
         };
-        let free = if planted(Bug::StandingOversold) {
-            general.free().saturating_add(1)
-        } else {
-            general.free()
-        };
-        if free < u32::from(quantity) {
-            Err(self.sold_out(general.free(), general.held))
-        } else {
-            Ok(())
-        }
+        let free = if planted(Bug::StandingOversold) { general.free().saturating_add(1) } else { general.free() };
+        if free < u32::from(quantity) { Err(self.sold_out(general.free(), general.held)) } else { Ok(()) }
     }
 
     /// Returns the rejection of the first line that would fail even on its own.
@@ -499,13 +407,7 @@ impl Seating {
                     self.check_chosen(chosen)
                 }
                 HoldLine::General { section, quantity } => self.check_general(*section, *quantity),
-                HoldLine::BestAvailable {
-                    quantity,
-                    category,
-                    section_count,
-                    accessible,
-                    split,
-                } => {
+                HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
                     let (wanted, rest) = split_off(sections, *section_count);
                     sections = rest;
                     let mut wanted_sections = core::mem::take(&mut self.scratch.sections);
@@ -533,11 +435,7 @@ impl Seating {
             0 => 0,
             _ => self.deadlines.next_ms().unwrap_or(0),
         };
-        Rejection::SoldOut {
-            free,
-            held,
-            next_deadline_ms,
-        }
+        Rejection::SoldOut { free, held, next_deadline_ms }
     }
 }
 
@@ -551,8 +449,7 @@ fn set_sections(sections: &mut Vec<u16>, wanted: &[u16]) {
 
 /// Splits a list after `count` items. `requested_seats` has checked that it is long enough.
 fn split_off<T>(list: &[T], count: u16) -> (&[T], &[T]) {
-    list.split_at_checked(usize::from(count))
-        .unwrap_or((list, &[]))
+    list.split_at_checked(usize::from(count)).unwrap_or((list, &[]))
 }
 
 /// Counts the seats of all lines. Rejects empty lines, and counts that do not match the seat and section lists.
@@ -564,11 +461,7 @@ fn requested_seats(params: &PlaceHold<'_>) -> Result<u32, Rejection> {
                 chosen = chosen.saturating_add(usize::from(*count));
                 *count
             }
-            HoldLine::BestAvailable {
-                quantity,
-                section_count,
-                ..
-            } => {
+            HoldLine::BestAvailable { quantity, section_count, .. } => {
                 sections = sections.saturating_add(usize::from(*section_count));
                 *quantity
             }

@@ -26,9 +26,7 @@ impl Purpose {
 
     pub(crate) fn contains(&self, SeatRef { section, seat }: SeatRef) -> bool {
         // The runs are sorted, so only the first one that does not end before the seat can contain it.
-        let is_before = |run: &SeatRun| {
-            (run.section, run.first.saturating_add(run.count.into())) <= (section, seat)
-        };
+        let is_before = |run: &SeatRun| (run.section, run.first.saturating_add(run.count.into())) <= (section, seat);
         let run = self.seats.get(self.seats.partition_point(is_before));
         run.is_some_and(|run| run.section == section && run.first <= seat)
     }
@@ -77,13 +75,7 @@ impl Purposes {
                     purpose.seats = to_runs(&all);
                 }
             }
-            Err(at) => purposes.insert(
-                at,
-                Purpose {
-                    name: name.to_owned(),
-                    seats: to_runs(seats),
-                },
-            ),
+            Err(at) => purposes.insert(at, Purpose { name: name.to_owned(), seats: to_runs(seats) }),
         }
     }
 

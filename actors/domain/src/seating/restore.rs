@@ -27,9 +27,7 @@ impl Seating {
             && (lifetime_ms <= u64::from(u32::MAX)
                 || may_be_reservation
                 || hold.deadline_ms == crate::bounds::PINNED_MS);
-        let is_valid = has_valid_times
-            && !self.holds.contains(hold.id.0)
-            && self.claim(&hold.seats, SeatState::Held);
+        let is_valid = has_valid_times && !self.holds.contains(hold.id.0) && self.claim(&hold.seats, SeatState::Held);
         if is_valid {
             self.insert_hold(hold);
         }
@@ -38,11 +36,8 @@ impl Seating {
 
     /// Adds an order's seats. They must be unclaimed, unless the order has returned them.
     pub(crate) fn restore_sold(&mut self, sold: SoldSeats) -> Option<SoldNumber> {
-        let is_valid = if sold.is_returned {
-            self.are_valid_runs(&sold.seats)
-        } else {
-            self.claim(&sold.seats, SeatState::Sold)
-        };
+        let is_valid =
+            if sold.is_returned { self.are_valid_runs(&sold.seats) } else { self.claim(&sold.seats, SeatState::Sold) };
         is_valid.then(|| self.push_sold(sold))
     }
 
@@ -89,18 +84,10 @@ impl Seating {
         }
         for ((section, kind), planes) in (0_u16..).zip(&sections).zip(planes) {
             let is_valid = match (kind, planes) {
-                (Section::General { .. }, SectionPlanes::General { capacity, .. }) => self
-                    .seats
-                    .general(section)
-                    .is_some_and(|general| general.capacity == *capacity),
-                (
-                    Section::Seated { seats, .. },
-                    SectionPlanes::Seated {
-                        seats: stored_seats,
-                        blocked,
-                        ..
-                    },
-                ) => {
+                (Section::General { .. }, SectionPlanes::General { capacity, .. }) => {
+                    self.seats.general(section).is_some_and(|general| general.capacity == *capacity)
+                }
+                (Section::Seated { seats, .. }, SectionPlanes::Seated { seats: stored_seats, blocked, .. }) => {
                     let words = seats.div_ceil(64) as usize;
                     // No bit may be set beyond the section's last seat. With 70 seats, the second word may use its low
                     // 6 bits.
@@ -110,9 +97,7 @@ impl Seating {
                     };
                     stored_seats == seats
                         && blocked.len() == words
-                        && blocked
-                            .last()
-                            .is_none_or(|word| word & !last_word_mask == 0)
+                        && blocked.last().is_none_or(|word| word & !last_word_mask == 0)
                 }
                 _ => false,
             };
@@ -121,13 +106,8 @@ impl Seating {
             }
             if let SectionPlanes::Seated { blocked, .. } = planes {
                 for seat in set_bits(blocked) {
-                    let run = SeatRun {
-                        section,
-                        count: 1,
-                        first: seat,
-                    };
-                    self.seats
-                        .transition(run, SeatState::Free, SeatState::Blocked);
+                    let run = SeatRun { section, count: 1, first: seat };
+                    self.seats.transition(run, SeatState::Free, SeatState::Blocked);
                 }
             }
         }
@@ -143,9 +123,7 @@ impl Seating {
             let count = u32::from(run.count);
             let is_free = match self.seats.general(run.section) {
                 Some(general) => general.free() >= count,
-                None => self
-                    .seats
-                    .all_in(run.section, run.first, count, SeatState::Free),
+                None => self.seats.all_in(run.section, run.first, count, SeatState::Free),
             };
             if !is_free {
                 return false;

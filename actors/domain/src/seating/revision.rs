@@ -78,9 +78,7 @@ fn contains(sorted: &[SeatRun], SeatRef { section, seat }: SeatRef) -> bool {
 
 /// Returns the `seats` that are not among the `others`. Both are sorted.
 pub(crate) fn without(seats: &[SeatRun], others: &[SeatRun]) -> Vec<SeatRun> {
-    to_runs(&Vec::from_iter(
-        seats_of(seats).filter(|seat| !contains(others, *seat)),
-    ))
+    to_runs(&Vec::from_iter(seats_of(seats).filter(|seat| !contains(others, *seat))))
 }
 
 impl Seating {
@@ -118,36 +116,22 @@ impl Seating {
         let seated = pools.filter(|(pool, _)| self.is_withdrawn(pool.section));
         let sections = self.withdrawn.sections.iter();
         let standing = sections.filter_map(|it| Some(self.seats.general(*it)?.free()));
-        seated
-            .map(|(_, [free, ..])| *free)
-            .chain(standing)
-            .fold(0, u32::saturating_add)
+        seated.map(|(_, [free, ..])| *free).chain(standing).fold(0, u32::saturating_add)
     }
 
     pub(super) fn check_retired(&self, claim: &mut InvariantReporter<'_>) {
         let mut seats = seats_of(&self.withdrawn.seats);
         let unblocked = seats.find(|seat| self.seats.state(*seat) != Some(SeatState::Blocked));
-        claim(
-            "retired seats are blocked",
-            unblocked.is_none(),
-            format!("{unblocked:?}"),
-        );
+        claim("retired seats are blocked", unblocked.is_none(), format!("{unblocked:?}"));
     }
 
     /// Returns every order and hold with its places. Those of a cancelled order have the state `Free`.
     pub(crate) fn owners(&self) -> impl Iterator<Item = (Owner, &SeatRuns, SeatState)> {
         let orders = (0..).zip(self.sold.iter()).map(|(number, sold)| {
-            let state = if sold.is_returned {
-                SeatState::Free
-            } else {
-                SeatState::Sold
-            };
+            let state = if sold.is_returned { SeatState::Free } else { SeatState::Sold };
             (Owner::Order(SoldNumber(number)), &sold.seats, state)
         });
-        orders.chain(
-            self.holds()
-                .map(|hold| (Owner::Hold(hold.id), &hold.seats, SeatState::Held)),
-        )
+        orders.chain(self.holds().map(|hold| (Owner::Hold(hold.id), &hold.seats, SeatState::Held)))
     }
 
     /// Places all holds and orders in `venue`, which has at least the current seats. `moved` replaces their places.
@@ -179,11 +163,7 @@ impl Seating {
             // A transaction with other events has agreed on the places of a pinned hold.
             let is_frozen = places != *old
                 && matches!(owner, Owner::Hold(id) if self.hold(id).is_some_and(|it| it.deadline_ms == PINNED_MS));
-            for run in places
-                .as_slice()
-                .iter()
-                .filter(|_| state != SeatState::Free)
-            {
+            for run in places.as_slice().iter().filter(|_| state != SeatState::Free) {
                 if !revised.take(*run, state) || is_frozen {
                     revised.refuse(owner, run.section);
                 }
@@ -217,14 +197,10 @@ impl Seating {
         retired.sort_unstable();
         retired.dedup();
         let mut off_sale = [&retired, blocked].concat();
-        off_sale
-            .iter()
-            .try_for_each(|seat| new.seats.check_seat(*seat))?;
+        off_sale.iter().try_for_each(|seat| new.seats.check_seat(*seat))?;
         for section in 0..self.seats.layout.sections.len() as u16 {
             for (first, count) in self.seats.runs_in(section, SeatState::Blocked) {
-                off_sale.extend(
-                    (first..first.saturating_add(count)).map(|seat| SeatRef { section, seat }),
-                );
+                off_sale.extend((first..first.saturating_add(count)).map(|seat| SeatRef { section, seat }));
             }
         }
         off_sale.sort_unstable();
@@ -235,9 +211,7 @@ impl Seating {
     }
 
     fn role(&self, section: u16) -> &Role {
-        self.roles
-            .as_ref()
-            .map_or(&Role::Plain, |roles| roles.role(section))
+        self.roles.as_ref().map_or(&Role::Plain, |roles| roles.role(section))
     }
 
     /// Returns the places that make up the same tickets under the roles of `new`, or a section where none do. A pass
@@ -250,14 +224,9 @@ impl Seating {
     ) -> Result<SeatRuns, u16> {
         let (heads, trip) = (self.primary_places(places), self.trip_of(places));
         let runs = heads.as_slice();
-        let changed = runs
-            .iter()
-            .find(|run| self.role(run.section) != new.role(run.section));
+        let changed = runs.iter().find(|run| self.role(run.section) != new.role(run.section));
         let section = changed.or(runs.first()).map_or(0, |run| run.section);
-        let expanded = new
-            .roles
-            .as_ref()
-            .map_or_else(|| runs.to_vec(), |roles| roles.expand(runs, trip));
+        let expanded = new.roles.as_ref().map_or_else(|| runs.to_vec(), |roles| roles.expand(runs, trip));
         let carried = new.normalize(&expanded).map_err(|_| section)?;
         if new.primary_places(&carried) != heads {
             return Err(section);
@@ -268,34 +237,20 @@ impl Seating {
         // Add-ons that were bought later depend on tickets in another order.
         let is_self_contained = self.check_valid_combination(old).is_ok();
         let keeps_meaning = |run: &SeatRun| match (self.role(run.section), new.role(run.section)) {
-            (Role::Pass { includes: old }, Role::Pass { includes }) => {
-                old.iter().all(|it| includes.contains(it))
-            }
+            (Role::Pass { includes: old }, Role::Pass { includes }) => old.iter().all(|it| includes.contains(it)),
             (Role::Leg { .. }, Role::Leg { .. }) => {
-                let head = SeatRef {
-                    section: run.section,
-                    seat: run.first,
-                };
+                let head = SeatRef { section: run.section, seat: run.first };
                 self.ticket_places(head, trip) == new.ticket_places(head, trip)
             }
-            (Role::Pass { .. } | Role::Leg { .. }, _)
-            | (_, Role::Pass { .. } | Role::Leg { .. }) => false,
+            (Role::Pass { .. } | Role::Leg { .. }, _) | (_, Role::Pass { .. } | Role::Leg { .. }) => false,
             _ if is_self_contained => true,
             (Role::AddOn { with: old }, Role::AddOn { with }) => {
-                with.is_empty()
-                    || !old.is_empty()
-                        && old
-                            .iter()
-                            .all(|it| with.contains(it) || !new.has_places(*it))
+                with.is_empty() || !old.is_empty() && old.iter().all(|it| with.contains(it) || !new.has_places(*it))
             }
             (old, role) => old == role,
         };
         let is_valid = !is_self_contained || new.check_valid_combination(&carried).is_ok();
-        if is_valid && runs.iter().all(keeps_meaning) {
-            Ok(carried)
-        } else {
-            Err(section)
-        }
+        if is_valid && runs.iter().all(keeps_meaning) { Ok(carried) } else { Err(section) }
     }
 
     /// Returns whether a section has a place that is not retired.
@@ -304,24 +259,12 @@ impl Seating {
             return general.capacity > 0;
         }
         let seats = (0..).map(|seat| SeatRef { section, seat });
-        seats
-            .take_while(|seat| self.seats.state(*seat).is_some())
-            .any(|seat| !self.is_retired(seat))
+        seats.take_while(|seat| self.seats.state(*seat).is_some()).any(|seat| !self.is_retired(seat))
     }
 
     fn find_overfull(&self, revised: &mut RevisedSeating) {
-        let RevisedSeating {
-            new,
-            changed,
-            obstacles,
-            sections,
-            overfull,
-        } = revised;
-        overfull.retain(|section, needed| {
-            new.seats
-                .general(*section)
-                .is_some_and(|it| it.capacity < *needed)
-        });
+        let RevisedSeating { new, changed, obstacles, sections, overfull } = revised;
+        overfull.retain(|section, needed| new.seats.general(*section).is_some_and(|it| it.capacity < *needed));
         if overfull.is_empty() {
             return;
         }
@@ -351,20 +294,16 @@ impl Seating {
             Owner::Order(number) => self.sold(*number).is_some_and(|it| !it.is_returned),
             Owner::Hold(_) => true,
         });
-        live.map(|(owner, places)| (*owner, places.seats()))
-            .collect()
+        live.map(|(owner, places)| (*owner, places.seats())).collect()
     }
 
     pub(crate) fn install(&mut self, RevisedSeating { new, changed, .. }: RevisedSeating) {
         self.lent.retain(|seat| !new.is_retired(*seat));
-        self.purposes
-            .forget(&Vec::from_iter(seats_of(&new.withdrawn.seats)));
+        self.purposes.forget(&Vec::from_iter(seats_of(&new.withdrawn.seats)));
         (self.seats, self.roles) = (new.seats, new.roles);
         for (owner, places) in changed {
             let stored = match owner {
-                Owner::Order(number) => {
-                    self.sold.get_mut(number.0 as usize).map(|it| &mut it.seats)
-                }
+                Owner::Order(number) => self.sold.get_mut(number.0 as usize).map(|it| &mut it.seats),
                 Owner::Hold(id) => self.holds.get_mut(id.0).map(|it| &mut it.hold.seats),
             };
             if let Some(stored) = stored {
@@ -372,9 +311,7 @@ impl Seating {
             }
         }
         let paid = self.sold.iter().filter(|sold| !sold.is_returned);
-        let tickets = paid
-            .map(|sold| self.tickets_in(&sold.seats))
-            .fold(0, u32::saturating_add);
+        let tickets = paid.map(|sold| self.tickets_in(&sold.seats)).fold(0, u32::saturating_add);
         self.sold_extra = self.seats_in(SeatState::Sold).saturating_sub(tickets);
         self.recount_usage();
     }

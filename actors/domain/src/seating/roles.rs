@@ -159,11 +159,7 @@ fn tables(section: u16, plan: &SectionPlan) -> Option<Vec<SeatRun>> {
     };
     let mut first = 0_u32;
     let tables = rows.iter().filter(|row| !row.seats.is_empty()).map(|row| {
-        let table = SeatRun {
-            section,
-            count: row.seats.len() as u16,
-            first,
-        };
+        let table = SeatRun { section, count: row.seats.len() as u16, first };
         first = first.saturating_add(table.count.into());
         table
     });
@@ -189,11 +185,7 @@ impl Seating {
     }
 
     /// Checks that an inventory fits the venue and does not change the meaning of existing tickets.
-    pub(crate) fn check_inventory(
-        &self,
-        inventory: &Inventory,
-        venue: &Venue,
-    ) -> Result<NewRoles, Rejection> {
+    pub(crate) fn check_inventory(&self, inventory: &Inventory, venue: &Venue) -> Result<NewRoles, Rejection> {
         let plain = Inventory::default();
         let roles = (*inventory != plain).then(|| {
             let roles = SectionRoles::new(inventory, venue, &self.seats.layout);

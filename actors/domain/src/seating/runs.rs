@@ -17,18 +17,13 @@ pub(super) fn check_distinct(sorted: &[SeatRef]) -> Result<(), Rejection> {
 /// Appends sorted seats as runs. Existing runs are never extended, because those of an earlier request line are already
 /// reserved.
 pub(super) fn push_seats(sorted: &[SeatRef], runs: &mut Vec<SeatRun>) {
-    let follows =
-        |a: &SeatRef, b: &SeatRef| a.section == b.section && a.seat.checked_add(1) == Some(b.seat);
+    let follows = |a: &SeatRef, b: &SeatRef| a.section == b.section && a.seat.checked_add(1) == Some(b.seat);
     for neighbours in sorted.chunk_by(follows) {
         // A run's count is 16 bits wide, so split longer ones.
         for part in neighbours.chunks(usize::from(u16::MAX)) {
             if let Some(SeatRef { section, seat }) = part.first().copied() {
                 let count = part.len() as u16;
-                runs.push(SeatRun {
-                    section,
-                    count,
-                    first: seat,
-                });
+                runs.push(SeatRun { section, count, first: seat });
             }
         }
     }
@@ -38,10 +33,7 @@ pub(super) fn push_seats(sorted: &[SeatRef], runs: &mut Vec<SeatRun>) {
 pub(super) fn seats_of(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> + '_ {
     runs.iter().flat_map(|run| {
         let end = run.first.saturating_add(run.count.into());
-        (run.first..end).map(|seat| SeatRef {
-            section: run.section,
-            seat,
-        })
+        (run.first..end).map(|seat| SeatRef { section: run.section, seat })
     })
 }
 
@@ -52,9 +44,7 @@ impl Seats {
         match self.layout.sections.get(usize::from(section)) {
             None => Err(Rejection::UnknownSection { section }),
             Some(Section::General { .. }) => Err(Rejection::WrongSectionKind { section }),
-            Some(Section::Seated { seats, .. }) if seat.seat >= *seats => {
-                Err(Rejection::UnknownSeat { seat })
-            }
+            Some(Section::Seated { seats, .. }) if seat.seat >= *seats => Err(Rejection::UnknownSeat { seat }),
             Some(Section::Seated { .. }) => Ok(()),
         }
     }
@@ -63,8 +53,7 @@ impl Seats {
     pub(super) fn join(&self, run: &mut SeatRun, next: SeatRun) -> bool {
         // General-admission places have no numbers, so any two runs of such a section are contiguous.
         let is_contiguous = run.section == next.section
-            && (self.general(run.section).is_some()
-                || run.first.saturating_add(u32::from(run.count)) == next.first);
+            && (self.general(run.section).is_some() || run.first.saturating_add(u32::from(run.count)) == next.first);
         match run.count.checked_add(next.count) {
             Some(count) if is_contiguous => {
                 run.count = count;
@@ -84,10 +73,7 @@ impl Seats {
                 return Err(Rejection::EmptyHold);
             }
             let is_general = self.general(run.section).is_some();
-            let run = SeatRun {
-                first: if is_general { 0 } else { run.first },
-                ..run
-            };
+            let run = SeatRun { first: if is_general { 0 } else { run.first }, ..run };
             if let Some(last) = joined.last_mut() {
                 let end = last.first.saturating_add(last.count.into());
                 if last.section == run.section && !is_general && run.first < end {
@@ -101,20 +87,12 @@ impl Seats {
             }
             joined.push(run);
         }
-        if joined.is_empty() {
-            Err(Rejection::EmptyHold)
-        } else {
-            Ok(joined)
-        }
+        if joined.is_empty() { Err(Rejection::EmptyHold) } else { Ok(joined) }
     }
 
     /// Subtracts `freed` from `held`, both sorted. Rejects any freed seat that is not held.
     /// For example, seats 1-6 minus seats 3-4 leave the runs 1-2 and 5-6.
-    pub(super) fn subtract(
-        &self,
-        held: &[SeatRun],
-        freed: &[SeatRun],
-    ) -> Result<Vec<SeatRun>, Rejection> {
+    pub(super) fn subtract(&self, held: &[SeatRun], freed: &[SeatRun]) -> Result<Vec<SeatRun>, Rejection> {
         let mut remaining = Vec::new();
         let mut freed = freed.iter().copied();
         let mut next = freed.next();
@@ -135,10 +113,7 @@ impl Seats {
                     break;
                 }
                 if before > 0 {
-                    remaining.push(SeatRun {
-                        count: before,
-                        ..run
-                    });
+                    remaining.push(SeatRun { count: before, ..run });
                 }
                 let consumed = before.saturating_add(overlap);
                 run.count = run.count.saturating_sub(consumed);
@@ -150,11 +125,7 @@ impl Seats {
                     // The rest of it belongs to the next run.
                     count => Some(SeatRun {
                         count,
-                        first: if is_general {
-                            0
-                        } else {
-                            free.first.saturating_add(u32::from(overlap))
-                        },
+                        first: if is_general { 0 } else { free.first.saturating_add(u32::from(overlap)) },
                         ..free
                     }),
                 };
@@ -165,12 +136,9 @@ impl Seats {
         }
         match next {
             None => Ok(remaining),
-            Some(SeatRun { section, first, .. }) => Err(Rejection::SeatNotHeld {
-                seat: SeatRef {
-                    section,
-                    seat: first,
-                },
-            }),
+            Some(SeatRun { section, first, .. }) => {
+                Err(Rejection::SeatNotHeld { seat: SeatRef { section, seat: first } })
+            }
         }
     }
 }

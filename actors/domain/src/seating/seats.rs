@@ -36,9 +36,7 @@ pub(crate) struct General {
 
 impl General {
     pub(crate) fn free(&self) -> u32 {
-        self.capacity
-            .saturating_sub(self.held)
-            .saturating_sub(self.sold)
+        self.capacity.saturating_sub(self.held).saturating_sub(self.sold)
     }
 }
 
@@ -77,23 +75,11 @@ impl Seats {
         let generals: Vec<General> = layout
             .general_capacities
             .iter()
-            .map(|capacity| General {
-                capacity: *capacity,
-                held: 0,
-                sold: 0,
-            })
+            .map(|capacity| General { capacity: *capacity, held: 0, sold: 0 })
             .collect();
         let finder = Finder::new(layout.stretches.len());
         let totals = [layout.seats_total, 0, 0, 0];
-        Ok(Seats {
-            layout,
-            words,
-            tallies,
-            group_tallies,
-            generals,
-            totals,
-            finder,
-        })
+        Ok(Seats { layout, words, tallies, group_tallies, generals, totals, finder })
     }
 
     /// See `Sale::prefetch`.
@@ -131,9 +117,7 @@ impl Seats {
     #[inline]
     pub(crate) fn state(&self, seat: SeatRef) -> Option<SeatState> {
         let (stretch, offset) = self.layout.locate(seat)?;
-        let word = self
-            .words
-            .get((stretch.word as usize).wrapping_add((offset >> 6) as usize))?;
+        let word = self.words.get((stretch.word as usize).wrapping_add((offset >> 6) as usize))?;
         let bit = 1_u64.wrapping_shl(offset);
         let [free, held, sold, _] = word;
         Some(if free & bit != 0 {
@@ -167,10 +151,7 @@ impl Seats {
         let mut seat = run.first;
         let mut left = u32::from(run.count);
         while left > 0 {
-            let Some(id) = self.layout.stretch_of(SeatRef {
-                section: run.section,
-                seat,
-            }) else {
+            let Some(id) = self.layout.stretch_of(SeatRef { section: run.section, seat }) else {
                 break;
             };
             let Some(stretch) = self.layout.stretches.get(id as usize) else {
@@ -214,9 +195,7 @@ impl Seats {
     pub(crate) fn orphans(&self) -> u32 {
         let stretches = self.layout.stretches.iter();
         let multi_seat = stretches.filter(|stretch| stretch.len > 1);
-        multi_seat
-            .map(|stretch| self.orphans_of(stretch))
-            .fold(0, u32::saturating_add)
+        multi_seat.map(|stretch| self.orphans_of(stretch)).fold(0, u32::saturating_add)
     }
 
     fn orphans_of(&self, stretch: &Stretch) -> u32 {

@@ -54,9 +54,7 @@ impl Seating {
     pub(super) fn push_sold(&mut self, sold: SoldSeats) -> SoldNumber {
         let number = SoldNumber(self.sold.len() as u32);
         if self.has_inventory() && !sold.is_returned {
-            self.sold_extra = self
-                .sold_extra
-                .saturating_add(self.count_extra(&sold.seats));
+            self.sold_extra = self.sold_extra.saturating_add(self.count_extra(&sold.seats));
         }
         self.sold.push(sold);
         number
@@ -68,8 +66,7 @@ impl Seating {
     }
 
     pub(crate) fn tickets_sold(&self) -> u32 {
-        self.seats_in(SeatState::Sold)
-            .saturating_sub(self.sold_extra)
+        self.seats_in(SeatState::Sold).saturating_sub(self.sold_extra)
     }
 
     /// Returns the number of records, including returned ones.
@@ -92,13 +89,7 @@ impl Seating {
             return SeatRuns::default();
         };
         sold.is_returned = true;
-        let SoldSeats {
-            partner,
-            buyer,
-            channel,
-            seats,
-            ..
-        } = sold.clone();
+        let SoldSeats { partner, buyer, channel, seats, .. } = sold.clone();
         if !planted(Bug::CancelForgetsSeats) {
             self.transition_all(seats.as_slice(), SeatState::Sold, SeatState::Free);
         }
@@ -109,18 +100,12 @@ impl Seating {
     }
 
     /// Releases some seats of an order.
-    pub(crate) fn release_sold_part(
-        &mut self,
-        SoldNumber(number): SoldNumber,
-        freed: &SeatRuns,
-        remaining: SeatRuns,
-    ) {
+    pub(crate) fn release_sold_part(&mut self, SoldNumber(number): SoldNumber, freed: &SeatRuns, remaining: SeatRuns) {
         self.sold_extra = self.sold_extra.saturating_sub(self.count_extra(freed));
         let weight = self.limit_usage(freed);
         if let Some(sold) = self.sold.get_mut(number as usize) {
             sold.seats = remaining;
-            self.usage
-                .subtract(sold.partner, sold.buyer, sold.channel, weight);
+            self.usage.subtract(sold.partner, sold.buyer, sold.channel, weight);
             self.transition_all(freed.as_slice(), SeatState::Sold, SeatState::Free);
         }
     }
@@ -139,20 +124,13 @@ impl Seating {
 
     /// Sorts and joins runs, and refuses seats that are named twice.
     pub(crate) fn normalize(&self, runs: &[SeatRun]) -> Result<SeatRuns, Rejection> {
-        self.seats
-            .normalize(runs)
-            .map(|runs| SeatRuns::from_slice(&runs))
+        self.seats.normalize(runs).map(|runs| SeatRuns::from_slice(&runs))
     }
 
     /// Joins places of one order into runs.
     pub(crate) fn runs_of(&self, places: impl Iterator<Item = SeatRef>) -> SeatRuns {
-        let single = places.map(|SeatRef { section, seat }| SeatRun {
-            section,
-            count: 1,
-            first: seat,
-        });
-        self.normalize(&single.collect::<Vec<_>>())
-            .unwrap_or_default()
+        let single = places.map(|SeatRef { section, seat }| SeatRun { section, count: 1, first: seat });
+        self.normalize(&single.collect::<Vec<_>>()).unwrap_or_default()
     }
 
     /// Releases all sold seats and deletes their records. Returns the seats.
@@ -183,11 +161,7 @@ fn push_runs(runs: &mut Vec<SeatRun>, section: u16, first: Option<u32>, count: u
     while done < count {
         let part = count.saturating_sub(done).min(u32::from(u16::MAX));
         let first = first.map_or(0, |first| first.saturating_add(done));
-        runs.push(SeatRun {
-            section,
-            count: part as u16,
-            first,
-        });
+        runs.push(SeatRun { section, count: part as u16, first });
         done = done.saturating_add(part);
     }
 }

@@ -29,26 +29,18 @@ pub struct ChannelLimits {
 
 impl Seating {
     pub(crate) fn supply(&self, venue: &Venue) -> Vec<Supply> {
-        self.supply_in(
-            venue,
-            0..self.seats.layout.pools.len(),
-            0..venue.sections.len() as u16,
-        )
+        self.supply_in(venue, 0..self.seats.layout.pools.len(), 0..venue.sections.len() as u16)
     }
 
     /// Works like `supply` for some sections of an event that has an inventory.
     pub(crate) fn supply_of(&self, venue: &Venue, sections: &[u16]) -> Vec<Supply> {
-        let infos = sections
-            .iter()
-            .filter_map(|it| self.roles.as_ref()?.info(*it));
+        let infos = sections.iter().filter_map(|it| self.roles.as_ref()?.info(*it));
         let pools = infos.flat_map(|info| info.pools.iter().copied());
         self.supply_in(venue, pools, sections.iter().copied())
     }
 
     pub(crate) fn slot_tally(&self, section: u16) -> [u32; 3] {
-        self.roles
-            .as_ref()
-            .map_or([0; 3], |roles| self.tally(roles, section))
+        self.roles.as_ref().map_or([0; 3], |roles| self.tally(roles, section))
     }
 
     fn supply_in(
@@ -57,13 +49,7 @@ impl Seating {
         pools: impl Iterator<Item = usize>,
         sections: impl Iterator<Item = u16>,
     ) -> Vec<Supply> {
-        let pools = pools.filter_map(|at| {
-            self.seats
-                .layout
-                .pools
-                .get(at)
-                .zip(self.seats.tallies.get(at))
-        });
+        let pools = pools.filter_map(|at| self.seats.layout.pools.get(at).zip(self.seats.tallies.get(at)));
         let seated = pools.map(|(pool, [free, ..])| Supply {
             section: pool.section,
             category: pool.category,
@@ -106,11 +92,7 @@ impl Seating {
         let corporate = self.corporate(channel);
         let (hold_ttl_ms, hold_lifetime_max_ms) = self.hold_times(channel);
         ChannelLimits {
-            quota_left: if self.rules.channels.is_empty() {
-                u32::MAX
-            } else {
-                self.quota_left(channel)
-            },
+            quota_left: if self.rules.channels.is_empty() { u32::MAX } else { self.quota_left(channel) },
             // A corporate channel has no limit per buyer, and its own limit per hold.
             buyer_limit: corporate.map_or(self.rules.buyer_limit, |_| 0),
             hold_seats_max: corporate.map_or(self.rules.hold_seats_max, |terms| terms.tickets_max),

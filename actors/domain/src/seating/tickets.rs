@@ -26,10 +26,7 @@ impl LimitUsage {
     /// Returns the usage of ordinary seats, each of which is one ticket.
     #[inline]
     pub(crate) fn from_seats(seats: u32) -> LimitUsage {
-        LimitUsage {
-            tickets: seats,
-            places: seats,
-        }
+        LimitUsage { tickets: seats, places: seats }
     }
 }
 
@@ -44,10 +41,7 @@ impl SectionRoles {
             Role::Leg { leg, .. } => Some(*leg),
             _ => None,
         });
-        Some(Trip {
-            from: legs.clone().min()?,
-            to: legs.max()?.saturating_add(1),
-        })
+        Some(Trip { from: legs.clone().min()?, to: legs.max()?.saturating_add(1) })
     }
 
     /// Returns the heads among sorted runs.
@@ -106,12 +100,7 @@ impl SectionRoles {
     #[cold]
     fn limit_usage(&self, runs: &[SeatRun]) -> LimitUsage {
         let heads = self.primary_places(runs);
-        let is_counted = |run: &&SeatRun| {
-            !matches!(
-                self.role(run.section),
-                Role::Pass { .. } | Role::AddOn { .. }
-            )
-        };
+        let is_counted = |run: &&SeatRun| !matches!(self.role(run.section), Role::Pass { .. } | Role::AddOn { .. });
         LimitUsage {
             tickets: count(heads.iter().filter(|run| !self.is_add_on(run.section))),
             places: count(runs.iter().filter(is_counted)),
@@ -155,9 +144,7 @@ impl Seating {
     pub(crate) fn primary_places<'a>(&self, places: &'a SeatRuns) -> Cow<'a, SeatRuns> {
         match &self.roles {
             None => Cow::Borrowed(places),
-            Some(roles) => Cow::Owned(SeatRuns::from_slice(
-                &roles.primary_places(places.as_slice()),
-            )),
+            Some(roles) => Cow::Owned(SeatRuns::from_slice(&roles.primary_places(places.as_slice()))),
         }
     }
 
@@ -205,9 +192,7 @@ impl Seating {
             return vec![head];
         };
         let sections = roles.sections_of(head.section, trip).into_iter();
-        sections
-            .map(|section| SeatRef { section, ..head })
-            .collect()
+        sections.map(|section| SeatRef { section, ..head }).collect()
     }
 
     /// Checks that the sorted places form a valid hold or order on their own.
@@ -216,14 +201,8 @@ impl Seating {
     }
 
     /// Also accepts the `spare` add-ons, by section, whose tickets are in other orders.
-    pub(crate) fn check_combination(
-        &self,
-        places: &SeatRuns,
-        spare: &[(u16, u32)],
-    ) -> Result<(), Rejection> {
-        self.check_with_spare(places, |section| {
-            spare.iter().find(|it| it.0 == section).map_or(0, |it| it.1)
-        })
+    pub(crate) fn check_combination(&self, places: &SeatRuns, spare: &[(u16, u32)]) -> Result<(), Rejection> {
+        self.check_with_spare(places, |section| spare.iter().find(|it| it.0 == section).map_or(0, |it| it.1))
     }
 
     /// Checks that the sorted places are whole tickets and tables, with any number of add-ons.
@@ -231,11 +210,7 @@ impl Seating {
         self.check_with_spare(places, |_| u32::MAX)
     }
 
-    fn check_with_spare(
-        &self,
-        places: &SeatRuns,
-        spare: impl Fn(u16) -> u32,
-    ) -> Result<(), Rejection> {
+    fn check_with_spare(&self, places: &SeatRuns, spare: impl Fn(u16) -> u32) -> Result<(), Rejection> {
         let Some(roles) = &self.roles else {
             return Ok(());
         };
@@ -244,9 +219,7 @@ impl Seating {
     }
 
     pub(crate) fn is_add_on(&self, section: u16) -> bool {
-        self.roles
-            .as_ref()
-            .is_some_and(|roles| roles.is_add_on(section))
+        self.roles.as_ref().is_some_and(|roles| roles.is_add_on(section))
     }
 
     /// Returns each add-on's section, with its qualifying tickets less its own. `tickets` has each ticket's section.
@@ -255,14 +228,9 @@ impl Seating {
             return Vec::new();
         };
         let balances = roles.inventory.additions.iter().map(|add_on| {
-            let allowed = tickets
-                .iter()
-                .filter(|it| roles.qualifies(**it, &add_on.with));
+            let allowed = tickets.iter().filter(|it| roles.qualifies(**it, &add_on.with));
             let taken = tickets.iter().filter(|it| **it == add_on.section);
-            (
-                add_on.section,
-                (allowed.count() as i64).saturating_sub(taken.count() as i64),
-            )
+            (add_on.section, (allowed.count() as i64).saturating_sub(taken.count() as i64))
         });
         balances.collect()
     }
@@ -271,10 +239,7 @@ impl Seating {
     pub(crate) fn complete_places(&self, heads: &[SeatRun], trip: Option<Trip>) -> Vec<SeatRun> {
         let (mut firsts, mut others) = (Vec::new(), Vec::new());
         for head in heads {
-            let all = self
-                .roles
-                .as_ref()
-                .map_or(vec![*head], |roles| roles.expand(&[*head], trip));
+            let all = self.roles.as_ref().map_or(vec![*head], |roles| roles.expand(&[*head], trip));
             let mut all = all.into_iter();
             firsts.extend(all.next());
             others.extend(all);
@@ -294,26 +259,19 @@ impl Seating {
         let mut all = expected.iter().chain(runs);
         let mismatch = all.find(|run| {
             let is_in = |runs: &[SeatRun]| {
-                let at = runs.binary_search_by_key(&(run.section, run.first), |other| {
-                    (other.section, other.first)
-                });
+                let at = runs.binary_search_by_key(&(run.section, run.first), |other| (other.section, other.first));
                 at.is_ok_and(|at| runs.get(at) == Some(*run))
             };
             !is_in(&expected) || !is_in(runs)
         });
-        mismatch.map_or(Ok(()), |run| {
-            Err(Rejection::NotWhole {
-                section: run.section,
-            })
-        })
+        mismatch.map_or(Ok(()), |run| Err(Rejection::NotWhole { section: run.section }))
     }
 
     /// Checks that each place is a ticket that can be sold and returned on its own.
     pub(crate) fn check_single(&self, places: &SeatRuns) -> Result<(), Rejection> {
         let roles = self.roles.as_ref();
         let mut sections = places.as_slice().iter().map(|run| run.section);
-        let is_composed =
-            |section: &u16| roles.is_some_and(|roles| *roles.role(*section) != Role::Plain);
+        let is_composed = |section: &u16| roles.is_some_and(|roles| *roles.role(*section) != Role::Plain);
         let composed = sections.find(is_composed);
         composed.map_or(Ok(()), |section| Err(Rejection::NotWhole { section }))
     }

@@ -53,9 +53,7 @@ impl Rejection {
 impl Share {
     /// Returns how much of a counter the current command has released. A changed hold can use that again.
     fn released(&self, prices: &Prices, counter: &Counter) -> i64 {
-        amount_of(&self.reported, counter)
-            .saturating_sub(self.used(prices, counter))
-            .max(0)
+        amount_of(&self.reported, counter).saturating_sub(self.used(prices, counter)).max(0)
     }
 
     fn need(&self, prices: &Prices, price: &Price) -> Amounts {
@@ -75,10 +73,7 @@ impl Sale {
     pub(crate) fn allowances(&self, hold: HoldId) -> Vec<Allowance> {
         let shares = &self.extensions.shares;
         Vec::from_iter(shares.all.values().filter_map(|share| {
-            let (mut left, prices) = (
-                share.reservations.get(&hold)?.left.clone(),
-                self.orders.prices()?,
-            );
+            let (mut left, prices) = (share.reservations.get(&hold)?.left.clone(), self.orders.prices()?);
             for (counter, amount) in &mut left {
                 *amount = amount.saturating_add(share.released(prices, counter));
             }
@@ -92,11 +87,7 @@ impl Sale {
         let shares = self.extensions.shares.all.iter();
         Vec::from_iter(shares.filter_map(|((organiser, offer), share)| {
             let terms = &share.current.terms;
-            let entered = price
-                .codes
-                .all()
-                .iter()
-                .filter(|it| it.target == terms.target);
+            let entered = price.codes.all().iter().filter(|it| it.target == terms.target);
             entered.clone().next()?;
             let counters = self.orders.prices()?.counters(entered.map(|it| &it.code));
             let query = GetAllowance {
@@ -113,10 +104,7 @@ impl Sale {
     pub(crate) fn reserve_shared(&mut self, hold: HoldId, price: &Price) -> Result<(), Rejection> {
         let mut result = Ok(());
         for id in self.share_ids() {
-            let need = self
-                .share(id)
-                .zip(self.orders.prices())
-                .map(|(share, prices)| share.need(prices, price));
+            let need = self.share(id).zip(self.orders.prices()).map(|(share, prices)| share.need(prices, price));
             if let Some(need) = need.filter(|need| !need.is_empty()) {
                 match self.reserve_from(id, hold, need) {
                     Err(pending) if pending.is_pending() => result = Err(pending),
@@ -138,19 +126,13 @@ impl Sale {
     fn reserve_from(&mut self, id: ShareId, hold: HoldId, need: Amounts) -> Result<(), Rejection> {
         let now_ms = self.now_ms;
         let existing = self.share(id).and_then(|it| it.reservations.get(&hold));
-        let (since_ms, heard_ms) =
-            existing.map_or((now_ms, now_ms), |it| (it.since_ms, it.heard_ms));
+        let (since_ms, heard_ms) = existing.map_or((now_ms, now_ms), |it| (it.since_ms, it.heard_ms));
         let waited_ms = now_ms.saturating_sub(since_ms);
         let wait_ms = heard_ms.saturating_add(WAIT_MS).saturating_sub(now_ms);
         let pending = Err(Rejection::CodeUnconfirmed { wait_ms });
         if let Some(existing) = existing {
-            let is_covered = need
-                .iter()
-                .all(|(it, amount)| *amount <= amount_of(&existing.need, it));
-            let is_denied = existing
-                .left
-                .iter()
-                .any(|(it, left)| amount_of(&need, it) > *left);
+            let is_covered = need.iter().all(|(it, amount)| *amount <= amount_of(&existing.need, it));
+            let is_denied = existing.left.iter().any(|(it, left)| amount_of(&need, it) > *left);
             match existing.is_granted {
                 Some(true) if is_covered => return Ok(()),
                 _ if is_denied || wait_ms == 0 => return Err(UNCONFIRMED),
@@ -160,11 +142,7 @@ impl Sale {
             }
         }
         // While the organiser does not answer, buyers are refused at once and its queue does not grow.
-        let oldest = self
-            .protocol()
-            .outgoing
-            .get(&id.0)
-            .and_then(|queue| queue.front());
+        let oldest = self.protocol().outgoing.get(&id.0).and_then(|queue| queue.front());
         if oldest.is_some_and(|it| now_ms.saturating_sub(it.serial.issued_at_ms()) >= WAIT_MS)
             || self.check_protocol_capacity().is_err()
         {
@@ -177,33 +155,15 @@ impl Sale {
             reservation.request = request;
             (reservation.need, reservation.is_granted) = (need.clone(), None);
         }
-        self.extensions
-            .shares
-            .due_ms
-            .get_or_insert(heard_ms.saturating_add(LIFETIME_MS));
-        self.send_to_owner(
-            id,
-            ToOrganiser::Reserve {
-                hold,
-                request,
-                need,
-            },
-        );
+        self.extensions.shares.due_ms.get_or_insert(heard_ms.saturating_add(LIFETIME_MS));
+        self.send_to_owner(id, ToOrganiser::Reserve { hold, request, need });
         pending
     }
 
     /// Records the organiser's answer. A `denial` says what it has left.
-    pub(super) fn answer_reservation(
-        &mut self,
-        id: ShareId,
-        hold: HoldId,
-        request: Serial,
-        denial: Option<Amounts>,
-    ) {
+    pub(super) fn answer_reservation(&mut self, id: ShareId, hold: HoldId, request: Serial, denial: Option<Amounts>) {
         let now_ms = self.now_ms;
-        let reservation = self
-            .share_mut(id)
-            .and_then(|it| it.reservations.get_mut(&hold));
+        let reservation = self.share_mut(id).and_then(|it| it.reservations.get_mut(&hold));
         if let Some(reservation) = reservation.filter(|it| it.request == request) {
             reservation.is_granted = Some(denial.is_none());
             if denial.as_ref().is_some_and(|left| !left.is_empty()) {
@@ -220,16 +180,8 @@ impl Sale {
     pub(crate) fn settle_shares(&mut self, command: &Command<'_>, outcome: &Outcome) {
         let is_pending = matches!(outcome, Outcome::Rejected(rejection) if rejection.is_pending());
         let shares = &self.extensions.shares;
-        let hold = shares
-            .due_ms
-            .filter(|_| !is_pending)
-            .and_then(|_| self.priced_hold(command));
-        let hold = hold.filter(|hold| {
-            shares
-                .all
-                .values()
-                .any(|it| it.reservations.contains_key(hold))
-        });
+        let hold = shares.due_ms.filter(|_| !is_pending).and_then(|_| self.priced_hold(command));
+        let hold = hold.filter(|hold| shares.all.values().any(|it| it.reservations.contains_key(hold)));
         self.report_shared_use(hold.as_slice());
     }
 
@@ -241,12 +193,9 @@ impl Sale {
             Command::RecordCharge { order, .. } => Some(self.payment(*order)?.hold),
             Command::Service(service) => match &**service {
                 Service::HoldAddOns { hold, .. } => Some(*hold),
-                Service::HoldAtCounter { hold, cart, .. }
-                | Service::HoldForOrder { hold, cart, .. } => Some(
-                    cart.replaces
-                        .filter(|id| self.seating.hold(*id).is_some())
-                        .unwrap_or(*hold),
-                ),
+                Service::HoldAtCounter { hold, cart, .. } | Service::HoldForOrder { hold, cart, .. } => {
+                    Some(cart.replaces.filter(|id| self.seating.hold(*id).is_some()).unwrap_or(*hold))
+                }
                 Service::NotePayment { order, .. } => Some(self.payment(*order)?.hold),
                 _ => None,
             },
@@ -264,15 +213,8 @@ impl Sale {
         if shares.due_ms.is_some_and(|due_ms| due_ms <= now_ms) {
             let all = shares.all.values().flat_map(|it| &it.reservations);
             let ends = all.map(|(hold, it)| (*hold, it.heard_ms.saturating_add(LIFETIME_MS)));
-            abandoned.extend(
-                ends.clone()
-                    .filter(|(_, at_ms)| *at_ms <= now_ms)
-                    .map(|(hold, _)| hold),
-            );
-            shares.due_ms = ends
-                .map(|(_, at_ms)| at_ms)
-                .filter(|at_ms| *at_ms > now_ms)
-                .min();
+            abandoned.extend(ends.clone().filter(|(_, at_ms)| *at_ms <= now_ms).map(|(hold, _)| hold));
+            shares.due_ms = ends.map(|(_, at_ms)| at_ms).filter(|at_ms| *at_ms > now_ms).min();
         }
         self.report_shared_use(&abandoned);
     }

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use super::reservation::Reservation;
 use super::{
-    Amounts, Counter, Participation, Terms, ToEvent, ToOrganiser, VersionedCodes, VersionedTerms,
-    add, amount_of,
+    Amounts, Counter, Participation, Terms, ToEvent, ToOrganiser, VersionedCodes, VersionedTerms, add, amount_of,
 };
 use crate::ids::{HoldId, OrderId, SaleId};
 use crate::orders::Prices;
@@ -46,8 +45,7 @@ impl Shares {
         self.all.iter().any(|(id, share)| {
             later.all.get(id).is_none_or(|later| {
                 let mut codes = share.added.codes.keys();
-                share.current.terms != later.current.terms
-                    || codes.any(|code| !later.added.codes.contains_key(code))
+                share.current.terms != later.current.terms || codes.any(|code| !later.added.codes.contains_key(code))
             })
         })
     }
@@ -62,9 +60,7 @@ impl Shares {
         for (id, share) in &mut self.all {
             for (counter, amount) in recorded.all.get(id).iter().flat_map(|it| &it.moved) {
                 let share = Arc::make_mut(share);
-                let lost = amount
-                    .saturating_sub(amount_of(&share.moved, counter))
-                    .max(0);
+                let lost = amount.saturating_sub(amount_of(&share.moved, counter)).max(0);
                 add(&mut share.moved, counter.clone(), lost);
                 add(&mut share.reported, counter.clone(), lost);
             }
@@ -83,11 +79,7 @@ impl Share {
         let target = &self.current.terms.target;
         let moved = amount_of(&self.moved, counter);
         let used = prices.used(target, counter).saturating_add(moved);
-        if prices.is_automatic(target) {
-            used.min(amount_of(&self.reported, counter))
-        } else {
-            used
-        }
+        if prices.is_automatic(target) { used.min(amount_of(&self.reported, counter)) } else { used }
     }
 
     pub fn usage(&self, prices: &Prices) -> Amounts {
@@ -141,14 +133,8 @@ impl Sale {
             }
             ToEvent::Codes { added } => self.replace_shared_codes(id, added),
             ToEvent::Granted { hold, request } => self.answer_reservation(id, hold, request, None),
-            ToEvent::Denied {
-                hold,
-                request,
-                left,
-            } => self.answer_reservation(id, hold, request, Some(left)),
-            ToEvent::Overspent { counter, excess } => {
-                self.report_excess(id, event, &counter, excess)
-            }
+            ToEvent::Denied { hold, request, left } => self.answer_reservation(id, hold, request, Some(left)),
+            ToEvent::Overspent { counter, excess } => self.report_excess(id, event, &counter, excess),
             ToEvent::End => {
                 self.send_statement(id);
                 self.end_share(id);
@@ -157,10 +143,7 @@ impl Sale {
     }
 
     fn replace_shared_codes(&mut self, id: ShareId, added: VersionedCodes) {
-        let Some(share) = self
-            .share_mut(id)
-            .filter(|it| it.added.version <= added.version)
-        else {
+        let Some(share) = self.share_mut(id).filter(|it| it.added.version <= added.version) else {
             return;
         };
         share.added = added.clone();
@@ -192,9 +175,7 @@ impl Sale {
     pub(crate) fn index_shares(&mut self) {
         let offers = Vec::from_iter(self.extensions.shares.all.values().map(|share| {
             let terms = &share.current.terms;
-            let codes = self
-                .takes_shared_codes(&terms.target)
-                .then(|| Arc::clone(&share.added.codes));
+            let codes = self.takes_shared_codes(&terms.target).then(|| Arc::clone(&share.added.codes));
             (terms.clone(), codes.unwrap_or_default())
         }));
         if let Some(prices) = self.orders.prices_mut() {
@@ -205,8 +186,7 @@ impl Sale {
     /// Returns whether codes from other events may unlock a target. They must not raise what the platform pays here.
     pub fn takes_shared_codes(&self, target: &Target) -> bool {
         let mut funded = self.policy().platform_pays.iter();
-        !funded
-            .any(|id| target.kind == TargetKind::TicketType || id.eq_ignore_ascii_case(&target.id))
+        !funded.any(|id| target.kind == TargetKind::TicketType || id.eq_ignore_ascii_case(&target.id))
     }
 
     /// Returns the organiser, ID and terms of each offer that covers this event.
@@ -216,17 +196,11 @@ impl Sale {
     }
 
     /// Runs `work`, and keeps counting the uses of shared codes that it releases from an order.
-    pub(crate) fn keeping_shared_use<T>(
-        &mut self,
-        order: OrderId,
-        work: impl FnOnce(&mut Sale) -> T,
-    ) -> T {
+    pub(crate) fn keeping_shared_use<T>(&mut self, order: OrderId, work: impl FnOnce(&mut Sale) -> T) -> T {
         let mut before = Vec::new();
         if let Some((prices, price)) = self.orders.prices().zip(self.orders.price_of(order)) {
             for (id, share) in &self.extensions.shares.all {
-                let counters = prices
-                    .demand(&share.current.terms.target, price)
-                    .into_keys();
+                let counters = prices.demand(&share.current.terms.target, price).into_keys();
                 before.extend(counters.map(|it| (*id, share.used(prices, &it), it)));
             }
         }
@@ -287,31 +261,19 @@ impl Sale {
 
     fn send_statement(&mut self, id: ShareId) {
         let Some(share) = self.share(id) else { return };
-        let used = self
-            .orders
-            .prices()
-            .map(|it| share.usage(it))
-            .unwrap_or_default();
+        let used = self.orders.prices().map(|it| share.usage(it)).unwrap_or_default();
         let target = &share.current.terms.target;
         let participation = Participation {
             terms_version: share.current.version,
             codes_version: share.added.version,
             is_test: self.rules().test_mode,
-            is_offered: self
-                .price_list()
-                .is_some_and(|(_, it)| target.audience_in(&it.list).is_some()),
+            is_offered: self.price_list().is_some_and(|(_, it)| target.audience_in(&it.list).is_some()),
         };
         if let Some(share) = self.share_mut(id) {
             share.reported.clone_from(&used);
             share.reservations.clear();
         }
-        self.send_to_owner(
-            id,
-            ToOrganiser::Statement {
-                used,
-                participation,
-            },
-        );
+        self.send_to_owner(id, ToOrganiser::Statement { used, participation });
     }
 
     /// Reports the latest orders that account for an excess.
@@ -320,9 +282,7 @@ impl Sale {
             return;
         };
         let target = &share.current.terms.target;
-        let paid = prices
-            .order_prices()
-            .filter(|(order, _)| self.is_paid(*order));
+        let paid = prices.order_prices().filter(|(order, _)| self.is_paid(*order));
         let mut uses = Vec::from_iter(paid.filter_map(|(order, price)| {
             let mut demand = prices.demand(target, price).into_iter();
             let (_, amount) = demand.find(|(it, _)| it.normalized() == *counter)?;
@@ -350,14 +310,7 @@ impl Sale {
                 // The organiser may have lost these grants.
                 share.reservations.clear();
                 let (current, added) = (share.current.clone(), share.added.clone());
-                self.send_to_owner(
-                    id,
-                    ToOrganiser::Recap {
-                        epoch,
-                        current,
-                        added,
-                    },
-                );
+                self.send_to_owner(id, ToOrganiser::Recap { epoch, current, added });
             }
         }
     }

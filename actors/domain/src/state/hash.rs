@@ -87,10 +87,7 @@ impl SaleState {
         {
             return base;
         }
-        let mut words = WordHasher {
-            hasher: Xxh3::with_seed(base),
-            buffer: Vec::new(),
-        };
+        let mut words = WordHasher { hasher: Xxh3::with_seed(base), buffer: Vec::new() };
         hash_all(&self.purposes, &mut words, |purpose, words| {
             let Purpose { name, seats } = purpose;
             hash_text(name, words);
@@ -112,9 +109,7 @@ impl SaleState {
         if has_feed {
             let FeedState { epoch, changes } = &self.feed;
             words.add(u64::from(*epoch));
-            hash_all(changes, &mut words, |number, words| {
-                words.add(u64::from(*number))
-            });
+            hash_all(changes, &mut words, |number, words| words.add(u64::from(*number)));
         }
         if let Some(after_sale) = &self.after_sale {
             after_sale.put(&mut words.buffer);
@@ -169,10 +164,7 @@ impl SaleState {
             vault: _,
             extensions: _,
         } = self;
-        let mut words = WordHasher {
-            hasher: Xxh3::with_seed(*hash_seed),
-            buffer: Vec::new(),
-        };
+        let mut words = WordHasher { hasher: Xxh3::with_seed(*hash_seed), buffer: Vec::new() };
         hash_venue(venue, &mut words);
         hash_rules(rules, &mut words);
         for word in [*phase as u64, *now_ms, revision.0, *digest] {
@@ -185,10 +177,7 @@ impl SaleState {
         hash_all(successes, &mut words, hash_success);
         hash_all(rejections, &mut words, hash_rejection);
         hash_all(watermarks, &mut words, |watermark, words| {
-            let Watermark {
-                partner,
-                made_at_ms,
-            } = watermark;
+            let Watermark { partner, made_at_ms } = watermark;
             words.add(u64::from(partner.0));
             words.add(*made_at_ms);
         });
@@ -213,33 +202,22 @@ fn hash_ticket_codes(TicketCodes { secret, reissued }: &TicketCodes, words: &mut
     let secret = secret.as_ref().map_or(&[][..], |secret| secret);
     hash_all(secret, words, |byte, words| words.add(u64::from(*byte)));
     hash_all(reissued, words, |entry, words| {
-        let Reissued {
-            ticket: TicketNumber { order, place },
-            generation,
-        } = entry;
+        let Reissued { ticket: TicketNumber { order, place }, generation } = entry;
         words.add(u64::from(*order) << 32 | u64::from(*place) << 16 | u64::from(*generation));
     });
 }
 
 fn hash_text(text: &str, words: &mut WordHasher) {
-    hash_all(text.as_bytes(), words, |byte, words| {
-        words.add(u64::from(*byte))
-    });
+    hash_all(text.as_bytes(), words, |byte, words| words.add(u64::from(*byte)));
 }
 
 fn hash_venue(Venue { sections }: &Venue, words: &mut WordHasher) {
     hash_all(sections, words, |section, words| match section {
-        SectionPlan::Seated {
-            focal_x,
-            focal_y,
-            rows,
-        } => {
+        SectionPlan::Seated { focal_x, focal_y, rows } => {
             words.add(0);
             words.add(*focal_x as u64);
             words.add(*focal_y as u64);
-            hash_all(rows, words, |RowPlan { seats }, words| {
-                hash_all(seats, words, hash_seat)
-            });
+            hash_all(rows, words, |RowPlan { seats }, words| hash_all(seats, words, hash_seat));
         }
         SectionPlan::General { capacity, category } => {
             words.add(1);
@@ -249,16 +227,7 @@ fn hash_venue(Venue { sections }: &Venue, words: &mut WordHasher) {
     });
 }
 
-fn hash_seat(
-    SeatPlan {
-        x,
-        y,
-        category,
-        attributes,
-        aisle_after,
-    }: &SeatPlan,
-    words: &mut WordHasher,
-) {
+fn hash_seat(SeatPlan { x, y, category, attributes, aisle_after }: &SeatPlan, words: &mut WordHasher) {
     words.add(u64::from(*x as u32) << 32 | u64::from(*y as u32));
     words.add(u64::from(*category) << 16 | u64::from(attributes.0) << 8 | u64::from(*aisle_after));
 }
@@ -273,22 +242,11 @@ fn hash_rules(rules: &SaleRules, words: &mut WordHasher) {
         test_mode,
         channels,
     } = rules;
-    for word in [
-        *hold_ttl_ms,
-        *hold_lifetime_max_ms,
-        *buyer_limit,
-        *hold_seats_max,
-        u32::from(*test_mode),
-    ] {
+    for word in [*hold_ttl_ms, *hold_lifetime_max_ms, *buyer_limit, *hold_seats_max, u32::from(*test_mode)] {
         words.add(u64::from(word));
     }
     hash_all(channels, words, |rules, words| {
-        let ChannelRules {
-            channel,
-            floor,
-            cap,
-            hold_ttl_ms,
-        } = rules;
+        let ChannelRules { channel, floor, cap, hold_ttl_ms } = rules;
         for word in [u32::from(channel.0), *floor, *cap, *hold_ttl_ms] {
             words.add(u64::from(word));
         }
@@ -298,22 +256,13 @@ fn hash_rules(rules: &SaleRules, words: &mut WordHasher) {
 /// Hashes a section's seat bitmaps, or its counts if it is general admission.
 fn hash_planes(planes: &SectionPlanes, words: &mut WordHasher) {
     match planes {
-        SectionPlanes::Seated {
-            seats,
-            held,
-            sold,
-            blocked,
-        } => {
+        SectionPlanes::Seated { seats, held, sold, blocked } => {
             words.add(u64::from(*seats));
             for plane in [held, sold, blocked] {
                 hash_all(plane, words, |word, words| words.add(*word));
             }
         }
-        SectionPlanes::General {
-            capacity,
-            held,
-            sold,
-        } => {
+        SectionPlanes::General { capacity, held, sold } => {
             for word in [*capacity, *held, *sold] {
                 words.add(u64::from(word));
             }
@@ -326,40 +275,17 @@ fn hash_runs(seats: &SeatRuns, words: &mut WordHasher) {
 }
 
 fn hash_hold(hold: &Hold, words: &mut WordHasher) {
-    let Hold {
-        id,
-        buyer,
-        partner,
-        channel,
-        placed_at_ms,
-        deadline_ms,
-        seats,
-    } = hold;
+    let Hold { id, buyer, partner, channel, placed_at_ms, deadline_ms, seats } = hold;
     words.add_id(id.0);
     words.add_id(buyer.0);
-    for word in [
-        u64::from(partner.0),
-        u64::from(channel.0),
-        *placed_at_ms,
-        *deadline_ms,
-    ] {
+    for word in [u64::from(partner.0), u64::from(channel.0), *placed_at_ms, *deadline_ms] {
         words.add(word);
     }
     hash_runs(seats, words);
 }
 
 fn hash_order(order: &Order, words: &mut WordHasher) {
-    let Order {
-        id,
-        hold,
-        buyer,
-        partner,
-        channel,
-        payment,
-        placed_at_ms,
-        seats,
-        state,
-    } = order;
+    let Order { id, hold, buyer, partner, channel, payment, placed_at_ms, seats, state } = order;
     for id in [id.0, hold.0, buyer.0] {
         words.add_id(id);
     }
@@ -367,17 +293,10 @@ fn hash_order(order: &Order, words: &mut WordHasher) {
         OrderState::Paid => 1,
         OrderState::Cancelled => 2,
     };
-    for word in [
-        u64::from(partner.0),
-        u64::from(channel.0),
-        *placed_at_ms,
-        state_code,
-    ] {
+    for word in [u64::from(partner.0), u64::from(channel.0), *placed_at_ms, state_code] {
         words.add(word);
     }
-    hash_all(payment.as_bytes(), words, |byte, words| {
-        words.add(u64::from(*byte))
-    });
+    hash_all(payment.as_bytes(), words, |byte, words| words.add(u64::from(*byte)));
     hash_runs(seats, words);
 }
 
@@ -391,38 +310,17 @@ fn hash_ended(EndedHold { hold, ending }: &EndedHold, words: &mut WordHasher) {
 }
 
 fn hash_success(success: &RememberedSuccess, words: &mut WordHasher) {
-    let RememberedSuccess {
-        partner,
-        key,
-        request_hash,
-        at_ms,
-        done,
-    } = success;
-    let Done {
-        revision,
-        deadline_ms,
-        seats,
-    } = done;
+    let RememberedSuccess { partner, key, request_hash, at_ms, done } = success;
+    let Done { revision, deadline_ms, seats } = done;
     words.add_id(key.0);
-    for word in [
-        u64::from(partner.0),
-        *request_hash,
-        *at_ms,
-        revision.0,
-        *deadline_ms,
-    ] {
+    for word in [u64::from(partner.0), *request_hash, *at_ms, revision.0, *deadline_ms] {
         words.add(word);
     }
     hash_runs(seats, words);
 }
 
 fn hash_rejection(remembered: &RememberedRejection, words: &mut WordHasher) {
-    let RememberedRejection {
-        partner,
-        key,
-        request_hash,
-        rejection,
-    } = remembered;
+    let RememberedRejection { partner, key, request_hash, rejection } = remembered;
     words.add_id(key.0);
     words.add(u64::from(partner.0));
     words.add(*request_hash);

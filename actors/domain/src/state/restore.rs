@@ -133,14 +133,8 @@ impl Sale {
         // The inventory defines which places form a ticket, so it must be set before anything is counted. It comes from
         // the newest policy in the event-wide settings.
         if let Some((_, policy)) = after_sale.as_ref().and_then(|it| it.header.policies.last()) {
-            let section_roles = policy
-                .is_sound()
-                .then(|| sale.seating.check_inventory(&policy.inventory, &venue));
-            sale.seating.set_roles(
-                section_roles
-                    .and_then(Result::ok)
-                    .ok_or(StateError::AfterSale)?,
-            );
+            let section_roles = policy.is_sound().then(|| sale.seating.check_inventory(&policy.inventory, &venue));
+            sale.seating.set_roles(section_roles.and_then(Result::ok).ok_or(StateError::AfterSale)?);
         }
         // Rebuild the seat states from blocks, holds and orders, and then compare them with the stored bitmaps.
         let restored = sale.seating.restore_blocked(&planes);
@@ -164,8 +158,7 @@ impl Sale {
             }
         }
         let mut sections = (0..).zip(&planes);
-        if !sections.all(|(section, planes)| sale.seating.planes(section).as_ref() == Some(planes))
-        {
+        if !sections.all(|(section, planes)| sale.seating.planes(section).as_ref() == Some(planes)) {
             return Err(StateError::OwnerlessSeats);
         }
         sale.seating.recount_usage();
@@ -174,17 +167,11 @@ impl Sale {
             return Err(StateError::Ended);
         }
         // `planted` is true only when a mutation test switches on that deliberate bug.
-        if !planted(Bug::KeysNotInSnapshot)
-            && !sale
-                .idempotency
-                .restore(&successes, &rejections, watermarks, now_ms)
-        {
+        if !planted(Bug::KeysNotInSnapshot) && !sale.idempotency.restore(&successes, &rejections, watermarks, now_ms) {
             return Err(StateError::Idempotency);
         }
         if let Some(room) = room {
-            let secret = after_sale
-                .as_ref()
-                .and_then(|it| it.header.room_options.alias_secret);
+            let secret = after_sale.as_ref().and_then(|it| it.header.room_options.alias_secret);
             let room = WaitingRoom::restore(hash_seed, room, secret).map_err(StateError::Room)?;
             sale.room = Some(Box::new(room));
         }
@@ -237,17 +224,7 @@ impl Sale {
     }
 
     fn restore_order(&mut self, order: Order) -> Option<()> {
-        let Order {
-            id,
-            hold,
-            buyer,
-            partner,
-            channel,
-            payment,
-            placed_at_ms,
-            seats,
-            state,
-        } = order;
+        let Order { id, hold, buyer, partner, channel, payment, placed_at_ms, seats, state } = order;
         let vacant_id = self.orders.check_new(id).ok()?;
         let sold = self.seating.restore_sold(SoldSeats {
             partner,
@@ -256,14 +233,7 @@ impl Sale {
             seats,
             is_returned: state == OrderState::Cancelled,
         })?;
-        let record = OrderRecord {
-            hold,
-            partner,
-            payment,
-            placed_at_ms,
-            state,
-            sold,
-        };
+        let record = OrderRecord { hold, partner, payment, placed_at_ms, state, sold };
         self.orders.place(vacant_id, record);
         Some(())
     }

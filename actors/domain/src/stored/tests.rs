@@ -84,11 +84,7 @@ fn noted(count: u16, note: u8) -> NotedRow {
 }
 
 fn coloured(shade: u8, is_bold: bool) -> Mark {
-    Mark::Coloured {
-        hue: 9,
-        shade,
-        is_bold,
-    }
+    Mark::Coloured { hue: 9, shade, is_bold }
 }
 
 /// Returns a page for every combination of set and unset fields.
@@ -120,10 +116,7 @@ fn block_holds_only_the_fields_that_are_set() {
     let expected = [&marker[..], &[1, 0, 5, 0, 0], &row(0).to_bytes()].concat();
     assert_eq!(noted(0, 5).to_bytes(), expected);
     // The marker (0xfe, 2), a tag with its value, the end tag (0, 0), and the released bytes (2, 9).
-    assert_eq!(
-        coloured(5, false).to_bytes(),
-        [0xfe, 2, 1, 0, 5, 0, 0, 2, 9]
-    );
+    assert_eq!(coloured(5, false).to_bytes(), [0xfe, 2, 1, 0, 5, 0, 0, 2, 9]);
     assert_eq!(coloured(0, true).to_bytes(), [0xfe, 2, 2, 0, 1, 0, 0, 2, 9]);
 }
 

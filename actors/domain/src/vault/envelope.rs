@@ -51,22 +51,9 @@ const ANSWERS: Tag = Tag::MAX << 16;
 
 impl Stored for Tags {
     fn put(&self, out: &mut Vec<u8>) {
-        let Tags {
-            subject,
-            name,
-            mail,
-            mailbox,
-            phone,
-            paper_to,
-            invoice_to,
-            document,
-            words,
-            answers_at,
-        } = self;
+        let Tags { subject, name, mail, mailbox, phone, paper_to, invoice_to, document, words, answers_at } = self;
         let shared = answers_at.map_or(*invoice_to, |position| ANSWERS | Tag::from(position));
-        for tag in [
-            subject, name, mail, mailbox, phone, paper_to, &shared, document,
-        ] {
+        for tag in [subject, name, mail, mailbox, phone, paper_to, &shared, document] {
             tag.put(out);
         }
         words.put(out);
@@ -110,21 +97,14 @@ impl Envelope {
 
     pub(crate) fn is_valid(&self) -> bool {
         let lens = [self.key.len(), self.sealed.len()];
-        let max = if self.has_answers() {
-            crate::answers::SEALED_BYTES_MAX
-        } else {
-            SEALED_BYTES_MAX
-        };
+        let max = if self.has_answers() { crate::answers::SEALED_BYTES_MAX } else { SEALED_BYTES_MAX };
         lens.iter().all(|len| (1..=max).contains(len)) && self.tags.words.len() <= WORDS_MAX
     }
 
     /// Returns the part that is identical across retries. It keeps only 16 bits of `fingerprint`, because request
     /// hashes outlive an erasure and must not identify a person.
     pub(crate) fn for_request_hash(&self) -> Envelope {
-        Envelope {
-            fingerprint: self.fingerprint & 0xffff,
-            ..Envelope::default()
-        }
+        Envelope { fingerprint: self.fingerprint & 0xffff, ..Envelope::default() }
     }
 }
 
@@ -148,13 +128,7 @@ impl Tags {
 
     /// Returns the tags by which the envelope can be found.
     pub fn all(&self) -> impl Iterator<Item = Tag> {
-        let whole = [
-            self.subject,
-            self.name,
-            self.mail,
-            self.phone,
-            self.document,
-        ];
+        let whole = [self.subject, self.name, self.mail, self.phone, self.document];
         let all = whole.into_iter().chain(self.words.iter().copied());
         all.filter(|tag| *tag != 0)
     }
@@ -167,21 +141,8 @@ mod tests {
 
     #[test]
     fn position_of_answers_keeps_its_bytes() {
-        let stored =
-            |shared: Tag| [[0; 6 * 16].as_slice(), &shared.to_le_bytes(), &[0; 16 + 4]].concat();
-        assert_bytes(
-            Tags {
-                answers_at: Some(3),
-                ..Tags::default()
-            },
-            &stored(Tag::MAX - 0xfffc),
-        );
-        assert_bytes(
-            Tags {
-                invoice_to: 3,
-                ..Tags::default()
-            },
-            &stored(3),
-        );
+        let stored = |shared: Tag| [[0; 6 * 16].as_slice(), &shared.to_le_bytes(), &[0; 16 + 4]].concat();
+        assert_bytes(Tags { answers_at: Some(3), ..Tags::default() }, &stored(Tag::MAX - 0xfffc));
+        assert_bytes(Tags { invoice_to: 3, ..Tags::default() }, &stored(3));
     }
 }

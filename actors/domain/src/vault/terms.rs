@@ -71,18 +71,13 @@ impl Terms {
 
     pub fn is_sound(&self) -> bool {
         let terms = Purpose::ALL.map(|purpose| self.of(purpose));
-        terms.iter().all(|term| {
-            term.keep_days <= KEEP_DAYS_MAX && term.statement.len() <= STATEMENT_BYTES_MAX
-        })
+        terms.iter().all(|term| term.keep_days <= KEEP_DAYS_MAX && term.statement.len() <= STATEMENT_BYTES_MAX)
     }
 }
 
 impl Term {
     const fn from_days(keep_days: u16) -> Term {
-        Term {
-            statement: String::new(),
-            keep_days,
-        }
+        Term { statement: String::new(), keep_days }
     }
 
     pub(super) fn keep_ms(&self) -> u64 {

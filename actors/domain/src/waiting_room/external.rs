@@ -58,24 +58,14 @@ impl TokenUsage {
         let entry = self.taken.get(&(partner, visitor));
         let taken = entry.map_or(0, |(_, taken)| *taken);
         let left = token.tickets.saturating_sub(taken);
-        if tickets <= u32::from(left) {
-            Ok(())
-        } else {
-            Err(Refusal::PassSpent { left })
-        }
+        if tickets <= u32::from(left) { Ok(()) } else { Err(Refusal::PassSpent { left }) }
     }
 
     pub(super) fn has_taken(&self, visitor: VisitorId, partner: PartnerId) -> bool {
         self.taken.contains_key(&(partner, visitor))
     }
 
-    pub(super) fn take(
-        &mut self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        token: Token,
-        tickets: u32,
-    ) {
+    pub(super) fn take(&mut self, visitor: VisitorId, partner: PartnerId, token: Token, tickets: u32) {
         if planted(Bug::TokenUnspent) {
             return;
         }
@@ -134,12 +124,7 @@ impl TokenUsage {
         }
         let mut usage = TokenUsage::default();
         for state in states {
-            let TokenUsageState {
-                partner,
-                visitor,
-                ends_ms,
-                taken,
-            } = *state;
+            let TokenUsageState { partner, visitor, ends_ms, taken } = *state;
             usage.taken.insert((partner, visitor), (ends_ms, taken));
             usage.expiries.insert((ends_ms, partner, visitor));
         }

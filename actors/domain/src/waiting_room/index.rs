@@ -58,8 +58,7 @@ impl Bucket {
     /// Returns `false` if the bucket is full.
     fn add(&mut self, tag: u8, number: u32) -> bool {
         let slot = usize::from(self.len);
-        let (Some(to), Some(slot_tag)) = (self.numbers.get_mut(slot), self.tags.get_mut(slot))
-        else {
+        let (Some(to), Some(slot_tag)) = (self.numbers.get_mut(slot), self.tags.get_mut(slot)) else {
             self.overflowed = true;
             return false;
         };
@@ -77,10 +76,7 @@ type Block = [Bucket; 1 << BLOCK_BITS];
 
 #[derive(Clone, Debug, Default)]
 struct Segment {
-    #[expect(
-        clippy::vec_box,
-        reason = "a vector of blocks would double them, and copy all, when it grows"
-    )]
+    #[expect(clippy::vec_box, reason = "a vector of blocks would double them, and copy all, when it grows")]
     blocks: Vec<Box<Block>>,
     len: u32,
 }
@@ -113,11 +109,7 @@ impl Segment {
 
     /// Returns the bucket, slot and number of the entry that `is_match` accepts.
     #[inline]
-    fn find(
-        &self,
-        hash: u64,
-        is_match: &mut impl FnMut(u32) -> bool,
-    ) -> Option<(usize, usize, u32)> {
+    fn find(&self, hash: u64, is_match: &mut impl FnMut(u32) -> bool) -> Option<(usize, usize, u32)> {
         let mut at = self.home(hash);
         for _ in 0..self.bucket_count() {
             let bucket = self.bucket(at)?;
@@ -132,13 +124,7 @@ impl Segment {
         None
     }
 
-    fn insert(
-        &mut self,
-        hash: u64,
-        number: u32,
-        scratch: &mut Vec<(u64, u32)>,
-        hash_of: &impl Fn(u32) -> u64,
-    ) {
+    fn insert(&mut self, hash: u64, number: u32, scratch: &mut Vec<(u64, u32)>, hash_of: &impl Fn(u32) -> u64) {
         // Keep the load below 85%, so that few entries overflow.
         let slots = (self.bucket_count() as u64).wrapping_mul(SLOTS as u64);
         if u64::from(self.len).wrapping_mul(100) >= slots.wrapping_mul(85) {
@@ -170,8 +156,7 @@ impl Segment {
             *bucket = Bucket::default();
         }
         let more = (self.blocks.len() >> 1).max(1);
-        self.blocks
-            .extend(core::iter::repeat_with(Box::default).take(more));
+        self.blocks.extend(core::iter::repeat_with(Box::default).take(more));
         for (hash, number) in scratch.drain(..) {
             self.put(hash, number);
         }
@@ -187,10 +172,7 @@ pub(super) struct Index {
 
 impl Default for Index {
     fn default() -> Index {
-        Index {
-            segments: vec![Segment::default()],
-            scratch: Vec::new(),
-        }
+        Index { segments: vec![Segment::default()], scratch: Vec::new() }
     }
 }
 
@@ -282,11 +264,7 @@ mod tests {
             index.replace(hash(number), number, number + 500_000);
         }
         for number in 0..100_000 {
-            let wanted = if number % 3 == 0 {
-                number + 500_000
-            } else {
-                number
-            };
+            let wanted = if number % 3 == 0 { number + 500_000 } else { number };
             assert_eq!(index.find(hash(number), |it| it == wanted), Some(wanted));
         }
     }

@@ -163,11 +163,8 @@ impl Lane {
 
     /// Counts the visitors who are waiting ahead of `place`.
     pub(super) fn ahead_of(&self, place: u32) -> u32 {
-        let skipped: usize = self
-            .skipped
-            .values()
-            .map(|places| places.partition_point(|skipped| *skipped < place))
-            .sum();
+        let skipped: usize =
+            self.skipped.values().map(|places| places.partition_point(|skipped| *skipped < place)).sum();
         // With the cursor at 10, place 15 has 5 ahead. If 2 of them left and 1 skipped party still waits, it has 4.
         place
             .saturating_sub(self.cursor)
@@ -247,12 +244,7 @@ impl Lane {
 
     /// Finds the first visitor whose party fits in the remaining tickets. Each larger party on the way is skipped and
     /// uses up one of `skips`.
-    pub(super) fn find_next(
-        &mut self,
-        tickets_left: u32,
-        visitors: &mut Visitors,
-        skips: &mut u32,
-    ) -> Option<Next> {
+    pub(super) fn find_next(&mut self, tickets_left: u32, visitors: &mut Visitors, skips: &mut u32) -> Option<Next> {
         let shuffle = self.shuffle?;
         // Skipped visitors take priority over everyone beyond the cursor.
         if let Some(place) = self.first_skipped(tickets_left) {
@@ -265,8 +257,7 @@ impl Lane {
                 let number = self.members.number(shuffle.rank(place))?;
                 let party = visitors.get(number)?.party;
                 let fits = u32::from(party) <= tickets_left;
-                if fits && !(planted(Bug::PassedOverNeedlessly) && u32::from(party) == tickets_left)
-                {
+                if fits && !(planted(Bug::PassedOverNeedlessly) && u32::from(party) == tickets_left) {
                     return Some(Next { place, number });
                 }
                 // Stop when the budget is spent, to bound the command's run time. The next call resumes at the cursor.

@@ -11,12 +11,7 @@ use crate::ids::{PartnerId, VisitorId};
 
 impl WaitingRoom {
     /// Removes a visitor at their own request. Does nothing if their pass has already ended.
-    pub fn leave(
-        &mut self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        now_ms: u64,
-    ) -> Result<(), Refusal> {
+    pub fn leave(&mut self, visitor: VisitorId, partner: PartnerId, now_ms: u64) -> Result<(), Refusal> {
         match self.visitors.find(visitor, partner) {
             None => return Err(Refusal::UnknownVisitor),
             Some((_, entry)) if entry.partner != partner => return Err(Refusal::ElsewhereAlready),
@@ -31,11 +26,7 @@ impl WaitingRoom {
             && matches!(entry.phase(), VisitorPhase::Served | VisitorPhase::Expired)
             && self.departed.insert(number)
         {
-            self.removals.push(Removal {
-                number,
-                at_ms,
-                reason: Reason::Left,
-            });
+            self.removals.push(Removal { number, at_ms, reason: Reason::Left });
         }
     }
 
@@ -113,11 +104,7 @@ impl WaitingRoom {
         };
         self.visitors.set_phase(number, phase);
         if !planted(Bug::RemovalUnrecorded) {
-            self.removals.push(Removal {
-                number,
-                at_ms: now_ms,
-                reason,
-            });
+            self.removals.push(Removal { number, at_ms: now_ms, reason });
         }
         Ok(())
     }

@@ -45,9 +45,8 @@ impl Members {
         let first = block.saturating_mul(WORDS);
         let full_words = self.words.get(first..word).unwrap_or_default();
         let full_words: u32 = full_words.iter().map(|word| word.count_ones()).sum();
-        let bits = self.words.get(word).map_or(0, |word| {
-            (word & 1_u64.wrapping_shl(number).wrapping_sub(1)).count_ones()
-        });
+        let bits =
+            self.words.get(word).map_or(0, |word| (word & 1_u64.wrapping_shl(number).wrapping_sub(1)).count_ones());
         before.saturating_add(full_words).saturating_add(bits)
     }
 
@@ -56,10 +55,7 @@ impl Members {
         if rank >= self.len {
             return None;
         }
-        let block = self
-            .before
-            .partition_point(|before| *before <= rank)
-            .checked_sub(1)?;
+        let block = self.before.partition_point(|before| *before <= rank).checked_sub(1)?;
         let mut left = rank.checked_sub(*self.before.get(block)?)?;
         let first = block.saturating_mul(WORDS);
         for (at, word) in self.words.iter().enumerate().skip(first) {

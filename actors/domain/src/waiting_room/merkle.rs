@@ -12,20 +12,11 @@ pub type Hash = [u8; 32];
 const BLOCK_BITS: u32 = 10;
 
 pub fn leaf_hash(leaf: &[u8]) -> Hash {
-    Sha256::new()
-        .chain_update([0])
-        .chain_update(leaf)
-        .finalize()
-        .into()
+    Sha256::new().chain_update([0]).chain_update(leaf).finalize().into()
 }
 
 fn node_hash(left: &Hash, right: &Hash) -> Hash {
-    Sha256::new()
-        .chain_update([1])
-        .chain_update(left)
-        .chain_update(right)
-        .finalize()
-        .into()
+    Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
 }
 
 /// An append-only Merkle tree.
@@ -115,10 +106,7 @@ impl Tree {
             return *block;
         }
         let middle = first.saturating_add(left_len(len));
-        node_hash(
-            &self.subtree(first, middle, leaf),
-            &self.subtree(middle, end, leaf),
-        )
+        node_hash(&self.subtree(first, middle, leaf), &self.subtree(middle, end, leaf))
     }
 }
 

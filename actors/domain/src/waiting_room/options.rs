@@ -41,20 +41,10 @@ fn with_slow_lane(mut lanes: Vec<LaneRules>) -> Vec<LaneRules> {
         return lanes;
     }
     let largest = lanes.iter().map(|lane| lane.weight).max().unwrap_or(1);
-    let factor = u16::MAX
-        .checked_div(largest)
-        .unwrap_or(1)
-        .min(ORDINARY_WEIGHT);
+    let factor = u16::MAX.checked_div(largest).unwrap_or(1).min(ORDINARY_WEIGHT);
     for lane in &mut lanes {
         lane.weight = lane.weight.saturating_mul(factor);
     }
-    lanes.insert(
-        0,
-        LaneRules {
-            channel: None,
-            class: Some(SLOW_CLASS),
-            weight: 1,
-        },
-    );
+    lanes.insert(0, LaneRules { channel: None, class: Some(SLOW_CLASS), weight: 1 });
     lanes
 }

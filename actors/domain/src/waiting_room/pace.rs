@@ -66,11 +66,7 @@ pub struct AdmissionLimits {
 
 impl Default for AdmissionLimits {
     fn default() -> AdmissionLimits {
-        AdmissionLimits {
-            per_minute: None,
-            max_active: None,
-            hold_ms: 250,
-        }
+        AdmissionLimits { per_minute: None, max_active: None, hold_ms: 250 }
     }
 }
 
@@ -198,13 +194,11 @@ impl AdmissionPacer {
         for admitted_ms in sample.used {
             self.show_ups.use_pass(*admitted_ms);
         }
-        let Some((last_ms, last_released)) = self.last.replace((sample.at_ms, sample.released))
-        else {
+        let Some((last_ms, last_released)) = self.last.replace((sample.at_ms, sample.released)) else {
             self.began_ms = sample.at_ms;
             return sample.released;
         };
-        self.show_ups
-            .record_admitted(sample.released.saturating_sub(last_released));
+        self.show_ups.record_admitted(sample.released.saturating_sub(last_released));
         if sample.released > last_released {
             self.first_release_ms.get_or_insert(sample.at_ms);
         }
@@ -216,10 +210,7 @@ impl AdmissionPacer {
         self.adjust_rate(sample, elapsed_ms);
         let earned = ratio(self.rate, elapsed_ms, 1000);
         // Cap the credit at about one second's worth, to limit bursts.
-        self.credit = self
-            .credit
-            .saturating_add(earned)
-            .min(self.rate.saturating_add(WHOLE));
+        self.credit = self.credit.saturating_add(earned).min(self.rate.saturating_add(WHOLE));
         let limit = sample.waiting.min(self.headroom(sample));
         let limit_rate = ratio(limit.saturating_mul(WHOLE), 1000, elapsed_ms);
         self.effective_rate = self.rate.min(limit_rate);
@@ -238,8 +229,7 @@ impl AdmissionPacer {
         let (last_ms, last_released) = self.last.replace(now).unwrap_or(now);
         // The admissions decided at the previous sample appear only in this one.
         if sample.released > last_released {
-            self.show_ups
-                .record_admitted(sample.released.saturating_sub(last_released));
+            self.show_ups.record_admitted(sample.released.saturating_sub(last_released));
             self.first_release_ms.get_or_insert(last_ms);
         }
         for admitted_ms in sample.used {
@@ -275,9 +265,7 @@ impl AdmissionPacer {
             elapsed_ms.min(1000)
         };
         self.measured_ms = self.measured_ms.saturating_add(elapsed_ms);
-        let old = self
-            .capacity
-            .saturating_mul(10_000_u64.saturating_sub(share));
+        let old = self.capacity.saturating_mul(10_000_u64.saturating_sub(share));
         let sum = old.saturating_add(capacity.saturating_mul(share));
         self.capacity = ratio(sum, 1, 10_000);
     }
@@ -290,9 +278,7 @@ impl AdmissionPacer {
             0 => grown,
             capacity => ratio(ratio(capacity, BUSY_TARGET, WHOLE), ONE, self.turnout()),
         };
-        let ceiling = self.ceilings.per_minute.map_or(u64::MAX, |per_minute| {
-            ratio(u64::from(per_minute), WHOLE, 60)
-        });
+        let ceiling = self.ceilings.per_minute.map_or(u64::MAX, |per_minute| ratio(u64::from(per_minute), WHOLE, 60));
         self.rate = if sample.hold_p99_ms > self.ceilings.hold_ms {
             self.unmeasured_rate = 0;
             fallen
@@ -305,9 +291,8 @@ impl AdmissionPacer {
 
     /// Returns how many more visitors the ticket supply and the operator's ceiling allow.
     fn headroom(&self, sample: &LoadSample<'_>) -> u64 {
-        let by_operator = self.ceilings.max_active.map_or(u64::MAX, |limit| {
-            u64::from(limit).saturating_sub(sample.active)
-        });
+        let by_operator =
+            self.ceilings.max_active.map_or(u64::MAX, |limit| u64::from(limit).saturating_sub(sample.active));
         if sample.free == 0 {
             return 0;
         }
@@ -335,15 +320,11 @@ impl AdmissionPacer {
     /// Returns how many visitors may choose from some tickets. Each counts with a full pass, less what their party does
     /// not want, until the mean purchase is known and the first visitors have had their time to choose.
     fn choosers_for(&self, tickets: u64, sample: &LoadSample<'_>) -> u64 {
-        let since_ms = sample
-            .at_ms
-            .saturating_sub(self.first_release_ms.unwrap_or(sample.at_ms));
+        let since_ms = sample.at_ms.saturating_sub(self.first_release_ms.unwrap_or(sample.at_ms));
         if sample.uses >= USES_TYPICAL && since_ms >= sample.choosing_ms() {
             tickets.div_ceil(sample.tickets.div_ceil(sample.uses).max(1))
         } else {
-            tickets
-                .saturating_add(self.unwanted_tickets)
-                .div_ceil(sample.pass_tickets.max(1).into())
+            tickets.saturating_add(self.unwanted_tickets).div_ceil(sample.pass_tickets.max(1).into())
         }
     }
 
@@ -377,10 +358,6 @@ fn scaled(value: u64, factor: u64, elapsed_ms: u64) -> u64 {
     let elapsed_ms = elapsed_ms.min(1000);
     let whole = WHOLE.saturating_mul(1000);
     let change = factor.abs_diff(WHOLE).saturating_mul(elapsed_ms);
-    let scale = if factor >= WHOLE {
-        whole.saturating_add(change)
-    } else {
-        whole.saturating_sub(change)
-    };
+    let scale = if factor >= WHOLE { whole.saturating_add(change) } else { whole.saturating_sub(change) };
     ratio(value, scale, whole)
 }

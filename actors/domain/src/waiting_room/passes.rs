@@ -37,10 +37,7 @@ impl WaitingRoom {
         let since = now_ms.saturating_add(lifetime_ms).saturating_sub(RECENT_MS);
         let admitted = self.count_expiring_after(since);
         // Convert from visitors per millisecond to thousandths of a visitor per second.
-        admitted
-            .saturating_mul(1_000_000)
-            .checked_div(RECENT_MS)
-            .unwrap_or(0)
+        admitted.saturating_mul(1_000_000).checked_div(RECENT_MS).unwrap_or(0)
     }
 
     /// Returns the rate at which a new leader resumes: `recent_rate`, without the time before the first active pass.
@@ -67,10 +64,7 @@ impl WaitingRoom {
         // All three count tickets beyond the party size.
         let (mut allowed, mut left, mut undecided) = (0_u64, 0_u64, 0_u64);
         for (number, pass) in &self.passes {
-            let party = self
-                .visitors
-                .get(*number)
-                .map_or(limit, |it| it.party.into());
+            let party = self.visitors.get(*number).map_or(limit, |it| it.party.into());
             let extra = u64::from(limit.saturating_sub(party));
             if pass.spent > 0 {
                 allowed = allowed.saturating_add(extra);
@@ -79,10 +73,7 @@ impl WaitingRoom {
                 undecided = undecided.saturating_add(extra);
             }
         }
-        undecided
-            .saturating_mul(left)
-            .checked_div(allowed)
-            .unwrap_or(0)
+        undecided.saturating_mul(left).checked_div(allowed).unwrap_or(0)
     }
 
     /// Counts the visitors who were admitted so recently that they may still be choosing seats.
@@ -106,12 +97,7 @@ impl WaitingRoom {
     }
 
     /// Checks that a visitor's pass covers this many more tickets.
-    pub fn check_pass(
-        &self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        tickets: u32,
-    ) -> Result<(), Refusal> {
+    pub fn check_pass(&self, visitor: VisitorId, partner: PartnerId, tickets: u32) -> Result<(), Refusal> {
         let Some((number, entry)) = self.visitors.find(visitor, partner) else {
             return Err(Refusal::NotAdmitted);
         };
@@ -130,11 +116,7 @@ impl WaitingRoom {
             return Err(Refusal::PassInvalid(PassFault::AnotherPassUsed));
         }
         let left = self.plan.pass_tickets.saturating_sub(pass.spent);
-        if tickets <= u32::from(left) {
-            Ok(())
-        } else {
-            Err(Refusal::PassSpent { left })
-        }
+        if tickets <= u32::from(left) { Ok(()) } else { Err(Refusal::PassSpent { left }) }
     }
 
     /// Works like `check_pass` for a token from a partner's own waiting room.
@@ -147,23 +129,14 @@ impl WaitingRoom {
         now_ms: u64,
     ) -> Result<(), Refusal> {
         // A visitor cannot use both a pass and a token, or released seats could be credited to the wrong one.
-        let has_pass = |(number, entry): (u32, &Visitor)| {
-            entry.partner == partner && self.passes.contains_key(&number)
-        };
+        let has_pass = |(number, entry): (u32, &Visitor)| entry.partner == partner && self.passes.contains_key(&number);
         if self.visitors.find(visitor, partner).is_some_and(has_pass) {
             return Err(Refusal::PassInvalid(PassFault::AnotherPassUsed));
         }
-        self.external
-            .check(visitor, partner, token, tickets, now_ms)
+        self.external.check(visitor, partner, token, tickets, now_ms)
     }
 
-    pub fn spend_external_token(
-        &mut self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        token: Token,
-        tickets: u32,
-    ) {
+    pub fn spend_external_token(&mut self, visitor: VisitorId, partner: PartnerId, token: Token, tickets: u32) {
         self.external.take(visitor, partner, token, tickets);
     }
 

@@ -31,30 +31,17 @@ impl Permutation {
         let last = len.saturating_sub(1);
         let bits = 32_u32.saturating_sub(last.leading_zeros()).max(2);
         let low_bits = bits >> 1;
-        Permutation {
-            key,
-            len,
-            low_bits,
-            high_bits: bits.saturating_sub(low_bits),
-        }
+        Permutation { key, len, low_bits, high_bits: bits.saturating_sub(low_bits) }
     }
 
     /// Returns the shuffled place of `rank`. Values outside the range map to themselves.
     pub fn place(&self, rank: u32) -> u32 {
-        self.walk(rank, |number| {
-            (0..ROUNDS).fold(self.split(number), |halves, round| {
-                self.round(halves, round)
-            })
-        })
+        self.walk(rank, |number| (0..ROUNDS).fold(self.split(number), |halves, round| self.round(halves, round)))
     }
 
     /// The inverse of `place`.
     pub fn rank(&self, place: u32) -> u32 {
-        self.walk(place, |number| {
-            (0..ROUNDS).rev().fold(self.split(number), |halves, round| {
-                self.round(halves, round)
-            })
-        })
+        self.walk(place, |number| (0..ROUNDS).rev().fold(self.split(number), |halves, round| self.round(halves, round)))
     }
 
     /// Repeats `permute` until the result is in range. This terminates because the cycle leads back to `from`.
@@ -73,10 +60,7 @@ impl Permutation {
     }
 
     fn split(&self, number: u32) -> (u32, u32) {
-        (
-            number & mask(self.low_bits),
-            number.wrapping_shr(self.low_bits),
-        )
+        (number & mask(self.low_bits), number.wrapping_shr(self.low_bits))
     }
 
     /// XORs one half with a hash of the other. Each round is its own inverse.
@@ -97,9 +81,7 @@ impl Permutation {
 }
 
 fn mask(bits: u32) -> u32 {
-    u32::MAX
-        .checked_shr(32_u32.saturating_sub(bits))
-        .unwrap_or(0)
+    u32::MAX.checked_shr(32_u32.saturating_sub(bits)).unwrap_or(0)
 }
 
 #[cfg(test)]
@@ -150,10 +132,7 @@ mod tests {
         }
         let expected = SEEDS as f64 / f64::from(LEN);
         for (rank, counts) in counts.iter().enumerate() {
-            let chi_squared: f64 = counts
-                .iter()
-                .map(|count| (f64::from(*count) - expected).powi(2) / expected)
-                .sum();
+            let chi_squared: f64 = counts.iter().map(|count| (f64::from(*count) - expected).powi(2) / expected).sum();
             // With 23 degrees of freedom, each rank exceeds 55 with a probability of 2 in 10,000.
             assert!(chi_squared < 55.0, "rank {rank}: {chi_squared}");
         }

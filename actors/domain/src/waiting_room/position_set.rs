@@ -35,9 +35,7 @@ impl PositionSet {
     }
 
     pub(super) fn contains(&self, index: u32) -> bool {
-        self.words
-            .get((index >> 6) as usize)
-            .is_some_and(|word| word & 1_u64.wrapping_shl(index) != 0)
+        self.words.get((index >> 6) as usize).is_some_and(|word| word & 1_u64.wrapping_shl(index) != 0)
     }
 
     /// Returns the positions in ascending order.
@@ -47,8 +45,7 @@ impl PositionSet {
 
     /// Counts the positions in `first..end`.
     pub(super) fn count_in(&self, first: u32, end: u32) -> u32 {
-        self.count_below(end)
-            .saturating_sub(self.count_below(first))
+        self.count_below(end).saturating_sub(self.count_below(first))
     }
 
     /// Counts the positions below `index` by adding whole blocks, whole words and single bits. For 4,200, these cover
@@ -60,9 +57,8 @@ impl PositionSet {
         let blocks: u32 = self.blocks.iter().take(block).sum();
         let words = self.words.iter().take(word).skip(first_word);
         let words: u32 = words.map(|word| word.count_ones()).sum();
-        let bits = self.words.get(word).map_or(0, |word| {
-            (word & 1_u64.wrapping_shl(index).wrapping_sub(1)).count_ones()
-        });
+        let bits =
+            self.words.get(word).map_or(0, |word| (word & 1_u64.wrapping_shl(index).wrapping_sub(1)).count_ones());
         blocks.saturating_add(words).saturating_add(bits)
     }
 }
@@ -79,15 +75,7 @@ mod tests {
             set.insert(index);
             set.insert(index);
         }
-        for (first, end) in [
-            (0, 0),
-            (0, 1),
-            (1, 7),
-            (63, 65),
-            (4095, 4097),
-            (0, 20_000),
-            (100, 8191),
-        ] {
+        for (first, end) in [(0, 0), (0, 1), (1, 7), (63, 65), (4095, 4097), (0, 20_000), (100, 8191)] {
             let expected = (first..end).filter(|index| is_set(*index)).count();
             assert_eq!(set.count_in(first, end), expected as u32, "{first}..{end}");
         }

@@ -32,11 +32,7 @@ impl WaitingRoom {
     }
 
     /// Returns a visitor's number and Merkle proof, or `None` if they joined after the lobby closed.
-    pub fn inclusion_proof(
-        &self,
-        visitor: VisitorId,
-        partner: PartnerId,
-    ) -> Option<(u32, Vec<Hash>)> {
+    pub fn inclusion_proof(&self, visitor: VisitorId, partner: PartnerId) -> Option<(u32, Vec<Hash>)> {
         let (number, _) = self.visitors.find(visitor, partner)?;
         let leaf = |number: u64| self.leaf(number as u32);
         Some((number, self.tree.path(u64::from(number), leaf)?))
@@ -45,9 +41,7 @@ impl WaitingRoom {
     /// Returns the salt of a visitor's alias, if the room uses aliases. Only that visitor may learn it.
     pub fn salt(&self, number: u32) -> Option<Hash> {
         let secret = self.alias_secret?;
-        let hash = Sha256::new()
-            .chain_update(secret)
-            .chain_update(number.to_be_bytes());
+        let hash = Sha256::new().chain_update(secret).chain_update(number.to_be_bytes());
         Some(hash.finalize().into())
     }
 

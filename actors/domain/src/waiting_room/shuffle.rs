@@ -26,11 +26,7 @@ pub struct Seed(pub Hash);
 impl Seed {
     /// Returns the hash that is published before the lobby closes.
     pub fn commitment(&self) -> Hash {
-        Sha256::new()
-            .chain_update(b"onsale lobby seed")
-            .chain_update(self.0)
-            .finalize()
-            .into()
+        Sha256::new().chain_update(b"onsale lobby seed").chain_update(self.0).finalize().into()
     }
 
     pub(crate) fn mixed_with(&self, beacon: Option<&Hash>) -> Seed {
@@ -56,12 +52,7 @@ impl Seed {
             .chain_update(len.to_le_bytes())
             .finalize()
             .into();
-        let words: Vec<u64> = hash
-            .as_chunks::<8>()
-            .0
-            .iter()
-            .map(|word| u64::from_le_bytes(*word))
-            .collect();
+        let words: Vec<u64> = hash.as_chunks::<8>().0.iter().map(|word| u64::from_le_bytes(*word)).collect();
         match words.as_slice() {
             [first, second, ..] => Key(*first, *second),
             _ => Key(0, 0),
@@ -73,14 +64,8 @@ impl Seed {
 /// readers from guessing a customer number, and the hash stops the seller from assigning one entry to two visitors.
 pub fn published_id(visitor: VisitorId, salt: Option<Hash>) -> VisitorId {
     let Some(salt) = salt else { return visitor };
-    let hash: Hash = Sha256::new()
-        .chain_update(salt)
-        .chain_update(visitor.0.to_be_bytes())
-        .finalize()
-        .into();
-    VisitorId(u128::from_be_bytes(
-        hash.first_chunk().copied().unwrap_or_default(),
-    ))
+    let hash: Hash = Sha256::new().chain_update(salt).chain_update(visitor.0.to_be_bytes()).finalize().into();
+    VisitorId(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
 }
 
 /// Returns the Merkle leaf hash of a visitor's entry.
@@ -163,11 +148,7 @@ pub fn verify(evidence: &Evidence, entries: &[EvidenceEntry]) -> Result<(), Mism
         return Err(Mismatch::Commitment);
     }
     verify_lobby(evidence, entries)?;
-    let lanes = verify_places(
-        &seed.mixed_with(evidence.beacon.as_ref()),
-        evidence,
-        entries,
-    )?;
+    let lanes = verify_places(&seed.mixed_with(evidence.beacon.as_ref()), evidence, entries)?;
     let removed = verify_removals(evidence, entries)?;
     for lane in lanes {
         verify_admissions(&lane, entries, &removed)?;
@@ -182,11 +163,7 @@ fn verify_lobby(evidence: &Evidence, entries: &[EvidenceEntry]) -> Result<(), Mi
     for (number, line) in (0_u32..).zip(lobby) {
         tree.push(leaf(number, line.visitor, line.lane, line.party));
     }
-    if tree.root() == evidence.lobby_root {
-        Ok(())
-    } else {
-        Err(Mismatch::Root)
-    }
+    if tree.root() == evidence.lobby_root { Ok(()) } else { Err(Mismatch::Root) }
 }
 
 /// Checks every visitor's position, and returns each lane's visitor numbers in queue order.
@@ -200,8 +177,7 @@ fn verify_places(
     let mut lobby_lens = vec![0_u32; evidence.lane_lens.len()];
     for (number, line) in (0_u32..).zip(entries) {
         let lane = usize::from(line.lane);
-        let (Some(members), Some(lobby_len)) = (members.get_mut(lane), lobby_lens.get_mut(lane))
-        else {
+        let (Some(members), Some(lobby_len)) = (members.get_mut(lane), lobby_lens.get_mut(lane)) else {
             return Err(Mismatch::LaneLen { lane: line.lane });
         };
         members.push(number);
@@ -211,9 +187,7 @@ fn verify_places(
     }
     // Repeat each lane's shuffle, which maps a visitor's arrival `rank` within the lane to their queue position.
     let mut lanes = Vec::with_capacity(members.len());
-    for ((lane, members), (counted, claimed)) in (0_u8..)
-        .zip(&members)
-        .zip(lobby_lens.iter().zip(&evidence.lane_lens))
+    for ((lane, members), (counted, claimed)) in (0_u8..).zip(&members).zip(lobby_lens.iter().zip(&evidence.lane_lens))
     {
         if counted != claimed {
             return Err(Mismatch::LaneLen { lane });
@@ -252,11 +226,7 @@ fn verify_removals(evidence: &Evidence, entries: &[EvidenceEntry]) -> Result<Vec
 }
 
 /// Checks that a lane was admitted in queue order, apart from parties that were too large for the remaining tickets.
-fn verify_admissions(
-    queue: &[u32],
-    entries: &[EvidenceEntry],
-    removed: &[bool],
-) -> Result<(), Mismatch> {
+fn verify_admissions(queue: &[u32], entries: &[EvidenceEntry], removed: &[bool]) -> Result<(), Mismatch> {
     let mut last_admission: Option<u64> = None;
     let mut has_waiting = false;
     for number in queue {

@@ -13,8 +13,7 @@ use crate::waiting_room::shuffle;
 use crate::waiting_room::visitors::{Visitor, Visitors};
 pub use crate::waiting_room::visitors::{VisitorList, VisitorState};
 use crate::waiting_room::{
-    Arrival, Pass, Plan, Reason, Removal, RoomPhase, VisitorCounts, VisitorPhase, WaitingRoom,
-    is_valid,
+    Arrival, Pass, Plan, Reason, Removal, RoomPhase, VisitorCounts, VisitorPhase, WaitingRoom, is_valid,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,11 +104,7 @@ impl WaitingRoom {
     }
 
     /// Returns a room that behaves exactly as the exported one would have.
-    pub fn restore(
-        hash_seed: u64,
-        state: RoomState,
-        alias_secret: Option<Hash>,
-    ) -> Result<WaitingRoom, RoomError> {
+    pub fn restore(hash_seed: u64, state: RoomState, alias_secret: Option<Hash>) -> Result<WaitingRoom, RoomError> {
         let RoomState {
             plan,
             phase,
@@ -151,9 +146,7 @@ impl WaitingRoom {
         room.visitors.own_keys = own_keys;
         // Replay the room's history: the joins, the closing and shuffle of the lobby, and then the admissions.
         let is_lobby_open = phase == RoomPhase::Gathering;
-        if lobby_len as usize > visitors.len()
-            || is_lobby_open && lobby_len as usize != visitors.len()
-        {
+        if lobby_len as usize > visitors.len() || is_lobby_open && lobby_len as usize != visitors.len() {
             return Err(RoomError::Lobby);
         }
         for (number, visitor) in (0_u32..).zip(visitors.iter()) {
@@ -182,21 +175,8 @@ impl WaitingRoom {
         Ok(room)
     }
 
-    fn restore_visitor(
-        &mut self,
-        number: u32,
-        visitor: &VisitorState,
-        is_in_lobby: bool,
-    ) -> Result<(), RoomError> {
-        let VisitorState {
-            visitor: id,
-            partner,
-            joined_s,
-            lane,
-            phase,
-            party,
-            passed_with,
-        } = *visitor;
+    fn restore_visitor(&mut self, number: u32, visitor: &VisitorState, is_in_lobby: bool) -> Result<(), RoomError> {
+        let VisitorState { visitor: id, partner, joined_s, lane, phase, party, passed_with } = *visitor;
         // `passed_with` is the number of tickets that were left when the party was skipped for being too large.
         if party == 0 || passed_with >= party {
             return Err(RoomError::Visitor { number });
@@ -206,13 +186,7 @@ impl WaitingRoom {
         };
         queue.add(number);
         // The channel and class only select a lane, which is already known.
-        let arrival = Arrival {
-            visitor: id,
-            partner,
-            channel: ChannelId(0),
-            class: 0,
-            party,
-        };
+        let arrival = Arrival { visitor: id, partner, channel: ChannelId(0), class: 0, party };
         let previous = self.visitors.find(id, partner).map(|(number, _)| number);
         let visitor = Visitor::new(&arrival, lane);
         self.visitors.push(visitor, joined_s, previous);
@@ -222,16 +196,8 @@ impl WaitingRoom {
             let listed = self.published_id(number, id);
             self.tree.push(shuffle::leaf(number, listed, lane, party));
         }
-        let VisitorCounts {
-            joined,
-            waiting,
-            released: _,
-            active: _,
-            served,
-            expired,
-            left,
-            removed,
-        } = &mut self.visitor_counts;
+        let VisitorCounts { joined, waiting, released: _, active: _, served, expired, left, removed } =
+            &mut self.visitor_counts;
         *joined = joined.saturating_add(1);
         let count = match phase {
             VisitorPhase::Waiting => waiting,
@@ -246,11 +212,7 @@ impl WaitingRoom {
     }
 
     /// Replays the admissions in order, and restores the passes that are still active.
-    fn restore_admissions(
-        &mut self,
-        released: Vec<u32>,
-        passes: &[PassState],
-    ) -> Result<(), RoomError> {
+    fn restore_admissions(&mut self, released: Vec<u32>, passes: &[PassState]) -> Result<(), RoomError> {
         if !passes.is_sorted_by(|a, b| a.number < b.number) {
             let number = passes.first().map_or(0, |pass| pass.number);
             return Err(RoomError::Pass { number });
@@ -340,15 +302,13 @@ impl WaitingRoom {
             };
             // Each phase must agree with the admissions. A visitor whose turn has come can be waiting only if skipped.
             match visitor.phase {
-                VisitorPhase::Waiting
-                    if entry.skipped_with().is_some() || !lane.is_before_cursor(number) => {}
+                VisitorPhase::Waiting if entry.skipped_with().is_some() || !lane.is_before_cursor(number) => {}
                 VisitorPhase::Left | VisitorPhase::Removed => {
                     if !was_released {
                         lane.drop_out(number);
                     }
                 }
-                VisitorPhase::Admitted | VisitorPhase::Served | VisitorPhase::Expired
-                    if was_released => {}
+                VisitorPhase::Admitted | VisitorPhase::Served | VisitorPhase::Expired if was_released => {}
                 _ => return Err(RoomError::Released { number }),
             }
         }

@@ -95,12 +95,8 @@ impl WaitingRoom {
         let Some(own_lane) = self.lanes.get(usize::from(own)) else {
             return ahead;
         };
-        let others = (0_u8..)
-            .zip(&self.lanes)
-            .filter(|(number, _)| *number != own);
-        others.fold(ahead, |before, (_, lane)| {
-            before.saturating_add(lane.admitted_before(own_lane, ahead))
-        })
+        let others = (0_u8..).zip(&self.lanes).filter(|(number, _)| *number != own);
+        others.fold(ahead, |before, (_, lane)| before.saturating_add(lane.admitted_before(own_lane, ahead)))
     }
 
     fn admitted_state(&self, number: u32) -> QueueState {

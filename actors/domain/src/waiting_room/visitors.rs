@@ -89,12 +89,7 @@ pub(super) enum KeyMatch {
 
 impl Visitors {
     pub(super) fn new(hash_seed: u64) -> Visitors {
-        Visitors {
-            hash_seed,
-            own_keys: false,
-            list: VisitorList::default(),
-            index: Index::default(),
-        }
+        Visitors { hash_seed, own_keys: false, list: VisitorList::default(), index: Index::default() }
     }
 
     /// Returns `None` if all visitor numbers are used up.
@@ -133,11 +128,8 @@ impl Visitors {
     /// Finds a visitor's number and record. If partners share keys, the visitor may belong to another partner.
     pub(super) fn find(&self, id: VisitorId, partner: PartnerId) -> Option<(u32, &Visitor)> {
         let (words, own_keys) = (words_of(id), self.own_keys);
-        let is_match =
-            |visitor: &Visitor| visitor.id == words && (!own_keys || visitor.partner == partner);
-        let number = self.index.find(hash_id(self.hash_seed, id.0), |number| {
-            self.get(number).is_some_and(is_match)
-        })?;
+        let is_match = |visitor: &Visitor| visitor.id == words && (!own_keys || visitor.partner == partner);
+        let number = self.index.find(hash_id(self.hash_seed, id.0), |number| self.get(number).is_some_and(is_match))?;
         Some((number, self.get(number)?))
     }
 
@@ -222,19 +214,15 @@ impl VisitorList {
     }
 
     pub fn iter(&self) -> impl Iterator<Item = VisitorState> {
-        self.chunks
-            .iter()
-            .flat_map(|chunk| chunk.iter())
-            .zip(self.seconds())
-            .map(|(visitor, joined_s)| VisitorState {
-                visitor: visitor.id(),
-                partner: visitor.partner,
-                joined_s,
-                lane: visitor.lane,
-                phase: visitor.phase,
-                party: visitor.party,
-                passed_with: visitor.passed_with,
-            })
+        self.chunks.iter().flat_map(|chunk| chunk.iter()).zip(self.seconds()).map(|(visitor, joined_s)| VisitorState {
+            visitor: visitor.id(),
+            partner: visitor.partner,
+            joined_s,
+            lane: visitor.lane,
+            phase: visitor.phase,
+            party: visitor.party,
+            passed_with: visitor.passed_with,
+        })
     }
 
     /// Returns each visitor's `joined_s`, in arrival order.
@@ -242,9 +230,7 @@ impl VisitorList {
         // Each run ends where the next starts. With 5 visitors, runs starting at 0 and 3 cover `0..3` and `3..5`.
         let ends = self.seconds.iter().skip(1).map(|next| next.first);
         let runs = self.seconds.iter().zip(ends.chain([self.len]));
-        runs.flat_map(|(run, end)| {
-            core::iter::repeat_n(run.joined_s, end.saturating_sub(run.first) as usize)
-        })
+        runs.flat_map(|(run, end)| core::iter::repeat_n(run.joined_s, end.saturating_sub(run.first) as usize))
     }
 
     fn get(&self, number: u32) -> Option<&Visitor> {
@@ -273,23 +259,8 @@ impl FromIterator<VisitorState> for VisitorList {
     fn from_iter<I: IntoIterator<Item = VisitorState>>(states: I) -> Self {
         let mut list = VisitorList::default();
         for state in states {
-            let VisitorState {
-                visitor,
-                partner,
-                joined_s,
-                lane,
-                phase,
-                party,
-                passed_with,
-            } = state;
-            let visitor = Visitor {
-                id: words_of(visitor),
-                partner,
-                lane,
-                phase,
-                party,
-                passed_with,
-            };
+            let VisitorState { visitor, partner, joined_s, lane, phase, party, passed_with } = state;
+            let visitor = Visitor { id: words_of(visitor), partner, lane, phase, party, passed_with };
             list.push(visitor, joined_s);
         }
         list

@@ -41,19 +41,13 @@ impl Party {
 impl Sale {
     /// Serves the list if a command may have made tickets available, or ended a reservation.
     #[cold]
-    pub(crate) fn serve_waitlist_after(
-        &mut self,
-        kind: CommandKind,
-        first_change: usize,
-        changes: &mut Vec<Change>,
-    ) {
+    pub(crate) fn serve_waitlist_after(&mut self, kind: CommandKind, first_change: usize, changes: &mut Vec<Change>) {
         use CommandKind::{EraseEnvelopes, PostponeEvent, SetSchedule, SkipGap};
         let is_affected = match kind.about().seats {
             SeatEffect::Takes => false,
             SeatEffect::Frees => true,
             SeatEffect::Neither => {
-                changes.len() > first_change
-                    || matches!(kind, EraseEnvelopes | PostponeEvent | SetSchedule | SkipGap)
+                changes.len() > first_change || matches!(kind, EraseEnvelopes | PostponeEvent | SetSchedule | SkipGap)
             }
         };
         if is_affected {
@@ -65,10 +59,7 @@ impl Sale {
     pub(crate) fn serve_waitlist(&mut self, changes: &mut Vec<Change>) {
         self.changing = true;
         self.end_reservations(changes);
-        if self
-            .check_on_sale(SaleAction::Purchase, [], self.now_ms)
-            .is_ok()
-        {
+        if self.check_on_sale(SaleAction::Purchase, [], self.now_ms).is_ok() {
             self.reserve_for_parties(changes);
         }
         let starts = self.inventory().batches.iter().map(|batch| batch.from_ms);
@@ -99,18 +90,12 @@ impl Sale {
         if available == 0 {
             return;
         }
-        let Waitlist {
-            mut waiting,
-            mut reserved,
-            due_ms,
-        } = core::mem::take(&mut self.extensions.waitlist);
+        let Waitlist { mut waiting, mut reserved, due_ms } = core::mem::take(&mut self.extensions.waitlist);
         // Thousands of parties want the same, so each request fails only once.
         let (mut unavailable, supply) = (Vec::new(), self.supply());
         Arc::make_mut(&mut waiting).retain(|party| {
             if u32::from(party.wanted.tickets) > available
-                || unavailable
-                    .iter()
-                    .any(|(channel, wanted)| *channel == party.channel && *wanted == party.wanted)
+                || unavailable.iter().any(|(channel, wanted)| *channel == party.channel && *wanted == party.wanted)
                 || self.vault.visitor(party.visitor).is_none()
                 || self.check_party(party).is_err()
             {
@@ -121,47 +106,22 @@ impl Sale {
                 return true;
             };
             let reserve_ms = self.reservation_ms(party, section);
-            let terms = Terms {
-                seats: party.wanted.tickets.into(),
-                ttl_ms: reserve_ms as u32,
-            };
-            let done = self.hold_picked(
-                &party.to_request(),
-                &party.to_hold(),
-                terms,
-                (picked, price),
-                changes,
-            );
+            let terms = Terms { seats: party.wanted.tickets.into(), ttl_ms: reserve_ms as u32 };
+            let done = self.hold_picked(&party.to_request(), &party.to_hold(), terms, (picked, price), changes);
             self.notify_visitor(party.visitor, done.deadline_ms);
-            Arc::make_mut(&mut reserved).push(Party {
-                reserve_ms,
-                ..party.clone()
-            });
+            Arc::make_mut(&mut reserved).push(Party { reserve_ms, ..party.clone() });
             available = self.available_admissions();
             false
         });
-        self.extensions.waitlist = Waitlist {
-            waiting,
-            reserved,
-            due_ms,
-        };
+        self.extensions.waitlist = Waitlist { waiting, reserved, due_ms };
     }
 
     /// Returns the event's setting, but at most half the time that is left to sell the tickets, so that they can still
     /// pass on. A party always has the time of an ordinary hold, unless the setting is shorter.
     fn reservation_ms(&self, party: &Party, section: u16) -> u64 {
-        let set_ms = self
-            .options()
-            .waitlist_reserve_ms
-            .unwrap_or(party.reserve_ms);
-        let ends = [
-            self.section_starts_ms(section),
-            self.scheduled_close_ms().unwrap_or(0),
-        ];
-        let left_ms = ends
-            .into_iter()
-            .filter_map(|at_ms| at_ms.checked_sub(self.now_ms))
-            .min();
+        let set_ms = self.options().waitlist_reserve_ms.unwrap_or(party.reserve_ms);
+        let ends = [self.section_starts_ms(section), self.scheduled_close_ms().unwrap_or(0)];
+        let left_ms = ends.into_iter().filter_map(|at_ms| at_ms.checked_sub(self.now_ms)).min();
         let hold_ms = u64::from(self.seating.default_ttl_ms(party.channel));
         set_ms.min((left_ms.unwrap_or(u64::MAX) >> 1).max(hold_ms))
     }
@@ -171,21 +131,14 @@ impl Sale {
         if self.seating.hold(party.hold).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
-        let usage = LimitUsage {
-            tickets: party.wanted.tickets.into(),
-            places: 0,
-        };
+        let usage = LimitUsage { tickets: party.wanted.tickets.into(), places: 0 };
         self.check_seller(party.partner)?;
-        self.seating
-            .check_limits(party.partner, party.buyer, party.channel, usage)
+        self.seating.check_limits(party.partner, party.buyer, party.channel, usage)
     }
 
     /// Rejects a party that could never be served, and one that can buy now: the list must not be a way to a long hold.
     pub(crate) fn check_may_wait(&mut self, party: &Party) -> Result<(), Rejection> {
-        let (asked, max) = (
-            party.wanted.tickets.into(),
-            self.channel_limits(party.channel).hold_seats_max,
-        );
+        let (asked, max) = (party.wanted.tickets.into(), self.channel_limits(party.channel).hold_seats_max);
         if asked > max {
             return Err(Rejection::TooManySeats { asked, max });
         }
@@ -195,17 +148,12 @@ impl Sale {
             return Err(Rejection::UnknownSection { section });
         }
         let trip = party.wanted.trip.as_deref().copied();
-        let options = PurchaseOptions {
-            trip,
-            ..PurchaseOptions::default()
-        };
+        let options = PurchaseOptions { trip, ..PurchaseOptions::default() };
         if self.trip(&options)?.is_none() && self.inventory().line.is_some() {
             return Err(Rejection::TripInvalid);
         }
         self.check_party(party)?;
-        if self
-            .check_on_sale(SaleAction::Purchase, [], self.now_ms)
-            .is_ok()
+        if self.check_on_sale(SaleAction::Purchase, [], self.now_ms).is_ok()
             && let Some((picked, ..)) = self.pick_for(party, &self.supply())
         {
             self.seating.cancel_pick(picked);
@@ -217,38 +165,20 @@ impl Sale {
 
     /// Picks and prices the best places, with the first ticket type that is sold for them. Also
     /// returns a section that has their start time.
-    fn pick_for(
-        &mut self,
-        party: &Party,
-        supply: &[Supply],
-    ) -> Option<(Picked, Option<NewPrice>, u16)> {
+    fn pick_for(&mut self, party: &Party, supply: &[Supply]) -> Option<(Picked, Option<NewPrice>, u16)> {
         let count = u16::from(party.wanted.tickets);
         let mut choices = vec![Vec::new()];
         if let Some((_, current)) = self.price_list() {
-            let kinds = current
-                .list
-                .types
-                .iter()
-                .filter_map(|it| ShortString::new(&it.id));
+            let kinds = current.list.types.iter().filter_map(|it| ShortString::new(&it.id));
             choices.extend(kinds.map(|kind| vec![TicketChoice { kind, count }]));
         }
         let (request, candidates) = (party.to_request(), self.candidate_lines(party, supply));
         let empty = self.transient_hold(party.hold, party.buyer, party.partner, party.channel);
         for tickets in choices {
             let trip = party.wanted.trip.as_deref().copied();
-            let options = PurchaseOptions {
-                tickets,
-                trip,
-                ..PurchaseOptions::default()
-            };
+            let options = PurchaseOptions { tickets, trip, ..PurchaseOptions::default() };
             for (line, section) in &candidates {
-                let is_in_section = matches!(
-                    line,
-                    HoldLine::BestAvailable {
-                        section_count: 1,
-                        ..
-                    }
-                );
+                let is_in_section = matches!(line, HoldLine::BestAvailable { section_count: 1, .. });
                 let section_list = is_in_section.then_some(*section);
                 let cmd = PlaceHold {
                     lines: core::slice::from_ref(line),
@@ -256,9 +186,8 @@ impl Sale {
                     options: Some(&options),
                     ..party.to_hold()
                 };
-                let pick = |sale: &mut Sale, cmd: &PlaceHold<'_>| {
-                    sale.pick_replacement(&request, cmd, &empty, None, false)
-                };
+                let pick =
+                    |sale: &mut Sale, cmd: &PlaceHold<'_>| sale.pick_replacement(&request, cmd, &empty, None, false);
                 let result = if self.may_lack_entry(self.now_ms) {
                     self.with_open_entry(&cmd, self.now_ms, pick)
                 } else {

@@ -20,15 +20,9 @@ fn small_venue(rng: &mut Rng, seats_max: u64) -> (Venue, Vec<SeatRef>) {
             let rows = if rng.one_in(5) && seats_max > 12 {
                 vec![long_row(rng)]
             } else {
-                (0..1 + rng.below(3))
-                    .map(|y| row(rng, y as i32 * 10, seats_max))
-                    .collect()
+                (0..1 + rng.below(3)).map(|y| row(rng, y as i32 * 10, seats_max)).collect()
             };
-            SectionPlan::Seated {
-                focal_x: rng.below(140) as i32,
-                focal_y: -30,
-                rows,
-            }
+            SectionPlan::Seated { focal_x: rng.below(140) as i32, focal_y: -30, rows }
         })
         .collect();
     let blocked_fifths = 1 + rng.below(4);
@@ -46,10 +40,7 @@ fn small_venue(rng: &mut Rng, seats_max: u64) -> (Venue, Vec<SeatRef>) {
 
 /// Returns an open sale with the given seats blocked, and the same state in the brute-force model.
 fn set_up(venue: &Venue, blocked: &[SeatRef], level: u32) -> (Client, Vec<Section>) {
-    let rules = SaleRules {
-        hold_seats_max: 1_000,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { hold_seats_max: 1_000, ..SaleRules::default() };
     let mut client = Client::new(Sale::new(venue, rules, 1, level).unwrap());
     client.open();
     if !blocked.is_empty() {
@@ -78,11 +69,7 @@ fn assert_optimal(seed: u64, level: u32) {
         };
         let only_in: Vec<u16> = if rng.one_in(3) { vec![0] } else { vec![] };
         let accessible = rng.one_in(3);
-        let filter = Filter {
-            accessible,
-            category,
-            sections: &only_in,
-        };
+        let filter = Filter { accessible, category, sections: &only_in };
         let expected = seating::best_for_party(&sections, &filter, usize::from(n), level);
         let line = best_line(n, category, only_in.len(), accessible, false);
         let outcome = client.place(&[line], &[], &only_in);
@@ -91,9 +78,7 @@ fn assert_optimal(seed: u64, level: u32) {
                 let run = done.seats.as_slice()[0];
                 let actual = (usize::from(run.section), run.first as usize, run.count);
                 assert_eq!(actual, (section, first, n), "seed {seed}");
-                let Section::Seats(seats) = &mut sections[section] else {
-                    unreachable!()
-                };
+                let Section::Seats(seats) = &mut sections[section] else { unreachable!() };
                 for seat in &mut seats[first..first + usize::from(n)] {
                     seat.state = State::Held;
                 }
@@ -102,15 +87,9 @@ fn assert_optimal(seed: u64, level: u32) {
                 let Stock { free, runs, .. } = seating::stock(&sections, &filter);
                 match rejection {
                     Rejection::SoldOut { free: reported, .. } => {
-                        assert!(
-                            reported == free && free < u32::from(n),
-                            "seed {seed}: {rejection:?}"
-                        );
+                        assert!(reported == free && free < u32::from(n), "seed {seed}: {rejection:?}");
                     }
-                    Rejection::NotEnoughAdjacent {
-                        longest,
-                        free: reported,
-                    } => {
+                    Rejection::NotEnoughAdjacent { longest, free: reported } => {
                         let max = runs.iter().map(|(_, len)| *len).max().unwrap_or(0);
                         assert_eq!((usize::from(longest), reported), (max, free), "seed {seed}");
                     }
@@ -135,9 +114,7 @@ fn fewest_pieces(sections: &[Section], n: u32) -> Option<usize> {
         };
         for (at, seat) in seats.iter().enumerate() {
             if seat.state == State::Free && !seat.accessible_class {
-                let next_is_free = seats
-                    .get(at + 1)
-                    .is_some_and(|next| next.state == State::Free);
+                let next_is_free = seats.get(at + 1).is_some_and(|next| next.state == State::Free);
                 joined_to_next.push(seat.joined && next_is_free);
             }
         }
@@ -148,10 +125,8 @@ fn fewest_pieces(sections: &[Section], n: u32) -> Option<usize> {
         .filter(|set| set.count_ones() == n)
         .map(|set| {
             // A chosen seat starts a piece unless it adjoins the previous chosen seat.
-            let starts = |at: usize| {
-                set >> at & 1 == 1
-                    && !(at > 0 && joined_to_next[at - 1] && set >> (at - 1) & 1 == 1)
-            };
+            let starts =
+                |at: usize| set >> at & 1 == 1 && !(at > 0 && joined_to_next[at - 1] && set >> (at - 1) & 1 == 1);
             (0..count).filter(|at| starts(*at)).count()
         })
         .min()
@@ -163,11 +138,7 @@ fn assert_minimal_split(seed: u64, level: u32) {
     let mut rng = Rng(seed);
     let (venue, blocked) = small_venue(&mut rng, 5);
     let (mut client, sections) = set_up(&venue, &blocked, level);
-    let filter = Filter {
-        accessible: false,
-        category: CategoryChoice::Any,
-        sections: &[],
-    };
+    let filter = Filter { accessible: false, category: CategoryChoice::Any, sections: &[] };
     let Stock { free, runs, .. } = seating::stock(&sections, &filter);
     // `fewest_pieces` takes exponential time.
     if free > 16 {
@@ -183,12 +154,8 @@ fn assert_minimal_split(seed: u64, level: u32) {
             let mut lengths: Vec<usize> = Vec::new();
             for seat in client.held_seats() {
                 let joins = pieces.last().is_some_and(|(section, last)| {
-                    let Section::Seats(seats) = &sections[*section] else {
-                        unreachable!()
-                    };
-                    *section == usize::from(seat.section)
-                        && *last + 1 == seat.seat as usize
-                        && seats[*last].joined
+                    let Section::Seats(seats) = &sections[*section] else { unreachable!() };
+                    *section == usize::from(seat.section) && *last + 1 == seat.seat as usize && seats[*last].joined
                 });
                 match (pieces.last_mut(), lengths.last_mut()) {
                     (Some((_, last)), Some(length)) if joins => {
@@ -213,23 +180,13 @@ fn assert_minimal_split(seed: u64, level: u32) {
             assert_eq!(pieces.len(), sizes.len(), "seed {seed}");
             if let Some(section) = section {
                 // With `NearbySplits`, any section with room for the same pieces is acceptable.
-                let expected = if Feature::NearbySplits.is_active_at(level) {
-                    pieces[0].0
-                } else {
-                    section
-                };
+                let expected = if Feature::NearbySplits.is_active_at(level) { pieces[0].0 } else { section };
                 let fits_one = pieces.iter().all(|(number, _)| *number == expected);
-                assert!(
-                    fits_one || sizes.len() == 1,
-                    "seed {seed}: not in section {expected}"
-                );
+                assert!(fits_one || sizes.len() == 1, "seed {seed}: not in section {expected}");
             }
         }
         Outcome::Rejected(rejection) => {
-            assert!(
-                free < u32::from(n),
-                "seed {seed}: {rejection:?} with {free} free"
-            );
+            assert!(free < u32::from(n), "seed {seed}: {rejection:?} with {free} free");
         }
     }
     client.check();
@@ -237,23 +194,10 @@ fn assert_minimal_split(seed: u64, level: u32) {
 
 /// Returns a venue with one rectangular section, and all its seats other than `free`.
 fn grid(rows: i32, width: i32, focal_x: i32, free: &[u32]) -> (Venue, Vec<SeatRef>) {
-    let row = |y: i32| RowPlan {
-        seats: (0..width)
-            .map(|x| SeatPlan {
-                x: x * 5,
-                y,
-                ..SeatPlan::default()
-            })
-            .collect(),
-    };
-    let sections = vec![SectionPlan::Seated {
-        focal_x,
-        focal_y: -50,
-        rows: (0..rows).map(|y| row(y * 8)).collect(),
-    }];
-    let blocked = (0..(rows * width) as u32)
-        .filter(|seat| !free.contains(seat))
-        .map(|seat| SeatRef { section: 0, seat });
+    let row = |y: i32| RowPlan { seats: (0..width).map(|x| SeatPlan { x: x * 5, y, ..SeatPlan::default() }).collect() };
+    let sections = vec![SectionPlan::Seated { focal_x, focal_y: -50, rows: (0..rows).map(|y| row(y * 8)).collect() }];
+    let blocked =
+        (0..(rows * width) as u32).filter(|seat| !free.contains(seat)).map(|seat| SeatRef { section: 0, seat });
     (Venue { sections }, blocked.collect())
 }
 
@@ -284,39 +228,21 @@ fn party_sits_in_three_close_pairs_rather_than_two_distant_triples() {
         assert_eq!(held.len(), 6);
         held.iter().map(|seat| seat.seat % 40).max()
     };
-    assert_eq!(
-        (farthest(1), farthest(Feature::HIGHEST_LEVEL)),
-        (Some(39), Some(2))
-    );
+    assert_eq!((farthest(1), farthest(Feature::HIGHEST_LEVEL)), (Some(39), Some(2)));
 }
 
 #[test]
 fn unknown_category_is_not_reported_as_sold_out() {
-    let row = RowPlan {
-        seats: vec![SeatPlan::default(); 4],
-    };
-    let venue = Venue {
-        sections: vec![SectionPlan::Seated {
-            focal_x: 0,
-            focal_y: 0,
-            rows: vec![row],
-        }],
-    };
+    let row = RowPlan { seats: vec![SeatPlan::default(); 4] };
+    let venue = Venue { sections: vec![SectionPlan::Seated { focal_x: 0, focal_y: 0, rows: vec![row] }] };
     let hold = |level, category, blocked: &[SeatRef]| {
         let (mut client, _) = set_up(&venue, blocked, level);
         let line = best_line(1, CategoryChoice::Exactly(category), 1, false, false);
         client.place(&[line], &[], &[0])
     };
-    let sold_out = Outcome::Rejected(Rejection::SoldOut {
-        free: 0,
-        held: 0,
-        next_deadline_ms: 0,
-    });
+    let sold_out = Outcome::Rejected(Rejection::SoldOut { free: 0, held: 0, next_deadline_ms: 0 });
     assert_eq!(hold(1, 7, &[]), sold_out);
-    assert_eq!(
-        hold(Feature::HIGHEST_LEVEL, 7, &[]),
-        Outcome::Rejected(Rejection::NoSuchSeats)
-    );
+    assert_eq!(hold(Feature::HIGHEST_LEVEL, 7, &[]), Outcome::Rejected(Rejection::NoSuchSeats));
     let all: Vec<SeatRef> = (0..4).map(|seat| SeatRef { section: 0, seat }).collect();
     assert_eq!(hold(Feature::HIGHEST_LEVEL, 0, &all), sold_out);
 }

@@ -17,11 +17,7 @@ struct Shops {
 impl Shops {
     /// Opens a sale with a limit of two seats per buyer.
     fn open(level: u32, shared_buyers: bool) -> Shops {
-        let rules = SaleRules {
-            buyer_limit: 2,
-            shared_buyers,
-            ..SaleRules::default()
-        };
+        let rules = SaleRules { buyer_limit: 2, shared_buyers, ..SaleRules::default() };
         let sale = standing_sale(100, rules, level);
         let mut shops = Shops { sale, calls: 0 };
         shops.apply(1, Action::Open).unwrap();
@@ -30,13 +26,7 @@ impl Shops {
 
     fn apply(&mut self, partner: u32, action: Action) -> Result<u64, Rejection> {
         self.calls += 1;
-        let step = Step {
-            partner,
-            channel: 1,
-            key: key(1_000, self.calls),
-            hash: self.calls,
-            action,
-        };
+        let step = Step { partner, channel: 1, key: key(1_000, self.calls), hash: self.calls, action };
         let outcome = self.sale.apply(1_000, &step.request(), &mut Vec::new());
         assert_eq!(onsale_domain::invariants::check(&self.sale), []);
         match outcome {

@@ -23,13 +23,7 @@ fn sale_at(level: u32) -> Sale {
 
 /// Builds request number `n`, with a key that was created at `at_ms`.
 fn step(at_ms: u64, n: u64, action: Action) -> Step {
-    Step {
-        partner: 1,
-        channel: 1,
-        key: key(at_ms, n),
-        hash: n,
-        action,
-    }
+    Step { partner: 1, channel: 1, key: key(at_ms, n), hash: n, action }
 }
 
 fn apply(sale: &mut Sale, at_ms: u64, step: &Step) -> Outcome {
@@ -43,19 +37,10 @@ fn a_success_is_forgotten_after_24_hours() {
     let open = step(start, 1, Action::Open);
     let first = apply(&mut sale, start, &open);
     assert_eq!(apply(&mut sale, start + 24 * HOUR_MS - 1, &open), first);
-    assert_eq!(
-        apply(&mut sale, start + 24 * HOUR_MS, &open),
-        Outcome::Rejected(Rejection::KeyExpired)
-    );
+    assert_eq!(apply(&mut sale, start + 24 * HOUR_MS, &open), Outcome::Rejected(Rejection::KeyExpired));
     // Another partner has a watermark of its own.
-    let other = Step {
-        partner: 2,
-        ..step(start, 1, Action::Pause)
-    };
-    assert!(matches!(
-        apply(&mut sale, start + 24 * HOUR_MS, &other),
-        Outcome::Done(_)
-    ));
+    let other = Step { partner: 2, ..step(start, 1, Action::Pause) };
+    assert!(matches!(apply(&mut sale, start + 24 * HOUR_MS, &other), Outcome::Done(_)));
 }
 
 #[test]
@@ -68,15 +53,9 @@ fn request_whose_key_would_expire_is_not_rejected_early() {
     let phase = Phase::Paused;
     let late = start + 24 * HOUR_MS;
     // `early_rejection` predicts a rejection without applying the request.
-    assert_eq!(
-        sale.early_rejection(&place.request(), late - 1),
-        Some(Rejection::NotOnSale { phase })
-    );
+    assert_eq!(sale.early_rejection(&place.request(), late - 1), Some(Rejection::NotOnSale { phase }));
     assert_eq!(sale.early_rejection(&place.request(), late), None);
-    assert_eq!(
-        apply(&mut sale, late, &place),
-        Outcome::Rejected(Rejection::KeyExpired)
-    );
+    assert_eq!(apply(&mut sale, late, &place), Outcome::Rejected(Rejection::KeyExpired));
 }
 
 #[test]
@@ -98,16 +77,8 @@ fn rejections_are_kept_for_65536_entries_and_then_expire_keys_at_level_1() {
     assert!(snapshot.is_some_and(|(image, state)| image.state() == state));
     let now = sale.now_ms();
     for (n, step) in steps.iter().enumerate() {
-        let expected = if n < 64 {
-            Rejection::KeyExpired
-        } else {
-            Rejection::UnknownHold
-        };
-        assert_eq!(
-            apply(&mut sale, now, step),
-            Outcome::Rejected(expected),
-            "{n}"
-        );
+        let expected = if n < 64 { Rejection::KeyExpired } else { Rejection::UnknownHold };
+        assert_eq!(apply(&mut sale, now, step), Outcome::Rejected(expected), "{n}");
     }
     assert_eq!(sale.counts().remembered, 65_537);
     assert_eq!(onsale_domain::invariants::check(&sale), []);
@@ -132,16 +103,8 @@ fn confirmation_survives_evictions_caused_by_other_buyers() {
             let paid = confirm(10, 1, 1);
             assert!(matches!(apply(&mut sale, 1_500, &paid), Outcome::Done(_)));
             for n in 0..65_536 + 200_u64 {
-                let hold = if use_rejections {
-                    7
-                } else {
-                    100 + u128::from(n / 2)
-                };
-                let action = if use_rejections || n % 2 == 1 {
-                    Action::Release { hold }
-                } else {
-                    place(hold)
-                };
+                let hold = if use_rejections { 7 } else { 100 + u128::from(n / 2) };
+                let action = if use_rejections || n % 2 == 1 { Action::Release { hold } } else { place(hold) };
                 apply(&mut sale, 2_000 + n, &step(2_000 + n, 100 + n, action));
             }
             let now = sale.now_ms();
@@ -168,29 +131,16 @@ fn successes_are_kept_for_65536_entries() {
     apply(&mut sale, 1_000, &step(1_000, 1, Action::Open));
     let mut last = None;
     for n in 0..65_536 + 64_u64 {
-        let action = if n % 2 == 0 {
-            Action::Pause
-        } else {
-            Action::Resume
-        };
+        let action = if n % 2 == 0 { Action::Pause } else { Action::Resume };
         let step = step(1_001 + n, n + 2, action);
-        assert!(matches!(
-            apply(&mut sale, 1_001 + n, &step),
-            Outcome::Done(_)
-        ));
+        assert!(matches!(apply(&mut sale, 1_001 + n, &step), Outcome::Done(_)));
         last = Some(step);
     }
     assert_eq!(sale.counts().remembered, 65_537);
     let now = sale.now_ms();
     let first = step(1_001, 2, Action::Pause);
-    assert_eq!(
-        apply(&mut sale, now, &first),
-        Outcome::Rejected(Rejection::KeyExpired)
-    );
-    assert!(matches!(
-        apply(&mut sale, now, &last.unwrap()),
-        Outcome::Done(_)
-    ));
+    assert_eq!(apply(&mut sale, now, &first), Outcome::Rejected(Rejection::KeyExpired));
+    assert!(matches!(apply(&mut sale, now, &last.unwrap()), Outcome::Done(_)));
     assert_eq!(onsale_domain::invariants::check(&sale), []);
 }
 
@@ -218,10 +168,7 @@ fn skipped_gap_expires_no_keys_of_the_provisional_time() {
     sale.apply(HOUR_MS, &skip, &mut Vec::new());
     assert_eq!(apply(&mut sale, to_ms, &open), first);
     let derived = step(HOUR_MS, 2, Action::Pause);
-    assert!(matches!(
-        apply(&mut sale, to_ms, &derived),
-        Outcome::Done(_)
-    ));
+    assert!(matches!(apply(&mut sale, to_ms, &derived), Outcome::Done(_)));
 }
 
 #[test]
@@ -230,11 +177,7 @@ fn forgotten_key_from_the_future_expires_no_new_keys() {
     let future = step(20_000 * HOUR_MS, 1, Action::Open);
     apply(&mut sale, HOUR_MS, &future);
     let toggle = |n: u64| {
-        let action = if n.is_multiple_of(2) {
-            Action::Pause
-        } else {
-            Action::Resume
-        };
+        let action = if n.is_multiple_of(2) { Action::Pause } else { Action::Resume };
         step(HOUR_MS + n, n + 2, action)
     };
     // Overflow the table, so that the oldest keys are evicted.
@@ -257,25 +200,13 @@ fn forgotten_key_from_the_future_expires_no_new_keys() {
 fn missing_future_and_reused_keys_are_rejected_before_provisional_time() {
     let mut sale = sale_at(Feature::ProvisionalTime.level() - 1);
     let now = 50 * HOUR_MS;
-    let keyless = Step {
-        key: 0,
-        ..step(now, 0, Action::Open)
-    };
-    assert_eq!(
-        apply(&mut sale, now, &keyless),
-        Outcome::Rejected(Rejection::KeyMissing)
-    );
+    let keyless = Step { key: 0, ..step(now, 0, Action::Open) };
+    assert_eq!(apply(&mut sale, now, &keyless), Outcome::Rejected(Rejection::KeyMissing));
     let ahead = step(now + 5 * 60 * 1000 + 1, 1, Action::Open);
-    assert_eq!(
-        apply(&mut sale, now, &ahead),
-        Outcome::Rejected(Rejection::KeyFromFuture)
-    );
+    assert_eq!(apply(&mut sale, now, &ahead), Outcome::Rejected(Rejection::KeyFromFuture));
     let open = step(now + 5 * 60 * 1000, 2, Action::Open);
     assert!(matches!(apply(&mut sale, now, &open), Outcome::Done(_)));
     let other = Step { hash: 99, ..open };
-    assert_eq!(
-        apply(&mut sale, now, &other),
-        Outcome::Rejected(Rejection::KeyReused)
-    );
+    assert_eq!(apply(&mut sale, now, &other), Outcome::Rejected(Rejection::KeyReused));
     assert_eq!(sale.counts().remembered, 1);
 }

@@ -25,20 +25,11 @@ fn any_int(rng: &mut Rng) -> u64 {
 }
 
 fn any_id(rng: &mut Rng) -> u128 {
-    if rng.one_in(4) {
-        u128::MAX - u128::from(rng.below(2))
-    } else {
-        u128::from(any_int(rng))
-    }
+    if rng.one_in(4) { u128::MAX - u128::from(rng.below(2)) } else { u128::from(any_int(rng)) }
 }
 
 fn any_seats(rng: &mut Rng) -> Vec<SeatRef> {
-    (0..rng.below(5))
-        .map(|_| SeatRef {
-            section: any_int(rng) as u16,
-            seat: any_int(rng) as u32,
-        })
-        .collect()
+    (0..rng.below(5)).map(|_| SeatRef { section: any_int(rng) as u16, seat: any_int(rng) as u32 }).collect()
 }
 
 fn any_rules(rng: &mut Rng) -> SaleRules {
@@ -63,13 +54,8 @@ fn any_rules(rng: &mut Rng) -> SaleRules {
 fn any_lines(rng: &mut Rng) -> Vec<HoldLine> {
     (0..rng.below(4))
         .map(|_| match rng.below(3) {
-            0 => HoldLine::Seats {
-                count: any_int(rng) as u16,
-            },
-            1 => HoldLine::General {
-                section: any_int(rng) as u16,
-                quantity: any_int(rng) as u16,
-            },
+            0 => HoldLine::Seats { count: any_int(rng) as u16 },
+            1 => HoldLine::General { section: any_int(rng) as u16, quantity: any_int(rng) as u16 },
             _ => HoldLine::BestAvailable {
                 quantity: any_int(rng) as u16,
                 category: match rng.below(3) {
@@ -108,23 +94,11 @@ fn any_action(rng: &mut Rng) -> Action {
                 // Make the lines and seats agree, to get past the first check.
                 let count = 1 + rng.below(3) as u16;
                 lines = vec![HoldLine::Seats { count }];
-                seats = (0..3)
-                    .map(|_| SeatRef {
-                        section: 0,
-                        seat: rng.below(9) as u32,
-                    })
-                    .collect();
+                seats = (0..3).map(|_| SeatRef { section: 0, seat: rng.below(9) as u32 }).collect();
                 sections.clear();
                 seats.truncate(usize::from(count));
             }
-            Action::Place {
-                hold,
-                buyer: any_id(rng),
-                ttl_ms,
-                lines,
-                seats,
-                sections,
-            }
+            Action::Place { hold, buyer: any_id(rng), ttl_ms, lines, seats, sections }
         }
     }
 }
@@ -142,48 +116,26 @@ fn any_venue(rng: &mut Rng) -> Venue {
         })
         .collect();
     let rows = vec![RowPlan { seats }, RowPlan::default()];
-    venue.sections.insert(
-        0,
-        SectionPlan::Seated {
-            focal_x: corner(rng),
-            focal_y: corner(rng),
-            rows,
-        },
-    );
+    venue.sections.insert(0, SectionPlan::Seated { focal_x: corner(rng), focal_y: corner(rng), rows });
     venue
 }
 
 fn fuzz_apply(seed: u64) {
     let mut rng = Rng(seed);
     let venue = any_venue(&mut rng);
-    let rules = SaleRules {
-        test_mode: true,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { test_mode: true, ..SaleRules::default() };
     let Ok(mut sale) = Sale::new(&venue, rules, seed, onsale_domain::Feature::HIGHEST_LEVEL) else {
         panic!("seed {seed}: a valid venue was rejected");
     };
     let mut changes: Vec<Change> = Vec::new();
     for number in 0..60_u64 {
-        let at_ms = if rng.one_in(3) {
-            any_int(&mut rng)
-        } else {
-            number
-        };
+        let at_ms = if rng.one_in(3) { any_int(&mut rng) } else { number };
         let step = Step {
             partner: any_int(&mut rng) as u32,
             channel: any_int(&mut rng) as u16,
-            key: if rng.one_in(5) {
-                any_id(&mut rng)
-            } else {
-                u128::from(number) + 1
-            },
+            key: if rng.one_in(5) { any_id(&mut rng) } else { u128::from(number) + 1 },
             hash: any_int(&mut rng),
-            action: if number == 0 {
-                Action::Open
-            } else {
-                any_action(&mut rng)
-            },
+            action: if number == 0 { Action::Open } else { any_action(&mut rng) },
         };
         // `early_rejection` predicts rejections, and must not panic either.
         let _ = sale.early_rejection(&step.request(), at_ms);
@@ -191,8 +143,7 @@ fn fuzz_apply(seed: u64) {
         assert!(!sale.is_changing(), "seed {seed}, step {number}");
     }
     assert_eq!(invariants::check(&sale), [], "seed {seed}");
-    let restored =
-        Sale::restore(sale.export()).unwrap_or_else(|error| panic!("seed {seed}: {error:?}"));
+    let restored = Sale::restore(sale.export()).unwrap_or_else(|error| panic!("seed {seed}: {error:?}"));
     assert_eq!(restored.full_hash(), sale.full_hash(), "seed {seed}");
 }
 
@@ -200,21 +151,12 @@ fn fuzz_apply(seed: u64) {
 fn fuzz_restore(seed: u64) {
     let mut rng = Rng(seed);
     let venue = random::venue(&mut rng);
-    let mut sale = Sale::new(
-        &venue,
-        SaleRules::default(),
-        seed,
-        onsale_domain::Feature::HIGHEST_LEVEL,
-    )
-    .unwrap();
+    let mut sale = Sale::new(&venue, SaleRules::default(), seed, onsale_domain::Feature::HIGHEST_LEVEL).unwrap();
     for number in 0..40_u64 {
         let best = |n: u64| best_line(n as u16, CategoryChoice::Any, 0, false, true);
         let action = match (number, rng.below(3)) {
             (0, _) => Action::Open,
-            (_, 0) => Action::Confirm {
-                hold: u128::from(rng.below(number)),
-                order: u128::from(number),
-            },
+            (_, 0) => Action::Confirm { hold: u128::from(rng.below(number)), order: u128::from(number) },
             _ => Action::Place {
                 hold: u128::from(number),
                 buyer: 1,
@@ -224,13 +166,7 @@ fn fuzz_restore(seed: u64) {
                 sections: Vec::new(),
             },
         };
-        let step = Step {
-            partner: 1,
-            channel: 1,
-            key: key(number, number + 1),
-            hash: number,
-            action,
-        };
+        let step = Step { partner: 1, channel: 1, key: key(number, number + 1), hash: number, action };
         sale.apply(number, &step.request(), &mut Vec::new());
     }
     let mut state = sale.export();
@@ -245,20 +181,11 @@ fn fuzz_restore(seed: u64) {
         2 => state.holds.reverse(),
         3 => state.holds.extend(state.holds.clone()),
         4 => state.orders.extend(state.orders.clone()),
-        5 => state
-            .holds
-            .iter_mut()
-            .for_each(|hold| hold.seats = junk.clone()),
-        6 => state
-            .orders
-            .iter_mut()
-            .for_each(|order| order.seats = junk.clone()),
+        5 => state.holds.iter_mut().for_each(|hold| hold.seats = junk.clone()),
+        6 => state.orders.iter_mut().for_each(|order| order.seats = junk.clone()),
         7 => state.now_ms = any_int(&mut rng),
         8 => state.successes.extend(state.successes.clone()),
-        9 => state
-            .successes
-            .iter_mut()
-            .for_each(|success| success.done.deadline_ms = any_int(&mut rng)),
+        9 => state.successes.iter_mut().for_each(|success| success.done.deadline_ms = any_int(&mut rng)),
         10 => state.orders.truncate(1),
         _ => state.revision = Revision(any_int(&mut rng)),
     }
@@ -284,27 +211,12 @@ proptest! {
 
 #[test]
 fn a_venue_that_is_too_large_is_refused() {
-    let general = |capacity| SectionPlan::General {
-        capacity,
-        category: 0,
-    };
+    let general = |capacity| SectionPlan::General { capacity, category: 0 };
     let refused = |sections| {
-        Sale::new(
-            &Venue { sections },
-            SaleRules::default(),
-            1,
-            onsale_domain::Feature::HIGHEST_LEVEL,
-        )
-        .is_err()
+        Sale::new(&Venue { sections }, SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL).is_err()
     };
     assert!(refused(vec![general(u32::MAX), general(u32::MAX)]));
     assert!(refused(vec![general(0); 70_000]));
-    let rows = vec![RowPlan {
-        seats: vec![SeatPlan::default(); 65_536],
-    }];
-    assert!(refused(vec![SectionPlan::Seated {
-        focal_x: 0,
-        focal_y: 0,
-        rows
-    }]));
+    let rows = vec![RowPlan { seats: vec![SeatPlan::default(); 65_536] }];
+    assert!(refused(vec![SectionPlan::Seated { focal_x: 0, focal_y: 0, rows }]));
 }

@@ -12,13 +12,7 @@ const START_MS: u64 = 1_000_000;
 
 /// Applies an action that must succeed. `n` makes its idempotency key, so each phase uses its own range.
 fn apply(sale: &mut Sale, at_ms: u64, n: u64, action: Action) {
-    let step = Step {
-        partner: 1,
-        channel: 1,
-        key: key(at_ms, n),
-        hash: n,
-        action,
-    };
+    let step = Step { partner: 1, channel: 1, key: key(at_ms, n), hash: n, action };
     let outcome = sale.apply(at_ms, &step.request(), &mut Vec::new());
     assert!(matches!(outcome, Outcome::Done(_)), "{step:?}: {outcome:?}");
 }
@@ -30,11 +24,7 @@ fn place(sale: &mut Sale, at_ms: u64, hold: u128, ttl_ms: u32) {
 
 #[test]
 fn image_is_unchanged_by_later_commands() {
-    let mut sale = standing_sale(
-        2 * HOLDS,
-        SaleRules::default(),
-        onsale_domain::Feature::HIGHEST_LEVEL,
-    );
+    let mut sale = standing_sale(2 * HOLDS, SaleRules::default(), onsale_domain::Feature::HIGHEST_LEVEL);
     apply(&mut sale, START_MS, 1 << 40, Action::Open);
     for hold in 1..=HOLDS {
         // Every third hold expires early.
@@ -52,13 +42,8 @@ fn image_is_unchanged_by_later_commands() {
     for number in 1..=HOLDS {
         let id = u128::from(number);
         let action = match number % 6 {
-            1 => Action::Cancel {
-                order: 10_000_000 + id,
-            },
-            2 => Action::Extend {
-                hold: id,
-                ttl_ms: 700_000,
-            },
+            1 => Action::Cancel { order: 10_000_000 + id },
+            2 => Action::Extend { hold: id, ttl_ms: 700_000 },
             5 => Action::Release { hold: id },
             _ => continue,
         };

@@ -40,11 +40,7 @@ pub fn row(rng: &mut Rng, y: i32, seats_max: u64) -> RowPlan {
                 _ => Attributes::default(),
             };
             SeatPlan {
-                x: if is_scattered {
-                    rng.below(300) as i32 - 50
-                } else {
-                    x as i32 * 10
-                },
+                x: if is_scattered { rng.below(300) as i32 - 50 } else { x as i32 * 10 },
                 y,
                 category,
                 attributes,
@@ -59,23 +55,14 @@ pub fn venue(rng: &mut Rng) -> Venue {
     let sections = (0..1 + rng.below(4))
         .map(|_| {
             if rng.one_in(4) {
-                return SectionPlan::General {
-                    capacity: rng.below(20) as u32,
-                    category: 0,
-                };
+                return SectionPlan::General { capacity: rng.below(20) as u32, category: 0 };
             }
             let rows = if rng.one_in(8) {
                 vec![long_row(rng)]
             } else {
-                (0..1 + rng.below(3))
-                    .map(|y| row(rng, y as i32 * 10, 14))
-                    .collect()
+                (0..1 + rng.below(3)).map(|y| row(rng, y as i32 * 10, 14)).collect()
             };
-            SectionPlan::Seated {
-                focal_x: rng.below(120) as i32,
-                focal_y: -20,
-                rows,
-            }
+            SectionPlan::Seated { focal_x: rng.below(120) as i32, focal_y: -20, rows }
         })
         .collect();
     Venue { sections }
@@ -91,11 +78,7 @@ pub fn long_row(rng: &mut Rng) -> RowPlan {
                 (true, _) => Attributes::COMPANION,
                 (false, _) => Attributes::default(),
             };
-            SeatPlan {
-                x: x * 10,
-                attributes,
-                ..SeatPlan::default()
-            }
+            SeatPlan { x: x * 10, attributes, ..SeatPlan::default() }
         })
         .collect();
     RowPlan { seats }
@@ -116,11 +99,7 @@ pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
             ChannelRules {
                 channel: ChannelId(channel as u16),
                 floor,
-                cap: if rng.one_in(2) {
-                    u32::MAX
-                } else {
-                    floor + rng.below(12) as u32
-                },
+                cap: if rng.one_in(2) { u32::MAX } else { floor + rng.below(12) as u32 },
                 hold_ttl_ms: if rng.one_in(3) { 700 } else { 0 },
             }
         })
@@ -128,11 +107,7 @@ pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
     SaleRules {
         hold_ttl_ms: 1 + rng.below(2_000) as u32,
         hold_lifetime_max_ms: 2_000 + rng.below(4_000) as u32,
-        buyer_limit: if rng.one_in(2) {
-            0
-        } else {
-            4 + rng.below(10) as u32
-        },
+        buyer_limit: if rng.one_in(2) { 0 } else { 4 + rng.below(10) as u32 },
         hold_seats_max: 6 + rng.below(30) as u32,
         shared_buyers: false,
         test_mode: rng.one_in(2),

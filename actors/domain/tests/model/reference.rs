@@ -118,11 +118,7 @@ impl Reference {
         }
         self.evict_old_keys();
         if let Some((hash, outcome)) = self.outcomes.get(&(step.partner, step.key)) {
-            return if *hash == step.hash {
-                outcome.clone()
-            } else {
-                Outcome::Rejected(Rejection::KeyReused)
-            };
+            return if *hash == step.hash { outcome.clone() } else { Outcome::Rejected(Rejection::KeyReused) };
         }
         // A key's top 48 bits are its creation time.
         let created_at_ms = (step.key >> 80) as u64;
@@ -133,16 +129,14 @@ impl Reference {
         // still exists proves that its confirmation was not.
         let watermark = self.watermarks.get(&step.partner);
         let is_live = |hold| self.holds.iter().any(|it| it.id == hold);
-        let confirms_live_hold =
-            matches!(step.action, Action::Confirm { hold, .. } if is_live(hold));
+        let confirms_live_hold = matches!(step.action, Action::Confirm { hold, .. } if is_live(hold));
         if watermark.is_some_and(|watermark| created_at_ms <= *watermark)
             && !(confirms_live_hold && self.has(Feature::OldKeysStayUsable))
         {
             return Outcome::Rejected(Rejection::KeyExpired);
         }
         let outcome = self.decide(step).unwrap_or_else(Outcome::Rejected);
-        self.outcomes
-            .insert((step.partner, step.key), (step.hash, outcome.clone()));
+        self.outcomes.insert((step.partner, step.key), (step.hash, outcome.clone()));
         if matches!(outcome, Outcome::Done(_)) {
             self.successes.push_back((now_ms, step.partner, step.key));
         }
@@ -154,11 +148,7 @@ impl Reference {
     fn evict_old_keys(&mut self) {
         while let Some(&(at_ms, partner, key)) = self.successes.front() {
             let created_at_ms = (key >> 80) as u64;
-            let from_ms = if created_at_ms > at_ms + AHEAD_MS {
-                created_at_ms
-            } else {
-                at_ms
-            };
+            let from_ms = if created_at_ms > at_ms + AHEAD_MS { created_at_ms } else { at_ms };
             if from_ms + DAY_MS > self.now_ms {
                 break;
             }
@@ -175,11 +165,7 @@ impl Reference {
 
     fn done(&self, deadline_ms: u64, runs: &[SeatRun]) -> Outcome {
         let revision = Revision(self.revision);
-        Outcome::Done(Done {
-            revision,
-            deadline_ms,
-            seats: SeatRuns::from_slice(runs),
-        })
+        Outcome::Done(Done { revision, deadline_ms, seats: SeatRuns::from_slice(runs) })
     }
 
     fn decide(&mut self, step: &Step) -> Result<Outcome, Rejection> {
@@ -187,23 +173,15 @@ impl Reference {
             Action::Open => self.set_phase(&[Phase::Announced], Phase::Open),
             Action::Pause => self.set_phase(&[Phase::Open], Phase::Paused),
             Action::Resume => self.set_phase(&[Phase::Paused], Phase::Open),
-            Action::Close => self.set_phase(
-                &[Phase::Announced, Phase::Open, Phase::Paused],
-                Phase::Closed,
-            ),
+            Action::Close => self.set_phase(&[Phase::Announced, Phase::Open, Phase::Paused], Phase::Closed),
             Action::Reopen => self.reopen(),
             Action::Revise(revision) => self.revise(revision),
             Action::SetRules(rules) => self.set_rules(rules),
             Action::Block(seats) => self.block_or_unblock(seats, State::Free, State::Blocked),
             Action::Unblock(seats) => self.block_or_unblock(seats, State::Blocked, State::Free),
-            Action::Place {
-                hold,
-                buyer,
-                ttl_ms,
-                lines,
-                seats,
-                sections,
-            } => self.place(step, *hold, *buyer, *ttl_ms, lines, seats, sections),
+            Action::Place { hold, buyer, ttl_ms, lines, seats, sections } => {
+                self.place(step, *hold, *buyer, *ttl_ms, lines, seats, sections)
+            }
             Action::Extend { hold, ttl_ms } => self.extend(step, *hold, *ttl_ms),
             Action::Release { hold } => {
                 let at = self.find_hold(step, *hold)?;
@@ -218,26 +196,12 @@ impl Reference {
                 if self.orders.iter().any(|other| other.id == *order) {
                     return Err(Rejection::OrderIdInUse);
                 }
-                let Hold {
-                    id,
-                    buyer,
-                    partner,
-                    channel,
-                    runs,
-                    ..
-                } = self.holds.remove(at);
+                let Hold { id, buyer, partner, channel, runs, .. } = self.holds.remove(at);
                 self.set_state(&runs, State::Held, State::Sold);
                 self.ended.push((id, Rejection::HoldConfirmed));
                 self.revision += runs.len() as u64 + 1;
                 let outcome = self.done(0, &runs);
-                self.orders.push(Order {
-                    id: *order,
-                    buyer,
-                    partner,
-                    channel,
-                    runs,
-                    paid: true,
-                });
+                self.orders.push(Order { id: *order, buyer, partner, channel, runs, paid: true });
                 Ok(outcome)
             }
             Action::Cancel { order } => {
@@ -309,9 +273,8 @@ impl Reference {
             Section::General { capacity, .. } => u64::from(*capacity),
         });
         let total = capacities.sum::<u64>() - self.retired.len() as u64;
-        let bad_channel = |channel: &ChannelRules| {
-            channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_lifetime_max_ms
-        };
+        let bad_channel =
+            |channel: &ChannelRules| channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_lifetime_max_ms;
         let sorted = rules.channels.is_sorted_by(|a, b| a.channel < b.channel);
         if rules.hold_ttl_ms == 0
             || rules.hold_ttl_ms > rules.hold_lifetime_max_ms
@@ -322,15 +285,8 @@ impl Reference {
         {
             return Err(Rejection::RulesInvalid);
         }
-        let test_mode = if self.has(Feature::LeavingTestMode) {
-            self.rules.test_mode
-        } else {
-            rules.test_mode
-        };
-        self.rules = SaleRules {
-            test_mode,
-            ..rules.clone()
-        };
+        let test_mode = if self.has(Feature::LeavingTestMode) { self.rules.test_mode } else { rules.test_mode };
+        self.rules = SaleRules { test_mode, ..rules.clone() };
         self.revision += 1;
         Ok(self.done(0, &[]))
     }
@@ -360,12 +316,7 @@ impl Reference {
         }
     }
 
-    fn block_or_unblock(
-        &mut self,
-        seats: &[SeatRef],
-        from: State,
-        to: State,
-    ) -> Result<Outcome, Rejection> {
+    fn block_or_unblock(&mut self, seats: &[SeatRef], from: State, to: State) -> Result<Outcome, Rejection> {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
         }
@@ -392,25 +343,15 @@ impl Reference {
 
     /// Converts sorted seats, and general-admission counts by section, to runs.
     fn to_runs(&self, sorted: &[SeatRef], general: &BTreeMap<u16, u16>) -> Vec<SeatRun> {
-        let mut runs: Vec<SeatRun> = general
-            .iter()
-            .map(|(section, count)| SeatRun {
-                section: *section,
-                count: *count,
-                first: 0,
-            })
-            .collect();
+        let mut runs: Vec<SeatRun> =
+            general.iter().map(|(section, count)| SeatRun { section: *section, count: *count, first: 0 }).collect();
         for seat in sorted {
-            let preceding = runs.iter_mut().find(|run| {
-                run.section == seat.section && run.first + u32::from(run.count) == seat.seat
-            });
+            let preceding = runs
+                .iter_mut()
+                .find(|run| run.section == seat.section && run.first + u32::from(run.count) == seat.seat);
             match preceding {
                 Some(run) => run.count += 1,
-                None => runs.push(SeatRun {
-                    section: seat.section,
-                    count: 1,
-                    first: seat.seat,
-                }),
+                None => runs.push(SeatRun { section: seat.section, count: 1, first: seat.seat }),
             }
         }
         runs.sort_by_key(|run| (run.section, run.first));
@@ -428,10 +369,10 @@ impl Reference {
                 }
                 Section::General { held, sold, .. } => {
                     let count = u32::from(run.count);
-                    *held = *held + if to == State::Held { count } else { 0 }
-                        - if from == State::Held { count } else { 0 };
-                    *sold = *sold + if to == State::Sold { count } else { 0 }
-                        - if from == State::Sold { count } else { 0 };
+                    *held =
+                        *held + if to == State::Held { count } else { 0 } - if from == State::Held { count } else { 0 };
+                    *sold =
+                        *sold + if to == State::Sold { count } else { 0 } - if from == State::Sold { count } else { 0 };
                 }
             }
         }
@@ -443,30 +384,18 @@ impl Reference {
             let latest = |confirmed: bool| {
                 self.ended.iter().rev().find(|(ended, reason)| {
                     *ended == id
-                        && (self.has(Feature::LatestHoldEnding)
-                            || (*reason == Rejection::HoldConfirmed) == confirmed)
+                        && (self.has(Feature::LatestHoldEnding) || (*reason == Rejection::HoldConfirmed) == confirmed)
                 })
             };
-            return Err(latest(false)
-                .or(latest(true))
-                .map_or(Rejection::UnknownHold, |(_, reason)| *reason));
+            return Err(latest(false).or(latest(true)).map_or(Rejection::UnknownHold, |(_, reason)| *reason));
         };
-        if self.holds[at].partner == step.partner {
-            Ok(at)
-        } else {
-            Err(Rejection::HoldOfAnotherPartner)
-        }
+        if self.holds[at].partner == step.partner { Ok(at) } else { Err(Rejection::HoldOfAnotherPartner) }
     }
 
     fn channel(&self, channel: u16) -> ChannelRules {
         let mut channels = self.rules.channels.iter();
         let listed = channels.find(|rules| rules.channel.0 == channel);
-        let unlisted = ChannelRules {
-            channel: ChannelId(channel),
-            floor: 0,
-            cap: u32::MAX,
-            hold_ttl_ms: 0,
-        };
+        let unlisted = ChannelRules { channel: ChannelId(channel), floor: 0, cap: u32::MAX, hold_ttl_ms: 0 };
         listed.copied().unwrap_or(unlisted)
     }
 
@@ -486,8 +415,7 @@ impl Reference {
         }
         let at = self.find_hold(step, id)?;
         let deadline_ms = self.now_ms + self.ttl_ms(self.holds[at].channel, ttl_ms);
-        let latest_deadline_ms =
-            self.holds[at].placed_at_ms + u64::from(self.rules.hold_lifetime_max_ms);
+        let latest_deadline_ms = self.holds[at].placed_at_ms + u64::from(self.rules.hold_lifetime_max_ms);
         if deadline_ms > self.holds[at].deadline_ms {
             if deadline_ms > latest_deadline_ms {
                 return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
@@ -495,9 +423,7 @@ impl Reference {
             self.holds[at].deadline_ms = deadline_ms;
         }
         self.revision += 1;
-        let Hold {
-            deadline_ms, runs, ..
-        } = self.holds[at].clone();
+        let Hold { deadline_ms, runs, .. } = self.holds[at].clone();
         Ok(self.done(deadline_ms, &runs))
     }
 
@@ -511,30 +437,16 @@ impl Reference {
 
     /// Returns the person, channel and seat count of each hold and paid order.
     fn usage(&self) -> Vec<(Option<Person>, u16, u32)> {
-        let held = self.holds.iter().map(|hold| {
-            (
-                self.person(hold.partner, hold.buyer),
-                hold.channel,
-                seat_count(&hold.runs),
-            )
-        });
+        let held =
+            self.holds.iter().map(|hold| (self.person(hold.partner, hold.buyer), hold.channel, seat_count(&hold.runs)));
         let paid = self.orders.iter().filter(|order| order.paid);
-        held.chain(paid.map(|order| {
-            (
-                self.person(order.partner, order.buyer),
-                order.channel,
-                seat_count(&order.runs),
-            )
-        }))
-        .collect()
+        held.chain(paid.map(|order| (self.person(order.partner, order.buyer), order.channel, seat_count(&order.runs))))
+            .collect()
     }
 
     fn check_limits(&self, step: &Step, buyer: u128, requested: u32) -> Result<(), Rejection> {
-        let (usage, person, channel) =
-            (self.usage(), self.person(step.partner, buyer), step.channel);
-        let of_buyer = usage
-            .iter()
-            .filter(|(other, ..)| person.is_some() && *other == person);
+        let (usage, person, channel) = (self.usage(), self.person(step.partner, buyer), step.channel);
+        let of_buyer = usage.iter().filter(|(other, ..)| person.is_some() && *other == person);
         let already: u32 = of_buyer.map(|(.., seats)| seats).sum();
         let limit = self.rules.buyer_limit;
         if limit > 0 && already + requested > limit {
@@ -554,20 +466,15 @@ impl Reference {
             .sections
             .iter()
             .map(|section| match section {
-                Section::Seats(seats) => seats
-                    .iter()
-                    .filter(|seat| seat.state != State::Blocked)
-                    .count() as i64,
+                Section::Seats(seats) => seats.iter().filter(|seat| seat.state != State::Blocked).count() as i64,
                 Section::General { capacity, .. } => i64::from(*capacity),
             })
             .sum();
         let channel_rules = self.rules.channels.iter();
         let floors: i64 = channel_rules.map(|it| i64::from(it.floor)).sum();
         // Each channel is guaranteed its floor. Seats above the floors come from a shared pool.
-        let pool_used: i64 = channels
-            .iter()
-            .map(|channel| (used_by(*channel) - i64::from(self.channel(*channel).floor)).max(0))
-            .sum();
+        let pool_used: i64 =
+            channels.iter().map(|channel| (used_by(*channel) - i64::from(self.channel(*channel).floor)).max(0)).sum();
         let pool_left = ((sellable - floors).max(0) - pool_used).max(0);
         let rules = self.channel(channel);
         // Find the remaining quota by adding one seat at a time. A channel that has used 3 seats of a floor of 5, with
@@ -575,18 +482,14 @@ impl Reference {
         let mut left = 0_u32;
         while left < 100_000 {
             let total = used_by(channel) + i64::from(left) + 1;
-            let from_pool = (total - i64::from(rules.floor)).max(0)
-                - (used_by(channel) - i64::from(rules.floor)).max(0);
+            let from_pool =
+                (total - i64::from(rules.floor)).max(0) - (used_by(channel) - i64::from(rules.floor)).max(0);
             if total > i64::from(rules.cap) || from_pool > pool_left {
                 break;
             }
             left += 1;
         }
-        if requested > left {
-            Err(Rejection::ChannelQuota { left })
-        } else {
-            Ok(())
-        }
+        if requested > left { Err(Rejection::ChannelQuota { left }) } else { Ok(()) }
     }
 
     #[allow(clippy::too_many_arguments)] // A struct would duplicate `Action::Place`.
@@ -614,11 +517,7 @@ impl Reference {
                     chosen += usize::from(*count);
                     *count
                 }
-                HoldLine::BestAvailable {
-                    quantity,
-                    section_count,
-                    ..
-                } => {
+                HoldLine::BestAvailable { quantity, section_count, .. } => {
                     listed += usize::from(*section_count);
                     *quantity
                 }
@@ -631,10 +530,7 @@ impl Reference {
             return Err(Rejection::EmptyHold);
         }
         if requested > self.rules.hold_seats_max {
-            return Err(Rejection::TooManySeats {
-                asked: requested,
-                max: self.rules.hold_seats_max,
-            });
+            return Err(Rejection::TooManySeats { asked: requested, max: self.rules.hold_seats_max });
         }
         let ttl_ms = self.ttl_ms(step.channel, ttl_ms);
         if ttl_ms > u64::from(self.rules.hold_lifetime_max_ms) {
@@ -642,12 +538,9 @@ impl Reference {
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
         }
         self.check_seats(seats)?;
-        let check_kind = |section: u16, seated: bool| match self.sections.get(usize::from(section))
-        {
+        let check_kind = |section: u16, seated: bool| match self.sections.get(usize::from(section)) {
             None => Err(Rejection::UnknownSection { section }),
-            Some(found) if matches!(found, Section::Seats(_)) != seated => {
-                Err(Rejection::WrongSectionKind { section })
-            }
+            Some(found) if matches!(found, Section::Seats(_)) != seated => Err(Rejection::WrongSectionKind { section }),
             Some(_) => Ok(()),
         };
         for section in sections {
@@ -700,14 +593,9 @@ impl Reference {
         for (number, line) in lines.iter().enumerate() {
             match line {
                 HoldLine::Seats { count } => {
-                    let chosen: Vec<SeatRef> =
-                        seats.by_ref().take(usize::from(*count)).copied().collect();
+                    let chosen: Vec<SeatRef> = seats.by_ref().take(usize::from(*count)).copied().collect();
                     let in_state = |states: &[State]| -> Vec<SeatRef> {
-                        chosen
-                            .iter()
-                            .copied()
-                            .filter(|seat| states.contains(&self.seat_state(seat).unwrap()))
-                            .collect()
+                        chosen.iter().copied().filter(|seat| states.contains(&self.seat_state(seat).unwrap())).collect()
                     };
                     let taken = in_state(&[State::Held, State::Sold]);
                     if let Some(seat) = taken.first() {
@@ -731,43 +619,20 @@ impl Reference {
                     }
                 }
                 HoldLine::General { section, quantity } => {
-                    let Section::General {
-                        capacity,
-                        held,
-                        sold,
-                    } = &mut self.sections[usize::from(*section)]
-                    else {
+                    let Section::General { capacity, held, sold } = &mut self.sections[usize::from(*section)] else {
                         unreachable!()
                     };
                     let free = *capacity - *held - *sold;
                     if free < u32::from(*quantity) {
                         let held = *held;
-                        return Err(Rejection::SoldOut {
-                            free,
-                            held,
-                            next_deadline_ms: self.next_deadline_ms(held),
-                        });
+                        return Err(Rejection::SoldOut { free, held, next_deadline_ms: self.next_deadline_ms(held) });
                     }
                     *sold += u32::from(*quantity);
                     *general.entry(*section).or_default() += quantity;
                 }
-                HoldLine::BestAvailable {
-                    quantity,
-                    category,
-                    section_count,
-                    accessible,
-                    split,
-                } => {
-                    let only_in: Vec<u16> = sections
-                        .by_ref()
-                        .take(usize::from(*section_count))
-                        .copied()
-                        .collect();
-                    let filter = Filter {
-                        accessible: *accessible,
-                        category: *category,
-                        sections: &only_in,
-                    };
+                HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
+                    let only_in: Vec<u16> = sections.by_ref().take(usize::from(*section_count)).copied().collect();
+                    let filter = Filter { accessible: *accessible, category: *category, sections: &only_in };
                     let split = split.then(|| self.splits[number].clone());
                     self.pick_best(usize::from(*quantity), &filter, split, &mut picked)?;
                 }
@@ -777,15 +642,10 @@ impl Reference {
     }
 
     fn mark_picked(&mut self, section: usize, first: usize, n: usize, picked: &mut Vec<SeatRef>) {
-        let Section::Seats(seats) = &mut self.sections[section] else {
-            unreachable!()
-        };
+        let Section::Seats(seats) = &mut self.sections[section] else { unreachable!() };
         for (at, seat) in seats.iter_mut().enumerate().skip(first).take(n) {
             seat.state = State::Sold;
-            picked.push(SeatRef {
-                section: section as u16,
-                seat: at as u32,
-            });
+            picked.push(SeatRef { section: section as u16, seat: at as u32 });
         }
     }
 
@@ -796,9 +656,7 @@ impl Reference {
         split: Option<SeatRuns>,
         picked: &mut Vec<SeatRef>,
     ) -> Result<(), Rejection> {
-        if let Some((section, first)) =
-            seating::best_for_party(&self.sections, filter, n, self.level)
-        {
+        if let Some((section, first)) = seating::best_for_party(&self.sections, filter, n, self.level) {
             self.mark_picked(section, first, n, picked);
             return Ok(());
         }
@@ -807,11 +665,7 @@ impl Reference {
             return Err(Rejection::NoSuchSeats);
         }
         if (free as usize) < n {
-            return Err(Rejection::SoldOut {
-                free,
-                held,
-                next_deadline_ms: self.next_deadline_ms(held),
-            });
+            return Err(Rejection::SoldOut { free, held, next_deadline_ms: self.next_deadline_ms(held) });
         }
         let pieces = split.as_ref().and_then(|_| seating::split(&runs, n));
         let Some((section, sizes)) = pieces else {
@@ -819,15 +673,9 @@ impl Reference {
             return Err(Rejection::NotEnoughAdjacent { longest, free });
         };
         let runs = split.iter().flat_map(SeatRuns::as_slice);
-        let seats = runs.flat_map(|run| {
-            (0..u32::from(run.count)).map(|at| SeatRef {
-                section: run.section,
-                seat: run.first + at,
-            })
-        });
-        let chosen = Vec::from_iter(
-            seats.filter(|seat| self.seat_state(seat).is_ok() && !picked.contains(seat)),
-        );
+        let seats = runs
+            .flat_map(|run| (0..u32::from(run.count)).map(|at| SeatRef { section: run.section, seat: run.first + at }));
+        let chosen = Vec::from_iter(seats.filter(|seat| self.seat_state(seat).is_ok() && !picked.contains(seat)));
         if self.has(Feature::NearbySplits)
             && seating::is_valid_split(&self.sections, filter, (section, &sizes), &chosen)
         {
@@ -837,13 +685,9 @@ impl Reference {
             return Ok(());
         }
         let only = section.map(|section| vec![section as u16]);
-        let narrowed = Filter {
-            sections: only.as_deref().unwrap_or(filter.sections),
-            ..*filter
-        };
+        let narrowed = Filter { sections: only.as_deref().unwrap_or(filter.sections), ..*filter };
         for size in sizes {
-            let (section, first) =
-                seating::best(&self.sections, &narrowed, size).expect("a piece fits");
+            let (section, first) = seating::best(&self.sections, &narrowed, size).expect("a piece fits");
             self.mark_picked(section, first, size, picked);
         }
         Ok(())
@@ -860,6 +704,5 @@ impl Reference {
 fn seat_mask(chosen: &[SeatRef], subset: &[SeatRef]) -> u64 {
     let from_first = chosen.iter().skip_while(|seat| !subset.contains(seat));
     let bits = from_first.take(64).enumerate();
-    bits.filter(|(_, seat)| subset.contains(seat))
-        .fold(0, |bits, (at, _)| bits | 1 << at)
+    bits.filter(|(_, seat)| subset.contains(seat)).fold(0, |bits, (at, _)| bits | 1 << at)
 }

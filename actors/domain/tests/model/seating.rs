@@ -37,16 +37,8 @@ pub enum Section {
 
 pub fn sections(venue: &Venue) -> Vec<Section> {
     let section = |plan: &SectionPlan| match plan {
-        SectionPlan::General { capacity, .. } => Section::General {
-            capacity: *capacity,
-            held: 0,
-            sold: 0,
-        },
-        SectionPlan::Seated {
-            focal_x,
-            focal_y,
-            rows,
-        } => {
+        SectionPlan::General { capacity, .. } => Section::General { capacity: *capacity, held: 0, sold: 0 },
+        SectionPlan::Seated { focal_x, focal_y, rows } => {
             let mut seats: Vec<Seat> = Vec::new();
             for row in rows {
                 let first = seats.len();
@@ -60,8 +52,7 @@ pub fn sections(venue: &Venue) -> Vec<Section> {
                         state: State::Free,
                         category: plan.category,
                         wheelchair,
-                        accessible_class: wheelchair
-                            || plan.attributes.contains(Attributes::COMPANION),
+                        accessible_class: wheelchair || plan.attributes.contains(Attributes::COMPANION),
                         // The penalty exceeds the capped distance, so any clear view beats a restricted one.
                         weight: distance.min((1 << 22) - 1) + if restricted { 1 << 26 } else { 0 },
                         joined: !plan.aisle_after,
@@ -100,15 +91,10 @@ impl Filter<'_> {
 
     /// Returns the index and seats of each allowed section.
     fn seats<'s>(&self, sections: &'s [Section]) -> impl Iterator<Item = (usize, &'s [Seat])> {
-        sections
-            .iter()
-            .enumerate()
-            .filter_map(|(number, section)| match section {
-                Section::Seats(seats) if self.allows_section(number) => {
-                    Some((number, seats.as_slice()))
-                }
-                _ => None,
-            })
+        sections.iter().enumerate().filter_map(|(number, section)| match section {
+            Section::Seats(seats) if self.allows_section(number) => Some((number, seats.as_slice())),
+            _ => None,
+        })
     }
 
     fn allows_category(&self, seat: &Seat) -> bool {
@@ -143,11 +129,7 @@ pub fn free_runs(seats: &[Seat]) -> Vec<(usize, usize)> {
 
 /// Returns the available seats that have no available neighbour.
 fn orphans(seats: &[Seat]) -> BTreeSet<usize> {
-    free_runs(seats)
-        .into_iter()
-        .filter(|(_, n)| *n == 1)
-        .map(|(first, _)| first)
-        .collect()
+    free_runs(seats).into_iter().filter(|(_, n)| *n == 1).map(|(first, _)| first).collect()
 }
 
 /// Ranks a window of seats by, in order: the single seats that it strands, its total weight, the change in the number
@@ -177,9 +159,7 @@ pub fn best(sections: &[Section], filter: &Filter<'_>, n: usize) -> Option<(usiz
         }
         for first in 0..(seats.len() + 1).saturating_sub(n) {
             let window = &seats[first..first + n];
-            let fits = window
-                .iter()
-                .all(|seat| seat.state == State::Free && filter.allows(seat))
+            let fits = window.iter().all(|seat| seat.state == State::Free && filter.allows(seat))
                 && adjacent(seats, first, n)
                 && (!filter.accessible || window.iter().any(|seat| seat.wheelchair));
             if !fits {
@@ -217,9 +197,7 @@ pub fn stock(sections: &[Section], filter: &Filter<'_>) -> Stock {
         }
         for (first, n) in free_runs(seats) {
             let run = &seats[first..first + n];
-            if filter.allows(&run[0])
-                && (!filter.accessible || run.iter().any(|seat| seat.wheelchair))
-            {
+            if filter.allows(&run[0]) && (!filter.accessible || run.iter().any(|seat| seat.wheelchair)) {
                 runs.push((number, n));
             }
         }
@@ -283,19 +261,12 @@ pub fn split(runs: &[(usize, usize)], n: usize) -> Option<(Option<usize>, Vec<us
 
 /// Returns whether the venue has any seat of the requested kind, in whatever state.
 pub fn has_match(sections: &[Section], filter: &Filter<'_>) -> bool {
-    filter
-        .seats(sections)
-        .any(|(_, seats)| seats.iter().any(|seat| filter.allows(seat)))
+    filter.seats(sections).any(|(_, seats)| seats.iter().any(|seat| filter.allows(seat)))
 }
 
 /// Returns the best `count` adjacent seats at a log level. From `CompanionSeats` on, a wheelchair user's party of up to
 /// four also takes ordinary seats, if it then needs fewer wheelchair places.
-pub fn best_for_party(
-    sections: &[Section],
-    filter: &Filter<'_>,
-    count: usize,
-    level: u32,
-) -> Option<(usize, usize)> {
+pub fn best_for_party(sections: &[Section], filter: &Filter<'_>, count: usize, level: u32) -> Option<(usize, usize)> {
     let marked = best(sections, filter, count);
     if !filter.accessible || count > 4 || !Feature::CompanionSeats.is_active_at(level) {
         return marked;
@@ -303,26 +274,16 @@ pub fn best_for_party(
     let (mut limit, mut candidates) = (usize::MAX, Vec::new());
     for (section, seats) in filter.seats(sections) {
         for (first, party) in seats.windows(count).enumerate() {
-            let (last, wheelchairs) = (
-                first + count - 1,
-                party.iter().filter(|it| it.wheelchair).count(),
-            );
+            let (last, wheelchairs) = (first + count - 1, party.iter().filter(|it| it.wheelchair).count());
             if marked == Some((section, first)) {
                 limit = wheelchairs;
             }
             let is_usable = |it: &Seat| it.state == State::Free && filter.allows_category(it);
-            if wheelchairs > 0
-                && party.iter().all(is_usable)
-                && party[..count - 1].iter().all(|it| it.adjoins_next)
-            {
+            if wheelchairs > 0 && party.iter().all(is_usable) && party[..count - 1].iter().all(|it| it.adjoins_next) {
                 // A wheelchair place beside the party loses its companion seat.
                 let before = first.checked_sub(1).filter(|at| seats[*at].joined);
-                let beside = before
-                    .into_iter()
-                    .chain(seats[last].joined.then_some(last + 1));
-                let stranded = beside
-                    .filter(|at| seats[*at].wheelchair && seats[*at].state == State::Free)
-                    .count();
+                let beside = before.into_iter().chain(seats[last].joined.then_some(last + 1));
+                let stranded = beside.filter(|at| seats[*at].wheelchair && seats[*at].state == State::Free).count();
                 let ordinary = party.iter().filter(|it| !it.accessible_class).count();
                 let weight: i128 = party.iter().map(|it| it.weight).sum();
                 candidates.push((wheelchairs, stranded, ordinary, weight, section, first));
@@ -330,9 +291,7 @@ pub fn best_for_party(
         }
     }
     let better = candidates.into_iter().filter(|it| it.0 < limit).min();
-    better
-        .map(|(.., section, first)| (section, first))
-        .or(marked)
+    better.map(|(.., section, first)| (section, first)).or(marked)
 }
 
 /// Returns whether these sorted seats are a valid way to seat a party for which `split` has planned the section and the
@@ -344,12 +303,8 @@ pub fn is_valid_split(
     chosen: &[SeatRef],
 ) -> bool {
     let seat = |it: &SeatRef| {
-        let (_, seats) = filter
-            .seats(sections)
-            .find(|(number, _)| *number == usize::from(it.section))?;
-        seats
-            .get(it.seat as usize)
-            .filter(|seat| seat.state == State::Free && filter.allows(seat))
+        let (_, seats) = filter.seats(sections).find(|(number, _)| *number == usize::from(it.section))?;
+        seats.get(it.seat as usize).filter(|seat| seat.state == State::Free && filter.allows(seat))
     };
     let are_joined = |a: &SeatRef, b: &SeatRef| {
         a.section == b.section && a.seat + 1 == b.seat && seat(a).is_some_and(|it| it.joined)

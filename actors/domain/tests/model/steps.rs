@@ -4,9 +4,7 @@ use std::sync::Arc;
 
 use onsale_domain::Sale;
 use onsale_domain::change::Change;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request, Service,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use onsale_domain::invariants;
 use onsale_domain::outcome::Outcome;
@@ -24,28 +22,11 @@ pub enum Action {
     SetRules(SaleRules),
     Block(Vec<SeatRef>),
     Unblock(Vec<SeatRef>),
-    Place {
-        hold: u128,
-        buyer: u128,
-        ttl_ms: u32,
-        lines: Vec<HoldLine>,
-        seats: Vec<SeatRef>,
-        sections: Vec<u16>,
-    },
-    Extend {
-        hold: u128,
-        ttl_ms: u32,
-    },
-    Release {
-        hold: u128,
-    },
-    Confirm {
-        hold: u128,
-        order: u128,
-    },
-    Cancel {
-        order: u128,
-    },
+    Place { hold: u128, buyer: u128, ttl_ms: u32, lines: Vec<HoldLine>, seats: Vec<SeatRef>, sections: Vec<u16> },
+    Extend { hold: u128, ttl_ms: u32 },
+    Release { hold: u128 },
+    Confirm { hold: u128, order: u128 },
+    Cancel { order: u128 },
     Expire,
     Revise(Arc<PlanRevision>),
 }
@@ -78,10 +59,7 @@ impl Action {
             hold,
             buyer,
             ttl_ms,
-            lines: vec![HoldLine::General {
-                section: 0,
-                quantity,
-            }],
+            lines: vec![HoldLine::General { section: 0, quantity }],
             seats: Vec::new(),
             sections: Vec::new(),
         }
@@ -97,14 +75,7 @@ impl Action {
             Action::SetRules(rules) => Command::SetRules(Box::new(rules.clone())),
             Action::Block(seats) => Command::BlockSeats { seats },
             Action::Unblock(seats) => Command::UnblockSeats { seats },
-            Action::Place {
-                hold,
-                buyer,
-                ttl_ms,
-                lines,
-                seats,
-                sections,
-            } => Command::PlaceHold(PlaceHold {
+            Action::Place { hold, buyer, ttl_ms, lines, seats, sections } => Command::PlaceHold(PlaceHold {
                 token: None,
                 options: None,
                 hold: HoldId(*hold),
@@ -114,53 +85,28 @@ impl Action {
                 seats,
                 sections,
             }),
-            Action::Extend { hold, ttl_ms } => Command::ExtendHold {
-                hold: HoldId(*hold),
-                ttl_ms: *ttl_ms,
-            },
-            Action::Release { hold } => Command::ReleaseHold {
-                hold: HoldId(*hold),
-            },
+            Action::Extend { hold, ttl_ms } => Command::ExtendHold { hold: HoldId(*hold), ttl_ms: *ttl_ms },
+            Action::Release { hold } => Command::ReleaseHold { hold: HoldId(*hold) },
             Action::Confirm { hold, order } => Command::ConfirmHold {
                 hold: HoldId(*hold),
                 order: OrderId(*order),
                 payment: PaymentReference::new(b"paid").unwrap(),
             },
-            Action::Cancel { order } => Command::CancelOrder {
-                order: OrderId(*order),
-            },
+            Action::Cancel { order } => Command::CancelOrder { order: OrderId(*order) },
             Action::Expire => Command::ExpireHolds,
-            Action::Revise(revision) => Service::RevisePlan {
-                revision: Arc::clone(revision),
-            }
-            .into(),
+            Action::Revise(revision) => Service::RevisePlan { revision: Arc::clone(revision) }.into(),
         }
     }
 }
 
 /// Returns a sale with one general-admission section.
 pub fn standing_sale(capacity: u32, rules: SaleRules, level: u32) -> Sale {
-    let sections = vec![SectionPlan::General {
-        capacity,
-        category: 0,
-    }];
+    let sections = vec![SectionPlan::General { capacity, category: 0 }];
     Sale::new(&Venue { sections }, rules, 5, level).unwrap()
 }
 
-pub fn best_line(
-    n: u16,
-    category: CategoryChoice,
-    sections: usize,
-    accessible: bool,
-    split: bool,
-) -> HoldLine {
-    HoldLine::BestAvailable {
-        quantity: n,
-        category,
-        section_count: sections as u16,
-        accessible,
-        split,
-    }
+pub fn best_line(n: u16, category: CategoryChoice, sections: usize, accessible: bool, split: bool) -> HoldLine {
+    HoldLine::BestAvailable { quantity: n, category, section_count: sections as u16, accessible, split }
 }
 
 /// Builds an idempotency key with its creation time in the top 48 bits, as in a UUIDv7.
@@ -177,22 +123,12 @@ pub struct Client {
 
 impl Client {
     pub fn new(sale: Sale) -> Client {
-        Client {
-            sale,
-            changes: Vec::new(),
-            calls: 0,
-        }
+        Client { sale, changes: Vec::new(), calls: 0 }
     }
 
     pub fn apply(&mut self, at_ms: u64, action: Action) -> Outcome {
         self.calls += 1;
-        let step = Step {
-            partner: 1,
-            channel: 1,
-            key: key(at_ms, self.calls),
-            hash: self.calls,
-            action,
-        };
+        let step = Step { partner: 1, channel: 1, key: key(at_ms, self.calls), hash: self.calls, action };
         self.sale.apply(at_ms, &step.request(), &mut self.changes)
     }
 
@@ -221,9 +157,7 @@ impl Client {
         let mut seats: Vec<SeatRef> = Vec::new();
         for run in self.sale.holds().flat_map(|hold| hold.seats.as_slice()) {
             let section = run.section;
-            seats.extend(
-                (run.first..run.first + u32::from(run.count)).map(|seat| SeatRef { section, seat }),
-            );
+            seats.extend((run.first..run.first + u32::from(run.count)).map(|seat| SeatRef { section, seat }));
         }
         seats.sort();
         seats

@@ -31,10 +31,7 @@ fn seat_ref(rng: &mut Rng, venue: &Venue) -> SeatRef {
     // Occasionally allow a seat just past the end, or shift the section number, to provoke rejections.
     let overshoot = u64::from(rng.one_in(40));
     let section = if rng.one_in(60) { section + 9 } else { section };
-    SeatRef {
-        section,
-        seat: rng.below(seats as u64 + overshoot) as u32,
-    }
+    SeatRef { section, seat: rng.below(seats as u64 + overshoot) as u32 }
 }
 
 fn seat_refs(rng: &mut Rng, venue: &Venue, max: u64) -> Vec<SeatRef> {
@@ -60,11 +57,7 @@ fn pick_section(rng: &mut Rng, venue: &Venue, seated: bool) -> u16 {
         None => true,
     };
     let matching: Vec<u16> = all.clone().filter(has_kind).collect();
-    let candidates = if matching.is_empty() || rng.one_in(30) {
-        all.collect()
-    } else {
-        matching
-    };
+    let candidates = if matching.is_empty() || rng.one_in(30) { all.collect() } else { matching };
     candidates[rng.below(candidates.len() as u64) as usize]
 }
 
@@ -76,9 +69,7 @@ fn random_hold(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
         match rng.below(8) {
             0 | 1 => {
                 let chosen = seat_refs(rng, venue, 5);
-                lines.push(HoldLine::Seats {
-                    count: chosen.len() as u16,
-                });
+                lines.push(HoldLine::Seats { count: chosen.len() as u16 });
                 seats.extend(chosen);
             }
             2 => lines.push(HoldLine::General {
@@ -93,20 +84,10 @@ fn random_hold(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
                 };
                 let listed = if rng.one_in(3) { 1 + rng.below(2) } else { 0 };
                 sections.extend((0..listed).map(|_| pick_section(rng, venue, true)));
-                let quantity = if rng.one_in(12) {
-                    rng.below(20)
-                } else {
-                    1 + rng.below(8)
-                };
+                let quantity = if rng.one_in(12) { rng.below(20) } else { 1 + rng.below(8) };
                 let accessible = rng.one_in(5);
                 let split = rng.one_in(2);
-                let line = best_line(
-                    quantity as u16,
-                    category,
-                    listed as usize,
-                    accessible,
-                    split,
-                );
+                let line = best_line(quantity as u16, category, listed as usize, accessible, split);
                 lines.push(line);
             }
         }
@@ -119,14 +100,7 @@ fn random_hold(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
         0 => 1 + rng.below(3_000) as u32,
         _ => 0,
     };
-    Action::Place {
-        hold,
-        buyer: u128::from(rng.below(8)),
-        ttl_ms,
-        lines,
-        seats,
-        sections,
-    }
+    Action::Place { hold, buyer: u128::from(rng.below(8)), ttl_ms, lines, seats, sections }
 }
 
 /// Returns a revision that resizes, extends, recategorises and retires parts of the venue. It is occasionally stale.
@@ -135,9 +109,7 @@ fn random_revision(rng: &mut Rng, venue: &Venue, version: u32) -> Action {
     for (section, plan) in (0..).zip(&mut venue.sections) {
         match plan {
             _ if rng.one_in(2) => {}
-            SectionPlan::General { capacity, .. } => {
-                *capacity = (*capacity + rng.below(12) as u32).saturating_sub(7)
-            }
+            SectionPlan::General { capacity, .. } => *capacity = (*capacity + rng.below(12) as u32).saturating_sub(7),
             SectionPlan::Seated { rows, .. } => {
                 // Long rows would slow down the brute-force model.
                 rows.extend(rows.last().filter(|row| row.seats.len() < 20).cloned());
@@ -155,12 +127,7 @@ fn random_revision(rng: &mut Rng, venue: &Venue, version: u32) -> Action {
         venue.sections.extend(random::venue(rng).sections.pop());
     }
     let replaces = version.saturating_sub(rng.one_in(10).into());
-    Action::Revise(Arc::new(PlanRevision {
-        replaces,
-        venue,
-        retired_seats,
-        ..PlanRevision::default()
-    }))
+    Action::Revise(Arc::new(PlanRevision { replaces, venue, retired_seats, ..PlanRevision::default() }))
 }
 
 /// Returns a random action. The hold or order that it refers to usually exists.
@@ -175,27 +142,13 @@ fn action(rng: &mut Rng, venue: &Venue, reference: &Reference, number: u64) -> A
         order = orders[rng.below(orders.len() as u64) as usize].id;
     }
     // New IDs occasionally collide with existing ones.
-    let new_order = if rng.one_in(15) {
-        order
-    } else {
-        1_000 + u128::from(number)
-    };
-    let new_hold = if rng.one_in(15) {
-        hold
-    } else {
-        1 + u128::from(number)
-    };
+    let new_order = if rng.one_in(15) { order } else { 1_000 + u128::from(number) };
+    let new_hold = if rng.one_in(15) { hold } else { 1 + u128::from(number) };
     match rng.below(100) {
         0..55 => random_hold(rng, venue, new_hold),
-        55..70 => Action::Confirm {
-            hold,
-            order: new_order,
-        },
+        55..70 => Action::Confirm { hold, order: new_order },
         70..76 => Action::Release { hold },
-        76..80 => Action::Extend {
-            hold,
-            ttl_ms: rng.below(4_000) as u32,
-        },
+        76..80 => Action::Extend { hold, ttl_ms: rng.below(4_000) as u32 },
         80..87 => Action::Cancel { order },
         87..89 => Action::Block(seat_refs(rng, venue, 4)),
         89..91 => Action::Unblock(seat_refs(rng, venue, 2)),
@@ -221,30 +174,11 @@ fn assert_same_state(sale: &Sale, reference: &Reference, context: &str) {
     // A section's `planes` are its bitmaps of held, sold and blocked seats.
     for (number, section) in (0..).zip(&reference.sections) {
         match (section, sale.planes(number).unwrap()) {
-            (
-                Section::General {
-                    capacity,
-                    held,
-                    sold,
-                },
-                planes,
-            ) => {
-                let expected = SectionPlanes::General {
-                    capacity: *capacity,
-                    held: *held,
-                    sold: *sold,
-                };
+            (Section::General { capacity, held, sold }, planes) => {
+                let expected = SectionPlanes::General { capacity: *capacity, held: *held, sold: *sold };
                 assert_eq!(planes, expected, "{context}");
             }
-            (
-                Section::Seats(seats),
-                SectionPlanes::Seated {
-                    seats: count,
-                    held,
-                    sold,
-                    blocked,
-                },
-            ) => {
+            (Section::Seats(seats), SectionPlanes::Seated { seats: count, held, sold, blocked }) => {
                 assert_eq!(seats.len(), count as usize);
                 for (at, seat) in seats.iter().enumerate() {
                     let bit = |plane: &[u64]| plane[at / 64] >> (at % 64) & 1 == 1;
@@ -285,22 +219,14 @@ fn splits(sale: &Sale, at_ms: u64, step: &Step) -> Vec<SeatRuns> {
     for (number, line) in whole.lines.iter().enumerate() {
         match line {
             HoldLine::Seats { count } => seats += usize::from(*count),
-            HoldLine::BestAvailable { section_count, .. } => {
-                sections += usize::from(*section_count)
-            }
+            HoldLine::BestAvailable { section_count, .. } => sections += usize::from(*section_count),
             HoldLine::General { .. } => {}
         }
         let mut picked = SeatRuns::default();
         if let HoldLine::BestAvailable { split: true, .. } = line
-            && let (Some(seats), Some(sections)) =
-                (whole.seats.get(..seats), whole.sections.get(..sections))
+            && let (Some(seats), Some(sections)) = (whole.seats.get(..seats), whole.sections.get(..sections))
         {
-            let command = Command::PlaceHold(PlaceHold {
-                lines: &whole.lines[..=number],
-                seats,
-                sections,
-                ..*whole
-            });
+            let command = Command::PlaceHold(PlaceHold { lines: &whole.lines[..=number], seats, sections, ..*whole });
             let first_lines = Request { command, ..request };
             if let Outcome::Done(done) = sale.clone().apply(at_ms, &first_lines, &mut Vec::new()) {
                 picked = done.seats;
@@ -338,11 +264,7 @@ fn walk(seed: u64, steps: usize, level: u32) {
             channel: rng.below(4) as u16,
             key: key(at_ms, number + 1),
             hash: rng.next(),
-            action: if number == 0 {
-                Action::Open
-            } else {
-                action(&mut rng, sale.venue(), &reference, number)
-            },
+            action: if number == 0 { Action::Open } else { action(&mut rng, sale.venue(), &reference, number) },
         };
         // Occasionally retry an earlier request, or use an idempotency key that is reused, zero or from the future.
         match rng.below(25) {
@@ -371,10 +293,7 @@ fn walk(seed: u64, steps: usize, level: u32) {
             // With several lines, the prediction may blame a different line.
             let one_line = matches!(&step.action, Action::Place { lines, .. } if lines.len() == 1);
             assert!(matches!(outcome, Outcome::Rejected(_)), "{context}");
-            assert!(
-                !one_line || outcome == Outcome::Rejected(rejection),
-                "{context}: {rejection:?}"
-            );
+            assert!(!one_line || outcome == Outcome::Rejected(rejection), "{context}: {rejection:?}");
         }
         assert!(!sale.is_changing());
         check_changes(before, &changes, &context);
@@ -389,8 +308,7 @@ fn walk(seed: u64, steps: usize, level: u32) {
             assert!(image.state() == state, "an image changed: {context}");
         }
         if rng.one_in(12) {
-            replica = Sale::restore(replica.export())
-                .unwrap_or_else(|error| panic!("{error:?} {context}"));
+            replica = Sale::restore(replica.export()).unwrap_or_else(|error| panic!("{error:?} {context}"));
         }
         let mut replica_changes = Vec::new();
         let replica_outcome = replica.apply(at_ms, &step.request(), &mut replica_changes);

@@ -31,13 +31,7 @@ fn camping(quantity: u16) -> Vec<HoldLine> {
 
 fn hold(event: &mut TestEvent, order: OrderId, lines: Vec<HoldLine>) -> Result<HoldId, Rejection> {
     let hold = HoldId(event.next_id());
-    event.apply(Service::HoldAddOns {
-        order,
-        hold,
-        buyer: BuyerId(1),
-        lines,
-        options: Box::default(),
-    })?;
+    event.apply(Service::HoldAddOns { order, hold, buyer: BuyerId(1), lines, options: Box::default() })?;
     Ok(hold)
 }
 
@@ -75,10 +69,7 @@ fn each_qualifying_ticket_allows_one_add_on_across_orders_and_holds() {
     }
     event.now_ms += DAY_MS;
     let (order, hold) = (passes, HoldId(event.next_id()));
-    let cart = Box::new(CounterCart {
-        lines: camping(2),
-        ..CounterCart::default()
-    });
+    let cart = Box::new(CounterCart { lines: camping(2), ..CounterCart::default() });
     event.run(Service::HoldForOrder { order, hold, cart });
     let second = event.confirm(hold).unwrap();
     assert_eq!(event.sale.party_orders(passes), [first, second]);
@@ -89,21 +80,12 @@ fn each_qualifying_ticket_allows_one_add_on_across_orders_and_holds() {
 fn preview_of_a_cancellation_includes_later_add_ons() {
     let (mut event, passes) = with_passes(1);
     let camping = buy(&mut event, passes, 1).unwrap();
-    let (sunday, status) = (
-        event.section("Sunday"),
-        onsale_domain::plan::SectionStatus::Cancelled,
-    );
-    let preview = event
-        .sale
-        .preview_section_status(&[sunday], status, false)
-        .unwrap();
+    let (sunday, status) = (event.section("Sunday"), onsale_domain::plan::SectionStatus::Cancelled);
+    let preview = event.sale.preview_section_status(&[sunday], status, false).unwrap();
     event.run(crate::policy::plan::cancel(sunday));
     event.run(Service::SweepOrders);
     let refunded = [passes, camping].map(|it| event.sale.after_sale_record(it).unwrap().returned);
-    assert_eq!(
-        Vec::from_iter(preview.orders.iter().map(|it| it.refund)),
-        refunded
-    );
+    assert_eq!(Vec::from_iter(preview.orders.iter().map(|it| it.refund)), refunded);
 }
 
 #[test]
@@ -173,11 +155,7 @@ fn gift_keeps_its_add_on_but_allows_no_new_one() {
     let later = buy(&mut event, passes, 1).unwrap();
     for (order, place) in [(passes, 0), (passes, 1), (later, 0)] {
         let holder = None;
-        event.run(Service::GiveTicket {
-            order,
-            place,
-            holder,
-        });
+        event.run(Service::GiveTicket { order, place, holder });
     }
     assert_eq!(event.sale.add_ons_allowed(passes), [(CAMPING, 1)]);
     assert_eq!(buy(&mut event, passes, 2), Err(ALONE));

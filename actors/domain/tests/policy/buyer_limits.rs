@@ -15,8 +15,7 @@ use onsale_domain::{Payment, PaymentNote};
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Rng, Shop, charge};
 use crate::policy::vault::envelope;
 
-const PRICES: &str =
-    "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 10, B = 10, C = 10 }\n";
+const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 10, B = 10, C = 10 }\n";
 /// The event has 1,200 places, so 12 can be awaited.
 const POLICY: &str = "awaited_percent = 1
 slow_payments = { keep_seats = '10 days' }
@@ -42,10 +41,7 @@ fn hold(shop: &mut Shop, quantity: u16) -> HoldId {
         hold,
         buyer: BuyerId(hold.0),
         ttl_ms: 0,
-        lines: &[HoldLine::General {
-            section: 0,
-            quantity,
-        }],
+        lines: &[HoldLine::General { section: 0, quantity }],
         seats: &[],
         sections: &[],
         token: None,
@@ -54,13 +50,7 @@ fn hold(shop: &mut Shop, quantity: u16) -> HoldId {
     hold
 }
 
-fn describe(
-    shop: &mut Shop,
-    hold: HoldId,
-    name: &str,
-    check: BuyerCheck,
-    provider: &str,
-) -> Result<(), Rejection> {
+fn describe(shop: &mut Shop, hold: HoldId, name: &str, check: BuyerCheck, provider: &str) -> Result<(), Rejection> {
     shop.apply(Service::DescribeBuyer {
         order: OrderId(hold.0),
         hold: Some(hold),
@@ -74,32 +64,16 @@ fn describe(
 
 fn start(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderId, Rejection> {
     let (order, provider) = (OrderId(hold.0), ShortString::new(provider).unwrap());
-    shop.apply(Command::StartPayment {
-        hold,
-        order,
-        provider,
-    })
-    .map(|()| order)
+    shop.apply(Command::StartPayment { hold, order, provider }).map(|()| order)
 }
 
-fn order(
-    shop: &mut Shop,
-    quantity: u16,
-    name: &str,
-    check: BuyerCheck,
-    provider: &str,
-) -> Result<OrderId, Rejection> {
+fn order(shop: &mut Shop, quantity: u16, name: &str, check: BuyerCheck, provider: &str) -> Result<OrderId, Rejection> {
     let hold = hold(shop, quantity);
     describe(shop, hold, name, check, provider)?;
     start(shop, hold, provider)
 }
 
-fn buy(
-    shop: &mut Shop,
-    quantity: u16,
-    name: &str,
-    check: BuyerCheck,
-) -> Result<OrderId, Rejection> {
+fn buy(shop: &mut Shop, quantity: u16, name: &str, check: BuyerCheck) -> Result<OrderId, Rejection> {
     order(shop, quantity, name, check, CARD).map(|order| shop.pay(order))
 }
 
@@ -107,23 +81,9 @@ fn buy(
 fn ticket_limit_follows_the_inbox_through_exchange_and_refund() {
     let shop = &mut shop(2, "");
     let old = buy(shop, 2, "ada", Unverified).unwrap();
-    let new = shop
-        .deal(
-            Deal::Exchange {
-                old,
-                places: vec![0],
-            },
-            1,
-        )
-        .unwrap();
+    let new = shop.deal(Deal::Exchange { old, places: vec![0] }, 1).unwrap();
     assert_eq!(buy(shop, 1, "ada", Unverified), Err(AddressUnverified));
-    assert_eq!(
-        buy(shop, 1, "ada", ReplaceUnpaid),
-        Err(LimitPerBuyer {
-            limit: 2,
-            already: 2
-        })
-    );
+    assert_eq!(buy(shop, 1, "ada", ReplaceUnpaid), Err(LimitPerBuyer { limit: 2, already: 2 }));
     buy(shop, 2, "bob", Unverified).unwrap();
     shop.refund(new, &[]).unwrap();
     buy(shop, 1, "ada", Unverified).unwrap();
@@ -152,10 +112,7 @@ fn erasure_resets_no_limit() {
         }
         let numbers = Vec::from_iter(0..shop.sale.vault().total_stored());
         shop.run(Service::EraseEnvelopes { numbers });
-        assert_eq!(
-            order(shop, 1, "ada", Unverified, provider),
-            Err(AddressUnverified)
-        );
+        assert_eq!(order(shop, 1, "ada", Unverified, provider), Err(AddressUnverified));
         order(shop, 1, "bob", Unverified, provider).unwrap();
     }
 }
@@ -197,41 +154,23 @@ fn correction_counts_against_both_addresses() {
 
 #[test]
 fn used_discount_is_dropped_from_the_next_order() {
-    let shop = &mut shop(
-        0,
-        "rule = { id = 'first', kind = 'percent', off = 50, uses_per_buyer = 1 }",
-    );
+    let shop = &mut shop(0, "rule = { id = 'first', kind = 'percent', off = 50, uses_per_buyer = 1 }");
     let first = buy(shop, 1, "ada", Unverified).unwrap();
     let (hold, inbox) = (hold(shop, 1), Inbox::from(&contact("ada").tags));
-    assert_eq!(
-        describe(shop, hold, "ada", Unverified, CARD),
-        Err(AddressUnverified)
-    );
-    assert_eq!(
-        describe(shop, hold, "ada", Verified, CARD),
-        Err(DiscountUsed)
-    );
+    assert_eq!(describe(shop, hold, "ada", Unverified, CARD), Err(AddressUnverified));
+    assert_eq!(describe(shop, hold, "ada", Verified, CARD), Err(DiscountUsed));
     shop.run(Service::DropUsedDiscounts { hold, inbox });
     describe(shop, hold, "ada", Verified, CARD).unwrap();
     let second = start(shop, hold, CARD).unwrap();
-    assert_eq!(
-        [first, second].map(|it| shop.sale.payment(it).unwrap().money.amount),
-        [500, 1_000]
-    );
+    assert_eq!([first, second].map(|it| shop.sale.payment(it).unwrap().money.amount), [500, 1_000]);
 }
 
 #[test]
 fn awaited_seats_are_capped_by_person_and_by_event() {
     let shop = &mut shop(0, "");
-    assert_eq!(
-        order(shop, 11, "ada", Unverified, TRANSFER),
-        Err(TransferLimit { max: 10 })
-    );
+    assert_eq!(order(shop, 11, "ada", Unverified, TRANSFER), Err(TransferLimit { max: 10 }));
     order(shop, 6, "ada", Unverified, TRANSFER).unwrap();
-    assert_eq!(
-        order(shop, 5, "ada", Unverified, TRANSFER),
-        Err(AddressUnverified)
-    );
+    assert_eq!(order(shop, 5, "ada", Unverified, TRANSFER), Err(AddressUnverified));
     assert_eq!(shop.sale.awaited_places_at_cap(), 0);
 
     // A debit and two transfers all begin while there is room for one of them.
@@ -240,16 +179,9 @@ fn awaited_seats_are_capped_by_person_and_by_event() {
     describe(shop, slower, "cy", Unverified, TRANSFER).unwrap();
     order(shop, 6, "di", Unverified, TRANSFER).unwrap();
     assert_eq!(start(shop, slower, TRANSFER), Err(BankTransferNotOffered));
-    shop.run(Service::NotePayment {
-        order: debit,
-        provider: charge().provider,
-        note: PaymentNote::Pending,
-    });
+    shop.run(Service::NotePayment { order: debit, provider: charge().provider, note: PaymentNote::Pending });
     assert_eq!(shop.sale.awaited_places_at_cap(), 12);
-    assert_eq!(
-        order(shop, 1, "ed", Verified, TRANSFER),
-        Err(TransferLimit { max: 0 })
-    );
+    assert_eq!(order(shop, 1, "ed", Verified, TRANSFER), Err(TransferLimit { max: 0 }));
     buy(shop, 11, "ada", Unverified).unwrap();
 
     // A partner that does not ask for the limits sells as before.
@@ -262,10 +194,7 @@ fn no_sequence_of_checkouts_and_payments_exceeds_the_limit() {
     for seed in 0..20 {
         let (shop, mut rng, mut orders) = (&mut shop(3, ""), Rng(seed), Vec::new());
         for _ in 0..30 {
-            let (quantity, check) = (
-                1 + rng.below(2) as u16,
-                [Unverified, Verified, ReplaceUnpaid][rng.below(3)],
-            );
+            let (quantity, check) = (1 + rng.below(2) as u16, [Unverified, Verified, ReplaceUnpaid][rng.below(3)]);
             orders.extend(order(shop, quantity, "ada", check, CARD));
             let some = orders[rng.below(orders.len())];
             match rng.below(5) {
@@ -273,9 +202,7 @@ fn no_sequence_of_checkouts_and_payments_exceeds_the_limit() {
                 1 => _ = shop.apply(Command::CancelOrder { order: some }),
                 _ => _ = shop.pay(some),
             }
-            let tickets = orders
-                .iter()
-                .map(|it| shop.sale.tickets(*it).unwrap_or_default().len());
+            let tickets = orders.iter().map(|it| shop.sale.tickets(*it).unwrap_or_default().len());
             assert!(tickets.sum::<usize>() <= 3, "seed {seed}");
         }
     }

@@ -48,30 +48,20 @@ fn a_sale_with_caches_decides_like_one_without() {
         "kind = 'percent'\noff = 20\nbudget = 500",
     ] {
         let shop = Shop::at_level(NEWEST_LEVEL, &format!("{LIST}{rule}"), "");
-        let mut replicas = Replicas {
-            cached: shop.sale.clone(),
-            uncached: shop.sale,
-            now_ms: shop.now_ms,
-        };
+        let mut replicas = Replicas { cached: shop.sale.clone(), uncached: shop.sale, now_ms: shop.now_ms };
         let mut rng = Rng(1);
         for number in 1..=80 {
             replicas.now_ms += u64::from(rng.below(30) == 0);
             let (hold, quantity) = (HoldId(number), 1 + rng.below(2) as u16);
             let children = PurchaseOptions {
-                tickets: vec![TicketChoice {
-                    kind: ShortString::new("child").unwrap(),
-                    count: quantity,
-                }],
+                tickets: vec![TicketChoice { kind: ShortString::new("child").unwrap(), count: quantity }],
                 ..PurchaseOptions::default()
             };
             let place = PlaceHold {
                 hold,
                 buyer: BuyerId(1 + rng.below(6) as u128),
                 ttl_ms: 0,
-                lines: &[HoldLine::General {
-                    section: rng.below(2) as u16,
-                    quantity,
-                }],
+                lines: &[HoldLine::General { section: rng.below(2) as u16, quantity }],
                 seats: &[],
                 sections: &[],
                 token: None,
@@ -90,10 +80,6 @@ fn a_sale_with_caches_decides_like_one_without() {
             replicas.run(2 * number + 1, end);
         }
         assert_eq!(invariants::check(&replicas.cached), [], "{rule}");
-        assert_eq!(
-            replicas.cached.export(),
-            replicas.uncached.export(),
-            "{rule}"
-        );
+        assert_eq!(replicas.cached.export(), replicas.uncached.export(), "{rule}");
     }
 }

@@ -21,8 +21,7 @@ use onsale_domain::{Sale, TicketNumber};
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, START_MS, Shop, charge};
 use crate::policy::vault::{envelope, named};
 
-const POLICY: &str =
-    "notifications = 'mail'\ntransfer = 'free'\nreturns = { exchange = { before = 0 } }";
+const POLICY: &str = "notifications = 'mail'\ntransfer = 'free'\nreturns = { exchange = { before = 0 } }";
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
 
 pub fn email(address: &str) -> Arc<Envelope> {
@@ -45,11 +44,7 @@ fn check_out(shop: &mut Shop) -> OrderId {
     let hold = shop.hold(0, 1, "");
     shop.run(set_contact(hold, "Ada", 0));
     let (order, provider) = (OrderId(hold.0), charge().provider);
-    shop.run(Command::StartPayment {
-        hold,
-        order,
-        provider,
-    });
+    shop.run(Command::StartPayment { hold, order, provider });
     order
 }
 
@@ -64,17 +59,13 @@ fn purge_after_days(shop: &mut Shop, days: u64) -> u32 {
 
 fn confirmations(sale: &Sale) -> usize {
     let entries = (0..).map_while(|number| sale.outbox_entry(number));
-    entries
-        .filter(|entry| matches!(entry.topic, OutboxTopic::Addressed { .. }))
-        .count()
+    entries.filter(|entry| matches!(entry.topic, OutboxTopic::Addressed { .. })).count()
 }
 
 /// Returns the messages that would now be sent to guests: people without an order, such as gift recipients.
 pub fn guest_messages(sale: &Sale) -> Vec<(OutboxTopic, Arc<Envelope>)> {
     let entries = (0..).map_while(|number| sale.outbox_entry(number));
-    entries
-        .filter_map(|entry| Some((entry.topic, Arc::clone(&sale.guest(entry)?.envelope))))
-        .collect()
+    entries.filter_map(|entry| Some((entry.topic, Arc::clone(&sale.guest(entry)?.envelope)))).collect()
 }
 
 fn assert_owned_by_ada(sale: &Sale, order: OrderId) {
@@ -109,9 +100,7 @@ fn free_order_gets_its_contact_at_once() {
 fn dropping_unpaid_checkouts_does_not_count_as_an_erasure() {
     let mut shop = Shop::new(POLICY);
     let (order, provider) = (check_out(&mut shop), charge().provider);
-    shop.run(Command::ReleaseHold {
-        hold: HoldId(order.0),
-    });
+    shop.run(Command::ReleaseHold { hold: HoldId(order.0) });
     shop.run(Command::ClosePayment { order, provider });
     assert_eq!(shop.sale.vault().live_count(), 0);
 
@@ -128,9 +117,7 @@ fn dropping_unpaid_checkouts_does_not_count_as_an_erasure() {
 fn erased_checkout_stays_erased_after_payment() {
     let mut shop = Shop::new(POLICY);
     let order = check_out(&mut shop);
-    shop.run(Service::EraseEnvelopes {
-        numbers: vec![0, 1],
-    });
+    shop.run(Service::EraseEnvelopes { numbers: vec![0, 1] });
     shop.pay(order);
     assert_eq!(shop.sale.tickets_sold(), 1);
     assert_eq!(shop.sale.vault().live_count(), 0);
@@ -140,19 +127,10 @@ fn erased_checkout_stays_erased_after_payment() {
 fn wrong_holders_are_refused_before_payment() {
     let mut shop = Shop::new(POLICY);
     let hold = shop.hold(0, 1, "");
-    assert_eq!(
-        shop.apply(set_contact(hold, "Ada", 1)),
-        Err(Rejection::UnknownTicket)
-    );
-    let terms = Arc::new(Terms {
-        real_names: true,
-        ..Terms::default()
-    });
+    assert_eq!(shop.apply(set_contact(hold, "Ada", 1)), Err(Rejection::UnknownTicket));
+    let terms = Arc::new(Terms { real_names: true, ..Terms::default() });
     shop.run(Service::SetPrivacy { terms });
-    assert_eq!(
-        shop.apply(set_contact(hold, "Ada", 0)),
-        Err(Rejection::DocumentNeeded)
-    );
+    assert_eq!(shop.apply(set_contact(hold, "Ada", 0)), Err(Rejection::DocumentNeeded));
     assert_eq!(shop.sale.vault().live_count(), 0);
 }
 
@@ -164,24 +142,12 @@ fn exchange_takes_a_new_contact_but_no_new_holder() {
     let hold = shop.hold(1, 1, "");
     shop.run(set_contact(hold, "Bob", 0));
     let (order, provider) = (OrderId(hold.0), charge().provider);
-    let deal = Deal::Exchange {
-        old,
-        places: Vec::new(),
-    };
-    let ask = MakeDeal {
-        order,
-        hold,
-        buyer: BuyerId(1),
-        deal,
-        payer: Payer::Provider { provider },
-    };
+    let deal = Deal::Exchange { old, places: Vec::new() };
+    let ask = MakeDeal { order, hold, buyer: BuyerId(1), deal, payer: Payer::Provider { provider } };
     shop.run(Service::MakeDeal { ask });
     shop.pay(order);
     assert_eq!(shop.sale.contact(order), Some(&email("Bob")));
-    assert_eq!(
-        shop.sale.holder(TicketNumber { order: 1, place: 0 }),
-        Some(&named("Ada"))
-    );
+    assert_eq!(shop.sale.holder(TicketNumber { order: 1, place: 0 }), Some(&named("Ada")));
     assert_eq!(confirmations(&shop.sale), 2);
 }
 
@@ -189,23 +155,12 @@ fn exchange_takes_a_new_contact_but_no_new_holder() {
 fn ticket_is_sent_again_once_when_it_gets_a_name() {
     let mut shop = Shop::new(POLICY);
     let (order, place) = (shop.buy(1, ""), 0);
-    shop.run(Service::DescribeOrder {
-        order,
-        contact: Some(email("Ada")),
-        referral: String::new(),
-    });
+    shop.run(Service::DescribeOrder { order, contact: Some(email("Ada")), referral: String::new() });
     let before = shop.sale.outbox_len();
     for _ in 0..2 {
-        shop.run(Service::DescribeTicket {
-            order,
-            place,
-            holder: Some(named("Bob")),
-            medium: None,
-            by_staff: false,
-        });
+        shop.run(Service::DescribeTicket { order, place, holder: Some(named("Bob")), medium: None, by_staff: false });
     }
-    let topics = (before..shop.sale.outbox_len())
-        .map(|number| shop.sale.outbox_entry(number).unwrap().topic);
+    let topics = (before..shop.sale.outbox_len()).map(|number| shop.sale.outbox_entry(number).unwrap().topic);
     assert_eq!(Vec::from_iter(topics), [OutboxTopic::HolderNamed { place }]);
 }
 
@@ -214,12 +169,7 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
     let mut shop = Shop::new(POLICY);
     let (order, place) = (shop.buy(2, ""), 1);
     for name in ["Bob", "Eve"] {
-        shop.run(Service::SendTicket {
-            order,
-            place,
-            holder: None,
-            recipient: email(name),
-        });
+        shop.run(Service::SendTicket { order, place, holder: None, recipient: email(name) });
     }
     // Each transfer or reissue increments the `generation` of the ticket's code.
     let gift = |generation| (OutboxTopic::Given { place, generation }, email("Eve"));
@@ -227,10 +177,7 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
     let passed_on = || (passed_on_topic, email("Bob"));
     assert_eq!(guest_messages(&shop.sale), [passed_on(), gift(2)]);
     shop.run(Command::ReissueTicket { order, place });
-    shop.run(Service::PostponeEvent {
-        starts_at_ms: START_MS + DAY_MS,
-        answer_until_ms: START_MS,
-    });
+    shop.run(Service::PostponeEvent { starts_at_ms: START_MS + DAY_MS, answer_until_ms: START_MS });
     shop.run(Service::SweepOrders);
     let moved = (OutboxTopic::GiftMoved { place }, email("Eve"));
     assert_eq!(guest_messages(&shop.sale), [passed_on(), gift(3), moved]);
@@ -243,12 +190,7 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
 #[test]
 fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
     let mut shop = Shop::new("");
-    let sections = [0, 1, 2]
-        .map(|category| SectionPlan::General {
-            capacity: 1,
-            category,
-        })
-        .into();
+    let sections = [0, 1, 2].map(|category| SectionPlan::General { capacity: 1, category }).into();
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1, NEWEST_LEVEL).unwrap();
     shop.set_policy("notifications = 'mail'");
     let plan = Plan {
@@ -259,11 +201,7 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
         pass_ttl_ms: 60_000,
         pass_tickets: 3,
         ceilings: Default::default(),
-        lanes: vec![LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        }],
+        lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     };
     let (_, prices) = Shop::new("").sale.price_list().unwrap();
     shop.run(Command::SetPrices(prices));
@@ -272,15 +210,8 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
     let until_ms = shop.now_ms + 60_000;
     let join = |shop: &mut Shop, id, name| {
         let visitor = VisitorId(id);
-        shop.run(Command::JoinRoom {
-            visitor,
-            class: 0,
-            party: 3,
-        });
-        shop.run(Service::DescribeVisitor {
-            visitor,
-            contact: email(name),
-        });
+        shop.run(Command::JoinRoom { visitor, class: 0, party: 3 });
+        shop.run(Service::DescribeVisitor { visitor, contact: email(name) });
         shop.run(Command::ReleaseVisitors { up_to: 9 });
     };
 
@@ -292,9 +223,7 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
     for (id, name) in [(2, "Eve"), (3, "Bbo"), (3, "Bob")] {
         join(&mut shop, id, name);
     }
-    shop.run(Command::LeaveRoom {
-        visitor: VisitorId(2),
-    });
+    shop.run(Command::LeaveRoom { visitor: VisitorId(2) });
     let mut expected = vec![(OutboxTopic::Admitted { until_ms }, email("Ada"))];
     assert_eq!(guest_messages(&shop.sale), expected);
     assert_eq!(shop.sale.vault().live_count(), 2);

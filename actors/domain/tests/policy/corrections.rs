@@ -12,8 +12,7 @@ use crate::policy::contacts::email;
 use crate::policy::shop::{Shop, charge};
 use crate::policy::vault::named;
 
-const POLICY: &str =
-    "notifications = 'mail'\ntransfer = 'free'\nreturns = { exchange = { before = 0 } }";
+const POLICY: &str = "notifications = 'mail'\ntransfer = 'free'\nreturns = { exchange = { before = 0 } }";
 
 /// Starts a payment under a mistyped address. The first ticket is Kim's.
 fn check_out(shop: &mut Shop, quantity: u16) -> OrderId {
@@ -26,11 +25,7 @@ fn check_out(shop: &mut Shop, quantity: u16) -> OrderId {
         holders: vec![(0, named("Kim"))],
         group: 0,
     });
-    shop.run(Command::StartPayment {
-        hold,
-        order,
-        provider,
-    });
+    shop.run(Command::StartPayment { hold, order, provider });
     order
 }
 
@@ -55,45 +50,23 @@ fn correct(order: OrderId, contact: Arc<Envelope>) -> Service {
 }
 
 fn give(shop: &mut Shop, order: OrderId, place: u16, name: &str) {
-    shop.run(Service::SendTicket {
-        order,
-        place,
-        holder: Some(named(name)),
-        recipient: email(name),
-    });
+    shop.run(Service::SendTicket { order, place, holder: Some(named(name)), recipient: email(name) });
 }
 
 /// Returns what else belongs to an address, or `None` if it is nobody's current contact.
 fn owned(shop: &Shop, address: &str) -> Option<Vec<Arc<Envelope>>> {
     let (sale, vault) = (&shop.sale, shop.sale.vault());
-    let owner = vault
-        .tagged(email(address).tags.mail, 0)
-        .find(|it| sale.owner_of(*it) == Some(*it))?;
-    sale.owned_by(owner)
-        .into_iter()
-        .map(|it| vault.envelope(Some(it)).cloned())
-        .collect()
+    let owner = vault.tagged(email(address).tags.mail, 0).find(|it| sale.owner_of(*it) == Some(*it))?;
+    sale.owned_by(owner).into_iter().map(|it| vault.envelope(Some(it)).cloned()).collect()
 }
 
 #[test]
 fn address_that_a_released_command_replaced_after_an_exchange_keeps_only_its_remaining_tickets() {
     for quantity in [1, 2] {
         let (mut shop, old) = paid(quantity);
-        let order = shop
-            .deal(
-                Deal::Exchange {
-                    old,
-                    places: vec![0],
-                },
-                1,
-            )
-            .unwrap();
+        let order = shop.deal(Deal::Exchange { old, places: vec![0] }, 1).unwrap();
         shop.pay(order);
-        shop.run(Service::DescribeOrder {
-            order,
-            contact: Some(email("ada")),
-            referral: String::new(),
-        });
+        shop.run(Service::DescribeOrder { order, contact: Some(email("ada")), referral: String::new() });
         let mut expected = vec![named("Kim")];
         expected.extend((quantity == 1).then(|| email("typo")));
         assert_eq!(owned(&shop, "ada"), Some(expected));
@@ -115,11 +88,7 @@ fn each_holder_of_a_gift_belongs_to_the_person_who_had_it() {
 fn correction_replaces_the_buyers_codes_once_and_ends_a_report() {
     let (mut shop, order) = paid(2);
     give(&mut shop, order, 1, "Bob");
-    shop.run(Service::DisownOrder {
-        order,
-        contact: email("typo").fingerprint(),
-        is_disowned: true,
-    });
+    shop.run(Service::DisownOrder { order, contact: email("typo").fingerprint(), is_disowned: true });
     assert_eq!(Vec::from_iter(shop.sale.disowned_orders()), [order]);
     for _ in 0..2 {
         shop.run(correct(order, email("ada")));
@@ -136,16 +105,10 @@ fn late_correction_undoes_neither_a_newer_one_nor_an_erasure() {
     let mut newer = email("ada");
     Arc::make_mut(&mut newer).sealed = vec![9];
     shop.run(correct(order, newer));
-    assert_eq!(
-        shop.apply(correct(order, email("eve"))),
-        Err(Rejection::AlreadyNamed)
-    );
+    assert_eq!(shop.apply(correct(order, email("eve"))), Err(Rejection::AlreadyNamed));
     let numbers = Vec::from_iter(shop.sale.contact_number(order));
     shop.run(Service::EraseEnvelopes { numbers });
-    assert_eq!(
-        shop.apply(correct(order, email("eve"))),
-        Err(Rejection::UnknownOrder)
-    );
+    assert_eq!(shop.apply(correct(order, email("eve"))), Err(Rejection::UnknownOrder));
     assert_eq!(owned(&shop, "typo"), None);
 }
 

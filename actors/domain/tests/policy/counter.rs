@@ -19,71 +19,39 @@ use crate::policy::walk::room;
 /// is withheld from public sale.
 fn theatre() -> TestEvent {
     let sketch = "[[section]]\nname = 'Day'\nrows = 1\nseats = 10";
-    let rules = SaleRules {
-        hold_seats_max: 2,
-        buyer_limit: 2,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { hold_seats_max: 2, buyer_limit: 2, ..SaleRules::default() };
     let mut event = TestEvent::new("festival", sketch, "", rules, "2083-03-01T00:00Z");
-    event.run(Command::BlockSeatsFor {
-        purpose: "Press",
-        seats: &cart(0..1).seats,
-    });
+    event.run(Command::BlockSeatsFor { purpose: "Press", seats: &cart(0..1).seats });
     event
 }
 
 pub fn cart(seats: impl Iterator<Item = u32>) -> CounterCart {
     let seats = Vec::from_iter(seats.map(|seat| SeatRef { section: 0, seat }));
-    let lines = vec![HoldLine::Seats {
-        count: seats.len() as u16,
-    }];
-    CounterCart {
-        lines,
-        seats,
-        takes_house_seats: true,
-        is_in_house: true,
-        ..CounterCart::default()
-    }
+    let lines = vec![HoldLine::Seats { count: seats.len() as u16 }];
+    CounterCart { lines, seats, takes_house_seats: true, is_in_house: true, ..CounterCart::default() }
 }
 
 fn complimentary(cart: CounterCart) -> CounterCart {
-    CounterCart {
-        is_complimentary: true,
-        ..cart
-    }
+    CounterCart { is_complimentary: true, ..cart }
 }
 
 fn replacing(hold: HoldId, cart: CounterCart) -> CounterCart {
-    CounterCart {
-        replaces: Some(hold),
-        ..cart
-    }
+    CounterCart { replaces: Some(hold), ..cart }
 }
 
 pub fn hold(event: &mut TestEvent, cart: CounterCart) -> Result<HoldId, Rejection> {
     let (hold, cart) = (HoldId(event.next_id()), Box::new(cart));
-    event
-        .apply(Service::HoldAtCounter { hold, cart })
-        .map(|_| hold)
+    event.apply(Service::HoldAtCounter { hold, cart }).map(|_| hold)
 }
 
 fn reserve(event: &mut TestEvent, hold: HoldId) -> Result<(), Rejection> {
     let (until_ms, contact) = (event.now_ms + 90 * DAY_MS, named("Ada"));
-    event
-        .apply(Service::ReserveHold {
-            hold,
-            until_ms,
-            contact,
-        })
-        .map(drop)
+    event.apply(Service::ReserveHold { hold, until_ms, contact }).map(drop)
 }
 
 fn sell(event: &mut TestEvent, hold: HoldId) -> Result<OrderId, Rejection> {
     let order = OrderId(event.next_id());
-    let tender = Tender {
-        seller: PARTNER,
-        ..Tender::default()
-    };
+    let tender = Tender { seller: PARTNER, ..Tender::default() };
     event
         .apply(Service::SellAtCounter {
             hold,
@@ -113,9 +81,7 @@ fn group_tickets_sell_only_to_a_whole_group_and_admit_at_once() {
 #[test]
 fn only_complimentary_tickets_and_house_seats_sell_before_the_opening() {
     let mut event = theatre();
-    let too_early = Err(Rejection::NotOnSale {
-        phase: Phase::Announced,
-    });
+    let too_early = Err(Rejection::NotOnSale { phase: Phase::Announced });
     assert_eq!(hold(&mut event, cart(0..2)), too_early);
     let guests = hold(&mut event, complimentary(cart(1..6))).unwrap();
     assert_eq!(hold(&mut event, replacing(guests, cart(1..3))), too_early);
@@ -125,30 +91,15 @@ fn only_complimentary_tickets_and_house_seats_sell_before_the_opening() {
     assert_eq!(event.sale.counts().sold, 6);
 
     event.run(Command::CloseSale);
-    assert_eq!(
-        hold(&mut event, complimentary(cart(7..8))),
-        Err(Rejection::NotOnSale {
-            phase: Phase::Closed
-        })
-    );
+    assert_eq!(hold(&mut event, complimentary(cart(7..8))), Err(Rejection::NotOnSale { phase: Phase::Closed }));
 }
 
 #[test]
 fn complimentary_tickets_sell_before_their_batch_opens() {
-    let mut event =
-        TestEvent::example("festival", SaleRules::default(), "2083-01-01T00:00Z").open();
-    let lines = vec![HoldLine::General {
-        section: event.section("Friday"),
-        quantity: 2,
-    }];
-    let days = CounterCart {
-        lines,
-        ..CounterCart::default()
-    };
-    assert!(matches!(
-        hold(&mut event, days.clone()),
-        Err(Rejection::SectionNotOnSale { .. })
-    ));
+    let mut event = TestEvent::example("festival", SaleRules::default(), "2083-01-01T00:00Z").open();
+    let lines = vec![HoldLine::General { section: event.section("Friday"), quantity: 2 }];
+    let days = CounterCart { lines, ..CounterCart::default() };
+    assert!(matches!(hold(&mut event, days.clone()), Err(Rejection::SectionNotOnSale { .. })));
     hold(&mut event, complimentary(days)).unwrap();
 }
 
@@ -158,20 +109,13 @@ fn ordinary_sales_never_overtake_a_waiting_visitor() {
     let plan = room(event.now_ms, 2);
     event.run(Command::OpenRoom(Box::new(plan)));
     event.now_ms += 1_000;
-    event.run(Command::JoinRoom {
-        visitor: VisitorId(5),
-        class: 0,
-        party: 1,
-    });
+    event.run(Command::JoinRoom { visitor: VisitorId(5), class: 0, party: 1 });
     assert_eq!(hold(&mut event, cart(2..3)), Err(Rejection::QueueRequired));
     hold(&mut event, cart(0..1)).unwrap();
     hold(&mut event, complimentary(cart(1..2))).unwrap();
 
     event.run(Command::ReleaseVisitors { up_to: 9 });
-    let external = CounterCart {
-        is_in_house: false,
-        ..cart(2..3)
-    };
+    let external = CounterCart { is_in_house: false, ..cart(2..3) };
     assert_eq!(hold(&mut event, external), Err(Rejection::QueueRequired));
     hold(&mut event, cart(2..3)).unwrap();
 }
@@ -185,10 +129,7 @@ fn refused_change_keeps_the_cart_and_its_price() {
     // The house seat that left the cart is blocked again.
     assert_eq!(event.sale.counts().blocked, 1);
     assert!(hold(&mut event, replacing(own, complimentary(cart(0..4)))).is_err());
-    assert_eq!(
-        hold(&mut event, replacing(online, cart(5..6))),
-        Err(Rejection::UnknownHold)
-    );
+    assert_eq!(hold(&mut event, replacing(online, cart(5..6))), Err(Rejection::UnknownHold));
     assert_eq!(reserve(&mut event, online), Err(Rejection::UnknownHold));
     let order = sell(&mut event, own).unwrap();
     assert_eq!(event.total(order), 2 * 8_200);
@@ -220,19 +161,13 @@ fn reservation_lasts_until_it_is_collected_or_due() {
 
 #[test]
 fn partner_that_is_not_admitted_only_completes_its_holds_and_serves_its_orders() {
-    for (is_restricted, exception) in [(false, PARTNER), (true, onsale_domain::ids::PartnerId(99))]
-    {
+    for (is_restricted, exception) in [(false, PARTNER), (true, onsale_domain::ids::PartnerId(99))] {
         let mut event = crate::policy::festival::festival(SaleRules::default());
         let pass = [event.standing("Weekend", 1)];
         let held = event.hold(&pass).unwrap();
-        let sellers = onsale_domain::sellers::Sellers {
-            is_restricted,
-            exceptions: [exception].into(),
-            ..Default::default()
-        };
-        event.run(Service::SetSellers {
-            sellers: sellers.into(),
-        });
+        let sellers =
+            onsale_domain::sellers::Sellers { is_restricted, exceptions: [exception].into(), ..Default::default() };
+        event.run(Service::SetSellers { sellers: sellers.into() });
 
         let refusal = Some(Rejection::PartnerNotAdmitted);
         assert_eq!(event.hold(&pass).err(), refusal);
@@ -241,9 +176,7 @@ fn partner_that_is_not_admitted_only_completes_its_holds_and_serves_its_orders()
         let order = event.confirm(held).unwrap();
         event.run(Command::ReissueTicket { order, place: 0 });
 
-        event.run(Service::SetSellers {
-            sellers: Default::default(),
-        });
+        event.run(Service::SetSellers { sellers: Default::default() });
         event.hold(&pass).unwrap();
     }
 }
@@ -252,27 +185,17 @@ fn partner_that_is_not_admitted_only_completes_its_holds_and_serves_its_orders()
 fn older_directory_changes_the_sellers_only_after_a_restore() {
     let mut event = crate::policy::festival::festival(SaleRules::default());
     let pass = [event.standing("Weekend", 1)];
-    for (history, map_version, excludes, is_refused) in [
-        (1, 10, true, true),
-        (1, 9, false, true),
-        (1, 12, false, false),
-        (1, 11, true, false),
-        (2, 5, true, true),
-    ] {
+    for (history, map_version, excludes, is_refused) in
+        [(1, 10, true, true), (1, 9, false, true), (1, 12, false, false), (1, 11, true, false), (2, 5, true, true)]
+    {
         let sellers = onsale_domain::sellers::Sellers {
             exceptions: excludes.then_some(PARTNER).into_iter().collect(),
             history,
             map_version,
             ..Default::default()
         };
-        event.run(Service::SetSellers {
-            sellers: sellers.into(),
-        });
+        event.run(Service::SetSellers { sellers: sellers.into() });
         let refusal = event.hold(&pass).err();
-        assert_eq!(
-            refusal == Some(Rejection::PartnerNotAdmitted),
-            is_refused,
-            "{map_version}"
-        );
+        assert_eq!(refusal == Some(Rejection::PartnerNotAdmitted), is_refused, "{map_version}");
     }
 }

@@ -10,9 +10,7 @@ use std::sync::Arc;
 
 use onsale_domain::Money;
 use onsale_domain::after_sale::{Creditor, Rebooking, TradeIn};
-use onsale_domain::command::{
-    CounterCart, CounterExchange, CounterRefund, HoldLine, RebookStep, RefundTerms, Service,
-};
+use onsale_domain::command::{CounterCart, CounterExchange, CounterRefund, HoldLine, RebookStep, RefundTerms, Service};
 use onsale_domain::ids::{HoldId, OrderId, SaleId};
 use onsale_domain::outcome::SeatRun;
 use onsale_domain::rejection::Rejection;
@@ -31,23 +29,13 @@ fn open() -> Shop {
 
 /// Returns a placeholder for encrypted personal data, such as a contact or a note.
 fn envelope() -> Option<Arc<Envelope>> {
-    Some(Arc::new(Envelope {
-        master: 1,
-        key: vec![2],
-        sealed: vec![3],
-        fingerprint: 4,
-        ..Envelope::default()
-    }))
+    Some(Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], fingerprint: 4, ..Envelope::default() }))
 }
 
 fn cart(shop: &mut Shop, section: u16, quantity: u16, is_complimentary: bool) -> HoldId {
     let hold = HoldId(shop.next_id());
     let lines = vec![HoldLine::General { section, quantity }];
-    let cart = Box::new(CounterCart {
-        lines,
-        is_complimentary,
-        ..CounterCart::default()
-    });
+    let cart = Box::new(CounterCart { lines, is_complimentary, ..CounterCart::default() });
     shop.run(Service::HoldAtCounter { hold, cart });
     hold
 }
@@ -55,10 +43,7 @@ fn cart(shop: &mut Shop, section: u16, quantity: u16, is_complimentary: bool) ->
 fn sell(shop: &mut Shop, quantity: u16, is_complimentary: bool) -> OrderId {
     let hold = cart(shop, 0, quantity, is_complimentary);
     let order = OrderId(shop.next_id());
-    let tender = Tender {
-        seller: PARTNER,
-        ..Tender::default()
-    };
+    let tender = Tender { seller: PARTNER, ..Tender::default() };
     shop.run(Service::SellAtCounter {
         voucher: None,
         hold,
@@ -78,13 +63,7 @@ fn takings(shop: &Shop, method: Method) -> i64 {
 }
 
 /// Refunds tickets at the counter. The sale refuses if `amount` is not the refund that it computes.
-fn refund(
-    shop: &mut Shop,
-    order: OrderId,
-    places: &[u16],
-    terms: RefundTerms,
-    amount: i64,
-) -> Result<(), Rejection> {
+fn refund(shop: &mut Shop, order: OrderId, places: &[u16], terms: RefundTerms, amount: i64) -> Result<(), Rejection> {
     let ask = CounterRefund {
         order,
         places: places.to_vec(),
@@ -110,11 +89,7 @@ fn exchange(
         order,
         places: vec![0],
         new_order,
-        seats: vec![SeatRun {
-            section,
-            count: 1,
-            first: 0,
-        }],
+        seats: vec![SeatRun { section, count: 1, first: 0 }],
         takes_house_seats: false,
         is_overridden,
         difference: Some(difference),
@@ -122,16 +97,13 @@ fn exchange(
         note: envelope(),
         tender: Tender::default(),
     };
-    shop.apply(Service::ExchangeAtCounter { ask: Box::new(ask) })
-        .map(|()| new_order)
+    shop.apply(Service::ExchangeAtCounter { ask: Box::new(ask) }).map(|()| new_order)
 }
 
 /// Applies a step twice, because the coordinator may retry it.
 fn apply_twice(shop: &mut Shop, step: RebookStep) {
     for step in [step.clone(), step] {
-        shop.run(Service::Rebook {
-            step: Box::new(step),
-        });
+        shop.run(Service::Rebook { step: Box::new(step) });
     }
 }
 
@@ -139,18 +111,9 @@ fn apply_twice(shop: &mut Shop, step: RebookStep) {
 ///
 /// This takes three steps: the new event creates the order (`Begin`), the old event accepts or refuses the `TradeIn`
 /// (`Decide`), and the new event keeps or undoes the order (`Finish`).
-fn begin_rebooking(
-    old: &Shop,
-    order: OrderId,
-    new: &mut Shop,
-    section: u16,
-    total: i64,
-) -> TradeIn {
+fn begin_rebooking(old: &Shop, order: OrderId, new: &mut Shop, section: u16, total: i64) -> TradeIn {
     let hold = cart(new, section, 1, false);
-    let quote = old
-        .sale
-        .quote_trade_in((order, &[0]), total, false, old.now_ms)
-        .unwrap();
+    let quote = old.sale.quote_trade_in((order, &[0]), total, false, old.now_ms).unwrap();
     let trade_in = TradeIn {
         order,
         places: vec![0],
@@ -164,29 +127,18 @@ fn begin_rebooking(
         tender: Tender::default(),
     };
     let holders = vec![("adult".into(), envelope())];
-    let rebooking = Box::new(Rebooking {
-        old_event: SaleId(1),
-        trade_in: trade_in.clone(),
-        contact: envelope(),
-        holders,
-    });
+    let rebooking =
+        Box::new(Rebooking { old_event: SaleId(1), trade_in: trade_in.clone(), contact: envelope(), holders });
     apply_twice(
         new,
-        RebookStep::Begin {
-            hold,
-            price: Money::new("EUR", total),
-            payment: charge().reference,
-            rebooking,
-        },
+        RebookStep::Begin { hold, price: Money::new("EUR", total), payment: charge().reference, rebooking },
     );
     trade_in
 }
 
 /// Completes an exchange between events, and returns whether the old event agreed to it.
 fn finish_rebooking(old: &mut Shop, new: &mut Shop, trade_in: &TradeIn) -> bool {
-    let decide = RebookStep::Decide {
-        trade_in: Box::new(trade_in.clone()),
-    };
+    let decide = RebookStep::Decide { trade_in: Box::new(trade_in.clone()) };
     apply_twice(old, decide);
     let order = trade_in.new_order;
     let decision = old.sale.rebooked(trade_in.order, order).unwrap();
@@ -203,10 +155,7 @@ fn void_undoes_only_a_whole_fresh_counter_sale() {
     let online = shop.buy(1, "");
     let successor = exchange(&mut shop, exchanged, 0, false, 200).unwrap();
     let is_refused = |shop: &mut Shop, order| {
-        matches!(
-            refund(shop, order, &[0], RefundTerms::Void, 10_300),
-            Err(Rejection::NotReturnable { .. })
-        )
+        matches!(refund(shop, order, &[0], RefundTerms::Void, 10_300), Err(Rejection::NotReturnable { .. }))
     };
     // Refused: one ticket out of two, an online order, and the result of an exchange.
     for order in [fresh, online, successor] {
@@ -227,14 +176,8 @@ fn refund_pays_the_quoted_amount_by_the_original_method() {
     let mut shop = open();
     let (cash, online) = (sell(&mut shop, 3, false), shop.buy(3, ""));
     for (order, at_counter) in [(cash, 5_000), (online, 0)] {
-        let quote = shop
-            .sale
-            .quote_counter_refund(order, &[1], RefundTerms::Policy, shop.now_ms)
-            .unwrap();
-        assert_eq!(
-            (quote.refund, quote.kept, quote.at_counter),
-            (5_000, 5_300, at_counter)
-        );
+        let quote = shop.sale.quote_counter_refund(order, &[1], RefundTerms::Policy, shop.now_ms).unwrap();
+        assert_eq!((quote.refund, quote.kept, quote.at_counter), (5_000, 5_300, at_counter));
         assert_eq!(
             refund(&mut shop, order, &[1], RefundTerms::Policy, 4_999),
             Err(Rejection::AmountNotAllowed { most: 5_000 })
@@ -250,12 +193,9 @@ fn refund_pays_the_quoted_amount_by_the_original_method() {
 fn exchange_follows_the_policy_unless_it_is_overridden() {
     // Under the policy, an upgrade costs 100.00 plus the 2.00 exchange fee, and a downgrade refunds half of 60.00 less
     // that fee: 58.00 / 2. An override settles the plain price difference.
-    for (section, is_overridden, difference) in [
-        (1, false, 10_200),
-        (2, false, -2_900),
-        (1, true, 10_000),
-        (2, true, -6_000),
-    ] {
+    for (section, is_overridden, difference) in
+        [(1, false, 10_200), (2, false, -2_900), (1, true, 10_000), (2, true, -6_000)]
+    {
         let mut shop = open();
         let order = sell(&mut shop, 2, false);
         exchange(&mut shop, order, section, is_overridden, difference).unwrap();
@@ -263,10 +203,7 @@ fn exchange_follows_the_policy_unless_it_is_overridden() {
     }
     let mut shop = Shop::at_level(NEWEST_LEVEL, PRICES, HALF_REFUND);
     let order = shop.buy(1, "");
-    assert_eq!(
-        exchange(&mut shop, order, 1, false, 10_000),
-        Err(Rejection::NotReturnable { until_ms: 0 })
-    );
+    assert_eq!(exchange(&mut shop, order, 1, false, 10_000), Err(Rejection::NotReturnable { until_ms: 0 }));
     exchange(&mut shop, order, 1, true, 10_000).unwrap();
 }
 
@@ -309,15 +246,10 @@ fn online_order_moves_to_another_date_for_the_difference() {
         assert!(new.sale.contact(trade_in.new_order).is_none());
         assert!(finish_rebooking(&mut old, &mut new, &trade_in));
         let both = |method| takings(&old, method) + takings(&new, method);
-        assert_eq!(
-            (both(Method::Cash), both(Method::Other), old.owed(order)),
-            (cash, 0, refunded)
-        );
+        assert_eq!((both(Method::Cash), both(Method::Other), old.owed(order)), (cash, 0, refunded));
         assert_eq!(old.sale.tickets(order).unwrap().len(), 1);
         let ticket = new.sale.tickets(trade_in.new_order).unwrap()[0];
-        assert!(
-            new.sale.contact(ticket.order).is_some() && new.sale.holder(ticket.number).is_some()
-        );
+        assert!(new.sale.contact(ticket.order).is_some() && new.sale.holder(ticket.number).is_some());
     }
 }
 
@@ -327,15 +259,11 @@ fn second_exchange_of_the_same_ticket_is_undone() {
     let order = sell(&mut old, 1, false);
     // Skip an ID, so that the two new orders differ.
     third.next_id();
-    let [won, lost] =
-        [&mut new, &mut third].map(|new| begin_rebooking(&old, order, new, 1, 20_300));
+    let [won, lost] = [&mut new, &mut third].map(|new| begin_rebooking(&old, order, new, 1, 20_300));
     assert!(finish_rebooking(&mut old, &mut new, &won));
     assert!(!finish_rebooking(&mut old, &mut third, &lost));
     assert!(third.sale.tickets(lost.new_order).is_err());
-    assert_eq!(
-        [Method::Cash, Method::Other].map(|method| takings(&third, method)),
-        [0, 0]
-    );
+    assert_eq!([Method::Cash, Method::Other].map(|method| takings(&third, method)), [0, 0]);
     let order = lost.new_order;
     assert_eq!(third.sale.debt(Creditor::Buyer { order }), 0);
     assert!(third.sale.ledger().balances().all(|leg| leg.amount == 0));
@@ -360,11 +288,8 @@ fn new_order_pays_nothing_out_until_the_old_event_has_agreed() {
 
 #[test]
 fn counter_owes_the_cash_of_a_twice_exchanged_online_order() {
-    let mut shop = Shop::at_level(
-        NEWEST_LEVEL,
-        PRICES,
-        "returns = { refund_tiers.before = 0, booking_fees_too = true }",
-    );
+    let mut shop =
+        Shop::at_level(NEWEST_LEVEL, PRICES, "returns = { refund_tiers.before = 0, booking_fees_too = true }");
     let online = shop.buy(1, "");
     let first = exchange(&mut shop, online, 1, true, 10_000).unwrap();
     let second = exchange(&mut shop, first, 1, true, 0).unwrap();

@@ -7,9 +7,7 @@ use std::sync::Arc;
 use onsale_domain::Sale;
 use onsale_domain::command::{Correction, Request, Service};
 use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::organiser::customers::{
-    FindCustomers, FindEvents, GetChecksums, Key, Lookup, updates,
-};
+use onsale_domain::organiser::customers::{FindCustomers, FindEvents, GetChecksums, Key, Lookup, updates};
 use onsale_domain::organiser::{Organiser, Query as _};
 use onsale_domain::outcome::Outcome;
 use onsale_domain::stored::Stored as _;
@@ -21,10 +19,7 @@ struct Host(Sale, u128);
 
 impl Host {
     fn new() -> Host {
-        Host(
-            Sale::named_organiser("Opera", 1).unwrap(),
-            u128::from(START_MS) << 80,
-        )
+        Host(Sale::named_organiser("Opera", 1).unwrap(), u128::from(START_MS) << 80)
     }
 
     fn state(&self) -> &Organiser {
@@ -42,30 +37,16 @@ impl Host {
         };
         let outcome = self.0.apply(START_MS, &request, &mut Vec::new());
         assert!(onsale_domain::invariants::check(&self.0).is_empty());
-        assert_eq!(
-            Organiser::from_bytes(&self.state().to_bytes()).as_ref(),
-            Some(self.state())
-        );
+        assert_eq!(Organiser::from_bytes(&self.state().to_bytes()).as_ref(), Some(self.state()));
         matches!(outcome, Outcome::Done(_))
     }
 
     fn due(&self, sale: &Sale) -> Vec<Service> {
         let event = SaleId(1);
-        let (mirror, known) = GetChecksums {
-            event,
-            first_block: 0,
-        }
-        .run(self.state());
+        let (mirror, known) = GetChecksums { event, first_block: 0 }.run(self.state());
         let changed = sale.changed_blocks(0..u32::MAX, &known).into_iter();
-        let blocks = changed.flat_map(|it| {
-            it.with_keys(|_, envelope| Ok::<_, ()>(Some(envelope.sealed[0].into())))
-        });
-        let (commands, result) = updates(
-            event,
-            (mirror, &known),
-            blocks.collect(),
-            sale.erased_envelopes(),
-        );
+        let blocks = changed.flat_map(|it| it.with_keys(|_, envelope| Ok::<_, ()>(Some(envelope.sealed[0].into()))));
+        let (commands, result) = updates(event, (mirror, &known), blocks.collect(), sale.erased_envelopes());
         assert_eq!(result, sale.customer_mirror());
         commands
     }
@@ -76,30 +57,16 @@ impl Host {
             assert!(self.accepts(command));
         }
         assert!(self.due(sale).is_empty());
-        let lookup = Lookup::Newest {
-            from: u64::MAX,
-            count: 9,
-        };
-        let (_, all) = FindCustomers {
-            lookup,
-            contacts_max: 0,
-        }
-        .run(self.state());
-        all.iter()
-            .rev()
-            .map(|it| (it.id, it.addresses.iter().map(|it| it.key).collect()))
-            .collect()
+        let lookup = Lookup::Newest { from: u64::MAX, count: 9 };
+        let (_, all) = FindCustomers { lookup, contacts_max: 0 }.run(self.state());
+        all.iter().rev().map(|it| (it.id, it.addresses.iter().map(|it| it.key).collect())).collect()
     }
 }
 
 fn set_contact(shop: &mut Shop, order: OrderId, key: u8) {
     let mut contact = envelope(&key.to_string(), |tags, tag| tags.mail = tag);
     Arc::make_mut(&mut contact).sealed = vec![key];
-    shop.run(Service::DescribeOrder {
-        order,
-        contact: Some(contact),
-        referral: String::new(),
-    });
+    shop.run(Service::DescribeOrder { order, contact: Some(contact), referral: String::new() });
 }
 
 fn buy(shop: &mut Shop, key: u8) -> OrderId {
@@ -117,14 +84,8 @@ fn id_survives_a_correction_a_merge_and_a_separation() {
     set_contact(&mut shop, first, 7);
     assert_eq!(host.feed(&shop.sale).len(), 3);
     set_contact(&mut shop, second, 7);
-    assert_eq!(
-        host.feed(&shop.sale),
-        [(customer, vec![7]), (duplicate, vec![2])]
-    );
-    assert!(host.accepts(Service::MergeCustomers {
-        customer,
-        duplicate
-    }));
+    assert_eq!(host.feed(&shop.sale), [(customer, vec![7]), (duplicate, vec![2])]);
+    assert!(host.accepts(Service::MergeCustomers { customer, duplicate }));
     buy(&mut shop, 2);
     assert_eq!(host.feed(&shop.sale), [(customer, vec![7, 2])]);
     assert!(host.accepts(Service::SeparateCustomer { customer }));
@@ -157,20 +118,12 @@ fn envelope_number_that_a_restore_reuses_gets_another_customer() {
 fn id_survives_the_correction_of_an_unpaid_order_with_a_new_subject() {
     let (mut shop, mut host, order) = (Shop::new(""), Host::new(), OrderId(77));
     let [old, contact] = [1, 2].map(|key: u8| {
-        let mut contact = envelope(&key.to_string(), |tags, tag| {
-            (tags.mail, tags.subject) = (tag, tag)
-        });
+        let mut contact = envelope(&key.to_string(), |tags, tag| (tags.mail, tags.subject) = (tag, tag));
         Arc::make_mut(&mut contact).sealed = vec![key];
         contact
     });
     let replaces = old.fingerprint();
-    shop.run(Service::DescribeCheckout {
-        order,
-        hold: None,
-        contact: Some(old),
-        holders: Vec::new(),
-        group: 0,
-    });
+    shop.run(Service::DescribeCheckout { order, hold: None, contact: Some(old), holders: Vec::new(), group: 0 });
     let id = host.feed(&shop.sale)[0].0;
     let correction = Correction {
         order,

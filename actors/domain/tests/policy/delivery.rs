@@ -14,19 +14,13 @@ use crate::policy::shop::{NEWEST_LEVEL, Shop};
 use crate::policy::vault::envelope;
 
 fn set_default(shop: &mut Shop, name: &str) {
-    shop.run(SetDefaultEmail {
-        destination: name.into(),
-    });
+    shop.run(SetDefaultEmail { destination: name.into() });
 }
 
 fn buy_with_address(shop: &mut Shop) -> OrderId {
     let order = shop.buy(1, "");
     let contact = Some(envelope("old", |tags, tag| tags.mail = tag));
-    shop.run(DescribeOrder {
-        order,
-        contact,
-        referral: String::new(),
-    });
+    shop.run(DescribeOrder { order, contact, referral: String::new() });
     order
 }
 
@@ -52,25 +46,13 @@ fn with_undelivered() -> (Shop, Attempts) {
             ..Default::default()
         }]
     });
-    let attempts = Attempts {
-        destination: "mail".into(),
-        next: 2,
-        retrying,
-        failed,
-        ..Attempts::default()
-    };
-    shop.run(RecordAttempts {
-        attempts: attempts.clone(),
-    });
+    let attempts = Attempts { destination: "mail".into(), next: 2, retrying, failed, ..Attempts::default() };
+    shop.run(RecordAttempts { attempts: attempts.clone() });
     (shop, attempts)
 }
 
 fn select(sequence: u32) -> Resolution {
-    Resolution {
-        destination: "mail".into(),
-        sequence: Some(sequence),
-        ..Resolution::default()
-    }
+    Resolution { destination: "mail".into(), sequence: Some(sequence), ..Resolution::default() }
 }
 
 #[test]
@@ -86,11 +68,9 @@ fn an_event_from_before_the_upgrade_emails_nobody() {
 fn the_default_applies_while_the_policy_has_no_list() {
     let mut shop = Shop::new("");
     set_default(&mut shop, "relay");
-    for (policy, expected) in [
-        ("notifications = []", &[][..]),
-        ("notifications = ['mail']", &["mail"]),
-        ("transfer = 'gift'", &["relay"]),
-    ] {
+    for (policy, expected) in
+        [("notifications = []", &[][..]), ("notifications = ['mail']", &["mail"]), ("transfer = 'gift'", &["relay"])]
+    {
         shop.set_policy(policy);
         assert_eq!(destinations(&shop), expected);
         shop.run(Command::ReopenSale);
@@ -122,15 +102,9 @@ fn undelivered_messages_survive_a_new_default_and_a_policy_that_names_it() {
 fn a_correction_queues_the_same_message_and_no_other() {
     let (mut shop, attempts) = with_undelivered();
     let contact = Some(envelope("new", |tags, tag| tags.mail = tag));
-    let resolution = Resolution {
-        contact: contact.clone(),
-        ..select(1)
-    };
+    let resolution = Resolution { contact: contact.clone(), ..select(1) };
     shop.run(ResolveMessages { resolution });
-    assert_eq!(
-        shop.sale.contact(attempts.failed[0].order.unwrap()),
-        contact.as_ref()
-    );
+    assert_eq!(shop.sale.contact(attempts.failed[0].order.unwrap()), contact.as_ref());
     assert_eq!(cursor(&shop).oldest_waiting(), 0);
     assert_eq!(cursor(&shop).failed_count(), 0);
     assert_eq!(shop.sale.outbox_len(), 2);
@@ -139,23 +113,12 @@ fn a_correction_queues_the_same_message_and_no_other() {
 #[test]
 fn a_late_record_undoes_neither_a_dismissal_nor_a_redelivery() {
     let (mut shop, attempts) = with_undelivered();
-    let late = RecordAttempts {
-        attempts: Attempts {
-            from: 2,
-            ..attempts
-        },
-    };
-    let resolution = Resolution {
-        is_dismissal: true,
-        ..select(2)
-    };
+    let late = RecordAttempts { attempts: Attempts { from: 2, ..attempts } };
+    let resolution = Resolution { is_dismissal: true, ..select(2) };
     shop.run(ResolveMessages { resolution });
     shop.run(late.clone());
     assert_eq!(shop.sale.pending_destinations().count(), 0);
-    shop.run(RewindPost {
-        destination: "mail".into(),
-        next: 0,
-    });
+    shop.run(RewindPost { destination: "mail".into(), next: 0 });
     shop.run(late);
     assert_eq!(cursor(&shop).next, 0);
     assert_eq!(cursor(&shop).failed_count(), 0);
@@ -177,10 +140,7 @@ fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
         ..Attempts::default()
     };
     shop.run(RecordAttempts { attempts });
-    let entries = shop
-        .sale
-        .outbox_of(0)
-        .map(|(index, entry)| (index, entry.delivered));
+    let entries = shop.sale.outbox_of(0).map(|(index, entry)| (index, entry.delivered));
     // Of the first order's two messages, only the resent one (index 2, sequence 3) is marked as delivered.
     assert_eq!(Vec::from_iter(entries), [(0, 0), (2, 1)]);
     assert!((0..3).all(|index| shop.sale.outbox_entry(index).unwrap().has_stable_id));

@@ -12,20 +12,12 @@ use crate::policy::shop::{DAY_MS, START_MS, Shop, parse_policy, parse_time};
 const HOUR_MS: u64 = 3_600_000;
 
 fn scan(gate: &str, at_ms: u64) -> Scan {
-    Scan {
-        id: at_ms,
-        at_ms,
-        gate: gate.into(),
-        is_exit: gate == "out",
-        ..Scan::default()
-    }
+    Scan { id: at_ms, at_ms, gate: gate.into(), is_exit: gate == "out", ..Scan::default() }
 }
 
 /// Returns whether `rules` admit the last scan of a ticket of type `kind`, given its earlier scans.
 fn check_entry(rules: &str, kind: &str, scans: &[Scan]) -> Result<(), EntryViolation> {
-    let entry = parse_policy(&format!("time_zone = \"Europe/Berlin\"\nentry = {rules}"))
-        .unwrap()
-        .entry;
+    let entry = parse_policy(&format!("time_zone = \"Europe/Berlin\"\nentry = {rules}")).unwrap().entry;
     let (last, before) = scans.split_last().unwrap();
     let section = Some(0);
     entry.evaluate(TicketClass { kind, section }, before, last)
@@ -35,10 +27,7 @@ fn check_entry(rules: &str, kind: &str, scans: &[Scan]) -> Result<(), EntryViola
 #[test]
 #[ignore = "external-data: needs ../shared/data/tickets"]
 fn entry_rules_match_the_pretix_cases() {
-    let file = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../../shared/data/tickets/checkin_rules.json"
-    );
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../shared/data/tickets/checkin_rules.json");
     let text = std::fs::read_to_string(file).unwrap();
     let cases = serde_json::from_str::<Value>(&text).unwrap()["cases"].take();
     assert_eq!(cases.as_array().unwrap().len(), 12);
@@ -54,11 +43,8 @@ fn entry_rules_match_the_pretix_cases() {
         };
         let vars = &case["vars"];
         let now_ms = parse_time(case["now"].as_str().unwrap()).unwrap() as u64;
-        let ago_ms = vars["minutes_since_last_entry"]
-            .as_u64()
-            .map_or(DAY_MS, |minutes| minutes * 60_000);
-        let mut scans =
-            vec![scan("a", now_ms - ago_ms); vars["entries_number"].as_u64().unwrap_or(0) as usize];
+        let ago_ms = vars["minutes_since_last_entry"].as_u64().map_or(DAY_MS, |minutes| minutes * 60_000);
+        let mut scans = vec![scan("a", now_ms - ago_ms); vars["entries_number"].as_u64().unwrap_or(0) as usize];
         scans.push(scan("a", now_ms));
         assert_eq!(
             check_entry(rules, &vars["product"].to_string(), &scans).is_ok(),
@@ -72,49 +58,22 @@ fn entry_rules_match_the_pretix_cases() {
 #[test]
 fn refusal_reports_the_closest_matching_rule() {
     let rules = r#"[{ types = "press" }, { types = "adult", doors = "north" }, { types = "adult", from = 2026-09-04T19:00:00Z }]"#;
-    assert_eq!(
-        check_entry(rules, "adult", &[scan("North-2", START_MS)]),
-        Ok(())
-    );
-    assert_eq!(
-        check_entry(rules, "adult", &[scan("northwest", START_MS)]),
-        Err(EntryViolation::Door { rule: 1 })
-    );
-    assert_eq!(
-        check_entry(rules, "adult", &[scan("north", 1), scan("south", START_MS)]),
-        Err(EntryViolation::Used)
-    );
-    assert_eq!(
-        check_entry(rules, "child", &[scan("north", START_MS)]),
-        Err(EntryViolation::NoRule)
-    );
-    assert_eq!(
-        check_entry("{ sections = \"B\" }", "adult", &[scan("a", 1)]),
-        Err(EntryViolation::NoRule)
-    );
+    assert_eq!(check_entry(rules, "adult", &[scan("North-2", START_MS)]), Ok(()));
+    assert_eq!(check_entry(rules, "adult", &[scan("northwest", START_MS)]), Err(EntryViolation::Door { rule: 1 }));
+    assert_eq!(check_entry(rules, "adult", &[scan("north", 1), scan("south", START_MS)]), Err(EntryViolation::Used));
+    assert_eq!(check_entry(rules, "child", &[scan("north", START_MS)]), Err(EntryViolation::NoRule));
+    assert_eq!(check_entry("{ sections = \"B\" }", "adult", &[scan("a", 1)]), Err(EntryViolation::NoRule));
 }
 
 #[test]
 fn reentry_needs_an_exit_scan_and_can_be_limited() {
     let check_path = |gates: &str| {
-        let scans: Vec<Scan> = gates
-            .split(' ')
-            .zip(1..)
-            .map(|(gate, at_ms)| scan(gate, at_ms))
-            .collect();
+        let scans: Vec<Scan> = gates.split(' ').zip(1..).map(|(gate, at_ms)| scan(gate, at_ms)).collect();
         check_entry("{ in_and_out = true, times = 2 }", "", &scans)
     };
     assert_eq!(
-        [
-            check_path("in in"),
-            check_path("in out in"),
-            check_path("in out in out in")
-        ],
-        [
-            Err(EntryViolation::Inside),
-            Ok(()),
-            Err(EntryViolation::Used)
-        ]
+        [check_path("in in"), check_path("in out in"), check_path("in out in out in")],
+        [Err(EntryViolation::Inside), Ok(()), Err(EntryViolation::Used)]
     );
 }
 
@@ -127,10 +86,7 @@ fn festival_day_ends_at_its_local_hour_across_a_clock_change() {
             let previous_evening = scan("a", six_ms - 10 * HOUR_MS);
             check_entry(rules, "", &[previous_evening, scan("a", at_ms)])
         };
-        assert_eq!(
-            [reenter(six_ms - 1), reenter(six_ms)],
-            [Err(EntryViolation::UsedToday), Ok(())]
-        );
+        assert_eq!([reenter(six_ms - 1), reenter(six_ms)], [Err(EntryViolation::UsedToday), Ok(())]);
     }
 }
 
@@ -144,18 +100,10 @@ fn conflicts_are_independent_of_upload_order_and_repeats() {
             let gate = ["north", "out", "east", "south"][at];
             let mut scan = scan(gate, shop.now_ms - HOUR_MS + at as u64);
             scan.is_offline = true;
-            shop.run(Service::RecordScan {
-                ticket,
-                generation: 0,
-                scan,
-            });
+            shop.run(Service::RecordScan { ticket, generation: 0, scan });
         }
-        let gates: Vec<_> = shop
-            .sale
-            .conflicts(ticket)
-            .into_iter()
-            .map(|it| [it.earlier.unwrap().gate, it.scan.gate])
-            .collect();
+        let gates: Vec<_> =
+            shop.sale.conflicts(ticket).into_iter().map(|it| [it.earlier.unwrap().gate, it.scan.gate]).collect();
         // In time order, the holder enters, leaves and enters again. Only the fourth scan is a second entry without an
         // exit.
         assert_eq!(gates, [["east", "south"]]);
@@ -164,18 +112,9 @@ fn conflicts_are_independent_of_upload_order_and_repeats() {
 
 /// Records an entry scan of the first ticket, and returns whether the sale accepted it.
 fn record(shop: &mut Shop, id: u64, is_offline: bool) -> bool {
-    let scan = Scan {
-        id,
-        is_offline,
-        ..scan("north", shop.now_ms)
-    };
+    let scan = Scan { id, is_offline, ..scan("north", shop.now_ms) };
     let ticket = TicketNumber::default();
-    shop.apply(Service::RecordScan {
-        ticket,
-        generation: 0,
-        scan,
-    })
-    .is_ok()
+    shop.apply(Service::RecordScan { ticket, generation: 0, scan }).is_ok()
 }
 
 #[test]
@@ -194,10 +133,7 @@ fn undone_scan_stays_undone_whenever_it_is_uploaded() {
     assert!(record(&mut shop, 3, false));
     let scan = Some((1, "north".to_owned()));
     shop.run(Service::UndoScan { ticket, scan });
-    assert!(
-        !record(&mut shop, 4, false),
-        "a repeated undo leaves the new scan"
-    );
+    assert!(!record(&mut shop, 4, false), "a repeated undo leaves the new scan");
 }
 
 #[test]

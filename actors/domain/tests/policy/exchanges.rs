@@ -34,12 +34,8 @@ fn open(level: u32, rule: &str, policy: &str) -> Shop {
 
 /// Returns the total that buyers have paid, net of refunds.
 fn spent(shop: &Shop) -> i64 {
-    let is_payment = |account| {
-        matches!(
-            account,
-            Account::Held { .. } | Account::Partner { .. } | Account::RefundsDue { .. }
-        )
-    };
+    let is_payment =
+        |account| matches!(account, Account::Held { .. } | Account::Partner { .. } | Account::RefundsDue { .. });
     let balances = shop.sale.ledger().balances();
     let payments = balances.filter(|leg| is_payment(leg.account));
     payments.map(|leg| leg.amount).sum()
@@ -48,43 +44,20 @@ fn spent(shop: &Shop) -> i64 {
 /// Makes a deal (an exchange or resale, which creates a new order) for which the partner collects the payment.
 fn make_deal(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderId, Rejection> {
     let order = OrderId(shop.next_id());
-    let payer = Payer::Partner {
-        reference: charge().reference,
-        most: i64::MAX,
-    };
-    let ask = MakeDeal {
-        order,
-        hold: hold.unwrap_or(HoldId(order.0)),
-        buyer: BuyerId(1),
-        deal,
-        payer,
-    };
+    let payer = Payer::Partner { reference: charge().reference, most: i64::MAX };
+    let ask = MakeDeal { order, hold: hold.unwrap_or(HoldId(order.0)), buyer: BuyerId(1), deal, payer };
     shop.apply(Service::MakeDeal { ask }).map(|()| order)
 }
 
 /// Exchanges the ticket at index `place` of the order `old` by naming the new seat.
-fn exchange_by_seats(
-    shop: &mut Shop,
-    old: OrderId,
-    place: u16,
-    section: u16,
-) -> Result<OrderId, Rejection> {
-    let seats = vec![SeatRun {
-        section,
-        count: 1,
-        first: 0,
-    }];
+fn exchange_by_seats(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<OrderId, Rejection> {
+    let seats = vec![SeatRun { section, count: 1, first: 0 }];
     let places = vec![place];
     make_deal(shop, Deal::Move { old, places, seats }, None)
 }
 
 /// Exchanges a ticket by holding the new seat first.
-fn exchange_by_hold(
-    shop: &mut Shop,
-    old: OrderId,
-    place: u16,
-    section: u16,
-) -> Result<OrderId, Rejection> {
+fn exchange_by_hold(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<OrderId, Rejection> {
     let hold = shop.hold(section, 1, "");
     let places = vec![place];
     make_deal(shop, Deal::Exchange { old, places }, Some(hold))
@@ -93,30 +66,15 @@ fn exchange_by_hold(
 /// Returns a ticket's price, rounded down to the price list's step.
 fn face_value(shop: &Shop, order: OrderId, place: u16) -> i64 {
     let tickets = shop.sale.tickets(order).unwrap();
-    let at = tickets
-        .iter()
-        .position(|it| it.number.place == place)
-        .unwrap();
+    let at = tickets.iter().position(|it| it.number.place == place).unwrap();
     shop.sale.price_of_order(order).unwrap().price.tickets[at].price / 5 * 5
 }
 
 /// Resells a ticket to its own buyer at face value. `_section` gives it the same signature as the exchanges.
-fn resell_to_self(
-    shop: &mut Shop,
-    order: OrderId,
-    place: u16,
-    _section: u16,
-) -> Result<OrderId, Rejection> {
-    let ticket = TicketNumber {
-        place,
-        ..shop.sale.tickets(order)?[0].number
-    };
+fn resell_to_self(shop: &mut Shop, order: OrderId, place: u16, _section: u16) -> Result<OrderId, Rejection> {
+    let ticket = TicketNumber { place, ..shop.sale.tickets(order)?[0].number };
     let price = face_value(shop, order, place);
-    shop.apply(Service::OfferTicket {
-        order,
-        place,
-        price: Some(price),
-    })?;
+    shop.apply(Service::OfferTicket { order, place, price: Some(price) })?;
     make_deal(shop, Deal::Resale { ticket, price }, None)
 }
 
@@ -125,11 +83,7 @@ fn resell(shop: &mut Shop, order: OrderId, place: u16, price: i64) -> OrderId {
     let tickets = shop.sale.tickets(order).unwrap();
     let mut numbers = tickets.into_iter().map(|it| it.number);
     let ticket = numbers.find(|it| it.place == place).unwrap();
-    shop.run(Service::OfferTicket {
-        order,
-        place,
-        price: Some(price),
-    });
+    shop.run(Service::OfferTicket { order, place, price: Some(price) });
     let new = shop.deal(Deal::Resale { ticket, price }, 0).unwrap();
     if price > 0 { shop.pay(new) } else { new }
 }
@@ -149,14 +103,9 @@ fn cancel_event(shop: &mut Shop) {
 /// Restricts the nth rule to the nth list of sections, as weekday prices do with time slots.
 fn limit_rules(shop: &mut Shop, sections: &[&[u16]]) {
     let mut list = shop.sale.price_list().unwrap().1.list.clone();
-    list.terms = list
-        .terms
-        .for_event(|at, _| (sections.get(at).map_or(vec![], |it| it.to_vec()), false));
+    list.terms = list.terms.for_event(|at, _| (sections.get(at).map_or(vec![], |it| it.to_vec()), false));
     let source = "by section".into();
-    shop.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
-        list,
-        source,
-    })));
+    shop.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source })));
 }
 
 /// Returns what one more ticket would cost with the code `X`, which shows whether the code has a use left.
@@ -172,20 +121,10 @@ fn an_equal_seat_costs_nothing_more() {
     // expired. The exchange must preserve it anyway.
     for (rule, tickets, code, surcharge_at_level_2) in [
         (&*format!("{HALF_OFF}, uses = 1"), 1, "X", 5_000),
-        (
-            &format!("{HALF_OFF}, budget = 100, reopens = false"),
-            2,
-            "X",
-            5_000,
-        ),
+        (&format!("{HALF_OFF}, budget = 100, reopens = false"), 2, "X", 5_000),
         (BUNDLE, 4, "", 8_000),
         ("kind = 'percent', off = 10, min_count = 5", 5, "", 5_000),
-        (
-            "kind = 'percent', off = 20, until = 2026-07-20T00:00:00Z",
-            1,
-            "",
-            2_000,
-        ),
+        ("kind = 'percent', off = 20, until = 2026-07-20T00:00:00Z", 1, "", 2_000),
     ] {
         for exchange in [exchange_by_seats, exchange_by_hold] {
             let extra = [3, 2].map(|level| {
@@ -242,14 +181,9 @@ fn split_orders_are_one_use_until_the_last_ticket_is_returned() {
 
 #[test]
 fn the_last_ticket_of_a_split_bundle_costs_its_list_price() {
-    for (level, splits, last_ticket_price) in [
-        (
-            3,
-            &[exchange_by_seats, exchange_by_hold, resell_to_self][..],
-            10_000,
-        ),
-        (2, &[resell_to_self], 8_000),
-    ] {
+    for (level, splits, last_ticket_price) in
+        [(3, &[exchange_by_seats, exchange_by_hold, resell_to_self][..], 10_000), (2, &[resell_to_self], 8_000)]
+    {
         // Split the bundle into four orders, and keep either the original order or the newest one until last.
         for (split, last_index) in splits.iter().flat_map(|split| [(split, 0), (split, 3)]) {
             let mut shop = open(level, BUNDLE, "transfer = 'free'");
@@ -294,9 +228,7 @@ fn a_cheaper_ticket_refunds_the_difference_by_the_tiers() {
 fn an_exchange_refunds_fees_only_if_a_return_would() {
     let prices = "currency = 'EUR'\ntype.id = 'adult'\nprices = { A = 100, B = 200, C = 0 }\nfee = { name = 'Booking', amount = 3 }";
     for (with_fees, refund) in [(false, 10_000), (true, 10_300)] {
-        let policy = format!(
-            "{EXCHANGE}returns.refund_tiers.before = 0\nreturns.booking_fees_too = {with_fees}"
-        );
+        let policy = format!("{EXCHANGE}returns.refund_tiers.before = 0\nreturns.booking_fees_too = {with_fees}");
         let mut shop = Shop::at_level(NEWEST_LEVEL, prices, &policy);
         let old = shop.buy(1, "");
         exchange_by_seats(&mut shop, old, 0, 2).unwrap();
@@ -322,27 +254,18 @@ fn a_newer_policy_does_not_apply_after_exchanges_or_resales() {
 
 #[test]
 fn a_later_slot_does_not_reopen_a_tier() {
-    let tiers =
-        "returns.refund_tiers = [{ before = '7 days' }, { before = '2 days', percent = 50 }]";
+    let tiers = "returns.refund_tiers = [{ before = '7 days' }, { before = '2 days', percent = 50 }]";
     let mut policy = parse_policy(&format!("{EXCHANGE}{tiers}")).unwrap();
     let starts_ms = START_MS + 30 * DAY_MS;
-    policy.inventory.slots.push(Slot {
-        section: 1,
-        starts_ms,
-        sold_until_ms: starts_ms,
-    });
+    policy.inventory.slots.push(Slot { section: 1, starts_ms, sold_until_ms: starts_ms });
     // The ticket moves to a slot 30 days later. Its refund is still limited by the tier that applied at the exchange:
     // all, half, or nothing.
     for (days_left, net) in [(8, Some(0)), (7, Some(10_000)), (1, None)] {
         let mut shop = open(NEWEST_LEVEL, HALF_OFF, "");
-        shop.run(Service::SetPolicy {
-            policy: Arc::new(policy.clone()),
-        });
+        shop.run(Service::SetPolicy { policy: Arc::new(policy.clone()) });
         let old = shop.buy(1, "");
         shop.now_ms = START_MS - days_left * DAY_MS;
-        let new = (0..2).fold(old, |order, _| {
-            exchange_by_seats(&mut shop, order, 0, 1).unwrap()
-        });
+        let new = (0..2).fold(old, |order, _| exchange_by_seats(&mut shop, order, 0, 1).unwrap());
         shop.now_ms = START_MS + DAY_MS;
         assert_eq!(shop.refund(new, &[]).ok().map(|_| spent(&shop)), net);
     }
@@ -354,8 +277,5 @@ fn an_exchange_into_a_section_whose_entry_has_ended_is_refused() {
     let mut shop = open(NEWEST_LEVEL, HALF_OFF, policy);
     let (old, until_ms) = (shop.buy(1, ""), START_MS + 3_600_000);
     shop.now_ms = until_ms;
-    assert_eq!(
-        exchange_by_seats(&mut shop, old, 0, 1),
-        Err(Rejection::EntryEnded { until_ms })
-    );
+    assert_eq!(exchange_by_seats(&mut shop, old, 0, 1), Err(Rejection::EntryEnded { until_ms }));
 }

@@ -18,12 +18,7 @@ use crate::policy::test_event::{BasketItem, TestEvent, at, file};
 
 const SPRING: &str = "2083-03-02T10:00Z";
 /// The places that one weekend pass occupies, by section.
-const WEEKEND: [(&str, u16); 4] = [
-    ("Weekend", 1),
-    ("Friday", 1),
-    ("Saturday", 1),
-    ("Sunday", 1),
-];
+const WEEKEND: [(&str, u16); 4] = [("Weekend", 1), ("Friday", 1), ("Saturday", 1), ("Sunday", 1)];
 
 pub fn festival(rules: SaleRules) -> TestEvent {
     TestEvent::example("festival", rules, SPRING).open()
@@ -36,20 +31,14 @@ fn default_festival() -> TestEvent {
 #[test]
 fn weekend_pass_is_one_ticket_that_takes_a_place_on_each_day() {
     let mut event = default_festival();
-    let items = [("Friday", 1), ("Weekend", 2), ("Camping", 1)]
-        .map(|(name, count)| event.standing(name, count));
+    let items = [("Friday", 1), ("Weekend", 2), ("Camping", 1)].map(|(name, count)| event.standing(name, count));
     let order = event.buy(&items).unwrap();
     // Two passes, a day ticket, camping, and a fee on each of the four.
     assert_eq!(event.total(order), 100 * (2 * 180 + 80 + 35 + 4 * 2));
     let tickets = event.sale.tickets(order).unwrap();
-    let places = tickets
-        .iter()
-        .map(|it| event.sale.places_of_ticket(it).len());
+    let places = tickets.iter().map(|it| event.sale.places_of_ticket(it).len());
     assert_eq!(places.collect::<Vec<_>>(), [4, 4, 1, 1]);
-    assert_eq!(
-        ["Friday", "Sunday", "Weekend"].map(|name| event.left(name)),
-        [1997, 1998, 1198]
-    );
+    assert_eq!(["Friday", "Sunday", "Weekend"].map(|name| event.left(name)), [1997, 1998, 1198]);
     let earned = event.sale.image().earnings().earned;
     let earned = earned.iter().map(|it| (it.tickets, it.amount / 100));
     assert_eq!(earned.collect::<Vec<_>>(), [(2, 360), (1, 80), (1, 35)]);
@@ -64,70 +53,31 @@ fn weekend_pass_is_one_ticket_that_takes_a_place_on_each_day() {
 
 #[test]
 fn sold_out_day_rejects_passes_without_holding_anything() {
-    let mut event = festival(SaleRules {
-        hold_seats_max: 1000,
-        ..SaleRules::default()
-    });
+    let mut event = festival(SaleRules { hold_seats_max: 1000, ..SaleRules::default() });
     event.hold(&[event.standing("Saturday", 1000)]).unwrap();
     event.hold(&[event.standing("Saturday", 999)]).unwrap();
     assert_eq!(event.left("Weekend"), 1);
     let before = event.sale.counts().free;
-    let result = event.hold(&[
-        event.standing("VIP weekend", 1),
-        event.standing("Weekend", 1),
-    ]);
-    assert!(
-        matches!(
-            result,
-            Err(SoldOut {
-                free: 0,
-                held: 1999,
-                ..
-            })
-        ),
-        "{result:?}"
-    );
+    let result = event.hold(&[event.standing("VIP weekend", 1), event.standing("Weekend", 1)]);
+    assert!(matches!(result, Err(SoldOut { free: 0, held: 1999, .. })), "{result:?}");
     assert_eq!(event.sale.counts().free, before);
 }
 
 #[test]
 fn buyer_limit_counts_tickets_and_channel_quota_counts_admissions() {
-    let floor = ChannelRules {
-        channel: ChannelId(2),
-        floor: 6_060,
-        cap: u32::MAX,
-        hold_ttl_ms: 0,
-    };
-    let mut event = festival(SaleRules {
-        buyer_limit: 3,
-        hold_seats_max: 3,
-        channels: vec![floor],
-        ..SaleRules::default()
-    });
+    let floor = ChannelRules { channel: ChannelId(2), floor: 6_060, cap: u32::MAX, hold_ttl_ms: 0 };
+    let mut event =
+        festival(SaleRules { buyer_limit: 3, hold_seats_max: 3, channels: vec![floor], ..SaleRules::default() });
     // Days and tables have 6,072 places. Channel 2's `floor` reserves all but twelve, and a pass uses three.
-    let order = event
-        .buy(&[event.standing("Weekend", 3), event.standing("Camping", 3)])
-        .unwrap();
+    let order = event.buy(&[event.standing("Weekend", 3), event.standing("Camping", 3)]).unwrap();
     assert_eq!(event.sale.channel_left(ChannelId(1)), 3);
-    assert_eq!(
-        event.hold(&[event.standing("Friday", 1)]),
-        Err(LimitPerBuyer {
-            limit: 3,
-            already: 3
-        })
-    );
+    assert_eq!(event.hold(&[event.standing("Friday", 1)]), Err(LimitPerBuyer { limit: 3, already: 3 }));
     event.buyer = 2;
-    assert_eq!(
-        event.hold(&[event.standing("Weekend", 2)]),
-        Err(ChannelQuota { left: 3 })
-    );
+    assert_eq!(event.hold(&[event.standing("Weekend", 2)]), Err(ChannelQuota { left: 3 }));
     event.refund(order, &[0, 3]).unwrap();
     event.buy(&[event.standing("Weekend", 2)]).unwrap();
     event.buyer = 1;
-    assert_eq!(
-        event.hold(&[event.standing("Friday", 1)]),
-        Err(ChannelQuota { left: 0 })
-    );
+    assert_eq!(event.hold(&[event.standing("Friday", 1)]), Err(ChannelQuota { left: 0 }));
 }
 
 #[test]
@@ -135,25 +85,13 @@ fn waiting_room_pass_counts_tickets_and_is_credited_on_release() {
     let mut event = TestEvent::example("festival", SaleRules::default(), SPRING);
     let plan = crate::policy::walk::room(event.now_ms, 2);
     event.run(Command::OpenRoom(Box::new(plan)));
-    event.run(Command::JoinRoom {
-        visitor: VisitorId(1),
-        class: 0,
-        party: 1,
-    });
+    event.run(Command::JoinRoom { visitor: VisitorId(1), class: 0, party: 1 });
     event.now_ms += 2_000;
     event.run(Command::ReleaseVisitors { up_to: 1 });
-    let hold = event
-        .hold(&[event.standing("Weekend", 2), event.standing("Camping", 2)])
-        .unwrap();
-    assert_eq!(
-        event.hold(&[event.standing("Friday", 1)]),
-        Err(PassSpent { left: 0 })
-    );
+    let hold = event.hold(&[event.standing("Weekend", 2), event.standing("Camping", 2)]).unwrap();
+    assert_eq!(event.hold(&[event.standing("Friday", 1)]), Err(PassSpent { left: 0 }));
     event.run(Command::ReleaseHold { hold });
-    assert_eq!(
-        event.hold(&[event.standing("Friday", 3)]),
-        Err(PassSpent { left: 2 })
-    );
+    assert_eq!(event.hold(&[event.standing("Friday", 3)]), Err(PassSpent { left: 2 }));
 }
 
 #[test]
@@ -161,23 +99,11 @@ fn returned_pass_frees_its_days_and_cannot_leave_camping_alone() {
     let mut event = default_festival();
     let (camping, day) = (event.section("Camping"), event.standing("Friday", 1));
     let alone = Err(AdditionAlone { section: camping });
-    assert_eq!(
-        event.buy(&[day.clone(), BasketItem::Standing(camping, 1)]),
-        alone
-    );
-    let order = event
-        .buy(&[
-            event.standing("Weekend", 2),
-            day,
-            BasketItem::Standing(camping, 1),
-        ])
-        .unwrap();
+    assert_eq!(event.buy(&[day.clone(), BasketItem::Standing(camping, 1)]), alone);
+    let order = event.buy(&[event.standing("Weekend", 2), day, BasketItem::Standing(camping, 1)]).unwrap();
     // Tickets 0 and 1 are the passes, at 180.00 each. Ticket 3 is camping, at 35.00.
     assert_eq!(event.refund(order, &[0]), Ok(18_000));
-    assert_eq!(
-        ["Friday", "Sunday", "Weekend"].map(|name| event.left(name)),
-        [1998, 1999, 1199]
-    );
+    assert_eq!(["Friday", "Sunday", "Weekend"].map(|name| event.left(name)), [1998, 1999, 1199]);
     assert_eq!(event.refund(order, &[1]), alone.map(|_: OrderId| 0));
     assert_eq!(event.refund(order, &[1, 3]), Ok(21_500));
     assert_eq!(event.sale.counts().sold, 1);
@@ -187,23 +113,13 @@ fn returned_pass_frees_its_days_and_cannot_leave_camping_alone() {
 #[test]
 fn hold_releases_only_whole_tickets() {
     let mut event = default_festival();
-    let hold = event
-        .hold(&[event.standing("Weekend", 2), event.standing("Friday", 1)])
-        .unwrap();
+    let hold = event.hold(&[event.standing("Weekend", 2), event.standing("Friday", 1)]).unwrap();
     let mut release = |places: &[(&str, u16)]| {
         let seats = SeatRuns::from_slice(&event.runs(places));
         event.apply(Command::ReleaseSeats { hold, seats }).map(drop)
     };
-    for partial in [
-        &[("Weekend", 1)][..],
-        &[("Sunday", 1)],
-        &[("Friday", 2)],
-        &WEEKEND[..3],
-    ] {
-        assert!(
-            matches!(release(partial), Err(NotWhole { .. })),
-            "{partial:?}"
-        );
+    for partial in [&[("Weekend", 1)][..], &[("Sunday", 1)], &[("Friday", 2)], &WEEKEND[..3]] {
+        assert!(matches!(release(partial), Err(NotWhole { .. })), "{partial:?}");
     }
     release(&WEEKEND).unwrap();
     release(&[("Friday", 1)]).unwrap();
@@ -216,31 +132,17 @@ fn day_ticket_upgrades_to_a_pass_that_is_resold_with_its_days() {
     let policy = format!("transfer = 'face value'\n{}", file("policies", "festival"));
     event.set_policy(&policy).unwrap();
     let old = event.buy(&[event.standing("Friday", 1)]).unwrap();
-    let move_to = |seats| Deal::Move {
-        old,
-        places: Vec::new(),
-        seats,
-    };
-    assert!(matches!(
-        event.deal(move_to(event.runs(&WEEKEND[..1])), None),
-        Err(NotWhole { .. })
-    ));
+    let move_to = |seats| Deal::Move { old, places: Vec::new(), seats };
+    assert!(matches!(event.deal(move_to(event.runs(&WEEKEND[..1])), None), Err(NotWhole { .. })));
     let order = event.deal(move_to(event.runs(&WEEKEND)), None).unwrap();
     assert_eq!((event.total(order), event.sale.counts().sold), (18_200, 4));
 
-    event.run(Service::OfferTicket {
-        order,
-        place: 0,
-        price: Some(18_000),
-    });
+    event.run(Service::OfferTicket { order, place: 0, price: Some(18_000) });
     let ticket = event.sale.tickets(order).unwrap()[0].number;
     event.buyer = 2;
     let price = 18_000;
     let resold = event.deal(Deal::Resale { ticket, price }, None).unwrap();
-    assert_eq!(
-        event.sale.order(resold).unwrap().seats.as_slice(),
-        event.runs(&WEEKEND)
-    );
+    assert_eq!(event.sale.order(resold).unwrap().seats.as_slice(), event.runs(&WEEKEND));
     assert_eq!(event.sale.counts().sold, 4);
 }
 
@@ -248,85 +150,46 @@ fn day_ticket_upgrades_to_a_pass_that_is_resold_with_its_days() {
 fn camping_does_not_stand_in_for_a_ticket_in_an_exchange() {
     let mut event = default_festival();
     let old = event.buy(&[event.standing("Weekend", 2)]).unwrap();
-    let hold = event
-        .hold(&[event.standing("Weekend", 1), event.standing("Camping", 1)])
-        .unwrap();
-    let deal = Deal::Exchange {
-        old,
-        places: Vec::new(),
-    };
-    assert_eq!(
-        event.deal(deal, Some(hold)),
-        Err(ExchangeUneven { given: 2, taken: 1 })
-    );
+    let hold = event.hold(&[event.standing("Weekend", 1), event.standing("Camping", 1)]).unwrap();
+    let deal = Deal::Exchange { old, places: Vec::new() };
+    assert_eq!(event.deal(deal, Some(hold)), Err(ExchangeUneven { given: 2, taken: 1 }));
 }
 
 #[test]
 fn table_is_sold_and_returned_only_as_a_whole() {
     let mut event = default_festival();
     let section = event.section("Terrace");
-    for partial in [
-        BasketItem::Seats(section, 0..5),
-        BasketItem::Seats(section, 3..9),
-        BasketItem::Best(4, Vec::new()),
-    ] {
+    for partial in [BasketItem::Seats(section, 0..5), BasketItem::Seats(section, 3..9), BasketItem::Best(4, Vec::new())]
+    {
         assert_eq!(event.hold(&[partial]), Err(NotWhole { section }));
     }
-    let order = event
-        .buy(&[
-            BasketItem::Seats(section, 0..6),
-            BasketItem::Best(6, Vec::new()),
-        ])
-        .unwrap();
-    assert_eq!(
-        event.sale.order(order).unwrap().seats.as_slice(),
-        event.runs(&[("Terrace", 12)])
-    );
+    let order = event.buy(&[BasketItem::Seats(section, 0..6), BasketItem::Best(6, Vec::new())]).unwrap();
+    assert_eq!(event.sale.order(order).unwrap().seats.as_slice(), event.runs(&[("Terrace", 12)]));
     assert_eq!(event.refund(order, &[0]), Err(NotWhole { section }));
     assert_eq!(event.refund(order, &[6, 7, 8, 9, 10, 11]), Ok(6 * 14_000));
 }
 
 #[test]
 fn batch_is_limited_by_start_time_channel_and_count() {
-    let rules = SaleRules {
-        hold_seats_max: 300,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { hold_seats_max: 300, ..SaleRules::default() };
     let mut event = TestEvent::example("festival", rules, "2083-01-10T08:59Z").open();
     let section = event.section("Weekend");
     let weekend = |event: &TestEvent, count| [event.standing("Weekend", count)];
-    let not_on_sale_until = |text| {
-        Err(SectionNotOnSale {
-            section,
-            from_ms: at(text),
-        })
-    };
+    let not_on_sale_until = |text| Err(SectionNotOnSale { section, from_ms: at(text) });
     // The first batch is a presale of 300 passes in channel 2. The public batch opens a week later.
     event.channel = 2;
-    assert_eq!(
-        event.buy(&weekend(&event, 1)),
-        not_on_sale_until("2083-01-10T09:00Z")
-    );
+    assert_eq!(event.buy(&weekend(&event, 1)), not_on_sale_until("2083-01-10T09:00Z"));
     // Only VIP passes and tables are on sale, so a waiting room would admit visitors only for those.
     let (on_sale, on_sale_later) = event.sale.tickets_left(event.now_ms);
     assert_eq!((on_sale, on_sale_later), (150 + 72, 1_200 + 6_000));
     event.now_ms = at("2083-01-10T09:00Z");
     event.buy(&weekend(&event, 299)).unwrap();
-    assert_eq!(
-        event.buy(&[weekend(&event, 1), weekend(&event, 1)].concat()),
-        not_on_sale_until("2083-01-17T09:00Z")
-    );
+    assert_eq!(event.buy(&[weekend(&event, 1), weekend(&event, 1)].concat()), not_on_sale_until("2083-01-17T09:00Z"));
     event.channel = 1;
-    assert_eq!(
-        event.buy(&weekend(&event, 1)),
-        not_on_sale_until("2083-01-17T09:00Z")
-    );
+    assert_eq!(event.buy(&weekend(&event, 1)), not_on_sale_until("2083-01-17T09:00Z"));
     event.now_ms = at("2083-01-17T09:00Z");
     event.buy(&weekend(&event, 2)).unwrap();
-    assert!(matches!(
-        event.buy(&[event.standing("Friday", 1)]),
-        Err(SectionNotOnSale { .. })
-    ));
+    assert!(matches!(event.buy(&[event.standing("Friday", 1)]), Err(SectionNotOnSale { .. })));
 }
 
 #[test]
@@ -335,51 +198,27 @@ fn best_available_keeps_to_the_sections_that_are_on_sale() {
     let policy = "batch = { sections = 'A', from = 2083-04-01T00:00:00Z }";
     let mut event = TestEvent::new("festival", sketch, policy, SaleRules::default(), SPRING).open();
     let order = event.buy(&[BasketItem::Best(2, Vec::new())]).unwrap();
-    assert_eq!(
-        event.sale.order(order).unwrap().seats.as_slice(),
-        event.runs(&[("B", 2)])
-    );
-    let later = Err(SectionNotOnSale {
-        section: 0,
-        from_ms: at("2083-04-01T00:00Z"),
-    });
+    assert_eq!(event.sale.order(order).unwrap().seats.as_slice(), event.runs(&[("B", 2)]));
+    let later = Err(SectionNotOnSale { section: 0, from_ms: at("2083-04-01T00:00Z") });
     assert_eq!(event.buy(&[BasketItem::Best(1, Vec::new())]), later);
     assert_eq!(event.buy(&[BasketItem::Seats(0, 0..1)]), later);
 }
 
 #[test]
 fn only_the_corporate_channel_holds_many_tickets_for_weeks() {
-    let mut event = festival(SaleRules {
-        buyer_limit: 8,
-        ..SaleRules::default()
-    });
+    let mut event = festival(SaleRules { buyer_limit: 8, ..SaleRules::default() });
     let many = [event.standing("VIP weekend", 120)];
-    assert_eq!(
-        event.hold(&many),
-        Err(TooManySeats {
-            asked: 120,
-            max: 100
-        })
-    );
+    assert_eq!(event.hold(&many), Err(TooManySeats { asked: 120, max: 100 }));
     let own = event.hold(&[event.standing("Friday", 1)]).unwrap();
-    let longer = Command::ExtendHold {
-        hold: own,
-        ttl_ms: DAY_MS as u32,
-    };
+    let longer = Command::ExtendHold { hold: own, ttl_ms: DAY_MS as u32 };
     assert!(matches!(event.apply(longer), Err(ExtensionTooLong { .. })));
     // Channel 3 is the example's corporate channel.
     event.channel = 3;
     let hold = event.hold(&many).unwrap();
-    assert_eq!(
-        event.sale.hold(hold).unwrap().deadline_ms,
-        event.now_ms + 14 * DAY_MS
-    );
+    assert_eq!(event.sale.hold(hold).unwrap().deadline_ms, event.now_ms + 14 * DAY_MS);
     event.now_ms += 13 * DAY_MS;
     let order = event.confirm(hold).unwrap();
-    assert_eq!(
-        event.sale.partner_cash_flows(order),
-        [(event.now_ms, 120 * 39_200)]
-    );
+    assert_eq!(event.sale.partner_cash_flows(order), [(event.now_ms, 120 * 39_200)]);
 }
 
 #[test]
@@ -393,9 +232,7 @@ fn pass_is_fixed_while_it_has_tickets() {
     event.refund(order, &[]).unwrap();
     event.set_policy("").unwrap();
     assert_eq!(event.sale.issued_ticket_count(order), 1);
-    event
-        .set_policy(&policy.replace("2083-03-01", "2083-04-01"))
-        .unwrap();
+    event.set_policy(&policy.replace("2083-03-01", "2083-04-01")).unwrap();
     assert_eq!(event.left("Friday"), 0);
 }
 
@@ -419,37 +256,18 @@ fn policy_that_does_not_fit_the_plan_reports_the_cause() {
     let event = default_festival();
     for (policy, cause) in [
         ("tables = 'Friday'", "\"Friday\" has no seats"),
-        (
-            "pass = { section = 'Terrace', includes = 'Friday' }",
-            "\"Terrace\" has seats",
-        ),
-        (
-            "pass = { section = 'Weekend', includes = 'Weekend' }",
-            "cannot be both a pass and included in a pass",
-        ),
-        (
-            "pass = { section = 'Weekend', includes = [] }",
-            "must name a section",
-        ),
+        ("pass = { section = 'Terrace', includes = 'Friday' }", "\"Terrace\" has seats"),
+        ("pass = { section = 'Weekend', includes = 'Weekend' }", "cannot be both a pass and included in a pass"),
+        ("pass = { section = 'Weekend', includes = [] }", "must name a section"),
         ("addition = { section = 'Tents' }", "unknown name \"Tents\""),
-        (
-            "corporate = { channel = 1, hold = '60 days', tickets = 5 }",
-            "at most 45 days",
-        ),
-        (
-            "line = { stops = ['A', 'B'] }",
-            "no section like \"Coach 1 (A – B)\"",
-        ),
+        ("corporate = { channel = 1, hold = '60 days', tickets = 5 }", "at most 45 days"),
+        ("line = { stops = ['A', 'B'] }", "no section like \"Coach 1 (A – B)\""),
         ("slots = { lasts = '1 h' }", "need a time_zone"),
-        (
-            "groups = { types = 'crew', buyers = 1, within = '1 h' }",
-            "2",
-        ),
+        ("groups = { types = 'crew', buyers = 1, within = '1 h' }", "2"),
     ] {
         let error = event.parse_policy(policy).unwrap_err();
         assert!(error.contains(cause), "{policy}: {error}");
     }
-    let parsed = event
-        .parse_policy("[[pass]]\nsection = 'WEEKEND'\nincludes = ['sunday', 'friday', 'Friday']");
+    let parsed = event.parse_policy("[[pass]]\nsection = 'WEEKEND'\nincludes = ['sunday', 'friday', 'Friday']");
     assert_eq!(parsed.unwrap().inventory.passes[0].includes, [3, 5]);
 }

@@ -18,32 +18,17 @@ fn bought(level: u32) -> (Shop, OrderId) {
 }
 
 fn offer(shop: &mut Shop, order: OrderId, to: &str) -> u32 {
-    shop.run(Service::OfferGift {
-        order,
-        place: 0,
-        recipient: email(to),
-    });
+    shop.run(Service::OfferGift { order, place: 0, recipient: email(to) });
     gift_id(shop)
 }
 
 fn accept(order: OrderId, gift: u32) -> Service {
-    Service::AcceptGift {
-        order,
-        place: 0,
-        gift,
-        holder: Some(named("Bob")),
-        recipient: None,
-    }
+    Service::AcceptGift { order, place: 0, gift, holder: Some(named("Bob")), recipient: None }
 }
 
 fn end(shop: &mut Shop, order: OrderId, by_giver: bool) -> Result<(), Rejection> {
     let gift = gift_id(shop);
-    shop.apply(Service::EndGift {
-        order,
-        place: 0,
-        gift,
-        by_giver,
-    })
+    shop.apply(Service::EndGift { order, place: 0, gift, by_giver })
 }
 
 fn gift_id(shop: &Shop) -> u32 {
@@ -55,30 +40,18 @@ fn generation(shop: &Shop) -> u16 {
 }
 
 fn postpone(shop: &mut Shop) {
-    shop.run(Service::PostponeEvent {
-        starts_at_ms: START_MS + DAY_MS,
-        answer_until_ms: START_MS,
-    });
+    shop.run(Service::PostponeEvent { starts_at_ms: START_MS + DAY_MS, answer_until_ms: START_MS });
     shop.run(Service::SweepOrders);
 }
 
 #[test]
 fn code_changes_only_when_the_ticket_changes_hands() {
     let (mut shop, order) = bought(NEWEST_LEVEL);
-    shop.run(Service::DescribeTicket {
-        order,
-        place: 0,
-        holder: Some(named("Ada")),
-        medium: None,
-        by_staff: false,
-    });
+    shop.run(Service::DescribeTicket { order, place: 0, holder: Some(named("Ada")), medium: None, by_staff: false });
     let mistyped = offer(&mut shop, order, "Bbo");
     end(&mut shop, order, true).unwrap();
     let gift = offer(&mut shop, order, "Bob");
-    assert_eq!(
-        shop.apply(accept(order, mistyped)),
-        Err(Rejection::NotOnOffer)
-    );
+    assert_eq!(shop.apply(accept(order, mistyped)), Err(Rejection::NotOnOffer));
     assert_eq!((generation(&shop), shop.sale.recipient(FIRST)), (0, None));
 
     shop.run(accept(order, gift));
@@ -99,10 +72,7 @@ fn pending_gift_is_refunded_to_its_giver_and_its_invitee_gets_no_code() {
     let mut entries = (before..shop.sale.outbox_len()).filter_map(|it| shop.sale.outbox_entry(it));
     assert!(entries.all(|entry| !entry.topic.is_for_guest()));
     assert!(shop.refund(order, &[]).unwrap() > 0);
-    assert_eq!(
-        shop.apply(accept(order, gift)),
-        Err(Rejection::OrderCancelled)
-    );
+    assert_eq!(shop.apply(accept(order, gift)), Err(Rejection::OrderCancelled));
     assert_eq!(shop.sale.vault().live_count(), 0);
 }
 
@@ -111,12 +81,7 @@ fn released_gift_keeps_its_refund_even_if_its_recipient_is_erased() {
     for is_erased in [false, true] {
         let (mut shop, order) = bought(onsale_domain::Feature::OrderDetails.level());
         let paid = shop.sale.payment(order).unwrap().money.amount;
-        shop.run(Service::SendTicket {
-            order,
-            place: 0,
-            holder: None,
-            recipient: email("Bob"),
-        });
+        shop.run(Service::SendTicket { order, place: 0, holder: None, recipient: email("Bob") });
         shop.sale.raise_level(NEWEST_LEVEL);
         if is_erased {
             shop.run(Service::EraseEnvelopes { numbers: vec![0] });
@@ -134,21 +99,13 @@ fn released_gift_keeps_its_refund_even_if_its_recipient_is_erased() {
 #[test]
 fn only_gifts_after_the_upgrade_change_the_number() {
     let (mut shop, order) = bought(onsale_domain::Feature::OrderDetails.level());
-    shop.run(Service::SendTicket {
-        order,
-        place: 0,
-        holder: None,
-        recipient: email("Bob"),
-    });
+    shop.run(Service::SendTicket { order, place: 0, holder: None, recipient: email("Bob") });
     assert_eq!(shop.sale.number_generation(FIRST), 0);
     let before = shop.sale.export();
     shop.sale.raise_level(NEWEST_LEVEL);
     let after = shop.sale.export();
     shop.sale = onsale_domain::Sale::restore(after.clone()).unwrap();
-    assert_eq!(
-        (generation(&shop), shop.sale.number_generation(FIRST)),
-        (1, 0)
-    );
+    assert_eq!((generation(&shop), shop.sale.number_generation(FIRST)), (1, 0));
 
     for recorded in [&before, &after] {
         let mut merged = onsale_domain::Sale::restore(onsale_domain::state::SaleState {

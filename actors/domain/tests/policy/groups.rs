@@ -49,10 +49,7 @@ fn fourth_buyer_validates_the_whole_group() {
     let again = buy(&mut event, 1);
     assert_eq!(join(&mut event, again, "Anna's crew"), Err(InGroupAlready));
     let leaver = add_member(&mut event, 2, "annas crew");
-    event.run(Service::TakeBack {
-        order: leaver,
-        places: Vec::new(),
-    });
+    event.run(Service::TakeBack { order: leaver, places: Vec::new() });
     add_member(&mut event, 3, "Anna's crew");
     add_member(&mut event, 4, "Anna's crew");
     assert!(is_barred(&event, first), "a buyer who left does not count");
@@ -77,11 +74,7 @@ fn incomplete_group_is_fully_refunded_at_its_founders_deadline() {
     event.now_ms = crate::policy::test_event::at("2083-07-05T10:00Z");
     let early = buy(&mut event, 1);
     event.now_ms += DAY_MS;
-    let orders = [
-        add_member(&mut event, 2, "g"),
-        add_member(&mut event, 3, "g"),
-        early,
-    ];
+    let orders = [add_member(&mut event, 2, "g"), add_member(&mut event, 3, "g"), early];
     join(&mut event, early, "g").unwrap();
     event.now_ms += DAY_MS;
     sweep(&mut event);
@@ -92,10 +85,7 @@ fn incomplete_group_is_fully_refunded_at_its_founders_deadline() {
     let late = buy(&mut event, 4);
     event.now_ms += 1;
     assert_eq!(join(&mut event, late, "g"), Err(GroupClosed));
-    assert_eq!(
-        event.sale.group(PARTNER, "g", event.now_ms).unwrap().stage,
-        GroupStage::LetGo
-    );
+    assert_eq!(event.sale.group(PARTNER, "g", event.now_ms).unwrap().stage, GroupStage::LetGo);
     sweep(&mut event);
     assert_eq!(
         orders.map(|order| event.sale.after_sale_record(order).unwrap().returned),
@@ -120,11 +110,7 @@ fn group_ticket_cannot_bypass_refund_tiers_or_the_group_size() {
     let exchange = Deal::Exchange { old, places };
     assert_eq!(event.deal(exchange, Some(hold)), Err(GroupOpen));
     let seats = event.sale.order(waiting).unwrap().seats.as_slice().to_vec();
-    let reseat = Deal::Move {
-        old: waiting,
-        places: Vec::new(),
-        seats,
-    };
+    let reseat = Deal::Move { old: waiting, places: Vec::new(), seats };
     assert_eq!(event.deal(reseat, None), Err(GroupOpen));
     let season = Service::BuySeason {
         hold,

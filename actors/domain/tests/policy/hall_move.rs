@@ -27,10 +27,7 @@ const FIRST: u16 = 3;
 
 fn section(text: &str) -> SectionPlan {
     if let Ok(capacity) = text.parse() {
-        return SectionPlan::General {
-            capacity,
-            category: 1,
-        };
+        return SectionPlan::General { capacity, category: 1 };
     }
     let rows = (1..).zip(text.split(' ')).map(|(y, row)| RowPlan {
         seats: Vec::from_iter((0..).zip(row.chars()).map(|(x, letter)| SeatPlan {
@@ -41,24 +38,12 @@ fn section(text: &str) -> SectionPlan {
             aisle_after: false,
         })),
     });
-    SectionPlan::Seated {
-        focal_x: 0,
-        focal_y: 0,
-        rows: rows.collect(),
-    }
+    SectionPlan::Seated { focal_x: 0, focal_y: 0, rows: rows.collect() }
 }
 
 fn plain_event(policy: &str) -> TestEvent {
-    let sketch = ["Weekend", "Day", "Camping"]
-        .map(|name| format!("[[section]]\nname = '{name}'\nplaces = 99\n"));
-    TestEvent::new(
-        "festival",
-        &sketch.concat(),
-        policy,
-        SaleRules::default(),
-        "2083-03-01T00:00Z",
-    )
-    .open()
+    let sketch = ["Weekend", "Day", "Camping"].map(|name| format!("[[section]]\nname = '{name}'\nplaces = 99\n"));
+    TestEvent::new("festival", &sketch.concat(), policy, SaleRules::default(), "2083-03-01T00:00Z").open()
 }
 
 fn event_in(hall: &str) -> TestEvent {
@@ -69,8 +54,7 @@ fn event_in(hall: &str) -> TestEvent {
 
 fn revision(event: &TestEvent, hall: &str, mut moves: TicketMoves) -> PlanRevision {
     let mut venue = onsale_domain::venue::Venue::clone(event.sale.venue());
-    let retired_sections =
-        Vec::from_iter((0..venue.sections.len() as u16).filter(|it| *it != CAMPING));
+    let retired_sections = Vec::from_iter((0..venue.sections.len() as u16).filter(|it| *it != CAMPING));
     for index in &retired_sections {
         if let SectionPlan::General { capacity, .. } = &mut venue.sections[usize::from(*index)] {
             *capacity = 0;
@@ -78,23 +62,9 @@ fn revision(event: &TestEvent, hall: &str, mut moves: TicketMoves) -> PlanRevisi
     }
     venue.sections.extend(hall.split('|').map(section));
     let (replaces, announcement) = (event.sale.plan_version(), &mut moves.announcement);
-    announcement.replaces = event
-        .sale
-        .extensions()
-        .directory_entry
-        .as_ref()
-        .map_or(0, |it| it.version);
-    (
-        announcement.schedule.moves,
-        announcement.schedule.refund_until_ms,
-    ) = (replaces + 1, event.now_ms + DAY_MS);
-    PlanRevision {
-        replaces,
-        venue,
-        retired_sections,
-        moves: Some(moves),
-        ..PlanRevision::default()
-    }
+    announcement.replaces = event.sale.extensions().directory_entry.as_ref().map_or(0, |it| it.version);
+    (announcement.schedule.moves, announcement.schedule.refund_until_ms) = (replaces + 1, event.now_ms + DAY_MS);
+    PlanRevision { replaces, venue, retired_sections, moves: Some(moves), ..PlanRevision::default() }
 }
 
 fn propose(event: &TestEvent, hall: &str, moves: TicketMoves) -> Vec<Party> {
@@ -117,27 +87,15 @@ fn recategorised_seat_entitles_to_the_category_that_was_bought() {
         ..PlanRevision::default()
     };
     cheaper.venue.sections[usize::from(FIRST)] = section("bb");
-    event.run(Service::RevisePlan {
-        revision: Arc::new(cheaper),
-    });
+    event.run(Service::RevisePlan { revision: Arc::new(cheaper) });
     move_to(&mut event, "bb|aa", TicketMoves::default()).unwrap();
-    assert_eq!(
-        event.sale.tickets(order).unwrap()[0].place.section,
-        FIRST + 2
-    );
+    assert_eq!(event.sale.tickets(order).unwrap()[0].place.section, FIRST + 2);
 }
 
 fn assigning(party: u128, pairs: &[[(u16, u32); 2]]) -> TicketMoves {
-    let places = pairs
-        .iter()
-        .map(|it| it.map(|(section, seat)| SeatRef { section, seat }));
-    let assigned = places
-        .map(|[from, to]| Assignment { party, from, to })
-        .collect();
-    TicketMoves {
-        assigned,
-        ..TicketMoves::default()
-    }
+    let places = pairs.iter().map(|it| it.map(|(section, seat)| SeatRef { section, seat }));
+    let assigned = places.map(|[from, to]| Assignment { party, from, to }).collect();
+    TicketMoves { assigned, ..TicketMoves::default() }
 }
 
 /// Returns the code's generation, the type, the price and the place of every valid ticket.
@@ -145,16 +103,8 @@ fn tickets(sale: &Sale) -> BTreeMap<TicketNumber, (u16, Option<u16>, i64, SeatRe
     let mut all = BTreeMap::new();
     for order in (0..sale.orders_placed()).filter_map(|it| sale.nth_order(it)) {
         let price = sale.price_of_order(order).unwrap().price;
-        for (ticket, paid) in sale
-            .tickets(order)
-            .unwrap_or_default()
-            .iter()
-            .zip(&price.tickets)
-        {
-            all.insert(
-                ticket.number,
-                (ticket.generation, ticket.kind, paid.price, ticket.place),
-            );
+        for (ticket, paid) in sale.tickets(order).unwrap_or_default().iter().zip(&price.tickets) {
+            all.insert(ticket.number, (ticket.generation, ticket.kind, paid.price, ticket.place));
         }
     }
     all
@@ -185,11 +135,7 @@ fn proposal_keeps_what_each_party_chose() {
         let seat = |to: Option<SeatRef>| to.map_or("-".into(), |it| it.seat.to_string());
         let seats = |party: &Party| String::from_iter(party.tickets.iter().map(|it| seat(it.to)));
         let parties = propose(&event, new, TicketMoves::default());
-        assert_eq!(
-            Vec::from_iter(parties.iter().map(seats)).join(" "),
-            expected,
-            "{old} to {new}"
-        );
+        assert_eq!(Vec::from_iter(parties.iter().map(seats)).join(" "), expected, "{old} to {new}");
     }
 }
 
@@ -199,14 +145,8 @@ fn assignment_needs_an_available_place_in_the_new_hall() {
     let order = event.buy(&[Seats(FIRST, 0..2)]).unwrap();
     for second in [(4, 1), (4, 9), (9, 0), (FIRST, 2), (CAMPING, 0)] {
         let moves = assigning(order.0, &[[(FIRST, 0), (4, 1)], [(FIRST, 1), second]]);
-        assert_eq!(
-            propose(&event, "bbb", moves.clone())[0].obstacle,
-            Some(Obstacle::BadAssignment)
-        );
-        assert_eq!(
-            move_to(&mut event, "bbb", moves),
-            Err(Rejection::InventoryInUse)
-        );
+        assert_eq!(propose(&event, "bbb", moves.clone())[0].obstacle, Some(Obstacle::BadAssignment));
+        assert_eq!(move_to(&mut event, "bbb", moves), Err(Rejection::InventoryInUse));
     }
 }
 
@@ -215,33 +155,15 @@ fn holder_of_an_unpaid_ticket_follows_it() {
     let mut event = event_in("ab");
     let (hold, order) = (event.hold(&[Seats(FIRST, 0..2)]).unwrap(), OrderId(900));
     let holders = vec![(0, named("Ada"))];
-    event.run(Service::DescribeCheckout {
-        order,
-        hold: Some(hold),
-        contact: None,
-        holders,
-        group: 0,
-    });
+    event.run(Service::DescribeCheckout { order, hold: Some(hold), contact: None, holders, group: 0 });
     let provider = charge().provider;
-    event.run(Command::StartPayment {
-        hold,
-        order,
-        provider,
-    });
+    event.run(Command::StartPayment { hold, order, provider });
     move_to(&mut event, "ba", TicketMoves::default()).unwrap();
     let money = event.sale.payment(order).unwrap().money;
-    event.run(Command::RecordCharge {
-        order,
-        charge: charge(),
-        money,
-        is_open: false,
-    });
+    event.run(Command::RecordCharge { order, charge: charge(), money, is_open: false });
     let all = tickets(&event.sale).into_iter();
     let named = all.filter(|(number, _)| event.sale.holder(*number).is_some());
-    assert_eq!(
-        Vec::from_iter(named.map(|(_, it)| (it.2, it.3.seat))),
-        [(18_000, 1)]
-    );
+    assert_eq!(Vec::from_iter(named.map(|(_, it)| (it.2, it.3.seat))), [(18_000, 1)]);
     assert!(event.sale.has_full_refund(order, event.now_ms));
 }
 
@@ -251,18 +173,9 @@ fn discount_for_an_old_section_survives_a_later_return() {
     let text = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 100, B = 50, C = 10 }\n\
                 rule = [{ id = 'half', kind = 'percent', off = 50, sections = 'B' }]";
     let names = &["A", "B", "C"];
-    let layout = onsale_prices::Event {
-        categories: names,
-        sections: names,
-        starts_at_ms: None,
-    };
-    let (list, _) = onsale_prices::PriceList::read(text, parse_time)
-        .unwrap()
-        .for_event(&layout, &[None, None, None]);
-    event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
-        list,
-        source: String::new(),
-    })));
+    let layout = onsale_prices::Event { categories: names, sections: names, starts_at_ms: None };
+    let (list, _) = onsale_prices::PriceList::read(text, parse_time).unwrap().for_event(&layout, &[None, None, None]);
+    event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source: String::new() })));
     let order = event.buy(&[Standing(1, 2)]).unwrap();
     move_to(&mut event, "bb", TicketMoves::default()).unwrap();
     event.now_ms += 2 * DAY_MS;
@@ -273,41 +186,25 @@ fn discount_for_an_old_section_survives_a_later_return() {
 fn nobody_moves_to_a_section_without_entry() {
     let mut event = plain_event("entry = [{ sections = ['Weekend', 'Day', 'Camping'] }]");
     let order = event.buy(&[Standing(1, 1)]).unwrap();
-    for moves in [
-        TicketMoves::default(),
-        assigning(order.0, &[[(1, 0), (FIRST, 0)]]),
-    ] {
-        assert_eq!(
-            move_to(&mut event, "9", moves),
-            Err(Rejection::InventoryInUse)
-        );
+    for moves in [TicketMoves::default(), assigning(order.0, &[[(1, 0), (FIRST, 0)]])] {
+        assert_eq!(move_to(&mut event, "9", moves), Err(Rejection::InventoryInUse));
     }
 }
 
 fn random_hall(rng: &mut Rng) -> String {
     let rows = ["aaaa", "bbbbbb", "bbaabb", "wcbbb", "rbbb", "bcwwcb", "aa"];
-    let mut sections =
-        Vec::from_iter((0..2).map(|_| [(); 3].map(|()| rows[rng.below(rows.len())]).join(" ")));
+    let mut sections = Vec::from_iter((0..2).map(|_| [(); 3].map(|()| rows[rng.below(rows.len())]).join(" ")));
     sections.insert(rng.below(3), (1 + rng.below(6)).to_string());
     sections.join("|")
 }
 
 /// Returns a place's letter, or `s` for standing.
 fn letter(sale: &Sale, place: SeatRef) -> char {
-    let SectionPlan::Seated { rows, .. } = &sale.venue().sections[usize::from(place.section)]
-    else {
+    let SectionPlan::Seated { rows, .. } = &sale.venue().sections[usize::from(place.section)] else {
         return 's';
     };
-    let seat = rows
-        .iter()
-        .flat_map(|it| &it.seats)
-        .nth(place.seat as usize)
-        .unwrap();
-    if seat.category == 0 {
-        'a'
-    } else {
-        b"bwc?r"[usize::from(seat.attributes.0)].into()
-    }
+    let seat = rows.iter().flat_map(|it| &it.seats).nth(place.seat as usize).unwrap();
+    if seat.category == 0 { 'a' } else { b"bwc?r"[usize::from(seat.attributes.0)].into() }
 }
 
 #[test]
@@ -319,15 +216,9 @@ fn repeated_moves_during_a_sale_keep_every_ticket() {
         for _ in 0..4 {
             event.is_checked = false;
             for _ in 0..5 {
-                let (section, seat) = (
-                    (event.sale.venue().sections.len() - 1 - rng.below(3)) as u16,
-                    rng.below(10) as u32,
-                );
-                let main = [
-                    Seats(section, seat..seat + 3),
-                    Standing(section, 2),
-                    Best(2, vec![]),
-                ];
+                let (section, seat) =
+                    ((event.sale.venue().sections.len() - 1 - rng.below(3)) as u16, rng.below(10) as u32);
+                let main = [Seats(section, seat..seat + 3), Standing(section, 2), Best(2, vec![])];
                 let items = [main[rng.below(3)].clone(), Standing(CAMPING, 1)];
                 event.buyer += 1;
                 if let Ok(hold) = event.hold(&items[..=rng.below(2)])
@@ -339,46 +230,27 @@ fn repeated_moves_during_a_sale_keep_every_ticket() {
             event.is_checked = true;
             let mut expected = tickets(&event.sale);
             if let Some(number) = expected.keys().nth(rng.below(12)).copied()
-                && let Ok(refund) =
-                    event.refund(event.sale.nth_order(number.order).unwrap(), &[number.place])
+                && let Ok(refund) = event.refund(event.sale.nth_order(number.order).unwrap(), &[number.place])
             {
-                assert_eq!(
-                    refund,
-                    expected.remove(&number).unwrap().2 + 200,
-                    "seed {seed}"
-                );
+                assert_eq!(refund, expected.remove(&number).unwrap().2 + 200, "seed {seed}");
             }
             for (number, ticket) in &expected {
-                bought
-                    .entry(*number)
-                    .or_insert(letter(&event.sale, ticket.3));
+                bought.entry(*number).or_insert(letter(&event.sale, ticket.3));
             }
 
             let hall = random_hall(&mut rng);
             let parties = propose(&event, &hall, TicketMoves::default());
             let fits = parties.iter().all(|it| it.obstacle.is_none());
-            assert_eq!(
-                move_to(&mut event, &hall, TicketMoves::default()).is_ok(),
-                fits,
-                "seed {seed}"
-            );
+            assert_eq!(move_to(&mut event, &hall, TicketMoves::default()).is_ok(), fits, "seed {seed}");
             outcomes.insert(fits);
             for party in parties.iter().filter(|it| fits && it.order.is_some()) {
-                let terms = event
-                    .sale
-                    .terms_of_order(party.order.unwrap(), PARTNER, event.now_ms);
+                let terms = event.sale.terms_of_order(party.order.unwrap(), PARTNER, event.now_ms);
                 assert!(terms.unwrap().full_refund_until_ms.is_some(), "seed {seed}");
                 for ticket in &party.tickets {
-                    let number = TicketNumber {
-                        order: party.order_number.unwrap(),
-                        place: ticket.number,
-                    };
+                    let number = TicketNumber { order: party.order_number.unwrap(), place: ticket.number };
                     expected.get_mut(&number).unwrap().3 = ticket.to.unwrap();
                     let (old, new) = (bought[&number], letter(&event.sale, ticket.to.unwrap()));
-                    assert!(
-                        old == new || !"aw".contains(old) && "abc".contains(new),
-                        "seed {seed}: {old} to {new}"
-                    );
+                    assert!(old == new || !"aw".contains(old) && "abc".contains(new), "seed {seed}: {old} to {new}");
                 }
             }
             assert_eq!(tickets(&event.sale), expected, "seed {seed}");
@@ -390,9 +262,7 @@ fn repeated_moves_during_a_sale_keep_every_ticket() {
 #[test]
 #[ignore = "slow: sells 40,000 tickets"]
 fn forty_thousand_tickets_move_in_linear_time() {
-    let hall = |sections: usize, width: usize| {
-        vec![vec!["b".repeat(width); 40].join(" "); sections].join("|")
-    };
+    let hall = |sections: usize, width: usize| vec![vec!["b".repeat(width); 40].join(" "); sections].join("|");
     let [small, large] = [4, 40].map(|sections| {
         let mut event = event_in(&hall(2 * sections, 25));
         event.is_checked = false;

@@ -17,10 +17,7 @@ fn seat(seat: u32) -> SeatRef {
 /// Returns a row of six, of which the first two are kept for the director.
 fn theatre() -> TestEvent {
     let sketch = "[[section]]\nname = 'Day'\nrows = 1\nseats = 6";
-    let rules = SaleRules {
-        test_mode: true,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { test_mode: true, ..SaleRules::default() };
     let mut event = TestEvent::new("festival", sketch, "", rules, "2083-03-01T00:00Z").open();
     let (purpose, seats) = ("Director", &[seat(0), seat(1)]);
     event.run(Command::BlockSeatsFor { purpose, seats });
@@ -30,9 +27,7 @@ fn theatre() -> TestEvent {
 /// Holds seats at the counter. Each ticket is a seat number and a ticket type.
 fn hold(event: &mut TestEvent, tickets: &[(u32, &str)]) -> Result<HoldId, Rejection> {
     let mut cart = counter::cart(tickets.iter().map(|(seat, _)| *seat));
-    let kinds = tickets
-        .iter()
-        .map(|(_, kind)| ShortString::new(kind).unwrap());
+    let kinds = tickets.iter().map(|(_, kind)| ShortString::new(kind).unwrap());
     cart.options.tickets = kinds.map(|kind| TicketChoice { kind, count: 1 }).collect();
     counter::hold(event, cart)
 }
@@ -71,26 +66,13 @@ fn refused_hold_leaves_house_seats_blocked() {
     let mut event = theatre();
     event.run(Command::BlockSeats { seats: &[seat(3)] });
     for (purpose, number) in [(OCCUPIED, 4), ("lost order 7", 5)] {
-        event.run(Command::BlockSeatsFor {
-            purpose,
-            seats: &[seat(number)],
-        });
+        event.run(Command::BlockSeatsFor { purpose, seats: &[seat(number)] });
     }
     let before = event.sale.export();
     // Each second ticket is invalid: a duplicate, an unknown type, three seats whose blocks staff may not sell from,
     // and a seat that does not exist.
-    for other in [
-        (0, "adult"),
-        (2, "unknown"),
-        (3, "adult"),
-        (4, "adult"),
-        (5, "adult"),
-        (6, "adult"),
-    ] {
-        assert!(
-            hold(&mut event, &[(0, "adult"), other]).is_err(),
-            "{other:?}"
-        );
+    for other in [(0, "adult"), (2, "unknown"), (3, "adult"), (4, "adult"), (5, "adult"), (6, "adult")] {
+        assert!(hold(&mut event, &[(0, "adult"), other]).is_err(), "{other:?}");
         let after = event.sale.export();
         assert_eq!(
             (after.revision, &after.planes, &after.purposes),
@@ -103,9 +85,7 @@ fn refused_hold_leaves_house_seats_blocked() {
 fn held_house_seat_of_an_unblocked_purpose_becomes_public_on_release() {
     let mut event = theatre();
     let hold = hold(&mut event, &[(0, "adult")]).unwrap();
-    let released = event.apply(Command::UnblockPurpose {
-        purpose: "Director",
-    });
+    let released = event.apply(Command::UnblockPurpose { purpose: "Director" });
     assert_eq!(released.unwrap().seats(), 1);
     assert_eq!(event.sale.counts().held, 1);
     event.run(Command::ReleaseHold { hold });

@@ -15,18 +15,12 @@ use crate::policy::test_event::{TestEvent, at};
 
 /// Returns the numbers of the matching contacts.
 pub fn holders(sale: &Sale, filter: &Filter) -> Vec<u32> {
-    let found = sale
-        .ticket_holders(&[0, 1, 2, 3], filter, sale.now_ms())
-        .found;
+    let found = sale.ticket_holders(&[0, 1, 2, 3], filter, sale.now_ms()).found;
     found.iter().map(|it| it.number).collect()
 }
 
 fn contact(order: OrderId) -> Service {
-    Service::DescribeOrder {
-        order,
-        contact: Some(email("Ada")),
-        referral: String::new(),
-    }
+    Service::DescribeOrder { order, contact: Some(email("Ada")), referral: String::new() }
 }
 
 #[test]
@@ -35,19 +29,9 @@ fn message_follows_an_accepted_gift_and_ends_with_a_refund() {
     let all = Filter::default();
     let order = shop.buy(2, "");
     shop.run(contact(order));
-    shop.run(Service::OfferGift {
-        order,
-        place: 0,
-        recipient: email("Bob"),
-    });
+    shop.run(Service::OfferGift { order, place: 0, recipient: email("Bob") });
     assert_eq!(holders(&shop.sale, &all), [0]);
-    shop.run(Service::AcceptGift {
-        order,
-        place: 0,
-        gift: 2,
-        holder: None,
-        recipient: None,
-    });
+    shop.run(Service::AcceptGift { order, place: 0, gift: 2, holder: None, recipient: None });
     let both = holders(&shop.sale, &all);
     assert_eq!(both.len(), 2);
     shop.refund(order, &[1]).unwrap();
@@ -68,27 +52,15 @@ fn slot_has_its_own_audience_and_reminder_until_the_event_is_cancelled() {
     by_day.day_ms = Some((start_ms, start_ms + 1));
     by_type.ticket_type = Some("unsold".into());
     reminder.reminded_starts_ms.insert(start_ms);
-    assert!(
-        holders(&event.sale, &by_type).is_empty() && holders(&event.sale, &reminder).is_empty()
-    );
+    assert!(holders(&event.sale, &by_type).is_empty() && holders(&event.sale, &reminder).is_empty());
 
     let policy = Arc::clone(event.sale.policy());
-    let options = Arc::new(EventOptions {
-        reminder_ms: Some(DAY_MS),
-        ..EventOptions::default()
-    });
-    event
-        .apply(Service::SetPolicyWithOptions { policy, options })
-        .unwrap();
+    let options = Arc::new(EventOptions { reminder_ms: Some(DAY_MS), ..EventOptions::default() });
+    event.apply(Service::SetPolicyWithOptions { policy, options }).unwrap();
     for filter in [&by_slot, &by_day, &reminder] {
         assert_eq!(holders(&event.sale, filter), [1]);
     }
-    let is_due = |before_ms: u64| {
-        event
-            .sale
-            .starts_to_remind_of(start_ms - before_ms)
-            .contains(&start_ms)
-    };
+    let is_due = |before_ms: u64| event.sale.starts_to_remind_of(start_ms - before_ms).contains(&start_ms);
     assert_eq!([DAY_MS + 1, DAY_MS, 0].map(is_due), [false, true, false]);
     event.apply(Service::CancelEvent).unwrap();
     assert!(holders(&event.sale, &reminder).is_empty());

@@ -4,17 +4,14 @@ use std::sync::Arc;
 
 use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
 use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::memberships::{
-    Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term,
-};
+use onsale_domain::memberships::{Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term};
 use onsale_domain::price::ShortString;
 use onsale_domain::rejection::Rejection;
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Shop, charge};
 use crate::policy::vault::envelope;
 
-const PRICES: &str =
-    "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 10, B = 10, C = 10 }
+const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 10, B = 10, C = 10 }
 rule = { id = 'members', kind = 'percent', off = 50, members = 'club' }";
 
 fn club() -> ShortString {
@@ -29,58 +26,36 @@ fn set_months(shop: &mut Shop, months: u16) {
         entry: None,
         offsets: Vec::new(),
     });
-    shop.run(Service::ChangeMemberships {
-        change: MembershipChange::Plan { plan },
-    });
+    shop.run(Service::ChangeMemberships { change: MembershipChange::Plan { plan } });
 }
 
 fn join(shop: &mut Shop, name: &str) -> OrderId {
-    let (order, contact) = (
-        shop.buy(1, ""),
-        Some(envelope(name, |tags, tag| tags.mail = tag)),
-    );
-    shop.run(Service::DescribeOrder {
-        order,
-        contact,
-        referral: String::new(),
-    });
+    let (order, contact) = (shop.buy(1, ""), Some(envelope(name, |tags, tag| tags.mail = tag)));
+    shop.run(Service::DescribeOrder { order, contact, referral: String::new() });
     order
 }
 
 fn card(shop: &Shop, order: OrderId) -> Card {
-    shop.sale
-        .member_card(&shop.sale.tickets(order).unwrap()[0], shop.now_ms)
-        .unwrap()
+    shop.sale.member_card(&shop.sale.tickets(order).unwrap()[0], shop.now_ms).unwrap()
 }
 
 /// Holds tickets with one card, and starts to pay for them.
 fn check_out(shop: &mut Shop, quantity: u16) -> Result<OrderId, Rejection> {
     let hold = HoldId(shop.next_id());
-    let member = Some(Box::new(Member {
-        class: club(),
-        cards: [7].into(),
-        tickets_max: 2,
-    }));
+    let member = Some(Box::new(Member { class: club(), cards: [7].into(), tickets_max: 2 }));
     shop.run(Service::AttachMember { hold, member });
     shop.apply(Command::PlaceHold(PlaceHold {
         hold,
         buyer: BuyerId(hold.0),
         ttl_ms: 0,
-        lines: &[HoldLine::General {
-            section: 0,
-            quantity,
-        }],
+        lines: &[HoldLine::General { section: 0, quantity }],
         seats: &[],
         sections: &[],
         token: None,
         options: None,
     }))?;
     let (order, provider) = (OrderId(hold.0), charge().provider);
-    shop.run(Command::StartPayment {
-        hold,
-        order,
-        provider,
-    });
+    shop.run(Command::StartPayment { hold, order, provider });
     Ok(order)
 }
 
@@ -95,18 +70,12 @@ fn renewal_keeps_the_days_that_were_left_once() {
     set_months(shop, 12);
 
     let month = Term::FromPurchase { months: 1 };
-    assert_eq!(
-        card(shop, renewal).period.last,
-        month.period_from(old.last + 1).last
-    );
+    assert_eq!(card(shop, renewal).period.last, month.period_from(old.last + 1).last);
     for order in [stranger, further] {
         assert_eq!(card(shop, order).period, month.period_from(old.first + 25));
     }
     shop.now_ms += 7 * DAY_MS;
-    assert_eq!(
-        [first, renewal].map(|it| card(shop, it).status),
-        [CardStatus::Expired, CardStatus::Active]
-    );
+    assert_eq!([first, renewal].map(|it| card(shop, it).status), [CardStatus::Expired, CardStatus::Active]);
 }
 
 #[test]
@@ -114,10 +83,7 @@ fn buyer_cannot_return_a_card() {
     let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "[returns]");
     set_months(shop, 12);
     let policy = Arc::default();
-    assert_eq!(
-        shop.apply(Service::SetPolicy { policy }),
-        Err(Rejection::RulesInvalid)
-    );
+    assert_eq!(shop.apply(Service::SetPolicy { policy }), Err(Rejection::RulesInvalid));
     let order = join(shop, "ada");
     assert!(shop.refund(order, &[]).is_err());
 }
@@ -138,17 +104,9 @@ fn restore_does_not_resume_an_ended_membership() {
     set_months(shop, 12);
     let order = join(shop, "ada");
     let mut state = shop.sale.export();
-    let cards = vec![CardChange {
-        order,
-        place: 0,
-        period: None,
-        is_ended: Some(true),
-    }];
-    shop.run(Service::ChangeMemberships {
-        change: MembershipChange::Cards { cards },
-    });
-    Arc::make_mut(state.extensions.memberships.as_mut().unwrap())
-        .keep_later(shop.sale.memberships().unwrap());
+    let cards = vec![CardChange { order, place: 0, period: None, is_ended: Some(true) }];
+    shop.run(Service::ChangeMemberships { change: MembershipChange::Cards { cards } });
+    Arc::make_mut(state.extensions.memberships.as_mut().unwrap()).keep_later(shop.sale.memberships().unwrap());
     shop.sale = onsale_domain::Sale::restore(state).unwrap();
     assert_eq!(card(shop, order).status, CardStatus::Ended);
 }

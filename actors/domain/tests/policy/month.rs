@@ -10,9 +10,7 @@ use rand::{RngExt as _, SeedableRng as _};
 
 use crate::policy::test_event::{BasketItem, TestEvent};
 
-const STOPS: [&str; 16] = [
-    "A", "B", "C", "D", "E", "F", "G", "H", "I", "J", "K", "L", "M", "N", "O", "P",
-];
+const STOPS: [&str; 16] = ["A", "B", "C", "D", "E", "F", "G", "H", "I", "J", "K", "L", "M", "N", "O", "P"];
 const DAYS: u64 = 30;
 const SEATS: usize = 120;
 
@@ -88,23 +86,16 @@ fn sell(mut event: TestEvent, calls: &[Call], is_best_fit: bool) -> Stats {
             sold[at] = Some((order, seat, legs));
         }
     }
-    Stats {
-        unsold: event.sale.counts().free,
-        fragmented,
-    }
+    Stats { unsold: event.sale.counts().free, fragmented }
 }
 
 #[test]
 fn best_fit_leaves_fewer_places_unsold_than_first_fit() {
     for (legs, mean) in [(6, 3), (15, 4)] {
         let stops = format!("stops = {:?}", &STOPS[..=legs]);
-        let sketch = format!(
-            "{stops}\n[[section]]\nname = 'Second'\nrows = {}\nseats = 4",
-            SEATS / 4
-        );
+        let sketch = format!("{stops}\n[[section]]\nname = 'Second'\nrows = {}\nseats = 4", SEATS / 4);
         let (policy, now) = (format!("[line]\n{stops}"), "2083-03-01T00:00Z");
-        let mut empty =
-            TestEvent::new("railway", &sketch, &policy, SaleRules::default(), now).open();
+        let mut empty = TestEvent::new("railway", &sketch, &policy, SaleRules::default(), now).open();
         empty.is_checked = false;
         let [first, best] = [false, true].map(|is_best_fit| {
             let days = (0..DAYS).map(|day| sell(empty.clone(), &calls(legs, mean, day), is_best_fit));
@@ -114,7 +105,9 @@ fn best_fit_leaves_fewer_places_unsold_than_first_fit() {
             });
             let (Stats { unsold, fragmented }, all) = (month, DAYS as usize * SEATS * legs);
             let rule = if is_best_fit { "best" } else { "first" };
-            println!("{legs} legs, {rule} fit: {unsold} of {all} seat-legs unsold, {fragmented} refused due to fragmentation");
+            println!(
+                "{legs} legs, {rule} fit: {unsold} of {all} seat-legs unsold, {fragmented} refused due to fragmentation"
+            );
             month
         });
         assert!(best.unsold < first.unsold && best.fragmented < first.fragmented);

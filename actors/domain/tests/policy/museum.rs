@@ -26,13 +26,7 @@ fn slot_sells_and_admits_only_within_its_local_time_windows() {
     event.buy(&[event.standing(SLOT, 1)]).unwrap();
     event.now_ms = at("2083-03-02T11:15+01:00");
     let section = event.section(SLOT);
-    assert_eq!(
-        event.buy(&[event.standing(SLOT, 1)]),
-        Err(SectionNotOnSale {
-            section,
-            from_ms: 0
-        })
-    );
+    assert_eq!(event.buy(&[event.standing(SLOT, 1)]), Err(SectionNotOnSale { section, from_ms: 0 }));
     // The annual passes and the 46 later slots are still on sale.
     assert_eq!(event.sale.tickets_left(event.now_ms), (200 + 46 * 60, 0));
     assert!(!event.enters(order, 1, "door", "2083-03-02T11:30+01:00"));
@@ -41,12 +35,8 @@ fn slot_sells_and_admits_only_within_its_local_time_windows() {
 #[test]
 fn general_entry_rule_does_not_override_slot_times() {
     let mut event = museum();
-    event
-        .set_policy("time_zone = 'Europe/Berlin'\nslots = { lasts = '1 h' }\nentry = { times = 3 }")
-        .unwrap();
-    let order = event
-        .buy(&[event.standing("Yearly card", 1), event.standing(SLOT, 1)])
-        .unwrap();
+    event.set_policy("time_zone = 'Europe/Berlin'\nslots = { lasts = '1 h' }\nentry = { times = 3 }").unwrap();
+    let order = event.buy(&[event.standing("Yearly card", 1), event.standing(SLOT, 1)]).unwrap();
     assert!(event.enters(order, 0, "door", "2083-03-01T10:00Z"));
     assert!(!event.enters(order, 1, "door", "2083-03-01T10:00Z"));
 }
@@ -56,8 +46,7 @@ fn annual_pass_admits_once_a_day_on_twelve_days() {
     let mut event = museum();
     let order = event.buy(&[event.standing("Yearly card", 1)]).unwrap();
     for day in 10..=22 {
-        let enters = ["10", "15"]
-            .map(|hour| event.enters(order, 0, "door", &format!("2083-08-{day}T{hour}:00Z")));
+        let enters = ["10", "15"].map(|hour| event.enters(order, 0, "door", &format!("2083-08-{day}T{hour}:00Z")));
         assert_eq!(enters, [day < 22, false], "{day}");
     }
 }
@@ -65,12 +54,8 @@ fn annual_pass_admits_once_a_day_on_twelve_days() {
 #[test]
 fn deadlines_of_an_add_on_count_from_the_slot_of_its_ticket() {
     let mut event = museum();
-    event
-        .set_policy("time_zone = 'UTC'\nslots.lasts = '1 h'\naddition.section = 'Yearly card'")
-        .unwrap();
-    let order = event
-        .buy(&[event.standing("Yearly card", 1), event.standing(SLOT, 1)])
-        .unwrap();
+    event.set_policy("time_zone = 'UTC'\nslots.lasts = '1 h'\naddition.section = 'Yearly card'").unwrap();
+    let order = event.buy(&[event.standing("Yearly card", 1), event.standing(SLOT, 1)]).unwrap();
     let tickets = event.sale.tickets(order).unwrap();
     let starts = tickets.iter().map(|it| event.sale.ticket_starts_ms(it));
     assert_eq!(Vec::from_iter(starts), [at("2083-03-02T11:00Z"); 2]);
@@ -79,32 +64,19 @@ fn deadlines_of_an_add_on_count_from_the_slot_of_its_ticket() {
 /// Returns a museum with 1,100 slots, whose days are not in order.
 fn long_calendar(policy: &str) -> TestEvent {
     let days = (1..=10).flat_map(|day| (1..=10).map(move |month| format!("2083/{month}/{day}")));
-    let (days, times) = (
-        Vec::from_iter(days),
-        Vec::from_iter((8..=18).map(|hour| format!("{hour}:00"))),
-    );
+    let (days, times) = (Vec::from_iter(days), Vec::from_iter((8..=18).map(|hour| format!("{hour}:00"))));
     let sketch = format!(
         "[[section]]\nname = 'Entry'\nplaces = 5\ndays = {days:?}\ntimes = {times:?}\n\
          [[section]]\nname = 'Yearly card'\nplaces = 1"
     );
-    TestEvent::new(
-        "museum",
-        &sketch,
-        policy,
-        SaleRules::default(),
-        "2082-12-01T00:00Z",
-    )
-    .open()
+    TestEvent::new("museum", &sketch, policy, SaleRules::default(), "2082-12-01T00:00Z").open()
 }
 
 #[test]
 fn long_calendar_needs_level_4() {
     let mut event = long_calendar("");
     event.sale = onsale_domain::Sale::new(event.sale.venue(), SaleRules::default(), 1, 3).unwrap();
-    assert_eq!(
-        event.set_policy(&file("policies", "museum")),
-        Err(RulesInvalid)
-    );
+    assert_eq!(event.set_policy(&file("policies", "museum")), Err(RulesInvalid));
 }
 
 #[test]
@@ -112,24 +84,12 @@ fn replaced_policy_drops_its_long_calendar_and_its_tickets_still_admit() {
     let policy = file("policies", "museum");
     let mut event = long_calendar(&policy);
     let order = event.buy(&[event.standing(SLOT, 1)]).unwrap();
-    event
-        .set_policy(&format!("transfer = 'none'\n{policy}"))
-        .unwrap();
-    assert!(
-        event
-            .sale
-            .policy_of_order(order)
-            .unwrap()
-            .entry
-            .rules
-            .is_empty()
-    );
+    event.set_policy(&format!("transfer = 'none'\n{policy}")).unwrap();
+    assert!(event.sale.policy_of_order(order).unwrap().entry.rules.is_empty());
     assert!(!event.enters(order, 0, "door", "2083-03-02T10:00+01:00"));
     assert!(event.enters(order, 0, "door", "2083-03-02T11:00+01:00"));
     for (now, next) in [("11:14", SLOT), ("11:15", "Entry 2083-03-02 12:00")] {
-        let upcoming = event
-            .sale
-            .upcoming_slots(at(&format!("2083-03-02T{now}+01:00")));
+        let upcoming = event.sale.upcoming_slots(at(&format!("2083-03-02T{now}+01:00")));
         assert_eq!(upcoming[0].section, event.section(next));
     }
     assert_eq!(Vec::from_iter(event.sale.untimed_sections()), [1_100]);
@@ -137,14 +97,8 @@ fn replaced_policy_drops_its_long_calendar_and_its_tickets_still_admit() {
 
 #[test]
 fn name_of_a_timed_product_stands_for_its_slots_except_in_entry_rules() {
-    let error = museum()
-        .parse_policy("entry = { sections = 'Entry' }")
-        .unwrap_err();
+    let error = museum().parse_policy("entry = { sections = 'Entry' }").unwrap_err();
     assert!(error.contains("admits by time slot"), "{error}");
-    let policy =
-        museum().parse_policy("addition = { section = 'Yearly card', with = ['entry', 'Entry'] }");
-    assert_eq!(
-        policy.unwrap().inventory.additions[0].with,
-        Vec::from_iter(1..=48_u16)
-    );
+    let policy = museum().parse_policy("addition = { section = 'Yearly card', with = ['entry', 'Entry'] }");
+    assert_eq!(policy.unwrap().inventory.additions[0].with, Vec::from_iter(1..=48_u16));
 }

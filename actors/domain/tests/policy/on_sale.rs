@@ -9,9 +9,7 @@
 use std::sync::Arc;
 
 use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{
-    Command, HoldLine, MakeDeal, Payer, PlaceHold, Request, Service, Transfer,
-};
+use onsale_domain::command::{Command, HoldLine, MakeDeal, Payer, PlaceHold, Request, Service, Transfer};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId};
 use onsale_domain::inventory::Slot;
 use onsale_domain::outcome::SeatRun;
@@ -32,14 +30,7 @@ const BUYER: BuyerId = BuyerId(1);
 /// The columns of the tables. The groups take seats, complete a hold, resell a ticket, and quote a price.
 const OPERATIONS: [&[&str]; 4] = [
     &["hold", "lease", "move"],
-    &[
-        "confirm",
-        "pay",
-        "voucher",
-        "season",
-        "pay season",
-        "exchange",
-    ],
+    &["confirm", "pay", "voucher", "season", "pay season", "exchange"],
     &["offer", "list", "resale"],
     &["quote"],
 ];
@@ -56,25 +47,10 @@ impl Case {
     fn new(level: u32, situation: &str) -> Case {
         let mut shop = Shop::at_level(level, PRICES, POLICY);
         let (order, hold) = (shop.buy(2, ""), shop.hold(0, 1, ""));
-        shop.run(Service::OfferTicket {
-            order,
-            place: 0,
-            price: Some(100),
-        });
-        let transfer = Transfer::VoucherSold {
-            key: 7,
-            provider: None,
-        };
-        shop.run(Service::RecordTransfer {
-            reference: "gift".into(),
-            transfer,
-            amount: 500,
-        });
-        let mut case = Case {
-            shop,
-            old: order,
-            hold,
-        };
+        shop.run(Service::OfferTicket { order, place: 0, price: Some(100) });
+        let transfer = Transfer::VoucherSold { key: 7, provider: None };
+        shop.run(Service::RecordTransfer { reference: "gift".into(), transfer, amount: 500 });
+        let mut case = Case { shop, old: order, hold };
         if situation == "waiting room" {
             // A waiting room can be added only to an announced sale. It then opens the sale 1 ms later.
             let mut state = case.shop.sale.export();
@@ -97,18 +73,12 @@ impl Case {
             "paused" => return Command::PauseSale,
             "closed" => return Command::CloseSale,
             "cancelled" => return Service::CancelEvent.into(),
-            "slot passed" => policy.inventory.slots.push(Slot {
-                section: 0,
-                starts_ms: now_ms - 1,
-                sold_until_ms: now_ms,
-            }),
-            "batch to come" => {
-                policy = policy_with("batch = { sections = 'A', from = 2026-09-01T00:00:00Z }")
+            "slot passed" => {
+                policy.inventory.slots.push(Slot { section: 0, starts_ms: now_ms - 1, sold_until_ms: now_ms })
             }
+            "batch to come" => policy = policy_with("batch = { sections = 'A', from = 2026-09-01T00:00:00Z }"),
             "entry ended" | "others ended" => {
-                policy = policy_with(
-                    "entry = [{ types = 'child' }, { sections = 'A', types = 'adult' }]",
-                );
+                policy = policy_with("entry = [{ types = 'child' }, { sections = 'A', types = 'adult' }]");
                 // End either the adults' rule, which covers our tickets, or the children's.
                 policy.entry.rules[usize::from(situation == "entry ended")].until_ms = now_ms;
             }
@@ -117,10 +87,7 @@ impl Case {
             // The rule allows only Sundays (bit 6). It is Monday, and the rule ends on Friday.
             "weekday passed" => {
                 policy = policy_with("entry.types = 'adult'");
-                (
-                    policy.entry.rules[0].weekdays,
-                    policy.entry.rules[0].until_ms,
-                ) = (1 << 6, now_ms + 4 * DAY_MS);
+                (policy.entry.rules[0].weekdays, policy.entry.rules[0].until_ms) = (1 << 6, now_ms + 4 * DAY_MS);
             }
             "a day later" => policy.starts_at_ms = now_ms - DAY_MS,
             "before window" | "after window" => {
@@ -134,23 +101,11 @@ impl Case {
                 return Service::SetSchedule { schedule }.into();
             }
             "disputed" => {
-                let dispute = Dispute {
-                    stage: DisputeStage::Open,
-                    amount: 1,
-                    fee: 0,
-                };
-                return Service::RecordDispute {
-                    order: self.old,
-                    charge: *charge(),
-                    dispute,
-                }
-                .into();
+                let dispute = Dispute { stage: DisputeStage::Open, amount: 1, fee: 0 };
+                return Service::RecordDispute { order: self.old, charge: *charge(), dispute }.into();
             }
             "buyer limit" => {
-                return Command::SetRules(Box::new(SaleRules {
-                    buyer_limit: 3,
-                    ..self.shop.sale.rules().clone()
-                }));
+                return Command::SetRules(Box::new(SaleRules { buyer_limit: 3, ..self.shop.sale.rules().clone() }));
             }
             "waiting room" => {
                 return Command::OpenRoom(Box::new(Plan {
@@ -161,96 +116,48 @@ impl Case {
                     pass_ttl_ms: 600_000,
                     pass_tickets: 4,
                     ceilings: Default::default(),
-                    lanes: vec![LaneRules {
-                        channel: None,
-                        class: None,
-                        weight: 1,
-                    }],
+                    lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
                 }));
             }
             _ => unreachable!("{situation}"),
         }
-        Service::SetPolicy {
-            policy: Arc::new(policy),
-        }
-        .into()
+        Service::SetPolicy { policy: Arc::new(policy) }.into()
     }
 
     /// Attempts each operation on its own copy of the sale, and returns the letters of the outcomes.
     fn outcomes(&self) -> String {
         let attempt = |name: &&str| letter(self.clone().attempt(name));
-        OPERATIONS
-            .map(|group| String::from_iter(group.iter().map(attempt)))
-            .join(" ")
+        OPERATIONS.map(|group| String::from_iter(group.iter().map(attempt))).join(" ")
     }
 
     fn attempt(mut self, name: &str) -> Result<(), Rejection> {
         let (old, hold, order, places) = (self.old, self.hold, NEW, vec![1]);
         let (provider, payment) = (charge().provider, charge().reference);
-        let seats = vec![SeatRun {
-            section: 0,
-            count: 1,
-            first: 0,
-        }];
+        let seats = vec![SeatRun { section: 0, count: 1, first: 0 }];
         let deal = |deal: Deal| {
             let hold = if deal.has_hold() { hold } else { HoldId(900) };
-            Service::MakeDeal {
-                ask: MakeDeal {
-                    order,
-                    hold,
-                    buyer: BUYER,
-                    deal,
-                    payer: Payer::Provider { provider },
-                },
-            }
+            Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BUYER, deal, payer: Payer::Provider { provider } } }
         };
         let (sale, now_ms, channel) = (&self.shop.sale, self.shop.now_ms, ChannelId(1));
         let service = match name {
             "hold" => return self.place_hold(),
-            "lease" => Service::LeaseSeats {
-                order,
-                seats,
-                until_ms: now_ms + 1,
-            },
+            "lease" => Service::LeaseSeats { order, seats, until_ms: now_ms + 1 },
             "move" => deal(Deal::Move { old, places, seats }),
             "confirm" => {
-                return self.shop.apply(Command::ConfirmHold {
-                    hold,
-                    order,
-                    payment,
-                });
+                return self.shop.apply(Command::ConfirmHold { hold, order, payment });
             }
             "pay" => {
-                return self.shop.apply(Command::StartPayment {
-                    hold,
-                    order,
-                    provider,
-                });
+                return self.shop.apply(Command::StartPayment { hold, order, provider });
             }
             "voucher" => deal(Deal::Voucher { key: 7 }),
-            "season" => Service::BuySeason {
-                hold,
-                order,
-                events: vec![SaleId(1), SaleId(2)],
-                payment,
-            },
-            "pay season" => Service::PaySeason {
-                hold,
-                order,
-                parts: vec![(SaleId(1), 11_000), (SaleId(2), 1)],
-                provider,
-            },
+            "season" => Service::BuySeason { hold, order, events: vec![SaleId(1), SaleId(2)], payment },
+            "pay season" => {
+                Service::PaySeason { hold, order, parts: vec![(SaleId(1), 11_000), (SaleId(2), 1)], provider }
+            }
             "exchange" => deal(Deal::Exchange { old, places }),
-            "offer" => Service::OfferTicket {
-                order: old,
-                place: 1,
-                price: Some(100),
-            },
+            "offer" => Service::OfferTicket { order: old, place: 1, price: Some(100) },
             "list" => return sale.check_resellable(&sale.ticket(OFFERED)?, Some(channel), now_ms),
-            "resale" => deal(Deal::Resale {
-                ticket: OFFERED,
-                price: 100,
-            }),
+            "resale" => deal(Deal::Resale { ticket: OFFERED, price: 100 }),
             "quote" => {
                 let enquiry = QuoteQuery {
                     now_ms,
@@ -258,10 +165,7 @@ impl Case {
                     channel,
                     buyer: BUYER,
                     options: &PurchaseOptions::default(),
-                    spots: &[PriceLocation {
-                        category: 0,
-                        section: Some(0),
-                    }],
+                    spots: &[PriceLocation { category: 0, section: Some(0) }],
                 };
                 return sale.quote(&enquiry, &[], drop).map(drop);
             }
@@ -273,10 +177,7 @@ impl Case {
     /// Places a hold, and checks that `Sale::early_rejection`, which refuses requests before they reach the log, predicts
     /// exactly the rejections `NotOnSale`, `EntryEnded` and `NoEntry`.
     fn place_hold(&mut self) -> Result<(), Rejection> {
-        let lines = &[HoldLine::General {
-            section: 0,
-            quantity: 1,
-        }];
+        let lines = &[HoldLine::General { section: 0, quantity: 1 }];
         let place = PlaceHold {
             hold: HoldId(900),
             buyer: BUYER,
@@ -289,13 +190,8 @@ impl Case {
         };
         // The key has the layout of a UUIDv7: time, version, unique bits.
         let key = IdempotencyKey(u128::from(self.shop.now_ms) << 80 | 7 << 76 | 900);
-        let request = Request {
-            partner: PARTNER,
-            channel: ChannelId(1),
-            key,
-            hash: 0,
-            command: Command::PlaceHold(place),
-        };
+        let request =
+            Request { partner: PARTNER, channel: ChannelId(1), key, hash: 0, command: Command::PlaceHold(place) };
         let early = self.shop.sale.early_rejection(&request, self.shop.now_ms);
         let outcome = self.shop.apply(request.command);
         let expected = outcome.err().filter(|_| "NEG".contains(letter(outcome)));
@@ -350,11 +246,7 @@ fn every_operation_passes_the_same_guards() {
 #[test]
 fn an_offer_can_be_withdrawn_after_the_close() {
     let Case { mut shop, old, .. } = Case::new(NEWEST_LEVEL, "closed");
-    shop.run(Service::OfferTicket {
-        order: old,
-        place: 0,
-        price: None,
-    });
+    shop.run(Service::OfferTicket { order: old, place: 0, price: None });
 }
 
 #[test]
@@ -377,17 +269,8 @@ fn a_season_part_is_returned_alone_only_after_a_postponement() {
     for (level, postponed) in [(3, Ok(11_000)), (2, refused)] {
         let Case { mut shop, hold, .. } = Case::new(level, "open");
         let (order, round, events) = (NEW, 0, vec![SaleId(1), SaleId(2)]);
-        shop.run(Service::BuySeason {
-            hold,
-            order,
-            events,
-            payment: charge().reference,
-        });
-        shop.run(Service::DecideSeason {
-            order,
-            round,
-            refusal: None,
-        });
+        shop.run(Service::BuySeason { hold, order, events, payment: charge().reference });
+        shop.run(Service::DecideSeason { order, round, refusal: None });
         shop.run(Service::FinishSeason { order, round });
         let refund = |shop: &Shop| {
             let quote = shop.sale.quote_return(order, &[], PARTNER, shop.now_ms);
@@ -398,10 +281,7 @@ fn a_season_part_is_returned_alone_only_after_a_postponement() {
         };
         assert_eq!(refund(&shop), refused);
         let answer_until_ms = shop.now_ms + DAY_MS;
-        shop.run(Service::PostponeEvent {
-            starts_at_ms: answer_until_ms + 90 * DAY_MS,
-            answer_until_ms,
-        });
+        shop.run(Service::PostponeEvent { starts_at_ms: answer_until_ms + 90 * DAY_MS, answer_until_ms });
         assert_eq!(refund(&shop), postponed);
         shop.now_ms = answer_until_ms;
         assert_eq!(refund(&shop), refused);
@@ -411,18 +291,12 @@ fn a_season_part_is_returned_alone_only_after_a_postponement() {
 #[test]
 fn a_change_of_prices_cannot_bypass_the_entry_rules() {
     let mut case = Case::new(NEWEST_LEVEL, "other type");
-    assert_eq!(
-        case.shop.sale.tickets_without_entry(),
-        [("adult".to_owned(), vec![0, 1, 2])]
-    );
+    assert_eq!(case.shop.sale.tickets_without_entry(), [("adult".to_owned(), vec![0, 1, 2])]);
     for (kind, outcome) in [("child", Ok(())), ("student", Err(Rejection::NoEntry))] {
         let (_, current) = case.shop.sale.price_list().unwrap();
         let mut list = current.list.clone();
         list.types[0].id = kind.into();
-        let command = Command::SetPrices(Arc::new(onsale_domain::PriceList {
-            list,
-            source: String::new(),
-        }));
+        let command = Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source: String::new() }));
         case.shop.run(command);
         assert_eq!(case.clone().attempt("hold"), outcome);
         // The earlier hold is for an adult ticket, a type that the list no longer has.
@@ -432,10 +306,7 @@ fn a_change_of_prices_cannot_bypass_the_entry_rules() {
 
 #[test]
 fn every_operation_respects_the_sales_window() {
-    for (situation, expected) in [
-        ("before window", "NNN ...... NNN ."),
-        ("after window", "NNN ...... NNN N"),
-    ] {
+    for (situation, expected) in [("before window", "NNN ...... NNN ."), ("after window", "NNN ...... NNN N")] {
         let actual = Case::new(NEWEST_LEVEL, situation).outcomes();
         assert_eq!(actual, expected, "{situation}");
     }
@@ -445,20 +316,14 @@ fn every_operation_respects_the_sales_window() {
 fn an_entry_rule_that_misses_the_event_is_noticed() {
     let misses = |rule: &str| {
         let policy = format!("time_zone = 'Europe/Berlin'\n[[entry]]\n{rule}");
-        Shop::at_level(NEWEST_LEVEL, PRICES, &policy)
-            .sale
-            .has_entry_only_after_event()
+        Shop::at_level(NEWEST_LEVEL, PRICES, &policy).sale.has_entry_only_after_event()
     };
     assert!(misses("from = 2028-01-01T00:00:00Z"));
-    assert!(!misses(
-        "from = 2028-01-01T00:00:00Z\nuntil = 2028-01-02T00:00:00Z"
-    ));
+    assert!(!misses("from = 2028-01-01T00:00:00Z\nuntil = 2028-01-02T00:00:00Z"));
     assert!(!misses("types = 'adult'"));
     // An event without an end lasts 24 hours, here from Friday to Saturday.
     let days = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
-    let missed = days
-        .iter()
-        .filter(|day| misses(&format!("weekdays = ['{day}']")));
+    let missed = days.iter().filter(|day| misses(&format!("weekdays = ['{day}']")));
     assert_eq!(missed.count(), 5);
 }
 
@@ -470,10 +335,7 @@ fn nothing_is_sold_if_all_entry_rules_miss_the_event() {
         ("{ from = 2026-09-05T00:00:00Z }", "GG."),
         ("{ weekdays = 'sat' }", "GG."),
         ("{ weekdays = 'fri' }", "..."),
-        (
-            "{ sections = 'A', until = 2026-08-01T00:00:00Z }, { sections = 'B' }",
-            "...",
-        ),
+        ("{ sections = 'A', until = 2026-08-01T00:00:00Z }, { sections = 'B' }", "..."),
     ] {
         let mut case = Case::new(NEWEST_LEVEL, "open");
         let starts_at_ms = case.shop.sale.event_starts_ms();
@@ -483,9 +345,7 @@ fn nothing_is_sold_if_all_entry_rules_miss_the_event() {
             ..Default::default()
         };
         case.shop.run(Service::SetSchedule { schedule });
-        case.shop.set_policy(&format!(
-            "{POLICY}time_zone = 'Europe/Berlin'\nentry = [{rules}]"
-        ));
+        case.shop.set_policy(&format!("{POLICY}time_zone = 'Europe/Berlin'\nentry = [{rules}]"));
         let actual = ["hold", "lease", "confirm"].map(|name| letter(case.clone().attempt(name)));
         assert_eq!(String::from_iter(actual), expected, "{rules}");
     }

@@ -5,10 +5,7 @@ use crate::policy::shop::{PRICES, Shop, context, parse_policy, parse_time};
 #[test]
 fn example_parses_with_a_bom_crlf_and_capitalised_keys() {
     let example = include_str!("../../../../config/policies/theatre.toml");
-    let saved = format!(
-        "\u{feff}{}",
-        example.replace('\n', "\r\n").replace("percent", "Percent")
-    );
+    let saved = format!("\u{feff}{}", example.replace('\n', "\r\n").replace("percent", "Percent"));
     let [a, b] = [example, &saved].map(|text| parse_policy(text).unwrap());
     assert!(a.is_sound() && a.returns.is_some());
     assert_eq!((a.returns, a.entry), (b.returns, b.entry));
@@ -20,47 +17,20 @@ fn each_error_is_reported_with_its_line() {
         ("transfer = \"maybe\"", "none, gift, face value, free"),
         ("entry.types = \"adlut\"", "expected one of: adult"),
         ("entry.times_a_day = 1", "need a time_zone"),
-        (
-            "entry.from = 2026-09-04T19:00:00",
-            "2026-06-01T00:00:00+02:00",
-        ),
+        ("entry.from = 2026-09-04T19:00:00", "2026-06-01T00:00:00+02:00"),
         ("time_zone = \"Mars\"", "not a valid time zone"),
-        (
-            "returns.refund_tiers = { before = 30 }",
-            "not a valid duration",
-        ),
-        (
-            "returns.refund_tiers = { before = \"1 month\" }",
-            "not a valid duration",
-        ),
-        (
-            "returns.refund_tiers = { before = 0, percent = 101 }",
-            "0 to 100",
-        ),
-        (
-            "returns.refund_tiers = [{ before = \"1 d\" }, { before = \"24 h\" }]",
-            "same time",
-        ),
+        ("returns.refund_tiers = { before = 30 }", "not a valid duration"),
+        ("returns.refund_tiers = { before = \"1 month\" }", "not a valid duration"),
+        ("returns.refund_tiers = { before = 0, percent = 101 }", "0 to 100"),
+        ("returns.refund_tiers = [{ before = \"1 d\" }, { before = \"24 h\" }]", "same time"),
         ("sellers = { partner = \"Nobody\" }", "unknown partner"),
-        (
-            "notifications = \"https://elsewhere.example\"",
-            "expected one of: mail. To add a destination",
-        ),
-        (
-            "returns.exchange = { before = 0, fee = '5%' }",
-            "is a percentage",
-        ),
-        (
-            "sellers = { partner = 1, percent = '5 €' }",
-            "not a percentage",
-        ),
+        ("notifications = \"https://elsewhere.example\"", "expected one of: mail. To add a destination"),
+        ("returns.exchange = { before = 0, fee = '5%' }", "is a percentage"),
+        ("sellers = { partner = 1, percent = '5 €' }", "not a percentage"),
         ("refunds = 1", "unknown key \"refunds\""),
     ] {
         let error = parse_policy(&format!("\n{text}")).unwrap_err().to_string();
-        assert!(
-            error.starts_with("line 2") && error.contains(expected),
-            "{text}: {error}"
-        );
+        assert!(error.starts_with("line 2") && error.contains(expected), "{text}: {error}");
     }
     let too_large = parse_policy(&"#".repeat(200_000)).unwrap_err();
     assert!(too_large.to_string().contains("128 KiB"));
@@ -84,10 +54,7 @@ fn empty_lists_and_impossible_periods_are_errors_only_in_strict_mode() {
         (&on("sat"), "never applies"),
         ("batch = { sections = 'A', channels = [] }", "every channel"),
         ("addition = { section = 'A', with = [] }", "every section"),
-        (
-            "suppliers = { partner = 1, percent = 5, sections = [] }",
-            "must name",
-        ),
+        ("suppliers = { partner = 1, percent = 5, sections = [] }", "must name"),
         (
             "batch = { sections = 'A', from = 2027-01-01T00:00:00Z }\nentry.until = 2026-12-01T00:00:00Z",
             "never applies",
@@ -95,30 +62,18 @@ fn empty_lists_and_impossible_periods_are_errors_only_in_strict_mode() {
         ("returns = []", "must be a table"),
     ] {
         let file = format!("\n{text}");
-        let (policy, _, warnings) =
-            onsale_prices::policy::read(&file, &context(), &[], parse_time).expect(text);
-        assert!(
-            policy.is_sound() && warnings[0].contains(expected),
-            "{text}: {warnings:?}"
-        );
-        let error = onsale_prices::policy::read_strictly(&file, &context(), &[], parse_time)
-            .expect_err(text)
-            .to_string();
-        assert!(
-            error.starts_with("line 2") && error.contains(expected),
-            "{text}: {error}"
-        );
+        let (policy, _, warnings) = onsale_prices::policy::read(&file, &context(), &[], parse_time).expect(text);
+        assert!(policy.is_sound() && warnings[0].contains(expected), "{text}: {warnings:?}");
+        let error =
+            onsale_prices::policy::read_strictly(&file, &context(), &[], parse_time).expect_err(text).to_string();
+        assert!(error.starts_with("line 2") && error.contains(expected), "{text}: {error}");
     }
 }
 
 #[test]
 fn never_list_without_tiers_restricts_only_its_types() {
     // Log level 2 keeps the old rule, under which a `never` list without refund tiers forbids every return.
-    for (level, never, refund) in [
-        (3, "child", Some(11_000)),
-        (3, "adult", None),
-        (2, "child", None),
-    ] {
+    for (level, never, refund) in [(3, "child", Some(11_000)), (3, "adult", None), (2, "child", None)] {
         let mut shop = Shop::at_level(level, PRICES, &format!("returns.never = '{never}'"));
         let order = shop.buy(1, "");
         assert_eq!(shop.refund(order, &[]).ok(), refund, "{level} {never}");
@@ -135,11 +90,7 @@ fn policy_that_allows_no_returns_has_a_warning() {
         ("returns.refund_tiers.before = 0", false),
         ("transfer = 'none'", false),
     ] {
-        assert_eq!(
-            onsale_prices::policy::warning(text).is_some(),
-            warns,
-            "{text}"
-        );
+        assert_eq!(onsale_prices::policy::warning(text).is_some(), warns, "{text}");
     }
 }
 

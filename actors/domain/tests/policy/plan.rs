@@ -18,11 +18,7 @@ use crate::policy::shop::Shop;
 use crate::policy::test_event::{BasketItem, TestEvent, file};
 
 fn set(section: u16, status: SectionStatus, keeps_passes: bool) -> Service {
-    Service::SetSectionStatus {
-        sections: vec![section],
-        status,
-        keeps_passes,
-    }
+    Service::SetSectionStatus { sections: vec![section], status, keeps_passes }
 }
 
 pub fn cancel(section: u16) -> Service {
@@ -31,27 +27,14 @@ pub fn cancel(section: u16) -> Service {
 
 /// Returns a revision that replaces or appends a standing section.
 fn with_standing(sale: &Sale, section: usize, capacity: u32, category: u16) -> PlanRevision {
-    let (mut venue, plan) = (
-        sale.venue().clone(),
-        SectionPlan::General { capacity, category },
-    );
-    venue
-        .sections
-        .resize(venue.sections.len().max(section + 1), plan.clone());
+    let (mut venue, plan) = (sale.venue().clone(), SectionPlan::General { capacity, category });
+    venue.sections.resize(venue.sections.len().max(section + 1), plan.clone());
     venue.sections[section] = plan;
-    PlanRevision {
-        replaces: sale.plan_version(),
-        venue,
-        ..PlanRevision::default()
-    }
+    PlanRevision { replaces: sale.plan_version(), venue, ..PlanRevision::default() }
 }
 
 fn revise(revision: &PlanRevision) -> Service {
-    let revision = Arc::new(
-        PlanRevision::from_bytes(&revision.to_bytes())
-            .filter(|it| it == revision)
-            .unwrap(),
-    );
+    let revision = Arc::new(PlanRevision::from_bytes(&revision.to_bytes()).filter(|it| it == revision).unwrap());
     Service::RevisePlan { revision }
 }
 
@@ -62,10 +45,7 @@ fn smaller_capacity_names_the_orders_and_holds_in_the_way() {
     shop.hold(1, 1, "");
     let revision = with_standing(&shop.sale, 0, 2, 0);
     let conflicts = shop.sale.check_revision(&revision).unwrap();
-    assert_eq!(
-        (conflicts.orders, conflicts.holds, conflicts.overfull),
-        (vec![order], vec![hold], vec![(0, 3)])
-    );
+    assert_eq!((conflicts.orders, conflicts.holds, conflicts.overfull), (vec![order], vec![hold], vec![(0, 3)]));
     assert_eq!(shop.apply(revise(&revision)), Err(InventoryInUse));
     shop.run(revise(&with_standing(&shop.sale, 0, 3, 0)));
     assert_eq!(shop.apply(revise(&revision)), Err(PlanChanged));
@@ -78,65 +58,34 @@ fn new_category_needs_a_price_and_spares_old_orders() {
     let mut revision = with_standing(&shop.sale, 0, 400, 3);
     assert_eq!(shop.apply(revise(&revision)), Err(PricesInvalid));
     let (replaces, mut list) = shop.sale.price_list().unwrap();
-    Arc::make_mut(&mut list)
-        .list
-        .prices
-        .push(vec![Some(20_000)]);
+    Arc::make_mut(&mut list).list.prices.push(vec![Some(20_000)]);
     revision.prices = Some(NewPrices { replaces, list });
     shop.run(revise(&revision));
     shop.now_ms += 1;
     shop.buy(1, "");
     let earned = shop.sale.image().earnings().earned;
-    assert_eq!(
-        Vec::from_iter(earned.iter().map(|it| (it.category, it.amount))),
-        [(0, 10_700), (3, 20_000)]
-    );
+    assert_eq!(Vec::from_iter(earned.iter().map(|it| (it.category, it.amount))), [(0, 10_700), (3, 20_000)]);
     assert_eq!(shop.refund(old, &[]), Ok(11_000));
 }
 
 #[test]
 fn sold_passes_gain_a_day_only_if_it_has_room_and_never_lose_one() {
     let mut event = festival(SaleRules::default());
-    let order = event
-        .buy(&[event.standing("Weekend", 2), event.standing("Friday", 1)])
-        .unwrap();
+    let order = event.buy(&[event.standing("Weekend", 2), event.standing("Friday", 1)]).unwrap();
     let hold = event.hold(&[event.standing("Weekend", 1)]).unwrap();
     let (tickets, monday) = (event.sale.tickets(order), event.sale.venue().sections.len());
     let with_days = |sale: &Sale, capacity, days: &[u16]| {
         let mut policy = Policy::clone(sale.policy());
-        policy
-            .inventory
-            .passes
-            .iter_mut()
-            .for_each(|pass| pass.includes = days.to_vec());
-        let policy = NewPolicy {
-            replaces: sale.policy_fingerprint(),
-            policy: Arc::new(policy),
-            options: Arc::default(),
-        };
-        revise(&PlanRevision {
-            policy: Some(policy),
-            ..with_standing(sale, monday, capacity, 0)
-        })
+        policy.inventory.passes.iter_mut().for_each(|pass| pass.includes = days.to_vec());
+        let policy =
+            NewPolicy { replaces: sale.policy_fingerprint(), policy: Arc::new(policy), options: Arc::default() };
+        revise(&PlanRevision { policy: Some(policy), ..with_standing(sale, monday, capacity, 0) })
     };
-    let days = [
-        &event.sale.inventory().passes[0].includes[..],
-        &[monday as u16],
-    ]
-    .concat();
-    assert_eq!(
-        event.apply(with_days(&event.sale, 2, &days)),
-        Err(InventoryInUse)
-    );
-    assert_eq!(
-        event.apply(with_days(&event.sale, 9, &days[1..])),
-        Err(InventoryInUse)
-    );
+    let days = [&event.sale.inventory().passes[0].includes[..], &[monday as u16]].concat();
+    assert_eq!(event.apply(with_days(&event.sale, 2, &days)), Err(InventoryInUse));
+    assert_eq!(event.apply(with_days(&event.sale, 9, &days[1..])), Err(InventoryInUse));
     event.run(with_days(&event.sale, 3, &days));
-    assert_eq!(
-        (event.sale.tickets(order), event.left("Weekend")),
-        (tickets, 0)
-    );
+    assert_eq!((event.sale.tickets(order), event.left("Weekend")), (tickets, 0));
     event.confirm(hold).unwrap();
     event.refund(order, &[0]).unwrap();
     assert_eq!(event.left("Weekend"), 1);
@@ -159,20 +108,11 @@ fn closed_section_honours_its_holds_and_can_be_reopened() {
     for policy in [String::new(), file("policies", "festival")] {
         let mut event = festival(SaleRules::default());
         event.set_policy(&policy).unwrap();
-        for (name, item) in [
-            ("Friday", event.standing("Friday", 1)),
-            ("Terrace", BasketItem::Best(6, Vec::new())),
-        ] {
+        for (name, item) in [("Friday", event.standing("Friday", 1)), ("Terrace", BasketItem::Best(6, Vec::new()))] {
             let (section, items) = (event.section(name), [item]);
             let hold = event.hold(&items).unwrap();
             event.run(set(section, SectionStatus::Closed, false));
-            assert_eq!(
-                event.hold(&items),
-                Err(SectionNotOnSale {
-                    section,
-                    from_ms: 0
-                })
-            );
+            assert_eq!(event.hold(&items), Err(SectionNotOnSale { section, from_ms: 0 }));
             event.confirm(hold).unwrap();
             event.buy(&[event.standing("Weekend", 1)]).unwrap();
             event.run(set(section, SectionStatus::Open, false));
@@ -188,44 +128,24 @@ fn sections_of(event: &TestEvent, order: onsale_domain::ids::OrderId) -> Vec<u16
 
 #[test]
 fn cancelled_day_refunds_its_tickets_and_optionally_passes_with_their_add_ons() {
-    let cases = [
-        (false, &["Friday"][..], 182 + 82 + 37),
-        (true, &["Weekend", "Friday", "Camping"][..], 82),
-    ];
+    let cases = [(false, &["Friday"][..], 182 + 82 + 37), (true, &["Weekend", "Friday", "Camping"][..], 82)];
     for (keeps_passes, remaining, euros) in cases {
         let mut event = festival(SaleRules::default());
         let sunday = event.section("Sunday");
-        let order = event
-            .buy(&["Weekend", "Friday", "Sunday", "Camping"].map(|it| event.standing(it, 1)))
-            .unwrap();
+        let order = event.buy(&["Weekend", "Friday", "Sunday", "Camping"].map(|it| event.standing(it, 1))).unwrap();
         let holds = ["Friday", "Sunday"].map(|it| event.hold(&[event.standing(it, 1)]).unwrap());
-        let preview = event
-            .sale
-            .preview_section_status(&[sunday], SectionStatus::Cancelled, keeps_passes)
-            .unwrap();
-        assert_eq!(
-            (preview.orders[0].refund, preview.holds),
-            (euros * 100, vec![holds[1]])
-        );
+        let preview = event.sale.preview_section_status(&[sunday], SectionStatus::Cancelled, keeps_passes).unwrap();
+        assert_eq!((preview.orders[0].refund, preview.holds), (euros * 100, vec![holds[1]]));
         event.run(set(sunday, SectionStatus::Cancelled, keeps_passes));
         assert_eq!(holds.map(|it| event.sale.hold(it).is_some()), [true, false]);
         let ticket = event.sale.tickets(order).unwrap()[2];
-        assert_eq!(
-            event.sale.valid_ticket(ticket.number, 0),
-            Err(Reason::Canceled)
-        );
+        assert_eq!(event.sale.valid_ticket(ticket.number, 0), Err(Reason::Canceled));
         assert_eq!(event.refund(order, &[2]), Err(EventCancelled));
         assert!(event.sale.is_sweep_due(event.now_ms));
         event.run(Service::SweepOrders);
         assert!(!event.sale.is_sweep_due(event.now_ms));
-        assert_eq!(
-            sections_of(&event, order),
-            Vec::from_iter(remaining.iter().map(|it| event.section(it)))
-        );
-        assert_eq!(
-            event.sale.after_sale_record(order).unwrap().returned,
-            euros * 100
-        );
+        assert_eq!(sections_of(&event, order), Vec::from_iter(remaining.iter().map(|it| event.section(it))));
+        assert_eq!(event.sale.after_sale_record(order).unwrap().returned, euros * 100);
         event.run(set(sunday, SectionStatus::Open, false));
         assert_eq!(["Sunday", "Weekend"].map(|it| event.left(it)), [0, 0]);
     }
@@ -241,28 +161,13 @@ fn kept_pass_is_notified_once_of_each_cancelled_day() {
         event.buy(&[event.standing(name, 2)]).unwrap();
     }
     // Without its last day, the pass is refunded instead.
-    for (day, notices, days) in [
-        ("Sunday", 1, 1),
-        ("Sunday", 1, 1),
-        ("Saturday", 2, 2),
-        ("Friday", 2, 0),
-    ] {
+    for (day, notices, days) in [("Sunday", 1, 1), ("Sunday", 1, 1), ("Saturday", 2, 2), ("Friday", 2, 0)] {
         event.run(set(event.section(day), SectionStatus::Cancelled, true));
         let outbox = event.sale.export().after_sale.unwrap().outbox;
-        let sent = outbox
-            .iter()
-            .filter(|it| it.topic == onsale_domain::after_sale::OutboxTopic::PassShortened);
+        let sent = outbox.iter().filter(|it| it.topic == onsale_domain::after_sale::OutboxTopic::PassShortened);
         assert_eq!(Vec::from_iter(sent.map(|it| it.subject)), vec![1; notices]);
-        assert_eq!(
-            event.sale.cancelled_days(event.section("Weekend")).count(),
-            days
-        );
-        assert!(
-            event
-                .sale
-                .closed_sections()
-                .any(|it| it == event.section(day))
-        );
+        assert_eq!(event.sale.cancelled_days(event.section("Weekend")).count(), days);
+        assert!(event.sale.closed_sections().any(|it| it == event.section(day)));
     }
 }
 

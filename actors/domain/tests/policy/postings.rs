@@ -40,11 +40,7 @@ impl Shop {
 
     fn record(&mut self, transfer: Transfer, amount: i64) -> &Shop {
         let reference = self.next_id().to_string();
-        self.run(Service::RecordTransfer {
-            reference,
-            transfer,
-            amount,
-        });
+        self.run(Service::RecordTransfer { reference, transfer, amount });
         self
     }
 }
@@ -60,8 +56,7 @@ fn card_sale_and_provider_fee_are_posted() {
     let (mut shop, _) = sell_one();
     shop.assert_posted(&format!("Held 11000, {SHARES}"));
     let provider = charge().provider;
-    shop.record(Transfer::ProviderFee { provider }, 200)
-        .assert_posted("Held -200, ProviderCost 200");
+    shop.record(Transfer::ProviderFee { provider }, 200).assert_posted("Held -200, ProviderCost 200");
 }
 
 #[test]
@@ -77,12 +72,7 @@ fn refund_that_fails_after_confirmation_is_due_again() {
         (0, true, "Held 8560, RefundsDue -8560"),
         (1, true, "RefundsDue 8560, Held -8560"),
     ] {
-        shop.run(Command::RecordRefund {
-            order,
-            charge: charge(),
-            number,
-            is_done,
-        });
+        shop.run(Command::RecordRefund { order, charge: charge(), number, is_done });
         shop.assert_posted(legs);
         shop.now_ms += 21 * DAY_MS;
     }
@@ -99,18 +89,10 @@ fn a_partial_refund_keeps_its_time_until_it_gets_a_new_number() {
     shop.now_ms += DAY_MS;
     let returned_ms = shop.now_ms;
     shop.refund(order, &[]).unwrap();
-    for (is_done, expected) in [
-        (true, (0, returned_ms)),
-        (false, (1, returned_ms + 2 * DAY_MS)),
-    ] {
+    for (is_done, expected) in [(true, (0, returned_ms)), (false, (1, returned_ms + 2 * DAY_MS))] {
         shop.now_ms += DAY_MS;
         let (charge, number) = (charge(), 0);
-        shop.run(Command::RecordRefund {
-            order,
-            charge,
-            number,
-            is_done,
-        });
+        shop.run(Command::RecordRefund { order, charge, number, is_done });
         assert_eq!(attempt(&shop), expected);
     }
 }
@@ -125,10 +107,7 @@ fn upgrade_posts_the_difference() {
     shop.pay(new);
     assert!(shop.sale.tickets(old).is_err() && shop.sale.tickets(new).is_ok());
     shop.assert_posted("Held 5350, Organiser -4750, Partner -250, Tax -350");
-    shop.run(Service::TakeBack {
-        order: new,
-        places: vec![],
-    });
+    shop.run(Service::TakeBack { order: new, places: vec![] });
     assert_eq!((shop.owed(old), shop.owed(new)), (11_000, 5_350));
 }
 
@@ -144,17 +123,9 @@ fn downgrade_refunds_part_of_the_difference() {
 #[test]
 fn unmatched_or_late_payment_is_refunded() {
     let (mut shop, order) = (Shop::new(POLICY), OrderId(99));
-    shop.run(Command::RecordCharge {
-        order,
-        charge: charge(),
-        money: Money::new("EUR", 11_000),
-        is_open: false,
-    });
+    shop.run(Command::RecordCharge { order, charge: charge(), money: Money::new("EUR", 11_000), is_open: false });
     shop.assert_posted("Held 11000, Unmatched -11000");
-    shop.run(Command::RefundCharge {
-        order,
-        reference: charge().reference,
-    });
+    shop.run(Command::RefundCharge { order, reference: charge().reference });
     shop.assert_posted("Unmatched 11000, RefundsDue -11000");
     // A late payment is refunded without an operator, so both steps are one posting.
     let late = shop.check_out(1, "");
@@ -167,21 +138,16 @@ fn unmatched_or_late_payment_is_refunded() {
 #[test]
 fn commission_can_be_reversed() {
     let (mut shop, _) = sell_one();
-    shop.record(Transfer::CommissionBack { partner: PARTNER }, 500)
-        .assert_posted("Partner 500, Organiser -500");
+    shop.record(Transfer::CommissionBack { partner: PARTNER }, 500).assert_posted("Partner 500, Organiser -500");
 }
 
 #[test]
 fn each_payout_is_posted_once() {
     let (mut shop, _) = sell_one();
     let provider = charge().provider;
-    shop.record(Transfer::ProviderPayout { provider }, 10_800)
-        .assert_posted("Bank 10800, Held -10800");
-    let payout = |amount| Service::RecordTransfer {
-        reference: "May".into(),
-        transfer: Transfer::OrganiserPaid,
-        amount,
-    };
+    shop.record(Transfer::ProviderPayout { provider }, 10_800).assert_posted("Bank 10800, Held -10800");
+    let payout =
+        |amount| Service::RecordTransfer { reference: "May".into(), transfer: Transfer::OrganiserPaid, amount };
     shop.run(payout(9_500));
     shop.assert_posted("Organiser 9500, Bank -9500");
     shop.record(Transfer::PartnerPaid { partner: PARTNER }, 500);
@@ -197,11 +163,7 @@ fn dispute_reverses_the_sale_only_if_lost() {
     let dispute = |stage| Service::RecordDispute {
         order,
         charge: *charge(),
-        dispute: Dispute {
-            stage,
-            amount: 11_000,
-            fee: 2_000,
-        },
+        dispute: Dispute { stage, amount: 11_000, fee: 2_000 },
     };
     shop.run(dispute(DisputeStage::Open));
     shop.assert_posted("Held -13000, Disputed 11000, ProviderCost 2000");
@@ -228,8 +190,7 @@ fn discount_is_charged_to_the_organiser_or_the_platform() {
 fn voucher_is_sold_and_redeemed_once() {
     let mut shop = Shop::new(POLICY);
     let provider = Some(charge().provider);
-    shop.record(Transfer::VoucherSold { key: 7, provider }, 5_000)
-        .assert_posted("Held 5000, Vouchers -5000");
+    shop.record(Transfer::VoucherSold { key: 7, provider }, 5_000).assert_posted("Held 5000, Vouchers -5000");
     let [first, second] = [(); 2].map(|()| shop.deal(Deal::Voucher { key: 7 }, 0).unwrap());
     shop.pay(first);
     shop.assert_posted(&format!("Held 6000, Vouchers 5000, {SHARES}"));
@@ -241,11 +202,7 @@ fn voucher_is_sold_and_redeemed_once() {
 fn partner_owes_the_cash_that_it_collects() {
     let mut shop = Shop::new(POLICY);
     let hold = shop.hold(0, 1, "");
-    shop.run(Command::ConfirmHold {
-        hold,
-        order: OrderId(99),
-        payment: charge().reference,
-    });
+    shop.run(Command::ConfirmHold { hold, order: OrderId(99), payment: charge().reference });
     shop.assert_posted("Partner 10500, Organiser -9500, Tax -748, FeeIncome -252");
 }
 
@@ -266,11 +223,7 @@ fn referrals_and_suppliers_earn_their_share_and_lose_it_with_a_return() {
     let order = shop.buy(1, "");
     shop.assert_posted("Held 11000, Organiser -1000, Partner -9000, Tax -748, FeeIncome -252");
     for referral in ["AIR", "air"] {
-        shop.run(Service::DescribeOrder {
-            order,
-            contact: None,
-            referral: referral.into(),
-        });
+        shop.run(Service::DescribeOrder { order, contact: None, referral: referral.into() });
     }
     shop.assert_posted("Organiser 200, Partner -200");
     shop.set_policy("");

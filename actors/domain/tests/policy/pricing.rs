@@ -36,16 +36,12 @@ fee = [{ name = 'a', amount = '5%' }, { name = 'b', amount = '1%', per = 'order'
 
 #[test]
 fn orders_keep_their_arithmetic_across_the_upgrade() {
-    let source = format!(
-        "{BASE}rule = {{ id = 'pair', kind = 'bundle', of = {{ adult = 2 }}, price = 150 }}"
-    );
+    let source = format!("{BASE}rule = {{ id = 'pair', kind = 'bundle', of = {{ adult = 2 }}, price = 150 }}");
     let mut shop = Shop::at_level(2, &source, "");
     let before = shop.buy(5, "");
     shop.sale.raise_level(NEWEST_LEVEL);
     let between = shop.buy(5, "");
-    let list = onsale_prices::PriceList::read(&source, parse_time)
-        .unwrap()
-        .list;
+    let list = onsale_prices::PriceList::read(&source, parse_time).unwrap().list;
     let set = Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source }));
     assert_eq!(set.level(), 3);
     shop.run(set);
@@ -53,10 +49,7 @@ fn orders_keep_their_arithmetic_across_the_upgrade() {
     let totals = orders.map(|order| shop.sale.price_of_order(order).unwrap().price.total);
     // Five tickets get the pair price twice only under a list that was set after the upgrade.
     assert_eq!(totals, [45_000, 45_000, 40_000]);
-    assert_eq!(
-        orders.map(|order| shop.refund(order, &[4])),
-        [Ok(10_000); 3]
-    );
+    assert_eq!(orders.map(|order| shop.refund(order, &[4])), [Ok(10_000); 3]);
 }
 
 #[test]
@@ -76,25 +69,17 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
         (car_bundle, "car", [21_000, 21_000]),
     ] {
         let prices = format!("{BASE}rule = {{ id = 'group', {rule} }}");
-        let tickets = ["adult", add_on].map(|kind| TicketChoice {
-            kind: ShortString::new(kind).unwrap(),
-            count: 2,
-        });
+        let tickets = ["adult", add_on].map(|kind| TicketChoice { kind: ShortString::new(kind).unwrap(), count: 2 });
         for has_sections in [true, false] {
             let query = QuoteQuery {
                 now_ms: 0,
                 partner: PARTNER,
                 channel: ChannelId(1),
                 buyer: BuyerId(1),
-                options: &PurchaseOptions {
-                    tickets: tickets.into(),
-                    ..PurchaseOptions::default()
-                },
+                options: &PurchaseOptions { tickets: tickets.into(), ..PurchaseOptions::default() },
                 // Two tickets in category A, and two add-ons in category C.
-                spots: &[0, 0, 2, 2].map(|category| PriceLocation {
-                    category,
-                    section: has_sections.then_some(category),
-                }),
+                spots: &[0, 0, 2, 2]
+                    .map(|category| PriceLocation { category, section: has_sections.then_some(category) }),
             };
             let totals = [2, 3].map(|level| {
                 let shop = Shop::at_level(level, &prices, "addition = { section = 'C' }");
@@ -121,15 +106,14 @@ fn exhibition(conditions: &str) -> (TestEvent, onsale_prices::PriceList) {
     let policy = "time_zone = 'UTC'\nslots.lasts = '1 h'\naddition.section = 'Audio'";
     let now = "2083-02-01T10:00Z";
     let mut event = TestEvent::new("museum", plan, policy, SaleRules::default(), now).open();
-    let source = format!("currency = 'EUR'\nzone = 'UTC'\ntype.id = 'adult'\nprices = {{ Entry = 20, Card = 100, Audio = 4 }}
-rule = {{ id = 'half', kind = 'percent', off = 50, {conditions} }}");
+    let source = format!(
+        "currency = 'EUR'\nzone = 'UTC'\ntype.id = 'adult'\nprices = {{ Entry = 20, Card = 100, Audio = 4 }}
+rule = {{ id = 'half', kind = 'percent', off = 50, {conditions} }}"
+    );
     let parsed = onsale_prices::PriceList::read(&source, parse_time).unwrap();
     let slots = onsale_prices::SlotStart::from_names(EXHIBITION.sections);
     let list = parsed.for_event(&EXHIBITION, &slots).0;
-    event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
-        list,
-        source,
-    })));
+    event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source })));
     (event, parsed)
 }
 
@@ -140,28 +124,12 @@ fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
         ("slot.weekdays = 2", &[TUESDAY, "Audio"][..], 1_200),
         ("slot.weekdays = 2", &[SATURDAY, "Audio"], 2_400),
         ("slot.weekdays = 6", &[SATURDAY, "Audio"], 1_200),
-        (
-            "slot.weekdays = 2",
-            &[TUESDAY, SATURDAY, "Audio", "Audio"],
-            3_600,
-        ),
+        ("slot.weekdays = 2", &[TUESDAY, SATURDAY, "Audio", "Audio"], 3_600),
         ("slot.weekdays = 2", &["Card"], 10_000),
         ("slot.weekdays = 2, sections = 'Card'", &["Card"], 5_000),
-        (
-            "slot.weekdays = 2, sections = 'Audio'",
-            &[SATURDAY, "Audio"],
-            2_400,
-        ),
-        (
-            "slot.weekdays = 6, sections = 'Audio'",
-            &[SATURDAY, "Audio"],
-            2_200,
-        ),
-        (
-            "slot.weekdays = 2, sections = 'Entry'",
-            &[TUESDAY, "Audio"],
-            1_400,
-        ),
+        ("slot.weekdays = 2, sections = 'Audio'", &[SATURDAY, "Audio"], 2_400),
+        ("slot.weekdays = 6, sections = 'Audio'", &[SATURDAY, "Audio"], 2_200),
+        ("slot.weekdays = 2, sections = 'Entry'", &[TUESDAY, "Audio"], 1_400),
         ("min_count = 2", &[TUESDAY, "Audio"], 2_400),
     ] {
         let (mut event, list) = exhibition(conditions);
@@ -174,14 +142,8 @@ fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
             tickets: sections.iter().map(ticket).collect(),
             ..onsale_prices::QuoteRequest::default()
         };
-        let preview = list
-            .preview(&request, Some(&EXHIBITION))
-            .unwrap()
-            .quote(Some(&event.sale))
-            .unwrap();
-        let lines = sections
-            .chunk_by(|a, b| a == b)
-            .map(|same| event.standing(same[0], same.len() as u16));
+        let preview = list.preview(&request, Some(&EXHIBITION)).unwrap().quote(Some(&event.sale)).unwrap();
+        let lines = sections.chunk_by(|a, b| a == b).map(|same| event.standing(same[0], same.len() as u16));
         let lines = Vec::from_iter(lines);
         let order = event.buy(&lines).unwrap();
         let paid = event.sale.price_of_order(order).unwrap().price.total;
@@ -200,10 +162,7 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
             channel: ChannelId(1),
             buyer: BuyerId(1),
             options: &PurchaseOptions::default(),
-            spots: &[PriceLocation {
-                category: 0,
-                section: None,
-            }],
+            spots: &[PriceLocation { category: 0, section: None }],
         };
         let quote = event.sale.quote(&query, &[], |_| {});
         quote.map(|priced| priced.price.total)
@@ -211,10 +170,7 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
     // Before Tuesday, its full price is quoted. Then only Saturday's half price remains, and finally nothing.
     assert_eq!(quote("2083-03-01T10:00Z"), Ok(2_000));
     assert_eq!(quote("2083-03-03T10:00Z"), Ok(1_000));
-    assert!(matches!(
-        quote("2083-03-07T10:00Z"),
-        Err(Rejection::SectionNotOnSale { .. })
-    ));
+    assert!(matches!(quote("2083-03-07T10:00Z"), Err(Rejection::SectionNotOnSale { .. })));
 }
 
 #[test]
@@ -231,11 +187,7 @@ fn equal_baskets_of_one_batch_use_up_their_discounts() {
             let order = shop.buy(2, "");
             shop.sale.price_of_order(order).unwrap().price.total
         });
-        assert_eq!(
-            totals,
-            [16_000, 16_000, 16_000, last_discounted, 20_000, 20_000],
-            "{rule}"
-        );
+        assert_eq!(totals, [16_000, 16_000, 16_000, last_discounted, 20_000, 20_000], "{rule}");
     }
 }
 
@@ -243,11 +195,9 @@ fn equal_baskets_of_one_batch_use_up_their_discounts() {
 fn fee_off_the_step_is_returned_with_its_ticket() {
     let prices = format!("{BASE}step = 1\nfee = {{ name = 'a', amount = 1.50 }}");
     let keeps_fees = "returns.refund_tiers = { before = 0 }";
-    for (level, policy, expected) in [
-        (3, "", [10_200, 10_100]),
-        (NEWEST_LEVEL, "", [10_150; 2]),
-        (NEWEST_LEVEL, keeps_fees, [10_000; 2]),
-    ] {
+    for (level, policy, expected) in
+        [(3, "", [10_200, 10_100]), (NEWEST_LEVEL, "", [10_150; 2]), (NEWEST_LEVEL, keeps_fees, [10_000; 2])]
+    {
         let mut shop = Shop::at_level(level, &prices, policy);
         let order = shop.buy(2, "");
         shop.assert_posted("Held 20300, Organiser -20000, FeeIncome -300");
@@ -262,19 +212,13 @@ fn amounts_off_the_step_lose_nothing_in_returns_exchanges_and_resale() {
 returns = { refund_tiers = { before = 0, fee = 1 }, booking_fees_too = true, exchange = { before = 0, fee = 2 } }";
     for (terms, face, paid) in [
         ("fee = { name = 'a', amount = 0.75 }", 10_000, 10_075),
-        (
-            "rule = { id = 'a', kind = 'amount', off = 2.50 }",
-            9_750,
-            9_750,
-        ),
+        ("rule = { id = 'a', kind = 'amount', off = 2.50 }", 9_750, 9_750),
     ] {
         let mut shop = Shop::at_level(NEWEST_LEVEL, &format!("{BASE}step = 1\n{terms}"), policy);
         let [returned, old] = [(); 2].map(|()| shop.buy(1, ""));
         assert_eq!(shop.refund(returned, &[0]), Ok(paid - 100), "{terms}");
 
-        let resale = shop
-            .sale
-            .quote_resale((old, 0), None, PARTNER, shop.sale.now_ms());
+        let resale = shop.sale.quote_resale((old, 0), None, PARTNER, shop.sale.now_ms());
         assert_eq!(resale.unwrap().price, face, "{terms}");
 
         let places = vec![0];

@@ -35,16 +35,12 @@ fn shop() -> Shop {
 }
 
 fn uses(shop: &Shop, rule: &str, code: &str) -> u32 {
-    shop.sale
-        .code_uses(&Target::new(TargetKind::Rule, rule), code)
+    shop.sale.code_uses(&Target::new(TargetKind::Rule, rule), code)
 }
 
 fn set_prices(shop: &mut Shop, text: &str, source: String) -> Result<(), Rejection> {
-    let mut list = onsale_prices::PriceList::read(text, parse_time)
-        .unwrap()
-        .list;
-    list.terms
-        .set_corrected(shop.sale.has(Feature::CorrectedPrices));
+    let mut list = onsale_prices::PriceList::read(text, parse_time).unwrap().list;
+    list.terms.set_corrected(shop.sale.has(Feature::CorrectedPrices));
     shop.apply(Command::SetPrices(Arc::new(PriceList { list, source })))
 }
 
@@ -52,10 +48,7 @@ fn set_prices(shop: &mut Shop, text: &str, source: String) -> Result<(), Rejecti
 /// why codes had no effect.
 fn hold_one(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeState>), Rejection> {
     let options = PurchaseOptions {
-        tickets: vec![TicketChoice {
-            kind: ShortString::new(kind).unwrap(),
-            count: 1,
-        }],
+        tickets: vec![TicketChoice { kind: ShortString::new(kind).unwrap(), count: 1 }],
         codes: codes.split(' ').filter_map(ShortString::new).collect(),
         ..PurchaseOptions::default()
     };
@@ -64,28 +57,18 @@ fn hold_one(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeSt
         hold,
         buyer: BuyerId(hold.0),
         ttl_ms: 0,
-        lines: &[HoldLine::General {
-            section: 0,
-            quantity: 1,
-        }],
+        lines: &[HoldLine::General { section: 0, quantity: 1 }],
         seats: &[],
         sections: &[],
         token: None,
         options: Some(&options),
     }))?;
     let price = shop.sale.price_of_hold(hold).unwrap().price;
-    Ok((
-        price.total / 100,
-        price.codes.unused().map(|it| it.state).collect(),
-    ))
+    Ok((price.total / 100, price.codes.unused().map(|it| it.state).collect()))
 }
 
 fn one_place(section: u16) -> SeatRun {
-    SeatRun {
-        section,
-        first: 0,
-        count: 1,
-    }
+    SeatRun { section, first: 0, count: 1 }
 }
 
 #[test]
@@ -97,33 +80,22 @@ fn hold_reserves_its_code_until_it_ends() {
     shop.run(Command::ReleaseHold { hold: first });
     assert_eq!(hold_one(shop, "", "A A"), Ok((50, vec![])));
     shop.now_ms += DAY_MS;
-    assert_eq!(
-        hold_one(shop, "", "A B"),
-        Ok((50, vec![CodeState::Redundant]))
-    );
+    assert_eq!(hold_one(shop, "", "A B"), Ok((50, vec![CodeState::Redundant])));
     assert_eq!(uses(shop, "half", "B"), 0);
 }
 
 #[test]
 fn ticket_type_needs_a_code_with_a_use_left() {
     let shop = &mut shop();
-    assert_eq!(
-        hold_one(shop, "adult", "G"),
-        Ok((100, vec![CodeState::TypeNotChosen]))
-    );
+    assert_eq!(hold_one(shop, "adult", "G"), Ok((100, vec![CodeState::TypeNotChosen])));
     assert_eq!(hold_one(shop, "guest", "G"), Ok((100, vec![])));
-    assert_eq!(
-        hold_one(shop, "guest", "A G"),
-        Err(Rejection::CodeUsedUp { at: 1 })
-    );
+    assert_eq!(hold_one(shop, "guest", "A G"), Err(Rejection::CodeUsedUp { at: 1 }));
 }
 
 #[test]
 fn code_without_effect_is_not_used() {
     let shop = &mut shop();
-    let skipped = CodeState::Skipped {
-        why: Skip::MinCount,
-    };
+    let skipped = CodeState::Skipped { why: Skip::MinCount };
     assert_eq!(hold_one(shop, "", "T"), Ok((100, vec![skipped])));
     let (hold, seats) = (shop.hold(0, 3, "T"), SeatRuns::from_slice(&[one_place(0)]));
     assert!(shop.apply(Command::ReleaseSeats { hold, seats }).is_err());
@@ -154,20 +126,9 @@ fn exchanged_tickets_share_one_use() {
     for (rule, code, final_uses) in [("half", "A", 0), ("final", "F", 1)] {
         let shop = &mut shop();
         let old = shop.buy(3, code);
-        let by_seat = Deal::Move {
-            old,
-            places: vec![0],
-            seats: vec![one_place(1)],
-        };
-        let by_hold = Deal::Exchange {
-            old,
-            places: vec![1],
-        };
-        for order in [
-            old,
-            shop.deal(by_seat, 0).unwrap(),
-            shop.deal(by_hold, 2).unwrap(),
-        ] {
+        let by_seat = Deal::Move { old, places: vec![0], seats: vec![one_place(1)] };
+        let by_hold = Deal::Exchange { old, places: vec![1] };
+        for order in [old, shop.deal(by_seat, 0).unwrap(), shop.deal(by_hold, 2).unwrap()] {
             assert_eq!(uses(shop, rule, code), 1);
             shop.refund(order, &[]).unwrap();
         }
@@ -179,11 +140,7 @@ fn exchanged_tickets_share_one_use() {
 fn resale_keeps_the_code_used() {
     let shop = &mut shop();
     let (order, price) = (shop.buy(1, "A"), 5_000);
-    shop.run(Service::OfferTicket {
-        order,
-        place: 0,
-        price: Some(price),
-    });
+    shop.run(Service::OfferTicket { order, place: 0, price: Some(price) });
     let ticket = TicketNumber { order: 0, place: 0 };
     let resold = shop.deal(Deal::Resale { ticket, price }, 0).unwrap();
     shop.pay(resold);
@@ -208,18 +165,12 @@ fn late_payment_needs_its_code_to_be_available() {
 fn added_codes_and_their_uses_outlive_versions_and_removal() {
     let (shop, target) = (&mut shop(), Target::new(TargetKind::Rule, "waiting"));
     assert_eq!(hold_one(shop, "", ""), Ok((100, vec![])));
-    let add = Service::AddCodes {
-        target: target.clone(),
-        codes: [("w1".into(), "W-1".into())].into(),
-    };
+    let add = Service::AddCodes { target: target.clone(), codes: [("w1".into(), "W-1".into())].into() };
     shop.run(add.clone());
     set_prices(shop, &LIST.replace("A = 100", "A = 200"), String::new()).unwrap();
     assert_eq!(hold_one(shop, "", "w1"), Ok((160, vec![])));
     shop.run(Service::RemoveCodes { target, keys: None });
-    assert_eq!(
-        hold_one(shop, "", "w1"),
-        Err(Rejection::UnknownCode { at: 0 })
-    );
+    assert_eq!(hold_one(shop, "", "w1"), Err(Rejection::UnknownCode { at: 0 }));
     set_prices(shop, LIST, String::new()).unwrap();
     shop.run(add);
     assert_eq!(hold_one(shop, "", "w1"), Ok((100, vec![CodeState::UsedUp])));
@@ -234,10 +185,7 @@ fn large_list_can_change_any_number_of_times_from_level_3() {
         let source = " ".repeat((6 << 20) + change);
         if change == 2 {
             assert_eq!(uses(shop, "coupon", "TEN"), 0);
-            assert_eq!(
-                set_prices(shop, PRICES, source.clone()),
-                Err(Rejection::TooManyPriceLists)
-            );
+            assert_eq!(set_prices(shop, PRICES, source.clone()), Err(Rejection::TooManyPriceLists));
             shop.sale.raise_level(NEWEST_LEVEL);
         }
         set_prices(shop, PRICES, source).unwrap();
@@ -247,10 +195,7 @@ fn large_list_can_change_any_number_of_times_from_level_3() {
     assert_eq!(uses(shop, "coupon", "TEN"), 10);
     let oldest = shop.sale.price_of_order(orders[0]).unwrap();
     assert!(oldest.price_list.is_abridged());
-    let refunds: Vec<_> = orders
-        .iter()
-        .map(|order| shop.refund(*order, &[0]).unwrap())
-        .collect();
+    let refunds: Vec<_> = orders.iter().map(|order| shop.refund(*order, &[0]).unwrap()).collect();
     assert!(refunds[11] > 0);
     assert_eq!(refunds, [refunds[11]; 12]);
 }

@@ -30,11 +30,7 @@ fn buy_with_answers(shop: &mut Shop) -> OrderId {
         holders: vec![answer(0, "firm"), answer(1, "fish"), answer(2, "vegan")],
         group: 0,
     });
-    shop.run(Command::StartPayment {
-        hold,
-        order,
-        provider,
-    });
+    shop.run(Command::StartPayment { hold, order, provider });
     shop.pay(order)
 }
 
@@ -72,12 +68,6 @@ fn answers_follow_their_ticket_through_an_exchange() {
     let (old, places) = (buy_with_answers(&mut shop), vec![1]);
     let new = shop.deal(Deal::Exchange { old, places }, 1).unwrap();
     shop.pay(new);
-    assert_eq!(
-        shop.sale.answers(new),
-        [answer(0, "firm"), answer(1, "vegan")]
-    );
-    assert_eq!(
-        shop.sale.answers(old),
-        [answer(0, "firm"), answer(1, "fish")]
-    );
+    assert_eq!(shop.sale.answers(new), [answer(0, "firm"), answer(1, "vegan")]);
+    assert_eq!(shop.sale.answers(old), [answer(0, "firm"), answer(1, "fish")]);
 }

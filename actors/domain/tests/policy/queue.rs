@@ -31,12 +31,7 @@ const ADA: VisitorId = VisitorId(1);
 fn announced(level: u32) -> Shop {
     let mut shop = Shop::new("");
     let prices = shop.sale.price_list().unwrap().1;
-    let sections = [0, 1, 2]
-        .map(|category| SectionPlan::General {
-            capacity: 2,
-            category,
-        })
-        .into();
+    let sections = [0, 1, 2].map(|category| SectionPlan::General { capacity: 2, category }).into();
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1, level).unwrap();
     if shop.sale.has(Feature::CorrectedPrices) {
         shop.set_policy("notifications = 'mail'\ntransfer = 'free'");
@@ -55,11 +50,7 @@ fn with_lobby(level: u32) -> Shop {
         pass_ttl_ms: 60_000,
         pass_tickets: 8,
         ceilings: Default::default(),
-        lanes: vec![LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        }],
+        lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     };
     shop.run(Command::OpenRoom(Box::new(plan)));
     shop
@@ -75,48 +66,30 @@ fn admit(shop: &mut Shop) {
 }
 
 fn set_high_demand(shop: &mut Shop, is_on: bool) -> Result<(), Rejection> {
-    shop.apply(Service::SetRoomOptions {
-        high_demand: Some(is_on),
-        message: None,
-        alias_secret: [2; 32],
-    })
+    shop.apply(Service::SetRoomOptions { high_demand: Some(is_on), message: None, alias_secret: [2; 32] })
 }
 
 /// Returns a person's envelope with a name and an identity document, whose tag differs from the name's.
 fn with_document(name: &str) -> Arc<Envelope> {
-    envelope(name, |tags, tag| {
-        (tags.name, tags.document) = (tag, tag ^ 1)
-    })
+    envelope(name, |tags, tag| (tags.name, tags.document) = (tag, tag ^ 1))
 }
 
 /// Joins the room with a party of these names, each with an identity document of its own.
 fn join(shop: &mut Shop, visitor: u128, names: &[&str]) -> Result<(), Rejection> {
     let holders = names.iter().map(|name| with_document(name));
-    shop.apply(Service::JoinWithNames {
-        visitor: VisitorId(visitor),
-        class: 0,
-        holders: holders.collect(),
-    })
+    shop.apply(Service::JoinWithNames { visitor: VisitorId(visitor), class: 0, holders: holders.collect() })
 }
 
 #[test]
 fn expired_visitor_can_leave_and_rejoin_from_level_3() {
     for (level, number) in [(2, 0), (3, 1)] {
         let mut shop = with_lobby(level);
-        let join = Command::JoinRoom {
-            visitor: ADA,
-            class: 0,
-            party: 1,
-        };
+        let join = Command::JoinRoom { visitor: ADA, class: 0, party: 1 };
         shop.run(join.clone());
         admit(&mut shop);
         shop.now_ms += 60_000;
         shop.run(join.clone());
-        assert_eq!(
-            status(&shop).turn,
-            QueueState::Expired,
-            "a retry has no effect"
-        );
+        assert_eq!(status(&shop).turn, QueueState::Expired, "a retry has no effect");
 
         for command in [Command::LeaveRoom { visitor: ADA }, join] {
             shop.run(command.clone());
@@ -125,10 +98,7 @@ fn expired_visitor_can_leave_and_rejoin_from_level_3() {
         admit(&mut shop);
         let (status, room) = (status(&shop), shop.sale.room().unwrap());
         assert_eq!((status.number, status.rank), (number, number));
-        assert_eq!(
-            matches!(status.turn, QueueState::Admitted { .. }),
-            shop.sale.has(Feature::RejoiningQueue)
-        );
+        assert_eq!(matches!(status.turn, QueueState::Admitted { .. }), shop.sale.has(Feature::RejoiningQueue));
         assert_eq!(room.visitor_counts().expired, 1);
         assert_eq!(room.visitor_counts().left, 0);
         shuffle::verify(&room.evidence(), &room.evidence_entries()).unwrap();
@@ -195,38 +165,18 @@ fn high_demand_tightens_the_rules_and_needs_an_empty_room() {
     admit(&mut shop);
     let order = shop.buy(1, "");
     let holder = Some(with_document("Bob"));
-    shop.run(Service::DescribeTicket {
-        order,
-        place: 0,
-        holder,
-        medium: None,
-        by_staff: false,
-    });
-    assert_eq!(
-        join(&mut shop, 2, &["Bob"]),
-        Err(Rejection::DocumentInUse { place: 1 })
-    );
-    let gift = Service::GiveTicket {
-        order,
-        place: 0,
-        holder: None,
-    };
+    shop.run(Service::DescribeTicket { order, place: 0, holder, medium: None, by_staff: false });
+    assert_eq!(join(&mut shop, 2, &["Bob"]), Err(Rejection::DocumentInUse { place: 1 }));
+    let gift = Service::GiveTicket { order, place: 0, holder: None };
     assert_eq!(shop.apply(gift), Err(Rejection::HandoverForbidden));
     set_high_demand(&mut shop, false).unwrap();
-    assert_eq!(
-        set_high_demand(&mut shop, true),
-        Err(Rejection::VisitorsJoined)
-    );
+    assert_eq!(set_high_demand(&mut shop, true), Err(Rejection::VisitorsJoined));
 }
 
 #[test]
 fn document_queues_once_and_a_party_cannot_change_its_names() {
     let shop = &mut with_lobby(NEWEST_LEVEL);
-    let no_document = Service::JoinWithNames {
-        visitor: ADA,
-        class: 0,
-        holders: vec![named("Ada")],
-    };
+    let no_document = Service::JoinWithNames { visitor: ADA, class: 0, holders: vec![named("Ada")] };
     assert_eq!(shop.apply(no_document), Err(Rejection::DocumentNeeded));
     join(shop, 1, &["Ada", "Bob"]).unwrap();
     join(shop, 1, &["Bob", "Ada"]).unwrap();
@@ -234,10 +184,7 @@ fn document_queues_once_and_a_party_cannot_change_its_names() {
         assert_eq!(join(shop, 1, names), Err(Rejection::NamesDiffer));
     }
     for names in [["Eve", "Bob"], ["Eve", "Eve"]] {
-        assert_eq!(
-            join(shop, 2, &names),
-            Err(Rejection::DocumentQueued { at: 1 })
-        );
+        assert_eq!(join(shop, 2, &names), Err(Rejection::DocumentQueued { at: 1 }));
     }
     assert_eq!((status(shop).party, shop.sale.vault().live_count()), (2, 2));
 
@@ -245,10 +192,7 @@ fn document_queues_once_and_a_party_cannot_change_its_names() {
     shop.run(Service::EraseEnvelopes { numbers: vec![0] });
     assert_eq!(status(shop).turn, QueueState::Left);
     join(shop, 2, &["Ada", "Bob"]).unwrap();
-    assert_eq!(
-        join(shop, 1, &["Bob"]),
-        Err(Rejection::DocumentQueued { at: 0 })
-    );
+    assert_eq!(join(shop, 1, &["Bob"]), Err(Rejection::DocumentQueued { at: 0 }));
 }
 
 /// Runs the periodic sweep, and returns the recipients of the pending messages.
@@ -266,10 +210,7 @@ fn waiting_list_notifies_the_oldest_parties_that_fit_once() {
     shop.run(Command::OpenSale);
     let [hold, ..] = [0, 1, 2].map(|section| shop.hold(section, 2, ""));
     for (name, party) in [("Ada", 3), ("Bob", 1), ("Eve", 1), ("Bob", 2)] {
-        shop.run(Service::JoinWaitlist {
-            contact: email(name),
-            party,
-        });
+        shop.run(Service::JoinWaitlist { contact: email(name), party });
     }
     assert!(!shop.sale.is_sweep_due(shop.now_ms));
 

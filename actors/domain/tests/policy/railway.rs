@@ -11,28 +11,15 @@ use onsale_domain::rules::SaleRules;
 
 use crate::policy::test_event::{BasketItem, TestEvent, file};
 
-pub const STOPS: [&str; 7] = [
-    "Hamburg",
-    "Hannover",
-    "Kassel",
-    "Frankfurt",
-    "Mannheim",
-    "Karlsruhe",
-    "Basel",
-];
+pub const STOPS: [&str; 7] = ["Hamburg", "Hannover", "Kassel", "Frankfurt", "Mannheim", "Karlsruhe", "Basel"];
 
 /// Returns a train on sale. Its sections are ordered by coach, and then by leg.
 pub fn train(coaches: usize, rows: u32, seats: u32) -> TestEvent {
     let aisle = if seats > 2 { "aisle_after = 2" } else { "" };
     let coach = |number| {
-        format!(
-            "[[section]]\nname = 'Coach {number}'\ncategory = 'Second'\nrows = {rows}\nseats = {seats}\n{aisle}\n"
-        )
+        format!("[[section]]\nname = 'Coach {number}'\ncategory = 'Second'\nrows = {rows}\nseats = {seats}\n{aisle}\n")
     };
-    let sketch = format!(
-        "stops = {STOPS:?}\n{}",
-        (1..=coaches).map(coach).collect::<String>()
-    );
+    let sketch = format!("stops = {STOPS:?}\n{}", (1..=coaches).map(coach).collect::<String>());
     let (policy, now) = (file("policies", "railway"), "2083-03-01T00:00Z");
     TestEvent::new("railway", &sketch, &policy, SaleRules::default(), now).open()
 }
@@ -56,10 +43,7 @@ fn best(count: u16) -> BasketItem {
 fn a_trip_is_one_ticket_with_the_same_seat_in_every_leg_at_its_fare() {
     let mut event = TestEvent::example("railway", SaleRules::default(), "2083-03-01T00:00Z").open();
     let coach = event.section("Coach 2 (Karlsruhe – Basel)");
-    for (trip, legs, fare) in [
-        (("hannover", " MANNHEIM"), 3, 4 + 5 + 2),
-        (("Hamburg", "Basel"), 6, 18),
-    ] {
+    for (trip, legs, fare) in [(("hannover", " MANNHEIM"), 3, 4 + 5 + 2), (("Hamburg", "Basel"), 6, 18)] {
         event.trip = Some(trip);
         let order = event.buy(&[BasketItem::Best(2, vec![coach])]).unwrap();
         assert_eq!(event.total(order), 2 * fare * 600);
@@ -76,12 +60,7 @@ fn a_trip_is_one_ticket_with_the_same_seat_in_every_leg_at_its_fare() {
 #[test]
 fn invalid_trip_and_release_of_one_leg_are_rejected() {
     let mut event = train(1, 1, 2);
-    for trip in [
-        Some(("Basel", "Kassel")),
-        Some(("Kassel", "Kassel")),
-        Some(("Kassel", "Rome")),
-        None,
-    ] {
+    for trip in [Some(("Basel", "Kassel")), Some(("Kassel", "Kassel")), Some(("Kassel", "Rome")), None] {
         event.trip = trip;
         assert_eq!(event.hold(&[best(1)]), Err(TripInvalid), "{trip:?}");
     }
@@ -89,11 +68,7 @@ fn invalid_trip_and_release_of_one_leg_are_rejected() {
     assert_eq!(event.hold(&legs_without_trip), Err(TripInvalid));
     event.trip = Some(("Hamburg", "Frankfurt"));
     let hold = event.hold(&[best(2)]).unwrap();
-    let seats = SeatRuns::One(SeatRun {
-        section: 2,
-        count: 2,
-        first: 0,
-    });
+    let seats = SeatRuns::One(SeatRun { section: 2, count: 2, first: 0 });
     let release_one_leg = event.apply(Command::ReleaseSeats { hold, seats });
     assert!(matches!(release_one_leg, Err(NotWhole { .. })));
 
@@ -122,10 +97,7 @@ fn a_change_of_seats_is_proposed_only_when_no_seat_is_free_throughout() {
     let mut event = train(1, 1, 2);
     travel(&mut event, (0, 1), BasketItem::Seats(0, 0..1)).unwrap();
     travel(&mut event, (4, 6), BasketItem::Seats(0, 1..2)).unwrap();
-    assert_eq!(
-        travel(&mut event, (0, 6), best(1)),
-        Err(NoSeatThroughout { stop: 4 })
-    );
+    assert_eq!(travel(&mut event, (0, 6), best(1)), Err(NoSeatThroughout { stop: 4 }));
     travel(&mut event, (0, 4), best(1)).unwrap();
     travel(&mut event, (4, 6), best(1)).unwrap();
 }
@@ -133,13 +105,7 @@ fn a_change_of_seats_is_proposed_only_when_no_seat_is_free_throughout() {
 #[test]
 fn party_is_split_across_aisles_or_coaches_only_on_request() {
     let mut event = train(2, 1, 4);
-    assert_eq!(
-        travel(&mut event, (0, 2), best(3)),
-        Err(NotEnoughAdjacent {
-            longest: 2,
-            free: 8
-        })
-    );
+    assert_eq!(travel(&mut event, (0, 2), best(3)), Err(NotEnoughAdjacent { longest: 2, free: 8 }));
     // The seats in each coach form one run.
     let across_aisle = travel(&mut event, (0, 1), BasketItem::Split(3)).unwrap();
     assert_eq!(across_aisle.len(), 1);
@@ -151,18 +117,10 @@ fn party_is_split_across_aisles_or_coaches_only_on_request() {
 fn batch_on_one_leg_restricts_every_trip_through_it() {
     let mut event = train(1, 1, 2);
     let batch = "[[batch]]\nsections = 'Coach 1 (Kassel – Frankfurt)'\nchannels = 2";
-    event
-        .set_policy(&format!("{}{batch}", file("policies", "railway")))
-        .unwrap();
-    let closed = Err(SectionNotOnSale {
-        section: 2,
-        from_ms: 0,
-    });
+    event.set_policy(&format!("{}{batch}", file("policies", "railway"))).unwrap();
+    let closed = Err(SectionNotOnSale { section: 2, from_ms: 0 });
     assert_eq!(travel(&mut event, (1, 4), best(1)), closed);
-    assert_eq!(
-        travel(&mut event, (1, 4), BasketItem::Seats(0, 0..1)),
-        closed
-    );
+    assert_eq!(travel(&mut event, (1, 4), BasketItem::Seats(0, 0..1)), closed);
     travel(&mut event, (0, 2), best(1)).unwrap();
     event.channel = 2;
     travel(&mut event, (1, 4), best(1)).unwrap();
@@ -171,27 +129,14 @@ fn batch_on_one_leg_restricts_every_trip_through_it() {
 #[test]
 fn a_longer_trip_keeps_its_seat_and_counts_in_a_batch_with_its_new_legs_only() {
     let mut event = train(1, 1, 1);
-    let legs: Vec<String> = STOPS
-        .windows(2)
-        .map(|leg| format!("Coach 1 ({} – {})", leg[0], leg[1]))
-        .collect();
+    let legs: Vec<String> = STOPS.windows(2).map(|leg| format!("Coach 1 ({} – {})", leg[0], leg[1])).collect();
     let batch = format!("[[batch]]\nsections = {legs:?}\nup_to = 3");
-    event
-        .set_policy(&format!("{}{batch}", file("policies", "railway")))
-        .unwrap();
+    event.set_policy(&format!("{}{batch}", file("policies", "railway"))).unwrap();
     event.trip = Some((STOPS[0], STOPS[2]));
     let old = event.buy(&[best(1)]).unwrap();
     let longer = |legs| {
-        let seats = (0..legs).map(|section| SeatRun {
-            section,
-            count: 1,
-            first: 0,
-        });
-        Deal::Move {
-            old,
-            places: Vec::new(),
-            seats: seats.collect(),
-        }
+        let seats = (0..legs).map(|section| SeatRun { section, count: 1, first: 0 });
+        Deal::Move { old, places: Vec::new(), seats: seats.collect() }
     };
     assert!(matches!(event.deal(longer(4), None), Err(SoldOut { .. })));
     let order = event.deal(longer(3), None).unwrap();

@@ -23,34 +23,19 @@ fn buy(shop: &mut Shop, quantity: u16) -> OrderId {
     let order = shop.check_out(quantity, "");
     attach(shop, order, "news").unwrap();
     attach(shop, order, "AIR").unwrap();
-    assert_eq!(
-        attach(shop, order, "other"),
-        Err(Rejection::UnknownReferral)
-    );
+    assert_eq!(attach(shop, order, "other"), Err(Rejection::UnknownReferral));
     shop.pay(order)
 }
 
 fn report(shop: &Shop) -> (u32, u32, i64, i64) {
-    let (page, mut sum) = (
-        SumReferrals { first: 0 }.run(&shop.sale, 0),
-        ReferredSales::default(),
-    );
+    let (page, mut sum) = (SumReferrals { first: 0 }.run(&shop.sale, 0), ReferredSales::default());
     page.unwrap().sales.into_values().for_each(|it| sum.add(it));
     (sum.orders, sum.tickets, sum.revenue, sum.commission)
 }
 
 fn owed_to_referrer(shop: &Shop) -> i64 {
-    let legs = shop
-        .sale
-        .ledger()
-        .postings()
-        .flat_map(|it| it.legs.to_vec());
-    let own = legs.filter(|it| {
-        it.account
-            == Account::Partner {
-                partner: PartnerId(2),
-            }
-    });
+    let legs = shop.sale.ledger().postings().flat_map(|it| it.legs.to_vec());
+    let own = legs.filter(|it| it.account == Account::Partner { partner: PartnerId(2) });
     own.map(|it| -it.amount).sum()
 }
 
@@ -67,17 +52,12 @@ fn report_follows_the_ledger_through_refunds_and_exchanges() {
     let dearer = shop.deal(Deal::Exchange { old: order, places }, 1).unwrap();
     let difference = shop.sale.payment(dearer).unwrap().money.amount;
     shop.pay(dearer);
-    assert_eq!(
-        report(&shop),
-        (1, 1, revenue + difference, owed_to_referrer(&shop))
-    );
+    assert_eq!(report(&shop), (1, 1, revenue + difference, owed_to_referrer(&shop)));
 }
 
 #[test]
 fn report_omits_what_the_referrer_earns_as_a_supplier() {
-    let mut shop = Shop::new(&format!(
-        "{POLICY}suppliers = {{ partner = 2, sections = 'a', percent = 50 }}"
-    ));
+    let mut shop = Shop::new(&format!("{POLICY}suppliers = {{ partner = 2, sections = 'a', percent = 50 }}"));
     let order = buy(&mut shop, 2);
     assert_eq!((report(&shop).3, owed_to_referrer(&shop)), (400, 10_400));
     shop.refund(order, &[]).unwrap();
@@ -91,10 +71,7 @@ fn order_that_is_paid_and_exchanged_after_its_link_ended_keeps_its_commission() 
     attach(&mut shop, order, "air").unwrap();
     shop.set_policy(POLICY.split_once('\n').unwrap().1);
     shop.pay(order);
-    assert_eq!(
-        (report(&shop), owed_to_referrer(&shop)),
-        ((1, 1, 11_000, 200), 200)
-    );
+    assert_eq!((report(&shop), owed_to_referrer(&shop)), ((1, 1, 11_000, 200), 200));
     let places = vec![0];
     let dearer = shop.deal(Deal::Exchange { old: order, places }, 1).unwrap();
     shop.pay(dearer);

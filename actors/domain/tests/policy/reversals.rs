@@ -30,14 +30,12 @@ sellers = { partner = 1, percent = 7, kind = "point of sale" }
 referrals = { code = "air", partner = 2, percent = 3 }
 suppliers = { partner = 2, sections = "A", percent = 33 }
 "#;
-const TIERS: &str =
-    "returns = { refund_tiers = { before = 0, percent = 80 }, exchange = { before = 0 } }";
+const TIERS: &str = "returns = { refund_tiers = { before = 0, percent = 80 }, exchange = { before = 0 } }";
 
 /// Returns the nonzero balances of all accounts except those of providers, the bank and vouchers.
 fn shares(shop: &Shop) -> Vec<(Account, i64)> {
-    let holds_money = |account: Account| {
-        account.custodian().is_some() || [Account::Bank, Account::Vouchers].contains(&account)
-    };
+    let holds_money =
+        |account: Account| account.custodian().is_some() || [Account::Bank, Account::Vouchers].contains(&account);
     let balances = shop.sale.ledger().balances();
     let legs = balances.filter(|leg| !holds_money(leg.account));
     legs.map(|leg| (leg.account, leg.amount)).collect()
@@ -49,41 +47,24 @@ fn total(shop: &Shop, order: OrderId) -> i64 {
 
 /// Returns the refunded amount from the order's after-sale record.
 fn total_refunded(shop: &Shop, order: OrderId) -> i64 {
-    shop.sale
-        .after_sale_record(order)
-        .map_or(0, |record| record.returned)
+    shop.sale.after_sale_record(order).map_or(0, |record| record.returned)
 }
 
 fn buy_in_cash(shop: &mut Shop, quantity: u16, code: &str) -> OrderId {
     let (hold, order) = (shop.hold(0, quantity, code), OrderId(shop.next_id()));
-    shop.run(Command::ConfirmHold {
-        hold,
-        order,
-        payment: charge().reference,
-    });
+    shop.run(Command::ConfirmHold { hold, order, payment: charge().reference });
     order
 }
 
 fn sell_voucher(shop: &mut Shop, key: u128, amount: i64) -> Result<(), Rejection> {
     let reference = format!("gift {key}");
-    let transfer = Transfer::VoucherSold {
-        key,
-        provider: None,
-    };
-    shop.apply(Service::RecordTransfer {
-        reference,
-        transfer,
-        amount,
-    })
+    let transfer = Transfer::VoucherSold { key, provider: None };
+    shop.apply(Service::RecordTransfer { reference, transfer, amount })
 }
 
 fn resell(shop: &mut Shop, order: OrderId, price: i64) -> Result<OrderId, Rejection> {
     let ticket = shop.sale.tickets(order)?[0].number;
-    shop.apply(Service::OfferTicket {
-        order,
-        place: ticket.place,
-        price: Some(price),
-    })?;
+    shop.apply(Service::OfferTicket { order, place: ticket.place, price: Some(price) })?;
     let new = shop.deal(Deal::Resale { ticket, price }, 0)?;
     Ok(pay_if_due(shop, new))
 }
@@ -96,11 +77,7 @@ fn pay_if_due(shop: &mut Shop, order: OrderId) -> OrderId {
 }
 
 fn refer(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
-    shop.apply(Service::DescribeOrder {
-        order,
-        contact: None,
-        referral: "air".into(),
-    })
+    shop.apply(Service::DescribeOrder { order, contact: None, referral: "air".into() })
 }
 
 /// Refunds an amount while leaving the tickets valid.
@@ -113,16 +90,8 @@ fn lose_dispute(shop: &mut Shop, order: OrderId, amount: i64) {
 }
 
 fn record_dispute(shop: &mut Shop, order: OrderId, stage: DisputeStage, amount: i64) {
-    let dispute = Dispute {
-        stage,
-        amount,
-        fee: 0,
-    };
-    shop.run(Service::RecordDispute {
-        order,
-        charge: *charge(),
-        dispute,
-    });
+    let dispute = Dispute { stage, amount, fee: 0 };
+    shop.run(Service::RecordDispute { order, charge: *charge(), dispute });
 }
 
 fn cancel_event(shop: &mut Shop) {
@@ -156,10 +125,7 @@ fn a_postponement_refunds_what_the_ticket_cost() {
     for (level, refund) in [(2, 8_200), (3, 10_300)] {
         let mut shop = Shop::at_level(level, PRICES, TIERS);
         let order = shop.buy(4, "");
-        shop.run(Service::PostponeEvent {
-            starts_at_ms: START_MS + DAY_MS,
-            answer_until_ms: START_MS,
-        });
+        shop.run(Service::PostponeEvent { starts_at_ms: START_MS + DAY_MS, answer_until_ms: START_MS });
         assert_eq!(shop.refund(order, &[0]), Ok(refund));
     }
 }
@@ -169,10 +135,7 @@ fn goodwill_keeps_the_tickets_and_is_not_refunded_twice() {
     let mut shop = Shop::new(PARTIES);
     let order = shop.buy(2, "");
     for amount in [-1, 0, 22_001] {
-        assert_eq!(
-            goodwill(&mut shop, order, amount),
-            Err(AmountNotAllowed { most: 22_000 })
-        );
+        assert_eq!(goodwill(&mut shop, order, amount), Err(AmountNotAllowed { most: 22_000 }));
     }
     goodwill(&mut shop, order, 2_000).unwrap();
     assert_eq!((shop.owed(order), total(&shop, order)), (2_000, 20_000));
@@ -206,10 +169,7 @@ fn retained_fee_can_be_refunded_later() {
 fn voided_tickets_bring_no_refund_and_cost_the_platform_nothing() {
     let mut shop = Shop::new("platform_pays = \"coupon\"");
     let order = shop.buy(1, "TEN");
-    shop.run(Service::VoidTickets {
-        order,
-        places: vec![],
-    });
+    shop.run(Service::VoidTickets { order, places: vec![] });
     shop.assert_posted("Organiser 1000, Tax 70, PromotionCost -1070");
     assert_eq!(shop.owed(order), 0);
     assert_eq!(shop.sale.retained_amount(order), 9_930);
@@ -235,24 +195,13 @@ fn an_occupied_place_is_not_sold_again() {
         let order = shop.buy(2, "");
         for id in 1..=scans {
             shop.now_ms += 1;
-            let scan = Scan {
-                id,
-                is_exit: id == 2,
-                ..Scan::default()
-            };
-            shop.run(Service::RecordScan {
-                ticket: FIRST,
-                generation: 0,
-                scan,
-            });
+            let scan = Scan { id, is_exit: id == 2, ..Scan::default() };
+            shop.run(Service::RecordScan { ticket: FIRST, generation: 0, scan });
         }
         let mut disputed = shop.clone();
         lose_dispute(&mut disputed, order, 22_000);
         // Staff refund the whole order, regardless of the policy.
-        shop.run(Service::TakeBack {
-            order,
-            places: vec![],
-        });
+        shop.run(Service::TakeBack { order, places: vec![] });
         assert_eq!(shop.sale.counts().sold, sold);
         assert_eq!(disputed.sale.counts().sold, sold);
         shop.run(Command::ReopenSale);
@@ -286,10 +235,7 @@ fn a_lost_dispute_takes_back_the_resale_profit() {
         shop.sale.raise_level(dispute_level);
         lose_dispute(&mut shop, buyer, 20_000);
         assert_eq!(shop.sale.after_sale_record(seller).unwrap().profit, profit);
-        assert_eq!(
-            shares(&shop).iter().any(|it| it.0 == Account::Organiser),
-            profit > 0
-        );
+        assert_eq!(shares(&shop).iter().any(|it| it.0 == Account::Organiser), profit > 0);
     }
 }
 
@@ -311,21 +257,9 @@ fn unsold_leased_tickets_are_not_refunded() {
     for (level, tickets) in [(2, 10), (3, 3)] {
         for is_last in [false, true] {
             let (mut shop, order) = (Shop::at_level(level, PRICES, PARTIES), OrderId(99));
-            let seats = vec![SeatRun {
-                section: 0,
-                count: 10,
-                first: 0,
-            }];
-            shop.run(Service::LeaseSeats {
-                order,
-                seats,
-                until_ms: START_MS,
-            });
-            shop.run(Service::ReportLease {
-                order,
-                sold: vec![0, 1, 2],
-                is_last,
-            });
+            let seats = vec![SeatRun { section: 0, count: 10, first: 0 }];
+            shop.run(Service::LeaseSeats { order, seats, until_ms: START_MS });
+            shop.run(Service::ReportLease { order, sold: vec![0, 1, 2], is_last });
             cancel_event(&mut shop);
             assert_eq!(total_refunded(&shop, order), tickets * 10_700);
             assert_eq!(shares(&shop), []);
@@ -357,10 +291,7 @@ fn cash_and_vouchers_are_owed_until_they_are_settled() {
     );
     // After the first 60.00, only 50.00 of the buyer's debt is left for the second settlement.
     let debts = vec![(Creditor::Buyer { order }, 6_000); 2];
-    assert_eq!(
-        shop.apply(Service::SettleDebts { debts }),
-        Err(AmountNotAllowed { most: 5_000 })
-    );
+    assert_eq!(shop.apply(Service::SettleDebts { debts }), Err(AmountNotAllowed { most: 5_000 }));
     let debts = Vec::from_iter(shop.sale.debts().map(|it| (it.creditor, it.amount)));
     shop.run(Service::SettleDebts { debts });
     assert!(!shop.sale.has_debts());
@@ -374,10 +305,7 @@ fn tickets_are_not_refundable_after_the_event() {
         let order = shop.buy(2, "");
         shop.now_ms = START_MS + 30 * DAY_MS;
         assert_eq!(shop.refund(order, &[0]).is_ok(), is_refunded);
-        assert_eq!(
-            shop.apply(Command::CancelOrder { order }).is_ok(),
-            is_refunded
-        );
+        assert_eq!(shop.apply(Command::CancelOrder { order }).is_ok(), is_refunded);
     }
 }
 
@@ -390,12 +318,7 @@ fn each_ticket_has_the_refund_tier_of_its_slot() {
     let slots = [11, 13, 15].map(|hour| event.standing(&format!("Entry 2083-03-02 {hour}:00"), 1));
     let order = event.buy(&slots).unwrap();
     event.now_ms = at("2083-03-02T10:30Z");
-    assert_eq!(
-        event.refund(order, &[]),
-        Err(NotReturnable {
-            until_ms: at("2083-03-02T10:00Z")
-        })
-    );
+    assert_eq!(event.refund(order, &[]), Err(NotReturnable { until_ms: at("2083-03-02T10:00Z") }));
     // Half of the 13:00 ticket, and all of the 15:00 one.
     assert_eq!(event.refund(order, &[1, 2]), Ok(800 + 1_600));
 }
@@ -407,10 +330,7 @@ fn an_occupied_seat_is_blocked() {
     let mut event = TestEvent::new("theatre", sketch, "", Default::default(), now).open();
     let order = event.buy(&[BasketItem::Seats(0, 0..2)]).unwrap();
     assert!(event.enters(order, 0, "door", "2083-02-01T11:00Z"));
-    event.run(Service::VoidTickets {
-        order,
-        places: vec![],
-    });
+    event.run(Service::VoidTickets { order, places: vec![] });
     assert!(event.buy(&[BasketItem::Seats(0, 0..1)]).is_err());
     event.buy(&[BasketItem::Seats(0, 1..2)]).unwrap();
 }
@@ -431,9 +351,7 @@ fn a_reversed_profit_does_not_hide_another_sellers_profit() {
     let sellers = [(); 2].map(|()| shop.buy(1, ""));
     let [buyer, _] = sellers.map(|order| resell(&mut shop, order, 20_000).unwrap());
     let [paid, waiting] = sellers.map(|order| Creditor::Reseller { order });
-    shop.run(Service::SettleDebts {
-        debts: vec![(paid, 9_300)],
-    });
+    shop.run(Service::SettleDebts { debts: vec![(paid, 9_300)] });
     lose_dispute(&mut shop, buyer, 20_000);
     assert_eq!((shop.sale.debt(paid), shop.sale.debt(waiting)), (0, 9_300));
 }

@@ -18,16 +18,10 @@ use crate::policy::test_event::TestEvent;
 
 /// Gives section 0, 1 and so on an entry rule that ends at these times. A time of 0 means no end.
 fn end_entry(shop: &mut Shop, ends_ms: &[u64]) {
-    let rule = |(section, &until_ms)| EntryRule {
-        sections: vec![section],
-        until_ms,
-        ..EntryRule::default()
-    };
+    let rule = |(section, &until_ms)| EntryRule { sections: vec![section], until_ms, ..EntryRule::default() };
     let mut policy = Policy::default();
     policy.entry.rules = (0..).zip(ends_ms).map(rule).collect();
-    shop.run(Service::SetPolicy {
-        policy: Arc::new(policy),
-    });
+    shop.run(Service::SetPolicy { policy: Arc::new(policy) });
 }
 
 #[test]
@@ -43,12 +37,7 @@ fn an_event_ends_with_its_last_entry_rule_or_a_day_after_its_start() {
         (start, &[late, soon, 0], Some(late)),
     ] {
         let mut shop = Shop::new("");
-        shop.run(Service::SetSchedule {
-            schedule: Schedule {
-                starts_at_ms,
-                ..Schedule::default()
-            },
-        });
+        shop.run(Service::SetSchedule { schedule: Schedule { starts_at_ms, ..Schedule::default() } });
         end_entry(&mut shop, rules);
         // Resetting the sale must keep its schedule and rules.
         shop.run(Command::ReopenSale);
@@ -58,14 +47,8 @@ fn an_event_ends_with_its_last_entry_rule_or_a_day_after_its_start() {
 
 #[test]
 fn best_available_skips_sections_whose_entry_has_ended() {
-    let rows = vec![RowPlan {
-        seats: vec![SeatPlan::default(); 4],
-    }];
-    let section = SectionPlan::Seated {
-        focal_x: 0,
-        focal_y: 0,
-        rows,
-    };
+    let rows = vec![RowPlan { seats: vec![SeatPlan::default(); 4] }];
+    let section = SectionPlan::Seated { focal_x: 0, focal_y: 0, rows };
     let sections = vec![section; 2];
     let mut shop = Shop::new("");
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1, NEWEST_LEVEL).unwrap();
@@ -100,13 +83,9 @@ fn best_available_skips_sections_whose_entry_has_ended() {
 
 #[test]
 fn a_festival_stops_selling_friday_on_saturday() {
-    let mut event =
-        TestEvent::example("festival", SaleRules::default(), "2083-07-10T10:00:00Z").open();
+    let mut event = TestEvent::example("festival", SaleRules::default(), "2083-07-10T10:00:00Z").open();
     assert_eq!(event.left("Friday"), 0);
-    assert!(matches!(
-        event.buy(&[event.standing("Friday", 1)]),
-        Err(EntryEnded { .. })
-    ));
+    assert!(matches!(event.buy(&[event.standing("Friday", 1)]), Err(EntryEnded { .. })));
     event.buy(&[event.standing("Weekend", 1)]).unwrap();
 }
 
@@ -125,20 +104,12 @@ fn sale_closes_with_the_event_unless_the_organiser_sets_a_time() {
         (day(0), Some(Schedule::NO_END), day(9), None, day(9)),
     ] {
         let mut shop = Shop::new("");
-        let schedule = Schedule {
-            starts_at_ms,
-            ends_at_ms,
-            sale_closes_at_ms,
-            ..Schedule::default()
-        };
+        let schedule = Schedule { starts_at_ms, ends_at_ms, sale_closes_at_ms, ..Schedule::default() };
         shop.run(Service::SetSchedule { schedule });
         end_entry(&mut shop, entry_ends_ms.as_slice());
         assert_eq!(shop.sale.sale_closes_ms(), closes, "{schedule:?}");
         if let Some(at_ms) = closes {
-            assert_eq!(
-                [at_ms - 1, at_ms].map(|at_ms| shop.sale.phase_at(at_ms)),
-                [Phase::Open, Phase::Closed]
-            );
+            assert_eq!([at_ms - 1, at_ms].map(|at_ms| shop.sale.phase_at(at_ms)), [Phase::Open, Phase::Closed]);
             shop.now_ms = at_ms;
         }
         shop.run(Command::CloseSale);
@@ -151,11 +122,7 @@ fn each_reschedule_notifies_once_and_offers_a_refund() {
     let order = shop.buy(1, "");
     // `moves` counts the reschedules so far. `orders_to_sweep` counts the orders that `SweepOrders` has yet to notify.
     for (moves, notices) in [(0, 0), (1, 1), (1, 0), (2, 1)] {
-        let schedule = Schedule {
-            moves,
-            refund_until_ms: START_MS,
-            ..Schedule::default()
-        };
+        let schedule = Schedule { moves, refund_until_ms: START_MS, ..Schedule::default() };
         shop.run(Service::SetSchedule { schedule });
         assert_eq!(shop.sale.orders_to_sweep(), notices);
         assert_eq!(shop.clone().refund(order, &[0]).is_ok(), moves > 0);
@@ -165,40 +132,18 @@ fn each_reschedule_notifies_once_and_offers_a_refund() {
 
 #[test]
 fn entry_rules_move_unless_they_already_suit_the_new_date() {
-    let rule = |day: u8| {
-        format!(
-            "entry = {{ from = 2026-09-{day:02}T17:00:00Z, until = 2026-09-{day:02}T21:00:00Z }}"
-        )
-    };
+    let rule = |day: u8| format!("entry = {{ from = 2026-09-{day:02}T17:00:00Z, until = 2026-09-{day:02}T21:00:00Z }}");
     let last_day = "entry.until = 2026-12-31T00:00:00Z".to_owned();
     let fridays = "time_zone = 'UTC'\nentry.weekdays = 'fri'".to_owned();
-    let shifted = |at_ms: i64| {
-        jiff::Timestamp::from_millisecond(at_ms + 10 * DAY_MS as i64)
-            .unwrap()
-            .to_string()
-    };
+    let shifted = |at_ms: i64| jiff::Timestamp::from_millisecond(at_ms + 10 * DAY_MS as i64).unwrap().to_string();
     // The event moves from Friday the 4th to Monday the 14th. `missed` counts the rules that admit nobody on the new
     // date.
-    for (old, new, missed) in [
-        (&rule(4), &rule(14), 0),
-        (&rule(14), &rule(14), 0),
-        (&last_day, &last_day, 0),
-        (&fridays, &fridays, 1),
-    ] {
-        let moved = onsale_prices::policy::reschedule(
-            &parse_policy(old).unwrap(),
-            START_MS + 10 * DAY_MS,
-            parse_time,
-            shifted,
-        );
-        assert_eq!(
-            (&moved.source, &moved.entry),
-            (new, &parse_policy(new).unwrap().entry)
-        );
-        assert_eq!(
-            onsale_prices::policy::missed_rules(&moved, 0),
-            missed,
-            "{old}"
-        );
+    for (old, new, missed) in
+        [(&rule(4), &rule(14), 0), (&rule(14), &rule(14), 0), (&last_day, &last_day, 0), (&fridays, &fridays, 1)]
+    {
+        let moved =
+            onsale_prices::policy::reschedule(&parse_policy(old).unwrap(), START_MS + 10 * DAY_MS, parse_time, shifted);
+        assert_eq!((&moved.source, &moved.entry), (new, &parse_policy(new).unwrap().entry));
+        assert_eq!(onsale_prices::policy::missed_rules(&moved, 0), missed, "{old}");
     }
 }

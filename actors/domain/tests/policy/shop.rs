@@ -5,9 +5,7 @@
 use std::sync::Arc;
 
 use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{
-    Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request, Service,
-};
+use onsale_domain::command::{Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request, Service};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::outcome::Outcome;
 use onsale_domain::price::{PurchaseOptions, ShortString};
@@ -36,9 +34,7 @@ rule = [
 ]
 "#;
 
-pub fn parse_policy(
-    policy: &str,
-) -> Result<onsale_domain::policy::Policy, onsale_prices::ParseErrors> {
+pub fn parse_policy(policy: &str) -> Result<onsale_domain::policy::Policy, onsale_prices::ParseErrors> {
     onsale_prices::policy::read(policy, &context(), &[], parse_time).map(|(policy, ..)| policy)
 }
 
@@ -73,10 +69,7 @@ pub struct Rng(pub u64);
 
 impl Rng {
     pub fn below(&mut self, bound: usize) -> usize {
-        self.0 = self
-            .0
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1);
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         (self.0 >> 33) as usize % bound
     }
 }
@@ -96,36 +89,20 @@ impl Shop {
 
     /// Like `new`, with a given log level (the version of the sale's rules) and price list.
     pub fn at_level(level: u32, prices: &str, policy: &str) -> Shop {
-        let sections = (0..3)
-            .map(|category| SectionPlan::General {
-                capacity: 400,
-                category,
-            })
-            .collect();
-        let rules = SaleRules {
-            test_mode: true,
-            ..SaleRules::default()
-        };
+        let sections = (0..3).map(|category| SectionPlan::General { capacity: 400, category }).collect();
+        let rules = SaleRules { test_mode: true, ..SaleRules::default() };
         let sale = Sale::new(&Venue { sections }, rules, 1, level).unwrap();
-        let mut shop = Shop {
-            sale,
-            now_ms: START_MS - 60 * DAY_MS,
-            last_id: 0,
-        };
+        let mut shop = Shop { sale, now_ms: START_MS - 60 * DAY_MS, last_id: 0 };
         let mut parsed = onsale_prices::PriceList::read(prices, parse_time).unwrap();
         parsed.allow_corrected(shop.sale.has(Feature::CorrectedPrices));
-        shop.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
-            list: parsed.list,
-            source: String::new(),
-        })));
+        shop.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list: parsed.list, source: String::new() })));
         shop.run(Command::OpenSale);
         shop.set_policy(policy);
         shop
     }
 
     pub fn set_policy(&mut self, policy: &str) {
-        let (policy, options, _) =
-            onsale_prices::policy::read(policy, &context(), &[], parse_time).unwrap();
+        let (policy, options, _) = onsale_prices::policy::read(policy, &context(), &[], parse_time).unwrap();
         self.run(Service::for_policy(Arc::new(policy), options));
     }
 
@@ -137,13 +114,7 @@ impl Shop {
     pub fn apply<'a>(&mut self, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
         // The key has the layout of a UUIDv7: time, version, unique bits.
         let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.next_id());
-        let request = Request {
-            partner: PARTNER,
-            channel: ChannelId(1),
-            key,
-            hash: 0,
-            command: command.into(),
-        };
+        let request = Request { partner: PARTNER, channel: ChannelId(1), key, hash: 0, command: command.into() };
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         assert_eq!(invariants::check(&self.sale), []);
         self.sale = Sale::restore(self.sale.export()).unwrap();
@@ -161,10 +132,7 @@ impl Shop {
 
     pub fn hold(&mut self, section: u16, quantity: u16, code: &str) -> HoldId {
         let hold = HoldId(self.next_id());
-        let options = PurchaseOptions {
-            codes: vec![ShortString::new(code).unwrap()],
-            ..PurchaseOptions::default()
-        };
+        let options = PurchaseOptions { codes: vec![ShortString::new(code).unwrap()], ..PurchaseOptions::default() };
         let lines = &[HoldLine::General { section, quantity }];
         let place = PlaceHold {
             hold,
@@ -183,22 +151,13 @@ impl Shop {
     /// Holds tickets in the first section, and starts a card payment for them.
     pub fn check_out(&mut self, quantity: u16, code: &str) -> OrderId {
         let (hold, order) = (self.hold(0, quantity, code), OrderId(self.next_id()));
-        self.run(Command::StartPayment {
-            hold,
-            order,
-            provider: charge().provider,
-        });
+        self.run(Command::StartPayment { hold, order, provider: charge().provider });
         order
     }
 
     pub fn pay(&mut self, order: OrderId) -> OrderId {
         let money = self.sale.payment(order).unwrap().money;
-        self.run(Command::RecordCharge {
-            order,
-            charge: charge(),
-            money,
-            is_open: false,
-        });
+        self.run(Command::RecordCharge { order, charge: charge(), money, is_open: false });
         order
     }
 
@@ -211,42 +170,21 @@ impl Shop {
     /// Starts an exchange, resale or voucher purchase by card. If the deal needs a hold, first holds one ticket in
     /// `section`.
     pub fn deal(&mut self, deal: Deal, section: u16) -> Result<OrderId, Rejection> {
-        let hold = if deal.has_hold() {
-            self.hold(section, 1, "")
-        } else {
-            HoldId(self.next_id())
-        };
+        let hold = if deal.has_hold() { self.hold(section, 1, "") } else { HoldId(self.next_id()) };
         let order = OrderId(self.next_id());
-        let payer = Payer::Provider {
-            provider: charge().provider,
-        };
-        self.apply(Service::MakeDeal {
-            ask: MakeDeal {
-                order,
-                hold,
-                buyer: BuyerId(2),
-                deal,
-                payer,
-            },
-        })
-        .map(|()| order)
+        let payer = Payer::Provider { provider: charge().provider };
+        self.apply(Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(2), deal, payer } }).map(|()| order)
     }
 
     /// Returns the tickets at `places` (all, if empty) under the policy. The result is the amount refunded.
     pub fn refund(&mut self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
         let before = self.owed(order);
-        self.apply(Service::ReturnTickets {
-            order,
-            places: places.to_vec(),
-            refund_least: 0,
-        })?;
+        self.apply(Service::ReturnTickets { order, places: places.to_vec(), refund_least: 0 })?;
         Ok(self.owed(order) - before)
     }
 
     /// Returns the amount that is still to be refunded to an order's card.
     pub fn owed(&self, order: OrderId) -> i64 {
-        self.sale
-            .payment(order)
-            .map_or(0, |payment| payment.charges[0].owed())
+        self.sale.payment(order).map_or(0, |payment| payment.charges[0].owed())
     }
 }

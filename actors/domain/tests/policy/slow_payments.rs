@@ -45,12 +45,7 @@ fn start_payment(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderI
         holders: Vec::new(),
         group: 0,
     })?;
-    shop.apply(Command::StartPayment {
-        hold,
-        order,
-        provider,
-    })
-    .map(|()| order)
+    shop.apply(Command::StartPayment { hold, order, provider }).map(|()| order)
 }
 
 fn checkout(policy: &str, provider: &str) -> (Shop, HoldId, OrderId) {
@@ -103,11 +98,7 @@ fn payment(shop: &Shop, order: OrderId) -> &Payment {
 /// Records the provider's report on the status of a payment.
 fn note(shop: &mut Shop, order: OrderId, note: PaymentNote) {
     let provider = charge().provider;
-    shop.run(Service::NotePayment {
-        order,
-        provider,
-        note,
-    });
+    shop.run(Service::NotePayment { order, provider, note });
 }
 
 fn close(shop: &mut Shop, order: OrderId) {
@@ -118,16 +109,8 @@ fn close(shop: &mut Shop, order: OrderId) {
 /// Records an incoming transfer from a line of a bank statement.
 fn receive(shop: &mut Shop, order: OrderId, line: &str, money: Money) {
     let reference = PaymentReference::new(line.as_bytes()).unwrap();
-    let charge = Box::new(ChargeName {
-        provider: short_string(TRANSFER),
-        reference,
-    });
-    shop.run(Command::RecordCharge {
-        order,
-        charge,
-        money,
-        is_open: false,
-    });
+    let charge = Box::new(ChargeName { provider: short_string(TRANSFER), reference });
+    shop.run(Command::RecordCharge { order, charge, money, is_open: false });
 }
 
 fn euros(amount: i64) -> Money {
@@ -153,10 +136,7 @@ fn messages(shop: &Shop) -> Vec<SlowPaymentStage> {
         OutboxTopic::SlowPayment { stage, .. } => Some(stage),
         _ => None,
     };
-    guest_messages(&shop.sale)
-        .into_iter()
-        .filter_map(stage)
-        .collect()
+    guest_messages(&shop.sale).into_iter().filter_map(stage).collect()
 }
 
 /// Returns whether the order has tickets, and how much is owed back.
@@ -195,11 +175,7 @@ fn pending_debit_keeps_its_seats_even_if_the_report_follows_the_expiry() {
         // The terms at checkout still apply after the policy changes.
         shop.set_policy("notifications = 'mail'");
         advance(&mut shop, delay);
-        for report in [
-            PaymentNote::Pending,
-            PaymentNote::Pending,
-            PaymentNote::Abandoned,
-        ] {
+        for report in [PaymentNote::Pending, PaymentNote::Pending, PaymentNote::Abandoned] {
             note(&mut shop, order, report);
         }
         advance(&mut shop, 8);
@@ -235,10 +211,7 @@ fn failed_debit_leaves_a_day_for_another_method() {
     close(&mut shop, order);
     note(&mut shop, order, PaymentNote::Pending);
     assert_eq!(payment(&shop, order).refusal(), "no funds (req_1)");
-    assert_eq!(
-        shop.sale.hold(hold).unwrap().deadline_ms,
-        shop.now_ms + DAY_MS
-    );
+    assert_eq!(shop.sale.hold(hold).unwrap().deadline_ms, shop.now_ms + DAY_MS);
     assert_eq!(messages(&shop), [Failed]);
     let second = start_payment(&mut shop, hold, CARD).unwrap();
     assert!(!payment(&shop, second).allows_slow());
@@ -255,10 +228,7 @@ fn abandoned_payment_cannot_take_the_hold_from_the_next() {
     shop.pay(first);
     advance(&mut shop, 3);
     receive(&mut shop, second, "a", euros(PRICE));
-    assert_eq!(
-        [first, second].map(|it| tickets_and_refund(&shop, it)),
-        [(false, PRICE), (true, 0)]
-    );
+    assert_eq!([first, second].map(|it| tickets_and_refund(&shop, it)), [(false, PRICE), (true, 0)]);
 }
 
 #[test]
@@ -277,10 +247,7 @@ fn closed_payment_is_final_from_level_3() {
 #[test]
 fn unpaid_transfer_is_reminded_once_and_lapses_after_the_grace() {
     let (mut shop, hold, order) = checkout(POLICY, TRANSFER);
-    assert_eq!(
-        payment(&shop, order).slow_deadline_ms(),
-        shop.now_ms + 7 * DAY_MS
-    );
+    assert_eq!(payment(&shop, order).slow_deadline_ms(), shop.now_ms + 7 * DAY_MS);
     // No provider is ever polled for a bank transfer.
     assert_eq!(shop.sale.payments_due(u64::MAX, 9, |_, _| true), []);
     advance(&mut shop, 4);
@@ -315,11 +282,7 @@ fn transfers_count_once_and_the_excess_is_owed_back() {
                 receive(&mut shop, order, &line.to_string(), euros(*amount));
             }
             let total: i64 = amounts.iter().sum();
-            assert_eq!(
-                tickets_and_refund(&shop, order),
-                (total >= PRICE, 0.max(total - PRICE)),
-                "{amounts:?}"
-            );
+            assert_eq!(tickets_and_refund(&shop, order), (total >= PRICE, 0.max(total - PRICE)), "{amounts:?}");
             assert_eq!(payment(&shop, order).received(), total.min(PRICE));
         }
     }
@@ -343,10 +306,7 @@ fn cancelling_the_event_ends_pending_payments() {
         note(&mut shop, order, PaymentNote::Pending);
         shop.run(Service::CancelEvent);
         advance(&mut shop, 0);
-        assert_eq!(
-            (messages(&shop), shop.sale.hold(hold)),
-            (vec![Cancelled], None)
-        );
+        assert_eq!((messages(&shop), shop.sale.hold(hold)), (vec![Cancelled], None));
         receive(&mut shop, order, "a", euros(PRICE));
         assert_eq!(tickets_and_refund(&shop, order), (false, PRICE));
     }
@@ -358,17 +318,8 @@ fn slow_methods_are_not_offered_for_deals_or_shortly_before_the_event() {
     let mut shop = Shop::new(POLICY);
     let (old, hold) = (shop.buy(1, ""), shop.hold(1, 1, ""));
     let (order, provider) = (OrderId(shop.next_id()), short_string(TRANSFER));
-    let deal = Deal::Exchange {
-        old,
-        places: Vec::new(),
-    };
-    let ask = MakeDeal {
-        order,
-        hold,
-        buyer: BuyerId(1),
-        deal,
-        payer: Payer::Provider { provider },
-    };
+    let deal = Deal::Exchange { old, places: Vec::new() };
+    let ask = MakeDeal { order, hold, buyer: BuyerId(1), deal, payer: Payer::Provider { provider } };
     assert_eq!(shop.apply(Service::MakeDeal { ask }).err(), refused);
     let season = Service::PaySeason {
         hold: shop.hold(0, 1, ""),
@@ -398,15 +349,9 @@ fn mistakes_in_the_settings_are_explained() {
         ("2 days", "7 days", "shorter than pay_within"),
         ("10 days", "46 days", "at most 45 days"),
         ("grace = '1 day'", "bic = 'X'", "8 or 11"),
-        (
-            "notifications = 'mail'",
-            "statement_descriptor = 'A*B'",
-            "22 ASCII",
-        ),
+        ("notifications = 'mail'", "statement_descriptor = 'A*B'", "22 ASCII"),
     ] {
-        let errors = parse_policy(&POLICY.replace(right, wrong))
-            .unwrap_err()
-            .to_string();
+        let errors = parse_policy(&POLICY.replace(right, wrong)).unwrap_err().to_string();
         assert!(errors.contains(advice), "{errors}");
     }
 }

@@ -7,8 +7,7 @@ use std::sync::Arc;
 use onsale_domain::after_sale::Deal;
 use onsale_domain::check_in::Scan;
 use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request,
-    Service,
+    CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request, Service,
 };
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SeatRef};
 use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
@@ -22,10 +21,7 @@ use onsale_prices::policy::PolicyContext;
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, parse_time};
 
 pub fn file(directory: &str, example: &str) -> String {
-    let path = format!(
-        "{}/../../config/{directory}/{example}.toml",
-        env!("CARGO_MANIFEST_DIR")
-    );
+    let path = format!("{}/../../config/{directory}/{example}.toml", env!("CARGO_MANIFEST_DIR"));
     std::fs::read_to_string(path).unwrap()
 }
 
@@ -70,32 +66,20 @@ impl TestEvent {
     /// Creates a sale with the prices of example `name`, and a custom policy and sketch (a seating plan in TOML).
     pub fn new(name: &str, sketch: &str, policy: &str, rules: SaleRules, now: &str) -> TestEvent {
         let document = onsale_plan::to_plan_json(sketch.into()).unwrap();
-        let onsale_plan::Imported {
-            venue,
-            seat_map: map,
-            ..
-        } = onsale_plan::read(&document, &onsale_plan::Options::default()).unwrap();
+        let onsale_plan::Imported { venue, seat_map: map, .. } =
+            onsale_plan::read(&document, &onsale_plan::Options::default()).unwrap();
         let categories: Vec<&str> = map.categories.iter().map(|it| it.name.as_str()).collect();
         let sections: Vec<&str> = map.sections.iter().map(|it| it.name.as_str()).collect();
-        let layout = onsale_prices::Event {
-            categories: &categories,
-            sections: &sections,
-            starts_at_ms: None,
-        };
+        let layout = onsale_prices::Event { categories: &categories, sections: &sections, starts_at_ms: None };
         let (list, _) = onsale_prices::PriceList::read(&file("prices", name), parse_time)
             .unwrap()
             .for_event(&layout, &onsale_plan::slots::starts(&map));
-        let seats = map
-            .sections
-            .iter()
-            .map(|it| it.rows.iter().map(|row| row.seats.len() as u32).sum());
+        let seats = map.sections.iter().map(|it| it.rows.iter().map(|row| row.seats.len() as u32).sum());
         let context = PolicyContext {
             currency: onsale_prices::Currency::from_code("EUR"),
             types: list.types.iter().map(|kind| kind.id.clone()).collect(),
             sections: sections.iter().map(|name| (*name).to_owned()).collect(),
-            seats: seats
-                .map(|seats: u32| (seats > 0).then_some(seats))
-                .collect(),
+            seats: seats.map(|seats: u32| (seats > 0).then_some(seats)).collect(),
             partners: vec![(PARTNER, "Shop".into())],
             starts_at_ms: at("2083-07-09T12:00+02:00"),
             ..PolicyContext::default()
@@ -113,10 +97,7 @@ impl TestEvent {
             last_id: 0,
         };
         let source = String::new();
-        event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
-            list,
-            source,
-        })));
+        event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source })));
         event.set_policy(policy).unwrap();
         event
     }
@@ -135,8 +116,7 @@ impl TestEvent {
 
     pub fn set_policy(&mut self, policy: &str) -> Result<SeatRuns, Rejection> {
         let starts = onsale_prices::SlotStart::from_names(&self.context.sections);
-        let (policy, options, _) =
-            onsale_prices::policy::read(policy, &self.context, &starts, parse_time).unwrap();
+        let (policy, options, _) = onsale_prices::policy::read(policy, &self.context, &starts, parse_time).unwrap();
         self.apply(Service::for_policy(Arc::new(policy), options))
     }
 
@@ -151,19 +131,13 @@ impl TestEvent {
 
     /// Returns a run for each section name and count, starting at the section's first seat.
     pub fn runs(&self, places: &[(&str, u16)]) -> Vec<SeatRun> {
-        let run = |(name, count): &(&str, u16)| SeatRun {
-            section: self.section(name),
-            count: *count,
-            first: 0,
-        };
+        let run = |(name, count): &(&str, u16)| SeatRun { section: self.section(name), count: *count, first: 0 };
         places.iter().map(run).collect()
     }
 
     /// Returns how many tickets of a section are available to the current channel.
     pub fn left(&self, name: &str) -> u32 {
-        let all = self
-            .sale
-            .availability(ChannelId(self.channel), None, self.now_ms);
+        let all = self.sale.availability(ChannelId(self.channel), None, self.now_ms);
         all[usize::from(self.section(name))].tickets
     }
 
@@ -188,9 +162,7 @@ impl TestEvent {
             command: command.into(),
         };
         // `early_rejection` predicts a rejection without applying the command. Any prediction must be right.
-        let predicted = self
-            .is_checked
-            .then(|| self.sale.early_rejection(&request, self.now_ms));
+        let predicted = self.is_checked.then(|| self.sale.early_rejection(&request, self.now_ms));
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         if self.is_checked {
             if let Some(reason) = predicted.flatten() {
@@ -206,8 +178,7 @@ impl TestEvent {
     }
 
     pub fn hold(&mut self, items: &[BasketItem]) -> Result<HoldId, Rejection> {
-        let (mut lines, mut seats, mut sections, mut count) =
-            (Vec::new(), Vec::new(), Vec::new(), 0);
+        let (mut lines, mut seats, mut sections, mut count) = (Vec::new(), Vec::new(), Vec::new(), 0);
         let best = |quantity, section_count, split| HoldLine::BestAvailable {
             quantity,
             category: CategoryChoice::Any,
@@ -217,9 +188,7 @@ impl TestEvent {
         };
         for item in items.iter().cloned() {
             let (line, tickets) = match item {
-                BasketItem::Standing(section, quantity) => {
-                    (HoldLine::General { section, quantity }, quantity)
-                }
+                BasketItem::Standing(section, quantity) => (HoldLine::General { section, quantity }, quantity),
                 BasketItem::Seats(section, numbers) => {
                     let count = numbers.len() as u16;
                     seats.extend(numbers.map(|seat| SeatRef { section, seat }));
@@ -236,10 +205,7 @@ impl TestEvent {
         }
         let word = |text| ShortString::new(text).unwrap();
         let options = PurchaseOptions {
-            tickets: vec![TicketChoice {
-                kind: word(self.kind),
-                count,
-            }],
+            tickets: vec![TicketChoice { kind: word(self.kind), count }],
             trip: self.trip.map(|(from, to)| (word(from), word(to))),
             ..PurchaseOptions::default()
         };
@@ -260,12 +226,7 @@ impl TestEvent {
     pub fn confirm(&mut self, hold: HoldId) -> Result<OrderId, Rejection> {
         let order = OrderId(self.next_id());
         let payment = PaymentReference::new(b"cash").unwrap();
-        self.apply(Command::ConfirmHold {
-            hold,
-            order,
-            payment,
-        })
-        .map(|_| order)
+        self.apply(Command::ConfirmHold { hold, order, payment }).map(|_| order)
     }
 
     pub fn buy(&mut self, items: &[BasketItem]) -> Result<OrderId, Rejection> {
@@ -280,16 +241,9 @@ impl TestEvent {
     /// Returns the tickets at `places` (all, if empty) under the policy. The result is the amount refunded.
     pub fn refund(&mut self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
         // `returned` is the order's refunds so far.
-        let returned = |sale: &Sale| {
-            sale.after_sale_record(order)
-                .map_or(0, |record| record.returned)
-        };
+        let returned = |sale: &Sale| sale.after_sale_record(order).map_or(0, |record| record.returned);
         let (before, places) = (returned(&self.sale), places.to_vec());
-        self.apply(Service::ReturnTickets {
-            order,
-            places,
-            refund_least: 0,
-        })?;
+        self.apply(Service::ReturnTickets { order, places, refund_least: 0 })?;
         Ok(returned(&self.sale) - before)
     }
 
@@ -301,10 +255,7 @@ impl TestEvent {
             hold: hold.unwrap_or(HoldId(order.0)),
             buyer: BuyerId(self.buyer),
             deal,
-            payer: Payer::Partner {
-                reference: PaymentReference::new(b"cash").unwrap(),
-                most: i64::MAX,
-            },
+            payer: Payer::Partner { reference: PaymentReference::new(b"cash").unwrap(), most: i64::MAX },
         };
         self.apply(Service::MakeDeal { ask }).map(|_| order)
     }
@@ -313,17 +264,8 @@ impl TestEvent {
     pub fn enters(&mut self, order: OrderId, nth: usize, gate: &str, when: &str) -> bool {
         self.now_ms = at(when);
         let ticket = self.sale.tickets(order).unwrap()[nth];
-        let scan = Scan {
-            id: self.next_id() as u64,
-            gate: gate.into(),
-            ..Scan::default()
-        };
+        let scan = Scan { id: self.next_id() as u64, gate: gate.into(), ..Scan::default() };
         let (ticket, generation) = (ticket.number, ticket.generation);
-        self.apply(Service::RecordScan {
-            ticket,
-            generation,
-            scan,
-        })
-        .is_ok()
+        self.apply(Service::RecordScan { ticket, generation, scan }).is_ok()
     }
 }

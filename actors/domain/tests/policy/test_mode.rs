@@ -39,10 +39,7 @@ fn test_orders_end_and_their_late_payments_are_refunded() {
     let real = shop.buy(1, "");
     shop.run(Command::SetRules(Box::new(test_rules)));
     assert_eq!(shop.apply(LEAVE), Err(Rejection::OnlyInTestMode));
-    assert_eq!(
-        shop.apply(Command::ReopenSale),
-        Err(Rejection::OnlyInTestMode)
-    );
+    assert_eq!(shop.apply(Command::ReopenSale), Err(Rejection::OnlyInTestMode));
     assert!(shop.sale.order(real).is_some());
 }
 
@@ -50,27 +47,11 @@ fn test_orders_end_and_their_late_payments_are_refunded() {
 fn sandbox_money_leaves_no_trace_and_buys_no_real_ticket() {
     let pay = |shop: &mut Shop| {
         let provider = ShortString::new(Payment::TEST_PROVIDER).unwrap();
-        let (hold, order) = (
-            shop.hold(0, 1, ""),
-            onsale_domain::ids::OrderId(shop.next_id()),
-        );
-        shop.apply(Command::StartPayment {
-            hold,
-            order,
-            provider,
-        })?;
+        let (hold, order) = (shop.hold(0, 1, ""), onsale_domain::ids::OrderId(shop.next_id()));
+        shop.apply(Command::StartPayment { hold, order, provider })?;
         let money = shop.sale.payment(order).unwrap().money;
-        let charge = Box::new(ChargeName {
-            provider,
-            ..*charge()
-        });
-        shop.apply(Command::RecordCharge {
-            order,
-            charge,
-            money,
-            is_open: false,
-        })
-        .map(|()| order)
+        let charge = Box::new(ChargeName { provider, ..*charge() });
+        shop.apply(Command::RecordCharge { order, charge, money, is_open: false }).map(|()| order)
     };
     let mut shop = Shop::new(POLICY);
     let order = pay(&mut shop).unwrap();
@@ -85,10 +66,7 @@ fn sandbox_money_leaves_no_trace_and_buys_no_real_ticket() {
 fn sales_window_opens_the_real_sale_only_if_it_is_still_ahead() {
     for (opens_in_ms, phase) in [(0, Phase::Paused), (1_000, Phase::Open)] {
         let mut shop = Shop::new(POLICY);
-        let schedule = Schedule {
-            sale_opens_at_ms: Some(shop.now_ms + opens_in_ms),
-            ..Schedule::default()
-        };
+        let schedule = Schedule { sale_opens_at_ms: Some(shop.now_ms + opens_in_ms), ..Schedule::default() };
         shop.run(Service::SetSchedule { schedule });
         shop.run(LEAVE);
         shop.now_ms += 2_000;

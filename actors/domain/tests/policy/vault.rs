@@ -23,13 +23,7 @@ use crate::policy::shop::{DAY_MS, START_MS, Shop};
 pub fn envelope(text: &str, set: fn(&mut Tags, Tag)) -> Arc<Envelope> {
     let mut tags = Tags::default();
     set(&mut tags, hash_key(normalize_name(text)));
-    Arc::new(Envelope {
-        master: 1,
-        key: vec![1],
-        sealed: vec![2],
-        fingerprint: hash_key(text),
-        tags,
-    })
+    Arc::new(Envelope { master: 1, key: vec![1], sealed: vec![2], fingerprint: hash_key(text), tags })
 }
 
 pub fn named(name: &str) -> Arc<Envelope> {
@@ -41,21 +35,13 @@ fn with_document(name: &str) -> Arc<Envelope> {
 }
 
 fn set_holder(order: OrderId, holder: Arc<Envelope>) -> Service {
-    DescribeTicket {
-        order,
-        place: 0,
-        holder: Some(holder),
-        medium: None,
-        by_staff: false,
-    }
+    DescribeTicket { order, place: 0, holder: Some(holder), medium: None, by_staff: false }
 }
 
 fn set_email(order: OrderId, email: &str) -> Service {
     DescribeOrder {
         order,
-        contact: Some(envelope(email, |tags, tag| {
-            (tags.mail, tags.mailbox) = (tag, tag)
-        })),
+        contact: Some(envelope(email, |tags, tag| (tags.mail, tags.mailbox) = (tag, tag))),
         referral: String::new(),
     }
 }
@@ -68,10 +54,7 @@ fn retention_counts_from_the_event_by_purpose_and_follows_a_postponement() {
     shop.run(set_email(order, "old@example.org"));
     shop.run(set_email(order, "new@example.org"));
     let later_ms = START_MS + 10 * DAY_MS;
-    let postpone = PostponeEvent {
-        starts_at_ms: later_ms,
-        answer_until_ms: START_MS,
-    };
+    let postpone = PostponeEvent { starts_at_ms: later_ms, answer_until_ms: START_MS };
     shop.run(postpone);
     // Returns how many envelopes are left at a time. Holders are kept for 90 days after the event, and contacts for
     // 400. A later `starts_at_ms` delays both.
@@ -118,14 +101,8 @@ fn sale_accepts_only_data_encrypted_under_one_master_key() {
     let unencrypted = set_holder(order, Arc::default());
     assert_eq!(shop.apply(unencrypted), Err(NotSealed));
     shop.run(set_holder(order, named("Ada")));
-    let foreign = Envelope {
-        master: 2,
-        ..Envelope::clone(&named("Bob"))
-    };
-    assert_eq!(
-        shop.apply(set_holder(other, foreign.into())),
-        Err(OtherMasterKey)
-    );
+    let foreign = Envelope { master: 2, ..Envelope::clone(&named("Bob")) };
+    assert_eq!(shop.apply(set_holder(other, foreign.into())), Err(OtherMasterKey));
 }
 
 #[test]
@@ -140,55 +117,35 @@ fn rewrap_skips_an_erased_or_different_envelope() {
     // different and unknown.
     let key = [&[0; Envelope::WRAPPED_BYTES][..], &9u64.to_le_bytes()].concat();
     let same = named("Ada").fingerprint();
-    let keys = [(0, same), (1, same), (2, 0), (3, same)]
-        .map(|it| (it, key.clone()))
-        .to_vec();
+    let keys = [(0, same), (1, same), (2, 0), (3, same)].map(|it| (it, key.clone())).to_vec();
     shop.run(RewrapEnvelopes { keys });
     assert_eq!(shop.sale.envelopes_by_key(), [(1, 1), (9, 1)].into());
-    assert_eq!(
-        shop.sale.tickets_by_holder(named("Ada").tags.name).count(),
-        1
-    );
+    assert_eq!(shop.sale.tickets_by_holder(named("Ada").tags.name).count(), 1);
 }
 
 #[test]
 fn repeated_request_creates_one_reminder() {
-    let mut shop =
-        Shop::new("reminder = { at = 2026-08-01T00:00:00Z, sale_opens = 2026-08-02T00:00:00Z }");
-    for email in [
-        "ada@example.org",
-        "ada@example.org",
-        "ADA@example.org",
-        "bob@example.org",
-    ] {
+    let mut shop = Shop::new("reminder = { at = 2026-08-01T00:00:00Z, sale_opens = 2026-08-02T00:00:00Z }");
+    for email in ["ada@example.org", "ada@example.org", "ADA@example.org", "bob@example.org"] {
         let contact = envelope(email, |tags, tag| tags.mail = tag);
         shop.run(AskReminder { contact });
     }
     let prints = (0..).map_while(|number| Some(shop.sale.reminder(number)?.envelope.fingerprint));
-    assert_eq!(
-        Vec::from_iter(prints),
-        ["ADA@example.org", "bob@example.org"].map(hash_key)
-    );
+    assert_eq!(Vec::from_iter(prints), ["ADA@example.org", "bob@example.org"].map(hash_key));
 }
 
 #[test]
 fn real_name_needs_a_document_and_guesses_are_rate_limited() {
     let mut shop = Shop::new("");
     let order = shop.buy(1, "");
-    let terms = Arc::new(Terms {
-        real_names: true,
-        ..Terms::default()
-    });
+    let terms = Arc::new(Terms { real_names: true, ..Terms::default() });
     shop.run(SetPrivacy { terms });
     let without_document = set_holder(order, named("Ada"));
     assert_eq!(shop.apply(without_document), Err(DocumentNeeded));
     shop.run(set_holder(order, with_document("Ada")));
     let again = shop.apply(set_holder(order, with_document("Ada")));
     assert_eq!(again, Err(AlreadyNamed), "renaming must not reveal a match");
-    let check = |is_match| RecordCheck {
-        envelope: 0,
-        is_match,
-    };
+    let check = |is_match| RecordCheck { envelope: 0, is_match };
     // Guess wrongly for a whole day, and wait out each lockout.
     let (ends_ms, mut guesses) = (shop.now_ms + DAY_MS, 0);
     while shop.now_ms < ends_ms {
@@ -214,11 +171,7 @@ fn envelope_links_to_its_predecessor_only_for_the_same_person() {
         contact: Some(envelope(subject, |tags, tag| tags.subject = tag)),
         referral: String::new(),
     };
-    let gift = GiveTicket {
-        order,
-        place: 0,
-        holder: Some(named("Bob")),
-    };
+    let gift = GiveTicket { order, place: 0, holder: Some(named("Bob")) };
     // `replaces` is the number of the earlier envelope of the same person. The `subject` tag identifies a person.
     for (number, (service, replaces)) in (0..).zip([
         (set_holder(order, named("Ada")), None),

@@ -16,14 +16,7 @@ const RESERVE_MS: u64 = 7_200_000;
 
 fn two_seats() -> TestEvent {
     let sketch = "[[section]]\nname = 'Hall'\ncategory = 'Second'\nrows = 1\nseats = 2";
-    TestEvent::new(
-        "railway",
-        sketch,
-        POLICY,
-        SaleRules::default(),
-        "2083-03-01T00:00Z",
-    )
-    .open()
+    TestEvent::new("railway", sketch, POLICY, SaleRules::default(), "2083-03-01T00:00Z").open()
 }
 
 fn join(event: &mut TestEvent, inbox: &str, tickets: u8) -> Result<HoldId, Rejection> {
@@ -35,11 +28,7 @@ fn join(event: &mut TestEvent, inbox: &str, tickets: u8) -> Result<HoldId, Rejec
         buyer: BuyerId(hold.0),
         contact: envelope(inbox, |tags, tag| tags.mailbox = tag),
         is_verified: false,
-        wanted: Wanted {
-            tickets,
-            section: None,
-            trip,
-        },
+        wanted: Wanted { tickets, section: None, trip },
     })?;
     Ok(hold)
 }
@@ -70,10 +59,7 @@ fn tickets_that_come_back_by_any_route_are_reserved_before_the_next_command() {
             }
             _ => {
                 let order = event.confirm(hold).unwrap();
-                event.run(Service::VoidTickets {
-                    order,
-                    places: Vec::new(),
-                });
+                event.run(Service::VoidTickets { order, places: Vec::new() });
             }
         }
         assert!(event.hold(&[BasketItem::Split(1)]).is_err(), "{route}");
@@ -87,15 +73,8 @@ fn tickets_that_come_back_by_any_route_are_reserved_before_the_next_command() {
 fn reservation_passes_on_when_it_expires_or_is_declined_or_erased() {
     let mut event = two_seats();
     let hold = event.hold(&[BasketItem::Split(2)]).unwrap();
-    let [large, ada, _, bob, cy, dee] = [
-        ("Large", 3),
-        ("Ada", 2),
-        ("Ada", 1),
-        ("Bob", 2),
-        ("Cy", 2),
-        ("Dee", 2),
-    ]
-    .map(|(inbox, tickets)| join(&mut event, inbox, tickets).unwrap());
+    let [large, ada, _, bob, cy, dee] = [("Large", 3), ("Ada", 2), ("Ada", 1), ("Bob", 2), ("Cy", 2), ("Dee", 2)]
+        .map(|(inbox, tickets)| join(&mut event, inbox, tickets).unwrap());
     event.run(Command::ReleaseHold { hold });
     event.now_ms += RESERVE_MS - 1;
     event.run(Command::ExpireHolds);
@@ -103,18 +82,10 @@ fn reservation_passes_on_when_it_expires_or_is_declined_or_erased() {
     event.now_ms += 1;
     event.run(Command::ExpireHolds);
     assert_eq!(holds(&event), [bob]);
-    event.run(Service::ChangeWaitlistPlace {
-        hold: bob,
-        tickets: 0,
-        new_hold: None,
-    });
+    event.run(Service::ChangeWaitlistPlace { hold: bob, tickets: 0, new_hold: None });
     assert_eq!(holds(&event), [cy]);
     // The party that was too large has kept its position.
-    event.run(Service::ChangeWaitlistPlace {
-        hold: large,
-        tickets: 2,
-        new_hold: None,
-    });
+    event.run(Service::ChangeWaitlistPlace { hold: large, tickets: 2, new_hold: None });
     event.run(Service::EraseEnvelopes { numbers: vec![3] });
     assert_eq!(holds(&event), [large]);
     event.set_policy("").unwrap();
@@ -134,10 +105,7 @@ fn verified_owner_takes_over_the_place_of_their_inbox() {
         buyer: BuyerId(hold.0),
         contact: envelope("Ada", |tags, tag| tags.mailbox = tag),
         is_verified: true,
-        wanted: Wanted {
-            tickets: 2,
-            ..Wanted::default()
-        },
+        wanted: Wanted { tickets: 2, ..Wanted::default() },
     });
     event.run(Command::ReleaseHold { hold: taken });
     assert_eq!(holds(&event), [hold]);
@@ -150,24 +118,11 @@ fn joining_gives_no_long_hold_on_available_tickets() {
     let refusal = Some(Rejection::PhaseForbids { phase: Phase::Open });
     assert_eq!(join(&mut event, "Ada", 2).err(), refusal);
     let hold = join(&mut event, "Ada", 3).unwrap();
-    assert_eq!(
-        event
-            .apply(Service::ChangeWaitlistPlace {
-                hold,
-                tickets: 2,
-                new_hold: None
-            })
-            .err(),
-        refusal
-    );
+    assert_eq!(event.apply(Service::ChangeWaitlistPlace { hold, tickets: 2, new_hold: None }).err(), refusal);
     assert_eq!(event.sale.available_admissions(), 2);
     // Nothing is available during a pause.
     event.run(Command::PauseSale);
-    event.run(Service::ChangeWaitlistPlace {
-        hold,
-        tickets: 2,
-        new_hold: None,
-    });
+    event.run(Service::ChangeWaitlistPlace { hold, tickets: 2, new_hold: None });
     assert_eq!(holds(&event), []);
     event.run(Command::ResumeSale);
     assert_eq!(holds(&event), [hold]);
@@ -176,9 +131,7 @@ fn joining_gives_no_long_hold_on_available_tickets() {
 #[test]
 fn party_gets_only_the_trip_that_it_wants() {
     let mut event = train(1, 1, 1);
-    event
-        .set_policy(&format!("{POLICY}{}", file("policies", "railway")))
-        .unwrap();
+    event.set_policy(&format!("{POLICY}{}", file("policies", "railway"))).unwrap();
     assert_eq!(join(&mut event, "Ada", 1), Err(Rejection::TripInvalid));
     let [_, (hold, party)] = [("Hamburg", "Kassel"), ("Kassel", "Basel")].map(|trip| {
         event.trip = Some(trip);
@@ -186,10 +139,7 @@ fn party_gets_only_the_trip_that_it_wants() {
         (hold, join(&mut event, trip.0, 1).unwrap())
     });
     event.run(Command::ReleaseHold { hold });
-    let reserved = event
-        .sale
-        .waitlist_places()
-        .filter_map(|it| Some(it.reservation?.id));
+    let reserved = event.sale.waitlist_places().filter_map(|it| Some(it.reservation?.id));
     assert_eq!(Vec::from_iter(reserved), [party]);
 }
 
@@ -203,11 +153,7 @@ fn moved_reservation_keeps_its_terms_and_ends_the_earlier_hold() {
     let (phone, laptop) = (HoldId(event.next_id()), HoldId(event.next_id()));
     for new in [phone, laptop, laptop] {
         event.now_ms += 1_000;
-        event.run(Service::ChangeWaitlistPlace {
-            hold,
-            tickets: 0,
-            new_hold: Some(new),
-        });
+        event.run(Service::ChangeWaitlistPlace { hold, tickets: 0, new_hold: Some(new) });
         assert_eq!(holds(&event), [new]);
     }
     assert_eq!(event.sale.next_deadline_ms(), deadline_ms);

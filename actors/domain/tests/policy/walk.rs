@@ -34,11 +34,7 @@ pub fn room(now_ms: u64, pass_tickets: u16) -> Plan {
         pass_ttl_ms: 600_000,
         pass_tickets,
         ceilings: AdmissionLimits::default(),
-        lanes: vec![LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        }],
+        lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     }
 }
 
@@ -57,17 +53,8 @@ fn random_items(event: &mut TestEvent, rng: &mut StdRng) -> Vec<BasketItem> {
         return all.sample(rng, count.into()).cloned().collect();
     }
     event.kind = if rng.random_ratio(1, 6) { "crew" } else { "" };
-    let standing = [
-        "Weekend",
-        "Weekend",
-        "VIP weekend",
-        "Friday",
-        "Sunday",
-        "Camping",
-    ];
-    let mut all = standing
-        .map(|name| event.standing(name, rng.random_range(1..=2)))
-        .to_vec();
+    let standing = ["Weekend", "Weekend", "VIP weekend", "Friday", "Sunday", "Camping"];
+    let mut all = standing.map(|name| event.standing(name, rng.random_range(1..=2))).to_vec();
     all.push(BasketItem::Best(2, Vec::new()));
     all.sample(rng, count.into()).cloned().collect()
 }
@@ -76,12 +63,7 @@ fn random_items(event: &mut TestEvent, rng: &mut StdRng) -> Vec<BasketItem> {
 fn some_places(runs: &SeatRuns, rng: &mut StdRng) -> Vec<SeatRun> {
     let (shift, is_whole) = (rng.random_range(0..2), rng.random_ratio(2, 3));
     let runs = runs.as_slice().iter().filter(|_| is_whole || rng.random());
-    runs.map(|run| SeatRun {
-        count: 1,
-        first: run.first + shift,
-        ..*run
-    })
-    .collect()
+    runs.map(|run| SeatRun { count: 1, first: run.first + shift, ..*run }).collect()
 }
 
 /// Applies a random operation, and returns its name and result. Returns `None` if it lacks a suitable hold or order.
@@ -89,12 +71,8 @@ fn step(event: &mut TestEvent, rng: &mut StdRng) -> Option<(&'static str, Result
     event.now_ms += rng.random_range(0..400_000);
     event.buyer = rng.random_range(1..12);
     let holds: Vec<HoldId> = event.sale.holds().map(|hold| hold.id).collect();
-    let orders: Vec<OrderId> = event
-        .sale
-        .orders()
-        .map(|order| order.id)
-        .filter(|id| event.sale.tickets(*id).is_ok())
-        .collect();
+    let orders: Vec<OrderId> =
+        event.sale.orders().map(|order| order.id).filter(|id| event.sale.tickets(*id).is_ok()).collect();
     let (hold, order) = (holds.choose(rng).copied(), orders.choose(rng).copied());
     let ticket = order.and_then(|order| event.sale.tickets(order).ok()?.choose(rng).copied());
     let place = ticket.map(|ticket| ticket.number.place);
@@ -122,38 +100,18 @@ fn step(event: &mut TestEvent, rng: &mut StdRng) -> Option<(&'static str, Result
             ("exchange", event.deal(deal, Some(hold?)).map(drop))
         }
         10 => {
-            let offered = event.apply(Service::OfferTicket {
-                order: order?,
-                place: place?,
-                price: Some(100),
-            });
-            let deal = Deal::Resale {
-                ticket: ticket?.number,
-                price: 100,
-            };
+            let offered = event.apply(Service::OfferTicket { order: order?, place: place?, price: Some(100) });
+            let deal = Deal::Resale { ticket: ticket?.number, price: 100 };
             let result = offered.and_then(|_| event.deal(deal, None));
             ("resale", result.map(drop))
         }
         11 => {
             let (order, provider) = (OrderId(event.next_id()), charge().provider);
-            event
-                .apply(Command::StartPayment {
-                    hold: hold?,
-                    order,
-                    provider,
-                })
-                .ok()?;
+            event.apply(Command::StartPayment { hold: hold?, order, provider }).ok()?;
             // Let the hold expire before the money arrives.
             event.now_ms += 2_000_000;
             let money = event.sale.payment(order)?.money;
-            event
-                .apply(Command::RecordCharge {
-                    order,
-                    charge: charge(),
-                    money,
-                    is_open: false,
-                })
-                .ok()?;
+            event.apply(Command::RecordCharge { order, charge: charge(), money, is_open: false }).ok()?;
             ("late payment", event.sale.tickets(order).map(drop))
         }
         12 => {
@@ -167,29 +125,20 @@ fn step(event: &mut TestEvent, rng: &mut StdRng) -> Option<(&'static str, Result
 
 /// Checks that the tickets of all orders have exactly the places that are sold.
 fn check_tickets(event: &TestEvent) {
-    let tickets =
-        (event.sale.orders()).flat_map(|order| event.sale.tickets(order.id).unwrap_or_default());
+    let tickets = (event.sale.orders()).flat_map(|order| event.sale.tickets(order.id).unwrap_or_default());
     let places = tickets.map(|ticket| event.sale.places_of_ticket(&ticket).len() as u32);
     assert_eq!(places.sum::<u32>(), event.sale.counts().sold);
 }
 
 #[test]
 fn no_sequence_of_commands_breaks_a_ticket_apart() {
-    let resale_policy = |name| {
-        format!(
-            "transfer = 'free'\n{}",
-            file("policies", name).replace("48 h", "2 h")
-        )
-    };
+    let resale_policy = |name| format!("transfer = 'free'\n{}", file("policies", name).replace("48 h", "2 h"));
     // Shrink the festival so that it sells out.
     let sketch = file("plans", "festival")
         .replace("2000", "14")
         .replace("1200", "9")
         .replace("rows = 12\nseats = 6", "rows = 3\nseats = 2");
-    let rules = SaleRules {
-        buyer_limit: 6,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { buyer_limit: 6, ..SaleRules::default() };
     let (policy, now) = (resale_policy("festival"), "2083-03-02T00:00Z");
     let festival = TestEvent::new("festival", &sketch, &policy, rules, now).open();
     let mut railway = train(2, 2, 4);
@@ -207,15 +156,7 @@ fn no_sequence_of_commands_breaks_a_ticket_apart() {
             }
         }
         // Each operation must have succeeded at least once, or the walk proves nothing about it.
-        for kind in [
-            "confirm",
-            "release",
-            "return",
-            "move",
-            "exchange",
-            "resale",
-            "late payment",
-        ] {
+        for kind in ["confirm", "release", "return", "move", "exchange", "resale", "late payment"] {
             assert!(counts.contains_key(kind), "{name}: no {kind} in {counts:?}");
         }
     }

@@ -5,10 +5,7 @@
 use super::*;
 
 fn welcome(uses_per_buyer: Option<u32>) -> Vec<(Rule, Limits)> {
-    let limits = Limits {
-        uses_per_buyer,
-        ..limits("welcome")
-    };
+    let limits = Limits { uses_per_buyer, ..limits("welcome") };
     vec![(rule(Kind::Amount { off: 1_000 }), limits)]
 }
 
@@ -29,24 +26,15 @@ fn gets_discount(event: &mut TestEvent, id: u128) -> bool {
 fn discount_use_is_restored_by_expiry_release_or_cancellation() {
     let mut event = TestEvent::new(welcome(Some(2)));
     event.buyer = Some(BuyerId(7));
-    assert_eq!(
-        [0, 1, 2].map(|id| gets_discount(&mut event, id)),
-        [true, true, false]
-    );
+    assert_eq!([0, 1, 2].map(|id| gets_discount(&mut event, id)), [true, true, false]);
     event.confirm(0);
     event.now_ms += 60_000;
     event.run(Command::ExpireHolds);
     // One hold was paid for, and the others expired.
-    assert_eq!(
-        [3, 4].map(|id| gets_discount(&mut event, id)),
-        [true, false]
-    );
+    assert_eq!([3, 4].map(|id| gets_discount(&mut event, id)), [true, false]);
     event.run(Command::ReleaseHold { hold: HoldId(3) });
     event.run(Command::CancelOrder { order: OrderId(0) });
-    assert_eq!(
-        [5, 6, 7].map(|id| gets_discount(&mut event, id)),
-        [true, true, false]
-    );
+    assert_eq!([5, 6, 7].map(|id| gets_discount(&mut event, id)), [true, true, false]);
 
     let mut permanent = welcome(Some(3));
     // Cancelling an order no longer gives its use back.
@@ -70,17 +58,10 @@ fn uses_are_counted_per_partner_unless_buyers_are_shared() {
     assert!(!gets_discount(&mut event, 2));
     event.run(Command::ReleaseHold { hold: HoldId(1) });
 
-    let shared = SaleRules {
-        shared_buyers: true,
-        test_mode: true,
-        ..SaleRules::default()
-    };
+    let shared = SaleRules { shared_buyers: true, test_mode: true, ..SaleRules::default() };
     event.run(Command::SetRules(Box::new(shared.clone())));
     assert!(!gets_discount(&mut event, 3), "used at the other partner");
-    let separate = SaleRules {
-        shared_buyers: false,
-        ..shared
-    };
+    let separate = SaleRules { shared_buyers: false, ..shared };
     event.run(Command::SetRules(Box::new(separate)));
     assert!(gets_discount(&mut event, 4));
 

@@ -6,10 +6,7 @@
 
 use super::*;
 
-const STANDING: HoldLine = HoldLine::General {
-    section: 1,
-    quantity: 2,
-};
+const STANDING: HoldLine = HoldLine::General { section: 1, quantity: 2 };
 
 fn in_section(section: u16, kind: Kind) -> (Rule, Limits) {
     let mut rule = rule(kind);
@@ -23,10 +20,7 @@ fn rule_applies_only_to_its_sections() {
     let half = Kind::Percent { off_ppm: 500_000 };
     let mut event = TestEvent::new(vec![in_section(1, half)]);
     let lines = [STANDING, HoldLine::Seats { count: 1 }];
-    let back = SeatRef {
-        section: 0,
-        seat: 10,
-    };
+    let back = SeatRef { section: 0, seat: 10 };
     let three = event.place(1, &lines, &[back], &no_options());
     let prices = [(ADULT, 4_000), (ADULT, 2_000), (ADULT, 2_000)];
     assert_eq!(paid(&three.unwrap()), prices);
@@ -46,16 +40,10 @@ fn rule_applies_only_to_its_sections() {
 /// Of two equally priced tickets in different sections, the same one always gets the tier price.
 #[test]
 fn quote_is_independent_of_section_order() {
-    let tier = Kind::First {
-        until_sold: 1,
-        price: 3_000,
-    };
+    let tier = Kind::First { until_sold: 1, price: 3_000 };
     let half = Kind::Percent { off_ppm: 500_000 };
     let event = TestEvent::new(vec![(rule(tier), limits("early")), in_section(1, half)]);
-    let spot = |section| PriceLocation {
-        category: 1,
-        section: Some(section),
-    };
+    let spot = |section| PriceLocation { category: 1, section: Some(section) };
     let quote = event.quote(&[spot(0), spot(1)], &no_options());
     assert_eq!(quote, (3_000 + 2_000 + 400, vec![]));
     assert_eq!(event.quote(&[spot(1), spot(0)], &no_options()), quote);

@@ -65,19 +65,9 @@ fn ledger_that_differed_before_the_upgrade_changes_the_digest_after_it() {
         |state| state.postings[0].order.0 ^= 1 << 100,
         |state| state.postings.swap(0, 1),
         |state| state.postings.push(state.postings[1].clone()),
-        |state| {
-            state
-                .custodians
-                .push(onsale_domain::ledger::Custodian::Provider(
-                    ShortString::new("stripe").unwrap(),
-                ))
-        },
+        |state| state.custodians.push(onsale_domain::ledger::Custodian::Provider(ShortString::new("stripe").unwrap())),
         |state| legs(state)[0].account = Account::Bank,
-        |state| {
-            legs(state)
-                .iter_mut()
-                .for_each(|leg| leg.currency = *b"CHF")
-        },
+        |state| legs(state).iter_mut().for_each(|leg| leg.currency = *b"CHF"),
         |state| legs(state).iter_mut().for_each(|leg| leg.amount *= 2),
     ];
     let sale = sell_two(WITHOUT_LEDGER, 0).sale;
@@ -86,8 +76,7 @@ fn ledger_that_differed_before_the_upgrade_changes_the_digest_after_it() {
         corrupt(state.after_sale.as_mut().unwrap());
         let damaged = Sale::restore(state).unwrap();
         for (level, agree) in [(WITHOUT_LEDGER, true), (WITH_LEDGER, false)] {
-            let [left, right] =
-                [&sale, &damaged].map(|sale| digest_after_a_command(sale.clone(), level));
+            let [left, right] = [&sale, &damaged].map(|sale| digest_after_a_command(sale.clone(), level));
             assert_eq!(left == right, agree, "case {case} at level {level}");
         }
     }
@@ -115,20 +104,10 @@ fn digest_is_the_same_by_every_route_to_level_4() {
 #[test]
 fn restored_replica_agrees_after_an_erasure_a_refund_and_a_reopening() {
     let (mut event, order) = (sell_two(WITH_LEDGER, 0), OrderId(1));
-    let contact = Some(Arc::new(Envelope {
-        master: 1,
-        key: vec![1],
-        sealed: vec![2],
-        fingerprint: 3,
-        ..Envelope::default()
-    }));
+    let contact =
+        Some(Arc::new(Envelope { master: 1, key: vec![1], sealed: vec![2], fingerprint: 3, ..Envelope::default() }));
     for command in [
-        Service::DescribeOrder {
-            order,
-            contact,
-            referral: String::new(),
-        }
-        .into(),
+        Service::DescribeOrder { order, contact, referral: String::new() }.into(),
         Service::EraseEnvelopes { numbers: vec![0] }.into(),
         Command::CancelOrder { order },
         Command::ReopenSale,

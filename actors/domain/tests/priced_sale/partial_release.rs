@@ -27,16 +27,9 @@ fn rules_apply_in_order_to_remaining_seats() {
 /// Under a later list, another hold exceeds the original limits. The first hold still keeps its discounts.
 #[test]
 fn remaining_seats_keep_their_share_of_each_rule() {
-    let cap = |budget: i64, uses: u32| Limits {
-        budget: Some(budget),
-        uses: Some(uses),
-        ..limits("welcome")
-    };
+    let cap = |budget: i64, uses: u32| Limits { budget: Some(budget), uses: Some(uses), ..limits("welcome") };
     let half = || rule(Kind::Percent { off_ppm: 500_000 });
-    let mut event = TestEvent::new(vec![
-        (tier(3, 4_000), limits("early")),
-        (half(), cap(6_000, 2)),
-    ]);
+    let mut event = TestEvent::new(vec![(tier(3, 4_000), limits("early")), (half(), cap(6_000, 2))]);
     let first = event.hold(1, &[0, 1], &no_options()).unwrap();
     assert_eq!(paid(&first), [(ADULT, 2_000); 2]);
     let rules = vec![(tier(50, 4_000), limits("early")), (half(), cap(90_000, 9))];
@@ -63,14 +56,8 @@ fn release_that_would_raise_the_total_is_rejected() {
 /// The early-bird price stays with the remaining tickets, whichever seat is released.
 #[test]
 fn remaining_seats_cost_the_same_as_a_new_hold() {
-    let bundle = Kind::Bundle {
-        of: vec![(ADULT, 1), (CHILD, 1)],
-        price: 5_000,
-    };
-    let mut event = TestEvent::new(vec![
-        (tier(1, 3_500), limits("early")),
-        (rule(bundle), limits("pair")),
-    ]);
+    let bundle = Kind::Bundle { of: vec![(ADULT, 1), (CHILD, 1)], price: 5_000 };
+    let mut event = TestEvent::new(vec![(tier(1, 3_500), limits("early")), (rule(bundle), limits("pair"))]);
     let four = types(&[("adult", 2), ("child", 2)]);
     event.hold(1, &[1, 0, 2, 3], &four).unwrap();
     event.run(release_seat(1, 0, 3));
@@ -87,14 +74,7 @@ fn total_is_independent_of_seat_order() {
     let mut event = TestEvent::new(vec![
         (tier(2, 3_500), limits("early")),
         (rule(Kind::Amount { off: 1_000 }), limits("welcome")),
-        (
-            rule(Kind::Cheapest {
-                group: 3,
-                take: 1,
-                off_ppm: 1_000_000,
-            }),
-            limits("three for two"),
-        ),
+        (rule(Kind::Cheapest { group: 3, take: 1, off_ppm: 1_000_000 }), limits("three for two")),
     ]);
     let mut totals = Vec::new();
     for seats in [[10, 11, 0], [0, 10, 11], [11, 0, 10]] {

@@ -9,8 +9,7 @@ use onsale_domain::waiting_room::pace::AdmissionLimits;
 use onsale_domain::waiting_room::shuffle::{Evidence, EvidenceEntry, Mismatch, Seed, leaf, verify};
 use onsale_domain::waiting_room::state::{RoomState, VisitorState};
 use onsale_domain::waiting_room::{
-    Arrival, LANES_MAX, LaneRules, Plan, QueueState, Refusal, TOKEN_TTL_MAX_MS, Token, WaitingRoom,
-    merkle,
+    Arrival, LANES_MAX, LaneRules, Plan, QueueState, Refusal, TOKEN_TTL_MAX_MS, Token, WaitingRoom, merkle,
 };
 
 pub(super) const LOBBY_MS: u64 = 1_000_000;
@@ -18,18 +17,11 @@ pub(super) const OPEN_MS: u64 = 1_600_000;
 const PASS_TTL_MS: u32 = 600_000;
 
 pub(super) fn open_lane(weight: u16) -> LaneRules {
-    LaneRules {
-        channel: None,
-        class: None,
-        weight,
-    }
+    LaneRules { channel: None, class: None, weight }
 }
 
 pub(super) fn class_lane(class: u8, weight: u16) -> LaneRules {
-    LaneRules {
-        class: Some(class),
-        ..open_lane(weight)
-    }
+    LaneRules { class: Some(class), ..open_lane(weight) }
 }
 
 fn plan(lanes: &[LaneRules]) -> Plan {
@@ -50,13 +42,7 @@ pub(super) fn room(lanes: &[LaneRules]) -> WaitingRoom {
 }
 
 pub(super) fn arrival(visitor: u128, class: u8) -> Arrival {
-    Arrival {
-        visitor: VisitorId(visitor),
-        partner: PartnerId(1),
-        channel: ChannelId(1),
-        class,
-        party: 1,
-    }
+    Arrival { visitor: VisitorId(visitor), partner: PartnerId(1), channel: ChannelId(1), class, party: 1 }
 }
 
 fn full_lobby(visitors: u128) -> WaitingRoom {
@@ -102,15 +88,7 @@ fn lobby_opens_and_is_shuffled_by_log_time_alone() {
     // estimates them across all lanes.
     let (place, ahead, before) = (1_000, 1_000, 1_000);
     let passed_with = None;
-    assert_eq!(
-        status(&room, 5_000),
-        QueueState::Waiting {
-            place,
-            ahead,
-            before,
-            passed_with
-        }
-    );
+    assert_eq!(status(&room, 5_000), QueueState::Waiting { place, ahead, before, passed_with });
     let first = admit_up_to(&mut room, 1_000, OPEN_MS);
     assert_eq!(first.len(), 1_000);
     assert!(!first.is_sorted(), "the lobby was shuffled");
@@ -122,10 +100,7 @@ fn joining_twice_keeps_the_first_position() {
     let mut room = full_lobby(10);
     let again = room.join(&arrival(3, 0), LOBBY_MS + 5).unwrap();
     assert_eq!((again.number, again.is_new), (3, false));
-    let other_partner = Arrival {
-        partner: PartnerId(2),
-        ..arrival(3, 0)
-    };
+    let other_partner = Arrival { partner: PartnerId(2), ..arrival(3, 0) };
     let refused = room.join(&other_partner, LOBBY_MS + 5);
     assert_eq!(refused, Err(Refusal::ElsewhereAlready));
     let left = room.leave(VisitorId(3), PartnerId(2), LOBBY_MS + 5);
@@ -136,8 +111,7 @@ fn joining_twice_keeps_the_first_position() {
 #[test]
 fn visitor_who_leaves_and_rejoins_gets_a_new_number() {
     let mut room = full_lobby(10);
-    room.leave(VisitorId(3), PartnerId(1), LOBBY_MS + 1)
-        .unwrap();
+    room.leave(VisitorId(3), PartnerId(1), LOBBY_MS + 1).unwrap();
     assert_eq!(status(&room, 3), QueueState::Left);
     let again = room.join(&arrival(3, 0), LOBBY_MS + 2).unwrap();
     assert_eq!((again.number, again.is_new), (10, true));
@@ -186,10 +160,7 @@ fn pass_is_limited_in_tickets_and_time() {
     room.run_timers(end_ms);
     assert_eq!(spend(&mut room, 1, 1), Err(Refusal::PassExpired));
     let statuses = [0, 1, 2].map(|visitor| status(&room, visitor));
-    assert_eq!(
-        statuses,
-        [QueueState::Served, QueueState::Served, QueueState::Expired]
-    );
+    assert_eq!(statuses, [QueueState::Served, QueueState::Served, QueueState::Expired]);
     let counts = room.visitor_counts();
     assert_eq!((counts.served, counts.expired), (2, 1));
     assert_eq!(counts.active, 0);
@@ -288,8 +259,7 @@ fn restored_room_matches_the_original_after_rescheduling() {
     let mut restored = WaitingRoom::restore(9, room.export(), None).unwrap();
     for room in [&mut room, &mut restored] {
         for (visitor, after_ms) in [(100, 8_000), (101, 8_500), (102, 30_000), (3, 31_000)] {
-            room.join(&arrival(visitor, 0), LOBBY_MS + after_ms)
-                .unwrap();
+            room.join(&arrival(visitor, 0), LOBBY_MS + after_ms).unwrap();
         }
     }
     assert_eq!(restored.export(), room.export());
@@ -303,10 +273,7 @@ fn restored_room_matches_the_original_after_rescheduling() {
 fn shuffle_waits_for_and_depends_on_the_beacon() {
     let with_beacon = |beacon: u8| {
         let waits_for_beacon = true;
-        let plan = Plan {
-            waits_for_beacon,
-            ..plan(&[open_lane(1)])
-        };
+        let plan = Plan { waits_for_beacon, ..plan(&[open_lane(1)]) };
         let mut room = WaitingRoom::new(9, plan).unwrap();
         for visitor in 0..100 {
             room.join(&arrival(visitor, 0), LOBBY_MS).unwrap();
@@ -326,25 +293,15 @@ fn shuffle_waits_for_and_depends_on_the_beacon() {
 
 #[test]
 fn invalid_plans_are_refused() {
-    let invalid =
-        |plan: Plan| assert_eq!(WaitingRoom::new(1, plan).err(), Some(Refusal::PlanInvalid));
+    let invalid = |plan: Plan| assert_eq!(WaitingRoom::new(1, plan).err(), Some(Refusal::PlanInvalid));
     invalid(plan(&[]));
     invalid(plan(&[class_lane(1, 1)]));
     invalid(plan(&[open_lane(0)]));
     invalid(plan(&[open_lane(1); LANES_MAX + 1]));
     let good = plan(&[open_lane(1)]);
-    invalid(Plan {
-        pass_tickets: 0,
-        ..good.clone()
-    });
-    invalid(Plan {
-        pass_ttl_ms: 0,
-        ..good.clone()
-    });
-    invalid(Plan {
-        open_at_ms: LOBBY_MS - 1,
-        ..good
-    });
+    invalid(Plan { pass_tickets: 0, ..good.clone() });
+    invalid(Plan { pass_ttl_ms: 0, ..good.clone() });
+    invalid(Plan { open_at_ms: LOBBY_MS - 1, ..good });
 }
 
 /// Returns an open room with three lanes, in which some visitors have left, been removed or been admitted.
@@ -355,8 +312,7 @@ fn busy_room() -> WaitingRoom {
         room.join(&arrival(visitor, class), LOBBY_MS).unwrap();
     }
     (0..3_000).step_by(41).for_each(|visitor| {
-        room.leave(VisitorId(visitor), PartnerId(1), LOBBY_MS)
-            .unwrap();
+        room.leave(VisitorId(visitor), PartnerId(1), LOBBY_MS).unwrap();
     });
     room.run_timers(OPEN_MS);
     admit_up_to(&mut room, 700, OPEN_MS);
@@ -377,9 +333,7 @@ fn evidence_verifies_unless_it_is_altered() {
     let room = busy_room();
     let (evidence, entries) = (room.evidence(), room.evidence_entries());
     assert_eq!(verify(&evidence, &entries), Ok(()));
-    let fails = |evidence: &Evidence, entries: &[EvidenceEntry]| {
-        assert!(verify(evidence, entries).is_err())
-    };
+    let fails = |evidence: &Evidence, entries: &[EvidenceEntry]| assert!(verify(evidence, entries).is_err());
     // Alter the inputs of the shuffle.
     for byte in 0..32 {
         let mut forged = evidence.clone();
@@ -400,10 +354,7 @@ fn evidence_verifies_unless_it_is_altered() {
     let mut forged = evidence.clone();
     forged.lobby_len -= 1;
     fails(&forged, &entries);
-    let hidden = Evidence {
-        seed: None,
-        ..evidence.clone()
-    };
+    let hidden = Evidence { seed: None, ..evidence.clone() };
     assert_eq!(verify(&hidden, &entries), Err(Mismatch::SeedHidden));
     // Omit or duplicate a removal.
     for at in (0..evidence.removals.len()).step_by(3) {
@@ -414,9 +365,7 @@ fn evidence_verifies_unless_it_is_altered() {
         // number), or no one behind them was.
         if entries[number].released_as.is_none() && verify(&forged, &entries).is_ok() {
             let lane = entries[number].lane;
-            let behind = entries
-                .iter()
-                .filter(|line| line.lane == lane && line.place > entries[number].place);
+            let behind = entries.iter().filter(|line| line.lane == lane && line.place > entries[number].place);
             assert!(behind.clone().all(|line| line.released_as.is_none()));
         }
         let mut forged = evidence.clone();
@@ -454,9 +403,7 @@ fn only_lobby_visitors_get_an_inclusion_proof() {
     let evidence = room.evidence();
     let entries = room.evidence_entries();
     for visitor in [1, 2, 1_500, 2_899] {
-        let (number, path) = room
-            .inclusion_proof(VisitorId(visitor), PartnerId(1))
-            .unwrap();
+        let (number, path) = room.inclusion_proof(VisitorId(visitor), PartnerId(1)).unwrap();
         let lane = entries[number as usize].lane;
         let line = leaf(number, VisitorId(visitor), lane, 1);
         let (len, root) = (evidence.lobby_len, &evidence.lobby_root);
@@ -489,16 +436,10 @@ fn restore_refuses_an_inconsistent_state() {
     };
     rejects(&|state| state.plan.lanes.clear(), RoomError::Plan);
     rejects(&|state| state.lobby_len = u32::MAX, RoomError::Lobby);
-    rejects(
-        &|state| state.phase = RoomPhase::Gathering,
-        RoomError::Lobby,
-    );
+    rejects(&|state| state.phase = RoomPhase::Gathering, RoomError::Lobby);
     rejects(&|state| _ = state.credits.pop(), RoomError::Credits);
     let number = 17;
-    rejects(
-        &|state| edit(state, 17, |visitor| visitor.lane = 3),
-        RoomError::Visitor { number },
-    );
+    rejects(&|state| edit(state, 17, |visitor| visitor.lane = 3), RoomError::Visitor { number });
     // The list of admissions must agree with the phases of the room and of each visitor.
     let number = state.released[0];
     let error = RoomError::Released { number };
@@ -506,20 +447,14 @@ fn restore_refuses_an_inconsistent_state() {
     rejects(&|state| state.phase = RoomPhase::AwaitsBeacon, error);
     let is_waiting = |visitor: VisitorState| visitor.phase == VisitorPhase::Waiting;
     let number = state.visitors.iter().position(is_waiting).unwrap();
-    let set =
-        |phase| move |state: &mut RoomState| edit(state, number, |visitor| visitor.phase = phase);
-    let error = RoomError::Released {
-        number: number as u32,
-    };
+    let set = |phase| move |state: &mut RoomState| edit(state, number, |visitor| visitor.phase = phase);
+    let error = RoomError::Released { number: number as u32 };
     rejects(&set(VisitorPhase::Served), error);
     // Each admitted visitor needs a pass, and passes must expire in the order of admission.
     let number = state.passes[3].number;
     let error = RoomError::Pass { number };
     rejects(&|state| _ = state.passes.remove(3), error);
-    let number = state
-        .released
-        .iter()
-        .rfind(|number| state.passes.iter().any(|pass| pass.number == **number));
+    let number = state.released.iter().rfind(|number| state.passes.iter().any(|pass| pass.number == **number));
     let number = *number.unwrap();
     let ends_first = |state: &mut RoomState| {
         let pass = state.passes.iter_mut().find(|pass| pass.number == number);
@@ -529,14 +464,7 @@ fn restore_refuses_an_inconsistent_state() {
     // A removed visitor cannot still be waiting.
     let number = state.removals[0].number;
     let error = RoomError::Removal { number };
-    rejects(
-        &|state| {
-            edit(state, number as usize, |visitor| {
-                visitor.phase = VisitorPhase::Waiting
-            })
-        },
-        error,
-    );
+    rejects(&|state| edit(state, number as usize, |visitor| visitor.phase = VisitorPhase::Waiting), error);
 }
 
 #[test]
@@ -562,11 +490,7 @@ fn party_sizes_count_once_most_visitors_have_kept_to_them() {
             spend(&mut room, visitor, tickets).unwrap();
         }
         assert_eq!(room.unwanted_tickets(OPEN_MS), unwanted);
-        assert_eq!(
-            room.unwanted_tickets(OPEN_MS + 120_000),
-            0,
-            "nobody is choosing"
-        );
+        assert_eq!(room.unwanted_tickets(OPEN_MS + 120_000), 0, "nobody is choosing");
     }
 }
 
@@ -593,13 +517,9 @@ fn external_token_is_spent_once() {
     let mut room = room(&[open_lane(1)]);
     room.run_timers(OPEN_MS);
     let (visitor, partner) = (VisitorId(77), PartnerId(5));
-    let token = Token {
-        ends_ms: OPEN_MS + 60_000,
-        tickets: 4,
-    };
-    let check = |room: &WaitingRoom, tickets, now_ms| {
-        room.check_external_token(visitor, partner, token, tickets, now_ms)
-    };
+    let token = Token { ends_ms: OPEN_MS + 60_000, tickets: 4 };
+    let check =
+        |room: &WaitingRoom, tickets, now_ms| room.check_external_token(visitor, partner, token, tickets, now_ms);
     assert_eq!(check(&room, 4, OPEN_MS), Ok(()));
     room.spend_external_token(visitor, partner, token, 3);
     let spent = Err(Refusal::PassSpent { left: 1 });
@@ -611,10 +531,7 @@ fn external_token_is_spent_once() {
     assert_eq!(other, Ok(()), "visitor IDs are scoped to their partner");
     room.credit_tickets(visitor, partner, 2);
     assert_eq!(check(&room, 3, OPEN_MS), Ok(()));
-    let long_lived = Token {
-        ends_ms: OPEN_MS + TOKEN_TTL_MAX_MS + 1,
-        ..token
-    };
+    let long_lived = Token { ends_ms: OPEN_MS + TOKEN_TTL_MAX_MS + 1, ..token };
     let refused = room.check_external_token(visitor, partner, long_lived, 1, OPEN_MS);
     let too_long = Err(Refusal::PassInvalid(PassFault::LivesTooLong));
     assert_eq!(refused, too_long);
@@ -625,10 +542,7 @@ fn external_token_is_spent_once() {
     let mut duplicated = restored.export();
     duplicated.outside.push(duplicated.outside[0]);
     let error = WaitingRoom::restore(9, duplicated, None).map(|_| ());
-    assert_eq!(
-        error,
-        Err(onsale_domain::waiting_room::state::RoomError::Outside)
-    );
+    assert_eq!(error, Err(onsale_domain::waiting_room::state::RoomError::Outside));
 }
 
 /// Otherwise it would be unclear which of the two to credit when seats are released.
@@ -636,17 +550,13 @@ fn external_token_is_spent_once() {
 fn visitor_cannot_use_both_a_pass_and_a_token() {
     let mut room = room(&[open_lane(1)]);
     let partner = PartnerId(1);
-    let token = Token {
-        ends_ms: OPEN_MS + 60_000,
-        tickets: 4,
-    };
+    let token = Token { ends_ms: OPEN_MS + 60_000, tickets: 4 };
     for visitor in [1, 2] {
         room.join(&arrival(visitor, 0), LOBBY_MS).unwrap();
     }
     room.run_timers(OPEN_MS);
-    let by_token = |room: &WaitingRoom, visitor| {
-        room.check_external_token(VisitorId(visitor), partner, token, 1, OPEN_MS)
-    };
+    let by_token =
+        |room: &WaitingRoom, visitor| room.check_external_token(VisitorId(visitor), partner, token, 1, OPEN_MS);
     assert_eq!(by_token(&room, 1), Ok(()), "the visitor has no pass yet");
     room.spend_external_token(VisitorId(1), partner, token, 4);
     room.admit_up_to(2, u32::MAX, OPEN_MS, |_| {});

@@ -119,10 +119,7 @@ fn simulate(case: &Scenario) -> Stats {
             sample.active -= 1;
         }
         // The sale serves as many as its capacity allows. Little unused capacity carries over.
-        serving_budget = f64::min(
-            serving_budget + case.capacity * TICK_MS as f64 / 1000.0,
-            case.capacity * 0.1 + 1.0,
-        );
+        serving_budget = f64::min(serving_budget + case.capacity * TICK_MS as f64 / 1000.0, case.capacity * 0.1 + 1.0);
         let mut served_now = 0;
         while serving_budget >= 1.0
             && let Some((at_ms, admitted_ms)) = queue.pop_front()
@@ -159,9 +156,7 @@ fn simulate(case: &Scenario) -> Stats {
         current.at_ms = now_ms;
         current.used = &buyers_admitted_at;
         current.let_in_lately = sample.released;
-        current.hold_p99_ms = waits
-            .get(waits.len() * 99 / 100)
-            .map_or(0, |wait| *wait as u32);
+        current.hold_p99_ms = waits.get(waits.len() * 99 / 100).map_or(0, |wait| *wait as u32);
         let full = case.capacity * SAMPLE_MS as f64 / 1000.0;
         // The utilisation is in thousandths, and has up to 5% of noise.
         let noise = 0.95 + 0.1 * rng.fraction();
@@ -209,11 +204,7 @@ fn scenario(turnout: f64) -> Scenario {
         delay_ms: 6_000.0,
         // Ten times the usual delay, like the default for people.
         pass_ttl_ms: 60_000,
-        ceilings: AdmissionLimits {
-            per_minute: None,
-            max_active: None,
-            hold_ms: HOLD_TARGET_MS,
-        },
+        ceilings: AdmissionLimits { per_minute: None, max_active: None, hold_ms: HOLD_TARGET_MS },
     }
 }
 
@@ -221,18 +212,8 @@ fn scenario(turnout: f64) -> Scenario {
 fn sale_stays_busy_but_not_overloaded_at_any_turnout() {
     println!(" turnout | capacity | delay | at capacity | sold out / ideal | slow | turned away");
     for turnout in [0.05, 0.1, 0.25, 0.5, 0.75, 0.95] {
-        for (capacity, delay_ms, seed) in [
-            (100.0, 6_000.0, 1),
-            (500.0, 3_000.0, 2),
-            (200.0, 9_000.0, 3),
-        ] {
-            let case = Scenario {
-                seed,
-                capacity,
-                delay_ms,
-                stock: (capacity * 1_600.0) as u64,
-                ..scenario(turnout)
-            };
+        for (capacity, delay_ms, seed) in [(100.0, 6_000.0, 1), (500.0, 3_000.0, 2), (200.0, 9_000.0, 3)] {
+            let case = Scenario { seed, capacity, delay_ms, stock: (capacity * 1_600.0) as u64, ..scenario(turnout) };
             let stats = simulate(&case);
             let at_capacity_ms = stats.at_capacity_ms.unwrap_or(u64::MAX);
             let ratio = stats.sold_out_ms as f64 / stats.ideal_ms as f64;
@@ -256,10 +237,7 @@ fn sale_stays_busy_but_not_overloaded_at_any_turnout() {
 fn long_pass_lifetime_delays_the_sell_out_only_once() {
     const CHOOSING_MS: u64 = 120_000;
     for turnout in [0.05, 0.5, 0.95] {
-        let stats = simulate(&Scenario {
-            pass_ttl_ms: 600_000,
-            ..scenario(turnout)
-        });
+        let stats = simulate(&Scenario { pass_ttl_ms: 600_000, ..scenario(turnout) });
         let late_ms = stats.sold_out_ms - stats.ideal_ms;
         println!("{turnout:8} | {:.0} s late", late_ms as f64 / 1000.0);
         assert!(late_ms <= CHOOSING_MS + 40_000, "{stats:?}");
@@ -270,22 +248,12 @@ fn long_pass_lifetime_delays_the_sell_out_only_once() {
 #[test]
 fn seats_are_kept_for_people_who_are_still_choosing() {
     let mut pacer = AdmissionPacer::new(AdmissionLimits::default());
-    let mut sample = LoadSample {
-        waiting: 1_000_000,
-        free: 20_000,
-        pass_ttl_ms: 600_000,
-        pass_tickets: 4,
-        ..LoadSample::default()
-    };
+    let mut sample =
+        LoadSample { waiting: 1_000_000, free: 20_000, pass_ttl_ms: 600_000, pass_tickets: 4, ..LoadSample::default() };
     let mut used = Vec::new();
     while sample.at_ms < 100_000 {
         sample.at_ms += SAMPLE_MS;
-        let up_to = pacer.sample(&LoadSample {
-            used: &used,
-            busy: 5,
-            let_in_lately: sample.released,
-            ..sample
-        });
+        let up_to = pacer.sample(&LoadSample { used: &used, busy: 5, let_in_lately: sample.released, ..sample });
         let bots = up_to / 5 - sample.released / 5;
         used = vec![sample.at_ms; bots as usize];
         sample.active += up_to - sample.released - bots;
@@ -317,11 +285,7 @@ fn new_leader_reserves_seats_for_admitted_visitors() {
         sample.at_ms += SAMPLE_MS;
     }
     sample.let_in_lately = 200;
-    assert_eq!(
-        pacer.sample(&sample),
-        9_053,
-        "earlier visitors have timed out"
-    );
+    assert_eq!(pacer.sample(&sample), 9_053, "earlier visitors have timed out");
     sample.at_ms += SAMPLE_MS;
     pacer.set_unwanted_tickets(400);
     assert_eq!(pacer.sample(&sample), 9_153, "the others want two each");
@@ -345,13 +309,8 @@ fn one_early_hold_in_a_busy_sample_does_not_slow_the_sale() {
 #[test]
 fn large_passes_slow_a_small_event_only_at_first() {
     let mut pacer = AdmissionPacer::new(AdmissionLimits::default());
-    let mut sample = LoadSample {
-        waiting: 1_000,
-        free: 640,
-        pass_ttl_ms: 600_000,
-        pass_tickets: 100,
-        ..LoadSample::default()
-    };
+    let mut sample =
+        LoadSample { waiting: 1_000, free: 640, pass_ttl_ms: 600_000, pass_tickets: 100, ..LoadSample::default() };
     let mut choosing = VecDeque::new();
     while sample.free > 0 {
         sample.at_ms += SAMPLE_MS;
@@ -363,10 +322,7 @@ fn large_passes_slow_a_small_event_only_at_first() {
         sample.free = 640_u64.saturating_sub(sample.tickets);
         sample.active = choosing.len() as u64;
         sample.let_in_lately = sample.released;
-        let up_to = pacer.sample(&LoadSample {
-            used: &used,
-            ..sample
-        });
+        let up_to = pacer.sample(&LoadSample { used: &used, ..sample });
         choosing.extend((sample.released..up_to).map(|_| sample.at_ms));
         sample.released = up_to;
     }
@@ -375,16 +331,8 @@ fn large_passes_slow_a_small_event_only_at_first() {
 
 #[test]
 fn ceilings_are_never_exceeded() {
-    let ceilings = AdmissionLimits {
-        per_minute: Some(1_200),
-        max_active: Some(90),
-        hold_ms: HOLD_TARGET_MS,
-    };
-    let stats = simulate(&Scenario {
-        stock: 4_000,
-        ceilings,
-        ..scenario(1.0)
-    });
+    let ceilings = AdmissionLimits { per_minute: Some(1_200), max_active: Some(90), hold_ms: HOLD_TARGET_MS };
+    let stats = simulate(&Scenario { stock: 4_000, ceilings, ..scenario(1.0) });
     // The margin is one second of admissions, which accrue while the concurrency ceiling is reached.
     assert!(stats.peak_per_minute <= 1_220, "{stats:?}");
     assert!(stats.peak_shoppers <= 90, "{stats:?}");
@@ -404,12 +352,7 @@ fn few_admitted_visitors_find_the_event_sold_out() {
 #[test]
 fn stalled_sale_gets_few_visitors() {
     let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
-    let mut sample = LoadSample {
-        waiting: 1_000_000,
-        free: 1_000_000,
-        hold_p99_ms: 60_000,
-        ..LoadSample::default()
-    };
+    let mut sample = LoadSample { waiting: 1_000_000, free: 1_000_000, hold_p99_ms: 60_000, ..LoadSample::default() };
     for _ in 0..400 {
         sample.at_ms += SAMPLE_MS;
         sample.released = pacer.sample(&sample);
@@ -426,11 +369,7 @@ fn expired_passes_reserve_no_seats() {
     const PASS_TTL_MS: u64 = 10_000;
     let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
     let mut admissions: Vec<(u64, u64)> = Vec::new();
-    let mut sample = LoadSample {
-        waiting: 1_000,
-        free: 5,
-        ..LoadSample::default()
-    };
+    let mut sample = LoadSample { waiting: 1_000, free: 5, ..LoadSample::default() };
     for _ in 0..240 {
         sample.at_ms += SAMPLE_MS;
         let has_pass = |(then_ms, _): &&(u64, u64)| then_ms + PASS_TTL_MS > sample.at_ms;
@@ -446,20 +385,10 @@ fn expired_passes_reserve_no_seats() {
 #[test]
 fn admission_needs_visitors_tickets_and_elapsed_time() {
     let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
-    let sample = |at_ms, waiting, free| LoadSample {
-        at_ms,
-        waiting,
-        free,
-        released: 7,
-        ..LoadSample::default()
-    };
+    let sample = |at_ms, waiting, free| LoadSample { at_ms, waiting, free, released: 7, ..LoadSample::default() };
     assert_eq!(pacer.sample(&sample(0, 50, 50)), 7, "only a baseline");
     assert_eq!(pacer.sample(&sample(1_000, 3, 50)), 10, "three wait");
-    assert_eq!(
-        pacer.sample(&sample(1_000, 50, 50)),
-        7,
-        "no time has passed"
-    );
+    assert_eq!(pacer.sample(&sample(1_000, 50, 50)), 7, "no time has passed");
     assert_eq!(pacer.sample(&sample(2_000, 50, 0)), 7, "nothing is left");
     assert_eq!(pacer.sample(&sample(1_500, 50, 9)), 7, "time went back");
 }
@@ -468,17 +397,9 @@ fn admission_needs_visitors_tickets_and_elapsed_time() {
 #[test]
 fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
     let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
-    let mut sample = LoadSample {
-        waiting: 10_000_000,
-        free: 1_000,
-        ..LoadSample::default()
-    };
+    let mut sample = LoadSample { waiting: 10_000_000, free: 1_000, ..LoadSample::default() };
     pacer.sample(&sample);
-    assert_eq!(
-        pacer.effective_rate(),
-        0,
-        "the first sample is only a baseline"
-    );
+    assert_eq!(pacer.effective_rate(), 0, "the first sample is only a baseline");
     for _ in 0..80 {
         sample.at_ms += SAMPLE_MS;
         let up_to = pacer.sample(&sample);
@@ -486,21 +407,14 @@ fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
         sample.released = up_to;
     }
     assert_eq!(sample.released, 1_010, "all available seats are promised");
-    assert!(
-        pacer.rate() > 50_000,
-        "a lack of seats does not cut the rate"
-    );
+    assert!(pacer.rate() > 50_000, "a lack of seats does not cut the rate");
     assert_eq!(pacer.effective_rate(), 0);
 
     // Ten seats become available, and then more than the rate can fill.
     sample.at_ms += SAMPLE_MS;
     sample.free += 10;
     assert_eq!(pacer.sample(&sample), 1_020);
-    assert_eq!(
-        pacer.effective_rate(),
-        40_000,
-        "ten in a quarter of a second"
-    );
+    assert_eq!(pacer.effective_rate(), 40_000, "ten in a quarter of a second");
     sample.at_ms += SAMPLE_MS;
     sample.free = 1_000_000;
     pacer.sample(&sample);
@@ -510,11 +424,7 @@ fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
     sample.at_ms += SAMPLE_MS;
     sample.waiting = 5;
     pacer.sample(&sample);
-    assert_eq!(
-        pacer.effective_rate(),
-        20_000,
-        "five in a quarter of a second"
-    );
+    assert_eq!(pacer.effective_rate(), 20_000, "five in a quarter of a second");
 }
 
 /// Returns how many visitors are admitted in the minute after a halt, which the controller knows about if
@@ -522,10 +432,7 @@ fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
 /// expired. The sale serves 100 per second.
 fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
     const LIFETIME_MS: u64 = 60_000;
-    let mut pacer = AdmissionPacer::new(AdmissionLimits {
-        max_active: Some(100_000),
-        ..AdmissionLimits::default()
-    });
+    let mut pacer = AdmissionPacer::new(AdmissionLimits { max_active: Some(100_000), ..AdmissionLimits::default() });
     let mut sample = LoadSample {
         waiting: 10_000_000,
         free: 10_000_000,

@@ -9,9 +9,7 @@ use onsale_domain::ids::{PartnerId, VisitorId};
 use onsale_domain::waiting_room::shuffle::{Mismatch, verify};
 use onsale_domain::waiting_room::{Arrival, QueueState, Refusal, WaitingRoom};
 
-use crate::waiting_room::ordering::{
-    LOBBY_MS, OPEN_MS, arrival, class_lane, open_lane, room, status,
-};
+use crate::waiting_room::ordering::{LOBBY_MS, OPEN_MS, arrival, class_lane, open_lane, room, status};
 
 /// Returns a room with parties of these sizes. They join after the shuffle, so visitor `n` has position `n`.
 fn queue_of(parties: &[u8]) -> WaitingRoom {
@@ -24,10 +22,7 @@ fn queue_of(parties: &[u8]) -> WaitingRoom {
 }
 
 fn join(room: &mut WaitingRoom, visitor: u128, class: u8, party: u8) -> Result<u32, Refusal> {
-    let arrival = Arrival {
-        party,
-        ..arrival(visitor, class)
-    };
+    let arrival = Arrival { party, ..arrival(visitor, class) };
     room.join(&arrival, OPEN_MS).map(|joined| joined.number)
 }
 
@@ -42,9 +37,7 @@ fn admit(room: &mut WaitingRoom, count: u64, left: u32) -> Vec<u32> {
 /// Returns how many visitors are ahead of this one and, if it was skipped, how many tickets were left then.
 fn waiting(room: &WaitingRoom, visitor: u128) -> (u32, Option<u8>) {
     let position = match status(room, visitor) {
-        QueueState::Waiting {
-            ahead, passed_with, ..
-        } => Some((ahead, passed_with)),
+        QueueState::Waiting { ahead, passed_with, .. } => Some((ahead, passed_with)),
         _ => None,
     };
     position.expect("the visitor is waiting")
@@ -147,10 +140,7 @@ fn long_queue_of_large_parties_is_skipped_in_batches() {
 fn lobby_root_commits_to_party_sizes() {
     let mut room = room(&[open_lane(1)]);
     for visitor in 0..500_u128 {
-        let arrival = Arrival {
-            party: 1 + (visitor % 4) as u8,
-            ..arrival(visitor, 0)
-        };
+        let arrival = Arrival { party: 1 + (visitor % 4) as u8, ..arrival(visitor, 0) };
         room.join(&arrival, LOBBY_MS).unwrap();
     }
     room.run_timers(OPEN_MS);

@@ -66,10 +66,7 @@ fn check_restore(room: &WaitingRoom, now_ms: u64) -> Result<(), TestCaseError> {
     let mut room = room.clone();
     for visitor in 0..45 {
         let visitor = VisitorId(visitor);
-        prop_assert_eq!(
-            restored.status(visitor, PartnerId(1)),
-            room.status(visitor, PartnerId(1))
-        );
+        prop_assert_eq!(restored.status(visitor, PartnerId(1)), room.status(visitor, PartnerId(1)));
     }
     for visitor in [7, 100, 101, 102] {
         let arrival = arrival(visitor, (visitor % 3) as u8);
@@ -79,10 +76,7 @@ fn check_restore(room: &WaitingRoom, now_ms: u64) -> Result<(), TestCaseError> {
     for room in [&mut restored, &mut room] {
         room.run_timers(later_ms);
     }
-    prop_assert_eq!(
-        admit_up_to(&mut restored, 1_000, later_ms),
-        admit_up_to(&mut room, 1_000, later_ms)
-    );
+    prop_assert_eq!(admit_up_to(&mut restored, 1_000, later_ms), admit_up_to(&mut room, 1_000, later_ms));
     prop_assert_eq!(restored.visitor_counts(), room.visitor_counts());
     Ok(())
 }

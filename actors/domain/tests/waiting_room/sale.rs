@@ -5,9 +5,7 @@
 //! queue's shuffle can wait. The tests apply `ExpireHolds` to make the sale notice that time has passed.
 
 use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, SetRoom};
-use onsale_domain::ids::{
-    BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId,
-};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
 use onsale_domain::invariants;
 use onsale_domain::outcome::Outcome;
 use onsale_domain::rejection::{Phase, Rejection};
@@ -34,17 +32,8 @@ impl TestEvent {
     }
 
     fn at_level(level: u32) -> TestEvent {
-        let venue = Venue {
-            sections: vec![SectionPlan::General {
-                capacity: 100,
-                category: 0,
-            }],
-        };
-        TestEvent {
-            sale: Sale::new(&venue, SaleRules::default(), 7, level).unwrap(),
-            now_ms: 1,
-            calls: 0,
-        }
+        let venue = Venue { sections: vec![SectionPlan::General { capacity: 100, category: 0 }] };
+        TestEvent { sale: Sale::new(&venue, SaleRules::default(), 7, level).unwrap(), now_ms: 1, calls: 0 }
     }
 
     fn with_room() -> TestEvent {
@@ -82,11 +71,7 @@ impl TestEvent {
     fn join_with(&mut self, visitor: u128, party: u8) -> Result<(), Rejection> {
         let visitor = VisitorId(visitor);
         let class = 0;
-        let join = Command::JoinRoom {
-            visitor,
-            class,
-            party,
-        };
+        let join = Command::JoinRoom { visitor, class, party };
         self.apply(1, join)
     }
 
@@ -100,13 +85,7 @@ impl TestEvent {
         self.hold_by(1, hold, buyer, quantity)
     }
 
-    fn hold_by(
-        &mut self,
-        partner: u32,
-        hold: u128,
-        buyer: u128,
-        quantity: u16,
-    ) -> Result<(), Rejection> {
+    fn hold_by(&mut self, partner: u32, hold: u128, buyer: u128, quantity: u16) -> Result<(), Rejection> {
         let section = 0;
         let lines = [HoldLine::General { section, quantity }];
         let place = PlaceHold {
@@ -137,11 +116,7 @@ fn plan() -> Plan {
         pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
-        lanes: vec![LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        }],
+        lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     }
 }
 
@@ -187,11 +162,7 @@ fn pass_is_spent_by_holds_and_credited_on_release() {
     assert_eq!(event.hold(4, 1, 1), Err(Rejection::PassSpent { left: 0 }));
     let (hold, order) = (HoldId(3), OrderId(1));
     let payment = PaymentReference::new(b"paid").unwrap();
-    let confirm = Command::ConfirmHold {
-        hold,
-        order,
-        payment,
-    };
+    let confirm = Command::ConfirmHold { hold, order, payment };
     event.apply(1, confirm).unwrap();
     assert_eq!(event.hold(4, 1, 1), Err(Rejection::PassSpent { left: 0 }));
     event.now_ms += 10 * MINUTE_MS;
@@ -203,10 +174,7 @@ fn pass_is_spent_by_holds_and_credited_on_release() {
 fn expired_hold_is_credited_to_a_valid_pass() {
     let mut event = TestEvent::new();
     let pass_ttl_ms = 60 * 60_000;
-    let plan = Plan {
-        pass_ttl_ms,
-        ..plan()
-    };
+    let plan = Plan { pass_ttl_ms, ..plan() };
     event.apply(1, Command::OpenRoom(Box::new(plan))).unwrap();
     event.now_ms = LOBBY_MS;
     event.join(1).unwrap();
@@ -225,11 +193,7 @@ fn visitor_belongs_to_one_partner_at_level_1() {
     event.now_ms = LOBBY_MS;
     (1..=3).for_each(|visitor| event.join(visitor).unwrap());
     let visitor = VisitorId(1);
-    let join = Command::JoinRoom {
-        visitor,
-        class: 0,
-        party: 1,
-    };
+    let join = Command::JoinRoom { visitor, class: 0, party: 1 };
     let result = event.apply(2, join);
     assert_eq!(result, Err(Rejection::VisitorOfAnotherPartner));
     let result = event.apply(2, Command::LeaveRoom { visitor });
@@ -246,11 +210,7 @@ fn visitor_cannot_hold_after_removal() {
     event.apply(0, Command::ExpireHolds).unwrap();
     event.admit(3);
     let reason = 12;
-    let remove = Command::RemoveVisitor {
-        visitor,
-        partner: None,
-        reason,
-    };
+    let remove = Command::RemoveVisitor { visitor, partner: None, reason };
     event.apply(0, remove).unwrap();
     let removed = Rejection::VisitorRemoved { reason };
     assert_eq!(event.hold(1, 1, 1), Err(removed));
@@ -267,11 +227,7 @@ fn visitor_ids_are_scoped_to_their_partner() {
     event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
     event.now_ms = LOBBY_MS;
     let visitor = VisitorId(1);
-    let join = Command::JoinRoom {
-        visitor,
-        class: 0,
-        party: 1,
-    };
+    let join = Command::JoinRoom { visitor, class: 0, party: 1 };
     for partner in [1, 2, 3, 2] {
         event.apply(partner, join.clone()).unwrap();
     }
@@ -289,11 +245,7 @@ fn visitor_ids_are_scoped_to_their_partner() {
     event.hold(1, 1, 4).unwrap();
     assert_eq!(event.hold(2, 1, 1), Err(Rejection::PassSpent { left: 0 }));
     event.hold_by(2, 3, 1, 4).unwrap();
-    let remove = |partner: Option<u32>| Command::RemoveVisitor {
-        visitor,
-        partner: partner.map(PartnerId),
-        reason: 5,
-    };
+    let remove = |partner: Option<u32>| Command::RemoveVisitor { visitor, partner: partner.map(PartnerId), reason: 5 };
     let ambiguous = event.apply(0, remove(None));
     assert_eq!(ambiguous, Err(Rejection::SeveralVisitors));
     let result = event.apply(0, remove(Some(4)));
@@ -309,19 +261,12 @@ fn visitor_ids_are_scoped_to_their_partner() {
 #[test]
 fn shared_buyer_id_is_one_visitor() {
     let mut event = TestEvent::new();
-    let rules = SaleRules {
-        shared_buyers: true,
-        ..SaleRules::default()
-    };
+    let rules = SaleRules { shared_buyers: true, ..SaleRules::default() };
     event.apply(1, Command::SetRules(Box::new(rules))).unwrap();
     event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
     event.now_ms = LOBBY_MS;
     event.join(1).unwrap();
-    let join = Command::JoinRoom {
-        visitor: VisitorId(1),
-        class: 0,
-        party: 1,
-    };
+    let join = Command::JoinRoom { visitor: VisitorId(1), class: 0, party: 1 };
     let result = event.apply(2, join);
     assert_eq!(result, Err(Rejection::VisitorOfAnotherPartner));
 }
@@ -330,11 +275,7 @@ fn shared_buyer_id_is_one_visitor() {
 fn room_is_created_rescheduled_paused_and_closed_with_its_sale() {
     let mut event = TestEvent::new();
     assert_eq!(event.join(1), Err(Rejection::NoRoom));
-    let past = Plan {
-        lobby_at_ms: 0,
-        open_at_ms: 1,
-        ..plan()
-    };
+    let past = Plan { lobby_at_ms: 0, open_at_ms: 1, ..plan() };
     let past = event.apply(1, Command::OpenRoom(Box::new(past)));
     assert_eq!(past, Err(Rejection::RoomPlanInvalid));
     event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
@@ -342,10 +283,7 @@ fn room_is_created_rescheduled_paused_and_closed_with_its_sale() {
     assert_eq!(again, Err(Rejection::RoomExists));
     let later = OPEN_MS + MINUTE_MS;
     let (lobby_at_ms, open_at_ms) = (LOBBY_MS, later);
-    let reschedule = Command::MoveRoom {
-        lobby_at_ms,
-        open_at_ms,
-    };
+    let reschedule = Command::MoveRoom { lobby_at_ms, open_at_ms };
     event.apply(1, reschedule).unwrap();
     event.now_ms = LOBBY_MS;
     (1..=3).for_each(|visitor| event.join(visitor).unwrap());
@@ -355,10 +293,7 @@ fn room_is_created_rescheduled_paused_and_closed_with_its_sale() {
         Command::SetRoom(SetRoom {
             is_paused,
             is_closed,
-            ceilings: AdmissionLimits {
-                per_minute: Some(60),
-                ..AdmissionLimits::default()
-            },
+            ceilings: AdmissionLimits { per_minute: Some(60), ..AdmissionLimits::default() },
             weights: &[5],
         })
     };
@@ -384,10 +319,7 @@ fn room_is_created_rescheduled_paused_and_closed_with_its_sale() {
 fn a_beacon_opens_the_sale() {
     let mut event = TestEvent::new();
     let waits_for_beacon = true;
-    let plan = Plan {
-        waits_for_beacon,
-        ..plan()
-    };
+    let plan = Plan { waits_for_beacon, ..plan() };
     event.apply(1, Command::OpenRoom(Box::new(plan))).unwrap();
     event.now_ms = LOBBY_MS;
     (1..=3).for_each(|visitor| event.join(visitor).unwrap());
@@ -428,9 +360,7 @@ fn seats_released_after_a_sell_out_go_to_the_first_party_that_fits() {
     event.admit(27);
     // Visitor 30's party of four does not fit the two free tickets. It is skipped, but stays first in line.
     let place = match event.status(30) {
-        QueueState::Waiting {
-            ahead, passed_with, ..
-        } => Some((ahead, passed_with)),
+        QueueState::Waiting { ahead, passed_with, .. } => Some((ahead, passed_with)),
         _ => None,
     };
     assert_eq!(place, Some((0, Some(2))), "skipped with 2 left");
@@ -438,9 +368,7 @@ fn seats_released_after_a_sell_out_go_to_the_first_party_that_fits() {
     // With no tickets left, no party is admitted or marked as skipped.
     event.admit(28);
     let passed_with = None;
-    assert!(
-        matches!(event.status(32), QueueState::Waiting { passed_with: found, .. } if found == passed_with)
-    );
+    assert!(matches!(event.status(32), QueueState::Waiting { passed_with: found, .. } if found == passed_with));
     let hold = HoldId(1);
     event.apply(1, Command::ReleaseHold { hold }).unwrap();
     event.admit(28);
@@ -465,10 +393,7 @@ fn changed_hold_needs_the_pass_only_for_additional_tickets() {
         event.now_ms = OPEN_MS + minutes * MINUTE_MS;
         let change = onsale_domain::command::ChangeHold {
             hold: HoldId(1),
-            lines: &[HoldLine::General {
-                section: 0,
-                quantity,
-            }],
+            lines: &[HoldLine::General { section: 0, quantity }],
             seats: &[],
             sections: &[],
             options: None,

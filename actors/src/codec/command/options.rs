@@ -18,13 +18,7 @@ pub(super) const LEN_MAX: usize =
     9 + (1 + ShortString::LEN_MAX) * (3 + CODES_MAX) + 2 + TYPES_MAX * (3 + ShortString::LEN_MAX);
 
 pub(super) fn encode(options: &PurchaseOptions, out: &mut Vec<u8>) -> Result<(), Malformed> {
-    let PurchaseOptions {
-        tickets,
-        codes,
-        member,
-        total_max,
-        trip,
-    } = options;
+    let PurchaseOptions { tickets, codes, member, total_max, trip } = options;
     if tickets.len() > TYPES_MAX || codes.len() > CODES_MAX {
         return Err(Malformed);
     }
@@ -57,9 +51,7 @@ pub(in crate::codec) fn put_word(word: &ShortString, out: &mut Vec<u8>) {
 pub(super) fn decode(fields: &mut FieldReader<'_>, options: &mut PurchaseOptions) -> Option<()> {
     options.tickets.clear();
     options.codes.clear();
-    let flags = fields
-        .u8()
-        .filter(|flags| flags & !(HAS_TOTAL_MAX | HAS_TRIP) == 0)?;
+    let flags = fields.u8().filter(|flags| flags & !(HAS_TOTAL_MAX | HAS_TRIP) == 0)?;
     options.total_max = match flags & HAS_TOTAL_MAX {
         0 => None,
         _ => Some(fields.u64()? as i64),
@@ -73,10 +65,7 @@ pub(super) fn decode(fields: &mut FieldReader<'_>, options: &mut PurchaseOptions
         options.codes.push(word(fields)?);
     }
     for _ in 0..in_bounds(fields.u8()?, TYPES_MAX)? {
-        options.tickets.push(TicketChoice {
-            kind: word(fields)?,
-            count: fields.u16()?,
-        });
+        options.tickets.push(TicketChoice { kind: word(fields)?, count: fields.u16()? });
     }
     Some(())
 }

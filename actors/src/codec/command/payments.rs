@@ -12,32 +12,18 @@ use crate::codec::FieldReader;
 
 pub(super) fn encode(command: &Command<'_>, out: &mut Vec<u8>) {
     match command {
-        Command::StartPayment {
-            hold,
-            order,
-            provider,
-        } => {
+        Command::StartPayment { hold, order, provider } => {
             out.extend_from_slice(&hold.0.to_be_bytes());
             out.extend_from_slice(&order.0.to_be_bytes());
             put_word(provider, out);
         }
-        Command::RecordCharge {
-            order,
-            charge,
-            money,
-            is_open,
-        } => {
+        Command::RecordCharge { order, charge, money, is_open } => {
             out.extend_from_slice(&order.0.to_be_bytes());
             put_money(money, out);
             out.push(u8::from(*is_open));
             put_charge(charge, out);
         }
-        Command::RecordRefund {
-            order,
-            charge,
-            number,
-            is_done,
-        } => {
+        Command::RecordRefund { order, charge, number, is_done } => {
             out.extend_from_slice(&order.0.to_be_bytes());
             out.extend_from_slice(&number.to_le_bytes());
             out.push(u8::from(*is_done));
@@ -58,11 +44,9 @@ pub(super) fn encode(command: &Command<'_>, out: &mut Vec<u8>) {
 
 pub(super) fn decode(kind: CommandKind, fields: &mut FieldReader<'_>) -> Option<Command<'static>> {
     Some(match kind {
-        CommandKind::StartPayment => Command::StartPayment {
-            hold: HoldId(fields.id()?),
-            order: OrderId(fields.id()?),
-            provider: word(fields)?,
-        },
+        CommandKind::StartPayment => {
+            Command::StartPayment { hold: HoldId(fields.id()?), order: OrderId(fields.id()?), provider: word(fields)? }
+        }
         CommandKind::RecordCharge => Command::RecordCharge {
             order: OrderId(fields.id()?),
             money: money(fields)?,
@@ -75,32 +59,22 @@ pub(super) fn decode(kind: CommandKind, fields: &mut FieldReader<'_>) -> Option<
             is_done: flag(fields)?,
             charge: read_charge(fields)?,
         },
-        CommandKind::ClosePayment => Command::ClosePayment {
-            order: OrderId(fields.id()?),
-            provider: word(fields)?,
-        },
-        CommandKind::RefundCharge => Command::RefundCharge {
-            order: OrderId(fields.id()?),
-            reference: reference(fields)?,
-        },
+        CommandKind::ClosePayment => Command::ClosePayment { order: OrderId(fields.id()?), provider: word(fields)? },
+        CommandKind::RefundCharge => {
+            Command::RefundCharge { order: OrderId(fields.id()?), reference: reference(fields)? }
+        }
         _ => return None,
     })
 }
 
 fn put_charge(name: &ChargeName, out: &mut Vec<u8>) {
-    let ChargeName {
-        provider,
-        reference,
-    } = name;
+    let ChargeName { provider, reference } = name;
     put_word(provider, out);
     put_reference(reference, out);
 }
 
 fn read_charge(fields: &mut FieldReader<'_>) -> Option<Box<ChargeName>> {
-    Some(Box::new(ChargeName {
-        provider: word(fields)?,
-        reference: reference(fields)?,
-    }))
+    Some(Box::new(ChargeName { provider: word(fields)?, reference: reference(fields)? }))
 }
 
 pub(in crate::codec) fn flag(fields: &mut FieldReader<'_>) -> Option<bool> {
@@ -117,10 +91,7 @@ pub(in crate::codec) fn put_money(Money { currency, amount }: &Money, out: &mut 
 }
 
 pub(in crate::codec) fn money(fields: &mut FieldReader<'_>) -> Option<Money> {
-    Some(Money {
-        currency: fields.take(3)?.try_into().ok()?,
-        amount: fields.u64()? as i64,
-    })
+    Some(Money { currency: fields.take(3)?.try_into().ok()?, amount: fields.u64()? as i64 })
 }
 
 pub(in crate::codec) fn put_reference(reference: &PaymentReference, out: &mut Vec<u8>) {

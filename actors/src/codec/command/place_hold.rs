@@ -32,16 +32,7 @@ const CATEGORY_ANY: u16 = u16::MAX;
 
 /// Appends the body of a hold, preceded by its admission token if it has one.
 pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<(), Malformed> {
-    let PlaceHold {
-        hold,
-        buyer,
-        ttl_ms,
-        lines,
-        mut seats,
-        mut sections,
-        token,
-        options,
-    } = *place_hold;
+    let PlaceHold { hold, buyer, ttl_ms, lines, mut seats, mut sections, token, options } = *place_hold;
     if let Some(Token { ends_ms, tickets }) = token {
         out.extend_from_slice(&ends_ms.to_le_bytes());
         out.extend_from_slice(&tickets.to_le_bytes());
@@ -55,19 +46,11 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
             HoldLine::Seats { count } => {
                 out.push(LINE_SEATS);
                 out.extend_from_slice(&count.to_le_bytes());
-                let (line_seats, rest) = seats
-                    .split_at_checked(usize::from(count))
-                    .ok_or(Malformed)?;
+                let (line_seats, rest) = seats.split_at_checked(usize::from(count)).ok_or(Malformed)?;
                 line_seats.iter().for_each(|seat| put_seat(*seat, out));
                 seats = rest;
             }
-            HoldLine::BestAvailable {
-                quantity,
-                category,
-                section_count,
-                accessible,
-                split,
-            } => {
+            HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
                 let (category, or_cheaper) = match category {
                     CategoryChoice::Any => (CATEGORY_ANY, false),
                     CategoryChoice::Exactly(category) => (category, false),
@@ -81,12 +64,8 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
                 out.extend_from_slice(&category.to_le_bytes());
                 out.push(flags);
                 out.push(u8::try_from(section_count).map_err(|_| Malformed)?);
-                let (line_sections, rest) = sections
-                    .split_at_checked(usize::from(section_count))
-                    .ok_or(Malformed)?;
-                line_sections
-                    .iter()
-                    .for_each(|section| out.extend_from_slice(&section.to_le_bytes()));
+                let (line_sections, rest) = sections.split_at_checked(usize::from(section_count)).ok_or(Malformed)?;
+                line_sections.iter().for_each(|section| out.extend_from_slice(&section.to_le_bytes()));
                 sections = rest;
             }
             HoldLine::General { section, quantity } => {
@@ -111,18 +90,8 @@ pub(crate) fn first_seat(body: &[u8]) -> Option<SeatRef> {
 
 /// Decodes the body of a hold. The caller has already consumed any admission token.
 #[inline(always)]
-pub(super) fn decode<'a>(
-    level: u8,
-    fields: &mut FieldReader<'_>,
-    scratch: &'a mut Scratch,
-) -> Option<PlaceHold<'a>> {
-    let Scratch {
-        lines,
-        seats,
-        sections,
-        text: _,
-        options: buffer,
-    } = scratch;
+pub(super) fn decode<'a>(level: u8, fields: &mut FieldReader<'_>, scratch: &'a mut Scratch) -> Option<PlaceHold<'a>> {
+    let Scratch { lines, seats, sections, text: _, options: buffer } = scratch;
     lines.clear();
     seats.clear();
     sections.clear();
@@ -162,10 +131,7 @@ pub(super) fn decode<'a>(
                     split: flags & BEST_SPLIT != 0,
                 }
             }
-            LINE_GENERAL => HoldLine::General {
-                section: fields.u16()?,
-                quantity: fields.u16()?,
-            },
+            LINE_GENERAL => HoldLine::General { section: fields.u16()?, quantity: fields.u16()? },
             _ => return None,
         });
     }
@@ -175,14 +141,5 @@ pub(super) fn decode<'a>(
         options::decode(fields, buffer)?;
         Some(&*buffer)
     };
-    Some(PlaceHold {
-        hold,
-        buyer,
-        ttl_ms,
-        lines,
-        seats,
-        sections,
-        token: None,
-        options,
-    })
+    Some(PlaceHold { hold, buyer, ttl_ms, lines, seats, sections, token: None, options })
 }

@@ -8,9 +8,7 @@
 use onsale_domain::Feature;
 use onsale_domain::command::Request;
 
-use super::{
-    HAS_NORMALIZATION, HAS_PRINCIPAL, HEADER_LEN, principal, split_principal, with_principal,
-};
+use super::{HAS_NORMALIZATION, HAS_PRINCIPAL, HEADER_LEN, principal, split_principal, with_principal};
 use crate::codec::command::encode_body;
 
 /// The log level from which a record may have the trailer.
@@ -27,9 +25,7 @@ impl<'a> NormalizationTrailer<'a> {
     /// Returns the trailer of a whole record, if it has one.
     #[cold]
     pub fn of(record: &'a [u8]) -> Option<NormalizationTrailer<'a>> {
-        let flags = record
-            .get(3)
-            .filter(|flags| *flags & HAS_NORMALIZATION != 0)?;
+        let flags = record.get(3).filter(|flags| *flags & HAS_NORMALIZATION != 0)?;
         let mut rest = record.get(HEADER_LEN..)?;
         if flags & HAS_PRINCIPAL != 0 {
             rest = split_principal(rest)?.0;
@@ -43,10 +39,7 @@ impl<'a> NormalizationTrailer<'a> {
         let (count, rest) = rest.split_last()?;
         let (rest, hash) = rest.split_last_chunk()?;
         let (body, keys) = rest.split_at(rest.len().checked_sub(16 * usize::from(*count))?);
-        let trailer = NormalizationTrailer {
-            hash: u64::from_le_bytes(*hash),
-            voucher_keys: keys.as_chunks().0,
-        };
+        let trailer = NormalizationTrailer { hash: u64::from_le_bytes(*hash), voucher_keys: keys.as_chunks().0 };
         Some((body, trailer))
     }
 
@@ -57,11 +50,7 @@ impl<'a> NormalizationTrailer<'a> {
 }
 
 /// Returns a record with the command and hash of `request`, or `None` if it would be too long.
-pub fn with_normalized_request(
-    record: &[u8],
-    request: &Request<'_>,
-    voucher_keys: &[u128],
-) -> Option<Vec<u8>> {
+pub fn with_normalized_request(record: &[u8], request: &Request<'_>, voucher_keys: &[u128]) -> Option<Vec<u8>> {
     let mut out = record.get(..HEADER_LEN)?.to_vec();
     encode_body(&request.command, &mut out).ok()?;
     out.extend(voucher_keys.iter().flat_map(|key| key.to_le_bytes()));

@@ -5,13 +5,10 @@
 
 use std::sync::Arc;
 
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, SetRoom,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, SetRoom};
 use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef, VisitorId};
 use onsale_domain::price::{
-    Audience, Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, ShortString, Terms,
-    TicketChoice,
+    Audience, Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, ShortString, Terms, TicketChoice,
 };
 use onsale_domain::rules::SaleRules;
 use onsale_domain::waiting_room::pace::AdmissionLimits;
@@ -58,10 +55,7 @@ fn round_trip(command: Command<'_>) {
 
 #[test]
 fn default_ttl_changes_the_hold_but_not_its_hash() {
-    let token = Token {
-        ends_ms: 9,
-        tickets: 2,
-    };
+    let token = Token { ends_ms: 9, tickets: 2 };
     for (token, requested_ms) in [(None, 0), (Some(token), 0), (None, 60_000)] {
         let hold = PlaceHold {
             hold: HoldId(1),
@@ -79,11 +73,7 @@ fn default_ttl_changes_the_hold_but_not_its_hash() {
         assert_eq!(terms, Some((BuyerId(2), requested_ms / 1_000)));
         let mut defaulted = plain.clone();
         set_default_ttl(&mut defaulted, 120);
-        let (ttl_ms, level) = if requested_ms == 0 {
-            (120_000, 2)
-        } else {
-            (requested_ms, 1)
-        };
+        let (ttl_ms, level) = if requested_ms == 0 { (120_000, 2) } else { (requested_ms, 1) };
         let (mut left, mut right) = (Scratch::default(), Scratch::default());
         let expected = Request {
             command: Command::PlaceHold(PlaceHold { ttl_ms, ..hold }),
@@ -132,10 +122,7 @@ fn every_command_round_trips() {
             accessible: true,
             split: false,
         },
-        HoldLine::General {
-            section: 9,
-            quantity: 5,
-        },
+        HoldLine::General { section: 9, quantity: 5 },
     ];
     let place_hold = PlaceHold {
         token: None,
@@ -150,10 +137,7 @@ fn every_command_round_trips() {
     round_trip(Command::PlaceHold(place_hold));
     // Holds with purchase options, and with a waiting-room token.
     let word = |text| ShortString::new(text).expect("short");
-    let choice = |kind, count| TicketChoice {
-        kind: word(kind),
-        count,
-    };
+    let choice = |kind, count| TicketChoice { kind: word(kind), count };
     let all_options = PurchaseOptions {
         trip: ShortString::new("Kiel").zip(ShortString::new("Basel")),
         tickets: vec![choice("Kind unter 14", 2), choice("", 1_000)],
@@ -162,19 +146,10 @@ fn every_command_round_trips() {
         total_max: Some(-1),
     };
     for options in [PurchaseOptions::default(), all_options] {
-        round_trip(Command::PlaceHold(PlaceHold {
-            options: Some(&options),
-            ..place_hold
-        }));
+        round_trip(Command::PlaceHold(PlaceHold { options: Some(&options), ..place_hold }));
     }
-    let token = Token {
-        ends_ms: 1_700_000_000_000,
-        tickets: 4,
-    };
-    let with_token = Command::PlaceHold(PlaceHold {
-        token: Some(token),
-        ..place_hold
-    });
+    let token = Token { ends_ms: 1_700_000_000_000, tickets: 4 };
+    let with_token = Command::PlaceHold(PlaceHold { token: Some(token), ..place_hold });
     round_trip(with_token.clone());
     // The gateway inserts the token into a hold that is already encoded.
     let (mut actual, mut expected) = (vec![9], vec![9]);
@@ -183,68 +158,36 @@ fn every_command_round_trips() {
     encode(&request(with_token), &mut expected).expect("encodes");
     assert_eq!(actual, expected);
     // The rest of a purchase, and its payment.
-    round_trip(Command::ExtendHold {
-        hold: HoldId(1),
-        ttl_ms: 5000,
-    });
-    round_trip(Command::ReleaseHold {
-        hold: HoldId(u128::MAX),
-    });
+    round_trip(Command::ExtendHold { hold: HoldId(1), ttl_ms: 5000 });
+    round_trip(Command::ReleaseHold { hold: HoldId(u128::MAX) });
     for len in [1, 38, 39, 40, 41, 255] {
         let payment = PaymentReference::new(&vec![b'p'; len]).expect("short");
-        round_trip(Command::ConfirmHold {
-            hold: HoldId(1),
-            order: OrderId(2),
-            payment,
-        });
+        round_trip(Command::ConfirmHold { hold: HoldId(1), order: OrderId(2), payment });
     }
     round_trip(Command::CancelOrder { order: OrderId(2) });
-    round_trip(Command::ReissueTicket {
-        order: OrderId(2),
-        place: 3,
-    });
+    round_trip(Command::ReissueTicket { order: OrderId(2), place: 3 });
     round_trip(Command::SetTicketSecret { secret: [9; 32] });
     let (order, reference) = (OrderId(2), PaymentReference::new(b"ch_1").expect("short"));
-    round_trip(Command::StartPayment {
-        hold: HoldId(1),
-        order,
-        provider: word("sandbox"),
-    });
+    round_trip(Command::StartPayment { hold: HoldId(1), order, provider: word("sandbox") });
     round_trip(Command::RecordCharge {
         order,
-        charge: Box::new(ChargeName {
-            provider: word("sandbox"),
-            reference: reference.clone(),
-        }),
+        charge: Box::new(ChargeName { provider: word("sandbox"), reference: reference.clone() }),
         money: Money::new("EUR", -1),
         is_open: true,
     });
     round_trip(Command::RecordRefund {
         order,
-        charge: Box::new(ChargeName {
-            provider: word("other"),
-            reference: reference.clone(),
-        }),
+        charge: Box::new(ChargeName { provider: word("other"), reference: reference.clone() }),
         number: 7,
         is_done: true,
     });
-    round_trip(Command::ClosePayment {
-        order,
-        provider: word("sandbox"),
-    });
+    round_trip(Command::ClosePayment { order, provider: word("sandbox") });
     round_trip(Command::RefundCharge { order, reference });
     // Sale administration and the waiting room.
     round_trip(Command::BlockSeats { seats: &seats });
     round_trip(Command::UnblockSeats { seats: &[] });
-    round_trip(Command::SetRules(Box::new(SaleRules {
-        buyer_limit: 4,
-        ..SaleRules::default()
-    })));
-    let lane = |channel, class| LaneRules {
-        channel,
-        class,
-        weight: 7,
-    };
+    round_trip(Command::SetRules(Box::new(SaleRules { buyer_limit: 4, ..SaleRules::default() })));
+    let lane = |channel, class| LaneRules { channel, class, weight: 7 };
     round_trip(Command::OpenRoom(Box::new(Plan {
         lobby_at_ms: 1_000,
         open_at_ms: 2_000,
@@ -255,10 +198,7 @@ fn every_command_round_trips() {
         ceilings: AdmissionLimits::default(),
         lanes: vec![lane(Some(ChannelId(3)), Some(1)), lane(None, None)],
     })));
-    round_trip(Command::MoveRoom {
-        lobby_at_ms: 5,
-        open_at_ms: u64::MAX,
-    });
+    round_trip(Command::MoveRoom { lobby_at_ms: 5, open_at_ms: u64::MAX });
     round_trip(Command::SetRoom(SetRoom {
         is_paused: true,
         is_closed: false,
@@ -268,35 +208,20 @@ fn every_command_round_trips() {
     round_trip(Command::SetRoom(SetRoom {
         is_paused: false,
         is_closed: true,
-        ceilings: AdmissionLimits {
-            per_minute: Some(0),
-            max_active: Some(9),
-            hold_ms: 1,
-        },
+        ceilings: AdmissionLimits { per_minute: Some(0), max_active: Some(9), hold_ms: 1 },
         weights: &[],
     }));
     round_trip(Command::SetBeacon { beacon: [3; 32] });
     let visitor = VisitorId(77);
     for partner in [None, Some(PartnerId(0)), Some(PartnerId(7))] {
-        round_trip(Command::RemoveVisitor {
-            visitor,
-            partner,
-            reason: 3,
-        });
+        round_trip(Command::RemoveVisitor { visitor, partner, reason: 3 });
     }
     for party in [1, 2, 255] {
-        round_trip(Command::JoinRoom {
-            visitor,
-            class: 2,
-            party,
-        });
+        round_trip(Command::JoinRoom { visitor, class: 2, party });
     }
     round_trip(Command::LeaveRoom { visitor });
     let seats = [SeatRef::default()];
-    round_trip(Command::BlockSeatsFor {
-        purpose: "Kamerabühne",
-        seats: &seats,
-    });
+    round_trip(Command::BlockSeatsFor { purpose: "Kamerabühne", seats: &seats });
     round_trip(Command::UnblockPurpose { purpose: "p" });
     for note in ["", "Doors at 18:30.\nNo re-entry."] {
         round_trip(Command::SetNote { note });
@@ -322,19 +247,9 @@ fn every_kind_of_rule() -> List {
     let kinds = [
         Kind::Percent { off_ppm: 125_000 },
         Kind::Amount { off: 1_000 },
-        Kind::Cheapest {
-            group: 3,
-            take: 1,
-            off_ppm: 1_000_000,
-        },
-        Kind::First {
-            until_sold: 500,
-            price: 3_000,
-        },
-        Kind::Bundle {
-            of: vec![(0, 2)],
-            price: 5_000,
-        },
+        Kind::Cheapest { group: 3, take: 1, off_ppm: 1_000_000 },
+        Kind::First { until_sold: 500, price: 3_000 },
+        Kind::Bundle { of: vec![(0, 2)], price: 5_000 },
         Kind::Set { price: 0 },
     ];
     let buyers = Audience {
@@ -396,10 +311,7 @@ fn level_1_record_cannot_carry_newer_fields() {
         hold: HoldId(1),
         buyer: BuyerId(2),
         ttl_ms: 0,
-        lines: &[HoldLine::General {
-            section: 0,
-            quantity: 1,
-        }],
+        lines: &[HoldLine::General { section: 0, quantity: 1 }],
         seats: &[],
         sections: &[],
         token: None,
@@ -423,11 +335,7 @@ fn golden_confirm_hold() {
         channel: ChannelId(0x0506),
         key: IdempotencyKey(0x0011_2233_4455_6677_8899_aabb_ccdd_eeff),
         hash: 0,
-        command: Command::ConfirmHold {
-            hold: HoldId(1),
-            order: OrderId(2),
-            payment,
-        },
+        command: Command::ConfirmHold { hold: HoldId(1), order: OrderId(2), payment },
     };
     let bytes = encoded(&request);
     let golden = "3c000400040302010605\
@@ -460,10 +368,7 @@ fn hash_of_a_referenced_hold_omits_only_its_attempt() {
     const KEY: u128 = 7 << 76;
     let hashes = |id, default_ttl_s| {
         let (hold, buyer) = (HoldId(id), BuyerId(1));
-        let lines = [HoldLine::General {
-            section: 1,
-            quantity: 1,
-        }];
+        let lines = [HoldLine::General { section: 1, quantity: 1 }];
         let commands = [
             Command::PlaceHold(PlaceHold {
                 token: None,
@@ -475,12 +380,7 @@ fn hash_of_a_referenced_hold_omits_only_its_attempt() {
                 seats: &[],
                 sections: &[],
             }),
-            Command::from(Service::HoldRenewal {
-                hold,
-                buyer,
-                code: 6,
-                cart: Box::default(),
-            }),
+            Command::from(Service::HoldRenewal { hold, buyer, code: 6, cart: Box::default() }),
             Command::from(Service::HoldAddOns {
                 order: OrderId(4),
                 hold,
@@ -490,20 +390,13 @@ fn hash_of_a_referenced_hold_omits_only_its_attempt() {
             }),
         ];
         commands.map(|command| {
-            let request = Request {
-                partner: PartnerId(1),
-                channel: ChannelId(1),
-                key: IdempotencyKey(KEY),
-                hash: 0,
-                command,
-            };
+            let request =
+                Request { partner: PartnerId(1), channel: ChannelId(1), key: IdempotencyKey(KEY), hash: 0, command };
             let mut record = Vec::new();
             encode(&request, &mut record).expect("valid");
             let mut record = with_reference(&record, "ORD-1").expect("short");
             set_default_ttl(&mut record, default_ttl_s);
-            decode(&record, &mut Scratch::default())
-                .expect("valid")
-                .hash
+            decode(&record, &mut Scratch::default()).expect("valid").hash
         })
     };
     assert_eq!(hashes(KEY + 1, 60), hashes(KEY + (1 << 47), 90));

@@ -20,9 +20,9 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::payments::{payment, put_payment};
 use super::{
-    SnapshotDecodeError, ended_hold, hold, order, pack, planes_from_proto, planes_to_proto,
-    put_ended, put_hold, put_order, put_rejection, put_run, put_success, put_watermark,
-    remembered_rejection, run, success, unpack, watermark,
+    SnapshotDecodeError, ended_hold, hold, order, pack, planes_from_proto, planes_to_proto, put_ended, put_hold,
+    put_order, put_rejection, put_run, put_success, put_watermark, remembered_rejection, run, success, unpack,
+    watermark,
 };
 use crate::codec::prices::put_price;
 use crate::codec::{FieldReader, prices, rules, venue, waiting_room};
@@ -107,11 +107,7 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         rejections: pack(rejections, put_rejection),
         watermarks: pack(watermarks, put_watermark),
     };
-    let mut chapters = vec![
-        chapter(SALE, &sale),
-        chapter(SEATS, &seats),
-        chapter(KEYS, &keys),
-    ];
+    let mut chapters = vec![chapter(SALE, &sale), chapter(SEATS, &seats), chapter(KEYS, &keys)];
     if let Some(room) = room {
         chapters.push(chapter(ROOM, &waiting_room::to_proto(room)));
     }
@@ -140,10 +136,7 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
     }
     if *feed != FeedState::default() {
         let FeedState { epoch, changes } = feed;
-        let feed = log::FeedChapter {
-            epoch: *epoch,
-            changes: changes.clone(),
-        };
+        let feed = log::FeedChapter { epoch: *epoch, changes: changes.clone() };
         chapters.push(chapter(FEED, &feed));
     }
     if let Some(after_sale) = after_sale {
@@ -211,17 +204,8 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
         log_level,
         note,
     } = sale.ok_or(SnapshotDecodeError::Chapters(SALE))?;
-    let log::SeatsChapter {
-        planes,
-        holds,
-        orders,
-        ended,
-    } = seats.ok_or(SnapshotDecodeError::Chapters(SEATS))?;
-    let log::KeysChapter {
-        successes,
-        rejections,
-        watermarks,
-    } = keys.ok_or(SnapshotDecodeError::Chapters(KEYS))?;
+    let log::SeatsChapter { planes, holds, orders, ended } = seats.ok_or(SnapshotDecodeError::Chapters(SEATS))?;
+    let log::KeysChapter { successes, rejections, watermarks } = keys.ok_or(SnapshotDecodeError::Chapters(KEYS))?;
     let invalid = SnapshotDecodeError::Field;
     let planes = planes.iter().map(planes_from_proto).collect::<Option<_>>();
     let stored_venue = stored_venue.as_ref().and_then(venue::from_proto);
@@ -236,9 +220,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
         Some(bytes) => Extensions::from_bytes(&bytes).ok_or(invalid("extensions"))?,
         None => Extensions::default(),
     };
-    let mut vault = vault
-        .map(|stored| VaultState::from_bytes(&stored.vault).ok_or(invalid("vault")))
-        .transpose()?;
+    let mut vault = vault.map(|stored| VaultState::from_bytes(&stored.vault).ok_or(invalid("vault"))).transpose()?;
     if let Some(vault) = vault.as_mut().filter(|_| extensions.organiser.is_some()) {
         vault.find_bookings();
     }
@@ -266,8 +248,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
             None => Vec::new(),
         },
         prices: prices_from_proto(&stored_prices.unwrap_or_default()).ok_or(invalid("prices"))?,
-        ticket_codes: codes_from_proto(&ticket_codes.unwrap_or_default())
-            .ok_or(invalid("ticket_codes"))?,
+        ticket_codes: codes_from_proto(&ticket_codes.unwrap_or_default()).ok_or(invalid("ticket_codes"))?,
         payments: unpack(&payments, payment).ok_or(invalid("payments"))?,
         feed: FeedState { epoch, changes },
         after_sale: after_sale
@@ -289,12 +270,7 @@ pub(crate) fn encode_prices(state: &SaleState) -> Option<log::Chapter> {
 }
 
 fn prices_to_proto(prices: &PricesState) -> log::PricesChapter {
-    let PricesState {
-        lists,
-        of_holds,
-        of_orders,
-        codes,
-    } = prices;
+    let PricesState { lists, of_holds, of_orders, codes } = prices;
     let mut packed = [Vec::new(), Vec::new()];
     for (id, price) in of_holds {
         put_price((id.0, price), &mut packed[0]);
@@ -307,30 +283,17 @@ fn prices_to_proto(prices: &PricesState) -> log::PricesChapter {
         lists: lists.iter().map(|list| prices::to_proto(list)).collect(),
         of_holds: of_holds.into(),
         of_orders: of_orders.into(),
-        codes: if codes.0.is_empty() {
-            Default::default()
-        } else {
-            codes.to_bytes().into()
-        },
+        codes: if codes.0.is_empty() { Default::default() } else { codes.to_bytes().into() },
     }
 }
 
 fn prices_from_proto(chapter: &log::PricesChapter) -> Option<PricesState> {
-    let log::PricesChapter {
-        lists,
-        of_holds,
-        of_orders,
-        codes,
-    } = chapter;
+    let log::PricesChapter { lists, of_holds, of_orders, codes } = chapter;
     let list = |list| prices::from_proto(list).map(Arc::new);
     let of_holds = unpack(of_holds, prices::price)?.into_iter();
     let of_orders = unpack(of_orders, prices::price)?.into_iter();
     Some(PricesState {
-        codes: if codes.is_empty() {
-            AddedCodes::default()
-        } else {
-            AddedCodes::from_bytes(codes)?
-        },
+        codes: if codes.is_empty() { AddedCodes::default() } else { AddedCodes::from_bytes(codes)? },
         lists: lists.iter().map(list).collect::<Option<_>>()?,
         of_holds: of_holds.map(|(id, price)| (HoldId(id), price)).collect(),
         of_orders: of_orders.map(|(id, price)| (OrderId(id), price)).collect(),
@@ -340,59 +303,35 @@ fn prices_from_proto(chapter: &log::PricesChapter) -> Option<PricesState> {
 fn codes_from_proto(chapter: &log::GateChapter) -> Option<TicketCodes> {
     let log::GateChapter { secret, reissued } = chapter;
     Some(TicketCodes {
-        secret: if secret.is_empty() {
-            None
-        } else {
-            Some(secret.as_ref().try_into().ok()?)
-        },
+        secret: if secret.is_empty() { None } else { Some(secret.as_ref().try_into().ok()?) },
         reissued: Arc::new(unpack(reissued, read_reissued)?),
     })
 }
 
 fn put_reissued(reissued: &Reissued, out: &mut Vec<u8>) {
-    let Reissued {
-        ticket: TicketNumber { order, place },
-        generation,
-    } = reissued;
+    let Reissued { ticket: TicketNumber { order, place }, generation } = reissued;
     out.extend_from_slice(&order.to_le_bytes());
     out.extend_from_slice(&place.to_le_bytes());
     out.extend_from_slice(&generation.to_le_bytes());
 }
 
 fn read_reissued(fields: &mut FieldReader<'_>) -> Option<Reissued> {
-    Some(Reissued {
-        ticket: TicketNumber {
-            order: fields.u32()?,
-            place: fields.u16()?,
-        },
-        generation: fields.u16()?,
-    })
+    Some(Reissued { ticket: TicketNumber { order: fields.u32()?, place: fields.u16()? }, generation: fields.u16()? })
 }
 
 fn purpose_to_proto(purpose: &Purpose) -> log::Purpose {
     let Purpose { name, seats } = purpose;
-    log::Purpose {
-        name: name.clone(),
-        runs: pack(seats, put_run),
-    }
+    log::Purpose { name: name.clone(), runs: pack(seats, put_run) }
 }
 
 fn purpose_from_proto(purpose: &log::Purpose) -> Option<Purpose> {
     let log::Purpose { name, runs } = purpose;
-    Some(Purpose {
-        name: name.clone(),
-        seats: unpack(runs, run)?,
-    })
+    Some(Purpose { name: name.clone(), seats: unpack(runs, run)? })
 }
 
 fn chapter(kind: u32, body: &impl Message) -> log::Chapter {
     let body = body.encode_to_vec();
-    log::Chapter {
-        kind,
-        version: VERSION,
-        hash: hash(kind, VERSION, &body),
-        body: body.into(),
-    }
+    log::Chapter { kind, version: VERSION, hash: hash(kind, VERSION, &body), body: body.into() }
 }
 
 /// Seeds the hash with the kind and version, so that damage to either is detected too.
@@ -401,16 +340,8 @@ fn hash(kind: u32, version: u32, body: &[u8]) -> u64 {
 }
 
 /// Decodes a chapter into `slot`. Fails if its hash is wrong, it has unknown fields, or it is a duplicate.
-fn fill<M: Message + Default>(
-    slot: &mut Option<M>,
-    chapter: &log::Chapter,
-) -> Result<(), SnapshotDecodeError> {
-    let log::Chapter {
-        kind,
-        version,
-        ref body,
-        hash: stored,
-    } = *chapter;
+fn fill<M: Message + Default>(slot: &mut Option<M>, chapter: &log::Chapter) -> Result<(), SnapshotDecodeError> {
+    let log::Chapter { kind, version, ref body, hash: stored } = *chapter;
     if hash(kind, version, body) != stored {
         return Err(SnapshotDecodeError::Damaged(kind));
     }

@@ -11,9 +11,8 @@ use onsale_domain::{FeedState, PricesState, Sale, TicketCodes};
 use onsale_proto::log::v1 as log;
 
 use super::{
-    SnapshotDecodeError, ended_hold, hold, inconsistent, order, pack, planes_from_proto,
-    planes_to_proto, put_ended, put_hold, put_order, put_rejection, put_success, put_watermark,
-    remembered_rejection, success, unpack, watermark,
+    SnapshotDecodeError, ended_hold, hold, inconsistent, order, pack, planes_from_proto, planes_to_proto, put_ended,
+    put_hold, put_order, put_rejection, put_success, put_watermark, remembered_rejection, success, unpack, watermark,
 };
 use crate::codec::{rules, venue, waiting_room};
 
@@ -109,14 +108,10 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, SnapshotDecodeError
         orders: unpack(orders, order).ok_or(SnapshotDecodeError::Field("orders"))?,
         ended: unpack(ended, ended_hold).ok_or(SnapshotDecodeError::Field("ended"))?,
         successes: unpack(successes, success).ok_or(SnapshotDecodeError::Field("successes"))?,
-        rejections: unpack(rejections, remembered_rejection)
-            .ok_or(SnapshotDecodeError::Field("rejections"))?,
-        watermarks: unpack(watermarks, watermark)
-            .ok_or(SnapshotDecodeError::Field("watermarks"))?,
+        rejections: unpack(rejections, remembered_rejection).ok_or(SnapshotDecodeError::Field("rejections"))?,
+        watermarks: unpack(watermarks, watermark).ok_or(SnapshotDecodeError::Field("watermarks"))?,
         room: match stored_room {
-            Some(room) => {
-                Some(waiting_room::from_proto(room).ok_or(SnapshotDecodeError::Field("room"))?)
-            }
+            Some(room) => Some(waiting_room::from_proto(room).ok_or(SnapshotDecodeError::Field("room"))?),
             None => None,
         },
         purposes: Vec::new(),
@@ -134,9 +129,6 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, SnapshotDecodeError
     let sale = Sale::restore(state).map_err(inconsistent)?;
     match sale.export().legacy_hash() {
         restored if restored == *full_hash => Ok(sale),
-        restored => Err(SnapshotDecodeError::Hash {
-            stored: *full_hash,
-            restored,
-        }),
+        restored => Err(SnapshotDecodeError::Hash { stored: *full_hash, restored }),
     }
 }

@@ -57,10 +57,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
             next_refund_number: failed_refunds,
             history: extension,
         } = charge;
-        put_word(
-            other_provider.as_deref().unwrap_or(&ShortString::default()),
-            out,
-        );
+        put_word(other_provider.as_deref().unwrap_or(&ShortString::default()), out);
         put_reference(reference, out);
         put_money(money, out);
         put_tag(*disposition as u8, extension.as_deref(), out);
@@ -109,9 +106,7 @@ pub(super) fn payment(fields: &mut FieldReader<'_>) -> Option<Payment> {
 fn charge(fields: &mut FieldReader<'_>) -> Option<Charge> {
     let mut extension = None;
     Some(Charge {
-        elsewhere: Some(word(fields)?)
-            .filter(|provider| !provider.is_empty())
-            .map(Box::new),
+        elsewhere: Some(word(fields)?).filter(|provider| !provider.is_empty()).map(Box::new),
         reference: reference(fields)?,
         money: money(fields)?,
         disposition: match read_tag(fields, &mut extension)? {

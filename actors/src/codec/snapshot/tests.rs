@@ -23,27 +23,12 @@ const START_MS: u64 = 1_795_000_000_000;
 
 /// Two rows of six seats, and a standing area.
 fn venue() -> Venue {
-    let seat = |x, y| SeatPlan {
-        x,
-        y,
-        category: 0,
-        attributes: Attributes::default(),
-        aisle_after: x == 2,
-    };
-    let row = |y| RowPlan {
-        seats: (0..6).map(|x| seat(x, y)).collect(),
-    };
+    let seat = |x, y| SeatPlan { x, y, category: 0, attributes: Attributes::default(), aisle_after: x == 2 };
+    let row = |y| RowPlan { seats: (0..6).map(|x| seat(x, y)).collect() };
     Venue {
         sections: vec![
-            SectionPlan::Seated {
-                focal_x: 3,
-                focal_y: -1,
-                rows: vec![row(0), row(1)],
-            },
-            SectionPlan::General {
-                capacity: 9,
-                category: 1,
-            },
+            SectionPlan::Seated { focal_x: 3, focal_y: -1, rows: vec![row(0), row(1)] },
+            SectionPlan::General { capacity: 9, category: 1 },
         ],
     }
 }
@@ -55,14 +40,8 @@ struct Fixture {
 
 impl Fixture {
     fn new() -> Fixture {
-        let rules = SaleRules {
-            test_mode: true,
-            ..SaleRules::default()
-        };
-        Fixture {
-            sale: Sale::new(&venue(), rules, 5, level::FIRST).expect("a venue"),
-            calls: 0,
-        }
+        let rules = SaleRules { test_mode: true, ..SaleRules::default() };
+        Fixture { sale: Sale::new(&venue(), rules, 5, level::FIRST).expect("a venue"), calls: 0 }
     }
 
     /// Ignores the outcome: rejections are part of the snapshot too.
@@ -105,10 +84,7 @@ impl Fixture {
     /// Applies an arbitrary command. `kind` selects the command, and `number` its arguments.
     fn step(&mut self, kind: u8, number: u8) {
         let id = u128::from(number % 12);
-        let seats = [SeatRef {
-            section: 0,
-            seat: u32::from(number % 12),
-        }];
+        let seats = [SeatRef { section: 0, seat: u32::from(number % 12) }];
         let purpose = ["camera", "house seats"][usize::from(number % 2)];
         match kind % 15 {
             0..=2 => self.hold(id, u16::from(number / 128), 1 + u16::from(number % 3)),
@@ -118,40 +94,24 @@ impl Fixture {
                 order: OrderId(id + 100),
                 payment: PaymentReference::new(&[number; 3]).expect("short"),
             }),
-            6 => self.apply(Command::CancelOrder {
-                order: OrderId(id + 100),
-            }),
+            6 => self.apply(Command::CancelOrder { order: OrderId(id + 100) }),
             7 => self.apply(Command::BlockSeats { seats: &seats }),
             8 => self.apply(Command::UnblockSeats { seats: &seats }),
-            9 => self.apply(Command::BlockSeatsFor {
-                purpose,
-                seats: &seats,
-            }),
+            9 => self.apply(Command::BlockSeatsFor { purpose, seats: &seats }),
             10 => self.apply(Command::UnblockPurpose { purpose }),
-            13 => self.apply(Command::ReissueTicket {
-                order: OrderId(id + 100),
-                place: 0,
-            }),
-            14 => self.apply(Command::SetTicketSecret {
-                secret: [number; 32],
-            }),
+            13 => self.apply(Command::ReissueTicket { order: OrderId(id + 100), place: 0 }),
+            14 => self.apply(Command::SetTicketSecret { secret: [number; 32] }),
             12 => {
                 let list = List::plain(&[i64::from(number); 8]);
                 let source = purpose.to_owned();
                 self.apply(Command::SetPrices(Arc::new(PriceList { list, source })));
             }
-            _ => self.apply(Command::SetNote {
-                note: &"Doors at 18:30. ".repeat(usize::from(number % 3)),
-            }),
+            _ => self.apply(Command::SetNote { note: &"Doors at 18:30. ".repeat(usize::from(number % 3)) }),
         }
     }
 
     fn open_room(&mut self) {
-        let lane = LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        };
+        let lane = LaneRules { channel: None, class: None, weight: 1 };
         self.apply(Command::OpenRoom(Box::new(Plan {
             lobby_at_ms: START_MS,
             open_at_ms: START_MS + 6_000,
@@ -163,11 +123,7 @@ impl Fixture {
             lanes: vec![lane],
         })));
         for visitor in 1..=4 {
-            self.apply(Command::JoinRoom {
-                visitor: VisitorId(visitor),
-                class: 0,
-                party: 1,
-            });
+            self.apply(Command::JoinRoom { visitor: VisitorId(visitor), class: 0, party: 1 });
         }
         self.apply(Command::ReleaseVisitors { up_to: 2 });
     }
@@ -235,14 +191,9 @@ fn hex(bytes: &[u8]) -> String {
 
 fn check_golden(sale: &Sale, level: Level, golden: &str) {
     let written = hex(&bytes(sale, level));
-    assert_eq!(
-        written,
-        golden.trim(),
-        "the format of level {level} changed"
-    );
-    let stored: Vec<u8> = (0..written.len() / 2)
-        .map(|at| u8::from_str_radix(&written[2 * at..2 * at + 2], 16).expect("hex"))
-        .collect();
+    assert_eq!(written, golden.trim(), "the format of level {level} changed");
+    let stored: Vec<u8> =
+        (0..written.len() / 2).map(|at| u8::from_str_radix(&written[2 * at..2 * at + 2], 16).expect("hex")).collect();
     assert!(restored(&stored).export() == sale.export());
 }
 
@@ -271,35 +222,20 @@ fn promo_codes_and_their_uses_are_restored() {
     let (mut fixture, mut list) = (Fixture::new(), List::plain(&[10, 10]));
     list.types[0].audience.uses_per_code = Some(1);
     fixture.sale.raise_level(3);
-    fixture.apply(Command::SetPrices(Arc::new(PriceList {
-        list,
-        source: String::new(),
-    })));
+    fixture.apply(Command::SetPrices(Arc::new(PriceList { list, source: String::new() })));
     let target = || Target::new(TargetKind::TicketType, "adult");
     let codes = [("a1".into(), "A-1".into())].into();
-    fixture.apply(
-        onsale_domain::command::Service::AddCodes {
-            target: target(),
-            codes,
-        }
-        .into(),
-    );
+    fixture.apply(onsale_domain::command::Service::AddCodes { target: target(), codes }.into());
     fixture.apply(Command::OpenSale);
     fixture.apply(Command::PlaceHold(PlaceHold {
         hold: HoldId(1),
         buyer: BuyerId(1),
         ttl_ms: 0,
-        lines: &[HoldLine::General {
-            section: 1,
-            quantity: 1,
-        }],
+        lines: &[HoldLine::General { section: 1, quantity: 1 }],
         seats: &[],
         sections: &[],
         token: None,
-        options: Some(&PurchaseOptions {
-            codes: Vec::from_iter(ShortString::new("a1")),
-            ..PurchaseOptions::default()
-        }),
+        options: Some(&PurchaseOptions { codes: Vec::from_iter(ShortString::new("a1")), ..PurchaseOptions::default() }),
     }));
     let sale = restored(&bytes(&fixture.sale, 3));
     assert!(sale.export() == fixture.sale.export());

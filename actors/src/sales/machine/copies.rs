@@ -60,10 +60,7 @@ pub(super) struct MoveState {
 
 impl MoveState {
     fn unfenced(came_by: u32) -> MoveState {
-        MoveState {
-            came_by,
-            ..MoveState::default()
-        }
+        MoveState { came_by, ..MoveState::default() }
     }
 }
 
@@ -117,25 +114,15 @@ impl Copies {
         (moved.collect(), arrivals.collect())
     }
 
-    pub fn from_proto(
-        moved: &[log::MovedSale],
-        arrivals: Vec<log::ArrivingSale>,
-        sales: &Sales,
-    ) -> Copies {
+    pub fn from_proto(moved: &[log::MovedSale], arrivals: Vec<log::ArrivingSale>, sales: &Sales) -> Copies {
         let mut copies = Copies::default();
         for it in moved {
-            let moved = MoveState {
-                came_by: it.came_by,
-                fenced_by: it.fenced_by,
-                fenced_at_ms: 0,
-            };
+            let moved = MoveState { came_by: it.came_by, fenced_by: it.fenced_by, fenced_at_ms: 0 };
             copies.set(SaleId(it.sale_id), moved);
         }
         for it in arrivals {
             let mut arrival = IncomingMove::begin(it.number, sales);
-            it.pieces
-                .into_iter()
-                .for_each(|piece| arrival.add(piece, 0));
+            it.pieces.into_iter().for_each(|piece| arrival.add(piece, 0));
             copies.arrivals.insert(SaleId(it.sale_id), arrival);
         }
         copies
@@ -187,11 +174,7 @@ impl GroupSales {
             (Step::Fence(log::FenceSale { came_by }), Some(handle), _)
                 if moved.fenced_by == 0 && moved.came_by == came_by =>
             {
-                let fenced = MoveState {
-                    came_by,
-                    fenced_by: number,
-                    fenced_at_ms: at_ms,
-                };
+                let fenced = MoveState { came_by, fenced_by: number, fenced_at_ms: at_ms };
                 registry.copies.set(id, fenced);
                 self.publish_fence(registry, &handle).await?;
             }
@@ -215,12 +198,7 @@ impl GroupSales {
     }
 
     /// Activates a completely received copy by starting its actor.
-    async fn open(
-        &self,
-        registry: &mut Registry,
-        index: u64,
-        id: SaleId,
-    ) -> Result<(), MachineError> {
+    async fn open(&self, registry: &mut Registry, index: u64, id: SaleId) -> Result<(), MachineError> {
         let Some(arrival) = registry.copies.arrivals.remove(&id) else {
             return Ok(());
         };
@@ -243,14 +221,8 @@ impl GroupSales {
     }
 
     /// Passes the fence state to the sale's actor, and lists the sale in the node's registry only if it is not fenced.
-    pub(super) async fn publish_fence(
-        &self,
-        registry: &Registry,
-        handle: &SaleHandle,
-    ) -> Result<(), MachineError> {
-        let MoveState {
-            came_by, fenced_by, ..
-        } = registry.copies.get(handle.id());
+    pub(super) async fn publish_fence(&self, registry: &Registry, handle: &SaleHandle) -> Result<(), MachineError> {
+        let MoveState { came_by, fenced_by, .. } = registry.copies.get(handle.id());
         if fenced_by > 0 {
             self.sales.unregister(handle);
         }
@@ -320,8 +292,7 @@ impl GroupSales {
     pub(crate) async fn copy_state(&self, id: SaleId) -> CopyState {
         let registry = self.registry.lock().await;
         if let Some(arrival) = registry.copies.arrivals.get(&id) {
-            let (number, is_complete, applied) =
-                (arrival.number, arrival.is_complete, arrival.applied());
+            let (number, is_complete, applied) = (arrival.number, arrival.is_complete, arrival.applied());
             drop(registry);
             return if is_complete && applied.await.is_ok() {
                 CopyState::Arrived(number)
@@ -329,9 +300,7 @@ impl GroupSales {
                 CopyState::Arriving(number)
             };
         }
-        let MoveState {
-            came_by, fenced_by, ..
-        } = registry.copies.get(id);
+        let MoveState { came_by, fenced_by, .. } = registry.copies.get(id);
         match fenced_by {
             _ if !registry.sales.contains_key(&id) => CopyState::None,
             0 => CopyState::Active { came_by },
@@ -341,15 +310,8 @@ impl GroupSales {
 
     /// Proposes a step of a move, and reports the state of this group's copy afterwards. Returns `None` unless the step
     /// is known to be committed.
-    pub(crate) async fn propose_move_step(
-        &self,
-        id: SaleId,
-        step: log::MoveStep,
-    ) -> Option<TakeStepResponse> {
-        if !self.is_leader()
-            || !Feature::Moves.is_active_at(self.level.get())
-            || step.step.is_none()
-        {
+    pub(crate) async fn propose_move_step(&self, id: SaleId, step: log::MoveStep) -> Option<TakeStepResponse> {
+        if !self.is_leader() || !Feature::Moves.is_active_at(self.level.get()) || step.step.is_none() {
             return None;
         }
         let number = step.number;

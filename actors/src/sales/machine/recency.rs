@@ -58,19 +58,12 @@ impl Sales {
     pub async fn frozen_events(&self, group: GroupId) -> Result<Vec<u64>, ReadFailure> {
         let machine = self.machine(group).ok_or(ReadFailure::Stopped)?;
         let registry = machine.registry.lock().await;
-        let frozen = registry
-            .sales
-            .values()
-            .filter(|it| it.shared.is_frozen.load(Relaxed) && !it.id().is_organiser());
+        let frozen = registry.sales.values().filter(|it| it.shared.is_frozen.load(Relaxed) && !it.id().is_organiser());
         Ok(frozen.map(|it| it.id().0).collect())
     }
 
     /// Returns a group's events that have had an entry after a log index, by ID. This includes fenced ones.
-    pub async fn changed_after(
-        &self,
-        group: GroupId,
-        index: u64,
-    ) -> Result<Vec<SaleHandle>, ReadFailure> {
+    pub async fn changed_after(&self, group: GroupId, index: u64) -> Result<Vec<SaleHandle>, ReadFailure> {
         let machine = self.machine(group).ok_or(ReadFailure::Stopped)?;
         let mut sales = {
             let registry = &mut *machine.registry.lock().await;

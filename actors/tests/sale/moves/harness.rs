@@ -24,8 +24,7 @@ use crate::solo::{TestNode, hold_one};
 
 pub const SALE: SaleId = SaleId(7);
 /// A command with this key panics, which freezes the sale. As in any UUIDv7, the top 48 bits are a timestamp.
-pub const POISON: IdempotencyKey =
-    IdempotencyKey((crate::solo::NOW_MS as u128) << 80 | 0xbad << 40);
+pub const POISON: IdempotencyKey = IdempotencyKey((crate::solo::NOW_MS as u128) << 80 | 0xbad << 40);
 
 /// The log lengths of groups 1 and 2, and the number of versions of the cluster map.
 pub type LogLengths = [usize; 3];
@@ -49,16 +48,9 @@ pub struct MoveFixture {
 impl MoveFixture {
     /// Both groups are on one node, or each on its own.
     async fn empty(is_one_node: bool, map: Arc<Map>) -> Arc<MoveFixture> {
-        let faults = Faults {
-            panic_in_change: Some(POISON),
-            ..Faults::default()
-        };
+        let faults = Faults { panic_in_change: Some(POISON), ..Faults::default() };
         let first = TestNode::start(config(), faults).await;
-        let second = if is_one_node {
-            first.add_group().await
-        } else {
-            TestNode::start_in(2, config(), faults).await
-        };
+        let second = if is_one_node { first.add_group().await } else { TestNode::start_in(2, config(), faults).await };
         Arc::new(MoveFixture {
             groups: [first, second],
             maps: Mutex::new(vec![map]),
@@ -84,11 +76,7 @@ impl MoveFixture {
     }
 
     /// Starts new nodes from the truncated logs, without movers.
-    pub async fn restarted(
-        &self,
-        is_one_node: bool,
-        [first, second, maps]: LogLengths,
-    ) -> Arc<MoveFixture> {
+    pub async fn restarted(&self, is_one_node: bool, [first, second, maps]: LogLengths) -> Arc<MoveFixture> {
         let map = self.maps.lock().unwrap()[maps - 1].clone();
         let fixture = MoveFixture::empty(is_one_node, map).await;
         for ((old, new), len) in self.groups.iter().zip(&fixture.groups).zip([first, second]) {
@@ -143,9 +131,7 @@ impl MoveFixture {
         };
         let hold = u128::from(self.next_hold.fetch_add(1, Ordering::SeqCst));
         let key = IdempotencyKey(u128::from(crate::solo::NOW_MS) << 80 | hold << 32);
-        let answer = self.groups[0]
-            .execute_with_key(&sale, key, hold_one(hold))
-            .await;
+        let answer = self.groups[0].execute_with_key(&sale, key, hold_one(hold)).await;
         let is_done = matches!(answer, Answer::Done { .. });
         if is_done {
             self.held.lock().unwrap().push((hold, key, answer));
@@ -185,23 +171,13 @@ impl MoveFixture {
     pub async fn assert_holds(&self, held: &[(u128, IdempotencyKey, Answer)]) {
         let sale = self.routed_sale().unwrap();
         for (hold, key, first) in held {
-            let retry = self.groups[0]
-                .execute_with_key(&sale, *key, hold_one(*hold))
-                .await;
-            let (
-                Answer::Done { done, log_index },
-                Answer::Done {
-                    done: original,
-                    log_index: before,
-                },
-            ) = (&retry, first)
+            let retry = self.groups[0].execute_with_key(&sale, *key, hold_one(*hold)).await;
+            let (Answer::Done { done, log_index }, Answer::Done { done: original, log_index: before }) =
+                (&retry, first)
             else {
                 panic!("hold {hold}: {retry:?}");
             };
-            assert!(
-                done == original && log_index > before,
-                "{first:?}, then {retry:?}"
-            );
+            assert!(done == original && log_index > before, "{first:?}, then {retry:?}");
         }
     }
 }
@@ -225,12 +201,7 @@ impl ClusterAccess for MoveFixture {
         Ok(self.map())
     }
 
-    async fn take_step(
-        &self,
-        group: GroupId,
-        sale: SaleId,
-        step: MoveStep,
-    ) -> Option<TakeStepResponse> {
+    async fn take_step(&self, group: GroupId, sale: SaleId, step: MoveStep) -> Option<TakeStepResponse> {
         if self.is_buying.load(Ordering::SeqCst) {
             self.buy().await;
         }
@@ -249,20 +220,14 @@ impl ClusterAccess for MoveFixture {
 }
 
 fn config() -> Config {
-    Config {
-        move_keep_ms: 200,
-        ..Config::default()
-    }
+    Config { move_keep_ms: 200, ..Config::default() }
 }
 
 fn first_map() -> Map {
     let mut map = Map::default();
     let raise = Change::RaiseLevel(level::to_proto(level::HIGHEST).unwrap());
     map.apply(&raise).unwrap();
-    let placement = Placement {
-        replicas: vec![1],
-        epoch: 1,
-    };
+    let placement = Placement { replicas: vec![1], epoch: 1 };
     map.groups.extend([(1, placement.clone()), (2, placement)]);
     let entry = SaleEntry {
         sale_id: SALE.0,

@@ -49,10 +49,7 @@ async fn is_endangered(fixture: &MoveFixture, since_ms: u64) -> bool {
 }
 
 fn test_mode() -> SaleRules {
-    SaleRules {
-        test_mode: true,
-        ..SaleRules::default()
-    }
+    SaleRules { test_mode: true, ..SaleRules::default() }
 }
 
 fn forget_the_sale(fixture: &MoveFixture) {
@@ -75,10 +72,7 @@ async fn organiser_is_relisted_by_name_and_restarts_if_it_is_lost() {
     let [mover, _] = fixture.movers();
     assert_eq!(mover.relist().await.unwrap(), []);
     let entry = fixture.map().organisers[&id.0].clone();
-    assert_eq!(
-        (&*entry.organiser, entry.state),
-        ("Opera", SaleState::Opened)
-    );
+    assert_eq!((&*entry.organiser, entry.state), ("Opera", SaleState::Opened));
     mover.move_sale(id, 2).await.expect("moves");
 
     // The map knows of the move, but both groups have lost the organiser.
@@ -110,21 +104,14 @@ async fn inventory_predicts_the_effect_of_unapplied_entries() {
         for applied in 0..=log.len() {
             // Also start at `applied / 2`, because a replica may report entries as unapplied that its machine already
             // has.
-            for (from, end) in
-                (applied..=log.len()).flat_map(|end| [(applied, end), (applied / 2, end)])
-            {
+            for (from, end) in (applied..=log.len()).flat_map(|end| [(applied, end), (applied / 2, end)]) {
                 let unapplied = log[from..end].iter().map(|entry| entry.payload.clone());
                 let inventory = machine.inventory(unapplied.collect()).await;
                 forecasts.push((from, applied, end, inventory));
             }
             let actual = machine.inventory(Vec::new()).await;
-            for (from, forecast_at, _, inventory) in
-                forecasts.iter().filter(|(_, _, end, _)| *end == applied)
-            {
-                assert_eq!(
-                    *inventory, actual,
-                    "entries {from} to {applied} after {forecast_at}"
-                );
+            for (from, forecast_at, _, inventory) in forecasts.iter().filter(|(_, _, end, _)| *end == applied) {
+                assert_eq!(*inventory, actual, "entries {from} to {applied} after {forecast_at}");
             }
             if let Some(entry) = log.get(applied) {
                 machine.deliver(entry.clone()).await.unwrap();
@@ -142,21 +129,14 @@ async fn sale_not_reported_as_endangered_keeps_all_holds_up_to_the_shortest_log(
     let last = fixture.log_lengths();
     let crash_points = fixture.crash_points.lock().unwrap().clone();
     // Logs that all end at the same moment, as in a crash, never endanger the sale.
-    for (cut, _) in crash_points
-        .iter()
-        .filter(|(cut, _)| cut[SOURCE] >= initial[SOURCE])
-    {
+    for (cut, _) in crash_points.iter().filter(|(cut, _)| cut[SOURCE] >= initial[SOURCE]) {
         let restarted = fixture.restarted(ONE_NODE, *cut).await;
-        assert!(
-            !is_endangered(&restarted, u64::MAX).await,
-            "logs that end together: {cut:?}"
-        );
+        assert!(!is_endangered(&restarted, u64::MAX).await, "logs that end together: {cut:?}");
     }
     // Now cut each log independently. To save time, try only every 23rd combination.
     let range = |log: usize| initial[log]..=last[log];
-    let cuts = range(SOURCE).flat_map(|source| {
-        range(TARGET).flat_map(move |target| range(MAP).map(move |maps| [source, target, maps]))
-    });
+    let cuts = range(SOURCE)
+        .flat_map(|source| range(TARGET).flat_map(move |target| range(MAP).map(move |maps| [source, target, maps])));
     let (mut safe, mut at_risk) = (0, 0);
     for cut in cuts.step_by(23) {
         let restarted = fixture.restarted(ONE_NODE, cut).await;
@@ -166,18 +146,12 @@ async fn sale_not_reported_as_endangered_keeps_all_holds_up_to_the_shortest_log(
         }
         safe += 1;
         // Every hold must survive that was acknowledged at a moment which all three logs still cover.
-        let before = crash_points
-            .iter()
-            .filter(|(at, _)| (0..3).all(|log| at[log] <= cut[log]));
+        let before = crash_points.iter().filter(|(at, _)| (0..3).all(|log| at[log] <= cut[log]));
         let acknowledged = before.map(|(_, acknowledged)| *acknowledged).max().unwrap();
         let _movers = restarted.movers();
         let summary = restarted.wait_for_move().await.summary().await;
         let counts = summary.unwrap().counts;
-        assert!(
-            counts.held as usize >= acknowledged,
-            "{cut:?}: {} of {acknowledged}",
-            counts.held
-        );
+        assert!(counts.held as usize >= acknowledged, "{cut:?}: {} of {acknowledged}", counts.held);
     }
     println!("the sale is safe in {safe} cases and endangered in {at_risk}");
     assert!(safe > 10 && at_risk > 10, "{safe} {at_risk}");
@@ -193,10 +167,7 @@ async fn sale_is_lost_only_if_neither_group_has_a_complete_copy() {
     let cut = [activated[SOURCE], initial[TARGET], activated[MAP]];
     let fenced = fixture.restarted(ONE_NODE, cut).await;
     assert!(!is_endangered(&fenced, NOW_MS).await);
-    assert!(
-        is_endangered(&fenced, NOW_MS + 1).await,
-        "the target may have sold before that moment"
-    );
+    assert!(is_endangered(&fenced, NOW_MS + 1).await, "the target may have sold before that moment");
     assert_eq!(fenced.movers()[0].lost().await, []);
 
     // The source has discarded its copy. The target's is complete, and lacks only the entry that activates it.
@@ -238,10 +209,7 @@ async fn sale_missing_from_the_map_is_relisted_at_any_stage_of_a_move() {
         assert_eq!(mover.relist().await.unwrap(), []);
         let summary = restarted.wait_for_move().await.summary().await.unwrap();
         let entry = restarted.map().sales[&SALE.0].clone();
-        assert_eq!(
-            (entry.group, entry.test_mode, entry.state),
-            (group, true, SaleState::Opened)
-        );
+        assert_eq!((entry.group, entry.test_mode, entry.state), (group, true, SaleState::Opened));
         assert_eq!(summary.counts.held, 1);
         // The map must name the right move, or it could not translate the sale's log index.
         let group_index = restarted.assignment().group_index(summary.applied_index);
@@ -254,9 +222,7 @@ async fn sale_missing_from_the_map_is_relisted_at_any_stage_of_a_move() {
 async fn frozen_sale_is_relisted_with_its_test_mode() {
     let fixture = MoveFixture::selling_with(ONE_NODE, &test_mode()).await;
     let sale = fixture.routed_sale().unwrap();
-    fixture.groups[0]
-        .execute_with_key(&sale, POISON, Command::PauseSale)
-        .await;
+    fixture.groups[0].execute_with_key(&sale, POISON, Command::PauseSale).await;
     assert!(sale.summary().await.unwrap().frozen.is_some());
     forget_the_sale(&fixture);
     assert_eq!(fixture.movers()[0].relist().await.unwrap(), [SALE]);

@@ -26,54 +26,25 @@ fn hold(event: usize) -> HoldId {
 }
 
 fn pay(event: usize, totals: [i64; EVENTS], provider: &str) -> Service {
-    let part = |at: usize| BasketPart {
-        event: SaleId(at as u64),
-        hold: hold(at),
-        total: totals[at],
-    };
+    let part = |at: usize| BasketPart { event: SaleId(at as u64), hold: hold(at), total: totals[at] };
     let parts = (0..EVENTS).map(part).collect();
     Service::PayBasket {
         event: SaleId(event as u64),
-        basket: Arc::new(Basket {
-            order: ORDER,
-            partner: PARTNER,
-            currency: *b"EUR",
-            is_test: true,
-            parts,
-        }),
+        basket: Arc::new(Basket { order: ORDER, partner: PARTNER, currency: *b"EUR", is_test: true, parts }),
         provider: ShortString::new(provider).unwrap(),
     }
 }
 
 fn held(totals: [i64; EVENTS]) -> Simulation {
     let mut sim = Simulation::with_holds(Feature::HIGHEST_LEVEL);
-    let account = BankAccount {
-        holder: "Opera".into(),
-        iban: "DE89370400440532013000".into(),
-        ..Default::default()
-    };
-    let terms = BankTransferPolicy {
-        account: Arc::new(account),
-        within_ms: 7 * DAY_MS,
-        ..Default::default()
-    };
-    let policy = Arc::new(Policy {
-        bank_transfer: Some(terms),
-        ..Policy::default()
-    });
+    let account = BankAccount { holder: "Opera".into(), iban: "DE89370400440532013000".into(), ..Default::default() };
+    let terms = BankTransferPolicy { account: Arc::new(account), within_ms: 7 * DAY_MS, ..Default::default() };
+    let policy = Arc::new(Policy { bank_transfer: Some(terms), ..Policy::default() });
     for (event, total) in totals.into_iter().enumerate() {
         let (list, source) = (List::plain(&[total / 2]), total.to_string());
         sim.apply_ok(event, Command::ReleaseHold { hold: HOLD });
-        sim.apply_ok(
-            event,
-            Command::SetPrices(Arc::new(PriceList { list, source })),
-        );
-        sim.apply_ok(
-            event,
-            Service::SetPolicy {
-                policy: Arc::clone(&policy),
-            },
-        );
+        sim.apply_ok(event, Command::SetPrices(Arc::new(PriceList { list, source })));
+        sim.apply_ok(event, Service::SetPolicy { policy: Arc::clone(&policy) });
         sim.hold(event, hold(event));
     }
     sim
@@ -158,11 +129,7 @@ fn lost_dispute_ends_every_paid_part_whenever_it_arrives() {
         (0..steps).for_each(|_| _ = sim.step());
         sim.apply_ok(0, dispute(DisputeStage::Lost));
         assert_eq!(sim.settle_refunds(), [0; 0]);
-        assert!(
-            [[None; EVENTS], [Some(Cancelled); EVENTS]]
-                .iter()
-                .any(|it| sim.orders() == it)
-        );
+        assert!([[None; EVENTS], [Some(Cancelled); EVENTS]].iter().any(|it| sim.orders() == it));
     }
 }
 
@@ -170,10 +137,7 @@ fn lost_dispute_ends_every_paid_part_whenever_it_arrives() {
 fn free_basket_needs_no_provider_but_the_right_prices() {
     assert_eq!(started([0; EVENTS], "").orders(), [Some(Paid); EVENTS]);
     let mut sim = held([0, 1_000, 0]);
-    assert_eq!(
-        sim.apply(1, pay(1, [0; EVENTS], "")),
-        Err(Rejection::SeasonPriceDiffers)
-    );
+    assert_eq!(sim.apply(1, pay(1, [0; EVENTS], "")), Err(Rejection::SeasonPriceDiffers));
     sim.apply_ok(0, pay(0, [0; EVENTS], ""));
     sim.finish();
     assert_eq!(sim.orders(), [None; EVENTS]);
@@ -185,24 +149,10 @@ fn transfer_keeps_and_locks_every_hold_for_days() {
     sim.advance(7 * DAY_MS - 1);
     (0..EVENTS).for_each(|event| sim.fail_over(event));
     sim.resolve();
-    assert_eq!(
-        sim.apply(1, Command::ReleaseHold { hold: hold(1) }),
-        Err(Rejection::PaymentOpen)
-    );
+    assert_eq!(sim.apply(1, Command::ReleaseHold { hold: hold(1) }), Err(Rejection::PaymentOpen));
     let provider = ShortString::new(Payment::BANK_TRANSFER).unwrap();
-    let charge = Box::new(ChargeName {
-        provider,
-        ..charge_name()
-    });
-    sim.apply_ok(
-        0,
-        Command::RecordCharge {
-            order: ORDER,
-            charge,
-            money: Money::new("EUR", TOTAL),
-            is_open: false,
-        },
-    );
+    let charge = Box::new(ChargeName { provider, ..charge_name() });
+    sim.apply_ok(0, Command::RecordCharge { order: ORDER, charge, money: Money::new("EUR", TOTAL), is_open: false });
     sim.advance(TTL_MS);
     sim.finish();
     assert_eq!(sim.orders(), [Some(Paid); EVENTS]);
@@ -247,9 +197,6 @@ fn buyer_has_the_basket_or_the_money_wherever_the_logs_end() {
         sim.charge(TOTAL, &[]);
         let refunded: i64 = sim.settle_refunds().iter().sum();
         let valid = sim.orders().iter().filter(|it| **it == Some(Paid)).count();
-        assert!(
-            [(EVENTS, 0), (0, TOTAL)].contains(&(valid, refunded)),
-            "{valid} {refunded} {before:?}"
-        );
+        assert!([(EVENTS, 0), (0, TOTAL)].contains(&(valid, refunded)), "{valid} {refunded} {before:?}");
     }
 }

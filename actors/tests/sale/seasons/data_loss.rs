@@ -24,10 +24,7 @@ impl Simulation {
     }
 
     pub(super) fn findings(&self) -> Vec<Finding> {
-        let all = self
-            .sales
-            .iter()
-            .flat_map(|it| &it.protocol().discrepancies);
+        let all = self.sales.iter().flat_map(|it| &it.protocol().discrepancies);
         all.map(|it| it.finding.clone()).collect()
     }
 }
@@ -89,10 +86,7 @@ fn assert_resolves(sim: &mut Simulation) {
 #[test]
 fn ticket_is_valid_in_all_events_or_none_wherever_the_logs_end() {
     let held = Simulation::with_holds(LEVEL);
-    for mut sim in cuts(
-        held,
-        [|sim| sim.apply_ok(0, buy()), |sim| sim.apply_ok(0, CANCEL)],
-    ) {
+    for mut sim in cuts(held, [|sim| sim.apply_ok(0, buy()), |sim| sim.apply_ok(0, CANCEL)]) {
         assert_resolves(&mut sim);
     }
 }
@@ -100,10 +94,7 @@ fn ticket_is_valid_in_all_events_or_none_wherever_the_logs_end() {
 #[test]
 fn buyer_has_the_ticket_or_the_money_wherever_the_logs_end() {
     let awaiting = awaiting_payment(LEVEL);
-    for mut sim in cuts(
-        awaiting,
-        [|sim| sim.charge(TOTAL, &[]), |sim| sim.apply_ok(0, CANCEL)],
-    ) {
+    for mut sim in cuts(awaiting, [|sim| sim.charge(TOTAL, &[]), |sim| sim.apply_ok(0, CANCEL)]) {
         assert_resolves(&mut sim);
         // The provider reports the charge again, as it does for a payment that is still open.
         sim.charge(TOTAL, &[]);

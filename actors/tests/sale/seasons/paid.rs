@@ -17,9 +17,7 @@ use onsale_domain::sale::PaymentTask;
 use onsale_domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale};
 use onsale_proto::channel::v1::PaymentState;
 
-use super::simulation::{
-    Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, Simulation, TTL_MS, buy, payment,
-};
+use super::simulation::{Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, Simulation, TTL_MS, buy, payment};
 use super::{CANCEL, begin, commands, confirm, crashes_at, refusal};
 
 /// The price of each event's two places. The last event has no price list.
@@ -27,10 +25,7 @@ const PRICES: [i64; EVENTS] = [2_000, 2_000, 0];
 pub(super) const TOTAL: i64 = 4_000;
 
 pub(super) fn charge_name() -> ChargeName {
-    ChargeName {
-        provider: ShortString::new("sandbox").expect("is short"),
-        reference: payment(),
-    }
+    ChargeName { provider: ShortString::new("sandbox").expect("is short"), reference: payment() }
 }
 
 fn pay(prices: [i64; EVENTS]) -> Service {
@@ -44,22 +39,11 @@ fn pay(prices: [i64; EVENTS]) -> Service {
 
 /// Returns the organiser's command that cancels and refunds these tickets, or all of the part's if none is given.
 pub(super) fn take_back(places: &[u16]) -> Service {
-    Service::TakeBack {
-        order: ORDER,
-        places: places.to_vec(),
-    }
+    Service::TakeBack { order: ORDER, places: places.to_vec() }
 }
 
 pub(super) fn dispute(stage: DisputeStage) -> Service {
-    Service::RecordDispute {
-        order: ORDER,
-        charge: charge_name(),
-        dispute: Dispute {
-            stage,
-            amount: TOTAL,
-            fee: 0,
-        },
-    }
+    Service::RecordDispute { order: ORDER, charge: charge_name(), dispute: Dispute { stage, amount: TOTAL, fee: 0 } }
 }
 
 pub(super) fn awaiting_payment(level: u32) -> Simulation {
@@ -110,12 +94,8 @@ impl Simulation {
         for due in self.sales[0].payments_due(0, usize::MAX, |_, _| true) {
             if let PaymentTask::Refund { number, money, .. } = due {
                 assert_eq!(refunds.insert(number, money.amount), None);
-                let done = Command::RecordRefund {
-                    order: ORDER,
-                    charge: Box::new(charge_name()),
-                    number,
-                    is_done: true,
-                };
+                let done =
+                    Command::RecordRefund { order: ORDER, charge: Box::new(charge_name()), number, is_done: true };
                 self.apply_ok(0, done);
             }
         }
@@ -124,10 +104,7 @@ impl Simulation {
         let total = |filter| -> i64 { self.sales.iter().map(|sale| balance(sale, filter)).sum() };
         let worth = |sale: &Sale| sale.quote_take_back(ORDER, &[]).map_or(0, |it| it.refund);
         assert_eq!(total(|it| it == Account::Clearing), 0);
-        assert_eq!(
-            total(|it| matches!(it, Account::Held { .. })),
-            self.sales.iter().map(worth).sum::<i64>()
-        );
+        assert_eq!(total(|it| matches!(it, Account::Held { .. })), self.sales.iter().map(worth).sum::<i64>());
         refunds.into_values().collect()
     }
 }
@@ -261,11 +238,7 @@ fn outside_refund(amount: i64) -> Service {
         kind: onsale_domain::OutsideKind::Refund,
         has_failed: false,
     };
-    Service::RecordOutsideRefund {
-        order: ORDER,
-        charge: charge_name(),
-        refund,
-    }
+    Service::RecordOutsideRefund { order: ORDER, charge: charge_name(), refund }
 }
 
 fn full_outside_refund_ends_every_part_as_a_refund(level: u32) {
@@ -294,9 +267,7 @@ fn partial_outside_refunds_come_off_a_later_cancellation(level: u32) {
 fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund(level: u32) {
     for at in 0..commands(level) {
         // The cancellation follows the purchase, with one command for each event.
-        let positions = [at]
-            .into_iter()
-            .chain(commands(level)..commands(level) + EVENTS);
+        let positions = [at].into_iter().chain(commands(level)..commands(level) + EVENTS);
         for crashes in positions.flat_map(crashes_at) {
             let mut sim = awaiting_payment(level);
             let lose: Interference = |sim, first| {
@@ -333,11 +304,7 @@ fn resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates(level:
     sim.fail_over(1);
     sim.finish();
     assert_eq!(sim.orders(), [Some(Paid), None, Some(Paid)]);
-    let left = |sim: &Simulation| {
-        sim.sales[0]
-            .payment(ORDER)
-            .map(onsale_domain::Payment::refundable)
-    };
+    let left = |sim: &Simulation| sim.sales[0].payment(ORDER).map(onsale_domain::Payment::refundable);
     assert_eq!(left(&sim), Some(2_000));
 
     let mut sim = paid(level);
@@ -377,19 +344,13 @@ fn lost_dispute_reverses_voided_parts_without_a_refund(level: u32) {
         assert_eq!(sim.settle_refunds(), [0; 0]);
         for sale in &sim.sales {
             assert_eq!(sale.ledger().balances().count(), 0);
-            assert_eq!(
-                sale.after_sale_record(order).map(|record| record.returned),
-                Some(0)
-            );
+            assert_eq!(sale.after_sale_record(order).map(|record| record.returned), Some(0));
         }
     }
 }
 
 fn an_open_dispute_reaches_the_other_events_despite_any_crash(level: u32) {
-    let goodwill = |amount| Service::RefundAmount {
-        order: ORDER,
-        amount,
-    };
+    let goodwill = |amount| Service::RefundAmount { order: ORDER, amount };
     for (end, refunded) in [(DisputeStage::Won, 2_000), (DisputeStage::Lost, 0)] {
         for crashes in (0..EVENTS).flat_map(crashes_at) {
             let mut sim = paid_before_upgrade(level);
@@ -413,11 +374,7 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash(level: u32) {
             sim.finish();
             sim.apply_ok(0, ended);
             assert_eq!(sim.settle_refunds().iter().sum::<i64>(), refunded);
-            let returned = [0, 1].map(|event| {
-                sim.sales[event]
-                    .after_sale_record(ORDER)
-                    .map(|it| it.returned)
-            });
+            let returned = [0, 1].map(|event| sim.sales[event].after_sale_record(ORDER).map(|it| it.returned));
             assert_eq!(returned, [Some(100), Some(refunded)], "{crashes:?}");
         }
     }

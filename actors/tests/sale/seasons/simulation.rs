@@ -42,12 +42,7 @@ pub enum Crash {
     ReceiverAfter,
 }
 
-pub const CRASHES: [Crash; 4] = [
-    Crash::SenderBefore,
-    Crash::SenderAfter,
-    Crash::ReceiverBefore,
-    Crash::ReceiverAfter,
-];
+pub const CRASHES: [Crash; 4] = [Crash::SenderBefore, Crash::SenderAfter, Crash::ReceiverBefore, Crash::ReceiverAfter];
 
 #[derive(Clone)]
 pub struct Simulation {
@@ -83,25 +78,9 @@ pub fn buy() -> Service {
 impl Simulation {
     /// Returns events on sale, each with the hold. The last has no price list.
     pub fn with_holds(level: u32) -> Simulation {
-        let venue = Venue {
-            sections: vec![SectionPlan::General {
-                capacity: 10,
-                category: 0,
-            }],
-        };
-        let rules = SaleRules {
-            test_mode: true,
-            ..SaleRules::default()
-        };
-        let sale = |seed| {
-            Sale::new(
-                &venue,
-                rules.clone(),
-                seed,
-                onsale_domain::sale::FIRST_LEVEL,
-            )
-            .unwrap()
-        };
+        let venue = Venue { sections: vec![SectionPlan::General { capacity: 10, category: 0 }] };
+        let rules = SaleRules { test_mode: true, ..SaleRules::default() };
+        let sale = |seed| Sale::new(&venue, rules.clone(), seed, onsale_domain::sale::FIRST_LEVEL).unwrap();
         let mut sim = Simulation {
             sales: (0..EVENTS as u64).map(sale).collect(),
             now_ms: START_MS,
@@ -114,10 +93,7 @@ impl Simulation {
         for event in 0..EVENTS {
             sim.sales[event].raise_level(level);
             if event + 1 < EVENTS {
-                let list = PriceList {
-                    list: List::plain(&[1_000]),
-                    source: String::new(),
-                };
+                let list = PriceList { list: List::plain(&[1_000]), source: String::new() };
                 sim.apply_ok(event, Command::SetPrices(Arc::new(list)));
             }
             sim.apply_ok(event, Command::OpenSale);
@@ -131,10 +107,7 @@ impl Simulation {
             hold,
             buyer: BuyerId(5),
             ttl_ms: TTL_MS as u32,
-            lines: &[HoldLine::General {
-                section: 0,
-                quantity: 2,
-            }],
+            lines: &[HoldLine::General { section: 0, quantity: 2 }],
             seats: &[],
             sections: &[],
             token: None,
@@ -152,11 +125,7 @@ impl Simulation {
         assert_eq!(self.apply(event, command), Ok(()));
     }
 
-    pub fn apply<'a>(
-        &mut self,
-        event: usize,
-        command: impl Into<Command<'a>>,
-    ) -> Result<(), Rejection> {
+    pub fn apply<'a>(&mut self, event: usize, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
         let key = self.key();
         self.apply_as(event, PARTNER, key, command.into())
     }
@@ -169,23 +138,13 @@ impl Simulation {
         key: IdempotencyKey,
         command: Command<'_>,
     ) -> Result<(), Rejection> {
-        let request = Request {
-            partner,
-            channel: ChannelId(1),
-            key,
-            hash: 0,
-            command,
-        };
+        let request = Request { partner, channel: ChannelId(1), key, hash: 0, command };
         let (mut bytes, mut scratch) = (Vec::new(), Scratch::default());
         record::encode(&request, &mut bytes).unwrap();
         let request = record::decode(&bytes, &mut scratch).unwrap();
         let sale = &mut self.sales[event];
         let outcome = sale.apply(self.now_ms, &request, &mut Vec::new());
-        assert_eq!(
-            onsale_domain::invariants::check(sale),
-            [],
-            "after {request:?}"
-        );
+        assert_eq!(onsale_domain::invariants::check(sale), [], "after {request:?}");
         match outcome {
             Outcome::Done(_) => Ok(()),
             Outcome::Rejected(rejection) => Err(rejection),
@@ -252,14 +211,10 @@ impl Simulation {
             let order = sale.seasons_due(OrderId(0)).next()?;
             Some(sale.next_season_step(order).expect("is due"))
         };
-        let (Some(step), now_ms) = (self.sales.iter().filter(legacy).find_map(due), self.now_ms)
-        else {
+        let (Some(step), now_ms) = (self.sales.iter().filter(legacy).find_map(due), self.now_ms) else {
             return;
         };
-        let network = Network {
-            sim: Mutex::new(Some(self)),
-            sender: step.home.0 as usize,
-        };
+        let network = Network { sim: Mutex::new(Some(self)), sender: step.home.0 as usize };
         // The step completes at once, unless its sender crashes. It is then dropped half-way.
         let _has_ended = take_season_step(&network, &step, now_ms).now_or_never();
     }
@@ -282,8 +237,7 @@ impl Simulation {
     pub fn assert_replay_is_harmless(&mut self) {
         let view = |sim: &Simulation| {
             let sales = sim.sales.iter().map(Sale::export);
-            let parts =
-                sales.map(|state| (state.holds, state.orders, state.seasons, state.payments));
+            let parts = sales.map(|state| (state.holds, state.orders, state.seasons, state.payments));
             parts.collect::<Vec<_>>()
         };
         let (before, sent) = (view(self), self.sent.clone());

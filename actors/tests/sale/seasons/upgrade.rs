@@ -44,11 +44,7 @@ fn work_that_began_before_the_upgrade_is_finished_after_it() {
                 raise_all(&mut sim);
                 let refunded: i64 = sim.settle_refunds().iter().sum();
                 let case = format!("event {event} raised at {at}, {crashes:?}");
-                assert_eq!(
-                    (sim.orders(), refunded),
-                    (vec![orders; EVENTS], refund),
-                    "{case}"
-                );
+                assert_eq!((sim.orders(), refunded), (vec![orders; EVENTS], refund), "{case}");
                 assert_eq!(sim.findings(), [], "{case}");
             }
         }

@@ -9,16 +9,8 @@ use onsale_cluster::disk::memory::Faults;
 
 use crate::sim::plan::{Plan, RaftTimers};
 
-const FAST: RaftTimers = RaftTimers {
-    heartbeat: 40,
-    election_min: 150,
-    election_max: 250,
-};
-const SLOW: RaftTimers = RaftTimers {
-    heartbeat: 250,
-    election_min: 1_000,
-    election_max: 1_500,
-};
+const FAST: RaftTimers = RaftTimers { heartbeat: 40, election_min: 150, election_max: 250 };
+const SLOW: RaftTimers = RaftTimers { heartbeat: 250, election_min: 1_000, election_max: 1_500 };
 
 /// Many readers, and one fault at a time, so that a majority keeps making progress.
 pub(crate) fn many_readers(plan: &mut Plan) {
@@ -182,8 +174,5 @@ pub(crate) fn repeated_calls(plan: &mut Plan) {
 }
 
 fn slow_syncs(sync_ms: std::ops::Range<u64>) -> Faults {
-    Faults {
-        sync_ms: Some(sync_ms),
-        ..Faults::default()
-    }
+    Faults { sync_ms: Some(sync_ms), ..Faults::default() }
 }

@@ -48,8 +48,7 @@ pub fn policy(text: &str) -> Result<Policy, onsale_prices::ParseErrors> {
         destinations: vec!["shop".into()],
         starts_at_ms: START_MS + 86_400_000,
     };
-    onsale_prices::policy::read(text, &context, &[], onsale_api::timestamp::parse)
-        .map(|(policy, ..)| policy)
+    onsale_prices::policy::read(text, &context, &[], onsale_api::timestamp::parse).map(|(policy, ..)| policy)
 }
 
 #[rustfmt::skip] // One command a line.
@@ -186,29 +185,14 @@ pub(super) fn all() -> Vec<Service> {
 pub(super) fn promo_codes() -> [Service; 2] {
     let target = || Target::new(TargetKind::Rule, "r");
     [
-        Service::AddCodes {
-            target: target(),
-            codes: [("a1".into(), "A-1".into())].into(),
-        },
-        Service::RemoveCodes {
-            target: target(),
-            keys: Some(vec!["a1".into()]),
-        },
+        Service::AddCodes { target: target(), codes: [("a1".into(), "A-1".into())].into() },
+        Service::RemoveCodes { target: target(), keys: Some(vec!["a1".into()]) },
     ]
 }
 
 pub(super) fn pay_out() -> Service {
-    let tender = onsale_domain::till::Tender {
-        clerk: "a".into(),
-        session: 2,
-        tendered: 4,
-        ..Default::default()
-    };
-    Service::PayOut {
-        order: OrderId(31),
-        amount: 3,
-        tender,
-    }
+    let tender = onsale_domain::till::Tender { clerk: "a".into(), session: 2, tendered: 4, ..Default::default() };
+    Service::PayOut { order: OrderId(31), amount: 3, tender }
 }
 
 /// The refunds by staff, which need log level 3.
@@ -345,31 +329,19 @@ pub(super) fn memberships() -> [Service; 4] {
 }
 
 pub(super) fn holders() -> [Service; 3] {
-    let holdings = vec![onsale_domain::ledger::holders::Holding {
-        organiser: "Opera".into(),
-        ..Default::default()
-    }];
+    let holdings = vec![onsale_domain::ledger::holders::Holding { organiser: "Opera".into(), ..Default::default() }];
     let sellers = std::sync::Arc::new(onsale_domain::sellers::Sellers {
         exceptions: [onsale_domain::ids::PartnerId(9)].into(),
         history: 3,
         map_version: 4,
         ..Default::default()
     });
-    [
-        Service::RecordHolders { holdings },
-        Service::SetSellers { sellers },
-        Service::AdmitLostHold { hold_key: 5 },
-    ]
+    [Service::RecordHolders { holdings }, Service::SetSellers { sellers }, Service::AdmitLostHold { hold_key: 5 }]
 }
 
 pub(super) fn attendance() -> [Service; 2] {
     let (ticket, scan) = (TicketNumber { order: 1, place: 2 }, Some((7, "a".into())));
-    [
-        Service::UndoScan { ticket, scan },
-        Service::CheckOut {
-            tickets: vec![ticket],
-        },
-    ]
+    [Service::UndoScan { ticket, scan }, Service::CheckOut { tickets: vec![ticket] }]
 }
 
 #[rustfmt::skip] // A table.

@@ -35,23 +35,11 @@ fn command_encodings_are_unchanged() {
 fn sale_after_services() -> Sale {
     let (hold, order, list) = (HoldId(2), OrderId(31), List::plain(&[1_000, 500]));
     let purchase = [
-        Command::SetPrices(Arc::new(PriceList {
-            list,
-            source: String::new(),
-        })),
+        Command::SetPrices(Arc::new(PriceList { list, source: String::new() })),
         Command::OpenSale,
         place_hold(hold.0, None),
-        Command::StartPayment {
-            hold,
-            order,
-            provider: charge().provider,
-        },
-        Command::RecordCharge {
-            order,
-            charge: Box::new(charge()),
-            money: Money::new("EUR", 3_000),
-            is_open: false,
-        },
+        Command::StartPayment { hold, order, provider: charge().provider },
+        Command::RecordCharge { order, charge: Box::new(charge()), money: Money::new("EUR", 3_000), is_open: false },
     ];
     let mut commands: Vec<Command<'_>> = all().into_iter().map(Command::from).collect();
     let level = onsale_domain::Feature::Prices.level();
@@ -60,26 +48,13 @@ fn sale_after_services() -> Sale {
     commands.splice(1..1, purchase);
     let join_at = (commands.iter()).position(|command| command.kind() == CommandKind::JoinGroup);
     let join_at = join_at.expect("has a sample");
-    let confirm = Command::ConfirmHold {
-        hold: HoldId(37),
-        order: OrderId(36),
-        payment: charge().reference,
-    };
+    let confirm = Command::ConfirmHold { hold: HoldId(37), order: OrderId(36), payment: charge().reference };
     commands.splice(join_at..join_at, [place_hold(37, None), confirm]);
     let mut sale = sale(level);
     for (hash, command) in (1..).zip(commands) {
-        let request = Request {
-            partner: PartnerId(1),
-            channel: ChannelId(1),
-            key: key(hash),
-            hash,
-            command,
-        };
+        let request = Request { partner: PartnerId(1), channel: ChannelId(1), key: key(hash), hash, command };
         let outcome = sale.apply(START_MS, &request, &mut Vec::new());
-        assert!(
-            matches!(outcome, Outcome::Done(_)),
-            "{request:?}: {outcome:?}"
-        );
+        assert!(matches!(outcome, Outcome::Done(_)), "{request:?}: {outcome:?}");
     }
     sale
 }

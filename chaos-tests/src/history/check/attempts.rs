@@ -48,10 +48,7 @@ impl Item<'_> {
             ItemKind::Read { .. } => "read".to_owned(),
             ItemKind::Final(state) => format!("end of replica {}", state.replica),
         };
-        format!(
-            "revision {} ({kind}, invoked {})",
-            self.revision, self.invoke
-        )
+        format!("revision {} ({kind}, invoked {})", self.revision, self.invoke)
     }
 
     /// Returns the number of revisions that the item consumed.
@@ -78,9 +75,7 @@ impl Item<'_> {
 pub(super) fn revision_count(call: Call, runs: usize) -> u64 {
     let runs = runs as u64;
     match call {
-        Call::Place { .. } | Call::Release { .. } | Call::Confirm { .. } | Call::Cancel { .. } => {
-            runs + 1
-        }
+        Call::Place { .. } | Call::Release { .. } | Call::Confirm { .. } | Call::Cancel { .. } => runs + 1,
         Call::Block | Call::Unblock => runs,
         Call::Extend { .. } | Call::Govern => 1,
         Call::Read { .. } => 0,
@@ -89,10 +84,7 @@ pub(super) fn revision_count(call: Call, runs: usize) -> u64 {
 
 /// Returns the completed calls and those with an unknown outcome. Completed calls are sorted by revision, with each
 /// write before the reads of its revision.
-pub(super) fn group<'a>(
-    ops: &[&'a Op],
-    finals: &[&'a Final],
-) -> Result<(Vec<Item<'a>>, Vec<Pending<'a>>), String> {
+pub(super) fn group<'a>(ops: &[&'a Op], finals: &[&'a Final]) -> Result<(Vec<Item<'a>>, Vec<Pending<'a>>), String> {
     let mut by_key: HashMap<Id, Vec<&'a Op>> = HashMap::new();
     let mut items = Vec::with_capacity(ops.len());
     for op in ops {
@@ -102,10 +94,7 @@ pub(super) fn group<'a>(
                 index: Some(view.index),
                 invoke: op.invoke,
                 returned,
-                kind: ItemKind::Read {
-                    view,
-                    stale: *stale,
-                },
+                kind: ItemKind::Read { view, stale: *stale },
             }),
             (Call::Read { .. }, Outcome::Failed | Outcome::Unknown, _) => {}
             (Call::Read { .. }, ..) | (_, Outcome::Seen(_), _) => {
@@ -156,10 +145,7 @@ enum Merged<'a> {
 fn merge<'a>(attempts: &[&'a Op]) -> Result<Merged<'a>, String> {
     let first = attempts[0];
     if let Some(other) = attempts.iter().find(|op| op.call != first.call) {
-        return Err(format!(
-            "key {}: {:?} and {:?}",
-            first.key, first.call, other.call
-        ));
+        return Err(format!("key {}: {:?} and {:?}", first.key, first.call, other.call));
     }
     let invoke = attempts.iter().map(|op| op.invoke).min().unwrap_or(0);
     let (mut done, mut rejected, mut returned) = (None, None, u64::MAX);
@@ -231,8 +217,7 @@ fn infer_seats<'a>(items: &[Item<'a>], finals: &[&'a Final], unknown: &mut [Pend
     let mut by_hold: HashMap<Id, (&'a [Run], Option<u64>)> = HashMap::new();
     for item in items {
         if let ItemKind::Done { call, done } = &item.kind
-            && let Call::Extend { hold } | Call::Release { hold } | Call::Confirm { hold, .. } =
-                call
+            && let Call::Extend { hold } | Call::Release { hold } | Call::Confirm { hold, .. } = call
         {
             by_hold.insert(*hold, (&done.runs, None));
         }

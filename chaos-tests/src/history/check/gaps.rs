@@ -71,14 +71,7 @@ pub(super) fn explain(
         (Effort::Thorough, _) => &[true],
     };
     for (number, phantoms) in with_phantoms.iter().enumerate() {
-        let mut search = Search {
-            item,
-            pending,
-            phantoms: *phantoms,
-            max_phantoms,
-            tries: 0,
-            paths: Vec::new(),
-        };
+        let mut search = Search { item, pending, phantoms: *phantoms, max_phantoms, tries: 0, paths: Vec::new() };
         search.explore(state, gap, &mut Vec::new());
         *incomplete |= search.is_exhausted();
         if !search.paths.is_empty() {
@@ -93,8 +86,7 @@ pub(super) fn explain(
 /// Counts the calls that may have placed a phantom before `item` returned.
 fn count_phantoms(item: &Item<'_>, pending: &[Pending<'_>]) -> usize {
     let invoked = pending.iter().take_while(|it| it.invoke <= item.returned);
-    let is_phantom =
-        |call: &&Pending<'_>| matches!(call.call, Call::Place { .. }) && call.runs.is_none();
+    let is_phantom = |call: &&Pending<'_>| matches!(call.call, Call::Place { .. }) && call.runs.is_none();
     invoked.filter(is_phantom).count()
 }
 
@@ -155,9 +147,7 @@ fn steps<'a>(
         .next_expiry()
         .filter(move |(deadline_ms, _)| is_due(*deadline_ms))
         .map(|(_, revisions)| (Step::Expire, revisions));
-    let unknown = state
-        .unknown_expiries()
-        .map(|(id, revisions)| (Step::ExpireUnknown(id), revisions));
+    let unknown = state.unknown_expiries().map(|(id, revisions)| (Step::ExpireUnknown(id), revisions));
     let calls = state.open_calls.iter().filter_map(move |at| {
         let call = pending.get(*at)?;
         let revisions = revisions_consumed(state, call)?;
@@ -184,9 +174,7 @@ fn expiries(state: &State, gap: u64) -> Option<Vec<Step>> {
 fn revisions_consumed(state: &State, call: &Pending<'_>) -> Option<u64> {
     let runs = match call.call {
         Call::Place { .. } => call.runs?,
-        Call::Extend { hold } | Call::Release { hold } | Call::Confirm { hold, .. } => {
-            state.runs_of(hold)?
-        }
+        Call::Extend { hold } | Call::Release { hold } | Call::Confirm { hold, .. } => state.runs_of(hold)?,
         Call::Cancel { order } => state.runs_of_order(order)?,
         Call::Govern => &[],
         // The history does not record which seats an unanswered block or unblock concerned.
@@ -195,11 +183,7 @@ fn revisions_consumed(state: &State, call: &Pending<'_>) -> Option<u64> {
     Some(revision_count(call.call, runs.len()))
 }
 
-pub(super) fn apply(
-    state: &mut State,
-    path: &[Step],
-    pending: &[Pending<'_>],
-) -> Result<(), String> {
+pub(super) fn apply(state: &mut State, path: &[Step], pending: &[Pending<'_>]) -> Result<(), String> {
     path.iter().try_for_each(|step| match step {
         Step::Expire => state.expire_next(),
         Step::ExpireUnknown(hold) => state.expire_unknown(*hold),

@@ -9,16 +9,9 @@ pub(super) fn check(items: &[Item<'_>]) -> Result<(), String> {
     // The latest invocation time and the highest log index among the items of lower revisions.
     let (mut invoked, mut index) = (0, 0);
     for group in items.chunk_by(|a, b| a.revision == b.revision) {
-        let changes = group
-            .iter()
-            .filter(|item| item.revision_count() > 0)
-            .count();
+        let changes = group.iter().filter(|item| item.revision_count() > 0).count();
         if changes > 1 {
-            return Err(format!(
-                "{} and {} have the same revision",
-                group[0].name(),
-                group[1].name()
-            ));
+            return Err(format!("{} and {} have the same revision", group[0].name(), group[1].name()));
         }
         for item in group {
             if item.returned < invoked {
@@ -29,10 +22,7 @@ pub(super) fn check(items: &[Item<'_>]) -> Result<(), String> {
                 ));
             }
             if item.index.is_some_and(|at| at < index) {
-                return Err(format!(
-                    "{} has a lower log index than what is before it",
-                    item.name()
-                ));
+                return Err(format!("{} has a lower log index than what is before it", item.name()));
             }
         }
         // No read of this revision may precede the write that created it.

@@ -64,11 +64,7 @@ impl State {
     pub fn new(setup: &Setup, pending: usize) -> State {
         let section = |size: &SectionSize| match size {
             SectionSize::Seats(seats) => Section::Seats(vec![Seat::Free; *seats as usize]),
-            SectionSize::Capacity(capacity) => Section::General {
-                capacity: *capacity,
-                held: 0,
-                sold: 0,
-            },
+            SectionSize::Capacity(capacity) => Section::General { capacity: *capacity, held: 0, sold: 0 },
         };
         State {
             revision: 0,
@@ -88,8 +84,7 @@ impl State {
     pub(crate) fn next_expiry(&self) -> Option<(u64, u64)> {
         let (deadline_ms, id) = self.deadlines.first()?;
         let hold = self.holds.get(id)?;
-        (*deadline_ms < State::DEADLINE_UNKNOWN)
-            .then_some((*deadline_ms, hold.runs.len() as u64 + 1))
+        (*deadline_ms < State::DEADLINE_UNKNOWN).then_some((*deadline_ms, hold.runs.len() as u64 + 1))
     }
 
     /// Returns the width of the expiry of each hold with a known deadline, in order of expiry.
@@ -132,8 +127,7 @@ impl State {
     pub(crate) fn expire_unknown(&mut self, hold: Id) -> Result<(), String> {
         let not_before_ms = self.holds.get(&hold).map_or(0, |hold| hold.not_before_ms);
         self.now_ms = self.now_ms.max(not_before_ms);
-        self.end_hold(hold, HoldEnd::Expired, Seat::Free)
-            .map(|_| ())
+        self.end_hold(hold, HoldEnd::Expired, Seat::Free).map(|_| ())
     }
 
     /// Records that a hold, which was placed now or later, cannot expire within `ttl_ms`.
@@ -201,11 +195,7 @@ impl State {
 
     fn move_seats(&mut self, runs: &[Run], from: Seat, to: Seat) -> Result<(), String> {
         for Run(section, first, count) in runs {
-            let fail = |reason: &str| {
-                Err(format!(
-                    "{count} seats of section {section} from {first} on {reason}"
-                ))
-            };
+            let fail = |reason: &str| Err(format!("{count} seats of section {section} from {first} on {reason}"));
             match self.sections.get_mut(usize::from(*section)) {
                 Some(Section::Seats(seats)) => {
                     let (first, count) = (*first as usize, usize::from(*count));
@@ -217,11 +207,7 @@ impl State {
                     }
                     moved.fill(to);
                 }
-                Some(Section::General {
-                    capacity,
-                    held,
-                    sold,
-                }) => {
+                Some(Section::General { capacity, held, sold }) => {
                     let count = u32::from(*count);
                     for (state, places) in [(Seat::Held, &mut *held), (Seat::Sold, &mut *sold)] {
                         if from == state {
@@ -257,14 +243,8 @@ impl State {
                 self.move_seats(&done.runs, Seat::Free, Seat::Held)?;
                 self.hold_ends.remove(&hold);
                 self.deadlines.insert((done.deadline_ms, hold));
-                self.holds.insert(
-                    hold,
-                    Hold {
-                        deadline_ms: done.deadline_ms,
-                        not_before_ms: 0,
-                        runs: done.runs.clone(),
-                    },
-                );
+                self.holds
+                    .insert(hold, Hold { deadline_ms: done.deadline_ms, not_before_ms: 0, runs: done.runs.clone() });
                 self.revision += done.runs.len() as u64 + 1;
             }
             Call::Extend { hold } => {
@@ -329,27 +309,18 @@ impl State {
         // An item reports the revision after it. One of width 3 that reports 10 must find the model at 7.
         if self.revision + item.revision_count() != item.revision {
             let before = item.revision - item.revision_count().min(item.revision);
-            return Err(format!(
-                "no known call leads from revision {} to {before}",
-                self.revision
-            ));
+            return Err(format!("no known call leads from revision {} to {before}", self.revision));
         }
         if let Some(at_ms) = item.at_ms() {
             if at_ms < self.now_ms {
-                return Err(format!(
-                    "log time goes back from {} to {at_ms}",
-                    self.now_ms
-                ));
+                return Err(format!("log time goes back from {} to {at_ms}", self.now_ms));
             }
             self.now_ms = at_ms;
         }
         if let Some((deadline_ms, id)) = self.deadlines.first()
             && *deadline_ms <= self.now_ms
         {
-            return Err(format!(
-                "hold {id} outlives its deadline {deadline_ms} at {}",
-                self.now_ms
-            ));
+            return Err(format!("hold {id} outlives its deadline {deadline_ms} at {}", self.now_ms));
         }
         match &item.kind {
             ItemKind::Done { call, done } => self.apply(*call, done),
@@ -388,13 +359,7 @@ impl State {
             Reason::OrderCancelled => matches!(self.orders.get(&order), Some((_, false))),
             Reason::Other { .. } => true,
         };
-        if is_justified {
-            Ok(())
-        } else {
-            Err(format!(
-                "wrongly rejected: {reason:?}, hold ended: {cause:?}"
-            ))
-        }
+        if is_justified { Ok(()) } else { Err(format!("wrongly rejected: {reason:?}, hold ended: {cause:?}")) }
     }
 
     fn check_read(&self, view: &SeatView) -> Result<(), String> {
@@ -418,11 +383,7 @@ impl State {
                 }
             }
         }
-        let kinds = [
-            (Seat::Held, &view.held),
-            (Seat::Sold, &view.sold),
-            (Seat::Blocked, &view.blocked),
-        ];
+        let kinds = [(Seat::Held, &view.held), (Seat::Sold, &view.sold), (Seat::Blocked, &view.blocked)];
         for ((state, runs), expected) in kinds.into_iter().zip(expected) {
             let mut shown = 0;
             // Phantoms may hold seats in addition to the known ones.
@@ -445,9 +406,7 @@ impl State {
         match self.sections.get(usize::from(section)) {
             Some(Section::Seats(seats)) => {
                 let (first, count) = (first as usize, usize::from(count));
-                seats
-                    .get(first..first + count)
-                    .is_some_and(|seats| seats.iter().all(|seat| *seat == state))
+                seats.get(first..first + count).is_some_and(|seats| seats.iter().all(|seat| *seat == state))
             }
             Some(Section::General { held, sold, .. }) => match state {
                 Seat::Held => u32::from(count) == *held,
@@ -473,8 +432,7 @@ impl State {
         for hold in &state.holds {
             let same = self.holds.get(&hold.hold).is_some_and(|model| {
                 model.runs == hold.runs
-                    && (model.deadline_ms == hold.deadline_ms
-                        || model.deadline_ms == State::DEADLINE_UNKNOWN)
+                    && (model.deadline_ms == hold.deadline_ms || model.deadline_ms == State::DEADLINE_UNKNOWN)
             });
             if !same || hold.deadline_ms <= state.now_ms {
                 return Err(format!("hold {} differs or is overdue", hold.hold));
@@ -491,9 +449,5 @@ impl State {
 }
 
 fn check_seats(expected: &[Run], actual: &[Run]) -> Result<(), String> {
-    if expected == actual {
-        Ok(())
-    } else {
-        Err(format!("the seats are {expected:?}, not {actual:?}"))
-    }
+    if expected == actual { Ok(()) } else { Err(format!("the seats are {expected:?}, not {actual:?}")) }
 }

@@ -106,10 +106,7 @@ impl Crowd {
             return self.add_best(request, 2, 0, 50);
         }
         let section = self.section(false);
-        request.lines.push(HoldLine::General {
-            section,
-            quantity: self.rng.random_range(1..=5),
-        });
+        request.lines.push(HoldLine::General { section, quantity: self.rng.random_range(1..=5) });
     }
 
     fn add_chosen(&mut self, request: &mut HoldRequest) {
@@ -117,9 +114,7 @@ impl Crowd {
             return self.add_standing(request);
         }
         let chosen = self.chosen_seats(4);
-        request.lines.push(HoldLine::Seats {
-            count: chosen.len() as u16,
-        });
+        request.lines.push(HoldLine::Seats { count: chosen.len() as u16 });
         request.seats.extend(chosen);
     }
 
@@ -135,19 +130,11 @@ impl Crowd {
         };
         let first = self.rng.random_range(0..within.max(1));
         let count = self.rng.random_range(1..=max);
-        let mut chosen: Vec<SeatRef> = (first..first + count)
-            .filter(|seat| *seat < seats.max(1))
-            .map(|seat| SeatRef { section, seat })
-            .collect();
+        let mut chosen: Vec<SeatRef> =
+            (first..first + count).filter(|seat| *seat < seats.max(1)).map(|seat| SeatRef { section, seat }).collect();
         match self.rng.random_range(0..60) {
-            0 => chosen.push(SeatRef {
-                section,
-                seat: first,
-            }),
-            1 => chosen.push(SeatRef {
-                section: self.rng.random_range(0..5),
-                seat: self.rng.random_range(0..80),
-            }),
+            0 => chosen.push(SeatRef { section, seat: first }),
+            1 => chosen.push(SeatRef { section: self.rng.random_range(0..5), seat: self.rng.random_range(0..80) }),
             _ => {}
         }
         chosen
@@ -170,10 +157,7 @@ impl Crowd {
         match self.rng.random_range(0..4) {
             0 => request.lines.clear(),
             1 => request.lines.push(HoldLine::Seats { count: 2 }),
-            2 => request.lines.push(HoldLine::General {
-                section: 0,
-                quantity: 0,
-            }),
+            2 => request.lines.push(HoldLine::General { section: 0, quantity: 0 }),
             _ => request.sections.push(0),
         }
     }

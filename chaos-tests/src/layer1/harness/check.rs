@@ -115,26 +115,12 @@ pub(super) fn full(sale: &Sale, reference: &Reference) -> Result<(), Violation> 
 fn check_seats(planes: Option<&SectionPlanes>, section: &Section) -> Result<(), Violation> {
     match (planes, section) {
         (
-            Some(SectionPlanes::General {
-                capacity,
-                held,
-                sold,
-            }),
-            Section::General {
-                capacity: places,
-                held: model_held,
-                sold: model_sold,
-            },
+            Some(SectionPlanes::General { capacity, held, sold }),
+            Section::General { capacity: places, held: model_held, sold: model_sold },
         ) if (capacity, held, sold) == (places, model_held, model_sold) => Ok(()),
-        (
-            Some(SectionPlanes::Seated {
-                seats: count,
-                held,
-                sold,
-                blocked,
-            }),
-            Section::Seats(seats),
-        ) if seats.len() == *count as usize => {
+        (Some(SectionPlanes::Seated { seats: count, held, sold, blocked }), Section::Seats(seats))
+            if seats.len() == *count as usize =>
+        {
             for (at, seat) in seats.iter().enumerate() {
                 let bit = |plane: &[u64]| plane[at / 64] >> (at % 64) & 1 == 1;
                 let actual = [bit(held), bit(sold), bit(blocked)];
@@ -150,10 +136,7 @@ fn check_seats(planes: Option<&SectionPlanes>, section: &Section) -> Result<(), 
 }
 
 /// Checks that exactly the acknowledged orders exist, each in its last acknowledged state.
-pub(super) fn acknowledged_orders(
-    sale: &Sale,
-    acknowledged: &HashMap<u128, bool>,
-) -> Result<(), Violation> {
+pub(super) fn acknowledged_orders(sale: &Sale, acknowledged: &HashMap<u128, bool>) -> Result<(), Violation> {
     if sale.counts().orders != acknowledged.len() {
         return Err("the orders differ from the acknowledged ones".to_owned());
     }

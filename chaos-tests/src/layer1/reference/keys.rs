@@ -46,35 +46,24 @@ impl Keys {
             return reject(Rejection::KeyMissing);
         }
         if let Some((hash, outcome)) = self.outcomes.get(&(call.partner, call.key)) {
-            return if *hash == call.hash {
-                Some(outcome.clone())
-            } else {
-                reject(Rejection::KeyReused)
-            };
+            return if *hash == call.hash { Some(outcome.clone()) } else { reject(Rejection::KeyReused) };
         }
         if key_time_ms(call.key) > now_ms + AHEAD_MAX_MS && !accepts_future_key {
             return reject(Rejection::KeyFromFuture);
         }
         let watermark_ms = self.watermarks.get(&call.partner);
-        if watermark_ms.is_some_and(|watermark_ms| key_time_ms(call.key) <= *watermark_ms)
-            && !accepts_old_key
-        {
+        if watermark_ms.is_some_and(|watermark_ms| key_time_ms(call.key) <= *watermark_ms) && !accepts_old_key {
             return reject(Rejection::KeyExpired);
         }
         None
     }
 
     pub fn record(&mut self, call: &Call, now_ms: u64, outcome: &Outcome) {
-        self.outcomes
-            .insert((call.partner, call.key), (call.hash, outcome.clone()));
+        self.outcomes.insert((call.partner, call.key), (call.hash, outcome.clone()));
         if matches!(outcome, Outcome::Done(_)) {
             // A key from the future is kept until its own time is old too.
             let made_at_ms = key_time_ms(call.key);
-            let from_ms = if made_at_ms > now_ms + AHEAD_MAX_MS {
-                made_at_ms
-            } else {
-                now_ms
-            };
+            let from_ms = if made_at_ms > now_ms + AHEAD_MAX_MS { made_at_ms } else { now_ms };
             self.successes.push_back((from_ms, call.partner, call.key));
         }
     }

@@ -36,12 +36,7 @@ impl Reference {
     fn channel(&self, channel: u16) -> ChannelRules {
         let mut channels = self.rules.channels.iter();
         let listed = channels.find(|rules| rules.channel.0 == channel);
-        listed.copied().unwrap_or(ChannelRules {
-            channel: ChannelId(channel),
-            floor: 0,
-            cap: u32::MAX,
-            hold_ttl_ms: 0,
-        })
+        listed.copied().unwrap_or(ChannelRules { channel: ChannelId(channel), floor: 0, cap: u32::MAX, hold_ttl_ms: 0 })
     }
 
     /// Returns a hold's lifetime: the requested one, else the channel's, else the sale's. Zero means not set.
@@ -62,20 +57,9 @@ impl Reference {
     ) -> Result<(), Rejection> {
         let is_per_partner = self.has(Feature::BuyersPerPartner);
         let is_anonymous = is_per_partner && buyer == 0;
-        let partners = if is_per_partner && !self.rules.shared_buyers {
-            partner..=partner
-        } else {
-            0..=u32::MAX
-        };
-        let counted = self
-            .usage
-            .buyers
-            .range((buyer, *partners.start())..=(buyer, *partners.end()));
-        let already = if is_anonymous {
-            0
-        } else {
-            counted.map(|(_, seats)| seats).sum()
-        };
+        let partners = if is_per_partner && !self.rules.shared_buyers { partner..=partner } else { 0..=u32::MAX };
+        let counted = self.usage.buyers.range((buyer, *partners.start())..=(buyer, *partners.end()));
+        let already = if is_anonymous { 0 } else { counted.map(|(_, seats)| seats).sum() };
         let limit = self.rules.buyer_limit;
         if limit > 0 && already + quantity > limit {
             return Err(Rejection::LimitPerBuyer { limit, already });
@@ -104,11 +88,7 @@ impl Reference {
         };
         // There is no need to count beyond the requested number.
         let left = (1..=quantity).take_while(|more| fits(*more)).count() as u32;
-        if left == quantity {
-            Ok(())
-        } else {
-            Err(Rejection::ChannelQuota { left })
-        }
+        if left == quantity { Ok(()) } else { Err(Rejection::ChannelQuota { left }) }
     }
 
     /// Recounts all seats, and returns whether the running totals are correct.
@@ -118,11 +98,7 @@ impl Reference {
             counted.add((hold.buyer, hold.partner), hold.channel, hold.runs.seats());
         }
         for order in self.orders.values().filter(|order| order.paid) {
-            counted.add(
-                (order.buyer, order.partner),
-                order.channel,
-                order.runs.seats(),
-            );
+            counted.add((order.buyer, order.partner), order.channel, order.runs.seats());
         }
         let mut used = self.usage.clone();
         used.buyers.retain(|_, seats| *seats > 0);
@@ -139,9 +115,8 @@ impl Reference {
     pub(super) fn set_rules(&mut self, rules: &SaleRules) -> Result<Outcome, Rejection> {
         let seats: u64 = self.totals.iter().map(|seats| u64::from(*seats)).sum();
         let floors: u64 = rules.channels.iter().map(|it| u64::from(it.floor)).sum();
-        let is_invalid = |channel: &ChannelRules| {
-            channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_lifetime_max_ms
-        };
+        let is_invalid =
+            |channel: &ChannelRules| channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_lifetime_max_ms;
         let is_sorted = rules.channels.is_sorted_by(|a, b| a.channel < b.channel);
         if rules.hold_ttl_ms == 0
             || rules.hold_ttl_ms > rules.hold_lifetime_max_ms
@@ -152,15 +127,8 @@ impl Reference {
         {
             return Err(Rejection::RulesInvalid);
         }
-        let test_mode = if self.has(Feature::LeavingTestMode) {
-            self.rules.test_mode
-        } else {
-            rules.test_mode
-        };
-        self.rules = SaleRules {
-            test_mode,
-            ..rules.clone()
-        };
+        let test_mode = if self.has(Feature::LeavingTestMode) { self.rules.test_mode } else { rules.test_mode };
+        self.rules = SaleRules { test_mode, ..rules.clone() };
         self.revision += 1;
         Ok(self.done(0, SeatRuns::default()))
     }

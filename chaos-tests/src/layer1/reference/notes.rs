@@ -16,11 +16,7 @@ pub(super) struct Notes {
 }
 
 impl Reference {
-    pub(super) fn block_for(
-        &mut self,
-        purpose: &str,
-        seats: &[SeatRef],
-    ) -> Result<Outcome, Rejection> {
+    pub(super) fn block_for(&mut self, purpose: &str, seats: &[SeatRef]) -> Result<Outcome, Rejection> {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
         }
@@ -65,10 +61,7 @@ impl Reference {
     pub(crate) fn has_notes(&self, note: &str, purposes: &[Purpose]) -> bool {
         let blocked = purposes.iter().flat_map(|purpose| {
             let seats = purpose.seats.iter().flat_map(|run| {
-                (run.first..run.first + u32::from(run.count)).map(|seat| SeatRef {
-                    section: run.section,
-                    seat,
-                })
+                (run.first..run.first + u32::from(run.count)).map(|seat| SeatRef { section: run.section, seat })
             });
             seats.map(|seat| (seat, purpose.name.clone()))
         });

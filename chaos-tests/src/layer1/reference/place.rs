@@ -19,11 +19,7 @@ struct Picked {
 }
 
 impl Reference {
-    pub(super) fn place_hold(
-        &mut self,
-        call: &Call,
-        request: &HoldRequest,
-    ) -> Result<Outcome, Rejection> {
+    pub(super) fn place_hold(&mut self, call: &Call, request: &HoldRequest) -> Result<Outcome, Rejection> {
         if self.phase != Phase::Open {
             return Err(Rejection::NotOnSale { phase: self.phase });
         }
@@ -38,9 +34,7 @@ impl Reference {
         let ttl_ms = self.ttl_ms(call.channel, request.ttl_ms);
         let lifetime_max_ms = u64::from(self.rules.hold_lifetime_max_ms);
         if ttl_ms > lifetime_max_ms {
-            return Err(Rejection::ExtensionTooLong {
-                latest_deadline_ms: self.now_ms + lifetime_max_ms,
-            });
+            return Err(Rejection::ExtensionTooLong { latest_deadline_ms: self.now_ms + lifetime_max_ms });
         }
         self.sorted_seats(&request.seats)?;
         for section in &request.sections {
@@ -62,8 +56,7 @@ impl Reference {
         self.move_seats(&runs, State::Free, State::Held);
         self.revision += 1;
         let deadline_ms = self.now_ms + ttl_ms;
-        self.usage
-            .add((request.buyer, call.partner), call.channel, total);
+        self.usage.add((request.buyer, call.partner), call.channel, total);
         self.deadlines.insert((deadline_ms, request.hold));
         let hold = Hold {
             buyer: request.buyer,
@@ -80,9 +73,7 @@ impl Reference {
     fn check_kind(&self, section: u16, seated: bool) -> Result<(), Rejection> {
         match self.sections.get(usize::from(section)) {
             None => Err(Rejection::UnknownSection { section }),
-            Some(it) if matches!(it, Section::Seats(_)) != seated => {
-                Err(Rejection::WrongSectionKind { section })
-            }
+            Some(it) if matches!(it, Section::Seats(_)) != seated => Err(Rejection::WrongSectionKind { section }),
             Some(_) => Ok(()),
         }
     }
@@ -104,20 +95,10 @@ impl Reference {
                 HoldLine::General { section, quantity } => {
                     self.pick_general(*section, *quantity, picked)?;
                 }
-                HoldLine::BestAvailable {
-                    quantity,
-                    category,
-                    section_count,
-                    accessible,
-                    split,
-                } => {
+                HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
                     let (allowed, rest) = sections.split_at(usize::from(*section_count));
                     sections = rest;
-                    let filter = Filter {
-                        accessible: *accessible,
-                        category: *category,
-                        sections: allowed,
-                    };
+                    let filter = Filter { accessible: *accessible, category: *category, sections: allowed };
                     let split = split.then(|| self.splits[number].clone());
                     self.pick_best(usize::from(*quantity), &filter, split, picked)?;
                 }
@@ -165,18 +146,8 @@ impl Reference {
         }
     }
 
-    fn pick_general(
-        &mut self,
-        section: u16,
-        quantity: u16,
-        picked: &mut Picked,
-    ) -> Result<(), Rejection> {
-        let Section::General {
-            capacity,
-            held,
-            sold,
-        } = &mut self.sections[usize::from(section)]
-        else {
+    fn pick_general(&mut self, section: u16, quantity: u16, picked: &mut Picked) -> Result<(), Rejection> {
+        let Section::General { capacity, held, sold } = &mut self.sections[usize::from(section)] else {
             return Err(Rejection::WrongSectionKind { section });
         };
         let (free, held) = (*capacity - *held - *sold, *held);
@@ -184,11 +155,7 @@ impl Reference {
             return Err(self.sold_out(free, held));
         }
         *sold += u32::from(quantity);
-        picked.general.push(SeatRun {
-            section,
-            count: quantity,
-            first: 0,
-        });
+        picked.general.push(SeatRun { section, count: quantity, first: 0 });
         Ok(())
     }
 
@@ -197,11 +164,7 @@ impl Reference {
             0 => 0,
             _ => self.deadlines.first().map_or(0, |(at_ms, _)| *at_ms),
         };
-        Rejection::SoldOut {
-            free,
-            held,
-            next_deadline_ms,
-        }
+        Rejection::SoldOut { free, held, next_deadline_ms }
     }
 
     fn take(&mut self, section: usize, first: usize, count: usize, picked: &mut Picked) {
@@ -210,10 +173,7 @@ impl Reference {
         };
         for (at, seat) in seats.iter_mut().enumerate().skip(first).take(count) {
             seat.state = State::Sold;
-            picked.seats.push(SeatRef {
-                section: section as u16,
-                seat: at as u32,
-            });
+            picked.seats.push(SeatRef { section: section as u16, seat: at as u32 });
         }
     }
 
@@ -225,9 +185,7 @@ impl Reference {
         split: Option<SeatRuns>,
         picked: &mut Picked,
     ) -> Result<(), Rejection> {
-        if let Some((section, first)) =
-            seating::best_for_party(&self.sections, filter, quantity, self.level)
-        {
+        if let Some((section, first)) = seating::best_for_party(&self.sections, filter, quantity, self.level) {
             self.take(section, first, quantity, picked);
             return Ok(());
         }
@@ -243,13 +201,8 @@ impl Reference {
             let longest = runs.iter().map(|(_, len)| *len).max().unwrap_or(0) as u16;
             return Err(Rejection::NotEnoughAdjacent { longest, free });
         };
-        let seats = split
-            .iter()
-            .flat_map(SeatRuns::as_slice)
-            .flat_map(|run| self.places(run));
-        let chosen = Vec::from_iter(
-            seats.filter(|it| !self.is_general(it.section) && !picked.seats.contains(it)),
-        );
+        let seats = split.iter().flat_map(SeatRuns::as_slice).flat_map(|run| self.places(run));
+        let chosen = Vec::from_iter(seats.filter(|it| !self.is_general(it.section) && !picked.seats.contains(it)));
         if self.has(Feature::NearbySplits)
             && seating::is_valid_split(&self.sections, filter, (section, &sizes), &chosen)
         {
@@ -260,12 +213,7 @@ impl Reference {
         }
         // If all groups fit into one section, search only that section.
         let only = section.map(|section| [section as u16]);
-        let narrowed = Filter {
-            sections: only
-                .as_ref()
-                .map_or(filter.sections, |only| only.as_slice()),
-            ..*filter
-        };
+        let narrowed = Filter { sections: only.as_ref().map_or(filter.sections, |only| only.as_slice()), ..*filter };
         for size in sizes {
             if let Some((section, first)) = seating::best(&self.sections, &narrowed, size) {
                 self.take(section, first, size, picked);
@@ -284,11 +232,7 @@ fn total_quantity(request: &HoldRequest) -> Option<u32> {
                 chosen += usize::from(*count);
                 *count
             }
-            HoldLine::BestAvailable {
-                quantity,
-                section_count,
-                ..
-            } => {
+            HoldLine::BestAvailable { quantity, section_count, .. } => {
                 sections += usize::from(*section_count);
                 *quantity
             }
@@ -299,8 +243,7 @@ fn total_quantity(request: &HoldRequest) -> Option<u32> {
         }
         total += u32::from(quantity);
     }
-    (total > 0 && chosen == request.seats.len() && sections == request.sections.len())
-        .then_some(total)
+    (total > 0 && chosen == request.seats.len() && sections == request.sections.len()).then_some(total)
 }
 
 /// Merges general-admission runs into one per section.

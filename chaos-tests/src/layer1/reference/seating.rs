@@ -48,9 +48,7 @@ impl Section {
 
     pub(super) fn count(&self, state: State) -> u32 {
         match (self, state) {
-            (Section::Seats(seats), _) => {
-                seats.iter().filter(|seat| seat.state == state).count() as u32
-            }
+            (Section::Seats(seats), _) => seats.iter().filter(|seat| seat.state == state).count() as u32,
             (Section::General { held, sold, .. }, State::Free) => self.seats() - held - sold,
             (Section::General { held, .. }, State::Held) => *held,
             (Section::General { sold, .. }, State::Sold) => *sold,
@@ -106,26 +104,14 @@ impl Section {
 
 pub(super) fn sections(venue: &Venue) -> Vec<Section> {
     let section = |plan: &SectionPlan| match plan {
-        SectionPlan::General { capacity, .. } => Section::General {
-            capacity: *capacity,
-            held: 0,
-            sold: 0,
-        },
-        SectionPlan::Seated {
-            focal_x,
-            focal_y,
-            rows,
-        } => {
+        SectionPlan::General { capacity, .. } => Section::General { capacity: *capacity, held: 0, sold: 0 },
+        SectionPlan::Seated { focal_x, focal_y, rows } => {
             let row = |row: &[SeatPlan]| {
-                let mut seats: Vec<Seat> = row
-                    .iter()
-                    .map(|plan| seat(plan, (*focal_x, *focal_y)))
-                    .collect();
+                let mut seats: Vec<Seat> = row.iter().map(|plan| seat(plan, (*focal_x, *focal_y))).collect();
                 for at in 0..seats.len() {
                     seats[at].adjoins_next &= at + 1 < row.len();
                     seats[at].joins_next &= seats.get(at + 1).is_some_and(|next| {
-                        next.category == seats[at].category
-                            && next.accessible == seats[at].accessible
+                        next.category == seats[at].category && next.accessible == seats[at].accessible
                     });
                 }
                 seats
@@ -204,11 +190,7 @@ fn each_free_run<'s>(seats: &'s [Seat], mut visit: impl FnMut(usize, &'s [Seat])
 }
 
 /// Returns the section and first seat of the best window of `count` seats.
-pub(super) fn best(
-    sections: &[Section],
-    filter: &Filter<'_>,
-    count: usize,
-) -> Option<(usize, usize)> {
+pub(super) fn best(sections: &[Section], filter: &Filter<'_>, count: usize) -> Option<(usize, usize)> {
     // The lowest `score` so far. Tuples compare in order, which gives the priorities in the module comment.
     let mut best: Option<(u32, u64, u32, u16, usize, usize)> = None;
     for (section, seats) in filter.seats(sections) {
@@ -286,11 +268,7 @@ pub(super) fn split(runs: &[(usize, usize)], count: usize) -> Option<(Option<usi
     let mut scopes: Vec<(Option<usize>, Vec<usize>)> = Vec::new();
     for (section, _) in runs {
         if scopes.iter().all(|(scope, _)| *scope != Some(*section)) {
-            let mut lens: Vec<usize> = runs
-                .iter()
-                .filter(|(other, _)| other == section)
-                .map(|(_, len)| *len)
-                .collect();
+            let mut lens: Vec<usize> = runs.iter().filter(|(other, _)| other == section).map(|(_, len)| *len).collect();
             lens.sort_by(|a, b| b.cmp(a));
             scopes.push((Some(*section), lens));
         }
@@ -319,9 +297,7 @@ pub(super) fn split(runs: &[(usize, usize)], count: usize) -> Option<(Option<usi
 
 /// Returns whether the venue has any seat of the requested kind, in whatever state.
 pub(super) fn has_match(sections: &[Section], filter: &Filter<'_>) -> bool {
-    filter
-        .seats(sections)
-        .any(|(_, seats)| seats.iter().any(|seat| filter.matches(seat)))
+    filter.seats(sections).any(|(_, seats)| seats.iter().any(|seat| filter.matches(seat)))
 }
 
 /// Returns the best `count` adjacent seats at a log level. From `CompanionSeats` on, a wheelchair user's party of up to
@@ -339,26 +315,16 @@ pub(super) fn best_for_party(
     let (mut limit, mut candidates) = (usize::MAX, Vec::new());
     for (section, seats) in filter.seats(sections) {
         for (first, party) in seats.windows(count).enumerate() {
-            let (last, wheelchairs) = (
-                first + count - 1,
-                party.iter().filter(|it| it.wheelchair).count(),
-            );
+            let (last, wheelchairs) = (first + count - 1, party.iter().filter(|it| it.wheelchair).count());
             if marked == Some((section, first)) {
                 limit = wheelchairs;
             }
             let is_usable = |it: &Seat| it.state == State::Free && filter.allows_category(it);
-            if wheelchairs > 0
-                && party.iter().all(is_usable)
-                && party[..count - 1].iter().all(|it| it.adjoins_next)
-            {
+            if wheelchairs > 0 && party.iter().all(is_usable) && party[..count - 1].iter().all(|it| it.adjoins_next) {
                 // A wheelchair place beside the party loses its companion seat.
                 let before = first.checked_sub(1).filter(|at| seats[*at].joins_next);
-                let beside = before
-                    .into_iter()
-                    .chain(seats[last].joins_next.then_some(last + 1));
-                let stranded = beside
-                    .filter(|at| seats[*at].wheelchair && seats[*at].state == State::Free)
-                    .count();
+                let beside = before.into_iter().chain(seats[last].joins_next.then_some(last + 1));
+                let stranded = beside.filter(|at| seats[*at].wheelchair && seats[*at].state == State::Free).count();
                 let ordinary = party.iter().filter(|it| !it.accessible).count();
                 let weight: u64 = party.iter().map(|it| it.weight).sum();
                 candidates.push((wheelchairs, stranded, ordinary, weight, section, first));
@@ -366,9 +332,7 @@ pub(super) fn best_for_party(
         }
     }
     let better = candidates.into_iter().filter(|it| it.0 < limit).min();
-    better
-        .map(|(.., section, first)| (section, first))
-        .or(marked)
+    better.map(|(.., section, first)| (section, first)).or(marked)
 }
 
 /// Returns whether these sorted seats are a valid way to seat a party for which `split` has planned the section and the
@@ -380,12 +344,8 @@ pub(super) fn is_valid_split(
     chosen: &[SeatRef],
 ) -> bool {
     let seat = |it: &SeatRef| {
-        let (_, seats) = filter
-            .seats(sections)
-            .find(|(number, _)| *number == usize::from(it.section))?;
-        seats
-            .get(it.seat as usize)
-            .filter(|seat| seat.state == State::Free && filter.matches(seat))
+        let (_, seats) = filter.seats(sections).find(|(number, _)| *number == usize::from(it.section))?;
+        seats.get(it.seat as usize).filter(|seat| seat.state == State::Free && filter.matches(seat))
     };
     let are_joined = |a: &SeatRef, b: &SeatRef| {
         a.section == b.section && a.seat + 1 == b.seat && seat(a).is_some_and(|it| it.joins_next)

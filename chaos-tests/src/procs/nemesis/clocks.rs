@@ -45,10 +45,7 @@ impl Harness {
 fn fetch_date(address: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(READ_TIMEOUT))?;
-    write!(
-        stream,
-        "GET /healthz HTTP/1.1\r\nhost: node\r\nconnection: close\r\n\r\n"
-    )?;
+    write!(stream, "GET /healthz HTTP/1.1\r\nhost: node\r\nconnection: close\r\n\r\n")?;
     let mut response = String::new();
     stream.read_to_string(&mut response)?;
     let date = response.lines().find_map(|line| {

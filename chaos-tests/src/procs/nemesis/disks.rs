@@ -64,11 +64,7 @@ impl Harness {
         let index = active.nodes[0];
         let device = self.cluster.disk(index)?.device()?;
         let limits = &self.cluster.nodes[index].limits;
-        limits.set(
-            Controller::Blkio,
-            WRITE_IOPS,
-            &format!("{device} {WRITES_PER_S}"),
-        )?;
+        limits.set(Controller::Blkio, WRITE_IOPS, &format!("{device} {WRITES_PER_S}"))?;
         self.write_count(index)
     }
 

@@ -32,8 +32,7 @@ impl Harness {
             }
             _ => {}
         }
-        cuts.into_iter()
-            .try_for_each(|(from, to)| network.cut(from, to))
+        cuts.into_iter().try_for_each(|(from, to)| network.cut(from, to))
     }
 
     /// Returns the `(from, to)` pairs of nodes whose packets the fault drops.
@@ -44,13 +43,9 @@ impl Harness {
         let reaches: Box<dyn Fn(usize, usize) -> bool> = match active.kind {
             // The nodes are shuffled, so the leader may be on either side.
             Kind::PartitionHalves => Box::new(move |a, b| (a < count / 2) == (b < count / 2)),
-            Kind::PartitionRing => {
-                Box::new(move |a, b| (a + 1) % count == b || (b + 1) % count == a)
-            }
+            Kind::PartitionRing => Box::new(move |a, b| (a + 1) % count == b || (b + 1) % count == a),
             // One node reaches all others, and is the only link between the two sides.
-            Kind::PartitionBridge => {
-                Box::new(move |a, b| a == 0 || b == 0 || (a <= count / 2) == (b <= count / 2))
-            }
+            Kind::PartitionBridge => Box::new(move |a, b| a == 0 || b == 0 || (a <= count / 2) == (b <= count / 2)),
             Kind::LeaderIsolated | Kind::PartitionOneWay => {
                 return Ok(self.single_node_cuts(active));
             }
@@ -112,24 +107,11 @@ impl Harness {
         let seed = self.rng.random();
         let delay = Duration::from_millis(self.rng.random_range(5..=20));
         let impairment = match active.kind {
-            Kind::Delay => Impairment {
-                delay,
-                jitter: delay / 2,
-                ..Impairment::default()
-            },
-            Kind::Duplicate => Impairment {
-                duplicate_percent: 30,
-                ..Impairment::default()
-            },
-            _ => Impairment {
-                delay: delay / 4,
-                reorder_percent: 20,
-                ..Impairment::default()
-            },
+            Kind::Delay => Impairment { delay, jitter: delay / 2, ..Impairment::default() },
+            Kind::Duplicate => Impairment { duplicate_percent: 30, ..Impairment::default() },
+            _ => Impairment { delay: delay / 4, reorder_percent: 20, ..Impairment::default() },
         };
-        self.cluster
-            .network()?
-            .start_relay(active.nodes[0], impairment, seed)
+        self.cluster.network()?.start_relay(active.nodes[0], impairment, seed)
     }
 
     pub(super) fn restore_link(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
@@ -143,9 +125,7 @@ impl Harness {
     }
 
     pub(super) fn limit_bandwidth(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
-        self.cluster
-            .network()?
-            .limit_bandwidth(active.nodes[0], KBIT_PER_S, QUEUE_LATENCY)
+        self.cluster.network()?.limit_bandwidth(active.nodes[0], KBIT_PER_S, QUEUE_LATENCY)
     }
 
     pub(super) fn unlimit_bandwidth(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {

@@ -51,8 +51,7 @@ impl Harness {
         let recorder = self.shop.recorder();
         // End the period 50 ms ago, because a gap is known only once a later write has been acknowledged.
         if let Some(gap) = recorder.longest_gap_ns(from, recorder.now_ns() - 50_000_000) {
-            self.outages
-                .push((Kind::LeaderTransfer, Duration::from_nanos(gap)));
+            self.outages.push((Kind::LeaderTransfer, Duration::from_nanos(gap)));
         }
         Ok(())
     }
@@ -118,9 +117,7 @@ impl Harness {
         self.shop.context().connections.include_all();
         self.wait("the replaced node votes in all its groups", |_| {
             let groups = api.groups()?;
-            let mut groups = groups
-                .iter()
-                .filter(|group| group.replicas.contains(&id) || group.group_id == 0);
+            let mut groups = groups.iter().filter(|group| group.replicas.contains(&id) || group.group_id == 0);
             Ok(groups.all(|group| is_voter(group, id)))
         })?;
         self.replacements.push(Replacement {
@@ -136,17 +133,12 @@ impl Harness {
         let index = self.cluster.join()?;
         let id = index as u64 + 1;
         let api = self.cluster.api_of(&self.healthy());
-        self.wait("the new node is known", |_| {
-            Ok(api.nodes()?.iter().any(|node| node.node_id == id))
-        })?;
+        self.wait("the new node is known", |_| Ok(api.nodes()?.iter().any(|node| node.node_id == id)))?;
         api.promote(id)?;
-        self.shop
-            .add_node(&self.cluster.partner_addresses()[index])?;
+        self.shop.add_node(&self.cluster.partner_addresses()[index])?;
         self.wait("the new node is known to all as active", |_| {
             let nodes = api.nodes()?;
-            Ok(nodes
-                .iter()
-                .any(|node| node.node_id == id && node.state == "active"))
+            Ok(nodes.iter().any(|node| node.node_id == id && node.state == "active"))
         })
     }
 

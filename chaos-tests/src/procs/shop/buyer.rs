@@ -52,9 +52,7 @@ pub(crate) async fn buy(context: &ShopContext, number: u32, seed: u64) {
             0 => {
                 let index = buyer.rng.random_range(0..context.connections.count());
                 let stale = buyer.rng.random_bool(0.3);
-                context
-                    .read_seats(index, sale, number, stale, READ_TIMEOUT)
-                    .await;
+                context.read_seats(index, sale, number, stale, READ_TIMEOUT).await;
             }
             1..=3 if buyer.orders.len() > 2 => buyer.cancel().await,
             _ => buyer.purchase(sale).await,
@@ -72,13 +70,8 @@ impl Buyer<'_> {
         let hold = Id(self.next_id());
         let (lines, chosen) = self.random_lines();
         let ttl_s = self.rng.random_range(3..30);
-        let place = WriteRequest {
-            key: hold.0,
-            lines,
-            seats: chosen,
-            ttl_s,
-            ..self.request(sale, Call::Place { hold })
-        };
+        let place =
+            WriteRequest { key: hold.0, lines, seats: chosen, ttl_s, ..self.request(sale, Call::Place { hold }) };
         let seats = match self.send(&place).await {
             FinalOutcome::Done(done) => done.runs,
             // The hold may exist, so release it.
@@ -99,11 +92,8 @@ impl Buyer<'_> {
             }
             2 => return,
             3 => {
-                let extend = WriteRequest {
-                    seats: Some(seats.clone()),
-                    ttl_s,
-                    ..self.request(sale, Call::Extend { hold })
-                };
+                let extend =
+                    WriteRequest { seats: Some(seats.clone()), ttl_s, ..self.request(sale, Call::Extend { hold }) };
                 self.send(&extend).await;
             }
             _ => {}
@@ -136,49 +126,28 @@ impl Buyer<'_> {
     }
 
     async fn send(&mut self, request: &WriteRequest) -> FinalOutcome {
-        self.context
-            .execute(&mut self.rng, request, RetryPolicy::BUYER)
-            .await
+        self.context.execute(&mut self.rng, request, RetryPolicy::BUYER).await
     }
 
     fn request(&mut self, sale: u64, call: Call) -> WriteRequest {
-        WriteRequest {
-            sale,
-            client: self.number,
-            key: self.next_id(),
-            call,
-            lines: Vec::new(),
-            seats: None,
-            ttl_s: 0,
-        }
+        WriteRequest { sale, client: self.number, key: self.next_id(), call, lines: Vec::new(), seats: None, ttl_s: 0 }
     }
 
     /// Returns random hold lines, and their seats if those are known in advance.
     fn random_lines(&mut self) -> (Vec<pb::HoldLine>, Option<Vec<Run>>) {
         use pb::hold_line::Line;
-        let line = |line| {
-            vec![pb::HoldLine {
-                line: Some(line),
-                ..Default::default()
-            }]
-        };
+        let line = |line| vec![pb::HoldLine { line: Some(line), ..Default::default() }];
         match self.rng.random_range(0..10) {
             0..=5 => (best_available(self.rng.random_range(1..=4)), None),
             6..=7 => {
                 let quantity = self.rng.random_range(1..=3);
-                let general = Line::GeneralAdmission(pb::GeneralAdmission {
-                    section: STANDING.into(),
-                    quantity,
-                });
+                let general = Line::GeneralAdmission(pb::GeneralAdmission { section: STANDING.into(), quantity });
                 (line(general), Some(vec![Run(STANDING, 0, quantity as u16)]))
             }
             _ => {
                 let seat = self.rng.random_range(0..CONTESTED_SEATS);
                 let seats = Line::Seats(pb::ChosenSeats {
-                    seats: vec![pb::SeatRef {
-                        section: SEATED.into(),
-                        seat,
-                    }],
+                    seats: vec![pb::SeatRef { section: SEATED.into(), seat }],
                     ..Default::default()
                 });
                 (line(seats), Some(vec![Run(SEATED, seat, 1)]))
@@ -195,8 +164,5 @@ pub(crate) fn best_available(quantity: u32) -> Vec<pb::HoldLine> {
         sections: vec![SEATED.into()],
         ..pb::BestAvailable::default()
     };
-    vec![pb::HoldLine {
-        line: Some(pb::hold_line::Line::BestAvailable(best)),
-        ..Default::default()
-    }]
+    vec![pb::HoldLine { line: Some(pb::hold_line::Line::BestAvailable(best)), ..Default::default() }]
 }

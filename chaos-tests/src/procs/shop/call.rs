@@ -50,34 +50,21 @@ pub(crate) struct RetryPolicy {
 }
 
 impl RetryPolicy {
-    pub(crate) const BUYER: RetryPolicy = RetryPolicy {
-        timeout: Duration::from_millis(1_000),
-        pause_max: Duration::from_millis(60),
-    };
+    pub(crate) const BUYER: RetryPolicy =
+        RetryPolicy { timeout: Duration::from_millis(1_000), pause_max: Duration::from_millis(60) };
 }
 
 /// Extra time for a response after the call's deadline, which the server counts from when it receives the call.
 const GRACE: Duration = Duration::from_millis(200);
 /// Rejections that the sale may return without storing them under the idempotency key.
-const UNRECORDED_REJECTIONS: [&str; 6] = [
-    "SOLD_OUT",
-    "SEAT_TAKEN",
-    "SEAT_BLOCKED",
-    "NOT_ENOUGH_ADJACENT",
-    "NOT_ON_SALE",
-    "KEY_EXPIRED",
-];
+const UNRECORDED_REJECTIONS: [&str; 6] =
+    ["SOLD_OUT", "SEAT_TAKEN", "SEAT_BLOCKED", "NOT_ENOUGH_ADJACENT", "NOT_ON_SALE", "KEY_EXPIRED"];
 /// The minimum time before a gateway resends a call by itself.
 const RESEND_DELAY: Duration = Duration::from_millis(20);
 
 impl ShopContext {
     /// Tries the nodes in turn until the outcome is certain, or further retries are useless or too late.
-    pub(crate) async fn execute(
-        &self,
-        rng: &mut StdRng,
-        write: &WriteRequest,
-        policy: RetryPolicy,
-    ) -> FinalOutcome {
+    pub(crate) async fn execute(&self, rng: &mut StdRng, write: &WriteRequest, policy: RetryPolicy) -> FinalOutcome {
         let first = rng.random_range(0..self.connections.count());
         let mut uncertain = false;
         let mut result = FinalOutcome::Failed;
@@ -88,9 +75,7 @@ impl ShopContext {
             }
             let is_retry = uncertain || attempt > 1;
             let index = first + attempt as usize - 1;
-            let (outcome, is_final) = self
-                .attempt(index, write, policy.timeout, is_retry, uncertain)
-                .await;
+            let (outcome, is_final) = self.attempt(index, write, policy.timeout, is_retry, uncertain).await;
             self.record_attempts(attempt);
             match outcome {
                 Outcome::Unknown if is_final => return FinalOutcome::Unknown,
@@ -127,23 +112,17 @@ impl ShopContext {
         let result = call.await;
         let result = result.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer")));
         // The log index identifies the entry that executed the call only if the call cannot have been sent twice.
-        let sent_once =
-            !is_retry && !had_faults && !self.has_faults() && started.elapsed() < RESEND_DELAY;
+        let sent_once = !is_retry && !had_faults && !self.has_faults() && started.elapsed() < RESEND_DELAY;
         let mut is_final = false;
         let mut outcome = match result {
             Ok(done) => Outcome::Done(done),
             Err(status) => {
                 let node = index % self.connections.count() + 1;
-                self.recorder
-                    .set_last_error(format!("node {node}: {status}"));
+                self.recorder.set_last_error(format!("node {node}: {status}"));
                 let name = reason(&status).unwrap_or_default();
                 // This rejection is not stored, so an earlier attempt may still have a different outcome.
                 is_final = uncertain && UNRECORDED_REJECTIONS.contains(&name.as_str());
-                if is_final {
-                    Outcome::Unknown
-                } else {
-                    classify(&status)
-                }
+                if is_final { Outcome::Unknown } else { classify(&status) }
             }
         };
         if !sent_once {
@@ -175,12 +154,7 @@ impl ShopContext {
         (outcome, is_final)
     }
 
-    async fn send(
-        &self,
-        index: usize,
-        write: &WriteRequest,
-        timeout: Duration,
-    ) -> Result<Done, Status> {
+    async fn send(&self, index: usize, write: &WriteRequest, timeout: Duration) -> Result<Done, Status> {
         let mut sales = SalesServiceClient::new(self.connections.get(index));
         let event_id = write.sale;
         let idempotency_key = id(write.key);
@@ -215,18 +189,11 @@ impl ShopContext {
                 };
                 let request = self.connections.request(body, timeout);
                 let reply = sales.extend_hold(request).await?.into_inner();
-                Done {
-                    deadline_ms: reply.deadline_ms,
-                    ..done(reply.log_index, reply.revision, known_seats())
-                }
+                Done { deadline_ms: reply.deadline_ms, ..done(reply.log_index, reply.revision, known_seats()) }
             }
             Call::Release { hold } => {
-                let body = pb::ReleaseHoldRequest {
-                    event_id,
-                    idempotency_key,
-                    hold_id: id(hold.0),
-                    ..Default::default()
-                };
+                let body =
+                    pb::ReleaseHoldRequest { event_id, idempotency_key, hold_id: id(hold.0), ..Default::default() };
                 let request = self.connections.request(body, timeout);
                 let reply = sales.release_hold(request).await?.into_inner();
                 done(reply.log_index, reply.revision, runs(&reply.seats))
@@ -245,12 +212,8 @@ impl ShopContext {
                 done(reply.log_index, reply.revision, runs(&reply.seats))
             }
             Call::Cancel { order } => {
-                let body = pb::CancelOrderRequest {
-                    event_id,
-                    idempotency_key,
-                    order_id: id(order.0),
-                    ..Default::default()
-                };
+                let body =
+                    pb::CancelOrderRequest { event_id, idempotency_key, order_id: id(order.0), ..Default::default() };
                 let request = self.connections.request(body, timeout);
                 let reply = sales.cancel_order(request).await?.into_inner();
                 done(reply.log_index, reply.revision, runs(&reply.seats))
@@ -262,18 +225,8 @@ impl ShopContext {
     }
 
     /// Reads the state of all seats of a sale, and records the result.
-    pub(crate) async fn read_seats(
-        &self,
-        index: usize,
-        sale: u64,
-        client: u32,
-        stale: bool,
-        timeout: Duration,
-    ) {
-        let body = pb::GetSeatsRequest {
-            event_id: sale,
-            linearizable: !stale,
-        };
+    pub(crate) async fn read_seats(&self, index: usize, sale: u64, client: u32, stale: bool, timeout: Duration) {
+        let body = pb::GetSeatsRequest { event_id: sale, linearizable: !stale };
         let invoke = self.recorder.now_ns();
         let mut seats = SeatsServiceClient::new(self.connections.get(index));
         let reply = seats.get_seats(self.connections.request(body, timeout));
@@ -302,11 +255,7 @@ impl ShopContext {
         order: Id,
         timeout: Duration,
     ) -> Result<Option<(bool, Vec<Run>)>, Status> {
-        let body = pb::GetOrderRequest {
-            event_id: sale,
-            order_id: id(order.0),
-            name_seats: false,
-        };
+        let body = pb::GetOrderRequest { event_id: sale, order_id: id(order.0), name_seats: false };
         let mut sales = SalesServiceClient::new(self.connections.get(index));
         let read = sales.get_order(self.connections.request(body, timeout));
         let read = tokio::time::timeout(timeout + GRACE, read).await;
@@ -323,12 +272,7 @@ impl ShopContext {
 }
 
 fn done(index: u64, revision: u64, runs: Vec<Run>) -> Done {
-    Done {
-        index,
-        revision,
-        runs,
-        ..Done::default()
-    }
+    Done { index, revision, runs, ..Done::default() }
 }
 
 /// Derives a call's outcome from its error. A status without details comes from the transport, and proves nothing.
@@ -338,9 +282,8 @@ fn classify(status: &Status) -> Outcome {
     };
     match name.as_str() {
         "UNKNOWN_OUTCOME" => Outcome::Unknown,
-        "BAD_REQUEST" | "UNKNOWN_EVENT" | "BUSY" | "NO_LEADER" | "DEADLINE_PASSED"
-        | "SALE_FROZEN" | "FORBIDDEN" | "DISK_FULL" | "SHUTTING_DOWN" | "RATE_LIMITED"
-        | "API_KEY_MISSING" | "API_KEY_INVALID" => Outcome::Failed,
+        "BAD_REQUEST" | "UNKNOWN_EVENT" | "BUSY" | "NO_LEADER" | "DEADLINE_PASSED" | "SALE_FROZEN" | "FORBIDDEN"
+        | "DISK_FULL" | "SHUTTING_DOWN" | "RATE_LIMITED" | "API_KEY_MISSING" | "API_KEY_INVALID" => Outcome::Failed,
         _ if status.code() == Code::Unknown => Outcome::Unknown,
         _ => parse_rejection(status, name),
     }
@@ -354,10 +297,7 @@ fn parse_rejection(status: &Status, name: String) -> Outcome {
         text.and_then(|text| text.parse().ok()).unwrap_or(0)
     };
     let reason = match name.as_str() {
-        "SEAT_TAKEN" => Reason::SeatTaken {
-            section: number("section") as u16,
-            seat: number("seat") as u32,
-        },
+        "SEAT_TAKEN" => Reason::SeatTaken { section: number("section") as u16, seat: number("seat") as u32 },
         "HOLD_ID_IN_USE" => Reason::HoldInUse,
         "HOLD_RELEASED" => Reason::HoldReleased,
         "HOLD_EXPIRED" => Reason::HoldExpired,
@@ -368,12 +308,7 @@ fn parse_rejection(status: &Status, name: String) -> Outcome {
         "ORDER_CANCELLED" => Reason::OrderCancelled,
         _ => Reason::Other { name },
     };
-    Outcome::Rejected(Rejected {
-        index: number("log_index"),
-        revision: number("revision"),
-        at_ms: None,
-        reason,
-    })
+    Outcome::Rejected(Rejected { index: number("log_index"), revision: number("revision"), at_ms: None, reason })
 }
 
 fn reason(status: &Status) -> Option<String> {
@@ -381,11 +316,7 @@ fn reason(status: &Status) -> Option<String> {
 }
 
 fn parse_seats(reply: &pb::GetSeatsResponse) -> SeatView {
-    let mut view = SeatView {
-        index: reply.applied_index,
-        revision: reply.revision,
-        ..SeatView::default()
-    };
+    let mut view = SeatView { index: reply.applied_index, revision: reply.revision, ..SeatView::default() };
     for section in &reply.sections {
         let number = section.section as u16;
         let places = [

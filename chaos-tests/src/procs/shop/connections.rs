@@ -35,9 +35,7 @@ impl Connections {
     pub fn add(&self, address: &str) -> Result<(), BoxError> {
         let channel = channel(address)?;
         let channels = self.channels.write();
-        channels
-            .unwrap_or_else(PoisonError::into_inner)
-            .push(channel);
+        channels.unwrap_or_else(PoisonError::into_inner).push(channel);
         Ok(())
     }
 

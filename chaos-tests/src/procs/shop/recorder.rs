@@ -32,11 +32,7 @@ pub struct AckedOrder {
 
 impl Recorder {
     pub fn new() -> Recorder {
-        Recorder {
-            started: Instant::now(),
-            state: Mutex::default(),
-            write_count: AtomicU64::new(0),
-        }
+        Recorder { started: Instant::now(), state: Mutex::default(), write_count: AtomicU64::new(0) }
     }
 
     pub(crate) fn now_ns(&self) -> u64 {
@@ -56,10 +52,7 @@ impl Recorder {
                 self.write_count.fetch_add(1, Ordering::Relaxed);
             }
             if let Call::Confirm { order, .. } = op.call {
-                let acked = AckedOrder {
-                    seats: done.runs.clone(),
-                    cancel_tried: false,
-                };
+                let acked = AckedOrder { seats: done.runs.clone(), cancel_tried: false };
                 state.orders.entry((op.sale, order)).or_insert(acked);
             }
         }
@@ -102,10 +95,7 @@ impl Recorder {
             return None;
         }
         let pairs = times.windows(2);
-        pairs
-            .filter(|pair| pair[1] >= from && pair[0] <= to)
-            .map(|pair| pair[1] - pair[0])
-            .max()
+        pairs.filter(|pair| pair[1] >= from && pair[0] <= to).map(|pair| pair[1] - pair[0]).max()
     }
 
     /// Returns the latency, including retries, of each successful hold that was first requested at `from` or later.

@@ -13,35 +13,19 @@ pub(crate) const GENERATORS: &[Generator] = &[(4, buy_later)];
 fn buy_later(d: &Draw<'_>) -> Option<()> {
     let d = &d.at(DATES[2])?;
     let (order, hold) = (d.order()?, HoldId(d.id()));
-    let cart = Box::new(cart(SeatRun {
-        section: ADD_ON,
-        ..standing(d.pick([1, 1, 2])?)
-    }));
+    let cart = Box::new(cart(SeatRun { section: ADD_ON, ..standing(d.pick([1, 1, 2])?) }));
     d.send(if d.one_in(2) {
         Service::HoldForOrder { order, hold, cart }
     } else {
-        Service::HoldAddOns {
-            order,
-            hold,
-            buyer: BuyerId(hold.0),
-            lines: cart.lines,
-            options: Box::new(d.options()),
-        }
+        Service::HoldAddOns { order, hold, buyer: BuyerId(hold.0), lines: cart.lines, options: Box::new(d.options()) }
     })?;
     if d.one_in(3) {
-        d.send(Command::StartPayment {
-            hold,
-            order: OrderId(d.id()),
-            provider: provider(),
-        })?;
+        d.send(Command::StartPayment { hold, order: OrderId(d.id()), provider: provider() })?;
     } else {
         d.confirm(hold)?;
     }
     if d.one_in(3) {
-        d.send(Service::TakeBack {
-            order,
-            places: d.places(),
-        })?;
+        d.send(Service::TakeBack { order, places: d.places() })?;
     }
     Some(())
 }

@@ -26,15 +26,9 @@ fn buy_basket(d: &Draw<'_>) -> Option<()> {
     for event in events {
         let date = d.at(event)?;
         if is_transfer && date.sale.policy().bank_transfer.is_none() {
-            let bank_transfer = Some(BankTransferPolicy {
-                within_ms: 5_000,
-                ..BankTransferPolicy::default()
-            });
+            let bank_transfer = Some(BankTransferPolicy { within_ms: 5_000, ..BankTransferPolicy::default() });
             date.send(Service::SetPolicyWithOptions {
-                policy: Arc::new(Policy {
-                    bank_transfer,
-                    ..Policy::clone(date.sale.policy())
-                }),
+                policy: Arc::new(Policy { bank_transfer, ..Policy::clone(date.sale.policy()) }),
                 options: Arc::new(date.sale.options().clone()),
             })?;
         }
@@ -47,52 +41,24 @@ fn buy_basket(d: &Draw<'_>) -> Option<()> {
             holders: Vec::new(),
             group: 0,
         })?;
-        let by_card = d
-            .one_in(3)
-            .then(|| gift_cards::reserve(&date, hold, order, 500));
-        parts.push(BasketPart {
-            event,
-            hold,
-            total: cost(date.sale, seats)? - by_card.flatten().map_or(0, |_| 500),
-        });
+        let by_card = d.one_in(3).then(|| gift_cards::reserve(&date, hold, order, 500));
+        parts.push(BasketPart { event, hold, total: cost(date.sale, seats)? - by_card.flatten().map_or(0, |_| 500) });
     }
-    let basket = Arc::new(Basket {
-        order,
-        partner: PARTNER,
-        currency: *b"EUR",
-        is_test: d.sale.rules().test_mode,
-        parts,
-    });
-    let provider = if is_transfer {
-        word(Payment::BANK_TRANSFER)
-    } else {
-        provider()
-    };
+    let basket =
+        Arc::new(Basket { order, partner: PARTNER, currency: *b"EUR", is_test: d.sale.rules().test_mode, parts });
+    let provider = if is_transfer { word(Payment::BANK_TRANSFER) } else { provider() };
     for part in basket.parts.iter().rev() {
         let (event, basket) = (part.event, Arc::clone(&basket));
-        d.at(event)?.send(Service::PayBasket {
-            event,
-            basket,
-            provider,
-        })?;
+        d.at(event)?.send(Service::PayBasket { event, basket, provider })?;
     }
     if d.one_in(5) {
         let part = d.pick(&basket.parts)?;
-        d.at(part.event)?
-            .send(Command::ReleaseHold { hold: part.hold })?;
+        d.at(part.event)?.send(Command::ReleaseHold { hold: part.hold })?;
     }
     // Some buyers never pay.
     if d.one_in(6) {
         return Some(());
     }
-    let charge = Box::new(ChargeName {
-        provider,
-        reference: reference(),
-    });
-    d.send(Command::RecordCharge {
-        order,
-        charge,
-        money: basket.total(),
-        is_open: false,
-    })
+    let charge = Box::new(ChargeName { provider, reference: reference() });
+    d.send(Command::RecordCharge { order, charge, money: basket.total(), is_open: false })
 }

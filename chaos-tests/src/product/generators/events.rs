@@ -24,11 +24,7 @@ pub(crate) const GENERATORS: &[Generator] = &[
     (8, |d| rehearse(&d.at(REHEARSAL)?)),
 ];
 
-const LIMITS: AdmissionLimits = AdmissionLimits {
-    per_minute: Some(600),
-    max_active: None,
-    hold_ms: 60_000,
-};
+const LIMITS: AdmissionLimits = AdmissionLimits { per_minute: Some(600), max_active: None, hold_ms: 60_000 };
 
 #[rustfmt::skip] // A table.
 fn change_settings(d: &Draw<'_>) -> Option<()> {
@@ -51,26 +47,18 @@ fn change_settings(d: &Draw<'_>) -> Option<()> {
 
 /// Excludes the partner for a moment, while its other work is under way.
 fn exclude_partner(d: &Draw<'_>) -> Option<()> {
-    let sellers = std::sync::Arc::new(onsale_domain::sellers::Sellers {
-        exceptions: [PARTNER].into(),
-        ..Default::default()
-    });
+    let sellers =
+        std::sync::Arc::new(onsale_domain::sellers::Sellers { exceptions: [PARTNER].into(), ..Default::default() });
     d.send(Service::SetSellers { sellers })?;
     d.send(Service::AdmitLostHold { hold_key: 5 })?;
-    d.send(Service::SetSellers {
-        sellers: Default::default(),
-    })
+    d.send(Service::SetSellers { sellers: Default::default() })
 }
 
 fn record_holder(d: &Draw<'_>) -> Option<()> {
     let holdings = vec![Holding {
         provider: provider(),
         organiser: d.pick(["", "Opera", "Club"])?.into(),
-        fee: d.one_in(2).then_some(PlatformFee {
-            basis_points: 250,
-            fixed: 30,
-            step: 1,
-        }),
+        fee: d.one_in(2).then_some(PlatformFee { basis_points: 250, fixed: 30, step: 1 }),
         is_override: d.one_in(4),
         ..Holding::default()
     }];
@@ -100,10 +88,7 @@ fn change_phase(d: &Draw<'_>) -> Option<()> {
     match d.below(12) {
         0 => d.send(Command::CloseSale),
         1 => d.send(Service::CancelEvent),
-        2..5 => d.send(Service::PostponeEvent {
-            starts_at_ms: STARTS_MS + 1_000,
-            answer_until_ms: STARTS_MS,
-        }),
+        2..5 => d.send(Service::PostponeEvent { starts_at_ms: STARTS_MS + 1_000, answer_until_ms: STARTS_MS }),
         _ => d.send(Command::PauseSale).and(d.send(Command::ResumeSale)),
     }
 }
@@ -142,16 +127,9 @@ fn open_room(d: &Draw<'_>) -> Option<()> {
         pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: LIMITS,
-        lanes: vec![LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        }],
+        lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     })))?;
-    d.send(Command::MoveRoom {
-        lobby_at_ms,
-        open_at_ms,
-    })
+    d.send(Command::MoveRoom { lobby_at_ms, open_at_ms })
 }
 
 fn buy_after_waiting(d: &Draw<'_>, visitor: VisitorId) -> Option<()> {
@@ -161,10 +139,7 @@ fn buy_after_waiting(d: &Draw<'_>, visitor: VisitorId) -> Option<()> {
     }
     let (hold, up_to) = (HoldId(d.id()), room.visitor_counts().joined + 1);
     d.send(Command::ReleaseVisitors { up_to })?;
-    let token = d.one_in(2).then_some(Token {
-        ends_ms: d.now_ms + 60_000,
-        tickets: 4,
-    });
+    let token = d.one_in(2).then_some(Token { ends_ms: d.now_ms + 60_000, tickets: 4 });
     d.send(Command::PlaceHold(PlaceHold {
         hold,
         buyer: BuyerId(token.map_or(visitor.0, |_| hold.0)),

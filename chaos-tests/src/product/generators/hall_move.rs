@@ -18,16 +18,8 @@ fn move_to_hall(d: &Draw<'_>) -> Option<()> {
     let mut map = current_map(d)?;
     let first = map.sections.len() as u16;
     // The other generators sell the first two sections, so most moves leave those alone.
-    let lowest = if d.sale.orders_placed() > 5 && d.one_in(3) {
-        0
-    } else {
-        ADD_ON
-    };
-    for old in (lowest..first)
-        .rev()
-        .filter(|it| *it != ADD_ON)
-        .map(usize::from)
-    {
+    let lowest = if d.sale.orders_placed() > 5 && d.one_in(3) { 0 } else { ADD_ON };
+    for old in (lowest..first).rev().filter(|it| *it != ADD_ON).map(usize::from) {
         let mut new = map.sections[old].clone();
         if !std::mem::replace(&mut map.sections[old].retired, true) {
             new.capacity = new.capacity.div_ceil(1 + d.below(2));
@@ -35,39 +27,19 @@ fn move_to_hall(d: &Draw<'_>) -> Option<()> {
         }
     }
     map.sections.get(usize::from(first))?;
-    let mut moves = TicketMoves {
-        request: d.id(),
-        allows_worse: d.one_in(2),
-        ..TicketMoves::default()
-    };
-    let order = d
-        .pick(0..d.sale.orders_placed())
-        .and_then(|it| d.sale.nth_order(it));
+    let mut moves = TicketMoves { request: d.id(), allows_worse: d.one_in(2), ..TicketMoves::default() };
+    let order = d.pick(0..d.sale.orders_placed()).and_then(|it| d.sale.nth_order(it));
     if let Some(ticket) = order.and_then(|it| d.sale.tickets(it).ok()?.pop()) {
-        let to = SeatRef {
-            section: first,
-            seat: 0,
-        };
-        moves.assigned.push(Assignment {
-            party: ticket.order.0,
-            from: ticket.place,
-            to,
-        });
+        let to = SeatRef { section: first, seat: 0 };
+        moves.assigned.push(Assignment { party: ticket.order.0, from: ticket.place, to });
     }
     let announcement = &mut moves.announcement;
-    announcement.replaces = d
-        .sale
-        .extensions()
-        .directory_entry
-        .as_ref()
-        .map_or(0, |it| it.version);
+    announcement.replaces = d.sale.extensions().directory_entry.as_ref().map_or(0, |it| it.version);
     announcement.schedule = d.sale.after_sale_header().schedule.unwrap_or_default();
     announcement.schedule.starts_at_ms = Some(STARTS_MS);
     announcement.schedule.refund_until_ms = STARTS_MS;
     announcement.schedule.moves += 1;
     let mut revision = revision_to(d, map)?;
     revision.moves = Some(moves);
-    d.send(Service::RevisePlan {
-        revision: Arc::new(revision),
-    })
+    d.send(Service::RevisePlan { revision: Arc::new(revision) })
 }

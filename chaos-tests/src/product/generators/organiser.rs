@@ -53,15 +53,9 @@ pub(crate) fn run_admin_tasks(d: &Draw<'_>) -> Option<()> {
         }
     }
     let (d, organiser) = d.organiser()?;
-    let query = ListOffers {
-        series: None,
-        with_members: false,
-    };
+    let query = ListOffers { series: None, with_members: false };
     if query.run(organiser).events.is_none() {
-        d.send(Service::ListOfferEvents {
-            map_version: d.now_ms,
-            events: DATES.map(|date| (date, SERIES)).into(),
-        })?;
+        d.send(Service::ListOfferEvents { map_version: d.now_ms, events: DATES.map(|date| (date, SERIES)).into() })?;
     }
     Some(())
 }
@@ -89,10 +83,7 @@ fn reschedule(d: &Draw<'_>) -> Option<()> {
     let current = d.sale.extensions().directory_entry.as_ref();
     let new = Box::new(NewSchedule {
         replaces: current.map_or(0, |it| it.version),
-        entry: DirectoryEntry {
-            version: 0,
-            details: Arc::default(),
-        },
+        entry: DirectoryEntry { version: 0, details: Arc::default() },
         schedule: Schedule {
             starts_at_ms: Some(STARTS_MS),
             moves: d.below(2),
@@ -122,15 +113,9 @@ fn change_offer(d: &Draw<'_>) -> Option<()> {
 
 fn use_till(d: &Draw<'_>) -> Option<()> {
     let (d, organiser) = d.organiser()?;
-    let open = organiser
-        .tills
-        .sessions()
-        .filter(|it| it.closing().is_none());
+    let open = organiser.tills.sessions().filter(|it| it.closing().is_none());
     let (id, action) = match d.pick(open) {
-        Some(session) => (
-            session.id,
-            d.pick([Action::Join, Action::MoveCash, Action::Close])?,
-        ),
+        Some(session) => (session.id, d.pick([Action::Join, Action::MoveCash, Action::Close])?),
         None => (d.id(), Action::Open),
     };
     let step = Step {
@@ -151,20 +136,13 @@ fn use_till(d: &Draw<'_>) -> Option<()> {
         steps: vec![step],
     });
     if action == Action::Open && d.one_in(3) {
-        return d.send(Service::AdoptRecords {
-            sessions: vec![change.into()],
-            halls: Vec::new(),
-            is_last: true,
-        });
+        return d.send(Service::AdoptRecords { sessions: vec![change.into()], halls: Vec::new(), is_last: true });
     }
     d.send(Service::AppendToTill { change })
 }
 
 fn count_visits(d: &Draw<'_>) -> Option<()> {
-    let visits = onsale_domain::organiser::visits::Visits {
-        event_views: 3,
-        ..Default::default()
-    };
+    let visits = onsale_domain::organiser::visits::Visits { event_views: 3, ..Default::default() };
     d.organiser()?.0.send(Service::CountVisits {
         shop: PARTNER,
         report: d.below(8).into(),
@@ -174,36 +152,24 @@ fn count_visits(d: &Draw<'_>) -> Option<()> {
 
 fn save_mapping(d: &Draw<'_>) -> Option<()> {
     let layout = if d.one_in(2) { "orders" } else { "statement" };
-    d.organiser()?.0.send(Service::SaveMapping {
-        layout: layout.into(),
-        mapping: "{}".into(),
-    })
+    d.organiser()?.0.send(Service::SaveMapping { layout: layout.into(), mapping: "{}".into() })
 }
 
 fn use_mailing(d: &Draw<'_>) -> Option<()> {
     let (d, organiser) = d.organiser()?;
     let Some(mailing) = d.pick(&organiser.mailings.all).filter(|_| !d.one_in(4)) else {
-        let filter = Filter {
-            reminded_starts_ms: d.one_in(3).then_some(STARTS_MS).into_iter().collect(),
-            ..Filter::default()
-        };
+        let filter =
+            Filter { reminded_starts_ms: d.one_in(3).then_some(STARTS_MS).into_iter().collect(), ..Filter::default() };
         let content = Box::new(Content {
             id: d.id(),
-            audience: Audience::Holders {
-                event: d.pick(DATES)?,
-                series: None,
-                filter,
-            },
+            audience: Audience::Holders { event: d.pick(DATES)?, series: None, filter },
             texts: Vec::new(),
             send_at_ms: 0,
             expected: 1,
         });
         return d.send(Service::CreateMailing { content });
     };
-    let retry = Retry {
-        attempts: 1,
-        due_ms: 0,
-    };
+    let retry = Retry { attempts: 1, due_ms: 0 };
     let progress = Box::new(Progress {
         next: d.one_in(2).then(|| d.id()),
         sent: d.below(3),
@@ -214,19 +180,14 @@ fn use_mailing(d: &Draw<'_>) -> Option<()> {
     d.send(match d.below(4) {
         0 => Service::CancelMailing { id: progress.id },
         1 => Service::ResumeMailing { id: progress.id },
-        2 => Service::CheckMailing {
-            id: progress.id,
-            events: [(d.pick(DATES)?, (None, d.one_in(2)))].into(),
-        },
+        2 => Service::CheckMailing { id: progress.id, events: [(d.pick(DATES)?, (None, d.one_in(2)))].into() },
         _ => Service::RecordMailing { progress },
     })
 }
 
 fn change_hall(d: &Draw<'_>) -> Option<()> {
     let ((d, organiser), id) = (d.organiser()?, "main".to_owned());
-    let version = GetHall { id: id.clone() }
-        .run(organiser)
-        .map_or(0, |it| it.version);
+    let version = GetHall { id: id.clone() }.run(organiser).map_or(0, |it| it.version);
     if version > 0 && d.one_in(2) {
         return d.send(Service::RemoveHall { id });
     }

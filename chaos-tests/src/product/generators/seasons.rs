@@ -18,37 +18,19 @@ fn season_order(d: &Draw<'_>) -> Option<OrderId> {
 
 /// The deadline is so close that it often passes during the purchase.
 fn renew_at_counter(d: &Draw<'_>) -> Option<()> {
-    let (events, run, old) = (
-        some_dates(d),
-        d.single_seat(),
-        season_order(d).unwrap_or(OrderId(d.id())),
-    );
+    let (events, run, old) = (some_dates(d), d.single_seat(), season_order(d).unwrap_or(OrderId(d.id())));
     let period = Period {
         previous: "Last season".into(),
         until_ms: d.now_ms + if d.one_in(3) { 500 } else { 15_000 },
         secret: 7,
     };
-    let (seat, code) = (
-        SeatRef {
-            section: run.section,
-            seat: run.first,
-        },
-        period.code(old),
-    );
+    let (seat, code) = (SeatRef { section: run.section, seat: run.first }, period.code(old));
     let (hold, order) = (HoldId(d.id()), OrderId(d.id()));
     d.intend(Intent::Season(order, events.clone()));
     for event in &events {
         let (date, places) = (d.at(*event)?, vec![(seat, "adult".into())]);
-        date.send(Service::OfferRenewals {
-            period: period.clone(),
-            offers: vec![Offer { order: old, places }],
-        })?;
-        date.send(Service::HoldRenewal {
-            hold,
-            buyer: BuyerId(0),
-            code,
-            cart: Box::new(cart(run)),
-        })?;
+        date.send(Service::OfferRenewals { period: period.clone(), offers: vec![Offer { order: old, places }] })?;
+        date.send(Service::HoldRenewal { hold, buyer: BuyerId(0), code, cart: Box::new(cart(run)) })?;
     }
     let invitation = Invitation {
         period,
@@ -57,41 +39,20 @@ fn renew_at_counter(d: &Draw<'_>) -> Option<()> {
         events: events.iter().copied().filter(|it| *it != d.event).collect(),
         shop_url: String::new(),
     };
-    d.send(Service::InviteRenewals {
-        invitation: invitation.into(),
-        orders: vec![old],
-    })?;
+    d.send(Service::InviteRenewals { invitation: invitation.into(), orders: vec![old] })?;
     if d.one_in(4) {
         return Some(());
     }
-    d.send(Service::SellSeasonAtCounter {
-        hold,
-        order,
-        events,
-        payment: reference(),
-        tender: d.tender(),
-    })
+    d.send(Service::SellSeasonAtCounter { hold, order, events, payment: reference(), tender: d.tender() })
 }
 
 fn change_card(d: &Draw<'_>) -> Option<()> {
     let order = season_order(d)?;
     let place = d.pick(d.sale.tickets(order).ok()?)?.number.place;
-    d.send(Command::SetTicketSecret {
-        secret: [d.event.0 as u8; 32],
-    })?;
+    d.send(Command::SetTicketSecret { secret: [d.event.0 as u8; 32] })?;
     if d.one_in(2) || !d.sale.has(onsale_domain::Feature::SeasonCards) {
         return d.send(Command::ReissueTicket { order, place });
     }
-    let medium = Some(if d.one_in(4) {
-        String::new()
-    } else {
-        format!("{:x}", d.id())
-    });
-    d.send(Service::DescribeTicket {
-        order,
-        place,
-        holder: None,
-        medium,
-        by_staff: true,
-    })
+    let medium = Some(if d.one_in(4) { String::new() } else { format!("{:x}", d.id()) });
+    d.send(Service::DescribeTicket { order, place, holder: None, medium, by_staff: true })
 }

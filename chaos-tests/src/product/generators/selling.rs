@@ -3,8 +3,8 @@
 use onsale_domain::after_sale::{Creditor, Deal};
 use onsale_domain::buyer_limits::{BuyerCheck, Inbox};
 use onsale_domain::command::{
-    ChangeHold, Command, CounterCart, CounterExchange, CounterRefund, HoldLine, MakeDeal, Payer,
-    PaymentNote, RefundTerms, Service, Transfer,
+    ChangeHold, Command, CounterCart, CounterExchange, CounterRefund, HoldLine, MakeDeal, Payer, PaymentNote,
+    RefundTerms, Service, Transfer,
 };
 use onsale_domain::ids::{BuyerId, HoldId, OrderId};
 use onsale_domain::outcome::SeatRuns;
@@ -52,11 +52,7 @@ fn pay_online(d: &Draw<'_>) -> Option<()> {
         holders: d.answers(),
         group: 0,
     })?;
-    d.send(Command::StartPayment {
-        hold,
-        order,
-        provider: provider(),
-    })
+    d.send(Command::StartPayment { hold, order, provider: provider() })
 }
 
 /// Checks out under an inbox that all such buyers share, so that they reach its limit and replace each other.
@@ -78,11 +74,7 @@ fn pay_within_limit(d: &Draw<'_>) -> Option<()> {
         check: d.pick([Unverified, Verified, ReplaceUnpaid])?,
         is_transfer: false,
     })?;
-    d.send(Command::StartPayment {
-        hold,
-        order,
-        provider: provider(),
-    })
+    d.send(Command::StartPayment { hold, order, provider: provider() })
 }
 
 /// Carries out a task that the leader would take to the payment provider.
@@ -137,26 +129,11 @@ fn reverse_charge(d: &Draw<'_>) -> Option<()> {
             kind: OutsideKind::Reversal,
             has_failed: false,
         };
-        return d.send(Service::RecordOutsideRefund {
-            order,
-            charge: charge(),
-            refund,
-        });
+        return d.send(Service::RecordOutsideRefund { order, charge: charge(), refund });
     }
-    for stage in [
-        DisputeStage::Open,
-        d.pick([DisputeStage::Won, DisputeStage::Lost])?,
-    ] {
-        let dispute = Dispute {
-            stage,
-            amount,
-            fee: 150,
-        };
-        d.send(Service::RecordDispute {
-            order,
-            charge: charge(),
-            dispute,
-        })?;
+    for stage in [DisputeStage::Open, d.pick([DisputeStage::Won, DisputeStage::Lost])?] {
+        let dispute = Dispute { stage, amount, fee: 150 };
+        d.send(Service::RecordDispute { order, charge: charge(), dispute })?;
     }
     Some(())
 }
@@ -165,10 +142,7 @@ fn change_hold(d: &Draw<'_>) -> Option<()> {
     let hold = d.place_hold(&d.options())?;
     d.send(Command::ChangeHold(ChangeHold {
         hold,
-        lines: &[HoldLine::General {
-            section: 1,
-            quantity: 3,
-        }],
+        lines: &[HoldLine::General { section: 1, quantity: 3 }],
         seats: &[],
         sections: &[],
         options: Some(&d.options()),
@@ -180,13 +154,8 @@ fn change_hold(d: &Draw<'_>) -> Option<()> {
 }
 
 fn join_group(d: &Draw<'_>) -> Option<()> {
-    let options = PurchaseOptions {
-        tickets: vec![TicketChoice {
-            kind: word("group"),
-            count: 1,
-        }],
-        ..PurchaseOptions::default()
-    };
+    let options =
+        PurchaseOptions { tickets: vec![TicketChoice { kind: word("group"), count: 1 }], ..PurchaseOptions::default() };
     let hold = HoldId(d.id());
     d.hold_seats(hold, standing(1), &options)?;
     let (order, name) = (d.confirm(hold)?, "choir".to_owned());
@@ -195,17 +164,10 @@ fn join_group(d: &Draw<'_>) -> Option<()> {
 
 fn sell_at_counter(d: &Draw<'_>) -> Option<()> {
     let hold = HoldId(d.id());
-    let cart = Box::new(CounterCart {
-        options: d.options(),
-        ..cart(d.seats())
-    });
+    let cart = Box::new(CounterCart { options: d.options(), ..cart(d.seats()) });
     d.send(Service::HoldAtCounter { hold, cart })?;
     if d.one_in(4) {
-        d.send(Service::ReserveHold {
-            hold,
-            until_ms: d.now_ms + 3_000,
-            contact: d.person(),
-        })?;
+        d.send(Service::ReserveHold { hold, until_ms: d.now_ms + 3_000, contact: d.person() })?;
     }
     d.send(Service::SellAtCounter {
         hold,
@@ -250,17 +212,10 @@ fn exchange_at_counter(d: &Draw<'_>) -> Option<()> {
 }
 
 fn pay_debt(d: &Draw<'_>) -> Option<()> {
-    let debts = d
-        .sale
-        .orders()
-        .map(|it| (it.id, d.sale.debt(Creditor::Buyer { order: it.id })));
+    let debts = d.sale.orders().map(|it| (it.id, d.sale.debt(Creditor::Buyer { order: it.id })));
     let (order, amount) = d.pick(debts.filter(|(_, amount)| *amount > 0))?;
     if d.one_in(2) {
-        return d.send(Service::PayOut {
-            order,
-            amount,
-            tender: d.tender(),
-        });
+        return d.send(Service::PayOut { order, amount, tender: d.tender() });
     }
     let debts = vec![(Creditor::Buyer { order }, amount)];
     d.send(Service::SettleDebts { debts })
@@ -269,11 +224,7 @@ fn pay_debt(d: &Draw<'_>) -> Option<()> {
 fn resell(d: &Draw<'_>) -> Option<()> {
     let (offered, price) = (d.ticket()?, 2_500);
     let ticket = offered.number;
-    d.send(Service::OfferTicket {
-        order: offered.order,
-        place: ticket.place,
-        price: Some(price),
-    })?;
+    d.send(Service::OfferTicket { order: offered.order, place: ticket.place, price: Some(price) })?;
     make_deal(d, HoldId(d.id()), Deal::Resale { ticket, price })
 }
 
@@ -281,27 +232,15 @@ fn spend_voucher(d: &Draw<'_>) -> Option<()> {
     let key = d.id();
     d.send(Service::RecordTransfer {
         reference: format!("{key:x}"),
-        transfer: Transfer::VoucherSold {
-            key,
-            provider: None,
-        },
+        transfer: Transfer::VoucherSold { key, provider: None },
         amount: 1_000,
     })?;
     make_deal(d, d.place_hold(&d.options())?, Deal::Voucher { key })
 }
 
 fn make_deal(d: &Draw<'_>, hold: HoldId, deal: Deal) -> Option<()> {
-    let payer = Payer::Partner {
-        reference: reference(),
-        most: 100_000,
-    };
-    let ask = MakeDeal {
-        order: OrderId(d.id()),
-        hold,
-        buyer: BuyerId(hold.0),
-        deal,
-        payer,
-    };
+    let payer = Payer::Partner { reference: reference(), most: 100_000 };
+    let ask = MakeDeal { order: OrderId(d.id()), hold, buyer: BuyerId(hold.0), deal, payer };
     if let Deal::Resale { ticket, .. } = ask.deal {
         d.intend(Intent::Resale(ask.order, d.sale.nth_order(ticket.order)?));
     }

@@ -38,11 +38,7 @@ fn wrong_address(d: &Draw<'_>) -> Option<()> {
     let order = d.pick(orders.filter(|it| d.sale.contact_entry(*it).is_some()))?;
     let replaces = d.sale.contact_entry(order)?.envelope.fingerprint();
     if d.one_in(2) {
-        return d.send(Service::DisownOrder {
-            order,
-            contact: replaces,
-            is_disowned: !d.one_in(4),
-        });
+        return d.send(Service::DisownOrder { order, contact: replaces, is_disowned: !d.one_in(4) });
     }
     let correction = onsale_domain::command::Correction {
         order,

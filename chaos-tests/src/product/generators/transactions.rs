@@ -7,9 +7,7 @@ use onsale_domain::after_sale::{Rebooking, TradeIn};
 use onsale_domain::command::{RebookStep, Service};
 use onsale_domain::exchange::Exchange;
 use onsale_domain::ids::{ChannelId, HoldId, OrderId, SaleId};
-use onsale_domain::import::{
-    ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step,
-};
+use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step};
 use onsale_domain::outcome::SeatRun;
 use onsale_domain::price::PurchaseOptions;
 use onsale_domain::protocol::Finding;
@@ -43,16 +41,8 @@ pub(super) fn some_dates(d: &Draw<'_>) -> Vec<SaleId> {
 fn exchange(old: &Draw<'_>) -> Option<()> {
     let (new, order) = (old.at(some_dates(old)[1])?, old.order()?);
     let (tickets, seats) = (old.sale.tickets(order).ok()?, old.seats());
-    let places = Vec::from_iter(
-        tickets
-            .iter()
-            .map(|it| it.number.place)
-            .take(seats.count.into()),
-    );
-    let seats = SeatRun {
-        count: places.len() as u16,
-        ..seats
-    };
+    let places = Vec::from_iter(tickets.iter().map(|it| it.number.place).take(seats.count.into()));
+    let seats = SeatRun { count: places.len() as u16, ..seats };
     let (price, is_overridden) = (cost(new.sale, seats)?, old.one_in(3));
     // The cart does not exist yet, so estimate `Sale::exchange_cost`. A wrong total aborts the exchange.
     let mut total = price;
@@ -62,10 +52,7 @@ fn exchange(old: &Draw<'_>) -> Option<()> {
         total = (price - basis.goodwill).max(0);
         total -= discount.min(total - basis.worth).max(0);
     }
-    let quote = old
-        .sale
-        .quote_trade_in((order, &places), total, is_overridden, old.now_ms)
-        .ok()?;
+    let quote = old.sale.quote_trade_in((order, &places), total, is_overridden, old.now_ms).ok()?;
     let rebooking = Box::new(Rebooking {
         old_event: old.event,
         contact: Some(old.person()),
@@ -83,32 +70,16 @@ fn exchange(old: &Draw<'_>) -> Option<()> {
             tender: old.tender(),
         },
     });
-    old.intend(Intent::Exchange(
-        old.event,
-        Box::new(rebooking.trade_in.clone()),
-    ));
+    old.intend(Intent::Exchange(old.event, Box::new(rebooking.trade_in.clone())));
 
-    let (hold, cart, price) = (
-        HoldId(old.id()),
-        Box::new(cart(seats)),
-        Money::new("EUR", price),
-    );
+    let (hold, cart, price) = (HoldId(old.id()), Box::new(cart(seats)), Money::new("EUR", price));
     new.send(Service::HoldAtCounter { hold, cart })?;
     if !old.sale.has(Feature::Protocol) {
-        let step = Box::new(RebookStep::Begin {
-            hold,
-            price,
-            payment: reference(),
-            rebooking,
-        });
+        let step = Box::new(RebookStep::Begin { hold, price, payment: reference(), rebooking });
         return new.send(Service::Rebook { step });
     }
     let exchange = Box::new(Exchange::new(&rebooking, hold, PARTNER, price, reference()));
-    new.send(Service::StageExchange {
-        exchange: exchange.clone(),
-        contact: rebooking.contact,
-        holders: Vec::new(),
-    })?;
+    new.send(Service::StageExchange { exchange: exchange.clone(), contact: rebooking.contact, holders: Vec::new() })?;
     let note = old.one_in(2).then(|| old.person());
     old.send(Service::BeginExchange { exchange, note })
 }
@@ -120,29 +91,15 @@ fn buy_season(d: &Draw<'_>) -> Option<()> {
     let mut parts = Vec::new();
     for event in &events {
         let date = d.at(*event)?;
-        let options = if !is_online && d.one_in(3) {
-            date.options()
-        } else {
-            PurchaseOptions::default()
-        };
+        let options = if !is_online && d.one_in(3) { date.options() } else { PurchaseOptions::default() };
         date.hold_seats(hold, seats, &options)?;
         parts.push((*event, cost(date.sale, seats)?));
     }
     if !is_online {
-        return d.send(Service::BuySeason {
-            hold,
-            order,
-            events,
-            payment: reference(),
-        });
+        return d.send(Service::BuySeason { hold, order, events, payment: reference() });
     }
     let total = parts.iter().map(|(_, price)| price).sum();
-    d.send(Service::PaySeason {
-        hold,
-        order,
-        parts,
-        provider: provider(),
-    })?;
+    d.send(Service::PaySeason { hold, order, parts, provider: provider() })?;
     d.record_charge(order, Money::new("EUR", total))
 }
 
@@ -156,17 +113,9 @@ fn cancel_season(d: &Draw<'_>) -> Option<()> {
 fn import(d: &Draw<'_>) -> Option<()> {
     let (id, seat, has_protocol) = (d.id(), d.single_seat(), d.sale.has(Feature::Protocol));
     // Without the protocol, the importing node collects the votes. A script cannot, so it uses only one event.
-    let events = if has_protocol {
-        some_dates(d)
-    } else {
-        vec![d.event]
-    };
+    let events = if has_protocol { some_dates(d) } else { vec![d.event] };
     let (order, is_season) = (OrderId(id), has_protocol && d.one_in(3));
-    d.intend(if is_season {
-        Intent::Season(order, events.clone())
-    } else {
-        Intent::Import(order, events.clone())
-    });
+    d.intend(if is_season { Intent::Season(order, events.clone()) } else { Intent::Import(order, events.clone()) });
     let home = if has_protocol { NO_HOME } else { d.event };
     let mut parts = Vec::new();
     for &event in &events {
@@ -178,42 +127,25 @@ fn import(d: &Draw<'_>) -> Option<()> {
             reference: reference(),
             places: Places::Named { seats: vec![seat] },
             price_version: date.sale.price_list()?.0,
-            tickets: vec![ImportedTicket {
-                kind: 0,
-                price: 1_000,
-                barcode: id as u64,
-            }],
+            tickets: vec![ImportedTicket { kind: 0, price: 1_000, barcode: id as u64 }],
             contact: Some(d.person()),
             is_announced: false,
-            season: if is_season {
-                events.clone()
-            } else {
-                Vec::new()
-            },
+            season: if is_season { events.clone() } else { Vec::new() },
         });
         let items = Arc::new(vec![Item::Order { order: row }]);
         for step in [Step::Begin { event, home }, Step::Stage { batch: 0, items }] {
             date.send(Service::Import { id, step })?;
         }
-        parts.push(StagedPart {
-            event,
-            batches: 1,
-            orders: vec![order],
-        });
+        parts.push(StagedPart { event, batches: 1, orders: vec![order] });
     }
     if !has_protocol {
         let step = Step::Decide { is_committed: true };
         return d.send(Service::Import { id, step });
     }
-    let manifest = Box::new(Manifest {
-        id,
-        parts,
-        card_issuer: None,
-    });
+    let manifest = Box::new(Manifest { id, parts, card_issuer: None });
     d.send(Service::CommitImport { manifest })?;
     // An importing node that gets no answer gives up, in a race with the votes.
-    d.at(d.pick(events).filter(|_| d.one_in(4))?)?
-        .send(Service::AbortImport { id })
+    d.at(d.pick(events).filter(|_| d.one_in(4))?)?.send(Service::AbortImport { id })
 }
 
 fn import_voucher(d: &Draw<'_>) -> Option<()> {
@@ -224,16 +156,8 @@ fn import_voucher(d: &Draw<'_>) -> Option<()> {
     for step in [Step::Begin { event, home }, Step::Stage { batch: 0, items }] {
         d.send(Service::Import { id, step })?;
     }
-    let parts = vec![StagedPart {
-        event,
-        batches: 1,
-        orders: Vec::new(),
-    }];
-    let manifest = Box::new(Manifest {
-        id,
-        parts,
-        card_issuer,
-    });
+    let parts = vec![StagedPart { event, batches: 1, orders: Vec::new() }];
+    let manifest = Box::new(Manifest { id, parts, card_issuer });
     d.send(Service::CommitImport { manifest })
 }
 
@@ -248,17 +172,12 @@ fn undo_import(d: &Draw<'_>) -> Option<()> {
 /// An operator may start the resolver although nothing was lost.
 fn resolve(d: &Draw<'_>) -> Option<()> {
     let actor = d.pick(fixture::actors())?;
-    d.at(actor)?.send(Service::Resolve {
-        epoch: d.now_ms,
-        since_ms: 0,
-    })
+    d.at(actor)?.send(Service::Resolve { epoch: d.now_ms, since_ms: 0 })
 }
 
 /// Leaves the findings that the oracle needs to explain a difference.
 fn dismiss(d: &Draw<'_>) -> Option<()> {
     let found = d.sale.protocol().discrepancies.iter();
-    let serial = d
-        .pick(found.filter(|it| it.finding == Finding::Redone))?
-        .serial;
+    let serial = d.pick(found.filter(|it| it.finding == Finding::Redone))?.serial;
     d.send(Service::DismissDiscrepancy { serial })
 }

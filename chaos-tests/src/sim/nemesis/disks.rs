@@ -20,18 +20,10 @@ impl Nemesis {
         let baseline = self.plan.disk.clone();
         let faults = match kind {
             Kind::SlowDisk => {
-                let max_ms = self
-                    .rng
-                    .random_range(20..=self.plan.timers.election_max / 2);
-                Faults {
-                    sync_ms: Some(5..max_ms + 10),
-                    ..baseline
-                }
+                let max_ms = self.rng.random_range(20..=self.plan.timers.election_max / 2);
+                Faults { sync_ms: Some(5..max_ms + 10), ..baseline }
             }
-            Kind::HungDisk => Faults {
-                hung: true,
-                ..baseline
-            },
+            Kind::HungDisk => Faults { hung: true, ..baseline },
             Kind::WriteError => failing(Call::Write, baseline),
             Kind::ReadError => return self.fail_reads(sim, node),
             Kind::FailedSync => failing(Call::Sync, baseline),
@@ -79,11 +71,7 @@ impl Nemesis {
         let computer = sim.computers[&node].clone();
         let names = computer.snapshot_disk.names();
         let has_snapshot = names.iter().any(|name| name.ends_with(".snap"));
-        let disk = if has_snapshot && self.rng.random_bool(0.5) {
-            &computer.snapshot_disk
-        } else {
-            &computer.log_disk
-        };
+        let disk = if has_snapshot && self.rng.random_bool(0.5) { &computer.snapshot_disk } else { &computer.log_disk };
         disk.set_faults(failing(Call::Read, self.plan.disk.clone()));
         self.may_exit.insert(node);
         let until = sim.elapsed() + Duration::from_millis(self.rng.random_range(100..1_500));
@@ -147,9 +135,7 @@ impl Nemesis {
             return None;
         }
         disk.misdirect(name, intended, actual, length);
-        Some(format!(
-            "{length} sectors at {intended} of {name} stand at {actual}"
-        ))
+        Some(format!("{length} sectors at {intended} of {name} stand at {actual}"))
     }
 
     /// Flips a random bit in the written part of a file.
@@ -158,9 +144,7 @@ impl Nemesis {
         names.retain(|name| name.ends_with(suffix));
         let name = names[..].get(self.rng.random_range(0..names.len().max(1)))?;
         let bytes = disk.bytes(name)?;
-        let written: Vec<usize> = (0..bytes.len())
-            .filter(|index| bytes[*index] != 0)
-            .collect();
+        let written: Vec<usize> = (0..bytes.len()).filter(|index| bytes[*index] != 0).collect();
         let byte = self.choose(&written)?;
         disk.flip(name, byte, self.rng.random_range(0..8));
         Some(format!("byte {byte} of {name}"))
@@ -172,8 +156,5 @@ fn sectors(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 fn failing(call: Call, baseline: Faults) -> Faults {
-    Faults {
-        fail_next: Some(call),
-        ..baseline
-    }
+    Faults { fail_next: Some(call), ..baseline }
 }

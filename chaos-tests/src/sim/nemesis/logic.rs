@@ -53,10 +53,7 @@ pub(super) struct LogicFaults {
 impl LogicFaults {
     /// Returns whether other faults must wait, because a pending check holds only in an otherwise healthy cluster.
     pub(crate) fn excludes_other_faults(&self) -> bool {
-        let is_undetected = self
-            .divergence
-            .as_ref()
-            .is_some_and(Divergence::is_undetected);
+        let is_undetected = self.divergence.as_ref().is_some_and(Divergence::is_undetected);
         is_undetected || self.pills.values().any(|pill| pill.is_only_fault)
     }
 
@@ -111,23 +108,15 @@ impl Nemesis {
         let mut nodes = sim.computers.keys();
         nodes.all(|id| {
             let handle = sim.handle(*id);
-            self.removed.contains(id)
-                || sim.is_up(*id) && handle.is_some_and(|handle| handle.cluster.ready())
+            self.removed.contains(id) || sim.is_up(*id) && handle.is_some_and(|handle| handle.cluster.ready())
         })
     }
 
     /// Submits `NO_OP` through a random node. Returns `None` if no node is up.
-    fn send_no_op(
-        &mut self,
-        sim: &Simulator,
-        sale: u64,
-        key: IdempotencyKey,
-    ) -> Option<Pending<Option<Decision>>> {
+    fn send_no_op(&mut self, sim: &Simulator, sale: u64, key: IdempotencyKey) -> Option<Pending<Option<Decision>>> {
         let node = self.random_node(sim)?;
         let IdempotencyKey(key) = key;
-        let call = sim.spawn_on(node, move |handle| async move {
-            submit(&handle, sale, key, NO_OP).await
-        });
+        let call = sim.spawn_on(node, move |handle| async move { submit(&handle, sale, key, NO_OP).await });
         Some(Pending::new(call, sim))
     }
 }
@@ -140,10 +129,7 @@ struct Pending<T> {
 
 impl<T> Pending<T> {
     fn new(reply: Receiver<T>, sim: &Simulator) -> Pending<T> {
-        Pending {
-            reply,
-            deadline: sim.elapsed() + CALL_TIMEOUT,
-        }
+        Pending { reply, deadline: sim.elapsed() + CALL_TIMEOUT }
     }
 
     /// Returns `None` while the call is pending, and `Some(None)` if it was dropped or timed out.

@@ -21,11 +21,7 @@ impl Nemesis {
         if self.replacement.is_some() || !self.corrupted.is_empty() {
             return None;
         }
-        let node = if self.rng.random_bool(0.5) {
-            FOUNDER
-        } else {
-            self.random_node(sim)?
-        };
+        let node = if self.rng.random_bool(0.5) { FOUNDER } else { self.random_node(sim)? };
         if !sim.is_up(node) || self.removed.contains(&node) {
             return None;
         }
@@ -41,11 +37,7 @@ impl Nemesis {
                 steps
             }
             Kind::EmptyDisk => {
-                vec![
-                    Step::Unmount(node, downtime),
-                    Step::Wait(pause),
-                    Step::Replace(node),
-                ]
+                vec![Step::Unmount(node, downtime), Step::Wait(pause), Step::Replace(node)]
             }
             Kind::NotMounted => {
                 let (unmount, mount) = (Step::Unmount(node, downtime), Step::Mount(node, remount));
@@ -55,19 +47,11 @@ impl Nemesis {
                 let mut others = sim.running_nodes();
                 others.retain(|id| *id != node);
                 let copy = Step::MountCopy(node, self.choose(&others)?, downtime);
-                vec![
-                    copy,
-                    Step::MustNotStart(node, pause),
-                    Step::Mount(node, remount),
-                ]
+                vec![copy, Step::MustNotStart(node, pause), Step::Mount(node, remount)]
             }
             Kind::PartialDataDir => {
                 let half = Step::MountHalf(node, self.rng.random_bool(0.5), downtime);
-                vec![
-                    half,
-                    Step::MustNotStart(node, pause),
-                    Step::Mount(node, remount),
-                ]
+                vec![half, Step::MustNotStart(node, pause), Step::Mount(node, remount)]
             }
             _ => return None,
         };

@@ -51,11 +51,12 @@ impl Nemesis {
         if let Some(leader) = leader.filter(|leader| sim.is_up(*leader)) {
             let event = format_args!("sale {sale} to g{to} at n{leader}");
             sim.trace.event("fault", Kind::MoveSale.name(), event);
-            self.moves
-                .calls
-                .push(sim.spawn_on(leader, move |handle| async move {
-                    handle.mover.move_sale(SaleId(sale), to).await.is_ok()
-                }));
+            self.moves.calls.push(
+                sim.spawn_on(
+                    leader,
+                    move |handle| async move { handle.mover.move_sale(SaleId(sale), to).await.is_ok() },
+                ),
+            );
         }
     }
 
@@ -69,19 +70,12 @@ impl Nemesis {
             self.counts.add(Kind::MoveSale, (answer == Ok(true)).into());
             answer == Err(TryRecvError::Empty)
         });
-        let handles = sim
-            .running_nodes()
-            .into_iter()
-            .filter_map(|id| sim.handle(id));
-        let newest = handles
-            .map(|handle| handle.cluster.map())
-            .max_by_key(|map| map.version);
+        let handles = sim.running_nodes().into_iter().filter_map(|id| sim.handle(id));
+        let newest = handles.map(|handle| handle.cluster.map()).max_by_key(|map| map.version);
         self.moves.in_progress = newest.and_then(|map| {
             let mut assignments = map.assignments.iter();
             let (sale, assignment) = assignments.find(|(_, it)| it.moving.is_some())?;
-            Some(format!(
-                "the move of sale {sale} does not end: {assignment:?}"
-            ))
+            Some(format!("the move of sale {sale} does not end: {assignment:?}"))
         });
     }
 }

@@ -13,11 +13,7 @@ use crate::sim::simulator::{SHOP, Simulator};
 type Pairs = Vec<(String, String)>;
 
 impl Nemesis {
-    pub(super) fn inject_network_fault(
-        &mut self,
-        sim: &mut Simulator,
-        kind: Kind,
-    ) -> Option<String> {
+    pub(super) fn inject_network_fault(&mut self, sim: &mut Simulator, kind: Kind) -> Option<String> {
         let mut nodes: Vec<String> = sim.computers.keys().map(|id| host_name(*id)).collect();
         self.shuffle(&mut nodes);
         let fault = match kind {
@@ -53,11 +49,7 @@ impl Nemesis {
                 let (target, others) = nodes.split_first()?;
                 let to = others.iter().map(|other| (other.clone(), target.clone()));
                 let from = others.iter().map(|other| (target.clone(), other.clone()));
-                if self.rng.random_bool(0.5) {
-                    LinkFault::Cut(to.collect())
-                } else {
-                    LinkFault::Cut(from.collect())
-                }
+                if self.rng.random_bool(0.5) { LinkFault::Cut(to.collect()) } else { LinkFault::Cut(from.collect()) }
             }
             Kind::LeaderInMinority => {
                 let leader = host_name(self.random_leader(sim)?);
@@ -116,8 +108,6 @@ fn both_ways(a: &str, b: &str) -> Pairs {
 }
 
 pub(super) fn between(hosts: &[String], others: &[String]) -> Pairs {
-    let pairs = hosts
-        .iter()
-        .flat_map(|a| others.iter().map(move |b| (a, b)));
+    let pairs = hosts.iter().flat_map(|a| others.iter().map(move |b| (a, b)));
     pairs.flat_map(|(a, b)| both_ways(a, b)).collect()
 }

@@ -44,10 +44,7 @@ impl Nemesis {
             Kind::PowerCutAll => self.schedule_power_cut(sim, kind, sim.running_nodes()),
             Kind::GracefulRestart => {
                 let node = self.random_node(sim)?;
-                let done = sim.spawn_on(
-                    node,
-                    |handle| async move { handle.cluster.shutdown().await },
-                );
+                let done = sim.spawn_on(node, |handle| async move { handle.cluster.shutdown().await });
                 let deadline = sim.elapsed() + SHUTDOWN_TIMEOUT;
                 self.shutdowns.insert(node, Shutdown { done, deadline });
                 Some(format!("n{node}"))
@@ -67,11 +64,7 @@ impl Nemesis {
             Kind::ClockForward | Kind::ClockBack => {
                 let node = self.clock_target(sim)?;
                 let by_ms = self.rng.random_range(200..7_200_000);
-                let by_ms = if kind == Kind::ClockBack {
-                    -by_ms
-                } else {
-                    by_ms
-                };
+                let by_ms = if kind == Kind::ClockBack { -by_ms } else { by_ms };
                 sim.computers[&node].jump_clock(by_ms);
                 self.schedule_undo(sim, Undo::Clock(node), 500..10_000);
                 Some(format!("n{node} by {by_ms} ms"))
@@ -107,26 +100,13 @@ impl Nemesis {
 
     /// Schedules a power cut. It usually waits until a node has unsynced writes, because syncs are short and a cut
     /// between them loses nothing.
-    fn schedule_power_cut(
-        &mut self,
-        sim: &Simulator,
-        kind: Kind,
-        nodes: Vec<NodeId>,
-    ) -> Option<String> {
+    fn schedule_power_cut(&mut self, sim: &Simulator, kind: Kind, nodes: Vec<NodeId>) -> Option<String> {
         if nodes.is_empty() {
             return None;
         }
-        let max_wait = if self.rng.random_bool(0.8) {
-            Duration::from_secs(1)
-        } else {
-            Duration::ZERO
-        };
+        let max_wait = if self.rng.random_bool(0.8) { Duration::from_secs(1) } else { Duration::ZERO };
         let detail = format!("{nodes:?}");
-        self.power_cuts.push(PowerCut {
-            kind,
-            nodes,
-            deadline: sim.elapsed() + max_wait,
-        });
+        self.power_cuts.push(PowerCut { kind, nodes, deadline: sim.elapsed() + max_wait });
         Some(detail)
     }
 
@@ -163,11 +143,7 @@ impl Nemesis {
         }
         computer.jump_clock(by_ms);
         let ends_at = sim.elapsed() + Duration::from_millis(self.rng.random_range(10..500));
-        let undo = Undo::Strobe {
-            node,
-            by_ms: -by_ms,
-            jumps_left: jumps_left - 1,
-        };
+        let undo = Undo::Strobe { node, by_ms: -by_ms, jumps_left: jumps_left - 1 };
         self.active.push(ActiveFault { ends_at, undo });
     }
 
@@ -189,15 +165,14 @@ impl Nemesis {
 
     pub(super) fn poll_transfers(&mut self) {
         let mut count = 0;
-        self.transfers
-            .retain_mut(|response| match response.try_recv() {
-                Ok(accepted) => {
-                    count += u64::from(accepted);
-                    false
-                }
-                Err(TryRecvError::Closed) => false,
-                Err(TryRecvError::Empty) => true,
-            });
+        self.transfers.retain_mut(|response| match response.try_recv() {
+            Ok(accepted) => {
+                count += u64::from(accepted);
+                false
+            }
+            Err(TryRecvError::Closed) => false,
+            Err(TryRecvError::Empty) => true,
+        });
         self.counts.add(Kind::LeaderTransfer, count);
     }
 
@@ -232,9 +207,7 @@ impl Nemesis {
             Ok(true) => {
                 let old_leader = host_name(deposed.leader);
                 let others = sim.computers.keys().filter(|id| **id != deposed.leader);
-                let cut = others
-                    .map(|id| (host_name(*id), old_leader.clone()))
-                    .collect();
+                let cut = others.map(|id| (host_name(*id), old_leader.clone())).collect();
                 let fault = sim.break_links(LinkFault::Cut(cut));
                 // A quorum acknowledgement is valid for the maximum election timeout.
                 let min_ms = self.plan.timers.election_max;
@@ -252,10 +225,7 @@ impl Nemesis {
             return None;
         }
         let node = self.random_node(sim)?;
-        let slow = Faults {
-            sync_ms: Some(20..80),
-            ..self.plan.disk.clone()
-        };
+        let slow = Faults { sync_ms: Some(20..80), ..self.plan.disk.clone() };
         for id in sim.running_nodes() {
             sim.computers[&id].snapshot_disk.set_faults(slow.clone());
         }
@@ -288,8 +258,7 @@ impl Nemesis {
         };
         let until = self.restart_time(sim);
         sim.kill(node, Some(until));
-        sim.trace
-            .event("fault", "interrupts", format_args!("n{node}"));
+        sim.trace.event("fault", "interrupts", format_args!("n{node}"));
         self.counts.add(Kind::SnapshotInterrupted, 1);
         self.stop_interrupting(sim);
     }

@@ -27,12 +27,7 @@ pub(crate) enum GateCall {
     /// Returns the order's number, if it is paid on this node's replica.
     Find { order: u128 },
     /// Returns whether the scan was recorded.
-    Scan {
-        order: u32,
-        place: u16,
-        id: u64,
-        offline_at_ms: Option<u64>,
-    },
+    Scan { order: u32, place: u16, id: u64, offline_at_ms: Option<u64> },
     /// Cancels the event, and returns `true`.
     Cancel { key: u128 },
     /// Returns whether the amount was refunded.
@@ -62,17 +57,11 @@ pub(crate) async fn listen(net: SimNet, handle: NodeHandle) {
 async fn execute(handle: &NodeHandle, body: &[u8]) -> Option<Value> {
     let (key, service) = match serde_json::from_slice(body).ok()? {
         GateCall::Find { order } => {
-            let number =
-                move |sale: &Sale| Some(sale.tickets(OrderId(order)).ok()?.first()?.number.order);
+            let number = move |sale: &Sale| Some(sale.tickets(OrderId(order)).ok()?.first()?.number.order);
             let replica = handle.sales.get(SaleId(THEATRE))?;
             return replica.read(number).await.ok()?.map(Value::from);
         }
-        GateCall::Scan {
-            order,
-            place,
-            id,
-            offline_at_ms,
-        } => {
+        GateCall::Scan { order, place, id, offline_at_ms } => {
             let scan = Scan {
                 id,
                 at_ms: offline_at_ms.unwrap_or(0),
@@ -81,27 +70,19 @@ async fn execute(handle: &NodeHandle, body: &[u8]) -> Option<Value> {
                 is_offline: offline_at_ms.is_some(),
                 fault: None,
             };
-            let record = Service::RecordScan {
-                ticket: TicketNumber { order, place },
-                generation: 0,
-                scan,
-            };
+            let record = Service::RecordScan { ticket: TicketNumber { order, place }, generation: 0, scan };
             (NO_KEY, record)
         }
         GateCall::Cancel { key } => (key, Service::CancelEvent),
-        GateCall::Goodwill { key, order, cents } => (
-            key,
-            Service::RefundAmount {
-                order: OrderId(order),
-                amount: cents,
-            },
-        ),
+        GateCall::Goodwill { key, order, cents } => {
+            (key, Service::RefundAmount { order: OrderId(order), amount: cents })
+        }
     };
     match submit(handle, THEATRE, key, service.into()).await? {
         Decision::Done { .. } => Some(json!(true)),
-        Decision::Rejected(
-            Rejection::EntryRefused | Rejection::UnknownTicket | Rejection::AmountNotAllowed { .. },
-        ) => Some(json!(false)),
+        Decision::Rejected(Rejection::EntryRefused | Rejection::UnknownTicket | Rejection::AmountNotAllowed { .. }) => {
+            Some(json!(false))
+        }
         Decision::Rejected(_) => None,
     }
 }

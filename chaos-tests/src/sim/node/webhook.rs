@@ -38,12 +38,7 @@ pub(crate) async fn listen(
     let _ = http::serve(&net, &local, handler).await;
 }
 
-async fn receive(
-    provider: &Provider,
-    now_ms: u64,
-    handle: &NodeHandle,
-    request: Request<Bytes>,
-) -> Reply {
+async fn receive(provider: &Provider, now_ms: u64, handle: &NodeHandle, request: Request<Bytes>) -> Reply {
     let header = |name| {
         let value = request.headers().get(name);
         value.and_then(|value| value.to_str().ok()).unwrap_or("")
@@ -53,8 +48,7 @@ async fn receive(
         timestamp: header("webhook-timestamp"),
         signature: header("webhook-signature"),
     };
-    let Ok((payment, commands)) = provider.read_sandbox_webhook(headers, request.body(), now_ms)
-    else {
+    let Ok((payment, commands)) = provider.read_sandbox_webhook(headers, request.body(), now_ms) else {
         return (401, Vec::new());
     };
     for command in commands {

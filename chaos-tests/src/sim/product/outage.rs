@@ -46,8 +46,7 @@ pub fn observe(seed: u64) -> Result<Observed, String> {
         faults: Vec::new(),
         ..Plan::product(seed).with_prices()
     };
-    without_entropy(seed, || simulate(&Arc::new(plan)))
-        .unwrap_or_else(|_| Err("the simulation panicked".into()))
+    without_entropy(seed, || simulate(&Arc::new(plan))).unwrap_or_else(|_| Err("the simulation panicked".into()))
 }
 
 fn simulate(plan: &Arc<Plan>) -> Result<Observed, String> {
@@ -55,8 +54,7 @@ fn simulate(plan: &Arc<Plan>) -> Result<Observed, String> {
     let api_keys = setup::set_up(sim, plan)?;
     let clients = &mut ProductClients::set_up(sim, plan)?;
     let shop = run::open_shop(sim, plan, api_keys);
-    let (event, victims) =
-        choose_victims(sim).ok_or("every date shares its quorum with the organiser")?;
+    let (event, victims) = choose_victims(sim).ok_or("every date shares its quorum with the organiser")?;
     let before = buy_with_code(sim, clients, event)?;
     clients.finish(sim)?;
 
@@ -74,14 +72,9 @@ fn simulate(plan: &Arc<Plan>) -> Result<Observed, String> {
         sender.send(buy_two_tickets(&buyer, event.0).await).ok();
     }));
     sim.run_until(CALL_TIMEOUT, |_| !receiver.is_empty())?;
-    let (tickets, slowest_call) = receiver
-        .try_recv()
-        .map_err(|_| "the purchase does not end")??;
+    let (tickets, slowest_call) = receiver.try_recv().map_err(|_| "the purchase does not end")??;
     let actors = clients.read_all(sim)?;
-    let waiting = actors[&event]
-        .protocol()
-        .outgoing
-        .get(&fixture::organiser());
+    let waiting = actors[&event].protocol().outgoing.get(&fixture::organiser());
 
     victims.iter().for_each(|node| sim.restart(*node));
     clients.finish(sim)?;
@@ -103,10 +96,7 @@ fn choose_victims(sim: &Simulator) -> Option<(SaleId, Vec<NodeId>)> {
     let map = sim.handle(1)?.cluster.map();
     let nodes = |id: SaleId| Some(&map.groups.get(&map.actor(id.0)?.group)?.replicas);
     DATES.into_iter().find_map(|date| {
-        let (own, mut victims) = (
-            nodes(date)?,
-            Vec::from_iter(nodes(fixture::organiser())?.iter().copied()),
-        );
+        let (own, mut victims) = (nodes(date)?, Vec::from_iter(nodes(fixture::organiser())?.iter().copied()));
         victims.sort_by_key(|node| own.contains(node));
         victims.truncate(2);
         (!own.contains(&victims[0])).then_some((date, victims))
@@ -114,18 +104,11 @@ fn choose_victims(sim: &Simulator) -> Option<(SaleId, Vec<NodeId>)> {
 }
 
 /// Tries to buy a ticket with the shared code for one use, and returns whether an order came of it.
-fn buy_with_code(
-    sim: &mut Simulator,
-    clients: &mut ProductClients,
-    event: SaleId,
-) -> Result<bool, String> {
+fn buy_with_code(sim: &mut Simulator, clients: &mut ProductClients, event: SaleId) -> Result<bool, String> {
     let orders = clients.read_all(sim)?[&event].orders_placed();
     clients.start(sim, move |d: &Draw<'_>| {
         let (d, hold) = (d.at(event)?, HoldId(d.id()));
-        let options = PurchaseOptions {
-            codes: vec![word("single")],
-            ..PurchaseOptions::default()
-        };
+        let options = PurchaseOptions { codes: vec![word("single")], ..PurchaseOptions::default() };
         d.hold_seats(hold, standing(1), &options)?;
         d.confirm(hold).map(drop)
     });

@@ -44,26 +44,15 @@ pub fn check(
     let mut backups = Vec::new();
     for spread_ms in SPREADS_MS {
         let first_ms = starts_ms.choose(rng).context("no script has run")?;
-        let ends_ms = groups
-            .clone()
-            .map(|group| (group, first_ms + rng.random_range(0..spread_ms)));
-        backups.push(Backup {
-            ends_ms: ends_ms.collect(),
-            ..Backup::default()
-        });
+        let ends_ms = groups.clone().map(|group| (group, first_ms + rng.random_range(0..spread_ms)));
+        backups.push(Backup { ends_ms: ends_ms.collect(), ..Backup::default() });
     }
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
     for group in groups {
         runtime.block_on(replay(sim, group, &mut backups))?;
     }
     let now_ms = START_MS + sim.now.ms();
-    for Backup {
-        ends_ms,
-        mut groups,
-    } in backups
-    {
+    for Backup { ends_ms, mut groups } in backups {
         let complete_ms = START_MS + ends_ms.values().min().unwrap_or(&0);
         resolve_groups(&mut groups, complete_ms, now_ms)?;
         let Some(actors) = unpack(&groups)? else {
@@ -89,9 +78,7 @@ async fn replay(sim: &Simulator, group: GroupId, backups: &mut [Backup]) -> anyh
             machine.deliver(entry).await?;
         }
         let encode = machine.snapshot().await?.await?;
-        backup
-            .groups
-            .insert(group, GroupSnapshot::decode(encode())?);
+        backup.groups.insert(group, GroupSnapshot::decode(encode())?);
     }
     Ok(())
 }
@@ -105,10 +92,7 @@ fn unpack(groups: &BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<Option<Ac
         let Some(found) = all.find(|it| SaleId(it.sale_id) == id) else {
             return Ok(None);
         };
-        actors.insert(
-            id,
-            snapshot::read(found.contents.as_ref(), &found.chapters)?,
-        );
+        actors.insert(id, snapshot::read(found.contents.as_ref(), &found.chapters)?);
     }
     Ok(Some(actors))
 }

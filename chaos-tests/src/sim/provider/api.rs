@@ -29,10 +29,7 @@ impl Provider {
             }
         };
         let status = reply.as_ref().map(|(status, _)| *status);
-        self.trace(
-            "asked",
-            format_args!("{} {path}: {status:?}", request.method()),
-        );
+        self.trace("asked", format_args!("{} {path}: {status:?}", request.method()));
         match reply {
             Some(reply) => reply,
             None => std::future::pending().await,

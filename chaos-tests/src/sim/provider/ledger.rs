@@ -46,8 +46,7 @@ impl ProviderLedger {
         let charges = self.accounts.values().flat_map(|account| &account.charges);
         let parts = charges.flat_map(|charge| {
             let refunds = charge.refunds.iter();
-            refunds
-                .filter(|refund| refund.state == RefundState::Done && refund.amount < charge.amount)
+            refunds.filter(|refund| refund.state == RefundState::Done && refund.amount < charge.amount)
         });
         parts.count() as u64
     }
@@ -72,12 +71,7 @@ impl ProviderLedger {
 
     /// Returns `false` if the payment has been paid in another way.
     pub(crate) fn start_debit(&mut self, id: PaymentId) -> bool {
-        let debit = Account {
-            pending_charges: 1,
-            is_closed: true,
-            is_debit: true,
-            ..Account::default()
-        };
+        let debit = Account { pending_charges: 1, is_closed: true, is_debit: true, ..Account::default() };
         self.accounts.entry(id).or_insert(debit).is_debit
     }
 
@@ -92,10 +86,7 @@ impl ProviderLedger {
     /// Refunds `1 / divisor` of the first charge's remainder, as staff would in the provider's dashboard. Returns
     /// whether there was enough left.
     pub(crate) fn refund_outside(&mut self, id: PaymentId, divisor: i64) -> bool {
-        let Some(charge) = self
-            .first_charge(id)
-            .filter(|it| it.remaining_amount() >= divisor)
-        else {
+        let Some(charge) = self.first_charge(id).filter(|it| it.remaining_amount() >= divisor) else {
             return false;
         };
         charge.outside.push(OutsideRefund {
@@ -111,11 +102,7 @@ impl ProviderLedger {
     pub(crate) fn open_dispute(&mut self, id: PaymentId) {
         if let Some(charge) = self.first_charge(id).filter(|it| it.remaining_amount() > 0) {
             let (state, amount) = (DisputeState::Open, charge.remaining_amount());
-            charge.dispute = Some(Dispute {
-                state,
-                amount,
-                fee: 0,
-            });
+            charge.dispute = Some(Dispute { state, amount, fee: 0 });
         }
     }
 
@@ -149,12 +136,7 @@ impl ProviderLedger {
     ///
     /// The refund's number is its idempotency key. A new number creates a refund regardless of earlier ones, so that a
     /// sale which refunds twice is detected.
-    pub fn refund(
-        &mut self,
-        id: PaymentId,
-        request: &CreateRefund,
-        state: RefundState,
-    ) -> Option<bool> {
+    pub fn refund(&mut self, id: PaymentId, request: &CreateRefund, state: RefundState) -> Option<bool> {
         let account = self.accounts.get_mut(&id)?;
         let mut charges = account.charges.iter_mut();
         let charge = charges.find(|charge| charge.id == request.charge)?;
@@ -172,11 +154,7 @@ impl ProviderLedger {
             self.violations.push(violation);
         }
         let number = request.number;
-        charge.refunds.push(Refund {
-            number,
-            state,
-            amount,
-        });
+        charge.refunds.push(Refund { number, state, amount });
         Some(true)
     }
 
@@ -201,24 +179,14 @@ mod tests {
     fn charged_ledger() -> ProviderLedger {
         let mut ledger = ProviderLedger::default();
         ledger.expect_charges(ID, 1, false);
-        let charge = Charge {
-            id: "ch_1".into(),
-            amount: 500,
-            currency: "EUR".into(),
-            ..Charge::default()
-        };
+        let charge = Charge { id: "ch_1".into(), amount: 500, currency: "EUR".into(), ..Charge::default() };
         assert!(ledger.status(ID).is_open, "a charge is pending");
         ledger.add_charge(ID, charge);
         ledger
     }
 
     fn request(number: u16) -> CreateRefund {
-        CreateRefund {
-            payment: ID.to_string(),
-            charge: "ch_1".into(),
-            number,
-            amount: None,
-        }
+        CreateRefund { payment: ID.to_string(), charge: "ch_1".into(), number, amount: None }
     }
 
     #[test]
@@ -234,9 +202,7 @@ mod tests {
     #[test]
     fn double_refund_is_detected() {
         let mut ledger = charged_ledger();
-        let refund = |ledger: &mut ProviderLedger, number| {
-            ledger.refund(ID, &request(number), RefundState::Done)
-        };
+        let refund = |ledger: &mut ProviderLedger, number| ledger.refund(ID, &request(number), RefundState::Done);
         assert_eq!(refund(&mut ledger, 0), Some(true));
         assert_eq!(refund(&mut ledger, 0), Some(false));
         ledger.end_refund(ID, &request(0), RefundState::Failed);

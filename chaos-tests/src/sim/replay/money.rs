@@ -18,8 +18,7 @@ pub(crate) struct ChargeBefore {
 impl ChargeBefore {
     /// Returns `None` unless the command records a charge or a refund.
     pub(crate) fn capture(sale: &Sale, at_ms: u64, command: &Command<'_>) -> Option<ChargeBefore> {
-        let (Command::RecordCharge { order, charge, .. }
-        | Command::RecordRefund { order, charge, .. }) = command
+        let (Command::RecordCharge { order, charge, .. } | Command::RecordRefund { order, charge, .. }) = command
         else {
             return None;
         };
@@ -48,29 +47,19 @@ impl ChargeBefore {
         let is_slow = sale.payment(self.order)?.was_processing();
         match (self.disposition, after?) {
             (before, now) if before == Some(now) => None,
-            (_, ChargeDisposition::Pays) if self.stage == Some(Stage::Over) => {
-                Some(Activity::PayLate)
-            }
+            (_, ChargeDisposition::Pays) if self.stage == Some(Stage::Over) => Some(Activity::PayLate),
             (_, ChargeDisposition::Pays) if is_slow => Some(Activity::PayByDebit),
             (_, ChargeDisposition::Pays) => Some(Activity::Pay),
             (_, ChargeDisposition::Unmatched) => Some(Activity::Mismatch),
             (_, ChargeDisposition::Refunded) => Some(Activity::Refund),
-            (Some(ChargeDisposition::Refunded), ChargeDisposition::Owed) => {
-                Some(Activity::RefundFailed)
-            }
-            (_, ChargeDisposition::Owed) if self.stage == Some(Stage::Paid) => {
-                Some(Activity::PayAgain)
-            }
+            (Some(ChargeDisposition::Refunded), ChargeDisposition::Owed) => Some(Activity::RefundFailed),
+            (_, ChargeDisposition::Owed) if self.stage == Some(Stage::Paid) => Some(Activity::PayAgain),
             (_, ChargeDisposition::Owed) => Some(Activity::PayTooLate),
         }
     }
 }
 
-fn disposition(
-    sale: &Sale,
-    order: OrderId,
-    reference: &PaymentReference,
-) -> Option<ChargeDisposition> {
+fn disposition(sale: &Sale, order: OrderId, reference: &PaymentReference) -> Option<ChargeDisposition> {
     let charges = sale.payment(order)?.charges.iter();
     let mut matching = charges.filter(|charge| charge.reference == *reference);
     matching.next().map(|charge| charge.disposition)

@@ -33,18 +33,11 @@ struct Assignment {
 impl MoveTracker {
     /// Returns the part if it applies in the sale's original group. Parts from later groups are deferred, and parts for
     /// a fenced sale are dropped.
-    pub(crate) fn route(
-        &mut self,
-        group: GroupId,
-        index: u64,
-        level: Level,
-        part: log::Part,
-    ) -> Option<log::Part> {
+    pub(crate) fn route(&mut self, group: GroupId, index: u64, level: Level, part: log::Part) -> Option<log::Part> {
         let state = self.assignments.entry((group, part.sale_id)).or_default();
         let Some(Body::MoveStep(log::MoveStep { number, step })) = &part.body else {
             if state.fenced_by == 0 && state.arrived_by > 0 {
-                self.deferred
-                    .push((sale_index(state.arrived_by, index), level, part));
+                self.deferred.push((sale_index(state.arrived_by, index), level, part));
                 return None;
             }
             return (state.fenced_by == 0).then_some(part);
@@ -54,15 +47,10 @@ impl MoveTracker {
             Step::Fence(fence) if state.fenced_by == 0 && fence.came_by == state.arrived_by => {
                 state.fenced_by = *number;
             }
-            Step::Lift(_) if state.fenced_by == *number && !state.is_discarded => {
-                state.fenced_by = 0
-            }
+            Step::Lift(_) if state.fenced_by == *number && !state.is_discarded => state.fenced_by = 0,
             Step::Discard(_) if state.fenced_by == *number => state.is_discarded = true,
             Step::Open(_) if *number > state.arrived_by.max(state.fenced_by) => {
-                *state = Assignment {
-                    arrived_by: *number,
-                    ..Assignment::default()
-                };
+                *state = Assignment { arrived_by: *number, ..Assignment::default() };
             }
             _ => {}
         }

@@ -95,11 +95,7 @@ impl RoomOperator {
             retry_at: Duration::ZERO,
             deadline: Duration::ZERO,
         });
-        sim.trace.event(
-            "desk",
-            "begins",
-            format_args!("{} {action}", self.rooms[slot].sale),
-        );
+        sim.trace.event("desk", "begins", format_args!("{} {action}", self.rooms[slot].sale));
     }
 
     /// Picks a random action. Once the time `until` has passed, it picks only actions that the run still lacks, and
@@ -153,13 +149,8 @@ impl RoomOperator {
 
     fn removal(&mut self, sale: u64) -> Option<Action> {
         let mut history = self.shop.history();
-        let visitors = history
-            .queue
-            .visitors
-            .range_mut((sale, 0)..=(sale, u128::MAX));
-        let mut present: Vec<_> = visitors
-            .filter(|(_, record)| record.has_joined && !record.may_be_gone())
-            .collect();
+        let visitors = history.queue.visitors.range_mut((sale, 0)..=(sale, u128::MAX));
+        let mut present: Vec<_> = visitors.filter(|(_, record)| record.has_joined && !record.may_be_gone()).collect();
         if present.is_empty() {
             return None;
         }
@@ -214,50 +205,29 @@ impl RoomOperator {
             return;
         };
         let set = |is_paused, is_closed| {
-            Command::SetRoom(SetRoom {
-                is_paused,
-                is_closed,
-                ceilings: expected.ceilings,
-                weights: &[],
-            })
+            Command::SetRoom(SetRoom { is_paused, is_closed, ceilings: expected.ceilings, weights: &[] })
         };
         let command = match pending.action {
             Action::Pause(is_paused) => set(is_paused, expected.is_closed),
             Action::Close(is_closed) => set(expected.is_paused, is_closed),
-            Action::Reschedule { open_at_ms } => Command::MoveRoom {
-                lobby_at_ms: expected.lobby_at_ms,
-                open_at_ms,
-            },
-            Action::Remove { visitor, reason } => Command::RemoveVisitor {
-                visitor: VisitorId(visitor),
-                partner: None,
-                reason,
-            },
+            Action::Reschedule { open_at_ms } => Command::MoveRoom { lobby_at_ms: expected.lobby_at_ms, open_at_ms },
+            Action::Remove { visitor, reason } => {
+                Command::RemoveVisitor { visitor: VisitorId(visitor), partner: None, reason }
+            }
             Action::Beacon(beacon) => Command::SetBeacon { beacon },
         };
         let key = pending.key;
         pending.deadline = now + CALL_TIMEOUT;
-        pending.reply = Some(sim.spawn_on(node, move |handle| async move {
-            submit(&handle, sale, key, command).await
-        }));
+        pending.reply =
+            Some(sim.spawn_on(node, move |handle| async move { submit(&handle, sale, key, command).await }));
     }
 
-    fn record_decision(
-        &mut self,
-        sim: &Simulator,
-        slot: usize,
-        action: Action,
-        decision: Decision,
-    ) {
+    fn record_decision(&mut self, sim: &Simulator, slot: usize, action: Action, decision: Decision) {
         let now_ms = sim.now.ms();
         let room = &mut self.rooms[slot];
         let sale = room.sale;
         room.generation += 1;
-        sim.trace.event(
-            "desk",
-            "is told",
-            format_args!("{sale} {action}: {decision:?}"),
-        );
+        sim.trace.event("desk", "is told", format_args!("{sale} {action}: {decision:?}"));
         let Some(expected) = &mut room.expected else {
             return;
         };
@@ -267,9 +237,7 @@ impl RoomOperator {
                 // The lobby may close before it is rescheduled, and a visitor may leave before being removed.
                 let may_fail = matches!(action, Action::Reschedule { .. } | Action::Remove { .. });
                 if !may_fail {
-                    self.shop.report_violation(format!(
-                        "room of sale {sale}: {action} was rejected: {rejection:?}"
-                    ));
+                    self.shop.report_violation(format!("room of sale {sale}: {action} was rejected: {rejection:?}"));
                 }
                 return;
             }

@@ -70,9 +70,7 @@ impl RoomOperator {
         expected.is_lobby_open = report.room.phase == RoomPhase::Gathering;
         let awaits_beacon = report.room.phase == RoomPhase::AwaitsBeacon;
         if let Some(mismatch) = mismatch {
-            self.shop.report_violation(format!(
-                "room of sale {sale} on n{node} at {index}: {mismatch}"
-            ));
+            self.shop.report_violation(format!("room of sale {sale} on n{node} at {index}: {mismatch}"));
         }
         if awaits_beacon && expected.needs_beacon && room.pending.is_none() {
             self.keys += 1;

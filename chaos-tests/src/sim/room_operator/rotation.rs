@@ -44,9 +44,7 @@ impl RoomOperator {
     pub(super) fn rotate(&mut self, sim: &Simulator) {
         let now = sim.elapsed();
         let rotation = self.rotation.as_mut();
-        let Some(rotation) =
-            rotation.filter(|rotation| !rotation.is_done && rotation.due_at <= now)
-        else {
+        let Some(rotation) = rotation.filter(|rotation| !rotation.is_done && rotation.due_at <= now) else {
             return;
         };
         if let Some(reply) = &mut rotation.reply {
@@ -75,8 +73,7 @@ impl RoomOperator {
         let new_key = || second_pass_key(seed, sim.now.ms());
         let change = install_key(rotation.key.get_or_insert_with(new_key).clone());
         rotation.deadline = now + CALL_TIMEOUT;
-        rotation.reply = Some(sim.spawn_on(node, move |handle| async move {
-            handle.cluster.change_map(change).await.is_ok()
-        }));
+        rotation.reply =
+            Some(sim.spawn_on(node, move |handle| async move { handle.cluster.change_map(change).await.is_ok() }));
     }
 }

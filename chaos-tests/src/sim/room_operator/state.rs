@@ -77,36 +77,20 @@ impl Expected {
         if index < self.index {
             return None;
         }
-        let actual = (
-            room.is_paused,
-            room.is_closed,
-            room.open_at_ms,
-            room.lobby_at_ms,
-        );
-        let expected = (
-            self.is_paused,
-            self.is_closed,
-            self.open_at_ms,
-            self.lobby_at_ms,
-        );
+        let actual = (room.is_paused, room.is_closed, room.open_at_ms, room.lobby_at_ms);
+        let expected = (self.is_paused, self.is_closed, self.open_at_ms, self.lobby_at_ms);
         if actual != expected {
-            return Some(format!(
-                "paused, closed, opening and lobby are {actual:?}, but should be {expected:?}"
-            ));
+            return Some(format!("paused, closed, opening and lobby are {actual:?}, but should be {expected:?}"));
         }
         // The first read during a pause or closure records the count, and later reads must match it.
         let (released, joined) = (room.census.released, room.census.joined);
         if self.is_paused && *self.released.get_or_insert(released) != released {
             let before = self.released;
-            return Some(format!(
-                "admissions went from {before:?} to {released} while it was paused"
-            ));
+            return Some(format!("admissions went from {before:?} to {released} while it was paused"));
         }
         if self.is_closed && *self.joined.get_or_insert(joined) != joined {
             let before = self.joined;
-            return Some(format!(
-                "joins went from {before:?} to {joined} while it was closed"
-            ));
+            return Some(format!("joins went from {before:?} to {joined} while it was closed"));
         }
         None
     }

@@ -27,11 +27,7 @@ pub fn list(plan: &Plan, sale: u64) -> Result<Arc<PriceList>, String> {
     }
     let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ sale);
     // The last 5 euros of the budget are too little for any order.
-    let budget = if plan.is_coupon_race {
-        2_005
-    } else {
-        10 * rng.random_range(3..=12) + 5
-    };
+    let budget = if plan.is_coupon_race { 2_005 } else { 10 * rng.random_range(3..=12) + 5 };
     let uses = rng.random_range(3..=10);
     let source = format!(
         r#"

@@ -45,18 +45,8 @@ pub(crate) fn second_pass_key(seed: u64, made_at_ms: u64) -> PassKey {
 
 /// Returns the map change that installs a key.
 pub(crate) fn install_key(key: PassKey) -> Change {
-    let PassKey {
-        key_id,
-        secret,
-        public,
-        made_at_ms,
-    } = key;
-    let key = StoredKey {
-        key_id,
-        secret,
-        public,
-        made_at_ms,
-    };
+    let PassKey { key_id, secret, public, made_at_ms } = key;
+    let key = StoredKey { key_id, secret, public, made_at_ms };
     Change::PutPassKey(key.to_proto())
 }
 
@@ -89,20 +79,15 @@ impl PartnerKeys {
 /// Returns the map changes that make a sale trust its partners' keys.
 pub(crate) fn trust_changes(plan: &Plan, sale: u64) -> impl Iterator<Item = Change> {
     let PartnerKeys { own_room, enqueue } = PartnerKeys::draw(plan, sale);
-    let trusts = [
-        (own_room, SHOP, log::TrustPurpose::Room),
-        (enqueue, CLUB, log::TrustPurpose::Enqueue),
-    ];
-    trusts
-        .into_iter()
-        .filter_map(move |(key, partner, purpose)| {
-            Some(Change::PutTrust(log::PutTrust {
-                sale_id: sale,
-                partner_id: partner.into(),
-                public_key: key?.public.to_vec().into(),
-                purpose: purpose.into(),
-            }))
-        })
+    let trusts = [(own_room, SHOP, log::TrustPurpose::Room), (enqueue, CLUB, log::TrustPurpose::Enqueue)];
+    trusts.into_iter().filter_map(move |(key, partner, purpose)| {
+        Some(Change::PutTrust(log::PutTrust {
+            sale_id: sale,
+            partner_id: partner.into(),
+            public_key: key?.public.to_vec().into(),
+            purpose: purpose.into(),
+        }))
+    })
 }
 
 /// Enables a sale's waiting room. Its lobby opens within two seconds, and admission starts during the fault phase.
@@ -137,11 +122,7 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
     // The beacon is a public random value for the shuffle. Only an operator can publish it.
     room.waits_for_beacon = plan.operators && rng.random_bool(0.4);
     if plan.detects_bots() {
-        let slow = LaneRules {
-            channel: None,
-            class: Some(SLOW_CLASS),
-            weight: 1,
-        };
+        let slow = LaneRules { channel: None, class: Some(SLOW_CLASS), weight: 1 };
         room.lanes.insert(0, slow);
     }
     room
@@ -159,11 +140,7 @@ fn admission_limits(rng: &mut StdRng) -> AdmissionLimits {
 /// Returns a general lane, sometimes preceded by one for the club or for members.
 fn lanes(rng: &mut StdRng) -> Vec<LaneRules> {
     // A lane takes the visitors of a channel or priority class, and gets a share of admissions by its weight.
-    let lane = |channel, class, weight| LaneRules {
-        channel,
-        class,
-        weight,
-    };
+    let lane = |channel, class, weight| LaneRules { channel, class, weight };
     let first = match rng.random_range(0..3) {
         0 => None,
         1 => Some(lane(Some(ChannelId(CLUB)), None, 2)),

@@ -58,13 +58,7 @@ impl Shop {
         self.inner.connections.request_as(partner, message, timeout)
     }
 
-    pub(super) async fn join(
-        &self,
-        rng: &mut StdRng,
-        partner: Partner,
-        event_id: u64,
-        visitor: u128,
-    ) -> QueueOutcome {
+    pub(super) async fn join(&self, rng: &mut StdRng, partner: Partner, event_id: u64, visitor: u128) -> QueueOutcome {
         let message = pb::JoinRequest {
             event_id,
             visitor: id(visitor),
@@ -88,14 +82,11 @@ impl Shop {
         let event_id = message.event_id;
         let revision = self.known_revision(event_id);
         // Only the shop uses sessions. The other partner, a club, just sends visitors to the waiting room.
-        let in_session = self.inner.plan.operators
-            && partner == Partner::Shop
-            && self.random_transport(rng) == Transport::Session;
+        let in_session =
+            self.inner.plan.operators && partner == Partner::Shop && self.random_transport(rng) == Transport::Session;
         let call = async {
             if in_session {
-                self.call_in_session(node, Call::Join(message))
-                    .await
-                    .map(|_| ())
+                self.call_in_session(node, Call::Join(message)).await.map(|_| ())
             } else {
                 let mut admission = self.admission_client(node);
                 let call = admission.join(self.request_as(partner, message));
@@ -152,18 +143,9 @@ impl Shop {
         outcomes
     }
 
-    pub(super) async fn leave(
-        &self,
-        rng: &mut StdRng,
-        partner: Partner,
-        event_id: u64,
-        visitor: u128,
-    ) -> QueueOutcome {
+    pub(super) async fn leave(&self, rng: &mut StdRng, partner: Partner, event_id: u64, visitor: u128) -> QueueOutcome {
         let node = self.random_node(rng);
-        let message = pb::LeaveRequest {
-            event_id,
-            visitor: id(visitor),
-        };
+        let message = pb::LeaveRequest { event_id, visitor: id(visitor) };
         let revision = self.known_revision(event_id);
         self.history().queue.note_leaving(event_id, visitor);
         let mut admission = self.admission_client(node);
@@ -189,10 +171,7 @@ impl Shop {
         number: u32,
     ) -> Option<Admitted> {
         let node = self.random_node(rng);
-        let message = pb::ClaimRequest {
-            event_id,
-            visitor: id(visitor),
-        };
+        let message = pb::ClaimRequest { event_id, visitor: id(visitor) };
         let mut admission = self.admission_client(node);
         let call = admission.claim(self.request_as(partner, message));
         let pass = match self.call_with_timeout("claim", node, call).await {
@@ -218,12 +197,9 @@ impl Shop {
             history.coverage.add(Activity::SecondKey, 1);
         }
         let passes = &mut history.queue.passes;
-        let first = passes
-            .entry((event_id, number))
-            .or_insert_with(|| pass.clone());
+        let first = passes.entry((event_id, number)).or_insert_with(|| pass.clone());
         // The signing key may differ after a rotation, but the claims must not.
-        let is_same =
-            *first == pass || self.inner.plan.rotates_key() && claims_of(first) == claims_of(&pass);
+        let is_same = *first == pass || self.inner.plan.rotates_key() && claims_of(first) == claims_of(&pass);
         if !is_same && !may_be_gone {
             let violation = format!("sale {event_id}: visitor {visitor:x} has two passes");
             history.violations.push(violation);
@@ -243,11 +219,8 @@ impl Shop {
     ) {
         let node = self.random_node(rng);
         // Without a pass, the sale may also answer that it has nothing to sell.
-        let expected: &[&str] = if pass.is_empty() {
-            &["QUEUE_REQUIRED", "NOT_ON_SALE", "SOLD_OUT"]
-        } else {
-            &["PASS_INVALID"]
-        };
+        let expected: &[&str] =
+            if pass.is_empty() { &["QUEUE_REQUIRED", "NOT_ON_SALE", "SOLD_OUT"] } else { &["PASS_INVALID"] };
         let ttl_s = self.inner.plan.hold_ttl_s;
         let intent = Intent::Place {
             lines: vec![Line::Best(1)],
@@ -296,19 +269,8 @@ impl Shop {
     }
 
     /// Traces the outcome of joining or leaving, and records a successful join.
-    pub(super) fn record_outcome(
-        &self,
-        node: NodeId,
-        sale: u64,
-        label: &str,
-        visitor: u128,
-        outcome: &QueueOutcome,
-    ) {
-        self.inner.trace.event(
-            SHOP,
-            label,
-            format_args!("n{node} {sale} {visitor:x} {outcome:?}"),
-        );
+    pub(super) fn record_outcome(&self, node: NodeId, sale: u64, label: &str, visitor: u128, outcome: &QueueOutcome) {
+        self.inner.trace.event(SHOP, label, format_args!("n{node} {sale} {visitor:x} {outcome:?}"));
         if *outcome == QueueOutcome::Done && label != "leave" {
             let now_ms = self.now_ms();
             self.history().queue.record_join(sale, visitor, now_ms);
@@ -320,18 +282,10 @@ impl Shop {
     }
 
     /// Returns a random pass of another visitor to this sale, if any was issued.
-    pub(super) fn pass_of_another(
-        &self,
-        rng: &mut StdRng,
-        sale: u64,
-        number: u32,
-    ) -> Option<String> {
+    pub(super) fn pass_of_another(&self, rng: &mut StdRng, sale: u64, number: u32) -> Option<String> {
         let history = self.history();
         let passes = history.queue.passes.range((sale, 0)..=(sale, u32::MAX));
-        let others: Vec<&String> = passes
-            .filter(|((_, owner), _)| *owner != number)
-            .map(|(_, pass)| pass)
-            .collect();
+        let others: Vec<&String> = passes.filter(|((_, owner), _)| *owner != number).map(|(_, pass)| pass).collect();
         match others.len() {
             0 => None,
             count => Some(others[rng.random_range(0..count)].clone()),

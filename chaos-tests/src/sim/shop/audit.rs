@@ -44,12 +44,7 @@ impl Shop {
         Ok(())
     }
 
-    async fn find_order(
-        &self,
-        node_offset: usize,
-        sale: u64,
-        order: u128,
-    ) -> Result<Option<OrderView>, String> {
+    async fn find_order(&self, node_offset: usize, sale: u64, order: u128) -> Result<Option<OrderView>, String> {
         let mut last_error = String::new();
         for attempt in 0..ATTEMPTS {
             let node = self.nth_node(node_offset + attempt);
@@ -57,9 +52,7 @@ impl Shop {
                 Ok(view) => return Ok(view),
                 Err(status) => last_error = format!("n{node}: {status}"),
             }
-            self.inner
-                .trace
-                .event(SHOP, "audit", format_args!("{order:x} {last_error}"));
+            self.inner.trace.event(SHOP, "audit", format_args!("{order:x} {last_error}"));
             sleep(PAUSE).await;
         }
         Err(format!("order {order:x} of sale {sale}: {last_error}"))

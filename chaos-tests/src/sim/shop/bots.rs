@@ -94,19 +94,14 @@ impl Shop {
         };
         // Both nodes must issue the same challenge, unless a ten-minute boundary may lie between the two calls.
         let slot = |ms: u64| (START_MS + ms) / SLOT_MS;
-        let is_one_slot =
-            slot(start_ms.saturating_sub(CLOCK_SKEW_MS)) == slot(self.now_ms() + CLOCK_SKEW_MS);
+        let is_one_slot = slot(start_ms.saturating_sub(CLOCK_SKEW_MS)) == slot(self.now_ms() + CLOCK_SKEW_MS);
         if first.text != second.text && is_one_slot && is_healed {
             self.report_violation(format!(
                 "sale {sale}: n{} and n{} ask visitor {visitor:x} for {challenges:?}",
                 nodes[0], nodes[1]
             ));
         }
-        let harder = if first.hardness > second.hardness {
-            first
-        } else {
-            second
-        };
+        let harder = if first.hardness > second.hardness { first } else { second };
         if is_healed {
             let result = self.try_join(nodes[1], sale, visitor, Some(device), BAD_SOLUTION);
             if let Join::Passed(outcome) = result.await {
@@ -117,8 +112,7 @@ impl Shop {
             }
         }
         let nonce = solve(harder, visitor);
-        self.submit_solution(nodes[1], sale, visitor, Some(device), second, &nonce)
-            .await;
+        self.submit_solution(nodes[1], sale, visitor, Some(device), second, &nonce).await;
         if is_healed {
             self.test_slow_lane(rng, nodes[1], sale, device).await;
         }
@@ -176,15 +170,11 @@ impl Shop {
             return;
         };
         let nonce = solve(&challenge, visitor);
-        let outcome = self
-            .submit_solution(node, sale, visitor, Some(device), &challenge, &nonce)
-            .await;
+        let outcome = self.submit_solution(node, sale, visitor, Some(device), &challenge, &nonce).await;
         if outcome != Some(QueueOutcome::Done) {
             return;
         }
-        let place = self
-            .status_many(rng, Partner::Shop, sale, visitor, true)
-            .await;
+        let place = self.status_many(rng, Partner::Shop, sale, visitor, true).await;
         let Some(place) = place else { return };
         if place.lane != u32::from(SLOW_LANE) {
             self.report_violation(format!(
@@ -240,8 +230,7 @@ impl Shop {
         self.check_hardness(node, sale, &challenge);
         self.history().coverage.add(Activity::SuspectHoarder, 1);
         let nonce = solve(&challenge, visitor);
-        self.submit_solution(node, sale, visitor, None, &challenge, &nonce)
-            .await;
+        self.submit_solution(node, sale, visitor, None, &challenge, &nonce).await;
     }
 
     /// Joins with a solution, which any node that issues the same challenge must accept.
@@ -260,8 +249,7 @@ impl Shop {
                 Some(outcome)
             }
             Join::Challenged(next)
-                if next.text == challenge.text
-                    && next.hardness <= zero_bits(&next, visitor, nonce) =>
+                if next.text == challenge.text && next.hardness <= zero_bits(&next, visitor, nonce) =>
             {
                 self.report_violation(format!(
                     "sale {sale}: n{node} asks visitor {visitor:x} for {next:?}, which was already solved"
@@ -272,14 +260,7 @@ impl Shop {
         }
     }
 
-    async fn try_join(
-        &self,
-        node: NodeId,
-        sale: u64,
-        visitor: u128,
-        device: Option<u128>,
-        nonce: &[u8],
-    ) -> Join {
+    async fn try_join(&self, node: NodeId, sale: u64, visitor: u128, device: Option<u128>, nonce: &[u8]) -> Join {
         {
             let queue = &mut self.history().queue;
             queue.register(sale, visitor, Partner::Shop);
@@ -332,8 +313,7 @@ fn solve(challenge: &Challenge, visitor: u128) -> Vec<u8> {
     // A challenge above the allowed range would take too long, so it gets an empty solution.
     let is_feasible = challenge.hardness <= *HARDNESS.end();
     let nonces = (0_u32..).take_while(|_| is_feasible).map(u32::to_be_bytes);
-    let mut solutions =
-        nonces.skip_while(|nonce| zero_bits(challenge, visitor, nonce) < challenge.hardness);
+    let mut solutions = nonces.skip_while(|nonce| zero_bits(challenge, visitor, nonce) < challenge.hardness);
     solutions.next().map_or_else(Vec::new, Vec::from)
 }
 

@@ -48,12 +48,7 @@ async fn purchase(shop: &Shop, rng: &mut StdRng, sale: u64) -> Option<PaidOrder>
         _ => vec![Line::Best(1), Line::Standing(1)],
     };
     let hold = shop.key();
-    let place = Intent::Place {
-        lines,
-        ttl_s: plan.hold_ttl_s,
-        admitted: None,
-        basket: None,
-    };
+    let place = Intent::Place { lines, ttl_s: plan.hold_ttl_s, admitted: None, basket: None };
     let placed = shop.send(rng, sale, hold, place).await;
     if !matches!(placed, Outcome::Done(_) | Outcome::Unknown) {
         return None;
@@ -81,11 +76,7 @@ async fn purchase(shop: &Shop, rng: &mut StdRng, sale: u64) -> Option<PaidOrder>
     if !matches!(confirmed, Outcome::Done(_)) {
         return None;
     }
-    let paid = PaidOrder {
-        sale,
-        order,
-        sent_ms,
-    };
+    let paid = PaidOrder { sale, order, sent_ms };
     if rng.random_bool(0.3) {
         check_order(shop, rng, std::slice::from_ref(&paid)).await;
     }
@@ -103,11 +94,7 @@ async fn check_order(shop: &Shop, rng: &mut StdRng, orders: &[PaidOrder]) {
     if orders.is_empty() {
         return;
     }
-    let PaidOrder {
-        sale,
-        order,
-        sent_ms,
-    } = orders[rng.random_range(0..orders.len())];
+    let PaidOrder { sale, order, sent_ms } = orders[rng.random_range(0..orders.len())];
     let read_ms = shop.now_ms();
     let mut node = shop.random_node(rng);
     let mut read = shop.read_order(node, sale, order).await;

@@ -64,11 +64,7 @@ impl Shop {
         };
         let sent_ms = self.now_ms();
         // Some buyers never retry.
-        let attempts = if rng.random_bool(0.4) {
-            1
-        } else {
-            rng.random_range(2..=ATTEMPTS_MAX)
-        };
+        let attempts = if rng.random_bool(0.4) { 1 } else { rng.random_range(2..=ATTEMPTS_MAX) };
         let mut may_have_applied = false;
         let mut outcome = Outcome::Failed("not tried".into());
         for attempt in 0..attempts {
@@ -99,20 +95,8 @@ impl Shop {
                 }
             }
         }
-        let call = CallRecord {
-            sale,
-            key,
-            hold,
-            intent,
-            sent_ms,
-            done_ms: self.now_ms(),
-            outcome: outcome.clone(),
-        };
-        self.inner.trace.event(
-            SHOP,
-            call.intent.name(),
-            format_args!("{sale} {hold:x} {outcome:?}"),
-        );
+        let call = CallRecord { sale, key, hold, intent, sent_ms, done_ms: self.now_ms(), outcome: outcome.clone() };
+        self.inner.trace.event(SHOP, call.intent.name(), format_args!("{sale} {hold:x} {outcome:?}"));
         if let Outcome::Done(receipt) = &outcome {
             self.history().record_revision(sale, receipt.revision);
             let probability = if self.inner.duplicates { 0.3 } else { 0.02 };
@@ -145,9 +129,9 @@ impl Shop {
         history.duplicates += 1;
         if let Some(mismatch) = mismatch {
             let name = call.intent.name();
-            history.violations.push(format!(
-                "sale {sale}: {name} {key:x} was answered {receipt:?} and, repeated, {mismatch}"
-            ));
+            history
+                .violations
+                .push(format!("sale {sale}: {name} {key:x} was answered {receipt:?} and, repeated, {mismatch}"));
         }
     }
 
@@ -157,11 +141,7 @@ impl Shop {
     }
 
     pub(super) fn random_transport(&self, rng: &mut StdRng) -> Transport {
-        if rng.random_range(0..100) < self.inner.plan.sessions_percent {
-            Transport::Session
-        } else {
-            Transport::Unary
-        }
+        if rng.random_range(0..100) < self.inner.plan.sessions_percent { Transport::Session } else { Transport::Unary }
     }
 
     async fn attempt(
@@ -205,13 +185,7 @@ impl Shop {
     /// Checks that a refusal is not stale: its revision must be at least `min_revision`, the highest one reported
     /// before the call. `QUEUE_REQUIRED` is exempt because it never changes, and `PASS_INVALID` because the sale is not
     /// consulted. `API_KEY_INVALID` is always wrong, since the shop's key is never revoked.
-    pub(super) fn check_refusal(
-        &self,
-        node: NodeId,
-        sale: u64,
-        min_revision: u64,
-        status: &Status,
-    ) {
+    pub(super) fn check_refusal(&self, node: NodeId, sale: u64, min_revision: u64, status: &Status) {
         let info = status.get_details_error_info();
         let revision = info.and_then(|info| info.metadata.get("revision")?.parse::<u64>().ok());
         let code = reason(status).unwrap_or_default();
@@ -248,8 +222,7 @@ impl Shop {
         }
         let result = result.unwrap_or_else(|_| {
             if is_healed {
-                let violation =
-                    format!("{label} at n{node} has no answer {limit:?} after it was made");
+                let violation = format!("{label} at n{node} has no answer {limit:?} after it was made");
                 self.history().violations.push(violation);
             }
             Err(Status::deadline_exceeded("no answer"))
@@ -264,10 +237,7 @@ impl Shop {
 }
 
 fn leaves_no_record(reason: &str) -> bool {
-    matches!(
-        reason,
-        "SOLD_OUT" | "NOT_ON_SALE" | "KEY_EXPIRED" | "QUEUE_REQUIRED" | "PASS_INVALID"
-    )
+    matches!(reason, "SOLD_OUT" | "NOT_ON_SALE" | "KEY_EXPIRED" | "QUEUE_REQUIRED" | "PASS_INVALID")
 }
 
 pub(super) fn reason(status: &Status) -> Option<String> {
@@ -281,9 +251,10 @@ pub(super) fn classify(status: &Status) -> Attempt {
     };
     match reason.as_str() {
         "UNKNOWN_OUTCOME" => Attempt::Unknown,
-        "BAD_REQUEST" | "UNKNOWN_EVENT" | "BUSY" | "NO_LEADER" | "DEADLINE_PASSED"
-        | "SALE_FROZEN" | "FORBIDDEN" | "SHUTTING_DOWN" | "RATE_LIMITED" | "API_KEY_MISSING"
-        | "API_KEY_INVALID" | "DISK_FULL" => Attempt::Failed(reason),
+        "BAD_REQUEST" | "UNKNOWN_EVENT" | "BUSY" | "NO_LEADER" | "DEADLINE_PASSED" | "SALE_FROZEN" | "FORBIDDEN"
+        | "SHUTTING_DOWN" | "RATE_LIMITED" | "API_KEY_MISSING" | "API_KEY_INVALID" | "DISK_FULL" => {
+            Attempt::Failed(reason)
+        }
         _ if status.code() == Code::Unknown => Attempt::Unknown,
         _ => Attempt::Rejected(reason),
     }

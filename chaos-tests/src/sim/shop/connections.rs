@@ -42,16 +42,8 @@ pub struct Connections {
 
 impl Connections {
     pub fn new(trace: &Trace, api_keys: ApiKeys) -> Connections {
-        let net = SimNet {
-            trace: trace.clone(),
-            host: SHOP.to_owned(),
-            computer: None,
-        };
-        Connections {
-            net: Arc::new(net),
-            api_keys,
-            channels: Mutex::default(),
-        }
+        let net = SimNet { trace: trace.clone(), host: SHOP.to_owned(), computer: None };
+        Connections { net: Arc::new(net), api_keys, channels: Mutex::default() }
     }
 
     pub fn get(&self, node: NodeId) -> Channel {
@@ -77,9 +69,7 @@ impl Connections {
             let net = net.clone();
             async move { net.dial(&partner_address(node)).await.map(TokioIo::new) }
         });
-        Endpoint::from_static("http://shop")
-            .connect_timeout(CONNECT_TIMEOUT)
-            .connect_with_connector_lazy(dial)
+        Endpoint::from_static("http://shop").connect_timeout(CONNECT_TIMEOUT).connect_with_connector_lazy(dial)
     }
 
     /// Builds a request with the shop's API key and a deadline.
@@ -87,12 +77,7 @@ impl Connections {
         self.request_as(Partner::Shop, message, timeout)
     }
 
-    pub(crate) fn request_as<T>(
-        &self,
-        partner: Partner,
-        message: T,
-        timeout: Duration,
-    ) -> Request<T> {
+    pub(crate) fn request_as<T>(&self, partner: Partner, message: T, timeout: Duration) -> Request<T> {
         let mut request = Request::new(message);
         let key = match partner {
             Partner::Shop => &self.api_keys.shop,

@@ -28,11 +28,7 @@ pub async fn run(shop: &Shop, number: u64) {
             lines: vec![Line::Standing(1)],
             ttl_s: plan.hold_ttl_s,
             admitted: None,
-            basket: Some(Basket {
-                adults: 1,
-                children: 0,
-                code: Some(COUPON),
-            }),
+            basket: Some(Basket { adults: 1, children: 0, code: Some(COUPON) }),
         };
         let placed = shop.send_to(&mut rng, Some(node), sale, hold, place).await;
         let Outcome::Done(held) = placed else {
@@ -40,8 +36,7 @@ pub async fn run(shop: &Shop, number: u64) {
         };
         if held.total != Some(WITH_COUPON) {
             let release = Intent::Release;
-            shop.send_to(&mut rng, Some(node), sale, hold, release)
-                .await;
+            shop.send_to(&mut rng, Some(node), sale, hold, release).await;
             sleep(Duration::from_millis(500)).await;
             continue;
         }
@@ -51,9 +46,7 @@ pub async fn run(shop: &Shop, number: u64) {
         }
         let order = shop.key();
         let confirm = Intent::Confirm { order };
-        let confirmed = shop
-            .send_to(&mut rng, Some(node), sale, hold, confirm)
-            .await;
+        let confirmed = shop.send_to(&mut rng, Some(node), sale, hold, confirm).await;
         if matches!(confirmed, Outcome::Done(_)) {
             *shop.history().coupons.entry(node).or_default() += 1;
         }

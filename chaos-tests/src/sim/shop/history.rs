@@ -109,13 +109,7 @@ pub struct Receipt {
 impl Receipt {
     /// Returns whether both receipts describe the same execution.
     pub(crate) fn same_as(&self, other: &Receipt) -> bool {
-        let Receipt {
-            seats,
-            deadline_ms,
-            revision,
-            log_index: _,
-            total,
-        } = self;
+        let Receipt { seats, deadline_ms, revision, log_index: _, total } = self;
         let mut totals = total.iter().zip(&other.total);
         (seats, deadline_ms, revision) == (&other.seats, &other.deadline_ms, &other.revision)
             && totals.all(|(one, other)| one == other)
@@ -212,8 +206,7 @@ impl History {
     /// Counts the writes and joins that were acknowledged since this simulated time.
     pub(crate) fn acknowledged_since(&self, ms: u64) -> usize {
         let records = self.records.iter();
-        let done =
-            records.filter(|call| call.done_ms >= ms && matches!(call.outcome, Outcome::Done(_)));
+        let done = records.filter(|call| call.done_ms >= ms && matches!(call.outcome, Outcome::Done(_)));
         done.count() + self.queue.joins_since(ms)
     }
 }

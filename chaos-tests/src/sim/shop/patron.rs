@@ -32,11 +32,7 @@ struct Patron<'a> {
 /// Runs until the shop closes or the event is cancelled.
 pub async fn run(shop: &Shop) {
     let rng = StdRng::seed_from_u64(shop.inner.plan.seed ^ SEED);
-    let mut organiser = Patron {
-        shop,
-        rng,
-        node_cursor: 0,
-    };
+    let mut organiser = Patron { shop, rng, node_cursor: 0 };
     let patrons = join_all((0..PATRONS).map(|_| organiser.fork().run_visits()));
     join(patrons, organiser.cancel()).await;
 }
@@ -45,11 +41,7 @@ impl<'a> Patron<'a> {
     /// Returns a second caller, whose next call goes to another node.
     fn fork(&mut self) -> Patron<'a> {
         self.node_cursor += 1;
-        Patron {
-            shop: self.shop,
-            rng: StdRng::seed_from_u64(self.rng.random()),
-            node_cursor: self.node_cursor - 1,
-        }
+        Patron { shop: self.shop, rng: StdRng::seed_from_u64(self.rng.random()), node_cursor: self.node_cursor - 1 }
     }
 
     async fn run_visits(mut self) {
@@ -68,9 +60,7 @@ impl<'a> Patron<'a> {
         }
         let delay = plan.fault_phase * self.rng.random_range(60..95) / 100;
         sleep(plan.solo_time.unwrap_or_default() + delay).await;
-        let is_cancelled = self
-            .retry_gate(|| GateCall::Cancel { key: shop.key() })
-            .await;
+        let is_cancelled = self.retry_gate(|| GateCall::Cancel { key: shop.key() }).await;
         shop.history().tickets.is_cancelled = is_cancelled;
     }
 
@@ -81,10 +71,7 @@ impl<'a> Patron<'a> {
         let order = self.shop.key();
         let url = self.start_payment(hold, order).await?;
         let number = self.pay(order, Some(url)).await?;
-        let mut tickets = [0, 1, 2, 3].map(|place| TicketNumber {
-            order: number,
-            place,
-        });
+        let mut tickets = [0, 1, 2, 3].map(|place| TicketNumber { order: number, place });
         for ticket in tickets {
             self.shop.history().tickets.entry(ticket);
         }
@@ -122,13 +109,9 @@ impl<'a> Patron<'a> {
     async fn scan(&mut self, ticket: TicketNumber) {
         let (id, was_cancelled) = (self.rng.random(), self.is_cancelled());
         let is_admitted = self.retry_gate(|| scan_call(ticket, id, None)).await;
-        self.shop
-            .history()
-            .tickets
-            .note_scan(ticket, id, is_admitted);
+        self.shop.history().tickets.note_scan(ticket, id, is_admitted);
         if is_admitted && was_cancelled {
-            self.shop
-                .report_violation(format!("{ticket:?} enters a cancelled event"));
+            self.shop.report_violation(format!("{ticket:?} enters a cancelled event"));
         }
     }
 
@@ -140,8 +123,7 @@ impl<'a> Patron<'a> {
         if join(self.fork().retry_gate(call), self.retry_gate(call)).await == (true, true) {
             self.shop.history().tickets.entry(ticket).uploaded.push(id);
         } else {
-            self.shop
-                .report_violation(format!("an offline scan of {ticket:?} is refused"));
+            self.shop.report_violation(format!("an offline scan of {ticket:?} is refused"));
         }
     }
 
@@ -189,10 +171,5 @@ impl<'a> Patron<'a> {
 
 fn scan_call(ticket: TicketNumber, id: u64, offline_at_ms: Option<u64>) -> GateCall {
     let TicketNumber { order, place } = ticket;
-    GateCall::Scan {
-        order,
-        place,
-        id,
-        offline_at_ms,
-    }
+    GateCall::Scan { order, place, id, offline_at_ms }
 }

@@ -51,8 +51,7 @@ pub async fn run(shop: &Shop, number: u64) {
         if paid.len() > ORDERS_MAX {
             let (sale, order) = paid.swap_remove(rng.random_range(0..paid.len()));
             shop.note_cancel(sale, order);
-            shop.send(&mut rng, sale, order, Intent::Cancel { order })
-                .await;
+            shop.send(&mut rng, sale, order, Intent::Cancel { order }).await;
         }
     }
 }
@@ -61,11 +60,7 @@ pub async fn run(shop: &Shop, number: u64) {
 async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64) -> Option<u128> {
     let ttl_s = shop.inner.plan.hold_ttl_s;
     let (adults, children) = (rng.random_range(1..=2), rng.random_range(0..=2));
-    let line = if rng.random_bool(0.6) {
-        Line::Best(adults + children)
-    } else {
-        Line::Standing(adults + children)
-    };
+    let line = if rng.random_bool(0.6) { Line::Best(adults + children) } else { Line::Standing(adults + children) };
     let place = Intent::Place {
         lines: vec![line],
         ttl_s,
@@ -120,36 +115,19 @@ async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64)
 pub(crate) async fn buy_two_tickets(shop: &Shop, sale: u64) -> Result<(usize, Duration), String> {
     let rng = &mut StdRng::seed_from_u64(shop.inner.plan.seed ^ SEED);
     let (hold, order, started) = (shop.key(), shop.key(), Instant::now());
-    let place = Intent::Place {
-        lines: vec![Line::Standing(2)],
-        ttl_s: 20,
-        admitted: None,
-        basket: None,
-    };
+    let place = Intent::Place { lines: vec![Line::Standing(2)], ttl_s: 20, admitted: None, basket: None };
     shop.send(rng, sale, hold, place).await;
     let held = Instant::now();
-    let payment = shop
-        .start_payment(rng, sale, hold, order)
-        .await
-        .ok_or("the hold or its payment failed")?;
+    let payment = shop.start_payment(rng, sale, hold, order).await.ok_or("the hold or its payment failed")?;
     let slowest = held.elapsed().max(held - started);
     pay_on_page(shop.provider().ok_or("no provider")?, rng, &payment.url).await;
     await_payment(shop, rng, sale, order).await;
 
     let (connections, paid) = (&shop.inner.connections, Instant::now());
-    let body = GetTicketsRequest {
-        event_id: sale,
-        order_id: id(order),
-        ..GetTicketsRequest::default()
-    };
+    let body = GetTicketsRequest { event_id: sale, order_id: id(order), ..GetTicketsRequest::default() };
     let mut client = TicketsServiceClient::new(connections.get(shop.random_node(rng)));
-    let reply = client
-        .get_tickets(connections.request(body, shop.inner.plan.call_timeout))
-        .await;
-    let tickets = reply
-        .map_err(|status| status.to_string())?
-        .into_inner()
-        .tickets;
+    let reply = client.get_tickets(connections.request(body, shop.inner.plan.call_timeout)).await;
+    let tickets = reply.map_err(|status| status.to_string())?.into_inner().tickets;
     Ok((tickets.len(), slowest.max(paid.elapsed())))
 }
 

@@ -197,26 +197,14 @@ impl QueueHistory {
         progress.ahead = least;
         let previous = previous?;
         let has_more_ahead = |(ahead, previous)| ahead > previous;
-        let has_regressed = reported.phase < previous.phase
-            || reported
-                .ahead
-                .zip(previous.ahead)
-                .is_some_and(has_more_ahead);
-        has_regressed.then(|| {
-            format!("is at {reported:?} in a linearizable read, but was at {previous:?} before")
-        })
+        let has_regressed =
+            reported.phase < previous.phase || reported.ahead.zip(previous.ahead).is_some_and(has_more_ahead);
+        has_regressed.then(|| format!("is at {reported:?} in a linearizable read, but was at {previous:?} before"))
     }
 
     /// Records a room's public values. Returns a violation if they contradict earlier ones.
-    pub(crate) fn record_publication(
-        &mut self,
-        sale: u64,
-        reported: Publication,
-    ) -> Option<String> {
-        let previous = self
-            .publications
-            .entry(sale)
-            .or_insert_with(|| reported.clone());
+    pub(crate) fn record_publication(&mut self, sale: u64, reported: Publication) -> Option<String> {
+        let previous = self.publications.entry(sale).or_insert_with(|| reported.clone());
         let lobbies = previous.closed.as_ref().zip(reported.closed.as_ref());
         if previous.commitment != reported.commitment || lobbies.is_some_and(|(a, b)| a != b) {
             return Some(format!("published {previous:?} and now {reported:?}"));
@@ -232,32 +220,19 @@ impl QueueHistory {
     }
 
     /// Records a visitor's queue entry. Returns a violation if it contradicts an earlier response.
-    pub(crate) fn record_position(
-        &mut self,
-        sale: u64,
-        visitor: u128,
-        reported: Position,
-    ) -> Option<String> {
+    pub(crate) fn record_position(&mut self, sale: u64, visitor: u128, reported: Position) -> Option<String> {
         let number = reported.number;
         if let Some(record) = self.visitors.get_mut(&(sale, visitor)) {
             let before = record.number.replace(number);
-            if let Some(before) = before.filter(|before| !record.may_be_gone() && *before != number)
-            {
+            if let Some(before) = before.filter(|before| !record.may_be_gone() && *before != number) {
                 return Some(format!("had number {before} and has {number}"));
             }
         }
-        let new = ReportedEntry {
-            visitor,
-            lane: reported.lane,
-            place: reported.place,
-            pass_ends_ms: reported.pass_ends_ms,
-        };
+        let new =
+            ReportedEntry { visitor, lane: reported.lane, place: reported.place, pass_ends_ms: reported.pass_ends_ms };
         let previous = self.entries.entry((sale, number)).or_insert(new.clone());
-        let differs = |previous: Option<u64>, new: Option<u64>| {
-            previous
-                .zip(new)
-                .is_some_and(|(previous, new)| previous != new)
-        };
+        let differs =
+            |previous: Option<u64>, new: Option<u64>| previous.zip(new).is_some_and(|(previous, new)| previous != new);
         let has_changed = (previous.visitor, previous.lane) != (visitor, reported.lane)
             || differs(previous.place.map(u64::from), reported.place.map(u64::from))
             || differs(previous.pass_ends_ms, reported.pass_ends_ms);

@@ -33,10 +33,7 @@ impl Shop {
         visitor: u128,
     ) -> Option<pb::Place> {
         let node = self.random_node(rng);
-        let body = pb::StatusRequest {
-            event_id,
-            visitor: id(visitor),
-        };
+        let body = pb::StatusRequest { event_id, visitor: id(visitor) };
         let mut admission = self.admission_client(node);
         let call = admission.status(self.request_as(partner, body));
         let reply = self.call_with_timeout("status", node, call).await.ok()?;
@@ -60,20 +57,13 @@ impl Shop {
         let floors: Vec<Option<Progress>> = {
             let history = self.history();
             let ids = visitors.iter();
-            ids.map(|visitor| history.queue.progress(event_id, *visitor))
-                .collect()
+            ids.map(|visitor| history.queue.progress(event_id, *visitor)).collect()
         };
-        let body = pb::StatusManyRequest {
-            event_id,
-            visitors: visitors.iter().copied().map(id).collect(),
-            linearizable,
-        };
+        let body =
+            pb::StatusManyRequest { event_id, visitors: visitors.iter().copied().map(id).collect(), linearizable };
         let mut admission = self.admission_client(node);
         let call = admission.status_many(self.request_as(partner, body));
-        let reply = self
-            .call_with_timeout("status_many", node, call)
-            .await
-            .ok()?;
+        let reply = self.call_with_timeout("status_many", node, call).await.ok()?;
         let places = reply.into_inner().places;
         if places.len() != visitors.len() {
             let (expected, actual) = (visitors.len(), places.len());
@@ -98,10 +88,7 @@ impl Shop {
         visitor: u128,
     ) -> Option<pb::Place> {
         let node = self.random_node(rng);
-        let body = pb::WatchPlaceRequest {
-            event_id,
-            visitor: id(visitor),
-        };
+        let body = pb::WatchPlaceRequest { event_id, visitor: id(visitor) };
         let mut admission = self.admission_client(node);
         let opening = async {
             let call = admission.watch_place(self.request_as(partner, body));
@@ -110,10 +97,7 @@ impl Shop {
             let first = stream.message().await?;
             Ok((stream, first))
         };
-        let (mut stream, mut next) = self
-            .call_with_timeout("watch_place", node, opening)
-            .await
-            .ok()?;
+        let (mut stream, mut next) = self.call_with_timeout("watch_place", node, opening).await.ok()?;
         let mut last = None;
         while let Some(place) = next.and_then(|reply| reply.place) {
             self.check_position(node, partner, event_id, visitor, &place, None);
@@ -130,18 +114,9 @@ impl Shop {
     }
 
     /// Fetches and verifies the Merkle proof that a visitor is in the lobby.
-    pub(super) async fn check_proof(
-        &self,
-        rng: &mut StdRng,
-        partner: Partner,
-        event_id: u64,
-        visitor: u128,
-    ) {
+    pub(super) async fn check_proof(&self, rng: &mut StdRng, partner: Partner, event_id: u64, visitor: u128) {
         let node = self.random_node(rng);
-        let body = pb::ProofRequest {
-            event_id,
-            visitor: id(visitor),
-        };
+        let body = pb::ProofRequest { event_id, visitor: id(visitor) };
         let mut admission = self.admission_client(node);
         let call = admission.proof(self.request_as(partner, body));
         let Ok(reply) = self.call_with_timeout("proof", node, call).await else {
@@ -188,16 +163,12 @@ impl Shop {
         if !is_own_partner && phase != Phase::Unknown {
             errors.push(format!("is visible to another partner: {place:?}"));
         }
-        let removed_by =
-            Some(place.removal_reason).filter(|_| place.phase() == VisitorPhase::Removed);
+        let removed_by = Some(place.removal_reason).filter(|_| place.phase() == VisitorPhase::Removed);
         if removed_by.is_some() && removed_by != record.removal {
             errors.push(format!("was removed without a request: {place:?}"));
         }
         if is_own_partner {
-            let now = Progress {
-                phase,
-                ahead: place.ahead,
-            };
+            let now = Progress { phase, ahead: place.ahead };
             errors.extend(queue.record_progress(event_id, visitor, now, floor));
         }
         if phase != Phase::Unknown {
@@ -210,9 +181,8 @@ impl Shop {
             };
             errors.extend(queue.record_position(event_id, visitor, position));
         }
-        let violations = errors
-            .into_iter()
-            .map(|error| format!("sale {event_id}: n{node} says that visitor {visitor:x} {error}"));
+        let violations =
+            errors.into_iter().map(|error| format!("sale {event_id}: n{node} says that visitor {visitor:x} {error}"));
         history.violations.extend(violations);
     }
 
@@ -221,9 +191,7 @@ impl Shop {
         let visitors = history.queue.visitors.range((sale, 0)..=(sale, u128::MAX));
         let visitors: Vec<u128> = visitors.map(|((_, visitor), _)| *visitor).collect();
         let count = rng.random_range(0..=OTHERS_MAX.min(visitors.len()));
-        let mut sample: Vec<u128> = (0..count)
-            .map(|_| visitors[rng.random_range(0..visitors.len())])
-            .collect();
+        let mut sample: Vec<u128> = (0..count).map(|_| visitors[rng.random_range(0..visitors.len())]).collect();
         sample.dedup();
         sample
     }
@@ -266,8 +234,7 @@ fn proof_error(visitor: u128, proof: &pb::ProofResponse) -> Option<String> {
     }
     // The seed stays secret until the lobby closes, so there may be none to check.
     let seed = hash(&proof.seed)?;
-    (Seed(seed).commitment()[..] != proof.commitment[..])
-        .then(|| "the seed does not match its commitment".into())
+    (Seed(seed).commitment()[..] != proof.commitment[..]).then(|| "the seed does not match its commitment".into())
 }
 
 fn hash(bytes: &Bytes) -> Option<Hash> {
@@ -281,8 +248,5 @@ fn publication_of(proof: &pb::ProofResponse) -> Publication {
         seed: proof.seed.clone(),
         beacon: proof.beacon.clone(),
     });
-    Publication {
-        commitment: proof.commitment.clone(),
-        closed,
-    }
+    Publication { commitment: proof.commitment.clone(), closed }
 }

@@ -16,25 +16,12 @@ pub(super) enum Request {
 }
 
 impl Request {
-    pub(super) fn new(
-        event_id: u64,
-        key: u128,
-        hold: u128,
-        intent: &Intent,
-        ttl_s: u32,
-    ) -> Request {
+    pub(super) fn new(event_id: u64, key: u128, hold: u128, intent: &Intent, ttl_s: u32) -> Request {
         let idempotency_key = id(key);
         let hold_id = id(hold);
         match intent {
-            Intent::Place {
-                lines,
-                ttl_s,
-                admitted,
-                basket,
-            } => Request::Place(pb::PlaceHoldRequest {
-                pass_token: admitted
-                    .as_ref()
-                    .map_or_else(String::new, |admitted| admitted.pass.clone()),
+            Intent::Place { lines, ttl_s, admitted, basket } => Request::Place(pb::PlaceHoldRequest {
+                pass_token: admitted.as_ref().map_or_else(String::new, |admitted| admitted.pass.clone()),
                 event_id,
                 idempotency_key,
                 hold_id,
@@ -44,11 +31,7 @@ impl Request {
                 },
                 ttl_s: *ttl_s,
                 lines: lines.iter().map(|it| line(it, basket.as_ref())).collect(),
-                codes: basket
-                    .and_then(|basket| basket.code)
-                    .map(str::to_owned)
-                    .into_iter()
-                    .collect(),
+                codes: basket.and_then(|basket| basket.code).map(str::to_owned).into_iter().collect(),
                 trip: lines.iter().find_map(trip),
                 ..Default::default()
             }),
@@ -59,12 +42,9 @@ impl Request {
                 ttl_s,
                 ..Default::default()
             }),
-            Intent::Release => Request::Release(pb::ReleaseHoldRequest {
-                event_id,
-                idempotency_key,
-                hold_id,
-                ..Default::default()
-            }),
+            Intent::Release => {
+                Request::Release(pb::ReleaseHoldRequest { event_id, idempotency_key, hold_id, ..Default::default() })
+            }
             Intent::Confirm { order } => Request::Confirm(pb::ConfirmHoldRequest {
                 event_id,
                 idempotency_key,
@@ -91,50 +71,34 @@ fn trip(line: &Line) -> Option<pb::Trip> {
     let Line::Trip { legs, .. } = line else {
         return None;
     };
-    Some(pb::Trip {
-        from_stop: STOPS[legs.start as usize].into(),
-        to_stop: STOPS[legs.end as usize].into(),
-    })
+    Some(pb::Trip { from_stop: STOPS[legs.start as usize].into(), to_stop: STOPS[legs.end as usize].into() })
 }
 
 pub(super) fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
     use pb::hold_line::Line as To;
     let kind = match line {
-        Line::Best(quantity) | Line::Trip { quantity, .. } => {
-            To::BestAvailable(pb::BestAvailable {
-                quantity: *quantity,
-                allow_split: true,
-                sections: vec![SEATED],
-                ..pb::BestAvailable::default()
-            })
-        }
+        Line::Best(quantity) | Line::Trip { quantity, .. } => To::BestAvailable(pb::BestAvailable {
+            quantity: *quantity,
+            allow_split: true,
+            sections: vec![SEATED],
+            ..pb::BestAvailable::default()
+        }),
         Line::Seat(seat) => To::Seats(pb::ChosenSeats {
-            seats: vec![pb::SeatRef {
-                section: SEATED,
-                seat: *seat,
-            }],
+            seats: vec![pb::SeatRef { section: SEATED, seat: *seat }],
             ..Default::default()
         }),
-        Line::Places { section, quantity } => To::GeneralAdmission(pb::GeneralAdmission {
-            section: *section,
-            quantity: *quantity,
-        }),
-        Line::Standing(quantity) => To::GeneralAdmission(pb::GeneralAdmission {
-            section: STANDING,
-            quantity: *quantity,
-        }),
+        Line::Places { section, quantity } => {
+            To::GeneralAdmission(pb::GeneralAdmission { section: *section, quantity: *quantity })
+        }
+        Line::Standing(quantity) => {
+            To::GeneralAdmission(pb::GeneralAdmission { section: STANDING, quantity: *quantity })
+        }
     };
     let tickets = basket.map_or_else(Vec::new, |basket| {
         let kinds = [(ADULT, basket.adults), (CHILD, basket.children)];
         let counts = kinds.into_iter().filter(|(_, count)| *count > 0);
-        let counts = counts.map(|(kind, count)| pb::TicketCount {
-            ticket_type: kind.to_owned(),
-            count,
-        });
+        let counts = counts.map(|(kind, count)| pb::TicketCount { ticket_type: kind.to_owned(), count });
         counts.collect()
     });
-    pb::HoldLine {
-        line: Some(kind),
-        tickets,
-    }
+    pb::HoldLine { line: Some(kind), tickets }
 }

@@ -21,11 +21,7 @@ use super::unary::runs;
 const CALL_ID: u32 = 7;
 
 impl Shop {
-    pub(super) async fn send_in_session(
-        &self,
-        node: NodeId,
-        call: Request,
-    ) -> Result<Receipt, Status> {
+    pub(super) async fn send_in_session(&self, node: NodeId, call: Request) -> Result<Receipt, Status> {
         // A unary `ExtendHold` returns no seats, and both transports must produce the same receipt.
         let has_seats = !matches!(call, Request::Extend(_));
         let call = match call {
@@ -46,17 +42,10 @@ impl Shop {
     }
 
     /// Sends any call on a new stream, and waits for its result.
-    pub(super) async fn call_in_session(
-        &self,
-        node: NodeId,
-        call: Call,
-    ) -> Result<pb::SessionDone, Status> {
+    pub(super) async fn call_in_session(&self, node: NodeId, call: Call) -> Result<pb::SessionDone, Status> {
         let connections = &self.inner.connections;
         let message = pb::SessionRequest {
-            calls: vec![pb::SessionCall {
-                call_id: CALL_ID,
-                call: Some(call),
-            }],
+            calls: vec![pb::SessionCall { call_id: CALL_ID, call: Some(call) }],
             ..pb::SessionRequest::default()
         };
         // Keep the stream open until the response arrives.
@@ -65,10 +54,7 @@ impl Shop {
         let mut sessions = SessionServiceClient::new(connections.get(node));
         let mut responses = sessions.session(request).await?.into_inner();
         while let Some(response) = responses.message().await? {
-            let result = response
-                .results
-                .into_iter()
-                .find(|result| result.call_id == CALL_ID);
+            let result = response.results.into_iter().find(|result| result.call_id == CALL_ID);
             if let Some(result) = result.and_then(|result| result.result) {
                 return to_unary_result(result);
             }

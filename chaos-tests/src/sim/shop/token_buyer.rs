@@ -37,8 +37,7 @@ pub async fn run(shop: &Shop, number: u64, sale: u64) {
         }
         if rng.random_bool(0.2) {
             let (other, pass) = (shop.key(), admitted.pass);
-            shop.try_invalid_hold(&mut rng, Partner::Shop, sale, other, pass)
-                .await;
+            shop.try_invalid_hold(&mut rng, Partner::Shop, sale, other, pass).await;
         }
         sleep(Duration::from_millis(rng.random_range(200..2_000))).await;
     }

@@ -26,18 +26,11 @@ impl Shop {
     pub(super) fn enqueue_token(&self, partner: Partner, sale: u64, visitor: u128) -> String {
         let key = self.enqueue_key(partner, sale);
         let ends_ms = self.now_ms() + ENQUEUE_TTL_MS;
-        key.map_or_else(String::new, |key| {
-            self.token(key, CLUB, sale, visitor, 1, ends_ms)
-        })
+        key.map_or_else(String::new, |key| self.token(key, CLUB, sale, visitor, 1, ends_ms))
     }
 
     /// Returns a token for each visitor in order, or none if tokens are not required.
-    pub(super) fn enqueue_tokens(
-        &self,
-        partner: Partner,
-        sale: u64,
-        visitors: &[u128],
-    ) -> Vec<String> {
+    pub(super) fn enqueue_tokens(&self, partner: Partner, sale: u64, visitors: &[u128]) -> Vec<String> {
         if !self.needs_token(partner, sale) {
             return Vec::new();
         }
@@ -46,21 +39,10 @@ impl Shop {
     }
 
     /// Checks that a join is refused if its required token is missing or belongs to another visitor.
-    pub(super) async fn join_without_token(
-        &self,
-        rng: &mut StdRng,
-        partner: Partner,
-        event_id: u64,
-        visitor: u128,
-    ) {
+    pub(super) async fn join_without_token(&self, rng: &mut StdRng, partner: Partner, event_id: u64, visitor: u128) {
         let foreign = self.enqueue_token(partner, event_id, visitor ^ 1 << 64);
         for enqueue_token in [String::new(), foreign] {
-            let body = pb::JoinRequest {
-                event_id,
-                visitor: id(visitor),
-                enqueue_token,
-                ..pb::JoinRequest::default()
-            };
+            let body = pb::JoinRequest { event_id, visitor: id(visitor), enqueue_token, ..pb::JoinRequest::default() };
             match self.send_join(rng, partner, visitor, body).await {
                 QueueOutcome::Rejected(reason) if reason == "PASS_INVALID" => {}
                 QueueOutcome::Failed | QueueOutcome::Unknown => {}
@@ -72,13 +54,7 @@ impl Shop {
     }
 
     /// Signs a pass from the shop's own waiting room. Returns `None` if the shop has no room for this sale.
-    pub(super) fn own_token(
-        &self,
-        sale: u64,
-        visitor: u128,
-        tickets: u16,
-        ends_ms: u64,
-    ) -> Option<String> {
+    pub(super) fn own_token(&self, sale: u64, visitor: u128, tickets: u16, ends_ms: u64) -> Option<String> {
         let key = PartnerKeys::draw(&self.inner.plan, sale).own_room?;
         Some(self.token(key, SHOP, sale, visitor, tickets, ends_ms))
     }
@@ -95,15 +71,7 @@ impl Shop {
     }
 
     /// Signs a token that expires `ends_ms` after the start of the run.
-    fn token(
-        &self,
-        key: PassKey,
-        partner: u16,
-        sale: u64,
-        visitor: u128,
-        tickets: u16,
-        ends_ms: u64,
-    ) -> String {
+    fn token(&self, key: PassKey, partner: u16, sale: u64, visitor: u128, tickets: u16, ends_ms: u64) -> String {
         let now_ms = START_MS + self.now_ms();
         let claims = Claims {
             event: SaleId(sale),

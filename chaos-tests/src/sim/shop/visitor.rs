@@ -38,11 +38,7 @@ pub async fn run(shop: &Shop, number: u64) {
     while !shop.is_closing() {
         sleep(Duration::from_millis(rng.random_range(0..=plan.pause_ms))).await;
         let sale = sales[rng.random_range(0..sales.len())];
-        let partner = if rng.random_bool(0.2) {
-            Partner::Club
-        } else {
-            Partner::Shop
-        };
+        let partner = if rng.random_bool(0.2) { Partner::Club } else { Partner::Shop };
         let Some(visitor) = join(shop, &mut rng, sale, partner).await else {
             continue;
         };
@@ -58,9 +54,7 @@ async fn join(shop: &Shop, rng: &mut StdRng, sale: u64, partner: Partner) -> Opt
     let group: Vec<u128> = if rng.random_bool(0.5) {
         vec![shop.key()]
     } else {
-        (0..rng.random_range(1..=GROUP_MAX))
-            .map(|_| shop.key())
-            .collect()
+        (0..rng.random_range(1..=GROUP_MAX)).map(|_| shop.key()).collect()
     };
     for visitor in &group {
         shop.history().queue.register(sale, *visitor, partner);
@@ -118,15 +112,11 @@ async fn maybe_rejoin(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) {
             let outcome = shop.join(rng, other, sale, id).await;
             check_rejection(shop, sale, id, &outcome, &["VISITOR_OF_ANOTHER_PARTNER"]);
             if outcome == QueueOutcome::Done {
-                shop.report_violation(format!(
-                    "sale {sale}: visitor {id:x} came through two partners"
-                ));
+                shop.report_violation(format!("sale {sale}: visitor {id:x} came through two partners"));
             }
             let place = shop.status(rng, other, sale, id).await;
             if let Some(place) = place.filter(|place| place.phase() != VisitorPhase::Unknown) {
-                shop.report_violation(format!(
-                    "sale {sale}: another partner can see visitor {id:x}: {place:?}"
-                ));
+                shop.report_violation(format!("sale {sale}: another partner can see visitor {id:x}: {place:?}"));
             }
         }
         3 => {
@@ -142,29 +132,17 @@ async fn maybe_rejoin(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) {
 }
 
 /// Checks that a rejected join has one of the `expected` reasons, or follows the visitor's removal.
-fn check_rejection(
-    shop: &Shop,
-    sale: u64,
-    visitor: u128,
-    outcome: &QueueOutcome,
-    expected: &[&str],
-) {
+fn check_rejection(shop: &Shop, sale: u64, visitor: u128, outcome: &QueueOutcome, expected: &[&str]) {
     let QueueOutcome::Rejected(reason) = outcome else {
         return;
     };
-    let is_removed = || {
-        shop.history().queue.visitors[&(sale, visitor)]
-            .removal
-            .is_some()
-    };
+    let is_removed = || shop.history().queue.visitors[&(sale, visitor)].removal.is_some();
     let is_expected = match reason.as_str() {
         "VISITOR_REMOVED" => is_removed(),
         reason => expected.contains(&reason),
     };
     if !is_expected {
-        shop.report_violation(format!(
-            "sale {sale}: visitor {visitor:x} was refused: {reason}"
-        ));
+        shop.report_violation(format!("sale {sale}: visitor {visitor:x} was refused: {reason}"));
     }
 }
 
@@ -192,10 +170,7 @@ async fn await_admission(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) -> Op
             _ => {}
         }
         match rng.random_range(0..40) {
-            0 => {
-                shop.try_invalid_hold(rng, partner, sale, id, String::new())
-                    .await
-            }
+            0 => shop.try_invalid_hold(rng, partner, sale, id, String::new()).await,
             1 => try_foreign_pass(shop, rng, visitor, place.number).await,
             _ => {}
         }
@@ -242,15 +217,11 @@ async fn claim_and_buy(shop: &Shop, rng: &mut StdRng, visitor: &Visitor, place: 
     let Some(admitted) = admitted else { return };
     // Sometimes try a hold with no pass, another visitor's pass or the wrong partner, or claim the pass again.
     match rng.random_range(0..8) {
-        0 => {
-            shop.try_invalid_hold(rng, partner, sale, id, String::new())
-                .await
-        }
+        0 => shop.try_invalid_hold(rng, partner, sale, id, String::new()).await,
         1 => try_foreign_pass(shop, rng, visitor, place.number).await,
         2 if partner == Partner::Shop => {
             let pass = admitted.pass.clone();
-            shop.try_invalid_hold(rng, Partner::Club, sale, id, pass)
-                .await;
+            shop.try_invalid_hold(rng, Partner::Club, sale, id, pass).await;
         }
         3 => {
             shop.claim(rng, partner, sale, id, place.number).await;
@@ -274,12 +245,8 @@ pub(super) async fn buy(shop: &Shop, rng: &mut StdRng, sale: u64, admitted: &Adm
         vec![Line::Standing(rng.random_range(1..=3))]
     };
     let hold = shop.key();
-    let place_hold = Intent::Place {
-        lines,
-        ttl_s: shop.inner.plan.hold_ttl_s,
-        admitted: Some(admitted.clone()),
-        basket: None,
-    };
+    let place_hold =
+        Intent::Place { lines, ttl_s: shop.inner.plan.hold_ttl_s, admitted: Some(admitted.clone()), basket: None };
     match shop.send(rng, sale, hold, place_hold).await {
         // With an unknown outcome the hold may exist, so carry on as if it did.
         Outcome::Done(_) | Outcome::Unknown => {}
@@ -314,8 +281,6 @@ fn check_hold_rejection(shop: &Shop, sale: u64, admitted: &Admitted, reason: &st
     }
     if matches!(reason, "QUEUE_REQUIRED" | "PASS_INVALID") && !may_be_gone {
         let visitor = admitted.visitor;
-        shop.report_violation(format!(
-            "sale {sale}: visitor {visitor:x} was let in and is refused: {reason}"
-        ));
+        shop.report_violation(format!("sale {sale}: visitor {visitor:x} was let in and is refused: {reason}"));
     }
 }

@@ -31,15 +31,10 @@ pub async fn run(shop: &Shop, number: u64) {
 
 /// Checks that the most recently acknowledged order exists, whether paid or cancelled.
 async fn check_newest_order(shop: &Shop, rng: &mut StdRng, sale: u64) {
-    let newest =
-        shop.history()
-            .records
-            .iter()
-            .rev()
-            .find_map(|call| match (&call.intent, &call.outcome) {
-                (Intent::Confirm { order }, Outcome::Done(_)) if call.sale == sale => Some(*order),
-                _ => None,
-            });
+    let newest = shop.history().records.iter().rev().find_map(|call| match (&call.intent, &call.outcome) {
+        (Intent::Confirm { order }, Outcome::Done(_)) if call.sale == sale => Some(*order),
+        _ => None,
+    });
     let Some(order) = newest else {
         return;
     };

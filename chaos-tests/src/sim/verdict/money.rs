@@ -56,8 +56,7 @@ impl DiscountUsage {
     /// Returns whether nothing is left for another order.
     pub(crate) fn is_used_up(&self) -> bool {
         let Limits { budget, uses, .. } = &self.limits;
-        budget.is_some_and(|max| self.amount + COUPON_OFF > max)
-            || uses.is_some_and(|max| self.orders >= max)
+        budget.is_some_and(|max| self.amount + COUPON_OFF > max) || uses.is_some_and(|max| self.orders >= max)
     }
 }
 
@@ -70,13 +69,11 @@ pub(crate) fn discount_usage(sale: &Sale) -> BTreeMap<String, DiscountUsage> {
         };
         for entries in priced.price.discounts.chunk_by(|a, b| a.rule == b.rule) {
             let limits = &priced.price_list.list.limits[usize::from(entries[0].rule)];
-            let sum = discounts
-                .entry(limits.id.clone())
-                .or_insert_with(|| DiscountUsage {
-                    amount: 0,
-                    orders: 0,
-                    limits: limits.clone(),
-                });
+            let sum = discounts.entry(limits.id.clone()).or_insert_with(|| DiscountUsage {
+                amount: 0,
+                orders: 0,
+                limits: limits.clone(),
+            });
             sum.amount += entries.iter().map(|off| off.amount).sum::<i64>();
             sum.orders += 1;
         }
@@ -132,9 +129,7 @@ impl MoneyView {
             }
         }
         if excess.values().any(|amount| *amount != 0) {
-            errors.push(format!(
-                "the provider has {excess:?} more than the sale's ledger"
-            ));
+            errors.push(format!("the provider has {excess:?} more than the sale's ledger"));
         }
         errors
     }
@@ -150,8 +145,7 @@ impl MoneyView {
         let mut recorded: BTreeMap<(u128, String), &Charge> = BTreeMap::new();
         for payment in &self.payments {
             let charges = payment.charges.iter();
-            let keyed = charges
-                .map(|charge| ((payment.order.0, text(charge.reference.as_bytes())), charge));
+            let keyed = charges.map(|charge| ((payment.order.0, text(charge.reference.as_bytes())), charge));
             recorded.extend(keyed);
         }
         for (id, account) in ledger.accounts().filter(|(id, _)| id.event == sale) {
@@ -168,21 +162,15 @@ impl MoneyView {
             format!("order {order:x} has {name}, which the provider never charged: {charge:?}")
         }));
         // Every paid order needs a charge, unless it is free or the partner took the money.
-        for PaidOrder {
-            id,
-            total,
-            reference,
-        } in &self.orders
-        {
+        for PaidOrder { id, total, reference } in &self.orders {
             let mut accounts = ledger.accounts();
             let has_paid = accounts.any(|(paid, account)| {
                 paid.order == id.0 && account.charges.iter().any(|actual| actual.id == *reference)
             });
             if *total > 0 && reference != PARTNER_REFERENCE && !has_paid {
                 let order = id.0;
-                errors.push(format!(
-                    "order {order:x} of {total} is paid by {reference:?}, but there is no such charge"
-                ));
+                errors
+                    .push(format!("order {order:x} of {total} is paid by {reference:?}, but there is no such charge"));
             }
         }
         let exceeded = self.discounts.iter().filter(|(_, it)| it.exceeds_limit());
@@ -192,11 +180,7 @@ impl MoneyView {
 }
 
 /// Checks the sale's record of a charge against the provider's.
-fn charge_error(
-    actual: &ProviderCharge,
-    charge: Option<&Charge>,
-    order: Option<&PaidOrder>,
-) -> Option<&'static str> {
+fn charge_error(actual: &ProviderCharge, charge: Option<&Charge>, order: Option<&PaidOrder>) -> Option<&'static str> {
     let Some(charge) = charge else {
         return Some("the sale has no record of it");
     };
@@ -225,17 +209,14 @@ fn charge_error(
         (ChargeDisposition::Pays, 0) => match order {
             None => Some("it pays for an order that is not there"),
             Some(order) if order.reference != actual.id => Some("the order is paid otherwise"),
-            Some(order) if (order.total, CURRENCY) != money => {
-                Some("the order costs another amount")
-            }
+            Some(order) if (order.total, CURRENCY) != money => Some("the order costs another amount"),
             Some(_) => None,
         },
         (ChargeDisposition::Owed, _) => Some("it was never refunded"),
         (ChargeDisposition::Refunded, 0) => Some("its recorded refund was never made"),
-        (
-            ChargeDisposition::Refunded | ChargeDisposition::Unmatched | ChargeDisposition::Pays,
-            _,
-        ) => Some("it was refunded too often"),
+        (ChargeDisposition::Refunded | ChargeDisposition::Unmatched | ChargeDisposition::Pays, _) => {
+            Some("it was refunded too often")
+        }
     }
 }
 
@@ -244,17 +225,10 @@ fn text(bytes: &[u8]) -> String {
 }
 
 /// Runs all payment checks. Call it after payments have settled.
-pub fn check(
-    plan: &Plan,
-    replicas: &[Replica],
-    ledger: &ProviderLedger,
-    history: &History,
-) -> Vec<String> {
+pub fn check(plan: &Plan, replicas: &[Replica], ledger: &ProviderLedger, history: &History) -> Vec<String> {
     let mut errors = ledger.violations.clone();
     for replica in replicas {
-        let Replica {
-            node, sale, money, ..
-        } = replica;
+        let Replica { node, sale, money, .. } = replica;
         let mismatches = money.iter().flat_map(|money| money.compare(*sale, ledger));
         errors.extend(mismatches.map(|error| format!("sale {sale} on n{node}: {error}")));
         // More buyers try the coupon than its limit allows, so it must run out.
@@ -262,9 +236,8 @@ pub fn check(
             && !money.discounts.values().any(DiscountUsage::is_used_up)
         {
             let discounts = &money.discounts;
-            errors.push(format!(
-                "sale {sale} on n{node}: all wanted the coupon, and some of it is left: {discounts:?}"
-            ));
+            errors
+                .push(format!("sale {sale} on n{node}: all wanted the coupon, and some of it is left: {discounts:?}"));
         }
     }
     // The status that a buyer saw must hold in the end. `is_over` means that the payment ended unpaid.
@@ -273,14 +246,10 @@ pub fn check(
         let view = view.and_then(Option::as_ref);
         let is_paid = view.is_some_and(|view| view.is_paid);
         if payment.is_over && is_paid {
-            errors.push(format!(
-                "sale {sale}: order {order:x} was reported as over, and is paid"
-            ));
+            errors.push(format!("sale {sale}: order {order:x} was reported as over, and is paid"));
         }
         if payment.is_paid && !payment.may_be_cancelled && !is_paid {
-            errors.push(format!(
-                "sale {sale}: order {order:x} was reported as paid, but is {view:?}"
-            ));
+            errors.push(format!("sale {sale}: order {order:x} was reported as paid, but is {view:?}"));
         }
     }
     if plan.is_coupon_race {

@@ -23,16 +23,12 @@ pub fn check(plan: &Plan, replicas: &[Replica], history: &History, errors: &mut 
     let mut spans: BTreeMap<(u64, u128), Vec<HoldSpan>> = BTreeMap::new();
     let end_revisions = end_revisions(history);
     for call in history.records.iter().filter(|it| rooms.contains(&it.sale)) {
-        let (Intent::Place { admitted, .. }, Outcome::Done(receipt)) =
-            (&call.intent, &call.outcome)
-        else {
+        let (Intent::Place { admitted, .. }, Outcome::Done(receipt)) = (&call.intent, &call.outcome) else {
             continue;
         };
         let CallRecord { sale, hold, .. } = call;
         let Some(admitted) = admitted else {
-            errors.push(format!(
-                "sale {sale}: hold {hold:x} was placed without a pass"
-            ));
+            errors.push(format!("sale {sale}: hold {hold:x} was placed without a pass"));
             continue;
         };
         let record = history.queue.visitors.get(&(*sale, admitted.visitor));
@@ -52,10 +48,7 @@ pub fn check(plan: &Plan, replicas: &[Replica], history: &History, errors: &mut 
             until: end_revision.unwrap_or(receipt.revision),
             tickets: receipt.seats.iter().map(|run| run.count).sum(),
         };
-        spans
-            .entry((*sale, admitted.visitor))
-            .or_default()
-            .push(span);
+        spans.entry((*sale, admitted.visitor)).or_default().push(span);
     }
     for ((sale, visitor), holds) in spans {
         let peak = peak_tickets(&holds);
@@ -76,9 +69,7 @@ fn end_revisions(history: &History) -> BTreeMap<(u64, u128), u64> {
     let calls = history.records.iter();
     let end_revisions = calls.filter_map(|call| match (&call.intent, &call.outcome) {
         (Intent::Confirm { .. }, Outcome::Done(_)) => Some(((call.sale, call.hold), u64::MAX)),
-        (Intent::Release, Outcome::Done(receipt)) => {
-            Some(((call.sale, call.hold), receipt.revision))
-        }
+        (Intent::Release, Outcome::Done(receipt)) => Some(((call.sale, call.hold), receipt.revision)),
         _ => None,
     });
     end_revisions.collect()
@@ -88,9 +79,7 @@ fn end_revisions(history: &History) -> BTreeMap<(u64, u128), u64> {
 /// are tried. A hold always counts at its first revision, even if its span is empty.
 fn peak_tickets(holds: &[HoldSpan]) -> u32 {
     let tickets_at = |revision: u64| -> u32 {
-        let is_active = |span: &&HoldSpan| {
-            span.from == revision || (span.from < revision && revision < span.until)
-        };
+        let is_active = |span: &&HoldSpan| span.from == revision || (span.from < revision && revision < span.until);
         let active = holds.iter().filter(is_active);
         active.map(|span| span.tickets).sum()
     };
@@ -121,11 +110,7 @@ mod tests {
 
     #[test]
     fn released_tickets_are_not_counted_twice() {
-        let span = |from, until, tickets| HoldSpan {
-            from,
-            until,
-            tickets,
-        };
+        let span = |from, until, tickets| HoldSpan { from, until, tickets };
         let paid = span(1, u64::MAX, 2);
         let released = span(3, 5, 2);
         assert_eq!(peak_tickets(&[]), 0);

@@ -68,8 +68,7 @@ impl RoomView {
         // `released_as` is set on admission. A visitor who rejoined has several entries, and so may have several
         // passes.
         let entries = self.entries.iter();
-        let passes =
-            entries.filter(|entry| entry.visitor == visitor && entry.released_as.is_some());
+        let passes = entries.filter(|entry| entry.visitor == visitor && entry.released_as.is_some());
         passes.count() as u32 * u32::from(self.pass_tickets)
     }
 
@@ -86,9 +85,8 @@ pub fn check(replicas: &[Replica], queue: &QueueHistory, violations: &mut Vec<St
         let mut errors = check_room(replica.sale, room, queue);
         let first = firsts.entry(replica.sale).or_insert(replica);
         let first_room = first.room.as_ref();
-        let is_same = first_room.is_some_and(|first| {
-            (&first.evidence, &first.entries) == (&room.evidence, &room.entries)
-        });
+        let is_same =
+            first_room.is_some_and(|first| (&first.evidence, &first.entries) == (&room.evidence, &room.entries));
         if !is_same {
             errors.push(format!("its evidence is not that of n{}", first.node));
         }
@@ -139,9 +137,7 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
         let queue_numbers = numbers.get(&VisitorId(*visitor));
         let queue_numbers = queue_numbers.map_or(&[][..], Vec::as_slice);
         if let Some(reason) = visitor_error(room, record, queue_numbers) {
-            errors.push(format!(
-                "visitor {visitor:x} {reason}: {record:?}, {queue_numbers:?}"
-            ));
+            errors.push(format!("visitor {visitor:x} {reason}: {record:?}, {queue_numbers:?}"));
         }
     }
     for ((_, number), reported) in queue.entries.range((sale, 0)..=(sale, u32::MAX)) {
@@ -164,9 +160,7 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
         let token_tickets = queue.tokens.get(&(sale, *buyer)).copied();
         let allowance = room.allowance(VisitorId(*buyer)) + token_tickets.unwrap_or(0);
         if *bought > allowance {
-            errors.push(format!(
-                "buyer {buyer:x} has paid for {bought} tickets on passes good for {allowance}"
-            ));
+            errors.push(format!("buyer {buyer:x} has paid for {bought} tickets on passes good for {allowance}"));
         }
     }
     errors
@@ -177,19 +171,8 @@ fn slow_lane(plan: &onsale_domain::waiting_room::Plan) -> Option<u8> {
     (first.class == Some(SLOW_CLASS)).then_some(SLOW_LANE)
 }
 
-fn visitor_error(
-    room: &RoomView,
-    record: &VisitorRecord,
-    queue_numbers: &[usize],
-) -> Option<&'static str> {
-    let VisitorRecord {
-        partner,
-        has_joined,
-        has_left,
-        removal,
-        removed_ms,
-        ..
-    } = *record;
+fn visitor_error(room: &RoomView, record: &VisitorRecord, queue_numbers: &[usize]) -> Option<&'static str> {
+    let VisitorRecord { partner, has_joined, has_left, removal, removed_ms, .. } = *record;
     if has_joined && queue_numbers.is_empty() {
         return Some("is missing after an acknowledged join");
     }
@@ -240,17 +223,11 @@ fn publication_error(evidence: &Evidence, sale: u64, queue: &QueueHistory) -> Op
             && reported.beacon[..] == evidence.beacon.as_ref().map_or(&[][..], |hash| &hash[..])[..]
     });
     let is_same = lobby_matches && publication.commitment[..] == evidence.commitment[..];
-    (!is_same)
-        .then(|| format!("was published as {publication:?}, and its evidence is {evidence:?}"))
+    (!is_same).then(|| format!("was published as {publication:?}, and its evidence is {evidence:?}"))
 }
 
 fn entry_error(reported: &ReportedEntry, entry: Option<&EvidenceEntry>) -> Option<&'static str> {
-    let ReportedEntry {
-        visitor,
-        lane,
-        place,
-        pass_ends_ms,
-    } = reported;
+    let ReportedEntry { visitor, lane, place, pass_ends_ms } = reported;
     let Some(entry) = entry else {
         return Some("was reported but does not exist");
     };

@@ -88,9 +88,7 @@ impl TicketHistory {
         let mut errors: Vec<String> = errors.collect();
         if view.is_cancelled != self.is_cancelled {
             let (actual, expected) = (view.is_cancelled, self.is_cancelled);
-            errors.push(format!(
-                "the event is cancelled: {actual}; acknowledged: {expected}"
-            ));
+            errors.push(format!("the event is cancelled: {actual}; acknowledged: {expected}"));
         }
         if view.is_cancelled && !view.valid.is_empty() {
             errors.push(format!("the sweep has left {:?}", view.valid));
@@ -100,9 +98,7 @@ impl TicketHistory {
         }
         let (revenue, worth) = (view.revenue_cents, view.worth_cents);
         if revenue != worth {
-            errors.push(format!(
-                "{revenue} cents are kept for tickets worth {worth}"
-            ));
+            errors.push(format!("{revenue} cents are kept for tickets worth {worth}"));
         }
         errors
     }
@@ -142,10 +138,7 @@ impl TicketRecord {
             Some("has an acknowledged scan that is not kept exactly once")
         } else if self.refused.iter().any(|id| count(id) > 0) {
             Some("was used up by a scan that was refused")
-        } else if self
-            .goodwill_cents
-            .is_some_and(|cents| view.goodwill_cents.get(&ticket.order) != Some(&cents))
-        {
+        } else if self.goodwill_cents.is_some_and(|cents| view.goodwill_cents.get(&ticket.order) != Some(&cents)) {
             Some("has an acknowledged goodwill refund that was not made exactly once")
         } else if is_gone && is_valid {
             Some("is valid after a return or exchange")
@@ -167,10 +160,8 @@ impl TicketsView {
         // Money that matches no order has a negative balance in `Unmatched`, so adding that account deducts it.
         let revenue = sale.ledger().balances().filter(|leg| {
             let (currency, amount) = (leg.currency, leg.amount);
-            let is_cash = matches!(
-                leg.account,
-                Account::Held { .. } | Account::Partner { .. } | Account::Unmatched { .. }
-            );
+            let is_cash =
+                matches!(leg.account, Account::Held { .. } | Account::Partner { .. } | Account::Unmatched { .. });
             is_cash && Money { currency, amount }.currency() == "EUR"
         });
         let mut view = TicketsView {
@@ -197,9 +188,7 @@ impl TicketsView {
                     view.valid.insert(number);
                     view.worth_cents += ticket.kind.map_or(0, |kind| CENTS[usize::from(kind)]);
                 }
-                let scans = sale
-                    .ticket_record(number)
-                    .map_or(&[][..], |stub| &stub.scans);
+                let scans = sale.ticket_record(number).map_or(&[][..], |stub| &stub.scans);
                 let ids = scans.iter().map(|scan| scan.id);
                 view.scan_ids.insert(number, ids.collect());
                 let entries = scans.iter().filter(|scan| scan.is_entry()).count();

@@ -23,11 +23,7 @@ pub(crate) struct Inode {
 
 impl Inode {
     pub(crate) fn durable(bytes: Vec<u8>) -> Self {
-        Inode {
-            cached: bytes.clone(),
-            durable: bytes,
-            dirty: BTreeSet::new(),
-        }
+        Inode { cached: bytes.clone(), durable: bytes, dirty: BTreeSet::new() }
     }
 
     pub fn bytes(&self) -> &[u8] {
@@ -111,10 +107,7 @@ impl Inode {
             2 => dirty[..rng.random_range(0..=unsynced)].to_vec(),
             _ => dirty.into_iter().filter(|_| rng.random_bool(0.5)).collect(),
         };
-        let outcome = CrashOutcome {
-            survived: survived.len(),
-            lost: unsynced - survived.len(),
-        };
+        let outcome = CrashOutcome { survived: survived.len(), lost: unsynced - survived.len() };
         for sector in survived {
             self.persist(sector);
         }

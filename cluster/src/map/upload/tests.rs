@@ -31,8 +31,7 @@ fn quotas_bound_a_file_an_organiser_and_the_cluster() {
     // cluster's.
     for organiser in ["a", "b", "c", "d"] {
         for number in 0..1024 {
-            map.apply(&put(&format!("{organiser}{number}"), organiser, vec![1]))
-                .unwrap();
+            map.apply(&put(&format!("{organiser}{number}"), organiser, vec![1])).unwrap();
         }
         assert_eq!(map.apply(&put("x", organiser, vec![1])), full);
     }
@@ -53,27 +52,17 @@ fn copies_share_the_files_and_the_digest_covers_them() {
     });
     assert_ne!(map.digest(), other.digest());
     assert_eq!(Map::decode(map.encode()).unwrap().digest(), map.digest());
-    assert!(Arc::ptr_eq(
-        &map.clone().uploads.entries,
-        &map.uploads.entries
-    ));
+    assert!(Arc::ptr_eq(&map.clone().uploads.entries, &map.uploads.entries));
 }
 
 #[test]
 fn logo_is_an_upload_of_the_same_organiser_while_it_is_used() {
     let profile = |organiser: &str, logo_id: &str| {
-        Change::PutProfile(PutProfile {
-            organiser: organiser.into(),
-            logo_id: logo_id.into(),
-            ..PutProfile::default()
-        })
+        Change::PutProfile(PutProfile { organiser: organiser.into(), logo_id: logo_id.into(), ..PutProfile::default() })
     };
     let mut map = Map::default();
     map.apply(&put("x", "a", vec![1])).unwrap();
-    assert_eq!(
-        map.apply(&profile("b", "x")),
-        Err(MapRejection::UnknownUpload)
-    );
+    assert_eq!(map.apply(&profile("b", "x")), Err(MapRejection::UnknownUpload));
     map.apply(&profile("a", "x")).unwrap();
     assert_eq!(Map::decode(map.encode()).unwrap(), map);
     assert_eq!(map.apply(&remove("x")), Err(MapRejection::UploadInUse));
@@ -98,14 +87,8 @@ fn file(number: u8, organiser: &str) -> Change {
 }
 
 fn show(number: u8) -> Change {
-    let medium = ListedMedium {
-        upload_id: id(number),
-        ..ListedMedium::default()
-    };
-    Change::PutListing(PutListing {
-        media: vec![medium],
-        ..PutListing::default()
-    })
+    let medium = ListedMedium { upload_id: id(number), ..ListedMedium::default() };
+    Change::PutListing(PutListing { media: vec![medium], ..PutListing::default() })
 }
 
 fn free(now_ms: u64) -> Change {
@@ -118,17 +101,12 @@ fn apply(map: &mut Map, changes: &[Change]) -> Vec<u8> {
         map.apply(change).unwrap();
     }
     assert_eq!(Map::decode(map.encode()).unwrap(), *map);
-    (0..10)
-        .filter(|it| map.upload_entry(&id(*it)).is_some())
-        .collect()
+    (0..10).filter(|it| map.upload_entry(&id(*it)).is_some()).collect()
 }
 
 /// Returns a map whose only event showed upload 1 and now shows 2. Upload 3 was never shown.
 fn with_replaced_picture() -> Map {
-    let mut map = Map {
-        raised_to: level::UPLOAD_FILES,
-        ..Map::default()
-    };
+    let mut map = Map { raised_to: level::UPLOAD_FILES, ..Map::default() };
     let event = SaleEntry::from_proto(&ReserveSale::default(), SaleState::Opened);
     map.sales.insert(0, event);
     apply(&mut map, &[file(1, "a"), file(2, "a"), file(3, "a")]);
@@ -148,15 +126,8 @@ fn replaced_picture_is_freed_after_a_day_and_cannot_be_shown_again() {
 
 #[test]
 fn use_just_before_freeing_keeps_a_picture() {
-    let pin = Change::PinUploads(PinUploads {
-        series_id: 0,
-        ids: vec![id(1)],
-    });
-    let logo = Change::PutProfile(PutProfile {
-        organiser: "a".into(),
-        logo_id: id(1),
-        ..PutProfile::default()
-    });
+    let pin = Change::PinUploads(PinUploads { series_id: 0, ids: vec![id(1)] });
+    let logo = Change::PutProfile(PutProfile { organiser: "a".into(), logo_id: id(1), ..PutProfile::default() });
     for change in [show(1), file(1, "a"), pin, logo] {
         let changes = [change, free(2 * DAY_MS), free(4 * DAY_MS)];
         assert!(apply(&mut with_replaced_picture(), &changes).contains(&1));
@@ -166,10 +137,7 @@ fn use_just_before_freeing_keeps_a_picture() {
 #[test]
 fn pictures_that_were_never_shown_are_freed_only_on_request() {
     let mut map = with_replaced_picture();
-    let settings = Change::PutUploadSettings(UploadSettings {
-        free_never_shown: true,
-        ..map.upload_settings()
-    });
+    let settings = Change::PutUploadSettings(UploadSettings { free_never_shown: true, ..map.upload_settings() });
     assert_eq!(apply(&mut map, &[settings, free(2 * DAY_MS)]), [2, 3]);
     assert_eq!(apply(&mut map, &[free(3 * DAY_MS)]), [2]);
 }
@@ -178,11 +146,7 @@ fn pictures_that_were_never_shown_are_freed_only_on_request() {
 fn full_quota_frees_only_the_organisers_replaced_pictures() {
     let mut map = with_replaced_picture();
     let quota = |organiser_mib, cluster_mib| {
-        Change::PutUploadSettings(UploadSettings {
-            organiser_mib,
-            cluster_mib,
-            ..Uploads::DEFAULT_SETTINGS
-        })
+        Change::PutUploadSettings(UploadSettings { organiser_mib, cluster_mib, ..Uploads::DEFAULT_SETTINGS })
     };
     let full = Err(MapRejection::UploadQuotaExceeded);
     apply(&mut map, &[quota(3, 3)]);
@@ -198,10 +162,7 @@ fn migration_keeps_the_size_and_does_not_undo_a_deletion() {
     assert_eq!(map.apply(&file(1, "a")), Err(MapRejection::BadValue));
     apply(&mut map, &[put(&id(1), "a", vec![7; 50_000])]);
     map.raised_to = level::UPLOAD_FILES;
-    let migrate = Change::MoveUploadToFile(PutUpload {
-        id: id(1),
-        ..PutUpload::default()
-    });
+    let migrate = Change::MoveUploadToFile(PutUpload { id: id(1), ..PutUpload::default() });
     apply(&mut map, &[migrate.clone(), migrate.clone()]);
     assert_eq!(map.uploads.used_bytes(None), 50_000);
     assert!(map.encode().len() < 200);
@@ -212,10 +173,7 @@ fn migration_keeps_the_size_and_does_not_undo_a_deletion() {
 fn restore_point_brings_back_a_freed_picture_that_it_shows() {
     let mut point = with_replaced_picture();
     let mut later = point.clone();
-    assert_eq!(
-        apply(&mut later, &[show(3), free(2), free(2 * DAY_MS)]),
-        [3]
-    );
+    assert_eq!(apply(&mut later, &[show(3), free(2), free(2 * DAY_MS)]), [3]);
     point.rewind(&later, &BTreeMap::new());
     assert_eq!(apply(&mut point, &[free(3 * DAY_MS)]), [2, 3]);
 }

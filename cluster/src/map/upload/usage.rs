@@ -23,9 +23,7 @@ impl Map {
         let pins = self.uploads.pins.values();
         let pins = pins.filter(|pin| series.contains(&pin.series_id));
         let ids = media.map(|medium| &medium.upload_id).chain(logos);
-        ids.chain(pins.flat_map(|pin| &pin.ids))
-            .map(String::as_str)
-            .collect()
+        ids.chain(pins.flat_map(|pin| &pin.ids)).map(String::as_str).collect()
     }
 
     /// A series has the ID of the event from which it is created, and outlives that event.
@@ -37,9 +35,10 @@ impl Map {
     /// Returns an organiser's pictures that were shown and no longer are, oldest first.
     pub(super) fn replaced_uploads(&self, organiser: &str) -> Vec<&PutUpload> {
         let used = self.uploads_in_use();
-        let mut replaced = Vec::from_iter(self.uploads.entries().filter(|upload| {
-            upload.was_shown && upload.organiser == organiser && !used.contains(upload.id.as_str())
-        }));
+        let mut replaced =
+            Vec::from_iter(self.uploads.entries().filter(|upload| {
+                upload.was_shown && upload.organiser == organiser && !used.contains(upload.id.as_str())
+            }));
         replaced.sort_by_key(|upload| (upload.unused_since_ms == 0, upload.unused_since_ms));
         replaced
     }
@@ -53,16 +52,12 @@ impl Map {
     }
 
     /// Records the uploads of a listing that is about to be stored, and refuses it if it adds one that does not exist.
-    pub(in crate::map) fn note_listing_uploads(
-        &mut self,
-        put: &PutListing,
-    ) -> Result<(), MapRejection> {
+    pub(in crate::map) fn note_listing_uploads(&mut self, put: &PutListing) -> Result<(), MapRejection> {
         if !self.has_upload_files() || !self.sales.contains_key(&put.sale_id) {
             return Ok(());
         }
         let old = self.listings.get(&put.sale_id);
-        let was_listed =
-            |id: &str| old.is_some_and(|old| old.0.media.iter().any(|it| it.upload_id == id));
+        let was_listed = |id: &str| old.is_some_and(|old| old.0.media.iter().any(|it| it.upload_id == id));
         let ids = || put.media.iter().map(|medium| medium.upload_id.as_str());
         if ids().any(|id| !id.is_empty() && self.upload_entry(id).is_none() && !was_listed(id)) {
             return Err(MapRejection::UnknownUpload);

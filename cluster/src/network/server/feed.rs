@@ -35,9 +35,7 @@ struct Feed {
 impl AppendStreams {
     /// Returns whether the frame belongs to the open stream or an older one, and so needs no new stream.
     pub(super) fn has_epoch(&self, id: FrameId) -> bool {
-        self.open
-            .get(&id.group)
-            .is_some_and(|feed| feed.epoch >= id.epoch)
+        self.open.get(&id.group).is_some_and(|feed| feed.epoch >= id.epoch)
     }
 
     pub(super) fn open(
@@ -49,10 +47,7 @@ impl AppendStreams {
     ) {
         // The client has at most `WINDOW` requests in flight, so this queue never fills.
         let (requests, receiver) = mpsc::channel(WINDOW + 1);
-        let feed = Feed {
-            epoch: id.epoch,
-            requests,
-        };
+        let feed = Feed { epoch: id.epoch, requests };
         self.open.insert(id.group, feed);
         components.spawn(pump(id, replica, receiver, responses));
     }
@@ -66,9 +61,7 @@ impl AppendStreams {
         }
         match feed.requests.try_send((id.request, append)) {
             Ok(()) | Err(mpsc::error::TrySendError::Closed(_)) => Ok(()),
-            Err(mpsc::error::TrySendError::Full(_)) => {
-                Err(Malformed("too many append requests are in flight"))
-            }
+            Err(mpsc::error::TrySendError::Full(_)) => Err(Malformed("too many append requests are in flight")),
         }
     }
 }
@@ -104,9 +97,7 @@ async fn pump(
         };
         let response = match outcome {
             Ok(_) if planted(Bug::AckBeforeQuorum) => continue,
-            Ok(appended) => {
-                pb::lane_response::Response::Append(wire::encode_append_result(appended))
-            }
+            Ok(appended) => pb::lane_response::Response::Append(wire::encode_append_result(appended)),
             Err(stopped) => refused(stopped),
         };
         let frame = FrameId { request, ..id }.response(response);

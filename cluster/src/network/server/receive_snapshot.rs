@@ -14,14 +14,9 @@ pub(super) async fn receive(
     snapshots: &SnapshotStore,
     mut stream: Streaming<pb::InstallSnapshotRequest>,
 ) -> Result<Vote, Status> {
-    let mut request = stream
-        .message()
-        .await?
-        .ok_or_else(|| Status::invalid_argument("the snapshot stream is empty"))?;
-    let header = request
-        .header
-        .take()
-        .ok_or_else(|| Status::invalid_argument("the snapshot header is missing"))?;
+    let mut request =
+        stream.message().await?.ok_or_else(|| Status::invalid_argument("the snapshot stream is empty"))?;
+    let header = request.header.take().ok_or_else(|| Status::invalid_argument("the snapshot header is missing"))?;
     let malformed = |malformed: wire::Malformed| Status::invalid_argument(malformed.to_string());
     let vote = wire::decode_vote(header.vote).map_err(malformed)?;
     let meta = SnapshotMeta {
@@ -31,25 +26,15 @@ pub(super) async fn receive(
             None => return Err(Status::invalid_argument("the snapshot has no membership")),
         },
     };
-    let replica = replicas
-        .get(header.group_id)
-        .ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
+    let replica =
+        replicas.get(header.group_id).ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
     let disk_error = |error: std::io::Error| Status::internal(error.to_string());
 
-    let mut writer = snapshots
-        .receive(header.group_id)
-        .await
-        .map_err(disk_error)?;
+    let mut writer = snapshots.receive(header.group_id).await.map_err(disk_error)?;
     writer.write(request.chunk).await.map_err(disk_error)?;
     while let Some(request) = stream.message().await? {
         writer.write(request.chunk).await.map_err(disk_error)?;
     }
-    let file = writer
-        .finish(header.length, header.checksum)
-        .await
-        .map_err(disk_error)?;
-    replica
-        .install(vote, meta, file)
-        .await
-        .map_err(Status::unavailable)
+    let file = writer.finish(header.length, header.checksum).await.map_err(disk_error)?;
+    replica.install(vote, meta, file).await.map_err(Status::unavailable)
 }

@@ -30,11 +30,8 @@ pub(super) fn verdict(
     for (index, digest) in own.iter().rev() {
         let mut votes: BTreeMap<u64, usize> = BTreeMap::new();
         for voter in voters {
-            let vote = if *voter == node {
-                Some(digest)
-            } else {
-                peers.get(voter).and_then(|digests| digests.get(index))
-            };
+            let vote =
+                if *voter == node { Some(digest) } else { peers.get(voter).and_then(|digests| digests.get(index)) };
             if let Some(vote) = vote {
                 *votes.entry(*vote).or_default() += 1;
             }

@@ -24,11 +24,7 @@ impl Cluster {
 }
 
 impl Node {
-    async fn recover(
-        &self,
-        lost: &BTreeSet<NodeId>,
-        loss: &AcceptedLoss,
-    ) -> Result<Option<ForcedTakeover>, String> {
+    async fn recover(&self, lost: &BTreeSet<NodeId>, loss: &AcceptedLoss) -> Result<Option<ForcedTakeover>, String> {
         let lock = self.coordinator_lock.try_lock();
         let _guard = lock.map_err(|_| "this node is already coordinating a recovery")?;
         let map = self.shared_map.map();
@@ -55,18 +51,14 @@ impl Node {
         let nodes: Vec<NodeId> = nodes.filter(|node| !lost.contains(node)).collect();
         // Without a step, each survivor only reports its state.
         let reports = self.run_on_all(&nodes, |_| None).await;
-        let reports =
-            reports.map_err(|reason| format!("{reason}. Start that node, or add it to --lost"))?;
+        let reports = reports.map_err(|reason| format!("{reason}. Start that node, or add it to --lost"))?;
         // The survivors may be at any site, so the site name is empty.
-        self.expel_others(&map, "", nodes, reports, loss)
-            .await
-            .map(Some)
+        self.expel_others(&map, "", nodes, reports, loss).await.map(Some)
     }
 
     /// Returns whether every group has a majority without `lost`, both as placed in the map and in its actual voters.
     fn keeps_majorities(&self, map: &Map, lost: &BTreeSet<NodeId>) -> bool {
-        let has_majority =
-            |voters: &BTreeSet<NodeId>| voters.difference(lost).count() * 2 > voters.len();
+        let has_majority = |voters: &BTreeSet<NodeId>| voters.difference(lost).count() * 2 > voters.len();
         let is_led = |group| self.leader(group).is_some_and(|it| !lost.contains(&it));
         let placements = map.groups.values();
         let placed = placements.map(|it| it.replicas.iter().copied().collect());

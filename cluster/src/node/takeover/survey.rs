@@ -46,9 +46,7 @@ impl SiteProgress {
         let mut survey = SiteProgress {
             site: site.into(),
             nodes: nodes.to_vec(),
-            silent: (nodes.iter().copied())
-                .filter(|node| !reports.contains_key(node))
-                .collect(),
+            silent: (nodes.iter().copied()).filter(|node| !reports.contains_key(node)).collect(),
             is_unfinished: reports.values().any(|report| report.unfinished.is_some()),
             ..SiteProgress::default()
         };
@@ -103,11 +101,7 @@ impl SiteProgress {
             return Ok(());
         }
         let ids: Vec<String> = sales.iter().map(u64::to_string).collect();
-        let remedy = if is_fenced {
-            "restore a backup"
-        } else {
-            "bring the other site back or restore a backup"
-        };
+        let remedy = if is_fenced { "restore a backup" } else { "bring the other site back or restore a backup" };
         Err(format!(
             "these events may be lost, including orders from before the --lose-since time: \
              {}. They were being moved, created or deleted, and no remaining group is known \
@@ -120,9 +114,7 @@ impl SiteProgress {
     /// Checks that every node responds, and has everything that was committed before `since_ms`.
     pub(super) fn check_caught_up(&self, since_ms: u64) -> Result<(), String> {
         if let Some(node) = self.silent.first() {
-            return Err(format!(
-                "node {node} does not answer: start it, or drain it"
-            ));
+            return Err(format!("node {node} does not answer: start it, or drain it"));
         }
         match self.oldest.iter().find(|(_, (ms, _))| *ms < since_ms) {
             None => Ok(()),
@@ -137,9 +129,7 @@ impl SiteProgress {
     /// Checks that the best copies have everything that was committed before `since_ms`.
     pub(super) fn check_complete(&self, since_ms: u64) -> Result<(), String> {
         if let Some(group) = self.missing.first() {
-            return Err(format!(
-                "none of the remaining nodes has a copy of group {group}: restore a backup"
-            ));
+            return Err(format!("none of the remaining nodes has a copy of group {group}: restore a backup"));
         }
         let mut copies = self.copies.iter();
         match copies.find(|(_, copy)| copy.complete_until_ms < since_ms) {
@@ -162,14 +152,12 @@ fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<BestCopy> {
     let consistent = copies.iter().filter(|(_, copy)| {
         committed.is_none_or(|id| {
             let mut ends = copy.term_ends.iter();
-            ends.find(|end| end.index >= id.index)
-                .is_some_and(|end| end.term == id.term)
+            ends.find(|end| end.index >= id.index).is_some_and(|end| end.term == id.term)
         })
     });
     let ends = consistent.filter_map(|(node, copy)| Some((*node, copy.term_ends.last()?, copy)));
     // Logs with the same last entry are equal, so any of their inventories will do.
-    let (node, last, copy) =
-        ends.max_by_key(|(_, last, copy)| (last.term, last.index, copy.inventory.is_some()))?;
+    let (node, last, copy) = ends.max_by_key(|(_, last, copy)| (last.term, last.index, copy.inventory.is_some()))?;
     Some(BestCopy {
         node,
         last_index: last.index,
@@ -180,17 +168,12 @@ fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<BestCopy> {
 }
 
 /// Divides the root group's members, as any node knows them, into the site's nodes and those to be expelled.
-pub(super) fn partition_members(
-    reports: &Reports,
-    nodes: &[NodeId],
-) -> Result<(Vec<pb::Member>, Fencing), String> {
+pub(super) fn partition_members(reports: &Reports, nodes: &[NodeId]) -> Result<(Vec<pb::Member>, Fencing), String> {
     let (mut voters, mut fencing) = (Vec::new(), Fencing::default());
     for (node, report) in reports {
         let members = &report.members;
         let Some(this) = members.iter().find(|it| it.node_id == *node) else {
-            return Err(format!(
-                "node {node} is not a member yet: exclude it with --without"
-            ));
+            return Err(format!("node {node} is not a member yet: exclude it with --without"));
         };
         voters.push(this.clone());
         let others = members.iter().filter(|it| !nodes.contains(&it.node_id));
@@ -199,10 +182,7 @@ pub(super) fn partition_members(
             incarnation: member.incarnation,
             peer_address: member.peer_address.clone(),
         });
-        fencing.merge(&Fencing {
-            term: 0,
-            expelled: expelled.collect(),
-        });
+        fencing.merge(&Fencing { term: 0, expelled: expelled.collect() });
         if let Some(unfinished) = &report.unfinished {
             fencing.merge(&Fencing::from_proto(unfinished));
         }
@@ -220,13 +200,9 @@ pub(super) fn partition_members(
 
 /// Returns a group's forced membership. Only nodes with a copy become voters, because the others could not vote.
 pub(super) fn forced_membership(reports: &Reports, group_id: GroupId) -> pb::ForcedGroup {
-    let has_copy =
-        |report: &pb::TakeOverResponse| report.copies.iter().any(|copy| copy.group_id == group_id);
+    let has_copy = |report: &pb::TakeOverResponse| report.copies.iter().any(|copy| copy.group_id == group_id);
     let holders = reports.iter().filter(|(_, report)| has_copy(report));
-    pb::ForcedGroup {
-        group_id,
-        voters: holders.map(|(node, _)| *node).collect(),
-    }
+    pb::ForcedGroup { group_id, voters: holders.map(|(node, _)| *node).collect() }
 }
 
 /// Returns the highest term that any replica or any fence has.
@@ -253,8 +229,7 @@ mod tests {
 
     #[test]
     fn the_best_copy_is_the_longest_that_contradicts_no_commit() {
-        let chosen =
-            |on_node_4, on_node_5| best(&[(4, &on_node_4), (5, &on_node_5)]).map(|copy| copy.node);
+        let chosen = |on_node_4, on_node_5| best(&[(4, &on_node_4), (5, &on_node_5)]).map(|copy| copy.node);
         let (longer, shorter) = (copy((1, 9), &[(1, 12)]), copy((1, 10), &[(1, 10)]));
         assert_eq!(chosen(longer, shorter), Some(4));
         let (longer, later_term) = (copy((1, 9), &[(1, 20)]), copy((1, 9), &[(1, 10), (2, 11)]));

@@ -32,12 +32,7 @@ struct Progress {
 
 impl Node {
     pub(in crate::node) async fn upload_loop(self: Arc<Self>) {
-        let (cluster, mut progress) = (
-            Cluster {
-                inner: self.clone(),
-            },
-            Progress::default(),
-        );
+        let (cluster, mut progress) = (Cluster { inner: self.clone() }, Progress::default());
         loop {
             if self.has_current_map() && cluster.is_member() {
                 if let Err(error) = self.maintain_uploads(&cluster, &mut progress).await {
@@ -57,8 +52,7 @@ impl Node {
     async fn maintain_uploads(&self, cluster: &Cluster, progress: &mut Progress) -> io::Result<()> {
         let (map, files) = (self.shared_map.map(), &self.uploads.files);
         let is_full_round = progress.round.is_multiple_of(FULL_ROUND);
-        let is_due =
-            std::mem::replace(&mut progress.version, map.version) != map.version || is_full_round;
+        let is_due = std::mem::replace(&mut progress.version, map.version) != map.version || is_full_round;
         if is_due {
             files.metrics().observe_quotas(&map);
         }
@@ -84,9 +78,7 @@ impl Node {
         }
         if is_full_round {
             files.rescan().await?;
-            files
-                .delete_unlisted(self.shared_map.map(), self.upload_grace())
-                .await?;
+            files.delete_unlisted(self.shared_map.map(), self.upload_grace()).await?;
         }
         // Reading one file in each round finds damage in pictures that nobody requests.
         let next = map.uploads.files().nth(progress.round % count.max(1));
@@ -137,15 +129,13 @@ impl Node {
         let clock = &self.components.wall;
         let now_ms = clock.confirmed_ms();
         if clock.is_confirmed() && map.has_uploads_to_free(now_ms) {
-            self.change_map(Change::FreeUploads(FreeUploads { now_ms }))
-                .await?;
+            self.change_map(Change::FreeUploads(FreeUploads { now_ms })).await?;
         }
         let old = Vec::from_iter(map.uploads.entries().filter(|upload| !is_file(upload)));
         for upload in old {
             // A program that embeds the cluster may have chosen an ID that is not the hash.
             if !upload.content.is_empty() && is_intact(upload, &upload.content) {
-                self.store_upload(upload, Change::MoveUploadToFile(file_entry(upload)))
-                    .await?;
+                self.store_upload(upload, Change::MoveUploadToFile(file_entry(upload))).await?;
             }
         }
         Ok(())

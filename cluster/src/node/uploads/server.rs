@@ -46,10 +46,7 @@ impl UploadService for UploadServer {
         Ok(Response::new(pb::FetchFileResponse { content }))
     }
 
-    async fn count_files(
-        &self,
-        _: Request<pb::CountFilesRequest>,
-    ) -> Result<Response<pb::CountFilesResponse>, Status> {
+    async fn count_files(&self, _: Request<pb::CountFilesRequest>) -> Result<Response<pb::CountFilesResponse>, Status> {
         let files = self.node()?.count_uploads();
         Ok(Response::new(pb::CountFilesResponse { files }))
     }
@@ -57,9 +54,5 @@ impl UploadService for UploadServer {
 
 /// Describes a file without the map, which may not list it yet.
 fn entry(id: String, organiser: String) -> PutUpload {
-    PutUpload {
-        id,
-        organiser,
-        ..PutUpload::default()
-    }
+    PutUpload { id, organiser, ..PutUpload::default() }
 }

@@ -18,10 +18,7 @@ fn draining_voter_stays_while_it_adds_a_tolerated_failure() {
     assert_eq!(next_voters(&[A, A, D], &[1, 2, 3], &[]), [1, 2, 3]);
     assert_eq!(next_voters(&[A, D, D], &[1, 2, 3], &[]), [1, 2, 3]);
     assert_eq!(next_voters(&[A, A, D], &[1, 2, 3], &[3]), [1, 2, 3]);
-    assert_eq!(
-        next_voters(&[A, A, A, A, D], &[1, 2, 3, 4, 5], &[]).len(),
-        5
-    );
+    assert_eq!(next_voters(&[A, A, A, A, D], &[1, 2, 3, 4, 5], &[]).len(), 5);
 }
 
 #[test]
@@ -29,10 +26,7 @@ fn draining_voter_is_removed_if_fault_tolerance_stays_the_same() {
     assert_eq!(next_voters(&[A, D], &[1, 2], &[]), [1]);
     assert_eq!(next_voters(&[A, A, A, D], &[1, 2, 3, 4], &[]), [1, 2, 3]);
     assert_eq!(next_voters(&[A, A, D, A], &[1, 2, 3], &[]), [1, 2, 4]);
-    assert_eq!(
-        next_voters(&[A, A, A, D, D], &[1, 2, 3, 4, 5], &[4, 5]),
-        [1, 2, 3]
-    );
+    assert_eq!(next_voters(&[A, A, A, D, D], &[1, 2, 3, 4, 5], &[4, 5]), [1, 2, 3]);
 }
 
 #[test]

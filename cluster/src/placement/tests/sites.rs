@@ -101,25 +101,11 @@ fn dead_node_is_repaired_only_if_that_is_safe_and_useful() {
         (obstacle(3, &[1], |_, _| {}), "only 2 nodes"),
         (obstacle(6, &[1, 5, 6], |_, _| {}), "partition"),
         (obstacle(5, &[1, 3], |_, _| {}), "group 1 has no majority"),
-        (
-            obstacle(4, &[1], |_, it| drop(it.groups.remove(&2))),
-            "group 2 has no leader",
-        ),
-        (
-            obstacle(4, &[1], |_, it| it.full = [4].into()),
-            "no other node",
-        ),
-        (
-            obstacle(5, &[1, 5], |map, _| {
-                map.descriptions.entry(5).or_default().is_absent = true
-            }),
-            "node 5 are still",
-        ),
+        (obstacle(4, &[1], |_, it| drop(it.groups.remove(&2))), "group 2 has no leader"),
+        (obstacle(4, &[1], |_, it| it.full = [4].into()), "no other node"),
+        (obstacle(5, &[1, 5], |map, _| map.descriptions.entry(5).or_default().is_absent = true), "node 5 are still"),
     ] {
-        assert!(
-            error.contains(expected),
-            "{error:?} does not say {expected:?}"
-        );
+        assert!(error.contains(expected), "{error:?} does not say {expected:?}");
     }
 }
 
@@ -137,10 +123,7 @@ fn an_absent_nodes_replicas_stay_in_its_zone_and_come_back() {
 
 #[test]
 fn standby_is_a_learner_of_every_group_and_blocks_no_move() {
-    let map = map(
-        &[(1, D), (2, A), (3, A), (4, A), (5, NodeState::Standby)],
-        &[(1, &[1, 2, 3])],
-    );
+    let map = map(&[(1, D), (2, A), (3, A), (4, A), (5, NodeState::Standby)], &[(1, &[1, 2, 3])]);
     assert_eq!(sale_members(&map, 1).expect("placed").learners, [5].into());
     let mut observed = observed(&map, &[(1, 2)]);
     observed.groups.get_mut(&1).expect("observed").learners = [5].into();
@@ -149,10 +132,7 @@ fn standby_is_a_learner_of_every_group_and_blocks_no_move() {
 
 #[test]
 fn planner_does_not_move_a_leader_that_became_a_standby() {
-    let map = map(
-        &[(1, NodeState::Standby), (4, A), (5, A), (6, A)],
-        &[(1, &[4, 5, 6])],
-    );
+    let map = map(&[(1, NodeState::Standby), (4, A), (5, A), (6, A)], &[(1, &[4, 5, 6])]);
     let mut observed = observed(&map, &[(1, 1)]);
     observed.groups.get_mut(&1).unwrap().voters.insert(1);
     assert_eq!(plan(&map, &observed, 1, 3), []);

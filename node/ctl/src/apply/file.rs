@@ -84,24 +84,12 @@ impl EventFile {
             return Ok(());
         };
         let zone = named_zone(name)?;
-        if listing_zone
-            .is_some_and(|listing_zone| !listing_zone.trim().eq_ignore_ascii_case(zone.name()))
-        {
-            bail!(
-                "listing.zone differs from time_zone, but an event has one time zone. Remove one of them"
-            );
+        if listing_zone.is_some_and(|listing_zone| !listing_zone.trim().eq_ignore_ascii_case(zone.name())) {
+            bail!("listing.zone differs from time_zone, but an event has one time zone. Remove one of them");
         }
         self.time_zone = Some(zone.name().to_owned());
-        let times = [
-            &mut self.starts_at,
-            &mut self.ends_at,
-            &mut self.sale_opens_at,
-            &mut self.sale_closes_at,
-        ];
-        let queue = self
-            .queue
-            .iter_mut()
-            .flat_map(|queue| [&mut queue.lobby_at, &mut queue.opens_at]);
+        let times = [&mut self.starts_at, &mut self.ends_at, &mut self.sale_opens_at, &mut self.sale_closes_at];
+        let queue = self.queue.iter_mut().flat_map(|queue| [&mut queue.lobby_at, &mut queue.opens_at]);
         for text in times.into_iter().flatten().chain(queue) {
             if let Some(at_ms) = zone.parse_time(text) {
                 *text = zone.local(at_ms).to_string();
@@ -188,25 +176,17 @@ pub fn read(file: &Path) -> anyhow::Result<DesiredEvent> {
 }
 
 /// Reads the file, and lets `change` edit the parsed settings before they are validated.
-pub(crate) fn read_with(
-    file: &Path,
-    change: impl FnOnce(&mut EventFile),
-) -> anyhow::Result<DesiredEvent> {
+pub(crate) fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<DesiredEvent> {
     let text = quote_datetimes(&files::read_text(file, BYTES_MAX)?);
     let name = file.display();
     if text.trim().is_empty() {
         bail!("{name} is empty: an event file needs at least `name` and `plan`");
     }
-    let mut spec: EventFile = toml::from_str(&text)
-        .map_err(|error| anyhow!("{name}: {}", onsale_plan::toml_error(&text, &error)))?;
+    let mut spec: EventFile =
+        toml::from_str(&text).map_err(|error| anyhow!("{name}: {}", onsale_plan::toml_error(&text, &error)))?;
     change(&mut spec);
-    let source = Source {
-        path: file.into(),
-        text,
-    };
-    spec.localise()
-        .and_then(|()| check(&spec))
-        .map_err(|error| source.locate(error))?;
+    let source = Source { path: file.into(), text };
+    spec.localise().and_then(|()| check(&spec)).map_err(|error| source.locate(error))?;
     let dir = file.parent().unwrap_or(Path::new("."));
     let plan = dir.join(&spec.plan);
     let options = onsale_plan::Options {
@@ -216,10 +196,7 @@ pub(crate) fn read_with(
     };
     let parsed = onsale_plan::read(&plans::read(&plan)?, &options);
     let parsed = parsed.map_err(|error| anyhow!("{}: {error}", plan.display()))?;
-    let policy = spec
-        .policy
-        .as_ref()
-        .map(|file| files::read_policy(&dir.join(file)));
+    let policy = spec.policy.as_ref().map(|file| files::read_policy(&dir.join(file)));
     let prices = spec.prices.as_ref();
     let prices = prices.map(|prices| read_prices(&dir.join(prices), &parsed.seat_map));
     let places = parsed.report.seats + parsed.report.standing;
@@ -244,23 +221,16 @@ pub(crate) fn read_with(
 /// Rejects contradictory settings and invalid timestamps.
 fn check(spec: &EventFile) -> anyhow::Result<()> {
     let starts_at = spec.starts_at.as_deref();
-    let starts_at = starts_at
-        .map(|text| parse_time("starts_at", text))
-        .transpose()?;
-    for (key, path) in [
-        ("plan", Some(&spec.plan)),
-        ("prices", spec.prices.as_ref()),
-        ("policy", spec.policy.as_ref()),
-    ] {
+    let starts_at = starts_at.map(|text| parse_time("starts_at", text)).transpose()?;
+    for (key, path) in [("plan", Some(&spec.plan)), ("prices", spec.prices.as_ref()), ("policy", spec.policy.as_ref())]
+    {
         if path.is_some_and(|path| path.as_os_str().is_empty()) {
             bail!("`{key}` is empty: it must be the path of a file");
         }
     }
-    for (key, time) in [
-        ("ends_at", &spec.ends_at),
-        ("sale_opens_at", &spec.sale_opens_at),
-        ("sale_closes_at", &spec.sale_closes_at),
-    ] {
+    for (key, time) in
+        [("ends_at", &spec.ends_at), ("sale_opens_at", &spec.sale_opens_at), ("sale_closes_at", &spec.sale_closes_at)]
+    {
         if let Some(time) = time.as_ref().filter(|time| !time.is_empty()) {
             parse_time(key, time)?;
         }
@@ -270,8 +240,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
         spec.details().create(spec.starts_at.as_deref())?;
     }
     if let Some(listing) = &spec.listing {
-        requests::listing(0, listing.clone())
-            .map_err(|problem| anyhow!("listing: {}", problem.detail))?;
+        requests::listing(0, listing.clone()).map_err(|problem| anyhow!("listing: {}", problem.detail))?;
     }
     if spec.another && spec.starts_at.is_none() {
         bail!("`another` requires `starts_at`, which distinguishes the performances");
@@ -300,9 +269,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
 
 /// Parses a timestamp. It must have a UTC offset, because its time zone would otherwise be ambiguous.
 fn parse_time(field: &str, text: &str) -> anyhow::Result<i64> {
-    let time = text
-        .split_once(['T', 't', ' '])
-        .map_or("", |(_, time)| time);
+    let time = text.split_once(['T', 't', ' ']).map_or("", |(_, time)| time);
     let has_offset = time.contains(['Z', 'z', '+', '-']);
     let at_ms = timestamp::parse(text).filter(|_| has_offset);
     at_ms.with_context(|| {
@@ -336,9 +303,7 @@ fn quote_datetimes(text: &str) -> String {
             match value.get_ref() {
                 DeValue::Datetime(_) => ranges.push(value.span()),
                 DeValue::Table(inner) => tables.push(inner),
-                DeValue::Array(list) => {
-                    tables.extend(list.iter().filter_map(|item| item.get_ref().as_table()))
-                }
+                DeValue::Array(list) => tables.extend(list.iter().filter_map(|item| item.get_ref().as_table())),
                 _ => {}
             }
         }

@@ -27,13 +27,12 @@ pub fn difference(spec: &EventFile, current: &EventEntry) -> ChangeEvent {
     let start_changed = is_rescheduled(spec, current);
     // When the start moves, the node shifts any time that the request omits, so send the file's times explicitly.
     let changed_time = |new: &Option<String>, old: &Option<String>| {
-        new.clone()
-            .filter(|_| start_changed || unix_ms(new) != unix_ms(old))
+        new.clone().filter(|_| start_changed || unix_ms(new) != unix_ms(old))
     };
     // Earlier versions dropped the start's UTC offset and stored the event in UTC. Resending the start restores it.
     let file_zone = spec.starts_at.as_deref().and_then(Zone::of_timestamp);
-    let lacks_offset = current.time_zone.as_deref() == Some("UTC")
-        && file_zone.is_some_and(|zone| zone.name() != "UTC");
+    let lacks_offset =
+        current.time_zone.as_deref() == Some("UTC") && file_zone.is_some_and(|zone| zone.name() != "UTC");
     let sends_start = start_changed || lacks_offset;
     let current_zone = current.time_zone.as_deref().unwrap_or_default();
     let venue = changed_text(&spec.venue, &current.venue);
@@ -45,10 +44,7 @@ pub fn difference(spec: &EventFile, current: &EventEntry) -> ChangeEvent {
         organiser: changed_text(&spec.organiser, &current.organiser),
         starts_at: spec.starts_at.clone().filter(|_| sends_start),
         time_zone: changed_text(&spec.time_zone, current_zone),
-        address: changed_text(
-            &spec.address.as_deref().map(one_line),
-            kept_address.unwrap_or_default(),
-        ),
+        address: changed_text(&spec.address.as_deref().map(one_line), kept_address.unwrap_or_default()),
         ends_at: changed_time(&spec.ends_at, &current.ends_at),
         sale_opens_at: changed_time(&spec.sale_opens_at, &current.sale_opens_at),
         sale_closes_at: changed_time(&spec.sale_closes_at, &current.sale_closes_at),
@@ -79,19 +75,11 @@ pub fn describe(change: &ChangeEvent) -> String {
 }
 
 /// Refuses to reschedule an event if its policy file still has the entry times of the old date.
-pub fn check_entry(
-    policy: &str,
-    is_same_policy: bool,
-    spec: &EventFile,
-    current: &EventEntry,
-) -> anyhow::Result<()> {
-    let fits_entry_times = |start: &Option<String>| {
-        unix_ms(start).is_some_and(|at_ms| suits_start(policy, timestamp::parse, at_ms))
-    };
+pub fn check_entry(policy: &str, is_same_policy: bool, spec: &EventFile, current: &EventEntry) -> anyhow::Result<()> {
+    let fits_entry_times =
+        |start: &Option<String>| unix_ms(start).is_some_and(|at_ms| suits_start(policy, timestamp::parse, at_ms));
     // The policy is stale if it does not fit the new start, and either was not edited or still fits the old one.
-    if !fits_entry_times(&spec.starts_at)
-        && (is_same_policy || fits_entry_times(&current.starts_at))
-    {
+    if !fits_entry_times(&spec.starts_at) && (is_same_policy || fits_entry_times(&current.starts_at)) {
         bail!(
             "starts_at has changed, but the entry rules in the policy file are still those of the old date. Update \
              their `from` and `until`, and apply the file again"
@@ -101,11 +89,7 @@ pub fn check_entry(
 }
 
 /// Returns the file's listing if the event has a different one.
-pub(crate) fn changed_listing(
-    client: &Client,
-    spec: &EventFile,
-    event: u64,
-) -> anyhow::Result<Option<Listing>> {
+pub(crate) fn changed_listing(client: &Client, spec: &EventFile, event: u64) -> anyhow::Result<Option<Listing>> {
     let Some(listing) = &spec.listing else {
         return Ok(None);
     };

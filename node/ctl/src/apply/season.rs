@@ -57,20 +57,15 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow:
         tables.push(format!("season {}", ids.join(" ")));
     }
     let report = json!({ "event_ids": event_ids, "events": reports });
-    let reason = if reports.iter().all(|report| report["applied"] == true) {
-        super::UP_TO_DATE
-    } else {
-        super::NOT_CONFIRMED
-    };
+    let reason =
+        if reports.iter().all(|report| report["applied"] == true) { super::UP_TO_DATE } else { super::NOT_CONFIRMED };
     Ok(Output::new(&report, tables.join("\n\n"))?.unchanged_if(is_unchanged, reason))
 }
 
 /// Sets the name of the season that an event belongs to.
 pub fn link(client: &Client, event: u64, name: &str) -> anyhow::Result<()> {
     let path = format!("/v1/events/{event}");
-    client
-        .patch::<serde_json::Value>(&path, &json!({ "season": name }))
-        .map(drop)
+    client.patch::<serde_json::Value>(&path, &json!({ "season": name })).map(drop)
 }
 
 fn check(spec: &EventFile) -> anyhow::Result<()> {
@@ -92,8 +87,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
     }
     for (at, season_event) in spec.season.iter().enumerate() {
         let is_same = |other: &SeasonEvent| {
-            other.name.trim() == season_event.name.trim()
-                || other.event.is_some() && other.event == season_event.event
+            other.name.trim() == season_event.name.trim() || other.event.is_some() && other.event == season_event.event
         };
         if spec.season[..at].iter().any(is_same) {
             bail!("the season lists {:?} twice", season_event.name);

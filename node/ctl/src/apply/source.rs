@@ -36,9 +36,8 @@ impl Source {
         let first = names.next()?;
         // Errors name the keys of `[queue]` without their table.
         let in_queue = || file.get("queue")?.get_ref().get(first);
-        let value = names.fold(file.get(first).or_else(in_queue)?, |table, name| {
-            table.get_ref().get(name).unwrap_or(table)
-        });
+        let value =
+            names.fold(file.get(first).or_else(in_queue)?, |table, name| table.get_ref().get(name).unwrap_or(table));
         Some(self.text.get(..value.span().start)?.split('\n').count())
     }
 }

@@ -62,11 +62,7 @@ pub struct Plan {
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Step::Create {
-                places,
-                starts_at,
-                test_mode,
-            } => {
+            Step::Create { places, starts_at, test_mode } => {
                 let places = crate::tables::pluralise(places, "place");
                 write!(f, "create the event with {places}")?;
                 if let Some(starts_at) = starts_at {
@@ -76,14 +72,8 @@ impl fmt::Display for Step {
             }
             Step::UpdateDetails { change, has_buyers } => {
                 write!(f, "update the details: {}", performance::describe(change))?;
-                if *has_buyers
-                    && (change.starts_at.is_some()
-                        || change.venue.is_some()
-                        || change.address.is_some())
-                {
-                    f.write_str(
-                        " (a new date or venue notifies the buyers and offers them a refund)",
-                    )?;
+                if *has_buyers && (change.starts_at.is_some() || change.venue.is_some() || change.address.is_some()) {
+                    f.write_str(" (a new date or venue notifies the buyers and offers them a refund)")?;
                 }
                 Ok(())
             }
@@ -108,19 +98,12 @@ impl fmt::Display for Step {
                 let (lobby, opens) = (&queue.lobby_at, &queue.opens_at);
                 let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
                 write!(f, "open a waiting room at {lobby}, and the sale at {opens}")?;
-                f.write_str(if queue.high_demand {
-                    ", with high demand on"
-                } else {
-                    ""
-                })
+                f.write_str(if queue.high_demand { ", with high demand on" } else { "" })
             }
             Step::MoveQueue(times) => {
                 let (lobby, opens) = (&times.lobby_at, &times.opens_at);
                 let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
-                write!(
-                    f,
-                    "move the waiting room to {lobby}, and the sale to {opens}"
-                )
+                write!(f, "move the waiting room to {lobby}, and the sale to {opens}")
             }
             Step::HighDemand => write!(f, "switch high demand on"),
             Step::Season(name) => write!(f, "add it to the season {name:?}"),
@@ -157,15 +140,9 @@ pub(crate) fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Plan> {
     {
         bail!("starts_at is in the past: {starts_at}");
     }
-    let mut steps = vec![Step::Create {
-        places: desired.places,
-        starts_at: spec.starts_at.clone(),
-        test_mode: spec.test_mode,
-    }];
-    steps.extend(prices.as_ref().map(|prices| Step::Prices {
-        text: prices.text.clone(),
-        changes: Vec::new(),
-    }));
+    let mut steps =
+        vec![Step::Create { places: desired.places, starts_at: spec.starts_at.clone(), test_mode: spec.test_mode }];
+    steps.extend(prices.as_ref().map(|prices| Step::Prices { text: prices.text.clone(), changes: Vec::new() }));
     steps.extend(desired.policy.clone().map(Step::Policy));
     steps.extend(spec.listing.clone().map(Step::Listing));
     steps.extend(spec.note.clone().map(Step::Note));
@@ -192,11 +169,7 @@ fn enable_queue(queue: &EnableQueue) -> anyhow::Result<Step> {
 }
 
 /// Plans the update of an existing event.
-pub(crate) fn plan_update(
-    client: &Client,
-    desired: &DesiredEvent,
-    event: &EventSummary,
-) -> anyhow::Result<Plan> {
+pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> anyhow::Result<Plan> {
     let DesiredEvent { spec, .. } = desired;
     let id = event.entry.event_id;
     if u64::from(desired.places) != event.seats.total {
@@ -212,12 +185,10 @@ pub(crate) fn plan_update(
     let mut plan = Plan::default();
     if spec.test_mode != event.entry.test_mode {
         let mode = if event.entry.test_mode { "on" } else { "off" };
-        let note =
-            format!("test mode is {mode}, and a file can set it only when an event is created");
+        let note = format!("test mode is {mode}, and a file can set it only when an event is created");
         plan.skipped.push(note);
     }
-    let current: onsale_api::revision::EventLayout =
-        client.get(&format!("/v1/events/{id}/layout"))?;
+    let current: onsale_api::revision::EventLayout = client.get(&format!("/v1/events/{id}/layout"))?;
     let is_same = if current.plan_version == 0 {
         is_same_plan(&desired.map, &current.layout)
     } else {
@@ -232,27 +203,21 @@ pub(crate) fn plan_update(
     let steps = &mut plan.steps;
     let mut change = Box::new(performance::difference(spec, &event.entry));
     // An opening time in the past opens the sale at once, so defer it until the prices and the policy are set.
-    let opens_at = change.sale_opens_at.take_if(|time| {
-        event.phase == "announced" && !time.is_empty() && matches!(is_future(time), Ok(false))
-    });
+    let opens_at = change
+        .sale_opens_at
+        .take_if(|time| event.phase == "announced" && !time.is_empty() && matches!(is_future(time), Ok(false)));
     let has_buyers = event.orders > 0;
-    steps.extend(
-        (*change != ChangeEvent::default()).then_some(Step::UpdateDetails { change, has_buyers }),
-    );
+    steps.extend((*change != ChangeEvent::default()).then_some(Step::UpdateDetails { change, has_buyers }));
     let mut to = spec.rules.apply_to(&event.rules);
     // High demand caps the buyer limit, where 0 means unlimited. The file's rules must not lift that cap.
     let limit = u32::from(onsale_domain::waiting_room::options::HIGH_DEMAND_TICKETS);
-    if spec.queue.as_ref().is_some_and(|queue| queue.high_demand)
-        && !(1..=limit).contains(&to.buyer_limit)
-    {
+    if spec.queue.as_ref().is_some_and(|queue| queue.high_demand) && !(1..=limit).contains(&to.buyer_limit) {
         to.buyer_limit = limit;
     }
     let mut from = event.rules.clone();
     from.channels.sort_by_key(|channel| channel.channel);
     if to != from {
-        to.clone()
-            .into_domain(spec.test_mode)
-            .map_err(|problem| desired.source.locate(problem))?;
+        to.clone().into_domain(spec.test_mode).map_err(|problem| desired.source.locate(problem))?;
         steps.push(Step::Rules { from, to });
     }
     if let Some(prices) = &desired.prices {
@@ -284,9 +249,7 @@ pub(crate) fn plan_update(
         match current {
             Some(current) => {
                 steps.extend(changed_times(queue, &current).map(Step::MoveQueue));
-                steps.extend(
-                    (queue.high_demand && !current.high_demand).then_some(Step::HighDemand),
-                );
+                steps.extend((queue.high_demand && !current.high_demand).then_some(Step::HighDemand));
                 plan.skipped.extend(queue_mismatches(queue, &current));
             }
             None if event.phase == "announced" => {
@@ -294,8 +257,7 @@ pub(crate) fn plan_update(
             }
             None => {
                 let phase = &event.phase;
-                let note =
-                    format!("the sale is already {phase}, so a waiting room cannot be added");
+                let note = format!("the sale is already {phase}, so a waiting room cannot be added");
                 plan.skipped.push(note);
             }
         }
@@ -355,15 +317,9 @@ fn other_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     let (from, to) = (&from.list, &to.list);
     let parts = [
         (from.currency == to.currency, "currency changed"),
-        (
-            from.taxes == to.taxes && from.types == to.types,
-            "taxes or ticket types changed",
-        ),
+        (from.taxes == to.taxes && from.types == to.types, "taxes or ticket types changed"),
         (from.fees == to.fees, "fees changed"),
-        (
-            from.limits == to.limits && from.terms == to.terms,
-            "rules changed",
-        ),
+        (from.limits == to.limits && from.terms == to.terms, "rules changed"),
     ];
     let changed = parts.into_iter().filter(|(is_same, _)| !is_same);
     changed.map(|(_, note)| note.to_owned()).collect()
@@ -420,10 +376,7 @@ fn queue_mismatches(desired: &EnableQueue, current: &Queue) -> Vec<String> {
             desired.high_demand || !current.high_demand,
             "high demand is on. Switch it off with `onsale ctl queue high-demand --off`",
         ),
-        (
-            same_limits,
-            "the waiting room's admission limits. Change them with `onsale ctl queue set`",
-        ),
+        (same_limits, "the waiting room's admission limits. Change them with `onsale ctl queue set`"),
         (
             same_passes,
             "the waiting room's passes, lanes and beacon, which can only be set when it is \

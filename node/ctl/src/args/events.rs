@@ -421,9 +421,7 @@ fn seats(text: &str) -> Result<Seats, String> {
 fn limit(text: &str) -> Result<u32, String> {
     match text.trim() {
         none if none.eq_ignore_ascii_case("none") => Ok(0),
-        number => number
-            .parse()
-            .map_err(|_| format!("{text:?} is not a valid limit: use a number or `none`")),
+        number => number.parse().map_err(|_| format!("{text:?} is not a valid limit: use a number or `none`")),
     }
 }
 

@@ -110,12 +110,7 @@ pub enum Upgrade {
         #[arg(long)]
         dry_run: bool,
         /// Migrate old data without waiting for these lost nodes, such as 2,3.
-        #[arg(
-            long,
-            value_name = "NODES",
-            value_delimiter = ',',
-            conflicts_with = "dry_run"
-        )]
+        #[arg(long, value_name = "NODES", value_delimiter = ',', conflicts_with = "dry_run")]
         without: Vec<u64>,
     },
 }

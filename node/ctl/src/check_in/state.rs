@@ -54,10 +54,7 @@ pub fn store(dir: &Path, bundle: OfflineBundle) -> anyhow::Result<Bundle> {
 
 impl Bundle {
     fn new(bundle: OfflineBundle, shift_ms: i64) -> anyhow::Result<Bundle> {
-        Ok(Bundle {
-            scanner: Scanner::new(bundle).context("the offline bundle is corrupt")?,
-            shift_ms,
-        })
+        Ok(Bundle { scanner: Scanner::new(bundle).context("the offline bundle is corrupt")?, shift_ms })
     }
 
     fn apply(&mut self, line: &Line) {
@@ -69,12 +66,7 @@ impl Bundle {
 
 fn passage(request: &Redeem, shift_ms: i64) -> Passage {
     let at_ms = files::now_ms().saturating_add_signed(shift_ms);
-    Passage {
-        scan_id: request.scan_id.unwrap_or(0),
-        at_ms,
-        gate: request.gate_name(),
-        exit: request.exit,
-    }
+    Passage { scan_id: request.scan_id.unwrap_or(0), at_ms, gate: request.gate_name(), exit: request.exit }
 }
 
 /// Room for several million scans.
@@ -88,24 +80,11 @@ impl State {
         let journal = File::options().append(true).create(true).open(&file)?;
         let text = files::read_bytes(&file, JOURNAL_BYTES_MAX)?;
         // A power cut may have torn the last line. That visitor was not let through, so it can be dropped.
-        let intact = text
-            .iter()
-            .rposition(|byte| *byte == b'\n')
-            .map_or(0, |at| at + 1);
+        let intact = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
         journal.set_len(intact as u64)?;
-        let lines: Result<_, _> = serde_json::Deserializer::from_slice(&text[..intact])
-            .into_iter()
-            .collect();
+        let lines: Result<_, _> = serde_json::Deserializer::from_slice(&text[..intact]).into_iter().collect();
         let lines = lines.with_context(|| file.display().to_string())?;
-        let mut state = State {
-            dir,
-            node: None,
-            sent: 0,
-            bundle: None,
-            lines,
-            journal,
-            _lock: lock,
-        };
+        let mut state = State { dir, node: None, sent: 0, bundle: None, lines, journal, _lock: lock };
         if state.dir.join(BUNDLE).exists() {
             let bundle: OfflineBundle = files::read_json(&state.dir.join(BUNDLE))?;
             ensure!(
@@ -145,26 +124,13 @@ impl State {
     }
 
     /// Journals a scan if it was accepted.
-    pub fn record(
-        &mut self,
-        request: &Redeem,
-        verdict: &Verdict,
-        is_offline: bool,
-    ) -> anyhow::Result<()> {
+    pub fn record(&mut self, request: &Redeem, verdict: &Verdict, is_offline: bool) -> anyhow::Result<()> {
         if verdict.passes {
-            let line = Line {
-                passed: Passed {
-                    ticket: verdict.ticket.clone(),
-                    passage: passage(request, 0),
-                },
-                is_offline,
-            };
-            self.journal
-                .write_all((serde_json::to_string(&line)? + "\n").as_bytes())?;
+            let line =
+                Line { passed: Passed { ticket: verdict.ticket.clone(), passage: passage(request, 0) }, is_offline };
+            self.journal.write_all((serde_json::to_string(&line)? + "\n").as_bytes())?;
             self.journal.sync_data()?;
-            self.bundle
-                .iter_mut()
-                .for_each(|bundle| bundle.apply(&line));
+            self.bundle.iter_mut().for_each(|bundle| bundle.apply(&line));
             self.lines.push(line);
         }
         Ok(())

@@ -53,10 +53,8 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
         Debts::Owed { event, id, partner } => {
             // A voucher's code is hashed here, so that it appears in no URL. It can have several keys, which are tried
             // in order until one finds a debt.
-            let ids = id.map(|id| {
-                requests::id("id", &id)
-                    .map_or_else(|_| onsale_api::voucher::keys(&id), |id| vec![id])
-            });
+            let ids =
+                id.map(|id| requests::id("id", &id).map_or_else(|_| onsale_api::voucher::keys(&id), |id| vec![id]));
             let mut ids = ids.into_iter().flatten();
             let mut owed = list(client, event, ids.next(), partner)?;
             while owed["count"] == 0
@@ -75,28 +73,16 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
             if rows(&owed["transfer_refunds"]).next().is_none() {
                 return Ok(report(owed, "total", &[columns]));
             }
-            let transfers = (
-                "transfer_refunds",
-                "event_id order_id amount reference pay_from",
-            );
+            let transfers = ("transfer_refunds", "event_id order_id amount reference pay_from");
             let mut output = report(owed.clone(), "transfer_refunds_total", &[transfers]);
             output.table += "\nTransfer these back from the account that received them.\n\
                 Record each with `payments record-refund EVENT_ID ORDER_ID`.";
             if owed["count"] != 0 {
-                output.table = format!(
-                    "{}\n\n{}",
-                    report(owed, "total", &[columns]).table,
-                    output.table
-                );
+                output.table = format!("{}\n\n{}", report(owed, "total", &[columns]).table, output.table);
             }
             Ok(output)
         }
-        Debts::MarkPaid {
-            event,
-            kind,
-            id,
-            amount,
-        } => {
+        Debts::MarkPaid { event, kind, id, amount } => {
             let applied = mark_paid(client, event, kind, &id, &amount)?;
             Output::new(&applied, tables::applied(&applied, "marked as paid"))
         }
@@ -111,25 +97,17 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
             for debt in rows(&owed["debts"]) {
                 let id = debt["debt_id"].as_str().unwrap_or_default();
                 mark_paid(client, event, DebtKind::Refund, id, &money(&debt["amount"]))
-                    .with_context(|| {
-                        format!("stopped at order {id}. Repeat the command to continue")
-                    })?;
+                    .with_context(|| format!("stopped at order {id}. Repeat the command to continue"))?;
             }
             let total = money(&owed["total"]);
             let text = format!("refunds marked as paid: {} ({total})", owed["count"]);
-            Ok(Output::new(&owed, text)?
-                .unchanged_if(owed["count"] == 0, "the partner owes no refunds"))
+            Ok(Output::new(&owed, text)?.unchanged_if(owed["count"] == 0, "the partner owes no refunds"))
         }
     }
 }
 
 /// Reads all pages of the list.
-fn list(
-    client: &Client,
-    event: u64,
-    id: Option<u128>,
-    partner_id: Option<u32>,
-) -> anyhow::Result<Value> {
+fn list(client: &Client, event: u64, id: Option<u128>, partner_id: Option<u32>) -> anyhow::Result<Value> {
     let mut debts = Vec::new();
     loop {
         let query = serde_urlencoded::to_string(DebtQuery {
@@ -146,13 +124,7 @@ fn list(
     }
 }
 
-fn mark_paid(
-    client: &Client,
-    event: u64,
-    kind: DebtKind,
-    id: &str,
-    amount: &str,
-) -> anyhow::Result<Applied> {
+fn mark_paid(client: &Client, event: u64, kind: DebtKind, id: &str, amount: &str) -> anyhow::Result<Applied> {
     let id = percent_encode(id);
     // Refunds use the order's route, because box offices and organisers lack the permission for the general debts
     // route.

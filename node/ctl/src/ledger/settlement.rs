@@ -46,30 +46,19 @@ pub(crate) fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
     let mut table = report(
         json!({ "events": events, "accounts": ([accounts, totals].concat()) }),
         "",
-        &[
-            ("events", "event_id from until is_closed performance"),
-            ("accounts", &format!("account name {SUMS}")),
-        ],
+        &[("events", "event_id from until is_closed performance"), ("accounts", &format!("account name {SUMS}"))],
     )
     .table;
     table += "\nA positive amount is owed to the account. A negative amount is held by it, or due from it.";
     let partner_columns = format!("name {PARTNER_SUMS}");
     for (list, columns, heading) in [
-        (
-            "partners",
-            partner_columns.as_str(),
-            "Sales by partner. Here, a positive amount is owed by the partner:",
-        ),
+        ("partners", partner_columns.as_str(), "Sales by partner. Here, a positive amount is owed by the partner:"),
         (
             "payouts",
             "organiser owed counter_cash in_own_accounts net",
             "Payouts, if each organiser keeps what it holds. A negative net is due from the organiser:",
         ),
-        (
-            "debts",
-            "organiser kind count amount",
-            "Still to be paid to buyers (see `money owed EVENT`):",
-        ),
+        ("debts", "organiser kind count amount", "Still to be paid to buyers (see `money owed EVENT`):"),
     ] {
         if rows(&json[list]).next().is_some() {
             let part = report(json!({ list: json[list] }), "", &[(list, columns)]);
@@ -85,11 +74,7 @@ pub(crate) fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
             );
         }
     }
-    Output {
-        json,
-        table,
-        unchanged: None,
-    }
+    Output { json, table, unchanged: None }
 }
 
 /// Groups the rows of each event's `list` by `keys`, and adds up `sums`. Field names are separated by spaces.
@@ -103,9 +88,7 @@ fn add_up(events: &[Value], list: &str, keys: &str, sums: &str) -> Vec<Value> {
                 ("organiser", _) => organiser.to_owned(),
                 // These accounts have the same name in every event, but must not be summed across organisers. Partner 0
                 // is the organiser's own counter.
-                ("account", Some(account @ ("organiser" | "partner:0")))
-                    if !organiser.is_empty() =>
-                {
+                ("account", Some(account @ ("organiser" | "partner:0"))) if !organiser.is_empty() => {
                     format!("{account}:{organiser}")
                 }
                 (_, value) => value.unwrap_or_default().to_owned(),
@@ -114,8 +97,7 @@ fn add_up(events: &[Value], list: &str, keys: &str, sums: &str) -> Vec<Value> {
                 .entry(values.collect())
                 .or_insert_with_key(|values| keys.split(' ').zip(values.clone()).collect());
             for field in sums.split(' ') {
-                let [sum, more] =
-                    [&group[field], &row[field]].map(|value| value.as_i64().unwrap_or(0));
+                let [sum, more] = [&group[field], &row[field]].map(|value| value.as_i64().unwrap_or(0));
                 group[field] = sum.saturating_add(more).into();
             }
         }
@@ -130,22 +112,12 @@ mod tests {
     #[test]
     fn counter_cash_is_added_up_per_organiser() {
         let event = |organiser: &str, cash: i64| {
-            let row =
-                |account, owed| json!({ "account": account, "currency": "EUR", "owed": owed });
+            let row = |account, owed| json!({ "account": account, "currency": "EUR", "owed": owed });
             json!({ "organiser": organiser, "parties": [row("partner:0", -cash), row("tax:7", 1)] })
         };
         let events = [event("Opera", 10), event("Zoo", 20), event("Opera", 40)];
         let all = combine(&events, &Catalogue::default()).json;
-        let owed: Value = rows(&all["parties"])
-            .map(|row| json!([row["account"], row["owed"]]))
-            .collect();
-        assert_eq!(
-            owed,
-            json!([
-                ["partner:0:Opera", -50],
-                ["partner:0:Zoo", -20],
-                ["tax:7", 3]
-            ])
-        );
+        let owed: Value = rows(&all["parties"]).map(|row| json!([row["account"], row["owed"]])).collect();
+        assert_eq!(owed, json!([["partner:0:Opera", -50], ["partner:0:Zoo", -20], ["tax:7", 3]]));
     }
 }

@@ -72,19 +72,14 @@ pub fn reapply(
     }
 
     // Replay each recording, and report the outcome of each of its lines.
-    let has_line = |event_id: u64, id: &String| {
-        recordings
-            .iter()
-            .any(|it| it.event_id == event_id && it.ids.contains(id))
-    };
+    let has_line =
+        |event_id: u64, id: &String| recordings.iter().any(|it| it.event_id == event_id && it.ids.contains(id));
     for (event_id, (recorded, lines)) in events {
         let mut result = send(recorded, &omitted, args.dry_run)?;
         // Drop a conflict about an order whose line is in another event, such as the new order of an exchange. It is
         // reported with that line.
         result.unfit.retain(|id, _| {
-            recorded.ids.contains(id)
-                || !omitted.contains_key(id)
-                || !recordings.iter().any(|it| it.ids.contains(id))
+            recorded.ids.contains(id) || !omitted.contains_key(id) || !recordings.iter().any(|it| it.ids.contains(id))
         });
         let listed: BTreeSet<String> = lines.iter().map(Line::id).collect();
         for line in lines {
@@ -112,22 +107,13 @@ pub fn reapply(
         report.repeat_erasures |= result.repeat_erasures;
         // Orders without a line can conflict or get new codes too.
         let remark_if_unlisted = |(id, reason): (String, String)| {
-            (!listed.contains(&id)).then(|| Remark {
-                event_id,
-                id,
-                why: reason,
-                ..Remark::default()
-            })
+            (!listed.contains(&id)).then(|| Remark { event_id, id, why: reason, ..Remark::default() })
         };
         let conflicts = result.unfit.into_iter();
-        report
-            .unfit
-            .extend(conflicts.filter_map(remark_if_unlisted));
+        report.unfit.extend(conflicts.filter_map(remark_if_unlisted));
         let reissued_ids = result.new_codes.into_iter();
         let new_codes = reissued_ids.map(|id| (id, NEW_CODES.into()));
-        report
-            .new_codes
-            .extend(new_codes.filter_map(remark_if_unlisted));
+        report.new_codes.extend(new_codes.filter_map(remark_if_unlisted));
     }
     Ok(unrecorded)
 }
@@ -137,8 +123,5 @@ fn refused(recorded: &Recorded, reason: &str) -> Reapplied {
     // A recording without orders reports its refusal under the nil ID.
     let placeholder = recorded.ids.is_empty().then(|| id_text(0));
     let ids = recorded.ids.iter().cloned().chain(placeholder);
-    Reapplied {
-        unfit: ids.map(|id| (id, reason.to_owned())).collect(),
-        ..Reapplied::default()
-    }
+    Reapplied { unfit: ids.map(|id| (id, reason.to_owned())).collect(), ..Reapplied::default() }
 }

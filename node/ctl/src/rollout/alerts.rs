@@ -48,11 +48,7 @@ impl Alerts {
             Some(("http", _)) => None,
             _ => bail!("--prometheus: {url:?} is not a valid URL, such as http://127.0.0.1:9090"),
         };
-        let options = onsale_outbound::Options {
-            tls,
-            timeout: Some(TIMEOUT),
-            ..Default::default()
-        };
+        let options = onsale_outbound::Options { tls, timeout: Some(TIMEOUT), ..Default::default() };
         Ok(Alerts {
             agent: onsale_outbound::agent(onsale_outbound::Destination::Prometheus, options),
             url: format!("{}/api/v1/rules?type=alert", url.trim_end_matches('/')),
@@ -78,19 +74,14 @@ impl Alerts {
         );
         let is_named = |rule: &Rule, name: &str| rule.name.eq_ignore_ascii_case(name);
         for name in &self.ignored {
-            ensure!(
-                rules.iter().any(|rule| is_named(rule, name)),
-                "--ignore-alert: there is no alert {name:?}"
-            );
+            ensure!(rules.iter().any(|rule| is_named(rule, name)), "--ignore-alert: there is no alert {name:?}");
         }
         let stops = |rule: &&Rule| {
             let is_ignored = self.ignored.iter().any(|name| is_named(rule, name));
             rule.state == "firing" && rule.name != WATCHDOG && !is_ignored
         };
         let firing = rules.iter().filter(stops);
-        Ok(firing
-            .map(|rule| format!("the alert {} is firing", rule.name))
-            .collect())
+        Ok(firing.map(|rule| format!("the alert {} is firing", rule.name)).collect())
     }
 }
 

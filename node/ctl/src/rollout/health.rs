@@ -89,11 +89,7 @@ impl Health {
 
     /// Returns the node to restart now. A node that is down goes first despite other problems, so that a version that
     /// fails to start can be rolled back. The root group's leader goes last.
-    pub(crate) fn next_to_restart(
-        &self,
-        remaining: &BTreeSet<u64>,
-        may_interrupt: bool,
-    ) -> anyhow::Result<&Node> {
+    pub(crate) fn next_to_restart(&self, remaining: &BTreeSet<u64>, may_interrupt: bool) -> anyhow::Result<&Node> {
         let down: Vec<&Node> = self.nodes.iter().filter(|node| node.is_down).collect();
         if let [node] = down[..]
             && remaining.contains(&node.id)
@@ -110,8 +106,7 @@ impl Health {
         let node = due.min_by_key(|node| (Some(node.id) == root_leader, node.id));
         let node = node.context("the remaining nodes are no longer in the cluster")?;
         // A majority of one or two voters is all of them, so such a group stops while any voter restarts.
-        let loses_majority =
-            |group: &&GroupView| group.voters.len() < 3 && group.voters.contains(&node.id);
+        let loses_majority = |group: &&GroupView| group.voters.len() < 3 && group.voters.contains(&node.id);
         match self.groups.iter().find(loses_majority) {
             Some(group) if !may_interrupt => bail!(
                 "group {} has no majority without node {}. Pass --interrupt to accept the \
@@ -188,21 +183,9 @@ mod tests {
     use super::*;
 
     fn cluster() -> Health {
-        let node = |id| Node {
-            id,
-            started_s: Some(1.0),
-            ..Node::default()
-        };
-        let root = GroupView {
-            leader: Some(1),
-            voters: vec![1, 2, 3],
-            ..GroupView::default()
-        };
-        Health {
-            nodes: [1, 2, 3].map(node).to_vec(),
-            groups: vec![root],
-            ..Health::default()
-        }
+        let node = |id| Node { id, started_s: Some(1.0), ..Node::default() };
+        let root = GroupView { leader: Some(1), voters: vec![1, 2, 3], ..GroupView::default() };
+        Health { nodes: [1, 2, 3].map(node).to_vec(), groups: vec![root], ..Health::default() }
     }
 
     fn next(health: &Health, remaining: &[u64]) -> Result<u64, String> {
@@ -227,10 +210,7 @@ mod tests {
         assert!(next(&health, &[1, 2, 3]).is_err(), "it still has metrics");
         health.nodes[2].started_s = None;
         health.nodes[0].has_silent_peer = true;
-        assert!(
-            next(&health, &[1, 2, 3]).is_err(),
-            "node 2 still reaches it"
-        );
+        assert!(next(&health, &[1, 2, 3]).is_err(), "node 2 still reaches it");
         health.nodes[1].has_silent_peer = true;
         assert_eq!(next(&health, &[1, 2, 3]), Ok(3));
         assert!(next(&health, &[1, 2]).is_err());
@@ -262,12 +242,7 @@ mod tests {
 
     #[test]
     fn lagging_or_unresponsive_voters_are_reported() {
-        let member = |node_id, lag| MemberView {
-            node_id,
-            state: "follower".into(),
-            lag,
-            ..MemberView::default()
-        };
+        let member = |node_id, lag| MemberView { node_id, state: "follower".into(), lag, ..MemberView::default() };
         let group = GroupView {
             leader: Some(1),
             voters: vec![1, 2, 3, 4, 5],

@@ -66,16 +66,10 @@ pub fn recommendations(list: &RecommendationList) -> String {
         ]);
     }
     align_right(&mut table, &[0, 2]);
-    let mut text = format!(
-        "{table}\nfrom {}, {} s ago",
-        super::pluralise(list.orders, "order"),
-        list.age_s
-    );
+    let mut text = format!("{table}\nfrom {}, {} s ago", super::pluralise(list.orders, "order"), list.age_s);
     if list.events_missing > 0 {
-        text += &format!(
-            "\nincomplete: the index is behind for {} or more events. Try again later",
-            list.events_missing
-        );
+        text +=
+            &format!("\nincomplete: the index is behind for {} or more events. Try again later", list.events_missing);
     }
     text
 }
@@ -102,13 +96,7 @@ pub(crate) fn price_proposal(proposal: &PriceProposal) -> String {
 }
 
 pub(crate) fn price_decision(decision: &PriceDecision) -> String {
-    let PriceDecision {
-        event_id: _,
-        proposal_id,
-        approved,
-        by,
-        note,
-    } = decision;
+    let PriceDecision { event_id: _, proposal_id, approved, by, note } = decision;
     let outcome = if *approved { "approved" } else { "rejected" };
     format!("{proposal_id} was {outcome} by {by}: {note}")
 }

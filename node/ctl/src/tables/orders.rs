@@ -8,11 +8,7 @@ use super::{align_right, new_table, paged};
 use crate::catalogue::Catalogue;
 use crate::order_details::Details;
 
-pub fn orders(
-    page: &OrderPage,
-    catalogue: &Catalogue,
-    details: &BTreeMap<String, Details>,
-) -> String {
+pub fn orders(page: &OrderPage, catalogue: &Catalogue, details: &BTreeMap<String, Details>) -> String {
     let mut table = new_table(&[
         "order",
         "event",
@@ -46,17 +42,8 @@ pub fn orders(
 }
 
 pub fn holds(page: &HoldPage, catalogue: &Catalogue) -> String {
-    let mut table = new_table(&[
-        "hold",
-        "event",
-        "partner",
-        "buyer",
-        "state",
-        "seats",
-        "placed at",
-        "expires at",
-        "performance",
-    ]);
+    let mut table =
+        new_table(&["hold", "event", "partner", "buyer", "state", "seats", "placed at", "expires at", "performance"]);
     for row in &page.holds {
         table.add_row([
             row.hold_id.clone(),

@@ -6,22 +6,10 @@ use onsale_api::responses::{Charge, Payment, Payments};
 use super::{align_right, new_table};
 
 pub fn payments(list: &Payments) -> String {
-    let Payments {
-        open,
-        owing,
-        unmatched,
-        stopped,
-        refused,
-        payments,
-    } = list;
-    let mut counts = format!(
-        "{open} pending at their provider, {owing} with a refund due, {unmatched} unmatched"
-    );
+    let Payments { open, owing, unmatched, stopped, refused, payments } = list;
+    let mut counts = format!("{open} pending at their provider, {owing} with a refund due, {unmatched} unmatched");
     for it in refused {
-        counts += &format!(
-            "\n{}: {} refused the payment: {}",
-            it.order_id, it.provider, it.refusal
-        );
+        counts += &format!("\n{}: {} refused the payment: {}", it.order_id, it.provider, it.refusal);
     }
     if payments.is_empty() {
         return counts;
@@ -37,35 +25,14 @@ pub fn payments(list: &Payments) -> String {
 
 pub fn charges(payments: &[Payment]) -> String {
     let mut notes = String::new();
-    let mut table = new_table(&[
-        "event",
-        "order",
-        "state",
-        "provider",
-        "minor units",
-        "currency",
-        "charge",
-        "charge state",
-    ]);
+    let mut table =
+        new_table(&["event", "order", "state", "provider", "minor units", "currency", "charge", "charge state"]);
     for payment in payments {
-        let Payment {
-            event_id,
-            order_id,
-            state,
-            provider,
-            amount,
-            currency,
-            is_open: _,
-            refusal,
-            charges,
-        } = payment;
+        let Payment { event_id, order_id, state, provider, amount, currency, is_open: _, refusal, charges } = payment;
         let row = |amount: i64, currency: &str, charge: &str, status: &str| {
             let event = event_id.map_or(String::new(), |event_id| event_id.to_string());
             let amount = amount.to_string();
-            [
-                &event, order_id, state, provider, &amount, currency, charge, status,
-            ]
-            .map(str::to_owned)
+            [&event, order_id, state, provider, &amount, currency, charge, status].map(str::to_owned)
         };
         if !refusal.is_empty() {
             notes += &format!("\n{order_id}: the payment was refused: {refusal}");
@@ -87,10 +54,7 @@ pub fn charges(payments: &[Payment]) -> String {
 /// Describes the refunds that have stopped, are delayed, or were made outside Onsale.
 fn refund_notes(charge: &Charge) -> Vec<String> {
     let mut notes = Vec::new();
-    for (state, refunds) in [
-        ("has stopped", &charge.stopped_refunds),
-        ("is delayed", &charge.delayed_refunds),
-    ] {
+    for (state, refunds) in [("has stopped", &charge.stopped_refunds), ("is delayed", &charge.delayed_refunds)] {
         for it in refunds {
             let amount = format_amount(it.amount, &charge.currency);
             let mut note = format!("a refund of {amount} {state}: {}", it.reason);

@@ -27,9 +27,7 @@ pub fn prices(report: &Report) -> String {
     head.extend(types.iter().map(String::as_str));
     let mut table = new_table(&head);
     for (name, prices) in categories {
-        let prices = prices
-            .iter()
-            .map(|price| price.clone().unwrap_or("-".into()));
+        let prices = prices.iter().map(|price| price.clone().unwrap_or("-".into()));
         table.add_row(std::iter::once(name.clone()).chain(prices));
     }
     for column in table.column_iter_mut().skip(1) {
@@ -51,10 +49,9 @@ pub fn prices(report: &Report) -> String {
     let taxes: Vec<String> = taxes.map(|(kind, tax)| format!("{kind} {tax} %")).collect();
     let taxes = taxes.join(", ");
     let mut text = format!("{table}\ntax: {taxes}\n{fees}\n{rules}");
-    for (names, label) in [
-        (without_price, "in the seating plan, but not priced"),
-        (not_in_plan, "priced, but not in the seating plan"),
-    ] {
+    for (names, label) in
+        [(without_price, "in the seating plan, but not priced"), (not_in_plan, "priced, but not in the seating plan")]
+    {
         if !names.is_empty() {
             text += &format!("\n{label}: {}", names.join(", "));
         }
@@ -68,11 +65,7 @@ pub fn prices(report: &Report) -> String {
 /// Renders revenue by category, ticket type and channel, followed by the totals.
 pub fn earnings(earnings: &Earnings) -> String {
     let money = |amount: i64| {
-        let currency = Currency {
-            code: earnings.currency.clone(),
-            exponent: earnings.decimals.into(),
-            step: 1,
-        };
+        let currency = Currency { code: earnings.currency.clone(), exponent: earnings.decimals.into(), step: 1 };
         currency.format_amount(amount)
     };
     let mut table = new_table(&["category", "type", "channel", "tickets", &earnings.currency]);

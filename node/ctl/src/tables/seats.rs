@@ -67,11 +67,7 @@ pub fn layout(plan: &EventLayout) -> String {
                 let Some(((first, index), (last, _))) = run.first().zip(run.last()) else {
                     continue;
                 };
-                let span = Span {
-                    section: number as u16,
-                    seat: *index,
-                    count: run.len() as u32,
-                };
+                let span = Span { section: number as u16, seat: *index, count: run.len() as u32 };
                 table.add_row([
                     format!("{}/{}", section.name, row.label),
                     span.count.to_string(),
@@ -82,10 +78,7 @@ pub fn layout(plan: &EventLayout) -> String {
             }
         }
         if section.rows.is_empty() && !plan.retired_sections.contains(&number) {
-            table.add_row([
-                section.name.clone(),
-                format!("{} standing", section.capacity),
-            ]);
+            table.add_row([section.name.clone(), format!("{} standing", section.capacity)]);
         }
     }
     align_right(&mut table, &[1]);
@@ -107,8 +100,8 @@ mod tests {
 
     #[test]
     fn retired_seats_and_sections_are_left_out() {
-        let seats = ["1", "2", "3"]
-            .map(|number| json!({ "guid": "", "number": number, "x": 0, "y": 0, "category": 0 }));
+        let seats =
+            ["1", "2", "3"].map(|number| json!({ "guid": "", "number": number, "x": 0, "y": 0, "category": 0 }));
         let rows = ["A", "B"].map(|label| json!({ "label": label, "seats": seats }));
         let plan = json!({
             "event_id": 1, "name": "", "width": 0, "height": 0, "categories": [],

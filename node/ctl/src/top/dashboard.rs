@@ -16,10 +16,7 @@ const BACKUP_LAG_S_MAX: f64 = 20.0;
 
 /// Metrics of a node that should be zero, and what it means when they are not.
 const PROBLEM_METRICS: [(&str, &str); 5] = [
-    (
-        "onsale_cluster_underreplicated_groups",
-        "has groups with reduced redundancy",
-    ),
+    ("onsale_cluster_underreplicated_groups", "has groups with reduced redundancy"),
     ("onsale_sale_oversold_seats", "has oversold seats"),
     ("onsale_sale_frozen", "has a frozen sale"),
     ("onsale_office_ledger_imbalance", "has an unbalanced ledger"),
@@ -76,11 +73,7 @@ pub struct EventRow {
 
 /// Writes an infinite bucket bound as `+Inf`, like Prometheus. JSON would make it `null`, which means "no data".
 fn bound<S: Serializer>(seconds: &Option<f64>, serializer: S) -> Result<S::Ok, S::Error> {
-    if seconds.is_some_and(f64::is_infinite) {
-        serializer.serialize_str("+Inf")
-    } else {
-        seconds.serialize(serializer)
-    }
+    if seconds.is_some_and(f64::is_infinite) { serializer.serialize_str("+Inf") } else { seconds.serialize(serializer) }
 }
 
 impl Dashboard {
@@ -178,9 +171,7 @@ fn platform_problems(sample: &Sample) -> impl Iterator<Item = String> {
 /// Reports the largest lag that any node measures. Unlike `cluster_problems`, it does not stop a rollout.
 fn backup_lag(sample: &Sample) -> Option<String> {
     let scrapes = sample.metrics.values().flatten();
-    let lag_s = scrapes
-        .filter_map(|it| it.sum("onsale_backup_lag_seconds"))
-        .fold(0.0, f64::max);
+    let lag_s = scrapes.filter_map(|it| it.sum("onsale_backup_lag_seconds")).fold(0.0, f64::max);
     (lag_s > BACKUP_LAG_S_MAX).then(|| format!("the backup is {lag_s:.0} s behind"))
 }
 
@@ -198,22 +189,14 @@ fn active_controls(sample: &Sample) -> Vec<String> {
         manual = manual.max(count("onsale_shed_classes", "hand"));
         rolled_back = rolled_back.max(count("onsale_releases", "returned"));
         if let last @ Some(_) = Class::from_depth(count("onsale_shed_classes", "pressure")) {
-            messages.push(format!(
-                "node {id} is shedding load automatically: {}",
-                classes(last)
-            ));
+            messages.push(format!("node {id} is shedding load automatically: {}", classes(last)));
         }
         if count("onsale_breakers_open", "") > 0 {
-            messages.push(format!(
-                "node {id} has an open circuit breaker: see `onsale ctl breakers list`"
-            ));
+            messages.push(format!("node {id} has an open circuit breaker: see `onsale ctl breakers list`"));
         }
     }
     if let last @ Some(_) = Class::from_depth(manual) {
-        messages.push(format!(
-            "shedding load manually: {}; see `onsale ctl shed`",
-            classes(last)
-        ));
+        messages.push(format!("shedding load manually: {}; see `onsale ctl shed`", classes(last)));
     }
     if rolled_back > 0 {
         messages.push("a feature flag was rolled back: see `onsale ctl flags list`".into());
@@ -226,9 +209,7 @@ fn node_problems(node: &NodeView, sample: &Sample) -> Vec<String> {
     let mut messages = Vec::new();
     let is_silent = sample.groups.silent_nodes.contains(&id);
     if node.has_lost_data_dir {
-        messages.push(
-            "runs without its original data directory, which is lost or not mounted".to_owned(),
-        );
+        messages.push("runs without its original data directory, which is lost or not mounted".to_owned());
     } else if is_silent {
         messages.push("is not responding".to_owned());
     }
@@ -249,18 +230,13 @@ fn node_problems(node: &NodeView, sample: &Sample) -> Vec<String> {
         Some(Err(error)) if !is_silent => messages.push(format!("returns no metrics: {error}")),
         _ => {}
     }
-    let lines = messages
-        .iter()
-        .map(|problem| format!("node {id} {problem}"));
+    let lines = messages.iter().map(|problem| format!("node {id} {problem}"));
     lines.collect()
 }
 
 /// Describes a node's failing connections, unless another node has more. Both ends report each failure: if nodes 1 and
 /// 2 cannot reach node 3, they count one each and node 3 counts two, so only node 3 is blamed.
-fn connection_problem<'a>(
-    node: &Scrape,
-    mut all: impl Iterator<Item = &'a Scrape>,
-) -> Option<String> {
+fn connection_problem<'a>(node: &Scrape, mut all: impl Iterator<Item = &'a Scrape>) -> Option<String> {
     let count = |it: &Scrape, name: &str| it.sum(name).unwrap_or(0.0) as u64;
     let inbound = |it: &Scrape| count(it, "onsale_cluster_unreachable_from_peers");
     let total = |it: &Scrape| inbound(it) + count(it, "onsale_cluster_silent_peers");
@@ -269,9 +245,7 @@ fn connection_problem<'a>(
     }
     Some(match inbound(node) {
         0 => "cannot reach a peer".to_owned(),
-        peers => format!(
-            "cannot be reached by {peers} of its peers: check its firewall and peer address"
-        ),
+        peers => format!("cannot be reached by {peers} of its peers: check its firewall and peer address"),
     })
 }
 
@@ -293,9 +267,7 @@ fn group_problems(list: &GroupList) -> Vec<String> {
                 _ => continue,
             };
             let (group, node) = (group.group_id, member.node_id);
-            messages.push(format!(
-                "group {group}: the replica on node {node} {problem}"
-            ));
+            messages.push(format!("group {group}: the replica on node {node} {problem}"));
         }
     }
     messages
@@ -313,19 +285,17 @@ mod tests {
     fn failing_connections_are_blamed_on_their_common_end() {
         // For each node: how many peers it cannot reach, and how many cannot reach it.
         let problems = |nodes: [(u32, u32); 3]| {
-            let all = nodes.map(|(silent, from)| Scrape::parse(&format!(
-                "onsale_cluster_silent_peers {silent}\nonsale_cluster_unreachable_from_peers {from}\n"
-            )));
-            all.each_ref()
-                .map(|node| connection_problem(node, all.iter()).unwrap_or_default())
+            let all = nodes.map(|(silent, from)| {
+                Scrape::parse(&format!(
+                    "onsale_cluster_silent_peers {silent}\nonsale_cluster_unreachable_from_peers {from}\n"
+                ))
+            });
+            all.each_ref().map(|node| connection_problem(node, all.iter()).unwrap_or_default())
         };
         let blocked = "cannot be reached by 2 of its peers: check its firewall and peer address";
         assert_eq!(problems([(1, 0), (1, 0), (0, 2)]), ["", "", blocked]);
         for others in [(0, 1), (1, 0)] {
-            assert_eq!(
-                problems([others, others, (2, 0)]),
-                ["", "", "cannot reach a peer"]
-            );
+            assert_eq!(problems([others, others, (2, 0)]), ["", "", "cannot reach a peer"]);
         }
         assert_eq!(problems([(0, 0); 3]), [""; 3]);
     }
@@ -350,11 +320,7 @@ mod tests {
         };
         let group = GroupView {
             group_id: 4,
-            members: vec![MemberView {
-                node_id: 1,
-                digest: "differs".into(),
-                ..MemberView::default()
-            }],
+            members: vec![MemberView { node_id: 1, digest: "differs".into(), ..MemberView::default() }],
             ..GroupView::default()
         };
         let metrics = "onsale_node_ready 0\nonsale_sale_frozen 0\nonsale_log_disk_full 1\nonsale_cluster_silent_peers 1\n\
@@ -369,16 +335,8 @@ mod tests {
                 fatal_zones: Vec::new(),
                 log_level: 2,
             },
-            groups: GroupList {
-                groups: vec![group],
-                silent_nodes: vec![2],
-            },
-            metrics: [
-                (1, Ok(Scrape::parse(metrics))),
-                (2, refused()),
-                (3, refused()),
-            ]
-            .into(),
+            groups: GroupList { groups: vec![group], silent_nodes: vec![2] },
+            metrics: [(1, Ok(Scrape::parse(metrics))), (2, refused()), (3, refused())].into(),
             events: Vec::new(),
             other_events: 0,
             problems: Vec::new(),

@@ -86,16 +86,13 @@ impl Poller {
         let (entries, other_events) = choose(client.get("/v1/events")?, &self.selected, catalogue)?;
         let (groups, metrics, events) = thread::scope(|scope| {
             let metrics = nodes.nodes.iter().map(|node| {
-                let remote = client
-                    .for_address(&node.http_address)
-                    .with_timeout(METRICS_TIMEOUT);
+                let remote = client.for_address(&node.http_address).with_timeout(METRICS_TIMEOUT);
                 let scrape = move || remote.metrics().map(|text| Scrape::parse(&text));
                 (node.node_id, scope.spawn(scrape))
             });
             let metrics: Vec<_> = metrics.collect();
             let events = entries.into_iter();
-            let events =
-                events.map(|entry| scope.spawn(move || fetch_event(client, entry, catalogue)));
+            let events = events.map(|entry| scope.spawn(move || fetch_event(client, entry, catalogue)));
             let events: Vec<_> = events.collect();
             let groups = client.get("/v1/groups");
             let metrics = metrics.into_iter().map(|(id, task)| (id, join(task)));
@@ -124,8 +121,7 @@ impl Poller {
             Err(error) => {
                 let addresses = self.fallbacks.iter();
                 let mut fallbacks = addresses.map(|address| self.client.for_address(address));
-                let reachable =
-                    fallbacks.find_map(|client| Some((client.get("/v1/nodes").ok()?, client)));
+                let reachable = fallbacks.find_map(|client| Some((client.get("/v1/nodes").ok()?, client)));
                 let (nodes, client) = reachable.ok_or(error)?;
                 self.client = client;
                 nodes
@@ -145,11 +141,7 @@ fn fallbacks(url: &str, addresses: Vec<String>) -> Vec<String> {
 }
 
 /// Returns the events to show, and the number of others that are not closed.
-fn choose(
-    list: EventList,
-    selected: &[u64],
-    catalogue: &Catalogue,
-) -> anyhow::Result<(Vec<EventEntry>, usize)> {
+fn choose(list: EventList, selected: &[u64], catalogue: &Catalogue) -> anyhow::Result<(Vec<EventEntry>, usize)> {
     let is_listed = |id: &&u64| list.events.iter().any(|entry| entry.event_id == **id);
     if let Some(id) = selected.iter().find(|id| !is_listed(id)) {
         bail!("there is no event {id}. List events with `onsale ctl events list`");
@@ -157,9 +149,7 @@ fn choose(
     let is_open = |entry: &EventEntry| entry.state == "opened";
     let open = list.events.iter().filter(|entry| is_open(entry)).count();
     let mut events = list.events;
-    events.retain(|entry| {
-        selected.contains(&entry.event_id) || selected.is_empty() && is_open(entry)
-    });
+    events.retain(|entry| selected.contains(&entry.event_id) || selected.is_empty() && is_open(entry));
     events.sort_by_key(|entry| {
         let stage = match catalogue.phase(entry.event_id) {
             "closed" | "cancelled" => 2,
@@ -197,8 +187,7 @@ fn fetch_event(client: &Client, entry: EventEntry, catalogue: &Catalogue) -> Eve
 }
 
 fn join<T>(task: thread::ScopedJoinHandle<'_, T>) -> T {
-    task.join()
-        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    task.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
 #[cfg(test)]
@@ -220,32 +209,15 @@ mod tests {
             state: if event_id == 20 { "closed" } else { "opened" }.into(),
             ..EventEntry::default()
         };
-        let sales = [
-            (1, "open", 5),
-            (2, "announced", 9),
-            (18, "announced", 0),
-            (19, "cancelled", 99),
-        ];
+        let sales = [(1, "open", 5), (2, "announced", 9), (18, "announced", 0), (19, "cancelled", 99)];
         let sales = sales.map(|(id, phase, popularity)| {
-            let listed = CatalogueEntry {
-                phase: phase.into(),
-                popularity,
-                ..CatalogueEntry::default()
-            };
+            let listed = CatalogueEntry { phase: phase.into(), popularity, ..CatalogueEntry::default() };
             (id, listed)
         });
         let catalogue = Catalogue(sales.into());
         let chosen = |selected: &[u64]| {
             let events = (1..=20).map(entry).collect();
-            let (entries, others) = choose(
-                EventList {
-                    events,
-                    next_page: None,
-                },
-                selected,
-                &catalogue,
-            )
-            .ok()?;
+            let (entries, others) = choose(EventList { events, next_page: None }, selected, &catalogue).ok()?;
             Some((entries.iter().map(|entry| entry.event_id).collect(), others))
         };
         // Events 2 and 1 have demand. The newest of the rest follow, except 18 (announced) and 19 (cancelled).

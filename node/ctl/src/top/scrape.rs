@@ -41,9 +41,7 @@ impl Scrape {
 
     /// Sums the series whose labels contain `label`.
     pub(crate) fn sum_with(&self, name: &str, label: &str) -> f64 {
-        let series = self
-            .series(name)
-            .filter(|(labels, _)| labels.contains(label));
+        let series = self.series(name).filter(|(labels, _)| labels.contains(label));
         series.fold(0.0, |sum, (_, value)| sum + value)
     }
 
@@ -123,10 +121,7 @@ mod tests {
         let interval = Interval::new(&before, &after).expect("one process");
         assert_eq!(interval.per_s("calls_total", ""), 10.0);
         assert_eq!(interval.per_s("calls_total", "\"rejected\""), 0.0);
-        assert_eq!(
-            (after.sum("calls_total"), after.sum("calls")),
-            (Some(37.0), None)
-        );
+        assert_eq!((after.sum("calls_total"), after.sum("calls")), (Some(37.0), None));
         let (before, after) = two_seconds_apart(&text(1, 10), &text(2, 30));
         assert!(Interval::new(&before, &after).is_none());
     }

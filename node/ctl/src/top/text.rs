@@ -30,8 +30,7 @@ pub fn draw(dashboard: &Dashboard) -> String {
     }
     if dashboard.other_events > 0 {
         let others = dashboard.other_events;
-        text +=
-            &format!("\n {others} more not checked. Choose events with `onsale ctl top EVENT…`");
+        text += &format!("\n {others} more not checked. Choose events with `onsale ctl top EVENT…`");
     }
     text
 }
@@ -109,11 +108,7 @@ fn events(rows: &[EventRow]) -> String {
             row.event_id.to_string(),
             sanitise(&row.name).chars().take(NAME_CHARACTERS).collect(),
             row.starts_at.clone(),
-            if row.is_cancelled {
-                "cancelled".to_owned()
-            } else {
-                row.phase.clone().unwrap_or_else(|| "-".to_owned())
-            },
+            if row.is_cancelled { "cancelled".to_owned() } else { row.phase.clone().unwrap_or_else(|| "-".to_owned()) },
             row.seats.map(bar).unwrap_or_default(),
             number(row.seats.map(|seats| seats.sold)),
             number(row.seats.map(|seats| seats.held)),
@@ -158,11 +153,7 @@ fn bound_ms(seconds: f64) -> String {
 
 fn size(bytes: f64) -> String {
     let mib = bytes / f64::from(1 << 20);
-    if mib < 1024.0 {
-        format!("{mib:.0} MiB")
-    } else {
-        format!("{:.1} GiB", mib / 1024.0)
-    }
+    if mib < 1024.0 { format!("{mib:.0} MiB") } else { format!("{:.1} GiB", mib / 1024.0) }
 }
 
 #[cfg(test)]
@@ -201,14 +192,7 @@ mod tests {
 
     #[test]
     fn a_bar_is_full_only_when_all_is_sold() {
-        let bar_of = |sold, held, free| {
-            bar(SeatCounts {
-                sold,
-                held,
-                free,
-                ..SeatCounts::default()
-            })
-        };
+        let bar_of = |sold, held, free| bar(SeatCounts { sold, held, free, ..SeatCounts::default() });
         assert_eq!(bar_of(50, 25, 25), "######+++...");
         assert_eq!(bar_of(9_999, 0, 1), "###########.");
         assert_eq!(bar_of(7, 0, 0), "############");

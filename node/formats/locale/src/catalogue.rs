@@ -36,11 +36,7 @@ pub struct Catalogue {
 
 impl Catalogue {
     pub const fn new(prefix: &'static str, directory: &'static Dir<'static>) -> Catalogue {
-        Catalogue {
-            prefix,
-            directory,
-            languages: OnceLock::new(),
-        }
+        Catalogue { prefix, directory, languages: OnceLock::new() }
     }
 
     /// Returns the keys of one English file, which is named without its extension.
@@ -49,10 +45,7 @@ impl Catalogue {
         let source = files.iter().find(|it| it.0 == file).map_or("", |it| it.1);
         let messages = message::parse(source).unwrap_or_default();
         Vec::from_iter(messages.iter().filter_map(|(id, _)| {
-            let (key, _) = self
-                .texts(ENGLISH)?
-                .messages
-                .get_key_value(id.split_once('.')?.1)?;
+            let (key, _) = self.texts(ENGLISH)?.messages.get_key_value(id.split_once('.')?.1)?;
             Some(key.as_str())
         }))
     }
@@ -113,10 +106,7 @@ impl Catalogue {
         // The values in the console's errors may be English phrases, which a translation leaves out.
         let english = self.english(key).filter(|_| self.prefix != "console")?;
         let is_shown = |name: &str| english.plain.contains(&format!("{{{}}}", &name[1..]));
-        let (_, name) = english
-            .names
-            .iter()
-            .find(|(_, name)| is_shown(name) && !message.uses(name))?;
+        let (_, name) = english.names.iter().find(|(_, name)| is_shown(name) && !message.uses(name))?;
         Some(format!("{}: {key} lacks {name}", texts.tag))
     }
 
@@ -137,11 +127,7 @@ impl Catalogue {
 
     pub(crate) fn texts(&self, tag: &str) -> Option<&Texts> {
         let unread = || Vec::from_iter(self.tags().into_iter().map(|tag| (tag, OnceLock::new())));
-        let (_, texts) = self
-            .languages
-            .get_or_init(unread)
-            .iter()
-            .find(|it| it.0 == tag)?;
+        let (_, texts) = self.languages.get_or_init(unread).iter().find(|it| it.0 == tag)?;
         // Each catalogue has a test for its problems.
         Some(texts.get_or_init(|| self.read(tag, &mut Vec::new())))
     }
@@ -171,24 +157,15 @@ impl Catalogue {
     fn files(&self, tag: &str) -> Vec<(&'static str, &'static str)> {
         let directory = self.directory.dirs().filter(|it| name(it.path()) == tag);
         let files = directory.flat_map(|it| it.files());
-        Vec::from_iter(
-            files.filter_map(|it| {
-                Some((name(it.path()).strip_suffix(".ftl")?, it.contents_utf8()?))
-            }),
-        )
+        Vec::from_iter(files.filter_map(|it| Some((name(it.path()).strip_suffix(".ftl")?, it.contents_utf8()?))))
     }
 }
 
 fn name(path: &Path) -> &str {
-    path.file_name()
-        .and_then(|name| name.to_str())
-        .unwrap_or_default()
+    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
 }
 
 pub(crate) fn unknown_id(id: &str, message: &Message) -> Mistake {
     let id = id.trim_end_matches('.').replace('.', "-");
-    (
-        message.offset,
-        format!("`{id}` is not a known text. `onsale languages template` lists them all"),
-    )
+    (message.offset, format!("`{id}` is not a known text. `onsale languages template` lists them all"))
 }

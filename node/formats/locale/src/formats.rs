@@ -5,8 +5,7 @@ use std::sync::OnceLock;
 
 use icu_calendar::Gregorian;
 use icu_datetime::fieldsets::enums::{
-    CalendarPeriodFieldSet, CompositeDateTimeFieldSet as Fields, DateAndTimeFieldSet, DateFieldSet,
-    TimeFieldSet,
+    CalendarPeriodFieldSet, CompositeDateTimeFieldSet as Fields, DateAndTimeFieldSet, DateFieldSet, TimeFieldSet,
 };
 use icu_datetime::fieldsets::{E, M, T, YM, YMD, YMDE};
 use icu_datetime::{FixedCalendarDateTimeFormatter, input};
@@ -62,19 +61,12 @@ pub(crate) struct Formats {
 
 impl Formats {
     pub fn new(tag: &str, date_locale: &str) -> Formats {
-        let row = |tag: &str| {
-            LOCALES
-                .lines()
-                .find_map(|line| line.strip_prefix(tag)?.strip_prefix('\t'))
-        };
+        let row = |tag: &str| LOCALES.lines().find_map(|line| line.strip_prefix(tag)?.strip_prefix('\t'));
         let mut entries = HashMap::new();
         for row in tag::fallbacks(tag).into_iter().rev().filter_map(row) {
             entries.extend(row.split('\t').filter_map(|entry| entry.split_once('=')));
         }
-        let name = match (
-            row(tag::base(tag)).and(entries.get("name")),
-            tag.split_once('-'),
-        ) {
+        let name = match (row(tag::base(tag)).and(entries.get("name")), tag.split_once('-')) {
             (Some(name), Some((_, variant))) => format!("{name} ({variant})"),
             (Some(name), None) => String::from(*name),
             (None, _) => tag.to_owned(),
@@ -96,29 +88,22 @@ impl Formats {
     }
 
     pub fn decimal(&self, minor: i128, decimals: u32) -> String {
-        self.written_decimals
-            .get((minor, decimals), || self.write_decimal(minor, decimals))
+        self.written_decimals.get((minor, decimals), || self.write_decimal(minor, decimals))
     }
 
     pub fn money(&self, minor: i64, currency: &str, decimals: u32) -> String {
         let key = (minor, currency.to_owned(), decimals);
-        self.written_money
-            .get(key, || self.write_money(minor, currency, decimals))
+        self.written_money.get(key, || self.write_money(minor, currency, decimals))
     }
 
     pub fn date(&self, style: DateStyle, at: DateTime) -> Option<String> {
         let minute = [at.month(), at.day(), at.hour(), at.minute()];
-        self.written_dates
-            .get((style as u8, at.year(), minute), || {
-                self.write_date(style, at)
-            })
+        self.written_dates.get((style as u8, at.year(), minute), || self.write_date(style, at))
     }
 
     fn write_decimal(&self, minor: i128, decimals: u32) -> String {
         let mut number = Decimal::from(minor);
-        number
-            .absolute
-            .multiply_pow10(-i16::from(u8::try_from(decimals).unwrap_or(u8::MAX)));
+        number.absolute.multiply_pow10(-i16::from(u8::try_from(decimals).unwrap_or(u8::MAX)));
         match &self.numbers {
             Some(formatter) => common_spaces(&formatter.format(&number).to_string()),
             None => number.to_string(),
@@ -144,12 +129,10 @@ impl Formats {
 
     fn write_date(&self, style: DateStyle, at: DateTime) -> Option<String> {
         let formatter = self.dates[style as usize].get_or_init(|| {
-            let formatter =
-                DateFormatter::try_new(tag::locale(&self.date_locale).into(), style.fields());
+            let formatter = DateFormatter::try_new(tag::locale(&self.date_locale).into(), style.fields());
             formatter.ok().map(Box::new)
         });
-        let [month, day, hour, minute] =
-            [at.month(), at.day(), at.hour(), at.minute()].map(i8::unsigned_abs);
+        let [month, day, hour, minute] = [at.month(), at.day(), at.hour(), at.minute()].map(i8::unsigned_abs);
         let at = input::DateTime {
             date: input::Date::try_new_gregorian(at.year().into(), month, day).ok()?,
             time: input::Time::try_new(hour, minute, 0, 0).ok()?,
@@ -166,15 +149,9 @@ fn common_spaces(text: &str) -> String {
 impl DateStyle {
     fn fields(self) -> Fields {
         match self {
-            DateStyle::Long => {
-                Fields::DateTime(DateAndTimeFieldSet::YMDET(YMDE::long().with_time_hm()))
-            }
-            DateStyle::Medium => {
-                Fields::DateTime(DateAndTimeFieldSet::YMDET(YMDE::medium().with_time_hm()))
-            }
-            DateStyle::Short => {
-                Fields::DateTime(DateAndTimeFieldSet::YMDT(YMD::medium().with_time_hm()))
-            }
+            DateStyle::Long => Fields::DateTime(DateAndTimeFieldSet::YMDET(YMDE::long().with_time_hm())),
+            DateStyle::Medium => Fields::DateTime(DateAndTimeFieldSet::YMDET(YMDE::medium().with_time_hm())),
+            DateStyle::Short => Fields::DateTime(DateAndTimeFieldSet::YMDT(YMD::medium().with_time_hm())),
             DateStyle::Day => Fields::Date(DateFieldSet::YMDE(YMDE::medium())),
             DateStyle::Date => Fields::Date(DateFieldSet::YMD(YMD::medium())),
             DateStyle::Time => Fields::Time(TimeFieldSet::T(T::hm())),

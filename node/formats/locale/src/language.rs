@@ -51,26 +51,18 @@ impl Source {
 }
 
 impl Language {
-    pub(crate) fn new(
-        tag: &str,
-        catalogue: &'static Catalogue,
-        translations: &Translations,
-    ) -> Language {
+    pub(crate) fn new(tag: &str, catalogue: &'static Catalogue, translations: &Translations) -> Language {
         let mut sources = Vec::new();
         let (mut date_phrases, mut has_toml) = (DatePhrases::default(), false);
         for fallback in tag::fallbacks(tag) {
             // The dates of `en.toml` have always applied to the languages that other TOML files add.
-            let has_its_dates =
-                tag::base(fallback) == tag::base(tag) || (has_toml && tag::base(tag) != "zh");
+            let has_its_dates = tag::base(fallback) == tag::base(tag) || (has_toml && tag::base(tag) != "zh");
             for file in translations.0.iter().filter(|file| file.tag == fallback) {
                 sources.push(Source::Operator(Arc::clone(file)));
                 if let Some(phrases) = file.date_phrases.as_ref().filter(|_| has_its_dates) {
                     has_toml = true;
                     for (key, phrase) in &phrases.0 {
-                        date_phrases
-                            .0
-                            .entry(key.clone())
-                            .or_insert_with(|| phrase.clone());
+                        date_phrases.0.entry(key.clone()).or_insert_with(|| phrase.clone());
                     }
                 }
             }
@@ -81,9 +73,7 @@ impl Language {
         let usual = if tag == ENGLISH { ENGLISH_DATES } else { tag };
         let is_own = |other: &str| tag::base(other) == tag::base(tag);
         let is_translated = sources.iter().any(|source| match source {
-            Source::Operator(file) => {
-                is_own(&file.tag) && file.texts.contains_key(catalogue.prefix)
-            }
+            Source::Operator(file) => is_own(&file.tag) && file.texts.contains_key(catalogue.prefix),
             Source::BuiltIn(tag) => is_own(tag) && catalogue.tags().into_iter().any(|it| it == tag),
         });
         Language(Arc::new(Inner {
@@ -174,9 +164,7 @@ impl Language {
             }
         }
         // With this escape, the result cannot end a script element.
-        serde_json::Value::Object(all)
-            .to_string()
-            .replace('<', "\\u003c")
+        serde_json::Value::Object(all).to_string().replace('<', "\\u003c")
     }
 
     /// Writes minor units exactly, such as `€1,136.60`.
@@ -211,10 +199,7 @@ impl Language {
         };
         match pattern.filter(|_| self.0.date_phrases.has_dates()) {
             Some(pattern) => self.0.date_phrases.write(self.tag(), pattern, at),
-            None => self
-                .formats()
-                .date(style, at)
-                .unwrap_or_else(|| at.to_string()),
+            None => self.formats().date(style, at).unwrap_or_else(|| at.to_string()),
         }
     }
 
@@ -227,10 +212,7 @@ impl Language {
     }
 
     pub fn labelled(&self, label: &str, value: &str) -> String {
-        self.fill(
-            "common.layout.labelled",
-            &[("label", &label), ("value", &value)],
-        )
+        self.fill("common.layout.labelled", &[("label", &label), ("value", &value)])
     }
 
     /// Joins the parts that are not empty with commas.
@@ -262,9 +244,7 @@ impl Language {
         if key.contains('-') {
             return self.message(&key.replace('-', "."));
         }
-        let common = key
-            .strip_prefix("common.")
-            .and_then(|key| self.message_in(&COMMON, key));
+        let common = key.strip_prefix("common.").and_then(|key| self.message_in(&COMMON, key));
         common.or_else(|| self.message_in(self.0.catalogue, key))
     }
 
@@ -276,9 +256,7 @@ impl Language {
     }
 
     fn formats(&self) -> &Formats {
-        self.0
-            .formats
-            .get_or_init(|| Formats::new(&self.0.tag, &self.0.date_locale))
+        self.0.formats.get_or_init(|| Formats::new(&self.0.tag, &self.0.date_locale))
     }
 }
 

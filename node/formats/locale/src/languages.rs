@@ -8,8 +8,7 @@ use crate::tag::{self, ENGLISH, canonical_tag, weighted};
 use crate::translations::Translations;
 
 /// The regions whose readers get their own formats without a file. Each adds a copy of the shop's pages to caches.
-const REGIONS: &str =
-    "de-AT de-CH en-AU en-CA en-IN en-NZ en-US es-419 es-AR es-CL es-CO es-MX es-US fr-CA fr-CH";
+const REGIONS: &str = "de-AT de-CH en-AU en-CA en-IN en-NZ en-US es-419 es-AR es-CL es-CO es-MX es-US fr-CA fr-CH";
 
 /// The built-in languages of a catalogue, and all of the operator's. Cloning is cheap.
 ///
@@ -35,13 +34,8 @@ impl Languages {
         tags.sort_by_key(|tag| (*tag != ENGLISH, *tag));
         tags.dedup();
         let language = |tag: &str| Language::new(tag, catalogue, translations);
-        let regions = REGIONS
-            .split(' ')
-            .filter(|region| tags.contains(&tag::base(region)) && !tags.contains(region));
-        Languages {
-            all: tags.iter().copied().map(language).collect(),
-            regions: regions.map(language).collect(),
-        }
+        let regions = REGIONS.split(' ').filter(|region| tags.contains(&tag::base(region)) && !tags.contains(region));
+        Languages { all: tags.iter().copied().map(language).collect(), regions: regions.map(language).collect() }
     }
 
     /// Returns English, and then the others in the order of their tags.
@@ -79,18 +73,11 @@ impl Languages {
 
     /// Returns the best offered language for an `Accept-Language` header. Another region is better than another
     /// language.
-    pub fn negotiate(
-        &self,
-        header: &str,
-        is_offered: &dyn Fn(&Language) -> bool,
-    ) -> Option<&Language> {
+    pub fn negotiate(&self, header: &str, is_offered: &dyn Fn(&Language) -> bool) -> Option<&Language> {
         let mut best = (None, 0.0);
         for (tag, weight) in weighted(header) {
             let closest = tag::with_parents(tag).filter_map(|tag| self.get(tag));
-            let siblings = self
-                .all
-                .iter()
-                .filter(|it| tag::base(it.tag()).eq_ignore_ascii_case(tag::base(tag)));
+            let siblings = self.all.iter().filter(|it| tag::base(it.tag()).eq_ignore_ascii_case(tag::base(tag)));
             if weight > best.1
                 && let Some(language) = closest.chain(siblings).find(|it| is_offered(it))
             {

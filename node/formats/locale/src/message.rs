@@ -4,9 +4,7 @@
 
 use std::collections::HashMap;
 
-use fluent_syntax::ast::{
-    Entry, Expression, InlineExpression, Pattern, PatternElement, VariantKey,
-};
+use fluent_syntax::ast::{Entry, Expression, InlineExpression, Pattern, PatternElement, VariantKey};
 use fluent_syntax::parser::{ParserError, parse_runtime};
 use fluent_syntax::unicode::unescape_unicode_to_string;
 use icu_decimal::input::Decimal;
@@ -23,8 +21,7 @@ const CATEGORIES: [(PluralCategory, &str); 6] = [
     (PluralCategory::Many, "many"),
     (PluralCategory::Other, "other"),
 ];
-const UNSUPPORTED: &str =
-    "terms, attributes, functions and references are not supported. Write the text out";
+const UNSUPPORTED: &str = "terms, attributes, functions and references are not supported. Write the text out";
 
 /// A mistake in a file, with its byte offset.
 pub(crate) type Mistake = (usize, String);
@@ -50,11 +47,7 @@ pub(crate) struct Message {
 pub(crate) enum Part {
     Text(String),
     Placeholder(String),
-    Select {
-        name: String,
-        variants: Vec<(String, Vec<Part>)>,
-        default: usize,
-    },
+    Select { name: String, variants: Vec<(String, Vec<Part>)>, default: usize },
 }
 
 /// Returns the messages of a file, with dots for the hyphens in their IDs.
@@ -67,10 +60,7 @@ pub(crate) fn parse(source: &str) -> Result<Vec<(String, Message)>, Mistake> {
             Entry::Term(term) => return Err((offset(source, term.id.name), UNSUPPORTED.into())),
             _ => continue,
         };
-        let mut message = Message {
-            offset: offset(source, entry.id.name),
-            ..Message::default()
-        };
+        let mut message = Message { offset: offset(source, entry.id.name), ..Message::default() };
         let Some(pattern) = entry.value.as_ref().filter(|_| entry.attributes.is_empty()) else {
             return Err((message.offset, UNSUPPORTED.into()));
         };
@@ -87,9 +77,7 @@ fn offset(source: &str, slice: &str) -> usize {
 }
 
 pub(crate) fn line_at(bytes: &[u8], offset: usize) -> usize {
-    bytes[..offset.min(bytes.len())]
-        .split(|byte| *byte == b'\n')
-        .count()
+    bytes[..offset.min(bytes.len())].split(|byte| *byte == b'\n').count()
 }
 
 fn syntax_error(source: &str, error: &ParserError) -> Mistake {
@@ -109,11 +97,7 @@ fn check_text(source: &str, text: &str) -> Result<(), Mistake> {
         let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
         is_name(word) && word.contains('-') && word.chars().all(is_allowed)
     };
-    let starts_line = || {
-        source[..offset(source, text)]
-            .trim_end_matches(' ')
-            .ends_with('\n')
-    };
+    let starts_line = || source[..offset(source, text)].trim_end_matches(' ').ends_with('\n');
     let reason = if text.split('$').skip(1).any(is_name) {
         r#"a placeholder needs braces. Write { $name }, or { "$" } for a dollar sign"#
     } else if text.split_once('=').is_some_and(|it| is_id(it.0.trim())) && starts_line() {
@@ -129,9 +113,7 @@ fn write_plain(parts: &[Part], out: &mut String) {
         match part {
             Part::Text(text) => out.push_str(text),
             Part::Placeholder(name) => out.extend(["{", name.as_str(), "}"]),
-            Part::Select {
-                variants, default, ..
-            } => write_plain(&variants[*default].1, out),
+            Part::Select { variants, default, .. } => write_plain(&variants[*default].1, out),
         }
     }
 }
@@ -157,10 +139,7 @@ impl Message {
         } else if known.is_empty() {
             format!("unknown placeholder {name}. This text has no placeholders")
         } else {
-            format!(
-                "unknown placeholder {name}. This text can use {}",
-                known.join(", ")
-            )
+            format!("unknown placeholder {name}. This text can use {}", known.join(", "))
         };
         Err((*offset, reason))
     }
@@ -187,9 +166,7 @@ impl Message {
             Expression::Inline(inline) => {
                 return self.placeholder(source, inline).map(Part::Placeholder);
             }
-            Expression::Select { selector, variants } => {
-                (self.placeholder(source, selector)?, variants)
-            }
+            Expression::Select { selector, variants } => (self.placeholder(source, selector)?, variants),
         };
         let mut variants = Vec::new();
         for variant in written {
@@ -205,30 +182,18 @@ impl Message {
             variants.push((key.to_owned(), self.compile(source, &variant.value)?));
         }
         let default = written.iter().position(|it| it.default).unwrap_or(0);
-        Ok(Part::Select {
-            name,
-            variants,
-            default,
-        })
+        Ok(Part::Select { name, variants, default })
     }
 
-    fn placeholder(
-        &mut self,
-        source: &str,
-        inline: &InlineExpression<&str>,
-    ) -> Result<String, Mistake> {
+    fn placeholder(&mut self, source: &str, inline: &InlineExpression<&str>) -> Result<String, Mistake> {
         match inline {
             InlineExpression::VariableReference { id } => {
-                self.names
-                    .push((offset(source, id.name), format!("${}", id.name)));
+                self.names.push((offset(source, id.name), format!("${}", id.name)));
                 Ok(id.name.to_owned())
             }
             InlineExpression::MessageReference { id, .. } => Err((
                 offset(source, id.name),
-                format!(
-                    "a placeholder starts with a dollar sign. Write {{ ${} }}",
-                    id.name
-                ),
+                format!("a placeholder starts with a dollar sign. Write {{ ${} }}", id.name),
             )),
             _ => Err((self.offset, UNSUPPORTED.into())),
         }
@@ -247,31 +212,18 @@ impl Texts {
     pub fn insert(&mut self, key: &str, message: Message) -> Result<(), Mistake> {
         let offset = message.offset;
         if self.messages.insert(key.to_owned(), message).is_some() {
-            return Err((
-                offset,
-                "this ID is already in use above. Remove one of the two".into(),
-            ));
+            return Err((offset, "this ID is already in use above. Remove one of the two".into()));
         }
         Ok(())
     }
 
     /// Writes a message. `count` selects for `$n`, whose value may have separators or other digits.
-    pub fn write(
-        &self,
-        parts: &[Part],
-        count: Option<u64>,
-        value_of: &dyn Fn(&str) -> String,
-        out: &mut String,
-    ) {
+    pub fn write(&self, parts: &[Part], count: Option<u64>, value_of: &dyn Fn(&str) -> String, out: &mut String) {
         for part in parts {
             match part {
                 Part::Text(text) => out.push_str(text),
                 Part::Placeholder(name) => out.push_str(&value_of(name)),
-                Part::Select {
-                    name,
-                    variants,
-                    default,
-                } => {
+                Part::Select { name, variants, default } => {
                     let value = match count {
                         Some(count) if name == "n" => count.to_string(),
                         _ => value_of(name),
@@ -299,11 +251,7 @@ impl Texts {
         let parts = parts.iter().map(|part| match part {
             Part::Text(text) => json!(text),
             Part::Placeholder(name) => json!([name]),
-            Part::Select {
-                name,
-                variants,
-                default,
-            } => {
+            Part::Select { name, variants, default } => {
                 let mut all = Map::new();
                 for (index, (key, parts)) in variants.iter().enumerate() {
                     let key = if index == *default { "*" } else { key.as_str() };

@@ -4,22 +4,14 @@
 use crate::{DateStyle, Language};
 
 /// Chooses among pairs of a language tag and a text: the exact tag, or else another variant of its language.
-pub fn in_language<'a>(
-    texts: impl IntoIterator<Item = (&'a str, &'a str)>,
-    tag: &str,
-) -> Option<&'a str> {
+pub fn in_language<'a>(texts: impl IntoIterator<Item = (&'a str, &'a str)>, tag: &str) -> Option<&'a str> {
     fn primary(tag: &str) -> &str {
         tag.split(['-', '_']).next().unwrap_or_default()
     }
-    let is_exact = |own: &str| {
-        own.replace('_', "-")
-            .eq_ignore_ascii_case(&tag.replace('_', "-"))
-    };
+    let is_exact = |own: &str| own.replace('_', "-").eq_ignore_ascii_case(&tag.replace('_', "-"));
     texts
         .into_iter()
-        .filter(|(own, text)| {
-            primary(own).eq_ignore_ascii_case(primary(tag)) && !text.trim().is_empty()
-        })
+        .filter(|(own, text)| primary(own).eq_ignore_ascii_case(primary(tag)) && !text.trim().is_empty())
         .min_by_key(|(own, _)| (!is_exact(own), *own))
         .map(|(_, text)| text)
 }
@@ -63,10 +55,7 @@ pub fn humanize(id: &str) -> String {
 pub fn has_word(label: &str) -> bool {
     let letters = label.chars().filter(|c| c.is_alphabetic()).count();
     // Capitals alone, as in `VIII` or `AAA`, are a number and not a word.
-    letters >= 3
-        && label
-            .trim()
-            .contains(|c: char| c.is_lowercase() || c == ' ')
+    letters >= 3 && label.trim().contains(|c: char| c.is_lowercase() || c == ' ')
         || label.contains(['排', '座', '号', '號', '桌', '列', '番'])
 }
 
@@ -80,25 +69,12 @@ impl Language {
     }
 
     /// Names a seat or adjacent seats, such as `Stalls, Row 6, Seats 4–5`. Empty parts are left out.
-    pub fn seats(
-        &self,
-        section: &str,
-        row: &str,
-        [first, last]: [&str; 2],
-        is_table: bool,
-    ) -> String {
+    pub fn seats(&self, section: &str, row: &str, [first, last]: [&str; 2], is_table: bool) -> String {
         let name = |key: &str, label: &str| match label.trim() {
             label if label.is_empty() || has_word(label) => label.to_owned(),
             label => self.fill(key, &[("label", &label)]),
         };
-        let row = name(
-            if is_table {
-                "common.seat.table"
-            } else {
-                "common.seat.row"
-            },
-            row,
-        );
+        let row = name(if is_table { "common.seat.table" } else { "common.seat.row" }, row);
         let seats = if first == last {
             name("common.seat.seat", first)
         } else {
@@ -120,28 +96,17 @@ impl Language {
     ) -> String {
         // A season ticket's type is named like the one that it was derived from.
         let is_type = |base: &str| {
-            self.has(&format!("common.type.{base}"))
-                || translate(base) != base
-                || names.iter().any(|it| it.1 == base)
+            self.has(&format!("common.type.{base}")) || translate(base) != base || names.iter().any(|it| it.1 == base)
         };
-        let base = id
-            .strip_prefix("season-")
-            .filter(|base| is_type(base))
-            .unwrap_or(id);
-        let names = names
-            .iter()
-            .copied()
-            .filter(|it| it.1 != id && it.1 != base);
+        let base = id.strip_prefix("season-").filter(|base| is_type(base)).unwrap_or(id);
+        let names = names.iter().copied().filter(|it| it.1 != id && it.1 != base);
         let named = |tag: &str| in_language(names.clone(), tag).map(str::to_owned);
         let listed = |id: &str| Some(translate(id)).filter(|name| name != id);
         if let Some(name) = listed(id).or_else(|| listed(base)).or_else(|| named(tag)) {
             return name;
         }
         let any = || names.clone().min().map(|it| it.1.to_owned());
-        let name = named("")
-            .or_else(|| named("en"))
-            .or_else(any)
-            .unwrap_or_else(|| humanize(base));
+        let name = named("").or_else(|| named("en")).or_else(any).unwrap_or_else(|| humanize(base));
         // Only plain names are translated: "Child under 14" must keep its condition.
         let key = format!("common.type.{}", name.to_lowercase());
         self.get(&key).map_or(name, str::to_owned)
@@ -154,48 +119,26 @@ mod tests {
 
     #[test]
     fn ticket_type_prefers_the_listing_then_the_price_list() {
-        let (english, names) = (
-            Language::default(),
-            [("", "Full price"), ("de", "Voll"), ("de-AT", "Ganz")],
-        );
-        let name = |tag: &str, id: &str, names: &[(&str, &str)]| {
-            english.ticket_type(tag, id, names, &|it| it.to_owned())
-        };
-        assert_eq!(
-            ["de_at", "de-CH", "fr"].map(|tag| name(tag, "adult", &names)),
-            ["Ganz", "Voll", "Full price"]
-        );
+        let (english, names) = (Language::default(), [("", "Full price"), ("de", "Voll"), ("de-AT", "Ganz")]);
+        let name =
+            |tag: &str, id: &str, names: &[(&str, &str)]| english.ticket_type(tag, id, names, &|it| it.to_owned());
+        assert_eq!(["de_at", "de-CH", "fr"].map(|tag| name(tag, "adult", &names)), ["Ganz", "Voll", "Full price"]);
         assert_eq!(name("en", "early-bird", &[]), "Early bird");
         assert_eq!(name("en", "season-adult", &[("", "adult")]), "Adult");
-        assert_eq!(
-            english.ticket_type("de", "adult", &names, &|_| "Normal".to_owned()),
-            "Normal"
-        );
+        assert_eq!(english.ticket_type("de", "adult", &names, &|_| "Normal".to_owned()), "Normal");
     }
 
     #[test]
     fn slot_has_a_local_date() {
         let names = ["Entry 2031-03-01 19:30", "Stalls"];
-        assert_eq!(
-            names.map(|it| Language::default().dated_section(it)),
-            ["Entry, 1 Mar 2031, 19:30", "Stalls"]
-        );
+        assert_eq!(names.map(|it| Language::default().dated_section(it)), ["Entry, 1 Mar 2031, 19:30", "Stalls"]);
     }
 
     #[test]
     fn seats_get_a_word_unless_they_have_one() {
         let english = Language::default();
-        assert_eq!(
-            english.seats("Stalls", "AAA", ["4", "5"], false),
-            "Stalls, Row AAA, Seats 4–5"
-        );
-        assert_eq!(
-            english.seats("Hall", "3", ["1"; 2], true),
-            "Hall, Table 3, Seat 1"
-        );
-        assert_eq!(
-            english.seats("Circle", "Box 3", [""; 2], false),
-            "Circle, Box 3"
-        );
+        assert_eq!(english.seats("Stalls", "AAA", ["4", "5"], false), "Stalls, Row AAA, Seats 4–5");
+        assert_eq!(english.seats("Hall", "3", ["1"; 2], true), "Hall, Table 3, Seat 1");
+        assert_eq!(english.seats("Circle", "Box 3", [""; 2], false), "Circle, Box 3");
     }
 }

@@ -16,10 +16,7 @@ fn load(files: &[(&str, impl AsRef<[u8]>)]) -> Result<Languages, String> {
 
 /// Adds a language with an empty file.
 fn language(tag: &str) -> crate::Language {
-    load(&[(format!("{tag}.ftl").as_str(), "")])
-        .unwrap()
-        .find(tag)
-        .clone()
+    load(&[(format!("{tag}.ftl").as_str(), "")]).unwrap().find(tag).clone()
 }
 
 #[test]
@@ -29,10 +26,7 @@ fn common_texts_are_complete() {
 
 #[test]
 fn problems_name_missing_texts_and_placeholders() {
-    assert_eq!(
-        SAMPLE.problems(),
-        ["de: hello lacks $name", "de: seats is missing"]
-    );
+    assert_eq!(SAMPLE.problems(), ["de: hello lacks $name", "de: seats is missing"]);
 }
 
 #[test]
@@ -46,10 +40,7 @@ fn each_text_falls_back_on_its_own() {
     .unwrap();
     let austrian = all.find(" DE-at");
     assert_eq!([austrian.tag(), austrian.name()], ["de-AT", "Deutsch (AT)"]);
-    assert_eq!(
-        austrian.fill("hello", &[("name", &"{ $name }")]),
-        "Servus { $name }"
-    );
+    assert_eq!(austrian.fill("hello", &[("name", &"{ $name }")]), "Servus { $name }");
     assert_eq!(austrian.text("title"), "Karten");
     assert_eq!(all.find("fr").text("title"), "Passes");
     // An English text keeps the English plural rules.
@@ -70,8 +61,7 @@ fn common_regions_have_their_formats_without_a_file() {
 
 #[test]
 fn plurals_follow_cldr() {
-    let source =
-        "sample-seats = { $n ->\n [one] miejsce\n [few] { $n } miejsca\n *[many] { $n } miejsc\n }";
+    let source = "sample-seats = { $n ->\n [one] miejsce\n [few] { $n } miejsca\n *[many] { $n } miejsc\n }";
     let all = load(&[("pl.ftl", source)]).unwrap();
     assert_eq!(
         [1, 2, 12, 10_022].map(|n| all.find("pl").plural("seats", n, &[])),
@@ -110,17 +100,9 @@ fn money_is_exact_in_any_locale() {
         ("es-MX", 150, "MXN", 2, "$1.50"),
         ("qqq", 150, "EUR", 2, "€1.50"),
     ] {
-        assert_eq!(
-            language(tag)
-                .money(minor, currency, decimals)
-                .replace('\u{a0}', "_"),
-            expected
-        );
+        assert_eq!(language(tag).money(minor, currency, decimals).replace('\u{a0}', "_"), expected);
     }
-    assert_eq!(
-        [0, 75_000, 1_000_000].map(|ppm| language("de").percentage(ppm)),
-        ["0", "7,5", "100"]
-    );
+    assert_eq!([0, 75_000, 1_000_000].map(|ppm| language("de").percentage(ppm)), ["0", "7,5", "100"]);
 }
 
 #[test]
@@ -135,19 +117,10 @@ fn dates_and_direction_follow_the_locale() {
         ("it", DateStyle::YearMonth, "marzo 2031"),
         ("ja", DateStyle::Weekday, "土"),
     ];
-    assert_eq!(
-        cases.map(|(tag, style, _)| language(tag).date(style, at)),
-        cases.map(|it| it.2)
-    );
+    assert_eq!(cases.map(|(tag, style, _)| language(tag).date(style, at)), cases.map(|it| it.2));
     let all = load(&[("en.ftl", "date-locale = en_us")]).unwrap();
-    assert_eq!(
-        ["en", "de"].map(|tag| all.find(tag).date(DateStyle::Time, at)),
-        ["9:05\u{a0}AM", "09:05"]
-    );
-    assert_eq!(
-        ["ar-EG", "he", "hi"].map(|tag| language(tag).direction()),
-        ["rtl", "rtl", "ltr"]
-    );
+    assert_eq!(["en", "de"].map(|tag| all.find(tag).date(DateStyle::Time, at)), ["9:05\u{a0}AM", "09:05"]);
+    assert_eq!(["ar-EG", "he", "hi"].map(|tag| language(tag).direction()), ["rtl", "rtl", "ltr"]);
 }
 
 #[test]
@@ -156,14 +129,12 @@ fn toml_files_keep_their_texts_and_dates() {
         ("it.toml", "\u{feff}seat.row = 'Fila {label}}'\r\nseat.seat = 'x'\r\nnames.weekdays = 'l,m,m,g,v,sab,d'"),
         ("it.ftl", "common-seat-seat = Posto"),
         ("en.toml", "date.time = '{hour_12}:{minute} {am_pm}'"),
-    ]).unwrap();
+    ])
+    .unwrap();
     let (italian, at) = (all.find("it"), jiff::civil::date(2031, 3, 1).at(0, 5, 0, 0));
     assert_eq!(italian.fill("common.seat.row", &[("label", &6)]), "Fila 6}");
     assert_eq!(italian.text("common.seat.seat"), "Posto");
-    assert_eq!(
-        italian.date(DateStyle::Long, at),
-        "sab, 1 March 2031, 00:05"
-    );
+    assert_eq!(italian.date(DateStyle::Long, at), "sab, 1 March 2031, 00:05");
     assert_eq!(
         ["en", "it", "de"].map(|tag| all.find(tag).date(DateStyle::Time, at)),
         ["12:05 am", "12:05 am", "00:05"]
@@ -173,82 +144,30 @@ fn toml_files_keep_their_texts_and_dates() {
 #[test]
 fn broken_file_is_refused_with_its_line() {
     for (name, source, line, reason) in [
-        (
-            "it.ftl",
-            "sample-hello = { $name\n\nsample-title = x",
-            2,
-            "not valid Fluent",
-        ),
+        ("it.ftl", "sample-hello = { $name\n\nsample-title = x", 2, "not valid Fluent"),
         ("it.ftl", "sample-title = a\nè b", 3, "not valid Fluent"),
-        (
-            "it.ftl",
-            "sample-title =\nsample-hello = x",
-            2,
-            "not valid Fluent",
-        ),
-        (
-            "it.ftl",
-            "sample-titel = x\nsample-a = x",
-            2,
-            "`sample-titel` is not",
-        ),
+        ("it.ftl", "sample-title =\nsample-hello = x", 2, "not valid Fluent"),
+        ("it.ftl", "sample-titel = x\nsample-a = x", 2, "`sample-titel` is not"),
         ("it.ftl", "title = x", 2, "`title` is not"),
-        (
-            "it.ftl",
-            "sample-hello =\n a\n { $nome }",
-            4,
-            "$nome. This text can use $name",
-        ),
+        ("it.ftl", "sample-hello =\n a\n { $nome }", 4, "$nome. This text can use $name"),
         ("it.ftl", "sample-hello = {name}", 2, "Write { $name }"),
-        (
-            "it.ftl",
-            "sample-seats = { $n ->\n *[uno] x\n }",
-            3,
-            "unknown variant",
-        ),
-        (
-            "it.ftl",
-            "sample-title = x\nsample-title = y",
-            3,
-            "already in use",
-        ),
+        ("it.ftl", "sample-seats = { $n ->\n *[uno] x\n }", 3, "unknown variant"),
+        ("it.ftl", "sample-title = x\nsample-title = y", 3, "already in use"),
         ("it.ftl", "sample-hello = Ciao $name", 2, "needs braces"),
-        (
-            "it.ftl",
-            "sample-title = a\n sample-hello = b",
-            3,
-            "Remove the space",
-        ),
+        ("it.ftl", "sample-title = a\n sample-hello = b", 3, "Remove the space"),
         ("it.ftl", "-brand = x", 2, "not supported"),
         ("it.ftl", "date-locale = Italian", 2, "language tag"),
         ("it.toml", "seat.row = x", 2, "string"),
         ("it.toml", "[seat]\nrwo = 'x'", 3, "not a known text"),
-        (
-            "it.toml",
-            "seat.row = '{row}'",
-            2,
-            "unknown placeholder row",
-        ),
-        (
-            "it.toml",
-            "date.time = '{second}'",
-            2,
-            "unknown placeholder second",
-        ),
+        ("it.toml", "seat.row = '{row}'", 2, "unknown placeholder row"),
+        ("it.toml", "date.time = '{second}'", 2, "unknown placeholder second"),
         ("it.toml", "seat.row = '{label'", 2, "without a }"),
         ("it.toml", "names.months = 'gennaio'", 2, "12 names"),
     ] {
         let error = load(&[(name, format!("# Città\r\n{source}"))]).unwrap_err();
-        assert!(
-            error.contains(&format!("{name}, line {line}: ")) && error.contains(reason),
-            "{source}: {error}"
-        );
+        assert!(error.contains(&format!("{name}, line {line}: ")) && error.contains(reason), "{source}: {error}");
     }
-    assert!(
-        load(&[("italian.ftl", "")])
-            .unwrap_err()
-            .contains("not a language tag")
-    );
+    assert!(load(&[("italian.ftl", "")]).unwrap_err().contains("not a language tag"));
 }
 
 #[test]
@@ -259,10 +178,7 @@ fn unicode_encodings_work_and_others_are_refused() {
         source.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         source.encode_utf16().flat_map(u16::to_be_bytes).collect(),
     ] {
-        assert_eq!(
-            load(&[("it.ftl", bytes)]).unwrap().find("it").text("title"),
-            "Città\nvecchia"
-        );
+        assert_eq!(load(&[("it.ftl", bytes)]).unwrap().find("it").text("title"), "Città\nvecchia");
     }
     let error = load(&[("it.ftl", b"\nsample-title = Citt\xe0")]).unwrap_err();
     assert!(error.contains("line 2 is neither UTF-8"), "{error}");

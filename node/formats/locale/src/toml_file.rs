@@ -17,11 +17,7 @@ const DEFAULTS: [[&str; 3]; 8] = [
         "{weekday}, {day} {month} {year}, {hour}:{minute}",
         "{year}年{month_number}月{day}日（{weekday}）{hour}:{minute}",
     ],
-    [
-        "date.short",
-        "{day} {month_short} {year} {hour}:{minute}",
-        "{year}年{month_number}月{day}日 {hour}:{minute}",
-    ],
+    ["date.short", "{day} {month_short} {year} {hour}:{minute}", "{year}年{month_number}月{day}日 {hour}:{minute}"],
     ["date.time", "{hour}:{minute}", "{hour}:{minute}"],
     [
         "names.weekdays",
@@ -40,35 +36,17 @@ const DEFAULTS: [[&str; 3]; 8] = [
     ],
     ["names.am_pm", "am, pm", "上午, 下午"],
 ];
-const DATE_PARTS: [&str; 10] = [
-    "weekday",
-    "day",
-    "month",
-    "month_short",
-    "month_number",
-    "year",
-    "hour",
-    "hour_12",
-    "minute",
-    "am_pm",
-];
+const DATE_PARTS: [&str; 10] =
+    ["weekday", "day", "month", "month_short", "month_number", "year", "hour", "hour_12", "minute", "am_pm"];
 
 /// The phrases of `DEFAULTS` that an operator has set.
 #[derive(Default)]
 pub(crate) struct DatePhrases(pub BTreeMap<String, String>);
 
 /// Returns the messages of a file by dotted ID.
-pub(crate) fn parse(
-    source: &str,
-    dates: &mut DatePhrases,
-) -> Result<Vec<(String, Message)>, Mistake> {
+pub(crate) fn parse(source: &str, dates: &mut DatePhrases) -> Result<Vec<(String, Message)>, Mistake> {
     let tables: BTreeMap<String, BTreeMap<String, Spanned<String>>> = toml::from_str(source)
-        .map_err(|error| {
-            (
-                error.span().map_or(0, |span| span.start),
-                error.message().to_owned(),
-            )
-        })?;
+        .map_err(|error| (error.span().map_or(0, |span| span.start), error.message().to_owned()))?;
     let mut messages = Vec::new();
     for (table, phrases) in tables {
         for (key, phrase) in phrases {
@@ -98,27 +76,17 @@ fn convert(phrase: &str, offset: usize) -> Result<Message, Mistake> {
         names.push((offset, format!("${name}")));
         parts.extend([Part::Placeholder(name.into()), Part::Text(rest.into())]);
     }
-    Ok(Message {
-        offset,
-        plain: phrase.to_owned(),
-        parts,
-        names,
-    })
+    Ok(Message { offset, plain: phrase.to_owned(), parts, names })
 }
 
 fn check_date(key: &str, message: &Message, english: &str) -> Result<(), Mistake> {
     let count = english.split(',').count();
     if key.starts_with("names.") && message.plain.split(',').count() != count {
-        return Err((
-            message.offset,
-            format!("`{key}` must have {count} names, separated by commas"),
-        ));
+        return Err((message.offset, format!("`{key}` must have {count} names, separated by commas")));
     }
     let mut allowed = Message::default();
     if key.starts_with("date.") {
-        allowed
-            .names
-            .extend(DATE_PARTS.map(|name| (0, format!("${name}"))));
+        allowed.names.extend(DATE_PARTS.map(|name| (0, format!("${name}"))));
     }
     message.check(&allowed)
 }
@@ -130,22 +98,14 @@ impl DatePhrases {
 
     pub fn get(&self, tag: &str, key: &str) -> Option<&str> {
         let [_, english, chinese] = DEFAULTS.into_iter().find(|it| it[0] == key)?;
-        let default = if tag::base(tag) == "zh" {
-            chinese
-        } else {
-            english
-        };
+        let default = if tag::base(tag) == "zh" { chinese } else { english };
         Some(self.0.get(key).map_or(default, String::as_str))
     }
 
     pub fn write(&self, tag: &str, pattern: &str, at: DateTime) -> String {
         let name = |list: &str, index: i8| {
             let mut names = self.get(tag, list).unwrap_or_default().split(',');
-            names
-                .nth(index.unsigned_abs().into())
-                .unwrap_or_default()
-                .trim()
-                .to_owned()
+            names.nth(index.unsigned_abs().into()).unwrap_or_default().trim().to_owned()
         };
         // In the order of `DATE_PARTS`.
         let values = [

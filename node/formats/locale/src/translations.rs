@@ -36,9 +36,7 @@ impl Translations {
             return Ok(Translations::default());
         }
         let unreadable = |error: io::Error| {
-            format!(
-                "cannot read the language files in {directory}: {error}. Check `notifications.languages_dir`"
-            )
+            format!("cannot read the language files in {directory}: {error}. Check `notifications.languages_dir`")
         };
         let mut found = Vec::new();
         for entry in fs::read_dir(directory).map_err(unreadable)? {
@@ -61,46 +59,29 @@ impl Translations {
 
     /// Checks the IDs and placeholders that belong to one catalogue or to the common one.
     pub fn check(&self, catalogue: &Catalogue) -> Result<(), String> {
-        self.0
-            .iter()
-            .try_for_each(|file| file.check(&[catalogue], false))
+        self.0.iter().try_for_each(|file| file.check(&[catalogue], false))
     }
 
     /// Checks every ID and placeholder against all catalogues of the program.
     pub fn check_all(&self, catalogues: &[&Catalogue]) -> Result<(), String> {
-        self.0
-            .iter()
-            .try_for_each(|file| file.check(catalogues, true))
+        self.0.iter().try_for_each(|file| file.check(catalogues, true))
     }
 
     /// Returns each file with its number of texts.
     pub fn files(&self) -> Vec<(&Path, usize)> {
-        let count = |file: &File| {
-            file.texts
-                .values()
-                .map(|it| it.messages.len())
-                .sum::<usize>()
-        };
+        let count = |file: &File| file.texts.values().map(|it| it.messages.len()).sum::<usize>();
         Vec::from_iter(self.0.iter().map(|file| (file.path.as_path(), count(file))))
     }
 }
 
 impl File {
     fn read(path: &Path, stem: &str, is_toml: bool) -> Result<File, String> {
-        let refuse =
-            |reason: &str| format!("cannot use the language file {}: {reason}", path.display());
-        let tag = canonical_tag(stem).ok_or_else(|| {
-            refuse("its name is not a language tag. Name it like it.ftl or pt-BR.ftl")
-        })?;
-        let source =
-            onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)
-                .map_err(|error| refuse(&error.to_string()))?;
-        let mut file = File {
-            path: path.to_owned(),
-            source: source.replace("\r\n", "\n"),
-            tag,
-            ..File::default()
-        };
+        let refuse = |reason: &str| format!("cannot use the language file {}: {reason}", path.display());
+        let tag = canonical_tag(stem)
+            .ok_or_else(|| refuse("its name is not a language tag. Name it like it.ftl or pt-BR.ftl"))?;
+        let source = onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)
+            .map_err(|error| refuse(&error.to_string()))?;
+        let mut file = File { path: path.to_owned(), source: source.replace("\r\n", "\n"), tag, ..File::default() };
         match file.parse(is_toml) {
             Ok(()) => Ok(file),
             Err(mistake) => Err(file.describe(mistake)),
@@ -120,9 +101,7 @@ impl File {
             }
             let (prefix, key) = id.split_once('.').unwrap_or((id.as_str(), ""));
             let texts = self.texts.entry(prefix.to_owned());
-            texts
-                .or_insert_with(|| Texts::new(&self.tag))
-                .insert(key, message)?;
+            texts.or_insert_with(|| Texts::new(&self.tag)).insert(key, message)?;
         }
         Ok(())
     }
@@ -131,11 +110,7 @@ impl File {
     fn check(&self, catalogues: &[&Catalogue], are_all: bool) -> Result<(), String> {
         let mut mistakes = Vec::new();
         for (prefix, texts) in &self.texts {
-            let catalogue = catalogues
-                .iter()
-                .copied()
-                .chain([&COMMON])
-                .find(|it| it.prefix == prefix.as_str());
+            let catalogue = catalogues.iter().copied().chain([&COMMON]).find(|it| it.prefix == prefix.as_str());
             for (key, message) in &texts.messages {
                 mistakes.extend(match catalogue {
                     Some(catalogue) => catalogue.check(key, message).err(),
@@ -143,38 +118,23 @@ impl File {
                 });
             }
         }
-        mistakes
-            .into_iter()
-            .min()
-            .map_or(Ok(()), |first| Err(self.describe(first)))
+        mistakes.into_iter().min().map_or(Ok(()), |first| Err(self.describe(first)))
     }
 
     fn describe(&self, (offset, reason): Mistake) -> String {
         // The placeholders of TOML files have no dollar sign.
-        let reason = if self.date_phrases.is_some() {
-            reason.replace('$', "")
-        } else {
-            reason
-        };
+        let reason = if self.date_phrases.is_some() { reason.replace('$', "") } else { reason };
         refusal(&self.path, line_at(self.source.as_bytes(), offset), &reason)
     }
 }
 
 fn refusal(path: &Path, line: usize, reason: &str) -> String {
-    format!(
-        "cannot use the language file {}, line {line}: {reason}",
-        path.display()
-    )
+    format!("cannot use the language file {}, line {line}: {reason}", path.display())
 }
 
 fn date_locale(message: &Message) -> Result<String, Mistake> {
     let tag = canonical_tag(&message.plain).filter(|tag| Locale::try_from_str(tag).is_ok());
-    tag.ok_or_else(|| {
-        (
-            message.offset,
-            "`date-locale` must be a language tag, such as en-US".to_owned(),
-        )
-    })
+    tag.ok_or_else(|| (message.offset, "`date-locale` must be a language tag, such as en-US".to_owned()))
 }
 
 impl PartialEq for File {

@@ -6,11 +6,7 @@
 //! available seats until 90% are sold. A party is split if a member sits more than a row away from the others.
 //! Distances are in seat widths. An orphan is an available seat with no available neighbour in its row.
 
-#![allow(
-    clippy::disallowed_macros,
-    clippy::disallowed_methods,
-    clippy::disallowed_types
-)]
+#![allow(clippy::disallowed_macros, clippy::disallowed_methods, clippy::disallowed_types)]
 
 use std::fmt::Write as _;
 use std::time::Instant;
@@ -89,8 +85,7 @@ impl Hall {
                     values.clone().fold(f64::MIN, f64::max) - values.fold(f64::MAX, f64::min)
                 };
                 let (width, height) = (spread(|point| point.0), spread(|point| point.1));
-                let is_table =
-                    points.len() <= TABLE_SEATS_MAX && width.min(height) * 3.0 > width.max(height);
+                let is_table = points.len() <= TABLE_SEATS_MAX && width.min(height) * 3.0 > width.max(height);
                 let table = is_table.then_some(number);
                 let row: Vec<Seat> = points.iter().map(|&(x, y)| Seat { x, y, table }).collect();
                 let nearest = |seat: &Seat| {
@@ -186,13 +181,8 @@ struct RunResult {
 }
 
 fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<RunResult, String> {
-    let sale = Sale::new(
-        venue,
-        SaleRules::default(),
-        seed,
-        onsale_domain::Feature::HIGHEST_LEVEL,
-    )
-    .map_err(|error| format!("{error:?}"))?;
+    let sale = Sale::new(venue, SaleRules::default(), seed, onsale_domain::Feature::HIGHEST_LEVEL)
+        .map_err(|error| format!("{error:?}"))?;
     let mut client = Client { sale, requests: 0 };
     client.apply(Command::OpenSale);
     let mut rng = Rng(seed);
@@ -204,9 +194,7 @@ fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<RunResult, String> {
         let section = rng.below(hall.sections.len() as u64) as u16;
         let seats = hall.sections[usize::from(section)].len() as u64;
         let first = rng.below(seats.max(1)) as u32;
-        let wanted: Vec<SeatRef> = (first..first + u32::from(size))
-            .map(|seat| SeatRef { section, seat })
-            .collect();
+        let wanted: Vec<SeatRef> = (first..first + u32::from(size)).map(|seat| SeatRef { section, seat }).collect();
         if let Some(party) = client.hold(HoldLine::Seats { count: size }, &wanted) {
             taken += usize::from(size);
             chosen.push(party);
@@ -234,30 +222,20 @@ fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<RunResult, String> {
             None => rejected += 1,
         }
     }
-    Ok(RunResult {
-        chosen,
-        parties,
-        orphans: client.sale.orphan_seats(),
-        elapsed_ns,
-    })
+    Ok(RunResult { chosen, parties, orphans: client.sale.orphan_seats(), elapsed_ns })
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut arguments = std::env::args().skip(1);
     let file = arguments.next().ok_or("which plan?")?;
-    let options = Options {
-        dedupe: true,
-        ..Options::default()
-    };
+    let options = Options { dedupe: true, ..Options::default() };
     let imported = onsale_plan::read(&std::fs::read(&file)?, &options)?;
     let hall = Hall::new(&imported.seat_map);
     let runs = (1..=RUNS).map(|seed| sell(&imported.venue, &hall, seed));
     let runs = runs.collect::<Result<Vec<RunResult>, String>>()?;
 
     let parties = runs.iter().flat_map(|run| &run.parties);
-    let gaps = parties
-        .clone()
-        .map(|party| hall.widest_gap(&hall.seats(party)));
+    let gaps = parties.clone().map(|party| hall.widest_gap(&hall.seats(party)));
     let split: Vec<f64> = gaps.filter(|gap| *gap > 0.0).collect();
     let parties = parties.count();
     let mean = split.iter().sum::<f64>() / (split.len().max(1) as f64);
@@ -296,38 +274,22 @@ fn render_svg(hall: &Hall, run: &RunResult) -> String {
     );
     // Writing to a string does not fail.
     for seat in all() {
-        let _ = writeln!(
-            svg,
-            "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" stroke=\"#bbb\"/>",
-            seat.x, seat.y
-        );
+        let _ = writeln!(svg, "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" stroke=\"#bbb\"/>", seat.x, seat.y);
     }
     for seat in run.chosen.iter().flat_map(|party| hall.seats(party)) {
-        let _ = writeln!(
-            svg,
-            "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" fill=\"#ccc\"/>",
-            seat.x, seat.y
-        );
+        let _ = writeln!(svg, "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" fill=\"#ccc\"/>", seat.x, seat.y);
     }
     for (number, party) in run.parties.iter().enumerate() {
         // Steps of the golden angle give consecutive parties distinct hues.
         let colour = format!("hsl({} 60% {}%)", number * 137 % 360, 35 + number % 3 * 12);
         let seats = hall.seats(party);
         for seat in &seats {
-            let _ = writeln!(
-                svg,
-                "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" fill=\"{colour}\"/>",
-                seat.x, seat.y
-            );
+            let _ = writeln!(svg, "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" fill=\"{colour}\"/>", seat.x, seat.y);
         }
         if hall.widest_gap(&seats) > 0.0 {
             let points = seats.iter().map(|seat| format!("{},{}", seat.x, seat.y));
             let points: Vec<String> = points.collect();
-            let _ = writeln!(
-                svg,
-                "<polyline points=\"{}\" stroke=\"#d00\"/>",
-                points.join(" ")
-            );
+            let _ = writeln!(svg, "<polyline points=\"{}\" stroke=\"#d00\"/>", points.join(" "));
         }
     }
     svg + "</svg>\n"

@@ -27,11 +27,7 @@ pub(super) fn row_order(seats: &[Point]) -> Vec<usize> {
         return listed;
     }
     let sorted = axis_order(seats);
-    if path_length(seats, &sorted) < path_length(seats, &listed) * CLEARLY_SHORTER {
-        sorted
-    } else {
-        listed
-    }
+    if path_length(seats, &sorted) < path_length(seats, &listed) * CLEARLY_SHORTER { sorted } else { listed }
 }
 
 /// Returns the indices of the seats around a table, from the first listed seat towards its nearer neighbour. Returns
@@ -101,10 +97,7 @@ fn depth(seats: &[Point], centre: Point) -> f64 {
 
 /// Returns the distances between successive seats.
 pub(super) fn spacings(seats: &[Point]) -> Vec<f64> {
-    seats
-        .windows(2)
-        .map(|pair| distance(pair[0], pair[1]))
-        .collect()
+    seats.windows(2).map(|pair| distance(pair[0], pair[1])).collect()
 }
 
 /// Returns the median spacing.
@@ -117,11 +110,7 @@ pub(super) fn pitch(spacings: impl Iterator<Item = f64>) -> Option<f64> {
 
 /// Returns whether each spacing of a row is an aisle.
 pub(super) fn aisles(spacings: &[f64], section_pitch: Option<f64>) -> Vec<bool> {
-    let row_pitch = if spacings.len() >= SPACINGS_MIN {
-        pitch(spacings.iter().copied())
-    } else {
-        section_pitch
-    };
+    let row_pitch = if spacings.len() >= SPACINGS_MIN { pitch(spacings.iter().copied()) } else { section_pitch };
     let widest = row_pitch.map_or(f64::INFINITY, |pitch| pitch * AISLE_PITCHES);
     spacings.iter().map(|spacing| *spacing > widest).collect()
 }
@@ -246,10 +235,7 @@ mod tests {
 
     #[test]
     fn table_seats_form_a_ring() {
-        assert_eq!(
-            table_order(&facing(4, 60.0)),
-            Some(vec![0, 2, 4, 6, 7, 5, 3, 1])
-        );
+        assert_eq!(table_order(&facing(4, 60.0)), Some(vec![0, 2, 4, 6, 7, 5, 3, 1]));
         // A box: two in front, two behind.
         assert_eq!(table_order(&facing(2, 20.0)), Some(vec![0, 1, 3, 2]));
         let at = |n: usize| {

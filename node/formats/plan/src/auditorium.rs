@@ -9,26 +9,15 @@ pub(crate) const SEAT_PITCH: f64 = 6.0;
 pub(crate) const ROW_PITCH: f64 = 9.0;
 pub(crate) const AISLE: f64 = 9.0;
 pub const MARGIN: f64 = 20.0;
-pub(crate) const STANDING_SIZE: Size = Size {
-    width: 110.0,
-    height: 30.0,
-};
+pub(crate) const STANDING_SIZE: Size = Size { width: 110.0, height: 30.0 };
 /// Leaves room for a section's name and its row labels.
 const GAP: f64 = 24.0;
 const STAGE_DEPTH: f64 = 24.0;
 
 /// Words in a section's name that put it behind the stalls, from front to back.
-const TIERS: [&str; 3] = [
-    "circle mezzanine rang 二楼",
-    "balcony balkon balcon upper 楼座 三楼",
-    "gallery galerie",
-];
+const TIERS: [&str; 3] = ["circle mezzanine rang 二楼", "balcony balkon balcon upper 楼座 三楼", "gallery galerie"];
 /// Words that put it beside the sections whose names differ only in such a word, from left to right.
-const SIDES: [&str; 3] = [
-    "left links gauche 左",
-    "centre center middle mitte 中",
-    "right rechts droite 右",
-];
+const SIDES: [&str; 3] = ["left links gauche 左", "centre center middle mitte 中", "right rechts droite 右"];
 
 /// Moves the zones without changing their order, which numbers the sections, and adds the stage.
 pub fn arrange(plan: &mut Plan, stage: &str) {
@@ -69,9 +58,7 @@ fn take_word(words: &mut [String], groups: [&str; 3]) -> Option<usize> {
     groups.iter().rposition(|group| {
         group.split(' ').any(|wanted| {
             // Chinese has no spaces between words.
-            let found = words
-                .iter_mut()
-                .find(|word| *word == wanted || !wanted.is_ascii() && word.contains(wanted));
+            let found = words.iter_mut().find(|word| *word == wanted || !wanted.is_ascii() && word.contains(wanted));
             found.map(|word| *word = word.replace(wanted, "")).is_some()
         })
     })
@@ -80,20 +67,11 @@ fn take_word(words: &mut [String], groups: [&str; 3]) -> Option<usize> {
 /// Draws a stage above everything, and sets the plan's size.
 pub(crate) fn add_stage(plan: &mut Plan, label: &str) {
     let (low, high) = bounds(&plan.zones);
-    let size = Size {
-        width: ((high.x - low.x) * 0.7).round().clamp(48.0, 240.0),
-        height: STAGE_DEPTH,
-    };
+    let size = Size { width: ((high.x - low.x) * 0.7).round().clamp(48.0, 240.0), height: STAGE_DEPTH };
     plan.zones.push(Zone {
         name: label.into(),
-        position: Point::new(
-            (low.x + high.x - size.width) / 2.0,
-            low.y - GAP - STAGE_DEPTH,
-        ),
-        areas: vec![Area {
-            stage: true,
-            ..rectangle(size, label.into())
-        }],
+        position: Point::new((low.x + high.x - size.width) / 2.0, low.y - GAP - STAGE_DEPTH),
+        areas: vec![Area { stage: true, ..rectangle(size, label.into()) }],
         ..Zone::default()
     });
     let (low, high) = bounds(&plan.zones);
@@ -101,43 +79,23 @@ pub(crate) fn add_stage(plan: &mut Plan, label: &str) {
     for zone in &mut plan.zones {
         zone.position = zone.position.plus(shift);
     }
-    plan.size = Size {
-        width: (high.x + shift.x + MARGIN).ceil(),
-        height: (high.y + shift.y + MARGIN).ceil(),
-    };
+    plan.size = Size { width: (high.x + shift.x + MARGIN).ceil(), height: (high.y + shift.y + MARGIN).ceil() };
 }
 
 /// Returns the top left and bottom right corners of all seats and areas.
 fn bounds(zones: &[Zone]) -> (Point, Point) {
     let points = zones.iter().flat_map(|zone| {
-        let seats = zone.rows.iter().flat_map(|row| {
-            row.seats
-                .iter()
-                .map(|seat| row.position.plus(seat.position))
-        });
-        seats
-            .chain(zone.areas.iter().flat_map(Area::outline))
-            .map(|point| zone.position.plus(point))
+        let seats = zone.rows.iter().flat_map(|row| row.seats.iter().map(|seat| row.position.plus(seat.position)));
+        seats.chain(zone.areas.iter().flat_map(Area::outline)).map(|point| zone.position.plus(point))
     });
     Point::bounds(points).unwrap_or_default()
 }
 
 pub(crate) fn standing_area(name: &str, places: u32, category: &str) -> Area {
-    rectangle(
-        STANDING_SIZE,
-        convention::standing_text(name, places, category),
-    )
+    rectangle(STANDING_SIZE, convention::standing_text(name, places, category))
 }
 
 fn rectangle(rectangle: Size, text: String) -> Area {
     let position = Point::new(rectangle.width / 2.0, rectangle.height / 2.0);
-    Area {
-        shape: Shape::Rectangle { rectangle },
-        text: Some(Text {
-            position,
-            color: None,
-            text,
-        }),
-        ..Area::default()
-    }
+    Area { shape: Shape::Rectangle { rectangle }, text: Some(Text { position, color: None, text }), ..Area::default() }
 }

@@ -15,9 +15,7 @@ use std::sync::Arc;
 use onsale_domain::venue::Attributes;
 
 use super::convention;
-use super::model::{
-    Area, Category, Circle, Plan, Point, Polygon, Row, Seat, Shape, Size, Text, Zone,
-};
+use super::model::{Area, Category, Circle, Plan, Point, Polygon, Row, Seat, Shape, Size, Text, Zone};
 use block::{Block, RowSeats, SEAT_PITCH};
 use oval::Oval;
 use tiers::{Tier, tiers};
@@ -42,10 +40,7 @@ const MARGIN: f64 = 60.0;
 ///
 /// Panics if `seats` is 0 or above `BOWL_SEATS_MAX`. The caller must validate user input.
 pub fn bowl(seats: u32) -> Plan {
-    assert!(
-        (1..=BOWL_SEATS_MAX).contains(&seats),
-        "a bowl of {seats} seats"
-    );
+    assert!((1..=BOWL_SEATS_MAX).contains(&seats), "a bowl of {seats} seats");
     let standing = standing_places(seats);
     let seated = seats - standing;
     // Below 20,000 places, the pitch shrinks so that its area is proportional to the capacity.
@@ -72,10 +67,7 @@ pub fn bowl(seats: u32) -> Plan {
         name: format!("Stadium of {seats} places"),
         categories: categories(&zones),
         zones,
-        size: Size {
-            width: centre.x * 2.0,
-            height: centre.y * 2.0,
-        },
+        size: Size { width: centre.x * 2.0, height: centre.y * 2.0 },
     }
 }
 
@@ -107,14 +99,9 @@ fn lay_out(oval: &Oval, tiers: &[Tier], has_terrace: bool) -> Vec<Block> {
 fn trim(blocks: &mut [Block], seated: u32) {
     let mut surplus = seat_count(blocks).saturating_sub(seated);
     while surplus > 0 {
-        let outermost = blocks
-            .iter()
-            .filter_map(Block::last_row_depth)
-            .fold(0.0, f64::max);
-        let mut ring: Vec<&mut Block> = blocks
-            .iter_mut()
-            .filter(|block| block.last_row_depth() == Some(outermost))
-            .collect();
+        let outermost = blocks.iter().filter_map(Block::last_row_depth).fold(0.0, f64::max);
+        let mut ring: Vec<&mut Block> =
+            blocks.iter_mut().filter(|block| block.last_row_depth() == Some(outermost)).collect();
         ring.sort_by(|a, b| b.off_centre().total_cmp(&a.off_centre()));
         let before = surplus;
         for block in &mut ring {
@@ -134,47 +121,28 @@ fn trim(blocks: &mut [Block], seated: u32) {
 }
 
 fn pitch(scale: f64, centre: Point) -> Zone {
-    let size = Size {
-        width: (1050.0 * scale).round(),
-        height: (680.0 * scale).round(),
-    };
+    let size = Size { width: (1050.0 * scale).round(), height: (680.0 * scale).round() };
     let half = Point::new(size.width / 2.0, size.height / 2.0);
     let grass = Area {
         shape: Shape::Rectangle { rectangle: size },
         color: Some("#5f9f57".into()),
         border_color: Some("#ffffff".into()),
         position: centre.minus(half),
-        text: Some(Text {
-            position: half,
-            color: Some("#ffffff".into()),
-            text: "Pitch".into(),
-        }),
+        text: Some(Text { position: half, color: Some("#ffffff".into()), text: "Pitch".into() }),
         ..Area::default()
     };
     let centre_circle = Area {
-        shape: Shape::Circle {
-            circle: Circle {
-                radius: (91.5 * scale).round(),
-            },
-        },
+        shape: Shape::Circle { circle: Circle { radius: (91.5 * scale).round() } },
         border_color: Some("#ffffff".into()),
         position: centre,
         ..Area::default()
     };
-    Zone {
-        name: "Pitch".into(),
-        areas: vec![grass, centre_circle],
-        ..Zone::default()
-    }
+    Zone { name: "Pitch".into(), areas: vec![grass, centre_circle], ..Zone::default() }
 }
 
 /// Builds the standing terrace, which replaces the middle blocks of `tier` behind the west goal.
 fn terrace(oval: &Oval, tier: &Tier, centre: Point, capacity: u32) -> Zone {
-    let sectors: Vec<_> = oval
-        .sectors()
-        .into_iter()
-        .filter(|sector| sector.terrace)
-        .collect();
+    let sectors: Vec<_> = oval.sectors().into_iter().filter(|sector| sector.terrace).collect();
     // The outline runs along the inner edge, and back along the outer edge.
     let mut outer = Vec::new();
     let mut points = Vec::new();
@@ -193,14 +161,9 @@ fn terrace(oval: &Oval, tier: &Tier, centre: Point, capacity: u32) -> Zone {
         name: "West Terrace".into(),
         zone_id: Some("T".into()),
         areas: vec![Area {
-            shape: Shape::Polygon {
-                polygon: Polygon { points },
-            },
+            shape: Shape::Polygon { polygon: Polygon { points } },
             color: Some(color.into()),
-            text: Some(Text {
-                text: convention::standing_text("West Terrace", capacity, name),
-                ..Text::default()
-            }),
+            text: Some(Text { text: convention::standing_text("West Terrace", capacity, name), ..Text::default() }),
             ..Area::default()
         }],
         ..Zone::default()
@@ -209,48 +172,30 @@ fn terrace(oval: &Oval, tier: &Tier, centre: Point, capacity: u32) -> Zone {
 
 /// Returns the price categories, most expensive first, followed by the variants with attributes that seats use.
 fn categories(zones: &[Zone]) -> Vec<Category> {
-    let seats = zones
-        .iter()
-        .flat_map(|zone| &zone.rows)
-        .flat_map(|row| &row.seats);
+    let seats = zones.iter().flat_map(|zone| &zone.rows).flat_map(|row| &row.seats);
     let used: BTreeSet<&str> = seats.map(|seat| &*seat.category).collect();
-    let plain = CATEGORIES.map(|(name, color)| Category {
-        name: name.into(),
-        color: color.into(),
-    });
+    let plain = CATEGORIES.map(|(name, color)| Category { name: name.into(), color: color.into() });
     let with_attributes = used.into_iter().filter_map(|name| {
         let base = convention::parse_category(name).base;
         let (_, color) = CATEGORIES.iter().find(|(other, _)| *other == base)?;
-        (base != name).then(|| Category {
-            name: name.into(),
-            color: (*color).into(),
-        })
+        (base != name).then(|| Category { name: name.into(), color: (*color).into() })
     });
     plain.iter().cloned().chain(with_attributes).collect()
 }
 
 impl Block {
     fn zone(&self, centre: Point) -> Zone {
-        let rows = self
-            .rows
-            .iter()
-            .enumerate()
-            .filter(|(_, row)| row.count > 0);
+        let rows = self.rows.iter().enumerate().filter(|(_, row)| row.count > 0);
         Zone {
             name: format!("{} {}", self.tier_name, self.name),
             zone_id: Some(self.name.clone()),
-            rows: rows
-                .map(|(index, row)| self.row(index, row, centre))
-                .collect(),
+            rows: rows.map(|(index, row)| self.row(index, row, centre)).collect(),
             ..Zone::default()
         }
     }
 
     fn row(&self, index: usize, row: &RowSeats, centre: Point) -> Row {
-        let points: Vec<Point> = self
-            .positions(row)
-            .map(|p| p.plus(centre).round_to_tenths())
-            .collect();
+        let points: Vec<Point> = self.positions(row).map(|p| p.plus(centre).round_to_tenths()).collect();
         let first = points.first().copied().unwrap_or_default();
         let number = index + 1;
         let seats = points.iter().enumerate().map(|(seat, point)| {
@@ -263,12 +208,7 @@ impl Block {
                 ..Seat::default()
             }
         });
-        Row {
-            row_number: number.to_string(),
-            position: first,
-            seats: seats.collect(),
-            ..Row::default()
-        }
+        Row { row_number: number.to_string(), position: first, seats: seats.collect(), ..Row::default() }
     }
 
     fn category_name(&self, attributes: Attributes) -> Arc<str> {

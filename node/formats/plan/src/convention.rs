@@ -19,8 +19,7 @@ const BLOCKED: &str = "blocked";
 /// Category names that mark a seat as not for sale.
 const NOT_FOR_SALE: [&str; 2] = [BLOCKED, "not available"];
 
-pub(super) const WHEELCHAIR_ADVICE: &str =
-    "Give such seats a category like \"Stalls [wheelchair]\"";
+pub(super) const WHEELCHAIR_ADVICE: &str = "Give such seats a category like \"Stalls [wheelchair]\"";
 
 /// Returns whether a text may be another tool's way to mark a wheelchair place.
 pub(super) fn mentions_wheelchair(text: &str) -> bool {
@@ -35,9 +34,7 @@ pub(super) fn parse_category(name: &str) -> CategoryName<'_> {
     let plain = CategoryName {
         base: name,
         attributes: Attributes::default(),
-        blocked: NOT_FOR_SALE
-            .iter()
-            .any(|word| name.eq_ignore_ascii_case(word)),
+        blocked: NOT_FOR_SALE.iter().any(|word| name.eq_ignore_ascii_case(word)),
     };
     let Some((base, words)) = split_brackets(name) else {
         return plain;
@@ -53,11 +50,7 @@ pub(super) fn parse_category(name: &str) -> CategoryName<'_> {
             _ => return plain,
         }
     }
-    CategoryName {
-        base,
-        attributes: Attributes(bits),
-        blocked,
-    }
+    CategoryName { base, attributes: Attributes(bits), blocked }
 }
 
 /// The inverse of `parse_category`, for seats that are for sale.
@@ -83,11 +76,7 @@ impl SeatFlags {
     pub fn apply(self, category: &str) -> String {
         let name = parse_category(category);
         let existing = SeatFlags::new(name.attributes, name.blocked);
-        if existing | self == existing {
-            category.to_owned()
-        } else {
-            (existing | self).append_to(name.base)
-        }
+        if existing | self == existing { category.to_owned() } else { (existing | self).append_to(name.base) }
     }
 
     fn append_to(self, base: &str) -> String {
@@ -99,11 +88,7 @@ impl SeatFlags {
         ];
         let present = all.into_iter().filter(|(flag, _)| self.0 & flag.0 != 0);
         let words = Vec::from_iter(present.map(|(_, word)| word));
-        if words.is_empty() {
-            base.to_owned()
-        } else {
-            format!("{base} [{}]", words.join(", "))
-        }
+        if words.is_empty() { base.to_owned() } else { format!("{base} [{}]", words.join(", ")) }
     }
 }
 
@@ -136,11 +121,7 @@ pub(super) fn parse_standing(text: &str) -> Option<StandingLabel<'_>> {
         Some((capacity, category)) => (capacity, Some(category)),
         None => (rest, None),
     };
-    Some(StandingLabel {
-        name,
-        capacity: capacity.trim().parse().ok(),
-        category,
-    })
+    Some(StandingLabel { name, capacity: capacity.trim().parse().ok(), category })
 }
 
 pub(super) fn standing_text(name: &str, capacity: u32, category: &str) -> String {
@@ -185,10 +166,7 @@ mod tests {
         assert_eq!(parsed.capacity, Some(1650));
         assert_eq!(parsed.category, Some("Category: V [x]"));
         assert_eq!(parse_standing("North"), None);
-        assert_eq!(
-            parse_standing("[standing 9]").map(|s| s.capacity),
-            Some(Some(9))
-        );
+        assert_eq!(parse_standing("[standing 9]").map(|s| s.capacity), Some(Some(9)));
         let no_number = parse_standing("N [standing room]").unwrap();
         assert_eq!(no_number.capacity, None);
     }

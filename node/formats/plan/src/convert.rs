@@ -19,18 +19,10 @@ use section::SectionBuilder;
 /// The capacity limit of a sale, counting both seats and standing places.
 const PLACES_MAX: u32 = 10_000_000;
 
-pub(super) fn convert(
-    plan: &Plan,
-    mut warnings: Warnings,
-    options: &Options,
-) -> Result<Imported, PlanError> {
+pub(super) fn convert(plan: &Plan, mut warnings: Warnings, options: &Options) -> Result<Imported, PlanError> {
     let stage = stage::find(plan, options.stage.as_ref())?;
     let focal = Point::new(stage.x, stage.y);
-    let mut report = Report {
-        name: plan.name.clone(),
-        stage,
-        ..Report::default()
-    };
+    let mut report = Report { name: plan.name.clone(), stage, ..Report::default() };
     let categories = Categories::from_plan(plan, &mut warnings)?;
     let ids = identity::assign_ids(plan, options.dedupe, &mut report)?;
     let mut sections = SectionBuilder {
@@ -54,9 +46,7 @@ pub(super) fn convert(
     if places > PLACES_MAX {
         return Err(invalid(
             "plan",
-            format!(
-                "the plan has {places} seats and standing places, but the limit is {PLACES_MAX}"
-            ),
+            format!("the plan has {places} seats and standing places, but the limit is {PLACES_MAX}"),
         ));
     }
     report.sections = built.len() as u32;
@@ -87,10 +77,7 @@ pub(super) fn convert(
 }
 
 fn invalid(path: impl Into<String>, reason: impl Into<Message>) -> PlanError {
-    PlanError::Invalid {
-        place: path.into(),
-        what: reason.into(),
-    }
+    PlanError::Invalid { place: path.into(), what: reason.into() }
 }
 
 #[cfg(test)]

@@ -18,11 +18,7 @@ pub enum PlanError {
         column: usize,
     },
     #[error("{place}: more than {max} {what}")]
-    TooMany {
-        place: String,
-        what: &'static str,
-        max: u32,
-    },
+    TooMany { place: String, what: &'static str, max: u32 },
     /// The JSON has the right shape, but a value is not acceptable.
     #[error("{place}: {what}")]
     Invalid { place: String, what: Message },

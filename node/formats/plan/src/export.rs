@@ -15,20 +15,13 @@ pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
     let zones = (seat_map.sections.iter()).map(|section| zone(section, &mut names));
     let shapes = seat_map.stage.iter().chain(&seat_map.shapes);
     let areas: Vec<Area> = shapes.map(shape_area).collect();
-    let drawing = (!areas.is_empty()).then(|| Zone {
-        name: "Drawing".into(),
-        areas,
-        ..Zone::default()
-    });
+    let drawing = (!areas.is_empty()).then(|| Zone { name: "Drawing".into(), areas, ..Zone::default() });
     let zones = zones.chain(drawing).collect();
     Plan {
         name: seat_map.name.clone(),
         categories: names.declared,
         zones,
-        size: Size {
-            width: seat_map.width,
-            height: seat_map.height,
-        },
+        size: Size { width: seat_map.width, height: seat_map.height },
     }
 }
 
@@ -42,13 +35,8 @@ struct CategoryNames<'s> {
 
 impl<'s> CategoryNames<'s> {
     fn new(base_categories: &'s [v1::Category]) -> CategoryNames<'s> {
-        let declare = |category: &v1::Category| Category {
-            name: category.name.clone(),
-            color: category.color.clone(),
-        };
-        let name = |(index, category): (usize, &v1::Category)| {
-            ((index as u32, 0), Arc::from(category.name.as_str()))
-        };
+        let declare = |category: &v1::Category| Category { name: category.name.clone(), color: category.color.clone() };
+        let name = |(index, category): (usize, &v1::Category)| ((index as u32, 0), Arc::from(category.name.as_str()));
         CategoryNames {
             base_categories,
             declared: base_categories.iter().map(declare).collect(),
@@ -65,10 +53,7 @@ impl<'s> CategoryNames<'s> {
         let base = base_category.map_or("", |base_category| base_category.name.as_str());
         let name = convention::format_category(base, attributes);
         if let Some(base_category) = base_category {
-            self.declared.push(Category {
-                name: name.clone(),
-                color: base_category.color.clone(),
-            });
+            self.declared.push(Category { name: name.clone(), color: base_category.color.clone() });
         }
         let name: Arc<str> = name.into();
         self.cache.insert((category, attributes.0), name.clone());
@@ -77,14 +62,7 @@ impl<'s> CategoryNames<'s> {
 }
 
 fn zone(section: &v1::Section, names: &mut CategoryNames<'_>) -> Zone {
-    let v1::Section {
-        name,
-        rows,
-        capacity,
-        category,
-        outline,
-        ..
-    } = section;
+    let v1::Section { name, rows, capacity, category, outline, .. } = section;
     let spacings = (rows.iter()).flat_map(|row| adjacency::spacings(&points(row)));
     let pitch = adjacency::pitch(spacings);
     Zone {
@@ -102,15 +80,11 @@ fn zone(section: &v1::Section, names: &mut CategoryNames<'_>) -> Zone {
 
 fn row(row: &v1::Row, pitch: Option<f64>, names: &mut CategoryNames<'_>) -> Row {
     let is_explicit = !follows_from_positions(row, pitch);
-    let seats = row.seats.iter().map(|source| Seat {
-        aisle_after: is_explicit.then_some(source.aisle_after),
-        ..seat(source, names)
-    });
-    Row {
-        row_number: row.label.clone(),
-        seats: seats.collect(),
-        ..Row::default()
-    }
+    let seats = row
+        .seats
+        .iter()
+        .map(|source| Seat { aisle_after: is_explicit.then_some(source.aisle_after), ..seat(source, names) });
+    Row { row_number: row.label.clone(), seats: seats.collect(), ..Row::default() }
 }
 
 fn points(row: &v1::Row) -> Vec<Point> {
@@ -127,10 +101,7 @@ fn follows_from_positions(row: &v1::Row, pitch: Option<f64>) -> bool {
     let spacings = adjacency::spacings(&points);
     let (order, aisles) = match adjacency::table_order(&points) {
         Some(ring) => (ring, vec![false; spacings.len()]),
-        None => (
-            adjacency::row_order(&points),
-            adjacency::aisles(&spacings, pitch),
-        ),
+        None => (adjacency::row_order(&points), adjacency::aisles(&spacings, pitch)),
     };
     let mut inferred = row.seats.iter().zip(aisles);
     order.is_sorted() && inferred.all(|(seat, aisle)| seat.aisle_after == aisle)
@@ -157,22 +128,10 @@ fn seat(seat: &v1::Seat, names: &mut CategoryNames<'_>) -> Seat {
 }
 
 fn standing_area(name: &str, capacity: u32, category: &str, outline: &[f64]) -> Area {
-    let points: Vec<Point> = outline
-        .chunks_exact(2)
-        .map(|pair| Point::new(pair[0], pair[1]))
-        .collect();
+    let points: Vec<Point> = outline.chunks_exact(2).map(|pair| Point::new(pair[0], pair[1])).collect();
     Area {
-        shape: if points.is_empty() {
-            Shape::Text
-        } else {
-            Shape::Polygon {
-                polygon: Polygon { points },
-            }
-        },
-        text: Some(Text {
-            text: convention::standing_text(name, capacity, category),
-            ..Text::default()
-        }),
+        shape: if points.is_empty() { Shape::Text } else { Shape::Polygon { polygon: Polygon { points } } },
+        text: Some(Text { text: convention::standing_text(name, capacity, category), ..Text::default() }),
         ..Area::default()
     }
 }
@@ -181,22 +140,13 @@ fn shape_area(shape: &v1::Shape) -> Area {
     let point = |x: f32, y: f32| Point::new(x.into(), y.into());
     let corners = shape.outline.chunks_exact(2);
     let points: Vec<Point> = corners.map(|pair| point(pair[0], pair[1])).collect();
-    let mut text = Text {
-        text: shape.label.clone(),
-        ..Text::default()
-    };
+    let mut text = Text { text: shape.label.clone(), ..Text::default() };
     let mut area = Area::default();
     if points.is_empty() {
         area.position = point(shape.x, shape.y);
     } else {
         text.position = point(shape.x, shape.y);
-        area.shape = Shape::Polygon {
-            polygon: Polygon { points },
-        };
+        area.shape = Shape::Polygon { polygon: Polygon { points } };
     }
-    Area {
-        color: Some(shape.color.clone()).filter(|color| !color.is_empty()),
-        text: Some(text),
-        ..area
-    }
+    Area { color: Some(shape.color.clone()).filter(|color| !color.is_empty()), text: Some(text), ..area }
 }

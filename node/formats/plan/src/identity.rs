@@ -9,22 +9,14 @@ use super::model::{Plan, Point, Row, Seat, Zone};
 use super::report::{Duplicate, LISTED_MAX, Renamed, Report};
 
 /// Returns the IDs of all seats in file order, and records duplicates and renamed seats in the report.
-pub(super) fn assign_ids(
-    plan: &Plan,
-    dedupe: bool,
-    report: &mut Report,
-) -> Result<Vec<String>, PlanError> {
+pub(super) fn assign_ids(plan: &Plan, dedupe: bool, report: &mut Report) -> Result<Vec<String>, PlanError> {
     let guids = count(seats(plan).map(|seat| seat.seat.seat_guid.as_str()));
     let uuids = count(seats(plan).filter_map(|seat| seat.seat.uuid.as_deref()));
     // One seat's uuid may be another's guid.
     let preferred = count(seats(plan).map(|seat| seat.preferred_id()));
     let duplicates = Duplicates::find(plan, &guids, &uuids, &preferred);
     if duplicates.ids > 0 && !dedupe {
-        return Err(PlanError::Duplicates {
-            ids: duplicates.ids,
-            seats: duplicates.seats,
-            sample: duplicates.sample,
-        });
+        return Err(PlanError::Duplicates { ids: duplicates.ids, seats: duplicates.seats, sample: duplicates.sample });
     }
     report.duplicate_ids = duplicates.ids;
     report.duplicate_seats = duplicates.seats;
@@ -54,11 +46,7 @@ pub(super) fn assign_ids(
         if id != *guid && !is_unique(&guids, guid) {
             report.renamed_seats += 1;
             if report.renamed.len() < LISTED_MAX {
-                report.renamed.push(Renamed {
-                    place: seat.path(),
-                    from: guid.clone(),
-                    to: id.clone(),
-                });
+                report.renamed.push(Renamed { place: seat.path(), from: guid.clone(), to: id.clone() });
             }
         }
         ids.push(id);
@@ -99,12 +87,7 @@ pub(super) fn seat_path(zone: usize, row: usize, seat: usize) -> String {
 fn seats(plan: &Plan) -> impl Iterator<Item = SeatEntry<'_>> {
     plan.zones.iter().enumerate().flat_map(|zone| {
         zone.1.rows.iter().enumerate().flat_map(move |row| {
-            let entry = move |(index, seat)| SeatEntry {
-                zone,
-                row,
-                index,
-                seat,
-            };
+            let entry = move |(index, seat)| SeatEntry { zone, row, index, seat };
             row.1.seats.iter().enumerate().map(entry)
         })
     })
@@ -129,12 +112,7 @@ struct Duplicates {
 }
 
 impl Duplicates {
-    fn find(
-        plan: &Plan,
-        guids: &Counts<'_>,
-        uuids: &Counts<'_>,
-        preferred: &Counts<'_>,
-    ) -> Duplicates {
+    fn find(plan: &Plan, guids: &Counts<'_>, uuids: &Counts<'_>, preferred: &Counts<'_>) -> Duplicates {
         let repeated = |ids: &Counts<'_>| ids.values().filter(|count| **count > 1).count();
         // If an ID repeats neither among guids nor among uuids, one seat's uuid is another's guid.
         let crossed = |(name, count): &(&&str, &u32)| {
@@ -142,10 +120,8 @@ impl Duplicates {
             **count > 1 && !repeats(guids) && !repeats(uuids)
         };
         let crossed = preferred.iter().filter(crossed).count();
-        let mut duplicates = Duplicates {
-            ids: (repeated(guids) + repeated(uuids) + crossed) as u32,
-            ..Duplicates::default()
-        };
+        let mut duplicates =
+            Duplicates { ids: (repeated(guids) + repeated(uuids) + crossed) as u32, ..Duplicates::default() };
         if duplicates.ids == 0 {
             return duplicates;
         }
@@ -186,11 +162,7 @@ impl Duplicates {
 }
 
 /// Derives an ID from the seat's position and labels. File order only distinguishes seats for which all of those match.
-fn generate_id(
-    seat: &SeatEntry<'_>,
-    taken: &Counts<'_>,
-    generated: &mut HashMap<String, u32>,
-) -> String {
+fn generate_id(seat: &SeatEntry<'_>, taken: &Counts<'_>, generated: &mut HashMap<String, u32>) -> String {
     let Point { x, y } = seat.position();
     let ((_, zone), (_, row)) = (seat.zone, seat.row);
     let guid = &seat.seat.seat_guid;

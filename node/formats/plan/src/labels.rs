@@ -40,18 +40,11 @@ impl Labels {
             for (at, (row, seat)) in (0..).zip(revision::seats(section)) {
                 let label = format!("/{row}/{}", seat.number);
                 if !seat.retired && !section.retired {
-                    places
-                        .entry(words(&label))
-                        .or_default()
-                        .push((index, Some(at)));
+                    places.entry(words(&label)).or_default().push((index, Some(at)));
                 }
                 seats.push(label);
             }
-            sections.push(SectionLabels {
-                name: section.name.clone(),
-                words: words(&section.name),
-                seats,
-            });
+            sections.push(SectionLabels { name: section.name.clone(), words: words(&section.name), seats });
         }
         Labels { sections, places }
     }
@@ -65,9 +58,7 @@ impl Labels {
     pub fn label(&self, section: u32, seat: u32) -> String {
         self.sections
             .get(section as usize)
-            .map_or_else(String::new, |it| {
-                it.name.clone() + it.seats.get(seat as usize).map_or("", String::as_str)
-            })
+            .map_or_else(String::new, |it| it.name.clone() + it.seats.get(seat as usize).map_or("", String::as_str))
     }
 
     /// Returns the only place that a label can mean, or a message for the caller.
@@ -98,10 +89,7 @@ impl Labels {
                 if elsewhere.is_empty() {
                     elsewhere.extend(self.places.values().flatten().min());
                 }
-                Err(format!(
-                    "{label:?} is not in the seating plan. Use a label such as {}",
-                    self.list(&elsewhere)
-                ))
+                Err(format!("{label:?} is not in the seating plan. Use a label such as {}", self.list(&elsewhere)))
             }
             _ => Err(format!(
                 "{label:?} matches {} places. Use an index, or one of {}",
@@ -116,10 +104,7 @@ impl Labels {
     }
 
     fn list(&self, places: &[Place]) -> String {
-        let names = places
-            .iter()
-            .take(CANDIDATES_MAX)
-            .map(|it| format!("{:?}", self.name(*it)));
+        let names = places.iter().take(CANDIDATES_MAX).map(|it| format!("{:?}", self.name(*it)));
         Vec::from_iter(names).join(", ")
     }
 }
@@ -144,29 +129,16 @@ mod tests {
 
     #[test]
     fn labels_match_in_any_spelling_unless_they_are_ambiguous() {
-        let seat = |number: u32| Seat {
-            number: number.to_string(),
-            retired: number == 5,
-            ..Seat::default()
-        };
-        let row = |label: &&str| Row {
-            label: (*label).into(),
-            seats: (1..=20).map(seat).collect(),
-        };
+        let seat = |number: u32| Seat { number: number.to_string(), retired: number == 5, ..Seat::default() };
+        let row = |label: &&str| Row { label: (*label).into(), seats: (1..=20).map(seat).collect() };
         let section = |name: &str, rows: &[&str]| Section {
             name: name.into(),
             rows: rows.iter().map(row).collect(),
             ..Section::default()
         };
-        let sections = vec![
-            section("Stalls", &["A", "B"]),
-            section("Box 1", &["A", "Ä", "1", "11"]),
-            section("Pit", &[]),
-        ];
-        let labels = Labels::new(&SeatMap {
-            sections,
-            ..SeatMap::default()
-        });
+        let sections =
+            vec![section("Stalls", &["A", "B"]), section("Box 1", &["A", "Ä", "1", "11"]), section("Pit", &[])];
+        let labels = Labels::new(&SeatMap { sections, ..SeatMap::default() });
         for typed in ["Stalls/B/3", " stalls b-3", "b3", "STALLS, row B, seat 03"] {
             assert_eq!(labels.find(typed), Ok((0, Some(22))), "{typed}");
         }
@@ -174,12 +146,7 @@ mod tests {
             assert_eq!(labels.find(&labels.label(1, seat)), Ok((1, Some(seat))));
         }
         assert_eq!(labels.find("pit"), Ok((2, None)));
-        assert!(
-            labels
-                .find("A-3")
-                .unwrap_err()
-                .contains(r#""Stalls/A/3", "Box 1/A/3""#)
-        );
+        assert!(labels.find("A-3").unwrap_err().contains(r#""Stalls/A/3", "Box 1/A/3""#));
         assert!(labels.find("Stals B3").unwrap_err().contains("Stalls/B/3"));
         for typed in ["", "-", "B5", "B 1-2", "113", "Stalls", "Stalls/B"] {
             assert!(labels.find(typed).is_err(), "{typed}");

@@ -86,12 +86,7 @@ pub struct Options {
 
 impl Default for Options {
     fn default() -> Self {
-        Options {
-            dedupe: false,
-            stage: None,
-            section_focals: BTreeMap::new(),
-            seats_max: 200_000,
-        }
+        Options { dedupe: false, stage: None, section_focals: BTreeMap::new(), seats_max: 200_000 }
     }
 }
 

@@ -46,11 +46,7 @@ pub enum NameError {
         "{name:?} spans {count} seats, because the row is not numbered in order: list the \
          seats one by one, or use {instead}"
     )]
-    Turns {
-        name: String,
-        count: u32,
-        instead: String,
-    },
+    Turns { name: String, count: u32, instead: String },
 }
 
 /// Converts a name to the form in which it is compared.
@@ -73,30 +69,20 @@ pub fn seat_names(map: &SeatMap, seats: SeatRange) -> Vec<Named<'_>> {
         return Vec::new();
     };
     if section.rows.is_empty() {
-        return vec![Named {
-            section: &section.name,
-            row: "",
-            first: "",
-            last: "",
-            count: seats.count,
-        }];
+        return vec![Named { section: &section.name, row: "", first: "", last: "", count: seats.count }];
     }
     let end = seats.first.saturating_add(seats.count);
     let rows = rows(section).filter_map(|(offset, row)| {
         // Clip the range to this row. Indices 1..6 become 0..3 in a row of four seats that starts at index 3.
         let from = seats.first.max(offset) - offset;
-        let to = end
-            .min(offset + row.seats.len() as u32)
-            .checked_sub(offset)?;
+        let to = end.min(offset + row.seats.len() as u32).checked_sub(offset)?;
         Some((row, row.seats.get(from as usize..to as usize)?))
     });
-    let parts =
-        rows.flat_map(|(row, run)| monotonic_runs(run).into_iter().map(move |part| (row, part)));
+    let parts = rows.flat_map(|(row, run)| monotonic_runs(run).into_iter().map(move |part| (row, part)));
     // Seats 1, 2 and 4 must not read as 1-4 if the row has a seat 3.
     let parts = parts.flat_map(|(row, part)| {
         let is_complete = numbered_between(row, part).len() <= part.len();
-        part.chunk_by(move |a, b| is_complete || parity(a) == parity(b))
-            .map(move |part| (row, part))
+        part.chunk_by(move |a, b| is_complete || parity(a) == parity(b)).map(move |part| (row, part))
     });
     let names = parts.filter_map(|(row, part)| {
         Some(Named {
@@ -124,9 +110,7 @@ fn parity(seat: &Seat) -> Option<u64> {
 fn numbered_between(row: &Row, part: &[Seat]) -> Vec<u32> {
     let ends = [part.first(), part.last()].map(|seat| seat.and_then(number_of));
     let range = match ends {
-        [Some(a), Some(b)] if a % 2 != b % 2 && a.abs_diff(b) >= part.len() as u64 => {
-            a.min(b)..=a.max(b)
-        }
+        [Some(a), Some(b)] if a % 2 != b % 2 && a.abs_diff(b) >= part.len() as u64 => a.min(b)..=a.max(b),
         _ => return Vec::new(),
     };
     (0..)
@@ -141,15 +125,12 @@ fn numbered_between(row: &Row, part: &[Seat]) -> Vec<u32> {
 pub fn rest_of_range(map: &SeatMap, seats: SeatRange) -> Vec<u32> {
     let span = seats.first..seats.first.saturating_add(seats.count);
     let section = map.sections.get(usize::from(seats.section));
-    let indices = section
-        .into_iter()
-        .flat_map(rows)
-        .find_map(|(offset, row)| {
-            let from = span.start.checked_sub(offset)? as usize;
-            let part = row.seats.get(from..from + span.len())?;
-            let between = numbered_between(row, part).into_iter();
-            Some(between.map(move |at| offset + at))
-        });
+    let indices = section.into_iter().flat_map(rows).find_map(|(offset, row)| {
+        let from = span.start.checked_sub(offset)? as usize;
+        let part = row.seats.get(from..from + span.len())?;
+        let between = numbered_between(row, part).into_iter();
+        Some(between.map(move |at| offset + at))
+    });
     let indices = indices.into_iter().flatten();
     indices.filter(|seat| !span.contains(seat)).collect()
 }
@@ -204,11 +185,7 @@ pub fn resolve_parts(map: &SeatMap, name: &str) -> Result<Vec<SeatRange>, NameEr
             }
         }
     }
-    if parts.len() > 1 && rows.len() == 1 {
-        Ok(parts)
-    } else {
-        Err(error)
-    }
+    if parts.len() > 1 && rows.len() == 1 { Ok(parts) } else { Err(error) }
 }
 
 /// Returns every match of a name. This is for searches, where ambiguity is not an error.
@@ -224,17 +201,10 @@ fn find_closest(map: &SeatMap, query: &str) -> Vec<Match> {
     let only_section = live.next().filter(|_| live.next().is_none());
     let only_section = only_section.map(|section| format!("{}/{query}", section.name));
     let respelled = std::iter::once_with(|| respell_section(map, query));
-    let names = [Some(query.to_owned()), only_section]
-        .into_iter()
-        .chain(respelled)
-        .flatten();
+    let names = [Some(query.to_owned()), only_section].into_iter().chain(respelled).flatten();
     let normalisers: [Normaliser; 2] = [fold, |name| fold(&onsale_units::text::simplify(name))];
     names
-        .flat_map(|name| {
-            normalisers
-                .into_iter()
-                .map(move |normalise| find(map, &normalise(&name), normalise))
-        })
+        .flat_map(|name| normalisers.into_iter().map(move |normalise| find(map, &normalise(&name), normalise)))
         .find(|matches| !matches.is_empty())
         .unwrap_or_default()
 }
@@ -247,15 +217,8 @@ fn respell_section(map: &SeatMap, query: &str) -> Option<String> {
 }
 
 fn reversal_error(map: &SeatMap, name: &str, seats: SeatRange) -> NameError {
-    let parts: Vec<String> = seat_names(map, seats)
-        .iter()
-        .map(Named::to_string)
-        .collect();
-    NameError::Turns {
-        name: name.into(),
-        count: seats.count,
-        instead: parts.join(" and "),
-    }
+    let parts: Vec<String> = seat_names(map, seats).iter().map(Named::to_string).collect();
+    NameError::Turns { name: name.into(), count: seats.count, instead: parts.join(" and ") }
 }
 
 /// Returns all matches of `query`. Labels may contain slashes, so it matches prefixes instead of splitting.
@@ -276,11 +239,7 @@ fn find(map: &SeatMap, query: &str, normalise: Normaliser) -> Vec<Match> {
                 continue;
             };
             matches.extend(ranges.into_iter().map(|range| Match {
-                seats: SeatRange {
-                    section: number,
-                    first: offset + range.start as u32,
-                    count: range.len() as u32,
-                },
+                seats: SeatRange { section: number, first: offset + range.start as u32, count: range.len() as u32 },
                 reverses: label != rest && monotonic_runs(&row.seats[range]).len() > 1,
             }));
         }
@@ -292,10 +251,7 @@ fn find(map: &SeatMap, query: &str, normalise: Normaliser) -> Vec<Match> {
 fn find_in_row(row: &Row, query: &str, normalise: Normaliser) -> Vec<Range<usize>> {
     let mut positions: HashMap<String, Vec<usize>> = HashMap::new();
     for (at, seat) in row.seats.iter().enumerate().filter(|(_, it)| !it.retired) {
-        positions
-            .entry(normalise(&seat.number))
-            .or_default()
-            .push(at);
+        positions.entry(normalise(&seat.number)).or_default().push(at);
     }
     // A query longer than two seat numbers and a dash cannot match. Stopping here bounds the work below.
     let longest = positions.keys().map(String::len).max().unwrap_or(0);
@@ -367,23 +323,13 @@ fn unknown_error(map: &SeatMap, name: &str, query: &str) -> NameError {
     if names.is_empty() {
         suggestions = "standing places only, which have no names".into();
     }
-    NameError::Unknown {
-        name: name.into(),
-        what: kind,
-        there_are: suggestions,
-    }
+    NameError::Unknown { name: name.into(), what: kind, there_are: suggestions }
 }
 
 impl fmt::Display for Named<'_> {
     /// Writes the syntax that `resolve` parses.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Named {
-            section,
-            row,
-            first,
-            last,
-            count,
-        } = self;
+        let Named { section, row, first, last, count } = self;
         match (row.is_empty() && first.is_empty(), count) {
             (true, _) => write!(f, "{section}: {count} standing"),
             (false, 1) => write!(f, "{section}/{row}/{first}"),
@@ -397,22 +343,12 @@ mod tests {
     use super::*;
 
     fn row(label: &str, numbers: &[&str]) -> Row {
-        let seat = |number: &&str| Seat {
-            number: (*number).into(),
-            ..Seat::default()
-        };
-        Row {
-            label: label.into(),
-            seats: numbers.iter().map(seat).collect(),
-        }
+        let seat = |number: &&str| Seat { number: (*number).into(), ..Seat::default() };
+        Row { label: label.into(), seats: numbers.iter().map(seat).collect() }
     }
 
     fn section(name: &str, rows: Vec<Row>) -> Section {
-        Section {
-            name: name.into(),
-            rows,
-            ..Section::default()
-        }
+        Section { name: name.into(), rows, ..Section::default() }
     }
 
     fn hall() -> SeatMap {
@@ -420,10 +356,7 @@ mod tests {
         SeatMap {
             sections: vec![
                 section("Stalls", vec![row("A", &["1", "2", "3"]), row("B", &odd)]),
-                section(
-                    "Circle\nleft / front",
-                    vec![row("1/2", &["A-1", "A-2", "A-3"]), row("Box", &["1"])],
-                ),
+                section("Circle\nleft / front", vec![row("1/2", &["A-1", "A-2", "A-3"]), row("Box", &["1"])]),
                 section("Box", vec![row("", &["1", "2"]), row("", &["2"])]),
                 section("Standing", Vec::new()),
             ],
@@ -444,11 +377,7 @@ mod tests {
             ("Circle  left / front/1/2/a-1-a-3", 1, 0, 3),
             ("Box//1", 2, 0, 1),
         ] {
-            let seats = SeatRange {
-                section,
-                first,
-                count,
-            };
+            let seats = SeatRange { section, first, count };
             assert_eq!(resolve(&map, name), Ok(seats), "{name}");
         }
     }
@@ -457,11 +386,7 @@ mod tests {
     fn every_part_of_a_name_matches_in_any_spelling() {
         let mut map = hall();
         map.sections[0] = section("Bühne links", vec![row("A", &["1"]), row("Ä", &["1"])]);
-        for (name, first) in [
-            ("Buehne links/A/1", 0),
-            ("links, Bühne/ä/1", 1),
-            ("Ｂｏｘ／／１", 0),
-        ] {
+        for (name, first) in [("Buehne links/A/1", 0), ("links, Bühne/ä/1", 1), ("Ｂｏｘ／／１", 0)] {
             assert_eq!(resolve(&map, name).unwrap().first, first, "{name}");
         }
         assert_eq!(resolve(&hall(), "Stalls/Ｂ/５").unwrap().first, 4);
@@ -479,15 +404,8 @@ mod tests {
         assert_eq!(count("Stalls/A"), Ok(6));
         let error = resolve(&map, "Stalls/A/3-4").unwrap_err().to_string();
         assert!(error.contains("spans 4 seats"), "{error}");
-        assert!(
-            error.ends_with("use Stalls/A/3-1 and Stalls/A/2-4"),
-            "{error}"
-        );
-        let all = SeatRange {
-            section: 0,
-            first: 0,
-            count: 6,
-        };
+        assert!(error.ends_with("use Stalls/A/3-1 and Stalls/A/2-4"), "{error}");
+        let all = SeatRange { section: 0, first: 0, count: 6 };
         let names: Vec<String> = seat_names(&map, all).iter().map(Named::to_string).collect();
         assert_eq!(names, ["Stalls/A/5-1", "Stalls/A/2-6"]);
     }
@@ -537,11 +455,7 @@ mod tests {
     #[test]
     fn names_round_trip() {
         let map = hall();
-        let all = SeatRange {
-            section: 0,
-            first: 1,
-            count: 5,
-        };
+        let all = SeatRange { section: 0, first: 1, count: 5 };
         let names: Vec<String> = seat_names(&map, all).iter().map(Named::to_string).collect();
         assert_eq!(names, ["Stalls/A/2-3", "Stalls/B/7-3"]);
         let counts = names.iter().map(|name| resolve(&map, name).unwrap().count);

@@ -21,17 +21,9 @@ pub struct Normalised {
 /// Reads a plan like `read`, but also accepts one that has no places yet.
 pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanError> {
     let (mut plan, warnings) = parse::parse(bytes, options.seats_max)?;
-    let Imported {
-        seat_map,
-        blocked,
-        report,
-        ..
-    } = match convert::convert(&plan, warnings, options) {
+    let Imported { seat_map, blocked, report, .. } = match convert::convert(&plan, warnings, options) {
         Err(PlanError::Empty) => {
-            return Ok(Normalised {
-                plan,
-                ..Normalised::default()
-            });
+            return Ok(Normalised { plan, ..Normalised::default() });
         }
         other => other?,
     };
@@ -51,19 +43,14 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
             let mut seat_ref = SeatRef { section, seat: 0 };
             for (row, resolved) in zone.rows.iter_mut().zip(&resolved.rows) {
                 // Rebuild the row in the seat map's physical order.
-                let mut by_id: HashMap<String, Seat> = row
-                    .seats
-                    .drain(..)
-                    .zip(&mut ids)
-                    .map(|(seat, id)| (id, seat))
-                    .collect();
+                let mut by_id: HashMap<String, Seat> =
+                    row.seats.drain(..).zip(&mut ids).map(|(seat, id)| (id, seat)).collect();
                 for mapped in &resolved.seats {
                     let mut seat = by_id.remove(&mapped.guid).unwrap_or_default();
                     if report.duplicate_ids > 0 {
                         (seat.seat_guid, seat.uuid) = (mapped.guid.clone(), None);
                     }
-                    let marks =
-                        SeatFlags::new(export::attributes(mapped), blocked.contains(&seat_ref));
+                    let marks = SeatFlags::new(export::attributes(mapped), blocked.contains(&seat_ref));
                     seat.category = marks.apply(&category_at(mapped.category).name).into();
                     if *seat.category != category_at(mapped.category).name {
                         marked.insert(seat.category.clone(), mapped.category);
@@ -76,33 +63,20 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
             }
         }
         let texts = zone.areas.iter_mut().filter_map(|area| area.text.as_mut());
-        for (text, (_, mapped)) in texts
-            .filter(|text| convention::parse_standing(&text.text).is_some())
-            .zip(&mut sections)
+        for (text, (_, mapped)) in
+            texts.filter(|text| convention::parse_standing(&text.text).is_some()).zip(&mut sections)
         {
-            text.text = convention::standing_text(
-                &mapped.name,
-                mapped.capacity,
-                &category_at(mapped.category).name,
-            );
+            text.text = convention::standing_text(&mapped.name, mapped.capacity, &category_at(mapped.category).name);
         }
     }
     // Declare every category that is now in use.
     let plain = seat_map.categories.iter().map(|it| (it.name.as_str(), it));
     let marked = marked.iter().map(|(name, at)| (&**name, category_at(*at)));
     let all = plain.chain(marked);
-    plan.categories = all
-        .map(|(name, category)| Category {
-            name: name.into(),
-            color: category.color.clone(),
-        })
-        .collect();
+    plan.categories =
+        all.map(|(name, category)| Category { name: name.into(), color: category.color.clone() }).collect();
     mark_stage(&mut plan, &report.stage);
-    Ok(Normalised {
-        plan,
-        seat_map,
-        report,
-    })
+    Ok(Normalised { plan, seat_map, report })
 }
 
 /// Flags the area that the import recognised as the stage, and no other.
@@ -122,13 +96,11 @@ impl Plan {
     /// Removes the fields that pretix does not accept, and makes the size whole numbers.
     pub fn for_pretix(mut self) -> Plan {
         let rows = self.zones.iter().flat_map(|zone| &zone.rows);
-        let spacings = rows.flat_map(|row| {
-            adjacency::spacings(&Vec::from_iter(row.seats.iter().map(|seat| seat.position)))
-        });
+        let spacings =
+            rows.flat_map(|row| adjacency::spacings(&Vec::from_iter(row.seats.iter().map(|seat| seat.position))));
         // With pretix's default radius of 10, closer seats would overlap, so they get 40% of their spacing.
-        let radius = adjacency::pitch(spacings)
-            .filter(|pitch| *pitch < 20.0)
-            .map(|pitch| (pitch * 40.0).round() / 100.0);
+        let radius =
+            adjacency::pitch(spacings).filter(|pitch| *pitch < 20.0).map(|pitch| (pitch * 40.0).round() / 100.0);
         for zone in &mut self.zones {
             zone.areas.iter_mut().for_each(|area| area.stage = false);
             for seat in zone.rows.iter_mut().flat_map(|row| &mut row.seats) {
@@ -152,10 +124,7 @@ mod tests {
         seats.swap(1, 5);
         seats[2].seat_guid = seats[3].seat_guid.clone();
         seats[4].category = "Undeclared [Blocked, wheelchair]".into();
-        let dedupe = Options {
-            dedupe: true,
-            ..Options::default()
-        };
+        let dedupe = Options { dedupe: true, ..Options::default() };
         for json in [untidy.to_json(), bowl(2_000).to_json()] {
             let first = read(&json, &dedupe).unwrap();
             let plan = normalise(&json, &dedupe).unwrap().plan;

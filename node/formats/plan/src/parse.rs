@@ -21,10 +21,7 @@ const MESSAGE_CHARS_MAX: usize = 200;
 
 pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), PlanError> {
     if bytes.len() > super::BYTES_MAX {
-        return Err(PlanError::TooLong {
-            bytes: bytes.len(),
-            max: super::BYTES_MAX,
-        });
+        return Err(PlanError::TooLong { bytes: bytes.len(), max: super::BYTES_MAX });
     }
     let text = file::decode(bytes).map_err(not_text)?;
     check_format(&text)?;
@@ -62,10 +59,9 @@ pub(super) fn check_format(text: &str) -> Result<(), PlanError> {
 pub(super) fn not_text(cause: NotText) -> PlanError {
     match cause {
         NotText::Binary { format } => wrong_format(format),
-        NotText::ZeroByte { .. } | NotText::Malformed { .. } => PlanError::Invalid {
-            place: "plan".into(),
-            what: cause.to_string().into(),
-        },
+        NotText::ZeroByte { .. } | NotText::Malformed { .. } => {
+            PlanError::Invalid { place: "plan".into(), what: cause.to_string().into() }
+        }
     }
 }
 
@@ -76,7 +72,8 @@ fn wrong_format(format: &str) -> PlanError {
             "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor, or is \
              converted from a sketch in TOML or a seat list with the columns section, row and seat: \
              see docs/reference/seating-plans.md"
-        ).into(),
+        )
+        .into(),
     }
 }
 
@@ -112,11 +109,7 @@ fn extent(plan: &Plan) -> Size {
     const MARGIN: f64 = 20.0;
     let mut size = Size::default();
     for zone in &plan.zones {
-        let seats = zone.rows.iter().flat_map(|row| {
-            row.seats
-                .iter()
-                .map(|seat| row.position.plus(seat.position))
-        });
+        let seats = zone.rows.iter().flat_map(|row| row.seats.iter().map(|seat| row.position.plus(seat.position)));
         for point in seats.chain(zone.areas.iter().flat_map(|area| area.outline())) {
             let point = zone.position.plus(point);
             size.width = (point.x + MARGIN).clamp(size.width, object::COORDINATE_MAX);
@@ -140,12 +133,7 @@ fn to_plan_error(error: serde_json::Error, cx: &Context) -> PlanError {
         message.truncate(end);
         message.push('…');
     }
-    PlanError::Malformed {
-        place: cx.path(),
-        what: message,
-        line,
-        column,
-    }
+    PlanError::Malformed { place: cx.path(), what: message, line, column }
 }
 
 #[cfg(test)]

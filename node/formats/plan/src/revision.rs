@@ -57,12 +57,7 @@ pub struct Merged {
 /// The point that a section's best seats are closest to, in tenths of a unit.
 type Focal = (i32, i32);
 
-pub fn merge(
-    current: &SeatMap,
-    venue: &Venue,
-    wanted: Wanted,
-    hints: &Hints,
-) -> Result<Merged, PlanError> {
+pub fn merge(current: &SeatMap, venue: &Venue, wanted: Wanted, hints: &Hints) -> Result<Merged, PlanError> {
     let mut focals = Vec::from_iter(venue.sections.iter().map(focal));
     let (mut map, marked) = match wanted {
         Wanted::Same => (current.clone(), Vec::new()),
@@ -76,9 +71,7 @@ pub fn merge(
     if map.sections.len().max(map.categories.len()) > usize::from(u16::MAX) {
         return Err(PlanError::Invalid {
             place: "plan".into(),
-            what:
-                "an event can have at most 65,535 sections and categories, including retired ones"
-                    .into(),
+            what: "an event can have at most 65,535 sections and categories, including retired ones".into(),
         });
     }
     map.sections.iter_mut().for_each(detach_retired);
@@ -125,8 +118,7 @@ fn combine(
         section.retired |= !kept.contains(&index);
     }
     let mut places = Vec::new();
-    for (at, (mut section, geometry)) in sections.into_iter().zip(&plan.venue.sections).enumerate()
-    {
+    for (at, (mut section, geometry)) in sections.into_iter().zip(&plan.venue.sections).enumerate() {
         if section.rows.is_empty() {
             section.category = categories[section.category as usize];
         }
@@ -137,20 +129,14 @@ fn combine(
             focals[index] = focal(geometry);
             places.push((index, indices));
         } else {
-            places.push((
-                map.sections.len(),
-                Vec::from_iter(0..seats(&section).count()),
-            ));
+            places.push((map.sections.len(), Vec::from_iter(0..seats(&section).count())));
             map.sections.push(section);
             focals.push(focal(geometry));
         }
     }
     let blocked = plan.blocked.iter().map(|it| {
         let (section, indices) = &places[usize::from(it.section)];
-        SeatRef {
-            section: *section as u16,
-            seat: indices[it.seat as usize] as u32,
-        }
+        SeatRef { section: *section as u16, seat: indices[it.seat as usize] as u32 }
     });
     (map, blocked.collect())
 }
@@ -163,11 +149,7 @@ fn merge_rows(current: &Section, wanted: &Section, hints: &Hints) -> (Vec<Row>, 
     let (mut rows, mut index) = (Vec::<Row>::new(), 0);
     for row in &current.rows {
         let own = &targets[index..index + row.seats.len()];
-        let mut label = own
-            .iter()
-            .flatten()
-            .next()
-            .map_or(&*row.label, |at| new[*at].0);
+        let mut label = own.iter().flatten().next().map_or(&*row.label, |at| new[*at].0);
         for (place, (old, target)) in row.seats.iter().zip(own).enumerate() {
             let mut seat = old.clone();
             if let Some(at) = *target {
@@ -175,13 +157,8 @@ fn merge_rows(current: &Section, wanted: &Section, hints: &Hints) -> (Vec<Row>, 
                 label = new[at].0;
                 // The next index is adjacent only if it is still a neighbour, on either side.
                 let next = own.get(place + 1).copied().flatten();
-                let is_adjacent =
-                    |next: usize| next.abs_diff(at) == 1 && !new[next.min(at)].1.aisle_after;
-                seat = Seat {
-                    guid: seat.guid,
-                    aisle_after: !next.is_some_and(is_adjacent),
-                    ..new[at].1.clone()
-                };
+                let is_adjacent = |next: usize| next.abs_diff(at) == 1 && !new[next.min(at)].1.aisle_after;
+                seat = Seat { guid: seat.guid, aisle_after: !next.is_some_and(is_adjacent), ..new[at].1.clone() };
             } else {
                 seat.retired = true;
             }
@@ -210,10 +187,7 @@ fn merge_rows(current: &Section, wanted: &Section, hints: &Hints) -> (Vec<Row>, 
 fn push(rows: &mut Vec<Row>, label: &str, seat: Seat, starts_row: bool) {
     match rows.last_mut() {
         Some(row) if !starts_row && row.label == label => row.seats.push(seat),
-        _ => rows.push(Row {
-            label: label.into(),
-            seats: vec![seat],
-        }),
+        _ => rows.push(Row { label: label.into(), seats: vec![seat] }),
     }
 }
 
@@ -249,9 +223,7 @@ fn make_ids_unique(map: &mut SeatMap, current: &SeatMap, counts: &[usize]) {
 
 fn focal(section: &SectionPlan) -> Option<Focal> {
     match *section {
-        SectionPlan::Seated {
-            focal_x, focal_y, ..
-        } => Some((focal_x, focal_y)),
+        SectionPlan::Seated { focal_x, focal_y, .. } => Some((focal_x, focal_y)),
         SectionPlan::General { .. } => None,
     }
 }
@@ -261,10 +233,7 @@ fn tenths(value: f64) -> i32 {
 }
 
 fn to_venue(map: &SeatMap, focals: &[Option<Focal>]) -> Venue {
-    let mut live = focals
-        .iter()
-        .zip(&map.sections)
-        .filter(|(_, it)| !it.retired);
+    let mut live = focals.iter().zip(&map.sections).filter(|(_, it)| !it.retired);
     let first = live.find_map(|(focal, _)| *focal).unwrap_or_default();
     let seat = |seat: &Seat| SeatPlan {
         x: tenths(seat.x),
@@ -275,30 +244,15 @@ fn to_venue(map: &SeatMap, focals: &[Option<Focal>]) -> Venue {
     };
     let sections = map.sections.iter().enumerate().map(|(index, section)| {
         if section.rows.is_empty() {
-            return SectionPlan::General {
-                capacity: section.capacity,
-                category: section.category as u16,
-            };
+            return SectionPlan::General { capacity: section.capacity, category: section.category as u16 };
         }
         // An export takes its stage from the first seated section, even a retired one.
-        let own = focals
-            .get(index)
-            .copied()
-            .flatten()
-            .filter(|_| !section.retired);
+        let own = focals.get(index).copied().flatten().filter(|_| !section.retired);
         let (focal_x, focal_y) = own.unwrap_or(first);
-        let rows = section.rows.iter().map(|row| RowPlan {
-            seats: row.seats.iter().map(seat).collect(),
-        });
-        SectionPlan::Seated {
-            focal_x,
-            focal_y,
-            rows: rows.collect(),
-        }
+        let rows = section.rows.iter().map(|row| RowPlan { seats: row.seats.iter().map(seat).collect() });
+        SectionPlan::Seated { focal_x, focal_y, rows: rows.collect() }
     });
-    Venue {
-        sections: sections.collect(),
-    }
+    Venue { sections: sections.collect() }
 }
 
 /// Returns the retired seats in index order.

@@ -49,21 +49,13 @@ pub struct LineError {
 
 /// Returns the normalised plan, or an error for each line that has one.
 pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
-    let error = |line, (column, message): CellError| LineError {
-        line,
-        column: COLUMNS[column].0,
-        message,
-    };
+    let error = |line, (column, message): CellError| LineError { line, column: COLUMNS[column].0, message };
     let list_error = |message: Message| vec![error(0, (SEAT, message))];
     let (mut list, mut errors, options) = (Builder::default(), Vec::new(), Options::default());
     for line in lines {
         errors.extend(list.add(line).err().map(|it| error(line.number, it)));
         if list.seat_count > options.seats_max as usize || list.zones.len() > SECTIONS_MAX {
-            return Err(list_error(message!(
-                "plan.limit",
-                SECTIONS_MAX,
-                options.seats_max
-            )));
+            return Err(list_error(message!("plan.limit", SECTIONS_MAX, options.seats_max)));
         }
     }
     if !errors.is_empty() {
@@ -78,12 +70,8 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
     if list.zones.is_empty() {
         return Err(list_error(message!("plan.empty")));
     }
-    let mut plan = Plan {
-        name: format!("{name:.100}"),
-        categories: list.bands.declared,
-        zones: list.zones,
-        ..Plan::default()
-    };
+    let mut plan =
+        Plan { name: format!("{name:.100}"), categories: list.bands.declared, zones: list.zones, ..Plan::default() };
     if list.has_positions == Some(true) {
         positions::scale(&mut plan);
     } else {
@@ -95,8 +83,7 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
 
 /// Reads a file by its headings. Returns `None` if it is not a seat list.
 pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
-    let table =
-        onsale_sheets::Table::read(file, &COLUMNS, &onsale_sheets::Options::default()).ok()?;
+    let table = onsale_sheets::Table::read(file, &COLUMNS, &onsale_sheets::Options::default()).ok()?;
     if !table.has("seat") && !table.has("places") {
         return None;
     }
@@ -104,10 +91,7 @@ pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
     for row in table.rows() {
         match row.error(&[]) {
             Some(message) => errors.push((row.number, message)),
-            None => lines.push(Line {
-                number: row.number,
-                cells: COLUMNS.map(|(key, _)| row.text(key).to_owned()),
-            }),
+            None => lines.push(Line { number: row.number, cells: COLUMNS.map(|(key, _)| row.text(key).to_owned()) }),
         }
     }
     match to_plan("", &lines) {
@@ -116,20 +100,13 @@ pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
         Err(more) => errors.extend(more.into_iter().map(|error| (error.line, error.message))),
     }
     errors.sort_unstable();
-    let shown = errors
-        .iter()
-        .take(ERRORS_SHOWN)
-        .map(|(line, message)| match line {
-            0 => message.clone(),
-            _ => message.clone().prefixed(format_args!("line {line}")),
-        });
-    let rest = (errors.len() > ERRORS_SHOWN)
-        .then(|| format!("and {} more", errors.len() - ERRORS_SHOWN).into());
+    let shown = errors.iter().take(ERRORS_SHOWN).map(|(line, message)| match line {
+        0 => message.clone(),
+        _ => message.clone().prefixed(format_args!("line {line}")),
+    });
+    let rest = (errors.len() > ERRORS_SHOWN).then(|| format!("and {} more", errors.len() - ERRORS_SHOWN).into());
     let what = Message::join(shown.chain(rest), "; ");
-    Some(Err(PlanError::Invalid {
-        place: "seat list".into(),
-        what,
-    }))
+    Some(Err(PlanError::Invalid { place: "seat list".into(), what }))
 }
 
 /// Builds zones from the lines of a seat list. Names in the maps are lowercase.
@@ -156,21 +133,14 @@ impl Builder {
         let section_key = entry.section.to_lowercase();
         let section = *self.sections.entry(section_key).or_insert(self.zones.len());
         if section == self.zones.len() {
-            self.zones.push(Zone {
-                name: entry.section,
-                ..Zone::default()
-            });
+            self.zones.push(Zone { name: entry.section, ..Zone::default() });
         }
         let zone = &mut self.zones[section];
         // A section is either one standing area or rows of seats.
         if !zone.areas.is_empty() || entry.places.is_some() && !zone.rows.is_empty() {
             return Err((cells::SECTION, message!("plan.standing")));
         }
-        let band = self.bands.declare(if entry.category.is_empty() {
-            &zone.name
-        } else {
-            &entry.category
-        });
+        let band = self.bands.declare(if entry.category.is_empty() { &zone.name } else { &entry.category });
         if let Some(places) = entry.places {
             zone.areas.push(standing_area(&zone.name, places, &band));
             return Ok(());
@@ -182,10 +152,7 @@ impl Builder {
         let row_key = (section, entry.row.to_lowercase());
         let row = *self.rows.entry(row_key).or_insert(zone.rows.len());
         if row == zone.rows.len() {
-            zone.rows.push(Row {
-                row_number: entry.row,
-                ..Row::default()
-            });
+            zone.rows.push(Row { row_number: entry.row, ..Row::default() });
         }
         for number in entry.seats {
             let key = (section, row, number.to_lowercase());

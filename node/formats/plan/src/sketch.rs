@@ -65,14 +65,10 @@ struct Section {
 }
 
 /// Deserialises a list and rejects an empty one, for keys where that would have a surprising meaning.
-pub fn non_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
-    deserializer: D,
-) -> Result<Vec<T>, D::Error> {
+pub fn non_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Vec<T>, D::Error> {
     let list = Vec::deserialize(deserializer)?;
     if list.is_empty() {
-        return Err(D::Error::custom(
-            "the list is empty: add an entry, or remove the key",
-        ));
+        return Err(D::Error::custom("the list is empty: add an entry, or remove the key"));
     }
     Ok(list)
 }
@@ -89,15 +85,10 @@ pub fn to_plan_json(file: Vec<u8>) -> Result<Vec<u8>, PlanError> {
         Err(cause) => return seat_list_or(not_text(cause)),
     };
     if !is_sketch(&text) {
-        return check_format(&text)
-            .map_or_else(seat_list_or, |()| Ok(text.into_owned().into_bytes()));
+        return check_format(&text).map_or_else(seat_list_or, |()| Ok(text.into_owned().into_bytes()));
     }
     let plan = draw(&text, Options::default().seats_max);
-    plan.map(|plan| plan.to_json())
-        .map_err(|what| PlanError::Invalid {
-            place: "sketch".into(),
-            what: what.into(),
-        })
+    plan.map(|plan| plan.to_json()).map_err(|what| PlanError::Invalid { place: "sketch".into(), what: what.into() })
 }
 
 fn is_sketch(text: &str) -> bool {
@@ -120,10 +111,7 @@ fn draw(text: &str, seats_max: u32) -> Result<Plan, String> {
     if sketch.stops.len() == 1 {
         return Err("stops: a line needs at least two stops".into());
     }
-    let mut plan = Plan {
-        name: sketch.name.clone(),
-        ..Plan::default()
-    };
+    let mut plan = Plan { name: sketch.name.clone(), ..Plan::default() };
     // Lay the sections out in a grid. If there is a stage, they are rearranged to face it at the end.
     let (mut cursor, mut seats) = (Point::default(), 0_u64);
     let (mut column, mut bands) = (0, PriceBands::default());
@@ -131,15 +119,11 @@ fn draw(text: &str, seats_max: u32) -> Result<Plan, String> {
         let error = |reason: &str| format!("section {number} ({:?}): {reason}", section.name);
         section.check_lists().map_err(|reason| error(&reason))?;
         let size = section.size().map_err(error)?;
-        let (names, columns) = section
-            .names(&sketch.stops)
-            .map_err(|reason| error(&reason))?;
-        let seats_each =
-            u64::from(section.rows.unwrap_or(0)) * u64::from(section.seats.unwrap_or(0));
+        let (names, columns) = section.names(&sketch.stops).map_err(|reason| error(&reason))?;
+        let seats_each = u64::from(section.rows.unwrap_or(0)) * u64::from(section.seats.unwrap_or(0));
         seats += seats_each * names.len() as u64;
         if plan.zones.len() + names.len() > SECTIONS_MAX || seats > seats_max.into() {
-            let limit =
-                format!("a sketch can have at most {SECTIONS_MAX} sections and {seats_max} seats");
+            let limit = format!("a sketch can have at most {SECTIONS_MAX} sections and {seats_max} seats");
             return Err(error(&limit));
         }
         let category = section.category.as_ref().unwrap_or(&section.name);
@@ -154,9 +138,8 @@ fn draw(text: &str, seats_max: u32) -> Result<Plan, String> {
             }
             let corner = cursor.plus(Point::new(MARGIN, MARGIN));
             let rows = section.draw_rows(plan.zones.len(), category, &mut bands);
-            let standing = section
-                .places
-                .map(|places| auditorium::standing_area(&name, places, &bands.declare(category)));
+            let standing =
+                section.places.map(|places| auditorium::standing_area(&name, places, &bands.declare(category)));
             plan.zones.push(Zone {
                 name,
                 position: corner,
@@ -186,8 +169,7 @@ impl Sketch {
     /// Returns the stage's label. By default, trains, time slots and mostly standing venues have no stage.
     fn stage(&self) -> Result<Option<&str>, &'static str> {
         let seated = self.section.iter().filter(|it| it.rows.is_some()).count();
-        let is_repeated =
-            !self.stops.is_empty() || self.section.iter().any(|section| !section.days.is_empty());
+        let is_repeated = !self.stops.is_empty() || self.section.iter().any(|section| !section.days.is_empty());
         match &self.stage {
             None => Ok((!is_repeated && seated * 2 >= self.section.len()).then_some("Stage")),
             Some(toml::Value::Boolean(has)) => Ok(has.then_some("Stage")),
@@ -199,9 +181,7 @@ impl Sketch {
     /// Limits the names before drawing copies them into every seat, leg and slot.
     fn check_lengths(&self) -> Result<(), String> {
         if self.stops.len() > SECTIONS_MAX + 1 {
-            return Err(format!(
-                "stops: a sketch can have at most {SECTIONS_MAX} sections"
-            ));
+            return Err(format!("stops: a sketch can have at most {SECTIONS_MAX} sections"));
         }
         let names = self.section.iter().flat_map(|section| {
             let bands = section.bands.iter().map(|band| &band.category);
@@ -209,10 +189,9 @@ impl Sketch {
         });
         let mut names = names.chain(&self.stops).chain([&self.name]);
         match names.find(|name| name.chars().count() > TEXT_CHARS_MAX) {
-            Some(name) => Err(format!(
-                "the name {:?} is longer than {TEXT_CHARS_MAX} characters",
-                format!("{name:.40}…")
-            )),
+            Some(name) => {
+                Err(format!("the name {:?} is longer than {TEXT_CHARS_MAX} characters", format!("{name:.40}…")))
+            }
             None => Ok(()),
         }
     }
@@ -227,10 +206,9 @@ impl Section {
             _ if self.aisle_after.len() > 1 && self.aisle_after.iter().any(is_outside) => {
                 Err("`aisle_after` must be at least 1 and less than `seats`")
             }
-            (None, Some(rows @ 1..), Some(seats @ 1..)) => Ok(Size {
-                width: self.x(seats).max(STANDING_SIZE.width),
-                height: (f64::from(rows) + 1.0) * ROW_PITCH,
-            }),
+            (None, Some(rows @ 1..), Some(seats @ 1..)) => {
+                Ok(Size { width: self.x(seats).max(STANDING_SIZE.width), height: (f64::from(rows) + 1.0) * ROW_PITCH })
+            }
             _ => Err("needs either `places`, or `rows` and `seats`, each at least 1"),
         }
     }
@@ -251,9 +229,7 @@ impl Section {
             if !self.days.is_empty() {
                 return Err("a sketch with `stops` cannot have time slots".into());
             }
-            let legs = stops
-                .windows(2)
-                .map(|leg| leg_name(name, leg[0].trim(), leg[1].trim()));
+            let legs = stops.windows(2).map(|leg| leg_name(name, leg[0].trim(), leg[1].trim()));
             return Ok((legs.collect(), stops.len() - 1));
         }
         if self.days.is_empty() {
@@ -303,9 +279,7 @@ fn read_time(value: &toml::Value) -> Result<String, String> {
         [hour @ 0..24, minute @ 0..60] | [hour @ 0..24, minute @ 0..60, 0] if !value.is_float() => {
             Ok(format!("{hour:02}:{minute:02}"))
         }
-        _ => Err(format!(
-            "{text:?} is not a valid time of day: write it like \"10:30\""
-        )),
+        _ => Err(format!("{text:?} is not a valid time of day: write it like \"10:30\"")),
     }
 }
 

@@ -25,29 +25,15 @@ pub fn products(map: &SeatMap) -> Vec<TimedProduct> {
     let mut by_name: BTreeMap<&str, Vec<(u16, &Section)>> = BTreeMap::new();
     for (index, section) in (0..=u16::MAX).zip(&map.sections) {
         if let Some(slot) = section.slot.as_ref().filter(|_| !section.retired) {
-            by_name
-                .entry(&slot.product)
-                .or_default()
-                .push((index, section));
+            by_name.entry(&slot.product).or_default().push((index, section));
         }
     }
     let products = by_name.into_iter().map(|(name, sections)| TimedProduct {
         name: name.to_owned(),
         first: sections[0].0,
         slots: sections.len() as u32,
-        category: sections
-            .iter()
-            .map(|(_, it)| it.category)
-            .min()
-            .unwrap_or(0),
-        capacity: most_frequent(
-            sections
-                .iter()
-                .rev()
-                .take(RECENT_SLOTS)
-                .map(|(_, it)| it.capacity),
-        )
-        .unwrap_or(0),
+        category: sections.iter().map(|(_, it)| it.category).min().unwrap_or(0),
+        capacity: most_frequent(sections.iter().rev().take(RECENT_SLOTS).map(|(_, it)| it.capacity)).unwrap_or(0),
     });
     products.collect()
 }
@@ -58,41 +44,26 @@ pub fn most_frequent<T: Ord>(values: impl Iterator<Item = T>) -> Option<T> {
     for value in values {
         *counts.entry(value).or_default() += 1;
     }
-    counts
-        .into_iter()
-        .max_by_key(|(_, count)| *count)
-        .map(|(value, _)| value)
+    counts.into_iter().max_by_key(|(_, count)| *count).map(|(value, _)| value)
 }
 
 /// Makes a section a time slot, and names it after its product and start.
 pub fn assign(section: &mut Section, product: &str, local_start_ms: i64) {
-    let slot = SlotStart {
-        product: product.to_owned(),
-        start: from_local_ms(local_start_ms),
-    };
+    let slot = SlotStart { product: product.to_owned(), start: from_local_ms(local_start_ms) };
     section.name = slot.name();
-    section.slot = Some(TimeSlot {
-        product: slot.product,
-        local_start_ms,
-    });
+    section.slot = Some(TimeSlot { product: slot.product, local_start_ms });
 }
 
 /// Returns the product of a time slot, or else the section's name.
 pub fn product_name(section: &Section) -> &str {
-    section
-        .slot
-        .as_ref()
-        .map_or(&section.name, |slot| &slot.product)
+    section.slot.as_ref().map_or(&section.name, |slot| &slot.product)
 }
 
 /// Returns the slot of each section. A retired section has none.
 pub fn starts(map: &SeatMap) -> Vec<Option<SlotStart>> {
     let start = |section: &Section| {
         let slot = section.slot.as_ref().filter(|_| !section.retired)?;
-        Some(SlotStart {
-            product: slot.product.clone(),
-            start: from_local_ms(slot.local_start_ms),
-        })
+        Some(SlotStart { product: slot.product.clone(), start: from_local_ms(slot.local_start_ms) })
     };
     map.sections.iter().map(start).collect()
 }
@@ -100,10 +71,8 @@ pub fn starts(map: &SeatMap) -> Vec<Option<SlotStart>> {
 /// Fills in the slots of a plan file or an old layout, which have them only in their names.
 pub(crate) fn convert_names(sections: &mut [Section]) {
     for section in sections.iter_mut().filter(|it| it.slot.is_none()) {
-        section.slot = SlotStart::from_name(&section.name).map(|slot| TimeSlot {
-            local_start_ms: to_local_ms(slot.start),
-            product: slot.product,
-        });
+        section.slot = SlotStart::from_name(&section.name)
+            .map(|slot| TimeSlot { local_start_ms: to_local_ms(slot.start), product: slot.product });
     }
 }
 
@@ -117,14 +86,8 @@ mod tests {
             [[section]]\nname = 'Tour 2'\nplaces = 5\ndays = [1970-01-02]\ntimes = ['0:01']";
         let file = crate::to_plan_json(sketch.into()).unwrap();
         let map = crate::read(&file, &Default::default()).unwrap().seat_map;
-        let slot = TimeSlot {
-            product: "Tour 2".into(),
-            local_start_ms: 86_460_000,
-        };
-        assert_eq!(
-            (&map.sections[0].slot, &map.sections[1].slot),
-            (&None, &Some(slot))
-        );
+        let slot = TimeSlot { product: "Tour 2".into(), local_start_ms: 86_460_000 };
+        assert_eq!((&map.sections[0].slot, &map.sections[1].slot), (&None, &Some(slot)));
         let mut old = map.clone();
         old.sections[1].slot = None;
         let (etag, packed) = crate::layout_bytes(&old).unwrap();

@@ -154,12 +154,7 @@ impl fmt::Display for Stage {
 /// Returns the user's choice if there is one, and otherwise detects the stage.
 pub(super) fn find(plan: &Plan, choice: Option<&StageChoice>) -> Result<Stage, PlanError> {
     match choice {
-        Some(StageChoice::At(point)) => Ok(Stage {
-            label: None,
-            is_chosen: true,
-            x: point.x,
-            y: point.y,
-        }),
+        Some(StageChoice::At(point)) => Ok(Stage { label: None, is_chosen: true, x: point.x, y: point.y }),
         Some(StageChoice::Called(name)) if !name.trim().is_empty() => find_by_name(plan, name),
         _ => Ok(detect(plan)),
     }
@@ -167,10 +162,7 @@ pub(super) fn find(plan: &Plan, choice: Option<&StageChoice>) -> Result<Stage, P
 
 fn find_by_name(plan: &Plan, name: &str) -> Result<Stage, PlanError> {
     let wanted = fold(name);
-    let stage = |label: &str, point: Point| Stage {
-        is_chosen: true,
-        ..stage_at(label, point)
-    };
+    let stage = |label: &str, point: Point| Stage { is_chosen: true, ..stage_at(label, point) };
     let mut areas = areas(plan);
     if let Some((zone, area)) = areas.find(|(_, area)| fold(text_of(area)) == wanted) {
         return Ok(stage(text_of(area), centre_of(zone, area)));
@@ -191,11 +183,7 @@ fn find_by_name(plan: &Plan, name: &str) -> Result<Stage, PlanError> {
     labels.truncate(SUGGESTIONS_MAX);
     Err(PlanError::Invalid {
         place: "stage".into(),
-        what: format!(
-            "nothing in the plan is called {name:?}; it has {}{more}",
-            labels.join(", ")
-        )
-        .into(),
+        what: format!("nothing in the plan is called {name:?}; it has {}{more}", labels.join(", ")).into(),
     })
 }
 
@@ -219,15 +207,12 @@ pub(super) fn visible(plan: &Plan, focus: &Stage) -> Option<Stage> {
         .map(|(text, centre)| stage_at(text, centre))
         .find(is_at_focus);
     // Prefer a labelled area at the point, then a stage drawn elsewhere, and finally the bare point.
-    labelled
-        .or(detected.label.is_some().then_some(detected))
-        .or_else(|| Some(focus.clone()))
+    labelled.or(detected.label.is_some().then_some(detected)).or_else(|| Some(focus.clone()))
 }
 
 /// Returns the area that is marked as the stage, or else the first whose label ranks best, or else the plan's middle.
 fn detect(plan: &Plan) -> Stage {
-    let candidates =
-        areas(plan).filter(|(_, area)| convention::parse_standing(text_of(area)).is_none());
+    let candidates = areas(plan).filter(|(_, area)| convention::parse_standing(text_of(area)).is_none());
     let ranked = candidates.filter_map(|(zone, area)| {
         // A lower rank is better. Doubling makes an area's own text beat an equally clear zone name.
         let text = rank(text_of(area)).map(|rank| (rank * 2, text_of(area)));
@@ -238,20 +223,13 @@ fn detect(plan: &Plan) -> Stage {
             .chain(area.stage.then(|| (u8::MAX, text_of(area))))
             .min_by_key(|(rank, _)| *rank)?;
         // The zone's name must not replace the text of a marked stage.
-        let label = Some(text_of(area))
-            .filter(|text| area.stage && !text.is_empty())
-            .unwrap_or(label);
+        let label = Some(text_of(area)).filter(|text| area.stage && !text.is_empty()).unwrap_or(label);
         // `false` sorts first, so a marked stage wins whatever its rank.
         Some(((!area.stage, rank), label, centre_of(zone, area)))
     });
     match ranked.min_by_key(|(rank, ..)| *rank) {
         Some((_, label, point)) => stage_at(label, point),
-        None => Stage {
-            label: None,
-            is_chosen: false,
-            x: plan.size.width / 2.0,
-            y: plan.size.height / 2.0,
-        },
+        None => Stage { label: None, is_chosen: false, x: plan.size.width / 2.0, y: plan.size.height / 2.0 },
     }
 }
 
@@ -261,15 +239,10 @@ fn rank(text: &str) -> Option<u8> {
     let words: Vec<&str> = text.split(' ').collect();
     // Join letter-spaced text such as "S T A G E".
     let spaced = words.len() > 1 && words.iter().all(|word| word.chars().count() == 1);
-    let words = if spaced {
-        vec![words.concat()]
-    } else {
-        words.into_iter().map(str::to_owned).collect()
-    };
+    let words = if spaced { vec![words.concat()] } else { words.into_iter().map(str::to_owned).collect() };
     let is_stage_word = |word: &String| WORDS.contains(&word.as_str());
-    let has_suffix = |word: &String| {
-        SUFFIXES.iter().any(|end| word.ends_with(end)) && !BACKSTAGE.contains(&word.as_str())
-    };
+    let has_suffix =
+        |word: &String| SUFFIXES.iter().any(|end| word.ends_with(end)) && !BACKSTAGE.contains(&word.as_str());
     match words.as_slice() {
         [word] if is_stage_word(word) => Some(0),
         words if words.iter().any(is_stage_word) => Some(1),
@@ -288,12 +261,7 @@ fn fold(text: &str) -> String {
 }
 
 fn stage_at(label: &str, point: Point) -> Stage {
-    Stage {
-        label: Some(shorten(label)),
-        is_chosen: false,
-        x: point.x,
-        y: point.y,
-    }
+    Stage { label: Some(shorten(label)), is_chosen: false, x: point.x, y: point.y }
 }
 
 pub(super) fn shorten(label: &str) -> String {

@@ -14,12 +14,8 @@ const ROW_PITCH: f64 = 9.0;
 const STAIR: f64 = 12.0;
 /// Rows are arcs about this point, behind the stage.
 const CENTRE: Point = Point { x: 160.0, y: -60.0 };
-const PRICES: [(&str, &str); 4] = [
-    ("Stalls front", "#a3262a"),
-    ("Stalls", "#d1843b"),
-    ("Boxes", "#7a5195"),
-    ("Balcony", "#4c8f8b"),
-];
+const PRICES: [(&str, &str); 4] =
+    [("Stalls front", "#a3262a"), ("Stalls", "#d1843b"), ("Boxes", "#7a5195"), ("Balcony", "#4c8f8b")];
 // Indexes into `PRICES`.
 const STALLS_FRONT: usize = 0;
 const STALLS: usize = 1;
@@ -44,31 +40,18 @@ pub fn theatre() -> Plan {
         zone("Box right", "R", boxes("R", 290.0)),
         zone("Balcony", "B", balcony),
     ];
-    Plan {
-        name: "Theatre".into(),
-        categories: categories(),
-        zones,
-        size: Size {
-            width: 320.0,
-            height: 350.0,
-        },
-    }
+    Plan { name: "Theatre".into(), categories: categories(), zones, size: Size { width: 320.0, height: 350.0 } }
 }
 
 fn categories() -> Vec<Category> {
-    let special = [
-        (STALLS, Attributes::ACCESSIBLE),
-        (STALLS, Attributes::COMPANION),
-        (BALCONY, Attributes::RESTRICTED_VIEW),
-    ];
+    let special =
+        [(STALLS, Attributes::ACCESSIBLE), (STALLS, Attributes::COMPANION), (BALCONY, Attributes::RESTRICTED_VIEW)];
     let declare = |price: usize, attributes| Category {
         name: convention::format_category(PRICES[price].0, attributes),
         color: PRICES[price].1.into(),
     };
     let plain = (0..PRICES.len()).map(|price| declare(price, Attributes::default()));
-    let special = special
-        .into_iter()
-        .map(|(price, attributes)| declare(price, attributes));
+    let special = special.into_iter().map(|(price, attributes)| declare(price, attributes));
     plain.chain(special).collect()
 }
 
@@ -76,12 +59,7 @@ fn stage() -> Zone {
     Zone {
         name: "Stage".into(),
         areas: vec![Area {
-            shape: Shape::Rectangle {
-                rectangle: Size {
-                    width: 160.0,
-                    height: 50.0,
-                },
-            },
+            shape: Shape::Rectangle { rectangle: Size { width: 160.0, height: 50.0 } },
             color: Some("#d9d2c5".into()),
             border_color: Some("#8a8272".into()),
             position: Point { x: 80.0, y: 15.0 },
@@ -97,12 +75,7 @@ fn stage() -> Zone {
 }
 
 fn zone(name: &str, id: &str, rows: Vec<Row>) -> Zone {
-    Zone {
-        name: name.into(),
-        zone_id: Some(id.into()),
-        rows,
-        ..Zone::default()
-    }
+    Zone { name: name.into(), zone_id: Some(id.into()), rows, ..Zone::default() }
 }
 
 /// Builds a row with `half` seats on either side of the stair, numbered `… 5 3 1 | 2 4 6 …`. `radius` is that of the
@@ -112,11 +85,7 @@ fn row(zone: &str, index: usize, radius: f64, half: u32, price: usize) -> Row {
     let radius = radius + index as f64 * ROW_PITCH;
     let mut seats = Vec::new();
     for n in 0..2 * half {
-        let (number, side) = if n < half {
-            (2 * (half - n) - 1, -1.0)
-        } else {
-            (2 * (n - half + 1), 1.0)
-        };
+        let (number, side) = if n < half { (2 * (half - n) - 1, -1.0) } else { (2 * (n - half + 1), 1.0) };
         // Seats 1 and 2 are next to the stair, 3 and 4 one place further out, and so on. `offset` is the distance along
         // the arc from the stair's middle, so dividing it by the radius gives an angle.
         let from_stair = f64::from((number - 1) / 2);
@@ -134,28 +103,18 @@ fn row(zone: &str, index: usize, radius: f64, half: u32, price: usize) -> Row {
         let guid = format!("{zone}-{label}-{number}");
         seats.push(seat(guid, number, CENTRE.plus(arm), price, attributes));
     }
-    Row {
-        row_number: label.into(),
-        seats,
-        ..Row::default()
-    }
+    Row { row_number: label.into(), seats, ..Row::default() }
 }
 
 /// Builds the boxes of one side, as three rows of two chairs.
 fn boxes(zone: &str, x: f64) -> Vec<Row> {
     let chair = |row: u32, number: u32| {
-        let at = Point::new(
-            x + f64::from(number - 1) * 6.0,
-            90.0 + f64::from(row) * 14.0,
-        );
+        let at = Point::new(x + f64::from(number - 1) * 6.0, 90.0 + f64::from(row) * 14.0);
         let guid = format!("{zone}-{row}-{number}");
         seat(guid, number, at, BOXES, Attributes::default())
     };
-    let row = |row: u32| Row {
-        row_number: row.to_string(),
-        seats: vec![chair(row, 1), chair(row, 2)],
-        ..Row::default()
-    };
+    let row =
+        |row: u32| Row { row_number: row.to_string(), seats: vec![chair(row, 1), chair(row, 2)], ..Row::default() };
     (1..=3).map(row).collect()
 }
 

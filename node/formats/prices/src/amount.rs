@@ -21,13 +21,11 @@ pub fn amount(text: &str, currency: &Currency) -> Result<i64, Message> {
 /// Works like [`amount`], but also reads `-5`, `€ −5` and the accountant's `(5)` as negative.
 pub fn signed_amount(text: &str, currency: &Currency) -> Result<i64, Message> {
     let plain = normalised(text);
-    let bracketed = plain
-        .strip_prefix('(')
-        .and_then(|rest| rest.strip_suffix(')'));
+    let bracketed = plain.strip_prefix('(').and_then(|rest| rest.strip_suffix(')'));
     // In `Fr. -.50`, the dash can also stand for "no whole units".
-    let minus = plain.split_once('-').filter(|(unit, rest)| {
-        !unit.contains(char::is_numeric) && (unit.is_empty() || !rest.starts_with(['.', ',']))
-    });
+    let minus = plain
+        .split_once('-')
+        .filter(|(unit, rest)| !unit.contains(char::is_numeric) && (unit.is_empty() || !rest.starts_with(['.', ','])));
     match bracketed.map(|inner| ("", inner)).or(minus) {
         Some((unit, rest)) => amount(&format!("{unit}{rest}"), currency).map(|amount| -amount),
         None => amount(text, currency),
@@ -39,28 +37,26 @@ pub fn percent(text: &str) -> Result<u32, String> {
     let plain = normalised(text);
     let number = plain.trim_matches(['%', ' ']).replace(',', ".");
     let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
-    let reason =
-        if number.contains(|c: char| !c.is_ascii_digit() && !SEPARATORS.contains(&c) && c != '-') {
-            "is not a percentage: write a number from 0 to 100, with no unit other than %"
-        } else if fraction.len() > PERCENT_DECIMALS as usize {
-            "has too many decimal places: the limit is 4"
-        } else {
-            // One percent is 10,000 millionths, so padding to four decimals does the scaling: `12.5` becomes 125000.
-            match format!("{whole}{fraction:0<4}").parse() {
-                Ok(share @ 0..=WHOLE_PPM) if number.ends_with(|c: char| c.is_ascii_digit()) => {
-                    return Ok(share);
-                }
-                _ => "is not a percentage from 0 to 100",
+    let reason = if number.contains(|c: char| !c.is_ascii_digit() && !SEPARATORS.contains(&c) && c != '-') {
+        "is not a percentage: write a number from 0 to 100, with no unit other than %"
+    } else if fraction.len() > PERCENT_DECIMALS as usize {
+        "has too many decimal places: the limit is 4"
+    } else {
+        // One percent is 10,000 millionths, so padding to four decimals does the scaling: `12.5` becomes 125000.
+        match format!("{whole}{fraction:0<4}").parse() {
+            Ok(share @ 0..=WHOLE_PPM) if number.ends_with(|c: char| c.is_ascii_digit()) => {
+                return Ok(share);
             }
-        };
+            _ => "is not a percentage from 0 to 100",
+        }
+    };
     Err(format!("{text:?} {reason}"))
 }
 
 /// Parses an amount in a stored price list. It falls back to the older, lenient rules, so that the list keeps its
 /// meaning.
 pub(crate) fn stored_amount(text: &str, currency: &Currency) -> Result<i64, Message> {
-    let released =
-        || released::scaled(text, currency.exponent).filter(|amount| *amount <= AMOUNT_MAX);
+    let released = || released::scaled(text, currency.exponent).filter(|amount| *amount <= AMOUNT_MAX);
     amount(text, currency).or_else(|reason| released().ok_or(reason))
 }
 
@@ -72,8 +68,7 @@ pub(crate) fn stored_percent(text: &str) -> Result<u32, String> {
 
 /// Replaces full-width characters, other scripts' digits and typographic punctuation with their plain forms.
 fn normalised(text: &str) -> String {
-    let shifted =
-        |c: char, from: char, to: char| char::from_u32(c as u32 - from as u32 + to as u32);
+    let shifted = |c: char, from: char, to: char| char::from_u32(c as u32 - from as u32 + to as u32);
     let plain = text.trim().chars().filter_map(|c| match c {
         '！'..='～' => shifted(c, '！', '!'),
         '\u{660}'..='\u{669}' => shifted(c, '\u{660}', '0'),
@@ -98,10 +93,7 @@ fn normalised(text: &str) -> String {
 fn minor_units(text: &str, currency: &Currency) -> Result<i64, Message> {
     let (code, exponent) = (currency.code.as_str(), currency.exponent as usize);
     let is_digit = |c: char| c.is_ascii_digit();
-    let (mut first, last) = text
-        .find(is_digit)
-        .zip(text.rfind(is_digit))
-        .ok_or_else(|| message!("terms.amount"))?;
+    let (mut first, last) = text.find(is_digit).zip(text.rfind(is_digit)).ok_or_else(|| message!("terms.amount"))?;
     // The full stop belongs to the number in `$.50`, but to the currency sign in `Rs.50`.
     if text[..first].ends_with(['.', ','])
         && (text[..first].ends_with(" .") || !signs::matches_currency(code, &text[..first]))
@@ -130,8 +122,7 @@ fn minor_units(text: &str, currency: &Currency) -> Result<i64, Message> {
 fn check_unit(unit: &str, code: &str) -> Result<(), Message> {
     // The code may stand beside a sign, as in `USD $5`.
     let sign = unit.trim_start_matches(code).trim_end_matches(code);
-    if sign.is_empty() || signs::matches_currency(code, unit) || signs::matches_currency(code, sign)
-    {
+    if sign.is_empty() || signs::matches_currency(code, unit) || signs::matches_currency(code, sign) {
         Ok(())
     } else if unit.contains('%') {
         Err(format!("is a percentage, but an amount in {code} is expected").into())
@@ -140,20 +131,12 @@ fn check_unit(unit: &str, code: &str) -> Result<(), Message> {
     } else if unit.trim_matches(SEPARATORS).is_empty() {
         Err(message!("terms.amount"))
     } else {
-        Err(
-            format!("is not a valid amount in {code}: {unit:?} is not a sign of that currency")
-                .into(),
-        )
+        Err(format!("is not a valid amount in {code}: {unit:?} is not a sign of that currency").into())
     }
 }
 
 /// Splits a number at its decimal separator, if it has one.
-fn split<'a>(
-    number: &'a str,
-    decimals: usize,
-    code: &str,
-    has_unit: bool,
-) -> Result<(&'a str, &'a str), Message> {
+fn split<'a>(number: &'a str, decimals: usize, code: &str, has_unit: bool) -> Result<(&'a str, &'a str), Message> {
     if number.contains(|c: char| !c.is_ascii_digit() && !SEPARATORS.contains(&c)) {
         return Err(message!("terms.amount"));
     }
@@ -167,18 +150,16 @@ fn split<'a>(
     match (is_whole(number), may_be_decimal && decimals > 0) {
         (true, false) => Ok((number, "")),
         // With a currency sign, follow that currency's convention.
-        (true, true) if has_unit && signs::thousands_separator(code) == Some(mark) => {
-            Ok((number, ""))
-        }
+        (true, true) if has_unit && signs::thousands_separator(code) == Some(mark) => Ok((number, "")),
         // Of the currencies with three decimals, only the Tunisian dinar is usually written with a decimal comma.
         (true, true) if decimals == 3 && (mark == '.' || code == "TND") => Ok((whole, fraction)),
         (true, true) => Err(AMBIGUOUS.into()),
         (false, true) if fraction.len() > decimals => Err("has too many decimal places".into()),
         (false, true) => Ok((whole, fraction)),
         (false, false) if may_be_decimal => Err("is not a valid amount: write it without decimals".into()),
-        (false, false) => Err(
-            "is not a valid amount: a separator is misplaced. Write it without thousands separators".into(),
-        ),
+        (false, false) => {
+            Err("is not a valid amount: a separator is misplaced. Write it without thousands separators".into())
+        }
     }
 }
 

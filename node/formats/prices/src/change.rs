@@ -31,11 +31,8 @@ impl PriceList {
         let mut fields = table.get_ref().iter();
         let prices = fields.find(|(key, _)| is_prices(key.get_ref()));
         let prices = prices.and_then(|(_, prices)| prices.get_ref().as_table());
-        let prices =
-            prices.ok_or_else(|| ChangeError("the price list has no [prices] table".into()))?;
-        let rows = prices
-            .iter()
-            .map(|(name, row)| (name.get_ref().trim(), row));
+        let prices = prices.ok_or_else(|| ChangeError("the price list has no [prices] table".into()))?;
+        let rows = prices.iter().map(|(name, row)| (name.get_ref().trim(), row));
         let rows: BTreeMap<&str, _> = rows.collect();
         let categories = onsale_units::text::Names::new(&self.categories);
         let mut edits: Vec<(Range<usize>, String)> = Vec::new();
@@ -50,23 +47,17 @@ impl PriceList {
                 Some(price) if price == from => {}
                 Some(price) => {
                     let price = currency.format_amount(price);
-                    return Err(ChangeError(format!(
-                        "the price of {category} has changed: it now costs {price}"
-                    )));
+                    return Err(ChangeError(format!("the price of {category} has changed: it now costs {price}")));
                 }
                 None => {
-                    return Err(ChangeError(format!(
-                        "{category} has no price in the price list"
-                    )));
+                    return Err(ChangeError(format!("{category} has no price in the price list")));
                 }
             }
-            let row =
-                index.and_then(|index| rows.get(self.categories[usize::from(index)].as_str()));
+            let row = index.and_then(|index| rows.get(self.categories[usize::from(index)].as_str()));
             let Some(row) = row else { continue };
             for value in amounts(row) {
                 let Some(old) = scalar(value) else { continue };
-                let old = amount::stored_amount(&old, &currency)
-                    .map_err(|it| ChangeError(it.into_text()))?;
+                let old = amount::stored_amount(&old, &currency).map_err(|it| ChangeError(it.into_text()))?;
                 let new = rescale(old, from, to, currency.step);
                 edits.push((value.span(), format!("\"{}\"", currency.format_amount(new))));
             }

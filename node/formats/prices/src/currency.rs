@@ -18,11 +18,7 @@ impl Currency {
     pub fn from_code(code: &str) -> Option<Currency> {
         let code = code.trim().to_ascii_uppercase();
         let exponent = onsale_units::currency::exponent(&code)?;
-        Some(Currency {
-            code,
-            exponent,
-            step: 1,
-        })
+        Some(Currency { code, exponent, step: 1 })
     }
 
     /// Writes minor units as `-12.50`.
@@ -38,12 +34,7 @@ impl Currency {
 
     /// Returns a message if an amount is not a multiple of the step.
     pub(crate) fn step_error(&self, amount: i64) -> Option<Message> {
-        (amount % self.step != 0).then(|| {
-            onsale_units::message!(
-                "terms.step",
-                self.format_amount(amount),
-                self.format_amount(self.step)
-            )
-        })
+        (amount % self.step != 0)
+            .then(|| onsale_units::message!("terms.step", self.format_amount(amount), self.format_amount(self.step)))
     }
 }

@@ -24,9 +24,7 @@ pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> Stri
     spans.sort_by_key(|span| span.start);
     for span in spans.into_iter().rev() {
         let literal = source[span.clone()].trim_matches(['"', '\'']).trim();
-        let has_offset = literal
-            .get("2026-06-01".len()..)
-            .is_some_and(|time| time.contains(['Z', 'z', '+', '-']));
+        let has_offset = literal.get("2026-06-01".len()..).is_some_and(|time| time.contains(['Z', 'z', '+', '-']));
         if let Some(at_ms) = parse_time(literal).filter(|_| has_offset) {
             text.replace_range(span, &shifted(at_ms));
         }
@@ -44,11 +42,7 @@ impl MovedSlots {
         let pairs = slots.iter().filter_map(|slot| {
             let old = slot.as_ref()?.start;
             let new = old.checked_add(SignedDuration::from_millis(by_ms)).ok()?;
-            Some(
-                [old, new]
-                    .map(|it| it.strftime("%Y-%m-%d %H:%M").to_string())
-                    .into(),
-            )
+            Some([old, new].map(|it| it.strftime("%Y-%m-%d %H:%M").to_string()).into())
         });
         MovedSlots(pairs.collect())
     }
@@ -73,9 +67,7 @@ impl MovedSlots {
 
 fn collect_timestamp_spans(value: &DeValue<'_>, spans: &mut Vec<Range<usize>>) {
     match value {
-        DeValue::Array(rows) => rows
-            .iter()
-            .for_each(|row| collect_timestamp_spans(row.get_ref(), spans)),
+        DeValue::Array(rows) => rows.iter().for_each(|row| collect_timestamp_spans(row.get_ref(), spans)),
         DeValue::Table(table) => {
             for (key, value) in table {
                 if KEYS.iter().any(|it| it.eq_ignore_ascii_case(key.get_ref())) {

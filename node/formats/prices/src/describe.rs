@@ -25,9 +25,7 @@ impl PriceList {
         let describe = |((rule, limits), slot): ((&Rule, &Limits), &Option<Slot>)| {
             // The other rules of the same `best_of` group. Only the largest discount of a group applies.
             let alternatives = rules.clone().filter(|(other, its_limits)| {
-                rule.best_of.is_some()
-                    && other.best_of == rule.best_of
-                    && its_limits.id != limits.id
+                rule.best_of.is_some() && other.best_of == rule.best_of && its_limits.id != limits.id
             });
             let mut parts = vec![Some(self.describe_discount(rule, limits))];
             parts.push(slot.map(|slot| format!("for start times on {slot}")));
@@ -49,16 +47,8 @@ impl PriceList {
             0 => self.money(fee.amount),
             share => format!("{}% of the discounted price", show_percent(share)),
         };
-        let tax = if self.list.taxes.included {
-            "including"
-        } else {
-            "plus"
-        };
-        let also = if self.list.charges_free_tickets(fee) {
-            "also"
-        } else {
-            "not"
-        };
+        let tax = if self.list.taxes.included { "including" } else { "plus" };
+        let also = if self.list.charges_free_tickets(fee) { "also" } else { "not" };
         join_clauses([
             Some(format!("{amount} per {unit}")),
             (fee.tax_ppm > 0).then(|| format!("{tax} {}% tax", show_percent(fee.tax_ppm))),
@@ -77,11 +67,7 @@ impl PriceList {
                 format!("{off} off for every {count} tickets")
             }
             Kind::Amount { off } => format!("{} off, once per order", self.money(*off)),
-            Kind::Cheapest {
-                group,
-                take,
-                off_ppm,
-            } => {
+            Kind::Cheapest { group, take, off_ppm } => {
                 let off = show_percent(*off_ppm);
                 format!("{off}% off the cheapest {take} of every {group} tickets")
             }
@@ -127,19 +113,14 @@ impl PriceList {
             1 => "needs its promo code".to_owned(),
             count => format!("needs one of {count} promo codes"),
         };
-        let uses = |count: u32, scope: &str| {
-            format!("{count} use{} {scope}", if count == 1 { "" } else { "s" })
-        };
+        let uses = |count: u32, scope: &str| format!("{count} use{} {scope}", if count == 1 { "" } else { "s" });
         vec![
             labelled_list("in channels", &audience.channels),
             labelled_list("for members of", &audience.members),
             Some(codes),
             limits.uses.map(|count| uses(count, "in total")),
             limits.uses_per_buyer.map(|count| uses(count, "per buyer")),
-            audience
-                .uses_per_code
-                .filter(|count| *count < u32::MAX)
-                .map(|count| uses(count, "per code")),
+            audience.uses_per_code.filter(|count| *count < u32::MAX).map(|count| uses(count, "per code")),
             limits.budget.map(|budget| match budget {
                 0 => "never applies, because its budget is zero".to_owned(),
                 _ if rule.gives_rest => {

@@ -16,11 +16,7 @@ use super::{Currency, Diagnostic, TimeParser};
 pub fn lowercase_non_ascii(text: &str) -> String {
     let mut lower = String::with_capacity(text.len());
     for letter in text.chars() {
-        if letter.is_ascii() {
-            lower.push(letter)
-        } else {
-            lower.extend(letter.to_lowercase())
-        }
+        if letter.is_ascii() { lower.push(letter) } else { lower.extend(letter.to_lowercase()) }
     }
     lower
 }
@@ -45,30 +41,17 @@ pub struct Reader<'t> {
 
 impl<'t> Reader<'t> {
     pub fn new(text: &'t str, parse_time: TimeParser) -> Reader<'t> {
-        Reader {
-            text,
-            parse_time,
-            errors: Vec::new(),
-            warnings: Vec::new(),
-            is_stored: false,
-            is_strict: false,
-        }
+        Reader { text, parse_time, errors: Vec::new(), warnings: Vec::new(), is_stored: false, is_strict: false }
     }
 
     /// Returns a reader for which warnings are errors. It is for forms, where a person can correct them at once.
     pub fn strict(text: &'t str, parse_time: TimeParser) -> Reader<'t> {
-        Reader {
-            is_strict: true,
-            ..Reader::new(text, parse_time)
-        }
+        Reader { is_strict: true, ..Reader::new(text, parse_time) }
     }
 
     /// Returns a reader for a source that a sale already has, and that an earlier release may have accepted.
     pub fn stored(text: &'t str, parse_time: TimeParser) -> Reader<'t> {
-        Reader {
-            is_stored: true,
-            ..Reader::new(text, parse_time)
-        }
+        Reader { is_stored: true, ..Reader::new(text, parse_time) }
     }
 
     pub fn is_stored(&self) -> bool {
@@ -94,13 +77,7 @@ impl<'t> Reader<'t> {
     }
 
     /// Returns whether an amount is a multiple of the currency's step. If not, it warns and states the `effect`.
-    pub(crate) fn check_step(
-        &mut self,
-        value: &Value<'_>,
-        amount: i64,
-        currency: &Currency,
-        effect: &str,
-    ) -> bool {
+    pub(crate) fn check_step(&mut self, value: &Value<'_>, amount: i64, currency: &Currency, effect: &str) -> bool {
         let Some(mut reason) = currency.step_error(amount) else {
             return true;
         };
@@ -171,17 +148,14 @@ impl<'t> Reader<'t> {
 
     /// Records the error, if any, at the position of `value`.
     fn check<T>(&mut self, value: &Value<'_>, result: Result<T, impl Into<Message>>) -> Option<T> {
-        result
-            .map_err(|reason| self.error(value.span(), reason))
-            .ok()
+        result.map_err(|reason| self.error(value.span(), reason)).ok()
     }
 
     /// Rejects characters that could disguise one name as another.
     fn check_name(&mut self, span: Range<usize>, name: &str) {
         // Control characters are left to `text`, which has its own error for them.
-        if name.contains(|letter: char| {
-            onsale_units::text::is_forbidden(letter) && !letter.is_control()
-        }) && !self.is_stored
+        if name.contains(|letter: char| onsale_units::text::is_forbidden(letter) && !letter.is_control())
+            && !self.is_stored
         {
             let message = format!("{name:?} contains a right-to-left override: remove it");
             self.error(span, message);
@@ -202,21 +176,13 @@ impl<'t> Reader<'t> {
 
     pub fn amount(&mut self, value: &Value<'_>, currency: &Currency) -> Option<i64> {
         let text = self.scalar(value)?;
-        let parse = if self.is_stored {
-            stored_amount
-        } else {
-            amount
-        };
+        let parse = if self.is_stored { stored_amount } else { amount };
         self.check(value, parse(&text, currency))
     }
 
     pub fn percent(&mut self, value: &Value<'_>) -> Option<u32> {
         let text = self.scalar(value)?;
-        let parse = if self.is_stored {
-            stored_percent
-        } else {
-            percent
-        };
+        let parse = if self.is_stored { stored_percent } else { percent };
         self.check(value, parse(&text))
     }
 
@@ -237,19 +203,13 @@ impl<'t> Reader<'t> {
     pub fn timestamp(&mut self, value: &Value<'_>) -> Option<u64> {
         let text = self.scalar(value)?;
         // Look for the offset only after the date, whose hyphens would pass for a minus sign.
-        let time = text
-            .split_once(['T', 't', ' '])
-            .map_or("", |(_, time)| time);
+        let time = text.split_once(['T', 't', ' ']).map_or("", |(_, time)| time);
         let has_offset = time.contains(['Z', 'z', '+', '-']);
         let parsed = (self.parse_time)(&text).and_then(|ms| u64::try_from(ms).ok());
         let result = match parsed {
             Some(ms) if has_offset => Ok(ms),
-            Some(_) => Err(format!(
-                "{text:?} needs a UTC offset, like 2026-06-01T00:00:00+02:00"
-            )),
-            None => Err(format!(
-                "{text:?} is not a valid timestamp: write it like 2026-06-01T00:00:00+02:00"
-            )),
+            Some(_) => Err(format!("{text:?} needs a UTC offset, like 2026-06-01T00:00:00+02:00")),
+            None => Err(format!("{text:?} is not a valid timestamp: write it like 2026-06-01T00:00:00+02:00")),
         };
         self.check(value, result)
     }
@@ -270,23 +230,13 @@ impl<'t> Reader<'t> {
 
     /// Reads a list, and warns if it is empty, because it then restricts nothing. The warning suggests removing the
     /// key, and ends with `removal_effect`.
-    pub fn non_empty<'a, 'i>(
-        &mut self,
-        value: &'a Value<'i>,
-        removal_effect: &str,
-    ) -> Vec<&'a Value<'i>> {
+    pub fn non_empty<'a, 'i>(&mut self, value: &'a Value<'i>, removal_effect: &str) -> Vec<&'a Value<'i>> {
         let values = self.list(value);
         if values.is_empty() {
-            let result = if self.is_strict {
-                ""
-            } else {
-                ", so it restricts nothing"
-            };
+            let result = if self.is_strict { "" } else { ", so it restricts nothing" };
             self.warn(
                 value.span(),
-                format!(
-                    "the list is empty{result}: add an entry, or remove the key {removal_effect}"
-                ),
+                format!("the list is empty{result}: add an entry, or remove the key {removal_effect}"),
             );
         }
         values
@@ -303,19 +253,13 @@ impl<'t> Reader<'t> {
     /// Reads an identifier or code, of at most `ID_MAX` bytes.
     pub fn id(&mut self, value: &Value<'_>) -> Option<String> {
         let text = self.text(value)?;
-        let result = if text.len() > ID_MAX {
-            Err(message!("terms.long", text, ID_MAX))
-        } else {
-            Ok(text)
-        };
+        let result = if text.len() > ID_MAX { Err(message!("terms.long", text, ID_MAX)) } else { Ok(text) };
         self.check(value, result)
     }
 
     pub fn ids(&mut self, value: &Value<'_>) -> Vec<String> {
         let values = self.list(value).into_iter();
-        let ids = values.filter_map(|value| {
-            self.single_id(value, "write them as a list, like [\"A1\", \"B2\"]")
-        });
+        let ids = values.filter_map(|value| self.single_id(value, "write them as a list, like [\"A1\", \"B2\"]"));
         ids.map(|id| lowercase_non_ascii(&id)).collect()
     }
 
@@ -333,11 +277,7 @@ impl<'t> Reader<'t> {
         let table = value.get_ref().as_table();
         let error = || "must be a table".to_owned();
         let table = self.check(value, table.ok_or_else(error))?;
-        Some(Fields {
-            table,
-            span: value.span(),
-            requested: Vec::new(),
-        })
+        Some(Fields { table, span: value.span(), requested: Vec::new() })
     }
 }
 
@@ -350,11 +290,7 @@ pub struct Fields<'a, 'i> {
 
 impl<'a, 'i> Fields<'a, 'i> {
     pub fn root(table: &'a Spanned<DeTable<'i>>) -> Fields<'a, 'i> {
-        Fields {
-            table: table.get_ref(),
-            span: 0..0,
-            requested: Vec::new(),
-        }
+        Fields { table: table.get_ref(), span: 0..0, requested: Vec::new() }
     }
 
     pub fn span(&self) -> Range<usize> {
@@ -374,11 +310,7 @@ impl<'a, 'i> Fields<'a, 'i> {
         found.map(|(_, value)| value)
     }
 
-    pub fn require(
-        &mut self,
-        name: &'static str,
-        reader: &mut Reader<'_>,
-    ) -> Option<&'a Value<'i>> {
+    pub fn require(&mut self, name: &'static str, reader: &mut Reader<'_>) -> Option<&'a Value<'i>> {
         let found = self.get(name);
         if found.is_none() {
             reader.error(self.span(), format!("{name} is missing"));

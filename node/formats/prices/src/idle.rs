@@ -14,32 +14,24 @@ impl PriceList {
     /// Returns the file's own warnings, followed by one for each rule that will hardly ever apply. Checks that depend
     /// on the event are skipped without one. Warnings never quote a promo code.
     /// `slots` has the time slot of each section.
-    pub fn rule_warnings(
-        &self,
-        event: Option<&Event<'_>>,
-        slots: &[Option<SlotStart>],
-    ) -> Vec<Message> {
+    pub fn rule_warnings(&self, event: Option<&Event<'_>>, slots: &[Option<SlotStart>]) -> Vec<Message> {
         let resolved = event.map(|event| self.for_event(event, slots).0);
         let list = resolved.as_ref().unwrap_or(&self.list);
         let mut warnings = self.warnings.clone();
         for (rule, limits) in list.terms.rules().iter().zip(&list.limits) {
-            let causes = [
-                event.and_then(|event| missed_slot(rule, event, slots)),
-                no_discount(list, rule, limits),
-            ];
+            let causes = [event.and_then(|event| missed_slot(rule, event, slots)), no_discount(list, rule, limits)];
             let id = &limits.id;
             for reason in causes.iter().flatten() {
                 warnings.push(message!("terms.idle", id, reason));
             }
         }
         let types = list.types.iter().map(|kind| (&kind.id, &kind.audience));
-        let all = types.chain(
-            list.limits
-                .iter()
-                .map(|limits| (&limits.id, &limits.audience)),
-        );
+        let all = types.chain(list.limits.iter().map(|limits| (&limits.id, &limits.audience)));
         warnings.extend(all.filter(|(_, audience)| has_joined_codes(audience)).map(|(id, _)| {
-            format!("{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]").into()
+            format!(
+                "{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]"
+            )
+            .into()
         }));
         warnings
     }
@@ -57,9 +49,7 @@ fn missed_slot(rule: &Rule, event: &Event<'_>, slots: &[Option<SlotStart>]) -> O
     } else if slots.iter().any(Option::is_some) {
         Some("none of its time slots starts in the days and hours of `slot`".into())
     } else {
-        event
-            .starts_at_ms
-            .map(|_| "the event does not start in the days and hours of `slot`".into())
+        event.starts_at_ms.map(|_| "the event does not start in the days and hours of `slot`".into())
     }
 }
 
@@ -82,30 +72,23 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<Message> {
     }
     // Returns the smallest non-zero discount on any list price.
     let min_discount_by = |off: &dyn Fn(i64) -> i64| {
-        let discounts = above_floor
-            .clone()
-            .map(|price| off(price).min(price - floor));
+        let discounts = above_floor.clone().map(|price| off(price).min(price - floor));
         discounts.filter(|off| *off > 0).min()
     };
     let min_discount = match &rule.kind {
-        Kind::Amount { off: 0 }
-        | Kind::Percent { off_ppm: 0 }
-        | Kind::Cheapest { off_ppm: 0, .. } => return Some(message!("terms.idle.zero")),
+        Kind::Amount { off: 0 } | Kind::Percent { off_ppm: 0 } | Kind::Cheapest { off_ppm: 0, .. } => {
+            return Some(message!("terms.idle.zero"));
+        }
         Kind::Amount { off } => min_discount_by(&|_| *off),
         // Subtracting one rounding step keeps this a lower bound, however the discount is rounded.
         Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => min_discount_by(&|price| {
-            ((i128::from(price) * i128::from(*off_ppm) / 1_000_000) as i64 - list.terms.step())
-                .max(1)
+            ((i128::from(price) * i128::from(*off_ppm) / 1_000_000) as i64 - list.terms.step()).max(1)
         }),
-        Kind::Set { price } | Kind::First { price, .. } => {
-            min_discount_by(&|listed| listed - price)
-        }
+        Kind::Set { price } | Kind::First { price, .. } => min_discount_by(&|listed| listed - price),
         Kind::Bundle { of, price } => {
             let (mut lowest, mut highest) = (0_i64, 0_i64);
             for (kind, count) in of {
-                let Some((low, high)) =
-                    prices_of_type(*kind).min().zip(prices_of_type(*kind).max())
-                else {
+                let Some((low, high)) = prices_of_type(*kind).min().zip(prices_of_type(*kind).max()) else {
                     return not_sold_warning;
                 };
                 lowest = lowest.saturating_add(low * i64::from(*count));
@@ -120,10 +103,7 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<Message> {
         return Some(message!("terms.idle.price"));
     };
     // A budget of zero is the way to pause a rule.
-    let is_budget_too_small = limits
-        .budget
-        .is_some_and(|budget| (1..min_discount).contains(&budget));
+    let is_budget_too_small = limits.budget.is_some_and(|budget| (1..min_discount).contains(&budget));
     // With `gives_rest`, a small budget still yields a partial discount.
-    (is_budget_too_small && !rule.gives_rest)
-        .then(|| "its `budget` is less than a single discount".into())
+    (is_budget_too_small && !rule.gives_rest).then(|| "its `budget` is less than a single discount".into())
 }

@@ -32,9 +32,7 @@ pub use describe::show_percent;
 pub use fields::lowercase_non_ascii;
 pub use list::{Event, PriceList, Unmatched};
 pub use onsale_units::slot::SlotStart;
-pub use quote::{
-    Preview, Quote, QuoteError, QuoteRequest, Quoted, Skipped, TicketRequest, skip_message,
-};
+pub use quote::{Preview, Quote, QuoteError, QuoteRequest, Quoted, Skipped, TicketRequest, skip_message};
 pub use redact::{is_redacted, redact};
 pub use section::Section;
 

@@ -57,12 +57,14 @@ pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<Messa
                     let message = match table {
                         "rule" => message!("terms.passed.rule"),
                         "type" => message!("terms.passed.type"),
-                        _ => format!("`{until}` has passed, so the {noun} can no longer be used")
-                            .into(),
+                        _ => format!("`{until}` has passed, so the {noun} can no longer be used").into(),
                     };
                     reader.error(value.span(), message);
                 } else if table == "entry" && Some(until_ms + DAY_MS) < times.starts_ms {
-                    reader.error(value.span(), "the entry rule ends more than a day before the event starts. Check the date");
+                    reader.error(
+                        value.span(),
+                        "the entry rule ends more than a day before the event starts. Check the date",
+                    );
                 }
             }
             let listed = row.get("codes").map(|codes| reader.list(codes));
@@ -77,9 +79,7 @@ pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<Messa
         }
     }
     let warnings = reader.into_errors().into_iter().take(WARNINGS_MAX);
-    warnings
-        .map(|it| it.what.prefixed(format_args!("line {}", it.line)))
-        .collect()
+    warnings.map(|it| it.what.prefixed(format_args!("line {}", it.line))).collect()
 }
 
 fn spellings(value: &Value<'_>) -> Vec<String> {

@@ -55,11 +55,7 @@ impl PriceList {
     }
 
     pub fn currency(&self) -> Currency {
-        Currency {
-            code: self.list.currency.clone(),
-            exponent: self.list.decimals.into(),
-            step: self.list.terms.step(),
-        }
+        Currency { code: self.list.currency.clone(), exponent: self.list.decimals.into(), step: self.list.terms.step() }
     }
 
     /// Finds a category by its name, in any spelling.
@@ -76,27 +72,20 @@ impl PriceList {
         list.prices = self.resolve_prices(event, &mut unmatched);
         let section_indices = self.resolve_sections(event, slots, &mut unmatched);
         let rules = self.resolve_rules(event, slots, &section_indices);
-        list.terms = list
-            .terms
-            .for_event(|at, _| (rules[at].sections.clone(), rules[at].misses_slot));
+        list.terms = list.terms.for_event(|at, _| (rules[at].sections.clone(), rules[at].misses_slot));
         let add_ons: Vec<_> = rules.into_iter().map(|rule| rule.add_ons).collect();
         list.terms = list.terms.with_add_on_slots(add_ons);
         (list, unmatched)
     }
 
     /// Returns the price of each ticket type, for each of the plan's categories.
-    fn resolve_prices(
-        &self,
-        event: &Event<'_>,
-        unmatched: &mut Unmatched,
-    ) -> Vec<Vec<Option<i64>>> {
+    fn resolve_prices(&self, event: &Event<'_>, unmatched: &mut Unmatched) -> Vec<Vec<Option<i64>>> {
         let unpriced = || vec![None; self.list.types.len()];
         let (priced, in_plan) = (Names::new(&self.categories), Names::new(event.categories));
         let mut is_used = vec![false; self.categories.len()];
         let prices = event.categories.iter().enumerate().map(|(category, name)| {
             // A row that is meant for one category does not price another with a similar name.
-            let matches_back =
-                |row: &usize| in_plan.all(&self.categories[*row]).contains(&category);
+            let matches_back = |row: &usize| in_plan.all(&self.categories[*row]).contains(&category);
             let row = priced.find(name).filter(matches_back).and_then(|row| {
                 is_used[row] = true;
                 self.list.prices.get(row).cloned()
@@ -125,10 +114,8 @@ impl PriceList {
             return Vec::new();
         }
         let in_plan = event.sections;
-        let stems = in_plan
-            .iter()
-            .zip(slots)
-            .map(|(name, slot)| slot.as_ref().map_or(*name, |slot| slot.product.as_str()));
+        let stems =
+            in_plan.iter().zip(slots).map(|(name, slot)| slot.as_ref().map_or(*name, |slot| slot.product.as_str()));
         let (names, stems) = (Names::new(in_plan), Names::new(stems));
         let indices = self.sections.iter().map(|section| {
             let matches = [names.all(&section.name), stems.all(&section.name)].concat();
@@ -141,19 +128,11 @@ impl PriceList {
     }
 
     /// Works out where each rule applies. `indices` is the result of `resolve_sections`.
-    fn resolve_rules(
-        &self,
-        event: &Event<'_>,
-        slots: &[Option<SlotStart>],
-        indices: &[Vec<u16>],
-    ) -> Vec<Coverage> {
+    fn resolve_rules(&self, event: &Event<'_>, slots: &[Option<SlotStart>], indices: &[Vec<u16>]) -> Vec<Coverage> {
         // Only the corrected calculation considers the start times of timed sections.
         let has_slots = self.list.terms.is_corrected() && self.slots.iter().any(Option::is_some);
         let timed = if has_slots { slots } else { &[] };
-        let starts: Vec<_> = timed
-            .iter()
-            .map(|slot| slot.as_ref().map(|it| it.start))
-            .collect();
+        let starts: Vec<_> = timed.iter().map(|slot| slot.as_ref().map(|it| it.start)).collect();
         let rules = self.list.terms.rules().iter().enumerate();
         let rules = rules.map(|(at, rule)| {
             let named = rule.sections.iter();
@@ -169,8 +148,7 @@ impl PriceList {
                 return Coverage::new(sections, false, None);
             };
             let start = event.starts_at_ms.zip(self.zone.as_ref());
-            let event_matches =
-                start.is_some_and(|(starts_at_ms, zone)| slot.contains(starts_at_ms, zone));
+            let event_matches = start.is_some_and(|(starts_at_ms, zone)| slot.contains(starts_at_ms, zone));
             if starts.iter().all(Option::is_none) {
                 return Coverage::new(sections, !event_matches, None);
             }
@@ -192,30 +170,19 @@ struct Coverage {
 
 impl Coverage {
     fn new(sections: Vec<u16>, misses_slot: bool, add_ons: Option<AddOnSlots>) -> Coverage {
-        Coverage {
-            sections,
-            misses_slot,
-            add_ons,
-        }
+        Coverage { sections, misses_slot, add_ons }
     }
 }
 
 /// Resolves a rule for a plan whose sections have their own start times. There, the event's start says nothing about
 /// the time of a visit, so it counts only for untimed sections that the rule names.
-fn timed_coverage(
-    slot: Slot,
-    named: Vec<u16>,
-    starts: &[Option<DateTime>],
-    event_matches: bool,
-) -> Coverage {
+fn timed_coverage(slot: Slot, named: Vec<u16>, starts: &[Option<DateTime>], event_matches: bool) -> Coverage {
     // `covered` has the sections in which the rule applies, `untimed` its sections without a start time, and `slots`
     // all timed sections that start within the slot. An empty `named` selects every section.
     let (mut covered, mut untimed, mut slots) = (Vec::new(), Vec::new(), Vec::new());
     for (section, start) in (0..=u16::MAX).zip(starts) {
         let is_named = named.binary_search(&section).is_ok();
-        let is_in_time = start.map_or(is_named && event_matches, |start| {
-            slot.contains_local(start)
-        });
+        let is_in_time = start.map_or(is_named && event_matches, |start| slot.contains_local(start));
         slots.extend((is_in_time && start.is_some()).then_some(section));
         if is_named || named.is_empty() {
             covered.extend(is_in_time.then_some(section));

@@ -107,11 +107,7 @@ fn read_with<'t>(
     }
     let warnings = parser.reader.warnings();
     let errors = parser.reader.into_errors();
-    if errors.is_empty() {
-        Ok((policy, options, warnings))
-    } else {
-        Err(ParseErrors(errors))
-    }
+    if errors.is_empty() { Ok((policy, options, warnings)) } else { Err(ParseErrors(errors)) }
 }
 
 /// Returns a warning if a policy forbids all returns by omission, which its author may not intend.
@@ -122,9 +118,8 @@ pub fn warning(text: &str) -> Option<&'static str> {
     let mut fields = reader.table(returns)?;
     let tiers = fields.get("refund_tiers");
     let has_tiers = tiers.is_some_and(|tiers| !reader.list(tiers).is_empty());
-    (!has_tiers && !money::keeps_default_terms(&mut fields)).then_some(
-        "[returns] lists no refund tiers, so no ticket can be returned. Add `refund_tiers` to allow returns",
-    )
+    (!has_tiers && !money::keeps_default_terms(&mut fields))
+        .then_some("[returns] lists no refund tiers, so no ticket can be returned. Add `refund_tiers` to allow returns")
 }
 
 impl Parser<'_> {
@@ -140,11 +135,8 @@ impl Parser<'_> {
             ("free", TransferPolicy::Free),
         ];
         let reminder = self.table(fields.get("reminder"), |this, fields| {
-            let mut timestamp = |name| {
-                fields
-                    .require(name, &mut this.reader)
-                    .and_then(|value| this.reader.timestamp(value))
-            };
+            let mut timestamp =
+                |name| fields.require(name, &mut this.reader).and_then(|value| this.reader.timestamp(value));
             let (at_ms, opens_ms) = timestamp("at").zip(timestamp("sale_opens"))?;
             if at_ms >= opens_ms {
                 let message = "the reminder must come before the sale opens";
@@ -174,15 +166,11 @@ impl Parser<'_> {
             is_rotating_only: self.flag(fields.get("rotating_code_only")),
             destinations: names,
             statement_descriptor: self.descriptor(fields.get("statement_descriptor")),
-            slow_payment_ms: self
-                .table(fields.get("slow_payments"), Self::slow_payments)
-                .unwrap_or(0),
+            slow_payment_ms: self.table(fields.get("slow_payments"), Self::slow_payments).unwrap_or(0),
             bank_transfer: self.table(fields.get("bank_transfer"), Self::bank_transfer),
             remind_at_ms,
             opens_at_ms,
-            watch: self
-                .table(fields.get("unusual"), Self::unusual_order_thresholds)
-                .unwrap_or_default(),
+            watch: self.table(fields.get("unusual"), Self::unusual_order_thresholds).unwrap_or_default(),
         };
         self.check_sale_starts(fields, &policy);
         let (sellers, referrals) = (policy.sellers.iter(), policy.referrals.iter());
@@ -198,10 +186,7 @@ impl Parser<'_> {
     }
 
     /// Reads the thresholds above which orders are flagged as unusual.
-    fn unusual_order_thresholds(
-        &mut self,
-        fields: &mut Fields<'_, '_>,
-    ) -> Option<AnomalyThresholds> {
+    fn unusual_order_thresholds(&mut self, fields: &mut Fields<'_, '_>) -> Option<AnomalyThresholds> {
         Some(AnomalyThresholds {
             paying_max_ms: self.duration(fields.get("paying_longer_than")),
             tries_max: self.count(fields.get("unfinished_payments")),
@@ -227,8 +212,7 @@ impl Parser<'_> {
     ) -> Vec<T> {
         let values = self.list(value);
         if let Some(value) = value.filter(|_| max == 1 && values.is_empty()) {
-            self.reader
-                .warn(value.span(), "must be a table, not an empty list");
+            self.reader.warn(value.span(), "must be a table, not an empty list");
         }
         if let Some(extra) = values.get(max) {
             self.error(extra.span(), onsale_units::message!("terms.many", max));
@@ -243,19 +227,12 @@ impl Parser<'_> {
     }
 
     fn list<'a, 'i>(&mut self, value: Option<&'a Value<'i>>) -> Vec<&'a Value<'i>> {
-        value
-            .map(|value| self.reader.list(value))
-            .unwrap_or_default()
+        value.map(|value| self.reader.list(value)).unwrap_or_default()
     }
 
     /// Warns if a list that restricts a rule is empty, because it then allows every `noun`.
-    fn restriction<'a, 'i>(
-        &mut self,
-        value: Option<&'a Value<'i>>,
-        noun: &str,
-    ) -> Option<&'a Value<'i>> {
-        self.reader
-            .non_empty(value?, &format!("to allow every {noun}"));
+    fn restriction<'a, 'i>(&mut self, value: Option<&'a Value<'i>>, noun: &str) -> Option<&'a Value<'i>> {
+        self.reader.non_empty(value?, &format!("to allow every {noun}"));
         value
     }
 
@@ -272,37 +249,32 @@ impl Parser<'_> {
     }
 
     fn names(&mut self, value: Option<&Value<'_>>, allowed: &[String]) -> Vec<String> {
-        let indices = Names::new(allowed)
-            .find_all(value, &mut self.reader)
-            .into_iter();
+        let indices = Names::new(allowed).find_all(value, &mut self.reader).into_iter();
         indices.map(|at| allowed[usize::from(at)].clone()).collect()
     }
 
     fn destinations(&mut self, value: Option<&Value<'_>>) -> Vec<String> {
         let before = self.reader.error_count();
         let names = self.names(value, &self.cx.destinations);
-        self.reader.append_advice(before,
+        self.reader.append_advice(
+            before,
             "To add a destination, put it in `notifications.destinations` in every node's configuration, and \
-             restart the nodes");
+             restart the nodes",
+        );
         names
     }
 
     fn count(&mut self, value: Option<&Value<'_>>) -> u32 {
-        value
-            .and_then(|value| self.reader.count(value, 1..1_001))
-            .unwrap_or(0)
+        value.and_then(|value| self.reader.count(value, 1..1_001)).unwrap_or(0)
     }
 
     fn flag(&mut self, value: Option<&Value<'_>>) -> bool {
-        value
-            .and_then(|value| self.reader.flag(value))
-            .unwrap_or(false)
+        value.and_then(|value| self.reader.flag(value)).unwrap_or(false)
     }
 
     /// Reads `30 days`, `48h` or `10 min` as milliseconds.
     fn duration(&mut self, value: Option<&Value<'_>>) -> u64 {
-        let Some((value, text)) = value.and_then(|value| Some((value, self.reader.text(value)?)))
-        else {
+        let Some((value, text)) = value.and_then(|value| Some((value, self.reader.text(value)?))) else {
             return 0;
         };
         let duration_ms = onsale_units::duration::seconds(&text).map(|seconds| seconds * 1_000);

@@ -4,8 +4,8 @@
 
 use onsale_domain::ids::ChannelId;
 use onsale_domain::price::{
-    Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, RuleStock, Scratch,
-    ShortString, Skip, Step, TICKETS_MAX, TicketChoice,
+    Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, RuleStock, Scratch, ShortString, Skip, Step,
+    TICKETS_MAX, TicketChoice,
 };
 use onsale_domain::sale::Sale;
 use onsale_units::text::{Names, fold};
@@ -106,15 +106,9 @@ impl PriceList {
     }
 
     /// Resolves an order's names against an event, or against the file alone.
-    pub fn preview(
-        &self,
-        request: &QuoteRequest<'_>,
-        event: Option<&Event<'_>>,
-    ) -> Result<Preview, QuoteError> {
+    pub fn preview(&self, request: &QuoteRequest<'_>, event: Option<&Event<'_>>) -> Result<Preview, QuoteError> {
         if !(1..=TICKETS_MAX).contains(&request.tickets.len()) {
-            return Err(QuoteError(
-                format!("an order must have 1 to {TICKETS_MAX} tickets").into(),
-            ));
+            return Err(QuoteError(format!("an order must have 1 to {TICKETS_MAX} tickets").into()));
         }
         let options = purchase_options(request, &self.list)?;
         let plan_sections = event.map(|event| Names::new(event.sections));
@@ -132,18 +126,16 @@ impl PriceList {
                 let (name, expected) = (ticket.category, event.categories.join(", "));
                 QuoteError(format!("unknown category {name:?}, expected one of: {expected}").into())
             })?;
-            let section = match (&plan_sections, ticket.section) {
-                // Without a plan, `sections_of` has listed one section for each ticket, in order.
-                (None, _) => Some(at),
-                (Some(_), None) => None,
-                (Some(plan), Some(name)) => Some(*plan.all(name).first().ok_or_else(|| {
-                    QuoteError(format!("the event's seating plan has no section {name:?}").into())
-                })?),
-            };
-            Ok(PriceLocation {
-                category: category as u16,
-                section: section.map(|at| at as u16),
-            })
+            let section =
+                match (&plan_sections, ticket.section) {
+                    // Without a plan, `sections_of` has listed one section for each ticket, in order.
+                    (None, _) => Some(at),
+                    (Some(_), None) => None,
+                    (Some(plan), Some(name)) => Some(*plan.all(name).first().ok_or_else(|| {
+                        QuoteError(format!("the event's seating plan has no section {name:?}").into())
+                    })?),
+                };
+            Ok(PriceLocation { category: category as u16, section: section.map(|at| at as u16) })
         };
         let stock = self.list.limits.iter().map(|limits| RuleStock {
             sold: request.sold,
@@ -154,9 +146,7 @@ impl PriceList {
         let locations = request.tickets.iter().enumerate().map(locate);
         let kinds = request.tickets.iter().map(|it| it.kind.unwrap_or_default());
         Ok(Preview {
-            list: self
-                .for_event(&event, &crate::SlotStart::from_names(event.sections))
-                .0,
+            list: self.for_event(&event, &crate::SlotStart::from_names(event.sections)).0,
             categories: event.categories.iter().map(|it| (*it).to_owned()).collect(),
             options,
             locations: locations.collect::<Result<_, _>>()?,
@@ -210,10 +200,7 @@ impl Preview {
         let mut skipped = Vec::new();
         let on_step = |step| {
             if let Step::Skipped { rule, why: reason } = step {
-                skipped.push(Skipped {
-                    rule: rule_id(list, rule),
-                    why: skip_message(reason),
-                });
+                skipped.push(Skipped { rule: rule_id(list, rule), why: skip_message(reason) });
             }
         };
         let price = match sale {
@@ -228,10 +215,7 @@ impl Preview {
             category: self.categories[usize::from(location.category)].clone(),
             kind: list.types[usize::from(ticket.kind)].id.clone(),
             list: list_price,
-            off: discounts
-                .into_iter()
-                .map(|it| (rule_id(list, it.rule), it.amount))
-                .collect(),
+            off: discounts.into_iter().map(|it| (rule_id(list, it.rule), it.amount)).collect(),
             price: ticket.price,
             fees: Vec::new(),
         });
@@ -241,14 +225,8 @@ impl Preview {
             let fees = line.ticket.map_or(&mut fees, |at| &mut tickets[at].fees);
             fees.push((line.fee.name.clone(), line.amount));
         }
-        let quote = Quote {
-            currency: list.currency.clone(),
-            tickets,
-            fees,
-            skipped,
-            tax: price.tax,
-            total: price.total,
-        };
+        let quote =
+            Quote { currency: list.currency.clone(), tickets, fees, skipped, tax: price.tax, total: price.total };
         Ok((quote, price, list))
     }
 
@@ -277,10 +255,7 @@ impl Preview {
 }
 
 /// Returns the options, with names and codes in the list's spelling.
-fn purchase_options(
-    request: &QuoteRequest<'_>,
-    list: &List,
-) -> Result<PurchaseOptions, QuoteError> {
+fn purchase_options(request: &QuoteRequest<'_>, list: &List) -> Result<PurchaseOptions, QuoteError> {
     let type_audiences = list.types.iter().map(|kind| &kind.audience);
     let audiences = type_audiences.chain(list.limits.iter().map(|limits| &limits.audience));
     let types = Vec::from_iter(list.types.iter().map(|kind| &kind.id));
@@ -293,12 +268,8 @@ fn purchase_options(
     let codes = (Names::of_codes(&codes), codes);
     let canonical = |text: &str, (index, spellings): &(Names, Vec<&String>)| {
         let text = index.find(text).map_or(text, |at| spellings[at].as_str());
-        let too_long = || {
-            QuoteError(
-                format!("{text:?} is too long for a ticket type, member class or promo code")
-                    .into(),
-            )
-        };
+        let too_long =
+            || QuoteError(format!("{text:?} is too long for a ticket type, member class or promo code").into());
         ShortString::new(&lowercase_non_ascii(text)).ok_or_else(too_long)
     };
     let choice = |ticket: &TicketRequest<'_>| {

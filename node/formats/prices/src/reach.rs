@@ -5,25 +5,15 @@ use std::collections::BTreeSet;
 use onsale_domain::price::{Audience, Kind, Rule, TICKETS_MAX, TicketType};
 
 /// Returns why a rule can never apply, and what to change.
-pub(crate) fn contradiction(
-    rule: &Rule,
-    audience: &Audience,
-    types: &[TicketType],
-) -> Option<String> {
+pub(crate) fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> Option<String> {
     let channels: BTreeSet<_> = audience.channels.iter().copied().collect();
     let members = BTreeSet::from_iter(audience.members.iter().map(|it| it.to_ascii_lowercase()));
     // An `until_ms` of 0 means that the period never ends.
     let ends_before = |until_ms: u64, from_ms: u64| (1..=from_ms).contains(&until_ms);
     // Explains why a ticket type is never sold at the times, or to the audience, that the rule requires.
     let obstacle = |kind: &TicketType| {
-        let classes = kind
-            .audience
-            .members
-            .iter()
-            .map(|it| it.to_ascii_lowercase());
-        let detail = if ends_before(rule.until_ms, kind.from_ms)
-            || ends_before(kind.until_ms, rule.from_ms)
-        {
+        let classes = kind.audience.members.iter().map(|it| it.to_ascii_lowercase());
+        let detail = if ends_before(rule.until_ms, kind.from_ms) || ends_before(kind.until_ms, rule.from_ms) {
             "during its period. Change `from` or `until`"
         } else if excludes(&channels, kind.audience.channels.iter().copied()) {
             "in its channels. Change `channels`"
@@ -48,9 +38,7 @@ pub(crate) fn contradiction(
                 let kind = types.get(usize::from(*at))?;
                 let (id, max) = (&kind.id, max_per_order(kind));
                 if !rule.is_for_type(*at) {
-                    return Some(format!(
-                        "`of` needs {id:?} tickets, which `types` leaves out. Remove `types`"
-                    ));
+                    return Some(format!("`of` needs {id:?} tickets, which `types` leaves out. Remove `types`"));
                 } else if usize::from(*count) > max {
                     return Some(format!(
                         "`of` needs {count} {id:?} tickets, but an order can have only {max}. Raise the type's `most`"

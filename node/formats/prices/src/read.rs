@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use onsale_domain::price::{
-    self, CATEGORIES_MAX, FEES_MAX, Limits, List, RULES_MAX, TYPES_MAX, TaxRounding,
-    TaxRoundingLevel, Taxes, Terms, TicketType,
+    self, CATEGORIES_MAX, FEES_MAX, Limits, List, RULES_MAX, TYPES_MAX, TaxRounding, TaxRoundingLevel, Taxes, Terms,
+    TicketType,
 };
 use onsale_units::message;
 use onsale_units::text::Names;
@@ -21,11 +21,7 @@ use super::{BYTES_MAX, Currency, Diagnostic, ParseErrors, fee};
 pub fn read(text: &str, mut reader: Reader<'_>) -> Result<PriceList, ParseErrors> {
     if text.len() > BYTES_MAX {
         let message = format!("a price list can be at most {BYTES_MAX} bytes");
-        return Err(ParseErrors(vec![Diagnostic {
-            line: 1,
-            column: 1,
-            what: message.into(),
-        }]));
+        return Err(ParseErrors(vec![Diagnostic { line: 1, column: 1, what: message.into() }]));
     }
     let (table, errors) = DeTable::parse_recoverable(text);
     for (number, error) in errors.iter().enumerate() {
@@ -76,13 +72,10 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     let floor = floor.unwrap_or(0);
     let (categories, prices) = categories(prices, &scope, reader);
     let fees = fees.into_iter();
-    let fees = fees
-        .filter_map(|value| fee::read(value, &scope, tax_ppm, reader))
-        .collect();
+    let fees = fees.filter_map(|value| fee::read(value, &scope, tax_ppm, reader)).collect();
     let zone = zone.and_then(|value| {
         let zone = Zone::read(&reader.text(value)?);
-        zone.map_err(|reason| reader.error(value.span(), reason))
-            .ok()
+        zone.map_err(|reason| reader.error(value.span(), reason)).ok()
     });
 
     // Read the discount rules into parallel lists, with one element for each rule.
@@ -113,33 +106,17 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
             reader.error(span, message);
         }
         // Both have already been reported at their position in the file.
-        price::TermsError::TooManyRules | price::TermsError::Amount => reader.error(
-            0..0,
-            "there are too many rules, or an amount is out of range",
-        ),
+        price::TermsError::TooManyRules | price::TermsError::Amount => {
+            reader.error(0..0, "there are too many rules, or an amount is out of range")
+        }
     });
     let mut terms = terms.ok()?;
     // If every discount amount is a multiple of the step, use the current ("corrected") arithmetic, which discounts in
     // whole steps. Otherwise keep the arithmetic of release 0.2.
     terms.set_corrected(scope.is_in_steps.get());
-    let list = List {
-        currency: currency.code,
-        decimals: currency.exponent as u8,
-        taxes,
-        types,
-        prices,
-        fees,
-        limits,
-        terms,
-    };
-    Some(PriceList {
-        list,
-        categories,
-        sections,
-        zone,
-        slots,
-        warnings: reader.warnings(),
-    })
+    let list =
+        List { currency: currency.code, decimals: currency.exponent as u8, taxes, types, prices, fees, limits, terms };
+    Some(PriceList { list, categories, sections, zone, slots, warnings: reader.warnings() })
 }
 
 /// Falls back to euros if the currency is invalid, so that the rest of the file is still checked.
@@ -149,18 +126,11 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
         let code = reader.text(value)?;
         let found = Currency::from_code(&code);
         if found.is_none() {
-            reader.error(
-                value.span(),
-                format!("{code:?} is not a valid currency: use an ISO 4217 code like EUR"),
-            );
+            reader.error(value.span(), format!("{code:?} is not a valid currency: use an ISO 4217 code like EUR"));
         }
         found
     });
-    let mut currency = found.unwrap_or(Currency {
-        code: "EUR".into(),
-        exponent: 2,
-        step: 1,
-    });
+    let mut currency = found.unwrap_or(Currency { code: "EUR".into(), exponent: 2, step: 1 });
     // The step is kept in minor units: 0.05 in francs is 5. After an error, 1 lets the checks continue.
     if let Some(value) = fields.get("step") {
         let step = reader.amount(value, &currency).unwrap_or(1);
@@ -174,11 +144,7 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
 
 /// Reads `tax = 19`, or a table with further settings. Returns the settings, and the default rate in millionths.
 fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
-    let mut taxes = Taxes {
-        included: true,
-        per: TaxRoundingLevel::Rate,
-        round: TaxRounding::HalfUp,
-    };
+    let mut taxes = Taxes { included: true, per: TaxRoundingLevel::Rate, round: TaxRounding::HalfUp };
     let Some(value) = value else {
         return (taxes, 0);
     };
@@ -188,21 +154,13 @@ fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
     let Some(mut fields) = reader.table(value) else {
         return (taxes, 0);
     };
-    let rate = fields
-        .require("rate", reader)
-        .and_then(|rate| reader.percent(rate));
+    let rate = fields.require("rate", reader).and_then(|rate| reader.percent(rate));
     if let Some(included) = fields.get("included") {
         taxes.included = reader.flag(included).unwrap_or(true);
     }
-    let per = [
-        ("rate", TaxRoundingLevel::Rate),
-        ("ticket", TaxRoundingLevel::Ticket),
-    ];
+    let per = [("rate", TaxRoundingLevel::Rate), ("ticket", TaxRoundingLevel::Ticket)];
     taxes.per = one_of(fields.get("per"), per, reader).unwrap_or(taxes.per);
-    let round = [
-        ("half_up", TaxRounding::HalfUp),
-        ("down", TaxRounding::Down),
-    ];
+    let round = [("half_up", TaxRounding::HalfUp), ("down", TaxRounding::Down)];
     taxes.round = one_of(fields.get("round"), round, reader).unwrap_or(taxes.round);
     fields.finish(reader);
     (taxes, rate.unwrap_or(0))
@@ -224,11 +182,7 @@ pub(crate) fn one_of<T: Copy, const N: usize>(
 }
 
 /// Returns the elements of an array of tables, and reports an error if there are more than `max`.
-fn tables<'a, 'i>(
-    value: Option<&'a Value<'i>>,
-    max: usize,
-    reader: &mut Reader<'_>,
-) -> Vec<&'a Value<'i>> {
+fn tables<'a, 'i>(value: Option<&'a Value<'i>>, max: usize, reader: &mut Reader<'_>) -> Vec<&'a Value<'i>> {
     let values = value.map_or(Vec::new(), |value| reader.list(value));
     if let Some(first) = values.get(max) {
         reader.error(first.span(), message!("terms.many", max));
@@ -236,11 +190,7 @@ fn tables<'a, 'i>(
     values.into_iter().take(max).collect()
 }
 
-fn ticket_types(
-    fields: &mut Fields<'_, '_>,
-    tax_ppm: u32,
-    reader: &mut Reader<'_>,
-) -> Vec<TicketType> {
+fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'_>) -> Vec<TicketType> {
     let value = fields.require("type", reader);
     let values = tables(value, TYPES_MAX, reader);
     if let (Some(value), []) = (value, &values[..]) {
@@ -254,18 +204,12 @@ fn ticket_types(
         let id = fields.require("id", reader).and_then(|id| reader.id(id));
         let id = id.unwrap_or_default();
         // Callers may send the ID in any case, but a sale folds only ASCII letters.
-        let id = if lowercase_non_ascii(&id) == id {
-            id
-        } else {
-            lowercase_non_ascii(&id).to_ascii_lowercase()
-        };
+        let id = if lowercase_non_ascii(&id) == id { id } else { lowercase_non_ascii(&id).to_ascii_lowercase() };
         if rule::type_index(&id, &types).is_some() {
             reader.error(value.span(), format!("duplicate ticket type ID {id:?}"));
         }
         let tax = fields.get("tax").and_then(|tax| reader.percent(tax));
-        let max = fields
-            .get("most")
-            .and_then(|max| reader.count(max, 1..1_001));
+        let max = fields.get("most").and_then(|max| reader.count(max, 1..1_001));
         let names = names(fields.get("name"), &id, reader);
         let (from_ms, until_ms) = reader.period(&mut fields);
         types.push(TicketType {
@@ -291,17 +235,13 @@ fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(S
         let name = reader.text(value).unwrap_or_default();
         return vec![(String::new(), name)];
     }
-    let names = reader
-        .table(value)
-        .map_or(Vec::new(), |fields| fields.entries());
+    let names = reader.table(value).map_or(Vec::new(), |fields| fields.entries());
     if names.is_empty() {
         let message = "the table is empty: add a name like { en = \"Adult\" }, or remove the key";
         reader.warn(value.span(), message);
     }
     let names = names.into_iter();
-    names
-        .filter_map(|(language, _, name)| Some((language.to_owned(), reader.text(name)?)))
-        .collect()
+    names.filter_map(|(language, _, name)| Some((language.to_owned(), reader.text(name)?))).collect()
 }
 
 /// Reads `[prices]`. Returns the category names, and the prices by category and ticket type.
@@ -338,13 +278,9 @@ fn by_type(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec
         return vec![price; types.len()];
     }
     let mut prices = vec![None; types.len()];
-    let entries = reader
-        .table(value)
-        .map_or(Vec::new(), |fields| fields.entries());
+    let entries = reader.table(value).map_or(Vec::new(), |fields| fields.entries());
     for (id, span, value) in entries {
-        let price = scope
-            .find_type(id)
-            .and_then(|at| prices.get_mut(usize::from(at)));
+        let price = scope.find_type(id).and_then(|at| prices.get_mut(usize::from(at)));
         match price {
             Some(price) => {
                 if price.is_some() {

@@ -13,23 +13,15 @@ pub fn redact(source: &str) -> String {
     if !has_codes && !source.contains('#') {
         return source.to_owned();
     }
-    let rest = table
-        .and_then(|table| toml::to_string(&table).ok())
-        .unwrap_or_default();
-    format!(
-        "# Codes and comments are hidden from your role. This copy cannot be uploaded.\n{MARKER}\n\n{rest}"
-    )
+    let rest = table.and_then(|table| toml::to_string(&table).ok()).unwrap_or_default();
+    format!("# Codes and comments are hidden from your role. This copy cannot be uploaded.\n{MARKER}\n\n{rest}")
 }
 
 pub fn is_redacted(source: &str) -> bool {
     let quoted = format!("\"{HIDDEN}\"");
-    let is_placeholder = |line: &str| {
-        line.split_once('=')
-            .is_some_and(|(key, value)| is_code(key) && value.trim() == quoted)
-    };
-    source
-        .lines()
-        .any(|line| line.trim() == MARKER || is_placeholder(line))
+    let is_placeholder =
+        |line: &str| line.split_once('=').is_some_and(|(key, value)| is_code(key) && value.trim() == quoted);
+    source.lines().any(|line| line.trim() == MARKER || is_placeholder(line))
 }
 
 fn is_code(key: &str) -> bool {
@@ -84,9 +76,7 @@ mod tests {
 
     #[test]
     fn copy_is_recognised_without_its_marker() {
-        assert!(is_redacted(
-            &redact("rule = { codes = 'A' }").replace(MARKER, "")
-        ));
+        assert!(is_redacted(&redact("rule = { codes = 'A' }").replace(MARKER, "")));
     }
 
     #[test]

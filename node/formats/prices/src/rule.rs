@@ -36,11 +36,7 @@ pub struct Scope<'a> {
 impl Scope<'_> {
     /// Reads the price floor or a rule's amount. The corrected calculation discounts in whole steps, so any other
     /// amount switches the list to the calculation of release 0.2, which applies it exactly.
-    pub(crate) fn discount_amount(
-        &self,
-        value: &Value<'_>,
-        reader: &mut Reader<'_>,
-    ) -> Option<i64> {
+    pub(crate) fn discount_amount(&self, value: &Value<'_>, reader: &mut Reader<'_>) -> Option<i64> {
         let amount = reader.amount(value, self.currency)?;
         let effect = "The whole list therefore calculates as onsale 0.2 did: for example, a bundle applies once in \
                       an order, and free tickets pay fees. To avoid this, round the amount or lower `step`";
@@ -65,11 +61,7 @@ pub struct ParsedRule {
 }
 
 /// Parses one rule. An invalid field is reported and replaced by a placeholder, so that all errors are found at once.
-pub fn read(
-    value: &Value<'_>,
-    scope: &mut Scope<'_>,
-    reader: &mut Reader<'_>,
-) -> Option<ParsedRule> {
+pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -> Option<ParsedRule> {
     let mut fields = reader.table(value)?;
     let errors = reader.error_count();
     let id = fields.require("id", reader).and_then(|id| reader.id(id));
@@ -96,9 +88,7 @@ pub fn read(
         from_ms,
         until_ms,
         min_count: count(fields.get("min_count"), reader),
-        min_total: (fields.get("min_total"))
-            .and_then(|total| reader.amount(total, scope.currency))
-            .unwrap_or(0),
+        min_total: (fields.get("min_total")).and_then(|total| reader.amount(total, scope.currency)).unwrap_or(0),
         best_of: fields.get("best_of").and_then(|name| {
             let name = reader.text(name)?;
             let at = scope.best_of.iter().position(|it| *it == name);
@@ -109,10 +99,7 @@ pub fn read(
             u8::try_from(at).ok()
         }),
         // Whether the rest of the budget is granted when it no longer covers a full discount.
-        gives_rest: fields
-            .get("give_rest")
-            .and_then(|flag| reader.flag(flag))
-            .unwrap_or(false),
+        gives_rest: fields.get("give_rest").and_then(|flag| reader.flag(flag)).unwrap_or(false),
     };
     let budget = fields.get("budget");
     let uses = fields.get("uses");
@@ -150,20 +137,13 @@ fn kind(fields: &mut Fields<'_, '_>, scope: &Scope<'_>, reader: &mut Reader<'_>)
     let value = fields.require("kind", reader)?;
     let name = reader.text(value)?.to_ascii_lowercase();
     let money = |value: Option<&Value<'_>>, reader: &mut Reader<'_>| {
-        value
-            .and_then(|value| scope.discount_amount(value, reader))
-            .unwrap_or(0)
+        value.and_then(|value| scope.discount_amount(value, reader)).unwrap_or(0)
     };
     Some(match name.as_str() {
-        "percent" => Kind::Percent {
-            off_ppm: fields
-                .require("off", reader)
-                .and_then(|off| reader.percent(off))
-                .unwrap_or(0),
-        },
-        "amount" => Kind::Amount {
-            off: money(fields.require("off", reader), reader),
-        },
+        "percent" => {
+            Kind::Percent { off_ppm: fields.require("off", reader).and_then(|off| reader.percent(off)).unwrap_or(0) }
+        }
+        "amount" => Kind::Amount { off: money(fields.require("off", reader), reader) },
         "cheapest" => Kind::Cheapest {
             group: count(fields.require("group", reader), reader),
             take: match fields.get("take") {
@@ -182,14 +162,10 @@ fn kind(fields: &mut Fields<'_, '_>, scope: &Scope<'_>, reader: &mut Reader<'_>)
             price: money(fields.require("price", reader), reader),
         },
         "bundle" => Kind::Bundle {
-            of: fields
-                .require("of", reader)
-                .map_or(Vec::new(), |value| bundle(value, scope, reader)),
+            of: fields.require("of", reader).map_or(Vec::new(), |value| bundle(value, scope, reader)),
             price: money(fields.require("price", reader), reader),
         },
-        "set" => Kind::Set {
-            price: money(fields.require("price", reader), reader),
-        },
+        "set" => Kind::Set { price: money(fields.require("price", reader), reader) },
         _ => {
             let message = format!(
                 "unknown rule kind {name:?}, expected one of: percent, amount, cheapest, \
@@ -230,12 +206,8 @@ fn count(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> u16 {
 
 /// Reads the ticket types of a rule or fee, sorted.
 pub fn types(value: Option<&Value<'_>>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec<u16> {
-    let ids = value.map_or(Vec::new(), |value| {
-        reader.non_empty(value, "to include every ticket type")
-    });
-    let types = ids
-        .into_iter()
-        .filter_map(|id| ticket_type(id, scope, reader));
+    let ids = value.map_or(Vec::new(), |value| reader.non_empty(value, "to include every ticket type"));
+    let types = ids.into_iter().filter_map(|id| ticket_type(id, scope, reader));
     types.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
@@ -250,9 +222,7 @@ fn ticket_type(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) ->
 
 pub fn type_index(id: &str, types: &[TicketType]) -> Option<u16> {
     let id = lowercase_non_ascii(id.trim());
-    let at = types
-        .iter()
-        .position(|it| it.id.eq_ignore_ascii_case(&id))?;
+    let at = types.iter().position(|it| it.id.eq_ignore_ascii_case(&id))?;
     u16::try_from(at).ok()
 }
 
@@ -264,24 +234,22 @@ pub(crate) fn unknown_type(id: &str, types: &[TicketType]) -> String {
 /// Reads the channels, member classes and promo codes to which a rule or ticket type is restricted.
 pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audience {
     Audience {
-        uses_per_code: fields
-            .get("uses_per_code")
-            .and_then(|uses| match uses.get_ref().as_str() {
-                Some(word) if word.eq_ignore_ascii_case("unlimited") => {
-                    Some(onsale_domain::promo_codes::UNLIMITED)
-                }
-                _ => reader.count(uses, LIMIT_RANGE),
-            }),
-        channels: channels(fields.get("channels"), reader),
-        members: fields.get("members").map_or(Vec::new(), |names| {
-            ids(names, "to allow every buyer", reader)
+        uses_per_code: fields.get("uses_per_code").and_then(|uses| match uses.get_ref().as_str() {
+            Some(word) if word.eq_ignore_ascii_case("unlimited") => Some(onsale_domain::promo_codes::UNLIMITED),
+            _ => reader.count(uses, LIMIT_RANGE),
         }),
+        channels: channels(fields.get("channels"), reader),
+        members: fields.get("members").map_or(Vec::new(), |names| ids(names, "to allow every buyer", reader)),
         codes: {
             let codes = fields.get("codes");
-            let mut codes = codes.map_or(Vec::new(), |codes| ids(codes, "if no promo code is needed. To add codes later, replace it with `uses_per_code = 1`", reader));
-            codes
-                .iter_mut()
-                .for_each(|code| code.make_ascii_uppercase());
+            let mut codes = codes.map_or(Vec::new(), |codes| {
+                ids(
+                    codes,
+                    "if no promo code is needed. To add codes later, replace it with `uses_per_code = 1`",
+                    reader,
+                )
+            });
+            codes.iter_mut().for_each(|code| code.make_ascii_uppercase());
             codes.sort();
             codes.dedup();
             codes
@@ -300,8 +268,5 @@ pub fn channels(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> Vec<u16> 
     let values = value.map_or(Vec::new(), |value| reader.non_empty(value, otherwise));
     let channels = (values.into_iter()).filter_map(|value| reader.count(value, 0..65_536));
     let mut unique = BTreeSet::new();
-    channels
-        .map(|channel| channel as u16)
-        .filter(|channel| unique.insert(*channel))
-        .collect()
+    channels.map(|channel| channel as u16).filter(|channel| unique.insert(*channel)).collect()
 }

@@ -33,8 +33,7 @@ impl Zone {
             Some(offset) => Some(TimeZone::fixed(offset)),
             None => TimeZoneDatabase::bundled().get(text).ok(),
         };
-        let error =
-            || format!("{text:?} is not a valid time zone: write it like Europe/Berlin or +02:00");
+        let error = || format!("{text:?} is not a valid time zone: write it like Europe/Berlin or +02:00");
         zone.map(Zone).ok_or_else(error)
     }
 
@@ -54,12 +53,9 @@ fn weekday_and_minute(local: DateTime) -> (u8, u16) {
 impl fmt::Display for Slot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let days = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"].into_iter();
-        let days = days
-            .zip(0_u8..)
-            .filter(|(_, at)| self.weekdays >> at & 1 == 1);
+        let days = days.zip(0_u8..).filter(|(_, at)| self.weekdays >> at & 1 == 1);
         let days: Vec<&str> = days.map(|(day, _)| day).collect();
-        let [from, until] =
-            [self.from_min, self.until_min].map(|at| format!("{:02}:{:02}", at / 60, at % 60));
+        let [from, until] = [self.from_min, self.until_min].map(|at| format!("{:02}:{:02}", at / 60, at % 60));
         write!(f, "{} from {from} until {until}", days.join(", "))
     }
 }
@@ -93,9 +89,7 @@ fn minute_of_day(text: &str) -> Option<u16> {
         Some(short) if short.contains(':') => short,
         _ => text,
     };
-    let (hours, minutes) = text
-        .split_once(':')
-        .filter(|(hours, _)| !hours.is_empty())?;
+    let (hours, minutes) = text.split_once(':').filter(|(hours, _)| !hours.is_empty())?;
     let minute = two_digits(&format!("{hours:0>2}"), 25)? * 60 + two_digits(minutes, 60)?;
     (minute <= DAY_MINUTES).then_some(minute)
 }
@@ -123,10 +117,7 @@ impl Slot {
             minute_of_day(&text).unwrap_or_else(|| {
                 // The text is empty only if `reader.text` has already reported an error.
                 if !text.is_empty() {
-                    reader.error(
-                        value.span(),
-                        format!("{text:?} is not a valid time of day: write it like 14:00"),
-                    );
+                    reader.error(value.span(), format!("{text:?} is not a valid time of day: write it like 14:00"));
                 }
                 fallback
             })
@@ -141,11 +132,7 @@ impl Slot {
             reader.warn(value.span(), message);
         }
         fields.finish(reader);
-        Some(Slot {
-            weekdays,
-            from_min,
-            until_min,
-        })
+        Some(Slot { weekdays, from_min, until_min })
     }
 
     pub fn contains(&self, unix_ms: i64, zone: &Zone) -> bool {
@@ -186,16 +173,7 @@ mod tests {
             // Thursday, the first of January 2026, at noon.
             assert_eq!(zone.local(1_767_268_800_000), Some(expected), "{text}");
         }
-        for text in [
-            "",
-            "Berlin",
-            "+2",
-            "+25:00",
-            "++02",
-            "+02:60",
-            "+é1",
-            "Europe/Bärlin",
-        ] {
+        for text in ["", "Berlin", "+2", "+25:00", "++02", "+02:60", "+é1", "Europe/Bärlin"] {
             assert!(Zone::read(text).is_err(), "{text}");
         }
         let times = ["14:00", "14:00:00", "00:00", "24:00", "9:30"].map(minute_of_day);
@@ -207,20 +185,13 @@ mod tests {
 
     #[test]
     fn overnight_slot_belongs_to_its_first_day() {
-        let friday_night = Slot {
-            weekdays: 1 << 4,
-            from_min: 22 * 60,
-            until_min: 2 * 60,
-        };
+        let friday_night = Slot { weekdays: 1 << 4, from_min: 22 * 60, until_min: 2 * 60 };
         let utc = Zone::read("UTC").unwrap();
         // Friday, the second of January 2026.
         let friday = 1_767_312_000_000;
         let starts = |hours: i64| friday_night.contains(friday + hours * 3_600_000, &utc);
         // Hours count from Friday 00:00. Hour 1 belongs to Thursday night, 25 is Saturday 01:00, 26 is the exclusive
         // end, and 46 is Saturday 22:00.
-        assert_eq!(
-            [1, 21, 22, 25, 26, 46].map(starts),
-            [false, false, true, true, false, false]
-        );
+        assert_eq!([1, 21, 22, 25, 26, 46].map(starts), [false, false, true, true, false, false]);
     }
 }

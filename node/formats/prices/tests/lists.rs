@@ -27,23 +27,13 @@ const EARLY: u64 = 20_830_101;
 type Ticket = (&'static str, Option<&'static str>);
 
 fn order(tickets: &[Ticket]) -> QuoteRequest<'static> {
-    let tickets = tickets.iter().map(|(category, kind)| TicketRequest {
-        category,
-        kind: *kind,
-        section: None,
-    });
-    QuoteRequest {
-        tickets: tickets.collect(),
-        ..QuoteRequest::default()
-    }
+    let tickets = tickets.iter().map(|(category, kind)| TicketRequest { category, kind: *kind, section: None });
+    QuoteRequest { tickets: tickets.collect(), ..QuoteRequest::default() }
 }
 
 fn buy(tickets: &[Ticket], now_ms: u64, codes: &[&str]) -> Quote {
-    let request = QuoteRequest {
-        now_ms,
-        codes: codes.iter().map(|code| (*code).to_owned()).collect(),
-        ..order(tickets)
-    };
+    let request =
+        QuoteRequest { now_ms, codes: codes.iter().map(|code| (*code).to_owned()).collect(), ..order(tickets) };
     read(THEATRE).quote(&request).expect("has a price")
 }
 
@@ -55,16 +45,10 @@ fn sample_list_applies_fees_taxes_and_discounts() {
     // The total includes 7% tax on 93.00 of tickets, and 19% on 4.00 of fees.
     assert_eq!(two.tax, 608 + 64);
     let skipped: Vec<&str> = two.skipped.iter().map(|skipped| &*skipped.rule).collect();
-    assert_eq!(
-        skipped,
-        ["early-bird", "matinee", "family", "groups", "friends"]
-    );
+    assert_eq!(skipped, ["early-bird", "matinee", "family", "groups", "friends"]);
 
     let early = buy(&[("Balcony", None)], EARLY, &["friends"]);
-    let off = [
-        ("early-bird".to_owned(), 517),
-        ("friends".to_owned(), 1_000),
-    ];
+    let off = [("early-bird".to_owned(), 517), ("friends".to_owned(), 1_000)];
     assert_eq!(early.tickets[0].off, off);
     assert_eq!(early.total, 3_450 - 517 - 1_000 + 200);
 
@@ -82,9 +66,7 @@ fn invalid_orders_are_rejected_with_a_reason() {
         request.now_ms = LATE;
         list.quote(&request).unwrap_err().to_string()
     };
-    assert!(
-        error(&[("Pit", None)]).contains("expected one of: Stalls front, Stalls, Boxes, Balcony")
-    );
+    assert!(error(&[("Pit", None)]).contains("expected one of: Stalls front, Stalls, Boxes, Balcony"));
     assert!(error(&[("Stalls", Some("senior"))]).contains("expected one of: adult, child, press"));
     assert!(error(&[("Stalls", Some("press"))]).contains("codes"));
     assert!(error(&[("Balcony", Some("press"))]).contains("not sold in Balcony"));
@@ -116,26 +98,19 @@ fn every_error_is_reported_with_its_position() {
         ("line 2, column 7: ", "not a percentage"),
         ("line 5, column 1: ", "unknown key \"prise\""),
         ("line 7, column 10: ", "thousands or decimals"),
-        (
-            "line 8, column 11: ",
-            "unknown ticket type \"adlt\", expected one of: adult",
-        ),
+        ("line 8, column 11: ", "unknown ticket type \"adlt\", expected one of: adult"),
         ("line 9, column 1: ", "off is missing"),
         ("line 12, column 9: ", "needs a UTC offset"),
     ];
     assert_eq!(lines.len(), expected.len(), "{errors}");
     for (line, (position, message)) in lines.iter().zip(expected) {
-        assert!(
-            line.starts_with(position) && line.contains(message),
-            "{line}, not {position}{message}"
-        );
+        assert!(line.starts_with(position) && line.contains(message), "{line}, not {position}{message}");
     }
 }
 
 #[test]
 fn totals_saturate_and_long_error_lists_are_truncated() {
-    let expensive =
-        "currency = \"JPY\"\ntype = { id = \"x\" }\nprices = { A = 1000000000000000 }\n";
+    let expensive = "currency = \"JPY\"\ntype = { id = \"x\" }\nprices = { A = 1000000000000000 }\n";
     let fees = "[[fee]]\nname = \"f\"\namount = 1000000000000000\n".repeat(20);
     let list = read(&format!("{expensive}{fees}"));
     let request = order(&[("A", None); 1_000]);
@@ -165,32 +140,20 @@ fn malformed_or_oversized_lists_are_rejected() {
 #[test]
 fn price_change_preserves_the_rest_of_the_source() {
     let list = read(THEATRE);
-    let stalls = |from, to| Change {
-        category: "STALLS",
-        from,
-        to,
-    };
+    let stalls = |from, to| Change { category: "STALLS", from, to };
     let changed = list.change(THEATRE, &[stalls(6_200, 6_500)]).unwrap();
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
     let (before, after) = (lines(THEATRE), lines(&changed));
     let diff = before.iter().zip(&after).filter(|(a, b)| a != b);
     let diff: Vec<&str> = diff.map(|(_, line)| line.as_str()).collect();
-    assert_eq!(
-        diff,
-        ["Stalls = { adult = \"65.00\", child = \"32.50\", press = \"0.00\" }"]
-    );
+    assert_eq!(diff, ["Stalls = { adult = \"65.00\", child = \"32.50\", press = \"0.00\" }"]);
     let next = read(&changed);
     assert_eq!(next.change(&changed, &[stalls(6_200, 6_500)]), Ok(changed));
 
     let stale = list.change(THEATRE, &[stalls(6_000, 6_500)]);
     assert!(stale.unwrap_err().0.contains("costs 62.00"));
-    let yen =
-        "currency = \"JPY\"\nstep = 100\ntype = { id = \"x\" }\nprices = { A = 1000, B = 500 }\n";
-    let change = Change {
-        category: "A",
-        from: 1_000,
-        to: 1_300,
-    };
+    let yen = "currency = \"JPY\"\nstep = 100\ntype = { id = \"x\" }\nprices = { A = 1000, B = 500 }\n";
+    let change = Change { category: "A", from: 1_000, to: 1_300 };
     let changed = read(yen).change(yen, &[change]).unwrap();
     assert!(changed.contains("{ A = \"1300\", B = 500 }"), "{changed}");
 }
@@ -200,10 +163,7 @@ fn codes_and_types_ignore_case_beyond_ascii() {
     let text = "currency = \"EUR\"\nprices = { Parkett = 50 }\n[[type]]\nid = \"Schüler\"\n[[type]]\nid = \"ÜBER 60\"\n\
                 [[rule]]\nid = \"Frühbucher\"\nkind = \"percent\"\noff = 10\ncodes = \"Frühling\"\n";
     let list = read(text);
-    let request = |kind, code: &str| QuoteRequest {
-        codes: vec![code.to_owned()],
-        ..order(&[("PARKETT", Some(kind))])
-    };
+    let request = |kind, code: &str| QuoteRequest { codes: vec![code.to_owned()], ..order(&[("PARKETT", Some(kind))]) };
     for (kind, code) in [("SCHÜLER", "FRÜHLING"), ("über 60", "frühling")] {
         assert_eq!(list.quote(&request(kind, code)).unwrap().total, 4_500);
     }
@@ -249,17 +209,12 @@ fn slot_uses_local_time() {
 fn matinee_on_a_dst_change_matches_the_reference_case() {
     let cases = include_str!("../../../../actors/domain/tests/prices/cases.json");
     let cases: Vec<serde_json::Value> = serde_json::from_str(cases).expect("is JSON");
-    let with_slots = cases
-        .iter()
-        .filter(|case| !case["rules"][0]["slot"].is_null());
+    let with_slots = cases.iter().filter(|case| !case["rules"][0]["slot"].is_null());
     let mut count = 0;
     for case in with_slots {
         let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();
         let slot = &case["rules"][0]["slot"];
-        let slot = format!(
-            "{{ weekdays = {}, from = {}, until = {} }}",
-            slot["weekdays"], slot["from"], slot["until"]
-        );
+        let slot = format!("{{ weekdays = {}, from = {}, until = {} }}", slot["weekdays"], slot["from"], slot["until"]);
         let total = with_slot(&text(&case["zone"]), &slot, &text(&case["starts"]));
         assert_eq!(total, case["expect"]["total"], "{}", case["id"]);
         count += 1;
@@ -285,11 +240,7 @@ fn invalid_condition_is_reported_with_its_position() {
         ("weekdays = []", 21, "1 is Monday"),
         ("from = \"2 pm\"", 17, "not a valid time of day"),
         ("from = \"00:00\", until = \"00:00\"", 8, "must differ"),
-        (
-            "till = \"17:00\"",
-            10,
-            "expected one of: weekdays, from, until",
-        ),
+        ("till = \"17:00\"", 10, "expected one of: weekdays, from, until"),
     ] {
         check(berlin, &format!("slot = {{ {slot} }}"), 9, column, message);
     }
@@ -307,11 +258,7 @@ fn invalid_condition_is_reported_with_its_position() {
 fn section_names_resolve_against_the_event() {
     let rule = "[[rule]]\nid = \"r\"\nkind = \"percent\"\noff = 20\nsections = [\"Gallery\", \"stalls \"]\n";
     let list = read(&format!("{SMALL}{rule}"));
-    let event = |sections| Event {
-        categories: &["A"],
-        sections,
-        starts_at_ms: None,
-    };
+    let event = |sections| Event { categories: &["A"], sections, starts_at_ms: None };
     let hall = event(&["STALLS", "Balcony", "Gallery", "Stalls"]);
     let (resolved, unmatched) = list.for_event(&hall, &[None, None, None, None]);
     assert_eq!(resolved.terms.rules()[0].sections, [0, 2, 3]);

@@ -2,9 +2,7 @@
 //! orders. A list with both properties is called *fair* here.
 
 use onsale_domain::ids::ChannelId;
-use onsale_domain::price::{
-    Basket, List, PriceLocation, PurchaseOptions, Scratch, ShortString, TicketChoice,
-};
+use onsale_domain::price::{Basket, List, PriceLocation, PurchaseOptions, Scratch, ShortString, TicketChoice};
 use onsale_prices::PriceList;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -26,11 +24,7 @@ fn pick<T: Copy>(rng: &mut StdRng, values: &[T]) -> T {
 fn bundle(rng: &mut StdRng) -> String {
     let (adults, children): (u32, u32) = (rng.random_range(1..4), rng.random_range(0..3));
     let price = (adults + children) * rng.random_range(10..50);
-    let children = if children > 0 {
-        format!(", child = {children}")
-    } else {
-        String::new()
-    };
+    let children = if children > 0 { format!(", child = {children}") } else { String::new() };
     let babies = pick(rng, &["", "", "", ", baby = 1"]);
     format!("kind = 'bundle', of = {{ adult = {adults}{children}{babies} }}, price = {price}")
 }
@@ -51,32 +45,19 @@ fn group_rule(rng: &mut StdRng) -> String {
 
 /// Prices a basket, and asserts that each ticket respects the list price, the rounding step and the floor.
 fn total(list: &List, tickets: &[Ticket]) -> i64 {
-    let choice = |(_, kind): &Ticket| TicketChoice {
-        kind: ShortString::new(kind).unwrap(),
-        count: 1,
-    };
-    let spot = |&(category, _): &Ticket| PriceLocation {
-        category,
-        section: Some(u16::from(category == 1)),
-    };
+    let choice = |(_, kind): &Ticket| TicketChoice { kind: ShortString::new(kind).unwrap(), count: 1 };
+    let spot = |&(category, _): &Ticket| PriceLocation { category, section: Some(u16::from(category == 1)) };
     let basket = Basket {
         now_ms: 1,
         channel: ChannelId(0),
-        options: &PurchaseOptions {
-            tickets: tickets.iter().map(choice).collect(),
-            ..PurchaseOptions::default()
-        },
+        options: &PurchaseOptions { tickets: tickets.iter().map(choice).collect(), ..PurchaseOptions::default() },
         spots: &tickets.iter().map(spot).collect::<Vec<_>>(),
         fares: &[],
         add_ons: &[],
         stock: &[],
     };
-    let price = list
-        .price(&basket, &mut Scratch::default(), |_| {})
-        .unwrap();
-    for ((paid, listed), (category, _)) in
-        price.tickets.iter().zip(price.list_prices()).zip(tickets)
-    {
+    let price = list.price(&basket, &mut Scratch::default(), |_| {}).unwrap();
+    for ((paid, listed), (category, _)) in price.tickets.iter().zip(price.list_prices()).zip(tickets) {
         assert_eq!(Some(listed), list.list_price(*category, paid.kind));
         assert_eq!(paid.price % list.terms.step(), 0);
         assert!(paid.price >= listed.min(list.terms.floor()));
@@ -103,9 +84,7 @@ fn assert_fair(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> 
         let list = PriceList::read(&text, |_| None).unwrap().list;
         let [left, right] = [(); 2].map(|()| {
             let tickets = 0..rng.random_range(1..=size);
-            tickets
-                .map(|_| (rng.random_range(0..=FREE), pick(rng, &TYPES)))
-                .collect::<Vec<_>>()
+            tickets.map(|_| (rng.random_range(0..=FREE), pick(rng, &TYPES))).collect::<Vec<_>>()
         });
         // Merge three kinds of pairs: an order and a free ticket, the two baskets, and a large and a small part.
         let both = [&left[..], &right].concat();
@@ -134,9 +113,7 @@ fn one_rule_is_fair_to_orders_of_any_size() {
 
 /// Generates up to four group offers, and sometimes a general discount. Some of them may share a `best_of` group.
 fn mix(rng: &mut StdRng) -> Vec<String> {
-    let mut rules: Vec<_> = (0..rng.random_range(1..5))
-        .map(|_| group_rule(rng))
-        .collect();
+    let mut rules: Vec<_> = (0..rng.random_range(1..5)).map(|_| group_rule(rng)).collect();
     if rng.random_bool(0.4) {
         let at = rng.random_range(0..=rules.len());
         rules.insert(at, "kind = 'percent', off = 15".into());

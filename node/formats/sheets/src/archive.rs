@@ -33,11 +33,7 @@ impl<'a> Archive<'a> {
     pub fn open(file: &'a [u8]) -> io::Result<Self> {
         let zip = ZipArchive::new(Cursor::new(file)).map_err(damaged)?;
         let parts = (0..zip.len()).filter_map(|at| Some((part_key(zip.name_for_index(at)?), at)));
-        Ok(Archive {
-            parts: parts.collect(),
-            zip,
-            bytes_left: UNPACKED_BYTES_MAX,
-        })
+        Ok(Archive { parts: parts.collect(), zip, bytes_left: UNPACKED_BYTES_MAX })
     }
 
     pub fn has(&self, path: &str) -> bool {
@@ -45,19 +41,14 @@ impl<'a> Archive<'a> {
     }
 
     /// Visits the tags of one part by their local names. A missing part has none.
-    pub fn walk(
-        &mut self,
-        path: &str,
-        mut visit: impl FnMut(&str, Tag<'_>) -> io::Result<()>,
-    ) -> io::Result<()> {
+    pub fn walk(&mut self, path: &str, mut visit: impl FnMut(&str, Tag<'_>) -> io::Result<()>) -> io::Result<()> {
         let Some(&index) = self.parts.get(&part_key(path)) else {
             return Ok(());
         };
         let part = self.zip.by_index(index).map_err(damaged)?;
         let size = part.size();
         let left = self.bytes_left.checked_sub(size);
-        self.bytes_left = left
-            .ok_or_else(|| too_large(&format!("{} MiB when unpacked", UNPACKED_BYTES_MAX >> 20)))?;
+        self.bytes_left = left.ok_or_else(|| too_large(&format!("{} MiB when unpacked", UNPACKED_BYTES_MAX >> 20)))?;
         // The archive may understate the size. One more byte lets an intact part reach its checksum.
         let mut reader = quick_xml::Reader::from_reader(BufReader::new(part.take(size + 1)));
         reader.config_mut().expand_empty_elements = true;
@@ -118,10 +109,7 @@ pub(crate) fn part_key(path: &str) -> String {
 /// Returns the attribute with this local name, or an empty string.
 pub(crate) fn attribute(tag: &BytesStart<'_>, name: &str) -> String {
     let mut all = tag.attributes();
-    let found = all
-        .with_checks(false)
-        .map_while(Result::ok)
-        .find(|it| it.key.local_name().into_inner() == name);
+    let found = all.with_checks(false).map_while(Result::ok).find(|it| it.key.local_name().into_inner() == name);
     found.map_or_else(String::new, |it| unescape(&it.value))
 }
 

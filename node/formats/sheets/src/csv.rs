@@ -9,21 +9,14 @@ use crate::encoding::{self, Choice, Encoding};
 use crate::{Cell, Sheet, check_cell_count, trimmed, unsupported};
 
 pub(crate) fn read(file: &[u8], named: Option<&'static Encoding>) -> io::Result<Sheet> {
-    let Choice {
-        encoding,
-        is_guessed,
-    } = encoding::choose(file, true, named)?;
+    let Choice { encoding, is_guessed } = encoding::choose(file, true, named)?;
     let (text, _, is_malformed) = encoding.decode(file);
     if text.contains('\0') {
         return Err(encoding::not_text());
     }
     if is_malformed {
         let line = first_line_with(&text, char::REPLACEMENT_CHARACTER);
-        return Err(io::Error::other(onsale_units::message!(
-            "import.undecodable",
-            line,
-            encoding.name()
-        )));
+        return Err(io::Error::other(onsale_units::message!("import.undecodable", line, encoding.name())));
     }
     if text.trim_start().starts_with(['<', '{', '[']) {
         return Err(unsupported("HTML, XML or JSON"));
@@ -46,23 +39,13 @@ pub(crate) fn read(file: &[u8], named: Option<&'static Encoding>) -> io::Result<
             // The text ends with a newline, so a field is unfinished at the end only if a quote was never closed.
             _ if written == 0 => break,
             _ => {
-                return Err(io::Error::other(onsale_units::message!(
-                    "import.quote",
-                    line
-                )));
+                return Err(io::Error::other(onsale_units::message!("import.quote", line)));
             }
         };
         column += 1;
         let text = trimmed(&String::from_utf8_lossy(&field[..written]));
         if !text.is_empty() {
-            cells.push(Cell {
-                row: 0,
-                row_width: 0,
-                column,
-                text,
-                is_exact: true,
-                is_date: false,
-            });
+            cells.push(Cell { row: 0, row_width: 0, column, text, is_exact: true, is_date: false });
             check_cell_count(cells.len())?;
         }
         if record_end {
@@ -74,21 +57,13 @@ pub(crate) fn read(file: &[u8], named: Option<&'static Encoding>) -> io::Result<
             (column, row_start) = (0, cells.len());
         }
     }
-    Ok(Sheet {
-        name: String::new(),
-        cells,
-        guessed_encoding: is_guessed.then(|| encoding.name()),
-    })
+    Ok(Sheet { name: String::new(), cells, guessed_encoding: is_guessed.then(|| encoding.name()) })
 }
 
 /// Returns the delimiter that most of the first lines have outside quotes. Commas lose a tie, as they occur in names.
 fn delimiter(text: &str) -> u8 {
     let lines_with = |delimiter: &u8| {
-        let has_unquoted = |line: &&str| {
-            line.split('"')
-                .step_by(2)
-                .any(|part| part.as_bytes().contains(delimiter))
-        };
+        let has_unquoted = |line: &&str| line.split('"').step_by(2).any(|part| part.as_bytes().contains(delimiter));
         text.lines().take(100).filter(has_unquoted).count()
     };
     let best = b"|,;\t".iter().copied().max_by_key(lines_with);

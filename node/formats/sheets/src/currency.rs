@@ -6,10 +6,7 @@ const FORMAT_BYTES_MAX: usize = 255;
 
 /// Returns `CZK` for `#,##0.00 [$CZK]`, and `€` for `_-* 0.00\ "€"_-`.
 pub(crate) fn of_format(format: &str) -> Option<String> {
-    let positive = format
-        .split(';')
-        .next()
-        .filter(|it| it.len() <= FORMAT_BYTES_MAX)?;
+    let positive = format.split(';').next().filter(|it| it.len() <= FORMAT_BYTES_MAX)?;
     let (mut characters, mut shown) = (positive.chars(), String::new());
     while let Some(character) = characters.next() {
         match character {

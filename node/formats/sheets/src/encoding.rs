@@ -23,21 +23,14 @@ pub struct Choice {
 ///
 /// A guess other than Windows-1252 or GB18030 is refused, because it is often wrong for a short file.
 pub fn choose(head: &[u8], is_whole: bool, named: Option<&'static Encoding>) -> io::Result<Choice> {
-    let choice = |encoding, is_guessed| {
-        Ok(Choice {
-            encoding,
-            is_guessed,
-        })
-    };
+    let choice = |encoding, is_guessed| Ok(Choice { encoding, is_guessed });
     if let Some((encoding, _)) = Encoding::for_bom(head) {
         return choice(encoding, false);
     }
     if head.iter().take(64).any(|byte| *byte == 0) {
         return Err(not_text());
     }
-    let end = head
-        .len()
-        .min(Encoding::ascii_valid_up_to(head) + SAMPLE_BYTES);
+    let end = head.len().min(Encoding::ascii_valid_up_to(head) + SAMPLE_BYTES);
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(&head[..end], is_whole && end == head.len());
     let guess = detector.guess(Some(DOMAIN_HINT), Utf8Detection::Allow);
@@ -47,10 +40,7 @@ pub fn choose(head: &[u8], is_whole: bool, named: Option<&'static Encoding>) -> 
         None if guess == WINDOWS_1252 => choice(WINDOWS_1252, true),
         // The detector calls GB18030 by the name of its subset.
         None if guess == GBK => choice(GB18030, true),
-        None => Err(io::Error::other(message!(
-            "import.unknown_encoding",
-            guess.name()
-        ))),
+        None => Err(io::Error::other(message!("import.unknown_encoding", guess.name()))),
     }
 }
 
@@ -67,10 +57,7 @@ mod tests {
 
     /// Returns the last cell and the encoding that was guessed, or the error.
     fn read(file: &[u8], encoding: Option<&'static Encoding>) -> String {
-        let options = Options {
-            encoding,
-            ..Options::default()
-        };
+        let options = Options { encoding, ..Options::default() };
         match Table::read(file, &[], &options) {
             Ok(Table { sheet, .. }) => {
                 let last = &sheet.cells.last().unwrap().text;
@@ -82,17 +69,8 @@ mod tests {
 
     #[test]
     fn one_western_name_is_read_as_windows_1252() {
-        for name in [
-            "Café",
-            "Müller",
-            "Hélène",
-            "Loïc",
-            "Anaïs",
-            "Søren",
-            "João Conceição",
-            "O’Brien",
-            "£12",
-        ] {
+        for name in ["Café", "Müller", "Hélène", "Loïc", "Anaïs", "Søren", "João Conceição", "O’Brien", "£12"]
+        {
             let text = format!("name\r\n{name}");
             let file = WINDOWS_1252.encode(&text).0;
             assert_eq!(read(&file, None), format!("{name} windows-1252"));
@@ -101,12 +79,8 @@ mod tests {
 
     #[test]
     fn short_chinese_list_is_read_as_gb18030() {
-        for text in [
-            "姓名\n李四",
-            "姓名\n刘洋",
-            "name\n张三\n李四\n王伟",
-            "姓名\nZoë Groß\n刘䶮\n𠮷田",
-        ] {
+        for text in ["姓名\n李四", "姓名\n刘洋", "name\n张三\n李四\n王伟", "姓名\nZoë Groß\n刘䶮\n𠮷田"]
+        {
             let (file, last) = (GB18030.encode(text).0, text.lines().last().unwrap());
             assert_eq!(read(&file, None), format!("{last} gb18030"));
         }

@@ -65,21 +65,15 @@ pub fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
 pub fn read_bookings(file: &[u8]) -> io::Result<Vec<Sheet>> {
     let is_amount = |cell: &Cell| {
         let number = cell.text.trim_matches(|it: char| !it.is_ascii_digit());
-        let is_date = cell.is_date
-            || number.contains(['/', '-'])
-            || (number.matches('.').count() == 2 && !number.contains(','));
+        let is_date =
+            cell.is_date || number.contains(['/', '-']) || (number.matches('.').count() == 2 && !number.contains(','));
         !is_date && !number.is_empty() && cell.text.len() - number.len() <= " EUR CR".len()
     };
     let is_amount = |cell: &Cell| cell.text.len() < 40 && is_amount(cell);
     let mut sheets = Vec::new();
     let mut cells = 0;
     for (mut sheet, merged) in read_sheets(file, 1, None)? {
-        merged::fill(
-            &mut sheet,
-            &merged,
-            |cell| !is_amount(cell),
-            |row| row.iter().any(is_amount),
-        )?;
+        merged::fill(&mut sheet, &merged, |cell| !is_amount(cell), |row| row.iter().any(is_amount))?;
         cells += sheet.cells.len();
         check_cell_count(cells)?;
         sheets.push(sheet);
@@ -130,16 +124,14 @@ impl Sheet {
 
 /// Returns the number of the column with these letters: 28 for `AB`.
 pub fn column_number(letters: &str) -> Option<u32> {
-    let is_valid =
-        (1..=3).contains(&letters.len()) && letters.bytes().all(|it| it.is_ascii_alphabetic());
+    let is_valid = (1..=3).contains(&letters.len()) && letters.bytes().all(|it| it.is_ascii_alphabetic());
     // The low five bits of an ASCII letter are its position in the alphabet, in either case.
     let digits = letters.bytes().map(|letter| u32::from(letter & 31));
     is_valid.then(|| digits.fold(0, |number, digit| number * 26 + digit))
 }
 
 fn trimmed(text: &str) -> Arc<str> {
-    let is_blank =
-        |it: char| it.is_whitespace() || matches!(it, '\u{feff}' | '\u{200b}' | '\u{1a}');
+    let is_blank = |it: char| it.is_whitespace() || matches!(it, '\u{feff}' | '\u{200b}' | '\u{1a}');
     text.trim_matches(is_blank).into()
 }
 

@@ -87,9 +87,9 @@ impl Mapping {
 
     fn check_encoding(&self) -> Result<(), String> {
         match &self.encoding {
-            Some(name) if self.encoding().is_none() => Err(format!(
-                "{name:?} is not a supported encoding. Use a name such as windows-1250 or gb18030"
-            )),
+            Some(name) if self.encoding().is_none() => {
+                Err(format!("{name:?} is not a supported encoding. Use a name such as windows-1250 or gb18030"))
+            }
             _ => Ok(()),
         }
     }
@@ -146,9 +146,7 @@ fn value_key(value: &str) -> String {
 }
 
 fn shortened(text: &str) -> String {
-    format!("{:.TEXT_CHARS_MAX$}", text.trim())
-        .trim_end()
-        .into()
+    format!("{:.TEXT_CHARS_MAX$}", text.trim()).trim_end().into()
 }
 
 /// The mapping that came with a file, and those that its organiser has saved.
@@ -169,10 +167,7 @@ impl Mappings {
     /// Returns the encoding that the given mapping names, or else the one that is saved for the file's layout.
     ///
     /// Headings depend on the encoding, so `layout_in` returns the file's layout when it is read in one.
-    pub fn encoding(
-        &self,
-        layout_in: impl Fn(&'static Encoding) -> Option<String>,
-    ) -> Option<&'static Encoding> {
+    pub fn encoding(&self, layout_in: impl Fn(&'static Encoding) -> Option<String>) -> Option<&'static Encoding> {
         self.given.encoding().or_else(|| {
             let saved = self.saved.values().filter_map(Mapping::encoding);
             let distinct = BTreeMap::from_iter(saved.map(|it| (it.name(), it)));
@@ -209,8 +204,7 @@ pub struct Proposal {
 impl Proposal {
     /// Returns whether nothing is left to decide.
     pub fn is_complete(&self) -> bool {
-        let is_decided =
-            |it: &Column| it.field.is_some() && it.values.iter().all(|it| it.meaning.is_some());
+        let is_decided = |it: &Column| it.field.is_some() && it.values.iter().all(|it| it.meaning.is_some());
         self.missing.is_empty() && self.columns.iter().all(is_decided)
     }
 }
@@ -264,11 +258,7 @@ impl Column {
         if let Some(value) = self.values.iter_mut().find(is_same) {
             value.rows = value.rows.saturating_add(1);
         } else if !self.meanings.is_empty() && self.values.len() < VALUES_MAX {
-            self.values.push(Value {
-                text,
-                rows: 1,
-                meaning: meaning.map(Into::into),
-            });
+            self.values.push(Value { text, rows: 1, meaning: meaning.map(Into::into) });
         }
     }
 }

@@ -33,17 +33,11 @@ pub(crate) fn fill(
             open.retain(|(_, last)| *last >= row);
             for &(cell, _) in &open {
                 shared.extend([(cell.row, cell.column), (row, cell.column)]);
-                copies.push(Cell {
-                    row,
-                    text: Arc::clone(&cell.text),
-                    ..*cell
-                });
+                copies.push(Cell { row, text: Arc::clone(&cell.text), ..*cell });
             }
             check_cell_count(sheet.cells.len() + copies.len())?;
         }
-        let starts = row
-            .iter()
-            .filter_map(|cell| Some((cell, *last_rows.get(&(cell.row, cell.column))?)));
+        let starts = row.iter().filter_map(|cell| Some((cell, *last_rows.get(&(cell.row, cell.column))?)));
         open.extend(starts.filter(|(cell, _)| is_repeated(cell)));
     }
     // A copy comes first, so it replaces any value that is hidden beneath the merged cell.

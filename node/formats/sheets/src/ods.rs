@@ -56,18 +56,14 @@ pub(crate) fn read(archive: &mut Archive<'_>, book: &mut Workbook) -> io::Result
             }
             ("p", Tag::Close(_)) => is_paragraph = false,
             ("line-break", Tag::Open(_)) => text.push('\n'),
-            ("s" | "tab", Tag::Open(tag)) => {
-                text.extend((0..count(tag, "c").min(SPACES_MAX)).map(|_| ' '))
-            }
+            ("s" | "tab", Tag::Open(tag)) => text.extend((0..count(tag, "c").min(SPACES_MAX)).map(|_| ' ')),
             ("table-cell", Tag::Close(_)) => {
                 if let Some(tag) = cell.take()
                     && let Some(value) = value(&tag, &text, book)
                     && !rows.is_empty()
                 {
                     check_cell_count(rows.len().saturating_mul(columns.len()))?;
-                    let last = rows
-                        .start
-                        .saturating_add(count(&tag, "number-rows-spanned") - 1);
+                    let last = rows.start.saturating_add(count(&tag, "number-rows-spanned") - 1);
                     for column in columns.clone() {
                         book.merge(column, rows.start, last)?;
                         for row in rows.clone() {
@@ -92,12 +88,12 @@ fn value(tag: &BytesStart<'_>, shown: &str, book: &Workbook) -> Option<Value> {
     let (shown, formula) = (trimmed(shown), attribute(tag, "formula"));
     let days = |span: SignedDuration| book.date(&(span.as_secs_f64() / 86_400.0).to_string());
     let typed = match attribute(tag, "value-type").as_str() {
-        _ if !formula.is_empty() && (shown.starts_with('#') || shown.starts_with("Err:")) => Some(
-            Value::Inexact(format!("#{}", shown.trim_start_matches('#')).into()),
-        ),
-        "" | "float" | "currency" if has_no_result && !formula.is_empty() => Some(Value::Inexact(
-            format!("={:.40}", formula.split_once('=').unwrap_or_default().1).into(),
-        )),
+        _ if !formula.is_empty() && (shown.starts_with('#') || shown.starts_with("Err:")) => {
+            Some(Value::Inexact(format!("#{}", shown.trim_start_matches('#')).into()))
+        }
+        "" | "float" | "currency" if has_no_result && !formula.is_empty() => {
+            Some(Value::Inexact(format!("={:.40}", formula.split_once('=').unwrap_or_default().1).into()))
+        }
         "currency" if !attribute(tag, "currency").is_empty() => {
             Value::money(&attribute(tag, "value"), &attribute(tag, "currency"))
         }
@@ -106,14 +102,7 @@ fn value(tag: &BytesStart<'_>, shown: &str, book: &Workbook) -> Option<Value> {
             at.and_then(|at| days(at.duration_since(date(1899, 12, 30).into())))
         }
         "time" => attribute(tag, "time-value").parse().ok().and_then(days),
-        "boolean" => Some(book.number(
-            if attribute(tag, "boolean-value") == "true" {
-                "1"
-            } else {
-                "0"
-            },
-            0,
-        )),
+        "boolean" => Some(book.number(if attribute(tag, "boolean-value") == "true" { "1" } else { "0" }, 0)),
         "float" | "currency" | "percentage" => match attribute(tag, "value") {
             number if number.is_empty() => None,
             // A format may pad a code with zeros.

@@ -64,11 +64,7 @@ type Headings = Vec<(&'static str, Vec<String>)>;
 
 impl Table {
     /// Reads a file. `fields` has each field's name, and the other headings that are accepted for it.
-    pub fn read(
-        file: &[u8],
-        fields: &[(&'static str, &[&str])],
-        options: &Options,
-    ) -> io::Result<Table> {
+    pub fn read(file: &[u8], fields: &[(&'static str, &[&str])], options: &Options) -> io::Result<Table> {
         let mut headings = Headings::new();
         for (field, aliases) in fields {
             let names = aliases.iter().chain([field]);
@@ -84,9 +80,7 @@ impl Table {
         let sheet = sheets
             .into_iter()
             .filter(is_selected)
-            .min_by_key(|(sheet, _)| {
-                Reverse(match_columns(find_header(sheet, &headings), &headings).len())
-            });
+            .min_by_key(|(sheet, _)| Reverse(match_columns(find_header(sheet, &headings), &headings).len()));
         let (mut sheet, merged) = sheet.ok_or_else(|| {
             io::Error::other(if sheet_names.is_empty() {
                 message!("import.empty")
@@ -95,9 +89,7 @@ impl Table {
             })
         })?;
         let header = match options.header_row {
-            Some(number) => rows(&sheet)
-                .find(|row| row[0].row == number)
-                .unwrap_or_default(),
+            Some(number) => rows(&sheet).find(|row| row[0].row == number).unwrap_or_default(),
             None => find_header(&sheet, &headings),
         };
         let found_row = header.first().map(|cell| cell.row);
@@ -105,16 +97,11 @@ impl Table {
         let mut columns = match_columns(header, &headings);
         // The caller's choices replace the detected columns, and column 0 drops a field.
         columns.retain(|_, column| !options.columns.values().any(|chosen| *chosen == *column));
-        columns.extend(
-            fields
-                .iter()
-                .filter_map(|(field, _)| Some((*field, *options.columns.get(*field)?))),
-        );
+        columns.extend(fields.iter().filter_map(|(field, _)| Some((*field, *options.columns.get(*field)?))));
         columns.retain(|_, column| *column > 0);
         let skipped = skipped_rows(&sheet, header_row, header);
         let header_width = header.first().map(|cell| cell.row_width);
-        let is_data =
-            |cell: &Cell| cell.row > header_row && skipped.binary_search(&cell.row).is_err();
+        let is_data = |cell: &Cell| cell.row > header_row && skipped.binary_search(&cell.row).is_err();
         drop_zero_decimals(&mut sheet.cells, is_data);
         let merged = merged::fill(&mut sheet, &merged, is_data, |row| is_data(&row[0]))?;
         let (mut data, mut start) = (Vec::new(), 0);
@@ -124,17 +111,7 @@ impl Table {
         }
         let typical_width = median(data.iter().map(|cells| sheet.cells[cells.start].row_width));
         let header_width = header_width.unwrap_or(typical_width);
-        Ok(Table {
-            sheet_names,
-            sheet,
-            header_row,
-            skipped,
-            columns,
-            data,
-            header_width,
-            typical_width,
-            merged,
-        })
+        Ok(Table { sheet_names, sheet, header_row, skipped, columns, data, header_width, typical_width, merged })
     }
 
     pub fn column(&self, field: &str) -> Option<u32> {
@@ -172,11 +149,7 @@ impl Table {
     pub fn rows(&self) -> impl ExactSizeIterator<Item = Row<'_>> {
         self.data.iter().map(move |cells| {
             let cells = &self.sheet.cells[cells.clone()];
-            Row {
-                number: cells[0].row,
-                cells,
-                table: self,
-            }
+            Row { number: cells[0].row, cells, table: self }
         })
     }
 }
@@ -208,9 +181,7 @@ impl<'a> Row<'a> {
             return Some(message!("import.wide"));
         }
         let mut amounts = ADDITIVE_FIELDS.iter().filter_map(|field| self.cell(field));
-        if let Some(Cell { text, .. }) =
-            amounts.find(|it| self.table.merged.contains(&(it.row, it.column)))
-        {
+        if let Some(Cell { text, .. }) = amounts.find(|it| self.table.merged.contains(&(it.row, it.column))) {
             return Some(message!("import.merged_amount", text));
         }
         // A cell is inexact if its text may differ from what a spreadsheet shows. Only columns that are in use matter.
@@ -243,10 +214,7 @@ fn median<T: Ord + Copy + Default>(values: impl Iterator<Item = T>) -> T {
 
 /// Returns the columns that a row would give to the fields if it were the header.
 fn match_columns(row: &[Cell], headings: &Headings) -> Columns {
-    let short = row
-        .iter()
-        .take(COLUMNS_MAX)
-        .filter(|cell| cell.text.len() <= HEADING_BYTES_MAX);
+    let short = row.iter().take(COLUMNS_MAX).filter(|cell| cell.text.len() <= HEADING_BYTES_MAX);
     // A unit may follow in brackets, and `#` beside a word stands for "number".
     let mut cells = Vec::from_iter(short.map(|cell| {
         let mut text = fold(cell.text.split(['(', '[', '（']).next().unwrap_or_default());
@@ -284,20 +252,14 @@ fn find_header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
         1 => top[*at].len() > 1 && (*at <= first_full || follows_blank_row(&top, *at)),
         _ => true,
     };
-    let best = (0..top.len())
-        .filter(is_plausible)
-        .min_by_key(|at| Reverse((scores[*at], top[*at].len())));
+    let best = (0..top.len()).filter(is_plausible).min_by_key(|at| Reverse((scores[*at], top[*at].len())));
     match best {
         // A lone matching cell directly above another match is a title, and the header is the next row.
         Some(at) if top[at].len() == 1 && scores.get(at + 1) == Some(&1) => top[at + 1],
         Some(at) => top[at],
         None => {
-            let is_value =
-                |cell: &Cell| cell.text.contains(|it: char| it.is_numeric() || it == '@');
-            top.get(first_full)
-                .copied()
-                .filter(|row| row.len() > 1 && !row.iter().any(is_value))
-                .unwrap_or_default()
+            let is_value = |cell: &Cell| cell.text.contains(|it: char| it.is_numeric() || it == '@');
+            top.get(first_full).copied().filter(|row| row.len() > 1 && !row.iter().any(is_value)).unwrap_or_default()
         }
     }
 }
@@ -341,17 +303,11 @@ fn drop_zero_decimals(cells: &mut [Cell], is_data: impl Fn(&Cell) -> bool) {
     fn decimal(cell: &Cell) -> Option<(&str, bool)> {
         let text = Some(&cell.text).filter(|text| text.len() <= HEADING_BYTES_MAX)?;
         let (whole, fraction) = text.split_once(['.', ','])?;
-        whole
-            .parse::<u64>()
-            .is_ok()
-            .then_some((whole, fraction == "0"))
+        whole.parse::<u64>().is_ok().then_some((whole, fraction == "0"))
     }
     let has_fraction = |cell: &&Cell| matches!(decimal(cell), Some((_, false))) && is_data(cell);
     let fractional = BTreeSet::from_iter(cells.iter().filter(has_fraction).map(|cell| cell.column));
-    for cell in cells
-        .iter_mut()
-        .filter(|cell| !fractional.contains(&cell.column))
-    {
+    for cell in cells.iter_mut().filter(|cell| !fractional.contains(&cell.column)) {
         if let Some((whole, true)) = decimal(cell) {
             cell.text = whole.into();
         }

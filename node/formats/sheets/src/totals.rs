@@ -7,8 +7,7 @@ use crate::Cell;
 /// The folded words that mark a row of totals, separated by spaces.
 pub const TOTALS: &str = "total totals subtotal grandtotal totalrows totalofrows summe zwischensumme gesamt gesamtsumme totale 合计 总计 小计";
 /// Further words that spreadsheet programs put beside the name of a group.
-const SUBTOTALS: &str =
-    "soustotal subtotale ergebnis gesamtergebnis insgesamt totaal celkem razem 汇总";
+const SUBTOTALS: &str = "soustotal subtotale ergebnis gesamtergebnis insgesamt totaal celkem razem 汇总";
 const COUNTED: &str = "seats places capacity tickets guests orders amount général general plätze";
 const LABEL_BYTES_MAX: usize = 100;
 
@@ -42,8 +41,7 @@ impl<'a> Totals<'a> {
     fn judge(&mut self, row: &[Cell]) -> bool {
         let words = row[0].text.split([' ', ':', '：', '(', ')']);
         if row[0].text.len() <= LABEL_BYTES_MAX {
-            let first = String::from_iter(words.filter(|word| !word.starts_with(char::is_numeric)))
-                .to_lowercase();
+            let first = String::from_iter(words.filter(|word| !word.starts_with(char::is_numeric))).to_lowercase();
             // Our own exports have a "Total in currency".
             if TOTALS.split(' ').any(|word| word == first) || first == "totalincurrency" {
                 return true;
@@ -61,9 +59,7 @@ impl<'a> Totals<'a> {
             return false;
         }
         self.index();
-        let is_known = |name: &String| {
-            self.labels.contains(name) || COUNTED.split(' ').any(|word| word == name)
-        };
+        let is_known = |name: &String| self.labels.contains(name) || COUNTED.split(' ').any(|word| word == name);
         let is_sum = |cell: &Cell| {
             let is_in = |sums: &BTreeMap<u32, i64>| {
                 hundredths(cell).is_some_and(|it| it != 0 && sums.get(&cell.column) == Some(&it))
@@ -75,22 +71,16 @@ impl<'a> Totals<'a> {
             row.iter().all(is_sum)
         } else if groups.iter().any(String::is_empty) {
             (labels.len() == 1 && (is_short || row.iter().any(is_sum)))
-                || labels
-                    .iter()
-                    .any(|cell| groups_in(cell).is_empty() && is_known(&label(cell)))
+                || labels.iter().any(|cell| groups_in(cell).is_empty() && is_known(&label(cell)))
         } else {
-            labels.len() == 1
-                && (groups.iter().any(is_known) || (is_short && row.iter().any(is_sum)))
+            labels.len() == 1 && (groups.iter().any(is_known) || (is_short && row.iter().any(is_sum)))
         }
     }
 
     fn index(&mut self) {
         for (at, row) in self.rows.iter().enumerate().skip(self.indexed) {
             self.labels.extend(row.iter().take(3).map(label));
-            for (column, number) in row
-                .iter()
-                .filter_map(|cell| Some((cell.column, hundredths(cell)?)))
-            {
+            for (column, number) in row.iter().filter_map(|cell| Some((cell.column, hundredths(cell)?))) {
                 *self.sums.entry(column).or_default() += number;
                 if at >= self.group_start {
                     *self.group_sums.entry(column).or_default() += number;
@@ -103,26 +93,17 @@ impl<'a> Totals<'a> {
 
 fn label(cell: &Cell) -> String {
     let characters = cell.text.chars().take(LABEL_BYTES_MAX);
-    characters
-        .filter(|it| it.is_alphanumeric())
-        .flat_map(char::to_lowercase)
-        .collect()
+    characters.filter(|it| it.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
 /// Returns what may stand beside a word for "total": `stalls` for "Stalls total", and an empty string for "Total".
 fn groups_in(cell: &Cell) -> Vec<String> {
     let text = label(cell);
     // "Summer" is a single word. Chinese has no spaces.
-    let is_phrase = cell
-        .text
-        .chars()
-        .take(LABEL_BYTES_MAX)
-        .any(|it| !it.is_alphanumeric());
+    let is_phrase = cell.text.chars().take(LABEL_BYTES_MAX).any(|it| !it.is_alphanumeric());
     let words = TOTALS.split(' ').chain(SUBTOTALS.split(' '));
     let rests = words.filter_map(|word| {
-        let rest = text
-            .strip_prefix(word)
-            .or_else(|| text.strip_suffix(word))?;
+        let rest = text.strip_prefix(word).or_else(|| text.strip_suffix(word))?;
         (rest.is_empty() || is_phrase || !word.is_ascii()).then(|| rest.to_owned())
     });
     rests.collect()
@@ -131,11 +112,7 @@ fn groups_in(cell: &Cell) -> Vec<String> {
 fn hundredths(cell: &Cell) -> Option<i64> {
     let text = Some(&cell.text).filter(|text| text.len() <= LABEL_BYTES_MAX)?;
     // A workbook's amount may be followed by its currency.
-    let text = text
-        .split(' ')
-        .next()
-        .filter(|_| !cell.is_exact)
-        .unwrap_or(text);
+    let text = text.split(' ').next().filter(|_| !cell.is_exact).unwrap_or(text);
     let number = text.replace(',', ".").parse::<f64>().ok()?;
     (number.abs() < 1e9).then(|| (number * 100.0).round() as i64)
 }

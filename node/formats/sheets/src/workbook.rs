@@ -53,19 +53,10 @@ pub(crate) enum Value {
 impl Value {
     /// Keeps the currency beside the amount, so that it is not taken for another.
     pub fn money(amount: &str, sign: &str) -> Option<Value> {
-        let amount = amount
-            .parse::<f64>()
-            .ok()
-            .filter(|it| it.abs() < EXACT_BELOW)?;
+        let amount = amount.parse::<f64>().ok().filter(|it| it.abs() < EXACT_BELOW)?;
         let mut with_three_decimals = ["BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"].into_iter();
-        let scale = if with_three_decimals.any(|code| matches_currency(code, sign)) {
-            1e3
-        } else {
-            1e2
-        };
-        Some(Value::Inexact(
-            format!("{} {sign:.8}", (amount * scale).round() / scale).into(),
-        ))
+        let scale = if with_three_decimals.any(|code| matches_currency(code, sign)) { 1e3 } else { 1e2 };
+        Some(Value::Inexact(format!("{} {sign:.8}", (amount * scale).round() / scale).into()))
     }
 }
 
@@ -74,11 +65,7 @@ impl Workbook {
         // The built-in formats "General", "0" and "@".
         let mut formats = BTreeMap::from([0, 1, 49].map(|id| (id, Format::Digits(0))));
         formats.extend(dates::built_in_formats().map(|id| (id, Format::Date)));
-        Workbook {
-            step_s,
-            formats,
-            ..Workbook::default()
-        }
+        Workbook { step_s, formats, ..Workbook::default() }
     }
 
     pub(crate) fn add_format(&mut self, id: u32, code: &str) {
@@ -105,13 +92,7 @@ impl Workbook {
         if self.sheets.len() == SHEETS_MAX {
             return Err(too_large(&format!("{SHEETS_MAX} sheets")));
         }
-        self.sheets.push((
-            Sheet {
-                name,
-                ..Sheet::default()
-            },
-            Vec::new(),
-        ));
+        self.sheets.push((Sheet { name, ..Sheet::default() }, Vec::new()));
         Ok(())
     }
 
@@ -122,14 +103,7 @@ impl Workbook {
             Value::Inexact(text) => (text, false, false),
         };
         if let Some((sheet, _)) = self.sheets.last_mut().filter(|_| !text.is_empty()) {
-            sheet.cells.push(Cell {
-                row,
-                column,
-                row_width: 0,
-                text,
-                is_exact,
-                is_date,
-            });
+            sheet.cells.push(Cell { row, column, row_width: 0, text, is_exact, is_date });
             self.size += 1;
         }
         check_cell_count(self.size)
@@ -137,11 +111,7 @@ impl Workbook {
 
     pub fn merge(&mut self, column: u32, first: u32, last: u32) -> io::Result<()> {
         if let Some((_, merged)) = self.sheets.last_mut().filter(|_| last > first) {
-            merged.push(MergedRows {
-                first,
-                column,
-                last,
-            });
+            merged.push(MergedRows { first, column, last });
             self.size += 1;
         }
         check_cell_count(self.size)
@@ -152,9 +122,7 @@ impl Workbook {
         let value = match (format, text.parse::<f64>()) {
             (Format::Money(sign), _) => Value::money(text, sign),
             (Format::Date, _) => self.date(text),
-            (&Format::Digits(width), Ok(number))
-                if number.fract() == 0.0 && number.abs() < EXACT_BELOW =>
-            {
+            (&Format::Digits(width), Ok(number)) if number.fract() == 0.0 && number.abs() < EXACT_BELOW => {
                 Some(Value::Exact(format!("{:0width$}", number as i64).into()))
             }
             _ => None,

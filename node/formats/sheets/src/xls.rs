@@ -28,9 +28,7 @@ const FORMAT: u16 = 0x41e;
 const BOF: u16 = 0x809;
 
 pub(crate) fn read(file: &[u8], book: &mut Workbook) -> io::Result<()> {
-    let foreign = || {
-        unsupported("an encrypted workbook, one from before Excel 97, or another Office document")
-    };
+    let foreign = || unsupported("an encrypted workbook, one from before Excel 97, or another Office document");
     let mut container = cfb::CompoundFile::open(Cursor::new(file)).map_err(damaged)?;
     let stream = container.open_stream("Workbook").map_err(|_| foreign())?;
     let stream = onsale_units::file::read_from(stream, BYTES_MAX).map_err(damaged)?;
@@ -98,11 +96,7 @@ fn read_sheet(rest: &mut &[u8], strings: &[Arc<str>], book: &mut Workbook) -> io
                     }
                 }
                 // A run has six bytes for each cell.
-                let count = if kind == MUL_RK {
-                    record.data.len() as u32 / 6
-                } else {
-                    1
-                };
+                let count = if kind == MUL_RK { record.data.len() as u32 / 6 } else { 1 };
                 for column in column..column + count {
                     book.add_cell(row, column, value(kind, &mut record, strings, book)?)?;
                 }
@@ -125,12 +119,7 @@ fn read_sheet(rest: &mut &[u8], strings: &[Arc<str>], book: &mut Workbook) -> io
     Ok(())
 }
 
-fn value(
-    kind: u16,
-    record: &mut Record<'_>,
-    strings: &[Arc<str>],
-    book: &Workbook,
-) -> io::Result<Value> {
+fn value(kind: u16, record: &mut Record<'_>, strings: &[Arc<str>], book: &Workbook) -> io::Result<Value> {
     let style = record.u16()?.into();
     // Unlike `Display`, `Debug` writes extreme numbers with an exponent.
     let number = |number: f64| book.number(format!("{number:?}").trim_end_matches(".0"), style);
@@ -138,12 +127,7 @@ fn value(
     let error = || Value::Inexact("#ERROR".into());
     Ok(match kind {
         LABEL | RICH_STRING => Value::Exact(record.string()?),
-        LABEL_SST => Value::Exact(
-            strings
-                .get(record.u32()? as usize)
-                .cloned()
-                .ok_or_else(cut_off)?,
-        ),
+        LABEL_SST => Value::Exact(strings.get(record.u32()? as usize).cloned().ok_or_else(cut_off)?),
         BOOL_ERR => match record.bytes()? {
             [value, 0] => boolean(value),
             _ => error(),
@@ -191,13 +175,7 @@ impl<'a> Record<'a> {
             let (_, more) = split(rest).ok_or_else(cut_off)?;
             continuations.extend((!more.is_empty()).then_some(more));
         }
-        Ok((
-            kind,
-            Record {
-                data,
-                continuations,
-            },
-        ))
+        Ok((kind, Record { data, continuations }))
     }
 
     fn is_empty(&self) -> bool {
@@ -255,11 +233,7 @@ impl<'a> Record<'a> {
             if self.data.is_empty() {
                 flags = self.u8()?;
             }
-            units.push(if flags & 1 == 0 {
-                self.u8()?.into()
-            } else {
-                self.u16()?
-            });
+            units.push(if flags & 1 == 0 { self.u8()?.into() } else { self.u16()? });
         }
         self.skip(4 * u32::from(formatting_runs))?;
         self.skip(phonetic_bytes)?;

@@ -66,10 +66,7 @@ pub(crate) fn read(archive: &mut Archive<'_>, book: &mut Workbook) -> io::Result
     if sheets.is_empty() {
         return Err(foreign());
     }
-    let strings = read_strings(
-        archive,
-        parts.path_or("/sharedStrings", "xl/sharedStrings.xml"),
-    )?;
+    let strings = read_strings(archive, parts.path_or("/sharedStrings", "xl/sharedStrings.xml"))?;
     read_styles(archive, parts.path_or("/styles", "xl/styles.xml"), book)?;
     for (name, path) in sheets {
         book.add_sheet(name)?;
@@ -96,9 +93,7 @@ fn read_styles(archive: &mut Archive<'_>, path: &str, book: &mut Workbook) -> io
     archive.walk(path, |name, tag| {
         let format = |tag| attribute(tag, "numFmtId").parse().unwrap_or(0);
         match (name, tag) {
-            ("numFmt", Tag::Open(tag)) => {
-                book.add_format(format(tag), &attribute(tag, "formatCode"))
-            }
+            ("numFmt", Tag::Open(tag)) => book.add_format(format(tag), &attribute(tag, "formatCode")),
             // Each `<xf>` is a style, but cells refer only to those inside `<cellXfs>`.
             ("cellXfs", tag) => is_cell_style = matches!(tag, Tag::Open(_)),
             ("xf", Tag::Open(tag)) if is_cell_style => book.add_style(format(tag))?,
@@ -138,19 +133,13 @@ fn read_sheet(
             // An inline string replaces any value before it.
             ("is", Tag::Open(_)) => text.clear(),
             ("v" | "t", Tag::Close(part)) => text.push_str(part),
-            ("f", Tag::Close(source)) => {
-                formula = Some(Value::Inexact(format!("={source:.40}").into()))
-            }
+            ("f", Tag::Close(source)) => formula = Some(Value::Inexact(format!("={source:.40}").into())),
             ("c", Tag::Close(_)) => {
                 let text = unescape(&std::mem::take(&mut text));
                 let value = match kind.as_str() {
                     "s" if !text.is_empty() => {
                         let shared = text.parse().ok().and_then(|at: usize| strings.get(at));
-                        Value::Exact(
-                            shared
-                                .cloned()
-                                .ok_or_else(|| damaged("a cell's text is missing"))?,
-                        )
+                        Value::Exact(shared.cloned().ok_or_else(|| damaged("a cell's text is missing"))?)
                     }
                     "str" | "inlineStr" => Value::Exact(Arc::clone(&text)),
                     "" | "n" => book.number(&text, style),

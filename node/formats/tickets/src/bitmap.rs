@@ -51,10 +51,7 @@ impl Bitmap {
             stream.rows(&row, SCALE);
         }
         stream.rows(&blank, SCALE * QUIET_ZONE);
-        Some(Bitmap {
-            side: (SCALE * side) as u32,
-            compressed: stream.finish(),
-        })
+        Some(Bitmap { side: (SCALE * side) as u32, compressed: stream.finish() })
     }
 }
 
@@ -78,12 +75,7 @@ impl Stream {
     fn new() -> Stream {
         // The header lists the lengths of the codes with these symbols, of three bits each. 18 is a run of zeros.
         const USED: [usize; 8] = [0, 1, 2, 4, 6, 7, 17, 18];
-        let mut stream = Stream {
-            bytes: Vec::with_capacity(1_024),
-            pending: 0,
-            pending_bits: 0,
-            sums: (1, 0),
-        };
+        let mut stream = Stream { bytes: Vec::with_capacity(1_024), pending: 0, pending_bits: 0, sums: (1, 0) };
         stream.bytes.extend([0x78, 0x01]);
         // The last block, its own codes, and the sizes of the three alphabets.
         for (value, bits) in [(1, 1), (2, 2), (286 - 257, 5), (16 - 1, 5), (18 - 4, 4)] {
@@ -122,11 +114,7 @@ impl Stream {
         }
         let mut left = (count - 1) * row.len();
         while left > 0 {
-            let length = if left > COPY_MAX {
-                COPY_MAX.min(left - COPY_MIN)
-            } else {
-                left
-            };
+            let length = if left > COPY_MAX { COPY_MAX.min(left - COPY_MIN) } else { left };
             if length == COPY_MAX {
                 self.code(0b11_0001, 6);
             } else {
@@ -140,10 +128,7 @@ impl Stream {
     /// Writes a length or a distance: a symbol for its magnitude and next `precision` bits, and then its other bits.
     fn ranged(&mut self, value: usize, precision: u32, (first_code, bits): (usize, u32)) {
         let extra = value.max(1).ilog2().saturating_sub(precision);
-        self.code(
-            first_code + ((extra as usize) << precision) + (value >> extra),
-            bits,
-        );
+        self.code(first_code + ((extra as usize) << precision) + (value >> extra), bits);
         self.number(value % (1 << extra), extra);
     }
 
@@ -164,11 +149,9 @@ impl Stream {
 
     fn finish(mut self) -> Vec<u8> {
         self.code(0b11_0000, 6);
-        self.bytes
-            .extend(&self.pending.to_le_bytes()[..self.pending_bits.div_ceil(8) as usize]);
+        self.bytes.extend(&self.pending.to_le_bytes()[..self.pending_bits.div_ceil(8) as usize]);
         for sum in [self.sums.1, self.sums.0] {
-            self.bytes
-                .extend(((sum % ADLER_MODULUS) as u16).to_be_bytes());
+            self.bytes.extend(((sum % ADLER_MODULUS) as u16).to_be_bytes());
         }
         self.bytes
     }
@@ -182,9 +165,7 @@ mod tests {
 
     fn inflate(compressed: &[u8]) -> Vec<u8> {
         let mut bytes = Vec::new();
-        flate2::read::ZlibDecoder::new(compressed)
-            .read_to_end(&mut bytes)
-            .unwrap();
+        flate2::read::ZlibDecoder::new(compressed).read_to_end(&mut bytes).unwrap();
         bytes
     }
 

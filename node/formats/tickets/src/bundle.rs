@@ -44,10 +44,7 @@ pub struct OfflineBundle {
 }
 
 /// Returns the hash of a ticket's season code, as 16 hexadecimal digits.
-pub fn season_code_hash(
-    sale: &onsale_domain::Sale,
-    ticket: &onsale_domain::Ticket,
-) -> Option<String> {
+pub fn season_code_hash(sale: &onsale_domain::Sale, ticket: &onsale_domain::Ticket) -> Option<String> {
     let key = onsale_domain::import::barcode_key(&sale.season_code(ticket)?);
     Some(format!("{key:016x}"))
 }
@@ -145,12 +142,7 @@ impl Listed {
 
 impl From<&check_in::Scan> for Passage {
     fn from(scan: &check_in::Scan) -> Passage {
-        Passage {
-            scan_id: scan.id,
-            at_ms: scan.at_ms,
-            gate: scan.gate.clone(),
-            exit: scan.is_exit,
-        }
+        Passage { scan_id: scan.id, at_ms: scan.at_ms, gate: scan.gate.clone(), exit: scan.is_exit }
     }
 }
 

@@ -64,19 +64,10 @@ impl CodeKeys {
         readings.into_iter().filter_map(claimed).collect()
     }
 
-    fn verify_exact(
-        &self,
-        code: &str,
-        now_ms: u64,
-        slack_s: u64,
-    ) -> Result<VerifiedCode, CodeError> {
+    fn verify_exact(&self, code: &str, now_ms: u64, slack_s: u64) -> Result<VerifiedCode, CodeError> {
         if let Some((ticket, otp)) = rotating::parse(code) {
             Rotating::new(ticket, self.rotating).verify(otp, now_ms, slack_s)?;
-            return Ok(VerifiedCode {
-                ticket,
-                kind: 0,
-                is_rotating: true,
-            });
+            return Ok(VerifiedCode { ticket, kind: 0, is_rotating: true });
         }
         let payload = signed::verify(code, &[self.public])?;
         // The payload has pretix's field names: `subevent` is the event, `seed` the ticket's ID, and `item` its type

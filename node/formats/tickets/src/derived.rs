@@ -40,9 +40,7 @@ impl Derived {
     pub fn sign(&self, payload: &Payload) -> String {
         static CODES: Cache<([u8; 32], Vec<u8>), String> = LazyLock::new(Mutex::default);
         let key = (self.public().to_bytes(), payload.encode_to_vec());
-        cached(&CODES, CODES_MAX, key, || {
-            signed::write(payload, &self.signing)
-        })
+        cached(&CODES, CODES_MAX, key, || signed::write(payload, &self.signing))
     }
 }
 
@@ -53,15 +51,9 @@ mod tests {
     #[test]
     fn cached_code_belongs_to_its_secret_and_payload() {
         for (secret, item) in [(1, 1), (2, 1), (1, 2), (1, 1)] {
-            let payload = Payload {
-                item,
-                ..Payload::default()
-            };
+            let payload = Payload { item, ..Payload::default() };
             let key = SigningKey::from_bytes(&derive([secret; 32], "signed codes"));
-            assert_eq!(
-                Derived::of([secret; 32]).sign(&payload),
-                signed::write(&payload, &key)
-            );
+            assert_eq!(Derived::of([secret; 32]).sign(&payload), signed::write(&payload, &key));
         }
     }
 }

@@ -41,19 +41,9 @@ pub(crate) fn encode_png(size: (u32, u32), format: [u8; 2], rows: &[u8]) -> Vec<
 
 fn png_file((width, height): (u32, u32), format: [u8; 2], compressed: Vec<u8>) -> Vec<u8> {
     // The zeros select standard compression and filtering, and no interlacing.
-    let header = [
-        &width.to_be_bytes()[..],
-        &height.to_be_bytes(),
-        &format,
-        &[0; 3],
-    ]
-    .concat();
+    let header = [&width.to_be_bytes()[..], &height.to_be_bytes(), &format, &[0; 3]].concat();
     let mut png = PNG_SIGNATURE.to_vec();
-    for (kind, content) in [
-        (b"IHDR", header),
-        (b"IDAT", compressed),
-        (b"IEND", Vec::new()),
-    ] {
+    for (kind, content) in [(b"IHDR", header), (b"IDAT", compressed), (b"IEND", Vec::new())] {
         let chunk = [&kind[..], &content].concat();
         let mut crc = Crc::new();
         crc.update(&chunk);

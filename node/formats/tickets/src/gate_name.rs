@@ -9,14 +9,9 @@ use onsale_units::text::{self, Names};
 /// A repeat of one of the ticket's `earlier` scans keeps that scan's name, so that it counts once.
 pub fn gate_name(policy: &CheckInPolicy, earlier: &[Scan], scan: &Scan) -> String {
     let name = respell(policy, &scan.gate).unwrap_or_else(|| scan.gate.clone());
-    let is_repeated = |other: &&Scan| {
-        other.id == scan.id && (other.gate == name || text::same(&other.gate, &scan.gate))
-    };
-    earlier
-        .iter()
-        .find(is_repeated)
-        .map(|other| other.gate.clone())
-        .unwrap_or(name)
+    let is_repeated =
+        |other: &&Scan| other.id == scan.id && (other.gate == name || text::same(&other.gate, &scan.gate));
+    earlier.iter().find(is_repeated).map(|other| other.gate.clone()).unwrap_or(name)
 }
 
 /// Returns `None` if the name already matches a door, or matches none in any spelling.
@@ -28,9 +23,7 @@ fn respell(policy: &CheckInPolicy, gate: &str) -> Option<String> {
     let doors: Vec<&String> = rules().flat_map(|rule| &rule.doors).collect();
     let names = Names::new(&doors);
     // Find the longest prefix that ends at a word boundary and names a door.
-    let splits = (1..=gate.len())
-        .rev()
-        .filter_map(|at| gate.split_at_checked(at));
+    let splits = (1..=gate.len()).rev().filter_map(|at| gate.split_at_checked(at));
     let (door, rest) = splits
         .filter(|(front, rest)| ends_word(front, rest))
         .find_map(|(front, rest)| Some((doors[names.find(front)?], rest)))?;
@@ -41,9 +34,7 @@ fn respell(policy: &CheckInPolicy, gate: &str) -> Option<String> {
 
 fn ends_word(front: &str, rest: &str) -> bool {
     text::simplify(rest).chars().next().is_none_or(|next| {
-        next.is_whitespace()
-            || next.is_ascii_punctuation()
-            || (next.is_numeric() && !front.ends_with(char::is_numeric))
+        next.is_whitespace() || next.is_ascii_punctuation() || (next.is_numeric() && !front.ends_with(char::is_numeric))
     })
 }
 
@@ -56,19 +47,11 @@ mod tests {
     #[test]
     fn gate_takes_the_spelling_of_its_door_unless_the_scan_is_a_repeat() {
         let rule = EntryRule {
-            doors: ["north", "north east", "süd", "tor-1"]
-                .map(String::from)
-                .into(),
+            doors: ["north", "north east", "süd", "tor-1"].map(String::from).into(),
             ..EntryRule::default()
         };
-        let policy = CheckInPolicy {
-            rules: vec![rule],
-            ..CheckInPolicy::default()
-        };
-        let scan = |gate: &str| Scan {
-            gate: gate.into(),
-            ..Scan::default()
-        };
+        let policy = CheckInPolicy { rules: vec![rule], ..CheckInPolicy::default() };
+        let scan = |gate: &str| Scan { gate: gate.into(), ..Scan::default() };
         for (typed, expected) in [
             ("North 1", "north-1"),
             ("ＮＯＲＴＨ２", "north-2"),

@@ -39,9 +39,7 @@ impl TicketId {
 
     /// Reads a number as people type it: `1042-3`, `1042/3`, `1042 3`.
     pub fn read_short(text: &str) -> Option<TicketNumber> {
-        let mut parts = text
-            .split([' ', '-', '–', '/', '.'])
-            .filter(|part| !part.is_empty());
+        let mut parts = text.split([' ', '-', '–', '/', '.']).filter(|part| !part.is_empty());
         let order = parts.next()?.parse::<u32>().ok()?.checked_sub(1)?;
         let place = parts.next()?.parse::<u16>().ok()?.checked_sub(1)?;
         let number = TicketNumber { order, place };

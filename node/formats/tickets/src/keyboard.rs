@@ -40,8 +40,7 @@ pub(crate) fn readings(text: &str) -> Vec<String> {
 /// Returns the season code that was typed as this text, or else the text.
 pub fn recover_season_code(text: &str) -> String {
     let is_code = |code: &str| {
-        onsale_domain::season::card::is_code(code)
-            && code.bytes().skip(1).all(|it| it.is_ascii_hexdigit())
+        onsale_domain::season::card::is_code(code) && code.bytes().skip(1).all(|it| it.is_ascii_hexdigit())
     };
     if is_code(text.trim()) {
         return text.to_owned();
@@ -71,11 +70,7 @@ fn read(text: &str, layout: &str) -> Option<String> {
 
 /// Returns the dead key and the letter that were combined into this character.
 fn split_accent(typed: char) -> Option<(char, char)> {
-    let acute = translate(
-        typed,
-        "áćéǵíḱĺḿńóṕŕśúẃýźÁĆÉǴÍḰĹḾŃÓṔŔŚÚẂÝŹ",
-        "acegiklmnoprsuwyzACEGIKLMNOPRSUWYZ",
-    );
+    let acute = translate(typed, "áćéǵíḱĺḿńóṕŕśúẃýźÁĆÉǴÍḰĹḾŃÓṔŔŚÚẂÝŹ", "acegiklmnoprsuwyzACEGIKLMNOPRSUWYZ");
     let grave = translate(typed, "àèìǹòùẁỳÀÈÌǸÒÙẀỲ", "aeinouwyAEINOUWY");
     acute.map(|it| ('´', it)).or(grave.map(|it| ('`', it)))
 }
@@ -120,16 +115,8 @@ mod tests {
             let ticket: TicketId = id.parse().unwrap();
             let rotating = typings(&event.rotating(ticket).at(NOW_S));
             for text in typings(&event.code(ticket, 0)).iter().chain(&rotating) {
-                assert_eq!(
-                    event.verify(text, NOW_S * 1_000).map(|it| it.ticket),
-                    Ok(ticket),
-                    "{text}"
-                );
-                assert_eq!(
-                    other.verify(text, NOW_S * 1_000),
-                    Err(CodeError::Forged),
-                    "{text}"
-                );
+                assert_eq!(event.verify(text, NOW_S * 1_000).map(|it| it.ticket), Ok(ticket), "{text}");
+                assert_eq!(other.verify(text, NOW_S * 1_000), Err(CodeError::Forged), "{text}");
             }
             for text in rotating {
                 assert_eq!(event.verify(&text, 0), Err(CodeError::Stale), "{text}");

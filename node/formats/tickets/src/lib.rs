@@ -28,9 +28,7 @@ pub use gate_name::gate_name;
 pub use id::TicketId;
 pub use keyboard::recover_season_code;
 pub use scanner::Scanner;
-pub use verdict::{
-    Claim, DOCUMENT_DIFFERS, DOCUMENT_NEEDED, DocumentError, NAME_MATCHES_MAX, Verdict,
-};
+pub use verdict::{Claim, DOCUMENT_DIFFERS, DOCUMENT_NEEDED, DocumentError, NAME_MATCHES_MAX, Verdict};
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -86,11 +84,7 @@ impl From<CodeError> for Message {
 
 impl EventKey {
     pub fn new(event_id: u64, secret: [u8; 32]) -> EventKey {
-        EventKey {
-            event_id,
-            secret,
-            derived: OnceLock::new(),
-        }
+        EventKey { event_id, secret, derived: OnceLock::new() }
     }
 
     pub fn event_id(&self) -> u64 {
@@ -129,11 +123,7 @@ impl EventKey {
     }
 
     pub fn code_keys(&self) -> CodeKeys {
-        CodeKeys {
-            event_id: self.event_id,
-            public: self.derived().public(),
-            rotating: self.derived().rotating,
-        }
+        CodeKeys { event_id: self.event_id, public: self.derived().public(), rotating: self.derived().rotating }
     }
 }
 

@@ -28,12 +28,7 @@ impl TicketId {
     }
 
     /// Returns the number to show to the ticket's holder.
-    pub fn current_number(
-        event_id: u64,
-        number: TicketNumber,
-        order: OrderId,
-        generation: u16,
-    ) -> String {
+    pub fn current_number(event_id: u64, number: TicketNumber, order: OrderId, generation: u16) -> String {
         let letters = check_letters(event_id, number, TicketId::fingerprint(order))(generation);
         format!("{}-{letters}", TicketId::short(number))
     }
@@ -43,9 +38,7 @@ impl TicketId {
     /// This checks only the first two letters. Before admitting the ticket, call [`TicketId::find`].
     pub fn parse_display_number(event_id: u64, text: &str) -> Result<TicketNumber, CodeError> {
         let (number, letters) = split(text).ok_or(CodeError::NoNumber)?;
-        if letters.is_empty()
-            || letters.starts_with(&check_letters(event_id, number, 0)(0)[..EVENT_LETTERS])
-        {
+        if letters.is_empty() || letters.starts_with(&check_letters(event_id, number, 0)(0)[..EVENT_LETTERS]) {
             Ok(number)
         } else {
             Err(CodeError::WrongNumber)
@@ -72,10 +65,8 @@ impl TicketId {
     /// Refuses a number that a person typed without letters, if only they distinguish it from an earlier number.
     pub fn bare_number_refusal(text: &str, generation: u16) -> Option<Verdict> {
         let (_, letters) = split(text)?;
-        (letters.is_empty() && generation > 0).then(|| Verdict {
-            advice: onsale_units::message!("gate.renumbered"),
-            ..Verdict::reissued()
-        })
+        (letters.is_empty() && generation > 0)
+            .then(|| Verdict { advice: onsale_units::message!("gate.renumbered"), ..Verdict::reissued() })
     }
 
     /// Reads a ticket's ID or current number, if it belongs to an order of the sale.
@@ -91,17 +82,11 @@ impl TicketId {
 
     fn look_up(sale: &Sale, event_id: u64, text: &str) -> Option<(TicketNumber, bool)> {
         if let Ok(id) = text.parse::<TicketId>() {
-            return id
-                .matches_order(sale.nth_order(id.number.order)?)
-                .then_some((id.number, true));
+            return id.matches_order(sale.nth_order(id.number.order)?).then_some((id.number, true));
         }
         let (number, _) = split(text)?;
         let fingerprint = TicketId::fingerprint(sale.nth_order(number.order)?);
-        let id = TicketId {
-            number,
-            generation: 0,
-            fingerprint,
-        };
+        let id = TicketId { number, generation: 0, fingerprint };
         let generation = sale.number_generation(number);
         Some((number, id.is_current_number(event_id, text, generation)?))
     }
@@ -116,9 +101,7 @@ fn split(text: &str) -> Option<(TicketNumber, String)> {
     let (digits, letters) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
     let number = TicketId::read_short(digits.trim_start_matches('#'))?;
     let letters = letters.replace([' ', '-', '.'], "").to_ascii_uppercase();
-    [0, LETTERS]
-        .contains(&letters.len())
-        .then_some((number, letters))
+    [0, LETTERS].contains(&letters.len()).then_some((number, letters))
 }
 
 /// Returns the letters of each generation.
@@ -132,10 +115,7 @@ fn check_letters(event_id: u64, number: TicketNumber, fingerprint: u32) -> impl 
     let step = 421 + 10 * step;
     move |generation| {
         let ending = (first + step * usize::from(generation)) % ENDINGS;
-        let start = event_hash
-            .iter()
-            .take(EVENT_LETTERS)
-            .map(|it| usize::from(*it));
+        let start = event_hash.iter().take(EVENT_LETTERS).map(|it| usize::from(*it));
         let digits = start.chain([ending / 400, ending / 20, ending]);
         digits.map(|it| char::from(ALPHABET[it % 20])).collect()
     }
@@ -155,27 +135,14 @@ fn ascii(letter: char) -> char {
 mod tests {
     use super::*;
 
-    const NUMBER: TicketNumber = TicketNumber {
-        order: 1041,
-        place: 2,
-    };
+    const NUMBER: TicketNumber = TicketNumber { order: 1041, place: 2 };
 
     #[test]
     fn number_is_read_as_people_type_it() {
         let typed = TicketId::display_number(7, NUMBER, OrderId(0x9f_3a21));
         assert_eq!(typed, "1042-3-ZLRDD");
-        for text in [
-            "1042-3-ZLRDD",
-            " #1042 3 zlrdd\n",
-            "1042/3zlrdd",
-            "１０４２－３—ZLRDD",
-            "1042-3",
-        ] {
-            assert_eq!(
-                TicketId::parse_display_number(7, text),
-                Ok(NUMBER),
-                "{text}"
-            );
+        for text in ["1042-3-ZLRDD", " #1042 3 zlrdd\n", "1042/3zlrdd", "１０４２－３—ZLRDD", "1042-3"] {
+            assert_eq!(TicketId::parse_display_number(7, text), Ok(NUMBER), "{text}");
         }
         for text in ["", "ZLRDD", "1042-ZLRDD", "1042-3-B", "1042-3-4", "0-1"] {
             let result = TicketId::parse_display_number(7, text);
@@ -199,17 +166,9 @@ mod tests {
     #[test]
     fn number_of_another_event_or_order_or_with_a_wrong_digit_is_refused() {
         let id: TicketId = "1042-3-4-9f3a21".parse().unwrap();
-        let matches =
-            |id: TicketId, event_id, text| id.is_current_number(event_id, text, 0).is_some();
+        let matches = |id: TicketId, event_id, text| id.is_current_number(event_id, text, 0).is_some();
         assert!(matches(id, 7, "1042 3 zlrdd") && matches(id, 7, "1042-3"));
-        assert!(!matches(
-            TicketId {
-                fingerprint: 1,
-                ..id
-            },
-            7,
-            "1042-3-ZLRDD"
-        ));
+        assert!(!matches(TicketId { fingerprint: 1, ..id }, 7, "1042-3-ZLRDD"));
         for event_id in 8..400 {
             assert!(!matches(id, event_id, "1042-3-ZLRDD"));
         }

@@ -91,10 +91,7 @@ pub struct Printer {
 
 impl Printer {
     pub fn new(fonts: Fonts) -> Printer {
-        Printer {
-            fonts,
-            ..Printer::default()
-        }
+        Printer { fonts, ..Printer::default() }
     }
 
     /// Returns whether the fonts have every character of a text. If not, it remembers the script and the event.
@@ -103,12 +100,10 @@ impl Printer {
             return true;
         }
         self.fonts.refresh(fonts::LISTING_AGE_MAX);
-        let is_lost =
-            |it: &char| !glyphs::is_invisible(*it) && fallback::loses(*it) && !self.fonts.has(*it);
+        let is_lost = |it: &char| !glyphs::is_invisible(*it) && fallback::loses(*it) && !self.fonts.has(*it);
         let lost = text::clean(text).chars().find(is_lost);
         // The caller will leave the text out, which staff should know as well.
-        lost.inspect(|it| self.missing.record(*it, event_id))
-            .is_none()
+        lost.inspect(|it| self.missing.record(*it, event_id)).is_none()
     }
 
     /// Returns the names of the scripts that PDFs needed recently, and that still have no font. It reads directories.
@@ -131,72 +126,38 @@ impl Printer {
     pub fn print(&self, document: &Document<'_>, brand: Brand) -> Vec<u8> {
         let logo = document.logo.and_then(|file| self.logo(file));
         let logo = logo.as_deref();
-        let title = document
-            .tickets
-            .first()
-            .map(|it| format!("{}, {}", it.title, it.when));
+        let title = document.tickets.first().map(|it| format!("{}, {}", it.title, it.when));
         let title = title.as_deref().map(|it| it.trim_end_matches(", "));
         self.render(document, title, logo, &|at, glyphs| {
-            Some(page::draw(
-                document,
-                document.tickets.get(at)?,
-                brand,
-                logo,
-                glyphs,
-            ))
+            Some(page::draw(document, document.tickets.get(at)?, brand, logo, glyphs))
         })
     }
 
     pub fn print_badges(&self, title: &str, all: &[Badge]) -> Vec<u8> {
         // Badges have no language, but a title with kana shows how the names should look.
-        let language = if Forms::of_text(title) == Forms::Japanese {
-            "ja"
-        } else {
-            ""
-        };
-        let document = Document {
-            language,
-            ..Document::default()
-        };
+        let language = if Forms::of_text(title) == Forms::Japanese { "ja" } else { "" };
+        let document = Document { language, ..Document::default() };
         self.render(&document, Some(title), None, &|at, glyphs| {
-            Some(badges::draw(
-                title,
-                all.chunks(badges::PER_PAGE).nth(at)?,
-                glyphs,
-            ))
+            Some(badges::draw(title, all.chunks(badges::PER_PAGE).nth(at)?, glyphs))
         })
     }
 
     pub fn print_invoice(&self, content: &Invoice) -> Vec<u8> {
-        let document = Document {
-            language: &content.language,
-            organiser: &content.parties[0][1],
-            ..Document::default()
-        };
-        self.render(&document, Some(&content.title), None, &|at, glyphs| {
-            invoice::draw(content, at, glyphs)
-        })
+        let document =
+            Document { language: &content.language, organiser: &content.parties[0][1], ..Document::default() };
+        self.render(&document, Some(&content.title), None, &|at, glyphs| invoice::draw(content, at, glyphs))
     }
 
-    fn render(
-        &self,
-        document: &Document<'_>,
-        title: Option<&str>,
-        logo: Option<&Logo>,
-        draw: DrawPage<'_>,
-    ) -> Vec<u8> {
+    fn render(&self, document: &Document<'_>, title: Option<&str>, logo: Option<&Logo>, draw: DrawPage<'_>) -> Vec<u8> {
         let attempt = |fonts: &Fonts| {
-            let mut glyphs = Glyphs::clone(&self.prepared.glyphs(
-                fonts,
-                document.language,
-                page::shared_texts(document),
-            ));
+            let mut glyphs =
+                Glyphs::clone(&self.prepared.glyphs(fonts, document.language, page::shared_texts(document)));
             let pdf = write(document, title, &mut glyphs, logo, draw);
             (pdf, glyphs.missing)
         };
         // Any installed file meets any typed name here. If a font library panics, the buyer still gets a ticket.
-        let (pdf, missing) = catch_unwind(AssertUnwindSafe(|| attempt(&self.fonts)))
-            .unwrap_or_else(|_| attempt(&Fonts::default()));
+        let (pdf, missing) =
+            catch_unwind(AssertUnwindSafe(|| attempt(&self.fonts))).unwrap_or_else(|_| attempt(&Fonts::default()));
         for character in missing {
             self.missing.record(character, None);
         }
@@ -228,11 +189,7 @@ fn embed_code(code: &Bitmap, pdf: &mut Pdf, next: &mut Ref) -> Ref {
         .pair(Name(b"Predictor"), 10)
         .pair(Name(b"BitsPerComponent"), 1)
         .pair(Name(b"Columns"), side);
-    image
-        .width(side)
-        .height(side)
-        .bits_per_component(1)
-        .image_mask(true);
+    image.width(side).height(side).bits_per_component(1).image_mask(true);
     id
 }
 
@@ -247,10 +204,7 @@ fn write(
     draw: DrawPage<'_>,
 ) -> Vec<u8> {
     static ENDINGS: Cache<Vec<u8>, Vec<u8>> = LazyLock::new(Mutex::default);
-    let (mut pdf, mut next) = (
-        Pdf::with_settings_and_capacity(COMPACT, 16 << 10),
-        Ref::new(1),
-    );
+    let (mut pdf, mut next) = (Pdf::with_settings_and_capacity(COMPACT, 16 << 10), Ref::new(1));
     let [catalog, tree, font_list] = [(); 3].map(|()| next.bump());
     let logo = logo.map(|logo| (page::LOGO, logo.embed(&mut pdf, &mut next)));
     let (mut pages, mut ending, mut ending_id) = (Vec::new(), Vec::new(), None);
@@ -264,15 +218,11 @@ fn write(
         let content = stream(&zlib(&sheet.content));
         if sheet.ending != ending {
             ending = sheet.ending;
-            let compressed = cached(&ENDINGS, CACHED_ENDINGS_MAX, ending.clone(), || {
-                zlib(&ending)
-            });
+            let compressed = cached(&ENDINGS, CACHED_ENDINGS_MAX, ending.clone(), || zlib(&ending));
             ending_id = Some(stream(&compressed));
         }
         let codes = sheet.codes.iter().enumerate();
-        let codes = Vec::from_iter(
-            codes.map(|(at, it)| (page::code_name(at), embed_code(it, &mut pdf, &mut next))),
-        );
+        let codes = Vec::from_iter(codes.map(|(at, it)| (page::code_name(at), embed_code(it, &mut pdf, &mut next))));
         pdf.page(id)
             .parent(tree)
             .media_box(Rect::new(0.0, 0.0, page::WIDTH, page::HEIGHT))
@@ -286,13 +236,9 @@ fn write(
         pages.push(id);
     }
     pdf.pages(tree).count(pages.len() as i32).kids(pages);
-    pdf.catalog(catalog)
-        .pages(tree)
-        .lang(TextStr(document.language));
+    pdf.catalog(catalog).pages(tree).lang(TextStr(document.language));
     if let Some(title) = title {
-        pdf.document_info(next.bump())
-            .title(TextStr(title))
-            .author(TextStr(document.organiser));
+        pdf.document_info(next.bump()).title(TextStr(title)).author(TextStr(document.organiser));
     }
     let fonts = glyphs.embed(&mut pdf, &mut next);
     let fonts = fonts.iter().map(|(name, id)| (Name(name.as_bytes()), *id));

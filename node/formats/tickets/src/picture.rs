@@ -48,9 +48,8 @@ impl Picture {
             Ok(ImageType::Jpeg) => ("image/jpeg", has(b"\xff\xd9")),
             Ok(ImageType::Webp) => {
                 let length = file.get(4..).and_then(|rest| rest.split_first_chunk::<4>());
-                let is_complete = length.is_some_and(|(length, rest)| {
-                    u32::from_le_bytes(*length) as usize <= rest.len()
-                });
+                let is_complete =
+                    length.is_some_and(|(length, rest)| u32::from_le_bytes(*length) as usize <= rest.len());
                 ("image/webp", is_complete)
             }
             _ => return Err(PictureError::UnsupportedType),
@@ -63,11 +62,7 @@ impl Picture {
             return Err(PictureError::TooManyPixels(SIDE_MAX));
         }
         let (width, height) = Orientation::of(file).size((size.width, size.height));
-        Ok(Picture {
-            media_type,
-            width: width as u32,
-            height: height as u32,
-        })
+        Ok(Picture { media_type, width: width as u32, height: height as u32 })
     }
 }
 
@@ -84,38 +79,21 @@ impl Orientation {
             .continue_on_error(true)
             .read_from_container(&mut Cursor::new(file))
             .or_else(|error| error.distill_partial_result(drop));
-        let value = metadata.ok().and_then(|it| {
-            it.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?
-                .value
-                .get_uint(0)
-        });
-        value
-            .filter(|it| (1..=8).contains(it) && !file.starts_with(b"RIFF"))
-            .map_or(Orientation::UPRIGHT, Orientation)
+        let value =
+            metadata.ok().and_then(|it| it.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?.value.get_uint(0));
+        value.filter(|it| (1..=8).contains(it) && !file.starts_with(b"RIFF")).map_or(Orientation::UPRIGHT, Orientation)
     }
 
     /// Converts a width and a height between the stored and the upright picture.
     pub fn size(self, (width, height): (usize, usize)) -> (usize, usize) {
-        if self.0 >= 5 {
-            (height, width)
-        } else {
-            (width, height)
-        }
+        if self.0 >= 5 { (height, width) } else { (width, height) }
     }
 
     /// Returns the index at which a pixel of the upright picture is stored, given the stored size.
     pub fn source(self, pixel: (usize, usize), (width, height): (usize, usize)) -> usize {
         let (x, y) = self.size(pixel);
-        let x = if matches!(self.0, 2 | 3 | 7 | 8) {
-            width - 1 - x
-        } else {
-            x
-        };
-        let y = if matches!(self.0, 3 | 4 | 6 | 7) {
-            height - 1 - y
-        } else {
-            y
-        };
+        let x = if matches!(self.0, 2 | 3 | 7 | 8) { width - 1 - x } else { x };
+        let y = if matches!(self.0, 3 | 4 | 6 | 7) { height - 1 - y } else { y };
         y * width + x
     }
 }

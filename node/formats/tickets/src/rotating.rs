@@ -24,10 +24,7 @@ impl Rotating {
     pub(super) fn new(ticket: TicketId, event_key: [u8; 32]) -> Rotating {
         let mut key = [0; 20];
         key.copy_from_slice(&crate::derive(event_key, &ticket.to_string())[..20]);
-        Rotating {
-            pattern: format!("{ticket}.{{totp_value_0}}.{{totp_timestamp_seconds}}"),
-            key,
-        }
+        Rotating { pattern: format!("{ticket}.{{totp_value_0}}.{{totp_timestamp_seconds}}"), key }
     }
 
     /// Returns the code that is shown at this time.
@@ -36,28 +33,17 @@ impl Rotating {
         fill(&self.pattern, &value, unix_s)
     }
 
-    pub(super) fn verify(
-        &self,
-        (value, unix_s): (&str, u64),
-        now_ms: u64,
-        slack_s: u64,
-    ) -> Result<(), CodeError> {
+    pub(super) fn verify(&self, (value, unix_s): (&str, u64), now_ms: u64, slack_s: u64) -> Result<(), CodeError> {
         if password(&self.key, unix_s / PERIOD_S, DIGITS) != value {
             return Err(CodeError::Forged);
         }
-        if unix_s.abs_diff(now_ms / 1_000) <= AGE_MAX_S + slack_s {
-            Ok(())
-        } else {
-            Err(CodeError::Stale)
-        }
+        if unix_s.abs_diff(now_ms / 1_000) <= AGE_MAX_S + slack_s { Ok(()) } else { Err(CodeError::Stale) }
     }
 }
 
 /// Puts a password and its time into a wallet's pattern.
 pub fn fill(pattern: &str, value: &str, unix_s: u64) -> String {
-    pattern
-        .replace("{totp_value_0}", value)
-        .replace("{totp_timestamp_seconds}", &unix_s.to_string())
+    pattern.replace("{totp_value_0}", value).replace("{totp_timestamp_seconds}", &unix_s.to_string())
 }
 
 /// Computes an HOTP (RFC 4226). With the number of elapsed periods as the counter, it is a TOTP (RFC 6238).

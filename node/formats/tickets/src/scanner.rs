@@ -48,11 +48,7 @@ enum SearchKey {
 impl Scanner {
     /// Returns `None` if a key or a ticket ID in the bundle is malformed.
     pub fn new(bundle: OfflineBundle) -> Option<Scanner> {
-        let OfflineBundle {
-            contents,
-            season_codes,
-            number_generations,
-        } = bundle;
+        let OfflineBundle { contents, season_codes, number_generations } = bundle;
         let mut scanner = Scanner {
             keys: CodeKeys::from_bundle(&contents)?,
             policy: CheckInPolicy {
@@ -75,13 +71,9 @@ impl Scanner {
             if let Ok(key) = u64::from_str_radix(&ticket.barcode, 16) {
                 scanner.imported.insert(key, id);
             }
-            let holder = (!ticket.holder.is_empty())
-                .then(|| SearchKey::Holder(normalize_name(&ticket.holder)));
-            let medium = (!ticket.medium.is_empty())
-                .then(|| SearchKey::Medium(normalize_name(&ticket.medium)));
-            let similar = person::keys(&ticket.holder)
-                .into_iter()
-                .map(SearchKey::Similar);
+            let holder = (!ticket.holder.is_empty()).then(|| SearchKey::Holder(normalize_name(&ticket.holder)));
+            let medium = (!ticket.medium.is_empty()).then(|| SearchKey::Medium(normalize_name(&ticket.medium)));
+            let similar = person::keys(&ticket.holder).into_iter().map(SearchKey::Similar);
             for key in similar.chain(holder).chain(medium) {
                 scanner.index.entry(key).or_default().push(number);
             }
@@ -131,14 +123,10 @@ impl Scanner {
                 }
                 (ticket.into_iter().collect(), true)
             }
-            Claim::Number(number) => (
-                self.tickets.get(number).cloned().into_iter().collect(),
-                number.order < self.orders,
-            ),
-            Claim::Medium(id) => (
-                self.find_exact(SearchKey::Medium, id).unwrap_or_default(),
-                false,
-            ),
+            Claim::Number(number) => {
+                (self.tickets.get(number).cloned().into_iter().collect(), number.order < self.orders)
+            }
+            Claim::Medium(id) => (self.find_exact(SearchKey::Medium, id).unwrap_or_default(), false),
             Claim::Name(name) => {
                 let exact = self.find_exact(SearchKey::Holder, name);
                 (exact.unwrap_or_else(|| self.find_similar(name)), false)
@@ -152,17 +140,12 @@ impl Scanner {
             return verdict.refuse_document(DocumentError::Unknown);
         }
         // The bundle has no document numbers, not even hashed, because they could be brute-forced.
-        Verdict {
-            advice: "compare the name with the attendee's ID document".into(),
-            ..verdict
-        }
+        Verdict { advice: "compare the name with the attendee's ID document".into(), ..verdict }
     }
 
     /// Returns the tickets with exactly this holder or medium, if there are any.
     fn find_exact(&self, to_key: fn(String) -> SearchKey, text: &str) -> Option<Vec<Listed>> {
-        let mut keys = normal_forms(text)
-            .into_iter()
-            .map(|text| to_key(normalize_name(&text)));
+        let mut keys = normal_forms(text).into_iter().map(|text| to_key(normalize_name(&text)));
         let numbers = keys.find_map(|key| self.index.get(&key))?;
         let tickets = numbers.iter().filter_map(|number| self.tickets.get(number));
         Some(tickets.take(NAME_MATCHES_MAX).cloned().collect())
@@ -183,20 +166,11 @@ impl Scanner {
     fn ticket_for(&self, id: TicketId) -> Option<Listed> {
         let Some(listed) = self.tickets.get(&id.number) else {
             // An unlisted ticket was returned, unless its order is newer than the bundle.
-            return (id.number.order >= self.orders).then(|| Listed {
-                id: id.to_string(),
-                ..Listed::default()
-            });
+            return (id.number.order >= self.orders).then(|| Listed { id: id.to_string(), ..Listed::default() });
         };
         let bundled: TicketId = listed.id.parse().ok()?;
-        let newest = TicketId {
-            generation: bundled.generation.max(id.generation),
-            ..bundled
-        };
-        Some(Listed {
-            id: newest.to_string(),
-            ..listed.clone()
-        })
+        let newest = TicketId { generation: bundled.generation.max(id.generation), ..bundled };
+        Some(Listed { id: newest.to_string(), ..listed.clone() })
     }
 
     /// Records an admitted scan. One that is already in the bundle counts only once.
@@ -206,13 +180,8 @@ impl Scanner {
         };
         if let Some(mut listed) = self.ticket_for(id).filter(|listed| listed.id == *ticket) {
             let earlier: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();
-            let passage = Passage {
-                gate: crate::gate_name(&self.policy, &earlier, &Scan::from(passage)),
-                ..*passage
-            };
-            listed
-                .scans
-                .retain(|it| (it.scan_id, &it.gate) != (passage.scan_id, &passage.gate));
+            let passage = Passage { gate: crate::gate_name(&self.policy, &earlier, &Scan::from(passage)), ..*passage };
+            listed.scans.retain(|it| (it.scan_id, &it.gate) != (passage.scan_id, &passage.gate));
             listed.scans.push(passage);
             listed.scans.sort_by_key(|it| it.at_ms);
             self.tickets.insert(id.number, listed);

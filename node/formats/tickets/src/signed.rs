@@ -47,9 +47,7 @@ pub fn write(payload: &Payload, key: &SigningKey) -> String {
 
 /// Reads a code that one of these keys has signed.
 pub fn read(code: &str, keys: &[[u8; 32]]) -> Result<Payload, CodeError> {
-    let keys = keys
-        .iter()
-        .filter_map(|key| VerifyingKey::from_bytes(key).ok());
+    let keys = keys.iter().filter_map(|key| VerifyingKey::from_bytes(key).ok());
     verify(code, &keys.collect::<Vec<_>>())
 }
 
@@ -58,9 +56,7 @@ pub(super) fn verify(code: &str, keys: &[VerifyingKey]) -> Result<Payload, CodeE
         return Err(CodeError::Unreadable);
     }
     let reversed: String = code.chars().rev().collect();
-    let bytes = STANDARD
-        .decode(reversed)
-        .map_err(|_| CodeError::Unreadable)?;
+    let bytes = STANDARD.decode(reversed).map_err(|_| CodeError::Unreadable)?;
     let (payload, signature) = parts(&bytes).ok_or(CodeError::Unreadable)?;
     let signature = Signature::from_slice(signature).map_err(|_| CodeError::Unreadable)?;
     let has_signed = |key: &VerifyingKey| key.verify_strict(payload, &signature).is_ok();
@@ -89,15 +85,11 @@ fn parts(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
 }
 
 /// The DER prefix of an Ed25519 `SubjectPublicKeyInfo` (RFC 8410).
-const KEY_HEADER: [u8; 12] = [
-    0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00,
-];
+const KEY_HEADER: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
 
 /// Encodes a public key as scanners expect it: a PEM document, encoded in base64 once more.
 pub(super) fn scanner_key(public: &[u8; 32]) -> String {
     let der = [&KEY_HEADER[..], public].concat();
     let body = STANDARD.encode(der);
-    STANDARD.encode(format!(
-        "-----BEGIN PUBLIC KEY-----\n{body}\n-----END PUBLIC KEY-----\n"
-    ))
+    STANDARD.encode(format!("-----BEGIN PUBLIC KEY-----\n{body}\n-----END PUBLIC KEY-----\n"))
 }

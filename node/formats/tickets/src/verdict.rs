@@ -59,22 +59,11 @@ impl Claim {
     /// Returns the claim for an imported barcode. It counts as the ticket's first code, even where static codes are
     /// refused.
     pub fn imported(ticket: TicketId) -> Claim {
-        Claim::Code(crate::VerifiedCode {
-            ticket: TicketId {
-                generation: 0,
-                ..ticket
-            },
-            kind: 0,
-            is_rotating: true,
-        })
+        Claim::Code(crate::VerifiedCode { ticket: TicketId { generation: 0, ..ticket }, kind: 0, is_rotating: true })
     }
 
     pub(crate) fn season(ticket: TicketId) -> Claim {
-        Claim::Code(crate::VerifiedCode {
-            ticket,
-            kind: 0,
-            is_rotating: false,
-        })
+        Claim::Code(crate::VerifiedCode { ticket, kind: 0, is_rotating: false })
     }
 
     /// Looks for a code that the event has not signed: an imported barcode or a season code.
@@ -109,11 +98,7 @@ impl Verdict {
     }
 
     pub fn refusal(reason: Reason, advice: impl Into<Message>) -> Verdict {
-        Verdict {
-            reason: reason.name().into(),
-            advice: advice.into(),
-            ..Verdict::default()
-        }
+        Verdict { reason: reason.name().into(), advice: advice.into(), ..Verdict::default() }
     }
 
     pub fn event_cancelled() -> Verdict {
@@ -126,16 +111,9 @@ impl Verdict {
             DocumentError::Needed => (DOCUMENT_NEEDED, message!("gate.document")),
             DocumentError::Unknown => ("document_unknown", message!("gate.document.none")),
             DocumentError::Differs => (DOCUMENT_DIFFERS, message!("gate.document.differs")),
-            DocumentError::Locked { wait_s } => {
-                ("document_locked", message!("gate.locked", wait_s))
-            }
+            DocumentError::Locked { wait_s } => ("document_locked", message!("gate.locked", wait_s)),
         };
-        Verdict {
-            passes: false,
-            reason: reason.into(),
-            advice,
-            ..self
-        }
+        Verdict { passes: false, reason: reason.into(), advice, ..self }
     }
 
     /// Decides on a scan. `matches` has the valid tickets that the claim identifies. If there are none, `was_issued`
@@ -157,9 +135,7 @@ impl Verdict {
             }
             ([], _) => return Verdict::refusal(Reason::Invalid, message!("gate.missing")),
             (several, _) => {
-                let ids = several
-                    .iter()
-                    .filter_map(|it| it.id.parse::<TicketId>().ok());
+                let ids = several.iter().filter_map(|it| it.id.parse::<TicketId>().ok());
                 let numbers: Vec<String> = ids.map(|id| TicketId::short(id.number)).collect();
                 let advice = message!("gate.several", numbers.join(", "));
                 return Verdict::refusal(Reason::Ambiguous, advice);
@@ -181,12 +157,7 @@ impl From<CodeError> for Verdict {
     }
 }
 
-fn check_ticket(
-    claim: &Claim,
-    ticket: &Listed,
-    policy: &CheckInPolicy,
-    passage: &Passage,
-) -> Verdict {
+fn check_ticket(claim: &Claim, ticket: &Listed, policy: &CheckInPolicy, passage: &Passage) -> Verdict {
     if let (Claim::Code(code), Ok(current)) = (claim, ticket.id.parse::<TicketId>()) {
         // The order's fingerprint differs if the number was reused after a test sale was reset.
         if code.ticket.fingerprint != current.fingerprint {
@@ -202,10 +173,7 @@ fn check_ticket(
     let mut scan = Scan::from(passage);
     let history: Vec<Scan> = ticket.scans.iter().map(Scan::from).collect();
     scan.gate = crate::gate_name(policy, &history, &scan);
-    let passes = Verdict {
-        passes: true,
-        ..Verdict::default()
-    };
+    let passes = Verdict { passes: true, ..Verdict::default() };
     // A retry of an admitted scan gets the same answer.
     if history.iter().any(|it| it.is_same(&scan)) {
         return passes;
@@ -213,16 +181,10 @@ fn check_ticket(
     if ticket.is_blocked {
         return Verdict::refusal(Reason::Blocked, message!("gate.blocked"));
     }
-    let class = TicketClass {
-        kind: &ticket.kind,
-        section: ticket.section,
-    };
+    let class = TicketClass { kind: &ticket.kind, section: ticket.section };
     match policy.evaluate(class, &history, &scan) {
         Ok(()) => passes,
-        Err(violation) => Verdict::refusal(
-            violation.reason(),
-            advice(violation, policy, &history, scan.at_ms),
-        ),
+        Err(violation) => Verdict::refusal(violation.reason(), advice(violation, policy, &history, scan.at_ms)),
     }
 }
 
@@ -231,12 +193,7 @@ fn any_of(choices: impl Iterator<Item = Message>) -> Message {
     joined.unwrap_or_default()
 }
 
-fn advice(
-    violation: EntryViolation,
-    policy: &CheckInPolicy,
-    history: &[Scan],
-    now_ms: u64,
-) -> Message {
+fn advice(violation: EntryViolation, policy: &CheckInPolicy, history: &[Scan], now_ms: u64) -> Message {
     let duration = |other_ms: u64| match other_ms.abs_diff(now_ms).div_ceil(1_000) {
         seconds @ ..120 => message!("duration.seconds", seconds),
         seconds @ ..7_200 => message!("duration.minutes", seconds / 60),
@@ -244,9 +201,7 @@ fn advice(
         seconds => message!("duration.days", seconds / 86_400),
     };
     let last = history.iter().rfind(|scan| scan.is_entry());
-    let entered = last.map_or_else(Message::default, |last| {
-        message!("gate.entered", last.gate, duration(last.at_ms))
-    });
+    let entered = last.map_or_else(Message::default, |last| message!("gate.entered", last.gate, duration(last.at_ms)));
     match violation {
         EntryViolation::Door { rule } => {
             let doors = policy.rules[rule].doors.iter();
@@ -266,9 +221,7 @@ fn advice(
                 message!("weekday.saturday"),
                 message!("weekday.sunday"),
             ];
-            let days = (0..7)
-                .filter(|bit| weekdays >> bit & 1 == 1)
-                .map(|bit| days[bit].clone());
+            let days = (0..7).filter(|bit| weekdays >> bit & 1 == 1).map(|bit| days[bit].clone());
             message!("gate.days", any_of(days))
         }
         EntryViolation::Used => entered,

@@ -48,14 +48,8 @@ pub struct Style {
 
 impl Style {
     fn label(&self, name: &str) -> String {
-        let name = if name == "row" && self.is_at_table {
-            "table"
-        } else {
-            name
-        };
-        self.language
-            .text(&format!("common.wallet.{name}"))
-            .to_owned()
+        let name = if name == "row" && self.is_at_table { "table" } else { name };
+        self.language.text(&format!("common.wallet.{name}")).to_owned()
     }
 }
 
@@ -94,14 +88,7 @@ impl PassContent {
 
     /// Returns all seats, one per line.
     fn places(&self, style: &Style) -> String {
-        let name = |it: &Seat| {
-            style.language.seats(
-                &it.section,
-                &it.row,
-                [it.number.as_str(); 2],
-                style.is_at_table,
-            )
-        };
+        let name = |it: &Seat| style.language.seats(&it.section, &it.row, [it.number.as_str(); 2], style.is_at_table);
         Vec::from_iter(self.seats.iter().map(name)).join("\n")
     }
 }
@@ -142,26 +129,14 @@ mod tests {
             event_id: 7,
             event: "Aida \"<b>\"".into(),
             number: "1-2".into(),
-            seats: seats
-                .map(|[section, row, number]| Seat {
-                    section,
-                    row,
-                    number,
-                })
-                .collect(),
+            seats: seats.map(|[section, row, number]| Seat { section, row, number }).collect(),
             rotating_pattern: "1-2-0-9f3a21.{totp_value_0}.{totp_timestamp_seconds}".into(),
             ..PassContent::default()
         }
     }
 
     fn passes(face: &PassContent) -> (google::Pass, Value) {
-        let pass = apple::Pass::new(
-            face,
-            &Style::default(),
-            "pass.a",
-            "EXAMPLE123",
-            &apple::Images::default(),
-        );
+        let pass = apple::Pass::new(face, &Style::default(), "pass.a", "EXAMPLE123", &apple::Images::default());
         let mut archive = zip::ZipArchive::new(Cursor::new(pass.pack(None).unwrap())).unwrap();
         let contents = serde_json::from_reader(archive.by_name("pass.json").unwrap()).unwrap();
         (google::Pass::new(face, &Style::default(), "33"), contents)
@@ -189,11 +164,7 @@ mod tests {
 
     #[test]
     fn apple_pass_has_readable_text_on_the_organisers_colour() {
-        let style = Style {
-            brand: Brand::of("#ffee00"),
-            is_at_table: true,
-            ..Style::default()
-        };
+        let style = Style { brand: Brand::of("#ffee00"), is_at_table: true, ..Style::default() };
         let (face, images) = (face(&[["Hall", "3", "1"]]), apple::Images::default());
         let pass = apple::Pass::new(&face, &style, "pass.a", "EXAMPLE123", &images);
         let archive = String::from_utf8_lossy(&pass.pack(None).unwrap()).into_owned();

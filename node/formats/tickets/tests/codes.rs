@@ -75,14 +75,7 @@ fn passwords_match_the_rfc_and_wallet_vectors() {
 }
 
 fn ticket(generation: u16) -> TicketId {
-    TicketId {
-        number: TicketNumber {
-            order: 1_041,
-            place: 2,
-        },
-        generation,
-        fingerprint: 0x9f_3a21,
-    }
+    TicketId { number: TicketNumber { order: 1_041, place: 2 }, generation, fingerprint: 0x9f_3a21 }
 }
 
 #[test]
@@ -96,10 +89,7 @@ fn static_code_is_bound_to_its_ticket_event_and_key() {
     assert_ne!(event.code(ticket(1), 4), code, "a reissue changes the code");
 
     let other_event = EventKey::new(EVENT + 1, [7; 32]);
-    assert_eq!(
-        other_event.verify(&code, NOW_MS),
-        Err(CodeError::AnotherEvent)
-    );
+    assert_eq!(other_event.verify(&code, NOW_MS), Err(CodeError::AnotherEvent));
     let other_key = EventKey::new(EVENT, [8; 32]);
     assert_eq!(other_key.verify(&code, NOW_MS), Err(CodeError::Forged));
     assert!(svg(&code).is_some_and(|image| image.contains("<svg")));
@@ -117,20 +107,14 @@ fn rotating_code_expires_after_a_minute() {
     // An old password cannot be reused with a newer timestamp.
     let now_s = NOW_MS / 1_000;
     let later = code.replace(&now_s.to_string(), &(now_s + 90).to_string());
-    assert_eq!(
-        event.verify(&later, NOW_MS + 90_000),
-        Err(CodeError::Forged)
-    );
+    assert_eq!(event.verify(&later, NOW_MS + 90_000), Err(CodeError::Forged));
     assert_ne!(event.rotating(ticket(1)).key, phone.key);
 }
 
 #[test]
 fn altered_codes_are_rejected() {
     let event = EventKey::new(EVENT, [7; 32]);
-    let codes = [
-        event.code(ticket(0), 0),
-        event.rotating(ticket(0)).at(NOW_MS / 1_000),
-    ];
+    let codes = [event.code(ticket(0), 0), event.rotating(ticket(0)).at(NOW_MS / 1_000)];
     for code in codes {
         for at in 0..code.len() {
             for letter in ["A", "7", "-", ".", "=", ""] {
@@ -144,10 +128,6 @@ fn altered_codes_are_rejected() {
         }
     }
     for text in ["", "hello", "1042-3", "...", &"=".repeat(5_000)] {
-        assert_eq!(
-            event.verify(text, NOW_MS),
-            Err(CodeError::Unreadable),
-            "{text}"
-        );
+        assert_eq!(event.verify(text, NOW_MS), Err(CodeError::Unreadable), "{text}");
     }
 }

@@ -20,10 +20,7 @@ fn document(logo: Option<&[u8]>) -> Document<'_> {
         venue: "City Opera (Main Stage) \\".into(),
         address: "Opernstraße 1\n10117 Berlin".into(),
         seat: "Stalls, Row 6, Seat 18".into(),
-        details: vec![
-            ("Name".into(), "李雷".into()),
-            ("Buyer".into(), "Zoe\u{308} Dvořák".into()),
-        ],
+        details: vec![("Name".into(), "李雷".into()), ("Buyer".into(), "Zoe\u{308} Dvořák".into())],
         code: code(1),
         number: "1042-3".into(),
         caption: "Ticket 1 of 2".into(),
@@ -62,10 +59,7 @@ fn pipe(command: &str, input: &[u8]) -> Vec<u8> {
     child.stdin.take().unwrap().write_all(input).unwrap();
     let output = child.wait_with_output().unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(
-        output.status.success() && errors.is_empty(),
-        "{command}: {errors}"
-    );
+    assert!(output.status.success() && errors.is_empty(), "{command}: {errors}");
     output.stdout
 }
 
@@ -113,15 +107,8 @@ fn shaped_names_are_extracted_from_tickets_badges_and_invoices() {
         ("ชื่อ น้ำ", "NotoSansThai"),
         ("直のテスト", "NotoSansCJKjp"),
     ] {
-        let ticket = Document {
-            organiser: name,
-            tickets: vec![Ticket::default()],
-            ..Document::default()
-        };
-        let badge = onsale_tickets::pdf::Badge {
-            name: name.into(),
-            ..Default::default()
-        };
+        let ticket = Document { organiser: name, tickets: vec![Ticket::default()], ..Document::default() };
+        let badge = onsale_tickets::pdf::Badge { name: name.into(), ..Default::default() };
         let mut invoice = onsale_tickets::pdf::Invoice::default();
         invoice.parties[1][1] = name.into();
         for pdf in [
@@ -159,10 +146,7 @@ fn pdf_works_without_fonts() {
 #[ignore = "external-tools: needs Poppler and fonts-wqy-microhei"]
 fn configured_font_comes_before_those_of_the_system() {
     let fonts = Fonts::load(&["/usr/share/fonts/truetype/wqy/wqy-microhei.ttc".into()]).unwrap();
-    let stdout = pipe(
-        "pdffonts -",
-        &Printer::new(fonts).print(&document(None), Brand::default()),
-    );
+    let stdout = pipe("pdffonts -", &Printer::new(fonts).print(&document(None), Brand::default()));
     let stdout = String::from_utf8(stdout).unwrap();
     assert!(stdout.contains("+WenQuanYi"), "{stdout}");
     assert!(!stdout.contains("Bold"), "{stdout}");
@@ -179,13 +163,7 @@ fn logo_of_each_format_is_printed() {
         let command = format!("pdftoppm {format} -r 288 -x 176 -y 176 -W 200 -H 200 -");
         pipe(&command, &printer.print(&document, Brand::default()))
     };
-    for format in [
-        "-png",
-        "-png -gray",
-        "-jpeg",
-        "-jpeg -gray",
-        "-jpeg -jpegopt progressive=y",
-    ] {
+    for format in ["-png", "-png -gray", "-jpeg", "-jpeg -gray", "-jpeg -jpegopt progressive=y"] {
         let logo = corner(&png, format);
         assert_eq!(scan(&corner(&logo, "-png")), "logo", "{format}");
     }
@@ -205,10 +183,7 @@ fn missing_fonts_are_reported() {
     assert!(warning.contains("notifications.fonts"));
     let printer = Printer::default();
     assert!(printer.can_print("Größe:\n5 €", None) && !printer.can_print("李雷", None));
-    for (path, cause) in [
-        ("absent.ttf", "absent.ttf"),
-        ("Cargo.toml", "not a valid font"),
-    ] {
+    for (path, cause) in [("absent.ttf", "absent.ttf"), ("Cargo.toml", "not a valid font")] {
         let error = Fonts::load(&[path.into()]).err().unwrap().to_string();
         assert!(error.contains(cause), "{error}");
     }
@@ -219,14 +194,7 @@ fn damaged_logo_is_left_out() {
     let printer = Printer::default();
     let print = |logo: Option<&[u8]>| {
         let tickets = vec![Ticket::default()];
-        printer.print(
-            &Document {
-                logo,
-                tickets,
-                ..Document::default()
-            },
-            Brand::default(),
-        )
+        printer.print(&Document { logo, tickets, ..Document::default() }, Brand::default())
     };
     let mut png = onsale_tickets::png("logo").unwrap();
     assert!(print(Some(&png)).len() > print(None).len());

@@ -29,40 +29,19 @@ fn scanner_for(real_names: bool) -> Scanner {
         medium: medium.into(),
         ..Listed::default()
     };
-    let blocked = Listed {
-        is_blocked: true,
-        ..ticket("1-4-0", "Twin", "")
-    };
-    let tickets = vec![
-        ticket("1-1-0", "Zoë Čech", ""),
-        ticket("1-2-1", "", "04:A2:1F"),
-        ticket("1-3-0", "Twin", ""),
-        blocked,
-    ];
-    let json = serde_json::to_vec(&Kit {
-        orders: 2,
-        real_names,
-        tickets,
-        ..key().code_keys().to_bundle()
-    })
-    .unwrap();
+    let blocked = Listed { is_blocked: true, ..ticket("1-4-0", "Twin", "") };
+    let tickets =
+        vec![ticket("1-1-0", "Zoë Čech", ""), ticket("1-2-1", "", "04:A2:1F"), ticket("1-3-0", "Twin", ""), blocked];
+    let json = serde_json::to_vec(&Kit { orders: 2, real_names, tickets, ..key().code_keys().to_bundle() }).unwrap();
     Scanner::new(serde_json::from_slice(&json).unwrap()).unwrap()
 }
 
 /// Scans a ticket. Returns the reason for a refusal, or an empty string if the ticket is admitted.
 fn scan(scanner: &mut Scanner, claim: &Claim, at_ms: u64) -> String {
-    let passage = Passage {
-        scan_id: at_ms,
-        at_ms,
-        gate: "north".into(),
-        exit: false,
-    };
+    let passage = Passage { scan_id: at_ms, at_ms, gate: "north".into(), exit: false };
     let verdict = scanner.decide(claim, &passage);
     if verdict.passes {
-        scanner.record_scan(&Passed {
-            ticket: verdict.ticket,
-            passage,
-        });
+        scanner.record_scan(&Passed { ticket: verdict.ticket, passage });
     }
     verdict.reason
 }
@@ -135,21 +114,9 @@ fn real_name_event_asks_for_an_id_check_and_refuses_nameless_tickets() {
 #[test]
 fn rotating_only_ticket_refuses_its_static_code() {
     let ticket = id("1-1-0");
-    let tickets = vec![Listed {
-        id: ticket.to_string(),
-        is_rotating_only: true,
-        ..Listed::default()
-    }];
-    let bundle = Kit {
-        orders: 1,
-        tickets,
-        ..key().code_keys().to_bundle()
-    };
-    let mut scanner = Scanner::new(OfflineBundle {
-        contents: bundle,
-        ..OfflineBundle::default()
-    })
-    .unwrap();
+    let tickets = vec![Listed { id: ticket.to_string(), is_rotating_only: true, ..Listed::default() }];
+    let bundle = Kit { orders: 1, tickets, ..key().code_keys().to_bundle() };
+    let mut scanner = Scanner::new(OfflineBundle { contents: bundle, ..OfflineBundle::default() }).unwrap();
     let static_code = key().code(ticket, 0);
     let rotating_code = key().rotating(ticket).at(NOW_MS / 1_000);
     let reasons = [static_code, rotating_code].map(|code| {

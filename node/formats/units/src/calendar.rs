@@ -53,9 +53,7 @@ impl Calendar<'_> {
         put("VERSION", "2.0");
         put("PRODID", "-//Onsale//Tickets//EN");
         for (uid, visit) in &self.entries {
-            let ends_ms = visit
-                .end_ms()
-                .filter(|it| it / 1000 > visit.starts_ms / 1000);
+            let ends_ms = visit.end_ms().filter(|it| it / 1000 > visit.starts_ms / 1000);
             let ends_ms = ends_ms.unwrap_or(visit.starts_ms.saturating_add(DEFAULT_LENGTH_MS));
             put("BEGIN", "VEVENT");
             put("UID", uid);
@@ -67,14 +65,7 @@ impl Calendar<'_> {
             put("LOCATION", self.location);
             put("DESCRIPTION", self.description);
             put("URL", self.url);
-            put(
-                "STATUS",
-                if self.is_cancelled {
-                    "CANCELLED"
-                } else {
-                    "CONFIRMED"
-                },
-            );
+            put("STATUS", if self.is_cancelled { "CANCELLED" } else { "CONFIRMED" });
             if self.has_reminder {
                 put("BEGIN", "VALARM");
                 put("ACTION", "DISPLAY");
@@ -126,9 +117,6 @@ mod tests {
         let (mut file, title) = (String::new(), "茶花女".repeat(30));
         property(&mut file, "SUMMARY", &format!("a,b;c\\\r\nEND:{title}"));
         assert!(file.lines().all(|line| line.len() <= LINE_BYTES_MAX));
-        assert_eq!(
-            file.replace("\r\n ", ""),
-            format!("SUMMARY:a\\,b\\;c\\\\ \\nEND:{title}\r\n")
-        );
+        assert_eq!(file.replace("\r\n ", ""), format!("SUMMARY:a\\,b\\;c\\\\ \\nEND:{title}\r\n"));
     }
 }

@@ -33,9 +33,7 @@ impl Brand {
     pub fn of(color: &str) -> Brand {
         let digits = color.strip_prefix('#').filter(|it| it.len() == 6);
         let value = digits.and_then(|it| u32::from_str_radix(it, 16).ok());
-        let fill = value.map_or(DEFAULT, |it| {
-            [16, 8, 0].map(|shift: u32| (it >> shift) as u8)
-        });
+        let fill = value.map_or(DEFAULT, |it| [16, 8, 0].map(|shift: u32| (it >> shift) as u8));
         let is_dark = contrast(fill, WHITE) >= CONTRAST_MIN;
         Brand {
             fill: Rgb(fill),
@@ -78,14 +76,9 @@ impl fmt::Display for Rgb {
 /// Mixes in as little of `towards` as the contrast needs.
 fn readable(color: Color, background: Color, towards: Color) -> Color {
     let mix = |parts: u32| -> Color {
-        std::array::from_fn(|at| {
-            ((u32::from(color[at]) * (20 - parts) + u32::from(towards[at]) * parts) / 20) as u8
-        })
+        std::array::from_fn(|at| ((u32::from(color[at]) * (20 - parts) + u32::from(towards[at]) * parts) / 20) as u8)
     };
-    (0..20)
-        .map(mix)
-        .find(|mixed| contrast(*mixed, background) >= CONTRAST_MIN)
-        .unwrap_or(towards)
+    (0..20).map(mix).find(|mixed| contrast(*mixed, background) >= CONTRAST_MIN).unwrap_or(towards)
 }
 
 fn contrast(a: Color, b: Color) -> f64 {
@@ -96,11 +89,7 @@ fn contrast(a: Color, b: Color) -> f64 {
 fn luminance(color: Color) -> f64 {
     let [red, green, blue] = color.map(|channel| {
         let value = f64::from(channel) / 255.0;
-        if value <= 0.04045 {
-            value / 12.92
-        } else {
-            ((value + 0.055) / 1.055).powf(2.4)
-        }
+        if value <= 0.04045 { value / 12.92 } else { ((value + 0.055) / 1.055).powf(2.4) }
     });
     0.2126 * red + 0.7152 * green + 0.0722 * blue
 }
@@ -116,11 +105,9 @@ mod tests {
             let color = Rgb([n / 256, n / 16 % 16, n % 16].map(|digit| digit as u8 * 17));
             let brand = Brand::of(&color.to_string());
             assert_eq!(brand.fill, color);
-            for (text, background) in [
-                (brand.on_fill, color.0),
-                (brand.text, LIGHT_BACKGROUND),
-                (brand.text_on_dark, DARK_BACKGROUND),
-            ] {
+            for (text, background) in
+                [(brand.on_fill, color.0), (brand.text, LIGHT_BACKGROUND), (brand.text_on_dark, DARK_BACKGROUND)]
+            {
                 assert!(contrast(text.0, background) >= 4.5, "{brand:?}");
             }
         }

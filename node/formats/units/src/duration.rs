@@ -47,9 +47,7 @@ mod tests {
 
     #[test]
     fn ambiguous_and_malformed_durations_are_refused() {
-        for text in [
-            "", "10", "m", "-1s", "1.5h", "1h30m", "5ms", "1 month", "6M", "1é",
-        ] {
+        for text in ["", "10", "m", "-1s", "1.5h", "1h30m", "5ms", "1 month", "6M", "1é"] {
             assert_eq!(seconds(text), None, "{text}");
         }
     }

@@ -16,11 +16,7 @@ pub fn to_ascii(input: &str) -> Result<String, &'static str> {
         return Err(TOO_LONG);
     }
     // This also reads the wide forms that Chinese and Japanese keyboards type.
-    let input: String = if input.is_ascii() {
-        input.trim().to_owned()
-    } else {
-        input.trim().nfkc().collect()
-    };
+    let input: String = if input.is_ascii() { input.trim().to_owned() } else { input.trim().nfkc().collect() };
     let (local, domain) = input.split_once('@').ok_or("it has no @")?;
     if domain.contains('@') {
         return Err("it has more than one @");
@@ -31,9 +27,7 @@ pub fn to_ascii(input: &str) -> Result<String, &'static str> {
     let is_allowed = |c: char| c.is_alphanumeric() || "!#$%&'*+-/=?^_`{|}~".contains(c);
     let is_atom = |atom: &str| !atom.is_empty() && atom.chars().all(is_allowed);
     if !local.split('.').all(is_atom) {
-        return Err(
-            "the part before the @ is empty, or has a misplaced dot or a forbidden character",
-        );
+        return Err("the part before the @ is empty, or has a misplaced dot or a forbidden character");
     }
     let domain = ascii_domain(domain).ok_or("the part after the @ is not a domain name")?;
     let address = format!("{local}@{domain}");
@@ -71,10 +65,7 @@ pub fn inbox(input: &str) -> Option<String> {
         _ => (&['+'], &['.']),
     };
     let untagged = local.split(tag_marks).find(|part| !part.is_empty());
-    Some(format!(
-        "{}@{domain}",
-        untagged.unwrap_or(local).replace(ignored, "")
-    ))
+    Some(format!("{}@{domain}", untagged.unwrap_or(local).replace(ignored, "")))
 }
 
 /// Returns an address as it was typed, and with its domain in Punycode and in Unicode.
@@ -113,10 +104,7 @@ mod tests {
     #[test]
     fn valid_addresses_get_an_ascii_domain() {
         for (input, expected) in [
-            (
-                " Ada.O'Neil+opera@Example.ORG ",
-                "Ada.O'Neil+opera@example.org",
-            ),
+            (" Ada.O'Neil+opera@Example.ORG ", "Ada.O'Neil+opera@example.org"),
             ("ada@MÜNCHEN.example", "ada@xn--mnchen-3ya.example"),
             ("ada@xn--mnchen-3ya.example", "ada@xn--mnchen-3ya.example"),
             ("１２３＠例子。中国", "123@xn--fsqu00a.xn--fiqs8s"),
@@ -129,10 +117,7 @@ mod tests {
 
     #[test]
     fn aliases_share_an_inbox_but_not_an_address() {
-        assert_eq!(
-            address(" Fan＠MÜNCHEN.test").as_deref(),
-            Some("fan@xn--mnchen-3ya.test")
-        );
+        assert_eq!(address(" Fan＠MÜNCHEN.test").as_deref(), Some("fan@xn--mnchen-3ya.test"));
         for (one, other) in [
             ("A.da+1@München.test", "ada@xn--mnchen-3ya.test"),
             ("ada@googlemail.com", "ada@gmail.com"),

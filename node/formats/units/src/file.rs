@@ -65,19 +65,15 @@ pub enum NotText {
 impl fmt::Display for NotText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            NotText::Binary { format } => write!(
-                f,
-                "the file is {format}, but plain text in UTF-8 or UTF-16 is expected"
-            ),
+            NotText::Binary { format } => {
+                write!(f, "the file is {format}, but plain text in UTF-8 or UTF-16 is expected")
+            }
             NotText::ZeroByte { line } => write!(
                 f,
                 "line {line} has a zero byte, so the file is not text, or is UTF-16 without a byte order mark: \
                  save it as UTF-8"
             ),
-            NotText::Malformed { line } => write!(
-                f,
-                "line {line} is neither UTF-8 nor UTF-16: save it as UTF-8"
-            ),
+            NotText::Malformed { line } => write!(f, "line {line} is neither UTF-8 nor UTF-16: save it as UTF-8"),
         }
     }
 }
@@ -93,14 +89,8 @@ pub fn first_line_with(text: &str, character: char) -> usize {
 /// Recognises, by their magic bytes, the formats that users commonly supply instead of a text file.
 fn binary_format(bytes: &[u8]) -> Option<&'static str> {
     let formats: [(&[u8], &str); 9] = [
-        (
-            b"PK\x03\x04",
-            "a spreadsheet (XLSX, ODS) or another ZIP archive",
-        ),
-        (
-            b"\xD0\xCF\x11\xE0",
-            "a spreadsheet (XLS) or another Office document",
-        ),
+        (b"PK\x03\x04", "a spreadsheet (XLSX, ODS) or another ZIP archive"),
+        (b"\xD0\xCF\x11\xE0", "a spreadsheet (XLS) or another Office document"),
         (b"%PDF", "a PDF document"),
         (b"{\\rtf", "a rich text (RTF) document"),
         (b"\x89PNG", "a PNG image"),
@@ -109,9 +99,7 @@ fn binary_format(bytes: &[u8]) -> Option<&'static str> {
         (b"\xFF\xFE\0\0", "in UTF-32"),
         (b"\0\0\xFE\xFF", "in UTF-32"),
     ];
-    formats
-        .into_iter()
-        .find_map(|(start, name)| bytes.starts_with(start).then_some(name))
+    formats.into_iter().find_map(|(start, name)| bytes.starts_with(start).then_some(name))
 }
 
 fn too_large(bytes_max: usize) -> io::Error {
@@ -120,8 +108,7 @@ fn too_large(bytes_max: usize) -> io::Error {
         10.. => format!("{} KiB", bytes_max >> 10),
         _ => format!("{bytes_max} bytes"),
     };
-    let message =
-        format!("the file is larger than the limit of {limit}. Check that it is the right file");
+    let message = format!("the file is larger than the limit of {limit}. Check that it is the right file");
     io::Error::new(io::ErrorKind::FileTooLarge, message)
 }
 
@@ -132,11 +119,7 @@ mod tests {
     #[test]
     fn limit_holds_for_files_and_endless_streams() {
         assert_eq!(read_from(&b"four"[..], 4).unwrap(), b"four");
-        for result in [
-            read_from(&b"four"[..], 3),
-            read("/dev/zero", 9),
-            read("Cargo.toml", 9),
-        ] {
+        for result in [read_from(&b"four"[..], 3), read("/dev/zero", 9), read("Cargo.toml", 9)] {
             assert_eq!(result.unwrap_err().kind(), io::ErrorKind::FileTooLarge);
         }
     }

@@ -127,11 +127,8 @@ impl<T: fmt::Display + ?Sized> Argument for T {}
 /// Gives a sentence an ID, provided that the catalogue lists the ID.
 pub fn tag(id: &str, text: impl Into<String>) -> Message {
     let text = text.into();
-    let own = TEMPLATES.contains_key(id).then(|| MessageId {
-        id: id.into(),
-        arguments: BTreeMap::new(),
-        text: text.clone(),
-    });
+    let own =
+        TEMPLATES.contains_key(id).then(|| MessageId { id: id.into(), arguments: BTreeMap::new(), text: text.clone() });
     let ids = Vec::from_iter(own);
     Message { text, ids }
 }
@@ -160,11 +157,7 @@ pub fn render(id: &str, values: &[Message]) -> Message {
     }
     let shown = |value: &&Message| arguments.values().any(|it| *it == value.text);
     let nested = Vec::from_iter(values.iter().filter(shown).flat_map(Message::ids));
-    let mut ids = vec![MessageId {
-        id: id.into(),
-        arguments,
-        text: text.clone(),
-    }];
+    let mut ids = vec![MessageId { id: id.into(), arguments, text: text.clone() }];
     ids.extend(nested.into_iter().cloned());
     Message { text, ids }
 }
@@ -277,10 +270,7 @@ mod tests {
     fn an_argument_keeps_its_ids() {
         let hours = message!("duration.hours", 3);
         let borrowed = &hours;
-        for entered in [
-            message!("gate.entered", "A", hours),
-            message!("gate.entered", "A", borrowed),
-        ] {
+        for entered in [message!("gate.entered", "A", hours), message!("gate.entered", "A", borrowed)] {
             assert_eq!(ids(&entered), ["gate.entered", "duration.hours"]);
         }
     }

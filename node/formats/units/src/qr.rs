@@ -57,8 +57,7 @@ impl Matrix {
     }
 
     fn encode(bytes: &[u8], number: usize, level: EcLevel) -> Option<Matrix> {
-        static TEMPLATES: [OnceLock<Template>; 2 * VERSIONS] =
-            [const { OnceLock::new() }; 2 * VERSIONS];
+        static TEMPLATES: [OnceLock<Template>; 2 * VERSIONS] = [const { OnceLock::new() }; 2 * VERSIONS];
         let version = Version::Normal(number as i16);
         let data = padded(bytes, version, level)?;
         let template = TEMPLATES[2 * (number - 1) + usize::from(level == EcLevel::M)]
@@ -70,10 +69,7 @@ impl Matrix {
                 modules[usize::from(*position)] ^= byte & (0x80 >> bit) != 0;
             }
         }
-        Some(Matrix {
-            width: version.width() as usize,
-            modules,
-        })
+        Some(Matrix { width: version.width() as usize, modules })
     }
 }
 
@@ -92,8 +88,8 @@ impl Blocks {
     fn new(version: Version, level: EcLevel, data_bytes: usize) -> Blocks {
         // The library's tables are private, but interleaving puts the second byte after the first of every block.
         let probe = Vec::from_iter((0..data_bytes).map(|at| u8::from(at == 1)));
-        let (data, correction) = ec::construct_codewords(&probe, version, level)
-            .expect("every normal version has every level");
+        let (data, correction) =
+            ec::construct_codewords(&probe, version, level).expect("every normal version has every level");
         let count = data.iter().take_while(|byte| **byte == 0).count();
         let correction_bytes = correction.len() / count;
         let corrections = Vec::from_iter((0..=u8::MAX).map(|byte| {
@@ -102,40 +98,27 @@ impl Blocks {
             let halves = bytes.as_chunks::<16>().0;
             [halves[0], halves[1]].map(u128::from_le_bytes)
         }));
-        Blocks {
-            count,
-            correction_bytes,
-            corrections,
-        }
+        Blocks { count, correction_bytes, corrections }
     }
 
     /// Returns the interleaved blocks, followed by their interleaved corrections.
     fn codewords(&self, data: &[u8]) -> Vec<u8> {
         // If the data does not divide evenly, the last blocks have one byte more.
-        let (length, first_long) = (
-            data.len() / self.count,
-            self.count - data.len() % self.count,
-        );
+        let (length, first_long) = (data.len() / self.count, self.count - data.len() % self.count);
         let mut codewords = vec![0; data.len() + self.count * self.correction_bytes];
         let mut bytes = data.iter().copied();
         for block in 0..self.count {
             let (mut low, mut high) = (0_u128, 0_u128);
             let block_bytes = length + usize::from(block >= first_long);
             for (at, byte) in bytes.by_ref().take(block_bytes).enumerate() {
-                let column = if at < length {
-                    block
-                } else {
-                    block - first_long
-                };
+                let column = if at < length { block } else { block - first_long };
                 codewords[at * self.count + column] = byte;
                 let term = self.corrections[usize::from(byte ^ (low as u8))];
                 low = ((low >> 8) | (high << 120)) ^ term[0];
                 high = (high >> 8) ^ term[1];
             }
             let correction = [low, high].map(u128::to_le_bytes);
-            let slots = codewords[data.len() + block..]
-                .iter_mut()
-                .step_by(self.count);
+            let slots = codewords[data.len() + block..].iter_mut().step_by(self.count);
             for (slot, byte) in slots.zip(correction.as_flattened()) {
                 *slot = *byte;
             }
@@ -158,21 +141,13 @@ impl Template {
                 positions.extend(empty.map(|x| (y * width + x) as u16));
             }
         }
-        Template {
-            blank: masked(canvas),
-            positions,
-            blocks: Blocks::new(version, level, data_bytes),
-        }
+        Template { blank: masked(canvas), positions, blocks: Blocks::new(version, level, data_bytes) }
     }
 }
 
 fn masked(mut canvas: Canvas) -> Vec<bool> {
     canvas.apply_mask(MaskPattern::DiagonalLines);
-    canvas
-        .into_colors()
-        .into_iter()
-        .map(|it| it == Color::Dark)
-        .collect()
+    canvas.into_colors().into_iter().map(|it| it == Color::Dark).collect()
 }
 
 #[cfg(test)]
@@ -181,10 +156,7 @@ mod tests {
 
     #[test]
     fn template_gives_the_modules_that_the_library_draws() {
-        for (number, level) in (1..=VERSIONS)
-            .map(|it| (it, EcLevel::M))
-            .chain([(3, EcLevel::L)])
-        {
+        for (number, level) in (1..=VERSIONS).map(|it| (it, EcLevel::M)).chain([(3, EcLevel::L)]) {
             let bytes = Vec::from_iter((0..12 * number).map(|it| (it * 37) as u8));
             let version = Version::Normal(number as i16);
             let data = padded(&bytes, version, level).unwrap();
@@ -192,22 +164,14 @@ mod tests {
             let mut canvas = Canvas::new(version, level);
             canvas.draw_all_functional_patterns();
             canvas.draw_data(&data, &correction);
-            assert_eq!(
-                Matrix::encode(&bytes, number, level).unwrap().modules,
-                masked(canvas)
-            );
+            assert_eq!(Matrix::encode(&bytes, number, level).unwrap().modules, masked(canvas));
         }
     }
 
     #[test]
     fn code_has_the_smallest_size_that_holds_its_bytes() {
         let width = |length| Matrix::new(&vec![b'a'; length]).map(|it| it.width());
-        assert_eq!(
-            [14, 15, 2_331, 2_332].map(width),
-            [Some(21), Some(25), Some(177), None]
-        );
-        assert!(
-            Matrix::of_version_3(&[0; 53]).is_some() && Matrix::of_version_3(&[0; 54]).is_none()
-        );
+        assert_eq!([14, 15, 2_331, 2_332].map(width), [Some(21), Some(25), Some(177), None]);
+        assert!(Matrix::of_version_3(&[0; 53]).is_some() && Matrix::of_version_3(&[0; 54]).is_none());
     }
 }

@@ -17,27 +17,18 @@ impl SlotStart {
     /// Converts a name such as `Tour 2027-03-02 10:00`. It is for formats that have no field for a slot: plan files,
     /// old stored layouts, and price lists that are tried without a plan.
     pub fn from_name(name: &str) -> Option<SlotStart> {
-        let (product, start) =
-            name.split_at_checked(name.len().saturating_sub("2027-03-02 10:00".len()))?;
-        Some(SlotStart {
-            start: DateTime::strptime(FORMAT, start).ok()?,
-            product: product.trim_end().to_owned(),
-        })
+        let (product, start) = name.split_at_checked(name.len().saturating_sub("2027-03-02 10:00".len()))?;
+        Some(SlotStart { start: DateTime::strptime(FORMAT, start).ok()?, product: product.trim_end().to_owned() })
     }
 
     /// Converts each name as `from_name` does.
     pub fn from_names(names: &[impl AsRef<str>]) -> Vec<Option<SlotStart>> {
-        names
-            .iter()
-            .map(|name| SlotStart::from_name(name.as_ref()))
-            .collect()
+        names.iter().map(|name| SlotStart::from_name(name.as_ref())).collect()
     }
 
     /// Returns the name of the slot's section.
     pub fn name(&self) -> String {
-        format!("{} {}", self.product, self.start.strftime(FORMAT))
-            .trim_start()
-            .to_owned()
+        format!("{} {}", self.product, self.start.strftime(FORMAT)).trim_start().to_owned()
     }
 }
 

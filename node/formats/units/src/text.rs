@@ -71,10 +71,7 @@ impl Search {
                 haystack.push('\n');
             }
         }
-        if !haystack
-            .bytes()
-            .all(|it| it.is_ascii_whitespace() || it.is_ascii_alphanumeric())
-        {
+        if !haystack.bytes().all(|it| it.is_ascii_whitespace() || it.is_ascii_alphanumeric()) {
             haystack.retain(|letter| letter.is_whitespace() || !is_separator(letter));
         }
         let occurs = |key: &String| haystack.contains(key.as_str()) || joins_words(key, &haystack);
@@ -85,13 +82,10 @@ impl Search {
 /// Returns whether a key consists of whole words that follow each other in one line.
 fn joins_words(key: &str, lines: &str) -> bool {
     let (key, text) = (key.as_bytes(), lines.as_bytes());
-    let is_start = |at: &usize| {
-        text.get(*at) == key.first() && (*at == 0 || text[*at - 1].is_ascii_whitespace())
-    };
+    let is_start = |at: &usize| text.get(*at) == key.first() && (*at == 0 || text[*at - 1].is_ascii_whitespace());
     (0..text.len()).filter(is_start).any(|at| {
         let mut rest = text[at..].iter();
-        key.iter()
-            .all(|byte| rest.find(|it| **it != b' ') == Some(byte))
+        key.iter().all(|byte| rest.find(|it| **it != b' ') == Some(byte))
             && rest.next().is_none_or(u8::is_ascii_whitespace)
     })
 }
@@ -100,12 +94,8 @@ fn joins_words(key: &str, lines: &str) -> bool {
 pub fn normal_forms(text: &str) -> Vec<String> {
     let visible = || text.chars().filter_map(plain_punctuation);
     let mut all = vec![text.to_owned()];
-    let others: [String; 4] = [
-        text.nfc().collect(),
-        text.nfd().collect(),
-        visible().nfkc().collect(),
-        visible().nfkd().collect(),
-    ];
+    let others: [String; 4] =
+        [text.nfc().collect(), text.nfd().collect(), visible().nfkc().collect(), visible().nfkd().collect()];
     for other in others {
         if !all.contains(&other) {
             all.push(other);
@@ -205,8 +195,7 @@ fn plain_punctuation(letter: char) -> Option<char> {
 
 fn is_separator(letter: char) -> bool {
     !letter.is_ascii_alphanumeric()
-        && (letter.is_whitespace()
-            || "-_'`\".,:;/()[]“”„«»·•‧・、。「」《》\u{60c}".contains(letter))
+        && (letter.is_whitespace() || "-_'`\".,:;/()[]“”„«»·•‧・、。「」《》\u{60c}".contains(letter))
 }
 
 fn without_separators(mut text: String) -> String {

@@ -27,11 +27,7 @@ pub struct TicketTimes {
 
 impl Visit {
     pub fn of_event(starts_ms: i64, ends_ms: i64) -> Visit {
-        Visit {
-            starts_ms,
-            ends_ms: if ends_ms > starts_ms { ends_ms } else { 0 },
-            section: None,
-        }
+        Visit { starts_ms, ends_ms: if ends_ms > starts_ms { ends_ms } else { 0 }, section: None }
     }
 
     /// Narrows an event's times to those of a ticket.
@@ -39,25 +35,16 @@ impl Visit {
         let section = (ticket.own_start_ms > 0).then_some(ticket.section);
         let starts_ms = section.map_or(self.starts_ms, |_| ticket.own_start_ms as i64);
         let ends = [self.ends_ms, ticket.last_entry_ms as i64];
-        let is_one_day = ends
-            .iter()
-            .all(|end| end.saturating_sub(starts_ms) <= DAY_MS);
+        let is_one_day = ends.iter().all(|end| end.saturating_sub(starts_ms) <= DAY_MS);
         let ends_ms = if ticket.is_timed {
             0
         } else if starts_ms == self.starts_ms && is_one_day {
             // An evening keeps its end, although entry closes earlier.
             self.ends_ms
         } else {
-            ends.into_iter()
-                .filter(|end| *end > starts_ms)
-                .min()
-                .unwrap_or(0)
+            ends.into_iter().filter(|end| *end > starts_ms).min().unwrap_or(0)
         };
-        Visit {
-            starts_ms,
-            ends_ms,
-            section,
-        }
+        Visit { starts_ms, ends_ms, section }
     }
 
     /// Returns a visit for each distinct start, in order. Without tickets, that is the event's start, if it has one.
@@ -96,10 +83,7 @@ mod tests {
 
     #[test]
     fn entry_times_narrow_a_festival_but_not_an_evening() {
-        let slot = TicketTimes {
-            is_timed: true,
-            ..ticket(0, 36, 37)
-        };
+        let slot = TicketTimes { is_timed: true, ..ticket(0, 36, 37) };
         // All times are in hours, and the event starts at 12.
         for (case, event_end, ticket, expected) in [
             ("evening", 15, ticket(0, 0, 13), (12, 15)),
@@ -111,24 +95,16 @@ mod tests {
             ("slot", 72, slot, (36, 0)),
         ] {
             let visit = Visit::of_event(12 * HOUR_MS, event_end * HOUR_MS).of_ticket(ticket);
-            assert_eq!(
-                (visit.starts_ms / HOUR_MS, visit.ends_ms / HOUR_MS),
-                expected,
-                "{case}"
-            );
+            assert_eq!((visit.starts_ms / HOUR_MS, visit.ends_ms / HOUR_MS), expected, "{case}");
         }
     }
 
     #[test]
     fn calendar_ids_are_those_of_released_emails() {
-        let tickets = [(4, 36), (2, 36), (4, 40), (1, 12), (0, 0)]
-            .map(|(section, start)| ticket(section, start, 0));
+        let tickets = [(4, 36), (2, 36), (4, 40), (1, 12), (0, 0)].map(|(section, start)| ticket(section, start, 0));
         let visits = Visit::of_event(12 * HOUR_MS, 0).of_tickets(&tickets);
         let entries = crate::calendar::entries("x", &visits);
-        assert_eq!(
-            Vec::from_iter(entries.iter().map(|it| it.0.as_str())),
-            ["x-0-1", "x-5-1", "x-5-2"]
-        );
+        assert_eq!(Vec::from_iter(entries.iter().map(|it| it.0.as_str())), ["x-0-1", "x-5-1", "x-5-2"]);
         assert!(Visit::default().of_tickets(&[]).is_empty());
     }
 }

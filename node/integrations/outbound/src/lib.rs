@@ -81,9 +81,7 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         config = config.user_agent(concat!("onsale/", env!("CARGO_PKG_VERSION")));
     }
     if let Some(count) = options.idle_connections {
-        config = config
-            .max_idle_connections(count)
-            .max_idle_connections_per_host(count);
+        config = config.max_idle_connections(count).max_idle_connections_per_host(count);
     }
     match guard {
         Some(guard) => Agent::with_parts(config.build(), DefaultConnector::default(), Boxed(guard)),
@@ -114,12 +112,7 @@ fn add_proxy_to_errors(proxy: Proxy) -> impl Middleware {
 struct Boxed(Box<dyn Resolver>);
 
 impl Resolver for Boxed {
-    fn resolve(
-        &self,
-        uri: &Uri,
-        config: &Config,
-        timeout: NextTimeout,
-    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
+    fn resolve(&self, uri: &Uri, config: &Config, timeout: NextTimeout) -> Result<ResolvedSocketAddrs, ureq::Error> {
         self.0.resolve(uri, config, timeout)
     }
 }

@@ -68,12 +68,7 @@ fn destinations_follow_their_rules() {
 struct FixedResolver(Uri);
 
 impl Resolver for FixedResolver {
-    fn resolve(
-        &self,
-        _: &Uri,
-        config: &Config,
-        timeout: NextTimeout,
-    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
+    fn resolve(&self, _: &Uri, config: &Config, timeout: NextTimeout) -> Result<ResolvedSocketAddrs, ureq::Error> {
         DefaultResolver::default().resolve(&self.0, config, timeout)
     }
 }
@@ -89,10 +84,7 @@ fn notifications_connect_only_to_the_guards_addresses() {
 fn call_to_a_silent_server_times_out() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", silent.local_addr().unwrap());
-    let options = Options {
-        timeout: Some(Duration::from_millis(20)),
-        ..Options::default()
-    };
+    let options = Options { timeout: Some(Duration::from_millis(20)), ..Options::default() };
     let result = build(Captcha, options, None).get(url).call();
     assert!(matches!(result, Err(ureq::Error::Timeout(_))), "{result:?}");
 }
@@ -102,16 +94,8 @@ fn failing_proxy_is_named_without_its_password() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap();
     let proxy = Proxy::new(&format!("http://ada:secret@{address}")).unwrap();
-    let options = Options {
-        timeout: Some(Duration::from_millis(20)),
-        ..Options::default()
-    };
-    let result = build(ClusterApi, options, Some(proxy))
-        .get(mock("origin"))
-        .call();
+    let options = Options { timeout: Some(Duration::from_millis(20)), ..Options::default() };
+    let result = build(ClusterApi, options, Some(proxy)).get(mock("origin")).call();
     let error = result.unwrap_err().to_string();
-    assert!(
-        error.contains(&format!("proxy {address}")) && !error.contains("secret"),
-        "{error}"
-    );
+    assert!(error.contains(&format!("proxy {address}")) && !error.contains("secret"), "{error}");
 }

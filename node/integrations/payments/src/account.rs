@@ -48,9 +48,7 @@ pub trait Account: Send + Sync {
 
     /// Checks the credentials, permissions and payee, and moves no money. The default fails: it has checked nothing.
     fn test(&self) -> Result<(), Failure> {
-        Err(Failure::Refused(
-            "this account cannot test its credentials. Make a test payment instead".into(),
-        ))
+        Err(Failure::Refused("this account cannot test its credentials. Make a test payment instead".into()))
     }
 
     /// Tries all that a sale, a refund and a dispute need, and moves no money. Fails if the credentials do not work.
@@ -171,9 +169,7 @@ impl Failure {
 impl PaymentTerms {
     fn short_id(&self) -> Result<String, Failure> {
         let short = self.id.short();
-        short.ok_or_else(|| {
-            Failure::Refused("the event ID is too large for this provider's order reference".into())
-        })
+        short.ok_or_else(|| Failure::Refused("the event ID is too large for this provider's order reference".into()))
     }
 }
 
@@ -184,39 +180,19 @@ impl RefundRequest {
 
     /// Returns whether this refund exceeds the charge's remaining amount only because of outside refunds.
     fn is_preempted_by_outside_refunds(&self, charge: &Charge) -> bool {
-        let without_outside_refunds = Charge {
-            outside: Vec::new(),
-            ..charge.clone()
-        };
-        charge.remaining_amount() < self.amount
-            && self.amount <= without_outside_refunds.remaining_amount()
+        let without_outside_refunds = Charge { outside: Vec::new(), ..charge.clone() };
+        charge.remaining_amount() < self.amount && self.amount <= without_outside_refunds.remaining_amount()
     }
 
     /// Builds the status of a refund that may have existed already. After a restore, its amount can differ from ours.
-    fn existing_status(
-        &self,
-        state: RefundState,
-        refunded: Result<i64, Failure>,
-    ) -> Result<PaymentStatus, Failure> {
-        let amount = if state == RefundState::Done {
-            refunded?
-        } else {
-            self.amount
-        };
-        Ok(RefundRequest {
-            amount,
-            ..self.clone()
-        }
-        .status(state))
+    fn existing_status(&self, state: RefundState, refunded: Result<i64, Failure>) -> Result<PaymentStatus, Failure> {
+        let amount = if state == RefundState::Done { refunded? } else { self.amount };
+        Ok(RefundRequest { amount, ..self.clone() }.status(state))
     }
 
     fn status(&self, state: RefundState) -> PaymentStatus {
         let mut charge = charge(&self.charge, self.terms.amount, &self.terms.currency);
-        charge.refunds.push(Refund {
-            number: self.number,
-            state,
-            amount: self.amount,
-        });
+        charge.refunds.push(Refund { number: self.number, state, amount: self.amount });
         paid(self.terms.id, vec![charge])
     }
 }
@@ -230,57 +206,30 @@ pub fn is_internal(address: IpAddr) -> bool {
 }
 
 fn charge(id: &str, amount: i64, currency: &str) -> Charge {
-    Charge {
-        id: id.to_owned(),
-        amount,
-        currency: currency.to_owned(),
-        ..Charge::default()
-    }
+    Charge { id: id.to_owned(), amount, currency: currency.to_owned(), ..Charge::default() }
 }
 
 fn outside_refund(id: &str, state: RefundState, amount: i64) -> OutsideRefund {
-    OutsideRefund {
-        id: id.to_owned(),
-        state,
-        amount,
-        overlaps_dispute: false,
-        is_reversal: false,
-    }
+    OutsideRefund { id: id.to_owned(), state, amount, overlaps_dispute: false, is_reversal: false }
 }
 
 fn paid(id: PaymentId, charges: Vec<Charge>) -> PaymentStatus {
-    PaymentStatus {
-        payment: id.to_string(),
-        charges,
-        ..PaymentStatus::default()
-    }
+    PaymentStatus { payment: id.to_string(), charges, ..PaymentStatus::default() }
 }
 
 fn processing(id: PaymentId) -> PaymentStatus {
-    PaymentStatus {
-        is_processing: true,
-        ..unpaid(id, true)
-    }
+    PaymentStatus { is_processing: true, ..unpaid(id, true) }
 }
 
 fn refused(id: PaymentId, reason: String) -> PaymentStatus {
-    PaymentStatus {
-        refusal: Some(reason),
-        ..unpaid(id, false)
-    }
+    PaymentStatus { refusal: Some(reason), ..unpaid(id, false) }
 }
 
 /// Marks a payment as closed, unless it is still processing.
 fn closed(status: PaymentStatus) -> PaymentStatus {
-    PaymentStatus {
-        is_open: status.is_processing,
-        ..status
-    }
+    PaymentStatus { is_open: status.is_processing, ..status }
 }
 
 fn unpaid(id: PaymentId, is_open: bool) -> PaymentStatus {
-    PaymentStatus {
-        is_open,
-        ..paid(id, Vec::new())
-    }
+    PaymentStatus { is_open, ..paid(id, Vec::new()) }
 }

@@ -57,13 +57,8 @@ impl PaymentId {
                 value.checked_mul(62)?.checked_add(digit as u128)
             })
         };
-        let (event, order) = text
-            .strip_prefix(PREFIX)?
-            .split_at_checked(EVENT_DIGITS as usize)?;
-        let id = PaymentId {
-            event: value(event)?.try_into().ok()?,
-            order: value(order)?.wrapping_mul(UNSCRAMBLE),
-        };
+        let (event, order) = text.strip_prefix(PREFIX)?.split_at_checked(EVENT_DIGITS as usize)?;
+        let id = PaymentId { event: value(event)?.try_into().ok()?, order: value(order)?.wrapping_mul(UNSCRAMBLE) };
         (id.short()? == text).then_some(id)
     }
 }

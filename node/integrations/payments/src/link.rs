@@ -40,12 +40,7 @@ impl Link {
 
     /// Encodes and signs the link as one URL path segment.
     pub fn sign(&self, secret: &[u8]) -> String {
-        let PaymentTerms {
-            id,
-            amount,
-            currency,
-            started_s,
-        } = &self.terms;
+        let PaymentTerms { id, amount, currency, started_s } = &self.terms;
         let mut bytes = [
             &id.event.to_be_bytes()[..],
             &id.order.to_be_bytes(),
@@ -80,10 +75,7 @@ impl Link {
         let mut text = || String::from_utf8(parts.next()?.to_vec()).ok();
         Some(Link {
             terms: PaymentTerms {
-                id: PaymentId {
-                    event: u64::from_be_bytes(*event),
-                    order: u128::from_be_bytes(*order),
-                },
+                id: PaymentId { event: u64::from_be_bytes(*event), order: u128::from_be_bytes(*order) },
                 amount: i64::from_be_bytes(*amount),
                 currency: text()?,
                 started_s: u64::from_be_bytes(*started_s),
@@ -101,10 +93,7 @@ impl Link {
 
 /// The nonce is derived from the content, so that a retry produces the same link.
 fn encrypt(purchase: &Purchase, link: &[u8], secret: &[u8]) -> Option<Vec<u8>> {
-    let purchase = Purchase {
-        phone: None,
-        ..purchase.clone()
-    };
+    let purchase = Purchase { phone: None, ..purchase.clone() };
     if purchase == Purchase::default() {
         return None;
     }

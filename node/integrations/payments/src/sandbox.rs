@@ -194,10 +194,7 @@ mod tests {
         assert_eq!(PaymentRequest::from_query(&query, b"secret"), Ok(request));
         let cheaper = query.replace("12050", "1");
         for (query, secret) in [(&cheaper, &b"secret"[..]), (&query, b"another")] {
-            assert_eq!(
-                PaymentRequest::from_query(query, secret),
-                Err(LinkError::Signature)
-            );
+            assert_eq!(PaymentRequest::from_query(query, secret), Err(LinkError::Signature));
         }
     }
 }

@@ -66,6 +66,5 @@ pub(crate) fn check_rsa(pem: &str, signed: &[u8], signature: &str) -> Result<(),
     let key = der::rsa_key(pem).ok_or(VerifyError::Key)?;
     let signature = base64(signature)?;
     let key = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key);
-    key.verify(signed, &signature)
-        .map_err(|_| VerifyError::Wrong)
+    key.verify(signed, &signature).map_err(|_| VerifyError::Wrong)
 }

@@ -40,9 +40,7 @@ fn verify(vector: &Value) -> Result<(), VerifyError> {
                 original_reference: field("/item/originalReference"),
                 merchant_account: field("/item/merchantAccountCode"),
                 merchant_reference: field("/item/merchantReference"),
-                amount: vector["item"]["amount"]["value"]
-                    .as_i64()
-                    .expect("an amount"),
+                amount: vector["item"]["amount"]["value"].as_i64().expect("an amount"),
                 currency: field("/item/amount/currency"),
                 event_code: field("/item/eventCode"),
                 success: field("/item/success"),
@@ -67,11 +65,7 @@ fn verify(vector: &Value) -> Result<(), VerifyError> {
                 ciphertext: field("/ciphertext"),
             };
             let opened = wechatpay::decrypt(field("/api_v3_key"), sealed)?;
-            if opened == field("/plaintext").as_bytes() {
-                Ok(())
-            } else {
-                Err(VerifyError::Wrong)
-            }
+            if opened == field("/plaintext").as_bytes() { Ok(()) } else { Err(VerifyError::Wrong) }
         }
         "paypal" => {
             let headers = paypal::Headers {
@@ -83,8 +77,7 @@ fn verify(vector: &Value) -> Result<(), VerifyError> {
         }
         "alipay_rsa2" => {
             let form = vector["form"].as_object().expect("a form").iter();
-            let form =
-                form.map(|(name, value)| (name.clone(), value.as_str().unwrap_or("").into()));
+            let form = form.map(|(name, value)| (name.clone(), value.as_str().unwrap_or("").into()));
             alipay::check(field("/public_key"), &form.collect::<Vec<_>>())
         }
         other => panic!("the scheme {other} is not known"),
@@ -112,11 +105,7 @@ fn only_valid_published_signatures_verify() {
 #[test]
 fn late_replay_is_rejected() {
     let signature = standard::sign(b"secret", "msg_1", "1000", b"{}");
-    let headers = standard::Headers {
-        id: "msg_1",
-        timestamp: "1000",
-        signature: &signature,
-    };
+    let headers = standard::Headers { id: "msg_1", timestamp: "1000", signature: &signature };
     let at = |now_s| standard::check(&Key::Secret(b"secret".to_vec()), headers, b"{}", now_s);
     assert_eq!(at(1_300), Ok(()));
     assert_eq!(at(700), Ok(()));

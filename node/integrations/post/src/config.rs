@@ -50,8 +50,8 @@ impl Config {
     }
 
     fn routes(&self) -> Result<Vec<Route>, String> {
-        let allowlist = Allowlist::parse(&self.allow_private)
-            .map_err(|cause| format!("notifications.allow_private: {cause}"))?;
+        let allowlist =
+            Allowlist::parse(&self.allow_private).map_err(|cause| format!("notifications.allow_private: {cause}"))?;
         let mut names = BTreeSet::new();
         let mut routes = Vec::new();
         for config in &self.destinations {

@@ -19,15 +19,12 @@ impl Directory {
     }
 
     fn write(&self, id: &str, body: &[u8]) -> io::Result<()> {
-        let mut file = tempfile::Builder::new()
-            .permissions(fs::Permissions::from_mode(0o640))
-            .tempfile_in(&self.path)?;
+        let mut file =
+            tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o640)).tempfile_in(&self.path)?;
         file.write_all(body)?;
         file.as_file().sync_all()?;
         match file.persist_noclobber(self.path.join(text::safe_id(id) + ".json")) {
-            Err(failure) if failure.error.kind() != io::ErrorKind::AlreadyExists => {
-                Err(failure.error)
-            }
+            Err(failure) if failure.error.kind() != io::ErrorKind::AlreadyExists => Err(failure.error),
             // An earlier attempt may have ended before this sync.
             _ => File::open(&self.path)?.sync_all(),
         }
@@ -36,8 +33,7 @@ impl Directory {
 
 impl Adapter for Directory {
     fn deliver(&self, message: &Notification) -> Result<Receipt, DeliveryError> {
-        self.write(&message.id, &envelope::encode(message, self.carries)?)
-            .map_err(DeliveryError::retryable)?;
+        self.write(&message.id, &envelope::encode(message, self.carries)?).map_err(DeliveryError::retryable)?;
         Ok(Receipt::default())
     }
 }
@@ -47,8 +43,5 @@ fn create(path: &Path) -> io::Result<()> {
     let path = std::path::absolute(path)?;
     let missing = path.ancestors().take_while(|it| !it.exists()).count();
     fs::create_dir_all(&path)?;
-    path.ancestors()
-        .skip(1)
-        .take(missing)
-        .try_for_each(|parent| File::open(parent)?.sync_all())
+    path.ancestors().skip(1).take(missing).try_for_each(|parent| File::open(parent)?.sync_all())
 }

@@ -15,11 +15,7 @@ pub struct Endpoint(Webhook);
 
 impl Endpoint {
     /// Checks the URL and the addresses of its host, without connecting. This blocks.
-    pub fn open(
-        url: &str,
-        secrets: &[String],
-        allow_private: &[String],
-    ) -> Result<Endpoint, String> {
+    pub fn open(url: &str, secrets: &[String], allow_private: &[String]) -> Result<Endpoint, String> {
         let config = DestinationConfig {
             to: url.to_owned(),
             secret: secrets.first().cloned().unwrap_or_default(),
@@ -35,9 +31,7 @@ impl Endpoint {
         let Route::Webhook(uri, guard) = route else {
             return Err(invalid());
         };
-        guard
-            .addresses(LOOKUP_TIMEOUT)
-            .map_err(|error| error.to_string())?;
+        guard.addresses(LOOKUP_TIMEOUT).map_err(|error| error.to_string())?;
         let mut webhook = Webhook::open(&config, uri, guard)?;
         webhook.keys = secrets.iter().map(|it| Key::read(it)).collect();
         Ok(Endpoint(webhook))

@@ -7,9 +7,7 @@ use crate::{DeliveryError, Notification, PayloadKind};
 
 pub fn encode(message: &Notification, carries: PayloadKind) -> Result<Vec<u8>, DeliveryError> {
     if message.id.is_empty() || message.kind.is_empty() || message.source.is_empty() {
-        return Err(DeliveryError::refused(
-            "the notification has no ID, type or source",
-        ));
+        return Err(DeliveryError::refused("the notification has no ID, type or source"));
     }
     let time = i64::try_from(message.at_ms)
         .ok()
@@ -40,11 +38,7 @@ fn data(message: &Notification, carries: PayloadKind) -> Value {
             data = json!({ "value": data });
         }
         let plain = notice.plain_text();
-        let text = if carries == PayloadKind::Sms {
-            plain.sms
-        } else {
-            plain.text
-        };
+        let text = if carries == PayloadKind::Sms { plain.sms } else { plain.text };
         data["to"] = notice.to.as_str().into();
         data["subject"] = plain.subject.into();
         data["text"] = text.into();

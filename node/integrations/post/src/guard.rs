@@ -32,9 +32,7 @@ impl Allowlist {
             } else if DnsName::try_from(entry.as_str()).is_ok() {
                 allowlist.hosts.push(entry.clone());
             } else {
-                return Err(format!(
-                    "{entry:?} is not a host, an address or a CIDR range"
-                ));
+                return Err(format!("{entry:?} is not a host, an address or a CIDR range"));
             }
         }
         Ok(allowlist)
@@ -57,14 +55,8 @@ pub struct Guard {
 impl Guard {
     /// Checks an IP address immediately. A host name is checked whenever it is resolved.
     pub fn new(host: &str, port: u16, allowlist: &Allowlist) -> Result<Self, Message> {
-        let name = ServerName::try_from(host.to_owned())
-            .map_err(|_| onsale_units::message!("smtp.host", host))?;
-        let guard = Self {
-            host: name,
-            port,
-            allowlist: allowlist.clone(),
-            cache: Mutex::default(),
-        };
+        let name = ServerName::try_from(host.to_owned()).map_err(|_| onsale_units::message!("smtp.host", host))?;
+        let guard = Self { host: name, port, allowlist: allowlist.clone(), cache: Mutex::default() };
         match host.parse() {
             Ok(address) if !guard.allows(address) => Err(guard.refusal().into()),
             _ => Ok(guard),
@@ -91,11 +83,7 @@ impl Guard {
         {
             return Ok(addresses.clone());
         }
-        let allowed: Vec<_> = self
-            .look_up(timeout)?
-            .filter(|address| self.allows(address.ip()))
-            .take(8)
-            .collect();
+        let allowed: Vec<_> = self.look_up(timeout)?.filter(|address| self.allows(address.ip())).take(8).collect();
         if allowed.is_empty() {
             return Err(io::Error::other(self.refusal()));
         }
@@ -108,9 +96,7 @@ impl Guard {
         let target = (self.host.to_str().into_owned(), self.port);
         let (sender, receiver) = mpsc::channel();
         std::thread::Builder::new().spawn(move || sender.send(target.to_socket_addrs()))?;
-        receiver
-            .recv_timeout(timeout)
-            .map_err(|_| io::Error::other("the DNS lookup timed out"))?
+        receiver.recv_timeout(timeout).map_err(|_| io::Error::other("the DNS lookup timed out"))?
     }
 
     fn allows(&self, address: IpAddr) -> bool {
@@ -118,9 +104,6 @@ impl Guard {
     }
 
     fn refusal(&self) -> String {
-        format!(
-            "{} is not a public address. An operator can add it to notifications.allow_private",
-            self.host.to_str()
-        )
+        format!("{} is not a public address. An operator can add it to notifications.allow_private", self.host.to_str())
     }
 }

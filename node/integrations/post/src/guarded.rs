@@ -13,15 +13,8 @@ use crate::guard::{Allowlist, Guard};
 use crate::{DestinationConfig, http};
 
 /// Returns a client that connects only to the URL's host, which must be public or listed in `allow_private`.
-pub fn guarded_agent(
-    url: &str,
-    allow_private: &[String],
-    timeout: Duration,
-) -> Result<Agent, Message> {
-    let config = DestinationConfig {
-        timeout_ms: timeout.as_millis() as u64,
-        ..Default::default()
-    };
+pub fn guarded_agent(url: &str, allow_private: &[String], timeout: Duration) -> Result<Agent, Message> {
+    let config = DestinationConfig { timeout_ms: timeout.as_millis() as u64, ..Default::default() };
     let guard = AddressGuard::new(allow_private)?.guard(url)?;
     Ok(http::agent(&config, guard)?)
 }
@@ -36,10 +29,7 @@ pub struct AddressGuard {
 
 impl AddressGuard {
     pub fn new(allow_private: &[String]) -> Result<AddressGuard, String> {
-        Ok(AddressGuard {
-            allowlist: Allowlist::parse(allow_private)?,
-            last: Mutex::default(),
-        })
+        Ok(AddressGuard { allowlist: Allowlist::parse(allow_private)?, last: Mutex::default() })
     }
 
     /// Checks a URL as far as that is possible without a lookup.
@@ -48,15 +38,8 @@ impl AddressGuard {
     }
 
     /// Returns the allowed addresses of a URL's host, for a client that makes its own connections.
-    pub fn addresses(
-        &self,
-        url: &str,
-        timeout: Duration,
-    ) -> Result<Vec<std::net::SocketAddr>, String> {
-        let addresses = self
-            .guard(url)
-            .map_err(Message::into_text)?
-            .addresses(timeout);
+    pub fn addresses(&self, url: &str, timeout: Duration) -> Result<Vec<std::net::SocketAddr>, String> {
+        let addresses = self.guard(url).map_err(Message::into_text)?.addresses(timeout);
         addresses.map_err(|error| error.to_string())
     }
 

@@ -18,10 +18,8 @@ const RESPONSE_BYTES_MAX: u64 = 64 * 1024;
 const RETRY_AFTER_S_MAX: u64 = 3600;
 
 pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> {
-    let roots: Vec<_> = trust::ca_certs(&config.ca_cert)?
-        .iter()
-        .map(|root| Certificate::from_der(root).to_owned())
-        .collect();
+    let roots: Vec<_> =
+        trust::ca_certs(&config.ca_cert)?.iter().map(|root| Certificate::from_der(root).to_owned()).collect();
     let tls = TlsConfig::builder()
         .provider(TlsProvider::Rustls)
         .unversioned_rustls_crypto_provider(trust::crypto_provider())
@@ -65,10 +63,7 @@ impl From<Response<Body>> for Reply {
     fn from(response: Response<Body>) -> Self {
         let (head, body) = response.into_parts();
         let mut bytes = Vec::new();
-        let read = body
-            .into_reader()
-            .take(RESPONSE_BYTES_MAX)
-            .read_to_end(&mut bytes);
+        let read = body.into_reader().take(RESPONSE_BYTES_MAX).read_to_end(&mut bytes);
         let after = head.headers.get("retry-after");
         Self {
             status: head.status,
@@ -83,10 +78,7 @@ impl Reply {
     /// Returns whether the status is an error in this message alone, so that others can still be sent.
     pub(crate) fn is_message_error(&self) -> bool {
         // These concern the credentials, the URL or the server's load, so any other message would fail too.
-        let affects_all = matches!(
-            self.status.as_u16(),
-            401..=405 | 407 | 408 | 410 | 421 | 425 | 429
-        );
+        let affects_all = matches!(self.status.as_u16(), 401..=405 | 407 | 408 | 410 | 421 | 425 | 429);
         self.status.is_client_error() && !affects_all
     }
 
@@ -94,10 +86,7 @@ impl Reply {
         if is_final {
             return DeliveryError::Refused(reason.into());
         }
-        DeliveryError::Later {
-            why: reason.into(),
-            after: self.retry_after,
-        }
+        DeliveryError::Later { why: reason.into(), after: self.retry_after }
     }
 }
 

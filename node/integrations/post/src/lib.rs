@@ -33,8 +33,8 @@ pub use mail_server::MailServer;
 pub use notice::CATALOGUE;
 pub use notice::EmailSection;
 pub use notice::{
-    Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
-    Languages, Notice, NoticeKind, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
+    Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language, Languages, Notice,
+    NoticeKind, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
 };
 pub use notification::{Adapter, Cause, DeliveryError, Notification, Receipt};
 pub use sms::{SmsService, Template, TemplateKind, Variable};

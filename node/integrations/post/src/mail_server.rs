@@ -30,12 +30,8 @@ impl MailServer<'_> {
         oauth: Option<OAuthConfig>,
     ) -> Result<Destination, Message> {
         let allowlist = Allowlist::parse(allow_private)?;
-        let token_guard = oauth
-            .as_ref()
-            .map(|it| route::token_endpoint(&it.token_url, &allowlist))
-            .transpose()?;
-        let guard = Guard::new(self.host, self.port, &allowlist)
-            .map_err(|reason| reason.prefixed("host"))?;
+        let token_guard = oauth.as_ref().map(|it| route::token_endpoint(&it.token_url, &allowlist)).transpose()?;
+        let guard = Guard::new(self.host, self.port, &allowlist).map_err(|reason| reason.prefixed("host"))?;
         if self.security == Security::Plain && !guard.is_allowlisted() {
             return Err(onsale_units::message!("smtp.plain"));
         }
@@ -53,12 +49,7 @@ impl MailServer<'_> {
             connections: Some(CONNECTIONS),
             ..DestinationConfig::default()
         };
-        let server = Server {
-            security: self.security,
-            from,
-            guard,
-            token_guard,
-        };
+        let server = Server { security: self.security, from, guard, token_guard };
         let adapter = Smtp::open(&config, server)?;
         Ok((config, Arc::new(adapter)))
     }

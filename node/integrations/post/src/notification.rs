@@ -11,11 +11,7 @@ pub trait Adapter: Send + Sync {
     fn deliver(&self, message: &Notification) -> Result<Receipt, DeliveryError>;
 
     /// Delivers an email that confirms other orders too. By default, their text goes above the organiser's footer.
-    fn deliver_with(
-        &self,
-        message: &Notification,
-        sections: &[crate::EmailSection],
-    ) -> Result<Receipt, DeliveryError> {
+    fn deliver_with(&self, message: &Notification, sections: &[crate::EmailSection]) -> Result<Receipt, DeliveryError> {
         if sections.is_empty() {
             return self.deliver(message);
         }
@@ -40,11 +36,7 @@ pub trait Adapter: Send + Sync {
     }
 
     /// Delivers a message for which somebody is waiting. A transport with long time limits stops at the deadline.
-    fn deliver_by(
-        &self,
-        message: &Notification,
-        _deadline: Instant,
-    ) -> Result<Receipt, DeliveryError> {
+    fn deliver_by(&self, message: &Notification, _deadline: Instant) -> Result<Receipt, DeliveryError> {
         self.deliver(message)
     }
 
@@ -155,19 +147,14 @@ impl DeliveryError {
     }
 
     pub(crate) fn retryable(reason: impl ToString) -> Self {
-        Self::Later {
-            why: text::excerpt(&reason.to_string()).into(),
-            after: None,
-        }
+        Self::Later { why: text::excerpt(&reason.to_string()).into(), after: None }
     }
 
     /// Turns a failure into a temporary one that concerns only this message.
     pub(crate) fn into_deferred(self) -> Self {
         match self {
             Self::Refused(why) => Self::Deferred { why, after: None },
-            Self::Later { why, after } | Self::Deferred { why, after } => {
-                Self::Deferred { why, after }
-            }
+            Self::Later { why, after } | Self::Deferred { why, after } => Self::Deferred { why, after },
         }
     }
 

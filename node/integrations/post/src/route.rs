@@ -14,8 +14,7 @@ use crate::sms::{self, SmsService};
 use crate::smtp::{Mailbox, Security, Server};
 use crate::{DestinationConfig, PayloadKind};
 
-const INVALID_URL: &str =
-    "to: must be a URL that begins with https://, http://, smtps://, smtp:// or file:";
+const INVALID_URL: &str = "to: must be a URL that begins with https://, http://, smtps://, smtp:// or file:";
 
 /// The validated transport and address of a destination.
 pub enum Route {
@@ -63,21 +62,16 @@ fn guard(uri: &Uri, default_port: u16, allowlist: &Allowlist) -> Result<Guard, M
 fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, String> {
     if uri.scheme_str() == Some("http") {
         if !guard.is_allowlisted() {
-            return Err(
-                "to: http:// requires a host listed in notifications.allow_private. Ask an \
+            return Err("to: http:// requires a host listed in notifications.allow_private. Ask an \
                  operator to list it, or use https://"
-                    .into(),
-            );
+                .into());
         }
         require_unset("http://", &[("ca_cert", &config.ca_cert)])?;
     }
     if let Some(service) = config.service {
         return Ok(Route::Sms(service, uri, guard));
     }
-    require_unset(
-        "a webhook",
-        &[("user", &config.user), ("from", &config.from)],
-    )?;
+    require_unset("a webhook", &[("user", &config.user), ("from", &config.from)])?;
     let key = Key::read(&config.secret);
     if key.secret().is_empty() {
         return Err("secret: a webhook needs a shared secret for its signatures".into());
@@ -89,12 +83,7 @@ fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, 
     Ok(Route::Webhook(uri, guard))
 }
 
-fn smtp(
-    config: &DestinationConfig,
-    guard: Guard,
-    uri: &Uri,
-    allowlist: &Allowlist,
-) -> Result<Route, String> {
+fn smtp(config: &DestinationConfig, guard: Guard, uri: &Uri, allowlist: &Allowlist) -> Result<Route, String> {
     if config.carries != PayloadKind::Email {
         return Err("carries: must be \"email\" for an SMTP server".into());
     }
@@ -106,13 +95,10 @@ fn smtp(
         oauth.check()?;
         require_unset("OAuth", &[("secret", &config.secret)])?;
         if config.user.is_empty() {
-            return Err(
-                "user: must be the address of the mailbox that OAuth gives access to".into(),
-            );
+            return Err("user: must be the address of the mailbox that OAuth gives access to".into());
         }
         if !oauth.token_url.is_empty() {
-            token_guard =
-                Some(token_endpoint(&oauth.token_url, allowlist).map_err(Message::into_text)?);
+            token_guard = Some(token_endpoint(&oauth.token_url, allowlist).map_err(Message::into_text)?);
         }
     } else if config.user.is_empty() != config.secret.is_empty() {
         return Err("user: must be set together with secret or oauth".into());
@@ -128,12 +114,7 @@ fn smtp(
     } else {
         Security::StartTls
     };
-    Ok(Route::Smtp(Box::new(Server {
-        security,
-        from,
-        guard,
-        token_guard,
-    })))
+    Ok(Route::Smtp(Box::new(Server { security, from, guard, token_guard })))
 }
 
 pub fn token_endpoint(url: &str, allowlist: &Allowlist) -> Result<Guard, Message> {
@@ -145,14 +126,9 @@ pub fn token_endpoint(url: &str, allowlist: &Allowlist) -> Result<Guard, Message
         Some("http") => (80, false),
         _ => return Err(INVALID.into()),
     };
-    let guard = guard(&uri, default_port, allowlist).map_err(|reason| {
-        Message::quoting(reason.replacen("to:", "oauth.token_url:", 1), reason.ids())
-    })?;
-    if is_encrypted || guard.is_allowlisted() {
-        Ok(guard)
-    } else {
-        Err(INVALID.into())
-    }
+    let guard = guard(&uri, default_port, allowlist)
+        .map_err(|reason| Message::quoting(reason.replacen("to:", "oauth.token_url:", 1), reason.ids()))?;
+    if is_encrypted || guard.is_allowlisted() { Ok(guard) } else { Err(INVALID.into()) }
 }
 
 fn directory(config: &DestinationConfig, path: &str) -> Result<Route, String> {
@@ -161,12 +137,7 @@ fn directory(config: &DestinationConfig, path: &str) -> Result<Route, String> {
     }
     require_unset(
         "a directory",
-        &[
-            ("secret", &config.secret),
-            ("user", &config.user),
-            ("from", &config.from),
-            ("ca_cert", &config.ca_cert),
-        ],
+        &[("secret", &config.secret), ("user", &config.user), ("from", &config.from), ("ca_cert", &config.ca_cert)],
     )?;
     Ok(Route::Directory(path.into()))
 }

@@ -15,9 +15,7 @@ use ureq::http::Uri;
 
 use crate::guard::Guard;
 use crate::http::{self, Reply};
-use crate::{
-    Adapter, DeliveryError, DestinationConfig, Notice, Notification, PayloadKind, Receipt, text,
-};
+use crate::{Adapter, DeliveryError, DestinationConfig, Notice, Notification, PayloadKind, Receipt, text};
 
 pub use aliyun::{Template, TemplateKind, Variable};
 
@@ -88,33 +86,17 @@ pub fn check(config: &DestinationConfig) -> Result<(), String> {
 }
 
 impl Sms {
-    pub fn open(
-        config: &DestinationConfig,
-        service: SmsService,
-        uri: Uri,
-        guard: Guard,
-    ) -> Result<Self, String> {
-        Ok(Self {
-            service,
-            agent: http::agent(config, guard)?,
-            config: config.clone(),
-            uri,
-        })
+    pub fn open(config: &DestinationConfig, service: SmsService, uri: Uri, guard: Guard) -> Result<Self, String> {
+        Ok(Self { service, agent: http::agent(config, guard)?, config: config.clone(), uri })
     }
 }
 
 impl Adapter for Sms {
     fn deliver(&self, notification: &Notification) -> Result<Receipt, DeliveryError> {
         let notice = notification.notice.as_ref();
-        let notice = notice.ok_or_else(|| {
-            DeliveryError::refused("the notification has no text to send as an SMS")
-        })?;
+        let notice = notice.ok_or_else(|| DeliveryError::refused("the notification has no text to send as an SMS"))?;
         let number = phone::international(&notice.to, &self.config.country);
-        let message = Message {
-            id: &notification.id,
-            number: number.map_err(DeliveryError::refused)?,
-            notice,
-        };
+        let message = Message { id: &notification.id, number: number.map_err(DeliveryError::refused)?, notice };
         let call = match self.service {
             SmsService::Twilio => twilio::build_request(&self.config, &message),
             SmsService::Vonage => vonage::build_request(&self.config, &message),
@@ -155,17 +137,13 @@ impl Call {
 
 /// Joins fields with the percent-encoding of RFC 3986, which both forms and signatures accept.
 fn encode(fields: &[(&str, &str)]) -> String {
-    let pair = |(name, value): &(&str, &str)| {
-        format!("{name}={}", onsale_units::url::percent_encode(value))
-    };
+    let pair = |(name, value): &(&str, &str)| format!("{name}={}", onsale_units::url::percent_encode(value));
     Vec::from_iter(fields.iter().map(pair)).join("&")
 }
 
 fn receipt(id: &Value) -> Receipt {
     let id = id.as_str().filter(|id| id.len() <= 128);
-    Receipt {
-        reference: text::single_line(id.unwrap_or_default()),
-    }
+    Receipt { reference: text::single_line(id.unwrap_or_default()) }
 }
 
 /// Describes a failure by status and code only, because the service's message may quote the buyer's number.

@@ -13,9 +13,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::guard::Guard;
-use crate::{
-    Adapter, Cause, DeliveryError, DestinationConfig, EmailSection, Notification, Receipt,
-};
+use crate::{Adapter, Cause, DeliveryError, DestinationConfig, EmailSection, Notification, Receipt};
 use blame::Blame;
 pub use connection::Security;
 use connection::{Connection, Connector, Limits};
@@ -71,25 +69,14 @@ impl Smtp {
     ) -> Result<Receipt, DeliveryError> {
         let (to, content) = message::compose(&self.from, notification, sections)?;
         let (recipient, content) = (&to.address, wire::frame(&content));
-        let limits = Limits {
-            configured: self.timeout,
-            deadline,
-        };
+        let limits = Limits { configured: self.timeout, deadline };
         let (start, mut reductions) = (Instant::now(), 0);
         loop {
             let (slot, idle) = self.pool.take(deadline).ok_or_else(|| {
-                let busy = Failure::new(
-                    Step::Connection,
-                    "timed out because all connections are busy",
-                );
-                DeliveryError::Later {
-                    why: Cause::Smtp(busy),
-                    after: None,
-                }
+                let busy = Failure::new(Step::Connection, "timed out because all connections are busy");
+                DeliveryError::Later { why: Cause::Smtp(busy), after: None }
             })?;
-            let (failure, takes_others) = match idle
-                .map_or_else(|| self.connector.connect(limits), Ok)
-            {
+            let (failure, takes_others) = match idle.map_or_else(|| self.connector.connect(limits), Ok) {
                 Err(failure) => (failure, false),
                 Ok(connection) if to.needs_utf8() && !connection.offers("SMTPUTF8") => {
                     connection.close();
@@ -116,8 +103,7 @@ impl Smtp {
                     };
                     // The server may have closed a used connection, or want a new login. Nothing has been sent yet.
                     let is_stale = connection.accepted > 0 && failure.step == Step::Sender;
-                    let takes_others = failure.blames_address()
-                        && connection.add_recipient(&self.from, limits).is_ok();
+                    let takes_others = failure.blames_address() && connection.add_recipient(&self.from, limits).is_ok();
                     connection.close();
                     if is_stale && Instant::now() < deadline {
                         continue;
@@ -150,11 +136,7 @@ impl Adapter for Smtp {
         self.deliver_with(notification, &[])
     }
 
-    fn deliver_with(
-        &self,
-        notification: &Notification,
-        sections: &[EmailSection],
-    ) -> Result<Receipt, DeliveryError> {
+    fn deliver_with(&self, notification: &Notification, sections: &[EmailSection]) -> Result<Receipt, DeliveryError> {
         self.deliver_when(notification, sections, &|| Ok(()))
     }
 
@@ -164,19 +146,10 @@ impl Adapter for Smtp {
         sections: &[EmailSection],
         ready: &dyn Fn() -> Result<(), DeliveryError>,
     ) -> Result<Receipt, DeliveryError> {
-        self.send(
-            notification,
-            sections,
-            ready,
-            Instant::now() + ATTEMPT_TIMEOUT,
-        )
+        self.send(notification, sections, ready, Instant::now() + ATTEMPT_TIMEOUT)
     }
 
-    fn deliver_by(
-        &self,
-        notification: &Notification,
-        deadline: Instant,
-    ) -> Result<Receipt, DeliveryError> {
+    fn deliver_by(&self, notification: &Notification, deadline: Instant) -> Result<Receipt, DeliveryError> {
         self.send(notification, &[], &|| Ok(()), deadline)
     }
 

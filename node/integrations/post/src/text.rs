@@ -15,9 +15,7 @@ pub fn excerpt(text: &str) -> String {
 /// Checks that the text has 1 to `length_max` of `a-z 0-9 - _`.
 pub(crate) fn is_name(text: &str, length_max: usize) -> bool {
     (1..=length_max).contains(&text.len())
-        && text
-            .bytes()
-            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
+        && text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
 }
 
 /// Returns an ID unchanged if it is safe as a file name, and otherwise `+` followed by its hash. Capital letters are

@@ -8,9 +8,7 @@ use ureq::http::Uri;
 
 use crate::guard::Guard;
 use crate::http::{self, Reply};
-use crate::{
-    Adapter, DeliveryError, DestinationConfig, Notification, PayloadKind, Receipt, envelope, text,
-};
+use crate::{Adapter, DeliveryError, DestinationConfig, Notification, PayloadKind, Receipt, envelope, text};
 
 const REFERENCE_BYTES_MAX: usize = 128;
 
@@ -36,9 +34,7 @@ impl Webhook {
 impl Adapter for Webhook {
     fn deliver(&self, notification: &Notification) -> Result<Receipt, DeliveryError> {
         if !notification.id.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(DeliveryError::refused(
-                "the notification's ID is not visible ASCII",
-            ));
+            return Err(DeliveryError::refused("the notification's ID is not visible ASCII"));
         }
         let body = envelope::encode(notification, self.carries)?;
         let now_s = Timestamp::now().as_second().to_string();
@@ -61,9 +57,7 @@ fn interpret(reply: Reply) -> Result<Receipt, DeliveryError> {
     if reply.status.is_success() {
         // A truncated body may have lost the reference, so retry to get it.
         reply.read.map_err(DeliveryError::retryable)?;
-        return Ok(Receipt {
-            reference: reference(&reply.body).unwrap_or_default(),
-        });
+        return Ok(Receipt { reference: reference(&reply.body).unwrap_or_default() });
     }
     let body = String::from_utf8_lossy(&reply.body);
     let reason = text::excerpt(&format!("HTTP {} {body}", reply.status.as_u16()));

@@ -10,30 +10,15 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let [file, currency, rules @ ..] = &arguments[..] else {
         return Err("usage: banks FILE CURRENCY [RULE]...".into());
     };
-    let options = Options {
-        currency: Some(currency.clone()),
-        ..Options::default()
-    };
-    let mappings = Mappings {
-        given: Mapping::from_rules(rules)?,
-        ..Mappings::default()
-    };
+    let options = Options { currency: Some(currency.clone()), ..Options::default() };
+    let mappings = Mappings { given: Mapping::from_rules(rules)?, ..Mappings::default() };
     let read = statement::read(&std::fs::read(file)?, &options, &mappings)?;
-    let bookings = read.bookings.iter().map(|it| {
-        (
-            onsale_statements::transfers::day_of(&it.row).to_string(),
-            it.row.amount,
-            &it.row.currency,
-        )
-    });
-    let errors = read
-        .unreadable
+    let bookings = read
+        .bookings
         .iter()
-        .map(|it| format!("line {}: {}", it.line, it.cause));
+        .map(|it| (onsale_statements::transfers::day_of(&it.row).to_string(), it.row.amount, &it.row.currency));
+    let errors = read.unreadable.iter().map(|it| format!("line {}: {}", it.line, it.cause));
     let errors = Vec::from_iter(errors.chain(read.refusal().map(|it| it.into_text())));
-    println!(
-        "{}",
-        json!({"bookings": Vec::from_iter(bookings), "errors": errors, "reading": read.reading})
-    );
+    println!("{}", json!({"bookings": Vec::from_iter(bookings), "errors": errors, "reading": read.reading}));
     Ok(())
 }

@@ -9,9 +9,7 @@ use std::time::Instant;
 use onsale_statements::{Kind, Movement, Options, Order, reconcile};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let count: u64 = std::env::args()
-        .nth(1)
-        .map_or(Ok(100_000), |text| text.parse())?;
+    let count: u64 = std::env::args().nth(1).map_or(Ok(100_000), |text| text.parse())?;
     let by_id = std::env::args().any(|word| word == "--by-id");
     let dir = tempfile::tempdir()?;
     let [statement, orders] = ["statement.csv", "orders.ndjson"].map(|name| dir.path().join(name));
@@ -26,27 +24,15 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         for (movement, kind) in order.movements.iter().zip(["charge", "refund"]) {
             // Make every thousandth order differ by one cent.
             let amount = movement.amount + i64::from(number % 1000 == 999);
-            writeln!(
-                csv,
-                "{},{kind},{reference},{},{amount},EUR,30",
-                movement.at_ms, movement.theirs
-            )?;
+            writeln!(csv, "{},{kind},{reference},{},{amount},EUR,30", movement.at_ms, movement.theirs)?;
         }
     }
     csv.flush()?;
     ndjson.flush()?;
 
     let (start, cpu_before_s) = (Instant::now(), cpu_s());
-    let orders = BufReader::new(File::open(orders)?)
-        .lines()
-        .map(|line| Ok(serde_json::from_str(&line?)?));
-    let (summary, _) = reconcile(
-        &[statement],
-        orders,
-        &Options::default(),
-        &Default::default(),
-        drop,
-    )?;
+    let orders = BufReader::new(File::open(orders)?).lines().map(|line| Ok(serde_json::from_str(&line?)?));
+    let (summary, _) = reconcile(&[statement], orders, &Options::default(), &Default::default(), drop)?;
     println!("{summary}\ntime: {:.2} s", start.elapsed().as_secs_f64());
     assert_eq!(summary.differences.values().sum::<u64>(), count / 1000);
     if let Some((before, after)) = cpu_before_s.zip(cpu_s()) {
@@ -73,12 +59,7 @@ fn order(number: u64) -> Order {
     if number.is_multiple_of(10) {
         movements.push(movement(Kind::Refund, "/1", -4500));
     }
-    Order {
-        reference: format!("{number:032x}"),
-        tickets: 1,
-        is_paid: true,
-        movements,
-    }
+    Order { reference: format!("{number:032x}"), tickets: 1, is_paid: true, movements }
 }
 
 /// Returns the CPU time of the main thread on Linux.

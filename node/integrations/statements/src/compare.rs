@@ -27,16 +27,10 @@ pub enum Verdict<'a> {
     Tickets(Finding),
 }
 
-pub fn compare<'a>(
-    order: &'a Order,
-    entries: &'a [Entry],
-    coverage: &Coverage,
-) -> Vec<Verdict<'a>> {
+pub fn compare<'a>(order: &'a Order, entries: &'a [Entry], coverage: &Coverage) -> Vec<Verdict<'a>> {
     let mut verdicts = Vec::new();
-    let (mut failed_refunds, mut rows): (Vec<_>, Vec<_>) = entries
-        .iter()
-        .filter(|entry| !entry.is_broken)
-        .partition(|entry| entry.row.is_failed_refund());
+    let (mut failed_refunds, mut rows): (Vec<_>, Vec<_>) =
+        entries.iter().filter(|entry| !entry.is_broken).partition(|entry| entry.row.is_failed_refund());
     let mut broken_rows = entries.len() - failed_refunds.len() - rows.len();
     rows.sort_by_key(|entry| entry.row.at_ms);
     let mut holds = Vec::from_iter(rows.extract_if(.., |entry| is_dispute_hold(&entry.row)));
@@ -51,9 +45,7 @@ pub fn compare<'a>(
     let mut unmatched: Vec<_> = order
         .movements
         .iter()
-        .filter(|movement| {
-            !matches!(movement.kind, Kind::Refund | Kind::Dispute) || movement.amount != 0
-        })
+        .filter(|movement| !matches!(movement.kind, Kind::Refund | Kind::Dispute) || movement.amount != 0)
         .map(|movement| (movement, coverage.scope(movement.at_ms)))
         .collect();
     verdicts.extend(match_partly_won_dispute(&mut unmatched, &mut rows));
@@ -61,13 +53,7 @@ pub fn compare<'a>(
     // Match the movements that must appear in the statements first.
     unmatched.sort_by_key(|(movement, scope)| (*scope != Scope::Covered, !movement.is_done));
     // Pair movements with rows, using the strongest evidence first.
-    for by in [
-        MatchBy::IdAndAmount,
-        MatchBy::Id,
-        MatchBy::Amount,
-        MatchBy::Outflow,
-        MatchBy::Kind,
-    ] {
+    for by in [MatchBy::IdAndAmount, MatchBy::Id, MatchBy::Amount, MatchBy::Outflow, MatchBy::Kind] {
         unmatched.retain(|&(movement, scope)| {
             let Some(entry) = take(&mut rows, |row| by.matches(movement, scope, row)) else {
                 return true;
@@ -95,10 +81,7 @@ pub fn compare<'a>(
             // The broken row has been reported, and it explains the gap.
             broken_rows -= 1;
         } else if let Some(failure) = take(&mut failed_refunds, has_failed) {
-            let detail = format!(
-                "our {} is recorded as complete, but the provider reversed it",
-                movement.describe()
-            );
+            let detail = format!("our {} is recorded as complete, but the provider reversed it", movement.describe());
             verdicts.push(Verdict::Differs(failure, (DifferenceKind::State, detail)));
         } else {
             verdicts.push(Verdict::Absent(movement, scope));
@@ -106,16 +89,8 @@ pub fn compare<'a>(
     }
     verdicts.extend(failed_refunds.iter().map(|_| Verdict::Matched));
     // The other holds gave way to a final transaction, unless money is still held for a dispute that we have missed.
-    let held: i128 = holds
-        .iter()
-        .map(|entry| -i128::from(entry.row.amount))
-        .sum();
-    if held > 0
-        && order
-            .movements
-            .iter()
-            .all(|it| it.kind != Kind::Dispute && it.amount >= 0)
-    {
+    let held: i128 = holds.iter().map(|entry| -i128::from(entry.row.amount)).sum();
+    if held > 0 && order.movements.iter().all(|it| it.kind != Kind::Dispute && it.amount >= 0) {
         rows.extend(take(&mut holds, |row| row.amount < 0));
     }
     verdicts.extend(holds.iter().map(|_| Verdict::Matched));
@@ -123,14 +98,11 @@ pub fn compare<'a>(
         verdicts.push(Verdict::Extra(entry, explain_extra(order, &entry.row)));
     }
 
-    let has_gap = verdicts
-        .iter()
-        .any(|it| matches!(it, Verdict::Extra(..) | Verdict::Absent(_, Scope::Covered)));
+    let has_gap = verdicts.iter().any(|it| matches!(it, Verdict::Extra(..) | Verdict::Absent(_, Scope::Covered)));
     // Leave the ticket check of an order that lies wholly in another period to that period's reconciliation.
     let mut times = order.movements.iter().map(|movement| movement.at_ms);
-    let is_in_period = order.movements.is_empty()
-        || !entries.is_empty()
-        || times.any(|at_ms| coverage.period.contains(&at_ms));
+    let is_in_period =
+        order.movements.is_empty() || !entries.is_empty() || times.any(|at_ms| coverage.period.contains(&at_ms));
     // Our balance says nothing about the tickets while one side lacks a movement.
     if is_in_period && !has_gap {
         verdicts.extend(check_tickets(order).map(Verdict::Tickets));
@@ -146,10 +118,7 @@ pub(crate) fn is_dispute_hold(row: &Row) -> bool {
 /// For a dispute that is won in part, the provider lists the whole claim and the part that it gives back (-100 and
 /// +40), while we record only the net amount (-60). If the two agree, this removes the movement and its rows, and
 /// returns the rows' verdicts.
-fn match_partly_won_dispute<'a>(
-    unmatched: &mut Vec<(&Movement, Scope)>,
-    rows: &mut Vec<&Entry>,
-) -> Vec<Verdict<'a>> {
+fn match_partly_won_dispute<'a>(unmatched: &mut Vec<(&Movement, Scope)>, rows: &mut Vec<&Entry>) -> Vec<Verdict<'a>> {
     let is_won = |row: &Row| row.matches_kind(Kind::DisputeWon);
     let is_dispute = |row: &Row| row.matches_kind(Kind::Dispute) || is_won(row);
     let disputes = rows.iter().filter(|entry| is_dispute(&entry.row));
@@ -201,10 +170,7 @@ impl MatchBy {
                 Self::IdAndAmount => same_id && same_amount,
                 Self::Id => same_id,
                 // An old charge under another id must not hide a second charge.
-                Self::Amount => {
-                    same_amount
-                        && (is_near || movement.theirs.is_empty() || movement.kind != Kind::Charge)
-                }
+                Self::Amount => same_amount && (is_near || movement.theirs.is_empty() || movement.kind != Kind::Charge),
                 Self::Outflow => same_amount && row.amount < 0 && is_near && movement.is_done,
                 Self::Kind => is_near && movement.is_done,
             }
@@ -236,17 +202,14 @@ fn disagreement(ours: &Movement, row: &Row) -> Option<Finding> {
         .fee
         .filter(|_| row.matches_kind(ours.kind))
         .filter(|fee| fee.saturating_mul(1000).abs_diff(row.fee_milli) >= 1000)?;
-    let [charged, expected] = [money::round(row.fee_milli.into()), expected]
-        .map(|fee| money::format_amount(fee, &row.currency));
+    let [charged, expected] =
+        [money::round(row.fee_milli.into()), expected].map(|fee| money::format_amount(fee, &row.currency));
     let detail = format!("the provider charged {charged}, and we expected {expected}");
     Some((DifferenceKind::Fee, detail))
 }
 
 fn explain_extra(order: &Order, row: &Row) -> Finding {
-    let is_second = order
-        .movements
-        .iter()
-        .any(|ours| row.matches_kind(ours.kind) && ours.amount == row.amount);
+    let is_second = order.movements.iter().any(|ours| row.matches_kind(ours.kind) && ours.amount == row.amount);
     use DifferenceKind::{AtProviderOnly, PaymentWithoutTicket, Twice};
     let (kind, remark) = if is_second {
         (Twice, "in addition to the one in our ledger")

@@ -75,24 +75,16 @@ impl Coverage {
         if !self.period.contains(&at_ms) {
             return Scope::Outside;
         }
-        let times = [
-            at_ms,
-            at_ms.saturating_add(self.grace_ms),
-            at_ms.saturating_sub(self.grace_ms),
-        ];
+        let times = [at_ms, at_ms.saturating_add(self.grace_ms), at_ms.saturating_sub(self.grace_ms)];
         match times.into_iter().find(|at_ms| !self.covers(*at_ms)) {
             None => Scope::Covered,
-            Some(at_ms) if self.period.contains(&at_ms) => {
-                Scope::MissingDay(time::local_day(at_ms, self.offset_s))
-            }
+            Some(at_ms) if self.period.contains(&at_ms) => Scope::MissingDay(time::local_day(at_ms, self.offset_s)),
             Some(_) => Scope::Outside,
         }
     }
 
     fn covers(&self, at_ms: u64) -> bool {
         let index = self.periods.partition_point(|it| it.end <= at_ms);
-        self.periods
-            .get(index)
-            .is_some_and(|it| it.contains(&at_ms))
+        self.periods.get(index).is_some_and(|it| it.contains(&at_ms))
     }
 }

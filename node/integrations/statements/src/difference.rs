@@ -55,19 +55,11 @@ impl Difference {
     }
 
     pub(crate) fn with_ids(self, reference: &str, provider_id: &str) -> Self {
-        Self {
-            reference: reference.into(),
-            theirs: provider_id.into(),
-            ..self
-        }
+        Self { reference: reference.into(), theirs: provider_id.into(), ..self }
     }
 
     pub(crate) fn with_location(self, file: &std::path::Path, line: u64) -> Self {
-        Self {
-            file: Some(file.display().to_string()),
-            line: Some(line),
-            ..self
-        }
+        Self { file: Some(file.display().to_string()), line: Some(line), ..self }
     }
 
     /// Lists the reference, the provider's ID and the file position, where they are known.
@@ -105,16 +97,10 @@ impl DifferenceKind {
                 "Look it up at the provider. If money came in, record it with its order or return the money. If it went \
                  out, do not pay again: the tickets stay valid until you use `payments record-refund --method provider`."
             }
-            Self::WithUsOnly => {
-                "Look for it in the next statement, then ask the provider whether the money moved."
-            }
+            Self::WithUsOnly => "Look for it in the next statement, then ask the provider whether the money moved.",
             Self::Amount => "Find out which amount was agreed, then refund or collect the rest.",
-            Self::Currency => {
-                "Check whether the provider converted the money or charged the wrong currency."
-            }
-            Self::Fee => {
-                "Check the contract, then claim the difference or correct the expected fee."
-            }
+            Self::Currency => "Check whether the provider converted the money or charged the wrong currency.",
+            Self::Fee => "Check the contract, then claim the difference or correct the expected fee.",
             Self::State => "Ask the provider what became of it before you send any money again.",
             Self::Twice => {
                 "Check at the provider whether the money moved twice, and reverse the second movement if it did."

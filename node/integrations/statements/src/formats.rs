@@ -82,16 +82,11 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     while let Some(record) = table.next_record()? {
         context.line = record.line;
         let outcome = record.cells.and_then(|values| {
-            let cells = Cells {
-                header: &header,
-                values: &values,
-            };
+            let cells = Cells { header: &header, values: &values };
             let mut names = header.iter().enumerate();
             if names.all(|(index, name)| normalize_column(cells.at(index)) == *name) {
                 is_below_header = true;
-            } else if !values.iter().all(String::is_empty)
-                && !format.read_metadata(cells, context)?
-            {
+            } else if !values.iter().all(String::is_empty) && !format.read_metadata(cells, context)? {
                 let width_check = cells.check_width();
                 match width_check.and_then(|()| format.row(cells, context)) {
                     Ok(row) => context.emit_row(row),
@@ -119,11 +114,7 @@ fn expand_reference(text: String) -> String {
 
 /// Returns the ID of a batch's transfer that has none of its own.
 fn part_id(batch: &str, number: u32) -> String {
-    if batch.is_empty() {
-        String::new()
-    } else {
-        format!("{batch}/{number}")
-    }
+    if batch.is_empty() { String::new() } else { format!("{batch}/{number}") }
 }
 
 struct Layout {
@@ -154,11 +145,7 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
                 let is_missing = |names: &&str| !names.split('|').any(|name| count(name) == 1);
                 let missing: Vec<_> = columns.iter().copied().filter(is_missing).collect();
                 if missing.is_empty() {
-                    return Ok(Some(Layout {
-                        format,
-                        delimiter,
-                        header,
-                    }));
+                    return Ok(Some(Layout { format, delimiter, header }));
                 }
                 // With two thirds of the columns present, this is probably the right format, so name the missing ones.
                 if missing.len() * 3 <= columns.len() {
@@ -168,19 +155,12 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
         }
     }
     near_miss.map_or(Ok(None), |missing| {
-        Err(io::Error::other(format!(
-            "the header must have each of these columns once: {missing}"
-        )))
+        Err(io::Error::other(format!("the header must have each of these columns once: {missing}")))
     })
 }
 
 impl<'a> Context<'a> {
-    pub fn new(
-        zone: TimeZone,
-        options: &'a Options,
-        mappings: &'a Mappings,
-        emit: &'a mut dyn FnMut(Item),
-    ) -> Self {
+    pub fn new(zone: TimeZone, options: &'a Options, mappings: &'a Mappings, emit: &'a mut dyn FnMut(Item)) -> Self {
         Self {
             zone,
             options,
@@ -199,8 +179,7 @@ impl<'a> Context<'a> {
 
     /// Returns the encoding that a mapping names for the file that begins with `head`.
     pub(crate) fn named_encoding(&self, head: &[u8]) -> Option<&'static Encoding> {
-        self.mappings
-            .encoding(|encoding| bank::layout(&encoding.decode(head).0))
+        self.mappings.encoding(|encoding| bank::layout(&encoding.decode(head).0))
     }
 
     /// Starts the next member of an archive. The bookings that earlier members had are skipped.
@@ -216,27 +195,12 @@ impl<'a> Context<'a> {
     }
 
     fn emit_booking(&mut self, mut booking: Booking) {
-        let Booking {
-            row, id, account, ..
-        } = &mut booking;
+        let Booking { row, id, account, .. } = &mut booking;
         if let Some(digests) = &mut self.in_member {
             // A notification and a statement describe one booking in different words.
-            let words = id
-                .is_empty()
-                .then_some((&row.reference, &row.hints, row.at_ms));
+            let words = id.is_empty().then_some((&row.reference, &row.hints, row.at_ms));
             let day = time::local_day(row.at_ms, row.offset_s);
-            let identity = format!(
-                "{:?}",
-                (
-                    &account,
-                    &id,
-                    day,
-                    row.amount,
-                    &row.currency,
-                    row.kind,
-                    words
-                )
-            );
+            let identity = format!("{:?}", (&account, &id, day, row.amount, &row.currency, row.kind, words));
             let digest = xxhash_rust::xxh3::xxh3_128(identity.as_bytes());
             if self.in_earlier_members.contains(&digest) {
                 return self.skip(Skip::Repeated);
@@ -280,26 +244,16 @@ impl<'a> Context<'a> {
     }
 
     fn emit_row(&mut self, row: Row) {
-        (self.emit)(Item::Row(Row {
-            line: self.line,
-            ..row
-        }));
+        (self.emit)(Item::Row(Row { line: self.line, ..row }));
     }
 
     fn emit_broken_row(&mut self, cause: impl Into<Message>, text: String) {
         self.has_broken_rows = true;
-        (self.emit)(Item::Broken {
-            line: self.line,
-            cause: cause.into(),
-            text,
-        });
+        (self.emit)(Item::Broken { line: self.line, cause: cause.into(), text });
     }
 
     fn emit_wrong_total(&mut self, cause: String) {
-        (self.emit)(Item::WrongTotal {
-            line: self.line,
-            cause,
-        });
+        (self.emit)(Item::WrongTotal { line: self.line, cause });
     }
 
     /// Reports the first total that is wrong. Each is a name, the stated text, its decimals and the sum of the rows.

@@ -64,8 +64,7 @@ impl Join {
         let ids = order.movements.iter().map(|movement| &movement.theirs);
         let names = ids.chain([&order.reference]);
         for name in names.filter(|name| !name.is_empty()) {
-            self.names
-                .push(partition_of(name), &(name.clone(), order.reference.clone()))?;
+            self.names.push(partition_of(name), &(name.clone(), order.reference.clone()))?;
         }
         self.orders.push(partition_of(&order.reference), order)
     }
@@ -103,16 +102,13 @@ impl Join {
         for (is_repeated, entry) in repeats(&entries).into_iter().zip(entries) {
             if is_repeated {
                 emit(Joined::Repeated);
-            } else if !entry.is_broken && matches!(entry.row.kind, RowKind::Payout | RowKind::Other)
-            {
+            } else if !entry.is_broken && matches!(entry.row.kind, RowKind::Payout | RowKind::Other) {
                 emit(Joined::Unmatched(entry));
             } else if let Some(owner) = owners.get(&entry.row.reference) {
-                self.owned
-                    .push(partition_of(owner), &(owner.clone(), entry))?;
+                self.owned.push(partition_of(owner), &(owner.clone(), entry))?;
             } else {
                 for (rank, name) in entry.row.identifiers().enumerate() {
-                    self.lookups
-                        .push(partition_of(name), &(name.into(), part, orphan_index, rank))?;
+                    self.lookups.push(partition_of(name), &(name.into(), part, orphan_index, rank))?;
                 }
                 self.orphans.push(part, &entry)?;
                 orphan_index += 1;
@@ -127,11 +123,9 @@ impl Join {
         }
         let owners = self.owners(part)?;
         // Lookups are streamed, because one word can occur in every row.
-        self.lookups.each(part, |(name, orphan_part, index, rank)| {
-            match owners.get(&name) {
-                Some(owner) => self.hits.push(orphan_part, &(index, rank, owner.clone())),
-                None => Ok(()),
-            }
+        self.lookups.each(part, |(name, orphan_part, index, rank)| match owners.get(&name) {
+            Some(owner) => self.hits.push(orphan_part, &(index, rank, owner.clone())),
+            None => Ok(()),
         })
     }
 
@@ -176,15 +170,7 @@ fn repeats(entries: &[Entry]) -> Vec<bool> {
     let mut counts = HashMap::with_capacity(entries.len());
     let marks = entries.iter().map(|entry| {
         let Entry { file, row, .. } = entry;
-        let key = (
-            row.kind,
-            &row.reference,
-            &row.refund,
-            &row.theirs,
-            row.at_ms / 1000,
-            row.amount,
-            &row.currency,
-        );
+        let key = (row.kind, &row.reference, &row.refund, &row.theirs, row.at_ms / 1000, row.amount, &row.currency);
         // For each distinct row: the last file that had it, its count in that file, and the copies accepted so far.
         let (last_file, in_file, counted) = counts.entry(key).or_insert((*file, 0, 0));
         *in_file = if last_file == file { *in_file + 1 } else { 1 };

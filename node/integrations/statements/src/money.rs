@@ -27,9 +27,7 @@ impl Unit<'_> {
             // Minor units are whole numbers, so a dot or comma can only be a thousands separator.
             let last_group = text.rsplit_once(['.', ',']);
             if last_group.is_some_and(|(_, group)| group.len() != 3) {
-                return Err(format!(
-                    "{text:?} must be a whole number of minor units, such as 5000 for 50.00"
-                ));
+                return Err(format!("{text:?} must be a whole number of minor units, such as 5000 for 50.00"));
             }
             return parse(text, 0);
         };
@@ -37,15 +35,11 @@ impl Unit<'_> {
         parse(text, decimals).or_else(|cause| {
             let is_number = |letter: char| letter.is_ascii_digit() || "+-−()".contains(letter);
             let mut parts = text.split(is_number);
-            let symbol = parts.find(|part| {
-                onsale_units::currency::signs::matches_currency(currency, part.trim())
-            });
+            let symbol = parts.find(|part| onsale_units::currency::signs::matches_currency(currency, part.trim()));
             // The symbol must not stand between digits: `-€50` and `(50€)` pass, but `12€50` does not.
             let (before, after) = symbol
                 .and_then(|symbol| text.split_once(symbol))
-                .filter(|(before, after)| {
-                    matches!(*after, "" | ")") || !before.contains(char::is_numeric)
-                })
+                .filter(|(before, after)| matches!(*after, "" | ")") || !before.contains(char::is_numeric))
                 .ok_or(cause)?;
             parse(&format!("{before}{after}"), decimals)
         })
@@ -75,13 +69,10 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
     let mark = digits[whole.len()..].chars().next();
     // In a currency with two decimals, `1,000` could mean one or a thousand.
     if fraction.len() == 3 && decimals < 3 && fraction.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Err(format!(
-            "{text:?} is ambiguous: write at most {decimals} decimals and no thousands separator"
-        ));
+        return Err(format!("{text:?} is ambiguous: write at most {decimals} decimals and no thousands separator"));
     }
     fraction = fraction.trim_end_matches('0');
-    let groups =
-        whole.split(|c: char| Some(c) != mark && (c.is_whitespace() || ".,'’".contains(c)));
+    let groups = whole.split(|c: char| Some(c) != mark && (c.is_whitespace() || ".,'’".contains(c)));
     if digits.is_empty()
         || whole.is_empty()
         || fraction.len() > decimals
@@ -92,11 +83,7 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
     // Read the digits as one integer, padded to `decimals` places: `1.234,5` with two decimals is 123450.
     let zeros = std::iter::repeat_n('0', decimals - fraction.len());
     let mut value = 0;
-    for digit in groups
-        .flat_map(str::chars)
-        .chain(fraction.chars())
-        .chain(zeros)
-    {
+    for digit in groups.flat_map(str::chars).chain(fraction.chars()).chain(zeros) {
         value = value * 10 + i64::from(digit.to_digit(10).ok_or_else(invalid)?);
         if value > 1_000_000_000_000_000 {
             return Err(format!("{text:?} is too large"));
@@ -120,17 +107,10 @@ pub(crate) fn decimal_mark(numbers: &[&str]) -> Option<char> {
 /// Parses an amount whose decimal mark is known, so that `1.000` is not ambiguous.
 pub(crate) fn parse_with_mark(text: &str, mark: char, decimals: usize) -> Option<i64> {
     let (whole, fraction) = text.split_once(mark).unwrap_or((text, ""));
-    let is_number =
-        text.contains(char::is_numeric) && fraction.bytes().all(|it| it.is_ascii_digit());
-    let zero = if matches!(whole, "" | "+" | "-") {
-        "0"
-    } else {
-        ""
-    };
+    let is_number = text.contains(char::is_numeric) && fraction.bytes().all(|it| it.is_ascii_digit());
+    let zero = if matches!(whole, "" | "+" | "-") { "0" } else { "" };
     // Four digits after a mark cannot be a group of thousands.
-    parse(&format!("{whole}{zero}{mark}{fraction}0000"), decimals)
-        .ok()
-        .filter(|_| is_number)
+    parse(&format!("{whole}{zero}{mark}{fraction}0000"), decimals).ok().filter(|_| is_number)
 }
 
 /// Reads an XML Schema decimal that is not negative.
@@ -138,14 +118,10 @@ pub(crate) fn parse_xml(text: &str, decimals: usize) -> Result<i64, String> {
     let digits = text.strip_prefix('+').unwrap_or(text);
     let is_decimal = digits.bytes().all(|it| it.is_ascii_digit() || it == b'.');
     // A decimal comma is not valid XML, but has only one meaning if `parse` accepts it.
-    let number = if is_decimal {
-        parse_with_mark(digits, '.', decimals)
-    } else {
-        parse(text, decimals).ok()
-    };
-    number.filter(|it| *it >= 0).ok_or_else(|| {
-        format!("{text:?} is not a positive number with at most {decimals} decimals")
-    })
+    let number = if is_decimal { parse_with_mark(digits, '.', decimals) } else { parse(text, decimals).ok() };
+    number
+        .filter(|it| *it >= 0)
+        .ok_or_else(|| format!("{text:?} is not a positive number with at most {decimals} decimals"))
 }
 
 /// Returns whether a number starts with more than three digits, so that no thousands separator can follow.
@@ -194,25 +170,10 @@ mod tests {
 
     #[test]
     fn a_number_is_read_exactly_or_refused() {
-        for text in [
-            "-1234.5",
-            "-1.234,50",
-            "-1,234.50",
-            "−1 234,5",
-            "-1234.50000",
-        ] {
+        for text in ["-1234.5", "-1.234,50", "-1,234.50", "−1 234,5", "-1234.50000"] {
             assert_eq!(parse(text, 2), Ok(-123_450), "{text}");
         }
-        for text in [
-            "",
-            "-",
-            "1,000",
-            "1.234.5",
-            "12,34.5",
-            "1e3",
-            "0.0001",
-            "99999999999999999999",
-        ] {
+        for text in ["", "-", "1,000", "1.234.5", "12,34.5", "1e3", "0.0001", "99999999999999999999"] {
             assert!(parse(text, 2).is_err(), "{text}");
         }
         assert_eq!(format_amount(-5, "KWD"), "-0.005 KWD");

@@ -50,9 +50,7 @@ impl Order {
         self.is_paid |= other.is_paid;
         for new in other.movements {
             let same = self.movements.iter_mut().find(|old| {
-                [old.kind, new.kind] == [Kind::Charge; 2]
-                    && old.theirs == new.theirs
-                    && old.currency == new.currency
+                [old.kind, new.kind] == [Kind::Charge; 2] && old.theirs == new.theirs && old.currency == new.currency
             });
             if let Some(old) = same {
                 old.amount = old.amount.saturating_add(new.amount);

@@ -98,8 +98,7 @@ pub fn reconcile(
         join.add_order(&order).map_err(Error::Temporary)?;
     }
     let (coverage, readings) = read_all(files, options, mappings, &mut join, &mut tally)?;
-    join.run(&mut |joined| tally.add(joined, &coverage))
-        .map_err(Error::Temporary)?;
+    join.run(&mut |joined| tally.add(joined, &coverage)).map_err(Error::Temporary)?;
     Ok((tally.finish(&coverage), readings))
 }
 
@@ -116,11 +115,7 @@ fn read_all(
         let (mut has_period, mut has_wrong_total, mut written) = (false, false, Ok(()));
         let mut add = |row, is_broken| {
             if written.is_ok() {
-                written = join.add_row(&Entry {
-                    file,
-                    is_broken,
-                    row,
-                });
+                written = join.add_row(&Entry { file, is_broken, row });
             }
         };
         let reading = crate::source::read(path, options, mappings, |item| match item {
@@ -135,32 +130,19 @@ fn read_all(
                 }
                 tally.summary.rows += 1;
                 tally.debits.record_failure(&row);
-                let days = if row.is_bank() {
-                    &mut bank_days
-                } else {
-                    &mut provider_days
-                };
+                let days = if row.is_bank() { &mut bank_days } else { &mut provider_days };
                 days.add_row(&row, has_period);
                 add(row, false);
             }
             Item::Broken { line, cause, text } => {
-                tally.report(
-                    Difference::new(DifferenceKind::BrokenRow, cause.into_text())
-                        .with_location(path, line),
-                );
-                let row = Row {
-                    hints: text,
-                    ..Row::default()
-                };
+                tally.report(Difference::new(DifferenceKind::BrokenRow, cause.into_text()).with_location(path, line));
+                let row = Row { hints: text, ..Row::default() };
                 add(row, true);
             }
             Item::WrongTotal { line, cause } => {
                 // One lost row spoils several totals.
                 if !std::mem::replace(&mut has_wrong_total, true) {
-                    tally.report(
-                        Difference::new(DifferenceKind::WrongTotal, cause)
-                            .with_location(path, line),
-                    );
+                    tally.report(Difference::new(DifferenceKind::WrongTotal, cause).with_location(path, line));
                 }
             }
             Item::Period { from_ms, until_ms } => {

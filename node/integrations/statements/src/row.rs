@@ -103,18 +103,10 @@ impl Row {
 
     /// Returns the references, IDs and words that may identify the order, the most reliable first.
     pub(crate) fn identifiers(&self) -> impl Iterator<Item = &str> {
-        let words = self
-            .hints
-            .split(|c: char| c.is_whitespace() || ",;\"`".contains(c));
+        let words = self.hints.split(|c: char| c.is_whitespace() || ",;\"`".contains(c));
         // Short words of a transfer's text would match by chance.
-        let words = words
-            .map(|word| word.trim_end_matches('.'))
-            .filter(|word| !self.is_bank() || word.len() >= 6);
-        [self.reference.as_str(), &self.theirs]
-            .into_iter()
-            .chain(words)
-            .filter(|name| !name.is_empty())
-            .take(64)
+        let words = words.map(|word| word.trim_end_matches('.')).filter(|word| !self.is_bank() || word.len() >= 6);
+        [self.reference.as_str(), &self.theirs].into_iter().chain(words).filter(|name| !name.is_empty()).take(64)
     }
 
     pub(crate) fn describe(&self) -> String {
@@ -129,10 +121,6 @@ impl Row {
             RowKind::Returned => "returned transfer",
             RowKind::Bank | RowKind::Other => "transfer",
         };
-        format!(
-            "{kind} of {} at {}",
-            money::format_amount(self.amount, &self.currency),
-            time::format_time(self.at_ms)
-        )
+        format!("{kind} of {} at {}", money::format_amount(self.amount, &self.currency), time::format_time(self.at_ms))
     }
 }

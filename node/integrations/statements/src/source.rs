@@ -20,16 +20,10 @@ const UNKNOWN: &str = "unknown format: expected a Stripe, Alipay, WeChat Pay, Pa
 /// Reads one statement as a stream and passes each finding to `emit`.
 ///
 /// Fails if the file as a whole cannot be read. A broken row is an [`Item`], and reading goes on.
-pub fn read(
-    path: &Path,
-    options: &Options,
-    mappings: &Mappings,
-    mut emit: impl FnMut(Item),
-) -> Result<Reading, Error> {
+pub fn read(path: &Path, options: &Options, mappings: &Mappings, mut emit: impl FnMut(Item)) -> Result<Reading, Error> {
     let zone = match &options.time_zone {
-        Some(name) => TimeZone::get(name).map_err(|_| {
-            Error::Options(format!("{name:?} is not a time zone like Europe/Berlin"))
-        })?,
+        Some(name) => TimeZone::get(name)
+            .map_err(|_| Error::Options(format!("{name:?} is not a time zone like Europe/Berlin")))?,
         None => TimeZone::UTC,
     };
     let mut context = Context::new(zone, options, mappings, &mut emit);
@@ -41,10 +35,7 @@ pub fn read(
         }),
         Err(cause) => cause,
     };
-    Err(Error::Statement {
-        file: path.into(),
-        cause,
-    })
+    Err(Error::Statement { file: path.into(), cause })
 }
 
 /// Returns false if the format is unknown, as do the functions below.
@@ -55,9 +46,9 @@ pub fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::R
         [0x1f, 0x8b, ..] => decode(&mut flate2::bufread::MultiGzDecoder::new(file), context),
         [b'P', b'K', 3, 4, ..] => unzip(file, context),
         [0xd0, 0xcf, 0x11, 0xe0, ..] => read_workbook(file, context),
-        [b'%', b'P', b'D', b'F', ..] => Err(io::Error::other(
-            "PDF files are not supported. Export the statement as CSV, XLSX or camt.053",
-        )),
+        [b'%', b'P', b'D', b'F', ..] => {
+            Err(io::Error::other("PDF files are not supported. Export the statement as CSV, XLSX or camt.053"))
+        }
         _ => decode(&mut file, context),
     }
 }
@@ -80,13 +71,8 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<bool> 
             unionpay_files.push(index);
         }
         // Alipay's summary (汇总) repeats the totals of the details. Alipay writes names in GBK, without saying so.
-        let is_summary =
-            name.contains("汇总") || GB18030.decode(member.name_raw()).0.contains("汇总");
-        if member.is_file()
-            && !is_summary
-            && !name.contains("__MACOSX")
-            && !name.contains(".DS_Store")
-        {
+        let is_summary = name.contains("汇总") || GB18030.decode(member.name_raw()).0.contains("汇总");
+        if member.is_file() && !is_summary && !name.contains("__MACOSX") && !name.contains(".DS_Store") {
             statements.push(index);
             are_xml &= name.to_lowercase().ends_with(".xml");
         }
@@ -118,16 +104,11 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<bool> 
 /// Reads the one sheet that holds a statement.
 fn read_workbook(file: impl Read, context: &mut Context<'_>) -> io::Result<bool> {
     let mut is_known = false;
-    for sheet in onsale_sheets::read_bookings(&onsale_units::file::read_from(
-        file,
-        onsale_sheets::BYTES_MAX,
-    )?)? {
+    for sheet in onsale_sheets::read_bookings(&onsale_units::file::read_from(file, onsale_sheets::BYTES_MAX)?)? {
         let text = workbook::to_csv(&sheet)?;
         let is_statement = decode(&mut text.as_bytes(), context)?;
         if is_statement && is_known {
-            return Err(io::Error::other(
-                "the workbook has several statements. Save each sheet as a separate file",
-            ));
+            return Err(io::Error::other("the workbook has several statements. Save each sheet as a separate file"));
         }
         is_known |= is_statement;
     }
@@ -139,9 +120,7 @@ fn decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool> {
     let is_known = read_text(&mut bytes, context);
     context.bytes_left = bytes.limit();
     if context.bytes_left == 0 {
-        return Err(io::Error::other(
-            "the unpacked file is too large. Export a shorter period",
-        ));
+        return Err(io::Error::other("the unpacked file is too large. Export a shorter period"));
     }
     is_known
 }
@@ -150,33 +129,22 @@ fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool
     let mut head = Vec::new();
     bytes.take(1 << 16).read_to_end(&mut head)?;
     // UnionPay writes GBK, and too little of it for the detector.
-    let named = if unionpay::is_start(&String::from_utf8_lossy(&head)) {
-        Some(GB18030)
-    } else {
-        context.named_encoding(&head)
-    };
+    let named =
+        if unionpay::is_start(&String::from_utf8_lossy(&head)) { Some(GB18030) } else { context.named_encoding(&head) };
     // A download may be cut off within a character, so the head never counts as the whole text.
-    let Choice {
-        encoding,
-        is_guessed,
-    } = encoding::choose(&head, false, named)?;
+    let Choice { encoding, is_guessed } = encoding::choose(&head, false, named)?;
     let (start, ..) = encoding.decode(&head);
-    let text = DecodeReaderBytesBuilder::new()
-        .encoding(Some(encoding))
-        .bom_override(true)
-        .build(head.as_slice().chain(bytes));
+    let text =
+        DecodeReaderBytesBuilder::new().encoding(Some(encoding)).bom_override(true).build(head.as_slice().chain(bytes));
     let mut text = BufReader::new(text);
     if start.trim_start().starts_with('<') {
         return camt::read(&mut text, context);
     }
-    let is_known =
-        unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?;
+    let is_known = unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?;
     // Staff read the payers' names and messages in a bank's table.
     if is_guessed
         && context.reading.mapping.is_some()
-        && let Some(cell) = start
-            .split([',', ';', '\t', '|', '"', '\r', '\n'])
-            .find(|it| !it.is_ascii())
+        && let Some(cell) = start.split([',', ';', '\t', '|', '"', '\r', '\n']).find(|it| !it.is_ascii())
     {
         let note = onsale_units::message!("import.encoding", encoding.name(), cell);
         context.reading.notes.push(note);

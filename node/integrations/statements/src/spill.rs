@@ -43,8 +43,7 @@ impl<T: Serialize + DeserializeOwned> Spill<T> {
 
     pub fn push(&mut self, part: usize, record: &T) -> io::Result<()> {
         self.buffer.clear();
-        self.buffer =
-            postcard::to_extend(record, std::mem::take(&mut self.buffer)).map_err(invalid)?;
+        self.buffer = postcard::to_extend(record, std::mem::take(&mut self.buffer)).map_err(invalid)?;
         let Part { chunks, tail } = &mut self.parts[part];
         if tail.len() + self.buffer.len() > CHUNK_BYTES {
             chunks.push((self.file.seek(SeekFrom::End(0))?, tail.len()));
@@ -67,11 +66,7 @@ impl<T: Serialize + DeserializeOwned> Spill<T> {
     }
 
     /// Visits the records of a partition with one chunk in memory.
-    pub fn each(
-        &mut self,
-        part: usize,
-        mut visit: impl FnMut(T) -> io::Result<()>,
-    ) -> io::Result<()> {
+    pub fn each(&mut self, part: usize, mut visit: impl FnMut(T) -> io::Result<()>) -> io::Result<()> {
         let mut decode = |mut bytes: &[u8]| {
             while !bytes.is_empty() {
                 let (record, rest) = postcard::take_from_bytes(bytes).map_err(invalid)?;

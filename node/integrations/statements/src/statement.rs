@@ -56,9 +56,7 @@ pub struct Reading {
     pub mapping: Option<Proposal>,
 }
 
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "SkippedRow")]
 pub enum Skip {
@@ -71,9 +69,7 @@ pub enum Skip {
 }
 
 /// Whether the bookings lead to the file's own balances. They are `unchecked` if a row is unreadable.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum BalanceCheck {
     // A later variant outranks an earlier one.
@@ -97,9 +93,7 @@ impl Reading {
         let balances = match self.balances {
             BalanceCheck::None => None,
             BalanceCheck::Match => Some("The bookings match the file's balances."),
-            BalanceCheck::Unchecked => {
-                Some("The balances were not checked, because rows are unreadable.")
-            }
+            BalanceCheck::Unchecked => Some("The balances were not checked, because rows are unreadable."),
             BalanceCheck::Differ => Some("The bookings do not match the file's balances."),
         };
         let skipped = self.skipped.iter().map(|(reason, count)| {
@@ -113,12 +107,7 @@ impl Reading {
             };
             format!("{rows}: {count}")
         });
-        balances
-            .map(String::from)
-            .into_iter()
-            .chain(skipped)
-            .chain(self.notes.iter().map(Message::to_string))
-            .collect()
+        balances.map(String::from).into_iter().chain(skipped).chain(self.notes.iter().map(Message::to_string)).collect()
     }
 
     pub(crate) fn refusal(&self) -> Option<Message> {
@@ -127,10 +116,7 @@ impl Reading {
             let example = it.examples.first().filter(|_| it.heading.is_empty());
             format!("{} {:?}", it.number, example.unwrap_or(&it.heading))
         });
-        let (fields, columns) = (
-            proposal.missing.join(", "),
-            Vec::from_iter(columns).join(", "),
-        );
+        let (fields, columns) = (proposal.missing.join(", "), Vec::from_iter(columns).join(", "));
         Some(onsale_units::message!("statement.missing", fields, columns))
     }
 }
@@ -158,23 +144,13 @@ pub fn read(file: &[u8], options: &Options, mappings: &Mappings) -> io::Result<S
     let is_read = source::unpack(Cursor::new(file), &mut context)?;
     let (bookings, reading) = (context.bookings.unwrap_or_default(), context.reading);
     if !is_read && reading.refusal().is_none() {
-        return Err(io::Error::other(onsale_units::message!(
-            "statement.unknown"
-        )));
+        return Err(io::Error::other(onsale_units::message!("statement.unknown")));
     }
     if is_from_provider {
-        return Err(io::Error::other(
-            "it is from a payment provider. Use the statement of the bank account",
-        ));
+        return Err(io::Error::other("it is from a payment provider. Use the statement of the bank account"));
     }
     if bookings.len() + unreadable.len() > LINES_MAX {
-        return Err(io::Error::other(format!(
-            "it has more than {LINES_MAX} bookings. Export a shorter period"
-        )));
+        return Err(io::Error::other(format!("it has more than {LINES_MAX} bookings. Export a shorter period")));
     }
-    Ok(Statement {
-        bookings,
-        unreadable,
-        reading,
-    })
+    Ok(Statement { bookings, unreadable, reading })
 }

@@ -40,16 +40,9 @@ impl fmt::Display for Summary {
             let [from, until] = [from_ms, until_ms].map(time::format_time);
             writeln!(f, "period: {from} to {until}")?;
         }
-        writeln!(
-            f,
-            "orders: {}\nrows: {}\nmatched: {}",
-            self.orders, self.rows, self.matched
-        )?;
+        writeln!(f, "orders: {}\nrows: {}\nmatched: {}", self.orders, self.rows, self.matched)?;
         for (name, count) in [
-            (
-                "rows repeated in overlapping files, counted once",
-                self.repeated,
-            ),
+            ("rows repeated in overlapping files, counted once", self.repeated),
             ("rows skipped", self.skipped),
             ("rows unrelated to orders", self.unrelated),
             ("our transactions outside the period", self.outside),
@@ -65,8 +58,6 @@ impl fmt::Display for Summary {
             }
         }
         write!(f, "differences: {}", self.differences.values().sum::<u64>())?;
-        self.differences
-            .iter()
-            .try_for_each(|(kind, count)| write!(f, "\n  {kind}: {count}"))
+        self.differences.iter().try_for_each(|(kind, count)| write!(f, "\n  {kind}: {count}"))
     }
 }

@@ -28,13 +28,7 @@ pub struct Record {
 
 impl<'a> Table<'a> {
     pub fn new(text: &'a mut dyn BufRead, delimiter: u8, column_count: usize) -> Self {
-        Self {
-            text,
-            splitter: Splitter::new(delimiter),
-            column_count,
-            ahead: VecDeque::new(),
-            line: 0,
-        }
+        Self { text, splitter: Splitter::new(delimiter), column_count, ahead: VecDeque::new(), line: 0 }
     }
 
     pub(crate) fn next_record(&mut self) -> io::Result<Option<Record>> {
@@ -49,8 +43,7 @@ impl<'a> Table<'a> {
         } else if let Some(cells) = self.splitter.split(&text) {
             Ok(cells)
         } else {
-            self.join_quoted_lines(&mut text)?
-                .ok_or_else(|| "a quote is not closed".into())
+            self.join_quoted_lines(&mut text)?.ok_or_else(|| "a quote is not closed".into())
         };
         Ok(Some(Record { line, text, cells }))
     }
@@ -60,24 +53,17 @@ impl<'a> Table<'a> {
     fn join_quoted_lines(&mut self, text: &mut String) -> io::Result<Option<Vec<String>>> {
         self.look_ahead(CELL_LINES_MAX)?;
         let splitter = &mut self.splitter;
-        let ends_record =
-            |line: &String| line.contains('"') && splitter.split(&format!("\" {line}")).is_some();
+        let ends_record = |line: &String| line.contains('"') && splitter.split(&format!("\" {line}")).is_some();
         let Some(last) = self.ahead.iter().position(ends_record) else {
             return Ok(None);
         };
         let (lines, delimiter) = (|| self.ahead.range(..=last), splitter.delimiter);
         let is_valid = lines().all(|line| {
             let line = line.replace("\"\"", "");
-            let rest = line
-                .split_once('"')
-                .map_or("", |(_, rest)| rest.trim_start_matches(' '));
+            let rest = line.split_once('"').map_or("", |(_, rest)| rest.trim_start_matches(' '));
             rest.is_empty() || rest.starts_with(delimiter)
         });
-        let is_row = |line: &String| {
-            splitter
-                .split(line)
-                .is_some_and(|cells| cells.len() >= self.column_count)
-        };
+        let is_row = |line: &String| splitter.split(line).is_some_and(|cells| cells.len() >= self.column_count);
         if !is_valid && lines().any(is_row) {
             return Ok(None);
         }
@@ -108,8 +94,7 @@ impl<'a> Table<'a> {
                     break;
                 }
             }
-            self.ahead
-                .push_back(String::from_utf8_lossy(&line).into_owned());
+            self.ahead.push_back(String::from_utf8_lossy(&line).into_owned());
         }
         Ok(())
     }
@@ -123,10 +108,7 @@ pub struct Splitter {
 
 impl Splitter {
     pub fn new(delimiter: u8) -> Self {
-        Self {
-            parser: ReaderBuilder::new().delimiter(delimiter).build(),
-            delimiter: delimiter.into(),
-        }
+        Self { parser: ReaderBuilder::new().delimiter(delimiter).build(), delimiter: delimiter.into() }
     }
 
     /// Returns `None` if the text ends inside quotes.
@@ -145,9 +127,7 @@ impl Splitter {
         let input = [text.as_bytes(), b"\n"].concat();
         let (mut rest, mut cell, mut cells) = (&input[..], vec![0; input.len()], Vec::new());
         loop {
-            let (ReadFieldResult::Field { record_end }, read, written) =
-                self.parser.read_field(rest, &mut cell)
-            else {
+            let (ReadFieldResult::Field { record_end }, read, written) = self.parser.read_field(rest, &mut cell) else {
                 return None;
             };
             let value = std::str::from_utf8(&cell[..written]).ok()?;
@@ -205,23 +185,16 @@ impl<'a> Cells<'a> {
 
     /// Returns the cell of the first of `names` that the header has, or an empty text. Names are separated by `|`.
     pub fn get(self, names: &str) -> &'a str {
-        let index = names
-            .split('|')
-            .find_map(|name| self.header.iter().position(|it| it == name));
+        let index = names.split('|').find_map(|name| self.header.iter().position(|it| it == name));
         index.map_or("", |index| self.at(index))
     }
 
     pub fn number(self, names: &str, unit: money::Unit<'_>) -> Result<i64, String> {
-        unit.parse(self.get(names))
-            .map_err(|cause| format!("column {names}: {cause}"))
+        unit.parse(self.get(names)).map_err(|cause| format!("column {names}: {cause}"))
     }
 
     pub(crate) fn number_or_zero(self, names: &str, unit: money::Unit<'_>) -> Result<i64, String> {
-        if self.get(names).is_empty() {
-            Ok(0)
-        } else {
-            self.number(names, unit)
-        }
+        if self.get(names).is_empty() { Ok(0) } else { self.number(names, unit) }
     }
 
     /// Returns an identifier, unless saving the file has damaged it.
@@ -233,9 +206,7 @@ impl<'a> Cells<'a> {
                  file"
             ))
         } else if is_rounded(id) {
-            Err(format!(
-                "column {names}: a spreadsheet has rounded the id to {id}"
-            ))
+            Err(format!("column {names}: a spreadsheet has rounded the id to {id}"))
         } else {
             Ok(id.into())
         }
@@ -243,19 +214,12 @@ impl<'a> Cells<'a> {
 
     /// Returns an identifier that the row can do without, or an empty text if a spreadsheet has rounded it.
     pub(crate) fn optional_id(self, names: &str) -> Result<String, String> {
-        if is_rounded(self.get(names)) {
-            Ok(String::new())
-        } else {
-            self.id(names)
-        }
+        if is_rounded(self.get(names)) { Ok(String::new()) } else { self.id(names) }
     }
 
     /// Returns whether a person has added the row as a total, a comment or a separator line.
     pub(crate) fn is_remark(self) -> bool {
-        let mut cells = self
-            .values
-            .iter()
-            .map(|cell| onsale_units::text::fold(cell));
+        let mut cells = self.values.iter().map(|cell| onsale_units::text::fold(cell));
         self.at(0).starts_with("# ")
             || cells
                 .find(|cell| !cell.is_empty())
@@ -266,9 +230,7 @@ impl<'a> Cells<'a> {
     pub(crate) fn check_width(self) -> Result<(), String> {
         let (found, expected) = (self.values.len(), self.header.len());
         if found < expected || self.values[expected..].iter().any(|cell| !cell.is_empty()) {
-            return Err(format!(
-                "the row has {found} cells and the header has {expected}"
-            ));
+            return Err(format!("the row has {found} cells and the header has {expected}"));
         }
         Ok(())
     }

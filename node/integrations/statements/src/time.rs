@@ -36,9 +36,7 @@ impl std::str::FromStr for DateOrder {
         match onsale_units::text::fold(text).as_str() {
             "dayfirst" | "dmy" => Ok(Self::DayFirst),
             "monthfirst" | "mdy" => Ok(Self::MonthFirst),
-            _ => Err(format!(
-                "{text:?} is not a valid date order. Use day-first or month-first"
-            )),
+            _ => Err(format!("{text:?} is not a valid date order. Use day-first or month-first")),
         }
     }
 }
@@ -49,10 +47,7 @@ impl DateOrder {
     pub(crate) fn infer(cells: &[String]) -> Option<Self> {
         let fits = |cell: &str, order| parse(cell, &TimeZone::UTC, Some(order)).is_ok();
         let needs = |order, other| cells.iter().any(|it| fits(it, order) && !fits(it, other));
-        match (
-            needs(Self::DayFirst, Self::MonthFirst),
-            needs(Self::MonthFirst, Self::DayFirst),
-        ) {
+        match (needs(Self::DayFirst, Self::MonthFirst), needs(Self::MonthFirst, Self::DayFirst)) {
             (true, false) => Some(Self::DayFirst),
             (false, true) => Some(Self::MonthFirst),
             _ => None,
@@ -73,8 +68,7 @@ pub fn parse(text: &str, zone: &TimeZone, order: Option<DateOrder>) -> Result<(u
             "{text:?} is ambiguous: set the date order to day-first or month-first, or write the year first"
         ));
     }
-    dmy.or(mdy)
-        .ok_or_else(|| format!("{text:?} is not a time like 2026-09-01 18:00:05"))
+    dmy.or(mdy).ok_or_else(|| format!("{text:?} is not a time like 2026-09-01 18:00:05"))
 }
 
 /// Reads a spreadsheet's number of days, Unix seconds or Unix milliseconds.
@@ -92,9 +86,7 @@ fn parse_numeric(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
 fn parse_iso(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
     let pieces = Pieces::parse(text).ok()?;
     let local = pieces.date().to_datetime(pieces.time().unwrap_or_default());
-    let zone = pieces
-        .to_numeric_offset()
-        .map_or_else(|| zone.clone(), TimeZone::fixed);
+    let zone = pieces.to_numeric_offset().map_or_else(|| zone.clone(), TimeZone::fixed);
     let at = zone.to_timestamp(local).ok()?;
     let at_ms = at.as_millisecond().try_into().ok()?;
     Some((at_ms, zone.to_offset(at).seconds()))
@@ -113,8 +105,7 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
         None => (text.as_str(), 0, "00"),
     };
     let parts = date.split(['/', '-', '.', ',', ' ', '年', '月', '日']);
-    let [first, second, third] = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>()[..]
-    else {
+    let [first, second, third] = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] else {
         return None;
     };
     let month_index = |part: &str| {
@@ -131,9 +122,7 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
     } else {
         (third, first, second)
     };
-    let month = month_index(month)
-        .map(|index| index + 1)
-        .or(month.parse().ok())?;
+    let month = month_index(month).map(|index| index + 1).or(month.parse().ok())?;
     let century = if year.len() == 2 { "20" } else { "" };
     let hour = match (rest.contains("am"), rest.contains("pm")) {
         (false, false) => hour,
@@ -142,9 +131,7 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
     };
     let rest = rest.replace("am", "").replace("pm", "");
     let rest = rest.replace(' ', "").replace("utc", "Z");
-    Some(format!(
-        "{century}{year}-{month:02}-{day:0>2}T{hour:02}:{rest}"
-    ))
+    Some(format!("{century}{year}-{month:02}-{day:0>2}T{hour:02}:{rest}"))
 }
 
 /// Returns the number of the local day since 1970.
@@ -153,6 +140,5 @@ pub(crate) fn local_day(at_ms: u64, offset_s: i32) -> u64 {
 }
 
 pub fn format_time(at_ms: u64) -> String {
-    Timestamp::from_second((at_ms / 1000) as i64)
-        .map_or_else(|_| format!("{at_ms} ms"), |at| at.to_string())
+    Timestamp::from_second((at_ms / 1000) as i64).map_or_else(|_| format!("{at_ms} ms"), |at| at.to_string())
 }

@@ -91,11 +91,7 @@ fn days_of(date: Date) -> i64 {
 
 /// Matches a statement's incoming and returned transfers with orders, oldest first. Without a bank book, it recognises
 /// a recorded booking only by its day and amount.
-pub fn match_statement(
-    file: &[u8],
-    options: &Options,
-    expected: &[Expected],
-) -> io::Result<Vec<Finding>> {
+pub fn match_statement(file: &[u8], options: &Options, expected: &[Expected]) -> io::Result<Vec<Finding>> {
     let statement = statement::read(file, options, &Default::default())?;
     if let Some(refusal) = statement.refusal() {
         return Err(io::Error::other(refusal));
@@ -106,22 +102,14 @@ pub fn match_statement(
             reference: it.reference.clone(),
             price: money(it.amount),
             is_awaited: it.is_awaited,
-            entries: it
-                .bookings
-                .iter()
-                .map(|it| (it.0.clone(), money(it.1)))
-                .collect(),
+            entries: it.bookings.iter().map(|it| (it.0.clone(), money(it.1))).collect(),
             ..Transfer::default()
         };
         ((SaleId(1), OrderId(at)), transfer)
     }));
     let lines = lines::lines(file, &statement, &transfers);
     let mut findings = Vec::from_iter(statement.unreadable.into_iter().map(|it| Finding {
-        row: Row {
-            line: it.line,
-            hints: it.text,
-            ..Row::default()
-        },
+        row: Row { line: it.line, hints: it.text, ..Row::default() },
         order: None,
         verdict: Verdict::Unreadable(it.cause.into_text()),
     }));
@@ -131,15 +119,8 @@ pub fn match_statement(
             continue;
         };
         let mut add = |order: Option<OrderId>, amount, verdict| {
-            let row = Row {
-                amount,
-                ..line.row.clone()
-            };
-            findings.push(Finding {
-                row,
-                order: order.map(|it| it.0 as usize),
-                verdict,
-            });
+            let row = Row { amount, ..line.row.clone() };
+            findings.push(Finding { row, order: order.map(|it| it.0 as usize), verdict });
         };
         for share in &booking.shares {
             let verdict = if book::is_manual(&share.name) {
@@ -157,9 +138,7 @@ pub fn match_statement(
             Some(Reason::NoMatch | Reason::OtherEvent) => Verdict::NoMatch,
             Some(Reason::Ambiguous) => Verdict::Ambiguous,
             Some(Reason::Similar | Reason::Refused) => Verdict::Similar,
-            Some(Reason::Duplicate) => draft
-                .manual_amount(booking)
-                .map_or(Verdict::Similar, Verdict::RecordedByHand),
+            Some(Reason::Duplicate) => draft.manual_amount(booking).map_or(Verdict::Similar, Verdict::RecordedByHand),
         };
         if line.parts.is_empty() {
             add(None, line.row.amount, verdict.clone());

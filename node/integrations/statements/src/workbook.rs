@@ -15,9 +15,7 @@ pub(crate) fn to_csv(sheet: &Sheet) -> io::Result<String> {
         let mut column = 1;
         for cell in row {
             if text.len() > TEXT_BYTES_MAX || cell.row > ROWS_MAX {
-                return Err(io::Error::other(
-                    "the workbook is too large. Save it as CSV",
-                ));
+                return Err(io::Error::other("the workbook is too large. Save it as CSV"));
             }
             text.extend((line..cell.row).map(|_| '\n'));
             text.extend((column..cell.column).map(|_| ','));

@@ -14,14 +14,10 @@ const REFERENCE: &str = "RF1834679ACDEFHJ";
 /// Returns a file for rows such as `04 50 @ B1`: a day in September, euros, a text with `@` for the reference, and an ID.
 fn file(format: &str, rows: &str) -> String {
     if format == "balance" {
-        return format!(
-            "Date,Amount (EUR),Reference,Balance\n2026-09-04,50.00,{REFERENCE},{rows}.00\n"
-        );
+        return format!("Date,Amount (EUR),Reference,Balance\n2026-09-04,50.00,{REFERENCE},{rows}.00\n");
     }
     if format == "camt54" {
-        return file("camt", rows)
-            .replace("CstmrStmt", "CstmrDbtCdtNtfctn")
-            .replace("Stmt", "Ntfctn");
+        return file("camt", rows).replace("CstmrStmt", "CstmrDbtCdtNtfctn").replace("Stmt", "Ntfctn");
     }
     let rows = rows.split(", ").map(|row| {
         let mut words = row.split(' ');
@@ -63,10 +59,7 @@ fn run(steps: &str) -> (i64, Vec<Reason>) {
         let transfers = Transfers::from([(ORDER, transfer)]);
         let mut draft = Draft::new(book.clone(), &transfers);
         let (verb, rest) = step.split_once(' ').unwrap_or((step, ""));
-        let count = Decision::Count {
-            order: Some(ORDER),
-            amount: None,
-        };
+        let count = Decision::Count { order: Some(ORDER), amount: None };
         match verb {
             "forget" => book = Excerpt::default(),
             "refund" => entries.push((String::new(), euros(rest))),
@@ -82,60 +75,36 @@ fn run(steps: &str) -> (i64, Vec<Reason>) {
                 money: euros(&rest[3..]),
             }),
             _ => {
-                let order = if verb == "swapped" {
-                    "month-first"
-                } else {
-                    "day-first"
-                };
-                let options = Options {
-                    date_order: order.parse().ok(),
-                    ..Options::default()
-                };
+                let order = if verb == "swapped" { "month-first" } else { "day-first" };
+                let options = Options { date_order: order.parse().ok(), ..Options::default() };
                 let file = file(verb, rest).into_bytes();
                 let statement = statement::read(&file, &options, &Default::default()).unwrap();
                 let (lines, mut excerpt) = (lines(&file, &statement, &transfers), book.clone());
-                excerpt
-                    .bookings
-                    .retain(|it| !it.keys().is_disjoint(&keys(&lines)));
+                excerpt.bookings.retain(|it| !it.keys().is_disjoint(&keys(&lines)));
                 draft = Draft::new(excerpt, &transfers);
                 draft.add_statement(&lines);
             }
         }
         for booking in draft.changes() {
             assert!(booking.is_valid(), "{steps}: {booking:?}");
-            let new = booking
-                .counted_shares()
-                .iter()
-                .filter(|it| !transfers[&ORDER].has(&it.name));
+            let new = booking.counted_shares().iter().filter(|it| !transfers[&ORDER].has(&it.name));
             entries.extend(new.map(|it| (it.name.clone(), Money::new("EUR", it.amount))));
             book.bookings.retain(|it| it.number != booking.number);
             book.bookings.push(booking);
             book.count = book.bookings.len() as u32;
         }
     }
-    (
-        total(&entries) / 100,
-        book.bookings.iter().filter_map(|it| it.reason()).collect(),
-    )
+    (total(&entries) / 100, book.bookings.iter().filter_map(|it| it.reason()).collect())
 }
 
 /// Also checks that uploading each file again changes nothing.
 fn check(euros: i64, open: &[Reason], cases: &[&str]) {
     let again = cases.iter().map(|steps| {
-        let files = steps
-            .split("; ")
-            .filter(|it| it.starts_with("csv") || it.starts_with("camt"));
+        let files = steps.split("; ").filter(|it| it.starts_with("csv") || it.starts_with("camt"));
         files.fold(steps.to_string(), |all, it| format!("{all}; {it}"))
     });
-    let results = cases
-        .iter()
-        .map(|it| it.to_string())
-        .chain(again)
-        .map(|it| (run(&it), it));
-    assert_eq!(
-        Vec::from_iter(results.filter(|it| it.0 != (euros, open.to_vec()))),
-        []
-    );
+    let results = cases.iter().map(|it| it.to_string()).chain(again).map(|it| (run(&it), it));
+    assert_eq!(Vec::from_iter(results.filter(|it| it.0 != (euros, open.to_vec()))), []);
 }
 
 #[test]
@@ -177,14 +146,7 @@ fn two_payments_count_twice() {
             "csv 04 50 @_Ada; csv 04 50 @_Bob; count",
         ],
     );
-    check(
-        0,
-        &[NoMatch, NoMatch],
-        &[
-            "csv 04 50 Ada; csv 04 50 Bob",
-            "camt 04 50 Ada 1; camt 05 50 Bob 1",
-        ],
-    );
+    check(0, &[NoMatch, NoMatch], &["csv 04 50 Ada; csv 04 50 Bob", "camt 04 50 Ada 1; camt 05 50 Bob 1"]);
 }
 
 #[test]

@@ -8,23 +8,13 @@ use onsale_statements::{Options, RowKind};
 const IBAN: &str = "DE89370400440532013000";
 
 fn given(rules: &[&str]) -> Mappings {
-    Mappings {
-        given: Mapping::from_rules(rules).unwrap(),
-        ..Mappings::default()
-    }
+    Mappings { given: Mapping::from_rules(rules).unwrap(), ..Mappings::default() }
 }
 
 /// Reads a file in which `@` stands for a date.
 fn read_with(file: &str, mappings: &Mappings) -> std::io::Result<Statement> {
-    let options = Options {
-        currency: Some("EUR".into()),
-        ..Options::default()
-    };
-    statement::read(
-        file.replace('@', "2026-09-04").as_bytes(),
-        &options,
-        mappings,
-    )
+    let options = Options { currency: Some("EUR".into()), ..Options::default() };
+    statement::read(file.replace('@', "2026-09-04").as_bytes(), &options, mappings)
 }
 
 fn read(file: &str, rules: &[&str]) -> Statement {
@@ -50,45 +40,24 @@ fn with_column(heading: &str, value: &str) -> String {
 
 #[test]
 fn titles_and_further_headers_apply_to_the_rows_below() {
-    let file =
-        |between: &str| format!("Date;Text;Amount\n@;Rent;-4.00\n\n{between}\n@;Tickets;40.00");
-    for title in [
-        "Pending transactions",
-        "Vorgemerkte Umsätze\nDate;Text;Amount",
-    ] {
+    let file = |between: &str| format!("Date;Text;Amount\n@;Rent;-4.00\n\n{between}\n@;Tickets;40.00");
+    for title in ["Pending transactions", "Vorgemerkte Umsätze\nDate;Text;Amount"] {
         assert_eq!(amounts(&file(title), &[]), [-400]);
     }
     for title in ["Pending transactions are left out", "Pending\nBooked"] {
         assert_eq!(amounts(&file(title), &[]), [-400, 4000]);
     }
-    for title in [
-        "Currency:;CZK",
-        "All amounts in CZK",
-        "Date;Text;Amount (CZK)",
-    ] {
+    for title in ["Currency:;CZK", "All amounts in CZK", "Date;Text;Amount (CZK)"] {
         assert_eq!(read(&file(title), &[]).bookings[1].row.currency, "CZK");
     }
-    assert!(
-        read(&file("Date;Text;Debit;Credit"), &[]).unreadable[0]
-            .cause
-            .contains("other columns")
-    );
+    assert!(read(&file("Date;Text;Debit;Credit"), &[]).unreadable[0].cause.contains("other columns"));
 }
 
 #[test]
 fn negated_statuses_foreign_signs_and_returns_are_not_payments() {
-    for (heading, value) in [
-        ("X", "Non contabilizzato"),
-        ("X", "Kč"),
-        ("Buchungstext", "Rücküberweisung"),
-    ] {
+    for (heading, value) in [("X", "Non contabilizzato"), ("X", "Kč"), ("Buchungstext", "Rücküberweisung")] {
         let read = read(&with_column(heading, value).replace("40", "+40"), &[]);
-        assert!(
-            read.bookings
-                .iter()
-                .all(|it| it.row.kind == RowKind::Returned),
-            "{value}"
-        );
+        assert!(read.bookings.iter().all(|it| it.row.kind == RowKind::Returned), "{value}");
     }
 }
 
@@ -108,11 +77,7 @@ fn known_directions_and_harmless_columns_need_no_mapping() {
         ("Branch", "Harbour", 4000),
         ("Reversed", "No", 4000),
     ] {
-        assert_eq!(
-            amounts(&with_column(heading, value), &[]),
-            [amount],
-            "{value}"
-        );
+        assert_eq!(amounts(&with_column(heading, value), &[]), [amount], "{value}");
     }
     assert!(read(&with_column("Branch", "Harbour"), &[]).reading.notes[0].contains("4 (Branch)"));
 }
@@ -120,36 +85,16 @@ fn known_directions_and_harmless_columns_need_no_mapping() {
 #[test]
 fn doubt_stops_a_row_until_it_is_mapped() {
     for (heading, value, rules, expected) in [
-        (
-            "Type",
-            "Credit transfer",
-            &["4:credit TRANSFER=outgoing"][..],
-            &[-4000][..],
-        ),
-        (
-            "Type",
-            "Deposit refund",
-            &["4:Deposit refund=outgoing"],
-            &[-4000],
-        ),
+        ("Type", "Credit transfer", &["4:credit TRANSFER=outgoing"][..], &[-4000][..]),
+        ("Type", "Deposit refund", &["4:Deposit refund=outgoing"], &[-4000]),
         ("Debit/Credit", "", &["4:=incoming"], &[4000]),
-        (
-            "Suunta",
-            "Otto",
-            &["D=direction", "D:Otto=outgoing"],
-            &[-4000],
-        ),
+        ("Suunta", "Otto", &["D=direction", "D:Otto=outgoing"], &[-4000]),
         ("Wer", "Offen", &["4=other"], &[4000]),
         ("Category", "Refund", &["4=ignore"], &[4000]),
         ("Bank transaction type", "Giro", &["4:Giro=signed"], &[4000]),
         ("Flag", "1", &["4=ignore"], &[4000]),
         ("Category", "Withdrawal", &["4=direction"], &[-4000]),
-        (
-            "Buchungstext",
-            "SEPA-Lastschrift",
-            &["4=direction"],
-            &[-4000],
-        ),
+        ("Buchungstext", "SEPA-Lastschrift", &["4=direction"], &[-4000]),
         ("Note", "Rejected", &["4=status"], &[]),
         ("Status", "Held", &["4:Held=not_booked"], &[]),
         ("Currency", "Kr", &["4:Kr=SEK"], &[4000]),
@@ -160,10 +105,7 @@ fn doubt_stops_a_row_until_it_is_mapped() {
         assert!(unaided.unreadable[0].cause.contains(heading), "{file}");
         assert!(!unaided.reading.mapping.unwrap().is_complete(), "{file}");
         assert_eq!(amounts(&file, rules), expected, "{file}");
-        assert!(
-            read(&file, rules).reading.mapping.unwrap().is_complete(),
-            "{file}"
-        );
+        assert!(read(&file, rules).reading.mapping.unwrap().is_complete(), "{file}");
     }
 }
 
@@ -181,10 +123,7 @@ fn damaged_or_contradictory_rows_are_not_booked() {
         "Date;Reference;Amount;Balance\n@;Tickets;40;140\n2026-09-05;Refund;40;100",
     ] {
         let read = read(file, &[]);
-        assert!(
-            read.bookings.is_empty() && !read.unreadable.is_empty(),
-            "{file}"
-        );
+        assert!(read.bookings.is_empty() && !read.unreadable.is_empty(), "{file}");
     }
 }
 
@@ -195,60 +134,28 @@ fn every_row_is_a_booking_or_is_counted() {
          @;Transfer;;40.00;Booked;T-1\n;Tickets;;;;\n@;Other;;40.00;Rejected;T-2\n;Lost;;;;\n@;Interest;;0;Booked;T-3\n\
          @;Back;;5.00;Reversed;4.2E+27\nTotal;;0;45.00;;\n@;Closing balance;;145.00;;\nErrors excepted"
     );
-    let Statement {
-        bookings,
-        unreadable,
-        reading,
-    } = read(&file, &[]);
-    let [first, second] = &bookings[..] else {
-        panic!("{unreadable:?}")
-    };
+    let Statement { bookings, unreadable, reading } = read(&file, &[]);
+    let [first, second] = &bookings[..] else { panic!("{unreadable:?}") };
     assert_eq!(
-        [
-            &first.row.hints,
-            &first.id,
-            &first.account,
-            &first.row.currency
-        ],
+        [&first.row.hints, &first.id, &first.account, &first.row.currency],
         ["Transfer Tickets", "T-1", IBAN, "CHF"]
     );
     assert_eq!((second.row.kind, &*second.id), (RowKind::Returned, ""));
-    let skipped = [
-        (Skip::NotBooked, 1),
-        (Skip::Balance, 3),
-        (Skip::Remark, 3),
-        (Skip::Continuation, 1),
-        (Skip::Zero, 1),
-    ];
-    assert_eq!(
-        (reading.skipped, reading.balances),
-        (skipped.into(), BalanceCheck::Match)
-    );
-    assert_eq!(
-        read(&file.replace("145", "146"), &[]).reading.balances,
-        BalanceCheck::Differ
-    );
+    let skipped =
+        [(Skip::NotBooked, 1), (Skip::Balance, 3), (Skip::Remark, 3), (Skip::Continuation, 1), (Skip::Zero, 1)];
+    assert_eq!((reading.skipped, reading.balances), (skipped.into(), BalanceCheck::Match));
+    assert_eq!(read(&file.replace("145", "146"), &[]).reading.balances, BalanceCheck::Differ);
 }
 
 #[test]
 fn running_balances_are_checked_in_both_orders() {
-    let mut rows = [
-        "@;a;10;110",
-        "@;b;-3;",
-        "@;c;20;127",
-        "@;d;1;130",
-        "@;e;2;130",
-    ];
+    let mut rows = ["@;a;10;110", "@;b;-3;", "@;c;20;127", "@;d;1;130", "@;e;2;130"];
     for _ in 0..2 {
         let file = format!("Date;Text;Amount;Balance\n{}", rows.join("\n"));
         let check = |debit| read(&file.replace("-3", debit), &[]).reading.balances;
         assert_eq!(
             ["-3", "-4", "-3x"].map(check),
-            [
-                BalanceCheck::Match,
-                BalanceCheck::Differ,
-                BalanceCheck::Unchecked
-            ]
+            [BalanceCheck::Match, BalanceCheck::Differ, BalanceCheck::Unchecked]
         );
         rows.reverse();
     }
@@ -258,13 +165,7 @@ fn running_balances_are_checked_in_both_orders() {
 fn filtered_export_is_read_with_a_note() {
     let file = "Date;Text;Amount;Balance\n@;a;10;110\n@;b;20;127";
     assert_eq!(amounts(file, &[]), [1000, 2000]);
-    assert!(
-        read(file, &[])
-            .reading
-            .notes
-            .concat()
-            .contains("Line 3 gives the balance as 127.00")
-    );
+    assert!(read(file, &[]).reading.notes.concat().contains("Line 3 gives the balance as 127.00"));
 }
 
 #[test]
@@ -286,10 +187,7 @@ fn layouts_give_the_same_booking() {
         "Date,Memo,Amount\n2026-12-31,\"x\n2026-12-31,typed by the payer,99\n\",1040.000",
     ] {
         assert_eq!(amounts(file, &[]), [104_000], "{file}");
-        assert_eq!(
-            day_of(&read(file, &[]).bookings[0].row).to_string(),
-            "2026-12-31"
-        );
+        assert_eq!(day_of(&read(file, &[]).bookings[0].row).to_string(), "2026-12-31");
     }
 }
 
@@ -313,11 +211,9 @@ fn saved_mapping_applies_only_to_its_layout() {
 
 #[test]
 fn invalid_mapping_is_refused() {
-    for (rules, cause) in [
-        (&["9=date"][..], "4 columns"),
-        (&["2=sum"], "not a field"),
-        (&["2=amount", "4=debit"], "2 and 4"),
-    ] {
+    for (rules, cause) in
+        [(&["9=date"][..], "4 columns"), (&["2=sum"], "not a field"), (&["2=amount", "4=debit"], "2 and 4")]
+    {
         let error = read_with(&with_column("Fee", "1"), &given(rules)).unwrap_err();
         assert!(error.to_string().contains(cause), "{error}");
     }
@@ -332,60 +228,26 @@ fn camt(amount: &str, date: &str, rest: &str) -> String {
 
 #[test]
 fn camt_values_follow_xml_schema() {
-    for (amount, cents) in [
-        ("40.000", 4000),
-        ("+040.50000", 4050),
-        (".5", 50),
-        ("40.", 4000),
-    ] {
+    for (amount, cents) in [("40.000", 4000), ("+040.50000", 4050), (".5", 50), ("40.", 4000)] {
         assert_eq!(amounts(&camt(amount, "@", ""), &[]), [cents]);
     }
-    assert_eq!(
-        amounts(&camt("40.000", "@", "").replace("EUR", "JPY"), &[]),
-        [40]
-    );
+    assert_eq!(amounts(&camt("40.000", "@", "").replace("EUR", "JPY"), &[]), [40]);
     for date in ["@Z", "@+14:00", "@-05:00", "@T24:00:00"] {
-        assert_eq!(
-            day_of(&read(&camt("1", date, ""), &[]).bookings[0].row).to_string(),
-            "2026-09-04"
-        );
+        assert_eq!(day_of(&read(&camt("1", date, ""), &[]).bookings[0].row).to_string(), "2026-09-04");
     }
-    for (amount, rest) in [
-        ("40.005", ""),
-        ("-40", ""),
-        (".", ""),
-        ("40", "<Sts><Prtry>HELD</Prtry></Sts>"),
-    ] {
-        assert_eq!(
-            read(&camt(amount, "@", rest), &[]).unreadable.len(),
-            1,
-            "{amount}"
-        );
+    for (amount, rest) in [("40.005", ""), ("-40", ""), (".", ""), ("40", "<Sts><Prtry>HELD</Prtry></Sts>")] {
+        assert_eq!(read(&camt(amount, "@", rest), &[]).unreadable.len(), 1, "{amount}");
     }
-    assert_eq!(
-        read(&camt("40", "@", "<Sts>PDNG</Sts>"), &[])
-            .reading
-            .skipped[&Skip::NotBooked],
-        1
-    );
+    assert_eq!(read(&camt("40", "@", "<Sts>PDNG</Sts>"), &[]).reading.skipped[&Skip::NotBooked], 1);
 }
 
 #[test]
 fn camt_batch_gives_each_transfer_an_id() {
-    let part = |id| {
-        format!(
-            "<TxDtls><Refs><AcctSvcrRef>{id}</AcctSvcrRef></Refs><Amt Ccy='EUR'>1</Amt></TxDtls>"
-        )
-    };
-    let rest = format!(
-        "<AcctSvcrRef>B1</AcctSvcrRef><NtryDtls>{}</NtryDtls>",
-        ["T1", "B1", "NOTPROVIDED"].map(part).concat()
-    );
+    let part = |id| format!("<TxDtls><Refs><AcctSvcrRef>{id}</AcctSvcrRef></Refs><Amt Ccy='EUR'>1</Amt></TxDtls>");
+    let rest =
+        format!("<AcctSvcrRef>B1</AcctSvcrRef><NtryDtls>{}</NtryDtls>", ["T1", "B1", "NOTPROVIDED"].map(part).concat());
     let bookings = read(&camt("3", "@", &rest), &[]).bookings;
-    assert_eq!(
-        Vec::from_iter(bookings.iter().map(|it| &it.id)),
-        ["T1", "B1/2", "B1/3"]
-    );
+    assert_eq!(Vec::from_iter(bookings.iter().map(|it| &it.id)), ["T1", "B1/2", "B1/3"]);
     assert!(bookings.iter().all(|it| it.account == IBAN));
 }
 
@@ -397,31 +259,19 @@ fn short_name_of_a_payer_is_kept() {
 
 #[test]
 fn guessed_encoding_is_noted_and_a_saved_mapping_overrides_it() {
-    let text = "Date;Amount;Currency;Reference;Příjemce\n2026-09-04;12,50;EUR;Dvořák;Opera\n2026-09-04;-1;EUR;Fee;Bank\n";
+    let text =
+        "Date;Amount;Currency;Reference;Příjemce\n2026-09-04;12,50;EUR;Dvořák;Opera\n2026-09-04;-1;EUR;Fee;Bank\n";
     let file = encoding_rs::WINDOWS_1250.encode(text).0;
-    let read = |file: &[u8], mappings: &Mappings| {
-        statement::read(file, &Options::default(), mappings).unwrap()
-    };
-    let is_noted = |it: &Statement| {
-        it.reading
-            .notes
-            .iter()
-            .any(|note| note.contains("was read as"))
-    };
-    let is_intact =
-        |it: &Statement| format!("{:?}", it.bookings).contains("Dvořák") && !is_noted(it);
+    let read = |file: &[u8], mappings: &Mappings| statement::read(file, &Options::default(), mappings).unwrap();
+    let is_noted = |it: &Statement| it.reading.notes.iter().any(|note| note.contains("was read as"));
+    let is_intact = |it: &Statement| format!("{:?}", it.bookings).contains("Dvořák") && !is_noted(it);
     assert!(is_noted(&read(&file, &Mappings::default())));
 
     let named = given(&["encoding=windows-1250"]);
     let first = read(&file, &named);
     assert!(is_intact(&first));
-    let saved = Mappings {
-        saved: [(first.reading.mapping.unwrap().layout, named.given)].into(),
-        ..Mappings::default()
-    };
+    let saved =
+        Mappings { saved: [(first.reading.mapping.unwrap().layout, named.given)].into(), ..Mappings::default() };
     assert!(is_intact(&read(&file, &saved)) && is_intact(&read(text.as_bytes(), &saved)));
-    assert!(is_noted(&read(
-        b"Date;Amount;Currency;Reference\n2026-09-04;1,00;EUR;M\xfcller\n",
-        &saved
-    )));
+    assert!(is_noted(&read(b"Date;Amount;Currency;Reference\n2026-09-04;1,00;EUR;M\xfcller\n", &saved)));
 }

@@ -3,9 +3,7 @@
 //! Orders are our records, and CSV rows are the payment provider's. `theirs` is the provider's transaction ID.
 
 use onsale_statements::DifferenceKind::*;
-use onsale_statements::{
-    Difference, DifferenceKind, Kind, Movement, Options, Order, Summary, reconcile,
-};
+use onsale_statements::{Difference, DifferenceKind, Kind, Movement, Options, Order, Summary, reconcile};
 
 /// 2026-09-01 12:00 UTC.
 const NOON: u64 = 1_788_264_000_000;
@@ -22,12 +20,7 @@ fn order(name: &str, at_ms: u64) -> Order {
         is_done: true,
         fee: Some(30),
     };
-    Order {
-        reference: name.into(),
-        tickets: 2,
-        is_paid: true,
-        movements: vec![charge],
-    }
+    Order { reference: name.into(), tickets: 2, is_paid: true, movements: vec![charge] }
 }
 
 fn refunded(name: &str, amount: i64, is_done: bool) -> Order {
@@ -50,11 +43,7 @@ fn charge(name: &str, at_ms: u64) -> String {
 
 /// Returns a refund's row if the amount is negative, or else the row with which a failed refund comes back.
 fn refund(name: &str, amount: i64) -> String {
-    let kind = if amount < 0 {
-        "refund"
-    } else {
-        "refund_failed"
-    };
+    let kind = if amount < 0 { "refund" } else { "refund_failed" };
     format!("2026-09-01T13:00:00Z,{kind},{name},ch_{name}/1,{amount},EUR,0\n")
 }
 
@@ -64,19 +53,14 @@ fn run(files: &[String], orders: &[Order]) -> (Vec<Difference>, Summary) {
 
 fn run_with(files: &[String], orders: &[Order], options: &Options) -> (Vec<Difference>, Summary) {
     let dir = tempfile::tempdir().unwrap();
-    let paths: Vec<_> = (0..files.len())
-        .map(|index| dir.path().join(format!("{index}.csv")))
-        .collect();
+    let paths: Vec<_> = (0..files.len()).map(|index| dir.path().join(format!("{index}.csv"))).collect();
     for (path, rows) in paths.iter().zip(files) {
         let csv = format!("time,kind,payment,id,amount,currency,fee\n{rows}");
         std::fs::write(path, csv).unwrap();
     }
     let mut diffs = Vec::new();
     let orders = orders.iter().cloned().map(Ok);
-    let (summary, _) = reconcile(&paths, orders, options, &Default::default(), |it| {
-        diffs.push(it)
-    })
-    .unwrap();
+    let (summary, _) = reconcile(&paths, orders, options, &Default::default(), |it| diffs.push(it)).unwrap();
     diffs.sort_by_key(|difference| difference.reference.clone());
     (diffs, summary)
 }
@@ -100,17 +84,8 @@ fn ten_discrepancies_are_found_among_many_correct_payments() {
         charge("j", NOON).replace("5000", "5ooo"),
     ]
     .concat();
-    let mut orders = ["b", "c", "d", "e", "g", "j"]
-        .map(|name| order(name, NOON))
-        .to_vec();
-    orders.extend([
-        refunded("f", -100, false),
-        refunded("h", -5000, true),
-        Order {
-            tickets: 0,
-            ..order("i", NOON)
-        },
-    ]);
+    let mut orders = ["b", "c", "d", "e", "g", "j"].map(|name| order(name, NOON)).to_vec();
+    orders.extend([refunded("f", -100, false), refunded("h", -5000, true), Order { tickets: 0, ..order("i", NOON) }]);
     // Add enough rows to spill to the temporary files.
     for number in 0..30_000 {
         rows += &charge(&format!("n{number}"), NOON);
@@ -171,10 +146,7 @@ fn missing_day_is_reported_once_and_period_edges_are_ignored() {
     assert_eq!(kinds(&diffs), [("", DayMissing)]);
     assert_eq!(summary.outside, 2);
     assert!(diffs[0].detail.contains("2026-09-02 (our transactions: 3"));
-    let options = Options {
-        from_ms: Some(0),
-        ..Options::default()
-    };
+    let options = Options { from_ms: Some(0), ..Options::default() };
     let (diffs, _) = run_with(&files, &orders, &options);
     assert_eq!(kinds(&diffs), [("", DayMissing); 2]);
 }
@@ -187,13 +159,8 @@ fn an_empty_statement_does_not_agree_with_paid_orders() {
 
 #[test]
 fn failed_refund_cancels_out_unless_recorded_as_done() {
-    let rows =
-        ["a", "b", "c"].map(|name| charge(name, NOON) + &refund(name, -100) + &refund(name, 100));
-    let orders = [
-        order("a", NOON),
-        refunded("b", -100, true),
-        refunded("c", -100, false),
-    ];
+    let rows = ["a", "b", "c"].map(|name| charge(name, NOON) + &refund(name, -100) + &refund(name, 100));
+    let orders = [order("a", NOON), refunded("b", -100, true), refunded("c", -100, false)];
     let (diffs, summary) = run(&rows, &orders);
     assert_eq!((kinds(&diffs), summary.awaited), (vec![("b", State)], 1));
 }
@@ -206,10 +173,7 @@ fn ids_find_orders_and_prefixes_skip_other_events() {
         charge("x2", NOON),
         charge("y1", NOON),
     ];
-    let options = Options {
-        prefixes: vec!["x".into()],
-        ..Options::default()
-    };
+    let options = Options { prefixes: vec!["x".into()], ..Options::default() };
     let (diffs, summary) = run_with(&rows, &[refunded("x1", -100, true)], &options);
     assert_eq!(kinds(&diffs), [("x2", AtProviderOnly)]);
     assert_eq!((summary.matched, summary.skipped), (2, 1));
@@ -218,10 +182,7 @@ fn ids_find_orders_and_prefixes_skip_other_events() {
 
 #[test]
 fn one_payment_must_cover_all_orders_that_name_it() {
-    let rows = [
-        charge("a", NOON).replace("5000,EUR,30", "10000,EUR,60"),
-        charge("b", NOON),
-    ];
+    let rows = [charge("a", NOON).replace("5000,EUR,30", "10000,EUR,60"), charge("b", NOON)];
     let (diffs, _) = run(&rows, &["a", "a", "b", "b"].map(|name| order(name, NOON)));
     assert_eq!(kinds(&diffs), [("b", Amount)]);
 }
@@ -246,16 +207,8 @@ fn broken_row_does_not_affect_other_rows() {
 
 #[test]
 fn unpaid_debit_is_reported_only_if_recorded_as_paid() {
-    let failed = |name| {
-        charge(name, NOON + DAY)
-            .replace("charge", "charge_failed")
-            .replace("5000", "-5000")
-    };
-    let mut awaited = Order {
-        tickets: 0,
-        is_paid: false,
-        ..order("awaited", NOON)
-    };
+    let failed = |name| charge(name, NOON + DAY).replace("charge", "charge_failed").replace("5000", "-5000");
+    let mut awaited = Order { tickets: 0, is_paid: false, ..order("awaited", NOON) };
     awaited.movements[0].is_done = false;
     let rows = [
         charge("bounced", NOON) + &charge("counted", NOON) + &charge("awaited", NOON),
@@ -301,29 +254,14 @@ fn dispute_hold_is_a_difference_only_if_the_dispute_is_unknown() {
     for (ours, theirs, tickets, expected) in [
         (vec![opened], vec![hold], 0, None),
         (vec![opened, won], vec![hold, release], 2, None),
-        (
-            vec![opened],
-            vec![hold, release, ("dispute", -5000)],
-            0,
-            None,
-        ),
-        (
-            vec![(Kind::Refund, -1000)],
-            vec![hold, release, ("refund", -1000)],
-            2,
-            None,
-        ),
+        (vec![opened], vec![hold, release, ("dispute", -5000)], 0, None),
+        (vec![(Kind::Refund, -1000)], vec![hold, release, ("refund", -1000)], 2, None),
         (vec![], vec![hold], 2, Some(AtProviderOnly)),
     ] {
         let (mut order, mut file) = (order("a", NOON), charge("a", NOON));
         order.tickets = tickets;
         for (kind, amount) in ours {
-            order.movements.push(Movement {
-                kind,
-                amount,
-                fee: None,
-                ..order.movements[0].clone()
-            });
+            order.movements.push(Movement { kind, amount, fee: None, ..order.movements[0].clone() });
         }
         for (kind, amount) in &theirs {
             file += &format!("{NOON},{kind},a,ch_a/{kind},{amount},EUR,0\n");

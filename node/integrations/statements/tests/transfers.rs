@@ -20,10 +20,7 @@ fn verdicts(file: &str, bookings: &[(&str, i64)]) -> Vec<(Option<usize>, Verdict
         is_awaited: bookings.iter().map(|it| it.1).sum::<i64>() < 5000,
         bookings: bookings.iter().map(|it| (it.0.into(), it.1)).collect(),
     });
-    let options = Options {
-        currency: Some("EUR".into()),
-        ..Options::default()
-    };
+    let options = Options { currency: Some("EUR".into()), ..Options::default() };
     let findings = match_statement(file.as_bytes(), &options, &expected).unwrap();
     Vec::from_iter(findings.into_iter().map(|it| (it.order, it.verdict)))
 }
@@ -45,23 +42,12 @@ fn mangled_reference_pays_and_a_typing_error_is_only_suggested() {
         "３４６７９ACDEFHJ",
         "\"34679A\nCDEFHJ\"",
     ] {
-        assert_eq!(
-            verdicts(&csv("50", text), &[]),
-            [new_booking(0, FIRST_BOOKING)],
-            "{text}"
-        );
+        assert_eq!(verdicts(&csv("50", text), &[]), [new_booking(0, FIRST_BOOKING)], "{text}");
     }
     for text in ["34679ACDEFH", "34679CADEFHJ", "34879ACDEFHJ"] {
-        assert_eq!(
-            verdicts(&csv("50", text), &[]),
-            [(Some(0), Similar)],
-            "{text}"
-        );
+        assert_eq!(verdicts(&csv("50", text), &[]), [(Some(0), Similar)], "{text}");
     }
-    assert_eq!(
-        verdicts(&csv("50", "Invoice 34679"), &[]),
-        [(None, NoMatch)]
-    );
+    assert_eq!(verdicts(&csv("50", "Invoice 34679"), &[]), [(None, NoMatch)]);
 }
 
 #[test]
@@ -74,11 +60,7 @@ fn only_booked_credits_count_in_every_layout() {
         "Date,Description,Paid out,Paid in\n4 Sep 2026,@,,50.00\n4 Sep 2026,x,50.00,\nTotal,,50,50",
         "交易日期,收入金额,支出金额,附言\n2026年9月4日,50,0,@",
     ] {
-        assert_eq!(
-            verdicts(&file.replace('@', A), &[]),
-            [new_booking(0, FIRST_BOOKING)],
-            "{file}"
-        );
+        assert_eq!(verdicts(&file.replace('@', A), &[]), [new_booking(0, FIRST_BOOKING)], "{file}");
     }
 }
 
@@ -93,21 +75,12 @@ fn overlapping_statement_adds_only_the_second_payment() {
 #[test]
 fn money_recorded_by_hand_does_not_count_again() {
     for amount in ["50", "48"] {
-        assert_eq!(
-            verdicts(&csv(amount, A), &[("manual/2026-09-01/rest", 5000)]),
-            [(Some(0), RecordedByHand(5000))]
-        );
+        assert_eq!(verdicts(&csv(amount, A), &[("manual/2026-09-01/rest", 5000)]), [(Some(0), RecordedByHand(5000))]);
     }
     // For a partly paid order, a manual entry matches only if it is at most three days older than the line.
     let half = csv("25", A);
-    assert_eq!(
-        verdicts(&half, &[("manual/2026-09-01/1", 2500)]),
-        [(Some(0), RecordedByHand(2500))]
-    );
-    assert_eq!(
-        verdicts(&half, &[("manual/2026-08-31/1", 2500)]),
-        [new_booking(0, "2026-09-04/2500EUR/1")]
-    );
+    assert_eq!(verdicts(&half, &[("manual/2026-09-01/1", 2500)]), [(Some(0), RecordedByHand(2500))]);
+    assert_eq!(verdicts(&half, &[("manual/2026-08-31/1", 2500)]), [new_booking(0, "2026-09-04/2500EUR/1")]);
 }
 
 #[test]
@@ -117,10 +90,7 @@ fn transfer_for_several_orders_is_divided_only_if_it_adds_up() {
         [new_booking(0, FIRST_BOOKING), new_booking(1, FIRST_BOOKING)]
     );
     for (amount, other) in [("90", B), ("50", OTHER_EVENT), ("100", OTHER_EVENT)] {
-        assert_eq!(
-            verdicts(&csv(amount, &[A, other].concat()), &[]),
-            [(None, Ambiguous)]
-        );
+        assert_eq!(verdicts(&csv(amount, &[A, other].concat()), &[]), [(None, Ambiguous)]);
     }
 }
 
@@ -140,31 +110,15 @@ fn batch_pays_each_order_except_a_reversed_one() {
     };
     let file = format!(
         "<Document><BkToCstmrStmt><Stmt>{}{}</Stmt></BkToCstmrStmt></Document>",
-        entry(
-            "<Amt Ccy='EUR'>100</Amt><CdtDbtInd>CRDT</CdtDbtInd>",
-            part(B) + &part(A)
-        ),
-        entry(
-            "<Amt Ccy='EUR'>50</Amt><CdtDbtInd>DBIT</CdtDbtInd><RvslInd>true</RvslInd>",
-            part(B)
-        ),
+        entry("<Amt Ccy='EUR'>100</Amt><CdtDbtInd>CRDT</CdtDbtInd>", part(B) + &part(A)),
+        entry("<Amt Ccy='EUR'>50</Amt><CdtDbtInd>DBIT</CdtDbtInd><RvslInd>true</RvslInd>", part(B)),
     );
-    assert_eq!(
-        verdicts(&file, &[]),
-        [
-            (Some(1), Returned),
-            new_booking(0, FIRST_BOOKING),
-            (Some(1), Returned)
-        ]
-    );
+    assert_eq!(verdicts(&file, &[]), [(Some(1), Returned), new_booking(0, FIRST_BOOKING), (Some(1), Returned)]);
 }
 
 #[test]
 fn debit_that_quotes_the_reference_cancels_its_credit() {
     let file = csv("50", A) + &csv("-50", &format!("RETURN {A}"));
     assert_eq!(verdicts(&file, &[]), vec![(Some(0), Returned); 2]);
-    assert_eq!(
-        verdicts(&file, &[(FIRST_BOOKING, 5000)]),
-        [(Some(0), Known), (Some(0), Returned)]
-    );
+    assert_eq!(verdicts(&file, &[(FIRST_BOOKING, 5000)]), [(Some(0), Known), (Some(0), Returned)]);
 }

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use rcgen::string::Ia5String;
 use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, SanType, date_time_ymd,
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, SanType, date_time_ymd,
 };
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -82,11 +82,7 @@ pub struct Authority {
 
 impl Authority {
     /// Creates a CA for a cluster. It also returns the certificate and key, which the caller must store.
-    pub fn make(
-        kind: CaKind,
-        cluster: &str,
-        now_s: u64,
-    ) -> Result<(Authority, PemPair), IssueError> {
+    pub fn make(kind: CaKind, cluster: &str, now_s: u64) -> Result<(Authority, PemPair), IssueError> {
         let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
         if cluster.is_empty() || !cluster.chars().all(is_allowed) {
             return Err(IssueError::Name(cluster.to_owned()));
@@ -94,14 +90,8 @@ impl Authority {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = authority_params(kind, cluster)?;
         (params.not_before, params.not_after) = validity(now_s, AUTHORITY_DAYS);
-        let pair = PemPair {
-            certificate: params.self_signed(&key)?.pem(),
-            key: key.serialize_pem(),
-        };
-        let authority = Authority {
-            cluster: cluster.to_owned(),
-            issuer: Issuer::new(params, key),
-        };
+        let pair = PemPair { certificate: params.self_signed(&key)?.pem(), key: key.serialize_pem() };
+        let authority = Authority { cluster: cluster.to_owned(), issuer: Issuer::new(params, key) };
         Ok((authority, pair))
     }
 
@@ -116,27 +106,18 @@ impl Authority {
             Owner::Node(_) | Owner::Key(_) => return Err(IssueError::Foreign),
         };
         let key = KeyPair::from_pem(&pair.key)?;
-        Ok(Authority {
-            issuer: Issuer::new(authority_params(kind, &cluster)?, key),
-            cluster,
-        })
+        Ok(Authority { issuer: Issuer::new(authority_params(kind, &cluster)?, key), cluster })
     }
 
     pub fn issue(&self, subject: &Subject, now_s: u64, days: u64) -> Result<PemPair, IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::default();
-        let name = |owner| Name {
-            cluster: self.cluster.clone(),
-            owner,
-        };
+        let name = |owner| Name { cluster: self.cluster.clone(), owner };
         let (names, usages) = match subject {
             Subject::Node(id) => (
                 vec![dns(PEER_DNS_NAME)?, uri(&name(Owner::Node(*id)))?],
                 // A node uses the same certificate as a client and as a server.
-                vec![
-                    ExtendedKeyUsagePurpose::ServerAuth,
-                    ExtendedKeyUsagePurpose::ClientAuth,
-                ],
+                vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth],
             ),
             Subject::Hosts(hosts) => {
                 let names = hosts.iter().map(|host| match host.parse::<IpAddr>() {
@@ -146,10 +127,7 @@ impl Authority {
                 let names = names.collect::<Result<_, _>>()?;
                 (names, vec![ExtendedKeyUsagePurpose::ServerAuth])
             }
-            Subject::Key(id) => (
-                vec![uri(&name(Owner::Key(id.clone())))?],
-                vec![ExtendedKeyUsagePurpose::ClientAuth],
-            ),
+            Subject::Key(id) => (vec![uri(&name(Owner::Key(id.clone())))?], vec![ExtendedKeyUsagePurpose::ClientAuth]),
         };
         params.subject_alt_names = names;
         params.extended_key_usages = usages;
@@ -162,20 +140,14 @@ impl Authority {
         });
         (params.not_before, params.not_after) = validity(now_s, days);
         let certificate = params.signed_by(&key, &self.issuer)?;
-        Ok(PemPair {
-            certificate: certificate.pem(),
-            key: key.serialize_pem(),
-        })
+        Ok(PemPair { certificate: certificate.pem(), key: key.serialize_pem() })
     }
 }
 
 /// Returns a CA's parameters. They are deterministic, so that certificates issued later name the same issuer.
 fn authority_params(kind: CaKind, cluster: &str) -> Result<CertificateParams, IssueError> {
     let mut params = CertificateParams::default();
-    let name = Name {
-        cluster: cluster.to_owned(),
-        owner: kind.owner(),
-    };
+    let name = Name { cluster: cluster.to_owned(), owner: kind.owner() };
     params.subject_alt_names = vec![uri(&name)?];
     params.distinguished_name = common_name(match kind {
         CaKind::Nodes => format!("{cluster} nodes"),
@@ -201,8 +173,7 @@ fn validity(now_s: u64, days: u64) -> (time::OffsetDateTime, time::OffsetDateTim
 fn dns(host: &str) -> Result<SanType, IssueError> {
     let is_host = !host.is_empty() && !host.contains([' ', '/', ':', '@']);
     let name = Ia5String::try_from(host).ok().filter(|_| is_host);
-    name.map(SanType::DnsName)
-        .ok_or_else(|| IssueError::Name(host.to_owned()))
+    name.map(SanType::DnsName).ok_or_else(|| IssueError::Name(host.to_owned()))
 }
 
 fn uri(name: &Name) -> Result<SanType, IssueError> {

@@ -94,16 +94,12 @@ impl Files {
         ] {
             match onsale_units::file::read(&path, onsale_units::file::SETTINGS_BYTES_MAX) {
                 Ok(bytes) => files.insert(name, (path, bytes)),
-                Err(error) if name == CALLER_CA_FILE && error.kind() == io::ErrorKind::NotFound => {
-                    None
-                }
+                Err(error) if name == CALLER_CA_FILE && error.kind() == io::ErrorKind::NotFound => None,
                 Err(error) => {
                     let why = match error.kind() {
-                        io::ErrorKind::NotFound => {
-                            "is missing. Create the cluster's certificates with `onsale \
+                        io::ErrorKind::NotFound => "is missing. Create the cluster's certificates with `onsale \
                              certs init`"
-                                .into()
-                        }
+                            .into(),
                         _ => error.to_string(),
                     };
                     return Err(LoadError { file: path, why });
@@ -114,11 +110,7 @@ impl Files {
     }
 
     /// Validates the files at the given time, and builds the configurations.
-    pub(crate) fn certificates(
-        &self,
-        settings: &TlsSettings,
-        now_s: u64,
-    ) -> Result<Certificates, LoadError> {
+    pub(crate) fn certificates(&self, settings: &TlsSettings, now_s: u64) -> Result<Certificates, LoadError> {
         let provider = cryptography();
         let nodes = self.roots(NODE_CA_FILE)?;
         let peer = self.pair(PEER_CERTIFICATE, PEER_KEY, &provider)?;
@@ -126,9 +118,7 @@ impl Files {
         self.check_peer_certificate(&peer, settings.node, now_s)?;
 
         let invalid = |file| move |error: rustls::Error| self.error(file, describe(&error));
-        let invalid_ca = |file| {
-            move |error: rustls::server::VerifierBuilderError| self.error(file, error.to_string())
-        };
+        let invalid_ca = |file| move |error: rustls::server::VerifierBuilderError| self.error(file, error.to_string());
         let client_verifier = |roots: Arc<RootCertStore>| {
             WebPkiClientVerifier::builder_with_provider(roots, Arc::clone(&provider)).build()
         };
@@ -148,10 +138,7 @@ impl Files {
         peers.alpn_protocols = vec![HTTP_2.to_vec()];
 
         // The partner and HTTP ports accept both API callers and other nodes.
-        let resolver = SniResolver {
-            peer: Arc::new(peer.clone()),
-            server: Arc::new(server.clone()),
-        };
+        let resolver = SniResolver { peer: Arc::new(peer.clone()), server: Arc::new(server.clone()) };
         let mut partners = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
             .map_err(invalid(SERVER_CERTIFICATE))?
@@ -192,10 +179,7 @@ impl Files {
 
     fn error(&self, name: &str, reason: impl Into<String>) -> LoadError {
         let file = self.0.get(name).map(|(path, _)| path.clone());
-        LoadError {
-            file: file.unwrap_or_else(|| name.into()),
-            why: reason.into(),
-        }
+        LoadError { file: file.unwrap_or_else(|| name.into()), why: reason.into() }
     }
 
     fn bytes(&self, name: &str) -> &[u8] {
@@ -220,26 +204,15 @@ impl Files {
         Ok(Arc::new(roots))
     }
 
-    fn pair(
-        &self,
-        certificate: &str,
-        key: &str,
-        provider: &CryptoProvider,
-    ) -> Result<CertifiedKey, LoadError> {
+    fn pair(&self, certificate: &str, key: &str, provider: &CryptoProvider) -> Result<CertifiedKey, LoadError> {
         let chain = self.chain(certificate)?;
         let private = PrivateKeyDer::from_pem_slice(self.bytes(key));
         let private = private.map_err(|error| self.error(key, error.to_string()))?;
-        CertifiedKey::from_der(chain, private, provider)
-            .map_err(|error| self.error(certificate, describe(&error)))
+        CertifiedKey::from_der(chain, private, provider).map_err(|error| self.error(certificate, describe(&error)))
     }
 
     /// Rejects a certificate that other nodes would refuse, so that the operator sees the error on this node.
-    fn check_peer_certificate(
-        &self,
-        peer: &CertifiedKey,
-        node: u64,
-        now_s: u64,
-    ) -> Result<(), LoadError> {
+    fn check_peer_certificate(&self, peer: &CertifiedKey, node: u64, now_s: u64) -> Result<(), LoadError> {
         let renew = format!("Issue a new one with `onsale certs node {node}`");
         let invalid = |reason: String| self.error(PEER_CERTIFICATE, format!("{reason}. {renew}"));
         let chain = &peer.cert;
@@ -252,22 +225,13 @@ impl Files {
             _ => return Err(invalid("does not contain a node ID".into())),
         }
         let roots = self.chain(NODE_CA_FILE)?;
-        let anchors: Result<Vec<_>, _> =
-            roots.iter().map(webpki::anchor_from_trusted_cert).collect();
+        let anchors: Result<Vec<_>, _> = roots.iter().map(webpki::anchor_from_trusted_cert).collect();
         let anchors = anchors.map_err(|error| self.error(NODE_CA_FILE, error.to_string()))?;
-        let leaf =
-            EndEntityCert::try_from(&chain[0]).map_err(|error| invalid(error.to_string()))?;
+        let leaf = EndEntityCert::try_from(&chain[0]).map_err(|error| invalid(error.to_string()))?;
         let now = UnixTime::since_unix_epoch(Duration::from_secs(now_s));
         let algorithms = webpki::ALL_VERIFICATION_ALGS;
-        let verified = leaf.verify_for_usage(
-            algorithms,
-            &anchors,
-            &chain[1..],
-            now,
-            KeyUsage::client_auth(),
-            None,
-            None,
-        );
+        let verified =
+            leaf.verify_for_usage(algorithms, &anchors, &chain[1..], now, KeyUsage::client_auth(), None, None);
         match verified {
             Ok(_) => Ok(()),
             Err(webpki::Error::CertExpired { not_after, .. }) => {
@@ -279,9 +243,7 @@ impl Files {
                 Err(self.error(PEER_CERTIFICATE, reason))
             }
             Err(webpki::Error::UnknownIssuer | webpki::Error::InvalidSignatureForPublicKey) => {
-                let reason = format!(
-                    "was not signed by the CA in {NODE_CA_FILE}, so it belongs to another cluster"
-                );
+                let reason = format!("was not signed by the CA in {NODE_CA_FILE}, so it belongs to another cluster");
                 Err(invalid(reason))
             }
             Err(error) => Err(invalid(error.to_string())),
@@ -289,25 +251,13 @@ impl Files {
     }
 
     /// Returns the earliest expiry in a certificate chain, or the latest in a CA file.
-    fn expiry(
-        &self,
-        certificate: &'static str,
-        chain: &[CertificateDer<'_>],
-        file: &str,
-    ) -> Result<Expiry, LoadError> {
+    fn expiry(&self, certificate: &'static str, chain: &[CertificateDer<'_>], file: &str) -> Result<Expiry, LoadError> {
         let ends = chain.iter().map(not_after_s).collect::<Result<Vec<_>, _>>();
         let ends = ends.map_err(|error| self.error(file, error.to_string()))?;
         // An old CA stays in the file until all certificates are reissued, so its expiry does not count.
         let is_authority = [NODE_CA_FILE, CALLER_CA_FILE].contains(&file);
-        let ends_s = if is_authority {
-            ends.into_iter().max()
-        } else {
-            ends.into_iter().min()
-        };
-        Ok(Expiry {
-            certificate,
-            ends_s: ends_s.unwrap_or(0),
-        })
+        let ends_s = if is_authority { ends.into_iter().max() } else { ends.into_iter().min() };
+        Ok(Expiry { certificate, ends_s: ends_s.unwrap_or(0) })
     }
 }
 
@@ -360,11 +310,7 @@ pub fn write(path: &Path, text: &str) -> io::Result<()> {
     {
         return Err(error);
     }
-    let mut file = std::fs::OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(&temporary)?;
+    let mut file = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
     file.write_all(text.as_bytes())?;
     file.sync_all()?;
     std::fs::rename(&temporary, path)

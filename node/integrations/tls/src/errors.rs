@@ -77,9 +77,7 @@ fn describe_alert(alert: AlertDescription) -> String {
         AlertDescription::UnknownCA | AlertDescription::DecryptError => {
             format!("was signed by a CA that the other end does not trust. {RENEW}")
         }
-        AlertDescription::CertificateRequired => {
-            "is missing, and only nodes may connect to that address".into()
-        }
+        AlertDescription::CertificateRequired => "is missing, and only nodes may connect to that address".into(),
         AlertDescription::BadCertificate | AlertDescription::AccessDenied => {
             format!("was not accepted. {RENEW}")
         }
@@ -90,8 +88,6 @@ fn describe_alert(alert: AlertDescription) -> String {
 
 /// Formats a time as a date, such as `2026-12-24`.
 pub(crate) fn format_date(at: UnixTime) -> String {
-    let at = i64::try_from(at.as_secs())
-        .ok()
-        .and_then(|s| time::OffsetDateTime::from_unix_timestamp(s).ok());
+    let at = i64::try_from(at.as_secs()).ok().and_then(|s| time::OffsetDateTime::from_unix_timestamp(s).ok());
     at.map_or_else(|| "an out-of-range date".into(), |at| at.date().to_string())
 }

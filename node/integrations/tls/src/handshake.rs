@@ -25,8 +25,7 @@ const CONCURRENT_MAX: usize = 4_096;
 /// The first byte of a TLS handshake record.
 const HANDSHAKE: u8 = 0x16;
 
-const TLS_REQUIRED: &[u8] =
-    b"HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n\
+const TLS_REQUIRED: &[u8] = b"HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n\
     This address requires TLS: use https://\n";
 
 /// The listeners of a node.
@@ -53,11 +52,7 @@ pub(crate) fn accept_all(tls: Arc<Tls>, listener: Listener, incoming: Incoming) 
 
 impl Tls {
     /// Performs the handshake, and returns the decrypted connection with the identity from the client's certificate.
-    pub async fn accept(
-        &self,
-        listener: Listener,
-        accepted: InboundConnection,
-    ) -> io::Result<InboundConnection> {
+    pub async fn accept(&self, listener: Listener, accepted: InboundConnection) -> io::Result<InboundConnection> {
         let result = tokio::time::timeout(TIMEOUT, self.handshake(listener, accepted)).await;
         let result = result.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
         if let Err(error) = &result
@@ -70,19 +65,12 @@ impl Tls {
         result
     }
 
-    async fn handshake(
-        &self,
-        listener: Listener,
-        mut accepted: InboundConnection,
-    ) -> io::Result<InboundConnection> {
+    async fn handshake(&self, listener: Listener, mut accepted: InboundConnection) -> io::Result<InboundConnection> {
         let mut first = [0];
         if accepted.io.read(&mut first).await? == 0 {
             return Err(io::ErrorKind::ConnectionAborted.into());
         }
-        let io = Peeked {
-            first: Some(first[0]),
-            io: accepted,
-        };
+        let io = Peeked { first: Some(first[0]), io: accepted };
         if first[0] != HANDSHAKE {
             return self.accept_plain(listener, io).await;
         }
@@ -95,17 +83,10 @@ impl Tls {
         let stream = TlsAcceptor::from(Arc::clone(config)).accept(io).await?;
         let chain = stream.get_ref().1.peer_certificates();
         let certified = chain.and_then(|chain| chain.first()).map(identity);
-        Ok(InboundConnection {
-            io: Box::new(stream),
-            certified: certified.unwrap_or(ClientIdentity::Nobody),
-        })
+        Ok(InboundConnection { io: Box::new(stream), certified: certified.unwrap_or(ClientIdentity::Nobody) })
     }
 
-    async fn accept_plain(
-        &self,
-        listener: Listener,
-        mut io: Peeked,
-    ) -> io::Result<InboundConnection> {
+    async fn accept_plain(&self, listener: Listener, mut io: Peeked) -> io::Result<InboundConnection> {
         if self.settings.takes_plain {
             return Ok(InboundConnection::plain(io));
         }
@@ -114,10 +95,7 @@ impl Tls {
             let _ = io.write_all(TLS_REQUIRED).await;
             let _ = io.shutdown().await;
         }
-        Err(io::Error::new(
-            io::ErrorKind::InvalidData,
-            "the other end does not use TLS",
-        ))
+        Err(io::Error::new(io::ErrorKind::InvalidData, "the other end does not use TLS"))
     }
 }
 
@@ -128,11 +106,7 @@ struct Peeked {
 }
 
 impl AsyncRead for Peeked {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if buf.remaining() > 0
             && let Some(first) = self.first.take()
         {
@@ -144,11 +118,7 @@ impl AsyncRead for Peeked {
 }
 
 impl AsyncWrite for Peeked {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.io).poll_write(cx, bytes)
     }
 

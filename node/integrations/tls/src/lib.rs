@@ -56,9 +56,7 @@ struct Loaded {
 
 impl fmt::Debug for Tls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Tls")
-            .field("place", &self.settings)
-            .finish_non_exhaustive()
+        f.debug_struct("Tls").field("place", &self.settings).finish_non_exhaustive()
     }
 }
 
@@ -127,20 +125,12 @@ impl Tls {
 
     /// Wraps the network between nodes in mutual TLS.
     pub fn wrap_peer_net(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
-        Arc::new(TlsNet {
-            net,
-            tls: Arc::clone(self),
-            target: Target::Peers,
-        })
+        Arc::new(TlsNet { net, tls: Arc::clone(self), target: Target::Peers })
     }
 
     /// Wraps a network in TLS for forwarding HTTP requests to other nodes.
     pub fn wrap_forwarding_net(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
-        Arc::new(TlsNet {
-            net,
-            tls: Arc::clone(self),
-            target: Target::Http,
-        })
+        Arc::new(TlsNet { net, tls: Arc::clone(self), target: Target::Http })
     }
 
     /// Performs the handshake on each incoming connection. A failed handshake yields an error item.

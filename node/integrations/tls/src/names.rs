@@ -55,10 +55,7 @@ impl Name {
             Some(("key", id)) => Owner::Key(id.to_owned()),
             _ => return None,
         };
-        Some(Name {
-            cluster: cluster.to_owned(),
-            owner,
-        })
+        Some(Name { cluster: cluster.to_owned(), owner })
     }
 }
 
@@ -77,23 +74,11 @@ mod tests {
 
     #[test]
     fn name_round_trips_through_its_uri() {
-        for owner in [
-            Owner::Nodes,
-            Owner::Callers,
-            Owner::Node(3),
-            Owner::Key("00ab12cd".into()),
-        ] {
-            let name = Name {
-                cluster: "east".into(),
-                owner,
-            };
+        for owner in [Owner::Nodes, Owner::Callers, Owner::Node(3), Owner::Key("00ab12cd".into())] {
+            let name = Name { cluster: "east".into(), owner };
             assert_eq!(Name::parse(&name.uri()), Some(name));
         }
-        for other in [
-            "https://east/node/3",
-            "onsale://east",
-            "onsale://east/node/x",
-        ] {
+        for other in ["https://east/node/3", "onsale://east", "onsale://east/node/x"] {
             assert_eq!(Name::parse(other), None, "{other}");
         }
     }

@@ -44,9 +44,7 @@ impl Net for TlsNet {
         let connector = TlsConnector::from(Arc::clone(config));
         match connector.connect(name, io).await {
             Ok(stream) => Ok(Box::new(stream)),
-            Err(error) if self.tls.settings.takes_plain && is_plaintext_peer(&error) => {
-                self.net.dial(address).await
-            }
+            Err(error) if self.tls.settings.takes_plain && is_plaintext_peer(&error) => self.net.dial(address).await,
             Err(error) => Err(io::Error::new(error.kind(), explain(&error))),
         }
     }
@@ -82,18 +80,11 @@ pub struct Client {
 
 impl Client {
     /// `ca_cert` verifies the nodes. `identity` is a client certificate and its key, used instead of an API key.
-    pub fn new(
-        net: Arc<dyn Net>,
-        ca_cert: &Path,
-        identity: Option<(&Path, &Path)>,
-    ) -> io::Result<Client> {
+    pub fn new(net: Arc<dyn Net>, ca_cert: &Path, identity: Option<(&Path, &Path)>) -> io::Result<Client> {
         let mut roots = RootCertStore::empty();
-        let read =
-            |path: &Path| onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX);
+        let read = |path: &Path| onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX);
         for certificate in CertificateDer::pem_slice_iter(&read(ca_cert)?) {
-            roots
-                .add(certificate.map_err(io::Error::other)?)
-                .map_err(io::Error::other)?;
+            roots.add(certificate.map_err(io::Error::other)?).map_err(io::Error::other)?;
         }
         let config = ClientConfig::builder_with_provider(cryptography())
             .with_safe_default_protocol_versions()
@@ -106,16 +97,11 @@ impl Client {
                     .collect::<Result<Vec<_>, _>>()
                     .map_err(io::Error::other)?;
                 let key = PrivateKeyDer::from_pem_slice(&read(key)?).map_err(io::Error::other)?;
-                config
-                    .with_client_auth_cert(chain, key)
-                    .map_err(io::Error::other)?
+                config.with_client_auth_cert(chain, key).map_err(io::Error::other)?
             }
         };
         config.alpn_protocols = vec![b"h2".to_vec()];
-        Ok(Client {
-            net,
-            config: Arc::new(config),
-        })
+        Ok(Client { net, config: Arc::new(config) })
     }
 
     /// Negotiates HTTP/1.1, for calling a node's HTTP API instead.
@@ -132,9 +118,7 @@ impl Net for Client {
         let host = host.trim_matches(['[', ']']).to_owned();
         let name = ServerName::try_from(host).map_err(io::Error::other)?;
         let io = self.net.dial(address).await?;
-        let connected = TlsConnector::from(Arc::clone(&self.config))
-            .connect(name, io)
-            .await;
+        let connected = TlsConnector::from(Arc::clone(&self.config)).connect(name, io).await;
         connected
             .map(|stream| Box::new(stream) as Box<dyn Io>)
             .map_err(|error| io::Error::new(error.kind(), explain(&error)))

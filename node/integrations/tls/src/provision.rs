@@ -51,11 +51,7 @@ impl Authorities {
         // The nodes' key is written last, because its presence marks the directory as complete.
         let callers = make(CaKind::Callers, CALLER_CA_FILE, CALLERS_KEY)?;
         let nodes = make(CaKind::Nodes, NODE_CA_FILE, NODES_KEY)?;
-        Ok(Authorities {
-            dir: dir.to_owned(),
-            nodes,
-            callers,
-        })
+        Ok(Authorities { dir: dir.to_owned(), nodes, callers })
     }
 
     pub fn read(dir: &Path) -> Result<Authorities, Failed> {
@@ -65,10 +61,7 @@ impl Authorities {
                 onsale_units::file::read_to_string(&path, onsale_units::file::SETTINGS_BYTES_MAX)
                     .map_err(io_error(&path))
             };
-            let pair = PemPair {
-                certificate: text(certificate)?,
-                key: text(key)?,
-            };
+            let pair = PemPair { certificate: text(certificate)?, key: text(key)? };
             Authority::read(&pair).map_err(issue_error(&dir.join(certificate)))
         };
         Ok(Authorities {
@@ -85,17 +78,12 @@ impl Authorities {
         let hosts = self.hosts(&dir, hosts)?;
         for name in [NODE_CA_FILE, CALLER_CA_FILE] {
             let path = self.dir.join(name);
-            let text =
-                onsale_units::file::read_to_string(&path, onsale_units::file::SETTINGS_BYTES_MAX)
-                    .map_err(io_error(&path))?;
+            let text = onsale_units::file::read_to_string(&path, onsale_units::file::SETTINGS_BYTES_MAX)
+                .map_err(io_error(&path))?;
             let path = dir.join(name);
             write(&path, &text).map_err(io_error(&path))?;
         }
-        let issue = |subject| {
-            self.nodes
-                .issue(&subject, now_s, VALIDITY_DAYS)
-                .map_err(issue_error(&dir))
-        };
+        let issue = |subject| self.nodes.issue(&subject, now_s, VALIDITY_DAYS).map_err(issue_error(&dir));
         let server = issue(Subject::Hosts(hosts))?;
         write_pair(&dir, &server, SERVER_CERTIFICATE, SERVER_KEY)?;
         let peer = issue(Subject::Node(id))?;
@@ -118,10 +106,7 @@ impl Authorities {
     fn hosts(&self, dir: &Path, hosts: &[String]) -> Result<Vec<String>, Failed> {
         let path = dir.join("hosts");
         let mut hosts: Vec<String> = match hosts {
-            [] => match onsale_units::file::read_to_string(
-                &path,
-                onsale_units::file::SETTINGS_BYTES_MAX,
-            ) {
+            [] => match onsale_units::file::read_to_string(&path, onsale_units::file::SETTINGS_BYTES_MAX) {
                 Ok(text) => text.lines().map(str::to_owned).collect(),
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
                 Err(error) => return Err(io_error(&path)(error)),
@@ -150,15 +135,9 @@ fn write_pair(dir: &Path, pair: &PemPair, certificate: &str, key: &str) -> Resul
 }
 
 fn io_error(path: &Path) -> impl Fn(io::Error) -> Failed {
-    move |source| Failed::File {
-        path: path.to_owned(),
-        source,
-    }
+    move |source| Failed::File { path: path.to_owned(), source }
 }
 
 fn issue_error(path: &Path) -> impl Fn(IssueError) -> Failed {
-    move |source| Failed::Certificate {
-        path: path.to_owned(),
-        source,
-    }
+    move |source| Failed::Certificate { path: path.to_owned(), source }
 }

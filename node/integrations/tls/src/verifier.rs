@@ -19,17 +19,10 @@ pub struct ClientVerifier {
 }
 
 impl ClientVerifier {
-    pub fn new(
-        nodes: Arc<dyn ClientCertVerifier>,
-        callers: Option<Arc<dyn ClientCertVerifier>>,
-    ) -> ClientVerifier {
+    pub fn new(nodes: Arc<dyn ClientCertVerifier>, callers: Option<Arc<dyn ClientCertVerifier>>) -> ClientVerifier {
         let all = std::iter::once(&nodes).chain(&callers);
         let hints = all.flat_map(|verifier| verifier.root_hint_subjects().to_vec());
-        ClientVerifier {
-            hints: hints.collect(),
-            nodes,
-            callers,
-        }
+        ClientVerifier { hints: hints.collect(), nodes, callers }
     }
 }
 
@@ -53,9 +46,7 @@ impl ClientCertVerifier for ClientVerifier {
             _ => self.callers.as_ref(),
         };
         let unknown = Error::InvalidCertificate(CertificateError::UnknownIssuer);
-        verifier
-            .ok_or(unknown)?
-            .verify_client_cert(end_entity, intermediates, now)
+        verifier.ok_or(unknown)?.verify_client_cert(end_entity, intermediates, now)
     }
 
     fn verify_tls12_signature(
@@ -64,8 +55,7 @@ impl ClientCertVerifier for ClientVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.nodes
-            .verify_tls12_signature(message, certificate, signed)
+        self.nodes.verify_tls12_signature(message, certificate, signed)
     }
 
     fn verify_tls13_signature(
@@ -74,8 +64,7 @@ impl ClientCertVerifier for ClientVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.nodes
-            .verify_tls13_signature(message, certificate, signed)
+        self.nodes.verify_tls13_signature(message, certificate, signed)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -21,12 +21,7 @@ fn now_s() -> u64 {
 }
 
 fn settings(dir: &Path, node: u64) -> TlsSettings {
-    TlsSettings {
-        directory: dir.to_owned(),
-        server: None,
-        node,
-        takes_plain: false,
-    }
+    TlsSettings { directory: dir.to_owned(), server: None, node, takes_plain: false }
 }
 
 /// The certificates of a three-node cluster, in a temporary directory.
@@ -56,10 +51,7 @@ impl Certs {
     /// Replaces node 1's certificate with one for the given subject and start time.
     fn reissue(&self, subject: &Subject, from_s: u64) {
         let read = |name| std::fs::read_to_string(self.dir.path().join(name)).unwrap();
-        let authority = Authority::read(&PemPair {
-            certificate: read("nodes.pem"),
-            key: read("nodes.key"),
-        });
+        let authority = Authority::read(&PemPair { certificate: read("nodes.pem"), key: read("nodes.key") });
         let pair = authority.unwrap().issue(subject, from_s, 365).unwrap();
         directory::write(&self.path(1).join("peer.key"), &pair.key).unwrap();
         directory::write(&self.path(1).join("peer.pem"), &pair.certificate).unwrap();
@@ -185,8 +177,7 @@ fn node_reports_problems_with_its_own_certificate() {
     assert_fails(&["does not contain a node ID"]);
 
     let other = Certs::new("west");
-    let copy_foreign =
-        |file: &str| std::fs::copy(other.path(1).join(file), certs.path(1).join(file));
+    let copy_foreign = |file: &str| std::fs::copy(other.path(1).join(file), certs.path(1).join(file));
     copy_foreign("peer.pem").unwrap();
     assert_fails(&["does not match its private key", "`onsale certs node`"]);
     copy_foreign("peer.key").unwrap();
@@ -208,9 +199,7 @@ async fn reload_accepts_renewed_pair_and_rejects_mismatched_pair() {
 
     let key_file = |node| certs.path(node).join("peer.key");
     std::fs::copy(key_file(2), key_file(1)).unwrap();
-    node_1
-        .reload()
-        .expect_err("the key belongs to another node");
+    node_1.reload().expect_err("the key belongs to another node");
     let error = node_1.last_reload_error().unwrap();
     assert!(error.why.contains("does not match its private key"));
     let peers = certs.open(2).wrap_peer_net(Arc::new(Tcp));
@@ -260,10 +249,7 @@ async fn plaintext_is_accepted_only_during_migration() {
     assert!(response.contains("use https://"), "{response}");
     assert!(result.unwrap().is_err());
 
-    let migrating = TlsSettings {
-        takes_plain: true,
-        ..settings(&certs.path(3), 3)
-    };
+    let migrating = TlsSettings { takes_plain: true, ..settings(&certs.path(3), 3) };
     let node_3 = Tls::open(migrating, Arc::new(SystemWallClock)).unwrap();
     let (address, incoming) = listen(&Tcp).await;
     let mut incoming = node_3.accept_all(Listener::Peers, incoming);

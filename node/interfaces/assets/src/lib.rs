@@ -10,7 +10,5 @@ pub const FILES: &[(&str, &[u8])] = &[
 ];
 
 /// The modules of the page in `place/` that repeat a queue draw. The shop serves them too.
-pub const QUEUE_DRAW_FILES: &[(&str, &[u8])] = &[
-    ("draw.js", include_bytes!("../place/draw.js")),
-    ("hashes.js", include_bytes!("../place/hashes.js")),
-];
+pub const QUEUE_DRAW_FILES: &[(&str, &[u8])] =
+    &[("draw.js", include_bytes!("../place/draw.js")), ("hashes.js", include_bytes!("../place/hashes.js"))];

@@ -38,10 +38,7 @@ pub(crate) fn account_error(error: AccountError) -> Status {
 
 #[tonic::async_trait]
 impl AccountService for Accounts {
-    async fn read_feed(
-        &self,
-        request: Request<pb::ReadFeedRequest>,
-    ) -> Result<Response<pb::ReadFeedResponse>, Status> {
+    async fn read_feed(&self, request: Request<pb::ReadFeedRequest>) -> Result<Response<pb::ReadFeedResponse>, Status> {
         let account = Account::of(&self.0.admit_report(&request)?);
         let deadline = deadline::for_call(request.metadata(), self.0.config.timeout)?;
         let pb::ReadFeedRequest { position, limit } = request.into_inner();
@@ -66,12 +63,10 @@ impl AccountService for Accounts {
         let end = partner_stream_end(&self.0, Method::WATCH_FEED, caller, None, timeout);
         // The first page is read now, so that "now" is fixed by the time that the call returns.
         let (first, watch) = watch.next().await?;
-        let rest =
-            futures::stream::try_unfold(watch, |watch| async move { watch.next().await.map(Some) });
+        let rest = futures::stream::try_unfold(watch, |watch| async move { watch.next().await.map(Some) });
         let pages = futures::stream::iter([Ok(first)]).chain(rest).boxed();
         let mut meter = CallMeter::begin(&self.0.metrics, Method::WATCH_FEED);
-        let pages =
-            until_ended(pages, end).inspect_err(move |status| meter.set_code(status.code()));
+        let pages = until_ended(pages, end).inspect_err(move |status| meter.set_code(status.code()));
         Ok(Response::new(pages.boxed()))
     }
 
@@ -82,8 +77,7 @@ impl AccountService for Accounts {
         let account = Account::of(&self.0.admit_report(&request)?);
         let deadline = deadline::for_call(request.metadata(), STATEMENT_TIMEOUT)?;
         let message = request.into_inner();
-        let [from, until] =
-            [message.from, message.until].map(|it| Some(it).filter(|it| !it.trim().is_empty()));
+        let [from, until] = [message.from, message.until].map(|it| Some(it).filter(|it| !it.trim().is_empty()));
         let period = LocalPeriod { from, until };
         let lines = account.statement(&*self.0.router, &period, message.test_mode, deadline);
         let mut lines = lines.await.map_err(account_error)?;
@@ -91,11 +85,7 @@ impl AccountService for Accounts {
         lines.retain(|line| line.event_id >= message.from_event_id);
         let next = lines.get(LINES_PER_PAGE).map(|line| line.event_id);
         lines.retain(|line| next.is_none_or(|next| line.event_id < next));
-        Ok(Response::new(pb::GetStatementResponse {
-            lines,
-            totals,
-            next_event_id: next.unwrap_or(0),
-        }))
+        Ok(Response::new(pb::GetStatementResponse { lines, totals, next_event_id: next.unwrap_or(0) }))
     }
 }
 
@@ -116,30 +106,14 @@ impl Watch {
                 pause = PAUSE_MAX.min(2 * pause);
             }
             let deadline = Instant::now() + HEARTBEAT_INTERVAL;
-            let page = self
-                .account
-                .read_feed(&*self.router, &self.position, 0, deadline);
-            let pb::ReadFeedResponse {
-                entries,
-                position,
-                caught_up,
-                unavailable_event_ids,
-            } = page.await.map_err(account_error)?;
+            let page = self.account.read_feed(&*self.router, &self.position, 0, deadline);
+            let pb::ReadFeedResponse { entries, position, caught_up, unavailable_event_ids } =
+                page.await.map_err(account_error)?;
             self.position.clone_from(&position);
-            let is_due = self
-                .caught_up_at
-                .is_none_or(|at| at.elapsed() + pause >= HEARTBEAT_INTERVAL);
+            let is_due = self.caught_up_at.is_none_or(|at| at.elapsed() + pause >= HEARTBEAT_INTERVAL);
             if is_due || !caught_up || !entries.is_empty() {
                 self.caught_up_at = caught_up.then(Instant::now);
-                return Ok((
-                    pb::WatchFeedResponse {
-                        entries,
-                        position,
-                        caught_up,
-                        unavailable_event_ids,
-                    },
-                    self,
-                ));
+                return Ok((pb::WatchFeedResponse { entries, position, caught_up, unavailable_event_ids }, self));
             }
         }
     }

@@ -42,10 +42,7 @@ pub struct AfterSale {
 
 impl AfterSale {
     pub(crate) fn new(port: Port) -> AfterSale {
-        AfterSale {
-            sales: Sales::new(port.clone()),
-            port,
-        }
+        AfterSale { sales: Sales::new(port.clone()), port }
     }
 
     /// Runs `local` on the sale if this node is its leader. Otherwise, forwards the request by calling `remote`.
@@ -69,8 +66,7 @@ impl AfterSale {
             Location::Local(replica) => {
                 // Confirm leadership first, so that the read sees every acknowledged change.
                 reads::await_local(deadline, replica.read_barrier()).await?;
-                let read =
-                    replica.read_now(move |sale, now_ms| local(sale, message, reader, now_ms));
+                let read = replica.read_now(move |sale, now_ms| local(sale, message, reader, now_ms));
                 reads::await_local(deadline, read).await?.map(Response::new)
             }
         }
@@ -88,11 +84,9 @@ fn quote_return(
     let places = violations.places("places", &message.places);
     violations.finish(()).map_err(status::bad_request)?;
     match sale.quote_return(OrderId(order), &places, partner, now_ms) {
-        Ok(quote) => Ok(pb::QuoteReturnResponse {
-            refund: quote.refund,
-            kept: quote.kept,
-            related_refund: quote.related_refund,
-        }),
+        Ok(quote) => {
+            Ok(pb::QuoteReturnResponse { refund: quote.refund, kept: quote.kept, related_refund: quote.related_refund })
+        }
         Err(reason) => Err(status::rejected(reason, now_ms)),
     }
 }
@@ -104,11 +98,7 @@ fn list_offers(
     now_ms: u64,
 ) -> Result<pb::ListOffersResponse, Status> {
     let mut violations = Violations::default();
-    let from = if message.from.is_empty() {
-        TicketNumber::default()
-    } else {
-        violations.ticket("from", &message.from)
-    };
+    let from = if message.from.is_empty() { TicketNumber::default() } else { violations.ticket("from", &message.from) };
     violations.finish(()).map_err(status::bad_request)?;
     let mut numbers = sale.tickets_indexed_under(TicketIndexKey::Offered, from);
     let offers = numbers.by_ref().take(OFFERS_MAX).filter_map(|number| {
@@ -118,11 +108,7 @@ fn list_offers(
         Some(pb::Offer {
             ticket: TicketId::short(number),
             ticket_type: sale.ticket_class(&ticket).kind.to_owned(),
-            seat: Some(pb::SeatRun {
-                section: ticket.place.section.into(),
-                first: ticket.place.seat,
-                count: 1,
-            }),
+            seat: Some(pb::SeatRun { section: ticket.place.section.into(), first: ticket.place.seat, count: 1 }),
             trip: (ticket.trip).and_then(|trip| crate::inventory::trip_message(sale, trip)),
             price,
             total: sale.resale_total(&ticket, price).unwrap_or(price),
@@ -143,9 +129,7 @@ fn get_case(
     _: u64,
 ) -> Result<pb::GetCaseResponse, Status> {
     let id = OrderId(parse_id("order_id", &message.order_id)?);
-    let order = sale
-        .order(id)
-        .ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
+    let order = sale.order(id).ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
     if order.partner != partner {
         return Err(status::rejected(Rejection::OrderOfAnotherPartner, 0));
     }
@@ -161,48 +145,29 @@ fn get_case(
 
 #[tonic::async_trait]
 impl AfterSaleService for AfterSale {
-    async fn quote_return(
-        &self,
-        request: Request<pb::QuoteReturnRequest>,
-    ) -> RpcResult<pb::QuoteReturnResponse> {
-        self.read(
-            request.get_ref().event_id,
-            request,
-            quote_return,
-            |mut leader, request| async move { leader.quote_return(request).await },
-        )
+    async fn quote_return(&self, request: Request<pb::QuoteReturnRequest>) -> RpcResult<pb::QuoteReturnResponse> {
+        self.read(request.get_ref().event_id, request, quote_return, |mut leader, request| async move {
+            leader.quote_return(request).await
+        })
         .await
     }
 
-    async fn get_terms(
-        &self,
-        request: Request<pb::GetTermsRequest>,
-    ) -> RpcResult<pb::GetTermsResponse> {
-        self.read(
-            request.get_ref().event_id,
-            request,
-            terms::get,
-            |mut leader, request| async move { leader.get_terms(request).await },
-        )
+    async fn get_terms(&self, request: Request<pb::GetTermsRequest>) -> RpcResult<pb::GetTermsResponse> {
+        self.read(request.get_ref().event_id, request, terms::get, |mut leader, request| async move {
+            leader.get_terms(request).await
+        })
         .await
     }
 
-    async fn quote_deal(
-        &self,
-        request: Request<pb::QuoteDealRequest>,
-    ) -> RpcResult<pb::QuoteDealResponse> {
-        Box::pin(quotes::deal_or_gift_card(&self.port, request))
-            .await
-            .map(Response::new)
+    async fn quote_deal(&self, request: Request<pb::QuoteDealRequest>) -> RpcResult<pb::QuoteDealResponse> {
+        Box::pin(quotes::deal_or_gift_card(&self.port, request)).await.map(Response::new)
     }
 
     async fn quote_date_exchange(
         &self,
         request: Request<pb::QuoteDateExchangeRequest>,
     ) -> RpcResult<pb::QuoteDateExchangeResponse> {
-        other_date::quote(&self.port, request)
-            .await
-            .map(Response::new)
+        other_date::quote(&self.port, request).await.map(Response::new)
     }
 
     async fn exchange_date(
@@ -210,69 +175,41 @@ impl AfterSaleService for AfterSale {
         mut request: Request<pb::ExchangeDateRequest>,
     ) -> RpcResult<pb::ExchangeDateResponse> {
         references::accept(&self.port, &mut request).await?;
-        other_date::exchange(&self.port, request)
-            .await
-            .map(Response::new)
+        other_date::exchange(&self.port, request).await.map(Response::new)
     }
 
-    async fn quote_resale(
-        &self,
-        request: Request<pb::QuoteResaleRequest>,
-    ) -> RpcResult<pb::QuoteResaleResponse> {
-        self.read(
-            request.get_ref().event_id,
-            request,
-            quotes::resale,
-            |mut leader, request| async move { leader.quote_resale(request).await },
-        )
+    async fn quote_resale(&self, request: Request<pb::QuoteResaleRequest>) -> RpcResult<pb::QuoteResaleResponse> {
+        self.read(request.get_ref().event_id, request, quotes::resale, |mut leader, request| async move {
+            leader.quote_resale(request).await
+        })
         .await
     }
 
-    async fn list_offers(
-        &self,
-        request: Request<pb::ListOffersRequest>,
-    ) -> RpcResult<pb::ListOffersResponse> {
-        self.read(
-            request.get_ref().event_id,
-            request,
-            list_offers,
-            |mut leader, request| async move { leader.list_offers(request).await },
-        )
+    async fn list_offers(&self, request: Request<pb::ListOffersRequest>) -> RpcResult<pb::ListOffersResponse> {
+        self.read(request.get_ref().event_id, request, list_offers, |mut leader, request| async move {
+            leader.list_offers(request).await
+        })
         .await
     }
 
-    async fn get_case(
-        &self,
-        request: Request<pb::GetCaseRequest>,
-    ) -> RpcResult<pb::GetCaseResponse> {
-        self.read(
-            request.get_ref().event_id,
-            request,
-            get_case,
-            |mut leader, request| async move { leader.get_case(request).await },
-        )
+    async fn get_case(&self, request: Request<pb::GetCaseRequest>) -> RpcResult<pb::GetCaseResponse> {
+        self.read(request.get_ref().event_id, request, get_case, |mut leader, request| async move {
+            leader.get_case(request).await
+        })
         .await
     }
 
-    async fn get_group(
-        &self,
-        request: Request<pb::GetGroupRequest>,
-    ) -> RpcResult<pb::GetGroupResponse> {
+    async fn get_group(&self, request: Request<pb::GetGroupRequest>) -> RpcResult<pb::GetGroupResponse> {
         self.read(
             request.get_ref().event_id,
             request,
-            |sale, message, reader, now_ms| {
-                crate::inventory::group(sale, message, reader.partner, now_ms)
-            },
+            |sale, message, reader, now_ms| crate::inventory::group(sale, message, reader.partner, now_ms),
             |mut leader, request| async move { leader.get_group(request).await },
         )
         .await
     }
 
-    async fn join_group(
-        &self,
-        mut request: Request<pb::JoinGroupRequest>,
-    ) -> RpcResult<pb::JoinGroupResponse> {
+    async fn join_group(&self, mut request: Request<pb::JoinGroupRequest>) -> RpcResult<pb::JoinGroupResponse> {
         references::accept(&self.port, &mut request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
         Ok(Response::new(pb::JoinGroupResponse { log_index }))
@@ -290,28 +227,20 @@ impl AfterSaleService for AfterSale {
         }))
     }
 
-    async fn make_deal(
-        &self,
-        mut request: Request<pb::MakeDealRequest>,
-    ) -> RpcResult<pb::MakeDealResponse> {
+    async fn make_deal(&self, mut request: Request<pb::MakeDealRequest>) -> RpcResult<pb::MakeDealResponse> {
         references::accept(&self.port, &mut request).await?;
         let partners = self.port.partners()?;
         let message = request.get_mut();
         // No payment page is needed if the partner has taken the money, or allows only a total of zero.
-        let order_to_pay = message
-            .order
-            .as_mut()
-            .filter(|_| message.payment_reference.is_empty() && message.total_max != Some(0));
+        let order_to_pay =
+            message.order.as_mut().filter(|_| message.payment_reference.is_empty() && message.total_max != Some(0));
         let page = order_to_pay.map(|order| Page::new(order, partners));
         let page = page.transpose().map_err(status::bad_request)?;
         if let Some(order) = &request.get_ref().order {
             contacts::store_for_payment(&self.port, &request, "order.", order).await?;
             if let Some(pb::make_deal_request::Deal::Voucher(code)) = &request.get_ref().deal {
                 let call = Call::new(&request);
-                Box::pin(crate::gift_cards::reserve(
-                    &self.port, &call, order, code, None,
-                ))
-                .await?;
+                Box::pin(crate::gift_cards::reserve(&self.port, &call, order, code, None)).await?;
             }
         }
         let result = self.sales.execute(request).await?;
@@ -319,9 +248,7 @@ impl AfterSaleService for AfterSale {
         let payment = match (result.detail, page) {
             // Seats in the result mean that the deal is complete, with nothing left to pay.
             _ if !seats.is_empty() => None,
-            (Some(AnswerDetail::Payment(payment)), Some(page)) => {
-                Some(page.open(partners, *payment).await?)
-            }
+            (Some(AnswerDetail::Payment(payment)), Some(page)) => Some(page.open(partners, *payment).await?),
             // The payment ended so long ago that the sale no longer stores it.
             _ => return Err(status::rejected(Rejection::UnknownPayment, 0)),
         };
@@ -334,10 +261,7 @@ impl AfterSaleService for AfterSale {
         }))
     }
 
-    async fn give_ticket(
-        &self,
-        mut request: Request<pb::GiveTicketRequest>,
-    ) -> RpcResult<pb::GiveTicketResponse> {
+    async fn give_ticket(&self, mut request: Request<pb::GiveTicketRequest>) -> RpcResult<pb::GiveTicketResponse> {
         references::accept(&self.port, &mut request).await?;
         if let Some(recipient) = &request.get_ref().recipient {
             let log_index = contacts::send_ticket(&self.port, &request, recipient).await?;
@@ -348,28 +272,19 @@ impl AfterSaleService for AfterSale {
         Ok(Response::new(pb::GiveTicketResponse { log_index }))
     }
 
-    async fn offer_gift(
-        &self,
-        mut request: Request<pb::OfferGiftRequest>,
-    ) -> RpcResult<pb::OfferGiftResponse> {
+    async fn offer_gift(&self, mut request: Request<pb::OfferGiftRequest>) -> RpcResult<pb::OfferGiftResponse> {
         references::accept(&self.port, &mut request).await?;
         let log_index = self.offer(request).await?;
         Ok(Response::new(pb::OfferGiftResponse { log_index }))
     }
 
-    async fn accept_gift(
-        &self,
-        mut request: Request<pb::AcceptGiftRequest>,
-    ) -> RpcResult<pb::AcceptGiftResponse> {
+    async fn accept_gift(&self, mut request: Request<pb::AcceptGiftRequest>) -> RpcResult<pb::AcceptGiftResponse> {
         references::accept(&self.port, &mut request).await?;
         let log_index = self.accept(request).await?;
         Ok(Response::new(pb::AcceptGiftResponse { log_index }))
     }
 
-    async fn recall_gift(
-        &self,
-        mut request: Request<pb::RecallGiftRequest>,
-    ) -> RpcResult<pb::RecallGiftResponse> {
+    async fn recall_gift(&self, mut request: Request<pb::RecallGiftRequest>) -> RpcResult<pb::RecallGiftResponse> {
         references::accept(&self.port, &mut request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
         Ok(Response::new(pb::RecallGiftResponse { log_index }))
@@ -398,19 +313,13 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::GetWaitlistPlaceRequest>,
     ) -> RpcResult<pb::GetWaitlistPlaceResponse> {
-        self.read(
-            request.get_ref().event_id,
-            request,
-            waitlist::place,
-            |mut leader, request| async move { leader.get_waitlist_place(request).await },
-        )
+        self.read(request.get_ref().event_id, request, waitlist::place, |mut leader, request| async move {
+            leader.get_waitlist_place(request).await
+        })
         .await
     }
 
-    async fn offer_ticket(
-        &self,
-        mut request: Request<pb::OfferTicketRequest>,
-    ) -> RpcResult<pb::OfferTicketResponse> {
+    async fn offer_ticket(&self, mut request: Request<pb::OfferTicketRequest>) -> RpcResult<pb::OfferTicketResponse> {
         references::accept(&self.port, &mut request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
         Ok(Response::new(pb::OfferTicketResponse { log_index }))
@@ -434,59 +343,37 @@ impl AfterSaleService for AfterSale {
         let request = privacy::seal(&self.port, request).await?;
         let call = Call::new(&request);
         let result = self.sales.execute(request).await?;
-        Seasons::new(self.port.clone())
-            .share_contact(&call, &result)
-            .await?;
+        Seasons::new(self.port.clone()).share_contact(&call, &result).await?;
         let log_index = result.log_index;
         Ok(Response::new(pb::DescribeOrderResponse { log_index }))
     }
 
-    async fn set_answers(
-        &self,
-        mut request: Request<pb::SetAnswersRequest>,
-    ) -> RpcResult<pb::SetAnswersResponse> {
+    async fn set_answers(&self, mut request: Request<pb::SetAnswersRequest>) -> RpcResult<pb::SetAnswersResponse> {
         references::accept(&self.port, &mut request).await?;
         let log_index = crate::answers::set(&self.port, request).await?;
         Ok(Response::new(pb::SetAnswersResponse { log_index }))
     }
 
-    async fn ask_reminder(
-        &self,
-        request: Request<pb::AskReminderRequest>,
-    ) -> RpcResult<pb::AskReminderResponse> {
+    async fn ask_reminder(&self, request: Request<pb::AskReminderRequest>) -> RpcResult<pb::AskReminderResponse> {
         let request = privacy::seal(&self.port, request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
         Ok(Response::new(pb::AskReminderResponse { log_index }))
     }
 
-    async fn export_subject(
-        &self,
-        request: Request<pb::ExportSubjectRequest>,
-    ) -> RpcResult<pb::ExportSubjectResponse> {
-        privacy::export(&self.port, request)
-            .await
-            .map(Response::new)
+    async fn export_subject(&self, request: Request<pb::ExportSubjectRequest>) -> RpcResult<pb::ExportSubjectResponse> {
+        privacy::export(&self.port, request).await.map(Response::new)
     }
 
-    async fn erase_subject(
-        &self,
-        request: Request<pb::EraseSubjectRequest>,
-    ) -> RpcResult<pb::EraseSubjectResponse> {
+    async fn erase_subject(&self, request: Request<pb::EraseSubjectRequest>) -> RpcResult<pb::EraseSubjectResponse> {
         privacy::erase(&self.port, request).await.map(Response::new)
     }
 
-    async fn get_invoices(
-        &self,
-        request: Request<pb::GetInvoicesRequest>,
-    ) -> RpcResult<pb::GetInvoicesResponse> {
+    async fn get_invoices(&self, request: Request<pb::GetInvoicesRequest>) -> RpcResult<pb::GetInvoicesResponse> {
         let result = crate::corrections::get_invoices(&self.port, request).await;
         result.map(Response::new)
     }
 
-    async fn get_contact(
-        &self,
-        request: Request<pb::GetContactRequest>,
-    ) -> RpcResult<pb::GetContactResponse> {
+    async fn get_contact(&self, request: Request<pb::GetContactRequest>) -> RpcResult<pb::GetContactResponse> {
         let result = crate::corrections::get(&self.port, request).await;
         result.map(Response::new)
     }
@@ -507,18 +394,12 @@ impl AfterSaleService for AfterSale {
         result.map(Response::new)
     }
 
-    async fn report_visits(
-        &self,
-        request: Request<pb::ReportVisitsRequest>,
-    ) -> RpcResult<pb::ReportVisitsResponse> {
+    async fn report_visits(&self, request: Request<pb::ReportVisitsRequest>) -> RpcResult<pb::ReportVisitsResponse> {
         let result = crate::visits::report(&self.port, request).await;
         result.map(Response::new)
     }
 
-    async fn check_member(
-        &self,
-        request: Request<pb::CheckMemberRequest>,
-    ) -> RpcResult<pb::CheckMemberResponse> {
+    async fn check_member(&self, request: Request<pb::CheckMemberRequest>) -> RpcResult<pb::CheckMemberResponse> {
         let result = crate::members::check(&self.port, request).await;
         result.map(Response::new)
     }
@@ -539,29 +420,18 @@ impl AfterSaleService for AfterSale {
         result.map(Response::new)
     }
 
-    async fn list_consents(
-        &self,
-        request: Request<pb::ListConsentsRequest>,
-    ) -> RpcResult<pb::ListConsentsResponse> {
+    async fn list_consents(&self, request: Request<pb::ListConsentsRequest>) -> RpcResult<pb::ListConsentsResponse> {
         let result = crate::consents::list(&self.port, request).await;
         result.map(Response::new)
     }
 
-    async fn disown_order(
-        &self,
-        request: Request<pb::DisownOrderRequest>,
-    ) -> RpcResult<pb::DisownOrderResponse> {
+    async fn disown_order(&self, request: Request<pb::DisownOrderRequest>) -> RpcResult<pb::DisownOrderResponse> {
         let result = crate::corrections::disown(&self.port, request).await;
         result.map(Response::new)
     }
 
-    async fn list_orders(
-        &self,
-        request: Request<pb::ListOrdersRequest>,
-    ) -> RpcResult<pb::ListOrdersResponse> {
-        crate::order_list::list(&self.port, request)
-            .await
-            .map(Response::new)
+    async fn list_orders(&self, request: Request<pb::ListOrdersRequest>) -> RpcResult<pb::ListOrdersResponse> {
+        crate::order_list::list(&self.port, request).await.map(Response::new)
     }
 
     async fn get_order_details(
@@ -569,31 +439,18 @@ impl AfterSaleService for AfterSale {
         request: Request<pb::GetOrderDetailsRequest>,
     ) -> RpcResult<pb::GetOrderDetailsResponse> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
-        crate::order_details::get(&self.port, request.into_inner(), reader, deadline)
-            .await
-            .map(Response::new)
+        crate::order_details::get(&self.port, request.into_inner(), reader, deadline).await.map(Response::new)
     }
 
-    async fn announce_shop(
-        &self,
-        request: Request<pb::AnnounceShopRequest>,
-    ) -> RpcResult<pb::AnnounceShopResponse> {
-        crate::shops::announce(&self.port, request)
-            .await
-            .map(Response::new)
+    async fn announce_shop(&self, request: Request<pb::AnnounceShopRequest>) -> RpcResult<pb::AnnounceShopResponse> {
+        crate::shops::announce(&self.port, request).await.map(Response::new)
     }
 
-    async fn send_link(
-        &self,
-        request: Request<pb::SendLinkRequest>,
-    ) -> RpcResult<pb::SendLinkResponse> {
+    async fn send_link(&self, request: Request<pb::SendLinkRequest>) -> RpcResult<pb::SendLinkResponse> {
         crate::sign_in::send_link(&self.port, &request).map(Response::new)
     }
 
-    async fn get_erasure(
-        &self,
-        request: Request<pb::GetErasureRequest>,
-    ) -> RpcResult<pb::GetErasureResponse> {
+    async fn get_erasure(&self, request: Request<pb::GetErasureRequest>) -> RpcResult<pb::GetErasureResponse> {
         privacy::erasure(&self.port, &request).map(Response::new)
     }
 }

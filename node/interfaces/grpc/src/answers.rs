@@ -18,10 +18,7 @@ use crate::sales::{Sales, parse_id};
 use crate::{CallCategory, Port, status};
 
 /// Serves `SetAnswers`, and returns the log index.
-pub(crate) async fn set(
-    port: &Port,
-    request: Request<pb::SetAnswersRequest>,
-) -> Result<u64, Status> {
+pub(crate) async fn set(port: &Port, request: Request<pb::SetAnswersRequest>) -> Result<u64, Status> {
     let (call, message) = (Call::new(&request), request.into_inner());
     let event_id = message.event_id;
     let order = OrderId(parse_id("order_id", &message.order_id)?);
@@ -52,19 +49,10 @@ pub(crate) async fn check_checkout(
     Ok(checked)
 }
 
-async fn check(
-    port: &Port,
-    call: &Call,
-    event_id: u64,
-    given: &[NewAnswer],
-) -> Result<Vec<(u16, Person)>, Status> {
+async fn check(port: &Port, call: &Call, event_id: u64, given: &[NewAnswer]) -> Result<Vec<(u16, Person)>, Status> {
     let places = answers::apply(&questions(port, call, event_id).await?, &[], given);
     let places = places.map_err(|reason| status::bad_field("answers", reason.into_text()))?;
-    Ok(Vec::from_iter(
-        places
-            .into_iter()
-            .map(|(place, all)| (place, Person::from_answers(all))),
-    ))
+    Ok(Vec::from_iter(places.into_iter().map(|(place, all)| (place, Person::from_answers(all)))))
 }
 
 async fn questions(port: &Port, call: &Call, event_id: u64) -> Result<Vec<Question>, Status> {
@@ -75,11 +63,7 @@ async fn questions(port: &Port, call: &Call, event_id: u64) -> Result<Vec<Questi
             reads::await_local(deadline, read).await
         }
         Location::Remote(channel) => {
-            let message = pb::GetOfferRequest {
-                event_id,
-                slot_day: Some(String::new()),
-                ..Default::default()
-            };
+            let message = pb::GetOfferRequest { event_id, slot_day: Some(String::new()), ..Default::default() };
             let request = peer_request(message, reader, Some(deadline));
             let mut client = CatalogueServiceClient::new(channel);
             let response = reads::await_peer(deadline, client.get_offer(request)).await?;
@@ -103,9 +87,7 @@ pub(crate) fn question_messages(sale: &onsale_domain::Sale) -> Vec<pb::Question>
 }
 
 fn read_question(message: pb::Question) -> Question {
-    let kind = QuestionKind::ALL
-        .into_iter()
-        .find(|it| it.name() == message.kind);
+    let kind = QuestionKind::ALL.into_iter().find(|it| it.name() == message.kind);
     Question {
         id: message.id,
         label: message.label,

@@ -59,10 +59,7 @@ impl BasketService for Baskets {
     ) -> Result<Response<pb::GetBasketResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
-        let (event, order) = (
-            SaleId(message.event_id),
-            OrderId(parse_id("order_id", &message.order_id)?),
-        );
+        let (event, order) = (SaleId(message.event_id), OrderId(parse_id("order_id", &message.order_id)?));
         match reads::find_replica(&self.port, reader, event, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
                 let request = peer_request(message, reader, Some(deadline));
@@ -73,15 +70,11 @@ impl BasketService for Baskets {
             Location::Local(replica) => {
                 reads::await_local(deadline, replica.read_barrier()).await?;
                 let read = replica.read(move |sale| {
-                    let basket = sale
-                        .basket(order)
-                        .filter(|it| it.partner == reader.partner)?;
+                    let basket = sale.basket(order).filter(|it| it.partner == reader.partner)?;
                     Some(onsale_actors::codec::payment::basket(sale, basket))
                 });
                 let basket = reads::await_local(deadline, read).await?;
-                basket
-                    .map(Response::new)
-                    .ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))
+                basket.map(Response::new).ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))
             }
         }
     }
@@ -89,10 +82,7 @@ impl BasketService for Baskets {
 
 impl Baskets {
     pub fn new(port: Port) -> Baskets {
-        Baskets {
-            port,
-            seat_maps: SeatMaps::default(),
-        }
+        Baskets { port, seat_maps: SeatMaps::default() }
     }
 
     /// `payments` and `gift_cards` have one item for each of the basket's parts.
@@ -104,23 +94,14 @@ impl Baskets {
         gift_cards: &[(String, i64)],
     ) -> Result<pb::Payment, Status> {
         let partners = self.port.partners()?;
-        let offers = Vec::from_iter(
-            basket
-                .parts
-                .iter()
-                .map(|part| self.offer(call, part.event.0)),
-        );
+        let offers = Vec::from_iter(basket.parts.iter().map(|part| self.offer(call, part.event.0)));
         let offers = try_join_all(offers).await?;
         let (event, offer) = &offers[0];
-        (basket.is_test, basket.currency) =
-            (event.test_mode, Money::new(&offer.currency, 0).currency);
+        (basket.is_test, basket.currency) = (event.test_mode, Money::new(&offer.currency, 0).currency);
         let (page, provider) = if basket.total().amount > 0 {
             let page = Page::new(&mut payments[0], partners).map_err(status::bad_request)?;
             page.check_available()?;
-            (
-                Some(page.for_basket(offers.len() - 1)),
-                payments[0].provider.clone(),
-            )
+            (Some(page.for_basket(offers.len() - 1)), payments[0].provider.clone())
         } else {
             (None, String::new())
         };
@@ -131,46 +112,28 @@ impl Baskets {
 
         for (payment, (code, amount)) in payments.iter().zip(gift_cards) {
             if *amount > 0 && !code.is_empty() {
-                let reserved =
-                    crate::gift_cards::reserve(&self.port, call, payment, code, Some(*amount));
-                Box::pin(reserved)
-                    .await
-                    .map_err(|error| with_event_id(payment.event_id, error))?;
+                let reserved = crate::gift_cards::reserve(&self.port, call, payment, code, Some(*amount));
+                Box::pin(reserved).await.map_err(|error| with_event_id(payment.event_id, error))?;
             }
         }
         // The first event comes last, so that a payment starts only if every part can be sold.
         let basket = Arc::new(basket);
         let others = payments.iter().enumerate().skip(1);
-        try_join_all(Vec::from_iter(
-            others.map(|(at, it)| self.submit(call, &basket, at, it)),
-        ))
-        .await?;
+        try_join_all(Vec::from_iter(others.map(|(at, it)| self.submit(call, &basket, at, it)))).await?;
         match (self.submit(call, &basket, 0, &payments[0]).await?, page) {
             (_, None) => self.await_free_order(call, &payments[0]).await,
-            (Some(AnswerDetail::Payment(payment)), Some(page)) => {
-                page.open(partners, *payment).await
-            }
+            (Some(AnswerDetail::Payment(payment)), Some(page)) => page.open(partners, *payment).await,
             // The payment ended so long ago that the sale no longer stores it.
             _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
         }
     }
 
-    async fn offer(
-        &self,
-        call: &Call,
-        event_id: u64,
-    ) -> Result<(pb::Event, pb::SaleOffer), Status> {
-        let request = call.new_request(pb::GetOfferRequest {
-            event_id,
-            slot_day: Some(String::new()),
-            ..Default::default()
-        });
+    async fn offer(&self, call: &Call, event_id: u64) -> Result<(pb::Event, pb::SaleOffer), Status> {
+        let request =
+            call.new_request(pb::GetOfferRequest { event_id, slot_day: Some(String::new()), ..Default::default() });
         let response = offer::get(&self.port, &self.seat_maps, request).await;
         let response = response.map_err(|error| with_event_id(event_id, error))?;
-        Ok((
-            response.event.unwrap_or_default(),
-            response.offer.unwrap_or_default(),
-        ))
+        Ok((response.event.unwrap_or_default(), response.offer.unwrap_or_default()))
     }
 
     /// Stores the people of the part at `at`, and sends its event the basket.
@@ -195,17 +158,11 @@ impl Baskets {
             },
         });
         let result = Sales::new(self.port.clone()).execute(request).await;
-        Ok(result
-            .map_err(|error| with_event_id(event_id, error))?
-            .detail)
+        Ok(result.map_err(|error| with_event_id(event_id, error))?.detail)
     }
 
     /// Polls until the events have decided. A free basket that was refused leaves no payment behind.
-    async fn await_free_order(
-        &self,
-        call: &Call,
-        first: &pb::StartPaymentRequest,
-    ) -> Result<pb::Payment, Status> {
+    async fn await_free_order(&self, call: &Call, first: &pb::StartPaymentRequest) -> Result<pb::Payment, Status> {
         loop {
             let (event_id, order_id) = (first.event_id, first.order_id.clone());
             let request = call.new_request(pb::GetPaymentRequest { event_id, order_id });
@@ -233,16 +190,9 @@ fn read_request(
 ) -> Result<(Basket, Vec<pb::StartPaymentRequest>), Status> {
     let (mut violations, len) = (Violations::default(), request.parts.len());
     if !(2..=EVENTS_MAX).contains(&len) {
-        violations.add(
-            "parts",
-            format!("must have 2 to {EVENTS_MAX} entries, but has {len}"),
-        );
+        violations.add("parts", format!("must have 2 to {EVENTS_MAX} entries, but has {len}"));
     }
-    let first = request
-        .parts
-        .first()
-        .and_then(|it| it.payment.clone())
-        .unwrap_or_default();
+    let first = request.parts.first().and_then(|it| it.payment.clone()).unwrap_or_default();
     violations.uuid("parts[0].payment.idempotency_key", &first.idempotency_key);
     let order_id = id_or_key(first.order_id.clone(), first.idempotency_key.clone());
     let mut basket = Basket {
@@ -256,26 +206,15 @@ fn read_request(
     let mut payments = Vec::new();
     for (at, part) in request.parts.into_iter().enumerate().take(EVENTS_MAX) {
         let (mut payment, total) = (part.payment.unwrap_or_default(), part.total);
-        let (event, field) = (SaleId(payment.event_id), |name: &str| {
-            format!("parts[{at}].{name}")
-        });
+        let (event, field) = (SaleId(payment.event_id), |name: &str| format!("parts[{at}].{name}"));
         if basket.parts.iter().any(|it| it.event == event) {
-            violations.add(
-                &field("payment.event_id"),
-                "is listed twice. Put an event's tickets into one hold",
-            );
+            violations.add(&field("payment.event_id"), "is listed twice. Put an event's tickets into one hold");
         }
         if !(0..=AMOUNT_MAX).contains(&total) {
-            violations.add(
-                &field("total"),
-                format!("must be between 0 and {AMOUNT_MAX}"),
-            );
+            violations.add(&field("total"), format!("must be between 0 and {AMOUNT_MAX}"));
         }
         if payment.group_number > 0 {
-            violations.add(
-                &field("payment.group_number"),
-                "must be 0, because a basket cannot join a group",
-            );
+            violations.add(&field("payment.group_number"), "must be 0, because a basket cannot join a group");
         }
         if payment.contact.is_none() {
             payment.contact.clone_from(&first.contact);
@@ -284,35 +223,22 @@ fn read_request(
                 contact.answers.clear();
             }
         } else if mail(&payment) != mail(&first) {
-            violations.add(
-                &field("payment.contact.mail"),
-                "must be the same in all parts",
-            );
+            violations.add(&field("payment.contact.mail"), "must be the same in all parts");
         }
         let hold = HoldId(violations.uuid(&field("payment.hold_id"), &payment.hold_id));
         if !(0..=total.max(0)).contains(&part.gift_card_amount) {
-            violations.add(
-                &field("gift_card_amount"),
-                "must be between 0 and the part's total",
-            );
+            violations.add(&field("gift_card_amount"), "must be between 0 and the part's total");
         }
         let total = total.saturating_sub(part.gift_card_amount);
         basket.parts.push(BasketPart { event, hold, total });
-        (payment.idempotency_key, payment.order_id) =
-            (first.idempotency_key.clone(), order_id.clone());
+        (payment.idempotency_key, payment.order_id) = (first.idempotency_key.clone(), order_id.clone());
         payments.push(payment);
     }
-    violations
-        .finish((basket, payments))
-        .map_err(status::bad_request)
+    violations.finish((basket, payments)).map_err(status::bad_request)
 }
 
 /// Checks that the first event may take the money of the others.
-fn check_events(
-    partners: &Partners,
-    offers: &[(pb::Event, pb::SaleOffer)],
-    provider: &str,
-) -> Result<(), Status> {
+fn check_events(partners: &Partners, offers: &[(pb::Event, pb::SaleOffer)], provider: &str) -> Result<(), Status> {
     let has_account = |event: &pb::Event| {
         let providers = partners.config.providers.of_event(SaleId(event.event_id));
         providers.iter().any(|it| it.name.is(provider))
@@ -327,9 +253,7 @@ fn check_events(
             "currency"
         } else if has_account(event) != has_account(first) {
             "payment account"
-        } else if provider == Payment::BANK_TRANSFER
-            && offer.transfer_terms_id != terms.transfer_terms_id
-        {
+        } else if provider == Payment::BANK_TRANSFER && offer.transfer_terms_id != terms.transfer_terms_id {
             "account and time limits for bank transfers"
         } else {
             continue;

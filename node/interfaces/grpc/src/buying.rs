@@ -5,8 +5,7 @@
 use bytes::Bytes;
 use onsale_proto::channel::v1::sales_service_server::SalesService as _;
 use onsale_proto::channel::v1::{
-    BuyTicketsRequest, BuyTicketsResponse, ConfirmHoldRequest, GetTicketsRequest,
-    ReleaseHoldRequest, Ticket,
+    BuyTicketsRequest, BuyTicketsResponse, ConfirmHoldRequest, GetTicketsRequest, ReleaseHoldRequest, Ticket,
 };
 use sha2::{Digest as _, Sha256};
 use tonic::{Request, Response, Status};
@@ -26,10 +25,7 @@ enum Step {
 impl Step {
     /// Derives the step's idempotency key, a UUIDv7 with the same timestamp as `base`.
     fn key(self, base: &[u8]) -> Bytes {
-        let digest = Sha256::new()
-            .chain_update(base)
-            .chain_update([self as u8])
-            .finalize();
+        let digest = Sha256::new().chain_update(base).chain_update([self as u8]).finalize();
         let mut key = [0; 16];
         key.copy_from_slice(&digest[..16]);
         // Keep the 48-bit timestamp, and set the version and variant bits.
@@ -47,11 +43,7 @@ pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
     get_tickets: impl FnOnce(Request<GetTicketsRequest>) -> T,
 ) -> Result<Response<BuyTicketsResponse>, Status> {
     let (metadata, extensions, message) = request.into_parts();
-    let BuyTicketsRequest {
-        hold,
-        payment_reference,
-        draw,
-    } = message;
+    let BuyTicketsRequest { hold, payment_reference, draw } = message;
     let mut hold = hold.ok_or_else(|| status::bad_field("hold", "is missing"))?;
     if payment_reference.is_empty() {
         return Err(status::bad_field("payment_reference", "is missing"));
@@ -109,6 +101,5 @@ pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
 fn is_final(error: &Status) -> bool {
     // Only a sale's rejections carry the `retry` key, which advises what to change in a new request.
     let info = error.get_details_error_info();
-    info.is_some_and(|info| info.metadata.contains_key("retry"))
-        || error.code() == tonic::Code::InvalidArgument
+    info.is_some_and(|info| info.metadata.contains_key("retry")) || error.code() == tonic::Code::InvalidArgument
 }

@@ -32,11 +32,7 @@ impl Call {
             pb::BuyerCheck::Verified => Some(BuyerCheck::Verified),
             pb::BuyerCheck::ReplaceUnpaid => Some(BuyerCheck::ReplaceUnpaid),
         });
-        Call {
-            buyer_check,
-            is_transfer: provider == Payment::BANK_TRANSFER,
-            ..self
-        }
+        Call { buyer_check, is_transfer: provider == Payment::BANK_TRANSFER, ..self }
     }
 
     pub(crate) fn new_request<T>(&self, message: T) -> Request<T> {

@@ -14,10 +14,9 @@ use onsale_engine::summary::SaleSummary;
 use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use onsale_proto::channel::v1::catalogue_service_server::CatalogueService;
 use onsale_proto::channel::v1::{
-    Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetOfferRequest,
-    GetOfferResponse, GetProfileRequest, GetProfileResponse, GetSeatMapRequest, GetSeatMapResponse,
-    GetUploadRequest, GetUploadResponse, ListEventsRequest, ListEventsResponse,
-    SearchEventsRequest, SearchEventsResponse,
+    Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetOfferRequest, GetOfferResponse,
+    GetProfileRequest, GetProfileResponse, GetSeatMapRequest, GetSeatMapResponse, GetUploadRequest, GetUploadResponse,
+    ListEventsRequest, ListEventsResponse, SearchEventsRequest, SearchEventsResponse,
 };
 use tonic::{Request, Response, Status};
 use xxhash_rust::xxh3::xxh3_128;
@@ -41,56 +40,32 @@ pub struct Catalogue {
 
 impl Catalogue {
     pub(crate) fn new(port: Port) -> Catalogue {
-        Catalogue {
-            port,
-            seat_maps: Arc::default(),
-            events: Arc::default(),
-        }
+        Catalogue { port, seat_maps: Arc::default(), events: Arc::default() }
     }
 }
 
 #[tonic::async_trait]
 impl CatalogueService for Catalogue {
-    async fn get_flags(
-        &self,
-        request: Request<GetFlagsRequest>,
-    ) -> Result<Response<GetFlagsResponse>, Status> {
+    async fn get_flags(&self, request: Request<GetFlagsRequest>) -> Result<Response<GetFlagsResponse>, Status> {
         crate::feature_flags::get(&self.port, &request).map(Response::new)
     }
 
-    async fn get_offer(
-        &self,
-        request: Request<GetOfferRequest>,
-    ) -> Result<Response<GetOfferResponse>, Status> {
-        crate::offer::get(&self.port, &self.seat_maps, request)
-            .await
-            .map(Response::new)
+    async fn get_offer(&self, request: Request<GetOfferRequest>) -> Result<Response<GetOfferResponse>, Status> {
+        crate::offer::get(&self.port, &self.seat_maps, request).await.map(Response::new)
     }
 
-    async fn get_profile(
-        &self,
-        request: Request<GetProfileRequest>,
-    ) -> Result<Response<GetProfileResponse>, Status> {
+    async fn get_profile(&self, request: Request<GetProfileRequest>) -> Result<Response<GetProfileResponse>, Status> {
         crate::profile::get(&self.port, &request).map(Response::new)
     }
 
-    async fn get_upload(
-        &self,
-        request: Request<GetUploadRequest>,
-    ) -> Result<Response<GetUploadResponse>, Status> {
+    async fn get_upload(&self, request: Request<GetUploadRequest>) -> Result<Response<GetUploadResponse>, Status> {
         let upload = crate::profile::upload(&self.port, &request).await;
         upload.map(Response::new)
     }
 
-    async fn list_events(
-        &self,
-        request: Request<ListEventsRequest>,
-    ) -> Result<Response<ListEventsResponse>, Status> {
+    async fn list_events(&self, request: Request<ListEventsRequest>) -> Result<Response<ListEventsResponse>, Status> {
         let (reader, _) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
-        let ListEventsRequest {
-            page_size,
-            page_token,
-        } = request.into_inner();
+        let ListEventsRequest { page_size, page_token } = request.into_inner();
         let mut violations = onsale_engine::input::Violations::default();
         let page_size = match page_size as usize {
             0 => PAGE_DEFAULT,
@@ -103,10 +78,7 @@ impl CatalogueService for Catalogue {
         let after = match page_token.as_str() {
             "" => 0,
             token => u64::from_str_radix(token, 16).unwrap_or_else(|_| {
-                violations.add(
-                    "page_token",
-                    "must be empty, or the next_page_token of an earlier response",
-                );
+                violations.add("page_token", "must be empty, or the next_page_token of an earlier response");
                 0
             }),
         };
@@ -119,8 +91,7 @@ impl CatalogueService for Catalogue {
             let Some(last) = events.last() else { break };
             after = last.sale;
             let is_visible = |event: &EventEntry| {
-                reader.bound.can_access(&event.organiser)
-                    && sellers.lists(event.sale, reader.partner)
+                reader.bound.can_access(&event.organiser) && sellers.lists(event.sale, reader.partner)
             };
             entries.extend(events.into_iter().filter(is_visible));
         }
@@ -131,10 +102,7 @@ impl CatalogueService for Catalogue {
             _ => String::new(),
         };
         Ok(Response::new(ListEventsResponse {
-            events: entries
-                .into_iter()
-                .map(catalogue::event_from_entry)
-                .collect(),
+            events: entries.into_iter().map(catalogue::event_from_entry).collect(),
             next_page_token,
         }))
     }
@@ -161,18 +129,12 @@ impl CatalogueService for Catalogue {
                 && (by_id || !is_draft && sellers.lists(entry.sale, reader.partner))
         };
         let router = self.port.router().as_ref();
-        let result = self
-            .events
-            .search(router, request.get_ref(), viewer, is_shown)
-            .await;
+        let result = self.events.search(router, request.get_ref(), viewer, is_shown).await;
         let to_status = |InvalidField(field, reason)| status::bad_field(field, reason.into_text());
         result.map(Response::new).map_err(to_status)
     }
 
-    async fn get_event(
-        &self,
-        request: Request<GetEventRequest>,
-    ) -> Result<Response<GetEventResponse>, Status> {
+    async fn get_event(&self, request: Request<GetEventRequest>) -> Result<Response<GetEventResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
@@ -197,19 +159,12 @@ impl CatalogueService for Catalogue {
         let (summary, test_mode) = reads::await_local(deadline, read).await?;
         let event = match self.port.router().event(sale) {
             Some(entry) => catalogue::full_event(entry, Some(summary)),
-            None => summary.add_to(Event {
-                event_id: sale.0,
-                test_mode,
-                ..Event::default()
-            }),
+            None => summary.add_to(Event { event_id: sale.0, test_mode, ..Event::default() }),
         };
         Ok(Response::new(GetEventResponse { event: Some(event) }))
     }
 
-    async fn get_seat_map(
-        &self,
-        request: Request<GetSeatMapRequest>,
-    ) -> Result<Response<GetSeatMapResponse>, Status> {
+    async fn get_seat_map(&self, request: Request<GetSeatMapRequest>) -> Result<Response<GetSeatMapResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
@@ -218,8 +173,7 @@ impl CatalogueService for Catalogue {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let request = peer_request(message, reader, Some(deadline));
-                let mut client = CatalogueServiceClient::new(channel)
-                    .max_decoding_message_size(LAYOUT_BYTES_MAX);
+                let mut client = CatalogueServiceClient::new(channel).max_decoding_message_size(LAYOUT_BYTES_MAX);
                 return reads::await_peer(deadline, client.get_seat_map(request)).await;
             }
         };
@@ -227,15 +181,11 @@ impl CatalogueService for Catalogue {
         let hash = xxh3_128(&layout);
         let etag = format!("{hash:032x}");
         let start = page_start(&message, &etag)?;
-        let mut response = GetSeatMapResponse {
-            etag,
-            ..GetSeatMapResponse::default()
-        };
+        let mut response = GetSeatMapResponse { etag, ..GetSeatMapResponse::default() };
         if message.if_none_match == response.etag && message.page_token.is_empty() {
             return Ok(Response::new(response));
         }
-        let read_error =
-            |error| status::internal(&format!("cannot read the event's seat map: {error}"));
+        let read_error = |error| status::internal(&format!("cannot read the event's seat map: {error}"));
         let unpacked = self.seat_maps.unpacked(hash, &layout);
         let unpacked = unpacked.map_err(|error| read_error(error.to_string()))?;
         if message.page_bytes == 0 {
@@ -263,15 +213,10 @@ fn page_start(message: &GetSeatMapRequest, etag: &str) -> Result<Start, Status> 
     let etag_matches = parts.next() == Some(etag);
     let mut number = || parts.next()?.parse().ok();
     let start = match (number(), number()) {
-        (Some(section), Some(row)) if etag_matches && message.page_bytes > 0 => {
-            Start { section, row }
-        }
+        (Some(section), Some(row)) if etag_matches && message.page_bytes > 0 => Start { section, row },
         _ => {
             if !message.page_token.is_empty() {
-                violations.add(
-                    "page_token",
-                    "is not a page token for this seat map. Start again from the first page",
-                );
+                violations.add("page_token", "is not a page token for this seat map. Start again from the first page");
             }
             Start::default()
         }

@@ -52,10 +52,7 @@ pub(crate) fn is_grpc(request: &Request<Incoming>) -> bool {
 }
 
 impl Connect {
-    pub fn serve(
-        &self,
-        request: Request<Incoming>,
-    ) -> BoxFuture<'static, Result<Response<Body>, Infallible>> {
+    pub fn serve(&self, request: Request<Incoming>) -> BoxFuture<'static, Result<Response<Body>, Infallible>> {
         let connect = self.clone();
         Box::pin(async move { Ok(connect.call(request).await.unwrap_or_else(|error| error)) })
     }
@@ -66,38 +63,19 @@ impl Connect {
         let descriptors = json::descriptors().await;
         let rpc = find_rpc(descriptors, &head)?;
         let format = format(&head)?;
-        let input = Codec {
-            message: rpc.input(),
-            format,
-            is_gzip: is_gzip(&head.headers)?,
-        };
-        let output = Codec {
-            message: rpc.output(),
-            format,
-            is_gzip: accepts_gzip(&head.headers),
-        };
+        let input = Codec { message: rpc.input(), format, is_gzip: is_gzip(&head.headers)? };
+        let output = Codec { message: rpc.output(), format, is_gzip: accepts_gzip(&head.headers) };
         let timeout = translate_headers(&mut head.headers).map_err(error::respond)?;
-        let bytes_max = if Method::from_path(head.uri.path()).is_partner_rpc() {
-            self.bytes_max
-        } else {
-            self.keyless_bytes_max
-        };
-        let call = self
-            .services
-            .call(Request::from_parts(head, input.request(upload, bytes_max)));
+        let bytes_max =
+            if Method::from_path(head.uri.path()).is_partner_rpc() { self.bytes_max } else { self.keyless_bytes_max };
+        let call = self.services.call(Request::from_parts(head, input.request(upload, bytes_max)));
         let Ok(Ok(response)) = tokio::time::timeout(timeout, call).await else {
             let unknown = status::unknown_outcome();
             let details = unknown.details().to_vec().into();
-            return Err(error::respond(Status::with_details(
-                Code::DeadlineExceeded,
-                unknown.message(),
-                details,
-            )));
+            return Err(error::respond(Status::with_details(Code::DeadlineExceeded, unknown.message(), details)));
         };
         let (head, body) = response.into_parts();
-        let mut response = translate_response(&head.headers, body, output)
-            .await
-            .unwrap_or_else(error::respond);
+        let mut response = translate_response(&head.headers, body, output).await.unwrap_or_else(error::respond);
         for (name, value) in &head.headers {
             if !name.as_str().starts_with("grpc-") && !name.as_str().starts_with("content-") {
                 response.headers_mut().append(name, value.clone());
@@ -107,10 +85,7 @@ impl Connect {
     }
 }
 
-fn find_rpc(
-    descriptors: &DescriptorPool,
-    head: &Parts,
-) -> Result<MethodDescriptor, Response<Body>> {
+fn find_rpc(descriptors: &DescriptorPool, head: &Parts) -> Result<MethodDescriptor, Response<Body>> {
     let path = head.uri.path();
     let find = || {
         let (service, name) = path.strip_prefix('/')?.split_once('/')?;
@@ -134,9 +109,7 @@ fn find_rpc(
     if head.method != hyper::Method::POST {
         let mut response = error::respond(status::bad_field("method", "must be POST"));
         *response.status_mut() = StatusCode::METHOD_NOT_ALLOWED;
-        response
-            .headers_mut()
-            .insert(ALLOW, HeaderValue::from_static("POST"));
+        response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
         return Err(response);
     }
     Ok(rpc)
@@ -145,9 +118,7 @@ fn find_rpc(
 /// Returns a header's value in lower case, without spaces and quotes. It is empty if the header is missing.
 fn normalised(headers: &HeaderMap, name: &str) -> String {
     let bytes = headers.get(name).map(HeaderValue::as_bytes);
-    String::from_utf8_lossy(bytes.unwrap_or_default())
-        .to_ascii_lowercase()
-        .replace([' ', '\t', '"'], "")
+    String::from_utf8_lossy(bytes.unwrap_or_default()).to_ascii_lowercase().replace([' ', '\t', '"'], "")
 }
 
 fn format(head: &Parts) -> Result<Format, Response<Body>> {
@@ -165,8 +136,7 @@ fn format(head: &Parts) -> Result<Format, Response<Body>> {
         (PROTO, _) => Ok(Format::Proto),
         // This also keeps a form on another site from using a browser's client certificate.
         _ => {
-            let reason =
-                "must be application/json in UTF-8, or application/proto. gRPC needs HTTP/2";
+            let reason = "must be application/json in UTF-8, or application/proto. gRPC needs HTTP/2";
             let mut response = error::respond(status::bad_field("content-type", reason));
             *response.status_mut() = StatusCode::UNSUPPORTED_MEDIA_TYPE;
             Err(response)
@@ -186,12 +156,10 @@ fn is_gzip(headers: &HeaderMap) -> Result<bool, Response<Body>> {
 }
 
 fn accepts_gzip(headers: &HeaderMap) -> bool {
-    normalised(headers, ACCEPT_ENCODING.as_str())
-        .split(',')
-        .any(|choice| {
-            let (name, weight) = choice.split_once(";q=").unwrap_or((choice, "1"));
-            name == "gzip" && weight.parse::<f32>().is_ok_and(|weight| weight > 0.0)
-        })
+    normalised(headers, ACCEPT_ENCODING.as_str()).split(',').any(|choice| {
+        let (name, weight) = choice.split_once(";q=").unwrap_or((choice, "1"));
+        name == "gzip" && weight.parse::<f32>().is_ok_and(|weight| weight > 0.0)
+    })
 }
 
 /// Replaces Connect's headers with gRPC's, and returns the caller's timeout.
@@ -205,12 +173,8 @@ fn translate_headers(headers: &mut HeaderMap) -> Result<Duration, Status> {
     }
     let mut timeout_ms = TIMEOUT_MS_MAX;
     if let Some(value) = headers.get(TIMEOUT) {
-        let given = value
-            .to_str()
-            .ok()
-            .and_then(|text| text.parse::<u64>().ok());
-        let given = given
-            .ok_or_else(|| status::bad_field(TIMEOUT, "must be a whole number of milliseconds"))?;
+        let given = value.to_str().ok().and_then(|text| text.parse::<u64>().ok());
+        let given = given.ok_or_else(|| status::bad_field(TIMEOUT, "must be a whole number of milliseconds"))?;
         timeout_ms = timeout_ms.min(given);
         let value = HeaderValue::try_from(format!("{timeout_ms}m")).expect("is ASCII");
         headers.insert("grpc-timeout", value);
@@ -218,18 +182,11 @@ fn translate_headers(headers: &mut HeaderMap) -> Result<Duration, Status> {
     Ok(Duration::from_millis(timeout_ms))
 }
 
-async fn translate_response(
-    headers: &HeaderMap,
-    body: Body,
-    output: Codec,
-) -> Result<Response<Body>, Status> {
+async fn translate_response(headers: &HeaderMap, body: Body, output: Codec) -> Result<Response<Body>, Status> {
     let body = body.collect().await?;
     match Status::from_header_map(body.trailers().unwrap_or(headers)) {
         Some(error) if error.code() != Code::Ok => Err(error),
         // The call has taken effect, so a failure to encode its response must not look like a refusal.
-        _ => output
-            .response(body.to_bytes())
-            .await
-            .map_err(|_| status::unknown_outcome()),
+        _ => output.response(body.to_bytes()).await.map_err(|_| status::unknown_outcome()),
     }
 }

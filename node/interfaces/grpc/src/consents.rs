@@ -21,10 +21,7 @@ fn unavailable(_: Unavailable) -> Status {
     status::failed(pb::FailureReason::NoLeader, 0)
 }
 
-fn admit<'a, M>(
-    port: &'a Port,
-    request: &Request<M>,
-) -> Result<(SubjectCall<'a>, Arc<Customers>), Status> {
+fn admit<'a, M>(port: &'a Port, request: &Request<M>) -> Result<(SubjectCall<'a>, Arc<Customers>), Status> {
     let partners = port.partners()?;
     let call = SubjectCall::new(partners, partners.admit(request)?, request)?;
     // A stale map would make a valid link look invalid.
@@ -39,43 +36,23 @@ fn master(call: &SubjectCall<'_>) -> Option<Arc<MasterKeys>> {
     call.partners.router.master_file().open().ok()
 }
 
-fn describe(
-    call: &SubjectCall<'_>,
-    organiser: &str,
-    event: SaleId,
-    state: pb::ConsentState,
-) -> pb::Consent {
+fn describe(call: &SubjectCall<'_>, organiser: &str, event: SaleId, state: pb::ConsentState) -> pb::Consent {
     let router = &call.partners.router;
-    let profile = router
-        .cluster()
-        .map(|it| Profile::listed(&it.map(), organiser));
+    let profile = router.cluster().map(|it| Profile::listed(&it.map(), organiser));
     pb::Consent {
         organiser_name: profile.map(|it| it.name).unwrap_or_default(),
-        event_id: router
-            .event(event)
-            .filter(|it| it.organiser == organiser)
-            .map_or(0, |_| event.0),
+        event_id: router.event(event).filter(|it| it.organiser == organiser).map_or(0, |_| event.0),
         state: state.into(),
         ..Default::default()
     }
 }
 
-fn active(
-    call: &SubjectCall<'_>,
-    master: &MasterKeys,
-    organiser: &str,
-    record: &Record,
-) -> pb::Consent {
+fn active(call: &SubjectCall<'_>, master: &MasterKeys, organiser: &str, record: &Record) -> pb::Consent {
     pb::Consent {
         wording: record.wording().to_owned(),
         confirmed_at_ms: record.consent.confirmed_ms,
         withdrawal_token: withdrawal_token(master, SaleId::of_organiser(organiser, 0), record.key),
-        ..describe(
-            call,
-            organiser,
-            record.consent.source.event,
-            pb::ConsentState::Active,
-        )
+        ..describe(call, organiser, record.consent.source.event, pb::ConsentState::Active)
     }
 }
 
@@ -87,44 +64,28 @@ pub(crate) async fn confirm(
     let Some(master) = master(&call) else {
         return Ok(Default::default());
     };
-    let opt_in = customers
-        .opt_in(&master, &message.token)
-        .await
-        .map_err(unavailable)?;
-    let Some(opt_in) = opt_in.filter(|it| call.caller.organiser_scope().can_access(&it.organiser))
-    else {
+    let opt_in = customers.opt_in(&master, &message.token).await.map_err(unavailable)?;
+    let Some(opt_in) = opt_in.filter(|it| call.caller.organiser_scope().can_access(&it.organiser)) else {
         return Ok(Default::default());
     };
     let organiser = opt_in.organiser.as_str();
     let read = || customers.consents(organiser, vec![opt_in.key], Reach::Never);
     let (mut records, mut state) = (read().await.map_err(unavailable)?, pb::ConsentState::Ended);
-    let is_open = !records
-        .consents
-        .iter()
-        .any(|it| it.consent.is_active() || it.consent.cancels(opt_in.source));
+    let is_open = !records.consents.iter().any(|it| it.consent.is_active() || it.consent.cancels(opt_in.source));
     if is_open && message.dry_run {
         state = pb::ConsentState::Unconfirmed;
     } else if is_open {
-        Box::pin(customers.confirm(&master, &opt_in))
-            .await
-            .map_err(unavailable)?;
+        Box::pin(customers.confirm(&master, &opt_in)).await.map_err(unavailable)?;
         records = read().await.map_err(unavailable)?;
     }
     let consent = match records.active().next() {
         Some(record) => active(&call, &master, organiser, record),
         None => pb::Consent {
-            wording: opt_in
-                .person
-                .opt_in
-                .as_ref()
-                .map(|it| it.wording.clone())
-                .unwrap_or_default(),
+            wording: opt_in.person.opt_in.as_ref().map(|it| it.wording.clone()).unwrap_or_default(),
             ..describe(&call, organiser, opt_in.source.event, state)
         },
     };
-    Ok(pb::ConfirmConsentResponse {
-        consent: Some(consent),
-    })
+    Ok(pb::ConfirmConsentResponse { consent: Some(consent) })
 }
 
 /// The token alone authorises this, so that a link keeps working when its shop gets another key.
@@ -141,31 +102,17 @@ pub(crate) async fn withdraw(
     let Some((organiser, key)) = target else {
         return Ok(Default::default());
     };
-    let records = customers
-        .consents(&organiser, vec![key], Reach::Never)
-        .await
-        .map_err(unavailable)?;
+    let records = customers.consents(&organiser, vec![key], Reach::Never).await.map_err(unavailable)?;
     let newest = records.consents.first().map(|it| it.consent);
-    let (is_active, mut state) = (
-        newest.is_some_and(|it| it.is_active()),
-        pb::ConsentState::Ended,
-    );
+    let (is_active, mut state) = (newest.is_some_and(|it| it.is_active()), pb::ConsentState::Ended);
     if is_active && message.dry_run {
         state = pb::ConsentState::Active;
     } else if is_active {
-        let command = Service::WithdrawConsents {
-            keys: vec![key],
-            by_staff: false,
-        };
-        customers
-            .run(&organiser, command)
-            .await
-            .map_err(unavailable)?;
+        let command = Service::WithdrawConsents { keys: vec![key], by_staff: false };
+        customers.run(&organiser, command).await.map_err(unavailable)?;
     }
     let event = newest.map_or(SaleId(0), |it| it.source.event);
-    Ok(pb::WithdrawConsentResponse {
-        consent: Some(describe(&call, &organiser, event, state)),
-    })
+    Ok(pb::WithdrawConsentResponse { consent: Some(describe(&call, &organiser, event, state)) })
 }
 
 pub(crate) async fn list(
@@ -176,18 +123,11 @@ pub(crate) async fn list(
     let call = SubjectCall::new(partners, partners.admit(&request)?, &request)?;
     let wanted = Criterion::Text(Field::Mail, request.into_inner().mail);
     let (search, mut findings) = (call.search(), Findings::default());
-    search
-        .add_marketing(&wanted, Reach::Never, &mut findings)
-        .await
-        .map_err(privacy::search_error)?;
+    search.add_marketing(&wanted, Reach::Never, &mut findings).await.map_err(privacy::search_error)?;
     let mut consents = Vec::new();
     if let Some(master) = master(&call) {
         for (organiser, records) in &findings.marketing {
-            consents.extend(
-                records
-                    .active()
-                    .map(|it| active(&call, &master, organiser, it)),
-            );
+            consents.extend(records.active().map(|it| active(&call, &master, organiser, it)));
         }
     }
     Ok(pb::ListConsentsResponse { consents })

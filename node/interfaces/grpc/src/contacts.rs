@@ -4,9 +4,7 @@ use onsale_domain::buyer_limits::Inbox;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{HoldId, OrderId};
 use onsale_domain::rejection::Rejection;
-use onsale_engine::input::{
-    Checkout, EncryptedCommand, HasPersonalData as _, ToRecord, Violations,
-};
+use onsale_engine::input::{Checkout, EncryptedCommand, HasPersonalData as _, ToRecord, Violations};
 use onsale_engine::routing::peer::is_rejected_with;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
@@ -23,12 +21,7 @@ pub(crate) async fn store_for_payment(
     prefix: &str,
     payment: &pb::StartPaymentRequest,
 ) -> Result<(), Status> {
-    let checkout = Checkout::read(
-        request.get_ref(),
-        prefix,
-        payment.contact.as_deref(),
-        &payment.holders,
-    );
+    let checkout = Checkout::read(request.get_ref(), prefix, payment.contact.as_deref(), &payment.holders);
     let Some(mut checkout) = checkout.map_err(status::bad_request)? else {
         return Ok(());
     };
@@ -38,12 +31,7 @@ pub(crate) async fn store_for_payment(
     Box::pin(store(port, &call, payment.event_id, &checkout)).await
 }
 
-pub(crate) async fn store(
-    port: &Port,
-    call: &Call,
-    event_id: u64,
-    checkout: &Checkout,
-) -> Result<(), Status> {
+pub(crate) async fn store(port: &Port, call: &Call, event_id: u64, checkout: &Checkout) -> Result<(), Status> {
     let (mut contact, mut holders) = (None, Vec::new());
     if let Some(person) = &checkout.contact {
         contact = Some(seal_person(port, call, event_id, person).await?);
@@ -52,40 +40,16 @@ pub(crate) async fn store(
         let envelope = seal_person(port, call, event_id, person).await?;
         holders.push((*place, envelope));
     }
-    let Checkout {
-        order, hold, group, ..
-    } = *checkout;
+    let Checkout { order, hold, group, .. } = *checkout;
     let buyer = hold.zip(contact.as_ref().map(|it| Inbox::from(&it.tags)));
     let service = match (contact, call.buyer_check) {
-        (Some(contact), Some(check)) => Service::DescribeBuyer {
-            order,
-            hold,
-            contact,
-            holders,
-            group,
-            check,
-            is_transfer: call.is_transfer,
-        },
-        (contact, _) => Service::DescribeCheckout {
-            order,
-            hold,
-            contact,
-            holders,
-            group,
-        },
+        (Some(contact), Some(check)) => {
+            Service::DescribeBuyer { order, hold, contact, holders, group, check, is_transfer: call.is_transfer }
+        }
+        (contact, _) => Service::DescribeCheckout { order, hold, contact, holders, group },
     };
     let key = Some(checkout.key.clone());
-    check_out(
-        port,
-        call,
-        EncryptedCommand {
-            event_id,
-            key,
-            service,
-        },
-        buyer,
-    )
-    .await
+    check_out(port, call, EncryptedCommand { event_id, key, service }, buyer).await
 }
 
 /// Sends a command that may check its buyer. If they have used up a discount, it is removed from their hold.
@@ -97,13 +61,7 @@ pub(crate) async fn check_out(
 ) -> Result<(), Status> {
     let event_id = command.event_id;
     let sales = Sales::new(port.clone());
-    let send = |key, service| {
-        sales.execute(call.new_request(EncryptedCommand {
-            event_id,
-            key,
-            service,
-        }))
-    };
+    let send = |key, service| sales.execute(call.new_request(EncryptedCommand { event_id, key, service }));
     let Err(refusal) = send(command.key, command.service).await else {
         return Ok(());
     };
@@ -137,12 +95,7 @@ pub(crate) async fn send_ticket(
     let request = call.new_request(EncryptedCommand {
         event_id,
         key: Some(message.idempotency_key.to_vec()),
-        service: Service::SendTicket {
-            order,
-            place,
-            holder,
-            recipient,
-        },
+        service: Service::SendTicket { order, place, holder, recipient },
     });
     let result = Sales::new(port.clone()).execute(request).await?;
     Ok(result.log_index)
@@ -162,9 +115,5 @@ pub(crate) async fn visitor_command(
     violations.finish(()).map_err(status::bad_request)?;
     let (call, event_id) = (Call::new(request), message.event_id);
     let contact = Box::pin(seal_person(port, &call, event_id, &person)).await?;
-    Ok(Some(EncryptedCommand {
-        event_id,
-        key: None,
-        service: Service::DescribeVisitor { visitor, contact },
-    }))
+    Ok(Some(EncryptedCommand { event_id, key: None, service: Service::DescribeVisitor { visitor, contact } }))
 }

@@ -35,10 +35,7 @@ pub(crate) async fn get_invoices(
     let message = request.get_ref();
     let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
     let search = call.search().across_channels();
-    let part = search
-        .part(message.event_id, order)
-        .await
-        .map_err(search_error)?;
+    let part = search.part(message.event_id, order).await.map_err(search_error)?;
     part.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
     crate::invoices::get(port, message, order).await
 }
@@ -50,15 +47,10 @@ pub(crate) async fn get(
     let message = request.get_ref();
     let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
     let search = call.search().across_channels();
-    let part = search
-        .part(message.event_id, order)
-        .await
-        .map_err(search_error)?;
+    let part = search.part(message.event_id, order).await.map_err(search_error)?;
     let part = part.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
     Ok(pb::GetContactResponse {
-        contact: part
-            .contact
-            .map(|(_, person)| order_details::contact(person)),
+        contact: part.contact.map(|(_, person)| order_details::contact(person)),
         email_changes: part.state.email_changes,
         is_disowned: part.state.is_disowned,
     })
@@ -70,21 +62,13 @@ pub(crate) async fn correct(
 ) -> Result<pb::CorrectContactResponse, Status> {
     let (message, mut violations) = (request.get_ref(), Violations::default());
     let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
-    let person =
-        violations.notification_contact("contact", &message.contact.clone().unwrap_or_default());
+    let person = violations.notification_contact("contact", &message.contact.clone().unwrap_or_default());
     violations.finish(()).map_err(status::bad_request)?;
     let search = call.search().across_channels();
-    let purchase = search
-        .purchase(message.event_id, order)
-        .await
-        .map_err(search_error)?;
+    let purchase = search.purchase(message.event_id, order).await.map_err(search_error)?;
     let (by_staff, keeps_codes) = (false, false);
     let commands = purchase.corrections(&person, by_staff, keeps_codes);
-    send_in_order(
-        &call,
-        commands.map_err(|reason| status::rejected(reason, 0))?,
-    )
-    .await?;
+    send_in_order(&call, commands.map_err(|reason| status::rejected(reason, 0))?).await?;
     Ok(pb::CorrectContactResponse {})
 }
 
@@ -95,10 +79,7 @@ pub(crate) async fn disown(
     let message = request.get_ref();
     let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
     let search = call.search().across_channels();
-    let purchase = search
-        .purchase(message.event_id, order)
-        .await
-        .map_err(search_error)?;
+    let purchase = search.purchase(message.event_id, order).await.map_err(search_error)?;
     if !purchase.has_address(&message.mail) {
         return Err(status::rejected(Rejection::UnknownOrder, 0));
     }
@@ -107,22 +88,12 @@ pub(crate) async fn disown(
 }
 
 /// Once an order has changed, a failure is an unknown outcome, which a retry completes.
-async fn send_in_order(
-    call: &SubjectCall<'_>,
-    commands: Vec<(u64, Service)>,
-) -> Result<(), Status> {
+async fn send_in_order(call: &SubjectCall<'_>, commands: Vec<(u64, Service)>) -> Result<(), Status> {
     let mut has_changed = false;
     for command in commands {
-        let is_dry_run =
-            matches!(&command.1, Service::CorrectContact { correction } if correction.is_dry_run);
+        let is_dry_run = matches!(&command.1, Service::CorrectContact { correction } if correction.is_dry_run);
         let result = call.send(vec![command]).await;
-        result.map_err(|error| {
-            if has_changed {
-                status::unknown_outcome()
-            } else {
-                error
-            }
-        })?;
+        result.map_err(|error| if has_changed { status::unknown_outcome() } else { error })?;
         has_changed |= !is_dry_run;
     }
     Ok(())

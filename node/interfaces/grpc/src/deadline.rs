@@ -24,10 +24,7 @@ pub fn timeout(metadata: &MetadataMap) -> Result<Option<Duration>, Status> {
     };
     match value.to_str().ok().and_then(parse) {
         Some(timeout) => Ok(Some(timeout)),
-        None => Err(status::bad_field(
-            "grpc-timeout",
-            "must be 1 to 8 digits and a unit of H, M, S, m, u or n",
-        )),
+        None => Err(status::bad_field("grpc-timeout", "must be 1 to 8 digits and a unit of H, M, S, m, u or n")),
     }
 }
 
@@ -87,14 +84,8 @@ mod tests {
     #[test]
     fn timeouts_are_parsed_or_refused() {
         assert_eq!(timeout(&MetadataMap::new()).unwrap(), None);
-        assert_eq!(
-            timeout(&header("2S")).unwrap(),
-            Some(Duration::from_secs(2))
-        );
-        assert_eq!(
-            timeout(&header("99999999H")).unwrap(),
-            Some(Duration::from_secs(99_999_999 * 3600))
-        );
+        assert_eq!(timeout(&header("2S")).unwrap(), Some(Duration::from_secs(2)));
+        assert_eq!(timeout(&header("99999999H")).unwrap(), Some(Duration::from_secs(99_999_999 * 3600)));
         for invalid in ["", "5", "S", "-1S", "123456789m", "1x", "1.5S", "+1S"] {
             assert!(timeout(&header(invalid)).is_err(), "{invalid:?}");
         }
@@ -110,14 +101,8 @@ mod tests {
         let now = Instant::now();
         assert_eq!(for_call(&MetadataMap::new(), limit).unwrap(), now + limit);
         assert_eq!(for_call(&header("1H"), limit).unwrap(), now + limit);
-        assert_eq!(
-            for_call(&header("1S"), limit).unwrap(),
-            now + Duration::from_millis(980)
-        );
-        assert_eq!(
-            for_call(&header("8m"), limit).unwrap(),
-            now + Duration::from_millis(7)
-        );
+        assert_eq!(for_call(&header("1S"), limit).unwrap(), now + Duration::from_millis(980));
+        assert_eq!(for_call(&header("8m"), limit).unwrap(), now + Duration::from_millis(7));
         assert_eq!(for_stream(None), None);
         let hour = Duration::from_secs(3600);
         assert_eq!(for_stream(Some(hour)), Some(now + hour - MARGIN_MAX));

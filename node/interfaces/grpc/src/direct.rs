@@ -22,20 +22,13 @@ pub const PREFIX_BYTES: usize = 5;
 static ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
 
 /// Returns the decoded request, or an equivalent of `request` for tonic.
-pub async fn read<M, B>(
-    mut request: Request<B>,
-    bytes_max: usize,
-) -> Result<tonic::Request<M>, Request<Body>>
+pub async fn read<M, B>(mut request: Request<B>, bytes_max: usize) -> Result<tonic::Request<M>, Request<Body>>
 where
     M: Message + Default,
     B: HttpBody<Data = Bytes> + Send + Unpin + 'static,
     B::Error: std::error::Error + Send + Sync,
 {
-    if request
-        .headers()
-        .get(&ENCODING)
-        .is_some_and(|name| name != "identity")
-    {
+    if request.headers().get(&ENCODING).is_some_and(|name| name != "identity") {
         return Err(request.map(Body::new));
     }
     let first = request.body_mut().frame().await;
@@ -47,9 +40,7 @@ where
             second = request.body_mut().frame().await;
         }
         // The fast path applies only if nothing follows the message.
-        if second.is_none()
-            || data(&second).is_some_and(Bytes::is_empty) && request.body().is_end_stream()
-        {
+        if second.is_none() || data(&second).is_some_and(Bytes::is_empty) && request.body().is_end_stream() {
             return Ok(tonic::Request::from_http(request.map(|_| message)));
         }
     }
@@ -88,9 +79,7 @@ pub fn respond<M: Message>(result: Result<tonic::Response<M>, Status>) -> Respon
     message.encode(&mut bytes).expect("a vector grows");
     let mut response = Response::new(Body::new(Reply::Message(bytes.into())));
     *response.headers_mut() = metadata.into_headers();
-    response
-        .headers_mut()
-        .insert(CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
+    response.headers_mut().insert(CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
     response
 }
 
@@ -105,10 +94,7 @@ impl HttpBody for Reply {
     type Data = Bytes;
     type Error = Infallible;
 
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        _: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+    fn poll_frame(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
         Poll::Ready(match std::mem::replace(&mut *self, Reply::Nothing) {
             Reply::Message(bytes) => {
                 *self = Reply::Trailers;
@@ -116,10 +102,7 @@ impl HttpBody for Reply {
             }
             Reply::Trailers => {
                 let mut trailers = HeaderMap::with_capacity(1);
-                trailers.insert(
-                    const { HeaderName::from_static("grpc-status") },
-                    HeaderValue::from_static("0"),
-                );
+                trailers.insert(const { HeaderName::from_static("grpc-status") }, HeaderValue::from_static("0"));
                 Some(Ok(Frame::trailers(trailers)))
             }
             Reply::Nothing => None,
@@ -142,10 +125,7 @@ mod tests {
 
     #[tokio::test]
     async fn whole_message_is_decoded_and_encoded() {
-        let number = read::<u32, _>(request(&[SEVEN]), 2)
-            .await
-            .unwrap()
-            .into_inner();
+        let number = read::<u32, _>(request(&[SEVEN]), 2).await.unwrap().into_inner();
         let response = respond(Ok(tonic::Response::new(number)));
         let body = response.into_body().collect().await.unwrap();
         assert_eq!(body.trailers().unwrap()["grpc-status"], "0");

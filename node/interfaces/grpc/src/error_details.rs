@@ -23,10 +23,7 @@ impl<S> Layer<S> for ErrorDetailsLayer {
     type Service = WithDetails<S>;
 
     fn layer(&self, inner: S) -> WithDetails<S> {
-        WithDetails {
-            inner,
-            layer: *self,
-        }
+        WithDetails { inner, layer: *self }
     }
 }
 
@@ -50,10 +47,7 @@ where
     }
 
     fn call(&mut self, request: Q) -> Self::Future {
-        ResponseFuture {
-            inner: self.inner.call(request),
-            layer: self.layer,
-        }
+        ResponseFuture { inner: self.inner.call(request), layer: self.layer }
     }
 }
 

@@ -19,20 +19,10 @@ pub fn get(port: &Port, request: &Request<GetFlagsRequest>) -> Result<GetFlagsRe
     if partners.router.event(event).is_none() {
         return Err(status::failed(FailureReason::UnknownEvent, 0));
     }
-    let buyer = Buyer {
-        event,
-        partner: caller.partner,
-        channel: caller.channel,
-        key,
-    };
+    let buyer = Buyer { event, partner: caller.partner, channel: caller.channel, key };
     // `feature_flags` are the feature flags, and a flag's `put` holds the settings that the operator gave it.
     let all_flags = partners.gateway.feature_flags().all();
     let enabled = all_flags.iter().filter(|it| it.is_on(&buyer) == Some(true));
-    let flags = enabled.map(|flag| Flag {
-        name: flag.put.name.clone(),
-        value: flag.put.value,
-    });
-    Ok(GetFlagsResponse {
-        flags: flags.collect(),
-    })
+    let flags = enabled.map(|flag| Flag { name: flag.put.name.clone(), value: flag.put.value });
+    Ok(GetFlagsResponse { flags: flags.collect() })
 }

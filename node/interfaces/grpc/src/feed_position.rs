@@ -24,10 +24,7 @@ pub struct Position {
 
 impl Position {
     pub fn parse(event: SaleId, text: &str, cluster: Option<&Cluster>) -> Result<Position, Status> {
-        let mut position = Position {
-            takeover: cluster.map_or(0, Cluster::takeover_term),
-            ..Position::default()
-        };
+        let mut position = Position { takeover: cluster.map_or(0, Cluster::takeover_term), ..Position::default() };
         if text.is_empty() {
             return Ok(position);
         }
@@ -36,14 +33,9 @@ impl Position {
         let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
         match numbers[..] {
             [event_id, epoch, placed, changed] if event_id == event.0 => {
-                position.cursor = OrderCursor {
-                    epoch: narrow(epoch),
-                    placed: narrow(placed),
-                    changed: narrow(changed),
-                };
-                position.history_hash = text
-                    .split_once(".h")
-                    .and_then(|(_, hash)| hash.parse().ok());
+                position.cursor =
+                    OrderCursor { epoch: narrow(epoch), placed: narrow(placed), changed: narrow(changed) };
+                position.history_hash = text.split_once(".h").and_then(|(_, hash)| hash.parse().ok());
                 Ok(position)
             }
             _ => Err(status::bad_field(
@@ -55,11 +47,7 @@ impl Position {
 
     /// Formats the position.
     pub fn encode(self, SaleId(event): SaleId) -> String {
-        let OrderCursor {
-            epoch,
-            placed,
-            changed,
-        } = self.cursor;
+        let OrderCursor { epoch, placed, changed } = self.cursor;
         let history = self.history_hash.unwrap_or_default();
         format!("{event}.{epoch}.{placed}.{changed}.h{history}")
     }
@@ -72,17 +60,12 @@ impl Position {
             None => self.takeover == 0,
         };
         // The start of the feed is always valid. Any other cursor is valid if reading zero orders returns it unchanged.
-        self.cursor.placed == 0
-            || (is_same_history && sale.orders_after(self.cursor, 0).next == self.cursor)
+        self.cursor.placed == 0 || (is_same_history && sale.orders_after(self.cursor, 0).next == self.cursor)
     }
 
     /// Returns the next orders and the position after them. An unknown position starts from the first order.
     pub fn advance(mut self, sale: &Sale, limit: usize) -> (Vec<OrderId>, Position) {
-        let from = if self.is_known_to(sale) {
-            self.cursor
-        } else {
-            OrderCursor::default()
-        };
+        let from = if self.is_known_to(sale) { self.cursor } else { OrderCursor::default() };
         let updates = sale.orders_after(from, limit);
         self.history_hash = Some(self.hash_before(updates.next, sale));
         self.cursor = updates.next;
@@ -92,10 +75,7 @@ impl Position {
     /// Hashes the takeover term and the last order before `cursor`. The order reveals a rewind that happened outside
     /// Onsale, such as a return to a disk snapshot.
     fn hash_before(self, cursor: OrderCursor, sale: &Sale) -> u32 {
-        let last = cursor
-            .placed
-            .checked_sub(1)
-            .and_then(|it| sale.nth_order(it));
+        let last = cursor.placed.checked_sub(1).and_then(|it| sale.nth_order(it));
         xxh3_64_with_seed(&last.map_or(0, |id| id.0).to_le_bytes(), self.takeover) as u32
     }
 }
@@ -113,16 +93,8 @@ mod tests {
 
     /// Reads the feed of a sale that has these orders.
     fn read_feed(text: &str, takeover: Term, orders: &[u128]) -> (Vec<u128>, String) {
-        let sections = vec![SectionPlan::General {
-            capacity: 9,
-            category: 0,
-        }];
-        let sale = Sale::new(
-            &Venue { sections },
-            SaleRules::default(),
-            0,
-            onsale_domain::Feature::HIGHEST_LEVEL,
-        );
+        let sections = vec![SectionPlan::General { capacity: 9, category: 0 }];
+        let sale = Sale::new(&Venue { sections }, SaleRules::default(), 0, onsale_domain::Feature::HIGHEST_LEVEL);
         let mut state = sale.unwrap().export();
         state.orders.extend(orders.iter().map(|&id| Order {
             id: OrderId(id),
@@ -132,11 +104,7 @@ mod tests {
             channel: ChannelId(1),
             payment: PaymentReference::default(),
             placed_at_ms: 0,
-            seats: SeatRuns::One(SeatRun {
-                section: 0,
-                count: 1,
-                first: 0,
-            }),
+            seats: SeatRuns::One(SeatRun { section: 0, count: 1, first: 0 }),
             state: OrderState::Cancelled,
         }));
         let mut position = Position::parse(SaleId(7), text, None).unwrap();

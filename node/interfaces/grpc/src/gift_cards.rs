@@ -26,14 +26,8 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) async fn find(port: &Port, event: SaleId, code: &str) -> Option<(SaleId, CardView)> {
     let router = port.router().as_ref();
     let (entry, client) = (router.event(event)?, Customers::of(router)?);
-    let query = FindCards {
-        is_test: entry.test_mode,
-        keys: voucher::keys(code),
-    };
-    let found = tokio::time::timeout(
-        LOOKUP_TIMEOUT,
-        Box::pin(client.query(&entry.organiser, &query)),
-    );
+    let query = FindCards { is_test: entry.test_mode, keys: voucher::keys(code) };
+    let found = tokio::time::timeout(LOOKUP_TIMEOUT, Box::pin(client.query(&entry.organiser, &query)));
     let card = found.await.ok()?.ok()?.into_iter().flatten().next()?;
     Some((SaleId::of_organiser(&entry.organiser, 0), card))
 }
@@ -45,9 +39,7 @@ pub(crate) fn quote(
     card: &CardView,
 ) -> Result<pb::QuoteDealResponse, Status> {
     let id = Some(&message.hold_id).filter(|it| !it.is_empty());
-    let hold = id
-        .map(|id| parse_id("hold_id", id).map(HoldId))
-        .transpose()?;
+    let hold = id.map(|id| parse_id("hold_id", id).map(HoldId)).transpose()?;
     let event = SaleId(message.event_id);
     let mut response = pb::QuoteDealResponse {
         voucher_balance: card.spendable(sale, event, hold),
@@ -66,9 +58,7 @@ pub(crate) fn quote(
     if let Some(hold) = hold {
         let credit = sale.quote_gift_card(hold, reader.partner, response.voucher_balance);
         response.credit = credit.map_err(|reason| status::rejected(reason, 0))?;
-        response.price = sale
-            .price_of_hold(hold)
-            .map(|it| price_message(&it, reader.channel));
+        response.price = sale.price_of_hold(hold).map(|it| price_message(&it, reader.channel));
         response.due = response.price.as_ref().map_or(0, |it| it.total) - response.credit;
     }
     Ok(response)
@@ -84,29 +74,18 @@ pub(crate) async fn reserve(
 ) -> Result<(), Status> {
     let order = id_or_key(payment.order_id.clone(), payment.idempotency_key.clone());
     // The call that follows reports invalid IDs under their own field names.
-    let (Ok(hold), Ok(order)) = (
-        parse_id("hold_id", &payment.hold_id),
-        parse_id("order_id", &order),
-    ) else {
+    let (Ok(hold), Ok(order)) = (parse_id("hold_id", &payment.hold_id), parse_id("order_id", &order)) else {
         return Ok(());
     };
     let (event, hold, order) = (SaleId(payment.event_id), HoldId(hold), OrderId(order));
     let Some((organiser, card)) = find(port, event, code).await else {
-        return amount.map_or(Ok(()), |_| {
-            Err(status::rejected(Rejection::UnknownVoucher, 0))
-        });
+        return amount.map_or(Ok(()), |_| Err(status::rejected(Rejection::UnknownVoucher, 0)));
     };
     let amount_max = amount.unwrap_or_else(|| card.available_to(event, Some(hold)));
     let request = call.new_request(EncryptedCommand {
         event_id: event.0,
         key: None,
-        service: Service::ReserveGiftCard {
-            hold,
-            order,
-            organiser,
-            card: card.key,
-            amount_max,
-        },
+        service: Service::ReserveGiftCard { hold, order, organiser, card: card.key, amount_max },
     });
     Sales::new(port.clone()).execute(request).await.map(drop)
 }

@@ -21,10 +21,7 @@ use crate::policy::{Policy, Scope};
 use crate::status;
 
 /// Identifies a caller by key or token, or else by the certificate of the connection.
-pub(crate) fn identify<B>(
-    auth: &Authenticator,
-    request: &http::Request<B>,
-) -> Result<Caller, Refused> {
+pub(crate) fn identify<B>(auth: &Authenticator, request: &http::Request<B>) -> Result<Caller, Refused> {
     let header = request.headers().get(http::header::AUTHORIZATION);
     match (header, request.extensions().get()) {
         (None, Some(ClientIdentity::Key(key_id))) => auth.certified_partner(key_id),
@@ -38,11 +35,7 @@ fn admit<B>(
     request: &http::Request<B>,
     policy: Policy,
 ) -> Result<Caller, Status> {
-    let Guard {
-        auth,
-        shedder,
-        router,
-    } = guard;
+    let Guard { auth, shedder, router } = guard;
     if let Some(notice) = router.cluster().and_then(|it| it.migration_notice()) {
         return Err(status::migrating(&notice));
     }
@@ -58,9 +51,7 @@ fn admit<B>(
         )));
     }
     if policy.scope == Scope::Cluster && caller.organiser.is_some() {
-        return Err(status::forbidden(
-            "this method covers all organisers, but the API key is limited to one",
-        ));
+        return Err(status::forbidden("this method covers all organisers, but the API key is limited to one"));
     }
     shedder.admit(policy.class).map_err(status::shed)?;
     Ok(caller)
@@ -77,11 +68,7 @@ impl<S> Layer<S> for Guard {
     type Service = Guarded<S>;
 
     fn layer(&self, inner: S) -> Guarded<S> {
-        Guarded {
-            inner,
-            guard: self.clone(),
-            last_verified: None,
-        }
+        Guarded { inner, guard: self.clone(), last_verified: None }
     }
 }
 

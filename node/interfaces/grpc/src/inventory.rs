@@ -31,10 +31,8 @@ pub(crate) async fn get(
     let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
     let message = request.into_inner();
     let mut violations = Violations::default();
-    let options = PurchaseOptions {
-        trip: read_trip(message.trip.as_ref(), &mut violations),
-        ..PurchaseOptions::default()
-    };
+    let options =
+        PurchaseOptions { trip: read_trip(message.trip.as_ref(), &mut violations), ..PurchaseOptions::default() };
     violations.finish(()).map_err(status::bad_request)?;
     let sale = SaleId(message.event_id);
     let replica = match reads::find_replica(port, reader, sale, Consistency::Any, deadline).await? {
@@ -70,11 +68,7 @@ pub(crate) async fn get(
 pub(crate) struct SlotDay(Zone, Option<Date>);
 
 impl SlotDay {
-    pub(crate) fn read(
-        port: &Port,
-        sale: SaleId,
-        text: Option<&str>,
-    ) -> Result<Option<SlotDay>, Status> {
+    pub(crate) fn read(port: &Port, sale: SaleId, text: Option<&str>) -> Result<Option<SlotDay>, Status> {
         let Some(text) = text else {
             return Ok(None);
         };
@@ -88,12 +82,7 @@ impl SlotDay {
     }
 
     /// Returns the sorted sections to list, or `None` for all.
-    pub(crate) fn sections(
-        &self,
-        sale: &Sale,
-        channel: ChannelId,
-        now_ms: u64,
-    ) -> Option<Vec<u16>> {
+    pub(crate) fn sections(&self, sale: &Sale, channel: ChannelId, now_ms: u64) -> Option<Vec<u16>> {
         sections_for_day(sale, &self.0, self.1, channel, now_ms)
     }
 }
@@ -123,18 +112,11 @@ fn offers(
     describe(sale, &mut sections);
     // An add-on may go with thousands of slots. It keeps at least one, because an empty list means any section.
     if let Some(listed) = listed {
-        for offer in sections
-            .iter_mut()
-            .filter(|it| it.kind() == SectionKind::Addition)
-        {
+        for offer in sections.iter_mut().filter(|it| it.kind() == SectionKind::Addition) {
             if offer.related.len() > listed.len() {
                 // A policy file's list is sorted.
                 let (first, rest) = offer.related.split_at(1);
-                let kept = listed
-                    .iter()
-                    .copied()
-                    .map(u32::from)
-                    .filter(|it| rest.binary_search(it).is_ok());
+                let kept = listed.iter().copied().map(u32::from).filter(|it| rest.binary_search(it).is_ok());
                 offer.related = first.iter().copied().chain(kept).collect();
             }
         }
@@ -154,9 +136,7 @@ fn offers(
         sections,
         stops: line.map(|line| line.stops.clone()).unwrap_or_default(),
         stop_minutes: line.map(|line| line.minutes.clone()).unwrap_or_default(),
-        fare: line
-            .zip(trip)
-            .map_or(0, |(line, trip)| line.fare(trip).into()),
+        fare: line.zip(trip).map_or(0, |(line, trip)| line.fare(trip).into()),
         groups: sale.policy().groups.as_ref().map(|groups| pb::GroupTerms {
             ticket_types: groups.types.clone(),
             buyers: groups.buyers.into(),
@@ -222,8 +202,5 @@ pub(crate) fn entry_period(product: &Product<'_>) -> Option<pb::EntryPeriod> {
 /// Converts a trip's stop indexes to names.
 pub(crate) fn trip_message(sale: &Sale, Trip { from, to }: Trip) -> Option<pb::Trip> {
     let stops = &sale.inventory().line.as_ref()?.stops;
-    Some(pb::Trip {
-        from_stop: stops.get(usize::from(from))?.clone(),
-        to_stop: stops.get(usize::from(to))?.clone(),
-    })
+    Some(pb::Trip { from_stop: stops.get(usize::from(from))?.clone(), to_stop: stops.get(usize::from(to))?.clone() })
 }

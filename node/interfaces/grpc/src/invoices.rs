@@ -26,34 +26,24 @@ pub(crate) async fn get(
     let partners = port.partners()?;
     let unavailable = || status::failed(pb::FailureReason::NoLeader, 0);
     let customers = Customers::of(&*partners.router).ok_or_else(unavailable)?;
-    let found = customers
-        .invoices_of(
-            SaleId(request.event_id),
-            vec![order],
-            request.replaces_receipt,
-        )
-        .await;
+    let found = customers.invoices_of(SaleId(request.event_id), vec![order], request.replaces_receipt).await;
     let mut response = pb::GetInvoicesResponse::default();
     let Some((actor, records)) = found.map_err(|_| unavailable())?.pop() else {
         return Ok(response);
     };
     let decryptor = Decryptor::unmasked(partners.router.master_file(), actor.0);
     // After an erasure only staff see the customer. A correction before payment also removes one from the event.
-    let last_advance = records.iter().rposition(|(it, is_known)| {
-        *is_known && matches!(it.document.source, Source::Advance { .. })
-    });
+    let last_advance =
+        records.iter().rposition(|(it, is_known)| *is_known && matches!(it.document.source, Source::Advance { .. }));
     let documents = Vec::from_iter(records.iter().map(|(it, _)| Arc::clone(&it.document)));
     for (index, (record, is_known)) in records.into_iter().enumerate() {
         let mut invoice = filed(&record.document, &documents, None);
         if (is_known || Some(index) < last_advance) && record.customer.is_some() {
-            let person = decryptor
-                .decrypt(record.customer.as_ref())
-                .map_err(|reason| status::rejected(reason, 0))?;
+            let person = decryptor.decrypt(record.customer.as_ref()).map_err(|reason| status::rejected(reason, 0))?;
             invoice.customer = Some(customer(person.clone()));
             if request.pdf_of as usize == index + 1 {
                 let notifier = partners.config.notifier.clone();
-                let pdf =
-                    tokio::task::spawn_blocking(move || notifier.print_invoice(&record, &person));
+                let pdf = tokio::task::spawn_blocking(move || notifier.print_invoice(&record, &person));
                 response.pdf = pdf.await.ok().flatten().ok_or_else(unavailable)?.into();
             }
         }
@@ -72,12 +62,7 @@ pub(crate) fn customer(person: Person) -> pb::Contact {
 }
 
 /// Returns one message for each element of `Sale::invoices`. One that is not filed yet has the ID that it will get.
-pub(crate) fn issued(
-    sale: &Sale,
-    event_id: u64,
-    order: OrderId,
-    history: Option<History>,
-) -> Vec<pb::Invoice> {
+pub(crate) fn issued(sale: &Sale, event_id: u64, order: OrderId, history: Option<History>) -> Vec<pb::Invoice> {
     let (documents, priced) = (sale.filed_invoices(order), sale.price_of_order(order));
     let list = priced.as_ref().map(|priced| &priced.price_list.list);
     let drafts = sale.invoice_drafts(order, documents, false);
@@ -86,16 +71,10 @@ pub(crate) fn issued(
         let mut message = if let Some(document) = sale.filed_as(order, index, documents) {
             filed(document, documents, list)
         } else {
-            let source = Source::Issued {
-                index: index as u32,
-                at_ms: invoice.at_ms,
-            };
-            let draft = (documents.len()..)
-                .zip(&drafts)
-                .find(|(_, it)| it.source == source);
-            let id = draft.map(|(earlier, it)| {
-                document_id((event_id, order), earlier, it, history.unwrap_or_default())
-            });
+            let source = Source::Issued { index: index as u32, at_ms: invoice.at_ms };
+            let draft = (documents.len()..).zip(&drafts).find(|(_, it)| it.source == source);
+            let id =
+                draft.map(|(earlier, it)| document_id((event_id, order), earlier, it, history.unwrap_or_default()));
             pb::Invoice {
                 id: id.unwrap_or_default(),
                 is_credit_note: invoice.is_credit_note(),
@@ -138,25 +117,14 @@ fn filed(document: &Document, all: &[Arc<Document>], list: Option<&List>) -> pb:
     }
 }
 
-fn amounts(
-    amounts: &InvoiceAmounts,
-    list: Option<&List>,
-    document: Option<&Document>,
-) -> pb::Invoice {
-    let taxes = amounts
-        .by_rate()
-        .into_iter()
-        .map(|(tax_ppm, it)| pb::InvoiceTax {
-            tax_ppm,
-            net: it.gross - it.tax,
-            tax: it.tax,
-        });
+fn amounts(amounts: &InvoiceAmounts, list: Option<&List>, document: Option<&Document>) -> pb::Invoice {
+    let taxes = amounts.by_rate().into_iter().map(|(tax_ppm, it)| pb::InvoiceTax {
+        tax_ppm,
+        net: it.gross - it.tax,
+        tax: it.tax,
+    });
     pb::Invoice {
-        lines: amounts
-            .lines
-            .iter()
-            .filter_map(|it| invoice_line(it, list, document))
-            .collect(),
+        lines: amounts.lines.iter().filter_map(|it| invoice_line(it, list, document)).collect(),
         lines_include_tax: !amounts.is_net,
         taxes: taxes.collect(),
         total: amounts.total(),
@@ -164,20 +132,10 @@ fn amounts(
     }
 }
 
-fn invoice_line(
-    line: &InvoiceLine,
-    list: Option<&List>,
-    document: Option<&Document>,
-) -> Option<pb::InvoiceLine> {
+fn invoice_line(line: &InvoiceLine, list: Option<&List>, document: Option<&Document>) -> Option<pb::InvoiceLine> {
     let (kind, name) = match line.item {
-        InvoiceItem::Ticket { kind, .. } => (
-            "ticket",
-            list.and_then(|it| Some(&it.types.get(usize::from(kind?))?.id)),
-        ),
-        InvoiceItem::Fee { index } => (
-            "fee",
-            list.and_then(|it| Some(&it.fees.get(usize::from(index))?.name)),
-        ),
+        InvoiceItem::Ticket { kind, .. } => ("ticket", list.and_then(|it| Some(&it.types.get(usize::from(kind?))?.id))),
+        InvoiceItem::Fee { index } => ("fee", list.and_then(|it| Some(&it.fees.get(usize::from(index))?.name))),
         InvoiceItem::Retained => ("retained", None),
         InvoiceItem::ResalePremium => ("resale_premium", None),
         InvoiceItem::Unitemised => ("other", None),
@@ -186,9 +144,7 @@ fn invoice_line(
     Some(pb::InvoiceLine {
         kind: kind.into(),
         name: name.cloned().unwrap_or_default(),
-        description: document
-            .and_then(|it| it.labels.get(&line.item).cloned())
-            .unwrap_or_default(),
+        description: document.and_then(|it| it.labels.get(&line.item).cloned()).unwrap_or_default(),
         quantity: line.quantity,
         amount: line.amount,
         tax_ppm: line.rate_ppm,

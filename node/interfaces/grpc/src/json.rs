@@ -5,9 +5,7 @@ use std::sync::OnceLock;
 use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD};
 use prost::Message as _;
-use prost_reflect::{
-    DescriptorPool, DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, SerializeOptions,
-};
+use prost_reflect::{DescriptorPool, DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, SerializeOptions};
 use serde_json::{Map, Value};
 use tonic::Status;
 use uuid::Uuid;
@@ -16,11 +14,8 @@ use uuid::fmt::Hyphenated;
 use crate::status;
 
 /// The descriptors of all that the partner port sends and receives, except for reflection itself.
-pub(crate) const DESCRIPTOR_SETS: [&[u8]; 3] = [
-    onsale_proto::DESCRIPTORS,
-    tonic_health::pb::FILE_DESCRIPTOR_SET,
-    tonic_types::pb::FILE_DESCRIPTOR_SET,
-];
+pub(crate) const DESCRIPTOR_SETS: [&[u8]; 3] =
+    [onsale_proto::DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET, tonic_types::pb::FILE_DESCRIPTOR_SET];
 
 /// An error quotes at most this much of the caller's input.
 const QUOTE_CHARS_MAX: usize = 200;
@@ -39,8 +34,7 @@ fn pool() -> &'static DescriptorPool {
     POOL.get_or_init(|| {
         let mut pool = DescriptorPool::new();
         for set in DESCRIPTOR_SETS {
-            pool.decode_file_descriptor_set(set)
-                .expect("the built-in descriptors are valid");
+            pool.decode_file_descriptor_set(set).expect("the built-in descriptors are valid");
         }
         pool
     })
@@ -60,11 +54,9 @@ pub fn parse(message: &MessageDescriptor, text: &[u8], style: Style) -> Result<V
     if text.is_empty() {
         return Ok(Vec::new());
     }
-    let mut value: Value = serde_json::from_slice(text)
-        .map_err(|error| invalid("body", &format!("is not valid JSON: {error}")))?;
-    walk(message, &mut value, "", &|field, value| {
-        read_bytes(field, value, style)
-    })?;
+    let mut value: Value =
+        serde_json::from_slice(text).map_err(|error| invalid("body", &format!("is not valid JSON: {error}")))?;
+    walk(message, &mut value, "", &|field, value| read_bytes(field, value, style))?;
     match DynamicMessage::deserialize(message.clone(), &value) {
         Ok(parsed) => Ok(parsed.encode_to_vec()),
         Err(error) => {
@@ -79,8 +71,9 @@ pub fn parse(message: &MessageDescriptor, text: &[u8], style: Style) -> Result<V
 pub fn print(message: &MessageDescriptor, bytes: &[u8], style: Style) -> Result<Vec<u8>, Status> {
     let mut text = Vec::new();
     let written = match style {
-        Style::Standard => decode(message, bytes)?
-            .serialize_with_options(&mut serde_json::Serializer::new(&mut text), &options(style)),
+        Style::Standard => {
+            decode(message, bytes)?.serialize_with_options(&mut serde_json::Serializer::new(&mut text), &options(style))
+        }
         Style::Plain => serde_json::to_writer(&mut text, &to_value(message.full_name(), bytes)?),
     };
     written.map_err(unprintable)?;
@@ -92,11 +85,7 @@ pub fn to_value(full_name: &str, bytes: &[u8]) -> Result<Value, Status> {
     to_styled_value(full_name, bytes, Style::Plain)
 }
 
-pub(crate) fn to_styled_value(
-    full_name: &str,
-    bytes: &[u8],
-    style: Style,
-) -> Result<Value, Status> {
+pub(crate) fn to_styled_value(full_name: &str, bytes: &[u8], style: Style) -> Result<Value, Status> {
     let message = pool().get_message_by_name(full_name);
     let message = message.ok_or_else(|| unprintable("its type is unknown"))?;
     let mut value = decode(&message, bytes)?
@@ -121,9 +110,7 @@ fn decode(message: &MessageDescriptor, bytes: &[u8]) -> Result<DynamicMessage, S
 
 fn options(style: Style) -> SerializeOptions {
     // A caller without the `.proto` files cannot know that a missing section is section 0.
-    SerializeOptions::new()
-        .skip_default_fields(false)
-        .use_proto_field_name(style == Style::Plain)
+    SerializeOptions::new().skip_default_fields(false).use_proto_field_name(style == Style::Plain)
 }
 
 fn unprintable(error: impl std::fmt::Display) -> Status {
@@ -141,23 +128,14 @@ fn shorten(text: &str) -> String {
 type Visitor<'a> = &'a dyn Fn(&FieldDescriptor, &mut Value) -> Result<(), String>;
 
 /// Visits each field of a JSON message, innermost first. `path` is empty or ends with a dot.
-fn walk(
-    message: &MessageDescriptor,
-    value: &mut Value,
-    path: &str,
-    visit: Visitor<'_>,
-) -> Result<(), Status> {
+fn walk(message: &MessageDescriptor, value: &mut Value, path: &str, visit: Visitor<'_>) -> Result<(), Status> {
     let mut seen = Vec::new();
     for (name, value) in value.as_object_mut().into_iter().flatten() {
         let at = || format!("{path}{name}");
         let field = message.get_field_by_name(name);
         let Some(field) = field.or_else(|| message.get_field_by_json_name(name)) else {
             let names: Vec<_> = message.fields().map(|it| it.name().to_owned()).collect();
-            let reason = format!(
-                "is not a field of {}, which has: {}",
-                message.name(),
-                names.join(", ")
-            );
+            let reason = format!("is not a field of {}, which has: {}", message.name(), names.join(", "));
             return Err(status::bad_field(shorten(&at()), reason));
         };
         if seen.contains(&field.number()) {
@@ -168,11 +146,7 @@ fn walk(
             && !field.is_map()
         {
             for (index, item) in items(value).iter_mut().enumerate() {
-                let path = if field.is_list() {
-                    format!("{path}{name}[{index}].")
-                } else {
-                    format!("{path}{name}.")
-                };
+                let path = if field.is_list() { format!("{path}{name}[{index}].") } else { format!("{path}{name}.") };
                 walk(&inner, item, &path, visit)?;
             }
         }
@@ -223,8 +197,9 @@ fn read_bytes(field: &FieldDescriptor, value: &mut Value, style: Style) -> Resul
         let bytes = match (content, text.trim().parse::<Hyphenated>()) {
             (Content::Id | Content::Buyer, Ok(id)) => id.as_uuid().as_bytes().to_vec(),
             (Content::Buyer, _) if style == Style::Plain => text.as_bytes().to_vec(),
-            (Content::Buyer, _) => from_base64(text)
-                .ok_or("must be a UUID or base64. To send text, add ?style=plain to the URL")?,
+            (Content::Buyer, _) => {
+                from_base64(text).ok_or("must be a UUID or base64. To send text, add ?style=plain to the URL")?
+            }
             (Content::Id, _) => match Uuid::try_parse(text.trim()) {
                 Ok(id) => id.as_bytes().to_vec(),
                 Err(_) => from_base64(text).ok_or("must be a UUID, as text or in base64")?,
@@ -239,10 +214,7 @@ fn read_bytes(field: &FieldDescriptor, value: &mut Value, style: Style) -> Resul
 /// Decodes either alphabet. Unlike the library, it refuses surplus bits, or the customer numbers 100001 and 100002 would
 /// be the same buyer.
 fn from_base64(text: &str) -> Option<Vec<u8>> {
-    let standard = text
-        .trim_end_matches('=')
-        .replace('-', "+")
-        .replace('_', "/");
+    let standard = text.trim_end_matches('=').replace('-', "+").replace('_', "/");
     BASE64_STANDARD_NO_PAD.decode(standard).ok()
 }
 
@@ -253,9 +225,7 @@ fn plain_text(field: &FieldDescriptor, value: &Value) -> Option<String> {
     // A short buyer key is stored with zeros at its end.
     let text = str::from_utf8(&bytes).map(|text| text.trim_end_matches('\0'));
     match text {
-        Ok(text) if content == Content::Buyer && !text.contains(char::is_control) => {
-            Some(text.to_owned())
-        }
+        Ok(text) if content == Content::Buyer && !text.contains(char::is_control) => Some(text.to_owned()),
         _ => Uuid::from_slice(&bytes).ok().map(|id| id.to_string()),
     }
 }
@@ -279,12 +249,7 @@ mod tests {
     #[test]
     fn id_is_accepted_as_text_and_in_base64() {
         let bytes = Uuid::parse_str(ID).unwrap().into_bytes();
-        for text in [
-            ID.to_owned(),
-            ID.to_uppercase(),
-            ID.replace('-', ""),
-            BASE64_STANDARD.encode(bytes),
-        ] {
+        for text in [ID.to_owned(), ID.to_uppercase(), ID.replace('-', ""), BASE64_STANDARD.encode(bytes)] {
             let request = hold(&json!({ "holdId": text }), Style::Standard).unwrap();
             assert_eq!(request.hold_id.to_vec(), bytes);
         }
@@ -306,18 +271,9 @@ mod tests {
     fn mistake_is_refused_with_its_path() {
         let best = |best: Value| json!({ "lines": [{}, { "best_available": best }] });
         for (request, path) in [
-            (
-                best(json!({ "categroy": 1 })),
-                "lines[1].best_available.categroy",
-            ),
-            (
-                best(json!({ "quantity": 1.5 })),
-                "lines[1].best_available.quantity",
-            ),
-            (
-                json!({ "lines": [{ "seats": {}, "best_available": {} }] }),
-                "lines",
-            ),
+            (best(json!({ "categroy": 1 })), "lines[1].best_available.categroy"),
+            (best(json!({ "quantity": 1.5 })), "lines[1].best_available.quantity"),
+            (json!({ "lines": [{ "seats": {}, "best_available": {} }] }), "lines"),
             (json!({ "eventId": 1, "event_id": 2 }), "event_id"),
             (json!({ "buyer": "100001" }), "buyer"),
             (json!({ "hold_id": "order 1" }), "hold_id"),

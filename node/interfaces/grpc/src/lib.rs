@@ -178,9 +178,7 @@ impl Partners {
     /// Counts the call against the partner's rate limit, and returns the caller.
     fn admit<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
         let caller = self.caller(request)?;
-        self.call_limit
-            .check(caller.partner, 1)
-            .map_err(status::over_limit)?;
+        self.call_limit.check(caller.partner, 1).map_err(status::over_limit)?;
         Ok(caller)
     }
 
@@ -188,11 +186,7 @@ impl Partners {
     fn check_visible(&self, caller: &Caller, sale: SaleId) -> Result<(), Status> {
         // The organiser to which the caller is restricted. The default is unrestricted.
         let scope = caller.organiser_scope();
-        let is_visible = || {
-            self.router
-                .event(sale)
-                .is_some_and(|event| scope.can_access(&event.organiser))
-        };
+        let is_visible = || self.router.event(sale).is_some_and(|event| scope.can_access(&event.organiser));
         if scope == OrganiserScope::default() || is_visible() {
             Ok(())
         } else {
@@ -204,14 +198,9 @@ impl Partners {
     /// overloaded, so that selling continues.
     fn admit_report<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
         let caller = self.caller(request)?;
-        self.report_limit
-            .check(caller.partner, 1)
-            .map_err(status::over_limit)?;
+        self.report_limit.check(caller.partner, 1).map_err(status::over_limit)?;
         if self.gateway.is_over_half_full() {
-            Err(status::failed(
-                FailureReason::Busy,
-                self.config.busy_retry_ms,
-            ))
+            Err(status::failed(FailureReason::Busy, self.config.busy_retry_ms))
         } else {
             Ok(caller)
         }
@@ -246,18 +235,12 @@ impl Port {
     fn partners(&self) -> Result<&Partners, Status> {
         match self {
             Port::Partners(partners) => Ok(partners),
-            Port::Peers(_) => Err(Status::unimplemented(
-                "this method is not available on the peer port",
-            )),
+            Port::Peers(_) => Err(Status::unimplemented("this method is not available on the peer port")),
         }
     }
 
     /// Admits a read, and returns the partner for which it is made.
-    fn admit_reader<T>(
-        &self,
-        category: CallCategory,
-        request: &Request<T>,
-    ) -> Result<ReaderIdentity, Status> {
+    fn admit_reader<T>(&self, category: CallCategory, request: &Request<T>) -> Result<ReaderIdentity, Status> {
         match self {
             Port::Partners(partners) => {
                 let caller = match category {

@@ -52,19 +52,16 @@ pub async fn serve<S>(
     connect: Connect,
     incoming: impl Stream<Item = std::io::Result<InboundConnection>>,
 ) where
-    S: Service<Request<Incoming>, Response = Response<Body>, Error = Infallible>
-        + Clone
-        + Send
-        + 'static,
+    S: Service<Request<Incoming>, Response = Response<Body>, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
 {
     // Each connection holds a receiver, so this both signals the shutdown and shows when all have ended.
     let closing = watch::Sender::new(());
     let mut incoming = Box::pin(incoming.take_until(shutdown(partners)));
     while let Some(accepted) = incoming.next().await {
-        let Ok(io) = accepted.inspect_err(
-            |error| tracing::debug!(target: LOG_TARGET, %error, "cannot accept a partner's connection"),
-        ) else {
+        let Ok(io) = accepted
+            .inspect_err(|error| tracing::debug!(target: LOG_TARGET, %error, "cannot accept a partner's connection"))
+        else {
             continue;
         };
         let mut io = Connection::open(io, &partners.metrics);
@@ -187,10 +184,7 @@ where
         return Either::Left(call);
     };
     let expired = |_| Ok(Status::cancelled("Timeout expired").into_http());
-    Either::Right(
-        Box::pin(tokio::time::timeout(limit, call))
-            .map(move |result| result.unwrap_or_else(expired)),
-    )
+    Either::Right(Box::pin(tokio::time::timeout(limit, call)).map(move |result| result.unwrap_or_else(expired)))
 }
 
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -209,12 +203,7 @@ struct Connection {
 impl Connection {
     fn open(io: InboundConnection, metrics: &Arc<RpcMetrics>) -> Connection {
         metrics.observe_connect();
-        Connection {
-            io,
-            peeked: Vec::new(),
-            authority: None,
-            metrics: Arc::clone(metrics),
-        }
+        Connection { io, peeked: Vec::new(), authority: None, metrics: Arc::clone(metrics) }
     }
 
     /// Returns whether the client begins with the preface of HTTP/2.
@@ -240,11 +229,7 @@ impl Drop for Connection {
 }
 
 impl AsyncRead for Connection {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<std::io::Result<()>> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<std::io::Result<()>> {
         if !self.peeked.is_empty() {
             let count = self.peeked.len().min(buf.remaining());
             buf.put_slice(self.peeked.drain(..count).as_slice());
@@ -262,11 +247,7 @@ impl AsyncRead for Connection {
 }
 
 impl AsyncWrite for Connection {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<std::io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<std::io::Result<usize>> {
         Pin::new(&mut self.io).poll_write(cx, bytes)
     }
 

@@ -22,55 +22,37 @@ pub(crate) async fn check(
     let (message, router) = (request.into_inner(), &*partners.router);
     let event = SaleId(message.event_id);
     partners.check_visible(&call.caller, event)?;
-    let entry = router
-        .event(event)
-        .ok_or_else(|| status::failed(pb::FailureReason::UnknownEvent, 0))?;
+    let entry = router.event(event).ok_or_else(|| status::failed(pb::FailureReason::UnknownEvent, 0))?;
     let has_hold = message.attach || !message.hold_id.is_empty();
-    let hold = has_hold
-        .then(|| parse_id("hold_id", &message.hold_id).map(HoldId))
-        .transpose()?;
-    let customers =
-        Customers::of(router).ok_or_else(|| status::failed(pb::FailureReason::NoLeader, 0))?;
+    let hold = has_hold.then(|| parse_id("hold_id", &message.hold_id).map(HoldId)).transpose()?;
+    let customers = Customers::of(router).ok_or_else(|| status::failed(pb::FailureReason::NoLeader, 0))?;
 
     // Other partners must not learn who is a member. They vouch for their buyers with `PlaceHold.member`.
-    let master = router
-        .master_file()
-        .open()
-        .ok()
-        .filter(|_| is_own_shop(router.cluster(), call.caller.partner));
-    let Some(key) = master.and_then(|master| address_key(&master, &entry.organiser, &message.mail))
-    else {
+    let master = router.master_file().open().ok().filter(|_| is_own_shop(router.cluster(), call.caller.partner));
+    let Some(key) = master.and_then(|master| address_key(&master, &entry.organiser, &message.mail)) else {
         return Ok(pb::CheckMemberResponse::default());
     };
-    let cards = Box::pin(customers.cards_with_key(&entry.organiser, key))
-        .await
-        .map_err(unavailable)?;
-    let benefit = customers
-        .benefit(event, &cards, call.caller.channel, hold)
-        .await
-        .map_err(unavailable)?;
+    let cards = Box::pin(customers.cards_with_key(&entry.organiser, key)).await.map_err(unavailable)?;
+    let benefit = customers.benefit(event, &cards, call.caller.channel, hold).await.map_err(unavailable)?;
     let mut response = pb::CheckMemberResponse::default();
     for (plan, found) in &cards {
-        response
-            .cards
-            .extend(found.cards.iter().map(|card: &Card| pb::MembershipCard {
-                event_id: plan.0,
-                order_id: card.order.0.to_be_bytes().to_vec().into(),
-                place: u32::from(card.number.place) + 1,
-                member_class: found.plan.class.as_str().into(),
-                status: card.status.name().into(),
-                first_day: card.period.first.into(),
-                last_day: card.period.last.into(),
-                can_renew: card.can_renew && found.is_on_sale,
-            }));
+        response.cards.extend(found.cards.iter().map(|card: &Card| pb::MembershipCard {
+            event_id: plan.0,
+            order_id: card.order.0.to_be_bytes().to_vec().into(),
+            place: u32::from(card.number.place) + 1,
+            member_class: found.plan.class.as_str().into(),
+            status: card.status.name().into(),
+            first_day: card.period.first.into(),
+            last_day: card.period.last.into(),
+            can_renew: card.can_renew && found.is_on_sale,
+        }));
     }
     if let Some((member, left)) = &benefit {
         (response.member, response.tickets_left) = (member.class.as_str().into(), *left);
     }
     if let Some(hold) = hold.filter(|_| message.attach && !cards.is_empty()) {
         let member = benefit.map(|(member, _)| Box::new(member));
-        call.send(vec![(event.0, Service::AttachMember { hold, member })])
-            .await?;
+        call.send(vec![(event.0, Service::AttachMember { hold, member })]).await?;
     }
     Ok(response)
 }
@@ -84,9 +66,5 @@ pub(crate) fn terms(sale: &Sale) -> Option<pb::MembershipTerms> {
         Term::Fixed { period } => (0, period.first, period.last),
         Term::FromPurchase { months } => (months, 0, 0),
     };
-    Some(pb::MembershipTerms {
-        months: months.into(),
-        first_day: first.into(),
-        last_day: last.into(),
-    })
+    Some(pb::MembershipTerms { months: months.into(), first_day: first.into(), last_day: last.into() })
 }

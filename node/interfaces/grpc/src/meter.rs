@@ -28,11 +28,7 @@ impl CallMeter {
     /// The call counts as cancelled unless `set_code` is called.
     pub fn begin(metrics: &Arc<RpcMetrics>, method: Method) -> CallMeter {
         metrics.observe_begin(method);
-        CallMeter {
-            metrics: metrics.clone(),
-            method,
-            code: Some(Code::Cancelled),
-        }
+        CallMeter { metrics: metrics.clone(), method, code: Some(Code::Cancelled) }
     }
 
     pub(crate) fn set_code(&mut self, code: Code) {
@@ -55,18 +51,8 @@ pub struct Meter {
 }
 
 impl Meter {
-    pub fn new(
-        metrics: Arc<RpcMetrics>,
-        tracer: Tracer,
-        auth: Authenticator,
-        slow_calls: SlowCalls,
-    ) -> Meter {
-        Meter {
-            metrics,
-            tracer,
-            auth,
-            slow_calls: Arc::new(slow_calls),
-        }
+    pub fn new(metrics: Arc<RpcMetrics>, tracer: Tracer, auth: Authenticator, slow_calls: SlowCalls) -> Meter {
+        Meter { metrics, tracer, auth, slow_calls: Arc::new(slow_calls) }
     }
 
     /// Begins the span of a traced call. Callers without a key are never traced.
@@ -82,8 +68,7 @@ impl Meter {
         let is_authenticated = || identify(&self.auth, request).is_ok();
         let state = || request.headers().get(STATE_HEADER)?.to_str().ok();
         let parent = parent.and_then(|value| value.to_str().ok());
-        self.tracer
-            .start_authenticated_call(method.label(), parent, state, is_authenticated)
+        self.tracer.start_authenticated_call(method.label(), parent, state, is_authenticated)
     }
 }
 
@@ -91,10 +76,7 @@ impl<S> Layer<S> for Meter {
     type Service = Metered<S>;
 
     fn layer(&self, inner: S) -> Metered<S> {
-        Metered {
-            inner,
-            meter: self.clone(),
-        }
+        Metered { inner, meter: self.clone() }
     }
 }
 

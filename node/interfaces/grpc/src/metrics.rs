@@ -9,9 +9,8 @@ use std::time::Duration;
 use onsale_proto::{ALL_PARTNER_METHODS as PARTNER_METHODS, partner_method};
 use prometheus::{
     Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry,
-    register_histogram_vec_with_registry, register_int_counter_vec_with_registry,
-    register_int_counter_with_registry, register_int_gauge_vec_with_registry,
-    register_int_gauge_with_registry,
+    register_histogram_vec_with_registry, register_int_counter_vec_with_registry, register_int_counter_with_registry,
+    register_int_gauge_vec_with_registry, register_int_gauge_with_registry,
 };
 use tonic::Code;
 
@@ -44,9 +43,7 @@ const CODES: [&str; 17] = [
 ];
 
 /// Histogram buckets. The latency objective for holds, 250 ms, is a boundary, so compliance needs no interpolation.
-const BUCKETS: [f64; 12] = [
-    0.000_5, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0,
-];
+const BUCKETS: [f64; 12] = [0.000_5, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0];
 
 /// Services and RPCs that many nodes never serve. A duration histogram costs 15 time series, so theirs are created only
 /// by the first call.
@@ -103,9 +100,7 @@ impl Method {
 
     /// Streams are counted when they end, not when their response headers are sent.
     pub fn is_stream(self) -> bool {
-        PARTNER_METHODS
-            .get(self.0)
-            .is_some_and(|method| method.is_stream)
+        PARTNER_METHODS.get(self.0).is_some_and(|method| method.is_stream)
     }
 
     /// Returns whether the method is frequent and needs little CPU time, so that it can share its connection's task.
@@ -255,10 +250,7 @@ impl RpcMetrics {
         let Some(code) = code else { return };
         let code = code as usize;
         self.counters[method.0][code]
-            .get_or_init(|| {
-                self.requests
-                    .with_label_values(&[method.label(), CODES[code]])
-            })
+            .get_or_init(|| self.requests.with_label_values(&[method.label(), CODES[code]]))
             .inc();
     }
 
@@ -290,10 +282,7 @@ mod tests {
         labels.dedup();
         assert_eq!(labels.len(), METHOD_COUNT, "{labels:?}");
         let label = |path| Method::from_path(path).label();
-        assert_eq!(
-            label("/onsale.channel.v1.SeatsService/GetSeats"),
-            "get_seats"
-        );
+        assert_eq!(label("/onsale.channel.v1.SeatsService/GetSeats"), "get_seats");
         assert_eq!(label(HEALTH_PATH), "health");
         assert_eq!(label("/a.b/C"), "other");
         let session = Method::from_path("/onsale.channel.v1.SessionService/Session");
@@ -316,9 +305,7 @@ mod tests {
         for method in (0..METHOD_COUNT).map(Method) {
             (0..17).for_each(|code| count(method, code));
         }
-        let text = prometheus::TextEncoder::new()
-            .encode_to_string(&registry.gather())
-            .expect("is text");
+        let text = prometheus::TextEncoder::new().encode_to_string(&registry.gather()).expect("is text");
         let series = text.lines().filter(|line| !line.starts_with('#')).count();
         // Each method has 17 status counters, 15 histogram series and a gauge. The rest is a margin.
         assert!(series <= METHOD_COUNT * 34 + 10, "{series}");

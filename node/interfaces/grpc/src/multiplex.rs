@@ -19,9 +19,7 @@ use onsale_cluster::components::ClientIdentity;
 use onsale_domain::ids::SaleId;
 use onsale_engine::routing::LeaderLocation;
 use onsale_proto::channel::v1::multiplex_service_server::MultiplexService;
-use onsale_proto::channel::v1::{
-    MultiplexCall, MultiplexRequest, MultiplexResponse, MultiplexResult,
-};
+use onsale_proto::channel::v1::{MultiplexCall, MultiplexRequest, MultiplexResponse, MultiplexResult};
 use onsale_proto::multiplex::{MESSAGE_BYTES, carries, event_id};
 use prost::Message as _;
 use tokio::sync::mpsc;
@@ -59,13 +57,7 @@ impl MultiplexService for Multiplex {
     ) -> Result<Response<Self::MultiplexStream>, Status> {
         let caller = self.partners.caller(&request)?;
         let timeout = deadline::timeout(request.metadata())?;
-        let end = partner_stream_end(
-            &self.partners,
-            Method::MULTIPLEX,
-            caller.clone(),
-            None,
-            timeout,
-        );
+        let end = partner_stream_end(&self.partners, Method::MULTIPLEX, caller.clone(), None, timeout);
         let calls = Calls {
             node: self.clone(),
             caller,
@@ -77,9 +69,7 @@ impl MultiplexService for Multiplex {
         };
         let (sender, mut messages) = mpsc::channel(1);
         tokio::spawn(calls.run(request.into_inner(), Box::pin(end), sender));
-        Ok(Response::new(
-            futures::stream::poll_fn(move |cx| messages.poll_recv(cx)).boxed(),
-        ))
+        Ok(Response::new(futures::stream::poll_fn(move |cx| messages.poll_recv(cx)).boxed()))
     }
 }
 
@@ -171,27 +161,19 @@ impl Calls {
             read_response(response).await
         };
         // As in a task of its own, a panic ends only that call.
-        let finished = AssertUnwindSafe(result)
-            .catch_unwind()
-            .map(move |result| Finished {
-                call_id,
-                event,
-                request_bytes,
-                result: result.unwrap_or_else(|_| {
-                    Err(status::internal("internal error: the call was aborted"))
-                }),
-            });
+        let finished = AssertUnwindSafe(result).catch_unwind().map(move |result| Finished {
+            call_id,
+            event,
+            request_bytes,
+            result: result.unwrap_or_else(|_| Err(status::internal("internal error: the call was aborted"))),
+        });
         self.running.push(Box::pin(finished));
     }
 
     /// Returns the request by which the call would have arrived alone.
     fn request(&self, call: &MultiplexCall) -> Result<hyper::Request<Body>, Status> {
         let methods = &onsale_proto::ALL_PARTNER_METHODS;
-        let Some(method) = methods
-            .iter()
-            .position(|it| it.path == call.path)
-            .filter(|it| carries(*it))
-        else {
+        let Some(method) = methods.iter().position(|it| it.path == call.path).filter(|it| carries(*it)) else {
             return Err(status::unimplemented(
                 "UNKNOWN_METHOD",
                 "this stream does not carry that method. Send it as a call of its own",
@@ -206,22 +188,14 @@ impl Calls {
         }
         if call.timeout_ms > 0 {
             // The header has at most eight digits.
-            request = request.header(
-                &deadline::TIMEOUT,
-                format!("{}m", call.timeout_ms.min(99_999_999)),
-            );
+            request = request.header(&deadline::TIMEOUT, format!("{}m", call.timeout_ms.min(99_999_999)));
         }
         let frame = Bytes::from([&prefix(call.request.len())[..], &call.request[..]].concat());
-        request
-            .body(Body::new(Full::new(frame)))
-            .map_err(|error| status::internal(&error.to_string()))
+        request.body(Body::new(Full::new(frame))).map_err(|error| status::internal(&error.to_string()))
     }
 
     fn finish(&mut self, call: Finished) {
-        let mut result = MultiplexResult {
-            call_id: call.call_id,
-            ..MultiplexResult::default()
-        };
+        let mut result = MultiplexResult { call_id: call.call_id, ..MultiplexResult::default() };
         match call.result {
             Ok(response) => result.payload = response,
             Err(status) => {
@@ -232,10 +206,8 @@ impl Calls {
         }
         // The hint must not reveal that another organiser's event exists.
         let partners = &self.node.partners;
-        result.is_leader = matches!(
-            partners.router.leader_location(call.event),
-            LeaderLocation::Here
-        ) && partners.check_visible(&self.caller, call.event).is_ok();
+        result.is_leader = matches!(partners.router.leader_location(call.event), LeaderLocation::Here)
+            && partners.check_visible(&self.caller, call.event).is_ok();
         self.bytes = self.bytes + result.encoded_len() - call.request_bytes;
         self.unsent.push_back(result);
     }
@@ -265,8 +237,6 @@ async fn read_response(response: hyper::Response<Body>) -> Result<Bytes, Status>
     let frame = frame.and_then(|it| it.into_data().ok()).unwrap_or_default();
     match frame.split_first_chunk::<PREFIX_BYTES>() {
         Some((head, message)) if *head == prefix(message.len()) => Ok(frame.slice(PREFIX_BYTES..)),
-        _ => Err(status::internal(
-            "internal error: the response is incomplete",
-        )),
+        _ => Err(status::internal("internal error: the response is incomplete")),
     }
 }

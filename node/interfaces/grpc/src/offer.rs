@@ -47,31 +47,14 @@ pub(crate) async fn get(
     let message = request.into_inner();
     let event_id = message.event_id;
     let again = message.with_calendar_id.then(|| message.clone());
-    let response = read(
-        port,
-        seat_maps,
-        message,
-        (reader, Consistency::Any),
-        deadline,
-    )
-    .await?;
+    let response = read(port, seat_maps, message, (reader, Consistency::Any), deadline).await?;
     // The ID is derived from the ticket secret, which an event gets when it is first needed. An archived event that was
     // not loaded has no categories.
     let lacks_id = |it: &pb::SaleOffer| it.calendar_id.is_empty() && !it.categories.is_empty();
     if let Some(message) = again.filter(|_| response.offer.as_ref().is_some_and(lacks_id)) {
         let tickets = crate::tickets::Tickets::new(port.clone());
-        if Box::pin(tickets.make_secret(event_id, deadline))
-            .await
-            .is_ok()
-        {
-            return Box::pin(read(
-                port,
-                seat_maps,
-                message,
-                (reader, Consistency::Leader),
-                deadline,
-            ))
-            .await;
+        if Box::pin(tickets.make_secret(event_id, deadline)).await.is_ok() {
+            return Box::pin(read(port, seat_maps, message, (reader, Consistency::Leader), deadline)).await;
         }
     }
     Ok(response)
@@ -98,8 +81,7 @@ async fn read(
         }
         Location::Local(replica) => {
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
-            let member =
-                onsale_domain::price::ShortString::new(&message.member).unwrap_or_default();
+            let member = onsale_domain::price::ShortString::new(&message.member).unwrap_or_default();
             let day = SlotDay::read(port, id, message.slot_day.as_deref())?;
             // With `skip_archive`, an archived sale is not loaded. Its cached summary is used, without any tickets.
             let read = replica.read_or_cached(
@@ -121,11 +103,7 @@ async fn read(
                 let layout = reads::await_local(deadline, replica.layout()).await?;
                 let names = if let Some(listed) = &listed {
                     keep_sections(&mut offer, listed);
-                    seat_maps
-                        .decoded
-                        .map(&layout)
-                        .ok()
-                        .map(|map| names_of(&map, listed))
+                    seat_maps.decoded.map(&layout).ok().map(|map| names_of(&map, listed))
                 } else {
                     let plan = seat_maps.unpacked(xxh3_128(&layout), &layout).ok();
                     plan.and_then(|plan| PlanNames::decode(plan).ok())
@@ -134,14 +112,8 @@ async fn read(
                 add_names(&mut offer, names.ok_or_else(unreadable)?);
                 offer
             } else {
-                let pb::PriceRange {
-                    currency, decimals, ..
-                } = summary.prices.clone().unwrap_or_default();
-                pb::SaleOffer {
-                    currency,
-                    decimals,
-                    ..pb::SaleOffer::default()
-                }
+                let pb::PriceRange { currency, decimals, .. } = summary.prices.clone().unwrap_or_default();
+                pb::SaleOffer { currency, decimals, ..pb::SaleOffer::default() }
             };
             let entry = port.router().event(id);
             let entry = entry.ok_or_else(|| status::failed(pb::FailureReason::UnknownEvent, 0))?;
@@ -152,11 +124,7 @@ async fn read(
         add_node_settings(&mut offer, &event, partners);
         offer.checks_buyers = true;
     }
-    let mut response = pb::GetOfferResponse {
-        etag: String::new(),
-        event: Some(event),
-        offer: Some(offer),
-    };
+    let mut response = pb::GetOfferResponse { etag: String::new(), event: Some(event), offer: Some(offer) };
     response.etag = format!("{:032x}", xxh3_128(&response.encode_to_vec()));
     if response.etag == cached_etag {
         (response.event, response.offer) = (None, None);
@@ -167,12 +135,8 @@ async fn read(
 /// Returns the sale's limits and terms.
 fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
     let (limits, privacy) = (sale.channel_limits(channel), sale.vault().terms());
-    let data_use = |term: &Term| {
-        Some(pb::DataUse {
-            statement: term.statement.clone(),
-            keep_days: term.keep_days.into(),
-        })
-    };
+    let data_use =
+        |term: &Term| Some(pb::DataUse { statement: term.statement.clone(), keep_days: term.keep_days.into() });
     pb::SaleOffer {
         buyer_limit: limits.buyer_limit,
         has_discounts_per_buyer: sale.has_discounts_per_buyer(),
@@ -195,12 +159,10 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
             let terms = format!("{} {}", terms.account.iban, terms.keep_ms());
             xxh3_128(terms.as_bytes()) as u64
         }),
-        providers: Vec::from_iter(sale.bank_transfer_offer(now_ms).map(|terms| {
-            pb::ProviderOffer {
-                name: onsale_domain::Payment::BANK_TRANSFER.to_owned(),
-                kind: "bank_transfer".to_owned(),
-                pay_within_ms: terms.within_ms,
-            }
+        providers: Vec::from_iter(sale.bank_transfer_offer(now_ms).map(|terms| pb::ProviderOffer {
+            name: onsale_domain::Payment::BANK_TRANSFER.to_owned(),
+            kind: "bank_transfer".to_owned(),
+            pay_within_ms: terms.within_ms,
         })),
         real_names: privacy.real_names,
         member_classes: Vec::from_iter(sale.member_classes()),
@@ -234,10 +196,7 @@ fn type_offer(kind: &TicketType) -> pb::TypeOffer {
     names.sort();
     pb::TypeOffer {
         ticket_type: kind.id.clone(),
-        names: names
-            .into_iter()
-            .map(|(language, name)| pb::LocalName { language, name })
-            .collect(),
+        names: names.into_iter().map(|(language, name)| pb::LocalName { language, name }).collect(),
         most: kind.most.into(),
         is_for_members: !kind.audience.members.is_empty(),
         until_ms: kind.until_ms,
@@ -257,16 +216,10 @@ fn keep_sections(offer: &mut pb::SaleOffer, listed: &[u16]) {
 }
 
 fn names_of(map: &pb::SeatMap, listed: &[u16]) -> PlanNames {
-    let sections = listed
-        .iter()
-        .filter_map(|it| map.sections.get(usize::from(*it)));
+    let sections = listed.iter().filter_map(|it| map.sections.get(usize::from(*it)));
     PlanNames {
         categories: map.categories.clone(),
-        sections: sections
-            .map(|it| SectionName {
-                name: it.name.clone(),
-            })
-            .collect(),
+        sections: sections.map(|it| SectionName { name: it.name.clone() }).collect(),
     }
 }
 
@@ -302,35 +255,25 @@ fn add_payment_providers(offer: &mut pb::SaleOffer, event: &pb::Event, partners:
     // A provider without a live account is a sandbox. A test event without a sandbox gets the built-in one.
     let sandbox = (event.test_mode && providers.iter().all(|it| it.live_account().is_some()))
         .then_some((built_in::NAME, "sandbox"));
-    let configured = providers
-        .iter()
-        .filter(|it| !it.is_manually_disabled())
-        .filter_map(|provider| {
-            let name = provider.name.as_str();
-            match provider.live_account() {
-                Some(account) => Some((name, account.kind_for(&offer.currency)?)),
-                None => Some((name, "sandbox")),
-            }
-        });
-    let offered = sandbox
-        .into_iter()
-        .chain(configured)
-        .map(|(name, kind)| pb::ProviderOffer {
-            name: name.to_owned(),
-            kind: kind.to_owned(),
-            pay_within_ms: 0,
-        });
+    let configured = providers.iter().filter(|it| !it.is_manually_disabled()).filter_map(|provider| {
+        let name = provider.name.as_str();
+        match provider.live_account() {
+            Some(account) => Some((name, account.kind_for(&offer.currency)?)),
+            None => Some((name, "sandbox")),
+        }
+    });
+    let offered = sandbox.into_iter().chain(configured).map(|(name, kind)| pb::ProviderOffer {
+        name: name.to_owned(),
+        kind: kind.to_owned(),
+        pay_within_ms: 0,
+    });
     let bank_transfer = std::mem::take(&mut offer.providers);
     offer.providers = offered.chain(bank_transfer).collect();
 }
 
 /// After a jump in the host's clock, log time (`confirmed_ms`) lags until the jump is confirmed. Meanwhile, this hides
 /// bank transfer (the only method with a `pay_within_ms`) if its deadline is unreliable and there is an alternative.
-fn hide_unreliable_bank_transfer(
-    offer: &mut pb::SaleOffer,
-    event: &pb::Event,
-    partners: &Partners,
-) {
+fn hide_unreliable_bank_transfer(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
     let clock = &partners.clock;
     if offer.providers.len() > 1 && !clock.is_confirmed() {
         // The deadline of a bank transfer is in log time, so the buyer could be shown a date that is too close or past.

@@ -51,9 +51,7 @@ pub(crate) async fn get(
         Location::Remote(channel) => {
             let mut leader = AfterSaleServiceClient::new(channel);
             let request = peer_request(message, reader, Some(deadline));
-            reads::await_peer(deadline, leader.get_order_details(request))
-                .await?
-                .into_inner()
+            reads::await_peer(deadline, leader.get_order_details(request)).await?.into_inner()
         }
         Location::Local(replica) => {
             let is_own_shop = is_own_shop(port.router().cluster(), reader.partner);
@@ -61,8 +59,7 @@ pub(crate) async fn get(
             let read = replica.read_now(move |sale, now_ms| {
                 check_readable(sale, id, reader.partner, is_own_shop)?;
                 let actions_at_ms = message.with_actions.then_some(now_ms);
-                let mut read =
-                    EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)?;
+                let mut read = EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)?;
                 read.details.invoices = invoices::issued(sale, event_id, id, history);
                 if is_own_shop {
                     read.follow_correction(sale, id);
@@ -71,9 +68,7 @@ pub(crate) async fn get(
             });
             let encrypted = reads::await_local(deadline, linearizable(&replica, read)).await?;
             let decryptor = Decryptor::unmasked(port.router().master_file(), event_id);
-            encrypted
-                .and_then(|it| it.decrypt(&decryptor))
-                .map_err(|reason| status::rejected(reason, 0))?
+            encrypted.and_then(|it| it.decrypt(&decryptor)).map_err(|reason| status::rejected(reason, 0))?
         }
     };
     details.has_date_exchanges = true;
@@ -91,12 +86,7 @@ pub(crate) async fn get(
 }
 
 /// Rejects another partner's order. Onsale's own shop may also read those that the organiser itself has sold.
-pub(crate) fn check_readable(
-    sale: &Sale,
-    id: OrderId,
-    reader: PartnerId,
-    is_own_shop: bool,
-) -> Result<(), Rejection> {
+pub(crate) fn check_readable(sale: &Sale, id: OrderId, reader: PartnerId, is_own_shop: bool) -> Result<(), Rejection> {
     let seller = sale.order(id).ok_or(Rejection::UnknownOrder)?.partner;
     // A lease has the codes of tickets that are not sold yet.
     let is_shown = || is_own_shop && sale.is_sold_in_house(id, seller) && sale.lease(id).is_err();
@@ -122,26 +112,17 @@ impl EncryptedDetails {
         let envelope = |number: Option<u32>| sale.vault().envelope(number).cloned();
         // Returns the public ID of a vault entry, or an empty string if there is none or it was erased.
         let entry_id = |number: Option<u32>| {
-            number
-                .filter(|_| envelope(number).is_some())
-                .map(|it| format!("{event_id}.{it}"))
-                .unwrap_or_default()
+            number.filter(|_| envelope(number).is_some()).map(|it| format!("{event_id}.{it}")).unwrap_or_default()
         };
-        let recipient = |ticket: &Ticket| {
-            sale.ticket_record(ticket.number)
-                .and_then(|record| record.recipient)
-        };
+        let recipient = |ticket: &Ticket| sale.ticket_record(ticket.number).and_then(|record| record.recipient);
         let actions = tickets.iter().enumerate().map(|(index, ticket)| {
             let at_ms = actions_at_ms.filter(|_| index < ACTIONS_MAX);
             let allowed = at_ms.map(|at_ms| sale.ticket_actions(ticket, partner, at_ms));
             let allowed: TicketActions = allowed.unwrap_or_default();
             let gift = sale.gift(ticket.number).map(|gift| {
                 let named = (id, ticket.number.place, gift.id);
-                let can_end = |by_giver| {
-                    at_ms.is_some_and(|at_ms| {
-                        sale.check_end_gift(partner, named, by_giver, at_ms).is_ok()
-                    })
-                };
+                let can_end =
+                    |by_giver| at_ms.is_some_and(|at_ms| sale.check_end_gift(partner, named, by_giver, at_ms).is_ok());
                 pb::Gift {
                     id: gift.id,
                     is_pending: gift.is_pending,
@@ -164,22 +145,13 @@ impl EncryptedDetails {
                 recipient_url: String::new(),
             }
         });
-        let season = sale
-            .season(id)
-            .filter(|season| season.standing != SeasonStatus::Unsold);
+        let season = sale.season(id).filter(|season| season.standing != SeasonStatus::Unsold);
         let renewal = sale.renewal_invitation(id, actions_at_ms.unwrap_or(sale.now_ms()));
-        let renewal_code = renewal
-            .map(|it| it.period.code_after(id, sale.email_changes(id)))
-            .map(|code| code.to_be_bytes().to_vec());
+        let renewal_code =
+            renewal.map(|it| it.period.code_after(id, sale.email_changes(id))).map(|code| code.to_be_bytes().to_vec());
         let details = pb::GetOrderDetailsResponse {
-            order: Some(orders::order_message(
-                order,
-                Vec::new(),
-                orders::extras(sale, id),
-            )),
-            payment: sale
-                .payment(id)
-                .and_then(|_| onsale_actors::codec::payment::status(sale, id, partner).ok()),
+            order: Some(orders::order_message(order, Vec::new(), orders::extras(sale, id))),
+            payment: sale.payment(id).and_then(|_| onsale_actors::codec::payment::status(sale, id, partner).ok()),
             contact_entry: entry_id(after_sale.contact),
             tickets: actions.collect(),
             email_changes: after_sale.email_changes,
@@ -188,10 +160,7 @@ impl EncryptedDetails {
                 .rebooked
                 .iter()
                 .filter(|it| it.reversal.is_some())
-                .map(|it| pb::OtherDate {
-                    event_id: it.event.0,
-                    order_id: it.order.0.to_be_bytes().to_vec().into(),
-                })
+                .map(|it| pb::OtherDate { event_id: it.event.0, order_id: it.order.0.to_be_bytes().to_vec().into() })
                 .collect(),
             returned: after_sale.returned,
             refund_due_elsewhere: sale.refund_due_elsewhere(id),
@@ -206,27 +175,21 @@ impl EncryptedDetails {
             renewal_event_id: renewal.map_or(0, |it| it.event.0),
             renewal_code: renewal_code.unwrap_or_default().into(),
             season_event_id: season.map_or(0, |season| season.terms.first.0),
-            basket_event_ids: sale.basket(id).map_or_else(Vec::new, |basket| {
-                basket.parts.iter().map(|part| part.event.0).collect()
-            }),
+            basket_event_ids: sale
+                .basket(id)
+                .map_or_else(Vec::new, |basket| basket.parts.iter().map(|part| part.event.0).collect()),
             has_new_seats: sale.moved_ticket_numbers(id).is_some(),
             is_waiting_for_group: after_sale
                 .group_membership
                 .as_ref()
                 .is_some_and(|it| it.stage == GroupStage::Waiting),
-            group: after_sale
-                .group_membership
-                .map(|it| it.group)
-                .unwrap_or_default(),
+            group: after_sale.group_membership.map(|it| it.group).unwrap_or_default(),
             is_event_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
             is_rotating_only: sale.is_rotating_only(id),
             ..Default::default()
         };
         let recipients = tickets.iter().map(|ticket| envelope(recipient(ticket)));
-        let customers = after_sale
-            .invoices
-            .iter()
-            .map(|it| envelope(Some(it.customer)));
+        let customers = after_sale.invoices.iter().map(|it| envelope(Some(it.customer)));
         Ok(EncryptedDetails {
             details,
             contact: envelope(after_sale.contact),
@@ -249,9 +212,7 @@ impl EncryptedDetails {
     }
 
     fn decrypt(self, decryptor: &Decryptor) -> Result<pb::GetOrderDetailsResponse, Rejection> {
-        let decrypt = |envelope: Option<Arc<Envelope>>| {
-            envelope.map(|it| decryptor.decrypt(Some(&it))).transpose()
-        };
+        let decrypt = |envelope: Option<Arc<Envelope>>| envelope.map(|it| decryptor.decrypt(Some(&it))).transpose();
         let mut details = self.details;
         details.answers = crate::answers::answer_messages(decryptor.answers(&self.answers)?);
         details.contact = decrypt(self.contact)?.map(contact);
@@ -272,10 +233,7 @@ impl EncryptedDetails {
 
 pub(crate) fn contact(person: Person) -> pb::Contact {
     pb::Contact {
-        opt_in: person.opt_in.map(|it| pb::OptIn {
-            organiser: it.organiser,
-            wording: it.wording,
-        }),
+        opt_in: person.opt_in.map(|it| pb::OptIn { organiser: it.organiser, wording: it.wording }),
         name: person.name,
         language: person.language,
         mail: person.mail,

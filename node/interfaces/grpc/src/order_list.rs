@@ -40,13 +40,7 @@ pub(crate) async fn list(
         let awaited = awaited_orders(&search, &findings).await?;
         (findings, awaited)
     } else {
-        (
-            call.search()
-                .matching(&query)
-                .await
-                .map_err(privacy::search_error)?,
-            Vec::new(),
-        )
+        (call.search().matching(&query).await.map_err(privacy::search_error)?, Vec::new())
     };
     privacy::check_unambiguous(&findings)?;
 
@@ -61,11 +55,7 @@ pub(crate) async fn list(
         batch.retain(|order| examined.insert(order.clone()));
         let mut reads = Vec::new();
         for (event_id, order_id) in batch.clone() {
-            let message = pb::GetOrderDetailsRequest {
-                event_id,
-                order_id,
-                with_actions: false,
-            };
+            let message = pb::GetOrderDetailsRequest { event_id, order_id, with_actions: false };
             reads.push(order_details::get(port, message, reader, deadline));
         }
         let reads = join_all(reads).await;
@@ -75,10 +65,7 @@ pub(crate) async fn list(
                 Err(error) if is_rejected_with(&error, Rejection::UnknownOrder) => continue,
                 details => details?,
             };
-            let successors = details
-                .order
-                .iter()
-                .flat_map(|order| &order.successor_order_ids);
+            let successors = details.order.iter().flat_map(|order| &order.successor_order_ids);
             pending.extend(successors.map(|order_id| (event_id, order_id.clone())));
             orders.extend(listed_orders(event_id, &details, &entries));
         }
@@ -87,34 +74,20 @@ pub(crate) async fn list(
         let placed_at_ms = it.order.as_ref().map(|order| order.placed_at_ms);
         (Reverse(placed_at_ms), it.event_id)
     });
-    Ok(pb::ListOrdersResponse {
-        orders,
-        awaited,
-        is_truncated: pending.iter().any(|order| !examined.contains(order)),
-    })
+    Ok(pb::ListOrdersResponse { orders, awaited, is_truncated: pending.iter().any(|order| !examined.contains(order)) })
 }
 
 /// Returns the checkouts that wait for a bank transfer or a debit.
-async fn awaited_orders(
-    search: &Search,
-    findings: &Findings,
-) -> Result<Vec<pb::ListedOrder>, Status> {
-    let mut checkouts = Vec::from_iter(findings.entries().filter_map(
-        |entry| match entry.kept.origin {
-            Origin::Checkout {
-                order, place: None, ..
-            } => Some((entry, order)),
-            _ => None,
-        },
-    ));
+async fn awaited_orders(search: &Search, findings: &Findings) -> Result<Vec<pb::ListedOrder>, Status> {
+    let mut checkouts = Vec::from_iter(findings.entries().filter_map(|entry| match entry.kept.origin {
+        Origin::Checkout { order, place: None, .. } => Some((entry, order)),
+        _ => None,
+    }));
     checkouts.sort_by_key(|(entry, _)| Reverse(entry.kept.at_ms));
     checkouts.truncate(EXAMINED_MAX);
     let mut awaited = Vec::new();
     for (entry, order) in checkouts {
-        let part = search
-            .part(entry.event_id, order)
-            .await
-            .map_err(privacy::search_error)?;
+        let part = search.part(entry.event_id, order).await.map_err(privacy::search_error)?;
         // The address may have been corrected since the search.
         if let Some(part) = part
             && part.state.is_awaited
@@ -122,10 +95,7 @@ async fn awaited_orders(
         {
             awaited.push(pb::ListedOrder {
                 event_id: entry.event_id,
-                order: Some(pb::GetOrderResponse {
-                    order_id: output::id(order.0),
-                    ..Default::default()
-                }),
+                order: Some(pb::GetOrderResponse { order_id: output::id(order.0), ..Default::default() }),
                 order_url: entry.person.order_url.clone(),
                 email_changes: part.state.email_changes,
                 ..Default::default()
@@ -139,9 +109,7 @@ async fn awaited_orders(
 fn first_orders(mut entries: Vec<&Entry>) -> Vec<(u64, Bytes)> {
     entries.sort_by_key(|entry| entry.kept.at_ms);
     let order = |entry: &Entry| match entry.kept.origin {
-        Origin::Order { order } | Origin::Recipient { order, .. } => {
-            Some((entry.event_id, output::id(order.0)))
-        }
+        Origin::Order { order } | Origin::Recipient { order, .. } => Some((entry.event_id, output::id(order.0))),
         _ => None,
     };
     entries.into_iter().filter_map(order).collect()

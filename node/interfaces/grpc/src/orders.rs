@@ -43,21 +43,16 @@ pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<
     // An unknown position restarts the feed from the first order. This replica may merely lag, so ask the leader then.
     if let Location::Local(replica) = &location
         && !message.position.is_empty()
-        && !reads::await_local(
-            deadline,
-            replica.read(move |sale| position.is_known_to(sale)),
-        )
-        .await?
+        && !reads::await_local(deadline, replica.read(move |sale| position.is_known_to(sale))).await?
     {
         location = reads::find_replica(port, reader, sale, Consistency::Leader, deadline).await?;
     }
     let orders = match location {
         Location::Local(replica) => {
             let stale = staleness::watch(port, &replica)?;
-            let heartbeat = message.heartbeats.then(|| Heartbeat {
-                cluster: port.router().cluster().cloned(),
-                due: Instant::now(),
-            });
+            let heartbeat = message
+                .heartbeats
+                .then(|| Heartbeat { cluster: port.router().cluster().cloned(), due: Instant::now() });
             until_ended(poll_orders(replica, reader, position, heartbeat), stale)
         }
         Location::Remote(channel) => {
@@ -105,15 +100,11 @@ fn poll_orders(
         let (replica, mut position, mut heartbeat) = state;
         let mut pause = PAUSE_MIN;
         loop {
-            let is_confirmed = heartbeat
-                .as_ref()
-                .is_some_and(|it| it.is_confirmed(&replica));
+            let is_confirmed = heartbeat.as_ref().is_some_and(|it| it.is_confirmed(&replica));
             let read = replica.read(move |sale| {
                 let (ids, next) = position.advance(sale, SCAN_LIMIT);
                 let orders = ids.iter().filter_map(|id| {
-                    let order = sale
-                        .order(*id)
-                        .filter(|order| order.partner == reader.partner)?;
+                    let order = sale.order(*id).filter(|order| order.partner == reader.partner)?;
                     Some((order, extras(sale, *id)))
                 });
                 // The stream has caught up if the replica is current and a further read would not move the position.
@@ -129,9 +120,7 @@ fn poll_orders(
             if caught_up || !orders.is_empty() {
                 let orders = orders.into_iter();
                 let response = WatchOrdersResponse {
-                    orders: orders
-                        .map(|(order, extras)| order_message(order, Vec::new(), extras))
-                        .collect(),
+                    orders: orders.map(|(order, extras)| order_message(order, Vec::new(), extras)).collect(),
                     position: position.encode(replica.id()),
                     caught_up,
                 };

@@ -36,10 +36,7 @@ pub struct Page {
 
 impl Page {
     /// Validates the request's page options, and sets its `provider` to the selected provider's canonical name.
-    pub fn new(
-        request: &mut StartPaymentRequest,
-        partners: &Partners,
-    ) -> Result<Page, Vec<FieldViolation>> {
+    pub fn new(request: &mut StartPaymentRequest, partners: &Partners) -> Result<Page, Vec<FieldViolation>> {
         let mut violations = Violations::default();
         let mut options = page_options(request, &mut violations);
         let clock_gap_ms = if partners.clock.is_confirmed() {
@@ -52,12 +49,7 @@ impl Page {
         let transfer = onsale_domain::Payment::BANK_TRANSFER;
         if request.provider.eq_ignore_ascii_case(transfer) {
             request.provider = transfer.into();
-            return violations.finish(Page {
-                provider: None,
-                event_id: request.event_id,
-                options,
-                clock_gap_ms,
-            });
+            return violations.finish(Page { provider: None, event_id: request.event_id, options, clock_gap_ms });
         }
         if request.provider.eq_ignore_ascii_case(built_in::NAME) {
             let event_id = request.event_id;
@@ -67,36 +59,21 @@ impl Page {
                 violations.add("provider", reason);
             }
             request.provider = built_in::NAME.into();
-            return violations.finish(Page {
-                provider: None,
-                event_id,
-                options,
-                clock_gap_ms,
-            });
+            return violations.finish(Page { provider: None, event_id, options, clock_gap_ms });
         }
         let providers = partners.config.providers.of_event(SaleId(request.event_id));
         // An empty name selects the event's first provider.
-        let provider = providers
-            .iter()
-            .find(|it| request.provider.is_empty() || it.name.is(&request.provider));
+        let provider = providers.iter().find(|it| request.provider.is_empty() || it.name.is(&request.provider));
         if provider.is_none() {
             let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
-            let named = partners
-                .config
-                .providers
-                .named_by_event(SaleId(request.event_id));
-            let is_barred = named
-                .iter()
-                .any(|it| request.provider.is_empty() || it.name.is(&request.provider));
+            let named = partners.config.providers.named_by_event(SaleId(request.event_id));
+            let is_barred = named.iter().any(|it| request.provider.is_empty() || it.name.is(&request.provider));
             let reason = match names.as_slice() {
                 _ if is_barred => format!("{}. Enter its live credentials", providers::Providers::BARRED),
                 [] => "no payment provider is configured. Connect an account in the console, or add one under \
                      [[payment.providers]]"
                     .into(),
-                names => format!(
-                    "must be one of the configured providers: {}",
-                    names.join(", ")
-                ),
+                names => format!("must be one of the configured providers: {}", names.join(", ")),
             };
             violations.add("provider", reason);
         }
@@ -106,12 +83,7 @@ impl Page {
         if provider.live_account().is_some() {
             options.purchase = purchase(request, partners);
         }
-        Ok(Page {
-            provider: Some(Arc::clone(provider)),
-            event_id: request.event_id,
-            options,
-            clock_gap_ms,
-        })
+        Ok(Page { provider: Some(Arc::clone(provider)), event_id: request.event_id, options, clock_gap_ms })
     }
 
     /// Says on the page that the payment covers this many other events too.
@@ -138,15 +110,10 @@ impl Page {
     pub(crate) fn add_url(&self, mut payment: Payment) -> Payment {
         let order_id = payment.order_id.as_ref();
         let order = order_id.try_into().map(u128::from_be_bytes);
-        let (PaymentState::Awaiting, Ok(order), Some(provider)) =
-            (payment.state(), order, &self.provider)
-        else {
+        let (PaymentState::Awaiting, Ok(order), Some(provider)) = (payment.state(), order, &self.provider) else {
             return payment;
         };
-        let id = PaymentId {
-            event: self.event_id,
-            order,
-        };
+        let id = PaymentId { event: self.event_id, order };
         let money = Money::new(&payment.currency, payment.amount);
         let terms = providers::terms(id, money, payment.started_at_ms);
         let mut options = Cow::Borrowed(&self.options);
@@ -156,9 +123,7 @@ impl Page {
             purchase.tickets = payment.ticket_count;
             purchase.is_instant_only = !payment.allows_slow_methods;
             if !payment.statement_descriptor.is_empty() {
-                purchase
-                    .descriptor
-                    .clone_from(&payment.statement_descriptor);
+                purchase.descriptor.clone_from(&payment.statement_descriptor);
             }
         }
         if payment.pay_until_ms > 0 {
@@ -176,9 +141,8 @@ impl Page {
                 "cannot create a payment page: the provider does not support this amount or \
                  currency"
             );
-            payment.refusal = format!(
-                "{provider} does not support this amount in {currency}. It may be below the minimum"
-            );
+            payment.refusal =
+                format!("{provider} does not support this amount in {currency}. It may be below the minimum");
             String::new()
         });
         payment
@@ -203,26 +167,16 @@ fn purchase(request: &StartPaymentRequest, partners: &Partners) -> Purchase {
         let event = Performance::of(&entry);
         purchase.event = event.title(&purchase.language).to_owned();
         purchase.set_fallback_descriptor(event.title("en"));
-        purchase.date = event
-            .starts_at_ms
-            .map(|at_ms| event.zone.format_time(at_ms))
-            .unwrap_or_default();
+        purchase.date = event.starts_at_ms.map(|at_ms| event.zone.format_time(at_ms)).unwrap_or_default();
     }
     purchase
 }
 
 fn page_options(request: &StartPaymentRequest, violations: &mut Violations) -> PageOptions {
-    let StartPaymentRequest {
-        return_url,
-        options,
-        ..
-    } = request;
+    let StartPaymentRequest { return_url, options, .. } = request;
     let contact = request.contact.as_deref();
     if request.group_number > 0 && contact.is_none_or(|it| *it == Default::default()) {
-        violations.add(
-            "group_number",
-            "requires a contact. Without one, call JoinGroup after the payment",
-        );
+        violations.add("group_number", "requires a contact. Without one, call JoinGroup after the payment");
     }
     if return_url.len() > URL_BYTES_MAX {
         let reason = format!("must be at most {URL_BYTES_MAX} bytes");
@@ -235,14 +189,8 @@ fn page_options(request: &StartPaymentRequest, violations: &mut Violations) -> P
     if !return_url.is_empty() && !is_web(return_url) {
         violations.add("return_url", "must begin with https:// or http://");
     }
-    if return_url
-        .chars()
-        .any(|it| it.is_control() || it.is_whitespace())
-    {
-        violations.add(
-            "return_url",
-            "must not contain spaces or control characters",
-        );
+    if return_url.chars().any(|it| it.is_control() || it.is_whitespace()) {
+        violations.add("return_url", "must not contain spaces or control characters");
     }
     let is_long = |text: &String| text.len() > OPTION_BYTES_MAX;
     let mut texts = options.iter().flat_map(|(name, value)| [name, value]);
@@ -254,12 +202,6 @@ fn page_options(request: &StartPaymentRequest, violations: &mut Violations) -> P
         violations.add("options", reason);
     }
     // Sorted, so that a retry produces the same URL.
-    let sorted: BTreeMap<&str, &str> = (options.iter())
-        .map(|(name, value)| (name.as_str(), value.as_str()))
-        .collect();
-    PageOptions {
-        back: return_url.clone(),
-        options: providers::options(&sorted),
-        purchase: Purchase::default(),
-    }
+    let sorted: BTreeMap<&str, &str> = (options.iter()).map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    PageOptions { back: return_url.clone(), options: providers::options(&sorted), purchase: Purchase::default() }
 }

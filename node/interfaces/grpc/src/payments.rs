@@ -11,9 +11,8 @@ use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_reques
 use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use onsale_proto::channel::v1::payments_service_server::PaymentsService;
 use onsale_proto::channel::v1::{
-    AbandonPaymentRequest, AbandonPaymentResponse, FinishTestPaymentRequest,
-    FinishTestPaymentResponse, GetPaymentRequest, GetPaymentResponse, Payment, StartPaymentRequest,
-    StartPaymentResponse,
+    AbandonPaymentRequest, AbandonPaymentResponse, FinishTestPaymentRequest, FinishTestPaymentResponse,
+    GetPaymentRequest, GetPaymentResponse, Payment, StartPaymentRequest, StartPaymentResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -31,10 +30,7 @@ pub struct Payments {
 
 impl Payments {
     pub(crate) fn new(port: Port) -> Payments {
-        Payments {
-            sales: Sales::new(port.clone()),
-            port,
-        }
+        Payments { sales: Sales::new(port.clone()), port }
     }
 
     /// Reads a payment from the sale's leader.
@@ -80,20 +76,14 @@ impl PaymentsService for Payments {
         let page = match Page::new(request.get_mut(), partners) {
             Ok(page) => page.check_available().map(|()| Ok(page))?,
             // Without a provider, the sale accepts only a total of zero.
-            Err(violations)
-                if may_be_free && violations.iter().all(|it| it.field == "provider") =>
-            {
-                Err(violations)
-            }
+            Err(violations) if may_be_free && violations.iter().all(|it| it.field == "provider") => Err(violations),
             Err(violations) => return Err(status::bad_request(violations)),
         };
         contacts::store_for_payment(&self.port, &request, "", request.get_ref()).await?;
         let not_free = Rejection::PriceAboveMaximum { total: 0 };
         let result = self.sales.execute(request).await;
         let result = result.map_err(|refusal| match &page {
-            Err(violations) if is_rejected_with(&refusal, not_free) => {
-                status::bad_request(violations.clone())
-            }
+            Err(violations) if is_rejected_with(&refusal, not_free) => status::bad_request(violations.clone()),
             _ => refusal,
         })?;
         match result.detail {
@@ -125,14 +115,9 @@ impl PaymentsService for Payments {
         Ok(Response::new(FinishTestPaymentResponse { payment }))
     }
 
-    async fn get_payment(
-        &self,
-        request: Request<GetPaymentRequest>,
-    ) -> Result<Response<GetPaymentResponse>, Status> {
+    async fn get_payment(&self, request: Request<GetPaymentRequest>) -> Result<Response<GetPaymentResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let payment = self.read(request.into_inner(), reader, deadline).await?;
-        Ok(Response::new(GetPaymentResponse {
-            payment: Some(payment),
-        }))
+        Ok(Response::new(GetPaymentResponse { payment: Some(payment) }))
     }
 }

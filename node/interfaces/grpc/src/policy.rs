@@ -58,9 +58,7 @@ const fn row(method: usize) -> Policy {
         rpc::GET_PROFILE => (Right::Sell, Scope::Event, Some(Payments)),
         rpc::GET_UPLOAD => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::START_PAYMENT => (Right::Sell, Scope::Event, Some(Payments)),
-        rpc::GET_PAYMENT | rpc::ABANDON_PAYMENT | rpc::FINISH_TEST_PAYMENT => {
-            (Right::Sell, Scope::Event, CORE)
-        }
+        rpc::GET_PAYMENT | rpc::ABANDON_PAYMENT | rpc::FINISH_TEST_PAYMENT => (Right::Sell, Scope::Event, CORE),
         rpc::GET_PRICE_LIST => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::QUOTE_TICKETS => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::PLACE_HOLD => (Right::Sell, Scope::Event, Some(Holds)),
@@ -137,11 +135,7 @@ const fn row(method: usize) -> Policy {
         rpc::GET_SEASON => (Right::Sell, Scope::Event, CORE),
         _ => panic!("an rpc has no row in grpc/policy.rs"),
     };
-    Policy {
-        right,
-        scope,
-        class,
-    }
+    Policy { right, scope, class }
 }
 
 /// The policies in the order of `ALL_PARTNER_METHODS`, computed at compile time.

@@ -14,8 +14,8 @@ use onsale_engine::shared_codes;
 use onsale_proto::channel::v1::prices_service_client::PricesServiceClient;
 use onsale_proto::channel::v1::prices_service_server::PricesService;
 use onsale_proto::channel::v1::{
-    CategoryPrices, Fee, GetPriceListRequest, GetPriceListResponse, QuoteTicketsRequest,
-    QuoteTicketsResponse, SkippedRule, TicketType, TypePrice,
+    CategoryPrices, Fee, GetPriceListRequest, GetPriceListResponse, QuoteTicketsRequest, QuoteTicketsResponse,
+    SkippedRule, TicketType, TypePrice,
 };
 use tonic::{Request, Response, Status};
 
@@ -34,24 +34,18 @@ impl PricesService for Prices {
         let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica =
-            match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, Some(deadline));
-                    let mut client = PricesServiceClient::new(channel);
-                    return reads::await_peer(deadline, client.get_price_list(request)).await;
-                }
-            };
-        let read = replica.read_now(move |sale, now_ms| {
-            (
-                sale.price_list(),
-                Offer::of(sale, None, reader.channel, now_ms),
-            )
-        });
+        let replica = match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = PricesServiceClient::new(channel);
+                return reads::await_peer(deadline, client.get_price_list(request)).await;
+            }
+        };
+        let read =
+            replica.read_now(move |sale, now_ms| (sale.price_list(), Offer::of(sale, None, reader.channel, now_ms)));
         let (price_list, offer) = reads::await_local(deadline, read).await?;
-        let (version, price_list) =
-            price_list.ok_or_else(|| status::rejected(Rejection::NoPrices, 0))?;
+        let (version, price_list) = price_list.ok_or_else(|| status::rejected(Rejection::NoPrices, 0))?;
         let mut list = list_message(version, &price_list, reader.channel);
         // Add the all-in price, which includes fees, to each base price that is on offer.
         for (listed, offered) in list.categories.iter_mut().zip(offer.categories()) {
@@ -70,21 +64,16 @@ impl PricesService for Prices {
     ) -> Result<Response<QuoteTicketsResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.0, CallCategory::Selling, &request)?;
         let message = request.into_inner();
-        let QuoteInput {
-            spots,
-            options,
-            buyer,
-        } = parse_quote(&message).map_err(status::bad_request)?;
+        let QuoteInput { spots, options, buyer } = parse_quote(&message).map_err(status::bad_request)?;
         let sale = SaleId(message.event_id);
-        let replica =
-            match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, Some(deadline));
-                    let mut client = PricesServiceClient::new(channel);
-                    return reads::await_peer(deadline, client.quote_tickets(request)).await;
-                }
-            };
+        let replica = match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = PricesServiceClient::new(channel);
+                return reads::await_peer(deadline, client.quote_tickets(request)).await;
+            }
+        };
         let channel = reader.channel;
         let quote_within = |allowances: Vec<Allowance>| {
             let spots = spots.clone();
@@ -95,14 +84,8 @@ impl PricesService for Prices {
                         skipped.push((rule, reason));
                     }
                 };
-                let query = QuoteQuery {
-                    now_ms,
-                    partner: reader.partner,
-                    channel,
-                    buyer,
-                    options: &options,
-                    spots: &spots,
-                };
+                let query =
+                    QuoteQuery { now_ms, partner: reader.partner, channel, buyer, options: &options, spots: &spots };
                 let quote = sale.quote(&query, &allowances, on_step);
                 quote.map(|priced| (sale.allowance_queries(&priced.price), priced, skipped))
             })
@@ -112,8 +95,7 @@ impl PricesService for Prices {
         if let Ok((queries, ..)) = &mut quote
             && !queries.is_empty()
         {
-            let left =
-                shared_codes::allowances(self.0.router().as_ref(), std::mem::take(queries)).await;
+            let left = shared_codes::allowances(self.0.router().as_ref(), std::mem::take(queries)).await;
             quote = reads::await_local(deadline, quote_within(left)).await?;
         }
         let (_, priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
@@ -143,9 +125,7 @@ struct QuoteInput {
     buyer: BuyerId,
 }
 
-fn parse_quote(
-    message: &QuoteTicketsRequest,
-) -> Result<QuoteInput, Vec<tonic_types::FieldViolation>> {
+fn parse_quote(message: &QuoteTicketsRequest) -> Result<QuoteInput, Vec<tonic_types::FieldViolation>> {
     let mut violations = Violations::default();
     let (mut spots, mut options) = (Vec::new(), PurchaseOptions::default());
     for (index, line) in message.lines.iter().take(TICKETS_MAX + 1).enumerate() {
@@ -171,19 +151,10 @@ fn parse_quote(
     if !(1..=TICKETS_MAX).contains(&spots.len()) {
         violations.add("lines", format!("must contain 1 to {TICKETS_MAX} tickets"));
     }
-    read_buyer(
-        &message.codes,
-        &message.member,
-        &mut options,
-        &mut violations,
-    );
+    read_buyer(&message.codes, &message.member, &mut options, &mut violations);
     options.trip = read_trip(message.trip.as_ref(), &mut violations);
     let buyer = BuyerId(violations.buyer("buyer", &message.buyer));
-    violations.finish(QuoteInput {
-        spots,
-        options,
-        buyer,
-    })
+    violations.finish(QuoteInput { spots, options, buyer })
 }
 
 fn list_message(version: u32, price_list: &PriceList, channel: ChannelId) -> GetPriceListResponse {
@@ -199,24 +170,16 @@ fn list_message(version: u32, price_list: &PriceList, channel: ChannelId) -> Get
     let prices = list.prices.iter().map(|row| {
         let prices = list.types.iter().zip(row);
         let prices = prices.filter_map(|(kind, price)| {
-            Some(TypePrice {
-                ticket_type: kind.id.clone(),
-                price: (*price)?,
-                all_in: None,
-            })
+            Some(TypePrice { ticket_type: kind.id.clone(), price: (*price)?, all_in: None })
         });
-        CategoryPrices {
-            prices: prices.collect(),
-        }
+        CategoryPrices { prices: prices.collect() }
     });
     let fees = list.fees_in(channel).map(|fee| Fee {
         name: fee.name.clone(),
         amount: fee.amount,
         per_order: fee.per == FeePer::Order,
         share_ppm: fee.share_ppm,
-        ticket_types: (fee.types.iter())
-            .map(|kind| list.types[usize::from(*kind)].id.clone())
-            .collect(),
+        ticket_types: (fee.types.iter()).map(|kind| list.types[usize::from(*kind)].id.clone()).collect(),
         on_free_tickets: list.charges_free_tickets(fee),
     });
     GetPriceListResponse {

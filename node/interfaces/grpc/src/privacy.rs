@@ -27,9 +27,7 @@ use crate::{Partners, Port, deadline, status, unary};
 pub(crate) fn search_error(failure: SearchFailure) -> Status {
     match failure {
         SearchFailure::Rejected(reason) => status::rejected(reason, 0),
-        SearchFailure::Unread(_) | SearchFailure::NotReady => {
-            status::failed(FailureReason::NoLeader, 0)
-        }
+        SearchFailure::Unread(_) | SearchFailure::NotReady => status::failed(FailureReason::NoLeader, 0),
     }
 }
 
@@ -64,18 +62,14 @@ pub(crate) async fn seal_person(
     envelope.map_err(|reason| status::rejected(reason, 0))
 }
 
-pub(crate) fn parse_query(
-    person: Option<&pb::Person>,
-    partner: PartnerId,
-) -> Result<Criterion, Status> {
+pub(crate) fn parse_query(person: Option<&pb::Person>, partner: PartnerId) -> Result<Criterion, Status> {
     let (field, text) = match person.and_then(|person| person.known_by.as_ref()) {
         Some(KnownBy::Subject(text)) => (Field::Subject(partner), text),
         Some(KnownBy::Mail(text)) => (Field::Mail, text),
         Some(KnownBy::Phone(text)) => (Field::PhoneTail, text),
         Some(KnownBy::Document(text)) => (Field::Document, text),
         Some(KnownBy::Entry(id)) => {
-            return Criterion::entry(id)
-                .ok_or_else(|| bad_field("person.entry", "must be an entry ID, such as 12.3"));
+            return Criterion::entry(id).ok_or_else(|| bad_field("person.entry", "must be an entry ID, such as 12.3"));
         }
         None => return Err(bad_field("person", "is missing")),
     };
@@ -84,9 +78,7 @@ pub(crate) fn parse_query(
     if text.is_empty() {
         violations.add("person", "must not be empty");
     }
-    violations
-        .finish(Criterion::Text(field, text))
-        .map_err(status::bad_request)
+    violations.finish(Criterion::Text(field, text)).map_err(status::bad_request)
 }
 
 pub(crate) fn check_unambiguous(findings: &Findings) -> Result<(), Status> {
@@ -100,10 +92,7 @@ pub(crate) fn check_unambiguous(findings: &Findings) -> Result<(), Status> {
 }
 
 /// Returns the address whose owner the call is about, if the partner has verified it.
-pub(crate) fn verified_address<'a>(
-    person: Option<&pb::Person>,
-    query: &'a Criterion,
-) -> Option<&'a str> {
+pub(crate) fn verified_address<'a>(person: Option<&pb::Person>, query: &'a Criterion) -> Option<&'a str> {
     let is_verified = person.is_some_and(|it| it.is_verified);
     match query {
         Criterion::Text(Field::Mail, mail) if is_verified => Some(mail),
@@ -119,30 +108,14 @@ pub(crate) struct SubjectCall<'a> {
 }
 
 impl<'a> SubjectCall<'a> {
-    pub fn new<M>(
-        partners: &'a Partners,
-        caller: Caller,
-        request: &Request<M>,
-    ) -> Result<SubjectCall<'a>, Status> {
+    pub fn new<M>(partners: &'a Partners, caller: Caller, request: &Request<M>) -> Result<SubjectCall<'a>, Status> {
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
-        Ok(SubjectCall {
-            partners,
-            caller,
-            deadline,
-        })
+        Ok(SubjectCall { partners, caller, deadline })
     }
 
     pub fn search(&self) -> Search {
-        let (router, scope) = (
-            Arc::clone(&self.partners.router),
-            self.caller.organiser_scope(),
-        );
-        Search::new(
-            router,
-            |organiser| scope.can_access(organiser),
-            Some(self.caller.partner),
-            self.deadline,
-        )
+        let (router, scope) = (Arc::clone(&self.partners.router), self.caller.organiser_scope());
+        Search::new(router, |organiser| scope.can_access(organiser), Some(self.caller.partner), self.deadline)
     }
 
     async fn find<M>(
@@ -157,22 +130,13 @@ impl<'a> SubjectCall<'a> {
         let search = call.search().without_staff_entries();
         let verified = verified_address(person, &query);
         let findings = match verified {
-            Some(mail) => {
-                search
-                    .across_channels()
-                    .without_disowned()
-                    .find_owned(mail, false)
-                    .await
-            }
+            Some(mail) => search.across_channels().without_disowned().find_owned(mail, false).await,
             None => search.find(&query).await,
         };
         let mut findings = findings.map_err(search_error)?;
         check_unambiguous(&findings)?;
         let reach = verified.map_or(Reach::Never, |_| Reach::UnlessDuplicate);
-        call.search()
-            .add_marketing(&query, reach, &mut findings)
-            .await
-            .map_err(search_error)?;
+        call.search().add_marketing(&query, reach, &mut findings).await.map_err(search_error)?;
         Ok((call, findings))
     }
 
@@ -187,18 +151,13 @@ impl<'a> SubjectCall<'a> {
                 command: service.into(),
             };
             let mut record = Vec::new();
-            record::encode(&request, &mut record)
-                .map_err(|error| status::internal(&error.to_string()))?;
+            record::encode(&request, &mut record).map_err(|error| status::internal(&error.to_string()))?;
             let gateway = &self.partners.gateway;
-            let answer =
-                unary::submit(gateway, SaleId(event_id), record, self.deadline, None).await;
+            let answer = unary::submit(gateway, SaleId(event_id), record, self.deadline, None).await;
             let (log_index, _) = status::into_result(answer, self.partners.clock.now_ms())?;
             Ok((event_id, log_index))
         });
-        results
-            .buffer_unordered(CONCURRENT_EVENTS)
-            .try_collect()
-            .await
+        results.buffer_unordered(CONCURRENT_EVENTS).try_collect().await
     }
 }
 
@@ -206,18 +165,13 @@ pub(crate) async fn export(
     port: &Port,
     request: Request<pb::ExportSubjectRequest>,
 ) -> Result<pb::ExportSubjectResponse, Status> {
-    let (call, findings) =
-        SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
+    let (call, findings) = SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
     // The access is recorded in the audit log before any data is returned.
     call.send(findings.audit_commands()).await?;
-    findings
-        .audit_marketing(&*call.partners.router)
-        .await
-        .map_err(search_error)?;
+    findings.audit_marketing(&*call.partners.router).await.map_err(search_error)?;
     // Staff's notes may name other people, so only staff export them.
-    let is_note = |it: &VaultEntry| {
-        it.by_staff && matches!(it.origin, Origin::Note { .. }) && !it.envelope.has_answers()
-    };
+    let is_note =
+        |it: &VaultEntry| it.by_staff && matches!(it.origin, Origin::Note { .. }) && !it.envelope.has_answers();
     let entries = findings.entries().filter(|entry| !is_note(&entry.kept));
     let entries = entries.map(|entry| {
         let (order, place) = entry.order_and_position();
@@ -228,9 +182,7 @@ pub(crate) async fn export(
             statement: entry.statement.clone(),
             given_at_ms: entry.kept.at_ms,
             kept_until_ms: entry.until_ms,
-            order_id: order
-                .map_or_else(Vec::new, |order| order.0.to_be_bytes().to_vec())
-                .into(),
+            order_id: order.map_or_else(Vec::new, |order| order.0.to_be_bytes().to_vec()).into(),
             place: place.unwrap_or(0),
             texts: entry.person.non_empty_fields(),
         }
@@ -254,15 +206,11 @@ pub(crate) async fn erase(
     port: &Port,
     request: Request<pb::EraseSubjectRequest>,
 ) -> Result<pb::EraseSubjectResponse, Status> {
-    let (call, findings) =
-        SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
+    let (call, findings) = SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
     let router = &*call.partners.router;
     let kept_until = findings.keep_invoices(router).await.map_err(search_error)?;
     // Some events may already have erased their part, so every failure from here on is an unknown outcome.
-    let consents = findings
-        .erase_consents(router)
-        .await
-        .map_err(|_| status::unknown_outcome())?;
+    let consents = findings.erase_consents(router).await.map_err(|_| status::unknown_outcome())?;
     let mut commits = Vec::new();
     for round in findings.erasures(router) {
         let result = call.send(round).await;
@@ -281,23 +229,16 @@ pub(crate) async fn erase(
 }
 
 /// Reports which nodes have removed ("scrubbed") the erased data from their disks, and which have yet to.
-pub(crate) fn erasure(
-    port: &Port,
-    request: &Request<pb::GetErasureRequest>,
-) -> Result<pb::GetErasureResponse, Status> {
+pub(crate) fn erasure(port: &Port, request: &Request<pb::GetErasureRequest>) -> Result<pb::GetErasureResponse, Status> {
     let partners = port.partners()?;
     partners.admit_report(request)?;
     let indexes = receipt::read(&request.get_ref().receipt);
-    let indexes = indexes
-        .ok_or_else(|| bad_field("receipt", "must be a receipt returned by EraseSubject"))?;
+    let indexes = indexes.ok_or_else(|| bad_field("receipt", "must be a receipt returned by EraseSubject"))?;
     let cluster = partners.router.cluster().filter(|cluster| cluster.ready());
     let cluster = cluster.ok_or_else(|| search_error(SearchFailure::NotReady))?;
     if cluster.predates_restore(&indexes) {
         return Err(bad_field("receipt", receipt::PREDATES_RESTORE));
     }
     let report = cluster.scrub_report(&indexes);
-    Ok(pb::GetErasureResponse {
-        scrubbed_nodes: report.scrubbed,
-        pending_nodes: report.pending,
-    })
+    Ok(pb::GetErasureResponse { scrubbed_nodes: report.scrubbed, pending_nodes: report.pending })
 }

@@ -34,18 +34,11 @@ struct Probe<'a> {
     deadline: Instant,
 }
 
-pub async fn run(
-    port: &Port,
-    request: &Request<ProbeSalesRequest>,
-    key: u128,
-) -> Result<(), Status> {
+pub async fn run(port: &Port, request: &Request<ProbeSalesRequest>, key: u128) -> Result<(), Status> {
     let reader = match port {
         Port::Partners(partners) => {
             let caller = partners.caller(request)?;
-            partners
-                .probe_limit
-                .check(caller.partner, 1)
-                .map_err(status::over_limit)?;
+            partners.probe_limit.check(caller.partner, 1).map_err(status::over_limit)?;
             ReaderIdentity::of(&caller)
         }
         Port::Peers(_) => port.admit_reader(CallCategory::Selling, request)?,
@@ -67,9 +60,7 @@ pub async fn run(
 
 pub(crate) fn named_groups<T>(request: &Request<T>) -> Vec<GroupId> {
     let groups = request.metadata().get_all(GROUP).iter();
-    groups
-        .filter_map(|group| group.to_str().ok()?.parse().ok())
-        .collect()
+    groups.filter_map(|group| group.to_str().ok()?.parse().ok()).collect()
 }
 
 impl Probe<'_> {
@@ -96,8 +87,7 @@ impl Probe<'_> {
         for group in groups {
             request.metadata_mut().append(GROUP, group.into());
         }
-        let mut client =
-            SalesServiceClient::new(boxed(self.cluster.peer(node).ok_or_else(no_leader)?));
+        let mut client = SalesServiceClient::new(boxed(self.cluster.peer(node).ok_or_else(no_leader)?));
         client.probe_sales(request).await.map(drop)
     }
 

@@ -13,10 +13,7 @@ use tonic::{Request, Status};
 
 use crate::{CallCategory, Port, reads, status};
 
-pub fn get(
-    port: &Port,
-    request: &Request<GetProfileRequest>,
-) -> Result<GetProfileResponse, Status> {
+pub fn get(port: &Port, request: &Request<GetProfileRequest>) -> Result<GetProfileResponse, Status> {
     let GetProfileRequest { event_id, language } = request.get_ref();
     let (map, organiser) = organiser(port, request, *event_id)?;
     let profile = Profile::listed(&map, &organiser);
@@ -38,19 +35,12 @@ pub fn get(
     })
 }
 
-pub async fn upload(
-    port: &Port,
-    request: &Request<GetUploadRequest>,
-) -> Result<GetUploadResponse, Status> {
-    let GetUploadRequest {
-        event_id,
-        upload_id,
-    } = request.get_ref();
+pub async fn upload(port: &Port, request: &Request<GetUploadRequest>) -> Result<GetUploadResponse, Status> {
+    let GetUploadRequest { event_id, upload_id } = request.get_ref();
     let (map, organiser) = organiser(port, request, *event_id)?;
     // An event keeps its pictures when it changes organiser.
     let listing = map.listings.get(event_id);
-    let is_shown =
-        |id: &str| listing.is_some_and(|it| it.0.media.iter().any(|medium| medium.upload_id == id));
+    let is_shown = |id: &str| listing.is_some_and(|it| it.0.media.iter().any(|medium| medium.upload_id == id));
     let upload = map
         .upload_entry(&upload_id.to_ascii_lowercase())
         .filter(|upload| upload.organiser == organiser || is_shown(&upload.id));
@@ -68,26 +58,18 @@ pub async fn upload(
 
 /// Admits a call, and returns the map and the organiser of an event that the caller may see. An `event_id` of 0 selects
 /// the organiser that the caller is restricted to, or else the default one.
-fn organiser<T>(
-    port: &Port,
-    request: &Request<T>,
-    event_id: u64,
-) -> Result<(Arc<Map>, String), Status> {
+fn organiser<T>(port: &Port, request: &Request<T>, event_id: u64) -> Result<(Arc<Map>, String), Status> {
     let (reader, _) = reads::admit(port, CallCategory::Reporting, request)?;
     let router = port.router();
     let cluster = router.cluster();
-    let map = cluster
-        .map(onsale_cluster::Cluster::map)
-        .unwrap_or_default();
+    let map = cluster.map(onsale_cluster::Cluster::map).unwrap_or_default();
     if event_id == 0 {
         let caller = request.extensions().get::<Caller>();
         let bound = caller.and_then(|caller| caller.organiser.as_deref());
         let organiser = bound.unwrap_or_else(|| default_organiser(&map)).to_owned();
         return Ok((map, organiser));
     }
-    let event = router
-        .event(SaleId(event_id))
-        .filter(|event| reader.bound.can_access(&event.organiser));
+    let event = router.event(SaleId(event_id)).filter(|event| reader.bound.can_access(&event.organiser));
     let event = event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
     Ok((map, event.organiser))
 }

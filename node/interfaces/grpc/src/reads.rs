@@ -46,9 +46,7 @@ pub(crate) async fn find_replica(
     // `bound` is the organiser to which the caller is restricted. The default is unrestricted. A replica may know of a
     // sale before this node's map does, and is cheaper to look up.
     let is_visible = reader.bound == OrganiserScope::default() && router.replica(sale).is_some()
-        || router
-            .event(sale)
-            .is_some_and(|event| reader.bound.can_access(&event.organiser));
+        || router.event(sale).is_some_and(|event| reader.bound.can_access(&event.organiser));
     if !is_visible {
         return Err(status::failed(FailureReason::UnknownEvent, 0));
     }
@@ -77,11 +75,7 @@ pub(crate) async fn find_replica(
 }
 
 /// Admits a read, and returns its caller and deadline.
-pub fn admit<T>(
-    port: &Port,
-    lane: CallCategory,
-    request: &Request<T>,
-) -> Result<(ReaderIdentity, Instant), Status> {
+pub fn admit<T>(port: &Port, lane: CallCategory, request: &Request<T>) -> Result<(ReaderIdentity, Instant), Status> {
     let reader = port.admit_reader(lane, request)?;
     let deadline = deadline::for_call(request.metadata(), port.timeout())?;
     Ok((reader, deadline))
@@ -90,9 +84,7 @@ pub fn admit<T>(
 pub fn read_error(failure: ReadFailure) -> Status {
     match failure {
         ReadFailure::Frozen => status::failed(FailureReason::SaleFrozen, 0),
-        ReadFailure::Stopped | ReadFailure::Unproved(_) => {
-            status::failed(FailureReason::NoLeader, 0)
-        }
+        ReadFailure::Stopped | ReadFailure::Unproved(_) => status::failed(FailureReason::NoLeader, 0),
     }
 }
 
@@ -113,11 +105,7 @@ pub(crate) async fn await_peer<T>(
 
 /// Converts a peer's error. One without details did not come from a service, which means that the connection failed.
 pub(crate) fn peer_error(error: Status) -> Status {
-    if error.details().is_empty() {
-        status::failed(FailureReason::NoLeader, 0)
-    } else {
-        error
-    }
+    if error.details().is_empty() { status::failed(FailureReason::NoLeader, 0) } else { error }
 }
 
 /// Awaits a read of the local replica until the deadline.

@@ -32,30 +32,19 @@ pub(crate) struct Scope {
 
 impl Scope {
     /// Gives the cluster its salt, if this is the first reference.
-    pub async fn read(
-        partners: &Partners,
-        partner: PartnerId,
-        deadline: Instant,
-    ) -> Result<Scope, Status> {
+    pub async fn read(partners: &Partners, partner: PartnerId, deadline: Instant) -> Result<Scope, Status> {
         let no_leader = || status::failed(pb::FailureReason::NoLeader, 0);
         // This router works without a cluster.
         let Some(cluster) = partners.router.cluster() else {
-            return Ok(Scope {
-                partner,
-                salt: Bytes::new(),
-            });
+            return Ok(Scope { partner, salt: Bytes::new() });
         };
         let mut salt = cluster.map().reference_salt.clone();
         if salt.is_empty() {
-            let random: [u8; 16] = onsale_auth::secret::random()
-                .map_err(|error| status::internal(&error.to_string()))?;
-            let change =
-                Box::pin(cluster.change_map(Change::SetReferenceSalt(random.to_vec().into())));
+            let random: [u8; 16] =
+                onsale_auth::secret::random().map_err(|error| status::internal(&error.to_string()))?;
+            let change = Box::pin(cluster.change_map(Change::SetReferenceSalt(random.to_vec().into())));
             let map = timeout_at(deadline, change).await.ok().and_then(Result::ok);
-            salt = map
-                .map(|it| it.reference_salt.clone())
-                .filter(|it| !it.is_empty())
-                .ok_or_else(no_leader)?;
+            salt = map.map(|it| it.reference_salt.clone()).filter(|it| !it.is_empty()).ok_or_else(no_leader)?;
         }
         Ok(Scope { partner, salt })
     }
@@ -95,15 +84,8 @@ referenced! { request, part:
 }
 
 /// Prepares a unary call. It does nothing to one without a reference.
-pub(crate) async fn accept<M: Referenced>(
-    port: &Port,
-    request: &mut Request<M>,
-) -> Result<(), Status> {
-    if request
-        .get_mut()
-        .fields()
-        .is_some_and(|(.., text)| !text.is_empty())
-    {
+pub(crate) async fn accept<M: Referenced>(port: &Port, request: &mut Request<M>) -> Result<(), Status> {
+    if request.get_mut().fields().is_some_and(|(.., text)| !text.is_empty()) {
         let partners = port.partners()?;
         let partner = partners.caller(request)?.partner;
         let deadline = deadline::for_call(request.metadata(), port.timeout())?;
@@ -118,32 +100,19 @@ pub(crate) async fn accept<M: Referenced>(
 
 /// Takes the reference out of a message, and sets the key that stands for it.
 #[inline]
-pub(crate) fn take<M: Referenced>(
-    scope: &Scope,
-    message: &mut M,
-) -> Result<Option<Reference>, Refused> {
-    let Some((event_id, hold_id, key, text)) =
-        message.fields().filter(|(.., text)| !text.is_empty())
-    else {
+pub(crate) fn take<M: Referenced>(scope: &Scope, message: &mut M) -> Result<Option<Reference>, Refused> {
+    let Some((event_id, hold_id, key, text)) = message.fields().filter(|(.., text)| !text.is_empty()) else {
         return Ok(None);
     };
     if !key.is_empty() {
-        return Err(invalid(
-            "cannot be combined with idempotency_key: leave one of the two empty",
-        ));
+        return Err(invalid("cannot be combined with idempotency_key: leave one of the two empty"));
     }
     let reference = Reference(validate(text)?.into());
     text.clear();
-    *key = key::derive(
-        &scope.salt,
-        scope.partner,
-        event_id,
-        M::METHOD,
-        &reference.0,
-    );
+    *key = key::derive(&scope.salt, scope.partner, event_id, M::METHOD, &reference.0);
     if let Some(hold_id) = hold_id.filter(|it| it.is_empty()) {
-        let random: [u8; attempt::LEN] = onsale_auth::secret::random()
-            .map_err(|error| invalid(&format!("cannot be given a hold ID: {error}")))?;
+        let random: [u8; attempt::LEN] =
+            onsale_auth::secret::random().map_err(|error| invalid(&format!("cannot be given a hold ID: {error}")))?;
         *hold_id = [&key[..16 - attempt::LEN], &random[..]].concat().into();
     }
     Ok(Some(reference))
@@ -153,20 +122,14 @@ pub(crate) fn take<M: Referenced>(
 pub(crate) fn placed_id(proposed: Bytes, done: &mut Done) -> Bytes {
     let id = HoldId(<[u8; 16]>::try_from(&proposed[..]).map_or(0, u128::from_be_bytes));
     let placed = attempt::resolve(id, done);
-    if placed == id {
-        proposed
-    } else {
-        crate::output::id(placed.0)
-    }
+    if placed == id { proposed } else { crate::output::id(placed.0) }
 }
 
 /// Returns a reference without the whitespace around it.
 pub(crate) fn validate(text: &str) -> Result<&str, Refused> {
     let text = text.trim();
     if text.is_empty() || text.len() > BYTES_MAX || text.contains(char::is_control) {
-        return Err(invalid(
-            "must be 1 to 255 bytes, without control characters",
-        ));
+        return Err(invalid("must be 1 to 255 bytes, without control characters"));
     }
     Ok(text)
 }

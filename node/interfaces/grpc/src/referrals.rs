@@ -36,15 +36,10 @@ pub(crate) async fn attach(
     let read = if let Some(hold) = hold {
         exchanges::read(router, event, GetReferralCodes { hold, partner }).await
     } else {
-        exchanges::read(router, event, GetPolicy)
-            .await
-            .map(|answer| {
-                let (_, policy) = answer?;
-                Ok((
-                    Vec::from_iter(policy.referrals.iter().map(|it| it.code.clone())),
-                    None,
-                ))
-            })
+        exchanges::read(router, event, GetPolicy).await.map(|answer| {
+            let (_, policy) = answer?;
+            Ok((Vec::from_iter(policy.referrals.iter().map(|it| it.code.clone())), None))
+        })
     };
     let (known, current) = read
         .map_err(|reason| status::failed(reason, 0))?
@@ -55,10 +50,7 @@ pub(crate) async fn attach(
     if let Some(hold) = hold
         && let Some(code) = found.cloned().filter(|it| Some(it) != current.as_ref())
     {
-        call.send(vec![(event.0, Service::AttachReferral { hold, code })])
-            .await?;
+        call.send(vec![(event.0, Service::AttachReferral { hold, code })]).await?;
     }
-    Ok(pb::AttachReferralResponse {
-        code: found.cloned().unwrap_or_default(),
-    })
+    Ok(pb::AttachReferralResponse { code: found.cloned().unwrap_or_default() })
 }

@@ -19,11 +19,10 @@ use onsale_engine::seat_names::SeatNames;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::sales_service_server::SalesService;
 use onsale_proto::channel::v1::{
-    CancelOrderRequest, CancelOrderResponse, ChangeHoldRequest, ChangeHoldResponse,
-    ConfirmHoldRequest, ConfirmHoldResponse, ExtendHoldRequest, ExtendHoldResponse, GetHoldRequest,
-    GetHoldResponse, GetOrderRequest, GetOrderResponse, NamedSeats, PlaceHoldRequest,
-    PlaceHoldResponse, Price, ProbeSalesRequest, ProbeSalesResponse, ReleaseHoldRequest,
-    ReleaseHoldResponse, ReleaseSeatsRequest, ReleaseSeatsResponse, WatchOrdersRequest,
+    CancelOrderRequest, CancelOrderResponse, ChangeHoldRequest, ChangeHoldResponse, ConfirmHoldRequest,
+    ConfirmHoldResponse, ExtendHoldRequest, ExtendHoldResponse, GetHoldRequest, GetHoldResponse, GetOrderRequest,
+    GetOrderResponse, NamedSeats, PlaceHoldRequest, PlaceHoldResponse, Price, ProbeSalesRequest, ProbeSalesResponse,
+    ReleaseHoldRequest, ReleaseHoldResponse, ReleaseSeatsRequest, ReleaseSeatsResponse, WatchOrdersRequest,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -51,10 +50,7 @@ pub struct Sales {
 
 impl Sales {
     pub(crate) fn new(port: Port) -> Sales {
-        Sales {
-            port,
-            names: SeatNames::default(),
-        }
+        Sales { port, names: SeatNames::default() }
     }
 
     /// Returns the seats' labels, if they are requested.
@@ -74,9 +70,7 @@ impl Sales {
 
     fn names_in(&self, layout: &bytes::Bytes, seats: &SeatRuns) -> Result<Vec<NamedSeats>, Status> {
         let names = self.names.of_shared(layout, seats);
-        names.map_err(|error| {
-            status::internal(&format!("cannot read the event's seat map: {error}"))
-        })
+        names.map_err(|error| status::internal(&format!("cannot read the event's seat map: {error}")))
     }
 
     /// Returns the price of a hold that was just placed. The hold stays valid even if its price cannot be read.
@@ -92,35 +86,25 @@ impl Sales {
         let id = HoldId(parse_id("hold_id", hold_id).ok()?);
         match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await {
             Ok(Location::Local(replica)) => {
-                let priced =
-                    replica.read(move |sale| sale.reported_price(id, reader.partner, &places));
+                let priced = replica.read(move |sale| sale.reported_price(id, reader.partner, &places));
                 let priced = reads::await_local(deadline, priced).await.ok()??;
                 Some(price_message(&priced, reader.channel))
             }
             Ok(Location::Remote(channel)) => {
-                let request = GetHoldRequest {
-                    event_id,
-                    hold_id: hold_id.clone(),
-                    name_seats: false,
-                };
+                let request = GetHoldRequest { event_id, hold_id: hold_id.clone(), name_seats: false };
                 let request = peer_request(request, reader, Some(deadline));
                 let mut client = SalesServiceClient::new(channel);
                 let response = reads::await_peer(deadline, client.get_hold(request)).await;
                 let response = response.ok()?.into_inner();
                 // If the hold's seats have changed since, its price no longer belongs to this response.
-                response
-                    .price
-                    .filter(|_| response.seats == output::runs(&places))
+                response.price.filter(|_| response.seats == output::runs(&places))
             }
             Err(_) => None,
         }
     }
 
     /// Admits a request, converts it to a command record, and submits that to the sale's leader.
-    pub(crate) async fn execute<M: ToRecord>(
-        &self,
-        request: Request<M>,
-    ) -> Result<Executed<M>, Status> {
+    pub(crate) async fn execute<M: ToRecord>(&self, request: Request<M>) -> Result<Executed<M>, Status> {
         let partners = self.port.partners()?;
         let caller = partners.admit(&request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
@@ -129,8 +113,7 @@ impl Sales {
         let message = request.into_inner();
         let mut record = Vec::with_capacity(128);
         let keys = partners.pass_keys.as_ref();
-        input::encode(&message, CallerIdentity::of(&caller), keys, &mut record)
-            .map_err(status::invalid_input)?;
+        input::encode(&message, CallerIdentity::of(&caller), keys, &mut record).map_err(status::invalid_input)?;
         if let Some(reference) = reference {
             record = reference.attach(&record).map_err(status::bad_request)?;
         }
@@ -145,14 +128,7 @@ impl Sales {
         let reply = unary::submit_detailed(&partners.gateway, sale, record, deadline, span);
         let (answer, detail) = reply.await;
         let (log_index, done) = status::into_result(answer, partners.clock.now_ms())?;
-        Ok(Executed {
-            message,
-            log_index,
-            done,
-            detail,
-            reader: ReaderIdentity::of(&caller),
-            deadline,
-        })
+        Ok(Executed { message, log_index, done, detail, reader: ReaderIdentity::of(&caller), deadline })
     }
 }
 
@@ -172,23 +148,11 @@ impl SalesService for Sales {
         orders::watch(&self.port, request).await.map(Response::new)
     }
 
-    async fn place_hold(
-        &self,
-        mut request: Request<PlaceHoldRequest>,
-    ) -> Result<Response<PlaceHoldResponse>, Status> {
+    async fn place_hold(&self, mut request: Request<PlaceHoldRequest>) -> Result<Response<PlaceHoldResponse>, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
-        let Executed {
-            message,
-            log_index,
-            mut done,
-            reader,
-            deadline,
-            ..
-        } = self
-            .execute(request)
-            .await
-            .map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
+        let Executed { message, log_index, mut done, reader, deadline, .. } =
+            self.execute(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
         let asks_for_price = asks_for_price(&message);
         let hold_id = id_or_key(message.hold_id, message.idempotency_key);
         let hold_id = references::placed_id(hold_id, &mut done);
@@ -218,10 +182,7 @@ impl SalesService for Sales {
         Ok(Response::new(found))
     }
 
-    async fn probe_sales(
-        &self,
-        request: Request<ProbeSalesRequest>,
-    ) -> Result<Response<ProbeSalesResponse>, Status> {
+    async fn probe_sales(&self, request: Request<ProbeSalesRequest>) -> Result<Response<ProbeSalesResponse>, Status> {
         let key = parse_id("idempotency_key", &request.get_ref().idempotency_key)?;
         crate::probe::run(&self.port, &request, key).await?;
         Ok(Response::new(ProbeSalesResponse {}))
@@ -233,10 +194,7 @@ impl SalesService for Sales {
     ) -> Result<Response<ChangeHoldResponse>, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
-        let result = self
-            .execute(request)
-            .await
-            .map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
+        let result = self.execute(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
         Ok(Response::new(ChangeHoldResponse {
             labels: seat_labels::of(labels.as_deref(), &result.done.seats),
             deadline_ms: result.done.deadline_ms,
@@ -252,19 +210,14 @@ impl SalesService for Sales {
     ) -> Result<Response<onsale_proto::channel::v1::HoldAddOnsResponse>, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
-        let mut result = self
-            .execute(request)
-            .await
-            .map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
+        let mut result = self.execute(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
         let hold_id = id_or_key(result.message.hold_id, result.message.idempotency_key);
-        Ok(Response::new(
-            onsale_proto::channel::v1::HoldAddOnsResponse {
-                hold_id: references::placed_id(hold_id, &mut result.done),
-                seats: output::runs(&result.done.seats),
-                revision: result.done.revision.0,
-                log_index: result.log_index,
-            },
-        ))
+        Ok(Response::new(onsale_proto::channel::v1::HoldAddOnsResponse {
+            hold_id: references::placed_id(hold_id, &mut result.done),
+            seats: output::runs(&result.done.seats),
+            revision: result.done.revision.0,
+            log_index: result.log_index,
+        }))
     }
 
     async fn extend_hold(
@@ -299,10 +252,7 @@ impl SalesService for Sales {
     ) -> Result<Response<ReleaseSeatsResponse>, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
-        let result = self
-            .execute(request)
-            .await
-            .map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
+        let result = self.execute(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
         Ok(Response::new(ReleaseSeatsResponse {
             seats: output::runs(&result.done.seats),
             revision: result.done.revision.0,
@@ -337,10 +287,7 @@ impl SalesService for Sales {
         }))
     }
 
-    async fn get_hold(
-        &self,
-        request: Request<GetHoldRequest>,
-    ) -> Result<Response<GetHoldResponse>, Status> {
+    async fn get_hold(&self, request: Request<GetHoldRequest>) -> Result<Response<GetHoldResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let id = HoldId(parse_id("hold_id", &message.hold_id)?);
@@ -364,13 +311,7 @@ impl SalesService for Sales {
             (hold, details)
         });
         let is_caller = |partner: PartnerId| partner == reader.partner;
-        let layout = async {
-            if name_seats {
-                replica.layout().await.map(Some)
-            } else {
-                Ok(None)
-            }
-        };
+        let layout = async { if name_seats { replica.layout().await.map(Some) } else { Ok(None) } };
         // Both reads are queued together, so the actor wakes up once.
         let read = futures::future::try_join(read, layout);
         let (found, layout) = reads::await_local(deadline, linearizable(&replica, read)).await?;
@@ -383,9 +324,7 @@ impl SalesService for Sales {
                 let places = self.names_in(&layout, &details.end_seats)?;
                 Ok(Response::new(details.with_labels(seats, &places)))
             }
-            (HoldLookup::Ordered(order), _) if is_caller(order.partner) => {
-                Err(status::already_ordered(order.id))
-            }
+            (HoldLookup::Ordered(order), _) if is_caller(order.partner) => Err(status::already_ordered(order.id)),
             (HoldLookup::Held(_) | HoldLookup::Ordered(_), _) => {
                 Err(status::rejected(Rejection::HoldOfAnotherPartner, 0))
             }
@@ -393,10 +332,7 @@ impl SalesService for Sales {
         }
     }
 
-    async fn get_order(
-        &self,
-        request: Request<GetOrderRequest>,
-    ) -> Result<Response<GetOrderResponse>, Status> {
+    async fn get_order(&self, request: Request<GetOrderRequest>) -> Result<Response<GetOrderResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let id = OrderId(parse_id("order_id", &message.order_id)?);
@@ -417,9 +353,7 @@ impl SalesService for Sales {
         if order.partner != reader.partner {
             return Err(status::rejected(Rejection::OrderOfAnotherPartner, 0));
         }
-        let names = self
-            .seat_names(name_seats, &replica, &order.seats, deadline)
-            .await?;
+        let names = self.seat_names(name_seats, &replica, &order.seats, deadline).await?;
         Ok(Response::new(order_message(order, names, extras)))
     }
 }
@@ -445,14 +379,7 @@ pub(crate) fn parse_id(field: &str, bytes: &[u8]) -> Result<u128, Status> {
 
 /// Returns whether the caller wants to know what a hold costs.
 fn asks_for_price(request: &PlaceHoldRequest) -> bool {
-    let PlaceHoldRequest {
-        lines,
-        codes,
-        member,
-        total_max,
-        tell_price,
-        ..
-    } = request;
+    let PlaceHoldRequest { lines, codes, member, total_max, tell_price, .. } = request;
     let names_types = lines.iter().any(|line| !line.tickets.is_empty());
     *tell_price || names_types || !codes.is_empty() || !member.is_empty() || total_max.is_some()
 }

@@ -45,19 +45,11 @@ pub struct Seasons {
 
 impl Seasons {
     pub(crate) fn new(port: Port) -> Seasons {
-        Seasons {
-            sales: Sales::new(port.clone()),
-            port,
-        }
+        Seasons { sales: Sales::new(port.clone()), port }
     }
 
     /// Checks that the caller may sell all these events, before any of them is changed. Returns the call's deadline.
-    fn admit<T>(
-        &self,
-        request: &Request<T>,
-        first: u64,
-        others: &[u64],
-    ) -> Result<Instant, Status> {
+    fn admit<T>(&self, request: &Request<T>, first: u64, others: &[u64]) -> Result<Instant, Status> {
         let partners = self.port.partners()?;
         let scope = partners.caller(request)?.organiser_scope();
         let mut violations = Violations::default();
@@ -84,11 +76,7 @@ impl Seasons {
         let sale = SaleId(event_id);
         match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
-                let message = pb::GetSeasonRequest {
-                    event_id,
-                    order_id: order_id.clone(),
-                    with_orders: false,
-                };
+                let message = pb::GetSeasonRequest { event_id, order_id: order_id.clone(), with_orders: false };
                 let request = peer_request(message, reader, Some(deadline));
                 let mut client = SeasonServiceClient::new(channel);
                 let response = reads::await_peer(deadline, client.get_season(request)).await?;
@@ -118,10 +106,7 @@ impl Seasons {
     ) -> Result<(), Status> {
         let (mut pause, mut fallback) = (PAUSE_MIN, status::unknown_outcome());
         loop {
-            if let Ok(season) = self
-                .read(first, order_id, start.reader, start.deadline)
-                .await
-            {
+            if let Ok(season) = self.read(first, order_id, start.reader, start.deadline).await {
                 match verdict(&season) {
                     Some(result) if season.settled => return result,
                     Some(Err(error)) => fallback = error,
@@ -139,16 +124,10 @@ impl Seasons {
 
 #[tonic::async_trait]
 impl SeasonService for Seasons {
-    async fn hold_season(
-        &self,
-        mut request: Request<pb::HoldSeasonRequest>,
-    ) -> RpcResult<pb::HoldSeasonResponse> {
+    async fn hold_season(&self, mut request: Request<pb::HoldSeasonRequest>) -> RpcResult<pb::HoldSeasonResponse> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
-        self.hold(request)
-            .await
-            .map(Response::new)
-            .map_err(|error| seat_labels::explain(labels.as_deref(), error))
+        self.hold(request).await.map(Response::new).map_err(|error| seat_labels::explain(labels.as_deref(), error))
     }
 
     async fn release_season(
@@ -168,21 +147,14 @@ impl SeasonService for Seasons {
         let first = request.get_ref().event_id;
         self.admit(&request, first, &request.get_ref().other_event_ids)?;
         let message = request.get_ref();
-        let (call, events) = (
-            Call::new(&request),
-            [&[first], &message.other_event_ids[..]].concat(),
-        );
+        let (call, events) = (Call::new(&request), [&[first], &message.other_event_ids[..]].concat());
         // If an event does not answer, the purchase decides what becomes of it.
-        let check = tokio::time::timeout(
-            LABELS_TIMEOUT,
-            self.check_same_labels(&call, &events, &message.hold_id),
-        );
+        let check = tokio::time::timeout(LABELS_TIMEOUT, self.check_same_labels(&call, &events, &message.hold_id));
         check.await.unwrap_or(Ok(()))?;
         let checkout = Checkout::read(message, "", message.contact.as_ref(), &message.holders);
         if let Some(checkout) = checkout.map_err(status::bad_request)? {
             let call = Call::new(&request).checking(message.contact.as_ref(), "");
-            self.store_checkout(&call, first, &message.other_event_ids, &checkout)
-                .await?;
+            self.store_checkout(&call, first, &message.other_event_ids, &checkout).await?;
         }
         let start = self.sales.execute(request).await;
         let start = start.map_err(|error| view::with_event_id(first, error))?;
@@ -194,10 +166,7 @@ impl SeasonService for Seasons {
             SeasonState::Sold | SeasonState::Cancelling | SeasonState::Cancelled => Some(Ok(())),
         })
         .await?;
-        Ok(Response::new(pb::ConfirmSeasonResponse {
-            order_id,
-            seats: output::runs(&start.done.seats),
-        }))
+        Ok(Response::new(pb::ConfirmSeasonResponse { order_id, seats: output::runs(&start.done.seats) }))
     }
 
     async fn start_season_payment(
@@ -227,10 +196,7 @@ impl SeasonService for Seasons {
         Ok(Response::new(pb::CancelSeasonResponse {}))
     }
 
-    async fn get_renewal(
-        &self,
-        request: Request<pb::GetRenewalRequest>,
-    ) -> RpcResult<pb::GetRenewalResponse> {
+    async fn get_renewal(&self, request: Request<pb::GetRenewalRequest>) -> RpcResult<pb::GetRenewalResponse> {
         let (partners, message) = (self.port.partners()?, request.get_ref());
         let event = SaleId(message.event_id);
         let caller = partners.admit(&request)?;
@@ -242,22 +208,16 @@ impl SeasonService for Seasons {
             .unwrap_or(Err(FailureReason::DeadlinePassed))
             .map_err(|reason| status::failed(reason, 0))?
             .map_err(|reason| status::rejected(reason, 0))?;
-        let places = offer
-            .places
-            .into_iter()
-            .map(|(place, ticket_type)| pb::RenewalPlace {
-                section: place.section.into(),
-                seat: place.seat,
-                ticket_type,
-            });
+        let places = offer.places.into_iter().map(|(place, ticket_type)| pb::RenewalPlace {
+            section: place.section.into(),
+            seat: place.seat,
+            ticket_type,
+        });
         let places = places.collect();
         Ok(Response::new(pb::GetRenewalResponse { places, until_ms }))
     }
 
-    async fn get_season(
-        &self,
-        request: Request<pb::GetSeasonRequest>,
-    ) -> RpcResult<pb::GetSeasonResponse> {
+    async fn get_season(&self, request: Request<pb::GetSeasonRequest>) -> RpcResult<pb::GetSeasonResponse> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let (call, message) = (Call::new(&request), request.into_inner());
         let read = self.read(message.event_id, &message.order_id, reader, deadline);

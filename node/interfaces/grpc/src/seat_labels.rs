@@ -37,10 +37,7 @@ pub(crate) trait Labelled: Send {
 }
 
 /// Prepares a unary call, and returns its event's labels if it needs any.
-pub(crate) async fn accept<M: Labelled>(
-    port: &Port,
-    request: &mut Request<M>,
-) -> Result<Option<Arc<Labels>>, Status> {
+pub(crate) async fn accept<M: Labelled>(port: &Port, request: &mut Request<M>) -> Result<Option<Arc<Labels>>, Status> {
     let Some(event_id) = request.get_ref().labelled_event() else {
         return Ok(None);
     };
@@ -58,12 +55,8 @@ pub(crate) fn of(labels: Option<&Labels>, seats: &SeatRuns) -> Vec<String> {
         return Vec::new();
     };
     let runs = seats.as_slice().iter();
-    runs.flat_map(|run| {
-        (run.first..)
-            .take(run.count.into())
-            .map(move |seat| labels.label(run.section.into(), seat))
-    })
-    .collect()
+    runs.flat_map(|run| (run.first..).take(run.count.into()).map(move |seat| labels.label(run.section.into(), seat)))
+        .collect()
 }
 
 /// Adds the label of the seat or section that a refusal is about.
@@ -83,11 +76,7 @@ pub(crate) fn explain(labels: Option<&Labels>, error: Status) -> Status {
 }
 
 /// Adds `label` to the metadata of a refusal that names a place, and returns its new message.
-pub(crate) fn add_label(
-    labels: &Labels,
-    message: &str,
-    metadata: &mut HashMap<String, String>,
-) -> Option<String> {
+pub(crate) fn add_label(labels: &Labels, message: &str, metadata: &mut HashMap<String, String>) -> Option<String> {
     let index = |name: &str| metadata.get(name)?.parse::<u32>().ok();
     let (section, seat) = (index("section")?, index("seat").unwrap_or(u32::MAX));
     let label = labels.label(section, seat);
@@ -110,22 +99,12 @@ pub(crate) async fn read(
     deadline: Instant,
 ) -> Result<Arc<Labels>, Status> {
     let cache = &port.partners()?.labels;
-    let channel = match reads::find_replica(
-        port,
-        reader,
-        SaleId(event_id),
-        Consistency::Leader,
-        deadline,
-    )
-    .await?
-    {
+    let channel = match reads::find_replica(port, reader, SaleId(event_id), Consistency::Leader, deadline).await? {
         Location::Remote(channel) => channel,
         Location::Local(replica) => {
             let layout = reads::await_local(deadline, replica.layout()).await?;
             let etag = format!("{:032x}", xxh3_128(&layout));
-            return cache
-                .get_or_insert(event_id, etag, || onsale_plan::unpack(&layout).ok())
-                .await;
+            return cache.get_or_insert(event_id, etag, || onsale_plan::unpack(&layout).ok()).await;
         }
     };
     reads::await_peer(deadline, async {
@@ -136,24 +115,12 @@ pub(crate) async fn read(
             _permit = known.is_none().then_some(permit);
         }
         let if_none_match = known.as_ref().map(|it| it.etag.clone()).unwrap_or_default();
-        let message = pb::GetSeatMapRequest {
-            event_id,
-            if_none_match,
-            ..Default::default()
-        };
-        let mut client =
-            CatalogueServiceClient::new(channel).max_decoding_message_size(LAYOUT_BYTES_MAX);
-        let response = client
-            .get_seat_map(peer_request(message, reader, Some(deadline)))
-            .await?
-            .into_inner();
+        let message = pb::GetSeatMapRequest { event_id, if_none_match, ..Default::default() };
+        let mut client = CatalogueServiceClient::new(channel).max_decoding_message_size(LAYOUT_BYTES_MAX);
+        let response = client.get_seat_map(peer_request(message, reader, Some(deadline))).await?.into_inner();
         match known {
             Some(known) if known.etag == response.etag => Ok(known.labels),
-            _ => {
-                cache
-                    .get_or_insert(event_id, response.etag, || response.seat_map)
-                    .await
-            }
+            _ => cache.get_or_insert(event_id, response.etag, || response.seat_map).await,
         }
     })
     .await
@@ -174,10 +141,7 @@ struct Cached {
 
 impl Default for LabelCache {
     fn default() -> LabelCache {
-        LabelCache {
-            events: Mutex::default(),
-            downloads: Semaphore::new(DOWNLOADS_MAX),
-        }
+        LabelCache { events: Mutex::default(), downloads: Semaphore::new(DOWNLOADS_MAX) }
     }
 }
 
@@ -201,8 +165,7 @@ impl LabelCache {
             Some(known) => Arc::clone(&known.labels),
             None => {
                 let map = seat_map().and_then(|bytes| pb::SeatMap::decode(bytes).ok());
-                let map =
-                    map.ok_or_else(|| status::internal("cannot read the event's seat map"))?;
+                let map = map.ok_or_else(|| status::internal("cannot read the event's seat map"))?;
                 Arc::new(Labels::new(&map))
             }
         };
@@ -213,11 +176,7 @@ impl LabelCache {
         {
             seats -= oldest.labels.size();
         }
-        events.push_back(Cached {
-            event_id,
-            etag,
-            labels: Arc::clone(&labels),
-        });
+        events.push_back(Cached { event_id, etag, labels: Arc::clone(&labels) });
         Ok(labels)
     }
 }
@@ -244,9 +203,7 @@ impl Labelled for pb::HoldSeasonRequest {
     }
 
     fn resolve(&mut self, labels: &Labels) -> Result<(), Status> {
-        self.hold
-            .as_mut()
-            .map_or(Ok(()), |hold| hold.resolve(labels))
+        self.hold.as_mut().map_or(Ok(()), |hold| hold.resolve(labels))
     }
 }
 
@@ -258,17 +215,9 @@ impl Labelled for pb::ReleaseSeatsRequest {
     fn resolve(&mut self, labels: &Labels) -> Result<(), Status> {
         check_count("labels", self.labels.len())?;
         for (section, seat) in find_all("labels", &self.labels, labels)? {
-            match self
-                .seats
-                .iter_mut()
-                .find(|it| seat.is_none() && it.section == section)
-            {
+            match self.seats.iter_mut().find(|it| seat.is_none() && it.section == section) {
                 Some(standing) => standing.count = standing.count.saturating_add(1),
-                None => self.seats.push(pb::SeatRun {
-                    section,
-                    first: seat.unwrap_or(0),
-                    count: 1,
-                }),
+                None => self.seats.push(pb::SeatRun { section, first: seat.unwrap_or(0), count: 1 }),
             }
         }
         Ok(())
@@ -291,19 +240,11 @@ fn resolve_lines(lines: &mut [pb::HoldLine], labels: &Labels) -> Result<(), Stat
         let Some(&(section, _)) = places.first() else {
             continue;
         };
-        let seats = places
-            .iter()
-            .map(|&(section, seat)| seat.map(|seat| pb::SeatRef { section, seat }));
+        let seats = places.iter().map(|&(section, seat)| seat.map(|seat| pb::SeatRef { section, seat }));
         line.line = Some(match seats.collect::<Option<Vec<_>>>() {
-            Some(seats) => Line::Seats(pb::ChosenSeats {
-                seats,
-                labels: Vec::new(),
-            }),
+            Some(seats) => Line::Seats(pb::ChosenSeats { seats, labels: Vec::new() }),
             None if places.iter().all(|it| it.0 == section) => {
-                Line::GeneralAdmission(pb::GeneralAdmission {
-                    section,
-                    quantity: places.len() as u32,
-                })
+                Line::GeneralAdmission(pb::GeneralAdmission { section, quantity: places.len() as u32 })
             }
             None => {
                 let reason = "mixes a standing section with other places. Give it its own line";
@@ -316,21 +257,11 @@ fn resolve_lines(lines: &mut [pb::HoldLine], labels: &Labels) -> Result<(), Stat
 
 fn check_count(field: &str, count: usize) -> Result<(), Status> {
     if count > SEATS_MAX {
-        return Err(status::bad_field(
-            field,
-            format!("must have at most {SEATS_MAX} labels"),
-        ));
+        return Err(status::bad_field(field, format!("must have at most {SEATS_MAX} labels")));
     }
     Ok(())
 }
 
 fn find_all(field: &str, typed: &[String], labels: &Labels) -> Result<Vec<Place>, Status> {
-    typed
-        .iter()
-        .map(|it| {
-            labels
-                .find(it)
-                .map_err(|reason| status::bad_field(field, reason))
-        })
-        .collect()
+    typed.iter().map(|it| labels.find(it).map_err(|reason| status::bad_field(field, reason))).collect()
 }

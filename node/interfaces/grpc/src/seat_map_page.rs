@@ -2,9 +2,7 @@
 //! copied verbatim, and only the field boundaries are decoded.
 
 use bytes::Bytes;
-use prost::encoding::{
-    DecodeContext, WireType, decode_key, decode_varint, encode_key, encode_varint, skip_field,
-};
+use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, encode_key, encode_varint, skip_field};
 
 /// `SeatMap.sections`.
 const SECTIONS: u32 = 3;
@@ -122,11 +120,7 @@ impl<'a> Fields<'a> {
         } else {
             skip_field(wire, number, &mut self.0, DecodeContext::default()).ok()?;
         }
-        Some(Field {
-            number,
-            encoded: &start[..start.len() - self.0.len()],
-            payload,
-        })
+        Some(Field { number, encoded: &start[..start.len() - self.0.len()], payload })
     }
 }
 
@@ -172,11 +166,7 @@ mod tests {
         for bytes_max in [1, 64 << 10, 500_000, bytes.len() + OVERHEAD_BYTES] {
             let (merged, pages) = reassemble(&bytes, bytes_max);
             assert!(merged == map, "in pages of {bytes_max} bytes");
-            assert_eq!(
-                pages == 1,
-                bytes_max > bytes.len(),
-                "{pages} of {bytes_max}"
-            );
+            assert_eq!(pages == 1, bytes_max > bytes.len(), "{pages} of {bytes_max}");
         }
     }
 
@@ -186,11 +176,7 @@ mod tests {
         let limit = 300_000;
         let mut start = Start::default();
         while let (page, Some(next)) = page(&bytes, start, limit).expect("is a map") {
-            assert!(
-                page.len() <= limit && page.len() > limit / 2,
-                "{}",
-                page.len()
-            );
+            assert!(page.len() <= limit && page.len() > limit / 2, "{}", page.len());
             start = next;
         }
     }

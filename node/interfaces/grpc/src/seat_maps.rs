@@ -87,8 +87,7 @@ mod tests {
         maps.unpacked(4, &layout).expect("unpacks");
         assert!(maps.get(0).is_some() && maps.get(4).is_some());
         assert!(maps.get(1).is_none());
-        maps.unpacked(5, &packed(2, CAPACITY_BYTES + 1))
-            .expect("unpacks");
+        maps.unpacked(5, &packed(2, CAPACITY_BYTES + 1)).expect("unpacks");
         assert!(maps.get(5).is_none());
     }
 }

@@ -8,17 +8,15 @@ use std::time::Duration;
 
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
-use onsale_actors::sale::{
-    ChangeFeed, SeatsView, SectionSeats as SectionView, WatchFailure, WatchedChange,
-};
+use onsale_actors::sale::{ChangeFeed, SeatsView, SectionSeats as SectionView, WatchFailure, WatchedChange};
 use onsale_domain::change::SeatState;
 use onsale_domain::ids::{Revision, SaleId};
 use onsale_engine::routing::peer::peer_request;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use onsale_proto::channel::v1::seats_service_server::SeatsService;
 use onsale_proto::channel::v1::{
-    FailureReason, GetInventoryRequest, GetInventoryResponse, GetSeatsRequest, GetSeatsResponse,
-    SeatsChange, SectionSeats, WatchSeatsRequest, WatchSeatsResponse,
+    FailureReason, GetInventoryRequest, GetInventoryResponse, GetSeatsRequest, GetSeatsResponse, SeatsChange,
+    SectionSeats, WatchSeatsRequest, WatchSeatsResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -56,17 +54,10 @@ impl SeatsService for Seats {
         crate::inventory::get(&self.0, &self.1, request).await
     }
 
-    async fn get_seats(
-        &self,
-        request: Request<GetSeatsRequest>,
-    ) -> Result<Response<GetSeatsResponse>, Status> {
+    async fn get_seats(&self, request: Request<GetSeatsRequest>) -> Result<Response<GetSeatsResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
-        let consistency = if message.linearizable {
-            Consistency::Leader
-        } else {
-            Consistency::Any
-        };
+        let consistency = if message.linearizable { Consistency::Leader } else { Consistency::Any };
         let sale = SaleId(message.event_id);
         match reads::find_replica(&self.0, reader, sale, consistency, deadline).await? {
             Location::Local(replica) => {
@@ -75,8 +66,7 @@ impl SeatsService for Seats {
                 Ok(Response::new(snapshot(sale, view)))
             }
             Location::Remote(channel) => {
-                let mut client =
-                    SeatsServiceClient::new(channel).max_decoding_message_size(PEER_BYTES_MAX);
+                let mut client = SeatsServiceClient::new(channel).max_decoding_message_size(PEER_BYTES_MAX);
                 let request = peer_request(message, reader, Some(deadline));
                 reads::await_peer(deadline, client.get_seats(request)).await
             }
@@ -93,30 +83,29 @@ impl SeatsService for Seats {
         let deadline = deadline::for_call(request.metadata(), self.0.timeout())?;
         let message = request.into_inner();
         let sale = SaleId(event_id);
-        let changes =
-            match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
-                Location::Local(replica) => {
-                    let stale = staleness::watch(&self.0, &replica)?;
-                    let from = Revision(message.from_revision);
-                    let caught_up_by = deadline.min(Instant::now() + CATCH_UP_MAX);
-                    let feed = loop {
-                        match replica.watch(from).await {
-                            Ok(feed) => break feed,
-                            Err(WatchFailure::FromTheFuture) if Instant::now() < caught_up_by => {
-                                tokio::time::sleep(CATCH_UP_PAUSE).await;
-                            }
-                            Err(failure) => return Err(watch_error(failure)),
+        let changes = match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+            Location::Local(replica) => {
+                let stale = staleness::watch(&self.0, &replica)?;
+                let from = Revision(message.from_revision);
+                let caught_up_by = deadline.min(Instant::now() + CATCH_UP_MAX);
+                let feed = loop {
+                    match replica.watch(from).await {
+                        Ok(feed) => break feed,
+                        Err(WatchFailure::FromTheFuture) if Instant::now() < caught_up_by => {
+                            tokio::time::sleep(CATCH_UP_PAUSE).await;
                         }
-                    };
-                    until_ended(stream_changes(feed), stale)
-                }
-                Location::Remote(channel) => {
-                    let request = peer_request(message, reader, None);
-                    let mut client = SeatsServiceClient::new(channel);
-                    let response = reads::await_peer(deadline, client.watch_seats(request)).await?;
-                    response.into_inner().map_err(reads::peer_error).boxed()
-                }
-            };
+                        Err(failure) => return Err(watch_error(failure)),
+                    }
+                };
+                until_ended(stream_changes(feed), stale)
+            }
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, None);
+                let mut client = SeatsServiceClient::new(channel);
+                let response = reads::await_peer(deadline, client.watch_seats(request)).await?;
+                response.into_inner().map_err(reads::peer_error).boxed()
+            }
+        };
         let stream = until_ended(changes, end);
         let Port::Partners(partners) = &self.0 else {
             return Ok(Response::new(stream));
@@ -154,11 +143,7 @@ fn stream_changes(feed: ChangeFeed) -> BoxStream<'static, Result<WatchSeatsRespo
         changes: Arc<[WatchedChange]>,
         sent: usize,
     }
-    let cursor = Cursor {
-        feed,
-        changes: Arc::default(),
-        sent: 0,
-    };
+    let cursor = Cursor { feed, changes: Arc::default(), sent: 0 };
     futures::stream::try_unfold(cursor, |mut cursor| async move {
         if cursor.sent == cursor.changes.len() {
             cursor.changes = cursor.feed.next().await.map_err(watch_error)?;
@@ -212,38 +197,10 @@ fn watch_error(failure: WatchFailure) -> Status {
 }
 
 fn snapshot(sale: SaleId, view: SeatsView) -> GetSeatsResponse {
-    let SeatsView {
-        revision,
-        applied_index,
-        sections,
-    } = view;
+    let SeatsView { revision, applied_index, sections } = view;
     let sections = (0..).zip(sections).map(|(section, seats)| {
-        let SectionView {
-            seat_count,
-            held,
-            sold,
-            blocked,
-            capacity,
-            held_count,
-            sold_count,
-            blocked_count,
-        } = seats;
-        SectionSeats {
-            section,
-            seat_count,
-            held,
-            sold,
-            blocked,
-            capacity,
-            held_count,
-            sold_count,
-            blocked_count,
-        }
+        let SectionView { seat_count, held, sold, blocked, capacity, held_count, sold_count, blocked_count } = seats;
+        SectionSeats { section, seat_count, held, sold, blocked, capacity, held_count, sold_count, blocked_count }
     });
-    GetSeatsResponse {
-        event_id: sale.0,
-        revision: revision.0,
-        applied_index,
-        sections: sections.collect(),
-    }
+    GetSeatsResponse { event_id: sale.0, revision: revision.0, applied_index, sections: sections.collect() }
 }

@@ -117,10 +117,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
     let baskets = BasketServiceServer::new(Baskets::new(port.clone()));
     let webhooks = WebhookServiceServer::new(Webhooks(partners.clone()));
     let waiting_room = AdmissionServiceServer::new(admission.clone());
-    let sessions = SessionServiceServer::new(Sessions {
-        partners: partners.clone(),
-        admission,
-    });
+    let sessions = SessionServiceServer::new(Sessions { partners: partners.clone(), admission });
     services
         .add_service(accounts.max_decoding_message_size(bytes_max))
         .add_service(catalogue.max_decoding_message_size(bytes_max))
@@ -153,22 +150,16 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
             SlowCalls::new(config.slow_call),
         ))
         .layer(DateLayer::new(partners.clock.clone()))
-        .layer(Guard {
-            auth: partners.auth.clone(),
-            shedder: partners.shedder(),
-            router: Arc::clone(&partners.router),
-        })
+        .layer(Guard { auth: partners.auth.clone(), shedder: partners.shedder(), router: Arc::clone(&partners.router) })
         .layer(ErrorDetailsLayer { bytes_max });
     let connect = Connect {
         services: BoxCloneSyncService::new(layers.service(connect_routes)),
         bytes_max,
         keyless_bytes_max: KEYLESS_BYTES_MAX,
     };
-    let multiplex = MultiplexServiceServer::new(Multiplex {
-        partners: partners.clone(),
-        services: connect.services.clone(),
-    })
-    .max_decoding_message_size(bytes_max + onsale_proto::multiplex::MESSAGE_BYTES);
+    let multiplex =
+        MultiplexServiceServer::new(Multiplex { partners: partners.clone(), services: connect.services.clone() })
+            .max_decoding_message_size(bytes_max + onsale_proto::multiplex::MESSAGE_BYTES);
     let mut others = others.add_service(multiplex).prepare();
     // Holds and confirmations are the most frequent calls, so they bypass the router.
     let routes = tower::service_fn(move |request: hyper::Request<Incoming>| {
@@ -194,11 +185,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
 type ResponseFuture = BoxFuture<'static, Result<hyper::Response<Body>, Infallible>>;
 
 /// Serves a call of `SalesService`, directly if it is a hold or a confirmation.
-fn serve_sales(
-    sales: Arc<Sales>,
-    request: hyper::Request<Incoming>,
-    bytes_max: usize,
-) -> ResponseFuture {
+fn serve_sales(sales: Arc<Sales>, request: hyper::Request<Incoming>, bytes_max: usize) -> ResponseFuture {
     match Method::from_path(request.uri().path()) {
         Method::PLACE_HOLD => Box::pin(async move {
             match direct::read(request, bytes_max).await {
@@ -216,42 +203,29 @@ fn serve_sales(
     }
 }
 
-fn serve_with_tonic(
-    sales: Arc<Sales>,
-    request: hyper::Request<Body>,
-    bytes_max: usize,
-) -> ResponseFuture {
-    SalesServiceServer::from_arc(sales)
-        .max_decoding_message_size(bytes_max)
-        .call(request)
+fn serve_with_tonic(sales: Arc<Sales>, request: hyper::Request<Body>, bytes_max: usize) -> ResponseFuture {
+    SalesServiceServer::from_arc(sales).max_decoding_message_size(bytes_max).call(request)
 }
 
 /// Returns the services that reflection lists. Messages of other packages can be looked up, but their services are hidden.
 fn service_names() -> BTreeSet<&'static str> {
     let methods = onsale_proto::ALL_PARTNER_METHODS.iter();
     let partners = methods.filter_map(|method| method.path.split('/').nth(1));
-    let standard = [
-        "grpc.health.v1.Health",
-        "grpc.reflection.v1.ServerReflection",
-        "grpc.reflection.v1alpha.ServerReflection",
-    ];
+    let standard =
+        ["grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"];
     partners.chain(standard).collect()
 }
 
 fn descriptors() -> tonic_reflection::server::Builder<'static> {
     let mut builder = tonic_reflection::server::Builder::configure();
     // Each version of reflection lists the other, so it must be able to describe it.
-    let reflection = [
-        tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET,
-        tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET,
-    ];
+    let reflection =
+        [tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET, tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET];
     for set in json::DESCRIPTOR_SETS.into_iter().chain(reflection) {
         builder = builder.register_encoded_file_descriptor_set(set);
     }
     let names = service_names();
-    names.into_iter().fold(builder, |builder, service| {
-        builder.with_service_name(service)
-    })
+    names.into_iter().fold(builder, |builder, service| builder.with_service_name(service))
 }
 
 /// Returns the services that answer reads forwarded by other nodes. Any caller that can reach the peer port is trusted
@@ -261,9 +235,7 @@ pub fn for_peers(router: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
     let port = Port::Peers(router);
     let mut services = RoutesBuilder::default();
     services
-        .add_service(
-            onsale_proto::cluster::v1::vault_service_server::VaultServiceServer::new(vaults),
-        )
+        .add_service(onsale_proto::cluster::v1::vault_service_server::VaultServiceServer::new(vaults))
         .add_service(CatalogueServiceServer::new(Catalogue::new(port.clone())))
         .add_service(SeatsServiceServer::new(Seats::new(port.clone())))
         .add_service(PricesServiceServer::new(Prices(port.clone())))
@@ -273,9 +245,7 @@ pub fn for_peers(router: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
         .add_service(SalesServiceServer::new(Sales::new(port.clone())))
         .add_service(SeasonServiceServer::new(Seasons::new(port.clone())))
         .add_service(BasketServiceServer::new(Baskets::new(port.clone())))
-        .add_service(AdmissionServiceServer::new(Admission::new(Rooms::new(
-            port, waits,
-        ))));
+        .add_service(AdmissionServiceServer::new(Admission::new(Rooms::new(port, waits))));
     services.routes()
 }
 
@@ -290,11 +260,8 @@ async fn follow_readiness(
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         interval.tick().await;
-        let status = if router.is_ready() && !*shutdown.borrow() {
-            ServingStatus::Serving
-        } else {
-            ServingStatus::NotServing
-        };
+        let status =
+            if router.is_ready() && !*shutdown.borrow() { ServingStatus::Serving } else { ServingStatus::NotServing };
         if last_status != status {
             set_health(&health, status).await;
             last_status = status;

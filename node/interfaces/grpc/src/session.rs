@@ -61,19 +61,14 @@ pub struct Sessions {
 impl SessionService for Sessions {
     type SessionStream = Session;
 
-    async fn session(
-        &self,
-        request: Request<Streaming<SessionRequest>>,
-    ) -> Result<Response<Session>, Status> {
+    async fn session(&self, request: Request<Streaming<SessionRequest>>) -> Result<Response<Session>, Status> {
         let partners = self.partners.clone();
         let caller = partners.caller(&request)?;
         let timeout = deadline::timeout(request.metadata())?;
         let ending = partner_stream_end(&partners, Method::SESSION, caller.clone(), None, timeout);
         let identity = CallerIdentity::of(&caller);
         let header = |name| request.metadata().get(name)?.to_str().ok();
-        let trace_parent = partners
-            .tracer
-            .asked(header(TRACE_HEADER), || header(STATE_HEADER));
+        let trace_parent = partners.tracer.asked(header(TRACE_HEADER), || header(STATE_HEADER));
         let mut splitter = Splitter::new(identity, Arc::clone(&partners.pass_keys));
         if caller.organiser_scope() != OrganiserScope::default() {
             let (partners, caller) = (partners.clone(), caller.clone());
@@ -144,10 +139,7 @@ pub struct Session {
 }
 
 impl Session {
-    fn poll_response(
-        &mut self,
-        cx: &mut Context<'_>,
-    ) -> Poll<Option<Result<SessionResponse, Status>>> {
+    fn poll_response(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<SessionResponse, Status>>> {
         loop {
             if let Poll::Ready(response) = self.replies.poll_message(cx) {
                 return Poll::Ready(Some(Ok(response)));
@@ -272,23 +264,19 @@ impl Session {
         let mut additions = Additions::default();
         for SessionCall { call_id, mut call } in calls {
             if let Some(command) = call.as_ref().and_then(as_command)
-                && self
-                    .partners
-                    .check_visible(&self.caller, SaleId(command.event_id()))
-                    .is_err()
+                && self.partners.check_visible(&self.caller, SaleId(command.event_id())).is_err()
             {
-                self.splitter
-                    .refuse(call_id, FailureReason::UnknownEvent, 0);
+                self.splitter.refuse(call_id, FailureReason::UnknownEvent, 0);
                 continue;
             }
             let class = call.as_ref().and_then(policy::class_of_nested);
             if let Err(shed) = self.partners.shedder.admit(class) {
-                self.splitter
-                    .refuse(call_id, FailureReason::Busy, shed.retry_after_ms);
+                self.splitter.refuse(call_id, FailureReason::Busy, shed.retry_after_ms);
                 continue;
             }
             if call.as_ref().is_some_and(is_unary_only) && capacity > 0 {
-                let reason = "a session does not accept a contact, holders or `rejoin`. Send this request as a unary call";
+                let reason =
+                    "a session does not accept a contact, holders or `rejoin`. Send this request as a unary call";
                 let violations = vec![FieldViolation::new("call", reason)];
                 capacity -= self.refuse(call_id, Refusal::Malformed(violations));
                 continue;
@@ -299,17 +287,12 @@ impl Session {
                 Err(_) if capacity == 0 => None,
                 Err(error) => {
                     self.observe_refusals(1);
-                    self.replies
-                        .responder(call_id, 1)
-                        .answer(failure(&error, wait_ms));
+                    self.replies.responder(call_id, 1).answer(failure(&error, wait_ms));
                     capacity -= 1;
                     continue;
                 }
             };
-            let id = reference
-                .as_ref()
-                .and(call.as_ref())
-                .and_then(own_ids::created_id);
+            let id = reference.as_ref().and(call.as_ref()).and_then(own_ids::created_id);
             if capacity > 0
                 && let Some(Call::PlaceHold(hold)) = &mut call
                 && hold.labelled_event().is_some()
@@ -350,8 +333,7 @@ impl Session {
                 }
             }
             if let Some(Call::Status(request)) = call {
-                capacity =
-                    capacity.saturating_sub(self.spawn_status(call_id, request, capacity, wait_ms));
+                capacity = capacity.saturating_sub(self.spawn_status(call_id, request, capacity, wait_ms));
                 continue;
             }
             // Encode the call as a command record, and collect it for its sale.
@@ -361,15 +343,12 @@ impl Session {
                 let sale = SaleId(request.event_id());
                 input::encode(request, self.identity, keys, &mut self.scratch)?;
                 if let Some(reference) = &reference {
-                    self.scratch = reference
-                        .attach(&self.scratch)
-                        .map_err(InputError::Malformed)?;
+                    self.scratch = reference.attach(&self.scratch).map_err(InputError::Malformed)?;
                 }
                 Ok::<_, InputError>(sale)
             }) {
                 Some(Err(InputError::PassInvalid(fault))) => {
-                    self.splitter
-                        .reject(call_id, Rejection::PassInvalid { fault });
+                    self.splitter.reject(call_id, Rejection::PassInvalid { fault });
                 }
                 None => self.splitter.refuse(call_id, FailureReason::BadRequest, 0),
                 Some(_) if capacity == 0 => {
@@ -400,11 +379,8 @@ impl Session {
     /// Spawns a task that submits the join in `scratch` once its CAPTCHA has been verified.
     fn spawn_join(&mut self, check: CaptchaCheck, sale: SaleId, call_id: u32) {
         let responder = self.replies.responder(call_id, 1);
-        let (gateway, record, deadline) =
-            (self.gateway.clone(), self.scratch.clone(), self.deadline());
-        self.partners
-            .metrics
-            .observe_session_calls(CallEncoding::Nested, 1);
+        let (gateway, record, deadline) = (self.gateway.clone(), self.scratch.clone(), self.deadline());
+        self.partners.metrics.observe_session_calls(CallEncoding::Nested, 1);
         tokio::spawn(async move {
             responder.answer(match check.finish(deadline).await {
                 Ok(()) => {
@@ -412,13 +388,11 @@ impl Session {
                     replies::result(answer, None, None)
                 }
                 Err(CaptchaError::Challenge(challenge)) => Outcome::Challenge(challenge),
-                Err(CaptchaError::Failed(reason, retry_after_ms)) => {
-                    Outcome::Failed(SessionFailed {
-                        reason: reason.into(),
-                        retry_after_ms,
-                        detail: "the CAPTCHA was not checked".into(),
-                    })
-                }
+                Err(CaptchaError::Failed(reason, retry_after_ms)) => Outcome::Failed(SessionFailed {
+                    reason: reason.into(),
+                    retry_after_ms,
+                    detail: "the CAPTCHA was not checked".into(),
+                }),
             });
         });
     }
@@ -434,8 +408,7 @@ impl Session {
     fn refuse(&mut self, call_id: u32, error: Refusal) -> usize {
         let outcome = match error {
             Refusal::UnknownEvent => {
-                self.splitter
-                    .refuse(call_id, FailureReason::UnknownEvent, 0);
+                self.splitter.refuse(call_id, FailureReason::UnknownEvent, 0);
                 return 0;
             }
             Refusal::OverLimit(limit) => {
@@ -444,8 +417,7 @@ impl Session {
                 return 0;
             }
             Refusal::PassInvalid(fault) => {
-                self.splitter
-                    .reject(call_id, Rejection::PassInvalid { fault });
+                self.splitter.reject(call_id, Rejection::PassInvalid { fault });
                 return 0;
             }
             Refusal::Malformed(violations) => Outcome::Failed(SessionFailed {
@@ -461,13 +433,7 @@ impl Session {
     }
 
     /// Spawns a task that reads queue positions. Returns how much of the session's capacity the call occupies.
-    fn spawn_status(
-        &mut self,
-        call_id: u32,
-        request: StatusManyRequest,
-        capacity: usize,
-        wait_ms: u32,
-    ) -> usize {
+    fn spawn_status(&mut self, call_id: u32, request: StatusManyRequest, capacity: usize, wait_ms: u32) -> usize {
         let calls = request.visitors.len();
         if !(1..=VISITORS_MAX).contains(&calls) {
             self.splitter.refuse(call_id, FailureReason::BadRequest, 0);
@@ -506,31 +472,12 @@ impl Session {
     fn submit(&mut self, nested: bool, additions: Option<Arc<Additions>>) {
         let deadline = self.deadline();
         let mut calls = 0;
-        for SaleBatch {
-            sale,
-            records,
-            call_ids,
-        } in self.splitter.take_sales()
-        {
+        for SaleBatch { sale, records, call_ids } in self.splitter.take_sales() {
             let answers = (self.replies).register(call_ids.len(), nested, &additions, &self.span);
             calls += call_ids.len();
-            self.gateway.submit(
-                sale,
-                Calls {
-                    records,
-                    call_ids,
-                    deadline,
-                    answers,
-                    trace: None,
-                },
-                self.span.clone(),
-            );
+            self.gateway.submit(sale, Calls { records, call_ids, deadline, answers, trace: None }, self.span.clone());
         }
-        let form = if nested {
-            CallEncoding::Nested
-        } else {
-            CallEncoding::Packed
-        };
+        let form = if nested { CallEncoding::Nested } else { CallEncoding::Packed };
         self.partners.metrics.observe_session_calls(form, calls);
     }
 
@@ -614,9 +561,7 @@ fn failure_reason(status: &Status) -> FailureReason {
 }
 
 fn millis(duration: Duration) -> u32 {
-    u32::try_from(duration.as_millis())
-        .unwrap_or(u32::MAX)
-        .max(1)
+    u32::try_from(duration.as_millis()).unwrap_or(u32::MAX).max(1)
 }
 
 impl Stream for Session {

@@ -18,15 +18,9 @@ pub(crate) async fn announce(
     let (caller, message) = (partners.admit(&request)?, request.get_ref());
     let mut violations = Violations::default();
     // Reuse the validation of a contact's order URL.
-    let link = Person {
-        order_url: message.url.clone(),
-        ..Person::default()
-    };
+    let link = Person { order_url: message.url.clone(), ..Person::default() };
     if message.url.is_empty() || !link.errors().is_empty() {
-        violations.add(
-            "url",
-            "must be an https:// or http:// URL of up to 1,000 bytes",
-        );
+        violations.add("url", "must be an https:// or http:// URL of up to 1,000 bytes");
     }
     let bytes: usize = message.secrets.iter().map(|secret| secret.len()).sum();
     if !(1..=SECRETS_BYTES_MAX).contains(&bytes) || message.secrets.iter().any(|it| it.is_empty()) {

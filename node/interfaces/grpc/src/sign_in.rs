@@ -12,27 +12,20 @@ use crate::{Port, profile, status};
 const CODE_BYTES_MAX: usize = 32;
 const BUSY_RETRY_MS: u32 = 2_000;
 
-pub(crate) fn send_link(
-    port: &Port,
-    request: &Request<SendLinkRequest>,
-) -> Result<SendLinkResponse, Status> {
+pub(crate) fn send_link(port: &Port, request: &Request<SendLinkRequest>) -> Result<SendLinkResponse, Status> {
     let partners = port.partners()?;
     let (caller, message) = (partners.admit(request)?, request.get_ref());
     // Without an event (ID 0), the email comes from the caller's organiser, or else the default one.
     let organiser = if message.event_id == 0 {
         let cluster = partners.router.cluster();
-        let map = cluster
-            .map(onsale_cluster::Cluster::map)
-            .unwrap_or_default();
+        let map = cluster.map(onsale_cluster::Cluster::map).unwrap_or_default();
         let default = || profile::default_organiser(&map);
         let organiser = caller.organiser.as_deref();
         organiser.unwrap_or_else(default).to_owned()
     } else {
         let event = partners.router.event(SaleId(message.event_id));
         let event = event.filter(|event| caller.organiser_scope().can_access(&event.organiser));
-        event
-            .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?
-            .organiser
+        event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?.organiser
     };
     let mut violations = Violations::default();
     let email = SignInEmail {
@@ -46,10 +39,7 @@ pub(crate) fn send_link(
     };
     let is_allowed = |it: u8| it.is_ascii_alphanumeric() || it == b'-';
     if message.code.len() > CODE_BYTES_MAX || !message.code.bytes().all(is_allowed) {
-        violations.add(
-            "code",
-            format!("must be at most {CODE_BYTES_MAX} ASCII letters, digits and hyphens"),
-        );
+        violations.add("code", format!("must be at most {CODE_BYTES_MAX} ASCII letters, digits and hyphens"));
     }
     if !(2..=1_440).contains(&message.valid_minutes) {
         violations.add("valid_minutes", "must be 2 to 1440");

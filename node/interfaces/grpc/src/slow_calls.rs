@@ -20,19 +20,10 @@ pub struct SlowCalls {
 
 impl SlowCalls {
     pub fn new(threshold: Duration) -> SlowCalls {
-        SlowCalls {
-            threshold,
-            throttle: Mutex::new(Throttle::new(Instant::now())),
-        }
+        SlowCalls { threshold, throttle: Mutex::new(Throttle::new(Instant::now())) }
     }
 
-    pub fn observe(
-        &self,
-        method: &str,
-        code: Code,
-        elapsed: Duration,
-        trace_id: impl FnOnce() -> Option<u128>,
-    ) {
+    pub fn observe(&self, method: &str, code: Code, elapsed: Duration, trace_id: impl FnOnce() -> Option<u128>) {
         if self.threshold.is_zero() || elapsed <= self.threshold {
             return;
         }

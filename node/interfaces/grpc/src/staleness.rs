@@ -21,10 +21,7 @@ pub(crate) fn check(port: &Port, sale: SaleId) -> Result<(), Status> {
 }
 
 /// Fails if the replica is stale. Otherwise, returns a future that resolves when it becomes so.
-pub(crate) fn watch(
-    port: &Port,
-    replica: &SaleHandle,
-) -> Result<BoxFuture<'static, Status>, Status> {
+pub(crate) fn watch(port: &Port, replica: &SaleHandle) -> Result<BoxFuture<'static, Status>, Status> {
     check(port, replica.id())?;
     let Some(cluster) = port.router().cluster() else {
         return Ok(pending().boxed());

@@ -46,16 +46,10 @@ pub(crate) fn into_result(answer: Answer, now_ms: u64) -> Result<(u64, Done), St
     match answer {
         Answer::Done { log_index, done } => Ok((log_index, done)),
         Answer::Rejected { at, rejection } => {
-            let at = [
-                ("revision", at.revision.0.to_string()),
-                ("log_index", at.log_index.to_string()),
-            ];
+            let at = [("revision", at.revision.0.to_string()), ("log_index", at.log_index.to_string())];
             Err(rejected_with(at.into(), rejection, now_ms))
         }
-        Answer::Failed {
-            reason,
-            retry_after_ms,
-        } => Err(failed(reason, retry_after_ms)),
+        Answer::Failed { reason, retry_after_ms } => Err(failed(reason, retry_after_ms)),
         Answer::Unknown => Err(unknown_outcome()),
     }
 }
@@ -73,11 +67,8 @@ pub(crate) fn already_ordered(order: OrderId) -> Status {
 
 fn rejected_with(extra: Metadata, rejection: Rejection, now_ms: u64) -> Status {
     let about = rejection.about();
-    let mut metadata: HashMap<String, String> = metadata(rejection)
-        .into_iter()
-        .chain(extra)
-        .map(|(name, value)| (name.to_owned(), value))
-        .collect();
+    let mut metadata: HashMap<String, String> =
+        metadata(rejection).into_iter().chain(extra).map(|(name, value)| (name.to_owned(), value)).collect();
     let retry = rejection::retry_name(rejection.retry());
     metadata.insert("retry".into(), retry.into());
     let delay = retry_delay(&metadata, now_ms);
@@ -106,11 +97,9 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
             "the event currently has no leader. Retry after the delay",
             Some(delay.max(ELECTION_WAIT)),
         ),
-        FailureReason::DeadlinePassed => (
-            Code::DeadlineExceeded,
-            "the deadline passed before the call was processed",
-            None,
-        ),
+        FailureReason::DeadlinePassed => {
+            (Code::DeadlineExceeded, "the deadline passed before the call was processed", None)
+        }
         FailureReason::SaleFrozen => (
             Code::Unavailable,
             "the sale was frozen after an internal error. An operator must unfreeze it",
@@ -121,11 +110,7 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
             "the disk of the event's leader is full. Retry after the delay",
             Some(delay.max(DISK_FULL_WAIT)),
         ),
-        FailureReason::Forbidden => (
-            Code::PermissionDenied,
-            "partners are not allowed to make this call",
-            None,
-        ),
+        FailureReason::Forbidden => (Code::PermissionDenied, "partners are not allowed to make this call", None),
     };
     status(code, failure_name(reason), message, retry)
 }
@@ -134,8 +119,7 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
 /// attempt may have succeeded.
 pub fn shed(shed: Shed) -> Status {
     let class = shed.class.name();
-    let mut message =
-        format!("calls of the class {class} are temporarily refused by load shedding");
+    let mut message = format!("calls of the class {class} are temporarily refused by load shedding");
     let mut metadata = vec![("shed", class)];
     // The classes from `Holds` upwards include commands.
     if shed.class >= onsale_api::shedding::Class::Holds {
@@ -154,9 +138,7 @@ pub(crate) fn provider_suspended(provider: &str) -> Status {
 
 /// Returns BUSY, and also puts the delay in the header that gRPC clients' retry policies obey.
 fn busy(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> Status {
-    let metadata = metadata
-        .iter()
-        .map(|(name, value)| (name.to_string(), value.to_string()));
+    let metadata = metadata.iter().map(|(name, value)| (name.to_string(), value.to_string()));
     let metadata: HashMap<String, String> = metadata.collect();
     let reason = failure_name(FailureReason::Busy);
     let mut details = ErrorDetails::with_error_info(reason, DOMAIN, metadata);
@@ -225,28 +207,17 @@ pub(crate) fn ticket_on_offer() -> Status {
 
 pub(crate) fn rotating_code_only() -> Status {
     let message = "the ticket has only a rotating code, which an Apple Wallet pass cannot show";
-    status(
-        Code::FailedPrecondition,
-        "ROTATING_CODE_ONLY",
-        message,
-        None,
-    )
+    status(Code::FailedPrecondition, "ROTATING_CODE_ONLY", message, None)
 }
 
 pub(crate) fn no_email_server() -> Status {
-    let message =
-        "this node has no email server for the organiser. Ask the operator to configure one";
+    let message = "this node has no email server for the organiser. Ask the operator to configure one";
     status(Code::FailedPrecondition, "NO_EMAIL_SERVER", message, None)
 }
 
 pub(crate) fn too_many_emails(limit: OverLimit) -> Status {
     let message = "this address has had too many sign-in emails. Retry after the delay";
-    status(
-        Code::ResourceExhausted,
-        "TOO_MANY_EMAILS",
-        message,
-        Some(limit.retry_after),
-    )
+    status(Code::ResourceExhausted, "TOO_MANY_EMAILS", message, Some(limit.retry_after))
 }
 
 /// Reports that the operator's signing program did not sign a wallet pass.
@@ -317,9 +288,8 @@ const VIOLATIONS_MAX: usize = 10;
 /// Formats field violations as a human-readable message.
 pub fn describe(violations: &[FieldViolation]) -> String {
     let listed = violations.iter().take(VIOLATIONS_MAX);
-    let mut parts: Vec<String> = listed
-        .map(|violation| format!("{}: {}", violation.field, violation.description))
-        .collect();
+    let mut parts: Vec<String> =
+        listed.map(|violation| format!("{}: {}", violation.field, violation.description)).collect();
     let more = violations.len() - parts.len();
     if more > 0 {
         parts.push(format!("and {more} more"));
@@ -376,9 +346,7 @@ pub(crate) fn from_transport_error(error: &Status, bytes_max: usize) -> Option<S
             &format!("the message cannot be read: {}", error.message()),
             None,
         ),
-        Code::Unimplemented if error.message().is_empty() => {
-            unimplemented("UNKNOWN_METHOD", "there is no such method")
-        }
+        Code::Unimplemented if error.message().is_empty() => unimplemented("UNKNOWN_METHOD", "there is no such method"),
         Code::Unimplemented => unimplemented("ENCODING_UNKNOWN", error.message()),
         _ => return None,
     })
@@ -391,9 +359,7 @@ pub(crate) fn unimplemented(reason: &str, message: &str) -> Status {
 pub(crate) fn too_large(bytes_max: usize) -> Status {
     let metadata = HashMap::from([("bytes_max".to_owned(), bytes_max.to_string())]);
     let details = ErrorDetails::with_error_info("TOO_LARGE", DOMAIN, metadata);
-    let message = format!(
-        "the message exceeds the limit of {bytes_max} bytes. Split it into smaller requests"
-    );
+    let message = format!("the message exceeds the limit of {bytes_max} bytes. Split it into smaller requests");
     Status::with_error_details(Code::InvalidArgument, message, details)
 }
 
@@ -413,12 +379,7 @@ pub(crate) fn unknown_upload() -> Status {
 }
 
 pub(crate) fn shutting_down() -> Status {
-    status(
-        Code::Unavailable,
-        "SHUTTING_DOWN",
-        "this node is shutting down. Connect to another node",
-        Some(DELAY_MIN),
-    )
+    status(Code::Unavailable, "SHUTTING_DOWN", "this node is shutting down. Connect to another node", Some(DELAY_MIN))
 }
 
 pub(crate) fn status(code: Code, reason: &str, message: &str, retry: Option<Duration>) -> Status {
@@ -432,9 +393,7 @@ pub(crate) fn status(code: Code, reason: &str, message: &str, retry: Option<Dura
 /// Returns the time until the next hold expires if that is known, or else the default delay.
 pub(crate) fn retry_delay(metadata: &HashMap<String, String>, now_ms: u64) -> Duration {
     match metadata.get("next_deadline_ms").map(|it| it.parse::<u64>()) {
-        Some(Ok(at_ms @ 1..)) => {
-            Duration::from_millis(at_ms.saturating_sub(now_ms)).clamp(DELAY_MIN, DELAY_MAX)
-        }
+        Some(Ok(at_ms @ 1..)) => Duration::from_millis(at_ms.saturating_sub(now_ms)).clamp(DELAY_MIN, DELAY_MAX),
         _ => DELAY,
     }
 }

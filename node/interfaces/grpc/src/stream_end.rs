@@ -29,9 +29,7 @@ pub(crate) fn partner_stream_end(
     let event_id = event_id.filter(|_| caller.organiser.is_some());
     async move {
         let check_owner = || match event_id.and_then(|id| router.event(SaleId(id))) {
-            Some(event) if !caller.organiser_scope().can_access(&event.organiser) => {
-                Err(FailureReason::UnknownEvent)
-            }
+            Some(event) if !caller.organiser_scope().can_access(&event.organiser) => Err(FailureReason::UnknownEvent),
             // The caller still has access. `Duration::MAX` means: check again after the next change, not on a timer.
             _ => Ok(Duration::MAX),
         };

@@ -19,9 +19,9 @@ use onsale_engine::seat_names::SeatNames;
 use onsale_proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use onsale_proto::channel::v1::tickets_service_server::TicketsService;
 use onsale_proto::channel::v1::{
-    BuyTicketsRequest, BuyTicketsResponse, GetApplePassRequest, GetApplePassResponse,
-    GetGooglePassRequest, GetGooglePassResponse, GetTicketsRequest, GetTicketsResponse,
-    ReissueTicketRequest, ReissueTicketResponse, RotatingCode, Ticket,
+    BuyTicketsRequest, BuyTicketsResponse, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest,
+    GetGooglePassResponse, GetTicketsRequest, GetTicketsResponse, ReissueTicketRequest, ReissueTicketResponse,
+    RotatingCode, Ticket,
 };
 use onsale_tickets::rotating::PERIOD_S;
 use onsale_tickets::{EventKey, TicketId, svg};
@@ -57,26 +57,17 @@ struct Draft {
 }
 
 impl OrderTickets {
-    fn read(
-        sale: &Sale,
-        id: OrderId,
-        (partner, is_own_shop): (PartnerId, bool),
-    ) -> Result<OrderTickets, Rejection> {
+    fn read(sale: &Sale, id: OrderId, (partner, is_own_shop): (PartnerId, bool)) -> Result<OrderTickets, Rejection> {
         crate::order_details::check_readable(sale, id, partner, is_own_shop)?;
         let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
         let tickets = sale.tickets(id)?;
-        let holder =
-            |it: &onsale_domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
+        let holder = |it: &onsale_domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
         let draft = |ticket: onsale_domain::Ticket| {
             let section = ticket.place.section;
             let product = sale.product_of_ticket(&ticket);
-            let (gift_card_code, gift_card_value) =
-                sale.sold_gift_card(&ticket).unwrap_or_default();
+            let (gift_card_code, gift_card_value) = sale.sold_gift_card(&ticket).unwrap_or_default();
             Draft {
-                record: sale
-                    .ticket_record(ticket.number)
-                    .cloned()
-                    .unwrap_or_default(),
+                record: sale.ticket_record(ticket.number).cloned().unwrap_or_default(),
                 number_generation: sale.number_generation(ticket.number),
                 seats: sale.places_of_ticket(&ticket),
                 message: Ticket {
@@ -115,11 +106,7 @@ pub struct Tickets {
 
 impl Tickets {
     pub(crate) fn new(port: Port) -> Tickets {
-        Tickets {
-            sales: Sales::new(port.clone()),
-            port,
-            names: SeatNames::default(),
-        }
+        Tickets { sales: Sales::new(port.clone()), port, names: SeatNames::default() }
     }
 
     /// Reads an order's tickets from the sale's leader.
@@ -131,18 +118,15 @@ impl Tickets {
     ) -> Result<GetTicketsResponse, Status> {
         let id = OrderId(parse_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
-        let replica =
-            match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline)
-                .await?
-            {
-                Location::Local(replica) => replica,
-                Location::Remote(channel) => {
-                    let request = peer_request(message.clone(), reader, Some(deadline));
-                    let mut client = TicketsServiceClient::new(channel);
-                    let response = reads::await_peer(deadline, client.get_tickets(request)).await;
-                    return Ok(response?.into_inner());
-                }
-            };
+        let replica = match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message.clone(), reader, Some(deadline));
+                let mut client = TicketsServiceClient::new(channel);
+                let response = reads::await_peer(deadline, client.get_tickets(request)).await;
+                return Ok(response?.into_inner());
+            }
+        };
         let (cluster, partner) = (self.port.router().cluster(), reader.partner);
         let is_own_shop = onsale_engine::shops::is_own_shop(cluster, partner);
         let read = replica.read(move |sale| OrderTickets::read(sale, id, (partner, is_own_shop)));
@@ -162,9 +146,7 @@ impl Tickets {
             drafts.retain(|draft| message.places.contains(&place(draft)));
         }
         if message.draw && drafts.len() > RENDER_MAX {
-            let reason = format!(
-                "is limited to {RENDER_MAX} tickets per call. Select tickets with the places field"
-            );
+            let reason = format!("is limited to {RENDER_MAX} tickets per call. Select tickets with the places field");
             return Err(status::bad_field("draw", reason));
         }
         let decryptor = Decryptor::unmasked(self.port.router().master_file(), message.event_id);
@@ -192,15 +174,10 @@ impl Tickets {
     fn add_seat_names(&self, layout: &bytes::Bytes, drafts: &mut [Draft]) -> Result<(), Status> {
         for draft in drafts {
             for place in &draft.seats {
-                let run = SeatRun {
-                    section: place.section,
-                    count: 1,
-                    first: place.seat,
-                };
+                let run = SeatRun { section: place.section, count: 1, first: place.seat };
                 let names = self.names.of_shared(layout, &SeatRuns::One(run));
-                let mut names = names.map_err(|error| {
-                    status::internal(&format!("cannot read the event's seat map: {error}"))
-                })?;
+                let mut names =
+                    names.map_err(|error| status::internal(&format!("cannot read the event's seat map: {error}")))?;
                 let name = names.pop().unwrap_or_default();
                 // A ticket can span several seats. The first goes into `seat`, and the others into `also`.
                 match draft.message.seat {
@@ -230,9 +207,7 @@ impl Tickets {
             channel: ChannelId(0),
             key: IdempotencyKey(key.into_uuid().as_u128()),
             hash: 0,
-            command: onsale_domain::command::Command::SetTicketSecret {
-                secret: secret.try_into().unwrap_or_default(),
-            },
+            command: onsale_domain::command::Command::SetTicketSecret { secret: secret.try_into().unwrap_or_default() },
         };
         let mut record = Vec::new();
         let result = onsale_actors::codec::record::encode(&request, &mut record);
@@ -267,12 +242,7 @@ fn ticket_message(
     let rotating = key.rotating(id);
     let without_codes = Ticket {
         number: TicketId::short(ticket.number),
-        typed_number: TicketId::current_number(
-            key.event_id(),
-            ticket.number,
-            ticket.order,
-            draft.number_generation,
-        ),
+        typed_number: TicketId::current_number(key.event_id(), ticket.number, ticket.order, draft.number_generation),
         ticket_type: ticket_type.map_or_else(String::new, |kind| kind.id.clone()),
         ticket_type_name: ticket_type.map_or_else(String::new, |kind| {
             let names = kind.names.iter();
@@ -280,9 +250,7 @@ fn ticket_message(
             let best = names.min_by_key(|(tag, _)| (!tag.starts_with("en"), !tag.is_empty()));
             best.map_or(&kind.id, |(_, name)| name).clone()
         }),
-        ticket_type_names: ticket_type
-            .map(|kind| kind.names.iter().cloned().collect())
-            .unwrap_or_default(),
+        ticket_type_names: ticket_type.map(|kind| kind.names.iter().cloned().collect()).unwrap_or_default(),
         is_given: record.is_given,
         generation: ticket.generation.into(),
         has_entered: record.has_entered(),
@@ -312,10 +280,7 @@ fn ticket_message(
 
 #[tonic::async_trait]
 impl TicketsService for Tickets {
-    async fn get_tickets(
-        &self,
-        request: Request<GetTicketsRequest>,
-    ) -> Result<Response<GetTicketsResponse>, Status> {
+    async fn get_tickets(&self, request: Request<GetTicketsRequest>) -> Result<Response<GetTicketsResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         match self.read(&message, reader, deadline).await {

@@ -79,11 +79,8 @@ pub(crate) async fn submit_all(
     span: Option<Arc<CallSpan>>,
 ) -> Vec<Answer> {
     let (done, finished) = oneshot::channel();
-    let collector = Arc::new(Collector(Mutex::new(State {
-        answers: vec![None; count],
-        missing: count,
-        done: Some(done),
-    })));
+    let collector =
+        Arc::new(Collector(Mutex::new(State { answers: vec![None; count], missing: count, done: Some(done) })));
     let calls = Calls {
         records: records.into(),
         call_ids: (0..count as u32).collect(),
@@ -94,8 +91,5 @@ pub(crate) async fn submit_all(
     gateway.submit(sale, calls, span);
     let _ = tokio::time::timeout_at(deadline + GRACE, finished).await;
     let mut state = collector.0.lock().unwrap_or_else(PoisonError::into_inner);
-    std::mem::take(&mut state.answers)
-        .into_iter()
-        .map(|answer| answer.unwrap_or(Answer::Unknown))
-        .collect()
+    std::mem::take(&mut state.answers).into_iter().map(|answer| answer.unwrap_or(Answer::Unknown)).collect()
 }

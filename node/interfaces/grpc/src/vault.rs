@@ -8,8 +8,8 @@ use onsale_engine::routing::Router;
 use onsale_proto::channel::v1::FailureReason;
 use onsale_proto::cluster::v1::vault_service_server::VaultService;
 use onsale_proto::cluster::v1::{
-    FindEnvelopesRequest, FindEnvelopesResponse, GetKeyStatusRequest, GetKeyStatusResponse,
-    RelayShopRequest, RelayShopResponse,
+    FindEnvelopesRequest, FindEnvelopesResponse, GetKeyStatusRequest, GetKeyStatusResponse, RelayShopRequest,
+    RelayShopResponse,
 };
 use tonic::{Request, Response, Status};
 
@@ -32,17 +32,11 @@ impl VaultService for VaultReads {
         }
     }
 
-    async fn get_key_status(
-        &self,
-        _: Request<GetKeyStatusRequest>,
-    ) -> Result<Response<GetKeyStatusResponse>, Status> {
+    async fn get_key_status(&self, _: Request<GetKeyStatusRequest>) -> Result<Response<GetKeyStatusResponse>, Status> {
         Ok(Response::new(master_key::status(&*self.0).await))
     }
 
-    async fn relay_shop(
-        &self,
-        request: Request<RelayShopRequest>,
-    ) -> Result<Response<RelayShopResponse>, Status> {
+    async fn relay_shop(&self, request: Request<RelayShopRequest>) -> Result<Response<RelayShopResponse>, Status> {
         if let Some(shops) = self.0.shops() {
             shops.insert(request.into_inner());
         }

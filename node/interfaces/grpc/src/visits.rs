@@ -27,14 +27,10 @@ pub(crate) async fn report(
         violations.add("events", "must have at most 200 entries");
     }
     violations.finish(()).map_err(status::bad_request)?;
-    let (customers, cluster) = Customers::of(router)
-        .zip(router.cluster())
-        .ok_or_else(|| status::failed(pb::FailureReason::NoLeader, 0))?;
+    let (customers, cluster) =
+        Customers::of(router).zip(router.cluster()).ok_or_else(|| status::failed(pb::FailureReason::NoLeader, 0))?;
 
-    let (map, rule) = (
-        cluster.map(),
-        SellerRule::new(cluster.map(), partners.clock.now_ms()),
-    );
+    let (map, rule) = (cluster.map(), SellerRule::new(cluster.map(), partners.clock.now_ms()));
     let mut by_organiser = BTreeMap::<&str, Vec<_>>::new();
     for counted in &message.events {
         if let Some(event) = map.sales.get(&counted.event_id)
@@ -47,22 +43,12 @@ pub(crate) async fn report(
                 picker_views: counted.picker_views.into(),
                 baskets: counted.baskets.into(),
             };
-            by_organiser
-                .entry(event.organiser.as_str())
-                .or_default()
-                .push((SaleId(event.sale_id), visits));
+            by_organiser.entry(event.organiser.as_str()).or_default().push((SaleId(event.sale_id), visits));
         }
     }
     let mut calls = Vec::new();
     for (organiser, events) in by_organiser {
-        calls.push(customers.send_to(
-            organiser,
-            Service::CountVisits {
-                shop,
-                report,
-                events,
-            },
-        ));
+        calls.push(customers.send_to(organiser, Service::CountVisits { shop, report, events }));
     }
     if join_all(calls).await.iter().any(Result::is_err) {
         return Err(status::failed(pb::FailureReason::NoLeader, 0));

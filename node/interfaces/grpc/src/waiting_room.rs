@@ -23,20 +23,17 @@ use onsale_domain::ids::{SaleId, VisitorId};
 use onsale_domain::outcome::Done;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::waiting_room::shuffle;
-use onsale_engine::input::{
-    self, CallerIdentity, EncryptedCommand, InputError, ToRecord, Violations,
-};
+use onsale_engine::input::{self, CallerIdentity, EncryptedCommand, InputError, ToRecord, Violations};
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::trace::CallSpan;
 use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use onsale_proto::channel::v1::admission_service_server::AdmissionService;
 use onsale_proto::channel::v1::{
-    ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinBatchRequest,
-    JoinBatchResponse, JoinManyRequest, JoinManyResponse, JoinRefused, JoinRequest, JoinResponse,
-    JoinWaitlistRequest, JoinWaitlistResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest,
-    ListPassKeysResponse, PassKey, ProofRequest, ProofResponse, StatusManyRequest,
-    StatusManyResponse, StatusRequest, StatusResponse, VisitorPhase, WatchPlaceRequest,
-    WatchPlaceResponse,
+    ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinBatchRequest, JoinBatchResponse,
+    JoinManyRequest, JoinManyResponse, JoinRefused, JoinRequest, JoinResponse, JoinWaitlistRequest,
+    JoinWaitlistResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest, ListPassKeysResponse, PassKey,
+    ProofRequest, ProofResponse, StatusManyRequest, StatusManyResponse, StatusRequest, StatusResponse, VisitorPhase,
+    WatchPlaceRequest, WatchPlaceResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -68,10 +65,7 @@ pub struct Admission {
 
 impl Admission {
     pub(crate) fn new(rooms: Rooms) -> Admission {
-        Admission {
-            rooms,
-            watchers: Watchers::default(),
-        }
+        Admission { rooms, watchers: Watchers::default() }
     }
 
     fn partners(&self) -> Result<&Partners, Status> {
@@ -88,8 +82,7 @@ impl Admission {
     ) -> Result<(u64, Done), Status> {
         let partners = self.partners()?;
         let mut record = Vec::with_capacity(64);
-        input::encode(message, identity, partners.pass_keys.as_ref(), &mut record)
-            .map_err(status::invalid_input)?;
+        input::encode(message, identity, partners.pass_keys.as_ref(), &mut record).map_err(status::invalid_input)?;
         let sale = SaleId(message.event_id());
         let answer = unary::submit(&partners.gateway, sale, record, deadline, span).await;
         status::into_result(answer, partners.clock.now_ms())
@@ -118,18 +111,12 @@ pub(crate) fn parse_visitors(bytes: &[bytes::Bytes]) -> Result<Vec<VisitorId>, S
         violations.add("visitors", format!("must have 1 to {VISITORS_MAX} entries"));
     }
     let visitors = bytes.iter().take(VISITORS_MAX).enumerate();
-    let visitors = visitors
-        .map(|(at, bytes)| violations.visitor(&format!("visitors[{at}]"), bytes))
-        .collect();
+    let visitors = visitors.map(|(at, bytes)| violations.visitor(&format!("visitors[{at}]"), bytes)).collect();
     violations.finish(visitors).map_err(status::bad_request)
 }
 
 fn consistency_for(request: &StatusManyRequest) -> Consistency {
-    if request.linearizable {
-        Consistency::Linearizable
-    } else {
-        Consistency::Any
-    }
+    if request.linearizable { Consistency::Linearizable } else { Consistency::Any }
 }
 
 /// Returns each visitor's party size, which defaults to 1.
@@ -137,10 +124,7 @@ fn party_sizes(message: &JoinManyRequest) -> Result<impl Iterator<Item = u32>, S
     let (sizes, visitors) = (&message.party_sizes, message.visitors.len());
     let mut violations = Violations::default();
     if !sizes.is_empty() && sizes.len() != visitors {
-        violations.add(
-            "party_sizes",
-            "must be empty, or have one entry for each visitor",
-        );
+        violations.add("party_sizes", "must be empty, or have one entry for each visitor");
     }
     let explicit = sizes.iter().copied();
     let sizes = explicit.chain(std::iter::repeat(1)).take(visitors);
@@ -173,9 +157,7 @@ impl AdmissionService for Admission {
             let end = EncryptedCommand {
                 event_id: message.event_id,
                 key: None,
-                service: Service::EndTurn {
-                    visitor: parse_visitor(&message.visitor)?,
-                },
+                service: Service::EndTurn { visitor: parse_visitor(&message.visitor)? },
             };
             Box::pin(self.execute(&end, identity, deadline, None)).await?;
         }
@@ -192,26 +174,17 @@ impl AdmissionService for Admission {
         Ok(Response::new(JoinResponse { log_index }))
     }
 
-    async fn join_many(
-        &self,
-        request: Request<JoinManyRequest>,
-    ) -> Result<Response<JoinManyResponse>, Status> {
+    async fn join_many(&self, request: Request<JoinManyRequest>) -> Result<Response<JoinManyResponse>, Status> {
         let partners = self.partners()?;
         let caller = partners.caller(&request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
         let span = crate::call_span(&request);
         let message = request.into_inner();
         let visitors = parse_visitors(&message.visitors)?;
-        partners
-            .call_limit
-            .check(caller.partner, visitors.len())
-            .map_err(status::over_limit)?;
+        partners.call_limit.check(caller.partner, visitors.len()).map_err(status::over_limit)?;
         let mut violations = Violations::default();
         if message.enqueue_tokens.len() > visitors.len() {
-            violations.add(
-                "enqueue_tokens",
-                "must not have more entries than there are visitors",
-            );
+            violations.add("enqueue_tokens", "must not have more entries than there are visitors");
         }
         violations.finish(()).map_err(status::bad_request)?;
         let identity = CallerIdentity::of(&caller);
@@ -235,9 +208,7 @@ impl AdmissionService for Admission {
             let priority_class = match policy.verify_join(*visitor, token, class, now_ms) {
                 Ok(class) => class,
                 Err(fault) => {
-                    response
-                        .refused
-                        .push(join_rejection(at, Rejection::PassInvalid { fault }));
+                    response.refused.push(join_rejection(at, Rejection::PassInvalid { fault }));
                     continue;
                 }
             };
@@ -248,8 +219,7 @@ impl AdmissionService for Admission {
                 party_size,
                 ..JoinRequest::default()
             };
-            join.to_record(identity, &mut records)
-                .map_err(status::bad_request)?;
+            join.to_record(identity, &mut records).map_err(status::bad_request)?;
             indexes.push(at);
         }
         if indexes.is_empty() {
@@ -266,34 +236,20 @@ impl AdmissionService for Admission {
         Ok(Response::new(response))
     }
 
-    async fn join_batch(
-        &self,
-        request: Request<JoinBatchRequest>,
-    ) -> Result<Response<JoinBatchResponse>, Status> {
+    async fn join_batch(&self, request: Request<JoinBatchRequest>) -> Result<Response<JoinBatchResponse>, Status> {
         let results = batch::join(&self.rooms, request).await?;
         Ok(Response::new(JoinBatchResponse { results }))
     }
 
-    async fn status(
-        &self,
-        request: Request<StatusRequest>,
-    ) -> Result<Response<StatusResponse>, Status> {
+    async fn status(&self, request: Request<StatusRequest>) -> Result<Response<StatusResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let StatusRequest { event_id, visitor } = request.into_inner();
         let visitors = vec![parse_visitor(&visitor)?];
-        let places = self
-            .rooms
-            .places(reader, SaleId(event_id), visitors, deadline)
-            .await?;
-        Ok(Response::new(StatusResponse {
-            place: places.into_iter().next(),
-        }))
+        let places = self.rooms.places(reader, SaleId(event_id), visitors, deadline).await?;
+        Ok(Response::new(StatusResponse { place: places.into_iter().next() }))
     }
 
-    async fn status_many(
-        &self,
-        request: Request<StatusManyRequest>,
-    ) -> Result<Response<StatusManyResponse>, Status> {
+    async fn status_many(&self, request: Request<StatusManyRequest>) -> Result<Response<StatusManyResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let response = self.read_places(reader, request.into_inner(), deadline);
         response.await.map(Response::new)
@@ -309,34 +265,19 @@ impl AdmissionService for Admission {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let WatchPlaceRequest { event_id, visitor } = request.into_inner();
         let (sale, visitor) = (SaleId(event_id), parse_visitor(&visitor)?);
-        let places = self
-            .rooms
-            .places(reader, sale, vec![visitor], deadline)
-            .await?;
+        let places = self.rooms.places(reader, sale, vec![visitor], deadline).await?;
         crate::staleness::check(&self.rooms.port, sale)?;
         let place = places.into_iter().next().unwrap_or_default();
-        let mut updates = self
-            .watchers
-            .watch(&self.rooms, reader, sale, visitor, place);
+        let mut updates = self.watchers.watch(&self.rooms, reader, sale, visitor, place);
         updates.mark_changed();
         let method = Method::WATCH_PLACE;
         let end = partner_stream_end(partners, method, caller, Some(event_id), timeout);
         let meter = CallMeter::begin(&partners.metrics, method);
-        let stream = PlaceStream {
-            updates,
-            end: Box::pin(end),
-            meter,
-            is_over: false,
-        };
-        Ok(Response::new(
-            futures::stream::unfold(stream, PlaceStream::next).boxed(),
-        ))
+        let stream = PlaceStream { updates, end: Box::pin(end), meter, is_over: false };
+        Ok(Response::new(futures::stream::unfold(stream, PlaceStream::next).boxed()))
     }
 
-    async fn leave(
-        &self,
-        request: Request<LeaveRequest>,
-    ) -> Result<Response<LeaveResponse>, Status> {
+    async fn leave(&self, request: Request<LeaveRequest>) -> Result<Response<LeaveResponse>, Status> {
         let partners = self.partners()?;
         let caller = partners.admit(&request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
@@ -348,18 +289,12 @@ impl AdmissionService for Admission {
         Ok(Response::new(LeaveResponse { log_index }))
     }
 
-    async fn claim(
-        &self,
-        request: Request<ClaimRequest>,
-    ) -> Result<Response<ClaimResponse>, Status> {
+    async fn claim(&self, request: Request<ClaimRequest>) -> Result<Response<ClaimResponse>, Status> {
         let partners = self.partners()?;
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Selling, &request)?;
         let ClaimRequest { event_id, visitor } = request.into_inner();
         let (event, visitor) = (SaleId(event_id), parse_visitor(&visitor)?);
-        let place = self
-            .rooms
-            .place_for_claim(reader, event, visitor, deadline)
-            .await?;
+        let place = self.rooms.place_for_claim(reader, event, visitor, deadline).await?;
         let now_ms = partners.clock.now_ms();
         if place.phase() != VisitorPhase::Admitted {
             return Err(status::rejected(not_admitted(&place), now_ms));
@@ -386,15 +321,11 @@ impl AdmissionService for Admission {
 
     /// Returns the evidence with which a visitor can verify the shuffle of the lobby (those who joined before the
     /// opening): a Merkle path, the seed, and the public random value (`beacon`) that was mixed in.
-    async fn proof(
-        &self,
-        request: Request<ProofRequest>,
-    ) -> Result<Response<ProofResponse>, Status> {
+    async fn proof(&self, request: Request<ProofRequest>) -> Result<Response<ProofResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let (sale, visitor) = (SaleId(message.event_id), parse_visitor(&message.visitor)?);
-        let location =
-            reads::find_replica(&self.rooms.port, reader, sale, Consistency::Any, deadline);
+        let location = reads::find_replica(&self.rooms.port, reader, sale, Consistency::Any, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
@@ -416,9 +347,7 @@ impl AdmissionService for Admission {
             lobby_root: hash(&evidence.lobby_root),
             lobby_len: evidence.lobby_len,
             commitment: hash(&evidence.commitment),
-            seed: evidence
-                .seed
-                .map_or_else(Default::default, |seed| hash(&seed.0)),
+            seed: evidence.seed.map_or_else(Default::default, |seed| hash(&seed.0)),
             beacon: evidence.beacon.as_ref().map_or_else(Default::default, hash),
             party_size: proof.status.party.into(),
             listed_as: crate::output::id(shuffle::published_id(visitor, proof.salt).0),
@@ -426,16 +355,10 @@ impl AdmissionService for Admission {
         }))
     }
 
-    async fn get_room(
-        &self,
-        request: Request<GetRoomRequest>,
-    ) -> Result<Response<GetRoomResponse>, Status> {
+    async fn get_room(&self, request: Request<GetRoomRequest>) -> Result<Response<GetRoomResponse>, Status> {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let sale = SaleId(request.get_ref().event_id);
-        self.rooms
-            .overview(reader, sale, deadline)
-            .await
-            .map(Response::new)
+        self.rooms.overview(reader, sale, deadline).await.map(Response::new)
     }
 
     async fn join_waitlist(
@@ -447,9 +370,7 @@ impl AdmissionService for Admission {
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
         let (call, span) = (Call::new(&request), crate::call_span(&request));
         let entry = people::waitlist_entry(&self.rooms.port, &call, request.into_inner()).await?;
-        let (log_index, _) = self
-            .execute(&entry, CallerIdentity::of(&caller), deadline, span)
-            .await?;
+        let (log_index, _) = self.execute(&entry, CallerIdentity::of(&caller), deadline, span).await?;
         Ok(Response::new(JoinWaitlistResponse { log_index }))
     }
 
@@ -465,9 +386,7 @@ impl AdmissionService for Admission {
             public_key: key.public.to_vec().into(),
             made_at_ms: key.made_at_ms,
         });
-        Ok(Response::new(ListPassKeysResponse {
-            keys: keys.collect(),
-        }))
+        Ok(Response::new(ListPassKeysResponse { keys: keys.collect() }))
     }
 }
 
@@ -476,9 +395,7 @@ fn not_admitted(place: &onsale_proto::channel::v1::Place) -> Rejection {
     match place.phase() {
         VisitorPhase::Unknown => Rejection::UnknownVisitor,
         VisitorPhase::Served | VisitorPhase::Expired => Rejection::PassExpired,
-        VisitorPhase::Removed => Rejection::VisitorRemoved {
-            reason: place.removal_reason,
-        },
+        VisitorPhase::Removed => Rejection::VisitorRemoved { reason: place.removal_reason },
         _ => Rejection::QueueRequired,
     }
 }
@@ -497,20 +414,13 @@ fn join_refusal(at: u32, answer: &Answer) -> Option<JoinRefused> {
         Answer::Done { .. } => return None,
         Answer::Rejected { rejection, .. } => return Some(join_rejection(at, *rejection)),
         Answer::Failed { reason, .. } => {
-            let may_retry = !matches!(
-                reason,
-                FailureReason::UnknownEvent | FailureReason::BadRequest | FailureReason::Forbidden
-            );
+            let may_retry =
+                !matches!(reason, FailureReason::UnknownEvent | FailureReason::BadRequest | FailureReason::Forbidden);
             (status::failure_name(*reason), may_retry)
         }
         Answer::Unknown => ("UNKNOWN_OUTCOME", true),
     };
-    Some(JoinRefused {
-        at,
-        reason: reason.to_owned(),
-        again: may_retry,
-        detail: String::new(),
-    })
+    Some(JoinRefused { at, reason: reason.to_owned(), again: may_retry, detail: String::new() })
 }
 
 /// Streams a visitor's queue position until it is final.
@@ -559,10 +469,7 @@ impl Admission {
     ) -> Result<StatusManyResponse, Status> {
         let visitors = parse_visitors(&message.visitors)?;
         let (sale, consistency) = (SaleId(message.event_id), consistency_for(&message));
-        let places = self
-            .rooms
-            .read(reader, sale, visitors, consistency, deadline)
-            .await?;
+        let places = self.rooms.read(reader, sale, visitors, consistency, deadline).await?;
         Ok(StatusManyResponse { places })
     }
 }

@@ -26,34 +26,22 @@ impl Webhooks {
 
 #[tonic::async_trait]
 impl WebhookService for Webhooks {
-    async fn create_webhook(
-        &self,
-        request: Request<pb::CreateWebhookRequest>,
-    ) -> RpcResult<pb::CreateWebhookResponse> {
+    async fn create_webhook(&self, request: Request<pb::CreateWebhookRequest>) -> RpcResult<pb::CreateWebhookResponse> {
         let requests = self.begin(self.0.admit(&request)?).await?;
         respond(requests.create(request.into_inner()).await)
     }
 
-    async fn list_webhooks(
-        &self,
-        request: Request<pb::ListWebhooksRequest>,
-    ) -> RpcResult<pb::ListWebhooksResponse> {
+    async fn list_webhooks(&self, request: Request<pb::ListWebhooksRequest>) -> RpcResult<pb::ListWebhooksResponse> {
         let requests = self.begin(self.0.admit(&request)?).await?;
         Ok(Response::new(requests.list()))
     }
 
-    async fn update_webhook(
-        &self,
-        request: Request<pb::UpdateWebhookRequest>,
-    ) -> RpcResult<pb::UpdateWebhookResponse> {
+    async fn update_webhook(&self, request: Request<pb::UpdateWebhookRequest>) -> RpcResult<pb::UpdateWebhookResponse> {
         let requests = self.begin(self.0.admit(&request)?).await?;
         respond(requests.update(request.into_inner()).await)
     }
 
-    async fn delete_webhook(
-        &self,
-        request: Request<pb::DeleteWebhookRequest>,
-    ) -> RpcResult<pb::DeleteWebhookResponse> {
+    async fn delete_webhook(&self, request: Request<pb::DeleteWebhookRequest>) -> RpcResult<pb::DeleteWebhookResponse> {
         let requests = self.begin(self.0.admit(&request)?).await?;
         respond(requests.delete(request.into_inner()).await)
     }
@@ -66,10 +54,7 @@ impl WebhookService for Webhooks {
         respond(requests.rotate(request.into_inner()).await)
     }
 
-    async fn test_webhook(
-        &self,
-        request: Request<pb::TestWebhookRequest>,
-    ) -> RpcResult<pb::TestWebhookResponse> {
+    async fn test_webhook(&self, request: Request<pb::TestWebhookRequest>) -> RpcResult<pb::TestWebhookResponse> {
         let requests = self.begin(self.0.admit(&request)?).await?;
         respond(requests.test(request.into_inner()).await)
     }
@@ -104,12 +89,7 @@ fn to_status(error: WebhookError) -> Status {
                 "you can have {WEBHOOKS_PER_ACCOUNT_MAX} webhooks, and all partners together {WEBHOOKS_MAX}. Delete \
                  one, or ask the operator to remove unused ones"
             );
-            status::status(
-                Code::FailedPrecondition,
-                "TOO_MANY_WEBHOOKS",
-                &message,
-                None,
-            )
+            status::status(Code::FailedPrecondition, "TOO_MANY_WEBHOOKS", &message, None)
         }
         WebhookError::NoSecret => {
             let message = "this node cannot protect or read the secret. Ask the operator to check its master key";

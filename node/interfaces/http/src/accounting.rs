@@ -44,17 +44,9 @@ struct RevenueQuery {
 async fn event_revenue(call: Call) -> Response {
     let (event_id, query) = (call.event_id()?, call.query::<RevenueQuery>()?);
     let organiser = call.caller()?.organiser.or(query.organiser.map(Arc::from));
-    let period = LocalPeriod {
-        from: query.from,
-        until: query.until,
-    };
+    let period = LocalPeriod { from: query.from, until: query.until };
     let _permit = report_permit(&call)?;
-    call.reply(move |admin| async move {
-        admin
-            .daily_revenue(event_id, &period, organiser.as_deref())
-            .await
-    })
-    .await
+    call.reply(move |admin| async move { admin.daily_revenue(event_id, &period, organiser.as_deref()).await }).await
 }
 
 async fn report(call: Call) -> Response {
@@ -64,12 +56,9 @@ async fn report(call: Call) -> Response {
         let (mut report, events, period) = app.admin.begin_accounting(&caller, &query)?;
         let organiser = caller.organiser.as_deref().or(query.organiser.as_deref());
         for event in events {
-            let revenue =
-                fetch_revenue(&app, &credentials, event.event_id, &period, organiser).await;
+            let revenue = fetch_revenue(&app, &credentials, event.event_id, &period, organiser).await;
             let revenue = revenue.map_err(|mut problem| {
-                problem.detail = problem
-                    .detail
-                    .prefixed(format_args!("cannot report on {:?}", event.name));
+                problem.detail = problem.detail.prefixed(format_args!("cannot report on {:?}", event.name));
                 problem.with("event_id", event.event_id)
             })?;
             report.add(&event, revenue);
@@ -96,17 +85,11 @@ async fn fetch_revenue(
         until: period.until.clone(),
         organiser: organiser.map(str::to_owned),
     };
-    let query = serde_urlencoded::to_string(query)
-        .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+    let query =
+        serde_urlencoded::to_string(query).map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
     let path = format!("/v1/events/{event_id}/revenue?{query}");
-    let revenue = app
-        .forward
-        .get_json(&address, &path, credentials.clone(), REMOTE_TIMEOUT)
-        .await;
+    let revenue = app.forward.get_json(&address, &path, credentials.clone(), REMOTE_TIMEOUT).await;
     revenue.ok_or_else(|| {
-        Problem::new(
-            Reason::NodeUnreachable,
-            format!("node {node} did not return its revenue. Try again shortly"),
-        )
+        Problem::new(Reason::NodeUnreachable, format!("node {node} did not return its revenue. Try again shortly"))
     })
 }

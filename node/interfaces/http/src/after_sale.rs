@@ -7,9 +7,7 @@
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_admin::money::refunds::notes;
 use onsale_api::problem::Problem;
-use onsale_api::requests::{
-    self, CancelEvent, Goodwill, Note, OnePlace, Postpone, Receipt, TakeBack, Through,
-};
+use onsale_api::requests::{self, CancelEvent, Goodwill, Note, OnePlace, Postpone, Receipt, TakeBack, Through};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use onsale_domain::command::Service;
@@ -70,28 +68,24 @@ pub fn routes(routes: &mut RouteTable) {
 /// Applies an after-sale command to the event in the path.
 pub(crate) async fn apply_service(call: &Call, service: Service) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    call.reply(move |admin| async move { admin.run_service(event_id, key, service).await })
-        .await
+    call.reply(move |admin| async move { admin.run_service(event_id, key, service).await }).await
 }
 
 async fn set_policy(call: Call) -> Response {
     let (event_id, key, file) = (call.event_id()?, call.key, call.body.clone());
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.set_policy(&caller, event_id, key, &file).await })
-        .await
+    call.reply(move |admin| async move { admin.set_policy(&caller, event_id, key, &file).await }).await
 }
 
 async fn policy(call: Call) -> Response {
     let event_id = call.event_id()?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.read_policy(&caller, event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.read_policy(&caller, event_id).await }).await
 }
 
 async fn cancel(call: Call) -> Response {
     let (event_id, key, CancelEvent { name }) = (call.event_id()?, call.key, call.json()?);
-    call.reply(move |admin| async move { admin.cancel_event(event_id, key, &name).await })
-        .await
+    call.reply(move |admin| async move { admin.cancel_event(event_id, key, &name).await }).await
 }
 
 async fn postpone(call: Call) -> Response {
@@ -99,56 +93,41 @@ async fn postpone(call: Call) -> Response {
     requests::parse_unix_ms("starts_at", &request.starts_at)?;
     requests::parse_unix_ms("answer_until", &request.answer_until)?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.postpone(&caller, event_id, key, request).await })
-        .await
+    call.reply(move |admin| async move { admin.postpone(&caller, event_id, key, request).await }).await
 }
 
 async fn show_order(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.read_order_details(&caller, event_id, order).await })
-        .await
+    call.reply(move |admin| async move { admin.read_order_details(&caller, event_id, order).await }).await
 }
 
 async fn quote_refund(call: Call) -> Response {
     let (event_id, order, OnePlace { place }) = (call.event_id()?, call.order_id()?, call.query()?);
     let places = requests::ticket_indexes("place", place.as_slice())?;
     call.reply(move |admin| async move {
-        let quote = admin.query(event_id, move |sale, _| {
-            sale.quote_take_back(order, &places)
-        });
+        let quote = admin.query(event_id, move |sale, _| sale.quote_take_back(order, &places));
         let quote = quote.await?.map_err(Problem::rejected)?;
-        Ok(responses::Worth {
-            refund: quote.refund,
-            related_refund: quote.related_refund,
-        })
+        Ok(responses::Worth { refund: quote.refund, related_refund: quote.related_refund })
     })
     .await
 }
 
 async fn refund_tickets(call: Call) -> Response {
-    cancel_tickets(call, "ticket refund requested", |order, places| {
-        Service::TakeBack { order, places }
-    })
-    .await
+    cancel_tickets(call, "ticket refund requested", |order, places| Service::TakeBack { order, places }).await
 }
 
 async fn void(call: Call) -> Response {
-    cancel_tickets(
-        call,
-        "cancellation without refund requested",
-        |order, places| Service::VoidTickets { order, places },
-    )
+    cancel_tickets(call, "cancellation without refund requested", |order, places| Service::VoidTickets {
+        order,
+        places,
+    })
     .await
 }
 
 /// Cancels tickets with the command that `service` builds. The reason may hold personal data, which cannot be erased
 /// from the operator log, so it is not logged.
-async fn cancel_tickets(
-    call: Call,
-    log_message: &'static str,
-    service: fn(OrderId, Vec<u16>) -> Service,
-) -> Response {
+async fn cancel_tickets(call: Call, log_message: &'static str, service: fn(OrderId, Vec<u16>) -> Service) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (order, TakeBack { places, reason }) = (call.order_id()?, call.json()?);
     requests::validate_text("reason", &reason, true)?;
@@ -178,24 +157,16 @@ async fn goodwill(call: Call) -> Response {
 
 async fn note_reversal(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    let (order, index, Note { note }) =
-        (call.order_id()?, call.numeric_param("index")?, call.json()?);
+    let (order, index, Note { note }) = (call.order_id()?, call.numeric_param("index")?, call.json()?);
     requests::validate_text("note", &note, false)?;
-    call.reply(move |admin| async move {
-        notes::edit(&admin, event_id, key, (order, index), &note).await
-    })
-    .await
+    call.reply(move |admin| async move { notes::edit(&admin, event_id, key, (order, index), &note).await }).await
 }
 
 async fn receipt(call: Call) -> Response {
     let (order, Receipt { destination, text }) = (call.order_id()?, call.json()?);
     requests::validate_text("destination", &destination, true)?;
     requests::validate_text("text", &text, true)?;
-    let record = Service::RecordReceipt {
-        order,
-        destination,
-        text,
-    };
+    let record = Service::RecordReceipt { order, destination, text };
     apply_service(&call, record).await
 }
 
@@ -206,12 +177,10 @@ async fn review(call: Call) -> Response {
 
 async fn returns(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.returns(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.returns(event_id).await }).await
 }
 
 async fn unusual(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.unusual(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.unusual(event_id).await }).await
 }

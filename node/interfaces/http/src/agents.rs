@@ -1,8 +1,8 @@
 //! Handlers for an organiser's agents, and for the partners that may sell an event.
 
 use onsale_api::agents::{
-    AgentList, AgentPayment, EventSellers, ExcludePartner, InviteAgent, InvitedAgent, MarkShop,
-    RestrictSellers, SellerEdit, SellerScope, SellerTerms,
+    AgentList, AgentPayment, EventSellers, ExcludePartner, InviteAgent, InvitedAgent, MarkShop, RestrictSellers,
+    SellerEdit, SellerScope, SellerTerms,
 };
 use onsale_api::problem::Problem;
 use onsale_api::profile::OrganiserQuery;
@@ -53,104 +53,69 @@ pub(crate) fn wants_invited_only(call: &Call) -> Result<bool, Problem> {
     match call.request.headers().get("onsale-sellers") {
         None => Ok(false),
         Some(value) if value.as_bytes().eq_ignore_ascii_case(b"invited") => Ok(true),
-        Some(_) => Err(Problem::bad_request(
-            "Onsale-Sellers: must be `invited`. Omit the header to admit all partners",
-        )),
+        Some(_) => {
+            Err(Problem::bad_request("Onsale-Sellers: must be `invited`. Omit the header to admit all partners"))
+        }
     }
 }
 
 fn organiser(call: &Call) -> Result<String, Problem> {
-    let name = call
-        .query::<OrganiserQuery>()?
-        .organiser
-        .map(|it| it.trim().to_owned());
+    let name = call.query::<OrganiserQuery>()?.organiser.map(|it| it.trim().to_owned());
     Ok(onsale_admin::organiser(name, &call.caller()?)?.unwrap_or_default())
 }
 
 async fn list(call: Call) -> Response {
     let (caller, organiser) = (call.caller()?, organiser(&call)?);
-    call.reply(move |admin| async move { Ok(admin.list_agents(&caller, &organiser)) })
-        .await
+    call.reply(move |admin| async move { Ok(admin.list_agents(&caller, &organiser)) }).await
 }
 
 async fn invite(call: Call) -> Response {
-    let (caller, key, organiser, request) =
-        (call.caller()?, call.key, organiser(&call)?, call.json()?);
-    call.reply(
-        move |admin| async move { admin.invite_agent(&caller, key, organiser, request).await },
-    )
-    .await
+    let (caller, key, organiser, request) = (call.caller()?, call.key, organiser(&call)?, call.json()?);
+    call.reply(move |admin| async move { admin.invite_agent(&caller, key, organiser, request).await }).await
 }
 
 async fn remove(call: Call) -> Response {
     let (organiser, partner) = (organiser(&call)?, call.numeric_param("partner_id")?);
-    call.reply_empty(move |admin| async move { admin.remove_agent(&organiser, partner).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.remove_agent(&organiser, partner).await }).await
 }
 
 async fn exclude(call: Call) -> Response {
     let (organiser, partner) = (organiser(&call)?, call.numeric_param("partner_id")?);
     let ExcludePartner { is_excluded } = call.json()?;
-    call.reply_empty(move |admin| async move {
-        admin
-            .exclude_partner(&organiser, partner, is_excluded)
-            .await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.exclude_partner(&organiser, partner, is_excluded).await }).await
 }
 
 async fn mark_shop(call: Call) -> Response {
     let (partner, MarkShop { is_shop }) = (call.numeric_param("partner_id")?, call.json()?);
-    call.reply_empty(move |admin| async move { admin.mark_shop(partner, is_shop).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.mark_shop(partner, is_shop).await }).await
 }
 
 async fn sellers(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.event_sellers(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.event_sellers(event_id).await }).await
 }
 
 async fn restrict(call: Call) -> Response {
     let (event_id, SellerScope { series }) = (call.event_id()?, call.query()?);
     let RestrictSellers { invited_only } = call.json()?;
-    call.reply_empty(move |admin| async move {
-        admin.restrict_sellers(event_id, series, invited_only).await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.restrict_sellers(event_id, series, invited_only).await }).await
 }
 
 async fn assign(call: Call) -> Response {
     let (event_id, SellerScope { series }) = (call.event_id()?, call.query()?);
-    let edit = SellerEdit {
-        partner_id: call.numeric_param("partner_id")?,
-        terms: call.json()?,
-    };
+    let edit = SellerEdit { partner_id: call.numeric_param("partner_id")?, terms: call.json()? };
     let (caller, key) = (call.caller()?, call.key);
-    call.reply_empty(move |admin| async move {
-        admin
-            .invite_seller(&caller, (event_id, series), key, edit)
-            .await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.invite_seller(&caller, (event_id, series), key, edit).await })
+        .await
 }
 
 async fn withdraw(call: Call) -> Response {
     let (event_id, SellerScope { series }) = (call.event_id()?, call.query()?);
     let partner = call.numeric_param("partner_id")?;
-    call.reply_empty(
-        move |admin| async move { admin.withdraw_seller(event_id, series, partner).await },
-    )
-    .await
+    call.reply_empty(move |admin| async move { admin.withdraw_seller(event_id, series, partner).await }).await
 }
 
 async fn record_payment(call: Call) -> Response {
-    let (caller, event_id, key, request) =
-        (call.caller()?, call.event_id()?, call.key, call.json()?);
-    call.reply(move |admin| async move {
-        admin
-            .record_agent_payment(&caller, event_id, key, request)
-            .await
-    })
-    .await
+    let (caller, event_id, key, request) = (call.caller()?, call.event_id()?, call.key, call.json()?);
+    call.reply(move |admin| async move { admin.record_agent_payment(&caller, event_id, key, request).await }).await
 }

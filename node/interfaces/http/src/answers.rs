@@ -26,27 +26,21 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn questions(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { answers::questions(&admin, event_id).await })
-        .await
+    call.reply(move |admin| async move { answers::questions(&admin, event_id).await }).await
 }
 
 async fn read(call: Call) -> Response {
     let (event_id, order, caller) = (call.event_id()?, call.order_id()?, call.caller()?);
-    call.reply(move |admin| async move { answers::read(&admin, &caller, event_id, order).await })
-        .await
+    call.reply(move |admin| async move { answers::read(&admin, &caller, event_id, order).await }).await
 }
 
 async fn correct(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (order, change) = (call.order_id()?, call.json()?);
-    call.reply(
-        move |admin| async move { answers::correct(&admin, event_id, key, order, change).await },
-    )
-    .await
+    call.reply(move |admin| async move { answers::correct(&admin, event_id, key, order, change).await }).await
 }
 
 async fn at_door(call: Call) -> Response {
     let (event_id, query) = (call.event_id()?, call.query()?);
-    call.reply(move |admin| async move { answers::at_door(&admin, event_id, query).await })
-        .await
+    call.reply(move |admin| async move { answers::at_door(&admin, event_id, query).await }).await
 }

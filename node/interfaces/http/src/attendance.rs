@@ -24,21 +24,16 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn search(call: Call) -> Response {
     let (event_id, query) = (call.event_id()?, call.json::<DoorSearch>()?.q);
-    call.reply(move |admin| async move { door_search::search(&admin, event_id, query).await })
-        .await
+    call.reply(move |admin| async move { door_search::search(&admin, event_id, query).await }).await
 }
 
 async fn undo(call: Call) -> Response {
     let (caller, event_id, key) = (call.caller()?, call.event_id()?, call.key);
     let request = call.json::<UndoScan>()?;
-    call.reply_empty(move |admin| async move {
-        attendance::undo(&admin, &caller, event_id, key, request).await
-    })
-    .await
+    call.reply_empty(move |admin| async move { attendance::undo(&admin, &caller, event_id, key, request).await }).await
 }
 
 async fn check_out(call: Call) -> Response {
     let (caller, event_id) = (call.caller()?, call.event_id()?);
-    call.reply(move |admin| async move { attendance::check_out(&admin, &caller, event_id).await })
-        .await
+    call.reply(move |admin| async move { attendance::check_out(&admin, &caller, event_id).await }).await
 }

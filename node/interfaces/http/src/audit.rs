@@ -34,29 +34,24 @@ pub fn routes(routes: &mut RouteTable) {
 async fn search(call: Call) -> Response {
     let (caller, credentials, query) = (call.caller()?, call.credentials(), call.query()?);
     let _permit = report_permit(&call)?;
-    call.reply(move |admin| async move { admin.search_audit(&caller, &credentials, query).await })
-        .await
+    call.reply(move |admin| async move { admin.search_audit(&caller, &credentials, query).await }).await
 }
 
 async fn checkpoint(call: Call) -> Response {
     let (_permit, credentials) = (report_permit(&call)?, call.credentials());
-    call.reply(move |admin| async move { admin.checkpoint(&credentials).await })
-        .await
+    call.reply(move |admin| async move { admin.checkpoint(&credentials).await }).await
 }
 
 async fn record_tree_heads(call: Call) -> Response {
     let (_permit, group) = (report_permit(&call)?, call.numeric_param("group_id")?);
-    call.reply(move |admin| async move { admin.record_tree_heads(group).await })
-        .await
+    call.reply(move |admin| async move { admin.record_tree_heads(group).await }).await
 }
 
 async fn lines(call: Call) -> Response {
     let (_permit, query) = (report_permit(&call)?, call.query()?);
     let lines = call.run(move |admin| async move { admin.audit_lines(query).await });
     Ok(match lines.await? {
-        Handled::Local(lines) => HttpResponse::Ok()
-            .content_type(ContentType::plaintext())
-            .body(lines),
+        Handled::Local(lines) => HttpResponse::Ok().content_type(ContentType::plaintext()).body(lines),
         Handled::Remote(response) => response,
     })
 }

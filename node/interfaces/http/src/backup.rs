@@ -26,28 +26,23 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn show(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.backup_status().await) })
-        .await
+    call.reply(|admin| async move { Ok(admin.backup_status().await) }).await
 }
 
 async fn put(call: Call) -> Response {
     let settings = call.json()?;
-    call.reply(move |admin| async move { admin.put_backup(settings).await })
-        .await
+    call.reply(move |admin| async move { admin.put_backup(settings).await }).await
 }
 
 async fn stop(call: Call) -> Response {
-    call.reply_empty(|admin| async move { admin.stop_backup().await })
-        .await
+    call.reply_empty(|admin| async move { admin.stop_backup().await }).await
 }
 
 async fn test(call: Call) -> Response {
     let TestBackup { destination } = call.json()?;
-    call.reply_empty(move |admin| async move { admin.test_backup(destination).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.test_backup(destination).await }).await
 }
 
 async fn recovery_file(call: Call) -> Response {
-    call.reply(|admin| async move { admin.recovery_file().await })
-        .await
+    call.reply(|admin| async move { admin.recovery_file().await }).await
 }

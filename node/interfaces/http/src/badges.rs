@@ -17,18 +17,12 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn print(call: Call) -> Response {
-    let (event_id, key, caller, query) =
-        (call.event_id()?, call.key, call.caller()?, call.query()?);
-    let pdf =
-        call.run(
-            move |admin| async move { badges::print(&admin, &caller, event_id, key, query).await },
-        );
+    let (event_id, key, caller, query) = (call.event_id()?, call.key, call.caller()?, call.query()?);
+    let pdf = call.run(move |admin| async move { badges::print(&admin, &caller, event_id, key, query).await });
     let mut response = match pdf.await? {
         Handled::Local(pdf) => HttpResponse::Ok().content_type("application/pdf").body(pdf),
         Handled::Remote(response) => response,
     };
-    response
-        .headers_mut()
-        .insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     Ok(response)
 }

@@ -1,12 +1,8 @@
 //! Handlers for `/v1/events/{event_id}/bank-transfers` and `/v1/bank`.
 
-use onsale_admin::money::bank_bookings::{
-    self, BankBooking, BankBookings, BookingDecision, BookingQuery,
-};
+use onsale_admin::money::bank_bookings::{self, BankBooking, BankBookings, BookingDecision, BookingQuery};
 use onsale_admin::money::bank_statements::{self, StatementOptions, StatementResult};
-use onsale_admin::money::bank_transfers::{
-    self, BankReceipt, BankTransfer, BankTransferSearch, BankTransfers,
-};
+use onsale_admin::money::bank_transfers::{self, BankReceipt, BankTransfer, BankTransferSearch, BankTransfers};
 use onsale_api::reports::{CSV, XLSX};
 use onsale_auth::role::Right::*;
 
@@ -40,49 +36,33 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn upload(call: Call) -> Response {
     let (caller, query, file) = (call.caller()?, call.query()?, call.body.clone());
-    call.reply(
-        move |admin| async move { bank_statements::upload(&admin, &caller, query, file).await },
-    )
-    .await
+    call.reply(move |admin| async move { bank_statements::upload(&admin, &caller, query, file).await }).await
 }
 
 async fn bookings(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.query()?);
-    call.reply(move |admin| async move { bank_bookings::list(&admin, &caller, query).await })
-        .await
+    call.reply(move |admin| async move { bank_bookings::list(&admin, &caller, query).await }).await
 }
 
 async fn decide(call: Call) -> Response {
     let id = onsale_api::requests::id("booking_id", call.param("booking_id"))?;
     let (caller, key, request) = (call.caller()?, call.key, call.json()?);
-    call.reply(move |admin| async move {
-        bank_bookings::decide(&admin, &caller, (id, key), request).await
-    })
-    .await
+    call.reply(move |admin| async move { bank_bookings::decide(&admin, &caller, (id, key), request).await }).await
 }
 
 async fn list(call: Call) -> Response {
     let (event_id, query) = (call.event_id()?, call.query()?);
     let reads_personal = call.caller()?.role.may(ReadPersonal);
-    call.reply(move |admin| async move {
-        bank_transfers::list(&admin, event_id, query, reads_personal).await
-    })
-    .await
+    call.reply(move |admin| async move { bank_transfers::list(&admin, event_id, query, reads_personal).await }).await
 }
 
 async fn import(call: Call) -> Response {
     let (event_id, query, file) = (call.event_id()?, call.query()?, call.body.clone());
-    call.reply(move |admin| async move {
-        bank_statements::upload_to_event(&admin, event_id, query, file).await
-    })
-    .await
+    call.reply(move |admin| async move { bank_statements::upload_to_event(&admin, event_id, query, file).await }).await
 }
 
 async fn record(call: Call) -> Response {
     let order = (call.event_id()?, call.order_id()?);
     let (key, receipt) = (call.key, call.json()?);
-    call.reply(move |admin| async move {
-        bank_transfers::record_by_hand(&admin, order, key, receipt).await
-    })
-    .await
+    call.reply(move |admin| async move { bank_transfers::record_by_hand(&admin, order, key, receipt).await }).await
 }

@@ -1,9 +1,7 @@
 //! Handlers for box-office sales, reservations and ticket printing, and for rehearsing a sale with simulated buyers.
 
 use onsale_admin::box_office::{counter, order_products, reservations};
-use onsale_api::requests::{
-    self, CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode,
-};
+use onsale_api::requests::{self, CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
 use onsale_api::responses::{Cart, PrintedOrder, Reservations, Tariff, VoucherBalance};
 use onsale_auth::role::Right::*;
 use onsale_domain::command::Command;
@@ -58,32 +56,24 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn tariff(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.tariff(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.tariff(event_id).await }).await
 }
 
 async fn hold(call: Call) -> Response {
     let (event_id, key, caller) = (call.event_id()?, call.key, call.caller()?);
     let request: CounterHold = call.json()?;
-    call.reply(
-        move |admin| async move { counter::hold(&admin, &caller, event_id, key, request).await },
-    )
-    .await
+    call.reply(move |admin| async move { counter::hold(&admin, &caller, event_id, key, request).await }).await
 }
 
 async fn sell(call: Call) -> Response {
     let (event_id, key, caller) = (call.event_id()?, call.key, call.caller()?);
     let request: CounterOrder = call.json()?;
-    call.reply(
-        move |admin| async move { counter::sell(&admin, &caller, event_id, key, request).await },
-    )
-    .await
+    call.reply(move |admin| async move { counter::sell(&admin, &caller, event_id, key, request).await }).await
 }
 
 async fn voucher(call: Call) -> Response {
     let (event_id, VoucherCode { code }) = (call.event_id()?, call.json()?);
-    call.reply(move |admin| async move { counter::voucher_balance(&admin, event_id, code).await })
-        .await
+    call.reply(move |admin| async move { counter::voucher_balance(&admin, event_id, code).await }).await
 }
 
 async fn reserve(call: Call) -> Response {
@@ -98,22 +88,17 @@ async fn reserve(call: Call) -> Response {
 
 async fn list_reservations(call: Call) -> Response {
     let (event_id, caller) = (call.event_id()?, call.caller()?);
-    call.reply(move |admin| async move { reservations::list(&admin, &caller, event_id).await })
-        .await
+    call.reply(move |admin| async move { reservations::list(&admin, &caller, event_id).await }).await
 }
 
 async fn print(call: Call) -> Response {
     let (event_id, key, order) = (call.event_id()?, call.key, call.order_id()?);
-    call.reply(move |admin| async move { admin.print_order(event_id, key, order).await })
-        .await
+    call.reply(move |admin| async move { admin.print_order(event_id, key, order).await }).await
 }
 
 async fn products_of_order(call: Call) -> Response {
     let (event_id, order, caller) = (call.event_id()?, call.order_id()?, call.caller()?);
-    call.reply(
-        move |admin| async move { order_products::read(&admin, &caller, event_id, order).await },
-    )
-    .await
+    call.reply(move |admin| async move { order_products::read(&admin, &caller, event_id, order).await }).await
 }
 
 async fn reissue(call: Call) -> Response {
@@ -125,18 +110,15 @@ async fn set_holder(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let ticket = (call.order_id()?, call.ticket_index()?);
     let holder = call.json::<Holder>()?.into_person()?;
-    call.reply(move |admin| async move { admin.name_holder(event_id, key, ticket, holder).await })
-        .await
+    call.reply(move |admin| async move { admin.name_holder(event_id, key, ticket, holder).await }).await
 }
 
 async fn change_ticket(call: &Call, order: OrderId, command: Command<'static>) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    call.reply(move |admin| async move { admin.change_ticket(event_id, key, order, command).await })
-        .await
+    call.reply(move |admin| async move { admin.change_ticket(event_id, key, order, command).await }).await
 }
 
 async fn rehearse(call: Call) -> Response {
     let (event_id, key, Rehearsal { visitors }) = (call.event_id()?, call.key, call.json()?);
-    call.reply_empty(move |admin| async move { admin.rehearse(event_id, key, visitors).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.rehearse(event_id, key, visitors).await }).await
 }

@@ -16,9 +16,7 @@ use std::time::Duration;
 
 use actix_web::dev::Payload;
 use actix_web::http::header::{AUTHORIZATION, ContentType, HeaderName, HeaderValue};
-use actix_web::{
-    FromRequest, HttpMessage as _, HttpRequest, HttpResponse, HttpResponseBuilder, web,
-};
+use actix_web::{FromRequest, HttpMessage as _, HttpRequest, HttpResponse, HttpResponseBuilder, web};
 use bytes::Bytes;
 use futures::TryStreamExt as _;
 use futures::future::{BoxFuture, LocalBoxFuture};
@@ -31,9 +29,7 @@ use onsale_auth::role::{Right, Role};
 use onsale_cluster::author;
 use onsale_cluster::components::ClientIdentity;
 use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId};
-use onsale_engine::forward::{
-    CALLER_HEADER, ForwardError, ForwardedRequest, HOP_HEADER, MESSAGE_IDS_HEADER,
-};
+use onsale_engine::forward::{CALLER_HEADER, ForwardError, ForwardedRequest, HOP_HEADER, MESSAGE_IDS_HEADER};
 use onsale_engine::trace::{CallSpan, TRACE_HEADER, with_span};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -85,8 +81,7 @@ pub(crate) fn task_failed(_: tokio::task::JoinError) -> Problem {
 
 /// Returns the key or token of a request: the one in its header, or else its session cookie. It is not verified.
 pub(crate) fn credential(request: &HttpRequest, admin: &Admin) -> Result<String, Problem> {
-    let token = bearer(request)
-        .or_else(|missing| crate::cookie::session_token(request, admin).ok_or(missing));
+    let token = bearer(request).or_else(|missing| crate::cookie::session_token(request, admin).ok_or(missing));
     token.map(str::to_owned)
 }
 
@@ -95,11 +90,7 @@ fn wants_message_ids(request: &HttpRequest) -> bool {
 }
 
 fn to_json(body: &impl Serialize, with_message_ids: bool) -> Result<Vec<u8>, Problem> {
-    let json = if with_message_ids {
-        onsale_units::message::to_json(body)
-    } else {
-        serde_json::to_vec(body)
-    };
+    let json = if with_message_ids { onsale_units::message::to_json(body) } else { serde_json::to_vec(body) };
     json.map_err(|error| Problem::new(Reason::Internal, error.to_string()))
 }
 
@@ -135,12 +126,7 @@ impl Call {
             None => app.make_key(),
             Some(text) => parse_key(text)?,
         };
-        Ok(Call {
-            app,
-            request: request.clone(),
-            body: Bytes::new(),
-            key,
-        })
+        Ok(Call { app, request: request.clone(), body: Bytes::new(), key })
     }
 
     pub(crate) fn policy(&self) -> Result<Policy, Problem> {
@@ -155,12 +141,8 @@ impl Call {
     fn authenticate(&self) -> Result<Operator, Problem> {
         let admin = &self.app.admin;
         let authorization = header(&self.request, AUTHORIZATION.as_str());
-        let joining_node = || Operator {
-            key_id: JOINING.into(),
-            role: Role::Operator.into(),
-            organiser: None,
-            sells_as: None,
-        };
+        let joining_node =
+            || Operator { key_id: JOINING.into(), role: Role::Operator.into(), organiser: None, sells_as: None };
         if let Some(token) = self.session() {
             crate::cookie::check_csrf(&self.request)?;
             return admin.authorize(token);
@@ -236,12 +218,7 @@ impl Call {
             }
         }
         // A phone that is paired as a scanner is limited by its pairing.
-        onsale_admin::box_office::pairing::check_paired_access(
-            &self.app.admin,
-            operator,
-            policy.right,
-            event_id,
-        )?;
+        onsale_admin::box_office::pairing::check_paired_access(&self.app.admin, operator, policy.right, event_id)?;
         // A caller limited to one organiser may use that organiser's events, and routes that enforce the limit
         // themselves.
         if let Some(organiser) = &operator.organiser {
@@ -267,9 +244,7 @@ impl Call {
             return Ok(());
         }
         let detail = match operator.role {
-            role if role == Role::Partner => {
-                "a partner's key works only with the gRPC API: use a staff key".into()
-            }
+            role if role == Role::Partner => "a partner's key works only with the gRPC API: use a staff key".into(),
             role => format!(
                 "this request requires the permission {}, which the role {role} does not \
                  have",
@@ -288,11 +263,7 @@ impl Call {
     /// Reads the body, within the route's size limit.
     async fn read_body(&self, payload: Payload) -> Result<Bytes, Problem> {
         // Routes that accept a large upload, such as a seating plan, have a configurable limit.
-        let max = if self.policy()?.takes_plan {
-            self.app.plan_bytes_max
-        } else {
-            SMALL_BODY_BYTES
-        };
+        let max = if self.policy()?.takes_plan { self.app.plan_bytes_max } else { SMALL_BODY_BYTES };
         read_body(&self.request, payload, max, BODY_TIMEOUT).await
     }
 
@@ -300,8 +271,7 @@ impl Call {
         if self.body.is_empty() {
             return Err(Problem::bad_request("a JSON body is required"));
         }
-        serde_json::from_slice(&self.body)
-            .map_err(|error| Problem::bad_request(format!("body: {error}")))
+        serde_json::from_slice(&self.body).map_err(|error| Problem::bad_request(format!("body: {error}")))
     }
 
     pub fn query<T: DeserializeOwned>(&self) -> Result<T, Problem> {
@@ -319,16 +289,13 @@ impl Call {
     /// Returns a ticket's zero-based index in its order. The path parameter counts from 1.
     pub(crate) fn ticket_index(&self) -> Result<u16, Problem> {
         let index = self.numeric_param::<u16>("place")?.checked_sub(1);
-        index.ok_or_else(|| {
-            Problem::bad_request(onsale_units::message!("input.one").prefixed("place"))
-        })
+        index.ok_or_else(|| Problem::bad_request(onsale_units::message!("input.one").prefixed("place")))
     }
 
     /// Parses a numeric path parameter.
     pub(crate) fn numeric_param<T: std::str::FromStr>(&self, name: &str) -> Result<T, Problem> {
         let text = self.param(name);
-        text.parse()
-            .map_err(|_| Problem::bad_request(format!("{name}: {text:?} is not a number")))
+        text.parse().map_err(|_| Problem::bad_request(format!("{name}: {text:?} is not a number")))
     }
 
     /// Returns a path parameter, or an empty string if the route has none of that name.
@@ -363,9 +330,7 @@ impl Call {
     {
         let work = work(Arc::clone(&self.app.admin));
         let wants_ids = wants_message_ids(&self.request);
-        self.reply_json(Box::pin(
-            async move { Ok(to_json(&work.await?, wants_ids)?) },
-        ))
+        self.reply_json(Box::pin(async move { Ok(to_json(&work.await?, wants_ids)?) }))
     }
 
     /// Finishes a response whose body may contain messages, for a handler that cannot use [`Call::reply`].
@@ -377,9 +342,7 @@ impl Call {
     fn reply_json(&self, work: BoxFuture<'static, Answer<Vec<u8>>>) -> Pending<'_, HttpResponse> {
         Box::pin(async move {
             Ok(match self.run_boxed(work).await? {
-                Handled::Local(json) => HttpResponse::Ok()
-                    .content_type(ContentType::json())
-                    .body(json),
+                Handled::Local(json) => HttpResponse::Ok().content_type(ContentType::json()).body(json),
                 Handled::Remote(response) => response,
             })
         })
@@ -408,17 +371,12 @@ impl Call {
     }
 
     /// Erases the result's type, so that the task is not compiled again for each type.
-    fn run_boxed<T: Send + 'static>(
-        &self,
-        work: BoxFuture<'static, Answer<T>>,
-    ) -> Pending<'_, Handled<T>> {
+    fn run_boxed<T: Send + 'static>(&self, work: BoxFuture<'static, Answer<T>>) -> Pending<'_, Handled<T>> {
         let work = async move { Ok(Box::new(work.await?) as AnyResult) };
         let handled: Pending<'_, _> = Box::pin(self.run_any(Box::pin(work)));
         Box::pin(async move {
             Ok(match handled.await? {
-                Handled::Local(any) => {
-                    Handled::Local(*any.downcast().expect("it was boxed as a T"))
-                }
+                Handled::Local(any) => Handled::Local(*any.downcast().expect("it was boxed as a T")),
                 Handled::Remote(response) => Handled::Remote(response),
             })
         })
@@ -426,10 +384,7 @@ impl Call {
 
     /// Runs `work` with a timeout and audits it. Forwards the request if `work` reports that another node must handle
     /// it.
-    async fn run_any(
-        &self,
-        work: BoxFuture<'static, Answer<AnyResult>>,
-    ) -> Result<Handled<AnyResult>, Problem> {
+    async fn run_any(&self, work: BoxFuture<'static, Answer<AnyResult>>) -> Result<Handled<AnyResult>, Problem> {
         let admin = Arc::clone(&self.app.admin);
         let caller = self.caller()?;
         let subject = self.subject();
@@ -483,10 +438,7 @@ impl Call {
                 Err(if self.is_write() {
                     self.unknown_outcome()
                 } else {
-                    Problem::new(
-                        Reason::DeadlinePassed,
-                        "the request timed out after 30 s: try again",
-                    )
+                    Problem::new(Reason::DeadlinePassed, "the request timed out after 30 s: try again")
                 })
             }
         }
@@ -501,11 +453,7 @@ impl Call {
     /// have generated.
     fn with_key(&self, problem: Problem) -> Problem {
         let is_interrupted = problem.is(Reason::NoLeader) || problem.is(Reason::UnknownOutcome);
-        if is_interrupted && self.is_write() {
-            problem.with("idempotency_key", id_text(self.key.0))
-        } else {
-            problem
-        }
+        if is_interrupted && self.is_write() { problem.with("idempotency_key", id_text(self.key.0)) } else { problem }
     }
 
     fn unknown_outcome(&self) -> Problem {
@@ -553,8 +501,7 @@ impl Call {
         let result = self.app.runtime.spawn(send).await;
         let result = result.unwrap_or_else(|error| Err(ForwardError::BrokeOff(error.to_string())));
         let unreachable = |failure: ForwardError| {
-            Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
-                .with("node_id", node)
+            Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}")).with("node_id", node)
         };
         match result {
             Ok(upstream) => {
@@ -580,12 +527,8 @@ impl Call {
                 let stream = upstream.into_stream();
                 let parts: Vec<Bytes> = stream.try_collect().await.map_err(unreachable)?;
                 let body = parts.concat();
-                if serde_json::from_slice::<Problem>(&body)
-                    .is_ok_and(|problem| problem.is(Reason::UnknownPath))
-                {
-                    self.app
-                        .admin
-                        .require_level(onsale_cluster::level::HIGHEST)?;
+                if serde_json::from_slice::<Problem>(&body).is_ok_and(|problem| problem.is(Reason::UnknownPath)) {
+                    self.app.admin.require_level(onsale_cluster::level::HIGHEST)?;
                 }
                 Ok(response.body(body))
             }

@@ -28,20 +28,17 @@ pub fn routes(routes: &mut RouteTable) {
 async fn search(call: Call) -> Response {
     let request = call.query::<CatalogueQuery>()?.into_request()?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.search_catalogue(request, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.search_catalogue(request, &caller).await }).await
 }
 
 async fn show(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.read_listing(event_id) })
-        .await
+    call.reply(move |admin| async move { admin.read_listing(event_id) }).await
 }
 
 async fn put(call: Call) -> Response {
     let listing = requests::listing(call.event_id()?, call.json()?)?;
-    call.reply(move |admin| async move { admin.put_listing(listing).await })
-        .await
+    call.reply(move |admin| async move { admin.put_listing(listing).await }).await
 }
 
 async fn attention(call: Call) -> Response {

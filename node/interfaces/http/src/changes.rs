@@ -45,9 +45,7 @@ pub async fn watch(call: Call) -> Response {
     };
     let (messages, queue) = mpsc::channel(QUEUE_LEN);
     let stopping = call.app.stopping.clone();
-    call.app
-        .runtime
-        .spawn(pump(feed, messages, stopping, permit));
+    call.app.runtime.spawn(pump(feed, messages, stopping, permit));
     Ok(HttpResponse::Ok()
         .content_type("text/event-stream")
         .insert_header(crate::proxy::UNBUFFERED)
@@ -65,12 +63,7 @@ pub fn permit(call: &Call) -> Result<Permit, Problem> {
     })
 }
 
-async fn pump(
-    mut feed: Feed,
-    messages: mpsc::Sender<Bytes>,
-    mut stopping: watch::Receiver<bool>,
-    _permit: Permit,
-) {
+async fn pump(mut feed: Feed, messages: mpsc::Sender<Bytes>, mut stopping: watch::Receiver<bool>, _permit: Permit) {
     // Send something at once, because the response headers go out with the first bytes of the body.
     let mut message = Bytes::from_static(b": connected\n\n");
     loop {

@@ -52,18 +52,15 @@ async fn upload(call: Call) -> Response {
     let (event_id, upload) = (call.event_id()?, call.json::<Upload>()?.checked()?);
     let gates = upload.scans.iter().map(|scan| scan.passage.gate.as_str());
     pairing::check_gates(&call.app.admin, &call.caller()?, gates)?;
-    call.reply(move |admin| async move { admin.upload_scans(event_id, upload).await })
-        .await
+    call.reply(move |admin| async move { admin.upload_scans(event_id, upload).await }).await
 }
 
 async fn offline_bundle(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    call.reply(move |admin| async move { admin.scanner_bundle(event_id, key).await })
-        .await
+    call.reply(move |admin| async move { admin.scanner_bundle(event_id, key).await }).await
 }
 
 async fn report(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { attendance::report(&admin, event_id).await })
-        .await
+    call.reply(move |admin| async move { attendance::report(&admin, event_id).await }).await
 }

@@ -54,26 +54,17 @@ async fn show(call: Call) -> Response {
 
 async fn rehearse(call: Call) -> Response {
     let (event_id, caller) = (call.event_id()?, call.caller()?);
-    let request = if call.body.is_empty() {
-        StartRehearsal::default()
-    } else {
-        call.json()?
-    };
-    call.reply(move |admin| async move { admin.rehearse_sale(event_id, request, &caller).await })
-        .await
+    let request = if call.body.is_empty() { StartRehearsal::default() } else { call.json()? };
+    call.reply(move |admin| async move { admin.rehearse_sale(event_id, request, &caller).await }).await
 }
 
 async fn show_rehearsal(call: Call) -> Response {
     let (event_id, caller) = (call.event_id()?, call.caller()?);
     let RehearsalQuery { language } = call.query()?;
-    call.reply(
-        move |admin| async move { admin.latest_rehearsal(event_id, &language, &caller).await },
-    )
-    .await
+    call.reply(move |admin| async move { admin.latest_rehearsal(event_id, &language, &caller).await }).await
 }
 
 async fn leave_test_mode(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.leave_test_mode(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.leave_test_mode(event_id).await }).await
 }

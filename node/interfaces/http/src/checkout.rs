@@ -10,8 +10,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use actix_web::http::header::{
-    ACCEPT, ACCEPT_LANGUAGE, CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, LOCATION,
-    REFERRER_POLICY, SET_COOKIE, USER_AGENT,
+    ACCEPT, ACCEPT_LANGUAGE, CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, LOCATION, REFERRER_POLICY, SET_COOKIE,
+    USER_AGENT,
 };
 use actix_web::http::{Method, StatusCode};
 use actix_web::web::Data;
@@ -62,23 +62,15 @@ fn invalid_link(request: &HttpRequest, app: &AppState) -> Response {
     let accepted = request.headers().get(ACCEPT);
     if accepted.is_some_and(|it| it.as_bytes().starts_with(b"text/html")) {
         let pages = pages_for(request, app, "");
-        return Ok(html_response(StatusCode::NOT_FOUND)
-            .body(pages.explanation(&[pages.text("bad_link")], "")));
+        return Ok(html_response(StatusCode::NOT_FOUND).body(pages.explanation(&[pages.text("bad_link")], "")));
     }
     let detail = "this payment link is not valid: return to the shop and start the payment again";
     Err(Problem::new(Reason::UnknownPath, detail))
 }
 
 fn pages_for(request: &HttpRequest, app: &AppState, language: &str) -> Pages {
-    let accepted = request
-        .headers()
-        .get(ACCEPT_LANGUAGE)
-        .and_then(|it| it.to_str().ok());
-    Pages::for_buyer(
-        app.admin.languages(),
-        language,
-        accepted.unwrap_or_default(),
-    )
+    let accepted = request.headers().get(ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
+    Pages::for_buyer(app.admin.languages(), language, accepted.unwrap_or_default())
 }
 
 async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response {
@@ -87,9 +79,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
     };
     let pages = pages_for(&request, &app, &link.purchase.language);
     let agent = request.headers().get(USER_AGENT);
-    let agent = agent
-        .map(|it| String::from_utf8_lossy(it.as_bytes()))
-        .unwrap_or_default();
+    let agent = agent.map(|it| String::from_utf8_lossy(it.as_bytes())).unwrap_or_default();
     let mobile_markers = ["Mobi", "Android", "iPhone", "iPad"];
     if mobile_markers.iter().any(|word| agent.contains(word)) {
         // WeChat's built-in browser cannot open providers' mobile payment pages. Do not start the payment yet, or the
@@ -110,16 +100,11 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
     // The provider returns the buyer to this node, and the cookie then supplies the shop's URL.
     let return_url = account.real.back(&link.terms);
     let mut response = html_response(StatusCode::OK);
-    let cookie_link = Link {
-        purchase: Default::default(),
-        ..link.clone()
-    };
+    let cookie_link = Link { purchase: Default::default(), ..link.clone() };
     let sealed_link = account.real.sign_link(&cookie_link);
     response.insert_header((SET_COOKIE, cookie(&return_url, &sealed_link)));
     Ok(match next_step {
-        NextAction::Address(url) if account.real.checks_referrer() => {
-            response.body(pages.link(&url))
-        }
+        NextAction::Address(url) if account.real.checks_referrer() => response.body(pages.link(&url)),
         NextAction::Address(url) => redirect(response, &url),
         NextAction::Ended => redirect(response, &return_url),
         NextAction::Form(url, fields) => response.body(pages.form(&url, &fields)),
@@ -141,26 +126,21 @@ pub(crate) fn buyer_address(request: &HttpRequest) -> Option<IpAddr> {
     let info = request.connection_info();
     let headers = request.headers().get_all("x-forwarded-for");
     let lines = headers.filter_map(|it| it.to_str().ok());
-    let texts = lines
-        .flat_map(|line| line.split(','))
-        .chain(info.realip_remote_addr());
+    let texts = lines.flat_map(|line| line.split(',')).chain(info.realip_remote_addr());
     let forwarded = texts.map(str::trim).filter_map(|text| {
         let with_port = text.parse::<SocketAddr>().map(|it| it.ip());
         with_port.or_else(|_| text.parse()).ok()
     });
     let all = forwarded.chain(request.peer_addr().map(|it| it.ip()));
     // `false` sorts first, so an internal address is chosen only if there is no public one.
-    all.map(|it| it.to_canonical())
-        .min_by_key(|it| is_internal(*it))
+    all.map(|it| it.to_canonical()).min_by_key(|it| is_internal(*it))
 }
 
 /// Tells the buyer whether to wait, to reload, or to choose another method.
 fn failure_page(pages: &Pages, problem: &Problem, shop: &str) -> HttpResponse {
     let mut response = html_response(StatusCode::UNPROCESSABLE_ENTITY);
     let lines = if problem.is(Reason::Busy) {
-        response
-            .status(StatusCode::ACCEPTED)
-            .insert_header(("refresh", REFRESH_S.to_string()));
+        response.status(StatusCode::ACCEPTED).insert_header(("refresh", REFRESH_S.to_string()));
         vec![pages.text("busy")]
     } else if problem.is(Reason::BadRequest) {
         if !shop.is_empty() {
@@ -232,20 +212,13 @@ fn html_response(status: StatusCode) -> HttpResponseBuilder {
 }
 
 fn redirect(mut response: HttpResponseBuilder, to: &str) -> HttpResponse {
-    response
-        .status(StatusCode::SEE_OTHER)
-        .insert_header((LOCATION, encode_location(to)))
-        .finish()
+    response.status(StatusCode::SEE_OTHER).insert_header((LOCATION, encode_location(to))).finish()
 }
 
 /// Builds a cookie that the browser sends only to one payment's return URL.
 fn cookie(return_url: &str, sealed: &str) -> String {
     let (scheme, rest) = return_url.split_once("://").unwrap_or_default();
     let path = encode_location(&rest[rest.find('/').unwrap_or(0)..]);
-    let secure = if scheme.eq_ignore_ascii_case("https") {
-        "; Secure"
-    } else {
-        ""
-    };
+    let secure = if scheme.eq_ignore_ascii_case("https") { "; Secure" } else { "" };
     format!("{SHOP_COOKIE}={sealed}; Path={path}; Max-Age=86400; HttpOnly; SameSite=Lax{secure}")
 }

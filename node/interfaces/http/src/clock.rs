@@ -21,13 +21,11 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn show(call: Call) -> Response {
     let node_id = call.numeric_param("node_id")?;
-    call.reply(move |admin| async move { admin.read_clock(node_id) })
-        .await
+    call.reply(move |admin| async move { admin.read_clock(node_id) }).await
 }
 
 async fn confirm(call: Call) -> Response {
     let node_id = call.numeric_param("node_id")?;
     let ConfirmClock { time } = call.json()?;
-    call.reply(move |admin| async move { admin.confirm_clock(node_id, &time) })
-        .await
+    call.reply(move |admin| async move { admin.confirm_clock(node_id, &time) }).await
 }

@@ -1,8 +1,7 @@
 //! Serves the console's static files, embedded from `console/`. They need no key, because all data comes through `/v1`.
 
 use actix_web::http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, ETag, EntityTag, IfNoneMatch, REFERRER_POLICY,
-    X_CONTENT_TYPE_OPTIONS,
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, ETag, EntityTag, IfNoneMatch, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
 use actix_web::web::Data;
 use actix_web::{HttpMessage as _, HttpRequest, HttpResponse};
@@ -25,35 +24,25 @@ pub async fn page(request: HttpRequest) -> Result<HttpResponse, Problem> {
 
 pub async fn file(request: HttpRequest, app: Data<AppState>) -> Result<HttpResponse, Problem> {
     let name = request.match_info().query("file");
-    respond(
-        &request,
-        name,
-        content(name).or_else(|| app.texts().content(name)),
-    )
+    respond(&request, name, content(name).or_else(|| app.texts().content(name)))
 }
 
 /// Returns the content of the files whose paths match, ordered by path.
 fn read(matches: impl Fn(&str) -> bool) -> impl Iterator<Item = Bytes> {
     let files = FILES.iter().chain(onsale_assets::FILES);
-    files
-        .filter(move |(name, _)| matches(name))
-        .map(|&(name, embedded)| {
-            // A debug build prefers the file on disk, so that edits show without rebuilding.
-            let edited = cfg!(debug_assertions).then(|| {
-                std::fs::read(format!("{}/console/{name}", env!("CARGO_MANIFEST_DIR"))).ok()
-            });
-            edited
-                .flatten()
-                .map_or(Bytes::from_static(embedded), Into::into)
-        })
+    files.filter(move |(name, _)| matches(name)).map(|&(name, embedded)| {
+        // A debug build prefers the file on disk, so that edits show without rebuilding.
+        let edited = cfg!(debug_assertions)
+            .then(|| std::fs::read(format!("{}/console/{name}", env!("CARGO_MANIFEST_DIR"))).ok());
+        edited.flatten().map_or(Bytes::from_static(embedded), Into::into)
+    })
 }
 
 /// Returns a file. The style sheets are served as one.
 pub fn content(name: &str) -> Option<Bytes> {
     match name {
         "console.css" => {
-            let sheets: Vec<Bytes> =
-                read(|path| path == name || path.starts_with("styles/")).collect();
+            let sheets: Vec<Bytes> = read(|path| path == name || path.starts_with("styles/")).collect();
             Some(sheets.concat().into())
         }
         "sample/plan.json" => Some(Bytes::from_static(onsale_plan::THEATRE)),
@@ -65,24 +54,11 @@ pub fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem>
     respond(request, name, content(name))
 }
 
-fn respond(
-    request: &HttpRequest,
-    name: &str,
-    bytes: Option<Bytes>,
-) -> Result<HttpResponse, Problem> {
-    let bytes = bytes.ok_or_else(|| {
-        Problem::new(
-            Reason::UnknownPath,
-            format!("{} was not found", request.path()),
-        )
-    })?;
+fn respond(request: &HttpRequest, name: &str, bytes: Option<Bytes>) -> Result<HttpResponse, Problem> {
+    let bytes = bytes.ok_or_else(|| Problem::new(Reason::UnknownPath, format!("{} was not found", request.path())))?;
     let tag = EntityTag::new_strong(format!("{:016x}", xxh3_64(&bytes)));
     let is_cached = matches!(request.get_header(), Some(IfNoneMatch::Items(tags)) if tags.iter().any(|cached| cached.weak_eq(&tag)));
-    let mut response = if is_cached {
-        HttpResponse::NotModified()
-    } else {
-        HttpResponse::Ok()
-    };
+    let mut response = if is_cached { HttpResponse::NotModified() } else { HttpResponse::Ok() };
     response
         .insert_header(ETag(tag))
         // A CDN that may store a script also gives it a lifetime, which would outlast an upgrade.

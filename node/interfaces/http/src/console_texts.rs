@@ -6,8 +6,7 @@ use bytes::Bytes;
 use onsale_locale::{Catalogue, Language, Languages, Translations};
 use serde_json::{Value, json};
 
-pub static CATALOGUE: Catalogue =
-    onsale_locale::catalogue!("console", "$CARGO_MANIFEST_DIR/console/text");
+pub static CATALOGUE: Catalogue = onsale_locale::catalogue!("console", "$CARGO_MANIFEST_DIR/console/text");
 
 const LIST: &str = "text/languages.json";
 
@@ -29,16 +28,14 @@ impl Texts {
 
     pub fn content(&self, name: &str) -> Option<Bytes> {
         if name == LIST {
-            let list = self.0.iter().map(|(it, _)| json!({ "tag": it.tag(), "name": it.name(), "direction": it.direction() }));
+            let list =
+                self.0.iter().map(|(it, _)| json!({ "tag": it.tag(), "name": it.name(), "direction": it.direction() }));
             return Some(list.collect::<Value>().to_string().into());
         }
         let (language, file) = self.0.iter().find(|(it, _)| file_name(it) == name)?;
         // The API sends its sentences in English.
         let is_needed = |key: &str| language.tag() != "en" || !key.starts_with("detail.");
-        Some(
-            file.get_or_init(|| language.json(&is_needed).into())
-                .clone(),
-        )
+        Some(file.get_or_init(|| language.json(&is_needed).into()).clone())
     }
 }
 
@@ -54,12 +51,8 @@ mod tests {
     fn built_in_languages_are_complete_and_served() {
         assert_eq!(CATALOGUE.problems(), [""; 0]);
         let texts = Texts::new(&Translations::default());
-        assert_eq!(
-            Vec::from_iter(texts.names()),
-            ["text/en.json", "text/zh.json", LIST]
-        );
-        let read =
-            |name: &str| serde_json::from_slice::<Value>(&texts.content(name).unwrap()).unwrap();
+        assert_eq!(Vec::from_iter(texts.names()), ["text/en.json", "text/zh.json", LIST]);
+        let read = |name: &str| serde_json::from_slice::<Value>(&texts.content(name).unwrap()).unwrap();
         assert_eq!(read("text/en.json")["sell.comma"], ", ");
         assert!(read("text/zh.json")["detail.HOLD_EXPIRED"].is_string());
         assert_eq!(read(LIST)[1]["tag"], "zh");

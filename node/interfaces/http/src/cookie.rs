@@ -13,22 +13,13 @@ const CONSOLE_HEADER: &str = "x-onsale-console";
 /// Returns the token in this cluster's cookie.
 pub(crate) fn session_token<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r str> {
     // Another application's cookie on this host may not be valid UTF-8.
-    let cookies = request
-        .headers()
-        .get_all(COOKIE)
-        .flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
-    let cookies: Vec<_> = cookies
-        .filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='))
-        .collect();
+    let cookies = request.headers().get_all(COOKIE).flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+    let cookies: Vec<_> = cookies.filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('=')).collect();
     if cookies.is_empty() {
         return None;
     }
     let find = |wanted: &String| cookies.iter().find(|(name, _)| name == wanted);
-    admin
-        .cookie_names()
-        .iter()
-        .find_map(find)
-        .map(|(_, token)| *token)
+    admin.cookie_names().iter().find_map(find).map(|(_, token)| *token)
 }
 
 /// Refuses a write that a page of another origin may have caused.
@@ -36,8 +27,5 @@ pub(crate) fn check_csrf(request: &HttpRequest) -> Result<(), Problem> {
     if request.method() == Method::GET || request.headers().contains_key(CONSOLE_HEADER) {
         return Ok(());
     }
-    Err(Problem::new(
-        Reason::Forbidden,
-        "a write request with a session cookie requires the header X-Onsale-Console",
-    ))
+    Err(Problem::new(Reason::Forbidden, "a write request with a session cookie requires the header X-Onsale-Console"))
 }

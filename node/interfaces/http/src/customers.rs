@@ -40,55 +40,41 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 pub(crate) fn target(call: &Call) -> Result<(Operator, u128), Problem> {
-    Ok((
-        call.caller()?,
-        requests::id("customer_id", call.param("customer_id"))?,
-    ))
+    Ok((call.caller()?, requests::id("customer_id", call.param("customer_id"))?))
 }
 
 async fn search(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.query()?);
-    call.reply(move |admin| async move { admin.search_customers(&caller, query).await })
-        .await
+    call.reply(move |admin| async move { admin.search_customers(&caller, query).await }).await
 }
 
 async fn show(call: Call) -> Response {
     let (caller, id) = target(&call)?;
-    call.reply(move |admin| async move { admin.customer(&caller, id).await })
-        .await
+    call.reply(move |admin| async move { admin.customer(&caller, id).await }).await
 }
 
 async fn merge(call: Call) -> Response {
     let ((caller, id), key) = (target(&call)?, call.key);
     let duplicate = requests::id("duplicate_id", &call.json::<MergeCustomer>()?.duplicate_id)?;
-    call.reply(move |admin| async move { admin.merge_customers(&caller, key, id, duplicate).await })
-        .await
+    call.reply(move |admin| async move { admin.merge_customers(&caller, key, id, duplicate).await }).await
 }
 
 async fn separate(call: Call) -> Response {
     let ((caller, id), key) = (target(&call)?, call.key);
-    call.reply(move |admin| async move { admin.separate_customer(&caller, key, id).await })
-        .await
+    call.reply(move |admin| async move { admin.separate_customer(&caller, key, id).await }).await
 }
 
 async fn correct(call: Call) -> Response {
     let ((caller, id), CorrectCustomer { email, keep_codes }) = (target(&call)?, call.json()?);
-    call.reply(move |admin| async move {
-        admin
-            .correct_customer(&caller, id, email.trim(), keep_codes)
-            .await
-    })
-    .await
+    call.reply(move |admin| async move { admin.correct_customer(&caller, id, email.trim(), keep_codes).await }).await
 }
 
 async fn export(call: Call) -> Response {
     let (caller, id) = target(&call)?;
-    call.reply(move |admin| async move { admin.export_customer(&caller, id).await })
-        .await
+    call.reply(move |admin| async move { admin.export_customer(&caller, id).await }).await
 }
 
 async fn erase(call: Call) -> Response {
     let (caller, id) = target(&call)?;
-    call.reply(move |admin| async move { admin.erase_customer(&caller, id).await })
-        .await
+    call.reply(move |admin| async move { admin.erase_customer(&caller, id).await }).await
 }

@@ -25,15 +25,7 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; c
 const PAGE: &str = "door/index.html";
 
 /// The prefixes of the files that the page needs offline.
-const CACHED: [&str; 7] = [
-    "door/",
-    "camera/",
-    "api.js",
-    "detail.js",
-    "dom.js",
-    "fluent.js",
-    "text.js",
-];
+const CACHED: [&str; 7] = ["door/", "camera/", "api.js", "detail.js", "dom.js", "fluent.js", "text.js"];
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
@@ -45,20 +37,15 @@ pub fn routes(routes: &mut RouteTable) {
 async fn updates(call: Call) -> Response {
     let (event_id, query) = (call.event_id()?, call.query::<DoorQuery>()?);
     let (lists, key) = (Arc::clone(&call.app.door_lists), call.app.make_key());
-    let update =
-        call.reply(move |admin| async move { lists.update(&admin, event_id, key, query).await });
+    let update = call.reply(move |admin| async move { lists.update(&admin, event_id, key, query).await });
     let mut response = update.await?;
-    response
-        .headers_mut()
-        .insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     Ok(response)
 }
 
 pub async fn page(request: HttpRequest) -> Response {
     let mut response = console::serve(&request, PAGE)?;
-    response
-        .headers_mut()
-        .insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
+    response.headers_mut().insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
     Ok(response)
 }
 

@@ -19,10 +19,7 @@ const BODY_BYTES_MAX: usize = 8 << 20;
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 pub fn configure(config: &mut ServiceConfig) {
-    for path in [
-        "/v1/echo/{token}/{name}",
-        "/payments/{provider}/{name}/echo/{token}",
-    ] {
+    for path in ["/v1/echo/{token}/{name}", "/payments/{provider}/{name}/echo/{token}"] {
         config.service(web::resource(path).to(serve));
     }
 }
@@ -49,49 +46,35 @@ async fn serve(request: HttpRequest, app: Data<AppState>, payload: Payload) -> H
 }
 
 /// Answers a webhook that a rehearsal has sent. It counts as neither accepted nor rejected.
-pub(crate) fn of_webhook(
-    request: &HttpRequest,
-    app: &AppState,
-    body: &[u8],
-) -> Option<HttpResponse> {
+pub(crate) fn of_webhook(request: &HttpRequest, app: &AppState, body: &[u8]) -> Option<HttpResponse> {
     let rest = body.strip_prefix(Echo::WEBHOOK_PREFIX.as_bytes())?;
     let (token, _) = str::from_utf8(rest).ok()?.split_once('"')?;
-    Some(if app.admin.is_echo_token(token) {
-        echo(request, app, body)
-    } else {
-        refusal()
-    })
+    Some(if app.admin.is_echo_token(token) { echo(request, app, body) } else { refusal() })
 }
 
 fn refusal() -> HttpResponse {
-    HttpResponse::NotFound()
-        .insert_header(("onsale-echo", "refused"))
-        .finish()
+    HttpResponse::NotFound().insert_header(("onsale-echo", "refused")).finish()
 }
 
 fn echo(request: &HttpRequest, app: &AppState, body: &[u8]) -> HttpResponse {
     let headers = request.headers();
     let text = |name: &str| Some(headers.get(name)?.to_str().ok()?.to_owned());
-    let marked = headers
-        .iter()
-        .filter(|(_, value)| value.as_bytes() == Echo::MARK.as_bytes());
+    let marked = headers.iter().filter(|(_, value)| value.as_bytes() == Echo::MARK.as_bytes());
     let serial = onsale_auth::secret::random::<16>().unwrap_or_default();
     let mut response = HttpResponse::Ok();
     if request.match_info().query("name") == "cookie" {
         response.insert_header((SET_COOKIE, "onsale_echo=1; Path=/; HttpOnly; Max-Age=60"));
     }
-    response
-        .insert_header((CACHE_CONTROL, "no-store"))
-        .json(Echo {
-            serial: u128::from_le_bytes(serial).to_string(),
-            now_ms: app.admin.now_ms(),
-            peer: request.peer_addr().map(|it| it.ip()),
-            client: crate::checkout::buyer_address(request),
-            cdn_client: text("cf-connecting-ip").or(text("true-client-ip")),
-            query: request.query_string().into(),
-            has_cookie: text("cookie").is_some_and(|it| it.contains("onsale_echo=1")),
-            headers: marked.map(|(name, _)| name.to_string()).collect(),
-            body: xxh3_64(body).to_string(),
-            ..Echo::default()
-        })
+    response.insert_header((CACHE_CONTROL, "no-store")).json(Echo {
+        serial: u128::from_le_bytes(serial).to_string(),
+        now_ms: app.admin.now_ms(),
+        peer: request.peer_addr().map(|it| it.ip()),
+        client: crate::checkout::buyer_address(request),
+        cdn_client: text("cf-connecting-ip").or(text("true-client-ip")),
+        query: request.query_string().into(),
+        has_cookie: text("cookie").is_some_and(|it| it.contains("onsale_echo=1")),
+        headers: marked.map(|(name, _)| name.to_string()).collect(),
+        body: xxh3_64(body).to_string(),
+        ..Echo::default()
+    })
 }

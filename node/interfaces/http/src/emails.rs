@@ -2,8 +2,7 @@
 
 use actix_web::HttpResponse;
 use actix_web::http::header::{
-    CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY,
-    X_CONTENT_TYPE_OPTIONS,
+    CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
 use onsale_api::requests::{EmailPart, EmailQuery, TestMessage};
 use onsale_api::responses::{EmailList, TestMessageSent};
@@ -31,30 +30,19 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn list(call: Call) -> Response {
-    let (event_id, caller, EmailQuery { before }) =
-        (call.event_id()?, call.caller()?, call.query()?);
+    let (event_id, caller, EmailQuery { before }) = (call.event_id()?, call.caller()?, call.query()?);
     let key = call.key;
-    call.reply(move |admin| async move { admin.list_emails(&caller, event_id, key, before).await })
-        .await
+    call.reply(move |admin| async move { admin.list_emails(&caller, event_id, key, before).await }).await
 }
 
 async fn part(call: Call) -> Response {
     let (event_id, sequence) = (call.event_id()?, call.numeric_param("sequence")?);
     let (key, caller, EmailPart { attachment }) = (call.key, call.caller()?, call.query()?);
-    let disposition = if attachment.is_some() {
-        "attachment"
-    } else {
-        "inline"
-    };
-    let part = call.run(move |admin| async move {
-        admin
-            .email_part(&caller, event_id, key, sequence, attachment)
-            .await
-    });
+    let disposition = if attachment.is_some() { "attachment" } else { "inline" };
+    let part =
+        call.run(move |admin| async move { admin.email_part(&caller, event_id, key, sequence, attachment).await });
     let mut response = match part.await? {
-        Handled::Local((media_type, content)) => {
-            HttpResponse::Ok().content_type(media_type).body(content)
-        }
+        Handled::Local((media_type, content)) => HttpResponse::Ok().content_type(media_type).body(content),
         Handled::Remote(response) => response,
     };
     for (name, value) in [
@@ -64,15 +52,12 @@ async fn part(call: Call) -> Response {
         (REFERRER_POLICY, "no-referrer"),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ] {
-        response
-            .headers_mut()
-            .insert(name, HeaderValue::from_static(value));
+        response.headers_mut().insert(name, HeaderValue::from_static(value));
     }
     Ok(response)
 }
 
 async fn send_test(call: Call) -> Response {
     let (key, request) = (call.key, call.json()?);
-    call.reply(move |admin| async move { admin.send_test_message(key, request).await })
-        .await
+    call.reply(move |admin| async move { admin.send_test_message(key, request).await }).await
 }

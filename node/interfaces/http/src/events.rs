@@ -111,10 +111,7 @@ pub async fn create(call: Call) -> Response {
 /// Assigns a new event to the caller's organiser by default, and rejects one that is outside the caller's scope.
 pub(crate) fn assign_organiser(event: NewEvent, operator: &Operator) -> Result<NewEvent, Problem> {
     match &operator.organiser {
-        Some(own) if event.organiser.is_empty() => Ok(NewEvent {
-            organiser: own.to_string(),
-            ..event
-        }),
+        Some(own) if event.organiser.is_empty() => Ok(NewEvent { organiser: own.to_string(), ..event }),
         _ => check_organiser(operator, &event.organiser).map(|()| event),
     }
 }
@@ -154,8 +151,7 @@ pub async fn list(call: Call) -> Response {
         None | Some("") => Some(0),
         Some(page) => page.strip_prefix('e').and_then(|id| id.parse().ok()),
     };
-    let from =
-        from.ok_or_else(|| Problem::bad_request("page: must be the next_page of a response"))?;
+    let from = from.ok_or_else(|| Problem::bad_request("page: must be the next_page of a response"))?;
     call.reply(move |admin| async move {
         let (events, next) = match query.newest {
             Some(newest) => (admin.newest_events(&operator, newest), None),
@@ -194,14 +190,12 @@ pub async fn change(call: Call) -> Response {
         check_organiser(&call.caller()?, organiser)?;
     }
     let (key, caller) = (call.key, call.caller()?);
-    call.reply(move |admin| async move { admin.change(&caller, event_id, key, change).await })
-        .await
+    call.reply(move |admin| async move { admin.change(&caller, event_id, key, change).await }).await
 }
 
 pub async fn delete(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply_empty(move |admin| async move { admin.delete(event_id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.delete(event_id).await }).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -216,9 +210,7 @@ impl LayoutQuery {
         match self.form.as_deref() {
             None | Some("full") => Ok(false),
             Some("positions") => Ok(true),
-            Some(other) => Err(Problem::bad_request(format!(
-                "form: must be full or positions, not {other:?}"
-            ))),
+            Some(other) => Err(Problem::bad_request(format!("form: must be full or positions, not {other:?}"))),
         }
     }
 }
@@ -240,9 +232,7 @@ pub async fn layout(call: Call) -> Response {
         None => false,
     };
     if is_cached {
-        return Ok(HttpResponse::NotModified()
-            .insert_header(ETag(etag))
-            .finish());
+        return Ok(HttpResponse::NotModified().insert_header(ETag(etag)).finish());
     }
     let view = crate::layout::event_view(event_id, layout.map, positions_only);
     Ok(HttpResponse::Ok().insert_header(ETag(etag)).json(view))
@@ -250,15 +240,13 @@ pub async fn layout(call: Call) -> Response {
 
 async fn plan(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.read_plan(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.read_plan(event_id).await }).await
 }
 
 /// Returns this node's own, possibly stale, view of the event (its `Belief`).
 pub async fn observe(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.debug_replica(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.debug_replica(event_id).await }).await
 }
 
 /// Returns a snapshot of this node's replica. It never uses another node's, because audits compare the replicas.
@@ -275,10 +263,7 @@ pub async fn dump(call: Call) -> Response {
 }
 
 pub async fn open(call: Call) -> Response {
-    with_event(call, |admin, event_id, key| async move {
-        admin.open(event_id, key).await
-    })
-    .await
+    with_event(call, |admin, event_id, key| async move { admin.open(event_id, key).await }).await
 }
 
 pub async fn pause(call: Call) -> Response {
@@ -299,8 +284,7 @@ pub async fn reopen(call: Call) -> Response {
 
 pub async fn unfreeze(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply_empty(move |admin| async move { admin.release_frozen(event_id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.release_frozen(event_id).await }).await
 }
 
 pub async fn set_note(call: Call) -> Response {
@@ -314,18 +298,12 @@ pub async fn set_note(call: Call) -> Response {
 
 pub async fn set_rules(call: Call) -> Response {
     let rules = call.json::<Rules>()?.into_domain(false)?;
-    with_event(call, move |admin, event_id, key| async move {
-        admin.set_rules(event_id, key, rules).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.set_rules(event_id, key, rules).await }).await
 }
 
 /// Applies a command to the event in the path.
 pub async fn command(call: Call, command: Command<'static>) -> Response {
-    with_event(call, move |admin, event_id, key| async move {
-        admin.command(event_id, key, command).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.command(event_id, key, command).await }).await
 }
 
 /// Runs `work` with the event ID in the path and the idempotency key, and replies with its result.

@@ -19,12 +19,10 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn list_flags(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.list_feature_flags()) })
-        .await
+    call.reply(|admin| async move { Ok(admin.list_feature_flags()) }).await
 }
 
 async fn set_flag(call: Call) -> Response {
     let request: SetRelease = call.json()?;
-    call.reply(move |admin| async move { admin.set_feature_flag(request).await })
-        .await
+    call.reply(move |admin| async move { admin.set_feature_flag(request).await }).await
 }

@@ -26,22 +26,19 @@ pub fn routes(routes: &mut RouteTable) {
 
 pub async fn show(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.read_forecast(event_id) })
-        .await
+    call.reply(move |admin| async move { admin.read_forecast(event_id) }).await
 }
 
 pub async fn recommendations(call: Call) -> Response {
     let event_id = call.event_id()?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.recommend(event_id, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.recommend(event_id, &caller).await }).await
 }
 
 pub(crate) async fn propose_prices(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let categories = call.json::<ProposePrices>()?.into_categories()?;
-    call.reply(move |admin| async move { admin.make_proposal(event_id, key, &categories) })
-        .await
+    call.reply(move |admin| async move { admin.make_proposal(event_id, key, &categories) }).await
 }
 
 pub(crate) async fn decide_prices(call: Call) -> Response {
@@ -49,10 +46,5 @@ pub(crate) async fn decide_prices(call: Call) -> Response {
     let (proposal, approve) = call.json::<DecidePrices>()?.into_decision()?;
     let caller = call.caller()?;
     let key = call.key;
-    call.reply(move |admin| async move {
-        admin
-            .decide_prices(event_id, key, proposal, approve, caller)
-            .await
-    })
-    .await
+    call.reply(move |admin| async move { admin.decide_prices(event_id, key, proposal, approve, caller).await }).await
 }

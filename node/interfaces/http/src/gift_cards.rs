@@ -37,40 +37,26 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.query()?);
-    call.reply(move |admin| async move { admin.list_gift_cards(&caller, query).await })
-        .await
+    call.reply(move |admin| async move { admin.list_gift_cards(&caller, query).await }).await
 }
 
 async fn look_up(call: Call) -> Response {
     let (caller, query, VoucherCode { code }) = (call.caller()?, call.query()?, call.json()?);
-    call.reply(move |admin| async move { admin.look_up_gift_card(&caller, query, &code).await })
-        .await
+    call.reply(move |admin| async move { admin.look_up_gift_card(&caller, query, &code).await }).await
 }
 
 async fn change(call: Call) -> Response {
     let (caller, key, query) = (call.caller()?, call.key, call.query()?);
-    let (number, ChangeGiftCard { is_blocked }) =
-        (call.numeric_param("card_number")?, call.json()?);
-    call.reply(move |admin| async move {
-        admin
-            .block_gift_card(&caller, key, query, (number, is_blocked))
-            .await
-    })
-    .await
+    let (number, ChangeGiftCard { is_blocked }) = (call.numeric_param("card_number")?, call.json()?);
+    call.reply(move |admin| async move { admin.block_gift_card(&caller, key, query, (number, is_blocked)).await }).await
 }
 
 async fn sell(call: Call) -> Response {
-    with_event(call, move |admin, event_id, _| async move {
-        admin.sell_gift_cards(event_id).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { admin.sell_gift_cards(event_id).await }).await
 }
 
 async fn convert(call: Call) -> Response {
-    with_event(call, move |admin, event_id, _| async move {
-        admin.convert_vouchers(event_id).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { admin.convert_vouchers(event_id).await }).await
 }
 
 async fn refund(call: Call) -> Response {
@@ -78,9 +64,7 @@ async fn refund(call: Call) -> Response {
     requests::validate_text("reason", &reason, true)?;
     let places = requests::ticket_indexes("places", &places)?;
     with_event(call, move |admin, event_id, key| async move {
-        admin
-            .refund_to_gift_card((event_id, order), key, places, &reason)
-            .await
+        admin.refund_to_gift_card((event_id, order), key, places, &reason).await
     })
     .await
 }

@@ -67,20 +67,17 @@ fn hall_id(call: &Call) -> Result<String, Problem> {
 
 async fn list(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.halls(query.organiser, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.halls(query.organiser, &caller).await }).await
 }
 
 async fn save(call: Call) -> Response {
     let (id, hall, caller) = (hall_id(&call)?, call.json::<SaveHall>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.save_hall(id, hall, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.save_hall(id, hall, &caller).await }).await
 }
 
 async fn remove(call: Call) -> Response {
     let (id, caller) = (hall_id(&call)?, call.caller()?);
-    call.reply_empty(move |admin| async move { admin.remove_hall(id, &caller).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.remove_hall(id, &caller).await }).await
 }
 
 async fn show(call: Call) -> Response {
@@ -91,21 +88,14 @@ async fn plan(call: Call) -> Response {
     let PlanQuery { form } = call.query()?;
     read(call, move |hall| {
         let plan = plan_of(hall)?.plan;
-        Ok(if form.is_some() {
-            plan.for_pretix()
-        } else {
-            plan
-        })
+        Ok(if form.is_some() { plan.for_pretix() } else { plan })
     })
     .await
 }
 
 async fn layout(call: Call) -> Response {
     let positions = call.query::<LayoutQuery>()?.wants_positions_only()?;
-    read(call, move |hall| {
-        Ok(crate::layout::view(0, plan_of(hall)?.seat_map, positions))
-    })
-    .await
+    read(call, move |hall| Ok(crate::layout::view(0, plan_of(hall)?.seat_map, positions))).await
 }
 
 async fn read<T: Serialize + Send + 'static>(
@@ -113,12 +103,10 @@ async fn read<T: Serialize + Send + 'static>(
     view: impl FnOnce(&PutHall) -> Result<T, Problem> + Send + 'static,
 ) -> Response {
     let (id, caller) = (hall_id(&call)?, call.caller()?);
-    call.reply(move |admin| async move { admin.read_hall(&id, &caller, view).await })
-        .await
+    call.reply(move |admin| async move { admin.read_hall(&id, &caller, view).await }).await
 }
 
 async fn convert(call: Call) -> Response {
     let (ConvertQuery { name }, file, caller) = (call.query()?, call.body.clone(), call.caller()?);
-    call.reply(move |admin| async move { admin.convert_plan(file, name, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.convert_plan(file, name, &caller).await }).await
 }

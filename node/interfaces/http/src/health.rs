@@ -31,13 +31,7 @@ pub async fn ready(app: Data<AppState>) -> Response {
 }
 
 fn readiness(health: Health) -> Result<Value, Problem> {
-    let Health {
-        node_id,
-        is_ready,
-        stranger: membership_error,
-        stopped_groups,
-        disputed_groups,
-    } = health;
+    let Health { node_id, is_ready, stranger: membership_error, stopped_groups, disputed_groups } = health;
     if is_ready {
         let mut body = json!({ "ready": true, "node_id": node_id });
         // A disputed group's replicas disagree, but this node's has not been stopped, so the node stays ready.
@@ -67,9 +61,7 @@ pub async fn metrics(request: HttpRequest, app: Data<AppState>) -> Response {
     TextEncoder::new()
         .encode(&app.registry.gather(), &mut text)
         .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
-    Ok(HttpResponse::Ok()
-        .content_type("text/plain; version=0.0.4")
-        .body(text))
+    Ok(HttpResponse::Ok().content_type("text/plain; version=0.0.4").body(text))
 }
 
 #[cfg(test)]
@@ -78,10 +70,7 @@ mod tests {
 
     #[test]
     fn stopped_replica_fails_readiness_and_is_reported() {
-        let health = Health {
-            stopped_groups: vec![3, 5],
-            ..Health::default()
-        };
+        let health = Health { stopped_groups: vec![3, 5], ..Health::default() };
         let problem = readiness(health).expect_err("is not ready");
         assert_eq!((problem.status, &*problem.reason), (503, "NOT_READY"));
         assert!(problem.detail.contains("groups 3, 5"), "{}", problem.detail);
@@ -89,11 +78,7 @@ mod tests {
 
     #[test]
     fn disputed_replica_is_reported_without_failing_readiness() {
-        let mut health = Health {
-            is_ready: true,
-            disputed_groups: vec![3],
-            ..Health::default()
-        };
+        let mut health = Health { is_ready: true, disputed_groups: vec![3], ..Health::default() };
         let body = readiness(health.clone()).expect("is ready");
         assert_eq!(body["disputed_groups"], json!([3]));
         health.disputed_groups.clear();

@@ -41,31 +41,22 @@ async fn run(call: Call, commit: bool) -> Response {
     let (caller, file) = (call.caller()?, call.body.clone());
     let query = call.query()?;
     with_event(call, move |admin, event_id, key| async move {
-        admin
-            .import_file(&caller, event_id, commit.then_some(key), query, file)
-            .await
+        admin.import_file(&caller, event_id, commit.then_some(key), query, file).await
     })
     .await
 }
 
 async fn list(call: Call) -> Response {
-    with_event(call, |admin, event_id, _| async move {
-        admin.list_imports(event_id).await
-    })
-    .await
+    with_event(call, |admin, event_id, _| async move { admin.list_imports(event_id).await }).await
 }
 
 async fn undo(call: Call) -> Response {
     let id = onsale_api::requests::id("import_id", call.param("import_id"))?;
-    with_event(call, move |admin, event_id, _| async move {
-        admin.undo_import(event_id, id).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { admin.undo_import(event_id, id).await }).await
 }
 
 async fn seat_list(call: Call) -> Response {
     let (caller, file) = (call.caller()?, call.body.clone());
     let query = call.query()?;
-    call.reply(move |admin| async move { admin.read_seat_list(&caller, query, file).await })
-        .await
+    call.reply(move |admin| async move { admin.read_seat_list(&caller, query, file).await }).await
 }

@@ -44,8 +44,7 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.query()?);
-    call.reply(move |admin| async move { invoices::list(&admin, &caller, query).await })
-        .await
+    call.reply(move |admin| async move { invoices::list(&admin, &caller, query).await }).await
 }
 
 async fn export(call: Call) -> Response {
@@ -58,32 +57,25 @@ async fn export(call: Call) -> Response {
 async fn configure(call: Call) -> Response {
     let (caller, InvoiceOwner { organiser }) = (call.caller()?, call.query()?);
     let (key, settings) = (call.key, call.json()?);
-    call.reply(move |admin| async move {
-        invoices::configure(&admin, &caller, key, organiser, settings).await
-    })
-    .await
+    call.reply(move |admin| async move { invoices::configure(&admin, &caller, key, organiser, settings).await }).await
 }
 
 async fn print(call: Call) -> Response {
     let (caller, InvoiceOwner { organiser }) = (call.caller()?, call.query()?);
     let id = call.param("invoice_id").to_owned();
-    let pdf = call
-        .run(move |admin| async move { invoices::print(&admin, &caller, organiser, &id).await });
+    let pdf = call.run(move |admin| async move { invoices::print(&admin, &caller, organiser, &id).await });
     pdf.await.map(download)
 }
 
 async fn of_order(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
-    call.reply(move |admin| async move { invoices::of_order(&admin, event_id, order).await })
-        .await
+    call.reply(move |admin| async move { invoices::of_order(&admin, event_id, order).await }).await
 }
 
 async fn print_of_order(call: Call) -> Response {
     let (caller, order) = (call.caller()?, (call.event_id()?, call.order_id()?));
     let id = call.param("invoice_id").to_owned();
-    let pdf = call.run(move |admin| async move {
-        invoices::print_of_order(&admin, &caller, order, &id).await
-    });
+    let pdf = call.run(move |admin| async move { invoices::print_of_order(&admin, &caller, order, &id).await });
     pdf.await.map(download)
 }
 
@@ -92,10 +84,7 @@ fn download(pdf: Handled<Pdf>) -> HttpResponse {
         Handled::Local((name, bytes)) => HttpResponse::Ok()
             .content_type(PDF)
             .insert_header((CACHE_CONTROL, "no-store"))
-            .insert_header((
-                CONTENT_DISPOSITION,
-                format!("attachment; filename=\"{name}\""),
-            ))
+            .insert_header((CONTENT_DISPOSITION, format!("attachment; filename=\"{name}\"")))
             .body(bytes),
         Handled::Remote(response) => response,
     }

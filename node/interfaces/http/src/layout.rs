@@ -10,25 +10,14 @@ pub(crate) fn event_view(event_id: u64, map: SeatMap, positions_only: bool) -> E
     EventLayout {
         plan_version: map.version,
         retired_sections: sections.map(|(index, _)| index).collect(),
-        retired_seats: onsale_plan::revision::retired(&map)
-            .map(|it| [it.section.into(), it.seat])
-            .collect(),
+        retired_seats: onsale_plan::revision::retired(&map).map(|it| [it.section.into(), it.seat]).collect(),
         layout: view(event_id, map, positions_only),
     }
 }
 
 /// With `positions_only`, each seat is reduced to three numbers: x and y in tenths, and its category.
 pub fn view(event_id: u64, map: SeatMap, positions_only: bool) -> Layout {
-    let SeatMap {
-        name,
-        categories,
-        sections,
-        width,
-        height,
-        stage,
-        shapes,
-        ..
-    } = map;
+    let SeatMap { name, categories, sections, width, height, stage, shapes, .. } = map;
     Layout {
         event_id,
         name,
@@ -36,46 +25,21 @@ pub fn view(event_id: u64, map: SeatMap, positions_only: bool) -> Layout {
         height,
         categories: categories
             .into_iter()
-            .map(|category| Category {
-                name: category.name,
-                color: category.color,
-            })
+            .map(|category| Category { name: category.name, color: category.color })
             .collect(),
-        sections: sections
-            .into_iter()
-            .map(|section| section_view(section, positions_only))
-            .collect(),
+        sections: sections.into_iter().map(|section| section_view(section, positions_only)).collect(),
         stage: stage.map(shape_view),
         shapes: shapes.into_iter().map(shape_view).collect(),
     }
 }
 
 fn shape_view(shape: Shape) -> PlanShape {
-    PlanShape {
-        outline: shape.outline,
-        label: shape.label,
-        x: shape.x,
-        y: shape.y,
-        color: shape.color,
-    }
+    PlanShape { outline: shape.outline, label: shape.label, x: shape.x, y: shape.y, color: shape.color }
 }
 
 fn section_view(section: ProtoSection, positions_only: bool) -> Section {
-    let ProtoSection {
-        name,
-        rows,
-        capacity,
-        category,
-        outline,
-        ..
-    } = section;
-    let mut view = Section {
-        name,
-        capacity,
-        category,
-        outline,
-        ..Section::default()
-    };
+    let ProtoSection { name, rows, capacity, category, outline, .. } = section;
+    let mut view = Section { name, capacity, category, outline, ..Section::default() };
     if positions_only {
         let tenths = |value: f64| (value * 10.0).round() as i64;
         view.positions = rows

@@ -27,18 +27,13 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn take_lease(call: Call) -> Response {
     let (event_id, key, request) = (call.event_id()?, call.key, call.json::<TakeLease>()?);
-    call.reply(move |admin| async move { admin.take_lease(event_id, key, request).await })
-        .await
+    call.reply(move |admin| async move { admin.take_lease(event_id, key, request).await }).await
 }
 
 async fn report_lease(call: Call) -> Response {
     let (order, ReportLease { sold, is_last }) = (call.order_id()?, call.json()?);
     let sold = requests::ticket_indexes("sold", &sold)?;
-    let report = Service::ReportLease {
-        order,
-        sold,
-        is_last,
-    };
+    let report = Service::ReportLease { order, sold, is_last };
     change_lease(&call, report).await
 }
 
@@ -49,13 +44,11 @@ async fn end_lease(call: Call) -> Response {
 
 async fn change_lease(call: &Call, change: Service) -> Response {
     let (event_id, key, order) = (call.event_id()?, call.key, call.order_id()?);
-    call.reply(move |admin| async move { admin.change_lease(event_id, key, order, change).await })
-        .await
+    call.reply(move |admin| async move { admin.change_lease(event_id, key, order, change).await }).await
 }
 
 async fn leases(call: Call) -> Response {
     let event_id = call.event_id()?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.leases(&caller, event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.leases(&caller, event_id).await }).await
 }

@@ -4,9 +4,7 @@ use actix_web::HttpResponse;
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_api::ledger::SetAccountHolder;
 use onsale_api::problem::Problem;
-use onsale_api::requests::{
-    self, BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid,
-};
+use onsale_api::requests::{self, BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use onsale_domain::after_sale::Creditor;
@@ -53,8 +51,7 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn debts(call: Call) -> Response {
     let (event_id, query) = (call.event_id()?, call.query()?);
-    call.reply(move |admin| async move { admin.debts(event_id, query).await })
-        .await
+    call.reply(move |admin| async move { admin.debts(event_id, query).await }).await
 }
 
 async fn debt_paid(call: Call) -> Response {
@@ -73,14 +70,12 @@ async fn mark_paid(call: &Call, creditor: Creditor, amount: String) -> Response 
     requests::validate_text("amount", &amount, true)?;
     let (operator, path) = (call.caller()?.key_id, call.request.path());
     tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, amount, "payment to a buyer reported");
-    call.reply(move |admin| async move { admin.mark_paid(event_id, key, creditor, &amount).await })
-        .await
+    call.reply(move |admin| async move { admin.mark_paid(event_id, key, creditor, &amount).await }).await
 }
 
 async fn balances(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.balances(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.balances(event_id).await }).await
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -92,34 +87,27 @@ struct Page {
 
 async fn postings(call: Call) -> Response {
     let (event_id, Page { after }) = (call.event_id()?, call.query()?);
-    call.reply(move |admin| async move { admin.postings(event_id, after).await })
-        .await
+    call.reply(move |admin| async move { admin.postings(event_id, after).await }).await
 }
 
 async fn settlement(call: Call) -> Response {
     let (event_id, period) = (call.event_id()?, call.query()?);
     let caller = call.caller()?;
-    call.reply(
-        move |admin| async move { admin.visible_settlement(&caller, event_id, period).await },
-    )
-    .await
+    call.reply(move |admin| async move { admin.visible_settlement(&caller, event_id, period).await }).await
 }
 
 async fn movements(call: Call) -> Response {
     let (event_id, query) = (call.event_id()?, call.query()?);
     let lines = call.run(move |admin| async move { admin.movements(event_id, query).await });
     Ok(match lines.await? {
-        Handled::Local(lines) => HttpResponse::Ok()
-            .content_type("application/x-ndjson")
-            .body(lines),
+        Handled::Local(lines) => HttpResponse::Ok().content_type("application/x-ndjson").body(lines),
         Handled::Remote(response) => response,
     })
 }
 
 async fn transfer(call: Call) -> Response {
     let (event_id, key, request) = (call.event_id()?, call.key, call.json()?);
-    call.reply(move |admin| async move { admin.book_transfer(event_id, key, request).await })
-        .await
+    call.reply(move |admin| async move { admin.book_transfer(event_id, key, request).await }).await
 }
 
 async fn close(call: Call) -> Response {
@@ -130,12 +118,10 @@ async fn close(call: Call) -> Response {
         ));
     };
     let (event_id, key, until_ms) = (call.event_id()?, call.key, until_ms.unwrap_or(0));
-    call.reply(move |admin| async move { admin.close_period(event_id, key, until_ms).await })
-        .await
+    call.reply(move |admin| async move { admin.close_period(event_id, key, until_ms).await }).await
 }
 
 async fn set_holder(call: Call) -> Response {
     let (event_id, key, request) = (call.event_id()?, call.key, call.json()?);
-    call.reply(move |admin| async move { admin.set_account_holder(event_id, key, request).await })
-        .await
+    call.reply(move |admin| async move { admin.set_account_holder(event_id, key, request).await }).await
 }

@@ -162,10 +162,7 @@ impl Http {
         net: Arc<dyn Net>,
         registry: prometheus::Registry,
     ) -> Result<Http, HttpFailure> {
-        let bind_error = |source| HttpFailure::Bind {
-            address: settings.address.clone(),
-            source,
-        };
+        let bind_error = |source| HttpFailure::Bind { address: settings.address.clone(), source };
         let listener = listen(&settings.address).map_err(bind_error)?;
         let address = listener.local_addr().map_err(bind_error)?;
         let (stopping, stopped) = watch::channel(false);
@@ -179,10 +176,8 @@ impl Http {
             settings.tracer,
             settings.seed,
         )?);
-        let mut server = Server::build()
-            .workers(settings.workers)
-            .disable_signals()
-            .shutdown_timeout(SHUTDOWN_TIMEOUT.as_secs());
+        let mut server =
+            Server::build().workers(settings.workers).disable_signals().shutdown_timeout(SHUTDOWN_TIMEOUT.as_secs());
         let shutdown = server.graceful_shutdown_signal();
         let decrypted = decrypted.map(|listener| (listener, None));
         for (listener, tls) in decrypted.into_iter().chain([(listener, settings.tls)]) {
@@ -195,17 +190,10 @@ impl Http {
                 };
                 listener::service(web::Data::clone(&app), tls.clone(), on_shutdown)
             };
-            server = server
-                .listen("http", listener, service)
-                .map_err(bind_error)?;
+            server = server.listen("http", listener, service).map_err(bind_error)?;
         }
         let server = server.run();
-        Ok(Http {
-            address,
-            handle: server.handle(),
-            stopping,
-            server: tokio::spawn(server),
-        })
+        Ok(Http { address, handle: server.handle(), stopping, server: tokio::spawn(server) })
     }
 
     /// Ends open streams, waits for the requests in flight, and stops the server.

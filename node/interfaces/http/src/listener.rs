@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use actix_http::error::DispatchError;
 use actix_http::{Extensions, HttpService, KeepAlive, Protocol};
-use actix_service::{
-    IntoServiceFactory as _, ServiceFactory, ServiceFactoryExt as _, fn_service, map_config,
-};
+use actix_service::{IntoServiceFactory as _, ServiceFactory, ServiceFactoryExt as _, fn_service, map_config};
 use actix_web::dev::{AppConfig, Service as _};
 use actix_web::web::Data;
 use actix_web::{App, Error};
@@ -52,13 +50,11 @@ where
         .keep_alive(KeepAlive::Timeout(crate::proxy::IDLE_TIMEOUT))
         .client_request_timeout(HEADER_TIMEOUT)
         .client_disconnect_timeout(DISCONNECT_TIMEOUT)
-        .on_connect_ext(
-            move |accepted: &InboundConnection, connection: &mut Extensions| {
-                // The guard is dropped with the connection.
-                connection.insert(metrics.observe_connect());
-                connection.insert(accepted.certified.clone());
-            },
-        )
+        .on_connect_ext(move |accepted: &InboundConnection, connection: &mut Extensions| {
+            // The guard is dropped with the connection.
+            connection.insert(metrics.observe_connect());
+            connection.insert(accepted.certified.clone());
+        })
         .finish(map_config(app, |()| AppConfig::default()));
     fn_service(move |stream| handshake(stream, tls.clone())).and_then(http)
 }

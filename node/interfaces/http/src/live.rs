@@ -32,11 +32,7 @@ const CHANGES_MAX: usize = 20_000;
 
 pub fn routes(routes: &mut RouteTable) {
     routes
-        .get(
-            "/v1/live",
-            needs(Right::ReadEvents).organiser_scoped(),
-            follow,
-        )
+        .get("/v1/live", needs(Right::ReadEvents).organiser_scoped(), follow)
         .query::<LiveQuery>()
         .streams::<responses::Seats>("seats")
         .streams::<responses::Changes>("changes")
@@ -88,9 +84,7 @@ impl Topics {
             let (name, id) = topic.split_once(':').ok_or_else(invalid)?;
             let id = id.parse().map_err(|_| invalid())?;
             if *topics.event_id.get_or_insert(id) != id {
-                return Err(Problem::bad_request(
-                    "topics: all topics of a stream must belong to the same event",
-                ));
+                return Err(Problem::bad_request("topics: all topics of a stream must belong to the same event"));
             }
             match name {
                 "seats" => topics.seats = true,
@@ -144,14 +138,7 @@ async fn follow(call: Call) -> Response {
     let (permit, caller) = (changes::permit(&call)?, call.caller()?);
     let handled = call.run(move |admin| async move {
         let (feed, pending) = (stream::pending().boxed(), "retry: 1000\n\n".into());
-        let mut live = Live {
-            admin,
-            topics,
-            caller,
-            feed,
-            last_sent: BTreeMap::new(),
-            pending,
-        };
+        let mut live = Live { admin, topics, caller, feed, last_sent: BTreeMap::new(), pending };
         live.poll_topics().await?;
         live.follow_seats(resume_from.or(query.from)).await?;
         Ok(live)
@@ -178,9 +165,7 @@ async fn follow(call: Call) -> Response {
 }
 
 fn message(topic: &str, revision: Option<u64>, data: &impl Serialize) -> String {
-    let id = revision
-        .map(|revision| format!("id: {revision}\n"))
-        .unwrap_or_default();
+    let id = revision.map(|revision| format!("id: {revision}\n")).unwrap_or_default();
     let json = serde_json::to_string(data).unwrap_or_default();
     format!("event: {topic}\n{id}data: {json}\n\n")
 }
@@ -194,9 +179,7 @@ impl Live {
         });
         let mut batch: Option<responses::Changes> = None;
         loop {
-            let has_room = batch
-                .as_ref()
-                .is_none_or(|batch| batch.changes.len() < CHANGES_MAX);
+            let has_room = batch.as_ref().is_none_or(|batch| batch.changes.len() < CHANGES_MAX);
             tokio::select! {
                 _ = beats.tick() => {
                     // The event may have passed to another organiser.
@@ -288,16 +271,7 @@ mod tests {
     #[test]
     fn topics_must_belong_to_one_event() {
         let topics = Topics::parse("seats:12, queue:12,nodes,").unwrap();
-        assert_eq!(
-            topics,
-            Topics {
-                event_id: Some(12),
-                seats: true,
-                event: false,
-                queue: true,
-                nodes: true
-            }
-        );
+        assert_eq!(topics, Topics { event_id: Some(12), seats: true, event: false, queue: true, nodes: true });
         for invalid in ["seats:12,event:13", "seats", "prices:12", "event:x"] {
             assert_eq!(Topics::parse(invalid).unwrap_err().status, 400, "{invalid}");
         }

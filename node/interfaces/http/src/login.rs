@@ -45,23 +45,13 @@ pub(crate) struct LogIn {
 
 pub async fn log_in(app: Data<AppState>, Body(body): Body) -> Response {
     // The error must not quote the body, which contains a password.
-    let LogIn {
-        name,
-        password,
-        code,
-    } = serde_json::from_slice(&body)
+    let LogIn { name, password, code } = serde_json::from_slice(&body)
         .map_err(|_| Problem::bad_request("body: must be {\"name\": …, \"password\": …}"))?;
     let admin = Arc::clone(&app.admin);
-    let work = app.runtime.spawn(async move {
-        admin
-            .log_in(&name, password, code.as_deref(), SESSION_TTL, false)
-            .await
-    });
+    let work =
+        app.runtime.spawn(async move { admin.log_in(&name, password, code.as_deref(), SESSION_TTL, false).await });
     let (token, ends_ms) = work.await.map_err(task_failed)??;
-    Ok(no_store().json(LoggedIn {
-        token,
-        ends_at: time_text(ends_ms),
-    }))
+    Ok(no_store().json(LoggedIn { token, ends_at: time_text(ends_ms) }))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -94,33 +84,19 @@ pub async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Bod
         return Ok(oauth_error(400, "invalid_request", "grant_type is missing"));
     };
     if grant.grant_type != "client_credentials" {
-        return Ok(oauth_error(
-            400,
-            "unsupported_grant_type",
-            "grant_type must be client_credentials",
-        ));
+        return Ok(oauth_error(400, "unsupported_grant_type", "grant_type must be client_credentials"));
     }
     let header = request.headers().get(AUTHORIZATION);
     let authorization = header.and_then(|value| value.to_str().ok());
-    let (client_id, secret) = authorization
-        .and_then(parse_basic)
-        .unwrap_or((grant.client_id, grant.client_secret));
+    let (client_id, secret) = authorization.and_then(parse_basic).unwrap_or((grant.client_id, grant.client_secret));
     let admin = Arc::clone(&app.admin);
-    let work = app
-        .runtime
-        .spawn(async move { admin.exchange(&client_id, &secret, OAUTH_TTL).await });
+    let work = app.runtime.spawn(async move { admin.exchange(&client_id, &secret, OAUTH_TTL).await });
     match work.await.map_err(task_failed)? {
         Ok((token, ends_ms)) => {
             let expires_in = ends_ms.saturating_sub(app.admin.now_ms()) / 1000;
-            Ok(no_store().json(Granted {
-                access_token: token,
-                token_type: "Bearer",
-                expires_in,
-            }))
+            Ok(no_store().json(Granted { access_token: token, token_type: "Bearer", expires_in }))
         }
-        Err(problem) if problem.status == 401 => {
-            Ok(oauth_error(401, "invalid_client", &problem.detail))
-        }
+        Err(problem) if problem.status == 401 => Ok(oauth_error(401, "invalid_client", &problem.detail)),
         Err(problem) => Err(problem),
     }
 }
@@ -128,9 +104,7 @@ pub async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Bod
 /// Returns the username and password of a `Basic …` header.
 fn parse_basic(value: &str) -> Option<(String, String)> {
     let (scheme, text) = value.split_once(' ')?;
-    let text = scheme
-        .eq_ignore_ascii_case("basic")
-        .then(|| STANDARD.decode(text.trim()).ok())??;
+    let text = scheme.eq_ignore_ascii_case("basic").then(|| STANDARD.decode(text.trim()).ok())??;
     let (name, secret) = std::str::from_utf8(&text).ok()?.split_once(':')?;
     Some((name.to_owned(), secret.to_owned()))
 }
@@ -142,10 +116,7 @@ fn oauth_error(status: u16, error: &str, detail: &str) -> HttpResponse {
     if status.as_u16() == 401 {
         response.insert_header(("www-authenticate", "Basic realm=\"onsale\""));
     }
-    response.json(NotGranted {
-        error,
-        error_description: detail,
-    })
+    response.json(NotGranted { error, error_description: detail })
 }
 
 pub(crate) fn no_store() -> actix_web::HttpResponseBuilder {
@@ -162,10 +133,7 @@ mod tests {
     fn basic_credentials_are_parsed() {
         let text = STANDARD.encode("00ab12cd:onsale_00ab12cd_x");
         let credentials = parse_basic(&format!("Basic {text}"));
-        assert_eq!(
-            credentials,
-            Some(("00ab12cd".into(), "onsale_00ab12cd_x".into()))
-        );
+        assert_eq!(credentials, Some(("00ab12cd".into(), "onsale_00ab12cd_x".into())));
         assert_eq!(parse_basic("Bearer x"), None);
         assert_eq!(parse_basic("Basic ???"), None);
     }

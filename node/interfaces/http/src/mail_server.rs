@@ -26,38 +26,24 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn show(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.read_mail_server(query.organiser, &caller) })
-        .await
+    call.reply(move |admin| async move { admin.read_mail_server(query.organiser, &caller) }).await
 }
 
 async fn put(call: Call) -> Response {
     let query = call.query::<OrganiserQuery>()?;
     let caller = call.caller()?;
     let server = call.json()?;
-    call.reply(move |admin| async move {
-        admin
-            .put_mail_server(query.organiser, server, &caller)
-            .await
-    })
-    .await
+    call.reply(move |admin| async move { admin.put_mail_server(query.organiser, server, &caller).await }).await
 }
 
 async fn remove(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply_empty(move |admin| async move {
-        admin.remove_mail_server(query.organiser, &caller).await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.remove_mail_server(query.organiser, &caller).await }).await
 }
 
 async fn test(call: Call) -> Response {
     let query = call.query::<OrganiserQuery>()?;
     let caller = call.caller()?;
     let request = call.json()?;
-    call.reply_empty(move |admin| async move {
-        admin
-            .test_mail_server(query.organiser, request, &caller)
-            .await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.test_mail_server(query.organiser, request, &caller).await }).await
 }

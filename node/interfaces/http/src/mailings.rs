@@ -1,8 +1,7 @@
 //! Handlers for messages to buyers, and for campaigns.
 
 use onsale_api::mailings::{
-    Mailing, MailingList, MailingOwner, MailingPreview, MailingQuery, MailingTest,
-    MailingTestResult, NewMailing,
+    Mailing, MailingList, MailingOwner, MailingPreview, MailingQuery, MailingTest, MailingTestResult, NewMailing,
 };
 use onsale_api::operation::Operator;
 use onsale_api::problem::Problem;
@@ -38,26 +37,22 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.query()?);
-    call.reply(move |admin| async move { admin.list_mailings(&caller, query).await })
-        .await
+    call.reply(move |admin| async move { admin.list_mailings(&caller, query).await }).await
 }
 
 async fn create(call: Call) -> Response {
     let (caller, key, request) = (call.caller()?, call.key, call.json()?);
-    call.reply(move |admin| async move { admin.create_mailing(&caller, key, request).await })
-        .await
+    call.reply(move |admin| async move { admin.create_mailing(&caller, key, request).await }).await
 }
 
 async fn preview(call: Call) -> Response {
     let (caller, request) = (call.caller()?, call.json()?);
-    call.reply(move |admin| async move { admin.preview_mailing(&caller, request).await })
-        .await
+    call.reply(move |admin| async move { admin.preview_mailing(&caller, request).await }).await
 }
 
 async fn test(call: Call) -> Response {
     let (caller, key, request) = (call.caller()?, call.key, call.json()?);
-    call.reply(move |admin| async move { admin.test_mailing(&caller, key, request).await })
-        .await
+    call.reply(move |admin| async move { admin.test_mailing(&caller, key, request).await }).await
 }
 
 fn target(call: &Call) -> Result<(Operator, Option<String>, u128), Problem> {
@@ -67,12 +62,10 @@ fn target(call: &Call) -> Result<(Operator, Option<String>, u128), Problem> {
 
 async fn cancel(call: Call) -> Response {
     let ((caller, organiser, id), key) = (target(&call)?, call.key);
-    call.reply(move |admin| async move { admin.cancel_mailing(&caller, key, organiser, id).await })
-        .await
+    call.reply(move |admin| async move { admin.cancel_mailing(&caller, key, organiser, id).await }).await
 }
 
 async fn resume(call: Call) -> Response {
     let ((caller, organiser, id), key) = (target(&call)?, call.key);
-    call.reply(move |admin| async move { admin.resume_mailing(&caller, key, organiser, id).await })
-        .await
+    call.reply(move |admin| async move { admin.resume_mailing(&caller, key, organiser, id).await }).await
 }

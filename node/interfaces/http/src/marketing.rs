@@ -49,15 +49,12 @@ fn organiser(call: &Call) -> Result<String, Problem> {
 }
 
 fn tag_id(call: &Call) -> Result<u32, Problem> {
-    call.param("tag_id")
-        .parse()
-        .map_err(|_| Problem::bad_request("tag_id: must be a number from the list of tags"))
+    call.param("tag_id").parse().map_err(|_| Problem::bad_request("tag_id: must be a number from the list of tags"))
 }
 
 async fn list(call: Call) -> Response {
     let (caller, organiser) = (call.caller()?, organiser(&call)?);
-    call.reply(move |admin| async move { admin.list_tags(&caller, &organiser).await })
-        .await
+    call.reply(move |admin| async move { admin.list_tags(&caller, &organiser).await }).await
 }
 
 async fn create(call: Call) -> Response {
@@ -71,38 +68,32 @@ async fn replace(call: Call) -> Response {
 
 async fn save(call: Call, id: Option<u32>) -> Response {
     let (organiser, key, request) = (organiser(&call)?, call.key, call.json()?);
-    call.reply(move |admin| async move { admin.save_tag(&organiser, key, id, request).await })
-        .await
+    call.reply(move |admin| async move { admin.save_tag(&organiser, key, id, request).await }).await
 }
 
 async fn delete(call: Call) -> Response {
     let (organiser, key, id) = (organiser(&call)?, call.key, tag_id(&call)?);
-    call.reply(move |admin| async move { admin.delete_tag(&organiser, key, id).await })
-        .await
+    call.reply(move |admin| async move { admin.delete_tag(&organiser, key, id).await }).await
 }
 
 async fn assign(call: Call) -> Response {
     let ((caller, id), key, request) = (target(&call)?, call.key, call.json()?);
-    call.reply(move |admin| async move { admin.assign_tags(&caller, key, id, request).await })
-        .await
+    call.reply(move |admin| async move { admin.assign_tags(&caller, key, id, request).await }).await
 }
 
 async fn unsubscribe(call: Call) -> Response {
     let (caller, id) = target(&call)?;
-    call.reply(move |admin| async move { admin.unsubscribe_customer(&caller, id).await })
-        .await
+    call.reply(move |admin| async move { admin.unsubscribe_customer(&caller, id).await }).await
 }
 
 async fn export(call: Call) -> Response {
     let query = call.query::<SubscriberQuery>()?;
     let (organiser, tag) = (named(&call, query.organiser)?, query.tag);
-    let file =
-        call.run(move |admin| async move { admin.export_subscribers(&organiser, tag).await });
+    let file = call.run(move |admin| async move { admin.export_subscribers(&organiser, tag).await });
     Ok(match file.await? {
-        Handled::Local(csv) => HttpResponse::Ok()
-            .content_type(CSV)
-            .insert_header((CACHE_CONTROL, "no-store"))
-            .body(csv),
+        Handled::Local(csv) => {
+            HttpResponse::Ok().content_type(CSV).insert_header((CACHE_CONTROL, "no-store")).body(csv)
+        }
         Handled::Remote(response) => response,
     })
 }

@@ -21,17 +21,14 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn show(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.master_key().await) })
-        .await
+    call.reply(|admin| async move { Ok(admin.master_key().await) }).await
 }
 
 async fn rotate(call: Call) -> Response {
     let request = call.json()?;
-    call.reply(move |admin| async move { admin.rotate_master_key(request).await })
-        .await
+    call.reply(move |admin| async move { admin.rotate_master_key(request).await }).await
 }
 
 async fn revoke_links(call: Call) -> Response {
-    call.reply(|admin| async move { admin.revoke_links().await })
-        .await
+    call.reply(|admin| async move { admin.revoke_links().await }).await
 }

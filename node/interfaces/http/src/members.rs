@@ -3,8 +3,7 @@
 use actix_web::HttpResponse;
 use actix_web::http::header::CACHE_CONTROL;
 use onsale_api::members::{
-    ChangeMembership, FindMember, MemberList, MemberMatches, MemberQuery, MembershipPlans,
-    MembershipTerms,
+    ChangeMembership, FindMember, MemberList, MemberMatches, MemberQuery, MembershipPlans, MembershipTerms,
 };
 use onsale_api::reports::{CSV, XLSX};
 use onsale_api::responses::Applied;
@@ -45,58 +44,42 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn plans(call: Call) -> Response {
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.membership_plans(&caller).await })
-        .await
+    call.reply(move |admin| async move { admin.membership_plans(&caller).await }).await
 }
 
 async fn set_plan(call: Call) -> Response {
     let terms = call.json()?;
-    with_event(call, move |admin, event_id, _| async move {
-        admin.set_membership_plan(event_id, terms).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { admin.set_membership_plan(event_id, terms).await }).await
 }
 
 async fn list(call: Call) -> Response {
     let query = call.query()?;
-    with_event(call, move |admin, event_id, _| async move {
-        admin.list_members(event_id, query).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { admin.list_members(event_id, query).await }).await
 }
 
 async fn export(call: Call) -> Response {
     let (event_id, query) = (call.event_id()?, call.query()?);
     let file = call.run(move |admin| async move { admin.export_members(event_id, query).await });
     Ok(match file.await? {
-        Handled::Local(csv) => HttpResponse::Ok()
-            .content_type(CSV)
-            .insert_header((CACHE_CONTROL, "no-store"))
-            .body(csv),
+        Handled::Local(csv) => {
+            HttpResponse::Ok().content_type(CSV).insert_header((CACHE_CONTROL, "no-store")).body(csv)
+        }
         Handled::Remote(response) => response,
     })
 }
 
 async fn import(call: Call) -> Response {
     let (query, file) = (call.query()?, call.body.clone());
-    with_event(call, move |admin, event_id, _| async move {
-        admin.import_members(event_id, query, file).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { admin.import_members(event_id, query, file).await }).await
 }
 
 async fn change(call: Call) -> Response {
     let (card, request) = ((call.order_id()?, call.ticket_index()?), call.json()?);
-    with_event(call, move |admin, event_id, _| async move {
-        admin.change_membership(event_id, card, request).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { admin.change_membership(event_id, card, request).await })
+        .await
 }
 
 async fn find(call: Call) -> Response {
     let (caller, FindMember { q }) = (call.caller()?, call.json()?);
-    with_event(call, move |admin, event_id, _| async move {
-        admin.find_members(&caller, event_id, &q).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { admin.find_members(&caller, event_id, &q).await }).await
 }

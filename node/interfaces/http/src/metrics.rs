@@ -28,10 +28,7 @@ impl Drop for ConnectionGuard {
 impl HttpMetrics {
     pub fn new(registry: &Registry) -> Result<HttpMetrics, prometheus::Error> {
         let calls = IntCounterVec::new(
-            Opts::new(
-                "onsale_http_calls_total",
-                "HTTP requests completed, by method, route and status class.",
-            ),
+            Opts::new("onsale_http_calls_total", "HTTP requests completed, by method, route and status class."),
             &["method", "route", "status"],
         )?;
         let seconds = HistogramVec::new(
@@ -43,10 +40,7 @@ impl HttpMetrics {
             .buckets(BUCKETS_S.to_vec()),
             &["route"],
         )?;
-        let connections = IntGauge::new(
-            "onsale_http_connections",
-            "Open connections to the HTTP API.",
-        )?;
+        let connections = IntGauge::new("onsale_http_connections", "Open connections to the HTTP API.")?;
         registry.register(Box::new(calls.clone()))?;
         registry.register(Box::new(seconds.clone()))?;
         registry.register(Box::new(connections.clone()))?;
@@ -71,12 +65,8 @@ impl HttpMetrics {
     }
 
     pub(crate) fn observe_call(&self, method: &str, route: &str, status: u16, elapsed: Duration) {
-        self.calls
-            .with_label_values(&[method, route, status_class(status)])
-            .inc();
-        self.seconds
-            .with_label_values(&[route])
-            .observe(elapsed.as_secs_f64());
+        self.calls.with_label_values(&[method, route, status_class(status)]).inc();
+        self.seconds.with_label_values(&[route]).observe(elapsed.as_secs_f64());
     }
 }
 

@@ -24,25 +24,21 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn list_organisers(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.organiser_actors()) })
-        .await
+    call.reply(|admin| async move { Ok(admin.organiser_actors()) }).await
 }
 
 async fn move_organiser(call: Call) -> Response {
     let (id, MoveEvent { group }) = (call.numeric_param("actor_id")?, call.json()?);
-    call.reply_empty(move |admin| async move { admin.move_organiser(id, group).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.move_organiser(id, group).await }).await
 }
 
 async fn unfreeze_organiser(call: Call) -> Response {
     let id = call.numeric_param("actor_id")?;
-    call.reply_empty(move |admin| async move { admin.unfreeze_organiser(id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.unfreeze_organiser(id).await }).await
 }
 
 async fn move_event(call: Call) -> Response {
     let event_id = call.event_id()?;
     let MoveEvent { group } = call.json()?;
-    call.reply(move |admin| async move { admin.move_event(event_id, group).await })
-        .await
+    call.reply(move |admin| async move { admin.move_event(event_id, group).await }).await
 }

@@ -77,8 +77,7 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 pub async fn list(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.list_nodes()) })
-        .await
+    call.reply(|admin| async move { Ok(admin.list_nodes()) }).await
 }
 
 pub async fn join(call: Call) -> Response {
@@ -88,20 +87,15 @@ pub async fn join(call: Call) -> Response {
         && !(call.is_forwarded() && call.app.admin.is_member(*certified))
         && *certified != node.node_id
     {
-        let detail = format!(
-            "the certificate belongs to node {certified}, not to node {}",
-            node.node_id
-        );
+        let detail = format!("the certificate belongs to node {certified}, not to node {}", node.node_id);
         return Err(Problem::new(Reason::Forbidden, detail));
     }
-    call.reply_empty(move |admin| async move { admin.add_node(node).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.add_node(node).await }).await
 }
 
 async fn invite(call: Call) -> Response {
     let invitation = call.json::<Invite>()?.into_invitation()?;
-    call.reply_empty(move |admin| async move { admin.keep_invitation(invitation).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.keep_invitation(invitation).await }).await
 }
 
 /// Returns an invitation once, without authentication. Only the invitation's secret can decrypt its contents.
@@ -110,38 +104,30 @@ pub async fn accept(request: HttpRequest, app: Data<AppState>) -> Response {
     let admin = Arc::clone(&app.admin);
     let take = async move { admin.take_invitation(id).await };
     let invitation = app.runtime.spawn(take).await.map_err(task_failed)??;
-    Ok(HttpResponse::Ok()
-        .content_type("application/octet-stream")
-        .body(invitation))
+    Ok(HttpResponse::Ok().content_type("application/octet-stream").body(invitation))
 }
 
 pub async fn promote(call: Call) -> Response {
     let node_id = call.numeric_param("node_id")?;
-    call.reply_empty(move |admin| async move { admin.promote(node_id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.promote(node_id).await }).await
 }
 
 pub async fn drain(call: Call) -> Response {
     let node_id = call.numeric_param("node_id")?;
-    call.reply_empty(move |admin| async move { admin.drain(node_id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.drain(node_id).await }).await
 }
 
 pub async fn replace(call: Call) -> Response {
     let node_id = call.numeric_param("node_id")?;
     let Replace { peer_address } = call.json()?;
-    call.reply_empty(
-        move |admin| async move { admin.replace(node_id, peer_address.as_deref()).await },
-    )
-    .await
+    call.reply_empty(move |admin| async move { admin.replace(node_id, peer_address.as_deref()).await }).await
 }
 
 async fn set_addresses(call: Call) -> Response {
     let node_id = call.numeric_param("node_id")?;
     let request: SetAddresses = call.json()?;
     request.check()?;
-    call.reply_empty(move |admin| async move { admin.set_addresses(node_id, &request).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.set_addresses(node_id, &request).await }).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -154,10 +140,7 @@ struct RemoveQuery {
 pub async fn remove(call: Call) -> Response {
     let node_id = call.numeric_param("node_id")?;
     let query: RemoveQuery = call.query()?;
-    call.reply_empty(move |admin| async move {
-        admin.remove(node_id, query.accept_reduced_redundancy).await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.remove(node_id, query.accept_reduced_redundancy).await }).await
 }
 
 pub async fn log_filter(call: Call) -> Response {
@@ -171,8 +154,7 @@ pub(crate) async fn set_log_filter(call: Call) -> Response {
 
 async fn get_or_set_log_filter(call: Call, filter: Option<String>) -> Response {
     let node_id = call.numeric_param("node_id")?;
-    call.reply(move |admin| async move { admin.log_filter(node_id, filter) })
-        .await
+    call.reply(move |admin| async move { admin.log_filter(node_id, filter) }).await
 }
 
 pub(crate) async fn sampling(call: Call) -> Response {
@@ -186,8 +168,7 @@ pub(crate) async fn set_sampling(call: Call) -> Response {
 
 async fn get_or_set_sampling(call: Call, ratio: Option<f64>) -> Response {
     let node_id = call.numeric_param("node_id")?;
-    call.reply(move |admin| async move { admin.trace_sampling(node_id, ratio) })
-        .await
+    call.reply(move |admin| async move { admin.trace_sampling(node_id, ratio) }).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -201,8 +182,7 @@ struct GroupsQuery {
 /// Merges the views of all nodes, because each knows only its own replicas, and only a leader knows its followers' lag.
 pub async fn groups(call: Call) -> Response {
     let query: GroupsQuery = call.query()?;
-    let handled =
-        call.run(|admin| async move { Ok((admin.list_groups(), admin.list_nodes().nodes)) });
+    let handled = call.run(|admin| async move { Ok((admin.list_groups(), admin.list_nodes().nodes)) });
     let (local, nodes) = match handled.await? {
         Handled::Local(view) => view,
         Handled::Remote(response) => return Ok(response),
@@ -219,9 +199,7 @@ pub async fn groups(call: Call) -> Response {
             let (forward, credentials) = (forward.clone(), credentials.clone());
             async move {
                 let path = "/v1/groups?local=true";
-                let response = forward
-                    .get_json::<GroupList>(&node.http_address, path, credentials, PEER_TIMEOUT)
-                    .await;
+                let response = forward.get_json::<GroupList>(&node.http_address, path, credentials, PEER_TIMEOUT).await;
                 (node.node_id, response)
             }
         }))
@@ -253,16 +231,12 @@ fn merge(local: GroupList, responses: Vec<(u64, Option<GroupList>)>) -> GroupLis
     for group in merged.values_mut() {
         group.members.sort_by_key(|member| member.node_id);
     }
-    GroupList {
-        groups: merged.into_values().collect(),
-        silent_nodes,
-    }
+    GroupList { groups: merged.into_values().collect(), silent_nodes }
 }
 
 fn merge_group(group: &mut GroupView, view: GroupView) {
     let is_newer = view.term > group.term;
-    let is_from_leader =
-        view.term >= group.term && view.members.iter().any(|member| member.state == "leader");
+    let is_from_leader = view.term >= group.term && view.members.iter().any(|member| member.state == "leader");
     if is_newer || is_from_leader {
         // Keep the known leader only within the same term.
         group.leader = view.leader.or(group.leader.filter(|_| !is_newer));
@@ -290,19 +264,16 @@ fn merge_group(group: &mut GroupView, view: GroupView) {
 pub async fn transfer(call: Call) -> Response {
     let group_id = call.numeric_param("group_id")?;
     let body: Transfer = call.json()?;
-    call.reply_empty(move |admin| async move { admin.transfer_leadership(group_id, body.to).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.transfer_leadership(group_id, body.to).await }).await
 }
 
 /// Rebuilds the stopped replica on the node that receives the request.
 pub async fn rebuild(call: Call) -> Response {
     let group_id = call.numeric_param("group_id")?;
-    call.reply_empty(move |admin| async move { admin.rebuild_replica(group_id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.rebuild_replica(group_id).await }).await
 }
 
 pub async fn snapshot(call: Call) -> Response {
     let group_id = call.numeric_param("group_id")?;
-    call.reply_empty(move |admin| async move { admin.take_snapshot(group_id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.take_snapshot(group_id).await }).await
 }

@@ -38,9 +38,8 @@ pub(crate) fn text(table: &RouteTable) -> String {
 }
 
 fn document(table: &RouteTable) -> Value {
-    let settings_at = |path: &'static str| {
-        SchemaSettings::draft2020_12().with(|settings| settings.definitions_path = path.into())
-    };
+    let settings_at =
+        |path: &'static str| SchemaSettings::draft2020_12().with(|settings| settings.definitions_path = path.into());
     let mut schemas = Schemas {
         inputs: settings_at(INPUTS).for_deserialize().into_generator(),
         outputs: settings_at(SCHEMAS).for_serialize().into_generator(),
@@ -90,13 +89,7 @@ fn document(table: &RouteTable) -> Value {
 }
 
 fn operation(route: &Endpoint, schemas: &mut Schemas) -> Value {
-    let RouteDocs {
-        tag,
-        summary,
-        bodies,
-        responses,
-        ..
-    } = &route.docs;
+    let RouteDocs { tag, summary, bodies, responses, .. } = &route.docs;
     let mut operation = json!({
         "operationId": operation_id(&route.method, route.path),
         "tags": [tag],
@@ -136,22 +129,16 @@ fn operation(route: &Endpoint, schemas: &mut Schemas) -> Value {
 /// Names an operation after its method and path: `get_events_by_event_id_seats`.
 fn operation_id(method: &Method, path: &str) -> String {
     let path = path.strip_prefix("/v1").unwrap_or(path);
-    let words = path
-        .replace('{', "by_")
-        .replace('}', "")
-        .replace(['/', '-', '.'], "_");
+    let words = path.replace('{', "by_").replace('}', "").replace(['/', '-', '.'], "_");
     method.as_str().to_lowercase() + &words
 }
 
 fn parameters(route: &Endpoint, inputs: &mut SchemaGenerator) -> Vec<Value> {
-    let in_path = route
-        .path
-        .split('/')
-        .filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
+    let in_path = route.path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
     let in_path = in_path.map(|name| {
         let schema = match name {
-            "event_id" | "actor_id" | "node_id" | "group_id" | "index" | "card_number"
-            | "tag_id" | "place" | "sequence" | "partner_id" => {
+            "event_id" | "actor_id" | "node_id" | "group_id" | "index" | "card_number" | "tag_id" | "place"
+            | "sequence" | "partner_id" => {
                 json!({ "type": "integer", "minimum": 0 })
             }
             "order_id" | "hold_id" | "debt_id" | "hall_id" | "till_id" | "customer_id" => {
@@ -163,20 +150,12 @@ fn parameters(route: &Endpoint, inputs: &mut SchemaGenerator) -> Vec<Value> {
         json!({ "name": name, "in": "path", "required": true, "schema": schema })
     });
     let mut parameters: Vec<Value> = in_path.collect();
-    let query = route
-        .docs
-        .query
-        .map(|generate| Value::from(generate(inputs)))
-        .unwrap_or_default();
+    let query = route.docs.query.map(|generate| Value::from(generate(inputs))).unwrap_or_default();
     for (name, schema) in query["properties"].as_object().into_iter().flatten() {
-        let required = query["required"]
-            .as_array()
-            .is_some_and(|names| names.contains(&json!(name)));
-        let mut parameter = json!({ "name": name, "in": "query", "required": required, "schema": without_null(schema) });
-        if let Some(description) = parameter["schema"]
-            .as_object_mut()
-            .and_then(|schema| schema.remove("description"))
-        {
+        let required = query["required"].as_array().is_some_and(|names| names.contains(&json!(name)));
+        let mut parameter =
+            json!({ "name": name, "in": "query", "required": required, "schema": without_null(schema) });
+        if let Some(description) = parameter["schema"].as_object_mut().and_then(|schema| schema.remove("description")) {
             parameter["description"] = description;
         }
         parameters.push(parameter);
@@ -208,10 +187,7 @@ fn without_null(schema: &Value) -> Value {
 fn rewrite_input_refs(value: &mut Value) {
     match value {
         Value::String(text) => {
-            if let Some(name) = text
-                .strip_prefix('#')
-                .and_then(|path| path.strip_prefix(INPUTS))
-            {
+            if let Some(name) = text.strip_prefix('#').and_then(|path| path.strip_prefix(INPUTS)) {
                 *text = format!("#{SCHEMAS}{name}Input");
             }
         }
@@ -231,8 +207,7 @@ mod tests {
     const CHECKED_IN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/openapi.json");
 
     fn assert_compatible_with(earlier: &str) {
-        let [earlier, current] =
-            [earlier, &OPENAPI].map(|text| serde_json::from_str(text).expect("is JSON"));
+        let [earlier, current] = [earlier, &OPENAPI].map(|text| serde_json::from_str(text).expect("is JSON"));
         let breaks = additions::breaking_changes(&earlier, &current);
         assert!(breaks.is_empty(), "{}", breaks.join("\n"));
     }
@@ -246,18 +221,12 @@ mod tests {
             }
             fs::write(CHECKED_IN, &*OPENAPI).unwrap();
         }
-        assert!(
-            fs::read_to_string(CHECKED_IN).unwrap() == *OPENAPI,
-            "{CHECKED_IN} differs: see this test"
-        );
+        assert!(fs::read_to_string(CHECKED_IN).unwrap() == *OPENAPI, "{CHECKED_IN} differs: see this test");
     }
 
     #[test]
     fn document_is_compatible_with_the_latest_release() {
-        let released = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/../../tests/released/300094dd/openapi.json"
-        );
+        let released = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released/300094dd/openapi.json");
         assert_compatible_with(&fs::read_to_string(released).unwrap());
     }
 
@@ -267,10 +236,7 @@ mod tests {
         let schemas = document["components"]["schemas"].as_object().unwrap();
         for name in schemas.keys() {
             // schemars tells apart types with the same name by appending a number.
-            assert!(
-                !name.contains(|letter: char| letter.is_ascii_digit()),
-                "{name}: give one `schemars(rename)`"
-            );
+            assert!(!name.contains(|letter: char| letter.is_ascii_digit()), "{name}: give one `schemars(rename)`");
         }
     }
 }

@@ -39,57 +39,43 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn read_timeline(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
-    call.reply(move |admin| async move { timeline::read(&admin, event_id, order).await })
-        .await
+    call.reply(move |admin| async move { timeline::read(&admin, event_id, order).await }).await
 }
 
 async fn read_receipt(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
-    call.reply(move |admin| async move { receipt::read(&admin, event_id, order).await })
-        .await
+    call.reply(move |admin| async move { receipt::read(&admin, event_id, order).await }).await
 }
 
 async fn list_open(call: Call) -> Response {
     let (search, caller) = (call.query()?, call.caller()?);
-    call.reply(move |admin| async move { open_orders::list(&admin, &caller, search).await })
-        .await
+    call.reply(move |admin| async move { open_orders::list(&admin, &caller, search).await }).await
 }
 
 async fn read_contact(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
-    call.reply(move |admin| async move { contact::read(&admin, event_id, order).await })
-        .await
+    call.reply(move |admin| async move { contact::read(&admin, event_id, order).await }).await
 }
 
 async fn correct(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (order, details) = (call.order_id()?, call.json()?);
-    call.reply(
-        move |admin| async move { contact::correct(&admin, event_id, key, order, details).await },
-    )
-    .await
+    call.reply(move |admin| async move { contact::correct(&admin, event_id, key, order, details).await }).await
 }
 
 async fn resend(call: Call) -> Response {
     let (event_id, key, order) = (call.event_id()?, call.key, call.order_id()?);
-    call.reply(move |admin| async move { contact::resend(&admin, event_id, key, order).await })
-        .await
+    call.reply(move |admin| async move { contact::resend(&admin, event_id, key, order).await }).await
 }
 
 async fn transfer(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (ticket, to) = ((call.order_id()?, call.ticket_index()?), call.json()?);
-    call.reply(
-        move |admin| async move { holders::transfer(&admin, event_id, key, ticket, to).await },
-    )
-    .await
+    call.reply(move |admin| async move { holders::transfer(&admin, event_id, key, ticket, to).await }).await
 }
 
 async fn link_medium(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (ticket, medium) = ((call.order_id()?, call.ticket_index()?), call.json()?);
-    call.reply(move |admin| async move {
-        holders::link_medium(&admin, event_id, key, ticket, medium).await
-    })
-    .await
+    call.reply(move |admin| async move { holders::link_medium(&admin, event_id, key, ticket, medium).await }).await
 }

@@ -3,9 +3,7 @@
 use actix_web::http::Method;
 use actix_web::web::Data;
 use onsale_admin::box_office::pairing;
-use onsale_api::pairing::{
-    CreatePairing, DoorDevice, NewPairing, PairPhone, PairedKey, PairingList,
-};
+use onsale_api::pairing::{CreatePairing, DoorDevice, NewPairing, PairPhone, PairedKey, PairingList};
 use onsale_api::problem::Problem;
 use onsale_auth::role::Right::*;
 
@@ -33,30 +31,25 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let caller = call.caller()?;
-    call.reply(move |admin| async move { Ok(pairing::list(&admin, &caller)) })
-        .await
+    call.reply(move |admin| async move { Ok(pairing::list(&admin, &caller)) }).await
 }
 
 async fn create(call: Call) -> Response {
     let (caller, request) = (call.caller()?, call.json::<CreatePairing>()?);
-    call.reply(move |admin| async move { pairing::create(&admin, &caller, request).await })
-        .await
+    call.reply(move |admin| async move { pairing::create(&admin, &caller, request).await }).await
 }
 
 async fn pair(app: Data<AppState>, Body(body): Body) -> Response {
     // The error must not quote the body, which has secrets.
-    let request: PairPhone = serde_json::from_slice(&body)
-        .map_err(|_| Problem::bad_request("body: must contain `code` and `device`"))?;
+    let request: PairPhone =
+        serde_json::from_slice(&body).map_err(|_| Problem::bad_request("body: must contain `code` and `device`"))?;
     let admin = app.admin.clone();
-    let paired = app
-        .runtime
-        .spawn(async move { pairing::pair(&admin, request).await });
+    let paired = app.runtime.spawn(async move { pairing::pair(&admin, request).await });
     let paired = paired.await.map_err(task_failed)??;
     Ok(no_store().json(paired))
 }
 
 async fn device(call: Call) -> Response {
     let caller = call.caller()?;
-    call.reply(move |admin| async move { pairing::device(&admin, &caller).await })
-        .await
+    call.reply(move |admin| async move { pairing::device(&admin, &caller).await }).await
 }

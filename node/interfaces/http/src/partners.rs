@@ -38,11 +38,7 @@ pub async fn list(call: Call) -> Response {
     let caller = call.caller()?;
     call.reply(|admin| async move {
         let (mut list, map) = (admin.list_partners(), admin.map());
-        list.partners.retain(|it| {
-            map.sellers
-                .owner(it.partner_id)
-                .is_none_or(|owner| caller.can_access(owner))
-        });
+        list.partners.retain(|it| map.sellers.owner(it.partner_id).is_none_or(|owner| caller.can_access(owner)));
         Ok(list)
     })
     .await
@@ -52,11 +48,8 @@ pub async fn add(call: Call) -> Response {
     let body: AddPartner = call.json()?;
     body.check()?;
     let key = call.key;
-    let added = call.run(move |admin| async move {
-        admin
-            .put_partner(key, body.partner_id, body.name, body.channel)
-            .await
-    });
+    let added =
+        call.run(move |admin| async move { admin.put_partner(key, body.partner_id, body.name, body.channel).await });
     Ok(match added.await? {
         Handled::Local(partner) => call.respond(&mut HttpResponse::Created(), &partner)?,
         Handled::Remote(response) => response,
@@ -64,20 +57,17 @@ pub async fn add(call: Call) -> Response {
 }
 
 async fn webhooks(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.partner_webhooks()) })
-        .await
+    call.reply(|admin| async move { Ok(admin.partner_webhooks()) }).await
 }
 
 async fn remove_webhook(call: Call) -> Response {
     let id = call.param("webhook_id").to_owned();
-    call.reply_empty(move |admin| async move { admin.remove_partner_webhook(&id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.remove_partner_webhook(&id).await }).await
 }
 
 pub async fn keys(call: Call) -> Response {
     let operator = call.caller()?;
-    call.reply(move |admin| async move { admin.list_keys(&operator).await })
-        .await
+    call.reply(move |admin| async move { admin.list_keys(&operator).await }).await
 }
 
 /// Creates an API key. Its secret appears only in this response.
@@ -85,8 +75,7 @@ pub async fn add_key(call: Call) -> Response {
     let key = call.json::<AddKey>()?.into_key()?;
     let operator = call.caller()?;
     let idempotency_key = call.key;
-    let added =
-        call.run(move |admin| async move { admin.make_key(&operator, idempotency_key, key).await });
+    let added = call.run(move |admin| async move { admin.make_key(&operator, idempotency_key, key).await });
     Ok(match added.await? {
         Handled::Local(key) => call.respond(&mut HttpResponse::Created(), &key)?,
         Handled::Remote(response) => response,
@@ -97,10 +86,7 @@ pub(crate) async fn revoke_key(call: Call) -> Response {
     let key_id = key_id(&call);
     let operator = call.caller()?;
     let RevokeKeyQuery { with_created } = call.query()?;
-    call.reply_empty(
-        move |admin| async move { admin.remove_key(&operator, key_id, with_created).await },
-    )
-    .await
+    call.reply_empty(move |admin| async move { admin.remove_key(&operator, key_id, with_created).await }).await
 }
 
 /// Returns the key ID in the path. The router leaves an escaped plus sign as it is, and email addresses may have one.

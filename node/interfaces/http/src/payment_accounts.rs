@@ -2,8 +2,7 @@
 
 use onsale_admin::money::payment_accounts::events::{self, BindAccounts, EventAccounts};
 use onsale_admin::money::payment_accounts::{
-    self as accounts, AccountRemoval, PaymentAccount, PaymentAccountForm, PaymentAccounts,
-    RemovalQuery,
+    self as accounts, AccountRemoval, PaymentAccount, PaymentAccountForm, PaymentAccounts, RemovalQuery,
 };
 use onsale_api::profile::OrganiserQuery;
 use onsale_auth::role::Right::*;
@@ -36,24 +35,21 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { accounts::list(&admin, query.organiser, &caller) })
-        .await
+    call.reply(move |admin| async move { accounts::list(&admin, query.organiser, &caller) }).await
 }
 
 async fn put(call: Call) -> Response {
     let name = call.param("account").to_owned();
     let form = call.json()?;
     let caller = crate::till::cluster_caller(&call)?;
-    call.reply(move |_| async move { accounts::save(&caller, &name, form).await })
-        .await
+    call.reply(move |_| async move { accounts::save(&caller, &name, form).await }).await
 }
 
 async fn remove(call: Call) -> Response {
     let name = call.param("account").to_owned();
     let query = call.query()?;
     let caller = crate::till::cluster_caller(&call)?;
-    call.reply(move |_| async move { accounts::remove(&caller, &name, query).await })
-        .await
+    call.reply(move |_| async move { accounts::remove(&caller, &name, query).await }).await
 }
 
 async fn test(call: Call) -> Response {
@@ -61,22 +57,15 @@ async fn test(call: Call) -> Response {
     let name = call.param("account").to_owned();
     let form = call.json()?;
     let caller = call.caller()?;
-    call.reply_empty(move |admin| async move {
-        accounts::test(&admin, &name, query, form, &caller).await
-    })
-    .await
+    call.reply_empty(move |admin| async move { accounts::test(&admin, &name, query, form, &caller).await }).await
 }
 
 async fn list_for_event(call: Call) -> Response {
     let (event_id, caller) = (call.event_id()?, call.caller()?);
-    call.reply(move |admin| async move { events::show(&admin, event_id, &caller).await })
-        .await
+    call.reply(move |admin| async move { events::show(&admin, event_id, &caller).await }).await
 }
 
 async fn bind(call: Call) -> Response {
     let (event_id, request, caller) = (call.event_id()?, call.json()?, call.caller()?);
-    call.reply_empty(
-        move |admin| async move { events::bind(&admin, event_id, request, &caller).await },
-    )
-    .await
+    call.reply_empty(move |admin| async move { events::bind(&admin, event_id, request, &caller).await }).await
 }

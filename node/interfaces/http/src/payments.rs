@@ -56,11 +56,7 @@ pub fn routes(routes: &mut RouteTable) {
 
 /// Returns a route's label in metrics, where webhooks count under one path.
 pub(crate) fn route_label(pattern: &str) -> &str {
-    if pattern == CALLBACK_PATH {
-        WEBHOOK_PATH
-    } else {
-        pattern
-    }
+    if pattern == CALLBACK_PATH { WEBHOOK_PATH } else { pattern }
 }
 
 /// Returns the provider in a webhook's path, unless its name may need decoding.
@@ -76,9 +72,7 @@ pub(crate) fn is_plain_webhook(request: &ServiceRequest) -> bool {
 
 /// Serves a webhook without the router, whose regular expressions cost more than the signature check. Every paid
 /// order causes one, and it is neither traced nor audited.
-pub(crate) async fn serve_webhook(
-    mut request: ServiceRequest,
-) -> actix_web::Result<ServiceResponse> {
+pub(crate) async fn serve_webhook(mut request: ServiceRequest) -> actix_web::Result<ServiceResponse> {
     let started = Instant::now();
     let app = request.extract::<Data<AppState>>().await?;
     let body = request.extract::<Body>().await;
@@ -92,12 +86,7 @@ pub(crate) async fn serve_webhook(
         tokio::task::yield_now().await;
     }
     let response = response.unwrap_or_else(|problem| problem.error_response());
-    app.metrics.observe_call(
-        "POST",
-        WEBHOOK_PATH,
-        response.status().as_u16(),
-        started.elapsed(),
-    );
+    app.metrics.observe_call("POST", WEBHOOK_PATH, response.status().as_u16(), started.elapsed());
     Ok(request.into_response(response))
 }
 
@@ -139,12 +128,7 @@ async fn receive(request: &HttpRequest, app: &AppState, provider: &str, body: &[
 }
 
 /// Handles a webhook in a real provider's own protocol, which also determines the response.
-async fn receive_native(
-    request: &HttpRequest,
-    app: &AppState,
-    account: Checkout,
-    body: Vec<u8>,
-) -> Response {
+async fn receive_native(request: &HttpRequest, app: &AppState, account: Checkout, body: Vec<u8>) -> Response {
     let headers = (request.headers().iter())
         .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())))
         .collect();
@@ -154,20 +138,16 @@ async fn receive_native(
     let handle = async move { admin.handle_webhook(&account, webhook).await };
     let (status, text) = app.runtime.spawn(handle).await.map_err(task_failed)??;
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
-    Ok(HttpResponse::build(status)
-        .content_type("text/plain")
-        .body(text))
+    Ok(HttpResponse::build(status).content_type("text/plain").body(text))
 }
 
 async fn list_unmatched(call: Call) -> Response {
-    call.reply(move |admin| async move { Ok(admin.unmatched_payments(None)) })
-        .await
+    call.reply(move |admin| async move { Ok(admin.unmatched_payments(None)) }).await
 }
 
 async fn list(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.payments(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.payments(event_id).await }).await
 }
 
 async fn show(call: Call) -> Response {
@@ -182,19 +162,13 @@ async fn show(call: Call) -> Response {
 async fn retry_refund(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
     let (key, request) = (call.key, call.json::<RetryRefund>()?);
-    call.reply(
-        move |admin| async move { provider::retry(&admin, event_id, key, order, request).await },
-    )
-    .await
+    call.reply(move |admin| async move { provider::retry(&admin, event_id, key, order, request).await }).await
 }
 
 async fn record_refund(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
     let (key, request) = (call.key, call.json::<ManualRefund>()?);
-    call.reply(
-        move |admin| async move { provider::record(&admin, event_id, key, order, request).await },
-    )
-    .await
+    call.reply(move |admin| async move { provider::record(&admin, event_id, key, order, request).await }).await
 }
 
 async fn refund(call: Call) -> Response {
@@ -202,8 +176,7 @@ async fn refund(call: Call) -> Response {
     let order = id("order_id", call.param("order_id"))?;
     let charge = call.json::<RefundCharge>()?.into_reference()?;
     let key = call.key;
-    call.reply(move |admin| async move { admin.refund_charge(event_id, key, order, charge).await })
-        .await
+    call.reply(move |admin| async move { admin.refund_charge(event_id, key, order, charge).await }).await
 }
 
 #[cfg(test)]

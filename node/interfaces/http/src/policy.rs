@@ -79,17 +79,12 @@ pub(crate) fn admits_former_organisers(request: &HttpRequest) -> bool {
 
 /// Returns whether an agent may use the route. It is refused all others, whatever their permission.
 pub(crate) fn admits_agents(request: &HttpRequest) -> bool {
-    let (method, pattern) = (
-        request.method().as_str(),
-        request.match_pattern().unwrap_or_default(),
-    );
+    let (method, pattern) = (request.method().as_str(), request.match_pattern().unwrap_or_default());
     if let Some(route) = pattern.strip_prefix("/v1/events/{event_id}/orders/{order_id}") {
         matches!(
             (method, route),
-            (
-                "GET",
-                "" | "/tickets" | "/receipt" | "/products" | "/season"
-            ) | ("GET" | "PATCH", "/contact" | "/answers")
+            ("GET", "" | "/tickets" | "/receipt" | "/products" | "/season")
+                | ("GET" | "PATCH", "/contact" | "/answers")
                 | ("POST", "/resend" | "/tickets/{place}/reissue")
                 | ("PUT", "/tickets/{place}/holder")
         )

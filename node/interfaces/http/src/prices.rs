@@ -50,53 +50,41 @@ async fn show(call: Call) -> Response {
     let event_id = call.event_id()?;
     let Which { version } = call.query()?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.read_prices(&caller, event_id, version).await })
-        .await
+    call.reply(move |admin| async move { admin.read_prices(&caller, event_id, version).await }).await
 }
 
 async fn earnings(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.earnings(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.earnings(event_id).await }).await
 }
 
 async fn put(call: Call) -> Response {
     let (caller, file) = (call.caller()?, call.body.clone());
-    with_event(call, move |admin, event_id, key| async move {
-        admin.set_prices(&caller, event_id, key, &file).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.set_prices(&caller, event_id, key, &file).await })
+        .await
 }
 
 async fn check(call: Call) -> Response {
     let (caller, file) = (call.caller()?, call.body.clone());
-    call.reply(|admin| async move { admin.check_prices(&caller, None, file).await })
-        .await
+    call.reply(|admin| async move { admin.check_prices(&caller, None, file).await }).await
 }
 
 async fn check_against_plan(call: Call) -> Response {
     let (event_id, file) = (call.event_id()?, call.body.clone());
     let caller = call.caller()?;
-    call.reply(|admin| async move { admin.check_prices(&caller, Some(event_id), file).await })
-        .await
+    call.reply(|admin| async move { admin.check_prices(&caller, Some(event_id), file).await }).await
 }
 
 async fn explain(call: Call) -> Response {
     let (question, file) = (parse_query(call.query()?)?, call.body.clone());
     let caller = call.caller()?;
-    call.reply(|admin| async move { admin.explain_prices(&caller, question, file).await })
-        .await
+    call.reply(|admin| async move { admin.explain_prices(&caller, question, file).await }).await
 }
 
 async fn explain_in_event(call: Call) -> Response {
     let (question, file) = (parse_query(call.query()?)?, call.body.clone());
     let (caller, event_id) = (call.caller()?, call.event_id()?);
-    call.reply(move |admin| async move {
-        admin
-            .explain_event_prices(&caller, event_id, question, file)
-            .await
-    })
-    .await
+    call.reply(move |admin| async move { admin.explain_event_prices(&caller, event_id, question, file).await }).await
 }
 
 /// Parses the example order to price (a `Question`) pair by pair, because `ticket` and `code` may be repeated.
@@ -115,9 +103,7 @@ fn parse_query(pairs: Vec<(String, String)>) -> Result<Question, Problem> {
             "used" => question.used = value.parse().map_err(not_a_number)?,
             _ => {
                 let known = "ticket, code, at, starts_at, member, channel, sold, used";
-                return Err(Problem::bad_request(format!(
-                    "query: unknown parameter {name:?}: use one of {known}"
-                )));
+                return Err(Problem::bad_request(format!("query: unknown parameter {name:?}: use one of {known}")));
             }
         }
     }

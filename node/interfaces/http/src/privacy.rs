@@ -34,36 +34,30 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn terms(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.privacy(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.privacy(event_id).await }).await
 }
 
 async fn change_terms(call: Call) -> Response {
     let (event_id, key, change) = (call.event_id()?, call.key, call.json()?);
-    call.reply(move |admin| async move { admin.change_privacy(event_id, key, change).await })
-        .await
+    call.reply(move |admin| async move { admin.change_privacy(event_id, key, change).await }).await
 }
 
 async fn search(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.json()?);
-    call.reply(move |admin| async move { admin.find_subject(&caller, query).await })
-        .await
+    call.reply(move |admin| async move { admin.find_subject(&caller, query).await }).await
 }
 
 async fn export(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.json()?);
-    call.reply(move |admin| async move { admin.export_subject(&caller, query).await })
-        .await
+    call.reply(move |admin| async move { admin.export_subject(&caller, query).await }).await
 }
 
 async fn erase(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.json()?);
-    call.reply(move |admin| async move { admin.erase_subject(&caller, query).await })
-        .await
+    call.reply(move |admin| async move { admin.erase_subject(&caller, query).await }).await
 }
 
 async fn erasure(call: Call) -> Response {
     let indexes = call.query::<ErasureQuery>()?.indexes()?;
-    call.reply(move |admin| async move { admin.erasure(indexes) })
-        .await
+    call.reply(move |admin| async move { admin.erasure(indexes) }).await
 }

@@ -16,6 +16,5 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let query = call.query::<PlatformProblemQuery>()?;
-    call.reply(move |admin| async move { Ok(admin.list_problems(&query.language)) })
-        .await
+    call.reply(move |admin| async move { Ok(admin.list_problems(&query.language)) }).await
 }

@@ -27,15 +27,15 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.products(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.products(event_id).await }).await
 }
 
 async fn edit(call: Call) -> Response {
     let (caller, edits) = (call.caller()?, call.json::<ProductEdits>()?);
-    with_event(call, move |admin, event_id, key| async move {
-        admin.edit_products(&caller, event_id, key, edits).await
-    })
+    with_event(
+        call,
+        move |admin, event_id, key| async move { admin.edit_products(&caller, event_id, key, edits).await },
+    )
     .await
 }
 

@@ -25,32 +25,22 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn show(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.read_profile(query.organiser, &caller) })
-        .await
+    call.reply(move |admin| async move { admin.read_profile(query.organiser, &caller) }).await
 }
 
 async fn put(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
     let profile: Profile = call.json()?;
-    call.reply(
-        move |admin| async move { admin.put_profile(query.organiser, profile, &caller).await },
-    )
-    .await
+    call.reply(move |admin| async move { admin.put_profile(query.organiser, profile, &caller).await }).await
 }
 
 async fn show_languages(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.read_offered_languages(query.organiser, &caller) })
-        .await
+    call.reply(move |admin| async move { admin.read_offered_languages(query.organiser, &caller) }).await
 }
 
 async fn put_languages(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
     let choice: LanguageChoice = call.json()?;
-    call.reply(move |admin| async move {
-        admin
-            .offer_languages(query.organiser, choice, &caller)
-            .await
-    })
-    .await
+    call.reply(move |admin| async move { admin.offer_languages(query.organiser, choice, &caller).await }).await
 }

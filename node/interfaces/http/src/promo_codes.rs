@@ -38,17 +38,15 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn shared(call: Call) -> Response {
-    with_event(call, |admin, event_id, _| async move {
-        admin.shared_offers(event_id).await
-    })
-    .await
+    with_event(call, |admin, event_id, _| async move { admin.shared_offers(event_id).await }).await
 }
 
 async fn share(call: Call) -> Response {
     let (caller, request) = (call.caller()?, call.json()?);
-    with_event(call, move |admin, event_id, key| async move {
-        admin.share_codes(&caller, event_id, key, request).await
-    })
+    with_event(
+        call,
+        move |admin, event_id, key| async move { admin.share_codes(&caller, event_id, key, request).await },
+    )
     .await
 }
 
@@ -61,26 +59,26 @@ async fn report(call: Call) -> Response {
 
 async fn generate(call: Call) -> Response {
     let (caller, request) = (call.caller()?, call.json()?);
-    with_event(call, move |admin, event_id, key| async move {
-        admin.generate_codes(&caller, event_id, key, request).await
-    })
+    with_event(
+        call,
+        move |admin, event_id, key| async move { admin.generate_codes(&caller, event_id, key, request).await },
+    )
     .await
 }
 
 async fn import(call: Call) -> Response {
     let (caller, query, file) = (call.caller()?, call.query()?, call.body.clone());
     with_event(call, move |admin, event_id, key| async move {
-        admin
-            .import_codes(&caller, event_id, key, query, file)
-            .await
+        admin.import_codes(&caller, event_id, key, query, file).await
     })
     .await
 }
 
 async fn remove(call: Call) -> Response {
     let (caller, request) = (call.caller()?, call.json()?);
-    with_event(call, move |admin, event_id, key| async move {
-        admin.remove_codes(&caller, event_id, key, request).await
-    })
+    with_event(
+        call,
+        move |admin, event_id, key| async move { admin.remove_codes(&caller, event_id, key, request).await },
+    )
     .await
 }

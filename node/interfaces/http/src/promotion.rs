@@ -30,42 +30,27 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn referrals(call: Call) -> Response {
-    let (admin, caller, event_id) = (
-        Arc::clone(&call.app.admin),
-        call.caller()?,
-        call.event_id()?,
-    );
+    let (admin, caller, event_id) = (Arc::clone(&call.app.admin), call.caller()?, call.event_id()?);
     let ReferralQuery { format, series } = call.query()?;
-    let build = async move {
-        Ok((
-            admin.referral_report(&caller, event_id, series).await?,
-            None,
-        ))
-    };
+    let build = async move { Ok((admin.referral_report(&caller, event_id, series).await?, None)) };
     reply_table(&call, format, build.boxed()).await
 }
 
 async fn change_referral(call: Call) -> Response {
     let (event_id, SellerScope { series }) = (call.event_id()?, call.query()?);
     let (caller, key, edit) = (call.caller()?, call.key, call.json()?);
-    call.reply_empty(move |admin| async move {
-        admin
-            .change_referral(&caller, (event_id, series), key, edit)
-            .await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.change_referral(&caller, (event_id, series), key, edit).await })
+        .await
 }
 
 async fn groups(call: Call) -> Response {
-    let (admin, event_id, TableQuery { format }) =
-        (Arc::clone(&call.app.admin), call.event_id()?, call.query()?);
+    let (admin, event_id, TableQuery { format }) = (Arc::clone(&call.app.admin), call.event_id()?, call.query()?);
     let build = async move { Ok((admin.group_report(event_id).await?, None)) };
     reply_table(&call, format, build.boxed()).await
 }
 
 async fn funnel(call: Call) -> Response {
-    let (admin, event_id, TableQuery { format }) =
-        (Arc::clone(&call.app.admin), call.event_id()?, call.query()?);
+    let (admin, event_id, TableQuery { format }) = (Arc::clone(&call.app.admin), call.event_id()?, call.query()?);
     let build = async move { Ok((admin.shop_funnel(event_id).await?, None)) };
     reply_table(&call, format, build.boxed()).await
 }

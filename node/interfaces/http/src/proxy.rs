@@ -22,17 +22,12 @@ fn indicates_https(headers: &HeaderMap) -> bool {
     let first = |name: &str| {
         let list = headers.get(name).and_then(|value| value.to_str().ok());
         let entry = list.and_then(|list| list.split(',').next());
-        entry
-            .unwrap_or_default()
-            .replace([' ', '"'], "")
-            .to_ascii_lowercase()
+        entry.unwrap_or_default().replace([' ', '"'], "").to_ascii_lowercase()
     };
     // Proxies add no header by default, but a browser names its origin in every POST.
     first("origin").starts_with("https://")
         || first("x-forwarded-proto") == "https"
-        || first("forwarded")
-            .split(';')
-            .any(|pair| pair == "proto=https")
+        || first("forwarded").split(';').any(|pair| pair == "proto=https")
 }
 
 #[cfg(test)]
@@ -46,11 +41,7 @@ mod tests {
             ("origin", "http://192.0.2.1:7200", false),
             ("x-forwarded-proto", "HTTPS, http", true),
             ("x-forwarded-proto", "http, https", false),
-            (
-                "forwarded",
-                "for=192.0.2.1; Proto=\"https\", proto=http",
-                true,
-            ),
+            ("forwarded", "for=192.0.2.1; Proto=\"https\", proto=http", true),
             ("forwarded", "host=https.example;proto=http", false),
         ] {
             let mut headers = HeaderMap::new();

@@ -28,8 +28,7 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn quote_refund(call: Call) -> Response {
     let (event_id, order, request) = (call.event_id()?, call.order_id()?, call.json()?);
-    call.reply(move |admin| async move { counter::quote(&admin, event_id, order, request).await })
-        .await
+    call.reply(move |admin| async move { counter::quote(&admin, event_id, order, request).await }).await
 }
 
 async fn refund(call: Call) -> Response {
@@ -37,10 +36,7 @@ async fn refund(call: Call) -> Response {
     let caller = call.caller()?;
     let key = call.key;
     let request = call.json()?;
-    call.reply(
-        move |admin| async move { counter::refund(&admin, &caller, order, key, request).await },
-    )
-    .await
+    call.reply(move |admin| async move { counter::refund(&admin, &caller, order, key, request).await }).await
 }
 
 async fn quote_exchange(call: Call) -> Response {
@@ -48,10 +44,7 @@ async fn quote_exchange(call: Call) -> Response {
     let caller = call.caller()?;
     let key = call.key;
     let request = call.json()?;
-    call.reply(
-        move |admin| async move { exchanges::quote(&admin, &caller, order, key, request).await },
-    )
-    .await
+    call.reply(move |admin| async move { exchanges::quote(&admin, &caller, order, key, request).await }).await
 }
 
 async fn exchange(call: Call) -> Response {
@@ -59,8 +52,5 @@ async fn exchange(call: Call) -> Response {
     let caller = call.caller()?;
     let key = call.key;
     let request = call.json()?;
-    call.reply(move |admin| async move {
-        exchanges::exchange(&admin, &caller, order, key, request).await
-    })
-    .await
+    call.reply(move |admin| async move { exchanges::exchange(&admin, &caller, order, key, request).await }).await
 }

@@ -22,12 +22,10 @@ pub fn routes(routes: &mut RouteTable) {
 async fn reinstate(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let request = call.json::<requests::Reinstate>()?.checked()?;
-    call.reply(move |admin| async move { admin.reinstate(event_id, key, request).await })
-        .await
+    call.reply(move |admin| async move { admin.reinstate(event_id, key, request).await }).await
 }
 
 async fn reapply(call: Call) -> Response {
     let (event_id, request) = (call.event_id()?, call.json::<requests::Reapply>()?);
-    call.reply(move |admin| async move { admin.reapply(event_id, request).await })
-        .await
+    call.reply(move |admin| async move { admin.reapply(event_id, request).await }).await
 }

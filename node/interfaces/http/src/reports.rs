@@ -59,11 +59,7 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 pub(crate) fn table_responses(route: RouteBuilder<'_>) -> RouteBuilder<'_> {
-    route
-        .response::<Table>()
-        .file_response(XLSX)
-        .file_response(CSV)
-        .file_response(NDJSON)
+    route.response::<Table>().file_response(XLSX).file_response(CSV).file_response(NDJSON)
 }
 
 /// A table and, for an order list, a cursor over the orders after the table's rows.
@@ -71,8 +67,7 @@ type Contents = (Table, Option<OrderScan>);
 
 async fn named_report(call: Call) -> Response {
     let report = serde_json::from_value(call.param("report").into());
-    let report = report
-        .map_err(|unknown| Problem::new(Reason::UnknownPath, format!("report: {unknown}")))?;
+    let report = report.map_err(|unknown| Problem::new(Reason::UnknownPath, format!("report: {unknown}")))?;
     event_report(call, report).await
 }
 
@@ -105,15 +100,11 @@ async fn list_orders(call: Call, list: List) -> Response {
     let query = call.query::<OrderQuery>()?;
     let (filter, (size, start), format) = (query.filter()?, query.page()?, query.format);
     let build = async move {
-        let mut cursor = admin
-            .walk_orders(&caller, (list, filter), query.event, start)
-            .await?;
+        let mut cursor = admin.walk_orders(&caller, (list, filter), query.event, start).await?;
         let rows = cursor.step(size).await?;
         let table = Table {
             rows_in_all: None,
-            next_page: cursor
-                .position()
-                .map(|(event_id, below)| format!("{event_id}.{below}")),
+            next_page: cursor.position().map(|(event_id, below)| format!("{event_id}.{below}")),
             ..Table::new(cursor.about.clone(), &cursor.columns(), rows)
         };
         Ok((table, Some(cursor)))
@@ -123,19 +114,15 @@ async fn list_orders(call: Call, list: List) -> Response {
 
 async fn seat_sales(call: Call) -> Response {
     let (event_id, _permit) = (call.event_id()?, report_permit(&call)?);
-    call.reply(move |admin| async move { admin.seat_sales(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.seat_sales(event_id).await }).await
 }
 
 pub(crate) fn report_permit(call: &Call) -> Result<Permit, Problem> {
     let caller = call.caller()?;
-    call.app
-        .reports
-        .take(caller.tenant(), &caller.key_id)
-        .map_err(|limit| {
-            let detail = format!("{limit} of concurrent reports and exports: try again shortly");
-            Problem::new(Reason::Busy, detail)
-        })
+    call.app.reports.take(caller.tenant(), &caller.key_id).map_err(|limit| {
+        let detail = format!("{limit} of concurrent reports and exports: try again shortly");
+        Problem::new(Reason::Busy, detail)
+    })
 }
 
 /// Replies with the table as JSON, or streams it as a file if there is a `format`.
@@ -170,10 +157,7 @@ pub(crate) async fn reply_table(
     table.prepare_for(format);
     let (content_type, extension) = format.names();
     let day = table.about.made_at.get(..10).unwrap_or_default();
-    let disposition = format!(
-        "attachment; filename=\"{}-{day}.{extension}\"",
-        table.about.report
-    );
+    let disposition = format!("attachment; filename=\"{}-{day}.{extension}\"", table.about.report);
     let (chunks, queue) = mpsc::channel(CHUNKS_QUEUED);
     call.app.runtime.spawn(async move {
         // Reserve room for an error first, so that a failed download never looks complete.
@@ -199,11 +183,7 @@ async fn export(
 ) -> io::Result<()> {
     let send = async |bytes: Vec<u8>| {
         // An empty chunk would end the body.
-        let sent = bytes.is_empty()
-            || chunks
-                .send_timeout(Ok(bytes.into()), SEND_TIMEOUT)
-                .await
-                .is_ok();
+        let sent = bytes.is_empty() || chunks.send_timeout(Ok(bytes.into()), SEND_TIMEOUT).await.is_ok();
         sent.then_some(()).ok_or(io::ErrorKind::TimedOut)
     };
     let mut file = Export::new(format, &table.about, &table.columns)?;
@@ -211,9 +191,7 @@ async fn export(
     loop {
         let rows: Vec<_> = match &mut cursor {
             _ if first_rows.len() > 0 => first_rows.by_ref().take(CHUNK_ROWS).collect(),
-            Some(cursor) if cursor.position().is_some() => {
-                cursor.step(CHUNK_ROWS).await.map_err(to_io_error)?
-            }
+            Some(cursor) if cursor.position().is_some() => cursor.step(CHUNK_ROWS).await.map_err(to_io_error)?,
             _ => break,
         };
         let bytes;
@@ -226,8 +204,6 @@ async fn export(
 fn to_io_error(refusal: Refusal) -> io::Error {
     match refusal {
         Refusal::Problem(problem) => io::Error::other(problem),
-        Refusal::Elsewhere { .. } => {
-            io::Error::other("the event has moved to another node: try again")
-        }
+        Refusal::Elsewhere { .. } => io::Error::other("the event has moved to another node: try again"),
     }
 }

@@ -17,8 +17,9 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn revise(call: Call) -> Response {
     let (caller, request) = (call.caller()?, call.json::<RevisePlan>()?);
-    with_event(call, move |admin, event_id, key| async move {
-        admin.revise_plan(&caller, event_id, key, request).await
-    })
+    with_event(
+        call,
+        move |admin, event_id, key| async move { admin.revise_plan(&caller, event_id, key, request).await },
+    )
     .await
 }

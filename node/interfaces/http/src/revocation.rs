@@ -29,10 +29,7 @@ pub(crate) fn guard(call: Call, response: HttpResponse) -> HttpResponse {
 }
 
 /// Relays a large or streaming body until `revoked` resolves. An event stream then ends normally, and a download fails.
-fn stream_until(
-    response: HttpResponse,
-    revoked: impl Future<Output = ()> + 'static,
-) -> HttpResponse {
+fn stream_until(response: HttpResponse, revoked: impl Future<Output = ()> + 'static) -> HttpResponse {
     let size = response.body().size();
     if matches!(size, BodySize::None | BodySize::Sized(..LARGE_BYTES)) {
         return response;
@@ -52,8 +49,7 @@ fn stream_until(
         }
     });
     // After the last chunk, yield the task's error if it has one.
-    let failure = stream::once(async { task.await? })
-        .filter_map(|end: io::Result<()>| ready(end.err().map(Err)));
+    let failure = stream::once(async { task.await? }).filter_map(|end: io::Result<()>| ready(end.err().map(Err)));
     let body = ReceiverStream::new(queue).map(Ok).chain(failure);
     head.set_body(match size {
         BodySize::Sized(bytes) => BoxBody::new(SizedStream::new(bytes, body)),
@@ -65,10 +61,7 @@ async fn relay(mut body: BoxBody, chunks: &mpsc::Sender<Bytes>) -> io::Result<()
     while let Some(part) = poll_fn(|cx| Pin::new(&mut body).poll_next(cx)).await {
         let part = part.map_err(|error| io::Error::other(error.to_string()))?;
         for chunk in part.chunks(CHUNK_BYTES) {
-            chunks
-                .send(part.slice_ref(chunk))
-                .await
-                .map_err(io::Error::other)?;
+            chunks.send(part.slice_ref(chunk)).await.map_err(io::Error::other)?;
         }
     }
     Ok(())

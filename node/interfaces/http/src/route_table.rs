@@ -70,12 +70,7 @@ impl RouteTable {
     methods!(get GET, post POST, put PUT, patch PATCH, delete DELETE);
 
     /// Adds a route that needs no key. `to` gives the route its handler.
-    pub fn public(
-        &mut self,
-        method: Method,
-        path: &'static str,
-        to: fn(Route) -> Route,
-    ) -> RouteBuilder<'_> {
+    pub fn public(&mut self, method: Method, path: &'static str, to: fn(Route) -> Route) -> RouteBuilder<'_> {
         let route = to(web::method(method.clone()));
         self.draft(method, path, None, route)
     }
@@ -86,21 +81,9 @@ impl RouteTable {
         add(self);
     }
 
-    fn draft(
-        &mut self,
-        method: Method,
-        path: &'static str,
-        policy: Option<Policy>,
-        route: Route,
-    ) -> RouteBuilder<'_> {
+    fn draft(&mut self, method: Method, path: &'static str, policy: Option<Policy>, route: Route) -> RouteBuilder<'_> {
         RouteBuilder::new(self.tag, move |docs| {
-            self.endpoints.push(Endpoint {
-                method,
-                path,
-                policy,
-                docs,
-                route,
-            });
+            self.endpoints.push(Endpoint { method, path, policy, docs, route });
         })
     }
 
@@ -110,9 +93,7 @@ impl RouteTable {
 
     /// Returns the method, path and policy of each route that needs a key.
     pub fn policies(&self) -> Vec<(String, &'static str, Policy)> {
-        let guarded = |endpoint: &Endpoint| {
-            Some((endpoint.method.to_string(), endpoint.path, endpoint.policy?))
-        };
+        let guarded = |endpoint: &Endpoint| Some((endpoint.method.to_string(), endpoint.path, endpoint.policy?));
         let mut policies: Vec<_> = self.iter().filter_map(guarded).collect();
         policies.sort_by_key(|(_, path, _)| *path);
         policies
@@ -125,9 +106,7 @@ impl RouteTable {
             by_path.entry(endpoint.path).or_default().push(endpoint);
         }
         for (path, endpoints) in by_path {
-            let policies = endpoints
-                .iter()
-                .map(|endpoint| (endpoint.method.clone(), endpoint.policy));
+            let policies = endpoints.iter().map(|endpoint| (endpoint.method.clone(), endpoint.policy));
             let base = resource(path).app_data(Policies(policies.collect()));
             let routes = endpoints.into_iter().map(|endpoint| endpoint.route);
             config.service(routes.fold(base, Resource::route));

@@ -8,9 +8,7 @@ use actix_web::http::header::{ALLOW, ContentType, HeaderName, HeaderValue};
 use actix_web::http::{Method, StatusCode};
 use actix_web::middleware::{Next, from_fn};
 use actix_web::web::{self, ServiceConfig, get, head};
-use actix_web::{
-    Error, HttpMessage as _, HttpRequest, HttpResponse, Resource, ResponseError as _, Route,
-};
+use actix_web::{Error, HttpMessage as _, HttpRequest, HttpResponse, Resource, ResponseError as _, Route};
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
@@ -21,9 +19,8 @@ use crate::policy::{Policy, allowed_methods};
 use crate::route_table::RouteTable;
 use crate::state::AppState;
 use crate::{
-    after_sale, audit, box_office, catalogue, check_in, console, events, forecast, health, ledger,
-    live, login, nodes, openapi, partners, payments, prices, reports, search, session, standby,
-    tickets, upgrade, waiting_room,
+    after_sale, audit, box_office, catalogue, check_in, console, events, forecast, health, ledger, live, login, nodes,
+    openapi, partners, payments, prices, reports, search, session, standby, tickets, upgrade, waiting_room,
 };
 
 pub(crate) fn table() -> RouteTable {
@@ -126,11 +123,7 @@ pub fn configure(config: &mut ServiceConfig) {
         .service(resource("/gate").route(get().to(crate::door::page)))
         .service(resource("/gate/{file:.+}").route(get().to(console::file)))
         .service(resource("/gate.js").route(get().to(crate::door::service_worker)));
-    config.service(
-        scope
-            .configure(|config| table.configure(config, resource))
-            .default_service(web::to(unknown_path)),
-    );
+    config.service(scope.configure(|config| table.configure(config, resource)).default_service(web::to(unknown_path)));
 }
 
 /// Returns a resource that also serves HEAD, which many probes use. `to` gives a route its handler.
@@ -144,10 +137,7 @@ fn resource(path: &str) -> Resource {
 }
 
 async fn unknown_path(request: HttpRequest) -> Result<HttpResponse, Problem> {
-    Err(Problem::new(
-        Reason::UnknownPath,
-        format!("{} was not found", request.path()),
-    ))
+    Err(Problem::new(Reason::UnknownPath, format!("{} was not found", request.path())))
 }
 
 async fn wrong_method(request: HttpRequest) -> HttpResponse {
@@ -172,9 +162,7 @@ async fn observe(
     crate::peer_paths::translate(&mut request);
     let span = start_span(&request);
     let response = next.call(request).await?;
-    let mut response = crate::call::recording::ensure_recorded(response)
-        .await
-        .map_into_boxed_body();
+    let mut response = crate::call::recording::ensure_recorded(response).await.map_into_boxed_body();
     if let Some(span) = &span {
         finish_span(span, &mut response);
     }
@@ -262,9 +250,7 @@ fn openapi_routes(routes: &mut RouteTable) {
 }
 
 async fn describe() -> HttpResponse {
-    HttpResponse::Ok()
-        .content_type(ContentType::json())
-        .body(OPENAPI.as_str())
+    HttpResponse::Ok().content_type(ContentType::json()).body(OPENAPI.as_str())
 }
 
 #[cfg(test)]

@@ -39,29 +39,25 @@ const HOLD_STATES: [&str; 4] = ["held", "released", "expired", "confirmed"];
 pub async fn orders(call: Call) -> Response {
     let search = call.query::<SearchQuery>()?.into_search(&ORDER_STATES)?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.find_orders(search, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.find_orders(search, &caller).await }).await
 }
 
 pub async fn order(call: Call) -> Response {
     let order_id = requests::id("order_id", call.param("order_id"))?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.find_order(order_id, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.find_order(order_id, &caller).await }).await
 }
 
 pub async fn holds(call: Call) -> Response {
     let search = call.query::<SearchQuery>()?.into_search(&HOLD_STATES)?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.find_holds(search, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.find_holds(search, &caller).await }).await
 }
 
 pub async fn hold(call: Call) -> Response {
     let hold_id = requests::id("hold_id", call.param("hold_id"))?;
     let caller = call.caller()?;
-    call.reply(move |admin| async move { admin.find_hold(hold_id, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.find_hold(hold_id, &caller).await }).await
 }
 
 pub async fn cancel(call: Call) -> Response {
@@ -75,8 +71,5 @@ pub async fn cancel(call: Call) -> Response {
 
 pub async fn release(call: Call) -> Response {
     let hold = HoldId(requests::id("hold_id", call.param("hold_id"))?);
-    with_event(call, move |admin, event_id, key| async move {
-        admin.release_hold(event_id, key, hold).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.release_hold(event_id, key, hold).await }).await
 }

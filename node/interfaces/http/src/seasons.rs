@@ -36,51 +36,42 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn summary(call: Call) -> Response {
-    with_event(call, move |admin, event_id, _| async move {
-        seasons::summary(&admin, event_id).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { seasons::summary(&admin, event_id).await }).await
 }
 
 async fn open_renewals(call: Call) -> Response {
     let request = call.json()?;
-    with_event(call, move |admin, event_id, _| async move {
-        renewals::open(&admin, event_id, request).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { renewals::open(&admin, event_id, request).await }).await
 }
 
 async fn hold(call: Call) -> Response {
     let (caller, request) = (call.caller()?, call.json()?);
-    with_event(call, move |admin, event_id, key| async move {
-        counter::hold(&admin, &caller, event_id, key, request).await
-    })
+    with_event(
+        call,
+        move |admin, event_id, key| async move { counter::hold(&admin, &caller, event_id, key, request).await },
+    )
     .await
 }
 
 async fn release(call: Call) -> Response {
-    let (caller, hold) = (
-        call.caller()?,
-        HoldId(requests::id("hold_id", call.param("hold_id"))?),
-    );
-    with_event(call, move |admin, event_id, key| async move {
-        counter::release(&admin, &caller, event_id, key, hold).await
-    })
+    let (caller, hold) = (call.caller()?, HoldId(requests::id("hold_id", call.param("hold_id"))?));
+    with_event(
+        call,
+        move |admin, event_id, key| async move { counter::release(&admin, &caller, event_id, key, hold).await },
+    )
     .await
 }
 
 async fn sell(call: Call) -> Response {
     let (caller, request) = (call.caller()?, call.json()?);
-    with_event(call, move |admin, event_id, key| async move {
-        counter::sell(&admin, &caller, event_id, key, request).await
-    })
+    with_event(
+        call,
+        move |admin, event_id, key| async move { counter::sell(&admin, &caller, event_id, key, request).await },
+    )
     .await
 }
 
 async fn order(call: Call) -> Response {
     let order = call.order_id()?;
-    with_event(call, move |admin, event_id, _| async move {
-        seasons::order(&admin, event_id, order).await
-    })
-    .await
+    with_event(call, move |admin, event_id, _| async move { seasons::order(&admin, event_id, order).await }).await
 }

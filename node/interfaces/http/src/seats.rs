@@ -38,28 +38,20 @@ struct SeatsQuery {
 async fn seats(call: Call) -> Response {
     let event_id = call.event_id()?;
     let query: SeatsQuery = call.query()?;
-    call.reply(move |admin| async move { admin.read_seats(event_id, query.linearizable).await })
-        .await
+    call.reply(move |admin| async move { admin.read_seats(event_id, query.linearizable).await }).await
 }
 
 async fn block(call: Call) -> Response {
     let list = call.json::<SeatList>()?;
-    with_event(call, move |admin, event_id, key| async move {
-        admin.block(event_id, key, list).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.block(event_id, key, list).await }).await
 }
 
 async fn unblock(call: Call) -> Response {
     let list = call.json::<SeatList>()?;
-    with_event(call, move |admin, event_id, key| async move {
-        admin.unblock(event_id, key, list).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.unblock(event_id, key, list).await }).await
 }
 
 async fn blocked(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.read_blocked(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.read_blocked(event_id).await }).await
 }

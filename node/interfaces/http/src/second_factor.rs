@@ -57,9 +57,7 @@ async fn new_secret(request: HttpRequest, app: Data<AppState>) -> Response {
 async fn set(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let body = secret_body(&request, &body, "`secret` and `new_code`")?;
     let (admin, token) = (app.admin.clone(), credential(&request, &app.admin)?);
-    let work = app
-        .runtime
-        .spawn(async move { admin.set_second_factor(&token, body).await });
+    let work = app.runtime.spawn(async move { admin.set_second_factor(&token, body).await });
     let ((token, _), codes) = work.await.map_err(task_failed)??;
     Ok(with_cookie(&request, &app.admin, &token)?.json(codes))
 }
@@ -67,32 +65,24 @@ async fn set(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Res
 async fn remove(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let RemoveSecondFactor { code } = secret_body(&request, &body, "`code`")?;
     let (admin, token) = (app.admin.clone(), credential(&request, &app.admin)?);
-    let work = app
-        .runtime
-        .spawn(async move { admin.remove_second_factor(&token, code.as_deref()).await });
+    let work = app.runtime.spawn(async move { admin.remove_second_factor(&token, code.as_deref()).await });
     let (token, _) = work.await.map_err(task_failed)??;
     session_response(&request, &app.admin, &token)
 }
 
 async fn policy(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.second_factor_policy(&caller, query.organiser) })
-        .await
+    call.reply(move |admin| async move { admin.second_factor_policy(&caller, query.organiser) }).await
 }
 
 async fn set_policy(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
     let SetSecondFactorPolicy { required } = call.json()?;
-    call.reply_empty(move |admin| async move {
-        admin
-            .require_second_factor(&caller, query.organiser, required)
-            .await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.require_second_factor(&caller, query.organiser, required).await })
+        .await
 }
 
 async fn reset(call: Call) -> Response {
     let (caller, id) = (call.caller()?, key_id(&call));
-    call.reply_empty(move |admin| async move { admin.reset_second_factor(&caller, &id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.reset_second_factor(&caller, &id).await }).await
 }

@@ -1,9 +1,7 @@
 //! Handlers that close, reopen and cancel sections of an event.
 
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::section_status::{
-    NewSectionStatus, SectionStatusChange, SectionStatuses, SetSectionStatus,
-};
+use onsale_api::section_status::{NewSectionStatus, SectionStatusChange, SectionStatuses, SetSectionStatus};
 use onsale_auth::role::Right::*;
 
 use crate::call::{Call, Response};
@@ -23,8 +21,7 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn read(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.section_statuses(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.section_statuses(event_id).await }).await
 }
 
 async fn set(call: Call) -> Response {
@@ -33,8 +30,6 @@ async fn set(call: Call) -> Response {
         let detail = "cancelling sections requires the permission money:refund. Ask a manager";
         return Err(Problem::new(Reason::Forbidden, detail).with("right", Refund));
     }
-    with_event(call, move |admin, event_id, key| async move {
-        admin.set_section_status(event_id, key, request).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.set_section_status(event_id, key, request).await })
+        .await
 }

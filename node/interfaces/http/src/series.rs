@@ -17,9 +17,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::ChangeEvent;
 use onsale_api::series::PerformanceOutcome::{self, Failed, Skipped};
 use onsale_api::series::details::{DescribeSeries, SeriesDescription};
-use onsale_api::series::{
-    ChangeSeries, CopiedEvent, CopyEvent, PerformanceResult, Repetition, Series, SeriesResult,
-};
+use onsale_api::series::{ChangeSeries, CopiedEvent, CopyEvent, PerformanceResult, Repetition, Series, SeriesResult};
 use onsale_api::text::id_text;
 use onsale_auth::role::Right::*;
 use onsale_domain::ids::IdempotencyKey;
@@ -72,8 +70,7 @@ struct AddDatesQuery {
 
 async fn show(call: Call) -> Response {
     let (event_id, caller) = (call.event_id()?, call.caller()?);
-    call.reply(move |admin| async move { admin.series(&caller, event_id) })
-        .await
+    call.reply(move |admin| async move { admin.series(&caller, event_id) }).await
 }
 
 async fn create(call: Call) -> Response {
@@ -90,8 +87,7 @@ async fn copy_event(call: Call) -> Response {
 
 async fn details(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.describe_series(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.describe_series(event_id).await }).await
 }
 
 async fn change(call: Call) -> Response {
@@ -108,10 +104,7 @@ async fn edit(call: Call) -> Response {
 }
 
 async fn run(call: &Call, key: IdempotencyKey, task: SeriesTask) -> Response {
-    let job = Job {
-        key,
-        ..Job::new(call)?
-    };
+    let job = Job { key, ..Job::new(call)? };
     call.reply(|_| job.change(task)).await
 }
 
@@ -152,9 +145,7 @@ impl Job {
             return Err(problem.clone().into());
         }
         // An invalid price list or policy fails for every performance, so report it once.
-        if rows
-            .iter()
-            .all(|row| matches!(row.outcome, Failed | Skipped))
+        if rows.iter().all(|row| matches!(row.outcome, Failed | Skipped))
             && let Some(problem) = rows.iter().find_map(|row| row.error.clone())
         {
             return Err(problem.into());
@@ -164,13 +155,9 @@ impl Job {
 
     async fn change_event(&self, event_id: u64, change: ChangeEvent) -> Answer<()> {
         let (key, body) = (self.app.make_key(), encode(&change)?);
-        let local = self
-            .app
-            .admin
-            .change(&self.caller, event_id, key, change.into_change()?);
+        let local = self.app.admin.change(&self.caller, event_id, key, change.into_change()?);
         if let Err(refusal) = local.boxed().await {
-            self.forward(refusal, "PATCH", format!("/{event_id}"), key, body)
-                .await?;
+            self.forward(refusal, "PATCH", format!("/{event_id}"), key, body).await?;
         }
         Ok(())
     }
@@ -198,9 +185,8 @@ impl Job {
             ],
             body,
         };
-        let unreachable = |failure: ForwardError| {
-            Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
-        };
+        let unreachable =
+            |failure: ForwardError| Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"));
         let sending = self.app.forward.send(&address, request);
         let response = sending.await.map_err(unreachable)?;
         let is_success = response.status < 300;
@@ -240,26 +226,14 @@ fn record_outcome(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcom
         Ok(outcome) => (row.outcome, row.notes) = outcome,
         Err(Refusal::Problem(problem)) => row.error = Some(problem),
         Err(Refusal::Elsewhere { .. }) => {
-            row.error = Some(Problem::new(
-                Reason::NoLeader,
-                "the event's leader is changing: try again shortly",
-            ));
+            row.error = Some(Problem::new(Reason::NoLeader, "the event's leader is changing: try again shortly"));
         }
     }
 }
 
-fn result(
-    series_id: u64,
-    performances: Vec<PerformanceResult>,
-    warnings: Vec<Message>,
-) -> SeriesResult {
+fn result(series_id: u64, performances: Vec<PerformanceResult>, warnings: Vec<Message>) -> SeriesResult {
     let complete = performances.iter().all(|row| row.outcome.is_done());
-    SeriesResult {
-        series_id,
-        complete,
-        performances,
-        warnings,
-    }
+    SeriesResult { series_id, complete, performances, warnings }
 }
 
 fn encode(body: &impl Serialize) -> Result<Bytes, Problem> {

@@ -86,9 +86,7 @@ pub struct Session {
 impl Session {
     fn new(admin: &Admin, caller: &Operator) -> Session {
         let (name, has_password) = admin.account(caller);
-        let rights = Right::ALL
-            .into_iter()
-            .filter(|right| caller.role.may(*right));
+        let rights = Right::ALL.into_iter().filter(|right| caller.role.may(*right));
         let organiser = caller.organiser.as_deref();
         Session {
             key_id: onsale_auth::username::strip_own_suffix(&caller.key_id, organiser).into(),
@@ -106,59 +104,33 @@ impl Session {
 
 /// Formats a `Set-Cookie` value. It omits `Path`, so browsers use the directory of the request's URL. For a route
 /// directly below `/v1`, that is `/v1` with any prefix that a proxy adds.
-fn set_cookie(
-    request: &HttpRequest,
-    admin: &Admin,
-    name: &str,
-    token: &str,
-    max_age_s: u64,
-) -> String {
-    let secure = if crate::proxy::is_https(request, admin) {
-        "; Secure"
-    } else {
-        ""
-    };
+fn set_cookie(request: &HttpRequest, admin: &Admin, name: &str, token: &str, max_age_s: u64) -> String {
+    let secure = if crate::proxy::is_https(request, admin) { "; Secure" } else { "" };
     format!("{name}={token}; Max-Age={max_age_s}; HttpOnly; SameSite=Strict{secure}")
 }
 
 /// Parses a body that contains credentials. An error names the expected `fields`, and never quotes the body.
-pub(crate) fn secret_body<T: DeserializeOwned>(
-    request: &HttpRequest,
-    body: &[u8],
-    fields: &str,
-) -> Result<T, Problem> {
+pub(crate) fn secret_body<T: DeserializeOwned>(request: &HttpRequest, body: &[u8], fields: &str) -> Result<T, Problem> {
     check_csrf(request)?;
-    serde_json::from_slice(body)
-        .map_err(|_| Problem::bad_request(format!("body: must contain {fields}")))
+    serde_json::from_slice(body).map_err(|_| Problem::bad_request(format!("body: must contain {fields}")))
 }
 
 async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     check_csrf(&request)?;
     // The error must not quote the body, which contains a secret.
-    let invalid =
-        || Problem::bad_request("body: must contain one of: `key`; `name` with `password`; `link`");
+    let invalid = || Problem::bad_request("body: must contain one of: `key`; `name` with `password`; `link`");
     let form: SignIn = serde_json::from_slice(&body).map_err(|_| invalid())?;
     let admin = Arc::clone(&app.admin);
     let work = app.runtime.spawn(async move {
         let code = form.code.as_deref();
-        match (
-            form.key,
-            form.name,
-            form.password,
-            form.link,
-            form.challenge,
-        ) {
-            (Some(key), None, None, None, None) => {
-                admin.session_by_key(key.trim(), SESSION_TTL).await
-            }
+        match (form.key, form.name, form.password, form.link, form.challenge) {
+            (Some(key), None, None, None, None) => admin.session_by_key(key.trim(), SESSION_TTL).await,
             (None, Some(name), Some(password), None, None) => {
                 admin.log_in(&name, password, code, SESSION_TTL, true).await
             }
             (None, None, None, Some(link), None) => admin.session_by_link(&link, SESSION_TTL).await,
             (None, None, None, None, Some(challenge)) => {
-                admin
-                    .session_by_challenge(&challenge, code, SESSION_TTL)
-                    .await
+                admin.session_by_challenge(&challenge, code, SESSION_TTL).await
             }
             _ => Err(invalid()),
         }
@@ -180,23 +152,12 @@ pub(crate) fn session_response(request: &HttpRequest, admin: &Admin, token: &str
 }
 
 /// Begins a response that stores a session's token in the browser.
-pub fn with_cookie(
-    request: &HttpRequest,
-    admin: &Admin,
-    token: &str,
-) -> Result<HttpResponseBuilder, Problem> {
+pub fn with_cookie(request: &HttpRequest, admin: &Admin, token: &str) -> Result<HttpResponseBuilder, Problem> {
     let name = admin.cookie_names().into_iter().next();
-    let name = name.ok_or_else(|| {
-        Problem::new(
-            Reason::NotReady,
-            "the cluster has no signing key yet: try again shortly",
-        )
-    })?;
+    let name =
+        name.ok_or_else(|| Problem::new(Reason::NotReady, "the cluster has no signing key yet: try again shortly"))?;
     if name.len() + token.len() > COOKIE_BYTES_MAX {
-        return Err(Problem::new(
-            Reason::TooLarge,
-            "key: a token of more than 4,000 bytes does not fit in a cookie",
-        ));
+        return Err(Problem::new(Reason::TooLarge, "key: a token of more than 4,000 bytes does not fit in a cookie"));
     }
     let cookie = set_cookie(request, admin, &name, token, SESSION_TTL.as_secs());
     let mut response = no_store();
@@ -207,9 +168,7 @@ pub fn with_cookie(
 async fn confirm(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let ConfirmPassword { password } = secret_body(&request, &body, "`password`")?;
     let (admin, token) = (Arc::clone(&app.admin), credential(&request, &app.admin)?);
-    let work = app
-        .runtime
-        .spawn(async move { admin.confirm_password(&token, password).await });
+    let work = app.runtime.spawn(async move { admin.confirm_password(&token, password).await });
     let (token, _) = work.await.map_err(task_failed)??;
     session_response(&request, &app.admin, &token)
 }

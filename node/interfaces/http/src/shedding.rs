@@ -25,23 +25,19 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 async fn shedding(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.read_shedding()) })
-        .await
+    call.reply(|admin| async move { Ok(admin.read_shedding()) }).await
 }
 
 async fn set_shedding(call: Call) -> Response {
     let request = call.json::<SetShedding>()?.checked()?;
-    call.reply(move |admin| async move { admin.shed(request).await })
-        .await
+    call.reply(move |admin| async move { admin.shed(request).await }).await
 }
 
 async fn breakers(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.list_breakers()) })
-        .await
+    call.reply(|admin| async move { Ok(admin.list_breakers()) }).await
 }
 
 async fn set_breaker(call: Call) -> Response {
     let (name, open_for_s) = call.json::<SetBreaker>()?.checked()?;
-    call.reply(move |admin| async move { admin.set_breaker(name, open_for_s).await })
-        .await
+    call.reply(move |admin| async move { admin.set_breaker(name, open_for_s).await }).await
 }

@@ -16,6 +16,5 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let (caller, event_id, query) = (call.caller()?, call.event_id()?, call.query()?);
-    call.reply(move |admin| async move { slots::list(&admin, &caller, event_id, query).await })
-        .await
+    call.reply(move |admin| async move { slots::list(&admin, &caller, event_id, query).await }).await
 }

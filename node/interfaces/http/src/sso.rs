@@ -6,9 +6,7 @@ use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use onsale_api::problem::Problem;
 use onsale_api::profile::OrganiserQuery;
-use onsale_api::sso::{
-    FinishSignOn, IdentityProvider, SetIdentityProvider, SignOnOptions, SignOnStarted, StartSignOn,
-};
+use onsale_api::sso::{FinishSignOn, IdentityProvider, SetIdentityProvider, SignOnOptions, SignOnStarted, StartSignOn};
 use onsale_auth::role::Right::*;
 
 use crate::call::{Body, Call, Response, parse_query, task_failed};
@@ -42,8 +40,7 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn show(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.identity_provider(&caller, query.organiser) })
-        .await
+    call.reply(move |admin| async move { admin.identity_provider(&caller, query.organiser) }).await
 }
 
 async fn put(call: Call) -> Response {
@@ -56,26 +53,19 @@ async fn remove(call: Call) -> Response {
 
 async fn set(call: &Call, provider: Option<SetIdentityProvider>) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply_empty(move |admin| async move {
-        admin
-            .set_identity_provider(&caller, query.organiser, provider)
-            .await
-    })
-    .await
+    call.reply_empty(move |admin| async move { admin.set_identity_provider(&caller, query.organiser, provider).await })
+        .await
 }
 
 async fn options(request: HttpRequest, app: Data<AppState>) -> Response {
-    let query: OrganiserQuery =
-        parse_query(request.query_string()).map_err(Problem::bad_request)?;
+    let query: OrganiserQuery = parse_query(request.query_string()).map_err(Problem::bad_request)?;
     Ok(no_store().json(app.admin.sign_on_options(query.organiser.as_deref())))
 }
 
 async fn start(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let admin = app.admin.clone();
     let body = secret_body(&request, &body, "`provider` and `console_url`")?;
-    let work = app
-        .runtime
-        .spawn(async move { admin.start_sign_on(body).await });
+    let work = app.runtime.spawn(async move { admin.start_sign_on(body).await });
     Ok(no_store().json(work.await.map_err(task_failed)??))
 }
 
@@ -90,8 +80,6 @@ pub(crate) async fn callback(request: HttpRequest) -> HttpResponse {
 async fn finish(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let admin = app.admin.clone();
     let body = secret_body(&request, &body, "`start`, `secret` and `response`")?;
-    let work = app
-        .runtime
-        .spawn(async move { admin.finish_sign_on(body, SESSION_TTL).await });
+    let work = app.runtime.spawn(async move { admin.finish_sign_on(body, SESSION_TTL).await });
     session_response(&request, &app.admin, &work.await.map_err(task_failed)??.0)
 }

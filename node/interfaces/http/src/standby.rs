@@ -37,14 +37,12 @@ struct SiteQuery {
 
 async fn add(call: Call) -> Response {
     let node_id = call.numeric_param("node_id")?;
-    call.reply_empty(move |admin| async move { admin.stand_by(node_id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.stand_by(node_id).await }).await
 }
 
 async fn show(call: Call) -> Response {
     let SiteQuery { site } = call.query()?;
-    call.reply(move |admin| async move { Ok(admin.read_standby(site.as_deref()).await) })
-        .await
+    call.reply(move |admin| async move { Ok(admin.read_standby(site.as_deref()).await) }).await
 }
 
 /// Makes the standby site active. This is idempotent.
@@ -55,11 +53,7 @@ async fn take_over(call: Call) -> Response {
     call.reply(move |admin| async move {
         match loss {
             None => admin.switch_site(&request.site).await,
-            Some(loss) => {
-                admin
-                    .force_takeover(&request.site, &loss, &request.without)
-                    .await
-            }
+            Some(loss) => admin.force_takeover(&request.site, &loss, &request.without).await,
         }
     })
     .await
@@ -67,6 +61,5 @@ async fn take_over(call: Call) -> Response {
 
 async fn recover(call: Call) -> Response {
     let request: Recover = call.json()?;
-    call.reply(move |admin| async move { admin.recover(request).await })
-        .await
+    call.reply(move |admin| async move { admin.recover(request).await }).await
 }

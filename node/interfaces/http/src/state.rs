@@ -71,17 +71,12 @@ impl AppState {
     }
 
     pub(crate) fn texts(&self) -> &Texts {
-        self.texts
-            .get_or_init(|| Texts::new(self.admin.translations()))
+        self.texts.get_or_init(|| Texts::new(self.admin.translations()))
     }
 
     /// Generates a UUIDv7 idempotency key.
     pub(crate) fn make_key(&self) -> IdempotencyKey {
-        let random: [u8; 10] = self
-            .rng
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .random();
+        let random: [u8; 10] = self.rng.lock().unwrap_or_else(PoisonError::into_inner).random();
         let key = uuid::Builder::from_unix_timestamp_millis(self.admin.confirmed_ms(), &random);
         IdempotencyKey(key.into_uuid().as_u128())
     }

@@ -47,21 +47,10 @@ async fn of_partner(call: Call) -> Response {
 }
 
 async fn statement(call: &Call, partner_id: Option<u32>) -> Response {
-    let PartnerStatementQuery {
-        from,
-        until,
-        test_mode,
-        format,
-    } = call.query()?;
-    let (app, caller, period) = (
-        Arc::clone(&call.app),
-        call.caller()?,
-        LocalPeriod { from, until },
-    );
+    let PartnerStatementQuery { from, until, test_mode, format } = call.query()?;
+    let (app, caller, period) = (Arc::clone(&call.app), call.caller()?, LocalPeriod { from, until });
     let build = async move {
-        let table = app
-            .admin
-            .partner_statement(&caller, partner_id, &period, test_mode);
+        let table = app.admin.partner_statement(&caller, partner_id, &period, test_mode);
         Ok((table.await?, None))
     };
     reply_table(call, format, build.boxed()).await

@@ -4,8 +4,7 @@ use actix_web::http::Method;
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use onsale_api::team::{
-    EditMember, ForgotPassword, InviteMember, MemberLink, PasswordLink, RenewLink, SetPassword,
-    Team, TeamMember,
+    EditMember, ForgotPassword, InviteMember, MemberLink, PasswordLink, RenewLink, SetPassword, Team, TeamMember,
 };
 use onsale_api::team_security::{DerivedAccess, DerivedAccessQuery};
 use onsale_auth::role::Right::*;
@@ -50,47 +49,39 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let caller = call.caller()?;
-    call.reply(move |admin| async move { Ok(admin.list_team(&caller)) })
-        .await
+    call.reply(move |admin| async move { Ok(admin.list_team(&caller)) }).await
 }
 
 async fn invite(call: Call) -> Response {
     let (caller, key, body) = (call.caller()?, call.key, call.json::<InviteMember>()?);
-    call.reply(move |admin| async move { admin.invite(&caller, key, body).await })
-        .await
+    call.reply(move |admin| async move { admin.invite(&caller, key, body).await }).await
 }
 
 async fn edit(call: Call) -> Response {
     let (caller, id, body) = (call.caller()?, key_id(&call), call.json::<EditMember>()?);
-    call.reply(move |admin| async move { admin.edit_member(&caller, &id, body).await })
-        .await
+    call.reply(move |admin| async move { admin.edit_member(&caller, &id, body).await }).await
 }
 
 async fn renew_link(call: Call) -> Response {
     let (caller, id, body) = (call.caller()?, key_id(&call), call.json::<RenewLink>()?);
-    call.reply(move |admin| async move { admin.renew_link(&caller, &id, body).await })
-        .await
+    call.reply(move |admin| async move { admin.renew_link(&caller, &id, body).await }).await
 }
 
 async fn derived_access(call: Call) -> Response {
     let (caller, id, plan) = (call.caller()?, key_id(&call), call.query()?);
-    call.reply(move |admin| async move { Ok(admin.preview_derived_access(&caller, &id, plan)?) })
-        .await
+    call.reply(move |admin| async move { Ok(admin.preview_derived_access(&caller, &id, plan)?) }).await
 }
 
 async fn take_over_keys(call: Call) -> Response {
     let (caller, id) = (call.caller()?, key_id(&call));
-    call.reply_empty(move |admin| async move { admin.take_over_keys(&caller, &id).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.take_over_keys(&caller, &id).await }).await
 }
 
 async fn set_password(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let expected = "`new_password`, and either `token` or `name` with `password`";
     let body: SetPassword = secret_body(&request, &body, expected)?;
     let admin = app.admin.clone();
-    let work = app
-        .runtime
-        .spawn(async move { admin.set_password(body, SESSION_TTL).await });
+    let work = app.runtime.spawn(async move { admin.set_password(body, SESSION_TTL).await });
     let (token, _) = work.await.map_err(task_failed)??;
     session_response(&request, &app.admin, &token)
 }
@@ -102,9 +93,6 @@ async fn read_link(request: HttpRequest, app: Data<AppState>, Body(body): Body) 
 
 async fn forgot_password(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let (admin, body) = (app.admin.clone(), secret_body(&request, &body, "`email`")?);
-    app.runtime
-        .spawn(async move { admin.forgot_password(body) })
-        .await
-        .map_err(task_failed)??;
+    app.runtime.spawn(async move { admin.forgot_password(body) }).await.map_err(task_failed)??;
     Ok(HttpResponse::NoContent().finish())
 }

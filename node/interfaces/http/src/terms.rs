@@ -38,26 +38,21 @@ fn edits(call: &Call) -> Result<ChangeTerms, Problem> {
 
 async fn show(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.terms(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.terms(event_id).await }).await
 }
 
 async fn change(call: Call) -> Response {
     let (caller, edits) = (call.caller()?, edits(&call)?);
-    with_event(call, move |admin, event_id, key| async move {
-        admin.change_terms(&caller, event_id, key, edits).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.change_terms(&caller, event_id, key, edits).await })
+        .await
 }
 
 async fn check(call: Call) -> Response {
     let (event_id, edits) = (call.event_id()?, edits(&call)?);
-    call.reply(move |admin| async move { admin.check_terms(event_id, edits).await })
-        .await
+    call.reply(move |admin| async move { admin.check_terms(event_id, edits).await }).await
 }
 
 async fn preview(call: Call) -> Response {
     let (event_id, edits) = (call.event_id()?, edits(&call)?);
-    call.reply(move |admin| async move { admin.preview_terms(event_id, edits).await })
-        .await
+    call.reply(move |admin| async move { admin.preview_terms(event_id, edits).await }).await
 }

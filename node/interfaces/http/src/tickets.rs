@@ -21,13 +21,11 @@ pub fn routes(routes: &mut RouteTable) {
 async fn check(call: Call) -> Response {
     let event_id = call.event_id()?;
     let code = call.json::<TicketCode>()?.into_text()?;
-    call.reply(move |admin| async move { admin.check_ticket(event_id, code).await })
-        .await
+    call.reply(move |admin| async move { admin.check_ticket(event_id, code).await }).await
 }
 
 async fn key(call: Call) -> Response {
     let event_id = call.event_id()?;
     let key = call.key;
-    call.reply(move |admin| async move { admin.scanner_key(event_id, key).await })
-        .await
+    call.reply(move |admin| async move { admin.scanner_key(event_id, key).await }).await
 }

@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use onsale_admin::money::refunds::owed::{
-    self, EventRefundsOwed, PayOutRefund, RefundOwed, RefundsOwed,
-};
+use onsale_admin::money::refunds::owed::{self, EventRefundsOwed, PayOutRefund, RefundOwed, RefundsOwed};
 use onsale_admin::money::till::events::Caller;
 use onsale_admin::money::till::sessions::{
     self, CloseTill, MoveCash, OpenTill, TillList, TillQuery, TillReport, TillSession,
@@ -75,79 +73,65 @@ fn till_id(call: &Call) -> Result<u128, Problem> {
 
 async fn list(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.query::<TillQuery>()?);
-    call.reply(move |admin| async move { sessions::page(&admin, &caller, &query).await })
-        .await
+    call.reply(move |admin| async move { sessions::page(&admin, &caller, &query).await }).await
 }
 
 async fn open(call: Call) -> Response {
     let (caller, key, body) = (cluster_caller(&call)?, call.key, call.json()?);
-    call.reply(move |_| async move { sessions::open(&caller, key, body).await })
-        .await
+    call.reply(move |_| async move { sessions::open(&caller, key, body).await }).await
 }
 
 async fn report(call: Call) -> Response {
     let (caller, id) = (cluster_caller(&call)?, till_id(&call)?);
-    call.reply(move |_| async move { sessions::report(&caller, id).await })
-        .await
+    call.reply(move |_| async move { sessions::report(&caller, id).await }).await
 }
 
 async fn join(call: Call) -> Response {
     let (caller, key, id) = (cluster_caller(&call)?, call.key, till_id(&call)?);
-    call.reply(move |_| async move { sessions::join(&caller, key, id).await })
-        .await
+    call.reply(move |_| async move { sessions::join(&caller, key, id).await }).await
 }
 
 async fn move_cash(call: Call) -> Response {
     let (caller, key) = (cluster_caller(&call)?, call.key);
     let (id, body) = (till_id(&call)?, call.json()?);
-    call.reply(move |_| async move { sessions::move_cash(&caller, key, id, body).await })
-        .await
+    call.reply(move |_| async move { sessions::move_cash(&caller, key, id, body).await }).await
 }
 
 async fn close(call: Call) -> Response {
     let (caller, key) = (cluster_caller(&call)?, call.key);
     let (id, body) = (till_id(&call)?, call.json()?);
-    call.reply(move |_| async move { sessions::close(&caller, key, id, body).await })
-        .await
+    call.reply(move |_| async move { sessions::close(&caller, key, id, body).await }).await
 }
 
 async fn all_takings(call: Call) -> Response {
     let (caller, query) = (cluster_caller(&call)?, call.query::<TakingsQuery>()?);
-    call.reply(move |_| async move { takings::of_all(&caller, &query).await })
-        .await
+    call.reply(move |_| async move { takings::of_all(&caller, &query).await }).await
 }
 
 async fn event_takings(call: Call) -> Response {
     let (caller, event_id) = (call.caller()?, call.event_id()?);
     let query = call.query::<TakingsQuery>()?;
-    call.reply(
-        move |admin| async move { takings::of_event(&admin, &caller, event_id, &query).await },
-    )
-    .await
+    call.reply(move |admin| async move { takings::of_event(&admin, &caller, event_id, &query).await }).await
 }
 
 async fn all_owed(call: Call) -> Response {
     let caller = cluster_caller(&call)?;
-    call.reply(move |_| async move { owed::list_all(&caller).await })
-        .await
+    call.reply(move |_| async move { owed::list_all(&caller).await }).await
 }
 
 async fn event_owed(call: Call) -> Response {
     let (caller, event_id) = (call.caller()?, call.event_id()?);
-    call.reply(move |admin| async move { owed::of_event(&admin, &caller, event_id).await })
-        .await
+    call.reply(move |admin| async move { owed::of_event(&admin, &caller, event_id).await }).await
 }
 
 async fn order_owed(call: Call) -> Response {
     let (order, event_id) = (call.order_id()?, call.event_id()?);
     let caller = cluster_caller(&call)?;
-    call.reply(move |_| async move { owed::payable(&caller, event_id, order).await })
-        .await
+    call.reply(move |_| async move { owed::payable(&caller, event_id, order).await }).await
 }
 
 async fn pay_out(call: Call) -> Response {
     let (order, event_id) = (call.order_id()?, call.event_id()?);
     let (caller, key, body) = (cluster_caller(&call)?, call.key, call.json()?);
-    call.reply(move |_| async move { owed::pay_out(&caller, key, event_id, order, body).await })
-        .await
+    call.reply(move |_| async move { owed::pay_out(&caller, key, event_id, order, body).await }).await
 }

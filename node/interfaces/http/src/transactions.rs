@@ -27,11 +27,7 @@ pub fn routes(routes: &mut RouteTable) {
 
 /// Reads this node's actors, and asks the other nodes about the rest.
 async fn list(call: Call) -> Response {
-    let (app, credentials, is_forwarded) = (
-        Arc::clone(&call.app),
-        call.credentials(),
-        call.is_forwarded(),
-    );
+    let (app, credentials, is_forwarded) = (Arc::clone(&call.app), call.credentials(), call.is_forwarded());
     call.reply(move |admin| async move {
         let mut list = admin.list_transactions().await;
         if !is_forwarded && !list.unreachable_actors.is_empty() {
@@ -57,12 +53,10 @@ async fn list(call: Call) -> Response {
 
 async fn resolve(call: Call) -> Response {
     let ResolverQuery { actor_id } = call.query()?;
-    call.reply(move |admin| async move { admin.start_resolver(actor_id).await })
-        .await
+    call.reply(move |admin| async move { admin.start_resolver(actor_id).await }).await
 }
 
 async fn dismiss(call: Call) -> Response {
     let (id, key) = (call.param("discrepancy_id").to_owned(), call.key);
-    call.reply_empty(move |admin| async move { admin.dismiss_discrepancy(&id, key).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.dismiss_discrepancy(&id, key).await }).await
 }

@@ -47,10 +47,7 @@ async fn report(call: Call) -> Response {
 async fn redeliver(call: Call) -> Response {
     let (event_id, key, Through { through }) = (call.event_id()?, call.key, call.json()?);
     let destination = call.param("destination").to_owned();
-    call.reply(
-        move |admin| async move { admin.redeliver(event_id, key, destination, through).await },
-    )
-    .await
+    call.reply(move |admin| async move { admin.redeliver(event_id, key, destination, through).await }).await
 }
 
 async fn resend(call: Call) -> Response {
@@ -70,19 +67,10 @@ async fn resolve(call: Call, is_dismissal: bool) -> Response {
     if let Some(to) = &to {
         requests::validate_text("to", to, true)?;
         if all || is_dismissal {
-            return Err(Problem::bad_request(
-                "to: can be given only when one message is resent",
-            ));
+            return Err(Problem::bad_request("to: can be given only when one message is resent"));
         }
     }
-    let resolution = Resolution {
-        destination: call.param("destination").to_owned(),
-        sequence,
-        is_dismissal,
-        contact: None,
-    };
-    call.reply(
-        move |admin| async move { admin.resolve_messages(event_id, key, resolution, to).await },
-    )
-    .await
+    let resolution =
+        Resolution { destination: call.param("destination").to_owned(), sequence, is_dismissal, contact: None };
+    call.reply(move |admin| async move { admin.resolve_messages(event_id, key, resolution, to).await }).await
 }

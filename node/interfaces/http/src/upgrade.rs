@@ -56,10 +56,7 @@ pub async fn show(call: Call) -> Response {
                 }
             }
         }
-        Ok(Upgrade {
-            migration,
-            ..upgrade
-        })
+        Ok(Upgrade { migration, ..upgrade })
     })
     .await
 }
@@ -74,10 +71,7 @@ pub async fn finish(call: Call) -> Response {
     call.reply(|admin| async move {
         let report = preview.await;
         let upgrade = admin.raise_level(&lost).await?;
-        Ok(Upgrade {
-            events: report.events,
-            ..upgrade
-        })
+        Ok(Upgrade { events: report.events, ..upgrade })
     })
     .await
 }
@@ -86,9 +80,7 @@ async fn preview(call: Call) -> Response {
     // A forwarded request gets the unfiltered report, because the asking node must also learn which events are
     // unaffected.
     if call.is_forwarded() {
-        return call
-            .reply(|admin| async move { Ok(admin.preview_upgrade().await) })
-            .await;
+        return call.reply(|admin| async move { Ok(admin.preview_upgrade().await) }).await;
     }
     let preview = examine(&call);
     call.reply(|_| async move { Ok(preview.await) }).await
@@ -111,16 +103,10 @@ fn examine(call: &Call) -> impl Future<Output = Upgrade> + use<> {
 }
 
 /// Returns the reports of the other nodes that respond.
-async fn ask_peers(
-    app: &AppState,
-    upgrade: &Upgrade,
-    path: &str,
-    credentials: &(String, String),
-) -> Vec<Upgrade> {
+async fn ask_peers(app: &AppState, upgrade: &Upgrade, path: &str, credentials: &(String, String)) -> Vec<Upgrade> {
     let addresses = app.admin.upgraded_peers(upgrade);
-    let requests = addresses.iter().map(|address| {
-        app.forward
-            .get_json::<Upgrade>(address, path, credentials.clone(), PEER_TIMEOUT)
-    });
+    let requests = addresses
+        .iter()
+        .map(|address| app.forward.get_json::<Upgrade>(address, path, credentials.clone(), PEER_TIMEOUT));
     join_all(requests).await.into_iter().flatten().collect()
 }

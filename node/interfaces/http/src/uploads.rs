@@ -3,9 +3,7 @@
 use actix_web::HttpResponse;
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, X_CONTENT_TYPE_OPTIONS};
 use onsale_api::profile::OrganiserQuery;
-use onsale_api::uploads::{
-    UnusedUploads, UploadList, UploadQuery, UploadSettings, UploadedPicture,
-};
+use onsale_api::uploads::{UnusedUploads, UploadList, UploadQuery, UploadSettings, UploadedPicture};
 use onsale_auth::role::Right::*;
 
 use crate::call::{Call, Handled, Response};
@@ -38,32 +36,27 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.list_uploads(query.organiser, &caller) })
-        .await
+    call.reply(move |admin| async move { admin.list_uploads(query.organiser, &caller) }).await
 }
 
 async fn list_unused(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
-    call.reply(move |admin| async move { admin.list_unused_uploads(query.organiser, &caller) })
-        .await
+    call.reply(move |admin| async move { admin.list_unused_uploads(query.organiser, &caller) }).await
 }
 
 async fn settings(call: Call) -> Response {
-    call.reply(move |admin| async move { Ok(admin.upload_settings()) })
-        .await
+    call.reply(move |admin| async move { Ok(admin.upload_settings()) }).await
 }
 
 async fn change_settings(call: Call) -> Response {
     let change = call.json::<UploadSettings>()?;
-    call.reply(move |admin| async move { admin.change_upload_settings(change).await })
-        .await
+    call.reply(move |admin| async move { admin.change_upload_settings(change).await }).await
 }
 
 async fn add(call: Call) -> Response {
     let (query, caller) = (call.query::<UploadQuery>()?, call.caller()?);
     let content = call.body.clone();
-    call.reply(move |admin| async move { admin.add_upload(query, content, &caller).await })
-        .await
+    call.reply(move |admin| async move { admin.add_upload(query, content, &caller).await }).await
 }
 
 async fn download(call: Call) -> Response {
@@ -85,6 +78,5 @@ async fn download(call: Call) -> Response {
 
 async fn remove(call: Call) -> Response {
     let (id, caller) = (call.param("upload_id").to_owned(), call.caller()?);
-    call.reply_empty(move |admin| async move { admin.remove_upload(&id, &caller).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.remove_upload(&id, &caller).await }).await
 }

@@ -3,9 +3,7 @@
 //! The HTTP API calls the waiting room a *queue*, and the domain calls it a *room*. To *arm* it is to enable it.
 
 use actix_web::HttpResponse;
-use onsale_api::requests::{
-    Beacon, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust,
-};
+use onsale_api::requests::{Beacon, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use onsale_domain::command::Command;
@@ -58,42 +56,31 @@ pub fn routes(routes: &mut RouteTable) {
 
 pub async fn enable(call: Call) -> Response {
     let settings = call.json::<EnableQueue>()?;
-    with_event(call, move |admin, event_id, key| async move {
-        admin.enable_room(event_id, key, settings).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.enable_room(event_id, key, settings).await }).await
 }
 
 pub async fn show(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.read_queue(event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.read_queue(event_id).await }).await
 }
 
 pub async fn set(call: Call) -> Response {
     let settings: QueueSettings = call.json()?;
-    with_event(call, move |admin, event_id, key| async move {
-        admin.set_room(event_id, key, settings).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.set_room(event_id, key, settings).await }).await
 }
 
 pub async fn reschedule(call: Call) -> Response {
     let (lobby_at_ms, open_at_ms) = call.json::<MoveQueue>()?.into_domain()?;
     with_event(call, move |admin, event_id, key| async move {
-        admin
-            .move_room(event_id, key, lobby_at_ms, open_at_ms)
-            .await
+        admin.move_room(event_id, key, lobby_at_ms, open_at_ms).await
     })
     .await
 }
 
 pub async fn options(call: Call) -> Response {
     let options = call.json::<QueueOptions>()?;
-    with_event(call, move |admin, event_id, key| async move {
-        admin.set_room_options(event_id, key, options).await
-    })
-    .await
+    with_event(call, move |admin, event_id, key| async move { admin.set_room_options(event_id, key, options).await })
+        .await
 }
 
 pub async fn beacon(call: Call) -> Response {
@@ -111,32 +98,26 @@ pub async fn evidence(call: Call) -> Response {
     let event_id = call.event_id()?;
     let file = call.run(move |admin| async move { admin.read_evidence(event_id).await });
     Ok(match file.await? {
-        Handled::Local(bytes) => HttpResponse::Ok()
-            .content_type("application/json")
-            .body(bytes),
+        Handled::Local(bytes) => HttpResponse::Ok().content_type("application/json").body(bytes),
         Handled::Remote(response) => response,
     })
 }
 
 async fn waiting_list(call: Call) -> Response {
     let (event_id, caller) = (call.event_id()?, call.caller()?);
-    call.reply(move |admin| async move { admin.waiting_list(&caller, event_id).await })
-        .await
+    call.reply(move |admin| async move { admin.waiting_list(&caller, event_id).await }).await
 }
 
 pub async fn trust(call: Call) -> Response {
     let event_id = call.event_id()?;
     let (partner_id, trust) = call.json::<Trust>()?.into_domain()?;
-    call.reply_empty(move |admin| async move { admin.put_trust(event_id, partner_id, trust).await })
-        .await
+    call.reply_empty(move |admin| async move { admin.put_trust(event_id, partner_id, trust).await }).await
 }
 
 pub async fn pass_keys(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.list_pass_keys()) })
-        .await
+    call.reply(|admin| async move { Ok(admin.list_pass_keys()) }).await
 }
 
 pub async fn rotate_pass_key(call: Call) -> Response {
-    call.reply(|admin| async move { admin.make_pass_key().await })
-        .await
+    call.reply(|admin| async move { admin.make_pass_key().await }).await
 }

@@ -25,9 +25,7 @@ pub fn client(peer: IpAddr, headers: &HeaderMap, proxies: &[IpNet]) -> IpAddr {
 }
 
 pub(crate) fn is_trusted(address: IpAddr, proxies: &[IpNet]) -> bool {
-    proxies
-        .iter()
-        .any(|range| range.contains(&address.to_canonical()))
+    proxies.iter().any(|range| range.contains(&address.to_canonical()))
 }
 
 /// Returns the key for limits. One IPv6 subscriber has a whole /64.
@@ -40,9 +38,7 @@ pub fn key(address: IpAddr) -> [u8; 16] {
 
 fn parse(hop: &[u8]) -> Option<IpAddr> {
     let hop = std::str::from_utf8(hop).ok()?.trim();
-    hop.parse()
-        .ok()
-        .or_else(|| Some(hop.parse::<SocketAddr>().ok()?.ip()))
+    hop.parse().ok().or_else(|| Some(hop.parse::<SocketAddr>().ok()?.ip()))
 }
 
 /// The number of open connections of each client.
@@ -97,11 +93,7 @@ mod tests {
         ] {
             let mut headers = HeaderMap::new();
             headers.insert("x-forwarded-for", forwarded.parse().unwrap());
-            let found = client(
-                peer.parse().unwrap(),
-                &headers,
-                &["10.0.0.0/8".parse().unwrap()],
-            );
+            let found = client(peer.parse().unwrap(), &headers, &["10.0.0.0/8".parse().unwrap()]);
             assert_eq!(key(found), key(expected.parse().unwrap()), "{forwarded}");
         }
     }

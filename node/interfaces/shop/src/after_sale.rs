@@ -61,26 +61,16 @@ impl<'a> OrderChange<'a> {
     async fn open(cx: &'a Context) -> Result<OrderChange<'a>, Error> {
         let order = Order::open(cx).await?;
         let event_id = order.link.event_id;
-        Ok(OrderChange {
-            cx,
-            event_id,
-            order,
-            sale: offer::load_complete(cx, event_id).await?,
-            error: None,
-        })
+        Ok(OrderChange { cx, event_id, order, sale: offer::load_complete(cx, event_id).await?, error: None })
     }
 
     /// Unwraps a result. If the buyer can fix the error, this stores the first one for the page and returns `None`.
-    fn ok_or_show_error<T>(
-        &mut self,
-        result: Result<T, impl Into<Error>>,
-    ) -> Result<Option<T>, Error> {
+    fn ok_or_show_error<T>(&mut self, result: Result<T, impl Into<Error>>) -> Result<Option<T>, Error> {
         match result.map_err(Into::<Error>::into) {
             Ok(value) => Ok(Some(value)),
             // An add-on, such as parking, would be left without a ticket.
             Err(Error::Refused(refusal)) if refusal.is("ADDITION_ALONE") => {
-                self.error
-                    .get_or_insert(self.cx.t("after.add_on_alone").into());
+                self.error.get_or_insert(self.cx.t("after.add_on_alone").into());
                 Ok(None)
             }
             Err(error) => {
@@ -100,10 +90,7 @@ impl<'a> OrderChange<'a> {
     }
 
     fn refund_changed(&self, was: i64) -> Error {
-        Error::Invalid(
-            self.cx
-                .tf("after.refund_changed", &[("was", &self.money(was))]),
-        )
+        Error::Invalid(self.cx.tf("after.refund_changed", &[("was", &self.money(was))]))
     }
 
     /// Returns the places of the selected tickets, or that of the only ticket.
@@ -150,20 +137,13 @@ impl<'a> OrderChange<'a> {
     }
 
     /// Renders the form that selects tickets, and the order's terms.
-    async fn selection(
-        &self,
-        is_allowed: fn(&api::TicketActions) -> bool,
-        question: &str,
-        submit: &str,
-    ) -> Markup {
+    async fn selection(&self, is_allowed: fn(&api::TicketActions) -> bool, question: &str, submit: &str) -> Markup {
         let cx = self.cx;
         let (order_id, zone) = (&self.order.link.order_id, &self.sale.event.time_zone);
         let terms = terms::for_order(cx, self.event_id, order_id, zone).await;
         let actions = self.order.details.tickets.iter();
         let allowed = actions.filter(|actions| is_allowed(actions));
-        let tickets: Vec<_> = allowed
-            .filter_map(|actions| self.order.ticket(actions.place))
-            .collect();
+        let tickets: Vec<_> = allowed.filter_map(|actions| self.order.ticket(actions.place)).collect();
         let selected = self.selected();
         html! {
             @if !tickets.is_empty() {
@@ -185,8 +165,7 @@ impl<'a> OrderChange<'a> {
     }
 
     async fn show(&self, title: &str, body: Markup) -> Reply {
-        self.show_in(Page::new(self.cx, title).narrow(), title, body)
-            .await
+        self.show_in(Page::new(self.cx, title).narrow(), title, body).await
     }
 
     async fn show_in(&self, page: Page, title: &str, body: Markup) -> Reply {
@@ -198,10 +177,7 @@ impl<'a> OrderChange<'a> {
             (body)
             p { a.button.quiet href=(cx.url(self.path(""))) { (ui::icon("left")) (cx.t("after.back")) } }
         };
-        page.event(self.event_id)
-            .status(if self.error.is_some() { 422 } else { 200 })
-            .show(body)
-            .await
+        page.event(self.event_id).status(if self.error.is_some() { 422 } else { 200 }).show(body).await
     }
 }
 
@@ -219,9 +195,7 @@ fn totals(cx: &Context, sale: &Sale, rows: &[(&str, i64)], (name, total): (&str,
 
 /// Reads an amount that the form's page had quoted.
 fn quoted_amount(cx: &Context, name: &str) -> Result<i64, Error> {
-    cx.value(name)
-        .parse()
-        .map_err(|_| Error::Invalid(cx.t("after.incomplete").into()))
+    cx.value(name).parse().map_err(|_| Error::Invalid(cx.t("after.incomplete").into()))
 }
 
 /// The form fields that identify the recipient of a ticket.
@@ -236,23 +210,16 @@ impl Person<'_> {
         let is_missing = !value.contains(char::is_alphanumeric);
         match field {
             _ if !cx.is_post() => None,
-            "email" => sign_in::normalize_email(value)
-                .is_none()
-                .then(|| cx.t("checkout.email_invalid")),
+            "email" => sign_in::normalize_email(value).is_none().then(|| cx.t("checkout.email_invalid")),
             "name" if is_missing => Some(cx.t("checkout.holder_missing")),
-            "document" if is_missing && self.offer.real_names => {
-                Some(cx.t("checkout.document_missing"))
-            }
+            "document" if is_missing && self.offer.real_names => Some(cx.t("checkout.document_missing")),
             _ => (value.chars().count() > NAME_MAX).then(|| cx.t("checkout.too_long")),
         }
     }
 
     fn contact(&self) -> Result<api::Contact, Error> {
         let cx = self.cx;
-        if ["name", "email", "document"]
-            .iter()
-            .any(|field| self.problem(field).is_some())
-        {
+        if ["name", "email", "document"].iter().any(|field| self.problem(field).is_some()) {
             return Err(Error::Invalid(cx.t("after.check_details").into()));
         }
         let mail = sign_in::normalize_email(cx.value("email")).unwrap_or_default();
@@ -269,15 +236,8 @@ impl Person<'_> {
     fn fields(&self, is_own_user: bool) -> Markup {
         let cx = self.cx;
         let field = |name: &str, label: &str| {
-            let purpose = if is_own_user && name != "document" {
-                name
-            } else {
-                "off"
-            };
-            Field::new(cx, name, label)
-                .required()
-                .autocomplete(purpose)
-                .error(self.problem(name))
+            let purpose = if is_own_user && name != "document" { name } else { "off" };
+            Field::new(cx, name, label).required().autocomplete(purpose).error(self.problem(name))
         };
         html! {
             (field("name", cx.t("checkout.name")).max(NAME_MAX))

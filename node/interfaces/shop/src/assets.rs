@@ -18,11 +18,7 @@ static VERSION: LazyLock<String> = LazyLock::new(|| {
 });
 
 fn files() -> impl Iterator<Item = (&'static str, &'static [u8])> {
-    FILES
-        .iter()
-        .chain(onsale_assets::FILES)
-        .chain(onsale_assets::QUEUE_DRAW_FILES)
-        .copied()
+    FILES.iter().chain(onsale_assets::FILES).chain(onsale_assets::QUEUE_DRAW_FILES).copied()
 }
 
 pub fn url(name: &str) -> String {
@@ -30,9 +26,7 @@ pub fn url(name: &str) -> String {
 }
 
 pub fn content(name: &str) -> Option<Bytes> {
-    files()
-        .find(|(file, _)| *file == name)
-        .map(|(_, content)| Bytes::from_static(content))
+    files().find(|(file, _)| *file == name).map(|(_, content)| Bytes::from_static(content))
 }
 
 pub async fn serve(cx: Context) -> Reply {

@@ -5,24 +5,13 @@ use crate::prelude::*;
 use crate::sign_in;
 
 /// Returns the key for a new purchase. A guest gets a new one each time, and is counted by address at checkout.
-pub(crate) fn for_purchase(
-    cx: &Context,
-    sale: &Sale,
-    browser: [u8; 16],
-    purchase: &[u8],
-) -> [u8; 16] {
+pub(crate) fn for_purchase(cx: &Context, sale: &Sale, browser: [u8; 16], purchase: &[u8]) -> [u8; 16] {
     let offer = &sale.offer;
     if offer.buyer_limit == 0 && !offer.has_discounts_per_buyer {
         return browser;
     }
     // The members of a buying group must have different keys.
-    sign_in::person(cx).unwrap_or_else(|| {
-        if offer.has_groups {
-            browser
-        } else {
-            guest(cx, browser, purchase)
-        }
-    })
+    sign_in::person(cx).unwrap_or_else(|| if offer.has_groups { browser } else { guest(cx, browser, purchase) })
 }
 
 /// Returns whether a key was made for this browser's purchase without a sign-in.

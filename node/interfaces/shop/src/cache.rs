@@ -54,13 +54,7 @@ struct Entry {
 
 impl Cache {
     pub fn new(bytes_max: usize) -> Cache {
-        Cache {
-            entries: Mutex::new(Entries {
-                by_key: HashMap::new(),
-                bytes: 0,
-                bytes_max,
-            }),
-        }
+        Cache { entries: Mutex::new(Entries { by_key: HashMap::new(), bytes: 0, bytes_max }) }
     }
 
     pub fn contains(&self, key: &[u8]) -> bool {
@@ -78,10 +72,7 @@ impl Cache {
     pub fn fresh(&self, key: &[u8]) -> Option<Result<Value, Error>> {
         let now = Instant::now();
         let mut entries = self.entries();
-        let entry = entries
-            .by_key
-            .get_mut(key)
-            .filter(|entry| now < entry.reload_at)?;
+        let entry = entries.by_key.get_mut(key).filter(|entry| now < entry.reload_at)?;
         entry.used_at = now;
         entry.result.clone()
     }
@@ -94,11 +85,7 @@ impl Cache {
         let (loading, stale, overdue, max_wait) = {
             let mut entries = self.entries();
             let entry = entries.entry(key);
-            let stale = entry
-                .result
-                .clone()
-                .and_then(Result::ok)
-                .filter(|_| Instant::now() < entry.usable_until);
+            let stale = entry.result.clone().and_then(Result::ok).filter(|_| Instant::now() < entry.usable_until);
             let overdue = entry.reload_at.elapsed();
             (entry.loading.clone(), stale, overdue, entry.max_wait)
         };
@@ -120,19 +107,13 @@ impl Cache {
             return self.entries().store(key, ttl, loaded);
         };
         match timeout(max_wait, load).await {
-            Ok(loaded) if !loaded.as_ref().is_err_and(Error::is_unavailable) => {
-                self.entries().store(key, ttl, loaded)
-            }
+            Ok(loaded) if !loaded.as_ref().is_err_and(Error::is_unavailable) => self.entries().store(key, ttl, loaded),
             // The load timed out, or the engine is unavailable. Serve the stale value, and retry soon.
             failed => {
                 let mut entries = self.entries();
                 let entry = entries.entry(key);
                 entry.reload_at = Instant::now() + FAILURE_TTL;
-                entry.max_wait = if failed.is_err() {
-                    max_wait * 2
-                } else {
-                    RELOAD_TIMEOUT
-                };
+                entry.max_wait = if failed.is_err() { max_wait * 2 } else { RELOAD_TIMEOUT };
                 Ok(stale)
             }
         }
@@ -165,12 +146,7 @@ impl Entries {
         entry
     }
 
-    fn store(
-        &mut self,
-        key: &[u8],
-        ttl: Duration,
-        loaded: Result<(Value, usize), Error>,
-    ) -> Result<Value, Error> {
+    fn store(&mut self, key: &[u8], ttl: Duration, loaded: Result<(Value, usize), Error>) -> Result<Value, Error> {
         let (result, bytes, ttl) = match loaded {
             Ok((value, bytes)) => (Ok(value), bytes, ttl),
             Err(error) => (Err(error), 0, ttl.min(FAILURE_TTL)),
@@ -208,12 +184,7 @@ mod tests {
 
     const TTL: Duration = Duration::from_secs(5);
 
-    async fn get(
-        cache: &Cache,
-        key: &str,
-        delay_ms: u64,
-        result: Result<u32, &'static str>,
-    ) -> Option<u32> {
+    async fn get(cache: &Cache, key: &str, delay_ms: u64, result: Result<u32, &'static str>) -> Option<u32> {
         let load = Box::pin(async move {
             sleep(Duration::from_millis(delay_ms)).await;
             Ok::<_, Error>((Arc::new(result.map_err(Refusal::new)?) as Value, 1000))

@@ -71,9 +71,7 @@ async fn read_after_return(cx: &Context, basket: &Basket) -> Result<State, Error
         let state = state::read(cx, basket).await?;
         let is_open = matches!(&state, State::Held(held) if held.hold.open_payment.as_ref().is_some_and(is_awaited));
         match pauses_ms.next() {
-            Some(ms) if has_returned && is_open => {
-                tokio::time::sleep(Duration::from_millis(ms)).await
-            }
+            Some(ms) if has_returned && is_open => tokio::time::sleep(Duration::from_millis(ms)).await,
             _ => return Ok(state),
         }
     }
@@ -85,9 +83,7 @@ async fn render(cx: &Context, basket: &Basket, problems: &FormErrors) -> Reply {
     match &state {
         _ if cx.is_post() => {}
         Ok(State::Held(held)) if held.hold.open_payment.is_some() => {}
-        Ok(State::Held(_)) | Err(_) => cx
-            .metrics()
-            .count_step(Step::Checkout, Outcome::from_result(&state)),
+        Ok(State::Held(_)) | Err(_) => cx.metrics().count_step(Step::Checkout, Outcome::from_result(&state)),
         Ok(State::Ordered(_)) => cx.metrics().count_step(Step::Confirmation, Outcome::Ok),
         Ok(_) => {}
     }
@@ -102,9 +98,7 @@ async fn render(cx: &Context, basket: &Basket, problems: &FormErrors) -> Reply {
         },
         State::Overdue(order_id) => cx.redirect(basket.order_path(cx, &order_id)),
         State::Settling => Box::pin(status::settling(cx, basket)).await,
-        state @ (State::Ended { .. } | State::Cancelled) => {
-            Box::pin(status::ended(cx, basket, &state, problems)).await
-        }
+        state @ (State::Ended { .. } | State::Cancelled) => Box::pin(status::ended(cx, basket, &state, problems)).await,
         State::Regrouped(basket) => cx.redirect(basket.path(cx) + "?note=changed"),
         State::Ordered(order_id) => {
             // The link may be older than the payment, so only the engine knows which other holds were bought.
@@ -153,9 +147,7 @@ async fn submit(cx: Context) -> Reply {
         }
     };
     if problems.is_empty() {
-        Ok(Response::redirect(
-            &next.unwrap_or_else(|| cx.url(basket.path(&cx))),
-        ))
+        Ok(Response::redirect(&next.unwrap_or_else(|| cx.url(basket.path(&cx)))))
     } else {
         let page = Box::pin(render(&cx, &basket, &problems)).await?;
         Ok(page.status(422))
@@ -163,18 +155,11 @@ async fn submit(cx: Context) -> Reply {
 }
 
 /// Shows an error at the part whose event has raised it, or else at the one for which a code was entered.
-async fn report(
-    cx: &Context,
-    basket: &Basket,
-    error: Error,
-    problems: &mut FormErrors,
-) -> Result<(), Error> {
-    let has_refused = |part: &&Basket| matches!(&error, Error::Refused(it) if it.get("event_id") == part.id.event_id.to_string());
+async fn report(cx: &Context, basket: &Basket, error: Error, problems: &mut FormErrors) -> Result<(), Error> {
+    let has_refused =
+        |part: &&Basket| matches!(&error, Error::Refused(it) if it.get("event_id") == part.id.event_id.to_string());
     let has_code = |part: &&Basket| !cx.value(&part.field("code")).is_empty();
-    let part = basket
-        .parts()
-        .find(has_refused)
-        .or_else(|| basket.parts().find(has_code));
+    let part = basket.parts().find(has_refused).or_else(|| basket.parts().find(has_code));
     match part.filter(|_| !basket.others.is_empty()) {
         Some(part) => {
             let title = summary::title_of(cx, part).await;
@@ -206,10 +191,7 @@ async fn browse(cx: &Context, basket: &Basket, held: &HeldBasket) -> String {
     } else {
         ("organiser", held.sale.event.organiser.clone())
     };
-    cx.url(format!(
-        "/search?{}",
-        serde_urlencoded::to_string([filter]).unwrap_or_default()
-    ))
+    cx.url(format!("/search?{}", serde_urlencoded::to_string([filter]).unwrap_or_default()))
 }
 
 /// Performs the posted action on a basket that still holds its seats. Returns the next URL, or `None` to stay on the
@@ -225,9 +207,7 @@ async fn perform_action(
     // "withdraw" cancels a bank transfer, "switch" changes the payment method, and "choose" starts over with other
     // seats.
     let has_moved = action == "withdraw"
-        && crate::terms::full_refund_until_ms(cx, basket.id.event_id, basket.id.hold_id())
-            .await
-            .is_some();
+        && crate::terms::full_refund_until_ms(cx, basket.id.event_id, basket.id.hold_id()).await.is_some();
     match (action, &held.hold.open_payment) {
         ("withdraw", Some(open)) if open.transfer.is_some() || has_moved => {
             pending::open_order(cx, basket, open).await?;
@@ -249,8 +229,7 @@ async fn perform_action(
         }
         (_, None) if action.ends_with("drop") => {
             let is_dropped = |part: &Basket| part.field("drop") == action;
-            let (dropped, kept): (Vec<_>, Vec<_>) =
-                basket.split().into_iter().partition(is_dropped);
+            let (dropped, kept): (Vec<_>, Vec<_>) = basket.split().into_iter().partition(is_dropped);
             if let Some((dropped, kept)) = Basket::join(dropped).zip(Basket::join(kept)) {
                 release(cx, &dropped).await?;
                 *basket = kept;
@@ -263,24 +242,15 @@ async fn perform_action(
             let has_new_conditions = action == "pay"
                 && !held.hold.is_event_cancelled
                 && cx.value("conditions") != summary::conditions(cx, basket, &held).await.1;
-            let held = if is_current {
-                change::apply(cx, basket, held).await?
-            } else {
-                held
-            };
+            let held = if is_current { change::apply(cx, basket, held).await? } else { held };
             // A voucher pays only for its own event, whose tickets then need a basket of their own.
             if !basket.others.is_empty() && held.parts().any(HeldBasket::has_own_voucher) {
-                return Ok(Some(
-                    Box::pin(holding::finish(cx, basket.clone())).await? + "?note=changed",
-                ));
+                return Ok(Some(Box::pin(holding::finish(cx, basket.clone())).await? + "?note=changed"));
             }
             if matches!(action, "" | "update") {
                 cookie::update(cx, basket);
             }
-            let added = basket
-                .parts()
-                .zip(held.parts())
-                .find(|(part, _)| part.field("add") == action);
+            let added = basket.parts().zip(held.parts()).find(|(part, _)| part.field("add") == action);
             if let Some((part, held)) = added {
                 return Ok(Some(change::picker_url(cx, basket, part, held)));
             }
@@ -297,11 +267,7 @@ async fn perform_action(
                 "pay" if has_new_conditions => Ok(Some(format!("{url}?note=conditions"))),
                 "pay" => {
                     let started = payment::start(cx, basket, &held, problems).await;
-                    let outcome = if problems.is_empty() {
-                        Outcome::from_result(&started)
-                    } else {
-                        Outcome::Refused
-                    };
+                    let outcome = if problems.is_empty() { Outcome::from_result(&started) } else { Outcome::Refused };
                     cx.metrics().count_step(Step::Payment, outcome);
                     started
                 }

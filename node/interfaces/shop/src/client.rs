@@ -38,8 +38,5 @@ fn is_worth_retrying(refusal: &Refusal) -> bool {
 }
 
 pub fn decode<T: prost::Message + Default>(bytes: Bytes) -> Result<T, Refusal> {
-    T::decode(bytes).map_err(|error| Refusal {
-        message: error.to_string(),
-        ..Refusal::new("INTERNAL")
-    })
+    T::decode(bytes).map_err(|error| Refusal { message: error.to_string(), ..Refusal::new("INTERNAL") })
 }

@@ -27,10 +27,7 @@ impl Config {
     pub fn is_published(&self) -> bool {
         let url: hyper::Uri = self.public_url.parse().unwrap_or_default();
         let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
-        host != "localhost"
-            && !host
-                .parse()
-                .is_ok_and(|ip: std::net::IpAddr| ip.is_loopback())
+        host != "localhost" && !host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback())
     }
 }
 

@@ -45,9 +45,7 @@ pub(crate) async fn checkbox(cx: &Context, sale: &Sale, ticked_for: Option<&str>
         return html! {};
     }
     let name = String::from_iter(profile.name.chars().take(NAME_CHARS_MAX));
-    let wording = cx
-        .tf("consent.wording", &[("organiser", &name)])
-        .replace(onsale_units::text::is_forbidden, " ");
+    let wording = cx.tf("consent.wording", &[("organiser", &name)]).replace(onsale_units::text::is_forbidden, " ");
     let organiser = sale.event.organiser.as_str();
     let value = cx.seal(FIELD, &(organiser, &wording), u64::MAX);
     html! {
@@ -65,10 +63,7 @@ pub fn posted(cx: &Context) -> Option<api::OptIn> {
 }
 
 async fn confirm(cx: Context) -> Reply {
-    let request = api::ConfirmConsentRequest {
-        token: cx.param("token").into(),
-        dry_run: !cx.is_post(),
-    };
+    let request = api::ConfirmConsentRequest { token: cx.param("token").into(), dry_run: !cx.is_post() };
     let consent = cx.call(request).await?.consent.ok_or(Error::BadLink)?;
     let (topic, rest) = match consent.state() {
         ConsentState::Unconfirmed => (
@@ -77,43 +72,30 @@ async fn confirm(cx: Context) -> Reply {
                 div.card { p { (consent.wording) } (button(&cx, cx.t("consent.confirm.button"))) }
             },
         ),
-        ConsentState::Active => (
-            "active",
-            html! { p { a href=(withdrawal_url(&cx, &consent)) { (cx.t("consent.withdraw.title")) } } },
-        ),
+        ConsentState::Active => {
+            ("active", html! { p { a href=(withdrawal_url(&cx, &consent)) { (cx.t("consent.withdraw.title")) } } })
+        }
         ConsentState::Ended | ConsentState::Unspecified => ("ended", html! {}),
     };
     show(&cx, &consent, topic, rest).await
 }
 
 async fn call_withdraw(cx: &Context) -> Result<api::Consent, Error> {
-    let request = api::WithdrawConsentRequest {
-        token: cx.param("token").into(),
-        dry_run: !cx.is_post(),
-    };
+    let request = api::WithdrawConsentRequest { token: cx.param("token").into(), dry_run: !cx.is_post() };
     cx.call(request).await?.consent.ok_or(Error::BadLink)
 }
 
 async fn withdraw(cx: Context) -> Reply {
     let consent = call_withdraw(&cx).await?;
     if consent.state() == ConsentState::Active {
-        return show(
-            &cx,
-            &consent,
-            "withdraw",
-            button(&cx, cx.t("consent.withdraw.title")),
-        )
-        .await;
+        return show(&cx, &consent, "withdraw", button(&cx, cx.t("consent.withdraw.title"))).await;
     }
     show(&cx, &consent, "ended", html! {}).await
 }
 
 /// Ignores the body, which may be in either form encoding.
 async fn one_click(cx: Context) -> Reply {
-    if cx
-        .check_rate_limit(&WITHDRAWALS, &cx.client_key(), 1)
-        .is_err()
-    {
+    if cx.check_rate_limit(&WITHDRAWALS, &cx.client_key(), 1).is_err() {
         let lane = cx.state::<SlowLane>();
         let turn = tokio::time::timeout(SLOW_TIMEOUT, lane.0.acquire()).await;
         let _turn = turn.map_err(|_| Refusal::new("BUSY"))?;
@@ -156,14 +138,7 @@ fn button(cx: &Context, label: &str) -> Markup {
 
 async fn show(cx: &Context, consent: &api::Consent, topic: &str, rest: Markup) -> Reply {
     let title = cx.t(&format!("consent.{topic}.title"));
-    let text = cx.tf(
-        &format!("consent.{topic}.text"),
-        &[("organiser", &consent.organiser_name)],
-    );
+    let text = cx.tf(&format!("consent.{topic}.text"), &[("organiser", &consent.organiser_name)]);
     let body = html! { h1 { (title) } p.lead { (text) } (rest) };
-    Page::new(cx, title)
-        .event(consent.event_id)
-        .narrow()
-        .show(body)
-        .await
+    Page::new(cx, title).event(consent.event_id).narrow().show(body).await
 }

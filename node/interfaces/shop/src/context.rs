@@ -59,10 +59,7 @@ impl Deref for Context {
 
 impl Context {
     pub fn new(shop: Shop, request: Request) -> Context {
-        Context {
-            shop,
-            request: Arc::new(request),
-        }
+        Context { shop, request: Arc::new(request) }
     }
 
     pub fn request(&self) -> &Request {
@@ -121,8 +118,7 @@ impl Context {
     pub fn reader_tag(&self) -> String {
         let accepted = || self.header("accept-language").unwrap_or_default();
         let tag = &self.request.reader_tag;
-        tag.get_or_init(|| self.language().reader_tag(accepted()))
-            .clone()
+        tag.get_or_init(|| self.language().reader_tag(accepted())).clone()
     }
 
     /// Puts the language before a path.
@@ -156,10 +152,7 @@ impl Context {
 
     /// Translates a text and fills its placeholders. Those without a value remain, for a script to fill.
     pub(crate) fn tf(&self, key: &str, values: &[(&str, &(dyn Display + Sync))]) -> String {
-        self.language().locale().fill_with(key, &|name| match values
-            .iter()
-            .find(|(it, _)| *it == name)
-        {
+        self.language().locale().fill_with(key, &|name| match values.iter().find(|(it, _)| *it == name) {
             Some((_, value)) => value.to_string(),
             None => format!("{{{name}}}"),
         })
@@ -167,26 +160,15 @@ impl Context {
 
     /// Translates a text in the plural form for its `$n`.
     pub(crate) fn tn(&self, key: &str, n: impl TryInto<u64>) -> String {
-        self.language()
-            .locale()
-            .plural(key, n.try_into().unwrap_or(0), &[])
+        self.language().locale().plural(key, n.try_into().unwrap_or(0), &[])
     }
 
     /// Seals a value into a URL-safe token. Equal arguments give equal tokens.
-    pub(crate) fn seal<T: Serialize + ?Sized>(
-        &self,
-        purpose: &str,
-        value: &T,
-        expires_at_ms: u64,
-    ) -> String {
+    pub(crate) fn seal<T: Serialize + ?Sized>(&self, purpose: &str, value: &T, expires_at_ms: u64) -> String {
         lock(&self.request.tokens).seal(self.keys(), purpose, value, expires_at_ms)
     }
 
-    pub(crate) fn unseal<T: DeserializeOwned>(
-        &self,
-        purpose: &str,
-        token: &str,
-    ) -> Result<T, Error> {
+    pub(crate) fn unseal<T: DeserializeOwned>(&self, purpose: &str, token: &str) -> Result<T, Error> {
         lock(&self.request.tokens).open(self.keys(), purpose, token, now_ms())
     }
 

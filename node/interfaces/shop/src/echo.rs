@@ -17,9 +17,7 @@ async fn echo(cx: Context) -> Reply {
         return Ok(refusal.status(404).header("onsale-echo", "refused"));
     }
     let (request, proxies) = (cx.request(), &cx.config().trusted_proxies);
-    let client = request
-        .peer
-        .map(|peer| address::client(peer, &request.headers, proxies));
+    let client = request.peer.map(|peer| address::client(peer, &request.headers, proxies));
     let forwarded = request.headers.get_all("x-forwarded-for");
     let forwarded = Vec::from_iter(forwarded.iter().filter_map(|it| it.to_str().ok()));
     let response = Response::json(&json!({

@@ -56,12 +56,7 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
             return Some(format!("/{language}/{kind}/{renewed}{query}"));
         }
     }
-    let Target {
-        event_id,
-        order_id,
-        email_changes,
-        gift_place,
-    } = target?;
+    let Target { event_id, order_id, email_changes, gift_place } = target?;
     Some(match (kind, order_id, gift_place) {
         ("t", Some(order_id), Some(place)) => {
             let link = GiftLink::new(event_id, &order_id, place, token);
@@ -89,12 +84,7 @@ mod tests {
     use super::*;
     use crate::order_link::last_segment;
 
-    const BUYER: Target = Target {
-        event_id: 5,
-        order_id: Some([7; 16]),
-        email_changes: 2,
-        gift_place: None,
-    };
+    const BUYER: Target = Target { event_id: 5, order_id: Some([7; 16]), email_changes: 2, gift_place: None };
 
     fn keys(secret: u8) -> Keys {
         Keys::new(&[vec![secret]]).unwrap()
@@ -102,9 +92,7 @@ mod tests {
 
     #[test]
     fn order_link_follows_the_secret() {
-        let path = |secret, link: OrderLink| {
-            format!("/zh/o/{}", seal(&keys(secret), "order", &link).unwrap())
-        };
+        let path = |secret, link: OrderLink| format!("/zh/o/{}", seal(&keys(secret), "order", &link).unwrap());
         let bought = OrderLink::new(5, &[7; 16], [3; 16]);
         let stored = path(1, bought);
         assert_eq!(renew(&stored, &[vec![1]], None), Some(path(1, bought)));
@@ -122,19 +110,13 @@ mod tests {
 
     #[test]
     fn recipient_of_a_gift_gets_only_that_gift() {
-        let recipient = Some(Target {
-            gift_place: Some(2),
-            ..BUYER
-        });
+        let recipient = Some(Target { gift_place: Some(2), ..BUYER });
         let token = keys(1).seal("ticket", b"gift", u64::MAX);
         let stored = format!("/en/t/{token}");
         let renewed = renew(&stored, &[vec![2]], recipient).unwrap();
         let value = keys(2).open("ticket", last_segment(&renewed), 0).unwrap();
         let link: GiftLink = postcard::from_bytes(&value).unwrap();
         assert!(link.replaces(&stored) && !link.replaces(""));
-        assert_eq!(
-            renew(&format!("/en/o/{token}"), &[vec![2]], recipient).unwrap(),
-            "/en/e/5"
-        );
+        assert_eq!(renew(&format!("/en/o/{token}"), &[vec![2]], recipient).unwrap(), "/en/e/5");
     }
 }

@@ -48,10 +48,7 @@ pub struct Refusal {
 
 impl Refusal {
     pub fn new(reason: &str) -> Refusal {
-        Refusal {
-            reason: reason.to_owned(),
-            ..Refusal::default()
-        }
+        Refusal { reason: reason.to_owned(), ..Refusal::default() }
     }
 
     pub fn is(&self, reason: &str) -> bool {

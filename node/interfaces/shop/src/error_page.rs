@@ -18,10 +18,7 @@ impl Context {
         };
         let key = format!("refusal.{}", refusal.reason);
         let language = self.language().locale();
-        if let Some(key) = [format!("{key}_{variant}"), key]
-            .iter()
-            .find(|key| language.get(key).is_some())
-        {
+        if let Some(key) = [format!("{key}_{variant}"), key].iter().find(|key| language.get(key).is_some()) {
             return language.fill_with(key, &|name| refusal.get(name).to_owned());
         }
         log(self, refusal);
@@ -55,16 +52,10 @@ pub async fn show(cx: &Context, error: Error) -> Response {
         }
         Error::Refused(refusal) if refusal.is_unavailable() => {
             log(cx, &refusal);
-            let message = if cx.is_post() {
-                cx.t("core.error.undecided")
-            } else {
-                cx.t("core.error.busy")
-            };
+            let message = if cx.is_post() { cx.t("core.error.undecided") } else { cx.t("core.error.busy") };
             return try_again(cx, 503, message, refusal.retry_after.unwrap_or_default()).await;
         }
-        Error::Refused(refusal) if !is_not_found(&refusal) => {
-            (409, "refused", Some(cx.explain(&refusal)))
-        }
+        Error::Refused(refusal) if !is_not_found(&refusal) => (409, "refused", Some(cx.explain(&refusal))),
         Error::NotFound | Error::Refused(_) => (404, "not_found", None),
         Error::BadLink => (404, "bad_link", None),
         Error::ExpiredLink => (410, "expired_link", None),
@@ -79,11 +70,7 @@ pub async fn show(cx: &Context, error: Error) -> Response {
 
 /// Renders the page for a form that was too large or did not arrive.
 pub async fn unreadable(cx: &Context, status: u16) -> Response {
-    let message = if status == 413 {
-        cx.t("core.error.too_large")
-    } else {
-        cx.t("core.error.incomplete")
-    };
+    let message = if status == 413 { cx.t("core.error.too_large") } else { cx.t("core.error.incomplete") };
     let title = cx.t("core.error.refused.title");
     render(cx, status, title, message, navigation(cx)).await
 }
@@ -91,11 +78,7 @@ pub async fn unreadable(cx: &Context, status: u16) -> Response {
 /// Returns the sign-in prompt, which leads back to this page. A form keeps its choices, unless they are personal.
 fn sign_in_url(cx: &Context) -> String {
     let next = if cx.is_post() && !cx.has("email") {
-        format!(
-            "{}?{}",
-            cx.path(),
-            serde_urlencoded::to_string(cx.fields()).unwrap_or_default()
-        )
+        format!("{}?{}", cx.path(), serde_urlencoded::to_string(cx.fields()).unwrap_or_default())
     } else {
         cx.target().to_owned()
     };
@@ -112,14 +95,7 @@ async fn offer_replacement(cx: &Context) -> Response {
         a.button href=(cx.target()) { (cx.t("core.back")) }
         a.button href=(cx.url("/orders")) { (cx.t("core.my_tickets")) }
     };
-    render(
-        cx,
-        409,
-        cx.t("sign_in.unpaid.title"),
-        cx.t("refusal.UNPAID_ORDERS"),
-        actions,
-    )
-    .await
+    render(cx, 409, cx.t("sign_in.unpaid.title"), cx.t("refusal.UNPAID_ORDERS"), actions).await
 }
 
 /// Offers to repeat the request. A form keeps its key, so it takes effect at most once.
@@ -140,13 +116,7 @@ async fn try_again(cx: &Context, status: u16, message: &str, wait: Duration) -> 
     page.header("retry-after", &wait_s.to_string())
 }
 
-async fn render(
-    cx: &Context,
-    status: u16,
-    title: &str,
-    message: &str,
-    actions: Markup,
-) -> Response {
+async fn render(cx: &Context, status: u16, title: &str, message: &str, actions: Markup) -> Response {
     let icon = match status {
         404 => "search",
         410 | 429 | 503 => "clock",
@@ -161,10 +131,7 @@ async fn render(
         }
     };
     let profile = cx.profile_if_quick(0, cx.language()).await;
-    Page::new(cx, title)
-        .narrow()
-        .status(status)
-        .render(&profile, body)
+    Page::new(cx, title).narrow().status(status).render(&profile, body)
 }
 
 fn navigation(cx: &Context) -> Markup {
@@ -185,10 +152,7 @@ fn needs_sign_in(cx: &Context, refusal: &Refusal) -> bool {
 }
 
 fn needs_page(cx: &Context, refusal: &Refusal) -> bool {
-    refusal.is_unavailable()
-        || is_not_found(refusal)
-        || needs_sign_in(cx, refusal)
-        || refusal.is("UNPAID_ORDERS")
+    refusal.is_unavailable() || is_not_found(refusal) || needs_sign_in(cx, refusal) || refusal.is("UNPAID_ORDERS")
 }
 
 fn is_not_found(refusal: &Refusal) -> bool {

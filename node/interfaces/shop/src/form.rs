@@ -43,8 +43,7 @@ impl Request {
 
 /// Trims the values, and drops their control characters except for line feeds.
 fn parse(encoded: &[u8]) -> Vec<(String, String)> {
-    let mut fields: Vec<(String, String)> =
-        serde_urlencoded::from_bytes(encoded).unwrap_or_default();
+    let mut fields: Vec<(String, String)> = serde_urlencoded::from_bytes(encoded).unwrap_or_default();
     for (_, value) in &mut fields {
         if value.bytes().all(|byte| byte.is_ascii_graphic()) {
             continue;
@@ -82,10 +81,7 @@ impl Context {
 
     /// Reads an amount of money, in minor units.
     pub fn amount(&self, name: &str, decimals: u32) -> Option<i64> {
-        parse_amount(
-            &with_decimal_point(self.value(name), self.language()),
-            decimals as usize,
-        )
+        parse_amount(&with_decimal_point(self.value(name), self.language()), decimals as usize)
     }
 
     /// Renders a form that posts to `action`.
@@ -109,10 +105,7 @@ impl Context {
     /// Returns an idempotency key, which is the same whenever this form is posted with this content.
     pub fn idempotency_key(&self, label: &str) -> Bytes {
         let content = serde_urlencoded::to_string(self.fields()).unwrap_or_default();
-        self.derive_key(
-            self.posted_key(),
-            &format!("{} {content} {label}", self.path()),
-        )
+        self.derive_key(self.posted_key(), &format!("{} {content} {label}", self.path()))
     }
 
     /// Refuses a form that another site has posted, or whose key was altered.
@@ -124,26 +117,18 @@ impl Context {
             (Some(site), _) => matches!(site, "same-origin" | "none"),
             (None, Some(origin)) => {
                 origin == self.origin()
-                    || origin
-                        .split_once("://")
-                        .is_some_and(|(_, host)| Some(host) == self.header("host"))
+                    || origin.split_once("://").is_some_and(|(_, host)| Some(host) == self.header("host"))
             }
             (None, None) => true,
         };
         let is_intact = self.request().form_token.is_empty() || self.posted_token().is_some();
-        if is_own && is_intact {
-            Ok(())
-        } else {
-            Err(Error::Forbidden)
-        }
+        if is_own && is_intact { Ok(()) } else { Err(Error::Forbidden) }
     }
 
     /// Returns the buyer of the cookie, else of the posted form, else a new one, and sets the cookie.
     pub fn buyer(&self) -> [u8; 16] {
         *self.request().buyer.get_or_init(|| {
-            let existing = self
-                .buyer_cookie()
-                .or_else(|| Some(self.posted_token()?.buyer));
+            let existing = self.buyer_cookie().or_else(|| Some(self.posted_token()?.buyer));
             let buyer = existing.unwrap_or_else(random);
             let token = self.seal("buyer", &buyer, u64::MAX);
             self.set_cookie(BUYER_COOKIE, &token, Some(BUYER_LIFETIME));
@@ -157,10 +142,7 @@ impl Context {
     }
 
     fn key_field(&self, key: &[u8]) -> Markup {
-        let token = FormToken {
-            key: key.to_vec(),
-            buyer: self.buyer(),
-        };
+        let token = FormToken { key: key.to_vec(), buyer: self.buyer() };
         html! { input type="hidden" name=(KEY_FIELD) value=(self.seal("form", &token, u64::MAX)); }
     }
 
@@ -169,12 +151,10 @@ impl Context {
     }
 
     fn posted_key(&self) -> &Bytes {
-        self.request()
-            .form_key
-            .get_or_init(|| match self.posted_token() {
-                Some(token) => token.key.into(),
-                None => self.new_key(),
-            })
+        self.request().form_key.get_or_init(|| match self.posted_token() {
+            Some(token) => token.key.into(),
+            None => self.new_key(),
+        })
     }
 }
 
@@ -198,9 +178,7 @@ fn parse_amount(text: &str, decimals: usize) -> Option<i64> {
         _ if decimals > 0 && text.matches('.').count() == 1 => return None,
         _ => (text, ""),
     };
-    let groups: Vec<&str> = whole
-        .split(['.', ',', ' ', '\'', '\u{a0}', '\u{202f}'])
-        .collect();
+    let groups: Vec<&str> = whole.split(['.', ',', ' ', '\'', '\u{a0}', '\u{202f}']).collect();
     let digits = groups.concat() + fraction;
     if digits.is_empty()
         || !digits.bytes().all(|byte| byte.is_ascii_digit())
@@ -208,9 +186,7 @@ fn parse_amount(text: &str, decimals: usize) -> Option<i64> {
     {
         return None;
     }
-    (digits + &"0".repeat(decimals - fraction.len()))
-        .parse()
-        .ok()
+    (digits + &"0".repeat(decimals - fraction.len())).parse().ok()
 }
 
 /// Swaps the points and commas of a number in a language whose decimal sign is a comma.
@@ -230,34 +206,19 @@ mod tests {
     #[test]
     fn german_amounts_have_a_decimal_comma() {
         let german = crate::language::Language::from_code("de").unwrap();
-        let amounts = ["1.250", "12,50\u{a0}€", "12.50", "12,345"]
-            .map(|text| parse_amount(&with_decimal_point(text, german), 2));
+        let amounts =
+            ["1.250", "12,50\u{a0}€", "12.50", "12,345"].map(|text| parse_amount(&with_decimal_point(text, german), 2));
         assert_eq!(amounts, [Some(125_000), Some(1250), Some(1250), None]);
     }
 
     #[test]
     fn amounts_are_read_as_people_write_them() {
-        for text in [
-            "1200.5",
-            "1200,50",
-            "1,200.50",
-            "1.200,5",
-            "€ 1 200,50",
-            "１２００。５元",
-        ] {
+        for text in ["1200.5", "1200,50", "1,200.50", "1.200,5", "€ 1 200,50", "１２００。５元"] {
             assert_eq!(parse_amount(text, 2), Some(120_050), "{text}");
         }
         assert_eq!(parse_amount("1,200", 2), Some(120_000));
         assert_eq!(parse_amount("1,200", 0), Some(1200));
-        for text in [
-            "",
-            ".",
-            "-1",
-            "1e3",
-            "12.345",
-            "1,2,3",
-            "99999999999999999999",
-        ] {
+        for text in ["", ".", "-1", "1e3", "12.345", "1,2,3", "99999999999999999999"] {
             assert_eq!(parse_amount(text, 2), None, "{text}");
         }
     }

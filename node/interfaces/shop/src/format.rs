@@ -18,18 +18,12 @@ impl Context {
     /// Returns a pattern for scripts, such as `€{amount}`, because browsers differ in their currency symbols.
     pub(crate) fn script_money(&self, currency: &str, decimals: u32) -> serde_json::Value {
         let language = self.language().locale();
-        let pattern = language.money(1, currency, decimals).replacen(
-            &language.decimal(1, decimals),
-            "{amount}",
-            1,
-        );
+        let pattern = language.money(1, currency, decimals).replacen(&language.decimal(1, decimals), "{amount}", 1);
         serde_json::json!({ "pattern": pattern, "locale": language.tag(), "decimals": decimals })
     }
 
     pub fn count(&self, n: u64) -> String {
-        self.language()
-            .locale()
-            .number(n.try_into().unwrap_or(i64::MAX))
+        self.language().locale().number(n.try_into().unwrap_or(i64::MAX))
     }
 
     /// Formats Unix milliseconds, such as `Sat, 1 Feb 2031`.
@@ -105,10 +99,7 @@ impl Context {
         }
         let wanted = raw.to_lowercase();
         let listed = texts(event).filter_map(|text| {
-            let listed = text
-                .names
-                .iter()
-                .find(|it| it.name.to_lowercase() == wanted)?;
+            let listed = text.names.iter().find(|it| it.name.to_lowercase() == wanted)?;
             Some((text.language.as_str(), listed.text.as_str()))
         });
         names::in_language(listed.clone(), &self.reader_tag())
@@ -125,9 +116,7 @@ impl Context {
     ) -> String {
         let names = Vec::from_iter(names.into_iter().map(|it| (it.0.as_str(), it.1.as_str())));
         let translate = |id: &str| self.name(event, id).to_owned();
-        self.language()
-            .locale()
-            .ticket_type(&self.reader_tag(), id, &names, &translate)
+        self.language().locale().ticket_type(&self.reader_tag(), id, &names, &translate)
     }
 
     /// Like `name`, but also translates the parts of `Entry 2083-03-02 10:00` and `Coach 1 (Ulm – Paris)`.
@@ -143,15 +132,9 @@ impl Context {
         if seats.first.is_empty() && seats.count > 1 {
             return format!("{} × {section}", seats.count);
         }
-        let last = if seats.count > 1 {
-            &seats.last
-        } else {
-            &seats.first
-        };
+        let last = if seats.count > 1 { &seats.last } else { &seats.first };
         let labels = [seats.first.as_str(), last.as_str()];
-        self.language()
-            .locale()
-            .seats(&section, &seats.row, labels, is_table)
+        self.language().locale().seats(&section, &seats.row, labels, is_table)
     }
 }
 
@@ -174,9 +157,7 @@ pub fn decimal(minor: i64, decimals: u32) -> String {
 
 /// Reads a name such as `Europe/Berlin` or an offset such as `+02:00`. Anything else is UTC.
 pub fn zone(name: &str) -> TimeZone {
-    DateTimeParser::new()
-        .parse_time_zone(name)
-        .unwrap_or(TimeZone::UTC)
+    DateTimeParser::new().parse_time_zone(name).unwrap_or(TimeZone::UTC)
 }
 
 /// Returns an event's end. Unless it is known to last a day at most, it runs for as long as it sells, as it does in the
@@ -184,17 +165,11 @@ pub fn zone(name: &str) -> TimeZone {
 pub fn last_ms(event: &api::Event) -> i64 {
     let is_days_later = |at_ms: i64| at_ms.saturating_sub(event.starts_at_ms) > 24 * 3_600_000;
     let (ends_ms, closes_ms) = (event.ends_at_ms, event.sale_closes_at_ms as i64);
-    if is_days_later(closes_ms) && (ends_ms == 0 || is_days_later(ends_ms)) {
-        ends_ms.max(closes_ms)
-    } else {
-        ends_ms
-    }
+    if is_days_later(closes_ms) && (ends_ms == 0 || is_days_later(ends_ms)) { ends_ms.max(closes_ms) } else { ends_ms }
 }
 
 pub(crate) fn zoned(ms: i64, zone_name: &str) -> ZonedDateTime {
-    Timestamp::from_millisecond(ms)
-        .unwrap_or(Timestamp::MAX)
-        .to_zoned_datetime(zone(zone_name))
+    Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX).to_zoned_datetime(zone(zone_name))
 }
 
 #[cfg(test)]
@@ -210,9 +185,6 @@ mod tests {
 
     #[test]
     fn zones_are_names_or_offsets() {
-        assert_eq!(
-            ["Asia/Shanghai", "+02:00", ""].map(|zone| zoned(0, zone).hour()),
-            [8, 2, 0]
-        );
+        assert_eq!(["Asia/Shanghai", "+02:00", ""].map(|zone| zoned(0, zone).hour()), [8, 2, 0]);
     }
 }

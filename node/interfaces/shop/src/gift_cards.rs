@@ -41,11 +41,7 @@ async fn page(cx: Context) -> Reply {
             }))
         }
     };
-    Page::new(&cx, cx.t("gift_card.title"))
-        .event(event_id)
-        .narrow()
-        .show(body)
-        .await
+    Page::new(&cx, cx.t("gift_card.title")).event(event_id).narrow().show(body).await
 }
 
 async fn find(cx: &Context, event_id: u64) -> Result<api::GiftCard, Error> {

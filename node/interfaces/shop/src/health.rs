@@ -15,10 +15,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    pub(crate) const STARTING: Problem = Problem {
-        name: "starting",
-        advice: "The first probe has not finished.",
-    };
+    pub(crate) const STARTING: Problem = Problem { name: "starting", advice: "The first probe has not finished." };
     pub(crate) const CANNOT_START: Problem = Problem {
         name: "cannot_start",
         advice: "The shop is not available yet. If you operate it, see the node's log for the reason.",
@@ -27,26 +24,16 @@ impl Problem {
         name: "api_key",
         advice: "The nodes refuse the shop's API key. Replace the key, and restart the shop.",
     };
-    const CLOCK: Problem = Problem {
-        name: "clock",
-        advice: "The clocks of the shop and the nodes disagree. Synchronise them.",
-    };
+    const CLOCK: Problem =
+        Problem { name: "clock", advice: "The clocks of the shop and the nodes disagree. Synchronise them." };
     const NO_LEADER: Problem = Problem {
         name: "no_leader",
         advice: "Some events have no reachable leader with a quorum. Check the nodes and their network.",
     };
-    const UNREACHABLE: Problem = Problem {
-        name: "unreachable",
-        advice: "No node responds. Check the nodes and their partner addresses.",
-    };
-    const DISK_FULL: Problem = Problem {
-        name: "disk_full",
-        advice: "A leader's disk is full. Free some space.",
-    };
-    const OTHER: Problem = Problem {
-        name: "other",
-        advice: "The probe failed. See the shop's log for the reason.",
-    };
+    const UNREACHABLE: Problem =
+        Problem { name: "unreachable", advice: "No node responds. Check the nodes and their partner addresses." };
+    const DISK_FULL: Problem = Problem { name: "disk_full", advice: "A leader's disk is full. Free some space." };
+    const OTHER: Problem = Problem { name: "other", advice: "The probe failed. See the shop's log for the reason." };
 
     pub const ALL: [Problem; 8] = [
         Problem::STARTING,

@@ -33,9 +33,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get("/o/{token}/add-ons", add_ons::page);
     routes.post("/o/{token}/add-ons", add_ons::page);
     routes.get("/e/{event}/season", season::page);
-    routes.post("/e/{event}/season", |cx| {
-        with_current_prices(cx, season::page)
-    });
+    routes.post("/e/{event}/season", |cx| with_current_prices(cx, season::page));
     routes.public("^/season-seats/{event}", 1, season::map::seats_file);
     routes.get("/e/{event}/renew/{code}", season::renewal::page);
     routes.post("/e/{event}/renew/{code}", season::renewal::page);
@@ -77,12 +75,9 @@ async fn page(cx: Context) -> Reply {
     // The "apply" button submits a promo code. Reload the page with the buyer's choices, without holding tickets.
     if cx.is_post() && cx.has("apply") {
         let fields = (cx.fields().iter()).map(|(name, value)| (name.as_str(), value.as_str()));
-        let params = fields.filter(|(name, _)| {
-            name.starts_with("n.") || CHOICE_PARAMS.contains(name) || *name == "wheelchair"
-        });
-        return Ok(Response::redirect(
-            &visit.url("places", &Vec::from_iter(params)),
-        ));
+        let params =
+            fields.filter(|(name, _)| name.starts_with("n.") || CHOICE_PARAMS.contains(name) || *name == "wheelchair");
+        return Ok(Response::redirect(&visit.url("places", &Vec::from_iter(params))));
     }
     // List the products of the chosen time slot or trip.
     let mut inventory = visit::inventory(&cx, &visit.sale, None).await?;
@@ -120,11 +115,7 @@ async fn page(cx: Context) -> Reply {
     let has_products = !products.is_empty();
     products.retain(|product| !product.prices.is_empty());
     if total::is_requested(&cx) {
-        let selection = products::lines(&cx, &products).map(|lines| Selection {
-            lines,
-            trip,
-            ..visit.selection(None)
-        });
+        let selection = products::lines(&cx, &products).map(|lines| Selection { lines, trip, ..visit.selection(None) });
         return total::reply(&cx, &visit.sale, selection).await;
     }
     if cx.is_post() && problem.is_none() {
@@ -192,15 +183,11 @@ fn form(visit: &PickerRequest, products: &[Product], problem: Option<&Problem>) 
 /// Links to the other ways of getting tickets.
 async fn links(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> Markup {
     let (cx, offer) = (&visit.cx, &visit.sale.offer);
-    let request = api::ListOffersRequest {
-        event_id: visit.event_id(),
-        ..Default::default()
-    };
+    let request = api::ListOffersRequest { event_id: visit.event_id(), ..Default::default() };
     let max_age_s = 5;
     let resale = cx.cached(request, max_age_s).await;
     let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
-    let can_wait =
-        offer.tickets == 0 && offer.next_batch_ms == 0 && visit.sale.event.waiting_room.is_none();
+    let can_wait = offer.tickets == 0 && offer.next_batch_ms == 0 && visit.sale.event.waiting_room.is_none();
     let has_map = has_map(offer, inventory) && offer.tickets > 0;
     html! {
         @if can_wait || has_map || has_resale {
@@ -223,12 +210,6 @@ async fn hold(
     let by_type = lines.iter().flat_map(|line| &line.tickets);
     let tickets: i64 = by_type.map(|it| i64::from(it.count)).sum();
     let total_max = shown_total.map(|shown| shown.saturating_add(ROUNDING * (tickets - 1)));
-    let selection = Selection {
-        lines,
-        trip,
-        ..visit.selection(total_max)
-    };
-    place(&visit.cx, selection)
-        .await
-        .map_err(|error| products::explain_shortage(&visit.cx, products, error))
+    let selection = Selection { lines, trip, ..visit.selection(total_max) };
+    place(&visit.cx, selection).await.map_err(|error| products::explain_shortage(&visit.cx, products, error))
 }

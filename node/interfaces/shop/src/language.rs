@@ -35,11 +35,7 @@ impl Default for Language {
 impl Language {
     /// Includes the regional variants. Each has its own URLs, so no cached page depends on a header.
     pub fn all() -> impl Iterator<Item = Language> {
-        languages()
-            .all()
-            .iter()
-            .chain(languages().regions())
-            .map(Language)
+        languages().all().iter().chain(languages().regions()).map(Language)
     }
 
     /// Returns whether this is an offered language, or a built-in region of it.
@@ -66,8 +62,7 @@ impl Language {
     /// Returns the best of an organiser's languages for an `Accept-Language` header.
     pub fn preferred(header: &str, profile: &Profile) -> Language {
         let offered = Language::offered(profile);
-        let is_offered =
-            |language: &onsale_locale::Language| offered.iter().any(|it| it.0 == language);
+        let is_offered = |language: &onsale_locale::Language| offered.iter().any(|it| it.0 == language);
         let best = languages().negotiate(header, &is_offered).map(Language);
         let best = best.or(offered.first().copied()).unwrap_or_default();
         by_preference(header)
@@ -101,11 +96,7 @@ impl Language {
 
     /// Returns the language that the shop's own texts are in.
     pub(crate) fn of_texts(self) -> &'static onsale_locale::Language {
-        if self.0.is_translated() {
-            self.0
-        } else {
-            Language::default().0
-        }
+        if self.0.is_translated() { self.0 } else { Language::default().0 }
     }
 
     pub fn code(self) -> &'static str {
@@ -145,14 +136,11 @@ mod tests {
 
     #[test]
     fn every_language_has_every_text() {
-        static DRAW_PAGE: Catalogue =
-            onsale_locale::catalogue!("place", "$CARGO_MANIFEST_DIR/../assets/place/text");
+        static DRAW_PAGE: Catalogue = onsale_locale::catalogue!("place", "$CARGO_MANIFEST_DIR/../assets/place/text");
         assert_eq!(CATALOGUE.problems(), [""; 0]);
         assert_eq!(DRAW_PAGE.problems(), [""; 0]);
         for code in ["de", "es", "fr", "ja"] {
-            let note = Language::from_code(code)
-                .unwrap()
-                .text("core.translation_note");
+            let note = Language::from_code(code).unwrap().text("core.translation_note");
             assert!(note.is_some_and(|note| !note.is_empty()), "{code}");
         }
     }
@@ -160,20 +148,13 @@ mod tests {
     /// Returns the literal translation keys in the sources under `path` that have no English text.
     fn missing_keys(path: &Path) -> Vec<String> {
         if path.is_dir() {
-            return path
-                .read_dir()
-                .unwrap()
-                .flat_map(|entry| missing_keys(&entry.unwrap().path()))
-                .collect();
+            return path.read_dir().unwrap().flat_map(|entry| missing_keys(&entry.unwrap().path())).collect();
         }
         let source = std::fs::read_to_string(path).unwrap();
         let mut keys = Vec::new();
         for method in ["t", "tf", "tn"] {
             for call in source.split(&format!(".{method}(")).skip(1) {
-                let literal = call
-                    .trim_start()
-                    .strip_prefix('"')
-                    .and_then(|rest| rest.split('"').next());
+                let literal = call.trim_start().strip_prefix('"').and_then(|rest| rest.split('"').next());
                 keys.extend(literal.map(str::to_owned));
             }
         }
@@ -200,32 +181,16 @@ mod tests {
             ("fr-CA, de-ch;q=0.5", "de en", "de-CH"),
             ("en-GB, en-US;q=0.9", "", "en"),
         ] {
-            let profile = Profile {
-                languages: offered.split_whitespace().map(String::from).collect(),
-                ..Profile::default()
-            };
-            assert_eq!(
-                Language::preferred(header, &profile).code(),
-                expected,
-                "{header}"
-            );
+            let profile =
+                Profile { languages: offered.split_whitespace().map(String::from).collect(), ..Profile::default() };
+            assert_eq!(Language::preferred(header, &profile).code(), expected, "{header}");
         }
     }
 
     #[test]
     fn emails_have_the_language_of_the_page_and_the_region_of_the_browser() {
         let german = Language::from_code("de").unwrap();
-        let headers = [
-            "",
-            "de-at,de;q=0.9",
-            "en-US, de-CH;q=0.5",
-            "fr",
-            "it",
-            "de-<b>",
-        ];
-        assert_eq!(
-            headers.map(|header| german.reader_tag(header)),
-            ["de", "de-AT", "de-CH", "de", "de", "de"]
-        );
+        let headers = ["", "de-at,de;q=0.9", "en-US, de-CH;q=0.5", "fr", "it", "de-<b>"];
+        assert_eq!(headers.map(|header| german.reader_tag(header)), ["de", "de-AT", "de-CH", "de", "de", "de"]);
     }
 }

@@ -13,10 +13,7 @@ async fn show(cx: Context) -> Reply {
         return Err(Error::NotFound);
     }
     let event_id: u64 = cx.value("event").parse().unwrap_or(0);
-    let request = api::GetProfileRequest {
-        event_id,
-        language: cx.language().code().into(),
-    };
+    let request = api::GetProfileRequest { event_id, language: cx.language().code().into() };
     let profile = cx.cached(request, 5).await?;
     let text = match page {
         "terms" => profile.terms.as_str(),
@@ -33,10 +30,7 @@ async fn show(cx: Context) -> Reply {
         }
         (seller(&cx, &profile))
     };
-    Ok(Page::new(&cx, title)
-        .event(event_id)
-        .narrow()
-        .render(&profile, body))
+    Ok(Page::new(&cx, title).event(event_id).narrow().render(&profile, body))
 }
 
 fn seller(cx: &Context, profile: &api::GetProfileResponse) -> Markup {

@@ -20,11 +20,7 @@ pub struct Limit {
 
 impl Limit {
     pub const fn new(name: &'static str, count: u32, period: Duration) -> Limit {
-        Limit {
-            name,
-            count,
-            period,
-        }
+        Limit { name, count, period }
     }
 }
 
@@ -39,12 +35,7 @@ pub struct Limiter {
 impl Limiter {
     /// `factor` multiplies every limit, and zero disables them.
     pub fn new(factor: u32) -> Limiter {
-        Limiter {
-            factor,
-            started: Instant::now(),
-            hasher: RandomState::new(),
-            tables: Mutex::default(),
-        }
+        Limiter { factor, started: Instant::now(), hasher: RandomState::new(), tables: Mutex::default() }
     }
 
     /// Takes `cost` from a key's allowance, or returns how long to wait. A negative cost is a refund.
@@ -61,9 +52,7 @@ impl Limiter {
         let before = table.get(&key).map_or(now, |full_at| now.max(*full_at));
         let full_at = before.saturating_add(interval.saturating_mul(cost));
         if full_at > now + period {
-            return Err(Duration::from_micros(
-                (full_at - now - period).min(period) as u64
-            ));
+            return Err(Duration::from_micros((full_at - now - period).min(period) as u64));
         }
         if table.len() >= KEYS_MAX {
             forget_lightest_half(table);
@@ -90,15 +79,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn allowance_is_spent_refunded_and_refilled() {
         let limiter = Limiter::new(1);
-        let charge = |cost| {
-            limiter
-                .charge(&THREE, b"a", cost)
-                .map_err(|wait| wait.as_secs())
-        };
-        assert_eq!(
-            [-9, 3, 1, -1, 1, 2].map(charge),
-            [Ok(()), Ok(()), Err(20), Ok(()), Ok(()), Err(40)]
-        );
+        let charge = |cost| limiter.charge(&THREE, b"a", cost).map_err(|wait| wait.as_secs());
+        assert_eq!([-9, 3, 1, -1, 1, 2].map(charge), [Ok(()), Ok(()), Err(20), Ok(()), Ok(()), Err(40)]);
         tokio::time::sleep(Duration::from_secs(40)).await;
         assert_eq!(charge(2), Ok(()));
         assert_eq!(Limiter::new(2).charge(&THREE, b"a", 6), Ok(()));

@@ -37,8 +37,7 @@ pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 
 /// Performs the TLS handshake of a new connection.
-pub type Handshake =
-    Arc<dyn Fn(TcpStream) -> BoxFuture<'static, io::Result<Box<dyn Connection>>> + Send + Sync>;
+pub type Handshake = Arc<dyn Fn(TcpStream) -> BoxFuture<'static, io::Result<Box<dyn Connection>>> + Send + Sync>;
 
 pub struct Listener<'a> {
     pub socket: TcpListener,
@@ -82,8 +81,7 @@ impl<'a> Listener<'a> {
                         continue;
                     }
                 };
-                let Some(guard) = ConnectionGuard::admit(Arc::clone(&clients), peer, self.config)
-                else {
+                let Some(guard) = ConnectionGuard::admit(Arc::clone(&clients), peer, self.config) else {
                     continue;
                 };
                 let accepted = Accepted {
@@ -105,11 +103,7 @@ impl<'a> Listener<'a> {
         // Idle connections must not take the last slots, or new clients would wait for them to time out.
         http.keep_alive(self.allows_keep_alive && open < self.connections_max / 4 * 3)
             .timer(TokioTimer::new())
-            .header_read_timeout(if is_proxy {
-                PROXY_IDLE_TIMEOUT
-            } else {
-                IDLE_TIMEOUT
-            })
+            .header_read_timeout(if is_proxy { PROXY_IDLE_TIMEOUT } else { IDLE_TIMEOUT })
             .max_buf_size(HEAD_BYTES_MAX);
         http
     }

@@ -15,24 +15,12 @@ fn has_benefits(sale: &Sale) -> bool {
     !sale.offer.member_classes.is_empty()
 }
 
-async fn check(
-    cx: &Context,
-    sale: &Sale,
-    hold_id: Bytes,
-    attach: bool,
-) -> Result<api::CheckMemberResponse, Error> {
+async fn check(cx: &Context, sale: &Sale, hold_id: Bytes, attach: bool) -> Result<api::CheckMemberResponse, Error> {
     let Some(mail) = address(cx, sale) else {
         return Ok(api::CheckMemberResponse::default());
     };
     sign_in::limit_client(cx, &LOOKUPS, 0, 1)?;
-    Ok(cx
-        .call(api::CheckMemberRequest {
-            event_id: sale.event.event_id,
-            mail,
-            hold_id,
-            attach,
-        })
-        .await?)
+    Ok(cx.call(api::CheckMemberRequest { event_id: sale.event.event_id, mail, hold_id, attach }).await?)
 }
 
 /// Returns what this buyer can buy now. The tickets of `hold_id` are about to be replaced, so they do not count.
@@ -41,17 +29,11 @@ pub async fn on_sale(cx: &Context, sale: Arc<Sale>, hold_id: Bytes) -> Result<Ar
     // The public sale goes on while memberships cannot be read.
     let (is_unknown, found) = (found.is_err(), found.unwrap_or_default());
     let is_named = |card: &api::MembershipCard| {
-        sale.offer
-            .member_classes
-            .iter()
-            .any(|it| it.eq_ignore_ascii_case(&card.member_class))
+        sale.offer.member_classes.iter().any(|it| it.eq_ignore_ascii_case(&card.member_class))
     };
     let viewer = Viewer {
         is_unknown,
-        is_member: found
-            .cards
-            .iter()
-            .any(|it| it.status == "active" && is_named(it)),
+        is_member: found.cards.iter().any(|it| it.status == "active" && is_named(it)),
         class: found.member,
         tickets_left: found.tickets_left,
     };
@@ -69,21 +51,13 @@ pub async fn attach(cx: &Context, sale: &Sale, hold_id: Bytes) -> Result<(), Err
 
 /// Explains a presale, the buyer's member tickets, or the validity of a membership that is on sale.
 pub(crate) fn notices(cx: &Context, sale: &Sale) -> Markup {
-    let (offer, event_id, viewer) = (
-        &sale.offer,
-        sale.event.event_id,
-        sale.viewer.clone().unwrap_or_default(),
-    );
+    let (offer, event_id, viewer) = (&sale.offer, sale.event.event_id, sale.viewer.clone().unwrap_or_default());
     let next = if cx.path().ends_with("/tickets") || cx.path().ends_with("/places") {
         cx.target().to_owned()
     } else {
         cx.url(format!("/e/{event_id}/tickets"))
     };
-    let opens = if viewer.class.is_empty() {
-        "members.public_opens"
-    } else {
-        "members.opens"
-    };
+    let opens = if viewer.class.is_empty() { "members.public_opens" } else { "members.opens" };
     html! {
         @if offer.types_open_at_ms > 0 {
             (ui::notice(Tone::Info, html! {
@@ -112,7 +86,6 @@ pub(crate) fn notices(cx: &Context, sale: &Sale) -> Markup {
 }
 
 pub fn validity(cx: &Context, first_day: u32, last_day: u32) -> String {
-    let [from, until] =
-        [first_day, last_day].map(|day| cx.date(u64::from(day) * 86_400_000, "UTC"));
+    let [from, until] = [first_day, last_day].map(|day| cx.date(u64::from(day) * 86_400_000, "UTC"));
     cx.tf("members.period", &[("from", &from), ("until", &until)])
 }

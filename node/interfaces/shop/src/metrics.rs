@@ -4,8 +4,8 @@ use std::sync::OnceLock;
 
 use prometheus::{
     Histogram, HistogramTimer, HistogramVec, IntCounter, IntCounterVec, IntGauge, Registry,
-    register_histogram_vec_with_registry, register_int_counter_vec_with_registry,
-    register_int_gauge_vec_with_registry, register_int_gauge_with_registry,
+    register_histogram_vec_with_registry, register_int_counter_vec_with_registry, register_int_gauge_vec_with_registry,
+    register_int_gauge_with_registry,
 };
 
 use crate::error::Error;
@@ -45,8 +45,8 @@ impl Outcome {
             Err(Error::Refused(refusal)) => match refusal.reason.as_str() {
                 // With `breaker`, BUSY means that a payment provider is suspended, not that the engine is overloaded.
                 "BUSY" | "RATE_LIMITED" if refusal.get("breaker").is_empty() => Outcome::Busy,
-                "FORBIDDEN" | "KEY_EXPIRED" | "KEY_FROM_FUTURE" | "NO_MASTER_KEY"
-                | "OTHER_MASTER_KEY" | "UPGRADE_UNFINISHED" => Outcome::Failed,
+                "FORBIDDEN" | "KEY_EXPIRED" | "KEY_FROM_FUTURE" | "NO_MASTER_KEY" | "OTHER_MASTER_KEY"
+                | "UPGRADE_UNFINISHED" => Outcome::Failed,
                 _ if refusal.is_unavailable() => Outcome::Failed,
                 _ => Outcome::Refused,
             },
@@ -75,12 +75,7 @@ pub struct RouteSeries {
 
 impl RouteSeries {
     pub fn new(method: &'static str, route: &'static str) -> RouteSeries {
-        RouteSeries {
-            method,
-            route,
-            requests: Default::default(),
-            seconds: OnceLock::new(),
-        }
+        RouteSeries { method, route, requests: Default::default(), seconds: OnceLock::new() }
     }
 
     /// Stands for all requests that match no route.
@@ -123,8 +118,7 @@ impl Metrics {
                 "1 while this shop instance can sell, as reported by /healthz/sales.",
                 registry
             )?,
-            problems: Problem::ALL
-                .map(|problem| (problem, problems.with_label_values(&[problem.name]))),
+            problems: Problem::ALL.map(|problem| (problem, problems.with_label_values(&[problem.name]))),
             responses: STATUS_CLASSES.map(|class| responses.with_label_values(&[class])),
             requests: register_int_counter_vec_with_registry!(
                 "onsale_shop_requests_total",
@@ -139,8 +133,7 @@ impl Metrics {
                 LATENCY_BUCKETS_S.to_vec(),
                 registry
             )?,
-            steps: STEPS
-                .map(|step| OUTCOMES.map(|outcome| steps.with_label_values(&[step, outcome]))),
+            steps: STEPS.map(|step| OUTCOMES.map(|outcome| steps.with_label_values(&[step, outcome]))),
             calls,
         };
         // Likewise, export the metrics by route before the first request.
@@ -168,18 +161,13 @@ impl Metrics {
         let class = usize::from(status / 100).clamp(2, 5) - 2;
         self.responses[class].inc();
         let labels = [series.method, series.route, STATUS_CLASSES[class]];
-        series.requests[class]
-            .get_or_init(|| self.requests.with_label_values(&labels))
-            .inc();
+        series.requests[class].get_or_init(|| self.requests.with_label_values(&labels)).inc();
     }
 
     /// The timer records when it is dropped, so a request also counts if the buyer gives up waiting.
     pub(crate) fn time_request(&self, series: &RouteSeries) -> HistogramTimer {
         let labels = [series.method, series.route];
-        series
-            .seconds
-            .get_or_init(|| self.seconds.with_label_values(&labels))
-            .start_timer()
+        series.seconds.get_or_init(|| self.seconds.with_label_values(&labels)).start_timer()
     }
 
     pub(crate) fn count_step(&self, step: Step, outcome: Outcome) {

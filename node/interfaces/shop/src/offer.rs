@@ -31,11 +31,7 @@ pub struct Viewer {
 }
 
 /// Returns the ticket types and prices that are on sale to a buyer now.
-pub(crate) async fn for_viewer(
-    cx: &Context,
-    sale: Arc<Sale>,
-    viewer: Viewer,
-) -> Result<Arc<Sale>, Error> {
+pub(crate) async fn for_viewer(cx: &Context, sale: Arc<Sale>, viewer: Viewer) -> Result<Arc<Sale>, Error> {
     if viewer == Viewer::default() && sale.offer.types_open_at_ms == 0 {
         return Ok(sale);
     }
@@ -50,15 +46,9 @@ pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
 }
 
 /// Returns the offer with the time slots of the day in the request, or else of `default`.
-pub(crate) async fn on_day(
-    cx: &Context,
-    sale: Arc<Sale>,
-    default: Option<Date>,
-) -> Result<Arc<Sale>, Error> {
+pub(crate) async fn on_day(cx: &Context, sale: Arc<Sale>, default: Option<Date>) -> Result<Arc<Sale>, Error> {
     match cx.value("day").parse::<Date>().ok().or(default) {
-        Some(day) if sale.has_calendar() => {
-            fetch(cx, sale.event.event_id, true, day.to_string(), None).await
-        }
+        Some(day) if sale.has_calendar() => fetch(cx, sale.event.event_id, true, day.to_string(), None).await,
         _ => Ok(sale),
     }
 }
@@ -83,13 +73,7 @@ pub(crate) async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sal
 
 /// Reloads an offer soon, because it shows tickets that have gone. The delay limits the reloads that buyers can cause.
 pub(crate) fn mark_outdated(cx: &Context, sale: &Sale) {
-    let key = (
-        sale.event.event_id,
-        true,
-        &sale.day,
-        &sale.viewer,
-        cx.risen_total(),
-    );
+    let key = (sale.event.event_id, true, &sale.day, &sale.viewer, cx.risen_total());
     cx.shorten::<Sale>(key, Duration::from_millis(100));
 }
 
@@ -107,14 +91,7 @@ async fn fetch(
 
 /// Reads an offer again, without the cache.
 pub async fn reload(cx: &Context, sale: &Sale) -> Result<Arc<Sale>, Error> {
-    let (sale, _) = read(
-        cx,
-        sale.event.event_id,
-        true,
-        &sale.day,
-        sale.viewer.as_ref(),
-    )
-    .await?;
+    let (sale, _) = read(cx, sale.event.event_id, true, &sale.day, sale.viewer.as_ref()).await?;
     Ok(Arc::new(sale))
 }
 
@@ -150,9 +127,7 @@ async fn read(
     sale.event.takes_reminders &= sale.offer.sends_email;
     // A sandbox that is left in the configuration would give real tickets away.
     if !sale.event.test_mode && cx.config().is_published() {
-        sale.offer
-            .providers
-            .retain(|provider| provider.kind != "sandbox");
+        sale.offer.providers.retain(|provider| provider.kind != "sandbox");
     }
     Ok((sale, bytes))
 }
@@ -164,10 +139,7 @@ impl Sale {
     }
 
     /// Returns whether the organiser has closed or cancelled all of these sections, so that they are not sold out.
-    pub(crate) fn are_closed<'a>(
-        &self,
-        parts: impl IntoIterator<Item = &'a api::CategorySection>,
-    ) -> bool {
+    pub(crate) fn are_closed<'a>(&self, parts: impl IntoIterator<Item = &'a api::CategorySection>) -> bool {
         let mut parts = parts.into_iter().peekable();
         parts.peek().is_some() && parts.all(|it| self.offer.closed_sections.contains(&it.section))
     }
@@ -184,9 +156,7 @@ impl Sale {
     /// A draft is hidden until it goes on sale or has a waiting room. Then anyone with its link can open it.
     pub(crate) fn is_hidden(&self) -> bool {
         let event = &self.event;
-        is_draft(event)
-            && event.phase() == api::EventPhase::Announced
-            && event.waiting_room.is_none()
+        is_draft(event) && event.phase() == api::EventPhase::Announced && event.waiting_room.is_none()
     }
 
     /// Returns whether the buyer has to wait or to be a member, because no code could unlock a ticket type either.
@@ -200,8 +170,7 @@ impl Sale {
     pub fn is_free(&self) -> bool {
         let categories = self.offer.categories.iter();
         let mut prices = categories.flat_map(|it| &it.prices).peekable();
-        prices.peek().is_some()
-            && prices.all(|it| it.total == 0 && it.sections.iter().all(|it| it.total == 0))
+        prices.peek().is_some() && prices.all(|it| it.total == 0 && it.sections.iter().all(|it| it.total == 0))
     }
 
     pub(crate) fn rule_name(&self, cx: &Context, id: &str) -> String {
@@ -210,29 +179,16 @@ impl Sale {
     }
 
     pub fn type_name(&self, cx: &Context, id: &str) -> String {
-        let find = |id: &str| {
-            (self.offer.ticket_types.iter()).find(|it| it.ticket_type.eq_ignore_ascii_case(id))
-        };
+        let find = |id: &str| (self.offer.ticket_types.iter()).find(|it| it.ticket_type.eq_ignore_ascii_case(id));
         // The public offer lacks a season ticket's type, but has the one that it was derived from.
         let kind = find(id).or_else(|| find(id.strip_prefix("season-")?));
-        let names = kind
-            .into_iter()
-            .flat_map(|it| &it.names)
-            .map(|it| (&it.language, &it.name));
-        cx.type_name(
-            &self.event,
-            kind.map_or(id, |it| it.ticket_type.as_str()),
-            names,
-        )
+        let names = kind.into_iter().flat_map(|it| &it.names).map(|it| (&it.language, &it.name));
+        cx.type_name(&self.event, kind.map_or(id, |it| it.ticket_type.as_str()), names)
     }
 
     pub(crate) fn seat_name(&self, cx: &Context, ticket: &api::HeldTicket) -> String {
         let name = ticket.name.clone().unwrap_or_default();
-        cx.seats(
-            &self.event,
-            &name,
-            self.offer.table_sections.contains(&ticket.section),
-        )
+        cx.seats(&self.event, &name, self.offer.table_sections.contains(&ticket.section))
     }
 
     /// Returns the all-in price of a category's first ticket type: in one section, or else the lowest.
@@ -296,12 +252,8 @@ fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Mar
         most if most == price.total => sale.money(cx, most),
         _ => cx.tf("offer.from", &[("price", &sale.money(cx, price.total))]),
     };
-    let may_restock =
-        sale.offer.next_batch_ms > 0 || event.seats.as_ref().is_some_and(|seats| seats.held > 0);
-    let color = category
-        .color
-        .strip_prefix('#')
-        .filter(|hex| hex.bytes().all(|byte| byte.is_ascii_hexdigit()));
+    let may_restock = sale.offer.next_batch_ms > 0 || event.seats.as_ref().is_some_and(|seats| seats.held > 0);
+    let color = category.color.strip_prefix('#').filter(|hex| hex.bytes().all(|byte| byte.is_ascii_hexdigit()));
     html! {
         li {
             div.grow {
@@ -346,12 +298,7 @@ fn price_rise(cx: &Context, sale: &Sale, price: &api::AllInPrice) -> Option<Stri
         let mut types = sale.offer.ticket_types.iter();
         let kind = types.find(|kind| kind.ticket_type == price.ticket_type)?;
         let name = sale.type_name(cx, &kind.ticket_type);
-        return (kind.until_ms > 0).then(|| {
-            cx.tf(
-                "offer.until",
-                &[("name", &name), ("time", &time(kind.until_ms))],
-            )
-        });
+        return (kind.until_ms > 0).then(|| cx.tf("offer.until", &[("name", &name), ("time", &time(kind.until_ms))]));
     };
     let key = match (tier.tickets, tier.until_ms) {
         (0, _) => "offer.tier_time",
@@ -360,13 +307,5 @@ fn price_rise(cx: &Context, sale: &Sale, price: &api::AllInPrice) -> Option<Stri
     };
     let name = sale.rule_name(cx, &tier.name);
     let next = sale.money(cx, tier.next_total);
-    Some(cx.tf(
-        key,
-        &[
-            ("name", &name),
-            ("n", &tier.tickets),
-            ("time", &time(tier.until_ms)),
-            ("price", &next),
-        ],
-    ))
+    Some(cx.tf(key, &[("name", &name), ("n", &tier.tickets), ("time", &time(tier.until_ms)), ("price", &next)]))
 }

@@ -55,20 +55,14 @@ impl OrderLink {
         OrderLink {
             event_id,
             order_id: order_id.try_into().unwrap_or_default(),
-            browser: browser
-                .first_chunk()
-                .copied()
-                .filter(|start| *start != [0; 8]),
+            browser: browser.first_chunk().copied().filter(|start| *start != [0; 8]),
             revision: 0,
         }
     }
 
     /// Returns a link for the order's present address, which no browser owns.
     pub(crate) fn emailed(event_id: u64, order_id: &[u8], email_changes: u32) -> OrderLink {
-        OrderLink {
-            revision: email_changes,
-            ..OrderLink::new(event_id, order_id, [0; 16])
-        }
+        OrderLink { revision: email_changes, ..OrderLink::new(event_id, order_id, [0; 16]) }
     }
 
     /// Reads a token, or a URL that ends with one.
@@ -87,11 +81,7 @@ impl OrderLink {
 
     /// Returns the link to another order of the same purchase, with the same rights.
     pub fn related(&self, event_id: u64, order_id: &[u8]) -> OrderLink {
-        OrderLink {
-            event_id,
-            order_id: order_id.try_into().unwrap_or_default(),
-            ..*self
-        }
+        OrderLink { event_id, order_id: order_id.try_into().unwrap_or_default(), ..*self }
     }
 
     /// Returns a link that invalidates all earlier ones once it is stored in the order's contact.
@@ -119,8 +109,7 @@ impl OrderLink {
         // When staff change the email address, no replacement link is stored, so only a sign-in opens the order.
         let needs_sign_in = link.revision < email_changes;
         let is_owner = (link.belongs_to_browser(cx) && !needs_sign_in)
-            || sign_in::email(cx)
-                .is_some_and(|email| sign_in::normalize_email(&contact.mail) == Some(email));
+            || sign_in::email(cx).is_some_and(|email| sign_in::normalize_email(&contact.mail) == Some(email));
         // Old links stay invalid after an erasure: it removes `newest`, but `email_changes` still requires a sign-in.
         if (needs_sign_in || newest.is_some()) && !is_owner {
             return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
@@ -134,9 +123,7 @@ impl OrderLink {
     }
 
     pub(crate) fn belongs_to_browser(&self, cx: &Context) -> bool {
-        self.browser
-            .zip(cx.buyer_cookie())
-            .is_some_and(|(start, cookie)| cookie.starts_with(&start))
+        self.browser.zip(cx.buyer_cookie()).is_some_and(|(start, cookie)| cookie.starts_with(&start))
     }
 
     /// Returns a buyer cookie from which `new` makes links with the same owner.
@@ -147,10 +134,7 @@ impl OrderLink {
     }
 
     pub async fn payment(&self, cx: &Context) -> Result<api::Payment, Refusal> {
-        let request = api::GetPaymentRequest {
-            event_id: self.event_id,
-            order_id: self.id(),
-        };
+        let request = api::GetPaymentRequest { event_id: self.event_id, order_id: self.id() };
         Ok(cx.call(request).await?.payment.unwrap_or_default())
     }
 
@@ -232,11 +216,7 @@ impl Order {
     pub async fn open(cx: &Context) -> Result<Order, Error> {
         let presented = OrderLink::read(cx, cx.param("token"))?;
         let (event_id, order_id) = (presented.event_id, presented.id());
-        let request = api::GetOrderDetailsRequest {
-            event_id,
-            order_id,
-            with_actions: true,
-        };
+        let request = api::GetOrderDetailsRequest { event_id, order_id, with_actions: true };
         let tickets = tickets(cx, event_id, presented.id(), Vec::new());
         let (details, tickets) = futures::future::join(cx.call(request), tickets).await;
         let details = details?;
@@ -247,36 +227,20 @@ impl Order {
             (gift.code, gift.rotating) = (String::new(), None);
             gift.typed_number.clear();
         }
-        Ok(Order {
-            link,
-            order: details.order.clone().unwrap_or_default(),
-            details,
-            contact,
-            tickets,
-            is_owner,
-        })
+        Ok(Order { link, order: details.order.clone().unwrap_or_default(), details, contact, tickets, is_owner })
     }
 
     /// Reads only the contact, which is all that an order has while its payment is awaited. The second value is whether
     /// it was reported as somebody else's.
-    pub(crate) async fn open_contact(
-        cx: &Context,
-        presented: OrderLink,
-    ) -> Result<(Order, bool), Error> {
-        let request = api::GetContactRequest {
-            event_id: presented.event_id,
-            order_id: presented.id(),
-        };
+    pub(crate) async fn open_contact(cx: &Context, presented: OrderLink) -> Result<(Order, bool), Error> {
+        let request = api::GetContactRequest { event_id: presented.event_id, order_id: presented.id() };
         let found = cx.call(request).await?;
         let contact = found.contact.unwrap_or_default();
         let (link, is_owner) = presented.authorise(cx, &contact, found.email_changes)?;
         let order = Order {
             link,
             order: Default::default(),
-            details: api::GetOrderDetailsResponse {
-                email_changes: found.email_changes,
-                ..Default::default()
-            },
+            details: api::GetOrderDetailsResponse { email_changes: found.email_changes, ..Default::default() },
             contact,
             tickets: Vec::new(),
             is_owner,
@@ -286,19 +250,14 @@ impl Order {
 
     /// Returns the redirect to the sign-in page, unless the visitor is the owner.
     pub(crate) fn require_owner(&self, cx: &Context) -> Option<Response> {
-        let next = if cx.is_post() {
-            cx.url(self.link.path(cx))
-        } else {
-            format!("{}?{}", cx.path(), cx.query_string())
-        };
+        let next =
+            if cx.is_post() { cx.url(self.link.path(cx)) } else { format!("{}?{}", cx.path(), cx.query_string()) };
         let next = next.trim_end_matches('?');
         (!self.is_owner).then(|| Response::redirect(&sign_in::url(cx, next, self.link.event_id)))
     }
 
     pub fn ticket(&self, wanted: u32) -> Option<&api::Ticket> {
-        self.tickets
-            .iter()
-            .find(|ticket| ticket_position(ticket) == wanted)
+        self.tickets.iter().find(|ticket| ticket_position(ticket) == wanted)
     }
 
     pub fn actions(&self, place: u32) -> api::TicketActions {
@@ -309,9 +268,7 @@ impl Order {
 
     pub fn money(&self, cx: &Context, amount: i64) -> String {
         let price = self.order.price.as_ref();
-        price
-            .map(|price| cx.money(amount, &price.currency, price.decimals))
-            .unwrap_or_default()
+        price.map(|price| cx.money(amount, &price.currency, price.decimals)).unwrap_or_default()
     }
 }
 
@@ -322,16 +279,9 @@ pub async fn tickets(
     order_id: Bytes,
     places: Vec<u32>,
 ) -> Result<Vec<api::Ticket>, Error> {
-    let request = api::GetTicketsRequest {
-        event_id,
-        order_id,
-        places,
-        draw: false,
-    };
+    let request = api::GetTicketsRequest { event_id, order_id, places, draw: false };
     match cx.call(request).await {
-        Err(refusal) if refusal.is("ORDER_CANCELLED") || refusal.is("UNKNOWN_TICKET") => {
-            Ok(Vec::new())
-        }
+        Err(refusal) if refusal.is("ORDER_CANCELLED") || refusal.is("UNKNOWN_TICKET") => Ok(Vec::new()),
         response => Ok(response?.tickets),
     }
 }
@@ -342,11 +292,7 @@ pub(crate) fn last_segment(url: &str) -> &str {
 
 /// Returns a ticket's position in its order, counted from 1.
 pub(crate) fn ticket_position(ticket: &api::Ticket) -> u32 {
-    ticket
-        .number
-        .split_once('-')
-        .and_then(|(_, place)| place.parse().ok())
-        .unwrap_or(0)
+    ticket.number.split_once('-').and_then(|(_, place)| place.parse().ok()).unwrap_or(0)
 }
 
 /// Names a ticket's seat in the visitor's language, after its trip if it has one.
@@ -360,7 +306,5 @@ pub(crate) fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticke
 
 /// Returns the name of a coach's section without its leg.
 pub(crate) fn coach<'a>(section: &'a str, from_stop: &str) -> &'a str {
-    section
-        .split_once(&format!(" ({from_stop}"))
-        .map_or(section, |(coach, _)| coach)
+    section.split_once(&format!(" ({from_stop}")).map_or(section, |(coach, _)| coach)
 }

@@ -54,11 +54,7 @@ pub fn routes(routes: &mut Routes) {
 async fn event(cx: &Context, event_id: u64) -> Arc<api::Event> {
     cx.event(event_id).await.unwrap_or_else(|_| {
         let name = cx.tf("orders.unnamed_event", &[("number", &event_id)]);
-        Arc::new(api::Event {
-            event_id,
-            name,
-            ..Default::default()
-        })
+        Arc::new(api::Event { event_id, name, ..Default::default() })
     })
 }
 
@@ -69,13 +65,8 @@ fn back_to_order(cx: &Context, order: &Order) -> Markup {
 /// Returns the label and the explanation for an order without tickets.
 fn no_tickets_texts(cx: &Context, order: &api::GetOrderResponse) -> Option<[&'static str; 2]> {
     let ending = order.ending().as_str_name();
-    let name = ending
-        .trim_start_matches("ORDER_ENDING_")
-        .to_ascii_lowercase();
-    let texts = ["label", "text"].map(|part| {
-        cx.text(&format!("orders.ending.{name}.{part}"))
-            .unwrap_or_default()
-    });
+    let name = ending.trim_start_matches("ORDER_ENDING_").to_ascii_lowercase();
+    let texts = ["label", "text"].map(|part| cx.text(&format!("orders.ending.{name}.{part}")).unwrap_or_default());
     (order.state() == api::OrderState::Cancelled).then_some(texts)
 }
 

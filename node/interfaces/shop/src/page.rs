@@ -106,10 +106,7 @@ impl Page {
 
     /// Lets the page load from another origin.
     pub(crate) fn allow_origin(mut self, origin: &str) -> Page {
-        if origin
-            .bytes()
-            .all(|byte| byte.is_ascii_alphanumeric() || b":/.-_*".contains(&byte))
-        {
+        if origin.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":/.-_*".contains(&byte)) {
             self.origins += &format!(" {origin}");
         }
         self
@@ -177,11 +174,7 @@ impl Page {
     /// `form-action` is left open, because browsers also apply it to the redirect to a payment provider.
     fn policy(&self) -> String {
         let origins = &self.origins;
-        let framing = if self.is_embedded {
-            ""
-        } else {
-            "; frame-ancestors 'none'"
-        };
+        let framing = if self.is_embedded { "" } else { "; frame-ancestors 'none'" };
         format!(
             "default-src 'self'{origins}; img-src 'self' data:{origins}; style-src-attr 'unsafe-inline'; \
              object-src 'none'; base-uri 'none'{framing}"
@@ -207,11 +200,7 @@ impl Page {
 
     fn steps(&self) -> Markup {
         let cx = &self.cx;
-        let names = [
-            cx.t("core.steps.tickets"),
-            cx.t("core.steps.checkout"),
-            cx.t("core.steps.done"),
-        ];
+        let names = [cx.t("core.steps.tickets"), cx.t("core.steps.checkout"), cx.t("core.steps.done")];
         html! {
             ol.steps aria-label=(cx.t("core.steps.label")) {
                 @for (step, name) in (1_u8..).zip(names) {

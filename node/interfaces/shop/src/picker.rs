@@ -75,11 +75,7 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
         choice: Choice::read(cx),
     };
     let has_seats = sale.offer.has_seats;
-    let wanted = if has_seats {
-        form.choice.view
-    } else {
-        View::Best
-    };
+    let wanted = if has_seats { form.choice.view } else { View::Best };
     // Best available works without the plan, which the engine sheds under load.
     let plan = plan(cx, picker.event_id).await.ok();
     let seats = match &plan {
@@ -87,26 +83,16 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
         _ => None,
     };
     let (view, main, aside) = match &seats {
-        Some(seats) if wanted == View::Map => (
-            wanted,
-            map::render(&form, seats),
-            html! { (chosen::render(&form, seats, &[])) (map::legend(&form)) },
-        ),
+        Some(seats) if wanted == View::Map => {
+            (wanted, map::render(&form, seats), html! { (chosen::render(&form, seats, &[])) (map::legend(&form)) })
+        }
         Some(seats) => {
             let (main, listed) = list::render(&form, seats);
             (wanted, main, chosen::render(&form, seats, &listed))
         }
-        None => (
-            View::Best,
-            best::render(&form, plan.as_deref()),
-            best::options(&form),
-        ),
+        None => (View::Best, best::render(&form, plan.as_deref()), best::options(&form)),
     };
-    let tabs = [
-        (View::Best, cx.t("seats.best")),
-        (View::Map, cx.t("seats.map")),
-        (View::List, cx.t("seats.list")),
-    ];
+    let tabs = [(View::Best, cx.t("seats.best")), (View::Map, cx.t("seats.map")), (View::List, cx.t("seats.list"))];
     Ok(html! {
         link rel="stylesheet" href=(assets::url("seats.css"));
         @if view != wanted { (ui::notice(Tone::Warning, cx.t("seats.no_map"))) }
@@ -144,9 +130,7 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
 }
 
 /// Returns the sections without numbered seats, each with its category.
-pub(crate) fn standing_areas(
-    offer: &api::SaleOffer,
-) -> impl Iterator<Item = (u32, &api::CategorySection)> {
+pub(crate) fn standing_areas(offer: &api::SaleOffer) -> impl Iterator<Item = (u32, &api::CategorySection)> {
     (0..).zip(&offer.categories).flat_map(|(index, category)| {
         let areas = category.sections.iter().filter(|area| !area.has_seats);
         areas.map(move |area| (index, area))
@@ -155,9 +139,7 @@ pub(crate) fn standing_areas(
 
 impl Form<'_> {
     async fn seats(&self, plan: &Arc<Plan>) -> Option<Seats> {
-        let mut available = Availability::load(self.cx, self.picker.event_id, &self.sale.offer)
-            .await
-            .ok()?;
+        let mut available = Availability::load(self.cx, self.picker.event_id, &self.sale.offer).await.ok()?;
         if let Some(season) = &self.picker.season {
             available.intersect(&season.available);
         }
@@ -175,15 +157,11 @@ impl Form<'_> {
         // The refusal may be more recent than the cached availability.
         if let Some(refusal) = self.picker.refusal
             && (refusal.is("SEAT_TAKEN") || refusal.is("SEAT_BLOCKED"))
-            && let (Ok(section), Ok(seat)) =
-                (refusal.get("section").parse(), refusal.get("seat").parse())
+            && let (Ok(section), Ok(seat)) = (refusal.get("section").parse(), refusal.get("seat").parse())
         {
             available.set(api::SeatRef { section, seat }, false);
         }
-        Some(Seats {
-            plan: Arc::clone(plan),
-            available,
-        })
+        Some(Seats { plan: Arc::clone(plan), available })
     }
 
     fn held(&self) -> impl Iterator<Item = api::SeatRef> {
@@ -198,8 +176,7 @@ impl Form<'_> {
         let offer = &self.sale.offer;
         let needs_price = !offer.currency.is_empty() && !offer.takes_codes;
         let category = offer.categories.get(category as usize);
-        category
-            .is_some_and(|category| !(category.add_on || needs_price && category.prices.is_empty()))
+        category.is_some_and(|category| !(category.add_on || needs_price && category.prices.is_empty()))
     }
 
     fn tickets_max(&self) -> u32 {
@@ -227,11 +204,7 @@ impl Form<'_> {
         match self.all_in(category) {
             None => String::new(),
             Some(price) if section.is_none() && price.total_most > price.total => {
-                format!(
-                    "{} – {}",
-                    self.money(price.total),
-                    self.money(price.total_most)
-                )
+                format!("{} – {}", self.money(price.total), self.money(price.total_most))
             }
             Some(price) => self.money(self.sale.price(category, section).unwrap_or(price.total)),
         }
@@ -244,11 +217,7 @@ impl Form<'_> {
         let color = offer.map_or("", |category| &category.color);
         let digits = color.strip_prefix('#').unwrap_or_default();
         let is_valid = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
-        if is_valid {
-            color
-        } else {
-            FALLBACKS[category as usize % FALLBACKS.len()]
-        }
+        if is_valid { color } else { FALLBACKS[category as usize % FALLBACKS.len()] }
     }
 
     fn swatch(&self, category: u32) -> Markup {

@@ -42,11 +42,7 @@ pub async fn plan(cx: &Context, event_id: u64) -> Result<Arc<Plan>, Error> {
 }
 
 async fn fetch(cx: &Context, event_id: u64, tables: Vec<u32>) -> Result<(Plan, usize), Error> {
-    let mut request = api::GetSeatMapRequest {
-        event_id,
-        page_bytes: PAGE_BYTES,
-        ..Default::default()
-    };
+    let mut request = api::GetSeatMapRequest { event_id, page_bytes: PAGE_BYTES, ..Default::default() };
     let (mut map, mut size_bytes) = (api::SeatMap::default(), 0);
     loop {
         let response = cx.call(request.clone()).await?;
@@ -57,9 +53,7 @@ async fn fetch(cx: &Context, event_id: u64, tables: Vec<u32>) -> Result<(Plan, u
         // Drop the GUIDs and spare capacity, to keep the cached plan small.
         for row in page.sections.iter_mut().flat_map(|it| &mut it.rows) {
             row.seats.shrink_to_fit();
-            row.seats
-                .iter_mut()
-                .for_each(|seat| seat.guid = String::new());
+            row.seats.iter_mut().for_each(|seat| seat.guid = String::new());
             size_bytes += size_of_val(row.seats.as_slice());
         }
         if request.page_token.is_empty() {
@@ -73,21 +67,10 @@ async fn fetch(cx: &Context, event_id: u64, tables: Vec<u32>) -> Result<(Plan, u
             let version = format!("{}-{}", response.etag, compact::FORMAT);
             let frame = outline::Frame::of_plan(&map);
             let points = Vec::from_iter(
-                map.sections
-                    .iter()
-                    .map(|section| Vec::from_iter(outline::seats(section).map(|it| [it.x, it.y]))),
+                map.sections.iter().map(|section| Vec::from_iter(outline::seats(section).map(|it| [it.x, it.y]))),
             );
             size_bytes += points.iter().map(Vec::capacity).sum::<usize>() * size_of::<[f64; 2]>();
-            return Ok((
-                Plan {
-                    map,
-                    version,
-                    tables,
-                    frame,
-                    points,
-                },
-                size_bytes,
-            ));
+            return Ok((Plan { map, version, tables, frame, points }, size_bytes));
         }
         request.page_token = response.next_page_token;
     }
@@ -117,9 +100,8 @@ impl Plan {
 
     /// Returns a seat and its row, or `None` for a standing place or an unknown seat.
     pub fn seat(&self, seat: api::SeatRef) -> Option<(&api::Row, &api::Seat)> {
-        self.rows(seat.section).find_map(|(first, row)| {
-            Some((row, row.seats.get(seat.seat.checked_sub(first)? as usize)?))
-        })
+        self.rows(seat.section)
+            .find_map(|(first, row)| Some((row, row.seats.get(seat.seat.checked_sub(first)? as usize)?)))
     }
 
     pub fn category(&self, seat: api::SeatRef) -> Option<u32> {
@@ -134,13 +116,9 @@ impl Plan {
     pub(crate) fn seat_name(&self, cx: &Context, event: &api::Event, seat: api::SeatRef) -> String {
         let section = self.map.sections.get(seat.section as usize);
         let section = cx.section(event, section.map_or("", |section| &section.name));
-        let labels = self
-            .seat(seat)
-            .map(|(row, seat)| (row.label.as_str(), seat.number.as_str()));
+        let labels = self.seat(seat).map(|(row, seat)| (row.label.as_str(), seat.number.as_str()));
         let (row, number) = labels.unwrap_or_default();
         let is_table = self.tables.contains(&seat.section);
-        cx.language()
-            .locale()
-            .seats(&section, row, [number; 2], is_table)
+        cx.language().locale().seats(&section, row, [number; 2], is_table)
     }
 }

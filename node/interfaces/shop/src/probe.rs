@@ -27,9 +27,7 @@ pub async fn run(shop: Shop) {
 
 async fn probe(shop: &Shop) -> Result<(), Refusal> {
     let idempotency_key = shop.new_key();
-    shop.call(ProbeSalesRequest { idempotency_key })
-        .await
-        .map(drop)
+    shop.call(ProbeSalesRequest { idempotency_key }).await.map(drop)
 }
 
 #[derive(Default)]
@@ -88,11 +86,7 @@ mod tests {
             sleep(Duration::from_secs(takes_s)).await;
             let result = reason.map(Refusal::new).map_or(Ok(()), Err);
             monitor.update(&metrics, started, result);
-            assert_eq!(
-                metrics.problem().map(|problem| problem.name),
-                expected,
-                "{reason:?}"
-            );
+            assert_eq!(metrics.problem().map(|problem| problem.name), expected, "{reason:?}");
             sleep(INTERVAL).await;
         }
     }

@@ -10,10 +10,7 @@ const HARDNESS: u32 = 18;
 const PERIOD_MS: u64 = 300_000;
 
 fn challenge(cx: &Context, subject: &str, period: u64) -> String {
-    let hash = cx.keyed_hash(
-        "proof of work",
-        &[&period.to_be_bytes(), subject.as_bytes()],
-    );
+    let hash = cx.keyed_hash("proof of work", &[&period.to_be_bytes(), subject.as_bytes()]);
     hex::encode(&hash[..16])
 }
 
@@ -22,13 +19,8 @@ pub fn is_solved(cx: &Context, subject: &str) -> bool {
     let now = now_ms() / PERIOD_MS;
     cx.has(FIELD)
         && (now.saturating_sub(1)..=now + 1).any(|period| {
-            let hash = digest(
-                &SHA256,
-                (challenge(cx, subject, period) + cx.value(FIELD)).as_bytes(),
-            );
-            hash.as_ref()
-                .first_chunk()
-                .is_some_and(|it| u32::from_be_bytes(*it).leading_zeros() >= HARDNESS)
+            let hash = digest(&SHA256, (challenge(cx, subject, period) + cx.value(FIELD)).as_bytes());
+            hash.as_ref().first_chunk().is_some_and(|it| u32::from_be_bytes(*it).leading_zeros() >= HARDNESS)
         })
 }
 
@@ -53,8 +45,5 @@ pub async fn page(cx: &Context, subject: &str, event_id: u64) -> Reply {
         }
     };
     let page = Page::new(cx, title).event(event_id).narrow();
-    page.style("queue.css")
-        .script("challenge.js")
-        .show(body)
-        .await
+    page.style("queue.css").script("challenge.js").show(body).await
 }

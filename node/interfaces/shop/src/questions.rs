@@ -26,19 +26,11 @@ impl Answers {
     pub fn read(cx: &Context, event_id: u64) -> Answers {
         let (prefix, mut answers) = (format!("answer-{event_id}-"), Answers::default());
         for (name, value) in cx.fields().iter().filter(|it| !it.1.is_empty()) {
-            if let Some((ticket, question)) =
-                name.strip_prefix(&prefix).and_then(|it| it.split_once('-'))
-            {
+            if let Some((ticket, question)) = name.strip_prefix(&prefix).and_then(|it| it.split_once('-')) {
                 // Keep one character over the limit, so that an overlong text still fails validation.
-                let letters = value
-                    .chars()
-                    .filter(|it| !it.is_control() && !onsale_units::text::is_forbidden(*it));
+                let letters = value.chars().filter(|it| !it.is_control() && !onsale_units::text::is_forbidden(*it));
                 let value = String::from_iter(letters.take(TEXT_CHARS_MAX + 1));
-                answers
-                    .0
-                    .entry(ticket.into())
-                    .or_default()
-                    .insert(question.into(), value.trim().into());
+                answers.0.entry(ticket.into()).or_default().insert(question.into(), value.trim().into());
             }
         }
         answers
@@ -101,14 +93,8 @@ impl Questionnaire<'_> {
         });
         Vec::from_iter(asked.map(|question| {
             // The label counts, so that an answer is never stored under a wording that the buyer has not seen.
-            let hash = digest(
-                &SHA256,
-                format!("{} {}", question.id, question.label).as_bytes(),
-            );
-            let id = format!(
-                "{:x}",
-                u32::from_be_bytes(std::array::from_fn(|at| hash.as_ref()[at]))
-            );
+            let hash = digest(&SHA256, format!("{} {}", question.id, question.label).as_bytes());
+            let id = format!("{:x}", u32::from_be_bytes(std::array::from_fn(|at| hash.as_ref()[at])));
             let value = self.answers.0.get(key).and_then(|it| it.get(&id));
             Prompt {
                 question,
@@ -119,11 +105,7 @@ impl Questionnaire<'_> {
     }
 
     /// Returns the answers, and reports the name and error of each invalid field.
-    pub fn check(
-        &self,
-        cx: &Context,
-        mut report: impl FnMut(&str, &str),
-    ) -> Vec<api::QuestionAnswer> {
+    pub fn check(&self, cx: &Context, mut report: impl FnMut(&str, &str)) -> Vec<api::QuestionAnswer> {
         let mut answers = Vec::new();
         for place in 0..=self.tickets.len() {
             for prompt in self.prompts(place) {
@@ -165,10 +147,7 @@ fn applies(question: &api::Question, ticket: &AskedTicket) -> bool {
     if question.ticket_types.is_empty() {
         return !ticket.is_add_on;
     }
-    question
-        .ticket_types
-        .iter()
-        .any(|it| it.eq_ignore_ascii_case(&ticket.ticket_type))
+    question.ticket_types.iter().any(|it| it.eq_ignore_ascii_case(&ticket.ticket_type))
 }
 
 impl Prompt<'_> {
@@ -177,21 +156,12 @@ impl Prompt<'_> {
         if self.question.kind == "yes_no" {
             return vec![("yes", cx.t("questions.yes")), ("no", cx.t("questions.no"))];
         }
-        Vec::from_iter(
-            self.question
-                .choices
-                .iter()
-                .map(|it| (it.as_str(), it.as_str())),
-        )
+        Vec::from_iter(self.question.choices.iter().map(|it| (it.as_str(), it.as_str())))
     }
 
     fn error<'a>(&self, cx: &'a Context) -> Option<&'a str> {
         let (value, options) = (self.value, self.options(cx));
-        let is_date = || {
-            value
-                .parse::<jiff::civil::Date>()
-                .is_ok_and(|it| it.year() > 0 && it.to_string() == value)
-        };
+        let is_date = || value.parse::<jiff::civil::Date>().is_ok_and(|it| it.year() > 0 && it.to_string() == value);
         if value.is_empty() {
             self.question.required.then(|| cx.t("questions.missing"))
         } else if !options.is_empty() && options.iter().all(|it| it.0 != value) {
@@ -204,19 +174,9 @@ impl Prompt<'_> {
     }
 
     fn render(&self, cx: &Context, is_reported: bool) -> Markup {
-        let (
-            Prompt {
-                question,
-                field,
-                value,
-            },
-            options,
-        ) = (self, self.options(cx));
+        let (Prompt { question, field, value }, options) = (self, self.options(cx));
         let error = self.error(cx).filter(|_| is_reported);
-        let (invalid, note) = (
-            error.map(|_| "true"),
-            error.map(|_| format!("{field}-note")),
-        );
+        let (invalid, note) = (error.map(|_| "true"), error.map(|_| format!("{field}-note")));
         let is_date = question.kind == "date";
         html! {
             div.field {

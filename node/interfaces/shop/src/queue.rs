@@ -67,9 +67,7 @@ pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>,
         let size = prost::Message::encoded_len(&room);
         Ok::<_, Error>((room, size))
     };
-    let room = cx
-        .get_or_load(event_id, Duration::from_secs(1), read)
-        .await?;
+    let room = cx.get_or_load(event_id, Duration::from_secs(1), read).await?;
     if let Some(ttl) = overview::ttl_near_draw(&room, confirmed_ms()) {
         cx.shorten::<api::Room>(event_id, ttl);
     }
@@ -78,8 +76,7 @@ pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>,
 
 /// Returns the key under which this visitor buys through the event's waiting room.
 pub fn buyer(cx: &Context, event_id: u64) -> [u8; 16] {
-    Entry::from_request(cx, event_id)
-        .map_or_else(|| join::anonymous_key(cx, event_id), |entry| entry.visitor)
+    Entry::from_request(cx, event_id).map_or_else(|| join::anonymous_key(cx, event_id), |entry| entry.visitor)
 }
 
 /// Returns the people whom a buyer named in a high-demand queue, if this is that buyer's browser.
@@ -99,9 +96,7 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
     };
     // Tolerate a failure, because an overloaded engine sheds reads of the room before it sheds claims.
     let room = room(cx, event_id).await.ok().flatten();
-    let is_binding = room
-        .as_ref()
-        .map_or(entry.is_binding, |room| room.high_demand);
+    let is_binding = room.as_ref().map_or(entry.is_binding, |room| room.high_demand);
     // The visitor joined before the room required names, and must now register them.
     if is_binding && !entry.is_binding {
         return entrance();

@@ -87,9 +87,9 @@ mod tests {
             let tokens = ["place", "order", "unused"].map(|it| format!("{it}{visitor:03}"));
             let [place, order, _] = &tokens;
             let page = format!("<p>{place}, {order}, {place}</p>");
-            let unpacked = repeats.gzip(&page, &tokens).map(|gzip| {
-                std::io::read_to_string(flate2::read::GzDecoder::new(&gzip[..])).unwrap()
-            });
+            let unpacked = repeats
+                .gzip(&page, &tokens)
+                .map(|gzip| std::io::read_to_string(flate2::read::GzDecoder::new(&gzip[..])).unwrap());
             assert_eq!(unpacked, (visitor >= REPEATS_MIN).then_some(page));
             if unpacked.is_some() {
                 let same_hash = format!("<p>{order}, {place}, {place}</p>");

@@ -46,11 +46,7 @@ impl Default for Response {
 
 impl Response {
     pub fn new(content_type: &str, body: impl Into<Bytes>) -> Response {
-        Response {
-            body: body.into(),
-            ..Response::default()
-        }
-        .header("content-type", content_type)
+        Response { body: body.into(), ..Response::default() }.header("content-type", content_type)
     }
 
     pub fn json(value: &serde_json::Value) -> Response {
@@ -73,10 +69,7 @@ impl Response {
 
     /// Replaces the body by one that is already compressed.
     pub(crate) fn with_gzip(mut self, body: Vec<u8>) -> Response {
-        self.headers.insert(
-            header::CONTENT_ENCODING,
-            const { HeaderValue::from_static("gzip") },
-        );
+        self.headers.insert(header::CONTENT_ENCODING, const { HeaderValue::from_static("gzip") });
         self.with_body(body)
     }
 
@@ -99,8 +92,7 @@ impl Response {
 
     /// Lets caches keep a public page for only a second, whatever its route allows.
     pub(crate) fn short_lived(self) -> Response {
-        self.header("cache-control", "public, max-age=1")
-            .with_ttl_max(Some(Duration::from_secs(1)))
+        self.header("cache-control", "public, max-age=1").with_ttl_max(Some(Duration::from_secs(1)))
     }
 
     /// Limits how long the shop's own cache keeps a public page.
@@ -110,22 +102,12 @@ impl Response {
 
     /// Makes the browser save the response as a file.
     pub fn download(self, name: &str) -> Response {
-        let name = name.replace(
-            |character: char| !character.is_ascii_alphanumeric() && character != '.',
-            "-",
-        );
-        self.header(
-            "content-disposition",
-            &format!("attachment; filename=\"{name}\""),
-        )
+        let name = name.replace(|character: char| !character.is_ascii_alphanumeric() && character != '.', "-");
+        self.header("content-disposition", &format!("attachment; filename=\"{name}\""))
     }
 
     /// Finishes a response for one visitor.
-    pub(crate) fn finish_private(
-        mut self,
-        request: &HeaderMap,
-        cookies: &[String],
-    ) -> HttpResponse {
+    pub(crate) fn finish_private(mut self, request: &HeaderMap, cookies: &[String]) -> HttpResponse {
         // A response without its own caching rule is personal, so keep it out of search engines.
         if !self.headers.contains_key(header::CACHE_CONTROL) {
             self.headers.insert(
@@ -135,8 +117,7 @@ impl Response {
         }
         self.add_defaults(const { HeaderValue::from_static("no-store") });
         for cookie in cookies {
-            self.headers
-                .append(header::SET_COOKIE, header_value(cookie));
+            self.headers.append(header::SET_COOKIE, header_value(cookie));
         }
         if self.is_compressible()
             && accepts_gzip(request)
@@ -153,39 +134,22 @@ impl Response {
         if self.status == StatusCode::SEE_OTHER {
             self.add_defaults(header_value("no-store"));
         }
-        self.add_defaults(header_value(&format!(
-            "public, max-age={ttl_s}, stale-if-error=3600"
-        )));
+        self.add_defaults(header_value(&format!("public, max-age={ttl_s}, stale-if-error=3600")));
         let etag = format!("\"{:016x}\"", xxh3_64(&self.body));
         let mut plain = self.header("etag", &format!("W/{etag}"));
         // The buffer in which the body was built may be much larger.
         plain.body = Bytes::copy_from_slice(&plain.body);
-        PublicResponse {
-            compressed: plain.compressed(),
-            plain,
-            etag,
-        }
+        PublicResponse { compressed: plain.compressed(), plain, etag }
     }
 
     fn add_defaults(&mut self, cache_control: HeaderValue) {
         static FIXED: [(HeaderName, HeaderValue); 4] = [
-            (
-                header::CONTENT_SECURITY_POLICY,
-                HeaderValue::from_static(FILE_POLICY),
-            ),
-            (
-                header::REFERRER_POLICY,
-                HeaderValue::from_static("same-origin"),
-            ),
+            (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(FILE_POLICY)),
+            (header::REFERRER_POLICY, HeaderValue::from_static("same-origin")),
             (header::VARY, HeaderValue::from_static("accept-encoding")),
-            (
-                header::X_CONTENT_TYPE_OPTIONS,
-                HeaderValue::from_static("nosniff"),
-            ),
+            (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
         ];
-        self.headers
-            .entry(header::CACHE_CONTROL)
-            .or_insert(cache_control);
+        self.headers.entry(header::CACHE_CONTROL).or_insert(cache_control);
         for (name, value) in &FIXED {
             self.headers.entry(name).or_insert_with(|| value.clone());
         }
@@ -193,8 +157,7 @@ impl Response {
 
     fn is_compressible(&self) -> bool {
         const COMPRESSED: [&[u8]; 5] = [b"png", b"jpeg", b"webp", b"pdf", b"pkpass"];
-        let is_plain =
-            |kind: &HeaderValue| !COMPRESSED.iter().any(|it| kind.as_bytes().ends_with(it));
+        let is_plain = |kind: &HeaderValue| !COMPRESSED.iter().any(|it| kind.as_bytes().ends_with(it));
         self.body.len() >= GZIP_BYTES_MIN
             && !self.headers.contains_key(header::CONTENT_ENCODING)
             && self.headers.get(header::CONTENT_TYPE).is_some_and(is_plain)
@@ -234,11 +197,8 @@ impl PublicResponse {
     pub(crate) fn to_http(&self, request: &HeaderMap) -> HttpResponse {
         let compressed = self.compressed.as_ref().filter(|_| accepts_gzip(request));
         let mut response = compressed.unwrap_or(&self.plain).clone();
-        let cached = request
-            .get(header::IF_NONE_MATCH)
-            .and_then(|tags| tags.to_str().ok());
-        if response.status == StatusCode::OK && cached.is_some_and(|tags| tags.contains(&self.etag))
-        {
+        let cached = request.get(header::IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
+        if response.status == StatusCode::OK && cached.is_some_and(|tags| tags.contains(&self.etag)) {
             response.status = StatusCode::NOT_MODIFIED;
             response.body = Bytes::new();
         }
@@ -247,11 +207,7 @@ impl PublicResponse {
 
     /// Returns the approximate size in memory, with the headers.
     pub(crate) fn size_bytes(&self) -> usize {
-        self.compressed
-            .iter()
-            .chain([&self.plain])
-            .map(|response| response.body.len() + 2048)
-            .sum()
+        self.compressed.iter().chain([&self.plain]).map(|response| response.body.len() + 2048).sum()
     }
 }
 
@@ -270,11 +226,8 @@ fn gzip_quickly(body: &[u8]) -> Option<Vec<u8>> {
 }
 
 pub(crate) fn accepts_gzip(request: &HeaderMap) -> bool {
-    let accepted = request
-        .get(header::ACCEPT_ENCODING)
-        .and_then(|codings| codings.to_str().ok());
-    weighted(accepted.unwrap_or_default())
-        .any(|(coding, weight)| coding.eq_ignore_ascii_case("gzip") && weight > 0.0)
+    let accepted = request.get(header::ACCEPT_ENCODING).and_then(|codings| codings.to_str().ok());
+    weighted(accepted.unwrap_or_default()).any(|(coding, weight)| coding.eq_ignore_ascii_case("gzip") && weight > 0.0)
 }
 
 fn header_value(text: &str) -> HeaderValue {

@@ -85,11 +85,7 @@ impl Routes {
     /// Returns new metric series for all routes.
     pub fn series(&self) -> Vec<RouteSeries> {
         let series = self.all.iter().map(|route| {
-            let method = if route.kind == Kind::Post {
-                "POST"
-            } else {
-                "GET"
-            };
+            let method = if route.kind == Kind::Post { "POST" } else { "GET" };
             RouteSeries::new(method, route.pattern.trim_start_matches('^'))
         });
         series.collect()
@@ -113,19 +109,13 @@ impl Route {
     pub fn params(&self, path: &str) -> Vec<(&'static str, String)> {
         let (_, path) = split_language(path);
         let pairs = self.segments.iter().copied().zip(segments(path));
-        pairs
-            .filter_map(|(name, value)| {
-                Some((name.strip_prefix('{')?.strip_suffix('}')?, value.to_owned()))
-            })
-            .collect()
+        pairs.filter_map(|(name, value)| Some((name.strip_prefix('{')?.strip_suffix('}')?, value.to_owned()))).collect()
     }
 }
 
 /// Splits `/en/search` into English and `/search`.
 pub(crate) fn split_language(path: &str) -> (Option<Language>, &str) {
-    let code = path
-        .strip_prefix('/')
-        .and_then(|rest| rest.split(['/', '?']).next());
+    let code = path.strip_prefix('/').and_then(|rest| rest.split(['/', '?']).next());
     match code.and_then(Language::from_code) {
         Some(language) => (Some(language), &path[1 + language.code().len()..]),
         None => (None, path),

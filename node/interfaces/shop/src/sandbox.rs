@@ -21,39 +21,22 @@ pub fn routes(routes: &mut Routes) {
 }
 
 /// Returns the page on which a payment is made, at any provider.
-pub(crate) fn payment_url(
-    cx: &Context,
-    event_id: u64,
-    payment: &api::Payment,
-    return_url: &str,
-) -> String {
+pub(crate) fn payment_url(cx: &Context, event_id: u64, payment: &api::Payment, return_url: &str) -> String {
     if payment.provider != PROVIDER {
         return payment.url.clone();
     }
-    let link = Link {
-        event_id,
-        order_id: payment.order_id.to_vec(),
-        return_url: return_url.to_owned(),
-    };
+    let link = Link { event_id, order_id: payment.order_id.to_vec(), return_url: return_url.to_owned() };
     cx.url(format!("/sandbox/{}", cx.seal(PURPOSE, &link, u64::MAX)))
 }
 
 async fn show(cx: Context) -> Reply {
-    let Link {
-        event_id,
-        order_id,
-        return_url,
-    } = cx.unseal(PURPOSE, cx.param("token"))?;
-    let request = api::GetPaymentRequest {
-        event_id,
-        order_id: order_id.into(),
-    };
+    let Link { event_id, order_id, return_url } = cx.unseal(PURPOSE, cx.param("token"))?;
+    let request = api::GetPaymentRequest { event_id, order_id: order_id.into() };
     let payment = match cx.call(request).await {
         Err(refusal) if refusal.is_unavailable() => return Err(refusal.into()),
         response => response.ok().and_then(|response| response.payment),
     };
-    let Some(payment) = payment.filter(|payment| payment.state() == api::PaymentState::Awaiting)
-    else {
+    let Some(payment) = payment.filter(|payment| payment.state() == api::PaymentState::Awaiting) else {
         return Ok(Response::redirect(&return_url));
     };
     let sale = crate::offer::load(&cx, event_id).await?;
@@ -71,26 +54,13 @@ async fn show(cx: Context) -> Reply {
             (cx.form(cx.path(), buttons))
         }
     };
-    Page::new(&cx, cx.t("sandbox.name"))
-        .event(event_id)
-        .narrow()
-        .step(2)
-        .show(body)
-        .await
+    Page::new(&cx, cx.t("sandbox.name")).event(event_id).narrow().step(2).show(body).await
 }
 
 async fn finish(cx: Context) -> Reply {
-    let Link {
-        event_id,
-        order_id,
-        return_url,
-    } = cx.unseal(PURPOSE, cx.param("token"))?;
+    let Link { event_id, order_id, return_url } = cx.unseal(PURPOSE, cx.param("token"))?;
     let abandon = cx.value("choice") != "pay";
-    let request = api::FinishTestPaymentRequest {
-        event_id,
-        order_id: order_id.into(),
-        abandon,
-    };
+    let request = api::FinishTestPaymentRequest { event_id, order_id: order_id.into(), abandon };
     match cx.call(request).await {
         Err(refusal) if !refusal.is("UNKNOWN_PAYMENT") => Err(refusal.into()),
         _ => Ok(Response::redirect(&return_url)),

@@ -15,9 +15,7 @@ const STICKY_PARAMS: [&str; 3] = ["basket", "group", "place"];
 
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/tickets", tickets);
-    routes.post("/e/{event}/tickets", |cx| {
-        checkout::with_current_prices(cx, tickets)
-    });
+    routes.post("/e/{event}/tickets", |cx| checkout::with_current_prices(cx, tickets));
     routes.public("^/plans/{event}/{version}", 600, plan_file);
     routes.public("^/seats/{event}", 1, seats_file);
 }
@@ -56,9 +54,7 @@ async fn tickets(cx: Context) -> Reply {
     let choice = Choice::read(&cx);
     // A post without tickets only changes the view, so show the page again with that choice in its URL.
     if choice.lines().is_empty() {
-        return Ok(Response::redirect(
-            &choice.url(&link(&cx, event_id, "tickets")),
-        ));
+        return Ok(Response::redirect(&choice.url(&link(&cx, event_id, "tickets"))));
     }
     let mut shown_total = None;
     let placed = async {
@@ -86,39 +82,24 @@ struct Failure {
 }
 
 impl Failure {
-    fn new(
-        cx: &Context,
-        offer: &api::SaleOffer,
-        error: Error,
-        shown_total: Option<i64>,
-    ) -> Result<Failure, Error> {
+    fn new(cx: &Context, offer: &api::SaleOffer, error: Error, shown_total: Option<i64>) -> Result<Failure, Error> {
         let refusal = match &error {
             Error::Refused(refusal) => Some(refusal.clone()),
             _ => None,
         };
-        let too_high = refusal
-            .as_ref()
-            .filter(|refusal| refusal.is("PRICE_ABOVE_MAXIMUM"));
+        let too_high = refusal.as_ref().filter(|refusal| refusal.is("PRICE_ABOVE_MAXIMUM"));
         let new_total = too_high.and_then(|refusal| refusal.number("total"));
-        let is_full = refusal
-            .as_ref()
-            .is_some_and(|refusal| refusal.is("SOLD_OUT") || refusal.is("NOT_ENOUGH_ADJACENT"));
+        let is_full =
+            refusal.as_ref().is_some_and(|refusal| refusal.is("SOLD_OUT") || refusal.is("NOT_ENOUGH_ADJACENT"));
         let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
         let message = match new_total.zip(shown_total) {
-            Some((total, shown)) => cx.tf(
-                "seats.price_changed",
-                &[("total", &money(total)), ("shown", &money(shown))],
-            ),
+            Some((total, shown)) => cx.tf("seats.price_changed", &[("total", &money(total)), ("shown", &money(shown))]),
             None if is_full && matches!(Choice::read(cx).area, Area::Wheelchair(_)) => {
                 cx.t("seats.no_wheelchair_place").to_owned()
             }
             None => cx.form_error_message(error)?,
         };
-        Ok(Failure {
-            message,
-            refusal,
-            new_total,
-        })
+        Ok(Failure { message, refusal, new_total })
     }
 }
 
@@ -134,11 +115,7 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
     };
     // A waiting-room pass proves that the sale is open, even if the cached phase is stale.
     let is_open = !event.cancelled && (event.phase() == api::EventPhase::Open || pass.is_some());
-    let held = if is_adding {
-        Vec::new()
-    } else {
-        checkout::held_seats(cx, event_id).await
-    };
+    let held = if is_adding { Vec::new() } else { checkout::held_seats(cx, event_id).await };
     let is_open = is_open && !sale.is_closed_to_viewer();
     let body = if is_open && (offer.tickets > 0 || !held.is_empty()) {
         let url = link(cx, event_id, "tickets");
@@ -151,19 +128,14 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
             viewer: sale.viewer.clone(),
             party: pass.map(|pass| (pass.party, pass.tickets_max)),
             extra: Some(extra_fields(cx, sale, failure.as_ref())),
-            refusal: failure
-                .as_ref()
-                .and_then(|failure| failure.refusal.as_ref()),
+            refusal: failure.as_ref().and_then(|failure| failure.refusal.as_ref()),
             ..Picker::default()
         };
         picker(cx, options).await?
     } else {
         nothing_to_buy(cx, sale, is_open)
     };
-    let request = api::ListOffersRequest {
-        event_id,
-        ..Default::default()
-    };
+    let request = api::ListOffersRequest { event_id, ..Default::default() };
     let resale = cx.cached(request, 5).await;
     let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
     let has_standing = offer.has_inventory && standing_areas(offer).next().is_some();
@@ -182,19 +154,13 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
             }
         }
     };
-    let page = Page::new(cx, format!("{title} · {}", cx.title(event)))
-        .event(event_id)
-        .step(1);
-    page.status(if failure.is_some() { 422 } else { 200 })
-        .show(content)
-        .await
+    let page = Page::new(cx, format!("{title} · {}", cx.title(event))).event(event_id).step(1);
+    page.status(if failure.is_some() { 422 } else { 200 }).show(content).await
 }
 
 fn extra_fields(cx: &Context, sale: &Sale, failure: Option<&Failure>) -> Markup {
     let others = sale.offer.ticket_types.iter().skip(1);
-    let others: Vec<_> = others
-        .map(|other| sale.type_name(cx, &other.ticket_type))
-        .collect();
+    let others: Vec<_> = others.map(|other| sale.type_name(cx, &other.ticket_type)).collect();
     let has_code = !cx.value("code").is_empty();
     html! {
         input type="hidden" name="shown" value=(selection::shown_prices(&sale.offer));
@@ -213,11 +179,7 @@ fn extra_fields(cx: &Context, sale: &Sale, failure: Option<&Failure>) -> Markup 
 
 fn nothing_to_buy(cx: &Context, sale: &Sale, is_open: bool) -> Markup {
     let (event, next_batch_ms) = (&sale.event, sale.offer.next_batch_ms);
-    let title = if is_open {
-        cx.t("seats.none_left")
-    } else {
-        cx.t("seats.not_on_sale")
-    };
+    let title = if is_open { cx.t("seats.none_left") } else { cx.t("seats.not_on_sale") };
     ui::empty_state(
         "ticket",
         title,
@@ -254,9 +216,7 @@ async fn plan_file(cx: Context) -> Reply {
         return Err(Error::NotFound);
     }
     if picture.is_some() {
-        return Ok(
-            Response::new("image/svg+xml", outline::file(&plan.map, plan.frame)).immutable(),
-        );
+        return Ok(Response::new("image/svg+xml", outline::file(&plan.map, plan.frame)).immutable());
     }
     Ok(Response::json(&compact::encode(&plan.map)).immutable())
 }

@@ -89,9 +89,7 @@ impl Server {
         routes: &'static LazyLock<Routes>,
     ) -> Result<Server, String> {
         Ok(Server(Arc::new(Shared {
-            posts: Arc::new(Semaphore::new(
-                config.connections_max.min(Semaphore::MAX_PERMITS),
-            )),
+            posts: Arc::new(Semaphore::new(config.connections_max.min(Semaphore::MAX_PERMITS))),
             shop: Shop::new(config, metrics.clone())?,
             pages: Cache::new(CACHE_BYTES),
             proxy_warning: Once::new(),
@@ -107,19 +105,11 @@ impl Server {
     }
 
     /// Answers a request that another listener has received.
-    pub fn handle(
-        self,
-        request: hyper::Request<Incoming>,
-        peer: IpAddr,
-    ) -> BoxFuture<'static, HttpResponse> {
+    pub fn handle(self, request: hyper::Request<Incoming>, peer: IpAddr) -> BoxFuture<'static, HttpResponse> {
         Box::pin(async move { self.respond(request, peer).await })
     }
 
-    pub(crate) async fn respond(
-        &self,
-        request: hyper::Request<Incoming>,
-        peer: IpAddr,
-    ) -> HttpResponse {
+    pub(crate) async fn respond(&self, request: hyper::Request<Incoming>, peer: IpAddr) -> HttpResponse {
         let (head, body) = request.into_parts();
         if let Some(response) = self.sales_health(&head) {
             return response.finish_private(&head.headers, &[]);
@@ -137,9 +127,7 @@ impl Server {
             let _timer = self.0.metrics.time_request(series);
             (series, self.dispatch(route, head, body, peer).boxed().await)
         };
-        self.0
-            .metrics
-            .count_response(series, response.status().as_u16());
+        self.0.metrics.count_response(series, response.status().as_u16());
         if let (Some((event_id, stage)), 200 | 304) = (visit, response.status().as_u16()) {
             self.shop().visits().count(event_id, stage);
         }
@@ -167,9 +155,7 @@ impl Server {
     ) -> HttpResponse {
         let is_post = head.method == Method::POST;
         if !is_post && !is_read(&head) {
-            let response = Response::default()
-                .status(405)
-                .header("allow", "GET, HEAD, POST");
+            let response = Response::default().status(405).header("allow", "GET, HEAD, POST");
             return response.finish_private(&head.headers, &[]);
         }
         if let Some(route) = route
@@ -178,11 +164,7 @@ impl Server {
             drop_unused_query(&mut head, route);
         }
         self.warn_of_unknown_proxy(&head, peer);
-        let body = if is_post {
-            read_body(body).await
-        } else {
-            Ok(Bytes::new())
-        };
+        let body = if is_post { read_body(body).await } else { Ok(Bytes::new()) };
         let bytes = body.as_deref().unwrap_or_default();
         let visitor = (peer, std::mem::take(&mut head.headers));
         let cx = self.context(&head, route, bytes, Some(visitor));
@@ -192,12 +174,10 @@ impl Server {
             (_, Err(status)) => Ok(error_page::unreadable(&cx, status).boxed().await),
             (None, _) => nearest_page(&cx, self.0.routes).boxed().await,
             (Some(route), _) => match route.kind {
-                Kind::Public { ttl_s } => {
-                    match self.serve_public(&cx, &head, route, ttl_s).boxed().await {
-                        Ok(value) => return cached(&value).page.to_http(headers),
-                        Err(error) => Err(error),
-                    }
-                }
+                Kind::Public { ttl_s } => match self.serve_public(&cx, &head, route, ttl_s).boxed().await {
+                    Ok(value) => return cached(&value).page.to_http(headers),
+                    Err(error) => Err(error),
+                },
                 Kind::Private => serve_private(&cx, route).await,
                 Kind::Post => self.serve_post(&cx, route).await,
             },
@@ -233,9 +213,7 @@ impl Server {
             uri: head.uri.clone(),
             is_post: head.method == Method::POST,
             is_public: visitor.is_none(),
-            params: route
-                .map(|route| route.params(head.uri.path()))
-                .unwrap_or_default(),
+            params: route.map(|route| route.params(head.uri.path())).unwrap_or_default(),
             ..Request::default()
         };
         if let Some((peer, headers)) = visitor {
@@ -253,20 +231,12 @@ impl Server {
         Context::new(self.shop().clone(), request)
     }
 
-    async fn serve_public(
-        &self,
-        visitor: &Context,
-        head: &Parts,
-        route: &Route,
-        ttl_s: u64,
-    ) -> Result<Value, Error> {
+    async fn serve_public(&self, visitor: &Context, head: &Parts, route: &Route, ttl_s: u64) -> Result<Value, Error> {
         if !self.0.pages.contains(target(head)) {
             limit_requests(visitor, route, &PAGES)?;
         }
         let load = Box::pin(async move {
-            let page = run(route, self.context(head, Some(route), &[], None))
-                .await?
-                .into_public(ttl_s);
+            let page = run(route, self.context(head, Some(route), &[], None)).await?.into_public(ttl_s);
             let bytes = page.size_bytes();
             let route = route.index;
             Ok::<_, Error>((Arc::new(CachedPage { route, page }) as Value, bytes))
@@ -342,12 +312,8 @@ fn drop_unused_query(head: &mut Parts, route: &Route) {
         return;
     };
     let is_file = route.pattern.starts_with('^');
-    let is_tracking =
-        |pair: &str| pair.starts_with("utm_") || pair.starts_with("mc_") || pair.contains("clid=");
-    let used: Vec<&str> = query
-        .split('&')
-        .filter(|pair| !is_file && !is_tracking(pair))
-        .collect();
+    let is_tracking = |pair: &str| pair.starts_with("utm_") || pair.starts_with("mc_") || pair.contains("clid=");
+    let used: Vec<&str> = query.split('&').filter(|pair| !is_file && !is_tracking(pair)).collect();
     let separator = if used.is_empty() { "" } else { "?" };
     if let Ok(uri) = format!("{}{separator}{}", head.uri.path(), used.join("&")).parse() {
         head.uri = uri;
@@ -359,17 +325,10 @@ fn drop_unused_query(head: &mut Parts, route: &Route) {
 async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
     let has_page = |path: &str| routes.find(path, false).is_some();
     let first = cx.path().split('/').nth(1).unwrap_or_default();
-    let start = if is_prefix(first) && !has_page(&cx.url(cx.path())) {
-        1 + first.len()
-    } else {
-        0
-    };
+    let start = if is_prefix(first) && !has_page(&cx.url(cx.path())) { 1 + first.len() } else { 0 };
     let path = cx.url(&cx.path()[start..]);
     if let Some(route) = routes.find(&path, false).filter(|_| !cx.is_post()) {
-        let event = route
-            .params(&path)
-            .into_iter()
-            .find(|(name, _)| *name == "event");
+        let event = route.params(&path).into_iter().find(|(name, _)| *name == "event");
         let event_id = event.and_then(|(_, id)| id.parse().ok()).unwrap_or(0);
         // Without the profile, the page itself corrects a language that is not offered.
         let profile = if cx.check_rate_limit(&REDIRECTS, &cx.client_key(), 1).is_ok() {
@@ -379,17 +338,10 @@ async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
         };
         let accepted = cx.header("accept-language").unwrap_or_default();
         // A link that must also accept a POST without a redirect names its language in the query.
-        let code = Language::from_code(cx.value("lang"))
-            .unwrap_or_else(|| Language::preferred(accepted, &profile))
-            .code();
-        let target = cx
-            .target()
-            .get(start..)
-            .filter(|it| *it != "/")
-            .unwrap_or_default();
-        return Ok(
-            Response::redirect(&format!("/{code}{target}")).header("vary", "accept-language")
-        );
+        let code =
+            Language::from_code(cx.value("lang")).unwrap_or_else(|| Language::preferred(accepted, &profile)).code();
+        let target = cx.target().get(start..).filter(|it| *it != "/").unwrap_or_default();
+        return Ok(Response::redirect(&format!("/{code}{target}")).header("vary", "accept-language"));
     }
     let accepts_post = routes.find(cx.path(), true).is_some();
     if accepts_post {
@@ -408,10 +360,7 @@ async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
 async fn read_body(mut body: Incoming) -> Result<Bytes, u16> {
     let deadline = tokio::time::Instant::now() + BODY_TIMEOUT;
     let (mut bytes, mut length) = (Vec::<u8>::new(), 0);
-    while let Some(frame) = tokio::time::timeout_at(deadline, body.frame())
-        .await
-        .map_err(|_| 408_u16)?
-    {
+    while let Some(frame) = tokio::time::timeout_at(deadline, body.frame()).await.map_err(|_| 408_u16)? {
         let data = frame.map_err(|_| 400_u16)?.into_data().unwrap_or_default();
         length += data.len();
         if length <= BODY_BYTES_MAX {
@@ -436,10 +385,7 @@ fn is_read(head: &Parts) -> bool {
 }
 
 fn target(head: &Parts) -> &[u8] {
-    head.uri
-        .path_and_query()
-        .map_or("/", |target| target.as_str())
-        .as_bytes()
+    head.uri.path_and_query().map_or("/", |target| target.as_str()).as_bytes()
 }
 
 fn cached(value: &Value) -> &CachedPage {

@@ -95,11 +95,7 @@ impl Shop {
     }
 
     /// Reads from the engine through the cache.
-    pub(crate) async fn cached<R: Rpc>(
-        &self,
-        request: R,
-        ttl_s: u64,
-    ) -> Result<Arc<R::Response>, Refusal> {
+    pub(crate) async fn cached<R: Rpc>(&self, request: R, ttl_s: u64) -> Result<Arc<R::Response>, Refusal> {
         self.cached_prices(request, ttl_s, None).await
     }
 
@@ -119,12 +115,10 @@ impl Shop {
             let bytes = 4 * response.len();
             Ok((decode::<R::Response>(response)?, bytes))
         };
-        self.get_or_load(key, Duration::from_secs(ttl_s), load)
-            .await
-            .map_err(|error| match error {
-                Error::Refused(refusal) => refusal,
-                _ => Refusal::new("INTERNAL"),
-            })
+        self.get_or_load(key, Duration::from_secs(ttl_s), load).await.map_err(|error| match error {
+            Error::Refused(refusal) => refusal,
+            _ => Refusal::new("INTERNAL"),
+        })
     }
 
     /// Caches any value. `load` returns it with its size in bytes. Each type has its own keys.
@@ -168,41 +162,24 @@ impl Shop {
             let bytes = 2 * prost::Message::encoded_len(&event);
             Ok((event, bytes))
         };
-        self.get_or_load(event_id, Duration::from_secs(2), load)
-            .await
+        self.get_or_load(event_id, Duration::from_secs(2), load).await
     }
 
     /// Returns an event's sections, next time slots and stops, through the cache.
-    pub async fn inventory(
-        &self,
-        event_id: u64,
-        ttl_s: u64,
-    ) -> Result<Arc<api::GetInventoryResponse>, Refusal> {
-        let request = api::GetInventoryRequest {
-            event_id,
-            trip: None,
-            slot_day: Some(String::new()),
-        };
+    pub async fn inventory(&self, event_id: u64, ttl_s: u64) -> Result<Arc<api::GetInventoryResponse>, Refusal> {
+        let request = api::GetInventoryRequest { event_id, trip: None, slot_day: Some(String::new()) };
         self.cached(request, ttl_s).await
     }
 
     /// Returns the profile of an event's organiser, or the shop's own for event 0. It is empty if it cannot be read.
     pub async fn profile(&self, event_id: u64, language: Language) -> Arc<api::GetProfileResponse> {
-        let request = api::GetProfileRequest {
-            event_id,
-            language: language.code().into(),
-        };
-        let profile =
-            tokio::time::timeout(Duration::from_millis(2500), self.cached(request, 5)).await;
+        let request = api::GetProfileRequest { event_id, language: language.code().into() };
+        let profile = tokio::time::timeout(Duration::from_millis(2500), self.cached(request, 5)).await;
         profile.ok().and_then(Result::ok).unwrap_or_default()
     }
 
     /// Works like `profile`, for a response that must not wait for an engine that is unavailable.
-    pub(crate) async fn profile_if_quick(
-        &self,
-        event_id: u64,
-        language: Language,
-    ) -> Arc<api::GetProfileResponse> {
+    pub(crate) async fn profile_if_quick(&self, event_id: u64, language: Language) -> Arc<api::GetProfileResponse> {
         let profile = Box::pin(self.profile(event_id, language));
         let profile = tokio::time::timeout(Duration::from_millis(300), profile).await;
         profile.unwrap_or_default()
@@ -234,12 +211,7 @@ impl Shop {
     }
 
     /// Takes `cost` from the allowance of `key`.
-    pub(crate) fn check_rate_limit(
-        &self,
-        limit: &Limit,
-        key: &[u8],
-        cost: u32,
-    ) -> Result<(), Error> {
+    pub(crate) fn check_rate_limit(&self, limit: &Limit, key: &[u8], cost: u32) -> Result<(), Error> {
         let charged = self.0.limiter.charge(limit, key, cost.into());
         charged.map_err(Error::TooMany)
     }
@@ -252,9 +224,7 @@ impl Shop {
     /// Returns this instance's singleton of a type, creating it on first use.
     pub fn state<T: Any + Default + Send + Sync>(&self) -> Arc<T> {
         let mut states = self.0.states.lock().unwrap_or_else(PoisonError::into_inner);
-        let state = states
-            .entry(TypeId::of::<T>())
-            .or_insert_with(|| Arc::new(T::default()));
+        let state = states.entry(TypeId::of::<T>()).or_insert_with(|| Arc::new(T::default()));
         state.clone().downcast().expect("the key is the type")
     }
 

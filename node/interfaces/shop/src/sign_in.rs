@@ -21,11 +21,7 @@ const COOKIE_BYTES_MAX: usize = 2_800;
 const LONG_NEXT: &str = "/basket?signed_in=1";
 
 const BY_CLIENT: Limit = Limit::new("emails_by_client", 60, HOUR);
-const BY_CLIENT_TO_MAILBOX: Limit = Limit::new(
-    "emails_by_client_to_mailbox",
-    12,
-    Duration::from_secs(24 * 3_600),
-);
+const BY_CLIENT_TO_MAILBOX: Limit = Limit::new("emails_by_client_to_mailbox", 12, Duration::from_secs(24 * 3_600));
 const TO_MAILBOX: Limit = Limit::new("emails_to_mailbox", 8, HOUR);
 const SIGN_INS_TO_MAILBOX: Limit = Limit::new("sign_ins_to_mailbox", 16, HOUR);
 
@@ -48,8 +44,7 @@ pub(crate) fn end_session(cx: &Context) {
 
 /// Returns the path of the sign-in page, which leads on to `next`. Both include the language.
 pub fn url(cx: &Context, next: &str, event_id: u64) -> String {
-    let query =
-        serde_urlencoded::to_string([("event", event_id.to_string().as_str()), ("next", next)]);
+    let query = serde_urlencoded::to_string([("event", event_id.to_string().as_str()), ("next", next)]);
     cx.url(format!("/sign-in?{}", query.unwrap_or_default()))
 }
 
@@ -58,11 +53,7 @@ pub(crate) fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
     let mut next = next.to_owned();
     if next.len() > NEXT_BYTES_MAX {
         let token = cx.seal(LONG_NEXT_COOKIE, &next, u64::MAX);
-        let token = if token.len() <= COOKIE_BYTES_MAX {
-            token.as_str()
-        } else {
-            ""
-        };
+        let token = if token.len() <= COOKIE_BYTES_MAX { token.as_str() } else { "" };
         cx.set_cookie(LONG_NEXT_COOKIE, token, Some(HOUR));
         next = cx.url(LONG_NEXT);
     }
@@ -71,12 +62,8 @@ pub(crate) fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
 
 /// Returns `next`, or the longer path that it stands for in this browser.
 pub fn destination(cx: &Context, next: &str) -> String {
-    let token = cx
-        .cookie(LONG_NEXT_COOKIE)
-        .filter(|_| next.ends_with(LONG_NEXT));
-    token
-        .and_then(|it| cx.unseal(LONG_NEXT_COOKIE, it).ok())
-        .unwrap_or_else(|| next.to_owned())
+    let token = cx.cookie(LONG_NEXT_COOKIE).filter(|_| next.ends_with(LONG_NEXT));
+    token.and_then(|it| cx.unseal(LONG_NEXT_COOKIE, it).ok()).unwrap_or_else(|| next.to_owned())
 }
 
 /// Reads the full-width forms of East Asian keyboards as ASCII.
@@ -137,25 +124,14 @@ pub(crate) fn prompt_or(cx: &Context, error: Error) -> Error {
 }
 
 /// Counts against a limit per client. `scope` is an event's ID, or 0 for the whole shop.
-pub(crate) fn limit_client(
-    cx: &Context,
-    limit: &Limit,
-    scope: u64,
-    cost: u32,
-) -> Result<(), Error> {
-    cx.check_rate_limit(limit, &client(cx, scope), cost)
-        .map_err(|error| prompt_or(cx, error))
+pub(crate) fn limit_client(cx: &Context, limit: &Limit, scope: u64, cost: u32) -> Result<(), Error> {
+    cx.check_rate_limit(limit, &client(cx, scope), cost).map_err(|error| prompt_or(cx, error))
 }
 
 /// Counts against a limit per inbox, and returns the key. The signed-in owner has an allowance of their own.
 pub(crate) fn limit_inbox(cx: &Context, limit: &Limit, address: &str) -> Result<Vec<u8>, Error> {
-    let key = if is_signed_in_as(cx, address) {
-        client(cx, 0)
-    } else {
-        mailbox_key(address).into_bytes()
-    };
-    cx.check_rate_limit(limit, &key, 1)
-        .map_err(|error| prompt_or(cx, error))?;
+    let key = if is_signed_in_as(cx, address) { client(cx, 0) } else { mailbox_key(address).into_bytes() };
+    cx.check_rate_limit(limit, &key, 1).map_err(|error| prompt_or(cx, error))?;
     Ok(key)
 }
 

@@ -10,8 +10,7 @@ pub struct StartupState(pub(crate) Arc<Metrics>);
 
 impl StartupState {
     pub fn new(registry: &prometheus::Registry) -> Result<StartupState, String> {
-        let metrics = Metrics::new(registry)
-            .map_err(|error| format!("cannot register the shop's metrics: {error}"))?;
+        let metrics = Metrics::new(registry).map_err(|error| format!("cannot register the shop's metrics: {error}"))?;
         Ok(StartupState(Arc::new(metrics)))
     }
 

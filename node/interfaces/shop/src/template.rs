@@ -45,9 +45,7 @@ impl Template {
             let (plain, rest) = text.split_at(found.map_or(text.len(), |(at, _)| at));
             let mut part = Part {
                 plain: plain.to_owned(),
-                deflated: deflate(plain.as_bytes())?
-                    .strip_suffix(&EMPTY_LENGTH)?
-                    .to_vec(),
+                deflated: deflate(plain.as_bytes())?.strip_suffix(&EMPTY_LENGTH)?.to_vec(),
                 gap: None,
             };
             plain_bytes += plain.len();

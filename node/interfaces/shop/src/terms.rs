@@ -10,10 +10,7 @@ use crate::prelude::*;
 const WHOLE_PPM: u32 = 1_000_000;
 
 pub async fn for_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
-    let request = api::GetTermsRequest {
-        event_id,
-        ..Default::default()
-    };
+    let request = api::GetTermsRequest { event_id, ..Default::default() };
     let max_age_s = 5;
     let terms = cx.cached(request, max_age_s).await;
     render(cx, event_id, terms.as_deref(), zone).await
@@ -23,63 +20,36 @@ pub async fn for_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
 pub type Fetched = Result<api::GetTermsResponse, Refusal>;
 
 pub(crate) async fn of_hold(cx: &Context, event_id: u64, hold_id: Bytes) -> Fetched {
-    let request = api::GetTermsRequest {
-        event_id,
-        hold_id,
-        ..Default::default()
-    };
+    let request = api::GetTermsRequest { event_id, hold_id, ..Default::default() };
     cx.call(request).await
 }
 
 pub(crate) async fn of_order(cx: &Context, event_id: u64, order_id: Bytes) -> Fetched {
-    let request = api::GetTermsRequest {
-        event_id,
-        order_id,
-        ..Default::default()
-    };
+    let request = api::GetTermsRequest { event_id, order_id, ..Default::default() };
     cx.call(request).await
 }
 
 /// Returns the deadline for a full refund, if the event has moved since the hold was placed.
-pub(crate) async fn full_refund_until_ms(
-    cx: &Context,
-    event_id: u64,
-    hold_id: Bytes,
-) -> Option<u64> {
-    of_hold(cx, event_id, hold_id)
-        .await
-        .ok()?
-        .full_refund_until_ms
+pub(crate) async fn full_refund_until_ms(cx: &Context, event_id: u64, hold_id: Bytes) -> Option<u64> {
+    of_hold(cx, event_id, hold_id).await.ok()?.full_refund_until_ms
 }
 
 /// Tells a buyer whose payment is awaited how the event has changed. `until_ms` is from `full_refund_until_ms`.
 pub(crate) fn change_notice(cx: &Context, event: &api::Event, until_ms: Option<u64>) -> Markup {
     let (title, zone) = (cx.title(event), &event.time_zone);
-    let facts = [
-        cx.event_dates(event),
-        cx.name(event, &event.venue).to_owned(),
-    ];
+    let facts = [cx.event_dates(event), cx.name(event, &event.venue).to_owned()];
     let now = Vec::from_iter(facts.into_iter().filter(|it| !it.is_empty())).join(" · ");
     let mut text = if event.previous_starts_at_ms > 0 && event.starts_at_ms > 0 {
         let previous = cx.date_time(event.previous_starts_at_ms, zone);
-        cx.tf(
-            "pending.changed.date",
-            &[("event", &title), ("date", &now), ("previous", &previous)],
-        )
+        cx.tf("pending.changed.date", &[("event", &title), ("date", &now), ("previous", &previous)])
     } else if until_ms.is_some() {
-        cx.tf(
-            "pending.changed.other",
-            &[("event", &title), ("date", &now)],
-        )
+        cx.tf("pending.changed.other", &[("event", &title), ("date", &now)])
     } else {
         return html! {};
     };
     if let Some(until_ms) = until_ms {
         text += " ";
-        text += &cx.tf(
-            "pending.changed.refund",
-            &[("time", &cx.date_time(until_ms, zone))],
-        );
+        text += &cx.tf("pending.changed.refund", &[("time", &cx.date_time(until_ms, zone))]);
     }
     ui::notice(Tone::Warning, &text)
 }
@@ -90,12 +60,7 @@ pub(crate) async fn for_order(cx: &Context, event_id: u64, order_id: &[u8], zone
 }
 
 /// Renders a season ticket's terms. It omits the event's refund tiers, which apply only to single tickets.
-pub(crate) async fn for_season_order(
-    cx: &Context,
-    event_id: u64,
-    mut terms: Fetched,
-    zone: &str,
-) -> Markup {
+pub(crate) async fn for_season_order(cx: &Context, event_id: u64, mut terms: Fetched, zone: &str) -> Markup {
     if let Ok(terms) = &mut terms {
         terms.tickets.clear();
     }
@@ -104,11 +69,7 @@ pub(crate) async fn for_season_order(
 }
 
 pub(crate) async fn for_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) -> Markup {
-    let request = api::GetTermsRequest {
-        event_id,
-        offer: ticket.into(),
-        ..Default::default()
-    };
+    let request = api::GetTermsRequest { event_id, offer: ticket.into(), ..Default::default() };
     let terms = cx.call(request).await;
     render(cx, event_id, terms.as_ref(), zone).await
 }
@@ -145,14 +106,12 @@ pub async fn render(
                 final_types.push(sale.type_name(cx, &public.ticket_type));
             }
         }
-        are_all_final =
-            !final_types.is_empty() && final_types.len() == sale.offer.ticket_types.len();
+        are_all_final = !final_types.is_empty() && final_types.len() == sale.offer.ticket_types.len();
         let categories = sale.offer.categories.iter();
         let prices: Vec<_> = categories.flat_map(|it| &it.prices).collect();
         // Mention fees unless there are certainly none. Postage for paper tickets counts as one.
-        has_fees = !sale.offer.paper_carriers.is_empty()
-            || prices.is_empty()
-            || prices.iter().any(|price| price.fees > 0);
+        has_fees =
+            !sale.offer.paper_carriers.is_empty() || prices.is_empty() || prices.iter().any(|price| price.fees > 0);
     }
     let writer = Writer {
         cx,
@@ -161,11 +120,7 @@ pub async fn render(
         has_fees,
         is_free,
         is_event_wide,
-        until_end: if is_event_wide {
-            until_end
-        } else {
-            "terms.any_time"
-        },
+        until_end: if is_event_wide { until_end } else { "terms.any_time" },
     };
     let transfer = match terms.transfer() {
         api::TransferTerms::Unspecified | api::TransferTerms::None => cx.t("terms.personal"),
@@ -204,11 +159,7 @@ impl Writer<'_> {
         let Writer { cx, terms, .. } = *self;
         let is_postponed = terms.full_refund_until_ms.is_some();
         let places: Vec<_> = set.places.iter().map(u32::to_string).collect();
-        let heading = if places.len() == 1 {
-            "terms.ticket"
-        } else {
-            "terms.tickets"
-        };
+        let heading = if places.len() == 1 { "terms.ticket" } else { "terms.tickets" };
         html! {
             @if terms.tickets.len() > 1 { li { b { (cx.tf(heading, &[("places", &places.join(cx.t("terms.comma")))])) } } }
             @if self.is_free {
@@ -251,14 +202,7 @@ impl Writer<'_> {
         if self.is_free && tier.fee == 0 {
             return self.sentence("terms.exchange_unpaid", tier);
         }
-        let sentence = self.sentence(
-            if tier.fee > 0 {
-                "terms.exchange_fee"
-            } else {
-                "terms.exchange_free"
-            },
-            tier,
-        );
+        let sentence = self.sentence(if tier.fee > 0 { "terms.exchange_fee" } else { "terms.exchange_free" }, tier);
         if tier.share_ppm < WHOLE_PPM {
             return format!("{sentence} {}", self.sentence("terms.exchange_share", tier));
         }
@@ -266,18 +210,12 @@ impl Writer<'_> {
     }
 
     fn sentence(&self, key: &str, tier: &api::RefundTier) -> String {
-        let money = |amount| {
-            self.cx
-                .money(amount, &self.terms.currency, self.terms.decimals)
-        };
+        let money = |amount| self.cx.money(amount, &self.terms.currency, self.terms.decimals);
         self.cx.tf(
             key,
             &[
                 ("until", &self.deadline(tier)),
-                (
-                    "percent",
-                    &self.cx.language().locale().percentage(tier.share_ppm),
-                ),
+                ("percent", &self.cx.language().locale().percentage(tier.share_ppm)),
                 ("fee", &money(tier.fee)),
                 ("amount", &money(tier.refund.unwrap_or(0))),
             ],
@@ -289,23 +227,15 @@ impl Writer<'_> {
         let minutes_before_start = tier.before_ms.map(|ms| ms.div_ceil(60_000));
         match (tier.until_ms, minutes_before_start) {
             (None, None) => cx.t(self.until_end).into(),
-            (Some(until_ms), None) if !self.is_event_wide => cx.tf(
-                "terms.until_unused",
-                &[("time", &cx.date_time(until_ms, self.zone))],
-            ),
+            (Some(until_ms), None) if !self.is_event_wide => {
+                cx.tf("terms.until_unused", &[("time", &cx.date_time(until_ms, self.zone))])
+            }
             // The time depends on the ticket, such as the day of a festival.
             (Some(_), None) => cx.t(self.until_end).into(),
-            (Some(until_ms), _) => cx.tf(
-                "terms.until",
-                &[("time", &cx.date_time(until_ms, self.zone))],
-            ),
+            (Some(until_ms), _) => cx.tf("terms.until", &[("time", &cx.date_time(until_ms, self.zone))]),
             (None, Some(0)) => cx.t("terms.until_start").into(),
-            (None, Some(minutes)) if minutes.is_multiple_of(1_440) => {
-                cx.tn("terms.days", minutes / 1_440)
-            }
-            (None, Some(minutes)) if minutes.is_multiple_of(60) => {
-                cx.tn("terms.hours", minutes / 60)
-            }
+            (None, Some(minutes)) if minutes.is_multiple_of(1_440) => cx.tn("terms.days", minutes / 1_440),
+            (None, Some(minutes)) if minutes.is_multiple_of(60) => cx.tn("terms.hours", minutes / 60),
             (None, Some(minutes)) => cx.tn("terms.minutes", minutes),
         }
     }

@@ -8,27 +8,14 @@ use crate::prelude::*;
 const INVENTORY_TTL_S: u64 = 1;
 
 /// Returns the time at a stop, with its date if the train has run past midnight.
-pub fn time(
-    cx: &Context,
-    event: &api::Event,
-    line: &api::GetInventoryResponse,
-    stop: usize,
-) -> Option<String> {
+pub fn time(cx: &Context, event: &api::Event, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
     let (zone, start_ms) = (event.time_zone.as_str(), event.starts_at_ms);
     let at_ms = stop_ms(event, line, stop)?;
-    Some(if cx.date(at_ms, zone) == cx.date(start_ms, zone) {
-        cx.time(at_ms, zone)
-    } else {
-        cx.date_time(at_ms, zone)
-    })
+    Some(if cx.date(at_ms, zone) == cx.date(start_ms, zone) { cx.time(at_ms, zone) } else { cx.date_time(at_ms, zone) })
 }
 
 /// Returns "Kassel 08:37 → Mannheim 10:46", if the line has a timetable.
-pub(crate) async fn trip_times(
-    cx: &Context,
-    event: &api::Event,
-    trip: &api::Trip,
-) -> Option<String> {
+pub(crate) async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Trip) -> Option<String> {
     let line = cx.inventory(event.event_id, INVENTORY_TTL_S).await.ok()?;
     let label = |name: &str| {
         let stop = line.stops.iter().position(|stop| stop == name)?;
@@ -40,11 +27,7 @@ pub(crate) async fn trip_times(
 }
 
 /// Returns when the train calls at a stop. Without a timetable, only the first stop has a time: the event's start.
-pub(crate) fn stop_ms(
-    event: &api::Event,
-    line: &api::GetInventoryResponse,
-    stop: usize,
-) -> Option<i64> {
+pub(crate) fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize) -> Option<i64> {
     let minutes = line.stop_minutes.get(stop).or((stop == 0).then_some(&0))?;
     (event.starts_at_ms != 0).then(|| event.starts_at_ms + i64::from(*minutes) * 60_000)
 }
@@ -104,9 +87,7 @@ pub(crate) async fn extend_to_arrivals(
         if let Some(trip) = &ticket.trip
             && let Some(stop) = line.stops.iter().position(|it| *it == trip.to_stop)
             && let Some(arrival_ms) = stop_ms(event, &line, stop)
-            && let Some(visit) = visits
-                .iter_mut()
-                .find(|it| it.starts_ms == ticket.departs_ms as i64)
+            && let Some(visit) = visits.iter_mut().find(|it| it.starts_ms == ticket.departs_ms as i64)
         {
             visit.ends_ms = visit.ends_ms.max(arrival_ms);
         }

@@ -27,18 +27,14 @@ pub struct Keys {
 impl Keys {
     /// Returns `None` without a secret.
     pub fn new(secrets: &[Vec<u8>]) -> Option<Keys> {
-        let derive = |secret: &[u8], name: &str| {
-            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), name.as_bytes())
-        };
+        let derive =
+            |secret: &[u8], name: &str| hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), name.as_bytes());
         let ciphers = secrets.iter().map(|secret| {
             let key = UnboundKey::new(&AES_256_GCM, derive(secret, "shop tokens").as_ref());
             LessSafeKey::new(key.expect("a SHA-256 hash is as long as the key"))
         });
         Some(Keys {
-            hashing: hmac::Key::new(
-                hmac::HMAC_SHA256,
-                derive(secrets.first()?, "shop hashes").as_ref(),
-            ),
+            hashing: hmac::Key::new(hmac::HMAC_SHA256, derive(secrets.first()?, "shop hashes").as_ref()),
             ciphers: ciphers.collect(),
         })
     }
@@ -49,10 +45,7 @@ impl Keys {
             hash.update(&(part.len() as u64).to_be_bytes());
             hash.update(part);
         }
-        hash.sign()
-            .as_ref()
-            .try_into()
-            .expect("a SHA-256 hash has 32 bytes")
+        hash.sign().as_ref().try_into().expect("a SHA-256 hash has 32 bytes")
     }
 
     pub(crate) fn seal(&self, purpose: &str, value: &[u8], expires_at_ms: u64) -> String {
@@ -66,9 +59,7 @@ impl Keys {
 
     /// Returns whether a text has the form of a token, under whichever secret.
     pub(crate) fn is_token(text: &str) -> bool {
-        let bytes = text
-            .strip_suffix(VERSION)
-            .and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
+        let bytes = text.strip_suffix(VERSION).and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
         bytes.is_some_and(|bytes| bytes.len() > NONCE_LEN + AES_256_GCM.tag_len())
     }
 
@@ -144,9 +135,8 @@ impl RequestTokens {
             postcard::from_bytes(unexpired(content, now_ms)?).map_err(|_| Error::BadLink)
         };
         // The visitor may not know a token that this request has sealed, so the comparison takes constant time.
-        let is_same = |it: &&KnownToken| {
-            it.purpose == purpose && bool::from(it.token.as_bytes().ct_eq(token.as_bytes()))
-        };
+        let is_same =
+            |it: &&KnownToken| it.purpose == purpose && bool::from(it.token.as_bytes().ct_eq(token.as_bytes()));
         if let Some(known) = self.0.iter().find(is_same) {
             return read(&known.content);
         }
@@ -165,11 +155,7 @@ impl RequestTokens {
 
     fn remember(&mut self, purpose: &str, content: Vec<u8>, token: &str) {
         if self.0.len() < KNOWN_TOKENS_MAX {
-            self.0.push(KnownToken {
-                purpose: purpose.to_owned(),
-                content,
-                token: token.to_owned(),
-            });
+            self.0.push(KnownToken { purpose: purpose.to_owned(), content, token: token.to_owned() });
         }
     }
 }
@@ -186,9 +172,7 @@ fn unexpired(content: &[u8], now_ms: u64) -> Result<&[u8], Error> {
 /// Returns bytes that nobody can guess.
 pub fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
-    SystemRandom::new()
-        .fill(&mut bytes)
-        .expect("the operating system provides randomness");
+    SystemRandom::new().fill(&mut bytes).expect("the operating system provides randomness");
     bytes
 }
 
@@ -206,18 +190,9 @@ mod tests {
         let token = keys(&[1]).seal("order", b"value", 100);
         assert_eq!(token, keys(&[1, 2]).seal("order", b"value", 100));
         assert_eq!(keys(&[2, 1]).open("order", &token, 99).unwrap(), b"value");
-        assert!(matches!(
-            keys(&[1]).open("order", &token, 100),
-            Err(Error::ExpiredLink)
-        ));
-        assert!(matches!(
-            keys(&[1]).open("ticket", &token, 0),
-            Err(Error::BadLink)
-        ));
-        assert!(matches!(
-            keys(&[2]).open("order", &token, 0),
-            Err(Error::BadLink)
-        ));
+        assert!(matches!(keys(&[1]).open("order", &token, 100), Err(Error::ExpiredLink)));
+        assert!(matches!(keys(&[1]).open("ticket", &token, 0), Err(Error::BadLink)));
+        assert!(matches!(keys(&[2]).open("order", &token, 0), Err(Error::BadLink)));
     }
 
     #[test]

@@ -30,11 +30,7 @@ pub async fn reply(cx: &Context, sale: &Sale, selection: Result<Selection, Error
     let priced = async {
         let selection = selection?;
         let (lines, is_exact) = lines(cx, sale, &selection).await.ok_or(Error::NotFound)?;
-        let total = async {
-            quote(cx, sale, &selection, lines)
-                .await
-                .map_err(Error::from)
-        };
+        let total = async { quote(cx, sale, &selection, lines).await.map_err(Error::from) };
         let total = limit_code_attempts(cx, selection.codes.len(), Box::pin(total)).await?;
         Ok::<_, Error>((total, is_exact))
     };
@@ -58,11 +54,7 @@ pub async fn quote(
     lines: Vec<api::QuoteLine>,
 ) -> Result<i64, Refusal> {
     // A guest is counted by address at checkout, so one key stands for all guests.
-    let buyer = sale
-        .offer
-        .has_discounts_per_buyer
-        .then(|| sign_in::person(cx))
-        .flatten();
+    let buyer = sale.offer.has_discounts_per_buyer.then(|| sign_in::person(cx)).flatten();
     let mut request = api::QuoteTicketsRequest {
         lines,
         codes: selection.codes.clone(),
@@ -78,10 +70,7 @@ pub async fn quote(
     // The script sends `accepted` from the page that reports a price rise.
     let risen_total = cx.risen_total().or(cx.value("accepted").parse().ok());
     let mut quotes = Vec::new();
-    for &event_id in [&selection.event_id]
-        .into_iter()
-        .chain(&selection.other_event_ids)
-    {
+    for &event_id in [&selection.event_id].into_iter().chain(&selection.other_event_ids) {
         request.event_id = event_id;
         quotes.push(cx.cached_prices(request.clone(), QUOTE_TTL_S, risen_total));
     }
@@ -91,11 +80,7 @@ pub async fn quote(
 }
 
 /// Returns the lines of a quote, and `false` if the engine may yet choose a dearer section.
-async fn lines(
-    cx: &Context,
-    sale: &Sale,
-    selection: &Selection,
-) -> Option<(Vec<api::QuoteLine>, bool)> {
+async fn lines(cx: &Context, sale: &Sale, selection: &Selection) -> Option<(Vec<api::QuoteLine>, bool)> {
     let (categories, mut is_exact) = (&sale.offer.categories, true);
     let mut counts = BTreeMap::<((u32, Option<u32>), &str), u32>::new();
     for line in &selection.lines {
@@ -107,13 +92,8 @@ async fn lines(
                 chosen.seats.iter().map(place).collect::<Option<_>>()?
             }
             Line::GeneralAdmission(area) => {
-                let has_area = |it: &api::CategoryOffer| {
-                    it.sections.iter().any(|it| it.section == area.section)
-                };
-                vec![(
-                    categories.iter().position(has_area)? as u32,
-                    Some(area.section),
-                )]
+                let has_area = |it: &api::CategoryOffer| it.sections.iter().any(|it| it.section == area.section);
+                vec![(categories.iter().position(has_area)? as u32, Some(area.section))]
             }
             Line::BestAvailable(best) => {
                 let category = best.category?;
@@ -129,25 +109,15 @@ async fn lines(
                 vec![(category, Some(least.1))]
             }
         };
-        let types = line
-            .tickets
-            .iter()
-            .flat_map(|it| std::iter::repeat_n(it.ticket_type.as_str(), it.count as usize));
+        let types = line.tickets.iter().flat_map(|it| std::iter::repeat_n(it.ticket_type.as_str(), it.count as usize));
         for key in places.into_iter().cycle().zip(types) {
             *counts.entry(key).or_default() += 1;
         }
     }
-    let lines = Vec::from_iter(
-        counts
-            .into_iter()
-            .map(|(((category, section), id), count)| api::QuoteLine {
-                category,
-                section,
-                tickets: Some(api::TicketCount {
-                    ticket_type: id.to_owned(),
-                    count,
-                }),
-            }),
-    );
+    let lines = Vec::from_iter(counts.into_iter().map(|(((category, section), id), count)| api::QuoteLine {
+        category,
+        section,
+        tickets: Some(api::TicketCount { ticket_type: id.to_owned(), count }),
+    }));
     (!lines.is_empty()).then_some((lines, is_exact))
 }

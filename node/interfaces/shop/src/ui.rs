@@ -62,9 +62,7 @@ pub fn badge(tone: Tone, text: impl Render) -> Markup {
 /// Renders plain text, in which an empty line begins a paragraph.
 pub(crate) fn paragraphs(text: &str) -> Markup {
     let lines: Vec<&str> = text.lines().map(str::trim_end).collect();
-    let paragraphs = lines
-        .split(|line| line.is_empty())
-        .filter(|lines| !lines.is_empty());
+    let paragraphs = lines.split(|line| line.is_empty()).filter(|lines| !lines.is_empty());
     html! { div.prose { @for lines in paragraphs { p dir="auto" { (lines.join("\n")) } } } }
 }
 
@@ -107,11 +105,9 @@ pub(crate) fn date_tile(cx: &Context, event: &api::Event) -> Markup {
 pub(crate) fn event_header(cx: &Context, event: &api::Event) -> Markup {
     let mut media = event.listing.iter().flat_map(|listing| &listing.media);
     let picture = media.find(|medium| {
-        !medium.upload_id.is_empty()
-            && (medium.language.is_empty() || cx.language().matches(&medium.language))
+        !medium.upload_id.is_empty() && (medium.language.is_empty() || cx.language().matches(&medium.language))
     });
-    let picture =
-        picture.map(|medium| format!("/pictures/{}/{}", event.event_id, medium.upload_id));
+    let picture = picture.map(|medium| format!("/pictures/{}/{}", event.event_id, medium.upload_id));
     html! {
         div.event-header {
             (poster(event, picture.as_deref()))
@@ -149,8 +145,7 @@ mod tests {
     fn text_never_becomes_markup() {
         let script = json_script("application/json", "data", &"</script><!--");
         assert_eq!(script.0.matches('<').count(), 2);
-        let expected =
-            "<div class=\"prose\"><p dir=\"auto\">&lt;b&gt;\na</p><p dir=\"auto\">b</p></div>";
+        let expected = "<div class=\"prose\"><p dir=\"auto\">&lt;b&gt;\na</p><p dir=\"auto\">b</p></div>";
         assert_eq!(paragraphs("<b>\r\na\r\n \r\n\nb").0, expected);
     }
 }

@@ -21,17 +21,7 @@ const EVENTS_MAX: usize = 20_000;
 /// The engine's limit.
 const REPORT_EVENTS_MAX: usize = 200;
 /// Words by which crawlers, link previews, monitors and the rehearsal declare themselves.
-const BOTS: [&str; 9] = [
-    "bot",
-    "crawl",
-    "spider",
-    "+http",
-    "preview",
-    "externalhit",
-    "whatsapp/",
-    "monitor",
-    "onsale",
-];
+const BOTS: [&str; 9] = ["bot", "crawl", "spider", "+http", "preview", "externalhit", "whatsapp/", "monitor", "onsale"];
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Stage {
@@ -69,13 +59,8 @@ impl Visits {
         let mut reports = self.counts().len().div_ceil(REPORT_EVENTS_MAX);
         reports += usize::from(unconfirmed.is_some());
         for _ in 0..reports {
-            let request = unconfirmed
-                .get_or_insert_with(|| self.next_report())
-                .encode_to_vec();
-            if let Err(error) = client
-                .call_encoded(ReportVisitsRequest::METHOD, request.into())
-                .await
-            {
+            let request = unconfirmed.get_or_insert_with(|| self.next_report()).encode_to_vec();
+            if let Err(error) = client.call_encoded(ReportVisitsRequest::METHOD, request.into()).await {
                 let reason = Refusal::from(error).reason;
                 tracing::debug!(%reason, "cannot report visits yet");
                 return;
@@ -88,10 +73,7 @@ impl Visits {
         let mut counts = self.counts();
         let events = std::iter::from_fn(|| counts.pop_first()).take(REPORT_EVENTS_MAX);
         let events = events.map(|(_, event)| event).collect();
-        ReportVisitsRequest {
-            report_id: random::<16>().to_vec().into(),
-            events,
-        }
+        ReportVisitsRequest { report_id: random::<16>().to_vec().into(), events }
     }
 
     fn counts(&self) -> MutexGuard<'_, BTreeMap<u64, EventVisits>> {
@@ -107,9 +89,7 @@ pub(crate) fn of_request(head: &Parts) -> Option<(u64, Stage)> {
     let is_repeat = visit.1 == Stage::Picker
         && (text("referer").and_then(of_path) == Some(visit)
             || head.uri.query().is_some_and(|it| it.contains("quote=")));
-    let is_prefetch = ["sec-purpose", "purpose", "x-purpose", "x-moz"]
-        .into_iter()
-        .any(|name| text(name).is_some());
+    let is_prefetch = ["sec-purpose", "purpose", "x-purpose", "x-moz"].into_iter().any(|name| text(name).is_some());
     let is_bot = text("user-agent").is_some_and(|agent| {
         let agent = agent.to_ascii_lowercase();
         // Cubot makes phones.
@@ -120,12 +100,7 @@ pub(crate) fn of_request(head: &Parts) -> Option<(u64, Stage)> {
 
 /// Recognises a path or a URL.
 fn of_path(path: &str) -> Option<(u64, Stage)> {
-    let mut segments = path
-        .split('?')
-        .next()?
-        .split('/')
-        .skip_while(|it| *it != "e")
-        .skip(1);
+    let mut segments = path.split('?').next()?.split('/').skip_while(|it| *it != "e").skip(1);
     let event_id = segments.next()?.parse().ok()?;
     match segments.next() {
         None | Some("") => Some((event_id, Stage::EventPage)),
@@ -148,30 +123,13 @@ mod tests {
             ("GET", "/en/e/7/event.ics", phone, None),
             ("GET", "/en/e/7", ("sec-purpose", "prefetch"), None),
             ("GET", "/en/e/7", ("user-agent", "Googlebot/2.1"), None),
-            (
-                "GET",
-                "/en/e/7/tickets",
-                ("referer", "https://a.example/en/e/7"),
-                picker,
-            ),
-            (
-                "GET",
-                "/en/e/7/places",
-                ("referer", "https://a.example/en/e/7/tickets?a"),
-                None,
-            ),
+            ("GET", "/en/e/7/tickets", ("referer", "https://a.example/en/e/7"), picker),
+            ("GET", "/en/e/7/places", ("referer", "https://a.example/en/e/7/tickets?a"), None),
             ("GET", "/en/e/7/tickets?quote=1", phone, None),
         ] {
-            let request = hyper::Request::builder()
-                .method(method)
-                .uri(path)
-                .header(name, value);
+            let request = hyper::Request::builder().method(method).uri(path).header(name, value);
             let (head, ()) = request.body(()).unwrap().into_parts();
-            assert_eq!(
-                of_request(&head),
-                expected.map(|it| (7, it)),
-                "{path} {value}"
-            );
+            assert_eq!(of_request(&head), expected.map(|it| (7, it)), "{path} {value}");
         }
     }
 
@@ -182,10 +140,7 @@ mod tests {
             visits.count(event_id, Stage::EventPage);
         }
         let events = visits.next_report().events;
-        assert_eq!(
-            (events.len(), events[0].event_views),
-            (REPORT_EVENTS_MAX, 2)
-        );
+        assert_eq!((events.len(), events[0].event_views), (REPORT_EVENTS_MAX, 2));
         assert_eq!(visits.counts().len(), EVENTS_MAX - REPORT_EVENTS_MAX);
     }
 }

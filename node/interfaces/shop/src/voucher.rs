@@ -3,18 +3,9 @@
 use crate::prelude::*;
 
 /// Returns what a voucher contributes to a hold, and what is left to pay.
-pub async fn quote(
-    cx: &Context,
-    event_id: u64,
-    hold_id: &[u8],
-    code: &str,
-) -> Result<api::QuoteDealResponse, Error> {
+pub async fn quote(cx: &Context, event_id: u64, hold_id: &[u8], code: &str) -> Result<api::QuoteDealResponse, Error> {
     let deal = Some(api::quote_deal_request::Deal::Voucher(code.into()));
-    let request = api::QuoteDealRequest {
-        event_id,
-        hold_id: Bytes::copy_from_slice(hold_id),
-        deal,
-    };
+    let request = api::QuoteDealRequest { event_id, hold_id: Bytes::copy_from_slice(hold_id), deal };
     Ok(cx.call(request).await?)
 }
 

@@ -58,19 +58,13 @@ async fn add(cx: &Context, sale: &Sale) -> Result<(), Error> {
     let party_size = join::read_party_size(cx, party_max(sale))?;
     let email = join::read_email(cx)?;
     sign_in::limit_emails(cx, &email)?;
-    let mut request = api::JoinWaitlistRequest {
-        event_id,
-        party_size,
-        ..Default::default()
-    };
+    let mut request = api::JoinWaitlistRequest { event_id, party_size, ..Default::default() };
     let mut path = format!("/e/{event_id}");
     if sale.offer.waitlist_reserve_ms > 0 {
         request.hold_id = cx.idempotency_key("waitlist");
         request.section = cx.number("section");
-        request.trip = cx.has("from").then(|| api::Trip {
-            from_stop: cx.value("from").into(),
-            to_stop: cx.value("to").into(),
-        });
+        request.trip =
+            cx.has("from").then(|| api::Trip { from_stop: cx.value("from").into(), to_stop: cx.value("to").into() });
         path = place::path(cx, event_id, &request.hold_id);
     }
     let mut contact = join::contact(cx, &email, cx.absolute_url(path));
@@ -81,11 +75,7 @@ async fn add(cx: &Context, sale: &Sale) -> Result<(), Error> {
 }
 
 fn explain(cx: &Context, refusal: Refusal) -> Error {
-    if refusal.is("PHASE_FORBIDS") {
-        Error::Invalid(cx.t("waitlist.available").into())
-    } else {
-        refusal.into()
-    }
+    if refusal.is("PHASE_FORBIDS") { Error::Invalid(cx.t("waitlist.available").into()) } else { refusal.into() }
 }
 
 /// A long calendar offers only its next slots.
@@ -105,21 +95,19 @@ async fn choices(cx: &Context, sale: &Sale) -> Result<Markup, Error> {
     };
     let max_age_s = 5;
     let inventory = cx.cached(request, max_age_s).await?;
-    let stops = Vec::from_iter(
-        inventory
-            .stops
-            .iter()
-            .map(|it| (it.clone(), cx.name(event, it).to_owned())),
-    );
+    let stops = Vec::from_iter(inventory.stops.iter().map(|it| (it.clone(), cx.name(event, it).to_owned())));
     if let [first, .., last] = &stops[..] {
         return Ok(html! { div.columns {
             (ui::select(cx, "from", cx.t("kinds.from"), &stops[..stops.len() - 1], &first.0))
             (ui::select(cx, "to", cx.t("kinds.to"), &stops[1..], &last.0))
         } });
     }
-    let mut sections = Vec::from_iter(inventory.sections.iter().filter(|it| {
-        (it.is_on_sale || it.next_batch_ms > 0) && it.kind() != api::SectionKind::Addition
-    }));
+    let mut sections = Vec::from_iter(
+        inventory
+            .sections
+            .iter()
+            .filter(|it| (it.is_on_sale || it.next_batch_ms > 0) && it.kind() != api::SectionKind::Addition),
+    );
     sections.sort_by_key(|it| it.starts_ms);
     sections.truncate(CHOICES_MAX);
     if sections.len() < 2 {
@@ -133,13 +121,7 @@ async fn choices(cx: &Context, sale: &Sale) -> Result<Markup, Error> {
         };
         Some((it.section.to_string(), name))
     }));
-    Ok(ui::select(
-        cx,
-        "section",
-        cx.t("waitlist.section"),
-        &options,
-        "",
-    ))
+    Ok(ui::select(cx, "section", cx.t("waitlist.section"), &options, ""))
 }
 
 async fn show(cx: &Context, sale: &Sale, error: Option<String>) -> Reply {
@@ -154,11 +136,7 @@ async fn show(cx: &Context, sale: &Sale, error: Option<String>) -> Reply {
         cx.t("queue.waitlist.title")
     };
     let (note, done, choices) = match sale.offer.waitlist_reserve_ms.div_ceil(60_000) {
-        0 => (
-            cx.t("queue.waitlist.note"),
-            cx.t("queue.waitlist.done").to_owned(),
-            Markup::default(),
-        ),
+        0 => (cx.t("queue.waitlist.note"), cx.t("queue.waitlist.done").to_owned(), Markup::default()),
         minutes => {
             let time = if minutes.is_multiple_of(60) {
                 cx.tf("waitlist.hours", &[("n", &(minutes / 60))])

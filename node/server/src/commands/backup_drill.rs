@@ -32,9 +32,6 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         || Ok(args.source.open(recovery.as_ref())?.0),
         &scratch,
         args.max_loss_s,
-        |data| {
-            args.master_key
-                .test(config.as_ref(), recovery.as_ref(), data)
-        },
+        |data| args.master_key.test(config.as_ref(), recovery.as_ref(), data),
     )
 }

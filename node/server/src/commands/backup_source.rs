@@ -28,17 +28,11 @@ pub struct Source {
 
 impl Source {
     pub(super) fn recovery(&self) -> anyhow::Result<Option<Recovery>> {
-        self.recovery_file
-            .as_deref()
-            .map(Recovery::read)
-            .transpose()
+        self.recovery_file.as_deref().map(Recovery::read).transpose()
     }
 
     /// Opens the backup. Also returns the configuration, if `--config` was passed.
-    pub(super) fn open(
-        &self,
-        recovery: Option<&Recovery>,
-    ) -> anyhow::Result<(Backup, Option<Config>)> {
+    pub(super) fn open(&self, recovery: Option<&Recovery>) -> anyhow::Result<(Backup, Option<Config>)> {
         let config = self.config.as_deref().map(Config::read).transpose()?;
         if let Some(recovery) = recovery {
             let mut destination = recovery.destination.clone();
@@ -54,10 +48,7 @@ impl Source {
             let stored = self.open_stored(node);
             // `--from` may name a backup that has nothing to do with the console's.
             if stored.is_ok() || self.from.is_none() {
-                return Ok((
-                    stored.context("cannot open the backup that was set up in the console")?,
-                    config,
-                ));
+                return Ok((stored.context("cannot open the backup that was set up in the console")?, config));
             }
         }
         let mut section = config.clone().unwrap_or_default().backup;
@@ -78,11 +69,6 @@ impl Source {
     fn open_stored(&self, config: &Config) -> anyhow::Result<Backup> {
         let (data_dir, from) = (&config.node.data_dir, self.from.as_deref());
         let master = MasterKeyFile::new(&config.privacy, data_dir, false)?;
-        Backup::of(onsale_admin::open_stored_backup(
-            data_dir,
-            &master,
-            &config.notifications.allow_private,
-            from,
-        )?)
+        Backup::of(onsale_admin::open_stored_backup(data_dir, &master, &config.notifications.allow_private, from)?)
     }
 }

@@ -65,12 +65,7 @@ enum Command {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     match args.verb {
-        Command::Init {
-            dir,
-            nodes,
-            cluster,
-            hosts,
-        } => {
+        Command::Init { dir, nodes, cluster, hosts } => {
             let now_s = now_s();
             let authorities = Authorities::make(&dir, &cluster, now_s)?;
             for id in 1..=nodes {
@@ -94,11 +89,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             let path = Authorities::read(&dir)?.issue_caller(&key_id, now_s())?;
             println!("key {key_id}: {}", path.display());
         }
-        Command::Accept {
-            invitation,
-            from,
-            dir,
-        } => {
+        Command::Accept { invitation, from, dir } => {
             let files = onsale_api::invitation::accept(&invitation, &from, &dir)?;
             println!(
                 "wrote {files} files to {}. Set tls.directory to this path and start the \

@@ -44,16 +44,10 @@ impl KeyFile {
         data: &EncryptedSamples,
     ) -> anyhow::Result<()> {
         let Some(needed) = needed_keys(data) else {
-            return print(
-                "no master key is needed: the backup has no personal data or stored secrets",
-            );
+            return print("no master key is needed: the backup has no personal data or stored secrets");
         };
         if let Some(recovery) = recovery.filter(|_| self.master_key.is_none()) {
-            let context = || {
-                format!(
-                    "this backup needs {needed}, which the recovery file lacks. Use a newer one"
-                )
-            };
+            let context = || format!("this backup needs {needed}, which the recovery file lacks. Use a newer one");
             return print(try_keys(&recovery.master_keys, data).with_context(context)?);
         }
         let configured = config.map(|it| MasterKeyFile::locate(&it.privacy, &it.node.data_dir));
@@ -83,17 +77,14 @@ fn needed_keys(data: &EncryptedSamples) -> Option<String> {
         let has_secrets = !stored_secrets(&data.map).is_empty();
         return has_secrets.then(|| "the cluster's original master key".into());
     }
-    let names = ids
-        .into_iter()
-        .map(|id| format!("the master key {}", key_name(id)));
+    let names = ids.into_iter().map(|id| format!("the master key {}", key_name(id)));
     Some(Vec::from_iter(names).join(" and "))
 }
 
 pub(super) fn try_keys(keys: &[[u8; 32]], data: &EncryptedSamples) -> anyhow::Result<String> {
-    let names =
-        Vec::from_iter(keys.iter().map(|key| key_name(MasterKeys::new(key).id()))).join(", ");
-    let master = MasterKeys::unlock(keys, data.map.keyring.as_ref())
-        .with_context(|| format!("the file has {names}"))?;
+    let names = Vec::from_iter(keys.iter().map(|key| key_name(MasterKeys::new(key).id()))).join(", ");
+    let master =
+        MasterKeys::unlock(keys, data.map.keyring.as_ref()).with_context(|| format!("the file has {names}"))?;
     let mut events = BTreeSet::new();
     for ((event_id, _), envelope) in &data.samples {
         ensure!(
@@ -128,12 +119,9 @@ mod tests {
     #[test]
     fn key_is_tried_on_contacts_and_on_secrets() {
         let master = MasterKeys::new(&[1; 32]);
-        let (mut contacts, mut secrets) =
-            (EncryptedSamples::default(), EncryptedSamples::default());
+        let (mut contacts, mut secrets) = (EncryptedSamples::default(), EncryptedSamples::default());
         assert_eq!(needed_keys(&contacts), None);
-        let envelope = master
-            .encrypt_person(5, PartnerId(1), &Default::default())
-            .unwrap();
+        let envelope = master.encrypt_person(5, PartnerId(1), &Default::default()).unwrap();
         contacts.samples.insert((5, master.id()), envelope.into());
         let server = secrets.map.mail_servers.entry(String::new()).or_default();
         let password = master.encrypt_secret(&mail_context(server), "a").unwrap();

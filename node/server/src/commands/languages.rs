@@ -9,12 +9,8 @@ use onsale_locale::{Catalogue, Translations, canonical_tag};
 use crate::config::Config;
 
 /// Every catalogue of the program, with the console's last.
-static CATALOGUES: [&Catalogue; 4] = [
-    &onsale_locale::COMMON,
-    &onsale_shop::CATALOGUE,
-    &onsale_post::CATALOGUE,
-    &onsale_http::CATALOGUE,
-];
+static CATALOGUES: [&Catalogue; 4] =
+    [&onsale_locale::COMMON, &onsale_shop::CATALOGUE, &onsale_post::CATALOGUE, &onsale_http::CATALOGUE];
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Debug)]
@@ -47,13 +43,8 @@ enum Action {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let output = match args.action {
-        Action::Template {
-            language,
-            without_console,
-        } => template(&language, without_console)?,
-        Action::Check {
-            config: Some(file), ..
-        } => check(&Config::read(&file)?.notifications.languages_dir)?,
+        Action::Template { language, without_console } => template(&language, without_console)?,
+        Action::Check { config: Some(file), .. } => check(&Config::read(&file)?.notifications.languages_dir)?,
         Action::Check { directory, .. } => check(&directory.unwrap_or_default())?,
     };
     match io::stdout().write_all(output.as_bytes()) {
@@ -65,26 +56,16 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 /// Reads and checks the operator's files.
 pub(crate) fn load(directory: &str) -> anyhow::Result<Translations> {
     let translations = Translations::load(directory).map_err(anyhow::Error::msg)?;
-    translations
-        .check_all(&CATALOGUES)
-        .map_err(anyhow::Error::msg)?;
+    translations.check_all(&CATALOGUES).map_err(anyhow::Error::msg)?;
     Ok(translations)
 }
 
 fn check(directory: &str) -> anyhow::Result<String> {
-    ensure!(
-        !directory.is_empty(),
-        "no directory is named. Set `notifications.languages_dir`"
-    );
+    ensure!(!directory.is_empty(), "no directory is named. Set `notifications.languages_dir`");
     let translations = load(directory)?;
     let files = translations.files();
-    ensure!(
-        !files.is_empty(),
-        "{directory} has no language files. Name them like it.ftl or pt-BR.ftl"
-    );
-    let lines = files
-        .iter()
-        .map(|(path, count)| format!("{} is valid. Texts: {count}\n", path.display()));
+    ensure!(!files.is_empty(), "{directory} has no language files. Name them like it.ftl or pt-BR.ftl");
+    let lines = files.iter().map(|(path, count)| format!("{} is valid. Texts: {count}\n", path.display()));
     Ok(String::from_iter(lines))
 }
 
@@ -118,11 +99,7 @@ mod tests {
     #[test]
     fn template_is_a_valid_file_with_every_text() {
         let directory = tempfile::tempdir().unwrap();
-        std::fs::write(
-            directory.path().join("it.ftl"),
-            template("FR_ca", false).unwrap(),
-        )
-        .unwrap();
+        std::fs::write(directory.path().join("it.ftl"), template("FR_ca", false).unwrap()).unwrap();
         let translations = load(directory.path().to_str().unwrap()).unwrap();
         for catalogue in CATALOGUES {
             let languages = Languages::new(catalogue, &translations);

@@ -26,17 +26,11 @@ impl Recovery {
             let key = |text: &String| <[u8; 32] as hex::FromHex>::from_hex(text).ok();
             Some(Recovery {
                 master_keys: file.master_keys.iter().map(key).collect::<Option<_>>()?,
-                destination: Destination {
-                    key: key(&file.backup_key)?,
-                    settings: file.destination,
-                },
+                destination: Destination { key: key(&file.backup_key)?, settings: file.destination },
             })
         };
         parse().with_context(|| {
-            format!(
-                "{} is not a valid recovery file. Use the file as the console saved it",
-                path.display()
-            )
+            format!("{} is not a valid recovery file. Use the file as the console saved it", path.display())
         })
     }
 
@@ -65,12 +59,7 @@ impl Recovery {
             print(format_args!("the old master key is in {copy}"))?;
         }
         let mut options = fs::OpenOptions::new();
-        let mut file = options
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(path)?;
+        let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(path)?;
         for key in &self.master_keys {
             writeln!(file, "{}", hex::encode(key))?;
         }

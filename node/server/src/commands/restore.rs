@@ -84,14 +84,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         fences: !args.no_fence,
     };
     let outcome = match (&config, &args.source.config) {
-        (Some(config), Some(file)) if args.in_place => {
-            restore_in_place(&args, &backup, &options, config, file)?
-        }
-        _ => Some(block_on(restore_in_detail(
-            &backup,
-            &options,
-            &args.data_dir,
-        ))?),
+        (Some(config), Some(file)) if args.in_place => restore_in_place(&args, &backup, &options, config, file)?,
+        _ => Some(block_on(restore_in_detail(&backup, &options, &args.data_dir))?),
     };
     if let Some((recovery, path)) = recovery.as_ref().zip(key_file) {
         recovery.install_master_key(&path, &args.data_dir).with_context(|| {
@@ -104,8 +98,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     }
     if let Some(outcome) = outcome {
         print(&outcome)?;
-        args.master_key
-            .after_restore(config.as_ref(), recovery.as_ref(), &outcome.encrypted)?;
+        args.master_key.after_restore(config.as_ref(), recovery.as_ref(), &outcome.encrypted)?;
     }
     print(format_args!("took {:.1} s", start.elapsed().as_secs_f64()))
 }
@@ -117,10 +110,7 @@ fn check_recovery(
     backup: &Backup,
     config: Option<&Config>,
 ) -> anyhow::Result<Option<PathBuf>> {
-    let data = EncryptedSamples {
-        map: in_place::last_map(backup)?,
-        ..Default::default()
-    };
+    let data = EncryptedSamples { map: in_place::last_map(backup)?, ..Default::default() };
     // A copy replaces nothing, so it loses nothing.
     if !args.accept_data_loss && !args.no_fence {
         recovery.ensure_latest(&data.map)?;
@@ -184,10 +174,7 @@ fn restore_in_place(
         );
     }
     let cannot_edit = || {
-        format!(
-            "cannot change backup.to in {}. Set it yourself, and pass the old location with --from",
-            file.display()
-        )
+        format!("cannot change backup.to in {}. Set it yourself, and pass the old location with --from", file.display())
     };
     // Open the file now, to detect that it is read-only before anything has changed.
     let edit = (target.to != config.backup.to).then(|| {
@@ -195,9 +182,7 @@ fn restore_in_place(
         anyhow::Ok((text, fs::OpenOptions::new().write(true).open(file)?))
     });
     let edit = edit.transpose().with_context(cannot_edit)?;
-    target
-        .check(&config.node.data_dir)
-        .map_err(|(key, reason)| anyhow::anyhow!("{key} {reason}"))?;
+    target.check(&config.node.data_dir).map_err(|(key, reason)| anyhow::anyhow!("{key} {reason}"))?;
     let store = Store::configured(&target)?;
 
     // Move the old data aside. Only the first node gets restored data in its place.
@@ -233,10 +218,7 @@ fn restore_in_place(
             .and_then(|()| handle.set_len(text.len() as u64))
             .and_then(|()| handle.sync_all())
             .with_context(cannot_edit)?;
-        print(format_args!(
-            "backup.to is now {} instead of {}",
-            target.to, config.backup.to
-        ))?;
+        print(format_args!("backup.to is now {} instead of {}", target.to, config.backup.to))?;
     }
     Ok(outcome)
 }
@@ -266,9 +248,7 @@ fn with_backup_to(text: &str, to: &str) -> anyhow::Result<String> {
         to: toml::Spanned<String>,
     }
     // The parser's error would quote the file, which has secrets.
-    let file: File = toml::from_str(text)
-        .ok()
-        .context("the file does not set it")?;
+    let file: File = toml::from_str(text).ok().context("the file does not set it")?;
     let mut text = text.to_owned();
     text.replace_range(file.backup.to.span(), &toml::Value::from(to).to_string());
     Ok(text)
@@ -280,11 +260,7 @@ mod tests {
 
     #[test]
     fn only_backup_to_changes_in_the_file() {
-        for form in [
-            "# to = 'old'\n[backup]\nto = ? # é\nkeep_days = 3",
-            "backup.to = ?",
-            "backup = { to = ? }",
-        ] {
+        for form in ["# to = 'old'\n[backup]\nto = ? # é\nkeep_days = 3", "backup.to = ?", "backup = { to = ? }"] {
             let changed = with_backup_to(&form.replace('?', "'old'"), "s3://b/new").unwrap();
             assert_eq!(changed, form.replace('?', "\"s3://b/new\""));
         }

@@ -20,9 +20,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         Some(file) => Config::read(file)?,
         None => Config::default(),
     };
-    onsale_shop::install_translations(&super::languages::load(
-        &config.notifications.languages_dir,
-    )?);
+    onsale_shop::install_translations(&super::languages::load(&config.notifications.languages_dir)?);
     // The metrics include sales, and the built-in HTTPS makes them reachable by everyone.
     config.http.metrics_need_key |= config.https.enabled;
     let logs = Logs::start(&logging::Settings {
@@ -37,11 +35,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     } else {
         tokio::runtime::Builder::new_multi_thread()
     };
-    let runtime = builder
-        .worker_threads(config.node.threads)
-        .enable_all()
-        .build()
-        .context("cannot start the runtime")?;
+    let runtime =
+        builder.worker_threads(config.node.threads).enable_all().build().context("cannot start the runtime")?;
     let result = runtime.block_on(crate::startup::run(config, logs));
     // Other threads still use the runtime's timers, and would panic if it were dropped. The process exits next anyway.
     std::mem::forget(runtime);

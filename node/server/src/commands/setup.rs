@@ -76,14 +76,8 @@ pub fn reset_sign_in(args: ResetArgs) -> anyhow::Result<()> {
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    ensure!(
-        rustix::process::geteuid().is_root(),
-        "the setup needs root. Run it with sudo"
-    );
-    ensure!(
-        Path::new(CONFIG_DIR).is_dir(),
-        "{CONFIG_DIR} does not exist. Install the Debian package first"
-    );
+    ensure!(rustix::process::geteuid().is_root(), "the setup needs root. Run it with sudo");
+    ensure!(Path::new(CONFIG_DIR).is_dir(), "{CONFIG_DIR} does not exist. Install the Debian package first");
     let file = Path::new(CONFIG_FILE);
     let old_text = file.exists().then(|| Config::read_text(file)).transpose()?;
     let old = Config::parse(old_text.as_deref().unwrap_or_default(), file)?;
@@ -94,11 +88,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let is_running = systemctl(&["is-active", "--quiet", "onsale"]).is_ok();
     check_network(&config, is_running, old.https.enabled)?;
 
-    let has_new_roots = args
-        .acme_ca_cert
-        .as_deref()
-        .map(files::copy_roots)
-        .transpose()?;
+    let has_new_roots = args.acme_ca_cert.as_deref().map(files::copy_roots).transpose()?;
     let is_live = old.https.enabled && domain(&old.shop.public_url).is_ok_and(|it| was_served(&it));
     if is_live
         && !plan.changes.is_empty()
@@ -107,19 +97,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         try_first(old_text, &plan.text)?;
     }
     files::save(old_text.as_deref(), &plan)?;
-    let missing = start(
-        &plan.text,
-        !plan.changes.is_empty() || has_new_roots == Some(true),
-    )?;
+    let missing = start(&plan.text, !plan.changes.is_empty() || has_new_roots == Some(true))?;
     let main = main_hosts(&config)?;
     ensure!(
         !missing.iter().any(|host| main.contains(host)),
         "a certificate is missing. Onsale keeps trying. Fix the cause, and run this command again"
     );
-    println!(
-        "\nShop:    {}\nConsole: {}\n",
-        config.shop.public_url, config.http.public_url
-    );
+    println!("\nShop:    {}\nConsole: {}\n", config.shop.public_url, config.http.public_url);
     let node = Node::new(&config)?;
     node.admit_owner(args.email.as_deref(), &config.https.email)?;
     node.withdraw_invitation(&old.https.email, &config.https.email)?;
@@ -143,57 +127,35 @@ fn try_first(old_text: &str, new_text: &str) -> anyhow::Result<()> {
     let trial = plan::trial(old_text, &config.https, &needed)?;
     files::write_config(&trial)?;
     let result = start(&trial, true);
-    if result
-        .as_ref()
-        .is_ok_and(|missing| !missing.iter().any(|it| needed.contains(it)))
-    {
+    if result.as_ref().is_ok_and(|missing| !missing.iter().any(|it| needed.contains(it))) {
         return Ok(());
     }
     files::write_config(old_text)?;
     systemctl(&["restart", "onsale"])?;
     result?;
-    bail!(
-        "a certificate is missing, so the previous configuration stays. Fix the cause, and run this command again"
-    )
+    bail!("a certificate is missing, so the previous configuration stays. Fix the cause, and run this command again")
 }
 
 /// Runs the service, whose configuration is `text`. Returns the hosts that get no certificate, and prints why.
 fn start(text: &str, has_changed: bool) -> anyhow::Result<Vec<String>> {
     let config = Config::validate(text, CONFIG_FILE.as_ref())?;
     let store = store(&config);
-    let due = config
-        .https
-        .hosts(&config)?
-        .into_keys()
-        .filter(|host| !is_current(&store, host));
+    let due = config.https.hosts(&config)?.into_keys().filter(|host| !is_current(&store, host));
     let due = Vec::from_iter(due.map(|host| (store.failures(&host), host)));
     if !due.is_empty() {
-        println!(
-            "Requesting certificates from {}, whose terms apply.",
-            config.https.acme_directory
-        );
+        println!("Requesting certificates from {}, whose terms apply.", config.https.acme_directory);
     }
     // A node that starts tries again at once.
-    let verb = if has_changed || !due.is_empty() {
-        "restart"
-    } else {
-        "start"
-    };
+    let verb = if has_changed || !due.is_empty() { "restart" } else { "start" };
     systemctl(&["enable", "onsale"])?;
     systemctl(&[verb, "onsale"])?;
     systemctl(&["enable", "--now", "onsale-backup-drill.timer"])?;
     let node = Node::new(&config)?;
-    ensure!(
-        wait(START_TIMEOUT, || node.is_ready()),
-        "Onsale has not started. `journalctl -u onsale -e` shows why"
-    );
+    ensure!(wait(START_TIMEOUT, || node.is_ready()), "Onsale has not started. `journalctl -u onsale -e` shows why");
     let mut missing = Vec::new();
     for (earlier, host) in due {
         if let Err(error) = await_certificate(&store, &host, &earlier) {
-            eprintln!(
-                "No certificate for {host}: {}.",
-                onsale_units::text::safe_line(&error.to_string())
-            );
+            eprintln!("No certificate for {host}: {}.", onsale_units::text::safe_line(&error.to_string()));
             missing.push(host);
         }
     }
@@ -209,10 +171,7 @@ fn main_hosts(config: &Config) -> anyhow::Result<Vec<String>> {
 
 fn store(config: &Config) -> Store {
     // A relative path begins in the unit's working directory.
-    Store::new(
-        &Path::new(DATA_DIR).join(&config.node.data_dir),
-        &config.https.acme_directory,
-    )
+    Store::new(&Path::new(DATA_DIR).join(&config.node.data_dir), &config.https.acme_directory)
 }
 
 /// Finds the usual mistakes before anything is written, and before they count against the CA's limits.
@@ -226,24 +185,14 @@ fn check_network(config: &Config, is_running: bool, had_https: bool) -> anyhow::
          and run this command again. Nothing was changed",
         unknown.join(" or ")
     );
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_io()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     let _entered = runtime.enter();
     for (key, address, is_ours) in [
         ("https.address", &https.address, is_running && had_https),
-        (
-            "https.http_address",
-            &https.http_address,
-            is_running && had_https,
-        ),
+        ("https.http_address", &https.http_address, is_running && had_https),
         ("shop.address", &config.shop.address, is_running),
         ("node.http_address", &config.node.http_address, is_running),
-        (
-            "node.partner_address",
-            &config.node.partner_address,
-            is_running,
-        ),
+        ("node.partner_address", &config.node.partner_address, is_running),
         ("node.peer_address", &config.node.peer_address, is_running),
     ] {
         if !is_ours {
@@ -254,9 +203,7 @@ fn check_network(config: &Config, is_running: bool, had_https: bool) -> anyhow::
 }
 
 fn is_current(store: &Store, host: &str) -> bool {
-    store
-        .certificate(host)
-        .is_some_and(|it| now_s() < it.renew_at_s())
+    store.certificate(host).is_some_and(|it| now_s() < it.renew_at_s())
 }
 
 /// Waits for the result of the node's next attempt, unless the CA's limits delay that.
@@ -271,10 +218,7 @@ fn await_certificate(store: &Store, host: &str, earlier: &Failures) -> anyhow::R
         let is_new = !failures.times_s.is_empty() && failures != *earlier;
         is_new || paused_until_s(&failures).is_some() || is_current(store, host)
     });
-    ensure!(
-        has_result,
-        "the order has not finished. See `journalctl -u onsale -e`"
-    );
+    ensure!(has_result, "the order has not finished. See `journalctl -u onsale -e`");
     let failures = store.failures(host);
     match paused_until_s(&failures) {
         _ if failures.times_s.is_empty() || is_current(store, host) => Ok(()),

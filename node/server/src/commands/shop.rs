@@ -24,12 +24,7 @@ use crate::shutdown::Signals;
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// The partner (gRPC) addresses of the nodes, separated by commas.
-    #[arg(
-        long,
-        value_name = "HOST:PORT",
-        value_delimiter = ',',
-        required_unless_present = "print_secret"
-    )]
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', required_unless_present = "print_secret")]
     nodes: Vec<String>,
     /// A TOML configuration file with a [shop] section. The other options override it.
     #[arg(long, value_name = "FILE")]
@@ -44,12 +39,7 @@ pub struct Args {
     #[arg(long, env = "ONSALE_SHOP_KEY", hide_env_values = true)]
     key: Option<String>,
     /// The secrets that seal links, newest first and separated by commas.
-    #[arg(
-        long,
-        env = "ONSALE_SHOP_SECRETS",
-        hide_env_values = true,
-        value_delimiter = ','
-    )]
+    #[arg(long, env = "ONSALE_SHOP_SECRETS", hide_env_values = true, value_delimiter = ',')]
     secrets: Vec<String>,
     /// The addresses or ranges of the proxies in front of the shop, separated by commas.
     #[arg(long, value_name = "RANGE", value_delimiter = ',')]
@@ -89,10 +79,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             setting.clone_from(value);
         }
     }
-    for (setting, option) in [
-        (&mut section.secrets, &args.secrets),
-        (&mut section.trusted_proxies, &args.trusted_proxies),
-    ] {
+    for (setting, option) in
+        [(&mut section.secrets, &args.secrets), (&mut section.trusted_proxies, &args.trusted_proxies)]
+    {
         if !option.is_empty() {
             setting.clone_from(option);
         }
@@ -112,10 +101,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         format: config.node.log_format,
         lines_per_s: config.node.log_lines_per_s,
     })?;
-    let directory = match (
-        &args.languages_dir,
-        config.notifications.languages_dir.as_str(),
-    ) {
+    let directory = match (&args.languages_dir, config.notifications.languages_dir.as_str()) {
         (Some(directory), _) => directory.as_str(),
         // A node's configuration may be in use on a machine that has none of its files.
         (None, directory) if !directory.is_empty() && !Path::new(directory).exists() => {
@@ -133,19 +119,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     runtime.block_on(serve(&args, &config.shop.address, settings))
 }
 
-async fn serve(
-    args: &Args,
-    address: &str,
-    mut settings: onsale_shop::Config,
-) -> anyhow::Result<()> {
+async fn serve(args: &Args, address: &str, mut settings: onsale_shop::Config) -> anyhow::Result<()> {
     let mut signals = Signals::listen().context("cannot listen for signals")?;
     settings.nodes = connect(args)?;
     let listen = |address: &str, option: &str| {
         shop::listen(address)
             .and_then(tokio::net::TcpListener::from_std)
-            .with_context(|| {
-                format!("cannot listen on {address} (choose another address with {option})")
-            })
+            .with_context(|| format!("cannot listen on {address} (choose another address with {option})"))
     };
     let (listener, registry) = (listen(address, "--listen")?, Registry::new());
     if let Some(address) = &args.metrics_listen {

@@ -33,13 +33,11 @@ pub struct AccountArgs {
 
 /// Arguments of `try-provider`.
 #[derive(clap::Args, Clone, Debug)]
-#[command(
-    after_help = "Starts a payment and closes it unpaid. Then starts a second payment for you to pay, and \
+#[command(after_help = "Starts a payment and closes it unpaid. Then starts a second payment for you to pay, and \
      refunds it in two parts. Each request is sent twice and must take effect only once. A live \
      account moves real money, and the provider may keep its fees. The payment's webhook is \
      expected at node.http_address, where this command listens unless a node does. A rejected \
-     webhook fails the test. With --listen or --node, so does a missing one."
-)]
+     webhook fails the test. With --listen or --node, so does a missing one.")]
 pub struct Args {
     #[command(flatten)]
     pub named: AccountArgs,
@@ -85,9 +83,10 @@ impl AccountArgs {
             bail!("{file} has no provider {name:?}. Choose one of [{names}].");
         };
         provider.open()?;
-        provider.live_account().cloned().with_context(|| {
-            format!("{name} is a sandbox provider and has no account. Choose a real provider.")
-        })
+        provider
+            .live_account()
+            .cloned()
+            .with_context(|| format!("{name} is a sandbox provider and has no account. Choose a real provider."))
     }
 }
 
@@ -101,23 +100,15 @@ pub fn fetch_statement(args: StatementArgs) -> anyhow::Result<()> {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let code = &args.currency;
-    let currency = Currency::from_code(code)
-        .with_context(|| format!("--currency {code} is not an ISO 4217 currency code"))?;
-    let test = AccountTest {
-        client: args.named.open()?,
-        currency,
-        args,
-    };
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
+    let currency =
+        Currency::from_code(code).with_context(|| format!("--currency {code} is not an ISO 4217 currency code"))?;
+    let test = AccountTest { client: args.named.open()?, currency, args };
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         test.close_unpaid().await?;
         let receiver = Receiver::open(&test.args, &test.client)?;
         let (terms, charge) = test.pay().await?;
-        test.refund(&terms, &charge)
-            .await
-            .with_context(|| format!("refund the rest of {charge} manually"))?;
+        test.refund(&terms, &charge).await.with_context(|| format!("refund the rest of {charge} manually"))?;
         test.await_webhook(&receiver, terms.id).await
     })
 }
@@ -134,19 +125,12 @@ impl AccountTest {
     fn terms(&self, serial: u128) -> anyhow::Result<PaymentTerms> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
         let terms = PaymentTerms {
-            id: PaymentId {
-                event: 0,
-                order: now.as_nanos() << 8 | serial,
-            },
+            id: PaymentId { event: 0, order: now.as_nanos() << 8 | serial },
             amount: self.args.amount,
             currency: self.currency.code.clone(),
             started_s: now.as_secs(),
         };
-        ensure!(
-            self.client.accepts(&terms),
-            "the provider does not accept {}",
-            self.format_amount(terms.amount)
-        );
+        ensure!(self.client.accepts(&terms), "the provider does not accept {}", self.format_amount(terms.amount));
         Ok(terms)
     }
 
@@ -158,10 +142,7 @@ impl AccountTest {
     /// Starts a payment twice, to check that the request is idempotent.
     async fn begin(&self, terms: &PaymentTerms) -> anyhow::Result<NextAction> {
         let expires_s = terms.started_s + self.args.wait_s;
-        let begin = || {
-            self.client
-                .begin(terms.clone(), expires_s, Default::default(), None)
-        };
+        let begin = || self.client.begin(terms.clone(), expires_s, Default::default(), None);
         begin().await.context("cannot start a payment")?;
         begin().await.context("cannot start the same payment again")
     }
@@ -171,17 +152,11 @@ impl AccountTest {
         self.begin(&terms).await?;
         let status = self.client.poll_status(terms.clone()).await;
         let status = status.context("cannot query a payment")?;
-        ensure!(
-            status.is_open,
-            "a payment that was just started is not open"
-        );
+        ensure!(status.is_open, "a payment that was just started is not open");
         for _ in 0..2 {
             let status = self.client.close(terms.clone()).await;
             let status = status.context("cannot close a payment")?;
-            ensure!(
-                status.charges.is_empty(),
-                "the provider reports a charge for an unpaid payment"
-            );
+            ensure!(status.charges.is_empty(), "the provider reports a charge for an unpaid payment");
         }
         println!("ok: started, queried and closed {}", terms.id);
         Ok(())
@@ -200,10 +175,7 @@ impl AccountTest {
             NextAction::Code(code) => file(page::qr_code(self.client.title(), &terms, &code, ""))?,
             NextAction::Ended => bail!("a payment that was just started has already ended"),
         };
-        println!(
-            "Pay {} in a browser: {address}",
-            self.format_amount(terms.amount)
-        );
+        println!("Pay {} in a browser: {address}", self.format_amount(terms.amount));
         let query = || self.client.poll_status(terms.clone());
         let outcome = self.poll(query, |status| !status.is_open).await;
         // Closing cancels an unpaid payment. For a paid one, it must report the same charge.
@@ -243,8 +215,7 @@ impl AccountTest {
                 amount,
                 numbered_s: SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs(),
             };
-            let state =
-                |status: &PaymentStatus| Some(status.charges.first()?.refunds.first()?.state);
+            let state = |status: &PaymentStatus| Some(status.charges.first()?.refunds.first()?.state);
             let send = || self.client.refund(refund.clone());
             send().await.with_context(|| format!("refund {number}"))?;
             let outcome = self.poll(send, |status| state(status) != Some(RefundState::Pending));
@@ -266,11 +237,7 @@ impl AccountTest {
     async fn await_webhook(&self, receiver: &Receiver, payment: PaymentId) -> anyhow::Result<()> {
         let (wait_s, every_ms) = (self.args.wait_s, self.args.every_ms);
         let is_required = self.args.listen.is_some() || !self.args.node.is_empty();
-        let wait_ms = if is_required {
-            wait_s * 1_000
-        } else {
-            WEBHOOK_POLLS * every_ms
-        };
+        let wait_ms = if is_required { wait_s * 1_000 } else { WEBHOOK_POLLS * every_ms };
         let deadline = Instant::now() + Duration::from_millis(wait_ms);
         while !receiver.has_accepted(payment)? {
             if Instant::now() >= deadline {
@@ -287,9 +254,7 @@ impl AccountTest {
             tokio::time::sleep(Duration::from_millis(every_ms)).await;
         }
         println!("ok: a webhook arrived with a valid signature");
-        println!(
-            "All steps passed. Tomorrow, `onsale fetch-statement` should show one charge and two refunds."
-        );
+        println!("All steps passed. Tomorrow, `onsale fetch-statement` should show one charge and two refunds.");
         Ok(())
     }
 

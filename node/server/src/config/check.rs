@@ -49,9 +49,7 @@ impl Config {
         self.check_payment()?;
         // The error is one line of the form "key: reason".
         self.notifications.check().map_err(|line| {
-            let (key, reason) = line
-                .split_once(": ")
-                .unwrap_or(("notifications", line.as_str()));
+            let (key, reason) = line.split_once(": ").unwrap_or(("notifications", line.as_str()));
             invalid_setting(key, reason)
         })?;
         let wallet = self.wallet.check();
@@ -82,9 +80,7 @@ impl Config {
     fn check_access(&self) -> Result<(), SettingError> {
         for captcha in &self.access.captchas {
             let result = captcha.check();
-            result.map_err(|(key, reason)| {
-                invalid_setting(&format!("access.captchas.{key}"), reason)
-            })?;
+            result.map_err(|(key, reason)| invalid_setting(&format!("access.captchas.{key}"), reason))?;
         }
         onsale_api::team::console_url(&self.http.public_url)
             .map_err(|reason| invalid_setting("http.public_url", reason))?;
@@ -93,8 +89,7 @@ impl Config {
         for issuer in &self.access.issuers {
             let name = issuer.issuer.as_str();
             if name.trim().is_empty() || name == "onsale" || names.contains(&name) {
-                let reason =
-                    format!("must be unique, not empty and not \"onsale\", but is {name:?}");
+                let reason = format!("must be unique, not empty and not \"onsale\", but is {name:?}");
                 return Err(invalid_setting(&key("issuer"), reason));
             }
             names.push(name);
@@ -106,9 +101,8 @@ impl Config {
             }
             let mut roles = issuer.roles.iter();
             if let Some((_, role)) = roles.find(|(name, _)| issuer.role(name).is_none()) {
-                let reason = format!(
-                    "must map to organiser, box-office, scanner, operator, auditor or sre, not {role:?}"
-                );
+                let reason =
+                    format!("must map to organiser, box-office, scanner, operator, auditor or sre, not {role:?}");
                 return Err(invalid_setting(&key("roles"), reason));
             }
             // An issuer with a client ID is used for browser sign-on. Its own URL must then be secure, and `keys` is
@@ -139,15 +133,11 @@ impl Config {
             let name = provider.name.to_ascii_lowercase();
             let is_plain = |letter: char| letter.is_ascii_alphanumeric() || letter == '-';
             if !(1..=NAME_MAX).contains(&name.len()) || !name.chars().all(is_plain) {
-                let reason =
-                    format!("must be 1 to {NAME_MAX} letters, digits or hyphens, but is {name:?}");
+                let reason = format!("must be 1 to {NAME_MAX} letters, digits or hyphens, but is {name:?}");
                 return Err(invalid_setting(&key("name"), reason));
             }
             if names.contains(&name) {
-                return Err(invalid_setting(
-                    &key("name"),
-                    format!("{name} is listed twice"),
-                ));
+                return Err(invalid_setting(&key("name"), format!("{name} is listed twice")));
             }
             if name == onsale_engine::providers::built_in::NAME {
                 let reason = format!("{name} is the built-in sandbox. Choose another name");
@@ -156,10 +146,7 @@ impl Config {
             names.push(name);
             let page = provider.page.to_ascii_lowercase();
             if !page.starts_with("https://") && !page.starts_with("http://") {
-                let reason = format!(
-                    "must begin with https:// or http://, but is {:?}",
-                    provider.page
-                );
+                let reason = format!("must begin with https:// or http://, but is {:?}", provider.page);
                 return Err(invalid_setting(&key("page"), reason));
             }
             // A sandbox provider has an address, and a real one has an account.
@@ -169,16 +156,13 @@ impl Config {
                     let reason = "cannot be combined with address or decimals";
                     return Err(invalid_setting(&key("account"), reason));
                 }
-                Some(account) => (account.check()).map_err(|(name, reason)| {
-                    invalid_setting(&key(&format!("account.{name}")), reason)
-                })?,
+                Some(account) => (account.check())
+                    .map_err(|(name, reason)| invalid_setting(&key(&format!("account.{name}")), reason))?,
             }
             if let Some(timeout_ms) = provider.timeout_ms {
                 range(&key("timeout_ms"), timeout_ms, 100..=60_000)?;
             }
-            let is_title = |title: &String| {
-                (1..=127).contains(&title.len()) && !title.contains(['/', '=', '&'])
-            };
+            let is_title = |title: &String| (1..=127).contains(&title.len()) && !title.contains(['/', '=', '&']);
             if !provider.title.as_ref().is_none_or(is_title) {
                 let reason = "must be 1 to 127 bytes long and must not contain /, = or &";
                 return Err(invalid_setting(&key("title"), reason));
@@ -197,10 +181,7 @@ impl Config {
         range!(node.threads, 1..=64)?;
         range!(node.background_niceness, 0..=19)?;
         if node.data_dir.as_os_str().is_empty() {
-            return Err(invalid_setting(
-                "node.data_dir",
-                "must be the path of a directory",
-            ));
+            return Err(invalid_setting("node.data_dir", "must be the path of a directory"));
         }
         let addresses = [
             ("node.peer_address", &node.peer_address),
@@ -274,10 +255,7 @@ impl Config {
         let mut ids: Vec<u64> = founders.iter().map(|founder| founder.id).collect();
         ids.sort_unstable();
         if let Some(pair) = ids.windows(2).find(|pair| pair[0] == pair[1]) {
-            return Err(invalid_setting(
-                key,
-                format!("node {} is listed twice", pair[0]),
-            ));
+            return Err(invalid_setting(key, format!("node {} is listed twice", pair[0])));
         }
         let mut addresses = Vec::new();
         for founder in founders {
@@ -287,9 +265,8 @@ impl Config {
             addresses.push(("cluster.founders.http_address", &founder.http_address));
         }
         check_addresses(&addresses)?;
-        if let Some((name, address)) = addresses
-            .iter()
-            .find(|(_, address)| founders.len() > 1 && is_unspecified(address))
+        if let Some((name, address)) =
+            addresses.iter().find(|(_, address)| founders.len() > 1 && is_unspecified(address))
         {
             return Err(invalid_setting(
                 name,
@@ -307,17 +284,10 @@ impl Config {
             http_address: node.http_address.clone(),
         };
         match founders.iter().find(|founder| founder.id == node.id) {
-            None => Err(invalid_setting(
-                key,
-                format!("must include this node (node.id = {})", node.id),
-            )),
-            Some(listed) if *listed != this => Err(invalid_setting(
-                key,
-                format!(
-                    "the addresses of node {} differ from those in [node]",
-                    node.id
-                ),
-            )),
+            None => Err(invalid_setting(key, format!("must include this node (node.id = {})", node.id))),
+            Some(listed) if *listed != this => {
+                Err(invalid_setting(key, format!("the addresses of node {} differ from those in [node]", node.id)))
+            }
             Some(_) => Ok(()),
         }
     }
@@ -334,9 +304,7 @@ impl Config {
     /// Returns whether the partner and HTTP addresses are loopback addresses too.
     pub(crate) fn is_loopback_only(&self) -> bool {
         let node = &self.node;
-        self.has_loopback_peers()
-            && is_loopback(&node.partner_address)
-            && is_loopback(&node.http_address)
+        self.has_loopback_peers() && is_loopback(&node.partner_address) && is_loopback(&node.http_address)
     }
 
     fn check_raft(&self) -> Result<(), SettingError> {
@@ -345,8 +313,7 @@ impl Config {
         let (min, max) = (raft.election_min_ms, raft.election_max_ms);
         let beat = raft.heartbeat_ms;
         if min <= 3 * beat {
-            let reason =
-                format!("must be more than three heartbeats (3 x {beat} ms), but is {min}");
+            let reason = format!("must be more than three heartbeats (3 x {beat} ms), but is {min}");
             return Err(invalid_setting("raft.election_min_ms", reason));
         }
         if max <= min {
@@ -364,10 +331,7 @@ impl Config {
         if self.log.segment_mib << 20 < 2 * raft.entry_bytes_max as u64 {
             return Err(invalid_setting(
                 "log.segment_mib",
-                format!(
-                    "must be large enough for two entries (raft.entry_bytes_max = {})",
-                    raft.entry_bytes_max
-                ),
+                format!("must be large enough for two entries (raft.entry_bytes_max = {})", raft.entry_bytes_max),
             ));
         }
         range!(log.cache_mib, 1..=65_536)?;
@@ -419,20 +383,14 @@ impl Config {
         let Some(address) = trace.otlp_endpoint.strip_prefix("http://") else {
             return match trace.otlp_endpoint.as_str() {
                 "" => Ok(()),
-                other => Err(invalid_setting(
-                    key,
-                    format!("must be http://host:port, but is {other:?}"),
-                )),
+                other => Err(invalid_setting(key, format!("must be http://host:port, but is {other:?}"))),
             };
         };
         check_address(key, address)?;
         if cfg!(feature = "otlp") {
             Ok(())
         } else {
-            Err(invalid_setting(
-                key,
-                "this build cannot export traces. Build it with --features otlp",
-            ))
+            Err(invalid_setting(key, "this build cannot export traces. Build it with --features otlp"))
         }
     }
 }
@@ -442,10 +400,7 @@ fn check_addresses(addresses: &[(&str, &String)]) -> Result<(), SettingError> {
     for (position, (key, address)) in addresses.iter().enumerate() {
         check_address(key, address)?;
         if let Some((other, _)) = addresses[..position].iter().find(|(_, it)| it == address) {
-            return Err(invalid_setting(
-                key,
-                format!("{address} is already used by {other}"),
-            ));
+            return Err(invalid_setting(key, format!("{address} is already used by {other}")));
         }
     }
     Ok(())

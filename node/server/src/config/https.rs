@@ -60,24 +60,13 @@ impl HttpsConfig {
         for (key, names, site) in [
             ("shop.public_url", &shop[..], Site::Shop),
             ("http.public_url", &console[..], Site::Console),
-            (
-                "https.shop_aliases",
-                &self.shop_aliases[..],
-                Site::ShopAlias,
-            ),
-            (
-                "https.console_aliases",
-                &self.console_aliases[..],
-                Site::ConsoleAlias,
-            ),
+            ("https.shop_aliases", &self.shop_aliases[..], Site::ShopAlias),
+            ("https.console_aliases", &self.console_aliases[..], Site::ConsoleAlias),
         ] {
             for name in names {
                 let is_url = matches!(site, Site::Shop | Site::Console);
                 if is_url && !name.trim().to_lowercase().starts_with("https://") {
-                    return Err(invalid_setting(
-                        key,
-                        "must begin with https:// when https.enabled is true",
-                    ));
+                    return Err(invalid_setting(key, "must begin with https:// when https.enabled is true"));
                 }
                 let host = domain(name).map_err(|reason| invalid_setting(key, reason))?;
                 if hosts.insert(host, site).is_some() {
@@ -101,16 +90,12 @@ impl HttpsConfig {
         check_address("https.http_address", &self.http_address)?;
         let directory = self.acme_directory.parse::<Uri>();
         if !directory.is_ok_and(|it| it.scheme_str() == Some("https")) {
-            return Err(invalid_setting(
-                "https.acme_directory",
-                "must be a URL that begins with https://",
-            ));
+            return Err(invalid_setting("https.acme_directory", "must be a URL that begins with https://"));
         }
         match onsale_units::email::to_ascii(&self.email) {
-            Err(reason) if !self.email.is_empty() => Err(invalid_setting(
-                "https.email",
-                format!("is not a valid email address: {reason}"),
-            )),
+            Err(reason) if !self.email.is_empty() => {
+                Err(invalid_setting("https.email", format!("is not a valid email address: {reason}")))
+            }
             _ => Ok(()),
         }
     }
@@ -119,16 +104,9 @@ impl HttpsConfig {
 /// Returns the ASCII form of a domain, which may be written as a URL.
 pub fn domain(input: &str) -> Result<String, String> {
     let text = input.trim().to_ascii_lowercase();
-    let text = text
-        .strip_prefix("https://")
-        .or(text.strip_prefix("http://"))
-        .unwrap_or(&text);
-    let text = text
-        .trim_end_matches('/')
-        .trim_end_matches(":443")
-        .trim_end_matches('.');
-    let domain =
-        onsale_units::email::ascii_domain(text).filter(|it| it.contains('.') && it.len() < 250);
+    let text = text.strip_prefix("https://").or(text.strip_prefix("http://")).unwrap_or(&text);
+    let text = text.trim_end_matches('/').trim_end_matches(":443").trim_end_matches('.');
+    let domain = onsale_units::email::ascii_domain(text).filter(|it| it.contains('.') && it.len() < 250);
     domain.ok_or_else(|| {
         format!("{input:?} is not a valid domain. Use a name such as tickets.example, without a port or a path")
     })
@@ -140,23 +118,11 @@ mod tests {
 
     #[test]
     fn domain_is_accepted_in_any_ordinary_spelling() {
-        for input in [
-            " HTTPS://Tickets.Example/ ",
-            "http://tickets.example",
-            "tickets.example.:443",
-        ] {
+        for input in [" HTTPS://Tickets.Example/ ", "http://tickets.example", "tickets.example.:443"] {
             assert_eq!(domain(input).unwrap(), "tickets.example");
         }
         assert_eq!(domain("BÜCHER.example").unwrap(), "xn--bcher-kva.example");
-        for input in [
-            "",
-            "localhost",
-            "192.0.2.1",
-            "*.a.example",
-            "a.example/shop",
-            "a.example:8443",
-            "../a.example",
-        ] {
+        for input in ["", "localhost", "192.0.2.1", "*.a.example", "a.example/shop", "a.example:8443", "../a.example"] {
             assert!(domain(input).is_err(), "{input}");
         }
     }
@@ -171,11 +137,7 @@ mod tests {
             ("b.example", "b.example/office", "http.public_url"),
             ("'a.example", "'http://a.example", "shop.public_url"),
             ("#", "shop_aliases = ['b.example']", "https.shop_aliases"),
-            (
-                "#",
-                "acme_directory = 'http://ca.example'",
-                "https.acme_directory",
-            ),
+            ("#", "acme_directory = 'http://ca.example'", "https.acme_directory"),
             ("#", "email = 'nobody'", "https.email"),
             ("#", "port = 1", "line 5: https.port"),
             ("[https]", "shop.enabled = false\n[https]", "https.enabled"),

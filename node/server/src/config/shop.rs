@@ -53,16 +53,12 @@ impl ShopConfig {
         }
         let secrets: Vec<Vec<u8>> = self.secrets.iter().map(|it| it.trim().into()).collect();
         if secrets.iter().any(|secret| secret.len() < SECRET_MIN) {
-            let reason = format!(
-                "must have at least {SECRET_MIN} characters each. Generate one with `openssl rand -hex 32`"
-            );
+            let reason =
+                format!("must have at least {SECRET_MIN} characters each. Generate one with `openssl rand -hex 32`");
             return Err(invalid_setting("shop.secrets", reason));
         }
         if !(1..=1_000_000).contains(&self.connections_max) {
-            return Err(invalid_setting(
-                "shop.connections_max",
-                "must be 1 to 1000000",
-            ));
+            return Err(invalid_setting("shop.connections_max", "must be 1 to 1000000"));
         }
         let proxies = self.trusted_proxies.iter().map(|it| network(it.trim()));
         Ok(onsale_shop::Config {
@@ -90,18 +86,12 @@ impl ShopConfig {
         }
         let (scheme, host) = url.split_once("://").unwrap_or(("https", url.as_str()));
         let host = host.trim_end_matches('/');
-        let host = host
-            .strip_suffix(if scheme == "http" { ":80" } else { ":443" })
-            .unwrap_or(host);
+        let host = host.strip_suffix(if scheme == "http" { ":80" } else { ":443" }).unwrap_or(host);
         let origin = format!("{scheme}://{host}");
-        if !matches!(scheme, "http" | "https")
-            || host.contains(['/', '?', '#', '@'])
-            || origin.parse::<Uri>().is_err()
+        if !matches!(scheme, "http" | "https") || host.contains(['/', '?', '#', '@']) || origin.parse::<Uri>().is_err()
         {
-            let reason = format!(
-                "must be a URL without a path, such as https://tickets.example, but is {:?}",
-                self.public_url
-            );
+            let reason =
+                format!("must be a URL without a path, such as https://tickets.example, but is {:?}", self.public_url);
             return Err(invalid_setting("shop.public_url", reason));
         }
         Ok(origin)
@@ -109,14 +99,12 @@ impl ShopConfig {
 }
 
 fn network(text: &str) -> Result<IpNet, SettingError> {
-    text.parse::<IpNet>()
-        .or_else(|_| text.parse::<IpAddr>().map(IpNet::from))
-        .map_err(|_| {
-            invalid_setting(
-                "shop.trusted_proxies",
-                format!("{text:?} is not a valid IP address or range, such as 10.0.0.0/8"),
-            )
-        })
+    text.parse::<IpNet>().or_else(|_| text.parse::<IpAddr>().map(IpNet::from)).map_err(|_| {
+        invalid_setting(
+            "shop.trusted_proxies",
+            format!("{text:?} is not a valid IP address or range, such as 10.0.0.0/8"),
+        )
+    })
 }
 
 #[cfg(test)]
@@ -129,11 +117,7 @@ mod tests {
 
     #[test]
     fn ordinary_spellings_are_accepted() {
-        for url in [
-            "tickets.example",
-            "HTTPS://Tickets.Example/",
-            "https://tickets.example:443",
-        ] {
+        for url in ["tickets.example", "HTTPS://Tickets.Example/", "https://tickets.example:443"] {
             let text = format!("public_url = {url:?}\ntrusted_proxies = ['::1', '10.0.0.0/8']");
             let settings = read(&text).unwrap();
             assert_eq!(settings.public_url, "https://tickets.example");

@@ -14,9 +14,9 @@ const MEANT: [(&str, &str); 7] = [
 /// Adds a suggestion to a deserialiser's message, such as "unknown field `a`, expected `b` or `c`".
 pub(super) fn add_to(message: &str) -> String {
     let (found, expected) = message.rsplit_once(", expected ").unwrap_or_default();
-    let meant = MEANT.iter().find(|(unknown, valid)| {
-        found.ends_with(&format!("`{unknown}`")) && expected.contains(&format!("`{valid}`"))
-    });
+    let meant = MEANT
+        .iter()
+        .find(|(unknown, valid)| found.ends_with(&format!("`{unknown}`")) && expected.contains(&format!("`{valid}`")));
     match meant {
         Some((_, valid)) => format!("{message}. Did you mean `{valid}`?"),
         None => message.to_owned(),

@@ -15,9 +15,7 @@ fn read_error(text: &str) -> String {
     let line = Config::read(&file).unwrap_err().to_string();
     assert!(!line.contains('\n'), "{line}");
     let prefix = format!("{}: ", file.display());
-    line.strip_prefix(&prefix)
-        .expect("names the file")
-        .to_owned()
+    line.strip_prefix(&prefix).expect("names the file").to_owned()
 }
 
 #[test]
@@ -31,9 +29,7 @@ fn default_toml_lists_every_key_and_equals_the_default() {
     let defaults = toml::Table::try_from(Config::default()).unwrap();
     for (table, keys) in &defaults {
         for key in keys.as_table().unwrap().keys() {
-            let set = documented
-                .get(table.as_str())
-                .and_then(|keys| keys.get(key.as_str()));
+            let set = documented.get(table.as_str()).and_then(|keys| keys.get(key.as_str()));
             assert!(set.is_some(), "{table}.{key} is not in default.toml");
         }
     }
@@ -41,14 +37,10 @@ fn default_toml_lists_every_key_and_equals_the_default() {
 
 #[test]
 fn test_payments_are_allowed_only_explicitly() {
-    let read = |text: &str| {
-        Config::validate(text, "node.toml".as_ref()).map(|it| it.payment.allow_test_payments)
-    };
+    let read = |text: &str| Config::validate(text, "node.toml".as_ref()).map(|it| it.payment.allow_test_payments);
     assert!(!read("[payment]").unwrap());
     assert!(read("[payment]\nallow_test_payments = true").unwrap());
-    let error = read("[payment]\nallow_test_payments = 'no'")
-        .unwrap_err()
-        .to_string();
+    let error = read("[payment]\nallow_test_payments = 'no'").unwrap_err().to_string();
     assert!(error.contains("payment.allow_test_payments"), "{error}");
 }
 
@@ -75,10 +67,7 @@ fn config_may_have_a_bom_or_be_utf16() {
     let text = "[node]\r\nid = 7\r\n";
     let little = text.encode_utf16().flat_map(u16::to_le_bytes);
     // The same text as UTF-8 and as little-endian UTF-16, each after its byte order mark.
-    let saved = [
-        [b"\xEF\xBB\xBF", text.as_bytes()].concat(),
-        [0xFF, 0xFE].into_iter().chain(little).collect(),
-    ];
+    let saved = [[b"\xEF\xBB\xBF", text.as_bytes()].concat(), [0xFF, 0xFE].into_iter().chain(little).collect()];
     for bytes in saved {
         std::fs::write(&file, bytes).unwrap();
         assert_eq!(Config::read(&file).unwrap().node.id, 7);
@@ -135,20 +124,14 @@ fn former_key_is_unknown_and_its_replacement_is_suggested() {
         ("[post]", "notifications"),
         ("[[post.destinations]]", "notifications"),
         ("notifications.inside = []", "allow_private"),
-        (
-            "[[notifications.destinations]]\nauthority = 'ca.pem'",
-            "ca_cert",
-        ),
+        ("[[notifications.destinations]]\nauthority = 'ca.pem'", "ca_cert"),
         ("[[notifications.destinations]]\ncarries = 'mail'", "email"),
         ("sale.rest_after_s = 7", "archive_after_s"),
         ("tls.plain_too = true", "allow_plaintext"),
     ] {
         let error = read_error(text);
         assert!(error.contains(": unknown "), "{error}");
-        assert!(
-            error.ends_with(&format!(". Did you mean `{replacement}`?")),
-            "{error}"
-        );
+        assert!(error.ends_with(&format!(". Did you mean `{replacement}`?")), "{error}");
     }
     // Only a key of the same table is suggested.
     assert!(!read_error("[node]\nfolder = ''").contains("Did you mean"));
@@ -157,10 +140,7 @@ fn former_key_is_unknown_and_its_replacement_is_suggested() {
 #[test]
 fn validation_errors_name_the_key() {
     let cases = [
-        (
-            "[node]\nid = 0",
-            "node.id: must be 1 to 4294967295, but is 0",
-        ),
+        ("[node]\nid = 0", "node.id: must be 1 to 4294967295, but is 0"),
         (
             "[raft]\nheartbeat_ms = 400",
             "raft.election_min_ms: must be more than three heartbeats (3 x 400 ms), but is 1000",
@@ -169,10 +149,7 @@ fn validation_errors_name_the_key() {
             "[raft]\nelection_max_ms = 1000",
             "raft.election_max_ms: must be more than raft.election_min_ms (1000), but is 1000",
         ),
-        (
-            "[log]\nsync_max_ms = 99",
-            "log.sync_max_ms: must be 100 to 120000, but is 99",
-        ),
+        ("[log]\nsync_max_ms = 99", "log.sync_max_ms: must be 100 to 120000, but is 99"),
         (
             "[node]\npeer_address = \"7300\"",
             "node.peer_address: must be host:port with a port from 1 to 65535, not \"7300\"",
@@ -181,36 +158,21 @@ fn validation_errors_name_the_key() {
             "[node]\npeer_address = \"127.0.0.1:7100\"",
             "node.partner_address: 127.0.0.1:7100 is already used by node.peer_address",
         ),
-        (
-            "[node]\nlog_format = \"xml\"",
-            "node.log_format: must be text or json, but is \"xml\"",
-        ),
-        (
-            "[cluster]\nreplicas = 2",
-            "cluster.replicas: must be 1, 3, 5 or 7, but is 2",
-        ),
+        ("[node]\nlog_format = \"xml\"", "node.log_format: must be text or json, but is \"xml\""),
+        ("[cluster]\nreplicas = 2", "cluster.replicas: must be 1, 3, 5 or 7, but is 2"),
         (
             "[cluster]\njoin = \"https://10.0.0.1:7200\"",
             "cluster.join: \"https://10.0.0.1:7200\" requires TLS. Set tls.directory, or use \
              host:port without https://",
         ),
-        (
-            "[sale]\nbatch_commands = 0",
-            "sale.batch_commands: must be 1 to 10000, but is 0",
-        ),
+        ("[sale]\nbatch_commands = 0", "sale.batch_commands: must be 1 to 10000, but is 0"),
         (
             "[http]\noperator_key = \"short\"",
             "http.operator_key: must be 8 or more printable ASCII characters without spaces, \
              or empty",
         ),
-        (
-            "[trace]\nratio = 1.5",
-            "trace.ratio: must be 0 to 1, but is 1.5",
-        ),
-        (
-            "[trace]\nratio = nan",
-            "trace.ratio: must be 0 to 1, but is NaN",
-        ),
+        ("[trace]\nratio = 1.5", "trace.ratio: must be 0 to 1, but is 1.5"),
+        ("[trace]\nratio = nan", "trace.ratio: must be 0 to 1, but is NaN"),
         (
             "[trace]\notlp_endpoint = \"collector:4317\"",
             "trace.otlp_endpoint: must be http://host:port, but is \"collector:4317\"",
@@ -229,13 +191,8 @@ fn validation_errors_name_the_key() {
 fn join_address_may_be_a_url() {
     let mut config = Config::default();
     config.cluster.secret = "between the nodes".into();
-    for join in [
-        "10.0.0.1:7200",
-        "http://10.0.0.1:7200",
-        "http://10.0.0.1:7200/",
-        "10.0.0.1:7200/",
-        " 10.0.0.1:7200 ",
-    ] {
+    for join in ["10.0.0.1:7200", "http://10.0.0.1:7200", "http://10.0.0.1:7200/", "10.0.0.1:7200/", " 10.0.0.1:7200 "]
+    {
         config.cluster.join = join.into();
         assert_eq!(config.check(), Ok(()));
         assert_eq!(config.cluster.join_address(), "10.0.0.1:7200");
@@ -276,18 +233,9 @@ fn founders_must_agree_with_the_node() {
             base + 2
         )
     };
-    assert_eq!(
-        read_error(&founder(2, 1000)),
-        "cluster.founders: must include this node (node.id = 1)"
-    );
-    assert_eq!(
-        read_error(&founder(1, 1000)),
-        "cluster.founders: the addresses of node 1 differ from those in [node]"
-    );
-    assert_eq!(
-        read_error(&(founder(2, 1000) + &founder(2, 2000))),
-        "cluster.founders: node 2 is listed twice"
-    );
+    assert_eq!(read_error(&founder(2, 1000)), "cluster.founders: must include this node (node.id = 1)");
+    assert_eq!(read_error(&founder(1, 1000)), "cluster.founders: the addresses of node 1 differ from those in [node]");
+    assert_eq!(read_error(&(founder(2, 1000) + &founder(2, 2000))), "cluster.founders: node 2 is listed twice");
     // Now the addresses agree. But other machines can reach them and TLS is off, so a secret is required.
     let node = "[node]\npeer_address = \"10.0.0.1:1000\"\npartner_address = \"10.0.0.1:1001\"\n\
                 http_address = \"10.0.0.1:1002\"\n";

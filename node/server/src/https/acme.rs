@@ -10,8 +10,8 @@ use futures::future::BoxFuture;
 use http_body_util::{BodyExt as _, Full};
 use hyper::{Method, Request, Response};
 use instant_acme::{
-    Account, AuthorizationStatus, BodyWrapper, BytesResponse, ChallengeType, Error, HttpClient,
-    Identifier, NewAccount, NewOrder, Order, OrderStatus, Problem, RetryPolicy,
+    Account, AuthorizationStatus, BodyWrapper, BytesResponse, ChallengeType, Error, HttpClient, Identifier, NewAccount,
+    NewOrder, Order, OrderStatus, Problem, RetryPolicy,
 };
 use onsale_auth::trust::Trust;
 use tokio::sync::Mutex;
@@ -22,9 +22,7 @@ use crate::config::https::HttpsConfig;
 
 const ACCOUNT_FILE: &str = "account.json";
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-const POLLING: RetryPolicy = RetryPolicy::new()
-    .backoff(1.5)
-    .timeout(Duration::from_secs(120));
+const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.5).timeout(Duration::from_secs(120));
 
 pub(super) struct Acme {
     pub store: Store,
@@ -42,10 +40,7 @@ pub(super) struct Failure {
 impl Acme {
     pub fn new(config: &HttpsConfig, store: Store) -> anyhow::Result<Acme> {
         let roots = config.acme_ca_cert.as_path();
-        let trust = Trust {
-            ca_cert: (!roots.as_os_str().is_empty()).then_some(roots),
-            ..Trust::default()
-        };
+        let trust = Trust { ca_cert: (!roots.as_os_str().is_empty()).then_some(roots), ..Trust::default() };
         let options = onsale_outbound::Options {
             tls: Some(trust.config()?),
             timeout: Some(REQUEST_TIMEOUT),
@@ -55,10 +50,7 @@ impl Acme {
             store,
             config: config.clone(),
             client: Mutex::new(Client {
-                agent: onsale_outbound::agent(
-                    onsale_outbound::Destination::IdentityProvider,
-                    options,
-                ),
+                agent: onsale_outbound::agent(onsale_outbound::Destination::IdentityProvider, options),
                 pause_s: Arc::default(),
             }),
         })
@@ -70,10 +62,7 @@ impl Acme {
         let result = async { complete(self.open_order(&client, host).await?, host).await }.await;
         host.challenge.send_replace(None);
         let pause_s = client.pause_s.swap(0, Ordering::Relaxed);
-        result.map_err(|error| Failure {
-            reason: explain(&error),
-            pause_s,
-        })
+        result.map_err(|error| Failure { reason: explain(&error), pause_s })
     }
 
     async fn open_order(&self, client: &Client, host: &Host) -> anyhow::Result<Order> {
@@ -85,41 +74,30 @@ impl Acme {
             let account = builder().from_credentials(credentials).await?;
             match account.new_order(&order).await {
                 // The CA has lost or deactivated the account.
-                Err(Error::Api(it))
-                    if matches!(kind(&it), "accountDoesNotExist" | "unauthorized") => {}
+                Err(Error::Api(it)) if matches!(kind(&it), "accountDoesNotExist" | "unauthorized") => {}
                 result => return Ok(result?),
             }
         }
-        let contact =
-            onsale_units::email::to_ascii(&self.config.email).map(|it| format!("mailto:{it}"));
+        let contact = onsale_units::email::to_ascii(&self.config.email).map(|it| format!("mailto:{it}"));
         let contact = contact.as_deref().ok();
-        let new = NewAccount {
-            contact: contact.as_slice(),
-            terms_of_service_agreed: true,
-            only_return_existing: false,
-        };
+        let new =
+            NewAccount { contact: contact.as_slice(), terms_of_service_agreed: true, only_return_existing: false };
         let directory = self.config.acme_directory.clone();
         let (account, credentials) = builder().create(&new, directory, None).await?;
-        self.store
-            .write(ACCOUNT_FILE, &serde_json::to_string(&credentials)?)?;
+        self.store.write(ACCOUNT_FILE, &serde_json::to_string(&credentials)?)?;
         Ok(account.new_order(&order).await?)
     }
 }
 
 async fn complete(mut order: Order, host: &Host) -> anyhow::Result<String> {
     let mut authorizations = order.authorizations();
-    let mut authorization = authorizations
-        .next()
-        .await
-        .context("the order has no authorization")??;
+    let mut authorization = authorizations.next().await.context("the order has no authorization")??;
     // The CA may remember an earlier validation.
     if authorization.status == AuthorizationStatus::Pending {
         let challenge = authorization.challenge(ChallengeType::Http01);
-        let mut challenge =
-            challenge.context("the certificate authority offers no HTTP-01 challenge")?;
+        let mut challenge = challenge.context("the certificate authority offers no HTTP-01 challenge")?;
         let response = challenge.key_authorization().as_str().to_owned();
-        host.challenge
-            .send_replace(Some((challenge.token.clone(), response)));
+        host.challenge.send_replace(Some((challenge.token.clone(), response)));
         challenge.set_ready().await?;
     }
     if order.poll_ready(&POLLING).await? != OrderStatus::Ready {
@@ -168,10 +146,7 @@ fn explain(error: &anyhow::Error) -> String {
         _ => "Try again later",
     };
     let detail = problem.detail.as_deref().unwrap_or(kind(problem));
-    format!(
-        "the certificate authority reports: {}. {remedy}",
-        detail.trim_end_matches('.')
-    )
+    format!("the certificate authority reports: {}. {remedy}", detail.trim_end_matches('.'))
 }
 
 /// Sends the requests of `instant_acme` with the blocking client.
@@ -184,11 +159,8 @@ struct Client {
 
 impl Client {
     fn send(&self, request: Request<Vec<u8>>) -> Result<BytesResponse, ureq::Error> {
-        let response = if request.method() == Method::POST {
-            self.agent.run(request)
-        } else {
-            self.agent.run(request.map(drop))
-        };
+        let response =
+            if request.method() == Method::POST { self.agent.run(request) } else { self.agent.run(request.map(drop)) };
         let (head, mut body) = response?.into_parts();
         let pause_s = head.headers.get("retry-after").and_then(|value| {
             let text = value.to_str().ok()?;
@@ -204,10 +176,7 @@ impl Client {
 }
 
 impl HttpClient for Client {
-    fn request(
-        &self,
-        request: Request<BodyWrapper<Bytes>>,
-    ) -> BoxFuture<'static, Result<BytesResponse, Error>> {
+    fn request(&self, request: Request<BodyWrapper<Bytes>>) -> BoxFuture<'static, Result<BytesResponse, Error>> {
         let client = self.clone();
         Box::pin(async move {
             let (head, body) = request.into_parts();

@@ -48,8 +48,6 @@ fn handshake(tls: Arc<ServerConfig>) -> Handshake {
     let acceptor = TlsAcceptor::from(tls);
     Arc::new(move |stream| {
         let accepted = acceptor.accept(stream);
-        accepted
-            .map(|result| result.map(|it| Box::new(it) as Box<dyn Connection>))
-            .boxed()
+        accepted.map(|result| result.map(|it| Box::new(it) as Box<dyn Connection>)).boxed()
     })
 }

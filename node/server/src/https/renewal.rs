@@ -23,10 +23,7 @@ pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Admin>) {
         if let Some(pem) = unsaved.take()
             && let Err(error) = store.save_certificate(name, &pem)
         {
-            tracing::warn!(
-                error = format!("{error:#}"),
-                "cannot store a certificate; retrying"
-            );
+            tracing::warn!(error = format!("{error:#}"), "cannot store a certificate; retrying");
             unsaved = Some(pem);
         }
         let now = now_s();
@@ -48,38 +45,26 @@ pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Admin>) {
                 failures = Failures::default();
             }
             Err(Failure { reason, pause_s }) => {
-                tracing::warn!(
-                    host = name,
-                    reason,
-                    "cannot obtain a certificate; retrying later"
-                );
+                tracing::warn!(host = name, reason, "cannot obtain a certificate; retrying later");
                 failures.record(now_s(), reason, pause_s);
             }
         }
         if let Err(error) = store.save_failures(name, &failures) {
-            tracing::warn!(
-                error = format!("{error:#}"),
-                "cannot store the result of a certificate order"
-            );
+            tracing::warn!(error = format!("{error:#}"), "cannot store the result of a certificate order");
         }
     }
 }
 
 /// Serves a new certificate. It is a failure if another would be ordered at once.
 fn install(host: &Host, pem: String, unsaved: &mut Option<String>) -> Result<(), Failure> {
-    let failure = |reason| Failure {
-        reason,
-        pause_s: DUPLICATE_PAUSE_S,
-    };
-    let certificate = Certificate::parse(&pem)
-        .map_err(|error| failure(format!("the new certificate is unusable: {error:#}")))?;
+    let failure = |reason| Failure { reason, pause_s: DUPLICATE_PAUSE_S };
+    let certificate =
+        Certificate::parse(&pem).map_err(|error| failure(format!("the new certificate is unusable: {error:#}")))?;
     let is_due = certificate.renew_at_s() <= now_s();
     host.certificate.send_replace(Some(certificate));
     *unsaved = Some(pem);
     if is_due {
-        return Err(failure(
-            "the new certificate is already due for renewal. Check this server's clock".into(),
-        ));
+        return Err(failure("the new certificate is already due for renewal. Check this server's clock".into()));
     }
     Ok(())
 }

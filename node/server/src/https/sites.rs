@@ -33,21 +33,10 @@ pub(super) struct Sites {
 }
 
 impl Sites {
-    pub async fn respond(
-        &self,
-        request: Request<Incoming>,
-        peer: IpAddr,
-        is_secure: bool,
-    ) -> Response {
-        let name = request
-            .headers()
-            .get(header::HOST)
-            .and_then(|it| it.to_str().ok());
+    pub async fn respond(&self, request: Request<Incoming>, peer: IpAddr, is_secure: bool) -> Response {
+        let name = request.headers().get(header::HOST).and_then(|it| it.to_str().ok());
         let Some(host) = name.and_then(|name| self.hosts.find(name)) else {
-            return text(
-                StatusCode::MISDIRECTED_REQUEST,
-                "This server has no site at this address.\n",
-            );
+            return text(StatusCode::MISDIRECTED_REQUEST, "This server has no site at this address.\n");
         };
         let target = request.uri().path_and_query().map_or("/", |it| it.as_str());
         // Port 443 answers too, because a CDN may redirect the challenge there.
@@ -62,18 +51,11 @@ impl Sites {
         };
         result.unwrap_or_else(|error| {
             tracing::debug!(host = host.name, %error, "cannot pass a request on");
-            text(
-                StatusCode::SERVICE_UNAVAILABLE,
-                "This site is unavailable. Try again shortly.\n",
-            )
+            text(StatusCode::SERVICE_UNAVAILABLE, "This site is unavailable. Try again shortly.\n")
         })
     }
 
-    async fn call_shop(
-        &self,
-        request: Request<Incoming>,
-        peer: IpAddr,
-    ) -> anyhow::Result<Response> {
+    async fn call_shop(&self, request: Request<Incoming>, peer: IpAddr) -> anyhow::Result<Response> {
         let mut running = self.shop.clone();
         loop {
             let shop = running.borrow_and_update().clone();
@@ -85,41 +67,25 @@ impl Sites {
     }
 
     /// Streams both bodies. Each request has its own connection, so that none can run into another client's.
-    async fn call_console(
-        &self,
-        mut request: Request<Incoming>,
-        peer: IpAddr,
-    ) -> anyhow::Result<Response> {
+    async fn call_console(&self, mut request: Request<Incoming>, peer: IpAddr) -> anyhow::Result<Response> {
         let client = address::client(peer, request.headers(), &self.settings.trusted_proxies);
         name_client(request.headers_mut(), client)?;
         *request.version_mut() = Version::HTTP_11;
         let stream = TcpStream::connect(self.console).await?;
         stream.set_nodelay(true)?;
-        let (mut sender, connection) =
-            hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
+        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
         tokio::spawn(connection);
         let mut response = sender.send_request(request).await?;
         let headers = response.headers_mut();
         headers.remove(header::CONNECTION);
-        headers.insert(
-            header::STRICT_TRANSPORT_SECURITY,
-            HeaderValue::from_static("max-age=15552000"),
-        );
+        headers.insert(header::STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=15552000"));
         Ok(response.map(Either::Right))
     }
 }
 
 /// Replaces the headers that only a proxy or a node may set, and removes those of the client's own connection.
 fn name_client(headers: &mut HeaderMap, client: IpAddr) -> anyhow::Result<()> {
-    for name in [
-        "connection",
-        "expect",
-        "upgrade",
-        "forwarded",
-        "x-forwarded-host",
-        HOP_HEADER,
-        CALLER_HEADER,
-    ] {
+    for name in ["connection", "expect", "upgrade", "forwarded", "x-forwarded-host", HOP_HEADER, CALLER_HEADER] {
         headers.remove(name);
     }
     headers.insert("x-forwarded-for", client.to_string().parse()?);
@@ -137,9 +103,7 @@ fn challenge(host: &Host, token: &str) -> Response {
 fn redirect(origin: &str, target: &str) -> anyhow::Result<Response> {
     let location = format!("{origin}/{}", target.trim_start_matches('/'));
     let mut response = text(StatusCode::PERMANENT_REDIRECT, "");
-    response
-        .headers_mut()
-        .insert(header::LOCATION, location.parse()?);
+    response.headers_mut().insert(header::LOCATION, location.parse()?);
     Ok(response)
 }
 
@@ -160,14 +124,8 @@ mod tests {
     #[test]
     fn client_cannot_pose_as_a_proxy_or_a_node() {
         let mut headers = HeaderMap::new();
-        for name in [
-            "x-forwarded-for",
-            "x-forwarded-for",
-            "x-forwarded-proto",
-            "forwarded",
-            HOP_HEADER,
-            CALLER_HEADER,
-        ] {
+        for name in ["x-forwarded-for", "x-forwarded-for", "x-forwarded-proto", "forwarded", HOP_HEADER, CALLER_HEADER]
+        {
             headers.append(name, HeaderValue::from_static("192.0.2.9"));
         }
         name_client(&mut headers, [192, 0, 2, 1].into()).unwrap();

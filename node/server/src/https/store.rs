@@ -56,19 +56,12 @@ impl Store {
     }
 
     pub fn read(&self, name: &str) -> Option<String> {
-        onsale_units::file::read_to_string(
-            self.0.join(name),
-            onsale_units::file::SETTINGS_BYTES_MAX,
-        )
-        .ok()
+        onsale_units::file::read_to_string(self.0.join(name), onsale_units::file::SETTINGS_BYTES_MAX).ok()
     }
 
     pub fn write(&self, name: &str, text: &str) -> anyhow::Result<()> {
         let path = self.0.join(name);
-        let created = fs::DirBuilder::new()
-            .mode(0o700)
-            .recursive(true)
-            .create(&self.0);
+        let created = fs::DirBuilder::new().mode(0o700).recursive(true).create(&self.0);
         created
             .and_then(|()| onsale_tls::directory::write(&path, text))
             .with_context(|| format!("cannot write {}", path.display()))
@@ -84,17 +77,12 @@ pub struct Certificate {
 impl Certificate {
     /// Reads a chain and its private key. They share a file, so that they are replaced together.
     pub fn parse(pem: &str) -> anyhow::Result<Certificate> {
-        let chain =
-            CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>()?;
+        let chain = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>()?;
         let validity_s = chain.first().and_then(onsale_tls::directory::validity_s);
         let private = PrivateKeyDer::from_pem_slice(pem.as_bytes())?;
         Ok(Certificate {
             validity_s: validity_s.context("the certificate is malformed")?,
-            key: Arc::new(CertifiedKey::from_der(
-                chain,
-                private,
-                &onsale_tls::cryptography(),
-            )?),
+            key: Arc::new(CertifiedKey::from_der(chain, private, &onsale_tls::cryptography())?),
         })
     }
 
@@ -136,10 +124,7 @@ impl Failures {
         } else {
             PAUSE_S_MAX.min(FIRST_PAUSE_S << (2 * (self.times_s.len().min(FAILURES_KEPT) - 1)))
         };
-        let hourly_s = self
-            .times_s
-            .get(FAILURES_PER_HOUR - 1)
-            .map_or(0, |it| it + HOUR_S);
+        let hourly_s = self.times_s.get(FAILURES_PER_HOUR - 1).map_or(0, |it| it + HOUR_S);
         hourly_s.max(latest_s + backoff_s.max(self.pause_s))
     }
 }
@@ -156,16 +141,10 @@ mod tests {
         params.not_after = rcgen::date_time_ymd(2030, 4, 1);
         let chain = params.self_signed(&key).unwrap().pem();
         let dir = tempfile::tempdir().unwrap();
-        let [store, other] =
-            ["https://ca.example", "https://ca.example/test"].map(|it| Store::new(dir.path(), it));
-        store
-            .save_certificate("a.example", &(key.serialize_pem() + &chain))
-            .unwrap();
+        let [store, other] = ["https://ca.example", "https://ca.example/test"].map(|it| Store::new(dir.path(), it));
+        store.save_certificate("a.example", &(key.serialize_pem() + &chain)).unwrap();
         let found = store.certificate("a.example").unwrap();
-        assert_eq!(
-            found.renew_at_s() - found.validity_s.start,
-            60 * 24 * HOUR_S
-        );
+        assert_eq!(found.renew_at_s() - found.validity_s.start, 60 * 24 * HOUR_S);
         assert!(other.certificate("a.example").is_none());
 
         let wrong_key = rcgen::KeyPair::generate().unwrap().serialize_pem();

@@ -37,10 +37,7 @@ fn renew(path: &str, secrets: &[Vec<u8>], target: Option<LinkTarget>) -> Option<
 }
 
 /// Spawns a task that periodically announces a standalone shop to each node in turn.
-pub(crate) fn keep_announcing(
-    settings: &onsale_shop::Config,
-    is_public_url: bool,
-) -> anyhow::Result<()> {
+pub(crate) fn keep_announcing(settings: &onsale_shop::Config, is_public_url: bool) -> anyhow::Result<()> {
     let key: AsciiMetadataValue = format!("Bearer {}", settings.api_key).parse()?;
     let message = AnnounceShopRequest {
         url: settings.public_url.clone(),

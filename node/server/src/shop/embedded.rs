@@ -94,28 +94,18 @@ fn links(settings: &onsale_shop::Config) -> ShopLinks {
 fn bind(config: &ShopConfig) -> anyhow::Result<Option<(TcpListener, String)>> {
     let address = &config.address;
     if *address != ShopConfig::default().address {
-        let listener =
-            listen(address).with_context(|| format!("cannot listen on shop.address {address}"))?;
+        let listener = listen(address).with_context(|| format!("cannot listen on shop.address {address}"))?;
         return Ok(Some((listener, address.clone())));
     }
     let first: SocketAddr = address.parse()?;
     // A proxy would not find the shop on another port.
-    let ports = if config.public_url.is_empty() {
-        DEFAULT_PORTS
-    } else {
-        1
-    };
+    let ports = if config.public_url.is_empty() { DEFAULT_PORTS } else { 1 };
     let mut addresses = (0..ports).map(|offset| SocketAddr::new(first.ip(), first.port() + offset));
     Ok(addresses.find_map(|address| Some((listen(address).ok()?, address.to_string()))))
 }
 
 impl Node {
-    async fn run(
-        self,
-        settings: onsale_shop::Config,
-        mut listener: TcpListener,
-        is_lazy: bool,
-    ) -> anyhow::Result<()> {
+    async fn run(self, settings: onsale_shop::Config, mut listener: TcpListener, is_lazy: bool) -> anyhow::Result<()> {
         if is_lazy {
             // SAFETY: the listener owns its descriptor, and nothing can close it while `idle` owns the listener.
             let idle = unsafe { AsyncFd::register_with_interest(listener, Interest::READABLE) }?;
@@ -218,9 +208,7 @@ impl Node {
                 let mut connection = accept(self.tls.clone(), stream).await?;
                 let mut request = Vec::with_capacity(8 << 10);
                 connection.read_buf(&mut request).await?;
-                connection
-                    .write_all(starting.refuse(&request).as_bytes())
-                    .await?;
+                connection.write_all(starting.refuse(&request).as_bytes()).await?;
                 connection.shutdown().await?;
                 tokio::io::copy(&mut connection, &mut tokio::io::sink()).await
             };
@@ -253,10 +241,7 @@ async fn connect(in_process: mpsc::Sender<InboundConnection>) -> io::Result<Box<
 /// Performs the TLS handshake, if TLS is on.
 async fn accept(tls: Option<Arc<Tls>>, stream: TcpStream) -> io::Result<InboundConnection> {
     match tls {
-        Some(tls) => {
-            tls.accept(Listener::Http, InboundConnection::plain(stream))
-                .await
-        }
+        Some(tls) => tls.accept(Listener::Http, InboundConnection::plain(stream)).await,
         None => Ok(InboundConnection::plain(stream)),
     }
 }

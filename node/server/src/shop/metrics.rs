@@ -24,9 +24,7 @@ pub async fn serve(listener: TcpListener, registry: Registry) {
             let response = Response::builder().header(header::CONTENT_TYPE, TEXT_FORMAT);
             std::future::ready(response.body(text.unwrap_or_default()))
         });
-        let connection = http1::Builder::new()
-            .keep_alive(false)
-            .serve_connection(TokioIo::new(stream), service);
+        let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
         _ = timeout(SCRAPE_TIMEOUT, connection).await;
     }
 }

@@ -62,11 +62,7 @@ pub(super) fn founders(config: &Config) -> Vec<Founder> {
     }]
 }
 
-pub(super) fn engine_settings(
-    config: &Config,
-    seed: u64,
-    breakers: &Breakers,
-) -> anyhow::Result<Settings> {
+pub(super) fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -> anyhow::Result<Settings> {
     let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
     // Whether all nodes run on this machine, and so can share one master key file.
     let is_shared = is_alone || config.has_loopback_peers();
@@ -187,11 +183,7 @@ mod tests {
         let mut config = Config::default();
         let on_this_machine = peer_secret(&config, 7);
         assert!(!on_this_machine.is_empty());
-        assert_eq!(
-            on_this_machine,
-            peer_secret(&config, 8),
-            "nodes of one machine"
-        );
+        assert_eq!(on_this_machine, peer_secret(&config, 8), "nodes of one machine");
         config.node.peer_address = "10.1.2.3:7300".into();
         assert_ne!(peer_secret(&config, 7), peer_secret(&config, 8));
         config.cluster.secret = "given".into();

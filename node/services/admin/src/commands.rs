@@ -53,8 +53,7 @@ pub(crate) fn retry_with_same_key<E>(key: IdempotencyKey) -> impl Fn(E) -> Probl
 
 /// Like [`retry_with_same_key`], but keeps the error if the order no longer exists, because a retry could never succeed.
 pub(crate) fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
-    let permanent = [Rejection::OrderCancelled, Rejection::UnknownOrder]
-        .map(|reason| Problem::rejected(reason).reason);
+    let permanent = [Rejection::OrderCancelled, Rejection::UnknownOrder].map(|reason| Problem::rejected(reason).reason);
     move |refusal| match refusal {
         Refusal::Problem(problem) if permanent.contains(&problem.reason) => problem,
         other => retry_with_same_key(key)(other),
@@ -101,12 +100,7 @@ impl Admin {
     }
 
     /// Cancels an order on behalf of the partner that sold it.
-    pub async fn cancel_order(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        order: OrderId,
-    ) -> Answer<responses::Applied> {
+    pub async fn cancel_order(&self, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<responses::Applied> {
         let sold = self.leading_replica(event_id)?.order(order).await;
         let sold = sold.map_err(|failure| self.read_failed(failure))?;
         let sold = sold.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
@@ -117,12 +111,7 @@ impl Admin {
     }
 
     /// Releases a hold on behalf of the partner that placed it.
-    pub async fn release_hold(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        hold: HoldId,
-    ) -> Answer<responses::Applied> {
+    pub async fn release_hold(&self, event_id: u64, key: IdempotencyKey, hold: HoldId) -> Answer<responses::Applied> {
         let held = self.leading_replica(event_id)?.hold(hold).await;
         let partner = match held.map_err(|failure| self.read_failed(failure))? {
             HoldLookup::Held(held) => (held.partner, held.channel),
@@ -150,13 +139,7 @@ impl Admin {
         // A new event may reach its leader before it reaches this node's map, but never the reverse.
         self.event_entry(event_id)?;
         self.require_level(command.kind().about().level)?;
-        let request = Request {
-            partner,
-            channel,
-            key,
-            hash: 0,
-            command,
-        };
+        let request = Request { partner, channel, key, hash: 0, command };
         let write = Box::pin(self.submit_request(event_id, &request));
         if let Command::Service(service) = &request.command
             && let Some(change) = self.destination_in_command(event_id, service)
@@ -191,12 +174,7 @@ impl Admin {
     }
 
     /// Replaces the sale's rules, except for its test mode.
-    pub async fn set_rules(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        rules: SaleRules,
-    ) -> Answer<responses::Applied> {
+    pub async fn set_rules(&self, event_id: u64, key: IdempotencyKey, rules: SaleRules) -> Answer<responses::Applied> {
         let test_mode = self.event_entry(event_id)?.test_mode;
         let rules = SaleRules { test_mode, ..rules };
         self.check_floors(event_id, &rules).await?;
@@ -228,14 +206,8 @@ impl Admin {
 
     /// Runs several encoded commands in order. Each succeeds or fails on its own. Another request can run between two
     /// of them only if they fall into different log entries.
-    pub(crate) async fn submit_all(
-        &self,
-        event_id: u64,
-        records: Vec<Bytes>,
-    ) -> Result<Vec<Outcome>, Problem> {
-        let records = records
-            .into_iter()
-            .map(|record| self.with_principal(record));
+    pub(crate) async fn submit_all(&self, event_id: u64, records: Vec<Bytes>) -> Result<Vec<Outcome>, Problem> {
+        let records = records.into_iter().map(|record| self.with_principal(record));
         let records: Vec<Bytes> = records.collect::<Option<_>>().ok_or_else(too_long)?;
         let (gateway, deadline) = (&self.parts.gateway, Instant::now() + RETRY_TIMEOUT);
         let outcomes = gateway.execute_all(SaleId(event_id), &records, deadline);
@@ -250,12 +222,7 @@ impl Admin {
         }
     }
 
-    async fn submit(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        records: Bytes,
-    ) -> Result<Executed, Problem> {
+    async fn submit(&self, event_id: u64, key: IdempotencyKey, records: Bytes) -> Result<Executed, Problem> {
         let deadline = Instant::now() + RETRY_TIMEOUT;
         let (calls, reply) = Calls::one(records, deadline);
         let (gateway, traced) = (&self.parts.gateway, trace::current());
@@ -271,11 +238,7 @@ pub(crate) fn too_long() -> Problem {
 }
 
 /// Converts a sale's answer to an API result.
-pub(crate) fn to_result(
-    event_id: u64,
-    key: IdempotencyKey,
-    outcome: Outcome,
-) -> Result<Executed, Problem> {
+pub(crate) fn to_result(event_id: u64, key: IdempotencyKey, outcome: Outcome) -> Result<Executed, Problem> {
     match outcome {
         Outcome::Done { log_index, done } => Ok(Executed {
             applied: responses::Applied {
@@ -290,10 +253,7 @@ pub(crate) fn to_result(
             seats: done.seats,
         }),
         Outcome::Rejected { at: _, rejection } => Err(Problem::rejected(rejection)),
-        Outcome::Failed {
-            reason,
-            retry_after_ms,
-        } => Err(Problem::failed(reason, retry_after_ms)),
+        Outcome::Failed { reason, retry_after_ms } => Err(Problem::failed(reason, retry_after_ms)),
         Outcome::Unknown => Err(Problem::unknown_outcome()),
     }
 }

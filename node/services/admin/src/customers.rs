@@ -41,20 +41,13 @@ struct Loaded {
 
 impl Admin {
     pub fn start_customers(&self) {
-        Customers::start(
-            self.router(),
-            self.parts.cluster.clone(),
-            self.organiser_client(),
-        );
+        Customers::start(self.router(), self.parts.cluster.clone(), self.organiser_client());
     }
 
     pub async fn customer(&self, caller: &Operator, id: u128) -> Answer<CustomerDetails> {
         let loaded = self.load_customer(caller, id, HISTORY_MAX).await?;
-        self.audit_contacts(
-            BTreeSet::from_iter(loaded.contacts.iter().map(|it| it.event)),
-            DisclosureKind::Order,
-        )
-        .await?;
+        self.audit_contacts(BTreeSet::from_iter(loaded.contacts.iter().map(|it| it.event)), DisclosureKind::Order)
+            .await?;
         let memberships = Box::pin(self.memberships_of(&loaded)).await;
         let mut is_complete = loaded.outcome.is_ok() && memberships.is_ok();
         let mut marketing = None;
@@ -65,18 +58,9 @@ impl Admin {
         }
         let memberships = memberships.unwrap_or_default();
         Ok(CustomerDetails {
-            customer: summary(
-                &loaded.organiser,
-                &loaded.customer,
-                &loaded.contacts,
-                &loaded.marketing,
-            )
-            .ok_or_else(unknown)?,
-            history: loaded
-                .contacts
-                .iter()
-                .filter_map(|it| self.history_item(it))
-                .collect(),
+            customer: summary(&loaded.organiser, &loaded.customer, &loaded.contacts, &loaded.marketing)
+                .ok_or_else(unknown)?,
+            history: loaded.contacts.iter().filter_map(|it| self.history_item(it)).collect(),
             memberships,
             marketing,
             has_more: loaded.has_more,
@@ -86,31 +70,17 @@ impl Admin {
 
     pub(crate) fn customer_client(&self) -> Result<Arc<Customers>, Problem> {
         let customers = Customers::of(&**self.router()).filter(|_| self.parts.cluster.ready());
-        customers.ok_or_else(|| {
-            Problem::new(
-                Reason::NotReady,
-                "this node is still catching up. Try again shortly",
-            )
-        })
+        customers.ok_or_else(|| Problem::new(Reason::NotReady, "this node is still catching up. Try again shortly"))
     }
 
     fn customer_viewer(&self, caller: &Operator) -> Option<Viewer> {
-        self.order_scope(caller)
-            .map(OrderScope::viewer)
-            .filter(|it| it.all_orders != Some(true))
+        self.order_scope(caller).map(OrderScope::viewer).filter(|it| it.all_orders != Some(true))
     }
 
     /// Reverses [`public_id`]. Another organiser's customer is unknown.
-    fn split_customer_id(
-        &self,
-        caller: &Operator,
-        id: u128,
-    ) -> Result<(String, CustomerId), Problem> {
+    fn split_customer_id(&self, caller: &Operator, id: u128) -> Result<(String, CustomerId), Problem> {
         let map = self.map();
-        let entry = map
-            .organisers
-            .get(&((id >> 64) as u64))
-            .filter(|it| caller.can_access(&it.organiser));
+        let entry = map.organisers.get(&((id >> 64) as u64)).filter(|it| caller.can_access(&it.organiser));
         Ok((entry.ok_or_else(unknown)?.organiser.clone(), id as u64))
     }
 
@@ -118,23 +88,15 @@ impl Admin {
         let client = self.customer_client()?;
         let (organiser, id) = self.split_customer_id(caller, id)?;
         let refreshed = client.refresh(&organiser, true).await;
-        let (_, mut found) = client
-            .find(&organiser, Lookup::Id { id }, max + 1)
-            .await
-            .map_err(unavailable)?;
-        let (contacts, read) = client
-            .contacts(&organiser, &found, self.customer_viewer(caller))
-            .await;
+        let (_, mut found) = client.find(&organiser, Lookup::Id { id }, max + 1).await.map_err(unavailable)?;
+        let (contacts, read) = client.contacts(&organiser, &found, self.customer_viewer(caller)).await;
         let marketing = self.visible_consents(caller, &organiser, &found).await?;
         if contacts.is_empty() && marketing.active().next().is_none() {
             return Err(read.err().map_or_else(unknown, unavailable).into());
         }
         let customer = found.pop().ok_or_else(unknown)?;
         Ok(Loaded {
-            has_more: customer
-                .addresses
-                .iter()
-                .any(|it| it.contacts.len() > max as usize),
+            has_more: customer.addresses.iter().any(|it| it.contacts.len() > max as usize),
             outcome: refreshed.and(read),
             organiser,
             customer,
@@ -144,19 +106,16 @@ impl Admin {
     }
 
     async fn audit_contacts(&self, events: BTreeSet<SaleId>, kind: DisclosureKind) -> Answer<()> {
-        let notes = Vec::from_iter(
-            events
-                .into_iter()
-                .map(|event| self.audit_read(event.0, kind).boxed()),
-        );
+        let notes = Vec::from_iter(events.into_iter().map(|event| self.audit_read(event.0, kind).boxed()));
         run_all(notes).await.into_iter().collect()
     }
 
     fn history_item(&self, found: &Found) -> Option<CustomerItem> {
         let (contact, event) = (&found.contact, self.event_entry(found.event.0).ok()?);
-        let total = contact.total.clone().map(|(minor, (currency, decimals))| {
-            (onsale_reports::decimal(minor, decimals), currency)
-        });
+        let total = contact
+            .total
+            .clone()
+            .map(|(minor, (currency, decimals))| (onsale_reports::decimal(minor, decimals), currency));
         let (total, currency) = total.unzip();
         Some(CustomerItem {
             kind: match contact.kind {
@@ -172,11 +131,8 @@ impl Admin {
             },
             at: time_text(contact.at_ms),
             event_id: event.sale_id,
-            starts_at: (event.starts_at_ms != 0).then(|| {
-                self.zone(event.sale_id)
-                    .local(event.starts_at_ms)
-                    .to_string()
-            }),
+            starts_at: (event.starts_at_ms != 0)
+                .then(|| self.zone(event.sale_id).local(event.starts_at_ms).to_string()),
             event: event.name,
             test_mode: event.test_mode,
             order_id: contact.order.map(|order| id_text(order.0)),
@@ -197,20 +153,11 @@ pub(crate) fn public_id(organiser: &str, id: CustomerId) -> u128 {
 
 fn address_of(person: &Person) -> String {
     let texts = [&person.mail, &person.phone, &person.subject];
-    texts
-        .into_iter()
-        .find(|text| !text.is_empty())
-        .cloned()
-        .unwrap_or_default()
+    texts.into_iter().find(|text| !text.is_empty()).cloned().unwrap_or_default()
 }
 
 /// Takes each detail from the newest contact that has it, preferring the customer's own address to a duplicate's.
-fn summary(
-    organiser: &str,
-    customer: &Customer,
-    contacts: &[Found],
-    marketing: &Records,
-) -> Option<CustomerSummary> {
+fn summary(organiser: &str, customer: &Customer, contacts: &[Found], marketing: &Records) -> Option<CustomerSummary> {
     // A list reads only the last contacts of the newest event, and must show the same name as the customer's page.
     let mut contacts = Vec::from_iter(contacts);
     contacts.sort_by_key(|it| std::cmp::Reverse((it.event, it.contact.number)));
@@ -226,12 +173,7 @@ fn summary(
     };
     let keys = || customer.addresses.iter().map(|it| it.key);
     let detail = |field: fn(&Person) -> &String| {
-        keys()
-            .flat_map(people)
-            .map(field)
-            .find(|text| !text.is_empty())
-            .cloned()
-            .unwrap_or_default()
+        keys().flat_map(people).map(field).find(|text| !text.is_empty()).cloned().unwrap_or_default()
     };
     let mut newest = keys().filter_map(|key| people(key).next());
     let main = newest.next()?;
@@ -242,26 +184,15 @@ fn summary(
         name: detail(|it| &it.name),
         email: main.mail.clone(),
         phone: detail(|it| &it.phone),
-        subject: if has_only_subject {
-            main.subject.clone()
-        } else {
-            String::new()
-        },
+        subject: if has_only_subject { main.subject.clone() } else { String::new() },
         merged: newest.map(address_of).collect(),
     })
 }
 
 fn unknown() -> Problem {
-    Problem::new(
-        Reason::UnknownCustomer,
-        onsale_units::message!("customer.unknown"),
-    )
+    Problem::new(Reason::UnknownCustomer, onsale_units::message!("customer.unknown"))
 }
 
 pub(crate) fn unavailable(Unavailable(actor_id): Unavailable) -> Problem {
-    Problem::new(
-        Reason::NoLeader,
-        onsale_units::message!("customer.unavailable"),
-    )
-    .with("actor_id", actor_id)
+    Problem::new(Reason::NoLeader, onsale_units::message!("customer.unavailable")).with("actor_id", actor_id)
 }

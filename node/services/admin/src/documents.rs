@@ -19,11 +19,7 @@ use crate::commands::{ANSWER_GRACE, Executed, RETRY_TIMEOUT, to_result, too_long
 const ENTRY_OVERHEAD: usize = 128;
 
 impl Admin {
-    pub(crate) async fn submit_document(
-        &self,
-        event_id: u64,
-        request: &Request<'_>,
-    ) -> Answer<Executed> {
+    pub(crate) async fn submit_document(&self, event_id: u64, request: &Request<'_>) -> Answer<Executed> {
         let handle = self.leading_replica(event_id)?;
         let mut document = document::to_proto(request).map_err(|_| too_long())?;
         document.principal = self.principal().unwrap_or_default();
@@ -53,8 +49,6 @@ impl Admin {
              `onsale ctl upgrade finish`",
             level::first_release(level)
         );
-        Err(Problem::new(Reason::UpgradeUnfinished, reason)
-            .with("log_level", current)
-            .with("needs_log_level", level))
+        Err(Problem::new(Reason::UpgradeUnfinished, reason).with("log_level", current).with("needs_log_level", level))
     }
 }

@@ -10,15 +10,10 @@ use crate::Admin;
 use crate::commands::NO_CHANNEL;
 
 /// The channel is that of an organiser at the counter, so both see the same prices and seats.
-pub(crate) const SELLER: (PartnerId, ChannelId) =
-    (onsale_domain::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
+pub(crate) const SELLER: (PartnerId, ChannelId) = (onsale_domain::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
 
 pub(crate) fn partner() -> Partner {
-    Partner {
-        id: SELLER.0.0,
-        name: onsale_api::ledger::HOUSE_BOX_OFFICE_NAME.into(),
-        channel: SELLER.1.0,
-    }
+    Partner { id: SELLER.0.0, name: onsale_api::ledger::HOUSE_BOX_OFFICE_NAME.into(), channel: SELLER.1.0 }
 }
 
 impl Admin {
@@ -33,8 +28,7 @@ impl Admin {
     pub(crate) async fn add_house_box_office(&self, caller: &Operator) -> Answer<()> {
         let cluster = &self.parts.cluster;
         if caller.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
-            self.change_map(Change::PutPartner(partner().to_proto()))
-                .await?;
+            self.change_map(Change::PutPartner(partner().to_proto())).await?;
         }
         Ok(())
     }

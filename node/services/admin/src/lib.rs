@@ -179,10 +179,7 @@ pub fn organiser(name: Option<String>, caller: &Operator) -> Result<Option<Strin
     };
     onsale_api::requests::validate_text("organiser", &name, false)?;
     if !caller.can_access(&name) {
-        let reason = format!(
-            "organiser: this key is limited to {:?}",
-            own.unwrap_or_default()
-        );
+        let reason = format!("organiser: this key is limited to {:?}", own.unwrap_or_default());
         return Err(Problem::new(Reason::Forbidden, reason));
     }
     Ok(Some(name))
@@ -204,10 +201,7 @@ impl Admin {
                 providers: parts.settings.providers.clone(),
                 forward: HttpForwarder::new(Arc::clone(&parts.components.net)),
             },
-            _also_bought: parts
-                .index
-                .clone()
-                .map(|index| parts.router.recommend_from(index)),
+            _also_bought: parts.index.clone().map(|index| parts.router.recommend_from(index)),
             payment_updates: Batcher::new(parts.gateway.clone(), commands::RETRY_TIMEOUT),
             parts,
             known_tills: Default::default(),
@@ -274,9 +268,7 @@ impl Admin {
         if !configured.is_empty() && bool::from(configured.ct_eq(token.as_bytes())) {
             return Ok(self.to_operator(Identity::first_operator()));
         }
-        let identity = self
-            .authenticator()
-            .identify(Some(&format!("Bearer {token}")));
+        let identity = self.authenticator().identify(Some(&format!("Bearer {token}")));
         let identity = identity.or_else(|error| self.session_of_first_operator(token).ok_or(error));
         let identity = identity.map_err(auth_problem)?;
         // Someone has a working credential, so the new cluster's one-time sign-in link is no longer needed.
@@ -286,10 +278,7 @@ impl Admin {
 
     /// Authorises a caller whose client certificate names this key.
     pub fn authorize_certified(&self, key_id: &str) -> Result<Operator, Problem> {
-        let identity = self
-            .authenticator()
-            .identify_certified(key_id)
-            .map_err(auth_problem)?;
+        let identity = self.authenticator().identify_certified(key_id).map_err(auth_problem)?;
         Ok(self.to_operator(identity))
     }
 
@@ -330,11 +319,7 @@ impl Admin {
 
     /// Checks that an event belongs to an organiser. Any other event is reported as not found.
     pub fn check_event_owner(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
-        if self.event_entry(event_id)?.organiser == organiser {
-            Ok(())
-        } else {
-            Err(Problem::unknown_event(event_id))
-        }
+        if self.event_entry(event_id)?.organiser == organiser { Ok(()) } else { Err(Problem::unknown_event(event_id)) }
     }
 
     /// Returns whether a node that asks to join with this token knows the cluster's secret.

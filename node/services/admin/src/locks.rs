@@ -36,8 +36,7 @@ impl Admin {
         event_id: u64,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        self.parse_for(&self.event_entry(event_id)?.organiser, work)
-            .await
+        self.parse_for(&self.event_entry(event_id)?.organiser, work).await
     }
 
     /// Parses a file on a blocking thread. Each organiser parses one file at a time, which bounds its memory use.

@@ -52,31 +52,23 @@ impl Logs {
         let filter = EnvFilter::try_new(&config.filter).context("node.log_filter")?;
         let limit = Limit::new(config.lines_per_s);
         let call_sites = limit.call_sites();
-        let builder = tracing_subscriber::fmt()
-            .with_env_filter(filter)
-            .with_ansi(is_terminal)
-            .with_writer(writer);
-        let (reload, subscriber): (Reload, Box<dyn Subscriber + Send + Sync>) =
-            match config.format.as_str() {
-                "json" => {
-                    let builder = builder.json().map_writer(SafeJson).with_filter_reloading();
-                    let handle = builder.reload_handle();
-                    let reload = move |filter| handle.reload(filter);
-                    (Box::new(reload), Box::new(builder.finish().with(limit)))
-                }
-                _ => {
-                    let builder = builder.fmt_fields(SafeFields).with_filter_reloading();
-                    let handle = builder.reload_handle();
-                    let reload = move |filter| handle.reload(filter);
-                    (Box::new(reload), Box::new(builder.finish().with(limit)))
-                }
-            };
-        let filter = Mutex::new(config.filter.clone());
-        let logs = Logs {
-            filter,
-            reload,
-            call_sites,
+        let builder = tracing_subscriber::fmt().with_env_filter(filter).with_ansi(is_terminal).with_writer(writer);
+        let (reload, subscriber): (Reload, Box<dyn Subscriber + Send + Sync>) = match config.format.as_str() {
+            "json" => {
+                let builder = builder.json().map_writer(SafeJson).with_filter_reloading();
+                let handle = builder.reload_handle();
+                let reload = move |filter| handle.reload(filter);
+                (Box::new(reload), Box::new(builder.finish().with(limit)))
+            }
+            _ => {
+                let builder = builder.fmt_fields(SafeFields).with_filter_reloading();
+                let handle = builder.reload_handle();
+                let reload = move |filter| handle.reload(filter);
+                (Box::new(reload), Box::new(builder.finish().with(limit)))
+            }
         };
+        let filter = Mutex::new(config.filter.clone());
+        let logs = Logs { filter, reload, call_sites };
         Ok((logs, subscriber))
     }
 
@@ -126,11 +118,7 @@ mod tests {
     }
 
     fn capture(filter: &str, format: &str) -> (Logs, Buffer, tracing::subscriber::DefaultGuard) {
-        let config = Settings {
-            filter: filter.into(),
-            format: format.into(),
-            lines_per_s: 5,
-        };
+        let config = Settings { filter: filter.into(), format: format.into(), lines_per_s: 5 };
         let buffer = Buffer::default();
         let sink = buffer.clone();
         let writer = BoxMakeWriter::new(move || sink.clone());
@@ -150,10 +138,7 @@ mod tests {
             tracing::info!(typed = %"a\u{202e}\u{9b}\u{1b}\nb", "three");
             let output = String::from_utf8(buffer.0.lock().unwrap().clone()).expect("text");
             assert!(!output.contains("one"), "{output}");
-            assert!(
-                output.contains("two") && output.contains("three"),
-                "{output}"
-            );
+            assert!(output.contains("two") && output.contains("three"), "{output}");
             let controls: String = output.matches(onsale_units::text::is_unsafe).collect();
             assert_eq!(controls, "\n\n");
             assert_eq!(logs.filter(), "info");

@@ -17,28 +17,20 @@ impl Admin {
             mappings.given = Mapping::from_json(json).map_err(Problem::bad_request)?;
         }
         let saved = self.query_organiser(organiser, &ListMappings).await?;
-        let parse = |(layout, json): &(String, String)| {
-            Some((layout.clone(), Mapping::from_json(json).ok()?))
-        };
+        let parse = |(layout, json): &(String, String)| Some((layout.clone(), Mapping::from_json(json).ok()?));
         mappings.saved = saved.iter().filter_map(parse).collect();
         Ok(mappings)
     }
 
     /// Adds the given mapping to the one that is saved for a layout.
-    pub(crate) async fn save_mapping(
-        &self,
-        organiser: &str,
-        mappings: &Mappings,
-        layout: &str,
-    ) -> Answer<()> {
+    pub(crate) async fn save_mapping(&self, organiser: &str, mappings: &Mappings, layout: &str) -> Answer<()> {
         let merged = mappings.for_layout(layout);
         let is_unchanged = mappings.given.is_empty() || mappings.saved.get(layout) == Some(&merged);
         let (layout, mapping) = (layout.to_owned(), merged.to_json());
         // A mapping that has outgrown the limit stays as it was, so the next file asks its questions again.
         if !is_unchanged && mapping.len() <= BYTES_MAX {
             let command = Service::SaveMapping { layout, mapping };
-            self.run_for_organiser(organiser, IdempotencyKey(0), command)
-                .await?;
+            self.run_for_organiser(organiser, IdempotencyKey(0), command).await?;
         }
         Ok(())
     }

@@ -50,20 +50,13 @@ pub struct Migration {
 impl Migration {
     /// Copies a data directory that needs a migration, unless an earlier start has done so. Call it before anything is
     /// written to the directory. Returns `None` if it has never needed one.
-    pub async fn prepare(
-        data_dir: &Path,
-        components: &Components,
-    ) -> anyhow::Result<Option<Migration>> {
+    pub async fn prepare(data_dir: &Path, components: &Components) -> anyhow::Result<Option<Migration>> {
         let mut record = Record::read(data_dir)?;
         let unserved = onsale_cluster::migration::unserved_level(components).await;
         if let Some(from_level) = unserved.context("cannot read the log level")?
             && !(record.is_some() && copy::is_current(data_dir))
         {
-            tracing::info!(
-                from_level,
-                to_level = level::SERVED,
-                "migration: copying the data directory"
-            );
+            tracing::info!(from_level, to_level = level::SERVED, "migration: copying the data directory");
             let directory = data_dir.to_owned();
             let copying = tokio::task::spawn_blocking(move || {
                 copy::create(&directory)?;
@@ -76,10 +69,7 @@ impl Migration {
             let copy = data_dir.join(MIGRATION_COPY);
             tracing::info!(copy = %copy.display(), "migration: the copy for going back is complete");
         }
-        Ok(record.map(|record| Migration {
-            data_dir: data_dir.to_owned(),
-            record: Mutex::new(record),
-        }))
+        Ok(record.map(|record| Migration { data_dir: data_dir.to_owned(), record: Mutex::new(record) }))
     }
 
     pub fn is_finished(&self) -> bool {

@@ -25,6 +25,5 @@ mod unmatched_payments;
 /// Returns the event's currency and its number of decimals.
 fn currency(sale: &onsale_domain::Sale) -> (String, u8) {
     let list = sale.price_list();
-    list.map(|(_, it)| (it.list.currency.clone(), it.list.decimals))
-        .unwrap_or_default()
+    list.map(|(_, it)| (it.list.currency.clone(), it.list.decimals)).unwrap_or_default()
 }

@@ -95,19 +95,14 @@ impl WholeOrder {
                 .ticket_record(ticket.number)
                 .is_none_or(|record| !record.is_given && record.offer.is_none()),
         });
-        let payment =
-            onsale_actors::codec::payment::status(sale, id, order.partner).unwrap_or_default();
+        let payment = onsale_actors::codec::payment::status(sale, id, order.partner).unwrap_or_default();
         Some(WholeOrder {
             order,
             after_sale: sale.after_sale_record(id).cloned().unwrap_or_default(),
             contact: sale.contact(id).cloned(),
             priced: sale.price_of_order(id),
             tickets: tickets.collect(),
-            notes: sale
-                .reversals(id)
-                .iter()
-                .map(|it| sale.vault().envelope(it.note).cloned())
-                .collect(),
+            notes: sale.reversals(id).iter().map(|it| sale.vault().envelope(it.note).cloned()).collect(),
             is_disputed: sale.is_disputed(id),
             refund_due: payment.refund_due,
             refunded: payment.refunded,
@@ -128,16 +123,8 @@ impl WholeOrder {
     }
 
     /// Lists the order's refunds, voids and chargebacks, with the notes that only staff may read.
-    pub(crate) fn reversals(
-        &self,
-        map: &SeatMap,
-        decryptor: &Decryptor,
-    ) -> Result<Vec<CaseReversal>, Rejection> {
-        let reversals = self
-            .after_sale
-            .money
-            .iter()
-            .flat_map(|money| &money.reversals);
+    pub(crate) fn reversals(&self, map: &SeatMap, decryptor: &Decryptor) -> Result<Vec<CaseReversal>, Rejection> {
+        let reversals = self.after_sale.money.iter().flat_map(|money| &money.reversals);
         let rows = reversals.zip(&self.notes).map(|(reversal, note)| {
             let note = decryptor.decrypt(note.as_ref())?.note;
             let seats = reversal.seats.iter();
@@ -155,17 +142,12 @@ impl WholeOrder {
 
     /// Returns the order without its reversals and the buyer's addresses. With a key, it includes the barcodes.
     pub fn details(&self, event_id: u64, map: &SeatMap, key: Option<&EventKey>) -> responses::Case {
-        let WholeOrder {
-            order,
-            after_sale: record,
-            ..
-        } = self;
+        let WholeOrder { order, after_sale: record, .. } = self;
         let priced = self.priced.as_ref();
         let price = priced.map(|priced| price_message(priced, order.channel));
         let price = price.unwrap_or_default();
         let tickets = self.tickets.iter().enumerate().map(|(index, item)| {
-            let kind =
-                priced.and_then(|it| it.price_list.list.types.get(usize::from(item.ticket.kind?)));
+            let kind = priced.and_then(|it| it.price_list.list.types.get(usize::from(item.ticket.kind?)));
             CaseTicket {
                 number: TicketId::short(item.ticket.number),
                 typed_number: item.typed_number(event_id),
@@ -176,20 +158,12 @@ impl WholeOrder {
                 holder: item.listed.holder.clone(),
                 is_blocked: item.listed.is_blocked,
                 entries: item.listed.scans.iter().filter(|scan| !scan.exit).count() as u32,
-                code: key
-                    .filter(|_| item.is_printable())
-                    .map(|key| item.code(key)),
+                code: key.filter(|_| item.is_printable()).map(|key| item.code(key)),
             }
         });
         let (fees, receipts) = (price.fees.iter(), record.receipts.iter());
-        let fees = fees.map(|fee| NamedAmount {
-            name: fee.name.clone(),
-            amount: fee.amount,
-        });
-        let receipts = receipts.map(|(name, text)| CaseReceipt {
-            destination: name.clone(),
-            text: text.clone(),
-        });
+        let fees = fees.map(|fee| NamedAmount { name: fee.name.clone(), amount: fee.amount });
+        let receipts = receipts.map(|(name, text)| CaseReceipt { destination: name.clone(), text: text.clone() });
         responses::Case {
             order_id: id_text(order.id.0),
             partner_id: order.partner.0,

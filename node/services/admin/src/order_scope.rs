@@ -35,10 +35,7 @@ impl OrderScope {
     }
 
     pub(crate) fn viewer(self) -> Viewer {
-        Viewer {
-            partner: self.partner,
-            all_orders: self.all_orders,
-        }
+        Viewer { partner: self.partner, all_orders: self.all_orders }
     }
 
     /// Returns whether an order is another partner's lease. It contains the codes of unsold tickets, so it is hidden
@@ -53,10 +50,7 @@ impl OrderScope {
             Subject::Order(id) if is_confined || self.hides_lease(sale, id) => {
                 (sale.seller_of(id), Rejection::UnknownOrder)
             }
-            Subject::Hold(id) if is_confined => (
-                sale.hold(id).map(|hold| hold.partner),
-                Rejection::UnknownHold,
-            ),
+            Subject::Hold(id) if is_confined => (sale.hold(id).map(|hold| hold.partner), Rejection::UnknownHold),
             Subject::AllOrders if is_confined => {
                 let reason = "this request covers the orders of all partners, but the key belongs to an outside \
                      point of sale. For a venue's own box office, create a key with `--all-orders`";
@@ -81,27 +75,17 @@ impl Admin {
             let partner = caller.sells_as.map_or(OPERATOR, |(partner, _)| partner);
             // A box-office key always belongs to one organiser.
             let entry = map.sellers.agent(caller.tenant(), partner.0);
-            let is_outsider =
-                entry.is_some_and(|it| it.is_excluded) || self.agent_of(caller).is_some();
+            let is_outsider = entry.is_some_and(|it| it.is_excluded) || self.agent_of(caller).is_some();
             let explicit = if is_outsider { Some(false) } else { explicit };
             let is_venue_box_office = caller.sells_as == Some(crate::house_box_office::SELLER);
-            OrderScope {
-                partner,
-                all_orders: explicit.or(is_venue_box_office.then_some(true)),
-            }
+            OrderScope { partner, all_orders: explicit.or(is_venue_box_office.then_some(true)) }
         })
     }
 
     /// Reports an order or hold outside the caller's scope as unknown.
-    pub async fn check_in_scope(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        subject: Subject,
-    ) -> Answer<()> {
+    pub async fn check_in_scope(&self, caller: &Operator, event_id: u64, subject: Subject) -> Answer<()> {
         if let Some(scope) = self.order_scope(caller) {
-            self.query(event_id, move |sale, _| scope.check(sale, subject))
-                .await??;
+            self.query(event_id, move |sale, _| scope.check(sale, subject)).await??;
         }
         Ok(())
     }

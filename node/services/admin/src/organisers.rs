@@ -25,12 +25,7 @@ impl Admin {
         Ok(id.map_err(unavailable)?)
     }
 
-    pub(crate) async fn run_for_organiser(
-        &self,
-        name: &str,
-        key: IdempotencyKey,
-        command: Service,
-    ) -> Answer<Applied> {
+    pub(crate) async fn run_for_organiser(&self, name: &str, key: IdempotencyKey, command: Service) -> Answer<Applied> {
         let id = self.ensure_organiser(name).await?;
         author::with_organiser(name, self.run_for_actor(id.0, key, command)).await
     }
@@ -46,9 +41,7 @@ impl Admin {
             self.require_level(command.kind().about().level)?;
             let client = self.organiser_client();
             match client.submit(SaleId(id), key, command).await {
-                onsale_actors::codec::answer::Answer::Failed { reason, .. }
-                    if SaleId(id).is_organiser() =>
-                {
+                onsale_actors::codec::answer::Answer::Failed { reason, .. } if SaleId(id).is_organiser() => {
                     Err(unavailable(reason).into())
                 }
                 answer => Ok(to_result(id, key, answer)?.applied),
@@ -57,11 +50,7 @@ impl Admin {
     }
 
     /// Reads an organiser, including every acknowledged change.
-    pub(crate) async fn query_organiser<Q: NumberedQuery>(
-        &self,
-        name: &str,
-        query: &Q,
-    ) -> Answer<Q::Output> {
+    pub(crate) async fn query_organiser<Q: NumberedQuery>(&self, name: &str, query: &Q) -> Answer<Q::Output> {
         let client = self.organiser_client();
         let result = client.query(name, query, Freshness::Latest).await;
         Ok(result.map_err(unavailable)?)
@@ -71,10 +60,7 @@ impl Admin {
     pub(crate) fn organisers_visible_to(&self, caller: &Operator) -> Vec<String> {
         let map = self.map();
         let names = map.organisers.values().map(|entry| &entry.organiser);
-        names
-            .filter(|name| caller.can_access(name))
-            .cloned()
-            .collect()
+        names.filter(|name| caller.can_access(name)).cloned().collect()
     }
 }
 

@@ -54,10 +54,7 @@ impl Admin {
                 }
             }
             drop(map);
-            client
-                .query(owner, query, freshness)
-                .await
-                .map_err(unavailable)
+            client.query(owner, query, freshness).await.map_err(unavailable)
         })
     }
 
@@ -112,10 +109,7 @@ impl Admin {
     {
         let mut others = self.record_owners(None);
         others.retain(|name| name != owner);
-        let mut results = self
-            .read_each(others, query, Freshness::PreferLatest)
-            .await
-            .into_iter();
+        let mut results = self.read_each(others, query, Freshness::PreferLatest).await.into_iter();
         Some(results.find(|(_, it)| matches!(it, Ok(Some(_))))?.0)
     }
 
@@ -127,13 +121,9 @@ impl Admin {
         errors: &[(Rejection, MapRejection)],
     ) -> Answer<()> {
         self.migrate(owner).boxed().await?;
-        let result = self
-            .run_for_organiser(owner, IdempotencyKey(0), command)
-            .await;
+        let result = self.run_for_organiser(owner, IdempotencyKey(0), command).await;
         if let Err(Refusal::Problem(problem)) = &result
-            && let Some((_, error)) = errors
-                .iter()
-                .find(|it| Problem::rejected(it.0).reason == problem.reason)
+            && let Some((_, error)) = errors.iter().find(|it| Problem::rejected(it.0).reason == problem.reason)
         {
             return Err(rejected(*error).into());
         }

@@ -30,10 +30,9 @@ impl Admin {
     pub(crate) fn redirect_to(&self, node: NodeId) -> Refusal {
         let map = self.map();
         match map.nodes.get(&node) {
-            Some(entry) if node != self.parts.cluster.node_id() => Refusal::Elsewhere {
-                node,
-                address: entry.http_address.clone(),
-            },
+            Some(entry) if node != self.parts.cluster.node_id() => {
+                Refusal::Elsewhere { node, address: entry.http_address.clone() }
+            }
             _ => no_leader(),
         }
     }
@@ -53,9 +52,7 @@ impl Admin {
                 "the sale was frozen after an internal error. An operator must unfreeze it",
             )
             .into(),
-            ReadFailure::Unproved(BarrierFailure::NotLeader { leader: Some(node) }) => {
-                self.redirect_to(node)
-            }
+            ReadFailure::Unproved(BarrierFailure::NotLeader { leader: Some(node) }) => self.redirect_to(node),
             ReadFailure::Stopped | ReadFailure::Unproved(_) => no_leader(),
         }
     }
@@ -71,9 +68,7 @@ impl Admin {
             )
             .into(),
             CreateFailure::TooLarge { bytes, bytes_max } => plan_too_large(bytes, bytes_max).into(),
-            CreateFailure::Busy => {
-                Problem::new(Reason::Busy, "the group's queue is full. Try again shortly").into()
-            }
+            CreateFailure::Busy => Problem::new(Reason::Busy, "the group's queue is full. Try again shortly").into(),
             CreateFailure::Unknown => Problem::unknown_outcome().into(),
         }
     }
@@ -82,9 +77,7 @@ impl Admin {
         match failure {
             AdminFailure::UnknownGroup(group) => self.redirect_to_leader(group),
             AdminFailure::NoLeader(group) => {
-                Problem::new(Reason::NoLeader, format!("group {group} has no leader"))
-                    .with("group_id", group)
-                    .into()
+                Problem::new(Reason::NoLeader, format!("group {group} has no leader")).with("group_id", group).into()
             }
             AdminFailure::Refused(reason) => Problem::new(Reason::Conflict, reason).into(),
             AdminFailure::Map(failure) => map_change_failed(failure),
@@ -99,9 +92,7 @@ pub(crate) fn internal(error: impl std::fmt::Display) -> Problem {
 pub(crate) fn plan_too_large(bytes: usize, bytes_max: usize) -> Problem {
     let reason = "the seating plan exceeds the maximum size of a log entry. Shorten its labels, or \
          increase log.segment_mib on every node";
-    Problem::new(Reason::TooLarge, reason)
-        .with("bytes", bytes)
-        .with("max", bytes_max)
+    Problem::new(Reason::TooLarge, reason).with("bytes", bytes).with("max", bytes_max)
 }
 
 pub(crate) fn no_leader() -> Refusal {
@@ -132,11 +123,9 @@ pub(crate) fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
     let opens_at = timestamp::format(room.open_at_ms as i64);
     let reason = match room.phase {
         RoomPhase::Open => return None,
-        RoomPhase::AwaitsBeacon => {
-            "the waiting room will open the event once you supply the beacon value with \
+        RoomPhase::AwaitsBeacon => "the waiting room will open the event once you supply the beacon value with \
              `onsale ctl queue beacon`"
-                .into()
-        }
+            .into(),
         RoomPhase::Gathering => format!(
             "the waiting room opens the event at {}. To change that time, use \
              `onsale ctl queue move`",
@@ -149,10 +138,7 @@ pub(crate) fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
 }
 
 /// Adds the specific error to the sale's generic rejection of a waiting room's plan.
-pub(crate) fn explain_room(
-    answer: Answer<responses::Applied>,
-    error: Option<String>,
-) -> Answer<responses::Applied> {
+pub(crate) fn explain_room(answer: Answer<responses::Applied>, error: Option<String>) -> Answer<responses::Applied> {
     let invalid = rejection::name(Rejection::RoomPlanInvalid);
     match (answer, error) {
         (Err(Refusal::Problem(problem)), Some(error)) if problem.reason == invalid => {
@@ -167,18 +153,11 @@ pub(crate) fn room_error(room: &NewRoom, now_ms: u64, zone: &Zone) -> Option<Str
     times_error(room.lobby_at_ms, room.open_at_ms, now_ms, zone).or_else(|| room.validation_error())
 }
 
-pub(crate) fn times_error(
-    lobby_at_ms: u64,
-    open_at_ms: u64,
-    now_ms: u64,
-    zone: &Zone,
-) -> Option<String> {
+pub(crate) fn times_error(lobby_at_ms: u64, open_at_ms: u64, now_ms: u64, zone: &Zone) -> Option<String> {
     let show = |at_ms: u64| zone.local(at_ms as i64);
     if open_at_ms <= now_ms {
         let (opens_at, now) = (show(open_at_ms), show(now_ms));
-        return Some(format!(
-            "opens_at: {opens_at} is in the past (the time is now {now})"
-        ));
+        return Some(format!("opens_at: {opens_at} is in the past (the time is now {now})"));
     }
     (open_at_ms < lobby_at_ms).then(|| {
         let (lobby_at, opens_at) = (show(lobby_at_ms), show(open_at_ms));
@@ -190,11 +169,10 @@ pub(crate) fn map_change_failed(failure: MapFailure) -> Refusal {
     match failure {
         MapFailure::Rejected(rejection) => rejected(rejection).into(),
         MapFailure::Migrating => Problem::new(Reason::NotReady, failure.to_string()).into(),
-        MapFailure::NoLeader => Problem::new(
-            Reason::NoLeader,
-            "the root group has no leader, so no changes were made. Try again shortly",
-        )
-        .into(),
+        MapFailure::NoLeader => {
+            Problem::new(Reason::NoLeader, "the root group has no leader, so no changes were made. Try again shortly")
+                .into()
+        }
         MapFailure::Unknown => Problem::unknown_outcome().into(),
     }
 }
@@ -241,15 +219,9 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::TillAlreadyOpen => "till.name",
         _ => return Problem::new(reason, rejection.to_string()),
     };
-    let mut problem = Problem::new(
-        reason,
-        onsale_units::message::tag(message_id, rejection.to_string()),
-    );
+    let mut problem = Problem::new(reason, onsale_units::message::tag(message_id, rejection.to_string()));
     // Waiting does not end these conflicts.
-    if matches!(
-        rejection,
-        MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded
-    ) {
+    if matches!(rejection, MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded) {
         problem = problem.permanent();
     }
     problem
@@ -267,11 +239,7 @@ mod tests {
     const MINUTE_MS: u64 = 60_000;
 
     fn plan() -> NewRoom {
-        let everybody = LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        };
+        let everybody = LaneRules { channel: None, class: None, weight: 1 };
         NewRoom {
             lobby_at_ms: NOW_MS,
             open_at_ms: NOW_MS + MINUTE_MS,
@@ -297,39 +265,21 @@ mod tests {
         let check = |change: fn(&mut NewRoom), expected: &str| {
             let mut plan = plan();
             change(&mut plan);
-            let error =
-                room_error(&plan, NOW_MS, &Zone::find("Europe/Rome").unwrap()).unwrap_or_default();
+            let error = room_error(&plan, NOW_MS, &Zone::find("Europe/Rome").unwrap()).unwrap_or_default();
             assert!(error.starts_with(expected), "{error}, not {expected}");
         };
-        check(
-            |plan| plan.open_at_ms = NOW_MS - MINUTE_MS,
-            "opens_at: 2027-01-15T08:59:00+01:00 is in the past",
-        );
-        check(
-            |plan| plan.lobby_at_ms += 2 * MINUTE_MS,
-            "lobby_at: 2027-01-15T09:02:00+01:00 is after opens_at",
-        );
+        check(|plan| plan.open_at_ms = NOW_MS - MINUTE_MS, "opens_at: 2027-01-15T08:59:00+01:00 is in the past");
+        check(|plan| plan.lobby_at_ms += 2 * MINUTE_MS, "lobby_at: 2027-01-15T09:02:00+01:00 is after opens_at");
         check(|plan| plan.pass_tickets = 0, "pass_tickets");
-        check(
-            |plan| plan.lanes[0].weight = 0,
-            "lanes: each needs a weight",
-        );
-        check(
-            |plan| plan.lanes[0].class = Some(1),
-            "lanes: one lane must accept all visitors",
-        );
+        check(|plan| plan.lanes[0].weight = 0, "lanes: each needs a weight");
+        check(|plan| plan.lanes[0].class = Some(1), "lanes: one lane must accept all visitors");
     }
 
     #[test]
     fn unopened_room_error_names_the_command_to_use() {
         let detail = |phase| {
-            let room = RoomView {
-                phase,
-                ..open_room()
-            };
-            room_not_open(&room, &Zone::default())
-                .map(|problem| problem.detail)
-                .unwrap_or_default()
+            let room = RoomView { phase, ..open_room() };
+            room_not_open(&room, &Zone::default()).map(|problem| problem.detail).unwrap_or_default()
         };
         assert_eq!(detail(RoomPhase::Open), "");
         assert!(detail(RoomPhase::Gathering).contains("queue move"));

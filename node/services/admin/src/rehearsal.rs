@@ -33,10 +33,6 @@ pub(crate) struct State {
 
 impl Default for State {
     fn default() -> State {
-        State {
-            permits: TenantSemaphore::new(8),
-            configuration: OnceLock::new(),
-            on_sales: Mutex::default(),
-        }
+        State { permits: TenantSemaphore::new(8), configuration: OnceLock::new(), on_sales: Mutex::default() }
     }
 }

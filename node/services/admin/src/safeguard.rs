@@ -58,19 +58,13 @@ impl Requester {
     }
 
     /// Runs `work` on behalf of `requester`. Spawned tasks do not inherit it.
-    pub fn scope<F: Future>(
-        requester: Option<Requester>,
-        work: F,
-    ) -> impl Future<Output = F::Output> {
+    pub fn scope<F: Future>(requester: Option<Requester>, work: F) -> impl Future<Output = F::Output> {
         REQUESTER.scope(requester, work)
     }
 
     /// Returns the current requester, for work that another task carries out later.
     pub(crate) fn deferred(admin: &Admin) -> Option<Requester> {
-        Some(Requester {
-            unconfirmed: admin.require_confirmation().err(),
-            ..Requester::current()?
-        })
+        Some(Requester { unconfirmed: admin.require_confirmation().err(), ..Requester::current()? })
     }
 
     fn current() -> Option<Requester> {
@@ -99,11 +93,7 @@ pub(crate) struct DestinationChange {
 
 impl DestinationChange {
     pub(crate) fn new(kind: &'static str, organiser: &str) -> Self {
-        DestinationChange {
-            kind,
-            organiser: organiser.to_owned(),
-            ..Default::default()
-        }
+        DestinationChange { kind, organiser: organiser.to_owned(), ..Default::default() }
     }
 
     /// Adds a value, unless it stays the same.
@@ -114,8 +104,7 @@ impl DestinationChange {
                 Some((end, _)) => format!("{}…", &text[..end]),
                 None => text,
             };
-            self.values
-                .push([name.replace(' ', "_"), old, new].map(shorten));
+            self.values.push([name.replace(' ', "_"), old, new].map(shorten));
         }
         self
     }
@@ -123,8 +112,7 @@ impl DestinationChange {
     /// Notes that a secret changes, without its values.
     pub(crate) fn secret(mut self, name: &str, is_changed: bool) -> Self {
         if is_changed {
-            self.values
-                .push([name.replace(' ', "_"), "***".into(), "***".into()]);
+            self.values.push([name.replace(' ', "_"), "***".into(), "***".into()]);
         }
         self
     }
@@ -134,8 +122,7 @@ impl DestinationChange {
     }
 
     fn audit_text(&self) -> String {
-        let text =
-            |[name, old, new]: &[String; 3]| format!("{name}: {} → {}", json!(old), json!(new));
+        let text = |[name, old, new]: &[String; 3]| format!("{name}: {} → {}", json!(old), json!(new));
         Vec::from_iter(self.values.iter().map(text)).join("; ")
     }
 }
@@ -144,16 +131,10 @@ impl Admin {
     /// Checks that the current request may change a destination. The node's own work always may.
     pub(crate) fn require_owner(&self) -> Result<(), Problem> {
         match Requester::current() {
-            Some(Requester {
-                is_temporary: true, ..
-            }) => Err(Problem::new(
-                Reason::Forbidden,
-                onsale_units::message!("destination.expires"),
-            )),
-            Some(Requester {
-                unconfirmed: Some(problem),
-                ..
-            }) => {
+            Some(Requester { is_temporary: true, .. }) => {
+                Err(Problem::new(Reason::Forbidden, onsale_units::message!("destination.expires")))
+            }
+            Some(Requester { unconfirmed: Some(problem), .. }) => {
                 // The problem has been stored, which drops its message ID.
                 let known = onsale_units::message!("team.confirm");
                 let detail = Message::quoting(problem.detail.as_str(), known.ids());
@@ -181,11 +162,7 @@ impl Admin {
         {
             emails = self.prepare_owner_emails(&by, &change).boxed().await?;
         }
-        let author = author::with_values(
-            &change.organiser,
-            change.audit_text(),
-            self.map().log_level(),
-        );
+        let author = author::with_values(&change.organiser, change.audit_text(), self.map().log_level());
         let result = author::scope(author, write).await;
         let has_failed = match &result {
             Ok(_) => false,
@@ -193,11 +170,7 @@ impl Admin {
             Err(Refusal::Elsewhere { .. }) => true,
         };
         if let Some((outbox, id)) = emails {
-            let step = if has_failed {
-                Step::Cancel(id)
-            } else {
-                Step::Confirm(id)
-            };
+            let step = if has_failed { Step::Cancel(id) } else { Step::Confirm(id) };
             let _otherwise_sent_later = self.change_outbox(outbox, step).boxed().await;
         }
         result
@@ -206,9 +179,6 @@ impl Admin {
     /// Begins the description of a change to an event's destinations.
     fn event_destination(&self, event_id: u64) -> Result<DestinationChange, Problem> {
         let event = self.event_entry(event_id)?;
-        Ok(DestinationChange {
-            subject: event.name,
-            ..DestinationChange::new("event", &event.organiser)
-        })
+        Ok(DestinationChange { subject: event.name, ..DestinationChange::new("event", &event.organiser) })
     }
 }

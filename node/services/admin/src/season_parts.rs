@@ -33,15 +33,8 @@ impl Admin {
         Ok(read.await.map_err(|reason| Problem::failed(reason, 0))?)
     }
 
-    pub(crate) async fn event_query<Q: EventQuery>(
-        &self,
-        event_id: u64,
-        query: Q,
-    ) -> Answer<Q::Output> {
-        Ok(self
-            .try_event_query(event_id, query)
-            .await?
-            .map_err(Problem::rejected)?)
+    pub(crate) async fn event_query<Q: EventQuery>(&self, event_id: u64, query: Q) -> Answer<Q::Output> {
+        Ok(self.try_event_query(event_id, query).await?.map_err(Problem::rejected)?)
     }
 
     /// Works like `encrypt_person` for an event that another node may lead. The event checks the master key itself.
@@ -52,23 +45,14 @@ impl Admin {
         person: &Person,
     ) -> Answer<Arc<Envelope>> {
         let router = Arc::clone(self.router());
-        let envelope =
-            onsale_engine::privacy_search::encrypt_person(router as _, (event_id, partner), person);
+        let envelope = onsale_engine::privacy_search::encrypt_person(router as _, (event_id, partner), person);
         Ok(envelope.await.map_err(Problem::rejected)?)
     }
 
     /// Returns the parts of a season ticket in its organiser's events. Any other order has none.
-    pub(crate) async fn season_parts(
-        &self,
-        event_id: u64,
-        order: OrderId,
-    ) -> Answer<Vec<(u64, EventPart)>> {
-        let read = self.query(event_id, move |sale, _| {
-            (
-                sale.season_events(order),
-                sale.season(order).map(|it| it.terms.clone()),
-            )
-        });
+    pub(crate) async fn season_parts(&self, event_id: u64, order: OrderId) -> Answer<Vec<(u64, EventPart)>> {
+        let read = self
+            .query(event_id, move |sale, _| (sale.season_events(order), sale.season(order).map(|it| it.terms.clone())));
         let (mut events, terms) = read.await?;
         let Some(terms) = terms.filter(|_| !events.is_empty()) else {
             return Ok(Vec::new());
@@ -81,10 +65,7 @@ impl Admin {
         events.insert(SaleId(event_id));
         let mut parts = Vec::new();
         for SaleId(other) in events {
-            if self
-                .event_entry(other)
-                .is_ok_and(|it| it.organiser == own.organiser)
-            {
+            if self.event_entry(other).is_ok_and(|it| it.organiser == own.organiser) {
                 let part = self.event_query(other, GetPart { id }).await?;
                 if part.season.as_ref().is_some_and(|it| it.terms == terms) {
                     parts.push((other, part));
@@ -103,22 +84,13 @@ impl Admin {
     ) -> Answer<Vec<PartRefund>> {
         let mut refunds = Vec::new();
         for (event_id, _) in self.season_parts(own_id, order).await? {
-            let has_started =
-                (1..=self.now_ms() as i64).contains(&self.event_entry(event_id)?.starts_at_ms);
+            let has_started = (1..=self.now_ms() as i64).contains(&self.event_entry(event_id)?.starts_at_ms);
             if event_id == own_id || has_started && terms != RefundTerms::Void {
                 continue;
             }
-            let query = QuoteRefund {
-                order,
-                places: places.to_vec(),
-                terms,
-            };
+            let query = QuoteRefund { order, places: places.to_vec(), terms };
             match self.try_event_query(event_id, query).await? {
-                Ok((places, quote)) => refunds.push(PartRefund {
-                    event_id,
-                    places,
-                    quote,
-                }),
+                Ok((places, quote)) => refunds.push(PartRefund { event_id, places, quote }),
                 Err(Rejection::OrderCancelled | Rejection::UnknownOrder) => {}
                 Err(reason) => {
                     return Err(Problem::rejected(reason).with("event_id", event_id).into());
@@ -148,10 +120,7 @@ impl Admin {
                 medium: None,
                 by_staff: true,
             };
-            match self
-                .command_as(seller, event_id, key, describe.into())
-                .await
-            {
+            match self.command_as(seller, event_id, key, describe.into()).await {
                 Err(Refusal::Problem(problem)) if matches!(problem.status, 404 | 409 | 410) => {}
                 result => drop(result?),
             }

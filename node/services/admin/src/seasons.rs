@@ -108,25 +108,15 @@ pub async fn summary(admin: &Admin, event_id: u64) -> Answer<SeasonSummary> {
         if is_included {
             let plan = seat_names(admin, id).await?;
             let first = Arc::clone(first_plan.get_or_insert_with(|| Arc::clone(&plan)));
-            differing_places =
-                crate::blocking(move || seats::differing(&first, &plan).len()).await?;
+            differing_places = crate::blocking(move || seats::differing(&first, &plan).len()).await?;
         }
-        events.push(SeasonEvent {
-            date: date(admin, id)?,
-            is_included,
-            differing_places,
-        });
+        events.push(SeasonEvent { date: date(admin, id)?, is_included, differing_places });
     }
-    let others = map
-        .sales
-        .values()
-        .filter(|it| (&it.organiser, it.test_mode) == (&own.organiser, own.test_mode));
+    let others = map.sales.values().filter(|it| (&it.organiser, it.test_mode) == (&own.organiser, own.test_mode));
     let mut other_seasons = BTreeSet::from_iter(others.map(|it| it.details.season.clone()));
     other_seasons.retain(|name| !name.is_empty() && *name != own.details.season);
     let overviews = || included.iter().map(|(_, overview)| overview);
-    let fullest = overviews()
-        .filter(|it| it.offered > 0)
-        .max_by_key(|it| (it.offered, it.renewed));
+    let fullest = overviews().filter(|it| it.offered > 0).max_by_key(|it| (it.offered, it.renewed));
     Ok(SeasonSummary {
         name: own.details.season.clone(),
         events,
@@ -136,9 +126,8 @@ pub async fn summary(admin: &Admin, event_id: u64) -> Answer<SeasonSummary> {
             previous_season: it.renewal.previous.clone(),
             until: time_text(it.renewal.until_ms),
             is_open: admin.now_ms() < it.renewal.until_ms,
-            is_complete: overviews().all(|other| {
-                other.renewal == it.renewal && other.offered >= it.offered - it.renewed
-            }),
+            is_complete: overviews()
+                .all(|other| other.renewal == it.renewal && other.offered >= it.offered - it.renewed),
             offered: it.offered,
             renewed: it.renewed,
         }),
@@ -152,23 +141,15 @@ pub async fn order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Seaso
             (invitation, sale.email_changes(order))
         })
     });
-    let (invitation, email_changes) = invitation
-        .await?
-        .ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+    let (invitation, email_changes) = invitation.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     let (mut parts, mut renewal) = (Vec::new(), None);
     for (id, part) in admin.season_parts(event_id, order).await? {
-        parts.push(SeasonOrderPart {
-            date: date(admin, id)?,
-            tickets: part.places.len(),
-            total: part.total,
-        });
+        parts.push(SeasonOrderPart { date: date(admin, id)?, tickets: part.places.len(), total: part.total });
     }
     parts.sort_by(|a, b| a.date.starts_at.cmp(&b.date.starts_at));
     if let Some(invitation) = invitation.filter(|it| admin.event_entry(it.event.0).is_ok()) {
         let code = invitation.period.code_after(order, email_changes);
-        let offer = admin
-            .try_event_query(invitation.event.0, GetRenewal { code })
-            .await?;
+        let offer = admin.try_event_query(invitation.event.0, GetRenewal { code }).await?;
         let is_renewed = offer == Err(Rejection::HoldConfirmed);
         let places = offer.into_iter().flat_map(|(offer, _)| offer.places);
         renewal = Some(OrderRenewal {
@@ -199,11 +180,7 @@ fn date(admin: &Admin, event_id: u64) -> Answer<Date> {
 /// Lists a season of this event's organiser, by date.
 fn event_ids(admin: &Admin, event_id: u64, name: &str) -> Answer<Vec<u64>> {
     let (own, map) = (admin.event_entry(event_id)?, admin.map());
-    Ok(Vec::from_iter(
-        onsale_engine::season::events(&map, &own, name)
-            .iter()
-            .map(|it| it.sale_id),
-    ))
+    Ok(Vec::from_iter(onsale_engine::season::events(&map, &own, name).iter().map(|it| it.sale_id)))
 }
 
 /// Returns the events that a season ticket includes if it is sold now.
@@ -238,7 +215,5 @@ async fn seat_names(admin: &Admin, event_id: u64) -> Answer<Arc<SeatMap>> {
 }
 
 fn conflict(reason: impl Into<Message>) -> Refusal {
-    Problem::new(Reason::Conflict, reason.into())
-        .permanent()
-        .into()
+    Problem::new(Reason::Conflict, reason.into()).permanent().into()
 }

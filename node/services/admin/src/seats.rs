@@ -20,12 +20,7 @@ const PLACES_MAX: usize = 100;
 
 impl Admin {
     /// Takes available seats off sale.
-    pub async fn block(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        list: SeatList,
-    ) -> Answer<responses::Applied> {
+    pub async fn block(&self, event_id: u64, key: IdempotencyKey, list: SeatList) -> Answer<responses::Applied> {
         let purpose = list.purpose()?;
         list.check()?;
         let map = self.read_layout(event_id).await?.map;
@@ -38,12 +33,7 @@ impl Admin {
     }
 
     /// Puts blocked seats back on sale: either the listed ones, or all that are blocked for a purpose.
-    pub async fn unblock(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        list: SeatList,
-    ) -> Answer<responses::Applied> {
+    pub async fn unblock(&self, event_id: u64, key: IdempotencyKey, list: SeatList) -> Answer<responses::Applied> {
         let purpose = list.purpose()?;
         match &purpose {
             Some(_) if !list.is_empty() => {
@@ -75,33 +65,22 @@ impl Admin {
         map: &SeatMap,
     ) -> Answer<responses::Applied> {
         match self.command_with_seats(event_id, key, command).await {
-            Ok(Executed { applied, seats }) => Ok(responses::Applied {
-                places: truncate(places(map, seats.as_slice())),
-                ..applied
-            }),
+            Ok(Executed { applied, seats }) => {
+                Ok(responses::Applied { places: truncate(places(map, seats.as_slice())), ..applied })
+            }
             Err(Refusal::Problem(problem)) => Err(with_seat_name(problem, map).into()),
             Err(redirect) => Err(redirect),
         }
     }
 
     /// Adds the names of the affected seats to a command's result.
-    pub(crate) async fn with_places(
-        &self,
-        Executed { applied, seats }: Executed,
-    ) -> responses::Applied {
+    pub(crate) async fn with_places(&self, Executed { applied, seats }: Executed) -> responses::Applied {
         let sale = SaleId(applied.event_id);
-        responses::Applied {
-            places: truncate(self.places(sale, seats.as_slice()).await),
-            ..applied
-        }
+        responses::Applied { places: truncate(self.places(sale, seats.as_slice()).await), ..applied }
     }
 
     /// Names the seats that an order has or had, if this node has a replica of the event.
-    pub(crate) async fn places_of_order(
-        &self,
-        sale: SaleId,
-        order: OrderId,
-    ) -> Vec<responses::Place> {
+    pub(crate) async fn places_of_order(&self, sale: SaleId, order: OrderId) -> Vec<responses::Place> {
         let Some(handle) = self.router().sales.get(sale) else {
             return Vec::new();
         };
@@ -140,11 +119,7 @@ fn truncate(mut places: Vec<responses::Place>) -> Vec<responses::Place> {
 /// Names seats, a row at a time.
 pub(crate) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
     let rows = runs.iter().flat_map(|run| {
-        let seats = SeatRange {
-            section: run.section,
-            first: run.first,
-            count: run.count.into(),
-        };
+        let seats = SeatRange { section: run.section, first: run.first, count: run.count.into() };
         seat_names(map, seats)
     });
     let place = |run: onsale_plan::names::Named<'_>| responses::Place {
@@ -165,11 +140,7 @@ pub(crate) fn with_seat_name(problem: Problem, map: &SeatMap) -> Problem {
     let (Some(section), Some(first)) = (number("section"), number("seat")) else {
         return problem;
     };
-    let seats = SeatRange {
-        section: u16::try_from(section).unwrap_or(u16::MAX),
-        first,
-        count: 1,
-    };
+    let seats = SeatRange { section: u16::try_from(section).unwrap_or(u16::MAX), first, count: 1 };
     match seat_names(map, seats).first() {
         Some(seat) => problem.with("seat_name", seat.to_string()),
         None => problem,

@@ -23,11 +23,7 @@ pub const ID: u16 = onsale_engine::shops::OWN_SHOP.0;
 const KEY_ID: [u8; 4] = [0, 6, 0, 0];
 
 pub(crate) fn partner() -> Partner {
-    Partner {
-        id: ID.into(),
-        name: onsale_engine::shops::OWN_SHOP.1.into(),
-        channel: ID,
-    }
+    Partner { id: ID.into(), name: onsale_engine::shops::OWN_SHOP.1.into(), channel: ID }
 }
 
 /// Returns the secret that seals the shop's links, unless the configuration has one.
@@ -58,9 +54,7 @@ impl Admin {
     pub(crate) async fn add_shop_partner(&self) -> Result<(), MapFailure> {
         let cluster = &self.parts.cluster;
         if !cluster.map().partners.contains_key(&u32::from(ID)) {
-            cluster
-                .change_map(Change::PutPartner(partner().to_proto()))
-                .await?;
+            cluster.change_map(Change::PutPartner(partner().to_proto())).await?;
         }
         Ok(())
     }
@@ -68,7 +62,9 @@ impl Admin {
     /// Returns the master key from which the shop's credentials are derived.
     pub async fn shop_master(&self) -> anyhow::Result<Arc<MasterKeys>> {
         let master = verified_master_keys(Arc::clone(self.router()) as _).await;
-        master.map_err(|_| anyhow!("this node does not have the cluster's master key. Give all nodes the same privacy.master_key file"))
+        master.map_err(|_| {
+            anyhow!("this node does not have the cluster's master key. Give all nodes the same privacy.master_key file")
+        })
     }
 
     /// Returns the shop's API key, and creates it if there is none. After an error, try again.
@@ -77,20 +73,14 @@ impl Admin {
         self.add_shop_partner().await?;
         let mut map = cluster.map();
         ensure!(
-            map.partners
-                .get(&u32::from(ID))
-                .is_none_or(|it| *it == partner()),
+            map.partners.get(&u32::from(ID)).is_none_or(|it| *it == partner()),
             "another partner has the shop's ID {ID}. Add a partner for the shop, and set shop.api_key to its key"
         );
         if !map.keys.contains_key(&key_id) {
             map = cluster.change_map(Change::PutKey(new_key(master)?)).await?;
         }
-        let stored = map
-            .keys
-            .get(&key_id)
-            .context("the shop's key has not reached this node yet")?;
-        let derived =
-            derived_key(master, &stored.salt).filter(|derived| derived.hash == stored.hash);
+        let stored = map.keys.get(&key_id).context("the shop's key has not reached this node yet")?;
+        let derived = derived_key(master, &stored.salt).filter(|derived| derived.hash == stored.hash);
         derived.map(|derived| derived.text).with_context(|| {
             format!(
                 "the shop's key was derived from another master key. Give all nodes the same privacy.master_key \

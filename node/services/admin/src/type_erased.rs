@@ -25,9 +25,7 @@ pub(crate) async fn spawn_blocking<T: Send + 'static>(
 }
 
 /// Runs `work` on a blocking thread, and reports a panic as an internal error.
-pub(crate) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, Problem> {
+pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Problem> {
     let result = spawn_blocking(work).await;
     result.map_err(internal)
 }

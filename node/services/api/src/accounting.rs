@@ -99,10 +99,7 @@ pub struct Revenue {
 
 impl AccountingQuery {
     pub fn period(&self) -> LocalPeriod {
-        LocalPeriod {
-            from: self.from.clone(),
-            until: self.until.clone(),
-        }
+        LocalPeriod { from: self.from.clone(), until: self.until.clone() }
     }
 
     /// Returns `None` if the query names no events.
@@ -110,9 +107,8 @@ impl AccountingQuery {
         let parse = |text: &String| {
             let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
             let ids: Option<BTreeSet<u64>> = ids.map(|id| id.parse().ok()).collect();
-            ids.filter(|ids| !ids.is_empty()).ok_or_else(|| {
-                Problem::bad_request("events: must be event IDs, separated by commas")
-            })
+            ids.filter(|ids| !ids.is_empty())
+                .ok_or_else(|| Problem::bad_request("events: must be event IDs, separated by commas"))
         };
         self.events.as_ref().map(parse).transpose()
     }
@@ -125,20 +121,14 @@ impl LocalPeriod {
             let Some(text) = text else {
                 return Ok(unbounded);
             };
-            let at_ms = zone
-                .parse_time(text.trim())
-                .map(|at_ms| at_ms.max(0) as u64);
+            let at_ms = zone.parse_time(text.trim()).map(|at_ms| at_ms.max(0) as u64);
             at_ms.ok_or_else(|| {
-                Problem::bad_request(format!(
-                    "{field}: {text:?} is not a valid date or timestamp, such as 2027-01-31"
-                ))
+                Problem::bad_request(format!("{field}: {text:?} is not a valid date or timestamp, such as 2027-01-31"))
             })
         };
         let period = parse("from", &self.from, 0)?..parse("until", &self.until, u64::MAX)?;
         if period.end < period.start {
-            return Err(Problem::bad_request(
-                onsale_units::message!("input.range").prefixed("until"),
-            ));
+            return Err(Problem::bad_request(onsale_units::message!("input.range").prefixed("until")));
         }
         Ok(period)
     }
@@ -151,10 +141,7 @@ mod tests {
 
     #[test]
     fn day_boundaries_follow_venue_time_zone() {
-        let period = LocalPeriod {
-            from: Some("2027-03-28".into()),
-            until: Some("2027-03-29".into()),
-        };
+        let period = LocalPeriod { from: Some("2027-03-28".into()), until: Some("2027-03-29".into()) };
         let period = period.at(&Zone::find("Europe/Berlin").unwrap()).unwrap();
         let bounds = [period.start, period.end].map(|at_ms| timestamp::format(at_ms as i64));
         assert_eq!(bounds, ["2027-03-27T23:00:00Z", "2027-03-28T22:00:00Z"]);

@@ -91,40 +91,21 @@ impl BackupDestination {
                 return Err(invalid(field, onsale_units::message!("backup.text")));
             }
         }
-        if self
-            .keep_days
-            .is_some_and(|days| !(1..=36_500).contains(&days))
-        {
+        if self.keep_days.is_some_and(|days| !(1..=36_500).contains(&days)) {
             return Err(invalid("keep_days", onsale_units::message!("backup.days")));
         }
-        self.location = self
-            .location
-            .trim_end_matches('/')
-            .replacen("S3://", "s3://", 1);
+        self.location = self.location.trim_end_matches('/').replacen("S3://", "s3://", 1);
         if !self.is_bucket() {
             if !self.location.starts_with('/') || self.location.split('/').any(|it| it == "..") {
-                return Err(invalid(
-                    "location",
-                    onsale_units::message!("backup.location"),
-                ));
+                return Err(invalid("location", onsale_units::message!("backup.location")));
             }
-            return Ok(BackupDestination {
-                location: self.location,
-                keep_days: self.keep_days,
-                ..Default::default()
-            });
+            return Ok(BackupDestination { location: self.location, keep_days: self.keep_days, ..Default::default() });
         }
         if self.access_key_id.is_empty() {
-            return Err(invalid(
-                "access_key_id",
-                onsale_units::message!("backup.required"),
-            ));
+            return Err(invalid("access_key_id", onsale_units::message!("backup.required")));
         }
         if self.endpoint.contains(['@', '?', '#', '\\']) {
-            return Err(invalid(
-                "endpoint",
-                onsale_units::message!("backup.endpoint"),
-            ));
+            return Err(invalid("endpoint", onsale_units::message!("backup.endpoint")));
         }
         if !self.endpoint.is_empty() {
             let url = self.endpoint.trim_end_matches('/');
@@ -152,10 +133,7 @@ mod tests {
             let checked = typed.checked().ok()?;
             Some(format!("{} {}", checked.location, checked.endpoint))
         };
-        assert_eq!(
-            check(" S3://b/p/ ", "s3.example/").unwrap(),
-            "s3://b/p https://s3.example"
-        );
+        assert_eq!(check(" S3://b/p/ ", "s3.example/").unwrap(), "s3://b/p https://s3.example");
         assert_eq!(check("/mnt/b/", "s3.example").unwrap(), "/mnt/b ");
         for location in ["", "/", "b", "/a/../b", "ftp://b", "/a\0"] {
             assert_eq!(check(location, ""), None, "{location}");

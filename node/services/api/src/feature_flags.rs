@@ -39,10 +39,7 @@ impl Behaviour {
     pub fn values(self) -> (RangeInclusive<u32>, &'static str) {
         match self {
             Behaviour::HoldTime => (1..=86_400, "the hold time in seconds"),
-            Behaviour::JoinChallenge => (
-                1..=HARDNESS_MAX.into(),
-                "the proof-of-work difficulty in bits",
-            ),
+            Behaviour::JoinChallenge => (1..=HARDNESS_MAX.into(), "the proof-of-work difficulty in bits"),
             Behaviour::Shop => (0..=u32::MAX, "a number for the shop"),
         }
     }

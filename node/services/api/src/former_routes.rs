@@ -42,17 +42,8 @@ mod tests {
     #[test]
     fn parameters_and_similar_paths_are_not_translated() {
         let path = current_path("/v1/events/7/post/books/rewind");
-        assert_eq!(
-            path.as_deref(),
-            Some("/v1/events/7/notifications/books/redeliver")
-        );
-        for path in [
-            "",
-            "/v1/events/7",
-            "/v1/events/7/books/",
-            "/v1/events/7/payments/1/take-back",
-            "/v1/keys/books",
-        ] {
+        assert_eq!(path.as_deref(), Some("/v1/events/7/notifications/books/redeliver"));
+        for path in ["", "/v1/events/7", "/v1/events/7/books/", "/v1/events/7/payments/1/take-back", "/v1/keys/books"] {
             assert_eq!(current_path(path), None, "{path}");
         }
     }

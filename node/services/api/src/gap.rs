@@ -53,10 +53,6 @@ pub struct Line {
 impl Line {
     /// Returns the ID of the order, or of the hold that was released.
     pub fn id(&self) -> String {
-        self.request
-            .order_id
-            .as_ref()
-            .unwrap_or(&self.request.hold_id)
-            .to_lowercase()
+        self.request.order_id.as_ref().unwrap_or(&self.request.hold_id).to_lowercase()
     }
 }

@@ -159,10 +159,7 @@ impl MoveToHall {
         }
         Ok(EventChange {
             venue: Some(self.venue.clone()),
-            details: Details {
-                address: Some(self.address.clone()),
-                ..Details::default()
-            },
+            details: Details { address: Some(self.address.clone()), ..Details::default() },
             refund_until: self.refund_until.clone().map(|it| ("refund_until", it)),
             ..EventChange::default()
         })

@@ -96,17 +96,10 @@ impl SaveHall {
             return Err(too_large());
         }
         let result = onsale_plan::normalise(self.plan.get().as_bytes(), &Options::default());
-        let Normalised {
-            mut plan,
-            seat_map,
-            report,
-        } = result.map_err(invalid)?;
+        let Normalised { mut plan, seat_map, report } = result.map_err(invalid)?;
         plan.name = self.name.trim().into();
         let json = plan.to_json();
-        let categories = seat_map.categories.into_iter().map(|it| HallCategory {
-            name: it.name,
-            color: it.color,
-        });
+        let categories = seat_map.categories.into_iter().map(|it| HallCategory { name: it.name, color: it.color });
         let put = PutHall {
             id,
             organiser,
@@ -149,12 +142,8 @@ impl From<&PutHall> for HallSummary {
 
 impl Hall {
     pub fn of(hall: &PutHall) -> Result<Hall, Problem> {
-        let document =
-            serde_json::from_slice(&onsale_plan::unpack(&hall.document).map_err(internal)?);
-        Ok(Hall {
-            summary: hall.into(),
-            document: document.map_err(internal)?,
-        })
+        let document = serde_json::from_slice(&onsale_plan::unpack(&hall.document).map_err(internal)?);
+        Ok(Hall { summary: hall.into(), document: document.map_err(internal)? })
     }
 }
 
@@ -167,15 +156,9 @@ impl ConvertedPlan {
     /// Reads a pretix plan, a sketch or a seat list. `name` is used if the file has none.
     pub fn of(file: Vec<u8>, name: String) -> Result<ConvertedPlan, Problem> {
         requests::validate_text("name", &name, false)?;
-        let options = Options {
-            dedupe: true,
-            ..Options::default()
-        };
-        let result = onsale_plan::to_plan_json(file)
-            .and_then(|json| onsale_plan::normalise(&json, &options));
-        let Normalised {
-            mut plan, report, ..
-        } = result.map_err(invalid)?;
+        let options = Options { dedupe: true, ..Options::default() };
+        let result = onsale_plan::to_plan_json(file).and_then(|json| onsale_plan::normalise(&json, &options));
+        let Normalised { mut plan, report, .. } = result.map_err(invalid)?;
         if plan.name.trim().is_empty() {
             plan.name = name;
         }
@@ -183,10 +166,7 @@ impl ConvertedPlan {
         if report.duplicate_seats > 0 {
             warnings.push(onsale_units::message!("plan.ids", report.duplicate_seats));
         }
-        Ok(ConvertedPlan {
-            plan: to_raw_value(&plan).map_err(internal)?,
-            warnings,
-        })
+        Ok(ConvertedPlan { plan: to_raw_value(&plan).map_err(internal)?, warnings })
     }
 }
 

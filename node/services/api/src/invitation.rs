@@ -26,24 +26,15 @@ type Files = BTreeMap<String, String>;
 
 /// Issues a node's certificates. Returns the invitation's ID, the ciphertext for the cluster to store, and the
 /// invitation text for the new machine.
-pub fn make(
-    ca_dir: &Path,
-    node: u64,
-    hosts: &[String],
-) -> anyhow::Result<(String, String, String)> {
+pub fn make(ca_dir: &Path, node: u64, hosts: &[String]) -> anyhow::Result<(String, String, String)> {
     let dir = Authorities::read(ca_dir)?.issue_node(node, hosts, now_s())?;
     let mut files = Files::new();
     for file in std::fs::read_dir(&dir)? {
         let file = file?;
         let name = file.file_name().to_string_lossy().into_owned();
         if name.ends_with(".pem") || name.ends_with(".key") {
-            files.insert(
-                name,
-                onsale_units::file::read_to_string(
-                    file.path(),
-                    onsale_units::file::SETTINGS_BYTES_MAX,
-                )?,
-            );
+            files
+                .insert(name, onsale_units::file::read_to_string(file.path(), onsale_units::file::SETTINGS_BYTES_MAX)?);
         }
     }
     let (id, secret) = (hex::encode(random::<16>()?), hex::encode(random::<16>()?));
@@ -55,9 +46,7 @@ pub fn make(
 /// Downloads the files from the node at the URL `from`, and writes them to `dir`. Returns the number of files.
 pub fn accept(invitation: &str, from: &str, dir: &Path) -> anyhow::Result<usize> {
     let text = invitation.trim();
-    let parts = text
-        .strip_prefix(PREFIX)
-        .and_then(|text| text.split_once('.'));
+    let parts = text.strip_prefix(PREFIX).and_then(|text| text.split_once('.'));
     let (id, secret) = parts.context(
         "this is not a valid invitation: it must start with ons1. and have two more parts. \
              Copy the whole text",
@@ -70,10 +59,7 @@ pub fn accept(invitation: &str, from: &str, dir: &Path) -> anyhow::Result<usize>
     };
     let agent = onsale_outbound::agent(onsale_outbound::Destination::ClusterApi, options);
     let url = format!("{}/invitations/{id}", from.trim_end_matches('/'));
-    let mut response = agent
-        .post(&url)
-        .send_empty()
-        .with_context(|| format!("cannot reach {from}"))?;
+    let mut response = agent.post(&url).send_empty().with_context(|| format!("cannot reach {from}"))?;
     let body = response.body_mut().read_to_vec()?;
     if !response.status().is_success() {
         return match serde_json::from_slice::<Problem>(&body) {
@@ -96,8 +82,7 @@ pub fn accept(invitation: &str, from: &str, dir: &Path) -> anyhow::Result<usize>
 /// Derives the key. Each key encrypts only one message, so a fixed nonce is safe.
 fn key(secret: &str) -> anyhow::Result<LessSafeKey> {
     let key = UnboundKey::new(&AES_256_GCM, &Sha256::digest(secret.as_bytes()));
-    key.map(LessSafeKey::new)
-        .map_err(|_| anyhow!("cannot derive a key from the invitation's secret"))
+    key.map(LessSafeKey::new).map_err(|_| anyhow!("cannot derive a key from the invitation's secret"))
 }
 
 fn encrypt(id: &str, secret: &str, mut data: Vec<u8>) -> anyhow::Result<Vec<u8>> {
@@ -110,15 +95,12 @@ fn encrypt(id: &str, secret: &str, mut data: Vec<u8>) -> anyhow::Result<Vec<u8>>
 fn decrypt(id: &str, secret: &str, mut encrypted: Vec<u8>) -> anyhow::Result<Vec<u8>> {
     let nonce = Nonce::assume_unique_for_key([0; 12]);
     let plaintext = key(secret)?.open_in_place(nonce, Aad::from(id), &mut encrypted);
-    let plaintext = plaintext
-        .map_err(|_| anyhow!("cannot decrypt the response: it does not match this invitation"))?;
+    let plaintext = plaintext.map_err(|_| anyhow!("cannot decrypt the response: it does not match this invitation"))?;
     Ok(plaintext.to_vec())
 }
 
 pub fn now_s() -> u64 {
-    SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .map_or(0, |since| since.as_secs())
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }
 
 #[cfg(test)]
@@ -132,20 +114,9 @@ mod tests {
         let (id, encrypted, text) = make(dir.path(), 4, &[]).unwrap();
         let encrypted = STANDARD.decode(encrypted).unwrap();
         let secret = text.rsplit('.').next().unwrap();
-        let files: Files =
-            serde_json::from_slice(&decrypt(&id, secret, encrypted.clone()).unwrap()).unwrap();
+        let files: Files = serde_json::from_slice(&decrypt(&id, secret, encrypted.clone()).unwrap()).unwrap();
         let names: Vec<&str> = files.keys().map(String::as_str).collect();
-        assert_eq!(
-            names,
-            [
-                "callers.pem",
-                "nodes.pem",
-                "peer.key",
-                "peer.pem",
-                "server.key",
-                "server.pem"
-            ]
-        );
+        assert_eq!(names, ["callers.pem", "nodes.pem", "peer.key", "peer.pem", "server.key", "server.pem"]);
         assert!(decrypt(&id, "another", encrypted.clone()).is_err());
         assert!(decrypt("another", secret, encrypted).is_err());
     }

@@ -29,9 +29,7 @@ pub struct SetAccountHolder {
     pub holder: AccountHolder,
 }
 
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "snake_case")]
 pub enum AccountHolder {
     #[value(help = "The operator of the platform")]
@@ -50,10 +48,7 @@ pub fn format_amount(amount: i64, currency: &str) -> String {
 
 /// Returns an account's name. Account, currency and cause names appear in signed audit records, so none may change.
 pub fn account_name(ledger: &Ledger, account: Account) -> String {
-    let provider = ledger
-        .custodian(account)
-        .map(|it| it.name())
-        .unwrap_or_default();
+    let provider = ledger.custodian(account).map(|it| it.name()).unwrap_or_default();
     let provider = provider.as_str();
     match account {
         Account::Held { .. } => format!("provider:{provider}"),
@@ -74,9 +69,7 @@ pub fn account_name(ledger: &Ledger, account: Account) -> String {
 }
 
 pub fn currency_name(currency: [u8; 3]) -> String {
-    String::from_utf8_lossy(&currency)
-        .trim_matches('\0')
-        .to_owned()
+    String::from_utf8_lossy(&currency).trim_matches('\0').to_owned()
 }
 
 pub fn cause_name(cause: Cause) -> &'static str {
@@ -98,11 +91,7 @@ pub fn legs(ledger: &Ledger, legs: impl Iterator<Item = Leg>) -> Vec<responses::
     let row = |leg: Leg| {
         let account = account_name(ledger, leg.account);
         let currency = currency_name(leg.currency);
-        responses::Leg {
-            account,
-            currency,
-            amount: leg.amount,
-        }
+        responses::Leg { account, currency, amount: leg.amount }
     };
     legs.map(row).collect()
 }

@@ -96,10 +96,7 @@ impl MailServer {
             scope: text("oauth.scope", &oauth.scope, false)?,
         });
         let secrets = [oauth.client_secret.trim(), oauth.refresh_token.trim()];
-        if secrets
-            .iter()
-            .any(|it| it.len() > SECRET_BYTES_MAX || it.contains(char::is_control))
-        {
+        if secrets.iter().any(|it| it.len() > SECRET_BYTES_MAX || it.contains(char::is_control)) {
             return Err(Problem::bad_request(message!("smtp.oauth.long")));
         }
         Ok((put, secrets.join("\n").trim_end().into()))
@@ -116,9 +113,7 @@ impl MailServer {
             return Err(Problem::bad_request("port: must be 1 to 65535"));
         }
         if self.password.len() > PASSWORD_BYTES_MAX || self.password.contains(char::is_control) {
-            return Err(Problem::bad_request(
-                "password: must be one line of at most 1,024 bytes",
-            ));
+            return Err(Problem::bad_request("password: must be one line of at most 1,024 bytes"));
         }
         if username.is_empty() && !self.password.is_empty() {
             return Err(Problem::bad_request(message!("smtp.username")));
@@ -153,9 +148,7 @@ impl From<&pb::PutMailServer> for MailServer {
             host: stored.host.clone(),
             port: stored.port as u16,
             security: match stored.security() {
-                pb::MailSecurity::Unspecified | pb::MailSecurity::Starttls => {
-                    MailSecurity::Starttls
-                }
+                pb::MailSecurity::Unspecified | pb::MailSecurity::Starttls => MailSecurity::Starttls,
                 pb::MailSecurity::Tls => MailSecurity::Tls,
                 pb::MailSecurity::Plain => MailSecurity::None,
             },

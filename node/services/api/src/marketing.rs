@@ -109,17 +109,10 @@ pub struct ConsentRecord {
 pub fn parse_tag(typed: &str) -> Result<Tag, Problem> {
     let name = Vec::from_iter(typed.split_whitespace()).join(" ");
     let folded = onsale_units::text::fold(&name);
-    if folded.is_empty()
-        || name.chars().count() > NAME_CHARS_MAX
-        || name.contains(onsale_units::text::is_forbidden)
-    {
+    if folded.is_empty() || name.chars().count() > NAME_CHARS_MAX || name.contains(onsale_units::text::is_forbidden) {
         return Err(Problem::bad_request(message!("tag.name", NAME_CHARS_MAX)));
     }
-    Ok(Tag {
-        name,
-        folded,
-        rules: Vec::new(),
-    })
+    Ok(Tag { name, folded, rules: Vec::new() })
 }
 
 #[cfg(test)]
@@ -129,15 +122,9 @@ mod tests {
     #[test]
     fn tag_names_forgive_case_and_spacing_in_any_script() {
         let folded = |name: &str| parse_tag(name).ok().map(|it| it.folded);
-        for (one, other) in [
-            (" Opera\u{a0} Fans", "opera-fans"),
-            ("ДРУЗЬЯ", "друзья"),
-            ("ＶＩＰ 会员", "vip会员"),
-        ] {
-            assert!(
-                folded(one).is_some() && folded(one) == folded(other),
-                "{one}"
-            );
+        for (one, other) in [(" Opera\u{a0} Fans", "opera-fans"), ("ДРУЗЬЯ", "друзья"), ("ＶＩＰ 会员", "vip会员")]
+        {
+            assert!(folded(one).is_some() && folded(one) == folded(other), "{one}");
         }
         assert_ne!(folded("दिन"), folded("दान"));
         for name in ["", " - ", "a\0", &"x".repeat(51)] {

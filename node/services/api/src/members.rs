@@ -123,17 +123,11 @@ pub struct MemberMatch {
 
 /// Dates outside the years 1970 to 2148 count as the nearest within them.
 pub fn day_of(local: Date) -> Day {
-    (local
-        .clamp(EPOCH, date(2148, 12, 31))
-        .duration_since(EPOCH)
-        .as_hours()
-        / 24) as Day
+    (local.clamp(EPOCH, date(2148, 12, 31)).duration_since(EPOCH).as_hours() / 24) as Day
 }
 
 pub fn day_text(day: Day) -> String {
-    EPOCH
-        .saturating_add(jiff::Span::new().days(i64::from(day)))
-        .to_string()
+    EPOCH.saturating_add(jiff::Span::new().days(i64::from(day))).to_string()
 }
 
 pub fn parse_period(from: &str, until: &str) -> Result<Period, Problem> {
@@ -147,22 +141,16 @@ impl MembershipTerms {
     pub fn into_plan(self, zone: &Zone, now_ms: u64) -> Result<Plan, Problem> {
         let term = match (self.months, &self.valid_from, &self.valid_until) {
             (Some(months), None, None) => Some(Term::FromPurchase { months }),
-            (None, Some(from), Some(until)) => Some(Term::Fixed {
-                period: parse_period(from, until)?,
-            }),
+            (None, Some(from), Some(until)) => Some(Term::Fixed { period: parse_period(from, until)? }),
             _ => None,
         };
-        let term = term.filter(|it| it.is_valid()).ok_or_else(|| {
-            Problem::bad_request("give either months from 1 to 1200, or valid_from and valid_until")
-        })?;
-        let class =
-            ShortString::new(self.class.trim()).filter(|it| !it.is_empty() && !it.is(SEASON_CLASS));
-        let class = class
-            .ok_or_else(|| Problem::bad_request("class: must be a short ID other than `season`"))?;
+        let term = term
+            .filter(|it| it.is_valid())
+            .ok_or_else(|| Problem::bad_request("give either months from 1 to 1200, or valid_from and valid_until"))?;
+        let class = ShortString::new(self.class.trim()).filter(|it| !it.is_empty() && !it.is(SEASON_CLASS));
+        let class = class.ok_or_else(|| Problem::bad_request("class: must be a short ID other than `season`"))?;
         if self.tickets_per_event == 0 {
-            return Err(Problem::bad_request(
-                "tickets_per_event: must be at least 1",
-            ));
+            return Err(Problem::bad_request("tickets_per_event: must be at least 1"));
         }
         Ok(Plan {
             class,

@@ -86,9 +86,7 @@ pub struct Person {
 impl fmt::Debug for Person {
     /// Never shows the password.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Person")
-            .field("name", &self.name)
-            .finish_non_exhaustive()
+        f.debug_struct("Person").field("name", &self.name).finish_non_exhaustive()
     }
 }
 

@@ -96,14 +96,10 @@ impl CreatePairing {
         self.events.sort_unstable();
         self.events.dedup();
         if !(1..=EVENTS_MAX).contains(&self.events.len()) {
-            return Err(Problem::bad_request(onsale_units::message!(
-                "pairing.events"
-            )));
+            return Err(Problem::bad_request(onsale_units::message!("pairing.events")));
         }
         if self.doors.len() > DOORS_MAX {
-            return Err(Problem::bad_request(onsale_units::message!(
-                "pairing.doors"
-            )));
+            return Err(Problem::bad_request(onsale_units::message!("pairing.doors")));
         }
         // A phone that is not assigned to doors may use its own name as the gate name.
         self.name = gate_name("name", &self.name)?.to_owned();
@@ -111,9 +107,7 @@ impl CreatePairing {
             *door = gate_name("doors", door)?.to_owned();
         }
         let url = crate::team::console_url(&self.console_url);
-        self.console_url = url
-            .map_err(|error| Problem::bad_request(format!("console_url: {error}")))?
-            .to_owned();
+        self.console_url = url.map_err(|error| Problem::bad_request(format!("console_url: {error}")))?.to_owned();
         Ok(self)
     }
 }

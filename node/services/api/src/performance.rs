@@ -108,18 +108,13 @@ fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), 
     let (opens_ms, closes_ms) = (details.sale_opens_at_ms, details.sale_closes_at_ms);
     // The sale ends at its closing time, or else at the event's end, or else a day after the start.
     let last_ms = [closes_ms, end_ms].into_iter().find(|at_ms| *at_ms != 0);
-    let last_ms =
-        last_ms.or((start_ms > 0 && !details.open_ended).then_some(start_ms + 86_400_000));
+    let last_ms = last_ms.or((start_ms > 0 && !details.open_ended).then_some(start_ms + 86_400_000));
     let detail = if end_ms.min(opens_ms).min(closes_ms) < 0 {
         "ends_at, sale_opens_at and sale_closes_at must be after 1970".into()
     } else if end_ms != 0 && start_ms == 0 {
         "ends_at: the event has no start. Set starts_at too".into()
     } else if end_ms != 0 && end_ms <= start_ms {
-        format!(
-            "ends_at: must be after the start, {}",
-            zone.format_time(start_ms)
-        )
-        .into()
+        format!("ends_at: must be after the start, {}", zone.format_time(start_ms)).into()
     } else if let Some(last_ms) = last_ms.filter(|last_ms| *last_ms <= opens_ms) {
         onsale_units::message!("terms.closing", zone.format_time(last_ms)).prefixed("sale_opens_at")
     } else {
@@ -133,40 +128,26 @@ fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), 
 pub fn zone_of(details: &SaleDetails, listed: &str) -> Option<Zone> {
     // Earlier versions stored UTC for a listing without a zone.
     let listed = if listed == "UTC" { "" } else { listed };
-    let names = [
-        details.zone.as_str(),
-        listed,
-        &details.file_zone,
-        &details.offset,
-    ];
-    names
-        .into_iter()
-        .filter(|name| !name.is_empty())
-        .find_map(Zone::find)
+    let names = [details.zone.as_str(), listed, &details.file_zone, &details.offset];
+    names.into_iter().filter(|name| !name.is_empty()).find_map(Zone::find)
 }
 
 pub fn named_zone(name: &str) -> Result<Zone, Problem> {
     Zone::find(name).ok_or_else(|| {
-        Problem::bad_request(format!(
-            "time_zone: {name:?} is not a valid time zone, such as Europe/Berlin"
-        ))
+        Problem::bad_request(format!("time_zone: {name:?} is not a valid time zone, such as Europe/Berlin"))
     })
 }
 
 /// Parses a timestamp. One without an offset is interpreted in `zone`.
 pub fn parse_timestamp(zone: &Zone, field: &str, text: &str) -> Result<i64, Problem> {
     zone.parse_time(text).ok_or_else(|| {
-        Problem::bad_request(format!(
-            "{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00+02:00"
-        ))
+        Problem::bad_request(format!("{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00+02:00"))
     })
 }
 
 /// Joins the lines of an address.
 pub fn one_line(address: &str) -> String {
-    let lines = address
-        .lines()
-        .map(|line| line.trim().trim_end_matches(','));
+    let lines = address.lines().map(|line| line.trim().trim_end_matches(','));
     Vec::from_iter(lines.filter(|line| !line.is_empty())).join(", ")
 }
 
@@ -190,39 +171,20 @@ mod tests {
         let (start_ms, old) = details_fixture().create(Some("2027-03-20 19:30")).unwrap();
         assert_eq!(old.address, "Hauptstraße 1, 10115 Berlin");
         // Summer time begins on the new date.
-        let (start_ms, new) = Details::default()
-            .change(Some("2027-03-28 19:30"), start_ms, &old, "")
-            .unwrap();
-        let times = [
-            new.sale_opens_at_ms,
-            new.sale_closes_at_ms,
-            start_ms,
-            new.ends_at_ms,
-        ];
+        let (start_ms, new) = Details::default().change(Some("2027-03-28 19:30"), start_ms, &old, "").unwrap();
+        let times = [new.sale_opens_at_ms, new.sale_closes_at_ms, start_ms, new.ends_at_ms];
         assert_eq!(
             times.map(crate::timestamp::format),
-            [
-                "2026-12-31T23:00:00Z",
-                "2027-03-27T11:00:00Z",
-                "2027-03-28T17:30:00Z",
-                "2027-03-28T20:00:00Z"
-            ]
+            ["2026-12-31T23:00:00Z", "2027-03-27T11:00:00Z", "2027-03-28T17:30:00Z", "2027-03-28T20:00:00Z"]
         );
     }
 
     #[test]
     fn contradictory_times_are_refused() {
-        let late = Details {
-            sale_opens_at: Some("2027-03-20".into()),
-            ..details_fixture()
-        };
+        let late = Details { sale_opens_at: Some("2027-03-20".into()), ..details_fixture() };
         for (details, start, cause) in [
             (details_fixture(), None, "has no start"),
-            (
-                details_fixture(),
-                Some("2027-03-21"),
-                "after the start, 2027-03-21 00:00",
-            ),
+            (details_fixture(), Some("2027-03-21"), "after the start, 2027-03-21 00:00"),
             (late, Some("2027-03-20"), "before the sale closes"),
         ] {
             let detail = details.create(start).unwrap_err().detail;
@@ -232,12 +194,8 @@ mod tests {
 
     #[test]
     fn zone_comes_from_the_most_explicit_source() {
-        let (_, mut details) = Details::default()
-            .create(Some("2027-03-20T19:30-0330"))
-            .unwrap();
-        let name = |details: &SaleDetails, listed: &str| {
-            zone_of(details, listed).unwrap().name().to_owned()
-        };
+        let (_, mut details) = Details::default().create(Some("2027-03-20T19:30-0330")).unwrap();
+        let name = |details: &SaleDetails, listed: &str| zone_of(details, listed).unwrap().name().to_owned();
         assert_eq!(name(&details, ""), "-03:30");
         details.file_zone = "Asia/Tokyo".into();
         assert_eq!(name(&details, "UTC"), "Asia/Tokyo");

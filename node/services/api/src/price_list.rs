@@ -31,11 +31,7 @@ pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result
             unpriced.join(", ")
         ));
     }
-    if errors.is_empty() {
-        Ok(list)
-    } else {
-        Err(Problem::bad_request(errors.join("; ")))
-    }
+    if errors.is_empty() { Ok(list) } else { Err(Problem::bad_request(errors.join("; "))) }
 }
 
 /// Returns the categories that have seats or standing places.
@@ -46,9 +42,7 @@ pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
         numbers.extend(seats.filter(|it| !it.retired).map(|it| it.category));
         numbers.extend(section.rows.is_empty().then_some(section.category));
     }
-    let categories = numbers
-        .into_iter()
-        .filter_map(|number| map.categories.get(number as usize));
+    let categories = numbers.into_iter().filter_map(|number| map.categories.get(number as usize));
     categories.map(|category| category.name.as_str()).collect()
 }
 
@@ -63,24 +57,19 @@ pub fn policy_text(file: &[u8]) -> Result<String, Problem> {
 fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> {
     // UTF-16 takes up to twice the bytes. The parser checks the exact limit.
     if file.len() > 2 * bytes_max {
-        return Err(Problem::bad_request(format!(
-            "{kind} can be at most {bytes_max} bytes"
-        )));
+        return Err(Problem::bad_request(format!("{kind} can be at most {bytes_max} bytes")));
     }
-    let text = onsale_units::file::decode(file)
-        .map_err(|cause| Problem::bad_request(cause.to_string()))?;
+    let text = onsale_units::file::decode(file).map_err(|cause| Problem::bad_request(cause.to_string()))?;
     Ok(text.into_owned())
 }
 
 /// Reads the source of a list that a sale already has.
 pub fn read_stored(text: &str) -> Result<PriceList, Problem> {
-    PriceList::read_stored(text, timestamp::parse)
-        .map_err(|errors| Problem::new(Reason::Internal, errors.join("\n")))
+    PriceList::read_stored(text, timestamp::parse).map_err(|errors| Problem::new(Reason::Internal, errors.join("\n")))
 }
 
 pub fn read(text: &str) -> Result<PriceList, Problem> {
-    PriceList::read(text, timestamp::parse)
-        .map_err(|errors| Problem::new(Reason::BadRequest, errors.join("; ")))
+    PriceList::read(text, timestamp::parse).map_err(|errors| Problem::new(Reason::BadRequest, errors.join("; ")))
 }
 
 #[cfg(test)]
@@ -89,10 +78,7 @@ mod tests {
 
     #[test]
     fn unusable_policy_file_is_refused_with_its_cause() {
-        for (file, cause) in [
-            (&b"\n# Th\xe9\xe2tre"[..], "line 2 is neither UTF-8"),
-            (b"PK\x03\x04", "XLSX"),
-        ] {
+        for (file, cause) in [(&b"\n# Th\xe9\xe2tre"[..], "line 2 is neither UTF-8"), (b"PK\x03\x04", "XLSX")] {
             let detail = policy_text(file).unwrap_err().detail;
             assert!(detail.contains(cause), "{detail}");
         }

@@ -42,26 +42,18 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
     let (unmatched, unknown_sections) = map.map(|map| compare(&list, map)).unwrap_or_default();
     let (fee_descriptions, rule_descriptions) = (list.describe_fees(), list.describe_rules());
     let warnings = match map {
-        Some(map) => with_event(map, 0, |event| {
-            list.rule_warnings(Some(event), &onsale_plan::slots::starts(map))
-        }),
+        Some(map) => with_event(map, 0, |event| list.rule_warnings(Some(event), &onsale_plan::slots::starts(map))),
         None => list.rule_warnings(None, &[]),
     };
     let currency = list.currency();
     let show = |price: &Option<i64>| price.map(|price| currency.format_amount(price));
-    let PriceList {
-        list, categories, ..
-    } = list;
+    let PriceList { list, categories, .. } = list;
     let rows = categories.into_iter().zip(&list.prices);
     Report {
         currency: list.currency.clone(),
         types: list.types.iter().map(|kind| kind.id.clone()).collect(),
-        taxes: (list.types.iter())
-            .map(|kind| onsale_prices::show_percent(kind.tax_ppm))
-            .collect(),
-        categories: rows
-            .map(|(name, prices)| (name, prices.iter().map(show).collect()))
-            .collect(),
+        taxes: (list.types.iter()).map(|kind| onsale_prices::show_percent(kind.tax_ppm)).collect(),
+        categories: rows.map(|(name, prices)| (name, prices.iter().map(show).collect())).collect(),
         fees: list.fees.iter().map(|fee| fee.name.clone()).collect(),
         rules: list.limits.iter().map(|rule| rule.id.clone()).collect(),
         fee_descriptions,
@@ -124,9 +116,8 @@ pub fn preview(
     now_ms: i64,
 ) -> anyhow::Result<Preview> {
     let parse = |text: String| {
-        timestamp::parse(&text).with_context(|| {
-            format!("{text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z")
-        })
+        timestamp::parse(&text)
+            .with_context(|| format!("{text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z"))
     };
     let starts_at_ms = question.starts_at.map(parse).transpose()?;
     let now_ms = question.at.map(parse).transpose()?.unwrap_or(now_ms);
@@ -136,18 +127,12 @@ pub fn preview(
         let (category, kind, count) = (parts.next().unwrap_or(text), parts.next(), parts.next());
         let count: usize = match count {
             None => 1,
-            Some(count) => count
-                .parse()
-                .with_context(|| format!("{text:?}: {count:?} is not a valid number"))?,
+            Some(count) => count.parse().with_context(|| format!("{text:?}: {count:?} is not a valid number"))?,
         };
         if count > TICKETS_MAX - tickets.len() {
             bail!("{text:?}: an order has at most {TICKETS_MAX} tickets");
         }
-        let ticket = TicketRequest {
-            category,
-            kind: kind.filter(|kind| !kind.is_empty()),
-            section: parts.next(),
-        };
+        let ticket = TicketRequest { category, kind: kind.filter(|kind| !kind.is_empty()), section: parts.next() };
         tickets.extend(std::iter::repeat_n(ticket, count));
     }
     let request = QuoteRequest {

@@ -58,26 +58,20 @@ pub fn price_message(priced: &PriceWithList, channel: ChannelId) -> Price {
 fn unused_code(entry: &EnteredCode) -> Option<UnusedCode> {
     let (reason, detail) = match entry.state {
         CodeState::Used | CodeState::Spent => return None,
-        CodeState::UsedUp => (
-            SkipReason::UsedUp,
-            "it is used up, or is in use by another hold".into(),
-        ),
-        CodeState::Redundant => (
-            SkipReason::AnotherIsBetter,
-            "another code in this order is for the same offer".into(),
-        ),
+        CodeState::UsedUp => (SkipReason::UsedUp, "it is used up, or is in use by another hold".into()),
+        CodeState::Redundant => {
+            (SkipReason::AnotherIsBetter, "another code in this order is for the same offer".into())
+        }
         CodeState::Superseded => (
             SkipReason::AnotherIsBetter,
             "the exchange keeps the old tickets' discount, which is at least as large".into(),
         ),
-        CodeState::TypeNotChosen => (
-            SkipReason::Incomplete,
-            "it unlocks a ticket type that is not in this order".into(),
-        ),
-        CodeState::Skipped { why: Skip::NotOpen } => (
-            SkipReason::NotOpen,
-            "it needs another channel or member class".into(),
-        ),
+        CodeState::TypeNotChosen => {
+            (SkipReason::Incomplete, "it unlocks a ticket type that is not in this order".into())
+        }
+        CodeState::Skipped { why: Skip::NotOpen } => {
+            (SkipReason::NotOpen, "it needs another channel or member class".into())
+        }
         CodeState::Skipped { why } => (skip_reason(why), onsale_prices::skip_message(why)),
     };
     let code = crate::promo_codes::display(&entry.code);

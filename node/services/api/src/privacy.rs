@@ -35,19 +35,14 @@ impl Criterion {
     /// Parses an ID in the format of `Entry::id`.
     pub fn entry(id: &str) -> Option<Criterion> {
         let (event_id, number) = id.trim().split_once('.')?;
-        Some(Criterion::Entry(
-            event_id.parse().ok()?,
-            number.parse().ok()?,
-        ))
+        Some(Criterion::Entry(event_id.parse().ok()?, number.parse().ok()?))
     }
 
     /// Checks a decrypted match for false positives. Different names, or phone numbers with the same ending, can share
     /// a tag.
     pub fn fits(&self, person: &Person) -> bool {
         match self {
-            Criterion::Text(Field::PhoneTail, phone) => {
-                normalize::is_same_phone(phone, &person.phone)
-            }
+            Criterion::Text(Field::PhoneTail, phone) => normalize::is_same_phone(phone, &person.phone),
             Criterion::Text(Field::Name, name) => {
                 normalize::fold_text(name) == normalize::fold_text(&person.name)
                     || onsale_units::text::person::same(name, &person.name)

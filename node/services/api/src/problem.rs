@@ -91,16 +91,9 @@ impl Reason {
             Reason::BadRequest => (400, "BAD_REQUEST", "Malformed request", Never),
             Reason::Unauthenticated => (401, "UNAUTHENTICATED", "Authentication required", Never),
             Reason::Forbidden => (403, "FORBIDDEN", "Permission denied", Never),
-            Reason::ConfirmationRequired => {
-                (403, "CONFIRMATION_REQUIRED", "Password required", Never)
-            }
+            Reason::ConfirmationRequired => (403, "CONFIRMATION_REQUIRED", "Password required", Never),
             Reason::SecondFactorRequired => (403, "SECOND_FACTOR_REQUIRED", "Code required", Never),
-            Reason::SecondFactorNotSetUp => (
-                403,
-                "SECOND_FACTOR_NOT_SET_UP",
-                "Second factor not set up",
-                Never,
-            ),
+            Reason::SecondFactorNotSetUp => (403, "SECOND_FACTOR_NOT_SET_UP", "Second factor not set up", Never),
             Reason::UnknownPath => (404, "UNKNOWN_PATH", "No such path", Never),
             Reason::UnknownEvent => (404, "UNKNOWN_EVENT", "No such event", Never),
             Reason::UnknownOrder => (404, "UNKNOWN_ORDER", "No such order", Never),
@@ -120,12 +113,7 @@ impl Reason {
             Reason::NoReplicaHere => (404, "NO_REPLICA_HERE", "No replica on this node", Never),
             Reason::MethodNotAllowed => (405, "METHOD_NOT_ALLOWED", "Method not allowed", Never),
             Reason::AlreadyExists => (409, "ALREADY_EXISTS", "Already exists", Never),
-            Reason::UpgradeUnfinished => (
-                409,
-                "UPGRADE_UNFINISHED",
-                "The upgrade is not finished",
-                Never,
-            ),
+            Reason::UpgradeUnfinished => (409, "UPGRADE_UNFINISHED", "The upgrade is not finished", Never),
             Reason::Conflict => (409, "CONFLICT", "Not possible at the moment", Later),
             Reason::Compacted => (410, "COMPACTED", "Too far behind", Never),
             Reason::TooLarge => (413, "TOO_LARGE", "Request too large", Never),
@@ -199,11 +187,7 @@ impl Problem {
     }
 
     pub fn unknown_event(event_id: u64) -> Problem {
-        Problem::new(
-            Reason::UnknownEvent,
-            format!("there is no event {event_id}"),
-        )
-        .with("event_id", event_id)
+        Problem::new(Reason::UnknownEvent, format!("there is no event {event_id}")).with("event_id", event_id)
     }
 
     /// Reports a command that may still take effect.
@@ -217,10 +201,9 @@ impl Problem {
     /// Reports a request that failed before the sale decided it, and therefore had no effect.
     pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Problem {
         let (reason, detail) = match reason {
-            FailureReason::Unspecified => (
-                Reason::Internal,
-                "the request failed without a reason: check the node's log",
-            ),
+            FailureReason::Unspecified => {
+                (Reason::Internal, "the request failed without a reason: check the node's log")
+            }
             FailureReason::BadRequest => (Reason::BadRequest, "the command was malformed"),
             FailureReason::UnknownEvent => (Reason::UnknownEvent, "there is no such event"),
             FailureReason::Busy => (
@@ -238,19 +221,15 @@ impl Problem {
                 "the request timed out before it started, so no changes were made: try \
                  again",
             ),
-            FailureReason::SaleFrozen => (
-                Reason::SaleFrozen,
-                "the sale is frozen after an internal error: ask an operator to unfreeze it",
-            ),
+            FailureReason::SaleFrozen => {
+                (Reason::SaleFrozen, "the sale is frozen after an internal error: ask an operator to unfreeze it")
+            }
             FailureReason::DiskFull => (
                 Reason::DiskFull,
                 "the disk of the event's leader is full, so no changes were made: ask an \
                  operator to free disk space",
             ),
-            FailureReason::Forbidden => (
-                Reason::Forbidden,
-                "this key does not have permission for the request",
-            ),
+            FailureReason::Forbidden => (Reason::Forbidden, "this key does not have permission for the request"),
         };
         let problem = Problem::new(reason, detail);
         match retry_after_ms {
@@ -271,9 +250,7 @@ impl Problem {
             status: status(rejection.about().class),
             detail: rejection::explanation(rejection),
             reason: code.into(),
-            in_the_way: details
-                .map(|(name, value)| (name.to_owned(), value))
-                .collect(),
+            in_the_way: details.map(|(name, value)| (name.to_owned(), value)).collect(),
             retry: rejection::retry_name(retry).into(),
             retry_after_ms: after_ms,
         }

@@ -110,12 +110,7 @@ pub enum EntryLimit {
 
 impl EntryLimit {
     fn of(rule: &EntryRule) -> EntryLimit {
-        match (
-            rule.entries_max,
-            rule.per_day_max,
-            rule.pause_ms,
-            rule.needs_exit,
-        ) {
+        match (rule.entries_max, rule.per_day_max, rule.pause_ms, rule.needs_exit) {
             (1, 0, 0, false) => EntryLimit::Once,
             (0, 1, 0, false) => EntryLimit::OnceADay,
             (0, 0, 0, true) => EntryLimit::InAndOut,
@@ -146,13 +141,7 @@ pub fn name<'a>(sale: &Sale, map: &'a SeatMap, section: u16) -> &'a str {
     let stops = line.map_or(&[][..], |line| &line.stops);
     let found = map.sections.get(usize::from(section));
     let is_repeated = line.is_some() || sale.slot(section).is_some();
-    found.map_or("", |it| {
-        if is_repeated {
-            shared_name(it, stops)
-        } else {
-            &it.name
-        }
-    })
+    found.map_or("", |it| if is_repeated { shared_name(it, stops) } else { &it.name })
 }
 
 /// Returns the name that a time slot or a leg shares with the others of its product.
@@ -161,9 +150,7 @@ pub fn shared_name<'a>(Section { name, slot, .. }: &'a Section, stops: &[String]
         return &slot.product;
     }
     // The name of a stop may contain brackets too.
-    let starts = stops
-        .iter()
-        .filter_map(|stop| name.find(&format!(" ({stop} ")));
+    let starts = stops.iter().filter_map(|stop| name.find(&format!(" ({stop} ")));
     &name[..starts.min().or(name.rfind(" (")).unwrap_or(name.len())]
 }
 
@@ -171,8 +158,7 @@ pub fn shared_name<'a>(Section { name, slot, .. }: &'a Section, stops: &[String]
 pub fn list(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone) -> ProductList {
     let mut products: Vec<Product> = Vec::new();
     for id in sale.untimed_sections() {
-        let is_first = sale.product_kind(id) != ProductKind::Trip
-            || sale.product(id).related.first() == Some(&id);
+        let is_first = sale.product_kind(id) != ProductKind::Trip || sale.product(id).related.first() == Some(&id);
         if is_first {
             products.extend(describe(sale, map, timed, zone, id));
         }
@@ -205,31 +191,21 @@ pub fn list(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone) -> 
         plan_version: sale.plan_version(),
         currency: prices.map(|list| list.currency.clone()).unwrap_or_default(),
         decimals: prices.map_or(0, |list| list.decimals),
-        types: Vec::from_iter(types.map(|kind| ProductTicketType {
-            id: kind.id.clone(),
-            names: kind.names.iter().cloned().collect(),
-        })),
+        types: Vec::from_iter(
+            types.map(|kind| ProductTicketType { id: kind.id.clone(), names: kind.names.iter().cloned().collect() }),
+        ),
         stops: line.map(|line| line.stops.clone()).unwrap_or_default(),
         products,
     }
 }
 
-fn describe(
-    sale: &Sale,
-    map: &SeatMap,
-    timed: &[TimedProduct],
-    zone: &Zone,
-    id: u16,
-) -> Option<Product> {
+fn describe(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone, id: u16) -> Option<Product> {
     let section = map.sections.get(usize::from(id)).filter(|it| !it.retired)?;
     let (product, seated) = (sale.product(id), !section.rows.is_empty());
     let seats = section.rows.iter().flat_map(|row| &row.seats);
     let seats = seats.filter(|seat| !seat.retired);
     let (capacity, category) = if seated {
-        (
-            seats.clone().count() as u32,
-            unanimous(seats.map(|seat| seat.category)),
-        )
+        (seats.clone().count() as u32, unanimous(seats.map(|seat| seat.category)))
     } else {
         (section.capacity, Some(section.category))
     };
@@ -272,23 +248,15 @@ fn describe(
         capacity,
         taken: capacity.saturating_sub(available.unwrap_or(0)),
         status: status_name(sale.section_status(id)),
-        prices: category
-            .and_then(|it| list_prices(sale, it))
-            .unwrap_or_default(),
+        prices: category.and_then(|it| list_prices(sale, it)).unwrap_or_default(),
         from: local(product.validity().0),
         until: local(product.validity().1),
-        follows_days: product.kind == ProductKind::Pass
-            && BTreeSet::from_iter(days) == product.periods,
+        follows_days: product.kind == ProductKind::Pass && BTreeSet::from_iter(days) == product.periods,
         entry,
         doors: doors.cloned().unwrap_or_default(),
         includes: names_if(ProductKind::Pass),
         requires: names_if(ProductKind::AddOn),
-        related: Vec::from_iter(
-            related
-                .iter()
-                .copied()
-                .filter(|it| sale.slot(*it).is_none()),
-        ),
+        related: Vec::from_iter(related.iter().copied().filter(|it| sale.slot(*it).is_none())),
     })
 }
 
@@ -305,8 +273,7 @@ fn list_prices(sale: &Sale, category: u32) -> Option<BTreeMap<String, String>> {
     let list = &current.list;
     let currency = onsale_prices::Currency::from_code(&list.currency)?;
     let row = list.types.iter().zip(list.prices.get(category as usize)?);
-    let sold =
-        row.filter_map(|(kind, price)| Some((kind.id.clone(), currency.format_amount((*price)?))));
+    let sold = row.filter_map(|(kind, price)| Some((kind.id.clone(), currency.format_amount((*price)?))));
     Some(sold.collect())
 }
 

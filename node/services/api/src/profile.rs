@@ -93,23 +93,14 @@ impl Profile {
                 accessibility: multiline("texts.accessibility", &text.accessibility, 1000, 40_000)?,
             };
             if texts.insert(text.language.clone(), text).is_some() {
-                return Err(Problem::bad_request(format!(
-                    "texts: {tag} is listed twice"
-                )));
+                return Err(Problem::bad_request(format!("texts: {tag} is listed twice")));
             }
         }
         // Drop the languages that have no text.
-        texts.retain(|_, text| {
-            *text
-                != pb::ProfileText {
-                    language: text.language.clone(),
-                    ..Default::default()
-                }
-        });
+        texts.retain(|_, text| *text != pb::ProfileText { language: text.language.clone(), ..Default::default() });
         let email = single_line("email", &self.email)?;
         if !email.is_empty() {
-            onsale_units::email::to_ascii(&email)
-                .map_err(|error| Problem::bad_request(format!("email: {error}")))?;
+            onsale_units::email::to_ascii(&email).map_err(|error| Problem::bad_request(format!("email: {error}")))?;
         }
         let stored = pb::PutProfile {
             organiser,
@@ -162,19 +153,11 @@ fn single_line(field: &str, value: &str) -> Result<String, Problem> {
     validate_text(field, value.trim(), false).map(|()| value.trim().to_owned())
 }
 
-fn multiline(
-    field: &str,
-    value: &str,
-    lines_max: usize,
-    characters_max: usize,
-) -> Result<String, Problem> {
+fn multiline(field: &str, value: &str, lines_max: usize, characters_max: usize) -> Result<String, Problem> {
     let value = value.trim().replace("\r\n", "\n").replace('\t', " ");
     let detail = if value.lines().count() > lines_max || value.chars().count() > characters_max {
         format!("must not exceed {lines_max} lines or {characters_max} characters")
-    } else if value
-        .split('\n')
-        .any(|line| line.contains(onsale_units::text::is_forbidden))
-    {
+    } else if value.split('\n').any(|line| line.contains(onsale_units::text::is_forbidden)) {
         "must not contain control characters other than line breaks".to_owned()
     } else {
         return Ok(value);
@@ -184,21 +167,13 @@ fn multiline(
 
 /// Reads three or six hexadecimal digits, with or without `#`.
 fn parse_color(input: &str) -> Result<String, Problem> {
-    let digits = input
-        .strip_prefix('#')
-        .unwrap_or(input)
-        .to_ascii_lowercase();
+    let digits = input.strip_prefix('#').unwrap_or(input).to_ascii_lowercase();
     let is_hex = digits.bytes().all(|digit| digit.is_ascii_hexdigit());
     match digits.len() {
         0 if input.is_empty() => Ok(digits),
-        3 if is_hex => Ok(format!(
-            "#{}",
-            String::from_iter(digits.chars().flat_map(|digit| [digit; 2]))
-        )),
+        3 if is_hex => Ok(format!("#{}", String::from_iter(digits.chars().flat_map(|digit| [digit; 2])))),
         6 if is_hex => Ok(format!("#{digits}")),
-        _ => Err(Problem::bad_request(format!(
-            "color: {input:?} is not a valid hexadecimal colour, such as #b3123f"
-        ))),
+        _ => Err(Problem::bad_request(format!("color: {input:?} is not a valid hexadecimal colour, such as #b3123f"))),
     }
 }
 
@@ -216,13 +191,9 @@ fn parse_website(input: &str) -> Result<String, Problem> {
         && !host.contains(|letter: char| letter.is_ascii_punctuation() && !".-_".contains(letter))
         && port.parse::<u16>().is_ok()
         && !rest.contains(|letter: char| letter.is_whitespace() || "\"<>".contains(letter));
-    is_valid
-        .then(|| format!("{scheme}://{rest}"))
-        .ok_or_else(|| {
-            Problem::bad_request(format!(
-                "website: {input:?} is not a valid URL, such as https://example.org"
-            ))
-        })
+    is_valid.then(|| format!("{scheme}://{rest}")).ok_or_else(|| {
+        Problem::bad_request(format!("website: {input:?} is not a valid URL, such as https://example.org"))
+    })
 }
 
 #[cfg(test)]
@@ -233,10 +204,7 @@ mod tests {
 
     fn read(body: Value) -> Result<Profile, String> {
         let profile: Profile = serde_json::from_value(body).unwrap();
-        profile
-            .into_stored(String::new())
-            .map(Profile::from)
-            .map_err(|problem| problem.detail.into_text())
+        profile.into_stored(String::new()).map(Profile::from).map_err(|problem| problem.detail.into_text())
     }
 
     #[test]
@@ -246,8 +214,7 @@ mod tests {
         assert_eq!(profile.website, "https://opera.example/tickets");
         assert_eq!(profile.texts["zh-cn"].message, "欢迎\n光临");
         assert_eq!(profile.texts.len(), 1);
-        let profile =
-            read(json!({ "colour": " F0a", "texts": { "en": { "terms": "No dogs." } } })).unwrap();
+        let profile = read(json!({ "colour": " F0a", "texts": { "en": { "terms": "No dogs." } } })).unwrap();
         assert_eq!(profile.color, "#ff00aa");
         assert_eq!(profile.texts["en"].terms, "No dogs.");
     }

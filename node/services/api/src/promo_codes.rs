@@ -21,24 +21,17 @@ const ALPHABET: &[u8] = b"23456789CDFGHJKMNPQRTVWX";
 /// Derives codes such as `PREFIX-7KQM-X3TD-9WHC` from a secret, so that a retry gets the same ones.
 pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Problem> {
     if !(1..=BATCH_MAX).contains(&count) {
-        return Err(Problem::bad_request(format!(
-            "count: must be from 1 to {BATCH_MAX}"
-        )));
+        return Err(Problem::bad_request(format!("count: must be from 1 to {BATCH_MAX}")));
     }
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     if prefix.len() > PREFIX_MAX || !prefix.bytes().all(is_allowed) {
-        let detail = format!(
-            "prefix: must have at most {PREFIX_MAX} letters from A to Z, digits or hyphens"
-        );
+        let detail = format!("prefix: must have at most {PREFIX_MAX} letters from A to Z, digits or hyphens");
         return Err(Problem::bad_request(detail));
     }
     let (mut codes, mut counter) = (Codes::new(), 0_u64);
     while codes.len() < count {
         counter += 1;
-        let hash = Sha256::new()
-            .chain_update(secret)
-            .chain_update(counter.to_be_bytes())
-            .finalize();
+        let hash = Sha256::new().chain_update(secret).chain_update(counter.to_be_bytes()).finalize();
         // Write the hash's first 128 bits as digits of the alphabet, in three groups of four.
         let mut bits = u128::from_be_bytes(std::array::from_fn(|at| hash[at]));
         let mut code = prefix.trim_matches('-').to_ascii_uppercase();

@@ -99,10 +99,7 @@ mod tests {
 
     #[test]
     fn pass_faults_are_documented() {
-        let page = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/../../../docs/reference/errors.md"
-        );
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/errors.md");
         let page = std::fs::read_to_string(page).unwrap();
         let (_, table) = page.split_once("| `fault` |").unwrap();
         for fault in &PassFault::ALL[1..] {
@@ -122,22 +119,12 @@ mod tests {
     #[test]
     fn sold_out_reports_available_seats() {
         let explain = |free, held| {
-            let rejection = Rejection::SoldOut {
-                free,
-                held,
-                next_deadline_ms: 0,
-            };
+            let rejection = Rejection::SoldOut { free, held, next_deadline_ms: 0 };
             (explanation(rejection), rejection.retry())
         };
-        assert_eq!(
-            explain(0, 0),
-            ("no matching seats are left".into(), Retry::Never)
-        );
+        assert_eq!(explain(0, 0), ("no matching seats are left".into(), Retry::Never));
         let (text, retry) = explain(3, 0);
-        assert!(
-            text.starts_with("not enough matching seats (3 available)"),
-            "{text}"
-        );
+        assert!(text.starts_with("not enough matching seats (3 available)"), "{text}");
         assert_eq!(retry, Retry::WithOtherSeats);
         assert_eq!(explain(3, 1).1, Retry::Later);
     }

@@ -34,8 +34,8 @@ use crate::problem::Problem;
 use crate::timestamp;
 
 pub use self::after_sale::{
-    CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages,
-    TakeBack, TakeLease, Through, ticket_indexes,
+    CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages, TakeBack, TakeLease,
+    Through, ticket_indexes,
 };
 pub use self::box_office::CounterTrip;
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
@@ -46,17 +46,13 @@ pub use self::emails::{EmailPart, EmailQuery, TestMessage};
 pub use self::events::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use self::feature_flags::SetRelease;
 pub use self::ledger::{BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid};
-pub use self::nodes::{
-    Invite, Join, MoveEvent, Recover, Replace, SetAddresses, TakeOver, Transfer,
-};
+pub use self::nodes::{Invite, Join, MoveEvent, Recover, Replace, SetAddresses, TakeOver, Transfer};
 pub use self::partners::{AddKey, AddPartner, RevokeKeyQuery};
 pub use self::payments::RefundCharge;
 pub use self::prices::{DecidePrices, PricedCategory, ProposePrices};
 pub use self::privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
 pub use self::promo_codes::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
-pub use self::reinstate::{
-    Acknowledged, LostOperation, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats,
-};
+pub use self::reinstate::{Acknowledged, LostOperation, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats};
 pub use self::reports::{FormatQuery, OrderQuery, ReportQuery};
 pub use self::rules::{Channel, Rules};
 pub use self::search::SearchQuery;
@@ -64,8 +60,7 @@ pub use self::seats::{Note, RECORD_SEATS_MAX, SEATS_MAX, SeatList, Span};
 pub use self::shedding::{SetBreaker, SetShedding};
 pub use self::tickets::TicketCode;
 pub use self::waiting_room::{
-    Beacon, EnableQueue, MoveQueue, QueueLane, QueueOptions, QueueSettings, RemoveVisitor, Trust,
-    TrustPurpose,
+    Beacon, EnableQueue, MoveQueue, QueueLane, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
 
 const TEXT_CHARS_MAX: usize = 200;
@@ -95,11 +90,7 @@ pub fn id(field: &str, text: &str) -> Result<u128, Problem> {
 pub fn parse_partner_key(field: &str, text: &str) -> Result<u128, Problem> {
     let text = text.trim();
     let key = onsale_auth::buyer::key(text.as_bytes()).filter(|_| !text.is_empty());
-    key.ok_or_else(|| {
-        Problem::bad_request(format!(
-            "{field}: {text:?} is neither a key of up to 255 bytes nor a UUID"
-        ))
-    })
+    key.ok_or_else(|| Problem::bad_request(format!("{field}: {text:?} is neither a key of up to 255 bytes nor a UUID")))
 }
 
 /// Like `parse_time`, but clamps a time before 1970 to 0.
@@ -110,9 +101,7 @@ pub fn parse_unix_ms(field: &str, text: &str) -> Result<u64, Problem> {
 /// Parses an RFC 3339 timestamp to Unix milliseconds.
 pub fn parse_time(field: &str, text: &str) -> Result<i64, Problem> {
     timestamp::parse(text).ok_or_else(|| {
-        Problem::bad_request(format!(
-            "{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z"
-        ))
+        Problem::bad_request(format!("{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z"))
     })
 }
 
@@ -131,7 +120,5 @@ pub fn validate_text(field: &str, value: &str, required: bool) -> Result<(), Pro
 }
 
 fn milliseconds(field: &str, seconds: u32) -> Result<u32, Problem> {
-    seconds
-        .checked_mul(1000)
-        .ok_or_else(|| Problem::bad_request(format!("{field}: {seconds} s is too long")))
+    seconds.checked_mul(1000).ok_or_else(|| Problem::bad_request(format!("{field}: {seconds} s is too long")))
 }

@@ -57,8 +57,7 @@ pub use self::promo_codes::{CodesAdded, CodesRemoved, UnusedCode};
 pub use self::reinstate::{Reapplied, Reinstated};
 pub use self::search::{HoldPage, HoldRow, OrderPage, OrderRow};
 pub use self::seats::{
-    Blocked, Category, Changes, Kept, Layout, Place, PlanShape, Row, Seat, Seats, SeatsChange,
-    Section, SectionSeats,
+    Blocked, Category, Changes, Kept, Layout, Place, PlanShape, Row, Seat, Seats, SeatsChange, Section, SectionSeats,
 };
 pub use self::settlement::*;
 pub use self::shedding::*;

@@ -148,15 +148,10 @@ pub fn set_capacities(map: &mut SeatMap, capacities: &[NewCapacity]) -> Result<(
         };
         let section = index.and_then(|index| map.sections.get_mut(index));
         let Some(section) = section.filter(|it| it.rows.is_empty() && !it.retired) else {
-            return Err(Problem::bad_request(onsale_units::message!(
-                "revision.standing",
-                name
-            )));
+            return Err(Problem::bad_request(onsale_units::message!("revision.standing", name)));
         };
         if !(1..=onsale_domain::venue::SEATS_MAX).contains(capacity) {
-            return Err(Problem::bad_request(onsale_units::message!(
-                "revision.capacity"
-            )));
+            return Err(Problem::bad_request(onsale_units::message!("revision.capacity")));
         }
         section.capacity = *capacity;
     }

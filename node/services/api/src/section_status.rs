@@ -80,46 +80,35 @@ impl SetSectionStatus {
     /// Returns the sorted indices of the selected sections.
     pub fn indices(&self, map: &SeatMap) -> Result<Vec<u16>, Problem> {
         if self.days.len() > DAYS_MAX {
-            return Err(Problem::bad_request(format!(
-                "days: must have at most {DAYS_MAX} dates"
-            )));
+            return Err(Problem::bad_request(format!("days: must have at most {DAYS_MAX} dates")));
         }
         let names = onsale_units::text::Names::new(onsale_plan::revision::section_names(map));
         let mut found = Vec::new();
         for choice in &self.sections {
             found.push(match choice {
                 SectionChoice::Index(index) => *index,
-                SectionChoice::Name(name) => names.find(name).ok_or_else(|| {
-                    Problem::bad_request(format!("sections: the event has no section {name:?}"))
-                })? as u16,
+                SectionChoice::Name(name) => names
+                    .find(name)
+                    .ok_or_else(|| Problem::bad_request(format!("sections: the event has no section {name:?}")))?
+                    as u16,
             });
         }
         for day in &self.days {
             let date = day.parse::<jiff::civil::Date>();
-            let date = date.map_err(|_| {
-                Problem::bad_request(format!("days: {day:?} is not a date such as 2027-03-02"))
-            })?;
+            let date =
+                date.map_err(|_| Problem::bad_request(format!("days: {day:?} is not a date such as 2027-03-02")))?;
             let from_ms = onsale_units::slot::to_local_ms(date.at(0, 0, 0, 0));
             let before = found.len();
-            found.extend(
-                (0..=u16::MAX)
-                    .zip(&map.sections)
-                    .filter_map(|(index, section)| {
-                        let start_ms = section.slot.as_ref()?.local_start_ms;
-                        (!section.retired && (from_ms..from_ms + DAY_MS).contains(&start_ms))
-                            .then_some(index)
-                    }),
-            );
+            found.extend((0..=u16::MAX).zip(&map.sections).filter_map(|(index, section)| {
+                let start_ms = section.slot.as_ref()?.local_start_ms;
+                (!section.retired && (from_ms..from_ms + DAY_MS).contains(&start_ms)).then_some(index)
+            }));
             if found.len() == before {
-                return Err(Problem::bad_request(format!(
-                    "days: the event has no time slot on {day}"
-                )));
+                return Err(Problem::bad_request(format!("days: the event has no time slot on {day}")));
             }
         }
         if found.is_empty() {
-            return Err(Problem::bad_request(
-                "sections: name at least one section or day",
-            ));
+            return Err(Problem::bad_request("sections: name at least one section or day"));
         }
         found.sort_unstable();
         found.dedup();

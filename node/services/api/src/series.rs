@@ -59,9 +59,7 @@ pub struct CopiedEvent {
 }
 
 /// The state to which sales are brought. `open` also resumes a paused sale, and `closed` is final.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "snake_case")]
 pub enum SeriesState {
     /// Tickets are on sale.
@@ -148,25 +146,16 @@ impl PerformanceOutcome {
 
 impl PerformanceFilter {
     /// Returns the selected performances. Selecting none is an error, because it is most likely a mistake.
-    pub fn select(
-        &self,
-        mut events: Vec<EventEntry>,
-        zone: &Zone,
-    ) -> Result<Vec<EventEntry>, Problem> {
+    pub fn select(&self, mut events: Vec<EventEntry>, zone: &Zone) -> Result<Vec<EventEntry>, Problem> {
         if let Some(ids) = &self.events {
             let is_unknown = |id: &&u64| !events.iter().any(|event| event.event_id == **id);
             if let Some(id) = ids.iter().find(is_unknown) {
-                return Err(Problem::bad_request(format!(
-                    "events: event {id} is not a performance of this series"
-                )));
+                return Err(Problem::bad_request(format!("events: event {id} is not a performance of this series")));
             }
             events.retain(|event| ids.contains(&event.event_id));
         }
-        let period = |field, text: &Option<String>| {
-            text.as_deref()
-                .map(|text| calendar::period(field, text, zone))
-                .transpose()
-        };
+        let period =
+            |field, text: &Option<String>| text.as_deref().map(|text| calendar::period(field, text, zone)).transpose();
         let (from, until) = (period("from", &self.from)?, period("until", &self.until)?);
         let weekdays = calendar::weekdays(&self.weekdays)?;
         let times = calendar::times(&self.times)?;

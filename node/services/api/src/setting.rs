@@ -18,10 +18,7 @@ impl fmt::Display for SettingError {
 impl std::error::Error for SettingError {}
 
 pub fn invalid_setting(key: &str, reason: impl Into<String>) -> SettingError {
-    SettingError {
-        key: key.to_owned(),
-        why: reason.into(),
-    }
+    SettingError { key: key.to_owned(), why: reason.into() }
 }
 
 /// Returns whether a character cannot occur in a host name. A slash suggests that a URL was given.
@@ -36,9 +33,6 @@ pub fn check_address(key: &str, address: &str) -> Result<(), SettingError> {
         .and_then(|(_, port)| port.parse::<u16>().ok());
     match port {
         Some(port) if port > 0 => Ok(()),
-        _ => Err(invalid_setting(
-            key,
-            format!("must be host:port with a port from 1 to 65535, not {address:?}"),
-        )),
+        _ => Err(invalid_setting(key, format!("must be host:port with a port from 1 to 65535, not {address:?}"))),
     }
 }

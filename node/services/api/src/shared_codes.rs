@@ -12,9 +12,7 @@ use crate::problem::Problem;
 const USES_MAX: u32 = 10_000_000;
 
 /// The events over which limits are counted.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "snake_case")]
 pub enum CodeScope {
     #[value(help = "This event alone")]
@@ -115,21 +113,12 @@ impl ShareCodes {
             terms.uses_per_code = limit.parse()?;
         }
         if let Some(text) = &self.budget {
-            let unit = Currency {
-                code: currency.0.clone(),
-                exponent: currency.1.into(),
-                step: 1,
-            };
+            let unit = Currency { code: currency.0.clone(), exponent: currency.1.into(), step: 1 };
             let budget = (!is_unlimited(text)).then(|| onsale_prices::amount(text, &unit));
-            (terms.budget, terms.currency) =
-                (budget.transpose().map_err(Problem::bad_request)?, currency);
+            (terms.budget, terms.currency) = (budget.transpose().map_err(Problem::bad_request)?, currency);
         }
-        if terms.target.kind == TargetKind::TicketType
-            && (terms.uses.is_some() || terms.budget.is_some())
-        {
-            return Err(Problem::bad_request(
-                "a ticket type has no `uses` or `budget`. Limit it with `uses_per_code`",
-            ));
+        if terms.target.kind == TargetKind::TicketType && (terms.uses.is_some() || terms.budget.is_some()) {
+            return Err(Problem::bad_request("a ticket type has no `uses` or `budget`. Limit it with `uses_per_code`"));
         }
         Ok(())
     }
@@ -144,12 +133,7 @@ impl UseLimit {
         };
         match text.parse::<u32>() {
             Ok(count @ 1..=USES_MAX) => Ok(Some(count)),
-            _ => Err(Problem::bad_request(message!(
-                "terms.count",
-                text,
-                1,
-                USES_MAX
-            ))),
+            _ => Err(Problem::bad_request(message!("terms.count", text, 1, USES_MAX))),
         }
     }
 }

@@ -4,19 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A class of partner requests. Classes are shed in this order.
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    JsonSchema,
-    clap::ValueEnum,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "ShedClass")]
 pub enum Class {
@@ -33,13 +21,7 @@ pub enum Class {
 }
 
 impl Class {
-    pub const ALL: [Class; 5] = [
-        Class::Browsing,
-        Class::Watching,
-        Class::Polls,
-        Class::Holds,
-        Class::Payments,
-    ];
+    pub const ALL: [Class; 5] = [Class::Browsing, Class::Watching, Class::Polls, Class::Holds, Class::Payments];
 
     pub fn name(self) -> &'static str {
         match self {

@@ -10,23 +10,13 @@ use toml_parser::Source;
 use toml_parser::parser::{Event, EventKind, parse_document};
 
 /// The former path of each renamed key, and its current name.
-const RENAMED: [(&[&str], &str); 3] = [
-    (&["handover"], "transfer"),
-    (&["post"], "notifications"),
-    (&["returns", "ladder"], "refund_tiers"),
-];
+const RENAMED: [(&[&str], &str); 3] =
+    [(&["handover"], "transfer"), (&["post"], "notifications"), (&["returns", "ladder"], "refund_tiers")];
 
 /// Returns the policy with the current names in its text.
 pub fn convert(policy: &Arc<Policy>) -> Arc<Policy> {
     let source = convert_text(&policy.source);
-    if source == policy.source {
-        Arc::clone(policy)
-    } else {
-        Arc::new(Policy {
-            source,
-            ..Policy::clone(policy)
-        })
-    }
+    if source == policy.source { Arc::clone(policy) } else { Arc::new(Policy { source, ..Policy::clone(policy) }) }
 }
 
 /// Gives the keys their current names, and keeps all other text. Invalid TOML is returned unchanged.
@@ -102,10 +92,7 @@ mod tests {
                 "[[returns.ladder]]\nbefore = 0\n[[returns.ladder]]\nbefore = '1 d'",
                 "[[returns.refund_tiers]]\nbefore = 0\n[[returns.refund_tiers]]\nbefore = '1 d'",
             ),
-            (
-                "[Returns]\nladder = { before = 0 }",
-                "[Returns]\nrefund_tiers = { before = 0 }",
-            ),
+            ("[Returns]\nladder = { before = 0 }", "[Returns]\nrefund_tiers = { before = 0 }"),
         ] {
             assert_eq!(convert_text(stored), expected);
             assert_eq!(convert_text(expected), expected);

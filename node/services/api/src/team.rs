@@ -119,17 +119,16 @@ pub struct SetPassword {
 /// Reads the roles of a member of this organiser's team.
 pub fn roles(names: &[String], organiser: &str) -> Result<Roles, Problem> {
     let parse = |name: &String| match Role::read(name) {
-        None | Some(Role::Partner) => Err(format!(
-            "roles: must be among organiser, box-office, scanner, operator, auditor and sre, not {name:?}"
-        )),
+        None | Some(Role::Partner) => {
+            Err(format!("roles: must be among organiser, box-office, scanner, operator, auditor and sre, not {name:?}"))
+        }
         Some(role) if role.needs_organiser() && organiser.is_empty() => {
             Err(format!("organiser: is required for the role {role}"))
         }
         Some(role) => Ok(role),
     };
     let roles: Result<Vec<Role>, String> = names.iter().map(parse).collect();
-    Roles::new(roles.map_err(Problem::bad_request)?)
-        .ok_or_else(|| Problem::bad_request("roles: choose at least one"))
+    Roles::new(roles.map_err(Problem::bad_request)?).ok_or_else(|| Problem::bad_request("roles: choose at least one"))
 }
 
 /// Returns the username for an email address.
@@ -137,9 +136,7 @@ pub fn username(email: &str) -> Result<String, Problem> {
     let address = onsale_units::email::to_ascii(email)
         .map_err(|error| Problem::bad_request(onsale_units::message!("team.email", error)))?;
     if address.chars().count() > EMAIL_CHARS_MAX || address.contains(['/', '%', '~', ':']) {
-        return Err(Problem::bad_request(
-            "email: must have at most 100 characters, and none of / % ~ :",
-        ));
+        return Err(Problem::bad_request("email: must have at most 100 characters, and none of / % ~ :"));
     }
     Ok(address.to_lowercase())
 }
@@ -156,9 +153,7 @@ pub fn console_url(input: &str) -> Result<&str, &'static str> {
     if url.is_empty() || (is_web && url.len() <= URL_BYTES_MAX) {
         Ok(url)
     } else {
-        Err(
-            "must be a URL such as https://office.example, of at most 255 ASCII characters and without a query",
-        )
+        Err("must be a URL such as https://office.example, of at most 255 ASCII characters and without a query")
     }
 }
 
@@ -168,19 +163,8 @@ mod tests {
 
     #[test]
     fn console_url_is_a_plain_web_address() {
-        assert_eq!(
-            console_url(" https://a.example/office/ "),
-            Ok("https://a.example/office")
-        );
-        for url in [
-            "a.example",
-            "https://",
-            "ftp://a",
-            "https://a@b",
-            "https://a/#b",
-            "https://a/?b",
-            "https://a b",
-        ] {
+        assert_eq!(console_url(" https://a.example/office/ "), Ok("https://a.example/office"));
+        for url in ["a.example", "https://", "ftp://a", "https://a@b", "https://a/#b", "https://a/?b", "https://a b"] {
             assert!(console_url(url).is_err(), "{url}");
         }
     }

@@ -57,8 +57,7 @@ impl Zone {
 
     /// Returns the local date and time.
     pub fn civil(&self, unix_ms: i64) -> DateTime {
-        self.0
-            .to_datetime(Timestamp::from_millisecond(unix_ms).unwrap_or(Timestamp::MAX))
+        self.0.to_datetime(Timestamp::from_millisecond(unix_ms).unwrap_or(Timestamp::MAX))
     }
 
     /// Formats a time like `2027-02-01 19:30`.
@@ -111,11 +110,7 @@ impl Zone {
         let start = || {
             let timestamp = Timestamp::from_millisecond(unix_ms).ok()?;
             let date = self.0.to_datetime(timestamp).date();
-            let back = if of_week {
-                date.weekday().to_monday_zero_offset()
-            } else {
-                0
-            };
+            let back = if of_week { date.weekday().to_monday_zero_offset() } else { 0 };
             let date = date.checked_sub(back.days()).ok()?;
             let midnight = self.0.to_timestamp(date.at(0, 0, 0, 0)).ok()?;
             Some(midnight.as_millisecond())
@@ -163,10 +158,7 @@ mod tests {
 
     #[test]
     fn zone_lookup_ignores_case_and_returns_canonical_name() {
-        assert_eq!(
-            Zone::find(" europe/BERLIN").unwrap().name(),
-            "Europe/Berlin"
-        );
+        assert_eq!(Zone::find(" europe/BERLIN").unwrap().name(), "Europe/Berlin");
         assert_eq!(Zone::find("").unwrap().name(), "UTC");
         assert!(Zone::find("Berlin").is_none());
         assert!(Zone::find("Etc/Unknown").is_none());
@@ -179,22 +171,11 @@ mod tests {
         // The clocks go back on this Sunday.
         let evening = at("2026-10-25T22:59:59Z");
         assert_eq!(show(evening), "2026-10-25T23:59:59+01:00");
-        assert_eq!(
-            show(berlin.day_start(evening, false)),
-            "2026-10-25T00:00:00+02:00"
-        );
-        assert_eq!(
-            show(berlin.day_start(evening, true)),
-            "2026-10-19T00:00:00+02:00"
-        );
+        assert_eq!(show(berlin.day_start(evening, false)), "2026-10-25T00:00:00+02:00");
+        assert_eq!(show(berlin.day_start(evening, true)), "2026-10-19T00:00:00+02:00");
 
         let newfoundland = Zone::find("America/St_Johns").unwrap();
-        let hour = newfoundland
-            .local(at("2027-01-01T00:10:00Z"))
-            .floor(3_600_000);
-        assert_eq!(
-            newfoundland.local(hour).to_string(),
-            "2026-12-31T20:00:00-03:30"
-        );
+        let hour = newfoundland.local(at("2027-01-01T00:10:00Z")).floor(3_600_000);
+        assert_eq!(newfoundland.local(hour).to_string(), "2026-12-31T20:00:00-03:30");
     }
 }

@@ -96,14 +96,8 @@ mod tests {
         ] {
             assert_eq!(parse(text), expected, "{text}");
         }
-        assert_eq!(
-            parse("2024-02-29").map(format),
-            Some("2024-02-29T00:00:00Z".into())
-        );
-        assert_eq!(
-            parse("2026-09-01T00:00:00.1239999Z").map(|ms| ms % 1000),
-            Some(123)
-        );
+        assert_eq!(parse("2024-02-29").map(format), Some("2024-02-29T00:00:00Z".into()));
+        assert_eq!(parse("2026-09-01T00:00:00.1239999Z").map(|ms| ms % 1000), Some(123));
     }
 
     #[test]

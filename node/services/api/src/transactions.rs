@@ -92,18 +92,8 @@ impl TransactionList {
     /// Adds what another node has read from the actors that are still missing here.
     pub fn complete_with(&mut self, other: TransactionList) {
         let missing = &mut self.unreachable_actors;
-        self.pending.extend(
-            other
-                .pending
-                .into_iter()
-                .filter(|it| missing.contains(&it.actor_id)),
-        );
-        self.discrepancies.extend(
-            other
-                .discrepancies
-                .into_iter()
-                .filter(|it| missing.contains(&it.actor_id)),
-        );
+        self.pending.extend(other.pending.into_iter().filter(|it| missing.contains(&it.actor_id)));
+        self.discrepancies.extend(other.discrepancies.into_iter().filter(|it| missing.contains(&it.actor_id)));
         missing.retain(|actor| other.unreachable_actors.contains(actor));
         self.keep_oldest();
     }
@@ -174,19 +164,13 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
              tickets back again, or have the provider send the dispute again. Nothing is refunded twice",
             name_actor(peer.0)
         ),
-        Finding::Redone => {
-            "was lost, and has been carried out again. If it sold any, send the tickets again, \
+        Finding::Redone => "was lost, and has been carried out again. If it sold any, send the tickets again, \
             because their codes may have changed"
-                .into()
-        }
-        Finding::Lost {
-            why: Rejection::ImportAborted,
-        } => "is lost, but other events may have kept their rows. \
+            .into(),
+        Finding::Lost { why: Rejection::ImportAborted } => "is lost, but other events may have kept their rows. \
             Import the same file again, which adds only the missing rows"
             .into(),
-        Finding::Lost {
-            why: Rejection::UnknownOrder,
-        } if found.subject == "exchange" => describe_orphan(sale, found),
+        Finding::Lost { why: Rejection::UnknownOrder } if found.subject == "exchange" => describe_orphan(sale, found),
         Finding::Lost { why } => {
             let reason = match why {
                 Rejection::SeatTaken { .. } => "one of its seats is now held or sold".into(),
@@ -194,9 +178,7 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
                 _ => Problem::rejected(why).detail.into_text(),
             };
             let money = describe_lost_money(actor, sale, found);
-            let advice = money
-                .as_deref()
-                .unwrap_or("Check the tickets and the money with the buyer");
+            let advice = money.as_deref().unwrap_or("Check the tickets and the money with the buyer");
             format!("is lost, and cannot be carried out again ({reason}). {advice}")
         }
         Finding::Compensated { peer } => format!(
@@ -209,25 +191,18 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
              or cancel this one",
             name_actor(peer.0)
         ),
-        Finding::Overspent { excess } => format!(
-            "exceeds a shared limit by {excess} uses, or minor units of a budget. The orders keep their prices"
-        ),
+        Finding::Overspent { excess } => {
+            format!("exceeds a shared limit by {excess} uses, or minor units of a budget. The orders keep their prices")
+        }
     }
 }
 
 /// Says what has become of an exchange whose old order is lost.
 fn describe_orphan(sale: &Sale, found: &Discrepancy) -> String {
-    let reversed =
-        sale.protocol()
-            .transactions()
-            .find_map(|(_, it)| match (&it.plan.work, it.status) {
-                (Work::Exchange(work), Status::Reversed { .. })
-                    if it.plan.orders() == found.orders =>
-                {
-                    Some(work)
-                }
-                _ => None,
-            });
+    let reversed = sale.protocol().transactions().find_map(|(_, it)| match (&it.plan.work, it.status) {
+        (Work::Exchange(work), Status::Reversed { .. }) if it.plan.orders() == found.orders => Some(work),
+        _ => None,
+    });
     match reversed.map(|it| it.inheritance.purchase) {
         Some((event, order)) => format!(
             "is lost with its order. The exchange is reversed, because the buyer has an earlier order or a refund. \
@@ -243,9 +218,10 @@ fn describe_orphan(sale: &Sale, found: &Discrepancy) -> String {
 
 /// Says what to return of the money whose record was lost with the actor's part of a reversed transaction.
 fn describe_lost_money(actor: SaleId, sale: &Sale, found: &Discrepancy) -> Option<String> {
-    let (_, record) = sale.protocol().transactions().find(|(_, it)| {
-        matches!(it.status, Status::Reversed { .. }) && it.plan.orders() == found.orders
-    })?;
+    let (_, record) = sale
+        .protocol()
+        .transactions()
+        .find(|(_, it)| matches!(it.status, Status::Reversed { .. }) && it.plan.orders() == found.orders)?;
     if let Work::Exchange(work) = &record.plan.work {
         let trade_in = &work.exchange.trade_in;
         let difference = trade_in.total.saturating_sub(trade_in.credit);
@@ -267,16 +243,15 @@ fn describe_lost_money(actor: SaleId, sale: &Sale, found: &Discrepancy) -> Optio
             format_amount(paid.amount, paid.currency())
         ),
         None => "The refunds that the other events show lack this date's share. Have the seller return the whole \
-            price that it collected for the season ticket".into(),
+            price that it collected for the season ticket"
+            .into(),
     })
 }
 
 impl AffectedOrder {
     pub fn list(orders: &[(SaleId, OrderId)]) -> Vec<AffectedOrder> {
-        let orders = orders.iter().map(|(event, order)| AffectedOrder {
-            event_id: event.0,
-            order_id: id_text(order.0),
-        });
+        let orders =
+            orders.iter().map(|(event, order)| AffectedOrder { event_id: event.0, order_id: id_text(order.0) });
         orders.collect()
     }
 }
@@ -295,8 +270,7 @@ pub fn name_work(subject: &str, orders: &[AffectedOrder]) -> String {
         return subject.into();
     }
     let named = orders.iter().take(NAMED_ORDERS_MAX);
-    let mut names =
-        Vec::from_iter(named.map(|it| format!("order {} of event {}", it.order_id, it.event_id)));
+    let mut names = Vec::from_iter(named.map(|it| format!("order {} of event {}", it.order_id, it.event_id)));
     if orders.len() > names.len() {
         names.push(format!("and {} more", orders.len() - names.len()));
     }

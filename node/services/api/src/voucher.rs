@@ -21,8 +21,6 @@ pub fn key_in(sale: &Sale, code: &str) -> u128 {
     if code.len() > TEXT_MAX {
         return voucher_key(code);
     }
-    let existing = keys(code)
-        .into_iter()
-        .find(|key| sale.voucher(*key).is_some());
+    let existing = keys(code).into_iter().find(|key| sale.voucher(*key).is_some());
     existing.unwrap_or_else(|| voucher_key(&text::fold(code)))
 }

@@ -27,11 +27,7 @@ pub struct Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let verdict = check(&args.export, &args.checkpoint, args.key.as_deref())?;
-    let text = if args.json {
-        serde_json::to_string_pretty(&verdict)?
-    } else {
-        verdict.to_string()
-    };
+    let text = if args.json { serde_json::to_string_pretty(&verdict)? } else { verdict.to_string() };
     match writeln!(std::io::stdout(), "{text}") {
         // The reader closed the pipe, as `head` does.
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),

@@ -83,12 +83,8 @@ fn copy(
 ) -> anyhow::Result<()> {
     let mut after = 0;
     while after < size {
-        let query = serde_urlencoded::to_string(Lines {
-            trail: Some(log.to_owned()),
-            group,
-            after,
-            through: Some(size),
-        })?;
+        let query =
+            serde_urlencoded::to_string(Lines { trail: Some(log.to_owned()), group, after, through: Some(size) })?;
         let page = String::from_utf8(get(&format!("{LINES_PATH}?{query}"))?)?;
         if page.is_empty() {
             break;

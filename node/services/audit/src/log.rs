@@ -47,10 +47,7 @@ pub enum Summary {
 
 impl AuditLog {
     pub fn of_cluster(log: onsale_cluster::map::RootAuditLog) -> AuditLog {
-        AuditLog {
-            name: CLUSTER.into(),
-            records: Records::Cluster(log),
-        }
+        AuditLog { name: CLUSTER.into(), records: Records::Cluster(log) }
     }
 
     /// Returns an event's non-empty logs. Each name ends with the time of the first record, because a deleted event's
@@ -95,9 +92,7 @@ impl AuditLog {
         // Only a description that moves the event is tagged, with the organiser that it leaves.
         log.iter()
             .filter(|it| it.change == "describe_sale" && it.rejection == 0)
-            .filter(|it| {
-                !["", organiser].contains(&decode_caller(&it.principal, 0).organiser.as_str())
-            })
+            .filter(|it| !["", organiser].contains(&decode_caller(&it.principal, 0).organiser.as_str()))
             .map(|it| (it.sale_id, it.at_ms))
             .collect()
     }
@@ -118,14 +113,10 @@ impl AuditLog {
     pub fn summary(&self, index: usize) -> Option<Summary> {
         Some(match &self.records {
             Records::Cluster(log) => match log.get(index)? {
-                AuditRecord {
-                    tree_head: Some(_), ..
-                } => Summary::TreeHead,
+                AuditRecord { tree_head: Some(_), .. } => Summary::TreeHead,
                 record => Summary::Change(decode_caller(&record.principal, record.sale_id)),
             },
-            Records::Changes(event_id, log) => {
-                Summary::Change(decode_caller(&log.record(index)?.principal, *event_id))
-            }
+            Records::Changes(event_id, log) => Summary::Change(decode_caller(&log.record(index)?.principal, *event_id)),
             Records::Money(..) => Summary::Money,
         })
     }
@@ -160,20 +151,14 @@ pub enum Name {
     Changes { created_ms: u64 },
     /// The ledger of one test run of an event in test mode. `created_ms` is that of the event's changes, or 0 if the
     /// ledger began before the first change.
-    TestRun {
-        number: u64,
-        created_ms: u64,
-        began_ms: u64,
-    },
+    TestRun { number: u64, created_ms: u64, began_ms: u64 },
 }
 
 /// Parses the name of a change log or a test ledger. Returns `None` for a real ledger.
 pub(crate) fn read_name(name: &str) -> Option<(u64, Name)> {
     let parts: Vec<&str> = name.split('/').collect();
     let parsed = match parts[..] {
-        ["event", _, "changes", created_ms] => Name::Changes {
-            created_ms: created_ms.parse().ok()?,
-        },
+        ["event", _, "changes", created_ms] => Name::Changes { created_ms: created_ms.parse().ok()? },
         ["event", _, run, created_ms, began_ms] => Name::TestRun {
             number: run.strip_prefix("trial-")?.parse().ok()?,
             created_ms: created_ms.parse().ok()?,
@@ -191,9 +176,7 @@ fn ledger_name(event_id: u64, log: &SaleLog, began_ms: u64) -> String {
     // A ledger's name must stay fixed once it has a tree head. So use 0, not the time of the event's first change,
     // unless that change preceded the ledger.
     let created_ms = log.record(0).map(|first| first.at_ms);
-    let created_ms = created_ms
-        .filter(|created_ms| *created_ms < began_ms)
-        .unwrap_or(0);
+    let created_ms = created_ms.filter(|created_ms| *created_ms < began_ms).unwrap_or(0);
     format!("event/{event_id}/trial-{run}/{created_ms}/{began_ms}")
 }
 
@@ -234,11 +217,7 @@ fn change_line(caller: Byline, command: &str, subject: &str, outcome: &str) -> L
         subject: non_empty(&subject),
         outcome: outcome.to_owned(),
     };
-    Line {
-        event_id: Some(caller.event_id).filter(|id| *id != 0),
-        change: Some(change),
-        ..Line::default()
-    }
+    Line { event_id: Some(caller.event_id).filter(|id| *id != 0), change: Some(change), ..Line::default() }
 }
 
 fn cluster_line(record: &AuditRecord) -> Line {
@@ -249,16 +228,13 @@ fn cluster_line(record: &AuditRecord) -> Line {
             size: head.size,
             root: STANDARD.encode(&head.root),
         };
-        return Line {
-            seal: Some(head),
-            ..Line::default()
-        };
+        return Line { seal: Some(head), ..Line::default() };
     }
     let outcome = match record.rejection {
         0 => DONE,
-        number => (MapRejection::try_from(number).unwrap_or_default())
-            .as_str_name()
-            .trim_start_matches("MAP_REJECTION_"),
+        number => {
+            (MapRejection::try_from(number).unwrap_or_default()).as_str_name().trim_start_matches("MAP_REJECTION_")
+        }
     };
     let caller = decode_caller(&record.principal, record.sale_id);
     change_line(caller, &record.change, &record.subject, outcome)
@@ -288,15 +264,9 @@ fn command_line(event_id: u64, record: &Record) -> Line {
 fn subject_of(kind: u8, caller: &Byline) -> Option<String> {
     let noun = match CommandKind::from_number(kind)? {
         CommandKind::AppendToTill => "till",
-        CommandKind::CreateMailing | CommandKind::CancelMailing | CommandKind::ResumeMailing => {
-            "mailing"
-        }
+        CommandKind::CreateMailing | CommandKind::CancelMailing | CommandKind::ResumeMailing => "mailing",
         CommandKind::PutHall | CommandKind::RemoveHall => "hall",
-        CommandKind::WithdrawConsents | CommandKind::ChangeTags
-            if caller.object.contains("/customers/") =>
-        {
-            "customer"
-        }
+        CommandKind::WithdrawConsents | CommandKind::ChangeTags if caller.object.contains("/customers/") => "customer",
         CommandKind::MergeCustomers | CommandKind::SeparateCustomer => "customer",
         _ => return None,
     };
@@ -318,9 +288,5 @@ fn posting_line(event_id: u64, ledger: &Ledger, posting: &Posting) -> Line {
         order_id: (posting.order.0 != 0).then(|| id_text(posting.order.0)),
         legs: legs.collect(),
     };
-    Line {
-        event_id: Some(event_id),
-        money: Some(money),
-        ..Line::default()
-    }
+    Line { event_id: Some(event_id), money: Some(money), ..Line::default() }
 }

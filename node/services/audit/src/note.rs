@@ -74,11 +74,8 @@ impl Signer {
 
 impl Key {
     fn id(&self) -> [u8; 4] {
-        let hash = Sha256::new()
-            .chain_update(&self.name)
-            .chain_update([b'\n', ED25519])
-            .chain_update(self.public)
-            .finalize();
+        let hash =
+            Sha256::new().chain_update(&self.name).chain_update([b'\n', ED25519]).chain_update(self.public).finalize();
         [hash[0], hash[1], hash[2], hash[3]]
     }
 
@@ -92,17 +89,13 @@ impl Key {
                 root: STANDARD.decode(lines.next()?).ok()?.try_into().ok()?,
             })
         };
-        parse().ok_or(NoteError::Malformed(
-            "the origin, size or root hash is missing",
-        ))
+        parse().ok_or(NoteError::Malformed("the origin, size or root hash is missing"))
     }
 
     /// Verifies that this key signed a note, and returns its text. Other signatures, such as a witness's, are ignored.
     fn open<'a>(&self, note: &'a str) -> Result<&'a str, NoteError> {
         let gap = note.rfind("\n\n");
-        let gap = gap.ok_or(NoteError::Malformed(
-            "the empty line before the signatures is missing",
-        ))?;
+        let gap = gap.ok_or(NoteError::Malformed("the empty line before the signatures is missing"))?;
         let (text, signatures) = (&note[..=gap], &note[gap + 2..]);
         let mut is_signed = false;
         for line in signatures.lines() {

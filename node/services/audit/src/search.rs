@@ -64,9 +64,7 @@ pub struct Query {
     pub max_scan: Option<usize>,
 }
 
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "AuditKind")]
 pub enum Kind {
@@ -113,11 +111,7 @@ pub struct Search {
 
 impl Search {
     /// Validates a query. `allowed` lists the events of the caller's organiser, if the caller is restricted to one.
-    pub fn new(
-        query: Query,
-        role: impl Into<Roles>,
-        allowed: Option<BTreeSet<u64>>,
-    ) -> Result<Search, String> {
+    pub fn new(query: Query, role: impl Into<Roles>, allowed: Option<BTreeSet<u64>>) -> Result<Search, String> {
         let time = |name: &str, text: &Option<String>| {
             let parse = |text: &String| timestamp::parse(text.trim()).map(|ms| ms.max(0) as u64);
             let invalid = || {
@@ -126,9 +120,7 @@ impl Search {
                  2026-09-01T19:30:00Z"
                 )
             };
-            text.as_ref()
-                .map(|text| parse(text).ok_or_else(invalid))
-                .transpose()
+            text.as_ref().map(|text| parse(text).ok_or_else(invalid)).transpose()
         };
         let until_ms = time("until", &query.until)?.unwrap_or(u64::MAX);
         let from_ms = time("from", &query.from)?.unwrap_or(0);
@@ -201,9 +193,7 @@ impl Search {
             (key.0 >= self.from_ms.max(self.loaded_from_ms)).then_some((key, log, index))
         };
         // Holds the newest unexamined record of each log.
-        let mut heads = BinaryHeap::from_iter(
-            (0..logs.len()).filter_map(|log| previous(log, self.end_in(logs[log]))),
-        );
+        let mut heads = BinaryHeap::from_iter((0..logs.len()).filter_map(|log| previous(log, self.end_in(logs[log]))));
         let mut stop = (self.loaded_from_ms > self.from_ms).then_some((self.loaded_from_ms, "", 0));
         let (mut lines, mut examined) = (Vec::new(), 0);
         // Collect one extra record, which shows whether there is another page.
@@ -214,9 +204,7 @@ impl Search {
             // A record at or before an event's last removal belongs to an earlier event with that ID. An event that
             // was never removed gives `None`, which is less than any `Some`.
             let is_of_deleted_event = |summary: &Summary| match summary {
-                Summary::Change(change) => {
-                    removals.get(log).and_then(|it| it.get(&change.event_id)) >= Some(&index)
-                }
+                Summary::Change(change) => removals.get(log).and_then(|it| it.get(&change.event_id)) >= Some(&index),
                 Summary::Money | Summary::TreeHead => false,
             };
             let summary = logs[log].summary(index);
@@ -240,16 +228,10 @@ impl Search {
         if let Some(change) = &mut line.change {
             // Together with a redacted copy of the file, the hash could confirm a guessed promo code.
             let has_codes = change.route.ends_with("/prices") || change.route.ends_with("/policy");
-            if has_codes
-                && !self.role.may(Right::ManageEvents)
-                && !self.role.may(Right::ExportAudit)
-            {
+            if has_codes && !self.role.may(Right::ManageEvents) && !self.role.may(Right::ExportAudit) {
                 change.body_sha256 = None;
             }
-            for text in [&mut change.actor, &mut change.object]
-                .into_iter()
-                .chain(&mut change.subject)
-            {
+            for text in [&mut change.actor, &mut change.object].into_iter().chain(&mut change.subject) {
                 *text = username::strip_own_suffix(text, self.organiser.as_deref()).to_owned();
             }
         }
@@ -261,9 +243,7 @@ impl Search {
         // The result is complete only as far back as every group has searched.
         let tokens = pages.iter().filter_map(|page| page.next_page.as_deref());
         let stop = tokens.filter_map(parse_page_token).max();
-        let stop = stop
-            .as_ref()
-            .map(|(at_ms, log, number)| (*at_ms, log.as_str(), *number));
+        let stop = stop.as_ref().map(|(at_ms, log, number)| (*at_ms, log.as_str(), *number));
         let mut lines: Vec<Line> = pages.into_iter().flat_map(|page| page.records).collect();
         lines.retain(|line| Some(line_key(line)) >= stop);
         lines.sort_by(|a, b| line_key(b).cmp(&line_key(a)));
@@ -334,8 +314,7 @@ impl Search {
 /// Returns whether a record's route contains `part`, either as it was recorded or under its current path.
 fn route_contains(route: &str, part: &str) -> bool {
     let (method, pattern) = route.split_once(' ').unwrap_or_default();
-    route.contains(part)
-        || current_path(pattern).is_some_and(|path| format!("{method} {path}").contains(part))
+    route.contains(part) || current_path(pattern).is_some_and(|path| format!("{method} {path}").contains(part))
 }
 
 /// Returns whether a role may read a request's record. It needs the right to read what the request changed, or else the

@@ -49,12 +49,7 @@ fn encoded_caller(actor: &str) -> Vec<u8> {
 }
 
 fn record(at_ms: u64, actor: &str) -> Record {
-    Record {
-        at_ms,
-        kind: CommandKind::PauseSale as u8,
-        rejection: 0,
-        principal: Arc::new(encoded_caller(actor)),
-    }
+    Record { at_ms, kind: CommandKind::PauseSale as u8, rejection: 0, principal: Arc::new(encoded_caller(actor)) }
 }
 
 /// The audit history of a cluster with one event, whose ID is 7.
@@ -72,29 +67,19 @@ impl History {
         for actor in actors {
             let at_ms = START_MS + self.records.len() as u64 / 2;
             self.records.push(record(at_ms, actor));
-            let leg = |account, amount| Leg {
-                account,
-                currency: *b"EUR",
-                amount,
-            };
+            let leg = |account, amount| Leg { account, currency: *b"EUR", amount };
             self.postings.push(Posting {
                 at_ms,
                 cause: Cause::Sale,
                 order: OrderId(5),
-                legs: Arc::new([
-                    leg(Account::Held { custodian: 0 }, 2500),
-                    leg(Account::Organiser, -2500),
-                ]),
+                legs: Arc::new([leg(Account::Held { custodian: 0 }, 2500), leg(Account::Organiser, -2500)]),
             });
         }
     }
 
     fn event_logs(&self) -> Vec<AuditLog> {
         let providers = vec![ShortString::new("stripe").unwrap()];
-        let stored = (
-            (self.records.clone(), self.test_run),
-            (providers, self.postings.clone()),
-        );
+        let stored = ((self.records.clone(), self.test_run), (providers, self.postings.clone()));
         let log = SaleLog::from_bytes(&stored.to_bytes()).unwrap();
         AuditLog::of_event(7, &Arc::new(log)).collect()
     }
@@ -107,26 +92,16 @@ impl History {
     }
 
     fn change_map(&mut self, record: Option<AuditRecord>, change: Option<Change>) {
-        let change = MapChange {
-            at_ms: START_MS,
-            record,
-            change,
-            ..MapChange::default()
-        };
+        let change = MapChange { at_ms: START_MS, record, change, ..MapChange::default() };
         self.cluster.apply(change, Ok(()));
     }
 
     fn checkpoint(&mut self, signer: &Signer) -> SignedCheckpoint {
-        let tree_heads =
-            MerkleTrees::default().new_tree_heads(1, &self.event_logs(), &self.cluster);
+        let tree_heads = MerkleTrees::default().new_tree_heads(1, &self.event_logs(), &self.cluster);
         self.change_map(None, Some(Change::ExtendTrail(ExtendTrail { tree_heads })));
         let size = self.cluster.len() as u64;
         let root = MerkleTrees::default().root(&AuditLog::of_cluster(self.cluster.clone()));
-        SignedCheckpoint {
-            checkpoint: signer.checkpoint(size, root),
-            key: signer.key.to_string(),
-            size,
-        }
+        SignedCheckpoint { checkpoint: signer.checkpoint(size, root), key: signer.key.to_string(), size }
     }
 
     /// Exports in pages of three records.
@@ -139,9 +114,7 @@ impl History {
         logs.push(AuditLog::of_cluster(self.cluster.clone()));
         let get = |path: &str| {
             let query: Lines = serde_urlencoded::from_str(path.split_once('?').unwrap().1)?;
-            let log = logs
-                .iter()
-                .find(|log| query.trail.as_ref() == Some(&log.name));
+            let log = logs.iter().find(|log| query.trail.as_ref() == Some(&log.name));
             let indices = (query.after..query.through.unwrap()).take(3);
             let lines = indices.filter_map(|at| Some(log?.line(at as usize)?.exported()));
             Ok(lines.collect::<String>().into_bytes())
@@ -184,9 +157,7 @@ fn export() -> String {
 /// event's first change.
 fn forged(forge: impl FnOnce(&mut Vec<String>, usize)) -> String {
     let mut lines: Vec<String> = export().lines().map(str::to_owned).collect();
-    let heading = lines
-        .iter()
-        .position(|line| *line == format!("trail {CHANGES}"));
+    let heading = lines.iter().position(|line| *line == format!("trail {CHANGES}"));
     forge(&mut lines, heading.unwrap() + 1);
     check(&(lines.join("\n") + "\n")).unwrap_err().to_string()
 }
@@ -213,9 +184,7 @@ fn leaf_bytes_never_change() {
     let (anna, root) = (call("anna"), call("root"));
     assert_eq!(
         text(0, 0),
-        format!(
-            r#"{{"trail":"{CHANGES}","number":1,{anna},"command":"pause_sale","outcome":"UNKNOWN_ORDER"}}}}"#
-        )
+        format!(r#"{{"trail":"{CHANGES}","number":1,{anna},"command":"pause_sale","outcome":"UNKNOWN_ORDER"}}}}"#)
     );
     assert_eq!(
         text(1, 0),
@@ -236,28 +205,12 @@ fn leaf_bytes_never_change() {
 #[test]
 fn leaf_bytes_of_tree_heads_calls_and_deletions_never_change() {
     let mut history = History::default();
-    let tree_heads = vec![Seal {
-        log_name: MONEY.into(),
-        group_id: 1,
-        size: 2,
-        root: vec![0; 32].into(),
-    }];
+    let tree_heads = vec![Seal { log_name: MONEY.into(), group_id: 1, size: 2, root: vec![0; 32].into() }];
     history.change_map(None, Some(Change::ExtendTrail(ExtendTrail { tree_heads })));
-    let call = Byline {
-        actor: "anna".into(),
-        is_outcome_unknown: true,
-        ..Byline::default()
-    };
-    let call = AuditRecord {
-        principal: call.encode_to_vec().into(),
-        ..AuditRecord::default()
-    };
+    let call = Byline { actor: "anna".into(), is_outcome_unknown: true, ..Byline::default() };
+    let call = AuditRecord { principal: call.encode_to_vec().into(), ..AuditRecord::default() };
     history.change_map(Some(call), None);
-    history.records.push(Record {
-        kind: DELETION,
-        principal: Arc::default(),
-        ..record(START_MS + 1, "")
-    });
+    history.records.push(Record { kind: DELETION, principal: Arc::default(), ..record(START_MS + 1, "") });
     let logs = history.logs();
     // Log 0 is the event's changes, and 1 the cluster's log.
     let text = |log: usize, at| logs[log].line(at).unwrap().text();
@@ -295,18 +248,13 @@ fn account_and_cause_names_never_change() {
         (Cause::Referral, "referral"), (Cause::Stray, "stray"), (Cause::Refund, "refund"),
         (Cause::Dispute, "dispute"), (Cause::Transfer, "transfer"), (Cause::Opening, "opening"),
     ];
-    for ((account, account_name), (cause, cause_name)) in
-        accounts.into_iter().zip(causes.into_iter().cycle())
-    {
+    for ((account, account_name), (cause, cause_name)) in accounts.into_iter().zip(causes.into_iter().cycle()) {
         let mut history = History::default();
         history.add_changes(&["anna"]);
         history.postings[0].cause = cause;
         Arc::make_mut(&mut history.postings[0].legs)[0].account = account;
         let money = history.event_logs()[1].line(0).unwrap().money.unwrap();
-        assert_eq!(
-            (&*money.legs[0].account, &*money.cause),
-            (account_name, cause_name)
-        );
+        assert_eq!((&*money.legs[0].account, &*money.cause), (account_name, cause_name));
     }
 }
 
@@ -315,18 +263,12 @@ fn genuine_export_verifies_and_reports_what_is_proven() {
     let file = export();
     let verdict = check(&file).unwrap();
     // Four changes, four postings and five cluster records, of which the saved checkpoint covers 2 + 2 + 3.
-    assert_eq!(
-        (verdict.trails, verdict.records, verdict.kept_records),
-        (3, 13, 7)
-    );
+    assert_eq!((verdict.trails, verdict.records, verdict.kept_records), (3, 13, 7));
     let saved = format!("\u{feff}{}\r\n", file.replace('\n', "\r\n"));
     assert_eq!(check(&saved).unwrap(), verdict);
     assert_eq!(check(file.trim_end()).unwrap(), verdict);
     let utf16: Vec<u8> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    assert!(matches!(
-        verify(&utf16[..], &[], None),
-        Err(VerifyError::Utf16)
-    ));
+    assert!(matches!(verify(&utf16[..], &[], None), Err(VerifyError::Utf16)));
 
     let message = |key| verify(file.as_bytes(), &[], key).unwrap().to_string();
     assert!(
@@ -340,21 +282,15 @@ fn genuine_export_verifies_and_reports_what_is_proven() {
 fn any_changed_byte_is_traced_to_its_record() {
     let (file, mut start) = (export(), 0);
     for line in file.split_inclusive('\n') {
-        let record = line
-            .split_once(' ')
-            .and_then(|(_, json)| serde_json::from_str(json).ok());
+        let record = line.split_once(' ').and_then(|(_, json)| serde_json::from_str(json).ok());
         let record: Option<crate::line::Line> = record;
         for at in start..start + line.len() {
             let mut bytes = file.clone().into_bytes();
             bytes[at] ^= 1 << (at % 8);
             let error = verify(&bytes[..], &[], None).expect_err(&format!("byte {at}"));
             if let Some(record) = &record {
-                let expected =
-                    format!("record {} of {:?} was changed", record.number, record.trail);
-                assert!(
-                    error.to_string().starts_with(&expected),
-                    "byte {at}: {error}"
-                );
+                let expected = format!("record {} of {:?} was changed", record.number, record.trail);
+                assert!(error.to_string().starts_with(&expected), "byte {at}: {error}");
             }
         }
         start += line.len();
@@ -379,27 +315,20 @@ fn removed_inserted_swapped_and_truncated_records_are_identified() {
     let appended = forged(|lines, at| lines.insert(at + 4, fifth(&lines[at + 3])));
     assert_error(appended, 5, "was added");
     let cut = forged(|lines, at| drop(lines.remove(at - 2)));
-    assert!(
-        cut.starts_with(r#"record 5 of "cluster" is missing"#),
-        "{cut}"
-    );
+    assert!(cut.starts_with(r#"record 5 of "cluster" is missing"#), "{cut}");
 }
 
 #[test]
 fn rehashed_record_is_located_between_two_tree_heads() {
     let message = forged(|lines, at| lines[at + 2] = rewritten(&lines[at + 2], "anna", "eve"));
-    let expected =
-        format!("records 3 to 4 of {CHANGES:?} do not match the tree head in cluster record 4");
+    let expected = format!("records 3 to 4 of {CHANGES:?} do not match the tree head in cluster record 4");
     assert!(message.starts_with(&expected), "{message}");
 }
 
 #[test]
 fn real_ledger_must_not_be_dropped() {
     let dropped = |name: &str| format!("the audit log {name:?} was signed but is missing");
-    assert_eq!(
-        forged(|lines, at| drop(lines.drain(at - 1..at + 4))),
-        dropped(CHANGES)
-    );
+    assert_eq!(forged(|lines, at| drop(lines.drain(at - 1..at + 4))), dropped(CHANGES));
     assert_eq!(forged(|lines, at| lines.truncate(at + 4)), dropped(MONEY));
 
     // Appending a reopening does not let the key holder drop the ledger.
@@ -411,25 +340,15 @@ fn real_ledger_must_not_be_dropped() {
 }
 
 fn reopening(at_ms: u64) -> Record {
-    Record {
-        kind: CommandKind::ReopenSale as u8,
-        ..record(at_ms, "anna")
-    }
+    Record { kind: CommandKind::ReopenSale as u8, ..record(at_ms, "anna") }
 }
 
 #[test]
 fn test_ledger_may_be_dropped_only_after_its_incarnation_was_reopened() {
     let check = |file: &str| verify(file.as_bytes(), &[], None);
     // Test run 3 follows reopenings that have no record. In the last case, the ledger predates the first change.
-    for (run, began_ms, created_ms) in [
-        (0, START_MS + 5, START_MS),
-        (3, START_MS + 5, START_MS),
-        (0, START_MS, 0),
-    ] {
-        let mut history = History {
-            test_run: Some(run),
-            ..History::default()
-        };
+    for (run, began_ms, created_ms) in [(0, START_MS + 5, START_MS), (3, START_MS + 5, START_MS), (0, START_MS, 0)] {
+        let mut history = History { test_run: Some(run), ..History::default() };
         history.add_changes(&["anna"]);
         history.postings[0].at_ms = began_ms;
         history.checkpoint(&signer());
@@ -454,9 +373,7 @@ fn test_ledger_may_be_dropped_only_after_its_incarnation_was_reopened() {
         assert!(verdict.to_string().contains("Not checked"));
         let current = format!("event/7/trial-{}", run + 1);
         let (truncated, _) = file.split_once(&format!("trail {current}")).unwrap();
-        assert!(
-            matches!(check(truncated), Err(VerifyError::Dropped(name)) if name.starts_with(&current))
-        );
+        assert!(matches!(check(truncated), Err(VerifyError::Dropped(name)) if name.starts_with(&current)));
     }
 }
 
@@ -464,17 +381,9 @@ fn test_ledger_may_be_dropped_only_after_its_incarnation_was_reopened() {
 fn wrong_signer_is_detected_by_key_or_saved_checkpoint() {
     let (mut history, saved) = fixture("anna");
     let file = history.export(&Signer::new(&[2; 32]));
-    assert!(matches!(
-        check(&file),
-        Err(VerifyError::AnotherSigner { .. })
-    ));
-    let message = verify(file.as_bytes(), &[saved], None)
-        .unwrap_err()
-        .to_string();
-    assert!(
-        message.starts_with("the saved checkpoint noon is not signed by"),
-        "{message}"
-    );
+    assert!(matches!(check(&file), Err(VerifyError::AnotherSigner { .. })));
+    let message = verify(file.as_bytes(), &[saved], None).unwrap_err().to_string();
+    assert!(message.starts_with("the saved checkpoint noon is not signed by"), "{message}");
 }
 
 #[test]
@@ -487,10 +396,7 @@ fn rewrite_by_key_holder_is_detected_only_by_saved_checkpoint() {
 
     let mut shorter = History::default();
     shorter.add_changes(&["anna"]);
-    assert!(matches!(
-        check(&shorter.export(&signer())),
-        Err(VerifyError::Behind { .. })
-    ));
+    assert!(matches!(check(&shorter.export(&signer())), Err(VerifyError::Behind { .. })));
 }
 
 #[test]
@@ -528,10 +434,7 @@ fn every_page_size_returns_each_record_once() {
     let all = search_all(&logs, Role::Auditor, Query::default());
     assert_eq!((all.len(), &all[0]), (9, &(MONEY.to_owned(), 4)));
     for page_size in (1..10).map(Some) {
-        let query = Query {
-            page_size,
-            ..Query::default()
-        };
+        let query = Query { page_size, ..Query::default() };
         assert_eq!(search_all(&logs, Role::Auditor, query), all);
     }
 }
@@ -568,11 +471,7 @@ fn page_loads_only_a_few_archived_events() {
         let logs = Vec::from_iter(loaded.flat_map(|(id, log)| AuditLog::of_event(*id, log)));
         let page = search.merge(vec![search.run(&logs)]);
         assert!(!page.records.is_empty());
-        times.extend(
-            page.records
-                .iter()
-                .map(|it| onsale_api::timestamp::parse(&it.at)),
-        );
+        times.extend(page.records.iter().map(|it| onsale_api::timestamp::parse(&it.at)));
         query.page = page.next_page;
     }
     assert_eq!(times.len(), 100);
@@ -582,9 +481,7 @@ fn page_loads_only_a_few_archived_events() {
 #[test]
 fn search_respects_filters_and_role() {
     let logs = fixture("anna").0.logs();
-    let count = |role, query: &str| {
-        search_all(&logs, role, serde_urlencoded::from_str(query).unwrap()).len()
-    };
+    let count = |role, query: &str| search_all(&logs, role, serde_urlencoded::from_str(query).unwrap()).len();
     for (query, expected) in [
         ("actor=anna", 2),
         ("actor=+Anna", 2),
@@ -600,24 +497,15 @@ fn search_respects_filters_and_role() {
     assert_eq!(count(Role::Sre, ""), 5, "postings must be hidden");
     for invalid in ["from=soon", "page=x", "page_size=0", "page_size=1001"] {
         let query = serde_urlencoded::from_str(invalid).unwrap();
-        assert!(
-            Search::new(query, Role::Auditor, None).is_err(),
-            "{invalid}"
-        );
+        assert!(Search::new(query, Role::Auditor, None).is_err(), "{invalid}");
     }
 }
 
 #[test]
 fn record_of_a_former_route_is_unchanged_and_matches_the_current_one() {
     let route = "POST /v1/events/{event_id}/books/close";
-    let caller = Byline {
-        route: route.into(),
-        ..Byline::decode(&*encoded_caller("anna")).unwrap()
-    };
-    let stored = Record {
-        principal: Arc::new(caller.encode_to_vec()),
-        ..record(START_MS, "anna")
-    };
+    let caller = Byline { route: route.into(), ..Byline::decode(&*encoded_caller("anna")).unwrap() };
+    let stored = Record { principal: Arc::new(caller.encode_to_vec()), ..record(START_MS, "anna") };
     let logs = Vec::from_iter(AuditLog::of_event(7, &Arc::new(SaleLog::new(vec![stored]))));
     assert_eq!(logs[0].line(0).unwrap().change.unwrap().route, route);
     for (part, expected) in [
@@ -627,15 +515,8 @@ fn record_of_a_former_route_is_unchanged_and_matches_the_current_one() {
         ("GET /v1/events/{event_id}/ledger", 0),
         ("/ledger/transfers", 0),
     ] {
-        let query = Query {
-            route: Some(part.into()),
-            ..Query::default()
-        };
-        assert_eq!(
-            search_all(&logs, Role::Auditor, query).len(),
-            expected,
-            "{part}"
-        );
+        let query = Query { route: Some(part.into()), ..Query::default() };
+        assert_eq!(search_all(&logs, Role::Auditor, query).len(), expected, "{part}");
     }
 }
 
@@ -646,11 +527,7 @@ fn search_handles_a_year_of_records() {
     const PER_EVENT: u64 = 1_000;
     let event_logs = |event_id: u64| {
         let actor = |number| {
-            if (event_id, number) == (500, 0) {
-                "rare"
-            } else {
-                "anna"
-            }
+            if (event_id, number) == (500, 0) { "rare" } else { "anna" }
         };
         let records = (0..PER_EVENT).map(|number| {
             // This step spreads a million records over 365 days.
@@ -660,24 +537,12 @@ fn search_handles_a_year_of_records() {
         AuditLog::of_event(event_id, &Arc::new(SaleLog::new(records.collect())))
     };
     let logs: Vec<AuditLog> = (1..=EVENTS).flat_map(event_logs).collect();
-    for (query, expected) in [
-        ("", 100),
-        ("until=2026-07-01", 100),
-        ("actor=rare", 1),
-        ("route=/refund", 0),
-    ] {
-        let query = Query {
-            kind: Some(Kind::Changes),
-            ..serde_urlencoded::from_str(query).unwrap()
-        };
+    for (query, expected) in [("", 100), ("until=2026-07-01", 100), ("actor=rare", 1), ("route=/refund", 0)] {
+        let query = Query { kind: Some(Kind::Changes), ..serde_urlencoded::from_str(query).unwrap() };
         let name = serde_urlencoded::to_string(&query).unwrap();
         let start = Instant::now();
         let page = Search::new(query, Role::Auditor, None).unwrap().run(&logs);
-        println!(
-            "{} records, {name}: {:?}",
-            EVENTS * PER_EVENT,
-            start.elapsed()
-        );
+        println!("{} records, {name}: {:?}", EVENTS * PER_EVENT, start.elapsed());
         assert_eq!(page.records.len(), expected);
     }
 }

@@ -42,19 +42,11 @@ impl MerkleTrees {
         cluster: &onsale_cluster::map::RootAuditLog,
     ) -> Vec<Seal> {
         let mut signed_sizes: BTreeMap<&str, u64> = logs.iter().map(|it| (&*it.name, 0)).collect();
-        self.cache
-            .retain(|name, _| signed_sizes.contains_key(&**name));
-        for head in cluster
-            .iter()
-            .filter_map(|record| record.tree_head.as_ref())
-        {
+        self.cache.retain(|name, _| signed_sizes.contains_key(&**name));
+        for head in cluster.iter().filter_map(|record| record.tree_head.as_ref()) {
             if let Some(size) = signed_sizes.get_mut(&*head.log_name) {
                 // A head from another group means that the log has moved, and needs a new head that names this group.
-                *size = if head.group_id == group_id {
-                    head.size.max(*size)
-                } else {
-                    0
-                };
+                *size = if head.group_id == group_id { head.size.max(*size) } else { 0 };
             }
         }
         let has_grown = |log: &&AuditLog| log.size() as u64 > signed_sizes[&*log.name];

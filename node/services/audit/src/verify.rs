@@ -49,11 +49,7 @@ type Heads = BTreeMap<u64, Vec<Head>>;
 /// The times at which test data was reset, by event ID and the time of the event's first change.
 type Reopenings = BTreeMap<(u64, u64), Vec<u64>>;
 
-pub fn verify(
-    export: impl BufRead,
-    saved: &[SavedCheckpoint],
-    key: Option<&Key>,
-) -> Result<Verdict, VerifyError> {
+pub fn verify(export: impl BufRead, saved: &[SavedCheckpoint], key: Option<&Key>) -> Result<Verdict, VerifyError> {
     let mut file = Reader::new(export)?;
     let (signer, export_note) = file.preamble()?;
     if let Some(key) = key.filter(|key| **key != signer) {
@@ -86,10 +82,7 @@ pub fn verify(
     while let Some(name) = file.heading()? {
         let line = file.number - 1;
         let heads = pending.remove(&name);
-        let heads = heads.ok_or_else(|| VerifyError::Unsealed {
-            log: name.clone(),
-            line,
-        })?;
+        let heads = heads.ok_or_else(|| VerifyError::Unsealed { log: name.clone(), line })?;
         records += file.verify_log(&name, &heads, |line| {
             if let Some(change) = line.change
                 && let Some("reopen_sale" | "leave_test_mode") = change.command.as_deref()
@@ -97,10 +90,7 @@ pub fn verify(
                 && let Some((event_id, Name::Changes { created_ms })) = read_name(&name)
             {
                 let at_ms = timestamp::parse(&line.at).unwrap_or(0).max(0) as u64;
-                reopenings
-                    .entry((event_id, created_ms))
-                    .or_default()
-                    .push(at_ms);
+                reopenings.entry((event_id, created_ms)).or_default().push(at_ms);
             }
         })?;
         log_count += 1;
@@ -130,15 +120,7 @@ pub fn verify(
 /// Only the name marks a ledger as a test ledger, and a saved checkpoint fixes that name. The key holder can therefore
 /// append reopenings, but cannot turn a real ledger into a test ledger.
 fn is_reset_test_ledger(name: &str, reopenings: &Reopenings) -> bool {
-    let Some((
-        event_id,
-        Name::TestRun {
-            number,
-            created_ms,
-            began_ms,
-        },
-    )) = read_name(name)
-    else {
+    let Some((event_id, Name::TestRun { number, created_ms, began_ms })) = read_name(name) else {
         return false;
     };
     // Event IDs can be reused. If the name has no creation time (0), any event created since the ledger began counts.
@@ -149,22 +131,17 @@ fn is_reset_test_ledger(name: &str, reopenings: &Reopenings) -> bool {
     // The run was reset if the event has more reopenings than the run's `number`, or one after the run began. Both
     // checks are needed: the count is too low after an unrecorded reopening, and timestamps cannot order records within
     // one millisecond.
-    reopenings.range(incarnations).any(|(_, times)| {
-        times.len() as u64 > number || times.iter().any(|at_ms| *at_ms > began_ms)
-    })
+    reopenings
+        .range(incarnations)
+        .any(|(_, times)| times.len() as u64 > number || times.iter().any(|at_ms| *at_ms > began_ms))
 }
 
 /// Returns the heads that the cluster's log must have, and the size of the largest saved checkpoint.
-fn checkpoints(
-    signer: &Key,
-    export_note: &str,
-    saved: &[SavedCheckpoint],
-) -> Result<(Heads, u64), VerifyError> {
+fn checkpoints(signer: &Key, export_note: &str, saved: &[SavedCheckpoint]) -> Result<(Heads, u64), VerifyError> {
     let mut heads = Heads::new();
     let mut add = |source: String, note: &str| {
         let result = signer.open_checkpoint(note);
-        let Checkpoint { size, root, .. } =
-            result.map_err(|error| VerifyError::Note(source.clone(), error))?;
+        let Checkpoint { size, root, .. } = result.map_err(|error| VerifyError::Note(source.clone(), error))?;
         let root = STANDARD.encode(root);
         heads.entry(size).or_default().push(Head { root, source });
         Ok::<u64, VerifyError>(size)
@@ -175,11 +152,7 @@ fn checkpoints(
         saved_size = add(format!("the saved checkpoint {name}"), note)?.max(saved_size);
         if saved_size > size {
             let name = name.clone();
-            return Err(VerifyError::Behind {
-                name,
-                size,
-                kept_size: saved_size,
-            });
+            return Err(VerifyError::Behind { name, size, kept_size: saved_size });
         }
     }
     Ok((heads, saved_size))
@@ -195,11 +168,7 @@ struct Reader<R> {
 
 impl<R: BufRead> Reader<R> {
     fn new(input: R) -> Result<Self, VerifyError> {
-        let mut reader = Reader {
-            input,
-            line: None,
-            number: 0,
-        };
+        let mut reader = Reader { input, line: None, number: 0 };
         reader.take()?;
         Ok(reader)
     }
@@ -256,23 +225,14 @@ impl<R: BufRead> Reader<R> {
     }
 
     /// Verifies the records of one log, and returns how many there are.
-    fn verify_log(
-        &mut self,
-        name: &str,
-        heads: &Heads,
-        mut on_record: impl FnMut(Line),
-    ) -> Result<u64, VerifyError> {
+    fn verify_log(&mut self, name: &str, heads: &Heads, mut on_record: impl FnMut(Line)) -> Result<u64, VerifyError> {
         let size = heads.keys().next_back().copied().unwrap_or(0);
         let (mut tree, mut verified) = (Tree::default(), 0);
         let log_name = || name.to_owned();
         while self.in_section() {
             let (line, number) = (self.number, tree.len() + 1);
             if number > size {
-                return Err(VerifyError::Added {
-                    log: log_name(),
-                    number,
-                    line,
-                });
+                return Err(VerifyError::Added { log: log_name(), number, line });
             }
             let bytes = self.take()?.unwrap_or_default();
             let parse = || {
@@ -281,42 +241,24 @@ impl<R: BufRead> Reader<R> {
                 let record: Line = serde_json::from_slice(json).ok()?;
                 (claimed == STANDARD.encode(leaf).as_bytes()).then_some((leaf, record))
             };
-            let (leaf, record) = parse().ok_or_else(|| VerifyError::Changed {
-                log: log_name(),
-                number,
-                line,
-            })?;
+            let (leaf, record) = parse().ok_or_else(|| VerifyError::Changed { log: log_name(), number, line })?;
             if record.trail != name || record.number != number {
                 let found = format!("record {} of {}", record.number, record.trail);
-                return Err(VerifyError::Misplaced {
-                    log: log_name(),
-                    number,
-                    line,
-                    found,
-                });
+                return Err(VerifyError::Misplaced { log: log_name(), number, line, found });
             }
             tree.push(leaf);
             if let Some(heads) = heads.get(&number) {
                 let root = STANDARD.encode(tree.root());
                 if let Some(head) = heads.iter().find(|head| head.root != root) {
                     let (first, last, source) = (verified + 1, number, head.source.clone());
-                    return Err(VerifyError::Rewritten {
-                        log: log_name(),
-                        first,
-                        last,
-                        said_by: source,
-                    });
+                    return Err(VerifyError::Rewritten { log: log_name(), first, last, said_by: source });
                 }
                 verified = number;
             }
             on_record(record);
         }
         if tree.len() < size {
-            return Err(VerifyError::Cut {
-                log: log_name(),
-                number: tree.len() + 1,
-                size,
-            });
+            return Err(VerifyError::Cut { log: log_name(), number: tree.len() + 1, size });
         }
         Ok(size)
     }

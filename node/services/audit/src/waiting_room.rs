@@ -118,19 +118,10 @@ struct MismatchMessage<'a>(&'a Mismatch);
 impl fmt::Display for MismatchMessage<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
-            Mismatch::SeedHidden => write!(
-                f,
-                "the lobby has not been shuffled yet, so the seed is still secret"
-            ),
+            Mismatch::SeedHidden => write!(f, "the lobby has not been shuffled yet, so the seed is still secret"),
             Mismatch::Commitment => write!(f, "the seed does not match the commitment"),
-            Mismatch::Root => write!(
-                f,
-                "the visitor list does not match the hash taken when the lobby closed"
-            ),
-            Mismatch::LobbyLen => write!(
-                f,
-                "the visitor list is shorter than the recorded lobby size"
-            ),
+            Mismatch::Root => write!(f, "the visitor list does not match the hash taken when the lobby closed"),
+            Mismatch::LobbyLen => write!(f, "the visitor list is shorter than the recorded lobby size"),
             Mismatch::LaneLen { lane } => {
                 write!(f, "lane {lane} does not match its recorded length")
             }
@@ -138,16 +129,10 @@ impl fmt::Display for MismatchMessage<'_> {
                 write!(f, "visitor {number} belongs at position {expected}")
             }
             Mismatch::Overtaken { number } => {
-                write!(
-                    f,
-                    "visitor {number} was admitted before someone ahead of them"
-                )
+                write!(f, "visitor {number} was admitted before someone ahead of them")
             }
             Mismatch::PassedOver { number } => {
-                write!(
-                    f,
-                    "visitor {number} was skipped although enough tickets were available"
-                )
+                write!(f, "visitor {number} was skipped although enough tickets were available")
             }
             Mismatch::Removal { number } => {
                 write!(f, "visitor {number} was removed twice or never joined")
@@ -186,8 +171,8 @@ impl Evidence {
 
     /// Verifies the signature and recomputes the queue order. If `key_id` is given, that key must be the signer.
     pub fn verify(file: &[u8], key_id: Option<&str>) -> Result<Verdict, EvidenceError> {
-        let evidence: Evidence = serde_json::from_slice(file)
-            .map_err(|error| EvidenceError::Unreadable(error.to_string()))?;
+        let evidence: Evidence =
+            serde_json::from_slice(file).map_err(|error| EvidenceError::Unreadable(error.to_string()))?;
         let json = file.strip_suffix(b"\n").unwrap_or(file);
         if evidence.to_bytes() != json {
             return Err(EvidenceError::Rewritten);
@@ -224,15 +209,10 @@ impl Evidence {
         let signature = Signature::from_bytes(&unhex("signature", &self.signature)?);
         let found = onsale_auth::pass::key_id_of(&public);
         if let Some(expected) = expected.filter(|expected| *expected != found) {
-            return Err(EvidenceError::OtherKey {
-                found,
-                expected: expected.to_owned(),
-            });
+            return Err(EvidenceError::OtherKey { found, expected: expected.to_owned() });
         }
-        let is_signed = VerifyingKey::from_bytes(&public).is_ok_and(|key| {
-            key.verify_strict(&to_json(&self.content), &signature)
-                .is_ok()
-        });
+        let is_signed = VerifyingKey::from_bytes(&public)
+            .is_ok_and(|key| key.verify_strict(&to_json(&self.content), &signature).is_ok());
         if !is_signed || found != self.key_id {
             let key_id = self.key_id.clone();
             return Err(EvidenceError::Signature { key_id });
@@ -315,11 +295,7 @@ mod tests {
     use super::*;
 
     fn file() -> Vec<u8> {
-        let lane = LaneRules {
-            channel: None,
-            class: None,
-            weight: 1,
-        };
+        let lane = LaneRules { channel: None, class: None, weight: 1 };
         let plan = Plan {
             lobby_at_ms: 0,
             open_at_ms: 1_000,
@@ -346,10 +322,7 @@ mod tests {
         room.run_timers(1_000);
         room.set_beacon([9; 32]).unwrap();
         room.admit_up_to(5, 2, 1_001, |_| {});
-        let published = PublishedEvidence {
-            evidence: room.evidence(),
-            lines: room.evidence_entries(),
-        };
+        let published = PublishedEvidence { evidence: room.evidence(), lines: room.evidence_entries() };
         Evidence::new(4_711, &published, &PassKey::new([1; 32], 0)).to_bytes()
     }
 
@@ -401,10 +374,7 @@ mod tests {
             }),
         ];
         for (change, result) in results.into_iter().enumerate() {
-            assert!(
-                matches!(result, Err(EvidenceError::Misfit(_))),
-                "{change}: {result:?}"
-            );
+            assert!(matches!(result, Err(EvidenceError::Misfit(_))), "{change}: {result:?}");
         }
     }
 }

@@ -76,11 +76,7 @@ pub fn sign(
     authenticated_ms: Option<u64>,
 ) -> Option<(String, u64)> {
     let key = keys.first()?;
-    let header = Header {
-        alg: ALGORITHM,
-        kid: &key.key_id,
-        typ: TYPE,
-    };
+    let header = Header { alg: ALGORITHM, kid: &key.key_id, typ: TYPE };
     let ends_ms = now_ms + ttl.as_millis() as u64;
     let body = Body {
         iss: ISSUER.into(),
@@ -108,10 +104,7 @@ pub fn read(keys: &[PassKey], token: &str, now_ms: u64) -> Result<AccessClaims, 
     if alg != ALGORITHM || typ != TYPE {
         return Err(Refused::Invalid);
     }
-    let key = keys
-        .iter()
-        .find(|key| key.key_id == kid)
-        .ok_or(Refused::Invalid)?;
+    let key = keys.iter().find(|key| key.key_id == kid).ok_or(Refused::Invalid)?;
     let body = parts.body_signed_by(&key.public).ok_or(Refused::Invalid)?;
     let body: Body = serde_json::from_slice(&body).map_err(|_| Refused::Invalid)?;
     let ends_ms = body.exp.saturating_mul(1000);

@@ -77,10 +77,7 @@ const RECHECK_EVERY: Duration = Duration::from_secs(3600);
 
 impl Authenticator {
     pub fn new(keys: Arc<dyn Keys>) -> Authenticator {
-        Authenticator {
-            keys,
-            issuers: Arc::default(),
-        }
+        Authenticator { keys, issuers: Arc::default() }
     }
 
     /// Also accepts tokens from these OIDC issuers.
@@ -109,11 +106,7 @@ impl Authenticator {
     }
 
     /// Like [`Authenticator::partner`], but does not verify the credential in `last` again.
-    pub fn partner_cached(
-        &self,
-        authorization: &[u8],
-        last: &mut Option<Verified>,
-    ) -> Result<Caller, Refused> {
+    pub fn partner_cached(&self, authorization: &[u8], last: &mut Option<Verified>) -> Result<Caller, Refused> {
         // The version is read first, so that a key that is revoked during the check is not remembered as current.
         let (version, now_ms) = (self.keys.version(), self.keys.now_ms());
         if let Some(last) = last
@@ -123,15 +116,9 @@ impl Authenticator {
         {
             return Ok(last.caller.clone());
         }
-        let text = str::from_utf8(authorization)
-            .ok()
-            .filter(|text| text.is_ascii());
+        let text = str::from_utf8(authorization).ok().filter(|text| text.is_ascii());
         let caller = self.partner(text)?;
-        let ends_ms = if caller.ends_ms == 0 {
-            u64::MAX
-        } else {
-            caller.ends_ms
-        };
+        let ends_ms = if caller.ends_ms == 0 { u64::MAX } else { caller.ends_ms };
         *last = Some(Verified {
             authorization: authorization.into(),
             caller: caller.clone(),
@@ -141,10 +128,7 @@ impl Authenticator {
         Ok(caller)
     }
 
-    fn require_partner(
-        &self,
-        identify: impl FnOnce() -> Result<Identity, Refused>,
-    ) -> Result<Caller, Refused> {
+    fn require_partner(&self, identify: impl FnOnce() -> Result<Identity, Refused>) -> Result<Caller, Refused> {
         if !self.keys.are_known() {
             return Err(Refused::Unknown);
         }
@@ -239,14 +223,7 @@ impl Authenticator {
         let record = self.keys.find(key_id)?;
         let now_ms = self.keys.now_ms();
         let signing_keys = self.keys.signing_keys();
-        access_token::sign(
-            &signing_keys,
-            key_id,
-            record.fingerprint(),
-            ttl,
-            now_ms,
-            None,
-        )
+        access_token::sign(&signing_keys, key_id, record.fingerprint(), ttl, now_ms, None)
     }
 
     /// Returns a user's password hash, if one is set and the account is currently valid.
@@ -269,9 +246,9 @@ impl Authenticator {
             && self.keys.find(&caller.key_id).is_some_and(|record| {
                 record.fingerprint() == &caller.fingerprint[..]
                     && record.organiser == caller.organiser
-                    && record.partner.is_some_and(|partner| {
-                        partner.id == caller.partner && partner.channel == caller.channel
-                    })
+                    && record
+                        .partner
+                        .is_some_and(|partner| partner.id == caller.partner && partner.channel == caller.channel)
             })
     }
 
@@ -368,21 +345,9 @@ mod tests {
     }
 
     fn record(issued: &key::NewKey, operator: bool) -> KeyRecord {
-        let partner = PartnerRecord {
-            id: PartnerId(7),
-            channel: ChannelId(3),
-            name: "box office".into(),
-        };
+        let partner = PartnerRecord { id: PartnerId(7), channel: ChannelId(3), name: "box office".into() };
         let record = KeyRecord::of_partner(partner, issued.salt.clone(), issued.hash.clone());
-        if operator {
-            KeyRecord {
-                partner: None,
-                role: Role::Operator.into(),
-                ..record
-            }
-        } else {
-            record
-        }
+        if operator { KeyRecord { partner: None, role: Role::Operator.into(), ..record } } else { record }
     }
 
     #[test]
@@ -402,10 +367,7 @@ mod tests {
     #[test]
     fn remembered_key_counts_until_it_expires_or_keys_change() {
         let issued = key::make([1; 36]);
-        let expiring = KeyRecord {
-            until_ms: NOW_MS + 5,
-            ..record(&issued, false)
-        };
+        let expiring = KeyRecord { until_ms: NOW_MS + 5, ..record(&issued, false) };
         let table = Table::new([(issued.key_id.clone(), expiring)]);
         let auth = Authenticator::new(table.clone());
         let (bearer, mut last) = (format!("Bearer {}", issued.text), None);
@@ -448,10 +410,7 @@ mod tests {
         let role = |text: &str| auth.identify(Some(&bearer(text))).map(|it| it.role);
         assert_eq!(role(&partner.text), Ok(Role::Partner.into()));
         assert_eq!(role(&operator.text), Ok(Role::Operator.into()));
-        assert_eq!(
-            auth.partner(Some(&bearer(&operator.text))),
-            Err(Refused::SellsNothing)
-        );
+        assert_eq!(auth.partner(Some(&bearer(&operator.text))), Err(Refused::SellsNothing));
         assert!(auth.still_valid(&caller));
         table.change(|keys| drop(keys.remove(&partner.key_id)));
         assert!(!auth.still_valid(&caller));
@@ -473,25 +432,16 @@ mod tests {
         assert!(futures::poll!(&mut ended).is_pending(), "a different key");
         table.change(|keys| drop(keys.remove(&first.key_id)));
         assert_eq!(ended.await, Refused::Invalid);
-        assert_eq!(
-            auth.until_invalid(&caller).await,
-            Refused::Invalid,
-            "at once"
-        );
+        assert_eq!(auth.until_invalid(&caller).await, Refused::Invalid, "at once");
     }
 
     #[test]
     fn key_is_accepted_only_within_its_validity_period() {
         let issued = key::make([1; 36]);
         let check = |from_ms, until_ms| {
-            let record = KeyRecord {
-                from_ms,
-                until_ms,
-                ..record(&issued, false)
-            };
+            let record = KeyRecord { from_ms, until_ms, ..record(&issued, false) };
             let auth = Authenticator::new(Table::new([(issued.key_id.clone(), record)]));
-            auth.partner(Some(&format!("Bearer {}", issued.text)))
-                .map(|_| ())
+            auth.partner(Some(&format!("Bearer {}", issued.text))).map(|_| ())
         };
         assert_eq!(check(0, 0), Ok(()));
         assert_eq!(check(NOW_MS, NOW_MS + 1), Ok(()));
@@ -504,9 +454,7 @@ mod tests {
         let (first, second) = (key::make([1; 36]), key::make([2; 36]));
         let table = Table::new([(first.key_id.clone(), record(&first, true))]);
         let auth = Authenticator::new(table.clone());
-        let (token, ends_ms) = auth
-            .issue_token(&first.key_id, Duration::from_secs(600))
-            .unwrap();
+        let (token, ends_ms) = auth.issue_token(&first.key_id, Duration::from_secs(600)).unwrap();
         let bearer = format!("Bearer {token}");
         let identity = auth.identify(Some(&bearer)).unwrap();
         assert_eq!(identity.role, Role::Operator);
@@ -523,9 +471,6 @@ mod tests {
         let auth = Authenticator::new(table.clone());
         assert!(auth.certified_partner(&issued.key_id).is_ok());
         table.change(BTreeMap::clear);
-        assert_eq!(
-            auth.certified_partner(&issued.key_id),
-            Err(Refused::Invalid)
-        );
+        assert_eq!(auth.certified_partner(&issued.key_id), Err(Refused::Invalid));
     }
 }

@@ -101,10 +101,7 @@ impl Breaker {
             is_probe = state.current() == BreakerState::HalfOpen;
             state.is_probing |= is_probe;
         }
-        Ok(Permit {
-            breaker: self.clone(),
-            is_probe,
-        })
+        Ok(Permit { breaker: self.clone(), is_probe })
     }
 
     /// Like `admit`, but first waits for a running probe, so that a backlog proceeds as soon as the probe succeeds.
@@ -138,8 +135,7 @@ impl Breaker {
         let mut state = shared.lock();
         // The same override is applied repeatedly. Only a new one, recognised by its time (0 if there is none), resets
         // the failure count.
-        if std::mem::replace(&mut state.overridden_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0
-        {
+        if std::mem::replace(&mut state.overridden_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0 {
             state.failures = 0;
         }
         state.is_held_open = now_ms < until_ms;
@@ -178,10 +174,7 @@ impl Permit {
                 tracing::warn!(breaker, "a breaker opens because its service is failing")
             }
             (true, false) => {
-                tracing::info!(
-                    breaker,
-                    "a breaker closes because its service has recovered"
-                )
+                tracing::info!(breaker, "a breaker closes because its service has recovered")
             }
             _ => {}
         }
@@ -209,11 +202,7 @@ impl State {
     }
 
     fn failures(&self) -> u32 {
-        if self.has_failed_within(FAILURE_TTL) {
-            self.failures
-        } else {
-            0
-        }
+        if self.has_failed_within(FAILURE_TTL) { self.failures } else { 0 }
     }
 
     fn current(&self) -> BreakerState {
@@ -247,11 +236,7 @@ impl Breakers {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let entry = all.entry(format!("{}:{service}", kind.name()));
         let (_, breaker) = entry.or_insert_with_key(|name| {
-            let shared = Shared {
-                name: name.clone(),
-                state: Mutex::default(),
-                deferred: AtomicU64::new(0),
-            };
+            let shared = Shared { name: name.clone(), state: Mutex::default(), deferred: AtomicU64::new(0) };
             (kind, Breaker(Some(Arc::new(shared))))
         });
         breaker.clone()
@@ -304,11 +289,7 @@ mod tests {
     async fn override_blocks_probes_and_resets_failures_only_once() {
         let breaker = failing(FAILURES_MAX);
         let set = |set_at_ms, until_ms| {
-            let manual = PutBrake {
-                set_at_ms,
-                until_ms,
-                ..PutBrake::default()
-            };
+            let manual = PutBrake { set_at_ms, until_ms, ..PutBrake::default() };
             breaker.apply_override(Some(&manual), 5);
         };
         // The time is 5, so the first override holds the breaker open and the second closes it.

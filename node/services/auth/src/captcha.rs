@@ -49,11 +49,8 @@ impl Captchas {
     /// Returns the first service that is set for this partner at this event.
     pub fn find(&self, event: SaleId, partner: PartnerId) -> Option<&Arc<Captcha>> {
         self.0.iter().find(|captcha| {
-            let CaptchaConfig {
-                events, partners, ..
-            } = &captcha.config;
-            (events.is_empty() || events.contains(&event.0))
-                && (partners.is_empty() || partners.contains(&partner.0))
+            let CaptchaConfig { events, partners, .. } = &captcha.config;
+            (events.is_empty() || events.contains(&event.0)) && (partners.is_empty() || partners.contains(&partner.0))
         })
     }
 }
@@ -130,9 +127,7 @@ impl Captcha {
 
     fn has_passed(&self, digest: &[u8; 16]) -> bool {
         let passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
-        passed
-            .get(digest)
-            .is_some_and(|at| at.elapsed() < PASSED_TTL)
+        passed.get(digest).is_some_and(|at| at.elapsed() < PASSED_TTL)
     }
 }
 

@@ -46,11 +46,8 @@ impl ProofOfWork {
 
     /// Returns the number of leading zero bits in an answer's hash.
     pub fn zero_bits(challenge: &str, visitor: VisitorId, answer: &[u8]) -> u32 {
-        let hash = Sha256::new()
-            .chain_update(challenge)
-            .chain_update(visitor.0.to_be_bytes())
-            .chain_update(answer)
-            .finalize();
+        let hash =
+            Sha256::new().chain_update(challenge).chain_update(visitor.0.to_be_bytes()).chain_update(answer).finalize();
         let mut bits = 0;
         for byte in hash {
             bits += byte.leading_zeros();
@@ -68,14 +65,7 @@ impl Challenge for ProofOfWork {
     }
 
     fn is_met(&self, solution: &Solution<'_>) -> bool {
-        let Solution {
-            secret,
-            event,
-            visitor,
-            hardness,
-            answer,
-            now_ms,
-        } = *solution;
+        let Solution { secret, event, visitor, hardness, answer, now_ms } = *solution;
         let slot = now_ms / SLOT_MS;
         // A deliberate bug for mutation tests.
         if planted(Bug::AnswerUnchecked) {
@@ -101,19 +91,9 @@ mod tests {
             .map(u32::to_be_bytes)
             .find(|answer| ProofOfWork::zero_bits(&challenge, visitor, answer) >= 10)
             .unwrap();
-        let solution = Solution {
-            secret: &secret,
-            event,
-            visitor,
-            hardness: 10,
-            answer: &answer,
-            now_ms: SLOT_MS,
-        };
+        let solution = Solution { secret: &secret, event, visitor, hardness: 10, answer: &answer, now_ms: SLOT_MS };
         assert!(ProofOfWork.is_met(&solution));
-        let next = Solution {
-            now_ms: 3 * SLOT_MS - 1,
-            ..solution
-        };
+        let next = Solution { now_ms: 3 * SLOT_MS - 1, ..solution };
         assert!(ProofOfWork.is_met(&next));
         let mut wrong = [solution; 5];
         wrong[0].now_ms = 3 * SLOT_MS;

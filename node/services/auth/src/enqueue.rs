@@ -29,11 +29,7 @@ struct Class {
 
 impl JoinPolicy {
     pub fn of(keys: &dyn PassKeys, event: SaleId, partner: PartnerId) -> JoinPolicy {
-        JoinPolicy {
-            event,
-            key: keys.key_for(Purpose::Enqueue, event, partner),
-            latest_ms: keys.latest_ms(),
-        }
+        JoinPolicy { event, key: keys.key_for(Purpose::Enqueue, event, partner), latest_ms: keys.latest_ms() }
     }
 
     /// Returns whether a token is required.
@@ -43,26 +39,15 @@ impl JoinPolicy {
 
     /// Verifies `token`, which is empty if absent, and returns the visitor's priority class. An unexpected token is an
     /// error, so that nobody silently joins in another class than the signed one.
-    pub fn verify_join(
-        &self,
-        visitor: VisitorId,
-        token: &str,
-        class: u32,
-        now_ms: u64,
-    ) -> Result<u32, PassFault> {
+    pub fn verify_join(&self, visitor: VisitorId, token: &str, class: u32, now_ms: u64) -> Result<u32, PassFault> {
         match self.key {
             None if token.is_empty() => Ok(class),
             None => Err(PassFault::NoKeyTrusted),
             Some(_) if token.is_empty() => Err(PassFault::Missing),
             Some(key) => {
                 let token = token.as_bytes();
-                let (ends_ms, Class { cls }) =
-                    token::read(&key, token, self.event, visitor, self.latest_ms)?;
-                if ends_ms > now_ms {
-                    Ok(cls.map_or(class, u32::from))
-                } else {
-                    Err(PassFault::Ended)
-                }
+                let (ends_ms, Class { cls }) = token::read(&key, token, self.event, visitor, self.latest_ms)?;
+                if ends_ms > now_ms { Ok(cls.map_or(class, u32::from)) } else { Err(PassFault::Ended) }
             }
         }
     }

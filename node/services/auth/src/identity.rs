@@ -83,20 +83,8 @@ impl Identity {
     }
 
     /// Creates the identity of a user whom an OIDC issuer has authenticated.
-    pub(crate) fn external(
-        name: &str,
-        role: Roles,
-        organiser: Option<Arc<str>>,
-        ends_ms: u64,
-    ) -> Identity {
-        Identity {
-            key_id: name.into(),
-            role,
-            organiser,
-            partner: None,
-            ends_ms,
-            fingerprint: Arc::default(),
-        }
+    pub(crate) fn external(name: &str, role: Roles, organiser: Option<Arc<str>>, ends_ms: u64) -> Identity {
+        Identity { key_id: name.into(), role, organiser, partner: None, ends_ms, fingerprint: Arc::default() }
     }
 
     pub(crate) fn from_key(key_id: &str, record: KeyRecord) -> Identity {
@@ -148,9 +136,7 @@ impl Caller {
     }
 
     pub fn organiser_scope(&self) -> OrganiserScope {
-        self.organiser
-            .as_deref()
-            .map_or_else(OrganiserScope::default, OrganiserScope::to)
+        self.organiser.as_deref().map_or_else(OrganiserScope::default, OrganiserScope::to)
     }
 }
 

@@ -93,11 +93,7 @@ struct Header {
 impl Issuers {
     pub fn new(configs: &[IssuerConfig]) -> Arc<Issuers> {
         let issuers = configs.iter().map(|config| {
-            let issuer = Issuer {
-                config: config.clone(),
-                keys: ArcSwap::default(),
-                unknown_key: Notify::new(),
-            };
+            let issuer = Issuer { config: config.clone(), keys: ArcSwap::default(), unknown_key: Notify::new() };
             (config.issuer.clone(), issuer)
         });
         Arc::new(Issuers(issuers.collect()))
@@ -136,15 +132,9 @@ impl Issuers {
         loop {
             let (address, fetch) = (issuer.config.keys.clone(), fetch.clone());
             let fetched = tokio::task::spawn_blocking(move || fetch(&address)).await;
-            let parsed = fetched
-                .map_err(anyhow::Error::from)
-                .flatten()
-                .and_then(|text| read_keys(&text));
+            let parsed = fetched.map_err(anyhow::Error::from).flatten().and_then(|text| read_keys(&text));
             match parsed {
-                Ok(keys) => issuer.keys.store(Arc::new(KeyCache {
-                    keys,
-                    fetched_at: Some(Instant::now()),
-                })),
+                Ok(keys) => issuer.keys.store(Arc::new(KeyCache { keys, fetched_at: Some(Instant::now()) })),
                 Err(error) => {
                     tracing::warn!(issuer = name, %error, "the keys of an issuer cannot be fetched")
                 }
@@ -160,9 +150,7 @@ fn read_keys(text: &str) -> anyhow::Result<Vec<(String, DecodingKey)>> {
     let set: KeySet = serde_json::from_str(text)?;
     let keys = set.keys.into_iter().take(KEYS_MAX);
     // Unsupported key types are skipped, because a set may mix them with usable ones.
-    Ok(keys
-        .filter_map(|key| public_key(serde_json::from_value(key).ok()?))
-        .collect())
+    Ok(keys.filter_map(|key| public_key(serde_json::from_value(key).ok()?)).collect())
 }
 
 fn public_key(key: WebKey) -> Option<(String, DecodingKey)> {
@@ -199,20 +187,14 @@ fn verify<T: DeserializeOwned>(
     keys: &[(String, DecodingKey)],
     on_unknown_key: impl FnOnce(),
 ) -> Result<T, Refused> {
-    let (signed, signature) = token
-        .rsplit_once('.')
-        .filter(|_| token.len() <= TOKEN_LEN_MAX)
-        .ok_or(Refused::Invalid)?;
+    let (signed, signature) =
+        token.rsplit_once('.').filter(|_| token.len() <= TOKEN_LEN_MAX).ok_or(Refused::Invalid)?;
     let (header, body) = signed.split_once('.').ok_or(Refused::Invalid)?;
     let Header { alg, kid, crit } = decode(header)?;
     // HMAC algorithms are refused, because a public key must never serve as their secret.
     let algorithm = match alg.as_str() {
         "Ed25519" => Algorithm::EdDSA,
-        name => name
-            .parse()
-            .ok()
-            .filter(|_| !name.starts_with("HS"))
-            .ok_or(Refused::OtherAlgorithm)?,
+        name => name.parse().ok().filter(|_| !name.starts_with("HS")).ok_or(Refused::OtherAlgorithm)?,
     };
     // An issuer with a single key may omit `kid`.
     let Some((_, key)) = keys.iter().find(|(id, _)| *id == kid || kid.is_empty()) else {
@@ -220,10 +202,7 @@ fn verify<T: DeserializeOwned>(
         return Err(Refused::Invalid);
     };
     // `crit` lists mandatory extensions, and none is supported.
-    if crit.is_some()
-        || !jsonwebtoken::crypto::verify(signature, signed.as_bytes(), key, algorithm)
-            .unwrap_or(false)
-    {
+    if crit.is_some() || !jsonwebtoken::crypto::verify(signature, signed.as_bytes(), key, algorithm).unwrap_or(false) {
         return Err(Refused::Invalid);
     }
     decode(body)
@@ -239,9 +218,7 @@ mod tests {
     use std::sync::atomic::{AtomicU64, Ordering};
 
     use ring::rand::SystemRandom;
-    use ring::signature::{
-        ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair as _,
-    };
+    use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair as _};
 
     use super::*;
     use crate::role::{Role, Roles};
@@ -282,10 +259,7 @@ mod tests {
                 text(&point[33..])
             );
             let issuers = Issuers::new(&[config()]);
-            let cache = KeyCache {
-                keys: read_keys(&keys).unwrap(),
-                fetched_at: Some(Instant::now()),
-            };
+            let cache = KeyCache { keys: read_keys(&keys).unwrap(), fetched_at: Some(Instant::now()) };
             assert_eq!(cache.keys.len(), 2);
             issuers.0[&config().issuer].keys.store(Arc::new(cache));
             TestIssuer { issuers, ed, ec }
@@ -322,21 +296,14 @@ mod tests {
             let user = idp.read(header, &claims(""));
             assert_eq!(user, Ok((Role::Auditor.into(), None)));
         }
-        let organiser =
-            claims(r#", "onsale_organiser": "City Theatre""#).replace("auditor", "Box Office");
+        let organiser = claims(r#", "onsale_organiser": "City Theatre""#).replace("auditor", "Box Office");
         let user = idp.read(ED, &organiser);
-        assert_eq!(
-            user,
-            Ok((Role::BoxOffice.into(), Some("City Theatre".into())))
-        );
+        assert_eq!(user, Ok((Role::BoxOffice.into(), Some("City Theatre".into()))));
     }
 
     #[tokio::test]
     async fn unusual_headers_are_accepted() {
-        for header in [
-            r#"{"alg": "Ed25519", "kid": "ed"}"#,
-            r#"{"alg": "EdDSA", "nonce": 7}"#,
-        ] {
+        for header in [r#"{"alg": "Ed25519", "kid": "ed"}"#, r#"{"alg": "EdDSA", "nonce": 7}"#] {
             let user = TestIssuer::new().read(header, &claims(""));
             assert!(user.is_ok(), "{header}");
         }
@@ -344,8 +311,8 @@ mod tests {
 
     #[tokio::test]
     async fn claims_may_be_lists() {
-        let listed = claims(r#", "onsale_organiser": ["Opera"]"#)
-            .replace(r#""auditor""#, r#"["offline_access", "Auditor"]"#);
+        let listed =
+            claims(r#", "onsale_organiser": ["Opera"]"#).replace(r#""auditor""#, r#"["offline_access", "Auditor"]"#);
         let user = TestIssuer::new().read(ED, &listed);
         assert_eq!(user, Ok((Role::Auditor.into(), Some("Opera".into()))));
     }
@@ -356,39 +323,21 @@ mod tests {
         let good = claims("");
         let exp = format!("{}", NOW_S + 60);
         for (claims, error) in [
-            (
-                good.replace("\"onsale\"", "\"shop\""),
-                Refused::OtherAudience,
-            ),
-            (
-                good.replace(&exp, &format!("{}", NOW_S - 60)),
-                Refused::Ended,
-            ),
-            (
-                claims(&format!(r#", "nbf": {}"#, NOW_S + 60)),
-                Refused::NotYet,
-            ),
+            (good.replace("\"onsale\"", "\"shop\""), Refused::OtherAudience),
+            (good.replace(&exp, &format!("{}", NOW_S - 60)), Refused::Ended),
+            (claims(&format!(r#", "nbf": {}"#, NOW_S + 60)), Refused::NotYet),
             (good.replace("\"exp\"", "\"end\""), Refused::Invalid),
             (good.replace("\"aud\"", "\"for\""), Refused::Invalid),
             (good.replace("auditor", "admin"), Refused::NoRole),
             (good.replace("auditor", "partner"), Refused::NoRole),
             (good.replace("auditor", "organiser"), Refused::NoOrganiser),
             (claims(r#", "onsale_organiser": 17"#), Refused::NoOrganiser),
-            (
-                claims(r#", "onsale_organiser": ["A", "B"]"#),
-                Refused::NoOrganiser,
-            ),
-            (
-                good.replace("login.example", "other.example"),
-                Refused::Invalid,
-            ),
+            (claims(r#", "onsale_organiser": ["A", "B"]"#), Refused::NoOrganiser),
+            (good.replace("login.example", "other.example"), Refused::Invalid),
         ] {
             assert_eq!(idp.read(ED, &claims), Err(error), "{claims}");
         }
-        for header in [
-            r#"{"alg": "none", "kid": "ed"}"#,
-            r#"{"alg": "HS256", "kid": "ed"}"#,
-        ] {
+        for header in [r#"{"alg": "none", "kid": "ed"}"#, r#"{"alg": "HS256", "kid": "ed"}"#] {
             assert_eq!(idp.read(header, &good), Err(Refused::OtherAlgorithm));
         }
         for header in [

@@ -54,12 +54,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn flood_from_one_address_or_visitor_does_not_affect_others() {
-        let joins = JoinLimiter::new(JoinLimits {
-            visitor_per_min: 5,
-            address_per_min: 30,
-            event_per_s: 0,
-            node_per_s: 0,
-        });
+        let joins =
+            JoinLimiter::new(JoinLimits { visitor_per_min: 5, address_per_min: 30, event_per_s: 0, node_per_s: 0 });
         let join = |id, address| joins.check(SaleId(1), PartnerId(1), VisitorId(id), address);
         assert_eq!((0..100).filter(|id| join(*id, Some(9)).is_ok()).count(), 30);
         assert_eq!(join(500, Some(1)), Ok(()));

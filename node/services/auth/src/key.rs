@@ -41,10 +41,7 @@ pub fn is_id(text: &str) -> bool {
 }
 
 fn is_hex(text: &str, len: usize) -> bool {
-    text.len() == len
-        && text
-            .bytes()
-            .all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+    text.len() == len && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
 }
 
 /// Returns a key with the same ID, whose secret depends on the old one and on `nonce`.
@@ -63,12 +60,7 @@ pub fn make(random: [u8; 36]) -> NewKey {
     let (key_id, rest) = random.split_at(4);
     let (secret, salt) = rest.split_at(16);
     let (key_id, secret) = (hex::encode(key_id), hex::encode(secret));
-    NewKey {
-        text: format!("{PREFIX}{key_id}_{secret}"),
-        hash: hash(salt, &secret),
-        salt: salt.to_vec(),
-        key_id,
-    }
+    NewKey { text: format!("{PREFIX}{key_id}_{secret}"), hash: hash(salt, &secret), salt: salt.to_vec(), key_id }
 }
 
 /// Checks the key's secret against a salted hash, in constant time.
@@ -77,11 +69,7 @@ pub fn matches(text: KeyText<'_>, salt: &[u8], expected: &[u8]) -> bool {
 }
 
 fn hash(salt: &[u8], secret: &str) -> Vec<u8> {
-    Sha256::new()
-        .chain_update(salt)
-        .chain_update(secret.as_bytes())
-        .finalize()
-        .to_vec()
+    Sha256::new().chain_update(salt).chain_update(secret.as_bytes()).finalize().to_vec()
 }
 
 #[cfg(test)]

@@ -67,9 +67,7 @@ impl<K: Clone + Hash + Eq> RateLimit<K> {
 
     fn new(calls: u32, quota: impl FnOnce(NonZeroU32) -> Quota) -> RateLimit<K> {
         let limited = NonZeroU32::new(calls).map(|burst| {
-            let clock = TokioClock {
-                start: Instant::now(),
-            };
+            let clock = TokioClock { start: Instant::now() };
             Limited {
                 limiter: RateLimiter::hashmap_with_clock(quota(burst), clock.clone()),
                 clock,
@@ -92,33 +90,22 @@ impl<K: Clone + Hash + Eq> RateLimit<K> {
         let Some(calls) = NonZeroU32::new(u32::try_from(calls).unwrap_or(u32::MAX)) else {
             return Ok(());
         };
-        let Limited {
-            limiter,
-            clock,
-            burst,
-            checks,
-        } = limited;
+        let Limited { limiter, clock, burst, checks } = limited;
         if checks.fetch_add(1, Ordering::Relaxed) % EVICT_EVERY == EVICT_EVERY - 1 {
             limiter.retain_recent();
             limiter.shrink_to_fit();
         }
         match limiter.check_key_n(&caller, calls.min(*burst)) {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(not_until)) => Err(OverLimit {
-                retry_after: wait(&not_until, clock),
-            }),
+            Ok(Err(not_until)) => Err(OverLimit { retry_after: wait(&not_until, clock) }),
             // Excluded by `min` above.
-            Err(_) => Err(OverLimit {
-                retry_after: Duration::from_secs(1),
-            }),
+            Err(_) => Err(OverLimit { retry_after: Duration::from_secs(1) }),
         }
     }
 }
 
 fn wait(not_until: &NotUntil<Duration>, clock: &TokioClock) -> Duration {
-    not_until
-        .wait_time_from(clock.now())
-        .max(Duration::from_millis(1))
+    not_until.wait_time_from(clock.now()).max(Duration::from_millis(1))
 }
 
 #[cfg(test)]

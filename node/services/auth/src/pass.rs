@@ -45,12 +45,7 @@ pub struct PassKey {
 impl PassKey {
     pub fn new(secret: [u8; 32], made_at_ms: u64) -> PassKey {
         let public = SigningKey::from_bytes(&secret).verifying_key().to_bytes();
-        PassKey {
-            key_id: key_id_of(&public),
-            secret,
-            public,
-            made_at_ms,
-        }
+        PassKey { key_id: key_id_of(&public), secret, public, made_at_ms }
     }
 }
 
@@ -140,11 +135,7 @@ const TYPE: &str = "JWT";
 pub fn sign(keys: &[PassKey], claims: &Claims, now_ms: u64) -> Option<String> {
     let is_ready = |key: &&PassKey| key.made_at_ms.saturating_add(PROPAGATION_MS) <= now_ms;
     let key = keys.iter().rev().find(is_ready).or(keys.first())?;
-    let header = Header {
-        alg: ALGORITHM,
-        kid: &key.key_id,
-        typ: TYPE,
-    };
+    let header = Header { alg: ALGORITHM, kid: &key.key_id, typ: TYPE };
     let body = Body {
         evt: claims.event.0,
         sub: format!("{:032x}", claims.visitor.0),
@@ -230,10 +221,7 @@ impl<'a> Parts<'a> {
 
     pub(crate) fn body_signed_by(&self, public: &[u8; 32]) -> Option<Vec<u8>> {
         if !signatures::was_made_here(public, self.signed, &self.signature) {
-            VerifyingKey::from_bytes(public)
-                .ok()?
-                .verify_strict(self.signed.as_bytes(), &self.signature)
-                .ok()?;
+            VerifyingKey::from_bytes(public).ok()?.verify_strict(self.signed.as_bytes(), &self.signature).ok()?;
         }
         URL_SAFE_NO_PAD.decode(self.body).ok()
     }
@@ -277,13 +265,7 @@ mod tests {
         let pass = sign(&keys, &claims(), NOW_MS).unwrap();
         assert_eq!(pass, sign(&keys, &claims(), NOW_MS).unwrap());
         assert!(is_valid(&keys, pass.as_bytes()));
-        let Claims {
-            event,
-            visitor,
-            partner,
-            channel,
-            ..
-        } = claims();
+        let Claims { event, visitor, partner, channel, .. } = claims();
         let pass = pass.as_bytes();
         let wrong = [
             check(&keys, pass, SaleId(1), visitor, partner, channel),
@@ -291,12 +273,8 @@ mod tests {
             check(&keys, pass, event, visitor, PartnerId(1), channel),
             check(&keys, pass, event, visitor, partner, ChannelId(1)),
         ];
-        let errors = [
-            PassFault::AnotherEvent,
-            PassFault::AnotherVisitor,
-            PassFault::AnotherPartner,
-            PassFault::AnotherChannel,
-        ];
+        let errors =
+            [PassFault::AnotherEvent, PassFault::AnotherVisitor, PassFault::AnotherPartner, PassFault::AnotherChannel];
         assert_eq!(wrong, errors.map(Err));
     }
 
@@ -346,17 +324,12 @@ mod tests {
             // The signature is valid, but the header names another algorithm.
             let signed = format!("{header}.{body}");
             let own = SigningKey::from_bytes(&keys[1].secret).sign(signed.as_bytes());
-            assert_refused(
-                format!("{signed}.{}", URL_SAFE_NO_PAD.encode(own.to_bytes())).as_bytes(),
-            );
+            assert_refused(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(own.to_bytes())).as_bytes());
         }
         let mut rng = StdRng::seed_from_u64(9);
         for _ in 0..30_000 {
             // A different key under a valid ID, then random claims under a copied signature.
-            let forger = PassKey {
-                key_id: key_id.clone(),
-                ..PassKey::new(rng.random(), 0)
-            };
+            let forger = PassKey { key_id: key_id.clone(), ..PassKey::new(rng.random(), 0) };
             let forged = sign(&[forger], &claims(), NOW_MS).unwrap();
             assert_refused(forged.as_bytes());
             let body = Body {

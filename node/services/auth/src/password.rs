@@ -21,7 +21,8 @@ const WAITING_MAX: usize = 32;
 const ATTEMPTS_PER_MINUTE: u32 = 10;
 
 /// Unknown users are checked against this hash, so that timing does not reveal which usernames exist.
-const DUMMY_HASH: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+const DUMMY_HASH: &str =
+    "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 /// Returns what is stored for a user who has no password. Like a hash, it is unique, so sessions can depend on it.
 pub fn placeholder_hash(random: [u8; 16]) -> String {
@@ -39,13 +40,9 @@ fn argon2() -> Argon2<'static> {
 
 /// Returns a PHC string, which includes the salt and parameters.
 fn hash(password: &str, salt: [u8; 16]) -> anyhow::Result<String> {
-    let failed = |error: argon2::password_hash::Error| {
-        anyhow::anyhow!("the password cannot be hashed: {error}")
-    };
+    let failed = |error: argon2::password_hash::Error| anyhow::anyhow!("the password cannot be hashed: {error}");
     let salt = SaltString::encode_b64(&salt).map_err(failed)?;
-    let hash = argon2()
-        .hash_password(password.as_bytes(), &salt)
-        .map_err(failed)?;
+    let hash = argon2().hash_password(password.as_bytes(), &salt).map_err(failed)?;
     Ok(hash.to_string())
 }
 
@@ -83,26 +80,16 @@ impl Default for Passwords {
 
 impl Passwords {
     /// Returns whether a password matches `hash`, which is `None` for an unknown user.
-    pub async fn verify(
-        &self,
-        name: &str,
-        password: String,
-        hash: Option<Arc<str>>,
-    ) -> Result<bool, Throttled> {
+    pub async fn verify(&self, name: &str, password: String, hash: Option<Arc<str>>) -> Result<bool, Throttled> {
         let slot = QueueSlot::take(&self.waiting).ok_or(Throttled::Busy)?;
         let attempt = self.by_name.check(Sha256::digest(name).into(), 1);
         attempt.map_err(Throttled::TooOften)?;
-        let check =
-            move || matches(&password, hash.as_deref().unwrap_or(DUMMY_HASH)) && hash.is_some();
+        let check = move || matches(&password, hash.as_deref().unwrap_or(DUMMY_HASH)) && hash.is_some();
         self.run(slot, check).await
     }
 
     /// Hashes a new password.
-    pub async fn hash(
-        &self,
-        password: String,
-        salt: [u8; 16],
-    ) -> Result<anyhow::Result<String>, Throttled> {
+    pub async fn hash(&self, password: String, salt: [u8; 16]) -> Result<anyhow::Result<String>, Throttled> {
         let slot = QueueSlot::take(&self.waiting).ok_or(Throttled::Busy)?;
         self.run(slot, move || hash(&password, salt)).await
     }
@@ -112,10 +99,7 @@ impl Passwords {
         _slot: QueueSlot<'_>,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Throttled> {
-        let permit = Arc::clone(&self.running)
-            .acquire_owned()
-            .await
-            .map_err(|_| Throttled::Busy)?;
+        let permit = Arc::clone(&self.running).acquire_owned().await.map_err(|_| Throttled::Busy)?;
         let task = tokio::task::spawn_blocking(move || {
             // The thread holds the permit, so that no other hash starts even if the caller has given up.
             let _permit = permit;
@@ -149,17 +133,10 @@ mod tests {
     #[tokio::test]
     async fn password_matches_only_its_own_hash() {
         let hash: Arc<str> = hash("correct horse battery", [7; 16]).unwrap().into();
-        assert!(
-            hash.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"),
-            "{hash}"
-        );
+        assert!(hash.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{hash}");
         let passwords = Passwords::default();
-        let verify =
-            async |password: &str, hash| passwords.verify("anna", password.into(), hash).await;
-        assert_eq!(
-            verify("correct horse battery", Some(hash.clone())).await,
-            Ok(true)
-        );
+        let verify = async |password: &str, hash| passwords.verify("anna", password.into(), hash).await;
+        assert_eq!(verify("correct horse battery", Some(hash.clone())).await, Ok(true));
         assert_eq!(verify("correct horse batterz", Some(hash)).await, Ok(false));
         assert_eq!(verify("", None).await, Ok(false));
         // A malformed dummy would be rejected faster than a real hash.
@@ -171,11 +148,7 @@ mod tests {
         let passwords = Arc::new(Passwords::default());
         let tries = (0..1000).map(|number| {
             let passwords = Arc::clone(&passwords);
-            tokio::spawn(async move {
-                passwords
-                    .verify(&format!("name {number}"), "guess".into(), None)
-                    .await
-            })
+            tokio::spawn(async move { passwords.verify(&format!("name {number}"), "guess".into(), None).await })
         });
         let mut refused = 0;
         for task in tries.collect::<Vec<_>>() {

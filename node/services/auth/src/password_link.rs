@@ -13,10 +13,7 @@ use crate::pass::PassKey;
 
 pub fn sign(key: &PassKey, user: &ApiKey, expires_ms: u64) -> String {
     let head = format!("{}.{expires_ms}", URL_SAFE_NO_PAD.encode(&user.key_id));
-    let password = user
-        .access
-        .as_ref()
-        .map_or("", |access| &access.password_hash);
+    let password = user.access.as_ref().map_or("", |access| &access.password_hash);
     let salt = hex::encode(&user.salt);
     let source = user.access.as_ref().map_or("", |it| &it.link_source);
     let message = format!("password link {head} {salt} {password}{source}");
@@ -51,10 +48,7 @@ mod tests {
     use super::*;
 
     fn user(name: &str, password: &str, salt: u8) -> ApiKey {
-        let access = Access {
-            password_hash: password.into(),
-            ..Access::default()
-        };
+        let access = Access { password_hash: password.into(), ..Access::default() };
         ApiKey {
             key_id: name.into(),
             partner: 0,
@@ -69,16 +63,10 @@ mod tests {
     fn link_works_for_one_user_and_password_until_it_expires() {
         let (keys, anna) = ([PassKey::new([1; 32], 0)], user("anna", "old", 1));
         let token = sign(&keys[0], &anna, 100);
-        let works = |token: &str, now_ms, user: &ApiKey| {
-            verify(&keys, token, now_ms, |_| Some(user)).is_some()
-        };
+        let works = |token: &str, now_ms, user: &ApiKey| verify(&keys, token, now_ms, |_| Some(user)).is_some();
         assert!(works(&token, 99, &anna));
         assert!(!works(&token, 100, &anna));
-        for other in [
-            user("ben", "old", 1),
-            user("anna", "new", 1),
-            user("anna", "old", 2),
-        ] {
+        for other in [user("ben", "old", 1), user("anna", "new", 1), user("anna", "old", 2)] {
             assert!(!works(&token, 99, &other));
         }
         let foreign = sign(&PassKey::new([2; 32], 0), &anna, 100);

@@ -63,10 +63,9 @@ impl Verdict {
         match (self, other) {
             (Welcome, verdict) | (verdict, Welcome) => verdict,
             (Prove { hardness: a }, Prove { hardness: b }) => Prove { hardness: a.max(b) },
-            (
-                Prove { hardness: a } | Slow { hardness: a },
-                Prove { hardness: b } | Slow { hardness: b },
-            ) => Slow { hardness: a.max(b) },
+            (Prove { hardness: a } | Slow { hardness: a }, Prove { hardness: b } | Slow { hardness: b }) => {
+                Slow { hardness: a.max(b) }
+            }
         }
     }
 }
@@ -107,9 +106,7 @@ pub const HARDNESS_MAX: u8 = 24;
 
 /// Returns the hardness for a visitor who has reached `times` times a limit.
 fn hardness_for(times: u32) -> u8 {
-    HARDNESS_MIN
-        .saturating_add(times.max(1).ilog2() as u8)
-        .min(HARDNESS_MAX)
+    HARDNESS_MIN.saturating_add(times.max(1).ilog2() as u8).min(HARDNESS_MAX)
 }
 
 /// Challenges frequent or inhumanly fast joins from one address or device, and buyers who abandon most holds.

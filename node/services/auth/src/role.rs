@@ -129,15 +129,8 @@ pub enum Role {
 }
 
 impl Role {
-    pub const ALL: [Role; 7] = [
-        Role::Partner,
-        Role::Scanner,
-        Role::BoxOffice,
-        Role::Organiser,
-        Role::Operator,
-        Role::Sre,
-        Role::Auditor,
-    ];
+    pub const ALL: [Role; 7] =
+        [Role::Partner, Role::Scanner, Role::BoxOffice, Role::Organiser, Role::Operator, Role::Sre, Role::Auditor];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -162,15 +155,7 @@ impl Role {
         match self {
             Role::Partner => &[Sell],
             Role::Scanner => &[ReadEvents, CheckTickets],
-            Role::BoxOffice => &[
-                ReadEvents,
-                Sell,
-                SellAtCounter,
-                ReadOrders,
-                ManageOrders,
-                CheckTickets,
-                ReadPersonal,
-            ],
+            Role::BoxOffice => &[ReadEvents, Sell, SellAtCounter, ReadOrders, ManageOrders, CheckTickets, ReadPersonal],
             Role::Organiser => &[
                 ReadEvents,
                 ManageEvents,
@@ -212,16 +197,9 @@ impl Role {
                 ManagePersonal,
             ],
             Role::Sre => &[ReadEvents, PauseSales, ReadAudit, ReadNodes, ManageNodes],
-            Role::Auditor => &[
-                ReadEvents,
-                ReadOrders,
-                ReadMoney,
-                ReadAudit,
-                ExportAudit,
-                ReadPartners,
-                ReadKeys,
-                ReadNodes,
-            ],
+            Role::Auditor => {
+                &[ReadEvents, ReadOrders, ReadMoney, ReadAudit, ExportAudit, ReadPartners, ReadKeys, ReadNodes]
+            }
         }
     }
 
@@ -231,8 +209,7 @@ impl Role {
 
     /// Returns whether this role may create keys for `other`. Only operators may grant permissions that they lack.
     pub fn may_appoint(self, other: Role) -> bool {
-        self == Role::Operator
-            || (self.may(Right::ManageKeys) && other.rights().iter().all(|right| self.may(*right)))
+        self == Role::Operator || (self.may(Right::ManageKeys) && other.rights().iter().all(|right| self.may(*right)))
     }
 
     /// Returns whether this role may revoke keys of another. Organisers dismiss their staff, not their auditors.
@@ -259,9 +236,7 @@ impl Role {
 
     /// Converts a stored role, or returns `None` if it is unspecified.
     pub fn of(stored: pb::Role) -> Option<Role> {
-        Role::ALL
-            .into_iter()
-            .find(|role| role.to_stored() == stored)
+        Role::ALL.into_iter().find(|role| role.to_stored() == stored)
     }
 }
 
@@ -313,10 +288,7 @@ mod tests {
 
     #[test]
     fn reference_lists_the_roles_of_every_right() {
-        let path = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/../../../docs/reference/roles.md"
-        );
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/roles.md");
         let page = std::fs::read_to_string(path).unwrap();
         for right in Right::ALL {
             let roles = Role::ALL.into_iter().filter(|role| role.may(right));

@@ -33,10 +33,7 @@ pub enum Exhausted {
 
 impl TenantSemaphore {
     pub fn new(total: usize) -> TenantSemaphore {
-        TenantSemaphore {
-            total,
-            holders: Mutex::default(),
-        }
+        TenantSemaphore { total, holders: Mutex::default() }
     }
 
     pub fn take(&self, tenant: &str, key: &str) -> Result<Permit, Exhausted> {
@@ -54,10 +51,7 @@ impl TenantSemaphore {
         } else if own.filter(|holder| holder.key == key).count() >= available {
             Err(Exhausted::Key)
         } else {
-            let holder = Arc::new(Holder {
-                tenant: tenant.into(),
-                key: key.into(),
-            });
+            let holder = Arc::new(Holder { tenant: tenant.into(), key: key.into() });
             holders.push(Arc::downgrade(&holder));
             Ok(Permit { _holder: holder })
         }
@@ -71,8 +65,7 @@ mod tests {
     #[test]
     fn keys_and_tenants_leave_room_for_others() {
         let shares = TenantSemaphore::new(12);
-        let take_all =
-            |tenant, key| std::iter::from_fn(|| shares.take(tenant, key).ok()).collect::<Vec<_>>();
+        let take_all = |tenant, key| std::iter::from_fn(|| shares.take(tenant, key).ok()).collect::<Vec<_>>();
         let first = take_all("opera", "a");
         assert_eq!(shares.take("opera", "a").err(), Some(Exhausted::Key));
         let second = take_all("opera", "b");

@@ -74,10 +74,7 @@ pub fn read_token(
     latest_ms: u64,
 ) -> Result<Token, PassFault> {
     let (ends_ms, Tickets { max }) = read(key, token, event, visitor, latest_ms)?;
-    Ok(Token {
-        ends_ms,
-        tickets: max,
-    })
+    Ok(Token { ends_ms, tickets: max })
 }
 
 /// Verifies a token for this visitor and event. Returns its expiry, which is not checked, and its other claims.
@@ -89,8 +86,7 @@ pub(crate) fn read<M: DeserializeOwned>(
     latest_ms: u64,
 ) -> Result<(u64, M), PassFault> {
     let claims: Claims<M> = verify(key, token)?;
-    let is_subject =
-        !claims.sub.is_empty() && crate::buyer::key(claims.sub.as_bytes()) == Some(visitor.0);
+    let is_subject = !claims.sub.is_empty() && crate::buyer::key(claims.sub.as_bytes()) == Some(visitor.0);
     let starts_ms = claims.nbf.map_or(0, |nbf| nbf.ms);
     if claims.evt != event.0 {
         Err(PassFault::AnotherEvent)
@@ -128,11 +124,7 @@ mod tests {
 
     fn token(header: &str, body: &str) -> String {
         let key = SigningKey::from_bytes(&[3; 32]);
-        let signed = format!(
-            "{}.{}",
-            URL_SAFE_NO_PAD.encode(header),
-            URL_SAFE_NO_PAD.encode(body)
-        );
+        let signed = format!("{}.{}", URL_SAFE_NO_PAD.encode(header), URL_SAFE_NO_PAD.encode(body));
         let signature = key.sign(signed.as_bytes()).to_bytes();
         format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature))
     }
@@ -154,26 +146,14 @@ mod tests {
         let plain = "0190aaaabbbb7ccc8ddd000000000001";
         let exp = format!(r#","exp":{NOW_S}"#);
         let parse = |header: &str, sub: &str, more: &str| read(header, &body(sub, more));
-        let expected = Token {
-            ends_ms: NOW_MS,
-            tickets: 1,
-        };
+        let expected = Token { ends_ms: NOW_MS, tickets: 1 };
         assert_eq!(parse(EDDSA, plain, &exp), Ok(expected));
-        assert_eq!(
-            parse(r#"{"typ":"JWT","alg":"Ed25519"}"#, plain, &exp),
-            Ok(expected)
-        );
-        for sub in [
-            "0190AAAABBBB7CCC8DDD000000000001",
-            "0190aaaa-bbbb-7ccc-8ddd-000000000001",
-        ] {
+        assert_eq!(parse(r#"{"typ":"JWT","alg":"Ed25519"}"#, plain, &exp), Ok(expected));
+        for sub in ["0190AAAABBBB7CCC8DDD000000000001", "0190aaaa-bbbb-7ccc-8ddd-000000000001"] {
             assert_eq!(parse(EDDSA, sub, &exp), Ok(expected), "{sub}");
         }
         let fraction = parse(EDDSA, plain, r#","exp":1800000000.6161394,"max":4"#);
-        let expected = Token {
-            ends_ms: NOW_MS + 616,
-            tickets: 4,
-        };
+        let expected = Token { ends_ms: NOW_MS + 616, tickets: 4 };
         assert_eq!(fraction, Ok(expected));
     }
 
@@ -200,10 +180,7 @@ mod tests {
             read(EDDSA, &body(plain, r#","exp":-1"#)),
             read(EDDSA, &body(plain, r#","exp":"soon""#)),
             read(r#"{"alg":"none"}"#, &body(plain, &exp)),
-            read(
-                r#"{"alg":"EdDSA","crit":["b64"],"b64":false}"#,
-                &body(plain, &exp),
-            ),
+            read(r#"{"alg":"EdDSA","crit":["b64"],"b64":false}"#, &body(plain, &exp)),
         ];
         let errors = [
             PassFault::AnotherVisitor,

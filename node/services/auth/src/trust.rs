@@ -5,8 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, bail};
 use onsale_tls::provision::{CALLER_CERTIFICATE, CALLER_KEY};
 use ureq::tls::{
-    Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, TlsConfigBuilder,
-    TlsProvider, parse_pem,
+    Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, TlsConfigBuilder, TlsProvider, parse_pem,
 };
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,10 +22,7 @@ impl Trust<'_> {
             Some(file) => certificates(file)?,
             None => {
                 let certs = rustls_native_certs::load_native_certs().certs;
-                certs
-                    .iter()
-                    .map(|der| Certificate::from_der(der).to_owned())
-                    .collect()
+                certs.iter().map(|der| Certificate::from_der(der).to_owned()).collect()
             }
         };
         let client = self.shows.map(|dir| {
@@ -39,15 +35,11 @@ impl Trust<'_> {
                     dir.display()
                 );
             }
-            let key = PrivateKey::from_pem(&key)
-                .with_context(|| format!("{}", dir.join(CALLER_KEY).display()))?;
+            let key = PrivateKey::from_pem(&key).with_context(|| format!("{}", dir.join(CALLER_KEY).display()))?;
             let chain = certificates(&dir.join(CALLER_CERTIFICATE))?;
             anyhow::Ok(ClientCert::new_with_certs(&chain, key))
         });
-        Ok(base()
-            .root_certs(RootCerts::new_with_certs(&roots))
-            .client_cert(client.transpose()?)
-            .build())
+        Ok(base().root_certs(RootCerts::new_with_certs(&roots)).client_cert(client.transpose()?).build())
     }
 }
 
@@ -57,9 +49,7 @@ pub fn insecure_skip_verify() -> TlsConfig {
 }
 
 fn base() -> TlsConfigBuilder {
-    TlsConfig::builder()
-        .provider(TlsProvider::Rustls)
-        .unversioned_rustls_crypto_provider(onsale_tls::cryptography())
+    TlsConfig::builder().provider(TlsProvider::Rustls).unversioned_rustls_crypto_provider(onsale_tls::cryptography())
 }
 
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
@@ -74,9 +64,7 @@ fn certificates(file: &Path) -> anyhow::Result<Vec<Certificate<'static>>> {
         Ok(_) => None,
         Err(error) => Some(Err(error)),
     });
-    let certs: Vec<_> = items
-        .collect::<Result<_, _>>()
-        .with_context(|| format!("{}", file.display()))?;
+    let certs: Vec<_> = items.collect::<Result<_, _>>().with_context(|| format!("{}", file.display()))?;
     if certs.is_empty() {
         bail!("{}: contains no PEM certificate", file.display());
     }

@@ -50,9 +50,7 @@ pub fn stream(store: &Store, group: GroupId, base: BaseSnapshot) -> io::Result<B
     let parts = (0..usize::MAX).map(move |number| {
         let part = store.read(&base.part_name(group, number));
         part.map_err(|error| match error.downcast::<Damage>() {
-            Ok(Damage { reason, .. }) if number == 0 => {
-                io::Error::new(io::ErrorKind::InvalidData, reason)
-            }
+            Ok(Damage { reason, .. }) if number == 0 => io::Error::new(io::ErrorKind::InvalidData, reason),
             Ok(Damage { reason, .. }) => {
                 let reason = format!("the file is truncated before part {number}: {reason}");
                 io::Error::new(io::ErrorKind::InvalidData, reason)

@@ -100,11 +100,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             let mut changed = changed.map(|last| unpack(last)).transpose()?;
             // An organiser keeps the consents of its last state, which lacks the withdrawals behind a hole.
             for command in cut.facts.withdrawals.get(&event).into_iter().flatten() {
-                apply(
-                    changed.as_mut().unwrap_or(&mut sale),
-                    PartnerId(0),
-                    command.clone().into(),
-                );
+                apply(changed.as_mut().unwrap_or(&mut sale), PartnerId(0), command.clone().into());
             }
             let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
             // Repeat the later erasures of personal data.
@@ -119,12 +115,10 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             }
             erase(&mut sale, erased);
             opened.extend((sale.phase() != Phase::Announced).then_some(event));
-            let is_cancelled =
-                |sale: &Sale| sale.after_sale_header().status == EventStatus::Cancelled;
+            let is_cancelled = |sale: &Sale| sale.after_sale_header().status == EventStatus::Cancelled;
             let was_cancelled = changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale);
             let undone = rewound.events.entry(event).or_default();
-            let mut state =
-                carry_forward(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
+            let mut state = carry_forward(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
             // The restore runs the resolver itself, and the next takeover's term may be lower than the last one's.
             if state.extensions != Default::default() {
                 Arc::make_mut(&mut state.extensions.protocol).takeover_term = cut.takeover_term;
@@ -132,19 +126,13 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             if SaleId(event).is_organiser() {
                 if let Some(last) = &changed {
                     rewind::extensions::keep_later_vault(&mut state, last);
-                    let notes = rewind::extensions::rewind(
-                        &mut state.extensions,
-                        last.extensions(),
-                        undone,
-                    );
+                    let notes = rewind::extensions::rewind(&mut state.extensions, last.extensions(), undone);
                     report.notes.extend(notes.into_iter().filter(|_| is_home));
                 }
                 store_state(stored, &state, level);
                 continue;
             }
-            report
-                .orders
-                .extend(is_home.then_some((event, sale.counts().orders)));
+            report.orders.extend(is_home.then_some((event, sale.counts().orders)));
             // Apply the later changes that a restore keeps, and record the later orders for reinstatement.
             if is_home && let Some(last) = &mut changed {
                 let numbers = cut.facts.erased.get(&event);
@@ -159,11 +147,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 let last = last.export();
                 rewind::compare_event(&mut state, &last, undone);
                 rewind::extensions::keep_closed_sections(&mut state, &last.extensions);
-                report.notes.extend(rewind::extensions::rewind(
-                    &mut state.extensions,
-                    &last.extensions,
-                    undone,
-                ));
+                report.notes.extend(rewind::extensions::rewind(&mut state.extensions, &last.extensions, undone));
                 report.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
             }
             // Report the lost changes, and stop sales that are unsafe until the operator has acted.
@@ -185,9 +169,9 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                     notes.push(format!("event {event} loses these later changes: {lost}"));
                 }
                 let recording = report.recordings.last();
-                let had_moved = changed.as_ref().is_some_and(|last| {
-                    last.extensions().moved.last_request != state.extensions.moved.last_request
-                });
+                let had_moved = changed
+                    .as_ref()
+                    .is_some_and(|last| last.extensions().moved.last_request != state.extensions.moved.last_request);
                 if undone.needs_pause || cut.adopted.contains(&event) {
                     cut.stopped.insert(event);
                     notes.extend(rewind::stop_sales(event, &mut state, &mut cut.map));
@@ -209,9 +193,9 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 }
             }
             if was_cancelled {
-                report.manual_steps.push(format!(
-                    "pause event {event} now, and cancel it again after `orders reinstate`"
-                ));
+                report
+                    .manual_steps
+                    .push(format!("pause event {event} now, and cancel it again after `orders reinstate`"));
                 report.notes.push(format!(
                     "event {event} was cancelled after the restore point. Run `orders reinstate` \
                      before you cancel it again or resume it"
@@ -221,9 +205,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
         }
     }
     for (event, last) in later.iter().filter(|(event, _)| !homes.contains_key(event)) {
-        report.notes.push(format!(
-            "event {event} was created later and is not restored"
-        ));
+        report.notes.push(format!("event {event} was created later and is not restored"));
         let lines = gap::between(*event, None, &unpack(last)?, &cut.facts);
         report.gap.extend(lines);
     }
@@ -236,9 +218,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
 }
 /// Returns each sale's newest snapshot. The logs end at different times, so a moved sale may be in two groups. The copy
 /// with the higher applied index is the one after the move.
-fn newest_sales(
-    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
-) -> BTreeMap<u64, &log::SaleSnapshot> {
+fn newest_sales(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<u64, &log::SaleSnapshot> {
     let mut sales = BTreeMap::<u64, &log::SaleSnapshot>::new();
     for sale in groups.values().flat_map(|state| &state.sales) {
         let newest = sales.entry(sale.sale_id).or_insert(sale);
@@ -250,11 +230,7 @@ fn newest_sales(
 }
 
 /// Replaces the state in a sale's snapshot.
-fn store_state(
-    stored: &mut log::SaleSnapshot,
-    state: &SaleState,
-    level: onsale_cluster::level::Level,
-) {
+fn store_state(stored: &mut log::SaleSnapshot, state: &SaleState, level: onsale_cluster::level::Level) {
     let encoded = crate::scratch::share_unchanged(snapshot::write(state, level), stored);
     let log::SaleSnapshot {
         contents,
@@ -275,23 +251,18 @@ fn store_state(
 
 impl CarriedOver {
     /// Rewinds the cluster map, reports the later changes to keys, and replaces the key that signs passes and tokens.
-    fn rewind_map(
-        &mut self,
-        cut: &mut RestoreState,
-        homes: &BTreeMap<u64, GroupId>,
-    ) -> anyhow::Result<RewindReport> {
+    fn rewind_map(&mut self, cut: &mut RestoreState, homes: &BTreeMap<u64, GroupId>) -> anyhow::Result<RewindReport> {
         apply_after_hole(cut);
         let (map, mut adopted) = (&mut cut.map, homes.clone());
         adopted.retain(|event, group| {
-            map.groups.contains_key(group)
-                && (cut.adopted.contains(event) || !map.sales.contains_key(event))
+            map.groups.contains_key(group) && (cut.adopted.contains(event) || !map.sales.contains_key(event))
         });
         let keys = map.keys.clone();
         let accounts = map.payment_accounts.keys();
         let deleted = accounts.filter(|name| !cut.later_map.payment_accounts.contains_key(*name));
-        self.notes.extend(deleted.map(|name| {
-            format!("undone: deletion of payment account {name:?}. It takes no new payments")
-        }));
+        self.notes.extend(
+            deleted.map(|name| format!("undone: deletion of payment account {name:?}. It takes no new payments")),
+        );
         let rewound = map.rewind(&cut.later_map, &adopted);
         if Feature::PartnerFeed.is_active_at(map.log_level()) {
             map.restore_id = u64::from_le_bytes(random()?);
@@ -300,18 +271,9 @@ impl CarriedOver {
         for (id, before) in keys {
             self.manual_steps.extend(match map.keys.get(&id) {
                 None => Some(format!("revoke key {id} again")),
-                Some(key)
-                    if onsale_cluster::map::differs_only_by_attempts(
-                        &key.to_proto(),
-                        &before.to_proto(),
-                    ) =>
-                {
-                    None
-                }
+                Some(key) if onsale_cluster::map::differs_only_by_attempts(&key.to_proto(), &before.to_proto()) => None,
                 Some(key) if !key.hash.is_empty() => Some(format!("check when key {id} ends")),
-                Some(_) => Some(format!(
-                    "check the roles of {id}, and reset that user's password"
-                )),
+                Some(_) => Some(format!("check the roles of {id}, and reset that user's password")),
             });
         }
         if !map.pass_keys.is_empty() {
@@ -371,27 +333,19 @@ fn erased_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
     let has = |sale: &Sale, number: u32| sale.vault().get(number).is_some();
     let present = (0..sale.vault().total_stored()).filter(|number| has(sale, *number));
     present
-        .filter(|number| {
-            !last.is_some_and(|last| has(last, *number) || was_renumbered(sale, last, *number))
-        })
+        .filter(|number| !last.is_some_and(|last| has(last, *number) || was_renumbered(sale, last, *number)))
         .collect()
 }
 
 /// Returns whether the envelope of an unpaid order is only gone because the payment has moved it to another number.
 fn was_renumbered(sale: &Sale, last: &Sale, number: u32) -> bool {
     let entry = sale.vault().get(number);
-    entry
-        .filter(|entry| matches!(entry.origin, Origin::Checkout { .. }))
-        .is_some_and(|entry| {
-            let tag = entry.envelope.tags.all().take(1);
-            let mut later = tag.flat_map(|tag| last.vault().tagged(tag, number));
-            // Compare only the ciphertext, because a rotation of the master key changes the rest of an envelope.
-            later.any(|later| {
-                last.vault()
-                    .get(later)
-                    .is_some_and(|it| it.envelope.sealed == entry.envelope.sealed)
-            })
-        })
+    entry.filter(|entry| matches!(entry.origin, Origin::Checkout { .. })).is_some_and(|entry| {
+        let tag = entry.envelope.tags.all().take(1);
+        let mut later = tag.flat_map(|tag| last.vault().tagged(tag, number));
+        // Compare only the ciphertext, because a rotation of the master key changes the rest of an envelope.
+        later.any(|later| last.vault().get(later).is_some_and(|it| it.envelope.sealed == entry.envelope.sealed))
+    })
 }
 
 fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {
@@ -407,30 +361,19 @@ fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {
 pub fn apply(sale: &mut Sale, partner: PartnerId, command: Command<'_>) -> Outcome {
     // A UUIDv7 of that time. The digest differs after every command, so the key does too.
     let key = u128::from(sale.now_ms()) << 80 | 7 << 76 | 2 << 62 | u128::from(sale.digest() >> 2);
-    let request = Request {
-        partner,
-        channel: ChannelId(0),
-        key: IdempotencyKey(key),
-        hash: 0,
-        command,
-    };
+    let request = Request { partner, channel: ChannelId(0), key: IdempotencyKey(key), hash: 0, command };
     sale.apply(sale.now_ms(), &request, &mut Vec::new())
 }
 
 /// Returns the sale's holds that are paid orders in its last state.
 fn paid_later(sale: &Sale, last: &Sale) -> BTreeSet<HoldId> {
     let paid = last.orders().filter(|it| it.state == OrderState::Paid);
-    let waiting =
-        paid.filter(|order| sale.hold(order.hold).is_some() && sale.order(order.id).is_none());
+    let waiting = paid.filter(|order| sale.hold(order.hold).is_some() && sale.order(order.id).is_none());
     waiting.map(|order| order.hold).collect()
 }
 
 /// Returns the sale's state with a new revision and feed epoch, and with the ticket secret and reissues of `last`.
-fn carry_forward(
-    sale: &Sale,
-    last: Option<&Sale>,
-    paid_later: &BTreeSet<HoldId>,
-) -> anyhow::Result<SaleState> {
+fn carry_forward(sale: &Sale, last: Option<&Sale>, paid_later: &BTreeSet<HoldId>) -> anyhow::Result<SaleState> {
     let mut state = sale.export();
     // Extend the holds that were paid after the restore point. If they expired, their seats would be sold again, and
     // their payments would be refunded as too late.
@@ -467,9 +410,7 @@ fn carry_forward(
     }
     // An invalid state should fail the restore, rather than the node's start.
     let result = Sale::restore(state.clone());
-    result.map_err(|error| {
-        anyhow!("cannot restore an event because its state would be invalid: {error}")
-    })?;
+    result.map_err(|error| anyhow!("cannot restore an event because its state would be invalid: {error}"))?;
     Ok(state)
 }
 
@@ -494,16 +435,13 @@ fn reconcile(
         );
         cut.groups.entry(*group).or_default();
     }
-    cut.groups
-        .retain(|group, _| cut.map.groups.contains_key(group));
+    cut.groups.retain(|group, _| cut.map.groups.contains_key(group));
     // An event that is in the map but in no group becomes unfinished (`Reserved`), and loses its group assignment.
     for (event, entry) in &mut cut.map.sales {
         if !homes.contains_key(event) {
             entry.state = map::SaleState::Reserved;
             cut.map.assignments.remove(event);
-            notes.push(format!(
-                "event {event} was being created or deleted. Repeat that command"
-            ));
+            notes.push(format!("event {event} was being created or deleted. Repeat that command"));
         }
     }
     // An event that is in a group but not in the map is added under a placeholder name.
@@ -531,9 +469,7 @@ fn reconcile(
         if entry.state == map::SaleState::Reserved && opened.contains(event) {
             entry.state = map::SaleState::Opened;
         } else if entry.state == map::SaleState::Reserved && homes.contains_key(event) {
-            notes.push(format!(
-                "event {event} was being created. Repeat that request with the same idempotency key"
-            ));
+            notes.push(format!("event {event} was being created. Repeat that request with the same idempotency key"));
         }
     }
     Ok(())

@@ -36,11 +36,7 @@ pub struct Takeover {
 
 impl Claim {
     /// Claims an unclaimed store, or checks that it belongs to this cluster and its last forced takeover.
-    pub fn acquire(
-        store: &Store,
-        incarnations: &BTreeSet<(NodeId, u64)>,
-        takeover: Takeover,
-    ) -> anyhow::Result<Claim> {
+    pub fn acquire(store: &Store, incarnations: &BTreeSet<(NodeId, u64)>, takeover: Takeover) -> anyhow::Result<Claim> {
         let format = |(node, incarnation): &(NodeId, u64)| format!("{node}-{incarnation:016x}");
         let names: Vec<String> = incarnations.iter().map(format).collect();
         if store.get(CLUSTER)?.is_none() {
@@ -91,20 +87,10 @@ impl Claim {
              changed, because it may contain lost orders. Set backup.to to an empty \
              location on every node"
         );
-        ensure!(
-            !takeover.is_unfinished,
-            "the backup at {store} will start when the forced takeover is finished"
-        );
+        ensure!(!takeover.is_unfinished, "the backup at {store} will start when the forced takeover is finished");
         let text = String::from_utf8_lossy(&stored.0);
-        let lines: Vec<&str> = text
-            .lines()
-            .filter(|line| !line.starts_with(TERM_LABEL))
-            .collect();
-        let renewed = Bytes::from(format!(
-            "{}\n{TERM_LABEL}{}\n",
-            lines.join("\n"),
-            takeover.term
-        ));
+        let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with(TERM_LABEL)).collect();
+        let renewed = Bytes::from(format!("{}\n{TERM_LABEL}{}\n", lines.join("\n"), takeover.term));
         store.put(CLUSTER, renewed.clone())?;
         Ok(Claim(renewed))
     }
@@ -138,9 +124,7 @@ impl Claim {
 
     fn incarnations(&self) -> impl Iterator<Item = &[u8]> {
         let lines = self.0.split(|byte| *byte == b'\n');
-        lines.filter(|it| {
-            !it.starts_with(START_LABEL.as_bytes()) && !it.starts_with(TERM_LABEL.as_bytes())
-        })
+        lines.filter(|it| !it.starts_with(START_LABEL.as_bytes()) && !it.starts_with(TERM_LABEL.as_bytes()))
     }
 }
 
@@ -149,9 +133,7 @@ pub fn incarnations(store: &Store) -> anyhow::Result<BTreeSet<(NodeId, u64)>> {
     let first = store.get(CLUSTER)?.unwrap_or_default();
     let first = String::from_utf8_lossy(&first);
     let later = store.list(NODES)?;
-    let names = first
-        .lines()
-        .chain(later.iter().map(|(name, _)| name.as_str()));
+    let names = first.lines().chain(later.iter().map(|(name, _)| name.as_str()));
     let parse = |name: &str| {
         let (node, incarnation) = name.split_once('-')?;
         let incarnation = u64::from_str_radix(incarnation, 16).ok()?;

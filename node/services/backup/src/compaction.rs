@@ -54,11 +54,7 @@ pub fn runs(history: &History) -> Vec<Vec<(Chunk, u64)>> {
 }
 
 /// Reads a non-empty run, and returns the name and bytes of the merged chunk.
-pub fn merge(
-    store: &Store,
-    group: GroupId,
-    run: Vec<(Chunk, u64)>,
-) -> anyhow::Result<(String, Bytes)> {
+pub fn merge(store: &Store, group: GroupId, run: Vec<(Chunk, u64)>) -> anyhow::Result<(String, Bytes)> {
     let (first, newest) = (run[0].0.first, run[run.len() - 1].0);
     let mut merged = BackupChunk {
         first_index: first,

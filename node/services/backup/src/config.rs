@@ -53,11 +53,7 @@ impl BackupConfig {
 
     /// Returns the time for which purges of the log wait.
     pub fn purge_delay_ms(&self) -> u64 {
-        if self.is_on() {
-            u64::from(self.patience_s) * 1_000
-        } else {
-            0
-        }
+        if self.is_on() { u64::from(self.patience_s) * 1_000 } else { 0 }
     }
 
     /// Validates the settings. An error has the invalid key and the reason.
@@ -81,10 +77,7 @@ impl BackupConfig {
             return Err(("backup.access_key_id", reason));
         }
         if self.use_role && !self.access_key_id.is_empty() {
-            return Err((
-                "backup.use_role",
-                "cannot be combined with backup.access_key_id",
-            ));
+            return Err(("backup.use_role", "cannot be combined with backup.access_key_id"));
         }
         Ok(())
     }

@@ -38,11 +38,7 @@ const IMPORT_MARGIN_MS: u64 = 1_000;
 
 /// Settles the last states of all groups, before `carry_over::prepare`. The shortest log ends at `complete_ms`. Returns
 /// notes for the operator.
-pub(crate) fn settle_sales(
-    backup: &Backup,
-    complete_ms: u64,
-    groups: &mut Groups,
-) -> anyhow::Result<Vec<String>> {
+pub(crate) fn settle_sales(backup: &Backup, complete_ms: u64, groups: &mut Groups) -> anyhow::Result<Vec<String>> {
     keep_newest_copies(groups);
     let mut events = Events::new(groups);
     let (mut exchanges, mut imports) = scan(&events)?;
@@ -54,9 +50,7 @@ pub(crate) fn settle_sales(
     })?;
     // An exchange may have begun before the tail, so search the whole log for its terms.
     if exchanges.lacks_terms() {
-        tail::read(backup, 0, |event, _, command| {
-            exchanges.add_terms(event, command)
-        })?;
+        tail::read(backup, 0, |event, _, command| exchanges.add_terms(event, command))?;
     }
     // An imported order can be exchanged, or be part of a season ticket.
     let mut notes = imports.settle(&mut events)?;
@@ -70,11 +64,7 @@ pub(crate) fn settle_sales(
 
 /// Runs the resolver on the last states of all groups, without I/O. The shortest log ends at `complete_ms`. Returns
 /// notes for the operator.
-pub fn resolve_groups(
-    groups: &mut Groups,
-    complete_ms: u64,
-    now_ms: u64,
-) -> anyhow::Result<Vec<String>> {
+pub fn resolve_groups(groups: &mut Groups, complete_ms: u64, now_ms: u64) -> anyhow::Result<Vec<String>> {
     keep_newest_copies(groups);
     let mut events = Events::new(groups);
     let notes = resolver::run(&mut events, complete_ms.saturating_sub(RECAP_MS), now_ms)?;
@@ -83,11 +73,7 @@ pub fn resolve_groups(
 }
 
 /// Works like [`resolve_groups`], on unpacked actors.
-pub fn resolve_sales(
-    sales: &mut BTreeMap<SaleId, Sale>,
-    complete_ms: u64,
-    now_ms: u64,
-) -> anyhow::Result<Vec<String>> {
+pub fn resolve_sales(sales: &mut BTreeMap<SaleId, Sale>, complete_ms: u64, now_ms: u64) -> anyhow::Result<Vec<String>> {
     let mut events = Events::from_unpacked(std::mem::take(sales));
     let notes = resolver::run(&mut events, complete_ms.saturating_sub(RECAP_MS), now_ms);
     *sales = events.into_unpacked();
@@ -98,10 +84,7 @@ pub fn resolve_sales(
 /// later time, and in a race with `orders reinstate`. Runs after `carry_over::prepare`, whose recordings need the
 /// unchanged state.
 pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<String>> {
-    let (mut events, mut later) = (
-        Events::new(&restore.groups),
-        Events::new(&restore.later_groups),
-    );
+    let (mut events, mut later) = (Events::new(&restore.groups), Events::new(&restore.later_groups));
     let (mut exchanges, imports) = scan(&events)?;
     exchanges.adopt_decisions(&mut later)?;
     let mut notes = imports.settle(&mut events)?;
@@ -110,11 +93,7 @@ pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result
     // The logs are cut by their own clocks, so one may still have an effect whose cause another lacks.
     notes.extend(resolver::run(&mut events, 0, crate::now_ms())?);
     // A waiting edit of a series could open or publish an event that must stay off sale.
-    let drafts = restore
-        .later_map
-        .listings
-        .iter()
-        .filter(|(_, it)| it.0.is_draft);
+    let drafts = restore.later_map.listings.iter().filter(|(_, it)| it.0.is_draft);
     for event in restore.stopped.iter().chain(drafts.map(|(event, _)| event)) {
         if let Some(sale) = events.get_mut(SaleId(*event))?
             && sale.next_series_update().is_some()
@@ -122,9 +101,7 @@ pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result
             let mut state = sale.export();
             Arc::make_mut(&mut state.extensions.series).drop_edits();
             if state.extensions != *sale.extensions() {
-                notes.push(format!(
-                    "event {event} loses a change to its series that was in progress"
-                ));
+                notes.push(format!("event {event} loses a change to its series that was in progress"));
                 *sale = Sale::restore(state)?;
             }
         }
@@ -168,9 +145,7 @@ fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
     let deleted: BTreeSet<u64> = retired.map(|sale| sale.sale_id).collect();
     for state in groups.values_mut() {
         let events = state.sales.iter().map(|sale| sale.sale_id);
-        let is_stale = |event: &u64| {
-            deleted.contains(event) || moves_of(state, *event).came_by < newest[event]
-        };
+        let is_stale = |event: &u64| deleted.contains(event) || moves_of(state, *event).came_by < newest[event];
         let stale: BTreeSet<u64> = events.filter(is_stale).collect();
         state.sales.retain(|sale| !stale.contains(&sale.sale_id));
         state.moved.retain(|sale| !stale.contains(&sale.sale_id));
@@ -193,12 +168,7 @@ pub(crate) fn settle_map(restore: &mut RestoreState) {
             if entry.state == SaleState::Reserved {
                 entry.state = SaleState::Opened;
             }
-            let assignment = Assignment {
-                group: *group,
-                came_by: moved.came_by,
-                moves,
-                ..Assignment::default()
-            };
+            let assignment = Assignment { group: *group, came_by: moved.came_by, moves, ..Assignment::default() };
             restore.map.assignments.insert(event, assignment);
         }
     }

@@ -99,8 +99,7 @@ impl RestoreState {
         let mut state = RestoreState::default();
         for group in backup.groups() {
             let start = backup.history(group)?.starts().pop();
-            let start =
-                start.with_context(|| format!("the backup has no data for group {group} yet"))?;
+            let start = start.with_context(|| format!("the backup has no data for group {group} yet"))?;
             let mut playback = Playback::begin(backup, group, &start).await?;
             playback.play(|_, _| false, |_| ()).await?;
             state.digests += playback.digests;
@@ -117,11 +116,7 @@ impl RestoreState {
 
     /// Finds the moved sales that one group's log shows leaving, but the other's does not yet show arriving. They would
     /// otherwise count as deleted. Their last state is taken from `complete_ms`, which all groups cover.
-    pub(crate) async fn find_moved(
-        &mut self,
-        backup: &Backup,
-        complete_ms: u64,
-    ) -> anyhow::Result<()> {
+    pub(crate) async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> anyhow::Result<()> {
         let entries = self.later_map.actors();
         let entries = entries.filter(|entry| entry.state != SaleState::Reserved);
         let mut missing: BTreeSet<u64> = entries.map(|entry| entry.sale_id).collect();
@@ -145,12 +140,7 @@ impl RestoreState {
     }
 
     /// Replays one group to `at_ms` and then to the end of its log, and stores both states.
-    async fn replay_group(
-        &mut self,
-        backup: &Backup,
-        group: GroupId,
-        at_ms: u64,
-    ) -> anyhow::Result<()> {
+    async fn replay_group(&mut self, backup: &Backup, group: GroupId, at_ms: u64) -> anyhow::Result<()> {
         let starts = backup.history(group)?.starts();
         let mut covering = starts.iter();
         let start = covering.rfind(|start| start.span.is_some_and(|span| span.contains(at_ms)));
@@ -160,12 +150,9 @@ impl RestoreState {
         })?;
         let mut playback = Playback::begin(backup, group, start).await?;
         // An entry cannot be newer than its copy in the backup, regardless of its own timestamp.
-        let is_later =
-            |entry: &Committed, written_ms| written_ms > at_ms && stamp_ms(entry) > at_ms;
+        let is_later = |entry: &Committed, written_ms| written_ms > at_ms && stamp_ms(entry) > at_ms;
         let facts = &mut self.facts;
-        let mut has_more = playback
-            .play(is_later, |entry| facts.observe(entry))
-            .await?;
+        let mut has_more = playback.play(is_later, |entry| facts.observe(entry)).await?;
         if group == ROOT_GROUP {
             (self.map, self.audit) = playback.root.state();
         } else {
@@ -186,9 +173,7 @@ impl RestoreState {
             })?;
             (playback, has_more) = (Playback::begin(backup, group, newest).await?, true);
         }
-        playback
-            .play(|_, _| false, |entry| facts.observe(entry))
-            .await?;
+        playback.play(|_, _| false, |entry| facts.observe(entry)).await?;
         self.digests += playback.digests;
         facts.record_future_clocks(&playback).await?;
         for (event, count) in playback.read(None, expired).await? {
@@ -211,8 +196,7 @@ impl LogFacts {
     /// Converts a real time that the log's clock jumped over into the provisional time that the clock showed then.
     pub(crate) fn provisional_ms(&self, at_ms: u64) -> Option<u64> {
         let mut gaps = self.skipped.iter();
-        let (since_ms, gap) =
-            gaps.find(|(_, gap)| gap.contains(&at_ms) && gap.end <= horizon_ms())?;
+        let (since_ms, gap) = gaps.find(|(_, gap)| gap.contains(&at_ms) && gap.end <= horizon_ms())?;
         // The clock was behind by the length of the jump. If it jumped from 100 to 130, it showed 90 at the real time
         // 120. The result is never earlier than the start of the provisional period.
         Some(gap.start.saturating_sub(gap.end - at_ms).max(*since_ms))
@@ -220,8 +204,7 @@ impl LogFacts {
 
     async fn record_future_clocks(&mut self, playback: &Playback) -> anyhow::Result<()> {
         for (event, at_ms) in playback.read(None, Sale::now_ms).await? {
-            self.future_dated
-                .extend((at_ms > horizon_ms()).then_some(event));
+            self.future_dated.extend((at_ms > horizon_ms()).then_some(event));
         }
         Ok(())
     }
@@ -240,9 +223,7 @@ impl LogFacts {
             {
                 // The jump starts at the time of this event's first part. Later parts may already have the confirmed
                 // time.
-                let parts = log::Entry::decode(entry.payload.clone())
-                    .unwrap_or_default()
-                    .parts;
+                let parts = log::Entry::decode(entry.payload.clone()).unwrap_or_default().parts;
                 if let Some(part) = parts.iter().find(|part| part.sale_id == event) {
                     self.skipped.insert(since_ms, part.at_ms..to_ms);
                 }
@@ -252,9 +233,7 @@ impl LogFacts {
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::PlaceHold(hold) = request.command
                 && let Some(options) = hold.options
-                && (!options.codes.is_empty()
-                    || !options.member.is_empty()
-                    || options.trip.is_some())
+                && (!options.codes.is_empty() || !options.member.is_empty() || options.trip.is_some())
             {
                 self.options.insert((event, hold.hold), options.clone());
             }
@@ -281,8 +260,7 @@ impl LogFacts {
     /// Reads the erasures, withdrawals, revocations, drafts and feature flags in chunks that no replay reaches.
     fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
         let history = backup.history(group)?;
-        self.incomplete
-            .extend(history.describe_hole(group).map(|_| group));
+        self.incomplete.extend(history.describe_hole(group).map(|_| group));
         let end = history.starts().last().map_or(0, |start| start.end);
         let mut scratch = Scratch::default();
         each_entry(backup, group, end..u64::MAX, |entry| {
@@ -295,9 +273,9 @@ impl LogFacts {
                         // Revoke a replaced key, so that the restore does not bring back its old password or roles.
                         Some(Change::ReplaceKey(replace)) => {
                             let before = replace.before.unwrap_or_default();
-                            let after = replace.after.filter(|after| {
-                                !onsale_cluster::map::differs_only_by_attempts(&before, after)
-                            });
+                            let after = replace
+                                .after
+                                .filter(|after| !onsale_cluster::map::differs_only_by_attempts(&before, after));
                             self.revoked.extend(after.map(|key| key.key_id));
                         }
                         Some(Change::PutRelease(put)) => self.flags.push(put),
@@ -310,18 +288,13 @@ impl LogFacts {
                 return Ok(());
             }
             each_record(&entry.payload, |event, bytes| {
-                if let Some(
-                    CommandKind::EraseEnvelopes
-                    | CommandKind::EraseConsents
-                    | CommandKind::WithdrawConsents,
-                ) = CommandKind::from_number(record::kind_number(bytes))
+                if let Some(CommandKind::EraseEnvelopes | CommandKind::EraseConsents | CommandKind::WithdrawConsents) =
+                    CommandKind::from_number(record::kind_number(bytes))
                     && let Ok(request) = record::decode(bytes, &mut scratch)
                     && let Command::Service(service) = request.command
                 {
                     match *service {
-                        Service::EraseEnvelopes { numbers } => {
-                            self.erased.entry(event).or_default().extend(numbers)
-                        }
+                        Service::EraseEnvelopes { numbers } => self.erased.entry(event).or_default().extend(numbers),
                         other => self.withdrawals.entry(event).or_default().push(other),
                     }
                 }
@@ -342,12 +315,7 @@ pub(crate) fn each_entry(
     chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
     for (_, chunk) in ReadAhead::new(&backup.store, group, chunks) {
         for entry in chunk?.entries {
-            visit(&Committed {
-                group,
-                term: entry.term,
-                index: entry.index,
-                payload: entry.payload,
-            })?;
+            visit(&Committed { group, term: entry.term, index: entry.index, payload: entry.payload })?;
         }
     }
     Ok(())

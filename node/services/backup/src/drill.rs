@@ -28,11 +28,7 @@ use crate::{Backup, layout, now_ms, print};
 const READY_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Runs a drill in a temporary directory below `scratch`, and prints its result. Its time includes opening the backup.
-pub fn drill(
-    open: impl FnOnce() -> anyhow::Result<Backup>,
-    scratch: &Path,
-    max_loss_s: u64,
-) -> anyhow::Result<()> {
+pub fn drill(open: impl FnOnce() -> anyhow::Result<Backup>, scratch: &Path, max_loss_s: u64) -> anyhow::Result<()> {
     drill_with(open, scratch, max_loss_s, |_| Ok(()))
 }
 
@@ -46,9 +42,7 @@ pub fn drill_with(
     let (start, at_ms) = (Instant::now(), now_ms());
     let mut backup = open()?;
     backup.scratch = Scratch(Some(scratch.to_owned()));
-    let temporary = tempfile::Builder::new()
-        .prefix("onsale-drill-")
-        .tempdir_in(scratch);
+    let temporary = tempfile::Builder::new().prefix("onsale-drill-").tempdir_in(scratch);
     let temporary = temporary.with_context(|| {
         let scratch = scratch.display();
         format!("cannot create a temporary directory in {scratch} (--in)")
@@ -57,9 +51,7 @@ pub fn drill_with(
     block_on(async {
         let restored = async {
             let outcome = restore_in_detail(&backup, &Options::default(), &dir).await?;
-            start_and_check(&dir, &outcome.restored)
-                .await
-                .context("the check of the restored directory failed")?;
+            start_and_check(&dir, &outcome.restored).await.context("the check of the restored directory failed")?;
             anyhow::Ok((outcome.restored, outcome.encrypted))
         };
         let (restored, elapsed) = (restored.await, start.elapsed());
@@ -69,9 +61,7 @@ pub fn drill_with(
         for group in &verdict.repairs {
             let name = format!("{}/{group}", layout::REPAIRS);
             backup.store.put(&name, Bytes::new())?;
-            print(format_args!(
-                "group {group}: requested a new snapshot from its leader"
-            ))?;
+            print(format_args!("group {group}: requested a new snapshot from its leader"))?;
         }
         let (restored, encrypted) = restored?;
         let drill = BackupDrill {
@@ -115,15 +105,11 @@ async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> 
     let (components, registry) = (crate::open_directory(dir).await?, Registry::new());
     let sales = archiving_sales(&Scratch(Some(dir.to_owned()))).await?;
     let machines = Arc::new(SaleMachines(Arc::clone(&sales)));
-    let cluster =
-        Cluster::start(config, components, machines, Default::default(), &registry).await?;
+    let cluster = Cluster::start(config, components, machines, Default::default(), &registry).await?;
     let check = async {
         let deadline = Instant::now() + READY_TIMEOUT;
         while !cluster.is_caught_up() {
-            ensure!(
-                Instant::now() < deadline,
-                "the node did not become ready in time"
-            );
+            ensure!(Instant::now() < deadline, "the node did not become ready in time");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         // The restore's report has the expected number of orders for each event.

@@ -19,24 +19,16 @@ pub struct EncryptedSamples {
 }
 
 impl EncryptedSamples {
-    pub(crate) fn sample(
-        map: &Map,
-        groups: &BTreeMap<GroupId, GroupSnapshot>,
-    ) -> anyhow::Result<EncryptedSamples> {
+    pub(crate) fn sample(map: &Map, groups: &BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<EncryptedSamples> {
         let mut samples = BTreeMap::new();
         for stored in groups.values().flat_map(|group| &group.sales) {
             let sale = unpack(stored)?;
             // `total_stored` is the number of entries ever stored. Erased ones are skipped.
-            for entry in
-                (0..sale.vault().total_stored()).filter_map(|number| sale.vault().get(number))
-            {
+            for entry in (0..sale.vault().total_stored()).filter_map(|number| sale.vault().get(number)) {
                 let key = (stored.sale_id, entry.envelope.key_id());
                 samples.insert(key, Arc::clone(&entry.envelope));
             }
         }
-        Ok(EncryptedSamples {
-            map: map.clone(),
-            samples,
-        })
+        Ok(EncryptedSamples { map: map.clone(), samples })
     }
 }

@@ -83,9 +83,7 @@ impl Entries {
         };
         // Chunks may overlap. Where they do, they must contain the same entries.
         self.recent.retain(|entry| entry.index >= name.first);
-        let is_repeated = |entry: &&BackupEntry| {
-            (self.first..next).contains(&entry.index) && entry.index <= name.last
-        };
+        let is_repeated = |entry: &&BackupEntry| (self.first..next).contains(&entry.index) && entry.index <= name.last;
         let content = |entry: &BackupEntry| (entry.index, entry.term, entry.payload.clone());
         let previous = self.recent.iter().filter(is_repeated).map(content);
         ensure!(
@@ -102,18 +100,9 @@ impl Entries {
             if unread.contains(&entry.index) {
                 self.emit_digests(entry.index);
                 self.ready.push_back(Item::Entry {
-                    entry: Committed {
-                        group,
-                        term: entry.term,
-                        index: entry.index,
-                        payload: entry.payload.clone(),
-                    },
+                    entry: Committed { group, term: entry.term, index: entry.index, payload: entry.payload.clone() },
                     // An entry without a time of its own takes its chunk's.
-                    written_ms: if entry.written_ms == 0 {
-                        chunk.written_ms
-                    } else {
-                        entry.written_ms
-                    },
+                    written_ms: if entry.written_ms == 0 { chunk.written_ms } else { entry.written_ms },
                 });
                 self.recent.push_back(entry);
             }

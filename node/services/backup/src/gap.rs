@@ -21,12 +21,7 @@ use crate::cut::LogFacts;
 use crate::{format_time, now_ms};
 
 /// Returns the changes to an event's orders and holds between two states. `base` is `None` if it did not exist yet.
-pub(crate) fn between(
-    event_id: u64,
-    base: Option<&Sale>,
-    last: &Sale,
-    facts: &LogFacts,
-) -> Vec<Line> {
+pub(crate) fn between(event_id: u64, base: Option<&Sale>, last: &Sale, facts: &LogFacts) -> Vec<Line> {
     let mut lines = Vec::new();
     let mut confirmed = BTreeSet::new();
     // Orders that were placed or changed after the restore point.
@@ -37,18 +32,10 @@ pub(crate) fn between(
         // still paid or already cancelled. `manual_reason` says why the change cannot be repeated automatically.
         let (kind, manual_reason) = match (base, &before) {
             (_, Some(before)) if *before == order => continue,
-            (Some(base), Some(_)) if !is_paid => {
-                (Acknowledged::Cancelled, cancel_obstacle(base, order.id))
-            }
-            (_, Some(_)) => (
-                Acknowledged::Shrunk,
-                Some("some of its tickets were returned"),
-            ),
+            (Some(base), Some(_)) if !is_paid => (Acknowledged::Cancelled, cancel_obstacle(base, order.id)),
+            (_, Some(_)) => (Acknowledged::Shrunk, Some("some of its tickets were returned")),
             (_, None) if is_paid => (Acknowledged::Confirmed, purchase_obstacle(last, order.id)),
-            (_, None) => (
-                Acknowledged::ConfirmedAndCancelled,
-                cancel_obstacle(last, order.id),
-            ),
+            (_, None) => (Acknowledged::ConfirmedAndCancelled, cancel_obstacle(last, order.id)),
         };
         let manual_reason = manual_reason.or_else(|| exchange_obstacle(base, last, order.id));
         let mut change = order_change(kind, last, &order);
@@ -62,18 +49,11 @@ pub(crate) fn between(
             change.trip = vec![from.as_str().into(), to.as_str().into()];
         }
         confirmed.insert(order.hold);
-        lines.push(Line {
-            event_id,
-            by_hand: manual_reason.map(str::to_owned),
-            request: change,
-        });
+        lines.push(Line { event_id, by_hand: manual_reason.map(str::to_owned), request: change });
     }
     // Tickets that were transferred to another person after the restore point. A transfer reissues the ticket's code.
     for reissue in last.image().state().ticket_codes.reissued.iter() {
-        let is_transferred = |sale: &Sale| {
-            sale.ticket_record(reissue.ticket)
-                .is_some_and(|record| record.is_given)
-        };
+        let is_transferred = |sale: &Sale| sale.ticket_record(reissue.ticket).is_some_and(|record| record.is_given);
         let ticket = last.ticket(reissue.ticket).ok();
         if is_transferred(last)
             && !base.is_some_and(is_transferred)
@@ -95,11 +75,7 @@ pub(crate) fn between(
     let alive = base.into_iter().flat_map(Sale::holds);
     let alive = alive.filter(|hold| hold.deadline_ms > now_ms && !confirmed.contains(&hold.id));
     let released = alive.filter(|hold| last.hold(hold.id).is_none());
-    lines.extend(released.map(|hold| Line {
-        event_id,
-        by_hand: None,
-        request: hold_release(last, hold),
-    }));
+    lines.extend(released.map(|hold| Line { event_id, by_hand: None, request: hold_release(last, hold) }));
     lines
 }
 
@@ -107,23 +83,17 @@ pub(crate) fn between(
 /// event.
 fn exchange_obstacle(base: Option<&Sale>, last: &Sale, id: OrderId) -> Option<&'static str> {
     let exchanges = |sale: &Sale| {
-        let paid = sale
-            .till_entries(id)
-            .filter(|it| it.purpose == Purpose::Exchange);
+        let paid = sale.till_entries(id).filter(|it| it.purpose == Purpose::Exchange);
         paid.count()
             + usize::from(sale.exchanged_from(id).is_some())
-            + sale
-                .after_sale_record(id)
-                .map_or(0, |record| record.rebooked.len())
+            + sale.after_sale_record(id).map_or(0, |record| record.rebooked.len())
     };
-    (exchanges(last) > base.map_or(0, exchanges))
-        .then_some("it is half of an exchange at the counter")
+    (exchanges(last) > base.map_or(0, exchanges)).then_some("it is half of an exchange at the counter")
 }
 
 /// Returns a reason if a plain hold and confirmation would not restore the order with its money in the right accounts.
 fn purchase_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
-    let is_plain =
-        |source| [FundSource::Partner, FundSource::Payment { order: id }].contains(&source);
+    let is_plain = |source| [FundSource::Partner, FundSource::Payment { order: id }].contains(&source);
     let funds = sale.funds(id);
     // A payment has a `deal` if it is for anything but a plain purchase.
     let (record, payment) = (sale.after_sale_record(id), sale.payment(id));
@@ -134,9 +104,7 @@ fn purchase_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
         || payment.is_some_and(|it| it.deal.is_some())
     {
         Some("it is an exchange, a resale or a season ticket, or a voucher paid for it")
-    } else if record
-        .is_some_and(|record| record.lease.is_some() || record.group_membership.is_some())
-    {
+    } else if record.is_some_and(|record| record.lease.is_some() || record.group_membership.is_some()) {
         Some("it is a lease or a group purchase")
     } else if record.is_some_and(|record| !record.gone.is_empty()) {
         Some("some of its tickets were returned")
@@ -152,10 +120,7 @@ fn cancel_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
     if sale.season(id).is_some() {
         return Some("it is part of a season ticket");
     }
-    let is_partner_funded = sale
-        .funds(id)
-        .iter()
-        .all(|it| it.source == FundSource::Partner);
+    let is_partner_funded = sale.funds(id).iter().all(|it| it.source == FundSource::Partner);
     (sale.payment(id).is_some() || !is_partner_funded).then_some(
         "it may already have been refunded: check with the payment provider before you \
          cancel it",
@@ -243,13 +208,7 @@ fn seats(sale: &Sale, places: &SeatRuns) -> Vec<ReinstatedSeats> {
 }
 
 /// Builds the gap file's contents, with the lines grouped by partner and sales channel.
-pub(crate) fn by_channel(
-    lines: Vec<Line>,
-    recordings: Vec<Recorded>,
-    map: &Map,
-    at_ms: u64,
-    complete_ms: u64,
-) -> Gap {
+pub(crate) fn by_channel(lines: Vec<Line>, recordings: Vec<Recorded>, map: &Map, at_ms: u64, complete_ms: u64) -> Gap {
     let mut channels = BTreeMap::<_, Vec<Line>>::new();
     for line in lines {
         let key = (line.request.partner_id, line.request.channel);
@@ -257,14 +216,7 @@ pub(crate) fn by_channel(
     }
     let channel = |((partner_id, channel), lines)| {
         let partner = map.partners.get(&partner_id);
-        Channel {
-            partner_id,
-            partner: partner
-                .map_or("the house", |partner| &partner.name)
-                .to_owned(),
-            channel,
-            lines,
-        }
+        Channel { partner_id, partner: partner.map_or("the house", |partner| &partner.name).to_owned(), channel, lines }
     };
     Gap {
         restored_to: format_time(at_ms),

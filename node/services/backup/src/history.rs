@@ -71,10 +71,7 @@ impl ReplayStart {
 impl History {
     pub(crate) fn new(group: GroupId, listing: &[ObjectInfo], heads: &[BackupMark]) -> History {
         let heads = heads.iter().filter(|mark| mark.group_id == group);
-        let mut history = History {
-            heads: heads.copied().collect(),
-            ..History::default()
-        };
+        let mut history = History { heads: heads.copied().collect(), ..History::default() };
         for (name, bytes) in listing {
             match Object::parse(name) {
                 Some(object @ (Object::Chunk(_) | Object::Base(_))) if *bytes == 0 => {
@@ -95,8 +92,7 @@ impl History {
     /// Leaves a damaged object out. Returns whether it was in use.
     pub(crate) fn exclude(&mut self, object: Object, damage: Damage) -> bool {
         let before = self.chunks.len() + self.bases.len();
-        self.chunks
-            .retain(|(chunk, _)| Object::Chunk(*chunk) != object);
+        self.chunks.retain(|(chunk, _)| Object::Chunk(*chunk) != object);
         self.bases.retain(|base| Object::Base(*base) != object);
         let was_used = self.chunks.len() + self.bases.len() < before;
         if was_used {
@@ -204,9 +200,7 @@ impl History {
     /// the latest time, so that a clock that was briefly ahead has no lasting effect.
     pub(crate) fn as_of_ms(&self, end: u64) -> u64 {
         let plausible = 1..=crate::now_ms() + CLOCK_SKEW_MAX_MS;
-        let marks = self
-            .all_marks()
-            .filter(|mark| mark.index < end && plausible.contains(&mark.as_of_ms));
+        let marks = self.all_marks().filter(|mark| mark.index < end && plausible.contains(&mark.as_of_ms));
         marks.max().map_or(0, |mark| mark.as_of_ms)
     }
 

@@ -42,12 +42,7 @@ pub fn has_backup(store: &Store) -> anyhow::Result<bool> {
 }
 
 /// Restores the first node. `next` is the store that the restored cluster will back up to.
-pub async fn restore(
-    backup: &Backup,
-    options: &Options,
-    dir: &Path,
-    next: Option<Store>,
-) -> anyhow::Result<Outcome> {
+pub async fn restore(backup: &Backup, options: &Options, dir: &Path, next: Option<Store>) -> anyhow::Result<Outcome> {
     if let Some(next) = next {
         ensure!(
             !has_backup(&next)?,

@@ -32,8 +32,7 @@ impl LagTracker {
             // Only a new mark meets a goal. A leader renews its mark in every round, even while its group is idle, so
             // an unchanged mark means that the backup has stalled.
             let mut marks = heads.iter().filter(|mark| mark.group_id == *group);
-            let is_met =
-                marks.any(|mark| mark.index >= goal.committed && !goal.marks.contains(mark));
+            let is_met = marks.any(|mark| mark.index >= goal.committed && !goal.marks.contains(mark));
             !is_met && committed.contains_key(group)
         });
         let oldest = self.0.values().map(|goal| goal.since).min();
@@ -59,12 +58,7 @@ mod tests {
     fn lag_counts_from_the_oldest_unmet_goal() {
         let (mut tracker, start) = (LagTracker::default(), Instant::now());
         let mut behind_since_s = |at_s, committed, (index, as_of_ms)| {
-            let mark = BackupMark {
-                group_id: 1,
-                index,
-                as_of_ms,
-                digest: None,
-            };
+            let mark = BackupMark { group_id: 1, index, as_of_ms, digest: None };
             let now = start + Duration::from_secs(at_s);
             let since = tracker.update(now, &[(1, committed)].into(), &[mark]);
             since.map(|since| (since - start).as_secs())

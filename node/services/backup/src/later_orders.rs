@@ -23,11 +23,7 @@ use crate::rewind;
 /// Raises all events to the backup's last log level, which their later orders need.
 pub(crate) fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
     let level = restore.later_map.log_level();
-    for group in restore
-        .groups
-        .values_mut()
-        .chain(restore.later_groups.values_mut())
-    {
+    for group in restore.groups.values_mut().chain(restore.later_groups.values_mut()) {
         if onsale_cluster::level::from_proto(group.log_level.as_ref())? >= level {
             continue;
         }
@@ -45,18 +41,11 @@ pub(crate) fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
 }
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
-pub(crate) fn add_later_events(
-    restore: &mut RestoreState,
-    notes: &mut Vec<String>,
-) -> anyhow::Result<()> {
+pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
     let existing = restore.groups.values().flat_map(|state| &state.sales);
     let mut existing: BTreeSet<u64> = existing.map(|sale| sale.sale_id).collect();
     for (group, later) in &restore.later_groups {
-        for stored in later
-            .sales
-            .iter()
-            .filter(|sale| existing.insert(sale.sale_id))
-        {
+        for stored in later.sales.iter().filter(|sale| existing.insert(sale.sale_id)) {
             let event = stored.sale_id;
             let entry = restore.map.sales.get(&event);
             let group = entry.map_or(*group, |entry| entry.group);
@@ -87,16 +76,12 @@ pub(crate) fn add_later_events(
 
 /// Resets the events that left test mode later to their last settings, without orders. Their test tickets would
 /// otherwise be valid instead of the real ones.
-pub(crate) fn keep_events_live(
-    restore: &mut RestoreState,
-    notes: &mut Vec<String>,
-) -> anyhow::Result<()> {
+pub(crate) fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
     for group in restore.groups.values_mut() {
         let level = onsale_cluster::level::from_proto(group.log_level.as_ref())?;
         for stored in &mut group.sales {
             let event = stored.sale_id;
-            let modes = [&restore.map, &restore.later_map]
-                .map(|map| map.sales.get(&event).map(|it| it.test_mode));
+            let modes = [&restore.map, &restore.later_map].map(|map| map.sales.get(&event).map(|it| it.test_mode));
             let mut later = restore.later_groups.values().flat_map(|group| &group.sales);
             // Both the cluster map and the event itself must show test mode at the restore point, but not at the end.
             if modes == [Some(true), Some(false)]
@@ -116,9 +101,7 @@ pub(crate) fn keep_events_live(
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
                 stored.frozen = None;
                 restore.adopted.insert(event);
-                notes.push(format!(
-                    "kept: the end of test mode in event {event}, and its latest settings"
-                ));
+                notes.push(format!("kept: the end of test mode in event {event}, and its latest settings"));
             }
         }
     }
@@ -158,10 +141,7 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
             schedule: header.schedule,
             ..AfterSaleHeader::default()
         };
-        AfterSaleState {
-            header,
-            ..AfterSaleState::default()
-        }
+        AfterSaleState { header, ..AfterSaleState::default() }
     });
     // Of the personal data store (`vault`), keep only the newest privacy terms.
     state.vault = last.vault.map(|mut last| {
@@ -174,17 +154,12 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
 }
 
 /// Returns the season tickets that are being bought at the restore point.
-pub(crate) fn seasons_in_flight(
-    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
-) -> anyhow::Result<BTreeSet<u128>> {
+pub(crate) fn seasons_in_flight(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> anyhow::Result<BTreeSet<u128>> {
     let mut orders = BTreeSet::new();
     for stored in groups.values().flat_map(|state| &state.sales) {
         if snapshot::chapters::has_seasons(&stored.chapters) {
-            let seasons = snapshot::chapters::read(&stored.chapters)?
-                .seasons
-                .into_iter();
-            let open =
-                seasons.filter(|(_, season)| season.round == PURCHASE_ROUND && !season.is_idle());
+            let seasons = snapshot::chapters::read(&stored.chapters)?.seasons.into_iter();
+            let open = seasons.filter(|(_, season)| season.round == PURCHASE_ROUND && !season.is_idle());
             orders.extend(open.map(|(order, _)| order.0));
         }
     }
@@ -243,11 +218,7 @@ pub(crate) fn prepare_for_seasons(
 /// A purchase that completed by itself in the restored cluster would take a later order's number. To prevent that, the
 /// season tickets `in_flight` are completed now, as recorded, and open payments without a charge are removed from
 /// `state` until the recording is reinstated.
-pub fn record(
-    state: &mut SaleState,
-    last: SaleState,
-    in_flight: &BTreeSet<u128>,
-) -> Option<Recording> {
+pub fn record(state: &mut SaleState, last: SaleState, in_flight: &BTreeSet<u128>) -> Option<Recording> {
     if !Feature::Moves.is_active_at(state.level) || last.level > state.level {
         return None;
     }
@@ -257,9 +228,7 @@ pub fn record(
     }
     let ids = |state: &SaleState| Vec::from_iter(state.orders.iter().map(|order| order.id));
     if ids(state) != ids(&last) {
-        state
-            .payments
-            .retain(|it| !it.is_open || !it.charges.is_empty());
+        state.payments.retain(|it| !it.is_open || !it.charges.is_empty());
     }
     // `state` may have changed above, so record the difference again.
     Recording::new(state.clone(), last)
@@ -267,10 +236,7 @@ pub fn record(
 
 /// Reinstates only these orders, immediately. One that cannot be merged on its own is left to the running cluster.
 fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u128>) {
-    let choices = Choices {
-        skipped: &recording.ids() - orders,
-        allows_new_codes: false,
-    };
+    let choices = Choices { skipped: &recording.ids() - orders, allows_new_codes: false };
     if let Ok((sale, _)) = recording.merge(state, &choices, state.now_ms) {
         *state = sale.export();
     }
@@ -279,14 +245,8 @@ fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u1
 /// Adds a second sale group if there is only one, because a recording is installed by moving the event.
 pub(crate) fn ensure_two_groups(restore: &mut RestoreState) {
     if let [only] = Vec::from_iter(restore.map.groups.keys().copied())[..] {
-        restore
-            .map
-            .groups
-            .insert(only + 1, restore.map.groups[&only].clone());
-        let empty = log::GroupSnapshot {
-            log_level: restore.groups[&only].log_level.clone(),
-            ..Default::default()
-        };
+        restore.map.groups.insert(only + 1, restore.map.groups[&only].clone());
+        let empty = log::GroupSnapshot { log_level: restore.groups[&only].log_level.clone(), ..Default::default() };
         restore.groups.insert(only + 1, empty);
     }
 }

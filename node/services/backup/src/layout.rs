@@ -97,11 +97,7 @@ impl Object {
 
     fn file_name(self) -> String {
         match self {
-            Object::Chunk(Chunk {
-                first,
-                last,
-                as_of_ms,
-            }) => format!("log-{first:020}-{last:020}-{as_of_ms}"),
+            Object::Chunk(Chunk { first, last, as_of_ms }) => format!("log-{first:020}-{last:020}-{as_of_ms}"),
             Object::Base(BaseSnapshot { index, at_ms }) => format!("snapshot-{index:020}-{at_ms}"),
             Object::Mark(Mark { index, as_of_ms }) => format!("mark-{index:020}-{as_of_ms}"),
         }
@@ -114,11 +110,7 @@ impl Object {
         let number = |text: &str| u64::try_from(text.parse::<i64>().ok()?).ok();
         let numbers: Vec<u64> = numbers.split('-').map(number).collect::<Option<_>>()?;
         let object = match (kind, numbers.as_slice()) {
-            ("log", &[first, last, as_of_ms]) if first <= last => Object::Chunk(Chunk {
-                first,
-                last,
-                as_of_ms,
-            }),
+            ("log", &[first, last, as_of_ms]) if first <= last => Object::Chunk(Chunk { first, last, as_of_ms }),
             ("snapshot", &[index, at_ms]) => Object::Base(BaseSnapshot { index, at_ms }),
             ("mark", &[index, as_of_ms]) => Object::Mark(Mark { index, as_of_ms }),
             _ => return None,
@@ -153,9 +145,7 @@ pub fn decode<M: Message + Default>(name: &str, bytes: &Bytes) -> Result<M, Dama
     let parts = bytes.split_at_checked(HEADER_BYTES);
     let (header, body) = parts.ok_or_else(|| damage("it is truncated"))?;
     if !header.starts_with(MAGIC) {
-        return Err(damage(
-            "its header is not recognised; a newer version of Onsale may have written it",
-        ));
+        return Err(damage("its header is not recognised; a newer version of Onsale may have written it"));
     }
     if !header.ends_with(&checksum(name, body).to_le_bytes()) {
         return Err(damage("its checksum does not match"));
@@ -177,9 +167,6 @@ pub(crate) struct Damage {
 
 impl Damage {
     pub fn new(name: &str, reason: impl fmt::Display) -> Damage {
-        Damage {
-            name: name.into(),
-            reason: reason.to_string(),
-        }
+        Damage { name: name.into(), reason: reason.to_string() }
     }
 }

@@ -12,19 +12,13 @@ use onsale_proto::log::v1 as log;
 
 use crate::cut::{RestoreState, unpack};
 
-fn stored_in(
-    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
-) -> impl Iterator<Item = (GroupId, &log::SaleSnapshot)> {
-    let actors = groups
-        .iter()
-        .flat_map(|(group, state)| state.sales.iter().map(|it| (*group, it)));
+fn stored_in(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> impl Iterator<Item = (GroupId, &log::SaleSnapshot)> {
+    let actors = groups.iter().flat_map(|(group, state)| state.sales.iter().map(|it| (*group, it)));
     actors.filter(|(_, it)| SaleId(it.sale_id).is_organiser())
 }
 
 fn name_of(sale: &Sale) -> anyhow::Result<&str> {
-    let organiser = sale
-        .organiser()
-        .context("an organiser's snapshot has no name")?;
+    let organiser = sale.organiser().context("an organiser's snapshot has no name")?;
     Ok(&organiser.name)
 }
 
@@ -32,9 +26,7 @@ fn name_of(sale: &Sale) -> anyhow::Result<&str> {
 pub(crate) fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
     let mut existing = BTreeSet::from_iter(stored_in(&restore.groups).map(|(_, it)| it.sale_id));
     let (map, level) = (&restore.map, restore.later_map.log_level());
-    for (group, stored) in
-        stored_in(&restore.later_groups).filter(|(_, it)| existing.insert(it.sale_id))
-    {
+    for (group, stored) in stored_in(&restore.later_groups).filter(|(_, it)| existing.insert(it.sale_id)) {
         let listed = map.actor(stored.sale_id).map(|entry| entry.group);
         let mut choices = listed.iter().chain([&group]).chain(map.groups.keys());
         let Some(group) = choices.find(|it| map.groups.contains_key(it)) else {
@@ -45,10 +37,7 @@ pub(crate) fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
         empty.raise_level(level);
         let state = restore.groups.entry(*group).or_default();
         state.log_level = onsale_cluster::level::to_proto(level);
-        state.sales.push(log::SaleSnapshot {
-            sale_id: stored.sale_id,
-            ..snapshot::write(&empty.export(), level)
-        });
+        state.sales.push(log::SaleSnapshot { sale_id: stored.sale_id, ..snapshot::write(&empty.export(), level) });
     }
     Ok(())
 }
@@ -58,11 +47,7 @@ pub fn reconcile(restore: &mut RestoreState, homes: &BTreeMap<u64, GroupId>) -> 
     let map = &mut restore.map;
     for (group, stored) in stored_in(&restore.groups) {
         if map.actor(stored.sale_id).is_none() {
-            map.insert_actor(SaleEntry::of_organiser(
-                stored.sale_id,
-                group,
-                name_of(&unpack(stored)?)?,
-            ));
+            map.insert_actor(SaleEntry::of_organiser(stored.sale_id, group, name_of(&unpack(stored)?)?));
         }
     }
     for (id, entry) in &mut map.organisers {

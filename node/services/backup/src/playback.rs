@@ -45,10 +45,7 @@ pub async fn idle_sales() -> anyhow::Result<Arc<Sales>> {
 
 /// Like `idle_sales`, and archives the events that are over once they exceed the memory budget.
 pub(crate) async fn archiving_sales(scratch: &Scratch) -> anyhow::Result<Arc<Sales>> {
-    let config = onsale_actors::Config {
-        archive_after_ms: u64::MAX,
-        ..onsale_actors::Config::default()
-    };
+    let config = onsale_actors::Config { archive_after_ms: u64::MAX, ..onsale_actors::Config::default() };
     let sales = start_sales(crate::now_ms(), config).await?;
     sales.set_archive(scratch.archive()?);
     Ok(sales)
@@ -72,22 +69,12 @@ pub fn block_on<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Res
 
 impl Playback {
     /// Loads the group's snapshot at `start`, if it has one, and prepares to replay the entries that follow.
-    pub async fn begin(
-        backup: &Backup,
-        group: GroupId,
-        start: &ReplayStart,
-    ) -> anyhow::Result<Playback> {
+    pub async fn begin(backup: &Backup, group: GroupId, start: &ReplayStart) -> anyhow::Result<Playback> {
         let root = StandaloneRoot::default();
-        let sales = if group == ROOT_GROUP {
-            None
-        } else {
-            Some(archiving_sales(&backup.scratch).await?)
-        };
+        let sales = if group == ROOT_GROUP { None } else { Some(archiving_sales(&backup.scratch).await?) };
         let machine = match &sales {
             None => root.machine(),
-            Some(sales) => {
-                SaleMachines(Arc::clone(sales)).machine(group, Arc::new(Leaderless(group)))
-            }
+            Some(sales) => SaleMachines(Arc::clone(sales)).machine(group, Arc::new(Leaderless(group))),
         };
         let mut index = 0;
         if let Some(snapshot) = start.base {
@@ -174,9 +161,7 @@ impl Playback {
     /// Returns the state of a sale group.
     pub async fn sales(&self) -> anyhow::Result<log::GroupSnapshot> {
         let state = self.machine.capture().await?.await?;
-        let pieces = (0..usize::MAX)
-            .map_while(&*state)
-            .map(|piece| piece.map_err(anyhow::Error::from));
+        let pieces = (0..usize::MAX).map_while(&*state).map(|piece| piece.map_err(anyhow::Error::from));
         Ok(log::GroupSnapshot::decode(self.scratch.concat(pieces)?)?)
     }
 }

@@ -51,30 +51,20 @@ struct Suspect {
 }
 
 /// Corrects the states at the restore point and at the end of the backup. Returns notes for the operator.
-pub async fn undo(
-    backup: &Backup,
-    restore: &mut RestoreState,
-    at_ms: Option<u64>,
-) -> anyhow::Result<Vec<String>> {
+pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64>) -> anyhow::Result<Vec<String>> {
     let (now_ms, mut notes) = (now_ms(), Vec::new());
     // Without a restorable span, the whole backup lies in the future, so this machine's clock is the wrong one.
     if backup.groups.values().all(|it| it.spans().is_empty()) {
         return Ok(notes);
     }
     // Search the logs for what the affected events lost.
-    let events = restore
-        .facts
-        .future_dated
-        .iter()
-        .chain(&restore.facts.expired);
+    let events = restore.facts.future_dated.iter().chain(&restore.facts.expired);
     let mut events: BTreeMap<_, _> = events.map(|event| (*event, Evidence::default())).collect();
     for group in backup.groups() {
         if group != ROOT_GROUP && !events.is_empty() {
             // This is not fatal, because the restore itself may not need the object that cannot be read.
             if let Err(error) = collect_evidence(backup, group, at_ms, &mut events).await {
-                notes.push(format!(
-                    "cannot search group {group} for data that expired too early: {error:#}"
-                ));
+                notes.push(format!("cannot search group {group} for data that expired too early: {error:#}"));
             }
         }
     }
@@ -94,19 +84,13 @@ pub async fn undo(
             evidence.infer_expired(base, &last);
             rewritten.extend((base.now_ms() > horizon_ms()).then(|| format!("event/{event}/")));
         }
-        let entry = restore
-            .map
-            .sales
-            .get(event)
-            .or(restore.later_map.sales.get(event));
+        let entry = restore.map.sales.get(event).or(restore.later_map.sales.get(event));
         let restored = base.as_ref().unwrap_or(&last);
-        let retention_start =
-            restored.retention_starts_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
+        let retention_start = restored.retention_starts_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
         // Restore only the envelopes that are gone, although the terms of either state would still retain them.
         evidence.expired.retain(|number, item| {
             let mut terms = [restored, &last].into_iter().map(Sale::vault);
-            last.vault().get(*number).is_none()
-                && terms.any(|it| it.retained_until_ms(item, retention_start) > now_ms)
+            last.vault().get(*number).is_none() && terms.any(|it| it.retained_until_ms(item, retention_start) > now_ms)
         });
         if last.now_ms() > horizon_ms() {
             notes.push(format!(
@@ -125,11 +109,7 @@ pub async fn undo(
                 evidence.expired.len()
             ));
         }
-        for group in restore
-            .groups
-            .values_mut()
-            .chain(restore.later_groups.values_mut())
-        {
+        for group in restore.groups.values_mut().chain(restore.later_groups.values_mut()) {
             let level = onsale_cluster::level::from_proto(group.log_level.as_ref())?;
             for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
                 let state = evidence.correct(unpack(stored)?.export(), now_ms);
@@ -144,9 +124,7 @@ pub async fn undo(
         for audit in [&mut restore.audit, &mut restore.later_audit] {
             set_back_audit_log(audit, &rewritten, now_ms)?;
         }
-        notes.push(
-            "times in the audit log are set back, so saved checkpoints may no longer match".into(),
-        );
+        notes.push("times in the audit log are set back, so saved checkpoints may no longer match".into());
     }
     Ok(notes)
 }
@@ -172,9 +150,7 @@ async fn collect_evidence(
             Some((previous, playback)) if previous == *start => playback,
             _ => Playback::begin(backup, group, start).await?,
         };
-        playback
-            .play(|entry, _| entry.index >= index, |_| ())
-            .await?;
+        playback.play(|entry, _| entry.index >= index, |_| ()).await?;
         let read = move |sale: &Sale| {
             let vault = sale.vault();
             let is_jump = sale.now_ms() <= horizon_ms && at_ms > horizon_ms;
@@ -210,8 +186,7 @@ fn suspects(
     each_entry(backup, group, 0..u64::MAX, |entry| {
         for part in log::Entry::decode(entry.payload.clone())?.parts {
             let (index, event, at_ms) = (entry.index, part.sale_id, part.at_ms);
-            let (Some(evidence), Some(log::part::Body::Commands(commands))) =
-                (events.get_mut(&event), &part.body)
+            let (Some(evidence), Some(log::part::Body::Commands(commands))) = (events.get_mut(&event), &part.body)
             else {
                 continue;
             };
@@ -222,9 +197,7 @@ fn suspects(
                 {
                     match *service {
                         Service::EraseEnvelopes { numbers } => evidence.erasures.extend(numbers),
-                        Service::ExpireEnvelopes { starts_at_ms }
-                            if at_ms > point_ms.unwrap_or(horizon_ms) =>
-                        {
+                        Service::ExpireEnvelopes { starts_at_ms } if at_ms > point_ms.unwrap_or(horizon_ms) => {
                             expiries.push(starts_at_ms);
                         }
                         _ => {}
@@ -233,12 +206,7 @@ fn suspects(
             }
             // A batch is suspect if it is the event's first with a future time, or if it expires envelopes.
             if (at_ms > horizon_ms && jumped.insert(event)) || !expiries.is_empty() {
-                suspects.push(Suspect {
-                    index,
-                    event,
-                    at_ms,
-                    expiries,
-                });
+                suspects.push(Suspect { index, event, at_ms, expiries });
             }
         }
         Ok(())
@@ -254,15 +222,10 @@ impl Evidence {
     fn infer_expired(&mut self, base: &Sale, last: &Sale) {
         let (before, after) = (base.vault(), last.vault());
         // Count the known requests that took effect after the restore point, to compare with the vault's own counter.
-        let was_unerased_at_base =
-            |number: &&u32| **number >= before.total_stored() || before.get(**number).is_some();
+        let was_unerased_at_base = |number: &&u32| **number >= before.total_stored() || before.get(**number).is_some();
         let requested = self.erasures.iter().filter(was_unerased_at_base);
-        let requested = requested
-            .filter(|number| after.get(**number).is_none())
-            .count() as u32;
-        if base.reset_count() == last.reset_count()
-            && after.header().erased == before.header().erased + requested
-        {
+        let requested = requested.filter(|number| after.get(**number).is_none()).count() as u32;
+        if base.reset_count() == last.reset_count() && after.header().erased == before.header().erased + requested {
             for number in 0..before.total_stored() {
                 let lasting = before.get(number).filter(|item| {
                     matches!(
@@ -273,12 +236,10 @@ impl Evidence {
                             | Origin::Booking { .. }
                     ) || item.answered().is_some()
                 });
-                self.expired
-                    .extend(lasting.map(|item| (number, item.clone())));
+                self.expired.extend(lasting.map(|item| (number, item.clone())));
             }
         }
-        self.expired
-            .retain(|number, _| !self.erasures.contains(number));
+        self.expired.retain(|number, _| !self.erasures.contains(number));
     }
 
     /// Restores the expired envelopes. If the state's clock is in the future, also sets it back and revives the holds.
@@ -295,19 +256,11 @@ impl Evidence {
         let mut revived = state.clone();
         self.revive_holds(&mut revived);
         // A later change, such as a new inventory, may have left no room for the revived holds.
-        if Sale::restore(revived.clone()).is_ok() {
-            revived
-        } else {
-            state
-        }
+        if Sale::restore(revived.clone()).is_ok() { revived } else { state }
     }
 
     /// Restores the missing envelopes, except requested erasures, and returns their number.
-    fn put_back<'a>(
-        &self,
-        state: &mut SaleState,
-        envelopes: impl Iterator<Item = (u32, &'a VaultEntry)>,
-    ) -> u32 {
+    fn put_back<'a>(&self, state: &mut SaleState, envelopes: impl Iterator<Item = (u32, &'a VaultEntry)>) -> u32 {
         let Some(vault) = &mut state.vault else {
             return 0;
         };
@@ -338,11 +291,8 @@ impl Evidence {
         let mut revived = BTreeSet::new();
         for hold in &before.holds {
             let payment = pending.get(&hold.id).copied();
-            let was_charged = payment.is_some_and(|base| {
-                payments
-                    .get(&base.order)
-                    .is_some_and(|now| now.charges != base.charges)
-            });
+            let was_charged =
+                payment.is_some_and(|base| payments.get(&base.order).is_some_and(|now| now.charges != base.charges));
             let runs = hold.seats.as_slice();
             // The deadline is still ahead, so only the jump expired the hold. It must not have been paid or confirmed
             // since.
@@ -366,9 +316,9 @@ impl Evidence {
         state.prices.of_holds.sort_by_key(|(id, _)| *id);
         let envelopes = (0..).zip(before.vault.iter().flat_map(|it| &it.kept));
         let envelopes = envelopes.filter_map(|(number, item)| Some((number, item.as_ref()?)));
-        let contacts = envelopes.filter(|(_, item)| {
-            matches!(item.origin, Origin::Checkout { hold: Some(hold), .. } if revived.contains(&hold))
-        });
+        let contacts = envelopes.filter(
+            |(_, item)| matches!(item.origin, Origin::Checkout { hold: Some(hold), .. } if revived.contains(&hold)),
+        );
         self.put_back(state, contacts);
         rebuild_planes(state);
     }
@@ -377,19 +327,10 @@ impl Evidence {
 /// Returns whether all places of a run are free. A seated section has bitmaps with 64 seats in each word.
 fn is_available(state: &SaleState, run: &SeatRun) -> bool {
     match &state.planes[usize::from(run.section)] {
-        SectionPlanes::General {
-            capacity,
-            held,
-            sold,
-        } => held + sold + u32::from(run.count) <= *capacity,
-        SectionPlanes::Seated {
-            held,
-            sold,
-            blocked,
-            ..
-        } => (run.first as usize..).take(run.count.into()).all(|seat| {
-            (held[seat / 64] | sold[seat / 64] | blocked[seat / 64]) >> (seat % 64) & 1 == 0
-        }),
+        SectionPlanes::General { capacity, held, sold } => held + sold + u32::from(run.count) <= *capacity,
+        SectionPlanes::Seated { held, sold, blocked, .. } => (run.first as usize..)
+            .take(run.count.into())
+            .all(|seat| (held[seat / 64] | sold[seat / 64] | blocked[seat / 64]) >> (seat % 64) & 1 == 0),
     }
 }
 
@@ -421,10 +362,7 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
     for payment in &mut state.payments {
         clamp(&mut payment.asked_at_ms);
     }
-    state
-        .audit_log
-        .iter_mut()
-        .for_each(|it| clamp(&mut it.at_ms));
+    state.audit_log.iter_mut().for_each(|it| clamp(&mut it.at_ms));
     for item in state.vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
         clamp(&mut item.at_ms);
         clamp(&mut item.missed_ms);
@@ -459,19 +397,10 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
 
 /// Sets the audit log's times back, and drops the tree heads of the event logs with these name prefixes. The next
 /// checkpoint records them again.
-fn set_back_audit_log(
-    audit: &mut RootAuditLog,
-    rewritten: &[String],
-    now_ms: u64,
-) -> anyhow::Result<()> {
+fn set_back_audit_log(audit: &mut RootAuditLog, rewritten: &[String], now_ms: u64) -> anyhow::Result<()> {
     let is_stale = |head: &log::Seal| rewritten.iter().any(|it| head.log_name.starts_with(it));
-    let records = audit
-        .iter()
-        .filter(|it| !it.tree_head.as_ref().is_some_and(is_stale));
-    let records = records.map(|it| log::AuditRecord {
-        at_ms: it.at_ms.min(now_ms),
-        ..it.clone()
-    });
+    let records = audit.iter().filter(|it| !it.tree_head.as_ref().is_some_and(is_stale));
+    let records = records.map(|it| log::AuditRecord { at_ms: it.at_ms.min(now_ms), ..it.clone() });
     let stored = log::AuditSnapshot {
         records: records.collect(),
         secret: audit.secret().map(Vec::from).unwrap_or_default().into(),

@@ -25,11 +25,7 @@ impl ProbeFailure {
     /// Explains an error of a store. The S3 client reports the store's error code only as text.
     pub fn explain(error: &str) -> ProbeFailure {
         let has = |signs: &str| signs.split('|').any(|it| error.contains(it));
-        let text: String = error
-            .replace(char::is_control, " ")
-            .chars()
-            .take(ERROR_CHARS_MAX)
-            .collect();
+        let text: String = error.replace(char::is_control, " ").chars().take(ERROR_CHARS_MAX).collect();
         let (cause, detail) = if has("allow_private|must begin with https") {
             ("invalid", message!("backup.private"))
         } else if has("NoSuchBucket") {

@@ -28,12 +28,7 @@ pub(crate) struct ReadAhead {
 
 impl ReadAhead {
     pub fn new(store: &Store, group: GroupId, chunks: Vec<(Chunk, u64)>) -> ReadAhead {
-        ReadAhead {
-            store: store.clone(),
-            group,
-            waiting: chunks.into(),
-            in_flight: VecDeque::new(),
-        }
+        ReadAhead { store: store.clone(), group, waiting: chunks.into(), in_flight: VecDeque::new() }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -64,20 +59,13 @@ impl Iterator for ReadAhead {
             self.in_flight.push_back((chunk, bytes, fetch));
         }
         let (chunk, _, fetch) = self.in_flight.pop_front()?;
-        let wait = || {
-            fetch?.join().map_err(|_| {
-                anyhow!("internal error: a thread panicked while reading the backup")
-            })?
-        };
+        let wait =
+            || fetch?.join().map_err(|_| anyhow!("internal error: a thread panicked while reading the backup"))?;
         Some((chunk, wait()))
     }
 }
 
-pub(crate) fn read_chunk(
-    store: &Store,
-    group: GroupId,
-    chunk: Chunk,
-) -> anyhow::Result<BackupChunk> {
+pub(crate) fn read_chunk(store: &Store, group: GroupId, chunk: Chunk) -> anyhow::Result<BackupChunk> {
     let name = Object::Chunk(chunk).name(group);
     Ok(layout::decode(&name, &store.read(&name)?)?)
 }

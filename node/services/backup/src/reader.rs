@@ -47,9 +47,7 @@ impl Backup {
     pub fn open(from: &str) -> anyhow::Result<Backup> {
         Backup::of(Store::open(&BackupConfig {
             to: from.to_owned(),
-            key_file: std::env::var_os("ONSALE_BACKUP_KEY_FILE")
-                .unwrap_or_default()
-                .into(),
+            key_file: std::env::var_os("ONSALE_BACKUP_KEY_FILE").unwrap_or_default().into(),
             ..BackupConfig::default()
         })?)
     }
@@ -70,12 +68,7 @@ impl Backup {
                 slot.insert(read_history(&store, group, &heads)?);
             }
         }
-        Ok(Backup {
-            store,
-            groups,
-            damaged_heads,
-            scratch: Scratch::default(),
-        })
+        Ok(Backup { store, groups, damaged_heads, scratch: Scratch::default() })
     }
 
     pub fn location(&self) -> String {
@@ -142,10 +135,7 @@ impl Backup {
         if spans.is_empty() {
             let mut groups = self.groups.iter();
             let missing = groups.find_map(|(group, history)| history.describe_hole(*group));
-            bail!(
-                missing
-                    .unwrap_or("the backup has no restore point that covers all groups yet".into())
-            );
+            bail!(missing.unwrap_or("the backup has no restore point that covers all groups yet".into()));
         }
         Ok(spans)
     }
@@ -162,10 +152,7 @@ impl Backup {
     }
 
     /// Returns all entries of a group after `oldest_snapshot`, each once and in order. Fails at a hole.
-    pub fn entries(
-        &self,
-        group: GroupId,
-    ) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Committed>> + use<>> {
+    pub fn entries(&self, group: GroupId) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Committed>> + use<>> {
         let first = self.oldest(group)?.first();
         let items = self.items(group, first..self.history(group)?.end())?;
         Ok(items.filter_map(|item| match item {
@@ -195,17 +182,10 @@ impl Backup {
     }
 
     /// Returns the state at a start, or `None` at the beginning of the log.
-    pub fn snapshot(
-        &self,
-        group: GroupId,
-        start: &ReplayStart,
-    ) -> anyhow::Result<Option<Snapshot>> {
+    pub fn snapshot(&self, group: GroupId, start: &ReplayStart) -> anyhow::Result<Option<Snapshot>> {
         let read = |base: BaseSnapshot| {
             let state = crate::base::read(&self.store, group, base)?;
-            anyhow::Ok(Snapshot {
-                index: base.index,
-                state,
-            })
+            anyhow::Ok(Snapshot { index: base.index, state })
         };
         start.base.map(read).transpose()
     }
@@ -223,9 +203,7 @@ impl Backup {
 
     fn oldest(&self, group: GroupId) -> anyhow::Result<ReplayStart> {
         let oldest = self.history(group)?.starts().first().copied();
-        oldest.with_context(|| {
-            format!("group {group} has no snapshot, and the start of its log is missing")
-        })
+        oldest.with_context(|| format!("group {group} has no snapshot, and the start of its log is missing"))
     }
 }
 
@@ -254,11 +232,7 @@ pub(crate) fn read_head(store: &Store, name: &str) -> anyhow::Result<BackupHead>
     Ok(layout::decode(name, &store.read(name)?)?)
 }
 
-pub(crate) fn read_history(
-    store: &Store,
-    group: GroupId,
-    heads: &[BackupMark],
-) -> anyhow::Result<History> {
+pub(crate) fn read_history(store: &Store, group: GroupId, heads: &[BackupMark]) -> anyhow::Result<History> {
     let list = || {
         let listing = store.list(&layout::group_dir(group))?;
         anyhow::Ok(History::new(group, &listing, heads))

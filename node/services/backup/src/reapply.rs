@@ -82,22 +82,15 @@ impl Recording {
     pub fn new(base: SaleState, recorded: SaleState) -> Option<Recording> {
         let (mut base, mut recorded) = (base, recorded);
         // A recording has the secret of gift card codes only if the event may have lost it.
-        if let (Some(first), Some(last)) = (
-            &mut base.extensions.gift_cards,
-            &mut recorded.extensions.gift_cards,
-        ) && Arc::make_mut(first).remove_secret()
+        if let (Some(first), Some(last)) = (&mut base.extensions.gift_cards, &mut recorded.extensions.gift_cards)
+            && Arc::make_mut(first).remove_secret()
         {
             Arc::make_mut(last).remove_secret();
         }
         let [base, recorded] = [base, recorded].map(|mut state| {
             state.ticket_codes.secret = state.ticket_codes.secret.map(record::fingerprint);
             state.extensions.season_cards = Arc::new(state.extensions.season_cards.without_keys());
-            (
-                state.successes,
-                state.rejections,
-                state.audit_log,
-                state.room,
-            ) = Default::default();
+            (state.successes, state.rejections, state.audit_log, state.room) = Default::default();
             state
         });
         continues(&base, &recorded).then_some(Recording { base, recorded })
@@ -113,17 +106,11 @@ impl Recording {
     }
 
     fn has_changed_orders(&self) -> bool {
-        record::records_by_order(&self.base, &self.recorded)
-            != record::records_by_order(&self.recorded, &self.recorded)
+        record::records_by_order(&self.base, &self.recorded) != record::records_by_order(&self.recorded, &self.recorded)
     }
 
     /// Returns the event with the recorded results in it. Merging again changes nothing. The resolver is then due.
-    pub fn merge(
-        &self,
-        current: &SaleState,
-        choices: &Choices,
-        now_ms: u64,
-    ) -> anyhow::Result<(Sale, Report)> {
+    pub fn merge(&self, current: &SaleState, choices: &Choices, now_ms: u64) -> anyhow::Result<(Sale, Report)> {
         ensure!(
             continues(&self.base, current),
             "the recording belongs to another event, or to a later restore point than this \
@@ -142,13 +129,9 @@ impl Recording {
             plan.report.changed.insert(record::TRANSFERS);
         }
         let adopts_plan = widened.is_some() && !plan.report.changes_nothing();
-        let mut state = if plan.report.changes_nothing() {
-            current.clone()
-        } else {
-            assemble::merged_state(&versions, &mut plan)
-        };
-        let is_resumed =
-            plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
+        let mut state =
+            if plan.report.changes_nothing() { current.clone() } else { assemble::merged_state(&versions, &mut plan) };
+        let is_resumed = plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
         if is_resumed && plan.report.changes_nothing() {
             // Resuming the sale is a change too. Report one, or the caller would not install the result.
             plan.report.changed.insert(record::TRANSFERS);
@@ -159,13 +142,7 @@ impl Recording {
             Arc::make_mut(&mut extensions.holders).reinstate(&self.recorded.extensions.holders);
         }
         for order in &plan.report.changed {
-            if self
-                .recorded
-                .extensions
-                .purchases
-                .orders
-                .contains_key(order)
-            {
+            if self.recorded.extensions.purchases.orders.contains_key(order) {
                 let purchases = Arc::make_mut(&mut extensions.purchases);
                 purchases.orders.entry(*order).or_default();
             }
@@ -173,15 +150,11 @@ impl Recording {
         if let Some(recorded) = &self.recorded.extensions.gift_cards
             && !plan.report.changes_nothing()
         {
-            let records = plan
-                .records
-                .values()
-                .filter_map(|it| it.after_sale.as_ref());
+            let records = plan.records.values().filter_map(|it| it.after_sale.as_ref());
             let originals = records.filter_map(|it| it.lineage.as_ref()?.first);
             let orders = plan.records.keys().copied().chain(originals).collect();
             let base = self.base.extensions.gift_cards.as_deref();
-            Arc::make_mut(extensions.gift_cards.get_or_insert_default())
-                .reinstate(base, recorded, &orders);
+            Arc::make_mut(extensions.gift_cards.get_or_insert_default()).reinstate(base, recorded, &orders);
         }
 
         hall_move::adopt_numbering(&mut state, &self.recorded, &plan.report.changed);
@@ -197,12 +170,7 @@ impl Recording {
         if !plan.report.changes_nothing() {
             sale.reinstate_kept_numbers(&self.recorded, &plan.report.changed);
             extend_feed(&mut sale, &plan, current);
-            crate::rewind::extensions::reinstate(
-                &mut sale,
-                &self.recorded.extensions,
-                &plan.report.changed,
-                now_ms,
-            );
+            crate::rewind::extensions::reinstate(&mut sale, &self.recorded.extensions, &plan.report.changed, now_ms);
         }
         self.check(&sale, current)?;
         Ok((sale, plan.report))
@@ -240,9 +208,7 @@ impl Recording {
             let recorded = self.recorded.extensions.protocol.transaction(*id);
             if is_reversed(record) && !recorded.is_some_and(is_reversed) {
                 let all = record.plan.orders().into_iter();
-                orders.extend(
-                    all.filter_map(|(event, order)| (event == record.actor).then_some(order)),
-                );
+                orders.extend(all.filter_map(|(event, order)| (event == record.actor).then_some(order)));
             }
         }
         orders
@@ -260,10 +226,7 @@ impl Recording {
             }
         }
         if let Some(violation) = violations.first() {
-            bail!(
-                "the recorded orders contradict what happened since the restore (expected: {})",
-                violation.invariant
-            );
+            bail!("the recorded orders contradict what happened since the restore (expected: {})", violation.invariant);
         }
         Ok(())
     }
@@ -278,14 +241,9 @@ impl Recording {
 
     /// Writes both states as a group's snapshot would, compressed and in Base64.
     pub fn encode(&self) -> std::io::Result<String> {
-        let sales = [&self.base, &self.recorded].map(|state| log::SaleSnapshot {
-            chapters: chapters::write(state),
-            ..Default::default()
-        });
-        let snapshot = log::GroupSnapshot {
-            sales: sales.into(),
-            ..Default::default()
-        };
+        let sales = [&self.base, &self.recorded]
+            .map(|state| log::SaleSnapshot { chapters: chapters::write(state), ..Default::default() });
+        let snapshot = log::GroupSnapshot { sales: sales.into(), ..Default::default() };
         let bytes = snapshot.encode_to_vec();
         let mut encoder = zstd::Encoder::new(Vec::new(), 3)?;
         // The second state repeats most of the first.
@@ -309,10 +267,7 @@ impl Recording {
             anyhow::Ok(state)
         };
         let (base, recorded) = (read(base)?, read(recorded)?);
-        ensure!(
-            continues(&base, &recorded),
-            "its states belong to different events"
-        );
+        ensure!(continues(&base, &recorded), "its states belong to different events");
         Ok(Recording { base, recorded })
     }
 }
@@ -322,10 +277,7 @@ fn extend_feed(merged: &mut Sale, plan: &plan::Plan, current: &SaleState) {
     for (id, record) in &plan.records {
         merged.feed_reinstated(*id, record.tickets.keys().copied());
     }
-    let before = current
-        .after_sale
-        .as_ref()
-        .and_then(|it| it.header.schedule);
+    let before = current.after_sale.as_ref().and_then(|it| it.header.schedule);
     let moves = merged.after_sale_header().schedule.map_or(0, |it| it.moves);
     if moves > before.map_or(0, |it| it.moves) {
         merged.feed_date_change(moves);
@@ -344,15 +296,9 @@ fn continues(base: &SaleState, later: &SaleState) -> bool {
 /// Checks and decodes a request. Takes as long as reading a snapshot of the event.
 pub fn read_request(request: &Reapply) -> Result<(Recording, Choices), Problem> {
     let skipped = request.skip.iter().map(|text| id("skip", text));
-    let choices = Choices {
-        skipped: skipped.collect::<Result<_, _>>()?,
-        allows_new_codes: request.allow_new_codes,
-    };
-    let damaged = |reason| {
-        Problem::bad_request(format!(
-            "recording: is damaged or was edited after the restore: {reason:#}"
-        ))
-    };
+    let choices = Choices { skipped: skipped.collect::<Result<_, _>>()?, allows_new_codes: request.allow_new_codes };
+    let damaged =
+        |reason| Problem::bad_request(format!("recording: is damaged or was edited after the restore: {reason:#}"));
     let recording = Recording::decode(&request.recording).map_err(damaged)?;
     Ok((recording, choices))
 }

@@ -73,19 +73,11 @@ pub async fn restore(backup: &Backup, options: &Options, dir: &Path) -> anyhow::
     Ok(restore_in_detail(backup, options, dir).await?.restored)
 }
 
-pub async fn restore_in_detail(
-    backup: &Backup,
-    options: &Options,
-    dir: &Path,
-) -> anyhow::Result<Outcome> {
+pub async fn restore_in_detail(backup: &Backup, options: &Options, dir: &Path) -> anyhow::Result<Outcome> {
     restore_into(backup, options, Target::begin(dir)?).await
 }
 
-pub(crate) async fn restore_into(
-    backup: &Backup,
-    options: &Options,
-    target: Target,
-) -> anyhow::Result<Outcome> {
+pub(crate) async fn restore_into(backup: &Backup, options: &Options, target: Target) -> anyhow::Result<Outcome> {
     let dir = target.dir.clone();
     let mut backup = backup.clone();
     backup.scratch = Scratch(Some(dir.clone()));
@@ -118,9 +110,7 @@ pub(crate) async fn restore_into(
     } else {
         let groups = backup.groups.iter();
         let holes = groups.filter_map(|(group, history)| history.describe_hole(*group));
-        notes.extend(holes.map(|hole| {
-            format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")
-        }));
+        notes.extend(holes.map(|hole| format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")));
         state.awaits_reinstatement = target.is_in_place;
         later_orders::keep_log_level(&mut state)?;
         organisers::add_later(&mut state)?;
@@ -163,10 +153,7 @@ pub(crate) async fn restore_into(
     if let Some(settings) = &mut state.map.backup
         && std::mem::take(&mut settings.is_on)
     {
-        notes.push(
-            "the backup is now OFF: choose a new, empty location under Backup in the console"
-                .into(),
-        );
+        notes.push("the backup is now OFF: choose a new, empty location under Backup in the console".into());
     }
     report.notes.extend(notes);
     let gap = gap::by_channel(
@@ -208,12 +195,7 @@ pub(crate) async fn restore_into(
         fenced,
         is_earlier_copy: !options.fences && options.at_ms.is_some(),
     };
-    Ok(Outcome {
-        restored,
-        encrypted,
-        set_aside,
-        rejoining,
-    })
+    Ok(Outcome { restored, encrypted, set_aside, rejoining })
 }
 
 /// Describes what a restore of the latest state would do with work that only some groups' logs contain.
@@ -243,11 +225,7 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreS
             let spans = backup.restore_points()?;
             let is_covered = spans.iter().any(|span| span.contains(at_ms));
             let at = format_time(at_ms);
-            ensure!(
-                is_covered,
-                "{at} cannot be restored: the backup covers {}",
-                coverage(backup)?
-            );
+            ensure!(is_covered, "{at} cannot be restored: the backup covers {}", coverage(backup)?);
             let state = RestoreState::at(backup, at_ms).await?;
             // If the log's clock was running behind at `at_ms`, cut at the time that it showed instead.
             match state.facts.provisional_ms(at_ms) {
@@ -271,21 +249,13 @@ fn coverage(backup: &Backup) -> anyhow::Result<String> {
 }
 
 /// Returns the data directories of the backed-up cluster's nodes.
-fn predecessors(
-    backup: &Backup,
-    map: &Map,
-    notes: &mut Vec<String>,
-) -> anyhow::Result<Vec<ExpelledDir>> {
+fn predecessors(backup: &Backup, map: &Map, notes: &mut Vec<String>) -> anyhow::Result<Vec<ExpelledDir>> {
     let incarnations = claim::incarnations(&backup.store)?;
     let mut dirs = Vec::new();
     for node in map.nodes.values() {
         let before = dirs.len();
         for &(_, incarnation) in incarnations.range((node.id, 0)..=(node.id, u64::MAX)) {
-            dirs.push(ExpelledDir {
-                node: node.id,
-                incarnation,
-                peer_address: node.peer_address.clone(),
-            });
+            dirs.push(ExpelledDir { node: node.id, incarnation, peer_address: node.peer_address.clone() });
         }
         if dirs.len() == before {
             notes.push(format!(
@@ -319,11 +289,7 @@ impl Restored {
         let report = &self.carried_over;
         let at = onsale_api::local_time::utc_and_local(&format_time(self.at_ms));
         let (events, orders) = (report.orders.len(), self.orders());
-        writeln!(
-            f,
-            "restored to {at}: {events} events, {orders} orders; {} digests matched",
-            self.digests
-        )?;
+        writeln!(f, "restored to {at}: {events} events, {orders} orders; {} digests matched", self.digests)?;
         writeln!(
             f,
             "later changes applied again: {} personal data entries erased, {} keys revoked",
@@ -335,9 +301,7 @@ impl Restored {
         for channel in &self.gap.channels {
             let count = |kinds: &[Acknowledged]| {
                 let lines = channel.lines.iter();
-                lines
-                    .filter(|line| kinds.contains(&line.request.acknowledged))
-                    .count()
+                lines.filter(|line| kinds.contains(&line.request.acknowledged)).count()
             };
             writeln!(
                 f,
@@ -354,18 +318,11 @@ impl Restored {
         self.describe_next_steps(f, rejoining)
     }
 
-    fn describe_next_steps(
-        &self,
-        f: &mut fmt::Formatter<'_>,
-        rejoining: Option<&[u64]>,
-    ) -> fmt::Result {
+    fn describe_next_steps(&self, f: &mut fmt::Formatter<'_>, rejoining: Option<&[u64]>) -> fmt::Result {
         let (report, node, dir) = (&self.carried_over, &self.node, self.data_dir.display());
         match rejoining {
             Some([]) => writeln!(f, "next: start the node")?,
-            Some(others) => writeln!(
-                f,
-                "next: run the same command on nodes {others:?}, then start all nodes"
-            )?,
+            Some(others) => writeln!(f, "next: run the same command on nodes {others:?}, then start all nodes")?,
             None => writeln!(
                 f,
                 "next: start node {} on {dir} with node.peer_address {} and backup.to set to \
@@ -386,11 +343,7 @@ impl Restored {
                  until then, {risk}, and tickets that were refunded or used later are valid"
             )?;
         }
-        write!(
-            f,
-            "  ask partners for orders and refunds that were acknowledged after {}",
-            self.gap.complete_until
-        )?;
+        write!(f, "  ask partners for orders and refunds that were acknowledged after {}", self.gap.complete_until)?;
         if !self.fenced.is_empty() {
             let label = |it: &ExpelledDir| format!("{} ({})", it.node, it.peer_address);
             let mut old: Vec<String> = self.fenced.iter().map(label).collect();

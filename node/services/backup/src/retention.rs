@@ -25,14 +25,9 @@ pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
         let bases = history.bases.iter().filter(|base| **base < cutoff);
         let chunks = history.chunks.iter().map(|(chunk, _)| *chunk);
         // A chunk that ends at the snapshot may be the only proof of how long that state stayed current.
-        let chunks = chunks.filter(|chunk| {
-            chunk.last < cutoff.index
-                || (chunk.last == cutoff.index && chunk.as_of_ms < cutoff.at_ms)
-        });
-        let marks = history
-            .marks
-            .iter()
-            .filter(|mark| mark.index < cutoff.index);
+        let chunks = chunks
+            .filter(|chunk| chunk.last < cutoff.index || (chunk.last == cutoff.index && chunk.as_of_ms < cutoff.at_ms));
+        let marks = history.marks.iter().filter(|mark| mark.index < cutoff.index);
         let is_old = |object: &Object| match object {
             Object::Chunk(chunk) => chunk.last < cutoff.index,
             Object::Base(base) => *base < cutoff,

@@ -52,14 +52,8 @@ pub(crate) fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mu
         level: _,
         // Kept or advanced by `carry_over::carry_forward`.
         revision: _,
-        feed: FeedState {
-            epoch: _,
-            changes: _,
-        },
-        ticket_codes: TicketCodes {
-            secret: _,
-            reissued: _,
-        },
+        feed: FeedState { epoch: _, changes: _ },
+        ticket_codes: TicketCodes { secret: _, reissued: _ },
         // Reinstated.
         orders,
         payments: _,
@@ -95,8 +89,7 @@ pub(crate) fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mu
         Phase::Open => undone.record_if_changed("opening", is_changed && !opens_by_itself),
     }
     compare_blocked_seats(planes, last, undone);
-    let [base, later] =
-        [&*purposes, &last.purposes].map(|all| all.iter().filter(|it| it.name != OCCUPIED));
+    let [base, later] = [&*purposes, &last.purposes].map(|all| all.iter().filter(|it| it.name != OCCUPIED));
     undone.record_if_changed("purposes of blocked seats", !base.eq(later));
     // Unexpired holds that were placed or extended later are lost, unless a payment brings them back. One that lasts
     // longer than the rules allow for buyers is a reservation. `PINNED_MS` is the deadline of a hold that a season
@@ -109,8 +102,7 @@ pub(crate) fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mu
             && !paid_for.contains(&hold.id)
             && !existing.contains(&(hold.id, hold.deadline_ms))
         {
-            let is_long =
-                hold.deadline_ms > hold.placed_at_ms + u64::from(last.rules.hold_lifetime_max_ms);
+            let is_long = hold.deadline_ms > hold.placed_at_ms + u64::from(last.rules.hold_lifetime_max_ms);
             undone.list_and_pause("reservations", is_long);
             undone.record_if_changed("unpaid holds", !is_long);
         }
@@ -163,11 +155,8 @@ fn may_offer_more(base: &List, later: &List) -> bool {
         terms: _,
     } = base;
     // Compare only which entries have a price at all, and ignore the amounts.
-    let [sold, sold_later] =
-        [prices, &later.prices].map(|it| it.iter().flatten().map(Option::is_some));
-    *types != later.types
-        || !sold.eq(sold_later)
-        || limits.iter().any(|it| !later.limits.contains(it))
+    let [sold, sold_later] = [prices, &later.prices].map(|it| it.iter().flatten().map(Option::is_some));
+    *types != later.types || !sold.eq(sold_later) || limits.iter().any(|it| !later.limits.contains(it))
 }
 
 fn compare_sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneChanges) {
@@ -238,8 +227,7 @@ fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut
     let has_new_messages = !last.header.positions.is_empty() && outbox.len() != last.outbox.len();
     undone.record_if_changed("history of sent messages", has_new_messages);
     let (last, default) = (&last.header, Policy::default());
-    let [base, later] =
-        [policies, &last.policies].map(|all| all.last().map_or(&default, |(_, it)| &**it));
+    let [base, later] = [policies, &last.policies].map(|all| all.last().map_or(&default, |(_, it)| &**it));
     compare_policy(base, later, undone);
     let name = match last.status {
         EventStatus::Cancelled => "cancellation",
@@ -251,8 +239,7 @@ fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut
     undone.record_if_changed("waiting room", *room_options != last.room_options);
     undone.record_if_changed("closed settlement periods", *closed_ms != last.closed_ms);
     undone.record_if_changed("reviews of unusual orders", *reviewed != last.reviewed);
-    let [base, later] =
-        [positions, &last.positions].map(|all| all.iter().flat_map(|it| &it.failed));
+    let [base, later] = [positions, &last.positions].map(|all| all.iter().flat_map(|it| &it.failed));
     undone.record_if_changed("list of failed messages", !base.eq(later));
 }
 
@@ -304,21 +291,11 @@ fn personal_data(base: &mut Option<VaultState>, last: &VaultState, undone: &mut 
     let mut added = last.kept.iter().skip(entries.len()).flatten();
     let has_sign_ups = added.any(|it| it.origin.purpose() == Purpose::Reminder);
     undone.record_if_changed("sign-ups for reminders or the waiting list", has_sign_ups);
-    let [before, later] =
-        [terms, &last.ledger.terms].map(|all| all.last().cloned().unwrap_or_default().1);
+    let [before, later] = [terms, &last.ledger.terms].map(|all| all.last().cloned().unwrap_or_default().1);
     let (mut terms, from) = (Terms::clone(&before), entries.len() as u32);
-    let Terms {
-        real_names,
-        contact,
-        admission,
-        reminder,
-    } = &mut terms;
+    let Terms { real_names, contact, admission, reminder } = &mut terms;
     undone.list_and_pause("privacy terms", later.real_names && !*real_names);
-    for (term, later) in [
-        (contact, &later.contact),
-        (admission, &later.admission),
-        (reminder, &later.reminder),
-    ] {
+    for (term, later) in [(contact, &later.contact), (admission, &later.admission), (reminder, &later.reminder)] {
         term.keep_days = term.keep_days.max(later.keep_days);
     }
     undone.record_if_changed("privacy terms", terms != *later);
@@ -360,12 +337,7 @@ fn compare_waiting_room(base: &RoomState, last: &RoomState, undone: &mut UndoneC
 pub(crate) fn occupied_seats(state: &SaleState) -> BTreeSet<(u16, u32)> {
     let purposes = state.purposes.iter().filter(|it| it.name == OCCUPIED);
     let runs = purposes.flat_map(|it| &it.seats);
-    runs.flat_map(|run| {
-        (run.first..)
-            .take(run.count.into())
-            .map(|seat| (run.section, seat))
-    })
-    .collect()
+    runs.flat_map(|run| (run.first..).take(run.count.into()).map(|seat| (run.section, seat))).collect()
 }
 
 /// Lists the seats that were blocked later, in the syntax of `events block`. Sales, and blocks of occupied seats, are
@@ -375,12 +347,7 @@ fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, undone: &mu
     for ((base, later), section) in planes.iter().zip(&last.planes).zip(0..=u16::MAX) {
         let (before, seats, held, sold, blocked) = match (base, later) {
             (
-                SectionPlanes::Seated {
-                    seats,
-                    held: _,
-                    sold: _,
-                    blocked: before,
-                },
+                SectionPlanes::Seated { seats, held: _, sold: _, blocked: before },
                 SectionPlanes::Seated {
                     // A revision may have added some.
                     seats: _,
@@ -389,22 +356,8 @@ fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, undone: &mu
                     blocked,
                 },
             ) => (before, seats, held, sold, blocked),
-            (
-                SectionPlanes::General {
-                    capacity: _,
-                    held: _,
-                    sold: _,
-                },
-                _,
-            )
-            | (
-                _,
-                SectionPlanes::General {
-                    capacity: _,
-                    held: _,
-                    sold: _,
-                },
-            ) => continue,
+            (SectionPlanes::General { capacity: _, held: _, sold: _ }, _)
+            | (_, SectionPlanes::General { capacity: _, held: _, sold: _ }) => continue,
         };
         let has = |plane: &[u64], seat: u32| plane[seat as usize / 64] >> (seat % 64) & 1 == 1;
         let is_available = |seat| !(has(held, seat) || has(sold, seat) || has(blocked, seat));
@@ -448,14 +401,10 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
         {
             schedule.sale_opens_at_ms = None;
         }
-        return Some(format!(
-            "event {event} will not open by itself. Review it, then set its sales window again"
-        ));
+        return Some(format!("event {event} will not open by itself. Review it, then set its sales window again"));
     }
     state.phase = Phase::Paused;
-    Some(format!(
-        "event {event} is paused. Review it, then run `onsale ctl events resume {event}`"
-    ))
+    Some(format!("event {event} is paused. Review it, then run `onsale ctl events resume {event}`"))
 }
 
 /// Keeps the seats of later orders from being sold again. `resume_reinstated` ends this pause.

@@ -29,11 +29,7 @@ struct ScratchArchive {
 
 enum Archived {
     Memory(Vec<u8>),
-    File {
-        file: Arc<File>,
-        offset: u64,
-        len: usize,
-    },
+    File { file: Arc<File>, offset: u64, len: usize },
 }
 
 impl Scratch {
@@ -44,45 +40,28 @@ impl Scratch {
     }
 
     /// Concatenates pieces. The result is mapped from a file, so the kernel can drop its pages at any time.
-    pub fn concat(
-        &self,
-        pieces: impl Iterator<Item = anyhow::Result<Bytes>>,
-    ) -> anyhow::Result<Bytes> {
+    pub fn concat(&self, pieces: impl Iterator<Item = anyhow::Result<Bytes>>) -> anyhow::Result<Bytes> {
         let Some(mut file) = self.file()? else {
-            return Ok(pieces
-                .collect::<anyhow::Result<Vec<Bytes>>>()?
-                .concat()
-                .into());
+            return Ok(pieces.collect::<anyhow::Result<Vec<Bytes>>>()?.concat().into());
         };
         for piece in pieces {
-            file.write_all(&piece?)
-                .context("cannot write a scratch file")?;
+            file.write_all(&piece?).context("cannot write a scratch file")?;
         }
         // SAFETY: the file has no name, and its only descriptor is closed here, so nothing can change it.
         let mapped = unsafe { memmap2::Mmap::map(&file) };
-        Ok(Bytes::from_owner(
-            mapped.context("cannot map a scratch file")?,
-        ))
+        Ok(Bytes::from_owner(mapped.context("cannot map a scratch file")?))
     }
 
     /// Serialises a group one event at a time.
     pub fn encode(&self, mut group: GroupSnapshot) -> anyhow::Result<Bytes> {
         let sales = std::mem::take(&mut group.sales).into_iter();
-        let messages = sales.map(|sale| GroupSnapshot {
-            sales: vec![sale],
-            ..GroupSnapshot::default()
-        });
-        self.concat(
-            messages
-                .chain([group])
-                .map(|it| Ok(it.encode_to_vec().into())),
-        )
+        let messages = sales.map(|sale| GroupSnapshot { sales: vec![sale], ..GroupSnapshot::default() });
+        self.concat(messages.chain([group]).map(|it| Ok(it.encode_to_vec().into())))
     }
 
     fn file(&self) -> anyhow::Result<Option<File>> {
         let create = |dir: &PathBuf| {
-            tempfile::tempfile_in(dir)
-                .with_context(|| format!("cannot create a scratch file in {}", dir.display()))
+            tempfile::tempfile_in(dir).with_context(|| format!("cannot create a scratch file in {}", dir.display()))
         };
         self.0.as_ref().map(create).transpose()
     }
@@ -111,10 +90,7 @@ impl Archive for ScratchArchive {
 
     /// A replay runs no periodic scans, so it needs no summary.
     fn note(&self, _: &Sale, _: u64) -> CachedSummary {
-        CachedSummary {
-            content: Box::new(()),
-            until_ms: u64::MAX,
-        }
+        CachedSummary { content: Box::new(()), until_ms: u64::MAX }
     }
 }
 

@@ -85,12 +85,8 @@ impl BackupService {
 
     /// Starts shipping. Any earlier destination must have been stopped.
     pub fn ship_to(&self, store: Store, keep_days: Option<u32>) -> anyhow::Result<()> {
-        let config = BackupConfig {
-            keep_days: keep_days.unwrap_or(self.config.keep_days),
-            ..self.config.clone()
-        };
-        let shipping =
-            Shipping::launch(&config, store.clone(), &self.cluster, self.metrics.clone())?;
+        let config = BackupConfig { keep_days: keep_days.unwrap_or(self.config.keep_days), ..self.config.clone() };
+        let shipping = Shipping::launch(&config, store.clone(), &self.cluster, self.metrics.clone())?;
         *lock(&self.state) = State::Running(store, Arc::new(shipping));
         Ok(())
     }
@@ -143,10 +139,7 @@ impl BackupService {
         let observed = match self.state() {
             State::Off => Observed::default(),
             State::Running(_, shipping) => shipping.observed(),
-            State::Broken(error, _) => Observed {
-                failure: Some((error, now_ms())),
-                ..Observed::default()
-            },
+            State::Broken(error, _) => Observed { failure: Some((error, now_ms())), ..Observed::default() },
         };
         let map = self.cluster.map();
         let ends_ms = map.groups.keys().chain([&ROOT_GROUP]).map(|group| {
@@ -174,9 +167,7 @@ impl BackupService {
 
     /// Returns whether a directory, which need not exist, is inside the data directory. It may block.
     pub fn is_in_data_dir(&self, directory: &str) -> bool {
-        let existing = Path::new(directory)
-            .ancestors()
-            .find_map(|it| it.canonicalize().ok());
+        let existing = Path::new(directory).ancestors().find_map(|it| it.canonicalize().ok());
         existing.is_some_and(|it| it.starts_with(&self.data_dir))
     }
 

@@ -139,9 +139,7 @@ impl Shipping {
             return Observed::default();
         };
         let mut observed = lock(&shared.observed).clone();
-        observed
-            .marks
-            .extend(lock(&shared.published).values().map(|(mark, _)| *mark));
+        observed.marks.extend(lock(&shared.published).values().map(|(mark, _)| *mark));
         observed
     }
 
@@ -211,10 +209,7 @@ impl Shared {
             return Err(diverged(&self.store));
         }
         // A forced takeover raises the term. Both the store and this cluster must still be at the claim's term.
-        let terms = [
-            self.reload_claim(claim)?.term(),
-            self.cluster.takeover_term(),
-        ];
+        let terms = [self.reload_claim(claim)?.term(), self.cluster.takeover_term()];
         anyhow::ensure!(
             terms == [claim.term(); 2],
             "a site has taken over by force, so nothing more is written to {}. After the \
@@ -232,8 +227,7 @@ impl Shared {
         }
         // A store that has this process's last head is the same store, and has only lost its claim.
         let published = Vec::from_iter(lock(&self.published).values().map(|(mark, _)| *mark));
-        if !published.is_empty()
-            && read_head(&self.store, &self.head_name()).is_ok_and(|head| head.marks == published)
+        if !published.is_empty() && read_head(&self.store, &self.head_name()).is_ok_and(|head| head.marks == published)
         {
             claim.rewrite_if_missing(&self.store)?;
         }
@@ -308,9 +302,7 @@ impl Shared {
         });
         // The lag is that of the group furthest behind, including those that the monitor saw lagging in the store.
         let oldest = covered.chain(*lock(&self.behind_since)).min();
-        self.metrics
-            .lag
-            .set(oldest.map_or(0.0, |at| at.elapsed().as_secs_f64()));
+        self.metrics.lag.set(oldest.map_or(0.0, |at| at.elapsed().as_secs_f64()));
         let drill_age_ms = now_ms().saturating_sub(self.last_drill_ms.load(Ordering::Relaxed));
         self.metrics.drill_age.set(drill_age_ms as f64 / 1e3);
     }
@@ -354,17 +346,14 @@ impl Shared {
             // On the first write, carry over the marks from this node's previous run. For an idle group, they may be
             // the only record of how far it is backed up. A damaged head counts as empty.
             let previous = read_head(&self.store, &name);
-            let previous = previous
-                .or_else(|error| error.downcast::<Damage>().map(|_| BackupHead::default()))?;
+            let previous = previous.or_else(|error| error.downcast::<Damage>().map(|_| BackupHead::default()))?;
             let mut shipped = lock(&self.shipped);
             for mark in previous.marks {
                 shipped.entry(mark.group_id).or_insert((mark, None));
             }
         }
         let shipped = lock(&self.shipped).clone();
-        let head = BackupHead {
-            marks: shipped.values().map(|(mark, _)| *mark).collect(),
-        };
+        let head = BackupHead { marks: shipped.values().map(|(mark, _)| *mark).collect() };
         self.put(&claim, &name, layout::encode(&name, &head))?;
         *lock(&self.published) = shipped;
         Ok(())
@@ -379,15 +368,13 @@ impl Shared {
                 (lag, *lock(&self.behind_since)) = (LagTracker::default(), None);
             } else {
                 let groups = map.groups.keys().chain([&ROOT_GROUP]);
-                let mut committed: BTreeMap<GroupId, u64> =
-                    groups.map(|group| (*group, 0)).collect();
+                let mut committed: BTreeMap<GroupId, u64> = groups.map(|group| (*group, 0)).collect();
                 for status in self.cluster.status() {
                     committed.insert(status.group, status.committed);
                 }
                 let now = Instant::now();
                 let heads = read_heads(&self.store).map(|(heads, _)| heads);
-                *lock(&self.behind_since) =
-                    lag.update(now, &committed, heads.as_deref().unwrap_or_default());
+                *lock(&self.behind_since) = lag.update(now, &committed, heads.as_deref().unwrap_or_default());
                 errors.record(self, heads.map(|heads| lock(&self.observed).marks = heads));
             }
             if self.cluster.ready() {

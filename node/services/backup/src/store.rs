@@ -50,9 +50,7 @@ impl Store {
             return Ok(None);
         }
         let cipher = Store::cipher(config).context("backup.key_file")?;
-        Store::with_cipher(config, cipher)
-            .context("backup.to")
-            .map(Some)
+        Store::with_cipher(config, cipher).context("backup.to").map(Some)
     }
 
     pub fn open(config: &BackupConfig) -> anyhow::Result<Store> {
@@ -60,11 +58,7 @@ impl Store {
     }
 
     /// Opens a store that was entered through the API. It takes nothing from the node's environment.
-    pub(crate) fn entered(
-        config: &BackupConfig,
-        key: &[u8],
-        filter: Option<AddressFilter>,
-    ) -> anyhow::Result<Store> {
+    pub(crate) fn entered(config: &BackupConfig, key: &[u8], filter: Option<AddressFilter>) -> anyhow::Result<Store> {
         let cipher = Some(Arc::new(Cipher::new(key)?));
         let Some(bucket) = config.to.strip_prefix("s3://") else {
             return Store::with_cipher(config, cipher);
@@ -78,9 +72,7 @@ impl Store {
 
     fn cipher(config: &BackupConfig) -> anyhow::Result<Option<Arc<Cipher>>> {
         let key_file = Some(&config.key_file).filter(|path| !path.as_os_str().is_empty());
-        key_file
-            .map(|path| Cipher::read(path).map(Arc::new))
-            .transpose()
+        key_file.map(|path| Cipher::read(path).map(Arc::new)).transpose()
     }
 
     fn with_cipher(config: &BackupConfig, cipher: Option<Arc<Cipher>>) -> anyhow::Result<Store> {
@@ -98,11 +90,7 @@ impl Store {
                 bail!("{scheme}:// is not supported. Use a directory or s3://BUCKET/PREFIX")
             }
         };
-        Ok(Store {
-            backend,
-            location: location.into(),
-            cipher,
-        })
+        Ok(Store { backend, location: location.into(), cipher })
     }
 
     pub(crate) fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
@@ -115,10 +103,7 @@ impl Store {
     fn decrypt(&self, name: &str, object: Bytes) -> anyhow::Result<Bytes> {
         let is_encrypted = cipher::is_encrypted(&object);
         let Some(cipher) = &self.cipher else {
-            ensure!(
-                !is_encrypted,
-                "{self} is encrypted. Provide its key with backup.key_file or --key-file"
-            );
+            ensure!(!is_encrypted, "{self} is encrypted. Provide its key with backup.key_file or --key-file");
             return Ok(object);
         };
         match cipher.decrypt(name, &object) {
@@ -134,9 +119,7 @@ impl Store {
 
     /// Reads an object that was listed.
     pub(crate) fn read(&self, name: &str) -> anyhow::Result<Bytes> {
-        Ok(self
-            .get(name)?
-            .ok_or_else(|| Damage::new(name, "it no longer exists"))?)
+        Ok(self.get(name)?.ok_or_else(|| Damage::new(name, "it no longer exists"))?)
     }
 
     pub(crate) fn put(&self, name: &str, bytes: Bytes) -> anyhow::Result<()> {
@@ -180,15 +163,13 @@ impl Store {
     pub(crate) fn delete_all(&self, names: &[String]) -> anyhow::Result<()> {
         names.chunks(PARALLEL_REQUESTS).try_for_each(|names| {
             std::thread::scope(|scope| {
-                let spawn = |name| {
-                    std::thread::Builder::new().spawn_scoped(scope, move || self.delete(name))
-                };
+                let spawn = |name| std::thread::Builder::new().spawn_scoped(scope, move || self.delete(name));
                 let deletions: Vec<_> = names.iter().map(|name| spawn(name)).collect();
                 let mut deletions = deletions.into_iter();
                 deletions.try_for_each(|deletion| {
-                    deletion?.join().map_err(|_| {
-                        anyhow!("internal error: a thread panicked while deleting backup objects")
-                    })?
+                    deletion?
+                        .join()
+                        .map_err(|_| anyhow!("internal error: a thread panicked while deleting backup objects"))?
                 })
             })
         })

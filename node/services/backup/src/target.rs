@@ -93,15 +93,8 @@ impl Target {
             );
         }
         // Fails if another restore has just begun here.
-        builder
-            .recursive(false)
-            .create(dir.join(UNFINISHED))
-            .with_context(context)?;
-        Ok(Target {
-            dir: dir.to_owned(),
-            is_in_place: false,
-            _lock: None,
-        })
+        builder.recursive(false).create(dir.join(UNFINISHED)).with_context(context)?;
+        Ok(Target { dir: dir.to_owned(), is_in_place: false, _lock: None })
     }
 
     /// Begins in the directory of a stopped node.
@@ -109,20 +102,15 @@ impl Target {
         let context = || format!("cannot use {}", dir.display());
         let (log, unfinished) = (dir.join("log"), dir.join(UNFINISHED));
         let lock = match log.exists().then(|| DirectoryDisk::open(&log)).transpose() {
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => anyhow::bail!(
-                "{} is in use. Nothing was changed. Stop the node first",
-                dir.display()
-            ),
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                anyhow::bail!("{} is in use. Nothing was changed. Stop the node first", dir.display())
+            }
             lock => lock.with_context(context)?,
         };
         let mut builder = fs::DirBuilder::new();
         builder.mode(0o700).recursive(true);
         builder.create(unfinished).with_context(context)?;
-        Ok(Target {
-            dir: dir.to_owned(),
-            is_in_place: true,
-            _lock: lock,
-        })
+        Ok(Target { dir: dir.to_owned(), is_in_place: true, _lock: lock })
     }
 
     /// Moves the node's old data into a new subdirectory, and returns that.
@@ -161,20 +149,15 @@ impl Target {
         rejoining: &[NodeId],
     ) -> anyhow::Result<Option<PathBuf>> {
         let (dir, unfinished) = (&self.dir, self.dir.join(UNFINISHED));
-        let log = onsale_cluster::log::Config {
-            segment_bytes: segment_mib << 20,
-            ..Default::default()
-        };
+        let log = onsale_cluster::log::Config { segment_bytes: segment_mib << 20, ..Default::default() };
         let components = onsale_cluster::production::production(&unfinished)?;
         write_data_dir(&components, log, contents).await?;
 
         let old_dir = self.set_aside()?;
         let mut options = fs::OpenOptions::new();
         options.write(true).create_new(true).mode(0o600);
-        for (name, bytes) in [
-            (GAP_FILE, serde_json::to_vec_pretty(gap)?),
-            (REJOINING, serde_json::to_vec(rejoining)?),
-        ] {
+        for (name, bytes) in [(GAP_FILE, serde_json::to_vec_pretty(gap)?), (REJOINING, serde_json::to_vec(rejoining)?)]
+        {
             let mut file = options.open(dir.join(name))?;
             file.write_all(&bytes)?;
             file.sync_all()?;

@@ -41,10 +41,7 @@ struct Fixture {
 impl Fixture {
     fn new() -> Fixture {
         let dir = tempfile::tempdir().unwrap();
-        let config = BackupConfig {
-            to: dir.path().join("backup").display().to_string(),
-            ..BackupConfig::default()
-        };
+        let config = BackupConfig { to: dir.path().join("backup").display().to_string(), ..BackupConfig::default() };
         let store = Store::open(&config).unwrap();
         Claim::acquire(&store, &[(1, 11), (2, 22)].into(), Takeover::default()).unwrap();
         Fixture { dir, store }
@@ -59,20 +56,9 @@ impl Fixture {
             payload: format!("{text}{index}").into(),
             written_ms: 0,
         });
-        let chunk = BackupChunk {
-            entries: entries.collect(),
-            written_ms: as_of_ms,
-            ..BackupChunk::default()
-        };
-        let name = Object::Chunk(Chunk {
-            first,
-            last,
-            as_of_ms,
-        })
-        .name(0);
-        self.store
-            .put(&name, layout::encode(&name, &chunk))
-            .unwrap();
+        let chunk = BackupChunk { entries: entries.collect(), written_ms: as_of_ms, ..BackupChunk::default() };
+        let name = Object::Chunk(Chunk { first, last, as_of_ms }).name(0);
+        self.store.put(&name, layout::encode(&name, &chunk)).unwrap();
         name
     }
 
@@ -92,10 +78,7 @@ impl Fixture {
             states: Default::default(),
             index,
         };
-        let log = onsale_cluster::log::Config {
-            segment_bytes: 1 << 20,
-            ..Default::default()
-        };
+        let log = onsale_cluster::log::Config { segment_bytes: 1 << 20, ..Default::default() };
         let components = onsale_cluster::production::production(&data).unwrap();
         write_data_dir(&components, log, contents).await.unwrap();
         let files = std::fs::read_dir(data.join("snapshots")).unwrap();
@@ -119,9 +102,7 @@ impl Fixture {
     fn indexes(&self) -> Result<Vec<u64>, String> {
         let entries = self.backup().entries(0).unwrap();
         let indexes = entries.map(|entry| entry.map(|entry| entry.index));
-        indexes
-            .collect::<Result<_, _>>()
-            .map_err(|reason| reason.to_string())
+        indexes.collect::<Result<_, _>>().map_err(|reason| reason.to_string())
     }
 
     fn spans(&self) -> Vec<(u64, u64)> {
@@ -214,15 +195,9 @@ async fn snapshot_in_parts_is_written_atomically_verified_and_deleted() {
     let fixture = Fixture::new();
     let store = &fixture.store;
     fixture.put_chunk(0, 40, 500, "a");
-    let base = BaseSnapshot {
-        index: 15,
-        at_ms: 190,
-    };
+    let base = BaseSnapshot { index: 15, at_ms: 190 };
     let name = fixture.put_snapshot(base.index, base.at_ms).await;
-    let (file, state) = (
-        store.read(&name).unwrap(),
-        base::read(store, 0, base).unwrap(),
-    );
+    let (file, state) = (store.read(&name).unwrap(), base::read(store, 0, base).unwrap());
     store.delete(&name).unwrap();
     let upload = |refused: &str| {
         let parts = file.chunks(20).map(|it| Ok(Bytes::copy_from_slice(it)));
@@ -239,11 +214,7 @@ async fn snapshot_in_parts_is_written_atomically_verified_and_deleted() {
     assert_eq!(base::read(store, 0, base).unwrap(), state);
     assert_eq!(retention::enforce(&fixture.backup(), u64::MAX).unwrap(), 0);
 
-    let is_skipped = || {
-        fixture
-            .backup()
-            .exclude(&base::verify(store, 0, base).unwrap_err())
-    };
+    let is_skipped = || fixture.backup().exclude(&base::verify(store, 0, base).unwrap_err());
     fixture.flip_bit(&part, 0);
     assert!(is_skipped());
     store.delete(&part).unwrap();
@@ -289,10 +260,7 @@ fn claim_survives_node_replacement_and_refuses_another_cluster() {
 fn claim_accepts_a_forced_takeover_only_while_the_store_is_empty() {
     let fixture = Fixture::new();
     let acquire = |term, is_unfinished| {
-        let takeover = Takeover {
-            term,
-            is_unfinished,
-        };
+        let takeover = Takeover { term, is_unfinished };
         Claim::acquire(&fixture.store, &[(2, 22), (term, 33)].into(), takeover)
     };
     let first = acquire(0, false).unwrap();
@@ -346,13 +314,7 @@ fn restore_point_accepts_common_formats() {
         let parsed = restore_point::parse(text, at_ms + 600_000);
         assert_eq!(parsed, Some(at_ms), "{text}");
     }
-    for text in [
-        "",
-        "10:15",
-        "ago",
-        "2026-09-01 10:15 CEST",
-        "99999999 days ago",
-    ] {
+    for text in ["", "10:15", "ago", "2026-09-01 10:15 CEST", "99999999 days ago"] {
         assert_eq!(restore_point::parse(text, at_ms), None, "{text}");
     }
 }
@@ -363,15 +325,9 @@ fn damaged_head_is_skipped() {
     fixture.put_chunk(0, 1, 100, "a");
     fixture.store.put("heads/7", "half".into()).unwrap();
     assert_eq!(fixture.spans(), [(0, 100)]);
-    assert_eq!(
-        fixture.backup().damaged_heads,
-        ["heads/7 is damaged: it is truncated"]
-    );
+    assert_eq!(fixture.backup().damaged_heads, ["heads/7 is damaged: it is truncated"]);
     let later = fixture.put_chunk(2, 3, 200, "a");
-    let listing = fixture
-        .store
-        .list_after("group-0", &layout::before_chunk(2))
-        .unwrap();
+    let listing = fixture.store.list_after("group-0", &layout::before_chunk(2)).unwrap();
     assert!(listing.len() == 1 && later.ends_with(&listing[0].0));
 }
 
@@ -380,10 +336,7 @@ fn encrypted_backup_opens_only_with_its_key() {
     let dir = tempfile::tempdir().unwrap();
     // The key consists of one repeated hex digit. An empty `digit` means no key.
     let open = |name: &str, digit: &str| {
-        let mut config = BackupConfig {
-            to: dir.path().join(name).display().to_string(),
-            ..BackupConfig::default()
-        };
+        let mut config = BackupConfig { to: dir.path().join(name).display().to_string(), ..BackupConfig::default() };
         if !digit.is_empty() {
             config.key_file = dir.path().join(digit);
             std::fs::write(&config.key_file, digit.repeat(64) + "\r\n").unwrap();
@@ -409,11 +362,7 @@ fn encrypted_backup_opens_only_with_its_key() {
 #[test]
 fn invalid_key_file_error_names_its_setting() {
     let empty = tempfile::NamedTempFile::new().unwrap();
-    let config = BackupConfig {
-        to: "backup".into(),
-        key_file: empty.path().into(),
-        ..BackupConfig::default()
-    };
+    let config = BackupConfig { to: "backup".into(), key_file: empty.path().into(), ..BackupConfig::default() };
     let error = Store::configured(&config).err().unwrap();
     assert_eq!(error.to_string(), "backup.key_file");
 }

@@ -38,10 +38,7 @@ pub fn read(store: &Store, upload: &PutUpload) -> anyhow::Result<Bytes> {
     let name = object_name(&upload.id);
     let content = store.get(&name)?;
     let content = content.ok_or_else(|| Damage::new(&name, "it is missing"))?;
-    ensure!(
-        is_intact(upload, &content),
-        Damage::new(&name, "it does not match its hash")
-    );
+    ensure!(is_intact(upload, &content), Damage::new(&name, "it does not match its hash"));
     Ok(content)
 }
 

@@ -53,11 +53,7 @@ pub async fn verify(backup: &Backup) -> anyhow::Result<Verdict> {
     Ok(verdict)
 }
 
-async fn verify_group(
-    backup: &Backup,
-    group: GroupId,
-    verdict: &mut Verdict,
-) -> anyhow::Result<()> {
+async fn verify_group(backup: &Backup, group: GroupId, verdict: &mut Verdict) -> anyhow::Result<()> {
     let history = backup.history(group)?;
     // A replay can start at each snapshot, and at the beginning of the log. Each replay runs up to the next start.
     let starts = history.starts();
@@ -90,9 +86,7 @@ async fn verify_group(
                 } else {
                     "objects are missing or damaged"
                 };
-                verdict.holes.push(format!(
-                    "group {group} is missing log entries {first} to {last}: {cause}"
-                ));
+                verdict.holes.push(format!("group {group} is missing log entries {first} to {last}: {cause}"));
             }
             _ => expected = Some(playback.digest().await?),
         }

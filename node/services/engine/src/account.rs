@@ -48,10 +48,7 @@ pub enum AccountError {
 
 impl Account {
     pub fn of(caller: &Caller) -> Account {
-        Account {
-            partner: caller.partner,
-            organiser: caller.organiser.as_deref().map(str::to_owned),
-        }
+        Account { partner: caller.partner, organiser: caller.organiser.as_deref().map(str::to_owned) }
     }
 }
 
@@ -80,9 +77,7 @@ fn ask_leader(
             number => Err(FailureReason::try_from(number).unwrap_or(NoLeader)),
         }
     };
-    timeout_at(deadline, ask)
-        .map(|it| it.unwrap_or(Err(NoLeader)))
-        .boxed()
+    timeout_at(deadline, ask).map(|it| it.unwrap_or(Err(NoLeader))).boxed()
 }
 
 /// Asks each group's leader for the events that may have had business in a period, or have a balance with `partner`.
@@ -107,11 +102,7 @@ pub async fn active_events(
             }),
             ..AccountQuery::default()
         };
-        calls.push(ask_leader(
-            router,
-            query,
-            Instant::now() + SELECTION_TIMEOUT,
-        ));
+        calls.push(ask_leader(router, query, Instant::now() + SELECTION_TIMEOUT));
     }
     let mut ids = Vec::new();
     for part in futures::future::join_all(calls).await {
@@ -122,31 +113,16 @@ pub async fn active_events(
     Some(ids)
 }
 
-fn select_active(
-    router: &dyn Router,
-    query: &AccountQuery,
-    active: &ActiveEventsQuery,
-) -> Option<AccountPart> {
-    let view = router
-        .timeline()
-        .filter(|it| it.map.version >= active.map_version)?;
+fn select_active(router: &dyn Router, query: &AccountQuery, active: &ActiveEventsQuery) -> Option<AccountPart> {
+    let view = router.timeline().filter(|it| it.map.version >= active.map_version)?;
     let (map, organiser) = (&view.map, active.organiser.as_deref());
     let mut ids = view.during(organiser, active.from_ms..active.until_ms);
     if active.with_balances {
         ids.extend(view.unsettled(organiser, PartnerId(query.partner_id)));
     }
     // Two leaders may disagree on the group of an event that has moved, so each reports it.
-    ids.retain(|id| {
-        map.assignments.contains_key(id)
-            || map
-                .sales
-                .get(id)
-                .is_some_and(|it| it.group == query.group_id)
-    });
-    Some(AccountPart {
-        active_event_ids: ids,
-        ..AccountPart::default()
-    })
+    ids.retain(|id| map.assignments.contains_key(id) || map.sales.get(id).is_some_and(|it| it.group == query.group_id));
+    Some(AccountPart { active_event_ids: ids, ..AccountPart::default() })
 }
 
 /// Answers a peer's encoded query.
@@ -157,10 +133,7 @@ pub(crate) async fn serve(router: &dyn Router, query: Bytes) -> Result<Bytes, Fa
 
 async fn answer(router: &dyn Router, query: AccountQuery) -> Result<AccountPart, FailureReason> {
     let (group, partner) = (query.group_id, PartnerId(query.partner_id));
-    let replica = router
-        .cluster()
-        .and_then(|it| it.group(group))
-        .ok_or(NoLeader)?;
+    let replica = router.cluster().and_then(|it| it.group(group)).ok_or(NoLeader)?;
     let index = replica.read_barrier().await.map_err(|_| NoLeader)?;
     if let Some(active) = &query.active {
         return select_active(router, &query, active).ok_or(NoLeader);

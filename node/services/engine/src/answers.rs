@@ -41,7 +41,8 @@ impl PackedAnswer<'_> {
     pub(crate) fn is_pending(&self) -> bool {
         let reason = (RejectionReason::CodeUnconfirmed as u16).to_le_bytes();
         self.bytes.get(HEADER_LEN..HEADER_LEN + 2) == Some(&reason[..])
-            && answer::decode(self.bytes).any(|(_, it, _)| { matches!(it, answer::Answer::Rejected { rejection, .. } if rejection.is_pending()) })
+            && answer::decode(self.bytes)
+                .any(|(_, it, _)| matches!(it, answer::Answer::Rejected { rejection, .. } if rejection.is_pending()))
     }
 }
 
@@ -58,28 +59,18 @@ pub fn iter_packed(packed: &[u8]) -> impl Iterator<Item = PackedAnswer<'_>> {
             Some(u16::from_le_bytes(bytes.try_into().ok()?))
         };
         let ending = match header[2] {
-            STATUS_REJECTED if reason()? == RejectionReason::KeyExpired as u16 => {
-                CallOutcome::KeyExpired
-            }
+            STATUS_REJECTED if reason()? == RejectionReason::KeyExpired as u16 => CallOutcome::KeyExpired,
             STATUS_REJECTED => CallOutcome::Rejected,
             STATUS_FAILED => CallOutcome::Failed(reason()?),
             STATUS_UNKNOWN => CallOutcome::Unknown,
             _ => CallOutcome::Done,
         };
-        Some(PackedAnswer {
-            call_id: u32::from_le_bytes([header[4], header[5], header[6], header[7]]),
-            ending,
-            bytes,
-        })
+        Some(PackedAnswer { call_id: u32::from_le_bytes([header[4], header[5], header[6], header[7]]), ending, bytes })
     })
 }
 
 /// Packs the same failure for every call. Also returns the number of answers.
-pub(crate) fn pack_failures(
-    call_ids: &CallIds,
-    reason: FailureReason,
-    retry_after_ms: u32,
-) -> (Bytes, u32) {
+pub(crate) fn pack_failures(call_ids: &CallIds, reason: FailureReason, retry_after_ms: u32) -> (Bytes, u32) {
     let mut packed = Vec::with_capacity(call_ids.len() * (HEADER_LEN + 6));
     for call_id in call_ids.iter() {
         answer::put_failed(call_id, reason, retry_after_ms, &mut packed);
@@ -109,22 +100,13 @@ mod tests {
     fn parsed_headers_match_the_codec() {
         let at = DecidedAt::default();
         let rejected = |rejection| Answer::Rejected { at, rejection };
-        let failed = |reason| Answer::Failed {
-            reason,
-            retry_after_ms: 9,
-        };
-        let done = Answer::Done {
-            log_index: 1,
-            done: Done::default(),
-        };
+        let failed = |reason| Answer::Failed { reason, retry_after_ms: 9 };
+        let done = Answer::Done { log_index: 1, done: Done::default() };
         let cases = [
             (done, CallOutcome::Done),
             (rejected(Rejection::UnknownHold), CallOutcome::Rejected),
             (rejected(Rejection::KeyExpired), CallOutcome::KeyExpired),
-            (
-                failed(FailureReason::NoLeader),
-                CallOutcome::Failed(NO_LEADER),
-            ),
+            (failed(FailureReason::NoLeader), CallOutcome::Failed(NO_LEADER)),
             (failed(FailureReason::Busy), CallOutcome::Failed(BUSY)),
             (Answer::Unknown, CallOutcome::Unknown),
         ];
@@ -132,9 +114,7 @@ mod tests {
         for (call_id, (answer, _)) in cases.iter().enumerate() {
             answer::encode(call_id as u32, answer, &mut packed);
         }
-        let parsed: Vec<_> = iter_packed(&packed)
-            .map(|head| (head.call_id, head.ending))
-            .collect();
+        let parsed: Vec<_> = iter_packed(&packed).map(|head| (head.call_id, head.ending)).collect();
         let expected: Vec<_> = (0..).zip(cases.iter().map(|(_, ending)| *ending)).collect();
         assert_eq!(parsed, expected);
         let parsed_bytes: usize = iter_packed(&packed).map(|it| it.bytes.len()).sum();

@@ -63,9 +63,7 @@ impl ArchiveSummary {
     /// Returns the sale's schedule, or an empty one if the event has no start. Returns `None` if the start is stored
     /// only in the sale's policy, so that a schedule still has to be set.
     pub fn schedule_of(sale: &Sale) -> Option<Schedule> {
-        sale.after_sale_header()
-            .schedule
-            .or(sale.event_starts_ms().is_none().then(Schedule::default))
+        sale.after_sale_header().schedule.or(sale.event_starts_ms().is_none().then(Schedule::default))
     }
 }
 
@@ -89,13 +87,7 @@ impl Archive for DirectoryArchive {
         Ok(Box::new(self.0.put(bytes)?))
     }
 
-    fn summarise(
-        &self,
-        id: onsale_domain::ids::SaleId,
-        sale: &Sale,
-        layout: &[u8],
-        now_ms: u64,
-    ) -> CachedSummary {
+    fn summarise(&self, id: onsale_domain::ids::SaleId, sale: &Sale, layout: &[u8], now_ms: u64) -> CachedSummary {
         let mut cached = self.note(sale, now_ms);
         if let Some(summary) = cached.content.downcast_mut::<ArchiveSummary>() {
             let master = sale.vault().master().and_then(|_| self.1.read_early());
@@ -124,11 +116,7 @@ impl Archive for DirectoryArchive {
         };
         CachedSummary {
             content: Box::new(content),
-            until_ms: if is_final {
-                u64::MAX
-            } else {
-                now_ms + SUMMARY_TTL_MS
-            },
+            until_ms: if is_final { u64::MAX } else { now_ms + SUMMARY_TTL_MS },
         }
     }
 }
@@ -138,11 +126,7 @@ impl Archive for DirectoryArchive {
 pub async fn run(sales: Weak<Sales>, cluster: Cluster, archive_after: Duration) {
     let (mut unvisited, mut last_round) = (Vec::new(), Instant::now());
     let starts_at_ms = |id: SaleId| {
-        let start_ms = cluster
-            .map()
-            .sales
-            .get(&id.0)
-            .map_or(0, |it| it.starts_at_ms);
+        let start_ms = cluster.map().sales.get(&id.0).map_or(0, |it| it.starts_at_ms);
         u64::try_from(start_ms).unwrap_or(0)
     };
     loop {

@@ -27,9 +27,7 @@ pub type Counts = [u64; KINDS.len()];
 /// Counts the items of a sale that is not frozen.
 pub fn counts(sale: &Sale, now_ms: u64) -> Counts {
     let (payments, after_sale) = (sale.payment_counts(), sale.after_sale_counts(now_ms));
-    let paused_room = sale
-        .room()
-        .filter(|room| room.is_paused() && sale.phase_at(now_ms) != Phase::Closed);
+    let paused_room = sale.room().filter(|room| room.is_paused() && sale.phase_at(now_ms) != Phase::Closed);
     [
         0,
         payments.unmatched.into(),

@@ -87,8 +87,7 @@ impl Catalogue {
             search.find_words(&hits, &excluded, map.as_deref(), &mut documents);
         }
         hits.retain(|(entry, summary)| {
-            search.matches_words(entry, summary.as_ref())
-                && search.matches_days(entry, summary.as_ref())
+            search.matches_words(entry, summary.as_ref()) && search.matches_days(entry, summary.as_ref())
         });
         let without_summary = hits.iter().filter(|(_, summary)| summary.is_none()).count();
         hits.retain(|(_, summary)| search.matches_summary(summary.as_ref()));
@@ -138,9 +137,7 @@ impl Catalogue {
         let mut cache = self.cache.lock().await;
         cache.retain(|_, (at, _)| at.elapsed() < CACHE_TTL);
         let sales = entries.iter().map(|entry| entry.sale);
-        let missing: Vec<SaleId> = sales
-            .filter(|sale| !cache.contains_key(&(*sale, channel)))
-            .collect();
+        let missing: Vec<SaleId> = sales.filter(|sale| !cache.contains_key(&(*sale, channel))).collect();
         let deadline = Instant::now() + READ_TIMEOUT;
         let reads = stream::iter(missing).map(|sale| async move {
             let summary = timeout_at(deadline, read_summary(router, sale, reader, deadline)).await;
@@ -163,17 +160,13 @@ fn keep_one_per_series(hits: &mut Vec<Hit>) -> BTreeMap<SaleId, u32> {
     for (entry, summary) in hits.iter() {
         let Some(id) = entry.series_id else { continue };
         let sold_out = summary.as_ref().is_some_and(|summary| summary.sold_out);
-        let (chosen, chosen_sold_out, count) =
-            series.entry(id).or_insert((entry.sale, sold_out, 0));
+        let (chosen, chosen_sold_out, count) = series.entry(id).or_insert((entry.sale, sold_out, 0));
         if *chosen_sold_out && !sold_out {
             (*chosen, *chosen_sold_out) = (entry.sale, false);
         }
         *count += 1;
     }
-    let counts: BTreeMap<_, _> = series
-        .into_values()
-        .map(|(sale, _, count)| (sale, count))
-        .collect();
+    let counts: BTreeMap<_, _> = series.into_values().map(|(sale, _, count)| (sale, count)).collect();
     hits.retain(|(entry, _)| entry.series_id.is_none() || counts.contains_key(&entry.sale));
     counts
 }
@@ -214,9 +207,7 @@ async fn read_summary(
             );
             read.await.ok()
         }
-        (_, LeaderLocation::There(channel)) => event_at_peer(channel, sale, reader, deadline)
-            .await
-            .map(Into::into),
+        (_, LeaderLocation::There(channel)) => event_at_peer(channel, sale, reader, deadline).await.map(Into::into),
         _ => None,
     }
 }
@@ -231,21 +222,12 @@ pub fn event_from_entry(entry: EventEntry) -> Event {
         venue: entry.venue,
         organiser: entry.organiser,
         starts_at_ms: entry.starts_at_ms,
-        starts_at_local: starts_at_local
-            .map(|local| local.to_string())
-            .unwrap_or_default(),
+        starts_at_local: starts_at_local.map(|local| local.to_string()).unwrap_or_default(),
         time_zone: zone.name().to_owned(),
         address: entry.details.address,
         ends_at_ms: entry.details.ends_at_ms,
-        reschedulings: entry
-            .details
-            .last_move
-            .as_ref()
-            .map_or(0, |last| last.number),
-        previous_starts_at_ms: entry
-            .details
-            .last_move
-            .map_or(0, |last| last.previous_starts_at_ms),
+        reschedulings: entry.details.last_move.as_ref().map_or(0, |last| last.number),
+        previous_starts_at_ms: entry.details.last_move.map_or(0, |last| last.previous_starts_at_ms),
         series_id: entry.series_id.unwrap_or(0),
         test_mode: entry.test_mode,
         ..Event::default()
@@ -256,10 +238,7 @@ pub fn event_from_entry(entry: EventEntry) -> Event {
 pub fn full_event(entry: EventEntry, summary: Option<SaleSummary>) -> Event {
     let listing = entry.listing.as_deref().map(listing);
     let mut event = event_from_entry(entry);
-    event.listing = listing.map(|listing| Listing {
-        zone: event.time_zone.clone(),
-        ..listing
-    });
+    event.listing = listing.map(|listing| Listing { zone: event.time_zone.clone(), ..listing });
     match summary {
         Some(summary) => summary.add_to(event),
         None => event,
@@ -267,22 +246,12 @@ pub fn full_event(entry: EventEntry, summary: Option<SaleSummary>) -> Event {
 }
 
 pub fn listing(stored: &PutListing) -> Listing {
-    let PutListing {
-        sale_id: _,
-        kind,
-        city,
-        zone,
-        texts,
-        media,
-        is_draft,
-    } = stored.clone();
+    let PutListing { sale_id: _, kind, city, zone, texts, media, is_draft } = stored.clone();
     let texts = texts.into_iter().map(|text| EventText {
         language: text.language,
         title: text.title,
         description: text.description,
-        names: (text.names.into_iter())
-            .map(|ListedName { name, text }| DisplayName { name, text })
-            .collect(),
+        names: (text.names.into_iter()).map(|ListedName { name, text }| DisplayName { name, text }).collect(),
     });
     let media = media.into_iter().map(|medium| EventMedium {
         url: medium.url,
@@ -291,12 +260,5 @@ pub fn listing(stored: &PutListing) -> Listing {
         caption: medium.caption,
         upload_id: medium.upload_id,
     });
-    Listing {
-        kind,
-        city,
-        zone,
-        texts: texts.collect(),
-        media: media.collect(),
-        draft: is_draft,
-    }
+    Listing { kind, city, zone, texts: texts.collect(), media: media.collect(), draft: is_draft }
 }

@@ -111,10 +111,7 @@ impl NodeClock {
         NodeClock::wrapping(confirmed, system)
     }
 
-    pub(crate) fn wrapping(
-        confirmed: Arc<DisciplinedClock>,
-        system: Arc<dyn WallClock>,
-    ) -> NodeClock {
+    pub(crate) fn wrapping(confirmed: Arc<DisciplinedClock>, system: Arc<dyn WallClock>) -> NodeClock {
         NodeClock {
             system,
             confirmed,
@@ -213,21 +210,16 @@ impl NodeClock {
         let voters_ms = readings.voters_ms.iter().copied();
         let is_restart = |ms: u64| !inner.was_confirmed && is_short_gap(ms, expected_ms);
         // Prefer a clock that an ordinary restart explains (`false` sorts first), and then the nearest one.
-        let closest_ms = voters_ms
-            .clone()
-            .min_by_key(|ms| (!is_restart(*ms), ms.abs_diff(expected_ms)));
+        let closest_ms = voters_ms.clone().min_by_key(|ms| (!is_restart(*ms), ms.abs_diff(expected_ms)));
         let closest_ms = closest_ms.unwrap_or(median_ms);
         let proposed_ms = witness.map_or(closest_ms, |(ms, _)| ms);
-        let (is_restart, distance_ms) =
-            (is_restart(proposed_ms), proposed_ms.abs_diff(expected_ms));
+        let (is_restart, distance_ms) = (is_restart(proposed_ms), proposed_ms.abs_diff(expected_ms));
 
         // Advance the apparent time to the latest clock reading. Once two clocks have agreed, ignore a clock that is
         // far ahead, which would otherwise expire all sessions. Before that, it may be the correct one.
         inner.was_witnessed |= witness.is_some();
-        let credible = voters_ms
-            .filter(|ms| !inner.was_witnessed || ms.saturating_sub(proposed_ms) <= TOLERANCE_MS);
-        self.confirmed
-            .observe_latest(credible.fold(proposed_ms, u64::max));
+        let credible = voters_ms.filter(|ms| !inner.was_witnessed || ms.saturating_sub(proposed_ms) <= TOLERANCE_MS);
+        self.confirmed.observe_latest(credible.fold(proposed_ms, u64::max));
         inner.check_agreement(readings.own_ms, proposed_ms);
 
         let is_steady = inner.track_steadiness(difference(proposed_ms, expected_ms));
@@ -237,25 +229,16 @@ impl NodeClock {
         let clocks_ms = readings.voters_ms.iter();
         let agreeing = clocks_ms.filter(|ms| ms.abs_diff(proposed_ms) <= AGREE_MS);
         let is_unanimous = agreeing.count() == readings.voters;
-        let peers_suffice = if inner.was_confirmed {
-            is_unanimous && is_steady
-        } else {
-            is_unanimous || !inner.was_provisional
-        };
+        let peers_suffice =
+            if inner.was_confirmed { is_unanimous && is_steady } else { is_unanimous || !inner.was_provisional };
         // Stepping backwards cannot trigger a deadline.
-        let harmless_ms = if proposed_ms < expected_ms {
-            SHORT_GAP_MS
-        } else {
-            NEAR_MS
-        };
+        let harmless_ms = if proposed_ms < expected_ms { SHORT_GAP_MS } else { NEAR_MS };
         // Step to the proposed time if something confirms it. Otherwise slew a small difference, or treat a large one
         // as an unconfirmed gap.
         let confirmed_by = match witness {
             _ if inner.was_confirmed && distance_ms <= AGREE_MS => None,
             Some((_, by)) if is_synchronised || peers_suffice => Some(by),
-            _ if is_restart || (is_steady && distance_ms <= harmless_ms) => {
-                Some("the last confirmed time")
-            }
+            _ if is_restart || (is_steady && distance_ms <= harmless_ms) => Some("the last confirmed time"),
             _ => None,
         };
         if let Some(by) = confirmed_by {
@@ -297,26 +280,15 @@ impl NodeClock {
 
     /// Steps the clock to a time that the source `by` has confirmed, and records a long forward jump as a gap.
     fn accept(&self, inner: &mut Inner, to_ms: u64, by: &str) {
-        let from_ms = if self.is_set() {
-            self.confirmed_ms()
-        } else {
-            inner.checkpoint_ms.unwrap_or(to_ms)
-        };
+        let from_ms = if self.is_set() { self.confirmed_ms() } else { inner.checkpoint_ms.unwrap_or(to_ms) };
         // Holds placed after `since_ms` are extended by the gap: those from provisional time and, if the clock jumped
         // while the node was running, those from shortly before the jump.
-        let since_ms = inner
-            .was_confirmed
-            .then_some(from_ms.saturating_sub(SHORT_GAP_MS));
+        let since_ms = inner.was_confirmed.then_some(from_ms.saturating_sub(SHORT_GAP_MS));
         let since_ms = since_ms.into_iter().chain(inner.provisional_since_ms).min();
         // An event's time can be a little ahead of a clock that was resumed from its checkpoint.
         let near_ms = from_ms.saturating_add(TOLERANCE_MS);
-        inner.gap = since_ms.filter(|_| to_ms > near_ms).map(|since_ms| Gap {
-            since_ms,
-            from_ms,
-            to_ms,
-        });
-        self.gap_from_ms
-            .store(inner.gap.map_or(0, |_| near_ms), Ordering::SeqCst);
+        inner.gap = since_ms.filter(|_| to_ms > near_ms).map(|since_ms| Gap { since_ms, from_ms, to_ms });
+        self.gap_from_ms.store(inner.gap.map_or(0, |_| near_ms), Ordering::SeqCst);
         if self.is_set() {
             let (from, to) = (time_text(from_ms), time_text(to_ms));
             tracing::info!(from, to, "the node's time was stepped");
@@ -359,33 +331,21 @@ impl Readings {
         if voters * 2 > self.voters && voters + agreeing(&self.others_ms) > 1 {
             Some((median_ms, "a majority of the nodes"))
         } else {
-            self.is_synchronised
-                .then_some((self.own_ms, "time synchronisation"))
+            self.is_synchronised.then_some((self.own_ms, "time synchronisation"))
         }
     }
 }
 
 impl Inner {
     /// Returns the time at which the previous run ended, or `None` if the log has to be read for that.
-    fn last_known_ms(
-        &mut self,
-        readings: &Readings,
-        median_ms: u64,
-        has_witness: bool,
-    ) -> Option<u64> {
-        if has_witness
-            || self
-                .checkpoint_ms
-                .is_some_and(|ms| is_short_gap(median_ms, ms))
-        {
+    fn last_known_ms(&mut self, readings: &Readings, median_ms: u64, has_witness: bool) -> Option<u64> {
+        if has_witness || self.checkpoint_ms.is_some_and(|ms| is_short_gap(median_ms, ms)) {
             return self.checkpoint_ms.or(Some(median_ms));
         }
         let log_ms = readings.log_ms?;
         Some(match self.checkpoint_ms {
             // In provisional time, the log's time may be one that a caller supplied, so it is not trusted.
-            Some(checkpoint_ms)
-                if self.provisional_since_ms.is_some() && !is_short_gap(log_ms, checkpoint_ms) =>
-            {
+            Some(checkpoint_ms) if self.provisional_since_ms.is_some() && !is_short_gap(log_ms, checkpoint_ms) => {
                 checkpoint_ms
             }
             // The checkpoint is stale if the disk was full, or if an earlier release ran in between.
@@ -415,8 +375,7 @@ impl Inner {
 
     /// Records the offset, and returns whether it has stayed about the same for `STEADY`.
     fn track_steadiness(&mut self, offset_ms: i64) -> bool {
-        self.steady
-            .take_if(|(known_ms, _)| known_ms.abs_diff(offset_ms) > AGREE_MS);
+        self.steady.take_if(|(known_ms, _)| known_ms.abs_diff(offset_ms) > AGREE_MS);
         let (_, since) = self.steady.get_or_insert((offset_ms, Instant::now()));
         since.elapsed() >= STEADY
     }
@@ -447,8 +406,7 @@ impl Clock for NodeClock {
 
     fn may_be_slow(&self) -> bool {
         let inner = self.lock();
-        inner.log_ahead_ms.is_some()
-            || (inner.provisional_since_ms.is_some() && inner.offset_ms < 0)
+        inner.log_ahead_ms.is_some() || (inner.provisional_since_ms.is_some() && inner.offset_ms < 0)
     }
 
     fn gap_after(&self, at_ms: u64) -> Option<Gap> {
@@ -461,11 +419,7 @@ impl Clock for NodeClock {
 
 impl WallClock for NodeClock {
     fn now_ms(&self) -> u64 {
-        if self.uses_system.load(Ordering::Relaxed) {
-            self.system.now_ms()
-        } else {
-            self.confirmed.latest_ms()
-        }
+        if self.uses_system.load(Ordering::Relaxed) { self.system.now_ms() } else { self.confirmed.latest_ms() }
     }
 
     fn now_ns(&self) -> u64 {
@@ -477,9 +431,7 @@ impl WallClock for NodeClock {
     }
 
     fn is_confirmed(&self) -> bool {
-        self.is_set()
-            && (self.uses_system.load(Ordering::Relaxed)
-                || self.lock().provisional_since_ms.is_none())
+        self.is_set() && (self.uses_system.load(Ordering::Relaxed) || self.lock().provisional_since_ms.is_none())
     }
 
     fn system_ms(&self) -> u64 {

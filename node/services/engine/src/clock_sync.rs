@@ -37,31 +37,23 @@ pub async fn start(
         let gauge = PullingGauge::new(name, help, Box::new(move || read(clock.status())))?;
         registry.register(Box::new(gauge))
     };
-    gauge(
-        "onsale_clock_provisional",
-        "1 while a jump of the clock awaits confirmation.",
-        |status| f64::from(status.state == ClockState::Provisional),
-    )?;
+    gauge("onsale_clock_provisional", "1 while a jump of the clock awaits confirmation.", |status| {
+        f64::from(status.state == ClockState::Provisional)
+    })?;
     gauge(
         "onsale_clock_disagrees",
         "1 while the system clock is more than five seconds from the other nodes' clocks.",
         |status| f64::from(status.disagrees),
     )?;
-    gauge(
-        "onsale_clock_offset_seconds",
-        "The system clock minus the node's confirmed time, in seconds.",
-        |status| status.offset_ms() as f64 / 1_000.0,
-    )?;
+    gauge("onsale_clock_offset_seconds", "The system clock minus the node's confirmed time, in seconds.", |status| {
+        status.offset_ms() as f64 / 1_000.0
+    })?;
     // Without a readable checkpoint, the log has the last known time.
     let stored = cluster.read_clock_state().await.unwrap_or_default();
     if let Some(checkpoint) = parse(&String::from_utf8_lossy(&stored)) {
         clock.resume(checkpoint);
     }
-    tokio::spawn(follow_changes(
-        Arc::clone(&clock),
-        sales.clone(),
-        cluster.clone(),
-    ));
+    tokio::spawn(follow_changes(Arc::clone(&clock), sales.clone(), cluster.clone()));
     tokio::spawn(observe(clock, sales, cluster));
     Ok(())
 }
@@ -100,12 +92,8 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
         // With an empty or outdated map, this clock alone could be mistaken for a majority.
         return None;
     }
-    let mut readings = Readings {
-        own_ms,
-        is_synchronised: kernel::is_synchronised_at(own_ms),
-        voters,
-        ..Readings::default()
-    };
+    let mut readings =
+        Readings { own_ms, is_synchronised: kernel::is_synchronised_at(own_ms), voters, ..Readings::default() };
     let peers = cluster.peer_clocks().into_iter();
     let peers = peers
         .filter(|(_, (_, at))| at.elapsed() < READING_AGE_MAX)
@@ -132,11 +120,7 @@ async fn event_timestamps(sales: &Weak<Sales>) -> Vec<(u64, u64)> {
 
 /// Returns the latest time of any event on this node, or 0 if there is none.
 async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
-    let mut last_ms = event_timestamps(sales)
-        .await
-        .iter()
-        .map(|(_, ms)| *ms)
-        .max();
+    let mut last_ms = event_timestamps(sales).await.iter().map(|(_, ms)| *ms).max();
     if last_ms == Some(0) {
         // All events are archived or unused.
         last_ms = cluster.audit_log().iter().last().map(|record| record.at_ms);
@@ -149,9 +133,7 @@ async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
 async fn follow_changes(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
     let mut must_compare = false;
     loop {
-        must_compare |= timeout(CHECKPOINT_PERIOD, clock.changed.notified())
-            .await
-            .is_ok();
+        must_compare |= timeout(CHECKPOINT_PERIOD, clock.changed.notified()).await.is_ok();
         if let Some(checkpoint) = clock.checkpoint()
             && let Err(error) = cluster.write_clock_state(encode(checkpoint)).await
         {
@@ -172,10 +154,8 @@ fn encode(checkpoint: ClockCheckpoint) -> String {
 
 fn parse(text: &str) -> Option<ClockCheckpoint> {
     let mut numbers = text.split(' ').map(|word| word.parse::<u64>().ok());
-    let checkpoint = ClockCheckpoint {
-        confirmed_ms: numbers.next()??,
-        provisional_since_ms: numbers.next()?.filter(|ms| *ms > 0),
-    };
+    let checkpoint =
+        ClockCheckpoint { confirmed_ms: numbers.next()??, provisional_since_ms: numbers.next()?.filter(|ms| *ms > 0) };
     // Encoding it again verifies the checksum.
     (encode(checkpoint) == text).then_some(checkpoint)
 }
@@ -186,10 +166,7 @@ mod tests {
 
     #[test]
     fn damaged_checkpoint_is_ignored() {
-        let checkpoint = ClockCheckpoint {
-            confirmed_ms: 1_795_000_000_000,
-            provisional_since_ms: Some(7),
-        };
+        let checkpoint = ClockCheckpoint { confirmed_ms: 1_795_000_000_000, provisional_since_ms: Some(7) };
         assert_eq!(parse(&encode(checkpoint)), Some(checkpoint));
         assert_eq!(parse(&encode(checkpoint).replacen("17", "19", 1)), None);
         assert_eq!(parse(""), None);

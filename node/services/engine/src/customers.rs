@@ -28,9 +28,7 @@ use onsale_cluster::{Cluster, author};
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::organiser::NumberedQuery;
-use onsale_domain::organiser::customers::{
-    Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer,
-};
+use onsale_domain::organiser::customers::{Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer};
 use onsale_domain::stored::Stored as _;
 use onsale_proto::cluster::v1::call_actor_request::Call;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -69,12 +67,7 @@ pub struct Found {
 }
 
 /// Returns the digest that identifies a person to one organiser. Placeholders such as `n/a` identify nobody.
-pub fn key_of(
-    master: &MasterKeys,
-    organiser: &str,
-    partner: PartnerId,
-    person: &Person,
-) -> Option<Key> {
+pub fn key_of(master: &MasterKeys, organiser: &str, partner: PartnerId, person: &Person) -> Option<Key> {
     let identity = if let Some(address) = onsale_units::email::address(&person.mail) {
         format!("email {address}")
     } else if onsale_units::phone::read(&person.phone).is_ok() {
@@ -89,32 +82,21 @@ pub fn key_of(
 }
 
 pub fn address_key(master: &MasterKeys, organiser: &str, address: &str) -> Option<Key> {
-    let person = Person {
-        mail: address.into(),
-        ..Person::default()
-    };
+    let person = Person { mail: address.into(), ..Person::default() };
     key_of(master, organiser, PartnerId(0), &person)
 }
 
 /// Returns the events of each organiser, oldest first.
 pub fn events_by_organiser(map: &Map) -> BTreeMap<String, Vec<SaleId>> {
     let mut all = BTreeMap::<String, Vec<SaleId>>::new();
-    for event in map
-        .sales
-        .values()
-        .filter(|it| it.state != SaleState::Reserved)
-    {
-        all.entry(event.organiser.clone())
-            .or_default()
-            .push(SaleId(event.sale_id));
+    for event in map.sales.values().filter(|it| it.state != SaleState::Reserved) {
+        all.entry(event.organiser.clone()).or_default().push(SaleId(event.sale_id));
     }
     all
 }
 
 fn belongs_to(map: &Map, event: SaleId, organiser: &str) -> bool {
-    map.sales
-        .get(&event.0)
-        .is_some_and(|it| it.organiser == organiser)
+    map.sales.get(&event.0).is_some_and(|it| it.organiser == organiser)
 }
 
 /// Returns the contacts of the other addresses that staff have merged with this one.
@@ -143,32 +125,19 @@ pub(crate) async fn merged_contacts(
     }
     customers.refresh(organiser, true).await?;
     let customer = others(customers.find(organiser, lookup(), CONTACTS_MAX).await?);
-    let (found, result) = customers
-        .contacts(organiser, customer.as_slice(), None)
-        .await;
+    let (found, result) = customers.contacts(organiser, customer.as_slice(), None).await;
     result?;
-    Ok(found
-        .iter()
-        .map(|it| (it.event.0, it.contact.number))
-        .collect())
+    Ok(found.iter().map(|it| (it.event.0, it.contact.number)).collect())
 }
 
 /// Follows an erasure in these actors: removes the keys that have no contact left, and adds the organisers' files to
 /// those that must be scrubbed.
-pub(crate) async fn scrub(
-    router: &dyn Router,
-    actors: Vec<u64>,
-    indexes: &mut Indexes,
-) -> Result<(), Unavailable> {
+pub(crate) async fn scrub(router: &dyn Router, actors: Vec<u64>, indexes: &mut Indexes) -> Result<(), Unavailable> {
     let Some(customers) = Customers::of(router) else {
         return Ok(());
     };
     let map = customers.cluster.map();
-    let names = BTreeSet::from_iter(
-        actors
-            .iter()
-            .filter_map(|id| Some(map.actor(*id)?.organiser.clone())),
-    );
+    let names = BTreeSet::from_iter(actors.iter().filter_map(|id| Some(map.actor(*id)?.organiser.clone())));
     let refreshes = Vec::from_iter(names.iter().map(|name| customers.refresh(name, false)));
     for result in run_all(refreshes).await {
         result?;
@@ -176,35 +145,18 @@ pub(crate) async fn scrub(
     let (map, mut covered) = (customers.cluster.map(), BTreeSet::new());
     for name in &names {
         let id = SaleId::of_organiser(name, 0);
-        let is_created = map
-            .actor(id.0)
-            .is_some_and(|it| it.state != SaleState::Reserved);
+        let is_created = map.actor(id.0).is_some_and(|it| it.state != SaleState::Reserved);
         let Some(assigned) = map.assignment(id.0).filter(|_| is_created) else {
             continue;
         };
         if assigned.moving.is_some() {
             return Err(Unavailable(id.0));
         }
-        let mut files = Vec::from_iter(
-            assigned
-                .traces
-                .iter()
-                .map(|(group, index)| (*group, *index)),
-        );
+        let mut files = Vec::from_iter(assigned.traces.iter().map(|(group, index)| (*group, *index)));
         // The log may have a key that ended earlier, so each group is scrubbed even if nothing has changed now.
         if covered.insert(assigned.group) {
-            let index = customers
-                .submit(
-                    id,
-                    Service::EraseEnvelopes {
-                        numbers: Vec::new(),
-                    },
-                )
-                .await?;
-            files.push((
-                assigned.group,
-                assigned.group_index(index).ok_or(Unavailable(id.0))?,
-            ));
+            let index = customers.submit(id, Service::EraseEnvelopes { numbers: Vec::new() }).await?;
+            files.push((assigned.group, assigned.group_index(index).ok_or(Unavailable(id.0))?));
         }
         for (group, index) in files {
             let last = indexes.entry(group).or_default();
@@ -216,10 +168,7 @@ pub(crate) async fn scrub(
 
 /// Runs a few of the calls at a time, and returns their results in order.
 pub fn run_all<'a, T: Send + 'a>(calls: Vec<BoxFuture<'a, T>>) -> BoxFuture<'a, Vec<T>> {
-    stream::iter(calls)
-        .buffered(CONCURRENT_CALLS)
-        .collect::<Vec<T>>()
-        .boxed()
+    stream::iter(calls).buffered(CONCURRENT_CALLS).collect::<Vec<T>>().boxed()
 }
 
 impl Customers {
@@ -245,37 +194,17 @@ impl Customers {
     }
 
     /// Waits until the organiser has every acknowledged contact. Unless it is quick, also every removal.
-    pub fn refresh<'a>(
-        &'a self,
-        organiser: &'a str,
-        is_quick: bool,
-    ) -> BoxFuture<'a, Result<(), Unavailable>> {
+    pub fn refresh<'a>(&'a self, organiser: &'a str, is_quick: bool) -> BoxFuture<'a, Result<(), Unavailable>> {
         let attempt = move || {
             let (map, mut by_node) = (self.cluster.map(), BTreeMap::<_, Vec<SaleId>>::new());
-            for event in map
-                .sales
-                .values()
-                .filter(|it| it.organiser == organiser && it.state != SaleState::Reserved)
-            {
-                by_node
-                    .entry(self.cluster.leader(event.group))
-                    .or_default()
-                    .push(SaleId(event.sale_id));
+            for event in map.sales.values().filter(|it| it.organiser == organiser && it.state != SaleState::Reserved) {
+                by_node.entry(self.cluster.leader(event.group)).or_default().push(SaleId(event.sale_id));
             }
             let calls = by_node.into_values().map(|events| {
                 let (first, organiser) = (events[0], organiser.to_owned());
-                self.call(
-                    first,
-                    &NodeCall::Feed {
-                        organiser,
-                        events,
-                        is_quick,
-                    },
-                )
+                self.call(first, &NodeCall::Feed { organiser, events, is_quick })
             });
-            join_all(calls)
-                .map(|results| results.into_iter().try_for_each(|it| it.map(drop)))
-                .boxed()
+            join_all(calls).map(|results| results.into_iter().try_for_each(|it| it.map(drop))).boxed()
         };
         retry(SaleId::of_organiser(organiser, 0), attempt).boxed()
     }
@@ -285,18 +214,9 @@ impl Customers {
         let Ok(master) = self.router.master_file().read() else {
             return BTreeSet::new();
         };
-        let (map, person) = (
-            self.cluster.map(),
-            Person {
-                subject: text.into(),
-                ..Person::default()
-            },
-        );
-        let partners = map
-            .partners
-            .keys()
-            .map(|id| PartnerId(*id))
-            .chain([PartnerId(0), onsale_domain::till::HOUSE_BOX_OFFICE]);
+        let (map, person) = (self.cluster.map(), Person { subject: text.into(), ..Person::default() });
+        let partners =
+            map.partners.keys().map(|id| PartnerId(*id)).chain([PartnerId(0), onsale_domain::till::HOUSE_BOX_OFFICE]);
         partners
             .filter_map(|partner| key_of(&master, organiser, partner, &person))
             .chain(address_key(&master, organiser, text))
@@ -310,14 +230,7 @@ impl Customers {
         lookup: Lookup,
         contacts_max: u32,
     ) -> Result<(u32, Vec<Customer>), Unavailable> {
-        self.query(
-            organiser,
-            &FindCustomers {
-                lookup,
-                contacts_max,
-            },
-        )
-        .await
+        self.query(organiser, &FindCustomers { lookup, contacts_max }).await
     }
 
     /// Returns the customers' contacts, newest first, and whether all events were read.
@@ -327,11 +240,7 @@ impl Customers {
         customers: &[Customer],
         viewer: Option<Viewer>,
     ) -> (Vec<Found>, Result<(), Unavailable>) {
-        let (map, mut keys, mut by_event) = (
-            self.cluster.map(),
-            BTreeSet::new(),
-            BTreeMap::<SaleId, Vec<u32>>::new(),
-        );
+        let (map, mut keys, mut by_event) = (self.cluster.map(), BTreeSet::new(), BTreeMap::<SaleId, Vec<u32>>::new());
         for address in customers.iter().flat_map(|it| &it.addresses) {
             keys.insert(address.key);
             for (event, number) in &address.contacts {
@@ -339,9 +248,11 @@ impl Customers {
             }
         }
         by_event.retain(|event, _| belongs_to(&map, *event, organiser));
-        let reads = Vec::from_iter(by_event.into_iter().map(|(event, numbers)| {
-            self.read(organiser, event, Selection::Numbers { numbers }, viewer)
-        }));
+        let reads = Vec::from_iter(
+            by_event
+                .into_iter()
+                .map(|(event, numbers)| self.read(organiser, event, Selection::Numbers { numbers }, viewer)),
+        );
         let (mut all, mut result) = (Vec::new(), Ok(()));
         for found in run_all(reads).await {
             match found {
@@ -363,22 +274,13 @@ impl Customers {
     ) -> BoxFuture<'a, Result<Vec<Found>, Unavailable>> {
         Box::pin(async move {
             let (call, failed) = (NodeCall::Read { selection, viewer }, Unavailable(event.0));
-            let bytes = retry(event, move || self.call(event, &call))
-                .boxed()
-                .await?;
+            let bytes = retry(event, move || self.call(event, &call)).boxed().await?;
             let mut found = Vec::new();
             for contact in Vec::<Contact>::from_bytes(&bytes).ok_or(failed)? {
                 let master = self.router.master_file().open().map_err(|_| failed)?;
-                let person = master
-                    .decrypt_person(event.0, &contact.envelope)
-                    .map_err(|_| failed)?;
+                let person = master.decrypt_person(event.0, &contact.envelope).map_err(|_| failed)?;
                 if let Some(key) = key_of(&master, organiser, contact.partner, &person) {
-                    found.push(Found {
-                        event,
-                        contact,
-                        person,
-                        key,
-                    });
+                    found.push(Found { event, contact, person, key });
                 }
             }
             Ok(found)
@@ -393,36 +295,18 @@ impl Customers {
         replaces_receipt: bool,
     ) -> BoxFuture<'_, Result<Vec<OrderInvoices>, Unavailable>> {
         Box::pin(async move {
-            let call = NodeCall::Invoices {
-                orders,
-                replaces_receipt,
-            };
-            let bytes = retry(event, move || self.call(event, &call))
-                .boxed()
-                .await?;
+            let call = NodeCall::Invoices { orders, replaces_receipt };
+            let bytes = retry(event, move || self.call(event, &call)).boxed().await?;
             Vec::from_bytes(&bytes).ok_or(Unavailable(event.0))
         })
     }
 
-    fn call<'a>(
-        &'a self,
-        event: SaleId,
-        call: &NodeCall,
-    ) -> BoxFuture<'a, Result<Bytes, FailureReason>> {
-        self.organisers
-            .call_leader(event, Call::Customers(call.to_bytes().into()))
-            .boxed()
+    fn call<'a>(&'a self, event: SaleId, call: &NodeCall) -> BoxFuture<'a, Result<Bytes, FailureReason>> {
+        self.organisers.call_leader(event, Call::Customers(call.to_bytes().into())).boxed()
     }
 
-    pub async fn query<Q: NumberedQuery>(
-        &self,
-        organiser: &str,
-        query: &Q,
-    ) -> Result<Q::Output, Unavailable> {
-        let result = self
-            .organisers
-            .query(organiser, query, Freshness::Latest)
-            .await;
+    pub async fn query<Q: NumberedQuery>(&self, organiser: &str, query: &Q) -> Result<Q::Output, Unavailable> {
+        let result = self.organisers.query(organiser, query, Freshness::Latest).await;
         result.map_err(|_| Unavailable(SaleId::of_organiser(organiser, 0).0))
     }
 
@@ -435,13 +319,7 @@ impl Customers {
 
     /// Returns the command's log index. It is not audited as part of the request that waits for it.
     async fn submit(&self, organiser: SaleId, command: Service) -> Result<u64, Unavailable> {
-        match author::scope(
-            None,
-            self.organisers
-                .submit(organiser, IdempotencyKey(0), command),
-        )
-        .await
-        {
+        match author::scope(None, self.organisers.submit(organiser, IdempotencyKey(0), command)).await {
             Answer::Done { log_index, .. } => Ok(log_index),
             _ => Err(Unavailable(organiser.0)),
         }
@@ -452,39 +330,19 @@ impl CustomerService for Customers {
     fn serve(&self, event: SaleId, call: Bytes) -> BoxFuture<'_, Result<Bytes, FailureReason>> {
         Box::pin(async move {
             match NodeCall::from_bytes(&call).ok_or(FailureReason::BadRequest)? {
-                NodeCall::Feed {
-                    organiser,
-                    events,
-                    is_quick,
-                } => self
-                    .feed(&organiser, events, is_quick)
-                    .await
-                    .map(|()| Bytes::new()),
-                NodeCall::Invoices {
-                    orders,
-                    replaces_receipt,
-                } => {
+                NodeCall::Feed { organiser, events, is_quick } => {
+                    self.feed(&organiser, events, is_quick).await.map(|()| Bytes::new())
+                }
+                NodeCall::Invoices { orders, replaces_receipt } => {
                     let found = self.invoices.read(event, orders, replaces_receipt).await;
-                    Ok(found
-                        .map_err(|_| FailureReason::NoLeader)?
-                        .to_bytes()
-                        .into())
+                    Ok(found.map_err(|_| FailureReason::NoLeader)?.to_bytes().into())
                 }
-                NodeCall::Holders {
-                    numbers,
-                    filter,
-                    with_envelopes,
-                } => {
-                    self.read_holders(event, numbers, filter, with_envelopes)
-                        .await
+                NodeCall::Holders { numbers, filter, with_envelopes } => {
+                    self.read_holders(event, numbers, filter, with_envelopes).await
                 }
-                NodeCall::Buyers {
-                    filters,
-                    may_be_stale,
-                } => self.read_buyers(event, filters, may_be_stale).await,
+                NodeCall::Buyers { filters, may_be_stale } => self.read_buyers(event, filters, may_be_stale).await,
                 NodeCall::Vouchers => {
-                    let read =
-                        |sale: &onsale_domain::Sale, _: u64| sale.issued_vouchers().to_bytes();
+                    let read = |sale: &onsale_domain::Sale, _: u64| sale.issued_vouchers().to_bytes();
                     self.read_latest(event, read).await
                 }
                 NodeCall::CardUse { cards } => {
@@ -494,15 +352,9 @@ impl CustomerService for Customers {
                     self.read_latest(event, read).await
                 }
                 NodeCall::Cards { selection } => self.read_cards(event, selection).await,
-                NodeCall::Benefit {
-                    members,
-                    channel,
-                    hold,
-                } => self.read_benefit(event, members, channel, hold).await,
+                NodeCall::Benefit { members, channel, hold } => self.read_benefit(event, members, channel, hold).await,
                 NodeCall::Read { selection, viewer } => {
-                    reads::read(&self.router, event, selection, viewer)
-                        .await
-                        .map(|found| found.to_bytes().into())
+                    reads::read(&self.router, event, selection, viewer).await.map(|found| found.to_bytes().into())
                 }
             }
         })

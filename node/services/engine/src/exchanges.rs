@@ -25,11 +25,7 @@ pub async fn read<Q: EventQuery>(
     event: SaleId,
     query: Q,
 ) -> Result<Result<Q::Output, Rejection>, FailureReason> {
-    let encoded = OrganiserQuery {
-        number: Q::NUMBER,
-        arguments: query.to_bytes().into(),
-        needs_leader: true,
-    };
+    let encoded = OrganiserQuery { number: Q::NUMBER, arguments: query.to_bytes().into(), needs_leader: true };
     let attempts = async {
         loop {
             match read_once(router, event, encoded.clone()).boxed().await {
@@ -38,26 +34,14 @@ pub async fn read<Q: EventQuery>(
             }
         }
     };
-    let bytes = tokio::time::timeout(TIMEOUT, attempts)
-        .await
-        .map_err(|_| NoLeader)??;
+    let bytes = tokio::time::timeout(TIMEOUT, attempts).await.map_err(|_| NoLeader)??;
     Q::decode(&bytes).ok_or(BadRequest)
 }
 
-async fn read_once(
-    router: &dyn Router,
-    event: SaleId,
-    query: OrganiserQuery,
-) -> Result<Bytes, FailureReason> {
+async fn read_once(router: &dyn Router, event: SaleId, query: OrganiserQuery) -> Result<Bytes, FailureReason> {
     if let LeaderLocation::There(channel) = router.leader_location(event) {
-        let request = CallActorRequest {
-            actor_id: event.0,
-            call: Some(Call::Query(query)),
-        };
-        let response = ActorServiceClient::new(channel)
-            .call_actor(request)
-            .boxed()
-            .await;
+        let request = CallActorRequest { actor_id: event.0, call: Some(Call::Query(query)) };
+        let response = ActorServiceClient::new(channel).call_actor(request).boxed().await;
         let response = response.map_err(|_| NoLeader)?.into_inner();
         return match response.failure {
             0 => Ok(response.result),
@@ -66,8 +50,7 @@ async fn read_once(
     }
     let replica = router.replica(event).ok_or(NoLeader)?;
     replica.read_barrier().await.map_err(|_| NoLeader)?;
-    let result =
-        replica.read_now(move |sale, now_ms| sale.answer(query.number, &query.arguments, now_ms));
+    let result = replica.read_now(move |sale, now_ms| sale.answer(query.number, &query.arguments, now_ms));
     match result.await {
         Ok(bytes) => bytes.map(Bytes::from).ok_or(BadRequest),
         Err(ReadFailure::Frozen) => Err(FailureReason::SaleFrozen),

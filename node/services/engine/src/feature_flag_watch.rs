@@ -8,8 +8,7 @@ use onsale_cluster::author::{self, Author};
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{Byline, PutRelease};
 use prometheus::{
-    IntCounterVec, IntGaugeVec, Registry, register_int_counter_vec_with_registry,
-    register_int_gauge_vec_with_registry,
+    IntCounterVec, IntGaugeVec, Registry, register_int_counter_vec_with_registry, register_int_gauge_vec_with_registry,
 };
 
 use crate::feature_flags::FeatureFlag;
@@ -27,11 +26,7 @@ pub struct Watch {
 }
 
 impl Watch {
-    pub fn new(
-        gateway: Gateway,
-        cluster: Cluster,
-        registry: &Registry,
-    ) -> prometheus::Result<Watch> {
+    pub fn new(gateway: Gateway, cluster: Cluster, registry: &Registry) -> prometheus::Result<Watch> {
         let watch = Watch {
             gateway,
             cluster,
@@ -75,10 +70,7 @@ impl Watch {
             let (map, flags) = (self.cluster.map(), self.gateway.feature_flags());
             flags.sync(&map);
             // `returned` is the reason for a rollback, or empty.
-            let rolled_back = map
-                .feature_flags
-                .values()
-                .filter(|it| !it.returned.is_empty());
+            let rolled_back = map.feature_flags.values().filter(|it| !it.returned.is_empty());
             for (state, count) in [("on", flags.all().len()), ("returned", rolled_back.count())] {
                 self.states.with_label_values(&[state]).set(count as i64);
             }
@@ -106,10 +98,8 @@ impl Watch {
     /// Disables a flag cluster-wide. A failure is retried after the next window, unless the flag has changed.
     async fn roll_back(&self, flag: &FeatureFlag, finding: String) {
         let (name, node) = (flag.put.name.as_str(), self.cluster.node_id());
-        let change = Change::PutRelease(PutRelease {
-            returned: format!("on node {node}, {finding}"),
-            ..flag.put.clone()
-        });
+        let change =
+            Change::PutRelease(PutRelease { returned: format!("on node {node}, {finding}"), ..flag.put.clone() });
         let author = Author::new(&Byline {
             actor: format!("node {node}"),
             route: "automatic return".into(),
@@ -130,9 +120,7 @@ impl Watch {
         for (side, counts) in ["off", "on"].into_iter().zip(window) {
             self.calls.with_label_values(&[side]).inc_by(counts.calls);
             for (kind, calls) in [("failed", counts.failed), ("slow", counts.slow)] {
-                self.bad_calls
-                    .with_label_values(&[side, kind])
-                    .inc_by(calls);
+                self.bad_calls.with_label_values(&[side, kind]).inc_by(calls);
             }
         }
     }

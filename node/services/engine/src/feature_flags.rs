@@ -138,21 +138,11 @@ mod tests {
     use super::*;
 
     fn put(seed: u8, buckets: u32) -> PutRelease {
-        PutRelease {
-            name: "shop-cart".into(),
-            seed: vec![seed; 16].into(),
-            buckets,
-            ..PutRelease::default()
-        }
+        PutRelease { name: "shop-cart".into(), seed: vec![seed; 16].into(), buckets, ..PutRelease::default() }
     }
 
     fn buyer(key: u128) -> Buyer {
-        Buyer {
-            event: SaleId(7),
-            partner: PartnerId(1),
-            channel: ChannelId(2),
-            key,
-        }
+        Buyer { event: SaleId(7), partner: PartnerId(1), channel: ChannelId(2), key }
     }
 
     fn enabled_keys(put: &PutRelease) -> Vec<u128> {
@@ -176,16 +166,10 @@ mod tests {
 
     #[test]
     fn flag_applies_only_to_its_channels_and_events() {
-        for (channels, sale_ids, expected) in [
-            (vec![1, 2], vec![7], Some(true)),
-            (vec![1], vec![], None),
-            (vec![], vec![8], None),
-        ] {
-            let put = PutRelease {
-                channels,
-                sale_ids,
-                ..put(1, BUCKETS)
-            };
+        for (channels, sale_ids, expected) in
+            [(vec![1, 2], vec![7], Some(true)), (vec![1], vec![], None), (vec![], vec![8], None)]
+        {
+            let put = PutRelease { channels, sale_ids, ..put(1, BUCKETS) };
             assert_eq!(FeatureFlag::new(&put).unwrap().is_on(&buyer(1)), expected);
         }
     }

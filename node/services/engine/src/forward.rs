@@ -75,9 +75,7 @@ pub struct ForwardedRequest {
 
 impl ForwardedRequest {
     /// Returns the headers that should be forwarded.
-    pub fn forwardable_headers<'a>(
-        headers: impl Iterator<Item = (&'a str, &'a str)>,
-    ) -> Vec<(String, String)> {
+    pub fn forwardable_headers<'a>(headers: impl Iterator<Item = (&'a str, &'a str)>) -> Vec<(String, String)> {
         headers
             .filter(|(name, _)| REQUEST_HEADERS.contains(name))
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
@@ -121,11 +119,7 @@ impl HttpForwarder {
     }
 
     /// Sends the request, and returns once the response headers have arrived.
-    pub async fn send(
-        &self,
-        address: &str,
-        hop: ForwardedRequest,
-    ) -> Result<HopResponse, ForwardError> {
+    pub async fn send(&self, address: &str, hop: ForwardedRequest) -> Result<HopResponse, ForwardError> {
         let io = timeout(CONNECT_TIMEOUT, self.net.dial(address))
             .await
             .map_err(|_| ForwardError::Unreachable("the connection timed out".into()))?
@@ -144,9 +138,8 @@ impl HttpForwarder {
         for (name, value) in &hop.headers {
             request = request.header(name, value);
         }
-        let request = request
-            .body(Full::new(hop.body))
-            .map_err(|error| ForwardError::Unreachable(error.to_string()))?;
+        let request =
+            request.body(Full::new(hop.body)).map_err(|error| ForwardError::Unreachable(error.to_string()))?;
         let response = timeout(HEADERS_TIMEOUT, sender.send_request(request))
             .await
             .map_err(|_| ForwardError::BrokeOff("the response timed out".into()))?
@@ -161,12 +154,7 @@ impl HttpForwarder {
             })
             .collect();
         let (chunks, body) = mpsc::channel(BODY_QUEUE);
-        Ok(HopResponse {
-            relay: tokio::spawn(relay_body(response.into_body(), chunks)),
-            status,
-            headers,
-            body,
-        })
+        Ok(HopResponse { relay: tokio::spawn(relay_body(response.into_body(), chunks)), status, headers, body })
     }
 
     /// Fetches JSON from another node within `limit`. Returns `None` on any failure.
@@ -227,27 +215,13 @@ mod tests {
             assert!(server.read(&mut [0; 1024]).await.unwrap() > 0);
             server.write_all(response.as_bytes()).await.unwrap();
         });
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(client))
-            .await
-            .unwrap();
+        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(client)).await.unwrap();
         tokio::spawn(connection);
-        let response = sender
-            .send_request(Request::new(Full::new(Bytes::new())))
-            .await
-            .unwrap();
+        let response = sender.send_request(Request::new(Full::new(Bytes::new()))).await.unwrap();
         let (chunks, body) = mpsc::channel(BODY_QUEUE);
         let relay = tokio::spawn(relay_body(response.into_body(), chunks));
-        let response = HopResponse {
-            status: 200,
-            headers: Vec::new(),
-            body,
-            relay,
-        };
-        response
-            .into_stream()
-            .map(|chunk| chunk.is_ok())
-            .collect()
-            .await
+        let response = HopResponse { status: 200, headers: Vec::new(), body, relay };
+        response.into_stream().map(|chunk| chunk.is_ok()).collect().await
     }
 
     #[tokio::test]

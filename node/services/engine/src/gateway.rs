@@ -121,10 +121,7 @@ impl Gateway {
 
     /// Returns a handle to the same gateway for another entry point.
     pub fn with_entry_point(&self, entry: EntryPoint) -> Gateway {
-        Gateway {
-            inner: self.inner.clone(),
-            entry,
-        }
+        Gateway { inner: self.inner.clone(), entry }
     }
 
     /// Delivers calls to the sale's leader. Each is answered exactly once, by its deadline or soon after.
@@ -146,8 +143,7 @@ impl Gateway {
         if let Some(full) = full {
             self.inner.in_flight.fetch_sub(count, Ordering::Relaxed);
             self.inner.metrics.observe_busy(full, count);
-            let checkouts =
-                Commands::new(&calls.records, count).counts()[MetricCategory::Checkout as usize];
+            let checkouts = Commands::new(&calls.records, count).counts()[MetricCategory::Checkout as usize];
             self.inner.checkouts.observe_answers(checkouts, false);
             self.inner.checkouts.observe_refusals(checkouts);
             let (packed, count) = self.busy(&calls.call_ids);
@@ -180,8 +176,7 @@ impl Gateway {
     /// Returns whether the gateway is more than half full, in which case deferrable work should wait.
     pub fn is_over_half_full(&self) -> bool {
         let config = &self.inner.config;
-        self.calls_in_flight() > config.calls_max / 2
-            || self.bytes_in_flight() > config.call_bytes_max / 2
+        self.calls_in_flight() > config.calls_max / 2 || self.bytes_in_flight() > config.call_bytes_max / 2
     }
 
     /// Sends a batch to the sale's leader. If that is not possible, answers its calls with a failure.
@@ -211,9 +206,7 @@ impl Gateway {
             }
             Route::Full(calls) => self.busy(&calls.call_ids),
             Route::NoLeader(calls) => pack_failures(&calls.call_ids, FailureReason::NoLeader, 0),
-            Route::UnknownSale(calls) => {
-                pack_failures(&calls.call_ids, FailureReason::UnknownEvent, 0)
-            }
+            Route::UnknownSale(calls) => pack_failures(&calls.call_ids, FailureReason::UnknownEvent, 0),
         };
         batch.answer(packed, count);
     }
@@ -226,9 +219,7 @@ impl Gateway {
     fn finish(&self, channel: Option<ChannelId>, count: u32, tally: &Tally, took: Duration) {
         let metrics = &self.inner.metrics;
         metrics.observe_answers(self.entry, channel, tally, took);
-        self.inner
-            .in_flight
-            .fetch_sub(count as usize, Ordering::Relaxed);
+        self.inner.in_flight.fetch_sub(count as usize, Ordering::Relaxed);
     }
 }
 

@@ -25,8 +25,9 @@ fn learn(risk: &dyn RiskScorer, item: &FeedItem) {
 fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
     for fact in facts {
         let (partner, buyer, outcome) = match fact {
-            Fact::HoldReleased { buyer, partner, .. }
-            | Fact::HoldExpired { buyer, partner, .. } => (partner, buyer, HoldOutcome::Abandoned),
+            Fact::HoldReleased { buyer, partner, .. } | Fact::HoldExpired { buyer, partner, .. } => {
+                (partner, buyer, HoldOutcome::Abandoned)
+            }
             Fact::OrderPlaced { buyer, partner, .. } => (partner, buyer, HoldOutcome::Kept),
             Fact::HoldPlaced { .. }
             | Fact::HoldChanged { .. }
@@ -40,11 +41,7 @@ fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
         };
         // Buyer 0 means that the hold was anonymous.
         if buyer != BuyerId(0) {
-            risk.learn(&HoldEnded {
-                partner,
-                buyer,
-                outcome,
-            });
+            risk.learn(&HoldEnded { partner, buyer, outcome });
         }
     }
 }
@@ -103,26 +100,14 @@ mod tests {
     use super::*;
 
     fn item(facts: &[Fact]) -> FeedItem {
-        let change = |fact: &Fact| Change {
-            revision: Revision(1),
-            at_ms: 1,
-            fact: *fact,
-        };
-        FeedItem::Changes {
-            sale: SaleId(1),
-            changes: facts.iter().map(change).collect(),
-            room: Reservation::default(),
-        }
+        let change = |fact: &Fact| Change { revision: Revision(1), at_ms: 1, fact: *fact };
+        FeedItem::Changes { sale: SaleId(1), changes: facts.iter().map(change).collect(), room: Reservation::default() }
     }
 
     const PARTNER: PartnerId = PartnerId(3);
 
     fn expired(buyer: u128) -> Fact {
-        Fact::HoldExpired {
-            hold: HoldId(1),
-            buyer: BuyerId(buyer),
-            partner: PARTNER,
-        }
+        Fact::HoldExpired { hold: HoldId(1), buyer: BuyerId(buyer), partner: PARTNER }
     }
 
     #[derive(Default)]
@@ -152,11 +137,7 @@ mod tests {
             FeedItem::Gap { sale: SaleId(9) },
             item(&[
                 expired(11),
-                Fact::HoldReleased {
-                    hold: HoldId(2),
-                    buyer: BuyerId(12),
-                    partner: PARTNER,
-                },
+                Fact::HoldReleased { hold: HoldId(2), buyer: BuyerId(12), partner: PARTNER },
                 Fact::OrderPlaced {
                     order: OrderId(1),
                     hold: HoldId(3),
@@ -171,18 +152,11 @@ mod tests {
             sender.send(batch).await.unwrap();
         }
         tokio::time::sleep(2 * TICK).await;
-        assert!(
-            recorder.0.lock().unwrap().is_empty(),
-            "the index has no room"
-        );
+        assert!(recorder.0.lock().unwrap().is_empty(), "the index has no room");
         for _ in 0..4 {
             index.recv().await.expect("every batch is forwarded");
         }
-        let ends = [
-            (11, HoldOutcome::Abandoned),
-            (12, HoldOutcome::Abandoned),
-            (13, HoldOutcome::Kept),
-        ];
+        let ends = [(11, HoldOutcome::Abandoned), (12, HoldOutcome::Abandoned), (13, HoldOutcome::Kept)];
         assert_eq!(*recorder.0.lock().unwrap(), ends);
         // Scoring continues without an index.
         drop(index);
@@ -208,10 +182,7 @@ mod tests {
         tokio::time::sleep(9 * TICK).await;
         assert!(recorder.0.lock().unwrap().is_empty());
         tokio::time::sleep(2 * TICK).await;
-        assert_eq!(
-            *recorder.0.lock().unwrap(),
-            [(11, HoldOutcome::Abandoned), (12, HoldOutcome::Abandoned)]
-        );
+        assert_eq!(*recorder.0.lock().unwrap(), [(11, HoldOutcome::Abandoned), (12, HoldOutcome::Abandoned)]);
     }
 
     #[test]

@@ -39,10 +39,7 @@ pub struct CallerIdentity {
 
 impl CallerIdentity {
     pub fn of(caller: &Caller) -> CallerIdentity {
-        CallerIdentity {
-            partner: caller.partner,
-            channel: caller.channel,
-        }
+        CallerIdentity { partner: caller.partner, channel: caller.channel }
     }
 }
 
@@ -53,17 +50,12 @@ pub struct Violations(Vec<FieldViolation>);
 
 impl Violations {
     pub fn add(&mut self, field: &str, description: impl Into<Message>) {
-        self.0
-            .push(FieldViolation::new(field, description.into().into_text()));
+        self.0.push(FieldViolation::new(field, description.into().into_text()));
     }
 
     /// Returns `value` if no field was invalid.
     pub fn finish<T>(self, value: T) -> Result<T, Vec<FieldViolation>> {
-        if self.0.is_empty() {
-            Ok(value)
-        } else {
-            Err(self.0)
-        }
+        if self.0.is_empty() { Ok(value) } else { Err(self.0) }
     }
 
     pub fn uuid(&mut self, field: &str, bytes: &[u8]) -> u128 {
@@ -83,32 +75,21 @@ impl Violations {
 
     /// An idempotency key must be a UUIDv7, because its timestamp is read.
     fn key(&mut self, field: &str, bytes: &[u8]) -> u128 {
-        const HINT: &str =
-            "Calls that change a hold or an order accept your own ID in `reference` instead";
+        const HINT: &str = "Calls that change a hold or an order accept your own ID in `reference` instead";
         if bytes.is_empty() {
-            self.add(
-                field,
-                format!("must be a UUIDv7 of 16 bytes, but is missing. {HINT}"),
-            );
+            self.add(field, format!("must be a UUIDv7 of 16 bytes, but is missing. {HINT}"));
             return 0;
         }
         let key = self.uuid(field, bytes);
         let version = key >> 76 & 0xf;
         if key != 0 && version != 7 {
-            self.add(
-                field,
-                format!("must be a UUIDv7, but is version {version}. {HINT}"),
-            );
+            self.add(field, format!("must be a UUIDv7, but is version {version}. {HINT}"));
         }
         key
     }
 
     fn uuid_or(&mut self, field: &str, bytes: &[u8], default: u128) -> u128 {
-        if bytes.is_empty() {
-            default
-        } else {
-            self.uuid(field, bytes)
-        }
+        if bytes.is_empty() { default } else { self.uuid(field, bytes) }
     }
 
     /// Reads an opaque key of up to 16 bytes, padded with zeros.
@@ -124,10 +105,7 @@ impl Violations {
     /// Reads a buyer's ID of up to 255 bytes.
     pub fn buyer(&mut self, field: &str, bytes: &[u8]) -> u128 {
         buyer::key(bytes).unwrap_or_else(|| {
-            self.add(
-                field,
-                onsale_units::message!("order.bytes", buyer::ID_BYTES_MAX),
-            );
+            self.add(field, onsale_units::message!("order.bytes", buyer::ID_BYTES_MAX));
             0
         })
     }
@@ -178,12 +156,7 @@ pub trait ToRecord {
 
     /// Builds the command, and adds each invalid field to `violations`. `key` is the default for IDs that the partner
     /// left out. `lists` provides the storage that the command borrows.
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        lists: &'a mut CommandBuffers,
-    ) -> Command<'a>;
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a>;
 
     /// Returns the waiting-room pass sent with the request, or an empty slice.
     fn pass(&self) -> &[u8] {
@@ -234,9 +207,7 @@ pub fn encode<M: ToRecord + ?Sized>(
     out: &mut Vec<u8>,
 ) -> Result<(), InputError> {
     let start = out.len();
-    request
-        .to_record(caller, out)
-        .map_err(InputError::Malformed)?;
+    request.to_record(caller, out).map_err(InputError::Malformed)?;
     if request.pass().is_empty() {
         return Ok(());
     }
@@ -304,8 +275,7 @@ pub fn authorise_join(
         return Ok(());
     }
     let policy = JoinPolicy::of(keys, SaleId(join.event_id), partner);
-    join.priority_class =
-        policy.verify_join(visitor, &join.enqueue_token, join.priority_class, now_ms)?;
+    join.priority_class = policy.verify_join(visitor, &join.enqueue_token, join.priority_class, now_ms)?;
     Ok(())
 }
 

@@ -68,10 +68,7 @@ pub(crate) fn series_name(history: History, clock: &dyn WallClock) -> String {
     if history == History::default() {
         return String::new();
     }
-    Zone::default()
-        .civil(clock.now_ms() as i64)
-        .strftime("%y%m%d%H%M%S-")
-        .to_string()
+    Zone::default().civil(clock.now_ms() as i64).strftime("%y%m%d%H%M%S-").to_string()
 }
 
 /// Returns the event's own copy of an order's documents, with the customers that it still has.
@@ -88,17 +85,8 @@ fn event_copy(sale: &Sale, order: OrderId) -> Vec<Record> {
 }
 
 impl Invoices {
-    pub(crate) fn start(
-        router: Arc<ClusterRouter>,
-        cluster: Cluster,
-        organisers: Organisers,
-    ) -> Arc<Invoices> {
-        let invoices = Arc::new(Invoices {
-            router,
-            cluster,
-            organisers,
-            names: SeatNames::default(),
-        });
+    pub(crate) fn start(router: Arc<ClusterRouter>, cluster: Cluster, organisers: Organisers) -> Arc<Invoices> {
+        let invoices = Arc::new(Invoices { router, cluster, organisers, names: SeatNames::default() });
         tokio::spawn(Arc::clone(&invoices).run());
         invoices
     }
@@ -111,10 +99,7 @@ impl Invoices {
             if !self.cluster.ready() {
                 continue;
             }
-            let scope = Scope {
-                includes_archived: round.is_multiple_of(FULL_ROUND),
-                ..Scope::led(&self.cluster)
-            };
+            let scope = Scope { includes_archived: round.is_multiple_of(FULL_ROUND), ..Scope::led(&self.cluster) };
             round += 1;
             for (replica, mut progress) in sweep.next_round(&self.router.sales, scope) {
                 let id = replica.id();
@@ -126,13 +111,7 @@ impl Invoices {
                 let applied = Some(replica.applied_entries());
                 if is_listed && progress.idle_at != applied {
                     match self.file_from(&replica, progress.cursor.clone()).await {
-                        Ok(cursor) => {
-                            progress = Progress {
-                                idle_at: applied,
-                                cursor,
-                                has_failed: false,
-                            }
-                        }
+                        Ok(cursor) => progress = Progress { idle_at: applied, cursor, has_failed: false },
                         Err(_) if progress.has_failed => {}
                         Err(error) => {
                             tracing::warn!(event_id = id.0, %error, "cannot number invoices yet");
@@ -147,21 +126,10 @@ impl Invoices {
     }
 
     /// Files everything that has become due since a cursor, and returns the next one.
-    pub async fn file_from(
-        &self,
-        replica: &SaleHandle,
-        mut cursor: Cursor,
-    ) -> anyhow::Result<Cursor> {
+    pub async fn file_from(&self, replica: &SaleHandle, mut cursor: Cursor) -> anyhow::Result<Cursor> {
         let may_have_lost = self.cluster.history() != Some(History::default());
-        let read = move |sale: &Sale, _| {
-            (
-                Vec::from_iter(sale.orders_to_file(&mut cursor, may_have_lost)),
-                cursor,
-            )
-        };
-        let archived = |it: &ArchiveSummary| {
-            (!it.vault.has_unfiled_invoices).then(|| (Vec::new(), Cursor::default()))
-        };
+        let read = move |sale: &Sale, _| (Vec::from_iter(sale.orders_to_file(&mut cursor, may_have_lost)), cursor);
+        let archived = |it: &ArchiveSummary| (!it.vault.has_unfiled_invoices).then(|| (Vec::new(), Cursor::default()));
         let (orders, cursor) = replica.read_or_cached(read, archived).await?;
         self.file(replica, &orders, false).await?;
         Ok(cursor)
@@ -174,29 +142,19 @@ impl Invoices {
         orders: Vec<OrderId>,
         replaces_receipt: bool,
     ) -> anyhow::Result<Vec<OrderInvoices>> {
-        let replica = self
-            .router
-            .replica(event)
-            .context("the event is on another node")?;
+        let replica = self.router.replica(event).context("the event is on another node")?;
         replica.read_barrier().await?;
         let mut due = orders.clone();
         let due = replica.read(move |sale| {
             due.sort_unstable();
             due.dedup();
-            due.retain(|it| {
-                sale.needs_filing(*it)
-                    || replaces_receipt && sale.extensions().invoices.contains_key(it)
-            });
+            due.retain(|it| sale.needs_filing(*it) || replaces_receipt && sale.extensions().invoices.contains_key(it));
             due
         });
         self.file(&replica, &due.await?, replaces_receipt).await?;
         let copies = replica.read(move |sale| {
             let organiser = |order| Some(sale.extensions().invoices.get(&order)?.organiser.clone());
-            Vec::from_iter(
-                orders
-                    .into_iter()
-                    .filter_map(|it| Some((organiser(it)?, event_copy(sale, it)))),
-            )
+            Vec::from_iter(orders.into_iter().filter_map(|it| Some((organiser(it)?, event_copy(sale, it)))))
         });
         let mut found = Vec::new();
         for (organiser, copy) in copies.await? {
@@ -209,9 +167,8 @@ impl Invoices {
                 None => continue,
             };
             let flagged = records.into_iter().map(|record| {
-                let is_known = copy.iter().any(|it| {
-                    it.customer.is_some() && it.document.customer == record.document.customer
-                });
+                let is_known =
+                    copy.iter().any(|it| it.customer.is_some() && it.document.customer == record.document.customer);
                 (record, is_known)
             });
             found.push((actor, flagged.collect()));
@@ -235,17 +192,14 @@ impl Invoices {
                     for order in chunk {
                         let organiser = match sale.extensions().invoices.get(&order) {
                             Some(filed) if !filed.documents.is_empty() => filed.organiser.as_str(),
-                            _ => entry.organiser_at(
-                                sale.order(order).map_or(now_ms, |it| it.placed_at_ms),
-                            ),
+                            _ => entry.organiser_at(sale.order(order).map_or(now_ms, |it| it.placed_at_ms)),
                         };
                         all.entry(organiser.into()).or_default().push(order);
                     }
                     all
                 });
                 for (organiser, orders) in by_organiser.await? {
-                    self.file_with(&organiser, replica, &orders, replaces_receipt)
-                        .await?;
+                    self.file_with(&organiser, replica, &orders, replaces_receipt).await?;
                 }
             }
             Ok(())
@@ -268,15 +222,9 @@ impl Invoices {
         let replaces_receipt = replaces_receipt && seller.is_complete();
         let known = Vec::from_iter(orders.iter().copied().zip(filed));
         let read = replica.read_now(move |sale, now_ms| {
-            let facts = known.into_iter().map(|(order, filed)| {
-                OrderFacts::read(sale, order, filed, replaces_receipt, now_ms)
-            });
-            (
-                Vec::from_iter(facts),
-                sale.rules().test_mode,
-                sale.reset_count(),
-                sale.policy().inventory.tables.clone(),
-            )
+            let facts =
+                known.into_iter().map(|(order, filed)| OrderFacts::read(sale, order, filed, replaces_receipt, now_ms));
+            (Vec::from_iter(facts), sale.rules().test_mode, sale.reset_count(), sale.policy().inventory.tables.clone())
         });
         let (facts, is_test, resets, tables) = read.await?;
         let history = self.cluster.history().context("the node is starting")?;
@@ -294,9 +242,8 @@ impl Invoices {
         };
         let (mut results, mut appends) = (Vec::new(), Vec::new());
         for order in &facts {
-            let records = composer
-                .complete(order)
-                .map_err(|it| anyhow!("{}", onsale_api::rejection::explanation(it)))?;
+            let records =
+                composer.complete(order).map_err(|it| anyhow!("{}", onsale_api::rejection::explanation(it)))?;
             let new = &records[order.filed.len()..];
             if !new.is_empty() && !is_test {
                 appends.push((order.filed.len() as u32, new.to_vec()));
@@ -310,17 +257,10 @@ impl Invoices {
                 .await
                 .map_err(|it| anyhow!("the organiser is unavailable: {it:?}"))?;
             let clock = self.router.clock().context("the node is starting")?;
-            let filing = Box::new(Filing {
-                history,
-                series: series_name(history, clock.as_ref()),
-                orders: appends,
-            });
+            let filing = Box::new(Filing { history, series: series_name(history, clock.as_ref()), orders: appends });
             self.submit(actor, Service::FileInvoices { filing }).await?;
             let (_, filed) = self.filed(organiser, event, orders).await?;
-            let is_whole = filed
-                .iter()
-                .zip(&results)
-                .all(|(filed, wanted)| filed.len() >= wanted.len());
+            let is_whole = filed.iter().zip(&results).all(|(filed, wanted)| filed.len() >= wanted.len());
             ensure!(is_whole, "an older request filed the same order first");
             results = filed;
         }
@@ -328,18 +268,11 @@ impl Invoices {
         for (order, records) in facts.iter().zip(results) {
             if order.recorded != Some(records.len()) {
                 let documents = records.into_iter().map(|it| it.document).collect();
-                orders.insert(
-                    order.id,
-                    Arc::new(Filed {
-                        organiser: organiser.into(),
-                        documents,
-                    }),
-                );
+                orders.insert(order.id, Arc::new(Filed { organiser: organiser.into(), documents }));
             }
         }
         if !orders.is_empty() {
-            self.submit(event, Service::RecordInvoices { resets, orders })
-                .await?;
+            self.submit(event, Service::RecordInvoices { resets, orders }).await?;
         }
         Ok(())
     }
@@ -350,27 +283,14 @@ impl Invoices {
         event: SaleId,
         orders: &[OrderId],
     ) -> anyhow::Result<(String, Vec<Vec<Record>>)> {
-        let query = GetInvoices {
-            event,
-            orders: orders.to_vec(),
-        };
-        let result = self
-            .organisers
-            .query(organiser, &query, Freshness::Latest)
-            .await;
+        let query = GetInvoices { event, orders: orders.to_vec() };
+        let result = self.organisers.query(organiser, &query, Freshness::Latest).await;
         result.map_err(|it| anyhow!("the organiser is unavailable: {it:?}"))
     }
 
     /// The command is not audited as part of the request that waits for it.
     async fn submit(&self, actor: SaleId, command: Service) -> anyhow::Result<()> {
-        match author::scope(
-            None,
-            self.organisers
-                .submit(actor, IdempotencyKey(0), command)
-                .boxed(),
-        )
-        .await
-        {
+        match author::scope(None, self.organisers.submit(actor, IdempotencyKey(0), command).boxed()).await {
             Answer::Done { .. } => Ok(()),
             answer => bail!("actor {} did not store the documents: {answer:?}", actor.0),
         }

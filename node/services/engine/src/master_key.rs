@@ -21,17 +21,11 @@ const PEER_TIMEOUT: Duration = Duration::from_secs(5);
 /// Returns the encryption context of an SMTP password. It binds the password to one account and server, so that it
 /// is never sent to another.
 pub fn mail_context(server: &PutMailServer) -> String {
-    let PutMailServer {
-        organiser,
-        host,
-        port,
-        security,
-        username,
-        ..
-    } = server;
-    let oauth = server.oauth.as_ref().map_or_else(String::new, |it| {
-        format!("\n{}\n{}\n{}", it.token_url, it.client_id, it.scope)
-    });
+    let PutMailServer { organiser, host, port, security, username, .. } = server;
+    let oauth = server
+        .oauth
+        .as_ref()
+        .map_or_else(String::new, |it| format!("\n{}\n{}\n{}", it.token_url, it.client_id, it.scope));
     format!("smtp\n{organiser}\n{host}\n{port}\n{security}\n{username}{oauth}")
 }
 
@@ -41,10 +35,7 @@ pub fn backup_context(backup: &onsale_proto::log::v1::PutBackup) -> String {
 }
 
 pub fn sign_on_context(provider: &PutIdentityProvider) -> String {
-    format!(
-        "identity provider {}\n{}",
-        provider.issuer, provider.organiser
-    )
+    format!("identity provider {}\n{}", provider.issuer, provider.organiser)
 }
 
 pub fn second_factor_context(key_id: &str) -> String {
@@ -60,21 +51,14 @@ pub fn stored_secrets(map: &Map) -> Vec<(String, &[u8])> {
     let accounts = map.payment_accounts.values();
     let payment = accounts.map(|it| (stored::context(it), &it.encrypted_secrets[..]));
     let emails = map.owner_emails.values().flat_map(|it| &it.unsent);
-    let servers = map
-        .mail_servers
-        .values()
-        .chain(emails.flat_map(|it| &it.servers));
+    let servers = map.mail_servers.values().chain(emails.flat_map(|it| &it.servers));
     let mail = servers.map(|it| (mail_context(it), &it.encrypted_password[..]));
     let providers = map.identity_providers.values();
     let sign_on = providers.map(|it| (sign_on_context(it), &it.sealed_secret[..]));
     let webhooks = map.webhooks.values();
     let webhooks = webhooks.map(|it| (webhook_context(&it.id), &it.sealed_secrets[..]));
     let all = payment.chain(mail).chain(sign_on).chain(webhooks);
-    let all = all.chain(
-        map.backup
-            .iter()
-            .map(|it| (backup_context(it), &it.encrypted_secrets[..])),
-    );
+    let all = all.chain(map.backup.iter().map(|it| (backup_context(it), &it.encrypted_secrets[..])));
     let all = all.chain(map.keys.values().filter_map(|key| {
         let secret = &key.second_factor()?.sealed_secret[..];
         Some((second_factor_context(&key.key_id), secret))
@@ -97,15 +81,9 @@ pub async fn envelope_keys(replica: &SaleHandle, key_id: u64) -> Option<(Option<
 
 /// Reads this node's key file again, and compares it with the map and the node's replicas.
 pub async fn status(router: &dyn Router) -> GetKeyStatusResponse {
-    let map = router
-        .cluster()
-        .map(onsale_cluster::Cluster::map)
-        .unwrap_or_default();
+    let map = router.cluster().map(onsale_cluster::Cluster::map).unwrap_or_default();
     let file = router.master_file();
-    let mut status = GetKeyStatusResponse {
-        is_ready: router.is_ready(),
-        ..Default::default()
-    };
+    let mut status = GetKeyStatusResponse { is_ready: router.is_ready(), ..Default::default() };
     let (ids, master) = file.reload();
     match ids {
         Ok(ids) => status.file_key_ids = ids,
@@ -133,18 +111,13 @@ pub async fn status(router: &dyn Router) -> GetKeyStatusResponse {
         };
         status.remaining += remaining;
         if let Some(original) = original {
-            let is_same = master
-                .as_ref()
-                .is_some_and(|master| master.id() == original);
+            let is_same = master.as_ref().is_some_and(|master| master.id() == original);
             (has_data, can_decrypt) = (true, can_decrypt || is_same);
             status.is_mismatched |= !is_same;
         }
     }
     status.is_mismatched |= has_data && !can_decrypt;
-    file.needs_attention.fetch_or(
-        status.is_mismatched || status.remaining > 0,
-        Ordering::Relaxed,
-    );
+    file.needs_attention.fetch_or(status.is_mismatched || status.remaining > 0, Ordering::Relaxed);
     status
 }
 
@@ -171,18 +144,14 @@ mod tests {
     #[test]
     fn rotation_reaches_every_kind_of_stored_secret() {
         let (old, mut map) = (MasterKeys::new(&[1; 32]), Map::default());
-        let encrypt =
-            |context: String| bytes::Bytes::from(old.encrypt_secret(&context, "secret").unwrap());
+        let encrypt = |context: String| bytes::Bytes::from(old.encrypt_secret(&context, "secret").unwrap());
         let mail = map.mail_servers.entry(String::new()).or_default();
         mail.encrypted_password = encrypt(mail_context(mail));
         let (mut email, mut emails) = (OwnerEmail::default(), OwnerEmails::default());
         email.servers.push(mail.clone());
         emails.unsent.push(email);
         map.owner_emails.insert(0, emails.into());
-        let webhook = PartnerWebhook {
-            sealed_secrets: encrypt(webhook_context("")),
-            ..Default::default()
-        };
+        let webhook = PartnerWebhook { sealed_secrets: encrypt(webhook_context("")), ..Default::default() };
         map.webhooks.insert(String::new(), webhook.into());
         let sign_on = map.identity_providers.entry(String::new()).or_default();
         sign_on.sealed_secret = encrypt(sign_on_context(sign_on));

@@ -34,21 +34,12 @@ impl ClusterAccess for MoveStepClient {
         self.cluster.change_map(change).await
     }
 
-    async fn take_step(
-        &self,
-        group: GroupId,
-        sale: SaleId,
-        step: MoveStep,
-    ) -> Option<TakeStepResponse> {
+    async fn take_step(&self, group: GroupId, sale: SaleId, step: MoveStep) -> Option<TakeStepResponse> {
         let leader = self.cluster.leader(group)?;
         if leader == self.cluster.node_id() {
             return self.sales.take_step(group, sale, step).await;
         }
-        let request = TakeStepRequest {
-            group_id: group,
-            sale_id: sale.0,
-            step: Some(step),
-        };
+        let request = TakeStepRequest { group_id: group, sale_id: sale.0, step: Some(step) };
         let mut client = MoveServiceClient::new(boxed(self.cluster.peer(leader)?));
         Some(client.take_step(request).await.ok()?.into_inner())
     }
@@ -63,19 +54,11 @@ pub struct MoveStepServer(pub Arc<Sales>);
 
 #[tonic::async_trait]
 impl MoveService for MoveStepServer {
-    async fn take_step(
-        &self,
-        request: Request<TakeStepRequest>,
-    ) -> Result<Response<TakeStepResponse>, Status> {
-        let TakeStepRequest {
-            group_id,
-            sale_id,
-            step,
-        } = request.into_inner();
+    async fn take_step(&self, request: Request<TakeStepRequest>) -> Result<Response<TakeStepResponse>, Status> {
+        let TakeStepRequest { group_id, sale_id, step } = request.into_inner();
         let step = step.ok_or_else(|| Status::invalid_argument("step: is missing"))?;
         let response = self.0.take_step(group_id, SaleId(sale_id), step).await;
-        let not_leader =
-            || Status::unavailable(format!("this node does not lead group {group_id}"));
+        let not_leader = || Status::unavailable(format!("this node does not lead group {group_id}"));
         response.map(Response::new).ok_or_else(not_leader)
     }
 }

@@ -54,20 +54,14 @@ pub trait Notifications: Send + Sync {
     }
 
     /// Renders an order of an event that this node leads, for its basket's email.
-    fn render_section(
-        &self,
-        _request: RenderSectionRequest,
-    ) -> BoxFuture<'_, anyhow::Result<RenderSectionResponse>> {
+    fn render_section(&self, _request: RenderSectionRequest) -> BoxFuture<'_, anyhow::Result<RenderSectionResponse>> {
         Box::pin(async { Err(anyhow::anyhow!("this node renders no emails")) })
     }
 }
 
 /// Cheap to clone. It has no destinations until it is connected.
 #[derive(Clone, Default)]
-pub struct Notifier(
-    Arc<OnceLock<Arc<dyn Notifications>>>,
-    Arc<OnceLock<Arc<Webhooks>>>,
-);
+pub struct Notifier(Arc<OnceLock<Arc<dyn Notifications>>>, Arc<OnceLock<Arc<Webhooks>>>);
 
 impl Notifier {
     pub fn connect(&self, notifications: Arc<dyn Notifications>) {
@@ -87,9 +81,7 @@ impl Notifier {
     }
 
     pub fn sends_email(&self, organiser: &str, listed: &[String]) -> bool {
-        self.0
-            .get()
-            .is_some_and(|it| it.sends_email(organiser, listed))
+        self.0.get().is_some_and(|it| it.sends_email(organiser, listed))
     }
 
     pub fn print_invoice(&self, record: &Record, customer: &Person) -> Option<Vec<u8>> {
@@ -111,14 +103,9 @@ impl NoticeService for Notifier {
         &self,
         request: Request<RenderSectionRequest>,
     ) -> Result<Response<RenderSectionResponse>, Status> {
-        let notifications = self
-            .0
-            .get()
-            .ok_or_else(|| Status::unavailable("the node is starting"))?;
+        let notifications = self.0.get().ok_or_else(|| Status::unavailable("the node is starting"))?;
         let section = notifications.render_section(request.into_inner()).await;
-        section
-            .map(Response::new)
-            .map_err(|error| Status::unavailable(error.to_string()))
+        section.map(Response::new).map_err(|error| Status::unavailable(error.to_string()))
     }
 }
 

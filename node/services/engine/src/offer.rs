@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use onsale_domain::ids::ChannelId;
 use onsale_domain::price::{
-    Basket, FeePer, Kind, List, Price, PriceLocation, PurchaseOptions, RuleStock, Scratch,
-    ShortString, TicketChoice, TicketType, WHOLE_PPM,
+    Basket, FeePer, Kind, List, Price, PriceLocation, PurchaseOptions, RuleStock, Scratch, ShortString, TicketChoice,
+    TicketType, WHOLE_PPM,
 };
 use onsale_domain::rejection::Phase;
 use onsale_domain::sale::Supply;
@@ -53,8 +53,7 @@ struct SingleTicket<'a> {
 /// Returns the opening time, taken from the waiting room, sales window or policy, or 0 if it is unknown.
 pub fn opens_at_ms(sale: &Sale) -> u64 {
     let room = sale.room().map(|room| room.plan().open_at_ms);
-    room.max(sale.sale_opens_ms())
-        .unwrap_or(sale.policy().opens_at_ms)
+    room.max(sale.sale_opens_ms()).unwrap_or(sale.policy().opens_at_ms)
 }
 
 impl Offer {
@@ -63,18 +62,10 @@ impl Offer {
     pub fn of(sale: &Sale, listed: Option<&[u16]>, channel: ChannelId, now_ms: u64) -> Offer {
         let phase = sale.phase_at(now_ms);
         // An announced sale is described as it will open, with its first batches.
-        let now_ms = if phase == Phase::Announced {
-            now_ms.max(opens_at_ms(sale))
-        } else {
-            now_ms
-        };
-        let covered =
-            listed.and_then(|listed| crate::slots::outlook(sale, listed, Some(channel), now_ms));
+        let now_ms = if phase == Phase::Announced { now_ms.max(opens_at_ms(sale)) } else { now_ms };
+        let covered = listed.and_then(|listed| crate::slots::outlook(sale, listed, Some(channel), now_ms));
         let (mut supply, mut sections) = match &covered {
-            Some(covered) => (
-                sale.supply_of(covered),
-                sale.availability_of(covered, channel, now_ms),
-            ),
+            Some(covered) => (sale.supply_of(covered), sale.availability_of(covered, channel, now_ms)),
             None => (sale.supply(), sale.availability(channel, None, now_ms)),
         };
         if sale.plan_version() > 0 {
@@ -89,11 +80,8 @@ impl Offer {
         }
         // Count the tickets without add-ons. If no section reports its own availability, use the sale's total.
         sections.retain(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
-        let tickets: u32 = if sections.is_empty() {
-            sale.tickets_left(now_ms).0
-        } else {
-            sections.iter().map(|it| it.tickets).sum()
-        };
+        let tickets: u32 =
+            if sections.is_empty() { sale.tickets_left(now_ms).0 } else { sections.iter().map(|it| it.tickets).sum() };
         let later = sections.iter().filter(|it| it.later > 0);
         let quota_left = sale.channel_limits(channel).quota_left;
         let train_line = sale.inventory().line.iter();
@@ -142,14 +130,10 @@ impl Offer {
 
     /// Returns the types that everybody in the channel can buy now or later.
     fn public_types(&self) -> impl Iterator<Item = (u16, &TicketType)> {
-        let types = self
-            .list()
-            .into_iter()
-            .flat_map(|list| (0..=u16::MAX).zip(&list.types));
+        let types = self.list().into_iter().flat_map(|list| (0..=u16::MAX).zip(&list.types));
         // The type must need no promo code or other membership, and must not have ended. An `until_ms` of 0 means no end.
         types.filter(|(_, kind)| {
-            kind.audience.has(self.channel, &self.buyer)
-                && !(1..=self.at_ms).contains(&kind.until_ms)
+            kind.audience.has(self.channel, &self.buyer) && !(1..=self.at_ms).contains(&kind.until_ms)
         })
     }
 
@@ -157,9 +141,8 @@ impl Offer {
     pub fn types(&self) -> impl Iterator<Item = (u16, &TicketType)> {
         // A member's own types come first.
         [false, true].into_iter().flat_map(move |is_public| {
-            self.public_types().filter(move |(_, kind)| {
-                kind.from_ms <= self.at_ms && kind.audience.members.is_empty() == is_public
-            })
+            self.public_types()
+                .filter(move |(_, kind)| kind.from_ms <= self.at_ms && kind.audience.members.is_empty() == is_public)
         })
     }
 
@@ -170,8 +153,7 @@ impl Offer {
     /// Returns the categories that are used by add-ons, and by no other standing section.
     pub(crate) fn add_on_categories(&self) -> Vec<u16> {
         let of_add_ons = self.by_category().filter(|places| {
-            places.iter().all(|it| it.is_add_on || it.is_seated)
-                && places.iter().any(|it| it.is_add_on)
+            places.iter().all(|it| it.is_add_on || it.is_seated) && places.iter().any(|it| it.is_add_on)
         });
         of_add_ons.map(|places| places[0].category).collect()
     }
@@ -186,11 +168,8 @@ impl Offer {
 
     fn range_of(&self, include: fn(&Supply) -> bool) -> Option<(i64, i64)> {
         let list = self.list()?;
-        let categories = self.by_category().filter(|places| {
-            places
-                .iter()
-                .any(|place| !place.is_add_on && include(place))
-        });
+        let categories =
+            self.by_category().filter(|places| places.iter().any(|place| !place.is_add_on && include(place)));
         let ranges = categories.filter_map(|places| {
             let listed = |at: u16| list.list_price(places[0].category, at);
             let (_, first) = self.types().find(|(at, _)| listed(*at).is_some())?;
@@ -216,8 +195,7 @@ impl Offer {
             categories.resize_with(places[0].category.into(), pb::CategoryOffer::default);
             categories.push(pb::CategoryOffer {
                 tickets: limit.min(places.iter().map(|place| place.available).sum()),
-                accessible_tickets: limit
-                    .min(accessible.clone().map(|place| place.available).sum()),
+                accessible_tickets: limit.min(accessible.clone().map(|place| place.available).sum()),
                 ordinary_seats: places
                     .iter()
                     .filter(|place| place.is_seated && !place.is_accessible)
@@ -235,10 +213,7 @@ impl Offer {
                 has_accessible: accessible.count() > 0,
                 has_seats: places.iter().any(|place| place.is_seated),
                 add_on,
-                prices: self
-                    .types()
-                    .filter_map(|(_, kind)| self.all_in_price(places, kind))
-                    .collect(),
+                prices: self.types().filter_map(|(_, kind)| self.all_in_price(places, kind)).collect(),
                 ..pb::CategoryOffer::default()
             });
         }
@@ -266,10 +241,11 @@ impl Offer {
         // Sections are listed only if their prices differ.
         let mut sections = Vec::new();
         if totals.windows(2).any(|pair| pair[0].1 != pair[1].1) {
-            sections.extend(totals.iter().map(|(single, total)| pb::SectionTotal {
-                section: single.place.section.into(),
-                total: *total,
-            }));
+            sections.extend(
+                totals
+                    .iter()
+                    .map(|(single, total)| pb::SectionTotal { section: single.place.section.into(), total: *total }),
+            );
             sections.dedup();
         }
         // The range from `total` to `total_most` ignores sold-out places, unless all are sold out.
@@ -314,60 +290,35 @@ impl Offer {
             add_ons: &self.add_ons,
             stock,
         };
-        self.list()?
-            .price(&basket, &mut Scratch::default(), |_| {})
-            .ok()
+        self.list()?.price(&basket, &mut Scratch::default(), |_| {}).ok()
     }
 
     /// An add-on's total leaves out the fees per order, which the ticket beside it already includes.
     fn total(&self, single: SingleTicket<'_>, now_ms: u64, stock: &[RuleStock]) -> Option<i64> {
         let price = self.price(single, now_ms, stock)?;
-        if single.place.is_add_on {
-            Some(price.total - self.fees(self.list()?, &price).1)
-        } else {
-            Some(price.total)
-        }
+        if single.place.is_add_on { Some(price.total - self.fees(self.list()?, &price).1) } else { Some(price.total) }
     }
 
     /// Returns all fees of a price, and their fixed part per order, both with tax.
     fn fees(&self, list: &List, price: &Price) -> (i64, i64) {
         let lines = list.fee_lines(&price.tickets, self.channel);
         lines.fold((0, 0), |(all, per_order), line| {
-            let rate = if list.taxes.included {
-                0
-            } else {
-                line.fee.tax_ppm
-            };
+            let rate = if list.taxes.included { 0 } else { line.fee.tax_ppm };
             let whole = i128::from(WHOLE_PPM);
             // Add the tax, in parts per million, rounding half up: 150 at 190,000 ppm (19%) becomes 150 + 29.
-            let gross =
-                |net: i64| net + ((i128::from(net) * i128::from(rate) + whole / 2) / whole) as i64;
-            let fixed = if line.fee.per == FeePer::Order {
-                line.fee.amount
-            } else {
-                0
-            };
+            let gross = |net: i64| net + ((i128::from(net) * i128::from(rate) + whole / 2) / whole) as i64;
+            let fixed = if line.fee.per == FeePer::Order { line.fee.amount } else { 0 };
             (all + gross(line.amount), per_order + gross(fixed))
         })
     }
 
     /// Returns the first of the ticket's discounts to end, if its price rises then.
-    fn tier(
-        &self,
-        list: &List,
-        single: SingleTicket<'_>,
-        price: &Price,
-        total: i64,
-    ) -> Option<pb::PriceTier> {
+    fn tier(&self, list: &List, single: SingleTicket<'_>, price: &Price, total: i64) -> Option<pb::PriceTier> {
         let tiers = price.discounts.iter().filter_map(|off| {
             let at = usize::from(off.rule);
             let rule = list.terms.rules().get(at)?;
             // A discount that outlasts the sale counts as having no end time, which is written as 0.
-            let until_ms = if rule.until_ms < self.closes_ms {
-                rule.until_ms
-            } else {
-                0
-            };
+            let until_ms = if rule.until_ms < self.closes_ms { rule.until_ms } else { 0 };
             // Price the ticket as if the discount had ended, by reaching either its sales limit or its end time.
             let (tickets, next_total) = match rule.kind {
                 Kind::First { until_sold, .. } => {
@@ -404,8 +355,5 @@ fn is_retired(sale: &Sale, place: &Supply) -> bool {
 }
 
 fn price_location(place: &Supply) -> PriceLocation {
-    PriceLocation {
-        category: place.category,
-        section: Some(place.section),
-    }
+    PriceLocation { category: place.category, section: Some(place.section) }
 }

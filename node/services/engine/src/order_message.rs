@@ -11,24 +11,9 @@ use crate::output;
 pub fn order_message(
     order: Order,
     names: Vec<NamedSeats>,
-    OrderExtras {
-        priced,
-        premium,
-        history,
-        reference,
-    }: OrderExtras,
+    OrderExtras { priced, premium, history, reference }: OrderExtras,
 ) -> GetOrderResponse {
-    let Order {
-        id,
-        hold,
-        buyer,
-        partner: _,
-        channel,
-        payment,
-        placed_at_ms,
-        seats,
-        state,
-    } = order;
+    let Order { id, hold, buyer, partner: _, channel, payment, placed_at_ms, seats, state } = order;
     let state = match state {
         onsale_domain::order::OrderState::Paid => OrderState::Paid,
         onsale_domain::order::OrderState::Cancelled => OrderState::Cancelled,
@@ -46,11 +31,7 @@ pub fn order_message(
         reference,
         number: history.number,
         ending: history.ending.map_or(0, |it| ending_message(it).into()),
-        successor_order_ids: history
-            .successors
-            .iter()
-            .map(|it| output::id(it.0))
-            .collect(),
+        successor_order_ids: history.successors.iter().map(|it| output::id(it.0)).collect(),
     }
 }
 

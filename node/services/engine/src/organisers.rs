@@ -73,9 +73,7 @@ impl Organisers {
     pub async fn ensure(&self, name: &str) -> Result<SaleId, FailureReason> {
         let id = SaleId::of_organiser(name, 0);
         // The audit log records the request that needs the actor, not its creation.
-        author::scope(None, retry(|| self.create(id, name)))
-            .boxed()
-            .await?;
+        author::scope(None, retry(|| self.create(id, name))).boxed().await?;
         Ok(id)
     }
 
@@ -101,13 +99,7 @@ impl Organisers {
 
     /// Runs a command of any length on an organiser or an event, on behalf of the current task's author.
     pub async fn submit(&self, id: SaleId, key: IdempotencyKey, command: Service) -> Answer {
-        let request = Request {
-            partner: PartnerId(0),
-            channel: ChannelId(0),
-            key,
-            hash: 0,
-            command: command.into(),
-        };
+        let request = Request { partner: PartnerId(0), channel: ChannelId(0), key, hash: 0, command: command.into() };
         let principal = author::audit_record(self.router.log_level());
         let mut bytes = Vec::new();
         let record = match (record::encode(&request, &mut bytes), &principal) {
@@ -134,14 +126,10 @@ impl Organisers {
             let call = self.call_leader(id, Call::Submit(document.clone()));
             match timeout(TIMEOUT + ANSWER_GRACE, call).await {
                 Ok(Ok(packed)) => {
-                    return answer::decode(&packed)
-                        .next()
-                        .map_or(Answer::Unknown, |it| it.1);
+                    return answer::decode(&packed).next().map_or(Answer::Unknown, |it| it.1);
                 }
                 Ok(Err(UNANSWERED)) | Err(_) => return Answer::Unknown,
-                Ok(Err(FailureReason::NoLeader)) if Instant::now() < deadline => {
-                    sleep(RETRY_DELAY).await
-                }
+                Ok(Err(FailureReason::NoLeader)) if Instant::now() < deadline => sleep(RETRY_DELAY).await,
                 Ok(Err(reason)) => return failed(reason),
             }
         }
@@ -159,11 +147,7 @@ impl Organisers {
         query: &Q,
         freshness: Freshness,
     ) -> Result<Q::Output, FailureReason> {
-        let encoded = OrganiserQuery {
-            number: Q::NUMBER,
-            arguments: query.to_bytes().into(),
-            needs_leader: true,
-        };
+        let encoded = OrganiserQuery { number: Q::NUMBER, arguments: query.to_bytes().into(), needs_leader: true };
         match self.read(name, encoded, freshness).boxed().await? {
             Some(bytes) => Q::Output::from_bytes(&bytes).ok_or(FailureReason::BadRequest),
             None => Ok(query.run(&Organiser::new(name))),
@@ -184,8 +168,7 @@ impl Organisers {
             return Ok(None);
         }
         if freshness == Freshness::PreferLatest
-            && let Ok(Ok(result)) =
-                timeout(LEADER_TIMEOUT, self.read_latest(id, name, &query)).await
+            && let Ok(Ok(result)) = timeout(LEADER_TIMEOUT, self.read_latest(id, name, &query)).await
         {
             return Ok(result);
         }
@@ -235,8 +218,7 @@ impl Organisers {
 
     pub(crate) async fn call_leader(&self, id: SaleId, call: Call) -> Result<Bytes, FailureReason> {
         let leader = self.cluster()?.leader(self.group(id)?);
-        self.call(leader.ok_or(FailureReason::NoLeader)?, id, call)
-            .await
+        self.call(leader.ok_or(FailureReason::NoLeader)?, id, call).await
     }
 
     async fn call(&self, node: NodeId, id: SaleId, call: Call) -> Result<Bytes, FailureReason> {
@@ -245,12 +227,8 @@ impl Organisers {
             return server::serve(&self.router, id, call).boxed().await;
         }
         let channel = boxed(cluster.peer(node).ok_or(FailureReason::NoLeader)?);
-        let mut client =
-            ActorServiceClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
-        let request = CallActorRequest {
-            actor_id: id.0,
-            call: Some(call),
-        };
+        let mut client = ActorServiceClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
+        let request = CallActorRequest { actor_id: id.0, call: Some(call) };
         let response = client.call_actor(request).boxed().await;
         let response = response.map_err(|_| UNANSWERED)?.into_inner();
         match response.failure {
@@ -300,14 +278,9 @@ where
             sleep(RETRY_DELAY).await;
         }
     };
-    timeout(TIMEOUT, attempts)
-        .await
-        .unwrap_or(Err(FailureReason::NoLeader))
+    timeout(TIMEOUT, attempts).await.unwrap_or(Err(FailureReason::NoLeader))
 }
 
 fn failed(reason: FailureReason) -> Answer {
-    Answer::Failed {
-        reason,
-        retry_after_ms: 0,
-    }
+    Answer::Failed { reason, retry_after_ms: 0 }
 }

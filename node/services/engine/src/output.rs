@@ -11,16 +11,8 @@ pub fn runs(runs: &SeatRuns) -> Vec<onsale_proto::channel::v1::SeatRun> {
     runs.as_slice()
         .iter()
         .map(|run| {
-            let SeatRun {
-                section,
-                count,
-                first,
-            } = *run;
-            onsale_proto::channel::v1::SeatRun {
-                section: section.into(),
-                first,
-                count: count.into(),
-            }
+            let SeatRun { section, count, first } = *run;
+            onsale_proto::channel::v1::SeatRun { section: section.into(), first, count: count.into() }
         })
         .collect()
 }

@@ -69,9 +69,7 @@ impl Performance {
     pub fn title(&self, language: &str) -> &str {
         let texts = self.listing.iter().flat_map(|listing| &listing.texts);
         let titles = texts.map(|it| (it.language.as_str(), it.title.as_str()));
-        let title = [language, "en"]
-            .into_iter()
-            .find_map(|tag| names::in_language(titles.clone(), tag));
+        let title = [language, "en"].into_iter().find_map(|tag| names::in_language(titles.clone(), tag));
         title.unwrap_or(&self.name)
     }
 
@@ -80,10 +78,7 @@ impl Performance {
         let wanted = name.to_lowercase();
         let texts = self.listing.iter().flat_map(|listing| &listing.texts);
         let listed = texts.filter_map(|text| {
-            let listed = text
-                .names
-                .iter()
-                .find(|it| it.name.to_lowercase() == wanted)?;
+            let listed = text.names.iter().find(|it| it.name.to_lowercase() == wanted)?;
             Some((text.language.as_str(), listed.text.as_str()))
         });
         names::in_language(listed, language).unwrap_or(name)
@@ -104,37 +99,20 @@ impl Performance {
         tables: &[u16],
         (place, last_section): (SeatRef, u16),
     ) -> String {
-        let run = SeatRange {
-            section: place.section,
-            first: place.seat,
-            count: 1,
-        };
+        let run = SeatRange { section: place.section, first: place.seat, count: 1 };
         let Some(seat) = seat_names(map, run).pop() else {
             return String::new();
         };
         let name = match map.sections.get(usize::from(last_section)) {
-            Some(last) if last.name != seat.section => {
-                names::trip_section(seat.section, &last.name)
-            }
+            Some(last) if last.name != seat.section => names::trip_section(seat.section, &last.name),
             _ => seat.section.to_owned(),
         };
         let name = language.dated_section(&self.translate_section(&name, tag));
-        language.seats(
-            &name,
-            seat.row,
-            [seat.first; 2],
-            tables.contains(&place.section),
-        )
+        language.seats(&name, seat.row, [seat.first; 2], tables.contains(&place.section))
     }
 
     /// Names a ticket type for a reader of `tag`. `names` are the price list's, by language.
-    pub fn type_name(
-        &self,
-        language: &Language,
-        tag: &str,
-        id: &str,
-        names: &[(String, String)],
-    ) -> String {
+    pub fn type_name(&self, language: &Language, tag: &str, id: &str, names: &[(String, String)]) -> String {
         let names = Vec::from_iter(names.iter().map(|it| (it.0.as_str(), it.1.as_str())));
         language.ticket_type(tag, id, &names, &|id| self.translate(id, tag).to_owned())
     }
@@ -174,28 +152,13 @@ mod tests {
 
     #[test]
     fn trip_is_translated_stop_by_stop() {
-        let names = [("coach 1", "1 车"), ("Berlin", "柏林")].map(|(name, text)| ListedName {
-            name: name.into(),
-            text: text.into(),
-        });
-        let texts = vec![ListedText {
-            language: "zh".into(),
-            names: names.into(),
-            ..Default::default()
-        }];
-        let listing = Some(Arc::new(PutListing {
-            texts,
-            ..Default::default()
-        }));
-        let train = Performance {
-            listing,
-            ..Default::default()
-        };
+        let names = [("coach 1", "1 车"), ("Berlin", "柏林")]
+            .map(|(name, text)| ListedName { name: name.into(), text: text.into() });
+        let texts = vec![ListedText { language: "zh".into(), names: names.into(), ..Default::default() }];
+        let listing = Some(Arc::new(PutListing { texts, ..Default::default() }));
+        let train = Performance { listing, ..Default::default() };
         let name = "Coach 1 (Halle (Saale) – Berlin)";
-        assert_eq!(
-            train.translate_section(name, "zh_CN"),
-            "1 车 (Halle (Saale) – 柏林)"
-        );
+        assert_eq!(train.translate_section(name, "zh_CN"), "1 车 (Halle (Saale) – 柏林)");
         assert_eq!(train.translate_section(name, "en"), name);
     }
 }

@@ -21,9 +21,7 @@ use onsale_domain::command::Service;
 use onsale_domain::ids::{OrderId, PartnerId, SaleId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::stored::Stored as _;
-use onsale_domain::vault::{
-    DisclosureKind, ENVELOPES_PER_COMMAND_MAX, Envelope, Origin, Tag, Tags, VaultEntry,
-};
+use onsale_domain::vault::{DisclosureKind, ENVELOPES_PER_COMMAND_MAX, Envelope, Origin, Tag, Tags, VaultEntry};
 use onsale_proto::cluster::v1::FindEnvelopesRequest;
 use tokio::time::Instant;
 
@@ -129,10 +127,7 @@ impl Search {
 
     /// Excludes the entries that staff added to a partner's orders.
     pub fn without_staff_entries(self) -> Search {
-        Search {
-            includes_staff: false,
-            ..self
-        }
+        Search { includes_staff: false, ..self }
     }
 
     fn is_visible(&self, entry: &Entry) -> bool {
@@ -141,9 +136,7 @@ impl Search {
 
     /// Returns the organiser that an entry's subject belongs to, if it is an in-house sale.
     fn scope(&self, entry: &Entry) -> Option<&String> {
-        self.events
-            .organiser(entry.event_id)
-            .filter(|_| entry.kept.partner == IN_HOUSE)
+        self.events.organiser(entry.event_id).filter(|_| entry.kept.partner == IN_HOUSE)
     }
 
     /// Returns the matching entries, all other entries of their subjects, and the older entries that these replaced.
@@ -164,8 +157,7 @@ impl Search {
             return Err(SearchFailure::NotReady);
         }
         let mut findings = Findings::default();
-        self.add_matches(wanted, self.events.of(None), &mut findings)
-            .await?;
+        self.add_matches(wanted, self.events.of(None), &mut findings).await?;
         if matches!(wanted, Criterion::Text(Field::Name, _)) {
             self.add_unnormalised(wanted, &mut findings).await?;
         }
@@ -183,9 +175,7 @@ impl Search {
         findings: &Findings,
         is_followed: impl Fn(&Entry) -> bool,
     ) -> Result<Findings, SearchFailure> {
-        let named = findings
-            .entries()
-            .filter(|entry| !entry.person.subject.is_empty() && is_followed(entry));
+        let named = findings.entries().filter(|entry| !entry.person.subject.is_empty() && is_followed(entry));
         let subjects: BTreeSet<_> = named
             .map(|entry| {
                 let subject = entry.person.subject.clone();
@@ -196,8 +186,7 @@ impl Search {
         let mut found = Findings::default();
         for (partner, subject, organiser) in subjects {
             let wanted = Criterion::Text(Field::Subject(partner), subject);
-            self.add_matches(&wanted, self.events.of(organiser), &mut found)
-                .await?;
+            self.add_matches(&wanted, self.events.of(organiser), &mut found).await?;
         }
         Ok(found)
     }
@@ -229,8 +218,7 @@ impl Search {
     ) -> Result<(), SearchFailure> {
         tracing::debug!(target: LOG_TARGET, "searching {} events", events.len());
         let master = self.router.master_file().read().ok();
-        let queries =
-            stream::iter(events).map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
+        let queries = stream::iter(events).map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
         let mut answers = queries.buffer_unordered(CONCURRENT_EVENTS);
         while let Some(mut found) = answers.try_next().await? {
             found.entries.retain(|_, entry| self.is_visible(entry));
@@ -264,11 +252,7 @@ impl Search {
     }
 
     /// Decrypts and checks the names that lack a normalised tag, for at most half of the remaining time.
-    async fn add_unnormalised(
-        &self,
-        wanted: &Criterion,
-        findings: &mut Findings,
-    ) -> Result<(), SearchFailure> {
+    async fn add_unnormalised(&self, wanted: &Criterion, findings: &mut Findings) -> Result<(), SearchFailure> {
         let master = self.router.master_file().read().ok();
         let limit = self.deadline.saturating_duration_since(Instant::now()) / 2;
         // Mark every event with data as incomplete until it has been checked, so that the set is right even after a
@@ -277,16 +261,12 @@ impl Search {
         findings.incomplete = with_data.map(|(event_id, _)| *event_id).collect();
         let add = async {
             for event_id in findings.incomplete.clone().into_iter().rev() {
-                let found = self
-                    .tagged(event_id, master.as_deref(), wanted, Some(Tags::UNFOLDED))
-                    .await?;
+                let found = self.tagged(event_id, master.as_deref(), wanted, Some(Tags::UNFOLDED)).await?;
                 if found.incomplete.is_empty() {
                     findings.incomplete.remove(&event_id);
                 }
                 let entries = found.entries.into_iter();
-                findings
-                    .entries
-                    .extend(entries.filter(|(_, entry)| self.is_visible(entry)));
+                findings.entries.extend(entries.filter(|(_, entry)| self.is_visible(entry)));
                 check_limit(findings.entries.len(), ENTRIES_MAX)?;
             }
             Ok(())
@@ -332,14 +312,10 @@ impl Search {
                 _ => failure,
             })?;
             findings.events.insert(event_id, page.has_taken_any);
-            findings
-                .incomplete
-                .extend(page.is_skipped.then_some(event_id));
+            findings.incomplete.extend(page.is_skipped.then_some(event_id));
             for found in page.envelopes {
                 let kept = VaultEntry::from_bytes(&found.kept).ok_or(Rejection::NotSealed)?;
-                let person = master
-                    .ok_or(Rejection::NoMasterKey)?
-                    .decrypt_person(event_id, &kept.envelope)?;
+                let person = master.ok_or(Rejection::NoMasterKey)?.decrypt_person(event_id, &kept.envelope)?;
                 if wanted.fits(&person) && owned::is_wanted(&found, &person) {
                     if self.follows_owners && !found.is_through_owner {
                         findings.matched.insert((event_id, found.number));
@@ -380,10 +356,7 @@ pub async fn encrypt_person(
     (event_id, partner): (u64, PartnerId),
     person: &Person,
 ) -> Result<Arc<Envelope>, Rejection> {
-    verified_master_keys(router)
-        .await?
-        .encrypt_person(event_id, partner, person)
-        .map(Arc::new)
+    verified_master_keys(router).await?.encrypt_person(event_id, partner, person).map(Arc::new)
 }
 
 /// Returns the master key under the conditions of [`encrypt_person`].
@@ -397,8 +370,8 @@ pub async fn verified_master_keys(router: Arc<dyn Router>) -> Result<Arc<MasterK
         let search = Search::new(Arc::clone(&router), |_| true, None, deadline);
         // The probe matches nothing, but an event that uses another key rejects it.
         let (master, probe) = (file.read().ok(), Criterion::Entry(0, u32::MAX));
-        let queries = stream::iter(search.events.of(None))
-            .map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
+        let queries =
+            stream::iter(search.events.of(None)).map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
         let (mut answers, mut found_data) = (queries.buffer_unordered(CONCURRENT_EVENTS), false);
         while let Some(answer) = answers.next().await {
             match answer {
@@ -414,15 +387,10 @@ pub async fn verified_master_keys(router: Arc<dyn Router>) -> Result<Arc<MasterK
             }
         }
         // The key is proven only once an event that has data has accepted it.
-        file.is_verified
-            .store(found_data && master.is_some(), Ordering::Relaxed);
+        file.is_verified.store(found_data && master.is_some(), Ordering::Relaxed);
         break;
     }
-    if may_create {
-        file.open_or_create()
-    } else {
-        file.open()
-    }
+    if may_create { file.open_or_create() } else { file.open() }
 }
 
 impl Entry {
@@ -434,9 +402,7 @@ impl Entry {
     pub fn order_and_position(&self) -> (Option<OrderId>, Option<u32>) {
         match self.kept.origin {
             Origin::Order { order } | Origin::Note { order } => (Some(order), None),
-            Origin::Checkout { order, place, .. } => {
-                (Some(order), place.map(|at| u32::from(at) + 1))
-            }
+            Origin::Checkout { order, place, .. } => (Some(order), place.map(|at| u32::from(at) + 1)),
             Origin::Ticket { order, place } | Origin::Recipient { order, place } => {
                 (Some(order), Some(u32::from(place) + 1))
             }
@@ -464,16 +430,11 @@ impl Findings {
     pub fn audit_commands(&self) -> Vec<(u64, Service)> {
         let reading = DisclosureKind::Export;
         let chunks = chunks(self.entries.keys()).into_iter();
-        chunks
-            .map(|(event_id, numbers)| (event_id, Service::NoteReading { reading, numbers }))
-            .collect()
+        chunks.map(|(event_id, numbers)| (event_id, Service::NoteReading { reading, numbers })).collect()
     }
 
     /// Files the entries' invoices, which an erasure must not outrun. Returns the last day on which any is kept.
-    pub async fn keep_invoices(
-        &self,
-        router: &dyn Router,
-    ) -> Result<Option<String>, SearchFailure> {
+    pub async fn keep_invoices(&self, router: &dyn Router) -> Result<Option<String>, SearchFailure> {
         let Some(customers) = crate::customers::Customers::of(router) else {
             return Ok(None);
         };
@@ -518,9 +479,7 @@ impl Findings {
         rounds.push(empty);
         let erase = |(event_id, numbers)| (event_id, Service::EraseEnvelopes { numbers });
         let rounds = rounds.into_iter();
-        rounds
-            .map(|round| round.into_iter().map(erase).collect())
-            .collect()
+        rounds.map(|round| round.into_iter().map(erase).collect()).collect()
     }
 }
 
@@ -531,9 +490,7 @@ fn chunks<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Chunk> {
     let mut chunks: Vec<Chunk> = Vec::new();
     for (event_id, number) in entries {
         match chunks.last_mut() {
-            Some((last, numbers))
-                if last == event_id && numbers.len() < ENVELOPES_PER_COMMAND_MAX =>
-            {
+            Some((last, numbers)) if last == event_id && numbers.len() < ENVELOPES_PER_COMMAND_MAX => {
                 numbers.push(*number)
             }
             _ => chunks.push((*event_id, vec![*number])),
@@ -544,10 +501,7 @@ fn chunks<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Chunk> {
 
 /// Orders an erasure so that a retry still finds everything that a failure left: an entry outlives those found through
 /// it. Direct matches therefore go last, and within an event older entries go first.
-fn rounds<'a>(
-    entries: impl Iterator<Item = &'a (u64, u32)>,
-    matched: &BTreeSet<(u64, u32)>,
-) -> Vec<Vec<Chunk>> {
+fn rounds<'a>(entries: impl Iterator<Item = &'a (u64, u32)>, matched: &BTreeSet<(u64, u32)>) -> Vec<Vec<Chunk>> {
     let reached = entries.filter(|entry| !matched.contains(*entry));
     // Stage 0 has the indirect matches and stage 1 the direct ones. Within a stage, round N takes the Nth chunk of
     // every event, so different events can be erased concurrently.
@@ -555,10 +509,7 @@ fn rounds<'a>(
     for (stage, chunks) in [chunks(reached), chunks(matched)].iter().enumerate() {
         for same_event in chunks.chunk_by(|chunk, next| chunk.0 == next.0) {
             for (index, chunk) in same_event.iter().enumerate() {
-                rounds
-                    .entry((stage, index))
-                    .or_default()
-                    .push(chunk.clone());
+                rounds.entry((stage, index)).or_default().push(chunk.clone());
             }
         }
     }
@@ -573,11 +524,7 @@ fn group_of(router: &dyn Router, event_id: u64) -> Option<u32> {
 /// `done`, given as (event ID, log index), and the copies that moving the searched events has left in other groups.
 ///
 /// Fails while an event with personal data is being moved, because an erasure cannot reach its second copy.
-pub fn scrub_indexes(
-    router: &dyn Router,
-    findings: &Findings,
-    done: &[(u64, u64)],
-) -> Result<Indexes, SearchFailure> {
+pub fn scrub_indexes(router: &dyn Router, findings: &Findings, done: &[(u64, u64)]) -> Result<Indexes, SearchFailure> {
     let map = router.cluster().ok_or(SearchFailure::NotReady)?.map();
     let mut indexes = Indexes::new();
     let mut add = |group, index: u64| {
@@ -587,10 +534,7 @@ pub fn scrub_indexes(
     for (event_id, index) in done {
         let unread = || SearchFailure::Unread(*event_id);
         let assigned = map.assignment(*event_id).ok_or_else(unread)?;
-        add(
-            assigned.group,
-            assigned.group_index(*index).ok_or_else(unread)?,
-        );
+        add(assigned.group, assigned.group_index(*index).ok_or_else(unread)?);
     }
     // An assignment's `traces` are the log positions of the copies in their former groups.
     for (event_id, assigned) in &map.assignments {
@@ -615,11 +559,7 @@ mod tests {
         let full = ENVELOPES_PER_COMMAND_MAX as u32;
         let mut entries: BTreeSet<_> = (0..=full).map(|number| (2, number)).collect();
         entries.extend([(1, 0), (1, 1)]);
-        let expected = [
-            vec![(1, vec![0]), (2, (0..full).collect())],
-            vec![(2, vec![full])],
-            vec![(1, vec![1])],
-        ];
+        let expected = [vec![(1, vec![0]), (2, (0..full).collect())], vec![(2, vec![full])], vec![(1, vec![1])]];
         assert_eq!(rounds(entries.iter(), &[(1, 1)].into()), expected);
     }
 }

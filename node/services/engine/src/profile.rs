@@ -29,11 +29,7 @@ impl Profile {
     pub fn listed(map: &Map, organiser: &str) -> Profile {
         let stored = map.profile(organiser).cloned().unwrap_or_default();
         Profile {
-            name: if stored.name.is_empty() {
-                organiser.to_owned()
-            } else {
-                stored.name
-            },
+            name: if stored.name.is_empty() { organiser.to_owned() } else { stored.name },
             color: stored.color,
             email: stored.email,
             phone: stored.phone,
@@ -76,10 +72,7 @@ mod tests {
     #[test]
     fn texts_fall_back_to_the_nearest_language() {
         let mut profile = Profile::of(&Map::default(), "Opera");
-        assert_eq!(
-            (profile.name.as_str(), profile.message("en")),
-            ("Opera", "")
-        );
+        assert_eq!((profile.name.as_str(), profile.message("en")), ("Opera", ""));
         let text = |language: &str| ProfileText {
             language: language.into(),
             message: language.into(),
@@ -87,8 +80,7 @@ mod tests {
         };
         profile.texts = ["de", "en-gb", "zh", "zh-hant"].map(text).into();
         profile.texts[0].footer = "Danke".into();
-        let found =
-            ["zh_CN", "zh-Hant-TW", "DE", "fr", ""].map(|language| profile.message(language));
+        let found = ["zh_CN", "zh-Hant-TW", "DE", "fr", ""].map(|language| profile.message(language));
         assert_eq!(found, ["zh", "zh-hant", "de", "en-gb", "en-gb"]);
         assert_eq!(profile.footer("zh"), "Danke");
     }

@@ -161,12 +161,7 @@ impl Provider {
     }
 
     /// Returns the URL of an order's checkout page, or `None` if the provider cannot charge the amount.
-    pub fn checkout_url(
-        &self,
-        terms: PaymentTerms,
-        until_ms: u64,
-        options: &PageOptions,
-    ) -> Option<String> {
+    pub fn checkout_url(&self, terms: PaymentTerms, until_ms: u64, options: &PageOptions) -> Option<String> {
         if let Some(real) = &self.real {
             let link = Link {
                 terms,
@@ -200,21 +195,13 @@ impl Provider {
     }
 
     /// Checks the signature of a sandbox's webhook, and parses it.
-    pub fn verify(
-        &self,
-        headers: Headers<'_>,
-        body: &[u8],
-        now_ms: u64,
-    ) -> Result<PaymentStatus, WebhookError> {
+    pub fn verify(&self, headers: Headers<'_>, body: &[u8], now_ms: u64) -> Result<PaymentStatus, WebhookError> {
         standard::check(&self.key, headers, body, now_ms / 1_000)?;
         serde_json::from_slice(body).map_err(|_| WebhookError::Unreadable)
     }
 
     /// Converts a payment's status to commands. Refunds are matched only by number: see [`Provider::check_refunds`].
-    pub fn commands(
-        &self,
-        status: &PaymentStatus,
-    ) -> Result<(PaymentId, Vec<Command<'static>>), WebhookError> {
+    pub fn commands(&self, status: &PaymentStatus) -> Result<(PaymentId, Vec<Command<'static>>), WebhookError> {
         let id: PaymentId = status.payment.parse()?;
         let order = OrderId(id.order);
         let mut commands = Vec::with_capacity(1);
@@ -227,10 +214,7 @@ impl Provider {
                 // The amount is not a whole number of our minor units, so it must not match any price.
                 None => Money::new("", charge.amount),
             };
-            let name = Box::new(ChargeName {
-                provider: self.name,
-                reference,
-            });
+            let name = Box::new(ChargeName { provider: self.name, reference });
             commands.push(Command::RecordCharge {
                 order,
                 charge: name.clone(),
@@ -254,42 +238,22 @@ impl Provider {
                 is_done,
             }));
             if let Some(reported) = charge.dispute {
-                let convert = |amount| {
-                    self.units
-                        .from_provider(&charge.currency, amount)
-                        .ok_or(WebhookError::Unreadable)
-                };
+                let convert =
+                    |amount| self.units.from_provider(&charge.currency, amount).ok_or(WebhookError::Unreadable);
                 let stage = match reported.state {
                     DisputeState::Open => DisputeStage::Open,
                     DisputeState::Won => DisputeStage::Won,
                     DisputeState::Lost => DisputeStage::Lost,
                 };
-                let dispute = Dispute {
-                    stage,
-                    amount: convert(reported.amount)?,
-                    fee: convert(reported.fee)?,
-                };
-                commands.push(Command::from(Service::RecordDispute {
-                    order,
-                    charge: *name,
-                    dispute,
-                }));
+                let dispute = Dispute { stage, amount: convert(reported.amount)?, fee: convert(reported.fee)? };
+                commands.push(Command::from(Service::RecordDispute { order, charge: *name, dispute }));
             }
             commands.extend(outside);
         }
-        let refused = status
-            .refusal
-            .as_deref()
-            .map(onsale_domain::PaymentNote::refused);
-        let pending = status
-            .is_processing
-            .then_some(onsale_domain::PaymentNote::Pending);
+        let refused = status.refusal.as_deref().map(onsale_domain::PaymentNote::refused);
+        let pending = status.is_processing.then_some(onsale_domain::PaymentNote::Pending);
         for note in refused.into_iter().chain(pending) {
-            commands.push(Command::from(Service::NotePayment {
-                order,
-                provider: self.name,
-                note,
-            }));
+            commands.push(Command::from(Service::NotePayment { order, provider: self.name, note }));
         }
         if !status.is_open && status.charges.is_empty() {
             let provider = self.name;
@@ -307,32 +271,17 @@ pub struct ProviderClient {
 
 impl ProviderClient {
     /// Calls a sandbox provider, within its rate limit and circuit breaker. Returns `None` on any failure.
-    async fn request(
-        &self,
-        provider: &Provider,
-        method: &str,
-        path: String,
-        body: Bytes,
-    ) -> Option<PaymentStatus> {
+    async fn request(&self, provider: &Provider, method: &str, path: String, body: Bytes) -> Option<PaymentStatus> {
         let bearer = format!("Bearer {}", provider.secret);
         let request = ForwardedRequest {
             method: method.to_owned(),
             path_and_query: path.clone(),
-            headers: vec![
-                ("authorization".into(), bearer),
-                ("content-type".into(), "application/json".into()),
-            ],
+            headers: vec![("authorization".into(), bearer), ("content-type".into(), "application/json".into())],
             body,
         };
-        let priority = if method == "GET" {
-            Priority::Poll
-        } else {
-            Priority::Bulk
-        };
+        let priority = if method == "GET" { Priority::Poll } else { Priority::Bulk };
         let (budget, now) = (&provider.budget, Instant::now());
-        let slot = budget
-            .reserve(method, priority, now, now + wire::WAIT_MAX)
-            .ok()?;
+        let slot = budget.reserve(method, priority, now, now + wire::WAIT_MAX).ok()?;
         if slot > now {
             sleep_until(slot).await;
         }
@@ -351,10 +300,7 @@ impl ProviderClient {
                 }
             }
             has_answered = wire::is_up(response.status);
-            let retry_after = response
-                .headers
-                .iter()
-                .find(|(name, _)| name == "retry-after");
+            let retry_after = response.headers.iter().find(|(name, _)| name == "retry-after");
             let retry_after = retry_after.map_or("", |(_, value)| value);
             let now = Instant::now();
             budget.observe(method, priority, response.status, retry_after, now);
@@ -363,12 +309,7 @@ impl ProviderClient {
             }
             if response.status != 200 {
                 let (provider, status) = (provider.name.as_str(), response.status);
-                tracing::warn!(
-                    provider,
-                    status,
-                    asked = path,
-                    "a payment provider refused a request"
-                );
+                tracing::warn!(provider, status, asked = path, "a payment provider refused a request");
                 return None;
             }
             serde_json::from_slice(&text).ok()
@@ -383,9 +324,7 @@ impl ProviderClient {
 impl payment_worker::Providers for ProviderClient {
     fn holdings(&self, sale: SaleId, currency: &str) -> Vec<Holding> {
         let offered = self.providers.of_event(sale).into_iter();
-        offered
-            .filter_map(|it| self.providers.holding(sale, it.name.as_str(), currency))
-            .collect()
+        offered.filter_map(|it| self.providers.holding(sale, it.name.as_str(), currency)).collect()
     }
 
     fn has_limits(&self, sale: SaleId) -> bool {
@@ -395,12 +334,7 @@ impl payment_worker::Providers for ProviderClient {
 
     /// Returns the highest payment rate that keeps every provider within its limit. `recent` lists the providers that
     /// recent buyers chose.
-    fn payments_per_minute(
-        &self,
-        sale: SaleId,
-        recent: &[ShortString],
-        is_admitting: bool,
-    ) -> Option<u32> {
+    fn payments_per_minute(&self, sale: SaleId, recent: &[ShortString], is_admitting: bool) -> Option<u32> {
         let providers = self.providers.of_event(sale).into_iter();
         let rates = providers.filter_map(|provider| {
             // Until buyers have chosen, any account may get all of them.
@@ -423,28 +357,19 @@ impl payment_worker::Providers for ProviderClient {
         details: payment_worker::PaymentLookup,
     ) -> Option<Vec<Command<'static>>> {
         if due.provider().is(onsale_domain::Payment::BANK_TRANSFER) {
-            let reason =
-                "this was paid by bank transfer. Transfer the money back, and record the refund";
+            let reason = "this was paid by bank transfer. Transfer the money back, and record the refund";
             return Some(refunds::stop_commands(due, reason));
         }
         if due.provider().is(built_in::NAME) {
             return Some(built_in::settle(due));
         }
         let order = due.order().0;
-        let payment = PaymentId {
-            event: sale.0,
-            order,
-        };
+        let payment = PaymentId { event: sale.0, order };
         let name = due.provider();
         let Some(provider) = self.providers.for_event(sale, name.as_str()) else {
             let reason = "the account was removed, or this node cannot open it";
             let failure = Failure::Unknown(reason.into());
-            self.providers.unsettled().record(
-                name.as_str(),
-                Work::of(due),
-                Some(payment),
-                Some(&failure),
-            );
+            self.providers.unsettled().record(name.as_str(), Work::of(due), Some(payment), Some(&failure));
             return None;
         };
         let provider = &*provider;
@@ -455,9 +380,7 @@ impl payment_worker::Providers for ProviderClient {
             Reply::Blocked(reason) => return Some(refunds::delay_commands(due, &reason)),
         };
         for charge in &mut status.charges {
-            let paid = self
-                .paid_refund(provider, payment, due, details, charge)
-                .await;
+            let paid = self.paid_refund(provider, payment, due, details, charge).await;
             // Only this task's refund can be confirmed here. Every other one has its own task, which knows its amount.
             refunds::drop_unconfirmed_refunds(charge, |refund| Some(refund.number) == paid);
         }
@@ -487,9 +410,7 @@ impl ProviderClient {
             drop(provider.breaker.admit_behind_probe().await.ok()?);
             let result = settle_at(real, payment, due, details).await;
             let (name, failure) = (provider.name.as_str(), result.as_ref().err());
-            self.providers
-                .unsettled()
-                .record(name, Work::of(due), Some(payment), failure);
+            self.providers.unsettled().record(name, Work::of(due), Some(payment), failure);
             return match result {
                 Ok(status) => Some(Reply::Status(status)),
                 Err(Failure::Limited(_)) => None,
@@ -515,13 +436,7 @@ impl ProviderClient {
                     self.request(provider, "GET", path, Bytes::new()).await?
                 }
             }
-            PaymentTask::Refund {
-                reference,
-                number,
-                money,
-                is_part,
-                ..
-            } => {
+            PaymentTask::Refund { reference, number, money, is_part, .. } => {
                 let refund = CreateRefund {
                     payment: payment.to_string(),
                     charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
@@ -533,8 +448,7 @@ impl ProviderClient {
                     },
                 };
                 let body = serde_json::to_vec(&refund).ok()?;
-                self.request(provider, "POST", REFUNDS.to_owned(), body.into())
-                    .await?
+                self.request(provider, "POST", REFUNDS.to_owned(), body.into()).await?
             }
         };
         (status.payment.parse() == Ok(payment)).then_some(Reply::Status(status))
@@ -551,12 +465,7 @@ async fn settle_at(
     match due {
         PaymentTask::Ask { is_over: false, .. } => real.poll_status(terms).await,
         PaymentTask::Ask { is_over: true, .. } => real.close(terms).await,
-        PaymentTask::Refund {
-            reference,
-            number,
-            money,
-            ..
-        } => {
+        PaymentTask::Refund { reference, number, money, .. } => {
             let refund = RefundRequest {
                 terms,
                 charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
@@ -571,12 +480,7 @@ async fn settle_at(
 
 /// Describes a payment in the form that providers take.
 pub fn terms(id: PaymentId, money: Money, started_ms: u64) -> PaymentTerms {
-    PaymentTerms {
-        id,
-        amount: money.amount,
-        currency: money.currency().to_owned(),
-        started_s: started_ms / 1_000,
-    }
+    PaymentTerms { id, amount: money.amount, currency: money.currency().to_owned(), started_s: started_ms / 1_000 }
 }
 
 /// Encodes a payment's options as a query string.

@@ -112,17 +112,9 @@ impl Recommendations {
 }
 
 /// Reads the index page by page, so that other searches can run in between.
-async fn train(
-    index: &Index,
-    among: Option<BTreeSet<SaleId>>,
-    key: &[u8; 32],
-) -> Result<Model, QueryError> {
-    let mut model = Model {
-        at: Instant::now(),
-        recommender: Box::new(CoPurchases::default()),
-        orders: 0,
-        sales_missing: 0,
-    };
+async fn train(index: &Index, among: Option<BTreeSet<SaleId>>, key: &[u8; 32]) -> Result<Model, QueryError> {
+    let mut model =
+        Model { at: Instant::now(), recommender: Box::new(CoPurchases::default()), orders: 0, sales_missing: 0 };
     let (mut token, mut newest) = (None, VecDeque::new());
     loop {
         let page = index

@@ -19,8 +19,7 @@ use onsale_domain::command::Service;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::protocol::{Pending, PendingKind};
 use prometheus::{
-    IntGauge, IntGaugeVec, Registry, register_int_gauge_vec_with_registry,
-    register_int_gauge_with_registry,
+    IntGauge, IntGaugeVec, Registry, register_int_gauge_vec_with_registry, register_int_gauge_with_registry,
 };
 use tokio::time::{sleep, timeout};
 
@@ -78,9 +77,7 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, client: impl SaleClient, 
             sweep.put(&actor, reading, is_idle);
         }
         let readings = sweep.states().map(|(_, reading)| reading);
-        metrics.update(&Vec::from_iter(
-            readings.filter(|it| !it.pending.is_empty() || it.discrepancies > 0),
-        ));
+        metrics.update(&Vec::from_iter(readings.filter(|it| !it.pending.is_empty() || it.discrepancies > 0)));
     }
 }
 
@@ -105,20 +102,14 @@ async fn visit(actor: &SaleHandle, last: Reading, map: &Map, client: &impl SaleC
     };
     // An archived sale has nothing pending, but may know what a takeover has lost. A restore sets the term to 1.
     let archived = move |_: &ArchiveSummary| (term <= 1).then(Reading::default);
-    let Ok(Ok(mut reading)) = timeout(READ_TIMEOUT, actor.read_or_cached(read, archived)).await
-    else {
+    let Ok(Ok(mut reading)) = timeout(READ_TIMEOUT, actor.read_or_cached(read, archived)).await else {
         return last;
     };
     if let Some(Service::ResolveTakeover { events, .. }) = &mut reading.due
         && id.is_organiser()
     {
-        let created = map
-            .sales
-            .values()
-            .rev()
-            .filter(|it| it.state != SaleState::Reserved);
-        let own =
-            created.filter(|it| !it.test_mode && SaleId::of_organiser(&it.organiser, 0) == id);
+        let created = map.sales.values().rev().filter(|it| it.state != SaleState::Reserved);
+        let own = created.filter(|it| !it.test_mode && SaleId::of_organiser(&it.organiser, 0) == id);
         events.extend(own.take(EVENTS_MAX).map(|it| SaleId(it.sale_id)));
     }
     if let Some(command) = &reading.due {
@@ -128,18 +119,11 @@ async fn visit(actor: &SaleHandle, last: Reading, map: &Map, client: &impl SaleC
         reading.idle_at = Some(version);
     }
     // Work without a timestamp is as old as the first reading that had it.
-    let undated = last
-        .pending
-        .iter()
-        .filter(|it| it.kind == PendingKind::Legacy);
-    let seen: BTreeMap<&[(SaleId, OrderId)], u64> = undated
-        .filter_map(|it| Some((&it.orders[..], it.since_ms?)))
-        .collect();
+    let undated = last.pending.iter().filter(|it| it.kind == PendingKind::Legacy);
+    let seen: BTreeMap<&[(SaleId, OrderId)], u64> =
+        undated.filter_map(|it| Some((&it.orders[..], it.since_ms?))).collect();
     for work in &mut reading.pending {
-        let seen_ms = seen
-            .get(&work.orders[..])
-            .copied()
-            .unwrap_or(reading.now_ms);
+        let seen_ms = seen.get(&work.orders[..]).copied().unwrap_or(reading.now_ms);
         work.since_ms.get_or_insert(seen_ms);
     }
     reading
@@ -172,13 +156,8 @@ impl Metrics {
     fn update(&self, readings: &[&Reading]) {
         let pending = || readings.iter().flat_map(|it| &it.pending);
         for kind in PendingKind::ALL {
-            let count: usize = pending()
-                .filter(|it| it.kind == kind)
-                .map(|it| it.count)
-                .sum();
-            self.pending
-                .with_label_values(&[kind.name()])
-                .set(count as i64);
+            let count: usize = pending().filter(|it| it.kind == kind).map(|it| it.count).sum();
+            self.pending.with_label_values(&[kind.name()]).set(count as i64);
         }
         let ages_ms = readings.iter().flat_map(|reading| {
             let times = reading.pending.iter().filter_map(|it| it.since_ms);

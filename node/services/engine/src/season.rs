@@ -81,8 +81,7 @@ impl SaleClient for OtherEvents {
             command: command.clone().into(),
         };
         let mut records = Vec::new();
-        let (Some(access), Ok(())) = (self.0.upgrade(), record::encode(&request, &mut records))
-        else {
+        let (Some(access), Ok(())) = (self.0.upgrade(), record::encode(&request, &mut records)) else {
             return (StepReply::Nothing, None);
         };
         let deadline = Instant::now() + TIMEOUT;
@@ -91,10 +90,9 @@ impl SaleClient for OtherEvents {
         let reply = match reply.wait_until(deadline).await {
             Answer::Done { done, .. } => return (StepReply::Done, Some(done.seats.seats())),
             Answer::Rejected { rejection, .. } => StepReply::Refused(rejection),
-            Answer::Failed {
-                reason: FailureReason::UnknownEvent,
-                ..
-            } if access.is_deleted(event).await => StepReply::Gone,
+            Answer::Failed { reason: FailureReason::UnknownEvent, .. } if access.is_deleted(event).await => {
+                StepReply::Gone
+            }
             Answer::Failed { .. } | Answer::Unknown => StepReply::Nothing,
         };
         (reply, None)
@@ -112,10 +110,7 @@ impl SaleAccess {
             return false;
         }
         // A sale's state never moves backwards, so setting the initial state is a harmless probe.
-        let probe = Change::SetSaleState(SetSaleState {
-            sale_id: event.0,
-            state: SaleState::Reserved.into(),
-        });
+        let probe = Change::SetSaleState(SetSaleState { sale_id: event.0, state: SaleState::Reserved.into() });
         matches!(
             timeout(TIMEOUT, self.cluster.change_map(probe)).await,
             Ok(Err(MapFailure::Rejected(MapRejection::UnknownSale)))

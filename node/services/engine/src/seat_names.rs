@@ -36,11 +36,7 @@ impl SeatNames {
     }
 
     /// Like `of`, but recognises the previous call's layout by its address. Hashing a stadium costs more than a read.
-    pub fn of_shared(
-        &self,
-        layout: &Bytes,
-        seats: &SeatRuns,
-    ) -> Result<Vec<NamedSeats>, LayoutError> {
+    pub fn of_shared(&self, layout: &Bytes, seats: &SeatRuns) -> Result<Vec<NamedSeats>, LayoutError> {
         Ok(names_of(&*self.shared_map(layout)?, seats))
     }
 
@@ -79,10 +75,7 @@ impl SeatNames {
         }
         // Parse outside the lock. Concurrent callers may duplicate the work, but none of them blocks.
         let (_, mut map) = onsale_plan::layout_from_bytes(layout)?;
-        let rows = map
-            .sections
-            .iter_mut()
-            .flat_map(|section| &mut section.rows);
+        let rows = map.sections.iter_mut().flat_map(|section| &mut section.rows);
         for seat in rows.flat_map(|row| &mut row.seats) {
             seat.guid = String::new();
         }
@@ -91,9 +84,7 @@ impl SeatNames {
         let mut recent = lock();
         recent.push_back((hash, Arc::clone(&map), timed));
         // Evict the least recently used layouts, but never the one just added.
-        while recent.len() > 1
-            && recent.iter().map(|it| seat_count(&it.1)).sum::<usize>() > SEATS_MAX
-        {
+        while recent.len() > 1 && recent.iter().map(|it| seat_count(&it.1)).sum::<usize>() > SEATS_MAX {
             recent.pop_front();
         }
         Ok(map)
@@ -106,9 +97,7 @@ fn names_of(map: &SeatMap, seats: &SeatRuns) -> Vec<NamedSeats> {
         first: run.first,
         count: run.count.into(),
     });
-    runs.flat_map(|run| seat_names(map, run))
-        .map(to_proto)
-        .collect()
+    runs.flat_map(|run| seat_names(map, run)).map(to_proto).collect()
 }
 
 fn seat_count(map: &SeatMap) -> usize {
@@ -129,11 +118,7 @@ fn to_proto(named: Named<'_>) -> NamedSeats {
 
 /// Returns the name of a place as its plan prints it.
 pub fn place_name(map: &SeatMap, SeatRef { section, seat }: SeatRef) -> String {
-    let run = SeatRange {
-        section,
-        first: seat,
-        count: 1,
-    };
+    let run = SeatRange { section, first: seat, count: 1 };
     let names = seat_names(map, run);
     names.first().map(ToString::to_string).unwrap_or_default()
 }
@@ -143,9 +128,7 @@ pub fn ticket_seat_name(map: &SeatMap, head: SeatRef, last_section: u16) -> Stri
     let name = place_name(map, head);
     let section = |index: u16| Some(map.sections.get(usize::from(index))?.name.as_str());
     match section(head.section).zip(section(last_section)) {
-        Some((first, last)) if first != last => {
-            name.replacen(first, &trip_section_name(first, last), 1)
-        }
+        Some((first, last)) if first != last => name.replacen(first, &trip_section_name(first, last), 1),
         _ => name,
     }
 }
@@ -165,20 +148,13 @@ mod tests {
         let theatre = onsale_plan::read(onsale_plan::THEATRE, &options).unwrap();
         let (_, layout) = onsale_plan::layout_bytes(&theatre.seat_map).unwrap();
         let names = SeatNames::default();
-        let two = SeatRuns::from_slice(&[SeatRun {
-            section: 0,
-            first: 0,
-            count: 2,
-        }]);
+        let two = SeatRuns::from_slice(&[SeatRun { section: 0, first: 0, count: 2 }]);
         for _ in 0..2 {
             let runs = names.of(&layout, &two).unwrap();
             let [seats] = &runs[..] else {
                 panic!("{runs:?}");
             };
-            assert_eq!(
-                (&*seats.section, &*seats.row, seats.count),
-                ("Stalls", "A", 2)
-            );
+            assert_eq!((&*seats.section, &*seats.row, seats.count), ("Stalls", "A", 2));
         }
         assert_eq!(names.recent.lock().unwrap().len(), 1);
         assert!(names.of(b"no layout", &two).is_err());

@@ -22,12 +22,8 @@ pub struct SellerRule {
 impl SellerRule {
     pub fn new(map: Arc<Map>, now_ms: u64) -> SellerRule {
         let counters = map.keys.values().filter_map(|key| {
-            let access = key
-                .access
-                .as_ref()
-                .filter(|it| it.all_orders == Some(true))?;
-            let is_valid =
-                access.from_ms <= now_ms && (access.until_ms == 0 || now_ms < access.until_ms);
+            let access = key.access.as_ref().filter(|it| it.all_orders == Some(true))?;
+            let is_valid = access.from_ms <= now_ms && (access.until_ms == 0 || now_ms < access.until_ms);
             is_valid.then(|| (key.partner, access.organiser.clone()))
         });
         let counters = counters.collect();
@@ -36,30 +32,19 @@ impl SellerRule {
 
     pub fn of(router: &dyn Router) -> SellerRule {
         SellerRule::new(
-            router
-                .cluster()
-                .map(onsale_cluster::Cluster::map)
-                .unwrap_or_default(),
-            router
-                .local_sales()
-                .map_or(0, onsale_actors::Sales::latest_ms),
+            router.cluster().map(onsale_cluster::Cluster::map).unwrap_or_default(),
+            router.local_sales().map_or(0, onsale_actors::Sales::latest_ms),
         )
     }
 
     /// Returns whether a partner's lists show an event.
     pub fn lists(&self, event: SaleId, partner: PartnerId) -> bool {
-        self.map
-            .sales
-            .get(&event.0)
-            .is_none_or(|it| self.admits(it, partner.0))
+        self.map.sales.get(&event.0).is_none_or(|it| self.admits(it, partner.0))
     }
 
     pub fn admits(&self, event: &SaleEntry, partner: u32) -> bool {
         let sellers = &self.map.sellers;
-        if sellers
-            .agent(&event.organiser, partner)
-            .is_some_and(|it| it.is_excluded)
-        {
+        if sellers.agent(&event.organiser, partner).is_some_and(|it| it.is_excluded) {
             return false;
         }
         let is_invited = || self.map.grants(event, partner).any(|it| !it.is_withdrawn);
@@ -75,61 +60,40 @@ impl SellerRule {
     /// Returns whether a partner is the shop or the staff's counter.
     pub fn is_built_in(&self, partner: u32) -> bool {
         // A partner from before release 0.3 may have a reserved ID.
-        let is = |id: u32, name: &str| {
-            partner == id && self.map.partners.get(&id).is_none_or(|it| it.name == name)
-        };
+        let is = |id: u32, name: &str| partner == id && self.map.partners.get(&id).is_none_or(|it| it.name == name);
         partner == 0
             || is(OWN_SHOP.0.into(), OWN_SHOP.1)
-            || is(
-                HOUSE_BOX_OFFICE.0,
-                onsale_api::ledger::HOUSE_BOX_OFFICE_NAME,
-            )
+            || is(HOUSE_BOX_OFFICE.0, onsale_api::ledger::HOUSE_BOX_OFFICE_NAME)
             || self.map.sellers.shops.contains(&partner)
     }
 
     /// Omits other organisers' agents, whose keys cannot reach the event.
     fn sellers(&self, event: &SaleEntry, history: u64) -> Arc<Sellers> {
         let is_restricted = self.map.sellers.restricted.contains(&event.sale_id);
-        let all =
-            self.map
-                .partners
-                .keys()
-                .copied()
-                .chain([0, OWN_SHOP.0.into(), HOUSE_BOX_OFFICE.0]);
+        let all = self.map.partners.keys().copied().chain([0, OWN_SHOP.0.into(), HOUSE_BOX_OFFICE.0]);
         let exceptions: BTreeSet<_> = all
             .filter(|id| {
-                self.map.sellers.is_known_to(&event.organiser, *id)
-                    && self.admits(event, *id) == is_restricted
+                self.map.sellers.is_known_to(&event.organiser, *id) && self.admits(event, *id) == is_restricted
             })
             .map(PartnerId)
             .collect();
-        Arc::new(Sellers {
-            is_restricted,
-            exceptions,
-            history,
-            map_version: self.map.version,
-            lost_hold_key: None,
-        })
+        Arc::new(Sellers { is_restricted, exceptions, history, map_version: self.map.version, lost_hold_key: None })
     }
 }
 
 /// Makes the events that this node leads follow its map.
 pub fn enforce(router: &Arc<ClusterRouter>) {
     let weak = Arc::downgrade(router);
-    router
-        .sales
-        .set_seller_source(Box::new(move |event: SaleId, known: Option<(u64, u64)>| {
-            let router = weak.upgrade()?;
-            let now_ms = router.sales.latest_ms();
-            // A map from before a restart must not undo a later decision.
-            let map = router
-                .map()
-                .filter(|it| known != Some((it.version, now_ms / 1_000)) && router.are_known())?;
-            let event = map.sales.get(&event.0)?;
-            let history = crate::account::history(Router::cluster(&*router)?)?;
-            let sellers = SellerRule::new(Arc::clone(&map), now_ms).sellers(event, history);
-            Some(((map.version, now_ms / 1_000), sellers))
-        }));
+    router.sales.set_seller_source(Box::new(move |event: SaleId, known: Option<(u64, u64)>| {
+        let router = weak.upgrade()?;
+        let now_ms = router.sales.latest_ms();
+        // A map from before a restart must not undo a later decision.
+        let map = router.map().filter(|it| known != Some((it.version, now_ms / 1_000)) && router.are_known())?;
+        let event = map.sales.get(&event.0)?;
+        let history = crate::account::history(Router::cluster(&*router)?)?;
+        let sellers = SellerRule::new(Arc::clone(&map), now_ms).sellers(event, history);
+        Some(((map.version, now_ms / 1_000), sellers))
+    }));
 }
 
 #[cfg(test)]

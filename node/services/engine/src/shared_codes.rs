@@ -20,28 +20,17 @@ use crate::routing::Router;
 const TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Returns the answers of those organisers that respond promptly.
-pub async fn allowances(
-    router: &dyn Router,
-    queries: Vec<(SaleId, GetAllowance)>,
-) -> Vec<Allowance> {
+pub async fn allowances(router: &dyn Router, queries: Vec<(SaleId, GetAllowance)>) -> Vec<Allowance> {
     let mut reads = Vec::new();
     for (organiser, query) in queries {
         reads.push(timeout(TIMEOUT, read(router, organiser, query)));
     }
-    join_all(reads)
-        .await
-        .into_iter()
-        .flatten()
-        .flatten()
-        .collect()
+    join_all(reads).await.into_iter().flatten().flatten().collect()
 }
 
 async fn read(router: &dyn Router, organiser: SaleId, query: GetAllowance) -> Option<Allowance> {
     if let Some(replica) = router.actor(organiser) {
-        return replica
-            .read(move |host| query.run(host.organiser()?))
-            .await
-            .ok()?;
+        return replica.read(move |host| query.run(host.organiser()?)).await.ok()?;
     }
     let cluster = router.cluster()?;
     let leader = cluster.leader(cluster.map().actor(organiser.0)?.group)?;

@@ -99,10 +99,7 @@ impl Shedder {
         };
         let mut updates = self.updates.subscribe();
         // The sender lives as long as `self`.
-        let _is_shed = updates
-            .wait_for(|blocked| class.depth() <= *blocked)
-            .await
-            .is_ok();
+        let _is_shed = updates.wait_for(|blocked| class.depth() <= *blocked).await.is_ok();
         self.refuse(class, RETRY_MS)
     }
 
@@ -111,10 +108,7 @@ impl Shedder {
         let before = self.shed[class as usize].fetch_add(1, Relaxed);
         // 37 and 64 are coprime, so consecutive callers get all 64 steps, spread far apart.
         let step = (before % 64 * 37 % 64) as u32;
-        Shed {
-            class,
-            retry_after_ms: min_ms + min_ms * step / 64,
-        }
+        Shed { class, retry_after_ms: min_ms + min_ms * step / 64 }
     }
 
     fn set(&self, manual: u8, pressure: &pressure::Pressure) {
@@ -123,7 +117,6 @@ impl Shedder {
         self.blocked.store(blocked, Relaxed);
         self.depth.store(manual.max(pressure.depth()), Relaxed);
         self.by_pressure.store(pressure.depth(), Relaxed);
-        self.updates
-            .send_if_modified(|current| std::mem::replace(current, blocked) != blocked);
+        self.updates.send_if_modified(|current| std::mem::replace(current, blocked) != blocked);
     }
 }

@@ -25,12 +25,9 @@ pub struct Shops(Mutex<Vec<(Shop, Instant)>>);
 impl Shops {
     pub fn insert(&self, shop: Shop) {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let has_same_owner =
-            |it: &Shop| it.partner_id == shop.partner_id && it.organiser == shop.organiser;
+        let has_same_owner = |it: &Shop| it.partner_id == shop.partner_id && it.organiser == shop.organiser;
         // Drop expired announcements, and the one that this replaces.
-        all.retain(|(it, at)| {
-            at.elapsed() < REMEMBERED_FOR && !(has_same_owner(it) && it.url == shop.url)
-        });
+        all.retain(|(it, at)| at.elapsed() < REMEMBERED_FOR && !(has_same_owner(it) && it.url == shop.url));
         if all.iter().filter(|(it, _)| has_same_owner(it)).count() < URLS_MAX {
             all.push((shop, Instant::now()));
         }
@@ -100,19 +97,9 @@ mod tests {
     #[test]
     fn shop_is_public_unless_its_url_is_loopback() {
         let shops = Shops::default();
-        for url in [
-            "",
-            "http://LOCALHOST:7600",
-            "http://[::1]:7600",
-            "http://127.0.0.2",
-            "http://192.168.1.4",
-        ] {
+        for url in ["", "http://LOCALHOST:7600", "http://[::1]:7600", "http://127.0.0.2", "http://192.168.1.4"] {
             assert!(!shops.has_public("Opera"));
-            shops.insert(Shop {
-                organiser: Some("Opera".into()),
-                url: url.into(),
-                ..Shop::default()
-            });
+            shops.insert(Shop { organiser: Some("Opera".into()), url: url.into(), ..Shop::default() });
         }
         assert!(shops.has_public("Opera") && !shops.has_public("Club"));
     }

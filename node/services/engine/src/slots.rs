@@ -28,9 +28,7 @@ impl<'a> Calendar<'a> {
 
     /// Splits the slots into those before the day `first`, those up to the day `last`, and the rest.
     pub fn split(&self, first: Date, last: Date) -> [&'a [Slot]; 3] {
-        let (before, rest) = self
-            .slots
-            .split_at(self.slots.partition_point(|it| self.day_of(it) < first));
+        let (before, rest) = self.slots.split_at(self.slots.partition_point(|it| self.day_of(it) < first));
         let (within, after) = rest.split_at(rest.partition_point(|it| self.day_of(it) <= last));
         [before, within, after]
     }
@@ -52,11 +50,7 @@ impl<'a> Calendar<'a> {
         slots.iter().find(|slot| {
             slot.sold_until_ms > self.now_ms
                 && self.sale.product_kind(slot.section) != ProductKind::AddOn
-                && self
-                    .sale
-                    .availability_of(&[slot.section], self.channel, self.now_ms)
-                    .iter()
-                    .any(|it| it.tickets > 0)
+                && self.sale.availability_of(&[slot.section], self.channel, self.now_ms).iter().any(|it| it.tickets > 0)
         })
     }
 
@@ -67,16 +61,8 @@ impl<'a> Calendar<'a> {
         let day = day.or_else(|| Some(self.day_of(sample(self.slots)?)))?;
         let [before, month, after] = self.split(day.first_of_month(), day.last_of_month());
         let mut page = Vec::from_iter(self.split(day, day)[1]);
-        page.extend(
-            self.days(month)
-                .into_iter()
-                .filter_map(|(_, slots)| sample(slots)),
-        );
-        let nearest = before
-            .last()
-            .into_iter()
-            .chain(after.first())
-            .map(|it| self.day_of(it));
+        page.extend(self.days(month).into_iter().filter_map(|(_, slots)| sample(slots)));
+        let nearest = before.last().into_iter().chain(after.first()).map(|it| self.day_of(it));
         page.extend(nearest.filter_map(|day| sample(self.split(day, day)[1])));
         Some(page)
     }
@@ -91,45 +77,21 @@ pub fn sections_for_day(
     now_ms: u64,
 ) -> Option<Vec<u16>> {
     let last = sale.slots().last()?;
-    let calendar = Calendar {
-        sale,
-        slots: sale.upcoming_slots(now_ms),
-        zone,
-        channel: Some(channel),
-        now_ms,
-    };
+    let calendar = Calendar { sale, slots: sale.upcoming_slots(now_ms), zone, channel: Some(channel), now_ms };
     let page = calendar.page(day).unwrap_or_else(|| vec![last]);
     Some(with_untimed(sale, page.iter().map(|slot| slot.section)))
 }
 
 /// Returns the sorted sections that stand for a long calendar in counts and price ranges: the next slots with tickets,
 /// the last slot, those without a slot, and `listed`. Returns `None` if all sections count.
-pub(crate) fn outlook(
-    sale: &Sale,
-    listed: &[u16],
-    channel: Option<ChannelId>,
-    now_ms: u64,
-) -> Option<Vec<u16>> {
-    let last = sale
-        .slots()
-        .last()
-        .filter(|_| sale.slots().len() > SLOTS_MAX)?;
-    let stocks = sale
-        .upcoming_slots(now_ms)
-        .chunks(OUTLOOK_SLOTS / 4)
-        .flat_map(|slots| {
-            let sections = Vec::from_iter(slots.iter().map(|slot| slot.section));
-            sale.availability_of(&sections, channel, now_ms)
-        });
-    let next = stocks
-        .filter(|it| it.tickets > 0 || it.later > 0)
-        .take(OUTLOOK_SLOTS);
-    Some(with_untimed(
-        sale,
-        next.map(|it| it.section)
-            .chain([last.section])
-            .chain(listed.iter().copied()),
-    ))
+pub(crate) fn outlook(sale: &Sale, listed: &[u16], channel: Option<ChannelId>, now_ms: u64) -> Option<Vec<u16>> {
+    let last = sale.slots().last().filter(|_| sale.slots().len() > SLOTS_MAX)?;
+    let stocks = sale.upcoming_slots(now_ms).chunks(OUTLOOK_SLOTS / 4).flat_map(|slots| {
+        let sections = Vec::from_iter(slots.iter().map(|slot| slot.section));
+        sale.availability_of(&sections, channel, now_ms)
+    });
+    let next = stocks.filter(|it| it.tickets > 0 || it.later > 0).take(OUTLOOK_SLOTS);
+    Some(with_untimed(sale, next.map(|it| it.section).chain([last.section]).chain(listed.iter().copied())))
 }
 
 /// Works like `Sale::tickets_left`, but counts only the outlook of a long calendar.
@@ -137,16 +99,9 @@ pub(crate) fn tickets_left(sale: &Sale, now_ms: u64) -> (u32, u32) {
     let Some(mut sections) = outlook(sale, &[], None, now_ms) else {
         return sale.tickets_left(now_ms);
     };
-    sections.retain(|section| {
-        sale.inventory()
-            .additions
-            .iter()
-            .all(|it| it.section != *section)
-    });
+    sections.retain(|section| sale.inventory().additions.iter().all(|it| it.section != *section));
     let stocks = sale.availability_of(&sections, None::<ChannelId>, now_ms);
-    stocks.iter().fold((0, 0), |(now, later), it| {
-        (now + it.tickets, later + it.later)
-    })
+    stocks.iter().fold((0, 0), |(now, later), it| (now + it.tickets, later + it.later))
 }
 
 fn with_untimed(sale: &Sale, slots: impl Iterator<Item = u16>) -> Vec<u16> {

@@ -37,10 +37,8 @@ impl SaleSummary {
         let is_closed = sale.phase_at(now_ms) == Phase::Closed;
         let channel = channel.filter(|_| !is_closed);
         let offer = Offer::of(sale, Some(&[]), channel.unwrap_or(ChannelId(0)), now_ms);
-        let (available_now, available_later) = channel.map_or_else(
-            || crate::slots::tickets_left(sale, now_ms),
-            |_| (offer.tickets, offer.later),
-        );
+        let (available_now, available_later) =
+            channel.map_or_else(|| crate::slots::tickets_left(sale, now_ms), |_| (offer.tickets, offer.later));
         let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
         let cancelled = sale.after_sale_header().status == EventStatus::Cancelled;
         let reminder_times = sale.reminder_times();
@@ -135,11 +133,7 @@ impl From<Event> for SaleSummary {
 /// Returns the ranges of list prices and of all-in prices, which include fees. If one is missing, the other replaces
 /// it.
 fn prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<PriceRange> {
-    let (list, listed, all_in) = (
-        offer.list()?,
-        list_prices(sale, offer, now_ms),
-        offer.range(),
-    );
+    let (list, listed, all_in) = (offer.list()?, list_prices(sale, offer, now_ms), offer.range());
     let ((least, most), (all_in_least, all_in_most)) = (listed.or(all_in)?, all_in.or(listed)?);
     Some(PriceRange {
         currency: list.currency.clone(),
@@ -168,10 +162,7 @@ fn list_prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<(i64, i64)> {
     let line = sale.inventory().line.iter();
     let fares = line.flat_map(|line| line.fares.iter().flatten().copied().map(i64::from));
     let (low, high) = (prices.clone().min()?, prices.max()?);
-    Some((
-        low.saturating_mul(fares.clone().min().unwrap_or(1)),
-        high.saturating_mul(fares.max().unwrap_or(1)),
-    ))
+    Some((low.saturating_mul(fares.clone().min().unwrap_or(1)), high.saturating_mul(fares.max().unwrap_or(1))))
 }
 
 /// Counts by binary search, since orders are sorted by log time.

@@ -13,11 +13,7 @@ pub struct Throttle {
 
 impl Throttle {
     pub fn new(now: Instant) -> Throttle {
-        Throttle {
-            window_start: now,
-            allowed: 0,
-            suppressed: 0,
-        }
+        Throttle { window_start: now, allowed: 0, suppressed: 0 }
     }
 
     /// Returns `None` if `limit` is reached. Otherwise returns and resets the number of items suppressed so far.

@@ -60,11 +60,7 @@ impl Deref for View<'_> {
 impl View<'_> {
     /// Returns the entries of these events, in reverse order.
     pub fn newest_first(&self, ids: Vec<u64>) -> Vec<SaleEntry> {
-        ids.iter()
-            .rev()
-            .filter_map(|id| self.map.sales.get(id))
-            .cloned()
-            .collect()
+        ids.iter().rev().filter_map(|id| self.map.sales.get(id)).cloned().collect()
     }
 }
 
@@ -74,21 +70,13 @@ impl Timeline {
         let mut changed = BTreeSet::from_iter(std::mem::take(&mut state.provisional));
         // These are about to be loaded. One that is loaded before this check is among the archive's changes below.
         let is_waking = |it: &SaleHandle| it.unapplied_entries() > 0 && it.is_archived();
-        changed.extend(
-            sales
-                .active()
-                .into_iter()
-                .filter(is_waking)
-                .map(|it| it.id().0),
-        );
+        changed.extend(sales.active().into_iter().filter(is_waking).map(|it| it.id().0));
         let archived = sales.archive_changes(&mut state.archive_position);
         let (map, listed) = cluster.map_with_changes(&mut state.map_position);
         let groups = map.groups.keys().copied();
         let groups = BTreeSet::from_iter(groups.filter(|it| cluster.has_caught_up(*it)));
         match archived.zip(listed) {
-            Some((archived, listed)) if groups == state.groups => {
-                changed.extend(archived.into_iter().chain(listed))
-            }
+            Some((archived, listed)) if groups == state.groups => changed.extend(archived.into_iter().chain(listed)),
             _ => {
                 (state.index, state.groups) = (EventIndex::default(), groups);
                 changed = map.sales.keys().copied().collect();
@@ -108,13 +96,11 @@ impl Timeline {
 impl State {
     fn finished(&mut self, entry: &SaleEntry, sales: &Sales) -> Option<Finished> {
         let sale = sales.get(SaleId(entry.sale_id))?;
-        if sale.group() != entry.group || !self.groups.contains(&entry.group) || !sale.is_archived()
-        {
+        if sale.group() != entry.group || !self.groups.contains(&entry.group) || !sale.is_archived() {
             return None;
         }
         let read = |summary: &ArchiveSummary| {
-            let is_done = summary.sale.phase == EventPhase::Closed
-                && summary.attention.iter().all(|it| *it == 0);
+            let is_done = summary.sale.phase == EventPhase::Closed && summary.attention.iter().all(|it| *it == 0);
             let business = summary.business().filter(|_| is_done)?;
             Some(Finished {
                 period_ms: business.period_ms.clone(),
@@ -123,9 +109,7 @@ impl State {
                 business: Arc::downgrade(business),
             })
         };
-        let finished = sale
-            .archived_summary(read)
-            .filter(|_| sale.unapplied_entries() == 0);
+        let finished = sale.archived_summary(read).filter(|_| sale.unapplied_entries() == 0);
         if finished.is_none() {
             self.provisional.push(entry.sale_id);
         }

@@ -106,12 +106,7 @@ impl WaitTimes {
 
     /// Returns the expected wait of a visitor who joins now, behind everyone else, as in the slowest lane. Returns
     /// `None` if the room is not admitting, or its rate is unknown.
-    pub(crate) fn newcomer_wait_ms(
-        &self,
-        sale: SaleId,
-        now: Instant,
-        room: &RoomView,
-    ) -> Option<u64> {
+    pub(crate) fn newcomer_wait_ms(&self, sale: SaleId, now: Instant, room: &RoomView) -> Option<u64> {
         let flow = self.flow(sale, now, room.census.released);
         let is_sold_out = room.free == 0 && room.held == 0;
         if !room.is_admitting() || room.is_paused || is_sold_out {
@@ -124,16 +119,10 @@ impl WaitTimes {
     }
 
     /// Picks one of `visitors` to track, if a sample is due. Returns it with its index.
-    pub fn sample_visitor(
-        &self,
-        sale: SaleId,
-        now: Instant,
-        visitors: &[Visitor],
-    ) -> Option<(usize, Visitor)> {
+    pub fn sample_visitor(&self, sale: SaleId, now: Instant, visitors: &[Visitor]) -> Option<(usize, Visitor)> {
         let mut tracked = self.lock();
         let current = tracked.sales.get(&sale);
-        let is_due =
-            current.is_none_or(|it| now >= it.next_sample_at && it.quotes.len() < PER_SALE_MAX);
+        let is_due = current.is_none_or(|it| now >= it.next_sample_at && it.quotes.len() < PER_SALE_MAX);
         if !is_due || tracked.total >= TOTAL_MAX {
             return None;
         }
@@ -143,8 +132,7 @@ impl WaitTimes {
         let at = ((tracked.rng_state >> 32) as usize).checked_rem(visitors.len())?;
         let visitor = *visitors.get(at)?;
         let current = tracked.sales.get(&sale);
-        let is_new =
-            current.is_none_or(|it| it.quotes.iter().all(|quote| quote.visitor != visitor));
+        let is_new = current.is_none_or(|it| it.quotes.iter().all(|quote| quote.visitor != visitor));
         is_new.then_some((at, visitor))
     }
 
@@ -153,12 +141,8 @@ impl WaitTimes {
         let (Some(wait_ms), Some(p90_ms)) = (place.wait_ms, place.wait_p90_ms) else {
             return;
         };
-        let quote = Quote {
-            visitor,
-            at: now,
-            wait: Duration::from_millis(wait_ms),
-            wait_p90: Duration::from_millis(p90_ms),
-        };
+        let quote =
+            Quote { visitor, at: now, wait: Duration::from_millis(wait_ms), wait_p90: Duration::from_millis(p90_ms) };
         // `out_of_reach` means that the tickets are expected to sell out first.
         let is_waiting = place.phase() == VisitorPhase::Waiting && !place.out_of_reach;
         if !is_waiting || quote.wait < WAIT_MIN {
@@ -166,10 +150,7 @@ impl WaitTimes {
         }
         let mut tracked = self.lock();
         let Tracked { sales, total, .. } = &mut *tracked;
-        let sample = sales.entry(sale).or_insert_with(|| Sample {
-            quotes: Vec::new(),
-            next_sample_at: now,
-        });
+        let sample = sales.entry(sale).or_insert_with(|| Sample { quotes: Vec::new(), next_sample_at: now });
         // Another visitor may have been picked while this one's status was being read.
         if now >= sample.next_sample_at {
             sample.next_sample_at = now + SAMPLE_EVERY.max(quote.wait / TARGET_COUNT);
@@ -223,16 +204,14 @@ impl WaitTimes {
             let Some(at) = sample.quotes.iter().position(|it| it.visitor == *visitor) else {
                 continue;
             };
-            let Some(outcome) = outcome(&sample.quotes[at], now, &places.room, status.as_ref())
-            else {
+            let Some(outcome) = outcome(&sample.quotes[at], now, &places.room, status.as_ref()) else {
                 continue;
             };
             let quote = sample.quotes.swap_remove(at);
             *total -= 1;
             match outcome {
                 Outcome::Admitted(waited) => {
-                    self.metrics
-                        .observe_admitted(quote.wait, quote.wait_p90, waited);
+                    self.metrics.observe_admitted(quote.wait, quote.wait_p90, waited);
                 }
                 Outcome::Left => self.metrics.count_left(),
                 Outcome::NeverAdmitted => self.metrics.count_never_admitted(),
@@ -247,12 +226,7 @@ impl WaitTimes {
 }
 
 /// Returns `None` while the visitor is still waiting.
-fn outcome(
-    quote: &Quote,
-    now: Instant,
-    room: &RoomView,
-    status: Option<&Status>,
-) -> Option<Outcome> {
+fn outcome(quote: &Quote, now: Instant, room: &RoomView, status: Option<&Status>) -> Option<Outcome> {
     let elapsed = now.duration_since(quote.at);
     // A restarted replica may not know the visitor yet, so an unknown one counts as waiting.
     match status.map(|status| status.turn) {

@@ -77,41 +77,26 @@ impl WalletConfig {
         }
         if !self.google_api_url.is_empty() {
             // Plain HTTP is accepted only on loopback, where the credentials do not leave the machine.
-            if !["https://", "http://127.0.0.1:"]
-                .iter()
-                .any(|start| self.google_api_url.starts_with(start))
-            {
+            if !["https://", "http://127.0.0.1:"].iter().any(|start| self.google_api_url.starts_with(start)) {
                 return Err(("google_api_url", "must begin with https://"));
             }
             if is_unset(&self.google_key_file) {
-                return Err((
-                    "google_key_file",
-                    "must be set together with google_api_url",
-                ));
+                return Err(("google_key_file", "must be set together with google_api_url"));
             }
         }
         let has_certificate = is_set(&self.apple_certificate);
         if has_certificate && !self.apple_signer.is_empty() {
-            return Err((
-                "apple_signer",
-                "cannot be combined with apple_certificate. Remove one of them",
-            ));
+            return Err(("apple_signer", "cannot be combined with apple_certificate. Remove one of them"));
         }
         if !has_certificate && (is_set(&self.apple_key) || is_set(&self.apple_intermediate)) {
-            return Err((
-                "apple_certificate",
-                "must be set together with apple_key and apple_intermediate",
-            ));
+            return Err(("apple_certificate", "must be set together with apple_key and apple_intermediate"));
         }
         let has_apple = has_certificate
             || !self.apple_pass_type_id.is_empty()
             || !self.apple_team_id.is_empty()
             || !self.apple_signer.is_empty();
         if has_apple && !apple::is_pass_type_id(&self.apple_pass_type_id) {
-            return Err((
-                "apple_pass_type_id",
-                "must be a pass type ID, such as pass.example.tickets",
-            ));
+            return Err(("apple_pass_type_id", "must be a pass type ID, such as pass.example.tickets"));
         }
         if has_apple && !apple::is_team_id(&self.apple_team_id) {
             return Err(("apple_team_id", "must be ten upper-case letters or digits"));
@@ -146,12 +131,10 @@ pub struct Wallets {
 impl Wallets {
     pub fn open(config: &WalletConfig) -> anyhow::Result<Wallets> {
         let (key_file, dir) = (&config.google_key_file, &config.apple_images);
-        let account = is_set(key_file)
-            .then(|| Account::read(&read(key_file)?).map_err(|error| anyhow!(error)));
+        let account = is_set(key_file).then(|| Account::read(&read(key_file)?).map_err(|error| anyhow!(error)));
         let images = is_set(dir).then(|| images(dir));
         let timeout = Duration::from_millis(config.apple_signer_timeout_ms);
-        let google_api =
-            (!config.google_api_url.is_empty()).then(|| GoogleApi::new(&config.google_api_url));
+        let google_api = (!config.google_api_url.is_empty()).then(|| GoogleApi::new(&config.google_api_url));
         let signer = if is_set(&config.apple_certificate) {
             Some(Signer::in_process(certificate::open(config)?))
         } else {
@@ -159,9 +142,7 @@ impl Wallets {
         };
         Ok(Wallets {
             google_api: google_api.transpose().context("wallet.google_api_url")?,
-            account: account
-                .transpose()
-                .with_context(|| format!("wallet.google_key_file {}", key_file.display()))?,
+            account: account.transpose().with_context(|| format!("wallet.google_key_file {}", key_file.display()))?,
             images: images
                 .transpose()
                 .with_context(|| format!("wallet.apple_images {}", dir.display()))?
@@ -193,9 +174,7 @@ fn is_unset(path: &Path) -> bool {
 }
 
 fn now_s() -> i64 {
-    UNIX_EPOCH
-        .elapsed()
-        .map_or(0, |since| since.as_secs() as i64)
+    UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs() as i64)
 }
 
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
@@ -216,9 +195,6 @@ fn images(dir: &Path) -> anyhow::Result<Images> {
         files.push((name, bytes));
     }
     let total: usize = files.iter().map(|(_, bytes)| bytes.len()).sum();
-    ensure!(
-        total as u64 <= FILE_BYTES_MAX,
-        "the images are larger than 1 MiB in total"
-    );
+    ensure!(total as u64 <= FILE_BYTES_MAX, "the images are larger than 1 MiB in total");
     Images::new(files).map_err(|error| anyhow!(error))
 }

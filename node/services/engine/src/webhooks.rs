@@ -64,13 +64,8 @@ impl Webhooks {
     /// Returns the secrets that sign messages now: at least one, the newest first.
     fn secrets(&self, webhook: &PartnerWebhook) -> Option<Vec<String>> {
         let master = self.router.master_file().open().ok()?;
-        let secrets =
-            master.decrypt_secret(&webhook_context(&webhook.id), &webhook.sealed_secrets)?;
-        let count = if self.now_ms() < webhook.previous_secret_until_ms {
-            2
-        } else {
-            1
-        };
+        let secrets = master.decrypt_secret(&webhook_context(&webhook.id), &webhook.sealed_secrets)?;
+        let count = if self.now_ms() < webhook.previous_secret_until_ms { 2 } else { 1 };
         Some(secrets.split(' ').take(count).map(String::from).collect())
     }
 }

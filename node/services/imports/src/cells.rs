@@ -19,11 +19,7 @@ pub(crate) fn value<'a>(row: &Row<'a>, field: &str) -> &'a str {
 }
 
 pub(crate) fn unless_blank(text: &str) -> &str {
-    if BLANKS.iter().any(|blank| blank.eq_ignore_ascii_case(text)) {
-        ""
-    } else {
-        text
-    }
+    if BLANKS.iter().any(|blank| blank.eq_ignore_ascii_case(text)) { "" } else { text }
 }
 
 /// Validates a text field, and collapses its whitespace to a single line.
@@ -43,14 +39,11 @@ pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Ro
     let text = value(row, field);
     let is_digits = |text: &str| text.bytes().all(|it| it.is_ascii_digit());
     // Programs that hold numbers as floats write `1234.0`, which is exact up to 15 digits.
-    let whole = text
-        .split_once(['.', ','])
-        .filter(|(whole, zeros)| is_digits(whole) && matches!(*zeros, "0" | "00"));
+    let whole = text.split_once(['.', ',']).filter(|(whole, zeros)| is_digits(whole) && matches!(*zeros, "0" | "00"));
     let is_number = whole.is_some() || row.cell(field).is_some_and(|cell| !cell.is_exact);
     let text = whole.map_or(text, |(whole, _)| whole);
-    let is_scientific = text.contains(['E', 'e'])
-        && text.contains(['+', '.', ','])
-        && text.replace(',', ".").parse::<f64>().is_ok();
+    let is_scientific =
+        text.contains(['E', 'e']) && text.contains(['+', '.', ',']) && text.replace(',', ".").parse::<f64>().is_ok();
     // `1.23E+12` has lost digits, and a numeric cell with a fraction or over 15 digits may have. A long code that is
     // stored as text is safe.
     if is_scientific || is_number && (text.len() > 15 || !is_digits(text)) {
@@ -62,37 +55,24 @@ pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Ro
 /// Parses a number of tickets. "Yes" counts as 1 and "no" as 0, and a blank cell gives `None`.
 pub(crate) fn count(row: &Row<'_>, field: &'static str) -> Result<Option<usize>, RowError> {
     let text = onsale_units::text::simplify(value(row, field));
-    let whole = text
-        .split_once(['.', ','])
-        .filter(|(_, zeros)| matches!(*zeros, "0" | "00"));
+    let whole = text.split_once(['.', ',']).filter(|(_, zeros)| matches!(*zeros, "0" | "00"));
     match whole.map_or(text.as_str(), |(whole, _)| whole) {
         "" => Ok(None),
         "yes" | "y" | "x" | "true" | "ja" | "oui" | "是" => Ok(Some(1)),
         "no" | "n" | "false" | "nein" | "non" | "否" => Ok(Some(0)),
         number => match number.parse() {
             Ok(count @ 0..=TICKETS_MAX) => Ok(Some(count)),
-            _ => Err((
-                field,
-                message!("import.count", row.text(field), TICKETS_MAX),
-            )),
+            _ => Err((field, message!("import.count", row.text(field), TICKETS_MAX))),
         },
     }
 }
 
 pub(crate) fn currency(list: &List) -> Currency {
-    Currency {
-        code: list.currency.clone(),
-        exponent: list.decimals.into(),
-        step: list.terms.step().max(1),
-    }
+    Currency { code: list.currency.clone(), exponent: list.decimals.into(), step: list.terms.step().max(1) }
 }
 
 /// Returns an amount in minor units.
-pub(crate) fn amount(
-    row: &Row<'_>,
-    field: &'static str,
-    currency: &Currency,
-) -> Result<Option<i64>, RowError> {
+pub(crate) fn amount(row: &Row<'_>, field: &'static str, currency: &Currency) -> Result<Option<i64>, RowError> {
     let text = value(row, field);
     if text.is_empty() {
         return Ok(None);
@@ -107,10 +87,7 @@ pub(crate) fn amount(
     };
     match parsed {
         Ok(amount) if amount % currency.step == 0 => Ok(Some(amount)),
-        Ok(_) => Err((
-            field,
-            message!("import.step", text, currency.format_amount(currency.step)),
-        )),
+        Ok(_) => Err((field, message!("import.step", text, currency.format_amount(currency.step)))),
         Err(_) => {
             let example = currency.format_amount(1_250);
             let error = message!("import.amount", text, currency.code, example);
@@ -121,11 +98,7 @@ pub(crate) fn amount(
 
 /// Returns the name that identifies a person. It must not change, because the IDs of imported orders derive from it.
 pub(crate) fn identifying_name(row: &Row<'_>) -> Result<String, RowError> {
-    let field = if value(row, "name").is_empty() {
-        "last_name"
-    } else {
-        "name"
-    };
+    let field = if value(row, "name").is_empty() { "last_name" } else { "name" };
     let (first, name) = (line(row, "first_name")?, line(row, field)?);
     // Both "Lee" and "Ann Lee" give "Ann Lee".
     if name.starts_with(&format!("{first} ")) {
@@ -140,9 +113,7 @@ pub(crate) fn person(row: &Row<'_>, has_surnames: bool) -> Result<Person, RowErr
     let contains = |field| {
         let part = value(row, field);
         // Chinese, Japanese and Korean names have no spaces.
-        words(part)
-            .first()
-            .is_some_and(|it| words(&name).contains(it))
+        words(part).first().is_some_and(|it| words(&name).contains(it))
             || part.starts_with(|it: char| it >= '\u{3040}') && name.contains(part)
     };
     if has_surnames || !contains("first_name") && !contains("last_name") {
@@ -155,10 +126,5 @@ pub(crate) fn person(row: &Row<'_>, has_surnames: bool) -> Result<Person, RowErr
     if !phone.is_empty() && onsale_units::phone::read(&phone).is_err() {
         return Err(("phone", message!("import.phone", phone)));
     }
-    Ok(Person {
-        name,
-        mail,
-        phone,
-        ..Person::default()
-    })
+    Ok(Person { name, mail, phone, ..Person::default() })
 }

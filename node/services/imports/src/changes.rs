@@ -54,11 +54,7 @@ pub(crate) struct PlannedItem {
 }
 
 pub(crate) fn single_seat(seat: SeatRef) -> SeatRun {
-    SeatRun {
-        section: seat.section,
-        first: seat.seat,
-        count: 1,
-    }
+    SeatRun { section: seat.section, first: seat.seat, count: 1 }
 }
 
 pub(crate) fn too_many_error() -> Message {
@@ -81,18 +77,11 @@ pub(crate) fn with_seat_indexes(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<
 
 /// Names a performance by its start, or else by its name.
 pub(crate) fn label(performance: &Performance) -> String {
-    performance.starts_at.map_or_else(
-        || performance.name.clone(),
-        |start| start.strftime("%Y-%m-%d %H:%M").to_string(),
-    )
+    performance.starts_at.map_or_else(|| performance.name.clone(), |start| start.strftime("%Y-%m-%d %H:%M").to_string())
 }
 
 pub(crate) fn taken_error(map: &SeatMap, performance: &Performance, seat: SeatRef) -> RowError {
-    let range = SeatRange {
-        section: seat.section,
-        first: seat.seat,
-        count: 1,
-    };
+    let range = SeatRange { section: seat.section, first: seat.seat, count: 1 };
     let names = seat_names(map, range);
     let name = names.first().map(ToString::to_string).unwrap_or_default();
     ("seat", message!("import.taken", name, label(performance)))
@@ -100,22 +89,13 @@ pub(crate) fn taken_error(map: &SeatMap, performance: &Performance, seat: SeatRe
 
 impl PlannedItem {
     pub fn new(row: u32, item: Item) -> PlannedItem {
-        PlannedItem {
-            row,
-            item,
-            person: None,
-            seat_rows: Vec::new(),
-        }
+        PlannedItem { row, item, person: None, seat_rows: Vec::new() }
     }
 }
 
 impl Changes {
     pub(crate) fn new(seller: Seller) -> Changes {
-        Changes {
-            seller,
-            card_issuer: None,
-            by_event: BTreeMap::new(),
-        }
+        Changes { seller, card_issuer: None, by_event: BTreeMap::new() }
     }
 
     pub(crate) fn add(&mut self, event_id: u64, planned: PlannedItem) {
@@ -128,8 +108,7 @@ impl Changes {
             let (performance, sale, map) = (event.performance, event.sale, event.map);
             let planned = self.by_event.get(&performance.event_id);
             let planned = planned.into_iter().flatten();
-            let planned =
-                Vec::from_iter(planned.filter(|it| !matches!(it.item, Item::Holder { .. })));
+            let planned = Vec::from_iter(planned.filter(|it| !matches!(it.item, Item::Holder { .. })));
             if sale.after_sale_header().status == EventStatus::Cancelled && !planned.is_empty() {
                 report.add_file_error(message!("import.cancelled", label(&performance)));
             }
@@ -142,8 +121,9 @@ impl Changes {
                         report.add_row_error(*row, taken_error(&map, &performance, seat));
                     }
                     // These errors concern the whole row, so they name no column.
-                    Rejection::SoldOut { .. } => report
-                        .add_row_error(*row, ("", message!("import.full", label(&performance)))),
+                    Rejection::SoldOut { .. } => {
+                        report.add_row_error(*row, ("", message!("import.full", label(&performance))))
+                    }
                     other => report.add_row_error(*row, ("", Problem::rejected(other).detail)),
                 }
             }

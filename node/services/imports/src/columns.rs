@@ -76,9 +76,7 @@ fn cells_by_column(table: &Table) -> BTreeMap<u32, Vec<&str>> {
 
 fn headings(table: &Table) -> BTreeMap<u32, String> {
     let headings = table.headings().into_iter();
-    headings
-        .map(|(at, text)| (at, format!("{text:.100}")))
-        .collect()
+    headings.map(|(at, text)| (at, format!("{text:.100}"))).collect()
 }
 
 fn width(headings: &BTreeMap<u32, String>) -> u32 {
@@ -88,26 +86,18 @@ fn width(headings: &BTreeMap<u32, String>) -> u32 {
 /// Returns the key of the saved mapping.
 fn layout(kind: Kind, headings: &BTreeMap<u32, String>) -> String {
     let columns = 1..=width(headings);
-    mapping::layout(
-        kind,
-        columns.map(|at| headings.get(&at).map_or("", String::as_str)),
-    )
+    mapping::layout(kind, columns.map(|at| headings.get(&at).map_or("", String::as_str)))
 }
 
 impl Columns {
     /// Parses a spreadsheet, and begins the report on it.
     pub fn read(bytes: &[u8], source: &Source<'_>) -> Result<(Columns, ImportReport), Problem> {
         let read = |encoding| {
-            let options = Options {
-                sheet: source.sheet.clone(),
-                header_row: source.header_row,
-                encoding,
-                ..Options::default()
-            };
+            let options =
+                Options { sheet: source.sheet.clone(), header_row: source.header_row, encoding, ..Options::default() };
             Table::read(bytes, source.fields, &options)
         };
-        let layout_in =
-            |encoding| Some(layout(source.kind, &headings(&read(Some(encoding)).ok()?)));
+        let layout_in = |encoding| Some(layout(source.kind, &headings(&read(Some(encoding)).ok()?)));
         let table = read(source.mappings.encoding(layout_in)).map_err(Problem::bad_request)?;
         if table.rows().len() > ROWS_MAX {
             return Err(Problem::bad_request(message!("import.many_rows", ROWS_MAX)));
@@ -116,10 +106,7 @@ impl Columns {
         let (width, layout) = (width(&headings), layout(source.kind, &headings));
         let mut names = Vec::from_iter(source.fields.iter().map(|(name, _)| *name));
         let mut columns = Columns {
-            fields: names
-                .iter()
-                .filter_map(|name| Some((table.column(name)?, *name)))
-                .collect(),
+            fields: names.iter().filter_map(|name| Some((table.column(name)?, *name))).collect(),
             table,
             has_surnames: false,
             kind: source.kind,
@@ -131,57 +118,35 @@ impl Columns {
         if names.contains(&columns.status_field()) {
             names.push(SKIP_IF_SET);
         }
-        columns
-            .mapping
-            .check(&names, width)
-            .map_err(Problem::bad_request)?;
+        columns.mapping.check(&names, width).map_err(Problem::bad_request)?;
 
         let is_known = columns.apply_layout(&names);
         // The mapping that came with the file goes last, so that it can take a field from a saved column.
         for chosen in [&columns.mapping.clone(), &source.mappings.given] {
             for (column, field) in &chosen.columns {
-                columns.assign(
-                    *column,
-                    names
-                        .iter()
-                        .copied()
-                        .find(|it| it == field)
-                        .unwrap_or(IGNORE),
-                );
+                columns.assign(*column, names.iter().copied().find(|it| it == field).unwrap_or(IGNORE));
             }
         }
         columns.apply_option(source.columns.unwrap_or_default(), &names)?;
         let notes = columns.judge_unknown(is_known, source.today);
-        columns.has_surnames = is_in(
-            "lastname surname familyname nachname",
-            &fold(columns.heading_of("name")),
-        );
+        columns.has_surnames = is_in("lastname surname familyname nachname", &fold(columns.heading_of("name")));
         columns.read_statuses();
 
         let mut report = ImportReport::from_table(&columns.table, source.fields);
         report.notes.extend(notes);
         if let Some(saved) = source.mappings.saved.get(&layout) {
-            let named = columns
-                .headings
-                .keys()
-                .filter(|it| saved.field(**it) == Some(IGNORE));
+            let named = columns.headings.keys().filter(|it| saved.field(**it) == Some(IGNORE));
             let ignored = named.filter(|it| columns.fields.get(*it) == Some(&IGNORE));
             let ignored = Vec::from_iter(ignored.map(|it| columns.name(*it)));
             if !ignored.is_empty() {
-                report
-                    .notes
-                    .push(message!("import.saved_left_out", ignored.join(", ")));
+                report.notes.push(message!("import.saved_left_out", ignored.join(", ")));
             }
         }
         report.mapping = Proposal {
             is_saved: source.mappings.saved.contains_key(&layout),
             layout,
             fields: names.into_iter().map(Into::into).collect(),
-            columns: columns
-                .headings
-                .keys()
-                .map(|it| columns.describe(*it))
-                .collect(),
+            columns: columns.headings.keys().map(|it| columns.describe(*it)).collect(),
             ..Proposal::default()
         };
         Ok((columns, report))
@@ -189,49 +154,28 @@ impl Columns {
 
     /// Returns whether any column says that a row is not valid. Fails if none does, and one leaves doubt.
     pub(crate) fn is_skipped(&self, row: &Row<'_>) -> Result<bool, RowError> {
-        let meanings = || {
-            self.statuses
-                .iter()
-                .map(|(column, all)| (*column, all[text_in(row, *column)]))
-        };
-        let mut flags = self
-            .fields
-            .iter()
-            .filter(|(_, field)| **field == SKIP_IF_SET);
-        if meanings().any(|(_, it)| it == Some(false))
-            || flags.any(|(column, _)| status::is_set(text_in(row, *column)))
+        let meanings = || self.statuses.iter().map(|(column, all)| (*column, all[text_in(row, *column)]));
+        let mut flags = self.fields.iter().filter(|(_, field)| **field == SKIP_IF_SET);
+        if meanings().any(|(_, it)| it == Some(false)) || flags.any(|(column, _)| status::is_set(text_in(row, *column)))
         {
             return Ok(true);
         }
         if let Some((column, _)) = meanings().find(|(_, it)| it.is_none()) {
-            let field =
-                Some(self.status_field()).filter(|it| self.table.column(it) == Some(column));
+            let field = Some(self.status_field()).filter(|it| self.table.column(it) == Some(column));
             let error = match text_in(row, column) {
                 "" => message!("import.no_status", self.name(column)),
                 text => message!("import.status", text, self.name(column)),
             };
             return Err((field.unwrap_or_default(), error));
         }
-        match self
-            .doubts
-            .iter()
-            .find(|(column, values)| values.contains(text_in(row, **column)))
-        {
-            Some((column, _)) => Err((
-                "",
-                message!("import.doubt", text_in(row, *column), self.name(*column)),
-            )),
+        match self.doubts.iter().find(|(column, values)| values.contains(text_in(row, **column))) {
+            Some((column, _)) => Err(("", message!("import.doubt", text_in(row, *column), self.name(*column)))),
             None => Ok(false),
         }
     }
 
     /// Returns whether a row is skipped for its currency. Fails unless it is skipped or in the event's currency.
-    pub fn is_foreign(
-        &self,
-        row: &Row<'_>,
-        own: &Currency,
-        report: &mut ImportReport,
-    ) -> Result<bool, RowError> {
+    pub fn is_foreign(&self, row: &Row<'_>, own: &Currency, report: &mut ImportReport) -> Result<bool, RowError> {
         let Some(column) = self.table.column("currency") else {
             return Ok(false);
         };
@@ -243,15 +187,10 @@ impl Columns {
             Some(code) if code == own.code && !is_code => Some(own.code.as_str()),
             _ => None,
         };
-        report.observe(column, text, meaning, || {
-            vec![own.code.clone(), SKIP.into()]
-        });
-        meaning.map(|it| it == SKIP).ok_or_else(|| {
-            (
-                "currency",
-                message!("import.currency", self.name(column), text, own.code),
-            )
-        })
+        report.observe(column, text, meaning, || vec![own.code.clone(), SKIP.into()]);
+        meaning
+            .map(|it| it == SKIP)
+            .ok_or_else(|| ("currency", message!("import.currency", self.name(column), text, own.code)))
     }
 
     /// Reports a heading such as "Balance (CZK)" or "Price (cents)", whose amounts are not in the event's currency.
@@ -262,27 +201,12 @@ impl Columns {
                 || is_in("% cent cents pence", &word.to_lowercase())
                 || is_sign(word)
         };
-        let mut named = heading
-            .split([' ', '_', '(', ')', '[', ']', '（', '）'])
-            .filter(is_unit);
+        let mut named = heading.split([' ', '_', '(', ')', '[', ']', '（', '）']).filter(is_unit);
         // A title such as "All amounts in CZK" ends with the currency.
-        let titles = self
-            .table
-            .sheet
-            .cells
-            .iter()
-            .take_while(|it| it.row < self.table.header_row);
-        let has_foreign_title = titles
-            .filter_map(|it| {
-                it.text
-                    .trim_end_matches([')', '.'])
-                    .rsplit([' ', '('])
-                    .next()
-            })
-            .any(|it| {
-                onsale_units::currency::exponent(it).is_some()
-                    && !is_in("ALL TOP CUP BOB", it)
-                    && it != own.code
+        let titles = self.table.sheet.cells.iter().take_while(|it| it.row < self.table.header_row);
+        let has_foreign_title =
+            titles.filter_map(|it| it.text.trim_end_matches([')', '.']).rsplit([' ', '(']).next()).any(|it| {
+                onsale_units::currency::exponent(it).is_some() && !is_in("ALL TOP CUP BOB", it) && it != own.code
             });
         if named.any(|unit| !is_unit_of(unit, own))
             || has_foreign_title && self.table.has(field) && !self.table.has("currency")
@@ -293,15 +217,11 @@ impl Columns {
 
     /// Returns the meaning that a person has given to a row's value.
     pub(crate) fn chosen_meaning(&self, row: &Row<'_>, field: &str) -> Option<&str> {
-        self.mapping
-            .meaning(self.table.column(field)?, unless_blank(row.text(field)))
+        self.mapping.meaning(self.table.column(field)?, unless_blank(row.text(field)))
     }
 
     pub(crate) fn heading_of(&self, field: &str) -> &str {
-        let heading = self
-            .table
-            .column(field)
-            .and_then(|it| self.headings.get(&it));
+        let heading = self.table.column(field).and_then(|it| self.headings.get(&it));
         heading.map_or("", String::as_str)
     }
 
@@ -312,26 +232,17 @@ impl Columns {
     }
 
     fn status_field(&self) -> &'static str {
-        if self.kind == "guests" {
-            "rsvp"
-        } else {
-            STATUS
-        }
+        if self.kind == "guests" { "rsvp" } else { STATUS }
     }
 
     fn assign(&mut self, column: u32, field: &'static str) {
-        let field = if field == STATUS {
-            self.status_field()
-        } else {
-            field
-        };
+        let field = if field == STATUS { self.status_field() } else { field };
         let is_status = field == self.status_field();
         let is_single = !is_status && field != IGNORE && field != SKIP_IF_SET;
         self.fields.retain(|_, it| !is_single || *it != field);
         self.fields.insert(column, field);
         let is_first_status = is_status && self.table.column(field).is_none_or(|it| it == column);
-        self.table
-            .assign(column, (is_single || is_first_status).then_some(field));
+        self.table.assign(column, (is_single || is_first_status).then_some(field));
     }
 
     /// Returns whether the layout is known.
@@ -342,30 +253,14 @@ impl Columns {
         let (cells, mut chosen) = (cells_by_column(&self.table), Vec::new());
         let has_status = names.contains(&self.status_field());
         for (column, heading) in &self.headings {
-            let (heading, cells) = (
-                fold(heading),
-                cells.get(column).map_or(&[][..], Vec::as_slice),
-            );
+            let (heading, cells) = (fold(heading), cells.get(column).map_or(&[][..], Vec::as_slice));
             // In an export of several productions, a person chooses which to import.
-            let is_choice =
-                layout.is_own && heading == "event" && cells.iter().any(|it| *it != cells[0]);
-            let field = layout
-                .fields
-                .iter()
-                .find(|it| it.0 == heading)
-                .map(|it| it.1);
+            let is_choice = layout.is_own && heading == "event" && cells.iter().any(|it| *it != cells[0]);
+            let field = layout.fields.iter().find(|it| it.0 == heading).map(|it| it.1);
             // An answer's heading can repeat that of an earlier column.
-            let field = field
-                .filter(|field| chosen.iter().all(|(_, it)| it != field))
-                .or(is_choice.then_some(STATUS));
-            let field = field.filter(|it| {
-                !cells.is_empty() && (names.contains(it) || *it == STATUS && has_status)
-            });
-            chosen.extend(
-                field
-                    .or(layout.is_own.then_some(IGNORE))
-                    .map(|field| (*column, field)),
-            );
+            let field = field.filter(|field| chosen.iter().all(|(_, it)| it != field)).or(is_choice.then_some(STATUS));
+            let field = field.filter(|it| !cells.is_empty() && (names.contains(it) || *it == STATUS && has_status));
+            chosen.extend(field.or(layout.is_own.then_some(IGNORE)).map(|field| (*column, field)));
         }
         for (column, field) in chosen {
             self.assign(column, field);
@@ -377,12 +272,8 @@ impl Columns {
         let mut chosen = Vec::new();
         for pair in option.split_terminator(',') {
             let (field, column) = pair.trim().split_once(':').unwrap_or_default();
-            let column = column
-                .parse()
-                .ok()
-                .or_else(|| onsale_sheets::column_number(column));
-            let Some((column, field)) = column.zip(names.iter().copied().find(|it| *it == field))
-            else {
+            let column = column.parse().ok().or_else(|| onsale_sheets::column_number(column));
+            let Some((column, field)) = column.zip(names.iter().copied().find(|it| *it == field)) else {
                 return Err(Problem::bad_request(format!(
                     "columns: write FIELD:NUMBER or FIELD:LETTER. The fields are {}",
                     names.join(", ")
@@ -410,20 +301,9 @@ impl Columns {
         let (cells, mut chosen) = (cells_by_column(&self.table), Vec::new());
         let (mut notes, mut left_out) = (Vec::new(), Vec::new());
         let balance = fold(self.heading_of("balance"));
-        let is_face_value = ["value", "amount", "wert", "betrag", "金额"]
-            .iter()
-            .any(|it| balance.starts_with(it));
-        chosen.extend(
-            self.table
-                .column("currency")
-                .filter(|it| !cells.contains_key(it))
-                .map(|it| (it, IGNORE)),
-        );
-        for (column, heading) in self
-            .headings
-            .iter()
-            .filter(|(it, _)| !self.fields.contains_key(it))
-        {
+        let is_face_value = ["value", "amount", "wert", "betrag", "金额"].iter().any(|it| balance.starts_with(it));
+        chosen.extend(self.table.column("currency").filter(|it| !cells.contains_key(it)).map(|it| (it, IGNORE)));
+        for (column, heading) in self.headings.iter().filter(|(it, _)| !self.fields.contains_key(it)) {
             let unknown = Unknown {
                 kind: self.kind,
                 heading,
@@ -435,9 +315,7 @@ impl Columns {
             match unknown.judge() {
                 Judgement::Field(field) => chosen.push((*column, field)),
                 Judgement::Doubt(values) => _ = self.doubts.insert(*column, values),
-                Judgement::Unclear if !is_known => {
-                    notes.push(message!("import.unclear", self.name(*column)))
-                }
+                Judgement::Unclear if !is_known => notes.push(message!("import.unclear", self.name(*column))),
                 Judgement::Unclear | Judgement::Harmless => {
                     chosen.push((*column, IGNORE));
                     left_out.extend(cells.contains_key(column).then(|| self.name(*column)));
@@ -466,27 +344,16 @@ impl Columns {
                 None if text.is_empty() => (values.len() == 1).then_some(true),
                 // "Yes" is not an acceptance under a heading such as "Declined".
                 None if is_denying && status::yes_or_no(text).is_some() => None,
-                None => status::is_valid(self.kind, text)
-                    .or(status::yes_or_no(text).filter(|_| is_confirming)),
+                None => status::is_valid(self.kind, text).or(status::yes_or_no(text).filter(|_| is_confirming)),
             };
-            let meanings = values
-                .iter()
-                .map(|text| ((*text).to_owned(), meaning(text)))
-                .collect();
+            let meanings = values.iter().map(|text| ((*text).to_owned(), meaning(text))).collect();
             self.statuses.insert(*column, meanings);
         }
     }
 
     fn describe(&self, number: u32) -> Column {
-        let (field, statuses) = (
-            self.fields.get(&number).copied(),
-            self.statuses.get(&number),
-        );
-        let (meanings, rows): (&[&str], _) = if statuses.is_some() {
-            (&[VALID, SKIP], ROWS_MAX)
-        } else {
-            (&[], 100)
-        };
+        let (field, statuses) = (self.fields.get(&number).copied(), self.statuses.get(&number));
+        let (meanings, rows): (&[&str], _) = if statuses.is_some() { (&[VALID, SKIP], ROWS_MAX) } else { (&[], 100) };
         let mut column = Column::new(number, &self.headings[&number], field, meanings);
         for text in self.doubts.get(&number).into_iter().flatten().take(2) {
             column.observe(text, None);

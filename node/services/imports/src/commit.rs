@@ -45,10 +45,7 @@ impl Changes {
     pub fn begin_commands(&self, id: u128) -> Vec<(u64, Service)> {
         Vec::from_iter(self.by_event.keys().map(|event_id| {
             let event = SaleId(*event_id);
-            let step = Step::Begin {
-                event,
-                home: NO_HOME,
-            };
+            let step = Step::Begin { event, home: NO_HOME };
             (*event_id, Service::Import { id, step })
         }))
     }
@@ -70,14 +67,8 @@ impl Changes {
         let reply = match importer.stage_all(self).await {
             Ok(mut parts) => {
                 parts.sort_by_key(|part| part.event);
-                let manifest = Box::new(Manifest {
-                    id,
-                    parts,
-                    card_issuer,
-                });
-                importer
-                    .send(coordinator, &Service::CommitImport { manifest })
-                    .await
+                let manifest = Box::new(Manifest { id, parts, card_issuer });
+                importer.send(coordinator, &Service::CommitImport { manifest }).await
             }
             Err(rejection) => StepReply::Refused(rejection),
         };
@@ -95,11 +86,7 @@ impl Changes {
 impl<'a> Importer<'a> {
     fn new(changes: &Changes, events: &'a dyn SaleClient, id: u128) -> Self {
         let event_ids = changes.by_event.keys().copied().map(SaleId).collect();
-        Importer {
-            events,
-            event_ids,
-            id,
-        }
+        Importer { events, event_ids, id }
     }
 
     async fn send(&self, event: SaleId, command: &Service) -> StepReply {
@@ -113,10 +100,7 @@ impl<'a> Importer<'a> {
     }
 
     async fn require(&self, event: SaleId, step: Step) -> Result<(), Rejection> {
-        match self
-            .send(event, &Service::Import { id: self.id, step })
-            .await
-        {
+        match self.send(event, &Service::Import { id: self.id, step }).await {
             StepReply::Done => Ok(()),
             StepReply::Refused(rejection) => Err(rejection),
             StepReply::Gone | StepReply::Nothing => Err(Rejection::ImportAborted),
@@ -124,14 +108,7 @@ impl<'a> Importer<'a> {
     }
 
     async fn heartbeat(&self, event: SaleId) -> Result<(), Rejection> {
-        self.require(
-            event,
-            Step::Begin {
-                event,
-                home: NO_HOME,
-            },
-        )
-        .await
+        self.require(event, Step::Begin { event, home: NO_HOME }).await
     }
 
     /// Sends heartbeats to an event. Returns only if it has aborted the import or is unreachable.
@@ -149,9 +126,7 @@ impl<'a> Importer<'a> {
             stages.push(self.stage(event, planned, changes.seller.clone()));
             heartbeats.push(self.keep_alive(event));
         }
-        let staging = stream::iter(stages)
-            .buffer_unordered(CONCURRENT_EVENTS)
-            .try_collect::<Vec<_>>();
+        let staging = stream::iter(stages).buffer_unordered(CONCURRENT_EVENTS).try_collect::<Vec<_>>();
         tokio::select! {
             staged = staging => staged,
             Err(rejection) = try_join_all(heartbeats) => Err(rejection),
@@ -159,12 +134,7 @@ impl<'a> Importer<'a> {
     }
 
     /// Stages an event's items. The next batch is encrypted while the previous one is in flight.
-    async fn stage(
-        &self,
-        event: SaleId,
-        planned: Vec<PlannedItem>,
-        seller: Seller,
-    ) -> Result<StagedPart, Rejection> {
+    async fn stage(&self, event: SaleId, planned: Vec<PlannedItem>, seller: Seller) -> Result<StagedPart, Rejection> {
         let named = NAMED_PER_EVENT_MAX.min(NAMED_MAX / self.event_ids.len());
         let mut part = StagedPart {
             event,
@@ -200,31 +170,19 @@ impl<'a> Importer<'a> {
 
     /// Sends a command to all events, without retries.
     async fn broadcast(&self, command: &Service) {
-        let requests = Vec::from_iter(
-            self.event_ids
-                .iter()
-                .map(|it| self.events.ask(*it, command)),
-        );
+        let requests = Vec::from_iter(self.event_ids.iter().map(|it| self.events.ask(*it, command)));
         join_all(requests).await;
     }
 }
 
 /// Takes the next batch of items, and encrypts their personal data.
-fn next_batch(
-    rest: &mut IntoIter<PlannedItem>,
-    event_id: u64,
-    seller: &Seller,
-) -> Result<Vec<Item>, Rejection> {
+fn next_batch(rest: &mut IntoIter<PlannedItem>, event_id: u64, seller: &Seller) -> Result<Vec<Item>, Rejection> {
     let (mut items, mut bytes) = (Vec::new(), Vec::new());
     while bytes.len() < BATCH_BYTES
-        && let Some(PlannedItem {
-            mut item, person, ..
-        }) = rest.next()
+        && let Some(PlannedItem { mut item, person, .. }) = rest.next()
     {
         if let Some(person) = person {
-            let Seller {
-                master, partner, ..
-            } = seller;
+            let Seller { master, partner, .. } = seller;
             let envelope = Arc::new(master.encrypt_person(event_id, *partner, &person)?);
             match &mut item {
                 Item::Order { order } => order.contact = Some(envelope),

@@ -26,9 +26,7 @@ pub(crate) fn check(
     let (sale, event_id) = (&event.sale, event.performance.event_id);
     let (mut by_email, mut by_name) = (HashMap::<_, Vec<_>>::new(), HashMap::<_, Vec<_>>::new());
     let (mut is_repeat, mut unlisted) = (false, 0);
-    let imported = (0..sale.orders_placed())
-        .filter_map(|it| sale.nth_order(it))
-        .filter(|it| sale.is_imported(*it));
+    let imported = (0..sale.orders_placed()).filter_map(|it| sale.nth_order(it)).filter(|it| sale.is_imported(*it));
     for order in imported.filter_map(|it| sale.order(it)) {
         if listed.contains(&order.id) {
             is_repeat = true;
@@ -38,10 +36,7 @@ pub(crate) fn check(
             && let Ok(person) = changes.seller.master.decrypt_person(event_id, contact)
         {
             let (name, email) = (fold(&person.name), person.mail.to_lowercase());
-            by_email
-                .entry(email.clone())
-                .or_default()
-                .push(name.clone());
+            by_email.entry(email.clone()).or_default().push(name.clone());
             by_name.entry(name).or_default().push(email);
             unlisted += 1;
         }
@@ -56,19 +51,12 @@ pub(crate) fn check(
             continue;
         };
         let (name, email) = (fold(&person.name), person.mail.to_lowercase());
-        for (field, earlier, same, changed) in [
-            ("name", &by_email, &email, &name),
-            ("email", &by_name, &name, &email),
-        ] {
+        for (field, earlier, same, changed) in [("name", &by_email, &email, &name), ("email", &by_name, &name, &email)]
+        {
             let Some(earlier) = earlier.get(same).filter(|_| !same.is_empty()) else {
                 continue;
             };
-            if is_repeat
-                || earlier
-                    .iter()
-                    .take(COMPARED_MAX)
-                    .any(|it| resembles(it, changed))
-            {
+            if is_repeat || earlier.iter().take(COMPARED_MAX).any(|it| resembles(it, changed)) {
                 report.add_row_error(planned.row, (field, message!("import.corrected")));
             } else {
                 similar.push(planned.row);

@@ -48,14 +48,11 @@ impl ParsedDate {
         }
         // A spreadsheet stores a date as a five-digit count of days.
         let is_serial = text.find(['.', ',']).unwrap_or(text.len()) == 5;
-        let serial =
-            onsale_sheets::from_serial(&text.replace(',', "."), false, 60).filter(|_| is_serial);
+        let serial = onsale_sheets::from_serial(&text.replace(',', "."), false, 60).filter(|_| is_serial);
         let text = serial.unwrap_or_else(|| onsale_units::text::simplify(text));
         let mut numbers = split_numbers(&text);
         // Search from the end, because a leading weekday may look like a month.
-        let month = text
-            .rsplit(|it: char| !it.is_alphabetic())
-            .find_map(month_number);
+        let month = text.rsplit(|it: char| !it.is_alphabetic()).find_map(month_number);
         // How many of the numbers form the date: one in `20270304`, two in `4 March 2027`, and otherwise three.
         let date_len = match numbers.first()? {
             (digits, _) if digits.len() == 8 => 1,
@@ -63,20 +60,14 @@ impl ParsedDate {
             _ => 3,
         };
         let clock = numbers.split_off(date_len.min(numbers.len()));
-        let time = if clock.is_empty() {
-            None
-        } else {
-            Some(parse_time(&clock, &text)?)
-        };
+        let time = if clock.is_empty() { None } else { Some(parse_time(&clock, &text)?) };
         let date = match (&numbers[..], month) {
             (&[(all, _)], _) if date_len == 1 => date(&all[..4], all[4..6].parse().ok(), &all[6..]),
             // If the year is missing, the hour must not be mistaken for it.
             (&[.., (_, after)], _) if follows_hour(after) => None,
             (&[(year, _), (day, _)], Some(_)) if year.len() == 4 => date(year, month, day),
             (&[(day, _), (year, _)], Some(_)) => date(year, month, day),
-            (&[(year, _), (month, _), (day, _)], _) if year.len() == 4 => {
-                date(year, month.parse().ok(), day)
-            }
+            (&[(year, _), (month, _), (day, _)], _) if year.len() == 4 => date(year, month.parse().ok(), day),
             // Dates with dots, such as `4.3.2027`, always have the day first.
             (&[(day, after), (month, _), (year, _)], _) if after.starts_with('.') => {
                 date(year, month.parse().ok(), day)
@@ -85,11 +76,7 @@ impl ParsedDate {
             (&[(first, _), (second, _), (year, _)], _) => {
                 let day_first = date(year, second.parse().ok(), first);
                 let month_first = date(year, first.parse().ok(), second);
-                return Some(ParsedDate {
-                    day_first,
-                    month_first,
-                    ..unambiguous(day_first.or(month_first)?, time)
-                });
+                return Some(ParsedDate { day_first, month_first, ..unambiguous(day_first.or(month_first)?, time) });
             }
             _ => None,
         };
@@ -110,9 +97,7 @@ impl ParsedDate {
         match self.order().or(order) {
             Some(DateOrder::DayFirst) => self.day_first,
             Some(DateOrder::MonthFirst) => self.month_first,
-            None => self
-                .day_first
-                .filter(|_| self.day_first == self.month_first),
+            None => self.day_first.filter(|_| self.day_first == self.month_first),
         }
     }
 }
@@ -128,16 +113,14 @@ fn split_numbers(mut text: &str) -> Vec<Number<'_>> {
     let mut numbers = Vec::new();
     while let Some(start) = text.find(is_digit) {
         let digits;
-        (digits, text) =
-            text[start..].split_at(text[start..].bytes().take_while(u8::is_ascii_digit).count());
+        (digits, text) = text[start..].split_at(text[start..].bytes().take_while(u8::is_ascii_digit).count());
         numbers.push((digits, text.split(is_digit).next().unwrap_or_default()));
     }
     numbers
 }
 
 fn month_number(word: &str) -> Option<i8> {
-    let matches =
-        |names: &&str| word.len() >= 3 && names.split(' ').any(|name| name.starts_with(word));
+    let matches = |names: &&str| word.len() >= 3 && names.split(' ').any(|name| name.starts_with(word));
     MONTHS.iter().position(matches).map(|at| at as i8 + 1)
 }
 
@@ -159,16 +142,10 @@ fn parse_time(numbers: &[Number<'_>], text: &str) -> Option<Time> {
         [(hour, _), ..] => (*hour, "0"),
         [] => return None,
     };
-    let has_suffix = |word: &str| {
-        numbers
-            .iter()
-            .any(|(_, after)| after.replace(['.', ' '], "").starts_with(word))
-    };
+    let has_suffix = |word: &str| numbers.iter().any(|(_, after)| after.replace(['.', ' '], "").starts_with(word));
     let hour = match hour.parse::<i8>().ok()? {
         12 if has_suffix("am") => 0,
-        hour @ 1..12 if has_suffix("pm") || text.contains("下午") || text.contains('晚') => {
-            hour + 12
-        }
+        hour @ 1..12 if has_suffix("pm") || text.contains("下午") || text.contains('晚') => hour + 12,
         hour => hour,
     };
     Time::new(hour, minute.parse().ok()?, 0, 0).ok()

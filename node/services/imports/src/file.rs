@@ -107,17 +107,14 @@ impl File {
         // `None` stands for rows without a date, which apply to all selected events.
         let dated = BTreeSet::from_iter(self.accepted.values().copied());
         let is_used = |it: &&Performance| {
-            dated.contains(&Some(it.event_id))
-                || dated.contains(&None) && self.selected.contains(&it.event_id)
+            dated.contains(&Some(it.event_id)) || dated.contains(&None) && self.selected.contains(&it.event_id)
         };
         self.performances.iter().filter(is_used).cloned().collect()
     }
 
     /// Returns the keys that the file's codes have as gift cards.
     pub fn card_keys(&self) -> Vec<u128> {
-        let codes = self
-            .rows()
-            .filter_map(|(row, _)| crate::cells::code(&row, "code").ok());
+        let codes = self.rows().filter_map(|(row, _)| crate::cells::code(&row, "code").ok());
         codes.map(card_key).collect()
     }
 
@@ -128,13 +125,10 @@ impl File {
 
     /// Returns the rows to import, each with its events.
     pub(crate) fn rows(&self) -> impl Iterator<Item = (Row<'_>, &[u64])> {
-        self.columns
-            .table
-            .rows()
-            .filter_map(|row| match self.accepted.get(&row.number)? {
-                Some(event_id) => Some((row, std::slice::from_ref(event_id))),
-                None => Some((row, &self.selected[..])),
-            })
+        self.columns.table.rows().filter_map(|row| match self.accepted.get(&row.number)? {
+            Some(event_id) => Some((row, std::slice::from_ref(event_id))),
+            None => Some((row, &self.selected[..])),
+        })
     }
 
     /// Selects the performances for a file without dates.
@@ -142,37 +136,28 @@ impl File {
         let is_season = self.query.kind == ImportKind::SeasonTickets;
         let all = self.performances.iter();
         if let Some(listed) = &self.query.events {
-            let listed =
-                BTreeSet::from_iter(listed.split(',').map(str::trim).filter(|id| !id.is_empty()));
-            self.selected = all
-                .map(|it| it.event_id)
-                .filter(|id| listed.contains(id.to_string().as_str()))
-                .collect();
+            let listed = BTreeSet::from_iter(listed.split(',').map(str::trim).filter(|id| !id.is_empty()));
+            self.selected = all.map(|it| it.event_id).filter(|id| listed.contains(id.to_string().as_str())).collect();
             if self.selected.len() < listed.len() {
                 return Err(Problem::bad_request(
                     "events: each must be the ID of a performance in this event's series or season",
                 ));
             }
         } else if is_season {
-            self.selected = all
-                .filter(|it| it.starts_at.is_none_or(|start| start > now))
-                .map(|it| it.event_id)
-                .collect();
+            self.selected =
+                all.filter(|it| it.starts_at.is_none_or(|start| start > now)).map(|it| it.event_id).collect();
         }
         if is_season && !(2..=EVENTS_MAX).contains(&self.selected.len()) {
-            self.report
-                .add_file_error(message!("import.season", EVENTS_MAX));
+            self.report.add_file_error(message!("import.season", EVENTS_MAX));
         } else if self.selected.is_empty() {
-            self.report
-                .add_file_error(message!("import.need_performance"));
+            self.report.add_file_error(message!("import.need_performance"));
         }
-        self.report.performances =
-            Vec::from_iter(self.performances.iter().map(|it| ImportPerformance {
-                event_id: it.event_id,
-                name: it.name.clone(),
-                starts_at_local: it.starts_at.map(|start| start.to_string()),
-                is_selected: self.selected.contains(&it.event_id),
-            }));
+        self.report.performances = Vec::from_iter(self.performances.iter().map(|it| ImportPerformance {
+            event_id: it.event_id,
+            name: it.name.clone(),
+            starts_at_local: it.starts_at.map(|start| start.to_string()),
+            is_selected: self.selected.contains(&it.event_id),
+        }));
         Ok(())
     }
 
@@ -181,22 +166,11 @@ impl File {
         // A voucher's date is its expiry. In every other kind of file, the date identifies a performance.
         let is_expiry = self.query.kind == ImportKind::Vouchers;
         let field = if is_expiry { "expires" } else { "event_date" };
-        let text = |row: &Row<'_>| {
-            format!("{:.80} {:.20}", row.text(field), row.text("event_time"))
-                .trim()
-                .to_owned()
-        };
+        let text = |row: &Row<'_>| format!("{:.80} {:.20}", row.text(field), row.text("event_time")).trim().to_owned();
         // Parse each distinct date first, because the order of day and month is inferred from the whole file.
         let mut dates = BTreeMap::new();
-        for row in self
-            .columns
-            .table
-            .rows()
-            .filter(|_| self.columns.table.has(field))
-        {
-            dates
-                .entry(text(&row))
-                .or_insert_with_key(|text| ParsedDate::parse(text, zone));
+        for row in self.columns.table.rows().filter(|_| self.columns.table.has(field)) {
+            dates.entry(text(&row)).or_insert_with_key(|text| ParsedDate::parse(text, zone));
         }
         let parsed = Vec::from_iter(dates.values().flatten().copied());
         let order = self.query.date_order.or_else(|| self.date_order(&parsed));
@@ -235,11 +209,7 @@ impl File {
                 Err(error) => report.add_row_error(row.number, error),
             }
         }
-        let skip_reason = if is_expiry {
-            "import.expired"
-        } else {
-            "import.other_dates"
-        };
+        let skip_reason = if is_expiry { "import.expired" } else { "import.other_dates" };
         report.skip_rows(skip_reason, &skipped);
         self.report = report;
     }
@@ -248,8 +218,8 @@ impl File {
     /// which all dates match performances.
     fn date_order(&self, dates: &[ParsedDate]) -> Option<DateOrder> {
         let only_order_that = |fits: &dyn Fn(Option<DateOrder>) -> bool| {
-            let [day, month] = [DateOrder::DayFirst, DateOrder::MonthFirst]
-                .map(|order| fits(Some(order)).then_some(order));
+            let [day, month] =
+                [DateOrder::DayFirst, DateOrder::MonthFirst].map(|order| fits(Some(order)).then_some(order));
             day.xor(month)
         };
         // For example, 25/03 implies that the day comes first, while 04/03 implies nothing.
@@ -264,9 +234,7 @@ impl File {
     fn events_at(&self, parsed: ParsedDate, order: Option<DateOrder>) -> Vec<u64> {
         let matches = |start: DateTime| {
             Some(start.date()) == parsed.date(order)
-                && parsed.time.is_none_or(|time| {
-                    (time.hour(), time.minute()) == (start.hour(), start.minute())
-                })
+                && parsed.time.is_none_or(|time| (time.hour(), time.minute()) == (start.hour(), start.minute()))
         };
         let events = self.performances.iter();
         let events = events.filter(|it| it.starts_at.is_some_and(matches));
@@ -284,9 +252,8 @@ fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {
     }
     // An overlong cell is an error only in a column that is imported.
     if row.cells.iter().any(|it| it.text.len() > CELL_BYTES_MAX)
-        && let Some((field, _)) = fields::for_kind(kind)
-            .iter()
-            .find(|(field, _)| row.text(field).len() > CELL_BYTES_MAX)
+        && let Some((field, _)) =
+            fields::for_kind(kind).iter().find(|(field, _)| row.text(field).len() > CELL_BYTES_MAX)
     {
         return Err((*field, message!("import.long", CELL_BYTES_MAX)));
     }

@@ -6,8 +6,7 @@ use onsale_domain::import::Record;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-const DATES_STAY: &str =
-    "Dates that the file changed on older cards stay. Import the earlier dates to restore them.";
+const DATES_STAY: &str = "Dates that the file changed on older cards stay. Import the earlier dates to restore them.";
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ImportList {
@@ -45,9 +44,7 @@ impl PastImport {
             undo_note: (is_membership_plan && record.tickets > 0).then_some(DATES_STAY),
             vouchers: record.vouchers.len(),
             house_seats: blocked.map(|run| u32::from(run.count)).sum(),
-            undone_at: record
-                .undone_at_ms
-                .map(|at_ms| timestamp::format(at_ms as i64)),
+            undone_at: record.undone_at_ms.map(|at_ms| timestamp::format(at_ms as i64)),
         }
     }
 }

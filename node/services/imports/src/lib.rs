@@ -37,11 +37,7 @@ pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
 use onsale_api::problem::Problem;
 
 /// Validates a file and returns the changes that it would make. `events` must be those of [`File::events`].
-pub fn check(
-    mut file: File,
-    events: Vec<Event>,
-    seller: Seller,
-) -> Result<(ImportReport, Changes), Problem> {
+pub fn check(mut file: File, events: Vec<Event>, seller: Seller) -> Result<(ImportReport, Changes), Problem> {
     let mut changes = Changes::new(seller);
     let mut report = std::mem::take(&mut file.report);
     for event in &events {

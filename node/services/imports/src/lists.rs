@@ -18,8 +18,7 @@ use onsale_units::{Message, message};
 
 use crate::cells;
 use crate::changes::{
-    Changes, Event, PLACES_MAX, PlannedItem, label, single_seat, taken_error, too_many_error,
-    with_seat_indexes,
+    Changes, Event, PLACES_MAX, PlannedItem, label, single_seat, taken_error, too_many_error, with_seat_indexes,
 };
 use crate::columns::{Columns, Source};
 use crate::fields;
@@ -34,11 +33,7 @@ const VOUCHER_CODE_MIN: usize = 6;
 const VOUCHER_CODE_SAFE: usize = 12;
 
 /// Generates a seating plan from a list of seats.
-pub fn seat_list(
-    bytes: &[u8],
-    query: SeatListQuery,
-    mappings: &Mappings,
-) -> Result<ImportReport, Problem> {
+pub fn seat_list(bytes: &[u8], query: SeatListQuery, mappings: &Mappings) -> Result<ImportReport, Problem> {
     let source = Source {
         kind: "seats",
         fields: &COLUMNS,
@@ -70,9 +65,9 @@ pub fn seat_list(
             report.plan = serde_json::to_value(plan).ok();
         }
         Ok(_) => {}
-        Err(errors) => errors
-            .into_iter()
-            .for_each(|error| report.add_row_error(error.line, (error.column, error.message))),
+        Err(errors) => {
+            errors.into_iter().for_each(|error| report.add_row_error(error.line, (error.column, error.message)))
+        }
     }
     Ok(report.finish())
 }
@@ -80,8 +75,7 @@ pub fn seat_list(
 /// Returns a file's promo codes, and the rule or ticket type that they unlock. The target is only meaningful if the
 /// report has no errors.
 pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>, Codes) {
-    let (mut report, mut codes, mut skipped) =
-        (std::mem::take(&mut file.report), Codes::new(), Vec::new());
+    let (mut report, mut codes, mut skipped) = (std::mem::take(&mut file.report), Codes::new(), Vec::new());
     let prices = sale.price_list();
     let list = prices.as_ref().map(|(_, prices)| &prices.list);
     let target = code_target(&file, list, &mut report);
@@ -89,19 +83,14 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
     let has_space = |row: &Row<'_>| row.text("code").contains(' ');
     let are_spaces_rare = file.rows().filter(|(row, _)| has_space(row)).count() * 2 <= report.rows;
     let unusable = unusable_codes(&file.columns, target.as_ref(), &mut report);
-    for (row, _) in file
-        .rows()
-        .filter(|(row, _)| !unusable.contains(&row.number))
-    {
+    for (row, _) in file.rows().filter(|(row, _)| !unusable.contains(&row.number)) {
         let mut fail = |error: Message| {
             let message = message!("import.code", row.text("code"), error);
             report.add_row_error(row.number, ("code", message))
         };
         match row.cell("code").and_then(code_in) {
             Some(Ok(_)) if are_spaces_rare && has_space(&row) => fail(message!("import.remark")),
-            Some(Ok((key, spelling))) if !codes.contains_key(&key) => {
-                _ = codes.insert(key, spelling)
-            }
+            Some(Ok((key, spelling))) if !codes.contains_key(&key) => _ = codes.insert(key, spelling),
             Some(Err(error)) => fail(error.into()),
             _ => skipped.push(row.number),
         }
@@ -117,11 +106,7 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
 }
 
 /// Returns and reports the rows whose code is not valid, is used up, or belongs to another of the file's targets.
-fn unusable_codes(
-    columns: &Columns,
-    target: Option<&Target>,
-    report: &mut ImportReport,
-) -> BTreeSet<u32> {
+fn unusable_codes(columns: &Columns, target: Option<&Target>, report: &mut ImportReport) -> BTreeSet<u32> {
     let target_of = |row: &Row<'_>| match row.text("for_rule") {
         "" => Target::new(TargetKind::TicketType, row.text("for_ticket_type")),
         rule => Target::new(TargetKind::Rule, rule),
@@ -157,10 +142,7 @@ pub fn screen_codes(
         mappings,
         today,
     };
-    let Some((columns, _)) = Columns::read(bytes, &source)
-        .ok()
-        .filter(|(_, it)| it.columns.len() > 1)
-    else {
+    let Some((columns, _)) = Columns::read(bytes, &source).ok().filter(|(_, it)| it.columns.len() > 1) else {
         return Ok(found);
     };
     let mut report = ImportReport::default();
@@ -172,10 +154,7 @@ pub fn screen_codes(
         )));
     }
     if !unusable.is_empty() {
-        let usable = columns
-            .table
-            .rows()
-            .filter(|row| !unusable.contains(&row.number));
+        let usable = columns.table.rows().filter(|row| !unusable.contains(&row.number));
         let cells = usable.flat_map(|row| row.cells);
         let keys = BTreeSet::from_iter(cells.filter_map(|cell| Some(code_in(cell)?.ok()?.0)));
         found.codes.retain(|key, _| keys.contains(key));
@@ -192,10 +171,7 @@ fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> O
             TargetKind::Rule => ("rule", &query.rule),
             TargetKind::TicketType => ("ticket_type", &query.ticket_type),
         };
-        report.code_targets.push(ImportCodeTarget {
-            option: option.into(),
-            id: id.into(),
-        });
+        report.code_targets.push(ImportCodeTarget { option: option.into(), id: id.into() });
         let is_unspecified = query.rule.is_none() && query.ticket_type.is_none();
         let is_this_target = |name: &String| name.eq_ignore_ascii_case(id);
         if is_unspecified || requested.as_ref().is_some_and(is_this_target) {
@@ -211,12 +187,7 @@ fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> O
 }
 
 /// Plans to block the listed seats, grouped by the file's reason, which the sale calls a [`Purpose`].
-pub(crate) fn house_seats(
-    file: &File,
-    events: &[Event],
-    changes: &mut Changes,
-    report: &mut ImportReport,
-) {
+pub(crate) fn house_seats(file: &File, events: &[Event], changes: &mut Changes, report: &mut ImportReport) {
     let (events, mut count) = (with_seat_indexes(events), 0);
     // First collect each event's seats, each with its index in `reasons` and its row in the file.
     let mut listed = BTreeMap::<u64, BTreeMap<SeatRef, (usize, u32)>>::new();
@@ -290,16 +261,12 @@ pub(crate) fn house_seats(
 
 /// Returns the index of a row's reason, which is added if it is new.
 fn reason_index(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, RowError> {
-    let name = Some(cells::line(row, "reason")?)
-        .filter(|name| !name.is_empty())
-        .unwrap_or_else(|| "House seats".into());
+    let name =
+        Some(cells::line(row, "reason")?).filter(|name| !name.is_empty()).unwrap_or_else(|| "House seats".into());
     if let Some(at) = reasons.iter().position(|it| it.eq_ignore_ascii_case(&name)) {
         return Ok(at);
     }
-    let purpose = Purpose {
-        name,
-        seats: Vec::new(),
-    };
+    let purpose = Purpose { name, seats: Vec::new() };
     if !purpose.is_house() {
         return Err(("reason", message!("import.reserved", purpose.name)));
     }
@@ -317,10 +284,7 @@ pub fn refuse_voucher_keys(mut file: File, other: &Performance, keys: Vec<u128>)
     for (row, _) in file.rows() {
         if let Ok(code) = cells::code(&row, "code")
             && file.columns.is_skipped(&row) == Ok(false)
-            && onsale_api::voucher::keys(code)
-                .iter()
-                .chain([&card_key(code)])
-                .any(|key| issued.contains(key))
+            && onsale_api::voucher::keys(code).iter().chain([&card_key(code)]).any(|key| issued.contains(key))
         {
             let error = message!("import.voucher_twice", label(other));
             report.add_row_error(row.number, ("code", error));
@@ -331,12 +295,7 @@ pub fn refuse_voucher_keys(mut file: File, other: &Performance, keys: Vec<u128>)
 }
 
 /// Plans a voucher for each new code that has a balance. Vouchers are imported into exactly one event.
-pub(crate) fn vouchers(
-    file: &File,
-    events: &[Event],
-    changes: &mut Changes,
-    report: &mut ImportReport,
-) {
+pub(crate) fn vouchers(file: &File, events: &[Event], changes: &mut Changes, report: &mut ImportReport) {
     let [event] = events else { return };
     let (sale, event_id) = (&event.sale, event.performance.event_id);
     let Some((_, prices)) = sale.price_list() else {

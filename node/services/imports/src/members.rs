@@ -28,8 +28,7 @@ use crate::request::{DateOrder, ImportKind};
 use crate::status::is_in;
 
 const DATES: [&str; 2] = ["valid_from", "valid_until"];
-const FOR_LIFE: &str =
-    "life lifetime never permanent unlimited unbefristet lebenslang 终身 永久 长期";
+const FOR_LIFE: &str = "life lifetime never permanent unlimited unbefristet lebenslang 终身 永久 长期";
 
 #[rustfmt::skip] // A table.
 const FIELDS: [Field; 8] = [
@@ -99,21 +98,12 @@ pub fn read(
     (zone, now_ms): (&Zone, u64),
     find_card: FindCard,
 ) -> Result<MemberImport, Problem> {
-    let plan = event
-        .sale
-        .membership_plan()
-        .ok_or_else(|| Problem::bad_request(message!("members.no_plan")))?;
+    let plan = event.sale.membership_plan().ok_or_else(|| Problem::bad_request(message!("members.no_plan")))?;
     event.sale.check_no_import().map_err(Problem::rejected)?;
     let contact = fields::for_kind(ImportKind::Guests)
         .iter()
         .filter(|it| ["first_name", "last_name", "email", "phone"].contains(&it.0));
-    let fields = Vec::from_iter(
-        FIELDS[..1]
-            .iter()
-            .chain(contact)
-            .chain(&FIELDS[1..])
-            .copied(),
-    );
+    let fields = Vec::from_iter(FIELDS[..1].iter().chain(contact).chain(&FIELDS[1..]).copied());
     let source = Source {
         kind: "members",
         fields: &fields,
@@ -125,21 +115,13 @@ pub fn read(
     };
     let (columns, mut report) = Columns::read(bytes, &source)?;
     let table = &columns.table;
-    if !["name", "first_name", "last_name", "email"]
-        .into_iter()
-        .any(|it| table.has(it))
-    {
+    if !["name", "first_name", "last_name", "email"].into_iter().any(|it| table.has(it)) {
         report.add_file_error(message!("import.need_names"));
     }
-    let dates = table
-        .rows()
-        .flat_map(|row| DATES.map(|field| format!("{:.80}", row.text(field))));
-    let mut orders =
-        Vec::from_iter(dates.filter_map(|text| ParsedDate::parse(&text, zone)?.order()));
+    let dates = table.rows().flat_map(|row| DATES.map(|field| format!("{:.80}", row.text(field))));
+    let mut orders = Vec::from_iter(dates.filter_map(|text| ParsedDate::parse(&text, zone)?.order()));
     orders.dedup();
-    query.date_order = query
-        .date_order
-        .or(orders.first().copied().filter(|_| orders.len() == 1));
+    query.date_order = query.date_order.or(orders.first().copied().filter(|_| orders.len() == 1));
     // One file may list the members of several plans.
     let level = |row: &Row<'_>| fold(cells::value(row, "membership"));
     let levels = BTreeSet::from_iter(table.rows().map(|row| level(&row)));
@@ -160,11 +142,7 @@ pub fn read(
         without_email: Vec::new(),
         undated: Vec::new(),
         redated: Vec::new(),
-        import: MemberImport {
-            report,
-            changes: Changes::new(seller),
-            cards: Vec::new(),
-        },
+        import: MemberImport { report, changes: Changes::new(seller), cards: Vec::new() },
     };
     let mut skipped = Vec::new();
     let this_plan = format!("type:{}", plan.class.as_str());
@@ -177,21 +155,12 @@ pub fn read(
             Some(meaning) if meaning == SKIP || meaning == this_plan => Some(meaning == this_plan),
             _ => None,
         };
-        if let Some(column) = table
-            .column("membership")
-            .filter(|_| !is_selective && levels.len() > 1)
-        {
+        if let Some(column) = table.column("membership").filter(|_| !is_selective && levels.len() > 1) {
             let meaning = is_own.map(|it| if it { this_plan.as_str() } else { SKIP });
-            reader.import.report.observe(column, text, meaning, || {
-                vec![this_plan.clone(), SKIP.into()]
-            });
+            reader.import.report.observe(column, text, meaning, || vec![this_plan.clone(), SKIP.into()]);
         }
         // An export lists expired cards too, so that they can be extended.
-        let card = find_card(
-            &event.sale,
-            event.performance.event_id,
-            row.text("onsale_card"),
-        );
+        let card = find_card(&event.sale, event.performance.event_id, row.text("onsale_card"));
         let is_skipped = columns.is_skipped(&row).map(|it| it && card.is_none());
         let result = match (is_skipped, is_own) {
             (Ok(true), _) | (_, Some(false)) => {
@@ -199,24 +168,14 @@ pub fn read(
                 Ok(())
             }
             (Err(error), _) => Err(error),
-            (_, None) => Err((
-                "membership",
-                message!("members.levels", text, event.performance.name),
-            )),
+            (_, None) => Err(("membership", message!("members.levels", text, event.performance.name))),
             _ => reader.add_row(&row),
         };
         if let Err(error) = result {
             reader.import.report.add_row_error(row.number, error);
         }
     }
-    let Reader {
-        mut import,
-        listed,
-        without_email,
-        undated,
-        redated,
-        ..
-    } = reader;
+    let Reader { mut import, listed, without_email, undated, redated, .. } = reader;
     crate::corrections::check(&event, "", &listed, &import.changes, &mut import.report);
     import.report.skip_rows("members.skipped", &skipped);
     import.report.note_rows("members.no_email", &without_email);
@@ -236,12 +195,10 @@ impl Reader<'_> {
             Ok(year @ 1900..=2200) => format!("{year}-{}", if is_end { "12-31" } else { "01-01" }),
             _ => text.clone(),
         };
-        let parsed = ParsedDate::parse(&full, self.zone)
-            .ok_or_else(|| (field, message!("import.date", text)))?;
+        let parsed = ParsedDate::parse(&full, self.zone).ok_or_else(|| (field, message!("import.date", text)))?;
         let date = parsed.date(self.query.date_order);
         self.import.report.has_ambiguous_dates |= date.is_none();
-        date.map(|it| Some(day_of(it)))
-            .ok_or_else(|| (field, message!("import.date_order", text)))
+        date.map(|it| Some(day_of(it))).ok_or_else(|| (field, message!("import.date_order", text)))
     }
 
     /// Completes the row's dates from those that the card has, or else from the plan.
@@ -250,8 +207,7 @@ impl Reader<'_> {
         if last.is_none() && old.is_none() {
             self.undated.push(row.number);
         }
-        let default =
-            old.unwrap_or_else(|| self.plan.term.period_from(first.unwrap_or(self.today)));
+        let default = old.unwrap_or_else(|| self.plan.term.period_from(first.unwrap_or(self.today)));
         let last = last.unwrap_or(default.last);
         let first = first.unwrap_or(default.first.min(last));
         if first > last {
@@ -261,53 +217,31 @@ impl Reader<'_> {
     }
 
     fn check_unique(&mut self, row: &Row<'_>, value: String) -> Result<(), RowError> {
-        self.seen
-            .insert(value, row.number)
-            .map_or(Ok(()), |other| Err(("", message!("members.same", other))))
+        self.seen.insert(value, row.number).map_or(Ok(()), |other| Err(("", message!("members.same", other))))
     }
 
     fn add_row(&mut self, row: &Row<'_>) -> Result<(), RowError> {
         row.error(&DATES).map_or(Ok(()), |error| Err(("", error)))?;
         let (sale, event_id) = (&self.event.sale, self.event.performance.event_id);
         cells::line(row, "member_number")?;
-        let (person, number) = (
-            cells::person(row, self.has_surnames)?,
-            cells::code(row, "member_number")?,
-        );
+        let (person, number) = (cells::person(row, self.has_surnames)?, cells::code(row, "member_number")?);
         let identity = if number.is_empty() {
-            format!(
-                "member {} {}",
-                fold(&person.name),
-                person.mail.to_lowercase()
-            )
+            format!("member {} {}", fold(&person.name), person.mail.to_lowercase())
         } else {
-            format!(
-                "member number {}",
-                number.trim_start_matches('0').to_lowercase()
-            )
+            format!("member number {}", number.trim_start_matches('0').to_lowercase())
         };
         let exported = (self.find_card)(sale, event_id, row.text("onsale_card"));
-        let (id, is_erased) =
-            order_id(&self.import.changes.seller, &[event_id], &identity, &[sale]);
+        let (id, is_erased) = order_id(&self.import.changes.seller, &[event_id], &identity, &[sale]);
         let (order, place) = exported
             .and_then(|it| Some((sale.nth_order(it.order)?, it.place)))
             .filter(|(order, _)| !sale.is_undone_order(*order))
             .unwrap_or((id, 0));
         self.listed.insert(order);
         self.check_unique(row, format!("{} {place}", order.0))?;
-        let ticket = sale
-            .tickets(order)
-            .unwrap_or_default()
-            .into_iter()
-            .find(|it| it.number.place == place);
+        let ticket = sale.tickets(order).unwrap_or_default().into_iter().find(|it| it.number.place == place);
         let old = ticket.and_then(|it| sale.card_period(&it));
         let period = self.period(row, old)?;
-        let change = CardChange {
-            order,
-            place,
-            period: Some(period),
-            is_ended: None,
-        };
+        let change = CardChange { order, place, period: Some(period), is_ended: None };
         if sale.issued_ticket_count(order) > 0 {
             if old.is_some_and(|it| it != period) {
                 self.import.cards.push(change);
@@ -332,17 +266,9 @@ impl Reader<'_> {
             partner: import.changes.seller.partner,
             channel: import.changes.seller.channel,
             reference: PaymentReference::new(number.as_bytes()).unwrap_or_default(),
-            places: Places::Named {
-                seats: vec![single_seat(SeatRef {
-                    section: 0,
-                    seat: 0,
-                })],
-            },
+            places: Places::Named { seats: vec![single_seat(SeatRef { section: 0, seat: 0 })] },
             price_version: sale.price_list().map_or(0, |(version, _)| version),
-            tickets: vec![ImportedTicket {
-                barcode,
-                ..ImportedTicket::default()
-            }],
+            tickets: vec![ImportedTicket { barcode, ..ImportedTicket::default() }],
             contact: None,
             is_announced: self.query.send_tickets && period.last >= self.today,
             season: Vec::new(),
@@ -362,17 +288,13 @@ impl Reader<'_> {
             return Ok(0);
         }
         if text.len() < BARCODE_MIN || text.bytes().all(|it| it == b'0') {
-            return Err((
-                "barcode",
-                message!("import.guess", format!("{text:.40}"), BARCODE_MIN),
-            ));
+            return Err(("barcode", message!("import.guess", format!("{text:.40}"), BARCODE_MIN)));
         }
         let key = barcode_key(text);
         if self.event.sale.imported_ticket(key).is_some() {
             return Err(("barcode", message!("import.barcode_owner")));
         }
-        self.check_unique(row, format!("barcode {key}"))
-            .map(|()| key)
+        self.check_unique(row, format!("barcode {key}")).map(|()| key)
     }
 }
 

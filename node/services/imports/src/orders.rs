@@ -22,9 +22,7 @@ use onsale_units::message;
 use onsale_units::text::fold;
 
 use crate::cells;
-use crate::changes::{
-    Changes, Event, PLACES_MAX, PlannedItem, Seller, single_seat, too_many_error, with_seat_indexes,
-};
+use crate::changes::{Changes, Event, PLACES_MAX, PlannedItem, Seller, single_seat, too_many_error, with_seat_indexes};
 use crate::columns::Columns;
 use crate::file::File;
 use crate::report::{ImportReport, RowError};
@@ -93,12 +91,7 @@ enum Place {
 }
 
 /// Groups the file's rows into orders, and adds those that do not exist yet to `changes`.
-pub(crate) fn read(
-    file: &File,
-    events: &[Event],
-    changes: &mut Changes,
-    report: &mut ImportReport,
-) {
+pub(crate) fn read(file: &File, events: &[Event], changes: &mut Changes, report: &mut ImportReport) {
     let kind = file.query.kind;
     let currency = |event: &Event| Some(cells::currency(&event.sale.price_list()?.1.list));
     let mut currencies = Vec::from_iter(events.iter().map(currency));
@@ -161,12 +154,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses a row into tickets, and adds them to their order. Only a season ticket has several `event_ids`.
-    fn add_row(
-        &mut self,
-        row: &Row<'_>,
-        event_ids: &'a [u64],
-        report: &mut ImportReport,
-    ) -> Result<(), RowError> {
+    fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [u64], report: &mut ImportReport) -> Result<(), RowError> {
         let is_guest = self.kind == ImportKind::Guests;
         let quantity = cells::count(row, "quantity")?;
         let companions = cells::count(row, "companions")?;
@@ -181,26 +169,18 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         if let Some(currency) = &self.currency
-            && ["price", "row_total"]
-                .iter()
-                .any(|it| crate::status::is_set(cells::value(row, it)))
+            && ["price", "row_total"].iter().any(|it| crate::status::is_set(cells::value(row, it)))
             && self.columns.is_foreign(row, currency, report)?
         {
             self.foreign.push(row.number);
             return Ok(());
         }
         let first_prices = self.event(event_ids[0]).sale.price_list().map(|(_, it)| it);
-        if first_prices
-            .as_ref()
-            .is_some_and(|it| values::is_no_admission(self.columns, row, it, report))
-        {
+        if first_prices.as_ref().is_some_and(|it| values::is_no_admission(self.columns, row, it, report)) {
             self.no_admission.push(row.number);
             return Ok(());
         }
-        let (contact, barcode) = (
-            cells::person(row, self.columns.has_surnames)?,
-            self.barcode(row, event_ids[0])?,
-        );
+        let (contact, barcode) = (cells::person(row, self.columns.has_surnames)?, self.barcode(row, event_ids[0])?);
         // `None` if this import has no prices, and `Some(None)` if the row's price is missing.
         let price = match &self.currency {
             Some(currency) => Some(cells::amount(row, "price", currency)?),
@@ -216,11 +196,7 @@ impl<'a> Reader<'a> {
         if barcode == 0 && !is_guest {
             self.without_barcode.push(row.number);
         }
-        let holder = if is_guest {
-            contact.name.clone()
-        } else {
-            cells::line(row, "attendee")?
-        };
+        let holder = if is_guest { contact.name.clone() } else { cells::line(row, "attendee")? };
         // Build the row's tickets in each event.
         let mut tickets_by_event = Vec::<Vec<Ticket>>::new();
         let mut price_left = price.flatten().or(total).unwrap_or(0);
@@ -230,27 +206,17 @@ impl<'a> Reader<'a> {
             let step = self.currency.as_ref().map_or(1, |currency| currency.step);
             let mut price = values::take_share(&mut price_left, event_ids.len() - index, step);
             let prices = self.event(*event_id).sale.price_list();
-            let kind = prices.map_or(Ok(0), |(_, prices)| {
-                values::ticket_type(self.columns, row, &prices)
-            })?;
+            let kind = prices.map_or(Ok(0), |(_, prices)| values::ticket_type(self.columns, row, &prices))?;
             let places = self.places(row, *event_id, quantity)?;
             if barcode != 0 && places.len() > 1 {
                 return Err(("barcode", message!("import.one_person")));
             }
             let tickets = (1..=places.len()).rev().zip(places).map(|(left, place)| {
-                let price = if total.is_some() {
-                    values::take_share(&mut price, left, step)
-                } else {
-                    price
-                };
+                let price = if total.is_some() { values::take_share(&mut price, left, step) } else { price };
                 Ticket {
                     row: row.number,
                     place,
-                    imported: ImportedTicket {
-                        kind,
-                        price,
-                        barcode,
-                    },
+                    imported: ImportedTicket { kind, price, barcode },
                     holder: holder.clone(),
                     name: contact.name.clone(),
                 }
@@ -267,11 +233,7 @@ impl<'a> Reader<'a> {
             _ if is_guest && contact.name.is_empty() => {
                 return Err(("name", message!("import.name")));
             }
-            _ if is_guest => format!(
-                "guest {} {}",
-                fold(&cells::identifying_name(row)?),
-                contact.mail.to_lowercase()
-            ),
+            _ if is_guest => format!("guest {} {}", fold(&cells::identifying_name(row)?), contact.mail.to_lowercase()),
             _ if !reference.is_empty() => {
                 format!("order {}", reference.trim_start_matches('0').to_lowercase())
             }
@@ -316,15 +278,9 @@ impl<'a> Reader<'a> {
     }
 
     /// Resolves a row to its seats or standing places. The result is never empty.
-    fn places(
-        &mut self,
-        row: &Row<'_>,
-        event_id: u64,
-        quantity: Option<usize>,
-    ) -> Result<Vec<Place>, RowError> {
+    fn places(&mut self, row: &Row<'_>, event_id: u64, quantity: Option<usize>) -> Result<Vec<Place>, RowError> {
         let (event, index) = &self.events[&event_id];
-        let text =
-            Some(row.text("seat")).filter(|it| quantity.is_some() || it.ends_with(" standing"));
+        let text = Some(row.text("seat")).filter(|it| quantity.is_some() || it.ends_with(" standing"));
         let selection = match text.and_then(|it| index.find_exported(&event.map, it)) {
             Some(places) if places.len() == quantity.unwrap_or(1) => Selection::Seats(places),
             _ => index.find(row)?,
@@ -368,8 +324,7 @@ impl<'a> Reader<'a> {
         };
         // A guest may have several rows only to list different seats. Anything else is a duplicate.
         let [first, next] = [&*draft, &new].map(|draft| draft.tickets_by_event[0][0].place);
-        let are_different_seats =
-            first != next && matches!([first, next], [Place::Named(_), Place::Named(_)]);
+        let are_different_seats = first != next && matches!([first, next], [Place::Named(_), Place::Named(_)]);
         if self.kind == ImportKind::Guests && !are_different_seats {
             return Err(("name", message!("import.same_guest", draft.row)));
         }
@@ -377,13 +332,9 @@ impl<'a> Reader<'a> {
             return Err(("order", message!("import.order_size", TICKETS_MAX)));
         }
         // The first contact wins, unless a later one supplies the missing email address.
-        if draft.contact == Person::default()
-            || draft.contact.mail.is_empty() && !new.contact.mail.is_empty()
-        {
+        if draft.contact == Person::default() || draft.contact.mail.is_empty() && !new.contact.mail.is_empty() {
             draft.contact = new.contact;
-        } else if !new.contact.mail.is_empty()
-            && !new.contact.mail.eq_ignore_ascii_case(&draft.contact.mail)
-        {
+        } else if !new.contact.mail.is_empty() && !new.contact.mail.eq_ignore_ascii_case(&draft.contact.mail) {
             self.other_email.push(new.row);
         }
         for (tickets, more) in draft.tickets_by_event.iter_mut().zip(new.tickets_by_event) {
@@ -399,15 +350,12 @@ impl<'a> Reader<'a> {
         let (mut similar, mut listed) = (Vec::new(), BTreeSet::new());
         for mut draft in drafts {
             let sales = Vec::from_iter(draft.event_ids.iter().map(|it| &self.event(*it).sale));
-            let (id, is_erased) =
-                order_id(&changes.seller, draft.event_ids, &draft.identity, &sales);
+            let (id, is_erased) = order_id(&changes.seller, draft.event_ids, &draft.identity, &sales);
             listed.insert(id);
             draft.name_holders(is_erased);
             // An export of this very event names its orders by their IDs.
             let exported = uuid::Uuid::try_parse(&draft.reference).map(|it| OrderId(it.as_u128()));
-            let is_own = exported.is_ok_and(|it| {
-                sales[0].issued_ticket_count(it) > 0 && !sales[0].is_undone_order(it)
-            });
+            let is_own = exported.is_ok_and(|it| sales[0].issued_ticket_count(it) > 0 && !sales[0].is_undone_order(it));
             match self.exists(id, &draft).map(|exists| exists || is_own) {
                 Ok(true) => report.existing += draft.tickets_by_event[0].len(),
                 Ok(false) => {
@@ -424,11 +372,7 @@ impl<'a> Reader<'a> {
             }
         }
         report.note_rows("import.similar", &similar);
-        for (event, _) in self
-            .events
-            .values()
-            .filter(|_| self.kind == ImportKind::Guests)
-        {
+        for (event, _) in self.events.values().filter(|_| self.kind == ImportKind::Guests) {
             crate::corrections::check(event, GUEST_LIST, &listed, changes, report);
         }
         if let Some(currency) = self.currency {
@@ -441,8 +385,7 @@ impl<'a> Reader<'a> {
         let barcode = draft.tickets_by_event[0][0].imported.barcode;
         barcode != 0
             && self.events.values().any(|(Event { sale, .. }, _)| {
-                sale.imported_ticket(barcode)
-                    .is_some_and(|number| sale.ticket(number).is_ok())
+                sale.imported_ticket(barcode).is_some_and(|number| sale.ticket(number).is_ok())
             })
     }
 
@@ -468,8 +411,7 @@ impl<'a> Reader<'a> {
         // cancelled.
         let takes_no_parts = |event_id: &u64| {
             let season = self.event(*event_id).sale.season(id);
-            has_order(event_id)
-                && season.is_none_or(|it| it.standing != SeasonStatus::Sold || !it.is_idle())
+            has_order(event_id) && season.is_none_or(|it| it.standing != SeasonStatus::Sold || !it.is_idle())
         };
         let is_final = draft.event_ids.iter().any(takes_no_parts);
         let differs = |row| (row, ("", message!("import.differs")));
@@ -512,23 +454,19 @@ impl<'a> Reader<'a> {
                 continue;
             }
             tickets.sort_by_key(|ticket| ticket.place);
-            let seat_rows =
-                Vec::from_iter(tickets.iter().filter_map(|ticket| match ticket.place {
-                    Place::Named(seat) => Some((seat, ticket.row)),
-                    Place::BestIn(_) => None,
-                }));
+            let seat_rows = Vec::from_iter(tickets.iter().filter_map(|ticket| match ticket.place {
+                Place::Named(seat) => Some((seat, ticket.row)),
+                Place::BestIn(_) => None,
+            }));
             let order = Box::new(ImportedOrder {
                 id,
                 partner: changes.seller.partner,
                 channel: changes.seller.channel,
                 reference: PaymentReference::new(draft.reference.as_bytes()).unwrap_or_default(),
                 places: match tickets[0].place {
-                    Place::Named(_) => Places::Named {
-                        seats: seat_rows
-                            .iter()
-                            .map(|(seat, _)| single_seat(*seat))
-                            .collect(),
-                    },
+                    Place::Named(_) => {
+                        Places::Named { seats: seat_rows.iter().map(|(seat, _)| single_seat(*seat)).collect() }
+                    }
                     Place::BestIn(section) => Places::Best { section },
                 },
                 price_version: sale.price_list().map_or(0, |(version, _)| version),
@@ -545,20 +483,12 @@ impl<'a> Reader<'a> {
             };
             changes.add(*event_id, planned);
             // At a real-name event, the box office must enter each holder from an identity document.
-            let is_named =
-                |ticket: &Ticket| !ticket.holder.is_empty() && !sale.vault().terms().real_names;
+            let is_named = |ticket: &Ticket| !ticket.holder.is_empty() && !sale.vault().terms().real_names;
             for (place, ticket) in (0..).zip(tickets).filter(|(_, ticket)| is_named(ticket)) {
                 // Storing the buyer's email address lets an erasure find the holders too.
-                let person = Some(Arc::new(Person {
-                    name: ticket.holder,
-                    mail: contact.mail.clone(),
-                    ..Person::default()
-                }));
-                let item = Item::Holder {
-                    order: id,
-                    place,
-                    holder: Arc::default(),
-                };
+                let person =
+                    Some(Arc::new(Person { name: ticket.holder, mail: contact.mail.clone(), ..Person::default() }));
+                let item = Item::Holder { order: id, place, holder: Arc::default() };
                 let mut planned = PlannedItem::new(ticket.row, item);
                 planned.person = person;
                 changes.add(*event_id, planned);
@@ -570,9 +500,7 @@ impl<'a> Reader<'a> {
 impl Draft<'_> {
     /// Names each ticket after its row if the rows name different people. A person who was erased stays so.
     fn name_holders(&mut self, is_erased: bool) {
-        let is_party = self.tickets_by_event[0]
-            .iter()
-            .any(|it| !it.name.is_empty() && it.name != self.contact.name);
+        let is_party = self.tickets_by_event[0].iter().any(|it| !it.name.is_empty() && it.name != self.contact.name);
         for ticket in self.tickets_by_event.iter_mut().flatten() {
             if is_erased {
                 ticket.holder.clear();
@@ -590,12 +518,7 @@ impl Draft<'_> {
 /// remain as the season goes on.
 ///
 /// An ID that one of the `sales` has undone leads to the next. Also returns whether such an order's buyer was erased.
-pub(crate) fn order_id(
-    seller: &Seller,
-    event_ids: &[u64],
-    identity: &str,
-    sales: &[&Sale],
-) -> (OrderId, bool) {
+pub(crate) fn order_id(seller: &Seller, event_ids: &[u64], identity: &str, sales: &[&Sale]) -> (OrderId, bool) {
     let event_id = if let [only] = event_ids { *only } else { 0 };
     let (mut input, mut is_erased) = (format!("{event_id} {identity}"), false);
     loop {

@@ -111,16 +111,11 @@ impl ImportReport {
                 let cell = row.cells.iter().find(|cell| cell.column == number);
                 cell.map_or_else(String::new, |cell| format!("{:.60}", cell.text))
             };
-            ImportColumn {
-                number,
-                heading: format!("{heading:.60}"),
-                sample: sample.iter().map(text).collect(),
-            }
+            ImportColumn { number, heading: format!("{heading:.60}"), sample: sample.iter().map(text).collect() }
         });
-        let fields = fields.iter().map(|(name, _)| ImportField {
-            name: (*name).into(),
-            column: table.column(name).unwrap_or(0),
-        });
+        let fields = fields
+            .iter()
+            .map(|(name, _)| ImportField { name: (*name).into(), column: table.column(name).unwrap_or(0) });
         let mut report = ImportReport {
             sheets: table.sheet_names.clone(),
             sheet: table.sheet.name.clone(),
@@ -151,11 +146,7 @@ impl ImportReport {
     /// Adds an error, unless the row already has one.
     pub(crate) fn add_row_error(&mut self, row: u32, (field, message): RowError) {
         if self.failed.insert(row) {
-            self.errors.push(ImportError {
-                row,
-                field: field.into(),
-                message,
-            });
+            self.errors.push(ImportError { row, field: field.into(), message });
         }
     }
 
@@ -176,12 +167,7 @@ impl ImportReport {
         meaning: Option<&str>,
         meanings: impl FnOnce() -> Vec<String>,
     ) {
-        if let Some(column) = self
-            .mapping
-            .columns
-            .iter_mut()
-            .find(|it| it.number == column)
-        {
+        if let Some(column) = self.mapping.columns.iter_mut().find(|it| it.number == column) {
             if column.meanings.is_empty() {
                 column.meanings = meanings();
             }
@@ -199,13 +185,8 @@ impl ImportReport {
     pub(crate) fn note_rows(&mut self, message_id: &str, rows: &[u32]) {
         if !rows.is_empty() {
             let first = Vec::from_iter(rows.iter().take(NOTED_ROWS).map(u32::to_string)).join(", ");
-            let more = if rows.len() > NOTED_ROWS {
-                format!(", … ({})", rows.len())
-            } else {
-                String::new()
-            };
-            self.notes
-                .push(message!(message_id, format!("{first}{more}")));
+            let more = if rows.len() > NOTED_ROWS { format!(", … ({})", rows.len()) } else { String::new() };
+            self.notes.push(message!(message_id, format!("{first}{more}")));
         }
     }
 
@@ -223,9 +204,7 @@ impl ImportReport {
         };
         let detail = match row {
             0 => message.clone().prefixed("nothing was imported"),
-            _ => message
-                .clone()
-                .prefixed(format_args!("nothing was imported: row {row}")),
+            _ => message.clone().prefixed(format_args!("nothing was imported: row {row}")),
         };
         Err(Problem::bad_request(detail).with("errors", self.error_count))
     }

@@ -15,9 +15,8 @@ use crate::cells::value;
 use crate::report::RowError;
 
 /// Words that label the parts of a seat's name.
-const LABELS: [&str; 12] = [
-    "section", "block", "row", "table", "seat", "seats", "reihe", "platz", "sitz", "排", "座", "号",
-];
+const LABELS: [&str; 12] =
+    ["section", "block", "row", "table", "seat", "seats", "reihe", "platz", "sitz", "排", "座", "号"];
 
 const WITHOUT_SECTION: usize = 0;
 const WITH_SECTION: usize = 1;
@@ -71,9 +70,7 @@ impl SeatIndex {
         let mut index = SeatIndex::default();
         for (section, plan_section) in (0..=u16::MAX).zip(&map.sections) {
             let (section_key, mut seat) = (key(&plan_section.name), 0);
-            index
-                .standing
-                .extend(plan_section.rows.is_empty().then_some(section));
+            index.standing.extend(plan_section.rows.is_empty().then_some(section));
             for row in &plan_section.rows {
                 let row_keys = [key(&row.label), section_key.clone() + &key(&row.label)];
                 for plan_seat in &row.seats {
@@ -101,22 +98,13 @@ impl SeatIndex {
         let resolve = |name: &str| {
             if let Some(standing) = name.strip_suffix(" standing") {
                 let (section, count) = standing.rsplit_once(": ")?;
-                let section = *self
-                    .sections
-                    .get(&key(section))
-                    .filter(|it| self.is_standing(**it))?;
+                let section = *self.sections.get(&key(section)).filter(|it| self.is_standing(**it))?;
                 let count = count.parse().ok().filter(|it| *it <= TICKETS_MAX)?;
                 return Some(vec![SeatRef { section, seat: 0 }; count]);
             }
             let name = Some(name).filter(|it| it.matches('/').count() >= 2)?;
-            let SeatRange {
-                section,
-                first,
-                count,
-            } = onsale_plan::names::resolve(map, name).ok()?;
-            Some(Vec::from_iter(
-                (first..first + count).map(|seat| SeatRef { section, seat }),
-            ))
+            let SeatRange { section, first, count } = onsale_plan::names::resolve(map, name).ok()?;
+            Some(Vec::from_iter((first..first + count).map(|seat| SeatRef { section, seat })))
         };
         // A section's name can contain the separator.
         let (mut places, mut name) = (Vec::new(), String::new());
@@ -132,8 +120,7 @@ impl SeatIndex {
 
     /// Resolves the row's section, row and seat cells.
     pub fn find(&self, row: &Row<'_>) -> Result<Selection, RowError> {
-        let texts =
-            ["section", "row", "seat"].map(|field| value(row, field).trim_end_matches(".0"));
+        let texts = ["section", "row", "seat"].map(|field| value(row, field).trim_end_matches(".0"));
         let [section_text, row_text, seat_text] = texts;
         let [section_key, row_key] = [section_text, row_text].map(key);
         let name = || {
@@ -170,9 +157,7 @@ impl SeatIndex {
             [_, _, ""] => {
                 let seats = self.rows[map_index].get(&prefix).ok_or_else(unknown)?;
                 let is_unique = seats.iter().all(|seat| seat.section == seats[0].section);
-                return is_unique
-                    .then(|| Selection::WholeRow(seats.clone()))
-                    .ok_or_else(ambiguous);
+                return is_unique.then(|| Selection::WholeRow(seats.clone())).ok_or_else(ambiguous);
             }
             _ => {}
         }
@@ -196,17 +181,14 @@ impl SeatIndex {
             let range = part.rsplit_once(['-', '–', '—', '~']);
             let (first, last) = range.unwrap_or((part, part));
             let (first, last) = (key(first), key(last));
-            let ((first_prefix, from), (last_prefix, to)) = last_number(&first)
-                .zip(last_number(&last))
-                .ok_or_else(unknown)?;
+            let ((first_prefix, from), (last_prefix, to)) =
+                last_number(&first).zip(last_number(&last)).ok_or_else(unknown)?;
             // In `A1, 3`, the second part inherits the row of the first.
             if !first_prefix.is_empty() {
                 prefix = base.clone() + first_prefix;
             }
             // A range must stay within one row, and the total within the size of an order.
-            if !prefix.ends_with(last_prefix)
-                || from.abs_diff(to).saturating_add(seats.len()) >= TICKETS_MAX
-            {
+            if !prefix.ends_with(last_prefix) || from.abs_diff(to).saturating_add(seats.len()) >= TICKETS_MAX {
                 return Err(unknown());
             }
             // Only the ends of a range must exist, because a row may have only odd or only even numbers.
@@ -217,10 +199,6 @@ impl SeatIndex {
                 }
             }
         }
-        if seats.is_empty() {
-            Err(unknown())
-        } else {
-            Ok(Selection::Seats(seats))
-        }
+        if seats.is_empty() { Err(unknown()) } else { Ok(Selection::Seats(seats)) }
     }
 }

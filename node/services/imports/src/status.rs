@@ -18,7 +18,8 @@ const UNSETTLED: &str = "pending unpaid notpaid failed disputed chargeback charg
     partiallyrefunded waitinglist used ausstehend unbezahlt warteliste 待支付 未支付 已使用";
 const UNSPENT: &str = "open unused unredeemed available enabled new offen 未使用";
 const CURRENT_MEMBER: &str = "current member new renewed upcoming life lifetime honorary open 正常";
-const FORMER_MEMBER: &str = "lapsed ended former resigned left deceased suspended unpaid pending inaktiv ausgetreten gekundigt 过期 已退会";
+const FORMER_MEMBER: &str =
+    "lapsed ended former resigned left deceased suspended unpaid pending inaktiv ausgetreten gekundigt 过期 已退会";
 
 /// Returns whether a list of words, separated by spaces, has this one.
 pub(crate) fn is_in(words: &str, word: &str) -> bool {
@@ -26,9 +27,7 @@ pub(crate) fn is_in(words: &str, word: &str) -> bool {
 }
 
 fn decide(word: &str, yes: &str, no: &str) -> Option<bool> {
-    is_in(yes, word)
-        .then_some(true)
-        .or_else(|| is_in(no, word).then_some(false))
+    is_in(yes, word).then_some(true).or_else(|| is_in(no, word).then_some(false))
 }
 
 pub(crate) fn yes_or_no(text: &str) -> Option<bool> {
@@ -39,9 +38,7 @@ pub(crate) fn yes_or_no(text: &str) -> Option<bool> {
 pub(crate) fn is_set(text: &str) -> bool {
     let word = fold(text);
     let is_zero = word.contains('0') && !word.contains(|it| ('1'..='9').contains(&it));
-    let is_denial = ["not ", "nicht ", "未"]
-        .iter()
-        .any(|it| text.to_lowercase().starts_with(it));
+    let is_denial = ["not ", "nicht ", "未"].iter().any(|it| text.to_lowercase().starts_with(it));
     !(text.is_empty() || is_zero || is_denial || is_in(NO, &word))
 }
 
@@ -52,12 +49,8 @@ pub(crate) fn is_valid(kind: Kind, text: &str) -> Option<bool> {
     let letter = || decide(&word, "p", "c r e");
     decide(&word, VALID, VOID).or_else(|| match kind {
         "guests" => decide(&word, YES, NO),
-        "members" => decide(&word, CURRENT_MEMBER, FORMER_MEMBER)
-            .or(decide(&word, YES, NO))
-            .or_else(letter),
-        "vouchers" | "promo-codes" => {
-            decide(&word, UNSPENT, "used spent disabled 已使用").or_else(letter)
-        }
+        "members" => decide(&word, CURRENT_MEMBER, FORMER_MEMBER).or(decide(&word, YES, NO)).or_else(letter),
+        "vouchers" | "promo-codes" => decide(&word, UNSPENT, "used spent disabled 已使用").or_else(letter),
         _ => letter(),
     })
 }

@@ -36,8 +36,7 @@ use super::*;
 /// In November 2026. The performances are on 1, 2 and 3 March 2027.
 const START_MS: u64 = 1_795_000_000_000;
 const SHOP: PartnerId = PartnerId(1);
-const HALL: &str =
-    "Section,Row,Seat,Places\nStalls,A,1-10,\nStalls,B,1-10,\nCircle,A,1-4,\nPit,,,2000\n";
+const HALL: &str = "Section,Row,Seat,Places\nStalls,A,1-10,\nStalls,B,1-10,\nCircle,A,1-4,\nPit,,,2000\n";
 
 struct Theatre {
     state: Mutex<State>,
@@ -60,21 +59,11 @@ struct State {
 type Interruption = fn(&mut State) -> bool;
 
 impl State {
-    fn apply<'a>(
-        &mut self,
-        event: usize,
-        command: impl Into<Command<'a>>,
-    ) -> Result<(), Rejection> {
+    fn apply<'a>(&mut self, event: usize, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
         self.now_ms += 1;
         // As in a UUIDv7, the top 48 bits are the time.
         let key = IdempotencyKey(u128::from(self.now_ms) << 80);
-        let request = Request {
-            partner: SHOP,
-            channel: ChannelId(1),
-            key,
-            hash: 0,
-            command: command.into(),
-        };
+        let request = Request { partner: SHOP, channel: ChannelId(1), key, hash: 0, command: command.into() };
         let (mut bytes, mut scratch) = (Vec::new(), Scratch::default());
         record::encode(&request, &mut bytes).expect("fits a record");
         let sale = &mut self.sales[event];
@@ -100,9 +89,7 @@ impl SaleClient for Theatre {
             if !interruption.is_some_and(|(_, dies)| dies(&mut state)) {
                 let event = event.0 as usize - 1;
                 state.sent.push((event, command.clone()));
-                return state
-                    .apply(event, command.clone())
-                    .map_or_else(StepReply::Refused, |()| StepReply::Done);
+                return state.apply(event, command.clone()).map_or_else(StepReply::Refused, |()| StepReply::Done);
             }
         }
         self.died.notify_waiters();
@@ -118,19 +105,13 @@ impl SaleClient for WithHome<'_> {
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
         let home = SaleId(1);
         match command {
-            &Service::Import {
-                id,
-                step: Step::Begin { event, .. },
-            } => {
+            &Service::Import { id, step: Step::Begin { event, .. } } => {
                 let step = Step::Begin { event, home };
                 self.0.ask(event, &Service::Import { id, step }).await
             }
             Service::CommitImport { manifest } => {
                 let step = Step::Decide { is_committed: true };
-                let decide = Service::Import {
-                    id: manifest.id,
-                    step,
-                };
+                let decide = Service::Import { id: manifest.id, step };
                 let decision = self.0.ask(home, &decide).await;
                 for part in &manifest.parts {
                     self.0.ask(part.event, &decide).await;
@@ -148,50 +129,20 @@ impl Theatre {
     }
 
     fn with_hall(seats: &str) -> Theatre {
-        let query = SeatListQuery {
-            name: "Hall".into(),
-            ..Default::default()
-        };
-        let json = seat_list(seats.as_bytes(), query, &Mappings::default())
-            .unwrap()
-            .plan
-            .unwrap();
-        let hall = onsale_plan::read(
-            json.to_string().as_bytes(),
-            &onsale_plan::Options::default(),
-        )
-        .unwrap();
+        let query = SeatListQuery { name: "Hall".into(), ..Default::default() };
+        let json = seat_list(seats.as_bytes(), query, &Mappings::default()).unwrap().plan.unwrap();
+        let hall = onsale_plan::read(json.to_string().as_bytes(), &onsale_plan::Options::default()).unwrap();
         let mut list = List::plain(&vec![5_000; hall.venue.categories()]);
         list.types[0].tax_ppm = 70_000;
-        let prices = Arc::new(PriceList {
-            list,
-            source: String::new(),
-        });
-        let mut state = State {
-            sales: Vec::new(),
-            now_ms: START_MS,
-            sent: Vec::new(),
-            interruption: None,
-        };
+        let prices = Arc::new(PriceList { list, source: String::new() });
+        let mut state = State { sales: Vec::new(), now_ms: START_MS, sent: Vec::new(), interruption: None };
         for event in 0..3 {
-            let rules = SaleRules {
-                test_mode: true,
-                ..SaleRules::default()
-            };
-            state
-                .sales
-                .push(Sale::new(&hall.venue, rules, 7, Feature::HIGHEST_LEVEL).unwrap());
-            state
-                .apply(event, Command::SetPrices(Arc::clone(&prices)))
-                .unwrap();
+            let rules = SaleRules { test_mode: true, ..SaleRules::default() };
+            state.sales.push(Sale::new(&hall.venue, rules, 7, Feature::HIGHEST_LEVEL).unwrap());
+            state.apply(event, Command::SetPrices(Arc::clone(&prices))).unwrap();
             state.apply(event, Command::OpenSale).unwrap();
         }
-        Theatre {
-            state: Mutex::new(state),
-            map: Arc::new(hall.seat_map),
-            died: Notify::new(),
-            is_legacy: false,
-        }
+        Theatre { state: Mutex::new(state), map: Arc::new(hall.seat_map), died: Notify::new(), is_legacy: false }
     }
 
     fn with<T>(&self, work: impl FnOnce(&mut State) -> T) -> T {
@@ -208,9 +159,7 @@ impl Theatre {
 
     /// Returns the numbers of sold, held and blocked seats in each event.
     fn counts(&self) -> [[u32; 3]; 3] {
-        [0, 1, 2]
-            .map(|event| self.sale(event).counts())
-            .map(|it| [it.sold, it.held, it.blocked])
+        [0, 1, 2].map(|event| self.sale(event).counts()).map(|it| [it.sold, it.held, it.blocked])
     }
 
     /// Validates a file for the first event, without importing it. The query's `map` has rules as for `--map`.
@@ -220,39 +169,19 @@ impl Theatre {
             name: "Hamlet".into(),
             starts_at: Some(jiff::civil::date(2027, 3, day).at(19, 30, 0, 0)),
         });
-        let rules = query
-            .as_object_mut()
-            .unwrap()
-            .remove("map")
-            .unwrap_or(json!([]));
+        let rules = query.as_object_mut().unwrap().remove("map").unwrap_or(json!([]));
         let rules: Vec<String> = serde_json::from_value(rules).unwrap();
-        let mappings = Mappings {
-            given: Mapping::from_rules(&rules).unwrap(),
-            ..Mappings::default()
-        };
+        let mappings = Mappings { given: Mapping::from_rules(&rules).unwrap(), ..Mappings::default() };
         let query = serde_json::from_value(query).unwrap();
         let (bytes, zone) = (file.as_ref(), Zone::find("Europe/Berlin").unwrap());
-        let file = File::read(
-            bytes,
-            query,
-            &mappings,
-            1,
-            performances.into(),
-            &zone,
-            START_MS,
-        )
-        .unwrap();
+        let file = File::read(bytes, query, &mappings, 1, performances.into(), &zone, START_MS).unwrap();
         let event = |performance: Performance| Event {
             sale: self.sale(performance.event_id as usize - 1),
             map: Arc::clone(&self.map),
             performance,
         };
         let events = file.events().into_iter().map(event).collect();
-        let seller = Seller {
-            partner: SHOP,
-            channel: ChannelId(1),
-            master: Arc::new(MasterKeys::new(&[1; 32])),
-        };
+        let seller = Seller { partner: SHOP, channel: ChannelId(1), master: Arc::new(MasterKeys::new(&[1; 32])) };
         check(file, events, seller).unwrap()
     }
 
@@ -280,11 +209,7 @@ impl Theatre {
         report.must_be_clean().unwrap();
         let id = self.with(|state| u128::from(state.now_ms));
         let importing = async {
-            let client: &dyn SaleClient = if self.is_legacy {
-                &WithHome(self)
-            } else {
-                self
-            };
+            let client: &dyn SaleClient = if self.is_legacy { &WithHome(self) } else { self };
             let commands = changes.begin_commands(id);
             let coordinator = commands.first().map_or(0, |it| it.0 as usize - 1);
             for (event_id, begin) in commands {
@@ -306,9 +231,7 @@ impl Theatre {
             () = self.died.notified() => false,
         };
         // Let the import time out, then run the steps with which the sales' leaders finish or abort it.
-        self.with(|state| {
-            (state.interruption, state.now_ms) = (None, state.now_ms + ABORT_AFTER_MS)
-        });
+        self.with(|state| (state.interruption, state.now_ms) = (None, state.now_ms + ABORT_AFTER_MS));
         self.run_relays().await;
         assert!((0..3).all(|event| self.sale(event).check_no_import().is_ok()));
         is_done.then_some((report.added, report.existing))

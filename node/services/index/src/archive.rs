@@ -59,17 +59,11 @@ impl Archive {
             }
             is_valid
         })?;
-        if is_valid {
-            Ok(archive)
-        } else {
-            Err(damaged())
-        }
+        if is_valid { Ok(archive) } else { Err(damaged()) }
     }
 
     fn load_short_chunk(&mut self, number: u64, rows: Vec<StoredRow>) -> bool {
-        let kind = rows
-            .first()
-            .and_then(|stored| ChunkKind::from_state(stored.row.state));
+        let kind = rows.first().and_then(|stored| ChunkKind::from_state(stored.row.state));
         let Some(kind) = kind else { return false };
         let tail = &mut self.tails[kind as usize];
         tail.rows.extend(rows);
@@ -103,10 +97,7 @@ impl Archive {
             return;
         }
         // Replace the short chunks with full ones. The remainder starts a new tail.
-        let Tail {
-            rows: mut all,
-            numbers,
-        } = std::mem::take(tail);
+        let Tail { rows: mut all, numbers } = std::mem::take(tail);
         for number in numbers {
             batch.remove(keys::short_chunk(number));
         }
@@ -145,9 +136,7 @@ impl Archive {
                 bytes.extend(store.get(&key)?.ok_or_else(damaged)?);
             }
         }
-        chunk::decode(&bytes)
-            .filter(|rows| rows.len() == CHUNK_ROWS)
-            .ok_or_else(damaged)
+        chunk::decode(&bytes).filter(|rows| rows.len() == CHUNK_ROWS).ok_or_else(damaged)
     }
 
     /// Compacts a chunk. If fewer than half of its rows are current, deletes it and inserts those rows again.

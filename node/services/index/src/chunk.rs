@@ -50,11 +50,7 @@ pub(super) fn encode(rows: &[StoredRow]) -> Vec<u8> {
 /// Returns `None` if the bytes are corrupt.
 pub(super) fn decode(bytes: &[u8]) -> Option<Vec<StoredRow>> {
     let rows = bytes.chunks_exact(ROW_BYTES);
-    if rows.remainder().is_empty() {
-        rows.map(StoredRow::decode).collect()
-    } else {
-        None
-    }
+    if rows.remainder().is_empty() { rows.map(StoredRow::decode).collect() } else { None }
 }
 
 impl StoredRow {
@@ -100,11 +96,7 @@ impl StoredRow {
             held_at_ms: u64::from_le_bytes(take(bytes)?),
             deadline_ms: u64::from_le_bytes(take(bytes)?),
         };
-        Some(StoredRow {
-            row,
-            epoch,
-            reopened,
-        })
+        Some(StoredRow { row, epoch, reopened })
     }
 }
 
@@ -185,8 +177,7 @@ impl Meta {
     }
 
     fn may_have(&self, tag: Tag) -> bool {
-        self.bits(tag.hash())
-            .all(|bit| self.filter[bit / 64] & (1 << (bit % 64)) != 0)
+        self.bits(tag.hash()).all(|bit| self.filter[bit / 64] & (1 << (bit % 64)) != 0)
     }
 
     /// Returns false if no row of the chunk at or after the sort key `from` can match. True may be a false positive.
@@ -228,9 +219,7 @@ impl Meta {
             kind: *ChunkKind::ALL.get(usize::from(kind))?,
             first: SortKey::from_bytes(&first)?,
             last: SortKey::from_bytes(&last)?,
-            filter: words
-                .map(|mut word| take(&mut word).map(u64::from_le_bytes))
-                .collect::<Option<_>>()?,
+            filter: words.map(|mut word| take(&mut word).map(u64::from_le_bytes)).collect::<Option<_>>()?,
         })
     }
 }
@@ -264,10 +253,7 @@ mod tests {
         let meta = Meta::new(ChunkKind::Orders, &rows).expect("there are rows");
         assert!(meta.encode().len() < 512 * 5);
         assert_eq!(Meta::decode(&meta.encode()).as_ref(), Some(&meta));
-        let by_id = |id| Query {
-            id: Some(id),
-            ..Query::default()
-        };
+        let by_id = |id| Query { id: Some(id), ..Query::default() };
         let found = (0..512).filter(|n| meta.may_match(&by_id(n << 32), SortKey::default()));
         assert_eq!(found.count(), 512);
         let found = (600..10_600).filter(|n| meta.may_match(&by_id(n << 32), SortKey::default()));

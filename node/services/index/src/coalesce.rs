@@ -117,14 +117,7 @@ impl<'l> Drain<'l> {
 
     fn fold(&mut self, sale: SaleId, watermark: &mut Watermark, change: &Change) -> Outcome {
         match change.fact {
-            Fact::HoldPlaced {
-                hold,
-                buyer,
-                partner,
-                channel,
-                seats,
-                deadline_ms,
-            } => {
+            Fact::HoldPlaced { hold, buyer, partner, channel, seats, deadline_ms } => {
                 let row = Row {
                     sale,
                     at_ms: change.at_ms,
@@ -141,23 +134,13 @@ impl<'l> Drain<'l> {
                 self.insert(RowId::Hold(hold), row, None);
                 Outcome::Applied
             }
-            Fact::HoldChanged {
-                hold,
-                seats,
-                deadline_ms,
-            } => self.change_hold(sale, hold, |row| {
+            Fact::HoldChanged { hold, seats, deadline_ms } => self.change_hold(sale, hold, |row| {
                 row.seats = seats;
                 row.deadline_ms = deadline_ms;
             }),
-            Fact::HoldReleased { hold, .. } => {
-                self.change_hold(sale, hold, |row| row.state = RowState::Released)
-            }
-            Fact::HoldExpired { hold, .. } => {
-                self.change_hold(sale, hold, |row| row.state = RowState::Expired)
-            }
-            Fact::OrderPlaced {
-                order, hold, seats, ..
-            } => self.confirm(sale, hold, |held| Row {
+            Fact::HoldReleased { hold, .. } => self.change_hold(sale, hold, |row| row.state = RowState::Released),
+            Fact::HoldExpired { hold, .. } => self.change_hold(sale, hold, |row| row.state = RowState::Expired),
+            Fact::OrderPlaced { order, hold, seats, .. } => self.confirm(sale, hold, |held| Row {
                 at_ms: change.at_ms,
                 order: Some(order),
                 state: RowState::Paid,
@@ -176,28 +159,19 @@ impl<'l> Drain<'l> {
                 self.reopen(sale, watermark);
                 Outcome::Applied
             }
-            Fact::SeatsChanged { .. }
-            | Fact::PhaseChanged { .. }
-            | Fact::PlanRevised { .. }
-            | Fact::RulesSet => Outcome::Applied,
+            Fact::SeatsChanged { .. } | Fact::PhaseChanged { .. } | Fact::PlanRevised { .. } | Fact::RulesSet => {
+                Outcome::Applied
+            }
         }
     }
 
     fn insert(&mut self, id: RowId, row: Row, live_hold: Option<HoldId>) {
-        let pending = Pending {
-            live_hold,
-            latest: Some(row),
-        };
+        let pending = Pending { live_hold, latest: Some(row) };
         let previous = self.touched.insert((row.sale.0, id), pending);
         self.replaced.extend(previous);
     }
 
-    fn change_hold(
-        &mut self,
-        sale: SaleId,
-        hold: HoldId,
-        change: impl FnOnce(&mut Row),
-    ) -> Outcome {
+    fn change_hold(&mut self, sale: SaleId, hold: HoldId, change: impl FnOnce(&mut Row)) -> Outcome {
         let held = self.load(sale, hold);
         match held.and_then(|pending| pending.latest.as_mut()) {
             Some(row) => {
@@ -223,13 +197,7 @@ impl<'l> Drain<'l> {
     }
 
     /// Records an order's remaining seats, or its cancellation if `seats_left` is `None`.
-    fn amend(
-        &mut self,
-        sale: SaleId,
-        watermark: &mut Watermark,
-        order: OrderId,
-        seats_left: Option<u32>,
-    ) {
+    fn amend(&mut self, sale: SaleId, watermark: &mut Watermark, order: OrderId, seats_left: Option<u32>) {
         let pending = self.touched.get_mut(&(sale.0, RowId::Order(order)));
         match pending.and_then(|pending| pending.latest.as_mut()) {
             Some(row) => match seats_left {
@@ -271,10 +239,7 @@ impl<'l> Drain<'l> {
             Entry::Occupied(pending) => Some(pending.into_mut()),
             Entry::Vacant(vacant) => {
                 let row = self.index.live.get(sale.0, hold.0);
-                let pending = |row| Pending {
-                    live_hold: Some(hold),
-                    latest: Some(row),
-                };
+                let pending = |row| Pending { live_hold: Some(hold), latest: Some(row) };
                 row.map(|row| vacant.insert(pending(row)))
             }
         }
@@ -290,20 +255,15 @@ impl<'l> Drain<'l> {
         for sale in self.reopened.difference(&self.invalid) {
             let prefix = keys::cancellations(*sale);
             let end = keys::prefix_end(&prefix);
-            self.index
-                .store
-                .scan(&prefix, end.as_deref(), &mut |key, _| {
-                    batch.remove(key.to_vec());
-                    true
-                })?;
+            self.index.store.scan(&prefix, end.as_deref(), &mut |key, _| {
+                batch.remove(key.to_vec());
+                true
+            })?;
         }
         for (sale, order, seats_left) in &self.amended {
             if !self.invalid.contains(sale) {
                 match seats_left {
-                    Some(seats) => batch.put(
-                        keys::seats_left(*sale, order.0),
-                        seats.to_le_bytes().to_vec(),
-                    ),
+                    Some(seats) => batch.put(keys::seats_left(*sale, order.0), seats.to_le_bytes().to_vec()),
                     None => batch.put(keys::cancellation(*sale, order.0), Vec::new()),
                 }
             }
@@ -325,11 +285,7 @@ impl<'l> Drain<'l> {
             match latest {
                 None => {}
                 Some(row) if row.state == RowState::Held => live.push(row),
-                Some(row) => archived.push(StoredRow {
-                    row,
-                    epoch: watermark.epoch,
-                    reopened: watermark.reopened,
-                }),
+                Some(row) => archived.push(StoredRow { row, epoch: watermark.epoch, reopened: watermark.reopened }),
             }
         }
         Ok(Writes {

@@ -105,12 +105,10 @@ impl Index {
     pub async fn search(&self, query: Query) -> Result<Page, QueryError> {
         let (reply, response) = oneshot::channel();
         let request = SearchRequest { query, reply };
-        self.queries
-            .try_send(request)
-            .map_err(|error| match error {
-                mpsc::error::TrySendError::Full(_) => QueryError::Busy,
-                mpsc::error::TrySendError::Closed(_) => QueryError::Stopped,
-            })?;
+        self.queries.try_send(request).map_err(|error| match error {
+            mpsc::error::TrySendError::Full(_) => QueryError::Busy,
+            mpsc::error::TrySendError::Closed(_) => QueryError::Stopped,
+        })?;
         response.await.unwrap_or(Err(QueryError::Stopped))
     }
 }

@@ -82,10 +82,7 @@ impl Live {
         }
         self.next_number = number + 1;
         self.entries += entries.len();
-        self.pages.push_back(Page {
-            number,
-            entries: entries.len(),
-        });
+        self.pages.push_back(Page { number, entries: entries.len() });
     }
 
     pub fn get(&self, sale: u64, hold: u128) -> Option<Row> {
@@ -234,10 +231,7 @@ fn decode(mut bytes: &[u8]) -> Option<Vec<Entry>> {
     let bytes = &mut bytes;
     while !bytes.is_empty() {
         let [kind] = take(bytes)?;
-        let key = (
-            u64::from_le_bytes(take(bytes)?),
-            u128::from_le_bytes(take(bytes)?),
-        );
+        let key = (u64::from_le_bytes(take(bytes)?), u128::from_le_bytes(take(bytes)?));
         entries.push(match kind {
             INSERT => {
                 let held = LiveHold {

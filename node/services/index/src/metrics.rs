@@ -22,15 +22,8 @@ pub enum Cause {
 }
 
 impl Cause {
-    const ALL: [Cause; 7] = [
-        Cause::Store,
-        Cause::Format,
-        Cause::New,
-        Cause::Gap,
-        Cause::Misfit,
-        Cause::Ahead,
-        Cause::Behind,
-    ];
+    const ALL: [Cause; 7] =
+        [Cause::Store, Cause::Format, Cause::New, Cause::Gap, Cause::Misfit, Cause::Ahead, Cause::Behind];
 
     fn label(self) -> &'static str {
         match self {
@@ -58,10 +51,7 @@ pub struct IndexMetrics {
 impl IndexMetrics {
     pub fn new(registry: &Registry) -> Result<IndexMetrics, prometheus::Error> {
         let rebuilds = IntCounterVec::new(
-            Opts::new(
-                "onsale_index_rebuilds_total",
-                "Times the index dropped rows and read them again, by cause.",
-            ),
+            Opts::new("onsale_index_rebuilds_total", "Times the index dropped rows and read them again, by cause."),
             &["cause"],
         )?;
         for cause in Cause::ALL {
@@ -69,10 +59,7 @@ impl IndexMetrics {
         }
         let metrics = IndexMetrics {
             rebuilds,
-            rows: IntCounter::new(
-                "onsale_index_rows_total",
-                "Orders and holds written to the index.",
-            )?,
+            rows: IntCounter::new("onsale_index_rows_total", "Orders and holds written to the index.")?,
             changes: IntCounter::new("onsale_index_changes_total", "Changes read by the index.")?,
             lag: IntGauge::new(
                 "onsale_index_lag_changes",

@@ -78,8 +78,7 @@ impl Query {
             && self.from_ms.is_none_or(|from| from <= row.at_ms)
             && self.to_ms.is_none_or(|to| row.at_ms < to)
             && self.id.is_none_or(|id| {
-                row.order.is_some_and(|order| order.0 == id)
-                    || self.kind == Kind::Holds && row.hold.0 == id
+                row.order.is_some_and(|order| order.0 == id) || self.kind == Kind::Holds && row.hold.0 == id
             })
     }
 

@@ -75,11 +75,7 @@ impl Rebuild {
             return Ok(Progress::More(cleared));
         }
         let epoch = self.epoch;
-        let stamp = |row| StoredRow {
-            row,
-            epoch,
-            reopened: 0,
-        };
+        let stamp = |row| StoredRow { row, epoch, reopened: 0 };
         let rows: Vec<StoredRow> = self.rows.by_ref().take(STEP_ROWS).map(stamp).collect();
         let written = rows.len();
         if written > 0 {
@@ -89,11 +85,7 @@ impl Rebuild {
             return Ok(Progress::More(written));
         }
         if let Some(revision) = self.revision {
-            let watermark = Watermark {
-                revision,
-                epoch,
-                ..Watermark::default()
-            };
+            let watermark = Watermark { revision, epoch, ..Watermark::default() };
             index.finish_rebuild(self.sale, watermark)?;
         }
         Ok(Progress::Done(written))

@@ -13,13 +13,8 @@ pub enum RowState {
 }
 
 impl RowState {
-    pub const ALL: [RowState; 5] = [
-        RowState::Held,
-        RowState::Released,
-        RowState::Expired,
-        RowState::Paid,
-        RowState::Cancelled,
-    ];
+    pub const ALL: [RowState; 5] =
+        [RowState::Held, RowState::Released, RowState::Expired, RowState::Paid, RowState::Cancelled];
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,11 +44,7 @@ impl Row {
     }
 
     pub(super) fn sort_key(&self) -> SortKey {
-        SortKey {
-            at_ms: self.at_ms,
-            sale: self.sale.0,
-            id: self.id(),
-        }
+        SortKey { at_ms: self.at_ms, sale: self.sale.0, id: self.id() }
     }
 }
 

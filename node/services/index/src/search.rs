@@ -23,17 +23,9 @@ pub(super) fn run_query(index: &IndexState, query: &Query) -> Result<Page, Searc
         Some(token) => parse_token(token).ok_or(SearchError::Query(QueryError::PageToken))?,
         None => start_of_newest(index, query).unwrap_or_default(),
     };
-    let from = token.max(SortKey {
-        at_ms: query.from_ms.unwrap_or_default(),
-        ..SortKey::default()
-    });
+    let from = token.max(SortKey { at_ms: query.from_ms.unwrap_or_default(), ..SortKey::default() });
     let limit = query.limit();
-    let mut matches = Matches {
-        index,
-        query,
-        from,
-        rows: Vec::new(),
-    };
+    let mut matches = Matches { index, query, from, rows: Vec::new() };
     for stored in index.archive.tail() {
         matches.add_if_matching(stored.row, index.is_current(stored))?;
     }
@@ -49,11 +41,7 @@ pub(super) fn run_query(index: &IndexState, query: &Query) -> Result<Page, Searc
     }
     let next = rows.get(limit).map(Row::sort_key).or(unread);
     rows.truncate(limit);
-    Ok(Page {
-        rows,
-        next_page_token: next.map(|key| hex::encode(key.to_bytes())),
-        sales_missing: 0,
-    })
+    Ok(Page { rows, next_page_token: next.map(|key| hex::encode(key.to_bytes())), sales_missing: 0 })
 }
 
 /// Returns the start of the newest chunks that together hold `Query::newest` rows, or `None` if there are fewer rows.
@@ -99,10 +87,7 @@ impl Matches<'_> {
     fn redact(&self, key: SortKey) -> SortKey {
         match self.query.among {
             None => key,
-            Some(_) => SortKey {
-                at_ms: key.at_ms,
-                ..SortKey::default()
-            },
+            Some(_) => SortKey { at_ms: key.at_ms, ..SortKey::default() },
         }
     }
 

@@ -17,10 +17,7 @@ pub struct SledOpener {
 impl SledOpener {
     /// Nothing else may use `dir`, because it is deleted if the store fails.
     pub fn new(dir: &Path, cache_mib: u64) -> SledOpener {
-        SledOpener {
-            dir: dir.to_path_buf(),
-            cache_bytes: (cache_mib << 20) / CACHE_OVERSHOOT,
-        }
+        SledOpener { dir: dir.to_path_buf(), cache_bytes: (cache_mib << 20) / CACHE_OVERSHOOT }
     }
 }
 
@@ -52,10 +49,9 @@ impl Opener for SledOpener {
 
     fn renew(&mut self) -> Result<Box<dyn IndexStore>, StoreError> {
         match std::fs::remove_dir_all(&self.dir) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(StoreError(format!(
-                "{} cannot be deleted: {error}",
-                self.dir.display()
-            ))),
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                Err(StoreError(format!("{} cannot be deleted: {error}", self.dir.display())))
+            }
             _ => self.open(),
         }
     }

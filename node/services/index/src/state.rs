@@ -151,15 +151,7 @@ impl IndexState {
 
     /// Stores coalesced changes in one batch.
     pub fn write(&mut self, writes: Writes) -> Result<(), StoreError> {
-        let Writes {
-            mut batch,
-            archived,
-            ended,
-            live,
-            watermarks,
-            reopened,
-            rows: _,
-        } = writes;
+        let Writes { mut batch, archived, ended, live, watermarks, reopened, rows: _ } = writes;
         self.live.write(&*self.store, ended, &live, &mut batch)?;
         self.archive.insert(archived, &mut batch);
         for (sale, watermark) in &watermarks {
@@ -169,11 +161,7 @@ impl IndexState {
             self.schedule_sweep();
         }
         self.watermarks.extend(watermarks);
-        if batch.is_empty() {
-            Ok(())
-        } else {
-            self.store.apply(batch)
-        }
+        if batch.is_empty() { Ok(()) } else { self.store.apply(batch) }
     }
 
     /// Invalidates a sale, and returns the epoch for its new rows.
@@ -211,18 +199,13 @@ impl IndexState {
         let mut batch = Batch::default();
         let held = rows.iter().map(|stored| stored.row);
         let held: Vec<Row> = held.filter(|row| row.state == RowState::Held).collect();
-        self.live
-            .write(&*self.store, Vec::new(), &held, &mut batch)?;
+        self.live.write(&*self.store, Vec::new(), &held, &mut batch)?;
         self.archive.insert(rows, &mut batch);
         self.store.apply(batch)
     }
 
     /// Stores the sale's watermark, which makes it searchable.
-    pub(crate) fn finish_rebuild(
-        &mut self,
-        sale: SaleId,
-        watermark: Watermark,
-    ) -> Result<(), StoreError> {
+    pub(crate) fn finish_rebuild(&mut self, sale: SaleId, watermark: Watermark) -> Result<(), StoreError> {
         let mut batch = Batch::default();
         batch.put(keys::watermark(sale.0), watermark.encode());
         self.watermarks.insert(sale.0, watermark);
@@ -257,13 +240,8 @@ impl IndexState {
         }
         let watermarks = &self.watermarks;
         let is_current = |stored: &StoredRow| is_current(watermarks, stored);
-        self.archive
-            .sweep(&*self.store, number, is_current, &mut batch)?;
-        if batch.is_empty() {
-            Ok(true)
-        } else {
-            self.store.apply(batch).map(|()| true)
-        }
+        self.archive.sweep(&*self.store, number, is_current, &mut batch)?;
+        if batch.is_empty() { Ok(true) } else { self.store.apply(batch).map(|()| true) }
     }
 }
 
@@ -279,18 +257,12 @@ fn load_watermarks(store: &dyn IndexStore) -> Result<HashMap<u64, Watermark>, St
     let end = keys::prefix_end(keys::WATERMARKS);
     store.scan(keys::WATERMARKS, end.as_deref(), &mut |key, value| {
         match (keys::number(key), Watermark::decode(value)) {
-            (Some(sale), Some(watermark)) => {
-                is_valid = watermarks.insert(sale, watermark).is_none()
-            }
+            (Some(sale), Some(watermark)) => is_valid = watermarks.insert(sale, watermark).is_none(),
             _ => is_valid = false,
         }
         is_valid
     })?;
-    if is_valid {
-        Ok(watermarks)
-    } else {
-        Err(damaged())
-    }
+    if is_valid { Ok(watermarks) } else { Err(damaged()) }
 }
 
 /// Watermarks by sale ID.

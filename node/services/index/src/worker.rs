@@ -97,11 +97,7 @@ impl Backoff {
             _ => base,
         };
         let ticks = ticks.clamp(REBUILD_TICKS_MIN, REBUILD_TICKS_MAX);
-        Backoff {
-            until: tick + ticks,
-            ticks,
-            should_double: false,
-        }
+        Backoff { until: tick + ticks, ticks, should_double: false }
     }
 
     /// Records that the sale was invalidated at `tick`. The next backoff doubles if less than twice this one has passed
@@ -185,8 +181,7 @@ impl Worker {
             self.recreate_store(Cause::Store, &error.0);
         }
         let rebuilding = usize::from(self.rebuilding.is_some());
-        self.metrics
-            .observe_missing(self.rebuild_at.len() + rebuilding);
+        self.metrics.observe_missing(self.rebuild_at.len() + rebuilding);
     }
 
     async fn work(&mut self) -> Result<(), StoreError> {
@@ -251,8 +246,7 @@ impl Worker {
                 }
                 continue;
             }
-            let is_invalid =
-                self.rebuild_at.contains_key(&sale.0) || invalid.iter().any(|(it, _)| *it == sale);
+            let is_invalid = self.rebuild_at.contains_key(&sale.0) || invalid.iter().any(|(it, _)| *it == sale);
             if is_invalid {
                 continue;
             }
@@ -331,8 +325,7 @@ impl Worker {
         let is_local = |sales: Vec<SaleId>| sales.contains(&sale);
         if bookings.is_none() && self.source.sales().is_none_or(is_local) {
             // The sale is frozen or still arriving on this node, so try again later.
-            self.rebuild_at
-                .insert(sale.0, self.tick + REBUILD_TICKS_MIN);
+            self.rebuild_at.insert(sale.0, self.tick + REBUILD_TICKS_MIN);
             return Ok(true);
         }
         self.rebuild_at.remove(&sale.0);
@@ -381,10 +374,7 @@ impl Worker {
         };
         sales.sort();
         let is_local = |sale: &u64| sales.binary_search(&SaleId(*sale)).is_ok();
-        let departed: Vec<u64> = index
-            .indexed_sales()
-            .filter(|sale| !is_local(sale))
-            .collect();
+        let departed: Vec<u64> = index.indexed_sales().filter(|sale| !is_local(sale)).collect();
         for sale in departed {
             // This is not an error, so it does not count as a rebuild in the metrics.
             index.invalidate(SaleId(sale));
@@ -393,16 +383,12 @@ impl Worker {
         }
         let from = sales.partition_point(|sale| sale.0 <= self.compare_cursor);
         let batch: Vec<SaleId> = sales[from..].iter().copied().take(COMPARED_MAX).collect();
-        self.compare_cursor = if from + batch.len() < sales.len() {
-            batch.last().map_or(0, |sale| sale.0)
-        } else {
-            0
-        };
+        self.compare_cursor = if from + batch.len() < sales.len() { batch.last().map_or(0, |sale| sale.0) } else { 0 };
         let emptied = std::mem::take(&mut self.feed_was_emptied);
         let mut lag = 0;
         for sale in batch {
-            let is_invalid = self.rebuild_at.contains_key(&sale.0)
-                || self.rebuilding.as_ref().is_some_and(|r| r.sale == sale);
+            let is_invalid =
+                self.rebuild_at.contains_key(&sale.0) || self.rebuilding.as_ref().is_some_and(|r| r.sale == sale);
             // Skip sales whose rebuild is already scheduled or running.
             let Some(revision) = self.source.revision(sale).await.filter(|_| !is_invalid) else {
                 continue;

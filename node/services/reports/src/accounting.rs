@@ -11,11 +11,7 @@ use crate::{Cell, Column, EventFacts, Provenance, Row, Table};
 type Amount = (&'static str, fn(&Revenue) -> i64);
 
 /// The columns before and after those for the individual tax rates.
-const BEFORE_RATES: [Amount; 3] = [
-    ("sales", |it| it.sales),
-    ("refunds", |it| it.refunds),
-    ("gross", gross),
-];
+const BEFORE_RATES: [Amount; 3] = [("sales", |it| it.sales), ("refunds", |it| it.refunds), ("gross", gross)];
 const AFTER_RATES: [Amount; 9] = [
     ("tax", tax),
     ("net", |it| gross(it).wrapping_sub(tax(it))),
@@ -52,11 +48,7 @@ pub struct Accounting {
 
 impl Accounting {
     pub fn new(about: Provenance, by: AccountingRows) -> Accounting {
-        Accounting {
-            about,
-            by,
-            rows: BTreeMap::new(),
-        }
+        Accounting { about, by, rows: BTreeMap::new() }
     }
 
     pub fn add(&mut self, event: &EventFacts, revenue: DailyRevenue) {
@@ -64,13 +56,10 @@ impl Accounting {
             let group = match self.by {
                 AccountingRows::Event => Group::Event(event.starts_at_ms, event.event_id),
                 AccountingRows::Day => Group::Dates(day.day),
-                AccountingRows::Month => {
-                    Group::Dates(day.day.chars().take("2027-01".len()).collect())
-                }
+                AccountingRows::Month => Group::Dates(day.day.chars().take("2027-01".len()).collect()),
             };
             let row = self.rows.entry((day.currency, group));
-            let (_, sum) = row
-                .or_insert_with_key(|(_, group)| (first_cells(group, event), Revenue::default()));
+            let (_, sum) = row.or_insert_with_key(|(_, group)| (first_cells(group, event), Revenue::default()));
             add(sum, day.revenue);
         }
     }
@@ -88,10 +77,7 @@ impl Accounting {
             AccountingRows::Day => vec![Column::new("day", Text)],
             AccountingRows::Month => vec![Column::new("month", Text)],
         };
-        columns.extend([
-            Column::new("currency", Text),
-            Column::summed("tickets", Count),
-        ]);
+        columns.extend([Column::new("currency", Text), Column::summed("tickets", Count)]);
         columns.extend(BEFORE_RATES.map(|(name, _)| Column::summed(name, Money)));
         columns.extend(rates.iter().map(|rate_ppm| Column {
             name: format!("tax_{}_percent", f64::from(*rate_ppm) / 10_000.0).into(),

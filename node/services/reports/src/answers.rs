@@ -25,10 +25,8 @@ impl AnswerColumns {
 
     pub fn columns(&self) -> Vec<Column> {
         let other = Column::new("other_answers", Kind::Text);
-        let columns = self.questions.iter().map(|it| Column {
-            name: format!("answer_{}", it.id).into(),
-            ..other.clone()
-        });
+        let columns =
+            self.questions.iter().map(|it| Column { name: format!("answer_{}", it.id).into(), ..other.clone() });
         columns.chain([other.clone()]).collect()
     }
 
@@ -38,14 +36,8 @@ impl AnswerColumns {
             let ticket = order.tickets.get(at).filter(|_| self.list == List::Tickets);
             let place = ticket.map_or(WHOLE_ORDER, |it| position_of(it.number.place));
             let mut cells = vec![Vec::new(); self.questions.len() + 1];
-            for answer in answers
-                .iter()
-                .filter(|it| [WHOLE_ORDER, place].contains(&it.place))
-            {
-                let column = self
-                    .questions
-                    .iter()
-                    .position(|it| it.id == answer.question_id);
+            for answer in answers.iter().filter(|it| [WHOLE_ORDER, place].contains(&it.place)) {
+                let column = self.questions.iter().position(|it| it.id == answer.question_id);
                 // An answer to another wording says which.
                 let text = if column.is_some_and(|it| self.questions[it].label == answer.label) {
                     answer.value.clone()

@@ -29,18 +29,13 @@ impl Table {
         if format == Format::Xlsx && self.about.report == "settlement" {
             self.label_settlement();
         }
-        if self.about.event.is_empty()
-            || self.columns.iter().any(|column| column.name == "starts_at")
-        {
+        if self.about.event.is_empty() || self.columns.iter().any(|column| column.name == "starts_at") {
             return;
         }
         let zone = Zone::find(&self.about.zone).unwrap_or_default();
         let start = zone.parse_time(&self.about.starts_at);
         let start = start.map_or(Cell::Empty, |at_ms| Cell::Timestamp(zone.local(at_ms)));
-        self.columns.extend([
-            Column::new("event", Kind::Text),
-            Column::new("starts_at", Kind::Timestamp),
-        ]);
+        self.columns.extend([Column::new("event", Kind::Text), Column::new("starts_at", Kind::Timestamp)]);
         for row in &mut self.rows {
             row.extend([Cell::text(&self.about.event), start.clone()]);
         }
@@ -77,23 +72,15 @@ impl Export {
                 Writer::Csv
             }
         };
-        Ok(Export {
-            columns: columns.to_vec(),
-            writer,
-            bytes,
-        })
+        Ok(Export { columns: columns.to_vec(), writer, bytes })
     }
 
     /// Writes rows, and returns the bytes that are ready.
     pub fn write(&mut self, rows: &[Row]) -> io::Result<Vec<u8>> {
         match &mut self.writer {
             Writer::Xlsx(workbook) => return workbook.write(rows),
-            Writer::Csv => rows
-                .iter()
-                .try_for_each(|row| csv_line(&mut self.bytes, row))?,
-            Writer::Ndjson => rows
-                .iter()
-                .try_for_each(|row| json_line(&mut self.bytes, &self.columns, row))?,
+            Writer::Csv => rows.iter().try_for_each(|row| csv_line(&mut self.bytes, row))?,
+            Writer::Ndjson => rows.iter().try_for_each(|row| json_line(&mut self.bytes, &self.columns, row))?,
         }
         Ok(std::mem::take(&mut self.bytes))
     }
@@ -165,10 +152,7 @@ mod tests {
     use super::*;
 
     fn render(format: Format, names: &[&str]) -> String {
-        let columns = [
-            Column::new("name", Kind::Text),
-            Column::summed("amount", Kind::Money),
-        ];
+        let columns = [Column::new("name", Kind::Text), Column::summed("amount", Kind::Money)];
         let mut export = Export::new(format, &Provenance::default(), &columns).unwrap();
         let mut file = Vec::new();
         for name in names {
@@ -181,14 +165,8 @@ mod tests {
 
     #[test]
     fn csv_escapes_formulas_but_not_negative_numbers() {
-        let file = render(
-            Format::Csv,
-            &["=1+1", " @SUM", "a;=2", "Jo \"Q\", 李", "Anne-Marie"],
-        );
-        let lines: Vec<_> = file
-            .lines()
-            .map(|line| line.trim_end_matches(",-1.50"))
-            .collect();
+        let file = render(Format::Csv, &["=1+1", " @SUM", "a;=2", "Jo \"Q\", 李", "Anne-Marie"]);
+        let lines: Vec<_> = file.lines().map(|line| line.trim_end_matches(",-1.50")).collect();
         let expected = [
             "\u{feff}name,amount",
             "\"\t=1+1\"",
@@ -210,9 +188,6 @@ mod tests {
 
     #[test]
     fn ndjson_keeps_text_unchanged() {
-        assert_eq!(
-            render(Format::Ndjson, &["=1\n"]),
-            "{\"name\":\"=1\\n\",\"amount\":\"-1.50\"}\n"
-        );
+        assert_eq!(render(Format::Ndjson, &["=1\n"]), "{\"name\":\"=1\\n\",\"amount\":\"-1.50\"}\n");
     }
 }

@@ -93,18 +93,13 @@ impl EventFacts {
     /// Fills in the fields that come from the sale.
     pub fn with_sale(self, sale: &Sale) -> EventFacts {
         let (counts, orders) = (sale.counts(), sale.orders_placed());
-        let placed_at = |number| {
-            sale.nth_order(number)
-                .and_then(|id| sale.order(id))
-                .map_or(0, |order| order.placed_at_ms)
-        };
+        let placed_at =
+            |number| sale.nth_order(number).and_then(|id| sale.order(id)).map_or(0, |order| order.placed_at_ms);
         EventFacts {
             revision: sale.revision().0,
             orders,
             span_ms: (placed_at(0), placed_at(orders.saturating_sub(1))),
-            currency: sale
-                .price_list()
-                .map(|(_, it)| (it.list.currency.clone(), it.list.decimals)),
+            currency: sale.price_list().map(|(_, it)| (it.list.currency.clone(), it.list.decimals)),
             sellable: counts.free + counts.held + counts.sold,
             census: sale.room().map(|room| room.visitor_counts()),
             shares_buyers: sale.rules().shared_buyers,
@@ -113,15 +108,11 @@ impl EventFacts {
     }
 
     pub fn money(&self, minor: i64) -> Cell {
-        self.currency
-            .as_ref()
-            .map_or(Cell::Empty, |(_, decimals)| Cell::Money(minor, *decimals))
+        self.currency.as_ref().map_or(Cell::Empty, |(_, decimals)| Cell::Money(minor, *decimals))
     }
 
     pub fn currency(&self) -> Cell {
-        self.currency
-            .as_ref()
-            .map_or(Cell::Empty, |(code, _)| Cell::text(code))
+        self.currency.as_ref().map_or(Cell::Empty, |(code, _)| Cell::text(code))
     }
 
     pub fn timestamp(&self, unix_ms: i64) -> Cell {
@@ -161,17 +152,8 @@ pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
     let planes = (0..=u16::MAX).map_while(|section| sale.planes(section));
     let mut counts: Vec<[u32; 4]> = planes
         .map(|planes| match planes {
-            SectionPlanes::Seated {
-                seats,
-                held,
-                blocked,
-                sold,
-            } => [seats, ones(held), ones(blocked), ones(sold)],
-            SectionPlanes::General {
-                capacity,
-                held,
-                sold,
-            } => [capacity, held, 0, sold],
+            SectionPlanes::Seated { seats, held, blocked, sold } => [seats, ones(held), ones(blocked), ones(sold)],
+            SectionPlanes::General { capacity, held, sold } => [capacity, held, 0, sold],
         })
         .collect();
     for run in sale.retired_seats() {
@@ -191,11 +173,7 @@ pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
 impl OrderFacts {
     pub fn of(sale: &Sale, number: u32) -> Option<OrderFacts> {
         let id = sale.nth_order(number)?;
-        let (order, priced, record) = (
-            sale.order(id)?,
-            sale.price_of_order(id),
-            sale.after_sale_record(id),
-        );
+        let (order, priced, record) = (sale.order(id)?, sale.price_of_order(id), sale.after_sale_record(id));
         let is_multi_seat = !sale.inventory().passes.is_empty() || sale.inventory().line.is_some();
         let tickets = sale.tickets(id).unwrap_or_default().into_iter();
         let tickets = tickets.enumerate().map(|(at, ticket)| TicketFacts {
@@ -210,27 +188,20 @@ impl OrderFacts {
             number_generation: sale.number_generation(ticket.number),
             last_section: ticket.last_section,
             kind: ticket.kind,
-            price: priced
-                .as_ref()
-                .and_then(|priced| Some(priced.price.tickets.get(at)?.price)),
+            price: priced.as_ref().and_then(|priced| Some(priced.price.tickets.get(at)?.price)),
             sealed_holder: sale.holder(ticket.number).cloned(),
             holder: String::new(),
         });
         let tickets = tickets.collect();
         let issued = sale.issued_ticket_count(id);
         let scans = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
-            let ticket = TicketNumber {
-                order: number,
-                place,
-            };
+            let ticket = TicketNumber { order: number, place };
             let scans = sale.ticket_record(ticket)?.scans.iter();
             let valid = scans.filter(|scan| scan.used_valid_code());
             Some((place, valid.cloned().collect()))
         });
         // A plain cancellation leaves no after-sale record, and refunds the whole total.
-        let cancelled = priced
-            .as_ref()
-            .filter(|_| order.state == OrderState::Cancelled);
+        let cancelled = priced.as_ref().filter(|_| order.state == OrderState::Cancelled);
         let withheld = record.map_or(0, |record| record.withheld());
         Some(OrderFacts {
             number,
@@ -238,9 +209,7 @@ impl OrderFacts {
             issued,
             scans: scans.collect(),
             is_lease: record.is_some_and(|record| record.lease.is_some()),
-            returned: record.map_or(cancelled.map_or(0, |priced| priced.price.total), |record| {
-                record.returned
-            }),
+            returned: record.map_or(cancelled.map_or(0, |priced| priced.price.total), |record| record.returned),
             kept: sale.retained_amount(id) - withheld,
             withheld,
             contact: sale.contact(id).cloned(),
@@ -281,10 +250,7 @@ impl OrderFacts {
     }
 
     pub fn first_entry(&self, ticket: &TicketFacts) -> Option<&Scan> {
-        let at = self
-            .scans
-            .binary_search_by_key(&ticket.number.place, |(place, _)| *place)
-            .ok()?;
+        let at = self.scans.binary_search_by_key(&ticket.number.place, |(place, _)| *place).ok()?;
         self.scans[at].1.iter().find(|scan| !scan.is_exit)
     }
 

@@ -55,11 +55,8 @@ const TICKET_COLUMNS: [Column; 7] = [
 
 /// These columns were added in a later release. They come last, so that the older ones keep their positions. None of
 /// them is a JSON number, because existing clients expect none in a ticket's row.
-const ORDER_AMOUNTS: [Column; 3] = [
-    Column::summed("discount", Money),
-    Column::summed("fees", Money),
-    Column::summed("tax", Money),
-];
+const ORDER_AMOUNTS: [Column; 3] =
+    [Column::summed("discount", Money), Column::summed("fees", Money), Column::summed("tax", Money)];
 const TICKET_ADDITIONS: [Column; 3] = [
     Column::summed("discount", Money),
     Column::new("tax_percent", Text),
@@ -98,18 +95,14 @@ impl List {
                 Cell::text(event.event_id),
                 Cell::Text(id_text(order.id.0)),
                 event.currency(),
-                event
-                    .start()
-                    .map_or(Cell::Empty, |start| event.timestamp(start.unix_ms)),
+                event.start().map_or(Cell::Empty, |start| event.timestamp(start.unix_ms)),
             ]);
             row.extend_from_slice(amounts);
             row
         };
         let priced = facts.priced.as_ref().filter(|_| facts.is_paid());
         if self == List::Orders {
-            let amounts = priced
-                .map_or([0; 3], order_amounts)
-                .map(|amount| event.money(amount));
+            let amounts = priced.map_or([0; 3], order_amounts).map(|amount| event.money(amount));
             return rows.push(with_shared_cells(order_cells(event, facts), &amounts));
         }
         let mut discounts = vec![0; facts.tickets.len()];
@@ -122,12 +115,7 @@ impl List {
             let rate = priced.zip(ticket.kind).map(|(it, kind)| tax_ppm(it, kind));
             let rate = rate.map_or(Cell::Empty, |ppm| Cell::text(f64::from(ppm) / 1e4));
             let entry = facts.first_entry(ticket);
-            let number = TicketId::current_number(
-                event.event_id,
-                ticket.number,
-                order.id,
-                ticket.number_generation,
-            );
+            let number = TicketId::current_number(event.event_id, ticket.number, order.id, ticket.number_generation);
             let seat = ticket_seat_name(&event.map, ticket.place, ticket.last_section);
             let row = vec![
                 Cell::Text(number),
@@ -169,22 +157,14 @@ fn order_amounts(priced: &PriceWithList) -> [i64; 3] {
 fn order_cells(event: &EventFacts, facts: &OrderFacts) -> Row {
     let (order, runs) = (&facts.order, facts.order.seats.as_slice());
     let names = runs.iter().flat_map(|run| {
-        let range = SeatRange {
-            section: run.section,
-            first: run.first,
-            count: run.count.into(),
-        };
+        let range = SeatRange { section: run.section, first: run.first, count: run.count.into() };
         seat_names(&event.map, range)
     });
-    let mut names: Vec<String> = names
-        .take(SEAT_RANGES_MAX + 1)
-        .map(|name| name.to_string())
-        .collect();
+    let mut names: Vec<String> = names.take(SEAT_RANGES_MAX + 1).map(|name| name.to_string()).collect();
     if let Some(excess) = names.get_mut(SEAT_RANGES_MAX) {
         *excess = "…".into();
     }
-    let buyer = (order.buyer.0 != 0)
-        .then(|| key_text(order.buyer.0).unwrap_or_else(|| id_text(order.buyer.0)));
+    let buyer = (order.buyer.0 != 0).then(|| key_text(order.buyer.0).unwrap_or_else(|| id_text(order.buyer.0)));
     vec![
         Cell::text(facts.number + 1),
         Cell::text(match facts.tickets.len() {

@@ -45,15 +45,11 @@ impl OrderSearch {
         let number = text.trim_start_matches('#').parse::<u32>().ok();
         let number = number.and_then(|number| number.checked_sub(1));
         let secret = sale.ticket_secret().filter(|_| text.len() >= CODE_LEN_MIN);
-        let decoded =
-            secret.and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
+        let decoded = secret.and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
         // Find tickets by the ID of a linked wristband or card (a *medium*), by printed number, and by scanned code.
         let by_medium = onsale_units::text::normal_forms(text)
             .into_iter()
-            .find_map(|id| {
-                sale.tickets_indexed_under(TicketIndexKey::medium(&id), TicketNumber::default())
-                    .next()
-            });
+            .find_map(|id| sale.tickets_indexed_under(TicketIndexKey::medium(&id), TicketNumber::default()).next());
         let tickets = by_medium
             .into_iter()
             .chain(sale.imported_ticket(onsale_domain::import::barcode_key(text)))
@@ -89,9 +85,7 @@ impl OrderSearch {
             && (filter.words.trim().is_empty()
                 || self.numbers.contains(&number)
                 || self.matches_id_or_seat(&order)
-                || sale
-                    .order_references(order.id)
-                    .any(|it| it.eq_ignore_ascii_case(filter.words.trim()))
+                || sale.order_references(order.id).any(|it| it.eq_ignore_ascii_case(filter.words.trim()))
                 || self.matches_section(sale, &order)
                 || self.matches_person(sale, number, &order))
     }
@@ -103,16 +97,9 @@ impl OrderSearch {
         let runs = order.seats.as_slice().iter();
         let seats: usize = runs.map(|run| usize::from(run.count)).sum();
         // Returned tickets keep their positions in the order, so they count towards the positions to search.
-        let returned = sale
-            .after_sale_record(order.id)
-            .map_or(0, |record| record.gone.len());
+        let returned = sale.after_sale_record(order.id).map_or(0, |record| record.gone.len());
         let places = (0..=u16::MAX).take(seats + returned);
-        let holders = places.filter_map(|place| {
-            sale.holder(TicketNumber {
-                order: number,
-                place,
-            })
-        });
+        let holders = places.filter_map(|place| sale.holder(TicketNumber { order: number, place }));
         let mut people = sale.contact(order.id).into_iter().chain(holders);
         people.any(|envelope| person.matches(envelope))
     }
@@ -120,16 +107,9 @@ impl OrderSearch {
     fn matches_section(&self, sale: &Sale, order: &Order) -> bool {
         let is_named = |section: u16| self.sections.contains(&section);
         // A pass also takes a place on each of its days, but refunding one day must not refund the passes.
-        order
-            .seats
-            .as_slice()
-            .iter()
-            .any(|run| is_named(run.section))
+        order.seats.as_slice().iter().any(|run| is_named(run.section))
             && (sale.inventory().passes.is_empty()
-                || sale
-                    .tickets(order.id)
-                    .ok()
-                    .is_none_or(|all| all.iter().any(|it| is_named(it.place.section))))
+                || sale.tickets(order.id).ok().is_none_or(|all| all.iter().any(|it| is_named(it.place.section))))
     }
 
     fn matches_id_or_seat(&self, order: &Order) -> bool {
@@ -174,12 +154,7 @@ mod tests {
 
     #[test]
     fn days_and_slots_are_found_by_whole_words() {
-        let names = [
-            "Saturday",
-            "Saturday parking",
-            "Entry 2027-01-14 11:00",
-            "Entry 2027-01-14 14:00",
-        ];
+        let names = ["Saturday", "Saturday parking", "Entry 2027-01-14 11:00", "Entry 2027-01-14 14:00"];
         let found = |text| Vec::from_iter(named_sections(names.into_iter(), text));
         assert_eq!(found("saturday"), [0]);
         assert_eq!(found("Entry 2027-01-14 11:00"), [2]);

@@ -56,29 +56,18 @@ impl CodeReport {
                 codes.entry(key).or_default().source = Some(source);
             }
         }
-        CodeReport {
-            prices,
-            codes,
-            allowances: Vec::new(),
-        }
+        CodeReport { prices, codes, allowances: Vec::new() }
     }
 
     /// Returns what to ask which organiser for `set_allowances`.
     pub fn allowance_queries(&self, sale: &Sale) -> Vec<(SaleId, GetAllowance)> {
-        let limited = sale
-            .shared_offers()
-            .filter(|(.., terms)| terms.uses_per_code.is_some());
+        let limited = sale.shared_offers().filter(|(.., terms)| terms.uses_per_code.is_some());
         Vec::from_iter(limited.map(|(organiser, offer, terms)| {
-            let codes = self
-                .codes
-                .keys()
-                .filter(|(target, _)| *target == terms.target);
+            let codes = self.codes.keys().filter(|(target, _)| *target == terms.target);
             let query = GetAllowance {
                 offer,
                 is_test: sale.rules().test_mode,
-                counters: codes
-                    .map(|(_, code)| Counter::Code { code: code.clone() })
-                    .collect(),
+                counters: codes.map(|(_, code)| Counter::Code { code: code.clone() }).collect(),
             };
             (organiser, query)
         }))
@@ -98,11 +87,7 @@ impl CodeReport {
         for entry in priced.price.codes.counted() {
             let rule = entry.target.rule_in(&priced.price_list.list);
             // The discounts that this code's rule gave.
-            let off = priced
-                .price
-                .discounts
-                .iter()
-                .filter(|off| Some(off.rule) == rule);
+            let off = priced.price.discounts.iter().filter(|off| Some(off.rule) == rule);
             let key = (entry.target.clone(), entry.code.clone());
             let usage = self.codes.entry(key).or_default();
             usage.orders.push(number + 1);
@@ -119,18 +104,10 @@ impl CodeReport {
             None => Some(0),
         };
         let shared = self.allowances.iter().filter(|it| it.target == target);
-        let shared = shared.filter_map(|it| {
-            u32::try_from(*it.left.get(&Counter::Code { code: code.clone() })?).ok()
-        });
-        let left = shared
-            .chain(limit.map(|max| max.saturating_sub(uses)))
-            .min();
+        let shared = shared.filter_map(|it| u32::try_from(*it.left.get(&Counter::Code { code: code.clone() })?).ok());
+        let left = shared.chain(limit.map(|max| max.saturating_sub(uses))).min();
         let id = |kind| {
-            if target.kind == kind {
-                Cell::text(&target.id)
-            } else {
-                Cell::Empty
-            }
+            if target.kind == kind { Cell::text(&target.id) } else { Cell::Empty }
         };
         let listed = usage.orders.iter().take(ORDER_NUMBERS_MAX);
         let mut numbers: Vec<_> = listed.map(u32::to_string).collect();

@@ -100,8 +100,6 @@ impl RevenueWalk {
             currency: currency_name(currency),
             revenue,
         });
-        DailyRevenue {
-            days: days.collect(),
-        }
+        DailyRevenue { days: days.collect() }
     }
 }

@@ -105,19 +105,11 @@ impl JsonSchema for CellValue {
 
 impl Column {
     pub const fn new(name: &'static str, kind: Kind) -> Column {
-        Column {
-            name: Cow::Borrowed(name),
-            kind,
-            is_summed: false,
-        }
+        Column { name: Cow::Borrowed(name), kind, is_summed: false }
     }
 
     pub const fn summed(name: &'static str, kind: Kind) -> Column {
-        Column {
-            name: Cow::Borrowed(name),
-            kind,
-            is_summed: true,
-        }
+        Column { name: Cow::Borrowed(name), kind, is_summed: true }
     }
 }
 
@@ -177,9 +169,7 @@ fn add_cells(columns: &[Column], sums: &mut [Cell], row: &[Cell]) {
             (Cell::Count(sum), Cell::Count(more)) | (Cell::Money(sum, _), Cell::Money(more, _)) => {
                 *sum = sum.saturating_add(*more);
             }
-            (sum @ Cell::Empty, first) if column.is_summed || column.name == "currency" => {
-                *sum = first.clone()
-            }
+            (sum @ Cell::Empty, first) if column.is_summed || column.name == "currency" => *sum = first.clone(),
             _ => {}
         }
     }
@@ -218,9 +208,7 @@ impl Totals {
             add_cells(&self.columns, &mut all, sums);
         }
         if self.by_currency().len() > 1 {
-            let mixed = all
-                .iter_mut()
-                .filter(|sum| matches!(sum, Cell::Money(..) | Cell::Text(_)));
+            let mixed = all.iter_mut().filter(|sum| matches!(sum, Cell::Money(..) | Cell::Text(_)));
             mixed.for_each(|sum| *sum = Cell::Empty);
         }
         all
@@ -250,8 +238,7 @@ mod tests {
 
     #[test]
     fn amounts_use_the_decimals_of_their_currency() {
-        let texts = [(1250, 2), (-5, 2), (0, 2), (1200, 0), (7, 3)]
-            .map(|(minor, decimals)| decimal(minor, decimals));
+        let texts = [(1250, 2), (-5, 2), (0, 2), (1200, 0), (7, 3)].map(|(minor, decimals)| decimal(minor, decimals));
         assert_eq!(texts, ["12.50", "-0.05", "0.00", "1200", "0.007"]);
     }
 
@@ -262,17 +249,13 @@ mod tests {
             Column::summed("amount", Kind::Money),
             Column::new("currency", Kind::Text),
         ];
-        let row =
-            |amount, currency| vec![Cell::Count(2), Cell::Money(amount, 2), Cell::text(currency)];
+        let row = |amount, currency| vec![Cell::Count(2), Cell::Money(amount, 2), Cell::text(currency)];
         let unpriced = vec![Cell::Count(1), Cell::Empty, Cell::Empty];
         let totals = |rows| Table::new(Provenance::default(), &columns, rows).totals;
         assert_eq!(
             totals(vec![unpriced, row(100, "EUR"), row(50, "EUR")]),
             [Cell::Count(5), Cell::Money(150, 2), Cell::text("EUR")]
         );
-        assert_eq!(
-            totals(vec![row(100, "EUR"), row(50, "CNY")]),
-            [Cell::Count(4), Cell::Empty, Cell::Empty]
-        );
+        assert_eq!(totals(vec![row(100, "EUR"), row(50, "CNY")]), [Cell::Count(4), Cell::Empty, Cell::Empty]);
     }
 }

@@ -81,10 +81,7 @@ pub struct Sales {
 impl Sales {
     /// If `step` is `None`, the interval is chosen from the length of the sale.
     pub fn by(step: Option<Step>) -> Sales {
-        Sales {
-            step,
-            intervals: Vec::new(),
-        }
+        Sales { step, intervals: Vec::new() }
     }
 }
 
@@ -255,9 +252,7 @@ impl Tally for WeeklySales {
     }
 
     fn add(&mut self, event: &EventFacts, order: &OrderFacts) {
-        let before_ms = event
-            .starts_at_ms
-            .saturating_sub_unsigned(order.order.placed_at_ms);
+        let before_ms = event.starts_at_ms.saturating_sub_unsigned(order.order.placed_at_ms);
         let (tickets, places) = self.0.entry(before_ms.max(0) / WEEK_MS).or_default();
         for ticket in &order.tickets {
             *tickets += 1;

@@ -24,16 +24,8 @@ const RELATIONS: &str = "http://schemas.openxmlformats.org/officeDocument/2006/r
 const PART: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml";
 
 /// The number formats. A cell's style is its format's index plus 1, plus `FORMATS.len()` if it is bold.
-const FORMATS: [&str; 8] = [
-    "@",
-    "yyyy\\-mm\\-dd\\ hh:mm:ss",
-    "0.0%",
-    "#,##0",
-    "#,##0.0",
-    "#,##0.00",
-    "#,##0.000",
-    "#,##0.0000",
-];
+const FORMATS: [&str; 8] =
+    ["@", "yyyy\\-mm\\-dd\\ hh:mm:ss", "0.0%", "#,##0", "#,##0.0", "#,##0.00", "#,##0.000", "#,##0.0000"];
 const TEXT: usize = 1;
 const DATE: usize = 2;
 const SHARE: usize = 3;
@@ -130,9 +122,8 @@ impl Workbook {
     }
 
     fn begin_part(&mut self, name: &str, xml: &str) -> io::Result<()> {
-        let options = SimpleFileOptions::default()
-            .compression_method(CompressionMethod::Deflated)
-            .compression_level(Some(2));
+        let options =
+            SimpleFileOptions::default().compression_method(CompressionMethod::Deflated).compression_level(Some(2));
         self.zip.start_file(name, options)?;
         self.zip.write_all(format!("{XML_HEADER}{xml}").as_bytes())
     }
@@ -143,12 +134,11 @@ impl Workbook {
             Kind::Text | Kind::Timestamp => 22,
             Kind::Count | Kind::Money | Kind::Share => column.name.len().max(10) + 3,
         });
-        let frozen =
-            r#"<pane ySplit="1" topLeftCell="A2" activePane="bottomLeft" state="frozen"/>"#;
+        let frozen = r#"<pane ySplit="1" topLeftCell="A2" activePane="bottomLeft" state="frozen"/>"#;
         self.begin_sheet(frozen, widths)?;
-        let heading = columns.iter().map(|column| {
-            Cell::Text(column.name[..1].to_uppercase() + &column.name[1..].replace('_', " "))
-        });
+        let heading = columns
+            .iter()
+            .map(|column| Cell::Text(column.name[..1].to_uppercase() + &column.name[1..].replace('_', " ")));
         let mut xml = String::new();
         write_row(&mut xml, &heading.collect(), true);
         self.zip.write_all(xml.as_bytes())
@@ -156,21 +146,16 @@ impl Workbook {
 
     fn begin_sheet(&mut self, pane: &str, widths: impl Iterator<Item = usize>) -> io::Result<()> {
         self.sheets += 1;
-        let widths = (1..).zip(widths).map(|(at, width)| {
-            format!(r#"<col min="{at}" max="{at}" width="{width}" customWidth="1"/>"#)
-        });
-        let views =
-            format!(r#"<sheetViews><sheetView workbookViewId="0">{pane}</sheetView></sheetViews>"#);
-        let xml = format!(
-            r#"<worksheet xmlns="{MAIN}">{views}<cols>{}</cols><sheetData>"#,
-            widths.collect::<String>()
-        );
+        let widths = (1..)
+            .zip(widths)
+            .map(|(at, width)| format!(r#"<col min="{at}" max="{at}" width="{width}" customWidth="1"/>"#));
+        let views = format!(r#"<sheetViews><sheetView workbookViewId="0">{pane}</sheetView></sheetViews>"#);
+        let xml = format!(r#"<worksheet xmlns="{MAIN}">{views}<cols>{}</cols><sheetData>"#, widths.collect::<String>());
         self.begin_part(&format!("xl/worksheets/sheet{}.xml", self.sheets), &xml)
     }
 
     fn end_sheet(&mut self, last_rows: &str) -> io::Result<()> {
-        self.zip
-            .write_all(format!("{last_rows}</sheetData></worksheet>").as_bytes())
+        self.zip.write_all(format!("{last_rows}</sheetData></worksheet>").as_bytes())
     }
 
     fn write_index(&mut self) -> io::Result<()> {
@@ -182,16 +167,11 @@ impl Workbook {
         let link = |id: usize, kind: &str, to: &str| {
             format!(r#"<Relationship Id="r{id}" Type="{RELATIONS}/{kind}" Target="{to}.xml"/>"#)
         };
-        let links = |links: String| {
-            format!(r#"<Relationships xmlns="{PACKAGE}/relationships">{links}</Relationships>"#)
-        };
+        let links =
+            |links: String| format!(r#"<Relationships xmlns="{PACKAGE}/relationships">{links}</Relationships>"#);
 
         let sheets = per_sheet(&|at| {
-            let name = if at == count {
-                "About".into()
-            } else {
-                format!("Table {at}")
-            };
+            let name = if at == count { "About".into() } else { format!("Table {at}") };
             format!(r#"<sheet name="{name}" sheetId="{at}" r:id="r{at}"/>"#)
         });
         let book = format!(
@@ -207,7 +187,8 @@ impl Workbook {
         let parts = per_sheet(&|at| part(&format!("worksheets/sheet{at}"), "worksheet"))
             + &part("workbook", "sheet.main")
             + &part("styles", "styles");
-        let rels_type = r#"<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>"#;
+        let rels_type =
+            r#"<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>"#;
         self.begin_part(
             "[Content_Types].xml",
             &format!(r#"<Types xmlns="{PACKAGE}/content-types">{rels_type}{parts}</Types>"#),
@@ -217,9 +198,7 @@ impl Workbook {
 
 fn styles() -> String {
     // Custom format IDs start at 164.
-    let formats = (164..)
-        .zip(FORMATS)
-        .map(|(id, code)| format!(r#"<numFmt numFmtId="{id}" formatCode="{code}"/>"#));
+    let formats = (164..).zip(FORMATS).map(|(id, code)| format!(r#"<numFmt numFmtId="{id}" formatCode="{code}"/>"#));
     let style = |format: usize, font: usize| {
         format!(
             r#"<xf numFmtId="{format}" fontId="{font}" fillId="0" borderId="0" applyNumberFormat="1" applyFont="1"/>"#
@@ -246,21 +225,15 @@ fn write_row(xml: &mut String, row: &Row, is_bold: bool) {
         };
         match cell {
             Cell::Count(count) => number(INTEGER, count),
-            Cell::Money(minor, decimals) => number(
-                INTEGER + usize::from(*decimals).min(4),
-                &decimal(*minor, *decimals),
-            ),
+            Cell::Money(minor, decimals) => {
+                number(INTEGER + usize::from(*decimals).min(4), &decimal(*minor, *decimals))
+            }
             Cell::Share(share) => number(SHARE, share),
-            Cell::Timestamp(local) => number(
-                DATE,
-                &(local.clock_ms().div_euclid(1000) as f64 / 86_400.0 + DAYS_UNTIL_1970),
-            ),
+            Cell::Timestamp(local) => {
+                number(DATE, &(local.clock_ms().div_euclid(1000) as f64 / 86_400.0 + DAYS_UNTIL_1970))
+            }
             Cell::Text(text) if !text.is_empty() => {
-                let _infallible = write!(
-                    xml,
-                    r#"<c s="{}" t="inlineStr"><is><t xml:space="preserve">"#,
-                    TEXT + bold
-                );
+                let _infallible = write!(xml, r#"<c s="{}" t="inlineStr"><is><t xml:space="preserve">"#, TEXT + bold);
                 write_text(xml, text);
                 xml.push_str("</t></is></c>");
             }
@@ -281,9 +254,7 @@ fn write_text(xml: &mut String, text: &str) {
             '&' => xml.push_str("&amp;"),
             '_' if text[at..].starts_with("_x") => xml.push_str("_x005F_"),
             '\t' | '\n' => xml.push(letter),
-            '\0'..' ' | '\u{fffe}' | '\u{ffff}' => {
-                xml.push_str(&format!("_x{:04X}_", u32::from(letter)))
-            }
+            '\0'..' ' | '\u{fffe}' | '\u{ffff}' => xml.push_str(&format!("_x{:04X}_", u32::from(letter))),
             _ => xml.push(letter),
         }
     }
@@ -312,12 +283,8 @@ mod tests {
 
     #[test]
     fn rows_overflow_into_next_sheet_and_totals_cover_all() {
-        let columns = [
-            Column::new("name", Kind::Text),
-            Column::summed("tickets", Kind::Count),
-        ];
-        let rows = ["<a>&", "_x0041_\u{7}\u{202e}\u{ffff}", "c"]
-            .map(|name| vec![Cell::text(name), Cell::Count(7)]);
+        let columns = [Column::new("name", Kind::Text), Column::summed("tickets", Kind::Count)];
+        let rows = ["<a>&", "_x0041_\u{7}\u{202e}\u{ffff}", "c"].map(|name| vec![Cell::text(name), Cell::Count(7)]);
         let mut workbook = Workbook::new(&Provenance::default(), &columns).unwrap();
         let mut file = workbook.write(&rows).unwrap();
         file.extend(workbook.finish().unwrap());
@@ -325,10 +292,7 @@ mod tests {
         let mut archive = zip::ZipArchive::new(io::Cursor::new(file)).unwrap();
         let mut part = |name| io::read_to_string(archive.by_name(name).unwrap()).unwrap();
         let first = part("xl/worksheets/sheet1.xml");
-        assert!(
-            first.contains(">&lt;a&gt;&amp;<") && first.contains(">_x005F_x0041_ _xFFFF_<"),
-            "{first}"
-        );
+        assert!(first.contains(">&lt;a&gt;&amp;<") && first.contains(">_x005F_x0041_ _xFFFF_<"), "{first}");
         assert_eq!(first.matches("<row>").count(), 3);
         let second = part("xl/worksheets/sheet2.xml");
         for text in [">Tickets<", ">c<", ">Total of 3 rows<", "<v>21</v>"] {

@@ -12,11 +12,7 @@ const ADA: &str = "ada@example.org";
 const BOB: &str = "bob@example.org";
 
 fn contact(mail: &str) -> Option<pb::Contact> {
-    Some(pb::Contact {
-        mail: mail.into(),
-        invoice_to: "1 High Street".into(),
-        ..Default::default()
-    })
+    Some(pb::Contact { mail: mail.into(), invoice_to: "1 High Street".into(), ..Default::default() })
 }
 
 fn set_email(sale: &TestSale, order: &Bytes, mail: &str) {
@@ -25,10 +21,7 @@ fn set_email(sale: &TestSale, order: &Bytes, mail: &str) {
 
 /// Returns each order's number, how it ended, and the position of the ticket that was given to this address (or 0).
 fn list(sale: &TestSale, mail: &str) -> Vec<(u32, OrderEnding, u32)> {
-    let person = Some(pb::Person {
-        known_by: Some(pb::person::KnownBy::Mail(mail.into())),
-        is_verified: false,
-    });
+    let person = Some(pb::Person { known_by: Some(pb::person::KnownBy::Mail(mail.into())), is_verified: false });
     let request = pb::ListOrdersRequest { person };
     let orders = rpc!(sale, AfterSale.list_orders, request).unwrap().orders;
     Vec::from_iter(orders.into_iter().map(|listed| {
@@ -38,20 +31,14 @@ fn list(sale: &TestSale, mail: &str) -> Vec<(u32, OrderEnding, u32)> {
 }
 
 fn details(sale: &TestSale, order: &Bytes) -> pb::GetOrderDetailsResponse {
-    let request = pb::GetOrderDetailsRequest {
-        event_id: sale.event,
-        order_id: order.clone(),
-        with_actions: true,
-    };
+    let request = pb::GetOrderDetailsRequest { event_id: sale.event, order_id: order.clone(), with_actions: true };
     rpc!(sale, AfterSale.get_order_details, request).unwrap()
 }
 
 /// Returns whether each ticket can be returned, exchanged, given away and resold.
 fn actions(sale: &TestSale, order: &Bytes) -> Vec<[bool; 4]> {
     let tickets = details(sale, order).tickets.into_iter();
-    tickets
-        .map(|it| [it.can_return, it.can_exchange, it.can_give, it.can_resell])
-        .collect()
+    tickets.map(|it| [it.can_return, it.can_exchange, it.can_give, it.can_resell]).collect()
 }
 
 /// Waits for an email to an address, and returns its text.
@@ -81,11 +68,7 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
     set_email(sale, &old, "typo@example.org");
     set_email(sale, &old, ADA);
     assert_eq!(details(sale, &old).invoices[0].total, 10_000);
-    let seats = vec![pb::SeatRun {
-        section: 0,
-        first: 498,
-        count: 2,
-    }];
+    let seats = vec![pb::SeatRun { section: 0, first: 498, count: 2 }];
     let new = sale.block_on(sale.shop.exchange(&old, &[], seats)).order_id;
     let exchanged = (1, OrderEnding::Exchanged, 0);
     let current = (2, OrderEnding::Unspecified, 0);
@@ -122,21 +105,14 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
 fn correction_moves_both_orders_of_an_exchange(sale: &TestSale) {
     let (typo, right) = ("wrong@example.org", "right@example.org");
     let exported = |mail: &str| {
-        let person = Some(pb::Person {
-            known_by: Some(pb::person::KnownBy::Mail(mail.into())),
-            is_verified: true,
-        });
+        let person = Some(pb::Person { known_by: Some(pb::person::KnownBy::Mail(mail.into())), is_verified: true });
         let request = pb::ExportSubjectRequest { person };
         let response = rpc!(sale, AfterSale.export_subject, request);
         response.unwrap().entries.len()
     };
     let old = sale.block_on(sale.shop.buy(2)).order_id;
     set_email(sale, &old, typo);
-    let seats = vec![pb::SeatRun {
-        section: 0,
-        first: 498,
-        count: 2,
-    }];
+    let seats = vec![pb::SeatRun { section: 0, first: 498, count: 2 }];
     let new = sale.block_on(sale.shop.exchange(&old, &[], seats)).order_id;
     for (mail, entries) in [(right, 1), (typo, 0)] {
         let report = pb::DisownOrderRequest {
@@ -148,11 +124,7 @@ fn correction_moves_both_orders_of_an_exchange(sale: &TestSale) {
         let result = rpc!(sale, AfterSale.disown_order, report);
         assert_eq!((result.is_ok(), exported(typo)), (mail == typo, entries));
     }
-    let correction = pb::CorrectContactRequest {
-        event_id: sale.event,
-        order_id: new,
-        contact: contact(right),
-    };
+    let correction = pb::CorrectContactRequest { event_id: sale.event, order_id: new, contact: contact(right) };
     rpc!(sale, AfterSale.correct_contact, correction).unwrap();
     assert_eq!([typo, right].map(|it| list(sale, it).len()), [0, 2]);
     assert_eq!([typo, right].map(exported), [0, 3]);
@@ -161,12 +133,9 @@ fn correction_moves_both_orders_of_an_exchange(sale: &TestSale) {
 fn rotating_only_withholds_static_codes(sale: &TestSale, inbox: &Path) {
     let earlier = sale.block_on(sale.shop.buy(1)).order_id;
     let (api, event) = (sale.local.api(), sale.event);
-    until("the policy is set", || {
-        api.set_policy(event, "rotating_code_only = true").ok()
-    });
+    until("the policy is set", || api.set_policy(event, "rotating_code_only = true").ok());
     let later = sale.block_on(sale.shop.buy(1)).order_id;
-    let [printed, rotating] =
-        [&earlier, &later].map(|order| sale.block_on(sale.shop.tickets(order)).remove(0));
+    let [printed, rotating] = [&earlier, &later].map(|order| sale.block_on(sale.shop.tickets(order)).remove(0));
     assert!(rotating.code.is_empty() && rotating.rotating.is_some());
     assert_eq!(sale.redeem("code", &printed.code), "");
     // The scanned ticket can no longer be changed, and the new policy does not allow resale.
@@ -184,10 +153,7 @@ fn rotating_only_withholds_static_codes(sale: &TestSale, inbox: &Path) {
     // The email must not contain a code, which would be a long word.
     set_email(sale, &later, "kim@example.org");
     let text = email(inbox, "kim@example.org");
-    assert!(
-        text.contains("not a ticket") && text.split_whitespace().all(|word| word.len() < 80),
-        "{text}"
-    );
+    assert!(text.contains("not a ticket") && text.split_whitespace().all(|word| word.len() < 80), "{text}");
 }
 
 fn sign_in_email_needs_no_order(sale: &TestSale, inbox: &Path) {
@@ -209,8 +175,5 @@ fn sign_in_email_needs_no_order(sale: &TestSale, inbox: &Path) {
         assert!(text.contains(part), "{text}");
     }
     let refusal = send("li@example,org", "shop.example").unwrap_err();
-    assert!(
-        refusal.contains("mail:") && refusal.contains("url:"),
-        "{refusal}"
-    );
+    assert!(refusal.contains("mail:") && refusal.contains("url:"), "{refusal}");
 }

@@ -5,22 +5,13 @@ use super::*;
 const LINK: &str = "https://shop.example/orders/1?token=a";
 
 fn contact(mail: &str) -> pb::Contact {
-    pb::Contact {
-        mail: mail.into(),
-        order_url: LINK.into(),
-        ..Default::default()
-    }
+    pb::Contact { mail: mail.into(), order_url: LINK.into(), ..Default::default() }
 }
 
 /// Returns the events that have an entry with this address.
 fn events_with(sale: &TestSale, mail: &str) -> Vec<u64> {
     let known_by = Some(pb::person::KnownBy::Mail(mail.into()));
-    let export = pb::ExportSubjectRequest {
-        person: Some(pb::Person {
-            known_by,
-            is_verified: false,
-        }),
-    };
+    let export = pb::ExportSubjectRequest { person: Some(pb::Person { known_by, is_verified: false }) };
     let response = rpc!(sale, AfterSale.export_subject, export).unwrap();
     let mut entries = response.entries;
     entries.retain(|entry| entry.texts["mail"] == mail && entry.texts["order_url"] == LINK);
@@ -29,25 +20,16 @@ fn events_with(sale: &TestSale, mail: &str) -> Vec<u64> {
 
 /// Holds a season ticket for the fixture's event and `other`, and starts its payment twice to check the retry.
 fn start_season(sale: &TestSale, other: u64, mail: &str) -> pb::Payment {
-    let best = pb::BestAvailable {
-        quantity: 1,
-        ..Default::default()
-    };
-    let line = pb::HoldLine {
-        line: Some(pb::hold_line::Line::BestAvailable(best)),
-        tickets: Vec::new(),
-    };
+    let best = pb::BestAvailable { quantity: 1, ..Default::default() };
+    let line = pb::HoldLine { line: Some(pb::hold_line::Line::BestAvailable(best)), tickets: Vec::new() };
     let hold = pb::PlaceHoldRequest {
         event_id: sale.event,
         idempotency_key: sale.shop.next_key(),
         lines: vec![line],
         ..Default::default()
     };
-    let hold = pb::HoldSeasonRequest {
-        renewal_code: Default::default(),
-        hold: Some(hold),
-        other_event_ids: vec![other],
-    };
+    let hold =
+        pb::HoldSeasonRequest { renewal_code: Default::default(), hold: Some(hold), other_event_ids: vec![other] };
     let held = rpc!(sale, Seasons.hold_season, hold).unwrap();
     let start = pb::StartSeasonPaymentRequest {
         payment: Some(pb::StartPaymentRequest {
@@ -55,17 +37,13 @@ fn start_season(sale: &TestSale, other: u64, mail: &str) -> pb::Payment {
             idempotency_key: sale.shop.next_key(),
             hold_id: held.hold_id,
             contact: Some(Box::new(contact(mail))),
-            holders: vec![pb::Holder {
-                name: "Ada Byron".into(),
-                ..Default::default()
-            }],
+            holders: vec![pb::Holder { name: "Ada Byron".into(), ..Default::default() }],
             ..Default::default()
         }),
         other_event_ids: vec![other],
         totals: vec![5_000; 2],
     };
-    let [first, retried] = [start.clone(), start]
-        .map(|start| rpc!(sale, Seasons.start_season_payment, start).unwrap());
+    let [first, retried] = [start.clone(), start].map(|start| rpc!(sale, Seasons.start_season_payment, start).unwrap());
     assert_eq!(first, retried);
     first.payment.unwrap()
 }
@@ -112,9 +90,7 @@ fn season_ticket_has_one_contact_from_checkout_on() {
     };
     let refusal = describe("ada@example,org").unwrap_err().to_string();
     assert!(refusal.contains("contact.mail"), "{refusal}");
-    until("the second event has the order", || {
-        describe("ada@example.org").ok()
-    });
+    until("the second event has the order", || describe("ada@example.org").ok());
     assert_eq!(events_with(&sale, "ada@example.org"), both);
 
     // A gift concerns only its own event.

@@ -10,10 +10,7 @@ use onsale_mocks::smtp::Smtp;
 use super::*;
 
 fn set_address(sale: &TestSale, order_id: &bytes::Bytes, name: &str) {
-    let contact = Some(pb::Contact {
-        mail: format!("{name}@buyer.example"),
-        ..Default::default()
-    });
+    let contact = Some(pb::Contact { mail: format!("{name}@buyer.example"), ..Default::default() });
     sale.set_contact(order_id.clone(), contact);
 }
 
@@ -39,8 +36,7 @@ fn await_delivery(sale: &TestSale, waiting: u32, undelivered: usize) -> Vec<Valu
     until("delivery has settled", || {
         let report = sale.ctl("notifications show EVENT");
         let listed = report["undelivered"].as_array()?;
-        (report["destinations"][0]["waiting"] == waiting && listed.len() == undelivered)
-            .then(|| listed.clone())
+        (report["destinations"][0]["waiting"] == waiting && listed.len() == undelivered).then(|| listed.clone())
     })
 }
 
@@ -52,9 +48,7 @@ fn message_states(sale: &TestSale, order_id: &[u8]) -> Vec<Value> {
         let request = crate::admin::client::ApiCall::new(&sale.local, "GET", &path);
         let timeline = request.send_to(&sale.local.nodes()[0].http_address).json();
         let steps = timeline["steps"].as_array()?.iter();
-        Some(Vec::from_iter(
-            steps.filter_map(|step| step["message"].get("state").cloned()),
-        ))
+        Some(Vec::from_iter(steps.filter_map(|step| step["message"].get("state").cloned())))
     })
 }
 
@@ -78,16 +72,14 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         Vec::from_iter(BTreeSet::from_iter(tickets.map(|email| email.recipient)))
     };
     for node in 0..3 {
-        let change =
-            |config: &mut Config| config.notifications = toml::from_str(&settings).unwrap();
+        let change = |config: &mut Config| config.notifications = toml::from_str(&settings).unwrap();
         sale.local.reconfigure(node, change).unwrap();
         sale.local.kill(node);
         sale.restart(node);
     }
 
     // The mock defers mail to `typo@`, and rejects mail to `gone@` permanently.
-    let [typo, unknown, dismissed, delivered] =
-        ["typo", "gone", "gone", "ada"].map(|name| buy(&sale, name));
+    let [typo, unknown, dismissed, delivered] = ["typo", "gone", "gone", "ada"].map(|name| buy(&sale, name));
     // A node believes a rejection only once the server has accepted another of its messages, and leadership still moves
     // after the restarts.
     let mut leader = None;
@@ -102,36 +94,21 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     assert_eq!(take_recipients(), ["ada@buyer.example"]);
     sale.restart_leader();
     let listed = await_delivery(&sale, 1, 3);
-    for (message, order, state, cause) in [
-        (&listed[0], &unknown, "failed", "User unknown"),
-        (&listed[2], &typo, "retrying", "Domain not found"),
-    ] {
-        assert_eq!(
-            message["order_id"],
-            uuid::Uuid::from_slice(order).unwrap().to_string()
-        );
+    for (message, order, state, cause) in
+        [(&listed[0], &unknown, "failed", "User unknown"), (&listed[2], &typo, "retrying", "Domain not found")]
+    {
+        assert_eq!(message["order_id"], uuid::Uuid::from_slice(order).unwrap().to_string());
         assert_eq!(message["state"], state);
         let stored = message["cause"].as_str().unwrap();
-        assert!(
-            stored.contains(cause) && !stored.contains("buyer"),
-            "{stored}"
-        );
+        assert!(stored.contains(cause) && !stored.contains("buyer"), "{stored}");
     }
 
-    for (order, state) in [
-        (&early, "not_sent"),
-        (&typo, "waiting"),
-        (&unknown, "failed"),
-        (&delivered, "sent"),
-    ] {
+    for (order, state) in [(&early, "not_sent"), (&typo, "waiting"), (&unknown, "failed"), (&delivered, "sent")] {
         assert_eq!(message_states(&sale, order), [state]);
     }
 
     // Staff resend one message to another address, the shop corrects the second, and the third is dismissed.
-    let resend = format!(
-        "notifications resend EVENT relay {} --to",
-        listed[0]["sequence"]
-    );
+    let resend = format!("notifications resend EVENT relay {} --to", listed[0]["sequence"]);
     until("a bad address is refused", || {
         let output = sale.run(0, &format!("ctl {resend} bob@buyer,example"), "");
         let error = String::from_utf8_lossy(&output.stderr);
@@ -164,11 +141,7 @@ fn killed_leader_repeats_at_most_one_message_for_each_connection() {
     let inbox = Arc::new(Mutex::new(Vec::new()));
     let (seen, received) = (Arc::clone(&stage), Arc::clone(&inbox));
     let server = onsale_mocks::Server::start(onsale_mocks::listen(), move |stream| {
-        let wait_for = |wanted| {
-            until("the test continues", || {
-                (seen.load(SeqCst) >= wanted).then_some(())
-            })
-        };
+        let wait_for = |wanted| until("the test continues", || (seen.load(SeqCst) >= wanted).then_some(()));
         wait_for(1);
         onsale_mocks::smtp::run_session(stream, |email| {
             received.lock().unwrap().push(email.recipient);
@@ -186,14 +159,10 @@ fn killed_leader_repeats_at_most_one_message_for_each_connection() {
     for number in 0..ORDERS {
         buy(&sale, &format!("buyer{number}"));
     }
-    let leader = until("a leader is elected", || {
-        sale.local.api().event(sale.event).ok()?.leader
-    });
+    let leader = until("a leader is elected", || sale.local.api().event(sale.event).ok()?.leader);
     let leader = sale.local.index_of(leader).unwrap();
     stage.store(1, SeqCst);
-    until("half have arrived", || {
-        (inbox.lock().unwrap().len() > ORDERS / 2).then_some(())
-    });
+    until("half have arrived", || (inbox.lock().unwrap().len() > ORDERS / 2).then_some(()));
     sale.local.kill(leader);
     stage.store(2, SeqCst);
     let emails = until("all have arrived", || {
@@ -207,10 +176,7 @@ fn killed_leader_repeats_at_most_one_message_for_each_connection() {
 fn planned_transfer_repeats_no_message() {
     const ORDERS: usize = 40;
     // Confirmations are slow, so that a message is nearly always in flight.
-    let (start, inbox) = (
-        Arc::new(std::sync::OnceLock::<()>::new()),
-        Arc::new(Mutex::new(Vec::new())),
-    );
+    let (start, inbox) = (Arc::new(std::sync::OnceLock::<()>::new()), Arc::new(Mutex::new(Vec::new())));
     let (started, received) = (Arc::clone(&start), Arc::clone(&inbox));
     let server = onsale_mocks::Server::start(onsale_mocks::listen(), move |stream| {
         started.wait();
@@ -231,9 +197,7 @@ fn planned_transfer_repeats_no_message() {
     let event = sale.ctl("events show EVENT");
     let successor = event["leader"].as_u64().unwrap() % 3 + 1;
     start.set(()).unwrap();
-    until("sending has begun", || {
-        (inbox.lock().unwrap().len() > 2).then_some(())
-    });
+    until("sending has begun", || (inbox.lock().unwrap().len() > 2).then_some(()));
     sale.ctl(&format!("groups transfer {} {successor}", event["group"]));
     assert!(inbox.lock().unwrap().len() < ORDERS);
     await_delivery(&sale, 0, 0);

@@ -24,9 +24,7 @@ fn door_list_follows_scans_returns_and_erasures_across_a_restart() {
     assert_eq!(first["orders"][1]["tickets"][0]["buyer"], "Ada Example");
     assert!(!first.to_string().contains("ada@example.org"));
     // Only a change of leader sends unchanged orders again.
-    until("nothing is sent twice", || {
-        (update(&update(&first))["orders"] == json!([])).then_some(())
-    });
+    until("nothing is sent twice", || (update(&update(&first))["orders"] == json!([])).then_some(()));
 
     // Refund the first ticket, and admit the second. `1-2` is ticket 2 of order 1, and "" means no refusal.
     sale.block_on(sale.shop.return_tickets(&bought.order_id, &[1]));

@@ -9,16 +9,12 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
         "[[notifications.destinations]]\nname = 'mail'\ncarries = 'email'\nto = 'file:{}'",
         inbox.path().display()
     );
-    let sale = TestSale::open(
-        toml::from_str(&config).unwrap(),
-        "notifications = ['mail']\ntransfer = 'free'",
-    );
+    let sale = TestSale::open(toml::from_str(&config).unwrap(), "notifications = ['mail']\ntransfer = 'free'");
     let wait_for_email = |name: &str, title: &str| {
         until(title, || {
             read_messages(inbox.path()).find_map(|message| {
                 let data = &message["data"];
-                let is_wanted =
-                    data["name"] == name && data["subject"].as_str()?.starts_with(title);
+                let is_wanted = data["name"] == name && data["subject"].as_str()?.starts_with(title);
                 let text = data["text"].as_str()?;
                 is_wanted.then(|| text.to_owned())
             })
@@ -49,14 +45,8 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
     let tickets = sale.block_on(sale.shop.tickets(&order_id));
     // Returns whether an email has the code of the ticket given to Eve, and of one that Ada keeps.
     let has_codes = |text: &str| [0, 3].map(|index| text.contains(&tickets[index].code));
-    assert_eq!(
-        has_codes(&wait_for_email("ada", "Ticket transferred")),
-        [false, false]
-    );
-    assert_eq!(
-        has_codes(&wait_for_email("eve", "A ticket for you")),
-        [true, false]
-    );
+    assert_eq!(has_codes(&wait_for_email("ada", "Ticket transferred")), [false, false]);
+    assert_eq!(has_codes(&wait_for_email("eve", "A ticket for you")), [true, false]);
 
     // Ada offers her second ticket for resale.
     let price = 8_000;
@@ -82,32 +72,19 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
     assert_eq!(has_codes(&buyer), [false, true]);
     assert_eq!(has_codes(&recipient), [true, false]);
     for private in ["ask for a refund", "shop.example/ada", "Order ID"] {
-        assert!(
-            buyer.contains(private) && !recipient.contains(private),
-            "{private}"
-        );
+        assert!(buyer.contains(private) && !recipient.contains(private), "{private}");
     }
 
     // Bob buys the offered ticket.
-    let resale = pb::Resale {
-        ticket: tickets[1].number.clone(),
-        price,
-        ..Default::default()
-    };
+    let resale = pb::Resale { ticket: tickets[1].number.clone(), price, ..Default::default() };
     let deal = sale.block_on(sale.shop.deal(pb::make_deal_request::Deal::Resale(resale)));
     set_contact(sale.pay(deal.payment), "bob");
     assert!(wait_for_email("ada", "Ticket resold").contains("profit of €30.00"));
-    assert!(
-        wait_for_email("bob", "Your resale ticket")
-            .contains("Resale premium: €30.00\nTotal: €80.00")
-    );
+    assert!(wait_for_email("bob", "Your resale ticket").contains("Resale premium: €30.00\nTotal: €80.00"));
 
     // Refund the third ticket, and exchange the fourth for the seat that this frees.
     let seats = sale.block_on(sale.shop.return_tickets(&order_id, &[3]));
     assert!(wait_for_email("ada", "Your refund").contains("Still in this order"));
     sale.block_on(sale.shop.exchange(&order_id, &[4], seats));
-    assert_eq!(
-        has_codes(&wait_for_email("ada", "Tickets exchanged")),
-        [false, false]
-    );
+    assert_eq!(has_codes(&wait_for_email("ada", "Tickets exchanged")), [false, false]);
 }

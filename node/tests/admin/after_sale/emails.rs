@@ -9,8 +9,7 @@ fn unsent_emails_are_readable_on_every_node_until_erased() {
     let call = |node: usize, method, path: &str, body: &str| {
         until(path, || {
             let request = ApiCall::new(&sale.local, method, path).body(body);
-            Some(request.send_to(&sale.local.nodes()[node].http_address))
-                .filter(|reply| reply.status < 500)
+            Some(request.send_to(&sale.local.nodes()[node].http_address)).filter(|reply| reply.status < 500)
         })
     };
     let log = std::fs::read_to_string(&sale.local.nodes()[0].log).unwrap();
@@ -65,9 +64,7 @@ fn test_message_goes_to_the_email_destination() {
     );
     let local = crate::support::nodes::start(1, toml::from_str(&config).unwrap());
     let send = |body: &str| {
-        ApiCall::new(&local, "POST", "/v1/notifications/test")
-            .body(body)
-            .send_to(&local.nodes()[0].http_address)
+        ApiCall::new(&local, "POST", "/v1/notifications/test").body(body).send_to(&local.nodes()[0].http_address)
     };
     assert_eq!(send(r#"{"to": "ada@buyer,example"}"#).status, 400);
     let unknown_destination = r#"{"to": "ada@buyer.example", "destination": "other"}"#;

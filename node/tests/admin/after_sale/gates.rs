@@ -71,18 +71,12 @@ fn concurrent_scans_admit_once_and_every_ticket_identifier_works() {
         ("name", "guest ö"),
         ("number", "2-4"),
     ];
-    assert_eq!(
-        scans.map(|(by, text)| sale.redeem(by, text)),
-        ["canceled", "revoked", "invalid", "", "", ""]
-    );
+    assert_eq!(scans.map(|(by, text)| sale.redeem(by, text)), ["canceled", "revoked", "invalid", "", "", ""]);
 }
 
 #[test]
 fn gate_and_box_office_work_offline() {
-    let mut sale = TestSale::open(
-        Config::default(),
-        "sellers = { partner = 1, kind = \"point of sale\" }",
-    );
+    let mut sale = TestSale::open(Config::default(), "sellers = { partner = 1, kind = \"point of sale\" }");
     let early = sale.block_on(sale.shop.buy(2)).tickets;
     let given = sale.block_on(sale.shop.buy(1));
     let gift = pb::GiveTicketRequest {
@@ -110,14 +104,8 @@ fn gate_and_box_office_work_offline() {
     until("the gate has its offline bundle", || gate(&sale, &[]));
     assert!(sale.fails(2, "gate EVENT --name south --key wrong"));
     let asks_for_letters = |sale: &TestSale| {
-        let output = sale.run(
-            2,
-            "gate EVENT --name south --by number",
-            &received[0].number,
-        );
-        String::from_utf8(output.stdout)
-            .unwrap()
-            .contains("five letters")
+        let output = sale.run(2, "gate EVENT --name south --by number", &received[0].number);
+        String::from_utf8(output.stdout).unwrap().contains("five letters")
     };
     assert!(asks_for_letters(&sale));
     // With its node down, the gate admits each of these once: a ticket that was used at the north gate, one that was
@@ -128,11 +116,7 @@ fn gate_and_box_office_work_offline() {
     let late = sale.block_on(sale.shop.buy(1)).order_id;
     let late = sale.block_on(sale.shop.tickets(&late));
     assert_eq!(sale.redeem("code", &early[0].code), "");
-    let codes = [
-        &*early[0].code,
-        sold["tickets"][0]["code"].as_str().unwrap(),
-        &late[0].code,
-    ];
+    let codes = [&*early[0].code, sold["tickets"][0]["code"].as_str().unwrap(), &late[0].code];
     let (admitted_offline, refused_offline) = ((true, true), (false, true));
     assert_eq!(gate(&sale, &codes).unwrap(), [admitted_offline; 3]);
     // The gate remembers its scans across a restart.
@@ -142,38 +126,25 @@ fn gate_and_box_office_work_offline() {
     let number = onsale_tickets::TicketId::read_short(&early[0].number).unwrap();
     let typed = format!(
         "{}\n{}",
-        onsale_tickets::TicketId::display_number(
-            sale.event + 1,
-            number,
-            onsale_domain::ids::OrderId(1)
-        ),
+        onsale_tickets::TicketId::display_number(sale.event + 1, number, onsale_domain::ids::OrderId(1)),
         early[0].typed_number
     );
     let output = sale.run(2, "gate EVENT --name south --by number", &typed);
     let lines = String::from_utf8(output.stdout).unwrap();
     let (other, own) = lines.split_once('\n').unwrap();
-    assert!(
-        other.contains("wrong performance") && own.contains("already_redeemed"),
-        "{lines}"
-    );
+    assert!(other.contains("wrong performance") && own.contains("already_redeemed"), "{lines}");
     assert!(asks_for_letters(&sale));
     let typed = format!("{old_number}\n{new_number}");
     let output = sale.run(2, "gate EVENT --name south --by number", &typed);
     let lines = String::from_utf8(output.stdout).unwrap();
     let (old, new) = lines.split_once('\n').unwrap();
-    assert!(
-        old.contains("revoked") && new.starts_with("ENTER"),
-        "{lines}"
-    );
+    assert!(old.contains("revoked") && new.starts_with("ENTER"), "{lines}");
     // Back online, the gate uploads its scans, and the double entry is reported as a conflict.
     sale.restart(2);
     let refused_online = (false, false);
-    until("the scans are uploaded", || {
-        gate(&sale, &codes[1..]).filter(|lines| *lines == [refused_online; 2])
-    });
+    until("the scans are uploaded", || gate(&sale, &codes[1..]).filter(|lines| *lines == [refused_online; 2]));
     let report = sale.ctl("check-ins EVENT");
-    let mut gates =
-        ["earlier_gate", "gate"].map(|field| report["conflicts"][0][field].as_str().unwrap());
+    let mut gates = ["earlier_gate", "gate"].map(|field| report["conflicts"][0][field].as_str().unwrap());
     gates.sort_unstable();
     assert_eq!(report["entered"], 4);
     assert_eq!(gates, ["north", "south"]);
@@ -183,13 +154,11 @@ fn gate_and_box_office_work_offline() {
     let scan = json!({ "gate": "north", "code": early[1].code });
     let first = sale.post("gate/redeem", scan);
     let clock_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64 - 120_000;
-    let scans =
-        json!([{ "ticket": first["ticket"], "scan_id": 1, "at_ms": clock_ms, "gate": "west" }]);
+    let scans = json!([{ "ticket": first["ticket"], "scan_id": 1, "at_ms": clock_ms, "gate": "west" }]);
     let upload = json!({ "clock_ms": clock_ms, "scans": scans });
     let response = sale.post("gate/scans", upload);
-    let times = ["earlier_at", "at"].map(|field| {
-        onsale_api::timestamp::parse(response["conflicts"][0][field].as_str().unwrap()).unwrap()
-    });
+    let times = ["earlier_at", "at"]
+        .map(|field| onsale_api::timestamp::parse(response["conflicts"][0][field].as_str().unwrap()).unwrap());
     assert!(times[0] > clock_ms as i64 + 60_000, "{response}");
 
     // The box office sells a second seat and ends its lease with a final report.

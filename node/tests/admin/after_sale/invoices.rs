@@ -9,8 +9,7 @@ fn payloads(directory: &Path, count: usize) -> Vec<Value> {
     let mut messages = until("the messages are written", || {
         let files = directory.read_dir().ok()?.flatten().map(|file| file.path());
         let files = files.filter(|file| file.extension().is_some_and(|it| it == "json"));
-        let messages = files
-            .filter_map(|file| serde_json::from_slice::<Value>(&std::fs::read(file).ok()?).ok());
+        let messages = files.filter_map(|file| serde_json::from_slice::<Value>(&std::fs::read(file).ok()?).ok());
         Some(Vec::from_iter(messages)).filter(|all| all.len() == count)
     });
     messages.sort_by_key(|it| it["sequence"].to_string());
@@ -22,10 +21,7 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
     let directory = tempfile::tempdir().unwrap();
     let config = ["invoices", "paper"].map(|name| {
         let to = directory.path().join(name);
-        format!(
-            "[[notifications.destinations]]\nname = '{name}'\ncarries = '{name}'\nto = 'file:{}'\n",
-            to.display()
-        )
+        format!("[[notifications.destinations]]\nname = '{name}'\ncarries = '{name}'\nto = 'file:{}'\n", to.display())
     });
     let policy = "notifications = ['invoices', 'paper']\nentry.types = 'adult'";
     let sale = TestSale::open(toml::from_str(&config.concat()).unwrap(), policy);
@@ -37,17 +33,12 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
     });
     // The policy admits only adults, so a price for students causes a warning.
     let warnings = String::from_utf8_lossy(&output.stderr);
-    assert!(
-        warnings.contains("no entry rule admits") && warnings.contains("student"),
-        "{warnings}"
-    );
+    assert!(warnings.contains("no entry rule admits") && warnings.contains("student"), "{warnings}");
 
     // The buyer pays 100.00. Voiding a ticket refunds nothing, and goodwill refunds 10.00, so 90.00 is invoiced.
     let order_id = sale.buy_by_card(0, 2);
     let order = uuid::Uuid::from_slice(&order_id).unwrap();
-    sale.ctl(&format!(
-        "returns void EVENT {order} --places 1 --reason fraud"
-    ));
+    sale.ctl(&format!("returns void EVENT {order} --places 1 --reason fraud"));
     sale.ctl(&format!("returns goodwill EVENT {order} 10 --reason late"));
     for vat_number in ["DE1", "DE2"] {
         let contact = Some(pb::Contact {
@@ -62,19 +53,9 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
 
     let sent = payloads(&directory.path().join("invoices"), 4);
     let taxes = json!([{ "tax_ppm": 250_000, "net": 7_200, "tax": 1_800, "total": 9_000 }]);
-    assert!(
-        sent.iter().all(|it| it["document"]["taxes"] == taxes),
-        "{sent:?}"
-    );
-    let summary = |it: &Value| {
-        json!([
-            it["total"],
-            it["amount"],
-            it["reason"],
-            it["vat_number"],
-            it["document"]["refers_to"]
-        ])
-    };
+    assert!(sent.iter().all(|it| it["document"]["taxes"] == taxes), "{sent:?}");
+    let summary =
+        |it: &Value| json!([it["total"], it["amount"], it["reason"], it["vat_number"], it["document"]["refers_to"]]);
     let [first, second] = [0, 2].map(|at| sent[at]["document"]["id"].as_str().unwrap());
     // The invoice, its reversal for the new VAT number, the corrected invoice, and the credit note for the last refund.
     let expected = json!([

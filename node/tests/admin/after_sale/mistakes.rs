@@ -22,20 +22,13 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     // Runs `ctl` on a file with this text, and asserts whether it succeeds and what its warning or error contains.
     let assert_reported = |args, file: &str, is_accepted, cause: &str| {
         let (succeeded, errors) = run(args, file);
-        assert!(
-            succeeded == is_accepted && errors.contains(cause),
-            "{file}: {errors}"
-        );
+        assert!(succeeded == is_accepted && errors.contains(cause), "{file}: {errors}");
     };
     let assert_warns = |args, file: &str, cause: &str| assert_reported(args, file, true, cause);
     let (prices, policy) = ("prices set EVENT file", "policy set EVENT file");
     for (key, is_accepted, cause) in [
         ("best_of = 'a\u{202e}b'", false, "right-to-left"),
-        (
-            "until = 2020-01-01T00:00:00Z",
-            true,
-            "price list, line 4: `until` has passed",
-        ),
+        ("until = 2020-01-01T00:00:00Z", true, "price list, line 4: `until` has passed"),
         ("codes = 'SPRING-1'", true, "also a promo code"),
         ("from = 2091-01-01T00:00:00Z", true, "after the end"),
     ] {
@@ -69,11 +62,7 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     }
 
     let queue = "name = 'A'\nplan = 'a'\n[queue]\nlobby_at = 2099-01-01T09:00:00Z\nopens_at = 2099-01-01T10:00:00Z";
-    for (key, value) in [
-        ("pass_tickets", "0"),
-        ("pass_ttl_s", "0"),
-        ("lanes", "[{ weight = 0 }]"),
-    ] {
+    for (key, value) in [("pass_tickets", "0"), ("pass_ttl_s", "0"), ("lanes", "[{ weight = 0 }]")] {
         assert_reported(
             "events apply file",
             &format!("{queue}\n{key} = {value}"),

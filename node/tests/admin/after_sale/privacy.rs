@@ -83,11 +83,9 @@ impl TestSale {
     fn call_as(&self, node: usize, key: &str, route: &str, body: Value) -> Reply {
         let route = route.replace("EVENT", &self.event.to_string());
         let (method, path) = route.split_once(' ').unwrap();
-        let request = ApiCall::anonymous(method.to_owned().leak(), path)
-            .header("authorization", &format!("Bearer {key}"));
-        request
-            .body(&body.to_string())
-            .send_to(&self.local.nodes()[node].http_address)
+        let request =
+            ApiCall::anonymous(method.to_owned().leak(), path).header("authorization", &format!("Bearer {key}"));
+        request.body(&body.to_string()).send_to(&self.local.nodes()[node].http_address)
     }
 
     /// Sells one ticket with the customer as buyer and holder. Returns the order's id.
@@ -107,26 +105,14 @@ impl TestSale {
             referral: String::new(),
             ..Default::default()
         };
-        self.block_on(shop.call(describe, |node, request| async {
-            Client::new(node).describe_order(request).await
-        }));
-        self.set_holder(shop, holder_request(shop, event_id, &order_id, customer))
-            .unwrap();
+        self.block_on(shop.call(describe, |node, request| async { Client::new(node).describe_order(request).await }));
+        self.set_holder(shop, holder_request(shop, event_id, &order_id, customer)).unwrap();
         order_id
     }
 
-    fn set_holder(
-        &self,
-        shop: &TicketClient,
-        request: pb::DescribeTicketRequest,
-    ) -> Result<(), String> {
-        let response = shop.call(request, |node, request| async {
-            Client::new(node).describe_ticket(request).await
-        });
-        self.runtime
-            .block_on(response)
-            .map(drop)
-            .map_err(|error| error.to_string())
+    fn set_holder(&self, shop: &TicketClient, request: pb::DescribeTicketRequest) -> Result<(), String> {
+        let response = shop.call(request, |node, request| async { Client::new(node).describe_ticket(request).await });
+        self.runtime.block_on(response).map(drop).map_err(|error| error.to_string())
     }
 
     /// Runs `onsale gate` and checks that each output line starts with the expected text.
@@ -141,9 +127,7 @@ impl TestSale {
 
     fn until_scrubbed(&self, erasure: &Value) {
         let args = format!("privacy erasure {}", erasure["receipt"].as_str().unwrap());
-        until("all nodes have scrubbed", || {
-            (self.ctl(&args)["is_complete"] == true).then_some(())
-        });
+        until("all nodes have scrubbed", || (self.ctl(&args)["is_complete"] == true).then_some(()));
     }
 }
 
@@ -174,29 +158,21 @@ fn each_role_sees_what_it_needs_and_a_gate_learns_only_match_or_no_match() {
     let bob = sale.block_on(sale.shop.buy(2)).order_id;
     let holder = Customer { subject: "", ..BOB };
     let request = holder_request(&sale.shop, sale.event, &bob, &holder);
-    let no_document = pb::DescribeTicketRequest {
-        idempotency_key: sale.shop.next_key(),
-        document: String::new(),
-        ..request.clone()
-    };
+    let no_document =
+        pb::DescribeTicketRequest { idempotency_key: sale.shop.next_key(), document: String::new(), ..request.clone() };
     let error = sale.set_holder(&sale.shop, no_document).unwrap_err();
     assert!(error.ends_with("DOCUMENT_NEEDED"));
     // A retry succeeds, but reusing its idempotency key for another document does not.
     for _retry in 0..2 {
         sale.set_holder(&sale.shop, request.clone()).unwrap();
     }
-    let other = pb::DescribeTicketRequest {
-        document: "X1".into(),
-        ..request
-    };
+    let other = pb::DescribeTicketRequest { document: "X1".into(), ..request };
     let error = sale.set_holder(&sale.shop, other).unwrap_err();
     assert!(error.ends_with("KEY_REUSED"));
     check_roles(&sale);
     check_gates(&sale, &sale.block_on(sale.shop.tickets(&ada))[0].code);
     // Only the leader decides about a number without its letters.
-    let number = sale.block_on(sale.shop.tickets(&bob))[0]
-        .typed_number
-        .clone();
+    let number = sale.block_on(sale.shop.tickets(&bob))[0].typed_number.clone();
     check_wrong_master_key(&mut sale, &ada, &number);
 }
 
@@ -214,25 +190,15 @@ fn check_roles(sale: &TestSale) {
     // Counts how often personal data was shown unmasked.
     let unmasked_reads = || sale.ctl("privacy show EVENT")["readings"].take();
     let masked = list(auditor, "");
-    assert!(
-        masked.contains("A***") && !masked.contains("Quill"),
-        "{masked}"
-    );
+    assert!(masked.contains("A***") && !masked.contains("Quill"), "{masked}");
     assert!(!list(auditor, "?q=quillfeather").contains("A***"));
     let found = sale.ctl("privacy find --email ADA.Quillfeather@example.org")["entries"].take();
-    assert_eq!(
-        found[1]["texts"],
-        json!({ "subject": "***", "name": "A***", "document": "***" })
-    );
+    assert_eq!(found[1]["texts"], json!({ "subject": "***", "name": "A***", "document": "***" }));
     assert_eq!(found[1]["statement"], "Safety");
     assert_eq!(unmasked_reads(), 0);
 
     let unmasked = list(operator, "?q=QUILLFEATHER");
-    assert!(
-        unmasked.contains(ADA.name)
-            && !unmasked.contains(BOB.name)
-            && !unmasked.contains(ADA.document)
-    );
+    assert!(unmasked.contains(ADA.name) && !unmasked.contains(BOB.name) && !unmasked.contains(ADA.document));
     assert_eq!(unmasked_reads(), 1);
     // An erasure needs the permission, and something that identifies exactly one person.
     for (key, body, status) in [

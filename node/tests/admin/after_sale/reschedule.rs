@@ -18,9 +18,7 @@ fn change(node: &TestNode, event: u64, body: Value) -> Value {
 }
 
 fn get_event(node: &TestNode, event_id: u64) -> pb::Event {
-    let response: pb::GetEventResponse = node
-        .shop_rpc("get_event", pb::GetEventRequest { event_id })
-        .unwrap();
+    let response: pb::GetEventResponse = node.shop_rpc("get_event", pb::GetEventRequest { event_id }).unwrap();
     response.event.unwrap()
 }
 
@@ -42,11 +40,8 @@ fn window_opens_and_closes(node: &TestNode) {
     let event = node.add_event("Opera");
     change(node, event, json!({ "sale_opens_at": day(9) }));
     assert!(ctl(node, &format!("events open {event}")).contains("opens by itself"));
-    let await_phase = |phase| {
-        until("the phase follows the window", || {
-            (get_event(node, event).phase() == phase).then_some(())
-        })
-    };
+    let await_phase =
+        |phase| until("the phase follows the window", || (get_event(node, event).phase() == phase).then_some(()));
     let soon = || rfc3339(now_ms() + 500);
     change(node, event, json!({ "sale_opens_at": soon() }));
     await_phase(pb::EventPhase::Open);
@@ -66,10 +61,7 @@ fn price_list_keeps_the_written_start(node: &TestNode) {
         let event = node.add_event("Opera");
         let start = format!("{}T19:30{offset}", day(9));
         change(node, event, json!({ "starts_at": start }));
-        node.put(
-            &format!("/v1/events/{event}/prices"),
-            &format!("{PRICES}zone = 'Asia/Tokyo'"),
-        );
+        node.put(&format!("/v1/events/{event}/prices"), &format!("{PRICES}zone = 'Asia/Tokyo'"));
         assert_eq!(get_event(node, event).time_zone, zone);
     }
 }
@@ -97,14 +89,8 @@ fn move_is_announced_once(node: &TestNode) {
     for (body, refund_until) in [
         (json!({ "starts_at": start }), &start),
         (json!({ "starts_at": start }), &Value::Null),
-        (
-            json!({ "venue": "HALL", "address": "1 Ginza" }),
-            &Value::Null,
-        ),
-        (
-            json!({ "venue": "Great Hall", "correction": true }),
-            &Value::Null,
-        ),
+        (json!({ "venue": "HALL", "address": "1 Ginza" }), &Value::Null),
+        (json!({ "venue": "Great Hall", "correction": true }), &Value::Null),
         (json!({ "venue": "Arena" }), &start),
     ] {
         let changed = change(node, event, body.clone());
@@ -117,8 +103,7 @@ fn move_is_announced_once(node: &TestNode) {
     assert_eq!(get_event(node, event).address, "");
 
     // Postponing sets its own refund deadline. The sale now closes when entry ends on the new day, at 21:00 in Tokyo.
-    let postpone =
-        json!({ "starts_at": format!("{last} 19:00"), "answer_until": format!("{old} 09:00") });
+    let postpone = json!({ "starts_at": format!("{last} 19:00"), "answer_until": format!("{old} 09:00") });
     let postponed = node.post(&path("postpone"), &postpone.to_string());
     assert_eq!(postponed["answer_until"], format!("{old}T00:00:00Z"));
     let closes_at = rfc3339(get_event(node, event).sale_closes_at_ms);
@@ -127,16 +112,12 @@ fn move_is_announced_once(node: &TestNode) {
 
 fn file_sets_and_moves_an_event(node: &TestNode) {
     let [old, new] = [20, 30].map(day);
-    let write =
-        |name: &str, text: &str| std::fs::write(node.local.directory().join(name), text).unwrap();
+    let write = |name: &str, text: &str| std::fs::write(node.local.directory().join(name), text).unwrap();
     write("plan.json", HALL);
     write("prices.toml", PRICES);
     // Applies an event file that starts on `day`, with a policy whose entry ends on the day `entry`.
     let apply = |head: &str, day: &str, entry: &str| {
-        write(
-            "policy.toml",
-            &format!("entry.until = {entry}T21:00:00+05:30"),
-        );
+        write("policy.toml", &format!("entry.until = {entry}T21:00:00+05:30"));
         write(
             "event.toml",
             &format!(
@@ -148,14 +129,8 @@ fn file_sets_and_moves_an_event(node: &TestNode) {
         ctl(node, "events apply event.toml --yes")
     };
     let created = apply("", &old, &old);
-    assert!(
-        created.contains(&format!("{old} 19:00 +05:30")),
-        "{created}"
-    );
-    let event: u64 = created
-        .lines()
-        .find_map(|line| line.strip_prefix("event ")?.parse().ok())
-        .expect(&created);
+    assert!(created.contains(&format!("{old} 19:00 +05:30")), "{created}");
+    let event: u64 = created.lines().find_map(|line| line.strip_prefix("event ")?.parse().ok()).expect(&created);
     node.order(best_hold(event, 1));
     for (day, entry, expected) in [
         (&old, &old, "nothing to apply"),
@@ -172,8 +147,5 @@ fn file_sets_and_moves_an_event(node: &TestNode) {
     assert_eq!(details.time_zone, "Asia/Kolkata");
     assert_eq!(details.address, "1 Park Street");
     assert_eq!([listing.kind, listing.city], ["opera", "Kolkata"]);
-    assert_eq!(
-        rfc3339(details.ends_at_ms as u64),
-        format!("{new}T16:30:00Z")
-    );
+    assert_eq!(rfc3339(details.ends_at_ms as u64), format!("{new}T16:30:00Z"));
 }

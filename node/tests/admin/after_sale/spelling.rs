@@ -15,19 +15,13 @@ rule = [
 "#;
 
 fn hold(sale: &TestSale, code: &str) -> pb::PlaceHoldRequest {
-    let best = pb::BestAvailable {
-        quantity: 1,
-        ..Default::default()
-    };
+    let best = pb::BestAvailable { quantity: 1, ..Default::default() };
     pb::PlaceHoldRequest {
         event_id: sale.event,
         idempotency_key: sale.shop.next_key(),
         lines: vec![pb::HoldLine {
             line: Some(pb::hold_line::Line::BestAvailable(best)),
-            tickets: vec![pb::TicketCount {
-                ticket_type: "ERMAESSIGT".into(),
-                count: 1,
-            }],
+            tickets: vec![pb::TicketCount { ticket_type: "ERMAESSIGT".into(), count: 1 }],
         }],
         codes: vec![code.into()],
         ..Default::default()
@@ -36,10 +30,7 @@ fn hold(sale: &TestSale, code: &str) -> pb::PlaceHoldRequest {
 
 #[test]
 fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
-    let mut sale = TestSale::open(
-        Config::default(),
-        r#"referrals = { code = "CAFÉ", partner = 1, percent = 5 }"#,
-    );
+    let mut sale = TestSale::open(Config::default(), r#"referrals = { code = "CAFÉ", partner = 1, percent = 5 }"#);
     sale.local.api().set_prices(sale.event, LIST).unwrap();
     let total = |sale: &TestSale, hold: &pb::PlaceHoldRequest| {
         // A response omits the price while leadership moves.
@@ -48,12 +39,8 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
             held.price.map(|price| price.total)
         })
     };
-    let holds =
-        ["co\u{302}te", "côté", "gruen 27", "ＧＲＵＮ２７\u{200b}"].map(|code| hold(&sale, code));
-    assert_eq!(
-        holds.each_ref().map(|hold| total(&sale, hold)),
-        [4_500, 2_500, 2_500, 2_500]
-    );
+    let holds = ["co\u{302}te", "côté", "gruen 27", "ＧＲＵＮ２７\u{200b}"].map(|code| hold(&sale, code));
+    assert_eq!(holds.each_ref().map(|hold| total(&sale, hold)), [4_500, 2_500, 2_500, 2_500]);
 
     // A retry gets its original price, although the new list has no codes.
     sale.local.api().set_prices(sale.event, PRICES).unwrap();
@@ -64,23 +51,11 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
     let voucher = json!({ "kind": "voucher_sold", "amount": "50", "code": "Noël-2027-ABCD", "reference": "v" });
     sale.post("ledger/transfers", voucher);
     // Without a hold, a quote shows only the voucher's balance. A hold's ID defaults to its idempotency key.
-    for (hold_id, credit) in [
-        (Default::default(), 0),
-        (holds[0].idempotency_key.clone(), 4_500),
-    ] {
-        let deal = Some(pb::quote_deal_request::Deal::Voucher(
-            "noel 2027 abcd".into(),
-        ));
-        let quote = pb::QuoteDealRequest {
-            event_id: sale.event,
-            hold_id,
-            deal,
-        };
+    for (hold_id, credit) in [(Default::default(), 0), (holds[0].idempotency_key.clone(), 4_500)] {
+        let deal = Some(pb::quote_deal_request::Deal::Voucher("noel 2027 abcd".into()));
+        let quote = pb::QuoteDealRequest { event_id: sale.event, hold_id, deal };
         let quote = rpc!(sale, AfterSale.quote_deal, quote).unwrap();
-        assert_eq!(
-            (quote.voucher_balance, quote.credit, quote.due),
-            (5_000, credit, 0)
-        );
+        assert_eq!((quote.voucher_balance, quote.credit, quote.due), (5_000, credit, 0));
     }
     let deal = pb::MakeDealRequest {
         total_max: Some(0),
@@ -90,9 +65,7 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
             hold_id: holds[0].idempotency_key.clone(),
             ..Default::default()
         }),
-        deal: Some(pb::make_deal_request::Deal::Voucher(
-            "NOE\u{308}L–2027–abcd".into(),
-        )),
+        deal: Some(pb::make_deal_request::Deal::Voucher("NOE\u{308}L–2027–abcd".into())),
         ..Default::default()
     };
     let bought = rpc!(sale, AfterSale.make_deal, deal).unwrap();

@@ -16,11 +16,7 @@ use crate::admin::client::ApiCall;
 
 /// Runs a shell script in `dir`. Returns its standard output, or `None` if it fails.
 fn shell(dir: &Path, script: &str) -> Option<String> {
-    let output = Command::new("sh")
-        .args(["-ec", script])
-        .current_dir(dir)
-        .output()
-        .ok()?;
+    let output = Command::new("sh").args(["-ec", script]).current_dir(dir).output().ok()?;
     eprint!("{}", String::from_utf8_lossy(&output.stderr));
     let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
     output.status.success().then_some(stdout)
@@ -38,11 +34,7 @@ fn wallet_config(dir: &Path) -> WalletConfig {
     std::fs::write(dir.join("account.json"), account.to_string()).unwrap();
     let signer = "openssl cms -sign -binary -outform DER -signer pass.pem -inkey pass.key -certfile wwdr.pem";
     let absolute = |word: &str| {
-        if word.contains('.') {
-            dir.join(word).display().to_string()
-        } else {
-            word.into()
-        }
+        if word.contains('.') { dir.join(word).display().to_string() } else { word.into() }
     };
     WalletConfig {
         google_issuer_id: "3388".into(),
@@ -61,10 +53,7 @@ fn passes_are_signed_and_open_the_gate() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     shell(dir, "openssl version; unzip -v").expect("openssl and unzip are installed");
-    let mut base = Config {
-        wallet: wallet_config(dir),
-        ..Config::default()
-    };
+    let mut base = Config { wallet: wallet_config(dir), ..Config::default() };
     // With one replica, most calls reach a node that must fetch the ticket from another.
     base.cluster.replicas = 1;
     let sale = TestSale::open(base, "transfer = 'free'");
@@ -81,44 +70,24 @@ fn passes_are_signed_and_open_the_gate() {
     let prices = PRICES.replace("\"adult\"", "\"adult\", name = \"Full price\"");
     sale.local.api().set_prices(sale.event, &prices).unwrap();
     let order_id = sale.block_on(sale.shop.buy(3)).order_id;
-    let google = pb::GetGooglePassRequest {
-        event_id: sale.event,
-        order_id: order_id.clone(),
-        place: 1,
-        ..Default::default()
-    };
-    let apple = pb::GetApplePassRequest {
-        event_id: sale.event,
-        order_id,
-        place: 2,
-        ..Default::default()
-    };
+    let google =
+        pb::GetGooglePassRequest { event_id: sale.event, order_id: order_id.clone(), place: 1, ..Default::default() };
+    let apple = pb::GetApplePassRequest { event_id: sale.event, order_id, place: 2, ..Default::default() };
     google_pass_has_a_rotating_code(&sale, dir, &google);
     apple_pass_is_a_signed_archive(&sale, dir, &apple);
     refusals_state_their_reason(&sale, dir, &apple);
 }
 
-fn google_pass_has_a_rotating_code(
-    sale: &TestSale,
-    dir: &Path,
-    request: &pb::GetGooglePassRequest,
-) {
-    let get = |request: &pb::GetGooglePassRequest| {
-        rpc!(sale, Tickets.get_google_pass, request.clone()).unwrap()
-    };
-    let pass = until("the node knows the listing", || {
-        Some(get(request)).filter(|pass| pass.class_json.contains("Berlin"))
-    });
-    let [class, object] =
-        [&pass.class_json, &pass.object_json].map(|text| text.parse::<Value>().unwrap());
+fn google_pass_has_a_rotating_code(sale: &TestSale, dir: &Path, request: &pb::GetGooglePassRequest) {
+    let get = |request: &pb::GetGooglePassRequest| rpc!(sale, Tickets.get_google_pass, request.clone()).unwrap();
+    let pass =
+        until("the node knows the listing", || Some(get(request)).filter(|pass| pass.class_json.contains("Berlin")));
+    let [class, object] = [&pass.class_json, &pass.object_json].map(|text| text.parse::<Value>().unwrap());
     assert_eq!(class["dateTime"]["start"], "2099-07-01T19:30:00+02:00");
     assert!(pass.class_json.contains("Main Street 1, Berlin"));
     assert_eq!(object["ticketType"]["defaultValue"]["value"], "Full price");
     assert!(object["ticketNumber"].as_str().unwrap().starts_with("1-1-"));
-    assert_eq!(
-        pass.save_url,
-        format!("https://pay.google.com/gp/v/save/{}", pass.jwt)
-    );
+    assert_eq!(pass.save_url, format!("https://pay.google.com/gp/v/save/{}", pass.jwt));
     let (signed, signature) = pass.jwt.rsplit_once('.').unwrap();
     std::fs::write(dir.join("signed"), signed).unwrap();
     let signature = URL_SAFE_NO_PAD.decode(signature).unwrap();
@@ -144,10 +113,7 @@ fn google_pass_has_a_rotating_code(
         ..Default::default()
     };
     rpc!(sale, Tickets.reissue_ticket, reissue).unwrap();
-    let unsigned = get(&pb::GetGooglePassRequest {
-        issuer_id: "77".into(),
-        ..request.clone()
-    });
+    let unsigned = get(&pb::GetGooglePassRequest { issuer_id: "77".into(), ..request.clone() });
     assert_eq!((&*unsigned.jwt, &*unsigned.save_url), ("", ""));
     let newer: Value = unsigned.object_json.parse().unwrap();
     assert!(newer["id"].as_str().unwrap().starts_with("77."));
@@ -172,9 +138,7 @@ fn rotating_code(object: &Value, age_s: u64) -> String {
 }
 
 fn apple_pass_is_a_signed_archive(sale: &TestSale, dir: &Path, request: &pb::GetApplePassRequest) {
-    let get = |request: &pb::GetApplePassRequest| {
-        rpc!(sale, Tickets.get_apple_pass, request.clone()).unwrap()
-    };
+    let get = |request: &pb::GetApplePassRequest| rpc!(sale, Tickets.get_apple_pass, request.clone()).unwrap();
     let pass = get(request);
     assert!(pass.is_signed);
     std::fs::write(dir.join("ticket.pkpass"), &pass.pkpass).unwrap();
@@ -186,10 +150,7 @@ fn apple_pass_is_a_signed_archive(sale: &TestSale, dir: &Path, request: &pb::Get
     let hash_files = "rm signature manifest.json; openssl dgst -sha1 -r *";
     let hashes = shell(&dir.join("pass"), hash_files).unwrap();
     // Each line has 40 hex digits, " *" and a file name.
-    let hashes: Value = hashes
-        .lines()
-        .map(|line| (&line[42..], &line[..40]))
-        .collect();
+    let hashes: Value = hashes.lines().map(|line| (&line[42..], &line[..40])).collect();
     let manifest: Value = serde_json::from_slice(&pass.manifest).unwrap();
     assert_eq!(manifest, hashes);
     let contents = std::fs::read_to_string(dir.join("pass/pass.json")).unwrap();
@@ -198,10 +159,7 @@ fn apple_pass_is_a_signed_archive(sale: &TestSale, dir: &Path, request: &pb::Get
     let code = contents["barcodes"][0]["message"].as_str().unwrap();
     assert_eq!(sale.redeem("code", code), "");
 
-    let unsigned = get(&pb::GetApplePassRequest {
-        pass_type_id: "pass.example.own".into(),
-        ..request.clone()
-    });
+    let unsigned = get(&pb::GetApplePassRequest { pass_type_id: "pass.example.own".into(), ..request.clone() });
     std::fs::write(dir.join("own.pkpass"), &unsigned.pkpass).unwrap();
     let listing = shell(dir, "unzip -l own.pkpass").unwrap();
     assert!(!unsigned.is_signed && !listing.contains("signature"));
@@ -223,22 +181,14 @@ fn refusals_state_their_reason(sale: &TestSale, dir: &Path, request: &pb::GetApp
     // Requests a pass with this API key, or else with the seller's, and returns the reason for the refusal.
     let refusal = |key: Option<&str>, request: pb::GetApplePassRequest| {
         let shop = key.map(|key| {
-            sale.runtime.block_on(async {
-                TicketClient::new(&sale.local.partner_addresses(), key, sale.event, 2).unwrap()
-            })
+            sale.runtime
+                .block_on(async { TicketClient::new(&sale.local.partner_addresses(), key, sale.event, 2).unwrap() })
         });
-        let call = shop
-            .as_ref()
-            .unwrap_or(&sale.shop)
-            .call(request, |node, request| async {
-                let status = pb::tickets_service_client::TicketsServiceClient::new(node)
-                    .get_apple_pass(request)
-                    .await
-                    .unwrap_err();
-                Ok(tonic::Response::new(
-                    status.get_details_error_info().unwrap().reason,
-                ))
-            });
+        let call = shop.as_ref().unwrap_or(&sale.shop).call(request, |node, request| async {
+            let status =
+                pb::tickets_service_client::TicketsServiceClient::new(node).get_apple_pass(request).await.unwrap_err();
+            Ok(tonic::Response::new(status.get_details_error_info().unwrap().reason))
+        });
         sale.block_on(call)
     };
     // `place` is a ticket's position in the order, from 1.
@@ -249,14 +199,8 @@ fn refusals_state_their_reason(sale: &TestSale, dir: &Path, request: &pb::GetApp
         (None, 2, "", "SIGNER_FAILED"),
         (Some(&*other_key), 2, "", "ORDER_OF_ANOTHER_PARTNER"),
     ] {
-        let request = pb::GetApplePassRequest {
-            place,
-            team_id: team_id.into(),
-            ..request.clone()
-        };
-        until(reason, || {
-            (refusal(key, request.clone()) == reason).then_some(())
-        });
+        let request = pb::GetApplePassRequest { place, team_id: team_id.into(), ..request.clone() };
+        until(reason, || (refusal(key, request.clone()) == reason).then_some(()));
     }
 }
 
@@ -269,11 +213,7 @@ async fn broken_signer_yields_no_signature() {
             ..WalletConfig::default()
         };
         let signer = Wallets::open(&config).unwrap().signer.unwrap();
-        assert_eq!(
-            signer.sign(b"{}").await,
-            Err(SignError::Failed),
-            "{command}"
-        );
+        assert_eq!(signer.sign(b"{}").await, Err(SignError::Failed), "{command}");
     }
 }
 
@@ -282,18 +222,12 @@ fn pass_includes_only_images_and_errors_name_their_setting() {
     let dir = tempfile::tempdir().unwrap();
     let write = |name: &str, bytes: &[u8]| std::fs::write(dir.path().join(name), bytes).unwrap();
     let error = |config: &WalletConfig| format!("{:#}", Wallets::open(config).unwrap_err());
-    let mut config = WalletConfig {
-        apple_images: dir.path().into(),
-        ..WalletConfig::default()
-    };
+    let mut config = WalletConfig { apple_images: dir.path().into(), ..WalletConfig::default() };
     assert!(error(&config).ends_with("has no icon.png"));
     write("icon.png", b"GIF89a");
     assert!(error(&config).starts_with("wallet.apple_images"));
     write("icon.png", b"\x89PNG\r\n\x1a\n");
-    write(
-        "key.json",
-        br#"{"client_email": "a", "private_key": "hush"}"#,
-    );
+    write("key.json", br#"{"client_email": "a", "private_key": "hush"}"#);
     let images = Wallets::open(&config).unwrap().images;
     let pass = onsale_tickets::wallet::apple::Pass::new(
         &Default::default(),
@@ -305,8 +239,6 @@ fn pass_includes_only_images_and_errors_name_their_setting() {
     let manifest: serde_json::Map<String, Value> = serde_json::from_slice(pass.manifest()).unwrap();
     assert_eq!(Vec::from_iter(manifest.keys()), ["icon.png", "pass.json"]);
     config.google_key_file = dir.path().join("key.json");
-    assert!(
-        error(&config).starts_with("wallet.google_key_file") && !error(&config).contains("hush")
-    );
+    assert!(error(&config).starts_with("wallet.google_key_file") && !error(&config).contains("hush"));
     assert_eq!(config.check().unwrap_err().0, "google_issuer_id");
 }

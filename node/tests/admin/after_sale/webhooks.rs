@@ -38,8 +38,7 @@ fn open_sale(directory: &tempfile::TempDir, receiver: &Arc<Mutex<Receiver>>) -> 
     let mut config = String::from("[notifications]\nallow_private = [\"127.0.0.1\"]\n");
     for name in ["orders", "paper", "mail", "invoices", "accounting"] {
         let carries = if name == "mail" { "email" } else { name };
-        config +=
-            &format!("[[notifications.destinations]]\nname = {name:?}\ncarries = {carries:?}\n");
+        config += &format!("[[notifications.destinations]]\nname = {name:?}\ncarries = {carries:?}\n");
         config += &match name {
             "orders" | "paper" => format!(
                 "to = \"http://{address}\"\nsecret = \"whsec_{}\"\ntimeout_ms = 1000\npartner = \"Shop\"\n",
@@ -65,10 +64,7 @@ fn every_message_arrives_despite_receiver_failures() {
         invoice_to: "Firm".into(),
         ..Default::default()
     });
-    let reminder = pb::AskReminderRequest {
-        event_id: sale.event,
-        contact: contact.clone(),
-    };
+    let reminder = pb::AskReminderRequest { event_id: sale.event, contact: contact.clone() };
     rpc!(sale, AfterSale.ask_reminder, reminder).unwrap();
     let bought = sale.block_on(sale.shop.buy(2));
     sale.set_contact(bought.order_id.clone(), contact);
@@ -78,48 +74,32 @@ fn every_message_arrives_despite_receiver_failures() {
     for (name, parts) in [
         (
             "mail",
-            &[
-                "1 January 2099 at 10:00 UTC",
-                &bought.tickets[1].code,
-                "order.returned",
-                "1 June 2099 at 19:30 UTC",
-            ][..],
+            &["1 January 2099 at 10:00 UTC", &bought.tickets[1].code, "order.returned", "1 June 2099 at 19:30 UTC"][..],
         ),
         ("invoices", &["invoice.requested", "invoice.credited"]),
         ("accounting", &["\"sale\"", "\"return\""]),
     ] {
         until(name, || {
             let files = directory.path().join(name).read_dir().ok()?.flatten();
-            let texts: Vec<String> = files
-                .filter_map(|file| std::fs::read_to_string(file.path()).ok())
-                .collect();
-            (texts.len() == parts.len() && parts.iter().all(|word| texts.concat().contains(word)))
-                .then_some(())
+            let texts: Vec<String> = files.filter_map(|file| std::fs::read_to_string(file.path()).ok()).collect();
+            (texts.len() == parts.len() && parts.iter().all(|word| texts.concat().contains(word))).then_some(())
         });
     }
     // The stall is reported. Then the receiver answers 503, and a new leader keeps retrying.
-    let webhook_status =
-        |sale: &TestSale| sale.ctl("notifications show EVENT")["destinations"][0].take();
+    let webhook_status = |sale: &TestSale| sale.ctl("notifications show EVENT")["destinations"][0].take();
     until("the slow receiver is listed", || {
         let status = webhook_status(&sale);
         let error = status["last_trouble"].as_str()?;
         (!error.is_empty()).then_some(())
     });
-    *receiver.lock().unwrap() = Receiver {
-        status: 503,
-        ..Receiver::default()
-    };
+    *receiver.lock().unwrap() = Receiver { status: 503, ..Receiver::default() };
     sale.restart_leader();
-    until("the next leader tries", || {
-        (receiver.lock().unwrap().attempts > 0).then_some(())
-    });
+    until("the next leader tries", || (receiver.lock().unwrap().attempts > 0).then_some(()));
 
     // Makes the receiver respond with `status`, and returns the destination's state once its queue is empty.
     let drain = |sale: &TestSale, status| {
         receiver.lock().unwrap().status = status;
-        until("no message is waiting", || {
-            Some(webhook_status(sale)).filter(|response| response["waiting"] == 0)
-        })
+        until("no message is waiting", || Some(webhook_status(sale)).filter(|response| response["waiting"] == 0))
     };
     // Takes the distinct order messages received, each as [sequence, previous, id, type].
     let received = || {
@@ -127,8 +107,7 @@ fn every_message_arrives_despite_receiver_failures() {
             .into_iter()
             .filter(|message| message["type"] != "onsale.paper.requested");
         let headers = messages.map(|message| {
-            ["sequence", "previous", "id", "type"]
-                .map(|field| message[field].as_str().unwrap().to_owned())
+            ["sequence", "previous", "id", "type"].map(|field| message[field].as_str().unwrap().to_owned())
         });
         Vec::from_iter(headers.collect::<std::collections::BTreeSet<_>>())
     };
@@ -136,21 +115,14 @@ fn every_message_arrives_despite_receiver_failures() {
     let first = received();
     assert_eq!(
         Vec::from_iter(first.iter().map(|[.., kind]| kind)),
-        [
-            "onsale.order.placed",
-            "onsale.order.returned",
-            "onsale.event.moved"
-        ]
+        ["onsale.order.placed", "onsale.order.returned", "onsale.event.moved"]
     );
     assert!(
         first.windows(2).all(|pair| pair[0][0] == pair[1][1]),
         "each message must name the sequence number of the one before it"
     );
     // The reference in the receiver's response is stored with the order.
-    let case = pb::GetCaseRequest {
-        event_id: sale.event,
-        order_id: bought.order_id,
-    };
+    let case = pb::GetCaseRequest { event_id: sale.event, order_id: bought.order_id };
     let tracked = until("the parcel is tracked", || {
         let mut response = rpc!(sale, AfterSale.get_case, case.clone()).unwrap();
         response.receipts.remove("paper")

@@ -19,9 +19,7 @@ impl Drop for Server {
 fn cluster_is_restored_from_a_bucket() {
     let dir = tempfile::tempdir().unwrap();
     std::fs::create_dir(dir.path().join("tickets")).unwrap();
-    let [address, console, _] = ports::reserve(|_| false)
-        .unwrap()
-        .map(|port| format!("127.0.0.1:{port}"));
+    let [address, console, _] = ports::reserve(|_| false).unwrap().map(|port| format!("127.0.0.1:{port}"));
     let from = "s3://tickets/on sale/1";
     let mut config = backup_config(from.as_ref());
     config.backup.endpoint = format!("http://{address}");
@@ -44,10 +42,7 @@ fn cluster_is_restored_from_a_bucket() {
     sell(&old, event, 0);
     until_backed_up(&config);
     let file = old.directory().join("node-1.toml");
-    assert_ok(
-        onsale(&["backup-drill", "--config", path_str(&file)]),
-        "1 orders restored",
-    );
+    assert_ok(onsale(&["backup-drill", "--config", path_str(&file)]), "1 orders restored");
     sell(&old, event, 1);
     until_backed_up(&config);
     old.kill(0);
@@ -75,16 +70,11 @@ fn cluster_is_restored_from_a_bucket() {
     assert_err(set(from, secret), "Choose an empty location");
     set("s3://tickets/2", secret).unwrap();
     ctl(&new, &["backup", "test"]).unwrap();
-    until("the new location has a restore point", || {
-        onsale(&["backup-drill", "--config", path_str(&spare.file)]).ok()
-    });
+    until("the new location has a restore point", || onsale(&["backup-drill", "--config", path_str(&spare.file)]).ok());
     let recovery = old.directory().join("recovery.json");
     ctl(&new, &["backup", "recovery-file", path_str(&recovery)]).unwrap();
     for (flag, file) in [("--recovery-file", &recovery), ("--config", &spare.file)] {
-        assert_ok(
-            onsale(&["backup-drill", flag, path_str(file)]),
-            "2 orders restored",
-        );
+        assert_ok(onsale(&["backup-drill", flag, path_str(file)]), "2 orders restored");
     }
     config.backup.secret_access_key = "another".into();
     assert!(Backup::of(Store::open(&config.backup).unwrap()).is_err());

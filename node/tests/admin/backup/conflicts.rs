@@ -97,9 +97,7 @@ fn apply(local: &LocalCluster, name: &str) -> u64 {
     let args = ["--json", "events", "apply", "--yes", path_str(&file)];
     let output = ctl(local, &args).unwrap();
     let mut values = serde_json::Deserializer::from_str(&output).into_iter::<Value>();
-    values.next().unwrap().unwrap()["event_id"]
-        .as_u64()
-        .unwrap()
+    values.next().unwrap().unwrap()["event_id"].as_u64().unwrap()
 }
 
 #[test]
@@ -114,9 +112,6 @@ fn all_legs_of_a_trip_are_blocked_and_standing_places_are_reported() {
     }
     let output = reinstate(&local, &lines).unwrap_err();
     assert_contains(&output, "; KEPT: 1:0-1, 2:0-1\n");
-    assert_contains(
-        &output,
-        "NOT KEPT: 2 standing places of section 0 cannot be blocked",
-    );
+    assert_contains(&output, "NOT KEPT: 2 standing places of section 0 cannot be blocked");
     assert_eq!(seat_counts(&local, train), [0, 0, 4]);
 }

@@ -23,10 +23,7 @@ fn lost_server_is_restored_from_the_recovery_file_alone() {
     let mut old = crate::support::nodes::start(1, backup_config("".as_ref()));
     let event = open_event(&old);
     confirm(&old, event, hold(&old, event, 0), "ada@buyer.example");
-    assert_err(
-        set(&old, path_str(&old.directory().join("node-1/a"))),
-        "inside the data directory",
-    );
+    assert_err(set(&old, path_str(&old.directory().join("node-1/a"))), "inside the data directory");
     set(&old, &path("first")).unwrap();
     download(&old, "first.json");
     ctl(&old, &["backup", "test"]).unwrap();
@@ -43,14 +40,8 @@ fn lost_server_is_restored_from_the_recovery_file_alone() {
     let order = sell(&old, event, 1);
     until_shipped(&old);
     let old_file = old.directory().join("node-1.toml");
-    assert_ok(
-        onsale(&["backup-drill", "--config", path_str(&old_file)]),
-        "2 orders restored",
-    );
-    assert_err(
-        onsale(&["backup-drill", "--recovery-file", &path("old-key.json")]),
-        "the recovery file lacks",
-    );
+    assert_ok(onsale(&["backup-drill", "--config", path_str(&old_file)]), "2 orders restored");
+    assert_err(onsale(&["backup-drill", "--recovery-file", &path("old-key.json")]), "the recovery file lacks");
     old.kill(0);
 
     // The new server has its own master key and cluster secret.
@@ -61,26 +52,14 @@ fn lost_server_is_restored_from_the_recovery_file_alone() {
     config.privacy.master_key = path("master.key").into();
     std::fs::write(&config.privacy.master_key, "7c".repeat(32)).unwrap();
     std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
-    let restore = |name: &str| {
-        onsale(&[
-            "restore",
-            "--in-place",
-            "--config",
-            &file,
-            "--recovery-file",
-            &path(name),
-            &dir,
-        ])
-    };
+    let restore =
+        |name: &str| onsale(&["restore", "--in-place", "--config", &file, "--recovery-file", &path(name), &dir]);
     assert_err(restore("onsale.toml"), "not a valid recovery file");
     assert_err(restore("first.json"), "out of date");
     assert_ok(restore("current.json"), "wrote the master key");
     let new = LocalCluster::resume(ONSALE.into(), &[PathBuf::from(&file)]).unwrap();
     assert_eq!(tickets(&new, event, &order), order["tickets"]);
-    assert_contains(
-        &get(&new, "/v1/reports/orders").to_string(),
-        "ada@buyer.example",
-    );
+    assert_contains(&get(&new, "/v1/reports/orders").to_string(), "ada@buyer.example");
 
     assert_eq!(get(&new, "/v1/backup")["state"], "off");
     assert_err(set(&new, &path("second")), "before a restore");

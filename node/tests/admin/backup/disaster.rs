@@ -16,15 +16,12 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     let (config, from) = (backup_config(store.path()), path_str(store.path()));
     let mut old = crate::support::nodes::start(3, config.clone());
     let event = open_event(&old);
-    let [ada, bob] =
-        [0, 1].map(|seat| confirm(&old, event, hold(&old, event, seat), EMAILS[seat as usize]));
+    let [ada, bob] = [0, 1].map(|seat| confirm(&old, event, hold(&old, event, seat), EMAILS[seat as usize]));
     let key = post(&old, "/v1/keys", json!({ "role": "sre" }))["key_id"].take();
     let key = key.as_str().unwrap();
 
     // Fail over, so that the backup spans two leaders.
-    let leader = until("there is a leader", || {
-        old.api().event_linearizable(event).ok()?.leader
-    });
+    let leader = until("there is a leader", || old.api().event_linearizable(event).ok()?.leader);
     let leader = old.index_of(leader).unwrap();
     old.kill(leader);
     sell(&old, event, 2);
@@ -66,10 +63,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     println!("{verified}{output}");
     assert_contains(&output, "1 events, 3 orders");
     assert_contains(&output, "1 personal data entries erased, 1 keys revoked");
-    assert_contains(
-        &output,
-        "4 orders confirmed, 1 cancelled, 0 partly returned, 1 holds released",
-    );
+    assert_contains(&output, "4 orders confirmed, 1 cancelled, 0 partly returned, 1 holds released");
     assert_err(spare.restore(from, None), "is not empty");
 
     // Two nodes of the lost cluster restart. They must not sell, although together they would be a majority.
@@ -113,10 +107,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     }
     until("three nodes vote in every group", || {
         let groups = new.api().groups().ok()?;
-        groups
-            .iter()
-            .all(|group| group.voters.len() == 3 && !group.members_changing)
-            .then_some(())
+        groups.iter().all(|group| group.voters.len() == 3 && !group.members_changing).then_some(())
     });
     new.kill(0);
     sell(&new, event, 6);

@@ -36,17 +36,11 @@ fn half_an_exchange_is_completed_and_listed_until_dismissed() {
     assert_eq!(events.map(|event| sold(&new, event)), [0, 1]);
     assert_ok(ctl(&new, &["transactions", "list"]), id);
     until("the new order has the buyer's contact", || {
-        let found = post(
-            &new,
-            "/v1/subjects/search",
-            json!({ "email": "ada@example.org" }),
-        );
+        let found = post(&new, "/v1/subjects/search", json!({ "email": "ada@example.org" }));
         (found["entries"].as_array()?.len() == 2).then_some(())
     });
     let until_counted = |count: f64| {
-        until("the metric follows", || {
-            (metric(&new, 0, "onsale_protocol_discrepancies") == count).then_some(())
-        })
+        until("the metric follows", || (metric(&new, 0, "onsale_protocol_discrepancies") == count).then_some(()))
     };
     until_counted(1.0);
     let found = get(&new, "/v1/transactions")["discrepancies"][0].take();
@@ -85,10 +79,7 @@ fn chain_of_exchanges_is_reinstated_in_all_events_or_none() {
                 lines.retain(|line| line["event_id"] != deleted);
             }
         });
-        assert_err(
-            reinstate(),
-            "0 reinstated, 0 already applied, 2 in conflict",
-        );
+        assert_err(reinstate(), "0 reinstated, 0 already applied, 2 in conflict");
         assert_eq!(events.map(|event| sold(&new, event)), [1, 0, 0]);
         std::fs::write(spare.gap_file(), &full_gap).unwrap();
     }

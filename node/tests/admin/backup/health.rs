@@ -16,9 +16,7 @@ fn chunks(target: &Path, local: &LocalCluster, event: u64) -> Vec<PathBuf> {
     let group = local.api().event_linearizable(event).unwrap().group;
     let files = target.join(format!("group-{group}")).read_dir().unwrap();
     let files = files.map(|file| file.unwrap().path());
-    let mut chunks: Vec<PathBuf> = files
-        .filter(|file| path_str(file).contains("/log-"))
-        .collect();
+    let mut chunks: Vec<PathBuf> = files.filter(|file| path_str(file).contains("/log-")).collect();
     chunks.sort();
     chunks
 }
@@ -67,10 +65,7 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     let (mut local, config) = start(store.path(), 1);
     let event = open_event(&local);
     // Copy the node's data, back up one order, and then roll the node back to the copy.
-    let (data, copy) = (
-        local.directory().join("node-1"),
-        local.directory().join("copy"),
-    );
+    let (data, copy) = (local.directory().join("node-1"), local.directory().join("copy"));
     local.kill(0);
     for part in ["log", "snapshots"] {
         std::fs::create_dir_all(copy.join(part)).unwrap();
@@ -90,9 +85,7 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     std::fs::rename(copy, data).unwrap();
 
     restart(&mut local);
-    until("the backup is marked as diverged", || {
-        store.path().join("diverged").exists().then_some(())
-    });
+    until("the backup is marked as diverged", || store.path().join("diverged").exists().then_some(()));
     // An erasure purges the log, including the entry that revealed the divergence.
     confirm(&local, event, hold(&local, event, 1), "ada@example.org");
     (2..5).for_each(|seat| drop(sell(&local, event, seat)));
@@ -101,14 +94,9 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     until_logged(&local, 0, "erased data is scrubbed");
     local.kill(0);
     restart(&mut local);
-    until("the lag rises", || {
-        (metric(&local, 0, "onsale_backup_lag_seconds") > 2.0).then_some(())
-    });
+    until("the lag rises", || (metric(&local, 0, "onsale_backup_lag_seconds") > 2.0).then_some(()));
     // The backup still has only the original history.
-    assert_ok(
-        SpareNode::replacing(&local).restore(path_str(store.path()), None),
-        "1 events, 1 orders",
-    );
+    assert_ok(SpareNode::replacing(&local).restore(path_str(store.path()), None), "1 events, 1 orders");
 }
 
 #[test]
@@ -128,9 +116,7 @@ fn merged_chunks_replace_their_originals() {
         !original.exists()
     });
     assert!(is_deleted);
-    let output = until("the deletions end", || {
-        onsale(&["backup-drill", "--from", path_str(store.path())]).ok()
-    });
+    let output = until("the deletions end", || onsale(&["backup-drill", "--from", path_str(store.path())]).ok());
     assert_contains(&output, "420 orders restored");
     onsale(&["verify-backup", "--from", path_str(store.path())]).unwrap();
 }

@@ -16,10 +16,7 @@ fn latest_state_is_restored_without_manual_steps() {
     until_backed_up(&config);
     assert_err(onsale(&["verify-backup", "--from", from]), "is encrypted");
     assert_eq!(get(&old, "/v1/backup")["is_from_file"], true);
-    assert_err(
-        ctl(&old, &["backup", "stop"]),
-        "the configuration file sets",
-    );
+    assert_err(ctl(&old, &["backup", "stop"]), "the configuration file sets");
 
     // A restored node refuses to start while the old cluster runs, because it would stop that cluster for good.
     old.kill(0);
@@ -28,10 +25,7 @@ fn latest_state_is_restored_without_manual_steps() {
     assert_contains(&output, "1 events, 2 orders");
     assert_contains(&output, "permanently stops these old nodes");
     assert!(!output.contains("reinstate"), "{output}");
-    assert_err(
-        onsale(&["serve", "--config", path_str(&spare.file)]),
-        "still runs",
-    );
+    assert_err(onsale(&["serve", "--config", path_str(&spare.file)]), "still runs");
     sell(&old, event, 2);
 
     // Once the old cluster is down, the restored node starts, and the other two rejoin with empty disks.
@@ -79,10 +73,7 @@ fn restore_in_place_needs_one_command_on_each_node() {
         for item in std::fs::read_dir(dir).unwrap() {
             let name = item.unwrap().file_name().into_string().unwrap();
             let is_declared = onsale_backup::in_place::DATA_FILES.contains(&name.as_str());
-            assert!(
-                is_declared,
-                "declare in DATA_FILES what a restore does with {name}"
-            );
+            assert!(is_declared, "declare in DATA_FILES what a restore does with {name}");
         }
         assert_ok(restore(dir, &flags), "the old data is in");
     }
@@ -92,10 +83,7 @@ fn restore_in_place_needs_one_command_on_each_node() {
         let groups = local.api().groups().ok()?;
         (groups.len() == 3 && groups.iter().all(|it| it.voters.len() == 3)).then_some(())
     });
-    assert_eq!(
-        get(&local, &format!("/v1/events/{event}"))["phase"],
-        "paused"
-    );
+    assert_eq!(get(&local, &format!("/v1/events/{event}"))["phase"], "paused");
     // `gap.json` lists the orders from after the restore point.
     let gap = dirs[0].join("gap.json");
     ctl(&local, &["orders", "reinstate", path_str(&gap)]).unwrap();

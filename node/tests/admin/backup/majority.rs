@@ -12,14 +12,8 @@ fn cluster_continues_from_its_last_node() {
         ctl(local, &Vec::from_iter(command.split(' ')))
     };
     let refusal = |local: &LocalCluster, args| recover(local, args).unwrap_err();
-    assert_contains(
-        &refusal(&local, "--lost 3 --accept-data-loss"),
-        "keeps a majority",
-    );
-    assert_contains(
-        &refusal(&local, "--lost 2,3 --accept-data-loss"),
-        "still answers",
-    );
+    assert_contains(&refusal(&local, "--lost 3 --accept-data-loss"), "keeps a majority");
+    assert_contains(&refusal(&local, "--lost 2,3 --accept-data-loss"), "still answers");
     until("node 1 has the order", || {
         let id = order["order_id"].as_str().unwrap();
         ctl(&local, &["orders", "show", id]).ok()
@@ -28,14 +22,9 @@ fn cluster_continues_from_its_last_node() {
     // The survivor is restarted without a majority, so it has only what is on its disk.
     (0..3).for_each(|node| local.kill(node));
     local.restart(0).unwrap();
-    until("the survivor answers", || {
-        ctl(&local, &["nodes", "list"]).ok()
-    });
+    until("the survivor answers", || ctl(&local, &["nodes", "list"]).ok());
     assert_contains(&refusal(&local, "--lost 2,3"), "--accept-data-loss");
-    assert_contains(
-        &refusal(&local, "--lost 2,7 --accept-data-loss"),
-        "no node 7",
-    );
+    assert_contains(&refusal(&local, "--lost 2,7 --accept-data-loss"), "no node 7");
     for outcome in ["Sales have resumed", "Nothing was changed"] {
         assert_ok(recover(&local, "--lost 2,3 --accept-data-loss"), outcome);
     }

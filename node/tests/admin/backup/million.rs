@@ -26,10 +26,7 @@ async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>)
         let (hold, order) = (keys.next_id(), keys.next_id());
         let place_hold = hold_call(hold, 0, vec![Line::best(1)]);
         let payment = "paid".into();
-        for (key, call) in [
-            (hold, place_hold),
-            (order, confirm_call(hold, order, payment)),
-        ] {
+        for (key, call) in [(hold, place_hold), (order, confirm_call(hold, order, payment))] {
             let Ok(Answer::Done { .. }) = client.call(event, key, call, TIMEOUT).await else {
                 return;
             };
@@ -60,32 +57,20 @@ fn a_million_orders_are_restored() {
         let net: Arc<dyn Net> = Arc::new(Tcp);
         let client = Arc::new(Client::session(net, old.partner_addresses(), key));
         let buyers = (0..BUYERS).zip(events.iter().cycle());
-        let buyers =
-            buyers.map(|(seed, event)| buy(Arc::clone(&client), *event, seed, Arc::clone(&orders)));
+        let buyers = buyers.map(|(seed, event)| buy(Arc::clone(&client), *event, seed, Arc::clone(&orders)));
         buyers.map(tokio::spawn).collect()
     });
     let sale_start = Instant::now();
     while orders.load(Ordering::Relaxed) < target {
-        assert!(
-            !buyers.iter().all(|buyer| buyer.is_finished()),
-            "the buyers have given up"
-        );
+        assert!(!buyers.iter().all(|buyer| buyer.is_finished()), "the buyers have given up");
         std::thread::sleep(Duration::from_millis(10));
     }
     // Sales continue until the backup contains the target number of orders.
     let (sold_s, reached_ms) = (sale_start.elapsed().as_secs_f64(), MachineClock.now_ms());
-    let covered_ms = || {
-        Backup::open(path_str(store.path()))
-            .ok()?
-            .covered_until_ms()
-    };
-    until("the backup has the orders", || {
-        covered_ms().filter(|at_ms| *at_ms > reached_ms)
-    });
+    let covered_ms = || Backup::open(path_str(store.path())).ok()?.covered_until_ms();
+    until("the backup has the orders", || covered_ms().filter(|at_ms| *at_ms > reached_ms));
     // A crash just before the next upload loses the most.
-    std::thread::sleep(Duration::from_millis(
-        Config::default().backup.every_ms * 3 / 4,
-    ));
+    std::thread::sleep(Duration::from_millis(Config::default().backup.every_ms * 3 / 4));
     let (lost_ms, crashed_at) = (MachineClock.now_ms(), Instant::now());
     (0..3).for_each(|node| old.kill(node));
     drop(runtime);
@@ -102,11 +87,7 @@ fn a_million_orders_are_restored() {
     let elapsed_s = crashed_at.elapsed().as_secs_f64();
     let acknowledged = orders.load(Ordering::Relaxed);
     let lost_s = lost_ms.saturating_sub(covered_ms().unwrap()) as f64 / 1e3;
-    println!(
-        "{target} orders were sold in {sold_s:.1} s, and {acknowledged} by the time that all nodes were killed"
-    );
-    println!(
-        "{restored} orders are back on a ready node {elapsed_s:.1} s later; {lost_s:.1} s are lost"
-    );
+    println!("{target} orders were sold in {sold_s:.1} s, and {acknowledged} by the time that all nodes were killed");
+    println!("{restored} orders are back on a ready node {elapsed_s:.1} s later; {lost_s:.1} s are lost");
     assert!(restored >= target);
 }

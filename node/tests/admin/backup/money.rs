@@ -52,9 +52,7 @@ pub fn start_payment(local: &LocalCluster, event: u64, key: &str, seat: u32) -> 
         let [hold, start, order] = [(); 3].map(|()| keys.next_id());
         let place_hold = hold_call(hold, 0, vec![Line::Seats(vec![(0, seat)])]);
         let client = Client::unary(&net, &nodes, key.clone()).unwrap();
-        let held = client
-            .call(event, hold, place_hold, Duration::from_secs(60))
-            .await;
+        let held = client.call(event, hold, place_hold, Duration::from_secs(60)).await;
         assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
         let payments = Payments::new(&net, &nodes, &key).unwrap();
         let payment = payments.start(event, &start, (&hold, &order)).await;
@@ -63,9 +61,7 @@ pub fn start_payment(local: &LocalCluster, event: u64, key: &str, seat: u32) -> 
 }
 
 pub fn pay(page: &str) {
-    until("the payment page accepts the payment", || {
-        ureq::post(page).send("do=pay").ok()
-    });
+    until("the payment page accepts the payment", || ureq::post(page).send("do=pay").ok());
 }
 
 /// Starts a node and the provider that it takes payments through.
@@ -76,10 +72,7 @@ pub fn start_with_provider(config: &mut Config) -> LocalCluster {
         listen: config.payment.providers[0].address.clone(),
         secret: SECRET.into(),
         // The webhook URL.
-        webhook_urls: vec![format!(
-            "http://{}/payments/sandbox/webhook",
-            local.nodes()[0].http_address
-        )],
+        webhook_urls: vec![format!("http://{}/payments/sandbox/webhook", local.nodes()[0].http_address)],
         ca_cert: None,
         misbehave: 0.0,
         seed: 1,
@@ -106,10 +99,7 @@ fn restore_keeps_the_latest_key_of_a_payment_account() {
     old.kill(0);
 
     let spare = SpareNode::replacing(&old);
-    assert_ok(
-        spare.restore(path_str(store.path()), Some(at_ms)),
-        "kept: payment account \"own\"",
-    );
+    assert_ok(spare.restore(path_str(store.path()), Some(at_ms)), "kept: payment account \"own\"");
     // The account's connection test succeeds only with the current key, and `post` panics on an error.
     post(&spare.start(), &format!("{path}/test"), json!({}));
 }
@@ -125,9 +115,7 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     let queued = old.api().create_event(&hall(&plan)).unwrap().event_id;
     until("the waiting room is enabled before it opens", || {
         let times = json!({ "lobby_at": "2020-01-01T00:00:00Z", "opens_at": api::time_in(Duration::from_secs(3)) });
-        old.api()
-            .enable_waiting_room(queued, &serde_json::from_value(times).unwrap())
-            .ok()
+        old.api().enable_waiting_room(queued, &serde_json::from_value(times).unwrap()).ok()
     });
     let paid_late = open_event(&old);
     old.api().set_prices(paid_late, PRICES).unwrap();
@@ -135,9 +123,7 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     let page = start_payment(&old, paid_late, &early_key, 1);
     let at_ms = restore_point();
     pay(&page);
-    until("the pending payment is recorded", || {
-        (sold(&old, paid_late) == 1).then_some(())
-    });
+    until("the pending payment is recorded", || (sold(&old, paid_late) == 1).then_some(()));
 
     // Three more orders will be lost: one with a discount, one paid at the provider, and one after a price rise.
     let seat = |seat| json!([{ "section": 0, "seat": seat }]);
@@ -147,29 +133,19 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     let family = confirm(&old, event, held, "");
     let late_key = old.api().create_partner("Late shop").unwrap().key;
     pay(&start_payment(&old, event, &late_key, 50));
-    until("the payment becomes an order", || {
-        (sold(&old, event) == 3).then_some(())
-    });
-    old.api()
-        .set_prices(event, &PRICES.replace("30", "40"))
-        .unwrap();
+    until("the payment becomes an order", || (sold(&old, event) == 3).then_some(()));
+    old.api().set_prices(event, &PRICES.replace("30", "40")).unwrap();
     sell(&old, event, 9);
     until_backed_up(&config);
     old.kill(0);
 
     // Only the last order conflicts, because the price rise is lost too. Its seat is blocked ("KEPT") meanwhile.
     let spare = SpareNode::replacing(&old);
-    assert_ok(
-        spare.restore(from, Some(at_ms)),
-        "acknowledged later to Late shop",
-    );
+    assert_ok(spare.restore(from, Some(at_ms)), "acknowledged later to Late shop");
     let (new, gap) = (spare.start(), spare.gap_file());
     spare.edit_gap(|gap| drop(gap.as_object_mut().unwrap().remove("recordings")));
     let output = ctl(&new, &["orders", "reinstate", path_str(&gap)]).unwrap_err();
-    assert_contains(
-        &output,
-        "it cost 4000 EUR in minor units, and would cost 3000 EUR now",
-    );
+    assert_contains(&output, "it cost 4000 EUR in minor units, and would cost 3000 EUR now");
     assert_contains(&output, "[seats 0:9-9]; KEPT: 0:9-9");
     // The price is known only after the blocked seat has been held, so a retry must block it again.
     let again = ctl(&new, &["orders", "reinstate", path_str(&gap)]).unwrap_err();

@@ -15,8 +15,7 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     // `next` is a temporary link, which replaces `link` atomically.
     let dir = tempfile::tempdir().unwrap();
     // The store is a symlink. Pointing it at a regular file simulates an outage.
-    let [link, real, broken, next] =
-        ["place", "real", "broken", "next"].map(|name| dir.path().join(name));
+    let [link, real, broken, next] = ["place", "real", "broken", "next"].map(|name| dir.path().join(name));
     let point_at = |target: &Path| {
         std::os::unix::fs::symlink(target, &next).unwrap();
         std::fs::rename(&next, &link).unwrap();
@@ -45,9 +44,7 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     let during_outage_ms = restore_point();
     sell(&old, event, 2);
     snapshot_and_purge(&old, event);
-    until("the lag shows", || {
-        (metric(&old, 0, "onsale_backup_lag_seconds") > 1.0).then_some(())
-    });
+    until("the lag shows", || (metric(&old, 0, "onsale_backup_lag_seconds") > 1.0).then_some(()));
     point_at(&real);
     until_backed_up(&config);
     assert!(metric(&old, 0, "onsale_backup_holes_total") >= 1.0);
@@ -60,19 +57,13 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     let verification = onsale(&["verify-backup", "--from", store]);
     assert_err(verification, "was unavailable for too long");
     let spare = SpareNode::replacing(&old);
-    assert_err(
-        spare.restore(store, Some(during_outage_ms)),
-        "cannot be restored",
-    );
+    assert_err(spare.restore(store, Some(during_outage_ms)), "cannot be restored");
 
     // A truncated or missing log file is detected.
     let group = Backup::open(store).unwrap().map().unwrap().sales[&event].group;
     let files = real.join(format!("group-{group}")).read_dir().unwrap();
     let files = files.map(|file| file.unwrap().path());
-    let newest = files
-        .filter(|file| path_str(file).contains("/log-"))
-        .max()
-        .unwrap();
+    let newest = files.filter(|file| path_str(file).contains("/log-")).max().unwrap();
     let bytes = std::fs::read(&newest).unwrap();
     std::fs::write(&newest, &bytes[..bytes.len() - 1]).unwrap();
     assert_err(spare.restore(store, None), "is damaged");

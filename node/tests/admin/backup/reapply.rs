@@ -24,21 +24,17 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
     let event = open_event(&old);
     let key = old.api().create_partner("Shop").unwrap().key;
     old.api().set_prices(event, PRICES).unwrap();
-    let [refunded_later, paid_in_the_outage] =
-        [1, 2].map(|seat| start_payment(&old, event, &key, seat));
+    let [refunded_later, paid_in_the_outage] = [1, 2].map(|seat| start_payment(&old, event, &key, seat));
     let at_ms = restore_point();
 
     // After the restore point: a payment and its refund, a price cut, two orders, a scan, and a new event with an
     // order.
     pay(&refunded_later);
-    let refunded = until("the payment is an order", || {
-        get(&old, "/v1/orders")["orders"].get(0).cloned()
-    });
+    let refunded = until("the payment is an order", || get(&old, "/v1/orders")["orders"].get(0).cloned());
     post(&old, &order_path(event, &refunded, "cancel"), json!({}));
     let lower_prices = PRICES.replace("30", "20");
     old.api().set_prices(event, &lower_prices).unwrap();
-    let [used, unused] =
-        [1, 3].map(|seat| confirm(&old, event, hold(&old, event, seat), "ada@example.org"));
+    let [used, unused] = [1, 3].map(|seat| confirm(&old, event, hold(&old, event, seat), "ada@example.org"));
     assert!(admits(&old, event, &used));
     let later_event = open_event(&old);
     let elsewhere = sell(&old, later_event, 0);
@@ -48,37 +44,20 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
 
     // Restore to the earlier time. Reinstating then brings back the four orders, and a repeat changes nothing.
     let spare = SpareNode::replacing(&old);
-    assert_ok(
-        spare.restore(path_str(store.path()), Some(at_ms)),
-        "loses these later changes: price list",
-    );
+    assert_ok(spare.restore(path_str(store.path()), Some(at_ms)), "loses these later changes: price list");
     let new = spare.start();
-    assert_ok(
-        reinstate(&new, &spare, &["--dry-run"]),
-        "4 would be reinstated",
-    );
+    assert_ok(reinstate(&new, &spare, &["--dry-run"]), "4 would be reinstated");
     assert_eq!(sold(&new, event), 0);
     assert_ok(reinstate(&new, &spare, &[]), "4 reinstated");
-    until("the open payment completes", || {
-        (sold(&new, event) == 3).then_some(())
-    });
-    assert_ok(
-        reinstate(&new, &spare, &[]),
-        "0 reinstated, 4 already applied",
-    );
+    until("the open payment completes", || (sold(&new, event) == 3).then_some(()));
+    assert_ok(reinstate(&new, &spare, &[]), "0 reinstated, 4 already applied");
 
     assert!(!admits(&new, event, &used));
     assert!(admits(&new, event, &unused));
     assert_eq!(tickets(&new, later_event, &elsewhere), elsewhere["tickets"]);
     // A reinstated order keeps the lower price, whereas a new one pays the restored price.
-    let totals = [
-        get(&new, &order_path(event, &unused, "tickets")),
-        sell(&new, event, 9),
-    ];
-    assert_eq!(
-        totals.map(|mut order| order["price"]["total"].take()),
-        [2_000, 3_000]
-    );
+    let totals = [get(&new, &order_path(event, &unused, "tickets")), sell(&new, event, 9)];
+    assert_eq!(totals.map(|mut order| order["price"]["total"].take()), [2_000, 3_000]);
     let path = format!("/v1/orders/{}", refunded["order_id"].as_str().unwrap());
     assert_eq!(get(&new, &path)["state"], "cancelled");
     let query = json!({ "email": "ada@example.org" });
@@ -106,10 +85,7 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
     let spare = SpareNode::replacing(&old);
     spare.restore(path_str(store.path()), Some(at_ms)).unwrap();
     spare.edit_gap(|gap| {
-        let mistakes = [
-            &cancelled_by_mistake["order_id"],
-            &sold_by_mistake["order_id"],
-        ];
+        let mistakes = [&cancelled_by_mistake["order_id"], &sold_by_mistake["order_id"]];
         let lines = gap["channels"][0]["lines"].as_array_mut().unwrap();
         lines.retain(|line| !mistakes.contains(&&line["what"]["order_id"]));
     });
@@ -119,10 +95,7 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
     let output = reinstate(&new, &spare, &[]).unwrap_err();
     assert_contains(&output, "--allow-new-codes) [seats 0:1-1]; KEPT: 0:1-1");
     assert_contains(&output, "1 reinstated, 0 already applied, 1 in conflict");
-    assert_ok(
-        reinstate(&new, &spare, &["--allow-new-codes"]),
-        "send them to the buyer",
-    );
+    assert_ok(reinstate(&new, &spare, &["--allow-new-codes"]), "send them to the buyer");
 
     for order in [&cancelled_by_mistake, &early, &last] {
         assert!(admits(&new, event, order));
@@ -138,8 +111,5 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
 fn added_line_keeps_its_number_or_is_refused() {
     let local = crate::admin::start(1, Config::default());
     let line = conflicts::gap_line(open_event(&local), 2, "confirmed", 0, 1);
-    assert_err(
-        conflicts::reinstate(&local, &[line]),
-        "would get number 1 instead of 2",
-    );
+    assert_err(conflicts::reinstate(&local, &[line]), "would get number 1 instead of 2");
 }

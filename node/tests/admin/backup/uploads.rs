@@ -30,25 +30,17 @@ fn uploads_and_profiles_are_restored() {
     spare.restore(path_str(&backup), None).unwrap();
     let restored = spare.start();
     assert_eq!(ctl(&restored, &["profile", "show"]).unwrap(), profile);
-    ctl(
-        &restored,
-        &["uploads", "download", id.trim(), path_str(&copy)],
-    )
-    .unwrap();
+    ctl(&restored, &["uploads", "download", id.trim(), path_str(&copy)]).unwrap();
     assert!(std::fs::read(&copy).unwrap() == picture);
     ctl(&restored, &["uploads", "remove", id.trim()]).unwrap();
     let list = ctl(&restored, &["uploads", "list"]).unwrap();
-    assert!(
-        list.contains("logo.png") && !list.contains("poster.png"),
-        "{list}"
-    );
+    assert!(list.contains("logo.png") && !list.contains("poster.png"), "{list}");
 }
 
 #[test]
 fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
     let directory = tempfile::tempdir().unwrap();
-    let [backup, key, logo, copy] =
-        ["backup", "key", "logo.png", "copy"].map(|name| directory.path().join(name));
+    let [backup, key, logo, copy] = ["backup", "key", "logo.png", "copy"].map(|name| directory.path().join(name));
     let picture = onsale_tickets::png("logo").unwrap();
     std::fs::write(&logo, &picture).unwrap();
     std::fs::write(&key, "5a".repeat(32)).unwrap();
@@ -61,12 +53,7 @@ fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
     let id = onsale_cluster::uploads::id_of("", &picture);
     until_backed_up(&config);
     let object = backup.join("uploads").join(&id);
-    assert!(
-        !std::fs::read(&object)
-            .unwrap()
-            .windows(4)
-            .any(|it| it == b"IHDR")
-    );
+    assert!(!std::fs::read(&object).unwrap().windows(4).any(|it| it == b"IHDR"));
 
     // The only node gets its file back from the backup, and the backup from the node.
     let data_dir = Config::read(&node_file).unwrap().node.data_dir;
@@ -80,10 +67,7 @@ fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
 
     let at_ms = restore_point();
     ctl(&local, &["profile", "set", "--no-logo"]).unwrap();
-    assert_eq!(
-        get(&local, "/v1/unused-uploads")["uploads"][0]["upload_id"],
-        id
-    );
+    assert_eq!(get(&local, "/v1/unused-uploads")["uploads"][0]["upload_id"], id);
     ctl(&local, &["uploads", "remove", &id]).unwrap();
     ctl(&local, &["uploads", "settings", "--organiser-mib", "0"]).unwrap();
     assert_err(ctl(&local, &["uploads", "add", path_str(&logo)]), "quota");
@@ -91,10 +75,7 @@ fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
     local.kill(0);
 
     let spare = SpareNode::replacing(&local);
-    assert_ok(
-        spare.restore(path_str(&backup), Some(at_ms)),
-        "undone: deletion of upload",
-    );
+    assert_ok(spare.restore(path_str(&backup), Some(at_ms)), "undone: deletion of upload");
     let restored = spare.start();
     ctl(&restored, &download).unwrap();
     assert!(std::fs::read(&copy).unwrap() == picture);

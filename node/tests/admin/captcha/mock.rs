@@ -24,10 +24,7 @@ impl MockCaptcha {
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         let line = lines.next().unwrap().unwrap();
         let address = line.rsplit(' ').next().unwrap().into();
-        MockCaptcha {
-            process,
-            url: address,
-        }
+        MockCaptcha { process, url: address }
     }
 }
 

@@ -21,9 +21,7 @@ impl Shop {
     fn set_breaker(&self, args: &str, state: &str) {
         self.ctl(&format!("breakers {args}")).unwrap();
         let name = args.split(' ').nth(1).unwrap();
-        until(args, || {
-            (self.breaker(1, name)["state"] == state).then_some(())
-        });
+        until(args, || (self.breaker(1, name)["state"] == state).then_some(()));
     }
 
     fn start_payment(&self) -> Result<pb::Payment, Status> {
@@ -54,13 +52,9 @@ fn open_breakers_defer_and_lose_nothing() {
     let _provider = provider.start(Path::new(ONSALE), &shop.local, 0.0).unwrap();
     let api = shop.local.api();
     api.set_prices(shop.event, PRICES).unwrap();
-    api.set_policy(shop.event, "notifications = 'orders'")
-        .unwrap();
+    api.set_policy(shop.event, "notifications = 'orders'").unwrap();
     let unknown = shop.ctl("breakers close stripe").unwrap_err();
-    assert!(
-        unknown.contains("payment:sandbox, post:orders"),
-        "{unknown}"
-    );
+    assert!(unknown.contains("payment:sandbox, post:orders"), "{unknown}");
 
     // An open breaker refuses new payments, but one that has already started can be paid.
     let payment = shop.start_payment().unwrap();
@@ -69,14 +63,8 @@ fn open_breakers_defer_and_lose_nothing() {
     let refused = shop.start_payment().unwrap_err();
     assert_eq!(metadata(&refused, "breaker").as_deref(), Some("sandbox"));
     pay_on_page(&payment.url).unwrap();
-    let order = pb::GetOrderRequest {
-        event_id: shop.event,
-        order_id: payment.order_id,
-        name_seats: false,
-    };
-    until("the webhook is processed despite the breaker", || {
-        shop.call::<_, ()>("get_order", &order).ok()
-    });
+    let order = pb::GetOrderRequest { event_id: shop.event, order_id: payment.order_id, name_seats: false };
+    until("the webhook is processed despite the breaker", || shop.call::<_, ()>("get_order", &order).ok());
     shop.assert_top_shows("node 2 has an open circuit breaker");
     let messages = || std::fs::read_dir(dir.path()).unwrap().count();
     assert_eq!(messages(), 0);
@@ -90,12 +78,8 @@ fn open_breakers_defer_and_lose_nothing() {
     // Failures open the CAPTCHA breaker, on the shop's node only. Visitors then get a proof-of-work challenge.
     let lobby = shop.open_lobby();
     until("joins skip the unreachable service", || {
-        let join = pb::JoinRequest {
-            event_id: lobby,
-            visitor: id(),
-            captcha_token: "token".into(),
-            ..Default::default()
-        };
+        let join =
+            pb::JoinRequest { event_id: lobby, visitor: id(), captcha_token: "token".into(), ..Default::default() };
         let before = shop.breaker(1, "captcha:turnstile")["deferred"].as_u64();
         let work = metadata(&shop.call::<_, ()>("join", &join).err()?, "hardness");
         work.filter(|_| shop.breaker(1, "captcha:turnstile")["deferred"].as_u64() > before)

@@ -15,8 +15,7 @@ fn server_sells_in_provisional_time_and_holds_survive_the_confirmation() {
     std::fs::write(first.directory().join("node-1/snapshots/clock"), OLD_CLOCK).unwrap();
     // A synchronised kernel clock would confirm the time at once, so give the process a different time.
     let now_s = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
-    let (_directory, program) =
-        crate::released::unfinished::with_clock(ONSALE.as_ref(), now_s + 30);
+    let (_directory, program) = crate::released::unfinished::with_clock(ONSALE.as_ref(), now_s + 30);
     let local = LocalCluster::resume(program, &[first.directory().join("node-1.toml")]).unwrap();
     let shop = Shop::connect(local, 0);
     assert_eq!(shop.get(0, "/readyz")["clock"], "provisional");
@@ -27,12 +26,8 @@ fn server_sells_in_provisional_time_and_holds_survive_the_confirmation() {
     assert!(held.deadline_ms < 1_578_000_000_000);
 
     let refused = shop.ctl("clock confirm 2021-01-01T00:00:00Z").unwrap_err();
-    assert!(
-        refused.contains("correct the node's system clock"),
-        "{refused}"
-    );
-    shop.ctl(&format!("clock confirm {}", time_in(Duration::ZERO)))
-        .unwrap();
+    assert!(refused.contains("correct the node's system clock"), "{refused}");
+    shop.ctl(&format!("clock confirm {}", time_in(Duration::ZERO))).unwrap();
     assert_eq!(shop.get(0, "/v1/nodes/1/clock")["state"], "confirmed");
     let again = shop.hold(&hold).unwrap();
     assert_eq!(again.seats, held.seats);

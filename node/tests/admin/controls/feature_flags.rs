@@ -18,10 +18,7 @@ fn buyer(number: usize) -> [u8; 16] {
 
 impl Shop {
     fn flag(&self, event_id: u64, buyer: &[u8], name: &str) -> Option<u32> {
-        let request = pb::GetFlagsRequest {
-            event_id,
-            buyer: buyer.to_vec().into(),
-        };
+        let request = pb::GetFlagsRequest { event_id, buyer: buyer.to_vec().into() };
         let response: pb::GetFlagsResponse = self.call("get_flags", &request).unwrap();
         let flag = response.flags.iter().find(|flag| flag.name == name);
         flag.map(|flag| flag.value)
@@ -31,9 +28,7 @@ impl Shop {
     fn set_flag(&self, args: &str, value: Option<u32>) {
         self.ctl(&format!("flags {args}")).unwrap();
         let name = args.split(' ').nth(1).unwrap();
-        until(args, || {
-            (self.flag(self.event, &buyer(0), name) == value).then_some(())
-        });
+        until(args, || (self.flag(self.event, &buyer(0), name) == value).then_some(()));
     }
 }
 
@@ -43,10 +38,7 @@ fn hold_time_flag_applies_to_its_buyers_but_not_to_retries() {
     for (invalid, expected) in [
         ("set hold-tim --value 120", "name: must be"),
         ("set hold-time", "value: must be the hold time in seconds"),
-        (
-            "set hold-time --value 120 --percent 101",
-            "percent: must be",
-        ),
+        ("set hold-time --value 120 --percent 101", "percent: must be"),
         ("set hold-time --value 120 --event 7", "no event 7"),
         ("set hold-time --value 120 --channel 77", "channel 77"),
         ("off shop-cart", "no feature flag shop-cart"),
@@ -55,10 +47,7 @@ fn hold_time_flag_applies_to_its_buyers_but_not_to_retries() {
         assert!(error.contains(expected), "{error}");
     }
     shop.ctl("flags set hold-time --value 120").unwrap();
-    assert_eq!(
-        shop.get(0, "/v1/feature-flags")["releases"][0]["percent"],
-        1.0
-    );
+    assert_eq!(shop.get(0, "/v1/feature-flags")["releases"][0]["percent"], 1.0);
     shop.set_flag("off hold-time", None);
     // A retried hold keeps its deadline, whether the flag was switched on or off in between.
     let [before, during] = [(); 2].map(|()| best_hold(shop.event, 1));
@@ -66,10 +55,7 @@ fn hold_time_flag_applies_to_its_buyers_but_not_to_retries() {
     shop.set_flag("set hold-time --percent 100 --value 121", Some(121));
     let short = shop.hold(&during).unwrap();
     assert!(short.deadline_ms < now_ms() + CUTOFF_MS);
-    let explicit_ttl = pb::PlaceHoldRequest {
-        ttl_s: 600,
-        ..best_hold(shop.event, 1)
-    };
+    let explicit_ttl = pb::PlaceHoldRequest { ttl_s: 600, ..best_hold(shop.event, 1) };
     assert!(shop.hold(&explicit_ttl).unwrap().deadline_ms >= long.deadline_ms);
     assert_eq!(shop.hold(&before).unwrap().deadline_ms, long.deadline_ms);
     shop.set_flag("off hold-time", None);
@@ -94,25 +80,17 @@ fn hold_time_flag_applies_to_its_buyers_but_not_to_retries() {
 }
 
 fn join_challenge_applies_to_one_event(shop: &Shop) {
-    let mut join = pb::JoinRequest {
-        event_id: shop.open_lobby(),
-        visitor: buyer(0).to_vec().into(),
-        ..Default::default()
-    };
+    let mut join =
+        pb::JoinRequest { event_id: shop.open_lobby(), visitor: buyer(0).to_vec().into(), ..Default::default() };
     let try_join = |join: &pb::JoinRequest| shop.call::<_, pb::JoinResponse>("join", join);
     until("a visitor joins unchallenged", || try_join(&join).ok());
     let set = "flags set join-challenge --value 4 --percent 100 --event";
     shop.ctl(&format!("{set} {}", join.event_id)).unwrap();
     join.visitor = buyer(1).to_vec().into();
-    until("the flag is on", || {
-        shop.flag(join.event_id, &join.visitor, "join-challenge")
-    });
+    until("the flag is on", || shop.flag(join.event_id, &join.visitor, "join-challenge"));
     assert_eq!(shop.flag(shop.event, &join.visitor, "join-challenge"), None);
-    let challenge = until("proof of work is required", || {
-        metadata(&try_join(&join).err()?, "challenge")
-    });
-    let is_solution =
-        |answer: &[u8; 8]| ProofOfWork::zero_bits(&challenge, VisitorId(2), answer) >= 4;
+    let challenge = until("proof of work is required", || metadata(&try_join(&join).err()?, "challenge"));
+    let is_solution = |answer: &[u8; 8]| ProofOfWork::zero_bits(&challenge, VisitorId(2), answer) >= 4;
     let answer = (0_u64..).map(u64::to_be_bytes).find(is_solution).unwrap();
     join.proof_of_work = answer.to_vec().into();
     try_join(&join).unwrap();
@@ -141,9 +119,7 @@ fn failing_flag_is_rolled_back_on_all_nodes_until_overridden() {
             remote.get(field).or(remote.get("returned")).cloned()
         });
     }
-    until("the other node knows", || {
-        (flag()["state"] == "returned").then_some(())
-    });
+    until("the other node knows", || (flag()["state"] == "returned").then_some(()));
     until("the flag is off for all buyers", || {
         let is_on = |i| shop.flag(shop.event, &buyer(i), "hold-time").is_some();
         (!(0..40).any(is_on)).then_some(())

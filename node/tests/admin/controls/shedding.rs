@@ -34,17 +34,13 @@ impl Shop {
     }
 
     fn watch(&self) -> tonic::Streaming<()> {
-        let watch = pb::WatchOrdersRequest {
-            event_id: self.event,
-            ..Default::default()
-        };
+        let watch = pb::WatchOrdersRequest { event_id: self.event, ..Default::default() };
         self.start_rpc("watch_orders", watch).unwrap()
     }
 
     fn assert_stream_shed(&self, mut stream: tonic::Streaming<()>) {
-        let result = self.runtime.block_on(async {
-            tokio::time::timeout(Duration::from_secs(30), stream.message()).await
-        });
+        let result =
+            self.runtime.block_on(async { tokio::time::timeout(Duration::from_secs(30), stream.message()).await });
         let status = result.expect("the stream ends").unwrap_err();
         assert_eq!(metadata(&status, "shed").as_deref(), Some("watching"));
     }
@@ -56,12 +52,7 @@ fn manual_shedding_follows_class_order_and_existing_holds_can_be_confirmed() {
     let request = best_hold(shop.event, 1);
     let held = shop.hold(&request).unwrap();
     let (watching, mut session) = (shop.watch(), shop.session());
-    for invalid in [
-        "holds",
-        "holds --for 10",
-        "holds --for 25h",
-        "orders --for 1m",
-    ] {
+    for invalid in ["holds", "holds --for 10", "holds --for 25h", "orders --for 1m"] {
         shop.ctl(&format!("shed {invalid}")).unwrap_err();
     }
     for (i, (class, _)) in CLASSES.iter().enumerate() {
@@ -81,11 +72,7 @@ fn manual_shedding_follows_class_order_and_existing_holds_can_be_confirmed() {
     let delay = retried.get_details_retry_info().unwrap().retry_delay;
     let pushback = retried.metadata().get("grpc-retry-pushback-ms").unwrap();
     assert_eq!(pushback, &delay.unwrap().as_millis().to_string());
-    let lookup = pb::GetHoldRequest {
-        event_id: shop.event,
-        hold_id: held.hold_id.clone(),
-        name_seats: false,
-    };
+    let lookup = pb::GetHoldRequest { event_id: shop.event, hold_id: held.hold_id.clone(), name_seats: false };
     let found: pb::GetHoldResponse = shop.call("get_hold", &lookup).unwrap();
     assert_eq!(found.seats, held.seats);
 
@@ -95,22 +82,11 @@ fn manual_shedding_follows_class_order_and_existing_holds_can_be_confirmed() {
         _ => writer.confirm_hold(head, &packed(&held.hold_id), &head.key, b"cash"),
     });
     assert!(
-        matches!(
-            results[..],
-            [
-                CallResult::Busy {
-                    retry_after_ms: 2_000..
-                },
-                CallResult::Done { .. }
-            ]
-        ),
+        matches!(results[..], [CallResult::Busy { retry_after_ms: 2_000.. }, CallResult::Done { .. }]),
         "{results:?}"
     );
     let nested = pb::SessionRequest {
-        calls: vec![pb::SessionCall {
-            call_id: 1,
-            call: Some(Call::PlaceHold(best_hold(shop.event, 1))),
-        }],
+        calls: vec![pb::SessionCall { call_id: 1, call: Some(Call::PlaceHold(best_hold(shop.event, 1))) }],
         ..Default::default()
     };
     let response: pb::SessionResponse = shop.call("session", &nested).unwrap();
@@ -156,11 +132,7 @@ fn admission_pauses_while_polls_are_shed() {
     let shop = Shop::open(Config::default());
     let (api, event_id) = (shop.local.api(), shop.open_lobby());
     for _ in 0..3 {
-        let join = pb::JoinRequest {
-            event_id,
-            visitor: id(),
-            ..Default::default()
-        };
+        let join = pb::JoinRequest { event_id, visitor: id(), ..Default::default() };
         until("a visitor joins", || shop.call::<_, ()>("join", &join).ok());
     }
     shop.ctl("shed polls --for 10min").unwrap();
@@ -172,8 +144,7 @@ fn admission_pauses_while_polls_are_shed() {
     }
     let room = || until("the room answers", || api.queue(event_id).ok());
     until("the opening is moved", || {
-        let times =
-            json!({ "lobby_at": room().lobby_at, "opens_at": time_in(Duration::from_secs(1)) });
+        let times = json!({ "lobby_at": room().lobby_at, "opens_at": time_in(Duration::from_secs(1)) });
         let moved = api.move_queue(event_id, &serde_json::from_value(times).unwrap());
         let is_open = || api.queue(event_id).is_ok_and(|room| room.phase == "open");
         (moved.is_ok() || is_open()).then_some(())

@@ -16,10 +16,7 @@ fn opt_in(node: &TestNode, event_id: u64, mail: &str) -> (bytes::Bytes, String) 
     let contact = Some(pb::Contact {
         mail: mail.into(),
         order_url: "https://shop.example/order/1".into(),
-        opt_in: Some(pb::OptIn {
-            organiser: OPERA.into(),
-            wording: WORDING.into(),
-        }),
+        opt_in: Some(pb::OptIn { organiser: OPERA.into(), wording: WORDING.into() }),
         ..Default::default()
     });
     let request = pb::DescribeOrderRequest {
@@ -31,9 +28,7 @@ fn opt_in(node: &TestNode, event_id: u64, mail: &str) -> (bytes::Bytes, String) 
     };
     node.shop_send("describe_order", request).unwrap();
     let token = until("the email asks for a confirmation", || {
-        let files = std::fs::read_dir(env!("CARGO_TARGET_TMPDIR"))
-            .ok()?
-            .flatten();
+        let files = std::fs::read_dir(env!("CARGO_TARGET_TMPDIR")).ok()?.flatten();
         let mut texts = files.filter_map(|it| std::fs::read_to_string(it.path()).ok());
         let text = texts.find(|it| it.contains(&id_text(&order_id)))?;
         let (_, rest) = text.split_once("https://shop.example/subscribe/")?;
@@ -43,10 +38,7 @@ fn opt_in(node: &TestNode, event_id: u64, mail: &str) -> (bytes::Bytes, String) 
 }
 
 fn confirm(node: &TestNode, token: &str, dry_run: bool) -> pb::Consent {
-    let request = pb::ConfirmConsentRequest {
-        token: token.into(),
-        dry_run,
-    };
+    let request = pb::ConfirmConsentRequest { token: token.into(), dry_run };
     let response: pb::ConfirmConsentResponse = node.shop_rpc("confirm_consent", request).unwrap();
     response.consent.unwrap_or_default()
 }
@@ -64,95 +56,44 @@ fn consent_and_tags_follow_their_customer() {
 }
 
 fn rules_follow_a_renamed_product(node: &TestNode) {
-    let plan = |name: &str| {
-        crate::admin::revision::sketch(&[format!("name = '{name}'; places = 5").as_str()])
-    };
-    let event = node.post(
-        "/v1/events?name=Fair&organiser=Fair",
-        &plan("Pit").to_string(),
-    )["event_id"]
-        .take();
+    let plan = |name: &str| crate::admin::revision::sketch(&[format!("name = '{name}'; places = 5").as_str()]);
+    let event = node.post("/v1/events?name=Fair&organiser=Fair", &plan("Pit").to_string())["event_id"].take();
     let tags = "/v1/customer-tags?organiser=Fair";
     let rules = json!([{ "event_id": event, "product": "PIT" }, { "product": "Pit" }]);
-    node.post(
-        tags,
-        &json!({ "name": "Dancers", "rules": rules }).to_string(),
-    );
+    node.post(tags, &json!({ "name": "Dancers", "rules": rules }).to_string());
     let revision = json!({ "plan": plan("Floor"), "renames": { "Pit": "Floor" } });
-    node.post(
-        &format!("/v1/events/{event}/plan/revisions"),
-        &revision.to_string(),
-    );
+    node.post(&format!("/v1/events/{event}/plan/revisions"), &revision.to_string());
     let rules = node.get(tags)["tags"][0]["rules"].take();
-    assert_eq!(
-        [
-            &rules[0]["product"],
-            &rules[1]["product"],
-            &rules[2]["product"]
-        ],
-        ["Floor", "Pit", "Floor"]
-    );
+    assert_eq!([&rules[0]["product"], &rules[1]["product"], &rules[2]["product"]], ["Floor", "Pit", "Floor"]);
 }
 
 fn consent_lasts_from_confirmation_to_withdrawal_or_erasure(node: &TestNode) {
     let (event, mail) = (open_event(node, OPERA), "zoe@buyer.example");
     let [(_, first), (_, unused)] = [(); 2].map(|()| opt_in(node, event, mail));
-    assert_eq!(
-        (confirm(node, &first, true).state(), subscribers(node)),
-        (Unconfirmed, json!(0))
-    );
+    assert_eq!((confirm(node, &first, true).state(), subscribers(node)), (Unconfirmed, json!(0)));
     let token = confirm(node, &first, false).withdrawal_token;
     let path = format!("/v1/customers/{}", sell(node, event, mail));
-    assert_eq!(
-        node.get(&path)["marketing"]["consents"][0]["wording"],
-        WORDING
-    );
+    assert_eq!(node.get(&path)["marketing"]["consents"][0]["wording"], WORDING);
     let export = node.call("GET", "/v1/subscribers/export?organiser=Opera", "");
-    assert!(
-        export
-            .text()
-            .contains(&format!("https://shop.example/unsubscribe/{token}"))
-    );
+    assert!(export.text().contains(&format!("https://shop.example/unsubscribe/{token}")));
     for (dry_run, left) in [(true, 1), (false, 0), (false, 0)] {
-        let request = pb::WithdrawConsentRequest {
-            token: token.clone(),
-            dry_run,
-        };
+        let request = pb::WithdrawConsentRequest { token: token.clone(), dry_run };
         node.shop_send("withdraw_consent", request).unwrap();
         assert_eq!(subscribers(node), left);
     }
-    assert_eq!(
-        [&first, &unused].map(|it| confirm(node, it, false).state()),
-        [Ended; 2]
-    );
+    assert_eq!([&first, &unused].map(|it| confirm(node, it, false).state()), [Ended; 2]);
     let (_, later) = opt_in(node, event, mail);
     assert_eq!(confirm(node, &later, false).state(), Active);
 
     // The consent stays with the organiser that it named, which no longer has any event.
-    node.call_ok(
-        "PATCH",
-        &format!("/v1/events/{event}"),
-        r#"{"organiser": "Circus"}"#,
-    );
+    node.call_ok("PATCH", &format!("/v1/events/{event}"), r#"{"organiser": "Circus"}"#);
     assert_eq!(confirm(node, &later, false).state(), Unspecified);
-    assert_eq!(
-        node.get("/v1/customer-tags?organiser=Circus")["subscribers"],
-        0
-    );
+    assert_eq!(node.get("/v1/customer-tags?organiser=Circus")["subscribers"], 0);
     assert_eq!(node.get(&path)["email"], mail);
-    assert_eq!(
-        node.get("/v1/customers?subscribed=true")["customers"][0]["email"],
-        mail
-    );
+    assert_eq!(node.get("/v1/customers?subscribed=true")["customers"][0]["email"], mail);
     assert_eq!(len(&node.post(&format!("{path}/export"), "")["entries"]), 2);
-    assert_eq!(
-        node.post("/v1/subjects/erase", &json!({ "email": mail }).to_string())["erased"],
-        6
-    );
-    assert_eq!(
-        (subscribers(node), node.call("GET", &path, "").status),
-        (json!(0), 404)
-    );
+    assert_eq!(node.post("/v1/subjects/erase", &json!({ "email": mail }).to_string())["erased"], 6);
+    assert_eq!((subscribers(node), node.call("GET", &path, "").status), (json!(0), 404));
 }
 
 fn tags_follow_purchases_and_are_hidden_from_others(node: &mut TestNode) {
@@ -161,63 +102,30 @@ fn tags_follow_purchases_and_are_hidden_from_others(node: &mut TestNode) {
     assert_eq!(confirm(node, &token, false).state(), Active);
     let id = sell(node, open_event(node, OPERA), mail);
     let path = format!("/v1/customers/{id}");
-    let create = |name: &str, rule: Value| {
-        node.call(
-            "POST",
-            TAGS,
-            &json!({ "name": name, "rules": [rule] }).to_string(),
-        )
-        .status
-    };
-    assert!(
-        create(
-            "Aida fans",
-            json!({ "event_id": event_id, "ticket_type": " Adult" })
-        ) < 300
-    );
+    let create =
+        |name: &str, rule: Value| node.call("POST", TAGS, &json!({ "name": name, "rules": [rule] }).to_string()).status;
+    assert!(create("Aida fans", json!({ "event_id": event_id, "ticket_type": " Adult" })) < 300);
     assert!(create("Drivers", json!({ "product": "Parking" })) < 300);
     assert_eq!(create("AIDA  Fans", json!({})), 400);
-    assert_eq!(
-        create("Other", json!({ "event_id": open_event(node, CIRCUS) })),
-        400
-    );
+    assert_eq!(create("Other", json!({ "event_id": open_event(node, CIRCUS) })), 400);
     sell(node, event_id, "bob@buyer.example");
     let counts = || {
         let tags = node.get(TAGS)["tags"].take();
-        json!([
-            tags[0]["customers"],
-            tags[0]["subscribers"],
-            tags[1]["customers"]
-        ])
+        json!([tags[0]["customers"], tags[0]["subscribers"], tags[1]["customers"]])
     };
     assert_eq!(counts(), json!([2, 1, 0]));
-    let cancel = pb::CancelOrderRequest {
-        event_id,
-        idempotency_key: self::id(),
-        order_id,
-        ..Default::default()
-    };
+    let cancel = pb::CancelOrderRequest { event_id, idempotency_key: self::id(), order_id, ..Default::default() };
     node.shop_send("cancel_order", cancel).unwrap();
     node.post(&format!("{path}/tags"), r#"{"add": ["drivers "]}"#);
     assert_eq!(counts(), json!([1, 0, 1]));
 
     // A new address gets the tags, but not the consent.
-    node.post(
-        &format!("{path}/correct-email"),
-        r#"{"email": "ada@new.example"}"#,
-    );
-    assert_eq!(
-        node.get("/v1/customers?tag=DRIVERS")["customers"][0]["customer_id"],
-        id
-    );
-    assert_eq!(
-        (confirm(node, &token, false).state(), subscribers(node)),
-        (Unspecified, json!(0))
-    );
+    node.post(&format!("{path}/correct-email"), r#"{"email": "ada@new.example"}"#);
+    assert_eq!(node.get("/v1/customers?tag=DRIVERS")["customers"][0]["customer_id"], id);
+    assert_eq!((confirm(node, &token, false).state(), subscribers(node)), (Unspecified, json!(0)));
 
-    let (_, agent) = node.add_key(
-        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": false }),
-    );
+    let (_, agent) =
+        node.add_key(json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": false }));
     let (_, circus) = node.add_key(json!({ "role": "organiser", "organiser": CIRCUS }));
     for key in [agent, circus] {
         let get = |path: &str| node.call_as(&key, "GET", path, "").json();

@@ -20,11 +20,9 @@ const AGENT_ROUTES: &str = "GET /v1/session, GET /v1/events, GET /v1/live, GET /
 fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {
     let mut node = TestNode::start();
     let tomorrow = rfc3339(now_ms() + 86_400_000);
-    let [owner, temp, rival] =
-        [(OPERA, None), (OPERA, Some(tomorrow)), (CIRCUS, None)].map(|(organiser, until)| {
-            node.add_key(json!({ "role": "organiser", "organiser": organiser, "until": until }))
-                .1
-        });
+    let [owner, temp, rival] = [(OPERA, None), (OPERA, Some(tomorrow)), (CIRCUS, None)].map(|(organiser, until)| {
+        node.add_key(json!({ "role": "organiser", "organiser": organiser, "until": until })).1
+    });
     let [id, uninvited] = [OPERA; 2].map(|it| node.add_event(it));
     let event = format!("/v1/events/{id}");
     node.call_ok("PATCH", &event, r#"{"starts_at": "2099-01-01"}"#);
@@ -36,95 +34,50 @@ fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {
     let second = add_date(2);
 
     let person = r#"{"name": "City Agent", "email": "kim@agent.example"}"#;
-    assert_eq!(
-        node.call_as(&temp, "POST", "/v1/agents", person).status,
-        403
-    );
+    assert_eq!(node.call_as(&temp, "POST", "/v1/agents", person).status, 403);
     let invited = node.call_as(&owner, "POST", "/v1/agents", person).json();
-    let token = invited["invitation"]["link"]
-        .as_str()
-        .unwrap()
-        .rsplit('=')
-        .next();
-    let agent = session(&post_public(
-        &node,
-        "/v1/password",
-        json!({ "token": token, "new_password": PASSWORD }),
-    ));
+    let token = invited["invitation"]["link"].as_str().unwrap().rsplit('=').next();
+    let agent = session(&post_public(&node, "/v1/password", json!({ "token": token, "new_password": PASSWORD })));
     let partner = &invited["partner_id"];
     let assignment = format!("{event}/sellers/{partner}?series=true");
     let terms = r#"{"allotment": 2, "percent": "8"}"#;
-    for (key, body, status) in [
-        (&temp, terms, 403),
-        (&owner, r#"{"percent": "800"}"#, 400),
-        (&owner, terms, 204),
-    ] {
+    for (key, body, status) in [(&temp, terms, 403), (&owner, r#"{"percent": "800"}"#, 400), (&owner, terms, 204)] {
         assert_eq!(node.call_as(&agent, "GET", &event, "").status, 404);
         let reply = node.call_as(key, "PUT", &assignment, body);
         assert_eq!(reply.status, status, "{}", reply.text());
     }
     for date in [&second, &add_date(3)] {
         let row = node.get(&format!("/v1/events/{date}/sellers"))["sellers"][1].take();
-        assert_eq!(
-            json!([row["may_sell"], row["allotment"], row["percent"]]),
-            json!([true, 2, "8"])
-        );
+        assert_eq!(json!([row["may_sell"], row["allotment"], row["percent"]]), json!([true, 2, "8"]));
     }
     // A change to one term of the series leaves each date's other term alone.
     let sellers = format!("/v1/events/{second}/sellers");
     node.put(&format!("{sellers}/{partner}"), r#"{"allotment": 0}"#);
-    for (body, allotment) in [
-        (r#"{"percent": "9", "keep_allotment": true}"#, 0),
-        (r#"{"allotment": 2, "keep_commission": true}"#, 2),
-    ] {
+    for (body, allotment) in
+        [(r#"{"percent": "9", "keep_allotment": true}"#, 0), (r#"{"allotment": 2, "keep_commission": true}"#, 2)]
+    {
         node.put(&assignment, body);
         let row = node.get(&sellers)["sellers"][1].take();
-        assert_eq!(
-            json!([row["allotment"], row["percent"]]),
-            json!([allotment, "9"])
-        );
+        assert_eq!(json!([row["allotment"], row["percent"]]), json!([allotment, "9"]));
     }
     for list in ["/v1/partners", "/v1/agents"] {
-        assert!(
-            !node
-                .call_as(&rival, "GET", list, "")
-                .text()
-                .contains("City Agent")
-        );
+        assert!(!node.call_as(&rival, "GET", list, "").text().contains("City Agent"));
     }
 
-    let counter = |tail: &str, body: Value| {
-        node.call_as(
-            &agent,
-            "POST",
-            &format!("{event}/counter/{tail}"),
-            &body.to_string(),
-        )
-    };
+    let counter =
+        |tail: &str, body: Value| node.call_as(&agent, "POST", &format!("{event}/counter/{tail}"), &body.to_string());
     let lines = json!([{ "quantity": 2 }]);
     for privilege in ["complimentary", "house_seats"] {
-        assert_eq!(
-            counter("holds", json!({ "lines": lines, privilege: true })).status,
-            403
-        );
+        assert_eq!(counter("holds", json!({ "lines": lines, privilege: true })).status, 403);
     }
     let hold = counter("holds", json!({ "lines": lines })).json()["hold_id"].take();
     let pay = |more: &str, value: Value| {
-        counter(
-            "orders",
-            json!({ "hold_id": hold, "payment_reference": "cash", more: value }),
-        )
+        counter("orders", json!({ "hold_id": hold, "payment_reference": "cash", more: value }))
     };
     assert_eq!(pay("voucher", json!("GIFT")).status, 403);
     assert_eq!(pay("total", json!(1)).status, 409);
-    let own = pay("name", json!("Bo")).json()["order_id"]
-        .as_str()
-        .unwrap()
-        .to_owned();
-    assert_eq!(
-        counter("holds", json!({ "lines": lines })).problem_reason(),
-        "CHANNEL_QUOTA"
-    );
+    let own = pay("name", json!("Bo")).json()["order_id"].as_str().unwrap().to_owned();
+    assert_eq!(counter("holds", json!({ "lines": lines })).problem_reason(), "CHANNEL_QUOTA");
 
     // The platform holds none of the money, so it owes nothing before or after the agent pays.
     let settlement = || node.get(&format!("{event}/ledger/settlement"));
@@ -158,19 +111,11 @@ fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {
     assert_eq!(get(&format!("{event}/orders/{own}/tickets")).status, 200);
     assert_eq!(get(&event).json()["orders"], 0);
     assert_eq!(get(&event).json()["seats"]["sold"], 2);
-    assert_eq!(
-        get("/v1/events").json()["events"].as_array().unwrap().len(),
-        3
-    );
-    assert_eq!(
-        get(&format!("/v1/live?topics=event:{uninvited}")).status,
-        404
-    );
+    assert_eq!(get("/v1/events").json()["events"].as_array().unwrap().len(), 3);
+    assert_eq!(get(&format!("/v1/live?topics=event:{uninvited}")).status, 404);
     for (method, pattern, _) in onsale_http::policies() {
         let method: &'static str = method.leak();
-        let short = pattern
-            .replace("/v1/events/{event_id}", "E")
-            .replace("E/orders/{order_id}", "O");
+        let short = pattern.replace("/v1/events/{event_id}", "E").replace("E/orders/{order_id}", "O");
         let name = format!("{method} {short}");
         let status = |event: u64| {
             let parts = pattern.split('/').map(|part| match part {
@@ -186,8 +131,7 @@ fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {
                 Some("answers") => r#"{"answers": []}"#,
                 _ => "",
             };
-            node.call_as(&agent, method, &Vec::from_iter(parts).join("/"), body)
-                .status
+            node.call_as(&agent, method, &Vec::from_iter(parts).join("/"), body).status
         };
         if !AGENT_ROUTES.split(", ").any(|it| it == name) {
             assert_eq!(status(id), 403, "{name}");
@@ -199,80 +143,38 @@ fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {
     }
     for method in onsale_proto::ALL_PARTNER_METHODS {
         let result = node.rpc::<(), ()>(Some(&format!("Bearer {agent}")), method.label, ());
-        assert_eq!(
-            result.unwrap_err().code(),
-            tonic::Code::Unauthenticated,
-            "{}",
-            method.label
-        );
+        assert_eq!(result.unwrap_err().code(), tonic::Code::Unauthenticated, "{}", method.label);
     }
 
     assert_eq!(node.call_as(&owner, "DELETE", &assignment, "").status, 204);
-    assert_eq!(
-        counter("holds", json!({ "lines": lines })).problem_reason(),
-        "PARTNER_NOT_ADMITTED"
-    );
+    assert_eq!(counter("holds", json!({ "lines": lines })).problem_reason(), "PARTNER_NOT_ADMITTED");
     assert_eq!(get(&format!("{event}/orders/{own}/tickets")).status, 200);
-    assert_eq!(
-        node.call_as(&owner, "DELETE", &format!("/v1/agents/{partner}"), "")
-            .status,
-        204
-    );
+    assert_eq!(node.call_as(&owner, "DELETE", &format!("/v1/agents/{partner}"), "").status, 204);
     assert_eq!(get("/v1/session").status, 401);
-    assert!(
-        node.get("/v1/reports/orders")
-            .to_string()
-            .contains("City Agent")
-    );
+    assert!(node.get("/v1/reports/orders").to_string().contains("City Agent"));
 }
 
 #[test]
 fn partner_neither_lists_nor_sells_where_it_is_uninvited_or_excluded() {
     let node = TestNode::start();
-    let create = ApiCall::new(
-        &node.local,
-        "POST",
-        "/v1/events?name=Gala&dedupe=true&organiser=Opera",
-    );
-    let created = create
-        .header("onsale-sellers", "invited")
-        .body(HALL)
-        .send_to(&node.local.nodes()[0].http_address);
+    let create = ApiCall::new(&node.local, "POST", "/v1/events?name=Gala&dedupe=true&organiser=Opera");
+    let created = create.header("onsale-sellers", "invited").body(HALL).send_to(&node.local.nodes()[0].http_address);
     let restricted = created.json()["event_id"].as_u64().unwrap();
-    let copy = node.post(
-        &format!("/v1/events/{restricted}/copy"),
-        r#"{"name": "Copy"}"#,
-    )["event_id"]
-        .as_u64()
-        .unwrap();
-    let events = [
-        restricted,
-        copy,
-        node.add_event(OPERA),
-        node.add_event(CIRCUS),
-    ];
+    let copy = node.post(&format!("/v1/events/{restricted}/copy"), r#"{"name": "Copy"}"#)["event_id"].as_u64().unwrap();
+    let events = [restricted, copy, node.add_event(OPERA), node.add_event(CIRCUS)];
     events.iter().for_each(|it| node.put_on_sale(*it));
     let is_refusal = |status: tonic::Status| status.message().contains("does not let this partner");
     let sells = |event: u64| {
         let listed: pb::ListEventsResponse = node.shop_rpc("list_events", ()).unwrap();
         let is_listed = listed.events.iter().any(|it| it.event_id == event);
         let held = node.shop_send("place_hold", best_hold(event, 1));
-        assert_eq!(
-            held.map_err(is_refusal),
-            if is_listed { Ok(()) } else { Err(true) }
-        );
+        assert_eq!(held.map_err(is_refusal), if is_listed { Ok(()) } else { Err(true) });
         is_listed
     };
     assert_eq!(events.map(sells), [false, false, true, true]);
-    node.post(
-        &format!("/v1/events/{copy}/counter/holds"),
-        r#"{"lines": [{"quantity": 1}]}"#,
-    );
+    node.post(&format!("/v1/events/{copy}/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#);
     for is_shop in [true, false] {
-        node.put(
-            "/v1/partners/1/shop",
-            &json!({ "is_shop": is_shop }).to_string(),
-        );
+        node.put("/v1/partners/1/shop", &json!({ "is_shop": is_shop }).to_string());
         assert_eq!(sells(copy), is_shop);
     }
     for (organiser, is_own_counter) in [(CIRCUS, false), (OPERA, true)] {
@@ -312,10 +214,7 @@ fn partner_neither_lists_nor_sells_where_it_is_uninvited_or_excluded() {
         "told": "confirmed", "partner_id": 1, "channel": 1, "hold_id": lost_id, "order_id": lost_id,
         "buyer": "1001", "payment_reference": "cash", "seats": [{ "section": 0, "first": 0, "count": 1 }],
     });
-    let reinstated = node.post(
-        &format!("/v1/events/{later}/reinstatements"),
-        &lost.to_string(),
-    );
+    let reinstated = node.post(&format!("/v1/events/{later}/reinstatements"), &lost.to_string());
     assert_eq!(reinstated["changed"], true);
     assert!(!sells(later));
     let season = pb::HoldSeasonRequest {
@@ -326,21 +225,14 @@ fn partner_neither_lists_nor_sells_where_it_is_uninvited_or_excluded() {
     assert!(node.shop_send("hold_season", season).is_err_and(is_refusal));
     // A retry gets its first answer, and the order can still be read.
     node.hold(earlier);
-    let order = pb::GetOrderRequest {
-        event_id: restricted,
-        order_id,
-        ..Default::default()
-    };
+    let order = pb::GetOrderRequest { event_id: restricted, order_id, ..Default::default() };
     node.shop_send("get_order", order).unwrap();
     node.put(exclusion, r#"{"is_excluded": false}"#);
     assert!(sells(later));
 
     // A basket cannot grow after an exclusion, but its buyer can still pay.
     let parts = [later, events[2]].map(|event_id| {
-        let held = node.hold(pb::PlaceHoldRequest {
-            tell_price: true,
-            ..best_hold(event_id, 1)
-        });
+        let held = node.hold(pb::PlaceHoldRequest { tell_price: true, ..best_hold(event_id, 1) });
         pb::BasketPart {
             total: held.price.unwrap().total,
             payment: Some(pb::StartPaymentRequest {
@@ -361,9 +253,7 @@ fn partner_neither_lists_nor_sells_where_it_is_uninvited_or_excluded() {
         ..Default::default()
     };
     assert!(node.shop_send("change_hold", larger).is_err_and(is_refusal));
-    let basket = pb::StartBasketPaymentRequest {
-        parts: parts.into(),
-    };
+    let basket = pb::StartBasketPaymentRequest { parts: parts.into() };
     node.shop_send("start_basket_payment", basket).unwrap();
 }
 
@@ -373,12 +263,8 @@ fn exclusion_confines_a_key_for_all_orders() {
     let id = node.add_event(OPERA);
     node.put_on_sale(id);
     let order = id_text(&node.order(best_hold(id, 1)));
-    node.post(
-        "/v1/partners",
-        r#"{"name": "Kiosk", "partner_id": 76, "channel": 8}"#,
-    );
-    let spec =
-        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 76, "all_orders": true });
+    node.post("/v1/partners", r#"{"name": "Kiosk", "partner_id": 76, "channel": 8}"#);
+    let spec = json!({ "role": "box-office", "organiser": OPERA, "partner_id": 76, "all_orders": true });
     let key = node.add_key(spec).1;
     let free = r#"{"lines": [{"quantity": 1}], "complimentary": true}"#;
     for (organiser, expected) in [(CIRCUS, [200; 3]), (OPERA, [404, 403, 403])] {

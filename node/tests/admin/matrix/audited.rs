@@ -15,9 +15,7 @@ pub fn assert_all_recorded(node: &TestNode) {
     let export = String::from_utf8(export).unwrap();
     node.assert_no_secret(&export);
 
-    let lines = export
-        .lines()
-        .filter_map(|line| serde_json::from_str(line.split_once(' ')?.1).ok());
+    let lines = export.lines().filter_map(|line| serde_json::from_str(line.split_once(' ')?.1).ok());
     let changes = lines.filter_map(|line: Line| line.change);
     // The samples name a ticket holder. Base64 hashes may contain the same letters, so check only the records.
     let changes = changes.inspect(|change| assert!(!format!("{change:?}").contains("Ada")));
@@ -33,8 +31,7 @@ pub fn assert_all_recorded(node: &TestNode) {
     let recorded: BTreeSet<String> = succeeded.map(|change| change.route).collect();
     // `Recording::Quiet` marks the routes that are exempt from auditing.
     let routes = policies().into_iter();
-    let audited = routes
-        .filter(|(method, path, policy)| Recording::of(method, path, *policy) != Recording::Quiet);
+    let audited = routes.filter(|(method, path, policy)| Recording::of(method, path, *policy) != Recording::Quiet);
     let missing: Vec<String> = audited
         .map(|(method, path, _)| format!("{method} {path}"))
         .filter(|route| authorised_result(route) == DONE && !recorded.contains(route))

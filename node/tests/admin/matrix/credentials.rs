@@ -31,9 +31,7 @@ impl Credential {
     pub fn has_permission(&self, right: &str) -> bool {
         let lines = include_str!("../../../services/auth/src/rights.txt").lines();
         let mut roles = lines.filter_map(|line| line.split_once(": "));
-        roles.any(|(role, rights)| {
-            Some(role) == self.role && rights.split(' ').any(|it| it == right)
-        })
+        roles.any(|(role, rights)| Some(role) == self.role && rights.split(' ').any(|it| it == right))
     }
 }
 
@@ -50,11 +48,7 @@ pub fn start_issuer() -> String {
     let key = URL_SAFE_NO_PAD.encode(issuer_key().verifying_key().to_bytes());
     let address = onsale_mocks::http::serve(move |_, stream| {
         let url = format!("http://{}/keys", stream.local_addr()?);
-        onsale_mocks::http::respond(
-            stream,
-            200,
-            onsale_mocks::accounts::issuer_document(&url, &key),
-        )
+        onsale_mocks::http::respond(stream, 200, onsale_mocks::accounts::issuer_document(&url, &key))
     });
     format!("http://{address}/keys")
 }
@@ -64,11 +58,7 @@ fn token(key: &SigningKey, audience: &str, expires_s: u64) -> String {
         "iss": "https://login.example", "sub": "anna", "aud": audience, "exp": expires_s, "onsale_role": "auditor",
     });
     let header = r#"{"alg":"EdDSA","kid":"one"}"#;
-    let body = format!(
-        "{}.{}",
-        URL_SAFE_NO_PAD.encode(header),
-        URL_SAFE_NO_PAD.encode(claims.to_string())
-    );
+    let body = format!("{}.{}", URL_SAFE_NO_PAD.encode(header), URL_SAFE_NO_PAD.encode(claims.to_string()));
     let signature = key.sign(body.as_bytes()).to_bytes();
     format!("{body}.{}", URL_SAFE_NO_PAD.encode(signature))
 }
@@ -80,17 +70,9 @@ impl TestNode {
         let partner = json!(self.partner_id);
         let soon = now_s() + 2;
         let bearer = |text: &str| Some(format!("Bearer {text}"));
-        let credential = |name, header, role, organiser| Credential {
-            name,
-            header,
-            role,
-            organiser,
-            renewal: None,
-        };
-        let (_, expired) =
-            self.add_key(json!({ "role": "operator", "until": rfc3339(soon * 1000) }));
-        let (_, future) =
-            self.add_key(json!({ "role": "operator", "from": "2099-01-01T00:00:00Z" }));
+        let credential = |name, header, role, organiser| Credential { name, header, role, organiser, renewal: None };
+        let (_, expired) = self.add_key(json!({ "role": "operator", "until": rfc3339(soon * 1000) }));
+        let (_, future) = self.add_key(json!({ "role": "operator", "from": "2099-01-01T00:00:00Z" }));
         let (revoked_id, revoked) = self.add_key(json!({ "role": "operator" }));
         self.call_ok("DELETE", &format!("/v1/keys/{revoked_id}"), "");
         let jwt = |audience, expires_s| bearer(&token(signer, audience, expires_s));
@@ -117,8 +99,7 @@ impl TestNode {
             ("another's operator", "operator", Some(CIRCUS)),
         ] {
             let partner_id = (role == "box-office").then_some(&partner);
-            let (_, key) = self
-                .add_key(json!({ "role": role, "organiser": organiser, "partner_id": partner_id }));
+            let (_, key) = self.add_key(json!({ "role": role, "organiser": organiser, "partner_id": partner_id }));
             all.push(credential(name, bearer(&key), Some(role), organiser));
         }
         let (_, key) = self.add_key(json!({ "partner_id": partner }));
@@ -132,13 +113,9 @@ impl TestNode {
         exchanged.renewal = Some((grant, Instant::now()));
         self.renew(&mut exchanged);
         all.push(exchanged);
-        let (name, password) =
-            self.add_key(json!({ "role": "organiser", "organiser": OPERA, "log_in": "Anna" }));
+        let (name, password) = self.add_key(json!({ "role": "organiser", "organiser": OPERA, "log_in": "Anna" }));
         assert_eq!(name, "anna");
-        let session = self.post_anonymous(
-            "/v1/log-in",
-            &json!({ "name": "ANNA ", "password": password }).to_string(),
-        );
+        let session = self.post_anonymous("/v1/log-in", &json!({ "name": "ANNA ", "password": password }).to_string());
         all.push(credential(
             "own token of an organiser, by password",
             bearer(&session["token"]),
@@ -164,14 +141,10 @@ impl TestNode {
 
     /// Posts without a credential, and returns the string fields of the response.
     fn post_anonymous(&self, path: &str, body: &str) -> BTreeMap<String, String> {
-        let response = ApiCall::anonymous("POST", path)
-            .body(body)
-            .send_to(&self.local.nodes()[0].http_address);
+        let response = ApiCall::anonymous("POST", path).body(body).send_to(&self.local.nodes()[0].http_address);
         assert_eq!(response.status, 200, "{path}: {}", response.text());
         let object = response.json().as_object().cloned().unwrap();
-        let texts = object
-            .into_iter()
-            .filter_map(|(name, value)| Some((name, value.as_str()?.to_owned())));
+        let texts = object.into_iter().filter_map(|(name, value)| Some((name, value.as_str()?.to_owned())));
         texts.collect()
     }
 }

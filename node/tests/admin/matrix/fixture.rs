@@ -26,9 +26,9 @@ pub const OPERA: &str = "Opera";
 /// An unrelated organiser.
 pub const CIRCUS: &str = "Circus";
 
-pub const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { Front = 30, Middle = 25, Back = 20 }\n";
-pub const ROOM: &str =
-    r#"{"lobby_at": "2020-01-01T10:00:00Z", "opens_at": "2099-01-01T11:00:00Z"}"#;
+pub const PRICES: &str =
+    "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { Front = 30, Middle = 25, Back = 20 }\n";
+pub const ROOM: &str = r#"{"lobby_at": "2020-01-01T10:00:00Z", "opens_at": "2099-01-01T11:00:00Z"}"#;
 pub const VISITOR: Bytes = Bytes::from_static(b"1001");
 pub const POLICY: &str = r#"transfer = "free"
 notifications = "mail"
@@ -75,18 +75,12 @@ pub fn id_text(id: &[u8]) -> String {
 
 /// Builds a request to hold the best available seats for a new buyer.
 pub fn best_hold(event_id: u64, quantity: u32) -> pb::PlaceHoldRequest {
-    let best = pb::BestAvailable {
-        quantity,
-        ..Default::default()
-    };
+    let best = pb::BestAvailable { quantity, ..Default::default() };
     pb::PlaceHoldRequest {
         event_id,
         idempotency_key: id(),
         buyer: id(),
-        lines: vec![pb::HoldLine {
-            line: Some(pb::hold_line::Line::BestAvailable(best)),
-            tickets: Vec::new(),
-        }],
+        lines: vec![pb::HoldLine { line: Some(pb::hold_line::Line::BestAvailable(best)), tickets: Vec::new() }],
         ..Default::default()
     }
 }
@@ -113,11 +107,8 @@ impl TestNode {
             secret: PROVIDER_SECRET.into(),
             ..ProviderConfig::default()
         }];
-        base.access.issuers = vec![IssuerConfig {
-            issuer: "https://login.example".into(),
-            keys: keys_url,
-            ..IssuerConfig::default()
-        }];
+        base.access.issuers =
+            vec![IssuerConfig { issuer: "https://login.example".into(), keys: keys_url, ..IssuerConfig::default() }];
         base.sale.move_pause_max_ms = 20_000;
         base.node.log_filter = "info,onsale=trace".into();
         base.notifications.allow_private = vec!["127.0.0.1".into()];
@@ -143,11 +134,8 @@ impl TestNode {
     }
 
     pub fn call_as(&self, key: &str, method: &'static str, path: &str, body: &str) -> Reply {
-        let request =
-            ApiCall::anonymous(method, path).header("authorization", &format!("Bearer {key}"));
-        request
-            .body(body)
-            .send_to(&self.local.nodes()[0].http_address)
+        let request = ApiCall::anonymous(method, path).header("authorization", &format!("Bearer {key}"));
+        request.body(body).send_to(&self.local.nodes()[0].http_address)
     }
 
     /// Calls a route as the operator.
@@ -206,23 +194,17 @@ impl TestNode {
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
-        let method = onsale_proto::ALL_PARTNER_METHODS
-            .into_iter()
-            .find(|method| method.label == label);
+        let method = onsale_proto::ALL_PARTNER_METHODS.into_iter().find(|method| method.label == label);
         let method = method.unwrap();
         let mut request = Request::new(message);
         if let Some(auth) = auth {
-            request
-                .metadata_mut()
-                .insert("authorization", auth.parse().unwrap());
+            request.metadata_mut().insert("authorization", auth.parse().unwrap());
         }
         self.runtime.block_on(async {
             let mut client = tonic::client::Grpc::new(self.channel.clone());
             client.ready().await.unwrap();
             let path = PathAndQuery::from_static(method.path);
-            let mut responses = client
-                .server_streaming(request, path, ProstCodec::<Q, A>::default())
-                .await?;
+            let mut responses = client.server_streaming(request, path, ProstCodec::<Q, A>::default()).await?;
             if method.is_stream {
                 return Ok(A::default());
             }
@@ -231,11 +213,7 @@ impl TestNode {
     }
 
     /// Calls an rpc as the partner, and discards the response.
-    pub fn shop_send(
-        &self,
-        label: &str,
-        message: impl prost::Message + 'static,
-    ) -> Result<(), Status> {
+    pub fn shop_send(&self, label: &str, message: impl prost::Message + 'static) -> Result<(), Status> {
         self.shop_rpc(label, message)
     }
 
@@ -255,18 +233,15 @@ impl TestNode {
     /// Buys the tickets, and returns the order's ID.
     pub fn order(&self, hold: pb::PlaceHoldRequest) -> Bytes {
         let order = hold.idempotency_key.clone();
-        let buy = pb::BuyTicketsRequest {
-            hold: Some(hold),
-            payment_reference: "cash".into(),
-            draw: false,
-        };
+        let buy = pb::BuyTicketsRequest { hold: Some(hold), payment_reference: "cash".into(), draw: false };
         self.shop_send("buy_tickets", buy).unwrap();
         order
     }
 
     /// Starts a payment by bank transfer, and returns the ID of its order.
     pub fn start_transfer(&self, event_id: u64) -> String {
-        let policy = "[bank_transfer]\naccount_holder = 'Opera'\niban = 'DE89370400440532013000'\npay_within = '7 days'";
+        let policy =
+            "[bank_transfer]\naccount_holder = 'Opera'\niban = 'DE89370400440532013000'\npay_within = '7 days'";
         self.put(&format!("/v1/events/{event_id}/policy"), policy);
         let payment = pb::StartPaymentRequest {
             event_id,
@@ -284,11 +259,7 @@ impl TestNode {
     /// Enables a waiting room, and adds `VISITOR` to its lobby, where visitors wait until the sale opens.
     pub fn fill_lobby(&self, event_id: u64, room: &str) {
         self.post(&format!("/v1/events/{event_id}/queue"), room);
-        let join = pb::JoinRequest {
-            event_id,
-            visitor: VISITOR,
-            ..Default::default()
-        };
+        let join = pb::JoinRequest { event_id, visitor: VISITOR, ..Default::default() };
         self.shop_send("join", join).unwrap();
     }
 
@@ -306,10 +277,7 @@ impl TestNode {
     pub fn assert_no_secret(&self, text: &str) {
         for secret in &self.secrets {
             // Only the last long part is secret. An earlier part may be a public ID.
-            let secret = secret
-                .rsplit(['_', '.'])
-                .find(|part| part.len() >= 10)
-                .unwrap();
+            let secret = secret.rsplit(['_', '.']).find(|part| part.len() >= 10).unwrap();
             assert!(!text.contains(secret), "a secret has leaked");
         }
     }

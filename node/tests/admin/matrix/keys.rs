@@ -23,10 +23,8 @@ fn streams_are_shared_and_end_with_their_key() {
     let (_, other) = node.add_key(json!({ "role": "scanner", "organiser": CIRCUS }));
     let changes = format!("/v1/events/{}/changes?from=0", node.add_event(OPERA));
     let open = |key: &str, path: &str| {
-        let request =
-            ApiCall::anonymous("GET", path).header("authorization", &format!("Bearer {key}"));
-        Some(request.stream(&node.local.nodes()[0].http_address))
-            .filter(|response| response.status() == 200)
+        let request = ApiCall::anonymous("GET", path).header("authorization", &format!("Bearer {key}"));
+        Some(request.stream(&node.local.nodes()[0].http_address)).filter(|response| response.status() == 200)
     };
     // One key opens streams until it reaches its limit. Another organiser can still open one.
     let paths = [changes.as_str(), "/v1/live"].into_iter().cycle();
@@ -38,31 +36,24 @@ fn streams_are_shared_and_end_with_their_key() {
     for mut stream in streams {
         stream.body_mut().read_to_string().unwrap();
     }
-    until("the streams are available again", || {
-        (0..100)
-            .map(|_| open(&other, "/v1/live"))
-            .collect::<Option<Vec<_>>>()
-    });
+    until("the streams are available again", || (0..100).map(|_| open(&other, "/v1/live")).collect::<Option<Vec<_>>>());
 }
 
 #[test]
 fn organiser_finds_and_revokes_what_a_user_created() {
     let mut node = TestNode::start();
     // `log_in` creates a user with a password. Each organiser can have its own user called "kim".
-    let (_, other_password) =
-        node.add_key(json!({ "role": "scanner", "organiser": CIRCUS, "log_in": "kim" }));
+    let (_, other_password) = node.add_key(json!({ "role": "scanner", "organiser": CIRCUS, "log_in": "kim" }));
     let (_, owner) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let create = |creator: &str, name: Option<&str>| {
         let body = json!({ "role": "organiser", "organiser": OPERA, "log_in": name });
-        node.call_as(creator, "POST", "/v1/keys", &body.to_string())
-            .json()
+        node.call_as(creator, "POST", "/v1/keys", &body.to_string()).json()
     };
     let user = create(&owner, Some("kim"));
     assert_eq!(user["key_id"], "kim");
     assert_eq!(create(&owner, Some("Kim"))["reason"], "ALREADY_EXISTS");
     let session = |key: &str| node.call_as(key, "GET", "/v1/session", "");
-    let [kim, qualified] =
-        ["kim", "Opera/kim"].map(|name| sign_in(&node, name, &text(&user["key"])));
+    let [kim, qualified] = ["kim", "Opera/kim"].map(|name| sign_in(&node, name, &text(&user["key"])));
     assert_eq!(session(&qualified).json()["organiser"], OPERA);
 
     // Keys that a colleague has taken over outlive their creator, unless `with_created` revokes them too.
@@ -94,11 +85,8 @@ fn organiser_finds_and_revokes_what_a_user_created() {
 fn retried_request_adds_one_partner() {
     let (node, key) = (TestNode::start(), id_text(&id()));
     let add = |name| {
-        let request =
-            ApiCall::new(&node.local, "POST", "/v1/partners").header("idempotency-key", &key);
-        request
-            .body(&json!({ "name": name }).to_string())
-            .send_to(&node.local.nodes()[0].http_address)
+        let request = ApiCall::new(&node.local, "POST", "/v1/partners").header("idempotency-key", &key);
+        request.body(&json!({ "name": name }).to_string()).send_to(&node.local.nodes()[0].http_address)
     };
     for _ in 0..2 {
         assert_eq!(add("Kiosk").json()["partner_id"], 2);

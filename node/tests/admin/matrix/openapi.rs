@@ -4,9 +4,8 @@ use std::sync::LazyLock;
 
 use serde_json::Value;
 
-static DOCUMENT: LazyLock<Value> = LazyLock::new(|| {
-    serde_json::from_str(include_str!("../../../interfaces/http/openapi.json")).unwrap()
-});
+static DOCUMENT: LazyLock<Value> =
+    LazyLock::new(|| serde_json::from_str(include_str!("../../../interfaces/http/openapi.json")).unwrap());
 
 /// Checks a successful response. `body` is called only if the content type is JSON.
 pub fn assert_documented(
@@ -17,18 +16,12 @@ pub fn assert_documented(
     body: impl FnOnce() -> Value,
 ) {
     let spec = &DOCUMENT["paths"][path][method.to_lowercase()]["responses"][status.to_string()];
-    assert!(
-        spec.is_object(),
-        "{method} {path}: the document has no status {status}"
-    );
+    assert!(spec.is_object(), "{method} {path}: the document has no status {status}");
     let Some(media) = content_type.and_then(|text| text.split(';').next()) else {
         return;
     };
     let schema = &spec["content"][media]["schema"];
-    assert!(
-        !schema.is_null(),
-        "{method} {path}: the document has no {media}"
-    );
+    assert!(!schema.is_null(), "{method} {path}: the document has no {media}");
     if media == "application/json" {
         let body = body();
         assert_eq!(validate(schema, &body), Ok(()), "{method} {path}: {body}");
@@ -80,15 +73,10 @@ fn validate(schema: &Value, value: &Value) -> Result<(), String> {
             let item_schema = schema["prefixItems"].get(index).unwrap_or(&schema["items"]);
             validate(item_schema, item)
         }),
-        Value::Object(fields) if !types.is_empty() => {
-            fields.iter().try_for_each(|(name, field)| {
-                let spec = schema["properties"]
-                    .get(name)
-                    .or(schema.get("additionalProperties"));
-                validate(spec.ok_or(format!("{name} is not described"))?, field)
-                    .map_err(|error| format!("{name}: {error}"))
-            })
-        }
+        Value::Object(fields) if !types.is_empty() => fields.iter().try_for_each(|(name, field)| {
+            let spec = schema["properties"].get(name).or(schema.get("additionalProperties"));
+            validate(spec.ok_or(format!("{name} is not described"))?, field).map_err(|error| format!("{name}: {error}"))
+        }),
         _ => Ok(()),
     }
 }

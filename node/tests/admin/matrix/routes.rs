@@ -9,9 +9,7 @@ use prost::Message as _;
 use serde_json::{Value, json};
 
 use super::credentials::Credential;
-use super::fixture::{
-    CIRCUS, OPERA, POLICY, PRICES, ROOM, TestNode, best_hold, id, id_text, unique_number,
-};
+use super::fixture::{CIRCUS, OPERA, POLICY, PRICES, ROOM, TestNode, best_hold, id, id_text, unique_number};
 use super::openapi::assert_documented;
 use super::{DONE, Row, Sample};
 use crate::admin::HALL;
@@ -32,11 +30,7 @@ struct Route {
 }
 
 pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
-    let route = |(method, path, policy): (String, _, _)| Route {
-        method: method.leak(),
-        path,
-        policy,
-    };
+    let route = |(method, path, policy): (String, _, _)| Route { method: method.leak(), path, policy };
     let mut routes: Vec<_> = onsale_http::policies().into_iter().map(route).collect();
     // Node routes run late, because nodes that are added but never start would block an upgrade.
     routes.sort_by_key(|route| {
@@ -70,9 +64,7 @@ impl Row for Route {
         // The role has the permission, but another organiser still may not find or change `OPERA`'s resources.
         match (self.method, self.path) {
             // Only operators manage partners, and only they reset a second factor.
-            (_, "/v1/team/{key_id}/second-factor")
-                if !is_foreign && !credential.has_permission("partners:manage") =>
-            {
+            (_, "/v1/team/{key_id}/second-factor") if !is_foreign && !credential.has_permission("partners:manage") => {
                 Some("403 FORBIDDEN")
             }
             _ if !is_foreign => None,
@@ -129,8 +121,8 @@ impl Row for Route {
                     request = request.body(&order.to_string());
                 }
                 if let Some(counter) = path.strip_suffix("/counter/orders") {
-                    let hold = ApiCall::anonymous("POST", &format!("{counter}/counter/holds"))
-                        .header("authorization", auth);
+                    let hold =
+                        ApiCall::anonymous("POST", &format!("{counter}/counter/holds")).header("authorization", auth);
                     let address = &node.local.nodes()[0].http_address;
                     let hold = hold.body(CART).send_to(address).json();
                     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
@@ -140,10 +132,7 @@ impl Row for Route {
             // Stream the response, because the body of a feed never ends.
             let mut response = request.stream(&node.local.nodes()[0].http_address);
             if response.status().is_success() {
-                let content_type = response
-                    .headers()
-                    .get("content-type")
-                    .map(|text| text.to_str().unwrap().to_owned());
+                let content_type = response.headers().get("content-type").map(|text| text.to_str().unwrap().to_owned());
                 let status = response.status().as_u16();
                 let body = || response.body_mut().read_json().unwrap();
                 assert_documented(method, pattern, status, content_type.as_deref(), body);
@@ -173,8 +162,7 @@ fn invitation() -> Value {
 
 /// Describes a node that never starts.
 fn absent_node(id: u64) -> Value {
-    let [peer, partner, http] =
-        [1, 2, 3].map(|port| format!("127.1.{}.{}:{port}", id / 250, id % 250 + 1));
+    let [peer, partner, http] = [1, 2, 3].map(|port| format!("127.1.{}.{}:{port}", id / 250, id % 250 + 1));
     json!({ "node_id": id, "peer_address": peer, "partner_address": partner, "http_address": http })
 }
 
@@ -183,9 +171,7 @@ fn empty_recording(node: &TestNode, path: &str) -> String {
     let dump = ApiCall::new(&node.local, "POST", &path.replace("/reapply", "/dump"));
     let dump = dump.send_to(&node.local.nodes()[0].http_address).body;
     let stored = SaleSnapshot::decode(dump.as_slice()).unwrap();
-    let state = snapshot::read(stored.contents.as_ref(), &[])
-        .unwrap()
-        .export();
+    let state = snapshot::read(stored.contents.as_ref(), &[]).unwrap().export();
     let recording = Recording::new(state.clone(), state).unwrap();
     recording.encode().unwrap()
 }
@@ -193,9 +179,7 @@ fn empty_recording(node: &TestNode, path: &str) -> String {
 impl Route {
     /// Returns the path pattern without the prefix that all routes of an event share.
     fn tail(&self) -> &'static str {
-        self.path
-            .strip_prefix("/v1/events/{event_id}")
-            .unwrap_or(self.path)
+        self.path.strip_prefix("/v1/events/{event_id}").unwrap_or(self.path)
     }
 
     /// Creates the resources that the path's parameters refer to, and returns the path with their IDs.
@@ -208,9 +192,7 @@ impl Route {
         let parts = self.path.split('/').map(|part| match part {
             "{event_id}" => event.to_string(),
             "{destination}" => "mail".into(),
-            "{order_id}" if self.path.ends_with("/membership") => {
-                crate::admin::members::join(node, *event).0
-            }
+            "{order_id}" if self.path.ends_with("/membership") => crate::admin::members::join(node, *event).0,
             "{order_id}" if self.path.contains("/leases/") => {
                 let leases = format!("/v1/events/{}/leases", *event);
                 let created = node.post(&leases, LEASE);
@@ -238,36 +220,25 @@ impl Route {
                 order
             }
             // These need an order that was paid by bank transfer and then cancelled.
-            "{order_id}"
-                if self.path.ends_with("/retry-refund")
-                    || self.path.ends_with("/record-refund") =>
-            {
+            "{order_id}" if self.path.ends_with("/retry-refund") || self.path.ends_with("/record-refund") => {
                 let order = node.start_transfer(*event);
                 let path = format!("/v1/events/{}", *event);
                 node.post(&format!("{path}/bank-transfers/{order}/receipts"), "{}");
                 node.post(&format!("{path}/orders/{order}/cancel"), "");
                 order
             }
-            "{order_id}"
-                if self.tail() == "/payments/{order_id}"
-                    || self.path.contains("/bank-transfers/") =>
-            {
+            "{order_id}" if self.tail() == "/payments/{order_id}" || self.path.contains("/bank-transfers/") => {
                 node.start_transfer(*event)
             }
             "{order_id}" => id_text(&node.order(best_hold(*event, 1))),
-            "{hold_id}" if self.path.ends_with("/reservation") => {
-                crate::admin::counter::reserve(node, *event)
-            }
+            "{hold_id}" if self.path.ends_with("/reservation") => crate::admin::counter::reserve(node, *event),
             "{hold_id}" => id_text(&node.hold(best_hold(*event, 1)).hold_id),
             "{key_id}" if self.path.starts_with("/v1/team") => {
                 let invitation = invitation();
                 node.post("/v1/team", &invitation.to_string());
                 invitation["email"].as_str().unwrap().into()
             }
-            "{key_id}" => node.post("/v1/keys", SCANNER)["key_id"]
-                .as_str()
-                .unwrap()
-                .into(),
+            "{key_id}" => node.post("/v1/keys", SCANNER)["key_id"].as_str().unwrap().into(),
             "{node_id}" if self.method == "DELETE" || self.path.ends_with("/drain") => {
                 let node_id = unique_number();
                 node.post("/v1/nodes", &absent_node(node_id).to_string());
@@ -374,26 +345,18 @@ impl Route {
         // First leave the event as it is, give it a waiting room with one visitor, or put it on sale.
         match (self.method, self.tail()) {
             (_, "" | "/open") | ("POST", "/queue") => {}
-            (_, "/queue" | "/queue/times" | "/queue/options" | "/queue/removals") => {
-                node.fill_lobby(event, ROOM)
-            }
+            (_, "/queue" | "/queue/times" | "/queue/options" | "/queue/removals") => node.fill_lobby(event, ROOM),
             (_, "/queue/evidence") => node.fill_lobby(event, ROOM),
-            (_, "/queue/beacon") => {
-                node.fill_lobby(event, &ROOM.replace('}', r#", "beacon": true}"#))
-            }
+            (_, "/queue/beacon") => node.fill_lobby(event, &ROOM.replace('}', r#", "beacon": true}"#)),
             _ => node.put_on_sale(event),
         }
         // Then add what particular routes need.
         match self.tail() {
-            tail if ["/leases", "/{destination}/", "/receipts"]
-                .iter()
-                .any(|word| tail.contains(word)) =>
-            {
+            tail if ["/leases", "/{destination}/", "/receipts"].iter().any(|word| tail.contains(word)) => {
                 node.set_policy(event)
             }
             tail if tail.starts_with("/codes") => {
-                let rule =
-                    "rule = { id = 'guests', kind = 'percent', off = 50, uses_per_code = 1 }";
+                let rule = "rule = { id = 'guests', kind = 'percent', off = 50, uses_per_code = 1 }";
                 let prices = format!("{PRICES}{rule}");
                 node.put(&format!("/v1/events/{event}/prices"), &prices);
             }
@@ -460,11 +423,7 @@ impl Route {
             (_, "/block" | "/unblock") => return SEAT.into(),
             (_, "/queue/options") => return r#"{"message": {"en": "Welcome"}}"#.into(),
             ("POST", "/queue") | (_, "/queue/times") => return ROOM.into(),
-            (
-                _,
-                "/prices" | "/prices/check" | "/prices/explain" | "/v1/prices/check"
-                | "/v1/prices/explain",
-            ) => {
+            (_, "/prices" | "/prices/check" | "/prices/explain" | "/v1/prices/check" | "/v1/prices/explain") => {
                 return PRICES.into();
             }
             (_, "/v1/keys") => return SCANNER.into(),
@@ -560,10 +519,9 @@ impl Route {
             (_, "/postpone") => json!({ "starts_at": "2099-06-01", "answer_until": "2099-01-01" }),
             (_, "/orders/{order_id}/refund") => json!({ "reason": "ill" }),
             (_, "/orders/{order_id}/reversals/{index}/note") => json!({ "note": "Wrong night" }),
-            (
-                _,
-                "/orders/{order_id}/counter-refund" | "/orders/{order_id}/counter-refund/quote",
-            ) => json!({ "method": "cash" }),
+            (_, "/orders/{order_id}/counter-refund" | "/orders/{order_id}/counter-refund/quote") => {
+                json!({ "method": "cash" })
+            }
             (_, "/orders/{order_id}/exchange" | "/orders/{order_id}/exchange/quote") => {
                 json!({ "seats": [{ "section": 0, "seat": 0 }] })
             }

@@ -28,8 +28,7 @@ fn rpc_sample<'a>(
     message: impl prost::Message + Clone + 'static,
 ) -> Sample<'a> {
     Box::new(move |credential| {
-        let Err(status) = node.rpc::<_, ()>(credential.header.as_deref(), label, message.clone())
-        else {
+        let Err(status) = node.rpc::<_, ()>(credential.header.as_deref(), label, message.clone()) else {
             return DONE.into();
         };
         node.assert_no_secret(&format!("{status:?}"));
@@ -90,26 +89,18 @@ impl Row for Rpc {
             };
         }
         match label {
-            "list_events" | "search_events" | "list_pass_keys" | "session" | "multiplex" => {
-                rpc_sample(node, label, ())
-            }
+            "list_events" | "search_events" | "list_pass_keys" | "session" | "multiplex" => rpc_sample(node, label, ()),
             "read_feed" | "watch_feed" | "get_statement" => rpc_sample(node, label, ()),
             // The waiting room.
             "join" => for_event!(JoinRequest, visitor: id()),
             "get_room" => for_event!(GetRoomRequest),
             "join_waitlist" => {
-                let contact = pb::Contact {
-                    mail: "ada@example.org".into(),
-                    ..Default::default()
-                };
+                let contact = pb::Contact { mail: "ada@example.org".into(), ..Default::default() };
                 for_event!(JoinWaitlistRequest, contact: Some(contact))
             }
             "join_many" => for_event!(JoinManyRequest, visitors: vec![id()]),
             "join_batch" => {
-                let join = pb::JoinRequest {
-                    visitor: id(),
-                    ..Default::default()
-                };
+                let join = pb::JoinRequest { visitor: id(), ..Default::default() };
                 for_event!(JoinBatchRequest, joins: vec![join])
             }
             "status" => for_event!(StatusRequest, visitor: VISITOR),
@@ -133,10 +124,7 @@ impl Row for Rpc {
             "watch_orders" => for_event!(WatchOrdersRequest),
             "get_price_list" => for_event!(GetPriceListRequest),
             "quote_tickets" => {
-                let tickets = Some(pb::TicketCount {
-                    ticket_type: "adult".into(),
-                    count: 1,
-                });
+                let tickets = Some(pb::TicketCount { ticket_type: "adult".into(), count: 1 });
                 for_event!(QuoteTicketsRequest, lines: vec![pb::QuoteLine { tickets, ..Default::default() }])
             }
             // Holds, orders and tickets.
@@ -154,10 +142,7 @@ impl Row for Rpc {
             "hold_add_ons" => rpc_sample(node, label, crate::admin::counter::later_parking(node)),
             "release_seats" => {
                 let held = node.hold(best_hold(event_id, 2));
-                let seat = pb::SeatRun {
-                    count: 1,
-                    ..held.seats[0]
-                };
+                let seat = pb::SeatRun { count: 1, ..held.seats[0] };
                 for_event!(ReleaseSeatsRequest, idempotency_key: id(), hold_id: held.hold_id, seats: vec![seat])
             }
             "confirm_hold" => {
@@ -188,10 +173,7 @@ impl Row for Rpc {
             // Payments.
             "start_payment" => rpc_sample(node, label, payment()),
             "finish_test_payment" => {
-                let payment = pb::StartPaymentRequest {
-                    provider: "onsale-test".into(),
-                    ..payment()
-                };
+                let payment = pb::StartPaymentRequest { provider: "onsale-test".into(), ..payment() };
                 node.shop_send("start_payment", payment.clone()).unwrap();
                 for_event!(FinishTestPaymentRequest, order_id: payment.order_id)
             }
@@ -206,10 +188,7 @@ impl Row for Rpc {
             "get_terms" => for_event!(GetTermsRequest, order_id: order()),
             "quote_resale" => for_event!(QuoteResaleRequest, order_id: order(), place: 1),
             "quote_deal" => {
-                let old = pb::Exchange {
-                    order_id: order(),
-                    ..Default::default()
-                };
+                let old = pb::Exchange { order_id: order(), ..Default::default() };
                 let deal = Some(pb::quote_deal_request::Deal::Exchange(old));
                 for_event!(QuoteDealRequest, hold_id: payment().hold_id, deal: deal)
             }
@@ -220,10 +199,7 @@ impl Row for Rpc {
                 let join = pb::JoinGroupRequest {
                     event_id,
                     idempotency_key: id(),
-                    order_id: node.order(pb::PlaceHoldRequest {
-                        buyer: VISITOR,
-                        ..best_hold(event_id, 1)
-                    }),
+                    order_id: node.order(pb::PlaceHoldRequest { buyer: VISITOR, ..best_hold(event_id, 1) }),
                     group: "friends".into(),
                     ..Default::default()
                 };
@@ -242,10 +218,7 @@ impl Row for Rpc {
             }
             "offer_gift" | "accept_gift" | "recall_gift" | "give_back_gift" => {
                 let order_id = order();
-                let recipient = Some(pb::Contact {
-                    mail: "ada@example.org".into(),
-                    ..Default::default()
-                });
+                let recipient = Some(pb::Contact { mail: "ada@example.org".into(), ..Default::default() });
                 let offer = pb::OfferGiftRequest {
                     event_id,
                     idempotency_key: id(),
@@ -263,21 +236,10 @@ impl Row for Rpc {
             }
             "get_waitlist_place" => {
                 let path = format!("/v1/events/{event_id}");
-                node.put(
-                    &format!("{path}/policy"),
-                    "waiting_list.reserve_for = '1 h'",
-                );
+                node.put(&format!("{path}/policy"), "waiting_list.reserve_for = '1 h'");
                 node.post(&format!("{path}/pause"), "");
-                let contact = Some(pb::Contact {
-                    mail: "ada@example.org".into(),
-                    ..Default::default()
-                });
-                let join = pb::JoinWaitlistRequest {
-                    event_id,
-                    contact,
-                    hold_id: id(),
-                    ..Default::default()
-                };
+                let contact = Some(pb::Contact { mail: "ada@example.org".into(), ..Default::default() });
+                let join = pb::JoinWaitlistRequest { event_id, contact, hold_id: id(), ..Default::default() };
                 node.shop_send("join_waitlist", join.clone()).unwrap();
                 for_event!(GetWaitlistPlaceRequest, hold_id: join.hold_id)
             }
@@ -294,18 +256,12 @@ impl Row for Rpc {
                 for_event!(OfferTicketRequest, idempotency_key: id(), order_id: order(), place: 1, price: Some(1))
             }
             "ask_reminder" => {
-                let contact = pb::Contact {
-                    phone: "+44 7700 900123".into(),
-                    ..Default::default()
-                };
+                let contact = pb::Contact { phone: "+44 7700 900123".into(), ..Default::default() };
                 for_event!(AskReminderRequest, contact: Some(contact))
             }
             "export_subject" | "erase_subject" | "list_orders" => {
                 let known_by = Some(pb::person::KnownBy::Phone("1".into()));
-                let person = Some(pb::Person {
-                    known_by,
-                    is_verified: true,
-                });
+                let person = Some(pb::Person { known_by, is_verified: true });
                 // These requests have this one field.
                 rpc_sample(node, label, pb::ExportSubjectRequest { person })
             }
@@ -323,10 +279,7 @@ impl Row for Rpc {
             "get_invoices" => for_event!(GetInvoicesRequest, order_id: order()),
             "get_contact" => for_event!(GetContactRequest, order_id: order()),
             "correct_contact" | "disown_order" => {
-                let contact = pb::Contact {
-                    mail: "ada@example.org".into(),
-                    ..Default::default()
-                };
+                let contact = pb::Contact { mail: "ada@example.org".into(), ..Default::default() };
                 let order_id = order();
                 let describe = pb::DescribeOrderRequest {
                     event_id,
@@ -353,10 +306,7 @@ impl Row for Rpc {
                 for_event!(SendLinkRequest, idempotency_key: id(), mail: format!("{event_id}@example.org"), url: "https://shop.example".into(), valid_minutes: 15)
             }
             "find_orders" => {
-                let request = pb::FindOrdersRequest {
-                    reference: "ORD-1".into(),
-                    ..Default::default()
-                };
+                let request = pb::FindOrdersRequest { reference: "ORD-1".into(), ..Default::default() };
                 rpc_sample(node, label, request)
             }
             "probe_sales" => {
@@ -370,32 +320,18 @@ impl Row for Rpc {
             "quote_date_exchange" | "exchange_date" => {
                 let old = node.add_event(OPERA);
                 node.put_on_sale(old);
-                let tickets = Some(pb::OldTickets {
-                    event_id: old,
-                    order_id: node.order(best_hold(old, 1)),
-                    places: Vec::new(),
-                });
+                let tickets =
+                    Some(pb::OldTickets { event_id: old, order_id: node.order(best_hold(old, 1)), places: Vec::new() });
                 if label == "quote_date_exchange" {
                     return for_event!(QuoteDateExchangeRequest, hold_id: hold(), tickets: tickets);
                 }
-                let request = pb::ExchangeDateRequest {
-                    order: Some(payment()),
-                    tickets,
-                    ..Default::default()
-                };
+                let request = pb::ExchangeDateRequest { order: Some(payment()), tickets, ..Default::default() };
                 rpc_sample(node, label, request)
             }
             "make_deal" => {
-                let old = pb::Exchange {
-                    order_id: order(),
-                    ..Default::default()
-                };
+                let old = pb::Exchange { order_id: order(), ..Default::default() };
                 let deal = Some(pb::make_deal_request::Deal::Exchange(old));
-                let request = pb::MakeDealRequest {
-                    order: Some(payment()),
-                    deal,
-                    ..Default::default()
-                };
+                let request = pb::MakeDealRequest { order: Some(payment()), deal, ..Default::default() };
                 rpc_sample(node, label, request)
             }
             "start_basket_payment" | "get_basket" => basket_sample(node, label, event_id),
@@ -411,25 +347,15 @@ impl Row for Rpc {
 fn webhook_sample<'a>(node: &'a TestNode, label: &'static str) -> Sample<'a> {
     use crate::admin::partner_webhooks::{add_only, paused, redelivery};
     Box::new(move |credential| {
-        let auth = credential
-            .header
-            .as_deref()
-            .filter(|_| credential.has_permission("sales:sell"));
-        let webhook_id = auth
-            .and_then(|auth| add_only(node, Some(auth)))
-            .unwrap_or_default();
+        let auth = credential.header.as_deref().filter(|_| credential.has_permission("sales:sell"));
+        let webhook_id = auth.and_then(|auth| add_only(node, Some(auth))).unwrap_or_default();
         let sample = match label {
             "create_webhook" => rpc_sample(node, label, paused()),
             "list_webhooks" => rpc_sample(node, label, ()),
             "redeliver_webhook" => rpc_sample(node, label, redelivery(&webhook_id, Some("now"))),
-            "rotate_webhook_secret" => rpc_sample(
-                node,
-                label,
-                pb::RotateWebhookSecretRequest {
-                    webhook_id,
-                    ..Default::default()
-                },
-            ),
+            "rotate_webhook_secret" => {
+                rpc_sample(node, label, pb::RotateWebhookSecretRequest { webhook_id, ..Default::default() })
+            }
             // The other requests need only this field, which has the same number in each.
             _ => rpc_sample(node, label, pb::TestWebhookRequest { webhook_id }),
         };
@@ -442,10 +368,7 @@ fn basket_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> 
     let (other, order_id) = (node.add_event(OPERA), id());
     node.put_on_sale(other);
     let part = |event_id| {
-        let held = node.hold(pb::PlaceHoldRequest {
-            tell_price: true,
-            ..best_hold(event_id, 1)
-        });
+        let held = node.hold(pb::PlaceHoldRequest { tell_price: true, ..best_hold(event_id, 1) });
         pb::BasketPart {
             total: held.price.unwrap().total,
             gift_card: String::new(),
@@ -484,24 +407,14 @@ fn season_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> 
     }
     let held: pb::HoldSeasonResponse = node.shop_rpc("hold_season", hold).unwrap();
     if label == "release_season" {
-        let release = pb::ReleaseSeasonRequest {
-            event_id,
-            idempotency_key,
-            hold_id,
-            other_event_ids,
-            ..Default::default()
-        };
+        let release =
+            pb::ReleaseSeasonRequest { event_id, idempotency_key, hold_id, other_event_ids, ..Default::default() };
         return rpc_sample(node, label, release);
     }
     if label == "start_season_payment" {
         let prices = held.prices.iter().flat_map(|it| &it.price);
         let pay = pb::StartSeasonPaymentRequest {
-            payment: Some(pb::StartPaymentRequest {
-                event_id,
-                idempotency_key,
-                hold_id,
-                ..Default::default()
-            }),
+            payment: Some(pb::StartPaymentRequest { event_id, idempotency_key, hold_id, ..Default::default() }),
             other_event_ids,
             totals: prices.map(|price| price.total).collect(),
         };
@@ -522,20 +435,11 @@ fn season_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> 
     node.shop_send("confirm_season", confirm).unwrap();
     match label {
         "cancel_season" => {
-            let cancel = pb::CancelSeasonRequest {
-                event_id,
-                idempotency_key,
-                order_id,
-                ..Default::default()
-            };
+            let cancel = pb::CancelSeasonRequest { event_id, idempotency_key, order_id, ..Default::default() };
             rpc_sample(node, label, cancel)
         }
         "get_season" => {
-            let get = pb::GetSeasonRequest {
-                event_id,
-                order_id,
-                with_orders: true,
-            };
+            let get = pb::GetSeasonRequest { event_id, order_id, with_orders: true };
             rpc_sample(node, label, get)
         }
         other => panic!("{other} needs a sample"),

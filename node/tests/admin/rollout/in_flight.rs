@@ -27,7 +27,8 @@ use crate::support::partner::rpc;
 use crate::support::program::ONSALE;
 
 const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 30 }";
-const POLICY: &str = "[returns]\nrefund_tiers = [{ before = '1 h', percent = 100 }]\nexchange = { before = '1 h', fee = 2 }";
+const POLICY: &str =
+    "[returns]\nrefund_tiers = [{ before = '1 h', percent = 100 }]\nexchange = { before = '1 h', fee = 2 }";
 const PRICE: i64 = 3_000;
 const FEE: i64 = 200;
 const FLOAT: i64 = 10_000;
@@ -68,9 +69,7 @@ fn upgrade_with_work_in_flight(release: Release, method: Method) {
     theatre.work();
     let seasons = SeasonShop::new(&cluster.local, "Subscriptions", &theatre.dates[2..4]);
     let [early, late, kept, awaited] = [(); 4].map(|()| seasons.start_payment());
-    [&early, &late, &kept]
-        .into_iter()
-        .for_each(|it| seasons.pay(it));
+    [&early, &late, &kept].into_iter().for_each(|it| seasons.pay(it));
     if method == Method::Migration {
         let is_half_done = (0..10).any(|_| theatre.interrupt_exchanges(&mut cluster.local));
         assert!(is_half_done, "no crash has interrupted an exchange");
@@ -100,33 +99,18 @@ fn upgrade_with_work_in_flight(release: Release, method: Method) {
     let unwind = |theatre: &Theatre, payment: &pb::Payment| {
         let expect_balance = |amount: i64| {
             until("the provider has made the refund", || {
-                let (rows, order) = (
-                    provider.statement().unwrap(),
-                    hex::encode(&payment.order_id),
-                );
-                let rows = rows
-                    .iter()
-                    .filter(|it| it.payment.replace('-', "").ends_with(&order));
+                let (rows, order) = (provider.statement().unwrap(), hex::encode(&payment.order_id));
+                let rows = rows.iter().filter(|it| it.payment.replace('-', "").ends_with(&order));
                 (rows.map(|it| it.amount).sum::<i64>() == amount).then_some(())
             });
         };
-        let order = format!(
-            "/v1/events/{}/orders/{}",
-            theatre.dates[3],
-            id_text(&payment.order_id)
-        );
-        theatre.operator.call(
-            "POST",
-            &format!("{order}/refund"),
-            json!({ "reason": "Illness" }),
-        );
+        let order = format!("/v1/events/{}/orders/{}", theatre.dates[3], id_text(&payment.order_id));
+        theatre.operator.call("POST", &format!("{order}/refund"), json!({ "reason": "Illness" }));
         expect_balance(PRICE);
         seasons.cancel(&payment.order_id);
         expect_balance(0);
     };
-    until("the exchanges are finished", || {
-        (theatre.half_done() == 0).then_some(())
-    });
+    until("the exchanges are finished", || (theatre.half_done() == 0).then_some(()));
     theatre.work();
     unwind(&theatre, &early);
 
@@ -145,10 +129,7 @@ fn upgrade_with_work_in_flight(release: Release, method: Method) {
     cluster.roll_out(Some(Path::new(ONSALE)), &[]).unwrap();
     theatre.work();
     assert_eq!([2, 3, 4, 5].map(|date| theatre.sold(date)), [1, 1, 0, 0]);
-    let (close, counted) = (
-        format!("{}/close", theatre.till),
-        json!({ "counted": theatre.cash() }),
-    );
+    let (close, counted) = (format!("{}/close", theatre.till), json!({ "counted": theatre.cash() }));
     assert_eq!(theatre.clerk.call("POST", &close, counted)["difference"], 0);
     let work = until("no work is under way", || {
         Some(theatre.operator.get("/v1/transactions")).filter(|it| it["pending"] == json!([]))
@@ -196,10 +177,7 @@ impl Staff {
     /// Returns the till's path.
     fn open_till(&self) -> String {
         let opening = json!({ "name": id_text(&id()), "currency": "EUR", "float": FLOAT });
-        format!(
-            "/v1/tills/{}",
-            text(&self.call("POST", "/v1/tills", opening)["till_id"])
-        )
+        format!("/v1/tills/{}", text(&self.call("POST", "/v1/tills", opening)["till_id"]))
     }
 }
 
@@ -217,10 +195,7 @@ struct Theatre {
 
 impl Theatre {
     fn open(local: &LocalCluster) -> Theatre {
-        let staff = |key| Staff {
-            address: local.nodes()[0].http_address.clone(),
-            key,
-        };
+        let staff = |key| Staff { address: local.nodes()[0].http_address.clone(), key };
         let (operator, api) = (staff(local.operator_key().to_owned()), local.api());
         api.create_partner("Counter").unwrap();
         let access = json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1 });
@@ -231,9 +206,7 @@ impl Theatre {
             "starts_at": time_in(Duration::from_secs(30 * 86_400)),
             "plan": serde_json::from_slice::<Value>(&venue::plan("Hall", 1, 500)).unwrap(),
         });
-        let first = operator.call("POST", "/v1/events", event)["event_id"]
-            .as_u64()
-            .unwrap();
+        let first = operator.call("POST", "/v1/events", event)["event_id"].as_u64().unwrap();
         api.set_prices(first, PRICES).unwrap();
         api.set_policy(first, POLICY).unwrap();
         let series = format!("/v1/events/{first}/series");
@@ -243,11 +216,7 @@ impl Theatre {
             let dates = (0..6).map(|at| listed["events"][at]["event_id"].as_u64());
             dates.collect::<Option<Vec<u64>>>()
         });
-        operator.call(
-            "PATCH",
-            &series,
-            json!({ "state": "open", "published": true }),
-        );
+        operator.call("PATCH", &series, json!({ "state": "open", "published": true }));
         Theatre {
             till: clerk.open_till(),
             operator,
@@ -268,16 +237,11 @@ impl Theatre {
 
         let (operator, visit) = (&self.operator, self.pictures.len());
         let access = json!({ "role": "organiser", "organiser": OPERA });
-        let manager = Staff {
-            address: operator.address.clone(),
-            key: text(&operator.call("POST", "/v1/keys", access)["key"]),
-        };
+        let manager =
+            Staff { address: operator.address.clone(), key: text(&operator.call("POST", "/v1/keys", access)["key"]) };
         let prices = format!("{PRICES}\n# Visit {visit}");
-        let changed = operator.call(
-            "PATCH",
-            &format!("/v1/events/{}/series", self.dates[0]),
-            json!({ "prices": prices }),
-        );
+        let changed =
+            operator.call("PATCH", &format!("/v1/events/{}/series", self.dates[0]), json!({ "prices": prices }));
         // Prices are read from the node's own replica, which may lag behind the leader that has reported the change.
         for date in &self.dates {
             until(&format!("{date} has the prices of {changed}"), || {
@@ -287,14 +251,9 @@ impl Theatre {
         }
 
         let (till, hall) = (manager.open_till(), format!("/v1/halls/{}", id_text(&id())));
-        manager.call(
-            "POST",
-            &format!("{till}/close"),
-            json!({ "counted": FLOAT - 1 }),
-        );
+        manager.call("POST", &format!("{till}/close"), json!({ "counted": FLOAT - 1 }));
         operator.call("PUT", &hall, halls::empty_plan_request(0));
-        self.records
-            .extend([till, hall].map(|path| (path.clone(), operator.get(&path))));
+        self.records.extend([till, hall].map(|path| (path.clone(), operator.get(&path))));
         for (path, record) in &self.records {
             let current = operator.get(path);
             for (field, value) in record.as_object().unwrap() {
@@ -306,16 +265,9 @@ impl Theatre {
         let uploaded = manager.send("POST", "/v1/uploads", &picture).json();
         self.pictures.push((text(&uploaded["upload_id"]), picture));
         let media = Vec::from_iter(self.pictures.iter().map(|(id, _)| json!({ "upload": id })));
-        operator.call(
-            "PUT",
-            &format!("/v1/events/{}/listing", self.dates[0]),
-            json!({ "media": media }),
-        );
+        operator.call("PUT", &format!("/v1/events/{}/listing", self.dates[0]), json!({ "media": media }));
         for (id, picture) in &self.pictures {
-            assert_eq!(
-                &operator.send("GET", &format!("/v1/uploads/{id}"), b"").body,
-                picture
-            );
+            assert_eq!(&operator.send("GET", &format!("/v1/uploads/{id}"), b"").body, picture);
         }
     }
 
@@ -338,20 +290,13 @@ impl Theatre {
         let [old, new] = [self.dates[0], self.dates[1]];
         let hold = |event: u64| {
             let path = format!("/v1/events/{event}/counter/holds");
-            self.clerk
-                .call("POST", &path, json!({ "lines": [{ "quantity": 1 }] }))["hold_id"]
-                .take()
+            self.clerk.call("POST", &path, json!({ "lines": [{ "quantity": 1 }] }))["hold_id"].take()
         };
         let sale = json!({ "hold_id": hold(old), "payment_reference": "cash" });
-        let order = self
-            .clerk
-            .call("POST", &format!("/v1/events/{old}/counter/orders"), sale);
+        let order = self.clerk.call("POST", &format!("/v1/events/{old}/counter/orders"), sale);
         let cart = json!({ "event_id": new, "hold_id": hold(new), "total": PRICE });
         self.counter_sales += 1;
-        let path = format!(
-            "/v1/events/{old}/orders/{}/exchange",
-            text(&order["order_id"])
-        );
+        let path = format!("/v1/events/{old}/orders/{}/exchange", text(&order["order_id"]));
         (path, json!({ "other_event": cart, "method": "cash" }))
     }
 
@@ -366,9 +311,7 @@ impl Theatre {
         let (address, key) = (&local.nodes()[leader].http_address, &self.clerk.key);
         let _unanswered = requests.map(|(path, body)| {
             let length = body.to_string().len();
-            let head = format!(
-                "host: {address}\r\nauthorization: Bearer {key}\r\ncontent-length: {length}"
-            );
+            let head = format!("host: {address}\r\nauthorization: Bearer {key}\r\ncontent-length: {length}");
             let request = format!("POST {path} HTTP/1.1\r\n{head}\r\n\r\n{body}");
             let mut stream = TcpStream::connect(address).unwrap();
             stream.write_all(request.as_bytes()).unwrap();
@@ -395,20 +338,13 @@ impl SeasonShop {
         let key = local.api().create_partner(name).unwrap().key;
         for node in local.nodes() {
             until("every node knows the partner", || {
-                let partners =
-                    ApiCall::new(local, "GET", "/v1/partners").send_to(&node.http_address);
+                let partners = ApiCall::new(local, "GET", "/v1/partners").send_to(&node.http_address);
                 partners.text().contains(name).then_some(())
             });
         }
         let runtime = Runtime::new().unwrap();
-        let shop = runtime
-            .block_on(async { TicketClient::new(&local.partner_addresses(), &key, 0, 1).unwrap() });
-        SeasonShop {
-            shop,
-            runtime,
-            first: dates[0],
-            second: dates[1],
-        }
+        let shop = runtime.block_on(async { TicketClient::new(&local.partner_addresses(), &key, 0, 1).unwrap() });
+        SeasonShop { shop, runtime, first: dates[0], second: dates[1] }
     }
 
     fn hold(&self) -> Bytes {
@@ -430,9 +366,7 @@ impl SeasonShop {
             payment_reference: "invoice".into(),
             ..Default::default()
         };
-        rpc!(self, Seasons.confirm_season, request)
-            .unwrap()
-            .order_id
+        rpc!(self, Seasons.confirm_season, request).unwrap().order_id
     }
 
     fn start_payment(&self) -> pb::Payment {
@@ -453,10 +387,7 @@ impl SeasonShop {
 
     fn pay(&self, payment: &pb::Payment) {
         pay_on_page(&payment.url).unwrap();
-        let request = pb::GetPaymentRequest {
-            event_id: self.first,
-            order_id: payment.order_id.clone(),
-        };
+        let request = pb::GetPaymentRequest { event_id: self.first, order_id: payment.order_id.clone() };
         until("the season ticket is sold", || {
             let found = rpc!(self, Payments.get_payment, request.clone()).unwrap();
             (found.payment?.state() == pb::PaymentState::Paid).then_some(())

@@ -44,9 +44,7 @@ impl Shop {
                 // A node may not know of the key or the event yet, and a takeover may lose a hold.
                 if let Ok(Answer::Done { .. }) = client.call(event, hold, place, TIMEOUT).await {
                     let confirm = confirm_call(hold, order, "paid".into());
-                    if let Ok(Answer::Done { .. }) =
-                        client.call(event, order, confirm, TIMEOUT).await
-                    {
+                    if let Ok(Answer::Done { .. }) = client.call(event, order, confirm, TIMEOUT).await {
                         acked.lock().unwrap().push(Instant::now());
                     }
                 }
@@ -54,12 +52,7 @@ impl Shop {
             }
         };
         let buyer = std::thread::spawn(|| tokio::runtime::Runtime::new().unwrap().block_on(buyer));
-        let shop = Shop {
-            event,
-            stop,
-            orders,
-            buyer,
-        };
+        let shop = Shop { event, stop, orders, buyer };
         shop.await_orders();
         shop
     }

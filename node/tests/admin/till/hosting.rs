@@ -18,17 +18,12 @@ use crate::support::program::{as_operator, stdout_of};
 
 impl Staff {
     fn wait_for(&self, path: &str) {
-        until(path, || {
-            (self.send("GET", path, "", &id()).status == 200).then_some(())
-        });
+        until(path, || (self.send("GET", path, "", &id()).status == 200).then_some(()));
     }
 }
 
 fn operator(cluster: &LocalCluster, node: usize) -> Staff {
-    Staff {
-        address: cluster.nodes()[node].http_address.clone(),
-        key: cluster.operator_key().into(),
-    }
+    Staff { address: cluster.nodes()[node].http_address.clone(), key: cluster.operator_key().into() }
 }
 
 fn list(staff: &Staff, path: &str, field: &str) -> Vec<Value> {
@@ -65,10 +60,7 @@ fn organiser_works_from_every_node_moves_and_needs_no_quorum_for_sales() {
             threads.spawn(|| clerk.open_till(open_request()));
         }
     });
-    assert_eq!(
-        list(&staff[0], "/v1/organiser-actors", "organisers").len(),
-        1
-    );
+    assert_eq!(list(&staff[0], "/v1/organiser-actors", "organisers").len(), 1);
     let hall = format!("/v1/halls/{}", id_text(&id()));
     for (version, clerk) in (0..).zip(&staff) {
         if version > 0 {
@@ -83,22 +75,16 @@ fn organiser_works_from_every_node_moves_and_needs_no_quorum_for_sales() {
     let nodes = |group: &Value| group["replicas"].as_array().unwrap().clone();
     let (victims, with, without) = until("the groups are spread", || {
         let groups = list(&staff[0], "/v1/groups", "groups");
-        let with = groups[1..]
-            .iter()
-            .find(|it| !nodes(it).contains(&json!(1)))?;
+        let with = groups[1..].iter().find(|it| !nodes(it).contains(&json!(1)))?;
         let victims = nodes(with)[1..].to_vec();
         let survives = |group: &&Value| !victims.iter().all(|it| nodes(group).contains(it));
         let without = groups[1..].iter().find(survives)?["group_id"].clone();
         Some((victims, with["group_id"].clone(), without))
     });
     let actor = &list(&staff[0], "/v1/organiser-actors", "organisers")[0]["actor_id"];
-    for args in [
-        format!("ctl events move {event} --to {without}"),
-        format!("ctl organisers move {actor} --to {with}"),
-    ] {
-        until(&args, || {
-            stdout_of(&mut as_operator(&cluster, 0, &args)).ok()
-        });
+    for args in [format!("ctl events move {event} --to {without}"), format!("ctl organisers move {actor} --to {with}")]
+    {
+        until(&args, || stdout_of(&mut as_operator(&cluster, 0, &args)).ok());
     }
     let till = text(&staff[0].get("/v1/tills")["current"]);
     staff[0].sell(event, "cash", "");
@@ -122,13 +108,7 @@ fn organiser_cannot_be_seen_or_addressed_as_an_event() {
     let hall = halls::save(&node);
     let actor = node.get("/v1/organiser-actors")["organisers"][0]["actor_id"].take();
     assert_eq!(node.get("/v1/events")["events"], json!([]));
-    for (method, tail) in [
-        ("GET", ""),
-        ("DELETE", ""),
-        ("GET", "/observe"),
-        ("POST", "/open"),
-        ("POST", "/dump"),
-    ] {
+    for (method, tail) in [("GET", ""), ("DELETE", ""), ("GET", "/observe"), ("POST", "/open"), ("POST", "/dump")] {
         let reply = node.call(method, &format!("/v1/events/{actor}{tail}"), "");
         assert_eq!(reply.problem_reason(), "UNKNOWN_EVENT", "{method} {tail}");
     }
@@ -150,12 +130,7 @@ fn organiser_cannot_be_seen_or_addressed_as_an_event() {
 fn tills_and_halls_of_the_cluster_map_stay_with_their_organiser() {
     let mut cluster = Fixture::start(D47903F1, "one-node");
     let staff = operator(cluster.local(), 0);
-    let records = || {
-        (
-            staff.get("/v1/tills")["closed"].take(),
-            staff.get("/v1/halls")["halls"].take(),
-        )
-    };
+    let records = || (staff.get("/v1/tills")["closed"].take(), staff.get("/v1/halls")["halls"].take());
     let before = records();
     assert!(before.0 != json!([]) && before.1 != json!([]));
     let (event, till) = (event_on_sale(&staff), staff.open_till(open_request()));

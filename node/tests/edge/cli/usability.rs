@@ -17,9 +17,7 @@ const PRICES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../config/prices/thea
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn args(line: &str) -> Vec<&str> {
-    line.split(' ')
-        .map(|word| if word == "PRICES" { PRICES } else { word })
-        .collect()
+    line.split(' ').map(|word| if word == "PRICES" { PRICES } else { word }).collect()
 }
 
 /// Runs `onsale ctl`, and returns its output with whitespace collapsed.
@@ -40,10 +38,7 @@ fn ctl_until(node: &Node, line: &str, expected: &str) -> String {
         if text.contains(expected) {
             return text;
         }
-        assert!(
-            start.elapsed() < TIMEOUT,
-            "{line} lacks {expected:?}: {text}"
-        );
+        assert!(start.elapsed() < TIMEOUT, "{line} lacks {expected:?}: {text}");
         std::thread::sleep(Duration::from_millis(200));
     }
 }
@@ -98,9 +93,7 @@ fn unique_name_stands_for_an_event_id() {
     ctl(&node, "observe edge");
     let settled = node.ctl(&["money", "settle", "aïda, act 1"]).unwrap();
     assert_eq!(settled["events"][0]["event_id"], aida);
-    let settled = node
-        .ctl(&args(&format!("money settle edge,{aida}")))
-        .unwrap();
+    let settled = node.ctl(&args(&format!("money settle edge,{aida}"))).unwrap();
     assert_eq!(settled["events"].as_array().unwrap().len(), 2);
 
     let operator = connection_flags(&node, "operator");
@@ -112,10 +105,7 @@ fn unique_name_stands_for_an_event_id() {
     let output = onsale(&args(&format!("ctl events show hamlet {scanner}")));
     let stdout = String::from_utf8_lossy(&output.stdout);
     assert!(stdout.contains(&hamlets[1]), "{output:?}");
-    assert_error(
-        &args(&format!("ctl events show edge {scanner}")),
-        &["no event is named"],
-    );
+    assert_error(&args(&format!("ctl events show edge {scanner}")), &["no event is named"]);
 }
 
 #[test]
@@ -149,18 +139,10 @@ fn gate_restarts_offline_by_event_name() {
 async fn lists_show_dates_states_and_totals() {
     let node = Node::start(|_| {});
     let [_, event, _] = [("C", 3), ("A", 1), ("B", 2)].map(|(name, day)| create(&node, name, day));
-    for line in [
-        "prices set a PRICES",
-        "events open a",
-        "returns cancel-event b --name B",
-    ] {
+    for line in ["prices set a PRICES", "events open a", "returns cancel-event b --name B"] {
         ctl(&node, line);
     }
-    let rows = [
-        "A 2077-06-01 19:30 UTC open",
-        "B 2077-06-02 19:30 UTC cancelled",
-        "C 2077-06-03 19:30 UTC announced",
-    ];
+    let rows = ["A 2077-06-01 19:30 UTC open", "B 2077-06-02 19:30 UTC cancelled", "C 2077-06-03 19:30 UTC announced"];
     let positions = rows.map(|row| ctl_until(&node, "events list", row).find(row));
     assert!(positions.is_sorted());
     ctl_until(&node, "events show b", "cancelled");
@@ -214,10 +196,7 @@ fn commands_without_effect_say_so_and_succeed() {
     ] {
         let (first, second) = (ctl(&node, line), ctl(&node, line));
         assert!(!first.contains(NOTICE), "{line}: {first}");
-        assert!(
-            second.contains(NOTICE) && !second.contains("done"),
-            "{line}: {second}"
-        );
+        assert!(second.contains(NOTICE) && !second.contains("done"), "{line}: {second}");
     }
     // These change nothing even the first time. With `--json`, the notice goes to stderr.
     for line in [
@@ -228,10 +207,7 @@ fn commands_without_effect_say_so_and_succeed() {
         "privacy erase --email nobody@example.org",
     ] {
         let output = node.run_ctl(&args(&format!("{line} --json")));
-        assert!(
-            output.status.success() && output.stderr.starts_with(NOTICE.as_bytes()),
-            "{line}: {output:?}"
-        );
+        assert!(output.status.success() && output.stderr.starts_with(NOTICE.as_bytes()), "{line}: {output:?}");
         serde_json::from_slice::<serde_json::Value>(&output.stdout).unwrap();
     }
 }
@@ -248,10 +224,7 @@ fn errors_name_the_state_and_the_next_command() {
     fails_with("returns show a 1", "onsale ctl orders list");
     fails_with("events pause a", "onsale ctl events open");
     ctl(&node, "events open a");
-    fails_with(
-        "events resume a",
-        "nothing was changed. The sale is already open",
-    );
+    fails_with("events resume a", "nothing was changed. The sale is already open");
     assert!(ctl(&node, "events pause a").ends_with("the sale is paused"));
     fails_with("events open a", "onsale ctl events resume");
     ctl(&node, "returns cancel-event a --name A");

@@ -32,11 +32,7 @@ fn rejections_are_documented_with_statuses_and_retries() {
     let page = read(PAGE);
     for number in Rejection::NUMBERS {
         // The retry advice can depend on a rejection's first detail, `a`: the phase, or how many seats are held.
-        let cases = [0, 1, 2, 3, 1 << 32].map(|a| Packed {
-            reason: *number,
-            a,
-            ..Packed::default()
-        });
+        let cases = [0, 1, 2, 3, 1 << 32].map(|a| Packed { reason: *number, a, ..Packed::default() });
         let cases: Vec<_> = cases.into_iter().filter_map(Rejection::unpack).collect();
         let retries: BTreeSet<_> = cases.iter().map(|case| retry_name(case.retry())).collect();
         let row = format!(
@@ -61,15 +57,9 @@ fn grpc_failures_are_documented() {
     // The other reasons have no enum. They are the upper-case literals of the one file that makes statuses.
     let source = read("node/interfaces/grpc/src/status.rs");
     let is_word = |word: &str| !word.is_empty() && word.bytes().all(|it| it.is_ascii_uppercase());
-    let reasons: BTreeSet<&str> = source
-        .split('"')
-        .filter(|text| text.split('_').all(is_word))
-        .collect();
+    let reasons: BTreeSet<&str> = source.split('"').filter(|text| text.split('_').all(is_word)).collect();
     assert!(reasons.contains("RATE_LIMITED"), "{reasons:?}");
     for reason in reasons {
-        assert!(
-            page.contains(&format!("| `{reason}` |")),
-            "{PAGE} lacks {reason}"
-        );
+        assert!(page.contains(&format!("| `{reason}` |")), "{PAGE} lacks {reason}");
     }
 }

@@ -19,9 +19,7 @@ fn rows(list: &Value) -> &[Value] {
 fn takings_and_fees(store: &Store, filter: &str) -> (i64, i64) {
     let (mut takings, mut fees) = (0, 0);
     let trades = store.trades.iter().enumerate();
-    for (index, trade) in
-        trades.filter(|(_, it)| it.state == State::Paid && it.request.contains(filter))
-    {
+    for (index, trade) in trades.filter(|(_, it)| it.state == State::Paid && it.request.contains(filter)) {
         let mut fields = trade.request.split('&');
         let fee = fields.find_map(|it| it.split_once("application_fee_amount%5D="));
         let fee: i64 = fee.map_or(0, |(_, fee)| fee.parse().unwrap());
@@ -41,11 +39,7 @@ fn takings_and_fees(store: &Store, filter: &str) -> (i64, i64) {
 impl Walk<'_> {
     /// Returns the tour's Connect fees. Like a commission, a returned fee goes to the organiser that bears the refund.
     fn tour_fees(&self) -> i64 {
-        takings_and_fees(
-            &self.site.stripe[CLUB].server.store(),
-            &self.events[TOUR].id.to_string(),
-        )
-        .1
+        takings_and_fees(&self.site.stripe[CLUB].server.store(), &self.events[TOUR].id.to_string()).1
     }
 
     /// Returns each party's cash, and its share. An organiser keeps the money of its unspent gift cards.
@@ -72,14 +66,10 @@ impl Walk<'_> {
         let (site, mut due) = (self.site, 0);
         for payment in rows(&site.get(event, "payments")["payments"]) {
             for charge in rows(&payment["charges"]) {
-                let (order, amount) = (
-                    text(&payment["order_id"]),
-                    charge["refund_due"].as_i64().unwrap(),
-                );
+                let (order, amount) = (text(&payment["order_id"]), charge["refund_due"].as_i64().unwrap());
                 due += usize::from(amount > 0);
                 if charge["provider"] == BANK && amount > 0 {
-                    let body =
-                        json!({ "charge": charge["charge"], "amount": amount, "method": "bank" });
+                    let body = json!({ "charge": charge["charge"], "amount": amount, "method": "bank" });
                     site.post(event, &format!("payments/{order}/record-refund"), body);
                     self.banked.add(self.payees[&order], -amount);
                 }
@@ -91,19 +81,8 @@ impl Walk<'_> {
                 assert_ne!(partner, 1, "the shop has collected nothing: {debt}");
                 let amount = debt["amount"].as_i64().unwrap();
                 let body = json!({ "kind": debt["kind"], "amount": decimal(amount) });
-                site.post(
-                    event,
-                    &format!("debts/{}/paid", text(&debt["debt_id"])),
-                    body,
-                );
-                self.banked.add(
-                    if partner == 2 {
-                        RESELLER
-                    } else {
-                        event.organiser
-                    },
-                    -amount,
-                );
+                site.post(event, &format!("debts/{}/paid", text(&debt["debt_id"])), body);
+                self.banked.add(if partner == 2 { RESELLER } else { event.organiser }, -amount);
             }
         }
         due
@@ -113,17 +92,9 @@ impl Walk<'_> {
     pub(super) fn pay_buyers(&mut self) {
         eventually(|| {
             let counted = self.count()?;
-            let due: usize = self
-                .events
-                .clone()
-                .into_iter()
-                .map(|it| self.pay_refunds(it))
-                .sum();
+            let due: usize = self.events.clone().into_iter().map(|it| self.pay_refunds(it)).sum();
             let [cash, shares] = counted.map(|it| it.0.values().sum::<i64>());
-            ensure!(
-                due == 0 && cash == shares,
-                "buyers have paid {cash} for {shares}, and {due} refunds are due"
-            );
+            ensure!(due == 0 && cash == shares, "buyers have paid {cash} for {shares}, and {due} refunds are due");
             Ok(())
         });
     }
@@ -148,19 +119,13 @@ impl Walk<'_> {
 
     /// Returns what an event's settlement tells the platform to pay.
     fn payouts(&self, event: Event) -> Amounts {
-        let (settlement, mut payouts) = (
-            self.site.get(event, "ledger/settlement"),
-            Amounts::default(),
-        );
+        let (settlement, mut payouts) = (self.site.get(event, "ledger/settlement"), Amounts::default());
         for row in rows(&settlement["payouts"]) {
             let organiser = [OPERA, CLUB].into_iter().find(|it| row["organiser"] == *it);
             payouts.add(organiser.unwrap(), row["net"].as_i64().unwrap());
         }
         for (party, account) in [(RESELLER, "partner:2"), (TAX_OFFICE, "tax:7")] {
-            for row in rows(&settlement["parties"])
-                .iter()
-                .filter(|it| it["account"] == account)
-            {
+            for row in rows(&settlement["parties"]).iter().filter(|it| it["account"] == account) {
                 payouts.add(party, row["owed"].as_i64().unwrap());
             }
         }
@@ -188,11 +153,7 @@ pub(super) fn settle(walk: &mut Walk<'_>) -> Result<()> {
     }
     assert_eq!(expected, walk.in_tills);
     for (caller, route, field, value) in &walk.closed {
-        assert_eq!(
-            site.ok(caller, "GET", route, Value::Null)[field],
-            *value,
-            "{route}"
-        );
+        assert_eq!(site.ok(caller, "GET", route, Value::Null)[field], *value, "{route}");
     }
     Ok(())
 }
@@ -203,11 +164,7 @@ pub(super) fn provider_payout(walk: &mut Walk<'_>) -> Result<()> {
     let holder = walk.pick(&[event.organiser, PLATFORM])?;
     print!("to {holder}: ");
     for (kind, amount) in [("provider_payout", 5_000), ("provider_fee", 123)] {
-        walk.record(
-            event,
-            amount,
-            json!({ "kind": kind, "provider": account(holder) }),
-        );
+        walk.record(event, amount, json!({ "kind": kind, "provider": account(holder) }));
     }
     walk.banked.add(holder, -123);
     walk.earned.add(holder, -123);
@@ -231,8 +188,7 @@ pub(super) fn move_tour(walk: &mut Walk<'_>) -> Result<()> {
     walk.earned.transfer(former, tour.organiser, fees);
     tour.bank = tour.organiser;
     let change = json!({ "organiser": tour.organiser, "time_zone": zone });
-    walk.site
-        .ok(PLATFORM, "PATCH", &format!("events/{}", tour.id), change);
+    walk.site.ok(PLATFORM, "PATCH", &format!("events/{}", tour.id), change);
     walk.site.set_policy(*tour);
     walk.site.offer_accounts(*tour);
     Ok(())
@@ -245,13 +201,9 @@ pub(super) fn close_period(walk: &mut Walk<'_>) -> Result<()> {
     let accounting = format!("reports/accounting?by=day&until={end}");
     let mut reports = Vec::from([OPERA, CLUB].map(|it| (it, accounting.clone(), "rows")));
     for event in &walk.events {
-        walk.site
-            .post(*event, "ledger/close", json!({ "until": end }));
+        walk.site.post(*event, "ledger/close", json!({ "until": end }));
         let route = format!("events/{}/ledger/settlement?until={end}", event.id);
-        reports.extend(
-            ["organiser", "time_zone", "accounts", "payouts"]
-                .map(|it| (PLATFORM, route.clone(), it)),
-        );
+        reports.extend(["organiser", "time_zone", "accounts", "payouts"].map(|it| (PLATFORM, route.clone(), it)));
     }
     for (caller, route, field) in reports {
         let value = walk.site.ok(caller, "GET", &route, Value::Null)[field].take();

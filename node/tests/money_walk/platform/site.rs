@@ -64,10 +64,7 @@ fn iban(holder: Party) -> &'static str {
 }
 
 fn standing_plan() -> Value {
-    let (position, size) = (
-        json!({ "x": 0, "y": 0 }),
-        json!({ "width": 600, "height": 400 }),
-    );
+    let (position, size) = (json!({ "x": 0, "y": 0 }), json!({ "width": 600, "height": 400 }));
     let text = json!({ "position": position, "text": "Floor [standing 5000: Any]" });
     let area = json!({ "shape": "rectangle", "rectangle": size, "rotation": 0, "position": position, "text": text });
     let zone = json!({ "name": "Floor", "position": position, "rows": [], "areas": [area] });
@@ -83,13 +80,8 @@ impl Site {
         config.notifications.allow_private = vec!["127.0.0.1".into()];
         let local = crate::support::nodes::start(1, config);
         let partners = ["Shop", "Reseller"].map(|name| {
-            let (key, runtime) = (
-                local.api().create_partner(name).unwrap().key,
-                Runtime::new().unwrap(),
-            );
-            let shop = runtime.block_on(async {
-                TicketClient::new(&local.partner_addresses(), &key, 0, 1).unwrap()
-            });
+            let (key, runtime) = (local.api().create_partner(name).unwrap().key, Runtime::new().unwrap());
+            let shop = runtime.block_on(async { TicketClient::new(&local.partner_addresses(), &key, 0, 1).unwrap() });
             Partner { shop, runtime }
         });
         let mut site = Site {
@@ -107,17 +99,13 @@ impl Site {
             let till = site.ok(organiser, "POST", "tills", opening);
             site.tills.insert(organiser, text(&till["till_id"]));
         }
-        site.ok(
-            OPERA,
-            "PUT",
-            "payment-accounts/opera",
-            form(&site.stripe[OPERA]),
-        );
+        site.ok(OPERA, "PUT", "payment-accounts/opera", form(&site.stripe[OPERA]));
         let mut connect = form(&site.stripe[CLUB]);
         connect["kind"] = json!("stripe_platform");
         site.ok(PLATFORM, "PUT", "payment-accounts/connect", connect);
         let settings = json!({ "platform": "connect", "account_id": "acct_1", "fee_percent": 5 });
-        let club = json!({ "kind": "stripe_connect", "organiser": CLUB, "public_url": PUBLIC_URL, "settings": settings });
+        let club =
+            json!({ "kind": "stripe_connect", "organiser": CLUB, "public_url": PUBLIC_URL, "settings": settings });
         site.ok(PLATFORM, "PUT", "payment-accounts/club", club);
         site
     }
@@ -128,26 +116,14 @@ impl Site {
         for organiser in [OPERA, OPERA, CLUB, CLUB, OPERA, OPERA, CLUB] {
             let sells_cards = GIFT_SHOPS.contains(&events.len());
             let start = (!sells_cards).then(|| time_in(Duration::from_secs(30 * 86_400)));
-            let body =
-                json!({ "name": "Walk", "organiser": organiser, "starts_at": start, "plan": plan });
-            let id = self.ok(PLATFORM, "POST", "events", body)["event_id"]
-                .as_u64()
-                .unwrap();
+            let body = json!({ "name": "Walk", "organiser": organiser, "starts_at": start, "plan": plan });
+            let id = self.ok(PLATFORM, "POST", "events", body)["event_id"].as_u64().unwrap();
             // The club's dates collect transfers in the platform's bank account.
             let bank = if organiser == CLUB { PLATFORM } else { OPERA };
-            let event = Event {
-                id,
-                organiser,
-                bank,
-            };
+            let event = Event { id, organiser, bank };
             if sells_cards {
                 self.local.api().set_prices(id, GIFT_PRICES).unwrap();
-                self.ok(
-                    organiser,
-                    "PUT",
-                    &format!("events/{id}/gift-card-sales"),
-                    Value::Null,
-                );
+                self.ok(organiser, "PUT", &format!("events/{id}/gift-card-sales"), Value::Null);
             } else {
                 self.local.api().set_prices(id, PRICES).unwrap();
                 self.set_policy(event);
@@ -168,22 +144,13 @@ impl Site {
         );
         self.local.api().set_policy(event.id, &policy).unwrap();
         if event.bank == PLATFORM {
-            self.post(
-                event,
-                "ledger/holders",
-                json!({ "account": iban, "holder": "platform" }),
-            );
+            self.post(event, "ledger/holders", json!({ "account": iban, "holder": "platform" }));
         }
     }
 
     pub fn offer_accounts(&self, event: Event) {
         let body = json!({ "accounts": [account(event.organiser), account(PLATFORM)] });
-        self.ok(
-            PLATFORM,
-            "PUT",
-            &format!("events/{}/payment-accounts", event.id),
-            body,
-        );
+        self.ok(PLATFORM, "PUT", &format!("events/{}/payment-accounts", event.id), body);
     }
 
     pub fn partner(&self, seller: Seller) -> &Partner {
@@ -195,11 +162,7 @@ impl Site {
     }
 
     pub fn call(&self, by: Party, method: &'static str, route: &str, body: Value) -> Result<Value> {
-        let body = if body.is_null() {
-            String::new()
-        } else {
-            body.to_string()
-        };
+        let body = if body.is_null() { String::new() } else { body.to_string() };
         let reply = ApiCall::anonymous(method, &format!("/v1/{route}"))
             .header("authorization", &format!("Bearer {}", self.keys[by]))
             .body(&body)
@@ -215,31 +178,16 @@ impl Site {
 
     #[track_caller]
     pub fn get(&self, event: Event, route: &str) -> Value {
-        self.ok(
-            PLATFORM,
-            "GET",
-            &format!("events/{}/{route}", event.id),
-            Value::Null,
-        )
+        self.ok(PLATFORM, "GET", &format!("events/{}/{route}", event.id), Value::Null)
     }
 
     #[track_caller]
     pub fn post(&self, event: Event, route: &str, body: Value) -> Value {
-        self.ok(
-            PLATFORM,
-            "POST",
-            &format!("events/{}/{route}", event.id),
-            body,
-        )
+        self.ok(PLATFORM, "POST", &format!("events/{}/{route}", event.id), body)
     }
 
     pub fn gift_card_balance(&self, organiser: Party, code: &str) -> Result<i64> {
-        let card = self.call(
-            organiser,
-            "POST",
-            "gift-cards/lookup",
-            json!({ "code": code }),
-        )?;
+        let card = self.call(organiser, "POST", "gift-cards/lookup", json!({ "code": code }))?;
         Ok(card["balance"].as_i64().unwrap())
     }
 
@@ -257,11 +205,7 @@ impl Site {
     }
 
     pub fn deliver_webhooks(&self, holder: Party) {
-        let name = if holder == CLUB {
-            "connect"
-        } else {
-            account(holder)
-        };
+        let name = if holder == CLUB { "connect" } else { account(holder) };
         let url = self.url(&format!("/payments/{name}/webhook"));
         let webhooks = std::mem::take(&mut self.stripe[holder].server.store().webhooks);
         for webhook in webhooks {

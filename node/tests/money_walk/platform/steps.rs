@@ -30,12 +30,7 @@ impl Order {
 impl Walk<'_> {
     fn new_order(&mut self, events: &[usize], seller: Seller) -> Result<Order> {
         let (event, tickets) = (self.pick(events)?, self.pick(&[1, 2, 3])?);
-        Ok(Order {
-            event,
-            id: self.site.next_id(),
-            seller,
-            tickets,
-        })
+        Ok(Order { event, id: self.site.next_id(), seller, tickets })
     }
 
     /// Picks the holder of the account that takes a card payment.
@@ -46,8 +41,7 @@ impl Walk<'_> {
 
     fn pick_order(&mut self, events: &[usize]) -> Result<(usize, Order)> {
         let all = self.orders.iter().cloned().enumerate();
-        let valid =
-            Vec::from_iter(all.filter(|(_, it)| it.tickets > 0 && events.contains(&it.event)));
+        let valid = Vec::from_iter(all.filter(|(_, it)| it.tickets > 0 && events.contains(&it.event)));
         let (index, order) = self.pick(&valid)?;
         print!("from order {index}: ");
         Ok((index, order))
@@ -56,10 +50,7 @@ impl Walk<'_> {
     /// Holds an order's seats, and returns the request that starts its payment.
     fn hold(&self, order: &Order, provider: &str) -> pb::StartPaymentRequest {
         let event_id = self.events[order.event].id;
-        let places = pb::GeneralAdmission {
-            section: 0,
-            quantity: order.tickets,
-        };
+        let places = pb::GeneralAdmission { section: 0, quantity: order.tickets };
         let request = pb::PlaceHoldRequest {
             event_id,
             idempotency_key: self.site.next_id(),
@@ -99,9 +90,7 @@ impl Walk<'_> {
             rpc!(shop, Payments.start_payment, request).unwrap().payment
         } else {
             let request = pb::StartBasketPaymentRequest { parts };
-            rpc!(shop, Baskets.start_basket_payment, request)
-                .unwrap()
-                .payment
+            rpc!(shop, Baskets.start_basket_payment, request).unwrap().payment
         };
         payment.unwrap()
     }
@@ -109,19 +98,11 @@ impl Walk<'_> {
     /// Returns the printed order. The buyer pays `cash` into the organiser's till.
     fn sell_at_counter(&mut self, order: &mut Order, cash: i64, gift_card: Option<&str>) -> Value {
         let (site, event) = (self.site, self.events[order.event]);
-        let post = |route: &str, body| {
-            site.ok(
-                event.organiser,
-                "POST",
-                &format!("events/{}/counter/{route}", event.id),
-                body,
-            )
-        };
-        let cart = post(
-            "holds",
-            json!({ "lines": [{ "section": 0, "quantity": order.tickets }] }),
-        );
-        let body = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash", "total": cash, "voucher": gift_card });
+        let post =
+            |route: &str, body| site.ok(event.organiser, "POST", &format!("events/{}/counter/{route}", event.id), body);
+        let cart = post("holds", json!({ "lines": [{ "section": 0, "quantity": order.tickets }] }));
+        let body =
+            json!({ "hold_id": cart["hold_id"], "payment_reference": "cash", "total": cash, "voucher": gift_card });
         let printed = post("orders", body);
         let id = uuid::Uuid::parse_str(&text(&printed["order_id"])).unwrap();
         order.id = Bytes::copy_from_slice(id.as_bytes());
@@ -136,28 +117,15 @@ impl Walk<'_> {
             ..Default::default()
         };
         eventually(|| {
-            let tickets = rpc!(
-                self.site.partner(order.seller),
-                Tickets.get_tickets,
-                request.clone()
-            )?
-            .tickets;
+            let tickets = rpc!(self.site.partner(order.seller), Tickets.get_tickets, request.clone())?.tickets;
             ensure!(tickets.len() == order.tickets as usize, "{order:?}");
             Ok(tickets)
         })
     }
 
     fn add_order(&mut self, order: Order) {
-        let Order {
-            event,
-            seller,
-            tickets,
-            ..
-        } = order;
-        print!(
-            "order {} has {tickets} of event {event} from {seller:?}: ",
-            self.orders.len()
-        );
+        let Order { event, seller, tickets, .. } = order;
+        print!("order {} has {tickets} of event {event} from {seller:?}: ", self.orders.len());
         if seller != Seller::Counter {
             self.await_tickets(&order);
         }
@@ -173,8 +141,7 @@ impl Walk<'_> {
 
     fn buy_by_card(&mut self, orders: Vec<Order>) -> Result<Party> {
         let holder = self.pick_holder(&orders[0])?;
-        self.site
-            .pay(holder, &self.check_out(&orders, account(holder)));
+        self.site.pay(holder, &self.check_out(&orders, account(holder)));
         orders.into_iter().for_each(|order| self.add_order(order));
         Ok(holder)
     }
@@ -182,10 +149,7 @@ impl Walk<'_> {
 
 /// Returns a basket of the order and its like on the organiser's other date.
 fn on_both_dates(order: Order) -> Vec<Order> {
-    let other = Order {
-        event: order.event ^ 1,
-        ..order.clone()
-    };
+    let other = Order { event: order.event ^ 1, ..order.clone() };
     vec![order, other]
 }
 
@@ -202,14 +166,9 @@ pub(super) fn basket(walk: &mut Walk<'_>) -> Result<()> {
 pub(super) fn by_transfer(walk: &mut Walk<'_>) -> Result<()> {
     let order = walk.new_order(&SHOWS, Seller::Shop)?;
     print!("event {}: ", order.event);
-    walk.payees
-        .insert(id_text(&order.id), walk.events[order.event].bank);
+    walk.payees.insert(id_text(&order.id), walk.events[order.event].bank);
     let is_basket = order.event != TOUR && walk.pick(&[false, true])?;
-    let orders = if is_basket {
-        on_both_dates(order)
-    } else {
-        vec![order]
-    };
+    let orders = if is_basket { on_both_dates(order) } else { vec![order] };
     walk.check_out(&orders, BANK);
     walk.awaited.push(orders);
     Ok(())
@@ -219,11 +178,7 @@ pub(super) fn transfer_arrives(walk: &mut Walk<'_>) -> Result<()> {
     let orders = walk.awaited.pop().context("no transfer is awaited")?;
     let (event, id) = (walk.events[orders[0].event], id_text(&orders[0].id));
     let now = time_in(Duration::ZERO);
-    walk.site.post(
-        event,
-        &format!("bank-transfers/{id}/receipts"),
-        json!({ "booked_on": now[..10] }),
-    );
+    walk.site.post(event, &format!("bank-transfers/{id}/receipts"), json!({ "booked_on": now[..10] }));
     for order in orders {
         walk.banked.add(walk.payees[&id], order.total());
         walk.add_order(order);
@@ -268,8 +223,7 @@ pub(super) fn buy_gift_card(walk: &mut Walk<'_>) -> Result<()> {
         walk.site.pay(holder, &payment);
         walk.await_tickets(&order).remove(0).gift_card_code
     };
-    walk.gift_cards
-        .push((walk.events[order.event].organiser, code));
+    walk.gift_cards.push((walk.events[order.event].organiser, code));
     Ok(())
 }
 
@@ -279,11 +233,7 @@ pub(super) fn spend_gift_card(walk: &mut Walk<'_>) -> Result<()> {
     let balance = site.gift_card_balance(organiser, &code).unwrap();
     ensure!(balance > 0, "the card is empty");
     print!("{balance} on the card: ");
-    let dates = Vec::from_iter(
-        DATES
-            .into_iter()
-            .filter(|it| walk.events[*it].organiser == organiser),
-    );
+    let dates = Vec::from_iter(DATES.into_iter().filter(|it| walk.events[*it].organiser == organiser));
     let seller = walk.pick(&[Seller::Shop, Seller::Counter])?;
     let mut order = walk.new_order(&dates, seller)?;
     let rest = (order.total() - balance).max(0);
@@ -313,12 +263,7 @@ pub(super) fn refund(walk: &mut Walk<'_>) -> Result<()> {
     if walk.pick(&[false, true])? {
         (body["terms"], body["method"]) = (json!("full"), json!("cash"));
         let route = format!("events/{}/{}", event.id, order.route("counter-refund"));
-        let quote = site.call(
-            event.organiser,
-            "POST",
-            &format!("{route}/quote"),
-            body.clone(),
-        )?;
+        let quote = site.call(event.organiser, "POST", &format!("{route}/quote"), body.clone())?;
         site.ok(event.organiser, "POST", &route, body);
         let cash = quote["at_counter"].as_i64().unwrap();
         print!("{cash} from the till: ");
@@ -334,12 +279,8 @@ pub(super) fn refund_to_gift_card(walk: &mut Walk<'_>) -> Result<()> {
     let (index, order) = walk.pick_order(&DATES)?;
     let event = walk.events[order.event];
     let route = format!("events/{}/{}", event.id, order.route("gift-card-refund"));
-    let card = walk.site.call(
-        event.organiser,
-        "POST",
-        &route,
-        json!({ "places": [order.tickets], "reason": "ill" }),
-    )?;
+    let card =
+        walk.site.call(event.organiser, "POST", &route, json!({ "places": [order.tickets], "reason": "ill" }))?;
     // All refunds of one order go to the same card.
     let card = (event.organiser, text(&card["code"]));
     if !walk.gift_cards.contains(&card) {
@@ -366,12 +307,7 @@ pub(super) fn dashboard_refund(walk: &mut Walk<'_>) -> Result<()> {
 pub(super) fn exchange_date(walk: &mut Walk<'_>) -> Result<()> {
     let (site, (index, old)) = (walk.site, walk.pick_order(&DATES)?);
     ensure!(old.seller != Seller::Counter, "no partner has the order");
-    let new = Order {
-        event: old.event ^ 1,
-        id: site.next_id(),
-        seller: old.seller,
-        tickets: 1,
-    };
+    let new = Order { event: old.event ^ 1, id: site.next_id(), seller: old.seller, tickets: 1 };
     let request = pb::ExchangeDateRequest {
         order: Some(walk.hold(&new, "")),
         tickets: Some(pb::OldTickets {
@@ -392,8 +328,7 @@ pub(super) fn exchange_date(walk: &mut Walk<'_>) -> Result<()> {
 pub(super) fn cancel_events(walk: &mut Walk<'_>) -> Result<()> {
     for event in [walk.pick(&[0, 1])?, walk.pick(&[2, 3])?, TOUR] {
         println!("cancel event {event}");
-        walk.site
-            .post(walk.events[event], "cancel", json!({ "name": "Walk" }));
+        walk.site.post(walk.events[event], "cancel", json!({ "name": "Walk" }));
         for (index, order) in walk.orders.clone().into_iter().enumerate() {
             if order.event == event {
                 walk.remove_tickets(index, order.tickets);

@@ -20,11 +20,7 @@ fn add_platform(site: &Site) -> TestEnv {
     env.server.store().connected = "acct_1";
     let mut platform = form(&env);
     platform["kind"] = json!("stripe_platform");
-    site.ok(
-        &site.operator,
-        "PUT /v1/payment-accounts/platform",
-        platform,
-    );
+    site.ok(&site.operator, "PUT /v1/payment-accounts/platform", platform);
     env
 }
 
@@ -47,11 +43,7 @@ fn set_fee(config: &mut Config, env: &TestEnv, fee_fixed: i64) {
     let mut provider = env.config.clone();
     provider.organiser = Some("Opera".into());
     if let Some(AccountConfig::Stripe { connect, .. }) = &mut provider.account {
-        *connect = Some(Connect {
-            account: "acct_1".into(),
-            fee_basis_points: 0,
-            fee_fixed,
-        });
+        *connect = Some(Connect { account: "acct_1".into(), fee_basis_points: 0, fee_fixed });
     }
     config.payment.providers = vec![provider];
 }
@@ -108,9 +100,7 @@ fn open_payments_keep_their_fees_through_a_change_in_the_configuration() {
     site.pay(&env, &unreported);
 
     site.local.kill(0);
-    site.local
-        .reconfigure(0, |it| set_fee(it, &env, 300))
-        .unwrap();
+    site.local.reconfigure(0, |it| set_fee(it, &env, 300)).unwrap();
     site.local.restart(0).unwrap();
     site.local.wait_ready(0, TIMEOUT).unwrap();
     for payment in [older, newer, start(&site)] {
@@ -152,35 +142,12 @@ fn payments_keep_their_fees_through_changes_in_quick_succession() {
 fn connected_account_pays_the_fee_that_the_operator_sets() {
     let (site, opera, club) = Site::start(1, &[]);
     let env = add_platform(&site);
-    site.fails(
-        &opera.key,
-        SAVE_ACCOUNT,
-        connected("Opera"),
-        "only an operator",
-    );
+    site.fails(&opera.key, SAVE_ACCOUNT, connected("Opera"), "only an operator");
     let account = site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
-    assert_eq!(
-        account["webhook_url"],
-        format!("{PUBLIC_URL}/payments/platform/webhook")
-    );
-    site.fails(
-        &opera.key,
-        SAVE_ACCOUNT,
-        json!({ "settings": { "fee_percent": 0 } }),
-        "only an operator",
-    );
-    site.fails(
-        &site.operator,
-        "PUT /v1/payment-accounts/club",
-        connected("Club"),
-        "already connected",
-    );
-    site.fails(
-        &site.operator,
-        "DELETE /v1/payment-accounts/platform",
-        Null,
-        "connected accounts",
-    );
+    assert_eq!(account["webhook_url"], format!("{PUBLIC_URL}/payments/platform/webhook"));
+    site.fails(&opera.key, SAVE_ACCOUNT, json!({ "settings": { "fee_percent": 0 } }), "only an operator");
+    site.fails(&site.operator, "PUT /v1/payment-accounts/club", connected("Club"), "already connected");
+    site.fails(&site.operator, "DELETE /v1/payment-accounts/platform", Null, "connected accounts");
     site.ok(&opera.key, TEST_ACCOUNT, json!({}));
     assert!(site.start_payment(club.event, "platform").is_err());
 
@@ -190,10 +157,7 @@ fn connected_account_pays_the_fee_that_the_operator_sets() {
     assert_eq!(site.state(opera.event, &payment), PaymentState::Paid);
     // The fee is 2.4% of 25.00, plus 0.30.
     let request = env.server.store().trades[0].request.clone();
-    assert!(
-        request.contains("application_fee_amount%5D=90"),
-        "{request}"
-    );
+    assert!(request.contains("application_fee_amount%5D=90"), "{request}");
 
     // The fee is posted, and the money stays the organiser's when the account is changed and deleted.
     let no_fee = json!({ "settings": { "fee_percent": 0 } });
@@ -228,9 +192,7 @@ fn fee_cannot_change_while_an_event_is_unavailable() {
     assert_eq!(list["accounts"][0]["settings"]["fee_percent"], "2.4");
 
     site.local.restart(host).unwrap();
-    wait_for("the fee changes", || {
-        (site.call(&site.operator, SAVE_ACCOUNT, change.clone()).0 == 200).then_some(())
-    });
+    wait_for("the fee changes", || (site.call(&site.operator, SAVE_ACCOUNT, change.clone()).0 == 200).then_some(()));
 }
 
 /// Runs `before` on release 0.4 at the log level of 0.3, which records no fee. Then migrates, and runs `after`.

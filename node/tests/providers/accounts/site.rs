@@ -17,8 +17,7 @@ use crate::providers::server::Reply;
 use crate::providers::test_env::{TIMEOUT, TestEnv};
 use crate::support::partner::{hold_call, new_keys};
 
-const PRICES: &str =
-    "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
+const PRICES: &str = "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
 
 pub struct Site {
     pub local: LocalCluster,
@@ -62,10 +61,7 @@ impl Site {
         let (event, api) = (event["event_id"].as_u64().unwrap(), self.local.api());
         api.set_prices(event, PRICES).unwrap();
         api.command(event, "open").unwrap();
-        Organiser {
-            key: new_key["key"].as_str().unwrap().into(),
-            event,
-        }
+        Organiser { key: new_key["key"].as_str().unwrap().into(), event }
     }
 
     fn visit(&self, method: &str, url: &str, message: &Message) -> Reply {
@@ -76,14 +72,9 @@ impl Site {
 
     pub fn call(&self, key: &str, route: &str, body: Value) -> (u16, Value) {
         let (method, path) = route.split_once(' ').unwrap();
-        let body = if body.is_null() {
-            String::new()
-        } else {
-            body.to_string()
-        };
+        let body = if body.is_null() { String::new() } else { body.to_string() };
         // A `Reply` with status 0 serves only to build the request's headers and body.
-        let request =
-            Reply::text(0, body).header("authorization", format!("Bearer {key}").as_str());
+        let request = Reply::text(0, body).header("authorization", format!("Bearer {key}").as_str());
         let reply = self.visit(method, path, &request.message);
         let body = serde_json::from_slice(&reply.message.body).unwrap_or_default();
         (reply.status, body)
@@ -101,10 +92,7 @@ impl Site {
     #[track_caller]
     pub fn fails(&self, key: &str, route: &str, body: Value, reason: &str) {
         let (status, response) = self.call(key, route, body);
-        assert!(
-            status >= 400 && response.to_string().contains(reason),
-            "{route}: {response}"
-        );
+        assert!(status >= 400 && response.to_string().contains(reason), "{route}: {response}");
     }
 
     /// Returns the names of the payment accounts that an event offers.
@@ -121,11 +109,7 @@ impl Site {
         let nodes = self.local.partner_addresses();
         self.sandbox.runtime.block_on(async {
             let place = hold_call(hold, 0, vec![Line::best(1)]);
-            let client = Client::unary(
-                &self.local.net().unwrap(),
-                &nodes,
-                Bearer::new(&self.partner).unwrap(),
-            );
+            let client = Client::unary(&self.local.net().unwrap(), &nodes, Bearer::new(&self.partner).unwrap());
             let held = client.unwrap().call(event_id, hold, place, TIMEOUT).await;
             assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
             let mut request = tonic::Request::new(StartPaymentRequest {
@@ -135,13 +119,8 @@ impl Site {
                 provider: provider.into(),
                 ..Default::default()
             });
-            request.metadata_mut().insert(
-                "authorization",
-                format!("Bearer {}", self.partner).parse().unwrap(),
-            );
-            let mut client = PaymentsServiceClient::connect(format!("http://{}", nodes[0]))
-                .await
-                .unwrap();
+            request.metadata_mut().insert("authorization", format!("Bearer {}", self.partner).parse().unwrap());
+            let mut client = PaymentsServiceClient::connect(format!("http://{}", nodes[0])).await.unwrap();
             let response = client.start_payment(request).await?;
             Ok(response.into_inner().payment.unwrap())
         })

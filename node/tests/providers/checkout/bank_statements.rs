@@ -6,16 +6,13 @@ use super::*;
 fn statement_pays_each_order_once_and_then_reconciles() {
     let node = TestNode::open();
     let (env, event) = (&node.envs["sandbox"], node.event);
-    let policy = "[bank_transfer]\naccount_holder = \"Hall\"\niban = \"GB82WEST12345698765432\"\npay_within = \"7 days\"\n";
+    let policy =
+        "[bank_transfer]\naccount_holder = \"Hall\"\niban = \"GB82WEST12345698765432\"\npay_within = \"7 days\"\n";
     node.local.api().set_policy(event, policy).unwrap();
     // Four orders of 25.00 await a transfer. They are paid exactly, in two halves, in excess, and by a manual entry.
     let payments = [(); 4].map(|()| env.runtime.block_on(node.start_payment("bank_transfer")));
-    let [exact, halves, excess, by_hand] = payments
-        .each_ref()
-        .map(|it| &it.transfer.as_ref().unwrap().reference);
-    let ctl = |args: &str| -> Value {
-        serde_json::from_str(&node.run(env, &format!("ctl --json {args}"))).unwrap()
-    };
+    let [exact, halves, excess, by_hand] = payments.each_ref().map(|it| &it.transfer.as_ref().unwrap().reference);
+    let ctl = |args: &str| -> Value { serde_json::from_str(&node.run(env, &format!("ctl --json {args}"))).unwrap() };
     let import = |rows: &str, options: &str| {
         let csv = format!("Date,Amount (CNY),Reference\n{rows}");
         std::fs::write(env.dir.path().join("bank.csv"), csv).unwrap();
@@ -34,13 +31,8 @@ fn statement_pays_each_order_once_and_then_reconciles() {
     assert_eq!(awaited(), 4);
     assert_eq!(import(&first, ""), "paid underpaid no_match");
     for _ in 0..2 {
-        let paid = ctl(&format!(
-            "bank-transfers record {event} {by_hand} --booked-on 2026-09-05"
-        ));
-        assert_eq!(
-            json!([paid["state"], paid["received"], paid["refund_due"]]),
-            json!(["paid", 2500, 0])
-        );
+        let paid = ctl(&format!("bank-transfers record {event} {by_hand} --booked-on 2026-09-05"));
+        assert_eq!(json!([paid["state"], paid["received"], paid["refund_due"]]), json!(["paid", 2500, 0]));
     }
     // The second statement repeats the first, and its last row pays an order twice.
     let both = format!(

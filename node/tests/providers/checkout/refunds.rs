@@ -4,9 +4,7 @@ use super::*;
 
 /// Buys two tickets for 50.00 in total, and delivers the provider's webhook. Also returns the order's ID.
 fn buy(node: &TestNode, env: &TestEnv) -> (Payment, uuid::Uuid) {
-    let payment = env
-        .runtime
-        .block_on(node.start_payment_for(2, &env.config.name));
+    let payment = env.runtime.block_on(node.start_payment_for(2, &env.config.name));
     assert!(env.pay(&next_step(&node.visit("GET", &payment.url, &Message::default())).unwrap()));
     node.deliver(env);
     let order = uuid::Uuid::from_slice(&payment.order_id).unwrap();
@@ -16,14 +14,8 @@ fn buy(node: &TestNode, env: &TestEnv) -> (Payment, uuid::Uuid) {
 fn assert_reconciles(node: &TestNode, env: &TestEnv) {
     let name = &env.config.name;
     write_config(env);
-    node.run(
-        env,
-        &format!("fetch-statement {name} --config node.toml --day 2026-09-01 --out day"),
-    );
-    node.run(
-        env,
-        &format!("ctl money reconcile {} day --provider {name}", node.event),
-    );
+    node.run(env, &format!("fetch-statement {name} --config node.toml --day 2026-09-01 --out day"));
+    node.run(env, &format!("ctl money reconcile {} day --provider {name}", node.event));
 }
 
 #[test]
@@ -32,10 +24,7 @@ fn dashboard_refunds_reach_the_order_and_reconcile() {
     for name in ["stripe", "paypal"] {
         let env = &node.envs[name];
         let (payment, _) = buy(&node, env);
-        for (amount, expected) in [
-            (1_000, (PaymentState::Paid, 1_000)),
-            (4_000, (PaymentState::Over, 5_000)),
-        ] {
+        for (amount, expected) in [(1_000, (PaymentState::Paid, 1_000)), (4_000, (PaymentState::Over, 5_000))] {
             let refund = env.server.store().refund_in_dashboard(0, amount);
             env.server.queue_refund_webhook(refund);
             node.deliver(env);
@@ -55,27 +44,21 @@ fn refused_refund_is_paid_partly_by_bank_and_then_retried() {
     env.server.store().refusal = Some((422, "REFUND_TIME_LIMIT_EXCEEDED"));
     node.run(env, &format!("ctl orders cancel {order} --event {event}"));
     let list = wait_for("the refund stops", || {
-        Some(node.run(env, &format!("ctl payments list {event}")))
-            .filter(|it| it.contains("refund stopped"))
+        Some(node.run(env, &format!("ctl payments list {event}"))).filter(|it| it.contains("refund stopped"))
     });
-    assert!(
-        list.contains("REFUND_TIME_LIMIT_EXCEEDED") && list.contains("request ID"),
-        "{list}"
-    );
+    assert!(list.contains("REFUND_TIME_LIMIT_EXCEEDED") && list.contains("request ID"), "{list}");
 
     env.server.store().refusal = None;
     // Recording the same bank refund twice counts once.
     for _ in 0..2 {
-        node.run(env, &format!("ctl payments record-refund {event} {order} --method bank --amount 20.00 --reference TR-1"));
+        node.run(
+            env,
+            &format!("ctl payments record-refund {event} {order} --method bank --amount 20.00 --reference TR-1"),
+        );
     }
     node.run(env, &format!("ctl payments retry-refund {event} --all"));
-    wait_for("the rest is refunded", || {
-        (node.reload(&payment).refunded == 5_000).then_some(())
-    });
-    assert_eq!(
-        Vec::from_iter(env.server.store().refunds.iter().map(|it| it.amount)),
-        [3_000]
-    );
+    wait_for("the rest is refunded", || (node.reload(&payment).refunded == 5_000).then_some(()));
+    assert_eq!(Vec::from_iter(env.server.store().refunds.iter().map(|it| it.amount)), [3_000]);
     let details = node.run(env, &format!("ctl payments show {event} {order}"));
     assert!(details.contains("bank TR-1"));
     assert_reconciles(&node, env);
@@ -120,10 +103,7 @@ fn second_lost_dispute_is_reported_beside_the_first() {
     let terms = env.terms(5_000, "CNY");
     assert!(env.pay(&env.begin(&terms).unwrap()));
     env.server.store().quirk = "disputed twice";
-    let status = env
-        .runtime
-        .block_on(env.provider().live_account().unwrap().poll_status(terms))
-        .unwrap();
+    let status = env.runtime.block_on(env.provider().live_account().unwrap().poll_status(terms)).unwrap();
     // The mock reports lost disputes of 5.00 and 10.00. Both reduce what is left of the charge.
     assert_eq!(status.charges[0].dispute.unwrap().amount, 500);
     assert_eq!(status.charges[0].remaining_amount(), 3_500);

@@ -6,21 +6,10 @@ use std::process::Stdio;
 use super::*;
 
 /// Returns whether the command succeeded, and its error output. `deliver` gets each webhook and the address for it.
-fn try_provider(
-    env: &TestEnv,
-    options: &[&str],
-    deliver: impl Fn(&str, &Message),
-) -> (bool, String) {
+fn try_provider(env: &TestEnv, options: &[&str], deliver: impl Fn(&str, &Message)) -> (bool, String) {
     let name = env.config.name.as_str();
     let mut child = Command::new(ONSALE)
-        .args([
-            "try-provider",
-            name,
-            "--currency=CNY",
-            "--amount=201",
-            "--every-ms=10",
-            "--wait-s=90",
-        ])
+        .args(["try-provider", name, "--currency=CNY", "--amount=201", "--every-ms=10", "--wait-s=90"])
         .args(options)
         .arg("--config")
         .arg(write_config(env))
@@ -46,10 +35,7 @@ fn try_provider(
     let output = child.wait_with_output().unwrap();
     let refunds = Vec::from_iter(env.server.store().refunds.iter().map(|it| it.amount));
     assert_eq!(refunds, [100, 101], "{name}: {output:?}");
-    (
-        output.status.success(),
-        String::from_utf8(output.stderr).unwrap(),
-    )
+    (output.status.success(), String::from_utf8(output.stderr).unwrap())
 }
 
 #[test]
@@ -73,19 +59,13 @@ fn rejected_webhook_fails_after_the_money_is_back() {
         browser::send("POST", url, &forged);
     };
     let (passed, stderr) = try_provider(&TestEnv::new("stripe"), &["--listen=127.0.0.1:0"], tamper);
-    assert!(
-        !passed && stderr.contains("webhook was rejected"),
-        "{stderr}"
-    );
+    assert!(!passed && stderr.contains("webhook was rejected"), "{stderr}");
 }
 
 #[test]
 fn missing_webhook_is_a_warning_if_no_receiver_is_named() {
     let (passed, stderr) = try_provider(&TestEnv::new("stripe"), &[], |_, _| {});
-    assert!(
-        passed && stderr.contains("warning: no webhook arrived"),
-        "{stderr}"
-    );
+    assert!(passed && stderr.contains("warning: no webhook arrived"), "{stderr}");
 }
 
 #[test]

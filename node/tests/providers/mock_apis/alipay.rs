@@ -12,8 +12,8 @@ use onsale_payments::sandbox::RefundState;
 use serde_json::{Value, json};
 
 use super::{
-    MockApi, PUBLIC_URL, State, Store, Trade, beijing_now, cents, decimal, index, is_order_number,
-    write_file, zip_files,
+    MockApi, PUBLIC_URL, State, Store, Trade, beijing_now, cents, decimal, index, is_order_number, write_file,
+    zip_files,
 };
 use crate::providers::keys::{MERCHANT, PROVIDER};
 use crate::providers::server::{Reply, Request};
@@ -42,23 +42,18 @@ impl MockApi for Alipay {
         let mut fields = request.fields();
         let signature = fields.remove("sign").unwrap_or_default();
         let content: Value = serde_json::from_str(&fields["biz_content"]).unwrap();
-        let body = if !MERCHANT.verify(&signed_text(&fields), &signature)
-            || !request.target.contains("charset=utf-8")
-        {
+        let body = if !MERCHANT.verify(&signed_text(&fields), &signature) || !request.target.contains("charset=utf-8") {
             json!({ "code": "40002", "sub_code": "isv.invalid-signature" })
         } else if matches!(
             (fields["method"].as_str(), content["product_code"].as_str()),
-            ("alipay.trade.page.pay", Some("FAST_INSTANT_TRADE_PAY"))
-                | ("alipay.trade.wap.pay", Some("QUICK_WAP_WAY"))
+            ("alipay.trade.page.pay", Some("FAST_INSTANT_TRADE_PAY")) | ("alipay.trade.wap.pay", Some("QUICK_WAP_WAY"))
         ) {
             return page(store, &fields, &content);
         } else {
             call(store, &fields["method"], &content)
         };
         // The signature covers the exact text, including whitespace and escapes.
-        let body = serde_json::to_string_pretty(&body)
-            .unwrap()
-            .replace('/', "\\/");
+        let body = serde_json::to_string_pretty(&body).unwrap().replace('/', "\\/");
         let name = fields["method"].replace('.', "_");
         let sign = store.signer().sign(&body).replace('/', "\\/");
         let signed = format!(r#"{{"{name}_response":{body},"sign":"{sign}"}}"#);
@@ -67,10 +62,7 @@ impl MockApi for Alipay {
 
     fn refund_webhook(&self, store: &Store, i: usize) -> Option<Message> {
         let refund = &store.refunds[i];
-        let extra = [
-            ("out_biz_no", refund.key.clone()),
-            ("gmt_refund", beijing_now(TIME)),
-        ];
+        let extra = [("out_biz_no", refund.key.clone()), ("gmt_refund", beijing_now(TIME))];
         Some(webhook(store, refund.trade, &extra))
     }
 
@@ -86,10 +78,7 @@ impl MockApi for Alipay {
 fn page(store: &mut Store, fields: &BTreeMap<String, String>, content: &Value) -> Reply {
     let number = content["out_trade_no"].as_str().unwrap();
     assert!(is_order_number(number, 1..=64) && fields["return_url"].len() <= 256);
-    assert_eq!(
-        fields["notify_url"],
-        format!("{PUBLIC_URL}/payments/alipay/news")
-    );
+    assert_eq!(fields["notify_url"], format!("{PUBLIC_URL}/payments/alipay/news"));
     assert!(content["time_expire"].as_str().unwrap() > beijing_now(TIME).as_str());
     let i = store.trade(number).unwrap_or_else(|| {
         store.add(Trade {
@@ -170,19 +159,12 @@ fn status(store: &Store, i: usize) -> &'static str {
 }
 
 fn signed_text(fields: &BTreeMap<String, String>) -> String {
-    let pairs: Vec<_> = fields
-        .iter()
-        .map(|(name, value)| format!("{name}={value}"))
-        .collect();
+    let pairs: Vec<_> = fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
     pairs.join("&")
 }
 
 fn webhook(store: &Store, i: usize, extra: &[(&str, String)]) -> Message {
-    let app = if store.quirk == "another merchant" {
-        "2021002"
-    } else {
-        "2021001"
-    };
+    let app = if store.quirk == "another merchant" { "2021002" } else { "2021001" };
     let fields = [
         ("app_id", app.to_owned()),
         ("subject", "门票 A+B".to_owned()),
@@ -191,18 +173,13 @@ fn webhook(store: &Store, i: usize, extra: &[(&str, String)]) -> Message {
         ("trade_status", status(store, i).to_owned()),
         ("total_amount", decimal(store.trades[i].amount)),
     ];
-    let mut fields: BTreeMap<_, _> = fields
-        .iter()
-        .chain(extra)
-        .map(|(name, value)| (name.to_string(), value.clone()))
-        .collect();
+    let mut fields: BTreeMap<_, _> =
+        fields.iter().chain(extra).map(|(name, value)| (name.to_string(), value.clone())).collect();
     fields.insert("sign".into(), store.signer().sign(signed_text(&fields)));
     fields.insert("sign_type".into(), "RSA2".into());
     // `Reply` only serves to build the message, so its status is unused.
     let request = Reply::text(0, serde_urlencoded::to_string(fields).unwrap());
-    request
-        .header("content-type", "application/x-www-form-urlencoded")
-        .message
+    request.header("content-type", "application/x-www-form-urlencoded").message
 }
 
 /// Builds the zipped statement: charges (交易), refunds (退款), and a total for each. The columns are Alipay's ID, the
@@ -217,9 +194,7 @@ fn bill(store: &Store) -> Vec<u8> {
     let charges = Vec::from_iter(store.paid().map(|(i, trade)| row(i, "交易", trade.amount)));
     let refunds = store.refunds.iter();
     let refunds = Vec::from_iter(refunds.map(|it| row(it.trade, "退款", -it.amount)));
-    let mut text =
-        "支付宝交易号,商户订单号,业务类型,完成时间,订单金额（元）,商家实收（元）,服务费（元）\n"
-            .to_owned();
+    let mut text = "支付宝交易号,商户订单号,业务类型,完成时间,订单金额（元）,商家实收（元）,服务费（元）\n".to_owned();
     for (line, _) in charges.iter().chain(&refunds) {
         text.push_str(line);
     }

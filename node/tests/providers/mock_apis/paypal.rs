@@ -28,17 +28,10 @@ impl MockApi for Paypal {
     }
 
     fn respond(&self, store: &mut Store, request: &Request) -> Reply {
-        let token = if store.quirk == "new token" {
-            "second"
-        } else {
-            "first"
-        };
+        let token = if store.quirk == "new token" { "second" } else { "first" };
         let (key, body) = (request.header("paypal-request-id"), request.json());
-        if let (Some((status, issue)), ["POST", .., id, "capture" | "refund"]) =
-            (store.refusal, &request.route()[..])
-        {
-            let links =
-                [json!({ "rel": "redirect", "href": format!("{}/checkoutnow/{id}", store.api) })];
+        if let (Some((status, issue)), ["POST", .., id, "capture" | "refund"]) = (store.refusal, &request.route()[..]) {
+            let links = [json!({ "rel": "redirect", "href": format!("{}/checkoutnow/{id}", store.api) })];
             return Reply::json(
                 status,
                 json!({ "details": [{ "issue": issue }], "debug_id": "req_1", "links": links }),
@@ -55,16 +48,11 @@ impl MockApi for Paypal {
             }
             ["GET", "v1", "notifications", "webhooks", "HOOK1"] => {
                 let url = format!("{PUBLIC_URL}/payments/paypal/webhook");
-                Reply::json(
-                    200,
-                    store.registered(json!({ "url": url, "event_types": [{ "name": "*" }] })),
-                )
+                Reply::json(200, store.registered(json!({ "url": url, "event_types": [{ "name": "*" }] })))
             }
             ["GET", "v1", "notifications", ..] => error(404, "INVALID_RESOURCE_ID"),
             // The credentials are `id:secret` in Base64.
-            ["POST", "v1", "oauth2", "token"]
-                if request.header("authorization") == "Basic aWQ6c2VjcmV0" =>
-            {
+            ["POST", "v1", "oauth2", "token"] if request.header("authorization") == "Basic aWQ6c2VjcmV0" => {
                 assert_eq!(request.fields()["grant_type"], "client_credentials");
                 Reply::json(200, json!({ "access_token": token, "expires_in": 32_400 }))
             }
@@ -82,21 +70,14 @@ impl MockApi for Paypal {
             }
             ["GET", "v2", "checkout", "orders", id] => Reply::json(200, order(store, index(id))),
             ["POST", "v2", "checkout", "orders", id, "capture"] => capture_order(store, index(id)),
-            ["GET", "v2", "payments", kind, _]
-                if store.quirk.strip_prefix("knows no ") == Some(kind) =>
-            {
+            ["GET", "v2", "payments", kind, _] if store.quirk.strip_prefix("knows no ") == Some(kind) => {
                 error(404, "INVALID_RESOURCE_ID")
             }
-            ["GET", "v2", "payments", "captures", id] => {
-                Reply::json(200, capture(store, index(id)))
-            }
+            ["GET", "v2", "payments", "captures", id] => Reply::json(200, capture(store, index(id))),
             ["POST", "v2", "payments", "captures", id, "refund"] => {
                 let note = body["custom_id"].as_str().unwrap();
                 let amount = body["amount"]["value"].as_str().unwrap();
-                match store
-                    .refund(key)
-                    .or_else(|| store.add_refund(index(id), key, note, cents(amount)))
-                {
+                match store.refund(key).or_else(|| store.add_refund(index(id), key, note, cents(amount))) {
                     Some(i) => Reply::json(201, refund(store, i)),
                     None => error(422, "REFUND_AMOUNT_EXCEEDED"),
                 }
@@ -105,13 +86,10 @@ impl MockApi for Paypal {
             ["GET", "v1", "customer", "disputes"] => {
                 let capture_id = request.fields().remove("disputed_transaction_id");
                 let capture_id = capture_id.filter(|_| store.quirk.starts_with("dispute"));
-                let item =
-                    capture_id.map(|id| json!({ "dispute_id": format!("PP-D-{:06}", index(&id)) }));
+                let item = capture_id.map(|id| json!({ "dispute_id": format!("PP-D-{:06}", index(&id)) }));
                 Reply::json(200, json!({ "items": item.as_slice() }))
             }
-            ["GET", "v1", "customer", "disputes", id] => {
-                Reply::json(200, dispute(store, index(id)))
-            }
+            ["GET", "v1", "customer", "disputes", id] => Reply::json(200, dispute(store, index(id))),
             ["GET", "v1", "reporting", "transactions"] => {
                 transactions(store, request.fields()["page"].parse().unwrap())
             }
@@ -194,25 +172,15 @@ fn transactions(store: &Store, page: usize) -> Reply {
         row("T1107", id, refund.trade, note, -refund.amount)
     });
     let rows: Vec<_> = charges.chain(refunds).collect();
-    Reply::json(
-        200,
-        json!({ "transaction_details": rows.get(page - 1..page), "total_pages": rows.len() }),
-    )
+    Reply::json(200, json!({ "transaction_details": rows.get(page - 1..page), "total_pages": rows.len() }))
 }
 
 fn error(status: u16, issue: &str) -> Reply {
-    Reply::json(
-        status,
-        json!({ "name": "UNPROCESSABLE_ENTITY", "details": [{ "issue": issue }] }),
-    )
+    Reply::json(status, json!({ "name": "UNPROCESSABLE_ENTITY", "details": [{ "issue": issue }] }))
 }
 
 fn money(trade: &Trade, hundredths: i64) -> Value {
-    let value = if trade.currency == "JPY" {
-        (hundredths / 100).to_string()
-    } else {
-        decimal(hundredths)
-    };
+    let value = if trade.currency == "JPY" { (hundredths / 100).to_string() } else { decimal(hundredths) };
     json!({ "currency_code": trade.currency, "value": value })
 }
 
@@ -226,8 +194,7 @@ fn order(store: &Store, i: usize) -> Value {
     };
     let refunds = (0..store.refunds.len()).filter(|it| store.refunds[*it].trade == i);
     let refunds: Vec<_> = refunds.map(|it| refund(store, it)).collect();
-    let payments = (status == "COMPLETED")
-        .then(|| json!({ "captures": [capture(store, i)], "refunds": refunds }));
+    let payments = (status == "COMPLETED").then(|| json!({ "captures": [capture(store, i)], "refunds": refunds }));
     let request: Value = serde_json::from_str(&trade.request).unwrap_or_default();
     let description = &request["purchase_units"][0]["description"];
     json!({
@@ -274,16 +241,11 @@ pub fn event(store: &Store, kind: &str, resource_type: &str, resource: Value) ->
     let body = json!({ "event_type": kind, "resource_type": resource_type, "resource": resource });
     let (time, mut crc) = (jiff::Timestamp::now().to_string(), flate2::Crc::new());
     crc.update(body.to_string().as_bytes());
-    let signature = store
-        .signer()
-        .sign(format!("T1|{time}|HOOK1|{}", crc.sum()));
+    let signature = store.signer().sign(format!("T1|{time}|HOOK1|{}", crc.sum()));
     let webhook = Reply::json(0, body)
         .header("PAYPAL-TRANSMISSION-ID", "T1")
         .header("PAYPAL-TRANSMISSION-TIME", time)
         .header("PAYPAL-TRANSMISSION-SIG", signature)
-        .header(
-            "PAYPAL-CERT-URL",
-            format!("{}/v1/notifications/certs/CERT-1", store.api),
-        );
+        .header("PAYPAL-CERT-URL", format!("{}/v1/notifications/certs/CERT-1", store.api));
     webhook.message
 }

@@ -32,9 +32,7 @@ impl Sandbox {
             seed: 1,
         };
         std::thread::spawn(move || onsale_tools::sandbox::run(args).unwrap());
-        wait_for("the sandbox listens", || {
-            std::net::TcpStream::connect(&listen).ok()
-        });
+        wait_for("the sandbox listens", || std::net::TcpStream::connect(&listen).ok());
         Sandbox(format!("http://{listen}"))
     }
 
@@ -54,9 +52,7 @@ impl MockApi for Sandbox {
 
     fn respond(&self, store: &mut Store, request: &Request) -> Reply {
         let mut message = message_of(request);
-        message
-            .headers
-            .retain(|(name, _)| !["host", "content-length"].contains(&name.as_str()));
+        message.headers.retain(|(name, _)| !["host", "content-length"].contains(&name.as_str()));
         // The sandbox posts its webhooks here. They are queued for the test to deliver.
         if request.path() == "/news" {
             if store.uses_wrong_key {

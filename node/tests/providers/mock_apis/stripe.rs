@@ -14,11 +14,7 @@ use serde_json::{Value, json};
 use super::{MISSING, MockApi, PUBLIC_URL, State, Store, Trade, index, now_s};
 use crate::providers::server::{Reply, Request};
 
-const KEYS: [&str; 3] = [
-    "Bearer sk_mock",
-    "Bearer sk_test_mock",
-    "Bearer sk_live_mock",
-];
+const KEYS: [&str; 3] = ["Bearer sk_mock", "Bearer sk_test_mock", "Bearer sk_live_mock"];
 
 pub struct Stripe;
 
@@ -37,9 +33,7 @@ impl MockApi for Stripe {
         let list = |items: Vec<Value>| {
             // Each page has one item, so that every list exercises pagination.
             let after = fields.get("starting_after");
-            let from = after.map_or(0, |id| {
-                items.iter().position(|it| it["id"] == *id).unwrap() + 1
-            });
+            let from = after.map_or(0, |id| items.iter().position(|it| it["id"] == *id).unwrap() + 1);
             let page: Vec<_> = items.iter().skip(from).take(1).collect();
             list_page(json!(page), from + 1 < items.len())
         };
@@ -198,10 +192,7 @@ fn create_session(store: &mut Store, request: &Request) -> Reply {
     if let Some(param) = store.quirk.strip_prefix("rejects ")
         && fields.keys().any(|name| name.starts_with(param))
     {
-        return Reply::json(
-            400,
-            json!({ "error": { "type": "invalid_request_error", "param": param } }),
-        );
+        return Reply::json(400, json!({ "error": { "type": "invalid_request_error", "param": param } }));
     }
     if store.failed_keys.contains(&key) {
         return error(500, "api_error").header("Idempotent-Replayed", true);
@@ -216,20 +207,14 @@ fn create_session(store: &mut Store, request: &Request) -> Reply {
             return error(400, "idempotency_error");
         }
         // A replay returns the original response, whatever has happened since.
-        return Reply::json(200, session_in_state(store, i, State::Waiting))
-            .header("Idempotent-Replayed", true);
+        return Reply::json(200, session_in_state(store, i, State::Waiting)).header("Idempotent-Replayed", true);
     }
-    let amount = fields["line_items[0][price_data][unit_amount]"]
-        .parse()
-        .unwrap();
+    let amount = fields["line_items[0][price_data][unit_amount]"].parse().unwrap();
     // This is Stripe's minimum charge, in cents.
     if amount < 50 {
         return error(400, "invalid_request_error");
     }
-    assert_eq!(
-        fields["client_reference_id"],
-        fields["payment_intent_data[metadata][order]"]
-    );
+    assert_eq!(fields["client_reference_id"], fields["payment_intent_data[metadata][order]"]);
     assert_eq!(fields["client_reference_id"], fields["metadata[order]"]);
     let i = store.add(Trade {
         payment: fields["client_reference_id"].parse().unwrap(),
@@ -253,10 +238,7 @@ fn intent(store: &Store, i: usize) -> Value {
     let (status, error) = match store.trades[i].state {
         State::Paid => ("succeeded", None),
         State::Processing => ("processing", None),
-        State::Failed => (
-            "requires_payment_method",
-            Some(json!({ "code": "insufficient_funds" })),
-        ),
+        State::Failed => ("requires_payment_method", Some(json!({ "code": "insufficient_funds" }))),
         _ => ("canceled", None),
     };
     json!({ "object": "payment_intent", "id": format!("pi_{i:06}"), "status": status, "last_payment_error": error })
@@ -325,16 +307,10 @@ pub fn event(store: &Store, object: Value) -> Message {
         "object": "event", "account": account, "livemode": store.quirk != "test mode", "data": { "object": object },
     });
     let now = now_s();
-    let secret = if store.uses_wrong_key {
-        "whsec_other"
-    } else {
-        "whsec_twin"
-    };
+    let secret = if store.uses_wrong_key { "whsec_other" } else { "whsec_twin" };
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());
     let tag = hmac::sign(&key, format!("{now}.{body}").as_bytes());
     let signature = format!("t={now},v1={}", hex::encode(tag));
     // `Reply` only builds the headers and body here. A webhook is a request, so the status 0 is discarded.
-    Reply::json(0, body)
-        .header("Stripe-Signature", signature)
-        .message
+    Reply::json(0, body).header("Stripe-Signature", signature).message
 }

@@ -17,10 +17,7 @@ use onsale_payments::account::wire::Message;
 use onsale_payments::sandbox::RefundState;
 use ring::digest::{SHA256, digest};
 
-use super::{
-    MockApi, PUBLIC_URL, State, Store, Trade, beijing_now, index, is_order_number, write_file,
-    zip_files,
-};
+use super::{MockApi, PUBLIC_URL, State, Store, Trade, beijing_now, index, is_order_number, write_file, zip_files};
 use crate::providers::keys::{CA, MERCHANT, PROVIDER};
 use crate::providers::server::{Reply, Request};
 
@@ -33,10 +30,7 @@ pub struct Unionpay;
 
 impl MockApi for Unionpay {
     fn account(&self, api: &str, dir: &Path) -> Option<AccountConfig> {
-        let with_attributes = format!(
-            "Bag Attributes\n    localKeyID: 01\n{}",
-            MERCHANT.private_pem()
-        );
+        let with_attributes = format!("Bag Attributes\n    localKeyID: 01\n{}", MERCHANT.private_pem());
         Some(AccountConfig::Unionpay {
             api: api.into(),
             file_api: api.into(),
@@ -53,8 +47,8 @@ impl MockApi for Unionpay {
         let signature = params.remove("signature").unwrap_or_default();
         let number = params.get("orderId").cloned().unwrap_or_default();
         let key = format!("{number}@{}", params["txnTime"]);
-        let is_ours = (&*params["merId"], &*params["certId"], &*params["version"])
-            == (MERCHANT_ID, "69629715588", "5.1.0");
+        let is_ours =
+            (&*params["merId"], &*params["certId"], &*params["version"]) == (MERCHANT_ID, "69629715588", "5.1.0");
         let code = |code: &str| fields(&[("respCode", code)]);
         let mut body = match (request.path(), &*params["txnType"]) {
             _ if !is_ours || !MERCHANT.verify(&hash_fields(&params), &signature) => code("11"),
@@ -114,26 +108,17 @@ fn payment_page(store: &mut Store, params: &Fields, key: String) -> Reply {
     let paid = store.pay(i, State::Paid, |store| webhook(store, purchase(store, i)));
     match paid.status {
         // The buyer returns to the shop by submitting a form.
-        303 => Reply::text(
-            200,
-            onsale_engine::providers::page::form(&params["frontUrl"], &[]),
-        ),
+        303 => Reply::text(200, onsale_engine::providers::page::form(&params["frontUrl"], &[])),
         status => Reply::text(status, ""),
     }
 }
 
 pub fn fields(pairs: &[(&str, &str)]) -> Fields {
-    pairs
-        .iter()
-        .map(|(name, value)| (name.to_string(), value.to_string()))
-        .collect()
+    pairs.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect()
 }
 
 pub fn join_fields(fields: &Fields) -> String {
-    let pairs: Vec<_> = fields
-        .iter()
-        .map(|(name, value)| format!("{name}={value}"))
-        .collect();
+    let pairs: Vec<_> = fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
     pairs.join("&")
 }
 
@@ -145,34 +130,20 @@ fn hash_fields(fields: &Fields) -> String {
 pub fn sign(store: &Store, mut body: Fields) -> Fields {
     let (key, subject, year, issuer) = match store.quirk {
         _ if store.uses_wrong_key => (&MERCHANT, SUBJECT, 49, &MERCHANT),
-        "a merchant's certificate" => (
-            &MERCHANT,
-            "CFCA@中国银联股份有限公司@某商户@00000001",
-            49,
-            &CA,
-        ),
+        "a merchant's certificate" => (&MERCHANT, "CFCA@中国银联股份有限公司@某商户@00000001", 49, &CA),
         "the test system's certificate" => (&PROVIDER, "041@Z12@00040000:SIGN@00000062", 49, &CA),
         "an old certificate" => (&PROVIDER, SUBJECT, 21, &CA),
         _ => (&PROVIDER, SUBJECT, 49, &CA),
     };
-    let merchant = if store.quirk == "another merchant" {
-        "777290058110049"
-    } else {
-        MERCHANT_ID
-    };
-    body.extend(fields(&[
-        ("merId", merchant),
-        ("signPubKeyCert", &key.certificate(subject, year, issuer)),
-    ]));
+    let merchant = if store.quirk == "another merchant" { "777290058110049" } else { MERCHANT_ID };
+    body.extend(fields(&[("merId", merchant), ("signPubKeyCert", &key.certificate(subject, year, issuer))]));
     body.insert("signature".into(), key.sign(hash_fields(&body)));
     body
 }
 
 fn webhook(store: &Store, body: Fields) -> Message {
     let request = Reply::text(0, serde_urlencoded::to_string(sign(store, body)).unwrap());
-    request
-        .header("content-type", "application/x-www-form-urlencoded")
-        .message
+    request.header("content-type", "application/x-www-form-urlencoded").message
 }
 
 /// Turns a transaction's result into the response to a query, whose `respCode` says only that it was found.
@@ -219,10 +190,8 @@ fn refund(store: &Store, i: usize) -> Fields {
 
 /// Builds `fileContent`: a ZIP archive with the day's fixed-width statement, deflated and encoded as base64.
 fn statement(store: &Store) -> String {
-    const WIDTHS: [usize; 31] = [
-        3, 11, 11, 6, 10, 19, 12, 4, 2, 21, 2, 32, 2, 6, 10, 13, 13, 4, 15, 2, 2, 6, 2, 4, 32, 1,
-        21, 15, 1, 15, 32,
-    ];
+    const WIDTHS: [usize; 31] =
+        [3, 11, 11, 6, 10, 19, 12, 4, 2, 21, 2, 32, 2, 6, 10, 13, 13, 4, 15, 2, 2, 6, 2, 4, 32, 1, 21, 15, 1, 15, 32];
     let line = |row: Fields| {
         let value = |column| match column {
             0 if row["txnType"] == "01" => "S22".to_owned(), // A purchase.
@@ -242,14 +211,8 @@ fn statement(store: &Store) -> String {
         cells.collect::<String>() + "\r\n"
     };
     let charges = store.paid().map(|(i, _)| purchase(store, i));
-    let rows: String = charges
-        .chain((0..store.refunds.len()).map(|i| refund(store, i)))
-        .map(line)
-        .collect();
-    let archive = zip_files(&[
-        ("RD2010260901_777290058110048", "汇总"),
-        ("INN26090188ZM_777290058110048", &rows),
-    ]);
+    let rows: String = charges.chain((0..store.refunds.len()).map(|i| refund(store, i))).map(line).collect();
+    let archive = zip_files(&[("RD2010260901_777290058110048", "汇总"), ("INN26090188ZM_777290058110048", &rows)]);
     let mut packed = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
     packed.write_all(&archive).unwrap();
     STANDARD.encode(packed.finish().unwrap())

@@ -17,8 +17,7 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use serde_json::{Value, json};
 
 use super::{
-    MockApi, PUBLIC_URL, State, Store, Trade, beijing_now, decimal, index, is_order_number, now_s,
-    write_file,
+    MockApi, PUBLIC_URL, State, Store, Trade, beijing_now, decimal, index, is_order_number, now_s, write_file,
 };
 use crate::providers::keys::{MERCHANT, PROVIDER};
 use crate::providers::server::{Reply, Request};
@@ -38,11 +37,7 @@ impl MockApi for Wechatpay {
             private_key: write_file(dir, "merchant.pem", MERCHANT.private_pem()),
             serial: "5157F0".into(),
             api_v3_key: Secret(KEY.into()),
-            wechatpay_keys: [(
-                KEY_ID.into(),
-                write_file(dir, "wechatpay.pem", PROVIDER.public_pem()),
-            )]
-            .into(),
+            wechatpay_keys: [(KEY_ID.into(), write_file(dir, "wechatpay.pem", PROVIDER.public_pem()))].into(),
         })
     }
 
@@ -50,9 +45,7 @@ impl MockApi for Wechatpay {
         let reply = match request.route()[..] {
             ["GET", "scan"] => {
                 let i = index(&request.fields()["code"]);
-                let paid = store.pay(i, State::Paid, |store| {
-                    webhook(store, "TRANSACTION.SUCCESS", trade(store, i))
-                });
+                let paid = store.pay(i, State::Paid, |store| webhook(store, "TRANSACTION.SUCCESS", trade(store, i)));
                 if let Some(url) = request.fields().get("redirect_url") {
                     return Reply::text(paid.status, "").header("location", url);
                 }
@@ -60,32 +53,15 @@ impl MockApi for Wechatpay {
                 return Reply::text(if paid.status == 303 { 200 } else { 410 }, "");
             }
             _ if !is_signed(request) => error(401, "SIGN_ERROR"),
-            ["POST", .., "refunds"] if request.text().contains(super::MISSING) => {
-                error(404, "RESOURCE_NOT_EXISTS")
-            }
+            ["POST", .., "refunds"] if request.text().contains(super::MISSING) => error(404, "RESOURCE_NOT_EXISTS"),
             ["GET", "v3", "certificates"] => {
-                let message: Value =
-                    serde_json::from_slice(&webhook(store, "", json!("a certificate")).body)
-                        .unwrap();
-                Reply::json(
-                    200,
-                    json!({ "data": [{ "encrypt_certificate": message["resource"] }] }),
-                )
+                let message: Value = serde_json::from_slice(&webhook(store, "", json!("a certificate")).body).unwrap();
+                Reply::json(200, json!({ "data": [{ "encrypt_certificate": message["resource"] }] }))
             }
             ["POST", .., "h5"] if store.quirk == "no H5 contract" => error(403, "NO_AUTH"),
-            ["POST", "v3", "pay", "transactions", product] => {
-                create(store, product == "h5", &request.json())
-            }
+            ["POST", "v3", "pay", "transactions", product] => create(store, product == "h5", &request.json()),
             // GET queries a payment, and POST closes it.
-            [
-                method,
-                "v3",
-                "pay",
-                "transactions",
-                "out-trade-no",
-                number,
-                ..,
-            ] => match (method, store.trade(number)) {
+            [method, "v3", "pay", "transactions", "out-trade-no", number, ..] => match (method, store.trade(number)) {
                 (_, None) => error(404, "ORDER_NOT_EXIST"),
                 ("GET", Some(i)) => Reply::json(200, trade(store, i)),
                 (_, Some(i)) if store.trades[i].state == State::Paid => error(400, "ORDERPAID"),
@@ -108,10 +84,7 @@ impl MockApi for Wechatpay {
                 assert!(is_order_number(number, 1..=64));
                 assert_eq!(body["amount"]["total"], store.trades[i].amount);
                 let amount = body["amount"]["refund"].as_i64().unwrap();
-                match store
-                    .refund(number)
-                    .or_else(|| store.add_refund(i, number, "", amount))
-                {
+                match store.refund(number).or_else(|| store.add_refund(i, number, "", amount)) {
                     Some(i) => Reply::json(200, refund(store, i)),
                     None => error(400, "INVALID_REQUEST"),
                 }
@@ -126,11 +99,7 @@ impl MockApi for Wechatpay {
                 Reply::json(200, reply)
             }
             ["GET", "v3", "billdownload", "file"] => {
-                let damage = if store.quirk == "damages the bill" {
-                    "\n"
-                } else {
-                    ""
-                };
+                let damage = if store.quirk == "damages the bill" { "\n" } else { "" };
                 return Reply::text(200, store.bill.clone() + damage);
             }
             _ => error(404, "NOT_FOUND"),
@@ -155,23 +124,12 @@ impl MockApi for Wechatpay {
 
 fn is_signed(request: &Request) -> bool {
     let header = request.header("authorization");
-    let part = |name: &str| {
-        header
-            .split(&format!("{name}=\""))
-            .nth(1)
-            .and_then(|rest| rest.split('"').next())
-            .unwrap_or("")
-    };
+    let part =
+        |name: &str| header.split(&format!("{name}=\"")).nth(1).and_then(|rest| rest.split('"').next()).unwrap_or("");
     let Request { method, target, .. } = request;
-    let text = format!(
-        "{method}\n{target}\n{}\n{}\n{}\n",
-        part("timestamp"),
-        part("nonce_str"),
-        request.text()
-    );
+    let text = format!("{method}\n{target}\n{}\n{}\n{}\n", part("timestamp"), part("nonce_str"), request.text());
     header.starts_with("WECHATPAY2-SHA256-RSA2048 ")
-        && (part("mchid"), part("serial_no"), request.header("accept"))
-            == ("1900001", "5157F0", "application/json")
+        && (part("mchid"), part("serial_no"), request.header("accept")) == ("1900001", "5157F0", "application/json")
         && MERCHANT.verify(&text, part("signature"))
 }
 
@@ -179,10 +137,7 @@ fn create(store: &mut Store, is_h5: bool, body: &Value) -> Reply {
     assert_eq!(body["scene_info"]["payer_client_ip"].is_string(), is_h5);
     let number = body["out_trade_no"].as_str().unwrap();
     assert!(is_order_number(number, 6..=32) && body["amount"]["currency"] == "CNY");
-    assert_eq!(
-        body["notify_url"],
-        format!("{PUBLIC_URL}/payments/wechatpay/news")
-    );
+    assert_eq!(body["notify_url"], format!("{PUBLIC_URL}/payments/wechatpay/news"));
     let i = store.trade(number).unwrap_or_else(|| {
         store.add(Trade {
             payment: PaymentId::from_short(number).unwrap(),
@@ -199,14 +154,8 @@ fn create(store: &mut Store, is_h5: bool, body: &Value) -> Reply {
         State::Closed => error(400, "ORDER_CLOSED"),
         // A payment cannot switch between H5 and Native.
         _ if store.trades[i].request.contains("h5_info") != is_h5 => error(400, "INVALID_REQUEST"),
-        _ if is_h5 => Reply::json(
-            200,
-            json!({ "h5_url": format!("{}/scan?code={i:06}", store.api) }),
-        ),
-        _ => Reply::json(
-            200,
-            json!({ "code_url": format!("weixin://wxpay/bizpayurl?pr={i:06}") }),
-        ),
+        _ if is_h5 => Reply::json(200, json!({ "h5_url": format!("{}/scan?code={i:06}", store.api) })),
+        _ => Reply::json(200, json!({ "code_url": format!("weixin://wxpay/bizpayurl?pr={i:06}") })),
     }
 }
 
@@ -261,14 +210,12 @@ fn webhook(store: &Store, kind: &str, body: Value) -> Message {
     let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, KEY.as_bytes()).unwrap());
     let nonce = Nonce::assume_unique_for_key(*b"twelve bytes");
     let mut text = body.to_string().into_bytes();
-    key.seal_in_place_append_tag(nonce, Aad::from("transaction"), &mut text)
-        .unwrap();
+    key.seal_in_place_append_tag(nonce, Aad::from("transaction"), &mut text).unwrap();
     let resource = json!({
         "algorithm": "AEAD_AES_256_GCM", "nonce": "twelve bytes", "associated_data": "transaction",
         "ciphertext": STANDARD.encode(text),
     });
-    let event =
-        json!({ "event_type": kind, "resource_type": "encrypt-resource", "resource": resource });
+    let event = json!({ "event_type": kind, "resource_type": "encrypt-resource", "resource": resource });
     sign(store, Reply::json(0, event)).message
 }
 
@@ -283,16 +230,10 @@ fn bill(store: &Store) -> String {
             decimal(refunded)
         )
     };
-    let charges = store
-        .paid()
-        .map(|(i, trade)| row(i, "SUCCESS", trade.amount, "0", 0));
+    let charges = store.paid().map(|(i, trade)| row(i, "SUCCESS", trade.amount, "0", 0));
     let refunds = store.refunds.iter();
     let refunds = refunds.map(|it| row(it.trade, "REFUND", 0, &it.key, it.amount));
     let rows: Vec<_> = charges.chain(refunds).collect();
     let header = "\u{feff}交易时间,微信订单号,商户订单号,交易状态,货币种类,手续费,订单金额,商户退款单号,申请退款金额";
-    format!(
-        "{header}\n{}总交易单数,手续费总金额\n`{},`0.00\n",
-        rows.concat(),
-        rows.len()
-    )
+    format!("{header}\n{}总交易单数,手续费总金额\n`{},`0.00\n", rows.concat(), rows.len())
 }

@@ -39,27 +39,18 @@ impl Proxy {
             return respond(client, 200, "Welcome");
         } else if self.has("small bodies") && request.body.len() > 1 << 20 {
             return respond(client, 413, "");
-        } else if path == "/metrics" && !self.has("metrics")
-            || path.ends_with(".js") && self.has("own scripts")
-        {
+        } else if path == "/metrics" && !self.has("metrics") || path.ends_with(".js") && self.has("own scripts") {
             return respond(client, 404, "");
         }
         let is_cached = self.has("caches") && request.method == "GET";
         if is_cached && let Some(response) = self.cache.lock().unwrap().get(&request.target) {
             return client.write_all(response);
         }
-        let mut head = format!(
-            "{} {} HTTP/1.1\r\nconnection: close\r\n",
-            request.method, request.target
-        );
-        for (name, value) in request
-            .headers()
-            .filter(|(name, _)| !self.has(&format!("drops {name}")))
-        {
+        let mut head = format!("{} {} HTTP/1.1\r\nconnection: close\r\n", request.method, request.target);
+        for (name, value) in request.headers().filter(|(name, _)| !self.has(&format!("drops {name}"))) {
             head += &format!("{name}: {value}\r\n");
         }
-        let keeps_claim =
-            self.has("believes clients") && !request.header("x-forwarded-for").is_empty();
+        let keeps_claim = self.has("believes clients") && !request.header("x-forwarded-for").is_empty();
         if !self.has("no address") && !keeps_claim {
             head += &format!("x-forwarded-for: {}\r\n", client.peer_addr()?.ip());
         }
@@ -73,10 +64,7 @@ impl Proxy {
         let mut response = head.into_bytes();
         if is_cached || self.has("buffers") {
             upstream.read_to_end(&mut response)?;
-            self.cache
-                .lock()
-                .unwrap()
-                .insert(request.target.clone(), response.clone());
+            self.cache.lock().unwrap().insert(request.target.clone(), response.clone());
         }
         client.write_all(&response)?;
         io::copy(&mut upstream, &mut client).map(drop)

@@ -65,14 +65,10 @@ impl MigrationChanges {
             // An event takes the time zone of its policy or price list.
             "zone" => is_new(Feature::Schedules) && (old == "" || old == "UTC"),
             "has_date_exchanges" => *new == true,
-            "number" | "refers_to_number" | "description" if path.contains(" invoices ") => {
-                old == ""
-            }
+            "number" | "refers_to_number" | "description" if path.contains(" invoices ") => old == "",
             // An invoice is frozen with the organiser's profile.
             "heading" if path.contains(" invoices ") => old.is_null(),
-            "total" | "tax" | "price" | "list" | "fees"
-                if is_order && is_new(Feature::NetOrderPrices) =>
-            {
+            "total" | "tax" | "price" | "list" | "fees" if is_order && is_new(Feature::NetOrderPrices) => {
                 self.repriced.insert(query.to_owned());
                 self.repriced.len() <= REPRICED_QUERIES
             }

@@ -40,8 +40,7 @@ impl Baseline {
                      --json`"
                 );
             }
-            let text =
-                onsale_units::file::read_to_string(file, onsale_units::file::SETTINGS_BYTES_MAX)?;
+            let text = onsale_units::file::read_to_string(file, onsale_units::file::SETTINGS_BYTES_MAX)?;
             Baseline::parse(&text, workload)
         };
         read().with_context(|| format!("--against {}", file.display()))
@@ -62,24 +61,15 @@ impl Baseline {
     /// Returns a text table, and `json` with the ratios added under the key `against`.
     pub fn compare(&self, json: &str) -> anyhow::Result<(String, String)> {
         let mut current: Map<String, Value> = serde_json::from_str(json)?;
-        let mut table = format!(
-            "  {:26}{:>14}{:>14}{:>8}\n",
-            "against", "before", "now", "ratio"
-        );
+        let mut table = format!("  {:26}{:>14}{:>14}{:>8}\n", "against", "before", "now", "ratio");
         let (mut ratios, mut differences) = (Map::new(), String::new());
         for (key, new) in &current {
             let old = self.0.get(key).unwrap_or(&Value::Null);
             if SETTINGS.contains(&key.as_str()) {
                 if old.is_null() {
-                    writeln!(
-                        differences,
-                        "  may not be comparable: {key} was not recorded and is now {new}"
-                    )?;
+                    writeln!(differences, "  may not be comparable: {key} was not recorded and is now {new}")?;
                 } else if old != new {
-                    writeln!(
-                        differences,
-                        "  not comparable: {key} was {old} and is now {new}"
-                    )?;
+                    writeln!(differences, "  not comparable: {key} was {old} and is now {new}")?;
                 }
             } else if let (Some(old), Some(new)) = (old.as_f64(), new.as_f64())
                 && old > 0.0
@@ -90,10 +80,7 @@ impl Baseline {
             }
         }
         current.insert("against".into(), ratios.into());
-        Ok((
-            table + &differences,
-            serde_json::to_string_pretty(&current)?,
-        ))
+        Ok((table + &differences, serde_json::to_string_pretty(&current)?))
     }
 }
 
@@ -106,7 +93,8 @@ mod tests {
     #[test]
     fn comparison_reports_ratios_and_changed_settings() {
         let old = json!({"workload": "hot", "nodes": 3, "ops": 9, "ops_per_s": 100.0, "p50_ms": 4, "failed": 0});
-        let new = json!({"workload": "hot", "nodes": 5, "ops": 1, "ops_per_s": 250.0, "p50_ms": 2, "failed": 1, "later": 1});
+        let new =
+            json!({"workload": "hot", "nodes": 5, "ops": 1, "ops_per_s": 250.0, "p50_ms": 2, "failed": 1, "later": 1});
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, format!("\u{feff}{old}\r\n")).unwrap();
         let baseline = Baseline::read(file.path(), "hot").unwrap();
@@ -114,10 +102,7 @@ mod tests {
         let json: Value = serde_json::from_str(&json).unwrap();
         assert_eq!(json["against"], json!({"ops_per_s": 2.5, "p50_ms": 0.5}));
         assert_eq!(json["ops_per_s"], 250.0);
-        assert!(
-            text.contains("2.50") && text.contains("nodes was 3 and is now 5"),
-            "{text}"
-        );
+        assert!(text.contains("2.50") && text.contains("nodes was 3 and is now 5"), "{text}");
     }
 
     #[test]

@@ -21,29 +21,16 @@ const PRICES: &str = "currency = 'EUR'\ntax = 7\ntype = { id = 'adult' }\nprices
 const POLICY: &str = "[bank_transfer]\naccount_holder = 'Stadium'\niban = 'DE89370400440532013000'\npay_within = '1 h'";
 
 pub async fn run(args: &Args, count: u32) -> anyhow::Result<(String, String)> {
-    let (mut text, mut json) = (
-        String::new(),
-        json!({ "workload": "books", "count": count }),
-    );
+    let (mut text, mut json) = (String::new(), json!({ "workload": "books", "count": count }));
     let mut add = |name: &str, small: Duration, large: Duration| {
         let [small, large] = [small, large].map(|it| it.as_secs_f64());
         let ratio = large / small;
-        text += &format!(
-            "{name}: {small:.2} CPU seconds for {count}, {large:.2} for {}: {ratio:.1} times\n",
-            count * 10
-        );
+        text +=
+            &format!("{name}: {small:.2} CPU seconds for {count}, {large:.2} for {}: {ratio:.1} times\n", count * 10);
         json[name] = json!({ "small_cpu_s": small, "large_cpu_s": large, "ratio": ratio });
     };
-    add(
-        "bookings",
-        bookings(args, count).await?,
-        bookings(args, count * 10).await?,
-    );
-    add(
-        "invoices",
-        invoices(args, count).await?,
-        invoices(args, count * 10).await?,
-    );
+    add("bookings", bookings(args, count).await?, bookings(args, count * 10).await?);
+    add("invoices", invoices(args, count).await?, invoices(args, count * 10).await?);
     Ok((text, serde_json::to_string_pretty(&json)?))
 }
 
@@ -83,11 +70,7 @@ async fn invoices(args: &Args, count: u32) -> anyhow::Result<Duration> {
     let local = LocalCluster::start_async(args.settings()?).await?;
     let api = local.api();
     api::run_blocking(move || api.set_profile(SELLER)).await?;
-    let contact = Contact {
-        name: "Buyer".into(),
-        invoice_to: "Firm, 2 High Street".into(),
-        ..Default::default()
-    };
+    let contact = Contact { name: "Buyer".into(), invoice_to: "Firm, 2 High Street".into(), ..Default::default() };
     let (api, before) = (local.api(), cpu(&local));
     start_transfers(&local, count, Some(&contact)).await?;
     api::run_blocking(move || {
@@ -101,14 +84,8 @@ async fn invoices(args: &Args, count: u32) -> anyhow::Result<Duration> {
         while let Some(next) = page["next_page"].as_str() {
             page = api.get_json(&format!("/v1/invoices?page={next}"))?;
         }
-        let rows = String::from_utf8(api.get_bytes("/v1/invoices/export")?)?
-            .lines()
-            .skip(1)
-            .count();
-        ensure!(
-            rows == count as usize,
-            "the export has {rows} of {count} invoices"
-        );
+        let rows = String::from_utf8(api.get_bytes("/v1/invoices/export")?)?.lines().skip(1).count();
+        ensure!(rows == count as usize, "the export has {rows} of {count} invoices");
         Ok(())
     })
     .await?;
@@ -116,11 +93,7 @@ async fn invoices(args: &Args, count: u32) -> anyhow::Result<Duration> {
 }
 
 /// Returns the references of new orders that await a transfer.
-async fn start_transfers(
-    local: &LocalCluster,
-    orders: u32,
-    contact: Option<&Contact>,
-) -> anyhow::Result<Vec<String>> {
+async fn start_transfers(local: &LocalCluster, orders: u32, contact: Option<&Contact>) -> anyhow::Result<Vec<String>> {
     let api = local.api();
     let (key, events) = api::run_blocking(move || {
         // Only a fifth of an event's seats may await a transfer.
@@ -155,17 +128,9 @@ async fn start_transfers(
             contact: contact.cloned().map(Box::new),
             ..Default::default()
         };
-        let transfer = client
-            .call(request)
-            .await?
-            .payment
-            .and_then(|it| it.transfer);
+        let transfer = client.call(request).await?.payment.and_then(|it| it.transfer);
         anyhow::Ok(transfer.context("the payment has no reference")?.reference)
     };
     let events = events.into_iter().cycle().take(orders as usize);
-    stream::iter(events)
-        .map(start)
-        .buffered(64)
-        .try_collect()
-        .await
+    stream::iter(events).map(start).buffered(64).try_collect().await
 }

@@ -24,12 +24,8 @@ const COUNT_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Returns only on an error.
 pub async fn run(task: TaskState, client: Client) -> anyhow::Result<()> {
-    let seller = Rc::new(Seller {
-        client,
-        shared: task.shared,
-        generator: task.generator,
-        buyers: RefCell::new(task.keys),
-    });
+    let seller =
+        Rc::new(Seller { client, shared: task.shared, generator: task.generator, buyers: RefCell::new(task.keys) });
     let mut workers = JoinSet::new();
     for slot in task.slots {
         workers.spawn_local(Rc::clone(&seller).work(slot));
@@ -56,12 +52,7 @@ struct Seller {
 
 impl Seller {
     async fn work(self: Rc<Self>, slot: usize) -> anyhow::Result<()> {
-        let Shared {
-            workload,
-            tally,
-            in_flight,
-            ..
-        } = &*self.shared;
+        let Shared { workload, tally, in_flight, .. } = &*self.shared;
         loop {
             // The reset runs on this thread, so it cannot come between the check and the wait.
             let Some(operation) = self.generator.start() else {

@@ -35,17 +35,15 @@ pub async fn run(args: &Args, customers: u32) -> anyhow::Result<(String, String)
         let api = local.api();
         api::run_blocking(move || import(&api, first, EVENT_ORDERS.min(customers - first)))
     });
-    futures::stream::iter(imports)
-        .buffered(2)
-        .try_collect::<()>()
-        .await?;
+    futures::stream::iter(imports).buffered(2).try_collect::<()>().await?;
     let (api, import_s) = (local.api(), start.elapsed().as_secs_f64());
     let times = api::run_blocking(move || search(&api, customers)).await?;
 
     let mut text = format!(
         "{customers} customers, imported in {import_s:.0} s\n  memory: {bytes} bytes each\n  image and a full batch: {update_ms:.1} ms\n"
     );
-    let mut json = json!({ "workload": "customers", "customers": customers, "bytes_each": bytes, "update_ms": update_ms });
+    let mut json =
+        json!({ "workload": "customers", "customers": customers, "bytes_each": bytes, "update_ms": update_ms });
     for (name, mut times_ms) in times {
         times_ms.sort_by(f64::total_cmp);
         let [p50, p99] = [50, 99].map(|percent| times_ms[times_ms.len() * percent / 100]);
@@ -58,29 +56,18 @@ pub async fn run(args: &Args, customers: u32) -> anyhow::Result<(String, String)
 /// Returns the resident bytes per customer, and the longest time to take an image and then apply a batch.
 fn measure_organiser(customers: u32) -> anyhow::Result<(u64, f64)> {
     let before = resident_bytes()?;
-    let mut organiser = Sale::named_organiser("Stadium", 1)
-        .ok()
-        .context("cannot create an organiser")?;
+    let mut organiser = Sale::named_organiser("Stadium", 1).ok().context("cannot create an organiser")?;
     let mut longest_ms = 0.0_f64;
     for first in (0..customers).step_by(EVENT_ORDERS as usize) {
         let numbers = 0..EVENT_ORDERS.min(customers - first);
-        let contacts = Vec::from_iter(
-            numbers.map(|number| (number, hash_key((first + number).to_le_bytes()))),
-        );
-        let blocks = (0..)
-            .zip(contacts.chunks(1 << BLOCK_BITS))
-            .map(|(index, contacts)| Block {
-                index,
-                checksum: contacts[0].1 as u64,
-                contacts: contacts.to_vec(),
-                replaced: Vec::new(),
-            });
-        let (commands, _) = updates(
-            SaleId(first.into()),
-            (Mirror::default(), &BTreeMap::new()),
-            blocks.collect(),
-            0,
-        );
+        let contacts = Vec::from_iter(numbers.map(|number| (number, hash_key((first + number).to_le_bytes()))));
+        let blocks = (0..).zip(contacts.chunks(1 << BLOCK_BITS)).map(|(index, contacts)| Block {
+            index,
+            checksum: contacts[0].1 as u64,
+            contacts: contacts.to_vec(),
+            replaced: Vec::new(),
+        });
+        let (commands, _) = updates(SaleId(first.into()), (Mirror::default(), &BTreeMap::new()), blocks.collect(), 0);
         for command in commands {
             let request = Request {
                 partner: PartnerId(0),
@@ -93,29 +80,16 @@ fn measure_organiser(customers: u32) -> anyhow::Result<(u64, f64)> {
             let _checkpoint = organiser.image();
             let outcome = organiser.apply(1, &request, &mut Vec::new());
             longest_ms = longest_ms.max(start.elapsed().as_secs_f64() * 1e3);
-            ensure!(
-                matches!(outcome, Outcome::Done(_)),
-                "a batch was refused: {outcome:?}"
-            );
+            ensure!(matches!(outcome, Outcome::Done(_)), "a batch was refused: {outcome:?}");
         }
     }
-    Ok((
-        resident_bytes()?.saturating_sub(before) / u64::from(customers),
-        longest_ms,
-    ))
+    Ok((resident_bytes()?.saturating_sub(before) / u64::from(customers), longest_ms))
 }
 
 fn resident_bytes() -> anyhow::Result<u64> {
-    let status = std::fs::read_to_string("/proc/self/status")
-        .context("cannot measure memory without /proc")?;
-    let kib = status
-        .split_whitespace()
-        .skip_while(|word| *word != "RssAnon:")
-        .nth(1);
-    Ok(kib
-        .context("/proc/self/status has no RssAnon")?
-        .parse::<u64>()?
-        << 10)
+    let status = std::fs::read_to_string("/proc/self/status").context("cannot measure memory without /proc")?;
+    let kib = status.split_whitespace().skip_while(|word| *word != "RssAnon:").nth(1);
+    Ok(kib.context("/proc/self/status has no RssAnon")?.parse::<u64>()? << 10)
 }
 
 fn import(api: &Api, first: u32, orders: u32) -> anyhow::Result<()> {
@@ -132,9 +106,7 @@ fn import(api: &Api, first: u32, orders: u32) -> anyhow::Result<()> {
     let mut file = String::from("Order;Barcode;Section;Row;Seat;Price;Name;Email\n");
     for at in 0..orders {
         let (n, section, row, seat) = (first + at, at / 1_000, at / 50 % 20, at % 50);
-        file += &format!(
-            "K{n};B{n:012};Section {section};{row};{seat};50;Ada Fan{n};fan{n}@example.org\n"
-        );
+        file += &format!("K{n};B{n:012};Section {section};{row};{seat};50;Ada Fan{n};fan{n}@example.org\n");
     }
     api.import_orders(event, &file)
 }
@@ -147,39 +119,26 @@ fn search(api: &Api, customers: u32) -> anyhow::Result<BTreeMap<&'static str, Ve
             list = api.get_json("/v1/customers")?;
         }
     }
-    ensure!(
-        list["total"] == customers,
-        "the organiser has {} customers",
-        list["total"]
-    );
+    ensure!(list["total"] == customers, "the organiser has {} customers", list["total"]);
     let mut times = BTreeMap::<_, Vec<f64>>::new();
     for n in (0..SAMPLES).map(|sample| sample * (customers / SAMPLES)) {
         let mut start = Instant::now();
         let mut lap = |name| {
-            times.entry(name).or_default().push(
-                std::mem::replace(&mut start, Instant::now())
-                    .elapsed()
-                    .as_secs_f64()
-                    * 1e3,
-            )
+            times
+                .entry(name)
+                .or_default()
+                .push(std::mem::replace(&mut start, Instant::now()).elapsed().as_secs_f64() * 1e3)
         };
         let found = api.get_json(&format!("/v1/customers?q=fan{n}%40example.org"))?;
         lap("find_by_email");
         let by_name = api.get_json(&format!("/v1/customers?q=ada+fan{n}"))?;
         lap("find_by_name");
-        let id = found["customers"][0]["customer_id"]
-            .as_str()
-            .context("a customer was not found")?;
+        let id = found["customers"][0]["customer_id"].as_str().context("a customer was not found")?;
         let item = api.get_json(&format!("/v1/customers/{id}"))?["history"][0].take();
-        let order = item["order_id"]
-            .as_str()
-            .context("a customer has no order")?;
+        let order = item["order_id"].as_str().context("a customer has no order")?;
         let order = api.get_json(&format!("/v1/events/{}/orders/{order}", item["event_id"]))?;
         lap("list_tickets");
-        ensure!(
-            by_name == found && order["tickets"][0].is_object(),
-            "the results for customer {n} are wrong"
-        );
+        ensure!(by_name == found && order["tickets"][0].is_object(), "the results for customer {n} are wrong");
     }
     Ok(times)
 }

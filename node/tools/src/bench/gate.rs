@@ -55,33 +55,19 @@ pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
     let (api, tickets) = (local.api(), args.tickets);
     let setup = api::run_blocking(move || {
         let plan = venue::plan("Stadium", tickets.div_ceil(5_000), 5_000);
-        let event = NewEvent {
-            name: "Gates",
-            venue: "Stadium",
-            test_mode: false,
-            hold_ttl_s: 600,
-            plan: &plan,
-            dedupe: false,
-        };
+        let event =
+            NewEvent { name: "Gates", venue: "Stadium", test_mode: false, hold_ttl_s: 600, plan: &plan, dedupe: false };
         let event_id = api.open_event(&event)?.event_id;
         Ok((event_id, api.create_partner("Shop")?))
     });
     let (event, partner) = setup.await?;
-    let partner_client =
-        TicketClient::new(&local.partner_addresses(), &partner.key, event, args.seed)?;
-    let orders =
-        futures::stream::iter(0..tickets / ORDER_SIZE).map(|_| partner_client.buy(ORDER_SIZE));
+    let partner_client = TicketClient::new(&local.partner_addresses(), &partner.key, event, args.seed)?;
+    let orders = futures::stream::iter(0..tickets / ORDER_SIZE).map(|_| partner_client.buy(ORDER_SIZE));
     let orders: Vec<_> = orders.buffer_unordered(16).try_collect().await?;
-    let codes: Vec<String> = orders
-        .into_iter()
-        .flat_map(|order| order.tickets)
-        .map(|ticket| ticket.code)
-        .collect();
+    let codes: Vec<String> = orders.into_iter().flat_map(|order| order.tickets).map(|ticket| ticket.code).collect();
     let gate_count = args.concurrency.unwrap_or(32) as usize;
     let nodes = local.nodes().iter().cycle().take(gate_count);
-    let gates: Vec<Api> = nodes
-        .map(|node| Api::new(vec![node.http_address.clone()], local.operator_key()))
-        .collect();
+    let gates: Vec<Api> = nodes.map(|node| Api::new(vec![node.http_address.clone()], local.operator_key())).collect();
     let report = api::run_blocking(move || {
         let (online, offline) = codes.split_at(codes.len() / 2);
         let mut report = GateReport {
@@ -102,35 +88,21 @@ pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
     report.await
 }
 
-fn scan_online(
-    gates: &[Api],
-    event: u64,
-    codes: &[String],
-    report: &mut GateReport,
-) -> anyhow::Result<()> {
+fn scan_online(gates: &[Api], event: u64, codes: &[String], report: &mut GateReport) -> anyhow::Result<()> {
     let scan = |gate: &Api, code| {
         let start = Instant::now();
         let body = json!({ "gate": "north", "code": code });
         let verdict: Verdict = gate.post(event, "gate/redeem", &body)?;
-        ensure!(
-            verdict.passes,
-            "a valid ticket was rejected: {}",
-            verdict.advice
-        );
+        ensure!(verdict.passes, "a valid ticket was rejected: {}", verdict.advice);
         Ok(start.elapsed().as_secs_f64() * 1e3)
     };
     let (start, mut times_ms) = (Instant::now(), Vec::new());
     std::thread::scope(|scope| {
-        let queues = gates
-            .iter()
-            .zip(codes.chunks(codes.len().div_ceil(gates.len())));
-        let threads = queues.map(|(gate, codes)| {
-            scope.spawn(move || codes.iter().map(|code| scan(gate, code)).collect())
-        });
+        let queues = gates.iter().zip(codes.chunks(codes.len().div_ceil(gates.len())));
+        let threads =
+            queues.map(|(gate, codes)| scope.spawn(move || codes.iter().map(|code| scan(gate, code)).collect()));
         for thread in threads.collect::<Vec<_>>() {
-            let times: anyhow::Result<Vec<f64>> = thread
-                .join()
-                .map_err(|_| anyhow!("a gate stopped unexpectedly"))?;
+            let times: anyhow::Result<Vec<f64>> = thread.join().map_err(|_| anyhow!("a gate stopped unexpectedly"))?;
             times_ms.extend(times?);
         }
         anyhow::Ok(())
@@ -141,12 +113,7 @@ fn scan_online(
     Ok(())
 }
 
-fn scan_offline(
-    api: &Api,
-    event: u64,
-    codes: &[String],
-    report: &mut GateReport,
-) -> anyhow::Result<()> {
+fn scan_offline(api: &Api, event: u64, codes: &[String], report: &mut GateReport) -> anyhow::Result<()> {
     let start = Instant::now();
     let bundle = api.read(event, "gate/bundle")?;
     (report.kit_bytes, report.kit_s) = (bundle.len(), start.elapsed().as_secs_f64());
@@ -156,22 +123,10 @@ fn scan_offline(
     let start = Instant::now();
     for (scan_id, code) in (0..).zip(codes) {
         // A `Passage` is one scan at a gate.
-        let passage = Passage {
-            scan_id,
-            at_ms,
-            gate: "south".into(),
-            exit: false,
-        };
+        let passage = Passage { scan_id, at_ms, gate: "south".into(), exit: false };
         let verdict = scanner.decide(&scanner.read(code, at_ms)?, &passage);
-        ensure!(
-            verdict.passes,
-            "a valid ticket was rejected: {}",
-            verdict.advice
-        );
-        let scan = Passed {
-            ticket: verdict.ticket,
-            passage,
-        };
+        ensure!(verdict.passes, "a valid ticket was rejected: {}", verdict.advice);
+        let scan = Passed { ticket: verdict.ticket, passage };
         scanner.record_scan(&scan);
         scans.push(scan);
     }

@@ -47,11 +47,7 @@ const EMPTY_SLOT: u64 = u64::MAX;
 
 impl InFlight {
     fn new(slots: usize) -> InFlight {
-        InFlight {
-            numbers: vec![Cell::new(EMPTY_SLOT); slots],
-            busy: Cell::new(0),
-            idle: Notify::new(),
-        }
+        InFlight { numbers: vec![Cell::new(EMPTY_SLOT); slots], busy: Cell::new(0), idle: Notify::new() }
     }
 
     pub fn begin(&self, slot: usize, number: u64) {
@@ -104,9 +100,7 @@ impl Generator {
 
 /// Runs one measurement.
 pub async fn run(local: &LocalCluster, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
-    LocalSet::new()
-        .run_until(measure(local, args, fixture))
-        .await
+    LocalSet::new().run_until(measure(local, args, fixture)).await
 }
 
 async fn measure(local: &LocalCluster, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
@@ -187,23 +181,14 @@ async fn connect(
                 stock
             }
         };
-        let generator = Generator {
-            stock,
-            events,
-            shared: Rc::clone(shared),
-        };
+        let generator = Generator { stock, events, shared: Rc::clone(shared) };
         // Each connection and run needs different IDs.
         let seed = args.seed << 32 ^ fixture.wall.now_ms() << 8 ^ index as u64;
         let keys = crate::load::keys::IdGenerator::new(seed, &fixture.wall);
         let channel = crate::load::connect::connect(&fixture.net, &connection.address)
             .await
             .with_context(|| format!("cannot connect to {}", connection.address))?;
-        let task = TaskState {
-            shared: Rc::clone(shared),
-            generator,
-            keys,
-            slots: slot..slot + connection.calls,
-        };
+        let task = TaskState { shared: Rc::clone(shared), generator, keys, slots: slot..slot + connection.calls };
         slot += connection.calls;
         let key = fixture.key.clone();
         match args.mode {
@@ -215,10 +200,7 @@ async fn connect(
             Mode::Unary => tasks.spawn_local(unary::run(task, channel, key, None)),
             Mode::UnaryMinimal => {
                 let io = fixture.net.dial(&connection.address).await?;
-                let client = Rc::new(unary::MinimalClient::new(
-                    &connection.address,
-                    key.as_bytes(),
-                ));
+                let client = Rc::new(unary::MinimalClient::new(&connection.address, key.as_bytes()));
                 tasks.spawn_local(Rc::clone(&client).run(io));
                 tasks.spawn_local(unary::run(task, channel, key, Some(client)))
             }
@@ -306,11 +288,7 @@ async fn run_in_rounds(
 }
 
 /// Resets the workload's only event whenever its stock runs low. Returns only on an error.
-async fn reset_when_low(
-    fixture: &Fixture,
-    shared: &Shared,
-    stocks: &[Rc<Stock>],
-) -> anyhow::Result<Stats> {
+async fn reset_when_low(fixture: &Fixture, shared: &Shared, stocks: &[Rc<Stock>]) -> anyhow::Result<Stats> {
     let (Some(stock), Some(event)) = (stocks.first(), fixture.events.first().copied()) else {
         bail!("there is nothing to sell");
     };
@@ -329,15 +307,8 @@ async fn reset_when_low(
     loop {
         stock.low.notified().await;
         let done_below = shared.in_flight.done_below(stock.started());
-        request_tx
-            .send(())
-            .await
-            .context("the thread that resets events stopped")?;
-        reply_rx
-            .recv()
-            .await
-            .context("the thread that resets events stopped")?
-            .context("cannot reset the event")?;
+        request_tx.send(()).await.context("the thread that resets events stopped")?;
+        reply_rx.recv().await.context("the thread that resets events stopped")?.context("cannot reset the event")?;
         stock.on_reset(done_below);
     }
 }
@@ -349,10 +320,7 @@ async fn reset_all(api: &Api, events: &[u64]) -> anyhow::Result<()> {
     for part in events.chunks(events.len().div_ceil(THREADS)) {
         let (api, part) = (api.clone(), part.to_vec());
         calls.spawn(api::run_blocking(move || {
-            part.iter().try_for_each(|event| {
-                api.command(*event, "reopen")
-                    .context("cannot reset an event")
-            })
+            part.iter().try_for_each(|event| api.command(*event, "reopen").context("cannot reset an event"))
         }));
     }
     while let Some(call) = calls.join_next().await {

@@ -70,20 +70,10 @@ impl Stopwatch {
     pub async fn start(local: &LocalCluster, tally: &Tally) -> anyhow::Result<Stopwatch> {
         let counters = counters(local).await?;
         tally.set_measuring(true);
-        Ok(Stopwatch {
-            counters,
-            usage: local.usage(),
-            own_cpu: local::own_cpu()?,
-            start: Instant::now(),
-        })
+        Ok(Stopwatch { counters, usage: local.usage(), own_cpu: local::own_cpu()?, start: Instant::now() })
     }
 
-    pub async fn stop(
-        self,
-        local: &LocalCluster,
-        tally: &Tally,
-        stats: &mut Stats,
-    ) -> anyhow::Result<()> {
+    pub async fn stop(self, local: &LocalCluster, tally: &Tally, stats: &mut Stats) -> anyhow::Result<()> {
         tally.set_measuring(false);
         stats.elapsed += self.start.elapsed();
         stats.client_cpu += local::own_cpu()?.saturating_sub(self.own_cpu);
@@ -106,11 +96,7 @@ impl Stopwatch {
 }
 
 async fn counters(local: &LocalCluster) -> anyhow::Result<Counters> {
-    let addresses: Vec<String> = local
-        .nodes()
-        .iter()
-        .map(|node| node.http_address.clone())
-        .collect();
+    let addresses: Vec<String> = local.nodes().iter().map(|node| node.http_address.clone()).collect();
     api::run_blocking(move || {
         let mut counters = Counters::default();
         for address in addresses {
@@ -129,9 +115,7 @@ async fn counters(local: &LocalCluster) -> anyhow::Result<Counters> {
 
 /// Parses the loopback device's byte count from `/proc/net/dev`.
 fn loopback_bytes(devices: &str) -> Option<f64> {
-    let counts = devices
-        .lines()
-        .find_map(|line| line.trim_start().strip_prefix("lo:"))?;
+    let counts = devices.lines().find_map(|line| line.trim_start().strip_prefix("lo:"))?;
     counts.split_whitespace().next()?.parse().ok()
 }
 

@@ -89,10 +89,7 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     let provider = Provider::new()?;
     provider.configure(&mut settings.base);
     let executable = settings.executable.clone();
-    eprintln!(
-        "starting {} nodes and a payment provider, workload page",
-        args.nodes
-    );
+    eprintln!("starting {} nodes and a payment provider, workload page", args.nodes);
     let local = LocalCluster::start_async(settings).await?;
     let provider = provider.start(&executable, &local, 0.0)?;
     let shop = Arc::new(open_shop(&local, &provider).await?);
@@ -154,15 +151,10 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
 }
 
 /// Cancels the event, and waits until the provider has refunded every order.
-async fn cancel(
-    local: &LocalCluster,
-    provider: &RunningProvider,
-    event: u64,
-) -> anyhow::Result<()> {
+async fn cancel(local: &LocalCluster, provider: &RunningProvider, event: u64) -> anyhow::Result<()> {
     let (api, start) = (local.api(), Instant::now());
     let orders = api::run_blocking(move || {
-        let mut status: serde_json::Value =
-            api.post(event, "cancel", &serde_json::json!({ "name": "Page" }))?;
+        let mut status: serde_json::Value = api.post(event, "cancel", &serde_json::json!({ "name": "Page" }))?;
         while status["orders_to_go"] != 0 || status["refunds_under_way"] != 0 {
             std::thread::sleep(Duration::from_millis(200));
             status = serde_json::from_slice(&api.read(event, "returns")?)?;
@@ -171,10 +163,7 @@ async fn cancel(
     });
     let (orders, seconds) = (orders.await?, start.elapsed().as_secs_f64());
     let balance: i64 = provider.statement()?.iter().map(|row| row.amount).sum();
-    anyhow::ensure!(
-        balance == 0,
-        "the provider still has {balance} after the cancellation"
-    );
+    anyhow::ensure!(balance == 0, "the provider still has {balance} after the cancellation");
     eprintln!("cancelled: {orders} orders were refunded in {seconds:.1} s");
     Ok(())
 }
@@ -209,11 +198,7 @@ async fn open_shop(local: &LocalCluster, provider: &RunningProvider) -> anyhow::
     let key = Bearer::new(&key).context("the node returned a malformed API key")?;
     let waiting = Waiting::default();
     let client = connect::builder(connect::channels(&net, &nodes)?, &key).build()?;
-    let request = WatchOrdersRequest {
-        event_id: event.event_id,
-        position: String::new(),
-        heartbeats: false,
-    };
+    let request = WatchOrdersRequest { event_id: event.event_id, position: String::new(), heartbeats: false };
     // Wake each buyer when their order appears in the feed.
     let mut feed = client.watch(request).await?;
     let waiters = Arc::clone(&waiting);
@@ -246,9 +231,7 @@ async fn buy(shop: Arc<Shop>, mut keys: IdGenerator) -> anyhow::Result<()> {
     while !shop.is_over.load(Ordering::Relaxed) {
         let start = Instant::now();
         keys.tick(start);
-        timeout(TIMEOUT, buy_one(&shop, &mut browser, &mut keys))
-            .await
-            .context("a purchase timed out")??;
+        timeout(TIMEOUT, buy_one(&shop, &mut browser, &mut keys)).await.context("a purchase timed out")??;
         shop.paid.fetch_add(1, Ordering::Relaxed);
         let took_us = start.elapsed().as_micros() as u64;
         lock(&shop.latency_us).saturating_record(took_us.max(1));
@@ -256,19 +239,9 @@ async fn buy(shop: Arc<Shop>, mut keys: IdGenerator) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn buy_one(
-    shop: &Shop,
-    browser: &mut Connection,
-    keys: &mut IdGenerator,
-) -> anyhow::Result<()> {
+async fn buy_one(shop: &Shop, browser: &mut Connection, keys: &mut IdGenerator) -> anyhow::Result<()> {
     let (hold, key, order) = (keys.next_id(), keys.next_id(), keys.next_id());
-    let call = Call::PlaceHold {
-        pass: String::new(),
-        hold,
-        buyer: hold,
-        ttl_s: 0,
-        lines: vec![Line::best(1)],
-    };
+    let call = Call::PlaceHold { pass: String::new(), hold, buyer: hold, ttl_s: 0, lines: vec![Line::best(1)] };
     match shop.holds.call(shop.event, hold, call, TIMEOUT).await? {
         Answer::Done { .. } => {}
         Answer::Rejected { why: reason, .. } => {
@@ -280,13 +253,9 @@ async fn buy_one(
     lock(&shop.waiting).insert(id, paid_tx);
     let payment = shop.payments.begin(shop.event, &key, (&hold, &order));
     let page = payment.await?.url;
-    let (_, path) = page.split_at(
-        page.find("/pay")
-            .context("the payment page URL has no path")?,
-    );
+    let (_, path) = page.split_at(page.find("/pay").context("the payment page URL has no path")?);
     let host = &shop.provider;
-    let request =
-        format!("POST {path} HTTP/1.1\r\nhost: {host}\r\ncontent-length: 6\r\n\r\ndo=pay");
+    let request = format!("POST {path} HTTP/1.1\r\nhost: {host}\r\ncontent-length: 6\r\n\r\ndo=pay");
     browser.send(&request, "200").await?;
     paid_rx.await.context("the order feed closed unexpectedly")
 }

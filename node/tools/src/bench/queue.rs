@@ -18,9 +18,7 @@ use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use onsale_proto::channel::v1::session_call::Call;
 use onsale_proto::channel::v1::session_result::Result as CallResult;
 use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
-use onsale_proto::channel::v1::{
-    SessionCall, SessionRequest, StatusManyRequest, StatusRequest, WatchPlaceRequest,
-};
+use onsale_proto::channel::v1::{SessionCall, SessionRequest, StatusManyRequest, StatusRequest, WatchPlaceRequest};
 use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -217,11 +215,7 @@ async fn join(room: &Room, visitors: std::ops::Range<u64>) -> anyhow::Result<()>
             let Some(number) = retries.pop_front().or_else(|| unsent.next()) else {
                 break;
             };
-            let head = CallHeader {
-                call_id: (number - first) as u32,
-                event: room.event,
-                key: [0; 16],
-            };
+            let head = CallHeader { call_id: (number - first) as u32, event: room.event, key: [0; 16] };
             writer.join(head, &visitor(number), 0);
             outstanding += 1;
             if writer.count() == 1000 {
@@ -254,19 +248,13 @@ async fn join(room: &Room, visitors: std::ops::Range<u64>) -> anyhow::Result<()>
 async fn time_shuffle(room: &Room, api: api::Api) -> anyhow::Result<f64> {
     let opens = Instant::now() + OPENS_IN;
     let event = room.event;
-    let times = MoveQueue {
-        lobby_at: time_in(Duration::ZERO),
-        opens_at: time_in(OPENS_IN),
-    };
+    let times = MoveQueue { lobby_at: time_in(Duration::ZERO), opens_at: time_in(OPENS_IN) };
     api::run_blocking(move || api.move_queue(event, &times)).await?;
     let channel = connect::connect(&room.net, &room.addresses[0]).await?;
     let mut admission = AdmissionServiceClient::with_interceptor(channel, room.key.clone());
     tokio::time::sleep_until(opens).await;
     loop {
-        let request = StatusRequest {
-            event_id: event,
-            visitor: Bytes::copy_from_slice(&visitor(0)),
-        };
+        let request = StatusRequest { event_id: event, visitor: Bytes::copy_from_slice(&visitor(0)) };
         let status = admission.status(request).await?.into_inner();
         if status.place.is_some_and(|place| place.place.is_some()) {
             return Ok(opens.elapsed().as_secs_f64() * 1000.0);
@@ -306,18 +294,8 @@ async fn look_up_positions(room: &Room, session: u64, until: Instant) -> anyhow:
             let id = visitor(number % room.visitors);
             Bytes::copy_from_slice(&id)
         });
-        let status = StatusManyRequest {
-            linearizable: false,
-            event_id: room.event,
-            visitors: visitors.collect(),
-        };
-        SessionRequest {
-            calls: vec![SessionCall {
-                call_id,
-                call: Some(Call::Status(status)),
-            }],
-            packed: Bytes::new(),
-        }
+        let status = StatusManyRequest { linearizable: false, event_id: room.event, visitors: visitors.collect() };
+        SessionRequest { calls: vec![SessionCall { call_id, call: Some(Call::Status(status)) }], packed: Bytes::new() }
     };
     for call_id in 0..LOOKUPS_IN_FLIGHT as u32 {
         requests.send(request(call_id)).await?;
@@ -357,10 +335,7 @@ async fn watch(room: &Room, watchers: u32) -> anyhow::Result<Vec<PositionStream>
                 anyhow::Ok(updates)
             }
         });
-        let opened: Vec<PositionStream> = opened
-            .buffer_unordered(WATCHES_AT_ONCE)
-            .try_collect()
-            .await?;
+        let opened: Vec<PositionStream> = opened.buffer_unordered(WATCHES_AT_ONCE).try_collect().await?;
         streams.extend(opened);
     }
     Ok(streams)

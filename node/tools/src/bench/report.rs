@@ -68,8 +68,7 @@ pub struct Overload {
 impl Report {
     pub fn new(args: &Args, stats: Stats) -> Report {
         let seconds = stats.elapsed.as_secs_f64();
-        let per_op =
-            |cpu: std::time::Duration| round(cpu.as_secs_f64() * 1e6 / stats.ops.max(1) as f64, 3);
+        let per_op = |cpu: std::time::Duration| round(cpu.as_secs_f64() * 1e6 / stats.ops.max(1) as f64, 3);
         let bytes_per_op = |bytes: f64| round(bytes / stats.ops.max(1) as f64, 0);
         let ops_per_s = round(stats.ops as f64 / seconds.max(1e-9), 1);
         Report {
@@ -104,11 +103,7 @@ impl Report {
             loopback_bytes_per_op: bytes_per_op(stats.loopback_bytes),
             failed: stats.failed,
             unknown: stats.unknown,
-            refusals: stats
-                .reasons
-                .iter()
-                .map(|(reason, count)| (reason_name(*reason), *count))
-                .collect(),
+            refusals: stats.reasons.iter().map(|(reason, count)| (reason_name(*reason), *count)).collect(),
             cores: std::thread::available_parallelism().map_or(0, usize::from),
             runs_ops_per_s: vec![ops_per_s],
             overload: None,
@@ -132,18 +127,11 @@ impl Report {
         let runs_ops_per_s = runs.iter().map(|run| run.ops_per_s).collect();
         runs.sort_by(|a, b| a.ops_per_s.total_cmp(&b.ops_per_s));
         let middle = (runs.len() - 1) / 2;
-        Report {
-            runs_ops_per_s,
-            ..runs.swap_remove(middle)
-        }
+        Report { runs_ops_per_s, ..runs.swap_remove(middle) }
     }
 
     pub fn text(&self) -> String {
-        let operation = if self.workload == Workload::Soldout.name() {
-            "a rejected hold"
-        } else {
-            "hold and confirm"
-        };
+        let operation = if self.workload == Workload::Soldout.name() { "a rejected hold" } else { "hold and confirm" };
         let pack = match self.mode {
             "stream" => format!(", {} per message", self.pack),
             _ => String::new(),
@@ -168,11 +156,7 @@ impl Report {
             let _ = writeln!(text, "  REJECTED {}: {:?}", self.refused, self.refusals);
         }
         if self.failed + self.unknown > 0 {
-            let _ = writeln!(
-                text,
-                "  retried: {} not applied, {} with an unknown outcome",
-                self.failed, self.unknown
-            );
+            let _ = writeln!(text, "  retried: {} not applied, {} with an unknown outcome", self.failed, self.unknown);
         }
         if let Some(overload) = &self.overload {
             let _ = writeln!(
@@ -197,10 +181,7 @@ impl Report {
 
 fn reason_name(reason: u16) -> String {
     match RejectionReason::try_from(i32::from(reason)) {
-        Ok(reason) => reason
-            .as_str_name()
-            .trim_start_matches("REJECTION_REASON_")
-            .to_owned(),
+        Ok(reason) => reason.as_str_name().trim_start_matches("REJECTION_REASON_").to_owned(),
         Err(_) => format!("reason {reason}"),
     }
 }

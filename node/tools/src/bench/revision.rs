@@ -51,10 +51,7 @@ pub async fn run(args: &Args, seats: u32) -> anyhow::Result<(String, String)> {
         let mut slowest = Duration::ZERO;
         for rows in 1..=REVISIONS {
             let (plan, start) = (plan(rows), std::time::Instant::now());
-            ensure!(
-                api.revise_plan(event, &plan)?["applied"] == true,
-                "the plan did not change"
-            );
+            ensure!(api.revise_plan(event, &plan)?["applied"] == true, "the plan did not change");
             slowest = slowest.max(start.elapsed());
             std::thread::sleep(Duration::from_millis(300));
         }

@@ -109,11 +109,8 @@ fn leaders(api: &Api) -> anyhow::Result<Vec<(u32, u64)>> {
     let deadline = Instant::now() + Duration::from_secs(20);
     let mut previous = Vec::new();
     loop {
-        let current: Vec<(u32, u64)> = api
-            .groups()?
-            .iter()
-            .filter_map(|group| Some((group.group_id, group.leader?)))
-            .collect();
+        let current: Vec<(u32, u64)> =
+            api.groups()?.iter().filter_map(|group| Some((group.group_id, group.leader?))).collect();
         if !current.is_empty() && current == previous {
             return Ok(current);
         }
@@ -137,12 +134,7 @@ fn spread(addresses: &[String], events: usize, sessions: usize, calls: usize) ->
 }
 
 /// Plans connections to leaders only. Each node gets calls in proportion to the number of events that it leads.
-fn to_leaders(
-    addresses: &[String],
-    leaders: &[usize],
-    sessions: usize,
-    calls: usize,
-) -> Vec<Connection> {
+fn to_leaders(addresses: &[String], leaders: &[usize], sessions: usize, calls: usize) -> Vec<Connection> {
     let mut nodes: Vec<usize> = leaders.to_vec();
     nodes.sort_unstable();
     nodes.dedup();
@@ -151,9 +143,7 @@ fn to_leaders(
     let mut assigned = 0;
     let mut event_count = 0;
     for (index, node) in nodes.iter().enumerate() {
-        let events: Vec<usize> = (0..leaders.len())
-            .filter(|event| leaders[*event] == *node)
-            .collect();
+        let events: Vec<usize> = (0..leaders.len()).filter(|event| leaders[*event] == *node).collect();
         event_count += events.len();
         // Round the running total, so that every call is assigned.
         let node_calls = calls * event_count / leaders.len() - assigned;
@@ -184,10 +174,7 @@ mod tests {
 
     /// Returns each connection's address, number of events and number of calls.
     fn calls(connections: &[Connection]) -> Vec<(&str, usize, usize)> {
-        connections
-            .iter()
-            .map(|it| (it.address.as_str(), it.events.len(), it.calls))
-            .collect()
+        connections.iter().map(|it| (it.address.as_str(), it.events.len(), it.calls)).collect()
     }
 
     #[test]
@@ -203,18 +190,12 @@ mod tests {
         let connections = to_leaders(&addresses(), &leaders, 4, 1000);
         let total: usize = connections.iter().map(|it| it.calls).sum();
         assert_eq!(total, 1000);
-        assert_eq!(
-            calls(&connections),
-            [("a", 3, 375), ("b", 3, 375), ("c", 2, 125), ("c", 2, 125)]
-        );
+        assert_eq!(calls(&connections), [("a", 3, 375), ("b", 3, 375), ("c", 2, 125), ("c", 2, 125)]);
     }
 
     #[test]
     fn spread_goes_to_every_node() {
         let connections = spread(&addresses(), 1, 4, 10);
-        assert_eq!(
-            calls(&connections),
-            [("a", 1, 2), ("b", 1, 3), ("c", 1, 2), ("a", 1, 3)]
-        );
+        assert_eq!(calls(&connections), [("a", 1, 2), ("b", 1, 3), ("c", 1, 2), ("a", 1, 3)]);
     }
 }

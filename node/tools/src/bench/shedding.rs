@@ -20,9 +20,7 @@ use crate::load::connect::connect;
 use crate::load::nodes::AuthenticatedChannel;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(50);
-const CLASSES: [&str; 6] = [
-    "browsing", "watching", "polls", "holds", "payments", "critical",
-];
+const CLASSES: [&str; 6] = ["browsing", "watching", "polls", "holds", "payments", "critical"];
 
 #[derive(Default)]
 pub(crate) struct Probes {

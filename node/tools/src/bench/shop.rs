@@ -58,10 +58,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
     });
 
     let (pages, joins_per_s) = fill_queue(&local, &shop, room, args.visitors as usize).await?;
-    let mut text = format!(
-        "shop, {} visitors, {} nodes: {joins_per_s:.0} joins/s\n",
-        args.visitors, args.nodes
-    );
+    let mut text = format!("shop, {} visitors, {} nodes: {joins_per_s:.0} joins/s\n", args.visitors, args.nodes);
     stats["joins_per_s"] = json!(joins_per_s);
     // Measure whether more waiting visitors cause more calls from the shop to the nodes (the engine).
     for (name, pages) in [("few", &pages[..FEW]), ("many", &pages[..])] {
@@ -70,20 +67,13 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
         let seconds = start.elapsed().as_secs_f64();
         let reloads = reloads / seconds;
         let calls = (engine_calls(&metrics_address).await? - before) / seconds;
-        writeln!(
-            text,
-            "  {} distant visitors: {reloads:.0} reloads/s cause {calls:.1} engine calls/s",
-            pages.len()
-        )?;
+        writeln!(text, "  {} distant visitors: {reloads:.0} reloads/s cause {calls:.1} engine calls/s", pages.len())?;
         stats[format!("{name}_reloads_per_s")] = json!(reloads);
         stats[format!("{name}_calls_per_s")] = json!(calls);
     }
 
     // Compare the cached resources with nginx, then measure page sizes and memory.
-    for (name, path) in [
-        ("page", format!("/en/e/{event}")),
-        ("room", format!("/en/e/{room}/room.json")),
-    ] {
+    for (name, path) in [("page", format!("/en/e/{event}")), ("room", format!("/en/e/{room}/room.json"))] {
         text += &compare(args, &shop, name, &path, &mut stats).await?;
     }
     for (name, path) in [
@@ -93,10 +83,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
         ("queue", pages[0].clone()),
     ] {
         let bytes = page_size(&shop, &path).await?;
-        writeln!(
-            text,
-            "  {name} page: {bytes} bytes of HTML and CSS with gzip"
-        )?;
+        writeln!(text, "  {name} page: {bytes} bytes of HTML and CSS with gzip")?;
         stats[format!("{name}_bytes")] = json!(bytes);
     }
     let peak_mb = shop.peak_bytes()?.div_ceil(1_000_000);
@@ -114,21 +101,14 @@ async fn fill_queue(
 ) -> anyhow::Result<(Vec<String>, f64)> {
     let (_, early) = join(shop, event, 0..visitors / 2).await?;
     let operator = local.api();
-    let times = MoveQueue {
-        lobby_at: time_in(Duration::ZERO),
-        opens_at: time_in(Duration::from_secs(2)),
-    };
+    let times = MoveQueue { lobby_at: time_in(Duration::ZERO), opens_at: time_in(Duration::from_secs(2)) };
     api::run_blocking(move || operator.move_queue(event, &times)).await?;
     sleep(Duration::from_secs(4)).await;
     let (pages, late) = join(shop, event, visitors / 2..visitors).await?;
     Ok((pages, visitors as f64 / (early + late).as_secs_f64()))
 }
 
-async fn join(
-    shop: &Server,
-    event: u64,
-    visitors: std::ops::Range<usize>,
-) -> anyhow::Result<(Vec<String>, Duration)> {
+async fn join(shop: &Server, event: u64, visitors: std::ops::Range<usize>) -> anyhow::Result<(Vec<String>, Duration)> {
     let (pages, visitors, start) = (&RefCell::new(Vec::new()), &visitors, Instant::now());
     try_join_all((0..JOIN_CONNECTIONS).map(|first| async move {
         let mut connection = Connection::open(&shop.address).await?;
@@ -156,10 +136,7 @@ async fn reload(args: &Args, shop: &Server, pages: &[String]) -> anyhow::Result<
         let mut count = 0_u64;
         while Instant::now() < end {
             let next = end.min(Instant::now() + Duration::from_secs(1));
-            for visitor in (first..pages.len())
-                .step_by(connections)
-                .take_while(|_| Instant::now() < end)
-            {
+            for visitor in (first..pages.len()).step_by(connections).take_while(|_| Instant::now() < end) {
                 let request = http::get(&pages[visitor], &(forwarded_for(visitor) + http::GZIP));
                 connection.send(&request, "200").await?;
                 count += 1;
@@ -173,10 +150,7 @@ async fn reload(args: &Args, shop: &Server, pages: &[String]) -> anyhow::Result<
 
 /// Returns the header with which a proxy would name this visitor's address.
 fn forwarded_for(visitor: usize) -> String {
-    format!(
-        "x-forwarded-for: {}\r\n",
-        Ipv4Addr::from_bits((10 << 24) + visitor as u32)
-    )
+    format!("x-forwarded-for: {}\r\n", Ipv4Addr::from_bits((10 << 24) + visitor as u32))
 }
 
 async fn engine_calls(address: &str) -> anyhow::Result<f64> {
@@ -186,13 +160,7 @@ async fn engine_calls(address: &str) -> anyhow::Result<f64> {
 }
 
 /// Measures one cached resource on the shop and on nginx, in turn.
-async fn compare(
-    args: &Args,
-    shop: &Server,
-    name: &str,
-    path: &str,
-    stats: &mut Value,
-) -> anyhow::Result<String> {
+async fn compare(args: &Args, shop: &Server, name: &str, path: &str, stats: &mut Value) -> anyhow::Result<String> {
     let request = http::get(path, http::GZIP);
     let mut connection = Connection::open(&shop.address).await?;
     let nginx = Server::nginx(path, &connection.send(&request, "200").await?).await?;
@@ -208,20 +176,13 @@ async fn compare(
     for (server, _, mut results) in runs {
         results.sort_by(|a, b| a.0.total_cmp(&b.0));
         let (per_s, cpu_us) = results[ROUNDS / 2];
-        writeln!(
-            text,
-            "    {server}: {per_s:.0} requests/s, {cpu_us:.1} µs of CPU time each"
-        )?;
+        writeln!(text, "    {server}: {per_s:.0} requests/s, {cpu_us:.1} µs of CPU time each")?;
         stats[format!("{name}_{server}_per_s")] = json!(per_s);
         stats[format!("{name}_{server}_cpu_us")] = json!(cpu_us);
         rates.push(per_s);
     }
     if let [shop, nginx] = rates[..] {
-        writeln!(
-            text,
-            "    the shop has {:.2} times the rate of nginx",
-            shop / nginx
-        )?;
+        writeln!(text, "    the shop has {:.2} times the rate of nginx", shop / nginx)?;
         stats[format!("{name}_ratio")] = json!(shop / nginx);
     } else {
         text += "    not compared: install nginx to measure it too\n";
@@ -230,12 +191,7 @@ async fn compare(
 }
 
 /// Returns the requests per second, and the server's CPU time per request in microseconds.
-async fn rate(
-    args: &Args,
-    server: &Server,
-    request: &str,
-    duration: Duration,
-) -> anyhow::Result<(f64, f64)> {
+async fn rate(args: &Args, server: &Server, request: &str, duration: Duration) -> anyhow::Result<(f64, f64)> {
     let (before, start) = (server.cpu()?, Instant::now());
     let counts = try_join_all((0..args.concurrency()).map(|_| async move {
         let mut connection = Connection::open(&server.address).await?;
@@ -248,10 +204,7 @@ async fn rate(
     }));
     let count = counts.await?.iter().sum::<u64>() as f64;
     let cpu = server.cpu()?.saturating_sub(before);
-    Ok((
-        count / start.elapsed().as_secs_f64(),
-        cpu.as_secs_f64() * 1e6 / count,
-    ))
+    Ok((count / start.elapsed().as_secs_f64(), cpu.as_secs_f64() * 1e6 / count))
 }
 
 /// Returns the compressed size of a page and its stylesheets.
@@ -259,10 +212,8 @@ async fn page_size(shop: &Server, path: &str) -> anyhow::Result<usize> {
     let mut connection = Connection::open(&shop.address).await?;
     let request = http::get(path, "");
     let html = String::from_utf8(connection.send(&request, "200").await?.body.to_vec())?;
-    let mut files: Vec<&str> = html
-        .split('"')
-        .filter(|value| value.starts_with("/a/") && value.ends_with(".css"))
-        .collect();
+    let mut files: Vec<&str> =
+        html.split('"').filter(|value| value.starts_with("/a/") && value.ends_with(".css")).collect();
     ensure!(!files.is_empty(), "the page has no stylesheet");
     files.push(path);
     let mut bytes = 0;

@@ -52,9 +52,7 @@ const MESSAGES_AT_ONCE: usize = 32;
 
 pub async fn run(task: TaskState, channel: Channel, key: Bearer) -> anyhow::Result<()> {
     let calls = task.slots.len();
-    let mut stream = Stream::open(channel, key, calls + 1)
-        .await
-        .context("cannot open a session")?;
+    let mut stream = Stream::open(channel, key, calls + 1).await.context("cannot open a session")?;
     let stock = task.generator.stock.clone();
     let mut connection = Connection::new(task);
     loop {
@@ -86,11 +84,7 @@ pub async fn run(task: TaskState, channel: Channel, key: Bearer) -> anyhow::Resu
 impl Connection {
     fn new(task: TaskState) -> Connection {
         let now = Instant::now();
-        let unused = Operation {
-            number: 0,
-            event: 0,
-            seats: SeatRequest::Best,
-        };
+        let unused = Operation { number: 0, event: 0, seats: SeatRequest::Best };
         let new_slot = |_| Slot {
             operation: unused,
             started_at: now,
@@ -151,11 +145,7 @@ impl Connection {
             // The response echoes this ID: the generation in the high half, and the slot in the low half.
             call_id: u32::from(slot.generation) << 16 | u32::from(index),
             event: slot.operation.event,
-            key: if slot.confirming {
-                slot.order
-            } else {
-                slot.hold
-            },
+            key: if slot.confirming { slot.order } else { slot.hold },
         };
         let writer = &mut self.writer;
         // Each operation has a new buyer, so that no per-buyer limit applies.
@@ -165,9 +155,7 @@ impl Connection {
         } else {
             match slot.operation.seats {
                 SeatRequest::Best => writer.place_best(head, hold, buyer, 1, &[]),
-                SeatRequest::Four { section } => {
-                    writer.place_best(head, hold, buyer, 4, &[section])
-                }
+                SeatRequest::Four { section } => writer.place_best(head, hold, buyer, 4, &[section]),
                 SeatRequest::Seat { section, seat } => {
                     writer.place_seat(head, hold, buyer, section, seat);
                 }
@@ -222,8 +210,7 @@ impl Connection {
             Outcome::Failed { retry_after_ms, .. } => {
                 tally.record_failure();
                 let delay = Duration::from_millis(retry_after_ms.into());
-                self.retries
-                    .push(Reverse((self.now + delay.max(RETRY_DELAY), index)));
+                self.retries.push(Reverse((self.now + delay.max(RETRY_DELAY), index)));
             }
             Outcome::Unknown => {
                 tally.record_unknown();

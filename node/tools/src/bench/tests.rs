@@ -18,20 +18,13 @@ fn args(line: &str) -> Args {
 #[test]
 fn unsupported_arguments_are_rejected() {
     assert!(args("--workload hot --concurrency 4096").check().is_ok());
-    let error = args("--workload hot --concurrency 20000")
-        .check()
-        .unwrap_err();
+    let error = args("--workload hot --concurrency 20000").check().unwrap_err();
     assert!(error.to_string().contains("--concurrency 20000"), "{error}");
     let error = args("--workload uniform --concurrency 40000 --sessions 2").check();
     assert!(error.unwrap_err().to_string().contains("--sessions"));
-    let error = args("--concurrency 2000 --overload 10")
-        .check()
-        .unwrap_err();
+    let error = args("--concurrency 2000 --overload 10").check().unwrap_err();
     let error = format!("{error:#}");
-    assert!(
-        error.contains("--overload 10") && error.contains("--concurrency 20000"),
-        "{error}"
-    );
+    assert!(error.contains("--overload 10") && error.contains("--concurrency 20000"), "{error}");
     assert!(args("--concurrency 1000 --overload 10").check().is_ok());
     let error = args("--json /no/such/folder/x.json").check().unwrap_err();
     assert!(error.to_string().contains("/no/such/folder"), "{error}");
@@ -40,11 +33,7 @@ fn unsupported_arguments_are_rejected() {
 
 #[test]
 fn tasks_share_one_client_by_default() {
-    let lines = [
-        "--mode client",
-        "--mode client --sessions 2",
-        "--mode unary",
-    ];
+    let lines = ["--mode client", "--mode client --sessions 2", "--mode unary"];
     assert_eq!(lines.map(|line| args(line).sessions()), [1, 2, 4]);
     assert!(args("--mode client --workload page").check().is_err());
 }
@@ -100,27 +89,12 @@ fn the_report_has_the_keys_that_are_compared() {
          4.00 us, load 1.00 us\n  1000 commands per log entry, 9 syncs, 2.0 s measured\n"
     );
     let mut compared = report.clone();
-    compared.set_overload(Report {
-        ops_per_s: 450.0,
-        concurrency: 10_240,
-        failed: 77,
-        ..report.clone()
-    });
+    compared.set_overload(Report { ops_per_s: 450.0, concurrency: 10_240, failed: 77, ..report.clone() });
     let json = serde_json::to_value(&compared).unwrap();
     assert_eq!(json["overload"]["goodput"], 0.9);
-    assert!(
-        compared
-            .text()
-            .contains("goodput 90%; 77 requests temporarily rejected")
-    );
-    let faster = Report {
-        ops_per_s: 900.0,
-        ..report.clone()
-    };
-    let slower = Report {
-        ops_per_s: 100.0,
-        ..report.clone()
-    };
+    assert!(compared.text().contains("goodput 90%; 77 requests temporarily rejected"));
+    let faster = Report { ops_per_s: 900.0, ..report.clone() };
+    let slower = Report { ops_per_s: 100.0, ..report.clone() };
     let median = Report::median(vec![faster, slower, report]);
     assert_eq!(median.ops_per_s, 500.0);
     assert_eq!(median.runs_ops_per_s, [900.0, 100.0, 500.0]);

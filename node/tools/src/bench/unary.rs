@@ -84,11 +84,7 @@ impl Worker {
                 ttl_s: 0,
                 lines: vec![line(operation.seats)],
             };
-            let confirm = Call::ConfirmHold {
-                hold,
-                order,
-                payment: "bench".to_owned(),
-            };
+            let confirm = Call::ConfirmHold { hold, order, payment: "bench".to_owned() };
             let held = self.call(operation.event, hold, &place).await?;
             let sold = held && self.call(operation.event, order, &confirm).await?;
             // In the `soldout` workload, a rejected hold is the operation that is measured.

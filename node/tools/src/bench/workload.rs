@@ -133,15 +133,10 @@ impl Workload {
             | Workload::Soldout
             | Workload::Many
             | Workload::Queue => SeatRequest::Best,
-            Workload::Group4 => SeatRequest::Four {
-                section: (count % 5) as u16,
-            },
+            Workload::Group4 => SeatRequest::Four { section: (count % 5) as u16 },
             Workload::Uniform => {
                 let place = shuffled[(count % shuffled.len() as u64) as usize];
-                SeatRequest::Seat {
-                    section: (place / 1000) as u16,
-                    seat: place % 1000,
-                }
+                SeatRequest::Seat { section: (place / 1000) as u16, seat: place % 1000 }
             }
         }
     }

@@ -210,7 +210,6 @@ impl CrowdBuilder {
     }
 
     fn add_at_every_shop(&mut self, entrant: Entrant) {
-        self.entrants
-            .extend(SHOPS.map(|shop| Entrant { shop, ..entrant }));
+        self.entrants.extend(SHOPS.map(|shop| Entrant { shop, ..entrant }));
     }
 }

@@ -87,8 +87,6 @@ fn cells(row: &Row) -> Vec<String> {
 
 fn line(cells: &[String]) -> String {
     let padded = cells.iter().zip(HEADINGS).skip(1);
-    let values: Vec<String> = padded
-        .map(|(cell, heading)| format!("{cell:>width$}", width = heading.len()))
-        .collect();
+    let values: Vec<String> = padded.map(|(cell, heading)| format!("{cell:>width$}", width = heading.len())).collect();
     format!("| {:23} | {} |\n", cells[0], values.join(" | "))
 }

@@ -22,11 +22,7 @@ impl Screening {
     /// Simulates three nodes with the default configuration.
     pub fn new() -> Screening {
         let limits = onsale_grpc::Config::default().risk;
-        Screening {
-            nodes: std::array::from_fn(|_| Rules::new(limits)),
-            joins: 0,
-            lobby_opened: Instant::now(),
-        }
+        Screening { nodes: std::array::from_fn(|_| Rules::new(limits)), joins: 0, lobby_opened: Instant::now() }
     }
 
     /// Returns the visitor's class, which selects a lane of the queue (0 is the default), or `None` if the visitor
@@ -49,11 +45,7 @@ impl Screening {
         // Score the join. Any verdict but `Welcome` is suspicious, and leads to a challenge.
         let mut verdict = node.judge(&arrival);
         if setting.needs_captcha || verdict != Verdict::Welcome {
-            let is_solved = if setting.needs_captcha {
-                entrant.solves_captcha
-            } else {
-                entrant.solves_pow
-            };
+            let is_solved = if setting.needs_captcha { entrant.solves_captcha } else { entrant.solves_pow };
             if !is_solved {
                 return None;
             }

@@ -37,9 +37,7 @@ pub fn all() -> Vec<Setting> {
         ("+ verified accounts", |next| next.needs_account = true),
         ("+ shared buyers", |next| next.shares_buyers = true),
         ("+ 4 tickets per pass", |next| next.pass_tickets = 4),
-        ("+ names before the draw", |next| {
-            next.registers_names = true
-        }),
+        ("+ names before the draw", |next| next.registers_names = true),
         ("+ lane for regulars", |next| next.has_regulars_lane = true),
     ];
     let mut setting = Setting {
@@ -64,17 +62,9 @@ pub fn all() -> Vec<Setting> {
 impl Setting {
     pub fn lanes(&self) -> Vec<LaneRules> {
         // Whether the lane exists, its class (`None` for everyone else), and its relative share of admissions.
-        let lanes = [
-            (self.has_slow_lane, Some(SLOW), 1),
-            (self.has_regulars_lane, Some(REGULAR), 4_000),
-            (true, None, 1_000),
-        ];
+        let lanes =
+            [(self.has_slow_lane, Some(SLOW), 1), (self.has_regulars_lane, Some(REGULAR), 4_000), (true, None, 1_000)];
         let open = lanes.into_iter().filter(|(is_open, ..)| *is_open);
-        open.map(|(_, class, weight)| LaneRules {
-            channel: None,
-            class,
-            weight,
-        })
-        .collect()
+        open.map(|(_, class, weight)| LaneRules { channel: None, class, weight }).collect()
     }
 }

@@ -9,9 +9,7 @@ use std::collections::{BinaryHeap, VecDeque};
 
 use anyhow::{Context as _, ensure};
 use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{
-    BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId,
-};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
 use onsale_domain::outcome::Outcome;
 use onsale_domain::rules::SaleRules;
 use onsale_domain::venue::{SectionPlan, Venue};
@@ -66,11 +64,7 @@ pub struct Fans {
 
 impl Tally {
     fn fan_group(&mut self, fan: &Entrant) -> &mut Fans {
-        if fan.is_regular {
-            &mut self.regulars
-        } else {
-            &mut self.newcomers
-        }
+        if fan.is_regular { &mut self.regulars } else { &mut self.newcomers }
     }
 }
 
@@ -93,17 +87,8 @@ struct Simulation<'a> {
 }
 
 /// Simulates one on-sale, and adds its results to `tally`.
-pub fn run(
-    crowd: &Crowd,
-    setting: &Setting,
-    tactic: Tactic,
-    seed: u64,
-    tally: &mut Tally,
-) -> anyhow::Result<()> {
-    let sections = vec![SectionPlan::General {
-        capacity: crowd.seats,
-        category: 0,
-    }];
+pub fn run(crowd: &Crowd, setting: &Setting, tactic: Tactic, seed: u64, tally: &mut Tally) -> anyhow::Result<()> {
+    let sections = vec![SectionPlan::General { capacity: crowd.seats, category: 0 }];
     let rules = SaleRules {
         buyer_limit: setting.pass_tickets.into(),
         shared_buyers: setting.shares_buyers,
@@ -120,11 +105,7 @@ pub fn run(
         requests: 0,
         entrants,
         purchases: BinaryHeap::new(),
-        tactic: if setting.has_room {
-            tactic
-        } else {
-            Tactic::AtOnce
-        },
+        tactic: if setting.has_room { tactic } else { Tactic::AtOnce },
         lying_low: VecDeque::new(),
         tickets_lying_low: 0,
         seats: crowd.seats.into(),
@@ -140,10 +121,7 @@ pub fn run(
         sim.rush();
     }
     let violations = onsale_domain::invariants::check(&sim.sale);
-    ensure!(
-        violations.is_empty(),
-        "the sale violates its invariants: {violations:?}"
-    );
+    ensure!(violations.is_empty(), "the sale violates its invariants: {violations:?}");
     sim.tally.runs += 1;
     sim.tally.selling_ms += sim.last_order_ms - OPEN_AT_MS;
     Ok(())
@@ -173,10 +151,7 @@ impl Simulation<'_> {
             lanes: setting.lanes(),
         };
         let mut lanes = vec![VecDeque::new(); plan.lanes.len()];
-        ensure!(
-            self.apply(OPERATOR, Command::OpenRoom(Box::new(plan))),
-            "cannot enable the waiting room"
-        );
+        ensure!(self.apply(OPERATOR, Command::OpenRoom(Box::new(plan))), "cannot enable the waiting room");
         let (mut screening, mut joined) = (Screening::new(), Vec::new());
         for index in 0..self.entrants.len() {
             let entrant = self.entrants[index];
@@ -203,10 +178,7 @@ impl Simulation<'_> {
         let room = self.sale.room();
         let room = room.context("the waiting room no longer exists")?;
         let lines = room.evidence_entries();
-        ensure!(
-            lines.len() == joined.len(),
-            "the waiting room contains unexpected visitors"
-        );
+        ensure!(lines.len() == joined.len(), "the waiting room contains unexpected visitors");
         let mut places: Vec<_> = lines.iter().zip(joined).collect();
         places.sort_by_key(|(line, _)| line.place);
         for (line, index) in places {
@@ -264,8 +236,7 @@ impl Simulation<'_> {
         {
             self.lying_low.pop_front();
             self.tickets_lying_low -= u64::from(self.entrants[index].tickets);
-            self.purchases
-                .push(Reverse((self.now_ms, index, admitted_ms)));
+            self.purchases.push(Reverse((self.now_ms, index, admitted_ms)));
         }
     }
 
@@ -280,10 +251,7 @@ impl Simulation<'_> {
                 Some(QueueState::Admitted { .. }) => self.on_admitted(index),
                 // This party was passed over for lack of seats. It keeps its position, but later visitors may have
                 // passes.
-                Some(QueueState::Waiting {
-                    passed_with: Some(_),
-                    ..
-                }) => skipped.push(index),
+                Some(QueueState::Waiting { passed_with: Some(_), .. }) => skipped.push(index),
                 _ => break,
             }
             lane.pop_front();
@@ -341,10 +309,7 @@ impl Simulation<'_> {
             hold: HoldId(id),
             buyer: BuyerId(entrant.key),
             ttl_ms: 0,
-            lines: &[HoldLine::General {
-                section: 0,
-                quantity: tickets as u16,
-            }],
+            lines: &[HoldLine::General { section: 0, quantity: tickets as u16 }],
             seats: &[],
             sections: &[],
         };
@@ -353,9 +318,7 @@ impl Simulation<'_> {
             order: OrderId(id),
             payment: PaymentReference::new(b"paid").expect("a short reference"),
         };
-        if !self.apply(entrant.shop, Command::PlaceHold(place))
-            || !self.apply(entrant.shop, confirm)
-        {
+        if !self.apply(entrant.shop, Command::PlaceHold(place)) || !self.apply(entrant.shop, confirm) {
             return false;
         }
         self.sold += tickets;

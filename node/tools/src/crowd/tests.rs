@@ -50,14 +50,7 @@ fn registered_names_keep_touts_near_their_share_of_persons() {
 
 #[test]
 fn run_ends_when_there_are_more_seats_than_buyers() {
-    let few = Crowd {
-        fans: 50,
-        scripted: 0,
-        farmed: 0,
-        identities: 3,
-        resellers: 0,
-        ..CROWD
-    };
+    let few = Crowd { fans: 50, scripted: 0, farmed: 0, identities: 3, resellers: 0, ..CROWD };
     let tally = run_once(&few, "+ lane for regulars", Tactic::LieLow);
     assert_eq!(tally.tickets[Kind::Bought as usize], 3);
     assert_eq!(tally.found_no_seats, 0);

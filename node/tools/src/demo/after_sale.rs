@@ -40,11 +40,7 @@ pub struct AfterSale {
 
 /// Runs the refunds, exchanges and scans. With special ticket kinds, a refund or exchange may be rejected because the
 /// ticket cannot be separated from its order or has no equivalent.
-pub async fn run(
-    cluster: &DemoCluster,
-    orders: &[StoredOrder],
-    has_special_kinds: bool,
-) -> anyhow::Result<AfterSale> {
+pub async fn run(cluster: &DemoCluster, orders: &[StoredOrder], has_special_kinds: bool) -> anyhow::Result<AfterSale> {
     let nodes = cluster.local.partner_addresses();
     let shops = cluster.partners.iter().map(|partner| {
         let partner_id = partner.partner_id.into();
@@ -52,8 +48,7 @@ pub async fn run(
     });
     let shops: Vec<TicketClient> = shops.collect::<Result<_, _>>()?;
     // `codes` pairs each ticket's code with whether it is still valid.
-    let (mut results, mut returned_seats, mut codes) =
-        (AfterSale::default(), Vec::new(), Vec::new());
+    let (mut results, mut returned_seats, mut codes) = (AfterSale::default(), Vec::new(), Vec::new());
     for (index, order) in orders.iter().step_by(orders.len() / SAMPLE + 1).enumerate() {
         let (shop, tickets) = match shops[0].tickets(&order.order).await {
             Ok(tickets) => (&shops[0], tickets),
@@ -63,22 +58,14 @@ pub async fn run(
         let places = 1 + tickets.first().map_or(0, |first| first.also.len()) as i64;
         let mut is_void = false;
         if index % 10 == 0 {
-            let returned = allow_rejection(
-                shop.return_tickets(&order.order, &[1]).await,
-                has_special_kinds,
-            );
-            returned_seats = returned
-                .context("a refund was rejected")?
-                .unwrap_or_default();
+            let returned = allow_rejection(shop.return_tickets(&order.order, &[1]).await, has_special_kinds);
+            returned_seats = returned.context("a refund was rejected")?.unwrap_or_default();
             is_void = !returned_seats.is_empty();
             results.returned_tickets += u64::from(is_void);
         } else if index % 10 == 1 && !returned_seats.is_empty() {
             let seats = std::mem::take(&mut returned_seats);
             let taken: i64 = seats.iter().map(|run| i64::from(run.count)).sum();
-            let exchange = allow_rejection(
-                shop.exchange(&order.order, &[1], seats).await,
-                has_special_kinds,
-            );
+            let exchange = allow_rejection(shop.exchange(&order.order, &[1], seats).await, has_special_kinds);
             if let Some(exchange) = exchange.context("an exchange was rejected")? {
                 if let Some(payment) = exchange.payment {
                     api::run_blocking(move || provider::pay_on_page(&payment.url)).await?;
@@ -106,10 +93,7 @@ pub(crate) async fn scan_twice(
     results: &mut AfterSale,
 ) -> anyhow::Result<()> {
     let at_node = |node: &Node| Api::new(vec![node.http_address.clone()], local.operator_key());
-    let gates: Vec<(&str, Api)> = ["north", "south"]
-        .into_iter()
-        .zip(local.nodes().iter().map(at_node))
-        .collect();
+    let gates: Vec<(&str, Api)> = ["north", "south"].into_iter().zip(local.nodes().iter().map(at_node)).collect();
     for (code, is_valid) in codes {
         let scans = gates.iter().map(|(gate, node)| {
             let (node, body) = (node.clone(), json!({ "gate": gate, "code": code }));
@@ -125,18 +109,10 @@ pub(crate) async fn scan_twice(
 }
 
 /// Turns the rejections that special ticket kinds may cause into `None`.
-fn allow_rejection<T>(
-    result: anyhow::Result<T>,
-    has_special_kinds: bool,
-) -> anyhow::Result<Option<T>> {
+fn allow_rejection<T>(result: anyhow::Result<T>, has_special_kinds: bool) -> anyhow::Result<Option<T>> {
     const ALLOWED: [&str; 2] = ["NOT_WHOLE", "ADDITION_ALONE"];
     match result {
-        Err(error)
-            if has_special_kinds
-                && ALLOWED.iter().any(|name| error.to_string().ends_with(name)) =>
-        {
-            Ok(None)
-        }
+        Err(error) if has_special_kinds && ALLOWED.iter().any(|name| error.to_string().ends_with(name)) => Ok(None),
         result => result.map(Some),
     }
 }
@@ -163,9 +139,7 @@ pub fn audit(
     let at_provider: i64 = statement.iter().map(|row| row.amount).sum();
     let booked = balances.get("provider:sandbox").copied().unwrap_or(0);
     // All three terms must be 0: the ledger balances, and both the provider and the ledger show the revenue.
-    Ok(balances.values().sum::<i64>().abs()
-        + (at_provider - revenue).abs()
-        + (booked - revenue).abs())
+    Ok(balances.values().sum::<i64>().abs() + (at_provider - revenue).abs() + (booked - revenue).abs())
 }
 
 /// Reconciles the provider's statement with an event's payments: first unchanged, then with injected errors.
@@ -180,13 +154,8 @@ pub fn reconcile(
     let reconcile = |name: &str, statement: &str| {
         let file = local.directory().join(name);
         std::fs::write(&file, statement)?;
-        let orders = serde_json::Deserializer::from_slice(&movements)
-            .into_iter()
-            .map(|order| Ok(order?));
-        let options = onsale_statements::Options {
-            grace_ms: 0,
-            ..Default::default()
-        };
+        let orders = serde_json::Deserializer::from_slice(&movements).into_iter().map(|order| Ok(order?));
+        let options = onsale_statements::Options { grace_ms: 0, ..Default::default() };
         let mut found = Vec::new();
         onsale_statements::reconcile(&[file], orders, &options, &Default::default(), |it| {
             found.push((it.kind, it.reference))
@@ -206,7 +175,6 @@ pub fn reconcile(
 pub fn balances(api: &Api, event: u64) -> anyhow::Result<BTreeMap<String, i64>> {
     let ledger: Value = serde_json::from_slice(&api.read(event, "ledger")?)?;
     let rows = ledger["balances"].as_array().into_iter().flatten();
-    let balance =
-        |row: &Value| Some((row["account"].as_str()?.to_owned(), row["amount"].as_i64()?));
+    let balance = |row: &Value| Some((row["account"].as_str()?.to_owned(), row["amount"].as_i64()?));
     Ok(rows.filter_map(balance).collect())
 }

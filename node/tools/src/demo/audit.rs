@@ -44,21 +44,9 @@ impl Findings {
 }
 
 /// Compares the confirmed orders with every replica. `standing` maps each standing section to its capacity.
-pub fn audit(
-    orders: &[ConfirmedOrder],
-    replicas: &[Replica],
-    standing: &BTreeMap<u16, u32>,
-) -> Findings {
-    let mut findings = Findings {
-        replicas: replicas.len(),
-        ..Findings::default()
-    };
-    check_places(
-        "confirmed to buyers",
-        orders.iter().map(|it| (&it.order, &it.seats[..])),
-        standing,
-        &mut findings,
-    );
+pub fn audit(orders: &[ConfirmedOrder], replicas: &[Replica], standing: &BTreeMap<u16, u32>) -> Findings {
+    let mut findings = Findings { replicas: replicas.len(), ..Findings::default() };
+    check_places("confirmed to buyers", orders.iter().map(|it| (&it.order, &it.seats[..])), standing, &mut findings);
     for replica in replicas {
         check_replica(orders, replica, standing, &mut findings);
     }
@@ -89,10 +77,7 @@ fn check_replica(
     if seats != replica.sold_in_planes {
         findings.oversold += seats.abs_diff(replica.sold_in_planes);
         findings.report(|| {
-            format!(
-                "node {node} marks {} seats as sold, but its orders contain {seats}",
-                replica.sold_in_planes
-            )
+            format!("node {node} marks {} seats as sold, but its orders contain {seats}", replica.sold_in_planes)
         });
     }
     for order in confirmed {
@@ -102,12 +87,7 @@ fn check_replica(
             None => "is not",
         };
         findings.lost_orders += 1;
-        findings.report(|| {
-            format!(
-                "order {} {violation} on node {node}",
-                format_id(&order.order)
-            )
-        });
+        findings.report(|| format!("order {} {violation} on node {node}", format_id(&order.order)));
     }
     findings.seats_sold = findings.seats_sold.max(seats);
     let unconfirmed = (live.len() as u64).saturating_sub(confirmed.len() as u64);
@@ -192,12 +172,7 @@ fn check_agreement(replicas: &[Replica], findings: &mut Findings) {
                 format!(
                     "node {} is at index {} with digest {:016x}, but node {} is at {} with \
                      {:016x}",
-                    first.node,
-                    first.applied_index,
-                    first.digest,
-                    replica.node,
-                    replica.applied_index,
-                    replica.digest
+                    first.node, first.applied_index, first.digest, replica.node, replica.applied_index, replica.digest
                 )
             });
         }

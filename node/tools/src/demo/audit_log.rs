@@ -8,11 +8,7 @@ use onsale_audit::verify::Verdict;
 use crate::local::api::Api;
 
 /// Writes the export and the checkpoint to `dir`, and checks them as `onsale verify-audit` does.
-pub fn verify(
-    api: &Api,
-    dir: &Path,
-    saved: Option<&SignedCheckpoint>,
-) -> anyhow::Result<Result<Verdict, String>> {
+pub fn verify(api: &Api, dir: &Path, saved: Option<&SignedCheckpoint>) -> anyhow::Result<Result<Verdict, String>> {
     let export = dir.join("night.audit");
     std::fs::write(&export, api.audit_export()?)?;
     let mut checkpoints = Vec::new();

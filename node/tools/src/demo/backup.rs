@@ -21,10 +21,7 @@ pub fn configure(args: &Args, settings: &mut Settings) -> anyhow::Result<()> {
     let path = dir.display();
     std::fs::create_dir_all(dir).with_context(|| format!("--backup: cannot create {path}"))?;
     let is_empty = dir.read_dir()?.next().is_none();
-    ensure!(
-        is_empty,
-        "--backup: the directory {path} is not empty. Choose a new or empty directory."
-    );
+    ensure!(is_empty, "--backup: the directory {path} is not empty. Choose a new or empty directory.");
     settings.base.backup.to = dir.canonicalize()?.display().to_string();
     Ok(())
 }

@@ -111,11 +111,7 @@ impl Buyer {
         };
         // Count the parties that the node's best-available search seated apart.
         let best = matches!(party.preference, Preference::Best | Preference::Category(_));
-        if best
-            && self.sale.kinds.is_none()
-            && party.size > 1
-            && !self.sale.layout.are_adjacent(&seats)
-        {
+        if best && self.sale.kinds.is_none() && party.size > 1 && !self.sale.layout.are_adjacent(&seats) {
             self.sale.record.stats().split_groups += 1;
         }
         self.think(0.4, 1.4).await;
@@ -153,10 +149,7 @@ impl Buyer {
                 (Reason::SeatTaken, Preference::Chosen) => {}
                 (
                     _,
-                    Preference::Chosen
-                    | Preference::Category(_)
-                    | Preference::Standing(_)
-                    | Preference::Accessible,
+                    Preference::Chosen | Preference::Category(_) | Preference::Standing(_) | Preference::Accessible,
                 ) => {
                     preference = Preference::Best;
                 }
@@ -177,13 +170,10 @@ impl Buyer {
         }
         let view = Arc::clone(&self.sale.view.borrow());
         let line = match self.sale.layout.leftover(&view, &mut self.rng)? {
-            Leftover::Standing { section, free } => Line::General {
-                section,
-                quantity: free.min(party.size.into()) as u16,
-            },
-            Leftover::Seat { section, seat, .. } => {
-                Line::Seats(kinds.seats_sold_with(section, seat))
+            Leftover::Standing { section, free } => {
+                Line::General { section, quantity: free.min(party.size.into()) as u16 }
             }
+            Leftover::Seat { section, seat, .. } => Line::Seats(kinds.seats_sold_with(section, seat)),
         };
         self.hold(vec![line], None).await?.ok()
     }
@@ -201,10 +191,7 @@ impl Buyer {
             Preference::Best => best(None, false),
             Preference::Category(category) => best(Some(category), false),
             Preference::Accessible => best(None, true),
-            Preference::Standing(section) => Line::General {
-                section,
-                quantity: size,
-            },
+            Preference::Standing(section) => Line::General { section, quantity: size },
             Preference::Chosen => {
                 let view = Arc::clone(&self.sale.view.borrow());
                 let seats = self.sale.layout.pick(&view, size.into(), &mut self.rng);
@@ -223,15 +210,10 @@ impl Buyer {
             return true;
         };
         let line = match leftover {
-            Leftover::Standing { section, free } => Line::General {
-                section,
-                quantity: free.min(2) as u16,
-            },
+            Leftover::Standing { section, free } => Line::General { section, quantity: free.min(2) as u16 },
             // Wheelchair spaces must be requested as such. A lone companion seat must be picked like any other seat, so
             // both ways are tried at random.
-            Leftover::Seat {
-                accessible: true, ..
-            } if self.rng.random() => Line::Best {
+            Leftover::Seat { accessible: true, .. } if self.rng.random() => Line::Best {
                 quantity: 1,
                 category: None,
                 or_cheaper: false,
@@ -252,11 +234,7 @@ impl Buyer {
                 }
                 true
             }
-            Some(Err(rejection))
-                if matches!(reason(rejection), Reason::PassSpent | Reason::PassExpired) =>
-            {
-                false
-            }
+            Some(Err(rejection)) if matches!(reason(rejection), Reason::PassSpent | Reason::PassExpired) => false,
             // Another buyer was faster. Wait for the seat map to be refreshed.
             _ => {
                 self.think(0.2, 1.5).await;
@@ -266,27 +244,16 @@ impl Buyer {
     }
 
     /// Places a hold. Returns its ID and seats, the sale's rejection, or `None` if there was no response.
-    async fn hold(
-        &mut self,
-        lines: Vec<Line>,
-        trip: Option<Trip>,
-    ) -> Option<Result<(Id, Vec<Run>), Rejected>> {
+    async fn hold(&mut self, lines: Vec<Line>, trip: Option<Trip>) -> Option<Result<(Id, Vec<Run>), Rejected>> {
         let (hold, buyer) = (self.key(), self.visitor);
         let start = Instant::now();
         let answer = match trip {
             Some(trip) => {
-                let call =
-                    (self.trips).hold(self.sale.event, (&hold, &buyer, &self.pass), (&lines, trip));
+                let call = (self.trips).hold(self.sale.event, (&hold, &buyer, &self.pass), (&lines, trip));
                 Ok(self.ok_or_record(tokio::time::timeout(CALL_LIMIT, call).await)?)
             }
             None => {
-                let place = Call::PlaceHold {
-                    pass: self.pass.clone(),
-                    hold,
-                    buyer,
-                    ttl_s: 0,
-                    lines,
-                };
+                let place = Call::PlaceHold { pass: self.pass.clone(), hold, buyer, ttl_s: 0, lines };
                 self.call(place).await
             }
         };
@@ -333,12 +300,7 @@ impl Buyer {
         self.await_payment(order, seats).await
     }
 
-    async fn start_payment(
-        &self,
-        key: &Id,
-        hold: &Id,
-        order: &Id,
-    ) -> Option<Result<Payment, Rejected>> {
+    async fn start_payment(&self, key: &Id, hold: &Id, order: &Id) -> Option<Result<Payment, Rejected>> {
         let start = self.payments.start(self.sale.event, key, (hold, order));
         self.ok_or_record(tokio::time::timeout(CALL_LIMIT, start).await)
     }
@@ -348,8 +310,7 @@ impl Buyer {
         let deadline = Instant::now() + CALL_LIMIT;
         while Instant::now() < deadline {
             let poll = self.payments.status(self.sale.event, &order);
-            let Some(Ok(payment)) = self.ok_or_record(tokio::time::timeout(CALL_LIMIT, poll).await)
-            else {
+            let Some(Ok(payment)) = self.ok_or_record(tokio::time::timeout(CALL_LIMIT, poll).await) else {
                 return false;
             };
             if payment.state() == PaymentState::Paid {
@@ -417,8 +378,7 @@ impl Sale {
             return false;
         }
         if !self.only_leftovers.swap(true, Ordering::Relaxed) {
-            self.orphans
-                .store(self.layout.orphans(&view), Ordering::Relaxed);
+            self.orphans.store(self.layout.orphans(&view), Ordering::Relaxed);
         }
         true
     }

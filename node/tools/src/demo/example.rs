@@ -50,14 +50,8 @@ impl Files {
             Example::Season => anyhow::bail!("the season example cannot run as a single event"),
         };
         let [sketch, prices, policy] = texts.map(String::from);
-        let policy = policy
-            .parse()
-            .context("the example's policy is not valid TOML")?;
-        Ok(Files {
-            sketch,
-            prices,
-            policy,
-        })
+        let policy = policy.parse().context("the example's policy is not valid TOML")?;
+        Ok(Files { sketch, prices, policy })
     }
 
     /// Returns the policy for the demo: all batches but the last are on sale, the gates are open, and tickets can be
@@ -105,9 +99,7 @@ mod tests {
             let at_gates = ["time_zone", "entry", "slots"];
             files.policy.retain(|key, _| at_gates.contains(&key));
             let json = onsale_plan::to_plan_json(files.sketch.clone().into()).unwrap();
-            let map = onsale_plan::read(&json, &Default::default())
-                .unwrap()
-                .seat_map;
+            let map = onsale_plan::read(&json, &Default::default()).unwrap().seat_map;
             let context = PolicyContext {
                 sections: map.sections.iter().map(|it| it.name.clone()).collect(),
                 seats: vec![None; map.sections.len()],
@@ -118,10 +110,7 @@ mod tests {
             let (policy, ..) = read(&text, &context, &starts, timestamp::parse).unwrap();
             for rule in &policy.entry.rules {
                 let has_closed = (1..now_ms).contains(&rule.until_ms);
-                assert!(
-                    rule.from_ms <= now_ms && !has_closed,
-                    "{example:?}: {rule:?}"
-                );
+                assert!(rule.from_ms <= now_ms && !has_closed, "{example:?}: {rule:?}");
             }
         }
     }

@@ -40,8 +40,7 @@ impl Plan {
         if index >= self.count() {
             return u64::MAX;
         }
-        self.due_at(index + 1, for_sale)
-            .min(for_sale.saturating_sub(1))
+        self.due_at(index + 1, for_sale).min(for_sale.saturating_sub(1))
     }
 }
 
@@ -69,15 +68,7 @@ const READY_WITHIN: Duration = Duration::from_secs(60);
 
 impl Kills {
     pub fn new(plan: Plan, for_sale: u64, rng: StdRng) -> Kills {
-        Kills {
-            plan,
-            for_sale,
-            done: 0,
-            state: State::Waiting,
-            pauses: Vec::new(),
-            rng,
-            checkpoint: None,
-        }
+        Kills { plan, for_sale, done: 0, state: State::Waiting, pauses: Vec::new(), rng, checkpoint: None }
     }
 
     pub fn done(&self) -> u32 {
@@ -89,9 +80,9 @@ impl Kills {
         match self.state {
             State::Waiting => self.plan.pause_at(self.done, self.for_sale),
             // A kill is not over until its node has recovered.
-            State::Down { .. } | State::Restarting { .. } => self
-                .plan
-                .pause_at(self.done.saturating_sub(1), self.for_sale),
+            State::Down { .. } | State::Restarting { .. } => {
+                self.plan.pause_at(self.done.saturating_sub(1), self.for_sale)
+            }
         }
     }
 
@@ -117,8 +108,7 @@ impl Kills {
         let now = Instant::now();
         match self.state {
             State::Waiting => {
-                let due = self.done < self.plan.count()
-                    && sold >= self.plan.due_at(self.done, self.for_sale);
+                let due = self.done < self.plan.count() && sold >= self.plan.due_at(self.done, self.for_sale);
                 if due && self.checkpoint.is_none() {
                     let api = api.clone();
                     self.checkpoint = Some(api::run_blocking(move || api.checkpoint()).await?);
@@ -129,16 +119,10 @@ impl Kills {
             }
             State::Down { node, until } if now >= until => {
                 local.restart(node)?;
-                self.state = State::Restarting {
-                    node,
-                    until: now + READY_WITHIN,
-                };
+                self.state = State::Restarting { node, until: now + READY_WITHIN };
             }
             State::Down { .. } => {}
-            State::Restarting { node, until } => {
-                self.check_recovery(local, node, until, record, screen)
-                    .await?
-            }
+            State::Restarting { node, until } => self.check_recovery(local, node, until, record, screen).await?,
         }
         Ok(())
     }
@@ -152,9 +136,7 @@ impl Kills {
         screen: &Screen,
     ) -> anyhow::Result<()> {
         let api = api.clone();
-        let leader = api::run_blocking(move || api.event_without_retry(event))
-            .await?
-            .leader;
+        let leader = api::run_blocking(move || api.event_without_retry(event)).await?.leader;
         let leader = leader.and_then(|id| local.index_of(id));
         let node = match self.plan {
             Plan::LeaderHalfway => match leader {
@@ -172,17 +154,10 @@ impl Kills {
         record.stats().start_measuring_pauses(now);
         local.kill(node);
         let id = local.nodes()[node].id;
-        let role = if Some(node) == leader {
-            " (the leader)"
-        } else {
-            ""
-        };
+        let role = if Some(node) == leader { " (the leader)" } else { "" };
         screen.log(&format!("Killed node {id}{role} with SIGKILL"));
         self.done += 1;
-        self.state = State::Down {
-            node,
-            until: now + downtime,
-        };
+        self.state = State::Down { node, until: now + downtime };
         Ok(())
     }
 
@@ -200,10 +175,7 @@ impl Kills {
         let ready = api::run_blocking(move || Ok(api::is_ready(&address))).await?;
         if !ready {
             if Instant::now() > until {
-                anyhow::bail!(
-                    "node {id} did not recover within {} s",
-                    READY_WITHIN.as_secs()
-                );
+                anyhow::bail!("node {id} did not recover within {} s", READY_WITHIN.as_secs());
             }
             return Ok(());
         }

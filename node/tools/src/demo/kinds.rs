@@ -79,9 +79,7 @@ impl TicketKinds {
         // Maps the section of each `[[key]]` table in the policy to the sections that it lists under `others`.
         let related = |key: &str, others: &str| {
             let tables = rows(&files.policy, key).iter().filter_map(Value::as_table);
-            let pairs = tables.filter_map(|row| {
-                Some((*sections(row, "section").first()?, sections(row, others)))
-            });
+            let pairs = tables.filter_map(|row| Some((*sections(row, "section").first()?, sections(row, others))));
             pairs.collect::<BTreeMap<_, _>>()
         };
         // The price list has whole euros, which are converted to cents.
@@ -90,8 +88,7 @@ impl TicketKinds {
         let fee: i64 = fees.filter_map(|fee| fee["amount"].as_integer()).sum();
         let price = |section: &onsale_proto::channel::v1::Section| {
             let seat = section.rows.first().and_then(|row| row.seats.first());
-            let category =
-                &map.categories[seat.map_or(section.category, |seat| seat.category) as usize];
+            let category = &map.categories[seat.map_or(section.category, |seat| seat.category) as usize];
             let listed = list.get("prices")?.get(&category.name)?;
             let adult = listed.get("adult").unwrap_or(listed).as_integer()?;
             Some((100 * adult, 100 * fee))
@@ -103,19 +100,13 @@ impl TicketKinds {
             let first_table = &map.sections[usize::from(index)].rows[0];
             (index, first_table.seats.len() as u16)
         });
-        let standing = (0..)
-            .zip(&map.sections)
-            .map(|(index, section)| (index, section.capacity));
+        let standing = (0..).zip(&map.sections).map(|(index, section)| (index, section.capacity));
         Ok(TicketKinds {
             passes: related("pass", "includes"),
             tables: tables.collect(),
-            standing: standing
-                .filter(|(index, capacity)| *capacity > 0 && !add_ons.contains_key(index))
-                .collect(),
+            standing: standing.filter(|(index, capacity)| *capacity > 0 && !add_ons.contains_key(index)).collect(),
             add_ons,
-            route: (files.policy.get("line").cloned().map(Value::try_into))
-                .transpose()?
-                .unwrap_or_default(),
+            route: (files.policy.get("line").cloned().map(Value::try_into)).transpose()?.unwrap_or_default(),
             prices: (map.sections.iter().map(price).collect::<Option<_>>())
                 .context("a section has no price in whole euros")?,
         })
@@ -147,23 +138,12 @@ impl TicketKinds {
         if self.tables.values().any(|seats| *seats == size) && rng.random() {
             return (vec![Line::best(size)], None);
         }
-        let wanted = self
-            .standing
-            .choose_weighted(rng, |(_, capacity)| *capacity);
+        let wanted = self.standing.choose_weighted(rng, |(_, capacity)| *capacity);
         let section = wanted.map_or(0, |(section, _)| *section);
-        let mut lines = vec![Line::General {
-            section,
-            quantity: size,
-        }];
-        let offered = self
-            .add_ons
-            .iter()
-            .filter(|(_, with)| with.contains(&section));
+        let mut lines = vec![Line::General { section, quantity: size }];
+        let offered = self.add_ons.iter().filter(|(_, with)| with.contains(&section));
         let taken = offered.filter(|_| rng.random_ratio(1, 3));
-        lines.extend(taken.map(|(section, _)| Line::General {
-            section: *section,
-            quantity: size,
-        }));
+        lines.extend(taken.map(|(section, _)| Line::General { section: *section, quantity: size }));
         (lines, None)
     }
 
@@ -194,42 +174,24 @@ impl TicketKinds {
                 let main = heads.iter().filter(|other| with.contains(&other.section));
                 run.count <= main.map(|other| other.count).sum()
             });
-            has_main_ticket
-                && run.count.is_multiple_of(table)
-                && run.first.is_multiple_of(table.into())
+            has_main_ticket && run.count.is_multiple_of(table) && run.first.is_multiple_of(table.into())
         };
-        let tickets = heads.iter().map(|head| {
-            is_whole(head).then_some(Tickets {
-                head: *head,
-                fare: 1,
-            })
-        });
+        let tickets = heads.iter().map(|head| is_whole(head).then_some(Tickets { head: *head, fare: 1 }));
         tickets.collect()
     }
 
     /// Groups seats into journeys, which must have the same seats on every leg. A through fare replaces the sum of the
     /// legs' fares.
     fn trips(&self, runs: &[Run]) -> Option<Vec<Tickets>> {
-        let Route {
-            stops,
-            fares,
-            through,
-        } = &self.route;
+        let Route { stops, fares, through } = &self.route;
         let leg = |run: &Run| usize::from(run.section) % fares.len();
         let (from, to) = (runs.iter().map(leg).min()?, runs.iter().map(leg).max()? + 1);
         let heads = runs.iter().filter(|run| leg(run) == from);
         let in_all_legs = |head: &Run| {
-            (0..(to - from) as u16)
-                .map(|offset| Run {
-                    section: head.section + offset,
-                    ..*head
-                })
-                .collect::<Vec<_>>()
+            (0..(to - from) as u16).map(|offset| Run { section: head.section + offset, ..*head }).collect::<Vec<_>>()
         };
         let expected: BTreeSet<Run> = heads.clone().flat_map(in_all_legs).collect();
-        let direct = through
-            .iter()
-            .find(|it| (&it.from, &it.to) == (&stops[from], &stops[to]));
+        let direct = through.iter().find(|it| (&it.from, &it.to) == (&stops[from], &stops[to]));
         let fare = direct.map_or(fares[from..to].iter().sum(), |it| it.fare);
         let tickets = heads.map(|head| Tickets { head: *head, fare });
         (expected == runs.iter().copied().collect()).then(|| tickets.collect())
@@ -251,17 +213,10 @@ impl TicketKinds {
                 return order.clone();
             };
             let heads = tickets.into_iter().map(|tickets| tickets.head);
-            let heads =
-                heads.filter(|head| with_add_ons || !self.add_ons.contains_key(&head.section));
-            StoredOrder {
-                seats: heads.collect(),
-                ..order.clone()
-            }
+            let heads = heads.filter(|head| with_add_ons || !self.add_ons.contains_key(&head.section));
+            StoredOrder { seats: heads.collect(), ..order.clone() }
         };
-        Replica {
-            orders: replica.orders.iter().map(by_tickets).collect(),
-            ..replica.clone()
-        }
+        Replica { orders: replica.orders.iter().map(by_tickets).collect(), ..replica.clone() }
     }
 }
 
@@ -273,35 +228,21 @@ mod tests {
     fn price(example: Example, runs: &[(u16, u32, u16)]) -> Option<i64> {
         let files = Files::load(example).unwrap();
         let json = onsale_plan::to_plan_json(files.sketch.clone().into()).unwrap();
-        let map = onsale_plan::read(&json, &onsale_plan::Options::default())
-            .unwrap()
-            .seat_map;
-        let runs = runs.iter().map(|&(section, first, count)| Run {
-            section,
-            count,
-            first,
-        });
-        TicketKinds::new(&files, &map)
-            .unwrap()
-            .price(&runs.collect::<Vec<_>>())
+        let map = onsale_plan::read(&json, &onsale_plan::Options::default()).unwrap().seat_map;
+        let runs = runs.iter().map(|&(section, first, count)| Run { section, count, first });
+        TicketKinds::new(&files, &map).unwrap().price(&runs.collect::<Vec<_>>())
     }
 
     #[test]
     fn only_complete_tickets_have_a_price() {
         // Runs are (section, first, count). This order has a three-day pass, an extra day ticket and an add-on.
         let weekend = [(1, 0, 1), (3, 0, 2), (4, 0, 1), (5, 0, 1), (6, 0, 1)];
-        assert_eq!(
-            price(Example::Festival, &weekend),
-            Some(18_200 + 8_200 + 3_700)
-        );
+        assert_eq!(price(Example::Festival, &weekend), Some(18_200 + 8_200 + 3_700));
         // A pass without all its days, an add-on without its pass, and parts of two tables.
         for broken in [&weekend[..3], &weekend[1..], &[(2, 3, 6)]] {
             assert_eq!(price(Example::Festival, broken), None, "{broken:?}");
         }
-        assert_eq!(
-            price(Example::Railway, &[(7, 4, 2), (8, 4, 2)]),
-            Some(2 * 9 * 600)
-        );
+        assert_eq!(price(Example::Railway, &[(7, 4, 2), (8, 4, 2)]), Some(2 * 9 * 600));
         // A change of seats between legs, and a missing leg.
         for broken in [[(7, 4, 2), (8, 5, 2)], [(7, 4, 2), (9, 4, 2)]] {
             assert_eq!(price(Example::Railway, &broken), None, "{broken:?}");

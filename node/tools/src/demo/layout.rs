@@ -33,10 +33,7 @@ pub struct SeatInfo {
 fn seated_categories(map: &SeatMap) -> u16 {
     let rows = map.sections.iter().flat_map(|section| &section.rows);
     let seats = rows.flat_map(|row| &row.seats);
-    seats
-        .map(|seat| seat.category as u16 + 1)
-        .max()
-        .unwrap_or(0)
+    seats.map(|seat| seat.category as u16 + 1).max().unwrap_or(0)
 }
 
 impl Layout {
@@ -55,37 +52,23 @@ impl Layout {
                 }
                 block += 1;
             }
-            SectionLayout {
-                capacity: section.capacity,
-                seats,
-            }
+            SectionLayout { capacity: section.capacity, seats }
         });
-        Layout {
-            name: map.name.clone(),
-            sections: sections.collect(),
-            categories: seated_categories(map),
-        }
+        Layout { name: map.name.clone(), sections: sections.collect(), categories: seated_categories(map) }
     }
 
     /// Returns the total number of seats and standing places.
     pub fn capacity(&self) -> u64 {
-        self.sections
-            .iter()
-            .map(|area| u64::from(area.capacity) + area.seats.len() as u64)
-            .sum()
+        self.sections.iter().map(|area| u64::from(area.capacity) + area.seats.len() as u64).sum()
     }
 
     pub(crate) fn has_accessible(&self) -> bool {
-        self.sections
-            .iter()
-            .any(|area| area.seats.iter().any(|seat| seat.accessible))
+        self.sections.iter().any(|area| area.seats.iter().any(|seat| seat.accessible))
     }
 
     pub(crate) fn are_adjacent(&self, runs: &[Run]) -> bool {
-        let mut seats: Vec<(u16, u32)> = runs
-            .iter()
-            .flat_map(|run| (0..u32::from(run.count)).map(|n| (run.section, run.first + n)))
-            .collect();
+        let mut seats: Vec<(u16, u32)> =
+            runs.iter().flat_map(|run| (0..u32::from(run.count)).map(|n| (run.section, run.first + n))).collect();
         seats.sort_unstable();
         seats.windows(2).all(|pair| {
             let [(section, seat), (next_section, next_seat)] = [pair[0], pair[1]];
@@ -105,9 +88,8 @@ impl Layout {
         let mut orphans = 0;
         for (area, free) in self.sections.iter().zip(&view.sections) {
             let is_free = |seat: usize| free.is_free(seat as u32) && !area.seats[seat].special;
-            let is_free_neighbour = |seat: usize, other: usize| {
-                area.seats[seat].block == area.seats[other].block && is_free(other)
-            };
+            let is_free_neighbour =
+                |seat: usize, other: usize| area.seats[seat].block == area.seats[other].block && is_free(other);
             for seat in 0..area.seats.len() {
                 let left = seat > 0 && is_free_neighbour(seat, seat - 1);
                 let right = seat + 1 < area.seats.len() && is_free_neighbour(seat, seat + 1);
@@ -145,40 +127,22 @@ impl Layout {
         let standing = self.sections.iter().zip(&view.sections).enumerate();
         let standing = standing.filter_map(|(section, (area, state))| {
             let free = area.capacity.checked_sub(state.standing_taken)?;
-            (free > 0).then_some(Leftover::Standing {
-                section: section as u16,
-                free,
-            })
+            (free > 0).then_some(Leftover::Standing { section: section as u16, free })
         });
         if let Some(found) = standing.choose(rng) {
             return Some(found);
         }
-        let section = (0..self.sections.len())
-            .filter(|section| view.sections[*section].free > 0)
-            .choose(rng)?;
+        let section = (0..self.sections.len()).filter(|section| view.sections[*section].free > 0).choose(rng)?;
         let area = &self.sections[section];
-        let seat = (0..area.seats.len() as u32)
-            .filter(|seat| view.sections[section].is_free(*seat))
-            .choose(rng)?;
-        Some(Leftover::Seat {
-            section: section as u16,
-            seat,
-            accessible: area.seats[seat as usize].accessible,
-        })
+        let seat = (0..area.seats.len() as u32).filter(|seat| view.sections[section].is_free(*seat)).choose(rng)?;
+        Some(Leftover::Seat { section: section as u16, seat, accessible: area.seats[seat as usize].accessible })
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Leftover {
-    Seat {
-        section: u16,
-        seat: u32,
-        accessible: bool,
-    },
-    Standing {
-        section: u16,
-        free: u32,
-    },
+    Seat { section: u16, seat: u32, accessible: bool },
+    Standing { section: u16, free: u32 },
 }
 
 /// A recent snapshot of seat availability.
@@ -211,9 +175,7 @@ impl View {
     pub fn new(seats: &GetSeatsResponse) -> View {
         let mut view = View::default();
         for section in &seats.sections {
-            let bits = |bitmap: &[u8]| -> u64 {
-                bitmap.iter().map(|byte| u64::from(byte.count_ones())).sum()
-            };
+            let bits = |bitmap: &[u8]| -> u64 { bitmap.iter().map(|byte| u64::from(byte.count_ones())).sum() };
             let held = bits(&section.held) + u64::from(section.held_count);
             let sold = bits(&section.sold) + u64::from(section.sold_count);
             let blocked = bits(&section.blocked) + u64::from(section.blocked_count);
@@ -224,17 +186,12 @@ impl View {
             view.sold += sold;
             view.blocked += blocked;
             let at = |bitmap: &[u8], byte: usize| bitmap.get(byte).copied().unwrap_or(0);
-            let taken = (0..section.seat_count.div_ceil(8) as usize).map(|byte| {
-                at(&section.held, byte) | at(&section.sold, byte) | at(&section.blocked, byte)
-            });
+            let taken = (0..section.seat_count.div_ceil(8) as usize)
+                .map(|byte| at(&section.held, byte) | at(&section.sold, byte) | at(&section.blocked, byte));
             view.sections.push(SectionView {
                 seats: section.seat_count,
                 taken: taken.collect(),
-                free: if section.capacity == 0 {
-                    free as u32
-                } else {
-                    0
-                },
+                free: if section.capacity == 0 { free as u32 } else { 0 },
                 standing_taken: section.held_count + section.sold_count + section.blocked_count,
             });
         }
@@ -252,53 +209,21 @@ mod tests {
 
     /// Two rows of six, an aisle after the third seat of each, and a standing area.
     fn layout() -> Layout {
-        let seat = |number: usize| Seat {
-            aisle_after: number == 2,
-            accessible: number == 5,
-            ..Seat::default()
-        };
-        let row = Row {
-            label: String::new(),
-            seats: (0..6).map(seat).collect(),
-        };
-        let seated = Section {
-            rows: vec![row.clone(), row],
-            ..Section::default()
-        };
-        let standing = Section {
-            capacity: 10,
-            ..Section::default()
-        };
-        Layout::new(&SeatMap {
-            sections: vec![seated, standing],
-            ..SeatMap::default()
-        })
+        let seat = |number: usize| Seat { aisle_after: number == 2, accessible: number == 5, ..Seat::default() };
+        let row = Row { label: String::new(), seats: (0..6).map(seat).collect() };
+        let seated = Section { rows: vec![row.clone(), row], ..Section::default() };
+        let standing = Section { capacity: 10, ..Section::default() };
+        Layout::new(&SeatMap { sections: vec![seated, standing], ..SeatMap::default() })
     }
 
     fn view(sold: [u8; 2], standing: u32) -> View {
-        let seated = SectionSeats {
-            seat_count: 12,
-            sold: Bytes::copy_from_slice(&sold),
-            ..SectionSeats::default()
-        };
-        let standing = SectionSeats {
-            section: 1,
-            capacity: 10,
-            sold_count: standing,
-            ..SectionSeats::default()
-        };
-        View::new(&GetSeatsResponse {
-            sections: vec![seated, standing],
-            ..GetSeatsResponse::default()
-        })
+        let seated = SectionSeats { seat_count: 12, sold: Bytes::copy_from_slice(&sold), ..SectionSeats::default() };
+        let standing = SectionSeats { section: 1, capacity: 10, sold_count: standing, ..SectionSeats::default() };
+        View::new(&GetSeatsResponse { sections: vec![seated, standing], ..GetSeatsResponse::default() })
     }
 
     fn run(first: u32, count: u16) -> Run {
-        Run {
-            section: 0,
-            count,
-            first,
-        }
+        Run { section: 0, count, first }
     }
 
     #[test]
@@ -323,22 +248,9 @@ mod tests {
         assert_eq!(layout.pick(&state, 2, &mut rng), Some(vec![(0, 3), (0, 4)]));
         assert_eq!(layout.pick(&state, 3, &mut rng), None);
         let state = view([0xff, 0b0000_0111], 10);
-        assert_eq!(
-            layout.leftover(&state, &mut rng),
-            Some(Leftover::Seat {
-                section: 0,
-                seat: 11,
-                accessible: true
-            })
-        );
+        assert_eq!(layout.leftover(&state, &mut rng), Some(Leftover::Seat { section: 0, seat: 11, accessible: true }));
         let state = view([0xff, 0x0f], 7);
-        assert_eq!(
-            layout.leftover(&state, &mut rng),
-            Some(Leftover::Standing {
-                section: 1,
-                free: 3
-            })
-        );
+        assert_eq!(layout.leftover(&state, &mut rng), Some(Leftover::Standing { section: 1, free: 3 }));
         assert_eq!(layout.leftover(&view([0xff, 0x0f], 10), &mut rng), None);
     }
 }

@@ -129,10 +129,7 @@ impl Stats {
 
     /// Starts measuring pauses, from the last acknowledged write. Call it when a node is killed.
     pub(crate) fn start_measuring_pauses(&mut self, now: Instant) {
-        self.gap = Some(Gap {
-            last: self.last_acknowledged.unwrap_or(now),
-            longest: Duration::ZERO,
-        });
+        self.gap = Some(Gap { last: self.last_acknowledged.unwrap_or(now), longest: Duration::ZERO });
     }
 
     /// Returns the longest pause between acknowledged writes since `start_measuring_pauses`.

@@ -13,8 +13,7 @@ use super::kinds::TicketKinds;
 const FEE: i64 = 250;
 /// The price of the first category. Each further category costs 20% less.
 const TOP_PRICE: i64 = 9_500;
-pub const POLICY: &str =
-    "sellers = [{ partner = \"Corner shop\", kind = \"point of sale\", percent = 5 }]\n";
+pub const POLICY: &str = "sellers = [{ partner = \"Corner shop\", kind = \"point of sale\", percent = 5 }]\n";
 pub const CURRENCY: &str = "EUR";
 
 #[derive(Debug, Default)]
@@ -39,10 +38,7 @@ pub fn list(categories: &[String]) -> String {
         let name = toml::Value::from(name.as_str());
         let (adult, child) = (euros(price(number)), euros(price(number) / 2));
         // Writing to a string does not fail.
-        let _ = writeln!(
-            list,
-            "{name} = {{ adult = \"{adult}\", child = \"{child}\" }}"
-        );
+        let _ = writeln!(list, "{name} = {{ adult = \"{adult}\", child = \"{child}\" }}");
     }
     let fee = euros(FEE);
     list + &format!("[[fee]]\nname = \"Booking fee\"\namount = \"{fee}\"\n")
@@ -63,10 +59,7 @@ impl Prices {
                 seats.map(|seat| price(seat.category)).collect()
             }
         });
-        Prices {
-            places: sections.collect(),
-            kinds,
-        }
+        Prices { places: sections.collect(), kinds }
     }
 
     /// Returns the expected revenue of a replica's paid orders, and the sum of their totals' deviations.
@@ -100,25 +93,11 @@ mod tests {
 
     #[test]
     fn wrong_order_total_is_detected() {
-        let prices = Prices {
-            places: vec![vec![price(0), price(1)], vec![price(2)]],
-            kinds: None,
-        };
-        let run = |section, first, count| Run {
-            section,
-            count,
-            first,
-        };
-        let order = |total| StoredOrder {
-            seats: vec![run(0, 0, 2), run(1, 0, 3)],
-            total,
-            ..StoredOrder::default()
-        };
+        let prices = Prices { places: vec![vec![price(0), price(1)], vec![price(2)]], kinds: None };
+        let run = |section, first, count| Run { section, count, first };
+        let order = |total| StoredOrder { seats: vec![run(0, 0, 2), run(1, 0, 3)], total, ..StoredOrder::default() };
         let expected = price(0) + price(1) + 3 * price(2) + 5 * FEE;
-        let replica = |orders| Replica {
-            orders,
-            ..Replica::default()
-        };
+        let replica = |orders| Replica { orders, ..Replica::default() };
         let right = replica(vec![order(Some(expected)), order(Some(expected))]);
         assert_eq!(prices.check(&right), (2 * expected, 0));
         let wrong = replica(vec![order(Some(expected - 1)), order(None)]);

@@ -19,10 +19,7 @@ const PROGRAM: &str = "prometheus";
 const START_TIMEOUT: Duration = Duration::from_secs(10);
 
 const ALERTS: [(&str, &str); 6] = [
-    (
-        "cluster.yaml",
-        include_str!("../../assets/alerts/cluster.yaml"),
-    ),
+    ("cluster.yaml", include_str!("../../assets/alerts/cluster.yaml")),
     ("node.yaml", include_str!("../../assets/alerts/node.yaml")),
     ("queue.yaml", include_str!("../../assets/alerts/queue.yaml")),
     ("sale.yaml", include_str!("../../assets/alerts/sale.yaml")),
@@ -125,10 +122,7 @@ impl Observer {
         let mut command = Command::new(PROGRAM);
         command
             .arg(format!("--config.file={}", configuration.display()))
-            .arg(format!(
-                "--storage.tsdb.path={}",
-                dir.join("tsdb").display()
-            ))
+            .arg(format!("--storage.tsdb.path={}", dir.join("tsdb").display()))
             .arg(format!("--web.listen-address={address}"))
             .arg(format!("--web.external-url=http://{address}"))
             .arg(format!("--web.user-assets={}", pages.display()))
@@ -160,10 +154,7 @@ impl Observer {
         while TcpStream::connect(&self.address).is_err() {
             let log = dir.join("prometheus.log");
             if let Some(status) = self.process.try_wait()? {
-                bail!(
-                    "Prometheus exited during startup, {status}: {}",
-                    log.display()
-                );
+                bail!("Prometheus exited during startup, {status}: {}", log.display());
             }
             if Instant::now() > deadline {
                 bail!("Prometheus is not listening: {}", log.display());
@@ -218,10 +209,7 @@ mod tests {
     fn early_exit_is_reported() {
         let port = TcpListener::bind(("127.0.0.1", 0)).and_then(|listener| listener.local_addr());
         let process = Command::new("false").spawn().unwrap();
-        let mut observer = Observer {
-            process,
-            address: port.unwrap().to_string(),
-        };
+        let mut observer = Observer { process, address: port.unwrap().to_string() };
         let result = observer.wait_until_up(Path::new("here"));
         let error = result.expect_err("nobody listens").to_string();
         assert!(error.contains("exit status: 1"), "{error}");

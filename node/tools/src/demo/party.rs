@@ -80,11 +80,7 @@ impl Party {
         let releases = chance(rng, RELEASE_PER_MILLE);
         Party {
             // A wheelchair user has at most one companion.
-            size: if preference == Preference::Accessible {
-                size.min(2)
-            } else {
-                size
-            },
+            size: if preference == Preference::Accessible { size.min(2) } else { size },
             preference,
             would_split: chance(rng, SPLIT_PER_MILLE),
             end: match (abandons, releases) {
@@ -135,10 +131,7 @@ fn random_preference(offer: &Offer, rng: &mut StdRng) -> Preference {
 }
 
 pub(crate) fn mean_size() -> f64 {
-    let people: u32 = (1..)
-        .zip(SIZES)
-        .map(|(size, share): (u32, u32)| size * share)
-        .sum();
+    let people: u32 = (1..).zip(SIZES).map(|(size, share): (u32, u32)| size * share).sum();
     f64::from(people) / f64::from(SIZES.iter().sum::<u32>())
 }
 
@@ -153,16 +146,9 @@ mod tests {
 
     #[test]
     fn parties_follow_the_configured_distribution() {
-        let offer = Offer {
-            categories: 5,
-            standing: vec![(7, 2000)],
-            capacity: 20_000,
-            accessible: true,
-        };
+        let offer = Offer { categories: 5, standing: vec![(7, 2000)], capacity: 20_000, accessible: true };
         let mut rng = StdRng::seed_from_u64(5);
-        let parties: Vec<Party> = (0..20_000)
-            .map(|_| Party::random(&offer, &mut rng))
-            .collect();
+        let parties: Vec<Party> = (0..20_000).map(|_| Party::random(&offer, &mut rng)).collect();
         let share = |test: &dyn Fn(&Party) -> bool| {
             parties.iter().filter(|party| test(party)).count() as f64 / parties.len() as f64
         };
@@ -177,33 +163,19 @@ mod tests {
         assert!(near(share(&|p| p.preference == Preference::Chosen), 0.11));
         let accessible = share(&|p| p.preference == Preference::Accessible);
         assert!((0.005..0.02).contains(&accessible), "{accessible}");
-        assert!(
-            parties
-                .iter()
-                .all(|p| p.preference != Preference::Accessible || p.size <= 2)
-        );
+        assert!(parties.iter().all(|p| p.preference != Preference::Accessible || p.size <= 2));
         assert!((2.0..3.5).contains(&mean_size()));
         let visitor: Id = rng.random();
-        assert_eq!(
-            Party::for_visitor(&offer, &visitor),
-            Party::for_visitor(&offer, &visitor)
-        );
+        assert_eq!(Party::for_visitor(&offer, &visitor), Party::for_visitor(&offer, &visitor));
     }
 
     #[test]
     fn preferences_are_limited_to_the_offer() {
-        let offer = Offer {
-            categories: 1,
-            capacity: 100,
-            ..Offer::default()
-        };
+        let offer = Offer { categories: 1, capacity: 100, ..Offer::default() };
         let mut rng = StdRng::seed_from_u64(6);
         for _ in 0..1000 {
             let preference = Party::random(&offer, &mut rng).preference;
-            assert!(
-                matches!(preference, Preference::Best | Preference::Chosen),
-                "{preference:?}"
-            );
+            assert!(matches!(preference, Preference::Best | Preference::Chosen), "{preference:?}");
         }
     }
 }

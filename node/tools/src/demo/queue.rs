@@ -72,11 +72,7 @@ pub fn room(visitors: u64, per_s: f64) -> EnableQueue {
 }
 
 /// Adds all visitors to the lobby with their party sizes, and returns how long that took.
-pub async fn join_all(
-    event: u64,
-    crowds: &[Crowd],
-    party: &impl Fn(&Id) -> u8,
-) -> anyhow::Result<Duration> {
+pub async fn join_all(event: u64, crowds: &[Crowd], party: &impl Fn(&Id) -> u8) -> anyhow::Result<Duration> {
     let start = Instant::now();
     let batches = crowds.iter().flat_map(|crowd| {
         let batches = crowd.ids.chunks(BATCH);
@@ -87,9 +83,7 @@ pub async fn join_all(
             let with_party = |id: &Id| (*id, party(id));
             let batch: Vec<(Id, u8)> = batch.iter().map(with_party).collect();
             let joined = visitors.join(event, &batch, 0);
-            with_timeout(joined)
-                .await
-                .context("visitors cannot join the waiting room")
+            with_timeout(joined).await.context("visitors cannot join the waiting room")
         })
         .buffer_unordered(JOINS_AT_ONCE * crowds.len())
         .try_collect::<()>()
@@ -152,11 +146,7 @@ async fn watch(
         let mut claims = std::pin::pin!(claims);
         while let Some((visitor, claimed)) = claims.next().await {
             let Ok(pass) = claimed? else { continue };
-            let admitted = Admitted {
-                crowd: crowd_index,
-                visitor,
-                pass,
-            };
+            let admitted = Admitted { crowd: crowd_index, visitor, pass };
             if sender.send(Ok(admitted)).await.is_err() {
                 return Ok(());
             }
@@ -169,19 +159,14 @@ async fn watch(
 }
 
 /// Waits for the draw, and returns the visitors in queue order.
-async fn sort_by_position(
-    event: u64,
-    visitors: &WaitingRoomClient,
-    ids: Vec<Id>,
-) -> anyhow::Result<Vec<Id>> {
+async fn sort_by_position(event: u64, visitors: &WaitingRoomClient, ids: Vec<Id>) -> anyhow::Result<Vec<Id>> {
     let deadline = Instant::now() + CALL_LIMIT;
     loop {
         let places = with_timeout(visitors.places(event, &ids)).await?;
         let is_drawn = |place: &Place| place.phase() != VisitorPhase::Lobby;
         if places.iter().all(is_drawn) {
             // Visitors who are already admitted have no position, and so sort first.
-            let mut queue: Vec<(Option<u32>, Id)> =
-                places.iter().map(|place| place.place).zip(ids).collect();
+            let mut queue: Vec<(Option<u32>, Id)> = places.iter().map(|place| place.place).zip(ids).collect();
             queue.sort_by_key(|(place, _)| *place);
             return Ok(queue.into_iter().map(|(_, id)| id).collect());
         }
@@ -193,22 +178,16 @@ async fn sort_by_position(
 }
 
 fn has_left_queue(place: &Place) -> bool {
-    matches!(
-        place.phase(),
-        VisitorPhase::Served | VisitorPhase::Expired | VisitorPhase::Left | VisitorPhase::Removed
-    )
+    matches!(place.phase(), VisitorPhase::Served | VisitorPhase::Expired | VisitorPhase::Left | VisitorPhase::Removed)
 }
 
 async fn with_timeout<T>(call: impl Future<Output = Result<T, GaveUp>>) -> Result<T, GaveUp> {
-    tokio::time::timeout(CALL_LIMIT, call)
-        .await
-        .unwrap_or(Err(GaveUp::TimedOut))
+    tokio::time::timeout(CALL_LIMIT, call).await.unwrap_or(Err(GaveUp::TimedOut))
 }
 
 /// Compares the acknowledged joins with the waiting room's published evidence.
 pub fn audit(file: &[u8], joined: &[Id]) -> anyhow::Result<Admissions> {
-    let evidence: Evidence =
-        serde_json::from_slice(file).context("cannot parse the draw evidence")?;
+    let evidence: Evidence = serde_json::from_slice(file).context("cannot parse the draw evidence")?;
     let Content { visitors, .. } = &evidence.content;
     let listed: HashSet<&str> = visitors.iter().map(|it| it.visitor.as_str()).collect();
     let is_lost = |id: &&Id| !listed.contains(hex::encode(id).as_str());
@@ -236,9 +215,7 @@ fn count_overtakers(visitors: &[Visitor]) -> u64 {
     let mut overtakers = 0;
     for entry in by_place {
         match entry.released_as {
-            Some(turn) if someone_waits || last_turn.is_some_and(|last_turn| last_turn >= turn) => {
-                overtakers += 1
-            }
+            Some(turn) if someone_waits || last_turn.is_some_and(|last_turn| last_turn >= turn) => overtakers += 1,
             Some(turn) => last_turn = Some(turn),
             None => someone_waits = true,
         }
@@ -251,14 +228,7 @@ mod tests {
     use super::*;
 
     fn entry(place: u32, party: u8, passed_with: Option<u8>, released_as: Option<u64>) -> Visitor {
-        Visitor {
-            visitor: String::new(),
-            lane: 0,
-            place,
-            party,
-            passed_with,
-            released_as,
-        }
+        Visitor { visitor: String::new(), lane: 0, place, party, passed_with, released_as }
     }
 
     #[test]

@@ -119,13 +119,7 @@ pub struct Summary {
 
 impl Report {
     pub(crate) fn with_revenue(mut self, audit: Revenue) -> Report {
-        let Revenue {
-            takings,
-            revenue,
-            imbalance,
-            earnings,
-            after_sale,
-        } = audit;
+        let Revenue { takings, revenue, imbalance, earnings, after_sale } = audit;
         self.summary.after_sale = after_sale;
         self.summary.paid_orders = earnings.orders.into();
         self.summary.revenue_minor = revenue;
@@ -159,30 +153,17 @@ impl Report {
                 let text = "visitors were admitted out of order, or the draw evidence is invalid";
                 format!("{overtakers} {text}")
             }),
-            nonzero(
-                summary.passes_spent_twice,
-                "queue passes were used beyond their ticket limit",
-            ),
+            nonzero(summary.passes_spent_twice, "queue passes were used beyond their ticket limit"),
             nonzero(summary.join_lost, "visitors lost their queue position"),
             (summary.ledger_imbalance != 0).then(|| {
                 let amount = money(summary.ledger_imbalance);
                 format!("the ledger is unbalanced by {amount} {}", summary.currency)
             }),
-            nonzero(
-                summary.paid_without_ticket,
-                "buyers paid but received no ticket",
-            ),
+            nonzero(summary.paid_without_ticket, "buyers paid but received no ticket"),
             nonzero(summary.ticket_without_payment, "orders were not paid"),
-            nonzero(
-                self.inconsistent,
-                "duplicate requests got a different response",
-            ),
-            nonzero(
-                after_sale.wrong_entries,
-                "tickets were wrongly accepted or rejected at check-in",
-            ),
-            (mismatches > 0)
-                .then(|| format!("the provider's statement has {mismatches} mismatches")),
+            nonzero(self.inconsistent, "duplicate requests got a different response"),
+            nonzero(after_sale.wrong_entries, "tickets were wrongly accepted or rejected at check-in"),
+            (mismatches > 0).then(|| format!("the provider's statement has {mismatches} mismatches")),
             (missed > 0).then(|| format!("reconciliation missed {missed} injected errors")),
             log_error.map(|error| format!("the audit log failed verification: {error}")),
         ];
@@ -197,11 +178,7 @@ impl Report {
     pub fn text(&self) -> String {
         let summary = &self.summary;
         let mut text = String::new();
-        let title = if summary.seats_sold == summary.seats_total {
-            "SOLD OUT"
-        } else {
-            "NOT SOLD OUT"
-        };
+        let title = if summary.seats_sold == summary.seats_total { "SOLD OUT" } else { "NOT SOLD OUT" };
         // Writes a labelled row, or an unindented line if the label is empty.
         let mut line = |label: &str, value: String| {
             // Writing to a string does not fail.
@@ -241,10 +218,7 @@ impl Report {
                 format_count(self.no_shows)
             ),
         );
-        line(
-            "admission rate",
-            format!("{:.0}% of the limit", summary.utilisation * 100.0),
-        );
+        line("admission rate", format!("{:.0}% of the limit", summary.utilisation * 100.0));
         let bought = self.orders.saturating_sub(self.leftover_orders);
         line(
             "orders",
@@ -273,13 +247,7 @@ impl Report {
                 groups => format!("{}, all with the buyer's consent", format_count(groups)),
             },
         );
-        line(
-            "orphan seats",
-            format!(
-                "{} single seats were left between groups",
-                format_count(summary.orphan_seats)
-            ),
-        );
+        line("orphan seats", format!("{} single seats were left between groups", format_count(summary.orphan_seats)));
         line(
             "hold latency",
             format!(
@@ -314,14 +282,8 @@ impl Report {
         line(
             "duplicate requests",
             match self.inconsistent {
-                0 => format!(
-                    "{} sent, each got the original response",
-                    format_count(self.duplicates)
-                ),
-                count => format!(
-                    "{} sent, {count} GOT A DIFFERENT RESPONSE",
-                    format_count(self.duplicates)
-                ),
+                0 => format!("{} sent, each got the original response", format_count(self.duplicates)),
+                count => format!("{} sent, {count} GOT A DIFFERENT RESPONSE", format_count(self.duplicates)),
             },
         );
         if self.abandoned > 0 {
@@ -358,10 +320,7 @@ impl Report {
         let after_sale = &summary.after_sale;
         line(
             "after the sale",
-            format!(
-                "{} tickets refunded, {} exchanged",
-                after_sale.returned_tickets, after_sale.exchanged
-            ),
+            format!("{} tickets refunded, {} exchanged", after_sale.returned_tickets, after_sale.exchanged),
         );
         line(
             "check-in at two gates",
@@ -397,18 +356,9 @@ impl Report {
                 "DO NOT AGREE".to_owned()
             },
         );
-        line(
-            "ledger imbalance",
-            format!("{} {}", money(summary.ledger_imbalance), summary.currency),
-        );
-        line(
-            "paid without a ticket",
-            format_count(summary.paid_without_ticket),
-        );
-        line(
-            "tickets without payment",
-            format_count(summary.ticket_without_payment),
-        );
+        line("ledger imbalance", format!("{} {}", money(summary.ledger_imbalance), summary.currency));
+        line("paid without a ticket", format_count(summary.paid_without_ticket));
+        line("tickets without payment", format_count(summary.ticket_without_payment));
         line("check-in errors", format_count(after_sale.wrong_entries));
         line(
             "payment reconciliation",
@@ -418,17 +368,11 @@ impl Report {
             ),
         );
         line("queue positions lost", format_count(summary.join_lost));
-        line(
-            "queue passes overspent",
-            format_count(summary.passes_spent_twice),
-        );
+        line("queue passes overspent", format_count(summary.passes_spent_twice));
         line(
             "admitted out of order",
             if self.admissions.is_verified {
-                format!(
-                    "{}, verified from the draw evidence",
-                    format_count(summary.admitted_out_of_order)
-                )
+                format!("{}, verified from the draw evidence", format_count(summary.admitted_out_of_order))
             } else {
                 "THE DRAW EVIDENCE IS INVALID".to_owned()
             },
@@ -449,10 +393,7 @@ impl Report {
         if self.findings.unconfirmed_orders > 0 {
             line(
                 "unacknowledged orders",
-                format!(
-                    "{} (the buyers timed out before the response arrived)",
-                    self.findings.unconfirmed_orders
-                ),
+                format!("{} (the buyers timed out before the response arrived)", self.findings.unconfirmed_orders),
             );
         }
         for error in &self.findings.faults {
@@ -482,21 +423,13 @@ fn by_channel(earned: &[Earned]) -> String {
 
 /// Formats the number of rejections and their reasons, most frequent first.
 fn refusals(by_reason: &BTreeMap<u16, u64>) -> String {
-    let mut reasons: Vec<(u64, &str)> = by_reason
-        .iter()
-        .map(|(reason, count)| (*count, reason_text(*reason)))
-        .collect();
+    let mut reasons: Vec<(u64, &str)> =
+        by_reason.iter().map(|(reason, count)| (*count, reason_text(*reason))).collect();
     reasons.sort_by_key(|(count, _)| std::cmp::Reverse(*count));
     let total: u64 = reasons.iter().map(|(count, _)| count).sum();
-    let reasons: Vec<String> = reasons
-        .into_iter()
-        .map(|(count, words)| format!("{} {words}", format_count(count)))
-        .collect();
-    if reasons.is_empty() {
-        "none".to_owned()
-    } else {
-        format!("{}: {}", format_count(total), reasons.join(", "))
-    }
+    let reasons: Vec<String> =
+        reasons.into_iter().map(|(count, words)| format!("{} {words}", format_count(count))).collect();
+    if reasons.is_empty() { "none".to_owned() } else { format!("{}: {}", format_count(total), reasons.join(", ")) }
 }
 
 fn reason_text(reason: u16) -> &'static str {

@@ -77,16 +77,8 @@ const SESSION_VISITORS_OF_10: u64 = 7;
 const OVERBOOKING: f64 = 1.25;
 
 impl Scenario {
-    pub(crate) async fn prepare(
-        mut settings: Settings,
-        args: &Args,
-        venue: &Venue,
-    ) -> anyhow::Result<Scenario> {
-        eprintln!(
-            "\n  Simulating an on-sale: {}, {} seats",
-            venue.name,
-            format_count(venue.places)
-        );
+    pub(crate) async fn prepare(mut settings: Settings, args: &Args, venue: &Venue) -> anyhow::Result<Scenario> {
+        eprintln!("\n  Simulating an on-sale: {}, {} seats", venue.name, format_count(venue.places));
         eprintln!("  Starting three nodes and a sandbox payment provider ...");
         let provider = Provider::new()?;
         provider.configure(&mut settings.base);
@@ -97,11 +89,7 @@ impl Scenario {
             eprintln!("    node {}  gRPC {}", node.id, node.partner_address);
         }
         eprintln!("    payments at http://{}", provider.address());
-        let observer = if args.observe {
-            start_prometheus(&local)?
-        } else {
-            None
-        };
+        let observer = if args.observe { start_prometheus(&local)? } else { None };
         let api = local.api();
         let visitors = super::visitors(args, venue);
         // Choose the admission rate at which the venue sells out in about the target duration. If it takes 4,800
@@ -126,10 +114,7 @@ impl Scenario {
         let first = watcher::fetch_view(&client, event, &uncounted).await?;
         let for_sale = first.free + first.held + first.sold;
         if for_sale != venue.places {
-            bail!(
-                "the plan has {} seats for sale, but the event has {for_sale}",
-                venue.places
-            );
+            bail!("the plan has {} seats for sale, but the event has {for_sale}", venue.places);
         }
         let (views, view) = watch::channel(Arc::new(first));
         tokio::spawn(watcher::watch(client, event, uncounted.clone(), views));
@@ -149,13 +134,7 @@ impl Scenario {
             only_leftovers: AtomicBool::new(false),
         };
         Ok(Scenario {
-            cluster: DemoCluster {
-                local,
-                partners,
-                event,
-                observer,
-                provider,
-            },
+            cluster: DemoCluster { local, partners, event, observer, provider },
             api,
             net,
             wall: Arc::new(MachineClock),
@@ -173,8 +152,7 @@ impl Scenario {
         let kill_rng = StdRng::seed_from_u64(rng.random());
         let mut kills = Kills::new(kill_plan(args), sale.for_sale, kill_rng);
         // Buyers pause at this number of sold seats, so that the event cannot sell out before the next planned kill.
-        sale.pause_at
-            .store(kills.pause_threshold(), Ordering::Relaxed);
+        sale.pause_at.store(kills.pause_threshold(), Ordering::Relaxed);
         let clients = self.clients()?;
         let payments = self.payments()?;
         let trips = self.trips()?;
@@ -234,14 +212,11 @@ impl Scenario {
             let local = &mut self.cluster.local;
             let step = kills.step(local, &self.api, sale.event, sold, &sale.record, &screen);
             step.await?;
-            sale.pause_at
-                .store(kills.pause_threshold(), Ordering::Relaxed);
+            sale.pause_at.store(kills.pause_threshold(), Ordering::Relaxed);
             let current_leader = *leader.borrow();
             if current_leader.is_some() && current_leader != known_leader {
                 if let (Some(before), Some(now)) = (known_leader, current_leader) {
-                    screen.log(&format!(
-                        "Node {now} took over from node {before} as leader"
-                    ));
+                    screen.log(&format!("Node {now} took over from node {before} as leader"));
                 }
                 known_leader = current_leader;
             }
@@ -265,17 +240,13 @@ impl Scenario {
         settle(&self.api, self.sale.event).await?;
         eprintln!("  Auditing the three replicas and the payment provider ...");
         let (findings, passes_spent_twice, revenue) = self.audit().await?;
-        let admissions = Admissions {
-            passes_spent_twice,
-            ..self.audit_room(joined).await?
-        };
+        let admissions = Admissions { passes_spent_twice, ..self.audit_room(joined).await? };
         let counters: Vec<&RetryStats> = (clients.iter().map(Client::retry_stats))
             .chain(payments.iter().map(|payments| payments.retry_stats()))
             .collect();
         let (api, checkpoint) = (self.api.clone(), kills.checkpoint.clone());
         let dir = self.cluster.local.directory().to_owned();
-        let log_verdict =
-            api::run_blocking(move || audit_log::verify(&api, &dir, checkpoint.as_ref())).await?;
+        let log_verdict = api::run_blocking(move || audit_log::verify(&api, &dir, checkpoint.as_ref())).await?;
         let report = Report {
             audit_log: Some(log_verdict),
             ..self.report(args, &kills, &counters, duration, findings, admissions)
@@ -322,10 +293,7 @@ impl Scenario {
         let mut crowds = Vec::new();
         for (partner, count) in self.cluster.partners.iter().zip(counts) {
             let visitors = WaitingRoomClient::new(&self.net, &nodes, bearer(partner)?)?;
-            crowds.push(Crowd {
-                visitors: Arc::new(visitors),
-                ids: (0..count).map(|_| rng.random()).collect(),
-            });
+            crowds.push(Crowd { visitors: Arc::new(visitors), ids: (0..count).map(|_| rng.random()).collect() });
         }
         Ok(crowds)
     }
@@ -455,26 +423,15 @@ impl Scenario {
 
 /// Creates the two partners, and the event with its prices, policy and waiting room. Returns the partners and the
 /// event's ID.
-async fn create_event(
-    api: Api,
-    args: &Args,
-    venue: &Venue,
-    per_s: f64,
-) -> anyhow::Result<(Vec<Partner>, u64)> {
+async fn create_event(api: Api, args: &Args, venue: &Venue, per_s: f64) -> anyhow::Result<(Vec<Partner>, u64)> {
     let (plan, name, dedupe) = (venue.plan.clone(), venue.name.clone(), args.dedupe);
     let visitors = super::visitors(args, venue);
     let (prices, policy) = match &venue.example {
-        Some((files, _)) => (
-            files.prices.clone(),
-            files.demo_policy(queue::lobby_time(visitors)),
-        ),
+        Some((files, _)) => (files.prices.clone(), files.demo_policy(queue::lobby_time(visitors))),
         None => (money::list(&venue.categories), money::POLICY.to_owned()),
     };
     api::run_blocking(move || {
-        let partners = vec![
-            api.create_partner("Stadtticket")?,
-            api.create_partner("Corner shop")?,
-        ];
+        let partners = vec![api.create_partner("Stadtticket")?, api.create_partner("Corner shop")?];
         let event = api.create_event(&NewEvent {
             name: "One night only",
             venue: &name,
@@ -501,11 +458,7 @@ pub async fn settle(api: &Api, event: u64) -> anyhow::Result<()> {
             return Ok(());
         }
         if Instant::now() > deadline {
-            bail!(
-                "{} payments and {} refunds are still pending",
-                payments.open,
-                payments.owing
-            );
+            bail!("{} payments and {} refunds are still pending", payments.open, payments.owing);
         }
         tokio::time::sleep(5 * STEP).await;
     }
@@ -534,10 +487,7 @@ fn start_prometheus(local: &LocalCluster) -> anyhow::Result<Option<Observer>> {
             "    Prometheus http://{}/ (for dashboards, start Grafana with grafana/provisioning)",
             server.address
         ),
-        Some(server) => eprintln!(
-            "    Prometheus http://{}/ (grafana/provisioning expects port 9090)",
-            server.address
-        ),
+        Some(server) => eprintln!("    Prometheus http://{}/ (grafana/provisioning expects port 9090)", server.address),
     }
     Ok(observer)
 }
@@ -547,11 +497,7 @@ fn bearer(partner: &Partner) -> anyhow::Result<Bearer> {
 }
 
 /// Fails if no write has been acknowledged for too long, or none ever was.
-fn check_stall(
-    since_ack: Option<Duration>,
-    since_start: Duration,
-    error: Option<&str>,
-) -> anyhow::Result<()> {
+fn check_stall(since_ack: Option<Duration>, since_start: Duration, error: Option<&str>) -> anyhow::Result<()> {
     let idle = since_ack.unwrap_or(since_start);
     if idle <= STALL_TIMEOUT {
         return Ok(());

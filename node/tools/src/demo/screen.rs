@@ -22,14 +22,8 @@ pub struct Progress {
 }
 
 pub enum Screen {
-    Bars {
-        all: MultiProgress,
-        sold: ProgressBar,
-        status: ProgressBar,
-    },
-    Lines {
-        printed_at: Option<Instant>,
-    },
+    Bars { all: MultiProgress, sold: ProgressBar, status: ProgressBar },
+    Lines { printed_at: Option<Instant> },
 }
 
 const LINE_EVERY: Duration = Duration::from_secs(2);
@@ -63,11 +57,7 @@ impl Screen {
                 if printed_at.is_none_or(|printed_at| printed_at.elapsed() >= LINE_EVERY) {
                     *printed_at = Some(Instant::now());
                     let percent = progress.sold * 100 / progress.for_sale.max(1);
-                    eprintln!(
-                        "  {percent:3} %  {}  |  {}",
-                        seats(progress),
-                        rates(progress)
-                    );
+                    eprintln!("  {percent:3} %  {}  |  {}", seats(progress), rates(progress));
                 }
             }
         }
@@ -107,11 +97,7 @@ fn rates(progress: &Progress) -> String {
         Some(node) => format!("leader: node {node}"),
         None => "no leader".to_owned(),
     };
-    let note = if progress.leftovers {
-        ", only single seats left"
-    } else {
-        ""
-    };
+    let note = if progress.leftovers { ", only single seats left" } else { "" };
     format!(
         "{:.0} seats/s, holds p50 {:.1} ms p99 {:.1} ms, {leader}{note}",
         progress.per_s, progress.hold_p50_ms, progress.hold_p99_ms

@@ -51,16 +51,13 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
     // `--json -` writes to standard output instead of a file.
     let file = args.json.as_ref().filter(|file| file.as_os_str() != "-");
     let write = |text: &str| match file {
-        Some(file) => std::fs::write(file, text)
-            .with_context(|| format!("--json: cannot write {}", file.display())),
+        Some(file) => std::fs::write(file, text).with_context(|| format!("--json: cannot write {}", file.display())),
         None => Ok(()),
     };
     // Fail early if the file is not writable.
     write("")?;
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .context("cannot start a runtime")?;
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")?;
     let (findings, backup_result) = runtime.block_on(async {
         tokio::select! {
             biased;
@@ -100,24 +97,16 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     let shop = Shop::new(&local, &partner.key, events.clone(), args.seed)?;
     let crowd = Arc::new(Crowd::new(shop, seats()?)?);
     let for_sale = crowd.for_sale();
-    eprintln!(
-        "  {for_sale} seats in each of {} events, in Raft groups {groups:?}",
-        events.len()
-    );
+    eprintln!("  {for_sale} seats in each of {} events, in Raft groups {groups:?}", events.len());
 
     // Queue all visitors, and admit them at the rate that sells out in the target duration.
     let mut rng = StdRng::seed_from_u64(args.seed);
     let visitors = args.visitors.unwrap_or(for_sale * VISITORS_PER_SEAT);
-    let admissions_per_s =
-        for_sale as f64 / crowd::PARTY_MEAN / super::target_duration(args).as_secs_f64();
+    let admissions_per_s = for_sale as f64 / crowd::PARTY_MEAN / super::target_duration(args).as_secs_f64();
     let visitor_ids: Vec<_> = (0..visitors).map(|_| rng.random()).collect();
     let (net, key) = (local.net()?, Bearer::new(&partner.key)?);
     let lobby = vec![queue::Crowd {
-        visitors: Arc::new(WaitingRoomClient::new(
-            &net,
-            &local.partner_addresses(),
-            key,
-        )?),
+        visitors: Arc::new(WaitingRoomClient::new(&net, &local.partner_addresses(), key)?),
         ids: visitor_ids.clone(),
     }];
     // The waiting room opens the first event. Buyers reach the others only with a hold in the first.
@@ -180,8 +169,7 @@ async fn run_buyers(
         let is_stuck = (sold < for_sale || !buyers.is_empty()) && last_progress.elapsed() > TIMEOUT;
         ensure!(!is_stuck, "the sale is stuck at {sold} of {for_sale} seats");
         let client = api.clone();
-        if let Ok(event) = api::run_blocking(move || client.event_without_retry(first_event)).await
-        {
+        if let Ok(event) = api::run_blocking(move || client.event_without_retry(first_event)).await {
             let stats = crowd.record.stats();
             screen.show(&Progress {
                 sold,
@@ -205,11 +193,9 @@ async fn run_buyers(
 fn create_events(program: &Path, local: &LocalCluster) -> anyhow::Result<Vec<u64>> {
     let dir = tempfile::tempdir().context("cannot create a directory for the example")?;
     let season = SEASON.replace("open = true", "open = false");
-    for (part, name, text) in [
-        ("events", "season.toml", season.as_str()),
-        ("prices", "season.toml", PRICES),
-        ("plans", "theatre.json", PLAN),
-    ] {
+    for (part, name, text) in
+        [("events", "season.toml", season.as_str()), ("prices", "season.toml", PRICES), ("plans", "theatre.json", PLAN)]
+    {
         std::fs::create_dir(dir.path().join(part))?;
         std::fs::write(dir.path().join(part).join(name), text)?;
     }
@@ -225,8 +211,7 @@ fn create_events(program: &Path, local: &LocalCluster) -> anyhow::Result<Vec<u64
     let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "events apply: {stderr}");
     let mut report: serde_json::Value = serde_json::from_slice(&output.stdout)?;
-    serde_json::from_value(report["event_ids"].take())
-        .context("`events apply` returned no event IDs")
+    serde_json::from_value(report["event_ids"].take()).context("`events apply` returned no event IDs")
 }
 
 /// Returns section and number of every seat that is for sale.
@@ -243,11 +228,7 @@ fn seats() -> anyhow::Result<Vec<(u16, u32)>> {
 }
 
 /// Reads an event's replicas, and retries until they are at the same log index.
-async fn read_replicas(
-    local: &LocalCluster,
-    api: &Api,
-    event: u64,
-) -> anyhow::Result<Vec<Replica>> {
+async fn read_replicas(local: &LocalCluster, api: &Api, event: u64) -> anyhow::Result<Vec<Replica>> {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let mut replicas = Vec::new();

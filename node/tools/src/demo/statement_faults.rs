@@ -7,18 +7,13 @@ use onsale_statements::DifferenceKind::{self, *};
 /// Returns the statement with up to ten errors, and the kind and reference under which each must be reported.
 pub fn inject(statement: &str) -> (String, Vec<(DifferenceKind, String)>) {
     // Columns 2 to 5 are the payment reference, the charge ID, the amount and the currency.
-    let mut rows: Vec<Vec<String>> = statement
-        .lines()
-        .map(|line| line.split(',').map(String::from).collect())
-        .collect();
+    let mut rows: Vec<Vec<String>> =
+        statement.lines().map(|line| line.split(',').map(String::from).collect()).collect();
     let mut by_payment: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for (at, row) in rows.iter().enumerate().skip(1) {
         by_payment.entry(row[2].clone()).or_default().push(at);
     }
-    let single_rows = by_payment
-        .values()
-        .filter(|rows| rows.len() == 1)
-        .map(|rows| rows[0]);
+    let single_rows = by_payment.values().filter(|rows| rows.len() == 1).map(|rows| rows[0]);
     let kinds = [WithUsOnly, AtProviderOnly, Amount, Currency, Twice].repeat(2);
     let mut faults = Vec::new();
     for (kind, at) in kinds.into_iter().zip(single_rows) {

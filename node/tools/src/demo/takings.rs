@@ -26,11 +26,8 @@ pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> Paymen
         .filter_map(|row| row.reference.split_once('/'))
         .map(|(charge, _)| charge)
         .collect();
-    let charges = statement
-        .iter()
-        .filter(|row| !row.is_refund && !refunded.contains(row.reference.as_str()));
-    let mut charges: BTreeMap<&str, &Row> =
-        charges.map(|row| (row.reference.as_str(), row)).collect();
+    let charges = statement.iter().filter(|row| !row.is_refund && !refunded.contains(row.reference.as_str()));
+    let mut charges: BTreeMap<&str, &Row> = charges.map(|row| (row.reference.as_str(), row)).collect();
     let mut audit = PaymentAudit {
         auto_refunds: refunded.len() as u64,
         // Every refund is taken to be for a late payment. Late payments that got their seats are added below.
@@ -43,8 +40,7 @@ pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> Paymen
         audit.late_payments += u64::from(was_late(order, hold_ttl_ms));
         let charge = charges.remove(order.payment.as_str());
         let id = uuid::Uuid::from_bytes(order.order).simple().to_string();
-        let is_paid =
-            charge.is_some_and(|row| Some(row.amount) == order.total && row.payment.ends_with(&id));
+        let is_paid = charge.is_some_and(|row| Some(row.amount) == order.total && row.payment.ends_with(&id));
         audit.ticket_without_payment += u64::from(!is_paid);
     }
     audit.paid_without_ticket = charges.len() as u64;
@@ -54,9 +50,7 @@ pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> Paymen
 /// A hold's ID is a UUIDv7, so it contains the time at which the hold was requested.
 fn was_late(order: &StoredOrder, hold_ttl_ms: u64) -> bool {
     let timestamp = order.hold.first_chunk::<6>().copied().unwrap_or_default();
-    let held_at_ms = timestamp
-        .iter()
-        .fold(0, |ms, byte| ms << 8 | u64::from(*byte));
+    let held_at_ms = timestamp.iter().fold(0, |ms, byte| ms << 8 | u64::from(*byte));
     order.placed_at_ms > held_at_ms + hold_ttl_ms
 }
 
@@ -77,11 +71,7 @@ mod tests {
     fn replica(payment: &str, total: i64) -> Replica {
         let mut order = [0; 16];
         order[15] = 1;
-        let runs = vec![Run {
-            section: 0,
-            count: 2,
-            first: 0,
-        }];
+        let runs = vec![Run { section: 0, count: 2, first: 0 }];
         Replica {
             orders: vec![StoredOrder {
                 order,
@@ -98,12 +88,7 @@ mod tests {
     fn mismatches_are_found_in_both_directions() {
         let statement = [row("ch_1", 500), row("ch_2", 500), row("ch_2/0", -500)];
         let right = compare(&replica("ch_1", 500), &statement, 8_000);
-        let expected = PaymentAudit {
-            tickets_issued: 2,
-            late_payments: 1,
-            auto_refunds: 1,
-            ..PaymentAudit::default()
-        };
+        let expected = PaymentAudit { tickets_issued: 2, late_payments: 1, auto_refunds: 1, ..PaymentAudit::default() };
         assert_eq!(right, expected);
         // Money without an order, an order without money, and one that was paid too little.
         let unpaid = compare(&replica("free", 500), &statement, 8_000);

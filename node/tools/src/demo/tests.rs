@@ -17,10 +17,7 @@ fn args(line: &str) -> Result<Args, clap::Error> {
 #[test]
 fn built_in_and_generated_arenas_are_valid() {
     assert_eq!(load_venue(&args("").unwrap()).unwrap().places, 20_000);
-    assert_eq!(
-        load_venue(&args("--seats 700").unwrap()).unwrap().places,
-        700
-    );
+    assert_eq!(load_venue(&args("--seats 700").unwrap()).unwrap().places, 700);
 }
 
 #[test]

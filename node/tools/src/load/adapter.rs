@@ -28,12 +28,7 @@ pub struct Adapter {
 }
 
 impl Adapter {
-    pub fn new(
-        channels: Vec<Channel>,
-        key: &Bearer,
-        is_batching: bool,
-        stats: Arc<RetryStats>,
-    ) -> Adapter {
+    pub fn new(channels: Vec<Channel>, key: &Bearer, is_batching: bool, stats: Arc<RetryStats>) -> Adapter {
         let client = connect::builder(channels, key)
             .timeout(Duration::MAX)
             .attempt_timeout(ATTEMPT_TIMEOUT)
@@ -41,12 +36,7 @@ impl Adapter {
             // A retry would hide a bug from the tests.
             .retry_if(|error| error.reason != "INTERNAL")
             .build();
-        Adapter {
-            client,
-            is_batching,
-            stats,
-            counted: RetryStats::default(),
-        }
+        Adapter { client, is_batching, stats, counted: RetryStats::default() }
     }
 
     pub fn unary(channels: Vec<Channel>, key: &Bearer) -> Adapter {
@@ -54,32 +44,33 @@ impl Adapter {
     }
 
     pub fn client(&self) -> Result<&Client, GaveUp> {
-        self.client
-            .as_ref()
-            .map_err(|error| GaveUp::Status(error.to_string()))
+        self.client.as_ref().map_err(|error| GaveUp::Status(error.to_string()))
     }
 
     pub async fn call<R: Rpc>(&self, request: R) -> Result<Result<R::Response, Rejected>, GaveUp> {
         let result = self.client()?.call(request).await;
         self.update_stats();
-        result
-            .map(Ok)
-            .or_else(|error| self.rejection(&error).map(Err))
+        result.map(Ok).or_else(|error| self.rejection(&error).map(Err))
     }
 
     pub async fn sell(&self, event: u64, key: Id, call: &Call) -> Result<Answer, GaveUp> {
         let client = self.client()?;
         let result = match unary::request(event, key, call) {
-            Request::PlaceHold(request) => (client.hold(request).await)
-                .map(|it| done_answer(it.revision, it.log_index, it.deadline_ms, &it.seats)),
-            Request::ExtendHold(request) => (client.extend(request).await)
-                .map(|it| done_answer(it.revision, it.log_index, it.deadline_ms, &[])),
-            Request::ReleaseHold(request) => (client.release(request).await)
-                .map(|it| done_answer(it.revision, it.log_index, 0, &it.seats)),
-            Request::ConfirmHold(request) => (client.confirm(request).await)
-                .map(|it| done_answer(it.revision, it.log_index, 0, &it.seats)),
-            Request::CancelOrder(request) => (client.cancel(request).await)
-                .map(|it| done_answer(it.revision, it.log_index, 0, &it.seats)),
+            Request::PlaceHold(request) => {
+                (client.hold(request).await).map(|it| done_answer(it.revision, it.log_index, it.deadline_ms, &it.seats))
+            }
+            Request::ExtendHold(request) => {
+                (client.extend(request).await).map(|it| done_answer(it.revision, it.log_index, it.deadline_ms, &[]))
+            }
+            Request::ReleaseHold(request) => {
+                (client.release(request).await).map(|it| done_answer(it.revision, it.log_index, 0, &it.seats))
+            }
+            Request::ConfirmHold(request) => {
+                (client.confirm(request).await).map(|it| done_answer(it.revision, it.log_index, 0, &it.seats))
+            }
+            Request::CancelOrder(request) => {
+                (client.cancel(request).await).map(|it| done_answer(it.revision, it.log_index, 0, &it.seats))
+            }
             _ => unreachable!("a `Call` is one of these requests"),
         };
         self.update_stats();

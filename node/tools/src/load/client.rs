@@ -62,43 +62,25 @@ impl Client {
     pub fn session(net: Arc<dyn Net>, nodes: Vec<String>, key: Bearer) -> Client {
         let stats = Arc::new(RetryStats::default());
         let sessions = Sessions::start(net, nodes, key, Arc::clone(&stats));
-        Client {
-            transport: ClientTransport::Session(sessions),
-            stats,
-        }
+        Client { transport: ClientTransport::Session(sessions), stats }
     }
 
     /// Creates a client that makes unary calls.
-    pub fn unary(
-        net: &Arc<dyn Net>,
-        nodes: &[String],
-        key: Bearer,
-    ) -> Result<Client, tonic::transport::Error> {
+    pub fn unary(net: &Arc<dyn Net>, nodes: &[String], key: Bearer) -> Result<Client, tonic::transport::Error> {
         let stats = Arc::new(RetryStats::default());
         let unary = Unary::new(net, nodes, key, Arc::clone(&stats))?;
-        Ok(Client {
-            transport: ClientTransport::Unary(Arc::new(unary)),
-            stats,
-        })
+        Ok(Client { transport: ClientTransport::Unary(Arc::new(unary)), stats })
     }
 
     /// Calls until the outcome is certain or `limit` has passed.
-    pub async fn call(
-        &self,
-        event: u64,
-        key: Id,
-        call: Call,
-        limit: Duration,
-    ) -> Result<Answer, GaveUp> {
+    pub async fn call(&self, event: u64, key: Id, call: Call, limit: Duration) -> Result<Answer, GaveUp> {
         let answer = async {
             match &self.transport {
                 ClientTransport::Session(sessions) => sessions.call(event, key, call).await,
                 ClientTransport::Unary(unary) => unary.call(event, key, &call).await,
             }
         };
-        tokio::time::timeout(limit, answer)
-            .await
-            .unwrap_or(Err(GaveUp::TimedOut))
+        tokio::time::timeout(limit, answer).await.unwrap_or(Err(GaveUp::TimedOut))
     }
 
     pub fn retry_stats(&self) -> &RetryStats {

@@ -49,28 +49,17 @@ pub(crate) fn builder(channels: Vec<Channel>, key: &Bearer) -> onsale_client::Bu
         .round_robin(false)
 }
 
-pub(crate) fn channels(
-    net: &Arc<dyn Net>,
-    nodes: &[String],
-) -> Result<Vec<Channel>, tonic::transport::Error> {
+pub(crate) fn channels(net: &Arc<dyn Net>, nodes: &[String]) -> Result<Vec<Channel>, tonic::transport::Error> {
     nodes.iter().map(|node| connect_lazily(net, node)).collect()
 }
 
 /// Connects to a node's partner address now.
-pub async fn connect(
-    net: &Arc<dyn Net>,
-    address: &str,
-) -> Result<Channel, tonic::transport::Error> {
-    endpoint(address)?
-        .connect_with_connector(Dial(Arc::clone(net)))
-        .await
+pub async fn connect(net: &Arc<dyn Net>, address: &str) -> Result<Channel, tonic::transport::Error> {
+    endpoint(address)?.connect_with_connector(Dial(Arc::clone(net))).await
 }
 
 /// Connects at the first call, and again whenever the connection was lost.
-pub fn connect_lazily(
-    net: &Arc<dyn Net>,
-    address: &str,
-) -> Result<Channel, tonic::transport::Error> {
+pub fn connect_lazily(net: &Arc<dyn Net>, address: &str) -> Result<Channel, tonic::transport::Error> {
     Ok(endpoint(address)?.connect_with_connector_lazy(Dial(Arc::clone(net))))
 }
 
@@ -91,9 +80,7 @@ impl Bearer {
 
 impl Interceptor for Bearer {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        request
-            .metadata_mut()
-            .insert("authorization", self.0.clone());
+        request.metadata_mut().insert("authorization", self.0.clone());
         Ok(request)
     }
 }
@@ -110,10 +97,7 @@ impl Net for Tcp {
     }
 
     async fn listen(&self, _: &str) -> io::Result<Incoming> {
-        Err(io::Error::new(
-            io::ErrorKind::Unsupported,
-            "a partner client cannot accept connections",
-        ))
+        Err(io::Error::new(io::ErrorKind::Unsupported, "a partner client cannot accept connections"))
     }
 }
 
@@ -122,8 +106,6 @@ pub struct MachineClock;
 
 impl onsale_cluster::components::WallClock for MachineClock {
     fn now_ms(&self) -> u64 {
-        std::time::SystemTime::now()
-            .duration_since(std::time::UNIX_EPOCH)
-            .map_or(0, |since| since.as_millis() as u64)
+        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
     }
 }

@@ -27,20 +27,10 @@ pub struct TicketClient {
 
 impl TicketClient {
     /// Clients for the same event need different seeds, or their idempotency keys could collide.
-    pub fn new(
-        nodes: &[String],
-        key: &str,
-        event_id: u64,
-        seed: u64,
-    ) -> anyhow::Result<TicketClient> {
-        let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
-            (Arc::new(Tcp), Arc::new(MachineClock));
+    pub fn new(nodes: &[String], key: &str, event_id: u64, seed: u64) -> anyhow::Result<TicketClient> {
+        let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) = (Arc::new(Tcp), Arc::new(MachineClock));
         let nodes = Nodes::new(&net, nodes, &Bearer::new(key)?, |channel| channel)?;
-        Ok(TicketClient {
-            event_id,
-            nodes,
-            keys: Mutex::new(IdGenerator::new(seed, &wall)),
-        })
+        Ok(TicketClient { event_id, nodes, keys: Mutex::new(IdGenerator::new(seed, &wall)) })
     }
 
     pub fn next_key(&self) -> Bytes {
@@ -49,11 +39,7 @@ impl TicketClient {
     }
 
     /// Sends a request, and tries the nodes in turn until the outcome is certain.
-    pub async fn call<M: Clone, T, F>(
-        &self,
-        message: M,
-        send: fn(AuthenticatedChannel, M) -> F,
-    ) -> anyhow::Result<T>
+    pub async fn call<M: Clone, T, F>(&self, message: M, send: fn(AuthenticatedChannel, M) -> F) -> anyhow::Result<T>
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
@@ -66,25 +52,15 @@ impl TicketClient {
 
     /// Buys the best available seats. The partner collects the payment itself.
     pub async fn buy(&self, quantity: u32) -> anyhow::Result<pb::BuyTicketsResponse> {
-        let best = pb::BestAvailable {
-            quantity,
-            ..Default::default()
-        };
-        let line = pb::HoldLine {
-            line: Some(pb::hold_line::Line::BestAvailable(best)),
-            tickets: Vec::new(),
-        };
+        let best = pb::BestAvailable { quantity, ..Default::default() };
+        let line = pb::HoldLine { line: Some(pb::hold_line::Line::BestAvailable(best)), tickets: Vec::new() };
         let hold = pb::PlaceHoldRequest {
             event_id: self.event_id,
             idempotency_key: self.next_key(),
             lines: vec![line],
             ..Default::default()
         };
-        let req = pb::BuyTicketsRequest {
-            hold: Some(hold),
-            payment_reference: "cash".into(),
-            draw: false,
-        };
+        let req = pb::BuyTicketsRequest { hold: Some(hold), payment_reference: "cash".into(), draw: false };
         self.send(req).await
     }
 
@@ -99,11 +75,7 @@ impl TicketClient {
     }
 
     /// Refunds the tickets at positions `places` in the order, or all if it is empty. Returns the released seats.
-    pub async fn return_tickets(
-        &self,
-        order: &[u8],
-        places: &[u32],
-    ) -> anyhow::Result<Vec<pb::SeatRun>> {
+    pub async fn return_tickets(&self, order: &[u8], places: &[u32]) -> anyhow::Result<Vec<pb::SeatRun>> {
         let req = pb::ReturnTicketsRequest {
             event_id: self.event_id,
             idempotency_key: self.next_key(),
@@ -123,37 +95,21 @@ impl TicketClient {
         places: &[u32],
         seats: Vec<pb::SeatRun>,
     ) -> anyhow::Result<pb::MakeDealResponse> {
-        let swap = pb::Exchange {
-            order_id: Bytes::copy_from_slice(order),
-            places: places.to_vec(),
-            seats,
-        };
+        let swap = pb::Exchange { order_id: Bytes::copy_from_slice(order), places: places.to_vec(), seats };
         self.deal(pb::make_deal_request::Deal::Exchange(swap)).await
     }
 
     /// Makes an after-sale transaction that needs no hold, such as an exchange.
-    pub async fn deal(
-        &self,
-        deal: pb::make_deal_request::Deal,
-    ) -> anyhow::Result<pb::MakeDealResponse> {
-        let order = pb::StartPaymentRequest {
-            event_id: self.event_id,
-            idempotency_key: self.next_key(),
-            ..Default::default()
-        };
-        let req = pb::MakeDealRequest {
-            order: Some(order),
-            deal: Some(deal),
-            ..Default::default()
-        };
+    pub async fn deal(&self, deal: pb::make_deal_request::Deal) -> anyhow::Result<pb::MakeDealResponse> {
+        let order =
+            pb::StartPaymentRequest { event_id: self.event_id, idempotency_key: self.next_key(), ..Default::default() };
+        let req = pb::MakeDealRequest { order: Some(order), deal: Some(deal), ..Default::default() };
         self.send(req).await
     }
 }
 
 /// Limits the time of a call, and turns its rejection into an error.
-async fn finish<T>(
-    call: impl Future<Output = Result<Result<T, Rejected>, GaveUp>>,
-) -> anyhow::Result<T> {
+async fn finish<T>(call: impl Future<Output = Result<Result<T, Rejected>, GaveUp>>) -> anyhow::Result<T> {
     let result = tokio::time::timeout(TIMEOUT, call).await;
     result.context("no node is reachable")??.map_err(|it| {
         let reason = pb::RejectionReason::try_from(i32::from(it.reason)).unwrap_or_default();

@@ -27,9 +27,7 @@ pub fn get(path: &str, headers: &str) -> String {
 
 impl Connection {
     pub async fn open(address: &str) -> anyhow::Result<Connection> {
-        let stream = TcpStream::connect(address)
-            .await
-            .with_context(|| format!("cannot connect to {address}"))?;
+        let stream = TcpStream::connect(address).await.with_context(|| format!("cannot connect to {address}"))?;
         stream.set_nodelay(true)?;
         Ok(Connection::over(Box::new(stream)))
     }
@@ -81,11 +79,7 @@ impl Connection {
 
     fn response(&self, body_start: usize, is_complete: bool) -> anyhow::Result<Response<'_>> {
         let (head, body) = self.buffer.split_at(body_start);
-        Ok(Response {
-            head: std::str::from_utf8(head)?,
-            body,
-            is_complete,
-        })
+        Ok(Response { head: std::str::from_utf8(head)?, body, is_complete })
     }
 }
 
@@ -100,8 +94,6 @@ impl Response<'_> {
 
     /// Returns a header's value, or an empty string.
     pub fn header(&self, name: &str) -> &str {
-        self.headers()
-            .find(|(key, _)| key.eq_ignore_ascii_case(name))
-            .map_or("", |(_, value)| value.trim())
+        self.headers().find(|(key, _)| key.eq_ignore_ascii_case(name)).map_or("", |(_, value)| value.trim())
     }
 }

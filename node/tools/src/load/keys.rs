@@ -23,13 +23,7 @@ pub struct IdGenerator {
 impl IdGenerator {
     pub fn new(seed: u64, wall: &Arc<dyn WallClock>) -> IdGenerator {
         let start_ms = wall.now_ms();
-        IdGenerator {
-            rng: StdRng::seed_from_u64(seed),
-            start: Instant::now(),
-            start_ms,
-            now_ms: start_ms,
-            count: 0,
-        }
+        IdGenerator { rng: StdRng::seed_from_u64(seed), start: Instant::now(), start_ms, now_ms: start_ms, count: 0 }
     }
 
     /// Updates the timestamp of new IDs. Once per message is enough.

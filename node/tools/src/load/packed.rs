@@ -53,20 +53,10 @@ impl Writer {
 
     pub fn call(&mut self, head: CallHeader, call: &Call) {
         match call {
-            Call::PlaceHold {
-                pass,
-                hold,
-                buyer,
-                ttl_s,
-                lines,
-            } if pass.is_empty() => self.place_hold(head, hold, buyer, *ttl_s, lines),
-            Call::PlaceHold {
-                pass,
-                hold,
-                buyer,
-                ttl_s,
-                lines,
-            } => self.record(head, PLACE_HOLD_WITH_PASS, |out| {
+            Call::PlaceHold { pass, hold, buyer, ttl_s, lines } if pass.is_empty() => {
+                self.place_hold(head, hold, buyer, *ttl_s, lines)
+            }
+            Call::PlaceHold { pass, hold, buyer, ttl_s, lines } => self.record(head, PLACE_HOLD_WITH_PASS, |out| {
                 out.extend_from_slice(&(pass.len() as u16).to_le_bytes());
                 out.extend_from_slice(pass.as_bytes());
                 write_hold_prefix(out, hold, buyer, *ttl_s, lines.len() as u8);
@@ -79,25 +69,14 @@ impl Writer {
             Call::ReleaseHold { hold } => {
                 self.record(head, RELEASE_HOLD, |out| out.extend_from_slice(hold));
             }
-            Call::ConfirmHold {
-                hold,
-                order,
-                payment,
-            } => self.confirm_hold(head, hold, order, payment.as_bytes()),
+            Call::ConfirmHold { hold, order, payment } => self.confirm_hold(head, hold, order, payment.as_bytes()),
             Call::CancelOrder { order } => {
                 self.record(head, CANCEL_ORDER, |out| out.extend_from_slice(order));
             }
         }
     }
 
-    pub fn place_hold(
-        &mut self,
-        head: CallHeader,
-        hold: &Id,
-        buyer: &Id,
-        ttl_s: u32,
-        lines: &[Line],
-    ) {
+    pub fn place_hold(&mut self, head: CallHeader, hold: &Id, buyer: &Id, ttl_s: u32, lines: &[Line]) {
         self.record(head, PLACE_HOLD, |out| {
             write_hold_prefix(out, hold, buyer, ttl_s, lines.len() as u8);
             for line in lines {
@@ -107,14 +86,7 @@ impl Writer {
     }
 
     /// Writes a hold of the best adjacent seats without allocating a `Line`. Empty `sections` allows any section.
-    pub fn place_best(
-        &mut self,
-        head: CallHeader,
-        hold: &Id,
-        buyer: &Id,
-        quantity: u16,
-        sections: &[u16],
-    ) {
+    pub fn place_best(&mut self, head: CallHeader, hold: &Id, buyer: &Id, quantity: u16, sections: &[u16]) {
         self.record(head, PLACE_HOLD, |out| {
             write_hold_prefix(out, hold, buyer, DEFAULT_TTL, 1);
             write_best(out, quantity, ANY_CATEGORY, 0, sections);
@@ -122,14 +94,7 @@ impl Writer {
     }
 
     /// Writes a hold of one specific seat without allocating a `Line`.
-    pub(crate) fn place_seat(
-        &mut self,
-        head: CallHeader,
-        hold: &Id,
-        buyer: &Id,
-        section: u16,
-        seat: u32,
-    ) {
+    pub(crate) fn place_seat(&mut self, head: CallHeader, hold: &Id, buyer: &Id, section: u16, seat: u32) {
         self.record(head, PLACE_HOLD, |out| {
             write_hold_prefix(out, hold, buyer, DEFAULT_TTL, 1);
             out.push(LINE_SEATS);
@@ -189,20 +154,9 @@ fn write_line(out: &mut Vec<u8>, line: &Line) {
                 out.extend_from_slice(&seat.to_le_bytes());
             }
         }
-        Line::Best {
-            quantity,
-            category,
-            or_cheaper,
-            accessible,
-            split,
-            sections,
-        } => {
+        Line::Best { quantity, category, or_cheaper, accessible, split, sections } => {
             let mut flags = 0;
-            for (set, flag) in [
-                (*accessible, FLAG_ACCESSIBLE),
-                (*split, FLAG_SPLIT),
-                (*or_cheaper, FLAG_OR_CHEAPER),
-            ] {
+            for (set, flag) in [(*accessible, FLAG_ACCESSIBLE), (*split, FLAG_SPLIT), (*or_cheaper, FLAG_OR_CHEAPER)] {
                 if set {
                     flags |= flag;
                 }
@@ -252,11 +206,7 @@ pub struct Runs<'a>(&'a [u8]);
 
 impl Runs<'_> {
     pub fn iter(&self) -> impl Iterator<Item = Run> + '_ {
-        self.0.chunks_exact(8).map(|run| Run {
-            section: u16_at(run, 0),
-            count: u16_at(run, 2),
-            first: u32_at(run, 4),
-        })
+        self.0.chunks_exact(8).map(|run| Run { section: u16_at(run, 0), count: u16_at(run, 2), first: u32_at(run, 4) })
     }
 
     /// Returns the total number of seats.
@@ -292,10 +242,7 @@ impl<'a> Answers<'a> {
         let outcome = match rest[2] {
             0 => {
                 let count = usize::from(u16_at(body.get(..10)?, 8));
-                Outcome::Done {
-                    deadline_ms: u64_at(body, 0),
-                    runs: Runs(body.get(10..10 + count * 8)?),
-                }
+                Outcome::Done { deadline_ms: u64_at(body, 0), runs: Runs(body.get(10..10 + count * 8)?) }
             }
             1 => {
                 let body = body.get(..24)?;
@@ -311,21 +258,13 @@ impl<'a> Answers<'a> {
             }
             2 => {
                 let body = body.get(..6)?;
-                Outcome::Failed {
-                    reason: u16_at(body, 0),
-                    retry_after_ms: u32_at(body, 2),
-                }
+                Outcome::Failed { reason: u16_at(body, 0), retry_after_ms: u32_at(body, 2) }
             }
             3 => Outcome::Unknown,
             _ => return None,
         };
         self.at += length;
-        Some(Packed {
-            call_id: u32_at(rest, 4),
-            revision: u64_at(rest, 8),
-            log_index: u64_at(rest, 16),
-            outcome,
-        })
+        Some(Packed { call_id: u32_at(rest, 4), revision: u64_at(rest, 8), log_index: u64_at(rest, 16), outcome })
     }
 }
 

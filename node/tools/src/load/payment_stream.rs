@@ -9,9 +9,7 @@ use onsale_cluster::components::Net;
 use onsale_proto::channel::v1::session_call::Call;
 use onsale_proto::channel::v1::session_result::Result as Outcome;
 use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
-use onsale_proto::channel::v1::{
-    Payment, SessionCall, SessionRequest, SessionResult, StartPaymentRequest,
-};
+use onsale_proto::channel::v1::{Payment, SessionCall, SessionRequest, SessionResult, StartPaymentRequest};
 use tokio::sync::{mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;
 
@@ -33,11 +31,7 @@ pub struct PaymentStream {
 }
 
 impl PaymentStream {
-    pub async fn open(
-        net: &Arc<dyn Net>,
-        node: &str,
-        key: Bearer,
-    ) -> anyhow::Result<PaymentStream> {
+    pub async fn open(net: &Arc<dyn Net>, node: &str, key: Bearer) -> anyhow::Result<PaymentStream> {
         let channel = connect::connect(net, node).await?;
         let (requests, queued) = mpsc::channel(QUEUED_MESSAGES);
         let mut client = SessionServiceClient::with_interceptor(channel, key);
@@ -86,12 +80,7 @@ impl PaymentStream {
     }
 
     /// Starts the payment for a hold.
-    pub async fn begin(
-        &self,
-        event_id: u64,
-        key: &Id,
-        (hold, order): (&Id, &Id),
-    ) -> anyhow::Result<Payment> {
+    pub async fn begin(&self, event_id: u64, key: &Id, (hold, order): (&Id, &Id)) -> anyhow::Result<Payment> {
         let (reply, response) = oneshot::channel();
         let request = StartPaymentRequest {
             event_id,

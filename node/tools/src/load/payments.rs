@@ -14,11 +14,7 @@ use super::connect::{self, Bearer};
 pub struct Payments(Adapter);
 
 impl Payments {
-    pub fn new(
-        net: &Arc<dyn Net>,
-        nodes: &[String],
-        key: &Bearer,
-    ) -> Result<Payments, tonic::transport::Error> {
+    pub fn new(net: &Arc<dyn Net>, nodes: &[String], key: &Bearer) -> Result<Payments, tonic::transport::Error> {
         let channels = connect::channels(net, nodes)?;
         Ok(Payments(Adapter::unary(channels, key)))
     }
@@ -46,15 +42,8 @@ impl Payments {
     }
 
     /// Returns the current state of an order's payment.
-    pub async fn status(
-        &self,
-        event_id: u64,
-        order: &Id,
-    ) -> Result<Result<pb::Payment, Rejected>, GaveUp> {
-        let request = pb::GetPaymentRequest {
-            event_id,
-            order_id: bytes(order),
-        };
+    pub async fn status(&self, event_id: u64, order: &Id) -> Result<Result<pb::Payment, Rejected>, GaveUp> {
+        let request = pb::GetPaymentRequest { event_id, order_id: bytes(order) };
         let reply = self.0.call(request);
         Ok(reply.await?.map(|it| it.payment.unwrap_or_default()))
     }

@@ -30,41 +30,26 @@ pub(crate) fn parse_as_packed(reason: &str, metadata: &Metadata) -> Option<Rejec
     let rejected = parse(reason, metadata)?;
     let text = |name: &str| metadata.get(name).map_or("", String::as_str);
     // A rejection without values still has the names of its details, in order.
-    let blank = Rejection::unpack(Packed {
-        reason: rejected.reason,
-        ..Packed::default()
-    })?;
-    let mut values = blank
-        .facts()
-        .into_iter()
-        .filter_map(|(name, _)| match name {
-            "section" | "seat" | "held" => None,
-            "free" => Some(number(metadata, name) | number(metadata, "held") << 32),
-            "which" => {
-                let bits = text("offsets").split(',');
-                Some(
-                    bits.filter_map(|bit| 1_u64.checked_shl(bit.parse().ok()?))
-                        .sum(),
-                )
-            }
-            "phase" => ["announced", "open", "paused", "closed"]
-                .iter()
-                .position(|it| *it == text(name))
-                .map(|it| it as u64),
-            "fault" => {
-                PassFault::from_str_name(&format!("PASS_FAULT_{}", text(name))).map(|it| it as u64)
-            }
-            _ => Some(number(metadata, name)),
-        });
+    let blank = Rejection::unpack(Packed { reason: rejected.reason, ..Packed::default() })?;
+    let mut values = blank.facts().into_iter().filter_map(|(name, _)| match name {
+        "section" | "seat" | "held" => None,
+        "free" => Some(number(metadata, name) | number(metadata, "held") << 32),
+        "which" => {
+            let bits = text("offsets").split(',');
+            Some(bits.filter_map(|bit| 1_u64.checked_shl(bit.parse().ok()?)).sum())
+        }
+        "phase" => {
+            ["announced", "open", "paused", "closed"].iter().position(|it| *it == text(name)).map(|it| it as u64)
+        }
+        "fault" => PassFault::from_str_name(&format!("PASS_FAULT_{}", text(name))).map(|it| it as u64),
+        _ => Some(number(metadata, name)),
+    });
     let [a, b] = [(); 2].map(|()| values.next().unwrap_or(0));
     Some(Rejected { a, b, ..rejected })
 }
 
 pub fn number(metadata: &Metadata, name: &str) -> u64 {
-    metadata
-        .get(name)
-        .and_then(|value| value.parse().ok())
-        .unwrap_or(0)
+    metadata.get(name).and_then(|value| value.parse().ok()).unwrap_or(0)
 }
 
 #[cfg(test)]
@@ -73,30 +58,14 @@ mod tests {
 
     #[test]
     fn every_rejection_keeps_its_packed_details() {
-        let sold_out = Rejection::SoldOut {
-            free: 1,
-            held: 4,
-            next_deadline_ms: 9,
-        };
-        let all = (1..1000).filter_map(|reason| {
-            Rejection::unpack(Packed {
-                reason,
-                a: 2,
-                b: 5,
-                ..Packed::default()
-            })
-        });
+        let sold_out = Rejection::SoldOut { free: 1, held: 4, next_deadline_ms: 9 };
+        let all = (1..1000).filter_map(|reason| Rejection::unpack(Packed { reason, a: 2, b: 5, ..Packed::default() }));
         for rejection in all.chain([sold_out]) {
             let packed = rejection.pack();
-            let name = RejectionReason::try_from(i32::from(packed.reason))
-                .unwrap()
-                .as_str_name();
+            let name = RejectionReason::try_from(i32::from(packed.reason)).unwrap().as_str_name();
             let details = onsale_api::rejection::details(rejection).into_iter();
-            let metadata = details
-                .map(|(name, value)| (name.to_owned(), value))
-                .collect();
-            let parsed =
-                parse_as_packed(name.trim_start_matches("REJECTION_REASON_"), &metadata).unwrap();
+            let metadata = details.map(|(name, value)| (name.to_owned(), value)).collect();
+            let parsed = parse_as_packed(name.trim_start_matches("REJECTION_REASON_"), &metadata).unwrap();
             assert_eq!((parsed.a, parsed.b), (packed.a, packed.b), "{name}");
         }
     }

@@ -37,14 +37,8 @@ impl Stream {
 
     /// Sends one message. An error means that the stream has closed.
     pub async fn send(&self, packed: Bytes) -> Result<(), Status> {
-        let request = SessionRequest {
-            calls: Vec::new(),
-            packed,
-        };
-        self.requests
-            .send(request)
-            .await
-            .map_err(|_| Status::unavailable("the stream has closed"))
+        let request = SessionRequest { calls: Vec::new(), packed };
+        self.requests.send(request).await.map_err(|_| Status::unavailable("the stream has closed"))
     }
 
     /// Receives the next message of packed answers. An error means that the stream has closed.
@@ -62,21 +56,9 @@ pub struct Sessions(Arc<Adapter>);
 
 impl Sessions {
     /// Skips invalid addresses.
-    pub fn start(
-        net: Arc<dyn Net>,
-        nodes: Vec<String>,
-        key: Bearer,
-        stats: Arc<RetryStats>,
-    ) -> Sessions {
-        let channels = nodes
-            .iter()
-            .filter_map(|node| connect::connect_lazily(&net, node).ok());
-        Sessions(Arc::new(Adapter::new(
-            channels.collect(),
-            &key,
-            true,
-            stats,
-        )))
+    pub fn start(net: Arc<dyn Net>, nodes: Vec<String>, key: Bearer, stats: Arc<RetryStats>) -> Sessions {
+        let channels = nodes.iter().filter_map(|node| connect::connect_lazily(&net, node).ok());
+        Sessions(Arc::new(Adapter::new(channels.collect(), &key, true, stats)))
     }
 
     pub async fn call(&self, event: u64, key: Id, call: Call) -> Result<Answer, GaveUp> {

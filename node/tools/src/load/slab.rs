@@ -21,12 +21,7 @@ impl<T> Slab<T> {
     pub fn new(capacity: usize) -> Slab<T> {
         let capacity = capacity.min(1 << INDEX_BITS);
         Slab {
-            slots: (0..capacity)
-                .map(|_| Slot {
-                    generation: 0,
-                    value: None,
-                })
-                .collect(),
+            slots: (0..capacity).map(|_| Slot { generation: 0, value: None }).collect(),
             free: (0..capacity as u32).rev().collect(),
         }
     }

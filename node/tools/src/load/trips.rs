@@ -15,11 +15,7 @@ use super::unary;
 pub struct TripClient(Adapter);
 
 impl TripClient {
-    pub fn new(
-        net: &Arc<dyn Net>,
-        nodes: &[String],
-        key: &Bearer,
-    ) -> Result<TripClient, tonic::transport::Error> {
+    pub fn new(net: &Arc<dyn Net>, nodes: &[String], key: &Bearer) -> Result<TripClient, tonic::transport::Error> {
         let channels = connect::channels(net, nodes)?;
         Ok(TripClient(Adapter::unary(channels, key)))
     }
@@ -42,13 +38,8 @@ impl TripClient {
         };
         let reply = self.0.call(request);
         Ok(match reply.await? {
-            Ok(held) => {
-                unary::done_answer(held.revision, held.log_index, held.deadline_ms, &held.seats)
-            }
-            Err(rejection) => Answer::Rejected {
-                revision: 0,
-                why: rejection,
-            },
+            Ok(held) => unary::done_answer(held.revision, held.log_index, held.deadline_ms, &held.seats),
+            Err(rejection) => Answer::Rejected { revision: 0, why: rejection },
         })
     }
 }

@@ -63,10 +63,7 @@ pub fn classify(status: &Status) -> Verdict {
     let details = status.get_error_details();
     if let Some(info) = details.error_info() {
         if let Some(rejection) = rejection::parse(&info.reason, &info.metadata) {
-            return Verdict::Rejected {
-                revision: rejection::number(&info.metadata, "revision"),
-                why: rejection,
-            };
+            return Verdict::Rejected { revision: rejection::number(&info.metadata, "revision"), why: rejection };
         }
         if info.reason == "UNKNOWN_OUTCOME" {
             return Verdict::Unknown;
@@ -77,9 +74,7 @@ pub fn classify(status: &Status) -> Verdict {
             let delay = details.retry_info().and_then(|info| info.retry_delay);
             Verdict::Later(delay.unwrap_or(RETRY_DELAY).max(RETRY_DELAY))
         }
-        Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled | Code::Unknown => {
-            Verdict::Elsewhere
-        }
+        Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled | Code::Unknown => Verdict::Elsewhere,
         // A connection that breaks during a call is reported like this.
         Code::Internal if details.error_info().is_none() => Verdict::Elsewhere,
         _ => Verdict::Final,
@@ -118,13 +113,7 @@ pub(crate) fn request(event_id: u64, key: Id, call: &Call) -> Request {
     let idempotency_key = Bytes::copy_from_slice(&key);
     let bytes = |id: &Id| Bytes::copy_from_slice(id);
     match call {
-        Call::PlaceHold {
-            pass,
-            hold,
-            buyer,
-            ttl_s,
-            lines,
-        } => Request::PlaceHold(pb::PlaceHoldRequest {
+        Call::PlaceHold { pass, hold, buyer, ttl_s, lines } => Request::PlaceHold(pb::PlaceHoldRequest {
             pass_token: pass.clone(),
             event_id,
             idempotency_key,
@@ -147,11 +136,7 @@ pub(crate) fn request(event_id: u64, key: Id, call: &Call) -> Request {
             hold_id: bytes(hold),
             ..Default::default()
         }),
-        Call::ConfirmHold {
-            hold,
-            order,
-            payment,
-        } => Request::ConfirmHold(pb::ConfirmHoldRequest {
+        Call::ConfirmHold { hold, order, payment } => Request::ConfirmHold(pb::ConfirmHoldRequest {
             event_id,
             idempotency_key,
             hold_id: bytes(hold),
@@ -168,23 +153,14 @@ pub(crate) fn request(event_id: u64, key: Id, call: &Call) -> Request {
     }
 }
 
-pub(super) fn done_answer(
-    revision: u64,
-    log_index: u64,
-    deadline_ms: u64,
-    seats: &[pb::SeatRun],
-) -> Answer {
+pub(super) fn done_answer(revision: u64, log_index: u64, deadline_ms: u64, seats: &[pb::SeatRun]) -> Answer {
     Answer::Done {
         revision,
         log_index,
         deadline_ms,
         seats: seats
             .iter()
-            .map(|run| Run {
-                section: run.section as u16,
-                count: run.count as u16,
-                first: run.first,
-            })
+            .map(|run| Run { section: run.section as u16, count: run.count as u16, first: run.first })
             .collect(),
     }
 }
@@ -196,37 +172,26 @@ pub fn line(line: &Line) -> pb::HoldLine {
         Line::Seats(seats) => Wire::Seats(pb::ChosenSeats {
             seats: seats
                 .iter()
-                .map(|(section, seat)| pb::SeatRef {
-                    section: u32::from(*section),
-                    seat: *seat,
-                })
+                .map(|(section, seat)| pb::SeatRef { section: u32::from(*section), seat: *seat })
                 .collect(),
             ..Default::default()
         }),
-        Line::Best {
-            quantity,
-            category,
-            or_cheaper,
-            accessible,
-            split,
-            sections,
-        } => Wire::BestAvailable(pb::BestAvailable {
-            quantity: u32::from(*quantity),
-            category: category.map(u32::from),
-            or_cheaper: *or_cheaper,
-            sections: sections.iter().map(|section| u32::from(*section)).collect(),
-            accessible: *accessible,
-            allow_split: *split,
-        }),
+        Line::Best { quantity, category, or_cheaper, accessible, split, sections } => {
+            Wire::BestAvailable(pb::BestAvailable {
+                quantity: u32::from(*quantity),
+                category: category.map(u32::from),
+                or_cheaper: *or_cheaper,
+                sections: sections.iter().map(|section| u32::from(*section)).collect(),
+                accessible: *accessible,
+                allow_split: *split,
+            })
+        }
         Line::General { section, quantity } => Wire::GeneralAdmission(pb::GeneralAdmission {
             section: u32::from(*section),
             quantity: u32::from(*quantity),
         }),
     };
-    pb::HoldLine {
-        line: Some(wire),
-        ..Default::default()
-    }
+    pb::HoldLine { line: Some(wire), ..Default::default() }
 }
 
 #[cfg(test)]
@@ -238,26 +203,16 @@ mod tests {
     use super::*;
 
     fn refusal(code: Code, reason: &str, metadata: &[(&str, &str)]) -> Status {
-        let metadata: HashMap<String, String> = metadata
-            .iter()
-            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
-            .collect();
+        let metadata: HashMap<String, String> =
+            metadata.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let details = ErrorDetails::with_error_info(reason, "onsale.dev", metadata);
         Status::with_error_details(code, "no", details)
     }
 
     #[test]
     fn statuses_are_classified() {
-        let status = refusal(
-            Code::ResourceExhausted,
-            "SOLD_OUT",
-            &[("free", "1"), ("held", "4"), ("revision", "9")],
-        );
-        let Verdict::Rejected {
-            revision: 9,
-            why: rejection,
-        } = classify(&status)
-        else {
+        let status = refusal(Code::ResourceExhausted, "SOLD_OUT", &[("free", "1"), ("held", "4"), ("revision", "9")]);
+        let Verdict::Rejected { revision: 9, why: rejection } = classify(&status) else {
             panic!("{:?}", classify(&status));
         };
         assert_eq!((rejection.reason, rejection.a, rejection.b), (18, 1, 4));
@@ -265,13 +220,7 @@ mod tests {
         assert_eq!(classify(&unknown), Verdict::Unknown);
         let busy = refusal(Code::ResourceExhausted, "BUSY", &[]);
         assert_eq!(classify(&busy), Verdict::Later(RETRY_DELAY));
-        assert_eq!(
-            classify(&Status::unavailable("connection refused")),
-            Verdict::Elsewhere
-        );
-        assert_eq!(
-            classify(&refusal(Code::PermissionDenied, "FORBIDDEN", &[])),
-            Verdict::Final
-        );
+        assert_eq!(classify(&Status::unavailable("connection refused")), Verdict::Elsewhere);
+        assert_eq!(classify(&refusal(Code::PermissionDenied, "FORBIDDEN", &[])), Verdict::Final);
     }
 }

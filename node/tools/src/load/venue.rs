@@ -34,10 +34,7 @@ fn row(section: u32, row: u32) -> String {
             seat * PITCH
         )
     });
-    format!(
-        "{{\"row_number\":\"{row}\",\"position\":{{\"x\":0,\"y\":{}}},\"seats\":[{seats}]}}",
-        row * PITCH
-    )
+    format!("{{\"row_number\":\"{row}\",\"position\":{{\"x\":0,\"y\":{}}},\"seats\":[{seats}]}}", row * PITCH)
 }
 
 fn list(count: u32, item: impl Fn(u32) -> String) -> String {

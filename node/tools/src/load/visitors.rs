@@ -40,12 +40,7 @@ impl WaitingRoomClient {
     }
 
     /// Adds visitors, each with a party size. Temporary refusals are retried, and a permanent one is an error.
-    pub async fn join(
-        &self,
-        event_id: u64,
-        visitors: &[(Id, u8)],
-        class: u32,
-    ) -> Result<(), GaveUp> {
+    pub async fn join(&self, event_id: u64, visitors: &[(Id, u8)], class: u32) -> Result<(), GaveUp> {
         let mut pending: Vec<(Id, u8)> = visitors.to_vec();
         while !pending.is_empty() {
             let batch: Vec<(Id, u8)> = pending[..pending.len().min(BATCH)].to_vec();
@@ -78,11 +73,8 @@ impl WaitingRoomClient {
     pub async fn places(&self, event_id: u64, visitors: &[Id]) -> Result<Vec<pb::Place>, GaveUp> {
         let mut places = Vec::with_capacity(visitors.len());
         for batch in visitors.chunks(BATCH) {
-            let request = pb::StatusManyRequest {
-                linearizable: false,
-                event_id,
-                visitors: batch.iter().map(bytes).collect(),
-            };
+            let request =
+                pb::StatusManyRequest { linearizable: false, event_id, visitors: batch.iter().map(bytes).collect() };
             let call = self.0.call(request);
             places.extend(call.await?.map_err(give_up)?.places);
         }
@@ -90,15 +82,8 @@ impl WaitingRoomClient {
     }
 
     /// Claims an admitted visitor's pass.
-    pub async fn claim(
-        &self,
-        event_id: u64,
-        visitor: &Id,
-    ) -> Result<Result<Pass, Rejected>, GaveUp> {
-        let request = pb::ClaimRequest {
-            event_id,
-            visitor: bytes(visitor),
-        };
+    pub async fn claim(&self, event_id: u64, visitor: &Id) -> Result<Result<Pass, Rejected>, GaveUp> {
+        let request = pb::ClaimRequest { event_id, visitor: bytes(visitor) };
         let call = self.0.call(request);
         Ok(call.await?.map(|reply| Pass {
             text: reply.pass_token,

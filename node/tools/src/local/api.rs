@@ -4,9 +4,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail};
-use onsale_api::requests::{
-    EnableQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose,
-};
+use onsale_api::requests::{EnableQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose};
 use onsale_api::responses::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 use onsale_api::timestamp;
 use onsale_audit::export::{self, SignedCheckpoint};
@@ -160,18 +158,13 @@ enum Failure {
 
 impl Api {
     pub fn new(addresses: Vec<String>, operator_key: &str) -> Api {
-        Api {
-            agent: agent(CALL_MAX),
-            addresses,
-            authorization: format!("Bearer {operator_key}"),
-        }
+        Api { agent: agent(CALL_MAX), addresses, authorization: format!("Bearer {operator_key}") }
     }
 
     /// Creates an event and opens its sale.
     pub fn open_event(&self, event: &NewEvent<'_>) -> anyhow::Result<Event> {
         let created = self.create_event(event)?;
-        self.command(created.event_id, "open")
-            .context("cannot open the sale")?;
+        self.command(created.event_id, "open").context("cannot open the sale")?;
         Ok(created)
     }
 
@@ -190,53 +183,37 @@ impl Api {
         .into_bytes();
         body.extend_from_slice(event.plan);
         body.push(b'}');
-        let slow_api = Api {
-            agent: agent(CREATION_MAX),
-            ..self.clone()
-        };
-        slow_api
-            .call(Method::Post, "/v1/events", &body)
-            .context("cannot create the event")
+        let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
+        slow_api.call(Method::Post, "/v1/events", &body).context("cannot create the event")
     }
 
     /// Sets an event's price list, given as TOML.
     pub fn set_prices(&self, event: u64, list: &str) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/prices");
-        self.call_raw(Method::Put, &path, list.as_bytes())
-            .context("cannot set the price list")?;
+        self.call_raw(Method::Put, &path, list.as_bytes()).context("cannot set the price list")?;
         Ok(())
     }
 
     pub fn set_policy(&self, event: u64, policy: &str) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/policy");
-        self.call_raw(Method::Put, &path, policy.as_bytes())
-            .map(drop)
+        self.call_raw(Method::Put, &path, policy.as_bytes()).map(drop)
     }
 
     pub(crate) fn revise_plan(&self, event: u64, plan: &[u8]) -> anyhow::Result<serde_json::Value> {
-        let slow_api = Api {
-            agent: agent(CREATION_MAX),
-            ..self.clone()
-        };
+        let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
         let path = format!("/v1/events/{event}/plan/revisions");
         slow_api.call(Method::Post, &path, &[b"{\"plan\":", plan, b"}"].concat())
     }
 
     pub(crate) fn import_orders(&self, event: u64, csv: &str) -> anyhow::Result<()> {
-        let slow_api = Api {
-            agent: agent(CREATION_MAX),
-            ..self.clone()
-        };
+        let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
         let path = format!("/v1/events/{event}/imports?kind=orders");
         slow_api.call_raw(Method::Post, &path, csv.as_bytes())?;
         Ok(())
     }
 
     pub(crate) fn upload_statement(&self, csv: &str) -> anyhow::Result<serde_json::Value> {
-        let slow_api = Api {
-            agent: agent(CREATION_MAX),
-            ..self.clone()
-        };
+        let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
         slow_api.call(Method::Post, "/v1/bank/statements", csv.as_bytes())
     }
 
@@ -249,8 +226,7 @@ impl Api {
     }
 
     pub(crate) fn set_profile(&self, json: &str) -> anyhow::Result<()> {
-        self.call_raw(Method::Put, "/v1/profile?organiser=onsale", json.as_bytes())
-            .map(drop)
+        self.call_raw(Method::Put, "/v1/profile?organiser=onsale", json.as_bytes()).map(drop)
     }
 
     /// Reads a route below an event.
@@ -259,12 +235,7 @@ impl Api {
     }
 
     /// Posts to a route below an event.
-    pub fn post<T: DeserializeOwned>(
-        &self,
-        event: u64,
-        route: &str,
-        body: &serde_json::Value,
-    ) -> anyhow::Result<T> {
+    pub fn post<T: DeserializeOwned>(&self, event: u64, route: &str, body: &serde_json::Value) -> anyhow::Result<T> {
         let path = format!("/v1/events/{event}/{route}");
         self.call(Method::Post, &path, body.to_string().as_bytes())
     }
@@ -282,8 +253,7 @@ impl Api {
     /// Enables the waiting room of an event that is not yet on sale.
     pub fn enable_waiting_room(&self, event: u64, queue: &EnableQueue) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/queue");
-        self.call_raw(Method::Post, &path, &serde_json::to_vec(queue)?)
-            .context("cannot enable the waiting room")?;
+        self.call_raw(Method::Post, &path, &serde_json::to_vec(queue)?).context("cannot enable the waiting room")?;
         Ok(())
     }
 
@@ -320,11 +290,7 @@ impl Api {
         purpose: TrustPurpose,
     ) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/queue/trust");
-        let body = Trust {
-            partner_id,
-            public_key: Some(hex::encode(public_key)),
-            purpose,
-        };
+        let body = Trust { partner_id, public_key: Some(hex::encode(public_key)), purpose };
         self.call_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;
         Ok(())
     }
@@ -372,18 +338,9 @@ impl Api {
     }
 
     /// Takes seats off sale for a purpose.
-    pub fn block_for(
-        &self,
-        event: u64,
-        purpose: &str,
-        seats: Vec<Span>,
-    ) -> anyhow::Result<Applied> {
+    pub fn block_for(&self, event: u64, purpose: &str, seats: Vec<Span>) -> anyhow::Result<Applied> {
         let purpose = Some(purpose.to_owned());
-        let body = serde_json::to_vec(&SeatList {
-            seats,
-            purpose,
-            ..SeatList::default()
-        })?;
+        let body = serde_json::to_vec(&SeatList { seats, purpose, ..SeatList::default() })?;
         self.call(Method::Post, &format!("/v1/events/{event}/block"), &body)
     }
 
@@ -417,18 +374,11 @@ impl Api {
     /// Creates a partner and an API key for it.
     pub fn create_partner(&self, name: &str) -> anyhow::Result<Partner> {
         let body = serde_json::to_vec(&serde_json::json!({ "name": name }))?;
-        let PartnerId { partner_id } = self
-            .call(Method::Post, "/v1/partners", &body)
-            .context("cannot create a partner")?;
+        let PartnerId { partner_id } =
+            self.call(Method::Post, "/v1/partners", &body).context("cannot create a partner")?;
         let body = serde_json::to_vec(&serde_json::json!({ "partner_id": partner_id }))?;
-        let Key { key } = self
-            .call(Method::Post, "/v1/keys", &body)
-            .context("cannot create an API key")?;
-        Ok(Partner {
-            partner_id,
-            name: name.to_owned(),
-            key,
-        })
+        let Key { key } = self.call(Method::Post, "/v1/keys", &body).context("cannot create an API key")?;
+        Ok(Partner { partner_id, name: name.to_owned(), key })
     }
 
     pub fn groups(&self) -> anyhow::Result<Vec<Group>> {
@@ -502,9 +452,7 @@ impl Api {
         loop {
             match self.attempt(address, &Method::Post, &path, b"", None) {
                 Ok(bytes) => return Ok(Dump { node, bytes }),
-                Err(Failure::Transient(_)) if Instant::now() < deadline => {
-                    std::thread::sleep(PAUSE)
-                }
+                Err(Failure::Transient(_)) if Instant::now() < deadline => std::thread::sleep(PAUSE),
                 Err(Failure::Permanent(error) | Failure::Transient(error)) => {
                     return Err(error.context(format!("cannot get a state dump from node {node}")));
                 }
@@ -512,15 +460,9 @@ impl Api {
         }
     }
 
-    fn call<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        path: &str,
-        body: &[u8],
-    ) -> anyhow::Result<T> {
+    fn call<T: DeserializeOwned>(&self, method: Method, path: &str, body: &[u8]) -> anyhow::Result<T> {
         let answer = self.call_raw(method, path, body)?;
-        serde_json::from_slice(&answer)
-            .with_context(|| format!("{path} returned an unexpected response"))
+        serde_json::from_slice(&answer).with_context(|| format!("{path} returned an unexpected response"))
     }
 
     /// Tries the nodes in turn, with one idempotency key, until the request succeeds or fails permanently.
@@ -550,28 +492,21 @@ impl Api {
         let result = match method {
             Method::Get => self.with_headers(self.agent.get(&url), None).call(),
             Method::Delete => self.with_headers(self.agent.delete(&url), key).call(),
-            Method::Put => self
-                .with_headers(self.agent.put(&url), key)
-                .header("content-type", "application/json")
-                .send(body),
-            Method::Post => self
-                .with_headers(self.agent.post(&url), key)
-                .header("content-type", "application/json")
-                .send(body),
+            Method::Put => {
+                self.with_headers(self.agent.put(&url), key).header("content-type", "application/json").send(body)
+            }
+            Method::Post => {
+                self.with_headers(self.agent.post(&url), key).header("content-type", "application/json").send(body)
+            }
         };
-        let mut response = result
-            .map_err(|error| Failure::Transient(anyhow!("cannot reach {address}: {error}")))?;
+        let mut response = result.map_err(|error| Failure::Transient(anyhow!("cannot reach {address}: {error}")))?;
         let status = response.status();
         let answer = response
             .body_mut()
             .with_config()
             .limit(BODY_BYTES_MAX)
             .read_to_vec()
-            .map_err(|error| {
-                Failure::Transient(anyhow!(
-                    "the response from {address} was interrupted: {error}"
-                ))
-            })?;
+            .map_err(|error| Failure::Transient(anyhow!("the response from {address} was interrupted: {error}")))?;
         if status.is_success() {
             return Ok(answer);
         }
@@ -581,18 +516,10 @@ impl Api {
         };
         // A starting node's cluster map may be stale, and lack a new event, partner or replica.
         let may_retry = status.is_server_error() || matches!(status.as_u16(), 404 | 409 | 429);
-        Err(if may_retry && !forbids_retry(&answer) {
-            Failure::Transient(error)
-        } else {
-            Failure::Permanent(error)
-        })
+        Err(if may_retry && !forbids_retry(&answer) { Failure::Transient(error) } else { Failure::Permanent(error) })
     }
 
-    fn with_headers<B>(
-        &self,
-        request: ureq::RequestBuilder<B>,
-        key: Option<&str>,
-    ) -> ureq::RequestBuilder<B> {
+    fn with_headers<B>(&self, request: ureq::RequestBuilder<B>, key: Option<&str>) -> ureq::RequestBuilder<B> {
         let request = request.header("authorization", &self.authorization);
         match key {
             Some(key) => request.header("idempotency-key", key),
@@ -620,9 +547,7 @@ fn idempotency_key() -> String {
     use rand::RngExt as _;
     let random: [u8; 10] = rand::make_rng::<rand::rngs::StdRng>().random();
     let now_ms = crate::load::connect::MachineClock.now_ms();
-    uuid::Builder::from_unix_timestamp_millis(now_ms, &random)
-        .into_uuid()
-        .to_string()
+    uuid::Builder::from_unix_timestamp_millis(now_ms, &random).into_uuid().to_string()
 }
 
 fn agent(timeout: Duration) -> Agent {
@@ -665,7 +590,5 @@ fn get_public(address: &str, path: &str) -> anyhow::Result<String> {
 pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
 ) -> anyhow::Result<T> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .context("a request to the cluster API panicked")?
+    tokio::task::spawn_blocking(work).await.context("a request to the cluster API panicked")?
 }

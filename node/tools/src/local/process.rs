@@ -118,18 +118,13 @@ impl Process {
         let memory = std::fs::read_to_string(format!("/proc/{}/statm", self.child.id()))?;
         let cpu = cpu_of_stat(&stat).ok_or(io::ErrorKind::InvalidData)?;
         let resident_bytes = resident_of_statm(&memory).ok_or(io::ErrorKind::InvalidData)?;
-        Ok(Usage {
-            cpu,
-            resident_bytes,
-        })
+        Ok(Usage { cpu, resident_bytes })
     }
 
     /// Returns the highest resident memory since the process started.
     pub(crate) fn peak_bytes(&self) -> io::Result<u64> {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id()))?;
-        let mut words = status
-            .split_whitespace()
-            .skip_while(|word| *word != "VmHWM:");
+        let mut words = status.split_whitespace().skip_while(|word| *word != "VmHWM:");
         let kib: Option<u64> = words.nth(1).and_then(|word| word.parse().ok());
         Ok(kib.ok_or(io::ErrorKind::InvalidData)? * 1024)
     }
@@ -152,9 +147,8 @@ pub(crate) fn own_cpu() -> io::Result<Duration> {
         }
         usage.assume_init()
     };
-    let time = |value: libc::timeval| {
-        Duration::from_secs(value.tv_sec as u64) + Duration::from_micros(value.tv_usec as u64)
-    };
+    let time =
+        |value: libc::timeval| Duration::from_secs(value.tv_sec as u64) + Duration::from_micros(value.tv_usec as u64);
     Ok(time(usage.ru_utime) + time(usage.ru_stime))
 }
 

@@ -42,10 +42,7 @@ pub struct Row {
 impl Provider {
     pub fn new() -> anyhow::Result<Provider> {
         let [port, ..] = ports::reserve(|_| false)?;
-        Ok(Provider {
-            address: format!("127.0.0.1:{port}"),
-            secret: secret(),
-        })
+        Ok(Provider { address: format!("127.0.0.1:{port}"), secret: secret() })
     }
 
     pub fn configure(&self, node: &mut Config) {
@@ -59,12 +56,7 @@ impl Provider {
     }
 
     /// Starts the provider. `fault_rate` is the share of its webhooks that are duplicated, delayed or dropped.
-    pub fn start(
-        self,
-        executable: &Path,
-        local: &LocalCluster,
-        fault_rate: f64,
-    ) -> anyhow::Result<RunningProvider> {
+    pub fn start(self, executable: &Path, local: &LocalCluster, fault_rate: f64) -> anyhow::Result<RunningProvider> {
         let nodes = local.nodes().iter().map(|node| node.http_address.clone());
         self.start_for(executable, nodes, local.directory(), fault_rate)
     }
@@ -77,8 +69,7 @@ impl Provider {
         directory: &Path,
         fault_rate: f64,
     ) -> anyhow::Result<RunningProvider> {
-        let webhooks =
-            nodes.map(|address| format!("--webhook-url=http://{address}/payments/sandbox/webhook"));
+        let webhooks = nodes.map(|address| format!("--webhook-url=http://{address}/payments/sandbox/webhook"));
         let mut arguments = vec![
             "sandbox-pay".to_owned(),
             format!("--listen={}", self.address),
@@ -92,17 +83,11 @@ impl Provider {
         let deadline = Instant::now() + START_TIMEOUT;
         while std::net::TcpStream::connect(&self.address).is_err() {
             if Instant::now() > deadline {
-                bail!(
-                    "the sandbox payment provider did not start: see {}",
-                    log.display()
-                );
+                bail!("the sandbox payment provider did not start: see {}", log.display());
             }
             std::thread::sleep(Duration::from_millis(20));
         }
-        Ok(RunningProvider {
-            provider: self,
-            process,
-        })
+        Ok(RunningProvider { provider: self, process })
     }
 }
 
@@ -149,11 +134,7 @@ impl RunningProvider {
             .get(format!("http://{address}/v1/statement"))
             .header("authorization", format!("Bearer {secret}"))
             .call();
-        let text = response?
-            .body_mut()
-            .with_config()
-            .limit(1 << 30)
-            .read_to_string()?;
+        let text = response?.body_mut().with_config().limit(1 << 30).read_to_string()?;
         Ok(text)
     }
 }
@@ -171,9 +152,7 @@ fn parse_row(line: &str) -> anyhow::Result<Row> {
         payment: payment.to_owned(),
         is_refund: kind == "refund",
         reference: reference.to_owned(),
-        amount: amount
-            .parse()
-            .context("the statement has an invalid amount")?,
+        amount: amount.parse().context("the statement has an invalid amount")?,
     })
 }
 
@@ -184,10 +163,7 @@ pub fn pay_on_page(page: &str) -> anyhow::Result<()> {
 
 /// Posts a form to a payment page.
 pub fn submit(page: &str, form: &str) -> anyhow::Result<()> {
-    let options = onsale_outbound::Options {
-        timeout: Some(Duration::from_secs(10)),
-        ..Default::default()
-    };
+    let options = onsale_outbound::Options { timeout: Some(Duration::from_secs(10)), ..Default::default() };
     let agent = onsale_outbound::agent(onsale_outbound::Destination::PaymentPage, options);
     agent.post(page).send(form)?;
     Ok(())

@@ -21,13 +21,7 @@ fn script(dir: &Path, text: &str) -> PathBuf {
 }
 
 fn settings(executable: PathBuf) -> Settings {
-    Settings {
-        executable,
-        nodes: 3,
-        profile: Profile::Fast,
-        data: None,
-        base: Config::default(),
-    }
+    Settings { executable, nodes: 3, profile: Profile::Fast, data: None, base: Config::default() }
 }
 
 #[test]
@@ -55,10 +49,7 @@ fn configurations_name_all_founders_and_read_back() {
     assert_eq!(config.node.id, 2);
     assert_eq!(config.raft.election_max_ms, 250);
     assert_eq!(config.cluster.founders.len(), 3);
-    assert_eq!(
-        config.cluster.founders[1].peer_address,
-        config.node.peer_address
-    );
+    assert_eq!(config.cluster.founders[1].peer_address, config.node.peer_address);
     assert_eq!(config.http.operator_key.len(), 32);
     // A directory that is already in use is rejected.
     let Err(error) = LocalCluster::start(settings) else {
@@ -70,10 +61,7 @@ fn configurations_name_all_founders_and_read_back() {
 #[test]
 fn process_can_be_measured_killed_and_terminated() {
     let dir = tempfile::tempdir().unwrap();
-    let program = script(
-        dir.path(),
-        "trap 'exit 0' TERM; echo up; while :; do sleep 0.01; done",
-    );
+    let program = script(dir.path(), "trap 'exit 0' TERM; echo up; while :; do sleep 0.01; done");
     let log = dir.path().join("log");
     // Says "up" once the trap is set.
     let start = || {
@@ -98,8 +86,7 @@ fn process_outlives_the_thread_that_started_it() {
     let dir = tempfile::tempdir().unwrap();
     let program = script(dir.path(), "while :; do sleep 0.01; done");
     let log = dir.path().join("log");
-    let thread =
-        std::thread::spawn(move || Process::start(&program, Path::new("none"), &log).unwrap());
+    let thread = std::thread::spawn(move || Process::start(&program, Path::new("none"), &log).unwrap());
     let mut process = thread.join().unwrap();
     // A parent-death signal would be sent when the thread exits, so give it time to arrive.
     std::thread::sleep(Duration::from_millis(100));

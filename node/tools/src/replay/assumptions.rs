@@ -9,20 +9,13 @@ use super::study::{Scenario, Study};
 use super::what_if::Guesses;
 
 pub fn describe(study: &Study, intent: &Intentions) -> Vec<String> {
-    let mut list = List {
-        scenarios: &study.scenarios[1..],
-        sentences: Vec::new(),
-    };
+    let mut list = List { scenarios: &study.scenarios[1..], sentences: Vec::new() };
     if intent.open_holds > 0 {
         let open = count(intent.open_holds as u64, "hold");
-        list.add(format!(
-            "The log ends with {open} open. Open holds count as expired."
-        ));
+        list.add(format!("The log ends with {open} open. Open holds count as expired."));
     }
     if list.scenarios.is_empty() {
-        list.add(
-            "Requests that the leader rejected as sold out without a log entry are not counted.",
-        );
+        list.add("Requests that the leader rejected as sold out without a log entry are not counted.");
         return list.sentences;
     }
     list.add(
@@ -53,8 +46,7 @@ impl List<'_> {
     /// Adds a sentence if it applies to any scenario, followed by each such scenario's letter and detail.
     fn add_with(&mut self, sentence: &str, detail: impl Fn(&Scenario) -> Option<String>) {
         let details = ('A'..).zip(self.scenarios);
-        let details = details
-            .filter_map(|(letter, scenario)| Some(format!("{letter}: {}", detail(scenario)?)));
+        let details = details.filter_map(|(letter, scenario)| Some(format!("{letter}: {}", detail(scenario)?)));
         let details: Vec<String> = details.collect();
         if !details.is_empty() {
             self.add(format!("{sentence} ({}).", details.join("; ")));
@@ -62,11 +54,7 @@ impl List<'_> {
     }
 
     fn add_counted(&mut self, sentence: &str, detail: impl Fn(&Guesses) -> u64) {
-        self.add_with(sentence, |scenario| {
-            Some(detail(&scenario.guesses))
-                .filter(|n| *n > 0)
-                .map(format_count)
-        });
+        self.add_with(sentence, |scenario| Some(detail(&scenario.guesses)).filter(|n| *n > 0).map(format_count));
     }
 
     fn add_settings(&mut self, intent: &Intentions) {
@@ -123,10 +111,9 @@ impl List<'_> {
              log entry, so those visitors are assumed to have requested seats",
             |guesses| guesses.visitors_without_trace,
         );
-        self.add_with(
-            "Admission ends a day after the log does, with visitors still waiting",
-            |scenario| scenario.guesses.was_cut_off.then(|| "cut off".to_owned()),
-        );
+        self.add_with("Admission ends a day after the log does, with visitors still waiting", |scenario| {
+            scenario.guesses.was_cut_off.then(|| "cut off".to_owned())
+        });
     }
 
     fn add_no_waiting_room(&mut self) {

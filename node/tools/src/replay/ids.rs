@@ -17,9 +17,7 @@ pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {
         Command::Service(service) => match &**service {
             Service::MakeDeal { ask: args } if args.deal.has_hold() => Some(args.hold),
             Service::BuySeason { hold, .. } | Service::PaySeason { hold, .. } => Some(*hold),
-            Service::PayBasket { event, basket, .. } => {
-                Some(basket.parts.iter().find(|it| it.event == *event)?.hold)
-            }
+            Service::PayBasket { event, basket, .. } => Some(basket.parts.iter().find(|it| it.event == *event)?.hold),
             _ => None,
         },
         _ => None,
@@ -74,13 +72,7 @@ pub(crate) fn order_of(command: &Command<'_>) -> Option<OrderId> {
 
 /// Builds a request that has no partner and no idempotency key.
 pub(crate) fn internal_request(command: Command<'_>) -> Request<'_> {
-    Request {
-        partner: PartnerId(0),
-        channel: ChannelId(0),
-        key: IdempotencyKey(0),
-        hash: 0,
-        command,
-    }
+    Request { partner: PartnerId(0), channel: ChannelId(0), key: IdempotencyKey(0), hash: 0, command }
 }
 
 /// Builds the request that only advances a sale's clock.

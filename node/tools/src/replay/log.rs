@@ -116,13 +116,7 @@ pub struct Extractor {
 
 impl Extractor {
     pub fn new(sale: u64) -> Extractor {
-        Extractor {
-            sale,
-            level: level::FIRST,
-            segments: Vec::new(),
-            is_here: false,
-            arrived: None,
-        }
+        Extractor { sale, level: level::FIRST, segments: Vec::new(), is_here: false, arrived: None }
     }
 
     /// Loads the snapshot that precedes the entries.
@@ -175,10 +169,7 @@ impl Extractor {
                 }
                 // `ReleaseSale` affects only a frozen sale, and `DeleteSale` only one that has sold nothing.
                 Some(Part::ReleaseSale(_) | Part::DeleteSale(_)) => {}
-                Some(Part::MoveStep(pb::MoveStep {
-                    number,
-                    step: Some(step),
-                })) => self.apply_move_step(number, step),
+                Some(Part::MoveStep(pb::MoveStep { number, step: Some(step) })) => self.apply_move_step(number, step),
                 Some(Part::MoveStep(_)) | None => {
                     bail!("its log was written by a newer version. Use that version of onsale.")
                 }
@@ -216,18 +207,14 @@ impl Extractor {
                 self.push(0, Body::Level(self.level));
             }
             (Step::Discard(_), None) if has_arrived => self.arrived = None,
-            (Step::Fence(fence), Some(segment))
-                if segment.fenced_by == 0 && segment.arrived_by == fence.came_by =>
-            {
+            (Step::Fence(fence), Some(segment)) if segment.fenced_by == 0 && segment.arrived_by == fence.came_by => {
                 segment.fenced_by = number;
             }
             (Step::Lift(_), Some(segment)) if segment.fenced_by == number => {
                 segment.fenced_by = 0;
                 self.push(0, Body::Level(self.level));
             }
-            (Step::Discard(_), Some(segment)) if segment.fenced_by == number => {
-                self.is_here = false
-            }
+            (Step::Discard(_), Some(segment)) if segment.fenced_by == number => self.is_here = false,
             _ => {}
         }
     }
@@ -270,5 +257,4 @@ impl Extractor {
     }
 }
 
-pub(crate) const FROZEN: &str =
-    "its sale was frozen by an internal error, which a replay cannot reproduce";
+pub(crate) const FROZEN: &str = "its sale was frozen by an internal error, which a replay cannot reproduce";

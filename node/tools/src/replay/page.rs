@@ -15,10 +15,7 @@ const STYLE: &str = include_str!("page/style.css");
 pub fn write(study: &Study, venue: &Venue) -> String {
     let opened = study.opened_at.iter().map(|at| format!("opened {at}"));
     let about = [study.venue.clone(), format!("event {}", study.event_id)];
-    let about = about
-        .into_iter()
-        .chain(opened)
-        .filter(|part| !part.is_empty());
+    let about = about.into_iter().chain(opened).filter(|part| !part.is_empty());
     let about = about.collect::<Vec<_>>().join(" · ");
     let heading = match study.scenarios.len() {
         1 => "replay",
@@ -110,13 +107,11 @@ fn rounded(value: f64) -> String {
 
 /// Keeps each number on the same line as the word that follows it.
 fn no_wrap(text: &str) -> String {
-    let words = text
-        .split_inclusive(' ')
-        .map(|word| match word.strip_suffix(' ') {
-            Some(number) if number.ends_with(|last: char| last.is_ascii_digit()) => {
-                format!("{number}\u{a0}")
-            }
-            _ => word.to_owned(),
-        });
+    let words = text.split_inclusive(' ').map(|word| match word.strip_suffix(' ') {
+        Some(number) if number.ends_with(|last: char| last.is_ascii_digit()) => {
+            format!("{number}\u{a0}")
+        }
+        _ => word.to_owned(),
+    });
     words.collect()
 }

@@ -116,15 +116,10 @@ impl Reader {
         let by_order = || order_of(&request.command).and_then(|order| self.orders.get(&order));
         let purchase = by_hold.or_else(by_order).copied();
         match (outcome, purchase) {
-            (Outcome::Done(_), Some(purchase)) => {
-                self.note_step(line, purchase, &request.command, true)
-            }
+            (Outcome::Done(_), Some(purchase)) => self.note_step(line, purchase, &request.command, true),
             (Outcome::Done(done), None) => self.note_other(line, request, done.seats.seats() > 0),
             // With a longer hold TTL, this command would have succeeded.
-            (
-                Outcome::Rejected(Rejection::HoldExpired | Rejection::UnknownHold),
-                Some(purchase),
-            ) => {
+            (Outcome::Rejected(Rejection::HoldExpired | Rejection::UnknownHold), Some(purchase)) => {
                 self.note_step(line, purchase, &request.command, false);
             }
             (Outcome::Rejected(_), _) => {}
@@ -163,20 +158,13 @@ impl Reader {
                 self.add_action(line, Action::Admit);
             }
             // An operator who stops a sale at 95% or more is assumed to react to the sell-out.
-            Command::CloseSale
-            | Command::PauseSale
-            | Command::SetRoom(SetRoom {
-                is_paused: true, ..
-            }) if u64::from(self.sale.tickets_sold()) * 100 >= for_sale(&self.sale) * 95 => {
+            Command::CloseSale | Command::PauseSale | Command::SetRoom(SetRoom { is_paused: true, .. })
+                if u64::from(self.sale.tickets_sold()) * 100 >= for_sale(&self.sale) * 95 =>
+            {
                 let sold = self.sale.tickets_sold();
                 self.add_action(line, Action::StopSoldOut { sold });
             }
-            command
-                if matches!(
-                    command.kind().about().name,
-                    "reopen_sale" | "leave_test_mode"
-                ) =>
-            {
+            command if matches!(command.kind().about().name, "reopen_sale" | "leave_test_mode") => {
                 self.intent.unsupported = Some("it is a test event that was reset");
             }
             Command::Service(service) if pins_season(&self.sale, service) => {
@@ -201,16 +189,9 @@ impl Reader {
         }
     }
 
-    fn note_hold_request(
-        &mut self,
-        line: usize,
-        request: &Request<'_>,
-        place: &PlaceHold<'_>,
-        outcome: &Outcome,
-    ) {
+    fn note_hold_request(&mut self, line: usize, request: &Request<'_>, place: &PlaceHold<'_>, outcome: &Outcome) {
         // Other rejections are a shop's mistakes, which would be rejected in every scenario.
-        if matches!(outcome, Outcome::Rejected(reason) if Cause::classify(&self.sale, *reason) == Cause::Other)
-        {
+        if matches!(outcome, Outcome::Rejected(reason) if Cause::classify(&self.sale, *reason) == Cause::Other) {
             return;
         }
         let existing = self.people.get(&(request.partner, place.buyer));
@@ -248,12 +229,7 @@ impl Reader {
             None => None,
         };
         let purchase = self.intent.purchases.len();
-        self.intent.purchases.push(Purchase {
-            person,
-            tries: Vec::new(),
-            grant: None,
-            retry_of,
-        });
+        self.intent.purchases.push(Purchase { person, tries: Vec::new(), grant: None, retry_of });
         self.last_purchase.insert(person, purchase);
         let entry = &mut self.intent.people[person];
         // A purchase with a pass of this waiting room is timed from the admission. Any other has a fixed time.
@@ -275,9 +251,7 @@ impl Reader {
         let payment = order.and_then(|order| self.sale.payment(order));
         let step = match command {
             Command::ConfirmHold { .. } => Step::Confirm,
-            Command::StartPayment { .. } => Step::StartPayment {
-                was_awaited: payment.is_some(),
-            },
+            Command::StartPayment { .. } => Step::StartPayment { was_awaited: payment.is_some() },
             Command::RecordCharge { money, .. } => match payment {
                 Some(payment) if payment.money == *money => {
                     // A duplicate webhook changes nothing, and must not count towards the payment times.
@@ -316,10 +290,7 @@ impl Reader {
         if let Some(last) = self.intent.shortages.last_mut() {
             last.until_ms = last.until_ms.min(from_ms);
         }
-        if free <= SHORTAGE_SEATS
-            && self.sale.room().is_some()
-            && self.sale.rules().channels.is_empty()
-        {
+        if free <= SHORTAGE_SEATS && self.sale.room().is_some() && self.sale.rules().channels.is_empty() {
             self.intent.shortages.push(Shortage {
                 from_ms,
                 until_ms: self.sale.next_deadline_ms().unwrap_or(u64::MAX),
@@ -372,11 +343,7 @@ impl Reader {
         let result = self.tally.finish(&self.sale);
         let sold_out = result.opened_ms.zip(result.metrics.sold_99_percent_ms);
         self.intent.sold_out_at_ms = sold_out.map(|(opened_ms, after_ms)| opened_ms + after_ms);
-        RealSale {
-            digest,
-            result,
-            intentions: self.intent,
-        }
+        RealSale { digest, result, intentions: self.intent }
     }
 }
 
@@ -392,8 +359,7 @@ fn pins_season(sale: &Sale, service: &Service) -> bool {
 
 fn is_season(service: &Service) -> bool {
     use Service::{BuySeason, PaySeason};
-    matches!(service, BuySeason { .. } | PaySeason { .. })
-        || matches!(service, Service::PayBasket { .. })
+    matches!(service, BuySeason { .. } | PaySeason { .. }) || matches!(service, Service::PayBasket { .. })
 }
 
 /// Returns the highest admission rate in any window of `PEAK_MS`. `admissions` are sorted times.

@@ -28,12 +28,7 @@ pub fn summary(study: &Study, number: usize) -> Vec<String> {
     let mut lines = if study.lacks_demand && pair.scenario.all.seats_sold < real.all.seats_sold {
         pair.lower_bound()
     } else {
-        [
-            pair.selling_out(),
-            pair.seats(scenario),
-            pair.money(scenario),
-        ]
-        .concat()
+        [pair.selling_out(), pair.seats(scenario), pair.money(scenario)].concat()
     };
     let sold_out_ms = pair.scenario.sold_99_percent_ms;
     let both_sold_out = sold_out_ms.and(real.sold_99_percent_ms);
@@ -65,18 +60,9 @@ fn real_summary(study: &Study, real: &Metrics) -> Vec<String> {
     let revenue = currency.map(|code| money(real.all.money.unsigned_abs(), code));
     let revenue = revenue.map_or(String::new(), |revenue| format!(" for {revenue}"));
     let mut lines = Vec::new();
-    lines
-        .extend((real.sold_99_percent_ms).map(|ms| format!("It sold out after {}.", duration(ms))));
-    lines.push(format!(
-        "{} of {} were sold{revenue}.",
-        format_count(sold),
-        count(all, "seat")
-    ));
-    lines.push(format!(
-        "{} of {} expired.",
-        format_count(real.holds_lapsed),
-        count(real.holds, "hold")
-    ));
+    lines.extend((real.sold_99_percent_ms).map(|ms| format!("It sold out after {}.", duration(ms))));
+    lines.push(format!("{} of {} were sold{revenue}.", format_count(sold), count(all, "seat")));
+    lines.push(format!("{} of {} expired.", format_count(real.holds_lapsed), count(real.holds, "hold")));
     if let Some(ms) = real.all.wait_median_ms.filter(|_| real.visitors > 0) {
         lines.push(format!(
             "{} of {} were admitted, half of them within {}.",
@@ -136,14 +122,8 @@ struct Difference {
 
 impl Difference {
     fn instead_of_real(self, show: impl Fn(u64) -> String) -> String {
-        let model = self
-            .model
-            .map(|model| format!(" (model baseline: {})", show(model)));
-        format!(
-            "instead of {}{}",
-            show(self.real),
-            model.unwrap_or_default()
-        )
+        let model = self.model.map(|model| format!(" (model baseline: {})", show(model)));
+        format!("instead of {}{}", show(self.real), model.unwrap_or_default())
     }
 }
 
@@ -166,9 +146,7 @@ impl Comparison<'_> {
 
     /// Compares a duration that exists in every run. The difference must survive rounding and exceed the tolerance.
     fn time_difference(&self, metric: impl Fn(&Metrics) -> Option<u64>) -> Option<Difference> {
-        metric(self.scenario)
-            .and(metric(self.real))
-            .and(metric(self.model.unwrap_or(self.real)))?;
+        metric(self.scenario).and(metric(self.real)).and(metric(self.model.unwrap_or(self.real)))?;
         let diff = self.difference(|metrics| metric(metrics).unwrap_or(0))?;
         let is_visible = duration(diff.real) != duration(diff.simulated);
         (is_visible && diff.net * TOLERANCE_ONE_IN > diff.real).then_some(diff)
@@ -178,14 +156,9 @@ impl Comparison<'_> {
     fn lower_bound(&self) -> Vec<String> {
         let all = &self.scenario.all;
         let code = self.study.currency.as_deref();
-        let revenue =
-            code.map(|code| format!(", for at least {}", money(all.money.unsigned_abs(), code)));
+        let revenue = code.map(|code| format!(", for at least {}", money(all.money.unsigned_abs(), code)));
         vec![
-            format!(
-                "At least {} would have been sold{}.",
-                count(all.seats_sold, "seat"),
-                revenue.unwrap_or_default()
-            ),
+            format!("At least {} would have been sold{}.", count(all.seats_sold, "seat"), revenue.unwrap_or_default()),
             "It might still have sold out: the log does not record buyers who were rejected \
              as sold out."
                 .to_owned(),
@@ -221,10 +194,7 @@ impl Comparison<'_> {
             return Vec::new();
         };
         let sold = count(diff.simulated, "seat");
-        let mut lines = vec![format!(
-            "{sold} would have been sold {}.",
-            diff.instead_of_real(format_count)
-        )];
+        let mut lines = vec![format!("{sold} would have been sold {}.", diff.instead_of_real(format_count))];
         let free = u64::from(scenario.guesses.free_when_stopped);
         if diff.simulated < diff.real && free > 0 {
             lines.push(format!(
@@ -240,38 +210,19 @@ impl Comparison<'_> {
         let Some((diff, code)) = revenue.zip(self.study.currency.as_deref()) else {
             return Vec::new();
         };
-        let Difference {
-            real,
-            simulated: other,
-            net,
-            ..
-        } = diff;
+        let Difference { real, simulated: other, net, .. } = diff;
         if real == 0 {
-            return vec![format!(
-                "It would have earned {}, including fees and taxes.",
-                money(other, code)
-            )];
+            return vec![format!("It would have earned {}, including fees and taxes.", money(other, code))];
         }
-        let (direction, sign) = if other > real {
-            ("more", '+')
-        } else {
-            ("less", '−')
-        };
-        let bound = if net < real.abs_diff(other) {
-            "at least "
-        } else {
-            ""
-        };
+        let (direction, sign) = if other > real { ("more", '+') } else { ("less", '−') };
+        let bound = if net < real.abs_diff(other) { "at least " } else { "" };
         let mut lines = vec![format!(
             "It would have earned {bound}{} {direction} ({sign}{}), including fees and taxes.",
             money(net, code),
             percent(net, real)
         )];
         if scenario.settings.prices.is_some() && other > real {
-            lines.push(format!(
-                "The gain is lost if these prices leave {} of the seats unsold.",
-                percent(net, other)
-            ));
+            lines.push(format!("The gain is lost if these prices leave {} of the seats unsold.", percent(net, other)));
         }
         lines
     }
@@ -287,24 +238,12 @@ impl Comparison<'_> {
                 )
             }));
         };
-        add(
-            |it| it.too_late_to_pay,
-            "buyer",
-            "missed the payment deadline",
-        );
+        add(|it| it.too_late_to_pay, "buyer", "missed the payment deadline");
         add(|it| it.holds_lapsed, "hold", "expired");
         let by_allotment = |it: &Metrics| it.turned_away_by_allotment;
-        add(
-            by_allotment,
-            "buyer",
-            "been turned away by a channel allocation",
-        );
+        add(by_allotment, "buyer", "been turned away by a channel allocation");
         let by_prices = |it: &Metrics| it.turned_away_by_price_list;
-        add(
-            by_prices,
-            "buyer",
-            "requested tickets that the price list does not allow",
-        );
+        add(by_prices, "buyer", "requested tickets that the price list does not allow");
         let for_seats = |it: &Metrics| {
             let by_rules = it.turned_away_by_allotment + it.turned_away_by_price_list;
             it.all.turned_away - by_rules - it.turned_away_otherwise
@@ -323,19 +262,14 @@ impl Comparison<'_> {
         });
         let moved: Vec<_> = moved.collect();
         let largest = |gains: bool| {
-            let moved = moved
-                .iter()
-                .filter(|(_, diff)| (diff.simulated > diff.real) == gains);
+            let moved = moved.iter().filter(|(_, diff)| (diff.simulated > diff.real) == gains);
             moved.max_by_key(|(_, diff)| diff.net)
         };
         let extremes = largest(false).into_iter().chain(largest(true));
         let extremes = extremes.map(|(channel, diff)| {
             let name = self.study.channel_name(*channel);
             let sold = count(diff.simulated, "seat");
-            format!(
-                "{name} would have sold {sold} {}.",
-                diff.instead_of_real(format_count)
-            )
+            format!("{name} would have sold {sold} {}.", diff.instead_of_real(format_count))
         });
         extremes.collect()
     }

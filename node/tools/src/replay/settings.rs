@@ -25,10 +25,7 @@ const KEYS: [(&str, &str); 6] = [
     ("cap.CHANNEL=N", "maximum seats for a channel, or none"),
     ("floor.CHANNEL=N", "seats reserved for a channel"),
     ("prices=FILE", "a different price list"),
-    (
-        "patience=TIME",
-        "how long buyers keep trying without a waiting room",
-    ),
+    ("patience=TIME", "how long buyers keep trying without a waiting room"),
 ];
 
 pub fn help() -> String {
@@ -89,10 +86,7 @@ impl ScenarioSpec {
         let mut phrases = Vec::new();
         for change in &self.changes {
             let (was_set, phrase) = change.apply(&mut settings, source, real)?;
-            ensure!(
-                !was_set,
-                "a setting is given twice: use a separate --set for each scenario"
-            );
+            ensure!(!was_set, "a setting is given twice: use a separate --set for each scenario");
             phrases.push(phrase);
         }
         Ok((settings, format!("With {}", phrases.join(" and "))))
@@ -122,23 +116,14 @@ impl Change {
     }
 
     /// Applies the change. Returns whether the setting was already set, and a phrase for the title.
-    fn apply(
-        &self,
-        settings: &mut Settings,
-        source: &Source,
-        real: &RealSale,
-    ) -> anyhow::Result<(bool, String)> {
+    fn apply(&self, settings: &mut Settings, source: &Source, real: &RealSale) -> anyhow::Result<(bool, String)> {
         let has_room = real.result.metrics.visitors > 0;
         Ok(match self {
-            Change::HoldTtl(ms) => (
-                settings.hold_ttl_ms.replace(*ms).is_some(),
-                format!("holds of {}", duration((*ms).into())),
-            ),
+            Change::HoldTtl(ms) => {
+                (settings.hold_ttl_ms.replace(*ms).is_some(), format!("holds of {}", duration((*ms).into())))
+            }
             Change::Pace(per_minute) => {
-                ensure!(
-                    has_room,
-                    "pace does not apply, because no visitors came through a waiting room"
-                );
+                ensure!(has_room, "pace does not apply, because no visitors came through a waiting room");
                 let rate = format_count((*per_minute).into());
                 let phrase = format!("up to {rate} admitted per minute");
                 (settings.per_minute.replace(*per_minute).is_some(), phrase)
@@ -163,10 +148,7 @@ impl Change {
                 (settings.prices.replace(list).is_some(), phrase)
             }
             Change::Patience(ms) => {
-                ensure!(
-                    !has_room,
-                    "patience does not apply to an event with a waiting room"
-                );
+                ensure!(!has_room, "patience does not apply to an event with a waiting room");
                 let phrase = format!("buyers who keep trying for {}", duration((*ms).into()));
                 (settings.patience_ms.replace(*ms).is_some(), phrase)
             }
@@ -203,12 +185,7 @@ fn channel_rules(rules: &mut SaleRules, channel: u16) -> &mut ChannelRules {
     let (channel, all) = (ChannelId(channel), &mut rules.channels);
     let at = all.partition_point(|it| it.channel < channel);
     if all.get(at).is_none_or(|it| it.channel != channel) {
-        let unlisted = ChannelRules {
-            channel,
-            floor: 0,
-            cap: u32::MAX,
-            hold_ttl_ms: 0,
-        };
+        let unlisted = ChannelRules { channel, floor: 0, cap: u32::MAX, hold_ttl_ms: 0 };
         all.insert(at, unlisted);
     }
     &mut all[at]
@@ -218,8 +195,7 @@ fn time_ms(value: &str, min_s: u64) -> anyhow::Result<u32> {
     // In a replay setting, a number without a unit means seconds.
     let seconds = onsale_units::duration::seconds(value).or_else(|| value.trim().parse().ok());
     let seconds = seconds.filter(|seconds| (min_s..=TIME_MAX_S).contains(seconds));
-    let seconds = seconds
-        .with_context(|| format!("{value:?} is not a duration between {min_s} s and 30 days"))?;
+    let seconds = seconds.with_context(|| format!("{value:?} is not a duration between {min_s} s and 30 days"))?;
     Ok(seconds as u32 * 1000)
 }
 
@@ -258,10 +234,7 @@ fn resolve_prices(text: &str, source: &Source, real: &RealSale) -> anyhow::Resul
         .map_err(|problem| anyhow!(problem.detail))?;
     if let Some(currency) = &real.result.currency {
         let other = &list.currency;
-        ensure!(
-            other == currency,
-            "the event was sold in {currency}, not {other}"
-        );
+        ensure!(other == currency, "the event was sold in {currency}, not {other}");
     }
     let source = text.to_owned();
     Ok(Arc::new(PriceList { list, source }))

@@ -23,10 +23,8 @@ pub struct ShadowReplica {
 
 impl ShadowReplica {
     pub fn start(group: GroupId) -> anyhow::Result<ShadowReplica> {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_time()
-            .build()
-            .context("cannot start a runtime")?;
+        let runtime =
+            tokio::runtime::Builder::new_current_thread().enable_time().build().context("cannot start a runtime")?;
         let sales = runtime.block_on(idle_sales())?;
         Ok(ShadowReplica {
             machine: SaleMachines(Arc::clone(&sales)).machine(group, Arc::new(Leaderless(group))),

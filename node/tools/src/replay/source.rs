@@ -52,8 +52,7 @@ pub fn read(from: &str, event: Option<u64>) -> anyhow::Result<Source> {
         // Use the oldest starting point whose log continues to the newest one without a gap.
         let end = starts.last().map(|start| start.end);
         let start = starts.iter().find(|start| Some(start.end) == end);
-        let start =
-            start.with_context(|| format!("the backup has no starting point for group {group}"))?;
+        let start = start.with_context(|| format!("the backup has no starting point for group {group}"))?;
         let snapshot = backup.snapshot(group, start)?;
         let items = backup.items(group, start.first()..history.end())?;
         Ok((snapshot.map(|snapshot| snapshot.state), items))
@@ -64,12 +63,7 @@ pub fn read(from: &str, event: Option<u64>) -> anyhow::Result<Source> {
         let names = channels.entry(partner.channel).or_default();
         names.push(printable(&partner.name));
     }
-    Ok(Source {
-        event,
-        channels,
-        log,
-        proof,
-    })
+    Ok(Source { event, channels, log, proof })
 }
 
 fn choose(map: &Map, wanted: Option<u64>) -> anyhow::Result<&SaleEntry> {
@@ -94,24 +88,14 @@ pub(crate) fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
 ) -> anyhow::Result<(SaleLog, Proof)> {
     let read = |group| read_group(event.sale_id, group, open(group)?);
     let (mut segments, mut proof, replica) = read(event.group)?;
-    let mut segment = segments
-        .pop()
-        .context("the backup of its group does not have it yet")?;
-    ensure!(
-        segment.fenced_by == 0,
-        "the backup ends while it is being moved: try again when the move has finished"
-    );
-    ensure!(
-        segment.digests > 0,
-        "the backup has no digest to compare with yet: try again when the sale is idle"
-    );
+    let mut segment = segments.pop().context("the backup of its group does not have it yet")?;
+    ensure!(segment.fenced_by == 0, "the backup ends while it is being moved: try again when the move has finished");
+    ensure!(segment.digests > 0, "the backup has no digest to compare with yet: try again when the sale is idle");
     // A sale's digest carries over when it moves, so the last group's digests also cover the earlier segments.
     proof.commands_unchecked = segment.commands - segment.commands_checked;
     proof.sale_digest = replica.sale_digest(event.sale_id)?;
     drop(replica);
-    let mut unread = groups
-        .into_iter()
-        .filter(|it| ![ROOT_GROUP, event.group].contains(it));
+    let mut unread = groups.into_iter().filter(|it| ![ROOT_GROUP, event.group].contains(it));
     // Prepend segments until one begins with the unsold event. Read further groups only when a segment is missing.
     let mut lines = Vec::new();
     loop {
@@ -121,11 +105,7 @@ pub(crate) fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
         lines = segment.lines;
         match segment.origin {
             Origin::Unsold(start, layout) => {
-                let log = SaleLog {
-                    start: *start,
-                    layout,
-                    lines,
-                };
+                let log = SaleLog { start: *start, layout, lines };
                 return Ok((log, proof));
             }
             Origin::Midway => bail!(
@@ -139,8 +119,7 @@ pub(crate) fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
             if let Some(at) = segments.iter().position(|it| it.fenced_by == move_id) {
                 break segments.swap_remove(at);
             }
-            let missing =
-                "it was moved, and the backup does not have its history from the previous group";
+            let missing = "it was moved, and the backup does not have its history from the previous group";
             let (more_segments, ..) = read(unread.next().context(missing)?)?;
             segments.extend(more_segments);
         };
@@ -175,8 +154,7 @@ fn read_group(
                      recorded {digest:016x}, but the replay computed {computed:016x}"
                 );
                 if extractor.note_digest() {
-                    (proof.last_digest, proof.last_digest_index) =
-                        (format!("{digest:016x}"), index);
+                    (proof.last_digest, proof.last_digest_index) = (format!("{digest:016x}"), index);
                 }
             }
         }

@@ -75,9 +75,7 @@ impl Study {
             venue: printable(&source.event.venue),
             opened_at: opened_at.map(onsale_api::timestamp::format),
             currency: real.result.currency.clone(),
-            channels: channels
-                .map(|(id, names)| (*id, names.join(", ")))
-                .collect(),
+            channels: channels.map(|(id, names)| (*id, names.join(", "))).collect(),
             checks: vec![digests_sentence(&source.proof)],
             proof: source.proof.clone(),
             lacks_demand: real.intentions.lacks_demand,
@@ -103,20 +101,11 @@ impl Study {
         Ok(study)
     }
 
-    fn add_scenarios(
-        &mut self,
-        source: &Source,
-        real: &RealSale,
-        specs: &[ScenarioSpec],
-    ) -> anyhow::Result<()> {
+    fn add_scenarios(&mut self, source: &Source, real: &RealSale, specs: &[ScenarioSpec]) -> anyhow::Result<()> {
         if let Some(reason) = real.intentions.unsupported {
             bail!("this event can only be replayed unchanged: {reason}");
         }
-        let inputs = Inputs {
-            log: &source.log,
-            intent: &real.intentions,
-            stand_ins: StandIns::new(&real.intentions),
-        };
+        let inputs = Inputs { log: &source.log, intent: &real.intentions, stand_ins: StandIns::new(&real.intentions) };
         // The control run changes nothing, so it must reproduce the log exactly.
         let unchanged = Settings::default();
         let control = what_if::play(&inputs, &unchanged, Admission::Recorded)?;
@@ -171,17 +160,8 @@ fn simulate(
         Some(_) => Admission::Simulated,
         None => Admission::WhileSimilar(&control.availability),
     };
-    let SimOutput {
-        result, guesses, ..
-    } = what_if::play(inputs, &settings, admission)?;
-    Ok(Scenario {
-        set: spec.text.clone(),
-        title,
-        summary: Vec::new(),
-        guesses,
-        result,
-        settings,
-    })
+    let SimOutput { result, guesses, .. } = what_if::play(inputs, &settings, admission)?;
+    Ok(Scenario { set: spec.text.clone(), title, summary: Vec::new(), guesses, result, settings })
 }
 
 fn digests_sentence(proof: &Proof) -> String {
@@ -195,9 +175,6 @@ fn digests_sentence(proof: &Proof) -> String {
     );
     match proof.commands_unchecked as u64 {
         0 => equal,
-        unchecked => format!(
-            "{equal} No digest covers the last {} yet.",
-            count(unchecked, "command")
-        ),
+        unchecked => format!("{equal} No digest covers the last {} yet.", count(unchecked, "command")),
     }
 }

@@ -21,10 +21,7 @@ pub(crate) fn column_label(column: usize) -> String {
 }
 
 pub fn rows(study: &Study) -> Vec<Row> {
-    let mut table = Table {
-        study,
-        rows: Vec::new(),
-    };
+    let mut table = Table { study, rows: Vec::new() };
     table.count("Seats sold", |it| it.all.seats_sold);
     table.detail("assumed purchases", |it| it.all.seats_sold_assumed);
     table.money("Revenue with fees and taxes", false, |it| it.all.money);
@@ -62,27 +59,14 @@ struct Table<'a> {
 
 impl Table<'_> {
     fn channel(&mut self, channel: u16) {
-        let channel_metrics = |it: &Metrics| -> ChannelMetrics {
-            it.channels.get(&channel).cloned().unwrap_or_default()
-        };
-        self.rows.push(Row {
-            label: self.study.channel_name(channel),
-            is_indented: false,
-            cells: Vec::new(),
-        });
-        self.add("seats sold", true, |it| {
-            format_count(channel_metrics(it).seats_sold)
-        });
+        let channel_metrics =
+            |it: &Metrics| -> ChannelMetrics { it.channels.get(&channel).cloned().unwrap_or_default() };
+        self.rows.push(Row { label: self.study.channel_name(channel), is_indented: false, cells: Vec::new() });
+        self.add("seats sold", true, |it| format_count(channel_metrics(it).seats_sold));
         self.money("revenue", true, |it| channel_metrics(it).money);
-        self.add("turned away", true, |it| {
-            format_count(channel_metrics(it).turned_away)
-        });
-        self.time("wait, median", true, |it| {
-            channel_metrics(it).wait_median_ms
-        });
-        self.time("wait, 90th percentile", true, |it| {
-            channel_metrics(it).wait_p90_ms
-        });
+        self.add("turned away", true, |it| format_count(channel_metrics(it).turned_away));
+        self.time("wait, median", true, |it| channel_metrics(it).wait_median_ms);
+        self.time("wait, 90th percentile", true, |it| channel_metrics(it).wait_p90_ms);
     }
 
     fn any(&self, metric: impl Fn(&Metrics) -> bool) -> bool {
@@ -118,16 +102,10 @@ impl Table<'_> {
             let (amount, code) = (metric(&it.result.metrics), it.result.currency.as_deref());
             code.map_or("–".to_owned(), |code| money(amount.unsigned_abs(), code))
         });
-        self.rows.push(Row {
-            label: label.to_owned(),
-            is_indented,
-            cells: cells.collect(),
-        });
+        self.rows.push(Row { label: label.to_owned(), is_indented, cells: cells.collect() });
     }
 
     fn time(&mut self, label: &str, is_indented: bool, metric: impl Fn(&Metrics) -> Option<u64>) {
-        self.add(label, is_indented, |it| {
-            metric(it).map_or("–".to_owned(), duration)
-        });
+        self.add(label, is_indented, |it| metric(it).map_or("–".to_owned(), duration));
     }
 }

@@ -174,8 +174,7 @@ impl Tally {
                     let state = self.holds.entry(hold).or_default();
                     state.is_ordered = true;
                     // A late payment that still got its seats no longer counts as too late.
-                    self.metrics.too_late_to_pay -=
-                        u64::from(std::mem::take(&mut state.is_too_late));
+                    self.metrics.too_late_to_pay -= u64::from(std::mem::take(&mut state.is_too_late));
                 }
                 _ => {}
             }
@@ -246,8 +245,7 @@ impl Tally {
     pub(crate) fn on_payment(&mut self, hold: HoldId) {
         if self.is_lost(hold) {
             let state = self.holds.entry(hold).or_default();
-            self.metrics.too_late_to_pay +=
-                u64::from(!std::mem::replace(&mut state.is_too_late, true));
+            self.metrics.too_late_to_pay += u64::from(!std::mem::replace(&mut state.is_too_late, true));
         }
     }
 
@@ -302,9 +300,7 @@ impl Tally {
         self.metrics.sold_out_ms = self.sold_after_ms(100);
         SaleResult {
             metrics: self.metrics,
-            currency: sale
-                .price_list()
-                .map(|(_, prices)| prices.list.currency.clone()),
+            currency: sale.price_list().map(|(_, prices)| prices.list.currency.clone()),
             opened_ms: self.opened_ms,
             timeline: self.timeline,
             sold,

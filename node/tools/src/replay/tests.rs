@@ -15,21 +15,9 @@ use super::tally::Metrics;
 use super::what_if::{Admission, Inputs, StandIns};
 use super::*;
 
-const ROOM: Params = Params {
-    seed: 1,
-    seats: 400,
-    per_minute: Some(120),
-    hold_ttl_s: 120,
-    price: Some(50),
-};
-const NO_ROOM: Params = Params {
-    per_minute: None,
-    ..ROOM
-};
-const SMALL_NO_ROOM: Params = Params {
-    seats: 300,
-    ..NO_ROOM
-};
+const ROOM: Params = Params { seed: 1, seats: 400, per_minute: Some(120), hold_ttl_s: 120, price: Some(50) };
+const NO_ROOM: Params = Params { per_minute: None, ..ROOM };
+const SMALL_NO_ROOM: Params = Params { seats: 300, ..NO_ROOM };
 
 fn try_study(source: &Source, specs: &[&str]) -> anyhow::Result<Study> {
     let specs = specs.iter().map(|text| ScenarioSpec::parse(text));
@@ -62,16 +50,9 @@ fn unchanged_model_reproduces_the_real_sale() {
         let logged = &real.result.metrics;
         assert_eq!(logged.all.seats_sold, u64::from(fixture.sale.counts().sold));
         assert_eq!(logged.all.money, fixture.sale.image().earnings().total);
-        assert!(
-            logged.holds_lapsed > 0 && logged.sold_90_percent_ms.is_some(),
-            "seed {seed}"
-        );
+        assert!(logged.holds_lapsed > 0 && logged.sold_90_percent_ms.is_some(), "seed {seed}");
 
-        let inputs = Inputs {
-            log: &source.log,
-            intent: &real.intentions,
-            stand_ins: StandIns::new(&real.intentions),
-        };
+        let inputs = Inputs { log: &source.log, intent: &real.intentions, stand_ins: StandIns::new(&real.intentions) };
         let unchanged = Settings::default();
         let control = what_if::play(&inputs, &unchanged, Admission::Recorded).unwrap();
         let admission = Admission::WhileSimilar(&control.availability);
@@ -103,18 +84,10 @@ fn original_settings_change_nothing() {
 /// The ground truth comes from running the same fans with the new settings. The original log knows them only in part.
 #[test]
 fn prediction_is_close_to_a_real_run_with_the_same_buyers() {
-    let room = Params {
-        seats: 2_000,
-        per_minute: Some(400),
-        ..ROOM
-    };
+    let room = Params { seats: 2_000, per_minute: Some(400), ..ROOM };
     let with_ttl = |hold_ttl_s| Params { hold_ttl_s, ..room };
     let with_pace = |per_minute| Params { per_minute, ..room };
-    let others = [
-        ("hold_ttl=60", with_ttl(60)),
-        ("hold_ttl=600", with_ttl(600)),
-        ("pace=100", with_pace(Some(100))),
-    ];
+    let others = [("hold_ttl=60", with_ttl(60)), ("hold_ttl=600", with_ttl(600)), ("pace=100", with_pace(Some(100)))];
     let predicted = study(room, &others.map(|(spec, _)| spec));
     let mut outliers = Vec::new();
     for (index, (spec, params)) in (1..).zip(others) {
@@ -150,10 +123,7 @@ fn new_prices_change_only_the_revenue() {
     for price in [ROOM.price, None] {
         let study = study(Params { price, ..ROOM }, &[&spec]);
         let (real, dearer) = (metrics(&study, 0), metrics(&study, 1));
-        assert_eq!(
-            study.scenarios[1].result.sold,
-            study.scenarios[0].result.sold
-        );
+        assert_eq!(study.scenarios[1].result.sold, study.scenarios[0].result.sold);
         assert_eq!(dearer.all.money, real.all.seats_sold as i64 * 6_000);
         assert_eq!(dearer.all.seats_sold_assumed, 0);
         let summary = study.scenarios[1].summary.join(" ");
@@ -205,10 +175,7 @@ fn digest_mismatch_is_rejected() {
 
     let mut source = source_of(items[..300].to_vec()).unwrap();
     let checks = try_study(&source, &[]).unwrap().checks;
-    assert!(
-        checks[0].contains("No digest covers the last"),
-        "{checks:?}"
-    );
+    assert!(checks[0].contains("No digest covers the last"), "{checks:?}");
     source.log.lines.pop();
     let error = try_study(&source, &[]).err().unwrap();
     assert!(error.to_string().contains("DIFFER"));
@@ -231,10 +198,7 @@ fn bad_settings_are_refused_with_their_cause() {
         "prices=/",
     ] {
         let error = ScenarioSpec::parse(text).unwrap_err().to_string();
-        assert!(
-            error.contains("Available settings: hold_ttl=TIME"),
-            "{text}: {error}"
-        );
+        assert!(error.contains("Available settings: hold_ttl=TIME"), "{text}: {error}");
     }
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("dollars.toml");
@@ -249,10 +213,7 @@ fn bad_settings_are_refused_with_their_cause() {
         (&format!("prices={}", file.display()), "sold in EUR"),
     ] {
         let error = format!("{:#}", try_study(&source, &[text]).err().unwrap());
-        assert!(
-            error.starts_with("--set ") && error.contains(cause),
-            "{error}"
-        );
+        assert!(error.starts_with("--set ") && error.contains(cause), "{error}");
     }
 }
 
@@ -283,12 +244,7 @@ fn reports_are_deterministic_anonymous_and_escaped() {
 fn cost_grows_with_the_log() {
     for seats in [5_000, 50_000] {
         let per_minute = Some(seats / 5);
-        let items = Fixture::run(Params {
-            seats,
-            per_minute,
-            ..ROOM
-        })
-        .items();
+        let items = Fixture::run(Params { seats, per_minute, ..ROOM }).items();
         let start = Instant::now();
         let source = source_of(items).unwrap();
         let read = start.elapsed();

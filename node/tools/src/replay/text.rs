@@ -16,10 +16,7 @@ pub fn write(study: &Study) -> String {
     }
     text += "\n";
     text += &side_by_side(study);
-    for (heading, sentences) in [
-        ("Checks", &study.checks),
-        ("Assumptions", &study.assumptions),
-    ] {
+    for (heading, sentences) in [("Checks", &study.checks), ("Assumptions", &study.assumptions)] {
         text += &format!("\n{heading}\n");
         text.extend(sentences.iter().map(|sentence| wrap("  - ", sentence)));
     }

@@ -107,11 +107,7 @@ struct Simulation<'a> {
     guesses: Guesses,
 }
 
-pub fn play(
-    inputs: &Inputs<'_>,
-    settings: &Settings,
-    admission: Admission<'_>,
-) -> anyhow::Result<SimOutput> {
+pub fn play(inputs: &Inputs<'_>, settings: &Settings, admission: Admission<'_>) -> anyhow::Result<SimOutput> {
     let sale = inputs.log.start.clone();
     let mut sim = Simulation {
         inputs,
@@ -141,15 +137,8 @@ pub fn play(
         sim.guesses.free_when_stopped = sim.sale.available_admissions();
     }
     let violation = onsale_domain::invariants::check_cheap(&sim.sale);
-    ensure!(
-        violation.is_none(),
-        "the sale violates its invariants: {violation:?}"
-    );
-    Ok(SimOutput {
-        result: sim.tally.finish(&sim.sale),
-        guesses: sim.guesses,
-        availability: sim.admitter.availability,
-    })
+    ensure!(violation.is_none(), "the sale violates its invariants: {violation:?}");
+    Ok(SimOutput { result: sim.tally.finish(&sim.sale), guesses: sim.guesses, availability: sim.admitter.availability })
 }
 
 impl Simulation<'_> {
@@ -173,8 +162,7 @@ impl Simulation<'_> {
             // Within a millisecond, keep the order of the log.
             loop {
                 let planned = self.schedule.peek().filter(|time| time.at_ms <= now_ms);
-                let is_next =
-                    |time: LogTime| time.at_ms <= now_ms && planned.is_none_or(|it| time < it);
+                let is_next = |time: LogTime| time.at_ms <= now_ms && planned.is_none_or(|it| time < it);
                 if let Some((time, action)) = actions.next_if(|(time, _)| is_next(*time)) {
                     self.run_action(*time, *action, &mut scratch)?;
                 } else if let Some(due) = planned.and_then(|_| self.schedule.pop()) {
@@ -187,12 +175,7 @@ impl Simulation<'_> {
         }
     }
 
-    fn run_action(
-        &mut self,
-        time: LogTime,
-        action: Action,
-        scratch: &mut Scratch,
-    ) -> anyhow::Result<()> {
+    fn run_action(&mut self, time: LogTime, action: Action, scratch: &mut Scratch) -> anyhow::Result<()> {
         let line = &self.inputs.log.lines[time.line];
         if let Body::Level(level) = line.body {
             self.sale.raise_level(level);
@@ -224,11 +207,7 @@ impl Simulation<'_> {
     fn run_due(&mut self, due: Due, scratch: &mut Scratch) {
         match due {
             Due::Try { task, number } => self.try_for_seats(task, number, scratch),
-            Due::Step {
-                task,
-                template,
-                number,
-            } => self.take_step(task, template, number, scratch),
+            Due::Step { task, template, number } => self.take_step(task, template, number, scratch),
             Due::Pay { order } => self.pay_unrecorded(order),
             Due::Leave { line } => {
                 if let Some(request) = self.inputs.log.lines[line].request(scratch) {

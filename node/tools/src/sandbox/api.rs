@@ -25,10 +25,7 @@ fn authenticate(request: &HttpRequest, sandbox: &Sandbox) -> Result<(), HttpResp
 }
 
 /// Authenticates a request, and then applies the injected outage or rate limit.
-fn authenticate_and_inject_faults(
-    request: &HttpRequest,
-    sandbox: &Sandbox,
-) -> Result<(), HttpResponse> {
+fn authenticate_and_inject_faults(request: &HttpRequest, sandbox: &Sandbox) -> Result<(), HttpResponse> {
     authenticate(request, sandbox)?;
     let switches = &mut sandbox.ledger().switches;
     if switches.is_down {
@@ -41,33 +38,21 @@ fn authenticate_and_inject_faults(
     Ok(())
 }
 
-pub async fn get_payment(
-    request: HttpRequest,
-    sandbox: Data<Sandbox>,
-    payment: Path<String>,
-) -> HttpResponse {
+pub async fn get_payment(request: HttpRequest, sandbox: Data<Sandbox>, payment: Path<String>) -> HttpResponse {
     match authenticate_and_inject_faults(&request, &sandbox) {
         Ok(()) => HttpResponse::Ok().json(sandbox.ledger().status(&payment)),
         Err(error) => error,
     }
 }
 
-pub async fn close(
-    request: HttpRequest,
-    sandbox: Data<Sandbox>,
-    payment: Path<String>,
-) -> HttpResponse {
+pub async fn close(request: HttpRequest, sandbox: Data<Sandbox>, payment: Path<String>) -> HttpResponse {
     match authenticate_and_inject_faults(&request, &sandbox) {
         Ok(()) => HttpResponse::Ok().json(sandbox.ledger().close(&payment)),
         Err(error) => error,
     }
 }
 
-pub async fn refund(
-    request: HttpRequest,
-    sandbox: Data<Sandbox>,
-    body: Json<CreateRefund>,
-) -> HttpResponse {
+pub async fn refund(request: HttpRequest, sandbox: Data<Sandbox>, body: Json<CreateRefund>) -> HttpResponse {
     if let Err(error) = authenticate_and_inject_faults(&request, &sandbox) {
         return error;
     }
@@ -102,9 +87,7 @@ pub async fn dispute(
 ) -> HttpResponse {
     let max = query.amount.map_or(i64::MAX, |amount| amount.get().into());
     let missing = format!("{payment} has no charge");
-    change(&request, &sandbox, &missing, |ledger| {
-        ledger.dispute(&payment, *state, max)
-    })
+    change(&request, &sandbox, &missing, |ledger| ledger.dispute(&payment, *state, max))
 }
 
 pub async fn end_debit(
@@ -114,9 +97,7 @@ pub async fn end_debit(
     clears: Json<bool>,
 ) -> HttpResponse {
     let missing = format!("{payment} has no pending debit");
-    change(&request, &sandbox, &missing, |ledger| {
-        ledger.end_debit(&payment, *clears)
-    })
+    change(&request, &sandbox, &missing, |ledger| ledger.end_debit(&payment, *clears))
 }
 
 pub async fn refund_outside(
@@ -126,9 +107,7 @@ pub async fn refund_outside(
     amount: Json<i64>,
 ) -> HttpResponse {
     let missing = format!("{payment} has no charge from which {amount} can be refunded");
-    change(&request, &sandbox, &missing, |ledger| {
-        ledger.refund_outside(&payment, *amount)
-    })
+    change(&request, &sandbox, &missing, |ledger| ledger.refund_outside(&payment, *amount))
 }
 
 /// Makes a change that no node has asked for. Nodes poll such a payment rarely or never, so the webhook must arrive.
@@ -179,9 +158,7 @@ pub(crate) async fn set_switches(
 
 pub async fn statement(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse {
     match authenticate(&request, &sandbox) {
-        Ok(()) => HttpResponse::Ok()
-            .content_type("text/csv; charset=utf-8")
-            .body(sandbox.ledger().statement()),
+        Ok(()) => HttpResponse::Ok().content_type("text/csv; charset=utf-8").body(sandbox.ledger().statement()),
         Err(error) => error,
     }
 }

@@ -4,8 +4,7 @@ use std::collections::HashMap;
 use std::fmt::Write as _;
 
 use onsale_payments::sandbox::{
-    Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentRequest, PaymentStatus,
-    Refund, RefundState,
+    Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentRequest, PaymentStatus, Refund, RefundState,
 };
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -109,11 +108,7 @@ impl Ledger {
         Ok(status)
     }
 
-    pub fn start_debit(
-        &mut self,
-        link: &PaymentRequest,
-        now_s: u64,
-    ) -> Result<PaymentStatus, PayError> {
+    pub fn start_debit(&mut self, link: &PaymentRequest, now_s: u64) -> Result<PaymentStatus, PayError> {
         self.check(link, now_s)?;
         self.debits.insert(link.payment.clone(), link.clone());
         Ok(self.status(&link.payment))
@@ -137,10 +132,7 @@ impl Ledger {
         let charge = charge.filter(|charge| (1..=charge.remaining_amount()).contains(&amount))?;
         self.number += 1;
         let id = format!("re_{:08}", self.number);
-        let row = Charge {
-            id: id.clone(),
-            ..charge.clone()
-        };
+        let row = Charge { id: id.clone(), ..charge.clone() };
         self.rows.add("refund", payment, &row, -amount, 0);
         charge.outside.push(OutsideRefund {
             id,
@@ -157,10 +149,7 @@ impl Ledger {
         if self.debits.contains_key(payment) {
             return self.status(payment);
         }
-        let status = PaymentStatus {
-            is_open: false,
-            ..self.status(payment)
-        };
+        let status = PaymentStatus { is_open: false, ..self.status(payment) };
         self.payments.insert(payment.to_owned(), status.clone());
         status
     }
@@ -227,19 +216,11 @@ impl Ledger {
 
     /// Opens or decides a dispute about the remainder of a payment's first charge. `max` caps the amount that the buyer
     /// claims or gets.
-    pub fn dispute(
-        &mut self,
-        payment: &str,
-        state: DisputeState,
-        max: i64,
-    ) -> Option<PaymentStatus> {
+    pub fn dispute(&mut self, payment: &str, state: DisputeState, max: i64) -> Option<PaymentStatus> {
         let status = self.payments.get_mut(payment)?;
         let charge = status.charges.first_mut()?;
-        let opened = Dispute {
-            state: DisputeState::Open,
-            amount: charge.remaining_amount().min(max),
-            fee: DISPUTE_FEE,
-        };
+        let opened =
+            Dispute { state: DisputeState::Open, amount: charge.remaining_amount().min(max), fee: DISPUTE_FEE };
         if charge.dispute.is_none() {
             let (amount, fee) = (opened.amount, opened.fee);
             self.rows.add("dispute", payment, charge, -amount, fee);
@@ -253,11 +234,7 @@ impl Ledger {
                 DisputeState::Won => (existing.amount, existing.amount),
                 DisputeState::Lost => (existing.amount.min(max), (existing.amount - max).max(0)),
             };
-            charge.dispute = Some(Dispute {
-                state,
-                amount,
-                ..existing
-            });
+            charge.dispute = Some(Dispute { state, amount, ..existing });
             if released > 0 {
                 self.rows.add("dispute_won", payment, charge, released, 0);
             }
@@ -276,10 +253,7 @@ impl Rows {
     fn add(&mut self, kind: &str, payment: &str, charge: &Charge, amount: i64, fee: i64) {
         let (Charge { id, currency, .. }, at_ms) = (charge, super::now_s() * 1_000);
         // Writing to a string does not fail.
-        let _ = writeln!(
-            self.0,
-            "{at_ms},{kind},{payment},{id},{amount},{currency},{fee}"
-        );
+        let _ = writeln!(self.0, "{at_ms},{kind},{payment},{id},{amount},{currency},{fee}");
     }
 }
 
@@ -305,12 +279,8 @@ mod tests {
         let paid = ledger.pay(&link(), 99).expect("in time");
         assert_eq!((paid.is_open, paid.charges.len()), (false, 1));
         assert_eq!(ledger.pay(&link(), 99), Err(PayError::Paid));
-        let refund = |number| CreateRefund {
-            payment: "7-01".into(),
-            charge: paid.charges[0].id.clone(),
-            number,
-            amount: None,
-        };
+        let refund =
+            |number| CreateRefund { payment: "7-01".into(), charge: paid.charges[0].id.clone(), number, amount: None };
         // The second request repeats a refund number, and the third finds nothing left to refund.
         for number in [0, 0, 1] {
             let status = ledger.refund(&refund(number)).expect("a charge");

@@ -15,8 +15,7 @@ use super::{Sandbox, now_s};
 const STYLE: &str = include_str!("page.css");
 
 /// The page loads nothing. There is no `form-action`, because the form may redirect to the shop.
-const POLICY: &str =
-    "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
+const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
 
 /// The form bodies that the page accepts.
 const PAY: &str = "do=pay";
@@ -24,33 +23,18 @@ const DEBIT: &str = "do=debit";
 const GIVE_UP: &str = "do=give-up";
 
 /// Returns the payment of a request and the texts in its buyer's language, or the page for an invalid link.
-fn parse_link(
-    request: &HttpRequest,
-    sandbox: &Sandbox,
-) -> Result<(PaymentRequest, Pages), HttpResponse> {
+fn parse_link(request: &HttpRequest, sandbox: &Sandbox) -> Result<(PaymentRequest, Pages), HttpResponse> {
     let link = PaymentRequest::from_query(request.query_string(), sandbox.key.secret());
     let options = link.as_ref().map(options).unwrap_or_default();
     let language = options.iter().find(|(name, _)| name == "language");
-    let accepted = request
-        .headers()
-        .get(ACCEPT_LANGUAGE)
-        .and_then(|it| it.to_str().ok());
-    let pages = Pages::for_buyer(
-        onsale_shop::languages(),
-        language.map_or("", |(_, tag)| tag),
-        accepted.unwrap_or_default(),
-    );
+    let accepted = request.headers().get(ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
+    let pages =
+        Pages::for_buyer(onsale_shop::languages(), language.map_or("", |(_, tag)| tag), accepted.unwrap_or_default());
     match link {
         Ok(link) => Ok((link, pages)),
         Err(error) => {
             let title = pages.0.text("core.error.bad_link.title");
-            Err(notice(
-                &pages,
-                StatusCode::BAD_REQUEST,
-                title,
-                &error.to_string(),
-                None,
-            ))
+            Err(notice(&pages, StatusCode::BAD_REQUEST, title, &error.to_string(), None))
         }
     }
 }
@@ -66,13 +50,7 @@ pub async fn show(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse 
     };
     let text = |key: &'static str| pages.0.text(key);
     if let Err(error) = sandbox.ledger().check(&link, now_s()) {
-        return notice(
-            &pages,
-            StatusCode::OK,
-            text("sandbox.nothing"),
-            explain(&pages, error),
-            Some(&link),
-        );
+        return notice(&pages, StatusCode::OK, text("sandbox.nothing"), explain(&pages, error), Some(&link));
     }
     let left_s = link.until_s.saturating_sub(now_s());
     let left = format!("{}:{:02}", left_s / 60, left_s % 60);
@@ -94,12 +72,7 @@ pub async fn show(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse 
             button name="do" value="give-up" class="quiet" { (text("sandbox.cancel")) }
         }
     };
-    page(
-        &pages,
-        StatusCode::OK,
-        &pages.price(link.amount, &link.currency),
-        &body,
-    )
+    page(&pages, StatusCode::OK, &pages.price(link.amount, &link.currency), &body)
 }
 
 pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> HttpResponse {
@@ -107,15 +80,7 @@ pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> 
         Ok(parsed) => parsed,
         Err(error) => return error,
     };
-    let fail = |status, detail: &str| {
-        notice(
-            &pages,
-            status,
-            pages.text("unpaid.title"),
-            detail,
-            Some(&link),
-        )
-    };
+    let fail = |status, detail: &str| notice(&pages, status, pages.text("unpaid.title"), detail, Some(&link));
     let paid = match form.as_str() {
         PAY => sandbox.ledger().pay(&link, now_s()),
         DEBIT => sandbox.ledger().start_debit(&link, now_s()),
@@ -133,21 +98,13 @@ pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> 
     sandbox.webhooks.notify(&status, delivery);
     // `back` is the shop's return URL.
     if !link.back.is_empty() {
-        return HttpResponse::SeeOther()
-            .insert_header((LOCATION, encode_location(&link.back)))
-            .finish();
+        return HttpResponse::SeeOther().insert_header((LOCATION, encode_location(&link.back))).finish();
     }
     let total = pages.price(link.amount, &link.currency);
-    let summary = pages.0.fill(
-        "sandbox.summary",
-        &[("total", &total), ("order", &link.payment)],
-    );
+    let summary = pages.0.fill("sandbox.summary", &[("total", &total), ("order", &link.payment)]);
     let (title, message) = match form.as_str() {
         _ if status.is_processing => (pages.text("processing.title"), summary.as_str()),
-        GIVE_UP => (
-            pages.text("cancelled.title"),
-            pages.0.text("sandbox.uncharged"),
-        ),
+        GIVE_UP => (pages.text("cancelled.title"), pages.0.text("sandbox.uncharged")),
         _ => (pages.0.text("sandbox.paid"), summary.as_str()),
     };
     notice(&pages, StatusCode::OK, title, message, None)

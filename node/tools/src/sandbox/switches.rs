@@ -31,9 +31,7 @@ impl Switches {
             ("refund_fails", self.refund_fails),
             ("refund_returns", self.refund_returns),
         ];
-        let wrong = shares
-            .iter()
-            .find(|(_, share)| !(0.0..=1.0).contains(share));
+        let wrong = shares.iter().find(|(_, share)| !(0.0..=1.0).contains(share));
         wrong.map(|(name, _)| *name)
     }
 }

@@ -40,8 +40,7 @@ impl Target {
         let net: Arc<dyn Net> = match scheme {
             "http" => Arc::new(Tcp),
             "https" => {
-                let ca_cert = ca_cert
-                    .context("an https:// URL requires --ca-cert, such as certs/nodes.pem")?;
+                let ca_cert = ca_cert.context("an https:// URL requires --ca-cert, such as certs/nodes.pem")?;
                 let client = onsale_tls::Client::new(Arc::new(Tcp), ca_cert, None);
                 let client = client.with_context(|| ca_cert.display().to_string())?;
                 Arc::new(client.for_http_1())
@@ -52,11 +51,7 @@ impl Target {
         if !address.contains(':') {
             bail!("the URL needs a port, such as {scheme}://{address}:7200/{path}");
         }
-        Ok(Target {
-            net,
-            address: address.to_owned(),
-            path: format!("/{path}"),
-        })
+        Ok(Target { net, address: address.to_owned(), path: format!("/{path}") })
     }
 }
 
@@ -116,9 +111,7 @@ impl Webhooks {
         let (idle_target, mut idle_connection) = self.idle().pop().unzip();
         for step in 0..=self.targets.len() {
             let at = (idle_target.unwrap_or(1) + step) % self.targets.len();
-            if let Ok(Some(())) =
-                timeout(TIMEOUT, self.send(at, idle_connection.take(), id, body)).await
-            {
+            if let Ok(Some(())) = timeout(TIMEOUT, self.send(at, idle_connection.take(), id, body)).await {
                 return true;
             }
         }

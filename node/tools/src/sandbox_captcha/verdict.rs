@@ -24,20 +24,10 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    pub fn decide(
-        service: Service,
-        form: &VerifyForm,
-        site: &Site,
-        spent: &mut UsedTokens,
-    ) -> Verdict {
-        let (is_turnstile, is_hcaptcha) =
-            (service == Service::Turnstile, service == Service::Hcaptcha);
+    pub fn decide(service: Service, form: &VerifyForm, site: &Site, spent: &mut UsedTokens) -> Verdict {
+        let (is_turnstile, is_hcaptcha) = (service == Service::Turnstile, service == Service::Hcaptcha);
         if form.secret != site.secret {
-            let status = if is_turnstile {
-                StatusCode::BAD_REQUEST
-            } else {
-                StatusCode::OK
-            };
+            let status = if is_turnstile { StatusCode::BAD_REQUEST } else { StatusCode::OK };
             return failure(status, "invalid-input-secret");
         }
         if is_hcaptcha && form.sitekey != site.site_key {
@@ -64,21 +54,15 @@ impl Verdict {
 fn success(service: Service, site: &Site, scenario: &str) -> Result<Value, Verdict> {
     let mut body = json!({ "success": true, "hostname": site.hostname });
     match service {
-        Service::Turnstile => {
-            (body["action"], body["error-codes"]) = (json!(site.action), json!([]))
-        }
+        Service::Turnstile => (body["action"], body["error-codes"]) = (json!(site.action), json!([])),
         Service::RecaptchaV3 => (body["action"], body["score"]) = (json!(site.action), json!(0.9)),
         Service::Hcaptcha | Service::RecaptchaV2 => {}
     }
-    let percent = scenario
-        .strip_prefix("score-")
-        .and_then(|percent| percent.parse::<u8>().ok());
+    let percent = scenario.strip_prefix("score-").and_then(|percent| percent.parse::<u8>().ok());
     match (scenario, percent) {
         (_, Some(percent @ ..=100)) => body["score"] = json!(f64::from(percent) / 100.0),
         ("good", _) => {}
-        ("app", _) => {
-            (body["hostname"], body["apk_package_name"]) = (Value::Null, json!(site.hostname))
-        }
+        ("app", _) => (body["hostname"], body["apk_package_name"]) = (Value::Null, json!(site.hostname)),
         ("elsewhere", _) => body["hostname"] = json!(format!("{}.invalid", site.hostname)),
         ("crowded", _) => body["hostname"] = json!("not-provided"),
         ("other-action", _) => body["action"] = json!(format!("{}-not", site.action)),

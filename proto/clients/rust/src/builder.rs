@@ -36,14 +36,8 @@ pub struct Builder {
 
 impl Client {
     /// Creates a client with default settings. See [`Builder::addresses`] and [`Builder::build`].
-    pub fn new(
-        addresses: impl IntoIterator<Item = impl AsRef<str>>,
-        api_key: &str,
-    ) -> Result<Client, ConfigError> {
-        Client::builder()
-            .addresses(addresses)
-            .api_key(api_key)
-            .build()
+    pub fn new(addresses: impl IntoIterator<Item = impl AsRef<str>>, api_key: &str) -> Result<Client, ConfigError> {
+        Client::builder().addresses(addresses).api_key(api_key).build()
     }
 
     pub fn builder() -> Builder {
@@ -67,9 +61,7 @@ impl Client {
 impl Builder {
     /// Adds the partner addresses of the nodes, as `HOST:PORT`. If any starts with `https://`, all use TLS.
     pub fn addresses(mut self, addresses: impl IntoIterator<Item = impl AsRef<str>>) -> Builder {
-        let addresses = addresses
-            .into_iter()
-            .map(|it| it.as_ref().trim().to_ascii_lowercase());
+        let addresses = addresses.into_iter().map(|it| it.as_ref().trim().to_ascii_lowercase());
         self.addresses.extend(addresses.filter(|it| !it.is_empty()));
         self
     }
@@ -92,11 +84,7 @@ impl Builder {
     }
 
     /// Uses TLS with a client certificate, which can replace the API key.
-    pub fn identity(
-        mut self,
-        certificate_pem: impl Into<Vec<u8>>,
-        key_pem: impl Into<Vec<u8>>,
-    ) -> Builder {
+    pub fn identity(mut self, certificate_pem: impl Into<Vec<u8>>, key_pem: impl Into<Vec<u8>>) -> Builder {
         self.tls.identity = Some((certificate_pem.into(), key_pem.into()));
         self
     }
@@ -139,10 +127,7 @@ impl Builder {
     }
 
     /// Reports each gRPC request by its rpc, such as `get_order`. All batched calls of a stream are one `session`.
-    pub fn on_attempt(
-        mut self,
-        observer: impl Fn(&'static str) + Send + Sync + 'static,
-    ) -> Builder {
+    pub fn on_attempt(mut self, observer: impl Fn(&'static str) + Send + Sync + 'static) -> Builder {
         self.on_attempt = Some(Arc::new(observer));
         self
     }
@@ -158,34 +143,24 @@ impl Builder {
     pub fn build(self) -> Result<Client, ConfigError> {
         let error = |message: &str| ConfigError(message.to_owned());
         if tokio::runtime::Handle::try_current().is_err() {
-            return Err(error(
-                "the client needs a Tokio runtime. Create it inside one",
-            ));
+            return Err(error("the client needs a Tokio runtime. Create it inside one"));
         }
         let mut channels = dial::channels(&self.addresses, &self.tls)?;
         channels.extend(self.channels);
         if channels.is_empty() {
-            return Err(error(
-                "the client needs the partner address of at least one node",
-            ));
+            return Err(error("the client needs the partner address of at least one node"));
         }
-        let authorization = self
-            .api_key
-            .map(|key| format!("Bearer {key}").parse::<AsciiMetadataValue>());
-        let mut authorization = authorization
-            .transpose()
-            .map_err(|_| error("the API key contains invalid characters. Copy it again"))?;
+        let authorization = self.api_key.map(|key| format!("Bearer {key}").parse::<AsciiMetadataValue>());
+        let mut authorization =
+            authorization.transpose().map_err(|_| error("the API key contains invalid characters. Copy it again"))?;
         if let Some(authorization) = &mut authorization {
             authorization.set_sensitive(true);
         }
         let keys = Arc::new(match self.keys {
             Some(keys) => keys,
             None => {
-                let random = StdRng::try_from_rng(&mut SysRng).map_err(|cause| {
-                    ConfigError(format!(
-                        "cannot get random numbers from the system: {cause}"
-                    ))
-                })?;
+                let random = StdRng::try_from_rng(&mut SysRng)
+                    .map_err(|cause| ConfigError(format!("cannot get random numbers from the system: {cause}")))?;
                 Keys::new(random, unix_ms(SystemTime::now()))
             }
         });
@@ -208,9 +183,6 @@ impl Builder {
             retries: 0.into(),
             unknown: 0.into(),
         });
-        Ok(Client {
-            retrier,
-            timeout: self.timeout,
-        })
+        Ok(Client { retrier, timeout: self.timeout })
     }
 }

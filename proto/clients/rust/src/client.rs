@@ -75,15 +75,9 @@ impl Client {
     ) -> Result<Stream<R::Response>, Error> {
         let requests = Requests(requests.map(|it| Bytes::from(it.encode_to_vec())).boxed());
         let nodes = &self.retrier.nodes;
-        let (node, until) = (
-            nodes.choose(!self.retrier.is_round_robin),
-            Instant::now() + self.retrier.attempt_timeout,
-        );
+        let (node, until) = (nodes.choose(!self.retrier.is_round_robin), Instant::now() + self.retrier.attempt_timeout);
         let transport = &nodes.all[node.index].transport;
-        match transport
-            .open(R::METHOD, tonic::Request::new(requests), until)
-            .await
-        {
+        match transport.open(R::METHOD, tonic::Request::new(requests), until).await {
             Ok(responses) => Ok(self.responses(R::METHOD, responses, node)),
             Err(failure) => {
                 nodes.observe(node, Some(&failure));
@@ -104,10 +98,7 @@ impl Client {
 
     /// Returns a clone whose calls, including their retries, take at most this long.
     pub fn with_timeout(&self, timeout: Duration) -> Client {
-        Client {
-            retrier: self.retrier.clone(),
-            timeout: timeout.min(TIMEOUT_MAX),
-        }
+        Client { retrier: self.retrier.clone(), timeout: timeout.min(TIMEOUT_MAX) }
     }
 
     pub fn stats(&self) -> Stats {
@@ -126,23 +117,13 @@ impl Client {
     }
 
     /// Boxed, so that the loop is compiled here and not in each caller.
-    fn run<'a>(
-        &'a self,
-        method: usize,
-        request: &'a mut dyn Request,
-    ) -> BoxFuture<'a, Result<Reply, Error>> {
+    fn run<'a>(&'a self, method: usize, request: &'a mut dyn Request) -> BoxFuture<'a, Result<Reply, Error>> {
         Box::pin(self.retrier.run(method, request, self.timeout))
     }
 
     fn responses<T>(&self, method: usize, responses: Streaming<Bytes>, node: Choice) -> Stream<T> {
         let nodes = self.retrier.nodes.clone();
-        Stream {
-            method,
-            responses,
-            nodes,
-            node,
-            message: PhantomData,
-        }
+        Stream { method, responses, nodes, node, message: PhantomData }
     }
 }
 
@@ -167,9 +148,7 @@ impl<T: Message + Default> Stream<T> {
     pub async fn next(&mut self) -> Result<Option<T>, Error> {
         let message = self.responses.message().await.map_err(Failure::from_status);
         let decode = |it: Option<Bytes>| it.map(T::decode).transpose().map_err(Failure::unreadable);
-        message
-            .and_then(decode)
-            .map_err(|failure| self.fail(failure))
+        message.and_then(decode).map_err(|failure| self.fail(failure))
     }
 
     pub(crate) fn fail(&self, failure: Box<Failure>) -> Error {

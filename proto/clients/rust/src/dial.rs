@@ -43,24 +43,17 @@ pub fn endpoint(address: &str) -> Result<Endpoint, tonic::transport::Error> {
 
 /// Uses TLS for all addresses or for none, so that a failover cannot expose the API key.
 pub fn channels(addresses: &[String], tls: &Tls) -> Result<Vec<Channel>, ConfigError> {
-    let is_secure = tls.ca_certificate.is_some()
-        || tls.identity.is_some()
-        || addresses.iter().any(|it| it.starts_with("https://"));
+    let is_secure =
+        tls.ca_certificate.is_some() || tls.identity.is_some() || addresses.iter().any(|it| it.starts_with("https://"));
     let tls = is_secure
         .then(|| tls.connector())
         .transpose()
-        .map_err(|error| {
-            ConfigError(format!(
-                "cannot set up TLS: {error}. Pass the contents of the PEM files"
-            ))
-        })?;
+        .map_err(|error| ConfigError(format!("cannot set up TLS: {error}. Pass the contents of the PEM files")))?;
     let scheme = if is_secure { "https://" } else { "http://" };
     let open = |address: &String| {
         let authority = address.strip_prefix(scheme).unwrap_or(address);
         channel(scheme, authority.trim_end_matches('/'), tls.clone()).ok_or_else(|| {
-            ConfigError(format!(
-                "{address:?} is not a valid address for this client. Use {scheme}HOST:PORT"
-            ))
+            ConfigError(format!("{address:?} is not a valid address for this client. Use {scheme}HOST:PORT"))
         })
     };
     addresses.iter().map(open).collect()
@@ -102,8 +95,7 @@ async fn connect(
 
 impl Tls {
     fn connector(&self) -> Result<TlsConnector, Box<dyn Error>> {
-        let certificates =
-            |pem: &[u8]| CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
+        let certificates = |pem: &[u8]| CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
         let mut roots = rustls::RootCertStore::empty();
         roots.add_parsable_certificates(match &self.ca_certificate {
             Some(pem) => certificates(pem)?,
@@ -118,8 +110,9 @@ impl Tls {
             .with_safe_default_protocol_versions()?
             .with_root_certificates(roots);
         let mut config = match &self.identity {
-            Some((chain, key)) => config
-                .with_client_auth_cert(certificates(chain)?, PrivateKeyDer::from_pem_slice(key)?)?,
+            Some((chain, key)) => {
+                config.with_client_auth_cert(certificates(chain)?, PrivateKeyDer::from_pem_slice(key)?)?
+            }
             None => config.with_no_client_auth(),
         };
         config.alpn_protocols = vec![b"h2".to_vec()];

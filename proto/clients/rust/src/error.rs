@@ -29,8 +29,7 @@ pub enum Error {
 
 impl Error {
     pub fn into_failure(self) -> Failure {
-        let (Error::Refused(failure) | Error::Unavailable(failure) | Error::Unknown(failure)) =
-            self;
+        let (Error::Refused(failure) | Error::Unavailable(failure) | Error::Unknown(failure)) = self;
         *failure
     }
 
@@ -49,8 +48,7 @@ impl Deref for Error {
     type Target = Failure;
 
     fn deref(&self) -> &Failure {
-        let (Error::Refused(failure) | Error::Unavailable(failure) | Error::Unknown(failure)) =
-            self;
+        let (Error::Refused(failure) | Error::Unavailable(failure) | Error::Unknown(failure)) = self;
         failure
     }
 }
@@ -60,10 +58,9 @@ impl fmt::Display for Error {
         let (outcome, advice) = match self {
             Error::Refused(_) => ("the call was refused", ""),
             Error::Unavailable(_) => ("the call had no effect", ". Try again later"),
-            Error::Unknown(_) => (
-                "the outcome of the call is unknown",
-                ". Repeat it with the same reference or idempotency key",
-            ),
+            Error::Unknown(_) => {
+                ("the outcome of the call is unknown", ". Repeat it with the same reference or idempotency key")
+            }
         };
         write!(f, "{outcome}: {} ({}){advice}", self.message, self.reason)
     }
@@ -100,11 +97,7 @@ impl Failure {
     }
 
     pub(crate) fn new(reason: &str, message: impl Into<String>) -> Box<Failure> {
-        Box::new(Failure {
-            reason: reason.to_owned(),
-            message: message.into(),
-            ..Failure::default()
-        })
+        Box::new(Failure { reason: reason.to_owned(), message: message.into(), ..Failure::default() })
     }
 
     pub(crate) fn timeout() -> Box<Failure> {
@@ -136,9 +129,7 @@ impl Failure {
         let bad_request = details.bad_request().into_iter();
         let violations = bad_request.flat_map(|bad| &bad.field_violations);
         let (mut is_unsent, mut message) = (false, status.message().to_owned());
-        for cause in
-            std::iter::successors(std::error::Error::source(&status), |&cause| cause.source())
-        {
+        for cause in std::iter::successors(std::error::Error::source(&status), |&cause| cause.source()) {
             is_unsent |= cause.is::<tonic::ConnectError>();
             let cause = cause.to_string();
             if !message.contains(&cause) {
@@ -163,10 +154,7 @@ impl Failure {
     /// the first.
     pub(crate) fn may_have_effect(&self) -> bool {
         !self.is_unsent
-            && matches!(
-                &*self.reason,
-                UNREACHABLE | UNKNOWN_OUTCOME | "DEADLINE_PASSED" | "INTERNAL" | "UNSPECIFIED"
-            )
+            && matches!(&*self.reason, UNREACHABLE | UNKNOWN_OUTCOME | "DEADLINE_PASSED" | "INTERNAL" | "UNSPECIFIED")
     }
 
     /// Returns whether the same request may succeed. The delay of a rejection is for a new request.
@@ -184,10 +172,7 @@ impl Failure {
 
     /// Returns whether the node responds, but did not reach a leader.
     pub(crate) fn is_node_cut_off(&self) -> bool {
-        matches!(
-            &*self.reason,
-            "NO_LEADER" | "DEADLINE_PASSED" | UNKNOWN_OUTCOME
-        )
+        matches!(&*self.reason, "NO_LEADER" | "DEADLINE_PASSED" | UNKNOWN_OUTCOME)
     }
 
     pub(crate) fn blames_clock(&self) -> bool {

@@ -24,11 +24,7 @@ pub struct Feed {
 impl Client {
     /// Reads the feed after a stored position. An empty one starts at the first order, and `now` at the present.
     pub fn feed(&self, position: impl Into<String>) -> Feed {
-        Feed {
-            client: self.clone(),
-            position: position.into(),
-            open: None,
-        }
+        Feed { client: self.clone(), position: position.into(), open: None }
     }
 }
 
@@ -59,8 +55,7 @@ impl Feed {
             };
             self.open = None;
             let delay = error.retry_after.unwrap_or_default().max(RESUME_DELAY);
-            if !error.is_transient() || delay >= deadline.saturating_duration_since(Instant::now())
-            {
+            if !error.is_transient() || delay >= deadline.saturating_duration_since(Instant::now()) {
                 return Err(error);
             }
             sleep(delay).await;

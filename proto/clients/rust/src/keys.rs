@@ -40,11 +40,7 @@ impl Keys {
         let mut random = lock(&self.random);
         // The counter restarts each millisecond, and when the clock was corrected backwards.
         let next = self.last.load(Ordering::Relaxed) + 1;
-        let sequence = if (first..first + (SECOND_MS << 12)).contains(&next) {
-            next
-        } else {
-            first
-        };
+        let sequence = if (first..first + (SECOND_MS << 12)).contains(&next) { next } else { first };
         self.last.store(sequence, Ordering::Relaxed);
         // 0x7000 is the UUID's version, and the top two bits of `low` are its variant.
         let high = (sequence >> 12) << 16 | 0x7000 | (sequence & 0xfff);
@@ -67,9 +63,7 @@ impl Keys {
     pub fn synchronise(&self, date: Option<&str>, sent: Instant) {
         if let Some(date) = date.and_then(|date| httpdate::parse_http_date(date).ok()) {
             let (date_ms, now) = (unix_ms(date), Instant::now());
-            if self.time_ms(now) + SECOND_MS < date_ms
-                || self.time_ms(sent) > date_ms + 2 * SECOND_MS
-            {
+            if self.time_ms(now) + SECOND_MS < date_ms || self.time_ms(sent) > date_ms + 2 * SECOND_MS {
                 let start_ms = (date_ms + SECOND_MS).saturating_sub(self.elapsed_ms(now));
                 self.start_ms.store(start_ms, Ordering::Relaxed);
             }
@@ -87,7 +81,5 @@ impl Keys {
 }
 
 pub fn unix_ms(time: SystemTime) -> u64 {
-    time.duration_since(UNIX_EPOCH)
-        .unwrap_or_default()
-        .as_millis() as u64
+    time.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64
 }

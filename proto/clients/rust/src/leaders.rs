@@ -37,13 +37,9 @@ mod tests {
     #[test]
     fn leader_is_kept_until_it_resigns_or_another_answers() {
         let leaders = Leaders::default();
-        for (node, is_leader, expected) in [
-            (0, false, None),
-            (1, true, Some(1)),
-            (0, false, Some(1)),
-            (2, true, Some(2)),
-            (2, false, None),
-        ] {
+        for (node, is_leader, expected) in
+            [(0, false, None), (1, true, Some(1)), (0, false, Some(1)), (2, true, Some(2)), (2, false, None)]
+        {
             leaders.observe(7, node, is_leader);
             assert_eq!(leaders.get(7), expected);
         }

@@ -64,15 +64,7 @@ impl Multiplexer {
         on_answer: impl FnOnce(bool),
     ) -> Attempt<Bytes> {
         let (caller, answer) = oneshot::channel();
-        self.enqueue(
-            transport,
-            Queued {
-                method,
-                request: request.clone(),
-                until,
-                caller,
-            },
-        );
+        self.enqueue(transport, Queued { method, request: request.clone(), until, caller });
         let result = within(until, async { answer.await.ok().transpose() }).await?;
         // An older node may carry fewer rpcs.
         let Some(result) = result.filter(|it| it.code != Code::Unimplemented as i32) else {
@@ -81,11 +73,7 @@ impl Multiplexer {
         on_answer(result.is_leader);
         match Code::from_i32(result.code) {
             Code::Ok => Ok(result.payload),
-            code => Err(Failure::from_status(Status::with_details(
-                code,
-                result.message,
-                result.payload,
-            ))),
+            code => Err(Failure::from_status(Status::with_details(code, result.message, result.payload))),
         }
     }
 
@@ -93,9 +81,7 @@ impl Multiplexer {
     fn enqueue(&self, transport: &Transport, call: Queued) {
         let mut state = lock(&self.0);
         match &*state {
-            State::Open(queue) if call.request.len() <= MESSAGE_BYTES / 2 => {
-                _ = queue.try_send(call)
-            }
+            State::Open(queue) if call.request.len() <= MESSAGE_BYTES / 2 => _ = queue.try_send(call),
             State::Open(_) | State::Unavailable => {}
             State::Closed => {
                 *state = State::Unavailable;
@@ -125,10 +111,7 @@ impl StreamTask {
         let (writer, mut messages) = mpsc::channel(1);
         let messages = futures::stream::poll_fn(move |task| messages.poll_recv(task));
         let request = tonic::Request::new(Requests(messages.boxed()));
-        let opened = self
-            .transport
-            .open(MULTIPLEX, request, Instant::now() + IDLE_MAX)
-            .await;
+        let opened = self.transport.open(MULTIPLEX, request, Instant::now() + IDLE_MAX).await;
         let result = match opened {
             Ok(responses) => self.serve(&writer, responses).await,
             Err(failure) => Err(failure),
@@ -136,21 +119,12 @@ impl StreamTask {
         drop(writer);
         if let Err(failure) = result {
             self.close(State::Unavailable, &failure.message);
-            sleep(if failure.reason == "UNKNOWN_METHOD" {
-                UNSUPPORTED_FOR
-            } else {
-                FAILED_FOR
-            })
-            .await;
+            sleep(if failure.reason == "UNKNOWN_METHOD" { UNSUPPORTED_FOR } else { FAILED_FOR }).await;
         }
     }
 
     /// Returns when the stream is idle or has failed.
-    async fn serve(
-        &mut self,
-        writer: &mpsc::Sender<Bytes>,
-        mut responses: Streaming<Bytes>,
-    ) -> Attempt<()> {
+    async fn serve(&mut self, writer: &mpsc::Sender<Bytes>, mut responses: Streaming<Bytes>) -> Attempt<()> {
         let (sender, mut queue) = mpsc::channel(CALLS_MAX);
         *lock(&self.state) = State::Open(sender);
         let mut tick = std::pin::pin!(sleep(IDLE_MAX));
@@ -205,11 +179,7 @@ impl StreamTask {
                 call_id: self.last_id,
                 path: method.path.into(),
                 request: queued.request,
-                timeout_ms: queued
-                    .until
-                    .saturating_duration_since(now)
-                    .as_millis()
-                    .max(1) as u32,
+                timeout_ms: queued.until.saturating_duration_since(now).as_millis().max(1) as u32,
             };
             bytes += call.encoded_len();
             calls.push(call);
@@ -222,8 +192,7 @@ impl StreamTask {
 
     fn deliver(&mut self, message: Result<Option<Bytes>, Status>) -> Attempt<()> {
         let message = message.map_err(Failure::from_status)?;
-        let message =
-            message.ok_or_else(|| Failure::new(UNREACHABLE, "the node has ended the stream"))?;
+        let message = message.ok_or_else(|| Failure::new(UNREACHABLE, "the node has ended the stream"))?;
         // Each payload is copied, so that a response that is kept does not keep the whole message.
         let response = MultiplexResponse::decode(&message[..]).map_err(Failure::unreadable)?;
         for result in response.results {

@@ -75,12 +75,7 @@ impl Nodes {
             failovers: 0.into(),
         });
         for (index, node) in nodes.all.iter().enumerate() {
-            tokio::spawn(probe(
-                Arc::downgrade(&nodes),
-                index,
-                node.failed.clone(),
-                attempt_timeout,
-            ));
+            tokio::spawn(probe(Arc::downgrade(&nodes), index, node.failed.clone(), attempt_timeout));
         }
         nodes
     }
@@ -88,17 +83,9 @@ impl Nodes {
     /// Sticky calls stay with one node, which makes batches larger. Other calls take the nodes in turn.
     pub fn choose(&self, is_sticky: bool) -> Choice {
         let count = self.all.len();
-        let first = if is_sticky {
-            self.current.load(Relaxed)
-        } else {
-            self.turn.fetch_add(1, Relaxed) % count
-        };
-        let choices = (first..count)
-            .chain(0..first)
-            .map(|index| self.choice(index));
-        let best = choices
-            .min_by_key(|it| it.rank)
-            .expect("a client has a node");
+        let first = if is_sticky { self.current.load(Relaxed) } else { self.turn.fetch_add(1, Relaxed) % count };
+        let choices = (first..count).chain(0..first).map(|index| self.choice(index));
+        let best = choices.min_by_key(|it| it.rank).expect("a client has a node");
         if is_sticky && best.index != first {
             self.current.store(best.index, Relaxed);
         }
@@ -126,9 +113,7 @@ impl Nodes {
             _ => {
                 // An attempt that began before the last failure does not show that the node has recovered.
                 if choice.rank != HEALTHY {
-                    let _ = node
-                        .rank
-                        .compare_exchange(choice.rank, HEALTHY, Relaxed, Relaxed);
+                    let _ = node.rank.compare_exchange(choice.rank, HEALTHY, Relaxed, Relaxed);
                 }
                 return false;
             }
@@ -154,16 +139,12 @@ impl Node {
         let ask = async {
             let _turn = self.synchronising.lock().await;
             if !keys.is_synchronised() {
-                self.transport
-                    .unary(LIST_PASS_KEYS, Bytes::new(), until)
-                    .await?;
+                self.transport.unary(LIST_PASS_KEYS, Bytes::new(), until).await?;
             }
             Ok(())
         };
         match within(until, ask).await {
-            Err(failure) if !keys.is_synchronised() || failure.is_node_down() => {
-                Err(failure.unsent())
-            }
+            Err(failure) if !keys.is_synchronised() || failure.is_node_down() => Err(failure.unsent()),
             _ => Ok(()),
         }
     }
@@ -186,14 +167,8 @@ async fn probe(nodes: Weak<Nodes>, index: usize, failed: Arc<Notify>, timeout: D
             let (transport, now) = (&nodes.all[index].transport, Instant::now());
             let idempotency_key = transport.keys.generate(now);
             let request = ProbeSalesRequest { idempotency_key }.encode_to_vec();
-            let failure = transport
-                .unary(PROBE_SALES, request.into(), now + timeout)
-                .await
-                .err();
-            if failure
-                .as_ref()
-                .is_none_or(|it| it.reason != "RATE_LIMITED")
-            {
+            let failure = transport.unary(PROBE_SALES, request.into(), now + timeout).await.err();
+            if failure.as_ref().is_none_or(|it| it.reason != "RATE_LIMITED") {
                 nodes.observe(choice, failure.as_deref());
             }
             drop(nodes);

@@ -38,10 +38,7 @@ pub trait Batchable: Sync {
 /// Appends a call. Returns `false` and leaves `out` as it was if the call cannot be packed.
 pub fn write(call: &dyn Batchable, call_id: u32, out: &mut Vec<u8>) -> bool {
     let start = out.len();
-    let Some(length) = call
-        .pack(out)
-        .and_then(|()| u16::try_from(out.len() - start).ok())
-    else {
+    let Some(length) = call.pack(out).and_then(|()| u16::try_from(out.len() - start).ok()) else {
         out.truncate(start);
         return false;
     };
@@ -134,14 +131,8 @@ impl Batchable for PlaceHoldRequest {
 
 impl Batchable for ConfirmHoldRequest {
     fn pack(&self, out: &mut Vec<u8>) -> Option<()> {
-        let ConfirmHoldRequest {
-            event_id,
-            idempotency_key: key,
-            hold_id,
-            order_id,
-            payment_reference,
-            reference,
-        } = self;
+        let ConfirmHoldRequest { event_id, idempotency_key: key, hold_id, order_id, payment_reference, reference } =
+            self;
         put_header(out, CONFIRM_HOLD, *event_id, key, reference)?;
         put_id(out, hold_id)?;
         put_id(out, if order_id.is_empty() { key } else { order_id })?;
@@ -157,13 +148,7 @@ impl Batchable for ConfirmHoldRequest {
 
 impl Batchable for ExtendHoldRequest {
     fn pack(&self, out: &mut Vec<u8>) -> Option<()> {
-        let ExtendHoldRequest {
-            event_id,
-            idempotency_key,
-            hold_id,
-            ttl_s,
-            reference,
-        } = self;
+        let ExtendHoldRequest { event_id, idempotency_key, hold_id, ttl_s, reference } = self;
         put_header(out, EXTEND_HOLD, *event_id, idempotency_key, reference)?;
         put_id(out, hold_id)?;
         put_ttl(out, *ttl_s)
@@ -176,12 +161,7 @@ impl Batchable for ExtendHoldRequest {
 
 impl Batchable for ReleaseHoldRequest {
     fn pack(&self, out: &mut Vec<u8>) -> Option<()> {
-        let ReleaseHoldRequest {
-            event_id,
-            idempotency_key,
-            hold_id,
-            reference,
-        } = self;
+        let ReleaseHoldRequest { event_id, idempotency_key, hold_id, reference } = self;
         put_header(out, RELEASE_HOLD, *event_id, idempotency_key, reference)?;
         put_id(out, hold_id)
     }
@@ -193,12 +173,7 @@ impl Batchable for ReleaseHoldRequest {
 
 impl Batchable for CancelOrderRequest {
     fn pack(&self, out: &mut Vec<u8>) -> Option<()> {
-        let CancelOrderRequest {
-            event_id,
-            idempotency_key,
-            order_id,
-            reference,
-        } = self;
+        let CancelOrderRequest { event_id, idempotency_key, order_id, reference } = self;
         put_header(out, CANCEL_ORDER, *event_id, idempotency_key, reference)?;
         put_id(out, order_id)
     }
@@ -208,13 +183,7 @@ impl Batchable for CancelOrderRequest {
     }
 }
 
-fn put_header(
-    out: &mut Vec<u8>,
-    kind: u8,
-    event_id: u64,
-    key: &[u8],
-    reference: &str,
-) -> Option<()> {
+fn put_header(out: &mut Vec<u8>, kind: u8, event_id: u64, key: &[u8], reference: &str) -> Option<()> {
     let uuid_version = key.get(6)? >> 4;
     if uuid_version != 7 || !reference.is_empty() {
         return None;
@@ -234,26 +203,17 @@ fn put_line(out: &mut Vec<u8>, line: &Line) -> Option<()> {
                 out.put_u32_le(seat);
             }
         }
-        Line::BestAvailable(BestAvailable {
-            quantity,
-            category,
-            or_cheaper,
-            sections,
-            accessible,
-            allow_split,
-        }) if sections.len() <= PER_LINE_MAX => {
+        Line::BestAvailable(BestAvailable { quantity, category, or_cheaper, sections, accessible, allow_split })
+            if sections.len() <= PER_LINE_MAX =>
+        {
             out.push(LINE_BEST);
             put_count(out, *quantity as usize)?;
             out.put_u16_le(match *category {
-                Some(category) => u16::try_from(category)
-                    .ok()
-                    .filter(|it| *it != ANY_CATEGORY)?,
+                Some(category) => u16::try_from(category).ok().filter(|it| *it != ANY_CATEGORY)?,
                 None => ANY_CATEGORY,
             });
             let or_cheaper = *or_cheaper && category.is_some();
-            out.push(
-                u8::from(*accessible) | u8::from(*allow_split) << 1 | u8::from(or_cheaper) << 2,
-            );
+            out.push(u8::from(*accessible) | u8::from(*allow_split) << 1 | u8::from(or_cheaper) << 2);
             out.push(sections.len() as u8);
             for &section in sections {
                 out.put_u16_le(section.try_into().ok()?);
@@ -275,9 +235,7 @@ fn put_id(out: &mut Vec<u8>, id: &[u8]) -> Option<()> {
 }
 
 fn put_count(out: &mut Vec<u8>, count: usize) -> Option<()> {
-    (1..=PER_LINE_MAX)
-        .contains(&count)
-        .then(|| out.put_u16_le(count as u16))
+    (1..=PER_LINE_MAX).contains(&count).then(|| out.put_u16_le(count as u16))
 }
 
 fn put_ttl(out: &mut Vec<u8>, ttl_s: u32) -> Option<()> {

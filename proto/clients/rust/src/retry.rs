@@ -110,12 +110,7 @@ impl Call {
 }
 
 impl Retrier {
-    pub async fn run(
-        &self,
-        method: usize,
-        request: &mut dyn Request,
-        timeout: Duration,
-    ) -> Result<Reply, Error> {
+    pub async fn run(&self, method: usize, request: &mut dyn Request, timeout: Duration) -> Result<Reply, Error> {
         let mut now = Instant::now();
         let mut call = Call::new(method, now + timeout);
         call.is_batched = self.is_batching && request.batchable().is_some();
@@ -150,11 +145,7 @@ impl Retrier {
     }
 
     /// Like `run`, for attempts that the caller makes on the node with a given index.
-    pub async fn run_with<T, F>(
-        &self,
-        send: impl Fn(usize) -> F,
-        timeout: Duration,
-    ) -> Result<T, Status>
+    pub async fn run_with<T, F>(&self, send: impl Fn(usize) -> F, timeout: Duration) -> Result<T, Status>
     where
         F: Future<Output = Result<T, Status>>,
     {
@@ -179,9 +170,7 @@ impl Retrier {
                 None => Status::deadline_exceeded(Failure::timeout().message),
             };
             let failure = Failure::from_status(status.clone());
-            let delay = self
-                .delay_or_error(&mut call, &mut Bytes::new(), choice, failure)
-                .map_err(|_| status)?;
+            let delay = self.delay_or_error(&mut call, &mut Bytes::new(), choice, failure).map_err(|_| status)?;
             self.retries.fetch_add(1, Relaxed);
             sleep(delay).await;
         }
@@ -239,15 +228,10 @@ impl Retrier {
             return Box::pin(attempt).await.map(Reply::Unary);
         }
         if onsale_proto::ALL_PARTNER_METHODS[method].is_stream {
-            let opening =
-                node.transport
-                    .open(method, tonic::Request::new(Requests::one(message)), until);
+            let opening = node.transport.open(method, tonic::Request::new(Requests::one(message)), until);
             return Ok(Reply::Stream(Box::new(opening.await?), choice));
         }
-        node.transport
-            .unary(method, message, until)
-            .await
-            .map(Reply::Unary)
+        node.transport.unary(method, message, until).await.map(Reply::Unary)
     }
 
     /// Returns the delay before the next attempt, or the call's error if there will be none.
@@ -264,9 +248,7 @@ impl Retrier {
             call.is_uncertain = true;
             self.unknown.fetch_add(1, Relaxed);
         }
-        let left = call
-            .deadline
-            .saturating_duration_since(Instant::now() + ATTEMPT_MIN);
+        let left = call.deadline.saturating_duration_since(Instant::now() + ATTEMPT_MIN);
         if let Some(key) = request.key() {
             let may_replace = !call.is_uncertain && (1..=NEW_KEYS_MAX).contains(&call.new_keys);
             if failure.blames_clock() && may_replace && !left.is_zero() {
@@ -278,8 +260,7 @@ impl Retrier {
             failure.idempotency_key = key.clone();
         }
         // The caller may have used its own key before, and the event no longer knows.
-        call.is_uncertain |=
-            failure.reason == "KEY_EXPIRED" && call.new_keys == 0 && !is_read(call.method);
+        call.is_uncertain |= failure.reason == "KEY_EXPIRED" && call.new_keys == 0 && !is_read(call.method);
         let may_have_effect = call.is_uncertain && !settles(call.method, &failure);
         if let Some(address) = &self.nodes.all[choice.index].transport.address {
             failure.name_address(address);
@@ -287,21 +268,14 @@ impl Retrier {
         let error = Error::new(failure, may_have_effect);
 
         // A transfer takes much less time than the election that the advice allows for.
-        let may_be_transfer =
-            self.is_multiplexing && error.reason == "NO_LEADER" && call.backoff < BACKOFF_MAX;
+        let may_be_transfer = self.is_multiplexing && error.reason == "NO_LEADER" && call.backoff < BACKOFF_MAX;
         // A failing node's advice does not apply to a healthy one.
-        let advised = error
-            .retry_after
-            .filter(|_| !may_be_transfer)
-            .filter(|_| !(is_node_at_fault && self.nodes.has_healthy()));
+        let advised =
+            error.retry_after.filter(|_| !may_be_transfer).filter(|_| !(is_node_at_fault && self.nodes.has_healthy()));
         let delay = advised.unwrap_or_default().max(call.backoff / 2);
         let delay = delay.saturating_add(call.backoff.mul_f64(self.keys.jitter() / 2.0));
         call.backoff = BACKOFF_MAX.min(call.backoff * 2);
-        if error.is_transient() && delay < left && (self.retry_if)(&error) {
-            Ok(delay)
-        } else {
-            Err(error)
-        }
+        if error.is_transient() && delay < left && (self.retry_if)(&error) { Ok(delay) } else { Err(error) }
     }
 }
 
@@ -311,9 +285,7 @@ impl Retrier {
 /// a hung node can then still succeed, unless the cause is permanent. That is accepted only for a hold, which expires.
 fn settles(method: usize, failure: &Failure) -> bool {
     let cannot_succeed_later = match &*failure.reason {
-        "HOLD_CONFIRMED" | "HOLD_EXPIRED" | "HOLD_RELEASED" | "KEY_REUSED" | "ORDER_CANCELLED" => {
-            true
-        }
+        "HOLD_CONFIRMED" | "HOLD_EXPIRED" | "HOLD_RELEASED" | "KEY_REUSED" | "ORDER_CANCELLED" => true,
         "NOT_ENOUGH_ADJACENT" | "NOT_ON_SALE" | "SEAT_BLOCKED" | "SEAT_TAKEN" | "SOLD_OUT" => false,
         _ => !failure.idempotency_key.is_empty(),
     };
@@ -321,10 +293,7 @@ fn settles(method: usize, failure: &Failure) -> bool {
 }
 
 pub fn is_read(method: usize) -> bool {
-    let verb = onsale_proto::ALL_PARTNER_METHODS[method]
-        .label
-        .split('_')
-        .next();
+    let verb = onsale_proto::ALL_PARTNER_METHODS[method].label.split('_').next();
     matches!(
         verb.unwrap_or_default(),
         "check"
@@ -361,9 +330,7 @@ mod tests {
         ] {
             let mut failure = Failure::new(reason, "");
             failure.idempotency_key = key.into();
-            failure
-                .metadata
-                .insert("log_index".into(), log_index.into());
+            failure.metadata.insert("log_index".into(), log_index.into());
             assert_eq!(settles(method, &failure), expected, "{failure:?}");
         }
     }

@@ -23,10 +23,7 @@ impl Client {
             seats: done.seats,
             revision: done.revision,
             log_index: done.log_index,
-            price: done.price.map(|it| Price {
-                total: it.total,
-                ..Price::default()
-            }),
+            price: done.price.map(|it| Price { total: it.total, ..Price::default() }),
             labels: done.labels,
         };
         // A session ignores `tell_price`.
@@ -50,10 +47,7 @@ impl Client {
     }
 
     /// Turns a hold into a paid order. It takes a [`Confirm`] or a [`ConfirmHoldRequest`].
-    pub async fn confirm(
-        &self,
-        confirm: impl Into<ConfirmHoldRequest>,
-    ) -> Result<ConfirmHoldResponse, Error> {
+    pub async fn confirm(&self, confirm: impl Into<ConfirmHoldRequest>) -> Result<ConfirmHoldResponse, Error> {
         let mut request = Batched::<ConfirmHoldRequest>(confirm.into());
         let convert = |done: SessionDone| ConfirmHoldResponse {
             order_id: done.id,
@@ -62,11 +56,7 @@ impl Client {
             log_index: done.log_index,
         };
         let mut order = self.batch(&mut request, convert).await?;
-        order.order_id = first_set([
-            order.order_id,
-            request.0.order_id,
-            request.0.idempotency_key,
-        ]);
+        order.order_id = first_set([order.order_id, request.0.order_id, request.0.idempotency_key]);
         Ok(order)
     }
 
@@ -117,19 +107,13 @@ impl Client {
 
 /// An ID is derived by the node, chosen by the caller, or equal to the key.
 fn first_set(ids: [Bytes; 3]) -> Bytes {
-    ids.into_iter()
-        .find(|id| !id.is_empty())
-        .unwrap_or_default()
+    ids.into_iter().find(|id| !id.is_empty()).unwrap_or_default()
 }
 
 /// On the wire, an empty reference means none, so the call would succeed without being safe to repeat. Nodes refuse a
 /// blank one.
 fn required(reference: String) -> String {
-    if reference.is_empty() {
-        " ".into()
-    } else {
-        reference
-    }
+    if reference.is_empty() { " ".into() } else { reference }
 }
 
 struct Batched<R>(R);
@@ -177,10 +161,7 @@ pub struct Hold(PlaceHoldRequest);
 impl Hold {
     /// Asks for the best adjacent seats.
     pub fn best(event_id: u64, quantity: u32) -> Hold {
-        let best = BestAvailable {
-            quantity,
-            ..BestAvailable::default()
-        };
+        let best = BestAvailable { quantity, ..BestAvailable::default() };
         Hold::new(event_id, Line::BestAvailable(best))
     }
 
@@ -198,11 +179,7 @@ impl Hold {
 
     fn new(event_id: u64, line: Line) -> Hold {
         let (line, tickets) = (Some(line), Vec::new());
-        Hold(PlaceHoldRequest {
-            event_id,
-            lines: vec![HoldLine { line, tickets }],
-            ..PlaceHoldRequest::default()
-        })
+        Hold(PlaceHoldRequest { event_id, lines: vec![HoldLine { line, tickets }], ..PlaceHoldRequest::default() })
     }
 
     /// Sets your own ID for the sale, which makes it safe to repeat after a crash. An empty one makes the call fail.
@@ -226,9 +203,7 @@ impl Hold {
     /// Gives the next `count` seats this ticket type.
     pub fn tickets(mut self, ticket_type: impl Into<String>, count: u32) -> Hold {
         let ticket_type = ticket_type.into();
-        self.0.lines[0]
-            .tickets
-            .push(TicketCount { ticket_type, count });
+        self.0.lines[0].tickets.push(TicketCount { ticket_type, count });
         self
     }
 

@@ -82,11 +82,7 @@ impl Batch {
 
 impl Session {
     pub fn new(transport: Transport) -> Session {
-        Session {
-            transport,
-            capacity: Semaphore::new(OUTSTANDING_MAX),
-            state: Mutex::default(),
-        }
+        Session { transport, capacity: Semaphore::new(OUTSTANDING_MAX), state: Mutex::default() }
     }
 
     pub async fn call(self: &Arc<Self>, call: &dyn Batchable, until: Instant) -> Answer {
@@ -104,11 +100,7 @@ impl Session {
         answer.await.unwrap_or_else(|_| Err(closed()))
     }
 
-    fn enqueue(
-        self: &Arc<Self>,
-        call: &dyn Batchable,
-        until: Instant,
-    ) -> Option<oneshot::Receiver<Answer>> {
+    fn enqueue(self: &Arc<Self>, call: &dyn Batchable, until: Instant) -> Option<oneshot::Receiver<Answer>> {
         let (caller, answer) = oneshot::channel();
         let mut guard = lock(&self.state);
         let state = &mut *guard;
@@ -119,11 +111,7 @@ impl Session {
             state.unsent.push_back(Batch::default());
         }
         let batch = state.unsent.back_mut()?;
-        let call_id = state
-            .free_ids
-            .last()
-            .copied()
-            .unwrap_or(state.calls.len() as u32);
+        let call_id = state.free_ids.last().copied().unwrap_or(state.calls.len() as u32);
         if !packed::write(call, call_id, &mut batch.packed) {
             let call = Some(call.nested());
             let call = SessionCall { call_id, call };
@@ -143,11 +131,7 @@ impl Session {
             drop(guard);
             writer.notify_one();
             if is_new {
-                let task = StreamTask {
-                    session: self.clone(),
-                    writer,
-                    end: closed(),
-                };
+                let task = StreamTask { session: self.clone(), writer, end: closed() };
                 tokio::spawn(task.run());
             }
         }
@@ -162,11 +146,7 @@ impl Session {
             {
                 let mut state = lock(&self.state);
                 state.writer.as_ref().filter(|it| Arc::ptr_eq(it, writer))?;
-                if let Some(batch) = state
-                    .unsent
-                    .front()
-                    .filter(|it| state.is_open && it.count > 0)
-                {
+                if let Some(batch) = state.unsent.front().filter(|it| state.is_open && it.count > 0) {
                     if batch.is_full() || batch.count == count || yields == YIELDS_MAX {
                         break state.unsent.pop_front()?;
                     }
@@ -186,18 +166,13 @@ impl Session {
 
     /// Hands the answers of a message to their callers.
     fn deliver(&self, message: Bytes) -> Attempt<()> {
-        let SessionResponse { results, packed } =
-            SessionResponse::decode(message).map_err(Failure::unreadable)?;
+        let SessionResponse { results, packed } = SessionResponse::decode(message).map_err(Failure::unreadable)?;
         let mut answers = Vec::with_capacity(results.len() + packed.len() / 32);
-        answers.extend(
-            results
-                .into_iter()
-                .map(|it| (it.call_id, answer(it.result))),
-        );
+        answers.extend(results.into_iter().map(|it| (it.call_id, answer(it.result))));
         let mut rest = &packed[..];
         while !rest.is_empty() {
-            let (call_id, outcome) = packed::read(&mut rest)
-                .ok_or_else(|| Failure::unreadable("a packed result is cut short"))?;
+            let (call_id, outcome) =
+                packed::read(&mut rest).ok_or_else(|| Failure::unreadable("a packed result is cut short"))?;
             answers.push((call_id, answer(Some(outcome))));
         }
         let mut state = lock(&self.state);
@@ -273,31 +248,18 @@ impl StreamTask {
     /// Gives up when any call times out, so that none is sent after its caller has left for another node.
     async fn open(&self) -> Attempt<tonic::Streaming<Bytes>> {
         let session = &self.session;
-        let messages = futures::stream::unfold(
-            (session.clone(), self.writer.clone()),
-            |(session, writer)| async move {
+        let messages =
+            futures::stream::unfold((session.clone(), self.writer.clone()), |(session, writer)| async move {
                 let message = session.next_message(&writer).await?;
                 Some((message, (session, writer)))
-            },
-        );
+            });
         let mut request = tonic::Request::new(Requests(messages.fuse().boxed()));
-        request.metadata_mut().insert(
-            "onsale-rejections",
-            AsciiMetadataValue::from_static("results"),
-        );
-        let mut opening = session.transport.open(
-            onsale_proto::partner_method::SESSION,
-            request,
-            Instant::now() + IDLE_MAX,
-        );
+        request.metadata_mut().insert("onsale-rejections", AsciiMetadataValue::from_static("results"));
+        let mut opening =
+            session.transport.open(onsale_proto::partner_method::SESSION, request, Instant::now() + IDLE_MAX);
         loop {
             let now = Instant::now();
-            if lock(&session.state)
-                .calls
-                .iter()
-                .flatten()
-                .any(|it| it.until <= now)
-            {
+            if lock(&session.state).calls.iter().flatten().any(|it| it.until <= now) {
                 return Err(Failure::timeout());
             }
             if let Ok(result) = timeout_at(now + TICK, &mut opening).await {
@@ -311,10 +273,7 @@ impl Drop for StreamTask {
     fn drop(&mut self) {
         let is_refused = !self.end.is_transient();
         let is_lasting = matches!(&*self.end.reason, "FORBIDDEN" | "TOO_LARGE");
-        let next = State {
-            refused_until: is_lasting.then(|| Instant::now() + REFUSED_FOR),
-            ..State::default()
-        };
+        let next = State { refused_until: is_lasting.then(|| Instant::now() + REFUSED_FOR), ..State::default() };
         let state = std::mem::replace(&mut *lock(&self.session.state), next);
         self.writer.notify_one();
         let answer = if state.is_open {
@@ -325,9 +284,7 @@ impl Drop for StreamTask {
         } else {
             Err(self.end.clone().unsent())
         };
-        self.session
-            .capacity
-            .add_permits(state.calls.iter().flatten().count());
+        self.session.capacity.add_permits(state.calls.iter().flatten().count());
         for caller in state.calls.into_iter().filter_map(|it| it?.caller) {
             let _ = caller.send(answer.clone());
         }
@@ -347,17 +304,11 @@ fn answer(outcome: Option<Outcome>) -> Answer {
     match outcome {
         Some(Outcome::Done(done)) => Ok(Some(done)),
         // The node is older and gives no explanation, or newer and gives a reason without a name here.
-        Some(Outcome::Rejected(it)) if it.message.is_empty() || it.reason() == Unspecified => {
-            Ok(None)
-        }
+        Some(Outcome::Rejected(it)) if it.message.is_empty() || it.reason() == Unspecified => Ok(None),
         Some(Outcome::Rejected(rejected)) => {
-            let reason = rejected
-                .reason()
-                .as_str_name()
-                .trim_start_matches("REJECTION_REASON_");
+            let reason = rejected.reason().as_str_name().trim_start_matches("REJECTION_REASON_");
             let mut failure = Failure::new(reason, rejected.message);
-            failure.retry_after =
-                (rejected.retry_after_ms > 0).then(|| delay(rejected.retry_after_ms));
+            failure.retry_after = (rejected.retry_after_ms > 0).then(|| delay(rejected.retry_after_ms));
             failure.metadata = rejected.metadata;
             failure.metadata.extend([
                 ("retry".to_owned(), rejected.retry),
@@ -374,17 +325,11 @@ fn answer(outcome: Option<Outcome>) -> Answer {
                 DiskFull => "the disk of the event's leader is full",
                 _ => return Ok(None),
             };
-            let reason = failed
-                .reason()
-                .as_str_name()
-                .trim_start_matches("FAILURE_REASON_");
+            let reason = failed.reason().as_str_name().trim_start_matches("FAILURE_REASON_");
             let mut failure = Failure::new(reason, message);
             failure.retry_after = Some(delay(failed.retry_after_ms));
             Err(failure)
         }
-        _ => Err(Failure::new(
-            UNKNOWN_OUTCOME,
-            "the node got no answer from the event's leader",
-        )),
+        _ => Err(Failure::new(UNKNOWN_OUTCOME, "the node got no answer from the event's leader")),
     }
 }

@@ -90,9 +90,7 @@ impl State {
                 continue;
             }
             let is_silent = async {
-                self.stays_quiet(TICKS_AFTER_PING).await
-                    && any_responds(&others).await
-                    && self.stays_quiet(1).await
+                self.stays_quiet(TICKS_AFTER_PING).await && any_responds(&others).await && self.stays_quiet(1).await
             };
             tokio::select! {
                 biased;

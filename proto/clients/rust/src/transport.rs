@@ -38,12 +38,7 @@ pub struct Transport {
 }
 
 impl Transport {
-    pub fn unary(
-        &self,
-        method: usize,
-        message: Bytes,
-        until: Instant,
-    ) -> BoxFuture<'_, Attempt<Bytes>> {
+    pub fn unary(&self, method: usize, message: Bytes, until: Instant) -> BoxFuture<'_, Attempt<Bytes>> {
         let mut request = Request::new(Requests::one(message));
         let timeout = until.saturating_duration_since(Instant::now());
         if timeout <= NODE_TIMEOUT {
@@ -67,22 +62,15 @@ impl Transport {
         Box::pin(within(until, self.send(method, request)))
     }
 
-    async fn send(
-        &self,
-        method: usize,
-        mut request: Request<Requests>,
-    ) -> Attempt<Streaming<Bytes>> {
+    async fn send(&self, method: usize, mut request: Request<Requests>) -> Attempt<Streaming<Bytes>> {
         let method = &onsale_proto::ALL_PARTNER_METHODS[method];
         if let Some(on_attempt) = &self.on_attempt {
             on_attempt(method.label);
         }
         if let Some(authorization) = self.authorization.clone() {
-            request
-                .metadata_mut()
-                .insert("authorization", authorization);
+            request.metadata_mut().insert("authorization", authorization);
         }
-        let mut grpc = tonic::client::Grpc::new(self.channel.clone())
-            .max_decoding_message_size(RESPONSE_BYTES_MAX);
+        let mut grpc = tonic::client::Grpc::new(self.channel.clone()).max_decoding_message_size(RESPONSE_BYTES_MAX);
         if let Err(error) = grpc.ready().await {
             return Err(Failure::new(UNREACHABLE, error.to_string()).unsent());
         }

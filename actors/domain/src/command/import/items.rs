@@ -26,10 +26,7 @@ use crate::vault::Origin;
 impl Sale {
     /// Returns the ticket that was imported with this barcode, even if it is no longer valid.
     pub fn imported_ticket(&self, barcode_key: u64) -> Option<TicketNumber> {
-        let (key, from) = (
-            TicketIndexKey::Barcode(barcode_key),
-            TicketNumber::default(),
-        );
+        let (key, from) = (TicketIndexKey::Barcode(barcode_key), TicketNumber::default());
         self.tickets_indexed_under(key, from).next()
     }
 
@@ -42,11 +39,7 @@ impl Sale {
     }
 
     /// Checks an item and takes its seats, or changes nothing.
-    pub(super) fn stage_item(
-        &mut self,
-        item: &Item,
-        changes: &mut Vec<Change>,
-    ) -> Result<(), Rejection> {
+    pub(super) fn stage_item(&mut self, item: &Item, changes: &mut Vec<Change>) -> Result<(), Rejection> {
         match item {
             Item::Order { order } => self.stage_order(order, changes),
             Item::Holder { holder, .. } => self.check_holder(holder),
@@ -76,16 +69,10 @@ impl Sale {
         if (0..=AMOUNT_MAX).contains(&amount) && self.is_multiple_of_step(None, amount) {
             return Ok(());
         }
-        Err(Rejection::AmountNotAllowed {
-            most: AMOUNT_MAX.unsigned_abs(),
-        })
+        Err(Rejection::AmountNotAllowed { most: AMOUNT_MAX.unsigned_abs() })
     }
 
-    fn stage_order(
-        &mut self,
-        order: &ImportedOrder,
-        changes: &mut Vec<Change>,
-    ) -> Result<(), Rejection> {
+    fn stage_order(&mut self, order: &ImportedOrder, changes: &mut Vec<Change>) -> Result<(), Rejection> {
         let _unused = self.orders.check_new(order.id)?;
         self.check_no_exchange_into(order.id)?;
         // A season ticket that is being bought or cancelled also claims its order ID.
@@ -110,9 +97,7 @@ impl Sale {
         let hold = self.transient_hold(order.hold(), BuyerId(0), order.partner, order.channel);
         let seats = match &order.places {
             Places::Named { seats } => seats.clone(),
-            Places::Best { section } => {
-                self.best_imported_seats(&hold, order.tickets.len() as u16, *section)?
-            }
+            Places::Best { section } => self.best_imported_seats(&hold, order.tickets.len() as u16, *section)?,
         };
         let heads = self.check_exact_seats(&hold, &seats)?;
         // Each place must be a ticket by itself or a named pass, and together they must form a valid order.
@@ -128,9 +113,8 @@ impl Sale {
         if heads.seats() as usize != order.tickets.len() {
             return Err(Rejection::UnknownTicket);
         }
-        let held = self.with_house_seats(&places, changes, |sale, changes| {
-            sale.hold_exact_seats(hold, &places, price, changes)
-        })?;
+        let held = self
+            .with_house_seats(&places, changes, |sale, changes| sale.hold_exact_seats(hold, &places, price, changes))?;
         self.move_deadline(held, PINNED_MS, changes);
         Ok(())
     }
@@ -143,9 +127,7 @@ impl Sale {
         let list = &prices.list(version).ok_or(Rejection::NoPrices)?.list;
         let mut tickets = Vec::with_capacity(order.tickets.len());
         for ticket in &order.tickets {
-            list.types
-                .get(usize::from(ticket.kind))
-                .ok_or(Rejection::UnknownTicketType { at: 0 })?;
+            list.types.get(usize::from(ticket.kind)).ok_or(Rejection::UnknownTicketType { at: 0 })?;
             self.check_imported_amount(ticket.price)?;
             tickets.push(PricedTicket::new(ticket.kind, ticket.price));
         }
@@ -167,20 +149,12 @@ impl Sale {
             split: true,
         }];
         let empty = self.exact_seats(&SeatRuns::default());
-        let cmd = PlaceHold {
-            lines: &lines,
-            sections: section.as_slice(),
-            ..empty.to_request(hold)
-        };
+        let cmd = PlaceHold { lines: &lines, sections: section.as_slice(), ..empty.to_request(hold) };
         self.seating.check_exist(&cmd)?;
         let picked = self.seating.pick(&cmd, &ClosedCategories::default())?;
         let seats = self.seating.places(&cmd, &picked);
         self.seating.cancel_pick(picked);
-        Ok(Vec::from_iter(seats.iter().map(|seat| SeatRun {
-            section: seat.section,
-            first: seat.seat,
-            count: 1,
-        })))
+        Ok(Vec::from_iter(seats.iter().map(|seat| SeatRun { section: seat.section, first: seat.seat, count: 1 })))
     }
 
     pub(super) fn commit_item(
@@ -191,11 +165,7 @@ impl Sale {
     ) -> Result<(), Rejection> {
         match item {
             Item::Order { order } => self.commit_order(order, event, changes)?,
-            Item::Holder {
-                order,
-                place,
-                holder,
-            } => {
+            Item::Holder { order, place, holder } => {
                 let record = self.orders.get(*order).ok_or(Rejection::UnknownOrder)?;
                 let (partner, by_staff) = (record.partner, false);
                 self.describe_ticket((partner, by_staff), (*order, *place), Some(holder), None)?;
@@ -230,28 +200,14 @@ impl Sale {
         });
         let tickets = (0..=u16::MAX).zip(&order.tickets);
         for (place, ticket) in tickets.filter(|(_, ticket)| ticket.barcode != 0) {
-            let number = TicketNumber {
-                order: number,
-                place,
-            };
-            self.after_sale
-                .ticket_records
-                .update(number, |record| record.barcode = ticket.barcode);
+            let number = TicketNumber { order: number, place };
+            self.after_sale.ticket_records.update(number, |record| record.barcode = ticket.barcode);
         }
         if let Some((first, others)) = order.season.split_first() {
-            let terms = Terms {
-                first: *first,
-                partner,
-                hold: order.hold(),
-                payment: order.reference.clone(),
-            };
+            let terms = Terms { first: *first, partner, hold: order.hold(), payment: order.reference.clone() };
             // Only a season ticket's first event lists the others.
             let others = if *first == event { others } else { &[] };
-            let season = Season {
-                others: others.to_vec(),
-                standing: SeasonStatus::Sold,
-                ..Season::unsold(terms)
-            };
+            let season = Season { others: others.to_vec(), standing: SeasonStatus::Sold, ..Season::unsold(terms) };
             self.put_season(id, season);
             // An import that the commands of release 0.3 carry out sends no messages.
             if *self.protocol() != Default::default() {
@@ -267,8 +223,7 @@ impl Sale {
             && self.vault.check_new(contact).is_ok()
         {
             let (origin, by_staff) = (Origin::Order { order: id }, false);
-            let envelope =
-                self.store_envelope((partner, by_staff), origin, contact, None, Vec::new());
+            let envelope = self.store_envelope((partner, by_staff), origin, contact, None, Vec::new());
             if order.is_announced {
                 self.set_contact(id, envelope);
             } else {

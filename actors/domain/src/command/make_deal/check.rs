@@ -118,9 +118,7 @@ impl Sale {
                 let places = &hold.seats;
                 // Refuse a group-purchase price: a failed group is refunded in full, which would bypass the refund
                 // tiers.
-                let quoted = self
-                    .price_of_hold(owner.id)
-                    .map(|priced| Price::clone(&priced.price));
+                let quoted = self.price_of_hold(owner.id).map(|priced| Price::clone(&priced.price));
                 if quoted.as_ref().is_some_and(|price| self.needs_group(price)) {
                     return Err(Rejection::GroupOpen);
                 }
@@ -135,14 +133,10 @@ impl Sale {
                     }
                 }
                 let (owner, places) = (hold.clone(), places.clone());
-                let exchange =
-                    self.price_exchange(old, &places, quoted.clone(), owner.channel, at_ms)?;
-                let mut checked =
-                    self.exchange_deal(exchange, &places, owner, Target::Hold(held?), at_ms);
+                let exchange = self.price_exchange(old, &places, quoted.clone(), owner.channel, at_ms)?;
+                let mut checked = self.exchange_deal(exchange, &places, owner, Target::Hold(held?), at_ms);
                 // If the price is unchanged, the hold keeps the one that it has.
-                checked
-                    .price
-                    .take_if(|price| quoted.as_ref() == Some(price));
+                checked.price.take_if(|price| quoted.as_ref() == Some(price));
                 return Ok(checked);
             }
         };
@@ -195,21 +189,13 @@ impl Sale {
     ) -> Result<CheckedDeal, Rejection> {
         let now_ms = at_ms.max(self.now_ms);
         self.check_on_sale(mode, [], now_ms)?;
-        let owner = Hold {
-            buyer: old.order.buyer,
-            channel: old.order.channel,
-            ..owner
-        };
+        let owner = Hold { buyer: old.order.buyer, channel: old.order.channel, ..owner };
         let places = self.check_exact_seats(&owner, seats)?;
         let vacated = self.places_of_tickets(&old.tickets);
         let channel = Some(owner.channel);
         self.check_places_of_order(old.order.id, &places)?;
         self.check_party_after(&old, Some(&places))?;
-        self.seating.check_sections_sell(
-            &places,
-            vacated.as_slice(),
-            SaleContext { channel, now_ms },
-        )?;
+        self.seating.check_sections_sell(&places, vacated.as_slice(), SaleContext { channel, now_ms })?;
         // The ticket counts must match, and any additional places must fit into the quota.
         let before = self.seating.limit_usage(&vacated);
         let after = self.seating.limit_usage(&places);
@@ -240,10 +226,7 @@ impl Sale {
         // Price the new places with the old tickets' types.
         let kinds = old.tickets.iter().map(|it| self.ticket_class(it).kind);
         let price = self.list_price(&places, kinds, channel)?;
-        let price = price.map(|price| Price {
-            at_ms: now_ms,
-            ..price
-        });
+        let price = price.map(|price| Price { at_ms: now_ms, ..price });
         self.check_places_at(mode, &places, price.as_ref(), now_ms)?;
         // At a counter, complimentary tickets stay free.
         let free = price
@@ -260,16 +243,9 @@ impl Sale {
     }
 
     /// Returns the price of a resold ticket up to its face value, and the rest of the asking price.
-    pub(super) fn price_resale(
-        &self,
-        ticket: &Ticket,
-        asking: i64,
-    ) -> Result<(Price, i64), Rejection> {
+    pub(super) fn price_resale(&self, ticket: &Ticket, asking: i64) -> Result<(Price, i64), Rejection> {
         let (priced, face) = self.face_value(ticket)?;
-        let paid = PricedTicket {
-            price: asking.min(face.price),
-            ..face
-        };
+        let paid = PricedTicket { price: asking.min(face.price), ..face };
         let list = &priced.price_list.list;
         let price = list.price_without_fees(priced.price.version, self.now_ms, vec![paid]);
         Ok((price, asking.saturating_sub(paid.price)))
@@ -284,19 +260,14 @@ impl Sale {
         now_ms: u64,
     ) -> Result<CheckedDeal, Rejection> {
         let offer = self.ticket_record(number).and_then(|record| record.offer);
-        let offer = offer
-            .filter(|offer| offer.price == asking)
-            .ok_or(Rejection::NotOnOffer)?;
+        let offer = offer.filter(|offer| offer.price == asking).ok_or(Rejection::NotOnOffer)?;
         if offer.taker != Some(order) && self.has_pending_resale(number, now_ms) {
             return Err(Rejection::OfferTaken);
         }
         // The place is sold already, so only the buyer's limit counts, and no quota.
-        if let Err(limit @ Rejection::LimitPerBuyer { .. }) = self.seating.check_limits(
-            owner.partner,
-            owner.buyer,
-            owner.channel,
-            LimitUsage::from_seats(1),
-        ) {
+        if let Err(limit @ Rejection::LimitPerBuyer { .. }) =
+            self.seating.check_limits(owner.partner, owner.buyer, owner.channel, LimitUsage::from_seats(1))
+        {
             return Err(limit);
         }
         let ticket = self.ticket(number)?;

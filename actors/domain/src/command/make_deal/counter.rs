@@ -39,33 +39,20 @@ impl Sale {
         cmd: &CounterExchange,
         now_ms: u64,
     ) -> Result<(CheckedDeal, CounterQuote, SeatRuns), Rejection> {
-        let mut old =
-            self.check_counter_tickets(cmd.order, &cmd.places, cmd.is_overridden, now_ms)?;
+        let mut old = self.check_counter_tickets(cmd.order, &cmd.places, cmd.is_overridden, now_ms)?;
         sort_as_requested(&mut old.tickets, &cmd.places);
         // The new seats are checked as if the old order's buyer held them.
-        let new_hold = self.transient_hold(
-            HoldId(cmd.new_order.0),
-            old.order.buyer,
-            old.order.partner,
-            old.order.channel,
-        );
+        let new_hold =
+            self.transient_hold(HoldId(cmd.new_order.0), old.order.buyer, old.order.partner, old.order.channel);
         if self.seating.hold(new_hold.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
         self.orders.check_no_open_payment(new_hold.id)?;
         let places = self.check_exact_seats(&new_hold, &cmd.seats)?;
-        let house_seats = self
-            .places_of(&places)
-            .filter(|seat| cmd.takes_house_seats && self.seating.is_house_seat(*seat));
+        let house_seats =
+            self.places_of(&places).filter(|seat| cmd.takes_house_seats && self.seating.is_house_seat(*seat));
         let house_seats = self.seating.runs_of(house_seats);
-        let mut checked = self.check_move(
-            old,
-            &cmd.seats,
-            new_hold,
-            SaleAction::Checkout,
-            &house_seats,
-            now_ms,
-        )?;
+        let mut checked = self.check_move(old, &cmd.seats, new_hold, SaleAction::Checkout, &house_seats, now_ms)?;
         // Split the new total (credit plus amount due) again, by the counter's rules.
         let mut quote = CounterQuote::default();
         if let Redemption::Tickets { old, credit, .. } = &mut checked.trade {

@@ -25,12 +25,7 @@ pub(super) struct Exchange {
 
 impl Exchange {
     pub(super) fn free(old: Removal, price: Price) -> Exchange {
-        Exchange {
-            old,
-            price: Some(price),
-            payable: 0,
-            goodwill: 0,
-        }
+        Exchange { old, price: Some(price), payable: 0, goodwill: 0 }
     }
 
     /// Returns the buyer's net cost, which is negative if they get money back.
@@ -48,22 +43,13 @@ impl Sale {
         target: Target,
         at_ms: u64,
     ) -> CheckedDeal {
-        let Exchange {
-            old,
-            price,
-            payable,
-            goodwill,
-        } = exchange;
+        let Exchange { old, price, payable, goodwill } = exchange;
         let credit = old.refund().min(payable);
         CheckedDeal {
             due: payable.saturating_sub(credit),
             lineage: self.lineage_after(&old, &self.sections_in(places), price.as_ref(), at_ms),
             owner,
-            trade: Redemption::Tickets {
-                old,
-                credit,
-                goodwill,
-            },
+            trade: Redemption::Tickets { old, credit, goodwill },
             target,
             price,
         }
@@ -71,9 +57,7 @@ impl Sale {
 
     fn sections_in(&self, places: &SeatRuns) -> Vec<u16> {
         let primary = self.seating.primary_places(places);
-        self.places_of(&primary)
-            .map(|place| place.section)
-            .collect()
+        self.places_of(&primary).map(|place| place.section).collect()
     }
 
     /// Applies the price rules that depend only on the place to the list price of explicitly chosen seats.
@@ -90,9 +74,7 @@ impl Sale {
         };
         let sections = self.sections_in(places);
         let located = PriceWithSections { price, sections };
-        let mut price = prices
-            .list
-            .price_by_place(located, channel, &self.add_ons());
+        let mut price = prices.list.price_by_place(located, channel, &self.add_ons());
         // The tickets keep their types, which may have needed a code.
         if let Some(old) = self.listed_price_of_order(old.order.id) {
             price.codes.inherit(&old.price.codes);
@@ -111,24 +93,14 @@ impl Sale {
         at_ms: u64,
     ) -> Result<Exchange, Rejection> {
         let (price, prior) = match (fresh, self.price_of_returned(&old)) {
-            (Some(price), prior) if self.has(Feature::ExchangesKeepTerms) => {
-                (price, prior.unwrap_or_default())
-            }
+            (Some(price), prior) if self.has(Feature::ExchangesKeepTerms) => (price, prior.unwrap_or_default()),
             // Without a price list, or before this feature, the new tickets simply cost their separate price.
             (price, _) => {
                 let payable = price.as_ref().map_or(0, |price| price.total);
-                return Ok(Exchange {
-                    old,
-                    price,
-                    payable,
-                    goodwill: 0,
-                });
+                return Ok(Exchange { old, price, payable, goodwill: 0 });
             }
         };
-        let mut fresh = PriceWithSections {
-            price,
-            sections: self.sections_in(places),
-        };
+        let mut fresh = PriceWithSections { price, sections: self.sections_in(places) };
         // Option 1 (`carried`): the new tickets inherit the old discounts, and the order's other tickets keep their
         // prices.
         let indexes = Vec::from_iter(old.tickets.iter().map(|ticket| ticket.number.place));
@@ -142,9 +114,7 @@ impl Sale {
         let carried = self.carry_discounts(unrepriced, &prior, &fresh, channel);
         // Option 2 (`fresh`): the new tickets are priced as a separate purchase.
         if let Some(prices) = self.price_list_of(fresh.price.version) {
-            prices
-                .list
-                .inherit_marks(&prior.price, &mut fresh.price, channel);
+            prices.list.inherit_marks(&prior.price, &mut fresh.price, channel);
         }
         let fresh = self.with_goodwill(old, &prior.price, fresh.price);
         // Choose between the options. An `origin` of 0 means that the old order has none to share, and option 1 must
@@ -158,8 +128,7 @@ impl Sale {
             // price has none, because an exchange that neither gains nor loses a discount must not reprice the other
             // tickets.
             let discounts = [carried, &fresh].map(|it| it.price.as_ref().map_or(0, discount));
-            discounts == [discount(&prior.price), 0] && carried.old.withheld == 0
-                || carried.cost() <= fresh.cost()
+            discounts == [discount(&prior.price), 0] && carried.old.withheld == 0 || carried.cost() <= fresh.cost()
         };
         let mut best = carried.filter(is_better).unwrap_or(fresh);
         // Any credit that the new tickets leave unused is refunded only as far as a return would be.
@@ -182,12 +151,7 @@ impl Sale {
         let share = total.saturating_sub(prorate(total, funds.saturating_sub(old.worth), funds));
         let share = share.min(prior.total.saturating_sub(old.worth)).max(0);
         let goodwill = self.round_down_to_step(order, share).min(price.total);
-        Exchange {
-            old,
-            payable: price.total.saturating_sub(goodwill),
-            price: Some(price),
-            goodwill,
-        }
+        Exchange { old, payable: price.total.saturating_sub(goodwill), price: Some(price), goodwill }
     }
 
     /// Prices the new tickets with the old ones' discounts, or returns `None` if those cannot be carried over.
@@ -211,9 +175,7 @@ impl Sale {
             check_len(after.sections.len(), TICKETS_MAX).ok()?;
             // Tickets of another type or section may break up a bundle or a group. Take the discount that is lost from
             // the new price where possible, and withhold the rest from the old tickets' credit.
-            let mut lost = self
-                .unearned_discounts(order, after)
-                .minus(self.unearned_now(order));
+            let mut lost = self.unearned_discounts(order, after).minus(self.unearned_now(order));
             if !self.is_second_hand(order) {
                 lost.take_from(&mut price, list, channel);
             }
@@ -231,19 +193,11 @@ impl Sale {
     }
 
     /// Applies the refund tiers to the credit that the new tickets leave unused, as a return would.
-    pub(super) fn limit_to_tiers(
-        &self,
-        old: &mut Removal,
-        new_fees: i64,
-        payable: i64,
-        at_ms: u64,
-    ) {
+    pub(super) fn limit_to_tiers(&self, old: &mut Removal, new_fees: i64, payable: i64, at_ms: u64) {
         let order = old.order.id;
         let policy = self.return_policy(order);
         let returns = policy.returns.as_ref();
-        let Some(returns) =
-            returns.filter(|_| !old.is_overridden && !self.has_full_refund(order, at_ms))
-        else {
+        let Some(returns) = returns.filter(|_| !old.is_overridden && !self.has_full_refund(order, at_ms)) else {
             return;
         };
         // The old fees are credited towards the new fees, or towards the cost that the old ticket prices do not cover.
@@ -258,17 +212,11 @@ impl Sale {
         if !returns.with_fees || refund.is_err() {
             old.fee_refund = credited_fees;
         }
-        old.ticket_refund =
-            credit.saturating_add(self.round_down_to_step(order, refund.unwrap_or(0)));
+        old.ticket_refund = credit.saturating_add(self.round_down_to_step(order, refund.unwrap_or(0)));
     }
 
     /// Adds the new order's shares to the draft posting, and records its inherited goodwill refunds and resale premium.
-    pub(crate) fn draft_exchange(
-        &mut self,
-        order: OrderId,
-        goodwill: i64,
-        premium: Option<Premium>,
-    ) {
+    pub(crate) fn draft_exchange(&mut self, order: OrderId, goodwill: i64, premium: Option<Premium>) {
         self.notify(order, OutboxTopic::Placed);
         let mut money = self.money_of(order);
         for (account, amount) in money.posted.credits() {

@@ -27,9 +27,7 @@ impl Sale {
         let mut price = list.price_subset(&priced.price, &leaving, channel);
         // A discounted order that has no origin yet gets its own number, counted from 1.
         price.origin = match priced.price.origin {
-            0 if !priced.price.discounts.is_empty() => {
-                old.tickets.first()?.number.order.saturating_add(1)
-            }
+            0 if !priced.price.discounts.is_empty() => old.tickets.first()?.number.order.saturating_add(1),
             origin => origin,
         };
         // The returned tickets owe no per-order fee if the remaining ones already pay it.
@@ -56,11 +54,7 @@ impl Sale {
             return Some(lineage.markdown);
         }
         // Such a resale is an order of one ticket without discounts, so compare its price with the list price.
-        let ([ticket], [paid], []) = (
-            &*old.tickets,
-            &*priced.price.tickets,
-            &*priced.price.discounts,
-        ) else {
+        let ([ticket], [paid], []) = (&*old.tickets, &*priced.price.tickets, &*priced.price.discounts) else {
             return None;
         };
         let category = self.category_at(self.bought_place(ticket), priced.price.at_ms);
@@ -94,8 +88,7 @@ impl Sale {
         price: Option<&Price>,
         at_ms: u64,
     ) -> Option<Lineage> {
-        let has_own_discounts =
-            price.is_some_and(|price| price.origin == 0 && !price.discounts.is_empty());
+        let has_own_discounts = price.is_some_and(|price| price.origin == 0 && !price.discounts.is_empty());
         self.has(Feature::ExchangesKeepTerms).then(|| Lineage {
             first: Some(self.first_order(old.order.id)),
             notices_ms: self.notices_after(old, sections, price, at_ms),
@@ -106,24 +99,17 @@ impl Sale {
 
     /// Returns the notice of each new ticket, by index. Expired tiers follow the money: old and new tickets are paired
     /// by price, and one that became more expensive also inherits from those that became cheaper.
-    fn notices_after(
-        &self,
-        old: &Removal,
-        sections: &[u16],
-        price: Option<&Price>,
-        at_ms: u64,
-    ) -> Vec<(u16, u64)> {
+    fn notices_after(&self, old: &Removal, sections: &[u16], price: Option<&Price>, at_ms: u64) -> Vec<(u16, u64)> {
         let mut old_tickets = Vec::from_iter(old.tickets.iter().map(|ticket| {
             let price = old.prices.get(&ticket.number.place).copied().unwrap_or(0);
             (price, self.ticket_starts_ms(ticket), self.notice_ms(ticket))
         }));
-        let mut new_tickets =
-            Vec::from_iter((0..=u16::MAX).zip(sections).map(|(index, section)| {
-                let paid = price.and_then(|price| price.tickets.get(usize::from(index)));
-                let price = paid.map_or(0, |paid| paid.price);
-                let section = self.deadline_section(*section, sections.iter().copied());
-                (price, self.section_starts_ms(section), index)
-            }));
+        let mut new_tickets = Vec::from_iter((0..=u16::MAX).zip(sections).map(|(index, section)| {
+            let paid = price.and_then(|price| price.tickets.get(usize::from(index)));
+            let price = paid.map_or(0, |paid| paid.price);
+            let section = self.deadline_section(*section, sections.iter().copied());
+            (price, self.section_starts_ms(section), index)
+        }));
         // Pair the tickets from the most expensive down. Additional new tickets are paired with a free placeholder.
         old_tickets.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
         new_tickets.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
@@ -156,23 +142,13 @@ impl Sale {
     pub(super) fn resolve_notice_places(&self, order: OrderId, lineage: &mut Lineage) {
         let tickets = self.tickets(order).unwrap_or_default();
         for (at, _) in &mut lineage.notices_ms {
-            *at = tickets
-                .get(usize::from(*at))
-                .map_or(*at, |ticket| ticket.number.place);
+            *at = tickets.get(usize::from(*at)).map_or(*at, |ticket| ticket.number.place);
         }
     }
 
     /// Gives a resold ticket its discounts, so that they stay used, and returns its order's lineage.
-    pub(super) fn inherit_in_resale(
-        &self,
-        old: &Removal,
-        buyer: &Hold,
-        price: &mut Price,
-    ) -> Option<Lineage> {
-        let PriceWithSections {
-            price: prior,
-            sections,
-        } = self.price_of_returned(old)?;
+    pub(super) fn inherit_in_resale(&self, old: &Removal, buyer: &Hold, price: &mut Price) -> Option<Lineage> {
+        let PriceWithSections { price: prior, sections } = self.price_of_returned(old)?;
         let mut lineage = self.lineage_after(old, &sections, None, self.now_ms)?;
         let value = |price: &Price| sum(price.tickets.iter().map(|paid| paid.price));
         lineage.markdown = value(&prior).saturating_sub(value(price));
@@ -181,24 +157,13 @@ impl Sale {
         let number = prior.origin.checked_sub(1);
         let origin = number.and_then(|number| self.order(self.nth_order(number)?));
         lineage.is_second_hand = person.is_none()
-            || origin.is_none_or(|first| {
-                self.seating.buyer(first.partner, first.buyer).person() != person
-            });
+            || origin.is_none_or(|first| self.seating.buyer(first.partner, first.buyer).person() != person);
         for paid in &mut price.tickets {
             paid.marks.waives_fees = true;
         }
         price.codes = prior.codes.resold();
-        (
-            price.at_ms,
-            price.eligible_rules,
-            price.origin,
-            price.discounts,
-        ) = (
-            prior.at_ms,
-            prior.eligible_rules,
-            prior.origin,
-            prior.discounts,
-        );
+        (price.at_ms, price.eligible_rules, price.origin, price.discounts) =
+            (prior.at_ms, prior.eligible_rules, prior.origin, prior.discounts);
         Some(lineage)
     }
 
@@ -216,9 +181,7 @@ impl Sale {
         if let Some((prices, sold)) = self.orders.prices_mut().zip(sold) {
             prices.share(sold, &leaving, price, buyer);
         }
-        let mut relatives = self
-            .lineage(first)
-            .map_or_else(Vec::new, |first| first.relatives.clone());
+        let mut relatives = self.lineage(first).map_or_else(Vec::new, |first| first.relatives.clone());
         relatives.retain(|other| self.is_paid(*other) || self.withheld(*other) > 0);
         if id != first && !relatives.contains(&id) {
             relatives.push(id);

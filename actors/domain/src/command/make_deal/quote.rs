@@ -45,9 +45,7 @@ impl CheckedDeal {
     pub(super) fn refund(&self) -> i64 {
         match &self.trade {
             Redemption::Tickets { old, credit, .. } => old.refund().saturating_sub(*credit),
-            Redemption::Voucher { .. }
-            | Redemption::GiftCard { .. }
-            | Redemption::Resold { .. } => 0,
+            Redemption::Voucher { .. } | Redemption::GiftCard { .. } | Redemption::Resold { .. } => 0,
         }
     }
 }
@@ -79,9 +77,7 @@ impl Sale {
             premium,
             channel: checked.owner.channel,
             price: match checked.price.map(Arc::new) {
-                Some(price) => self
-                    .price_list_of(price.version)
-                    .map(|price_list| PriceWithList { price, price_list }),
+                Some(price) => self.price_list_of(price.version).map(|price_list| PriceWithList { price, price_list }),
                 None => self.price_of_hold(hold),
             },
         })

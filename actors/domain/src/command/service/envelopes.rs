@@ -39,15 +39,7 @@ impl Service {
     pub fn canonical_bytes(&self) -> Option<Vec<u8>> {
         use CommandKind::*;
         // The buyer may sign in between two attempts.
-        if let Service::DescribeBuyer {
-            order,
-            hold,
-            contact,
-            holders,
-            group,
-            ..
-        } = self
-        {
+        if let Service::DescribeBuyer { order, hold, contact, holders, group, .. } = self {
             let unchecked = Service::DescribeCheckout {
                 order: *order,
                 hold: *hold,
@@ -57,10 +49,7 @@ impl Service {
             };
             return unchecked.canonical_bytes();
         }
-        let has_tender = matches!(
-            self.kind(),
-            PayOut | SellAtCounter | RefundAtCounter | ExchangeAtCounter
-        );
+        let has_tender = matches!(self.kind(), PayOut | SellAtCounter | RefundAtCounter | ExchangeAtCounter);
         let may_be_encrypted = matches!(
             self.kind(),
             GiveTicket
@@ -80,20 +69,12 @@ impl Service {
             (tender.session, tender.seller) = Default::default();
         }
         let envelopes: Vec<&mut Arc<Envelope>> = match &mut canonical {
-            Service::DescribeCheckout {
-                contact, holders, ..
-            } => holders
-                .iter_mut()
-                .map(|(_, holder)| holder)
-                .chain(contact)
-                .collect(),
-            Service::SendTicket {
-                holder, recipient, ..
-            } => holder.iter_mut().chain([recipient]).collect(),
+            Service::DescribeCheckout { contact, holders, .. } => {
+                holders.iter_mut().map(|(_, holder)| holder).chain(contact).collect()
+            }
+            Service::SendTicket { holder, recipient, .. } => holder.iter_mut().chain([recipient]).collect(),
             Service::OfferGift { recipient, .. } => vec![recipient],
-            Service::AcceptGift {
-                holder, recipient, ..
-            } => holder.iter_mut().chain(recipient).collect(),
+            Service::AcceptGift { holder, recipient, .. } => holder.iter_mut().chain(recipient).collect(),
             Service::SetAnswers { answers, .. } => answers.iter_mut().map(|(_, it)| it).collect(),
             // A cleared tender must be encoded even without an envelope. Other commands without one are unchanged.
             other if has_tender => Vec::from_iter(other.envelope_mut()),

@@ -137,18 +137,14 @@ impl Payment {
     }
 
     pub(crate) fn wait(&self) -> WaitStage {
-        self.details
-            .as_ref()
-            .map_or(WaitStage::NotStarted, |it| it.wait)
+        self.details.as_ref().map_or(WaitStage::NotStarted, |it| it.wait)
     }
 
     /// Returns when a running wait needs `SweepOrders` next.
     pub(super) fn sweep_at_ms(&self) -> Option<u64> {
         // While money is awaited, only the reminder is due. Once there is an outcome, the buyer is notified at once.
         match (self.wait(), self.stage) {
-            (WaitStage::Running { remind_at_ms }, Stage::Awaiting) => {
-                remind_at_ms.or(Some(u64::MAX))
-            }
+            (WaitStage::Running { remind_at_ms }, Stage::Awaiting) => remind_at_ms.or(Some(u64::MAX)),
             (WaitStage::Running { .. }, _) => Some(0),
             _ => None,
         }

@@ -117,8 +117,7 @@ impl Charge {
 
     /// Returns the refunds to make now. They wait for the end of a dispute, or the buyer could get the money twice.
     pub(crate) fn due_refunds(&self) -> impl Iterator<Item = Refund> {
-        self.refunds()
-            .filter(|refund| !refund.is_done && !self.is_disputed() && !self.is_stopped(refund))
+        self.refunds().filter(|refund| !refund.is_done && !self.is_disputed() && !self.is_stopped(refund))
     }
 
     pub fn dispute(&self) -> Option<Dispute> {
@@ -126,24 +125,17 @@ impl Charge {
     }
 
     pub fn is_disputed(&self) -> bool {
-        self.dispute()
-            .is_some_and(|dispute| dispute.stage == DisputeStage::Open)
+        self.dispute().is_some_and(|dispute| dispute.stage == DisputeStage::Open)
     }
 
     pub fn is_lost(&self) -> bool {
-        self.dispute()
-            .is_some_and(|dispute| dispute.stage == DisputeStage::Lost)
+        self.dispute().is_some_and(|dispute| dispute.stage == DisputeStage::Lost)
     }
 
     fn schedule_partial_refund(&mut self, amount: i64, at_ms: u64) {
         let history = self.history.get_or_insert_default();
         if amount > 0 {
-            history.parts.push(Refund {
-                number: self.next_refund_number,
-                amount,
-                is_done: false,
-                numbered_ms: at_ms,
-            });
+            history.parts.push(Refund { number: self.next_refund_number, amount, is_done: false, numbered_ms: at_ms });
             self.next_refund_number = self.next_refund_number.saturating_add(1);
         }
     }
@@ -152,16 +144,12 @@ impl Charge {
 impl Payment {
     /// Returns whether a refund waits for staff.
     pub fn has_stopped_refund(&self) -> bool {
-        self.charges
-            .iter()
-            .any(|it| it.stopped_refunds().next().is_some())
+        self.charges.iter().any(|it| it.stopped_refunds().next().is_some())
     }
 
     /// Returns the charge that paid for the order.
     pub fn paying_charge(&self) -> Option<&Charge> {
-        self.charges
-            .iter()
-            .find(|charge| charge.disposition == ChargeDisposition::Pays)
+        self.charges.iter().find(|charge| charge.disposition == ChargeDisposition::Pays)
     }
 
     /// Returns the part of the paying charge that is neither refunded nor owed.
@@ -177,17 +165,11 @@ impl Payment {
 
 impl Payments {
     /// Schedules a refund from the charge that paid for an order. `is_over` means that the order has no tickets left.
-    pub(crate) fn schedule_refund(
-        &mut self,
-        order: OrderId,
-        amount: i64,
-        is_over: bool,
-        at_ms: u64,
-    ) {
+    pub(crate) fn schedule_refund(&mut self, order: OrderId, amount: i64, is_over: bool, at_ms: u64) {
         self.update(order, |payment| {
             let mut charges = payment.charges.iter_mut();
-            let Some(charge) = charges
-                .find(|charge| charge.disposition == ChargeDisposition::Pays && !charge.is_lost())
+            let Some(charge) =
+                charges.find(|charge| charge.disposition == ChargeDisposition::Pays && !charge.is_lost())
             else {
                 return;
             };
@@ -195,11 +177,8 @@ impl Payments {
             let amount = charge.offset(amount);
             if is_over && amount == charge.money.amount && charge.partial_refunds().is_empty() {
                 payment.stage = Stage::Over;
-                charge.disposition = if planted(Bug::RefundForgotten) {
-                    ChargeDisposition::Refunded
-                } else {
-                    ChargeDisposition::Owed
-                };
+                charge.disposition =
+                    if planted(Bug::RefundForgotten) { ChargeDisposition::Refunded } else { ChargeDisposition::Owed };
             } else {
                 charge.schedule_partial_refund(amount, at_ms);
             }
@@ -208,9 +187,7 @@ impl Payments {
 
     /// Schedules a refund of the remainder of every payment.
     pub(in crate::orders) fn cancel_all(&mut self, at_ms: u64) {
-        let left = self
-            .all()
-            .map(|payment| (payment.order, payment.refundable()));
+        let left = self.all().map(|payment| (payment.order, payment.refundable()));
         let mut paid: Vec<(OrderId, i64)> = left.filter(|(_, left)| *left > 0).collect();
         paid.sort_unstable();
         for (order, left) in paid {
@@ -218,39 +195,23 @@ impl Payments {
         }
     }
 
-    pub(crate) fn update_charge(
-        &mut self,
-        order: OrderId,
-        index: usize,
-        update: impl FnOnce(&mut Charge),
-    ) {
+    pub(crate) fn update_charge(&mut self, order: OrderId, index: usize, update: impl FnOnce(&mut Charge)) {
         self.update(order, |payment| {
             if let Some(charge) = payment.charges.get_mut(index) {
                 update(charge);
                 // After a full refund was withdrawn, `parts` tracks the rest, so derive the disposition from that.
-                let is_full_refund = matches!(
-                    charge.disposition,
-                    ChargeDisposition::Owed | ChargeDisposition::Refunded
-                );
+                let is_full_refund =
+                    matches!(charge.disposition, ChargeDisposition::Owed | ChargeDisposition::Refunded);
                 if is_full_refund && !charge.outside_refunds().withdrawn.is_empty() {
-                    charge.disposition = if charge.owed() > 0 {
-                        ChargeDisposition::Owed
-                    } else {
-                        ChargeDisposition::Refunded
-                    };
+                    charge.disposition =
+                        if charge.owed() > 0 { ChargeDisposition::Owed } else { ChargeDisposition::Refunded };
                 }
             }
         });
     }
 
-    pub(crate) fn charge(
-        &self,
-        order: OrderId,
-        name: &ChargeName,
-    ) -> Result<(usize, &Charge), Rejection> {
-        let found = self
-            .get(order)
-            .and_then(|payment| payment.index_of(name).zip(payment.find(name)));
+    pub(crate) fn charge(&self, order: OrderId, name: &ChargeName) -> Result<(usize, &Charge), Rejection> {
+        let found = self.get(order).and_then(|payment| payment.index_of(name).zip(payment.find(name)));
         found.ok_or(Rejection::UnknownPayment)
     }
 
@@ -273,8 +234,7 @@ impl Payments {
                 let mut all = charge.outside_refunds_mut().withdrawn.iter_mut();
                 if let Some(refund) = all.find(|it| it.number == number && it.amount > 0) {
                     // A failure is final: the zero amount makes later updates miss this refund.
-                    (refund.is_done, refund.amount) =
-                        (is_done, if is_done { refund.amount } else { 0 });
+                    (refund.is_done, refund.amount) = (is_done, if is_done { refund.amount } else { 0 });
                 }
             });
             return Ok(is_new);
@@ -301,15 +261,10 @@ impl Payments {
             match parts.find(|part| part.number == number) {
                 Some(part) if is_done => part.is_done = true,
                 Some(part) => {
-                    (part.is_done, part.number, part.numbered_ms) =
-                        (false, charge.next_refund_number, at_ms);
+                    (part.is_done, part.number, part.numbered_ms) = (false, charge.next_refund_number, at_ms);
                 }
                 None => {
-                    charge.disposition = if is_done {
-                        ChargeDisposition::Refunded
-                    } else {
-                        ChargeDisposition::Owed
-                    }
+                    charge.disposition = if is_done { ChargeDisposition::Refunded } else { ChargeDisposition::Owed }
                 }
             }
             charge.next_refund_number = charge.next_refund_number.saturating_add((!is_done).into());
@@ -329,14 +284,7 @@ impl Payments {
 
     /// Stores a dispute's state. `funded` is the part of the charge that pays for tickets, which a lost dispute
     /// cancels.
-    pub(crate) fn record_dispute(
-        &mut self,
-        order: OrderId,
-        index: usize,
-        dispute: Dispute,
-        funded: i64,
-        at_ms: u64,
-    ) {
+    pub(crate) fn record_dispute(&mut self, order: OrderId, index: usize, dispute: Dispute, funded: i64, at_ms: u64) {
         self.update_charge(order, index, |charge| {
             let (parts, owed) = (charge.refunds().collect(), charge.owed());
             charge.set_dispute(dispute);
@@ -357,16 +305,10 @@ impl Payments {
     }
 
     /// Schedules the refund of an unmatched charge. If several have this reference, the oldest is refunded.
-    pub(crate) fn refund(
-        &mut self,
-        order: OrderId,
-        reference: &PaymentReference,
-        at_ms: u64,
-    ) -> Result<(), Rejection> {
+    pub(crate) fn refund(&mut self, order: OrderId, reference: &PaymentReference, at_ms: u64) -> Result<(), Rejection> {
         let payment = self.get(order).ok_or(Rejection::UnknownPayment)?;
         let named = |charge: &Charge| charge.reference == *reference;
-        let is_match =
-            |charge: &Charge| named(charge) && charge.disposition == ChargeDisposition::Unmatched;
+        let is_match = |charge: &Charge| named(charge) && charge.disposition == ChargeDisposition::Unmatched;
         match payment.charges.iter().position(is_match) {
             Some(index) => {
                 self.update_charge(order, index, |charge| {
@@ -376,9 +318,7 @@ impl Payments {
                 Ok(())
             }
             None => match payment.charges.iter().find(|charge| named(charge)) {
-                Some(it) if it.disposition == ChargeDisposition::Pays => {
-                    Err(Rejection::PaysForAnOrder)
-                }
+                Some(it) if it.disposition == ChargeDisposition::Pays => Err(Rejection::PaysForAnOrder),
                 Some(_) => Ok(()),
                 None => Err(Rejection::UnknownPayment),
             },

@@ -20,8 +20,7 @@ impl IndexKeys {
     pub(super) fn new(payment: &Payment) -> IndexKeys {
         let order = payment.order;
         let slow = payment.sweep_at_ms().map(|at_ms| (at_ms, order));
-        let has_ended =
-            payment.stage == Stage::Over && !payment.is_open && payment.charges.is_empty();
+        let has_ended = payment.stage == Stage::Over && !payment.is_open && payment.charges.is_empty();
         IndexKeys {
             awaited: (payment.stage == Stage::Awaiting).then_some((payment.hold, order)),
             open: payment.is_open.then_some((payment.asked_at_ms, order)),

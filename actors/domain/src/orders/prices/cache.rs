@@ -100,9 +100,7 @@ impl Prices {
             debug_assert_eq!(self.quote(query, |_| {}).ok().as_ref(), Some(&*hit.price));
             return Ok(Arc::clone(&hit.price));
         }
-        let stock = (current.limited_rules.iter())
-            .map(|rule| self.normalized_stock(current, *rule, query))
-            .collect();
+        let stock = (current.limited_rules.iter()).map(|rule| self.normalized_stock(current, *rule, query)).collect();
         let price = self.calculate(query)?;
         // Share the `Arc` of an equal recent price, such as that of the batch's first hold, which bypassed this cache.
         // With a separate copy, `reserve` would have to search for the shared one on every hold.
@@ -125,19 +123,11 @@ impl Prices {
     /// Returns a rule's stock with `sold` clamped, so that successive orders get the same cache key. The exact count
     /// matters only when an order of this size would cross the end of the early-bird tier.
     #[inline]
-    fn normalized_stock(
-        &self,
-        version: &Version,
-        limited: LimitedRule,
-        query: &PriceQuery<'_>,
-    ) -> RuleStock {
+    fn normalized_stock(&self, version: &Version, limited: LimitedRule, query: &PriceQuery<'_>) -> RuleStock {
         let stock = self.stock_of(version, limited.rule, Some(query.buyer), &[]);
         let stock = stock.unwrap_or_default();
         let unaffected = limited.until_sold.saturating_sub(query.spots.len() as u32);
-        RuleStock {
-            sold: stock.sold.clamp(unaffected, limited.until_sold),
-            ..stock
-        }
+        RuleStock { sold: stock.sold.clamp(unaffected, limited.until_sold), ..stock }
     }
 
     /// Works like `quote`, and reuses its buffers.
@@ -147,13 +137,7 @@ impl Prices {
         self.count_stock(version, Some(query.buyer), &[], &mut stock);
         let list = &self.versions.last().ok_or(Rejection::NoPrices)?.stored.list;
         let basket = query.basket(&stock);
-        let price = list.price_with_codes(
-            &self.codes,
-            query.allowances,
-            &basket,
-            &mut self.scratch,
-            |_| {},
-        );
+        let price = list.price_with_codes(&self.codes, query.allowances, &basket, &mut self.scratch, |_| {});
         self.stock = stock;
         Ok(Price { version, ..price? })
     }

@@ -10,12 +10,7 @@ use crate::seating::Buyer;
 
 impl Prices {
     /// Reorders the tickets of the order `sold`, or else of the hold. See `Price::reorder`.
-    pub(crate) fn reorder(
-        &mut self,
-        sold: Option<crate::seating::SoldNumber>,
-        hold: HoldId,
-        positions: &[u16],
-    ) {
+    pub(crate) fn reorder(&mut self, sold: Option<crate::seating::SoldNumber>, hold: HoldId, positions: &[u16]) {
         let price = match sold {
             Some(sold) => self.order_prices.get_mut(sold),
             None => self.hold_prices.get_mut(hold.0),
@@ -30,30 +25,16 @@ impl Prices {
     /// The current list decides what can be bought, so a withdrawn code is refused. A type that has gone off sale can
     /// stay in a hold, but the hold gets no more of it.
     #[cold]
-    pub(crate) fn check_change(
-        &self,
-        query: &PriceQuery<'_>,
-        earlier: &Price,
-    ) -> Result<NewPrice, Rejection> {
+    pub(crate) fn check_change(&self, query: &PriceQuery<'_>, earlier: &Price) -> Result<NewPrice, Rejection> {
         let Price { version, at_ms, .. } = *earlier;
         let list = &self.list(version).ok_or(Rejection::NoPrices)?.list;
         let mut stock = Vec::new();
         self.count_stock(version, Some(query.buyer), &[], &mut stock);
-        let basket = Basket {
-            now_ms: at_ms,
-            ..query.basket(&stock)
-        };
+        let basket = Basket { now_ms: at_ms, ..query.basket(&stock) };
         // `locked` is the price under the hold's original list and time, and `now` is what a new hold would cost.
-        let locked = list.price_with_codes(
-            &self.codes,
-            query.allowances,
-            &basket,
-            &mut Scratch::default(),
-            |_| {},
-        );
+        let locked = list.price_with_codes(&self.codes, query.allowances, &basket, &mut Scratch::default(), |_| {});
         let current = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
-        let count =
-            |price: &Price, kind: u16| price.tickets.iter().filter(|it| it.kind == kind).count();
+        let count = |price: &Price, kind: u16| price.tickets.iter().filter(|it| it.kind == kind).count();
         let adds_only_types_on_sale = |price: &Price| {
             (0_u16..).zip(&list.types).all(|(kind, old)| {
                 let mut types = current.types.iter();

@@ -28,17 +28,11 @@ impl Prices {
     /// Returns whether a new list fits once unused versions are dropped and the others are abridged.
     pub(crate) fn fits_abridged(&self, new: &PriceList, lapsed: &[u32]) -> bool {
         let used = self.lists().zip(self.used_versions(lapsed));
-        let used: Vec<&PriceList> = used
-            .filter_map(|(list, is_used)| is_used.then_some(list))
-            .collect();
+        let used: Vec<&PriceList> = used.filter_map(|(list, is_used)| is_used.then_some(list)).collect();
         let rules = used.iter().flat_map(|stored| &stored.list.limits);
         let rules: BTreeSet<&str> = rules.map(|rule| &*rule.id).collect();
         new.fits_beside((rules.len(), 0))
-            && used
-                .iter()
-                .map(|it| it.abridged_size_bytes())
-                .sum::<usize>()
-                <= ABRIDGED_MAX
+            && used.iter().map(|it| it.abridged_size_bytes()).sum::<usize>() <= ABRIDGED_MAX
     }
 
     /// Abridges old versions until half of the space is free, so that the next changes need no pass over the orders.

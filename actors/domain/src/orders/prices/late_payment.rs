@@ -24,21 +24,14 @@ impl Prices {
                 return false;
             };
             let in_tier = match rule.kind {
-                Kind::First { until_sold, .. } => {
-                    stock.sold.saturating_add(off.len() as u32) <= until_sold
-                }
+                Kind::First { until_sold, .. } => stock.sold.saturating_add(off.len() as u32) <= until_sold,
                 _ => true,
             };
             let has_budget = stock.budget.is_none_or(|budget| amount(off) <= budget);
             in_tier && has_budget && !stock.is_at_buyer_limit
         });
         let codes = self.codes.enter_again(list, &price.codes)?;
-        is_available.then(|| {
-            NewPrice::new(Price {
-                codes,
-                ..price.clone()
-            })
-        })
+        is_available.then(|| NewPrice::new(Price { codes, ..price.clone() }))
     }
 
     /// Works like `reserve` for a hold that had expired.

@@ -44,10 +44,7 @@ impl Prices {
             return;
         };
         // Keep `origin`, which links the orders that share one purchase's discounts.
-        let rest = Arc::new(Price {
-            origin: slot.origin,
-            ..rest
-        });
+        let rest = Arc::new(Price { origin: slot.origin, ..rest });
         let before = core::mem::replace(slot, Arc::clone(&rest));
         // Subtract the old price's discounts from the usage totals, and add those of the new one.
         self.count(&before, Some(buyer), false);
@@ -58,20 +55,13 @@ impl Prices {
         // The recount has released the returned tickets' discounts. Count them again for the rules that do not reopen.
         for (rule, limits) in (0_u8..).zip(&stored.list.limits) {
             let discounts = |price: &Price| -> Vec<AppliedDiscount> {
-                Vec::from_iter(
-                    price
-                        .discounts
-                        .iter()
-                        .filter(|off| off.rule == rule)
-                        .copied(),
-                )
+                Vec::from_iter(price.discounts.iter().filter(|off| off.rule == rule).copied())
             };
             let (old, new) = (discounts(&before), discounts(&rest));
             if !limits.reopens && !old.is_empty() {
                 // The order's use is forfeited only if neither it nor a related order still has the discount.
                 let mut usage = self.usage.iter().filter(|usage| usage.is_for(&limits.id));
-                let is_counted =
-                    !new.is_empty() || usage.any(|usage| usage.is_shared_by(rest.origin));
+                let is_counted = !new.is_empty() || usage.any(|usage| usage.is_shared_by(rest.origin));
                 self.forfeit(Forfeit {
                     rule: limits.id.clone(),
                     tickets: old.len().saturating_sub(new.len()) as u32,
@@ -85,30 +75,15 @@ impl Prices {
     /// Links an order to the new order that takes over some of its tickets, by copying the origin of `new_price`.
     /// `leaving` has the section of each ticket that moves, and `None` for the others. Discounts that move along and do
     /// not reopen are removed from the old order now, or they would be counted twice.
-    pub(crate) fn share(
-        &mut self,
-        sold: SoldNumber,
-        leaving: &[Option<u16>],
-        new_price: &Price,
-        buyer: Buyer,
-    ) {
-        let Some((before, stored)) = self
-            .order_price(sold)
-            .cloned()
-            .zip(self.list(new_price.version))
-        else {
+    pub(crate) fn share(&mut self, sold: SoldNumber, leaving: &[Option<u16>], new_price: &Price, buyer: Buyer) {
+        let Some((before, stored)) = self.order_price(sold).cloned().zip(self.list(new_price.version)) else {
             return;
         };
-        let mut after = Price {
-            origin: new_price.origin,
-            ..Price::clone(&before)
-        };
+        let mut after = Price { origin: new_price.origin, ..Price::clone(&before) };
         after.discounts.retain(|off| {
             let section = leaving.get(usize::from(off.ticket));
             let limits = stored.list.limits.get(usize::from(off.rule));
-            let inherited = new_price
-                .discounts
-                .binary_search_by_key(&off.rule, |off| off.rule);
+            let inherited = new_price.discounts.binary_search_by_key(&off.rule, |off| off.rule);
             let ticket_stays = section.is_none_or(Option::is_none);
             ticket_stays || limits.is_none_or(|limits| limits.reopens) || inherited.is_err()
         });
@@ -120,9 +95,7 @@ impl Prices {
     }
 
     pub(crate) fn forfeit(&mut self, more: Forfeit) {
-        self.usage
-            .iter_mut()
-            .for_each(|usage| usage.add_forfeit(&more));
+        self.usage.iter_mut().for_each(|usage| usage.add_forfeit(&more));
         match self.forfeits.iter_mut().find(|it| it.rule == more.rule) {
             None => self.forfeits.push(more),
             Some(stored) => {

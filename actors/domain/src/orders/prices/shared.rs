@@ -44,11 +44,7 @@ impl SharedOffers {
 
 fn discount(target: &Target, price: &Price, list: &List) -> i64 {
     let rule = price.discounts.first().and_then(|_| target.rule_in(list));
-    sum(price
-        .discounts
-        .iter()
-        .filter(|off| Some(off.rule) == rule)
-        .map(|off| off.amount))
+    sum(price.discounts.iter().filter(|off| Some(off.rule) == rule).map(|off| off.amount))
 }
 
 impl Prices {
@@ -77,27 +73,17 @@ impl Prices {
 
     /// Returns whether the target is a rule that needs no code.
     pub(crate) fn is_automatic(&self, target: &Target) -> bool {
-        self.current_list().is_some_and(|list| {
-            target.rule_in(list).is_some() && target.audience_in(list).is_none()
-        })
+        self.current_list().is_some_and(|list| target.rule_in(list).is_some() && target.audience_in(list).is_none())
     }
 
     /// Returns the counters of a rule, and those of some codes.
-    pub(crate) fn counters<'a>(
-        &self,
-        codes: impl Iterator<Item = &'a String>,
-    ) -> impl Iterator<Item = Counter> {
+    pub(crate) fn counters<'a>(&self, codes: impl Iterator<Item = &'a String>) -> impl Iterator<Item = Counter> {
         let codes = codes.cloned().map(|code| Counter::Code { code });
-        codes
-            .chain([Counter::Uses])
-            .chain(self.current_list().map(Counter::discount_in))
+        codes.chain([Counter::Uses]).chain(self.current_list().map(Counter::discount_in))
     }
 
     pub(crate) fn used(&self, target: &Target, counter: &Counter) -> i64 {
-        let rule = self
-            .usage
-            .iter()
-            .find(|it| target.kind == TargetKind::Rule && it.is_for(&target.id));
+        let rule = self.usage.iter().find(|it| target.kind == TargetKind::Rule && it.is_for(&target.id));
         match counter {
             Counter::Uses => rule.map_or(0, |it| it.orders().into()),
             Counter::Discount { .. } => rule.map_or(0, |it| it.amount()),
@@ -108,32 +94,19 @@ impl Prices {
     /// Returns what a price uses of a target for which a code was entered.
     pub(crate) fn demand(&self, target: &Target, price: &Price) -> Amounts {
         let entered = price.codes.counted().filter(|it| it.target == *target);
-        let mut demand = Amounts::from_iter(entered.map(|it| {
-            (
-                Counter::Code {
-                    code: it.code.clone(),
-                },
-                1,
-            )
-        }));
+        let mut demand = Amounts::from_iter(entered.map(|it| (Counter::Code { code: it.code.clone() }, 1)));
         if let Some(stored) = self.list(price.version).filter(|_| !demand.is_empty())
             && let amount @ 1.. = discount(target, price, &stored.list)
         {
-            demand.extend([
-                (Counter::Uses, 1),
-                (Counter::discount_in(&stored.list), amount),
-            ]);
+            demand.extend([(Counter::Uses, 1), (Counter::discount_in(&stored.list), amount)]);
         }
         demand
     }
 
     /// Returns the rules of a list that have a shared budget.
     pub(crate) fn shared_budgets(&self, list: &List) -> Vec<u8> {
-        let budgeted = self
-            .shared
-            .terms
-            .iter()
-            .filter(|it| it.budget.is_some() && it.target.audience_in(list).is_some());
+        let budgeted =
+            self.shared.terms.iter().filter(|it| it.budget.is_some() && it.target.audience_in(list).is_some());
         budgeted.filter_map(|it| it.target.rule_in(list)).collect()
     }
 
@@ -147,9 +120,7 @@ impl Prices {
             let needs_use = held == 0 && terms.uses.or(terms.uses_per_code).is_some();
             if (needs_use || terms.budget.is_some())
                 && target.audience_in(list).is_some()
-                && let Some(stock) = target
-                    .rule_in(list)
-                    .and_then(|at| stock.get_mut(usize::from(at)))
+                && let Some(stock) = target.rule_in(list).and_then(|at| stock.get_mut(usize::from(at)))
             {
                 stock.budget = Some(held);
             }

@@ -49,10 +49,7 @@ impl BuyerLookup<'_> {
 
 impl RuleUsage {
     pub(super) fn new(rule: String) -> RuleUsage {
-        RuleUsage {
-            rule,
-            ..RuleUsage::default()
-        }
+        RuleUsage { rule, ..RuleUsage::default() }
     }
 
     pub(crate) fn is_for(&self, rule: &str) -> bool {
@@ -109,22 +106,14 @@ impl RuleUsage {
     }
 
     /// Adds or removes discounts like `reserve` and `release`, but counts all orders of one origin as a single use.
-    fn count_shared(
-        &mut self,
-        discounts: &[AppliedDiscount],
-        origin: u32,
-        buyer: Option<Buyer>,
-        is_added: bool,
-    ) {
+    fn count_shared(&mut self, discounts: &[AppliedDiscount], origin: u32, buyer: Option<Buyer>, is_added: bool) {
         let orders_before = self.orders;
         if is_added {
             self.reserve(discounts, None);
         } else {
             self.release(discounts, None);
         }
-        let person = buyer
-            .and_then(Buyer::person)
-            .filter(|_| self.by_buyer.is_some());
+        let person = buyer.and_then(Buyer::person).filter(|_| self.by_buyer.is_some());
         // Only an origin's first or last order changes the number of uses. For any other, undo that change.
         if !self.shared.count(origin, person, is_added) {
             self.orders = orders_before;
@@ -183,8 +172,7 @@ impl Prices {
         };
         let mut rest = held;
         stock.extend((0_u8..=u8::MAX).map_while(|rule| {
-            let (held, later) =
-                rest.split_at(rest.iter().take_while(|off| off.rule == rule).count());
+            let (held, later) = rest.split_at(rest.iter().take_while(|off| off.rule == rule).count());
             rest = later;
             self.stock_of(version, rule.into(), buyer, held)
         }));
@@ -241,11 +229,8 @@ impl Prices {
         };
         self.shared.note_use(price, &version.stored.list);
         for discounts in price.discounts.chunk_by(|a, b| a.rule == b.rule) {
-            let index = discounts
-                .first()
-                .and_then(|off| version.usage.get(usize::from(off.rule)));
-            let Some(usage) = index.and_then(|index| self.usage.get_mut(usize::from(*index)))
-            else {
+            let index = discounts.first().and_then(|off| version.usage.get(usize::from(off.rule)));
+            let Some(usage) = index.and_then(|index| self.usage.get_mut(usize::from(*index))) else {
                 continue;
             };
             // After an exchange or resale, orders that share one purchase's discounts have the same non-zero origin.
@@ -285,11 +270,7 @@ impl Prices {
     }
 
     /// Works like `recounted`, but passes each buyer through `identify` first.
-    pub(crate) fn recounted_by(
-        &self,
-        owners: &BuyerLookup<'_>,
-        identify: impl Fn(Buyer) -> Buyer,
-    ) -> Prices {
+    pub(crate) fn recounted_by(&self, owners: &BuyerLookup<'_>, identify: impl Fn(Buyer) -> Buyer) -> Prices {
         let zeroed = self.usage.iter().map(|usage| RuleUsage {
             by_buyer: usage.by_buyer.as_ref().map(|_| BTreeMap::new()),
             ..RuleUsage::new(usage.rule.clone())
@@ -328,11 +309,7 @@ impl Prices {
     }
 
     pub(crate) fn recount(&mut self, owners: &BuyerLookup<'_>) {
-        Prices {
-            usage: self.usage,
-            codes: self.codes,
-            ..
-        } = self.recounted(owners);
+        Prices { usage: self.usage, codes: self.codes, .. } = self.recounted(owners);
         self.invalidate_shared();
     }
 

@@ -28,10 +28,7 @@ impl Charge {
     /// Returns the part that was neither refunded nor taken back.
     pub(crate) fn on_account(&self) -> i64 {
         let lost = if self.is_lost() { self.disputed() } else { 0 };
-        self.money
-            .amount
-            .saturating_sub(sum([self.refunded(), lost]))
-            .max(0)
+        self.money.amount.saturating_sub(sum([self.refunded(), lost])).max(0)
     }
 }
 
@@ -44,20 +41,14 @@ impl Transfer {
             entries.push((text(name.as_bytes()), Money { amount, ..price }));
         }
         for charge in payment.charges.iter().filter(|it| it.elsewhere.is_none()) {
-            let money = |amount| Money {
-                amount,
-                ..charge.money
-            };
+            let money = |amount| Money { amount, ..charge.money };
             // A credit in another currency is stored only as a charge.
             if charge.money.currency != price.currency {
                 entries.push((text(charge.reference.as_bytes()), charge.money));
             }
             let outside = charge.outside_refunds();
             for (_, refund) in outside.manual.iter().chain(&outside.refunds) {
-                entries.push((
-                    refund.reference.clone(),
-                    money(refund.amount.saturating_neg()),
-                ));
+                entries.push((refund.reference.clone(), money(refund.amount.saturating_neg())));
             }
             held.push(money(charge.on_account()));
         }
@@ -77,11 +68,7 @@ impl Transfer {
     }
 
     pub fn held_in(&self, currency: [u8; 3]) -> i64 {
-        sum(self
-            .held
-            .iter()
-            .filter(|it| it.currency == currency)
-            .map(|it| it.amount))
+        sum(self.held.iter().filter(|it| it.currency == currency).map(|it| it.amount))
     }
 }
 
@@ -114,9 +101,7 @@ impl EventQuery for GetTransfers {
             }
             GetTransfers::Of { orders } => orders.clone(),
         };
-        let transfers = orders
-            .into_iter()
-            .filter_map(|it| Some((it, Transfer::of(sale.payment(it)?)?)));
+        let transfers = orders.into_iter().filter_map(|it| Some((it, Transfer::of(sale.payment(it)?)?)));
         Ok((sale.rules().test_mode, transfers.collect()))
     }
 }

@@ -17,13 +17,7 @@ impl Sale {
         for (id, text) in texts {
             // The booking stands without a text that the vault refuses.
             if self.vault.booking_text(*id).is_none() && self.vault.check_new(text).is_ok() {
-                self.store_envelope(
-                    (PartnerId(0), true),
-                    Origin::Booking { id: *id },
-                    text,
-                    None,
-                    Vec::new(),
-                );
+                self.store_envelope((PartnerId(0), true), Origin::Booking { id: *id }, text, None, Vec::new());
             }
         }
     }
@@ -32,15 +26,8 @@ impl Sale {
     pub fn expired_booking_texts(&self, now_ms: u64) -> Vec<u32> {
         let is_expired = |number: &u32| {
             self.organiser().is_some()
-                && self
-                    .vault
-                    .get(*number)
-                    .is_some_and(|it| it.at_ms.saturating_add(KEEP_MS) <= now_ms)
+                && self.vault.get(*number).is_some_and(|it| it.at_ms.saturating_add(KEEP_MS) <= now_ms)
         };
-        self.vault
-            .with_purpose(Purpose::Admission)
-            .take_while(is_expired)
-            .take(ENVELOPES_PER_COMMAND_MAX)
-            .collect()
+        self.vault.with_purpose(Purpose::Admission).take_while(is_expired).take(ENVELOPES_PER_COMMAND_MAX).collect()
     }
 }

@@ -50,20 +50,12 @@ stored!(SealedConsent: key consent envelope);
 impl Consent {
     const FIRST: Consent = Consent {
         envelope: 0,
-        source: Source {
-            event: SaleId(0),
-            order: OrderId(0),
-            partner: PartnerId(0),
-            at_ms: 0,
-        },
+        source: Source { event: SaleId(0), order: OrderId(0), partner: PartnerId(0), at_ms: 0 },
         confirmed_ms: 0,
         withdrawn_ms: None,
         is_withdrawn_by_staff: false,
     };
-    const LAST: Consent = Consent {
-        envelope: u32::MAX,
-        ..Consent::FIRST
-    };
+    const LAST: Consent = Consent { envelope: u32::MAX, ..Consent::FIRST };
 
     pub fn is_active(&self) -> bool {
         self.withdrawn_ms.is_none()
@@ -71,17 +63,12 @@ impl Consent {
 
     /// Returns whether its withdrawal also cancels a request. Its own order counts even if the clocks disagree.
     pub fn cancels(&self, request: Source) -> bool {
-        self.withdrawn_ms
-            .is_some_and(|at_ms| request.at_ms <= at_ms || request.order == self.source.order)
+        self.withdrawn_ms.is_some_and(|at_ms| request.at_ms <= at_ms || request.order == self.source.order)
     }
 
     fn sealed(self, key: Key, vault: &Vault) -> Option<SealedConsent> {
         let envelope = Arc::clone(vault.envelope(Some(self.envelope))?);
-        Some(SealedConsent {
-            key,
-            consent: self,
-            envelope,
-        })
+        Some(SealedConsent { key, consent: self, envelope })
     }
 }
 
@@ -89,9 +76,7 @@ impl Consent {
 impl Customers {
     /// Returns the newest first. Only that one can be active.
     fn consents_of(&self, key: Key) -> impl Iterator<Item = Consent> {
-        let all = self
-            .consents
-            .range((key, Consent::FIRST)..=(key, Consent::LAST));
+        let all = self.consents.range((key, Consent::FIRST)..=(key, Consent::LAST));
         all.rev().map(|(_, consent)| consent)
     }
 
@@ -100,9 +85,7 @@ impl Customers {
     }
 
     pub(super) fn subscribers_from(&self, first: Key) -> impl Iterator<Item = (Key, Consent)> {
-        let all = self
-            .consents
-            .range((first, Consent::FIRST)..=(Key::MAX, Consent::LAST));
+        let all = self.consents.range((first, Consent::FIRST)..=(Key::MAX, Consent::LAST));
         all.filter(|(_, consent)| consent.is_active())
     }
 
@@ -113,22 +96,8 @@ impl Customers {
         Ok(())
     }
 
-    pub(crate) fn confirm(
-        &mut self,
-        key: Key,
-        source: Source,
-        envelope: u32,
-        now_ms: u64,
-    ) -> Vec<u32> {
-        self.consents.insert((
-            key,
-            Consent {
-                envelope,
-                source,
-                confirmed_ms: now_ms,
-                ..Consent::FIRST
-            },
-        ));
+    pub(crate) fn confirm(&mut self, key: Key, source: Source, envelope: u32, now_ms: u64) -> Vec<u32> {
+        self.consents.insert((key, Consent { envelope, source, confirmed_ms: now_ms, ..Consent::FIRST }));
         self.trim_consents(key, HISTORY_MAX)
     }
 
@@ -199,10 +168,7 @@ impl Query for GetConsents {
     }
 
     fn run_with_vault(&self, organiser: &Organiser, vault: &Vault) -> Self::Output {
-        let (all, mut keys) = (
-            &organiser.customers,
-            BTreeSet::from_iter(self.keys.iter().copied()),
-        );
+        let (all, mut keys) = (&organiser.customers, BTreeSet::from_iter(self.keys.iter().copied()));
         for (id, is_merged) in self.keys.iter().filter_map(|key| all.owner(*key)) {
             if self.reach == Reach::Always || (self.reach == Reach::UnlessDuplicate && !is_merged) {
                 keys.extend(all.keys_of(id).map(|(key, _)| key));

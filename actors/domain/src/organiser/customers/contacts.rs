@@ -53,15 +53,9 @@ pub struct Viewer {
 /// A call to the node that leads some events.
 pub enum NodeCall {
     /// Brings the organiser's mirrors up to date. A quick call may look only for new contacts.
-    Feed {
-        organiser: String,
-        events: Vec<SaleId>,
-        is_quick: bool,
-    },
+    Feed { organiser: String, events: Vec<SaleId>, is_quick: bool },
     /// Returns the `PlanCards` of a membership plan, or `None` for another event.
-    Cards {
-        selection: crate::memberships::CardSelection,
-    },
+    Cards { selection: crate::memberships::CardSelection },
     /// Returns the membership with the best offer in an event, and its member tickets left apart from a hold.
     Benefit {
         members: Vec<crate::memberships::Member>,
@@ -69,32 +63,17 @@ pub enum NodeCall {
         hold: Option<crate::ids::HoldId>,
     },
     /// Files the orders' invoices, and returns them with the actor whose vault has their customers.
-    Invoices {
-        orders: Vec<OrderId>,
-        replaces_receipt: bool,
-    },
+    Invoices { orders: Vec<OrderId>, replaces_receipt: bool },
     /// Returns, for each list of filters, the `Buyers` who have a ticket that any of them matches.
-    Buyers {
-        filters: Vec<Vec<super::tags::TicketFilter>>,
-        may_be_stale: bool,
-    },
+    Buyers { filters: Vec<Vec<super::tags::TicketFilter>>, may_be_stale: bool },
     /// Returns the keys of an event's own vouchers.
     Vouchers,
     /// Returns whether any of these membership cards was used for an event.
-    CardUse {
-        cards: Vec<crate::memberships::CardKey>,
-    },
+    CardUse { cards: Vec<crate::memberships::CardKey> },
     /// Returns the `Holders` among these contacts.
-    Holders {
-        numbers: Vec<u32>,
-        filter: crate::organiser::mailings::Filter,
-        with_envelopes: bool,
-    },
+    Holders { numbers: Vec<u32>, filter: crate::organiser::mailings::Filter, with_envelopes: bool },
     /// Returns a list of [`Contact`].
-    Read {
-        selection: Selection,
-        viewer: Option<Viewer>,
-    },
+    Read { selection: Selection, viewer: Option<Viewer> },
 }
 
 #[derive(Clone)]
@@ -141,11 +120,7 @@ fn kind_of(origin: Origin) -> Option<ContactKind> {
         Origin::Order { .. } => ContactKind::Order,
         Origin::Checkout { place: None, .. } => ContactKind::Basket,
         Origin::Recipient { .. } => ContactKind::Gift,
-        Origin::Waitlist { .. }
-        | Origin::Visitor {
-            is_waitlisted: true,
-            ..
-        } => ContactKind::WaitingList,
+        Origin::Waitlist { .. } | Origin::Visitor { is_waitlisted: true, .. } => ContactKind::WaitingList,
         Origin::Visitor { .. } => ContactKind::Queue,
         Origin::Reminder { .. } => ContactKind::Reminder,
         Origin::Ticket { .. }
@@ -185,18 +160,14 @@ impl Sale {
     /// Returns the mirror that an up-to-date organiser has. It reads the whole vault.
     pub fn customer_mirror(&self) -> Mirror {
         Mirror {
-            checksum: (0..self.contact_blocks())
-                .fold(0, |sum, index| sum ^ self.block_checksum(index)),
+            checksum: (0..self.contact_blocks()).fold(0, |sum, index| sum ^ self.block_checksum(index)),
             erased: self.erased_envelopes(),
         }
     }
 
     /// Returns those of the blocks whose checksums differ from the `known` ones.
     pub fn changed_blocks(&self, blocks: Range<u32>, known: &BTreeMap<u32, u64>) -> Vec<Scanned> {
-        let end = known
-            .last_key_value()
-            .map_or(0, |(index, _)| index.saturating_add(1))
-            .max(self.contact_blocks());
+        let end = known.last_key_value().map_or(0, |(index, _)| index.saturating_add(1)).max(self.contact_blocks());
         let mut changed = Vec::new();
         for index in blocks.start..blocks.end.min(end) {
             let mut scanned = Scanned::empty(index);
@@ -208,21 +179,11 @@ impl Sale {
                 if let Some(entry) = self.current_contact(number) {
                     // The former contact of an unpaid order has left the vault.
                     if let Origin::Checkout { .. } = entry.origin {
-                        scanned
-                            .block
-                            .replaced
-                            .extend(entry.replaces.map(|old| (old, number)));
+                        scanned.block.replaced.extend(entry.replaces.map(|old| (old, number)));
                     }
-                    scanned
-                        .envelopes
-                        .push((number, entry.partner, Arc::clone(&entry.envelope)));
-                } else if let Some(Origin::Order { .. }) =
-                    self.vault.get(number).map(|it| it.origin)
-                {
-                    scanned
-                        .block
-                        .replaced
-                        .extend(self.owner_of(number).map(|owner| (number, owner)));
+                    scanned.envelopes.push((number, entry.partner, Arc::clone(&entry.envelope)));
+                } else if let Some(Origin::Order { .. }) = self.vault.get(number).map(|it| it.origin) {
+                    scanned.block.replaced.extend(self.owner_of(number).map(|owner| (number, owner)));
                 }
             }
             changed.push(scanned);
@@ -243,17 +204,12 @@ impl Sale {
             origins.extend(owned.map(|order| Origin::Order { order }));
         }
         origins.push(entry.origin);
-        let seller = viewer
-            .filter(|it| it.is_confined(self))
-            .map(|it| it.partner);
+        let seller = viewer.filter(|it| it.is_confined(self)).map(|it| it.partner);
         origins.retain(|origin| {
             let order = origin.order().and_then(|it| self.order(it));
             seller.is_none_or(|seller| seller == order.map_or(entry.partner, |it| it.partner))
         });
-        origins
-            .into_iter()
-            .filter_map(|origin| self.history_line(number, entry, origin))
-            .collect()
+        origins.into_iter().filter_map(|origin| self.history_line(number, entry, origin)).collect()
     }
 
     /// Returns the current contact that an order belongs to.
@@ -281,23 +237,14 @@ impl Sale {
                     (contact.order, contact.at_ms) = (Some(order), placed.placed_at_ms);
                 }
                 match self.tickets(order) {
-                    Ok(tickets) => {
-                        (contact.tickets, priced) =
-                            (tickets.len() as u32, self.price_of_order(order))
-                    }
+                    Ok(tickets) => (contact.tickets, priced) = (tickets.len() as u32, self.price_of_order(order)),
                     Err(_) => contact.kind = ContactKind::CancelledOrder,
                 }
             }
             Origin::Checkout { order, hold, .. } => {
                 let payment = self.payment(order);
-                if let Some(hold) = hold
-                    .or(payment.map(|it| it.hold))
-                    .and_then(|id| self.hold(id))
-                {
-                    (contact.tickets, priced) = (
-                        self.seating.tickets_in(&hold.seats),
-                        self.price_of_hold(hold.id),
-                    );
+                if let Some(hold) = hold.or(payment.map(|it| it.hold)).and_then(|id| self.hold(id)) {
+                    (contact.tickets, priced) = (self.seating.tickets_in(&hold.seats), self.price_of_hold(hold.id));
                     // A correction stores a new envelope, but the purchase keeps its date.
                     contact.at_ms = hold.placed_at_ms;
                     if self.reservation_contact(hold.id).is_some() {
@@ -309,46 +256,27 @@ impl Sale {
             }
             Origin::Recipient { order, place } => {
                 let mut tickets = self.tickets(order).unwrap_or_default().into_iter();
-                let is_theirs = tickets
-                    .any(|it| it.number.place == place && self.recipient(it.number) == Some(entry));
+                let is_theirs = tickets.any(|it| it.number.place == place && self.recipient(it.number) == Some(entry));
                 (contact.order, contact.tickets) = (Some(order), is_theirs.into());
             }
             Origin::Waitlist { party, .. } => contact.tickets = party.into(),
             _ => {}
         }
-        contact.total = priced.map(|it| {
-            (
-                it.price.total,
-                (
-                    it.price_list.list.currency.clone(),
-                    it.price_list.list.decimals,
-                ),
-            )
-        });
+        contact.total =
+            priced.map(|it| (it.price.total, (it.price_list.list.currency.clone(), it.price_list.list.decimals)));
         Some(contact)
     }
 }
 
 impl Scanned {
     fn empty(index: u32) -> Scanned {
-        let block = Block {
-            index,
-            ..Block::default()
-        };
-        Scanned {
-            block,
-            envelopes: Vec::new(),
-        }
+        let block = Block { index, ..Block::default() };
+        Scanned { block, envelopes: Vec::new() }
     }
 
-    pub fn with_keys<E>(
-        mut self,
-        key_of: impl Fn(PartnerId, &Envelope) -> Result<Option<Key>, E>,
-    ) -> Result<Block, E> {
+    pub fn with_keys<E>(mut self, key_of: impl Fn(PartnerId, &Envelope) -> Result<Option<Key>, E>) -> Result<Block, E> {
         for (number, partner, envelope) in self.envelopes {
-            self.block
-                .contacts
-                .extend(key_of(partner, &envelope)?.map(|key| (number, key)));
+            self.block.contacts.extend(key_of(partner, &envelope)?.map(|key| (number, key)));
         }
         Ok(self.block)
     }
@@ -373,20 +301,13 @@ pub fn updates(
         if blocks.is_empty() {
             mirror.erased = erased;
         }
-        let update = Box::new(Update {
-            event,
-            base,
-            erased: mirror.erased,
-            blocks: batch,
-        });
+        let update = Box::new(Update { event, base, erased: mirror.erased, blocks: batch });
         // Losing all contacts, as a deleted event does, counts as an erasure.
-        commands.push(
-            if had_keys && (mirror.erased != base.erased || mirror == Mirror::default()) {
-                Service::EraseCustomers { update }
-            } else {
-                Service::UpdateCustomers { update }
-            },
-        );
+        commands.push(if had_keys && (mirror.erased != base.erased || mirror == Mirror::default()) {
+            Service::EraseCustomers { update }
+        } else {
+            Service::UpdateCustomers { update }
+        });
     }
     (commands, mirror)
 }

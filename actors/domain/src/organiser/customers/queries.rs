@@ -61,49 +61,26 @@ impl Query for FindCustomers {
         let all = &organiser.customers;
         let mut total = all.count;
         let ids: BTreeSet<CustomerId> = match &self.lookup {
-            Lookup::Filtered {
-                from,
-                count,
-                segment,
-                only_subscribed,
-            } => {
+            Lookup::Filtered { from, count, segment, only_subscribed } => {
                 let mut members = all.members(segment.as_ref());
                 members.retain(|id| !*only_subscribed || all.subscriptions(*id) > 0);
                 total = members.len() as u32;
-                members
-                    .range(..=*from)
-                    .rev()
-                    .take(*count as usize)
-                    .copied()
-                    .collect()
+                members.range(..=*from).rev().take(*count as usize).copied().collect()
             }
             Lookup::Id { id } => all.has(*id).then_some(*id).into_iter().collect(),
-            Lookup::Keys { keys } => keys
-                .iter()
-                .filter_map(|key| Some(all.owner(*key)?.0))
-                .collect(),
+            Lookup::Keys { keys } => keys.iter().filter_map(|key| Some(all.owner(*key)?.0)).collect(),
             Lookup::Newest { from, count } => {
-                let keys = all
-                    .keys_by_id
-                    .range(((0, false), 0)..=((*from, true), Key::MAX));
+                let keys = all.keys_by_id.range(((0, false), 0)..=((*from, true), Key::MAX));
                 let (ids, mut last) = (keys.rev().map(|((id, _), _)| id), None);
-                ids.filter(|id| last.replace(*id) != Some(*id))
-                    .take(*count as usize)
-                    .collect()
+                ids.filter(|id| last.replace(*id) != Some(*id)).take(*count as usize).collect()
             }
         };
         let address = |(key, is_merged)| Address {
             key,
             is_merged,
-            contacts: all
-                .contacts_of(key)
-                .take(self.contacts_max as usize)
-                .collect(),
+            contacts: all.contacts_of(key).take(self.contacts_max as usize).collect(),
         };
-        let found = ids.into_iter().rev().map(|id| Customer {
-            id,
-            addresses: all.keys_of(id).map(address).collect(),
-        });
+        let found = ids.into_iter().rev().map(|id| Customer { id, addresses: all.keys_of(id).map(address).collect() });
         (total, found.collect())
     }
 }
@@ -121,13 +98,8 @@ impl Query for GetCustomerIds {
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
         let all = &organiser.customers;
-        let contacts = self
-            .numbers
-            .iter()
-            .flat_map(|number| all.contacts_in(self.event, *number..=*number));
-        contacts
-            .filter_map(|(number, key)| Some((number, all.owner(key)?)))
-            .collect()
+        let contacts = self.numbers.iter().flat_map(|number| all.contacts_in(self.event, *number..=*number));
+        contacts.filter_map(|(number, key)| Some((number, all.owner(key)?))).collect()
     }
 }
 
@@ -178,14 +150,7 @@ impl Query for GetChecksums {
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
         let (all, event) = (&organiser.customers, self.event);
-        let blocks = all
-            .checksums
-            .range(((event, self.first_block), 0)..=((event, u32::MAX), u64::MAX));
-        (
-            all.mirror(event),
-            blocks
-                .map(|((_, index), checksum)| (index, checksum))
-                .collect(),
-        )
+        let blocks = all.checksums.range(((event, self.first_block), 0)..=((event, u32::MAX), u64::MAX));
+        (all.mirror(event), blocks.map(|((_, index), checksum)| (index, checksum)).collect())
     }
 }

@@ -34,9 +34,7 @@ impl Query for FindContacts {
         match &self.range {
             KeyRange::Exactly { keys } => {
                 for &key in keys {
-                    let contacts = all
-                        .contacts_of(key)
-                        .filter(|it| self.events.contains(&it.0));
+                    let contacts = all.contacts_of(key).filter(|it| self.events.contains(&it.0));
                     found.extend(contacts.map(|it| (key, it)));
                 }
             }
@@ -44,9 +42,7 @@ impl Query for FindContacts {
                 let rest = (*from, (SaleId(0), 0))..=(Key::MAX, (SaleId(u64::MAX), u32::MAX));
                 let mut last = None;
                 for (examined, (key, contact)) in all.contacts_by_key.range(rest).enumerate() {
-                    if last.replace(key) != Some(key)
-                        && (examined >= EXAMINED_MAX || found.len() >= FOUND_MAX)
-                    {
+                    if last.replace(key) != Some(key) && (examined >= EXAMINED_MAX || found.len() >= FOUND_MAX) {
                         next = Some(key);
                         break;
                     }
@@ -69,11 +65,7 @@ impl Customers {
     /// The latter are corrections, and have `true`.
     pub(crate) fn joining(&self, update: &Update, events: &Events) -> BTreeMap<Key, bool> {
         let listed = BTreeMap::from_iter(update.blocks.iter().flat_map(|it| &it.contacts).copied());
-        let known = |number: u32| {
-            self.contacts_in(update.event, number..=number)
-                .next()
-                .map(|it| it.1)
-        };
+        let known = |number: u32| self.contacts_in(update.event, number..=number).next().map(|it| it.1);
         let mut joining = BTreeMap::new();
         for &key in listed.values() {
             if !self.contacts_of(key).any(|it| events.contains_key(&it.0)) {

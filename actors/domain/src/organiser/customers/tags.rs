@@ -96,8 +96,7 @@ impl Rule {
 impl Buyers {
     pub fn insert(&mut self, number: u32) {
         let index = (number >> 6) as usize;
-        self.words
-            .resize(self.words.len().max(index.saturating_add(1)), 0);
+        self.words.resize(self.words.len().max(index.saturating_add(1)), 0);
         if let Some(word) = self.words.get_mut(index) {
             *word |= 1u64.wrapping_shl(number);
         }
@@ -111,9 +110,7 @@ impl Buyers {
 
 impl Segment {
     pub fn has_buyer(&self, (event, number): (SaleId, u32)) -> bool {
-        self.buyers
-            .get(&event)
-            .is_some_and(|it| it.contains(number))
+        self.buyers.get(&event).is_some_and(|it| it.contains(number))
     }
 }
 
@@ -124,15 +121,9 @@ impl Tags {
     }
 
     fn check_room(&self, tags: &[Tag]) -> Result<(), Rejection> {
-        let new = BTreeSet::from_iter(
-            tags.iter()
-                .filter(|it| self.find(it).is_none())
-                .map(|it| &it.folded),
-        );
+        let new = BTreeSet::from_iter(tags.iter().filter(|it| self.find(it).is_none()).map(|it| &it.folded));
         if self.all.len().saturating_add(new.len()) > TAGS_MAX {
-            return Err(Rejection::TooMuchToKeep {
-                max: TAGS_MAX as u32,
-            });
+            return Err(Rejection::TooMuchToKeep { max: TAGS_MAX as u32 });
         }
         Ok(())
     }
@@ -144,21 +135,15 @@ impl Tags {
     }
 
     fn of(&self, key: Key) -> impl Iterator<Item = TagId> {
-        self.assigned
-            .range((key, 0)..=(key, TagId::MAX))
-            .map(|(_, id)| id)
+        self.assigned.range((key, 0)..=(key, TagId::MAX)).map(|(_, id)| id)
     }
 
     fn keys_with(&self, id: TagId) -> impl Iterator<Item = Key> {
-        self.assigned
-            .iter()
-            .filter(move |it| it.1 == id)
-            .map(|(key, _)| key)
+        self.assigned.iter().filter(move |it| it.1 == id).map(|(key, _)| key)
     }
 
     pub(super) fn names_of(&self, key: Key) -> impl Iterator<Item = String> {
-        self.of(key)
-            .filter_map(|id| Some(self.all.get(&id)?.name.clone()))
+        self.of(key).filter_map(|id| Some(self.all.get(&id)?.name.clone()))
     }
 
     /// Takes the tags from a key that ends.
@@ -192,11 +177,7 @@ impl Customers {
                     self.tags.assigned.remove(&(key, *id));
                 }
             }
-            TagChange::Assign {
-                customer,
-                add,
-                remove,
-            } => {
+            TagChange::Assign { customer, add, remove } => {
                 let keys = Vec::from_iter(self.keys_of(*customer).map(|(key, _)| key));
                 let (own, tags) = (*keys.first().ok_or(CHANGED)?, &mut self.tags);
                 tags.check_room(add)?;
@@ -216,13 +197,9 @@ impl Customers {
 
     /// Returns whether a key's customer is in a segment.
     pub(super) fn is_in(&self, segment: &Segment, key: Key) -> bool {
-        let mut keys = self
-            .owner(key)
-            .into_iter()
-            .flat_map(|(id, _)| self.keys_of(id));
+        let mut keys = self.owner(key).into_iter().flat_map(|(id, _)| self.keys_of(id));
         keys.any(|(key, _)| {
-            self.tags.of(key).any(|id| id == segment.tag)
-                || self.contacts_of(key).any(|it| segment.has_buyer(it))
+            self.tags.of(key).any(|id| id == segment.tag) || self.contacts_of(key).any(|it| segment.has_buyer(it))
         })
     }
 
@@ -233,31 +210,20 @@ impl Customers {
             keys.extend(self.tags.keys_with(segment.tag));
             for (event, buyers) in &segment.buyers {
                 let contacts = self.contacts_in(*event, 0..=u32::MAX);
-                keys.extend(
-                    contacts
-                        .filter(|it| buyers.contains(it.0))
-                        .map(|(_, key)| key),
-                );
+                keys.extend(contacts.filter(|it| buyers.contains(it.0)).map(|(_, key)| key));
             }
         } else {
             keys.extend(self.subscribers_from(0).map(|(key, _)| key));
         }
-        keys.into_iter()
-            .filter_map(|key| Some(self.owner(key)?.0))
-            .collect()
+        keys.into_iter().filter_map(|key| Some(self.owner(key)?.0)).collect()
     }
 
     pub(super) fn subscriptions(&self, id: CustomerId) -> usize {
-        self.keys_of(id)
-            .filter(|(key, _)| self.is_subscribed(*key))
-            .count()
+        self.keys_of(id).filter(|(key, _)| self.is_subscribed(*key)).count()
     }
 
     pub(super) fn has_sound_tags(&self) -> bool {
-        self.tags
-            .assigned
-            .iter()
-            .all(|(key, id)| self.owner(key).is_some() && self.tags.all.contains_key(&id))
+        self.tags.assigned.iter().all(|(key, id)| self.owner(key).is_some() && self.tags.all.contains_key(&id))
     }
 }
 

@@ -70,9 +70,7 @@ impl Sale {
                 return None;
             }
             let (order, held) = (entry.origin.order()?, self.held_by_contact(number, entry)?);
-            let starts = held
-                .iter()
-                .filter_map(|it| self.matching_start(it, filter, now_ms));
+            let starts = held.iter().filter_map(|it| self.matching_start(it, filter, now_ms));
             Some(Holder {
                 number,
                 starts_ms: starts.min_by_key(|it| it.unwrap_or(u64::MAX))?,
@@ -89,21 +87,15 @@ impl Sale {
         };
         let policy = self.policy();
         Holders {
-            destinations: (policy.is_silent || !policy.destinations.is_empty())
-                .then(|| policy.destinations.clone()),
+            destinations: (policy.is_silent || !policy.destinations.is_empty()).then(|| policy.destinations.clone()),
             found: numbers.iter().filter_map(holder).collect(),
-            state: (
-                self.event_starts_ms(),
-                self.after_sale_header().status == EventStatus::Cancelled,
-            ),
+            state: (self.event_starts_ms(), self.after_sale_header().status == EventStatus::Cancelled),
         }
     }
 
     /// Returns how long before a start its reminder is sent, if the event sends any.
     pub fn event_reminder_ms(&self) -> Option<u64> {
-        self.options()
-            .reminder_ms
-            .filter(|_| self.after_sale_header().status != EventStatus::Cancelled)
+        self.options().reminder_ms.filter(|_| self.after_sale_header().status != EventStatus::Cancelled)
     }
 
     /// Returns the times at which tickets may start, and whose reminder is due.
@@ -112,22 +104,13 @@ impl Sale {
             return BTreeSet::new();
         };
         let due = now_ms.saturating_add(1)..now_ms.saturating_add(before_ms).saturating_add(1);
-        let slots = self
-            .slots_between(due.start, due.end)
-            .iter()
-            .map(|it| it.starts_ms);
+        let slots = self.slots_between(due.start, due.end).iter().map(|it| it.starts_ms);
         let mut starts = BTreeSet::from_iter(slots.chain(self.event_starts_ms()));
         for section in (0..=u16::MAX).take(self.venue().sections.len()) {
             if self.after_sale.timetable.slot(section).is_none() {
                 // Each ticket type may have a day of its own.
                 let product = self.product(section);
-                starts.extend(
-                    product
-                        .periods
-                        .iter()
-                        .map(|it| it.0)
-                        .chain(product.starts_ms),
-                );
+                starts.extend(product.periods.iter().map(|it| it.0).chain(product.starts_ms));
             }
         }
         starts.retain(|it| due.contains(it));
@@ -141,22 +124,10 @@ impl Sale {
                 // Orders from exchanges share the contact.
                 let mut orders = self.exchange_family(order);
                 orders.retain(|it| self.buyer_contact(*it) == Some(number));
-                refunded.extend(
-                    orders
-                        .iter()
-                        .filter_map(|it| self.lost_by_cancellation(*it))
-                        .flatten(),
-                );
-                tickets.extend(
-                    orders
-                        .into_iter()
-                        .flat_map(|it| self.tickets(it).unwrap_or_default()),
-                );
+                refunded.extend(orders.iter().filter_map(|it| self.lost_by_cancellation(*it)).flatten());
+                tickets.extend(orders.into_iter().flat_map(|it| self.tickets(it).unwrap_or_default()));
                 // Only the giver can pass a message on to a recipient without an address.
-                tickets.retain(|it| {
-                    self.recipient(it.number)
-                        .is_none_or(|to| to.envelope.tags.mail == 0)
-                });
+                tickets.retain(|it| self.recipient(it.number).is_none_or(|to| to.envelope.tags.mail == 0));
             }
             Origin::Recipient { order, .. } => {
                 refunded = self.lost_by_cancellation(order).unwrap_or_default();
@@ -164,49 +135,28 @@ impl Sale {
                 tickets = self.tickets(order).unwrap_or_default();
                 tickets.retain(|it| self.recipient(it.number) == Some(entry));
             }
-            Origin::Checkout {
-                order,
-                hold,
-                place: None,
-                ..
-            } => {
+            Origin::Checkout { order, hold, place: None, .. } => {
                 let hold = self.hold(hold.or(self.payment(order).map(|it| it.hold))?)?;
                 if !self.is_awaited(order) && self.reservation_contact(hold.id).is_none() {
                     return None;
                 }
-                let (priced, places) = (
-                    self.price_of_hold(hold.id),
-                    self.primary_places(&hold.seats),
-                );
+                let (priced, places) = (self.price_of_hold(hold.id), self.primary_places(&hold.seats));
                 let type_at = |index: usize| {
                     let priced = priced.as_ref()?;
                     let kind = priced.price.tickets.get(index)?.kind;
-                    Some(
-                        priced
-                            .price_list
-                            .list
-                            .types
-                            .get(usize::from(kind))?
-                            .id
-                            .clone(),
-                    )
+                    Some(priced.price_list.list.types.get(usize::from(kind))?.id.clone())
                 };
-                let sections = places
-                    .as_slice()
-                    .iter()
-                    .flat_map(|run| (0..run.count).map(move |_| run.section));
-                let held = sections.enumerate().map(|(index, section)| Held {
-                    section,
-                    ticket_type: type_at(index).unwrap_or_default(),
-                });
+                let sections = places.as_slice().iter().flat_map(|run| (0..run.count).map(move |_| run.section));
+                let held = sections
+                    .enumerate()
+                    .map(|(index, section)| Held { section, ticket_type: type_at(index).unwrap_or_default() });
                 return Some(held.collect());
             }
             _ => {}
         }
-        let held = tickets.iter().map(|it| Held {
-            section: it.place.section,
-            ticket_type: self.ticket_class(it).kind.to_owned(),
-        });
+        let held = tickets
+            .iter()
+            .map(|it| Held { section: it.place.section, ticket_type: self.ticket_class(it).kind.to_owned() });
         Some(held.chain(refunded.into_iter().map(|it| it.1)).collect())
     }
 
@@ -216,69 +166,42 @@ impl Sale {
             return None;
         }
         let last = self.reversals(order).iter().rfind(|it| it.tickets > 0)?;
-        if last.reason != ReversalReason::Imposed || last.credit > 0 || last.resale_profit.is_some()
-        {
+        if last.reason != ReversalReason::Imposed || last.credit > 0 || last.resale_profit.is_some() {
             return None;
         }
-        let (number, record) = (
-            self.orders.get(order)?.sold.index(),
-            self.after_sale_record(order)?,
-        );
-        let (priced, moved) = (
-            self.listed_price_of_order(order),
-            self.moved_ticket_numbers(order),
-        );
+        let (number, record) = (self.orders.get(order)?.sold.index(), self.after_sale_record(order)?);
+        let (priced, moved) = (self.listed_price_of_order(order), self.moved_ticket_numbers(order));
         let type_at = |index: usize| {
             let priced = priced.as_ref()?;
             let kind = priced.price.tickets.get(index)?.kind;
-            Some(
-                priced
-                    .price_list
-                    .list
-                    .types
-                    .get(usize::from(kind))?
-                    .id
-                    .clone(),
-            )
+            Some(priced.price_list.list.types.get(usize::from(kind))?.id.clone())
         };
         let numbers = (0..=u16::MAX)
             .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
             .filter(|place| !record.gone.contains(place))
-            .map(|place| TicketNumber {
-                order: number,
-                place,
-            });
-        let held = last.seats.iter().enumerate().map(|(index, seat)| Held {
-            section: seat.0,
-            ticket_type: type_at(index).unwrap_or_default(),
-        });
+            .map(|place| TicketNumber { order: number, place });
+        let held = last
+            .seats
+            .iter()
+            .enumerate()
+            .map(|(index, seat)| Held { section: seat.0, ticket_type: type_at(index).unwrap_or_default() });
         Some(numbers.zip(held).collect())
     }
 
     /// Returns `None` if the ticket does not match, and otherwise its start if it has one.
     fn matching_start(&self, held: &Held, filter: &Filter, now_ms: u64) -> Option<Option<u64>> {
-        if filter
-            .ticket_type
-            .as_ref()
-            .is_some_and(|it| !it.eq_ignore_ascii_case(&held.ticket_type))
-        {
+        if filter.ticket_type.as_ref().is_some_and(|it| !it.eq_ignore_ascii_case(&held.ticket_type)) {
             return None;
         }
         let start_of = |section: u16| {
             let product = self.product_of_type(section, &held.ticket_type);
-            product.starts_ms.or(self
-                .event_starts_ms()
-                .filter(|_| !self.is_undated(&product)))
+            product.starts_ms.or(self.event_starts_ms().filter(|_| !self.is_undated(&product)))
         };
         if !filter.reminded_starts_ms.is_empty() {
             self.event_reminder_ms()?;
-            let is_cancelled =
-                self.extensions.plan.statuses.get(&held.section) == Some(&SectionStatus::Cancelled);
+            let is_cancelled = self.extensions.plan.statuses.get(&held.section) == Some(&SectionStatus::Cancelled);
             let at_ms = start_of(held.section).filter(|it| *it > now_ms && !is_cancelled)?;
-            return filter
-                .reminded_starts_ms
-                .contains(&at_ms)
-                .then_some(Some(at_ms));
+            return filter.reminded_starts_ms.contains(&at_ms).then_some(Some(at_ms));
         }
         let mut sections = vec![held.section];
         if self.product_kind(held.section) == ProductKind::Pass {
@@ -286,26 +209,13 @@ impl Sale {
         }
         sections.retain(|section| filter.section.is_none_or(|it| it == *section));
         sections.into_iter().find_map(|section| {
-            let (start, product) = (
-                start_of(section),
-                self.product_of_type(section, &held.ticket_type),
-            );
-            let listed_end = self
-                .after_sale_header()
-                .schedule
-                .and_then(|it| it.explicit_end_ms());
-            let end = Some(product.validity().1)
-                .filter(|it| *it > 0)
-                .or(product.starts_ms)
-                .or(listed_end);
-            let is_over = end
-                .or(self.event_starts_ms())
-                .is_some_and(|it| it <= now_ms);
+            let (start, product) = (start_of(section), self.product_of_type(section, &held.ticket_type));
+            let listed_end = self.after_sale_header().schedule.and_then(|it| it.explicit_end_ms());
+            let end = Some(product.validity().1).filter(|it| *it > 0).or(product.starts_ms).or(listed_end);
+            let is_over = end.or(self.event_starts_ms()).is_some_and(|it| it <= now_ms);
             // A night that ends after midnight does not belong to the next day.
             let is_on = |(from_ms, until_ms): (u64, u64)| {
-                start.is_some_and(|it| {
-                    it < until_ms && (it >= from_ms || end > Some(from_ms.midpoint(until_ms)))
-                })
+                start.is_some_and(|it| it < until_ms && (it >= from_ms || end > Some(from_ms.midpoint(until_ms))))
             };
             (!(filter.is_upcoming && is_over) && filter.day_ms.is_none_or(is_on)).then_some(start)
         })

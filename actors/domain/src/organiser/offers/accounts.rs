@@ -6,8 +6,7 @@ use std::sync::Arc;
 use super::Events;
 use crate::ids::{HoldId, SaleId};
 use crate::shared_codes::{
-    Amounts, Counter, Participation, ToEvent, ToOrganiser, VersionedCodes, VersionedTerms, add,
-    amount_of,
+    Amounts, Counter, Participation, ToEvent, ToOrganiser, VersionedCodes, VersionedTerms, add, amount_of,
 };
 
 pub(crate) type Outbox = Vec<(SaleId, ToEvent)>;
@@ -57,11 +56,7 @@ stored!(Cause: 1 NewTerms, 2 LostData);
 impl Account {
     /// Returns whether the event needs these codes, and has not confirmed them.
     pub(crate) fn lacks(&self, added: &VersionedCodes) -> bool {
-        let Participation {
-            is_offered,
-            codes_version,
-            ..
-        } = self.participation;
+        let Participation { is_offered, codes_version, .. } = self.participation;
         !self.has_left && (is_offered || codes_version > 0) && codes_version < added.version
     }
 
@@ -78,11 +73,7 @@ fn book<'a>(
     sign: i64,
 ) {
     for (counter, amount) in amounts {
-        add(
-            totals,
-            (is_test, counter.normalized()),
-            amount.saturating_mul(sign),
-        );
+        add(totals, (is_test, counter.normalized()), amount.saturating_mul(sign));
     }
 }
 
@@ -101,37 +92,19 @@ impl Offer {
     }
 
     /// Returns what is left of those counters that have a limit.
-    pub(crate) fn left<'a>(
-        &self,
-        is_test: bool,
-        counters: impl Iterator<Item = &'a Counter>,
-    ) -> Amounts {
+    pub(crate) fn left<'a>(&self, is_test: bool, counters: impl Iterator<Item = &'a Counter>) -> Amounts {
         Amounts::from_iter(counters.filter_map(|counter| {
             let total = amount_of(&self.totals, &(is_test, counter.normalized()));
-            Some((
-                counter.clone(),
-                self.current
-                    .terms
-                    .limit(counter)?
-                    .saturating_sub(total)
-                    .max(0),
-            ))
+            Some((counter.clone(), self.current.terms.limit(counter)?.saturating_sub(total).max(0)))
         }))
     }
 
     pub(crate) fn excess(&self, total: &Total) -> i64 {
         let limit = self.current.terms.limit(&total.1);
-        limit.map_or(0, |limit| {
-            amount_of(&self.totals, total).saturating_sub(limit).max(0)
-        })
+        limit.map_or(0, |limit| amount_of(&self.totals, total).saturating_sub(limit).max(0))
     }
 
-    pub(crate) fn set_terms(
-        &mut self,
-        current: VersionedTerms,
-        events: Option<&Events>,
-        outbox: &mut Outbox,
-    ) {
+    pub(crate) fn set_terms(&mut self, current: VersionedTerms, events: Option<&Events>, outbox: &mut Outbox) {
         self.current = current;
         self.recount(Cause::NewTerms, outbox);
         if let Some(events) = events {
@@ -166,12 +139,7 @@ impl Offer {
         let account = self.accounts.entry(event).or_default();
         (account.has_left, account.codes_sent) = (false, 0);
         self.awaited.entry(event).or_insert(cause);
-        outbox.push((
-            event,
-            ToEvent::Terms {
-                current: self.current.clone(),
-            },
-        ));
+        outbox.push((event, ToEvent::Terms { current: self.current.clone() }));
     }
 
     /// Sends the codes to the events that offer them and lack this version.
@@ -179,12 +147,7 @@ impl Offer {
         for (event, account) in &mut self.accounts {
             if account.lacks(&self.added) && account.codes_sent < self.added.version {
                 account.codes_sent = self.added.version;
-                outbox.push((
-                    *event,
-                    ToEvent::Codes {
-                        added: self.added.clone(),
-                    },
-                ));
+                outbox.push((*event, ToEvent::Codes { added: self.added.clone() }));
             }
         }
     }
@@ -192,55 +155,27 @@ impl Offer {
     pub(crate) fn close_account(&mut self, event: SaleId) {
         self.awaited.remove(&event);
         if let Some(account) = self.accounts.remove(&event) {
-            book(
-                &mut self.totals,
-                account.participation.is_test,
-                account.claims(),
-                -1,
-            );
+            book(&mut self.totals, account.participation.is_test, account.claims(), -1);
         }
     }
 
-    pub(crate) fn receive(
-        &mut self,
-        event: SaleId,
-        body: ToOrganiser,
-        events: Option<&Events>,
-        outbox: &mut Outbox,
-    ) {
+    pub(crate) fn receive(&mut self, event: SaleId, body: ToOrganiser, events: Option<&Events>, outbox: &mut Outbox) {
         match body {
-            ToOrganiser::Reserve {
-                hold,
-                request,
-                need,
-            } => {
+            ToOrganiser::Reserve { hold, request, need } => {
                 self.update(event, Amounts::new(), &[hold]);
-                let result = events
-                    .ok_or_else(Amounts::new)
-                    .and_then(|_| self.reserve(event, hold, need));
+                let result = events.ok_or_else(Amounts::new).and_then(|_| self.reserve(event, hold, need));
                 let answer = match result {
                     Ok(()) => ToEvent::Granted { hold, request },
-                    Err(left) => ToEvent::Denied {
-                        hold,
-                        request,
-                        left,
-                    },
+                    Err(left) => ToEvent::Denied { hold, request, left },
                 };
                 outbox.push((event, answer));
             }
             ToOrganiser::Update { used, settled } => self.update(event, used, &settled),
-            ToOrganiser::Statement {
-                used,
-                participation,
-            } => {
+            ToOrganiser::Statement { used, participation } => {
                 self.replace(event, used, participation);
                 self.send_codes(outbox);
             }
-            ToOrganiser::Recap {
-                epoch,
-                current,
-                added,
-            } => {
+            ToOrganiser::Recap { epoch, current, added } => {
                 if core::mem::replace(&mut self.epoch, epoch) != epoch {
                     self.recount(Cause::LostData, outbox);
                 }
@@ -261,24 +196,14 @@ impl Offer {
 
     /// Grants all of `need`, or returns what is left. A partial grant would be missing elsewhere, and might go unused.
     fn reserve(&mut self, event: SaleId, hold: HoldId, need: Amounts) -> Result<(), Amounts> {
-        let account = self
-            .accounts
-            .get(&event)
-            .filter(|it| !it.has_left && self.awaited.is_empty());
+        let account = self.accounts.get(&event).filter(|it| !it.has_left && self.awaited.is_empty());
         let is_test = account.ok_or_else(Amounts::new)?.participation.is_test;
         let left = self.left(is_test, need.keys());
-        if left
-            .iter()
-            .any(|(counter, left)| amount_of(&need, counter) > *left)
-        {
+        if left.iter().any(|(counter, left)| amount_of(&need, counter) > *left) {
             return Err(left);
         }
         book(&mut self.totals, is_test, &need, 1);
-        self.accounts
-            .entry(event)
-            .or_default()
-            .reserved
-            .insert(hold, need);
+        self.accounts.entry(event).or_default().reserved.insert(hold, need);
         Ok(())
     }
 
@@ -287,10 +212,7 @@ impl Offer {
             return;
         };
         let (mut difference, is_test) = (BTreeMap::new(), account.participation.is_test);
-        for reserved in settled
-            .iter()
-            .filter_map(|hold| account.reserved.remove(hold))
-        {
+        for reserved in settled.iter().filter_map(|hold| account.reserved.remove(hold)) {
             book(&mut difference, is_test, &reserved, -1);
         }
         for (counter, amount) in used {
@@ -306,12 +228,7 @@ impl Offer {
             return;
         };
         let mut difference = BTreeMap::new();
-        book(
-            &mut difference,
-            account.participation.is_test,
-            account.claims(),
-            -1,
-        );
+        book(&mut difference, account.participation.is_test, account.claims(), -1);
         book(&mut difference, participation.is_test, &used, 1);
         (account.used, account.participation) = (used, participation);
         account.reserved.clear();

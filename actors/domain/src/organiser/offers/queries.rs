@@ -63,36 +63,23 @@ impl Query for ListOffers {
     type Output = Overview;
 
     fn run(&self, organiser: &Organiser) -> Overview {
-        let is_wanted = |offer: &Offer| {
-            self.series
-                .is_none_or(|series| offer.current.terms.covers(series))
-        };
-        let wanted = organiser
-            .offers
-            .all
-            .iter()
-            .filter(|(_, offer)| is_wanted(offer));
+        let is_wanted = |offer: &Offer| self.series.is_none_or(|series| offer.current.terms.covers(series));
+        let wanted = organiser.offers.all.iter().filter(|(_, offer)| is_wanted(offer));
         let offers = wanted.map(|(id, offer)| {
             let terms = &offer.current.terms;
             let accounts = offer.accounts.iter();
-            let unconfirmed = accounts
-                .clone()
-                .filter(|(event, it)| offer.awaited.contains_key(event) || it.lacks(&offer.added));
+            let unconfirmed =
+                accounts.clone().filter(|(event, it)| offer.awaited.contains_key(event) || it.lacks(&offer.added));
             let members = accounts.filter(|_| self.with_members);
             OfferSummary {
                 id: *id,
                 terms: terms.clone(),
                 codes: offer.added.codes.len() as u32,
                 unconfirmed: unconfirmed.map(|(event, _)| *event).collect(),
-                members: members
-                    .map(|(event, account)| member(*event, account, terms))
-                    .collect(),
+                members: members.map(|(event, account)| member(*event, account, terms)).collect(),
             }
         });
-        Overview {
-            events: organiser.offers.events.clone(),
-            offers: offers.collect(),
-        }
+        Overview { events: organiser.offers.events.clone(), offers: offers.collect() }
     }
 }
 
@@ -129,8 +116,6 @@ impl Query for GetOfferCodes {
 
     fn run(&self, organiser: &Organiser) -> Arc<Codes> {
         let offer = organiser.offers.all.get(&self.offer);
-        offer
-            .map(|it| Arc::clone(&it.added.codes))
-            .unwrap_or_default()
+        offer.map(|it| Arc::clone(&it.added.codes)).unwrap_or_default()
     }
 }

@@ -36,9 +36,7 @@ impl Sale {
                 Ok(self.pin_hold(held, order, season, changes))
             }
             None => Err(Rejection::UnknownOrder),
-            Some(season) if season.terms != *terms || season.is_coordinator() => {
-                Err(Rejection::OrderIdInUse)
-            }
+            Some(season) if season.terms != *terms || season.is_coordinator() => Err(Rejection::OrderIdInUse),
             // A repeated pin succeeds.
             Some(season) if season.round == round && season.is_pinned() => Ok(SeatRuns::default()),
             Some(season) if season.round >= round => Err(Rejection::SeasonTimedOut),

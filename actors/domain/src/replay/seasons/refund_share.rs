@@ -5,12 +5,7 @@ use crate::outcome::SeatRuns;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn apply_refund_share(
-        &mut self,
-        order: OrderId,
-        event: SaleId,
-        left: i64,
-    ) -> SeatRuns {
+    pub(crate) fn apply_refund_share(&mut self, order: OrderId, event: SaleId, left: i64) -> SeatRuns {
         self.refund_share(order, event, left);
         SeatRuns::default()
     }

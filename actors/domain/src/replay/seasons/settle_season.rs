@@ -32,18 +32,14 @@ impl Sale {
             // A repeated or outdated decision.
             Some(old) if matches(old) && old.round >= round => return Ok(SeatRuns::default()),
             // A cancellation after a chargeback, which arrives without a pin.
-            Some(old) if matches(old) && is_agreed && old.is_revocable() => {
-                old.clone().pinned_for(round, self.now_ms)
-            }
+            Some(old) if matches(old) && is_agreed && old.is_revocable() => old.clone().pinned_for(round, self.now_ms),
             _ if is_agreed => return Err(Rejection::UnknownOrder),
             // The remaining cases are aborts that have overtaken their pin.
             Some(old) if matches(old) && old.is_idle() => match old.standing {
                 SeasonStatus::Unsold => return Ok(SeatRuns::default()),
                 SeasonStatus::Sold | SeasonStatus::Cancelled => old.clone(),
             },
-            None if round == PURCHASE_ROUND && self.check_season_capacity().is_ok() => {
-                Season::unsold(terms.clone())
-            }
+            None if round == PURCHASE_ROUND && self.check_season_capacity().is_ok() => Season::unsold(terms.clone()),
             // The ID belongs to another season ticket, or the table is full, so a late pin will always be rejected.
             _ => return Ok(SeatRuns::default()),
         };

@@ -47,8 +47,7 @@ impl SeasonStep {
         let (round, due_ms) = match &self.goal {
             Goal::Decide { round, due_ms } => (*round, *due_ms),
             Goal::Record(command) => {
-                let all_acknowledged =
-                    by_event().all(|(_, it)| matches!(it, StepReply::Done | StepReply::Gone));
+                let all_acknowledged = by_event().all(|(_, it)| matches!(it, StepReply::Done | StepReply::Gone));
                 return all_acknowledged.then(|| command.clone());
             }
         };
@@ -88,18 +87,12 @@ impl Sale {
         let goal = match season.stage {
             // Send the decision. If the payment was refunded outside Onsale, the next arm must tell the other events
             // first, or they would take the cancellation for a chargeback.
-            Stage::Decided
-                if !season.is_refunded() || season.dispute.announced == season.dispute.status =>
-            {
+            Stage::Decided if !season.is_refunded() || season.dispute.announced == season.dispute.status => {
                 Goal::Record(Service::FinishSeason { order, round })
             }
             // The other events have not yet acknowledged the dispute's latest status.
             Stage::Settled | Stage::Decided => {
-                let note = Service::NoteDispute {
-                    order,
-                    first: coordinator,
-                    status: season.dispute.status,
-                };
+                let note = Service::NoteDispute { order, first: coordinator, status: season.dispute.status };
                 let requests = season.others.iter().map(|event| (*event, note.clone()));
                 return Some(SeasonStep {
                     order,
@@ -114,24 +107,14 @@ impl Sale {
             }
         };
         let request = |event: &SaleId| (*event, self.round_command(order, season, *event));
-        Some(SeasonStep {
-            order,
-            home: coordinator,
-            asks: season.others.iter().map(request).collect(),
-            goal,
-        })
+        Some(SeasonStep { order, home: coordinator, asks: season.others.iter().map(request).collect(), goal })
     }
 
     /// Returns the command for another event in the current phase of the round.
     fn round_command(&self, order: OrderId, season: &Season, event: SaleId) -> Service {
         let (terms, round) = (season.terms.clone(), season.round);
         if !season.is_pinned() {
-            return Service::SettleSeason {
-                order,
-                round,
-                terms,
-                is_agreed: season.refusal.is_none(),
-            };
+            return Service::SettleSeason { order, round, terms, is_agreed: season.refusal.is_none() };
         }
         // Only a purchase sends the seats and the event's share of the payment.
         let is_purchase = round == PURCHASE_ROUND;

@@ -32,16 +32,11 @@ impl Sale {
 
     /// Returns the tickets and fees that an order has now. An order without a price lists its tickets at zero.
     pub(crate) fn funded_amounts(&self, order: OrderId) -> InvoiceAmounts {
-        let mut amounts = self
-            .itemise(order, Fund::total(&self.funds(order)))
-            .unwrap_or_else(|| {
-                let tickets = self.tickets(order).unwrap_or_default();
-                let lines = tickets.iter().map(|it| line(item_of(self, it), (0, 0)));
-                InvoiceAmounts {
-                    is_net: false,
-                    lines: lines.collect(),
-                }
-            });
+        let mut amounts = self.itemise(order, Fund::total(&self.funds(order))).unwrap_or_else(|| {
+            let tickets = self.tickets(order).unwrap_or_default();
+            let lines = tickets.iter().map(|it| line(item_of(self, it), (0, 0)));
+            InvoiceAmounts { is_net: false, lines: lines.collect() }
+        });
         if !self.is_paid(order) {
             amounts.lines.retain(|line| line.amount != 0);
         }
@@ -69,20 +64,10 @@ impl Sale {
         let priced = self.price_of_hold(hold.id)?;
         let (list, mut price) = (&priced.price_list.list, (*priced.price).clone());
         price.discounts.clear();
-        let parties = Parties {
-            policy: self.policy(),
-            partner: hold.partner,
-            channel: hold.channel,
-            referral: None,
-        };
+        let parties = Parties { policy: self.policy(), partner: hold.partner, channel: hold.channel, referral: None };
         let taxes = taxes_in(&Shares::from_price(&price, list, &[], parties).posted());
-        let (heads, trip) = (
-            self.seating.primary_places(&hold.seats),
-            self.seating.trip_of(&hold.seats),
-        );
-        let tickets = (0..=u16::MAX)
-            .zip(self.places_of(&heads))
-            .zip(price.tickets.iter());
+        let (heads, trip) = (self.seating.primary_places(&hold.seats), self.seating.trip_of(&hold.seats));
+        let tickets = (0..=u16::MAX).zip(self.places_of(&heads)).zip(price.tickets.iter());
         let items = tickets.map(|((place, at), paid)| InvoiceItem::Ticket {
             place,
             kind: Some(paid.kind),
@@ -109,8 +94,7 @@ impl Sale {
         // Retained ticket money and retained fees are each split in proportion to the gross amounts removed.
         let weights = |are_fees: bool| {
             let lines = removed.lines.iter().filter(move |line| {
-                line.item != InvoiceItem::Tax
-                    && matches!(line.item, InvoiceItem::Fee { .. }) == are_fees
+                line.item != InvoiceItem::Tax && matches!(line.item, InvoiceItem::Fee { .. }) == are_fees
             });
             lines.map(|line| {
                 let added_ppm = if before.is_net { line.rate_ppm } else { 0 };
@@ -168,16 +152,11 @@ fn itemised(
     }
     // Divide the funds among the tax rates, and then among each rate's lines, so that the total is exact.
     lines.sort_by_key(|line| line.rate_ppm);
-    let rates = lines
-        .chunk_by(|a, b| a.rate_ppm == b.rate_ppm)
-        .map(|group| {
-            let taxed = Vec::from_iter(group.iter().map(|line| (line.amount, line.rate_ppm)));
-            (group, list.gross(&taxed))
-        });
-    let mut amounts = InvoiceAmounts {
-        is_net: !list.taxes.included,
-        lines: Vec::new(),
-    };
+    let rates = lines.chunk_by(|a, b| a.rate_ppm == b.rate_ppm).map(|group| {
+        let taxed = Vec::from_iter(group.iter().map(|line| (line.amount, line.rate_ppm)));
+        (group, list.gross(&taxed))
+    });
+    let mut amounts = InvoiceAmounts { is_net: !list.taxes.included, lines: Vec::new() };
     for (group, gross) in apportion(funds, rates) {
         let rate_ppm = group.first()?.rate_ppm;
         let tax = taxes.get(&rate_ppm).copied().unwrap_or(0);
@@ -185,12 +164,7 @@ fn itemised(
         for (line, amount) in apportion(amounts.line_amount(TaxSubtotal { gross, tax }), weights) {
             amounts.lines.push(InvoiceLine { amount, ..line });
         }
-        amounts.lines.push(InvoiceLine {
-            item: InvoiceItem::Tax,
-            rate_ppm,
-            quantity: 0,
-            amount: tax,
-        });
+        amounts.lines.push(InvoiceLine { item: InvoiceItem::Tax, rate_ppm, quantity: 0, amount: tax });
     }
     Some(amounts)
 }
@@ -208,12 +182,7 @@ fn item_of(sale: &Sale, ticket: &Ticket) -> InvoiceItem {
 }
 
 fn line(item: InvoiceItem, (amount, rate_ppm): (i64, u32)) -> InvoiceLine {
-    InvoiceLine {
-        item,
-        rate_ppm,
-        quantity: 1,
-        amount,
-    }
+    InvoiceLine { item, rate_ppm, quantity: 1, amount }
 }
 
 fn taxes_in(posted: &PostedShares) -> BTreeMap<u32, i64> {
@@ -238,10 +207,7 @@ pub(crate) fn with_tax(rate_ppm: u32) -> i64 {
 }
 
 /// Divides an amount by weight without losing a unit. If nothing has weight, the last key gets all of it.
-pub(crate) fn apportion<K>(
-    amount: i64,
-    weights: impl IntoIterator<Item = (K, i64)>,
-) -> Vec<(K, i64)> {
+pub(crate) fn apportion<K>(amount: i64, weights: impl IntoIterator<Item = (K, i64)>) -> Vec<(K, i64)> {
     let mut parts = Vec::from_iter(weights);
     let total_weight = sum(parts.iter().map(|(_, weight)| *weight));
     let (mut running_weight, mut allocated) = (0_i64, 0_i64);

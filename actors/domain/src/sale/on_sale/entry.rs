@@ -68,12 +68,7 @@ impl Sale {
 
     /// Returns whether a rule's start and weekdays allow entry in a period.
     fn admits_between(&self, rule: &EntryRule, starts_ms: u64, until_ms: u64) -> bool {
-        let rule = EntryRule {
-            until_ms,
-            from_ms: rule.from_ms,
-            weekdays: rule.weekdays,
-            ..EntryRule::default()
-        };
+        let rule = EntryRule { until_ms, from_ms: rule.from_ms, weekdays: rule.weekdays, ..EntryRule::default() };
         self.policy().entry.admits_from(&rule, starts_ms)
     }
 
@@ -103,11 +98,7 @@ impl Sale {
         let current = self.price_list();
         let list = current.as_ref().map(|(_, current)| &current.list);
         let mut types: Vec<(String, Vec<u16>)> = match list {
-            Some(list) => list
-                .types
-                .iter()
-                .map(|it| (it.id.clone(), Vec::new()))
-                .collect(),
+            Some(list) => list.types.iter().map(|it| (it.id.clone(), Vec::new())).collect(),
             None => vec![Default::default()],
         };
         // Prices are indexed by seat category and then by ticket type. A combination without a price is never sold, so
@@ -119,10 +110,7 @@ impl Sale {
             }
             let mut categories = None;
             for (at, (kind, sections)) in types.iter_mut().enumerate() {
-                let ticket = TicketClass {
-                    kind,
-                    section: Some(section),
-                };
+                let ticket = TicketClass { kind, section: Some(section) };
                 if self.has_rule(ticket, &filter) {
                     continue;
                 }
@@ -141,9 +129,7 @@ impl Sale {
         // A rule with both weekdays and an end (0 means unset) may stop admitting before that end, once its last
         // weekday has passed. Tickets that depend on such a rule must be checked each time.
         let admits_until_its_end = |rule: &EntryRule| rule.weekdays == 0 || rule.until_ms == 0;
-        let is_usable = |rule: &EntryRule| {
-            admits_until_its_end(rule) && self.policy().entry.admits_from(rule, 0)
-        };
+        let is_usable = |rule: &EntryRule| admits_until_its_end(rule) && self.policy().entry.admits_from(rule, 0);
         let has_gaps = !self.tickets_without_rule(is_usable).is_empty();
         // A retired section needs no check, because it has no places.
         let mut statuses = self.extensions.plan.statuses.values();
@@ -155,11 +141,10 @@ impl Sale {
     #[inline]
     pub(super) fn has_unindexed_tickets(&self, hold: &Hold) -> bool {
         self.after_sale.timetable.is_selective
-            && self.orders.prices().is_some_and(|prices| {
-                prices
-                    .hold_price(hold.id)
-                    .is_none_or(|price| price.version != prices.version())
-            })
+            && self
+                .orders
+                .prices()
+                .is_some_and(|prices| prices.hold_price(hold.id).is_none_or(|price| price.version != prices.version()))
     }
 }
 

@@ -13,9 +13,7 @@ use crate::sale::Sale;
 fn tickets_in(line: &HoldLine) -> usize {
     match *line {
         HoldLine::Seats { count } => count.into(),
-        HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => {
-            quantity.into()
-        }
+        HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => quantity.into(),
     }
 }
 
@@ -54,8 +52,7 @@ impl Sale {
         };
         // The request has flat lists of types, seats and sections, from which each line takes its part in turn.
         let (mut lines, mut sections) = (params.lines.to_vec(), Vec::new());
-        let (mut kinds, mut seats, mut remaining_sections) =
-            (kinds.into_iter(), params.seats.iter(), params.sections);
+        let (mut kinds, mut seats, mut remaining_sections) = (kinds.into_iter(), params.seats.iter(), params.sections);
         for line in &mut lines {
             let mut line_kinds: Vec<&str> = kinds.by_ref().take(tickets_in(line)).collect();
             // An event without prices has no ticket types, so only the section is checked.
@@ -64,19 +61,13 @@ impl Sale {
             }
             match line {
                 HoldLine::Seats { count } => {
-                    let mut tickets = seats
-                        .by_ref()
-                        .take((*count).into())
-                        .zip(line_kinds.iter().cycle());
+                    let mut tickets = seats.by_ref().take((*count).into()).zip(line_kinds.iter().cycle());
                     tickets.try_for_each(|(seat, kind)| check(kind, seat.section))?;
                 }
-                HoldLine::General { section, .. } => line_kinds
-                    .iter()
-                    .try_for_each(|kind| check(kind, *section))?,
+                HoldLine::General { section, .. } => line_kinds.iter().try_for_each(|kind| check(kind, *section))?,
                 HoldLine::BestAvailable { section_count, .. } => {
-                    let wanted = remaining_sections
-                        .split_off(..usize::from(*section_count))
-                        .ok_or(Rejection::EmptyHold)?;
+                    let wanted =
+                        remaining_sections.split_off(..usize::from(*section_count)).ok_or(Rejection::EmptyHold)?;
                     line_kinds.sort_unstable();
                     line_kinds.dedup();
                     let open = self.filter_sections(wanted, |section| {
@@ -89,14 +80,7 @@ impl Sale {
         }
         sections.extend_from_slice(remaining_sections);
         let (lines, sections) = (&lines, &sections);
-        decide(
-            self,
-            &PlaceHold {
-                lines,
-                sections,
-                ..*params
-            },
-        )
+        decide(self, &PlaceHold { lines, sections, ..*params })
     }
 
     /// Returns the type of each ticket, or an empty list if the event has no prices. Returns `None` if pricing will
@@ -129,11 +113,7 @@ impl Sale {
             let all = 0..self.venue.sections.len() as u16;
             open.extend(all.filter(|section| self.seating.is_seated(*section)));
         }
-        open.retain(|section| {
-            check(*section)
-                .inspect_err(|rejection| refusal = Some(*rejection))
-                .is_ok()
-        });
+        open.retain(|section| check(*section).inspect_err(|rejection| refusal = Some(*rejection)).is_ok());
         match refusal {
             // Every section passed, so an empty list keeps meaning "all".
             None => Ok(wanted.to_vec()),

@@ -34,9 +34,7 @@ impl CounterQuote {
     /// Checks that the difference is still the one that the clerk quoted to the buyer.
     pub fn check(&self, difference: Option<i64>) -> Result<(), Rejection> {
         if difference.is_some_and(|quoted| quoted != self.difference()) {
-            return Err(Rejection::AmountNotAllowed {
-                most: self.difference().unsigned_abs(),
-            });
+            return Err(Rejection::AmountNotAllowed { most: self.difference().unsigned_abs() });
         }
         Ok(())
     }
@@ -48,22 +46,14 @@ impl Sale {
         let (mut funds, mut money) = (self.funds(old.order.id), self.money_of(old.order.id));
         // A season ticket is paid in the season's first event, and each other event gets a share of that money. A share
         // is refunded, never credited: if it funded a new order, the first event could refund it a second time.
-        let is_season_share = |fund: &Fund| {
-            matches!(fund.source, FundSource::Share { .. }) && self.borrowed(fund.source).is_none()
-        };
-        let credit = if funds.iter().any(is_season_share) {
-            0
-        } else {
-            old.price_refund().min(payable)
-        };
+        let is_season_share =
+            |fund: &Fund| matches!(fund.source, FundSource::Share { .. }) && self.borrowed(fund.source).is_none();
+        let credit = if funds.iter().any(is_season_share) { 0 } else { old.price_refund().min(payable) };
         // Simulate the refund on copies, to learn where its money came from. It has three parts: the price that is not
         // credited, money kept from earlier returns that is now released, and any resale premium above face value.
         let mut repaid = withdraw_funds(&mut funds, old.price_refund().saturating_sub(credit));
         repaid.extend(withdraw_funds(&mut money.kept, old.released_refund));
-        repaid.extend(money.premium.map(|premium| Fund {
-            amount: old.premium,
-            ..premium.fund
-        }));
+        repaid.extend(money.premium.map(|premium| Fund { amount: old.premium, ..premium.fund }));
         // The clerk pays out only what the seller collected itself. Providers and vouchers refund the rest.
         repaid.retain(|fund| fund.source == FundSource::Partner);
         CounterQuote {
@@ -83,17 +73,10 @@ impl Sale {
     }
 
     /// Plans the removal of the old tickets in an exchange whose deadline and fee are waived.
-    pub(crate) fn check_overridden(
-        &self,
-        order: OrderId,
-        ticket_indexes: &[u16],
-    ) -> Result<Removal, Rejection> {
+    pub(crate) fn check_overridden(&self, order: OrderId, ticket_indexes: &[u16]) -> Result<Removal, Rejection> {
         self.check_unpinned_order(order)?;
         let removal = self.check_removal(order, ticket_indexes, Repricing::Keep)?;
         self.check_unused(order, &removal.tickets)?;
-        Ok(Removal {
-            is_overridden: true,
-            ..removal.with_reason(ReversalReason::Requested)
-        })
+        Ok(Removal { is_overridden: true, ..removal.with_reason(ReversalReason::Requested) })
     }
 }

@@ -11,8 +11,7 @@ impl Sale {
     /// Returns the places of the tickets whose last scan is an entry.
     pub(super) fn occupied_places(&self, tickets: &[Ticket]) -> SeatRuns {
         let is_inside = |ticket: &&Ticket| {
-            self.ticket_record(ticket.number)
-                .is_some_and(|record| record.is_inside())
+            self.ticket_record(ticket.number).is_some_and(|record| record.is_inside())
                 && !self.is_section_cancelled(ticket)
         };
         let inside: Vec<Ticket> = tickets.iter().filter(is_inside).copied().collect();

@@ -59,18 +59,11 @@ impl Sale {
     }
 
     /// Returns the terms that a hold's tickets would have if they were paid at `now_ms`.
-    pub fn terms_of_hold(
-        &self,
-        id: HoldId,
-        partner: PartnerId,
-        now_ms: u64,
-    ) -> Result<BuyerTerms, Rejection> {
+    pub fn terms_of_hold(&self, id: HoldId, partner: PartnerId, now_ms: u64) -> Result<BuyerTerms, Rejection> {
         let held = self.seating.check_hold(id, partner)?;
         let (policy, priced) = (self.policy_of_hold(id), self.price_of_hold(id));
         let primary_places = self.seating.primary_places(&held.hold().seats);
-        let sections = self
-            .places_of(&primary_places)
-            .map(|place| Some(place.section));
+        let sections = self.places_of(&primary_places).map(|place| Some(place.section));
         let classes = self.ticket_classes(sections, priced.as_ref().map(|priced| &*priced.price));
         let mut terms = self.terms_under(policy);
         for (place, class) in (0..=u16::MAX).zip(classes) {
@@ -92,59 +85,38 @@ impl Sale {
     }
 
     /// Returns the terms that still apply to an order at `now_ms`.
-    pub fn terms_of_order(
-        &self,
-        order: OrderId,
-        partner: PartnerId,
-        now_ms: u64,
-    ) -> Result<BuyerTerms, Rejection> {
+    pub fn terms_of_order(&self, order: OrderId, partner: PartnerId, now_ms: u64) -> Result<BuyerTerms, Rejection> {
         let number = self.orders.check_paid(order, partner)?.index();
         let policy = self.return_policy(order);
         let mut terms = self.terms_under(policy);
         terms.transfer = self.transfer_under(self.accepted_policy(number));
-        if let EventStatus::Postponed {
-            answer_until_ms, ..
-        } = self.after_sale_header().status
-        {
-            terms.full_refund_until_ms = self
-                .has_full_refund(order, now_ms)
-                .then_some(answer_until_ms);
+        if let EventStatus::Postponed { answer_until_ms, .. } = self.after_sale_header().status {
+            terms.full_refund_until_ms = self.has_full_refund(order, now_ms).then_some(answer_until_ms);
         }
         // The ordinary tiers matter only after the right to a full refund has ended.
         let from_ms = terms.full_refund_until_ms.unwrap_or(now_ms);
         for ticket in self.tickets(order)? {
             let place_and_type = (ticket.number.place, self.ticket_class(&ticket).kind);
-            terms.add(policy, Some(place_and_type), from_ms, |tier| {
-                self.enforced_end_ms(policy, tier, &ticket)
-            });
+            terms.add(policy, Some(place_and_type), from_ms, |tier| self.enforced_end_ms(policy, tier, &ticket));
         }
         // A part of a season ticket can be given away at most, and not resold or exchanged.
         if self.check_standalone(order, partner).is_err() {
-            terms.season_refund = self
-                .season(order)
-                .and_then(|season| self.check_part_refund(order, season, now_ms).ok());
+            terms.season_refund =
+                self.season(order).and_then(|season| self.check_part_refund(order, season, now_ms).ok());
             terms.transfer = terms.transfer.min(TransferPolicy::Gift);
             terms.tickets.iter_mut().for_each(|set| set.exchange = None);
         }
         terms.set_amounts(|dated| {
             // Quote a return of all tickets in the tier's last millisecond, because the deadline is exclusive.
-            let last_ms = dated
-                .until_ms
-                .map_or(from_ms, |at_ms| at_ms.saturating_sub(1));
+            let last_ms = dated.until_ms.map_or(from_ms, |at_ms| at_ms.saturating_sub(1));
             Some(self.quote_return(order, &[], partner, last_ms).ok()?.refund)
         });
         Ok(terms)
     }
 
     /// Returns the terms that the buyer of a resale offer would get.
-    pub fn terms_of_offer(
-        &self,
-        number: TicketNumber,
-        now_ms: u64,
-    ) -> Result<BuyerTerms, Rejection> {
-        self.ticket_record(number)
-            .and_then(|record| record.offer)
-            .ok_or(Rejection::NotOnOffer)?;
+    pub fn terms_of_offer(&self, number: TicketNumber, now_ms: u64) -> Result<BuyerTerms, Rejection> {
+        self.ticket_record(number).and_then(|record| record.offer).ok_or(Rejection::NotOnOffer)?;
         let ticket = self.ticket(number)?;
         let policy = self.return_policy(ticket.order);
         let mut terms = self.terms_under(policy);
@@ -166,25 +138,15 @@ impl Sale {
     }
 
     fn transfer_under(&self, policy: &Policy) -> TransferPolicy {
-        if self.is_high_demand() {
-            TransferPolicy::None
-        } else {
-            policy.transfer
-        }
+        if self.is_high_demand() { TransferPolicy::None } else { policy.transfer }
     }
 
     /// Works like `tier_ends_ms` for a ticket that does not exist yet.
-    fn unsold_tier_ends_ms(
-        &self,
-        tier: &RefundTier,
-        section: u16,
-        entry_ends_ms: Option<u64>,
-    ) -> u64 {
+    fn unsold_tier_ends_ms(&self, tier: &RefundTier, section: u16, entry_ends_ms: Option<u64>) -> u64 {
         if *tier == RefundTier::UNTIL_END {
             entry_ends_ms.or(self.event_ends_ms()).unwrap_or(u64::MAX)
         } else {
-            self.section_starts_ms(section)
-                .saturating_sub(tier.before_ms)
+            self.section_starts_ms(section).saturating_sub(tier.before_ms)
         }
     }
 }
@@ -236,18 +198,10 @@ impl RefundTier {
     pub fn refund_of(&self, list: &List, price: &Price, with_fees: bool) -> i64 {
         // Only partial refunds are rounded to the list's price step, and only if its own amounts follow that step.
         let rounded = |part: i64, whole: i64| {
-            if part < whole && !list.has_off_step_amount() {
-                list.round_down_to_step(part)
-            } else {
-                part.min(whole)
-            }
+            if part < whole && !list.has_off_step_amount() { list.round_down_to_step(part) } else { part.min(whole) }
         };
         let tickets = list.gross(&list.prices_with_tax_rates(price));
-        let fees = if with_fees {
-            price.total.saturating_sub(tickets)
-        } else {
-            0
-        };
+        let fees = if with_fees { price.total.saturating_sub(tickets) } else { 0 };
         // Two tickets of 100 at an 80% share, with a refund fee of 5 each, refund 160 - 10 = 150.
         let refund_fees = self.fee.saturating_mul(price.tickets.len() as i64);
         let share = prorate(tickets, self.share_ppm.into(), WHOLE_PPM.into());

@@ -21,16 +21,12 @@ impl Sale {
 
     /// Adds the premium to a refund.
     pub(crate) fn with_premium(&self, removal: Removal) -> Removal {
-        Removal {
-            premium: self.removed_premium(&removal),
-            ..removal
-        }
+        Removal { premium: self.removed_premium(&removal), ..removal }
     }
 
     /// Returns the part of a premium that is within the ticket's original price, because the seller had paid less than that.
     pub(crate) fn premium_within_price(&self, order: OrderId) -> i64 {
-        let Some((lineage, priced)) = self.lineage(order).zip(self.listed_price_of_order(order))
-        else {
+        let Some((lineage, priced)) = self.lineage(order).zip(self.listed_price_of_order(order)) else {
             return 0;
         };
         let paid = Fund::total(&self.funds(order)).saturating_add(self.goodwill(order));

@@ -48,10 +48,7 @@ impl Sale {
         };
         // The buyer of a resold ticket is never charged for a lost discount.
         if repricing == Repricing::Keep || self.is_second_hand(order.id) {
-            return Some(Remainder {
-                price: unchanged,
-                funds: share,
-            });
+            return Some(Remainder { price: unchanged, funds: share });
         }
         let mut price = if original.discounts.is_empty() {
             unchanged.clone()
@@ -60,10 +57,7 @@ impl Sale {
         };
         // Older logs must replay with their original result, in which the remaining tickets take their full price.
         if !self.has(Feature::Reversals) {
-            return Some(Remainder {
-                funds: price.total,
-                price,
-            });
+            return Some(Remainder { funds: price.total, price });
         }
         for (paid, old) in price.tickets.iter_mut().zip(&unchanged.tickets) {
             paid.marks = old.marks;
@@ -76,29 +70,19 @@ impl Sale {
         let mut needed = prorate(price.total, funds, paid);
         // If no remaining price changed and no underpaid ticket was removed, the removed tickets had no part in the
         // discount that was lost earlier, and must not pay for it. Otherwise, mark the tickets that are underpaid now.
-        let keeps_all_underpaid =
-            (1..=price.count_underpaid()).contains(&original.count_underpaid());
+        let keeps_all_underpaid = (1..=price.count_underpaid()).contains(&original.count_underpaid());
         if price.tickets == unchanged.tickets && keeps_all_underpaid {
             needed = needed.min(share);
         } else {
             for (new, old) in price.tickets.iter_mut().zip(&unchanged.tickets) {
-                new.marks.is_underpaid =
-                    price.total > paid && (old.marks.is_underpaid || new.price > old.price);
+                new.marks.is_underpaid = price.total > paid && (old.marks.is_underpaid || new.price > old.price);
             }
         }
-        Some(Remainder {
-            price,
-            funds: needed,
-        })
+        Some(Remainder { price, funds: needed })
     }
 
     /// Re-evaluates the discounts of the remaining tickets.
-    fn reprice(
-        &self,
-        order: &Order,
-        original: &Price,
-        remaining_sections: &[Option<u16>],
-    ) -> Option<Price> {
+    fn reprice(&self, order: &Order, original: &Price, remaining_sections: &[Option<u16>]) -> Option<Price> {
         // Consider the whole purchase if other orders share its discounts (`origin`), or if part of a lost discount was
         // already paid or waived (`covered_discount`).
         if original.origin > 0
@@ -109,21 +93,11 @@ impl Sale {
             return self.price_shared_remainder(order.id, remaining_sections, order.channel);
         }
         let buyer = self.seating.buyer(order.partner, order.buyer);
-        self.orders.prices()?.price_remaining(
-            original,
-            (order.channel, buyer),
-            remaining_sections,
-            &self.add_ons(),
-        )
+        self.orders.prices()?.price_remaining(original, (order.channel, buyer), remaining_sections, &self.add_ons())
     }
 
     /// Returns the value of the removed tickets and its ledger shares: the order's funds minus those that `rest` needs.
-    pub(super) fn removed_value(
-        &self,
-        order: OrderId,
-        rest: Option<&Remainder>,
-        sections: &[u16],
-    ) -> (i64, Shares) {
+    pub(super) fn removed_value(&self, order: OrderId, rest: Option<&Remainder>, sections: &[u16]) -> (i64, Shares) {
         let funds = Fund::total(&self.funds(order));
         let mut needed = rest.map_or(0, |rest| rest.funds).min(funds);
         let rest = rest.map(|rest| &rest.price);
@@ -138,13 +112,8 @@ impl Sale {
         // Compute the shares without discounts, because the platform stops funding the discount of a removed ticket,
         // even if part of its price is retained.
         let shares = |price: Option<&Price>, funds, sections: &[u16]| {
-            let price = price.map(|price| Price {
-                discounts: Vec::new(),
-                ..price.clone()
-            });
-            price
-                .and_then(|price| self.net_shares(order, &price, funds, sections))
-                .unwrap_or_default()
+            let price = price.map(|price| Price { discounts: Vec::new(), ..price.clone() });
+            price.and_then(|price| self.net_shares(order, &price, funds, sections)).unwrap_or_default()
         };
         let price = self.listed_price_of_order(order).map(|priced| priced.price);
         let all = shares(price.as_deref(), funds, &self.sections_of(order));

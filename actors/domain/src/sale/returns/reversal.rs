@@ -3,9 +3,7 @@
 //! Each order records what has been posted to the ledger for it. A reversal debits all of that except the shares of the
 //! money that remains, so a fully refunded order leaves no balance on any account.
 
-use crate::after_sale::{
-    EventStatus, Fund, FundSource, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason,
-};
+use crate::after_sale::{EventStatus, Fund, FundSource, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause, PostedShares, Shares};
@@ -60,10 +58,7 @@ impl PendingReversal {
 
     pub(crate) fn repay_retained(&mut self, max: i64, filter: impl Fn(FundSource) -> bool) -> i64 {
         let money = &mut self.money;
-        let mut matching = money
-            .kept
-            .extract_if(.., |fund| filter(fund.source))
-            .collect();
+        let mut matching = money.kept.extract_if(.., |fund| filter(fund.source)).collect();
         let drawn = withdraw_funds(&mut matching, max);
         money.kept.extend(matching);
         money.posted_for_kept = money.posted_for_kept.portion(Fund::total(&money.kept));
@@ -106,8 +101,7 @@ fn merge(funds: &mut Vec<Fund>, more: Vec<Fund>) {
 impl Sale {
     /// Returns an order's reversals, oldest first. Refunds from before `Feature::Reversals` have no record.
     pub fn reversals(&self, order: OrderId) -> &[Reversal] {
-        self.recorded_money(order)
-            .map_or(&[], |money| &money.reversals)
+        self.recorded_money(order).map_or(&[], |money| &money.reversals)
     }
 
     /// Marks an order's latest reversal as a resale.
@@ -155,9 +149,8 @@ impl Sale {
 
     /// Returns whether an order's postings may differ from the plain shares of its price.
     pub(crate) fn has_money_history(&self, order: OrderId) -> bool {
-        self.after_sale_record(order).is_some_and(|record| {
-            record.money.is_some() || !record.gone.is_empty() || !self.is_paid(order)
-        })
+        self.after_sale_record(order)
+            .is_some_and(|record| record.money.is_some() || !record.gone.is_empty() || !self.is_paid(order))
     }
 
     pub(crate) fn put_money(&mut self, order: OrderId, money: OrderMoney) {
@@ -184,14 +177,9 @@ impl Sale {
     /// Records what the buyer of a new order paid to a seller above face value.
     pub(crate) fn record_premium(&mut self, order: OrderId, seller: OrderId, amount: i64) {
         if self.has(Feature::ResalePremiums) && amount > 0 {
-            let source = self
-                .payment(order)
-                .map_or(FundSource::Partner, |_| FundSource::Payment { order });
+            let source = self.payment(order).map_or(FundSource::Partner, |_| FundSource::Payment { order });
             let mut money = self.money_of(order);
-            money.premium = Some(Premium {
-                seller,
-                fund: Fund { source, amount },
-            });
+            money.premium = Some(Premium { seller, fund: Fund { source, amount } });
             self.put_money(order, money);
         }
     }
@@ -209,18 +197,11 @@ impl Sale {
 
     /// Returns whether a lost dispute prevents refunds to a source.
     pub(crate) fn has_lost_dispute(&self, source: FundSource) -> bool {
-        self.charge_of(source).is_some_and(Charge::is_lost)
-            || self.has_share_status(source, SourceStatus::Lost)
+        self.charge_of(source).is_some_and(Charge::is_lost) || self.has_share_status(source, SourceStatus::Lost)
     }
 
     /// Splits `funds` into ledger shares, in the proportions of `price`.
-    pub(crate) fn net_shares(
-        &self,
-        order: OrderId,
-        price: &Price,
-        funds: i64,
-        sections: &[u16],
-    ) -> Option<Shares> {
+    pub(crate) fn net_shares(&self, order: OrderId, price: &Price, funds: i64, sections: &[u16]) -> Option<Shares> {
         let channel = self.seating.sold(self.orders.get(order)?.sold)?.channel;
         let list = &self.orders.prices()?.list(price.version)?.list;
         let shares = self.shares(order, &list.reduced_to(price, funds, channel), sections)?;
@@ -247,11 +228,7 @@ impl Sale {
         }
     }
 
-    pub(crate) fn begin_reversal(
-        &mut self,
-        order: OrderId,
-        reason: ReversalReason,
-    ) -> PendingReversal {
+    pub(crate) fn begin_reversal(&mut self, order: OrderId, reason: ReversalReason) -> PendingReversal {
         self.mark_for_invoicing(order);
         let money = self.money_of(order);
         PendingReversal {
@@ -259,11 +236,7 @@ impl Sale {
             posted_before: money.posted.plus(&money.posted_for_kept),
             money,
             funds: self.funds(order),
-            record: Reversal {
-                at_ms: self.now_ms,
-                reason,
-                ..Reversal::default()
-            },
+            record: Reversal { at_ms: self.now_ms, reason, ..Reversal::default() },
             repaid: Vec::new(),
             repaid_premium: 0,
         }
@@ -271,15 +244,7 @@ impl Sale {
 
     /// Refunds the money, drafts the ledger entry and notifies the buyer. The caller must post the draft.
     pub(crate) fn reverse(&mut self, pending: PendingReversal) {
-        let PendingReversal {
-            order,
-            mut money,
-            funds,
-            mut record,
-            posted_before,
-            repaid,
-            repaid_premium,
-        } = pending;
+        let PendingReversal { order, mut money, funds, mut record, posted_before, repaid, repaid_premium } = pending;
         // A reversal that removes no tickets changes the order only if it repays money.
         if record.tickets == 0 {
             if repaid.is_empty() {
@@ -292,9 +257,7 @@ impl Sale {
         money.posted = self.earned_shares(order);
         // If 100 were posted, the remaining tickets earn 50 and a fee of 5 is retained, 45 are debited. The debits are
         // *drafted*: collected, to be posted later as one ledger entry.
-        let reversed = posted_before
-            .minus(&money.posted)
-            .minus(&money.posted_for_kept);
+        let reversed = posted_before.minus(&money.posted).minus(&money.posted_for_kept);
         self.draft_debits(&reversed);
         // A refunded premium comes out of the reseller's profit.
         if let Some(Premium { seller, .. }) = money.premium.filter(|_| repaid_premium > 0) {
@@ -334,12 +297,7 @@ impl Sale {
     }
 
     /// Adds a repaid amount to the total for its destination in `record`.
-    pub(crate) fn record_repayment(
-        &mut self,
-        order: OrderId,
-        Fund { source, amount }: Fund,
-        record: &mut Reversal,
-    ) {
+    pub(crate) fn record_repayment(&mut self, order: OrderId, Fund { source, amount }: Fund, record: &mut Reversal) {
         let total = match source {
             FundSource::Partner if record.reason == ReversalReason::Unsold => {
                 // The box office never collected this money.
@@ -352,22 +310,16 @@ impl Sale {
             }
             FundSource::Partner => {
                 self.change_after_sale_record(order, |after_sale| {
-                    after_sale
-                        .at_partner
-                        .push((record.at_ms, amount.saturating_neg()))
+                    after_sale.at_partner.push((record.at_ms, amount.saturating_neg()))
                 });
                 &mut record.by_partner
             }
             FundSource::Voucher { key } => {
-                self.after_sale
-                    .voucher_labels
-                    .update(key, |label| label.order = Some(order));
+                self.after_sale.voucher_labels.update(key, |label| label.order = Some(order));
                 &mut record.to_voucher
             }
             _ if self.source_kind(source) == SourceKind::Voucher => &mut record.to_voucher,
-            FundSource::Share { .. }
-                if record.reason == ReversalReason::Dispute && self.borrowed(source).is_none() =>
-            {
+            FundSource::Share { .. } if record.reason == ReversalReason::Dispute && self.borrowed(source).is_none() => {
                 &mut record.disputed
             }
             _ if self.has_lost_dispute(source) => &mut record.disputed,
@@ -375,9 +327,7 @@ impl Sale {
                 // The refund waits for the dispute to end, except for what was already refunded outside Onsale.
                 if self.has_open_dispute(source) {
                     let paid = self.charge_of(source).map_or(0, Charge::advance);
-                    record.on_hold = record
-                        .on_hold
-                        .saturating_add(amount.saturating_sub(paid).max(0));
+                    record.on_hold = record.on_hold.saturating_add(amount.saturating_sub(paid).max(0));
                 }
                 &mut record.to_provider
             }
@@ -388,9 +338,7 @@ impl Sale {
     /// Refunds up to `max` of an order's retained money, and posts the refund.
     pub(crate) fn refund_retained(&mut self, order: OrderId, max: i64, reason: ReversalReason) {
         let mut pending = self.begin_reversal(order, reason);
-        pending.repay_retained(max, |source| {
-            reason == ReversalReason::Dispute || !self.has_lost_dispute(source)
-        });
+        pending.repay_retained(max, |source| reason == ReversalReason::Dispute || !self.has_lost_dispute(source));
         self.reverse(pending);
         self.post(Cause::Return, order);
     }

@@ -57,12 +57,7 @@ impl Sale {
     }
 
     /// Returns when a tier of `policy` stops applying to a ticket, or `u64::MAX` for never.
-    pub(super) fn enforced_end_ms(
-        &self,
-        policy: &Policy,
-        tier: &RefundTier,
-        ticket: &Ticket,
-    ) -> u64 {
+    pub(super) fn enforced_end_ms(&self, policy: &Policy, tier: &RefundTier, ticket: &Ticket) -> u64 {
         match policy.returns {
             None if !self.has(Feature::TicketRefundDeadlines) => u64::MAX,
             _ => self.tier_ends_ms(tier, ticket),
@@ -70,9 +65,7 @@ impl Sale {
     }
 
     pub(crate) fn quote_of(&self, removal: &Removal) -> ReturnQuote {
-        let forfeited = self
-            .removed_premium(removal)
-            .saturating_sub(removal.premium);
+        let forfeited = self.removed_premium(removal).saturating_sub(removal.premium);
         ReturnQuote {
             refund: removal.refund(),
             kept: removal.retained().saturating_add(forfeited),
@@ -88,14 +81,9 @@ impl Sale {
         partner: PartnerId,
         now_ms: u64,
     ) -> Result<Removal, Rejection> {
-        let mut removal = self.check_terms(
-            order,
-            places,
-            partner,
-            now_ms,
-            Repricing::Recalculate,
-            |returns| (&returns.refund_tiers, returns.with_fees),
-        )?;
+        let mut removal = self.check_terms(order, places, partner, now_ms, Repricing::Recalculate, |returns| {
+            (&returns.refund_tiers, returns.with_fees)
+        })?;
         // If the organiser caused the return, add-ons that were bought later are refunded with their tickets.
         if !self.has_full_refund(order, now_ms) {
             self.check_party_after(&removal, None)?;
@@ -107,10 +95,9 @@ impl Sale {
         if removal.premium > 0 && !self.has_full_refund(order, now_ms) {
             removal.premium = self.premium_within_price(order);
             if let Some(returns) = &self.return_policy(order).returns {
-                let by_tiers =
-                    |amount| self.refund_by_tiers(&removal, amount, &returns.refund_tiers, now_ms);
-                let extra = by_tiers(removal.worth.saturating_add(removal.premium))?
-                    .saturating_sub(by_tiers(removal.worth)?);
+                let by_tiers = |amount| self.refund_by_tiers(&removal, amount, &returns.refund_tiers, now_ms);
+                let extra =
+                    by_tiers(removal.worth.saturating_add(removal.premium))?.saturating_sub(by_tiers(removal.worth)?);
                 removal.premium = self.round_down_to_step(order, extra.min(removal.premium));
             }
         }
@@ -127,16 +114,12 @@ impl Sale {
         now_ms: u64,
         repricing: Repricing,
     ) -> Result<Removal, Rejection> {
-        self.check_terms(order, places, partner, now_ms, repricing, |returns| {
-            (returns.exchange.as_slice(), true)
-        })
+        self.check_terms(order, places, partner, now_ms, repricing, |returns| (returns.exchange.as_slice(), true))
     }
 
     /// Returns when the buyer chose the event: the time of the hold, or that of the order that was exchanged for this one.
     pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
-        let inherited = self
-            .after_sale_record(order)
-            .and_then(|record| record.chosen_at_ms);
+        let inherited = self.after_sale_record(order).and_then(|record| record.chosen_at_ms);
         let held = || Some(self.orders.price_of(order)?.at_ms);
         let placed = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
         inherited.or_else(held).unwrap_or(placed)
@@ -146,12 +129,7 @@ impl Sale {
     pub fn has_full_refund(&self, order: OrderId, now_ms: u64) -> bool {
         match self.after_sale_header().status {
             EventStatus::AsPlanned => false,
-            EventStatus::Postponed {
-                answer_until_ms,
-                orders: orders_before,
-                at_ms,
-                ..
-            } => {
+            EventStatus::Postponed { answer_until_ms, orders: orders_before, at_ms, .. } => {
                 // The buyer must have ordered or held the tickets before the postponement, and respond in time.
                 let record = self.orders.get(order);
                 let was_placed = record.is_some_and(|it| it.sold.index() < orders_before);
@@ -174,28 +152,17 @@ impl Sale {
         self.orders.check_paid(order, partner)?;
         let has_full_refund = self.has_full_refund(order, now_ms);
         // The organiser caused this return, so the remaining tickets keep their discounts.
-        let repricing = if has_full_refund && self.has(Feature::ExcusedReturns) {
-            Repricing::Keep
-        } else {
-            repricing
-        };
+        let repricing = if has_full_refund && self.has(Feature::ExcusedReturns) { Repricing::Keep } else { repricing };
         let mut removal = self.check_removal(order, places, repricing)?;
         removal.reason = ReversalReason::Requested;
         self.check_unused(order, &removal.tickets)?;
-        let is_gift = |ticket: &Ticket| {
-            self.ticket_record(ticket.number)
-                .is_some_and(|record| record.is_given)
-        };
+        let is_gift = |ticket: &Ticket| self.ticket_record(ticket.number).is_some_and(|record| record.is_given);
         // A gift is returned only if the request names it explicitly.
         if places.is_empty() && removal.tickets.iter().any(is_gift) {
             return Err(Rejection::TicketGivenAway);
         }
         // Use the policy of the purchase. Only mutation tests plant the bug of using the newest one.
-        let policy = if planted(Bug::PolicyNotLocked) {
-            self.policy()
-        } else {
-            self.return_policy(order)
-        };
+        let policy = if planted(Bug::PolicyNotLocked) { self.policy() } else { self.return_policy(order) };
         let (tiers, with_fees) = match &policy.returns {
             _ if has_full_refund => return Ok(removal),
             None if !self.has(Feature::TicketRefundDeadlines) => return Ok(removal),
@@ -239,24 +206,15 @@ impl Sale {
         for ticket in &removal.tickets {
             let end_ms = |tier: &RefundTier| self.tier_ends_ms(tier, ticket);
             let tier = tiers.iter().find(|tier| now_ms < end_ms(tier));
-            let tier = tier.ok_or_else(|| Rejection::NotReturnable {
-                until_ms: tiers.last().map_or(0, end_ms),
-            })?;
+            let tier = tier.ok_or_else(|| Rejection::NotReturnable { until_ms: tiers.last().map_or(0, end_ms) })?;
             let price = removal.prices.get(&ticket.number.place).copied();
-            by_terms
-                .entry((tier.share_ppm, tier.fee))
-                .or_default()
-                .push(price.unwrap_or(0));
+            by_terms.entry((tier.share_ppm, tier.fee)).or_default().push(price.unwrap_or(0));
         }
         // Each group takes its part of what is left, so that the last one absorbs the rounding.
         let (mut amount, mut total_weight) = (amount, sum(removal.prices.values().copied()));
         let refunds = by_terms.into_iter().map(|((share_ppm, fee), prices)| {
             let (fees, weight) = (fee.saturating_mul(prices.len() as i64), sum(prices));
-            let part = if weight == total_weight {
-                amount
-            } else {
-                prorate(amount, weight, total_weight)
-            };
+            let part = if weight == total_weight { amount } else { prorate(amount, weight, total_weight) };
             amount = amount.saturating_sub(part);
             total_weight = total_weight.saturating_sub(weight);
             let refund = prorate(part, share_ppm.into(), WHOLE_PPM.into());
@@ -283,11 +241,7 @@ impl Sale {
     /// multiples.
     pub(crate) fn round_down_to_step(&self, order: OrderId, amount: i64) -> i64 {
         self.listed_price_of_order(order)
-            .filter(|priced| {
-                !(self.has(Feature::OffStepAmounts) && priced.price_list.list.has_off_step_amount())
-            })
-            .map_or(amount, |priced| {
-                priced.price_list.list.round_down_to_step(amount)
-            })
+            .filter(|priced| !(self.has(Feature::OffStepAmounts) && priced.price_list.list.has_off_step_amount()))
+            .map_or(amount, |priced| priced.price_list.list.round_down_to_step(amount))
     }
 }

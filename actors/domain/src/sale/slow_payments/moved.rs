@@ -13,11 +13,7 @@ impl Sale {
     /// Returns the deadline for a full refund if the event has moved since `since_ms`. It may have passed.
     pub fn refund_deadline_if_moved(&self, since_ms: u64) -> Option<u64> {
         match self.after_sale_header().status {
-            EventStatus::Postponed {
-                answer_until_ms,
-                at_ms,
-                ..
-            } if since_ms < at_ms => Some(answer_until_ms),
+            EventStatus::Postponed { answer_until_ms, at_ms, .. } if since_ms < at_ms => Some(answer_until_ms),
             _ => None,
         }
     }
@@ -31,11 +27,7 @@ impl Sale {
         let open = self.orders.payments().into_iter().flat_map(Payments::open);
         let waits = open.filter(|it| it.allows_slow()).filter_map(|payment| {
             let latest_ms = self.pay_by_ms(self.seating.hold(payment.hold)?);
-            let wanted_ms = if has_moved {
-                self.full_wait_ms(payment)
-            } else {
-                payment.keep_until_ms()
-            };
+            let wanted_ms = if has_moved { self.full_wait_ms(payment) } else { payment.keep_until_ms() };
             Some((payment.order, wanted_ms.min(latest_ms)))
         });
         for (order, until_ms) in Vec::from_iter(waits) {
@@ -59,16 +51,8 @@ impl Sale {
         }
     }
 
-    pub(crate) fn receive_pay_by(
-        &mut self,
-        order: OrderId,
-        until_ms: u64,
-        changes: &mut Vec<Change>,
-    ) {
-        if self
-            .payment(order)
-            .is_some_and(|it| it.is_processing() && until_ms < it.keep_until_ms())
-        {
+    pub(crate) fn receive_pay_by(&mut self, order: OrderId, until_ms: u64, changes: &mut Vec<Change>) {
+        if self.payment(order).is_some_and(|it| it.is_processing() && until_ms < it.keep_until_ms()) {
             self.move_wait(order, until_ms, false, changes);
         }
     }
@@ -89,19 +73,10 @@ impl Sale {
             (Some(_), terms) => terms.as_ref().map_or(0, |it| it.keep_ms()),
             (None, _) => self.policy().slow_payment_ms,
         };
-        payment
-            .asked_at_ms
-            .saturating_add(wait_ms)
-            .max(payment.keep_until_ms())
+        payment.asked_at_ms.saturating_add(wait_ms).max(payment.keep_until_ms())
     }
 
-    fn move_wait(
-        &mut self,
-        order: OrderId,
-        until_ms: u64,
-        has_moved: bool,
-        changes: &mut Vec<Change>,
-    ) {
+    fn move_wait(&mut self, order: OrderId, until_ms: u64, has_moved: bool, changes: &mut Vec<Change>) {
         let Some(payment) = self.payment(order) else {
             return;
         };
@@ -112,13 +87,9 @@ impl Sale {
         if is_changed {
             let terms = self.policy().bank_transfer.clone().unwrap_or_default();
             // The buyer gets at least half of the remaining time, and the bank statement gets the rest.
-            let due_ms = until_ms.saturating_sub(
-                terms
-                    .grace_ms
-                    .min(until_ms.saturating_sub(now_ms).div_ceil(2)),
-            );
-            let remind_at_ms = Some(due_ms.saturating_sub(terms.remind_before_ms))
-                .filter(|it| now_ms < *it && *it < due_ms);
+            let due_ms = until_ms.saturating_sub(terms.grace_ms.min(until_ms.saturating_sub(now_ms).div_ceil(2)));
+            let remind_at_ms =
+                Some(due_ms.saturating_sub(terms.remind_before_ms)).filter(|it| now_ms < *it && *it < due_ms);
             self.change_payment(order, |payment| {
                 let details = payment.details.get_or_insert_default();
                 details.keep_until_ms = until_ms;

@@ -43,13 +43,8 @@ impl Seats {
                 let end = stretch.first_seat.saturating_add(stretch.len.into());
                 // The party may start in the ordinary seats just before the accessible stretch.
                 for first in stretch.first_seat.saturating_sub(companions)..end {
-                    let run = SeatRun {
-                        section,
-                        count,
-                        first,
-                    };
-                    if let Some(score @ (wheelchairs, ..)) =
-                        self.score_party(filter, run, is_available)
+                    let run = SeatRun { section, count, first };
+                    if let Some(score @ (wheelchairs, ..)) = self.score_party(filter, run, is_available)
                         && wheelchairs < marked_wheelchairs
                         && best.is_none_or(|best| (score, section, first) < best)
                     {
@@ -58,12 +53,7 @@ impl Seats {
                 }
             }
         });
-        best.map(|(_, section, first)| SeatRun {
-            section,
-            count,
-            first,
-        })
-        .or(marked)
+        best.map(|(_, section, first)| SeatRun { section, count, first }).or(marked)
     }
 
     /// Returns `None` unless the seats are available, adjacent and allowed, and include a wheelchair place.
@@ -77,10 +67,7 @@ impl Seats {
         let (mut wheelchairs, mut stranded, mut ordinary, mut weight): Score = (0, 0, 0, 0);
         let party = run.first..run.first.saturating_add(run.count.into());
         for seat in party.clone() {
-            let seat = SeatRef {
-                section: run.section,
-                seat,
-            };
+            let seat = SeatRef { section: run.section, seat };
             let (stretch, offset) = layout.locate(seat)?;
             // A seat at offset 0 starts a new stretch, which may lie across an aisle or in the next row.
             let is_adjacent = seat.seat == run.first || offset > 0 || stretch.adjoins_previous;
@@ -97,14 +84,8 @@ impl Seats {
                 wheelchairs = wheelchairs.saturating_add(wheelchair_at(offset));
                 // Count the available wheelchair places next to the party, which would lose their companion seat.
                 for beside in [offset.wrapping_sub(1), offset.saturating_add(1)] {
-                    let other = SeatRef {
-                        seat: stretch.first_seat.saturating_add(beside),
-                        ..seat
-                    };
-                    if beside < u32::from(stretch.len)
-                        && !party.contains(&other.seat)
-                        && is_available(other)
-                    {
+                    let other = SeatRef { seat: stretch.first_seat.saturating_add(beside), ..seat };
+                    if beside < u32::from(stretch.len) && !party.contains(&other.seat) && is_available(other) {
                         stranded = stranded.saturating_add(wheelchair_at(beside));
                     }
                 }

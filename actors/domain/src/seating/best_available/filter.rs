@@ -51,9 +51,7 @@ impl SeatFilter<'_> {
             }
             return;
         }
-        self.each_pool(layout, |_, pool| {
-            add(pool.stretches.start, pool.stretches.end)
-        });
+        self.each_pool(layout, |_, pool| add(pool.stretches.start, pool.stretches.end));
     }
 
     /// Calls `visit` with each matching pool and its index.

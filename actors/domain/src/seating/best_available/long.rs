@@ -28,12 +28,7 @@ pub(super) fn longest_of(key: u64) -> u16 {
 }
 
 /// Returns the score and start of the best `size` adjacent seats in the stretch.
-pub(super) fn best(
-    layout: &Layout,
-    words: &[Word],
-    stretch: &Stretch,
-    size: u16,
-) -> Option<(Score, u16)> {
+pub(super) fn best(layout: &Layout, words: &[Word], stretch: &Stretch, size: u16) -> Option<(Score, u16)> {
     let prefixes = layout.prefixes.get(stretch.prefix as usize..)?;
     let mut best: Option<(Score, u16)> = None;
     for (first, len) in runs(layout, words, stretch) {
@@ -49,10 +44,7 @@ pub(super) fn best(
             let after = slack.saturating_sub(before);
             let orphans = u8::from(before == 1).saturating_add(u8::from(after == 1));
             let runs_left = u8::from(before > 0).saturating_add(u8::from(after > 0));
-            let (Some(low), Some(high)) = (
-                prefixes.get(usize::from(start)),
-                prefixes.get(usize::from(end)),
-            ) else {
+            let (Some(low), Some(high)) = (prefixes.get(usize::from(start)), prefixes.get(usize::from(end))) else {
                 continue;
             };
             let score = (orphans, high.saturating_sub(*low), runs_left);
@@ -65,18 +57,11 @@ pub(super) fn best(
 }
 
 /// Returns the (offset, length) of each available run. In an accessible stretch, a run must include a wheelchair place.
-pub(super) fn runs(
-    layout: &Layout,
-    words: &[Word],
-    stretch: &Stretch,
-) -> impl Iterator<Item = (u16, u16)> {
+pub(super) fn runs(layout: &Layout, words: &[Word], stretch: &Stretch) -> impl Iterator<Item = (u16, u16)> {
     let count = usize::from(stretch.len).div_ceil(64);
     // Returns the availability bits of the stretch's word number `at`, which covers 64 seats.
-    let free = move |at: u32| {
-        words
-            .get((stretch.word as usize).wrapping_add(at as usize))
-            .map_or(0, |[free, ..]| *free)
-    };
+    let free =
+        move |at: u32| words.get((stretch.word as usize).wrapping_add(at as usize)).map_or(0, |[free, ..]| *free);
     let len = (count as u32).wrapping_mul(64);
     let mut from = 0_u32;
     core::iter::from_fn(move || {

@@ -83,11 +83,7 @@ struct Arrangement {
 
 impl Seats {
     /// Returns the seats of each piece, largest first. Never returns `None` for a plan from `split`.
-    pub(crate) fn seat_nearby(
-        &mut self,
-        filter: &SeatFilter<'_>,
-        plan: &SplitPlan,
-    ) -> Option<Vec<SeatRun>> {
+    pub(crate) fn seat_nearby(&mut self, filter: &SeatFilter<'_>, plan: &SplitPlan) -> Option<Vec<SeatRun>> {
         let fewest = self.arrange(filter, plan)?;
         if fewest.separation <= fewest.seat_width.saturating_mul(FAR) || filter.accessible {
             return Some(fewest.runs);
@@ -113,10 +109,8 @@ impl Seats {
         let same_section = plan.section.is_some();
         let mut sizes = plan.sizes.clone();
         sizes.dedup();
-        let candidates: Vec<Candidates> = sizes
-            .iter()
-            .map(|size| self.candidates(&runs, *size, same_section))
-            .collect();
+        let candidates: Vec<Candidates> =
+            sizes.iter().map(|size| self.candidates(&runs, *size, same_section)).collect();
         let mut anchors = candidates.first()?.places.clone();
         anchors.sort_by_key(|place| place.cost);
         let budget = WORK_MAX.checked_div(runs.len()).unwrap_or(ANCHORS_MAX);
@@ -155,10 +149,7 @@ impl Seats {
     fn candidates(&self, runs: &[Run], size: u16, same_section: bool) -> Candidates {
         let mut places: Vec<Placement> = (0..runs.len())
             .filter_map(|run| self.best_placement(runs, run, size, None))
-            .map(|place| Placement {
-                section: if same_section { place.section } else { 0 },
-                ..place
-            })
+            .map(|place| Placement { section: if same_section { place.section } else { 0 }, ..place })
             .collect();
         places.sort_by_key(|place| (place.section, place.cost));
         Candidates { size, places }
@@ -185,8 +176,7 @@ impl Seats {
                 if places.iter().any(|place| place.run == candidate.run) {
                     continue;
                 }
-                if let Some(place) =
-                    self.best_placement(runs, candidate.run, *size, Some(anchor.centre))
+                if let Some(place) = self.best_placement(runs, candidate.run, *size, Some(anchor.centre))
                     && best.is_none_or(|best| place.cost < best.cost)
                 {
                     best = Some(place);
@@ -200,13 +190,7 @@ impl Seats {
     }
 
     /// Returns a piece's best placement in `runs[at]`, counting its distance from `anchor` if there is one.
-    fn best_placement(
-        &self,
-        runs: &[Run],
-        at: usize,
-        size: u16,
-        anchor: Option<(i64, i64)>,
-    ) -> Option<Placement> {
+    fn best_placement(&self, runs: &[Run], at: usize, size: u16, anchor: Option<(i64, i64)>) -> Option<Placement> {
         let run = runs.get(at)?;
         let stretch = self.layout.stretches.get(run.stretch as usize)?;
         let prefixes = self.layout.prefixes.get(stretch.prefix as usize..)?;
@@ -235,14 +219,7 @@ impl Seats {
             let penalty = separation_cost.saturating_add(per_orphan.saturating_mul(orphans));
             let cost = stage_cost.saturating_add(penalty.saturating_mul(people));
             if best.is_none_or(|best| cost < best.cost) {
-                best = Some(Placement {
-                    run: at,
-                    section: run.section,
-                    start,
-                    size,
-                    centre,
-                    cost,
-                });
+                best = Some(Placement { run: at, section: run.section, start, size, centre, cost });
             }
         }
         best
@@ -250,8 +227,7 @@ impl Seats {
 
     /// Returns the matching available runs of at least `size` seats.
     fn runs_of_at_least(&mut self, filter: &SeatFilter<'_>, size: u16) -> Vec<Run> {
-        self.finder
-            .refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
+        self.finder.refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         let mut found = Vec::new();
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return found;
@@ -266,12 +242,7 @@ impl Seats {
                 };
                 let runs = long::runs(&self.layout, &self.words, stretch);
                 let runs = runs.filter(|(_, len)| *len >= size);
-                found.extend(runs.map(|(first, len)| Run {
-                    stretch: id,
-                    section: pool.section,
-                    first,
-                    len,
-                }));
+                found.extend(runs.map(|(first, len)| Run { stretch: id, section: pool.section, first, len }));
             }
         });
         found
@@ -297,10 +268,7 @@ impl Layout {
             return (0, 0);
         };
         // Positions are doubled to keep the midpoint an integer: seats 3 and 4 have the centre 3.5, so `at` is 7.
-        let at = i64::from(start)
-            .saturating_mul(2)
-            .saturating_add(i64::from(size))
-            .saturating_sub(1);
+        let at = i64::from(start).saturating_mul(2).saturating_add(i64::from(size)).saturating_sub(1);
         let length = i64::from(stretch.len).saturating_sub(1).saturating_mul(2);
         let interpolate = |from: i32, to: i32| {
             let extent = i64::from(to).saturating_sub(i64::from(from));
@@ -313,15 +281,10 @@ impl Layout {
     /// Returns the distance between neighbouring seats of a stretch, or 0 if it has only one.
     fn seat_width(&self, id: u32) -> u64 {
         let ends = self.ends.get(id as usize);
-        let (Some([x, y, last_x, last_y]), Some(stretch)) =
-            (ends.copied(), self.stretches.get(id as usize))
-        else {
+        let (Some([x, y, last_x, last_y]), Some(stretch)) = (ends.copied(), self.stretches.get(id as usize)) else {
             return 0;
         };
-        let length = distance(
-            (i64::from(x), i64::from(y)),
-            (i64::from(last_x), i64::from(last_y)),
-        );
+        let length = distance((i64::from(x), i64::from(y)), (i64::from(last_x), i64::from(last_y)));
         let gaps = u64::from(stretch.len).saturating_sub(1);
         length.checked_div(gaps).unwrap_or(0)
     }

@@ -42,29 +42,20 @@ impl Seats {
             }
             let sizes = even_sizes(&lengths, size);
             // Compare from the smallest piece up, so that the most even plan wins.
-            let is_better = best
-                .as_ref()
-                .is_none_or(|best| sizes.iter().rev().gt(best.sizes.iter().rev()));
+            let is_better = best.as_ref().is_none_or(|best| sizes.iter().rev().gt(best.sizes.iter().rev()));
             if is_better {
-                best = Some(SplitPlan {
-                    section: section_runs.first().map(|(section, _)| *section),
-                    sizes,
-                });
+                best = Some(SplitPlan { section: section_runs.first().map(|(section, _)| *section), sizes });
             }
         }
         best.or_else(|| {
             let longest = lengths.get(..fewest)?;
-            Some(SplitPlan {
-                section: None,
-                sizes: even_sizes(longest, size),
-            })
+            Some(SplitPlan { section: None, sizes: even_sizes(longest, size) })
         })
     }
 
     /// Returns the (section, length) of each matching available run.
     fn free_runs(&mut self, filter: &SeatFilter<'_>) -> Vec<(u16, u16)> {
-        self.finder
-            .refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
+        self.finder.refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         let mut found = Vec::new();
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return found;
@@ -81,10 +72,7 @@ impl Seats {
                 let Some(stretch) = self.layout.stretches.get(id as usize) else {
                     continue;
                 };
-                found.extend(
-                    long::runs(&self.layout, &self.words, stretch)
-                        .map(|(_, len)| (pool.section, len)),
-                );
+                found.extend(long::runs(&self.layout, &self.words, stretch).map(|(_, len)| (pool.section, len)));
             }
         });
         found

@@ -58,8 +58,7 @@ impl Tree {
     }
 
     fn min_child(&self, node: usize) -> u64 {
-        self.at(node.wrapping_mul(2))
-            .min(self.at(node.wrapping_mul(2) | 1))
+        self.at(node.wrapping_mul(2)).min(self.at(node.wrapping_mul(2) | 1))
     }
 
     pub(super) fn leaf(&self, stretch: u32) -> u64 {

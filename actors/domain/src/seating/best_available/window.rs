@@ -26,28 +26,14 @@ struct Windows {
 
 /// Returns the key and start of the stretch's best window. A lower key is better. From the highest bits down, it packs
 /// the number of orphans, the cost, the number of sides on which free seats remain, and the stretch's `id`.
-pub(super) fn best(
-    layout: &Layout,
-    words: &[Word],
-    id: u32,
-    stretch: &Stretch,
-    size: u16,
-) -> (u64, u16) {
+pub(super) fn best(layout: &Layout, words: &[Word], id: u32, stretch: &Stretch, size: u16) -> (u64, u16) {
     let first = stretch.word as usize;
     let Some(prefixes) = layout.prefixes.get(stretch.prefix as usize..) else {
         return (NO_FIT, 0);
     };
-    let scorer = Scorer {
-        prefixes,
-        size,
-        valley_offset: i32::from(stretch.lightest),
-        has_one_valley: stretch.is_unimodal,
-    };
-    let free = |at: usize| {
-        words
-            .get(first.wrapping_add(at))
-            .map_or(0, |[free, ..]| *free)
-    };
+    let scorer =
+        Scorer { prefixes, size, valley_offset: i32::from(stretch.lightest), has_one_valley: stretch.is_unimodal };
+    let free = |at: usize| words.get(first.wrapping_add(at)).map_or(0, |[free, ..]| *free);
     let wheelchairs = |at: usize| layout.wheelchair_word(stretch.word.wrapping_add(at as u32));
     let mut best = (NO_FIT, 0);
     if stretch.len <= 64 {
@@ -57,11 +43,7 @@ pub(super) fn best(
     let count = usize::from(stretch.len).div_ceil(64);
     for at in 0..count {
         let next = at.wrapping_add(1);
-        let after = if next < count {
-            (free(next), wheelchairs(next))
-        } else {
-            (0, 0)
-        };
+        let after = if next < count { (free(next), wheelchairs(next)) } else { (0, 0) };
         let before = at.checked_sub(1).map_or(0, free);
         let windows = windows_across(before, (free(at), wheelchairs(at)), after, size);
         let found = scorer.best(&windows, (at as u32).wrapping_mul(64), id);
@@ -160,8 +142,7 @@ impl Scorer<'_> {
 
     /// Packs the cost and leftover runs of the window that starts at `bit`.
     fn score(&self, windows: &Windows, base: u32, bit: u32) -> u64 {
-        let runs_left = (windows.before.wrapping_shr(bit) & 1)
-            .wrapping_add(windows.after.wrapping_shr(bit) & 1);
+        let runs_left = (windows.before.wrapping_shr(bit) & 1).wrapping_add(windows.after.wrapping_shr(bit) & 1);
         let cost = self.cost(base.wrapping_add(bit)).min((1 << COST_BITS) - 1);
         cost << 2 | runs_left
     }

@@ -62,26 +62,18 @@ impl Seating {
         if self.holds.contains(params.hold.0) {
             return Err(Rejection::HoldIdInUse);
         }
-        let is_add_on =
-            |section| (self.roles.as_ref()).is_some_and(|roles| roles.is_add_on(section));
-        let seats =
-            (params.lines.iter()).fold(requested_seats(params)?, |seats, line| match *line {
-                HoldLine::General { section, quantity } if is_add_on(section) => {
-                    seats.saturating_sub(quantity.into())
-                }
-                _ => seats,
-            });
+        let is_add_on = |section| (self.roles.as_ref()).is_some_and(|roles| roles.is_add_on(section));
+        let seats = (params.lines.iter()).fold(requested_seats(params)?, |seats, line| match *line {
+            HoldLine::General { section, quantity } if is_add_on(section) => seats.saturating_sub(quantity.into()),
+            _ => seats,
+        });
         let corporate = self.corporate(channel);
         let max = corporate.map_or(self.rules.hold_seats_max, |terms| terms.tickets_max);
         if seats > max {
             return Err(Rejection::TooManySeats { asked: seats, max });
         }
         let (default_ms, lifetime_max_ms) = self.hold_times(channel);
-        let ttl_ms = if params.ttl_ms == 0 {
-            default_ms
-        } else {
-            params.ttl_ms
-        };
+        let ttl_ms = if params.ttl_ms == 0 { default_ms } else { params.ttl_ms };
         if ttl_ms > lifetime_max_ms {
             let latest_deadline_ms = now_ms.saturating_add(lifetime_max_ms.into());
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
@@ -102,12 +94,7 @@ impl Seating {
         let trip = trip_of(&roles, params)?;
         let roles = &*roles;
         let on_sale = self.batch_availability(roles, at);
-        let mut context = PickContext {
-            roles,
-            trip,
-            on_sale,
-            spare,
-        };
+        let mut context = PickContext { roles, trip, on_sale, spare };
         let composed = self.compose_lines(params, closed, &mut context);
         if composed.is_err() {
             self.release_picked();
@@ -139,21 +126,11 @@ impl Seating {
                     let head = SeatRef { section, seat: 0 };
                     heads.extend(core::iter::repeat_n(head, quantity.into()));
                 }
-                HoldLine::BestAvailable {
-                    quantity,
-                    category,
-                    section_count,
-                    accessible,
-                    split,
-                } => {
+                HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
                     let (requested, rest) = split_off(sections, section_count);
                     sections = rest;
-                    let filter = SeatFilter {
-                        accessible,
-                        category,
-                        sections: requested,
-                        closed: closed.of_line(number),
-                    };
+                    let filter =
+                        SeatFilter { accessible, category, sections: requested, closed: closed.of_line(number) };
                     let runs = self.compose_best(&filter, quantity, split, context)?;
                     heads.extend(seats_of(&runs));
                 }
@@ -169,27 +146,16 @@ impl Seating {
         // A line may have taken from several sections of one batch.
         context.on_sale.check_counted(places.as_slice())?;
         if places.as_slice().len() > RUNS_MAX {
-            return Err(Rejection::TooMuchToKeep {
-                max: RUNS_MAX as u32,
-            });
+            return Err(Rejection::TooMuchToKeep { max: RUNS_MAX as u32 });
         }
         let trip = self.trip_of(&places);
         if trip != context.trip {
             return Err(Rejection::TripInvalid);
         }
-        Ok(PickedTickets {
-            picked: Picked(()),
-            heads,
-            trip,
-            weight: self.limit_usage(&places),
-        })
+        Ok(PickedTickets { picked: Picked(()), heads, trip, weight: self.limit_usage(&places) })
     }
 
-    fn compose_chosen(
-        &mut self,
-        chosen: &[SeatRef],
-        context: &PickContext<'_>,
-    ) -> Result<Vec<SeatRef>, Rejection> {
+    fn compose_chosen(&mut self, chosen: &[SeatRef], context: &PickContext<'_>) -> Result<Vec<SeatRef>, Rejection> {
         let mut heads = Vec::with_capacity(chosen.len());
         for seat in chosen {
             let section = context.head(seat.section)?;
@@ -200,14 +166,10 @@ impl Seating {
         check_distinct(&sorted)?;
         for group in sorted.chunk_by(|a, b| a.section == b.section) {
             let section = group.first().map_or(0, |seat| seat.section);
-            context
-                .on_sale
-                .check(section, context.trip, group.len() as u32)?;
+            context.on_sale.check(section, context.trip, group.len() as u32)?;
         }
         // Check one leg at a time, so that a rejection's seat positions match those in the request.
-        let places: Vec<Vec<SeatRef>> = (heads.iter())
-            .map(|head| self.ticket_places(*head, context.trip))
-            .collect();
+        let places: Vec<Vec<SeatRef>> = (heads.iter()).map(|head| self.ticket_places(*head, context.trip)).collect();
         for leg in 0..places.iter().map(Vec::len).max().unwrap_or(0) {
             // A ticket with fewer places repeats its head, which keeps the positions aligned.
             let in_leg = places.iter().filter_map(|all| all.get(leg).or(all.first()));
@@ -220,12 +182,7 @@ impl Seating {
     }
 
     /// Picks standing places, and returns the section of their heads.
-    fn compose_standing(
-        &mut self,
-        section: u16,
-        count: u16,
-        context: &PickContext<'_>,
-    ) -> Result<u16, Rejection> {
+    fn compose_standing(&mut self, section: u16, count: u16, context: &PickContext<'_>) -> Result<u16, Rejection> {
         let head = context.head(section)?;
         context.on_sale.check(head, context.trip, count.into())?;
         let sections = context.roles.sections_of(head, context.trip);
@@ -233,11 +190,7 @@ impl Seating {
         let free = |section: &&u16| self.seats.general(**section).map(|general| general.free());
         let scarcest = sections.iter().min_by_key(free).unwrap_or(&head);
         self.check_general(*scarcest, count)?;
-        let runs = sections.into_iter().map(|section| SeatRun {
-            section,
-            count,
-            first: 0,
-        });
+        let runs = sections.into_iter().map(|section| SeatRun { section, count, first: 0 });
         self.scratch.picked.extend(runs);
         Ok(head)
     }
@@ -260,10 +213,7 @@ impl Seating {
                 continue;
             }
             let sections = &sections;
-            let filter = self.relax_filter(SeatFilter {
-                sections,
-                ..*filter
-            });
+            let filter = self.relax_filter(SeatFilter { sections, ..*filter });
             let before = self.scratch.picked.len();
             let found = match context.trip {
                 Some(trip) => self.best_for_trip(context.roles, &filter, quantity, split, trip),
@@ -284,9 +234,7 @@ impl Seating {
         }
         Err(match (rejection, not_on_sale) {
             // An upcoming batch is more useful to report than the other sections being sold out.
-            (Some(Rejection::SoldOut { held: 0, .. }), Some(later)) if later.is_future_batch() => {
-                later
-            }
+            (Some(Rejection::SoldOut { held: 0, .. }), Some(later)) if later.is_future_batch() => later,
             (Some(rejection), _) | (None, Some(rejection)) => rejection,
             (None, None) => Rejection::NoSuchSeats,
         })
@@ -306,11 +254,7 @@ impl Seating {
             let all = 0..self.seats.layout.sections.len() as u16;
             let seated = all.filter(|section| self.is_seated(*section));
             let (legs, others): (Vec<u16>, Vec<u16>) = seated.partition(is_leg);
-            requested = if context.trip.is_some() || others.is_empty() {
-                legs
-            } else {
-                others
-            };
+            requested = if context.trip.is_some() || others.is_empty() { legs } else { others };
         }
         if context.trip.is_some() && !requested.iter().all(is_leg) {
             return Err(Rejection::TripInvalid);
@@ -322,14 +266,8 @@ impl Seating {
         let mut refusals = Vec::new();
         sections.retain(|section| {
             let sections = &[*section];
-            let on_sale = context
-                .on_sale
-                .check(*section, context.trip, quantity.into());
-            let in_section = SeatFilter {
-                sections,
-                closed: &[],
-                ..*filter
-            };
+            let on_sale = context.on_sale.check(*section, context.trip, quantity.into());
+            let in_section = SeatFilter { sections, closed: &[], ..*filter };
             self.seats.has_match(&in_section) && on_sale.map_err(|it| refusals.push(it)).is_ok()
         });
         // Prefer the soonest upcoming batch, then a sold-out batch, and last a section with no batch to come.
@@ -359,17 +297,14 @@ impl Seating {
                 && seats_of(core::slice::from_ref(*table))
                     .all(|seat| self.category(seat).is_some_and(|it| filter.allows(it)))
         };
-        let mut fitting = (tables.filter(|table| table.count == quantity))
-            .filter(is_wanted)
-            .peekable();
+        let mut fitting = (tables.filter(|table| table.count == quantity)).filter(is_wanted).peekable();
         if fitting.peek().is_none() {
             let section = filter.sections.first().copied().unwrap_or(0);
             return Err(Rejection::NotWhole { section });
         }
         let mut held = 0_u32;
         for table in fitting {
-            let all_in =
-                |state| (self.seats).all_in(table.section, table.first, quantity.into(), state);
+            let all_in = |state| (self.seats).all_in(table.section, table.first, quantity.into(), state);
             if all_in(SeatState::Free) {
                 return Ok(vec![*table]);
             }
@@ -391,9 +326,8 @@ fn trip_of(roles: &SectionRoles, params: &PlaceHold<'_>) -> Result<Option<Trip>,
         HoldLine::General { section, .. } => Some(*section),
         _ => None,
     });
-    let requested = (params.seats.iter().map(|seat| seat.section))
-        .chain(params.sections.iter().copied())
-        .chain(standing);
+    let requested =
+        (params.seats.iter().map(|seat| seat.section)).chain(params.sections.iter().copied()).chain(standing);
     let mut legs = requested.filter_map(|section| match roles.role(section) {
         Role::Leg { leg, .. } => Some(*leg),
         _ => None,

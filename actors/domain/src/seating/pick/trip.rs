@@ -41,8 +41,7 @@ impl Seating {
         split: bool,
         trip: Trip,
     ) -> Result<Vec<SeatRun>, Rejection> {
-        let coaches =
-            (filter.sections.iter()).map(|head| self.candidates(roles, filter, *head, trip));
+        let coaches = (filter.sections.iter()).map(|head| self.candidates(roles, filter, *head, trip));
         let coaches: Vec<Vec<Candidate>> = coaches.collect();
         let party = usize::from(quantity).max(1);
         let free = coaches.iter().map(Vec::len).sum::<usize>();
@@ -61,14 +60,9 @@ impl Seating {
             });
             let is_free = |head: SeatRef| {
                 let mut legs = roles.sections_of(head.section, Some(trip)).into_iter();
-                legs.all(|section| {
-                    self.seats.state(SeatRef { section, ..head }) == Some(SeatState::Free)
-                })
+                legs.all(|section| self.seats.state(SeatRef { section, ..head }) == Some(SeatState::Free))
             };
-            if let Some(run) =
-                self.seats
-                    .best_with_companions(filter, quantity, designated_run, &is_free)
-            {
+            if let Some(run) = self.seats.best_with_companions(filter, quantity, designated_run, &is_free) {
                 return Ok(vec![run]);
             }
         }
@@ -84,8 +78,7 @@ impl Seating {
             None => None,
         };
         let Some(chosen) = chosen else {
-            let rows =
-                (coaches.iter()).flat_map(|coach| coach.chunk_by(|a, b| is_together(&[*a, *b])));
+            let rows = (coaches.iter()).flat_map(|coach| coach.chunk_by(|a, b| is_together(&[*a, *b])));
             let longest = rows.map(<[Candidate]>::len).max().unwrap_or(0);
             return Err(Rejection::NotEnoughAdjacent {
                 longest: longest.min(party.saturating_sub(1)) as u16,
@@ -101,13 +94,7 @@ impl Seating {
 
     /// Returns one coach's matching seats that are available for the whole trip, in seat order. A coach has one section
     /// for each leg, and `head` is that of the trip's first leg.
-    fn candidates(
-        &self,
-        roles: &SectionRoles,
-        filter: &SeatFilter<'_>,
-        head: u16,
-        trip: Trip,
-    ) -> Vec<Candidate> {
+    fn candidates(&self, roles: &SectionRoles, filter: &SeatFilter<'_>, head: u16, trip: Trip) -> Vec<Candidate> {
         let Role::Leg { coach, .. } = roles.role(head) else {
             return Vec::new();
         };
@@ -116,19 +103,15 @@ impl Seating {
             return Vec::new();
         }
         // A *plane* is a bitmap of one leg's available seats. Both lists run outwards from the trip.
-        let planes = |legs: &[u16]| -> Vec<Vec<u64>> {
-            (legs.iter().map(|leg| self.seats.free_in_all(&[*leg]))).collect()
-        };
+        let planes =
+            |legs: &[u16]| -> Vec<Vec<u64>> { (legs.iter().map(|leg| self.seats.free_in_all(&[*leg]))).collect() };
         let legs = roles.coach(*coach);
         let mut before = planes(legs.get(..usize::from(trip.from)).unwrap_or_default());
         before.reverse();
         let after = planes(legs.get(usize::from(trip.to)..).unwrap_or_default());
         let layout = &self.seats.layout;
         let candidate = |number: u32| {
-            let seat = SeatRef {
-                section: head,
-                seat: number,
-            };
+            let seat = SeatRef { section: head, seat: number };
             let (stretch, offset) = layout.locate(seat)?;
             let word = layout.wheelchair_word(stretch.word.saturating_add(offset >> 6));
             self.seats.matches(filter, seat).then(|| Candidate {
@@ -153,15 +136,11 @@ impl Seating {
         let (mut is_full, mut held) = (false, 0);
         for from in trip.from..trip.to {
             let to = from.saturating_add(1);
-            let legs = (filter.sections.iter())
-                .flat_map(|head| roles.sections_of(*head, Some(Trip { from, to })));
+            let legs = (filter.sections.iter()).flat_map(|head| roles.sections_of(*head, Some(Trip { from, to })));
             let mut sections: Vec<u16> = legs.collect();
             sections.sort_unstable();
             let sections = &sections;
-            let (free_here, held_here) = self.seats.free_and_held(&SeatFilter {
-                sections,
-                ..*filter
-            });
+            let (free_here, held_here) = self.seats.free_and_held(&SeatFilter { sections, ..*filter });
             is_full |= free_here < quantity.into();
             held = held_here.max(held);
         }
@@ -173,13 +152,8 @@ impl Seating {
             let part = Some(Trip { to: *to, ..trip });
             let seats = filter.sections.iter().map(|head| {
                 let plane = self.seats.free_in_all(&roles.sections_of(*head, part));
-                let seats = set_bits(&plane).map(|seat| SeatRef {
-                    section: *head,
-                    seat,
-                });
-                seats
-                    .filter(|seat| self.seats.matches(filter, *seat))
-                    .count()
+                let seats = set_bits(&plane).map(|seat| SeatRef { section: *head, seat });
+                seats.filter(|seat| self.seats.matches(filter, *seat)).count()
             });
             seats.sum::<usize>() >= quantity.into()
         };
@@ -205,15 +179,12 @@ fn fragment_cost(planes: &[Vec<u64>], seat: u32) -> u32 {
 /// Returns the distance from the first seat of a window to its last, in seats.
 fn span(window: &[Candidate]) -> u32 {
     let ends = window.first().zip(window.last());
-    ends.map_or(0, |(first, last)| {
-        last.seat.seat.saturating_sub(first.seat.seat)
-    })
+    ends.map_or(0, |(first, last)| last.seat.seat.saturating_sub(first.seat.seat))
 }
 
 fn is_together(window: &[Candidate]) -> bool {
     let stretch = |it: &Candidate| it.stretch;
-    span(window) as usize == window.len().saturating_sub(1)
-        && window.first().map(stretch) == window.last().map(stretch)
+    span(window) as usize == window.len().saturating_sub(1) && window.first().map(stretch) == window.last().map(stretch)
 }
 
 /// Returns the best seats of any coaches, for a party that no coach has room for.

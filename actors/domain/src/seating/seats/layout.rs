@@ -122,29 +122,18 @@ impl Layout {
         let mut seats_total = 0_u32;
         let mut seated_total = 0_u32;
         if venue.sections.len() > usize::from(u16::MAX) {
-            return Err(VenueError::TooManySections {
-                sections: venue.sections.len(),
-            });
+            return Err(VenueError::TooManySections { sections: venue.sections.len() });
         }
         for (section, plan) in (0_u16..).zip(&venue.sections) {
             let seats = match plan {
                 SectionPlan::General { capacity, .. } => {
-                    sections.push(Section::General {
-                        number: general_capacities.len() as u32,
-                    });
+                    sections.push(Section::General { number: general_capacities.len() as u32 });
                     general_capacities.push(*capacity);
                     *capacity
                 }
-                SectionPlan::Seated {
-                    focal_x,
-                    focal_y,
-                    rows,
-                } => {
+                SectionPlan::Seated { focal_x, focal_y, rows } => {
                     let seats = split_rows(section, rows, (*focal_x, *focal_y), &mut drafts)?;
-                    sections.push(Section::Seated {
-                        base: seated_total,
-                        seats,
-                    });
+                    sections.push(Section::Seated { base: seated_total, seats });
                     seated_total = seated_total.saturating_add(seats);
                     seats
                 }
@@ -191,9 +180,10 @@ impl Layout {
             self.accessible_word = self.accessible_word.min(word);
             for seats in draft.seats.chunks(64) {
                 // Fold in reverse, so that the first seat ends up in bit 0.
-                let bits = seats.iter().rev().fold(0_u64, |bits, seat| {
-                    bits << 1 | u64::from(seat.attributes.contains(Attributes::ACCESSIBLE))
-                });
+                let bits = seats
+                    .iter()
+                    .rev()
+                    .fold(0_u64, |bits, seat| bits << 1 | u64::from(seat.attributes.contains(Attributes::ACCESSIBLE)));
                 self.wheelchairs.push(bits);
             }
         }
@@ -207,9 +197,7 @@ impl Layout {
         }
         let (lightest, is_unimodal) = valley(&weights);
         let pool = self.assign_pool(draft, id);
-        self.word_count = self
-            .word_count
-            .saturating_add(draft.seats.len().div_ceil(64));
+        self.word_count = self.word_count.saturating_add(draft.seats.len().div_ceil(64));
         if let (Some(first), Some(last)) = (draft.seats.first(), draft.seats.last()) {
             self.ends.push([first.x, first.y, last.x, last.y]);
         }
@@ -232,8 +220,7 @@ impl Layout {
         let end = id.saturating_add(1);
         let same_group = matches!(self.groups.last(), Some(group)
             if group.accessible == draft.accessible && group.category == draft.category);
-        let same_pool =
-            same_group && matches!(self.pools.last(), Some(pool) if pool.section == draft.section);
+        let same_pool = same_group && matches!(self.pools.last(), Some(pool) if pool.section == draft.section);
         if !same_pool {
             self.pools.push(Pool {
                 accessible: draft.accessible,
@@ -280,10 +267,7 @@ impl Layout {
     }
 
     /// Returns a section's stretches with their indexes, in seat order.
-    pub(crate) fn stretches_of_section(
-        &self,
-        section: u16,
-    ) -> impl Iterator<Item = (u32, &Stretch)> {
+    pub(crate) fn stretches_of_section(&self, section: u16) -> impl Iterator<Item = (u32, &Stretch)> {
         let mut seat = 0_u32;
         core::iter::from_fn(move || {
             let id = self.stretch_of(SeatRef { section, seat })?;
@@ -319,11 +303,7 @@ fn split_rows<'a>(
     let mut first_seat = 0_u32;
     for (row, plan) in rows.iter().enumerate() {
         if plan.seats.len() > usize::from(u16::MAX) {
-            return Err(VenueError::RowTooLong {
-                section,
-                row,
-                seats: plan.seats.len(),
-            });
+            return Err(VenueError::RowTooLong { section, row, seats: plan.seats.len() });
         }
         let together = |a: &SeatPlan, b: &SeatPlan| {
             !a.aisle_after && a.category == b.category && is_accessible(a) == is_accessible(b)
@@ -333,15 +313,7 @@ fn split_rows<'a>(
             if let Some(seat) = seats.first() {
                 let accessible = is_accessible(seat);
                 let category = seat.category;
-                drafts.push(Draft {
-                    accessible,
-                    category,
-                    section,
-                    first_seat,
-                    adjoins_previous,
-                    seats,
-                    focal,
-                });
+                drafts.push(Draft { accessible, category, section, first_seat, adjoins_previous, seats, focal });
             }
             adjoins_previous = seats.last().is_some_and(|seat| !seat.aisle_after);
             first_seat = first_seat.saturating_add(seats.len() as u32);
@@ -354,16 +326,14 @@ fn split_rows<'a>(
 }
 
 fn is_accessible(seat: &SeatPlan) -> bool {
-    seat.attributes.contains(Attributes::ACCESSIBLE)
-        || seat.attributes.contains(Attributes::COMPANION)
+    seat.attributes.contains(Attributes::ACCESSIBLE) || seat.attributes.contains(Attributes::COMPANION)
 }
 
 /// Returns the distance, rounded down.
 pub(crate) fn distance((x, y): (i64, i64), (other_x, other_y): (i64, i64)) -> u64 {
     let (dx, dy) = (x.abs_diff(other_x), y.abs_diff(other_y));
-    let square = u128::from(dx)
-        .saturating_mul(u128::from(dx))
-        .saturating_add(u128::from(dy).saturating_mul(u128::from(dy)));
+    let square =
+        u128::from(dx).saturating_mul(u128::from(dx)).saturating_add(u128::from(dy).saturating_mul(u128::from(dy)));
     square.isqrt() as u64
 }
 
@@ -372,11 +342,7 @@ fn weight(seat: &SeatPlan, (focal_x, focal_y): (i32, i32)) -> u64 {
     let place = (i64::from(seat.x), i64::from(seat.y));
     let focal = (i64::from(focal_x), i64::from(focal_y));
     let distance = distance(place, focal).min(DISTANCE_MAX);
-    let penalty = if seat.attributes.contains(Attributes::RESTRICTED_VIEW) {
-        RESTRICTED_VIEW_PENALTY
-    } else {
-        0
-    };
+    let penalty = if seat.attributes.contains(Attributes::RESTRICTED_VIEW) { RESTRICTED_VIEW_PENALTY } else { 0 };
     distance.saturating_add(penalty)
 }
 
@@ -384,10 +350,7 @@ fn weight(seat: &SeatPlan, (focal_x, focal_y): (i32, i32)) -> u64 {
 fn valley(weights: &[u64]) -> (u16, bool) {
     let lightest = weights.iter().enumerate().min_by_key(|(_, it)| **it);
     let lightest = lightest.map_or(0, |(index, _)| index);
-    let falls = weights
-        .iter()
-        .take(lightest.saturating_add(1))
-        .is_sorted_by(|a, b| a >= b);
+    let falls = weights.iter().take(lightest.saturating_add(1)).is_sorted_by(|a, b| a >= b);
     let rises = weights.iter().skip(lightest).is_sorted();
     (lightest as u16, falls && rises)
 }

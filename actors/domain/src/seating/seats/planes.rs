@@ -9,17 +9,8 @@ use crate::seating::seats::{Seats, Section};
 /// A section's seats by state, with one bit per seat, lowest bit first. A seat in no plane is available.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SectionPlanes {
-    Seated {
-        seats: u32,
-        held: Vec<u64>,
-        sold: Vec<u64>,
-        blocked: Vec<u64>,
-    },
-    General {
-        capacity: u32,
-        held: u32,
-        sold: u32,
-    },
+    Seated { seats: u32, held: Vec<u64>, sold: Vec<u64>, blocked: Vec<u64> },
+    General { capacity: u32, held: u32, sold: u32 },
 }
 
 impl Seats {
@@ -29,11 +20,7 @@ impl Seats {
             Section::General { number } => {
                 let general = self.generals.get(*number as usize)?;
                 let (capacity, held, sold) = (general.capacity, general.held, general.sold);
-                Some(SectionPlanes::General {
-                    capacity,
-                    held,
-                    sold,
-                })
+                Some(SectionPlanes::General { capacity, held, sold })
             }
             Section::Seated { seats, .. } => Some(SectionPlanes::Seated {
                 seats: *seats,
@@ -79,8 +66,7 @@ impl Seats {
     /// Returns the (first seat, count) of each maximal run of a section's seats in `state`, in seat order.
     pub(crate) fn runs_in(&self, section: u16, state: SeatState) -> Vec<(u32, u32)> {
         let mut runs: Vec<(u32, u32)> = Vec::new();
-        let Some(Section::Seated { seats, .. }) = self.layout.sections.get(usize::from(section))
-        else {
+        let Some(Section::Seated { seats, .. }) = self.layout.sections.get(usize::from(section)) else {
             return runs;
         };
         let plane = self.plane(section, *seats, state);
@@ -97,7 +83,6 @@ impl Seats {
 
     /// Returns whether the `count` seats from `first` all exist and are in `state`.
     pub(crate) fn all_in(&self, section: u16, first: u32, count: u32, state: SeatState) -> bool {
-        (first..first.saturating_add(count))
-            .all(|seat| self.state(SeatRef { section, seat }) == Some(state))
+        (first..first.saturating_add(count)).all(|seat| self.state(SeatRef { section, seat }) == Some(state))
     }
 }

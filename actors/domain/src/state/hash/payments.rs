@@ -43,23 +43,14 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
         hash_price(price, words);
     }
     hash_all(charges, words, |charge, words| {
-        let Charge {
-            elsewhere: other_provider,
-            reference,
-            money,
-            disposition,
-            next_refund_number,
-            history,
-        } = charge;
+        let Charge { elsewhere: other_provider, reference, money, disposition, next_refund_number, history } = charge;
         if let Some(history) = history {
             history.put(&mut words.buffer);
         }
         if let Some(provider) = other_provider {
             hash_text(provider.as_str(), words);
         }
-        hash_all(reference.as_bytes(), words, |byte, words| {
-            words.add(u64::from(*byte))
-        });
+        hash_all(reference.as_bytes(), words, |byte, words| words.add(u64::from(*byte)));
         hash_money(money, words);
         words.add((*disposition as u64) << 16 | u64::from(*next_refund_number));
     });

@@ -6,18 +6,13 @@
 use super::{WordHasher, hash_all, hash_text};
 use crate::orders::{PriceList, PricesState};
 use crate::price::{
-    AppliedDiscount, Audience, Fee, FeePer, Kind, Limits, List, Price, PricedTicket, Rule,
-    TaxRounding, TaxRoundingLevel, Taxes, TicketType,
+    AppliedDiscount, Audience, Fee, FeePer, Kind, Limits, List, Price, PricedTicket, Rule, TaxRounding,
+    TaxRoundingLevel, Taxes, TicketType,
 };
 use crate::stored::{Stored, is_default};
 
 pub(super) fn hash_prices(prices: &PricesState, words: &mut WordHasher) {
-    let PricesState {
-        lists,
-        of_holds,
-        of_orders,
-        codes,
-    } = prices;
+    let PricesState { lists, of_holds, of_orders, codes } = prices;
     hash_unless_default(codes, words);
     hash_all(lists, words, |list, words| {
         let PriceList { list, source } = list.as_ref();
@@ -35,25 +30,9 @@ pub(super) fn hash_prices(prices: &PricesState, words: &mut WordHasher) {
 }
 
 pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
-    let Price {
-        version,
-        origin,
-        at_ms,
-        eligible_rules,
-        tickets,
-        discounts,
-        tax,
-        total,
-        codes,
-    } = price;
+    let Price { version, origin, at_ms, eligible_rules, tickets, discounts, tax, total, codes } = price;
     hash_unless_default(codes, words);
-    for word in [
-        u64::from(*origin) << 32 | u64::from(*version),
-        *at_ms,
-        *eligible_rules,
-        *tax as u64,
-        *total as u64,
-    ] {
+    for word in [u64::from(*origin) << 32 | u64::from(*version), *at_ms, *eligible_rules, *tax as u64, *total as u64] {
         words.add(word);
     }
     hash_all(tickets, words, |paid: &PricedTicket, words| {
@@ -61,48 +40,23 @@ pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
         words.add(paid.price as u64);
     });
     hash_all(discounts, words, |discount, words| {
-        let AppliedDiscount {
-            rule,
-            ticket,
-            amount,
-        } = discount;
+        let AppliedDiscount { rule, ticket, amount } = discount;
         words.add(u64::from(*rule) << 16 | u64::from(*ticket));
         words.add(*amount as u64);
     });
 }
 
 fn hash_list(list: &List, words: &mut WordHasher) {
-    let List {
-        currency,
-        decimals,
-        taxes,
-        types,
-        prices,
-        fees,
-        limits,
-        terms,
-    } = list;
+    let List { currency, decimals, taxes, types, prices, fees, limits, terms } = list;
     hash_text(currency, words);
     words.add(u64::from(*decimals));
-    let Taxes {
-        included,
-        per,
-        round,
-    } = taxes;
+    let Taxes { included, per, round } = taxes;
     let rounds_per_ticket = *per == TaxRoundingLevel::Ticket;
     for flag in [*included, rounds_per_ticket, *round == TaxRounding::Down] {
         words.add(u64::from(flag));
     }
     hash_all(types, words, |kind, words| {
-        let TicketType {
-            id,
-            names,
-            tax_ppm,
-            most,
-            from_ms,
-            until_ms,
-            audience,
-        } = kind;
+        let TicketType { id, names, tax_ppm, most, from_ms, until_ms, audience } = kind;
         hash_text(id, words);
         hash_all(names, words, |(language, name), words| {
             hash_text(language, words);
@@ -117,40 +71,19 @@ fn hash_list(list: &List, words: &mut WordHasher) {
         hash_all(row, words, |price, words| hash_option(*price, words));
     });
     hash_all(fees, words, |fee, words| {
-        let Fee {
-            name,
-            amount,
-            share_ppm,
-            per,
-            tax_ppm,
-            channels,
-            types,
-            on_free_tickets,
-            by_post,
-        } = fee;
+        let Fee { name, amount, share_ppm, per, tax_ppm, channels, types, on_free_tickets, by_post } = fee;
         hash_text(name, words);
         words.add(*amount as u64);
         words.add(u64::from(*per == FeePer::Order));
         words.add(u64::from(*tax_ppm));
         hash_numbers(channels, words);
         if fee.has_level_3_keys() {
-            words.add(
-                u64::from(*by_post) << 33
-                    | u64::from(*share_ppm) << 1
-                    | u64::from(*on_free_tickets),
-            );
+            words.add(u64::from(*by_post) << 33 | u64::from(*share_ppm) << 1 | u64::from(*on_free_tickets));
             hash_numbers(types, words);
         }
     });
     hash_all(limits, words, |limits, words| {
-        let Limits {
-            id,
-            audience,
-            budget,
-            uses,
-            uses_per_buyer,
-            reopens,
-        } = limits;
+        let Limits { id, audience, budget, uses, uses_per_buyer, reopens } = limits;
         hash_text(id, words);
         hash_audience(audience, words);
         hash_option(*budget, words);
@@ -184,11 +117,7 @@ fn hash_rule(rule: &Rule, words: &mut WordHasher) {
     let (tag, parameters, amount): (u64, u64, i64) = match kind {
         Kind::Percent { off_ppm } => (1, u64::from(*off_ppm), 0),
         Kind::Amount { off } => (2, 0, *off),
-        Kind::Cheapest {
-            group,
-            take,
-            off_ppm,
-        } => {
+        Kind::Cheapest { group, take, off_ppm } => {
             let groups = u64::from(*group) << 48 | u64::from(*take) << 32;
             (3, groups | u64::from(*off_ppm), 0)
         }
@@ -218,12 +147,7 @@ fn hash_rule(rule: &Rule, words: &mut WordHasher) {
 }
 
 fn hash_audience(audience: &Audience, words: &mut WordHasher) {
-    let Audience {
-        channels,
-        members,
-        codes,
-        uses_per_code,
-    } = audience;
+    let Audience { channels, members, codes, uses_per_code } = audience;
     hash_unless_default(uses_per_code, words);
     hash_numbers(channels, words);
     for texts in [members, codes] {
@@ -232,9 +156,7 @@ fn hash_audience(audience: &Audience, words: &mut WordHasher) {
 }
 
 fn hash_numbers(numbers: &[u16], words: &mut WordHasher) {
-    hash_all(numbers, words, |number, words| {
-        words.add(u64::from(*number))
-    });
+    hash_all(numbers, words, |number, words| words.add(u64::from(*number)));
 }
 
 fn hash_option(amount: Option<i64>, words: &mut WordHasher) {

@@ -48,15 +48,11 @@ struct Cohort {
 impl Cohort {
     /// Returns the seconds that its visitors have had to use their passes.
     fn waited(&self, now_second: u64) -> u64 {
-        now_second
-            .saturating_sub(self.second)
-            .saturating_sub(self.halted_s)
+        now_second.saturating_sub(self.second).saturating_sub(self.halted_s)
     }
 
     fn unused(&self) -> u64 {
-        self.admitted
-            .saturating_sub(self.used)
-            .saturating_sub(self.used_now)
+        self.admitted.saturating_sub(self.used).saturating_sub(self.used_now)
     }
 }
 
@@ -120,8 +116,7 @@ impl ShowUpEstimator {
     /// Drops cohorts whose passes expired after losing time to a pause, because their outcome cannot be known.
     pub(super) fn drop_interrupted(&mut self, pass_ttl_ms: u32) {
         let ended = self.now_second.saturating_sub(second(pass_ttl_ms.into()));
-        self.cohorts
-            .retain(|cohort| cohort.halted_s == 0 || cohort.second > ended);
+        self.cohorts.retain(|cohort| cohort.halted_s == 0 || cohort.second > ended);
     }
 
     /// Adds the current second's observations, which are now complete.
@@ -161,9 +156,7 @@ impl ShowUpEstimator {
     pub(super) fn use_pass(&mut self, admitted_ms: u64) {
         let admitted = second(admitted_ms);
         self.uses = self.uses.saturating_add(1);
-        let at = self
-            .cohorts
-            .partition_point(|cohort| cohort.second < admitted);
+        let at = self.cohorts.partition_point(|cohort| cohort.second < admitted);
         if let Some(cohort) = self.cohorts.get_mut(at)
             && cohort.second == admitted
         {
@@ -214,11 +207,7 @@ impl ShowUpEstimator {
     /// Returns the least time that the curve must cover, because fast bots can make the mean delay misleadingly short.
     /// It is 0 if the time to choose is under a minute, since such a sale is not configured for human buyers.
     fn stragglers_s(&self) -> u64 {
-        if self.choosing_s < STRAGGLING_S {
-            0
-        } else {
-            self.choosing_s.saturating_add(STRAGGLING_S)
-        }
+        if self.choosing_s < STRAGGLING_S { 0 } else { self.choosing_s.saturating_add(STRAGGLING_S) }
     }
 
     /// Returns the mean time from admission to using a pass.
@@ -311,10 +300,7 @@ mod tests {
             })
             .sum();
         let estimate = estimator.expected();
-        assert!(
-            estimate.abs_diff(expected) * 50 < expected,
-            "{estimate} of {expected}"
-        );
+        assert!(estimate.abs_diff(expected) * 50 < expected, "{estimate} of {expected}");
     }
 
     #[test]

@@ -10,11 +10,7 @@ use crate::model::seating::{self, Section, State};
 fn available(sections: &[Section]) -> u32 {
     let counts = sections.iter().map(|section| match section {
         Section::Seats(seats) => seats.iter().filter(|it| it.state == State::Free).count() as u32,
-        Section::General {
-            capacity,
-            held,
-            sold,
-        } => capacity - held - sold,
+        Section::General { capacity, held, sold } => capacity - held - sold,
     });
     counts.sum()
 }
@@ -32,21 +28,11 @@ impl Reference {
         for pair in self.sections.iter().zip(&mut sections) {
             match pair {
                 (Section::Seats(old), Section::Seats(new)) => {
-                    old.iter()
-                        .zip(new)
-                        .for_each(|(old, new)| new.state = old.state);
+                    old.iter().zip(new).for_each(|(old, new)| new.state = old.state);
                 }
                 (
-                    Section::General {
-                        held: was_held,
-                        sold: was_sold,
-                        ..
-                    },
-                    Section::General {
-                        capacity,
-                        held,
-                        sold,
-                    },
+                    Section::General { held: was_held, sold: was_sold, .. },
+                    Section::General { capacity, held, sold },
                 ) => {
                     (*held, *sold) = (*was_held, *was_sold);
                     fits &= *held + *sold <= *capacity;
@@ -64,19 +50,8 @@ impl Reference {
             return Err(Rejection::InventoryInUse);
         }
         let usage = self.usage();
-        let used = |channel| {
-            usage
-                .iter()
-                .filter(|it| it.1 == channel)
-                .map(|it| it.2)
-                .sum::<u32>()
-        };
-        let promised: u32 = self
-            .rules
-            .channels
-            .iter()
-            .map(|it| it.floor.saturating_sub(used(it.channel.0)))
-            .sum();
+        let used = |channel| usage.iter().filter(|it| it.1 == channel).map(|it| it.2).sum::<u32>();
+        let promised: u32 = self.rules.channels.iter().map(|it| it.floor.saturating_sub(used(it.channel.0))).sum();
         if available(&sections) < promised && available(&sections) < available(&self.sections) {
             return Err(Rejection::RulesInvalid);
         }

@@ -39,11 +39,7 @@ impl Dates {
         let mut shops = vec![open(); 3];
         let order = shops[OLD].buy(1, "");
         let (contact, referral) = (envelope(), String::new());
-        shops[OLD].run(Service::DescribeOrder {
-            order,
-            contact,
-            referral,
-        });
+        shops[OLD].run(Service::DescribeOrder { order, contact, referral });
         let mut dates = Dates::new(shops);
         let exchange = dates.begin(OLD, order, NEW, section);
         (dates, exchange)
@@ -58,21 +54,10 @@ impl Dates {
 
     fn begin(&mut self, old: usize, order: OrderId, new: usize, section: u16) -> Exchange {
         let hold = cart(&mut self.shops[new], section, 1, false);
-        let price = self.shops[new]
-            .sale
-            .price_of_hold(hold)
-            .unwrap()
-            .price
-            .total;
+        let price = self.shops[new].sale.price_of_hold(hold).unwrap().price.total;
         let basis = self.shops[old].sale.exchange_basis(order, &[0]).unwrap();
-        let total = self.shops[new]
-            .sale
-            .exchange_cost(hold, PARTNER, &basis)
-            .unwrap();
-        let quote = self.shops[old]
-            .sale
-            .quote_trade_in((order, &[0]), total, false, 0)
-            .unwrap();
+        let total = self.shops[new].sale.exchange_cost(hold, PARTNER, &basis).unwrap();
+        let quote = self.shops[old].sale.quote_trade_in((order, &[0]), total, false, 0).unwrap();
         let terms = Exchange {
             old_event: id(old),
             trade_in: TradeIn {
@@ -95,11 +80,8 @@ impl Dates {
             payment: charge().reference,
         };
         let (exchange, note) = (Box::new(terms.clone()), envelope());
-        let stage = Service::StageExchange {
-            exchange: exchange.clone(),
-            contact: envelope(),
-            holders: vec![envelope()],
-        };
+        let stage =
+            Service::StageExchange { exchange: exchange.clone(), contact: envelope(), holders: vec![envelope()] };
         self.run(new, stage);
         self.run(old, Service::BeginExchange { exchange, note });
         terms
@@ -129,13 +111,7 @@ impl Dates {
     }
 
     fn cut(&self, ends: &[usize]) -> Dates {
-        Dates::new(
-            self.history
-                .iter()
-                .zip(ends)
-                .map(|(states, end)| states[*end].clone())
-                .collect(),
-        )
+        Dates::new(self.history.iter().zip(ends).map(|(states, end)| states[*end].clone()).collect())
     }
 
     fn sold(&self) -> Vec<u32> {
@@ -146,10 +122,7 @@ impl Dates {
     fn money(&self) -> [i64; 2] {
         let balances = self.shops.iter().flat_map(|it| it.sale.ledger().balances());
         let clearing = balances.filter(|it| it.account == Account::Clearing);
-        [
-            self.shops.iter().map(|it| takings(it, Method::Cash)).sum(),
-            clearing.map(|it| it.amount).sum(),
-        ]
+        [self.shops.iter().map(|it| takings(it, Method::Cash)).sum(), clearing.map(|it| it.amount).sum()]
     }
 
     fn findings(&self, event: usize) -> Vec<Finding> {
@@ -164,16 +137,8 @@ impl Dates {
 
 fn scan(shop: &mut Shop, order: OrderId) {
     let ticket = shop.sale.tickets(order).unwrap()[0].number;
-    let scan = Scan {
-        at_ms: shop.now_ms,
-        is_offline: true,
-        ..Scan::default()
-    };
-    shop.run(Service::RecordScan {
-        ticket,
-        generation: 0,
-        scan,
-    });
+    let scan = Scan { at_ms: shop.now_ms, is_offline: true, ..Scan::default() };
+    shop.run(Service::RecordScan { ticket, generation: 0, scan });
 }
 
 /// Completes an exchange, and then loses all of it in one event.
@@ -197,22 +162,12 @@ fn exchange_is_all_or_nothing_wherever_the_logs_end() {
                 // The event is over, so only the terms of the original time allow the exchange.
                 dates.shops[OLD].now_ms += 70 * 86_400_000;
                 dates.resolve(&turns);
-                let result = (
-                    dates.sold(),
-                    dates.money(),
-                    dates.shops[OLD].owed(exchange.trade_in.order),
-                );
+                let result = (dates.sold(), dates.money(), dates.shops[OLD].owed(exchange.trade_in.order));
                 assert!(
-                    result == (vec![0, 1], [cash, 0], refund)
-                        || !was_committed && result == (vec![1, 0], [0, 0], 0),
+                    result == (vec![0, 1], [cash, 0], refund) || !was_committed && result == (vec![1, 0], [0, 0], 0),
                     "{old} {new}: {result:?}"
                 );
-                assert!(
-                    [OLD, NEW]
-                        .iter()
-                        .flat_map(|it| dates.findings(*it))
-                        .all(|it| it == Finding::Redone)
-                );
+                assert!([OLD, NEW].iter().flat_map(|it| dates.findings(*it)).all(|it| it == Finding::Redone));
             }
         }
     }
@@ -241,11 +196,7 @@ fn chain_of_exchanges_leaves_one_ticket_wherever_the_middle_log_ends() {
         for turns in [[0, 1, 2], [2, 1, 0]] {
             let mut dates = whole.cut(&[last(OLD), end, last(2)]);
             dates.resolve(&turns);
-            assert_eq!(
-                (dates.sold(), dates.money()),
-                (vec![0, 0, 1], [10_400, 0]),
-                "{end} {turns:?}"
-            );
+            assert_eq!((dates.sold(), dates.money()), (vec![0, 0, 1], [10_400, 0]), "{end} {turns:?}");
             assert!(dates.findings(NEW).iter().all(|it| *it == Finding::Redone));
         }
     }
@@ -258,16 +209,8 @@ fn change_to_the_old_order_before_the_decision_aborts_the_exchange() {
         |shop, order| _ = shop.refund(order, &[]).unwrap(),
         |shop, order| shop.run(Service::RefundAmount { order, amount: 100 }),
         |shop, order| {
-            let dispute = Dispute {
-                stage: DisputeStage::Open,
-                amount: 10_300,
-                fee: 0,
-            };
-            shop.run(Service::RecordDispute {
-                order,
-                charge: *charge(),
-                dispute,
-            });
+            let dispute = Dispute { stage: DisputeStage::Open, amount: 10_300, fee: 0 };
+            shop.run(Service::RecordDispute { order, charge: *charge(), dispute });
         },
         |shop, _| shop.run(Service::CancelEvent),
         |shop, _| shop.run(Command::ReopenSale),
@@ -285,10 +228,7 @@ fn change_to_the_old_order_before_the_decision_aborts_the_exchange() {
         assert_eq!(dates.shops[NEW].sale.hold(exchange.hold).cloned(), cart);
         assert_eq!(dates.money(), [0, 0]);
         // Only the old order's contact is left.
-        assert_eq!(
-            [OLD, NEW].map(|it| dates.shops[it].sale.vault().live_count()),
-            [1, 0]
-        );
+        assert_eq!([OLD, NEW].map(|it| dates.shops[it].sale.vault().live_count()), [1, 0]);
     }
 }
 
@@ -311,11 +251,7 @@ fn new_event_can_refuse_only_before_it_has_voted() {
     dates.deliver(OLD);
     let new = &mut dates.shops[NEW];
     new.now_ms += 86_400_000;
-    let confirm = |hold, order| Command::ConfirmHold {
-        hold,
-        order,
-        payment: charge().reference,
-    };
+    let confirm = |hold, order| Command::ConfirmHold { hold, order, payment: charge().reference };
     for command in [
         Command::ReleaseHold { hold },
         confirm(hold, OrderId(7)),
@@ -331,10 +267,7 @@ fn new_event_can_refuse_only_before_it_has_voted() {
     dates.shops[NEW].run(Service::SweepOrders);
     dates.settle();
     assert_eq!(dates.shops[OLD].owed(trade_in.order), 10_300);
-    assert_eq!(
-        (dates.money(), dates.debt(NEW, NEW_ORDER)),
-        ([10_200, 0], 10_200)
-    );
+    assert_eq!((dates.money(), dates.debt(NEW, NEW_ORDER)), ([10_200, 0], 10_200));
 }
 
 #[test]
@@ -345,23 +278,13 @@ fn personal_data_follows_the_exchange_unless_it_is_erased_meanwhile() {
         if is_erased {
             // The old order's contact, and what the repeated `StageExchange` has stored.
             dates.run(OLD, Service::EraseEnvelopes { numbers: vec![0] });
-            dates.run(
-                NEW,
-                Service::EraseEnvelopes {
-                    numbers: vec![2, 3],
-                },
-            );
+            dates.run(NEW, Service::EraseEnvelopes { numbers: vec![2, 3] });
         }
         dates.settle();
         let (old, new) = (&dates.shops[OLD].sale, &dates.shops[NEW].sale);
-        let note = old
-            .vault()
-            .envelope(old.reversals(exchange.trade_in.order)[0].note);
+        let note = old.vault().envelope(old.reversals(exchange.trade_in.order)[0].note);
         let holder = new.holder(new.tickets(NEW_ORDER).unwrap()[0].number);
-        assert_eq!(
-            [note, holder, new.contact(NEW_ORDER)].map(|it| it.is_none()),
-            [is_erased; 3]
-        );
+        assert_eq!([note, holder, new.contact(NEW_ORDER)].map(|it| it.is_none()), [is_erased; 3]);
     }
 }
 
@@ -373,24 +296,16 @@ fn credit_and_difference_are_refunded_if_the_lost_new_seat_is_taken() {
     cart(&mut dates.shops[NEW], 1, 400, true);
     dates.resolve(&[OLD, NEW]);
     assert!(matches!(dates.findings(NEW)[..], [Finding::Lost { .. }]));
-    assert_eq!(
-        dates.findings(OLD),
-        [Finding::Compensated { peer: id(NEW) }]
-    );
-    assert_eq!(
-        (dates.money(), dates.debt(OLD, order)),
-        ([10_200, 0], 10_200)
-    );
+    assert_eq!(dates.findings(OLD), [Finding::Compensated { peer: id(NEW) }]);
+    assert_eq!((dates.money(), dates.debt(OLD, order)), ([10_200, 0], 10_200));
     assert_eq!(dates.shops[OLD].owed(order), 10_300);
 }
 
 #[test]
 fn unused_new_order_is_cancelled_if_the_old_ticket_was_used_after_the_loss() {
     let peer = id(OLD);
-    for (is_used, finding, debt) in [
-        (false, Finding::Compensated { peer }, 10_200),
-        (true, Finding::Kept { peer }, 0),
-    ] {
+    for (is_used, finding, debt) in [(false, Finding::Compensated { peer }, 10_200), (true, Finding::Kept { peer }, 0)]
+    {
         let (mut dates, order) = lose_half(OLD);
         scan(&mut dates.shops[OLD], order);
         if is_used {
@@ -398,10 +313,7 @@ fn unused_new_order_is_cancelled_if_the_old_ticket_was_used_after_the_loss() {
         }
         dates.resolve(&[OLD, NEW]);
         assert_eq!(dates.findings(NEW), [finding]);
-        assert_eq!(
-            (dates.sold(), dates.debt(NEW, NEW_ORDER)),
-            (vec![1, is_used.into(), 0], debt)
-        );
+        assert_eq!((dates.sold(), dates.debt(NEW, NEW_ORDER)), (vec![1, is_used.into(), 0], debt));
         assert_eq!(dates.money()[1] != 0, is_used);
     }
 }

@@ -28,10 +28,7 @@ fn an_order_fee_is_paid_once() {
         let new = exchange_by_seats(shop, old, 0, 1).unwrap();
         let price = shop.sale.price_of_order(new).unwrap().price;
         assert_eq!(spent(shop), 2 * 2_000 + 300 + second_fee);
-        assert_eq!(
-            (price.tickets[0].price, price.total),
-            (2_000, 2_000 + second_fee)
-        );
+        assert_eq!((price.tickets[0].price, price.total), (2_000, 2_000 + second_fee));
     }
 }
 
@@ -39,24 +36,14 @@ fn an_order_fee_is_paid_once() {
 fn goodwill_survives_exchanges_and_resale() {
     let shop = &mut open(NEWEST_LEVEL, HALF_OFF, "transfer = 'face value'");
     let mut order = shop.buy(1, "");
-    shop.run(Service::RefundAmount {
-        order,
-        amount: 2_000,
-    });
+    shop.run(Service::RefundAmount { order, amount: 2_000 });
     for (section, total) in [(0, 8_000), (1, 18_000), (2, 2_000), (0, 8_000)] {
         order = exchange_by_seats(shop, order, 0, section).unwrap();
         assert_eq!(spent(shop), total);
     }
     for _ in 0..2 {
-        let offer = Service::OfferTicket {
-            order,
-            place: 0,
-            price: Some(10_005),
-        };
-        assert_eq!(
-            shop.apply(offer),
-            Err(Rejection::AmountNotAllowed { most: 10_000 })
-        );
+        let offer = Service::OfferTicket { order, place: 0, price: Some(10_005) };
+        assert_eq!(shop.apply(offer), Err(Rejection::AmountNotAllowed { most: 10_000 }));
         order = resell(shop, order, 0, 10_000);
     }
     assert_eq!(shop.refund(order, &[]), Ok(10_000));
@@ -65,11 +52,9 @@ fn goodwill_survives_exchanges_and_resale() {
 #[test]
 fn exchange_neither_charges_nor_refunds_a_resale_markdown() {
     // The ticket is resold at 1,000. `costs` lists the cost of then exchanging it into each section.
-    for (resale_level, exchange_level, costs) in [
-        (2, 2, [9_000, 19_000, 3_000]),
-        (2, 3, [0, 10_000, 0]),
-        (3, 3, [0, 10_000, 0]),
-    ] {
+    for (resale_level, exchange_level, costs) in
+        [(2, 2, [9_000, 19_000, 3_000]), (2, 3, [0, 10_000, 0]), (3, 3, [0, 10_000, 0])]
+    {
         let shop = &mut open(resale_level, HALF_OFF, "transfer = 'free'");
         let seller = shop.buy(1, "");
         let order = resell(shop, seller, 0, 1_000);
@@ -85,21 +70,10 @@ fn a_premium_follows_its_ticket() {
     let seller = shop.buy(1, "");
     let bought = resell(shop, seller, 0, 14_000);
     let order = exchange_by_seats(shop, bought, 0, 0).unwrap();
-    assert_eq!(
-        shop.apply(Command::CancelOrder { order }),
-        Err(Rejection::RefundTooSmall { refund: 10_000 })
-    );
+    assert_eq!(shop.apply(Command::CancelOrder { order }), Err(Rejection::RefundTooSmall { refund: 10_000 }));
     let disputed = &mut shop.clone();
-    let dispute = Dispute {
-        stage: DisputeStage::Lost,
-        amount: 14_000,
-        fee: 0,
-    };
-    disputed.run(Service::RecordDispute {
-        order: bought,
-        charge: *charge(),
-        dispute,
-    });
+    let dispute = Dispute { stage: DisputeStage::Lost, amount: 14_000, fee: 0 };
+    disputed.run(Service::RecordDispute { order: bought, charge: *charge(), dispute });
     assert_eq!(take_back(shop, order, 0), 14_000);
     // Both the refund and the lost dispute take the premium back from the seller.
     let profits = [shop, disputed].map(|it| it.sale.after_sale_record(seller).unwrap().profit);
@@ -130,9 +104,7 @@ fn a_discount_that_one_refund_cannot_cover_is_charged_later() {
 #[test]
 fn a_ticket_outside_a_broken_bundle_keeps_its_price() {
     for (level, refunds) in [(2, (1_400, 200)), (3, (2_000, 2_000))] {
-        let prices = format!(
-            "{FLAT}rule = {{ id = 'four', kind = 'bundle', of = {{ adult = 4 }}, price = 22 }}"
-        );
+        let prices = format!("{FLAT}rule = {{ id = 'four', kind = 'bundle', of = {{ adult = 4 }}, price = 22 }}");
         let shop = &mut Shop::at_level(level, &prices, "");
         let order = shop.buy(5, "");
         assert_eq!(shop.refund(order, &[0, 1]), Ok(0));
@@ -168,39 +140,22 @@ fn a_second_code_stays_unused_if_the_old_discount_is_kept() {
     let places = vec![];
     let new = make_deal(shop, Deal::Exchange { old, places }, Some(hold)).unwrap();
     let price = shop.sale.price_of_order(new).unwrap().price;
-    assert_eq!(
-        Vec::from_iter(price.codes.unused().map(|it| it.state)),
-        [CodeState::Superseded]
-    );
+    assert_eq!(Vec::from_iter(price.codes.unused().map(|it| it.state)), [CodeState::Superseded]);
     assert_eq!(price_with_code(shop), 8_000);
 }
 
 #[test]
 fn only_the_ticket_moved_after_its_deadline_stays_nonrefundable() {
-    let mut policy =
-        parse_policy(&format!("{EXCHANGE}returns.refund_tiers.before = '7 days'")).unwrap();
+    let mut policy = parse_policy(&format!("{EXCHANGE}returns.refund_tiers.before = '7 days'")).unwrap();
     let starts_ms = START_MS + 30 * DAY_MS;
-    policy.inventory.slots.push(Slot {
-        section: 1,
-        starts_ms,
-        sold_until_ms: starts_ms,
-    });
+    policy.inventory.slots.push(Slot { section: 1, starts_ms, sold_until_ms: starts_ms });
     let shop = &mut Shop::at_level(NEWEST_LEVEL, FLAT, "");
-    shop.run(Service::SetPolicy {
-        policy: Arc::new(policy),
-    });
+    shop.run(Service::SetPolicy { policy: Arc::new(policy) });
     let mut old = shop.buy(2, "");
     // The first exchange moves one ticket to the later slot in time. The second moves the other after its refund
     // deadline. Each run is a section and a count.
     for runs in [&[(0, 1), (1, 1)][..], &[(1, 2)]] {
-        let seats = runs
-            .iter()
-            .map(|&(section, count)| SeatRun {
-                section,
-                count,
-                first: 0,
-            })
-            .collect();
+        let seats = runs.iter().map(|&(section, count)| SeatRun { section, count, first: 0 }).collect();
         let places = vec![];
         old = make_deal(shop, Deal::Move { old, places, seats }, None).unwrap();
         shop.now_ms = START_MS - DAY_MS;
@@ -213,10 +168,7 @@ fn only_the_ticket_moved_after_its_deadline_stays_nonrefundable() {
 fn goodwill_of_the_whole_price_survives_a_return() {
     let shop = &mut open(NEWEST_LEVEL, HALF_OFF, "");
     let order = shop.buy(2, "");
-    shop.run(Service::RefundAmount {
-        order,
-        amount: 20_000,
-    });
+    shop.run(Service::RefundAmount { order, amount: 20_000 });
     assert_eq!(shop.refund(order, &[1]), Ok(0));
     let new = exchange_by_seats(shop, order, 0, 1).unwrap();
     let record = shop.sale.after_sale_record(new).unwrap();

@@ -26,37 +26,23 @@ rule = { id = "coupon", kind = "percent", off = 10, codes = ["TEN"] }
 "#;
 
 fn move_to(old: OrderId, section: u16) -> Deal {
-    let seats = vec![SeatRun {
-        section,
-        count: 1,
-        first: 0,
-    }];
-    Deal::Move {
-        old,
-        places: vec![0],
-        seats,
-    }
+    let seats = vec![SeatRun { section, count: 1, first: 0 }];
+    Deal::Move { old, places: vec![0], seats }
 }
 
 fn quote(shop: &Shop, deal: &Deal, hold: Option<HoldId>) -> Result<DealQuote, Rejection> {
     let ids = (hold.unwrap_or(HoldId(0)), BuyerId(1));
-    shop.sale
-        .quote_deal(deal, ids, (PARTNER, ChannelId(1)), shop.now_ms)
+    shop.sale.quote_deal(deal, ids, (PARTNER, ChannelId(1)), shop.now_ms)
 }
 
 #[test]
 fn exchanges_move_the_quoted_amounts() {
-    for (section, days_before_event, has_hold) in
-        [(0, 40, false), (1, 40, true), (2, 40, true), (2, 10, false)]
-    {
+    for (section, days_before_event, has_hold) in [(0, 40, false), (1, 40, true), (2, 40, true), (2, 10, false)] {
         let mut shop = Shop::new(TIERS);
         let old = shop.buy(2, "TEN");
         shop.now_ms = START_MS - days_before_event * DAY_MS;
         let hold = has_hold.then(|| shop.hold(section, 1, ""));
-        let deal = hold.map_or(move_to(old, section), |_| Deal::Exchange {
-            old,
-            places: vec![0],
-        });
+        let deal = hold.map_or(move_to(old, section), |_| Deal::Exchange { old, places: vec![0] });
         let (quoted, before) = (quote(&shop, &deal, hold).unwrap(), spent(&shop));
         let new = make_deal(&mut shop, deal, hold).unwrap();
         assert_eq!(spent(&shop) - before, quoted.due - quoted.refund);
@@ -83,68 +69,35 @@ fn deal_that_is_worse_than_its_quote_is_refused() {
         let DealQuote { due, refund, .. } = quote(&shop, &deal, None).unwrap();
         let mut try_deal = |max_due, min_refund| {
             let (id, provider) = (shop.next_id(), charge().provider);
-            let payer = Payer::Quoted {
-                provider,
-                most: max_due,
-                refund_least: min_refund,
-            };
-            let ask = MakeDeal {
-                order: OrderId(id),
-                hold: HoldId(id),
-                buyer: BuyerId(1),
-                deal: deal.clone(),
-                payer,
-            };
+            let payer = Payer::Quoted { provider, most: max_due, refund_least: min_refund };
+            let ask = MakeDeal { order: OrderId(id), hold: HoldId(id), buyer: BuyerId(1), deal: deal.clone(), payer };
             let command = Command::from(Service::MakeDeal { ask });
             assert_eq!(command.level(), 3);
             shop.apply(command)
         };
-        assert_eq!(
-            try_deal(due - 1, refund),
-            Err(Rejection::PriceAboveMaximum { total: due as u64 })
-        );
-        assert_eq!(
-            try_deal(due, refund + 1),
-            Err(Rejection::RefundTooSmall {
-                refund: refund as u64
-            })
-        );
+        assert_eq!(try_deal(due - 1, refund), Err(Rejection::PriceAboveMaximum { total: due as u64 }));
+        assert_eq!(try_deal(due, refund + 1), Err(Rejection::RefundTooSmall { refund: refund as u64 }));
         assert_eq!(try_deal(due, refund), Ok(()));
     }
 }
 
 #[test]
 fn resale_moves_the_quoted_amounts() {
-    for (prices, price) in [
-        (PRICES, None),
-        (PRICES, Some(20_000)),
-        (NET_PRICES, Some(5_000)),
-    ] {
+    for (prices, price) in [(PRICES, None), (PRICES, Some(20_000)), (NET_PRICES, Some(5_000))] {
         let mut shop = Shop::at_level(NEWEST_LEVEL, prices, "transfer = 'free'");
         let order = shop.buy(2, "TEN");
-        let quoted = shop
-            .sale
-            .quote_resale((order, 1), price, PARTNER, shop.now_ms)
-            .unwrap();
+        let quoted = shop.sale.quote_resale((order, 1), price, PARTNER, shop.now_ms).unwrap();
         let bought = resell(&mut shop, order, 1, quoted.price);
         let charged = shop.sale.payment(bought).unwrap().money.amount;
         assert_eq!(charged, quoted.total);
         assert_eq!(shop.owed(order), quoted.refund);
-        assert_eq!(
-            shop.sale.after_sale_record(order).unwrap().profit,
-            quoted.profit
-        );
+        assert_eq!(shop.sale.after_sale_record(order).unwrap().profit, quoted.profit);
     }
 }
 
 #[test]
 fn order_is_refunded_on_the_terms_shown_for_its_hold() {
-    for (prices, with_fees) in [
-        (PRICES, false),
-        (PRICES, true),
-        (NET_PRICES, false),
-        (NET_PRICES, true),
-    ] {
+    for (prices, with_fees) in [(PRICES, false), (PRICES, true), (NET_PRICES, false), (NET_PRICES, true)] {
         let policy = format!("{TIERS}booking_fees_too = {with_fees}");
         let mut shop = Shop::at_level(NEWEST_LEVEL, prices, &policy);
         let order = shop.check_out(3, "TEN");
@@ -176,11 +129,7 @@ fn offer_from_before_high_demand_can_be_withdrawn_but_not_bought() {
     let mut shop = Shop::new(TIERS);
     let (order, price) = (shop.buy(1, ""), 5_000);
     let ticket = shop.sale.tickets(order).unwrap()[0].number;
-    let offer = |price| Service::OfferTicket {
-        order,
-        place: 0,
-        price,
-    };
+    let offer = |price| Service::OfferTicket { order, place: 0, price };
     shop.run(offer(Some(price)));
     // Turn on high-demand mode, which forbids transfers. The flag is set directly because its command needs a waiting
     // room.

@@ -28,10 +28,7 @@ const FEES: [&str; 3] = [
 
 fn tickets(shop: &Shop) -> Vec<Ticket> {
     let orders = shop.sale.orders();
-    orders
-        .flat_map(|order| shop.sale.tickets(order.id))
-        .flatten()
-        .collect()
+    orders.flat_map(|order| shop.sale.tickets(order.id)).flatten().collect()
 }
 
 /// Returns the order, place and section of a random ticket.
@@ -52,11 +49,7 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
             "currency = 'EUR'\nstep = '0.05'\ntype.id = 'adult'\nprices = {{ A = 100, B = 200, C = 40 }}\n{fees}\n\
              rule = {{ id = 'coupon', {rule} }}"
         );
-        let level = if fees.contains('%') {
-            3
-        } else {
-            2 + rng.below(2) as u32
-        };
+        let level = if fees.contains('%') { 3 } else { 2 + rng.below(2) as u32 };
         let policy = format!("transfer = 'free'\nplatform_pays = 'coupon'\n{terms}");
         let shop = &mut Shop::at_level(level, &prices, &policy);
         if rng.below(2) == 0 {
@@ -76,10 +69,7 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
                 0 | 1 => _ = exchange_by_seats(shop, order, place, section).unwrap(),
                 2 => _ = exchange_by_hold(shop, order, place, section).unwrap(),
                 3 => _ = shop.refund(order, &[place]).unwrap(),
-                4 => shop.run(Service::TakeBack {
-                    order,
-                    places: vec![place],
-                }),
+                4 => shop.run(Service::TakeBack { order, places: vec![place] }),
                 5 => {
                     let amount = 1_500;
                     _ = shop.apply(Service::RefundAmount { order, amount });
@@ -93,24 +83,22 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
     }
 }
 
-const EXCHANGE_FEE: &str = "returns = { refund_tiers.before = 0, booking_fees_too = true, exchange = { before = 0, fee = 2 } }";
+const EXCHANGE_FEE: &str =
+    "returns = { refund_tiers.before = 0, booking_fees_too = true, exchange = { before = 0, fee = 2 } }";
 
 #[test]
 fn an_equal_seat_costs_only_the_exchange_fee() {
     for (terms, fee) in [("", 0), (EXCHANGE_FEE, 200)] {
         walk(terms, true, |mut shop, rng| {
             if let Some((order, place, section)) = random_ticket(&shop, rng) {
-                let is_cheap = shop.sale.quote_take_back(order, &[place]).unwrap().refund < 1_000
-                    || shop.sale.premium(order) > 0;
+                let is_cheap =
+                    shop.sale.quote_take_back(order, &[place]).unwrap().refund < 1_000 || shop.sale.premium(order) > 0;
                 let exchange = [exchange_by_seats, exchange_by_hold][rng.below(2)];
                 let paid = cost(&mut shop, |shop| exchange(shop, order, place, section));
                 // The fee is deducted from the ticket's value, so a ticket worth little may not cover it. Rounding may
                 // favour the buyer by up to 10 cents.
                 let min = if is_cheap { 0 } else { fee } - 10;
-                assert!(
-                    (min..=fee).contains(&paid),
-                    "{paid} for {order:?}, place {place}"
-                );
+                assert!((min..=fee).contains(&paid), "{paid} for {order:?}, place {place}");
             }
         });
     }
@@ -139,10 +127,7 @@ fn a_resale_buyer_never_pays_for_the_sellers_discount() {
 fn any_order_of_returns_gives_everything_back_as_quoted() {
     walk("", false, |mut shop, rng| {
         while let Some((order, place, _)) = random_ticket(&shop, rng) {
-            let quote = shop
-                .sale
-                .quote_return(order, &[place], PARTNER, shop.now_ms)
-                .unwrap();
+            let quote = shop.sale.quote_return(order, &[place], PARTNER, shop.now_ms).unwrap();
             let refunded = -cost(&mut shop, |shop| shop.refund(order, &[place]));
             assert_eq!(refunded, quote.refund + quote.related_refund);
         }

@@ -16,18 +16,10 @@ fn exchange_needs_the_name_and_document_that_the_visitor_registered() {
     admit(&mut new);
     let (order, hold, partner) = (old.buy(1, ""), new.hold(0, 1, ""), PARTNER);
     let places = Vec::new();
-    let query = GetOldTickets {
-        order,
-        places,
-        partner,
-    };
+    let query = GetOldTickets { order, places, partner };
     let tickets = query.run(&old.sale, 0).unwrap();
     let basis = tickets.basis.clone();
-    let query = GetCost {
-        hold,
-        partner,
-        basis,
-    };
+    let query = GetCost { hold, partner, basis };
     let cart = query.run(&new.sale, 0).unwrap();
     let quote = old.sale.quote_trade_in((order, &[]), cart.cost, false, 0);
     let links = [(SaleId(1), order), (SaleId(2), OrderId(900))];

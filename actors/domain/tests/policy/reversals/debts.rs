@@ -13,22 +13,12 @@ use super::*;
 const LEASE: OrderId = OrderId(900);
 
 fn lease(shop: &mut Shop) -> Result<(), Rejection> {
-    let seats = vec![SeatRun {
-        section: 0,
-        first: 0,
-        count: 8,
-    }];
-    shop.apply(Service::LeaseSeats {
-        order: LEASE,
-        seats,
-        until_ms: START_MS + DAY_MS,
-    })
+    let seats = vec![SeatRun { section: 0, first: 0, count: 8 }];
+    shop.apply(Service::LeaseSeats { order: LEASE, seats, until_ms: START_MS + DAY_MS })
 }
 
 fn settle(shop: &mut Shop, creditor: Creditor, amount: i64) -> Result<(), Rejection> {
-    shop.apply(Service::SettleDebts {
-        debts: vec![(creditor, amount)],
-    })
+    shop.apply(Service::SettleDebts { debts: vec![(creditor, amount)] })
 }
 
 #[test]
@@ -36,11 +26,7 @@ fn offline_sales_that_are_reported_too_late_are_owed_once() {
     // Two of the three sales are reported after the cancellation, and repeatedly. Each is refunded once.
     for (level, owed) in [(2, 0), (3, 3 * 10_700)] {
         let (mut shop, order) = (Shop::at_level(level, PRICES, PARTIES), LEASE);
-        let report = |sold: &[u16]| Service::ReportLease {
-            order,
-            sold: sold.into(),
-            is_last: false,
-        };
+        let report = |sold: &[u16]| Service::ReportLease { order, sold: sold.into(), is_last: false };
         lease(&mut shop).unwrap();
         shop.run(report(&[0]));
         cancel_event(&mut shop);
@@ -68,10 +54,7 @@ fn a_restricted_type_is_not_leased() {
     for (condition, reason) in [
         ("members = 'club'", TicketTypeForOthers { ticket_type: 0 }),
         ("codes = ['PRESS']", TicketTypeForOthers { ticket_type: 0 }),
-        (
-            "from = 2026-09-01T00:00:00Z",
-            TicketTypeNotOnSale { ticket_type: 0 },
-        ),
+        ("from = 2026-09-01T00:00:00Z", TicketTypeNotOnSale { ticket_type: 0 }),
     ] {
         let prices = PRICES.replace("type = {", &format!("type = {{ {condition},"));
         for (level, outcome) in [(2, Ok(())), (3, Err(reason))] {
@@ -85,18 +68,11 @@ fn a_members_ticket_is_not_resold() {
     let prices = PRICES.replace("type = {", "type = { members = 'club',");
     let mut shop = Shop::at_level(2, &prices, PARTIES);
     lease(&mut shop).unwrap();
-    shop.run(Service::ReportLease {
-        order: LEASE,
-        sold: vec![0, 1],
-        is_last: true,
-    });
+    shop.run(Service::ReportLease { order: LEASE, sold: vec![0, 1], is_last: true });
     // Level 2 still allows the resale.
     resell(&mut shop, LEASE, 100).unwrap();
     shop.sale.raise_level(NEWEST_LEVEL);
-    assert_eq!(
-        resell(&mut shop, LEASE, 100),
-        Err(TicketTypeForOthers { ticket_type: 0 })
-    );
+    assert_eq!(resell(&mut shop, LEASE, 100), Err(TicketTypeForOthers { ticket_type: 0 }));
 }
 
 #[test]
@@ -108,11 +84,7 @@ fn a_profit_that_a_transfer_paid_is_not_posted_again() {
         assert_eq!(shop.sale.reversals(order)[0].resale_profit, Some(9_300));
         Creditor::Reseller { order }
     });
-    shop.run(Service::RecordTransfer {
-        reference: "bank".into(),
-        transfer: Transfer::ResaleProfitPaid,
-        amount: 9_300,
-    });
+    shop.run(Service::RecordTransfer { reference: "bank".into(), transfer: Transfer::ResaleProfitPaid, amount: 9_300 });
     settle(&mut shop, paid, 9_300).unwrap();
     assert_eq!(shop.sale.profit_owed(), 9_300);
     settle(&mut shop, waiting, 9_300).unwrap();
@@ -160,10 +132,7 @@ fn partial_dispute_strands_no_premium_of_an_ended_order() {
         lose_dispute(&mut shop, order, 10_900);
         cancel_event(&mut shop);
         let owed = shop.sale.payment(order).unwrap().charges[0].owed();
-        assert_eq!(
-            (shop.sale.profit_owed(), owed),
-            (stranded, 9_100 - stranded)
-        );
+        assert_eq!((shop.sale.profit_owed(), owed), (stranded, 9_100 - stranded));
     }
 }
 

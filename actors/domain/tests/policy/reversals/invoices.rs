@@ -18,11 +18,7 @@ use crate::policy::vault::{envelope, named};
 /// Sets an order's billing address, which issues an invoice or corrects the existing one.
 fn invoice_to(shop: &mut Shop, order: OrderId, address: &str) -> Result<(), Rejection> {
     let contact = Some(envelope(address, |tags, tag| tags.invoice_to = tag));
-    shop.apply(Service::DescribeOrder {
-        order,
-        contact,
-        referral: String::new(),
-    })
+    shop.apply(Service::DescribeOrder { order, contact, referral: String::new() })
 }
 
 fn erase_contacts(shop: &mut Shop) {
@@ -31,32 +27,21 @@ fn erase_contacts(shop: &mut Shop) {
 }
 
 fn documents(shop: &Shop) -> Vec<IssuedInvoice> {
-    (0..shop.sale.outbox_len())
-        .filter_map(|index| shop.sale.invoice_in_outbox(index))
-        .collect()
+    (0..shop.sale.outbox_len()).filter_map(|index| shop.sale.invoice_in_outbox(index)).collect()
 }
 
 fn sign(issued: &IssuedInvoice) -> i64 {
-    if issued.document.is_credit_note() {
-        -1
-    } else {
-        1
-    }
+    if issued.document.is_credit_note() { -1 } else { 1 }
 }
 
 fn totals(shop: &Shop) -> Vec<i64> {
-    documents(shop)
-        .iter()
-        .map(|it| sign(it) * it.document.amounts.total())
-        .collect()
+    documents(shop).iter().map(|it| sign(it) * it.document.amounts.total()).collect()
 }
 
 /// Returns the rate in percent, the net amount and the tax.
 fn taxes(issued: &IssuedInvoice) -> Vec<(u32, i64, i64)> {
     let rates = issued.document.amounts.by_rate().into_iter();
-    rates
-        .map(|(rate, it)| (rate / 10_000, it.gross - it.tax, it.tax))
-        .collect()
+    rates.map(|(rate, it)| (rate / 10_000, it.gross - it.tax, it.tax)).collect()
 }
 
 #[test]
@@ -89,11 +74,7 @@ fn an_invoice_outlasts_its_address() {
     let order = shop.buy(2, "");
     invoice_to(shop, order, "Acme").unwrap();
     let contact = Some(named("Ada"));
-    shop.run(Service::DescribeOrder {
-        order,
-        contact,
-        referral: String::new(),
-    });
+    shop.run(Service::DescribeOrder { order, contact, referral: String::new() });
     shop.refund(order, &[0]).unwrap();
     erase_contacts(shop);
     let (old, places) = (order, vec![1]);
@@ -109,32 +90,17 @@ fn corrections_are_limited() {
     for number in 0..=20 {
         invoice_to(shop, order, &format!("Street {number}")).unwrap();
     }
-    assert_eq!(
-        invoice_to(shop, order, "Lane"),
-        Err(TooMuchToKeep { max: 20 })
-    );
+    assert_eq!(invoice_to(shop, order, "Lane"), Err(TooMuchToKeep { max: 20 }));
     assert_eq!(invoice_to(shop, order, "STREET 20"), Ok(()));
 }
 
 #[test]
 fn unsold_tickets_of_a_lease_are_credited() {
     let (shop, order) = (&mut Shop::new(PARTIES), OrderId(900));
-    let seats = vec![SeatRun {
-        section: 0,
-        count: 3,
-        first: 0,
-    }];
-    shop.run(Service::LeaseSeats {
-        order,
-        seats,
-        until_ms: START_MS,
-    });
+    let seats = vec![SeatRun { section: 0, count: 3, first: 0 }];
+    shop.run(Service::LeaseSeats { order, seats, until_ms: START_MS });
     invoice_to(shop, order, "Kiosk").unwrap();
-    shop.run(Service::ReportLease {
-        order,
-        sold: vec![0],
-        is_last: true,
-    });
+    shop.run(Service::ReportLease { order, sold: vec![0], is_last: true });
     assert_eq!(totals(shop), [32_100, -21_400]);
 }
 
@@ -143,18 +109,9 @@ fn a_season_ticket_is_invoiced_and_credited_event_by_event() {
     let (shop, order, round) = (&mut Shop::new(""), OrderId(900), 0);
     let (hold, provider) = (shop.hold(0, 1, ""), charge().provider);
     let parts = vec![(SaleId(1), 11_000), (SaleId(2), 5_000)];
-    shop.run(Service::PaySeason {
-        hold,
-        order,
-        parts,
-        provider,
-    });
+    shop.run(Service::PaySeason { hold, order, parts, provider });
     shop.pay(order);
-    shop.run(Service::DecideSeason {
-        order,
-        round,
-        refusal: None,
-    });
+    shop.run(Service::DecideSeason { order, round, refusal: None });
     shop.run(Service::FinishSeason { order, round });
     invoice_to(shop, order, "Acme").unwrap();
     lose_dispute(shop, order, 16_000);
@@ -170,13 +127,7 @@ fn an_invoice_from_before_the_upgrade_keeps_its_total_and_gets_credit_notes() {
         shop.refund(order, &[2]).unwrap();
         invoice_to(shop, order, "Acme").unwrap();
         assert_eq!(totals(shop), [33_000, -8_560, 0]);
-        assert!(
-            !shop
-                .sale
-                .after_sale_record(order)
-                .unwrap()
-                .has_added_fields()
-        );
+        assert!(!shop.sale.after_sale_record(order).unwrap().has_added_fields());
         if is_erased {
             erase_contacts(shop);
         }
@@ -193,15 +144,9 @@ fn documents_never_change_and_add_up_to_the_money_in_any_history() {
     for seed in 0..60 {
         println!("seed {seed}");
         let rng = &mut Rng(seed);
-        let tax = [
-            "tax = 7",
-            "tax = { rate = 8.1, included = false }",
-            "tax = 0",
-        ][rng.below(3)];
+        let tax = ["tax = 7", "tax = { rate = 8.1, included = false }", "tax = 0"][rng.below(3)];
         let fee = ["amount = 3,", "amount = \"3.3%\","];
-        let prices = PRICES
-            .replace("tax = 7", tax)
-            .replace(fee[0], fee[rng.below(2)]);
+        let prices = PRICES.replace("tax = 7", tax).replace(fee[0], fee[rng.below(2)]);
         let parties = PARTIES.replace("platform_pays = \"coupon\"", "");
         let policy = format!("{parties}{}", ["", TIERS][rng.below(2)]);
         let shop = &mut Shop::at_level(NEWEST_LEVEL, &prices, &policy);

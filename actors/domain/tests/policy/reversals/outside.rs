@@ -30,17 +30,8 @@ fn report_outside_refund(
     has_failed: bool,
 ) {
     for _ in 0..2 {
-        let refund = OutsideRefund {
-            reference: reference.into(),
-            amount,
-            kind,
-            has_failed,
-        };
-        shop.run(Service::RecordOutsideRefund {
-            order,
-            charge: *charge(),
-            refund,
-        });
+        let refund = OutsideRefund { reference: reference.into(), amount, kind, has_failed };
+        shop.run(Service::RecordOutsideRefund { order, charge: *charge(), refund });
     }
 }
 
@@ -55,50 +46,24 @@ fn dispute(shop: &mut Shop, order: OrderId, stage: DisputeStage) {
 
 /// Records that refund attempt `number` has succeeded or failed.
 fn record_result(shop: &mut Shop, order: OrderId, number: u16, is_done: bool) {
-    shop.run(Command::RecordRefund {
-        order,
-        charge: charge(),
-        number,
-        is_done,
-    });
+    shop.run(Command::RecordRefund { order, charge: charge(), number, is_done });
 }
 
 /// Records that the provider has permanently refused the first refund that is due. The sale then *stops* that refund:
 /// it makes no more attempts until staff act.
 fn refuse(shop: &mut Shop, order: OrderId) {
     let (number, reason, request_id) = (refunds_due(shop)[0].0, "too old".into(), "req_1".into());
-    shop.run(Service::StopRefund {
-        order,
-        charge: *charge(),
-        number,
-        reason,
-        request_id,
-    });
+    shop.run(Service::StopRefund { order, charge: *charge(), number, reason, request_id });
 }
 
 /// Records a refund that staff have made themselves, at the provider or else by bank transfer.
-fn record_manual(
-    shop: &mut Shop,
-    order: OrderId,
-    amount: i64,
-    at_provider: bool,
-) -> Result<(), Rejection> {
+fn record_manual(shop: &mut Shop, order: OrderId, amount: i64, at_provider: bool) -> Result<(), Rejection> {
     let reference = format!("transfer of {amount}");
-    shop.apply(Service::RecordManualRefund {
-        order,
-        charge: *charge(),
-        amount,
-        reference,
-        at_provider,
-        force: false,
-    })
+    shop.apply(Service::RecordManualRefund { order, charge: *charge(), amount, reference, at_provider, force: false })
 }
 
 fn retry(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
-    shop.apply(Service::RetryRefund {
-        order,
-        charge: *charge(),
-    })
+    shop.apply(Service::RetryRefund { order, charge: *charge() })
 }
 
 /// Returns the number and the amount of each refund that the provider is asked for.
@@ -111,11 +76,7 @@ fn refunds_due(shop: &Shop) -> Vec<(u16, i64)> {
 }
 
 fn balance(shop: &Shop, account: Account) -> i64 {
-    shop.sale
-        .ledger()
-        .balances()
-        .find(|leg| leg.account == account)
-        .map_or(0, |leg| leg.amount)
+    shop.sale.ledger().balances().find(|leg| leg.account == account).map_or(0, |leg| leg.amount)
 }
 
 /// Returns the number of valid tickets, the balance at the provider, and the amount owed to the buyer.
@@ -154,9 +115,7 @@ fn cancellation_refunds_only_the_remainder_whenever_the_webhook_arrives() {
         if timing == 0 {
             cancel_event(&mut shop);
         }
-        let [(number, 21_000)] = refunds_due(&shop)[..] else {
-            panic!("{:?}", refunds_due(&shop))
-        };
+        let [(number, 21_000)] = refunds_due(&shop)[..] else { panic!("{:?}", refunds_due(&shop)) };
         record_result(&mut shop, order, number, true);
         assert_eq!(shop.sale.ledger().balances().count(), 0);
         assert!(shop.sale.payment(order).unwrap().is_closed_and_repaid());
@@ -196,12 +155,7 @@ fn failed_outside_refund_waits_for_staff_despite_a_stale_webhook() {
 fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
     // Each letter is a webhook: refund, dispute opened, or dispute lost.
     for webhooks in ["rol", "rlo", "orl", "olr", "lro", "lor"] {
-        for (kind, amount) in [
-            (Reversal, TOTAL),
-            (Reversal, 2_000),
-            (Unspecified, TOTAL),
-            (Unspecified, 2_000),
-        ] {
+        for (kind, amount) in [(Reversal, TOTAL), (Reversal, 2_000), (Unspecified, TOTAL), (Unspecified, 2_000)] {
             // The dispute is open after this refund, so they are different money.
             if (webhooks, kind) == ("rol", Unspecified) {
                 continue;
@@ -273,10 +227,7 @@ fn won_dispute_undoes_its_reversal() {
 fn refund_paid_by_bank_is_never_asked_for_again() {
     let (mut shop, order) = paid_order();
     cancel_event(&mut shop);
-    assert_eq!(
-        record_manual(&mut shop, order, TOTAL, false),
-        Err(AmountNotAllowed { most: 0 })
-    );
+    assert_eq!(record_manual(&mut shop, order, TOTAL, false), Err(AmountNotAllowed { most: 0 }));
     refuse(&mut shop, order);
     // The second call repeats the first one's reference, so it is not counted again.
     for amount in [2_000, 2_000, 20_000] {
@@ -332,13 +283,7 @@ fn temporary_refusal_stops_a_refund_after_a_week() {
     cancel_event(&mut shop);
     for day in 0..=7 {
         let (reason, request_id) = ("low balance".into(), String::new());
-        shop.run(Service::DelayRefund {
-            order,
-            charge: *charge(),
-            number: 0,
-            reason,
-            request_id,
-        });
+        shop.run(Service::DelayRefund { order, charge: *charge(), number: 0, reason, request_id });
         assert_eq!(refunds_due(&shop).is_empty(), day == 7);
         shop.now_ms += DAY_MS;
     }
@@ -371,8 +316,7 @@ fn any_history_ends_at_zero_when_the_provider_has_refunded_everything() {
         let refund = |shop: &mut Shop, number: usize, divisor: i64| {
             let order = shop.sale.nth_order(number as u32).unwrap();
             let charge = shop.sale.payment(order).map(|it| &it.charges[0]);
-            let amount =
-                charge.map_or(0, |it| it.money.amount - it.refunded() - it.disputed()) / divisor;
+            let amount = charge.map_or(0, |it| it.money.amount - it.refunded() - it.disputed()) / divisor;
             if amount > 0 {
                 refund_outside(shop, order, amount);
             }
@@ -399,13 +343,7 @@ fn refund_that_fails_after_completing_keeps_the_reason() {
     for number in 0..3 {
         record_result(&mut shop, order, number, true);
         let (reason, request_id) = ("expired card".into(), String::new());
-        shop.run(Service::DelayRefund {
-            order,
-            charge: *charge(),
-            number,
-            reason,
-            request_id,
-        });
+        shop.run(Service::DelayRefund { order, charge: *charge(), number, reason, request_id });
         record_result(&mut shop, order, number, false);
     }
     let charge = &shop.sale.payment(order).unwrap().charges[0];

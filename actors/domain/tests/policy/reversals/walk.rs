@@ -14,15 +14,9 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
     for seed in 0..100 {
         println!("seed {seed}");
         let rng = &mut Rng(seed);
-        let tax = [
-            "tax = 7",
-            "tax = { rate = 8.1, included = false }",
-            "tax = 7\nstep = \"0.50\"",
-        ];
+        let tax = ["tax = 7", "tax = { rate = 8.1, included = false }", "tax = 7\nstep = \"0.50\""];
         let fee = ["amount = 3,", "amount = \"3.3%\","];
-        let prices = PRICES
-            .replace("tax = 7", tax[rng.below(3)])
-            .replace(fee[0], fee[rng.below(2)]);
+        let prices = PRICES.replace("tax = 7", tax[rng.below(3)]).replace(fee[0], fee[rng.below(2)]);
         let policy = format!("{PARTIES}{}", ["", TIERS][rng.below(2)]);
         let shop = &mut Shop::at_level(NEWEST_LEVEL, &prices, &policy);
         buy_by_each_method(shop, rng);
@@ -64,25 +58,10 @@ pub(super) fn step(shop: &mut Shop, rng: &mut Rng) -> Result<(), Rejection> {
     let (quote, command) = match rng.below(12) {
         0..4 => {
             let quote = shop.sale.quote_return(order, &places, PARTNER, shop.now_ms);
-            (
-                quote.map(|it| it.refund),
-                Service::ReturnTickets {
-                    order,
-                    places,
-                    refund_least: 0,
-                },
-            )
+            (quote.map(|it| it.refund), Service::ReturnTickets { order, places, refund_least: 0 })
         }
-        4 => (
-            shop.sale
-                .quote_take_back(order, &places)
-                .map(|it| it.refund),
-            Service::TakeBack { order, places },
-        ),
-        5 => (
-            shop.sale.quote_take_back(order, &places).map(|_| 0),
-            Service::VoidTickets { order, places },
-        ),
+        4 => (shop.sale.quote_take_back(order, &places).map(|it| it.refund), Service::TakeBack { order, places }),
+        5 => (shop.sale.quote_take_back(order, &places).map(|_| 0), Service::VoidTickets { order, places }),
         6 => return goodwill(shop, order, 50 * rng.below(220) as i64),
         7 => return refer(shop, order),
         8 => return resell(shop, order, 1_000 * rng.below(20) as i64).map(drop),

@@ -37,9 +37,7 @@ fn discount_follows_the_tickets_and_its_code_stays_used() {
             by_buyer: true,
         });
         let note = None;
-        theatre
-            .send(old, Service::BeginExchange { exchange, note })
-            .unwrap();
+        theatre.send(old, Service::BeginExchange { exchange, note }).unwrap();
         assert_eq!(theatre.actors[new].sale.refundable(order), Ok(5_000));
         theatre.resolve();
         assert_eq!(theatre.totals("A"), [100; 3]);

@@ -25,24 +25,14 @@ fn every_cut_restates_the_use_and_reports_an_excess_by_order() {
         }
         restored.resolve();
         let half = Target::new(TargetKind::Rule, "half");
-        let uses: u32 = restored
-            .actors
-            .iter()
-            .map(|it| it.sale.code_uses(&half, "A"))
-            .sum();
+        let uses: u32 = restored.actors.iter().map(|it| it.sale.code_uses(&half, "A")).sum();
         let found = restored.discrepancies();
         assert_eq!(found.is_empty(), uses < 2, "cut {cut}");
         for discrepancy in found {
             assert_eq!(discrepancy.finding, Finding::Overspent { excess: 1 });
-            assert!(
-                discrepancy.orders == [(id(0), first)] || discrepancy.orders == [(id(1), second)]
-            );
+            assert!(discrepancy.orders == [(id(0), first)] || discrepancy.orders == [(id(1), second)]);
         }
-        assert_eq!(
-            restored.totals("A"),
-            [if uses == 0 { 50 } else { 100 }, 100, 100],
-            "cut {cut}"
-        );
+        assert_eq!(restored.totals("A"), [if uses == 0 { 50 } else { 100 }, 100, 100], "cut {cut}");
     }
 }
 
@@ -57,9 +47,7 @@ fn restore_keeps_a_lowered_limit_and_does_not_revive_an_ended_offer() {
     assert_eq!(theatre.totals("A"), [50, 100, 100]);
 
     let offer = theatre.offer().unwrap();
-    theatre
-        .send(ORGANISER, Service::EndOffer { offer })
-        .unwrap();
+    theatre.send(ORGANISER, Service::EndOffer { offer }).unwrap();
     theatre.actors[1].sale = before.actors[1].sale.clone();
     theatre.resolve();
     assert_eq!((theatre.offer(), theatre.totals("A")), (None, [50; 3]));

@@ -38,17 +38,10 @@ pub fn id(actor: usize) -> SaleId {
 }
 
 pub fn options(codes: &str) -> PurchaseOptions {
-    PurchaseOptions {
-        codes: codes.split(' ').filter_map(ShortString::new).collect(),
-        ..PurchaseOptions::default()
-    }
+    PurchaseOptions { codes: codes.split(' ').filter_map(ShortString::new).collect(), ..PurchaseOptions::default() }
 }
 
-pub fn place<'a>(
-    hold: HoldId,
-    lines: &'a [HoldLine],
-    options: &'a PurchaseOptions,
-) -> PlaceHold<'a> {
+pub fn place<'a>(hold: HoldId, lines: &'a [HoldLine], options: &'a PurchaseOptions) -> PlaceHold<'a> {
     PlaceHold {
         hold,
         buyer: BuyerId(hold.0),
@@ -62,20 +55,14 @@ pub fn place<'a>(
 }
 
 fn parse(text: &str) -> List {
-    onsale_prices::PriceList::read(text, parse_time)
-        .unwrap()
-        .list
+    onsale_prices::PriceList::read(text, parse_time).unwrap().list
 }
 
 impl Theatre {
     pub fn in_test_mode() -> Theatre {
         let mut actors = vec![Shop::at_level(NEWEST_LEVEL, LIST, POLICY); 4];
         actors[ORGANISER].sale = Sale::named_organiser("Theatre", 1).unwrap();
-        let mut theatre = Theatre {
-            actors,
-            is_cut_off: false,
-            deleted: None,
-        };
+        let mut theatre = Theatre { actors, is_cut_off: false, deleted: None };
         theatre.list(&[0, 1, 2]);
         theatre
     }
@@ -98,48 +85,23 @@ impl Theatre {
     }
 
     pub fn set_prices(&mut self, event: usize, text: &str) {
-        let list = PriceList {
-            list: parse(text),
-            source: String::new(),
-        };
+        let list = PriceList { list: parse(text), source: String::new() };
         self.actors[event].run(Command::SetPrices(Arc::new(list)));
     }
 
     pub fn list(&mut self, events: &[usize]) {
         let events = events.iter().map(|event| (id(*event), 1)).collect();
-        self.send(
-            ORGANISER,
-            Service::ListOfferEvents {
-                map_version: 1,
-                events,
-            },
-        )
-        .unwrap();
+        self.send(ORGANISER, Service::ListOfferEvents { map_version: 1, events }).unwrap();
     }
 
     pub fn offer(&self) -> Option<Serial> {
-        self.actors[ORGANISER]
-            .sale
-            .organiser()?
-            .offers
-            .all
-            .keys()
-            .next()
-            .copied()
+        self.actors[ORGANISER].sale.organiser()?.offers.all.keys().next().copied()
     }
 
     pub fn share(&mut self, rule: &str, limit: impl FnOnce(&mut Terms)) {
-        let mut terms =
-            Terms::from_list(&parse(LIST), Target::new(TargetKind::Rule, rule), Some(1)).unwrap();
+        let mut terms = Terms::from_list(&parse(LIST), Target::new(TargetKind::Rule, rule), Some(1)).unwrap();
         limit(&mut terms);
-        self.send(
-            ORGANISER,
-            Service::ShareOffer {
-                offer: self.offer(),
-                terms,
-            },
-        )
-        .unwrap();
+        self.send(ORGANISER, Service::ShareOffer { offer: self.offer(), terms }).unwrap();
     }
 
     /// Delivers messages until none is left, and checks the invariants across actors.
@@ -157,10 +119,7 @@ impl Theatre {
             }
             self.actors[from].run(batch.acknowledgement(is_gone));
         }
-        assert_eq!(
-            check(&(0..4).map(|at| (id(at), &self.actors[at].sale)).collect()),
-            [""; 0]
-        );
+        assert_eq!(check(&(0..4).map(|at| (id(at), &self.actors[at].sale)).collect()), [""; 0]);
     }
 
     pub fn wait(&mut self, duration_ms: u64) {
@@ -172,11 +131,7 @@ impl Theatre {
     }
 
     /// Repeats a command while it is pending.
-    pub fn send<'a>(
-        &mut self,
-        actor: usize,
-        command: impl Into<Command<'a>>,
-    ) -> Result<(), Rejection> {
+    pub fn send<'a>(&mut self, actor: usize, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
         let command = command.into();
         loop {
             let result = self.actors[actor].apply(command.clone());
@@ -191,55 +146,30 @@ impl Theatre {
     pub fn resolve(&mut self) {
         for actor in &mut self.actors {
             actor.now_ms += 1;
-            actor.run(Service::Resolve {
-                epoch: actor.now_ms,
-                since_ms: 0,
-            });
+            actor.run(Service::Resolve { epoch: actor.now_ms, since_ms: 0 });
         }
         self.deliver();
         self.list(&[0, 1, 2]);
     }
 
     pub fn discrepancies(&self) -> Vec<Discrepancy> {
-        self.actors
-            .iter()
-            .flat_map(|it| it.sale.protocol().discrepancies.clone())
-            .collect()
+        self.actors.iter().flat_map(|it| it.sale.protocol().discrepancies.clone()).collect()
     }
 
-    pub fn hold(
-        &mut self,
-        event: usize,
-        section: u16,
-        quantity: u16,
-        codes: &str,
-    ) -> Result<HoldId, Rejection> {
-        let (hold, lines) = (
-            HoldId(self.actors[event].next_id()),
-            &[HoldLine::General { section, quantity }],
-        );
-        self.send(
-            event,
-            Command::PlaceHold(place(hold, lines, &options(codes))),
-        )?;
+    pub fn hold(&mut self, event: usize, section: u16, quantity: u16, codes: &str) -> Result<HoldId, Rejection> {
+        let (hold, lines) = (HoldId(self.actors[event].next_id()), &[HoldLine::General { section, quantity }]);
+        self.send(event, Command::PlaceHold(place(hold, lines, &options(codes))))?;
         Ok(hold)
     }
 
     /// Returns a hold's price in euros.
     pub fn price(&self, event: usize, hold: HoldId) -> i64 {
-        self.actors[event]
-            .sale
-            .price_of_hold(hold)
-            .unwrap()
-            .price
-            .total
-            / 100
+        self.actors[event].sale.price_of_hold(hold).unwrap().price.total / 100
     }
 
     /// Holds one ticket, and returns its price.
     pub fn total(&mut self, event: usize, section: u16, codes: &str) -> Result<i64, Rejection> {
-        self.hold(event, section, 1, codes)
-            .map(|hold| self.price(event, hold))
+        self.hold(event, section, 1, codes).map(|hold| self.price(event, hold))
     }
 
     /// Holds one ticket of each event, and returns their prices.
@@ -250,26 +180,13 @@ impl Theatre {
     pub fn check_out(&mut self, event: usize, quantity: u16, code: &str) -> OrderId {
         let hold = self.hold(event, 0, quantity, code).unwrap();
         let (order, provider) = (OrderId(hold.0), charge().provider);
-        self.actors[event].run(Command::StartPayment {
-            hold,
-            order,
-            provider,
-        });
+        self.actors[event].run(Command::StartPayment { hold, order, provider });
         order
     }
 
     pub fn pay(&mut self, event: usize, order: OrderId) {
         let money = self.actors[event].sale.payment(order).unwrap().money;
-        self.send(
-            event,
-            Command::RecordCharge {
-                order,
-                charge: charge(),
-                money,
-                is_open: false,
-            },
-        )
-        .unwrap();
+        self.send(event, Command::RecordCharge { order, charge: charge(), money, is_open: false }).unwrap();
     }
 
     pub fn buy(&mut self, event: usize, quantity: u16, code: &str) -> OrderId {

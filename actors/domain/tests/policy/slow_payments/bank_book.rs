@@ -24,18 +24,8 @@ fn apply(organiser: &mut Sale, command: Service) -> Outcome {
 }
 
 fn write(number: u32, order: OrderId, amount: i64) -> Service {
-    let shares = vec![Share {
-        order: (EVENT, order),
-        name: number.to_string(),
-        amount,
-    }];
-    let booking = Booking {
-        number,
-        id: number.into(),
-        money: euros(amount),
-        shares,
-        ..Booking::default()
-    };
+    let shares = vec![Share { order: (EVENT, order), name: number.to_string(), amount }];
+    let booking = Booking { number, id: number.into(), money: euros(amount), shares, ..Booking::default() };
     Service::WriteBookings {
         version: number.into(),
         bookings: vec![booking.into()],
@@ -47,17 +37,9 @@ fn write(number: u32, order: OrderId, amount: i64) -> Service {
 /// the part that is owed back, and whether the last booking was reopened.
 fn after(amounts: &[i64]) -> (bool, i64, i64, bool) {
     let (mut shop, _, order) = checkout(POLICY, TRANSFER);
-    let (mut organiser, id) = (
-        Sale::named_organiser("Opera", 1).unwrap(),
-        SaleId::of_organiser("Opera", 0),
-    );
-    let writes = (0..)
-        .zip(amounts)
-        .map(|(number, amount)| write(number, order, *amount));
-    for command in writes.chain([Service::Resolve {
-        epoch: 1,
-        since_ms: 0,
-    }]) {
+    let (mut organiser, id) = (Sale::named_organiser("Opera", 1).unwrap(), SaleId::of_organiser("Opera", 0));
+    let writes = (0..).zip(amounts).map(|(number, amount)| write(number, order, *amount));
+    for command in writes.chain([Service::Resolve { epoch: 1, since_ms: 0 }]) {
         assert!(matches!(apply(&mut organiser, command), Outcome::Done(_)));
     }
     shop.run(organiser.next_batch(id, EVENT).delivery());
@@ -95,8 +77,7 @@ fn reversal_cancels_only_tickets_that_are_no_longer_paid_for() {
 fn text_of_a_booking_is_erased_after_60_days() {
     let mut organiser = Sale::named_organiser("Opera", 1).unwrap();
     apply(&mut organiser, write(0, OrderId(1), 5));
-    let [early, numbers] =
-        [59, 60].map(|days| organiser.expired_booking_texts(START_MS + days * DAY_MS));
+    let [early, numbers] = [59, 60].map(|days| organiser.expired_booking_texts(START_MS + days * DAY_MS));
     assert_eq!((early.len(), numbers.len()), (0, 1));
     apply(&mut organiser, Service::EraseEnvelopes { numbers });
     assert_eq!(organiser.vault().live_count(), 0);
@@ -110,10 +91,7 @@ fn text_of_a_booking_keeps_its_bytes() {
     let Origin::Booking { id } = origin else {
         panic!("not a booking: {origin:?}");
     };
-    assert_eq!(
-        origin.to_bytes(),
-        [[2].as_slice(), &id.to_le_bytes(), &[0, 0]].concat()
-    );
+    assert_eq!(origin.to_bytes(), [[2].as_slice(), &id.to_le_bytes(), &[0, 0]].concat());
     let vault = organiser.export().vault.unwrap();
     let mut read = VaultState::from_bytes(&vault.to_bytes()).unwrap();
     read.find_bookings();
@@ -124,13 +102,6 @@ fn text_of_a_booking_keeps_its_bytes() {
 fn write_to_a_changed_book_is_refused_unless_it_is_a_retry() {
     let mut organiser = Sale::named_organiser("Opera", 1).unwrap();
     let outcomes = [5, 5, 6].map(|amount| apply(&mut organiser, write(0, OrderId(1), amount)));
-    assert!(matches!(
-        outcomes,
-        [
-            Outcome::Done(_),
-            Outcome::Done(_),
-            Outcome::Rejected(CHANGED)
-        ]
-    ));
+    assert!(matches!(outcomes, [Outcome::Done(_), Outcome::Done(_), Outcome::Rejected(CHANGED)]));
     assert_eq!(organiser.protocol().outgoing[&EVENT].len(), 1);
 }

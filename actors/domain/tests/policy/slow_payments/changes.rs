@@ -6,10 +6,7 @@ use crate::policy::shop::PARTNER;
 fn postpone(shop: &mut Shop, days_ahead: u64) -> u64 {
     shop.now_ms += 1;
     let starts_at_ms = shop.now_ms + days_ahead * DAY_MS;
-    shop.run(Service::PostponeEvent {
-        starts_at_ms,
-        answer_until_ms: starts_at_ms,
-    });
+    shop.run(Service::PostponeEvent { starts_at_ms, answer_until_ms: starts_at_ms });
     starts_at_ms
 }
 
@@ -17,9 +14,7 @@ fn postpone(shop: &mut Shop, days_ahead: u64) -> u64 {
 fn terms_date_from_the_checkout() {
     let (mut shop, mut orders) = (Shop::new(POLICY), Vec::new());
     for percent in [100, 50, 20, 10] {
-        let source = format!(
-            "{POLICY}\n[returns]\nrefund_tiers = [{{ before = '1 h', percent = {percent} }}]"
-        );
+        let source = format!("{POLICY}\n[returns]\nrefund_tiers = [{{ before = '1 h', percent = {percent} }}]");
         shop.run(Service::SetPolicyWithOptions {
             policy: parse_policy(&source).unwrap().into(),
             options: Default::default(),
@@ -43,10 +38,7 @@ fn new_date_reaches_transfers_and_debits_and_moves_their_deadline() {
         assert_eq!(messages(&shop), [Started; 2]);
         assert_eq!(shop.sale.hold(hold).unwrap().deadline_ms, starts_ms);
         let grace_ms = u64::from(provider == TRANSFER) * DAY_MS;
-        assert_eq!(
-            payment(&shop, order).slow_deadline_ms(),
-            starts_ms - grace_ms
-        );
+        assert_eq!(payment(&shop, order).slow_deadline_ms(), starts_ms - grace_ms);
 
         let starts_ms = postpone(&mut shop, 90);
         assert_eq!(messages(&shop), [Started; 3]);
@@ -63,10 +55,7 @@ fn new_date_reaches_a_buyer_on_the_providers_page() {
     let (mut shop, _, order) = checkout(POLICY, CARD);
     postpone(&mut shop, 90);
     shop.pay(order);
-    let moved = shop
-        .sale
-        .outbox_of(0)
-        .filter(|(_, it)| it.topic == OutboxTopic::EventMoved);
+    let moved = shop.sale.outbox_of(0).filter(|(_, it)| it.topic == OutboxTopic::EventMoved);
     assert_eq!(moved.count(), 1);
 }
 
@@ -77,8 +66,5 @@ fn older_log_level_keeps_its_deadline_and_sends_nothing() {
     let order = start_payment(&mut shop, hold, TRANSFER).unwrap();
     let before = payment(&shop, order).clone();
     postpone(&mut shop, 3);
-    assert_eq!(
-        (payment(&shop, order), messages(&shop)),
-        (&before, vec![Started])
-    );
+    assert_eq!((payment(&shop, order), messages(&shop)), (&before, vec![Started]));
 }

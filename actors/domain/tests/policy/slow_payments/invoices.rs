@@ -40,19 +40,12 @@ impl Books {
             hash: 0,
             command: command.into(),
         };
-        assert!(matches!(
-            self.host.apply(START_MS, &request, &mut Vec::new()),
-            Outcome::Done(_)
-        ));
+        assert!(matches!(self.host.apply(START_MS, &request, &mut Vec::new()), Outcome::Done(_)));
         assert!(onsale_domain::invariants::check(&self.host).is_empty());
     }
 
     fn documents(&self, order: OrderId) -> Vec<Arc<Document>> {
-        let (_, found) = GetInvoices {
-            event: EVENT,
-            orders: vec![order],
-        }
-        .run(self.host.organiser().unwrap());
+        let (_, found) = GetInvoices { event: EVENT, orders: vec![order] }.run(self.host.organiser().unwrap());
         found.into_iter().flatten().map(|it| it.document).collect()
     }
 
@@ -61,41 +54,21 @@ impl Books {
         let mut totals = Vec::new();
         for order in shop.sale.orders_to_file(&mut self.cursor, false) {
             let known = self.documents(order);
-            let records = shop
-                .sale
-                .invoice_drafts(order, &known, false)
-                .into_iter()
-                .map(|it| Record {
-                    document: Arc::new(Document {
-                        day: self.day,
-                        ..it.document(EVENT, order)
-                    }),
-                    refers_to: String::new(),
-                    customer: it.customer,
-                });
+            let records = shop.sale.invoice_drafts(order, &known, false).into_iter().map(|it| Record {
+                document: Arc::new(Document { day: self.day, ..it.document(EVENT, order) }),
+                refers_to: String::new(),
+                customer: it.customer,
+            });
             let filing = Box::new(Filing {
                 history: (self.restores, 0),
                 series: format!("{}-", self.restores),
                 orders: vec![(known.len() as u32, records.collect())],
             });
-            self.run(Service::FileInvoices {
-                filing: filing.clone(),
-            });
+            self.run(Service::FileInvoices { filing: filing.clone() });
             self.run(Service::FileInvoices { filing });
             let documents = self.documents(order);
-            totals.extend(
-                documents[known.len()..]
-                    .iter()
-                    .map(|it| it.sign() * it.amounts.total()),
-            );
-            let orders = [(
-                order,
-                Arc::new(Filed {
-                    organiser: "Opera".into(),
-                    documents,
-                }),
-            )]
-            .into();
+            totals.extend(documents[known.len()..].iter().map(|it| it.sign() * it.amounts.total()));
+            let orders = [(order, Arc::new(Filed { organiser: "Opera".into(), documents }))].into();
             let resets = shop.sale.reset_count();
             shop.run(Service::RecordInvoices { resets, orders });
             assert!(!shop.sale.needs_filing(order));
@@ -118,11 +91,7 @@ fn invoice_first(shop: &mut Shop, books: &mut Books) -> OrderId {
         group: 0,
     });
     assert!(books.file(shop).is_empty());
-    shop.run(Command::StartPayment {
-        hold,
-        order,
-        provider: short_string(TRANSFER),
-    });
+    shop.run(Command::StartPayment { hold, order, provider: short_string(TRANSFER) });
     assert_eq!(books.file(shop), [PRICE]);
     order
 }
@@ -181,14 +150,8 @@ fn refund_that_is_repeated_after_a_restore_is_credited_once_in_all() {
     advance(&mut shop, 1);
     shop.run(Command::CancelOrder { order });
     assert_eq!(books.file(&mut shop), [PRICE, -PRICE]);
-    let numbers = books
-        .documents(order)
-        .into_iter()
-        .map(|it| it.number[4..].to_owned());
-    assert_eq!(
-        Vec::from_iter(numbers),
-        ["0-00001", "0-00002", "1-00001", "1-00002"]
-    );
+    let numbers = books.documents(order).into_iter().map(|it| it.number[4..].to_owned());
+    assert_eq!(Vec::from_iter(numbers), ["0-00001", "0-00002", "1-00001", "1-00002"]);
 }
 
 #[test]
@@ -199,25 +162,15 @@ fn documents_are_listed_in_pages_and_expire_with_their_customers() {
         invoice_first(&mut shop, &mut books)
     });
     let page = |last| {
-        let query = ListInvoices {
-            first: (0, 0),
-            last,
-            is_newest_first: true,
-            limit: 2,
-        };
+        let query = ListInvoices { first: (0, 0), last, is_newest_first: true, limit: 2 };
         let (records, next) = query.run(books.host.organiser().unwrap());
-        (
-            Vec::from_iter(records.iter().map(|it| it.document.order)),
-            next,
-        )
+        (Vec::from_iter(records.iter().map(|it| it.document.order)), next)
     };
     let (newest, next) = page((u32::MAX, u32::MAX));
     assert_eq!(newest, [orders[2], orders[1]]);
     assert_eq!(page(next.unwrap()), (vec![orders[0]], None));
 
-    books.run(Service::ExpireInvoices {
-        before_day: 20_280_000,
-    });
+    books.run(Service::ExpireInvoices { before_day: 20_280_000 });
     assert_eq!(orders.map(|it| books.documents(it).len()), [0, 0, 1]);
     assert_eq!(books.host.vault().live_count(), 1);
 }
@@ -226,19 +179,12 @@ fn documents_are_listed_in_pages_and_expire_with_their_customers() {
 fn only_documents_from_before_the_upgrade_keep_their_ids_as_numbers() {
     let mut shop = Shop::at_level(3, PRICES, POLICY);
     let order = shop.buy(1, "");
-    shop.run(Service::DescribeOrder {
-        order,
-        contact: Some(company("Firm")),
-        referral: String::new(),
-    });
+    shop.run(Service::DescribeOrder { order, contact: Some(company("Firm")), referral: String::new() });
     shop.sale.raise_level(4);
     advance(&mut shop, 1);
     shop.run(Command::CancelOrder { order });
     for sale in [&shop.sale, &Sale::restore(shop.sale.export()).unwrap()] {
         let drafts = sale.invoice_drafts(order, &[], false);
-        assert_eq!(
-            Vec::from_iter(drafts.iter().map(|it| it.is_legacy)),
-            [true, false]
-        );
+        assert_eq!(Vec::from_iter(drafts.iter().map(|it| it.is_legacy)), [true, false]);
     }
 }

@@ -27,19 +27,13 @@ pub(crate) struct Divergence {
 
 enum Phase {
     /// The command is retried until it is committed.
-    Sending {
-        call: Option<Pending<Option<Decision>>>,
-        retry_at: Duration,
-    },
+    Sending { call: Option<Pending<Option<Decision>>>, retry_at: Duration },
     /// The replica has diverged, or will when it reaches the command.
     Undetected { deadline: Duration },
     /// The divergence was detected. The replica is left stopped for a while.
     Stopped { until: Duration },
     /// The rebuild is requested until it is complete, because a restarted process forgets the request.
-    Rebuilding {
-        call: Option<Pending<bool>>,
-        retry_at: Duration,
-    },
+    Rebuilding { call: Option<Pending<bool>>, retry_at: Duration },
 }
 
 impl Phase {
@@ -62,22 +56,14 @@ impl Divergence {
 
 impl fmt::Display for Divergence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Divergence {
-            node,
-            sale,
-            group,
-            phase,
-        } = self;
+        let Divergence { node, sale, group, phase } = self;
         let phase = match phase {
             Phase::Sending { .. } => "its command is not decided",
             Phase::Undetected { .. } => "it is not detected yet",
             Phase::Stopped { .. } => "it is to be rebuilt",
             Phase::Rebuilding { .. } => "it is being rebuilt",
         };
-        write!(
-            f,
-            "n{node} in group {group}, diverging in sale {sale}: {phase}"
-        )
+        write!(f, "n{node} in group {group}, diverging in sale {sale}: {phase}")
     }
 }
 
@@ -98,12 +84,7 @@ impl Nemesis {
         let handle = sales.get(index)?;
         let (SaleId(sale), group) = (handle.id(), handle.group());
         self.logic.diverged.insert(node);
-        self.logic.divergence = Some(Divergence {
-            node,
-            sale,
-            group,
-            phase: Phase::send_at(Duration::ZERO),
-        });
+        self.logic.divergence = Some(Divergence { node, sale, group, phase: Phase::send_at(Duration::ZERO) });
         Some(format!("n{node} in sale {sale}"))
     }
 
@@ -133,17 +114,11 @@ impl Nemesis {
         });
         let is_stopped = health.is_some_and(DigestStatus::is_stopped);
         let is_running = handle.is_some();
-        let is_unloaded = handle
-            .as_ref()
-            .is_some_and(|handle| handle.cluster.group(fault.group).is_none());
-        let is_serving = handle.is_some_and(|handle| {
-            handle.sales.get(SaleId(fault.sale)).is_some() && handle.cluster.ready()
-        });
+        let is_unloaded = handle.as_ref().is_some_and(|handle| handle.cluster.group(fault.group).is_none());
+        let is_serving =
+            handle.is_some_and(|handle| handle.sales.get(SaleId(fault.sale)).is_some() && handle.cluster.ready());
         match &mut fault.phase {
-            Phase::Sending {
-                call: None,
-                retry_at,
-            } => {
+            Phase::Sending { call: None, retry_at } => {
                 if *retry_at <= now {
                     let key = skip_key(fault.node);
                     let call = self.send_no_op(sim, fault.sale, key);
@@ -151,9 +126,7 @@ impl Nemesis {
                     fault.phase = Phase::Sending { call, retry_at };
                 }
             }
-            Phase::Sending {
-                call: Some(call), ..
-            } => match call.poll(sim) {
+            Phase::Sending { call: Some(call), .. } => match call.poll(sim) {
                 None => {}
                 // The call has returned in time, and with a decision, so the command is committed.
                 Some(Some(Some(_))) => {
@@ -171,14 +144,12 @@ impl Nemesis {
                 sim.trace.event("fault", "found out", event);
             }
             Phase::Undetected { deadline } if *deadline <= now => {
-                self.violations
-                    .push(format!("a divergence was not detected: {fault}"));
+                self.violations.push(format!("a divergence was not detected: {fault}"));
                 return;
             }
             Phase::Undetected { .. } => {}
             Phase::Stopped { .. } if is_running && !is_stopped => {
-                self.violations
-                    .push(format!("a stopped replica was started again: {fault}"));
+                self.violations.push(format!("a stopped replica was started again: {fault}"));
                 return;
             }
             Phase::Stopped { until } => {
@@ -190,9 +161,7 @@ impl Nemesis {
                     fault.phase = Phase::rebuild_at(now);
                 }
             }
-            Phase::Rebuilding {
-                call: Some(call), ..
-            } => {
+            Phase::Rebuilding { call: Some(call), .. } => {
                 if call.poll(sim).is_some() {
                     fault.phase = Phase::rebuild_at(now + RETRY_DELAY);
                 }
@@ -208,19 +177,12 @@ impl Nemesis {
                 sim.trace.event("fault", "rebuilt", event);
                 return;
             }
-            Phase::Rebuilding {
-                call: None,
-                retry_at,
-            } => {
+            Phase::Rebuilding { call: None, retry_at } => {
                 if *retry_at <= now && health == Some(DigestStatus::Stopped) && !has_moved {
                     let group = fault.group;
-                    let call = sim.spawn_on(fault.node, move |handle| async move {
-                        handle.cluster.rebuild(group).await.is_ok()
-                    });
-                    fault.phase = Phase::Rebuilding {
-                        call: Some(Pending::new(call, sim)),
-                        retry_at: now,
-                    };
+                    let call = sim
+                        .spawn_on(fault.node, move |handle| async move { handle.cluster.rebuild(group).await.is_ok() });
+                    fault.phase = Phase::Rebuilding { call: Some(Pending::new(call, sim)), retry_at: now };
                 }
             }
         }
@@ -230,13 +192,8 @@ impl Nemesis {
 
 /// Returns whether load balancing has moved the group away from the divergent node.
 fn has_moved(sim: &Simulator, fault: &Divergence) -> bool {
-    let handles = sim
-        .running_nodes()
-        .into_iter()
-        .filter_map(|id| sim.handle(id));
-    let newest = handles
-        .map(|handle| handle.cluster.map())
-        .max_by_key(|map| map.version);
+    let handles = sim.running_nodes().into_iter().filter_map(|id| sim.handle(id));
+    let newest = handles.map(|handle| handle.cluster.map()).max_by_key(|map| map.version);
     let placement = newest.and_then(|map| map.groups.get(&fault.group).cloned());
     placement.is_some_and(|placement| !placement.replicas.contains(&fault.node))
 }

@@ -122,8 +122,7 @@ impl Nemesis {
             Step::Release(call) => {
                 if let Some(reply) = call.poll(sim) {
                     // After a definite reply, even "no such sale", the release cannot take effect later.
-                    let is_certain =
-                        reply.is_some_and(|reply| reply != Some(ProposalOutcome::Unknown));
+                    let is_certain = reply.is_some_and(|reply| reply != Some(ProposalOutcome::Unknown));
                     self.logic.is_uncertain |= !is_certain;
                     pill.step = Step::Wait(now + RETRY_DELAY);
                 }
@@ -185,8 +184,7 @@ impl Nemesis {
                 // Once a release may have taken effect, some replicas may have applied it and others not.
                 let must_agree = !self.logic.is_uncertain && observed_freeze > released_freeze;
                 if let Some(mismatch) = find_mismatch(views).filter(|_| must_agree) {
-                    self.violations
-                        .push(format!("sale {sale} has differing freezes: {mismatch}"));
+                    self.violations.push(format!("sale {sale} has differing freezes: {mismatch}"));
                 }
                 if is_healing || (until <= now && pill.probe.is_none()) {
                     pill.is_only_fault = false;
@@ -253,9 +251,8 @@ impl Nemesis {
             return;
         };
         if reply.flatten().is_none() && !self.logic.is_healing {
-            self.violations.push(format!(
-                "sale {other} does not answer while sale {sale} is frozen and nothing else is wrong"
-            ));
+            self.violations
+                .push(format!("sale {other} does not answer while sale {sale} is frozen and nothing else is wrong"));
         }
         pill.probe = None;
         pill.is_only_fault = false;
@@ -282,30 +279,20 @@ fn start_survey(sim: &Simulator, sale: u64) -> Step {
         let reply = sim.spawn_on(node, move |handle| read_replica(handle, SaleId(sale)));
         (node, Pending::new(reply, sim))
     });
-    Step::Survey(Survey {
-        calls: calls.collect(),
-        views: Vec::new(),
-    })
+    Step::Survey(Survey { calls: calls.collect(), views: Vec::new() })
 }
 
 async fn read_replica(handle: NodeHandle, sale: SaleId) -> Option<ReplicaView> {
     let summary = handle.sales.get(sale)?.summary().await.ok()?;
-    Some(ReplicaView {
-        applied_index: summary.applied_index,
-        freeze: summary.frozen,
-    })
+    Some(ReplicaView { applied_index: summary.applied_index, freeze: summary.frozen })
 }
 
 /// Describes a replica that has applied the latest freeze's log index, but has a different freeze state.
 fn find_mismatch(views: &[(NodeId, ReplicaView)]) -> Option<String> {
     let freezes = views.iter().filter_map(|(_, view)| view.freeze.as_ref());
     let last = freezes.max_by_key(|freeze| freeze.log_index)?;
-    let mut caught_up = views
-        .iter()
-        .filter(|(_, view)| view.applied_index >= last.log_index);
+    let mut caught_up = views.iter().filter(|(_, view)| view.applied_index >= last.log_index);
     let (node, other) = caught_up.find(|(_, view)| view.freeze.as_ref() != Some(last))?;
     let (index, freeze) = (other.applied_index, &other.freeze);
-    Some(format!(
-        "n{node} is at {index} and says {freeze:?}, another says {last:?}"
-    ))
+    Some(format!("n{node} is at {index} and says {freeze:?}, another says {last:?}"))
 }

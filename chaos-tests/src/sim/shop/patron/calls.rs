@@ -28,11 +28,7 @@ const ATTEMPTS_MAX: usize = 8;
 impl Patron<'_> {
     pub(super) async fn hold(&mut self, adults: u32, children: u32) -> Option<u128> {
         let hold = self.shop.key();
-        let basket = Basket {
-            adults,
-            children,
-            code: None,
-        };
+        let basket = Basket { adults, children, code: None };
         let body = pb::PlaceHoldRequest {
             event_id: THEATRE,
             idempotency_key: id(hold),
@@ -42,9 +38,8 @@ impl Patron<'_> {
             lines: vec![line(&Line::Best(adults + children), Some(&basket))],
             ..Default::default()
         };
-        let reply = self.call("place_hold", body, |node, body| async {
-            SalesServiceClient::new(node).place_hold(body).await
-        });
+        let reply =
+            self.call("place_hold", body, |node, body| async { SalesServiceClient::new(node).place_hold(body).await });
         reply.await.map(|_| hold)
     }
 
@@ -80,29 +75,19 @@ impl Patron<'_> {
         hold: u128,
         new: u128,
     ) -> Option<pb::MakeDealResponse> {
-        let exchange = pb::Exchange {
-            order_id: id(old),
-            places: vec![u32::from(place) + 1],
-            seats: Vec::new(),
-        };
+        let exchange = pb::Exchange { order_id: id(old), places: vec![u32::from(place) + 1], seats: Vec::new() };
         let body = pb::MakeDealRequest {
             order: Some(payment(hold, new)),
             deal: Some(pb::make_deal_request::Deal::Exchange(exchange)),
             ..Default::default()
         };
-        let reply = self.call("make_deal", body, |node, body| async {
-            AfterSaleServiceClient::new(node).make_deal(body).await
-        });
+        let reply = self
+            .call("make_deal", body, |node, body| async { AfterSaleServiceClient::new(node).make_deal(body).await });
         reply.await
     }
 
     /// Returns `None` if the call is refused or stays unanswered.
-    async fn call<M: Clone, T, F>(
-        &mut self,
-        label: &str,
-        message: M,
-        send: fn(Channel, Request<M>) -> F,
-    ) -> Option<T>
+    async fn call<M: Clone, T, F>(&mut self, label: &str, message: M, send: fn(Channel, Request<M>) -> F) -> Option<T>
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
@@ -111,9 +96,7 @@ impl Patron<'_> {
         for _ in 0..ATTEMPTS_MAX {
             let node = self.next_node();
             let request = connections.request(message.clone(), shop.inner.plan.call_timeout);
-            let reply = shop
-                .call_with_timeout(label, node, send(connections.get(node), request))
-                .await;
+            let reply = shop.call_with_timeout(label, node, send(connections.get(node), request)).await;
             let status = reply.as_ref().map_or_else(Status::message, |_| "done");
             trace.event(SHOP, "patron", format_args!("n{node} {label}: {status}"));
             match reply {
@@ -139,11 +122,8 @@ impl Patron<'_> {
     pub(super) async fn call_gate<T: DeserializeOwned>(&mut self, call: GateCall) -> Option<T> {
         let node = self.next_node();
         let (plan, trace) = (&self.shop.inner.plan, &self.shop.inner.trace);
-        let forward = HttpForwarder::new(Arc::new(SimNet {
-            trace: trace.clone(),
-            host: SHOP.to_owned(),
-            computer: None,
-        }));
+        let forward =
+            HttpForwarder::new(Arc::new(SimNet { trace: trace.clone(), host: SHOP.to_owned(), computer: None }));
         let request = ForwardedRequest {
             method: "POST".into(),
             path_and_query: "/".into(),

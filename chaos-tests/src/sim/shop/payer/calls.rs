@@ -28,10 +28,7 @@ impl Shop {
     ) -> Option<Payment> {
         let key = self.key();
         // Register the payment in the history first, because even an unanswered call may start it.
-        self.history()
-            .payments
-            .entry((event_id, order))
-            .or_default();
+        self.history().payments.entry((event_id, order)).or_default();
         let mut first: Option<Payment> = None;
         for _ in 0..ATTEMPTS_MAX {
             let last_seen = self.history().revisions.get(&event_id).copied();
@@ -86,26 +83,15 @@ impl Shop {
     }
 
     /// Reads a payment's state, and checks that it stays paid unless a cancellation was attempted.
-    pub(super) async fn read_payment(
-        &self,
-        node: NodeId,
-        event_id: u64,
-        order: u128,
-    ) -> Result<PaymentState, Status> {
+    pub(super) async fn read_payment(&self, node: NodeId, event_id: u64, order: u128) -> Result<PaymentState, Status> {
         let key = (event_id, order);
         let before = self.history().payments.get(&key).copied();
-        let body = GetPaymentRequest {
-            event_id,
-            order_id: id(order),
-        };
+        let body = GetPaymentRequest { event_id, order_id: id(order) };
         let connections = &self.inner.connections;
         let request = connections.request(body, self.inner.plan.call_timeout);
         let mut payments = PaymentsServiceClient::new(connections.get(node));
         let call = payments.get_payment(request);
-        let reply = self
-            .call_with_timeout("get_payment", node, call)
-            .await?
-            .into_inner();
+        let reply = self.call_with_timeout("get_payment", node, call).await?.into_inner();
         let state = reply.payment.unwrap_or_default().state();
         let mut history = self.history();
         let record = history.payments.entry(key).or_default();

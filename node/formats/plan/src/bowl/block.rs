@@ -68,11 +68,7 @@ impl Block {
 
     /// Returns the distance from the middle of a long side: 0 to 1 along the side, and 1 to 2 behind a goal.
     pub(crate) fn off_centre(&self) -> f64 {
-        if self.sector.is_end {
-            2.0 - self.sector.off_centre
-        } else {
-            self.sector.off_centre
-        }
+        if self.sector.is_end { 2.0 - self.sector.off_centre } else { self.sector.off_centre }
     }
 
     pub(crate) fn shorten_last_row(&mut self) {
@@ -109,8 +105,7 @@ impl Block {
             }
         }
         // In every third block, pillars support the tier above and obstruct the rows beneath it.
-        let covered =
-            self.level == 0 && row_index + 3 >= self.rows.len() && row_index + 1 < self.rows.len();
+        let covered = self.level == 0 && row_index + 3 >= self.rows.len() && row_index + 1 < self.rows.len();
         if covered && self.number.is_multiple_of(3) && from_end < 2 {
             Attributes::RESTRICTED_VIEW
         } else {
@@ -125,20 +120,11 @@ impl RowSeats {
         // Leave room for the stair between blocks. A length of 172 leaves 160, or 32 seats. That is more than 28, so
         // the row needs its own stair, and the remaining 148 hold 29 seats.
         let room = sector.length(depth) - STAIR;
-        let extra = if wheelchairs {
-            2.0 * (WHEELCHAIR_PITCH - SEAT_PITCH)
-        } else {
-            0.0
-        };
+        let extra = if wheelchairs { 2.0 * (WHEELCHAIR_PITCH - SEAT_PITCH) } else { 0.0 };
         let fits = |room: f64| (room / SEAT_PITCH).floor().max(0.0) as u32;
         let has_stair = fits(room - extra) > SEATS_BETWEEN_STAIRS_MAX;
         let count = fits(room - extra - if has_stair { STAIR } else { 0.0 });
-        RowSeats {
-            depth,
-            count,
-            stair_after: has_stair.then_some(count / 2),
-            wheelchairs,
-        }
+        RowSeats { depth, count, stair_after: has_stair.then_some(count / 2), wheelchairs }
     }
 
     fn step_before(&self, seat: u32) -> f64 {

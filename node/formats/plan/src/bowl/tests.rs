@@ -37,8 +37,7 @@ fn stadium_has_aisles_tiers_and_special_seats() {
     assert_eq!(report.reordered_rows, 0);
     assert_eq!(report.categories, 6);
     assert!(report.standing >= 1_000, "{report:?}");
-    let balcony =
-        |section: &onsale_proto::channel::v1::Section| section.name.starts_with("Balcony");
+    let balcony = |section: &onsale_proto::channel::v1::Section| section.name.starts_with("Balcony");
     assert!(stadium.seat_map.sections.iter().any(balcony));
 }
 
@@ -63,10 +62,7 @@ fn no_two_seats_of_the_stadium_overlap() {
 #[test]
 fn bundled_plans_match_their_generators() {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../config/plans");
-    let plans = [
-        ("bowl.json", bowl(20_000), BOWL),
-        ("theatre.json", theatre(), THEATRE),
-    ];
+    let plans = [("bowl.json", bowl(20_000), BOWL), ("theatre.json", theatre(), THEATRE)];
     for (file, plan, embedded) in plans {
         let json = plan.to_json();
         assert!(json.len() < 3_000_000);

@@ -29,21 +29,12 @@ pub(super) fn tiers(rows: usize) -> Vec<Tier> {
     let balcony = if rows < 6 { 0 } else { rows * 2 / 5 };
     let club = if rows < 16 { 0 } else { rows / 6 };
     // Each tier's name, its number of rows, and the width of the walkway in front of it.
-    let parts = [
-        ("Lower", rows - balcony - club, 20.0),
-        ("Club", club, 30.0),
-        ("Balcony", balcony, 40.0),
-    ];
+    let parts = [("Lower", rows - balcony - club, 20.0), ("Club", club, 30.0), ("Balcony", balcony, 40.0)];
     let mut depth = 0.0;
     let mut tiers = Vec::new();
     for (level, (name, rows, walkway)) in parts.into_iter().enumerate() {
         if rows > 0 {
-            let tier = Tier {
-                level,
-                name,
-                rows,
-                depth: depth + walkway,
-            };
+            let tier = Tier { level, name, rows, depth: depth + walkway };
             depth = tier.depth_end();
             tiers.push(tier);
         }

@@ -38,15 +38,8 @@ pub(super) struct Categories<'p> {
 }
 
 impl<'p> Categories<'p> {
-    pub(crate) fn from_plan(
-        plan: &'p Plan,
-        warnings: &mut Warnings,
-    ) -> Result<Categories<'p>, PlanError> {
-        let mut categories = Categories {
-            list: Vec::new(),
-            classes: HashMap::new(),
-            bases: HashMap::new(),
-        };
+    pub(crate) fn from_plan(plan: &'p Plan, warnings: &mut Warnings) -> Result<Categories<'p>, PlanError> {
+        let mut categories = Categories { list: Vec::new(), classes: HashMap::new(), bases: HashMap::new() };
         for (index, category) in plan.categories.iter().enumerate() {
             let path = format!("categories[{index}]");
             if categories.classes.contains_key(category.name.as_str()) {
@@ -80,8 +73,7 @@ impl<'p> Categories<'p> {
     /// becomes a new category.
     fn add_undeclared(&mut self, plan: &'p Plan, warnings: &mut Warnings) -> Result<(), PlanError> {
         let fold = |name: &str| name.trim().to_lowercase();
-        let similar =
-            onsale_units::text::Names::new(plan.categories.iter().map(|category| &category.name));
+        let similar = onsale_units::text::Names::new(plan.categories.iter().map(|category| &category.name));
         let classes = self.classes.iter();
         let declared: HashMap<_, _> = classes.map(|(name, class)| (fold(name), *class)).collect();
         let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
@@ -95,8 +87,7 @@ impl<'p> Categories<'p> {
             let respelled = similar.find(name).filter(|_| !name.ends_with(']'));
             let respelled = respelled.and_then(|at| self.class(&plan.categories[at].name));
             let encodings = onsale_units::text::normal_forms(name);
-            let respelled =
-                respelled.or_else(|| encodings.iter().find_map(|other| self.class(other)));
+            let respelled = respelled.or_else(|| encodings.iter().find_map(|other| self.class(other)));
             if let Some(class) = declared.get(&fold(name)).copied().or(respelled) {
                 self.classes.insert(name, class);
                 continue;
@@ -120,25 +111,13 @@ impl<'p> Categories<'p> {
         let next = self.list.len() as u32;
         let base = *self.bases.entry(parsed.base).or_insert(next);
         if base == next {
-            let name = if parsed.base.trim().is_empty() {
-                NAMELESS
-            } else {
-                parsed.base
-            };
+            let name = if parsed.base.trim().is_empty() { NAMELESS } else { parsed.base };
             self.list.push(v1::Category {
                 name: name.to_owned(),
-                color: if is_color(color) {
-                    color.to_ascii_lowercase()
-                } else {
-                    GREY.to_owned()
-                },
+                color: if is_color(color) { color.to_ascii_lowercase() } else { GREY.to_owned() },
             });
         }
-        let class = SeatClass {
-            category: base,
-            attributes: parsed.attributes,
-            blocked: parsed.blocked,
-        };
+        let class = SeatClass { category: base, attributes: parsed.attributes, blocked: parsed.blocked };
         self.classes.insert(name, class);
         base == next
     }

@@ -77,10 +77,7 @@ impl SectionBuilder<'_, '_> {
         let seats = &row.seats;
         if seats.len() > ROW_SEATS_MAX {
             let path = format!("zones[{zone_index}].rows[{row_index}].seats");
-            let reason = format!(
-                "the row has {} seats, but the limit is {ROW_SEATS_MAX}",
-                seats.len()
-            );
+            let reason = format!("the row has {} seats, but the limit is {ROW_SEATS_MAX}", seats.len());
             return Err(invalid(path, reason));
         }
         let origin = zone.position.plus(row.position);
@@ -101,12 +98,7 @@ impl SectionBuilder<'_, '_> {
                 return Err(invalid(path() + ".position", reason));
             }
             // The `Option` lets each seat be moved out later, in physical order.
-            placed.push(Some(PlacedSeat {
-                position: at,
-                source: seat,
-                id,
-                class,
-            }));
+            placed.push(Some(PlacedSeat { position: at, source: seat, id, class }));
         }
         let points: Vec<Point> = placed.iter().flatten().map(|seat| seat.position).collect();
         let explicit_order = if seats.iter().any(|seat| seat.aisle_after.is_some()) {
@@ -128,21 +120,13 @@ impl SectionBuilder<'_, '_> {
         }
         Ok(OrderedRow {
             label: &row.row_number,
-            seats: order
-                .iter()
-                .filter_map(|index| placed[*index].take())
-                .collect(),
+            seats: order.iter().filter_map(|index| placed[*index].take()).collect(),
             spacings,
             is_explicit,
         })
     }
 
-    fn add_seated(
-        &mut self,
-        index: usize,
-        zone: &Zone,
-        rows: Vec<OrderedRow<'_>>,
-    ) -> Result<(), PlanError> {
+    fn add_seated(&mut self, index: usize, zone: &Zone, rows: Vec<OrderedRow<'_>>) -> Result<(), PlanError> {
         let section = self.next_section(&format!("zones[{index}]"))?;
         let pitch = adjacency::pitch(rows.iter().flat_map(|row| row.spacings.iter().copied()));
         let mut layout_rows = Vec::with_capacity(rows.len());
@@ -151,9 +135,7 @@ impl SectionBuilder<'_, '_> {
         for row in rows {
             let aisles = if row.is_explicit {
                 let inner = row.seats.iter().take(row.spacings.len());
-                inner
-                    .map(|seat| seat.source.aisle_after == Some(true))
-                    .collect()
+                inner.map(|seat| seat.source.aisle_after == Some(true)).collect()
             } else {
                 adjacency::aisles(&row.spacings, pitch)
             };
@@ -167,34 +149,20 @@ impl SectionBuilder<'_, '_> {
             for (seat, aisle_after) in row.seats.into_iter().zip(breaks) {
                 self.count(seat.class.attributes);
                 if seat.class.blocked {
-                    self.blocked.push(SeatRef {
-                        section,
-                        seat: number,
-                    });
+                    self.blocked.push(SeatRef { section, seat: number });
                 }
                 number += 1;
                 plan_row.push(plan_seat(seat.position, seat.class, aisle_after));
                 layout_row.push(layout_seat(seat, aisle_after));
             }
-            layout_rows.push(v1::Row {
-                label: row.label.to_owned(),
-                seats: layout_row,
-            });
+            layout_rows.push(v1::Row { label: row.label.to_owned(), seats: layout_row });
             plan_rows.push(RowPlan { seats: plan_row });
         }
         let custom_focal = self.options.section_focals.get(&zone.name);
         let focal = custom_focal.copied().unwrap_or(self.focal);
         self.built.push((
-            v1::Section {
-                name: zone.name.clone(),
-                rows: layout_rows,
-                ..v1::Section::default()
-            },
-            SectionPlan::Seated {
-                focal_x: tenths(focal.x),
-                focal_y: tenths(focal.y),
-                rows: plan_rows,
-            },
+            v1::Section { name: zone.name.clone(), rows: layout_rows, ..v1::Section::default() },
+            SectionPlan::Seated { focal_x: tenths(focal.x), focal_y: tenths(focal.y), rows: plan_rows },
         ));
         Ok(())
     }
@@ -221,11 +189,7 @@ impl SectionBuilder<'_, '_> {
             return Err(invalid(path, reason));
         };
         self.report.standing = self.report.standing.saturating_add(capacity);
-        let name = if standing.name.is_empty() {
-            zone.name.clone()
-        } else {
-            standing.name.to_owned()
-        };
+        let name = if standing.name.is_empty() { zone.name.clone() } else { standing.name.to_owned() };
         let outline = area.outline().into_iter();
         let outline = outline.map(|point| zone.position.plus(point).rounded());
         self.built.push((
@@ -237,10 +201,7 @@ impl SectionBuilder<'_, '_> {
                 outline: outline.flat_map(|point| [point.x, point.y]).collect(),
                 ..v1::Section::default()
             },
-            SectionPlan::General {
-                capacity,
-                category: category as u16,
-            },
+            SectionPlan::General { capacity, category: category as u16 },
         ));
         Ok(())
     }

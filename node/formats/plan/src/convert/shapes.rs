@@ -16,11 +16,7 @@ const BYTES_MAX: usize = 40 << 10;
 const CORNERS_MAX: usize = 1_000;
 
 /// Returns the stage, unless its position is only assumed, and all other shapes except standing areas.
-pub(super) fn shapes(
-    plan: &Plan,
-    focus: &Stage,
-    warnings: &mut Warnings,
-) -> (Option<Shape>, Vec<Shape>) {
+pub(super) fn shapes(plan: &Plan, focus: &Stage, warnings: &mut Warnings) -> (Option<Shape>, Vec<Shape>) {
     let visible = stage::visible(plan, focus);
     let focus = visible.as_ref().unwrap_or(focus);
     let centre = Point::new(focus.x, focus.y);
@@ -72,18 +68,11 @@ fn shape(zone: &Zone, area: &Area) -> Option<Shape> {
     let position = zone.position.plus(area.text_position());
     let is_visible = !(corners.is_empty() && label.is_empty()) && is_in_range(&position);
     (is_visible && convention::parse_standing(text).is_none()).then(|| Shape {
-        outline: corners
-            .iter()
-            .flat_map(|at| [at.x as f32, at.y as f32])
-            .collect(),
+        outline: corners.iter().flat_map(|at| [at.x as f32, at.y as f32]).collect(),
         label,
         x: position.x as f32,
         y: position.y as f32,
-        color: area
-            .color
-            .clone()
-            .filter(|it| is_color(it))
-            .unwrap_or_default(),
+        color: area.color.clone().filter(|it| is_color(it)).unwrap_or_default(),
     })
 }
 
@@ -115,11 +104,7 @@ mod tests {
             position: Point { x: 10.0, y: 20.0 },
             rotation: 90.0,
             color: Some("url(x)".into()),
-            text: Some(Text {
-                text: "Exit".into(),
-                position: Point { x: 5.0, y: 0.0 },
-                color: None,
-            }),
+            text: Some(Text { text: "Exit".into(), position: Point { x: 5.0, y: 0.0 }, color: None }),
             ..Area::default()
         }
     }
@@ -131,16 +116,8 @@ mod tests {
         let SeatMap { stage, shapes, .. } = map(&plan);
         let stage = stage.unwrap();
         assert_eq!((&*stage.label, stage.x, stage.y), ("Stage", 160.0, 40.0));
-        assert_eq!(
-            stage.outline,
-            [80.0, 15.0, 240.0, 15.0, 240.0, 65.0, 80.0, 65.0]
-        );
-        let exit = Shape {
-            label: "Exit".into(),
-            x: 10.0,
-            y: 25.0,
-            ..Shape::default()
-        };
+        assert_eq!(stage.outline, [80.0, 15.0, 240.0, 15.0, 240.0, 65.0, 80.0, 65.0]);
+        let exit = Shape { label: "Exit".into(), x: 10.0, y: 25.0, ..Shape::default() };
         assert_eq!(shapes, [exit]);
     }
 
@@ -154,10 +131,7 @@ mod tests {
     #[test]
     fn focal_point_keeps_the_drawn_stage_and_invents_none() {
         let stage_with = |plan: &Plan, point: &str| {
-            let options = Options {
-                stage: Some(point.into()),
-                ..Options::default()
-            };
+            let options = Options { stage: Some(point.into()), ..Options::default() };
             read(&plan.to_json(), &options).unwrap().seat_map.stage
         };
         let mut plan = theatre();
@@ -175,10 +149,7 @@ mod tests {
         plan.zones[1].areas = vec![exit(); 3_000];
         let report = read(&plan.to_json(), &Options::default()).unwrap().report;
         assert!(report.warnings[0].contains("40 KiB"));
-        let map = SeatMap {
-            sections: Vec::new(),
-            ..map(&plan)
-        };
+        let map = SeatMap { sections: Vec::new(), ..map(&plan) };
         assert!((BYTES_MAX / 2..BYTES_MAX + 1_000).contains(&map.encoded_len()));
     }
 }

@@ -35,12 +35,7 @@ fn read_edited(from: &str, to: &str) -> Result<super::Imported, PlanError> {
 #[test]
 fn a_plan_becomes_sections_rows_and_seats() {
     let imported = imported();
-    let SectionPlan::Seated {
-        focal_x,
-        focal_y,
-        rows,
-    } = &imported.venue.sections[0]
-    else {
+    let SectionPlan::Seated { focal_x, focal_y, rows } = &imported.venue.sections[0] else {
         panic!("the stalls have seats");
     };
     // The middle of the stage, in tenths.
@@ -53,10 +48,7 @@ fn a_plan_becomes_sections_rows_and_seats() {
     let categories: Vec<u16> = seats.iter().map(|seat| seat.category).collect();
     assert_eq!(categories, [0, 1, 0, 2, 1]);
     assert_eq!(seats[2].attributes, Attributes::ACCESSIBLE);
-    let pit = SectionPlan::General {
-        capacity: 70,
-        category: 1,
-    };
+    let pit = SectionPlan::General { capacity: 70, category: 1 };
     assert_eq!(imported.venue.sections[1], pit);
     assert_eq!(imported.blocked.len(), 1);
     assert_eq!(imported.blocked[0].seat, 3);
@@ -73,10 +65,7 @@ fn seat_map_has_names_colours_and_outlines() {
     let categories: Vec<&str> = map.categories.iter().map(|c| c.name.as_str()).collect();
     assert_eq!(categories, ["A", "B", "Not available"]);
     assert_eq!(map.categories[1].color, "#888888");
-    assert_eq!(
-        map.sections[1].outline,
-        [5.0, 55.0, 15.0, 55.0, 15.0, 75.0, 5.0, 75.0]
-    );
+    assert_eq!(map.sections[1].outline, [5.0, 55.0, 15.0, 55.0, 15.0, 75.0, 5.0, 75.0]);
     assert_eq!((map.width, map.height), (200.0, 100.0));
 }
 
@@ -87,14 +76,8 @@ fn the_report_counts_and_warns() {
     assert_eq!(report.reordered_rows, 1);
     assert_eq!((report.blocked, report.accessible), (1, 1));
     let warnings = report.warnings.join("\n");
-    assert!(
-        warnings.contains("zones[1].areas[2]: an area of shape \"star\""),
-        "{warnings}"
-    );
-    assert!(
-        warnings.contains("categories[2].color: \"blue\""),
-        "{warnings}"
-    );
+    assert!(warnings.contains("zones[1].areas[2]: an area of shape \"star\""), "{warnings}");
+    assert!(warnings.contains("categories[2].color: \"blue\""), "{warnings}");
 }
 
 /// Some real plans, such as those of beer tents, declare no categories at all.
@@ -154,22 +137,15 @@ fn an_empty_plan_is_refused() {
 
 #[test]
 fn options_override_the_focal_point() {
-    let mut options = Options {
-        stage: Some(StageChoice::At(super::Point { x: 1.0, y: 2.0 })),
-        ..Options::default()
-    };
+    let mut options = Options { stage: Some(StageChoice::At(super::Point { x: 1.0, y: 2.0 })), ..Options::default() };
     let focal = |options: &Options| {
         let imported = read(PLAN.as_bytes(), options).expect("a good plan");
         match imported.venue.sections[0] {
-            SectionPlan::Seated {
-                focal_x, focal_y, ..
-            } => (focal_x, focal_y),
+            SectionPlan::Seated { focal_x, focal_y, .. } => (focal_x, focal_y),
             SectionPlan::General { .. } => panic!("the stalls have seats"),
         }
     };
     assert_eq!(focal(&options), (10, 20));
-    options
-        .section_focals
-        .insert("Stalls".into(), super::Point { x: 3.0, y: 4.0 });
+    options.section_focals.insert("Stalls".into(), super::Point { x: 3.0, y: 4.0 });
     assert_eq!(focal(&options), (30, 40));
 }

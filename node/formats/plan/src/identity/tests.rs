@@ -16,21 +16,10 @@ fn plan(rows: &[&[(&str, Option<&str>)]]) -> Plan {
     };
     let rows = rows.iter().enumerate().map(|(row, seats)| Row {
         row_number: "A".into(),
-        seats: seats
-            .iter()
-            .enumerate()
-            .map(|(n, ids)| seat(row, n, *ids))
-            .collect(),
+        seats: seats.iter().enumerate().map(|(n, ids)| seat(row, n, *ids)).collect(),
         ..Row::default()
     });
-    Plan {
-        zones: vec![Zone {
-            name: "Z".into(),
-            rows: rows.collect(),
-            ..Zone::default()
-        }],
-        ..Plan::default()
-    }
+    Plan { zones: vec![Zone { name: "Z".into(), rows: rows.collect(), ..Zone::default() }], ..Plan::default() }
 }
 
 fn dedupe(plan: &Plan) -> (Vec<String>, Report) {
@@ -66,10 +55,7 @@ fn duplicate_guid_is_rejected_even_if_uuids_differ() {
 
 #[test]
 fn seats_without_a_unique_id_get_a_generated_one() {
-    let plan = plan(&[
-        &[("a", None), ("a", Some("u")), ("c", Some("u"))],
-        &[("a", None)],
-    ]);
+    let plan = plan(&[&[("a", None), ("a", Some("u")), ("c", Some("u"))], &[("a", None)]]);
     let (ids, report) = dedupe(&plan);
     assert!(ids[0].starts_with("a~") && ids[1].starts_with("a~") && ids[3].starts_with("a~"));
     assert_eq!(ids[2], "c");
@@ -113,8 +99,5 @@ fn many_duplicates_are_counted_and_the_first_are_named() {
     let error = assign_ids(&plan, false, &mut Report::default()).expect_err("duplicates");
     let text = error.to_string();
     assert!(text.starts_with("150 seats share 50 ids"), "{text}");
-    assert!(
-        text.contains("\"g0\" on 3 seats (") && text.contains("; and 30 more"),
-        "{text}"
-    );
+    assert!(text.contains("\"g0\" on 3 seats (") && text.contains("; and 30 more"), "{text}");
 }

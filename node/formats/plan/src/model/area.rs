@@ -24,15 +24,12 @@ impl Area {
 
     /// The centre of the area's text.
     pub(crate) fn text_position(&self) -> Point {
-        self.text
-            .as_ref()
-            .map_or(self.position, |text| self.transform(text.position))
+        self.text.as_ref().map_or(self.position, |text| self.transform(text.position))
     }
 
     fn transform(&self, Point { x, y }: Point) -> Point {
         let (sin, cos) = self.rotation.to_radians().sin_cos();
-        self.position
-            .plus(Point::new(x * cos - y * sin, x * sin + y * cos))
+        self.position.plus(Point::new(x * cos - y * sin, x * sin + y * cos))
     }
 
     /// Returns the centre of the outline's bounding box, or the position of a text.

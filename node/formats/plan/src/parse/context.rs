@@ -67,10 +67,7 @@ pub(super) struct Context {
 
 impl Context {
     pub fn new(seats_max: u32) -> Context {
-        Context {
-            seats_max,
-            ..Context::default()
-        }
+        Context { seats_max, ..Context::default() }
     }
 
     pub fn enter(&self, step: PathSegment) {
@@ -89,11 +86,7 @@ impl Context {
         if count.get() <= max {
             return Ok(());
         }
-        *self.error.borrow_mut() = Some(PlanError::TooMany {
-            place: self.path(),
-            what: counted.noun(),
-            max,
-        });
+        *self.error.borrow_mut() = Some(PlanError::TooMany { place: self.path(), what: counted.noun(), max });
         Err(E::custom("too many"))
     }
 
@@ -133,10 +126,6 @@ impl Context {
                 PathSegment::Index(index) => write!(text, "[{index}]"),
             };
         }
-        if text.is_empty() {
-            "plan".to_owned()
-        } else {
-            text
-        }
+        if text.is_empty() { "plan".to_owned() } else { text }
     }
 }

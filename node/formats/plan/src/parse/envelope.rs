@@ -35,11 +35,7 @@ pub(super) fn extract(bytes: &[u8]) -> Result<Option<EmbeddedPlan<'_>>, PlanErro
     if plans.len() > 1 {
         return Err(PlanError::Invalid {
             place: "results".into(),
-            what: format!(
-                "the file contains {} plans: save the one you want in a file of its own",
-                plans.len()
-            )
-            .into(),
+            what: format!("the file contains {} plans: save the one you want in a file of its own", plans.len()).into(),
         });
     }
     // Some programs store the plan as a JSON string, either in `layout` or as the whole file.
@@ -56,17 +52,13 @@ pub(super) fn extract(bytes: &[u8]) -> Result<Option<EmbeddedPlan<'_>>, PlanErro
         return Ok(from_string(layout.as_bytes()));
     }
     let offset = layout.as_ptr() as usize - bytes.as_ptr() as usize;
-    Ok(Some(EmbeddedPlan {
-        text: Cow::Borrowed(layout),
-        prefix: bytes.get(..offset),
-    }))
+    Ok(Some(EmbeddedPlan { text: Cow::Borrowed(layout), prefix: bytes.get(..offset) }))
 }
 
 impl EmbeddedPlan<'_> {
     /// Makes an error's line and column relative to the enclosing file.
     pub fn relocate(&self, mut error: PlanError) -> PlanError {
-        if let (PlanError::Malformed { line, column, .. }, Some(prefix)) = (&mut error, self.prefix)
-        {
+        if let (PlanError::Malformed { line, column, .. }, Some(prefix)) = (&mut error, self.prefix) {
             if *line == 1 {
                 let same_line = prefix.rsplit(|byte| *byte == b'\n').next();
                 *column += same_line.map_or(0, <[u8]>::len);

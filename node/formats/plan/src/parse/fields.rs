@@ -5,9 +5,7 @@ use serde::de::{Error as _, MapAccess};
 use super::context::{Context, ElementKind, PathSegment};
 use super::object::Presence::{Optional, Required};
 use super::object::{List, Nullable, Number, Object, ObjectSeed, Presence, Text};
-use crate::model::{
-    self, Area, Category, Circle, Ellipse, Plan, Point, Polygon, Row, Seat, Shape, Size, Zone,
-};
+use crate::model::{self, Area, Category, Circle, Ellipse, Plan, Point, Polygon, Row, Seat, Shape, Size, Zone};
 use crate::report::Topic;
 
 fn text<'de, A: MapAccess<'de>>(map: &mut A) -> Result<String, A::Error> {
@@ -30,21 +28,14 @@ fn number<'de, A: MapAccess<'de>>(map: &mut A) -> Result<f64, A::Error> {
 
 fn length<'de, A: MapAccess<'de>>(map: &mut A) -> Result<f64, A::Error> {
     let length = number(map)?;
-    if length < 0.0 {
-        Err(A::Error::custom("a size must not be negative"))
-    } else {
-        Ok(length)
-    }
+    if length < 0.0 { Err(A::Error::custom("a size must not be negative")) } else { Ok(length) }
 }
 
 fn object<'de, A: MapAccess<'de>, T: Object>(map: &mut A, cx: &Context) -> Result<T, A::Error> {
     map.next_value_seed(ObjectSeed::new(cx))
 }
 
-fn maybe_object<'de, A: MapAccess<'de>, T: Object>(
-    map: &mut A,
-    cx: &Context,
-) -> Result<Option<T>, A::Error> {
+fn maybe_object<'de, A: MapAccess<'de>, T: Object>(map: &mut A, cx: &Context) -> Result<Option<T>, A::Error> {
     map.next_value_seed(Nullable(ObjectSeed::new(cx)))
 }
 
@@ -122,16 +113,15 @@ fields!(ZoneFields, "a zone", |fields, map, cx| {
 /// Numbers the zones that have no name, because tickets and commands need one.
 fn zones<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Zone>, A::Error> {
     let listed: Vec<ZoneFields> = list(map, cx, ElementKind::Zones)?;
-    let zones = listed.into_iter().zip(1..).map(|(fields, number)| Zone {
-        name: fields.name.unwrap_or_else(|| format!("Zone {number}")),
-        ..fields.zone
-    });
+    let zones = listed
+        .into_iter()
+        .zip(1..)
+        .map(|(fields, number)| Zone { name: fields.name.unwrap_or_else(|| format!("Zone {number}")), ..fields.zone });
     Ok(zones.collect())
 }
 
 fn areas<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Area>, A::Error> {
-    let listed: Option<Vec<AreaFields>> =
-        map.next_value_seed(Nullable(List::new(cx, ElementKind::Areas)))?;
+    let listed: Option<Vec<AreaFields>> = map.next_value_seed(Nullable(List::new(cx, ElementKind::Areas)))?;
     let areas = listed.unwrap_or_default().into_iter().enumerate();
     Ok(areas.map(|(n, area)| area.into_area(n, cx)).collect())
 }
@@ -208,9 +198,7 @@ fields!(AreaFields, "an area", |fields, map, cx| {
 impl AreaFields {
     /// An unusable shape causes only a warning, because everything in an area except its text is decoration.
     fn into_area(self, index: usize, cx: &Context) -> Area {
-        let rectangle = self
-            .rectangle
-            .map(|rectangle| Shape::Rectangle { rectangle });
+        let rectangle = self.rectangle.map(|rectangle| Shape::Rectangle { rectangle });
         let circle = self.circle.map(|circle| Shape::Circle { circle });
         let ellipse = self.ellipse.map(|ellipse| Shape::Ellipse { ellipse });
         let polygon = self.polygon.map(|polygon| Shape::Polygon { polygon });
@@ -219,11 +207,7 @@ impl AreaFields {
             "circle" => circle,
             "ellipse" => ellipse,
             "polygon" => polygon,
-            "" => rectangle
-                .or(circle)
-                .or(ellipse)
-                .or(polygon)
-                .or(Some(Shape::Text)),
+            "" => rectangle.or(circle).or(ellipse).or(polygon).or(Some(Shape::Text)),
             "text" => Some(Shape::Text),
             _ => None,
         };
@@ -238,9 +222,6 @@ impl AreaFields {
             });
             cx.leave();
         }
-        Area {
-            shape: shape.unwrap_or_default(),
-            ..self.area
-        }
+        Area { shape: shape.unwrap_or_default(), ..self.area }
     }
 }

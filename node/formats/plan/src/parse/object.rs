@@ -28,12 +28,7 @@ pub(super) trait Object: Default {
     const DESCRIPTION: &'static str;
     const FIELDS: &'static [(&'static str, Presence)];
     /// Reads the value of the field `name` from `map`.
-    fn field<'de, A: MapAccess<'de>>(
-        &mut self,
-        name: &'static str,
-        map: &mut A,
-        cx: &Context,
-    ) -> Result<(), A::Error>;
+    fn field<'de, A: MapAccess<'de>>(&mut self, name: &'static str, map: &mut A, cx: &Context) -> Result<(), A::Error>;
 }
 
 pub(super) struct ObjectSeed<'p, T>(&'p Context, PhantomData<T>);
@@ -71,10 +66,7 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
                     // Skip the value. If it or its name mentions wheelchairs, explain how to mark such places.
                     if map.next_value_seed(Skipped)? || mentions_wheelchair(&name) {
                         cx.warn(Topic::Wheelchair(name.clone()), || {
-                            format!(
-                                "{}, so it marks no wheelchair place. {WHEELCHAIR_ADVICE}",
-                                ignored()
-                            )
+                            format!("{}, so it marks no wheelchair place. {WHEELCHAIR_ADVICE}", ignored())
                         });
                     } else {
                         cx.warn(Topic::Field(name.clone()), ignored);
@@ -208,9 +200,7 @@ impl<F: FnOnce(&str) -> T, T> Visitor<'_> for Text<F> {
             let message = format!("the text is longer than {TEXT_CHARS_MAX} characters");
             return Err(E::custom(message));
         }
-        let controls = text
-            .chars()
-            .filter(|c| onsale_units::text::is_forbidden(*c));
+        let controls = text.chars().filter(|c| onsale_units::text::is_forbidden(*c));
         let mut controls = controls.peekable();
         if controls.peek().is_none() {
             return Ok(self.0(text));

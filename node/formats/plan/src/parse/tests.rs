@@ -39,60 +39,21 @@ fn type_error_has_path_and_line() {
 fn invalid_values_are_rejected_with_their_path() {
     let path = "zones[0].rows[0].seats[0]";
     let cases = [
-        (
-            r#""x":0"#,
-            r#""x":1e9"#,
-            ".position.x: 1e9 is not within ±1000000",
-        ),
-        (
-            r#""x":0"#,
-            r#""x":1e999"#,
-            ".position.x: number out of range",
-        ),
+        (r#""x":0"#, r#""x":1e9"#, ".position.x: 1e9 is not within ±1000000"),
+        (r#""x":0"#, r#""x":1e999"#, ".position.x: number out of range"),
         (r#""x":0"#, r#""x":NaN"#, ".position.x: expected value"),
         (r#""x":0"#, r#""x":Infinity"#, ".position.x: expected value"),
-        (
-            r#""x":0"#,
-            r#""x":"0""#,
-            ".position.x: invalid type: string \"0\", expected a number",
-        ),
-        (
-            r#""x":0,"#,
-            "",
-            ".position: a position needs the field \"x\"",
-        ),
-        (
-            r#""x":0"#,
-            r#""x":0,"x":1"#,
-            ".position.x: the field appears twice",
-        ),
-        (
-            r#","category":"C""#,
-            "",
-            ": a seat needs the field \"category\"",
-        ),
-        (
-            r#""category":"C""#,
-            r#""category":null"#,
-            ".category: invalid type: null",
-        ),
-        (
-            r#""1""#,
-            r#""1\u0000""#,
-            ".seat_number: the text contains control characters",
-        ),
-        (
-            r#""1""#,
-            "{}",
-            ".seat_number: invalid type: map, expected a string",
-        ),
+        (r#""x":0"#, r#""x":"0""#, ".position.x: invalid type: string \"0\", expected a number"),
+        (r#""x":0,"#, "", ".position: a position needs the field \"x\""),
+        (r#""x":0"#, r#""x":0,"x":1"#, ".position.x: the field appears twice"),
+        (r#","category":"C""#, "", ": a seat needs the field \"category\""),
+        (r#""category":"C""#, r#""category":null"#, ".category: invalid type: null"),
+        (r#""1""#, r#""1\u0000""#, ".seat_number: the text contains control characters"),
+        (r#""1""#, "{}", ".seat_number: invalid type: map, expected a string"),
     ];
     for (good, bad, message) in cases {
         let error = parse_error(&with_seat(&SEAT.replacen(good, bad, 1)));
-        assert!(
-            error.starts_with(&format!("{path}{message}")),
-            "{bad}: {error}"
-        );
+        assert!(error.starts_with(&format!("{path}{message}")), "{bad}: {error}");
     }
 }
 
@@ -117,20 +78,14 @@ fn strings_are_limited_to_200_characters() {
 fn malformed_json_is_rejected() {
     for text in ["[]", "null", "{", "\u{feff}{}", "{\"name\":\"\u{1}\"}"] {
         let error = parse(text.as_bytes(), 1).unwrap_err();
-        assert!(
-            matches!(error, PlanError::Malformed { .. }),
-            "{text:?}: {error}"
-        );
+        assert!(matches!(error, PlanError::Malformed { .. }), "{text:?}: {error}");
     }
     let cut = with_seat(SEAT);
     assert!(parse_error(&cut[..cut.len() - 3]).contains("EOF"));
     assert!(parse_error(&(with_seat(SEAT) + "x")).contains("trailing characters"));
     let latin1 = [b"{\"name\":\"".as_slice(), &[0xfc], b"\"}"].concat();
     let error = parse(&latin1, 1).unwrap_err().to_string();
-    assert!(
-        error.starts_with("plan: line 1 is neither UTF-8"),
-        "{error}"
-    );
+    assert!(error.starts_with("plan: line 1 is neither UTF-8"), "{error}");
 }
 
 #[test]
@@ -155,11 +110,7 @@ fn parsing_stops_at_the_seat_limit() {
     // The invalid JSON after the third seat shows that the parser reads no further.
     let text = format!("{HEAD}{}", row(&format!("{seats},!")));
     let error = parse(text.as_bytes(), 2).expect_err("too many");
-    let expected = PlanError::TooMany {
-        place: "zones[0].rows[0].seats[2]".into(),
-        what: "seats",
-        max: 2,
-    };
+    let expected = PlanError::TooMany { place: "zones[0].rows[0].seats[2]".into(), what: "seats", max: 2 };
     assert_eq!(error, expected);
 }
 
@@ -172,10 +123,7 @@ fn ten_million_seats_are_refused_before_they_are_read() {
     let many = format!("{SEAT},").repeat(250_000);
     let text = format!("{HEAD}{}", row(&many));
     let error = parse(text.as_bytes(), 200_000).unwrap_err().to_string();
-    assert_eq!(
-        error,
-        "zones[0].rows[0].seats[200000]: more than 200000 seats"
-    );
+    assert_eq!(error, "zones[0].rows[0].seats[200000]: more than 200000 seats");
     let long = vec![b' '; crate::BYTES_MAX + 1];
     assert!(matches!(parse(&long, 1), Err(PlanError::TooLong { .. })));
 }
@@ -190,10 +138,7 @@ fn unknown_fields_are_warned_about_and_left_out() {
 
     let many = [odd.as_str(); 100].join(",");
     let (_, warnings) = parse(with_seat(&many).as_bytes(), 100).expect("a plan");
-    assert_eq!(
-        warnings.messages(),
-        [format!("{expected} (100 times in the plan)")]
-    );
+    assert_eq!(warnings.messages(), [format!("{expected} (100 times in the plan)")]);
     assert_eq!(warnings.left_out, 0);
 }
 
@@ -227,9 +172,7 @@ fn plan_is_extracted_from_an_api_response() {
     let expected = read(&plan).expect("a good plan");
     for response in [
         format!("{{\"id\": 7, \"name\": \"Main plan\",\n \"layout\": {plan}}}"),
-        format!(
-            "{{\"count\": 1, \"next\": null, \"results\": [{{\"id\": 7, \"layout\": {plan}}}]}}"
-        ),
+        format!("{{\"count\": 1, \"next\": null, \"results\": [{{\"id\": 7, \"layout\": {plan}}}]}}"),
         format!("{{\"layout\": {text}}}"),
         text,
     ] {
@@ -237,15 +180,9 @@ fn plan_is_extracted_from_an_api_response() {
     }
     let two = format!("{{\"results\": [{{\"layout\": {plan}}}, {{\"layout\": {plan}}}]}}");
     let error = read(&two).unwrap_err().to_string();
-    assert_eq!(
-        error,
-        "results: the file contains 2 plans: save the one you want in a file of its own"
-    );
+    assert_eq!(error, "results: the file contains 2 plans: save the one you want in a file of its own");
     let error = read("{\"id\": 7,\n \"layout\": {\"name\": 1.5}}").expect_err("no name");
-    assert!(
-        error.to_string().ends_with("(line 2, column 23)"),
-        "{error}"
-    );
+    assert!(error.to_string().ends_with("(line 2, column 23)"), "{error}");
 }
 
 #[test]
@@ -253,10 +190,7 @@ fn error_names_the_actual_file_format() {
     for (bytes, expected) in [
         (&b""[..], "empty"),
         (b" \r\n", "empty"),
-        (
-            b"row;seat\nA;1",
-            "is a table (CSV). A seating plan is either",
-        ),
+        (b"row;seat\nA;1", "is a table (CSV). A seating plan is either"),
         (b"\"row\",\"seat\"\n", "is a table (CSV)"),
         (b"PK\x03\x04\xff", "XLSX"),
         (b"currency='EUR'", "is TOML without"),
@@ -272,17 +206,9 @@ fn error_names_the_actual_file_format() {
 #[test]
 fn lost_wheelchair_places_are_reported_first() {
     let noise: String = (0..50).map(|at| format!("\"note{at}\":1,")).collect();
-    for mark in [
-        r#""C","isAccessible":true"#,
-        r#""C","tags":["Wheelchair"]"#,
-        r#""Rollstuhl""#,
-    ] {
-        let seat = SEAT
-            .replacen('{', &format!("{{{noise}"), 1)
-            .replace(r#""C""#, mark);
-        let report = crate::read(with_seat(&seat).as_bytes(), &Default::default())
-            .unwrap()
-            .report;
+    for mark in [r#""C","isAccessible":true"#, r#""C","tags":["Wheelchair"]"#, r#""Rollstuhl""#] {
+        let seat = SEAT.replacen('{', &format!("{{{noise}"), 1).replace(r#""C""#, mark);
+        let report = crate::read(with_seat(&seat).as_bytes(), &Default::default()).unwrap().report;
         assert!(report.warnings[0].contains("wheelchair place"), "{mark}");
         assert!(report.warnings.len() == 20 && report.warnings_left_out > 30);
     }
@@ -310,7 +236,5 @@ fn declared_category_counts_once() {
 
 #[test]
 fn right_to_left_override_is_refused() {
-    assert!(
-        parse_error(&with_seat(SEAT).replace('Z', "a\u{202e}b")).contains("control characters")
-    );
+    assert!(parse_error(&with_seat(SEAT).replace('Z', "a\u{202e}b")).contains("control characters"));
 }

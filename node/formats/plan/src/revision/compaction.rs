@@ -29,16 +29,12 @@ pub fn compact(map: &SeatMap) -> SeatMap {
 pub fn compact_indices(map: &SeatMap) -> HashMap<SeatRef, SeatRef> {
     fn by_id(map: &SeatMap) -> impl Iterator<Item = (&str, SeatRef)> {
         (0..=u16::MAX).zip(&map.sections).flat_map(|(section, it)| {
-            (0..)
-                .zip(seats(it))
-                .map(move |(seat, (_, it))| (&*it.guid, SeatRef { section, seat }))
+            (0..).zip(seats(it)).map(move |(seat, (_, it))| (&*it.guid, SeatRef { section, seat }))
         })
     }
     let compacted = compact(map);
     let new = HashMap::<_, _>::from_iter(by_id(&compacted));
-    by_id(map)
-        .filter_map(|(id, old)| Some((old, *new.get(id)?)))
-        .collect()
+    by_id(map).filter_map(|(id, old)| Some((old, *new.get(id)?))).collect()
 }
 
 fn join_rows(mut parts: Vec<Row>) -> Vec<Row> {
@@ -53,11 +49,7 @@ fn join_rows(mut parts: Vec<Row>) -> Vec<Row> {
         let index = *by_label.entry(part.label.clone()).or_insert(rows.len());
         if rows.get(index).is_some_and(|row| can_join(row, &part)) {
             for seat in part.seats {
-                insert(
-                    &mut rows[index].seats,
-                    seat,
-                    pitch.unwrap_or(0.0) * ADJACENT_MAX,
-                );
+                insert(&mut rows[index].seats, seat, pitch.unwrap_or(0.0) * ADJACENT_MAX);
             }
         } else {
             rows.push(part);
@@ -69,28 +61,17 @@ fn join_rows(mut parts: Vec<Row>) -> Vec<Row> {
 fn can_join(row: &Row, part: &Row) -> bool {
     let mut numbers = HashSet::new();
     row.seats.len() + part.seats.len() <= JOINED_SEATS_MAX
-        && row
-            .seats
-            .iter()
-            .chain(&part.seats)
-            .all(|seat| numbers.insert(&seat.number))
+        && row.seats.iter().chain(&part.seats).all(|seat| numbers.insert(&seat.number))
 }
 
 /// Inserts a seat where it lengthens its row the least.
 fn insert(row: &mut Vec<Seat>, mut seat: Seat, reach: f64) {
     let detour = |at: &usize| match (row[..*at].last(), row.get(*at)) {
-        (Some(left), Some(right)) => {
-            distance(left, &seat) + distance(&seat, right) - distance(left, right)
-        }
+        (Some(left), Some(right)) => distance(left, &seat) + distance(&seat, right) - distance(left, right),
         (left, right) => left.or(right).map_or(0.0, |end| distance(end, &seat)),
     };
-    let at = (0..=row.len())
-        .rev()
-        .min_by(|a, b| detour(a).total_cmp(&detour(b)))
-        .unwrap_or(0);
-    seat.aisle_after = row
-        .get(at)
-        .is_none_or(|right| distance(&seat, right) > reach);
+    let at = (0..=row.len()).rev().min_by(|a, b| detour(a).total_cmp(&detour(b))).unwrap_or(0);
+    seat.aisle_after = row.get(at).is_none_or(|right| distance(&seat, right) > reach);
     if let Some(left) = row[..at].last_mut() {
         left.aisle_after = distance(left, &seat) > reach;
     }

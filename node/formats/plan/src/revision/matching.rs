@@ -21,11 +21,7 @@ struct Pairs {
 
 impl Pairs {
     /// Matches the remaining items that have equal keys, in order.
-    fn join<K: Hash + Eq>(
-        &mut self,
-        current: impl Fn(usize) -> Option<K>,
-        wanted: impl Fn(usize) -> Option<K>,
-    ) {
+    fn join<K: Hash + Eq>(&mut self, current: impl Fn(usize) -> Option<K>, wanted: impl Fn(usize) -> Option<K>) {
         let mut open = HashMap::<K, VecDeque<usize>>::new();
         for index in (0..self.is_open.len()).filter(|index| self.is_open[*index]) {
             if let Some(key) = current(index) {
@@ -56,10 +52,7 @@ impl Pairs {
 /// Returns the current index of each wanted section.
 pub(super) fn sections(current: &SeatMap, wanted: &SeatMap, hints: &Hints) -> Vec<Option<usize>> {
     let (old, new) = (&current.sections, &wanted.sections);
-    let mut pairs = Pairs {
-        is_open: old.iter().map(|it| !it.retired).collect(),
-        sources: vec![None; new.len()],
-    };
+    let mut pairs = Pairs { is_open: old.iter().map(|it| !it.retired).collect(), sources: vec![None; new.len()] };
     let mut by_id = HashMap::new();
     for (index, section) in old.iter().enumerate() {
         let live = seats(section).filter(|(_, seat)| !seat.retired);
@@ -81,25 +74,12 @@ pub(super) fn sections(current: &SeatMap, wanted: &SeatMap, hints: &Hints) -> Ve
     }
     let sizes = Vec::from_iter(old.iter().map(capacity));
     for votes in [&mut certain, &mut likely] {
-        votes.retain(|&(index, at), count| {
-            *count * 2 > sizes[index] && kind(&old[index]) == kind(&new[at])
-        });
+        votes.retain(|&(index, at), count| *count * 2 > sizes[index] && kind(&old[index]) == kind(&new[at]));
     }
-    let renames = hints
-        .renames
-        .iter()
-        .map(|(old, new)| (fold(old), fold(new)));
+    let renames = hints.renames.iter().map(|(old, new)| (fold(old), fold(new)));
     let renames = HashMap::<_, _>::from_iter(renames);
     let name = |section: &Section| Some((fold(&section.name), kind(section)));
-    pairs.join(
-        |index| {
-            Some((
-                renames.get(&fold(&old[index].name))?.clone(),
-                kind(&old[index]),
-            ))
-        },
-        |at| name(&new[at]),
-    );
+    pairs.join(|index| Some((renames.get(&fold(&old[index].name))?.clone(), kind(&old[index]))), |at| name(&new[at]));
     pairs.elect(certain);
     pairs.join(|index| name(&old[index]), |at| name(&new[at]));
     pairs.elect(likely);
@@ -116,56 +96,30 @@ pub(super) fn sections(current: &SeatMap, wanted: &SeatMap, hints: &Hints) -> Ve
 
 /// Returns what a section cannot change: whether it is a standing area, and the start of its time slot.
 fn kind(section: &Section) -> (bool, Option<i64>) {
-    (
-        section.rows.is_empty(),
-        section.slot.as_ref().map(|it| it.local_start_ms),
-    )
+    (section.rows.is_empty(), section.slot.as_ref().map(|it| it.local_start_ms))
 }
 
 /// Returns the wanted index of each current seat of a section. Seats match by UUID, by labels, and then by position.
-pub(super) fn pair_seats(
-    current: &Section,
-    wanted: &Section,
-    trusts_ids: bool,
-) -> Vec<Option<usize>> {
-    let (old, new) = (
-        Vec::from_iter(seats(current)),
-        Vec::from_iter(seats(wanted)),
-    );
-    let mut pairs = Pairs {
-        is_open: old.iter().map(|(_, seat)| !seat.retired).collect(),
-        sources: vec![None; new.len()],
-    };
-    pairs.join(
-        |index| trusted_id(old[index].1, trusts_ids),
-        |at| trusted_id(new[at].1, trusts_ids),
-    );
+pub(super) fn pair_seats(current: &Section, wanted: &Section, trusts_ids: bool) -> Vec<Option<usize>> {
+    let (old, new) = (Vec::from_iter(seats(current)), Vec::from_iter(seats(wanted)));
+    let mut pairs =
+        Pairs { is_open: old.iter().map(|(_, seat)| !seat.retired).collect(), sources: vec![None; new.len()] };
+    pairs.join(|index| trusted_id(old[index].1, trusts_ids), |at| trusted_id(new[at].1, trusts_ids));
     let labels = |(row, seat): (&str, &Seat)| (fold(row), fold(&seat.number));
     // The ID distinguishes seats with the same labels.
-    pairs.join(
-        |index| Some((labels(old[index]), &old[index].1.guid)),
-        |at| Some((labels(new[at]), &new[at].1.guid)),
-    );
+    pairs.join(|index| Some((labels(old[index]), &old[index].1.guid)), |at| Some((labels(new[at]), &new[at].1.guid)));
     pairs.join(|index| Some(labels(old[index])), |at| Some(labels(new[at])));
 
     // The section may have moved as a whole: as far as most of its matched seats, or else as far as its corner.
     let mut shifts = BTreeMap::<_, u32>::new();
     for ((_, seat), source) in new.iter().zip(&pairs.sources) {
         if let Some(index) = *source {
-            *shifts
-                .entry(minus(position(seat), position(old[index].1)))
-                .or_default() += 1;
+            *shifts.entry(minus(position(seat), position(old[index].1))).or_default() += 1;
         }
     }
     let usual = shifts.into_iter().max_by_key(|(_, count)| *count);
-    let shift = usual.map_or_else(
-        || minus(corner(wanted), corner(current)),
-        |(shift, _)| shift,
-    );
-    pairs.join(
-        |index| Some(position(old[index].1)),
-        |at| Some(minus(position(new[at].1), shift)),
-    );
+    let shift = usual.map_or_else(|| minus(corner(wanted), corner(current)), |(shift, _)| shift);
+    pairs.join(|index| Some(position(old[index].1)), |at| Some(minus(position(new[at].1), shift)));
 
     let mut targets = vec![None; old.len()];
     for (at, source) in pairs.sources.into_iter().enumerate() {
@@ -179,8 +133,7 @@ pub(super) fn pair_seats(
 fn trusted_id(seat: &Seat, trusts_all: bool) -> Option<&str> {
     let id = seat.guid.as_str();
     let is_uuid = || {
-        id.split('-').map(str::len).eq([8, 4, 4, 4, 12])
-            && id.bytes().all(|it| it == b'-' || it.is_ascii_hexdigit())
+        id.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && id.bytes().all(|it| it == b'-' || it.is_ascii_hexdigit())
     };
     (trusts_all || is_uuid()).then_some(id)
 }
@@ -189,9 +142,7 @@ fn trusted_id(seat: &Seat, trusts_all: bool) -> Option<&str> {
 type Position = (i64, i64);
 
 fn position(seat: &Seat) -> Position {
-    [seat.x, seat.y]
-        .map(|it| (it * 1000.0).round() as i64)
-        .into()
+    [seat.x, seat.y].map(|it| (it * 1000.0).round() as i64).into()
 }
 
 fn minus(a: Position, b: Position) -> Position {
@@ -200,8 +151,6 @@ fn minus(a: Position, b: Position) -> Position {
 
 fn corner(section: &Section) -> Position {
     let live = seats(section).filter(|(_, seat)| !seat.retired);
-    let corner = live
-        .map(|(_, seat)| position(seat))
-        .reduce(|a, b| (a.0.min(b.0), a.1.min(b.1)));
+    let corner = live.map(|(_, seat)| position(seat)).reduce(|a, b| (a.0.min(b.0), a.1.min(b.1)));
     corner.unwrap_or_default()
 }

@@ -59,27 +59,15 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
         previous.section = section;
         previous.row.clear();
     }
-    let section = if previous.section.is_empty() {
-        "Hall".into()
-    } else {
-        previous.section.clone()
-    };
-    let entry = Entry {
-        section,
-        category,
-        id,
-        ..Entry::default()
-    };
+    let section = if previous.section.is_empty() { "Hall".into() } else { previous.section.clone() };
+    let entry = Entry { section, category, id, ..Entry::default() };
     // A line without a seat is a standing area, which needs a capacity and has no row.
     if seat.is_empty() {
         if places.is_empty() || !row.is_empty() {
             return Err((SEAT, message!("plan.seat")));
         }
         let error = || (PLACES, message!("plan.capacity"));
-        return Ok(Entry {
-            places: Some(capacity(&places).ok_or_else(error)?),
-            ..entry
-        });
+        return Ok(Entry { places: Some(capacity(&places).ok_or_else(error)?), ..entry });
     }
     if !last.is_empty() && last != seat {
         seat = format!("{seat}-{last}");
@@ -106,13 +94,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
         return Err((SEAT, message!("plan.shared")));
     }
     let row = if row.is_empty() { "1".into() } else { row };
-    Ok(Entry {
-        row,
-        seats,
-        position,
-        marks: parse_flags(&kind)?,
-        ..entry
-    })
+    Ok(Entry { row, seats, position, marks: parse_flags(&kind)?, ..entry })
 }
 
 /// Treats each seat cell as the length of its row, and rewrites `12` as `1-12`. Returns `None` if that is implausible.
@@ -156,9 +138,7 @@ fn expand_seats(text: &str, row: &str) -> Result<Vec<String>, CellError> {
     let (mut seats, row) = (Vec::new(), row.to_lowercase());
     let number = |end: &str| {
         let end = end.trim();
-        end.parse::<u32>()
-            .ok()
-            .or_else(|| end.strip_prefix(&row)?.parse().ok())
+        end.parse::<u32>().ok().or_else(|| end.strip_prefix(&row)?.parse().ok())
     };
     let parts = text.split([',', ';', '，', '、']).map(str::trim);
     for part in parts.filter(|part| !part.is_empty()) {
@@ -168,11 +148,8 @@ fn expand_seats(text: &str, row: &str) -> Result<Vec<String>, CellError> {
             .into_iter()
             .find_map(|(word, skipped)| Some((lower.strip_suffix(word)?, Some(skipped))))
             .unwrap_or((lower.as_str(), None));
-        let ends = range
-            .split_once(['-', '–', '~'])
-            .or_else(|| range.split_once(" to "));
-        let Some((first, last)) = ends.and_then(|(first, last)| number(first).zip(number(last)))
-        else {
+        let ends = range.split_once(['-', '–', '~']).or_else(|| range.split_once(" to "));
+        let Some((first, last)) = ends.and_then(|(first, last)| number(first).zip(number(last))) else {
             seats.push(part.to_owned());
             continue;
         };
@@ -203,27 +180,24 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, CellError> {
 
 /// Parses the `kind` cell. "Yes" means a wheelchair place, because a yes/no column usually has that heading.
 fn parse_flags(text: &str) -> Result<SeatFlags, CellError> {
-    text.split([',', ';', '，', '、'])
-        .try_fold(SeatFlags::default(), |all, part| {
-            let folded = onsale_units::text::fold(part);
-            let is = |words: &str| words.split(' ').any(|word| folded == word);
-            let has = |words: &str| words.split(' ').any(|word| folded.contains(word));
-            let is_plain = is(
-                "no n false 0 none nein seat standard normal regular aisle notaccessible 否 普通",
-            );
-            let mark = if folded.is_empty() || is_plain {
-                SeatFlags::default()
-            } else if has("companion carer begleit 陪同") {
-                SeatFlags::COMPANION
-            } else if mentions_wheelchair(part.trim()) || is("yes y true 1 x ja 是") {
-                SeatFlags::WHEELCHAIR
-            } else if has("restricted obstructed limited sicht 视线 视野") {
-                SeatFlags::RESTRICTED_VIEW
-            } else if has("blocked notforsale gesperrt 锁定 不可售") {
-                SeatFlags::BLOCKED
-            } else {
-                return Err((KIND, message!("plan.kind", part)));
-            };
-            Ok(all | mark)
-        })
+    text.split([',', ';', '，', '、']).try_fold(SeatFlags::default(), |all, part| {
+        let folded = onsale_units::text::fold(part);
+        let is = |words: &str| words.split(' ').any(|word| folded == word);
+        let has = |words: &str| words.split(' ').any(|word| folded.contains(word));
+        let is_plain = is("no n false 0 none nein seat standard normal regular aisle notaccessible 否 普通");
+        let mark = if folded.is_empty() || is_plain {
+            SeatFlags::default()
+        } else if has("companion carer begleit 陪同") {
+            SeatFlags::COMPANION
+        } else if mentions_wheelchair(part.trim()) || is("yes y true 1 x ja 是") {
+            SeatFlags::WHEELCHAIR
+        } else if has("restricted obstructed limited sicht 视线 视野") {
+            SeatFlags::RESTRICTED_VIEW
+        } else if has("blocked notforsale gesperrt 锁定 不可售") {
+            SeatFlags::BLOCKED
+        } else {
+            return Err((KIND, message!("plan.kind", part)));
+        };
+        Ok(all | mark)
+    })
 }

@@ -13,8 +13,7 @@ pub fn generate(plan: &mut Plan) {
         // Rows such as AA may be at the front or at the back, so they stay as listed.
         let is_sortable = |row: &Row| number(row).is_some() || row.row_number.len() == 1;
         if zone.rows.iter().all(is_sortable) {
-            zone.rows
-                .sort_by_cached_key(|row| (number(row), row.row_number.to_uppercase()));
+            zone.rows.sort_by_cached_key(|row| (number(row), row.row_number.to_uppercase()));
         }
         for (index, row) in zone.rows.iter_mut().enumerate() {
             let width = line_up(&mut row.seats);
@@ -34,10 +33,7 @@ fn line_up(seats: &mut [Seat]) -> f64 {
     if let Some(numbers) = seats.iter().map(number).collect::<Option<Vec<u32>>>() {
         let is_monotonic = |part: &[u32]| part.is_sorted() || part.iter().rev().is_sorted();
         let sides = Vec::from_iter(numbers.chunk_by(|a, b| a % 2 == b % 2));
-        let is_odd_even = sides.len() == 2
-            && sides
-                .iter()
-                .all(|side| side.len() > 1 && is_monotonic(side));
+        let is_odd_even = sides.len() == 2 && sides.iter().all(|side| side.len() > 1 && is_monotonic(side));
         if !is_odd_even && !is_monotonic(&numbers) {
             seats.sort_by_key(number);
         }
@@ -46,8 +42,7 @@ fn line_up(seats: &mut [Seat]) -> f64 {
         let pair = number(&seats[at - 1]).zip(number(&seats[at]));
         let is_aisle = pair.is_some_and(|(a, b)| a.abs_diff(b) > 2);
         seats[at - 1].aisle_after = Some(is_aisle);
-        seats[at].position.x =
-            seats[at - 1].position.x + SEAT_PITCH + if is_aisle { AISLE } else { 0.0 };
+        seats[at].position.x = seats[at - 1].position.x + SEAT_PITCH + if is_aisle { AISLE } else { 0.0 };
     }
     seats.last().map_or(0.0, |seat| seat.position.x)
 }

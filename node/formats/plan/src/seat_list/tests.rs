@@ -38,14 +38,8 @@ fn list_with_a_title_ranges_and_merged_cells_becomes_a_theatre() {
 
 #[test]
 fn seats_are_sorted_unless_their_order_is_a_numbering_scheme() {
-    assert_eq!(
-        rows("row;seat\n10;1,10,11,2\n2;5,3,1,2,4\n3;3-1\n"),
-        ["2: 5 3 1 2 4|", "3: 3 2 1|", "10: 1 2|10 11|"]
-    );
-    assert_eq!(
-        rows("section,seat\nS,A1-A2\nS,B-1\nS,A 3\n"),
-        ["A: 1 2 3|", "B: 1|"]
-    );
+    assert_eq!(rows("row;seat\n10;1,10,11,2\n2;5,3,1,2,4\n3;3-1\n"), ["2: 5 3 1 2 4|", "3: 3 2 1|", "10: 1 2|10 11|"]);
+    assert_eq!(rows("section,seat\nS,A1-A2\nS,B-1\nS,A 3\n"), ["A: 1 2 3|", "B: 1|"]);
 }
 
 #[test]
@@ -55,16 +49,12 @@ fn one_number_for_each_row_is_its_length() {
 
 #[test]
 fn positions_in_metres_decide_the_neighbours() {
-    assert_eq!(
-        rows("row;seat;x;y\nA;1;0;0\nA;2;3;0\nA;3;0,5;0\nA;4;3,5;0\n"),
-        ["A: 1 3|2 4|"]
-    );
+    assert_eq!(rows("row;seat;x;y\nA;1;0;0\nA;2;3;0\nA;3;0,5;0\nA;4;3,5;0\n"), ["A: 1 3|2 4|"]);
 }
 
 #[test]
 fn errors_name_every_line() {
-    let error =
-        read("row,seat,kind\nA,1-3,\na,2,\nB,,blocked\nC,1,sofa\nD,1-999999,\n").unwrap_err();
+    let error = read("row,seat,kind\nA,1-3,\na,2,\nB,,blocked\nC,1,sofa\nD,1-999999,\n").unwrap_err();
     for part in [
         "line 3: seat 2 of this row is also in line 2",
         "line 4: the seat is missing",
@@ -81,19 +71,9 @@ fn errors_name_every_line() {
 
 #[test]
 fn range_never_becomes_a_single_seat() {
-    assert_eq!(
-        rows("row,seat\nC,C1-C3\nD,1-5 odd\nE,6-1 (Even)\n"),
-        ["C: 1 2 3|", "D: 1 3 5|", "E: 6 4 2|"]
-    );
-    assert_eq!(
-        rows("Row,First seat,Last seat\nA,2,4\nB,3,3\n"),
-        ["A: 2 3 4|", "B: 3|"]
-    );
-    for (line, expected) in [
-        ("A,01-Dec", "a date"),
-        ("A,2030-12-01", "a date"),
-        ("A-C,1-4", "one row"),
-    ] {
+    assert_eq!(rows("row,seat\nC,C1-C3\nD,1-5 odd\nE,6-1 (Even)\n"), ["C: 1 2 3|", "D: 1 3 5|", "E: 6 4 2|"]);
+    assert_eq!(rows("Row,First seat,Last seat\nA,2,4\nB,3,3\n"), ["A: 2 3 4|", "B: 3|"]);
+    for (line, expected) in [("A,01-Dec", "a date"), ("A,2030-12-01", "a date"), ("A-C,1-4", "one row")] {
         let error = read(format!("row,seat\n{line}\n")).unwrap_err();
         assert!(error.contains(expected), "{error}");
     }

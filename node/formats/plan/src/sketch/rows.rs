@@ -16,10 +16,7 @@ const ENTRIES_MAX: usize = 200;
 
 /// One value, or a list of them.
 #[derive(Deserialize)]
-#[serde(
-    untagged,
-    expecting = "expected a value or a list, such as 6 for an aisle or \"A/1-4\" for seats"
-)]
+#[serde(untagged, expecting = "expected a value or a list, such as 6 for an aisle or \"A/1-4\" for seats")]
 pub enum List<T> {
     Many(Vec<T>),
     One(T),
@@ -68,9 +65,7 @@ impl Section {
             return Err("a standing section has no rows or seats to name".into());
         }
         if entries + self.aisle_after.len() > ENTRIES_MAX {
-            return Err(format!(
-                "its lists can have {ENTRIES_MAX} entries in all: use ranges such as \"A-F/1-4\""
-            ));
+            return Err(format!("its lists can have {ENTRIES_MAX} entries in all: use ranges such as \"A-F/1-4\""));
         }
         Ok(())
     }
@@ -85,12 +80,7 @@ impl Section {
     }
 
     /// Draws the rows of the zone with this number. A seat's ID depends on its position, not on its labels.
-    pub(super) fn draw_rows(
-        &self,
-        zone: usize,
-        category: &str,
-        bands: &mut PriceBands,
-    ) -> Result<Vec<Row>, String> {
+    pub(super) fn draw_rows(&self, zone: usize, category: &str, bands: &mut PriceBands) -> Result<Vec<Row>, String> {
         let (labels, count) = (self.row_labels()?, self.seats.unwrap_or(0));
         // The category and marks of each seat, indexed by row and seat number.
         let mut kinds = vec![vec![(category, SeatFlags::default()); count.into()]; labels.len()];
@@ -104,37 +94,28 @@ impl Section {
                 let (rows, seats) = select(name, &labels, count.into())?;
                 for row in &mut kinds[rows] {
                     for (seat_category, seat_marks) in &mut row[seats.clone()] {
-                        (*seat_category, *seat_marks) =
-                            (band.unwrap_or(*seat_category), *seat_marks | marks);
+                        (*seat_category, *seat_marks) = (band.unwrap_or(*seat_category), *seat_marks | marks);
                     }
                 }
             }
         }
-        let rows = (1_u32..)
-            .zip(labels)
-            .zip(kinds)
-            .map(|((row, row_number), kinds)| {
-                let seats = (1..=count).map(|seat| {
-                    let number = self.numbering.number(seat, count);
-                    let (band, marks) = kinds[usize::from(number) - 1];
-                    Seat {
-                        seat_guid: format!("{zone}-{row}-{seat}"),
-                        seat_number: number.to_string(),
-                        position: Point::new(self.x(seat), f64::from(row) * ROW_PITCH),
-                        category: marks.apply(&bands.declare(band)).into(),
-                        // One aisle can be inferred from the gap between seats. Several in a short row cannot, so they
-                        // are stated explicitly.
-                        aisle_after: (self.aisle_after.len() > 1)
-                            .then(|| self.aisle_after.contains(&seat)),
-                        ..Seat::default()
-                    }
-                });
-                Row {
-                    row_number,
-                    seats: seats.collect(),
-                    ..Row::default()
+        let rows = (1_u32..).zip(labels).zip(kinds).map(|((row, row_number), kinds)| {
+            let seats = (1..=count).map(|seat| {
+                let number = self.numbering.number(seat, count);
+                let (band, marks) = kinds[usize::from(number) - 1];
+                Seat {
+                    seat_guid: format!("{zone}-{row}-{seat}"),
+                    seat_number: number.to_string(),
+                    position: Point::new(self.x(seat), f64::from(row) * ROW_PITCH),
+                    category: marks.apply(&bands.declare(band)).into(),
+                    // One aisle can be inferred from the gap between seats. Several in a short row cannot, so they
+                    // are stated explicitly.
+                    aisle_after: (self.aisle_after.len() > 1).then(|| self.aisle_after.contains(&seat)),
+                    ..Seat::default()
                 }
             });
+            Row { row_number, seats: seats.collect(), ..Row::default() }
+        });
         Ok(rows.collect())
     }
 
@@ -145,15 +126,11 @@ impl Section {
                 (Ok(number), _) => (number.into(), |number| number.to_string()),
                 (_, Some(number)) => (number, letters),
                 _ => {
-                    return Err(
-                        "`first_row` must be a number or up to three letters, such as \"A\"".into(),
-                    );
+                    return Err("`first_row` must be a number or up to three letters, such as \"A\"".into());
                 }
             };
         let skipped: Vec<String> = self.skip_rows.iter().map(label).collect();
-        let labels = (start..)
-            .map(write)
-            .filter(|label| !skipped.contains(label));
+        let labels = (start..).map(write).filter(|label| !skipped.contains(label));
         Ok(labels.take(self.rows.unwrap_or(0).into()).collect())
     }
 }
@@ -171,9 +148,7 @@ impl Numbering {
 }
 
 fn label(value: &toml::Value) -> String {
-    value
-        .as_str()
-        .map_or_else(|| value.to_string(), |text| text.trim().to_uppercase())
+    value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_uppercase())
 }
 
 /// Returns `A` for 1 and `AA` for 27.

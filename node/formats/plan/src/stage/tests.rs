@@ -26,10 +26,7 @@ fn plan_with_labels(labels: &[&str]) -> String {
 }
 
 fn stage(labels: &[&str], choice: Option<&str>) -> Result<Stage, PlanError> {
-    let options = Options {
-        stage: choice.map(StageChoice::from),
-        ..Options::default()
-    };
+    let options = Options { stage: choice.map(StageChoice::from), ..Options::default() };
     read(plan_with_labels(labels).as_bytes(), &options).map(|imported| imported.report.stage)
 }
 
@@ -68,16 +65,9 @@ fn stage_is_detected_in_any_spelling() {
         assert_eq!(found.x, 10.0, "{label:?}: {found}");
         assert!(found.label.is_some(), "{label:?}");
     }
-    for label in [
-        "Backstage",
-        "Hinterbühne",
-        "Bar",
-        "Cloakroom",
-        "Old stager",
-        "Rollstuhl oder Begleitung",
-        "2. Ring",
-        "",
-    ] {
+    for label in
+        ["Backstage", "Hinterbühne", "Bar", "Cloakroom", "Old stager", "Rollstuhl oder Begleitung", "2. Ring", ""]
+    {
         let found = stage(&[label], None).expect("a good plan");
         // Without a recognised label, the stage is at half the plan's width.
         assert_eq!((found.label, found.x), (None, 100.0), "{label:?}");

@@ -11,15 +11,7 @@ use onsale_domain::policy::{Policy, ROWS_MAX};
 use super::{Names, Parser};
 use crate::fields::{Fields, Value};
 
-const WEEKDAYS: [&str; 7] = [
-    "monday",
-    "tuesday",
-    "wednesday",
-    "thursday",
-    "friday",
-    "saturday",
-    "sunday",
-];
+const WEEKDAYS: [&str; 7] = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 const YEAR_MS: u64 = 366 * 86_400_000;
 /// The offset table starts a year before the event, but no earlier than this: 1 January 2025.
 const EARLIEST_MS: u64 = 1_735_689_600_000;
@@ -30,39 +22,26 @@ impl Parser<'_> {
     pub(super) fn entry(&mut self, fields: &mut Fields<'_, '_>) -> CheckInPolicy {
         let (entry, zone) = (fields.get("entry"), fields.get("time_zone"));
         let rules = self.rows(entry, ROWS_MAX, Self::entry_rule);
-        let hour = fields
-            .get("day_begins_at_hour")
-            .and_then(|value| self.reader.count(value, 0..24));
-        let counts_days = rules
-            .iter()
-            .any(|rule| rule.weekdays != 0 || rule.per_day_max > 0);
+        let hour = fields.get("day_begins_at_hour").and_then(|value| self.reader.count(value, 0..24));
+        let counts_days = rules.iter().any(|rule| rule.weekdays != 0 || rule.per_day_max > 0);
         if let Some(entry) = entry.filter(|_| counts_days && zone.is_none()) {
-            self.error(
-                entry.span(),
-                "weekdays and times_a_day need a time_zone, like \"Europe/Berlin\"",
-            );
+            self.error(entry.span(), "weekdays and times_a_day need a time_zone, like \"Europe/Berlin\"");
         }
         let offsets = zone.and_then(|zone| self.offsets(zone, hour.unwrap_or(0)));
         let offsets = offsets.unwrap_or_default();
         let values = entry.map(|entry| self.reader.non_empty(entry, "to admit each ticket once"));
         let values = values.unwrap_or_default();
-        let tables = values
-            .iter()
-            .filter_map(|value| Some((value.span(), value.get_ref().as_table()?)));
+        let tables = values.iter().filter_map(|value| Some((value.span(), value.get_ref().as_table()?)));
         for ((span, table), rule) in tables.zip(&rules) {
             // An empty rule has no conditions, so it would undermine the other rules.
             if table.is_empty() && rules.len() > 1 {
-                self.reader
-                    .warn(span, onsale_units::message!("terms.empty"));
+                self.reader.warn(span, onsale_units::message!("terms.empty"));
             } else if misses_its_weekdays(rule, &offsets) {
-                self.reader
-                    .warn(span, onsale_units::message!("terms.weekdays"));
+                self.reader.warn(span, onsale_units::message!("terms.weekdays"));
             } else if rules.iter().any(|earlier| uses_up(earlier, rule)) {
-                self.reader
-                    .warn(span, onsale_units::message!("products.repeat"));
+                self.reader.warn(span, onsale_units::message!("products.repeat"));
             } else if rules.iter().any(|later| runs_into(rule, later, &offsets)) {
-                self.reader
-                    .warn(span, onsale_units::message!("products.midnight"));
+                self.reader.warn(span, onsale_units::message!("products.midnight"));
             }
         }
         CheckInPolicy { rules, offsets }
@@ -80,7 +59,12 @@ impl Parser<'_> {
                 if let Some(value) = self.reader.table(row).and_then(|mut row| row.get(key))
                     && self.reader.timestamp(value) >= Some(ends_ms)
                 {
-                    self.reader.warn(value.span(), format!("the {table} never applies: `{key}` must be before the last entry rule or time slot ends"));
+                    self.reader.warn(
+                        value.span(),
+                        format!(
+                            "the {table} never applies: `{key}` must be before the last entry rule or time slot ends"
+                        ),
+                    );
                 }
             }
         }
@@ -90,17 +74,13 @@ impl Parser<'_> {
     fn offsets(&mut self, value: &Value<'_>, hour: u32) -> Option<Vec<(u64, i64)>> {
         let name = self.reader.text(value)?;
         let Ok(zone) = TimeZoneDatabase::bundled().get(&name) else {
-            self.error(
-                value.span(),
-                format!("{name:?} is not a valid time zone: use a name like Europe/Berlin"),
-            );
+            self.error(value.span(), format!("{name:?} is not a valid time zone: use a name like Europe/Berlin"));
             return None;
         };
         let starts_ms = self.cx.starts_at_ms;
         let first_ms = starts_ms.saturating_sub(YEAR_MS).max(EARLIEST_MS);
         let first = Timestamp::from_millisecond(first_ms as i64).ok()?;
-        let shift_ms =
-            |offset: Offset| (i64::from(offset.seconds()) - 3_600 * i64::from(hour)) * 1_000;
+        let shift_ms = |offset: Offset| (i64::from(offset.seconds()) - 3_600 * i64::from(hour)) * 1_000;
         let mut offsets = vec![(0, shift_ms(zone.to_offset(first)))];
         for transition in zone.following(first).take(TRANSITIONS_MAX) {
             let from_ms = transition.timestamp().as_millisecond() as u64;
@@ -110,10 +90,7 @@ impl Parser<'_> {
     }
 
     fn entry_rule(&mut self, fields: &mut Fields<'_, '_>) -> Option<EntryRule> {
-        let days: Vec<&str> = WEEKDAYS
-            .into_iter()
-            .flat_map(|day| [day, &day[..3]])
-            .collect();
+        let days: Vec<&str> = WEEKDAYS.into_iter().flat_map(|day| [day, &day[..3]]).collect();
         let selected = self.restriction(fields.get("weekdays"), "day");
         let selected = Names::new(&days).find_all(selected, &mut self.reader);
         // Build a bit mask with Monday as bit 0. `days` has two names for each weekday, hence `at / 2`.
@@ -155,8 +132,7 @@ impl Parser<'_> {
 
 /// Returns whether the entries that an earlier rule allows can leave a ticket none for a later rule.
 fn uses_up(earlier: &EntryRule, later: &EntryRule) -> bool {
-    let is_on_other_days =
-        (1..later.weekdays).contains(&earlier.weekdays) && earlier.weekdays & later.weekdays == 0;
+    let is_on_other_days = (1..later.weekdays).contains(&earlier.weekdays) && earlier.weekdays & later.weekdays == 0;
     (precedes(earlier, later) || is_on_other_days)
         && share_tickets(earlier, later)
         && later.entries_max > 0
@@ -198,6 +174,5 @@ pub(super) fn misses_its_weekdays(rule: &EntryRule, offsets: &[(u64, i64)]) -> b
     }
     let day = |at_ms| local_day(at_ms, offsets);
     // Day 0 was a Thursday.
-    (day(rule.from_ms)..=day(rule.until_ms - 1))
-        .all(|day| rule.weekdays >> ((day + 3) % 7) & 1 == 0)
+    (day(rule.from_ms)..=day(rule.until_ms - 1)).all(|day| rule.weekdays >> ((day + 3) % 7) & 1 == 0)
 }

@@ -33,10 +33,7 @@ pub(super) fn timed_products(starts: &[Option<SlotStart>]) -> BTreeMap<String, V
     let mut products: BTreeMap<String, Vec<u16>> = BTreeMap::new();
     for (slot, section) in starts.iter().zip(0..=u16::MAX) {
         if let Some(slot) = slot {
-            products
-                .entry(slot.product.to_lowercase())
-                .or_default()
-                .push(section);
+            products.entry(slot.product.to_lowercase()).or_default().push(section);
         }
     }
     products
@@ -44,11 +41,7 @@ pub(super) fn timed_products(starts: &[Option<SlotStart>]) -> BTreeMap<String, V
 
 impl Parser<'_> {
     /// Reads the inventory, and adds a rule to `entry` for each time slot.
-    pub(super) fn inventory(
-        &mut self,
-        fields: &mut Fields<'_, '_>,
-        entry: &mut CheckInPolicy,
-    ) -> Inventory {
+    pub(super) fn inventory(&mut self, fields: &mut Fields<'_, '_>, entry: &mut CheckInPolicy) -> Inventory {
         let (passes, tables) = (fields.get("pass"), fields.get("tables"));
         let inventory = Inventory {
             passes: self.rows(passes, ROWS_MAX, Self::pass),
@@ -94,15 +87,10 @@ impl Parser<'_> {
         let (mut sections, mut products) = (Vec::new(), BTreeSet::new());
         for item in self.list(value) {
             // The name of a timed product stands for all its slots, unless a section has that name.
-            let name = item
-                .get_ref()
-                .as_str()
-                .filter(|name| !self.sections.contains(name));
+            let name = item.get_ref().as_str().filter(|name| !self.sections.contains(name));
             let name = name.map(|name| name.trim().to_lowercase());
             match name.and_then(|name| self.products.get_key_value(&name)) {
-                Some((name, slots)) if products.insert(name.clone()) => {
-                    sections.extend_from_slice(slots)
-                }
+                Some((name, slots)) if products.insert(name.clone()) => sections.extend_from_slice(slots),
                 Some(_) => {}
                 None => sections.extend(self.sections.find(item, &mut self.reader)),
             }
@@ -127,13 +115,9 @@ impl Parser<'_> {
 
     /// Reports a timed product in an entry rule, which would admit its tickets outside their slots.
     pub(super) fn refuse_timed_products(&mut self, value: &Value<'_>) -> bool {
-        let mut names = self
-            .list(Some(value))
-            .into_iter()
-            .filter_map(|it| it.get_ref().as_str());
-        let timed = names.find(|name| {
-            !self.sections.contains(name) && self.products.contains_key(&name.trim().to_lowercase())
-        });
+        let mut names = self.list(Some(value)).into_iter().filter_map(|it| it.get_ref().as_str());
+        let timed =
+            names.find(|name| !self.sections.contains(name) && self.products.contains_key(&name.trim().to_lowercase()));
         if let Some(name) = timed {
             self.error(value.span(), onsale_units::message!("slots.entry", name));
         }
@@ -169,10 +153,7 @@ impl Parser<'_> {
             let message = format!("a pass can include at most {ROWS_MAX} sections");
             self.error(fields.span(), message);
         }
-        Some(Pass {
-            section: section?,
-            includes: includes?,
-        })
+        Some(Pass { section: section?, includes: includes? })
     }
 
     fn add_on(&mut self, fields: &mut Fields<'_, '_>) -> Option<AddOn> {
@@ -203,16 +184,11 @@ impl Parser<'_> {
     }
 
     fn corporate(&mut self, fields: &mut Fields<'_, '_>) -> Option<CorporateChannel> {
-        let channel =
-            (fields.require("channel", &mut self.reader)).and_then(|value| self.channel(value));
+        let channel = (fields.require("channel", &mut self.reader)).and_then(|value| self.channel(value));
         let hold_ms = self.duration_up_to(fields, "hold", HOLD_MAX_MS, "45 days");
         let tickets = fields.require("tickets", &mut self.reader);
         let tickets_max = self.count(tickets);
-        Some(CorporateChannel {
-            channel: channel?,
-            hold_ms: hold_ms? as u32,
-            tickets_max,
-        })
+        Some(CorporateChannel { channel: channel?, hold_ms: hold_ms? as u32, tickets_max })
     }
 
     pub(super) fn groups(&mut self, fields: &mut Fields<'_, '_>) -> Option<GroupBuyingPolicy> {
@@ -224,11 +200,7 @@ impl Parser<'_> {
         let buyers = fields.require("buyers", &mut self.reader);
         let buyers = buyers.and_then(|value| self.reader.count(value, 2..u32::from(GROUP_MAX) + 1));
         let within_ms = self.duration_up_to(fields, "within", YEAR_MS, "a year")?;
-        Some(GroupBuyingPolicy {
-            types,
-            buyers: buyers? as u16,
-            within_ms,
-        })
+        Some(GroupBuyingPolicy { types, buyers: buyers? as u16, within_ms })
     }
 
     /// Reads a required, non-zero duration.
@@ -259,11 +231,7 @@ impl Parser<'_> {
                  entry has closed",
             );
         }
-        Some(Window {
-            early_ms: self.duration(early),
-            lasts_ms,
-            sold_for_ms,
-        })
+        Some(Window { early_ms: self.duration(early), lasts_ms, sold_for_ms })
     }
 
     /// Creates a time slot for each section that has a start time, and an entry rule that admits its tickets
@@ -273,11 +241,7 @@ impl Parser<'_> {
         let Some((value, window)) = value.zip(self.rows(value, 1, Self::window).pop()) else {
             return Vec::new();
         };
-        let zone = zone.and_then(|zone| {
-            TimeZoneDatabase::bundled()
-                .get(zone.get_ref().as_str()?.trim())
-                .ok()
-        });
+        let zone = zone.and_then(|zone| TimeZoneDatabase::bundled().get(zone.get_ref().as_str()?.trim()).ok());
         let Some(zone) = zone else {
             let message = "time slots need a time_zone, like \"Europe/Berlin\"";
             self.error(value.span(), message);
@@ -285,10 +249,7 @@ impl Parser<'_> {
         };
         let (mut slots, mut untimed_sections) = (Vec::new(), Vec::new());
         for (slot, section) in self.starts.iter().zip(0..=u16::MAX) {
-            match slot
-                .as_ref()
-                .and_then(|slot| zone.to_timestamp(slot.start).ok())
-            {
+            match slot.as_ref().and_then(|slot| zone.to_timestamp(slot.start).ok()) {
                 Some(start) => slots.push((section, start.as_millisecond().max(0) as u64)),
                 None => untimed_sections.push(section),
             }
@@ -299,10 +260,7 @@ impl Parser<'_> {
         }
         // Without rules, every ticket is admitted once. Spell that default out, so that the untimed sections keep it.
         if entry.rules.is_empty() {
-            entry.rules.push(EntryRule {
-                entries_max: 1,
-                ..EntryRule::default()
-            });
+            entry.rules.push(EntryRule { entries_max: 1, ..EntryRule::default() });
         }
         // A rule for all sections would admit a slot's tickets at any time, so limit it to the other sections.
         entry.rules.retain_mut(|rule| {
@@ -311,20 +269,14 @@ impl Parser<'_> {
             }
             !rule.sections.is_empty()
         });
-        entry
-            .rules
-            .extend(slots.iter().map(|(section, starts_ms)| EntryRule {
-                sections: vec![*section],
-                from_ms: starts_ms.saturating_sub(window.early_ms),
-                until_ms: starts_ms + window.lasts_ms,
-                entries_max: 1,
-                ..EntryRule::default()
-            }));
-        let slot = |(section, starts_ms)| Slot {
-            section,
-            starts_ms,
-            sold_until_ms: starts_ms + window.sold_for_ms,
-        };
+        entry.rules.extend(slots.iter().map(|(section, starts_ms)| EntryRule {
+            sections: vec![*section],
+            from_ms: starts_ms.saturating_sub(window.early_ms),
+            until_ms: starts_ms + window.lasts_ms,
+            entries_max: 1,
+            ..EntryRule::default()
+        }));
+        let slot = |(section, starts_ms)| Slot { section, starts_ms, sold_until_ms: starts_ms + window.sold_for_ms };
         slots.into_iter().map(slot).collect()
     }
 }

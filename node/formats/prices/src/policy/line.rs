@@ -162,8 +162,7 @@ impl Parser<'_> {
                 let Some(index) = index.filter(|index| self.cx.seats.get(*index) == seats) else {
                     let coach = &self.cx.sections[first_section];
                     let (from, to) = (&stops[at], &stops[at + 1]);
-                    let message =
-                        format!("{coach:?} has no section with the same seats from {from} to {to}");
+                    let message = format!("{coach:?} has no section with the same seats from {from} to {to}");
                     self.error(value.span(), message);
                     return None;
                 };
@@ -173,10 +172,7 @@ impl Parser<'_> {
             coaches.push(sections);
         }
         if coaches.is_empty() {
-            let message = format!(
-                "the plan has no section like \"Coach 1 ({} – {})\"",
-                stops[0], stops[1]
-            );
+            let message = format!("the plan has no section like \"Coach 1 ({} – {})\"", stops[0], stops[1]);
             self.error(value.span(), message);
         }
         if seat_legs > SEAT_LEGS_MAX {
@@ -197,11 +193,7 @@ mod tests {
     #[test]
     fn timetable_runs_past_midnight_and_covers_every_stop() {
         let sections = vec!["Deck (A – B)".into(), "Deck (B – C)".into()];
-        let cx = PolicyContext {
-            sections,
-            seats: vec![None; 2],
-            ..PolicyContext::default()
-        };
+        let cx = PolicyContext { sections, seats: vec![None; 2], ..PolicyContext::default() };
         let minutes = |times: &str| {
             let text = format!("line = {{ stops = ['A', 'B', 'C'], times = [{times}] }}");
             let policy = read(&text, &cx, &[], |_| None);

@@ -3,9 +3,7 @@
 use std::cmp::Reverse;
 
 use onsale_domain::ids::PartnerId;
-use onsale_domain::policy::{
-    ROWS_MAX, Referral, RefundTier, ReturnPolicy, Seller, SellerKind, Supplier,
-};
+use onsale_domain::policy::{ROWS_MAX, Referral, RefundTier, ReturnPolicy, Seller, SellerKind, Supplier};
 use onsale_domain::price::WHOLE_PPM;
 
 use super::Parser;
@@ -13,10 +11,7 @@ use crate::fields::{Fields, Value};
 
 /// Returns whether `[returns]` only lists exceptions, and so keeps the default refund terms.
 pub(super) fn keeps_default_terms(fields: &mut Fields<'_, '_>) -> bool {
-    let exceptions = ["booking_fees_too", "never"]
-        .into_iter()
-        .filter_map(|key| fields.get(key))
-        .count();
+    let exceptions = ["booking_fees_too", "never"].into_iter().filter_map(|key| fields.get(key)).count();
     exceptions > 0 && exceptions == fields.entries().len()
 }
 
@@ -30,17 +25,12 @@ impl Parser<'_> {
         }
         let default = keeps_default_terms(fields).then_some(RefundTier::UNTIL_END);
         tiers.extend(default);
-        let with_fees = fields
-            .get("booking_fees_too")
-            .and_then(|value| self.reader.flag(value));
+        let with_fees = fields.get("booking_fees_too").and_then(|value| self.reader.flag(value));
         Some(ReturnPolicy {
             refund_tiers: tiers,
             with_fees: with_fees.unwrap_or(default.is_some()),
             never: self.names(fields.get("never"), &self.cx.types),
-            exchange: self
-                .rows(fields.get("exchange"), 1, Self::tier)
-                .pop()
-                .or(default),
+            exchange: self.rows(fields.get("exchange"), 1, Self::tier).pop().or(default),
         })
     }
 
@@ -67,9 +57,7 @@ impl Parser<'_> {
             ("point of sale", SellerKind::PointOfSale),
         ];
         Some(Seller {
-            kind: self
-                .choice(fields.get("kind"), &kinds)
-                .unwrap_or(SellerKind::Site),
+            kind: self.choice(fields.get("kind"), &kinds).unwrap_or(SellerKind::Site),
             share_ppm: self.percent(fields.get("percent")).unwrap_or(0),
             per_ticket: self.amount(fields.get("per_ticket")).unwrap_or(0),
             partner: self.partner(fields)?,
@@ -86,16 +74,11 @@ impl Parser<'_> {
             (self.partner(fields)?, self.percent(percent)?)
         };
         let advice = "give each code its own table";
-        Some(Referral {
-            partner,
-            code: crate::lowercase_non_ascii(&self.reader.single_id(code?, advice)?),
-            share_ppm,
-        })
+        Some(Referral { partner, code: crate::lowercase_non_ascii(&self.reader.single_id(code?, advice)?), share_ppm })
     }
 
     pub(super) fn supplier(&mut self, fields: &mut Fields<'_, '_>) -> Option<Supplier> {
-        let [sections, percent] =
-            ["sections", "percent"].map(|name| fields.require(name, &mut self.reader));
+        let [sections, percent] = ["sections", "percent"].map(|name| fields.require(name, &mut self.reader));
         if let Some(value) = sections.filter(|_| self.list(sections).is_empty()) {
             self.reader.warn(value.span(), "must name a section");
         }
@@ -116,14 +99,8 @@ impl Parser<'_> {
             all @ [first, ..] if all.iter().all(|at| at / 2 == first / 2) => {
                 return Some(self.cx.partners[first / 2].0);
             }
-            [] => self.error(
-                value.span(),
-                "unknown partner: `onsale ctl partners list` shows the partners",
-            ),
-            _ => self.error(
-                value.span(),
-                "several partners have this name: use the partner's ID",
-            ),
+            [] => self.error(value.span(), "unknown partner: `onsale ctl partners list` shows the partners"),
+            _ => self.error(value.span(), "several partners have this name: use the partner's ID"),
         }
         None
     }

@@ -27,11 +27,7 @@ impl<'a> Names<'a> {
             exact: BTreeMap::new(),
             folded: BTreeMap::new(),
             similar: onsale_units::text::Names::new(names.clone()),
-            suggested: if suggested.is_empty() {
-                "(none is defined yet)".into()
-            } else {
-                suggested.join(", ")
-            },
+            suggested: if suggested.is_empty() { "(none is defined yet)".into() } else { suggested.join(", ") },
         };
         for (name, at) in names.zip(0..=u16::MAX) {
             index.exact.entry(name).or_insert(at);
@@ -47,13 +43,8 @@ impl<'a> Names<'a> {
     /// Returns the position of a name. The exact spelling wins over a similar one.
     pub fn find(&self, value: &Value<'_>, reader: &mut Reader<'_>) -> Option<u16> {
         let text = reader.text(value)?;
-        let found = self
-            .exact
-            .get(text.as_str())
-            .or_else(|| self.folded.get(&fold(&text)));
-        let found = found
-            .copied()
-            .or_else(|| self.similar.find(&text)?.try_into().ok());
+        let found = self.exact.get(text.as_str()).or_else(|| self.folded.get(&fold(&text)));
+        let found = found.copied().or_else(|| self.similar.find(&text)?.try_into().ok());
         if found.is_none() {
             let message = format!("unknown name {text:?}, expected one of: {}", self.suggested);
             reader.error(value.span(), message);
@@ -64,9 +55,7 @@ impl<'a> Names<'a> {
     /// Returns the positions of a list of names, in the list's order and without repeats.
     pub fn find_all(&self, value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> Vec<u16> {
         let values = value.map(|value| reader.list(value)).unwrap_or_default();
-        let found = values
-            .into_iter()
-            .filter_map(|value| self.find(value, reader));
+        let found = values.into_iter().filter_map(|value| self.find(value, reader));
         let mut unique = BTreeSet::new();
         found.filter(|at| unique.insert(*at)).collect()
     }

@@ -15,10 +15,7 @@ impl Parser<'_> {
         self.payment_period(fields, "keep_seats")
     }
 
-    pub(super) fn bank_transfer(
-        &mut self,
-        fields: &mut Fields<'_, '_>,
-    ) -> Option<BankTransferPolicy> {
+    pub(super) fn bank_transfer(&mut self, fields: &mut Fields<'_, '_>) -> Option<BankTransferPolicy> {
         let holder = fields.require("account_holder", &mut self.reader);
         let number = fields.require("iban", &mut self.reader);
         let account = BankAccount {
@@ -47,12 +44,8 @@ impl Parser<'_> {
     pub(super) fn descriptor(&mut self, value: Option<&Value<'_>>) -> String {
         self.validated_text(value, |text| {
             let is_allowed = |it: char| it.is_ascii() && !"<>\\'\"*".contains(it);
-            let is_valid = text.len() <= 22
-                && text.chars().all(is_allowed)
-                && text.contains(char::is_alphabetic);
-            is_valid
-                .then_some(text)
-                .ok_or_else(|| message!("payments.descriptor"))
+            let is_valid = text.len() <= 22 && text.chars().all(is_allowed) && text.contains(char::is_alphabetic);
+            is_valid.then_some(text).ok_or_else(|| message!("payments.descriptor"))
         })
     }
 
@@ -69,16 +62,10 @@ impl Parser<'_> {
         is_valid.then_some(wait_ms)
     }
 
-    fn validated_text(
-        &mut self,
-        value: Option<&Value<'_>>,
-        check: fn(String) -> Checked,
-    ) -> String {
+    fn validated_text(&mut self, value: Option<&Value<'_>>, check: fn(String) -> Checked) -> String {
         let text = value.and_then(|value| {
             let checked = check(self.reader.text(value)?);
-            checked
-                .map_err(|reason| self.error(value.span(), reason))
-                .ok()
+            checked.map_err(|reason| self.error(value.span(), reason)).ok()
         });
         text.unwrap_or_default()
     }
@@ -86,13 +73,11 @@ impl Parser<'_> {
 
 fn name(text: String) -> Checked {
     let fits = text.chars().count() <= 70;
-    fits.then_some(text)
-        .ok_or_else(|| message!("payments.name"))
+    fits.then_some(text).ok_or_else(|| message!("payments.name"))
 }
 
 fn compact(text: &str) -> String {
-    text.replace(|it: char| it.is_whitespace() || it == '-', "")
-        .to_ascii_uppercase()
+    text.replace(|it: char| it.is_whitespace() || it == '-', "").to_ascii_uppercase()
 }
 
 /// Validates an IBAN, or an account number of digits alone for countries without IBANs.
@@ -106,16 +91,11 @@ fn iban(text: String) -> Checked {
             && text.bytes().take(2).all(|it| it.is_ascii_alphabetic())
             && onsale_domain::mod_97(text) == Some(1)
     };
-    is_valid
-        .then(|| text.to_owned())
-        .ok_or_else(|| message!("payments.iban"))
+    is_valid.then(|| text.to_owned()).ok_or_else(|| message!("payments.iban"))
 }
 
 fn bic(text: String) -> Checked {
     let text = compact(&text);
-    let is_valid =
-        matches!(text.len(), 8 | 11) && text.bytes().all(|it| it.is_ascii_alphanumeric());
-    is_valid
-        .then_some(text)
-        .ok_or_else(|| message!("payments.bic"))
+    let is_valid = matches!(text.len(), 8 | 11) && text.bytes().all(|it| it.is_ascii_alphanumeric());
+    is_valid.then_some(text).ok_or_else(|| message!("payments.bic"))
 }

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::questions::{
-    CHOICES_MAX, QUESTIONS_MAX, Question, QuestionKind, TEXT_CHARS_MAX,
-};
+use onsale_domain::questions::{CHOICES_MAX, QUESTIONS_MAX, Question, QuestionKind, TEXT_CHARS_MAX};
 use onsale_units::message;
 
 use super::Parser;
@@ -12,9 +10,7 @@ use crate::fields::{Fields, Value};
 
 impl Parser<'_> {
     pub(super) fn questions(&mut self, value: Option<&Value<'_>>) -> Vec<Question> {
-        let rows = self.rows(value, QUESTIONS_MAX, |this, fields| {
-            Some((fields.span(), this.question(fields)?))
-        });
+        let rows = self.rows(value, QUESTIONS_MAX, |this, fields| Some((fields.span(), this.question(fields)?)));
         let mut ids = BTreeSet::new();
         for (span, question) in &rows {
             if !ids.insert(question.id.to_lowercase()) {
@@ -51,10 +47,7 @@ impl Parser<'_> {
     /// An ID becomes the name of a column in exports, where it is not quoted.
     fn question_id(&mut self, value: &Value<'_>) -> Option<String> {
         let id = self.reader.id(value)?;
-        if !id
-            .chars()
-            .all(|it| it.is_alphanumeric() || "-_".contains(it))
-        {
+        if !id.chars().all(|it| it.is_alphanumeric() || "-_".contains(it)) {
             self.error(value.span(), message!("questions.id"));
         }
         Some(id)
@@ -67,9 +60,7 @@ impl Parser<'_> {
         }
         for value in values.into_iter().take(CHOICES_MAX) {
             match self.short_text(value) {
-                Some(text) if choices.contains(&text) => {
-                    self.error(value.span(), message!("questions.twice", text))
-                }
+                Some(text) if choices.contains(&text) => self.error(value.span(), message!("questions.twice", text)),
                 text => choices.extend(text),
             }
         }

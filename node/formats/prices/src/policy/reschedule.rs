@@ -24,19 +24,13 @@ fn entry_times(source: &str, parse_time: TimeParser) -> Vec<EntryTime> {
         return Vec::new();
     };
     let (mut reader, mut times) = (Reader::new(source, parse_time), Vec::new());
-    let rules = Fields::root(&table)
-        .get("entry")
-        .map(|rules| reader.list(rules));
+    let rules = Fields::root(&table).get("entry").map(|rules| reader.list(rules));
     for rule in rules.unwrap_or_default() {
         for (key, is_end) in [("from", false), ("until", true)] {
             if let Some(value) = reader.table(rule).and_then(|mut rule| rule.get(key))
                 && let Some(at_ms) = reader.timestamp(value)
             {
-                times.push(EntryTime {
-                    is_end,
-                    at_ms: at_ms as i64,
-                    span: value.span(),
-                });
+                times.push(EntryTime { is_end, at_ms: at_ms as i64, span: value.span() });
             }
         }
     }
@@ -48,8 +42,7 @@ fn entry_times(source: &str, parse_time: TimeParser) -> Vec<EntryTime> {
 fn times_suit_start(times: &[EntryTime], starts_ms: i64, late_ms: i64) -> bool {
     let starts = times.iter().filter(|time| !time.is_end);
     let mut ends = times.iter().filter(|time| time.is_end);
-    starts.map(|time| time.at_ms).min() <= Some(starts_ms + late_ms)
-        && ends.all(|time| time.at_ms > starts_ms)
+    starts.map(|time| time.at_ms).min() <= Some(starts_ms + late_ms) && ends.all(|time| time.at_ms > starts_ms)
 }
 
 /// Returns whether the entry times in a policy's text could be meant for an event with this start.
@@ -67,24 +60,15 @@ pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> Stri
 }
 
 /// Returns the policy for a new start. Time slots never move, because the seating plan names their dates.
-pub fn reschedule(
-    policy: &Policy,
-    starts_ms: u64,
-    parse_time: TimeParser,
-    shifted: impl Fn(i64) -> String,
-) -> Policy {
-    let mut moved = Policy {
-        starts_at_ms: starts_ms,
-        ..policy.clone()
-    };
+pub fn reschedule(policy: &Policy, starts_ms: u64, parse_time: TimeParser, shifted: impl Fn(i64) -> String) -> Policy {
+    let mut moved = Policy { starts_at_ms: starts_ms, ..policy.clone() };
     let (old_ms, new_ms) = (policy.starts_at_ms as i64, starts_ms as i64);
     let times = entry_times(&policy.source, parse_time);
     // Keep rules that already suit the new date. Either they do not suit the old one, so the organiser updated them
     // first, or they set only a last day that is still ahead. After a move of less than a week, though, such a last day
     // is more likely a festival's old end, which should move too.
     let has_last_day = new_ms - old_ms >= 7 * DAY_MS && times.iter().all(|time| time.is_end);
-    let suits_new_date = times_suit_start(&times, new_ms, 0)
-        && (!times_suit_start(&times, old_ms, 0) || has_last_day);
+    let suits_new_date = times_suit_start(&times, new_ms, 0) && (!times_suit_start(&times, old_ms, 0) || has_last_day);
     // Without an old start (0), there is no distance to shift by.
     if old_ms == 0 || old_ms == new_ms || suits_new_date || !policy.inventory.slots.is_empty() {
         return moved;
@@ -105,17 +89,8 @@ pub fn missed_rules(policy: &Policy, ends_ms: u64) -> usize {
     let is_missed = |rule: &&EntryRule| {
         // Look only at the part of the rule after the start. An open-ended rule lasts until the event ends.
         let from_ms = rule.from_ms.max(starts_ms);
-        let until_ms = if rule.until_ms > 0 {
-            rule.until_ms
-        } else {
-            ends_ms.max(from_ms + 1)
-        };
-        let rest = EntryRule {
-            from_ms,
-            until_ms,
-            weekdays: rule.weekdays,
-            ..EntryRule::default()
-        };
+        let until_ms = if rule.until_ms > 0 { rule.until_ms } else { ends_ms.max(from_ms + 1) };
+        let rest = EntryRule { from_ms, until_ms, weekdays: rule.weekdays, ..EntryRule::default() };
         starts_ms > 0 && (until_ms <= from_ms || misses_its_weekdays(&rest, &policy.entry.offsets))
     };
     policy.entry.rules.iter().filter(is_missed).count()

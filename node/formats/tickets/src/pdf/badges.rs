@@ -30,39 +30,16 @@ pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs) -> Sheet {
         let edge = page::WIDTH / 2.0 + ((at % 2) as f32 - 1.0) * WIDTH;
         let top = page::HEIGHT / 2.0 + ((at / 2) as f32 - 2.0) * HEIGHT;
         let outline = page.content.set_stroke_gray(0.72).set_line_width(0.3);
-        outline
-            .rect(edge, page::HEIGHT - top - HEIGHT, WIDTH, HEIGHT)
-            .stroke();
+        outline.rect(edge, page::HEIGHT - top - HEIGHT, WIDTH, HEIGHT).stroke();
         let (left, right) = (edge + PADDING, edge + WIDTH - PADDING);
         let code_left = edge + WIDTH - CODE_SIDE - 2.0;
-        page.qr_code(
-            &badge.code,
-            code_left,
-            top + HEIGHT - CODE_SIDE - 2.0,
-            CODE_SIDE,
-        );
-        let beside_code = if badge.code.is_empty() {
-            right
-        } else {
-            code_left
-        };
+        page.qr_code(&badge.code, code_left, top + HEIGHT - CODE_SIDE - 2.0, CODE_SIDE);
+        let beside_code = if badge.code.is_empty() { right } else { code_left };
         for (text, style, right, offset, height) in [
             (title, bold(10.0, INK), right, PADDING, 14.0),
-            (
-                &badge.name,
-                bold(24.0, INK).aligned(0.0, 1.0),
-                right,
-                28.0,
-                54.0,
-            ),
+            (&badge.name, bold(24.0, INK).aligned(0.0, 1.0), right, 28.0, 54.0),
             (&badge.subtitle, regular(13.0, INK), beside_code, 84.0, 35.0),
-            (
-                &badge.product,
-                bold(10.0, INK).aligned(0.0, 1.0),
-                beside_code,
-                120.0,
-                27.0,
-            ),
+            (&badge.product, bold(10.0, INK).aligned(0.0, 1.0), beside_code, 120.0, 27.0),
             (&badge.number, regular(8.0, MUTED), beside_code, 148.0, 11.0),
         ] {
             page.text(text, style, left..right, top + offset, height);

@@ -33,10 +33,7 @@ impl Outline {
     /// Returns `None` for an empty path.
     pub fn new(path: &[PathElement], scale: f32) -> Option<Outline> {
         let round = |(x, y): (f32, f32)| -> Point {
-            (
-                i32::from((x * scale).round() as i16),
-                i32::from((y * scale).round() as i16),
-            )
+            (i32::from((x * scale).round() as i16), i32::from((y * scale).round() as i16))
         };
         let [PathElement::MoveTo { x, y }, rest @ ..] = path else {
             return None;
@@ -56,18 +53,10 @@ impl Outline {
                 PathElement::LineTo { x, y } => (LINES, vec![(x, y)]),
                 PathElement::QuadTo { cx0, cy0, x, y } => {
                     // The same curve as a cubic has its handles two thirds of the way to the control point.
-                    let handle =
-                        |(x, y): (f32, f32)| ((x + 2.0 * cx0) / 3.0, (y + 2.0 * cy0) / 3.0);
+                    let handle = |(x, y): (f32, f32)| ((x + 2.0 * cx0) / 3.0, (y + 2.0 * cy0) / 3.0);
                     (CURVES, vec![handle(pen), handle((x, y)), (x, y)])
                 }
-                PathElement::CurveTo {
-                    cx0,
-                    cy0,
-                    cx1,
-                    cy1,
-                    x,
-                    y,
-                } => (CURVES, vec![(cx0, cy0), (cx1, cy1), (x, y)]),
+                PathElement::CurveTo { cx0, cy0, cx1, cy1, x, y } => (CURVES, vec![(cx0, cy0), (cx1, cy1), (x, y)]),
                 PathElement::Close => continue,
             };
             let mut steps = Vec::new();
@@ -87,21 +76,12 @@ impl Outline {
             program.push(last);
             continuing = (next != MOVE).then_some(next);
         }
-        Some(Outline {
-            start,
-            end: round(pen),
-            program,
-        })
+        Some(Outline { start, end: round(pen), program })
     }
 }
 
 /// Returns the cubic curve that two quadratic ones approximate. TrueType fonts consist mostly of such pairs.
-fn join(
-    pen: (f32, f32),
-    first: &PathElement,
-    second: &PathElement,
-    scale: f32,
-) -> Option<PathElement> {
+fn join(pen: (f32, f32), first: &PathElement, second: &PathElement, scale: f32) -> Option<PathElement> {
     let points = |element: &PathElement| match *element {
         PathElement::QuadTo { cx0, cy0, x, y } => Some(((cx0, cy0), (x, y))),
         _ => None,
@@ -143,18 +123,11 @@ impl Charstring {
     pub fn new(width: i32) -> Charstring {
         let mut program = Vec::with_capacity(192);
         number(&mut program, width);
-        Charstring {
-            program,
-            pen: (0, 0),
-        }
+        Charstring { program, pen: (0, 0) }
     }
 
     pub fn draw(&mut self, outline: &Outline, (x, y): Point) {
-        step(
-            &mut self.program,
-            self.pen,
-            (outline.start.0 + x, outline.start.1 + y),
-        );
+        step(&mut self.program, self.pen, (outline.start.0 + x, outline.start.1 + y));
         self.program.push(MOVE);
         self.program.extend(&outline.program);
         self.pen = (outline.end.0 + x, outline.end.1 + y);
@@ -189,14 +162,7 @@ pub fn font(name: &str, copyright: &str, charstrings: &[impl AsRef<[u8]>]) -> Ve
         ]);
         let strings = ["Adobe", "Identity", copyright].map(str::as_bytes);
         // The header is first, and an empty list of subroutines last.
-        [
-            vec![1, 0, 4, 4],
-            index(&[name.as_bytes()]),
-            index(&[top.as_slice()]),
-            index(&strings),
-            vec![0, 0],
-        ]
-        .concat()
+        [vec![1, 0, 4, 4], index(&[name.as_bytes()]), index(&[top.as_slice()]), index(&strings), vec![0, 0]].concat()
     };
     let mut file = front([0; 4]);
     let mut append = |part: &[u8]| {
@@ -206,15 +172,7 @@ pub fn font(name: &str, copyright: &str, charstrings: &[impl AsRef<[u8]>]) -> Ve
     let subfont = dictionary(&[(&[private.len() as i32, append(&private)], &[18])]);
     let mut glyphs: Vec<&[u8]> = vec![&[END]];
     glyphs.extend(charstrings.iter().map(AsRef::<[u8]>::as_ref));
-    let front = front(
-        [
-            charset,
-            selector,
-            index(&[subfont.as_slice()]),
-            index(&glyphs),
-        ]
-        .map(|part| append(&part)),
-    );
+    let front = front([charset, selector, index(&[subfont.as_slice()]), index(&glyphs)].map(|part| append(&part)));
     file[..front.len()].copy_from_slice(&front);
     file
 }
@@ -288,42 +246,16 @@ mod tests {
         };
         let cubic = |points: [u8; 6]| {
             let [cx0, cy0, cx1, cy1, x, y] = points.map(f32::from);
-            PathElement::CurveTo {
-                cx0,
-                cy0,
-                cx1,
-                cy1,
-                x,
-                y,
-            }
+            PathElement::CurveTo { cx0, cy0, cx1, cy1, x, y }
         };
         let path = |curves: &[PathElement]| {
-            let stairs = [(9.0, 0.0), (9.0, 9.0), (0.0, 9.0), (0.0, 0.0)]
-                .map(|(x, y)| PathElement::LineTo { x, y });
-            [
-                &[PathElement::MoveTo { x: 5.0, y: 0.0 }][..],
-                &stairs.repeat(13),
-                curves,
-                &[PathElement::Close],
-            ]
-            .concat()
+            let stairs = [(9.0, 0.0), (9.0, 9.0), (0.0, 9.0), (0.0, 0.0)].map(|(x, y)| PathElement::LineTo { x, y });
+            [&[PathElement::MoveTo { x: 5.0, y: 0.0 }][..], &stairs.repeat(13), curves, &[PathElement::Close]].concat()
         };
-        let given = [
-            [42, 0, 72, 30],
-            [102, 60, 102, 102],
-            [102, 132, 72, 132],
-            [72, 162, 42, 162],
-        ];
-        let expected = [
-            [56, 0, 102, 46, 102, 102],
-            [102, 122, 92, 132, 72, 132],
-            [72, 152, 62, 162, 42, 162],
-        ];
+        let given = [[42, 0, 72, 30], [102, 60, 102, 102], [102, 132, 72, 132], [72, 162, 42, 162]];
+        let expected = [[56, 0, 102, 46, 102, 102], [102, 122, 92, 132, 72, 132], [72, 152, 62, 162, 42, 162]];
         let mut glyph = Charstring::new(600);
-        glyph.draw(
-            &Outline::new(&path(&given.map(quadratic)), 1.0).unwrap(),
-            (0, 0),
-        );
+        glyph.draw(&Outline::new(&path(&given.map(quadratic)), 1.0).unwrap(), (0, 0));
         assert_eq!(read_back(glyph), path(&expected.map(cubic)));
     }
 
@@ -332,11 +264,7 @@ mod tests {
         let path = |y: f32| {
             let mut path = vec![PathElement::MoveTo { x: 0.0, y }];
             let zigzag = [107.0, 0.0, 108.0, 0.0, 1131.0, 0.0, 1132.0, 0.0].repeat(9);
-            path.extend(
-                zigzag
-                    .into_iter()
-                    .map(|x| PathElement::LineTo { x, y: y + 5.0 }),
-            );
+            path.extend(zigzag.into_iter().map(|x| PathElement::LineTo { x, y: y + 5.0 }));
             path.push(PathElement::Close);
             path
         };

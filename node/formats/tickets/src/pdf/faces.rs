@@ -56,9 +56,7 @@ pub(crate) fn system_directories() -> Vec<PathBuf> {
     let variable = |name: &str| env::var_os(name).filter(|value| !value.is_empty());
     let mut all = Vec::from_iter(variable("XDG_DATA_HOME").map(|it| Path::new(&it).join("fonts")));
     if let Some(home) = variable("HOME") {
-        all.extend(
-            [".local/share/fonts", ".fonts", "Library/Fonts"].map(|it| Path::new(&home).join(it)),
-        );
+        all.extend([".local/share/fonts", ".fonts", "Library/Fonts"].map(|it| Path::new(&home).join(it)));
     }
     let shared = variable("XDG_DATA_DIRS").unwrap_or_else(|| "/usr/local/share:/usr/share".into());
     all.extend(env::split_paths(&shared).map(|path| path.join("fonts")));
@@ -70,9 +68,7 @@ pub(crate) fn system_directories() -> Vec<PathBuf> {
 pub(crate) fn list_file(path: &Path) -> Result<Vec<Listed>, String> {
     FontFile::at(path)?;
     let mut database = Database::new();
-    database
-        .load_font_file(path)
-        .map_err(|error| error.to_string())?;
+    database.load_font_file(path).map_err(|error| error.to_string())?;
     Ok(sorted_faces(database))
 }
 
@@ -92,11 +88,7 @@ fn sorted_faces(database: Database) -> Vec<Listed> {
     }));
     faces.sort_unstable();
     let listed = faces.into_iter().filter_map(|(path, _, id)| {
-        Some(Listed {
-            file: FontFile::at(path).ok()?,
-            id,
-            database: Arc::clone(&database),
-        })
+        Some(Listed { file: FontFile::at(path).ok()?, id, database: Arc::clone(&database) })
     });
     listed.collect()
 }
@@ -105,16 +97,9 @@ impl FontFile {
     fn at(path: &Path) -> Result<FontFile, String> {
         let metadata = fs::metadata(path).map_err(|error| error.to_string())?;
         if !metadata.is_file() || metadata.len() > FILE_BYTES_MAX as u64 {
-            return Err(format!(
-                "it is not a file of at most {} MiB",
-                FILE_BYTES_MAX >> 20
-            ));
+            return Err(format!("it is not a file of at most {} MiB", FILE_BYTES_MAX >> 20));
         }
-        Ok(FontFile {
-            path: path.to_owned(),
-            bytes: metadata.len(),
-            modified: metadata.modified().ok(),
-        })
+        Ok(FontFile { path: path.to_owned(), bytes: metadata.len(), modified: metadata.modified().ok() })
     }
 }
 
@@ -139,14 +124,9 @@ impl Listed {
             listed: self.clone(),
             family: family.clone(),
             weights: axis.map_or((info.weight.0, info.weight.0), |it| {
-                (
-                    it.min_value().to_f32() as u16,
-                    it.max_value().to_f32() as u16,
-                )
+                (it.min_value().to_f32() as u16, it.max_value().to_f32() as u16)
             }),
-            is_plain: info.style == Style::Normal
-                && info.stretch == Stretch::Normal
-                && !family.contains("Mono"),
+            is_plain: info.style == Style::Normal && info.stretch == Stretch::Normal && !family.contains("Mono"),
             has_shaping_rules: has(b"GSUB") || has(b"morx"),
             // The value 2 is "Restricted License embedding".
             forbids_embedding: os2.as_ref().is_some_and(|it| it.fs_type() & 0xf == 2),
@@ -159,16 +139,12 @@ impl Listed {
     /// Returns a font that copies each table when it is first used.
     fn open(&self) -> Option<Font> {
         let listed = self.clone();
-        let table = move |tag: Tag| {
-            listed.read(|font| Some(Blob::from(font.table_data(tag)?.as_bytes().to_vec())))
-        };
+        let table = move |tag: Tag| listed.read(|font| Some(Blob::from(font.table_data(tag)?.as_bytes().to_vec())));
         Font::new(TableFunction::new(Arc::new(table)), 0)
     }
 
     fn read<T>(&self, read: impl FnOnce(&FontRef<'_>) -> Option<T>) -> Option<T> {
-        self.database.with_face_data(self.id, |file, index| {
-            read(&FontRef::from_index(file, index).ok()?)
-        })?
+        self.database.with_face_data(self.id, |file, index| read(&FontRef::from_index(file, index).ok()?))?
     }
 }
 
@@ -195,12 +171,7 @@ impl Face {
 
 fn character_ranges(font: &Font) -> Vec<(u32, u32)> {
     let mut ranges: Vec<(u32, u32)> = Vec::new();
-    for (code, _) in font
-        .charmap()
-        .unicodes()
-        .take(char::MAX as usize)
-        .filter(|(_, glyph)| glyph.to_u32() != 0)
-    {
+    for (code, _) in font.charmap().unicodes().take(char::MAX as usize).filter(|(_, glyph)| glyph.to_u32() != 0) {
         match ranges.last_mut() {
             Some((_, last)) if code.checked_sub(1) == Some(*last) => *last = code,
             _ => ranges.push((code, code)),

@@ -50,8 +50,7 @@ impl MissingScripts {
         if !scripts.is_empty() {
             fonts.refresh(Duration::ZERO);
         }
-        scripts
-            .retain(|_, (character, at)| at.elapsed() < REPORT_LIFETIME && !fonts.has(*character));
+        scripts.retain(|_, (character, at)| at.elapsed() < REPORT_LIFETIME && !fonts.has(*character));
         lock(&self.events).retain(|it| scripts.contains_key(it.1));
         scripts.keys().map(|name| name.replace('_', " ")).collect()
     }
@@ -90,8 +89,7 @@ fn equivalent(character: char) -> char {
 /// Rare characters get a generous width, so they never overflow a line.
 fn helvetica(character: char) -> Option<(u16, i32)> {
     let mut buffer = [0; 4];
-    let (bytes, _, is_missing) =
-        encoding_rs::WINDOWS_1252.encode(character.encode_utf8(&mut buffer));
+    let (bytes, _, is_missing) = encoding_rs::WINDOWS_1252.encode(character.encode_utf8(&mut buffer));
     let width_classes = [
         (" !',./:;I[\\]fijlt|·‘’", 278),
         ("()-`r{}“”", 334),
@@ -101,9 +99,7 @@ fn helvetica(character: char) -> Option<(u16, i32)> {
         ("CDGHNOQRUw", 778),
     ];
     let base = once(character).nfd().next()?;
-    let class = width_classes
-        .iter()
-        .find(|(members, _)| members.contains(base));
+    let class = width_classes.iter().find(|(members, _)| members.contains(base));
     let code = u16::from(*bytes.first()?);
     (!is_missing).then_some((code, class.map_or(1015, |(_, width)| *width)))
 }

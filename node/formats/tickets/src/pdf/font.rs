@@ -28,10 +28,8 @@ pub struct Font {
 
 impl Font {
     pub fn new(file: Blob, index: u32, weight: u16) -> Option<Font> {
-        let instance = harfrust::Font::new(file, index)?
-            .instance_builder()
-            .variations([(WEIGHT_AXIS, f32::from(weight))])
-            .build();
+        let instance =
+            harfrust::Font::new(file, index)?.instance_builder().variations([(WEIGHT_AXIS, f32::from(weight))]).build();
         let mut postscript_name = name(&instance, NameId::POSTSCRIPT_NAME).unwrap_or_default();
         postscript_name.retain(|it| it.is_ascii_alphanumeric() || it == '-');
         postscript_name.truncate(63);
@@ -60,21 +58,14 @@ impl Font {
     }
 
     fn plan(&self, buffer: &Buffer) -> Arc<ShapePlan> {
-        let (direction, script, language) =
-            (buffer.direction(), buffer.script(), buffer.language());
+        let (direction, script, language) = (buffer.direction(), buffer.script(), buffer.language());
         let mut plans = lock(&self.plans);
-        if let Some(plan) = plans.iter().find(|it| {
-            (it.direction(), it.script(), it.language()) == (direction, script, language)
-        }) {
+        if let Some(plan) =
+            plans.iter().find(|it| (it.direction(), it.script(), it.language()) == (direction, script, language))
+        {
             return Arc::clone(plan);
         }
-        let plan = Arc::new(ShapePlan::new(
-            &self.instance,
-            direction,
-            script,
-            language,
-            &[],
-        ));
+        let plan = Arc::new(ShapePlan::new(&self.instance, direction, script, language, &[]));
         plans.insert(0, Arc::clone(&plan));
         plans.truncate(PLANS_MAX);
         plan
@@ -89,9 +80,7 @@ impl Font {
         let draw = || {
             let mut path: Vec<PathElement> = Vec::new();
             let source = self.instance.outline_glyphs().get(GlyphId::new(glyph))?;
-            source
-                .draw(&DrawOptions::new(), DrawMemory::Scratch, &mut path)
-                .ok()?;
+            source.draw(&DrawOptions::new(), DrawMemory::Scratch, &mut path).ok()?;
             Outline::new(&path, self.scale).map(Arc::new)
         };
         outlines.entry(glyph).or_insert_with(draw).clone()
@@ -99,13 +88,5 @@ impl Font {
 }
 
 fn name(font: &harfrust::Font, id: NameId) -> Option<String> {
-    Some(
-        font.names()
-            .get(id)?
-            .english_or_first()?
-            .name()
-            .chars()
-            .take(200)
-            .collect(),
-    )
+    Some(font.names().get(id)?.english_or_first()?.name().chars().take(200).collect())
 }

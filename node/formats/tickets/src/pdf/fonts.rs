@@ -61,10 +61,7 @@ impl Fonts {
             return Ok(SYSTEM.clone());
         }
         for path in files {
-            let error = |reason: String| FontError {
-                path: path.clone(),
-                reason,
-            };
+            let error = |reason: String| FontError { path: path.clone(), reason };
             let listed = faces::list_file(path).map_err(error)?;
             if listed.iter().all(|it| it.face().is_none()) {
                 return Err(error("it is not a valid font, or has no outlines".into()));
@@ -74,11 +71,7 @@ impl Fonts {
     }
 
     pub(super) fn new(files: &[PathBuf], directories: Vec<PathBuf>) -> Fonts {
-        Fonts(Arc::new(Mutex::new(Library {
-            configured: files.to_vec(),
-            directories,
-            ..Library::default()
-        })))
+        Fonts(Arc::new(Mutex::new(Library { configured: files.to_vec(), directories, ..Library::default() })))
     }
 
     /// Returns a warning for the operator if Chinese cannot be printed.
@@ -106,27 +99,15 @@ impl Fonts {
     }
 
     pub(super) fn has(&self, character: char) -> bool {
-        let purpose = Purpose {
-            script: Script::from(character),
-            forms: Forms::Simplified,
-            bold: false,
-        };
+        let purpose = Purpose { script: Script::from(character), forms: Forms::Simplified, bold: false };
         self.find(&[character], purpose).is_some()
     }
 
     /// Returns the best font that has all the characters.
     pub(super) fn find(&self, characters: &[char], purpose: Purpose) -> Option<Arc<Font>> {
         let mut library = lock(&self.0);
-        let Library {
-            faces,
-            configured_faces,
-            rankings,
-            loaded,
-            ..
-        } = &mut *library;
-        let ranking = rankings
-            .entry(purpose.key())
-            .or_insert_with(|| rank(faces, *configured_faces, purpose));
+        let Library { faces, configured_faces, rankings, loaded, .. } = &mut *library;
+        let ranking = rankings.entry(purpose.key()).or_insert_with(|| rank(faces, *configured_faces, purpose));
         ranking
             .iter()
             .map(|at| &faces[*at as usize])
@@ -138,30 +119,19 @@ impl Fonts {
 
 impl Library {
     fn list(&mut self) {
-        let configured = self
-            .configured
-            .iter()
-            .filter_map(|it| faces::list_file(it).ok());
+        let configured = self.configured.iter().filter_map(|it| faces::list_file(it).ok());
         let mut listed = Vec::from_iter(configured.flatten());
         let configured = listed.len();
-        listed.extend(
-            self.directories
-                .iter()
-                .flat_map(|it| faces::list_directory(it)),
-        );
+        listed.extend(self.directories.iter().flat_map(|it| faces::list_directory(it)));
         let files = Vec::from_iter(listed.iter().map(|it| it.file.clone()));
         if files == self.files {
             return;
         }
-        self.faces = listed[..configured]
-            .iter()
-            .filter_map(Listed::face)
-            .collect();
+        self.faces = listed[..configured].iter().filter_map(Listed::face).collect();
         self.configured_faces = self.faces.len();
         // The hidden families of macOS include one with a placeholder for every character.
         let installed = listed[configured..].iter().filter_map(Listed::face);
-        self.faces
-            .extend(installed.filter(|it| !it.forbids_embedding && !it.family.starts_with('.')));
+        self.faces.extend(installed.filter(|it| !it.forbids_embedding && !it.family.starts_with('.')));
         self.rankings.clear();
         self.loaded.0.retain(|it| files.contains(&it.file));
         self.files = files;
@@ -171,10 +141,7 @@ impl Library {
 impl Loaded {
     fn font(&mut self, face: &Face, bold: bool) -> Option<Arc<Font>> {
         // Comparing paths as strings is faster than by their components.
-        let cached = self
-            .0
-            .iter()
-            .position(|it| it.file.path.as_os_str() == face.file.path.as_os_str());
+        let cached = self.0.iter().position(|it| it.file.path.as_os_str() == face.file.path.as_os_str());
         let mut loaded = match cached {
             Some(at) => self.0.remove(at)?,
             None => {
@@ -183,21 +150,14 @@ impl Loaded {
                     bytes += it.file.bytes;
                     bytes <= FILE_BYTES_MAX as u64
                 });
-                let mut content =
-                    onsale_units::file::read(&face.file.path, face.file.bytes as usize).ok()?;
+                let mut content = onsale_units::file::read(&face.file.path, face.file.bytes as usize).ok()?;
                 content.shrink_to_fit();
-                LoadedFile {
-                    file: face.file.clone(),
-                    content: content.into(),
-                    fonts: BTreeMap::new(),
-                }
+                LoadedFile { file: face.file.clone(), content: content.into(), fonts: BTreeMap::new() }
             }
         };
         let (weight, _) = face.weight(bold);
         let font = loaded.fonts.entry((face.index, weight));
-        let font = font
-            .or_insert_with(|| Font::new(loaded.content.clone(), face.index, weight).map(Arc::new))
-            .clone();
+        let font = font.or_insert_with(|| Font::new(loaded.content.clone(), face.index, weight).map(Arc::new)).clone();
         self.0.push_front(loaded);
         font
     }

@@ -103,11 +103,7 @@ impl Glyphs {
     pub(crate) fn select_ascii_fonts(&mut self) {
         let forms = self.forms.unwrap_or_else(|| Forms::of_text(""));
         self.ascii_fonts = [false, true].map(|bold| {
-            let purpose = Purpose {
-                script: Script::Latin,
-                forms,
-                bold,
-            };
+            let purpose = Purpose { script: Script::Latin, forms, bold };
             let mut fonts = PRINTABLE_ASCII.map(|it| self.find(&[it], purpose));
             let first = fonts.next()??;
             fonts.all(|it| it == Some(first)).then_some(first)
@@ -125,20 +121,14 @@ impl Glyphs {
         for (at, _) in unicode_linebreak::linebreaks(text) {
             if boundaries[at] == Boundary::Cluster {
                 // An invisible character has no glyph, so the line starts at the next one.
-                boundaries[text.len() - text[at..].trim_start_matches(is_invisible).len()] =
-                    Boundary::Word;
+                boundaries[text.len() - text[at..].trim_start_matches(is_invisible).len()] = Boundary::Word;
             }
         }
         let (mut glyphs, mut buffer) = (Vec::with_capacity(text.len()), Buffer::new());
         for (run, range) in runs {
             let (part, boundaries) = (&text[range.clone()], &boundaries[range.clone()]);
-            match run
-                .font
-                .filter(|font| self.fill_buffer(&mut buffer, *font, run, text, range))
-            {
-                Some(font) => {
-                    self.read_buffer(&buffer, font, run.level, part, boundaries, &mut glyphs)
-                }
+            match run.font.filter(|font| self.fill_buffer(&mut buffer, *font, run, text, range)) {
+                Some(font) => self.read_buffer(&buffer, font, run.level, part, boundaries, &mut glyphs),
                 None => self.substitute(run.level, part, boundaries, &mut glyphs),
             }
         }
@@ -160,16 +150,9 @@ impl Glyphs {
         boundaries: &mut [Boundary],
     ) -> Vec<(Run, Range<usize>)> {
         let font = self.ascii_fonts[usize::from(bold)];
-        if font.is_some()
-            && !text.is_empty()
-            && text.chars().all(|it| PRINTABLE_ASCII.contains(&it))
-        {
+        if font.is_some() && !text.is_empty() && text.chars().all(|it| PRINTABLE_ASCII.contains(&it)) {
             boundaries[..text.len()].fill(Boundary::Cluster);
-            let run = Run {
-                font,
-                script: Script::Latin,
-                level: Level::ltr(),
-            };
+            let run = Run { font, script: Script::Latin, level: Level::ltr() };
             return vec![(run, 0..text.len())];
         }
         let forms = self.forms.unwrap_or_else(|| Forms::of_text(text));
@@ -177,9 +160,7 @@ impl Glyphs {
         let mut runs: Vec<(Run, Range<usize>)> = Vec::new();
         for (at, grapheme) in text.grapheme_indices(true) {
             // These Thai and Lao vowels are written before their consonant, and stay with it.
-            if !text[..at]
-                .ends_with(|it: char| matches!(it, '\u{e40}'..='\u{e44}' | '\u{ec0}'..='\u{ec4}'))
-            {
+            if !text[..at].ends_with(|it: char| matches!(it, '\u{e40}'..='\u{e44}' | '\u{ec0}'..='\u{ec4}')) {
                 boundaries[at] = Boundary::Cluster;
             }
             script = grapheme.chars().find_map(own_script).unwrap_or(script);
@@ -187,21 +168,12 @@ impl Glyphs {
                 continue;
             }
             let run = Run {
-                font: self.select(
-                    grapheme,
-                    Purpose {
-                        script,
-                        forms,
-                        bold,
-                    },
-                ),
+                font: self.select(grapheme, Purpose { script, forms, bold }),
                 script,
                 level: bidi.map_or(Level::ltr(), |it| it.levels[at]),
             };
             match runs.last_mut() {
-                Some((last, range)) if *last == run && range.end == at => {
-                    range.end += grapheme.len()
-                }
+                Some((last, range)) if *last == run && range.end == at => range.end += grapheme.len(),
                 _ => runs.push((run, at..at + grapheme.len())),
             }
         }
@@ -210,30 +182,18 @@ impl Glyphs {
 
     /// Returns the font for a letter with its marks, or else for the letter alone.
     fn select(&mut self, grapheme: &str, purpose: Purpose) -> Option<usize> {
-        let mut characters = grapheme
-            .chars()
-            .filter(|it| !is_invisible(*it))
-            .take(PARTS_MAX);
+        let mut characters = grapheme.chars().filter(|it| !is_invisible(*it)).take(PARTS_MAX);
         if characters.clone().nth(1).is_some() {
             let all = Vec::from_iter(characters.clone());
             if let Some(font) = self.find(&all, purpose) {
                 return Some(font);
             }
-            self.missing.extend(
-                all.into_iter()
-                    .filter(|it| fallback::loses(*it) && !self.fonts.has(*it)),
-            );
+            self.missing.extend(all.into_iter().filter(|it| fallback::loses(*it) && !self.fonts.has(*it)));
         }
         // The shaper derives narrow and wide spaces from the ordinary one.
-        let first = characters
-            .next()
-            .map(|it| if it.is_whitespace() { ' ' } else { it })?;
+        let first = characters.next().map(|it| if it.is_whitespace() { ' ' } else { it })?;
         // Digits and punctuation look the same throughout the document.
-        let script = if first.is_ascii() {
-            Script::Latin
-        } else {
-            purpose.script
-        };
+        let script = if first.is_ascii() { Script::Latin } else { purpose.script };
         let purpose = Purpose { script, ..purpose };
         if let Some(font) = self.selected.get(&(first, purpose.key())) {
             return *font;
@@ -248,10 +208,7 @@ impl Glyphs {
 
     fn find(&mut self, characters: &[char], purpose: Purpose) -> Option<usize> {
         let font = self.fonts.find(characters, purpose)?;
-        let known = self
-            .subsets
-            .iter()
-            .position(|it| Arc::ptr_eq(&it.font, &font));
+        let known = self.subsets.iter().position(|it| Arc::ptr_eq(&it.font, &font));
         Some(known.unwrap_or_else(|| {
             self.subsets.push(Subset::new(font));
             self.subsets.len() - 1
@@ -259,28 +216,15 @@ impl Glyphs {
     }
 
     /// Shapes a range of a paragraph into the buffer, and returns whether that worked.
-    fn fill_buffer(
-        &self,
-        buffer: &mut Buffer,
-        font: usize,
-        run: Run,
-        text: &str,
-        range: Range<usize>,
-    ) -> bool {
+    fn fill_buffer(&self, buffer: &mut Buffer, font: usize, run: Run, text: &str, range: Range<usize>) -> bool {
         buffer.clear();
         buffer.push_str(&text[range.clone()]);
         // The context joins letters across a change of font.
         buffer.set_pre_context(&text[..range.start]);
         buffer.set_post_context(&text[range.end..]);
         buffer.set_flags(BufferFlags::REMOVE_DEFAULT_IGNORABLES);
-        buffer.set_direction(if run.level.is_rtl() {
-            Direction::RightToLeft
-        } else {
-            Direction::LeftToRight
-        });
-        buffer.set_script(harfrust::Script::from_iso15924_tag(Tag::from_u32(
-            run.script.as_iso15924_tag(),
-        )));
+        buffer.set_direction(if run.level.is_rtl() { Direction::RightToLeft } else { Direction::LeftToRight });
+        buffer.set_script(harfrust::Script::from_iso15924_tag(Tag::from_u32(run.script.as_iso15924_tag())));
         buffer.set_language(self.language.clone());
         self.subsets[font].font.shape(buffer)
     }
@@ -299,29 +243,15 @@ impl Glyphs {
         let scale = subset.font.scale;
         let scaled = |units: i32| i32::from((units as f32 * scale).round() as i16);
         let shaped = Vec::from_iter(buffer.glyph_infos().iter().zip(buffer.glyph_positions()));
-        let mut clusters = Vec::from_iter(
-            shaped
-                .chunk_by(|a, b| a.0.cluster == b.0.cluster)
-                .map(|it| (it[0].0.cluster as usize, it)),
-        );
+        let mut clusters =
+            Vec::from_iter(shaped.chunk_by(|a, b| a.0.cluster == b.0.cluster).map(|it| (it[0].0.cluster as usize, it)));
         clusters.sort_by_key(|(start, _)| *start);
         let mut parts = Vec::new();
         for (index, (start, cluster)) in clusters.iter().enumerate() {
-            let characters =
-                &text[*start..clusters.get(index + 1).map_or(text.len(), |next| next.0)];
+            let characters = &text[*start..clusters.get(index + 1).map_or(text.len(), |next| next.0)];
             let mut advance = 0;
-            for (glyph, position) in cluster
-                .iter()
-                .filter(|it| it.0.glyph_id != 0)
-                .take(PARTS_MAX)
-            {
-                parts.push((
-                    glyph.glyph_id,
-                    (
-                        advance + scaled(position.x_offset),
-                        scaled(position.y_offset),
-                    ),
-                ));
+            for (glyph, position) in cluster.iter().filter(|it| it.0.glyph_id != 0).take(PARTS_MAX) {
+                parts.push((glyph.glyph_id, (advance + scaled(position.x_offset), scaled(position.y_offset))));
                 advance += scaled(position.x_advance);
             }
             // Viewers reverse right-to-left text, and disagree about a glyph with several characters. So each character
@@ -330,8 +260,7 @@ impl Glyphs {
             let mut boundary = boundaries[*start];
             for (remaining, piece) in (1..=pieces.clone().count() as i32).rev().zip(pieces) {
                 let width = advance / remaining;
-                let (code, nominal) =
-                    subset.add(piece, if remaining == 1 { &parts[..] } else { &[] }, width);
+                let (code, nominal) = subset.add(piece, if remaining == 1 { &parts[..] } else { &[] }, width);
                 glyphs.push(Glyph {
                     font: Some(font),
                     code,
@@ -348,13 +277,7 @@ impl Glyphs {
         }
     }
 
-    fn substitute(
-        &mut self,
-        level: Level,
-        text: &str,
-        boundaries: &[Boundary],
-        glyphs: &mut Vec<Glyph>,
-    ) {
+    fn substitute(&mut self, level: Level, text: &str, boundaries: &[Boundary], glyphs: &mut Vec<Glyph>) {
         self.uses_helvetica = true;
         glyphs.extend(text.grapheme_indices(true).filter_map(|(at, grapheme)| {
             let (code, width) = fallback::glyph(grapheme.chars().next()?);
@@ -375,9 +298,7 @@ impl Glyphs {
         let mut fonts = Vec::new();
         if self.uses_helvetica {
             let id = next.bump();
-            pdf.type1_font(id)
-                .base_font(Name(b"Helvetica"))
-                .encoding_predefined(Name(b"WinAnsiEncoding"));
+            pdf.type1_font(id).base_font(Name(b"Helvetica")).encoding_predefined(Name(b"WinAnsiEncoding"));
             fonts.push((resource_name(None), id));
         }
         for (index, subset) in self.subsets.iter().enumerate() {
@@ -396,9 +317,7 @@ fn own_script(character: char) -> Option<Script> {
     }
     match Script::from(character) {
         Script::Common | Script::Inherited | Script::Unknown => None,
-        Script::Hiragana | Script::Katakana | Script::Hangul | Script::Bopomofo => {
-            Some(Script::Han)
-        }
+        Script::Hiragana | Script::Katakana | Script::Hangul | Script::Bopomofo => Some(Script::Han),
         script => Some(script),
     }
 }

@@ -43,9 +43,7 @@ pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs) -> Option<Shee
     if index >= pages {
         return None;
     }
-    let top_of = |row: usize| {
-        (row / ROWS_PER_PAGE == index).then_some(TABLE_TOP + (row % ROWS_PER_PAGE) as f32 * ROW)
-    };
+    let top_of = |row: usize| (row / ROWS_PER_PAGE == index).then_some(TABLE_TOP + (row % ROWS_PER_PAGE) as f32 * ROW);
     let mut page = Page::new(glyphs);
     if index == 0 {
         heading(&mut page, invoice);
@@ -61,41 +59,21 @@ pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs) -> Option<Shee
         let Some(top) = top_of(totals_row + at) else {
             continue;
         };
-        let style = if at + 1 == invoice.totals.len() {
-            bold(12.0, INK)
-        } else {
-            regular(9.5, INK)
-        };
+        let style = if at + 1 == invoice.totals.len() { bold(12.0, INK) } else { regular(9.5, INK) };
         page.text(label, style.aligned(0.0, 1.0), MIDDLE..420.0, top, ROW);
         page.text(amount, style.aligned(1.0, 1.0), 420.0..RIGHT, top, ROW);
     }
     if let Some(top) = top_of(notes_row) {
-        page.text(
-            &invoice.notes.join("\n\n"),
-            regular(9.5, INK),
-            LEFT..RIGHT,
-            top + ROW,
-            NOTE_ROWS as f32 * ROW,
-        );
+        page.text(&invoice.notes.join("\n\n"), regular(9.5, INK), LEFT..RIGHT, top + ROW, NOTE_ROWS as f32 * ROW);
     }
     let footer = format!("{} · {}/{pages}", invoice.title, index + 1);
-    page.text(
-        &footer,
-        regular(8.0, MUTED),
-        LEFT..RIGHT,
-        HEIGHT - 52.0,
-        12.0,
-    );
+    page.text(&footer, regular(8.0, MUTED), LEFT..RIGHT, HEIGHT - 52.0, 12.0);
     Some(page.finish())
 }
 
 fn heading(page: &mut Page<'_>, invoice: &Invoice) {
     page.text(&invoice.title, bold(22.0, INK), LEFT..RIGHT, 52.0, 32.0);
-    for ([role, name, address], x) in invoice
-        .parties
-        .iter()
-        .zip([LEFT..MIDDLE - 16.0, MIDDLE..RIGHT])
-    {
+    for ([role, name, address], x) in invoice.parties.iter().zip([LEFT..MIDDLE - 16.0, MIDDLE..RIGHT]) {
         let top = page.text(role, regular(8.5, MUTED), x.clone(), 100.0, 12.0);
         let top = page.text(name, bold(11.0, INK), x.clone(), top, 40.0);
         page.text(address, regular(10.0, INK), x, top, 216.0 - top);
@@ -115,10 +93,5 @@ fn cells(page: &mut Page<'_>, texts: &[String; 5], style: Style, top: f32) {
         page.text(text, style, EDGES[at] + gap..EDGES[at + 1], top, ROW);
     }
     let y = HEIGHT - top - ROW;
-    page.content
-        .set_stroke_gray(0.8)
-        .set_line_width(0.4)
-        .move_to(LEFT, y)
-        .line_to(RIGHT, y)
-        .stroke();
+    page.content.set_stroke_gray(0.8).set_line_width(0.4).move_to(LEFT, y).line_to(RIGHT, y).stroke();
 }

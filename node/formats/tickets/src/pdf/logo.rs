@@ -41,10 +41,8 @@ impl Logo {
         if picture.width.max(picture.height) as usize > SIDE_MAX {
             return Err(PictureError::TooManyPixels(SIDE_MAX));
         }
-        let options = DecoderOptions::default()
-            .set_max_width(SIDE_MAX)
-            .set_max_height(SIDE_MAX)
-            .png_set_strip_to_8bit(true);
+        let options =
+            DecoderOptions::default().set_max_width(SIDE_MAX).set_max_height(SIDE_MAX).png_set_strip_to_8bit(true);
         let (pixels, size) = match picture.media_type {
             "image/png" => {
                 let file = without_metadata(file).ok_or(PictureError::Damaged)?;
@@ -59,13 +57,9 @@ impl Logo {
         };
         let (pixels, size) = pixels.zip(size).ok_or(PictureError::Damaged)?;
         let orientation = Orientation::of(file);
-        let upright = |limit| {
-            Pixels::reduce(&pixels, size, orientation.size(limit)).map(|it| it.turn(orientation))
-        };
+        let upright = |limit| Pixels::reduce(&pixels, size, orientation.size(limit)).map(|it| it.turn(orientation));
         let printed = upright(PRINTED_MAX).ok_or(PictureError::Damaged)?;
-        let emailed = (orientation != Orientation::UPRIGHT)
-            .then_some(EMAILED_MAX)
-            .and_then(upright);
+        let emailed = (orientation != Orientation::UPRIGHT).then_some(EMAILED_MAX).and_then(upright);
         Ok(Logo {
             width: printed.width,
             height: printed.height,
@@ -86,15 +80,8 @@ impl Logo {
 
 impl Pixels {
     /// Scales the picture down by averaging squares of pixels, and blends it onto white.
-    fn reduce(
-        pixels: &[u8],
-        (width, height): (usize, usize),
-        limit: (usize, usize),
-    ) -> Option<Pixels> {
-        let channels = pixels
-            .len()
-            .checked_div(width * height)
-            .filter(|count| *count > 0)?;
+    fn reduce(pixels: &[u8], (width, height): (usize, usize), limit: (usize, usize)) -> Option<Pixels> {
+        let channels = pixels.len().checked_div(width * height).filter(|count| *count > 0)?;
         let step = width.div_ceil(limit.0).max(height.div_ceil(limit.1));
         let mut rgb = Vec::new();
         for band in pixels.chunks(step * width * channels) {
@@ -119,11 +106,7 @@ impl Pixels {
                 rgb.extend(ink.map(|ink| 255 - (ink / (255 * count.max(1))) as u8));
             }
         }
-        Some(Pixels {
-            width: width.div_ceil(step),
-            height: height.div_ceil(step),
-            rgb,
-        })
+        Some(Pixels { width: width.div_ceil(step), height: height.div_ceil(step), rgb })
     }
 
     fn turn(&self, orientation: Orientation) -> Pixels {
@@ -140,11 +123,7 @@ impl Pixels {
     fn into_png(self) -> (Vec<u8>, u32, u32) {
         let (width, height) = (self.width as u32, self.height as u32);
         // Each row starts with its filter type, 0 for none. The colour type 2 is RGB.
-        let rows = Vec::from_iter(
-            self.rgb
-                .chunks(3 * self.width)
-                .flat_map(|row| [&[0], row].concat()),
-        );
+        let rows = Vec::from_iter(self.rgb.chunks(3 * self.width).flat_map(|row| [&[0], row].concat()));
         (encode_png((width, height), [8, 2], &rows), width, height)
     }
 }
@@ -182,27 +161,17 @@ mod tests {
     #[test]
     fn logo_is_upright_in_every_exif_orientation() {
         // Each letter is a grey pixel. The upright picture has the rows `abc` and `def`, and 9 is not an orientation.
-        let stored = [
-            "abc def", "cba fed", "fed cba", "def abc", "ad be cf", "cf be ad", "fc eb da",
-            "da eb fc", "abc def",
-        ];
+        let stored =
+            ["abc def", "cba fed", "fed cba", "def abc", "ad be cf", "cf be ad", "fc eb da", "da eb fc", "abc def"];
         let expected = zlib(b"aaabbbcccdddeeefff");
         for (orientation, rows) in (1_u8..).zip(stored) {
             let height = rows.split(' ').count() as u32;
-            let png = encode_png(
-                (6 / height, height),
-                [8, 0],
-                format!(" {rows}").replace(' ', "\0").as_bytes(),
-            );
+            let png = encode_png((6 / height, height), [8, 0], format!(" {rows}").replace(' ', "\0").as_bytes());
             let chunk = b"\0\0\0\x1aeXIfMM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0";
             let file = [&png[..33], chunk, &[orientation], &[0; 10], &png[33..]].concat();
             assert_eq!(Picture::identify(&file).unwrap().width, 3);
             let logo = Logo::decode(&file).unwrap();
-            assert_eq!(
-                (logo.width, &logo.compressed_rgb),
-                (3, &expected),
-                "{orientation}"
-            );
+            assert_eq!((logo.width, &logo.compressed_rgb), (3, &expected), "{orientation}");
             assert_eq!(logo.upright_png.is_some(), (2..=8).contains(&orientation));
             if let Some((png, width, height)) = logo.upright_png {
                 assert_eq!((width, height), (3, 2));

@@ -44,27 +44,16 @@ pub struct Style {
 }
 
 pub(crate) fn regular(size: f32, colour: Colour) -> Style {
-    Style {
-        size,
-        bold: false,
-        colour,
-        align: (0.0, 0.0),
-    }
+    Style { size, bold: false, colour, align: (0.0, 0.0) }
 }
 
 pub fn bold(size: f32, colour: Colour) -> Style {
-    Style {
-        bold: true,
-        ..regular(size, colour)
-    }
+    Style { bold: true, ..regular(size, colour) }
 }
 
 impl Style {
     pub(crate) fn aligned(self, across: f32, down: f32) -> Style {
-        Style {
-            align: (across, down),
-            ..self
-        }
+        Style { align: (across, down), ..self }
     }
 }
 
@@ -96,21 +85,11 @@ pub(crate) fn shared_texts(document: &Document<'_>) -> Vec<(String, bool)> {
         return Vec::new();
     };
     let bold = [document.organiser, &ticket.title, &ticket.when].map(|it| (it.to_owned(), true));
-    let labels = ticket
-        .details
-        .iter()
-        .filter(|it| !it.1.is_empty())
-        .map(|it| &it.0);
+    let labels = ticket.details.iter().filter(|it| !it.1.is_empty()).map(|it| &it.0);
     let notes = small_print(document);
     let regular = labels
         .chain([&ticket.venue, &ticket.address, &notes])
-        .chain(
-            document
-                .tickets
-                .iter()
-                .take(SHARED_CAPTIONS_MAX)
-                .map(|it| &it.caption),
-        );
+        .chain(document.tickets.iter().take(SHARED_CAPTIONS_MAX).map(|it| &it.caption));
     regular.map(|it| (it.clone(), false)).chain(bold).collect()
 }
 
@@ -150,13 +129,7 @@ impl<'a> Page<'a> {
     pub fn new(glyphs: &'a mut Glyphs) -> Self {
         let mut content = Content::with_settings(COMPACT);
         content.set_line_join(LineJoinStyle::RoundJoin);
-        Page {
-            content,
-            flushed: 0,
-            written: Vec::with_capacity(2 << 10),
-            glyphs,
-            codes: Vec::new(),
-        }
+        Page { content, flushed: 0, written: Vec::with_capacity(2 << 10), glyphs, codes: Vec::new() }
     }
 
     fn flush(&mut self) {
@@ -170,11 +143,7 @@ impl<'a> Page<'a> {
 
     pub fn finish(mut self) -> Sheet {
         self.flush();
-        Sheet {
-            content: self.written,
-            ending: Vec::new(),
-            codes: self.codes,
-        }
+        Sheet { content: self.written, ending: Vec::new(), codes: self.codes }
     }
 
     /// Returns the width of a column that holds each row's label on one line, with a gap after it.
@@ -195,9 +164,7 @@ impl<'a> Page<'a> {
             let scale = (150.0 / width).min(HEADER_HEIGHT / height);
             let (width, height) = (width * scale, height * scale);
             let bottom = HEIGHT - MARGIN - (HEADER_HEIGHT + height) / 2.0;
-            self.content
-                .save_state()
-                .transform([width, 0.0, 0.0, height, left, bottom]);
+            self.content.save_state().transform([width, 0.0, 0.0, height, left, bottom]);
             self.content.x_object(LOGO).restore_state();
             left += width + 14.0;
         }
@@ -247,8 +214,7 @@ impl<'a> Page<'a> {
         if let Some(bitmap) = Bitmap::of_code(code).filter(|_| !code.is_empty()) {
             let name = code_name(self.codes.len());
             self.content.save_state().set_fill_gray(0.0);
-            self.content
-                .transform([side, 0.0, 0.0, side, left, HEIGHT - top - side]);
+            self.content.transform([side, 0.0, 0.0, side, left, HEIGHT - top - side]);
             self.content.x_object(Name(name.as_bytes())).restore_state();
             self.codes.push(bitmap);
         }
@@ -270,41 +236,24 @@ impl<'a> Page<'a> {
         let (left, right) = (MARGIN, WIDTH - MARGIN);
         let [top, perforation, bottom] = [CARD_TOP, perforation, bottom].map(|y| HEIGHT - y);
         let (above, below) = (perforation + NOTCH, perforation - NOTCH);
-        let path = self
-            .content
-            .save_state()
-            .set_stroke_gray(0.72)
-            .set_line_width(1.0);
+        let path = self.content.save_state().set_stroke_gray(0.72).set_line_width(1.0);
         path.move_to(left, top).line_to(left, above);
         path.cubic_to(left + HANDLE, above, left + HANDLE, below, left, below);
-        path.line_to(left, bottom)
-            .line_to(right, bottom)
-            .line_to(right, below);
+        path.line_to(left, bottom).line_to(right, bottom).line_to(right, below);
         path.cubic_to(right - HANDLE, below, right - HANDLE, above, right, above);
         path.line_to(right, top).stroke();
         path.set_dash_pattern([3.0, 4.0], 0.0);
-        path.move_to(LEFT - 8.0, perforation)
-            .line_to(RIGHT + 8.0, perforation)
-            .stroke();
+        path.move_to(LEFT - 8.0, perforation).line_to(RIGHT + 8.0, perforation).stroke();
         path.set_fill_rgb(band[0], band[1], band[2]);
         path.rect(left - 0.5, top - 6.0, right - left + 1.0, 6.0);
         path.fill_nonzero().restore_state();
     }
 
     /// Fits text into the box that spans `x` and extends `height` down from `top`, and draws it.
-    pub fn text(
-        &mut self,
-        text: &str,
-        style: Style,
-        x: Range<f32>,
-        mut top: f32,
-        height: f32,
-    ) -> f32 {
+    pub fn text(&mut self, text: &str, style: Style, x: Range<f32>, mut top: f32, height: f32) -> f32 {
         let (left, right) = (x.start, x.end);
         let ([red, green, blue], (across, down)) = (style.colour, style.align);
-        let place = [
-            style.size, red, green, blue, across, down, left, right, top, height,
-        ];
+        let place = [style.size, red, green, blue, across, down, left, right, top, height];
         let layouts = Arc::clone(&self.glyphs.layouts);
         let slot = layouts.slot(text, style.bold, &place);
         self.flush();
@@ -315,11 +264,7 @@ impl<'a> Page<'a> {
         }
         let start = self.written.len();
         let area = (right - left, height);
-        let text::Block {
-            size,
-            lines,
-            is_shortened,
-        } = text::fit(self.glyphs, text, style.size, style.bold, area);
+        let text::Block { size, lines, is_shortened } = text::fit(self.glyphs, text, style.size, style.bold, area);
         let heights = lines.iter().map(|line| size * line.height());
         top += down * (height - heights.clone().sum::<f32>());
         if lines.is_empty() {
@@ -343,11 +288,7 @@ impl<'a> Page<'a> {
         // The code of an ellipsis differs between documents.
         if let Some(slot) = slot.filter(|_| !is_shortened) {
             let operations = self.written[start..].to_vec();
-            slot.get_or_init(|| Layout {
-                place,
-                operations,
-                bottom: top,
-            });
+            slot.get_or_init(|| Layout { place, operations, bottom: top });
         }
         top
     }
@@ -358,14 +299,10 @@ impl<'a> Page<'a> {
         let is_outlined = style.bold && font.is_none_or(|at| !self.glyphs.subsets[at].font.is_bold);
         if is_outlined {
             let [red, green, blue] = style.colour;
-            self.content
-                .set_stroke_rgb(red, green, blue)
-                .set_line_width(style.size / 30.0);
-            self.content
-                .set_text_rendering_mode(TextRenderingMode::FillStroke);
+            self.content.set_stroke_rgb(red, green, blue).set_line_width(style.size / 30.0);
+            self.content.set_text_rendering_mode(TextRenderingMode::FillStroke);
         }
-        self.content
-            .set_font(Name(resource_name(font).as_bytes()), style.size);
+        self.content.set_font(Name(resource_name(font).as_bytes()), style.size);
         // The library would spell each byte of a code with four characters.
         self.flush();
         self.written.extend(b"[(");
@@ -383,8 +320,7 @@ impl<'a> Page<'a> {
         }
         self.written.extend(b")]TJ\n");
         if is_outlined {
-            self.content
-                .set_text_rendering_mode(TextRenderingMode::Fill);
+            self.content.set_text_rendering_mode(TextRenderingMode::Fill);
         }
     }
 }

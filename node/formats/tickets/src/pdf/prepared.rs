@@ -25,11 +25,7 @@ struct Key {
 impl Prepared {
     /// Returns the start of a document that has these texts, each with whether it is bold.
     pub fn glyphs(&self, fonts: &Fonts, language: &str, texts: Vec<(String, bool)>) -> Arc<Glyphs> {
-        let key = Key {
-            fonts: fonts.version(),
-            language: language.to_owned(),
-            texts,
-        };
+        let key = Key { fonts: fonts.version(), language: language.to_owned(), texts };
         if let Some((_, glyphs)) = lock(&self.0).iter().find(|it| it.0 == key) {
             return Arc::clone(glyphs);
         }

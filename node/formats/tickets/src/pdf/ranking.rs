@@ -50,14 +50,11 @@ impl Forms {
 
     /// Guesses the forms from the other scripts in a text.
     pub(crate) fn of_text(text: &str) -> Forms {
-        let found =
-            text.chars()
-                .filter(|it| !it.is_ascii())
-                .find_map(|it| match Script::from(it) {
-                    Script::Hiragana | Script::Katakana => Some(Forms::Japanese),
-                    Script::Hangul => Some(Forms::Korean),
-                    _ => None,
-                });
+        let found = text.chars().filter(|it| !it.is_ascii()).find_map(|it| match Script::from(it) {
+            Script::Hiragana | Script::Katakana => Some(Forms::Japanese),
+            Script::Hangul => Some(Forms::Korean),
+            _ => None,
+        });
         found.unwrap_or(Forms::Simplified)
     }
 
@@ -70,15 +67,9 @@ impl Forms {
             _ => None,
         });
         // Chinese and Korean fonts often claim the Japanese code page too, so it comes last.
-        let code_pages = [
-            (18, Forms::Simplified),
-            (20, Forms::Traditional),
-            (19, Forms::Korean),
-            (17, Forms::Japanese),
-        ];
-        let claimed = code_pages
-            .into_iter()
-            .find(|(bit, _)| face.code_pages & (1_u32 << *bit) != 0);
+        let code_pages =
+            [(18, Forms::Simplified), (20, Forms::Traditional), (19, Forms::Korean), (17, Forms::Japanese)];
+        let claimed = code_pages.into_iter().find(|(bit, _)| face.code_pages & (1_u32 << *bit) != 0);
         named.or(claimed.map(|(_, forms)| forms))
     }
 }
@@ -96,15 +87,10 @@ pub fn rank(faces: &[Arc<Face>], configured: usize, purpose: Purpose) -> Vec<u32
     order.sort_by_cached_key(|at| {
         let face = &faces[*at as usize];
         let family = face.family.as_str();
-        let first_of_family = faces[..configured]
-            .iter()
-            .find(|it| configured > *at as usize && it.family == family);
-        let setting =
-            first_of_family.and_then(|first| faces.iter().position(|it| it.file == first.file));
+        let first_of_family = faces[..configured].iter().find(|it| configured > *at as usize && it.family == family);
+        let setting = first_of_family.and_then(|first| faces.iter().position(|it| it.file == first.file));
         let has_forms = Forms::of_face(face) == Some(purpose.forms);
-        let stem = family
-            .strip_suffix(script.as_str())
-            .filter(|_| purpose.script != Script::Latin);
+        let stem = family.strip_suffix(script.as_str()).filter(|_| purpose.script != Script::Latin);
         // The most important quality comes first.
         let qualities = [
             purpose.script == Script::Han && has_forms,
@@ -119,12 +105,7 @@ pub fn rank(faces: &[Arc<Face>], configured: usize, purpose: Purpose) -> Vec<u32
             has_forms,
         ];
         let (_, weight_error) = face.weight(purpose.bold);
-        (
-            setting.unwrap_or(configured),
-            Reverse((qualities, family_sizes[family])),
-            family,
-            weight_error,
-        )
+        (setting.unwrap_or(configured), Reverse((qualities, family_sizes[family])), family, weight_error)
     });
     order
 }

@@ -12,11 +12,7 @@ use pdf_writer::{Name, Pdf, Rect, Ref, Str};
 use super::cff::{self, Charstring, Point};
 use super::font::Font;
 
-const IDENTITY: SystemInfo<'static> = SystemInfo {
-    registry: Str(b"Adobe"),
-    ordering: Str(b"Identity"),
-    supplement: 0,
-};
+const IDENTITY: SystemInfo<'static> = SystemInfo { registry: Str(b"Adobe"), ordering: Str(b"Identity"), supplement: 0 };
 /// Codes have two bytes.
 const GLYPHS_MAX: usize = 65_000;
 const CHARACTERS_PER_GLYPH_MAX: usize = 64;
@@ -42,21 +38,14 @@ pub struct Shape {
 
 impl Subset {
     pub fn new(font: Arc<Font>) -> Subset {
-        Subset {
-            font,
-            shapes: Vec::new(),
-            by_character: Vec::new(),
-        }
+        Subset { font, shapes: Vec::new(), by_character: Vec::new() }
     }
 
     /// Returns the code of a cluster, and the width with which it was first added.
     pub fn add(&mut self, text: &str, parts: &[Part], width: i32) -> (u16, i32) {
         let (first, shapes) = (text.chars().next(), &mut self.shapes);
         let start = self.by_character.partition_point(|it| it.0 < first);
-        for &(_, at) in self.by_character[start..]
-            .iter()
-            .take_while(|it| it.0 == first)
-        {
+        for &(_, at) in self.by_character[start..].iter().take_while(|it| it.0 == first) {
             if shapes[at].text == text && shapes[at].parts == parts {
                 return (at as u16 + 1, shapes[at].width);
             }
@@ -85,9 +74,7 @@ impl Subset {
         let mut checksum = Crc::new();
         checksum.update(&charstrings.concat());
         // Different subsets need different names, or merging two PDFs mixes up their letters.
-        let tag = String::from_iter(
-            (0..6).map(|at| char::from(b'A' + (checksum.sum() / 26_u32.pow(at) % 26) as u8)),
-        );
+        let tag = String::from_iter((0..6).map(|at| char::from(b'A' + (checksum.sum() / 26_u32.pow(at) % 26) as u8)));
         let name = format!("{tag}+{}", self.font.name);
         let program = cff::font(&name, &self.font.copyright, &charstrings);
         let name = Name(name.as_bytes());
@@ -120,8 +107,7 @@ impl Subset {
             .stem_v(80.0)
             .font_file3(file);
         // Compressing these would save a twentieth of an email's size, and cost a tenth of its time.
-        pdf.stream(file, &program)
-            .pair(Name(b"Subtype"), Name(b"CIDFontType0C"));
+        pdf.stream(file, &program).pair(Name(b"Subtype"), Name(b"CIDFontType0C"));
         pdf.stream(to_unicode, &self.character_map());
         id
     }
@@ -142,11 +128,7 @@ impl Subset {
                 map.push(b'<');
                 for character in shape.text.chars().take(CHARACTERS_PER_GLYPH_MAX) {
                     for unit in character.encode_utf16(&mut [0; 2]) {
-                        map.extend(
-                            [12, 8, 4, 0].map(|shift| {
-                                b"0123456789abcdef"[(usize::from(*unit) >> shift) & 15]
-                            }),
-                        );
+                        map.extend([12, 8, 4, 0].map(|shift| b"0123456789abcdef"[(usize::from(*unit) >> shift) & 15]));
                     }
                 }
                 map.push(b'>');

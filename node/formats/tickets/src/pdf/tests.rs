@@ -13,11 +13,7 @@ use super::*;
 fn install(files: &[&[Face<'_>]]) -> (TempDir, Fonts) {
     let directory = TempDir::new().unwrap();
     for (at, faces) in files.iter().enumerate() {
-        fs::write(
-            directory.path().join(format!("{at}.otf")),
-            font_file::build(faces),
-        )
-        .unwrap();
+        fs::write(directory.path().join(format!("{at}.otf")), font_file::build(faces)).unwrap();
     }
     let fonts = Fonts::new(&[], vec![directory.path().to_owned()]);
     (directory, fonts)
@@ -30,10 +26,7 @@ fn lay_out(alphabet: &str, text: &str, (columns, rows): (f32, f32)) -> (Vec<Stri
     let block = text::fit(&mut glyphs, text, 6.0, false, (6.0 * columns, 8.0 * rows));
     let (mut lines, mut drawn) = (Vec::new(), Vec::new());
     for line in block.lines {
-        let shapes = line
-            .glyphs
-            .iter()
-            .map(|it| &glyphs.subsets[it.font.unwrap()].shapes[usize::from(it.code) - 1]);
+        let shapes = line.glyphs.iter().map(|it| &glyphs.subsets[it.font.unwrap()].shapes[usize::from(it.code) - 1]);
         lines.push(String::from_iter(shapes.clone().map(|it| it.text.as_str())));
         drawn.extend(shapes.flat_map(|it| &it.parts).map(|part| part.0));
     }
@@ -49,25 +42,16 @@ fn first_font(fonts: &Fonts, language: &str, text: &str, bold: bool) -> Arc<font
 #[test]
 fn arabic_is_joined_and_runs_leftwards_around_digits_and_latin() {
     let drawn = |text: &str| lay_out("سعد 12ab()", text, (20.0, 1.0)).1;
-    assert_eq!(
-        drawn("سعد 12 (ab)"),
-        [9, 7, 8, 10, 4, 5, 6, 4, 303, 202, 101]
-    );
+    assert_eq!(drawn("سعد 12 (ab)"), [9, 7, 8, 10, 4, 5, 6, 4, 303, 202, 101]);
     assert_eq!(drawn("ab سعد"), [7, 8, 4, 303, 202, 101]);
     assert_eq!(drawn("س\u{200c}عد"), [303, 102, 1]);
     // The second line keeps the paragraph's direction.
-    assert_eq!(
-        lay_out("سعد ab", "سعد ab د", (4.0, 2.0)).1[3..],
-        [3, 4, 5, 6]
-    );
+    assert_eq!(lay_out("سعد ab", "سعد ab د", (4.0, 2.0)).1[3..], [3, 4, 5, 6]);
 }
 
 #[test]
 fn devanagari_vowel_is_drawn_first_but_extracted_in_reading_order() {
-    assert_eq!(
-        lay_out("क\u{93f}", "कि", (9.0, 1.0)),
-        (vec!["कि".to_owned()], vec![2, 1])
-    );
+    assert_eq!(lay_out("क\u{93f}", "कि", (9.0, 1.0)), (vec!["कि".to_owned()], vec![2, 1]));
 }
 
 #[test]
@@ -90,32 +74,14 @@ fn lines_break_and_end_between_words_or_clusters() {
 #[test]
 fn long_text_shrinks_before_it_is_split_or_shortened() {
     let fonts = Fonts::default();
-    let fitted = |count: usize| {
-        text::fit(
-            &mut Glyphs::new(&fonts, ""),
-            &"1".repeat(count),
-            20.0,
-            false,
-            (100.0, 60.0),
-        )
-    };
+    let fitted = |count: usize| text::fit(&mut Glyphs::new(&fonts, ""), &"1".repeat(count), 20.0, false, (100.0, 60.0));
     assert_eq!(fitted(5).size, 20.0);
     assert_eq!(fitted(11).lines.len(), 1);
     assert!(fitted(40).size < 20.0);
-    assert_eq!(
-        fitted(40)
-            .lines
-            .iter()
-            .map(|it| it.glyphs.len())
-            .sum::<usize>(),
-        40
-    );
+    assert_eq!(fitted(40).lines.iter().map(|it| it.glyphs.len()).sum::<usize>(), 40);
     let lines = fitted(500).lines;
     // 0x85 is the ellipsis in Windows-1252.
-    assert_eq!(
-        (lines.len(), lines[6].glyphs.last().unwrap().code),
-        (7, 0x85)
-    );
+    assert_eq!((lines.len(), lines[6].glyphs.last().unwrap().code), (7, 0x85));
 }
 
 #[test]
@@ -123,10 +89,7 @@ fn localised_money_prints_without_any_font() {
     let fonts = Fonts::default();
     let mut glyphs = Glyphs::new(&fonts, "fr");
     let shaped = glyphs.shape("\u{200e}−1\u{202f}136\u{a0}€ ￥", false);
-    assert_eq!(
-        Vec::from_iter(shaped.glyphs.iter().map(|it| it.code as u8)),
-        b"-1 136 \x80 \xa5"
-    );
+    assert_eq!(Vec::from_iter(shaped.glyphs.iter().map(|it| it.code as u8)), b"-1 136 \x80 \xa5");
     assert!(glyphs.missing.is_empty());
 }
 
@@ -137,11 +100,7 @@ fn font_suits_the_script_the_reader_and_the_weight_unless_one_is_configured() {
         &[("Plain Sans", 700, "aก")],
         &[("Plain Sans", 400, "aก")],
         &[("Round Thai", 400, "aก")],
-        &[
-            ("East JP", 400, "直み"),
-            ("East SC", 400, "直み"),
-            ("East TC", 400, "直み"),
-        ],
+        &[("East JP", 400, "直み"), ("East SC", 400, "直み"), ("East TC", 400, "直み")],
     ]);
     for (language, text, name) in [
         ("en", "a", "PlainSans"),
@@ -167,10 +126,7 @@ fn font_suits_the_script_the_reader_and_the_weight_unless_one_is_configured() {
 fn missing_script_is_reported_until_its_font_is_completely_installed() {
     let (directory, fonts) = install(&[]);
     let printer = Printer::new(fonts);
-    let badge = [Badge {
-        name: "ก 🎭 \u{e000}".into(),
-        ..Badge::default()
-    }];
+    let badge = [Badge { name: "ก 🎭 \u{e000}".into(), ..Badge::default() }];
     let without_font = printer.print_badges("Congress", &badge);
     assert!(!printer.can_print("क", None));
 
@@ -197,22 +153,13 @@ fn orders_share_the_shaped_texts_of_their_event_but_no_name() {
     let (_directory, fonts) = install(&[&[("Test", 400, "abxy")]]);
     let printer = Printer::new(fonts.clone());
     let [first, second] = ["x", "y"].map(|name| {
-        let ticket = Ticket {
-            title: "a".into(),
-            details: vec![("b".into(), name.into())],
-            ..Ticket::default()
-        };
-        let document = Document {
-            tickets: vec![ticket],
-            ..Document::default()
-        };
+        let ticket = Ticket { title: "a".into(), details: vec![("b".into(), name.into())], ..Ticket::default() };
+        let document = Document { tickets: vec![ticket], ..Document::default() };
         assert_eq!(
             printer.print(&document, Brand::default()),
             Printer::new(fonts.clone()).print(&document, Brand::default())
         );
-        printer
-            .prepared
-            .glyphs(&fonts, "", page::shared_texts(&document))
+        printer.prepared.glyphs(&fonts, "", page::shared_texts(&document))
     });
     assert!(Arc::ptr_eq(&first, &second));
     let has_slot = |text: &str| second.layouts.slot(text, false, &[0.0; 10]).is_some();
@@ -225,21 +172,13 @@ fn orders_share_the_shaped_texts_of_their_event_but_no_name() {
 fn selecting_ascii_fonts_in_advance_changes_no_glyph() {
     let ascii = String::from_iter(' '..='~');
     for preferred in [ascii.as_str(), " ab"] {
-        let (_directory, fonts) = install(&[
-            &[("Plain Sans", 400, preferred)],
-            &[("Ornate", 400, ascii.as_str())],
-        ]);
+        let (_directory, fonts) = install(&[&[("Plain Sans", 400, preferred)], &[("Ornate", 400, ascii.as_str())]]);
         let (mut plain, mut selected) = (Glyphs::new(&fonts, "en"), Glyphs::new(&fonts, "en"));
         selected.select_ascii_fonts();
         for text in ["a row 12-b, (c)", "", "7", "a é"] {
             let [expected, actual] = [&mut plain, &mut selected].map(|glyphs| {
                 let shaped = glyphs.shape(text, false);
-                Vec::from_iter(
-                    shaped
-                        .glyphs
-                        .iter()
-                        .map(|it| (it.font, it.code, it.width, it.boundary as u8)),
-                )
+                Vec::from_iter(shaped.glyphs.iter().map(|it| (it.font, it.code, it.width, it.boundary as u8)))
             });
             assert_eq!(actual, expected, "{text}");
         }
@@ -253,17 +192,10 @@ fn earlier_orders_do_not_change_moved_or_shortened_texts() {
     for lines in [1, 2, 1, 3, 4, 5, 6, 2] {
         let ticket = Ticket {
             title: "a".into(),
-            details: vec![
-                ("a".into(), ["x\n", "xy\n"][lines % 2].repeat(lines)),
-                ("b".into(), "b".into()),
-            ],
+            details: vec![("a".into(), ["x\n", "xy\n"][lines % 2].repeat(lines)), ("b".into(), "b".into())],
             ..Ticket::default()
         };
-        let document = Document {
-            notes: vec!["a\n".repeat(99)],
-            tickets: vec![ticket; 2],
-            ..Document::default()
-        };
+        let document = Document { notes: vec!["a\n".repeat(99)], tickets: vec![ticket; 2], ..Document::default() };
         assert_eq!(
             printer.print(&document, Brand::default()),
             Printer::new(fonts.clone()).print(&document, Brand::default())

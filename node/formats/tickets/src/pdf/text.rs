@@ -34,15 +34,11 @@ impl Line {
     /// Replaces as many clusters at the end as the ellipsis needs.
     fn shorten(&mut self, ellipsis: &[Glyph], width_max: f32) {
         while !self.glyphs.is_empty() && width(&self.glyphs) + width(ellipsis) > width_max {
-            let last = self
-                .glyphs
-                .iter()
-                .rposition(|it| it.boundary != Boundary::None);
+            let last = self.glyphs.iter().rposition(|it| it.boundary != Boundary::None);
             self.glyphs.truncate(last.unwrap_or(0));
         }
         let level = self.level;
-        self.glyphs
-            .extend(ellipsis.iter().map(|it| Glyph { level, ..*it }));
+        self.glyphs.extend(ellipsis.iter().map(|it| Glyph { level, ..*it }));
     }
 
     /// Reverses the parts that are written from right to left.
@@ -62,16 +58,12 @@ pub fn width(glyphs: &[Glyph]) -> f32 {
 
 /// Composes accents, and removes control characters and overrides of the direction.
 pub(crate) fn clean(text: &str) -> String {
-    let characters =
-        text.trim()
-            .chars()
-            .take(CHARACTERS_MAX)
-            .filter_map(|character| match character {
-                '\n' | '\u{2028}' | '\u{2029}' => Some('\n'),
-                '\t' => Some(' '),
-                '\u{ad}' | '\u{202a}'..='\u{202e}' | '\u{feff}' => None,
-                _ => (!character.is_control()).then_some(character),
-            });
+    let characters = text.trim().chars().take(CHARACTERS_MAX).filter_map(|character| match character {
+        '\n' | '\u{2028}' | '\u{2029}' => Some('\n'),
+        '\t' => Some(' '),
+        '\u{ad}' | '\u{202a}'..='\u{202e}' | '\u{feff}' => None,
+        _ => (!character.is_control()).then_some(character),
+    });
     // Normalisation would replace the variants of Han characters with which some Japanese names are written.
     if text.is_ascii() || text.contains(|it: char| matches!(it, '\u{f900}'..='\u{faff}')) {
         characters.collect()
@@ -80,19 +72,10 @@ pub(crate) fn clean(text: &str) -> String {
     }
 }
 
-pub fn fit(
-    glyphs: &mut Glyphs,
-    text: &str,
-    full_size: f32,
-    bold: bool,
-    (width_max, height): (f32, f32),
-) -> Block {
+pub fn fit(glyphs: &mut Glyphs, text: &str, full_size: f32, bold: bool, (width_max, height): (f32, f32)) -> Block {
     let paragraphs = Vec::from_iter(clean(text).lines().map(|it| glyphs.shape(it, bold)));
-    let longest_word = paragraphs
-        .iter()
-        .flat_map(|it| words(&it.glyphs))
-        .map(|word| width(trimmed(word)))
-        .fold(0.001, f32::max);
+    let longest_word =
+        paragraphs.iter().flat_map(|it| words(&it.glyphs)).map(|word| width(trimmed(word))).fold(0.001, f32::max);
     let size_for_whole_words = (10.0 * width_max / longest_word - 0.01).floor() / 10.0;
     let mut size = full_size;
     if size_for_whole_words >= SIZE_MIN.max(full_size * SHARE_FOR_WHOLE_WORDS) {
@@ -102,10 +85,7 @@ pub fn fit(
         let mut lines: Vec<Line> = Vec::new();
         for paragraph in &paragraphs {
             let wrapped = wrap(&paragraph.glyphs, width_max / size).into_iter();
-            lines.extend(wrapped.map(|it| Line {
-                glyphs: trimmed(it).to_vec(),
-                level: paragraph.level,
-            }));
+            lines.extend(wrapped.map(|it| Line { glyphs: trimmed(it).to_vec(), level: paragraph.level }));
         }
         let mut used = 0.0;
         let overflow = lines.iter().position(|line| {
@@ -125,11 +105,7 @@ pub fn fit(
         }
     };
     lines.iter_mut().for_each(Line::reorder);
-    Block {
-        size,
-        lines,
-        is_shortened,
-    }
+    Block { size, lines, is_shortened }
 }
 
 /// Breaks a paragraph where Unicode allows it, and between the clusters of a word that is longer than a line.
@@ -158,8 +134,5 @@ fn words(glyphs: &[Glyph]) -> impl Iterator<Item = &[Glyph]> {
 }
 
 fn trimmed(glyphs: &[Glyph]) -> &[Glyph] {
-    &glyphs[..glyphs
-        .iter()
-        .rposition(|it| !it.is_space)
-        .map_or(0, |at| at + 1)]
+    &glyphs[..glyphs.iter().rposition(|it| !it.is_space).map_or(0, |at| at + 1)]
 }

@@ -43,24 +43,14 @@ pub struct Pass {
 }
 
 impl Pass {
-    pub fn new(
-        content: &PassContent,
-        style: &Style,
-        pass_type_id: &str,
-        team_id: &str,
-        images: &Images,
-    ) -> Pass {
+    pub fn new(content: &PassContent, style: &Style, pass_type_id: &str, team_id: &str, images: &Images) -> Pass {
         let mut pass = pass_json(content, style);
         pass["passTypeIdentifier"] = pass_type_id.into();
         pass["teamIdentifier"] = team_id.into();
         let json = pass.to_string();
         let mut manifest: Value = images.0.iter().map(|it| (&*it.name, &*it.hash)).collect();
         manifest["pass.json"] = hex::encode(Sha1::digest(&json)).into();
-        Pass {
-            json,
-            manifest: manifest.to_string(),
-            images: images.clone(),
-        }
+        Pass { json, manifest: manifest.to_string(), images: images.clone() }
     }
 
     /// Returns the bytes that are to be signed.
@@ -70,10 +60,7 @@ impl Pass {
 
     /// Returns the `.pkpass` archive. Phones reject it without a signature.
     pub fn pack(&self, signature: Option<&[u8]>) -> io::Result<Vec<u8>> {
-        let texts = [
-            ("pass.json", self.json.as_bytes()),
-            ("manifest.json", self.manifest()),
-        ];
+        let texts = [("pass.json", self.json.as_bytes()), ("manifest.json", self.manifest())];
         let images = self.images.0.iter().map(|it| (&*it.name, &it.bytes[..]));
         let signature = signature.map(|signature| ("signature", signature));
         // Images are most of a pass, and are compressed already.
@@ -92,11 +79,7 @@ fn pass_json(content: &PassContent, style: &Style) -> Value {
     let secondary = match &content.seats[..] {
         [seat] => fields(
             style,
-            &[
-                ("section", "section", &seat.section),
-                ("row", "row", &seat.row),
-                ("seat", "seat", &seat.number),
-            ],
+            &[("section", "section", &seat.section), ("row", "row", &seat.row), ("seat", "seat", &seat.number)],
         ),
         _ => fields(style, &[("seats", "places", &places.replace('\n', " · "))]),
     };
@@ -118,19 +101,10 @@ fn pass_json(content: &PassContent, style: &Style) -> Value {
     }
     let text = |text: &str| json!(text);
     let seats = content.seats.iter().map(|seat| {
-        json_object(
-            [
-                ("seatSection", &seat.section),
-                ("seatRow", &seat.row),
-                ("seatNumber", &seat.number),
-            ],
-            text,
-        )
+        json_object([("seatSection", &seat.section), ("seatRow", &seat.row), ("seatNumber", &seat.number)], text)
     });
     let color = |Rgb([red, green, blue]): Rgb| format!("rgb({red}, {green}, {blue})");
-    let description = style
-        .language
-        .fill("common.wallet.description", &[("event", &content.event)]);
+    let description = style.language.fill("common.wallet.description", &[("event", &content.event)]);
     let mut pass = json!({
         "formatVersion": 1,
         "serialNumber": content.serial(),
@@ -211,11 +185,8 @@ impl Images {
     }
 
     fn hashed(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> Images {
-        let images = files.into_iter().map(|(name, bytes)| Image {
-            hash: hex::encode(Sha1::digest(&bytes)),
-            name,
-            bytes,
-        });
+        let images =
+            files.into_iter().map(|(name, bytes)| Image { hash: hex::encode(Sha1::digest(&bytes)), name, bytes });
         Images(images.collect())
     }
 }

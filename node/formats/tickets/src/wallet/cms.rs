@@ -52,15 +52,10 @@ impl Identity {
             let candidates = certificates.iter().filter(|cert| fits(cert));
             candidates.max_by_key(|cert| cert.expires).cloned()
         };
-        let certificate = newest(&|cert| cert.public_key.ends_with(key.public().as_ref()))
-            .ok_or(IdentityError::Certificate)?;
-        let intermediate = newest(&|cert| cert.subject == certificate.issuer)
-            .ok_or(IdentityError::Intermediate)?;
-        Ok(Identity {
-            key,
-            certificate,
-            intermediate,
-        })
+        let certificate =
+            newest(&|cert| cert.public_key.ends_with(key.public().as_ref())).ok_or(IdentityError::Certificate)?;
+        let intermediate = newest(&|cert| cert.subject == certificate.issuer).ok_or(IdentityError::Intermediate)?;
+        Ok(Identity { key, certificate, intermediate })
     }
 
     /// Returns when the first of the two certificates expires.
@@ -77,25 +72,17 @@ impl Identity {
     pub fn sign(&self, manifest: &[u8], now_s: i64) -> Result<Vec<u8>, &'static str> {
         let now = Timestamp::from_second(now_s).map_err(|_| "the clock is out of range")?;
         if now > self.expires() {
-            return Err(
-                "the pass certificate or its issuer's has expired. Renew it and restart the node",
-            );
+            return Err("the pass certificate or its issuer's has expired. Renew it and restart the node");
         }
-        let attributes = [
-            (CONTENT_TYPE, oid(DATA)),
-            (SIGNING_TIME, time(now)),
-            (MESSAGE_DIGEST, octets(&Sha256::digest(manifest))),
-        ]
-        .map(|(kind, value)| sequence(&[oid(kind), set(&[value])]));
-        let signature = super::rsa_sign(&self.key, &set(&attributes))
-            .ok_or("cannot sign with the certificate's key")?;
+        let attributes =
+            [(CONTENT_TYPE, oid(DATA)), (SIGNING_TIME, time(now)), (MESSAGE_DIGEST, octets(&Sha256::digest(manifest)))]
+                .map(|(kind, value)| sequence(&[oid(kind), set(&[value])]));
+        let signature =
+            super::rsa_sign(&self.key, &set(&attributes)).ok_or("cannot sign with the certificate's key")?;
         let version = construct_der(|writer| writer.write_u8(1));
         let signer_info = sequence(&[
             version.clone(),
-            sequence(&[
-                self.certificate.issuer.clone(),
-                self.certificate.serial.clone(),
-            ]),
+            sequence(&[self.certificate.issuer.clone(), self.certificate.serial.clone()]),
             sequence(&[oid(SHA256)]),
             tagged(&attributes),
             sequence(&[oid(RSA), construct_der(|writer| writer.write_null())]),
@@ -120,9 +107,7 @@ impl Certificate {
         let fields = elements(elements(der).ok()?.first()?).ok()?;
         // The version, with the tag [0], is optional.
         let has_version = fields.first()?.starts_with(&[0xa0]);
-        let [serial, _, issuer, validity, subject, public_key, ..] =
-            &fields[usize::from(has_version)..]
-        else {
+        let [serial, _, issuer, validity, subject, public_key, ..] = &fields[usize::from(has_version)..] else {
             return None;
         };
         let end = elements(validity).ok()?.pop()?;
@@ -143,25 +128,17 @@ impl Certificate {
             subject: subject.clone(),
             public_key: public_key.clone(),
             // The date that stands for "never" is just outside the range of a timestamp.
-            expires: if date == "99991231" {
-                Timestamp::MAX
-            } else {
-                format!("{date}T{clock}").parse().ok()?
-            },
+            expires: if date == "99991231" { Timestamp::MAX } else { format!("{date}T{clock}").parse().ok()? },
         })
     }
 }
 
 fn elements(sequence: &[u8]) -> ASN1Result<Vec<Vec<u8>>> {
-    yasna::parse_der(sequence, |reader| {
-        reader.collect_sequence_of(|element| element.read_der())
-    })
+    yasna::parse_der(sequence, |reader| reader.collect_sequence_of(|element| element.read_der()))
 }
 
 fn sequence(elements: &[Vec<u8>]) -> Vec<u8> {
-    construct_der(|writer| {
-        writer.write_sequence(|writer| writer.next().write_der(&elements.concat()))
-    })
+    construct_der(|writer| writer.write_sequence(|writer| writer.next().write_der(&elements.concat())))
 }
 
 fn set(elements: &[Vec<u8>]) -> Vec<u8> {
@@ -170,17 +147,11 @@ fn set(elements: &[Vec<u8>]) -> Vec<u8> {
 
 /// Returns a set with the implicit tag [0]. For one element, that is the same as an explicit tag.
 fn tagged(elements: &[Vec<u8>]) -> Vec<u8> {
-    construct_der(|writer| {
-        writer.write_tagged_implicit(Tag::context(0), |writer| write_set(writer, elements))
-    })
+    construct_der(|writer| writer.write_tagged_implicit(Tag::context(0), |writer| write_set(writer, elements)))
 }
 
 fn write_set(writer: yasna::DERWriter<'_>, elements: &[Vec<u8>]) {
-    writer.write_set_of(|writer| {
-        elements
-            .iter()
-            .for_each(|element| writer.next().write_der(element))
-    });
+    writer.write_set_of(|writer| elements.iter().for_each(|element| writer.next().write_der(element)));
 }
 
 fn oid(arcs: &[u64]) -> Vec<u8> {
@@ -193,12 +164,7 @@ fn octets(bytes: &[u8]) -> Vec<u8> {
 
 fn time(at: Timestamp) -> Vec<u8> {
     let digits = at.strftime("%Y%m%d%H%M%SZ").to_string();
-    let (tag, digits) = if digits.as_str() < "2050" {
-        (TAG_UTCTIME, &digits[2..])
-    } else {
-        (TAG_GENERALIZEDTIME, digits.as_str())
-    };
-    construct_der(|writer| {
-        writer.write_tagged_implicit(tag, |writer| writer.write_bytes(digits.as_bytes()))
-    })
+    let (tag, digits) =
+        if digits.as_str() < "2050" { (TAG_UTCTIME, &digits[2..]) } else { (TAG_GENERALIZEDTIME, digits.as_str()) };
+    construct_der(|writer| writer.write_tagged_implicit(tag, |writer| writer.write_bytes(digits.as_bytes())))
 }

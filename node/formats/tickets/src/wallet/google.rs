@@ -55,18 +55,11 @@ impl Pass {
         match &content.seats[..] {
             [] => {}
             [seat] => {
-                object["seatInfo"] = json_object(
-                    [
-                        ("section", &seat.section),
-                        ("row", &seat.row),
-                        ("seat", &seat.number),
-                    ],
-                    localized,
-                );
+                object["seatInfo"] =
+                    json_object([("section", &seat.section), ("row", &seat.row), ("seat", &seat.number)], localized);
             }
             _ => {
-                object["textModulesData"] =
-                    json!([{ "header": style.label("places"), "body": content.places(style) }])
+                object["textModulesData"] = json!([{ "header": style.label("places"), "body": content.places(style) }])
             }
         }
         Pass { class, object }
@@ -87,9 +80,7 @@ fn class(content: &PassContent, style: &Style, issuer_id: &str) -> Value {
     }
     // Google demands both a name and an address, so each stands in for the other.
     let location = content.location();
-    let texts = [&content.venue, &location]
-        .into_iter()
-        .filter(|text| !text.is_empty());
+    let texts = [&content.venue, &location].into_iter().filter(|text| !text.is_empty());
     if let Some((name, address)) = texts.clone().next().zip(texts.clone().next_back()) {
         class["venue"] = json!({ "name": localized(name), "address": localized(address) });
     }
@@ -123,11 +114,10 @@ impl Account {
         let email = file["client_email"].as_str().ok_or("has no client_email")?;
         let pem = file["private_key"].as_str().ok_or("has no private_key")?;
         let body: String = pem.lines().filter(|it| !it.starts_with("-----")).collect();
-        let key = STANDARD.decode(body).ok().and_then(|der| {
-            RsaKeyPair::from_pkcs8(&der)
-                .or_else(|_| RsaKeyPair::from_der(&der))
-                .ok()
-        });
+        let key = STANDARD
+            .decode(body)
+            .ok()
+            .and_then(|der| RsaKeyPair::from_pkcs8(&der).or_else(|_| RsaKeyPair::from_der(&der)).ok());
         Ok(Account {
             email: email.into(),
             token_url: file["token_uri"].as_str().unwrap_or_default().into(),
@@ -136,24 +126,13 @@ impl Account {
     }
 
     /// Returns the JSON web token that saves the pass. `origins` may show Google's button for it.
-    pub fn sign(
-        &self,
-        pass: &Pass,
-        origins: &[String],
-        now_s: u64,
-    ) -> Result<String, &'static str> {
-        let payload =
-            json!({ "eventTicketClasses": [pass.class], "eventTicketObjects": [pass.object] });
+    pub fn sign(&self, pass: &Pass, origins: &[String], now_s: u64) -> Result<String, &'static str> {
+        let payload = json!({ "eventTicketClasses": [pass.class], "eventTicketObjects": [pass.object] });
         self.save_token(&payload, origins, now_s)
     }
 
     /// Returns the much shorter token for a pass that Google already has.
-    pub fn sign_stored(
-        &self,
-        pass: &Pass,
-        origins: &[String],
-        now_s: u64,
-    ) -> Result<String, &'static str> {
+    pub fn sign_stored(&self, pass: &Pass, origins: &[String], now_s: u64) -> Result<String, &'static str> {
         let object = json!({ "id": pass.object["id"], "classId": pass.class["id"] });
         self.save_token(&json!({ "eventTicketObjects": [object] }), origins, now_s)
     }
@@ -174,12 +153,7 @@ impl Account {
         }))
     }
 
-    fn save_token(
-        &self,
-        payload: &Value,
-        origins: &[String],
-        now_s: u64,
-    ) -> Result<String, &'static str> {
+    fn save_token(&self, payload: &Value, origins: &[String], now_s: u64) -> Result<String, &'static str> {
         self.token(&json!({
             "iss": self.email,
             "aud": "google",
@@ -193,8 +167,8 @@ impl Account {
     fn token(&self, claims: &Value) -> Result<String, &'static str> {
         let header = URL_SAFE_NO_PAD.encode(r#"{"alg":"RS256","typ":"JWT"}"#);
         let signed = format!("{header}.{}", URL_SAFE_NO_PAD.encode(claims.to_string()));
-        let signature = super::rsa_sign(&self.key, signed.as_bytes())
-            .ok_or("cannot sign with the service account's key")?;
+        let signature =
+            super::rsa_sign(&self.key, signed.as_bytes()).ok_or("cannot sign with the service account's key")?;
         Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 }

@@ -2,14 +2,8 @@
 
 /// Currency codes, and their signs in lower case. A final full stop is optional.
 const SIGNS: &[(&str, &str)] = &[
-    (
-        "ARS AUD BBD BMD BND BSD BZD CAD CLP COP CUP CVE DOP FJD GYD HKD JMD KYD LRD",
-        "$",
-    ),
-    (
-        "BRL MOP MXN NAD NIO NZD SBD SGD SRD TOP TTD TWD USD UYU WST XCD",
-        "$",
-    ),
+    ("ARS AUD BBD BMD BND BSD BZD CAD CLP COP CUP CVE DOP FJD GYD HKD JMD KYD LRD", "$"),
+    ("BRL MOP MXN NAD NIO NZD SBD SGD SRD TOP TTD TWD USD UYU WST XCD", "$"),
     ("EGP FKP GBP GIP LBP SDG SHP SSP SYP", "£"),
     ("DKK ISK NOK SEK", "kr."),
     ("INR LKR MUR NPR PKR SCR", "rs. ₨ रु. रू"),
@@ -106,22 +100,22 @@ pub fn matches_currency(code: &str, text: &str) -> bool {
     let text = text.to_lowercase().replace(' ', "");
     let rows = SIGNS.iter().filter(|(codes, _)| codes.contains(code));
     let mut signs = rows.flat_map(|(_, signs)| signs.split(' '));
-    text.eq_ignore_ascii_case(code)
-        || signs.any(|sign| sign == text || sign.trim_end_matches('.') == text)
+    text.eq_ignore_ascii_case(code) || signs.any(|sign| sign == text || sign.trim_end_matches('.') == text)
 }
 
 /// Returns whether a text is some currency's sign. Most signs in ASCII letters, such as `km`, mean other things too.
 pub fn is_sign(text: &str) -> bool {
     let text = text.trim_end_matches('.').to_lowercase();
-    let is_distinct = !text.bytes().all(|it| it.is_ascii_alphabetic())
-        || ["kr", "fr", "sfr", "ft", "lei"].contains(&text.as_str());
+    let is_distinct =
+        !text.bytes().all(|it| it.is_ascii_alphabetic()) || ["kr", "fr", "sfr", "ft", "lei"].contains(&text.as_str());
     let mut signs = SIGNS.iter().flat_map(|(_, signs)| signs.split(' '));
     is_distinct && signs.any(|sign| sign.trim_end_matches('.') == text)
 }
 
 /// Returns the thousands separator of a currency whose users all agree on one.
 pub fn thousands_separator(code: &str) -> Option<char> {
-    const COMMA: &str = "AED AUD BDT CNY EGP GBP GHS HKD ILS INR KES LKR MXN MYR NGN NPR NZD PHP PKR SAR SGD THB TWD USD";
+    const COMMA: &str =
+        "AED AUD BDT CNY EGP GBP GHS HKD ILS INR KES LKR MXN MYR NGN NPR NZD PHP PKR SAR SGD THB TWD USD";
     const FULL_STOP: &str = "ARS BRL COP DKK HUF IDR RON RSD TRY UYU";
     let mut groups = [(COMMA, ','), (FULL_STOP, '.')].into_iter();
     groups.find_map(|(codes, separator)| codes.contains(code).then_some(separator))

@@ -42,9 +42,9 @@ pub(super) static TEMPLATES: LazyLock<BTreeMap<String, Vec<Part>>> = LazyLock::n
 fn part(element: PatternElement<&'static str>, comments: &[&str]) -> Part {
     match element {
         PatternElement::TextElement { value } => Part::Text(value),
-        PatternElement::Placeable {
-            expression: Expression::Inline(InlineExpression::VariableReference { id }),
-        } => Part::Argument(id.name, style(id.name, comments)),
+        PatternElement::Placeable { expression: Expression::Inline(InlineExpression::VariableReference { id }) } => {
+            Part::Argument(id.name, style(id.name, comments))
+        }
         PatternElement::Placeable { .. } => panic!("messages.ftl may place only variables"),
     }
 }
@@ -69,12 +69,8 @@ mod tests {
         let lines = || include_str!("../messages.ftl").lines();
         let messages = lines().filter(|line| line.starts_with("console-detail-"));
         assert_eq!(TEMPLATES.len(), messages.count());
-        let is_styled =
-            |part: &&Part| matches!(part, Part::Argument(_, Style::Quoted | Style::Cut { .. }));
+        let is_styled = |part: &&Part| matches!(part, Part::Argument(_, Style::Quoted | Style::Cut { .. }));
         let styled = TEMPLATES.values().flatten().filter(is_styled);
-        assert_eq!(
-            styled.count(),
-            lines().filter(|line| line.starts_with("# $")).count()
-        );
+        assert_eq!(styled.count(), lines().filter(|line| line.starts_with("# $")).count());
     }
 }

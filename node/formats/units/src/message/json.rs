@@ -131,17 +131,12 @@ impl Serializer for &mut Finder {
         value.serialize(self)
     }
 
-    fn serialize_newtype_struct<T: Serialize + ?Sized>(
-        self,
-        name: Name,
-        value: &T,
-    ) -> Result<(), Error> {
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: Name, value: &T) -> Result<(), Error> {
         if name != NAME {
             return value.serialize(self);
         }
         let ids = Vec::<MessageId>::deserialize(&serde_json::to_value(value)?[1])?;
-        self.0
-            .extend(ids.into_iter().map(|it| (it.text.clone(), it)));
+        self.0.extend(ids.into_iter().map(|it| (it.text.clone(), it)));
         Ok(())
     }
 }
@@ -179,10 +174,7 @@ mod tests {
     fn an_object_lists_each_id_once() {
         let hours = || message!("duration.hours", 3);
         let warnings = vec![hours().prefixed("wait"), hours(), "no ID".into()];
-        let value = Outer {
-            inner: Inner { warnings },
-            rows: [(1, Some(message!("duration.days", 2)))].into(),
-        };
+        let value = Outer { inner: Inner { warnings }, rows: [(1, Some(message!("duration.days", 2)))].into() };
         let json = to_json(&value).unwrap();
         let days = message!("duration.days", 2);
         let expected = json!({
@@ -199,14 +191,8 @@ mod tests {
 
     #[test]
     fn other_values_are_unchanged() {
-        assert_eq!(
-            to_json(&[message!("duration.hours", 3)]).unwrap(),
-            br#"["3 h"]"#
-        );
+        assert_eq!(to_json(&[message!("duration.hours", 3)]).unwrap(), br#"["3 h"]"#);
         let warnings = vec!["no ID".into()];
-        assert_eq!(
-            to_json(&Inner { warnings }).unwrap(),
-            br#"{"warnings":["no ID"]}"#
-        );
+        assert_eq!(to_json(&Inner { warnings }).unwrap(), br#"{"warnings":["no ID"]}"#);
     }
 }

@@ -55,11 +55,7 @@ fn blank(letter: char, _rest: &str, out: &mut String) {
 }
 
 /// Calls `write` with each character to replace and the text after it.
-fn replace(
-    text: &str,
-    is_replaced: impl Fn(char) -> bool,
-    write: impl Fn(char, &str, &mut String),
-) -> Cow<'_, str> {
+fn replace(text: &str, is_replaced: impl Fn(char) -> bool, write: impl Fn(char, &str, &mut String)) -> Cow<'_, str> {
     if !text.contains(&is_replaced) {
         return Cow::Borrowed(text);
     }

@@ -30,9 +30,7 @@ pub fn append(text: &str, transliterates: bool, folded: &mut String) -> Option<(
             '\u{4e00}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}' => folded.push(letter),
             _ => {
                 let (block, at) = (letter as usize / BLOCK, letter as usize % BLOCK);
-                let all = TABLE
-                    .get(block)?
-                    .get_or_init(|| (block * BLOCK..).take(BLOCK).map(forms).collect());
+                let all = TABLE.get(block)?.get_or_init(|| (block * BLOCK..).take(BLOCK).map(forms).collect());
                 folded.push_str(&all[at].as_ref()?[usize::from(transliterates)]);
             }
         }
@@ -44,8 +42,7 @@ fn forms(code: usize) -> Forms {
     let letter = char::from_u32(code as u32)?;
     // Latin, Greek, Cyrillic, Armenian, Hebrew, Arabic and kana.
     let is_listed = matches!(code, ..0x700 | 0x1e00..0x1f00 | 0x3041..) && letter.is_alphabetic();
-    (is_listed && !is_combining_mark(letter))
-        .then(|| [false, true].map(|it| fold_in_context(&letter.to_string(), it)))
+    (is_listed && !is_combining_mark(letter)).then(|| [false, true].map(|it| fold_in_context(&letter.to_string(), it)))
 }
 
 #[cfg(test)]

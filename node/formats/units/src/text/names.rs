@@ -84,9 +84,7 @@ pub fn same(a: &str, b: &str) -> bool {
 /// Works like [`same`], but the order of words counts: the event `Ajax v PSV` is not `PSV v Ajax`.
 pub fn same_in_order(a: &str, b: &str) -> bool {
     let others = forms(b, false);
-    forms(a, false)
-        .iter()
-        .any(|form| form.0 < Closeness::WordOrder && others.contains(form))
+    forms(a, false).iter().any(|form| form.0 < Closeness::WordOrder && others.contains(form))
 }
 
 /// Returns the forms under which a name is indexed, the closest first.

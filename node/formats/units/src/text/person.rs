@@ -18,12 +18,7 @@ pub fn same(a: &str, b: &str) -> bool {
 /// Returns whether `b` consists of the words of `a` in some order.
 fn has_same_words(a: &str, b: &str) -> bool {
     // This rules out most names without allocating.
-    let checksum = |name: &str| {
-        name.bytes()
-            .filter(u8::is_ascii_alphanumeric)
-            .map(u64::from)
-            .sum::<u64>()
-    };
+    let checksum = |name: &str| name.bytes().filter(u8::is_ascii_alphanumeric).map(u64::from).sum::<u64>();
     if checksum(a) != checksum(b) {
         return false;
     }
@@ -121,12 +116,7 @@ impl<T: PartialEq> Terms<T> {
 
 /// Returns each way to read a word as two different words, or as one after two particles.
 fn divisions(word: &str) -> Vec<Vec<String>> {
-    let cuts = Vec::from_iter(
-        word.char_indices()
-            .skip(1)
-            .take(RESPACED_LETTERS_MAX)
-            .map(|it| it.0),
-    );
+    let cuts = Vec::from_iter(word.char_indices().skip(1).take(RESPACED_LETTERS_MAX).map(|it| it.0));
     let mut all = Vec::new();
     for (nth, &cut) in cuts.iter().enumerate() {
         let (head, tail) = word.split_at(cut);
@@ -135,9 +125,7 @@ fn divisions(word: &str) -> Vec<Vec<String>> {
         }
         if (2..=PARTICLE_LETTERS_MAX).contains(&(nth + 1)) {
             for &next in cuts[nth + 1..].iter().take(PARTICLE_LETTERS_MAX) {
-                all.push(Vec::from(
-                    [head, &word[cut..next], &word[next..]].map(str::to_owned),
-                ));
+                all.push(Vec::from([head, &word[cut..next], &word[next..]].map(str::to_owned)));
             }
         }
     }
@@ -146,7 +134,8 @@ fn divisions(word: &str) -> Vec<Vec<String>> {
 
 fn readings(word: &str) -> Vec<Vec<String>> {
     // Chinese characters and Hangul syllables are written without spaces, so each is a term.
-    let stands_alone = |letter| matches!(letter, '\u{3400}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}' | '\u{20000}'..='\u{3ffff}');
+    let stands_alone =
+        |letter| matches!(letter, '\u{3400}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}' | '\u{20000}'..='\u{3ffff}');
     let mut readings = Vec::new();
     for variant in variants(word) {
         let parts = split(&variant).flat_map(|part| part.split_inclusive(stands_alone));

@@ -61,8 +61,7 @@ fn different_names_stay_different() {
 
 #[test]
 fn terms_find_a_name_by_any_of_its_words() {
-    let finds =
-        |name, query| Terms::new(query).are_in(&Vec::from_iter(Terms::new(name).into_all()));
+    let finds = |name, query| Terms::new(query).are_in(&Vec::from_iter(Terms::new(name).into_all()));
     for query in ["obrien", "O'Brien", "brien jurgen", "JUERGEN", "hansjurgen"] {
         assert!(finds("Hans-Jürgen O’Brien", query), "{query}");
     }
@@ -73,15 +72,7 @@ fn terms_find_a_name_by_any_of_its_words() {
 
 #[test]
 fn closest_name_wins_and_ties_match_nothing() {
-    let names = Names::new([
-        "Côte",
-        "Côté",
-        "Süd Rang",
-        "SÜD RANG",
-        "A",
-        "Box 11",
-        "Tier 1 Box 2",
-    ]);
+    let names = Names::new(["Côte", "Côté", "Süd Rang", "SÜD RANG", "A", "Box 11", "Tier 1 Box 2"]);
     assert_eq!(names.find("CÔTE"), Some(0));
     assert_eq!(names.find("Co\u{302}te\u{301}"), Some(1));
     for typed in ["süd rang", "sued-rang", "Rang Sud", "Südrang"] {
@@ -110,15 +101,8 @@ fn search_finds_parts_of_words_in_any_order() {
 fn output_loses_controls_and_keeps_real_text() {
     assert_eq!(safe_line("a\u{202e}b\u{9b}c\u{1b}d\ne\u{2067}"), "ab c d e");
     assert_eq!(safe_lines("a\r\n\tb\rc\u{85}"), "a\r\n\tb c ");
-    assert_eq!(
-        safe_json("[\n\"\u{9b}\u{202e}\"]"),
-        "[\n\"\\u009b\\u202e\"]"
-    );
-    for real in [
-        "שרה כהן\u{200f}",
-        "علی\u{200c}رضا",
-        "👩\u{200d}🎤 ❤\u{fe0f}",
-    ] {
+    assert_eq!(safe_json("[\n\"\u{9b}\u{202e}\"]"), "[\n\"\\u009b\\u202e\"]");
+    for real in ["שרה כהן\u{200f}", "علی\u{200c}رضا", "👩\u{200d}🎤 ❤\u{fe0f}"] {
         assert_eq!(safe_line(real), real);
         assert!(!real.contains(is_forbidden));
     }
@@ -126,11 +110,9 @@ fn output_loses_controls_and_keeps_real_text() {
 
 #[test]
 fn azerbaijani_and_west_african_letters_match_their_plain_spelling() {
-    for (stored, typed) in [
-        ("Əli Məmmədov", "Ali Mammadov"),
-        ("Məmmədov", "Memmedov"),
-        ("Ɗanjuma Ɔsɛe", "Danjuma Osee"),
-    ] {
+    for (stored, typed) in
+        [("Əli Məmmədov", "Ali Mammadov"), ("Məmmədov", "Memmedov"), ("Ɗanjuma Ɔsɛe", "Danjuma Osee")]
+    {
         assert!(person::same(stored, typed), "{typed}");
     }
 }
@@ -138,10 +120,7 @@ fn azerbaijani_and_west_african_letters_match_their_plain_spelling() {
 #[test]
 fn search_finds_no_word_across_texts_or_spellings() {
     let finds = |query| Search::new(query).matches(["Mu\u{308}l-ler", "Zoë"]);
-    assert_eq!(
-        ["mueller zoe", "lermu", "lerzo", "mumu"].map(finds),
-        [true, false, false, false]
-    );
+    assert_eq!(["mueller zoe", "lermu", "lerzo", "mumu"].map(finds), [true, false, false, false]);
 }
 
 #[test]

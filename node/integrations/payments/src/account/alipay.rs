@@ -12,13 +12,13 @@ use serde_json::{Map, Value, json};
 
 use super::probe::{Probe, require};
 use super::text::{
-    format_beijing_time, format_hundredths, id, missing, parse_hundredths, query, reason,
-    refund_number, safe_id, string,
+    format_beijing_time, format_hundredths, id, missing, parse_hundredths, query, reason, refund_number, safe_id,
+    string,
 };
 use super::wire::{Message, Request};
 use super::{
-    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest,
-    WebhookEvent, charge, outside_refund, paid, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, charge,
+    outside_refund, paid, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
@@ -66,10 +66,8 @@ impl Account for Alipay {
         } else {
             "alipay.trade.page.pay"
         };
-        let addresses = [
-            ("notify_url", self.context.webhook_url.clone()),
-            ("return_url", (self.context.return_url)(terms)),
-        ];
+        let addresses =
+            [("notify_url", self.context.webhook_url.clone()), ("return_url", (self.context.return_url)(terms))];
         let fields = self.sign(method, &content, addresses.into())?;
         let url = format!("{}?{}", self.api, query(fields));
         Ok(NextAction::Address(url))
@@ -98,10 +96,7 @@ impl Account for Alipay {
         match string(&trade["trade_status"]) {
             "TRADE_SUCCESS" | "TRADE_FINISHED" => {
                 let amount = parse_hundredths(string(&trade["total_amount"]))?;
-                Ok(paid(
-                    terms.id,
-                    vec![charge(id(&trade["trade_no"])?, amount, "CNY")],
-                ))
+                Ok(paid(terms.id, vec![charge(id(&trade["trade_no"])?, amount, "CNY")]))
             }
             status => Ok(unpaid(terms.id, status != "TRADE_CLOSED")),
         }
@@ -134,14 +129,9 @@ impl Account for Alipay {
             return Ok(refund.status(RefundState::Done));
         }
         // A repeated request moves no money, and only the query says whether the first one did.
-        let result = self
-            .call("alipay.trade.fastpay.refund.query", &lookup)
-            .map_err(Failure::inconclusive)?;
+        let result = self.call("alipay.trade.fastpay.refund.query", &lookup).map_err(Failure::inconclusive)?;
         if result["refund_status"] == "REFUND_SUCCESS" {
-            return refund.existing_status(
-                RefundState::Done,
-                parse_hundredths(string(&result["refund_amount"])),
-            );
+            return refund.existing_status(RefundState::Done, parse_hundredths(string(&result["refund_amount"])));
         }
         created.map(|_| refund.status(RefundState::Pending))
     }
@@ -152,9 +142,7 @@ impl Account for Alipay {
             serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
         signature::alipay::check(&self.alipay_key, &form)?;
         let field = |name: &str| {
-            let pair = form
-                .iter()
-                .find(|(key, value)| key == name && !value.is_empty());
+            let pair = form.iter().find(|(key, value)| key == name && !value.is_empty());
             pair.map_or("", |(_, value)| value.as_str())
         };
         if field("app_id") != self.app_id {
@@ -170,34 +158,21 @@ impl Account for Alipay {
             let is_open = status != "TRADE_CLOSED";
             return Ok(WebhookEvent::Stands(unpaid(payment, is_open)));
         }
-        let mut charge = charge(
-            safe_id(field("trade_no"))?,
-            parse_hundredths(field("total_amount"))?,
-            "CNY",
-        );
+        let mut charge = charge(safe_id(field("trade_no"))?, parse_hundredths(field("total_amount"))?, "CNY");
         // The webhook has only the sum of all refunds. One of our own, whose request ID has a refund number, is
         // reported with an amount of 0 for unknown. The amount of an outside refund is queried.
         match refund_number(field("out_biz_no")) {
             _ if !is_refund => {}
-            Some((_, number)) => charge.refunds.push(Refund {
-                number,
-                state: RefundState::Done,
-                amount: 0,
-            }),
+            Some((_, number)) => charge.refunds.push(Refund { number, state: RefundState::Done, amount: 0 }),
             None => {
                 // A refund without a request number is identified by the number of its trade.
-                let name = Some(field("out_biz_no"))
-                    .filter(|it| !it.is_empty())
-                    .unwrap_or(field("out_trade_no"));
+                let name = Some(field("out_biz_no")).filter(|it| !it.is_empty()).unwrap_or(field("out_trade_no"));
                 let lookup = json!({ "trade_no": charge.id, "out_request_no": name });
-                let result =
-                    check_result(self.call("alipay.trade.fastpay.refund.query", &lookup)?)?;
+                let result = check_result(self.call("alipay.trade.fastpay.refund.query", &lookup)?)?;
                 match result["refund_amount"].as_str() {
-                    Some(amount) => charge.outside.push(outside_refund(
-                        name,
-                        RefundState::Done,
-                        parse_hundredths(amount)?,
-                    )),
+                    Some(amount) => {
+                        charge.outside.push(outside_refund(name, RefundState::Done, parse_hundredths(amount)?))
+                    }
                     // A later change of the trade repeats the time of an earlier refund.
                     None if field("out_biz_no").is_empty() => {}
                     None => return Err(missing("refund_amount")),
@@ -216,9 +191,7 @@ impl Account for Alipay {
         let content = json!({ "bill_type": "trade", "bill_date": day.to_string() });
         let method = "alipay.data.dataservice.bill.downloadurl.query";
         let result = check_result(self.call(method, &content)?)?;
-        let url = result["bill_download_url"]
-            .as_str()
-            .ok_or_else(|| missing("bill_download_url"))?;
+        let url = result["bill_download_url"].as_str().ok_or_else(|| missing("bill_download_url"))?;
         let request = Request::get(url.to_owned()).for_file();
         let response = self.context.transport.send(&request)?;
         if !response.is_success() {
@@ -239,17 +212,11 @@ impl Alipay {
             ("format", "JSON".to_owned()),
             ("charset", "utf-8".to_owned()),
             ("sign_type", "RSA2".to_owned()),
-            (
-                "timestamp",
-                format_beijing_time(self.context.transport.now_s(), TIME_FORMAT),
-            ),
+            ("timestamp", format_beijing_time(self.context.transport.now_s(), TIME_FORMAT)),
             ("version", "1.0".to_owned()),
             ("biz_content", content.to_string()),
         ]);
-        let pairs: Vec<String> = fields
-            .iter()
-            .map(|(name, value)| format!("{name}={value}"))
-            .collect();
+        let pairs: Vec<String> = fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
         fields.insert("sign", self.signer.sign(pairs.join("&").as_bytes())?);
         Ok(fields)
     }
@@ -269,18 +236,14 @@ impl Alipay {
         let name = format!("{}_response", method.replace('.', "_"));
         let raw = parts.get(&name).or(parts.get("error_response"));
         let raw = raw.ok_or_else(|| missing(&name))?.get();
-        let mut result: Map<String, Value> =
-            serde_json::from_str(raw).map_err(|_| missing(&name))?;
+        let mut result: Map<String, Value> = serde_json::from_str(raw).map_err(|_| missing(&name))?;
         result.insert(TRACE.into(), response.message.header(TRACE).into());
         let result = Value::Object(result);
         let Some(signature) = parts.get("sign") else {
             // The gateway does not sign for an application that it does not know.
-            return Err(check_result(result)
-                .err()
-                .unwrap_or(VerifyError::Unreadable.into()));
+            return Err(check_result(result).err().unwrap_or(VerifyError::Unreadable.into()));
         };
-        let signature: String =
-            serde_json::from_str(signature.get()).map_err(|_| VerifyError::Unreadable)?;
+        let signature: String = serde_json::from_str(signature.get()).map_err(|_| VerifyError::Unreadable)?;
         signature::check_rsa(&self.alipay_key, raw.as_bytes(), &signature)?;
         Ok(result)
     }
@@ -296,8 +259,9 @@ fn check_result(result: Value) -> Result<Value, Failure> {
         ("20000", _) | (_, "ACQ.REFUND_CHARGE_ERROR") => Err(Failure::Unknown(error)),
         _ if detail.ends_with("SYSTEM_ERROR") => Err(Failure::Unknown(error)),
         // The gateway's own codes concern the application, its keys or its permissions.
-        ("20001" | "40001" | "40002" | "40003" | "40006", _)
-        | (_, "ACQ.SELLER_BALANCE_NOT_ENOUGH") => Err(Failure::Blocked(error)),
+        ("20001" | "40001" | "40002" | "40003" | "40006", _) | (_, "ACQ.SELLER_BALANCE_NOT_ENOUGH") => {
+            Err(Failure::Blocked(error))
+        }
         _ => Err(Failure::Refused(error)),
     }
 }

@@ -90,17 +90,10 @@ pub struct AccountContext {
 impl AccountConfig {
     /// Validates the settings without reading files. The error is the first invalid key and the reason.
     pub fn check(&self) -> Result<(), (&'static str, &'static str)> {
-        if let Self::Stripe {
-            connect: Some(connect),
-            ..
-        } = self
-        {
+        if let Self::Stripe { connect: Some(connect), .. } = self {
             let id = connect.account.strip_prefix("acct_").unwrap_or_default();
             if id.is_empty() || !id.bytes().all(|byte| byte.is_ascii_graphic()) {
-                return Err((
-                    "connect.account",
-                    "must be the ID of a connected account, which begins with acct_",
-                ));
+                return Err(("connect.account", "must be the ID of a connected account, which begins with acct_"));
             }
             if connect.fee_basis_points >= 10_000 {
                 return Err(("connect.fee_basis_points", "must be below 10000"));
@@ -110,25 +103,10 @@ impl AccountConfig {
             }
         }
         let (api, texts): (_, Vec<(_, &String)>) = match self {
-            Self::Stripe {
-                api,
-                secret_key,
-                webhook_secret,
-                ..
-            } => (
-                api,
-                vec![
-                    ("secret_key", &secret_key.0),
-                    ("webhook_secret", &webhook_secret.0),
-                ],
-            ),
-            Self::Paypal {
-                api,
-                merchant_id,
-                client_id,
-                client_secret,
-                webhook_id,
-            } => (
+            Self::Stripe { api, secret_key, webhook_secret, .. } => {
+                (api, vec![("secret_key", &secret_key.0), ("webhook_secret", &webhook_secret.0)])
+            }
+            Self::Paypal { api, merchant_id, client_id, client_secret, webhook_id } => (
                 api,
                 vec![
                     ("merchant_id", merchant_id),
@@ -138,37 +116,16 @@ impl AccountConfig {
                 ],
             ),
             Self::Alipay { api, app_id, .. } => (api, vec![("app_id", app_id)]),
-            Self::Wechatpay {
-                api,
-                merchant_id,
-                app_id,
-                serial,
-                api_v3_key,
-                wechatpay_keys,
-                ..
-            } => {
+            Self::Wechatpay { api, merchant_id, app_id, serial, api_v3_key, wechatpay_keys, .. } => {
                 if api_v3_key.0.len() != 32 {
                     return Err(("api_v3_key", "must have 32 characters"));
                 }
                 if wechatpay_keys.is_empty() {
                     return Err(("wechatpay_keys", "must contain at least one key"));
                 }
-                (
-                    api,
-                    vec![
-                        ("merchant_id", merchant_id),
-                        ("app_id", app_id),
-                        ("serial", serial),
-                    ],
-                )
+                (api, vec![("merchant_id", merchant_id), ("app_id", app_id), ("serial", serial)])
             }
-            Self::Unionpay {
-                api,
-                file_api,
-                merchant_id,
-                serial,
-                ..
-            } => {
+            Self::Unionpay { api, file_api, merchant_id, serial, .. } => {
                 check_address("file_api", file_api)?;
                 if !serial.bytes().all(|byte| byte.is_ascii_digit()) {
                     return Err(("serial", "must be a decimal number"));
@@ -177,13 +134,9 @@ impl AccountConfig {
             }
         };
         check_address("api", api)?;
-        let is_valid =
-            |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
+        let is_valid = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
         match texts.into_iter().find(|(_, text)| !is_valid(text)) {
-            Some((key, _)) => Err((
-                key,
-                "must be non-empty and contain only visible ASCII characters",
-            )),
+            Some((key, _)) => Err((key, "must be non-empty and contain only visible ASCII characters")),
             None => Ok(()),
         }
     }
@@ -204,9 +157,7 @@ impl AccountConfig {
         match self {
             Self::Stripe { secret_key, .. } => secret_key.0.contains("_test_"),
             Self::Unionpay { api, is_test, .. } => *is_test || is_test_host(api),
-            Self::Paypal { api, .. } | Self::Alipay { api, .. } | Self::Wechatpay { api, .. } => {
-                is_test_host(api)
-            }
+            Self::Paypal { api, .. } | Self::Alipay { api, .. } | Self::Wechatpay { api, .. } => is_test_host(api),
         }
     }
 
@@ -216,9 +167,7 @@ impl AccountConfig {
         match self {
             Self::Stripe { .. } => stripe::to_stripe(amount, currency).is_ok(),
             Self::Paypal { .. } => paypal::to_paypal(amount, currency).is_ok(),
-            Self::Alipay { .. } | Self::Wechatpay { .. } | Self::Unionpay { .. } => {
-                currency == "CNY"
-            }
+            Self::Alipay { .. } | Self::Wechatpay { .. } | Self::Unionpay { .. } => currency == "CNY",
         }
     }
 
@@ -248,12 +197,7 @@ impl AccountConfig {
         let public_key = |file: &Path| public_key(file, read(file)?);
         let base = |api: String| api.trim_end_matches('/').to_owned();
         Ok(match self.clone() {
-            Self::Stripe {
-                api,
-                secret_key,
-                webhook_secret,
-                connect,
-            } => Arc::new(stripe::Stripe {
+            Self::Stripe { api, secret_key, webhook_secret, connect } => Arc::new(stripe::Stripe {
                 connect,
                 sessions: Default::default(),
                 has_seen_test_mode: Default::default(),
@@ -262,13 +206,7 @@ impl AccountConfig {
                 secret_key,
                 webhook_secret,
             }),
-            Self::Paypal {
-                api,
-                merchant_id,
-                client_id,
-                client_secret,
-                webhook_id,
-            } => Arc::new(paypal::Paypal {
+            Self::Paypal { api, merchant_id, client_id, client_secret, webhook_id } => Arc::new(paypal::Paypal {
                 context,
                 api: base(api),
                 merchant_id,
@@ -281,13 +219,7 @@ impl AccountConfig {
                 has_seen_test_mode: Default::default(),
                 certificates: Default::default(),
             }),
-            Self::Alipay {
-                api,
-                app_id,
-                private_key,
-                alipay_key,
-                mobile_web,
-            } => Arc::new(alipay::Alipay {
+            Self::Alipay { api, app_id, private_key, alipay_key, mobile_web } => Arc::new(alipay::Alipay {
                 mobile_web,
                 context,
                 api: base(api),
@@ -295,48 +227,32 @@ impl AccountConfig {
                 signer: signer(&private_key)?,
                 alipay_key: public_key(&alipay_key)?,
             }),
-            Self::Wechatpay {
-                api,
-                merchant_id,
-                app_id,
-                private_key,
-                serial,
-                api_v3_key,
-                wechatpay_keys,
-                h5,
-            } => Arc::new(wechatpay::Wechatpay {
-                h5,
-                context,
-                api: base(api),
-                merchant_id,
-                app_id,
-                signer: signer(&private_key)?,
-                serial,
-                api_v3_key,
-                keys: (wechatpay_keys.into_iter())
-                    .map(|(serial, file)| Ok((serial, public_key(&file)?)))
-                    .collect::<Result<_, Message>>()?,
-            }),
-            Self::Unionpay {
-                api,
-                file_api,
-                merchant_id,
-                private_key,
-                serial,
-                issuer,
-                is_test,
-            } => Arc::new(unionpay::Unionpay {
-                context,
-                api: base(api),
-                file_api: base(file_api),
-                merchant_id,
-                signer: signer(&private_key)?,
-                serial,
-                issuer: crate::signature::unionpay::Issuer {
-                    pem: public_key(&issuer)?,
-                    is_test,
-                },
-            }),
+            Self::Wechatpay { api, merchant_id, app_id, private_key, serial, api_v3_key, wechatpay_keys, h5 } => {
+                Arc::new(wechatpay::Wechatpay {
+                    h5,
+                    context,
+                    api: base(api),
+                    merchant_id,
+                    app_id,
+                    signer: signer(&private_key)?,
+                    serial,
+                    api_v3_key,
+                    keys: (wechatpay_keys.into_iter())
+                        .map(|(serial, file)| Ok((serial, public_key(&file)?)))
+                        .collect::<Result<_, Message>>()?,
+                })
+            }
+            Self::Unionpay { api, file_api, merchant_id, private_key, serial, issuer, is_test } => {
+                Arc::new(unionpay::Unionpay {
+                    context,
+                    api: base(api),
+                    file_api: base(file_api),
+                    merchant_id,
+                    signer: signer(&private_key)?,
+                    serial,
+                    issuer: crate::signature::unionpay::Issuer { pem: public_key(&issuer)?, is_test },
+                })
+            }
         })
     }
 }
@@ -345,24 +261,17 @@ impl AccountConfig {
 pub(super) fn is_test_host(url: &str) -> bool {
     let host = url.split(['/', ':', '?']).nth(3).unwrap_or_default();
     let host = format!(".{}", host.trim_end_matches('.').to_ascii_lowercase());
-    [".sandbox.paypal.com", ".alipaydev.com", ".test.95516.com"]
-        .iter()
-        .any(|it| host.ends_with(it))
+    [".sandbox.paypal.com", ".alipaydev.com", ".test.95516.com"].iter().any(|it| host.ends_with(it))
 }
 
 /// Rejects URLs to which credentials would be sent unencrypted.
 fn check_address(key: &'static str, url: &str) -> Result<(), (&'static str, &'static str)> {
-    let host = url
-        .strip_prefix("http://")
-        .and_then(|rest| rest.split('/').next());
+    let host = url.strip_prefix("http://").and_then(|rest| rest.split('/').next());
     let socket = host.and_then(|host| host.parse::<std::net::SocketAddr>().ok());
     if url.starts_with("https://") || socket.is_some_and(|socket| socket.ip().is_loopback()) {
         Ok(())
     } else {
-        Err((
-            key,
-            "must begin with https://, unless it is a loopback address with a port",
-        ))
+        Err((key, "must begin with https://, unless it is a loopback address with a port"))
     }
 }
 

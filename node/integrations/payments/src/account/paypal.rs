@@ -17,13 +17,11 @@ use serde_json::{Value, json};
 
 use super::cache::lock;
 use super::probe::{Probe, require};
-use super::text::{
-    format_hundredths, id, items, missing, parse_hundredths, reason, safe_id, string,
-};
+use super::text::{format_hundredths, id, items, missing, parse_hundredths, reason, safe_id, string};
 use super::wire::{Message, Request, Response};
 use super::{
-    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest,
-    Secret, WebhookEvent, charge, closed, paid, processing, refused, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
+    charge, closed, paid, processing, refused, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -33,7 +31,8 @@ use crate::sandbox::{PaymentStatus, RefundState};
 const KEY_TTL_S: u64 = 5 * 3_600;
 /// A token is renewed this long before it expires.
 const TOKEN_MARGIN_S: u64 = 60;
-const CURRENCIES: &str = "AUD BRL CAD CHF CNY CZK DKK EUR GBP HKD HUF ILS JPY MXN MYR NOK NZD PHP PLN SEK SGD THB TWD USD";
+const CURRENCIES: &str =
+    "AUD BRL CAD CHF CNY CZK DKK EUR GBP HKD HUF ILS JPY MXN MYR NOK NZD PHP PLN SEK SGD THB TWD USD";
 
 pub struct Paypal {
     pub context: AccountContext,
@@ -70,9 +69,7 @@ impl Account for Paypal {
                 let page = orders::page(&order).ok_or_else(|| missing("the page"))?;
                 Ok(NextAction::Address(page.to_owned()))
             }
-            "APPROVED" => Ok(self
-                .page_to_revisit(terms.id)
-                .map_or(NextAction::Ended, NextAction::Address)),
+            "APPROVED" => Ok(self.page_to_revisit(terms.id).map_or(NextAction::Ended, NextAction::Address)),
             _ => Ok(NextAction::Ended),
         }
     }
@@ -132,10 +129,7 @@ impl Account for Paypal {
         });
         let path = format!("/v2/payments/captures/{}/refund", capture.id);
         let response = self.post(&path, &format!("refund-{}-{number}", capture.id), &body)?;
-        if matches!(
-            error_code(&response).as_str(),
-            "REFUND_AMOUNT_EXCEEDED" | "CAPTURE_FULLY_REFUNDED"
-        ) {
+        if matches!(error_code(&response).as_str(), "REFUND_AMOUNT_EXCEEDED" | "CAPTURE_FULLY_REFUNDED") {
             // The money is already refunded: either outside Onsale (such as in PayPal's dashboard) with the webhook
             // lost, or by an earlier attempt whose request ID PayPal has forgotten.
             self.list_refunds(&mut capture)?;
@@ -173,16 +167,13 @@ impl Account for Paypal {
 impl Paypal {
     /// Returns whether the order's request ID may have expired and its order ID is not cached.
     fn is_untraceable(&self, terms: &PaymentTerms) -> bool {
-        self.context.transport.now_s() > terms.started_s + KEY_TTL_S
-            && self.orders.ids.get(terms.id).is_none()
+        self.context.transport.now_s() > terms.started_s + KEY_TTL_S && self.orders.ids.get(terms.id).is_none()
     }
 
     /// Reads an object that may not exist.
     fn find(&self, path: &str) -> Result<Option<Value>, Failure> {
         let response = self.send(|| Request::get(format!("{}{path}", self.api)))?;
-        (response.status != 404)
-            .then(|| parse(response).inspect(|object| self.note_mode(object)))
-            .transpose()
+        (response.status != 404).then(|| parse(response).inspect(|object| self.note_mode(object))).transpose()
     }
 
     /// Remembers that an object from the API links to PayPal's sandbox.
@@ -208,9 +199,7 @@ impl Paypal {
     fn send(&self, request: impl Fn() -> Request) -> Result<Response, Failure> {
         let send = || {
             let bearer = format!("Bearer {}", self.token()?);
-            self.context
-                .transport
-                .send(&request().header("authorization", bearer))
+            self.context.transport.send(&request().header("authorization", bearer))
         };
         let response = send()?;
         if response.status != 401 {
@@ -232,9 +221,7 @@ impl Paypal {
         let request = Request::form(url, "grant_type=client_credentials".into())
             .header("authorization", format!("Basic {basic}"));
         let grant = parse(self.context.transport.send(&request)?).map_err(Failure::inconclusive)?;
-        let token = grant["access_token"]
-            .as_str()
-            .ok_or_else(|| missing("the token"))?;
+        let token = grant["access_token"].as_str().ok_or_else(|| missing("the token"))?;
         let expires_in_s = grant["expires_in"].as_u64().unwrap_or(0);
         let ttl_s = expires_in_s.saturating_sub(TOKEN_MARGIN_S);
         *lock(&self.token) = (token.to_owned(), now_s.saturating_add(ttl_s));
@@ -252,15 +239,8 @@ fn error_code(response: &Response) -> String {
 
 fn error_reason(response: &Response) -> String {
     let body = response.message.json();
-    let texts = [
-        &body["details"][0]["description"],
-        &body["message"],
-        &body["error_description"],
-    ];
-    response.reason(
-        &error_code(response),
-        texts.into_iter().find_map(Value::as_str).unwrap_or(""),
-    )
+    let texts = [&body["details"][0]["description"], &body["message"], &body["error_description"]];
+    response.reason(&error_code(response), texts.into_iter().find_map(Value::as_str).unwrap_or(""))
 }
 
 fn parse(response: Response) -> Result<Value, Failure> {
@@ -275,9 +255,7 @@ fn parse(response: Response) -> Result<Value, Failure> {
             _ => response.classify(reason),
         });
     }
-    Some(response.message.json())
-        .filter(Value::is_object)
-        .ok_or_else(|| missing("the body"))
+    Some(response.message.json()).filter(Value::is_object).ok_or_else(|| missing("the body"))
 }
 
 fn link<'a>(object: &'a Value, relation: &str) -> Option<&'a str> {
@@ -290,16 +268,12 @@ fn capture_status(payment: PaymentId, capture: &Value) -> Result<PaymentStatus, 
     match string(&capture["status"]) {
         "COMPLETED" | "PARTIALLY_REFUNDED" | "REFUNDED" | "REVERSED" => {
             let (amount, currency) = from_paypal(&capture["amount"])?;
-            Ok(paid(
-                payment,
-                vec![charge(id(&capture["id"])?, amount, currency)],
-            ))
+            Ok(paid(payment, vec![charge(id(&capture["id"])?, amount, currency)]))
         }
         "PENDING" => Ok(processing(payment)),
-        status @ ("DECLINED" | "DENIED" | "FAILED") => Ok(refused(
-            payment,
-            reason(status, string(&capture["status_details"]["reason"]), ""),
-        )),
+        status @ ("DECLINED" | "DENIED" | "FAILED") => {
+            Ok(refused(payment, reason(status, string(&capture["status_details"]["reason"]), "")))
+        }
         _ => Err(missing("the status of a capture")),
     }
 }

@@ -67,27 +67,16 @@ impl Subject {
     }
 
     fn result(self, verdict: Verdict, detail: &str, remedy: &str) -> Probe {
-        Probe {
-            subject: self,
-            verdict,
-            detail: detail.into(),
-            remedy: remedy.into(),
-        }
+        Probe { subject: self, verdict, detail: detail.into(), remedy: remedy.into() }
     }
 
     /// Fails if the provider has denied an attempt. Any other error proves nothing.
     pub(super) fn needs(self, attempts: &[Attempt], remedy: &str) -> Probe {
-        let errors = attempts
-            .iter()
-            .filter_map(|(action, result)| Some((*action, result.as_ref().err()?)));
-        let (denied, unclear): (Vec<_>, Vec<_>) =
-            errors.partition(|it| matches!(it.1, Failure::Blocked(_)));
+        let errors = attempts.iter().filter_map(|(action, result)| Some((*action, result.as_ref().err()?)));
+        let (denied, unclear): (Vec<_>, Vec<_>) = errors.partition(|it| matches!(it.1, Failure::Blocked(_)));
         if let Some((_, Failure::Blocked(reason))) = denied.first() {
             let actions = Vec::from_iter(denied.iter().map(|it| it.0)).join(" or ");
-            self.failed(
-                &format!("The account has no permission to {actions} [{reason}]."),
-                remedy,
-            )
+            self.failed(&format!("The account has no permission to {actions} [{reason}]."), remedy)
         } else if let Some((action, error)) = unclear.first() {
             self.not_proven(
                 &format!("The attempt to {action} had no clear result [{error}]."),
@@ -110,39 +99,25 @@ pub(super) fn or_missing<T>(result: Result<T, Failure>, codes: &[&str]) -> Resul
 
 /// Turns the failed probes into one error. The webhook is exempt, because a form is tested before it is registered.
 pub(super) fn require(probes: &[Probe]) -> Result<(), Failure> {
-    let failed = probes
-        .iter()
-        .filter(|it| it.verdict == Verdict::Failed && it.subject != Subject::Webhook);
+    let failed = probes.iter().filter(|it| it.verdict == Verdict::Failed && it.subject != Subject::Webhook);
     let texts = Vec::from_iter(failed.map(|it| format!("{} {}", it.detail, it.remedy)));
-    if texts.is_empty() {
-        Ok(())
-    } else {
-        Err(Failure::Blocked(texts.join(" ")))
-    }
+    if texts.is_empty() { Ok(()) } else { Err(Failure::Blocked(texts.join(" "))) }
 }
 
 /// Describes a new payment that nobody is asked to make. No cluster has an event 0.
 pub(super) fn trial_payment(now_s: u64, currency: &str) -> PaymentTerms {
     let random = generate::<[u8; 16]>(&SystemRandom::new());
     let order = random.map_or(now_s.into(), |it| u128::from_be_bytes(it.expose()));
-    PaymentTerms {
-        id: PaymentId { event: 0, order },
-        amount: 100,
-        currency: currency.into(),
-        started_s: now_s,
-    }
+    PaymentTerms { id: PaymentId { event: 0, order }, amount: 100, currency: currency.into(), started_s: now_s }
 }
 
 pub(super) fn no_disputes() -> Probe {
-    Subject::Dispute
-        .passed("Onsale reads no disputes from this provider, so it needs no permission.")
+    Subject::Dispute.passed("Onsale reads no disputes from this provider, so it needs no permission.")
 }
 
 /// Describes the webhook of a provider that is given its address with each payment.
 pub(super) fn webhook_in_request(url: &str) -> Probe {
-    Subject::Webhook.passed(&format!(
-        "The webhook needs no registration, because each payment names {url}."
-    ))
+    Subject::Webhook.passed(&format!("The webhook needs no registration, because each payment names {url}."))
 }
 
 /// Returns whether two addresses reach the same webhook. Its route has two names.
@@ -163,21 +138,12 @@ pub(super) fn webhook_events(registered: &[&str], needed: &[&str]) -> Probe {
             None => *it == event,
         })
     };
-    let missing = Vec::from_iter(
-        needed
-            .iter()
-            .copied()
-            .filter(|it| !it.split(" or ").any(has)),
-    );
+    let missing = Vec::from_iter(needed.iter().copied().filter(|it| !it.split(" or ").any(has)));
     if missing.is_empty() {
-        return Subject::Webhook
-            .passed("The webhook is registered for all events that Onsale needs.");
+        return Subject::Webhook.passed("The webhook is registered for all events that Onsale needs.");
     }
     Subject::Webhook.failed(
-        &format!(
-            "The webhook is not registered for these events: {}.",
-            missing.join(", ")
-        ),
+        &format!("The webhook is not registered for these events: {}.", missing.join(", ")),
         "Add them to the webhook in the provider's dashboard.",
     )
 }
@@ -189,33 +155,21 @@ mod tests {
     #[test]
     fn webhook_address_may_differ_only_in_spelling() {
         for (registered, is_same) in [
-            (
-                "https://Pay.example:443/payments/own/news?from=stripe",
-                true,
-            ),
+            ("https://Pay.example:443/payments/own/news?from=stripe", true),
             ("https://pay.example/payments/own/webhook/", false),
             ("http://pay.example/payments/own/webhook", false),
             ("https://pay.example/payments/other/webhook", false),
         ] {
             let expected = "https://pay.example/payments/own/webhook";
-            assert_eq!(
-                is_same_webhook(registered, expected),
-                is_same,
-                "{registered}"
-            );
+            assert_eq!(is_same_webhook(registered, expected), is_same, "{registered}");
         }
     }
 
     #[test]
     fn outage_proves_nothing_and_hides_no_denial() {
-        let attempts = [
-            ("read", Err(Failure::Unknown("timeout".into()))),
-            ("write", Err(Failure::Blocked("HTTP 403".into()))),
-        ];
-        assert_eq!(
-            Subject::Sale.needs(&attempts[..1], "").verdict,
-            Verdict::NotProven
-        );
+        let attempts =
+            [("read", Err(Failure::Unknown("timeout".into()))), ("write", Err(Failure::Blocked("HTTP 403".into())))];
+        assert_eq!(Subject::Sale.needs(&attempts[..1], "").verdict, Verdict::NotProven);
         assert_eq!(Subject::Sale.needs(&attempts, "").verdict, Verdict::Failed);
     }
 }

@@ -59,10 +59,7 @@ impl Purchase {
     /// Derives the descriptor from another name of the event if the localized name yields none.
     pub fn set_fallback_descriptor(&mut self, name: &str) {
         if self.statement_text().is_none() {
-            let named = Purchase {
-                event: name.to_owned(),
-                ..Purchase::default()
-            };
+            let named = Purchase { event: name.to_owned(), ..Purchase::default() };
             self.descriptor = named.statement_text().unwrap_or_default();
         }
     }
@@ -74,19 +71,9 @@ impl Purchase {
             custom => (custom, DESCRIPTOR_MAX),
         };
         // Unicode decomposition (NFKD, below) does not reduce these letters to ASCII.
-        let replacements = [
-            ('Œ', "OE"),
-            ('Æ', "AE"),
-            ('Ø', "O"),
-            ('Ł', "L"),
-            ('Đ', "D"),
-            ('Þ', "TH"),
-        ];
-        let upper = replacements
-            .into_iter()
-            .fold(text.to_uppercase(), |text, (letter, plain)| {
-                text.replace(letter, plain)
-            });
+        let replacements = [('Œ', "OE"), ('Æ', "AE"), ('Ø', "O"), ('Ł', "L"), ('Đ', "D"), ('Þ', "TH")];
+        let upper =
+            replacements.into_iter().fold(text.to_uppercase(), |text, (letter, plain)| text.replace(letter, plain));
         let is_allowed = |it: &char| it.is_ascii_alphanumeric() || " .-".contains(*it);
         let ascii: String = upper.nfkd().filter(is_allowed).collect();
         let ascii = ascii.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -108,15 +95,9 @@ impl Purchase {
     /// Chooses from a provider's space-separated locales: an exact match, or else the first in the buyer's language.
     pub(super) fn locale(&self, locales: &'static str) -> Option<&'static str> {
         let tag = self.language.trim().to_ascii_lowercase().replace('_', "-");
-        let tag = if tag.starts_with("zh-hant") {
-            "zh-tw"
-        } else {
-            &tag
-        };
+        let tag = if tag.starts_with("zh-hant") { "zh-tw" } else { &tag };
         let exact = locales.split(' ').find(|it| it.eq_ignore_ascii_case(tag));
-        exact.or_else(|| {
-            (locales.split(' ')).find(|it| it.split('-').next() == tag.split('-').next())
-        })
+        exact.or_else(|| (locales.split(' ')).find(|it| it.split('-').next() == tag.split('-').next()))
     }
 }
 
@@ -126,64 +107,33 @@ mod tests {
 
     #[test]
     fn descriptor_falls_back_on_a_latin_name() {
-        let mut purchase = Purchase {
-            event: "魔笛".into(),
-            ..Purchase::default()
-        };
+        let mut purchase = Purchase { event: "魔笛".into(), ..Purchase::default() };
         purchase.set_fallback_descriptor("Œuvre");
         assert_eq!(purchase.statement_text().as_deref(), Some("OEUVRE"));
     }
 
     fn sample(event: &str) -> Purchase {
-        Purchase {
-            event: event.into(),
-            date: "2030-07-01 20:00".into(),
-            tickets: 3,
-            ..Purchase::default()
-        }
+        Purchase { event: event.into(), date: "2030-07-01 20:00".into(), tickets: 3, ..Purchase::default() }
     }
 
     #[test]
     fn summary_keeps_count_and_date_within_the_limit() {
-        assert_eq!(
-            sample("Summer 🎸\nconcert").summary("Tickets", 127),
-            "3 × Summer concert, 2030-07-01 20:00"
-        );
-        assert_eq!(
-            sample("夏季音乐会").summary("Tickets", 31),
-            "3 × 夏季, 2030-07-01 20:00"
-        );
+        assert_eq!(sample("Summer 🎸\nconcert").summary("Tickets", 127), "3 × Summer concert, 2030-07-01 20:00");
+        assert_eq!(sample("夏季音乐会").summary("Tickets", 31), "3 × 夏季, 2030-07-01 20:00");
         assert_eq!(sample("").summary("Tickets", 127), "Tickets");
     }
 
     #[test]
     fn values_that_providers_refuse_are_adapted_or_left_out() {
-        assert_eq!(
-            sample("\"Größe\" <*> Live").statement_text().as_deref(),
-            Some("GROSSE LIV")
-        );
+        assert_eq!(sample("\"Größe\" <*> Live").statement_text().as_deref(), Some("GROSSE LIV"));
         assert_eq!(sample("音乐会 2030").statement_text(), None);
-        for (email, is_valid) in [
-            ("a.b+c@example.org", true),
-            ("a@b", false),
-            ("a b@example.org", false),
-        ] {
-            let purchase = Purchase {
-                email: email.into(),
-                ..sample("")
-            };
+        for (email, is_valid) in [("a.b+c@example.org", true), ("a@b", false), ("a b@example.org", false)] {
+            let purchase = Purchase { email: email.into(), ..sample("") };
             assert_eq!(purchase.valid_email().is_some(), is_valid, "{email}");
         }
-        for (language, locale) in [
-            ("DE_at", Some("de")),
-            ("zh-Hant", Some("zh-TW")),
-            ("zh-CN", Some("zh")),
-            ("", None),
-        ] {
-            let purchase = Purchase {
-                language: language.into(),
-                ..sample("")
-            };
+        for (language, locale) in [("DE_at", Some("de")), ("zh-Hant", Some("zh-TW")), ("zh-CN", Some("zh")), ("", None)]
+        {
+            let purchase = Purchase { language: language.into(), ..sample("") };
             assert_eq!(purchase.locale("de zh zh-TW"), locale);
         }
     }

@@ -30,11 +30,8 @@ impl Rows {
         // Spreadsheets round the milliseconds to six digits, but leave this text alone.
         let utc = jiff::Timestamp::from_millisecond(row.at_ms).unwrap_or_default();
         // Writing to a string does not fail.
-        let _ = writeln!(
-            self.0,
-            "{},{},{payment},{id},{},{currency},{},{utc}",
-            row.at_ms, row.kind, row.amount, row.fee
-        );
+        let _ =
+            writeln!(self.0, "{},{},{payment},{id},{},{currency},{},{utc}", row.at_ms, row.kind, row.amount, row.fee);
     }
 
     pub fn into_bytes(self) -> Vec<u8> {

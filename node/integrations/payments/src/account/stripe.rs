@@ -22,8 +22,8 @@ use super::probe::{Probe, require};
 use super::text::{id, missing, query, string};
 use super::wire::{Message, Request, Response};
 use super::{
-    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest,
-    Secret, WebhookEvent, charge, closed, paid, refused, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
+    charge, closed, paid, refused, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -61,9 +61,7 @@ impl Account for Stripe {
         let fee = fee.unwrap_or_else(|| self.current_fee(terms));
         let session = match self.cached_session(terms)? {
             Some(session) => session,
-            None => self
-                .create_session(terms, purchase, fee)?
-                .map_err(Failure::Refused)?,
+            None => self.create_session(terms, purchase, fee)?.map_err(Failure::Refused)?,
         };
         self.note_mode(&session);
         match (string(&session["status"]), session["url"].as_str()) {
@@ -141,8 +139,7 @@ impl Account for Stripe {
         for _ in 0..KEYS_MAX {
             // The key of an earlier attempt may have expired, so check the list of refunds first.
             let mut current = charge(&refund.charge, terms.amount, &terms.currency);
-            self.list_refunds(&mut current)
-                .map_err(Failure::inconclusive)?;
+            self.list_refunds(&mut current).map_err(Failure::inconclusive)?;
             let is_preempted = refund.is_preempted_by_outside_refunds(&current);
             current.refunds.retain(|it| it.number == *number);
             // Send nothing if outside refunds took the money, or this refund already exists.
@@ -152,8 +149,7 @@ impl Account for Stripe {
             let response = self.post("/v1/refunds", &key, query(fields.clone()))?;
             // Whether a charge has a fee depends on the settings at its time, which only Stripe knows.
             let has_no_fee = response.status == 400
-                && string(&response.message.json()["error"]["message"])
-                    .contains("no application fee");
+                && string(&response.message.json()["error"]["message"]).contains("no application fee");
             if has_no_fee {
                 fields.retain(|(name, _)| *name != "refund_application_fee");
             } else if !is_key_conflict(&response) {
@@ -187,9 +183,7 @@ impl Account for Stripe {
                     return Ok(WebhookEvent::Nothing);
                 };
                 self.sessions.remember(object);
-                return self
-                    .session_status(payment, object)
-                    .map(WebhookEvent::Stands);
+                return self.session_status(payment, object).map(WebhookEvent::Stands);
             }
             // The response to our request had the same information, and a cancelled event causes thousands of these.
             "refund"
@@ -233,9 +227,8 @@ impl Stripe {
 
     /// Sends a request about the key's own account, which for a connected account is the platform.
     fn send_as_key_owner(&self, request: Request) -> Result<Response, Failure> {
-        let request = request
-            .header("authorization", format!("Bearer {}", self.secret_key.0))
-            .header("stripe-version", VERSION);
+        let request =
+            request.header("authorization", format!("Bearer {}", self.secret_key.0)).header("stripe-version", VERSION);
         self.context.transport.send(&request)
     }
 
@@ -253,8 +246,7 @@ impl Stripe {
 
     /// Remembers that an object from the API is a test object.
     fn note_mode(&self, object: &Value) {
-        self.has_seen_test_mode
-            .fetch_or(object["livemode"] == false, Relaxed);
+        self.has_seen_test_mode.fetch_or(object["livemode"] == false, Relaxed);
     }
 
     fn post(&self, path: &str, key: &str, body: String) -> Result<Response, Failure> {
@@ -311,19 +303,14 @@ fn parse(response: Response) -> Result<Value, Failure> {
         let error = &body["error"];
         let code = error["code"].as_str().unwrap_or(string(&error["type"]));
         let param = error["param"].as_str().map(|name| format!(" in {name}"));
-        let reason = response.reason(
-            &format!("{code}{}", param.unwrap_or_default()),
-            string(&error["message"]),
-        );
+        let reason = response.reason(&format!("{code}{}", param.unwrap_or_default()), string(&error["message"]));
         return Err(match code {
             "rate_limit" => Failure::Limited(reason),
             "balance_insufficient" | "insufficient_funds" => Failure::Blocked(reason),
             _ => response.classify(reason),
         });
     }
-    Some(body)
-        .filter(|body| body["object"].is_string())
-        .ok_or_else(|| missing("the body"))
+    Some(body).filter(|body| body["object"].is_string()).ok_or_else(|| missing("the body"))
 }
 
 fn is_replay(response: &Response) -> bool {

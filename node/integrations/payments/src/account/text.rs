@@ -17,8 +17,7 @@ pub fn missing(name: &str) -> Failure {
 pub fn reason(code: &str, message: &str, request_id: &str) -> String {
     let is_private = |word: &str| {
         let mut parts = word.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
-        word.contains('@')
-            || parts.any(|it| matches!(it.split_once('_'), Some(("sk" | "rk" | "whsec", _))))
+        word.contains('@') || parts.any(|it| matches!(it.split_once('_'), Some(("sk" | "rk" | "whsec", _))))
     };
     let clean = |text: &str, bytes_max| {
         let words: Vec<_> = (text.split(|it: char| it.is_whitespace() || it.is_control()))
@@ -39,9 +38,7 @@ pub fn reason(code: &str, message: &str, request_id: &str) -> String {
 /// Shortens a text without splitting a character.
 pub fn truncate(text: &str, bytes_max: usize) -> &str {
     let mut ends = (0..=bytes_max.min(text.len())).rev();
-    ends.find_map(|end| text.get(..end))
-        .unwrap_or("")
-        .trim_end()
+    ends.find_map(|end| text.get(..end)).unwrap_or("").trim_end()
 }
 
 /// Returns a JSON string, or "" for any other value.
@@ -61,11 +58,7 @@ pub fn id(value: &Value) -> Result<&str, Failure> {
 
 pub fn safe_id(id: &str) -> Result<&str, Failure> {
     let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
-    if (1..=255).contains(&id.len()) && id.bytes().all(is_safe) {
-        Ok(id)
-    } else {
-        Err(missing("an ID"))
-    }
+    if (1..=255).contains(&id.len()) && id.bytes().all(is_safe) { Ok(id) } else { Err(missing("an ID")) }
 }
 
 pub fn integer(value: &Value) -> Result<i64, Failure> {
@@ -82,16 +75,12 @@ pub(crate) fn parse_hundredths(text: &str) -> Result<i64, Failure> {
     let (units, part) = text.split_once('.').unwrap_or((text, ""));
     let is_exact = part.len() <= 2 && units.ends_with(|last: char| last.is_ascii_digit());
     let value = format!("{units}{part:0<2}").parse().ok();
-    value
-        .filter(|_| is_exact)
-        .ok_or_else(|| missing("an amount"))
+    value.filter(|_| is_exact).ok_or_else(|| missing("an amount"))
 }
 
 pub fn query<N: AsRef<str>, V: AsRef<str>>(fields: impl IntoIterator<Item = (N, V)>) -> String {
     let fields: Vec<_> = fields.into_iter().collect();
-    let pairs = fields
-        .iter()
-        .map(|(name, value)| (name.as_ref(), value.as_ref()));
+    let pairs = fields.iter().map(|(name, value)| (name.as_ref(), value.as_ref()));
     serde_urlencoded::to_string(pairs.collect::<Vec<_>>()).unwrap_or_default()
 }
 

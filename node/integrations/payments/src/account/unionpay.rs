@@ -15,8 +15,8 @@ use super::probe::{Probe, require};
 use super::text::{format_beijing_time, missing, query, reason, safe_id};
 use super::wire::{Message, Request};
 use super::{
-    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest,
-    WebhookEvent, charge, paid, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, charge,
+    paid, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -80,9 +80,7 @@ impl Account for Unionpay {
     /// Polls the status of a payment.
     fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         match self.find(&terms.short_id()?, terms.started_s)? {
-            Some(reply)
-                if transaction_state(field(&reply, "origRespCode")) == RefundState::Done =>
-            {
+            Some(reply) if transaction_state(field(&reply, "origRespCode")) == RefundState::Done => {
                 purchase_status(terms.id, &reply)
             }
             // After a refused card the buyer may try another on the same page.
@@ -95,10 +93,7 @@ impl Account for Unionpay {
         if terms.id.short().is_none() {
             return Ok(unpaid(terms.id, false));
         }
-        Ok(PaymentStatus {
-            is_open: false,
-            ..self.ask(terms)?
-        })
+        Ok(PaymentStatus { is_open: false, ..self.ask(terms)? })
     }
 
     fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure> {
@@ -120,34 +115,26 @@ impl Account for Unionpay {
         }
         match self.send_refund(refund, hour_s) {
             // The refusal may mean that an older attempt has already refunded the payment.
-            Err(error @ (Failure::Refused(_) | Failure::Blocked(_))) => self
-                .find_refund(refund, hours(2..=HOURS_BACK))?
-                .ok_or(error),
+            Err(error @ (Failure::Refused(_) | Failure::Blocked(_))) => {
+                self.find_refund(refund, hours(2..=HOURS_BACK))?.ok_or(error)
+            }
             result => result,
         }
     }
 
     /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
-        let reply: Fields =
-            serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
+        let reply: Fields = serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
         unionpay::check(&self.issuer, &reply, self.context.transport.now_s())?;
         // UnionPay signs for all merchants with one key, and any of them could use our webhook URL.
         if field(&reply, "merId") != self.merchant_id {
             return Err(VerifyError::Wrong.into());
         }
         let state = transaction_state(field(&reply, "respCode"));
-        let status = match (
-            field(&reply, "txnType"),
-            PaymentId::from_short(field(&reply, "orderId")),
-        ) {
-            (PURCHASE, Some(payment)) if state == RefundState::Done => {
-                Some(purchase_status(payment, &reply)?)
-            }
+        let status = match (field(&reply, "txnType"), PaymentId::from_short(field(&reply, "orderId"))) {
+            (PURCHASE, Some(payment)) if state == RefundState::Done => Some(purchase_status(payment, &reply)?),
             // Only a query can prove a failure, because the response to a refused request has the same fields.
-            (REFUND, _) if state == RefundState::Done => {
-                parse_refund(&reply).map(|refund| refund.status(state))
-            }
+            (REFUND, _) if state == RefundState::Done => parse_refund(&reply).map(|refund| refund.status(state)),
             _ => None,
         };
         Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Stands))
@@ -166,10 +153,7 @@ impl Account for Unionpay {
                 ("txnSubType", "01"),
                 ("bizType", "000000"),
                 ("settleDate", &day.strftime("%m%d").to_string()),
-                (
-                    "txnTime",
-                    &format_beijing_time(self.context.transport.now_s(), TIME_FORMAT),
-                ),
+                ("txnTime", &format_beijing_time(self.context.transport.now_s(), TIME_FORMAT)),
                 ("fileType", "00"),
             ],
         )?;
@@ -177,9 +161,7 @@ impl Account for Unionpay {
         match field(&reply, "respCode") {
             "00" => {}
             "98" => {
-                return Err(Failure::Refused(
-                    "respCode 98: there is no file for that day".into(),
-                ));
+                return Err(Failure::Refused("respCode 98: there is no file for that day".into()));
             }
             _ => return Err(failure(&reply)),
         }
@@ -202,12 +184,9 @@ impl Unionpay {
             ("merId", self.merchant_id.as_str()),
             ("certId", self.serial.as_str()),
         ];
-        let mut fields: Fields = (common.iter().chain(params))
-            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
-            .collect();
-        let signature = self
-            .signer
-            .sign(unionpay::signed_text(&fields).as_bytes())?;
+        let mut fields: Fields =
+            (common.iter().chain(params)).map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+        let signature = self.signer.sign(unionpay::signed_text(&fields).as_bytes())?;
         fields.insert("signature".into(), signature);
         Ok(fields)
     }
@@ -259,10 +238,7 @@ impl Unionpay {
                 ("txnAmt", &refund.amount.to_string()),
                 ("backUrl", &self.context.webhook_url),
                 // The webhook echoes this field.
-                (
-                    "reqReserved",
-                    &format!("{}.{number}.{}", terms.id, terms.amount),
-                ),
+                ("reqReserved", &format!("{}.{number}.{}", terms.id, terms.amount)),
             ],
         )?;
         let reply = self.call(&request)?;
@@ -288,11 +264,7 @@ impl Unionpay {
         let reply = self.call(&request)?;
         match field(&reply, "respCode") {
             "34" => Ok(None),
-            "00" if field(&reply, "orderId") == number
-                && field(&reply, "merId") == self.merchant_id =>
-            {
-                Ok(Some(reply))
-            }
+            "00" if field(&reply, "orderId") == number && field(&reply, "merId") == self.merchant_id => Ok(Some(reply)),
             _ => Err(failure(&reply).inconclusive()),
         }
     }
@@ -301,11 +273,7 @@ impl Unionpay {
 /// Classifies a response code. The order number serves as the request ID.
 fn failure(reply: &Fields) -> Failure {
     let code = field(reply, "respCode");
-    let reason = reason(
-        &format!("respCode {code}"),
-        field(reply, "respMsg"),
-        field(reply, "orderId"),
-    );
+    let reason = reason(&format!("respCode {code}"), field(reply, "respMsg"), field(reply, "orderId"));
     match code {
         // The system is closed or busy.
         "02" | "06" => Failure::Unknown(reason),
@@ -336,9 +304,7 @@ fn parse_fields(text: &str) -> Fields {
         }
         letter == '&' && depth == 0
     });
-    (pairs.filter_map(|pair| pair.split_once('=')))
-        .map(|(name, value)| (name.to_owned(), value.to_owned()))
-        .collect()
+    (pairs.filter_map(|pair| pair.split_once('='))).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 /// Reads the result of a purchase or a refund. `A6` is a success with a flaw on UnionPay's side.
@@ -351,14 +317,8 @@ fn transaction_state(code: &str) -> RefundState {
 }
 
 fn purchase_status(payment: PaymentId, reply: &Fields) -> Result<PaymentStatus, Failure> {
-    let amount = field(reply, "txnAmt")
-        .parse()
-        .map_err(|_| missing("txnAmt"))?;
-    let currency = if field(reply, "currencyCode") == YUAN {
-        "CNY"
-    } else {
-        ""
-    };
+    let amount = field(reply, "txnAmt").parse().map_err(|_| missing("txnAmt"))?;
+    let currency = if field(reply, "currencyCode") == YUAN { "CNY" } else { "" };
     let id = safe_id(field(reply, "queryId"))?;
     Ok(paid(payment, vec![charge(id, amount, currency)]))
 }
@@ -368,12 +328,7 @@ fn parse_refund(reply: &Fields) -> Option<RefundRequest> {
     let mut parts = field(reply, "reqReserved").split('.');
     let (id, number) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
     Some(RefundRequest {
-        terms: PaymentTerms {
-            id,
-            amount: parts.next()?.parse().ok()?,
-            currency: "CNY".into(),
-            started_s: 0,
-        },
+        terms: PaymentTerms { id, amount: parts.next()?.parse().ok()?, currency: "CNY".into(), started_s: 0 },
         charge: safe_id(field(reply, "origQryId")).ok()?.to_owned(),
         number,
         amount: field(reply, "txnAmt").parse().ok()?,

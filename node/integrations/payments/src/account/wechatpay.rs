@@ -16,8 +16,8 @@ use super::probe::{Probe, require};
 use super::text::{format_beijing_time, id, integer, missing, query, refund_number, string};
 use super::wire::{Message, Request, Response};
 use super::{
-    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest,
-    Secret, WebhookEvent, charge, outside_refund, paid, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
+    charge, outside_refund, paid, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
@@ -53,10 +53,7 @@ impl Account for Wechatpay {
     ) -> Result<NextAction, Failure> {
         let body = self.order(terms, until_s, purchase)?;
         // `phone` is the buyer's IP address, if they use a mobile browser.
-        if let Some(address) = purchase
-            .phone
-            .filter(|it| self.h5 && is_visible_to(&self.api, *it))
-        {
+        if let Some(address) = purchase.phone.filter(|it| self.h5 && is_visible_to(&self.api, *it)) {
             match self.parse(self.post_h5(body.clone(), address)?) {
                 Ok(order) => {
                     let page = order["h5_url"].as_str().ok_or_else(|| missing("h5_url"))?;
@@ -80,8 +77,7 @@ impl Account for Wechatpay {
             // order exists, it may be open in the buyer's app.
             Err(error @ Failure::Refused(_)) => {
                 let number = terms.short_id()?;
-                let existing =
-                    self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
+                let existing = self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
                 if error_code(&existing) == "ORDERNOTEXIST" {
                     return Err(error);
                 }
@@ -90,9 +86,7 @@ impl Account for Wechatpay {
             }
             order => order?,
         };
-        let code = order["code_url"]
-            .as_str()
-            .ok_or_else(|| missing("code_url"))?;
+        let code = order["code_url"].as_str().ok_or_else(|| missing("code_url"))?;
         Ok(NextAction::Code(code.to_owned()))
     }
 
@@ -135,10 +129,7 @@ impl Account for Wechatpay {
         if status.is_open {
             closed?;
         }
-        Ok(PaymentStatus {
-            is_open: false,
-            ..status
-        })
+        Ok(PaymentStatus { is_open: false, ..status })
     }
 
     fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure> {
@@ -159,12 +150,8 @@ impl Account for Wechatpay {
         }
         let result = self.parse(response)?;
         match string(&result["status"]) {
-            "ABNORMAL" => Err(Failure::Blocked(
-                "ABNORMAL: finish the refund on the merchant platform".into(),
-            )),
-            status => {
-                refund.existing_status(refund_state(status), integer(&result["amount"]["refund"]))
-            }
+            "ABNORMAL" => Err(Failure::Blocked("ABNORMAL: finish the refund on the merchant platform".into())),
+            status => refund.existing_status(refund_state(status), integer(&result["amount"]["refund"])),
         }
     }
 
@@ -184,24 +171,12 @@ impl Account for Wechatpay {
         let Some(name) = data["out_refund_no"].as_str() else {
             return Ok(WebhookEvent::Nothing);
         };
-        let mut charge = charge(
-            id(&data["transaction_id"])?,
-            integer(&data["amount"]["total"])?,
-            "CNY",
-        );
+        let mut charge = charge(id(&data["transaction_id"])?, integer(&data["amount"]["total"])?, "CNY");
         let state = refund_state(string(&data["refund_status"]));
         let amount = integer(&data["amount"]["refund"])?;
         match refund_number(name) {
-            Some((_, number)) => charge.refunds.push(Refund {
-                number,
-                state,
-                amount,
-            }),
-            None => charge.outside.push(outside_refund(
-                data["refund_id"].as_str().unwrap_or(name),
-                state,
-                amount,
-            )),
+            Some((_, number)) => charge.refunds.push(Refund { number, state, amount }),
+            None => charge.outside.push(outside_refund(data["refund_id"].as_str().unwrap_or(name), state, amount)),
         }
         Ok(WebhookEvent::Stands(paid(payment, vec![charge])))
     }
@@ -212,8 +187,7 @@ impl Account for Wechatpay {
     }
 
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
-        let bill =
-            self.parse(self.get(&format!("/v3/bill/tradebill?bill_date={day}&bill_type=ALL"))?)?;
+        let bill = self.parse(self.get(&format!("/v3/bill/tradebill?bill_date={day}&bill_type=ALL"))?)?;
         let url = string(&bill["download_url"]);
         let path = &url[url.find("/v3/").ok_or_else(|| missing("download_url"))?..];
         // The file is not signed, but its hash was.
@@ -230,12 +204,7 @@ impl Account for Wechatpay {
 }
 
 impl Wechatpay {
-    fn order(
-        &self,
-        terms: &PaymentTerms,
-        until_s: u64,
-        purchase: &Purchase,
-    ) -> Result<Value, Failure> {
+    fn order(&self, terms: &PaymentTerms, until_s: u64, purchase: &Purchase) -> Result<Value, Failure> {
         Ok(json!({
             "appid": self.app_id,
             "mchid": self.merchant_id,
@@ -248,7 +217,8 @@ impl Wechatpay {
     }
 
     fn post_h5(&self, mut order: Value, phone: IpAddr) -> Result<Response, Failure> {
-        order["scene_info"] = json!({ "payer_client_ip": phone.to_canonical().to_string(), "h5_info": { "type": "Wap" } });
+        order["scene_info"] =
+            json!({ "payer_client_ip": phone.to_canonical().to_string(), "h5_info": { "type": "Wap" } });
         self.post("/v3/pay/transactions/h5", &order)
     }
 
@@ -260,9 +230,7 @@ impl Wechatpay {
             ciphertext: string(&resource["ciphertext"]),
         };
         wechatpay::decrypt(&self.api_v3_key.0, encrypted).map_err(|error| match error {
-            VerifyError::Wrong => {
-                Failure::Blocked("the API v3 key does not decrypt WeChat Pay's messages".into())
-            }
+            VerifyError::Wrong => Failure::Blocked("the API v3 key does not decrypt WeChat Pay's messages".into()),
             other => other.into(),
         })
     }
@@ -276,22 +244,17 @@ impl Wechatpay {
     }
 
     fn send(&self, request: Request) -> Result<Response, Failure> {
-        let random =
-            generate::<[u8; 16]>(&SystemRandom::new()).map_err(|_| missing("randomness"))?;
+        let random = generate::<[u8; 16]>(&SystemRandom::new()).map_err(|_| missing("randomness"))?;
         let (nonce, now_s) = (hex::encode(random.expose()), self.context.transport.now_s());
         let (method, path) = (request.method, &request.url[self.api.len()..]);
         let head = format!("{method}\n{path}\n{now_s}\n{nonce}\n");
-        let signature = self
-            .signer
-            .sign(&[head.as_bytes(), &request.message.body, b"\n"].concat())?;
+        let signature = self.signer.sign(&[head.as_bytes(), &request.message.body, b"\n"].concat())?;
         let (merchant, serial) = (&self.merchant_id, &self.serial);
         let authorization = format!(
             "WECHATPAY2-SHA256-RSA2048 mchid=\"{merchant}\",nonce_str=\"{nonce}\",timestamp=\"{now_s}\",\
              serial_no=\"{serial}\",signature=\"{signature}\""
         );
-        let mut request = request
-            .header("authorization", authorization)
-            .header("accept", "application/json");
+        let mut request = request.header("authorization", authorization).header("accept", "application/json");
         // While an account migrates from certificates to public keys, this header selects the responses' key.
         if let Some(key) = self.keys.keys().find(|key| key.starts_with("PUB_KEY_ID_")) {
             request = request.header("wechatpay-serial", key);
@@ -321,9 +284,7 @@ impl Wechatpay {
 
 /// Returns whether WeChat Pay has signed a message wrongly on purpose, to see that it is rejected.
 pub fn is_signature_test(message: &Message) -> bool {
-    message
-        .header("wechatpay-signature")
-        .starts_with("WECHATPAY/SIGNTEST/")
+    message.header("wechatpay-signature").starts_with("WECHATPAY/SIGNTEST/")
 }
 
 /// Returns whether the provider could see a phone at this address. An internal one is that of a proxy, and the H5 page
@@ -344,9 +305,7 @@ fn failure(response: &Response) -> Failure {
     let body = response.message.json();
     let reason = response.reason(string(&body["code"]), string(&body["message"]));
     match error_code(response).as_str() {
-        "USERACCOUNTABNORMAL" | "TRADEOVERDUE" | "OUTTRADENOUSED" | "TRADEERROR" => {
-            Failure::Refused(reason)
-        }
+        "USERACCOUNTABNORMAL" | "TRADEOVERDUE" | "OUTTRADENOUSED" | "TRADEERROR" => Failure::Refused(reason),
         "NOTENOUGH" | "MCHNOTEXISTS" => Failure::Blocked(reason),
         _ => response.classify(reason),
     }
@@ -380,16 +339,8 @@ mod tests {
 
     #[test]
     fn address_of_a_proxy_gets_no_h5_page() {
-        for (phone, is_visible) in [
-            ("203.0.113.7", true),
-            ("::ffff:127.0.0.1", false),
-            ("10.0.0.2", false),
-        ] {
-            assert_eq!(
-                is_visible_to("https://pay.example", phone.parse().unwrap()),
-                is_visible,
-                "{phone}"
-            );
+        for (phone, is_visible) in [("203.0.113.7", true), ("::ffff:127.0.0.1", false), ("10.0.0.2", false)] {
+            assert_eq!(is_visible_to("https://pay.example", phone.parse().unwrap()), is_visible, "{phone}");
         }
     }
 }

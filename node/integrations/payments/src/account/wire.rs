@@ -53,12 +53,7 @@ impl Message {
 
 impl Request {
     pub(super) fn get(url: String) -> Request {
-        Request {
-            method: "GET",
-            url,
-            message: Message::default(),
-            is_file: false,
-        }
+        Request { method: "GET", url, message: Message::default(), is_file: false }
     }
 
     pub(super) fn form(url: String, body: String) -> Request {
@@ -82,18 +77,11 @@ impl Request {
     }
 
     pub(super) fn for_file(self) -> Request {
-        Request {
-            is_file: true,
-            ..self
-        }
+        Request { is_file: true, ..self }
     }
 
     pub fn answer_bytes_max(&self) -> u64 {
-        if self.is_file {
-            FILE_BYTES_MAX
-        } else {
-            RESPONSE_BYTES_MAX
-        }
+        if self.is_file { FILE_BYTES_MAX } else { RESPONSE_BYTES_MAX }
     }
 }
 
@@ -105,11 +93,8 @@ impl Response {
     /// Describes an error with the provider's code, message and request ID.
     pub(super) fn reason(&self, code: &str, message: &str) -> String {
         let body = self.message.json();
-        let ids = [
-            self.message.header("request-id"),
-            self.message.header("paypal-debug-id"),
-            string(&body["debug_id"]),
-        ];
+        let ids =
+            [self.message.header("request-id"), self.message.header("paypal-debug-id"), string(&body["debug_id"])];
         let id = ids.into_iter().find(|id| !id.is_empty()).unwrap_or("");
         reason(&format!("HTTP {} {code}", self.status), message, id)
     }

@@ -36,9 +36,5 @@ pub fn check_body(key: &str, body: &[u8], signature: &str) -> Result<(), VerifyE
     let byte = |at: usize| u8::from_str_radix(key.get(at..at + 2)?, 16).ok();
     let key: Option<Vec<u8>> = (0..key.len()).step_by(2).map(byte).collect();
     let expected = mac(&key.ok_or(VerifyError::Key)?, &[body]);
-    if ct_eq(expected.as_ref(), &base64(signature)?) {
-        Ok(())
-    } else {
-        Err(VerifyError::Wrong)
-    }
+    if ct_eq(expected.as_ref(), &base64(signature)?) { Ok(()) } else { Err(VerifyError::Wrong) }
 }

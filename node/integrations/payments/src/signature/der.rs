@@ -5,10 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use der::asn1::{AnyRef, BitStringRef};
 use der::{Decode as _, Reader as _, SliceReader, Tag, TagNumber, Tagged as _};
 
-const VERSION: Tag = Tag::ContextSpecific {
-    constructed: true,
-    number: TagNumber(0),
-};
+const VERSION: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber(0) };
 
 /// Returns the bytes of a PEM text. Its first and last line may be missing, as in Alipay's console.
 pub(super) fn decode(pem: &str) -> Option<Vec<u8>> {
@@ -104,10 +101,7 @@ mod tests {
         let validity = value(0x30, &[b"\x17\x0d200101000000Z\x18\x0f20601231235959Z"]);
         let subject = value(0x30, &[b"holder"]);
         let key = value(0x30, &[&empty, &value(3, &[b"\0key"])]);
-        let signed = value(
-            0x30,
-            &[version, &serial, &empty, &empty, &validity, &subject, &key],
-        );
+        let signed = value(0x30, &[version, &serial, &empty, &empty, &validity, &subject, &key]);
         let signature = value(3, &[b"\0signature"]);
         (value(0x30, &[&signed, &empty, &signature]), signed)
     }

@@ -16,12 +16,7 @@ pub struct Headers<'a> {
 }
 
 /// `pem` is PayPal's public key or certificate, and `webhook_id` is PayPal's ID for our webhook endpoint.
-pub fn check(
-    pem: &str,
-    headers: Headers<'_>,
-    webhook_id: &str,
-    body: &[u8],
-) -> Result<(), VerifyError> {
+pub fn check(pem: &str, headers: Headers<'_>, webhook_id: &str, body: &[u8]) -> Result<(), VerifyError> {
     let Headers { id, time, .. } = headers;
     let signed = format!("{id}|{time}|{webhook_id}|{}", crc32fast::hash(body));
     check_rsa(pem, signed.as_bytes(), headers.signature)

@@ -70,9 +70,5 @@ pub fn check(key: &Key, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result
             _ => false,
         }
     };
-    if headers.signature.split_whitespace().any(is_valid) {
-        Ok(())
-    } else {
-        Err(VerifyError::Wrong)
-    }
+    if headers.signature.split_whitespace().any(is_valid) { Ok(()) } else { Err(VerifyError::Wrong) }
 }

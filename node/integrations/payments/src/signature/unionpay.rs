@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use ring::digest::{SHA256, digest};
-use ring::signature::{
-    RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY, RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey,
-};
+use ring::signature::{RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY, RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey};
 
 use super::{VerifyError, check_rsa, der};
 
@@ -54,14 +52,10 @@ fn check_certificate(issuer: &Issuer, pem: &str, now_s: u64) -> Result<(), Verif
     let certificate = der::certificate(&bytes).ok_or(VerifyError::Unreadable)?;
     let key = der::rsa_key(&issuer.pem).ok_or(VerifyError::Key)?;
     // The authority still issues certificates with SHA-1.
-    let algorithms = [
-        &RSA_PKCS1_2048_8192_SHA256,
-        &RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY,
-    ];
+    let algorithms = [&RSA_PKCS1_2048_8192_SHA256, &RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY];
     let is_issued = algorithms.into_iter().any(|algorithm| {
         let key = UnparsedPublicKey::new(algorithm, &key);
-        key.verify(certificate.signed, certificate.signature)
-            .is_ok()
+        key.verify(certificate.signed, certificate.signature).is_ok()
     });
     // Every merchant has a certificate from the same CA. The holder is the third part of the common name.
     let subject = String::from_utf8_lossy(certificate.subject);
@@ -70,9 +64,5 @@ fn check_certificate(issuer: &Issuer, pem: &str, now_s: u64) -> Result<(), Verif
     let now = Timestamp::from_second(now_s as i64).map_err(|_| VerifyError::Unreadable)?;
     let now = now.strftime("%Y%m%d%H%M%SZ").to_string();
     let [from, until] = certificate.validity;
-    if is_issued && is_unionpay && (from..=until).contains(&now) {
-        Ok(())
-    } else {
-        Err(VerifyError::Wrong)
-    }
+    if is_issued && is_unionpay && (from..=until).contains(&now) { Ok(()) } else { Err(VerifyError::Wrong) }
 }

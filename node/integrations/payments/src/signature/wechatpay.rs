@@ -33,8 +33,7 @@ pub struct EncryptedResource<'a> {
 /// Decrypts a payload with the merchant's 32-byte APIv3 key.
 pub fn decrypt(key: &str, sealed: EncryptedResource<'_>) -> Result<Vec<u8>, VerifyError> {
     let key = UnboundKey::new(&AES_256_GCM, key.as_bytes()).map_err(|_| VerifyError::Key)?;
-    let nonce: [u8; NONCE_LEN] =
-        (sealed.nonce.as_bytes().try_into()).map_err(|_| VerifyError::Unreadable)?;
+    let nonce: [u8; NONCE_LEN] = (sealed.nonce.as_bytes().try_into()).map_err(|_| VerifyError::Unreadable)?;
     let mut text = base64(sealed.ciphertext)?;
     let aad = Aad::from(sealed.associated_data.as_bytes());
     let nonce = Nonce::assume_unique_for_key(nonce);

@@ -23,12 +23,8 @@ pub struct CalendarEntry {
 
 pub(super) fn file(notice: &Notice) -> String {
     let (details, calendar) = (&notice.details, &notice.details.calendar);
-    let entries = calendar.entries.iter().map(|it| {
-        (
-            it.id.clone(),
-            Visit::of_event(it.starts_at_ms, it.ends_at_ms.unwrap_or(0)),
-        )
-    });
+    let entries =
+        calendar.entries.iter().map(|it| (it.id.clone(), Visit::of_event(it.starts_at_ms, it.ends_at_ms.unwrap_or(0))));
     let file = onsale_units::calendar::Calendar {
         entries: entries.collect(),
         revision: calendar.revision,

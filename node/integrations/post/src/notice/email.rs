@@ -55,10 +55,12 @@ impl Notice {
                 continue;
             }
             inline.extend_from_slice(&section.inline);
-            attachments.extend(section.attachments.iter().map(|file| Attachment {
-                name: file.name.replace('.', &format!("-{number}.")),
-                ..file.clone()
-            }));
+            attachments.extend(
+                section
+                    .attachments
+                    .iter()
+                    .map(|file| Attachment { name: file.name.replace('.', &format!("-{number}.")), ..file.clone() }),
+            );
         }
         let rows = String::from_iter(sections.iter().map(|it| it.html.as_str()));
         let logo = organiser.logo.iter().map(|(logo, ..)| logo.clone());
@@ -77,21 +79,13 @@ impl Notice {
         // The email has the organiser's message once.
         self.details.organiser.message.clear();
         let (wording, (inline, attachments)) = (Wording::new(&self), self.files());
-        EmailSection {
-            text: plain::order(&self, &wording),
-            html: html::appendix(&self, &wording),
-            inline,
-            attachments,
-        }
+        EmailSection { text: plain::order(&self, &wording), html: html::appendix(&self, &wording), inline, attachments }
     }
 
     /// Returns the request to confirm a consent to marketing, which had this wording.
     pub fn opt_in_section(&self, wording: &str, link: &str) -> EmailSection {
         let language = self.phrases();
-        let (title, label) = (
-            language.text("opt_in.title"),
-            language.text("opt_in.button"),
-        );
+        let (title, label) = (language.text("opt_in.title"), language.text("opt_in.button"));
         let text = single_line(&language.fill("opt_in.text", &[("wording", wording)]));
         EmailSection {
             html: html::request(self, title, &text, label, link),
@@ -151,16 +145,9 @@ mod tests {
             event: event.into(),
             order: "1".into(),
             about: NoticeKind::Tickets {
-                tickets: vec![NoticeTicket {
-                    code: event.into(),
-                    png: vec![1],
-                    ..Default::default()
-                }],
+                tickets: vec![NoticeTicket { code: event.into(), png: vec![1], ..Default::default() }],
             },
-            details: Details {
-                pdf: vec![1],
-                ..Details::default()
-            },
+            details: Details { pdf: vec![1], ..Details::default() },
         };
         let email = notice("Outward").email_with(&[notice("<Return>").into_section()]);
         assert!(email.text.contains("<Return>") && email.html.contains("&lt;Return&gt;"));

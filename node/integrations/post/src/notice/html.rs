@@ -18,8 +18,7 @@ const RULE: &str = "1px solid #d9dde5";
 const LOGO_WIDTH_MAX: f64 = 220.0;
 const LOGO_HEIGHT_MAX: f64 = 64.0;
 /// Outlook ignores `max-width`, so it gets a table of a fixed width in conditional comments.
-const OUTLOOK_START: &str =
-    r#"<!--[if mso]><table role="presentation" width="560"><tr><td><![endif]-->"#;
+const OUTLOOK_START: &str = r#"<!--[if mso]><table role="presentation" width="560"><tr><td><![endif]-->"#;
 const OUTLOOK_END: &str = "<!--[if mso]></td></tr></table><![endif]-->";
 
 /// `sections` has the rows of the other orders that the email confirms, as HTML.
@@ -72,10 +71,8 @@ fn content(notice: &Notice, wording: &Wording, sections: &str) -> Markup {
     let rows = html! {
         (row("", body)) (section(bank_details(notice))) (order(notice, wording)) (PreEscaped(sections))
     };
-    let card_style = format!(
-        "padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {}",
-        brand.fill
-    );
+    let card_style =
+        format!("padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {}", brand.fill);
     let card = html! { (masthead(organiser, brand)) (table(rows)) };
     let footer_style = format!("padding:16px 20px;{MUTED}font-size:13px");
     html! {
@@ -96,13 +93,7 @@ pub(super) fn appendix(notice: &Notice, wording: &Wording) -> String {
 }
 
 /// Returns a framed row that asks the reader to follow a link.
-pub(super) fn request(
-    notice: &Notice,
-    title: &str,
-    text: &str,
-    label: &str,
-    address: &str,
-) -> String {
+pub(super) fn request(notice: &Notice, title: &str, text: &str, label: &str, address: &str) -> String {
     let content = html! {
         (heading("margin:0 0 6px;font-size:17px", title))
         (paragraph("margin:0 0 12px;font-size:14px", text))
@@ -163,10 +154,7 @@ fn event(notice: &Notice) -> Markup {
         (div("margin-top:4px", &details.venue))
         (div(MUTED, &details.address))
     };
-    table(row(
-        "padding:16px;background-color:#f4f4f6;border-radius:8px",
-        content,
-    ))
+    table(row("padding:16px;background-color:#f4f4f6;border-radius:8px", content))
 }
 
 fn bank_details(notice: &Notice) -> Markup {
@@ -181,20 +169,15 @@ fn bank_details(notice: &Notice) -> Markup {
 }
 
 fn button(label: &str, address: &str, Brand { fill, on_fill, .. }: Brand) -> Markup {
-    let style =
-        format!("display:block;padding:13px;color:{on_fill};font-weight:bold;text-decoration:none");
-    let cell =
-        format!("background-color:{fill};border-radius:8px;text-align:center;mso-padding-alt:13px");
+    let style = format!("display:block;padding:13px;color:{on_fill};font-weight:bold;text-decoration:none");
+    let cell = format!("background-color:{fill};border-radius:8px;text-align:center;mso-padding-alt:13px");
     table(row(&cell, link(address, &style, label)))
 }
 
 fn ticket(notice: &Notice, number: usize, ticket: &NoticeTicket) -> Markup {
     let language = notice.phrases();
     let (position, count) = (number.to_string(), notice.tickets().len().to_string());
-    let caption = language.fill(
-        "ticket.caption",
-        &[("number", &position), ("count", &count)],
-    );
+    let caption = language.fill("ticket.caption", &[("number", &position), ("count", &count)]);
     let content = html! {
         (div(MUTED, &caption))
         @if !ticket.place.is_empty() {
@@ -249,11 +232,7 @@ fn footer(organiser: &Organiser, brand: Brand, wording: &Wording) -> Markup {
         html! { (safe_line(&organiser.phone)) },
     ];
     if !organiser.email.is_empty() {
-        let address = organiser
-            .email
-            .replace('%', "%25")
-            .replace('?', "%3F")
-            .replace('#', "%23");
+        let address = organiser.email.replace('%', "%25").replace('?', "%3F").replace('#', "%23");
         contact.push(link(&format!("mailto:{address}"), &style, &organiser.email));
     }
     if is_web_address(&organiser.website) {
@@ -340,10 +319,7 @@ fn typed_text(text: &str) -> Markup {
 }
 
 fn lines(text: &str) -> Markup {
-    with_breaks(
-        text.trim().lines().map(|line| html! { (safe_line(line)) }),
-        1,
-    )
+    with_breaks(text.trim().lines().map(|line| html! { (safe_line(line)) }), 1)
 }
 
 /// Puts `count` line breaks between the parts.

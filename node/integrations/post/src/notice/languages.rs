@@ -47,15 +47,10 @@ impl Languages {
     fn new(translations: Translations) -> Languages {
         let locales = onsale_locale::Languages::new(&CATALOGUE, &translations);
         let all = locales.all().iter().chain(locales.regions());
-        let all = Arc::from_iter(all.map(|locale| Language {
-            tag: locale.tag().to_ascii_lowercase(),
-            locale: locale.clone(),
-        }));
-        Languages {
-            all,
-            locales,
-            translations,
-        }
+        let all = Arc::from_iter(
+            all.map(|locale| Language { tag: locale.tag().to_ascii_lowercase(), locale: locale.clone() }),
+        );
+        Languages { all, locales, translations }
     }
 
     /// Returns the closest language: for `de-AT` that is `de-at`, then `de`, then English.
@@ -105,11 +100,7 @@ impl Language {
 
     /// Redirects the key of a phrase that the shop shares.
     fn key(&self, key: &str) -> String {
-        if self.locale.has(key) {
-            key.to_owned()
-        } else {
-            format!("common.{key}")
-        }
+        if self.locale.has(key) { key.to_owned() } else { format!("common.{key}") }
     }
 
     pub fn labelled(&self, label: &str, value: &str) -> String {
@@ -177,26 +168,15 @@ mod tests {
     #[test]
     fn released_toml_file_keeps_every_phrase() {
         let all = Languages::load(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released")).unwrap();
-        let tables: toml::Table = include_str!("../../tests/released/en.toml")
-            .parse()
-            .unwrap();
+        let tables: toml::Table = include_str!("../../tests/released/en.toml").parse().unwrap();
         for (table, phrases) in &tables {
             for (key, phrase) in phrases.as_table().unwrap() {
-                assert_eq!(
-                    all.find("en").text(&format!("{table}.{key}")),
-                    phrase.as_str().unwrap()
-                );
+                assert_eq!(all.find("en").text(&format!("{table}.{key}")), phrase.as_str().unwrap());
             }
         }
         let at = jiff::civil::date(2031, 3, 1).at(0, 5, 0, 0);
-        assert_eq!(
-            all.find("").date("date.long", at),
-            "Saturday, 1 March 2031, 00:05"
-        );
-        assert_eq!(
-            all.find("zh-Hans-CN").seat("Stalls", "6", "18", false),
-            "Stalls，6排，18座"
-        );
+        assert_eq!(all.find("").date("date.long", at), "Saturday, 1 March 2031, 00:05");
+        assert_eq!(all.find("zh-Hans-CN").seat("Stalls", "6", "18", false), "Stalls，6排，18座");
     }
 
     #[test]
@@ -204,17 +184,8 @@ mod tests {
         let all = Languages::default();
         let english = all.find("en");
         assert_eq!(english.seat("Floor", "", "", false), "Floor");
-        assert_eq!(
-            english.seat("Hall", "4", "2", true),
-            "Hall, Table 4, Seat 2"
-        );
-        assert_eq!(
-            english.seat("Hall", "Row 4", "2号", false),
-            "Hall, Row 4, 2号"
-        );
-        assert_eq!(
-            english.seat("Hall", "VIII", "2a", false),
-            "Hall, Row VIII, Seat 2a"
-        );
+        assert_eq!(english.seat("Hall", "4", "2", true), "Hall, Table 4, Seat 2");
+        assert_eq!(english.seat("Hall", "Row 4", "2号", false), "Hall, Row 4, 2号");
+        assert_eq!(english.seat("Hall", "VIII", "2a", false), "Hall, Row VIII, Seat 2a");
     }
 }

@@ -13,10 +13,7 @@ impl Notice {
 
     pub(crate) fn unsubscribe_url(&self) -> Option<&str> {
         match &self.about {
-            NoticeKind::Mailing {
-                unsubscribe_url: url,
-                ..
-            } if is_web_address(url) => Some(url),
+            NoticeKind::Mailing { unsubscribe_url: url, .. } if is_web_address(url) => Some(url),
             _ => None,
         }
     }
@@ -28,8 +25,7 @@ mod tests {
 
     #[test]
     fn typed_text_stays_text_and_links_are_not_rewritten() {
-        let body =
-            "<img src=x> { $event }\n\nSee https://opera.example/?a=\"b\"&c. javascript:alert(1)";
+        let body = "<img src=x> { $event }\n\nSee https://opera.example/?a=\"b\"&c. javascript:alert(1)";
         let notice = Notice {
             to: String::new(),
             name: String::new(),
@@ -47,17 +43,7 @@ mod tests {
         assert_eq!(email.subject, "<b> Bcc: x");
         assert!(email.text.starts_with(body) && email.text.ends_with("https://shop.example/u\n"));
         assert!(!email.html.contains("<img") && !email.html.contains("<b>"));
-        let links = email
-            .html
-            .split("href=\"")
-            .skip(1)
-            .filter_map(|it| it.split('"').next());
-        assert_eq!(
-            Vec::from_iter(links),
-            [
-                "https://opera.example/?a=&quot;b&quot;&amp;c",
-                "https://shop.example/u"
-            ]
-        );
+        let links = email.html.split("href=\"").skip(1).filter_map(|it| it.split('"').next());
+        assert_eq!(Vec::from_iter(links), ["https://opera.example/?a=&quot;b&quot;&amp;c", "https://shop.example/u"]);
     }
 }

@@ -17,11 +17,7 @@ pub(crate) struct PlainText {
 impl Notice {
     pub(crate) fn plain_text(&self) -> PlainText {
         let wording = Wording::new(self);
-        PlainText {
-            text: body(self, &wording, &[]),
-            sms: sms(self, &wording),
-            subject: wording.subject,
-        }
+        PlainText { text: body(self, &wording, &[]), sms: sms(self, &wording), subject: wording.subject }
     }
 }
 
@@ -34,14 +30,11 @@ pub(super) fn body(notice: &Notice, wording: &Wording, sections: &[EmailSection]
         order(notice, wording),
     ];
     blocks.extend(sections.iter().map(|section| section.text.clone()));
-    let postal = [organiser.name.as_str()]
-        .into_iter()
-        .chain(organiser.address.lines());
+    let postal = [organiser.name.as_str()].into_iter().chain(organiser.address.lines());
     let contact = [&organiser.email, &organiser.phone, &organiser.website].map(String::as_str);
     blocks.extend([block(postal.chain(contact)), paragraphs(&organiser.footer)]);
     if let Some(url) = notice.unsubscribe_url() {
-        let [reason, label] =
-            ["mailing.reason", "mailing.unsubscribe"].map(|key| notice.phrases().text(key));
+        let [reason, label] = ["mailing.reason", "mailing.unsubscribe"].map(|key| notice.phrases().text(key));
         blocks.push(block([reason, label, url]));
     }
     blocks.retain(|block| !block.is_empty());
@@ -118,13 +111,7 @@ fn sms(notice: &Notice, wording: &Wording) -> String {
     }
     // The recipient of a gift has no order, so the ticket's number serves as the reference.
     let (label, reference) = match (&notice.about, notice.tickets()) {
-        (
-            NoticeKind::Issued {
-                reason: IssueReason::Gift,
-                ..
-            },
-            [ticket],
-        ) => ("label.number", &ticket.number),
+        (NoticeKind::Issued { reason: IssueReason::Gift, .. }, [ticket]) => ("label.number", &ticket.number),
         _ if details.order_number.is_empty() => ("label.order", &notice.order),
         _ => ("label.order", &details.order_number),
     };
@@ -142,6 +129,5 @@ fn sms(notice: &Notice, wording: &Wording) -> String {
 
 /// Replaces typographic spaces and apostrophes. One character outside GSM-7 halves the room in an SMS.
 fn without_typography(text: &str) -> String {
-    text.replace(['\u{a0}', '\u{202f}', '\u{2009}'], " ")
-        .replace('’', "'")
+    text.replace(['\u{a0}', '\u{202f}', '\u{2009}'], " ").replace('’', "'")
 }

@@ -70,8 +70,7 @@ impl Wording {
             greeting: single_line(&greeting),
             text: single_line(&text(notice, occasion)),
             more: single_line(&language.paragraph(&more)),
-            link: is_web_address(&details.link)
-                .then(|| (language.text(button).to_owned(), details.link.clone())),
+            link: is_web_address(&details.link).then(|| (language.text(button).to_owned(), details.link.clone())),
             instructions: instructions(notice),
             small_print: small_print(notice),
         }
@@ -79,11 +78,8 @@ impl Wording {
 }
 
 pub(crate) fn is_web_address(text: &str) -> bool {
-    let scheme = text
-        .split_once("://")
-        .map(|(scheme, _)| scheme.to_ascii_lowercase());
-    matches!(scheme.as_deref(), Some("http" | "https"))
-        && !text.contains(|c: char| c.is_whitespace() || c.is_control())
+    let scheme = text.split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
+    matches!(scheme.as_deref(), Some("http" | "https")) && !text.contains(|c: char| c.is_whitespace() || c.is_control())
 }
 
 /// Returns the occasion's table in the language files.
@@ -105,9 +101,7 @@ fn occasion(notice: &Notice) -> &'static str {
         NoticeKind::Offered { .. } => "resale_offered",
         NoticeKind::Refund { .. } => "refund",
         NoticeKind::Reversal { tickets, .. } => match tickets {
-            TicketOutcome::Returned | TicketOutcome::Unchanged | TicketOutcome::Exchanged => {
-                "refund"
-            }
+            TicketOutcome::Returned | TicketOutcome::Unchanged | TicketOutcome::Exchanged => "refund",
             TicketOutcome::Voided(1) => "voided_one",
             TicketOutcome::Voided(_) => "voided",
             TicketOutcome::ChargedBack => "chargeback",
@@ -143,8 +137,7 @@ fn phrase(notice: &Notice, key: &str) -> String {
 fn text(notice: &Notice, occasion: &str) -> String {
     let (language, key) = (notice.phrases(), format!("{occasion}.text"));
     let event = ("event", notice.event.as_str());
-    let fill_with =
-        |key: &str, name: &str, value: &str| language.fill(key, &[event, (name, value)]);
+    let fill_with = |key: &str, name: &str, value: &str| language.fill(key, &[event, (name, value)]);
     let fill = |key: &str| language.fill(key, &[event]);
     match &notice.about {
         NoticeKind::Order { total: amount, .. }
@@ -159,33 +152,22 @@ fn text(notice: &Notice, occasion: &str) -> String {
             language.fill(&key, &[event, ("amount", amount), ("time", until)])
         }
         NoticeKind::Given { ticket } => fill_with(&key, "ticket", ticket),
-        NoticeKind::Offered { ticket, price } => {
-            language.fill(&key, &[event, ("ticket", ticket), ("amount", price)])
-        }
+        NoticeKind::Offered { ticket, price } => language.fill(&key, &[event, ("ticket", ticket), ("amount", price)]),
         NoticeKind::OpeningSoon { at: time }
         | NoticeKind::YourTurn { until: time }
         | NoticeKind::WaitingList { until: time } => fill_with(&key, "time", time),
-        NoticeKind::Moved { to, answer_until } if answer_until.is_empty() => {
-            fill_with(&key, "to", to)
+        NoticeKind::Moved { to, answer_until } if answer_until.is_empty() => fill_with(&key, "to", to),
+        NoticeKind::Moved { to, answer_until } => {
+            language.paragraph(&[fill_with(&key, "to", to), fill_with("update.refund", "time", answer_until)])
         }
-        NoticeKind::Moved { to, answer_until } => language.paragraph(&[
-            fill_with(&key, "to", to),
-            fill_with("update.refund", "time", answer_until),
-        ]),
-        NoticeKind::Reversal {
-            refunds, tickets, ..
-        } => {
-            let refunds = refunds
-                .iter()
-                .map(|(method, amount)| fill_with(refund_phrase(*method), "amount", amount));
+        NoticeKind::Reversal { refunds, tickets, .. } => {
+            let refunds = refunds.iter().map(|(method, amount)| fill_with(refund_phrase(*method), "amount", amount));
             let mut sentences = Vec::from_iter(refunds);
             match tickets {
                 TicketOutcome::Returned => {}
                 TicketOutcome::Unchanged => sentences.push(fill("refund.goodwill")),
                 TicketOutcome::Exchanged => sentences.push(fill("refund.exchange")),
-                TicketOutcome::Voided(count) => {
-                    sentences.insert(0, fill_with(&key, "count", &count.to_string()))
-                }
+                TicketOutcome::Voided(count) => sentences.insert(0, fill_with(&key, "count", &count.to_string())),
                 TicketOutcome::ChargedBack => sentences.insert(0, fill(&key)),
                 TicketOutcome::Resold { profit } => {
                     sentences.insert(0, fill(&key));
@@ -219,10 +201,7 @@ fn refund_phrase(method: RefundMethod) -> &'static str {
 
 /// Only a gift card spells its code out.
 fn is_gift_card(notice: &Notice) -> bool {
-    notice
-        .tickets()
-        .iter()
-        .any(|it| it.details.iter().any(|(_, value)| *value == it.code))
+    notice.tickets().iter().any(|it| it.details.iter().any(|(_, value)| *value == it.code))
 }
 
 fn instructions(notice: &Notice) -> String {
@@ -237,21 +216,14 @@ fn instructions(notice: &Notice) -> String {
     if notice.details.is_group_waiting {
         return more;
     }
-    let attached = if is_gift_card(notice) {
-        "gift_card.attached"
-    } else {
-        "ticket.attached"
-    };
+    let attached = if is_gift_card(notice) { "gift_card.attached" } else { "ticket.attached" };
     language.paragraph(&[more.as_str(), language.text(attached)])
 }
 
 fn small_print(notice: &Notice) -> Vec<String> {
     let (language, details) = (notice.phrases(), &notice.details);
     let mut lines = Vec::new();
-    for (label, value) in [
-        ("label.order", &details.order_number),
-        ("label.order_id", &notice.order),
-    ] {
+    for (label, value) in [("label.order", &details.order_number), ("label.order_id", &notice.order)] {
         if !value.is_empty() {
             lines.push(language.labelled(language.text(label), value));
         }
@@ -280,11 +252,7 @@ mod tests {
             language: "en".into(),
             event: String::new(),
             order: String::new(),
-            about: NoticeKind::Issued {
-                reason: IssueReason::Replaced,
-                total: String::new(),
-                tickets: vec![card],
-            },
+            about: NoticeKind::Issued { reason: IssueReason::Replaced, total: String::new(), tickets: vec![card] },
             details: Details::default(),
         });
         assert_eq!(wording.title, "New gift card code");

@@ -10,9 +10,7 @@ use ureq::http::Uri;
 
 use super::{Call, Message, encode, failure, receipt};
 use crate::http::Reply;
-use crate::{
-    DeliveryError, DestinationConfig, EventChange, IssueReason, Notice, NoticeKind, Receipt, text,
-};
+use crate::{DeliveryError, DestinationConfig, EventChange, IssueReason, Notice, NoticeKind, Receipt, text};
 
 const ALGORITHM: &str = "ACS3-HMAC-SHA256";
 const VALUE_CHARS_MAX: usize = 35;
@@ -81,30 +79,21 @@ pub enum Variable {
 impl TemplateKind {
     fn from_notice(notice: &Notice) -> TemplateKind {
         match &notice.about {
-            NoticeKind::Issued {
-                reason: IssueReason::Gift,
-                ..
-            } => TemplateKind::GiftReceived,
+            NoticeKind::Issued { reason: IssueReason::Gift, .. } => TemplateKind::GiftReceived,
             NoticeKind::Issued { total, .. } if total.is_empty() => TemplateKind::Tickets,
             NoticeKind::Issued { .. } => TemplateKind::Order,
             NoticeKind::Given { .. } => TemplateKind::GiftGiven,
             NoticeKind::Offered { .. } => TemplateKind::ResaleOffered,
             NoticeKind::YourTurn { .. } => TemplateKind::YourTurn,
             NoticeKind::WaitingList { .. } => TemplateKind::WaitingList,
-            NoticeKind::Test
-            | NoticeKind::SignIn { .. }
-            | NoticeKind::Phrased { .. }
-            | NoticeKind::Mailing { .. } => TemplateKind::Test,
-            NoticeKind::Moved { .. } if notice.details.change == EventChange::Venue => {
-                TemplateKind::NewVenue
+            NoticeKind::Test | NoticeKind::SignIn { .. } | NoticeKind::Phrased { .. } | NoticeKind::Mailing { .. } => {
+                TemplateKind::Test
             }
+            NoticeKind::Moved { .. } if notice.details.change == EventChange::Venue => TemplateKind::NewVenue,
             NoticeKind::Order { .. } => TemplateKind::Order,
             NoticeKind::Tickets { .. } => TemplateKind::Tickets,
             NoticeKind::OpeningSoon { .. } => TemplateKind::OpeningSoon,
-            NoticeKind::Reversal {
-                tickets: crate::TicketOutcome::Resold { .. },
-                ..
-            } => TemplateKind::Refund,
+            NoticeKind::Reversal { tickets: crate::TicketOutcome::Resold { .. }, .. } => TemplateKind::Refund,
             NoticeKind::Reversal { refunds, .. } if refunds.is_empty() => TemplateKind::Voided,
             NoticeKind::Refund { .. } | NoticeKind::Reversal { .. } => TemplateKind::Refund,
             NoticeKind::Moved { .. } => TemplateKind::Moved,
@@ -124,17 +113,13 @@ impl TemplateKind {
                     | TemplateKind::WaitingList
                     | TemplateKind::Test
             ),
-            Variable::Amount => matches!(
-                self,
-                TemplateKind::Order | TemplateKind::Refund | TemplateKind::ResaleOffered
-            ),
+            Variable::Amount => {
+                matches!(self, TemplateKind::Order | TemplateKind::Refund | TemplateKind::ResaleOffered)
+            }
             Variable::Time => matches!(self, TemplateKind::OpeningSoon | TemplateKind::Moved),
             Variable::Until => matches!(
                 self,
-                TemplateKind::Moved
-                    | TemplateKind::NewVenue
-                    | TemplateKind::YourTurn
-                    | TemplateKind::WaitingList
+                TemplateKind::Moved | TemplateKind::NewVenue | TemplateKind::YourTurn | TemplateKind::WaitingList
             ),
         }
     }
@@ -150,9 +135,7 @@ impl Variable {
             | NoticeKind::Reversal { amount, .. } => (&**amount, "", ""),
             NoticeKind::OpeningSoon { at } => ("", &**at, ""),
             NoticeKind::Moved { to, answer_until } => ("", &**to, &**answer_until),
-            NoticeKind::YourTurn { until } | NoticeKind::WaitingList { until } => {
-                ("", "", &**until)
-            }
+            NoticeKind::YourTurn { until } | NoticeKind::WaitingList { until } => ("", "", &**until),
             NoticeKind::Tickets { .. }
             | NoticeKind::Given { .. }
             | NoticeKind::Cancelled
@@ -174,10 +157,7 @@ impl Variable {
             Variable::Date => ("date", &*notice.details.short_date),
             Variable::Venue => ("venue", &*notice.details.venue),
         };
-        let value = text::single_line(value)
-            .chars()
-            .take(VALUE_CHARS_MAX)
-            .collect();
+        let value = text::single_line(value).chars().take(VALUE_CHARS_MAX).collect();
         (name, value)
     }
 }
@@ -188,9 +168,7 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
         return Err("to: must not have a path or query for this service".into());
     }
     if config.templates.is_empty() {
-        return Err(
-            "templates: this service sends only approved templates. Configure at least one".into(),
-        );
+        return Err("templates: this service sends only approved templates. Configure at least one".into());
     }
     for (kind, template) in &config.templates {
         let name = json!(kind);
@@ -199,10 +177,7 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
         }
         let mut variables = template.variables.iter();
         if let Some(variable) = variables.find(|it| !kind.provides(**it)) {
-            return Err(format!(
-                "templates: {name} has no variable {}",
-                json!(variable)
-            ));
+            return Err(format!("templates: {name} has no variable {}", json!(variable)));
         }
     }
     Ok(())
@@ -218,11 +193,7 @@ pub(super) fn build_request(
     let Some(template) = config.templates.get(&kind) else {
         return Ok(None);
     };
-    let values: Value = template
-        .variables
-        .iter()
-        .map(|it| it.name_and_value(message.notice))
-        .collect();
+    let values: Value = template.variables.iter().map(|it| it.name_and_value(message.notice)).collect();
     // The signature needs these sorted by name.
     let query = encode(&[
         ("OutId", message.id),
@@ -231,18 +202,12 @@ pub(super) fn build_request(
         ("TemplateCode", &template.code),
         ("TemplateParam", &values.to_string()),
     ]);
-    let nonce: [u8; 16] = generate(&SystemRandom::new())
-        .map_err(DeliveryError::retryable)?
-        .expose();
+    let nonce: [u8; 16] = generate(&SystemRandom::new()).map_err(DeliveryError::retryable)?.expose();
     let host = uri.authority().map_or("", |authority| authority.as_str());
     let mut headers = headers(host, Timestamp::now(), hex::encode(nonce));
     let signature = authorization(&config.user, &config.secret, &query, &headers);
     headers.push(("authorization", signature));
-    Ok(Some(Call {
-        url: format!("{}/?{query}", config.to.trim_end_matches('/')),
-        headers,
-        body: String::new(),
-    }))
+    Ok(Some(Call { url: format!("{}/?{query}", config.to.trim_end_matches('/')), headers, body: String::new() }))
 }
 
 /// Returns the headers that are signed, sorted by name.
@@ -258,18 +223,12 @@ fn headers(host: &str, now: Timestamp, nonce: String) -> Vec<(&'static str, Stri
 }
 
 fn authorization(id: &str, secret: &str, query: &str, headers: &[(&str, String)]) -> String {
-    let lines: String = headers
-        .iter()
-        .map(|(name, value)| format!("{name}:{value}\n"))
-        .collect();
+    let lines: String = headers.iter().map(|(name, value)| format!("{name}:{value}\n")).collect();
     let names = Vec::from_iter(headers.iter().map(|(name, _)| *name)).join(";");
     let request = format!("POST\n/\n{query}\n{lines}\n{names}\n{}", hash(""));
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());
     let signature = hmac::sign(&key, format!("{ALGORITHM}\n{}", hash(&request)).as_bytes());
-    format!(
-        "{ALGORITHM} Credential={id},SignedHeaders={names},Signature={}",
-        hex::encode(signature.as_ref())
-    )
+    format!("{ALGORITHM} Credential={id},SignedHeaders={names},Signature={}", hex::encode(signature.as_ref()))
 }
 
 fn hash(text: &str) -> String {
@@ -287,8 +246,7 @@ pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Delivery
     }
     // `isv.` errors are the caller's fault. They are permanent, unless fixing the account would let a retry succeed.
     let client_error = code.and_then(|code| code.strip_prefix("isv."));
-    let is_final = client_error
-        .is_some_and(|code| !ACCOUNT_ERRORS.iter().any(|start| code.starts_with(start)));
+    let is_final = client_error.is_some_and(|code| !ACCOUNT_ERRORS.iter().any(|start| code.starts_with(start)));
     Err(failure(reply, code, is_final))
 }
 

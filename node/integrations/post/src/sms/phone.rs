@@ -11,25 +11,17 @@ pub(crate) fn is_country(code: &str) -> bool {
 ///
 /// Only digits pass, because services read a comma as a second recipient and a prefix as another channel.
 pub(crate) fn international(typed: &str, country: &str) -> Result<String, &'static str> {
-    let number = match onsale_units::phone::read(typed)
-        .map_err(|_| "the phone number is invalid")?
-    {
+    let number = match onsale_units::phone::read(typed).map_err(|_| "the phone number is invalid")? {
         Number::International(number) => number,
         Number::Local(_) if country.is_empty() => {
-            return Err(
-                "the phone number has no country code, and the destination does not set country",
-            );
+            return Err("the phone number has no country code, and the destination does not set country");
         }
         // North America dials 1 where others dial 0, and no area code begins with it.
         Number::Local(bare) if country == "1" => {
             format!("1{}", bare.strip_prefix('1').unwrap_or(&bare))
         }
         // The buyer typed the country code without `+`.
-        Number::Local(bare)
-            if bare.starts_with(country) && bare.len() > national_digits_max(country) =>
-        {
-            bare
-        }
+        Number::Local(bare) if bare.starts_with(country) && bare.len() > national_digits_max(country) => bare,
         Number::Local(bare) => format!("{country}{}", bare.strip_prefix('0').unwrap_or(&bare)),
     };
     if (7..=15).contains(&number.len()) && !number.starts_with('0') && is_digits(&number) {

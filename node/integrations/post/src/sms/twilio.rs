@@ -14,17 +14,10 @@ const UNUSABLE_SENDER: [u64; 3] = [21212, 21606, 21659];
 
 pub(super) fn build_request(config: &DestinationConfig, message: &Message<'_>) -> Call {
     let is_messaging_service = config.from.len() == 34 && config.from.starts_with("MG");
-    let sender = if is_messaging_service {
-        "MessagingServiceSid"
-    } else {
-        "From"
-    };
+    let sender = if is_messaging_service { "MessagingServiceSid" } else { "From" };
     let text: String = message.notice.sms().chars().take(BODY_CHARS_MAX).collect();
     let to = format!("+{}", message.number);
-    Call::form(
-        config,
-        &[("To", &to), (sender, &config.from), ("Body", &text)],
-    )
+    Call::form(config, &[("To", &to), (sender, &config.from), ("Body", &text)])
 }
 
 pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, DeliveryError> {
@@ -33,8 +26,7 @@ pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Delivery
         return Ok(receipt(&body["sid"]));
     }
     let code = body["code"].as_u64();
-    let is_final =
-        reply.is_message_error() && code.is_some_and(|code| !ACCOUNT_ERRORS.contains(&code));
+    let is_final = reply.is_message_error() && code.is_some_and(|code| !ACCOUNT_ERRORS.contains(&code));
     let code_text = code.map(|code| code.to_string());
     let failure = failure(reply, code_text.as_deref(), is_final);
     if code.is_some_and(|code| UNUSABLE_SENDER.contains(&code)) {

@@ -12,9 +12,7 @@ const MESSAGE_ERRORS: [&str; 8] = ["3", "6", "7", "12", "15", "29", "33", "34"];
 pub(super) fn build_request(config: &DestinationConfig, message: &Message<'_>) -> Call {
     let text = message.notice.plain_text().sms;
     // Unicode halves the capacity of a segment. The GSM alphabet has all printable ASCII except the backtick.
-    let is_gsm = text
-        .chars()
-        .all(|c| (c.is_ascii() && c != '`') || "£¥€äöüÄÖÜßàèéùìòÉñÑåÅæÆøØ".contains(c));
+    let is_gsm = text.chars().all(|c| (c.is_ascii() && c != '`') || "£¥€äöüÄÖÜßàèéùìòÉñÑåÅæÆøØ".contains(c));
     Call::form(
         config,
         &[
@@ -28,9 +26,7 @@ pub(super) fn build_request(config: &DestinationConfig, message: &Message<'_>) -
 }
 
 pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, DeliveryError> {
-    let parts = body["messages"]
-        .as_array()
-        .filter(|parts| !parts.is_empty());
+    let parts = body["messages"].as_array().filter(|parts| !parts.is_empty());
     let Some(parts) = parts.filter(|_| reply.status.is_success()) else {
         return Err(failure(reply, None, false));
     };

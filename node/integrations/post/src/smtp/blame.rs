@@ -52,13 +52,7 @@ impl Blame {
     }
 
     /// `takes_others` says that the server called the address invalid, and accepted another in the same session.
-    pub fn judge(
-        &mut self,
-        to: &str,
-        failure: &Failure,
-        takes_others: bool,
-        now: Instant,
-    ) -> DeliveryError {
+    pub fn judge(&mut self, to: &str, failure: &Failure, takes_others: bool, now: Instant) -> DeliveryError {
         let why = Cause::Smtp(failure.clone());
         if failure.concerns_sender() {
             return DeliveryError::Later { why, after: None };
@@ -70,16 +64,9 @@ impl Blame {
         // A server that has not relayed anything yet may know only its own addresses.
         let is_own_fault = takes_others && self.accepted > 0;
         let reply = self.hasher.hash_one((failure.code, &failure.status));
-        let is_in = |replies: &HashMap<u64, Instant>| {
-            replies.get(&reply).is_some_and(|at| now - *at < DOUBT_TTL)
-        };
+        let is_in = |replies: &HashMap<u64, Instant>| replies.get(&reply).is_some_and(|at| now - *at < DOUBT_TTL);
         let (is_general, is_transient) = (is_in(&self.general), is_in(&self.transient));
-        let suspect = self.suspects.entry(key).or_insert(Suspect {
-            since: now,
-            reply,
-            strikes: 0,
-            accepted: None,
-        });
+        let suspect = self.suspects.entry(key).or_insert(Suspect { since: now, reply, strikes: 0, accepted: None });
         suspect.reply = reply;
         if suspect.accepted.replace(self.accepted) != Some(self.accepted) {
             suspect.strikes += 1;
@@ -97,10 +84,7 @@ impl Blame {
             self.suspects.remove(&key);
             return DeliveryError::Refused(why);
         }
-        DeliveryError::Deferred {
-            why,
-            after: Some(DELAY_MAX.min((now - suspect.since) / 10)),
-        }
+        DeliveryError::Deferred { why, after: Some(DELAY_MAX.min((now - suspect.since) / 10)) }
     }
 }
 
@@ -120,10 +104,7 @@ mod tests {
                 blame.accept(&to, now);
                 return '.';
             }
-            blame
-                .judge(&to, &failure, takes_others, now)
-                .to_string()
-                .remove(0)
+            blame.judge(&to, &failure, takes_others, now).to_string().remove(0)
         }))
     }
 

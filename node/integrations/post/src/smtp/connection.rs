@@ -95,28 +95,18 @@ impl Connector {
 
     /// Opens a connection and logs in.
     pub fn connect(&self, limits: Limits) -> Result<Connection, Failure> {
-        let wire = self
-            .open(limits)
-            .map_err(|error| Failure::new(Step::Connection, error))?;
-        let mut connection = Connection {
-            wire,
-            extensions: Vec::new(),
-            accepted: 0,
-        };
+        let wire = self.open(limits).map_err(|error| Failure::new(Step::Connection, error))?;
+        let mut connection = Connection { wire, extensions: Vec::new(), accepted: 0 };
         connection.ask(Step::Connection, "", &[220], limits)?;
         self.greet(&mut connection, Step::Connection, limits)?;
         let can_upgrade = self.security != Security::Tls && connection.offers("STARTTLS");
         // A login is encrypted whenever the server supports it, even on a private network.
         if self.security == Security::StartTls || (!self.user.is_empty() && can_upgrade) {
             if !can_upgrade {
-                return Err(Failure::new(
-                    Step::StartTls,
-                    "STARTTLS is not supported on this server",
-                ));
+                return Err(Failure::new(Step::StartTls, "STARTTLS is not supported on this server"));
             }
             connection.ask(Step::StartTls, "STARTTLS\r\n", &[220], limits)?;
-            self.encrypt(&mut connection.wire)
-                .map_err(|error| Failure::new(Step::StartTls, error))?;
+            self.encrypt(&mut connection.wire).map_err(|error| Failure::new(Step::StartTls, error))?;
             self.greet(&mut connection, Step::StartTls, limits)?;
         }
         if !self.user.is_empty() {
@@ -147,34 +137,21 @@ impl Connector {
         wire.encrypt(tls.map_err(io::Error::other)?)
     }
 
-    fn greet(
-        &self,
-        connection: &mut Connection,
-        step: Step,
-        limits: Limits,
-    ) -> Result<(), Failure> {
+    fn greet(&self, connection: &mut Connection, step: Step, limits: Limits) -> Result<(), Failure> {
         let lines = connection.ask(step, &self.hello, OK, limits)?.lines;
-        connection.extensions = lines[1..]
-            .iter()
-            .map(|it| it.trim().to_ascii_uppercase())
-            .collect();
+        connection.extensions = lines[1..].iter().map(|it| it.trim().to_ascii_uppercase()).collect();
         Ok(())
     }
 
     fn log_in(&self, connection: &mut Connection, limits: Limits) -> Result<(), Failure> {
         let (user, password) = (&self.user, &self.password);
         let [has_oauth, has_plain, has_login] = ["XOAUTH2", "PLAIN", "LOGIN"].map(|name| {
-            let lines = connection
-                .extensions
-                .iter()
-                .filter_map(|it| it.strip_prefix("AUTH "));
+            let lines = connection.extensions.iter().filter_map(|it| it.strip_prefix("AUTH "));
             lines.flat_map(str::split_whitespace).any(|it| it == name)
         });
         let mut send = |command: &str, secret: &str, codes: &[u16]| {
             let line = format!("{command}{}\r\n", STANDARD.encode(secret));
-            connection
-                .ask(Step::Login, line, codes, limits)
-                .map(|it| it.code)
+            connection.ask(Step::Login, line, codes, limits).map(|it| it.code)
         };
         let result = match &self.tokens {
             Some(tokens) if has_oauth => {
@@ -188,11 +165,7 @@ impl Connector {
                 // A token can be revoked before it expires.
                 result.inspect_err(|_| tokens.invalidate(&token))
             }
-            None if has_plain => send(
-                "AUTH PLAIN ",
-                &format!("\0{user}\0{password}"),
-                &[LOGGED_IN],
-            ),
+            None if has_plain => send("AUTH PLAIN ", &format!("\0{user}\0{password}"), &[LOGGED_IN]),
             None if has_login => {
                 send("AUTH LOGIN", "", &[CHALLENGE])?;
                 send("", user, &[CHALLENGE])?;
@@ -201,10 +174,7 @@ impl Connector {
             tokens => {
                 let names = tokens.as_ref().map_or("PLAIN or LOGIN", |_| "XOAUTH2");
                 let advice = "Check the port, and whether it needs a password or OAuth";
-                Err(Failure::new(
-                    Step::Login,
-                    format!("the server does not offer AUTH {names}. {advice}"),
-                ))
+                Err(Failure::new(Step::Login, format!("the server does not offer AUTH {names}. {advice}")))
             }
         };
         result.map(drop)
@@ -213,37 +183,19 @@ impl Connector {
 
 impl Connection {
     pub fn offers(&self, extension: &str) -> bool {
-        self.extensions
-            .iter()
-            .any(|it| it.split(' ').next() == Some(extension))
+        self.extensions.iter().any(|it| it.split(' ').next() == Some(extension))
     }
 
     /// Sends the commands that precede a message, in one round trip if the server allows it (RFC 2920).
-    pub fn announce(
-        &mut self,
-        from: &Mailbox,
-        to: &Mailbox,
-        limits: Limits,
-    ) -> Result<(), Failure> {
-        let parameters = if to.needs_utf8() {
-            " SMTPUTF8 BODY=8BITMIME"
-        } else {
-            ""
-        };
-        let mut commands = [
-            format!("MAIL FROM:<{}>{parameters}\r\n", from.address),
-            recipient(to),
-            "DATA\r\n".to_owned(),
-        ];
+    pub fn announce(&mut self, from: &Mailbox, to: &Mailbox, limits: Limits) -> Result<(), Failure> {
+        let parameters = if to.needs_utf8() { " SMTPUTF8 BODY=8BITMIME" } else { "" };
+        let mut commands =
+            [format!("MAIL FROM:<{}>{parameters}\r\n", from.address), recipient(to), "DATA\r\n".to_owned()];
         let is_pipelined = self.offers("PIPELINING");
         if is_pipelined {
             commands = [commands.concat(), String::new(), String::new()];
         }
-        let steps = [
-            (Step::Sender, OK),
-            (Step::Recipient, OK),
-            (Step::Data, &[SEND_MESSAGE][..]),
-        ];
+        let steps = [(Step::Sender, OK), (Step::Recipient, OK), (Step::Data, &[SEND_MESSAGE][..])];
         for (at, ((step, codes), command)) in steps.into_iter().zip(commands).enumerate() {
             if let Err(failure) = self.ask(step, command, codes, limits) {
                 if is_pipelined {
@@ -274,24 +226,15 @@ impl Connection {
     }
 
     pub(crate) fn add_recipient(&mut self, to: &Mailbox, limits: Limits) -> Result<(), Failure> {
-        self.ask(Step::Recipient, recipient(to), OK, limits)
-            .map(drop)
+        self.ask(Step::Recipient, recipient(to), OK, limits).map(drop)
     }
 
     pub fn close(mut self) {
         // The outcome of every message is known, so a failure here changes nothing.
-        let _ = self
-            .wire
-            .exchange(b"QUIT\r\n", Instant::now() + QUIT_TIMEOUT);
+        let _ = self.wire.exchange(b"QUIT\r\n", Instant::now() + QUIT_TIMEOUT);
     }
 
-    fn ask(
-        &mut self,
-        step: Step,
-        bytes: impl AsRef<[u8]>,
-        codes: &[u16],
-        limits: Limits,
-    ) -> Result<Reply, Failure> {
+    fn ask(&mut self, step: Step, bytes: impl AsRef<[u8]>, codes: &[u16], limits: Limits) -> Result<Reply, Failure> {
         let failure = match self.wire.exchange(bytes.as_ref(), limits.for_step(step)) {
             Ok(reply) if codes.contains(&reply.code) => return Ok(reply),
             Ok(reply) if reply.code >= 400 => {
@@ -323,19 +266,10 @@ mod tests {
                 configured: Duration::from_millis(timeout_ms),
                 deadline: start + crate::smtp::ATTEMPT_TIMEOUT,
             };
-            [
-                Step::Connection,
-                Step::Sender,
-                Step::Recipient,
-                Step::Data,
-                Step::Message,
-            ]
-            .map(|step| (limits.for_step(step) - start).as_secs() / 60)
+            [Step::Connection, Step::Sender, Step::Recipient, Step::Data, Step::Message]
+                .map(|step| (limits.for_step(step) - start).as_secs() / 60)
         };
-        assert_eq!(
-            minutes(DestinationConfig::default().timeout_ms),
-            [5, 5, 5, 2, 13]
-        );
+        assert_eq!(minutes(DestinationConfig::default().timeout_ms), [5, 5, 5, 2, 13]);
         assert_eq!(minutes(60_000), [1, 1, 1, 1, 13]);
     }
 }

@@ -27,18 +27,11 @@ impl Mailbox {
     fn new(name: &str, address: &str) -> Option<Self> {
         // A private SMTP server may know domains without a dot, which the validator rejects as typing errors. Append a
         // suffix for the validation, and strip it afterwards.
-        let is_local = address
-            .rsplit_once('@')
-            .is_some_and(|(_, domain)| !domain.contains('.'));
+        let is_local = address.rsplit_once('@').is_some_and(|(_, domain)| !domain.contains('.'));
         let suffix = if is_local { ".example" } else { "" };
         let address = onsale_units::email::to_ascii(&format!("{}{suffix}", address.trim())).ok()?;
-        let address = address
-            .strip_suffix(suffix)
-            .filter(|it| !it.contains(char::is_control))?;
-        Some(Self {
-            name: header_text(name),
-            address: address.to_owned(),
-        })
+        let address = address.strip_suffix(suffix).filter(|it| !it.contains(char::is_control))?;
+        Some(Self { name: header_text(name), address: address.to_owned() })
     }
 
     /// Checks whether only servers with SMTPUTF8 (RFC 6531) accept the address. Its domain is always ASCII.
@@ -62,9 +55,10 @@ pub fn compose(
     notification: &Notification,
     sections: &[crate::EmailSection],
 ) -> Result<(Mailbox, Vec<u8>), DeliveryError> {
-    let notice = notification.notice.as_ref().ok_or_else(|| {
-        DeliveryError::refused("the notification has no text to send as an email")
-    })?;
+    let notice = notification
+        .notice
+        .as_ref()
+        .ok_or_else(|| DeliveryError::refused("the notification has no text to send as an email"))?;
     let to = Mailbox::new(&notice.name, &notice.to)
         .ok_or_else(|| DeliveryError::refused("the recipient is not a valid email address"))?;
     let email = notice.email_with(sections);
@@ -72,8 +66,7 @@ pub fn compose(
     if from.name.is_empty() {
         from.name = header_text(&email.from_name);
     }
-    let reply_to =
-        Mailbox::new(&email.from_name, &email.reply_to).filter(|mailbox| !mailbox.needs_utf8());
+    let reply_to = Mailbox::new(&email.from_name, &email.reply_to).filter(|mailbox| !mailbox.needs_utf8());
     let id = format!("{}@{}", text::safe_id(&notification.id), from.domain());
     let mut builder = MessageBuilder::new()
         .from(from.header())
@@ -88,13 +81,10 @@ pub fn compose(
     // One-click unsubscribing (RFC 8058).
     if let Some(url) = notice.unsubscribe_url() {
         let action = Raw::new("List-Unsubscribe=One-Click");
-        builder = builder
-            .header("List-Unsubscribe", Raw::new(format!("<{url}>")))
-            .header("List-Unsubscribe-Post", action);
+        builder =
+            builder.header("List-Unsubscribe", Raw::new(format!("<{url}>"))).header("List-Unsubscribe-Post", action);
     }
-    let content = builder
-        .write_to_vec()
-        .map_err(|error| DeliveryError::refused(&error.to_string()))?;
+    let content = builder.write_to_vec().map_err(|error| DeliveryError::refused(&error.to_string()))?;
     Ok((to, content))
 }
 
@@ -102,9 +92,7 @@ pub fn compose(
 fn body(email: &Email) -> MimePart<'_> {
     let images = email.inline.iter().map(|image| {
         let disposition = ContentType::new("inline").attribute("filename", image.name.as_str());
-        part(image)
-            .header("Content-Disposition", disposition)
-            .cid(image.name.as_str())
+        part(image).header("Content-Disposition", disposition).cid(image.name.as_str())
     });
     let html = multipart(
         ContentType::new("multipart/related").attribute("type", "text/html"),
@@ -112,10 +100,7 @@ fn body(email: &Email) -> MimePart<'_> {
         images.collect(),
     );
     let text = MimePart::new("text/plain", &email.text);
-    let files = email
-        .attachments
-        .iter()
-        .map(|file| part(file).attachment(file.name.as_str()));
+    let files = email.attachments.iter().map(|file| part(file).attachment(file.name.as_str()));
     multipart(
         ContentType::new("multipart/mixed"),
         MimePart::new("multipart/alternative", vec![text, html]),
@@ -128,11 +113,7 @@ fn part(file: &Attachment) -> MimePart<'_> {
 }
 
 /// Returns `first` alone if there are no others.
-fn multipart<'a>(
-    kind: ContentType<'a>,
-    first: MimePart<'a>,
-    mut others: Vec<MimePart<'a>>,
-) -> MimePart<'a> {
+fn multipart<'a>(kind: ContentType<'a>, first: MimePart<'a>, mut others: Vec<MimePart<'a>>) -> MimePart<'a> {
     if others.is_empty() {
         return first;
     }

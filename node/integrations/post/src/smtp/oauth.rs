@@ -34,10 +34,7 @@ impl OAuthConfig {
     /// Validates the combination of keys. Each error begins with the name of the offending key.
     pub(crate) fn check(&self) -> Result<(), &'static str> {
         if !self.token_file.is_empty() {
-            let file_only = Self {
-                token_file: self.token_file.clone(),
-                ..Self::default()
-            };
+            let file_only = Self { token_file: self.token_file.clone(), ..Self::default() };
             if *self != file_only {
                 return Err("oauth.token_file: cannot be combined with other oauth keys");
             }
@@ -68,18 +65,10 @@ struct Grant {
 
 impl Tokens {
     /// Returns `None` if the destination does not use OAuth.
-    pub fn open(
-        destination: &DestinationConfig,
-        guard: Option<Guard>,
-    ) -> Result<Option<Self>, String> {
-        let agent = guard
-            .map(|guard| http::agent(destination, guard))
-            .transpose()?;
+    pub fn open(destination: &DestinationConfig, guard: Option<Guard>) -> Result<Option<Self>, String> {
+        let agent = guard.map(|guard| http::agent(destination, guard)).transpose()?;
         Ok(destination.oauth.clone().map(|config| Self {
-            grant: Mutex::new(Grant {
-                refresh_token: config.refresh_token.clone(),
-                access: None,
-            }),
+            grant: Mutex::new(Grant { refresh_token: config.refresh_token.clone(), access: None }),
             config,
             agent,
         }))
@@ -91,10 +80,7 @@ impl Tokens {
             None => ("token_file", self.read()),
         };
         token.map_err(|reason| {
-            Failure::new(
-                Step::Token,
-                format!("cannot get an access token from oauth.{key}: {reason}"),
-            )
+            Failure::new(Step::Token, format!("cannot get an access token from oauth.{key}: {reason}"))
         })
     }
 
@@ -104,11 +90,8 @@ impl Tokens {
     }
 
     fn read(&self) -> Result<String, String> {
-        let text = onsale_units::file::read_to_string(
-            &self.config.token_file,
-            onsale_units::file::SETTINGS_BYTES_MAX,
-        )
-        .map_err(|error| error.to_string())?;
+        let text = onsale_units::file::read_to_string(&self.config.token_file, onsale_units::file::SETTINGS_BYTES_MAX)
+            .map_err(|error| error.to_string())?;
         parse_token(&text).ok_or_else(|| "the file must contain only the token".into())
     }
 
@@ -118,11 +101,7 @@ impl Tokens {
         if let Some((token, _)) = grant.access.as_ref().filter(|(_, until)| now < *until) {
             return Ok(token.clone());
         }
-        let grant_type = if grant.refresh_token.is_empty() {
-            "client_credentials"
-        } else {
-            "refresh_token"
-        };
+        let grant_type = if grant.refresh_token.is_empty() { "client_credentials" } else { "refresh_token" };
         let form = [
             ("grant_type", grant_type),
             ("refresh_token", grant.refresh_token.as_str()),
@@ -131,11 +110,7 @@ impl Tokens {
             ("scope", self.config.scope.as_str()),
         ];
         let left = deadline.checked_duration_since(now).ok_or("timed out")?;
-        let request = agent
-            .post(&self.config.token_url)
-            .config()
-            .timeout_global(Some(left))
-            .build();
+        let request = agent.post(&self.config.token_url).config().timeout_global(Some(left)).build();
         let response = request.send_form(form.into_iter().filter(|(_, value)| !value.is_empty()));
         let response = Reply::from(response.map_err(|error| error.to_string())?);
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
@@ -154,9 +129,7 @@ impl Tokens {
             grant.refresh_token = rotated;
         }
         let lifetime = &body["expires_in"];
-        let lifetime_s = lifetime
-            .as_u64()
-            .or_else(|| lifetime.as_str()?.parse().ok());
+        let lifetime_s = lifetime.as_u64().or_else(|| lifetime.as_str()?.parse().ok());
         let lifetime_s = lifetime_s.unwrap_or(LIFETIME_S_MAX).min(LIFETIME_S_MAX);
         // A short-lived token is used for at least half its lifetime, despite the margin.
         let usable = Duration::from_secs(lifetime_s.saturating_sub(MARGIN_S).max(lifetime_s / 2));

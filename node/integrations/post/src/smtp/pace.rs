@@ -40,9 +40,7 @@ impl Pace {
 
     /// Returns the time to leave between messages.
     pub fn interval(&self, now: Instant) -> Duration {
-        let age = self
-            .resumed_at
-            .map_or(0.0, |at| (now - at).as_secs_f64() / RECOVERY_S);
+        let age = self.resumed_at.map_or(0.0, |at| (now - at).as_secs_f64() / RECOVERY_S);
         self.measured.mul_f64(OPTIMISM * (-age * age).exp2())
     }
 }

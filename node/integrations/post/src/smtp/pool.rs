@@ -52,11 +52,7 @@ impl<C> Pool<C> {
             accepted: 0,
             rounds: ROUNDS_MIN,
         };
-        Self {
-            size,
-            state: Arc::new(Mutex::new(state)),
-            changed: Condvar::new(),
-        }
+        Self { size, state: Arc::new(Mutex::new(state)), changed: Condvar::new() }
     }
 
     /// Waits for a slot, and returns it with an idle connection if there is one.
@@ -68,10 +64,7 @@ impl<C> Pool<C> {
             state = woken.unwrap_or_else(PoisonError::into_inner).0;
         }
         state.busy += 1;
-        let slot = Slot {
-            pool: self,
-            reductions: state.reductions,
-        };
+        let slot = Slot { pool: self, reductions: state.reductions };
         Some((slot, state.idle.pop().map(|(_, connection)| connection)))
     }
 }
@@ -81,11 +74,7 @@ impl<C: Send + 'static> Slot<'_, C> {
     pub fn put_back(self, connection: C) {
         let mut state = lock(&self.pool.state);
         state.accepted += 1;
-        let rounds = if state.has_grown {
-            ROUNDS_MIN
-        } else {
-            state.rounds
-        };
+        let rounds = if state.has_grown { ROUNDS_MIN } else { state.rounds };
         if state.accepted >= rounds * state.limit {
             state.rounds = rounds;
             state.has_grown = state.limit < self.pool.size;
@@ -185,9 +174,6 @@ mod tests {
         pool.take(Instant::now()).unwrap().0.put_back(connection);
         let (slot, idle) = pool.take(Instant::now()).unwrap();
         slot.put_back(idle.unwrap());
-        assert_eq!(
-            server.recv_timeout(12 * IDLE_MAX),
-            Err(std::sync::mpsc::RecvTimeoutError::Disconnected)
-        );
+        assert_eq!(server.recv_timeout(12 * IDLE_MAX), Err(std::sync::mpsc::RecvTimeoutError::Disconnected));
     }
 }

@@ -7,8 +7,8 @@ use std::time::Duration;
 const ADDRESS_STATUSES: &[&str] = &["1.1", "1.2", "1.3", "1.6", "1.10"];
 /// Codes about the sender's address, login or quota, or the whole server. The long ones are Exchange Online's.
 const SENDER_STATUSES: &[&str] = &[
-    "1.7", "1.8", "3.1", "3.2", "3.5", "4.5", "7.8", "7.9", "7.13", "1.90", "2.252", "7.57",
-    "7.60", "7.232", "7.233", "7.705", "7.708",
+    "1.7", "1.8", "3.1", "3.2", "3.5", "4.5", "7.8", "7.9", "7.13", "1.90", "2.252", "7.57", "7.60", "7.232", "7.233",
+    "7.705", "7.708",
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -76,19 +76,12 @@ impl Failure {
     pub fn reply(step: Step, code: u16, text: &str) -> Self {
         let word = text.split_whitespace().next().unwrap_or_default();
         let status = word.strip_prefix("4.").or(word.strip_prefix("5."));
-        Self {
-            code: Some(code),
-            status: status.unwrap_or_default().into(),
-            ..Self::new(step, text)
-        }
+        Self { code: Some(code), status: status.unwrap_or_default().into(), ..Self::new(step, text) }
     }
 
     /// Describes a step that reached its time limit.
     pub fn timeout(step: Step) -> Self {
-        Self {
-            is_timeout: true,
-            ..Self::new(step, "timed out")
-        }
+        Self { is_timeout: true, ..Self::new(step, "timed out") }
     }
 
     /// Returns whether the message was sent without an answer, so that it may well arrive.
@@ -135,10 +128,7 @@ mod tests {
     fn failure_shows_its_step_and_code() {
         let failure = Failure::reply(Step::Data, 554, "5.2.2 mailbox: full");
         assert_eq!(failure.to_string(), "SMTP DATA: 554 5.2.2 mailbox: full");
-        assert_eq!(
-            Failure::timeout(Step::Message).to_string(),
-            "SMTP message: timed out"
-        );
+        assert_eq!(Failure::timeout(Step::Message).to_string(), "SMTP message: timed out");
     }
 
     #[test]
@@ -150,11 +140,7 @@ mod tests {
         };
         assert!(redacted(Failure::timeout(Step::Message)).is_unconfirmed());
         let quota = redacted(Failure::reply(Step::Recipient, 550, "5.4.5 quota"));
-        assert!(
-            quota
-                .smtp_failure()
-                .is_some_and(|it| it.is_permanent() && it.concerns_sender())
-        );
+        assert!(quota.smtp_failure().is_some_and(|it| it.is_permanent() && it.concerns_sender()));
     }
 
     #[test]

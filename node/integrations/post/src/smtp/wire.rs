@@ -34,11 +34,7 @@ struct Socket {
 impl Wire {
     pub fn new(tcp: TcpStream, deadline: Instant) -> io::Result<Wire> {
         tcp.set_nodelay(true)?;
-        let socket = Socket {
-            tcp,
-            deadline,
-            timeout: Duration::ZERO,
-        };
+        let socket = Socket { tcp, deadline, timeout: Duration::ZERO };
         Ok(Wire(BufReader::new(Stream { socket, tls: None })))
     }
 
@@ -79,8 +75,7 @@ impl Wire {
 
 impl Reply {
     fn read(source: impl BufRead) -> io::Result<Reply> {
-        let (mut source, mut lines, mut first_code) =
-            (source.take(REPLY_BYTES_MAX as u64), Vec::new(), None);
+        let (mut source, mut lines, mut first_code) = (source.take(REPLY_BYTES_MAX as u64), Vec::new(), None);
         loop {
             let mut line = Vec::new();
             source.read_until(b'\n', &mut line)?;
@@ -94,9 +89,7 @@ impl Reply {
             let separator = line.as_bytes().get(3).unwrap_or(&b' ');
             let code = line.get(..3).and_then(|it| it.parse::<u16>().ok());
             let code = code.filter(|it| {
-                (200..600).contains(it)
-                    && b" -".contains(separator)
-                    && *first_code.get_or_insert(*it) == *it
+                (200..600).contains(it) && b" -".contains(separator) && *first_code.get_or_insert(*it) == *it
             });
             let code = code.ok_or_else(|| io::Error::other("the reply is not valid SMTP"))?;
             lines.push(line.get(4..).unwrap_or_default().to_owned());
@@ -109,14 +102,10 @@ impl Reply {
     /// Joins the lines, without repeating an enhanced status code.
     pub fn text(&self) -> String {
         let first_word = self.lines[0].split_inclusive(' ').next();
-        let status = first_word
-            .filter(|it| it.starts_with(['4', '5']))
-            .unwrap_or_default();
+        let status = first_word.filter(|it| it.starts_with(['4', '5'])).unwrap_or_default();
         self.lines[1..]
             .iter()
-            .fold(self.lines[0].clone(), |text, line| {
-                text + " " + line.strip_prefix(status).unwrap_or(line)
-            })
+            .fold(self.lines[0].clone(), |text, line| text + " " + line.strip_prefix(status).unwrap_or(line))
     }
 }
 
@@ -145,10 +134,7 @@ impl Read for Stream {
 }
 
 impl Socket {
-    fn until_deadline(
-        &mut self,
-        mut call: impl FnMut(&mut TcpStream) -> io::Result<usize>,
-    ) -> io::Result<usize> {
+    fn until_deadline(&mut self, mut call: impl FnMut(&mut TcpStream) -> io::Result<usize>) -> io::Result<usize> {
         loop {
             let timeout = WAIT_MAX.min(self.deadline.saturating_duration_since(Instant::now()));
             if timeout.is_zero() {
@@ -159,8 +145,7 @@ impl Socket {
                 self.tcp.set_write_timeout(Some(timeout))?;
             }
             match call(&mut self.tcp) {
-                Err(error)
-                    if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
+                Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
                 result => return result,
             }
         }
@@ -193,34 +178,16 @@ mod tests {
 
     #[test]
     fn no_line_can_end_a_message_early() {
-        assert_eq!(
-            frame(b".a.\r\n.\r\n..\n.\r."),
-            b"..a.\r\n..\r\n...\n..\r..\r\n.\r\n"
-        );
+        assert_eq!(frame(b".a.\r\n.\r\n..\n.\r."), b"..a.\r\n..\r\n...\n..\r..\r\n.\r\n");
         assert_eq!(frame(b"a\r\n"), b"a\r\n.\r\n");
     }
 
     #[test]
     fn reply_is_read_only_if_it_is_complete_and_consistent() {
-        let read = |text: &str| {
-            Reply::read(text.as_bytes())
-                .ok()
-                .map(|it| (it.code, it.text()))
-        };
-        assert_eq!(
-            read("550-5.1.1 no\r\n550 5.1.1 user\r\n250 ok\r\n"),
-            Some((550, "5.1.1 no user".into()))
-        );
+        let read = |text: &str| Reply::read(text.as_bytes()).ok().map(|it| (it.code, it.text()));
+        assert_eq!(read("550-5.1.1 no\r\n550 5.1.1 user\r\n250 ok\r\n"), Some((550, "5.1.1 no user".into())));
         assert_eq!(read("250\r\n"), Some((250, String::new())));
-        for text in [
-            "",
-            "250 ok",
-            "250-ok\r\n",
-            "550-no\r\n250 ok\r\n",
-            "2500\r\n",
-            "25é\r\n",
-            "+25 ok\r\n",
-        ] {
+        for text in ["", "250 ok", "250-ok\r\n", "550-no\r\n250 ok\r\n", "2500\r\n", "25é\r\n", "+25 ok\r\n"] {
             assert_eq!(read(text), None, "{text}");
         }
     }

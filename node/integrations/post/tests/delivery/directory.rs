@@ -17,13 +17,7 @@ fn each_id_creates_one_file_inside_the_directory() {
     let ids = ["order-7", "ORDER-7", "../up", "..", "a\0", &"x".repeat(999)];
     for sequence in [9, 10] {
         for id in ids {
-            adapter
-                .deliver(&Notification {
-                    id: id.into(),
-                    sequence,
-                    ..message()
-                })
-                .unwrap();
+            adapter.deliver(&Notification { id: id.into(), sequence, ..message() }).unwrap();
         }
     }
     assert_eq!(root.path().read_dir().unwrap().count(), 1);

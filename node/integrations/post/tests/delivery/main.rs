@@ -10,8 +10,7 @@ mod webhook;
 use std::sync::Arc;
 
 use onsale_post::{
-    Adapter, Config, DeliveryError, DestinationConfig, Notice, NoticeKind, NoticeTicket,
-    Notification, Receipt,
+    Adapter, Config, DeliveryError, DestinationConfig, Notice, NoticeKind, NoticeTicket, Notification, Receipt,
 };
 
 fn open(destination: DestinationConfig) -> Arc<dyn Adapter> {
@@ -29,12 +28,8 @@ fn open_with(allowlist: &[&str], mut destination: DestinationConfig) -> Arc<dyn 
 }
 
 fn message() -> Notification {
-    let ticket = NoticeTicket {
-        place: "Row 3".into(),
-        code: "CODE".into(),
-        png: b"PNG".to_vec(),
-        ..NoticeTicket::default()
-    };
+    let ticket =
+        NoticeTicket { place: "Row 3".into(), code: "CODE".into(), png: b"PNG".to_vec(), ..NoticeTicket::default() };
     Notification {
         id: "order-7".into(),
         kind: "onsale.order.placed".into(),
@@ -51,9 +46,7 @@ fn message() -> Notification {
             event: "Aida".into(),
             order: "7".into(),
             details: onsale_post::Details::default(),
-            about: NoticeKind::Tickets {
-                tickets: vec![ticket],
-            },
+            about: NoticeKind::Tickets { tickets: vec![ticket] },
         }),
     }
 }
@@ -61,8 +54,5 @@ fn message() -> Notification {
 #[track_caller]
 fn assert_fails(outcome: Result<Receipt, DeliveryError>, kind: &str, cause: &str) {
     let failure = outcome.unwrap_err().to_string();
-    assert!(
-        failure.starts_with(kind) && failure.contains(cause),
-        "{failure}"
-    );
+    assert!(failure.starts_with(kind) && failure.contains(cause), "{failure}");
 }

@@ -44,10 +44,7 @@ impl Identity {
             .with_no_client_auth()
             .with_single_cert(vec![certified.cert.der().clone()], key)
             .unwrap();
-        Self {
-            file,
-            config: Arc::new(config),
-        }
+        Self { file, config: Arc::new(config) }
     }
 
     pub fn ca_cert(&self) -> String {

@@ -24,8 +24,7 @@ fn settings(service: &str, port: u16) -> Value {
         "user": "AC1", "secret": "hush", "from": "+15005550006",
     });
     if service == "aliyun" {
-        settings["templates"] =
-            json!({ "tickets": { "code": "SMS_1", "variables": ["event", "order"] } });
+        settings["templates"] = json!({ "tickets": { "code": "SMS_1", "variables": ["event", "order"] } });
     }
     settings
 }
@@ -65,10 +64,7 @@ fn twilio_form_escapes_user_input() {
         let (head, fields) = requests.recv().unwrap();
         assert!(head.contains("authorization: Basic QUMxOmh1c2g=\r\n"));
         assert!(head.contains("content-type: application/x-www-form-urlencoded\r\n"));
-        assert_eq!(
-            (fields.len(), &*fields["To"], &*fields[field]),
-            (3, "+447700900123", from)
-        );
+        assert_eq!((fields.len(), &*fields["To"], &*fields[field]), (3, "+447700900123", from));
         assert!(fields["Body"].starts_with("Your tickets for A&To=+1 100%  are ready."));
         assert!(!fields["Body"].contains("CODE"));
     }
@@ -77,8 +73,7 @@ fn twilio_form_escapes_user_input() {
 #[test]
 fn vonage_gets_unicode_only_where_the_text_needs_it() {
     for (event, kind) in [("Walküre", "text"), ("茶花女", "unicode")] {
-        let parts =
-            json!({ "messages": [{ "status": "0", "message-id": "0C1" }, { "status": "0" }] });
+        let parts = json!({ "messages": [{ "status": "0", "message-id": "0C1" }, { "status": "0" }] });
         let (port, requests) = service("200 OK", &parts);
         let receipt = deliver(settings("vonage", port), &notice(event));
         assert_eq!(receipt.unwrap().reference, "0C1");
@@ -103,19 +98,11 @@ fn aliyun_gets_the_template_of_the_occasion_or_nothing() {
     assert_eq!(receipt.unwrap().reference, "9^0");
     let (head, fields) = requests.recv().unwrap();
     assert!(head.starts_with("POST /?OutId=order-7&PhoneNumbers=447700900123&SignName="));
-    assert!(
-        head.contains("authorization: ACS3-HMAC-SHA256 Credential=AC1,") && !head.contains("hush")
-    );
-    assert_eq!(
-        head.matches(&format!("host: 127.0.0.1:{port}\r\n")).count(),
-        1
-    );
+    assert!(head.contains("authorization: ACS3-HMAC-SHA256 Credential=AC1,") && !head.contains("hush"));
+    assert_eq!(head.matches(&format!("host: 127.0.0.1:{port}\r\n")).count(), 1);
     assert_eq!(fields["TemplateCode"], "SMS_1");
     let values: Value = serde_json::from_str(&fields["TemplateParam"]).unwrap();
-    assert_eq!(
-        values,
-        json!({ "event": "\"女".repeat(17) + "\"", "order": "7" })
-    );
+    assert_eq!(values, json!({ "event": "\"女".repeat(17) + "\"", "order": "7" }));
 }
 
 #[test]
@@ -167,9 +154,7 @@ fn only_recipient_errors_are_final() {
 #[test]
 fn retry_after_is_returned_and_endless_response_times_out() {
     let (port, _) = service("429 -\r\nretry-after: 7", &json!({ "code": 20429 }));
-    let Err(DeliveryError::Later { after, .. }) =
-        deliver(settings("twilio", port), &notice("Aida"))
-    else {
+    let Err(DeliveryError::Later { after, .. }) = deliver(settings("twilio", port), &notice("Aida")) else {
         panic!("the message was not postponed");
     };
     assert_eq!(after, Some(Duration::from_secs(7)));
@@ -189,8 +174,7 @@ fn an_invalid_number_is_refused_without_a_call() {
 
 #[test]
 fn settings_error_names_its_key() {
-    let template =
-        |variable: &str| json!({ "cancelled": { "code": "SMS_1", "variables": [variable] } });
+    let template = |variable: &str| json!({ "cancelled": { "code": "SMS_1", "variables": [variable] } });
     for (name, key, value) in [
         ("twilio", "carries", json!("email")),
         ("twilio", "to", json!("file:sms")),
@@ -207,11 +191,8 @@ fn settings_error_names_its_key() {
         let mut settings = settings(name, 1);
         settings[key] = value;
         let destination: DestinationConfig = serde_json::from_value(settings).unwrap();
-        let config = Config {
-            allow_private: vec!["127.0.0.1".into()],
-            destinations: vec![destination],
-            ..Default::default()
-        };
+        let config =
+            Config { allow_private: vec!["127.0.0.1".into()], destinations: vec![destination], ..Default::default() };
         let error = config.check().unwrap_err();
         assert!(error.contains(&format!("].{key}: ")), "{error}");
         assert!(!format!("{error} {config:?}").contains("hush"));

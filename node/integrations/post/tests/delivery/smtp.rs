@@ -18,15 +18,7 @@ use crate::server::{Identity, endless, read_until, serve};
 use crate::{assert_fails, message, open};
 
 /// The replies to the connection, EHLO, login, sender, recipient, DATA and the message.
-const SCRIPT: [&str; 7] = [
-    "220 hi",
-    "250-hi\r\n250 AUTH PLAIN",
-    "235 ok",
-    "250 ok",
-    "250 ok",
-    "354 go",
-    "250 ok",
-];
+const SCRIPT: [&str; 7] = ["220 hi", "250-hi\r\n250 AUTH PLAIN", "235 ok", "250 ok", "250 ok", "354 go", "250 ok"];
 
 pub fn relay(port: u16) -> DestinationConfig {
     DestinationConfig {
@@ -44,11 +36,7 @@ fn play(stream: &mut (impl Read + Write), replies: &[&str]) -> io::Result<String
     let mut transcript = String::new();
     write!(stream, "{}\r\n", replies[0])?;
     for pair in replies.windows(2) {
-        let end = if pair[0] == "354 go" {
-            "\r\n.\r\n"
-        } else {
-            "\r\n"
-        };
+        let end = if pair[0] == "354 go" { "\r\n.\r\n" } else { "\r\n" };
         transcript += &read_until(stream, end)?;
         write!(stream, "{}\r\n", pair[1])?;
     }
@@ -60,9 +48,7 @@ fn scripted(replies: Vec<&'static str>) -> (DestinationConfig, mpsc::Receiver<St
 }
 
 /// Accepts one connection for each script, and closes it at the script's end.
-fn scripted_connections(
-    scripts: Vec<Vec<&'static str>>,
-) -> (DestinationConfig, mpsc::Receiver<String>) {
+fn scripted_connections(scripts: Vec<Vec<&'static str>>) -> (DestinationConfig, mpsc::Receiver<String>) {
     let (sender, transcript) = mpsc::channel();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let config = relay(listener.local_addr().unwrap().port());
@@ -70,9 +56,7 @@ fn scripted_connections(
         for replies in scripts {
             let mut stream = listener.accept()?.0;
             stream.set_nodelay(true)?;
-            sender
-                .send(play(&mut stream, &replies)?)
-                .map_err(io::Error::other)?;
+            sender.send(play(&mut stream, &replies)?).map_err(io::Error::other)?;
         }
         Ok(())
     });
@@ -87,11 +71,7 @@ fn attempts_share_a_session_and_a_message_id() {
     adapter.deliver(&message()).unwrap();
     adapter.deliver(&message()).unwrap();
     let transcript = transcript.recv().unwrap();
-    for part in [
-        "Message-ID: <order-7@shop.example>",
-        "Subject: Your tickets: Aida",
-        "multipart/alternative",
-    ] {
+    for part in ["Message-ID: <order-7@shop.example>", "Subject: Your tickets: Aida", "multipart/alternative"] {
         assert_eq!(transcript.matches(part).count(), 2, "{transcript}");
     }
 }
@@ -100,14 +80,7 @@ fn attempts_share_a_session_and_a_message_id() {
 fn pipelining(replies: &'static str) -> (DestinationConfig, mpsc::Receiver<String>) {
     let (sender, rest) = mpsc::channel();
     let port = serve(move |mut stream| {
-        play(
-            &mut stream,
-            &[
-                "220 hi",
-                "250-hi\r\n250-pipelining\r\n250 AUTH PLAIN",
-                "235 ok",
-            ],
-        )?;
+        play(&mut stream, &["220 hi", "250-hi\r\n250-pipelining\r\n250 AUTH PLAIN", "235 ok"])?;
         read_until(&mut stream, "DATA\r\n")?;
         write!(stream, "{replies}\r\n250 ok\r\n221 bye\r\n")?;
         let mut text = String::new();
@@ -126,35 +99,16 @@ fn pipelined_message_takes_two_round_trips_and_can_be_cancelled_between_them() {
 
     let (config, rest) = pipelining(ACCEPTED);
     let cancel = || Err(onsale_post::DeliveryError::Refused("cancelled".into()));
-    assert_fails(
-        open(config).deliver_when(&message(), &[], &cancel),
-        "refused",
-        "cancelled",
-    );
+    assert_fails(open(config).deliver_when(&message(), &[], &cancel), "refused", "cancelled");
     assert_eq!(rest.recv().unwrap(), "");
 }
 
 #[test]
 fn first_refusal_in_a_pipeline_decides() {
     for (replies, kind, cause, expected) in [
-        (
-            "550 no\r\n503 no\r\n503 no",
-            "postponed",
-            "sender: 550",
-            "QUIT\r\n",
-        ),
-        (
-            "250 ok\r\n450 no\r\n554 no",
-            "deferred",
-            "recipient: 450",
-            "QUIT\r\n",
-        ),
-        (
-            "250 ok\r\n550 5.1.1 no\r\n354 go",
-            "deferred",
-            "recipient: 550",
-            "",
-        ),
+        ("550 no\r\n503 no\r\n503 no", "postponed", "sender: 550", "QUIT\r\n"),
+        ("250 ok\r\n450 no\r\n554 no", "deferred", "recipient: 450", "QUIT\r\n"),
+        ("250 ok\r\n550 5.1.1 no\r\n354 go", "deferred", "recipient: 550", ""),
     ] {
         let (config, rest) = pipelining(replies);
         assert_fails(open(config).deliver(&message()), kind, cause);
@@ -164,34 +118,16 @@ fn first_refusal_in_a_pipeline_decides() {
 
 #[test]
 fn login_mechanism_is_used_without_plain() {
-    let start = [
-        "220 hi",
-        "250-hi\r\n250 AUTH GSSAPI LOGIN",
-        "334 VXNlcm5hbWU6",
-        "334 UGFzc3dvcmQ6",
-    ];
+    let start = ["220 hi", "250-hi\r\n250 AUTH GSSAPI LOGIN", "334 VXNlcm5hbWU6", "334 UGFzc3dvcmQ6"];
     let (config, transcript) = scripted([&start[..], &SCRIPT[2..]].concat());
     open(config).deliver(&message()).unwrap();
-    assert!(
-        transcript
-            .recv()
-            .unwrap()
-            .contains("AUTH LOGIN\r\nc2hvcA==\r\ncGFzc3dvcmQ=\r\nMAIL")
-    );
+    assert!(transcript.recv().unwrap().contains("AUTH LOGIN\r\nc2hvcA==\r\ncGFzc3dvcmQ=\r\nMAIL"));
 }
 
 #[test]
 fn plain_text_after_starttls_is_not_trusted() {
-    let (config, _transcript) = scripted(vec![
-        "220 hi",
-        "250-hi\r\n250 STARTTLS",
-        "220 go\r\n250 AUTH PLAIN",
-    ]);
-    assert_fails(
-        open(config).deliver(&message()),
-        "postponed",
-        "unexpected data",
-    );
+    let (config, _transcript) = scripted(vec!["220 hi", "250-hi\r\n250 STARTTLS", "220 go\r\n250 AUTH PLAIN"]);
+    assert_fails(open(config).deliver(&message()), "postponed", "unexpected data");
 }
 
 #[test]
@@ -202,16 +138,10 @@ fn user_input_cannot_inject_headers_or_commands() {
     let notice = message.notice.as_mut().unwrap();
     notice.name = "Ada\r\nBcc: eve@buyer.example".into();
     notice.event = ".\r\nBcc: =?utf-8?q?x?=".into();
-    notice.about = NoticeKind::Moved {
-        to: "May".into(),
-        answer_until: String::new(),
-    };
+    notice.about = NoticeKind::Moved { to: "May".into(), answer_until: String::new() };
     adapter.deliver(&message).unwrap();
     let transcript = transcript.recv().unwrap();
-    assert!(
-        !transcript.contains("\nBcc") && transcript.contains("\r\n..  Bcc"),
-        "{transcript}"
-    );
+    assert!(!transcript.contains("\nBcc") && transcript.contains("\r\n..  Bcc"), "{transcript}");
     for to in ["", "a@b.example>\r\nRSET", "a@b.example,c@b.example"] {
         message.notice.as_mut().unwrap().to = to.into();
         assert_fails(adapter.deliver(&message), "refused", "recipient");
@@ -241,17 +171,11 @@ fn single_refusal_is_not_final() {
 fn unknown_address_is_final_only_if_the_server_takes_another() {
     const UNKNOWN: &str = "550 5.1.1 unknown";
     for (other, kind) in [("250 ok", "refused"), (UNKNOWN, "deferred")] {
-        let (config, transcript) =
-            scripted([&SCRIPT[..], &["250 ok", UNKNOWN, other, "221 bye"]].concat());
+        let (config, transcript) = scripted([&SCRIPT[..], &["250 ok", UNKNOWN, other, "221 bye"]].concat());
         let adapter = open(config);
         adapter.deliver(&message()).unwrap();
         assert_fails(adapter.deliver(&message()), kind, UNKNOWN);
-        assert!(
-            transcript
-                .recv()
-                .unwrap()
-                .ends_with("RCPT TO:<shop@shop.example>\r\nQUIT\r\n")
-        );
+        assert!(transcript.recv().unwrap().ends_with("RCPT TO:<shop@shop.example>\r\nQUIT\r\n"));
     }
 }
 
@@ -267,9 +191,7 @@ fn slow_acceptance_is_awaited_unless_somebody_is_waiting() {
         ..relay(server.address.port())
     });
     adapter.deliver(&message()).unwrap();
-    let error = adapter
-        .deliver_by(&message(), Instant::now() + Duration::from_millis(1_500))
-        .unwrap_err();
+    let error = adapter.deliver_by(&message(), Instant::now() + Duration::from_millis(1_500)).unwrap_err();
     assert!(error.is_unconfirmed(), "{error}");
 }
 
@@ -296,10 +218,7 @@ fn objection_to_parallel_messages_fails_none_of_them() {
 
 #[test]
 fn slow_or_endless_server_postpones_the_message() {
-    let slow = open(DestinationConfig {
-        timeout_ms: 200,
-        ..relay(endless("220 ", "x".into()))
-    });
+    let slow = open(DestinationConfig { timeout_ms: 200, ..relay(endless("220 ", "x".into())) });
     assert_fails(slow.deliver(&message()), "postponed", "timed out");
     let wordy = open(relay(endless("", "220-x\r\n".repeat(1000))));
     assert_fails(wordy.deliver(&message()), "postponed", "too large");
@@ -320,12 +239,9 @@ fn both_kinds_of_tls_check_the_name() {
                 read_until(&mut encrypted, "\r\n")?;
                 play(&mut encrypted, &SCRIPT[1..]).map(drop)
             });
-            let outcome = open(DestinationConfig {
-                to: format!("{scheme}://localhost:{port}"),
-                ca_cert,
-                ..relay(port)
-            })
-            .deliver(&message());
+            let outcome =
+                open(DestinationConfig { to: format!("{scheme}://localhost:{port}"), ca_cert, ..relay(port) })
+                    .deliver(&message());
             if host == "localhost" {
                 outcome.unwrap();
             } else {
@@ -360,14 +276,8 @@ fn international_email_is_ascii_with_nested_parts() {
     let notice = message.notice.as_mut().unwrap();
     (notice.name, notice.to) = ("王小明".into(), "anna@Müller.example".into());
     notice.details.pdf = b"%PDF-\xff".to_vec();
-    let ticket = onsale_post::NoticeTicket {
-        code: "CODE".into(),
-        png: b"\x89PNG".to_vec(),
-        ..Default::default()
-    };
-    notice.about = NoticeKind::Tickets {
-        tickets: vec![ticket],
-    };
+    let ticket = onsale_post::NoticeTicket { code: "CODE".into(), png: b"\x89PNG".to_vec(), ..Default::default() };
+    notice.about = NoticeKind::Tickets { tickets: vec![ticket] };
     open(config).deliver(&message).unwrap();
     let transcript = transcript.recv().unwrap();
     assert!(transcript.is_ascii() && transcript.lines().all(|line| line.len() <= 998));
@@ -384,10 +294,7 @@ fn international_email_is_ascii_with_nested_parts() {
         "Content-ID: <",
         "application/pdf",
     ] {
-        rest = rest
-            .split_once(part)
-            .unwrap_or_else(|| panic!("{part}: {transcript}"))
-            .1;
+        rest = rest.split_once(part).unwrap_or_else(|| panic!("{part}: {transcript}")).1;
     }
 }
 
@@ -427,11 +334,7 @@ fn token_endpoint(bodies: &'static [&str]) -> (OAuthConfig, mpsc::Receiver<Strin
 }
 
 fn with_oauth(config: DestinationConfig, oauth: OAuthConfig) -> DestinationConfig {
-    DestinationConfig {
-        secret: String::new(),
-        oauth: Some(oauth),
-        ..config
-    }
+    DestinationConfig { secret: String::new(), oauth: Some(oauth), ..config }
 }
 
 fn oauth_script(rest: &[&'static str]) -> Vec<&'static str> {
@@ -485,10 +388,7 @@ fn rejected_client_credentials_postpone_the_message() {
 #[test]
 fn token_file_is_read_at_each_login() {
     let file = tempfile::NamedTempFile::new().unwrap();
-    let oauth = OAuthConfig {
-        token_file: file.path().display().to_string(),
-        ..Default::default()
-    };
+    let oauth = OAuthConfig { token_file: file.path().display().to_string(), ..Default::default() };
     let (config, transcript) = scripted_connections(vec![oauth_script(&SCRIPT[2..]); 2]);
     let adapter = open(with_oauth(config, oauth));
     for token in ["a", "b"] {
@@ -504,13 +404,7 @@ fn private_token_endpoint_must_be_allowed() {
     let mut destination = with_oauth(scripted(SCRIPT.into()).0, oauth);
     destination.name = "email".into();
     destination.to = destination.to.replace("127.0.0.1", "localhost");
-    let config = Config {
-        destinations: vec![destination],
-        ..Default::default()
-    };
+    let config = Config { destinations: vec![destination], ..Default::default() };
     let error = config.check().unwrap_err();
-    assert!(
-        error.contains("oauth.token_url: 127.0.0.1 is not a public address"),
-        "{error}"
-    );
+    assert!(error.contains("oauth.token_url: 127.0.0.1 is not a public address"), "{error}");
 }

@@ -17,11 +17,7 @@ use crate::{assert_fails, message, open, open_with};
 const SECRET: &str = "whsec_c2VjcmV0";
 
 fn hook(port: u16) -> DestinationConfig {
-    DestinationConfig {
-        to: format!("http://127.0.0.1:{port}/hook"),
-        secret: SECRET.into(),
-        ..Default::default()
-    }
+    DestinationConfig { to: format!("http://127.0.0.1:{port}/hook"), secret: SECRET.into(), ..Default::default() }
 }
 
 /// Checks the signature of each request and answers with `status`.
@@ -63,15 +59,9 @@ fn status_decides_whether_to_retry() {
 
 #[test]
 fn retry_after_is_parsed_and_capped() {
-    for (value, pause_s) in [
-        ("7", Some(7)),
-        ("Fri, 01 Jan 2100 00:00:00 GMT", Some(3600)),
-        ("soon", None),
-    ] {
+    for (value, pause_s) in [("7", Some(7)), ("Fri, 01 Jan 2100 00:00:00 GMT", Some(3600)), ("soon", None)] {
         let port = serve(move |stream| receive(stream, &format!("429 No\r\nretry-after: {value}")));
-        let Err(DeliveryError::Later { after, .. }) = open(hook(port)).deliver(&message()) else {
-            panic!("{value}")
-        };
+        let Err(DeliveryError::Later { after, .. }) = open(hook(port)).deliver(&message()) else { panic!("{value}") };
         assert_eq!(after, pause_s.map(Duration::from_secs));
     }
 }
@@ -81,10 +71,7 @@ fn closed_or_slow_connection_postpones_the_message() {
     let adapter = open(hook(serve(|_| Ok(()))));
     assert_fails(adapter.deliver(&message()), "postponed", "");
     for start in ["HTTP/1.1 200 OK\r\nx: ", "HTTP/1.1 200 OK\r\n\r\n"] {
-        let adapter = open(DestinationConfig {
-            timeout_ms: 200,
-            ..hook(endless(start, "x".into()))
-        });
+        let adapter = open(DestinationConfig { timeout_ms: 200, ..hook(endless(start, "x".into())) });
         assert_fails(adapter.deliver(&message()), "postponed", "timeout");
     }
 }
@@ -99,18 +86,10 @@ fn endless_response_is_truncated() {
 fn tls_needs_a_trusted_certificate() {
     for is_trusted in [true, false] {
         let identity = Identity::new("localhost");
-        let ca_cert = if is_trusted {
-            identity.ca_cert()
-        } else {
-            String::new()
-        };
+        let ca_cert = if is_trusted { identity.ca_cert() } else { String::new() };
         let port = serve(move |stream| receive(identity.wrap(stream), "200 OK"));
-        let outcome = open(DestinationConfig {
-            to: format!("https://localhost:{port}"),
-            ca_cert,
-            ..hook(port)
-        })
-        .deliver(&message());
+        let outcome = open(DestinationConfig { to: format!("https://localhost:{port}"), ca_cert, ..hook(port) })
+            .deliver(&message());
         if is_trusted {
             outcome.unwrap();
         } else {
@@ -145,27 +124,15 @@ fn partner_endpoint_reaches_no_private_address_and_reveals_no_response() {
         ("smtp://localhost", "begins with https://"),
         ("file:localhost", "begins with https://"),
     ] {
-        let error = onsale_post::Endpoint::open(&format!("{origin}:{port}"), &secrets, &[])
-            .err()
-            .unwrap();
+        let error = onsale_post::Endpoint::open(&format!("{origin}:{port}"), &secrets, &[]).err().unwrap();
         assert!(error.contains(reason), "{origin}: {error}");
     }
     let head = format!("302 Found\r\nlocation: http://127.0.0.1:{port}/");
-    let address = onsale_mocks::http::serve(move |_, stream| {
-        onsale_mocks::http::respond_with(stream, &head, "internal")
-    });
-    let endpoint = onsale_post::Endpoint::open(
-        &format!("http://{address}"),
-        &secrets,
-        &["127.0.0.1".into()],
-    )
-    .unwrap();
-    let message = onsale_post::Notification {
-        id: "1".into(),
-        kind: "test".into(),
-        source: "/".into(),
-        ..Default::default()
-    };
+    let address =
+        onsale_mocks::http::serve(move |_, stream| onsale_mocks::http::respond_with(stream, &head, "internal"));
+    let endpoint = onsale_post::Endpoint::open(&format!("http://{address}"), &secrets, &["127.0.0.1".into()]).unwrap();
+    let message =
+        onsale_post::Notification { id: "1".into(), kind: "test".into(), source: "/".into(), ..Default::default() };
     assert_eq!(endpoint.deliver(&message).unwrap_err().reason(), "HTTP 302");
     private.set_nonblocking(true).unwrap();
     assert!(private.accept().is_err());

@@ -34,32 +34,21 @@ impl Format for Alipay {
         ]
     }
 
-    fn read_metadata(
-        &mut self,
-        cells: Cells<'_>,
-        context: &mut Context<'_>,
-    ) -> Result<bool, String> {
+    fn read_metadata(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
         let Some(text) = cells.at(0).strip_prefix('#') else {
             return Ok(false);
         };
         let between = |before, after| {
-            text.split_once(before)
-                .and_then(|(_, rest)| rest.split_once(after))
-                .map_or("", |(value, _)| value.trim())
+            text.split_once(before).and_then(|(_, rest)| rest.split_once(after)).map_or("", |(value, _)| value.trim())
         };
         // "Start date: [...] End date: [...]"
         if text.starts_with("起始日期") {
-            let (from_ms, _) =
-                context.parse_time_in(between("起始日期：[", ']'), &time::BEIJING)?;
-            let (until_ms, _) =
-                context.parse_time_in(between("终止日期：[", ']'), &time::BEIJING)?;
+            let (from_ms, _) = context.parse_time_in(between("起始日期：[", ']'), &time::BEIJING)?;
+            let (until_ms, _) = context.parse_time_in(between("终止日期：[", ']'), &time::BEIJING)?;
             (context.emit)(Item::Period { from_ms, until_ms });
         }
         // "Total of payments" and "Total of refunds", each with a count (笔) and a sum (共 … 元).
-        for (title, sum) in [
-            ("交易合计：", &mut self.charges),
-            ("退款合计：", &mut self.refunds),
-        ] {
+        for (title, sum) in [("交易合计：", &mut self.charges), ("退款合计：", &mut self.refunds)] {
             if text.starts_with(title) {
                 self.is_complete = true;
                 let Sum { rows, received } = std::mem::take(sum);

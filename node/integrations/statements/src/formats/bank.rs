@@ -48,30 +48,22 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     let mut table = Table::new(text, sample.delimiter, sample.width());
     while let Some(record) = table.next_record()? {
         context.line = record.line;
-        let outcome = record
-            .cells
-            .map(unwrapped)
-            .map_err(Message::from)
-            .and_then(|row| {
-                let is_header = !sample.header.is_empty() && row.starts_with(&sample.header);
-                let outcome = if row.iter().all(String::is_empty)
-                    || (is_header && record.line == sample.first_line)
-                {
-                    Ok(None)
-                } else if is_header {
-                    Ok(Some(Skip::Remark))
-                } else if record.line < sample.first_line && !bank.has_date_and_amount(&row) {
-                    Ok(Some(
-                        bank.read_balance(&row, record.line).unwrap_or(Skip::Remark),
-                    ))
-                } else {
-                    bank.read_row(&row, context)
-                };
-                if matches!(outcome, Ok(Some(Skip::Remark))) {
-                    bank.read_remark(&row, &sample, record.line);
-                }
-                outcome
-            });
+        let outcome = record.cells.map(unwrapped).map_err(Message::from).and_then(|row| {
+            let is_header = !sample.header.is_empty() && row.starts_with(&sample.header);
+            let outcome = if row.iter().all(String::is_empty) || (is_header && record.line == sample.first_line) {
+                Ok(None)
+            } else if is_header {
+                Ok(Some(Skip::Remark))
+            } else if record.line < sample.first_line && !bank.has_date_and_amount(&row) {
+                Ok(Some(bank.read_balance(&row, record.line).unwrap_or(Skip::Remark)))
+            } else {
+                bank.read_row(&row, context)
+            };
+            if matches!(outcome, Ok(Some(Skip::Remark))) {
+                bank.read_remark(&row, &sample, record.line);
+            }
+            outcome
+        });
         match outcome {
             Ok(None) => {}
             Ok(Some(reason)) => context.skip(reason),
@@ -111,8 +103,7 @@ struct Bank {
 
 impl Bank {
     fn amount_text<'a>(&self, row: &'a [String]) -> &'a str {
-        self.reader
-            .get(row, &[Amount, AmountInverted, Credit, Debit])
+        self.reader.get(row, &[Amount, AmountInverted, Credit, Debit])
     }
 
     /// Recognises a booking above the header, where sorting a sheet can put it.
@@ -130,18 +121,10 @@ impl Bank {
             return;
         }
         let currency = if header::is_known_header(row) {
-            let (headings, columns) = (
-                Vec::from_iter(row.iter().map(|it| Heading::new(it))),
-                &self.reader.columns,
-            );
-            let is_same = headings
-                .iter()
-                .zip(&columns.all)
-                .all(|(new, old)| new.stem == old.heading.stem);
+            let (headings, columns) = (Vec::from_iter(row.iter().map(|it| Heading::new(it))), &self.reader.columns);
+            let is_same = headings.iter().zip(&columns.all).all(|(new, old)| new.stem == old.heading.stem);
             self.other_header = (!is_same).then_some(line);
-            columns
-                .each(AMOUNTS)
-                .find_map(|at| headings.get(at)?.currency.clone())
+            columns.each(AMOUNTS).find_map(|at| headings.get(at)?.currency.clone())
         } else {
             header::currency_in(&cells).filter(|_| cells.len() <= 2)
         };
@@ -149,11 +132,7 @@ impl Bank {
     }
 
     /// Returns why a row is skipped, if it is.
-    fn read_row(
-        &mut self,
-        row: &[String],
-        context: &mut Context<'_>,
-    ) -> Result<Option<Skip>, Message> {
+    fn read_row(&mut self, row: &[String], context: &mut Context<'_>) -> Result<Option<Skip>, Message> {
         if let Some(reason) = self.read_balance(row, context.line) {
             self.close_booking(context);
             return Ok(Some(reason));
@@ -166,20 +145,12 @@ impl Bank {
         let has = |field| !self.reader.get(row, &[field]).is_empty();
         let date = self.reader.get(row, DATES);
         if !date.contains(char::is_numeric) || (!has_amount && !is_date(date)) {
-            let is_total = Cells {
-                header: &[],
-                values: row,
-            }
-            .is_remark()
-                || (has(Credit) && has(Debit) && !has(Text));
+            let is_total = Cells { header: &[], values: row }.is_remark() || (has(Credit) && has(Debit) && !has(Text));
             if (is_total && has_amount) || (has(Balance) && !has_amount) {
                 return Ok(Some(Skip::Balance));
             }
             // A booking that was saved with another delimiter is one long cell, which starts with its date.
-            let is_damaged = date
-                .split([',', ';', '\t', '|'])
-                .next()
-                .is_some_and(is_date);
+            let is_damaged = date.split([',', ';', '\t', '|']).next().is_some_and(is_date);
             if !is_damaged && !self.amount_text(row).contains(char::is_numeric) {
                 return Ok(Some(Skip::Remark));
             }
@@ -192,9 +163,9 @@ impl Bank {
             return Ok(Some(Skip::NotBooked));
         }
         if let Some(header) = self.other_header {
-            return Err(format!(
-                "line {header} starts a table with other columns. Save each table as a separate file"
-            ).into());
+            return Err(
+                format!("line {header} starts a table with other columns. Save each table as a separate file").into()
+            );
         }
         self.reader.observe(row);
         let status = self.reader.status(row)?;
@@ -208,16 +179,10 @@ impl Bank {
         }
         let currency = self.reader.currency(row)?;
         let amount = self.reader.amount(row, &currency);
-        self.reader
-            .check(row, amount.as_ref().is_ok_and(|it| *it > 0))?;
+        self.reader.check(row, amount.as_ref().is_ok_and(|it| *it > 0))?;
         let amount = amount?;
-        let account =
-            words::iban(self.reader.get(row, &[Account])).unwrap_or_else(|| self.account.clone());
-        let stated = self
-            .reader
-            .number(balance, &currency)
-            .ok()
-            .map(|it| (it, line));
+        let account = words::iban(self.reader.get(row, &[Account])).unwrap_or_else(|| self.account.clone());
+        let stated = self.reader.number(balance, &currency).ok().map(|it| (it, line));
         // A card payment can be in the balance before it has a booking date.
         self.balances.add(&account, &currency, amount, stated);
         if !is_booked {
@@ -239,9 +204,7 @@ impl Bank {
             balance: stated.map(|it| it.0),
             row: Row {
                 line,
-                kind: if status == "reversed"
-                    || (amount > 0 && self.reader.is_labelled_as_return(row))
-                {
+                kind: if status == "reversed" || (amount > 0 && self.reader.is_labelled_as_return(row)) {
                     RowKind::Returned
                 } else {
                     RowKind::Bank
@@ -263,17 +226,11 @@ impl Bank {
         let currency = reader.currency(row).unwrap_or_default();
         let beside = row.iter().skip_while(|it| words::value(it) != label).nth(1);
         let amount = (reader.number(reader.get(row, &[Balance]), &currency).ok())
-            .or_else(|| {
-                reader
-                    .amount(row, &currency)
-                    .ok()
-                    .filter(|_| !self.amount_text(row).is_empty())
-            })
+            .or_else(|| reader.amount(row, &currency).ok().filter(|_| !self.amount_text(row).is_empty()))
             .or_else(|| reader.number(beside?, &currency).ok());
-        for (labels, stated) in [
-            (words::OPENING, &mut self.balances.opening),
-            (words::CLOSING, &mut self.balances.closing),
-        ] {
+        for (labels, stated) in
+            [(words::OPENING, &mut self.balances.opening), (words::CLOSING, &mut self.balances.closing)]
+        {
             // A second one shows that the file has several periods.
             if is_among(&label, labels) && stated.len() < 2 {
                 stated.extend(amount.map(|it| (it, line)));
@@ -301,12 +258,7 @@ impl Bank {
         if let Ok(amount) = reader.number(reader.get(row, &[Part]), &open.row.currency)
             && self.parts.len() < LINES_MAX
         {
-            self.parts.push(Row {
-                line,
-                amount,
-                hints: String::new(),
-                ..open.row.clone()
-            });
+            self.parts.push(Row { line, amount, hints: String::new(), ..open.row.clone() });
         }
         for row in self.parts.last_mut().into_iter().chain([&mut open.row]) {
             if row.hints.len() < TEXT_BYTES_MAX {
@@ -323,21 +275,12 @@ impl Bank {
             return;
         };
         let sum: i128 = parts.iter().map(|it| i128::from(it.amount)).sum();
-        if parts.len() < 2
-            || sum != i128::from(booking.row.amount)
-            || parts.iter().any(|it| it.amount <= 0)
-        {
+        if parts.len() < 2 || sum != i128::from(booking.row.amount) || parts.iter().any(|it| it.amount <= 0) {
             return context.emit_booking(booking);
         }
         for (row, number) in parts.into_iter().zip(1..) {
             let (id, account) = (super::part_id(&booking.id, number), booking.account.clone());
-            context.emit_booking(Booking {
-                row,
-                id,
-                account,
-                camt: 0,
-                balance: None,
-            });
+            context.emit_booking(Booking { row, id, account, camt: 0, balance: None });
         }
     }
 
@@ -345,19 +288,13 @@ impl Bank {
         let (columns, proposal) = (&self.reader.columns, &self.reader.proposal);
         let unknown = columns.each(&[Other]).filter(|at| {
             let (column, shown) = (&columns.all[*at], &proposal.columns[*at]);
-            !column.is_mapped
-                && !column.is_party()
-                && shown.field.is_some()
-                && !shown.examples.is_empty()
+            !column.is_mapped && !column.is_party() && shown.field.is_some() && !shown.examples.is_empty()
         });
         let unknown = Vec::from_iter(unknown.map(|at| self.reader.name(at))).join(", ");
         let notes = [
             (!unknown.is_empty()).then(|| message!("statement.other", unknown)),
-            self.assumed_currency
-                .as_ref()
-                .map(|currency| message!("statement.currency", currency)),
-            (columns.lacks_direction() && proposal.is_complete())
-                .then(|| message!("statement.unsigned")),
+            self.assumed_currency.as_ref().map(|currency| message!("statement.currency", currency)),
+            (columns.lacks_direction() && proposal.is_complete()).then(|| message!("statement.unsigned")),
         ];
         notes.into_iter().flatten().collect()
     }

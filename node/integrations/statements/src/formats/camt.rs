@@ -12,11 +12,8 @@ use super::{Context, xml};
 use crate::statement::{Booking, Skip};
 use crate::{Row, RowKind, money};
 
-const ROOTS: [(u8, &str); 3] = [
-    (53, "/BkToCstmrStmt/Stmt"),
-    (52, "/BkToCstmrAcctRpt/Rpt"),
-    (54, "/BkToCstmrDbtCdtNtfctn/Ntfctn"),
-];
+const ROOTS: [(u8, &str); 3] =
+    [(53, "/BkToCstmrStmt/Stmt"), (52, "/BkToCstmrAcctRpt/Rpt"), (54, "/BkToCstmrDbtCdtNtfctn/Ntfctn")];
 
 /// Reads all statements of a document. Returns false if it has none.
 pub fn read(text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
@@ -65,9 +62,7 @@ impl Statement {
     fn close_element(&mut self, path: &str, text: &str, context: &mut Context<'_>) {
         match path {
             "" => take(self).check(context),
-            "/Acct/Id/IBAN" => {
-                self.account = format!("{:.34}", text.replace(' ', "").to_uppercase())
-            }
+            "/Acct/Id/IBAN" => self.account = format!("{:.34}", text.replace(' ', "").to_uppercase()),
             "/Bal" => {
                 if let Err(cause) = self.balance() {
                     context.emit_broken_row(cause, String::new());
@@ -81,10 +76,7 @@ impl Statement {
                 }
             }
             _ => {
-                if let Some(name) = path
-                    .strip_prefix("/Ntry/NtryDtls/TxDtls/")
-                    .or(path.strip_prefix("/Bal/"))
-                {
+                if let Some(name) = path.strip_prefix("/Ntry/NtryDtls/TxDtls/").or(path.strip_prefix("/Bal/")) {
                     self.current.add(name, text);
                 } else if let Some(name) = path.strip_prefix("/Ntry/") {
                     self.entry.account.clone_from(&self.account);
@@ -117,9 +109,7 @@ impl Statement {
 
 fn check_total(name: &str, stated: i64, sum: i128, decimals: usize, context: &mut Context<'_>) {
     if let Some([stated, sum]) = context.compare_balance(stated, sum, decimals) {
-        context.emit_wrong_total(format!(
-            "the file gives {stated} as {name}, and its rows give {sum}"
-        ));
+        context.emit_wrong_total(format!("the file gives {stated} as {name}, and its rows give {sum}"));
     }
 }
 
@@ -141,17 +131,9 @@ impl Entry {
 
     /// Returns the bank's ID of a transaction.
     fn id(&self, transaction: &Fields) -> String {
-        let is_placeholder = |id: &str| {
-            matches!(
-                id.trim_matches('0'),
-                "" | "NOTPROVIDED" | "NONREF" | "N/A" | "-"
-            )
-        };
-        let [entry, own] = [
-            self.fields.get("AcctSvcrRef"),
-            transaction.get("Refs/AcctSvcrRef"),
-        ]
-        .map(|id| if is_placeholder(id) { "" } else { id });
+        let is_placeholder = |id: &str| matches!(id.trim_matches('0'), "" | "NOTPROVIDED" | "NONREF" | "N/A" | "-");
+        let [entry, own] = [self.fields.get("AcctSvcrRef"), transaction.get("Refs/AcctSvcrRef")]
+            .map(|id| if is_placeholder(id) { "" } else { id });
         if self.batch_count == 0 {
             if entry.is_empty() { own } else { entry }.into()
         } else if own.is_empty() || own == entry {
@@ -201,12 +183,7 @@ impl Entry {
     }
 
     /// Emits a transaction with the amount in `amount_source`, and returns that amount.
-    fn emit_row(
-        &self,
-        transaction: &Fields,
-        amount_source: &Fields,
-        context: &mut Context<'_>,
-    ) -> i128 {
+    fn emit_row(&self, transaction: &Fields, amount_source: &Fields, context: &mut Context<'_>) -> i128 {
         if !self.is_booked() {
             context.skip(Skip::NotBooked);
             return 0;
@@ -226,24 +203,18 @@ impl Entry {
         .join(" ");
         let is_returned = matches!(self.fields.get("RvslInd"), "true" | "1")
             || !transaction.get("RtrInf/Rsn/Cd|RtrInf/Rsn/Prtry").is_empty();
-        let date = self
-            .fields
-            .get("BookgDt/Dt|BookgDt/DtTm|ValDt/Dt|ValDt/DtTm");
+        let date = self.fields.get("BookgDt/Dt|BookgDt/DtTm|ValDt/Dt|ValDt/DtTm");
         let amount = match self.status() {
             "" | "BOOK" => amount_source.amount(&self.fields),
-            other => Err(format!(
-                "the status (Sts) is {other:?}, not BOOK. Ask the bank whether the money has arrived"
-            )),
+            other => {
+                Err(format!("the status (Sts) is {other:?}, not BOOK. Ask the bank whether the money has arrived"))
+            }
         };
         match (amount, parse_date(date, context)) {
             (Ok((amount, currency)), Ok((at_ms, offset_s))) => {
                 let row = Row {
                     line: context.line,
-                    kind: if is_returned {
-                        RowKind::Returned
-                    } else {
-                        RowKind::Bank
-                    },
+                    kind: if is_returned { RowKind::Returned } else { RowKind::Bank },
                     reference: reference.into(),
                     theirs: self.fields.get("AcctSvcrRef").into(),
                     hints: hints.trim().into(),
@@ -254,13 +225,7 @@ impl Entry {
                     ..Row::default()
                 };
                 let (id, account) = (self.id(transaction), self.account.clone());
-                context.emit_booking(Booking {
-                    row,
-                    id,
-                    account,
-                    camt: self.camt,
-                    balance: None,
-                });
+                context.emit_booking(Booking { row, id, account, camt: self.camt, balance: None });
                 amount.into()
             }
             (Err(cause), _) | (_, Err(cause)) => {
@@ -288,10 +253,7 @@ impl Fields {
 
     /// Returns the first text found. Paths are separated by `|`.
     fn get(&self, paths: &str) -> &str {
-        paths
-            .split('|')
-            .find_map(|path| self.texts.get(path))
-            .map_or("", |text| text.trim_end())
+        paths.split('|').find_map(|path| self.texts.get(path)).map_or("", |text| text.trim_end())
     }
 
     /// Returns the signed amount and its currency. Version 02 gives the direction only in the entry.

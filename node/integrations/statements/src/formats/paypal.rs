@@ -33,33 +33,21 @@ impl Format for Paypal {
         ]
     }
 
-    fn read_metadata(
-        &mut self,
-        cells: Cells<'_>,
-        context: &mut Context<'_>,
-    ) -> Result<bool, String> {
+    fn read_metadata(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
         // R, F and S stand for report, file and section. The second letter is H for header, F for footer or C for
         // count.
         match cells.at(0).to_ascii_uppercase().as_str() {
             "SH" => {
-                *self = Self {
-                    has_section_start: true,
-                    ..Self::default()
-                };
+                *self = Self { has_section_start: true, ..Self::default() };
                 let (from_ms, _) = context.parse_time(cells.at(1))?;
                 let (last_ms, _) = context.parse_time(cells.at(2))?;
-                (context.emit)(Item::Period {
-                    from_ms,
-                    until_ms: last_ms + 1000,
-                });
+                (context.emit)(Item::Period { from_ms, until_ms: last_ms + 1000 });
             }
             "SF" if self.has_section_start => {
                 let sums = self.sums.remove(cells.at(1)).unwrap_or_default();
                 let names = ["gross credits", "gross debits", "fee credits", "fee debits"];
                 // After the currency, the footer states these four totals, each with 0 decimals.
-                context.check_totals(
-                    &[0, 1, 2, 3].map(|index| (names[index], cells.at(index + 2), 0, sums[index])),
-                )?;
+                context.check_totals(&[0, 1, 2, 3].map(|index| (names[index], cells.at(index + 2), 0, sums[index])))?;
             }
             "SC" if self.has_section_start => {
                 context.check_totals(&[("the number of rows", cells.at(1), 0, self.rows)])?
@@ -73,19 +61,12 @@ impl Format for Paypal {
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
         let currency = money::parse_currency(cells.get("gross_transaction_currency"))?;
-        let amount = signed(
-            cells.number("gross_transaction_amount", Unit::Minor)?,
-            cells.get("transaction_debit_or_credit"),
-        )?;
-        let fee = signed(
-            cells.number_or_zero("fee_amount", Unit::Minor)?,
-            cells.get("fee_debit_or_credit"),
-        )?;
+        let amount =
+            signed(cells.number("gross_transaction_amount", Unit::Minor)?, cells.get("transaction_debit_or_credit"))?;
+        let fee = signed(cells.number_or_zero("fee_amount", Unit::Minor)?, cells.get("fee_debit_or_credit"))?;
         let fee_currency = cells.get("fee_currency");
         if fee != 0 && !fee_currency.is_empty() && !fee_currency.eq_ignore_ascii_case(&currency) {
-            return Err(format!(
-                "the fee is in {fee_currency} and the amount in {currency}"
-            ));
+            return Err(format!("the fee is in {fee_currency} and the amount in {currency}"));
         }
         self.rows += 1;
         let sums = self.sums.entry(currency.clone()).or_default();

@@ -33,10 +33,7 @@ impl Format for Sandbox {
             kind,
             reference: cells.id("payment")?,
             // A refund's ID is `CHARGE/NUMBER`. The charge's ID helps to find the order.
-            hints: provider_id
-                .rsplit_once('/')
-                .map_or("", |(charge, _)| charge)
-                .into(),
+            hints: provider_id.rsplit_once('/').map_or("", |(charge, _)| charge).into(),
             theirs: provider_id,
             at_ms,
             offset_s,

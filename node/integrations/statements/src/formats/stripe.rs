@@ -39,14 +39,7 @@ impl Stripe {
 
 impl Format for Stripe {
     fn columns(&self) -> &'static [&'static str] {
-        &[
-            "created_utc|created(utc)|created",
-            "currency",
-            "gross|amount",
-            "fee",
-            "reporting_category|type",
-            SOURCE,
-        ]
+        &["created_utc|created(utc)|created", "currency", "gross|amount", "fee", "reporting_category|type", SOURCE]
     }
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
@@ -54,9 +47,7 @@ impl Format for Stripe {
         let decimals = money::decimals(&currency);
         let mut amount = cells.number("gross|amount", Unit::Major(&currency, decimals))?;
         let mut fee = cells.number_or_zero("fee", Unit::Major(&currency, decimals))?;
-        if !cells.get("net").is_empty()
-            && cells.number("net", Unit::Major(&currency, decimals))? != amount - fee
-        {
+        if !cells.get("net").is_empty() && cells.number("net", Unit::Major(&currency, decimals))? != amount - fee {
             return Err(format!(
                 "gross less fee is {}, but net is {}",
                 money::format_amount(amount - fee, &currency),

@@ -8,9 +8,8 @@ use crate::table::Table;
 use crate::{Row, RowKind, time};
 
 /// The widths of the fields up to the last one that is read. Chinese text, whose width depends on the encoding, comes later.
-const WIDTHS: [usize; 27] = [
-    3, 11, 11, 6, 10, 19, 12, 4, 2, 21, 2, 32, 2, 6, 10, 13, 13, 4, 15, 2, 2, 6, 2, 4, 32, 1, 21,
-];
+const WIDTHS: [usize; 27] =
+    [3, 11, 11, 6, 10, 19, 12, 4, 2, 21, 2, 32, 2, 6, 10, 13, 13, 4, 15, 2, 2, 6, 2, 4, 32, 1, 21];
 const SENT_AT: usize = 4;
 const AMOUNT: usize = 6;
 const QUERY_ID: usize = 9;
@@ -87,12 +86,9 @@ fn row(line: &str) -> Result<Row, String> {
         ..Row::default()
     };
     match fields[KIND] {
-        "01" => Ok(Row {
-            kind: RowKind::Charge,
-            reference: super::expand_reference(fields[ORDER].into()),
-            amount,
-            ..row
-        }),
+        "01" => {
+            Ok(Row { kind: RowKind::Charge, reference: super::expand_reference(fields[ORDER].into()), amount, ..row })
+        }
         // A refund, or a purchase that was voided on the same day. Each has its own order number.
         "04" | "31" => Ok(Row {
             kind: RowKind::Refund,
@@ -108,9 +104,7 @@ fn row(line: &str) -> Result<Row, String> {
 /// Reads a time without a year, `MMDDhhmmss`. The year and month of the order are digits 3 to 6 of the query id.
 fn sent_at_ms(query_id: &str, sent: &str) -> Result<u64, String> {
     if !is_number(query_id) || query_id.len() < 6 || !is_number(sent) || sent.len() != 10 {
-        return Err(format!(
-            "{sent:?} and {query_id:?} do not form a valid timestamp"
-        ));
+        return Err(format!("{sent:?} and {query_id:?} do not form a valid timestamp"));
     }
     let is_next_year = &query_id[4..6] == "12" && sent.starts_with("01");
     let year = 2000 + number(&query_id[2..4])? + i64::from(is_next_year);

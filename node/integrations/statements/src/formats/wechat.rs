@@ -39,11 +39,7 @@ impl Format for Wechat {
         ]
     }
 
-    fn read_metadata(
-        &mut self,
-        cells: Cells<'_>,
-        context: &mut Context<'_>,
-    ) -> Result<bool, String> {
+    fn read_metadata(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
         // "Total number of transactions" starts the header of the totals. Their values are on the next line.
         if cells.at(0) == "总交易单数" {
             let names = cells.values.iter().map(|name| normalize_column(name));
@@ -53,10 +49,7 @@ impl Format for Wechat {
         let Some(header) = self.totals_header.take() else {
             return Ok(false);
         };
-        let cells = Cells {
-            header: &header,
-            ..cells
-        };
+        let cells = Cells { header: &header, ..cells };
         // Each is a name, the stated value, its decimal places, and our own sum. Money is in thousandths of a cent.
         let mut totals = vec![("the number of rows", cells.at(0), 0, self.rows)];
         for ((name, _), sum) in TOTALS.into_iter().zip(self.sums_milli) {
@@ -66,10 +59,7 @@ impl Format for Wechat {
                 totals.push((name, stated, 5, sum));
             }
         }
-        *self = Self {
-            is_complete: true,
-            ..Self::default()
-        };
+        *self = Self { is_complete: true, ..Self::default() };
         context.check_totals(&totals).map(|()| true)
     }
 
@@ -99,8 +89,7 @@ impl Format for Wechat {
             }),
             "REFUND" | "REVOKED" => {
                 // The requested (or else actual) refund amount, and the refund's status.
-                let amount =
-                    cells.number("申请退款金额|退款金额", Unit::Major(&currency, decimals))?;
+                let amount = cells.number("申请退款金额|退款金额", Unit::Major(&currency, decimals))?;
                 let state = cells.get("退款状态").to_ascii_uppercase();
                 let (kind, amount) = match state.as_str() {
                     "SUCCESS" | "PROCESSING" | "" => (RowKind::Refund, -amount),

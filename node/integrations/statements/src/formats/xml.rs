@@ -15,22 +15,16 @@ pub fn walk(input: &mut dyn BufRead, mut visit: impl FnMut(&str, &str, u64)) -> 
     let (mut buffer, mut open) = (Vec::new(), Vec::new());
     let (mut path, mut text, mut line) = (String::new(), String::new(), 1);
     loop {
-        let fail =
-            move |cause: &dyn std::fmt::Display| io::Error::other(format!("line {line}: {cause}"));
+        let fail = move |cause: &dyn std::fmt::Display| io::Error::other(format!("line {line}: {cause}"));
         buffer.clear();
         reader.get_mut().set_limit(TEXT_BYTES_MAX as u64);
-        match reader
-            .read_event_into(&mut buffer)
-            .map_err(|cause| fail(&cause))?
-        {
+        match reader.read_event_into(&mut buffer).map_err(|cause| fail(&cause))? {
             Event::Start(tag) => {
                 open.push((path.len(), line));
                 path.push('/');
                 path.push_str(tag.local_name().as_ref());
                 text.clear();
-                if let Some(currency) =
-                    tag.try_get_attribute("Ccy").map_err(|cause| fail(&cause))?
-                {
+                if let Some(currency) = tag.try_get_attribute("Ccy").map_err(|cause| fail(&cause))? {
                     visit(&format!("{path}/Ccy"), &currency.value, line);
                 }
             }

@@ -16,9 +16,7 @@ pub struct Debits {
 impl Debits {
     pub fn record_failure(&mut self, row: &Row) {
         if row.is_failed_charge()
-            && let Some(name) = row
-                .identifiers()
-                .find(|name| row.theirs.is_empty() || *name == row.theirs)
+            && let Some(name) = row.identifiers().find(|name| row.theirs.is_empty() || *name == row.theirs)
         {
             self.failed.insert((name.into(), -row.amount));
         }
@@ -31,12 +29,9 @@ impl Debits {
             movements.filter(|ours| ours.kind == Kind::Charge)
         };
         let has_failed = |name: &str| self.failed.contains(&(name.into(), row.amount));
-        let is_recorded_as_paid = || {
-            charges()
-                .any(|ours| ours.is_done && (ours.theirs == row.theirs || ours.theirs.is_empty()))
-        };
-        let is_recorded_as_pending =
-            || charges().any(|ours| !ours.is_done && ours.amount == row.amount);
+        let is_recorded_as_paid =
+            || charges().any(|ours| ours.is_done && (ours.theirs == row.theirs || ours.theirs.is_empty()));
+        let is_recorded_as_pending = || charges().any(|ours| !ours.is_done && ours.amount == row.amount);
         row.kind == RowKind::Charge
             && !is_recorded_as_paid()
             && (row.is_pending

@@ -28,11 +28,7 @@ pub struct Tally<'a> {
 }
 
 impl<'a> Tally<'a> {
-    pub fn new(
-        files: &'a [PathBuf],
-        options: &'a Options,
-        report: &'a mut dyn FnMut(Difference),
-    ) -> Self {
+    pub fn new(files: &'a [PathBuf], options: &'a Options, report: &'a mut dyn FnMut(Difference)) -> Self {
         Self {
             summary: Summary::default(),
             debits: Debits::default(),
@@ -53,12 +49,9 @@ impl<'a> Tally<'a> {
             Joined::Unmatched(entry) if entry.is_broken => {}
             Joined::Unmatched(entry) => self.add_unmatched(&entry, coverage),
             Joined::Order(order, mut entries) => {
-                entries
-                    .iter()
-                    .for_each(|entry| self.add_fee_and_payout(&entry.row));
+                entries.iter().for_each(|entry| self.add_fee_and_payout(&entry.row));
                 // Pending and failed debits have paid for nothing, so they are not compared.
-                let unpaid =
-                    entries.extract_if(.., |entry| self.debits.is_unpaid(&entry.row, Some(&order)));
+                let unpaid = entries.extract_if(.., |entry| self.debits.is_unpaid(&entry.row, Some(&order)));
                 self.summary.unrelated += unpaid.count() as u64;
                 for verdict in compare(&order, &entries, coverage) {
                     self.add_verdict(&order, verdict, coverage);
@@ -73,9 +66,7 @@ impl<'a> Tally<'a> {
     }
 
     pub fn finish(mut self, coverage: &Coverage) -> Summary {
-        take(&mut self.proposals)
-            .finish()
-            .for_each(|difference| self.report(difference));
+        take(&mut self.proposals).finish().for_each(|difference| self.report(difference));
         for (day, (count, example)) in take(&mut self.missing_days) {
             let midnight = time::format_time(day * time::DAY_MS);
             let date = midnight.trim_end_matches("T00:00:00Z");
@@ -110,9 +101,7 @@ impl<'a> Tally<'a> {
             Verdict::Differs(entry, finding) | Verdict::Extra(entry, finding) => {
                 self.report(self.row_difference(reference, entry, finding))
             }
-            Verdict::Tickets((kind, detail)) => {
-                self.report(Difference::new(kind, detail).with_ids(reference, ""))
-            }
+            Verdict::Tickets((kind, detail)) => self.report(Difference::new(kind, detail).with_ids(reference, "")),
             Verdict::Absent(_, Scope::Outside) => self.summary.outside += 1,
             Verdict::Absent(_, Scope::MissingDay(day)) => {
                 let entry = self.missing_days.entry(day);
@@ -120,13 +109,8 @@ impl<'a> Tally<'a> {
                 *count += 1;
             }
             Verdict::Absent(ours, Scope::Covered) => {
-                let detail = format!(
-                    "no statement has our {} (valid tickets: {})",
-                    ours.describe(),
-                    order.tickets
-                );
-                let difference = Difference::new(DifferenceKind::WithUsOnly, detail)
-                    .with_ids(reference, &ours.theirs);
+                let detail = format!("no statement has our {} (valid tickets: {})", ours.describe(), order.tickets);
+                let difference = Difference::new(DifferenceKind::WithUsOnly, detail).with_ids(reference, &ours.theirs);
                 let day = time::local_day(ours.at_ms, coverage.offset_s);
                 self.defer((day, ours.amount, ours.currency.clone()), difference);
             }
@@ -141,8 +125,7 @@ impl<'a> Tally<'a> {
         // Several shops may share an account. The configured prefixes identify this shop's order references; without
         // any, no row is skipped for its reference.
         let is_ours = |name: &str| prefixes.iter().any(|prefix| name.starts_with(prefix));
-        let has_prefix =
-            is_ours(&row.reference) || (row.is_bank() && row.identifiers().any(is_ours));
+        let has_prefix = is_ours(&row.reference) || (row.is_bank() && row.identifiers().any(is_ours));
         if self.is_outside_period(row) || !(has_prefix || prefixes.is_empty()) {
             self.skip(row);
         } else if matches!(row.kind, RowKind::Payout | RowKind::Other)
@@ -152,10 +135,7 @@ impl<'a> Tally<'a> {
         {
             self.summary.unrelated += 1;
         } else {
-            let detail = format!(
-                "the provider has a {} that matches no order",
-                row.describe()
-            );
+            let detail = format!("the provider has a {} that matches no order", row.describe());
             let finding = (DifferenceKind::AtProviderOnly, detail);
             let difference = self.row_difference(&row.reference, entry, finding);
             let day = time::local_day(row.at_ms, coverage.offset_s);
@@ -164,16 +144,10 @@ impl<'a> Tally<'a> {
     }
 
     fn is_outside_period(&self, row: &Row) -> bool {
-        !(self.options.from_ms.unwrap_or(0)..self.options.until_ms.unwrap_or(u64::MAX))
-            .contains(&row.at_ms)
+        !(self.options.from_ms.unwrap_or(0)..self.options.until_ms.unwrap_or(u64::MAX)).contains(&row.at_ms)
     }
 
-    fn row_difference(
-        &self,
-        reference: &str,
-        entry: &Entry,
-        (kind, detail): Finding,
-    ) -> Difference {
+    fn row_difference(&self, reference: &str, entry: &Entry, (kind, detail): Finding) -> Difference {
         Difference::new(kind, detail)
             .with_ids(reference, &entry.row.theirs)
             .with_location(&self.files[entry.file], entry.row.line)

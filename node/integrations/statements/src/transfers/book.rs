@@ -77,21 +77,13 @@ impl<'a> Draft<'a> {
 
     /// Returns the bookings to write, in order.
     pub fn changes(&self) -> Vec<Arc<Booking>> {
-        self.changed
-            .iter()
-            .map(|it| Arc::clone(&self.bookings[it]))
-            .collect()
+        self.changed.iter().map(|it| Arc::clone(&self.bookings[it])).collect()
     }
 
     /// Returns the amount of a manual entry that a booking may repeat.
     pub(crate) fn manual_amount(&self, booking: &Booking) -> Option<i64> {
-        let mut entries = booking
-            .orders
-            .iter()
-            .flat_map(|it| self.unconfirmed(*it, booking.money));
-        entries
-            .find(|it| is_manual(&it.share.name))
-            .map(|it| it.share.amount)
+        let mut entries = booking.orders.iter().flat_map(|it| self.unconfirmed(*it, booking.money));
+        entries.find(|it| is_manual(&it.share.name)).map(|it| it.share.amount)
     }
 
     fn put(&mut self, booking: Arc<Booking>) {
@@ -99,10 +91,7 @@ impl<'a> Draft<'a> {
             self.by_key.entry(key).or_default().insert(booking.number);
         }
         for share in &booking.shares {
-            self.with_shares
-                .entry(share.order)
-                .or_default()
-                .insert(booking.number);
+            self.with_shares.entry(share.order).or_default().insert(booking.number);
         }
         self.bookings.insert(booking.number, booking);
     }
@@ -127,11 +116,7 @@ impl<'a> Draft<'a> {
     }
 
     fn find(&self, key: u64) -> impl DoubleEndedIterator<Item = &Booking> {
-        self.by_key
-            .get(&key)
-            .into_iter()
-            .flatten()
-            .map(|it| self.get(*it))
+        self.by_key.get(&key).into_iter().flatten().map(|it| self.get(*it))
     }
 
     /// Returns the latest bookings that have a key.
@@ -140,14 +125,8 @@ impl<'a> Draft<'a> {
     }
 
     fn shares(&self, order: EventOrder) -> impl Iterator<Item = (&Booking, &Share)> {
-        let bookings = self
-            .with_shares
-            .get(&order)
-            .into_iter()
-            .flatten()
-            .map(|it| self.get(*it));
-        let all =
-            bookings.flat_map(|booking| booking.shares.iter().map(move |share| (booking, share)));
+        let bookings = self.with_shares.get(&order).into_iter().flatten().map(|it| self.get(*it));
+        let all = bookings.flat_map(|booking| booking.shares.iter().map(move |share| (booking, share)));
         all.filter(move |(_, share)| share.order == order)
     }
 
@@ -156,16 +135,8 @@ impl<'a> Draft<'a> {
     }
 
     /// Returns the event's entries in this currency and direction that the book lacks.
-    fn only_in_event(
-        &self,
-        order: EventOrder,
-        like: Money,
-    ) -> impl Iterator<Item = &(String, Money)> {
-        let entries = self
-            .transfers
-            .get(&order)
-            .into_iter()
-            .flat_map(|it| &it.entries);
+    fn only_in_event(&self, order: EventOrder, like: Money) -> impl Iterator<Item = &(String, Money)> {
+        let entries = self.transfers.get(&order).into_iter().flat_map(|it| &it.entries);
         entries.filter(move |(name, money)| {
             (money.currency, money.amount > 0) == (like.currency, like.amount > 0)
                 && self.shares(order).all(|(_, share)| share.name != *name)
@@ -176,25 +147,14 @@ impl<'a> Draft<'a> {
         if like.amount < 0 {
             return Vec::new();
         }
-        let manual = self
-            .shares(order)
-            .filter(|(it, _)| it.sources.is_empty() && it.money.currency == like.currency);
-        let manual = manual.map(|(it, share)| Unconfirmed {
-            share: share.clone(),
-            day: it.day,
-            booking: Some(it.number),
+        let manual = self.shares(order).filter(|(it, _)| it.sources.is_empty() && it.money.currency == like.currency);
+        let manual =
+            manual.map(|(it, share)| Unconfirmed { share: share.clone(), day: it.day, booking: Some(it.number) });
+        let earlier = self.only_in_event(order, like).map(|(name, money)| Unconfirmed {
+            share: Share { order, name: name.clone(), amount: money.amount },
+            day: day_of_name(name).map_or(0, days_of),
+            booking: None,
         });
-        let earlier = self
-            .only_in_event(order, like)
-            .map(|(name, money)| Unconfirmed {
-                share: Share {
-                    order,
-                    name: name.clone(),
-                    amount: money.amount,
-                },
-                day: day_of_name(name).map_or(0, days_of),
-                booking: None,
-            });
         earlier.chain(manual).collect()
     }
 
@@ -202,8 +162,7 @@ impl<'a> Draft<'a> {
     fn confirm(&mut self, number: u32, (order, amount): (EventOrder, i64), days: u64) -> bool {
         let Booking { day, money, .. } = *self.get(number);
         let entries = self.unconfirmed(order, money).into_iter().filter(|it| {
-            it.share.amount == amount
-                && (it.day == day || is_manual(&it.share.name) && it.day.abs_diff(day) <= days)
+            it.share.amount == amount && (it.day == day || is_manual(&it.share.name) && it.day.abs_diff(day) <= days)
         });
         let Some(entry) = entries.min_by_key(|it| it.day.abs_diff(day)) else {
             return false;
@@ -231,20 +190,11 @@ impl<'a> Draft<'a> {
     /// Counts money under a new name. Two credits of 50 euros on one day are `2026-09-01/5000EUR/1` and `…/2`.
     fn count(&mut self, number: u32, (order, amount): (EventOrder, i64)) {
         let Booking { day, money, .. } = *self.get(number);
-        let mut names = (1..u32::MAX)
-            .map(|rank| format!("{}/{amount}{}/{rank}", date_of(day), money.currency()));
-        let is_unused = |name: &String| {
-            !self.is_in_event(order, name) && self.shares(order).all(|it| it.1.name != *name)
-        };
+        let mut names = (1..u32::MAX).map(|rank| format!("{}/{amount}{}/{rank}", date_of(day), money.currency()));
+        let is_unused =
+            |name: &String| !self.is_in_event(order, name) && self.shares(order).all(|it| it.1.name != *name);
         let name = names.find(is_unused).unwrap_or_default();
-        self.add_share(
-            number,
-            Share {
-                order,
-                name,
-                amount,
-            },
-        );
+        self.add_share(number, Share { order, name, amount });
     }
 
     /// Explains a whole debit by refunds that staff have recorded. Returns false if other debits account for them.
@@ -252,14 +202,11 @@ impl<'a> Draft<'a> {
         let money = self.get(number).money;
         let is_covered = |&(order, amount): &(EventOrder, i64)| {
             let recorded: i64 = self.only_in_event(order, money).map(|it| it.1.amount).sum();
-            let matched = self.shares(order).filter(|(it, _)| {
-                it.status == Status::Refund && it.money.currency == money.currency
-            });
+            let matched =
+                self.shares(order).filter(|(it, _)| it.status == Status::Refund && it.money.currency == money.currency);
             recorded <= matched.map(|it| it.1.amount).sum::<i64>() + amount
         };
-        if money.amount > 0
-            || parts.iter().map(|it| it.1).sum::<i64>() != money.amount
-            || !parts.iter().all(is_covered)
+        if money.amount > 0 || parts.iter().map(|it| it.1).sum::<i64>() != money.amount || !parts.iter().all(is_covered)
         {
             return false;
         }

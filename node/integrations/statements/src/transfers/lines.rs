@@ -35,8 +35,7 @@ impl Line {
 
     /// Returns the debit that a table implies by marking a credit as reversed.
     pub(super) fn reversal(&self) -> Option<Booking> {
-        let is_marked =
-            self.row.kind == RowKind::Returned && self.row.amount > 0 && !is_camt(self.source());
+        let is_marked = self.row.kind == RowKind::Returned && self.row.amount > 0 && !is_camt(self.source());
         let mut debit = is_marked.then(|| self.booking.clone())?;
         (debit.money.amount, debit.sources[0].row) = (-self.row.amount, !self.source().row);
         Some(debit)
@@ -56,14 +55,7 @@ pub fn keys(lines: &[Line]) -> BTreeSet<u64> {
         let Booking { day, money, .. } = line.booking;
         let mut own = line.booking.keys();
         if line.booking.orders.is_empty() {
-            own.insert(
-                Key::Text {
-                    day: swapped(day),
-                    money,
-                    text: line.source().text,
-                }
-                .digest(),
-            );
+            own.insert(Key::Text { day: swapped(day), money, text: line.source().text }.digest());
         } else {
             // Thousands of orders can have the same price.
             own.remove(&Key::Day { day, money }.digest());
@@ -109,14 +101,10 @@ pub fn lines(file: &[u8], statement: &Statement, transfers: &Transfers) -> Vec<L
             row: xxh3_64_with_seed(&position.to_le_bytes(), file),
             bank_id: format!("{:.100}", entry.id),
             text: xxh3_64_with_seed(folded.as_bytes(), seed as u64) as u32,
-            words: row
-                .hints
-                .split_whitespace()
-                .fold(0, |bits, word| bits | word_bit(word)),
+            words: row.hints.split_whitespace().fold(0, |bits, word| bits | word_bit(word)),
         };
         let (exact, similar) = index.find(&text);
-        let [exact, similar] =
-            [exact, similar].map(|found| Vec::from_iter(found.into_iter().map(|at| all[at])));
+        let [exact, similar] = [exact, similar].map(|found| Vec::from_iter(found.into_iter().map(|at| all[at])));
         let (parts, mut reason) = divide(row, &text, (&exact, &similar), transfers);
         if row.kind == RowKind::Returned {
             reason = Some(Reason::Returned);
@@ -137,12 +125,7 @@ pub fn lines(file: &[u8], statement: &Statement, transfers: &Transfers) -> Vec<L
             status: reason.map_or(Status::Recorded, |reason| Status::Open { reason }),
             ..Booking::default()
         };
-        lines.push(Line {
-            row: row.clone(),
-            booking,
-            parts,
-            is_expense,
-        });
+        lines.push(Line { row: row.clone(), booking, parts, is_expense });
     }
     lines.sort_by_key(|it| (it.booking.day, it.row.amount < 0));
     lines
@@ -157,29 +140,20 @@ fn divide(
 ) -> (Vec<(EventOrder, i64)>, Option<Reason>) {
     let named = || exact.iter().map(|it| &transfers[it]);
     let equals_total = named().all(|it| it.price.currency() == row.currency)
-        && named().map(|it| i128::from(it.price.amount)).sum::<i128>()
-            == i128::from(row.amount).abs();
-    let has_others = !similar.is_empty()
-        || text
-            .references()
-            .any(|other| named().all(|it| it.reference != other));
+        && named().map(|it| i128::from(it.price.amount)).sum::<i128>() == i128::from(row.amount).abs();
+    let has_others = !similar.is_empty() || text.references().any(|other| named().all(|it| it.reference != other));
     match (exact, similar) {
         ([], []) => (Vec::new(), Some(Reason::NoMatch)),
         ([], &[order]) => (vec![(order, row.amount)], Some(Reason::Similar)),
         _ if has_others => (Vec::new(), Some(Reason::Ambiguous)),
         _ if equals_total => {
-            let part =
-                |order: &EventOrder| (*order, transfers[order].price.amount * row.amount.signum());
+            let part = |order: &EventOrder| (*order, transfers[order].price.amount * row.amount.signum());
             (exact.iter().map(part).collect(), None)
         }
         (&[order], _) => {
             // If the payer shortens references, the excess may be for an order that was not recognised.
-            let is_doubtful =
-                row.amount > transfers[&order].price.amount && text.references().next().is_none();
-            (
-                vec![(order, row.amount)],
-                is_doubtful.then_some(Reason::Similar),
-            )
+            let is_doubtful = row.amount > transfers[&order].price.amount && text.references().next().is_none();
+            (vec![(order, row.amount)], is_doubtful.then_some(Reason::Similar))
         }
         _ => (Vec::new(), Some(Reason::Ambiguous)),
     }

@@ -23,28 +23,21 @@ impl Text {
     pub(crate) fn from_row(row: &Row) -> Self {
         // The precisions truncate the two fields, which bounds the cost of a search.
         let text = onsale_units::text::fold(&format!("{:.1000}{:.100}", row.hints, row.reference));
-        Self(
-            text.replace(|letter: char| !letter.is_ascii_alphanumeric(), "")
-                .to_ascii_uppercase(),
-        )
+        Self(text.replace(|letter: char| !letter.is_ascii_alphanumeric(), "").to_ascii_uppercase())
     }
 
     /// Returns the complete references with valid ISO 11649 check digits, whichever event they belong to.
     pub fn references(&self) -> impl Iterator<Item = &str> {
         let starts = self.0.match_indices("RF");
-        starts
-            .filter_map(|(at, _)| self.0.get(at..at + PREFIX_LEN + BODY_LEN))
-            .filter(|candidate| {
-                // As for an IBAN: move the prefix to the end, and write A to Z as 10 to 35. The resulting number modulo
-                // 97 must be 1.
-                let (prefix, body) = candidate.split_at(PREFIX_LEN);
-                let rotated = body.chars().chain(prefix.chars());
-                let values = rotated.filter_map(|it| it.to_digit(36));
-                let remainder = values.fold(0, |rest, value| {
-                    (rest * if value < 10 { 10 } else { 100 } + value) % 97
-                });
-                prefix[2..].parse::<u8>().is_ok() && remainder == 1
-            })
+        starts.filter_map(|(at, _)| self.0.get(at..at + PREFIX_LEN + BODY_LEN)).filter(|candidate| {
+            // As for an IBAN: move the prefix to the end, and write A to Z as 10 to 35. The resulting number modulo
+            // 97 must be 1.
+            let (prefix, body) = candidate.split_at(PREFIX_LEN);
+            let rotated = body.chars().chain(prefix.chars());
+            let values = rotated.filter_map(|it| it.to_digit(36));
+            let remainder = values.fold(0, |rest, value| (rest * if value < 10 { 10 } else { 100 } + value) % 97);
+            prefix[2..].parse::<u8>().is_ok() && remainder == 1
+        })
     }
 }
 
@@ -65,10 +58,7 @@ impl<'a> Index<'a> {
     /// Returns the positions of the references that the text quotes, and of those that it nearly quotes.
     pub fn find(&self, Text(text): &Text) -> (Vec<usize>, Vec<usize>) {
         let (mut exact, mut similar) = (Vec::new(), Vec::new());
-        let hits = text
-            .as_bytes()
-            .windows(END_LEN)
-            .filter_map(|end| self.0.get(end));
+        let hits = text.as_bytes().windows(END_LEN).filter_map(|end| self.0.get(end));
         for &(at, reference) in BTreeSet::from_iter(hits.flatten()) {
             let body = &reference[PREFIX_LEN..PREFIX_LEN + BODY_LEN];
             // British banks take 18 characters, which cuts the last one off a reference with spaces. The check digits

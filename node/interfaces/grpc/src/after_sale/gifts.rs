@@ -18,33 +18,21 @@ fn ticket(violations: &mut Violations, order_id: &[u8], place: u32) -> (OrderId,
 
 // Each method returns the log index.
 impl AfterSale {
-    pub(super) async fn offer(
-        &self,
-        request: Request<pb::OfferGiftRequest>,
-    ) -> Result<u64, Status> {
+    pub(super) async fn offer(&self, request: Request<pb::OfferGiftRequest>) -> Result<u64, Status> {
         let (call, message) = (Call::new(&request), request.into_inner());
         let mut violations = Violations::default();
         let (order, place) = ticket(&mut violations, &message.order_id, message.place);
-        let person =
-            violations.notification_contact("recipient", &message.recipient.unwrap_or_default());
+        let person = violations.notification_contact("recipient", &message.recipient.unwrap_or_default());
         if person.mail.is_empty() {
             violations.add("recipient.mail", "is missing");
         }
         violations.finish(()).map_err(status::bad_request)?;
         let recipient = seal_person(&self.port, &call, message.event_id, &person).await?;
-        let service = Service::OfferGift {
-            order,
-            place,
-            recipient,
-        };
-        self.submit(&call, message.event_id, &message.idempotency_key, service)
-            .await
+        let service = Service::OfferGift { order, place, recipient };
+        self.submit(&call, message.event_id, &message.idempotency_key, service).await
     }
 
-    pub(super) async fn accept(
-        &self,
-        request: Request<pb::AcceptGiftRequest>,
-    ) -> Result<u64, Status> {
+    pub(super) async fn accept(&self, request: Request<pb::AcceptGiftRequest>) -> Result<u64, Status> {
         let (call, message) = (Call::new(&request), request.into_inner());
         let (event_id, mut violations) = (message.event_id, Violations::default());
         let (order, place) = ticket(&mut violations, &message.order_id, message.place);
@@ -60,30 +48,13 @@ impl AfterSale {
             }
         }
         let [holder, recipient] = envelopes;
-        let service = Service::AcceptGift {
-            order,
-            place,
-            gift: message.gift_id,
-            holder,
-            recipient,
-        };
-        self.submit(&call, event_id, &message.idempotency_key, service)
-            .await
+        let service = Service::AcceptGift { order, place, gift: message.gift_id, holder, recipient };
+        self.submit(&call, event_id, &message.idempotency_key, service).await
     }
 
-    async fn submit(
-        &self,
-        call: &Call,
-        event_id: u64,
-        key: &[u8],
-        service: Service,
-    ) -> Result<u64, Status> {
+    async fn submit(&self, call: &Call, event_id: u64, key: &[u8], service: Service) -> Result<u64, Status> {
         let key = Some(key.to_vec());
-        let request = call.new_request(EncryptedCommand {
-            event_id,
-            key,
-            service,
-        });
+        let request = call.new_request(EncryptedCommand { event_id, key, service });
         Ok(self.sales.execute(request).await?.log_index)
     }
 }

@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use onsale_actors::codec::answer::FailureReason;
 use onsale_domain::command::Service;
-use onsale_domain::exchange::queries::{
-    EventQuery, GetCost, GetOldTickets, GetProgress, OldTickets, QuoteTradeIn,
-};
+use onsale_domain::exchange::queries::{EventQuery, GetCost, GetOldTickets, GetProgress, OldTickets, QuoteTradeIn};
 use onsale_domain::exchange::{Exchange, Progress};
 use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_domain::price::ShortString;
@@ -52,23 +50,8 @@ pub(super) async fn quote(
     let message = request.get_ref();
     let hold = (message.event_id, parse_id("hold_id", &message.hold_id)?);
     let subject = Subject::new(port, &request, message.tickets.as_ref(), hold)?;
-    let (
-        _,
-        CounterQuote {
-            due,
-            credit,
-            refund,
-            kept,
-            ..
-        },
-        _,
-    ) = subject.quote(OrderId(0)).await?;
-    Ok(pb::QuoteDateExchangeResponse {
-        due,
-        credit,
-        refund,
-        kept,
-    })
+    let (_, CounterQuote { due, credit, refund, kept, .. }, _) = subject.quote(OrderId(0)).await?;
+    Ok(pb::QuoteDateExchangeResponse { due, credit, refund, kept })
 }
 
 pub(super) async fn exchange(
@@ -86,11 +69,7 @@ pub(super) async fn exchange(
     let page = Page::new(&mut new, partners).map_err(status::bad_request);
     let call = Call::new(&request).checking(new.contact.as_deref(), "");
 
-    let query = GetProgress {
-        order,
-        hold: subject.hold,
-        partner: subject.partner,
-    };
+    let query = GetProgress { order, hold: subject.hold, partner: subject.partner };
     // If this is a retry, its start fails or changes nothing, and the earlier attempt has the outcome.
     let started = async {
         let (exchange, quote, old) = subject.quote(order).await?;
@@ -106,16 +85,10 @@ pub(super) async fn exchange(
             Ok(Some(Progress::Done)) => break None,
             Ok(Some(Progress::Refused { why })) => return Err(rejected(why)),
             Ok(Some(Progress::HasPayment)) => {
-                let read = call.new_request(pb::GetPaymentRequest {
-                    event_id: new.event_id,
-                    order_id: order_id.clone(),
-                });
+                let read =
+                    call.new_request(pb::GetPaymentRequest { event_id: new.event_id, order_id: order_id.clone() });
                 let response = Payments::new(port.clone()).get_payment(read).await;
-                let payment = response
-                    .map_err(|_| status::unknown_outcome())?
-                    .into_inner()
-                    .payment
-                    .unwrap_or_default();
+                let payment = response.map_err(|_| status::unknown_outcome())?.into_inner().payment.unwrap_or_default();
                 let page = page?;
                 if payment.provider != new.provider {
                     return Err(rejected(Rejection::KeyReused));
@@ -134,13 +107,9 @@ pub(super) async fn exchange(
 
 fn check_amounts(message: &pb::ExchangeDateRequest, quote: CounterQuote) -> Result<(), Rejection> {
     if message.total_max.is_some_and(|max| quote.due > max) {
-        Err(Rejection::PriceAboveMaximum {
-            total: quote.due.unsigned_abs(),
-        })
+        Err(Rejection::PriceAboveMaximum { total: quote.due.unsigned_abs() })
     } else if quote.refund < message.refund_least {
-        Err(Rejection::RefundTooSmall {
-            refund: quote.refund.unsigned_abs(),
-        })
+        Err(Rejection::RefundTooSmall { refund: quote.refund.unsigned_abs() })
     } else {
         Ok(())
     }
@@ -160,30 +129,16 @@ impl<'a> Subject<'a> {
         let (reader, deadline) = reads::admit(port, CallCategory::Selling, request)?;
         let tickets = tickets.ok_or_else(|| status::bad_field("tickets", "is missing"))?;
         let (old_event, new_event) = (SaleId(tickets.event_id), SaleId(event_id));
-        let find = |id| {
-            port.router()
-                .event(id)
-                .filter(|it| reader.bound.can_access(&it.organiser))
-        };
-        let (old, new) = find(old_event)
-            .zip(find(new_event))
-            .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
+        let find = |id| port.router().event(id).filter(|it| reader.bound.can_access(&it.organiser));
+        let (old, new) =
+            find(old_event).zip(find(new_event)).ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
         let mut violations = Violations::default();
         if old_event == new_event {
-            violations.add(
-                "tickets.event_id",
-                "is the hold's own event. Use MakeDeal instead",
-            );
+            violations.add("tickets.event_id", "is the hold's own event. Use MakeDeal instead");
         } else if old.organiser != new.organiser {
-            violations.add(
-                "tickets.event_id",
-                "belongs to another organiser. Return the tickets and sell new ones",
-            );
+            violations.add("tickets.event_id", "belongs to another organiser. Return the tickets and sell new ones");
         } else if old.test_mode != new.test_mode {
-            violations.add(
-                "tickets.event_id",
-                "test tickets and real tickets cannot be exchanged for each other",
-            );
+            violations.add("tickets.event_id", "test tickets and real tickets cannot be exchanged for each other");
         }
         let subject = Subject {
             port,
@@ -200,24 +155,13 @@ impl<'a> Subject<'a> {
 
     async fn read<Q: EventQuery>(&self, event: SaleId, query: Q) -> Result<Q::Output, Status> {
         let read = exchanges::read(&*self.port.partners()?.router, event, query);
-        let result = tokio::time::timeout_at(self.deadline, read)
-            .await
-            .unwrap_or(Err(FailureReason::NoLeader));
-        result
-            .map_err(|reason| status::failed(reason, 0))?
-            .map_err(rejected)
+        let result = tokio::time::timeout_at(self.deadline, read).await.unwrap_or(Err(FailureReason::NoLeader));
+        result.map_err(|reason| status::failed(reason, 0))?.map_err(rejected)
     }
 
-    async fn quote(
-        &self,
-        new_order: OrderId,
-    ) -> Result<(Exchange, CounterQuote, OldTickets), Status> {
+    async fn quote(&self, new_order: OrderId) -> Result<(Exchange, CounterQuote, OldTickets), Status> {
         let (order, hold, partner) = (self.order, self.hold, self.partner);
-        let query = GetOldTickets {
-            order,
-            places: self.places.clone(),
-            partner,
-        };
+        let query = GetOldTickets { order, places: self.places.clone(), partner };
         let old = self.read(self.old_event, query).await?;
         if old.places.len() > TICKETS_MAX {
             return Err(status::bad_field(
@@ -225,17 +169,9 @@ impl<'a> Subject<'a> {
                 format!("must name at most {TICKETS_MAX} tickets. Exchange the order in parts"),
             ));
         }
-        let query = GetCost {
-            hold,
-            partner,
-            basis: old.basis.clone(),
-        };
+        let query = GetCost { hold, partner, basis: old.basis.clone() };
         let cart = self.read(self.new_event, query).await?;
-        let query = QuoteTradeIn {
-            order,
-            places: old.places.clone(),
-            cost: cart.cost,
-        };
+        let query = QuoteTradeIn { order, places: old.places.clone(), cost: cart.cost };
         let quote = self.read(self.old_event, query).await?;
         let links = [(self.old_event, order), (self.new_event, new_order)];
         let exchange = Exchange::quoted(links, (hold, partner), &old, &cart, quote);
@@ -252,15 +188,9 @@ impl<'a> Subject<'a> {
     ) -> Result<(), Status> {
         let mut violations = Violations::default();
         if !new.holders.is_empty() || new.group_number > 0 {
-            violations.add(
-                "order",
-                "cannot have holders or a group_number, because an exchange keeps the old ones",
-            );
+            violations.add("order", "cannot have holders or a group_number, because an exchange keeps the old ones");
         }
-        let given = new
-            .contact
-            .as_deref()
-            .map(|it| violations.contact("order.contact", it));
+        let given = new.contact.as_deref().map(|it| violations.contact("order.contact", it));
         violations.finish(()).map_err(status::bad_request)?;
         let decryptor = Decryptor::unmasked(self.port.router().master_file(), self.old_event.0);
         let mut people = Vec::new();

@@ -29,15 +29,14 @@ pub(super) async fn deal_or_gift_card(
     let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
     let message = request.into_inner();
     let event = SaleId(message.event_id);
-    let replica =
-        match reads::find_replica(port, reader, event, Consistency::Leader, deadline).await? {
-            Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let mut leader = AfterSaleServiceClient::new(channel);
-                let call = leader.quote_deal(peer_request(message, reader, Some(deadline)));
-                return Ok(reads::await_peer(deadline, call).await?.into_inner());
-            }
-        };
+    let replica = match reads::find_replica(port, reader, event, Consistency::Leader, deadline).await? {
+        Location::Local(replica) => replica,
+        Location::Remote(channel) => {
+            let mut leader = AfterSaleServiceClient::new(channel);
+            let call = leader.quote_deal(peer_request(message, reader, Some(deadline)));
+            return Ok(reads::await_peer(deadline, call).await?.into_inner());
+        }
+    };
     reads::await_local(deadline, replica.read_barrier()).await?;
     let copy = message.clone();
     let read = replica.read_now(move |sale, now_ms| deal(sale, copy, reader, now_ms));
@@ -76,10 +75,7 @@ fn deal(
         voucher_balance = balance.ok_or_else(|| to_status(Rejection::UnknownVoucher))?;
         // Without a hold, the caller only wants to know the voucher's balance.
         if message.hold_id.is_empty() {
-            return Ok(pb::QuoteDealResponse {
-                voucher_balance,
-                ..Default::default()
-            });
+            return Ok(pb::QuoteDealResponse { voucher_balance, ..Default::default() });
         }
         deal = Deal::Voucher { key };
     }
@@ -106,10 +102,8 @@ pub(super) fn resale(
     now_ms: u64,
 ) -> Result<pb::QuoteResaleResponse, Status> {
     let mut violations = Violations::default();
-    let ticket = (
-        OrderId(violations.uuid("order_id", &message.order_id)),
-        violations.ticket_index("place", message.place),
-    );
+    let ticket =
+        (OrderId(violations.uuid("order_id", &message.order_id)), violations.ticket_index("place", message.place));
     violations.finish(()).map_err(status::bad_request)?;
     let quote = sale.quote_resale(ticket, message.price, partner, now_ms);
     let quote = quote.map_err(|reason| status::rejected(reason, now_ms))?;

@@ -20,37 +20,22 @@ pub(super) fn get(
 ) -> Result<pb::GetTermsResponse, Status> {
     let mut violations = Violations::default();
     // The ID that is set selects whose terms are returned. `offer` is a ticket that is listed for resale.
-    let terms = match (
-        &message.order_id[..],
-        &message.hold_id[..],
-        message.offer.as_str(),
-    ) {
+    let terms = match (&message.order_id[..], &message.hold_id[..], message.offer.as_str()) {
         ([], [], "") => Ok(sale.terms_of_event(now_ms)),
-        (id, [], "") => {
-            sale.terms_of_order(OrderId(violations.uuid("order_id", id)), partner, now_ms)
-        }
+        (id, [], "") => sale.terms_of_order(OrderId(violations.uuid("order_id", id)), partner, now_ms),
         ([], id, "") => sale.terms_of_hold(HoldId(violations.uuid("hold_id", id)), partner, now_ms),
         ([], [], number) => sale.terms_of_offer(violations.ticket("offer", number), now_ms),
         _ => {
-            violations.add(
-                "order_id",
-                "only one of order_id, hold_id and offer may be set",
-            );
+            violations.add("order_id", "only one of order_id, hold_id and offer may be set");
             Ok(Default::default())
         }
     };
     violations.finish(()).map_err(status::bad_request)?;
     let terms = terms.map_err(|reason| status::rejected(reason, now_ms))?;
-    let money = sale
-        .price_list()
-        .map(|(_, it)| (it.list.currency.clone(), u32::from(it.list.decimals)));
+    let money = sale.price_list().map(|(_, it)| (it.list.currency.clone(), u32::from(it.list.decimals)));
     let (currency, decimals) = money.unwrap_or_default();
     let tickets = terms.tickets.into_iter().map(|set| pb::TicketTerms {
-        places: set
-            .places
-            .into_iter()
-            .map(|place| u32::from(place) + 1)
-            .collect(),
+        places: set.places.into_iter().map(|place| u32::from(place) + 1).collect(),
         refunds: set.refunds.into_iter().map(tier).collect(),
         exchange: set.exchange.map(tier),
     });
@@ -74,13 +59,7 @@ pub(super) fn get(
     })
 }
 
-fn tier(
-    DatedTier {
-        tier,
-        until_ms,
-        refund,
-    }: DatedTier,
-) -> pb::RefundTier {
+fn tier(DatedTier { tier, until_ms, refund }: DatedTier) -> pb::RefundTier {
     pb::RefundTier {
         until_ms,
         before_ms: (tier != RefundTier::UNTIL_END).then_some(tier.before_ms),

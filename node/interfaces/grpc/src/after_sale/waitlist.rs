@@ -38,24 +38,15 @@ pub(super) fn change(message: &pb::ChangeWaitlistPlaceRequest) -> Result<Encrypt
     let mut violations = Violations::default();
     let hold = HoldId(violations.uuid("hold_id", &message.hold_id));
     let tickets = violations.byte("party_size", message.party_size);
-    let new_hold = (!message.new_hold_id.is_empty())
-        .then(|| HoldId(violations.uuid("new_hold_id", &message.new_hold_id)));
-    if u8::from(message.party_size > 0) + u8::from(message.leave) + u8::from(new_hold.is_some())
-        != 1
-    {
-        violations.add(
-            "party_size",
-            "set exactly one of party_size, leave and new_hold_id",
-        );
+    let new_hold =
+        (!message.new_hold_id.is_empty()).then(|| HoldId(violations.uuid("new_hold_id", &message.new_hold_id)));
+    if u8::from(message.party_size > 0) + u8::from(message.leave) + u8::from(new_hold.is_some()) != 1 {
+        violations.add("party_size", "set exactly one of party_size, leave and new_hold_id");
     }
     let command = EncryptedCommand {
         event_id: message.event_id,
         key: None,
-        service: Service::ChangeWaitlistPlace {
-            hold,
-            tickets,
-            new_hold,
-        },
+        service: Service::ChangeWaitlistPlace { hold, tickets, new_hold },
     };
     violations.finish(command).map_err(status::bad_request)
 }

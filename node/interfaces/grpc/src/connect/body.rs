@@ -49,16 +49,12 @@ impl Codec {
     pub fn request(self, upload: Upload, bytes_max: usize) -> Body {
         Body::new(StreamBody::new(futures::stream::once(async move {
             let read = timeout(UPLOAD_TIMEOUT, upload.read(bytes_max)).await;
-            let mut bytes =
-                read.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
+            let mut bytes = read.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
             if self.is_gzip {
                 bytes = inflate(&bytes, bytes_max)?;
             }
             if let Format::Json(style) = self.format {
-                bytes = convert(bytes.len(), move || {
-                    json::parse(&self.message, &bytes, style)
-                })
-                .await?;
+                bytes = convert(bytes.len(), move || json::parse(&self.message, &bytes, style)).await?;
             }
             let framed = [&prefix(bytes.len())[..], &bytes[..]].concat();
             Ok::<_, Status>(Frame::data(Bytes::from(framed)))
@@ -68,9 +64,7 @@ impl Codec {
     /// Converts the body of a successful gRPC call.
     pub async fn response(self, framed: Bytes) -> Result<Response<Body>, Status> {
         convert(framed.len(), move || {
-            let message = framed
-                .get(PREFIX_BYTES..)
-                .ok_or_else(status::unknown_outcome)?;
+            let message = framed.get(PREFIX_BYTES..).ok_or_else(status::unknown_outcome)?;
             let (media, bytes) = match self.format {
                 Format::Json(style) => (JSON, json::print(&self.message, message, style)?),
                 Format::Proto => (PROTO, message.to_vec()),
@@ -81,9 +75,7 @@ impl Codec {
             let mut compressed = Vec::new();
             GzEncoder::new(&bytes[..], Compression::fast()).read_to_end(&mut compressed)?;
             let mut response = respond(media, compressed);
-            response
-                .headers_mut()
-                .insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+            response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
             Ok(response)
         })
         .await
@@ -138,10 +130,7 @@ pub struct Upload {
 
 impl Upload {
     pub fn new(body: Incoming, version: Version) -> Upload {
-        Upload {
-            unread: Some(body),
-            version,
-        }
+        Upload { unread: Some(body), version }
     }
 
     async fn read(mut self, bytes_max: usize) -> Result<Vec<u8>, Status> {
@@ -150,8 +139,7 @@ impl Upload {
             let Some(frame) = body.frame().await else {
                 break;
             };
-            let frame = frame
-                .map_err(|error| status::bad_field("body", format!("is incomplete: {error}")))?;
+            let frame = frame.map_err(|error| status::bad_field("body", format!("is incomplete: {error}")))?;
             let data = frame.into_data().unwrap_or_default();
             if bytes.len() + data.len() > bytes_max {
                 return Err(status::too_large(bytes_max));

@@ -22,11 +22,7 @@ pub fn respond(error: Status) -> Response<Body> {
     let is_undecided = info.is_none()
         || matches!(
             error.code(),
-            Code::Unknown
-                | Code::DeadlineExceeded
-                | Code::Cancelled
-                | Code::Unavailable
-                | Code::ResourceExhausted
+            Code::Unknown | Code::DeadlineExceeded | Code::Cancelled | Code::Unavailable | Code::ResourceExhausted
         );
     let (reason, metadata) = match info {
         Some(info) => (info.reason, info.metadata),
@@ -49,10 +45,7 @@ pub fn respond(error: Status) -> Response<Body> {
     *response.status_mut() = StatusCode::from_u16(http_status).expect("has three digits");
     let headers = response.headers_mut();
     if let Some(delay) = error.get_details_retry_info().and_then(|it| it.retry_delay) {
-        headers.insert(
-            RETRY_AFTER,
-            (delay.as_millis().div_ceil(1000) as u64).into(),
-        );
+        headers.insert(RETRY_AFTER, (delay.as_millis().div_ceil(1000) as u64).into());
     }
     if error.code() == Code::Unauthenticated {
         headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));

@@ -131,11 +131,7 @@ impl AuthorityFilter {
     /// Reads the bits of `mask` as the start of an integer. If all are set, more digits follow.
     fn begin(&mut self, of: Integer, byte: u8, mask: u8) -> Expected {
         let sum = u64::from(byte & mask);
-        if byte & mask == mask {
-            Expected::Digits { of, sum, shift: 0 }
-        } else {
-            self.finish(of, sum)
-        }
+        if byte & mask == mask { Expected::Digits { of, sum, shift: 0 } } else { self.finish(of, sum) }
     }
 
     fn finish(&mut self, integer: Integer, number: u64) -> Expected {
@@ -181,12 +177,9 @@ mod tests {
     /// Returns two requests, with bytes that resemble an authority in another header and in the body.
     fn requests(authority: &str) -> Vec<u8> {
         let decoy = literal(NAME, b"a:1,b:2");
-        let fields = [
-            vec![0x3f, 0xe1, 0x1f, 0x83],
-            literal(NAME, authority.as_bytes()),
-            literal(b"user-agent", &decoy),
-        ]
-        .concat();
+        let fields =
+            [vec![0x3f, 0xe1, 0x1f, 0x83], literal(NAME, authority.as_bytes()), literal(b"user-agent", &decoy)]
+                .concat();
         let request = [
             frame(4, 1, &[]),
             frame(HEADERS, 0, &fields[..20]),

@@ -43,12 +43,9 @@ impl Executor {
     pub async fn run<F: Future>(self, connection: F) -> F::Output {
         let mut connection = pin!(connection);
         let mut calls = FuturesUnordered::new();
-        let task = Arc::new(Task {
-            state: AtomicU8::new(CONNECTION | RUNNING),
-            waker: AtomicWaker::new(),
-        });
-        let [calls_waker, connection_waker] = [CALLS, CONNECTION]
-            .map(|part| Waker::from(Arc::new(PartWaker(Arc::clone(&task), part))));
+        let task = Arc::new(Task { state: AtomicU8::new(CONNECTION | RUNNING), waker: AtomicWaker::new() });
+        let [calls_waker, connection_waker] =
+            [CALLS, CONNECTION].map(|part| Waker::from(Arc::new(PartWaker(Arc::clone(&task), part))));
         let mut turns = 0;
         loop {
             if task.take(CALLS) {
@@ -57,9 +54,7 @@ impl Executor {
                 while let Poll::Ready(Some(_)) = unconstrained(calls.next()).poll_unpin(cx) {}
             }
             if task.take(CONNECTION) {
-                let polled = connection
-                    .as_mut()
-                    .poll(&mut Context::from_waker(&connection_waker));
+                let polled = connection.as_mut().poll(&mut Context::from_waker(&connection_waker));
                 for call in self.arrivals().drain(..) {
                     // As in a task of its own, a panic ends only that call.
                     calls.push(AssertUnwindSafe(call).catch_unwind());
@@ -71,11 +66,7 @@ impl Executor {
             }
             turns += 1;
             // Sleep only if neither part was woken during this turn.
-            if task
-                .state
-                .compare_exchange(RUNNING, 0, AcqRel, Acquire)
-                .is_ok()
-            {
+            if task.state.compare_exchange(RUNNING, 0, AcqRel, Acquire).is_ok() {
                 turns = 0;
                 // Calls are woken when their sale has committed a batch and proposed the next. Yielding lets Raft send
                 // that batch first, so the followers sync it while these responses are encoded.
@@ -198,11 +189,7 @@ mod tests {
         let other = tokio::spawn(async {});
         let busy = poll_fn(|cx| {
             cx.waker().wake_by_ref();
-            if other.is_finished() {
-                Poll::Ready(())
-            } else {
-                Poll::Pending
-            }
+            if other.is_finished() { Poll::Ready(()) } else { Poll::Pending }
         });
         Executor::default().run(busy).await;
     }

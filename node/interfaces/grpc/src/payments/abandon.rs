@@ -19,10 +19,7 @@ use crate::{CallCategory, Partners, reads, status, unary};
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Payments {
-    pub(super) async fn abandon(
-        &self,
-        request: Request<AbandonPaymentRequest>,
-    ) -> Result<Payment, Status> {
+    pub(super) async fn abandon(&self, request: Request<AbandonPaymentRequest>) -> Result<Payment, Status> {
         let partners = self.port.partners()?;
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let AbandonPaymentRequest { event_id, order_id } = request.into_inner();
@@ -32,11 +29,7 @@ impl Payments {
             return Ok(payment);
         }
         let (order, provider) = order_and_provider(&payment)?;
-        let command = Service::NotePayment {
-            order,
-            provider,
-            note: PaymentNote::Abandoned,
-        };
+        let command = Service::NotePayment { order, provider, note: PaymentNote::Abandoned };
         submit_as_provider(partners, SaleId(event_id), command.into(), deadline).await?;
         self.read(query, reader, deadline).await
     }
@@ -44,23 +37,14 @@ impl Payments {
 
 impl Page {
     /// Adds the page's URL to a new payment, or ends the payment if the provider cannot take the amount.
-    pub(crate) async fn open(
-        &self,
-        partners: &Partners,
-        payment: Payment,
-    ) -> Result<Payment, Status> {
+    pub(crate) async fn open(&self, partners: &Partners, payment: Payment) -> Result<Payment, Status> {
         let mut payment = self.add_url(payment);
-        let is_refused = payment.state() == PaymentState::Awaiting
-            && payment.url.is_empty()
-            && !payment.refusal.is_empty();
+        let is_refused =
+            payment.state() == PaymentState::Awaiting && payment.url.is_empty() && !payment.refusal.is_empty();
         if is_refused {
             let (order, provider) = order_and_provider(&payment)?;
             let deadline = Instant::now() + REFUSAL_TIMEOUT;
-            let add_note = Service::NotePayment {
-                order,
-                provider,
-                note: PaymentNote::refused(&payment.refusal),
-            };
+            let add_note = Service::NotePayment { order, provider, note: PaymentNote::refused(&payment.refusal) };
             for command in [add_note.into(), Command::ClosePayment { order, provider }] {
                 submit_as_provider(partners, SaleId(self.event_id), command, deadline).await?;
             }

@@ -3,9 +3,7 @@
 use onsale_domain::Money;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_engine::providers::built_in;
-use onsale_proto::channel::v1::{
-    FinishTestPaymentRequest, GetPaymentRequest, Payment, PaymentState,
-};
+use onsale_proto::channel::v1::{FinishTestPaymentRequest, GetPaymentRequest, Payment, PaymentState};
 use tonic::{Request, Status};
 
 use super::Payments;
@@ -20,11 +18,7 @@ impl Payments {
     ) -> Result<Payment, Status> {
         let partners = self.port.partners()?;
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
-        let FinishTestPaymentRequest {
-            event_id,
-            order_id,
-            abandon,
-        } = request.into_inner();
+        let FinishTestPaymentRequest { event_id, order_id, abandon } = request.into_inner();
         let (sale, order) = (SaleId(event_id), OrderId(parse_id("order_id", &order_id)?));
         let query = GetPaymentRequest { event_id, order_id };
         let payment = self.read(query.clone(), reader, deadline).await?;
@@ -33,10 +27,8 @@ impl Payments {
         }
         let event = partners.router.event(sale);
         if payment.provider != built_in::NAME || !event.is_some_and(|event| event.test_mode) {
-            let reason = format!(
-                "must be an order of an event in test mode that is being paid with {}",
-                built_in::NAME
-            );
+            let reason =
+                format!("must be an order of an event in test mode that is being paid with {}", built_in::NAME);
             return Err(status::bad_field("order_id", reason));
         }
         let command = if abandon {

@@ -26,27 +26,19 @@ impl Unlabelled {
         let (details, priced) = (sale.hold_details(hold), sale.price_of_hold(hold.id));
         let trip = details.trip.zip(sale.inventory().line.as_ref());
         let promo_codes = priced.iter().flat_map(|priced| priced.price.codes.all());
-        let mut codes: Vec<_> = promo_codes
-            .map(|it| onsale_api::promo_codes::display(&it.code))
-            .collect();
+        let mut codes: Vec<_> = promo_codes.map(|it| onsale_api::promo_codes::display(&it.code)).collect();
         codes.sort_unstable();
         codes.dedup();
         let ticket_type = |index: usize| {
             let priced = priced.as_ref()?;
             let kind = priced.price.tickets.get(index)?.kind;
-            Some(
-                priced
-                    .price_list
-                    .list
-                    .types
-                    .get(usize::from(kind))?
-                    .id
-                    .as_str(),
-            )
+            Some(priced.price_list.list.types.get(usize::from(kind))?.id.as_str())
         };
-        let tickets = details.tickets.iter().enumerate().map(|(index, ticket)| {
-            ticket_message(sale, ticket, ticket_type(index).unwrap_or_default())
-        });
+        let tickets = details
+            .tickets
+            .iter()
+            .enumerate()
+            .map(|(index, ticket)| ticket_message(sale, ticket, ticket_type(index).unwrap_or_default()));
         let response = pb::GetHoldResponse {
             hold_id: output::id(hold.id.0),
             buyer: output::id(hold.buyer.0),
@@ -66,9 +58,7 @@ impl Unlabelled {
             postage: details.postage,
             basket: (sale.basket_of_hold(hold.id)).map(|basket| payment::basket(sale, basket)),
             price: priced.map(|priced| price_message(&priced, hold.channel)),
-            open_payment: details
-                .awaited
-                .and_then(|order| payment::status(sale, order, hold.partner).ok()),
+            open_payment: details.awaited.and_then(|order| payment::status(sale, order, hold.partner).ok()),
             is_event_cancelled: rejection == Some(Rejection::EventCancelled),
             has_no_entry: rejection == Some(Rejection::NoEntry),
             entry_ended_ms: match rejection {
@@ -83,10 +73,7 @@ impl Unlabelled {
                 count: 1,
             })
         });
-        Unlabelled {
-            response,
-            end_seats: SeatRuns::from_slice(&end_seats.collect::<Vec<_>>()),
-        }
+        Unlabelled { response, end_seats: SeatRuns::from_slice(&end_seats.collect::<Vec<_>>()) }
     }
 
     /// Adds the labels of the hold's seats and those of `end_seats`. Both lists may be empty.

@@ -58,10 +58,7 @@ pub async fn run(
     };
     if matches!(port, Port::Peers(_)) {
         let map = search.cluster.map();
-        let expected = request
-            .metadata()
-            .get(PLACEMENT)
-            .and_then(|it| it.to_str().ok()?.parse::<u64>().ok());
+        let expected = request.metadata().get(PLACEMENT).and_then(|it| it.to_str().ok()?.parse::<u64>().ok());
         if expected != Some(placement(&map)) {
             return Err(no_leader());
         }
@@ -69,9 +66,7 @@ pub async fn run(
     }
     loop {
         match reads::await_peer(deadline, search.everywhere()).await {
-            Err(error)
-                if error.code() == Code::Unavailable && Instant::now() + RETRY_DELAY < deadline =>
-            {
+            Err(error) if error.code() == Code::Unavailable && Instant::now() + RETRY_DELAY < deadline => {
                 sleep(RETRY_DELAY).await
             }
             result => return result,
@@ -85,62 +80,34 @@ impl Search<'_> {
         let mut leaders: BTreeMap<NodeId, Vec<GroupId>> = BTreeMap::new();
         // The root group's leader has the current placement, so it takes part even if it leads no sale.
         for &group in std::iter::once(&ROOT_GROUP).chain(map.groups.keys()) {
-            let groups = leaders
-                .entry(self.cluster.leader(group).ok_or_else(no_leader)?)
-                .or_default();
+            let groups = leaders.entry(self.cluster.leader(group).ok_or_else(no_leader)?).or_default();
             groups.extend((group != ROOT_GROUP).then_some(group));
         }
-        let pages = Vec::from_iter(
-            leaders
-                .into_iter()
-                .map(|(node, groups)| self.at_leader(&map, node, groups)),
-        );
+        let pages = Vec::from_iter(leaders.into_iter().map(|(node, groups)| self.at_leader(&map, node, groups)));
         let pages = try_join_all(pages).await?;
 
-        let unread = pages
-            .iter()
-            .map(|it| it.next_event_id)
-            .filter(|id| *id != 0)
-            .min();
+        let unread = pages.iter().map(|it| it.next_event_id).filter(|id| *id != 0).min();
         let mut orders = Vec::from_iter(pages.into_iter().flat_map(|it| it.orders));
         orders.retain(|it| {
-            map.sales
-                .get(&it.event_id)
-                .is_some_and(|event| self.reader.bound.can_access(&event.organiser))
+            map.sales.get(&it.event_id).is_some_and(|event| self.reader.bound.can_access(&event.organiser))
         });
         orders.sort_by_key(|it| it.event_id);
-        let surplus = orders
-            .chunk_by(|a, b| a.event_id == b.event_id)
-            .nth(EVENTS_MAX);
-        let next = unread
-            .into_iter()
-            .chain(surplus.map(|it| it[0].event_id))
-            .min();
+        let surplus = orders.chunk_by(|a, b| a.event_id == b.event_id).nth(EVENTS_MAX);
+        let next = unread.into_iter().chain(surplus.map(|it| it[0].event_id)).min();
         orders.retain(|it| next.is_none_or(|next| it.event_id < next));
-        Ok(FindOrdersResponse {
-            orders,
-            next_event_id: next.unwrap_or(0),
-        })
+        Ok(FindOrdersResponse { orders, next_event_id: next.unwrap_or(0) })
     }
 
-    async fn at_leader(
-        &self,
-        map: &Map,
-        node: NodeId,
-        groups: Vec<GroupId>,
-    ) -> Result<FindOrdersResponse, Status> {
+    async fn at_leader(&self, map: &Map, node: NodeId, groups: Vec<GroupId>) -> Result<FindOrdersResponse, Status> {
         if node == self.cluster.node_id() {
             return self.in_groups(map, groups).await;
         }
         let mut request = peer_request(self.message.clone(), self.reader, Some(self.deadline));
-        request
-            .metadata_mut()
-            .insert(PLACEMENT, placement(map).into());
+        request.metadata_mut().insert(PLACEMENT, placement(map).into());
         for group in groups {
             request.metadata_mut().append(GROUP, group.into());
         }
-        let mut client =
-            SalesServiceClient::new(boxed(self.cluster.peer(node).ok_or_else(no_leader)?));
+        let mut client = SalesServiceClient::new(boxed(self.cluster.peer(node).ok_or_else(no_leader)?));
         Ok(client.find_orders(request).await?.into_inner())
     }
 
@@ -149,11 +116,7 @@ impl Search<'_> {
         group.read_barrier().await.map_err(|_| no_leader())
     }
 
-    async fn in_groups(
-        &self,
-        map: &Map,
-        groups: Vec<GroupId>,
-    ) -> Result<FindOrdersResponse, Status> {
+    async fn in_groups(&self, map: &Map, groups: Vec<GroupId>) -> Result<FindOrdersResponse, Status> {
         let proofs = Vec::from_iter(groups.iter().map(|id| self.prove_leadership(*id)));
         try_join_all(proofs).await?;
         let partner = self.reader.partner;
@@ -165,14 +128,8 @@ impl Search<'_> {
             }
             let replica = self.port.router().replica(SaleId(event_id));
             // The event is being moved or deleted.
-            let replica = replica
-                .filter(|it| it.group() == event.group)
-                .ok_or_else(no_leader)?;
-            if !replica
-                .may_have_reference(fingerprint)
-                .await
-                .map_err(reads::read_error)?
-            {
+            let replica = replica.filter(|it| it.group() == event.group).ok_or_else(no_leader)?;
+            if !replica.may_have_reference(fingerprint).await.map_err(reads::read_error)? {
                 continue;
             }
             if events == EVENTS_MAX {
@@ -186,15 +143,8 @@ impl Search<'_> {
                 Vec::from_iter(ids.filter_map(|id| Some((sale.order(id)?, extras(sale, id)))))
             });
             for (order, extras) in read.await.map_err(reads::read_error)? {
-                let names = self
-                    .sales
-                    .seat_names(
-                        self.message.name_seats,
-                        &replica,
-                        &order.seats,
-                        self.deadline,
-                    )
-                    .await?;
+                let names =
+                    self.sales.seat_names(self.message.name_seats, &replica, &order.seats, self.deadline).await?;
                 let order = Some(order_message(order, names, extras));
                 page.orders.push(FoundOrder { event_id, order });
             }
@@ -204,11 +154,6 @@ impl Search<'_> {
 }
 
 fn placement(map: &Map) -> u64 {
-    let events = map
-        .sales
-        .values()
-        .filter(|it| it.state == SaleState::Opened);
-    events.fold(0, |sum, it| {
-        xxh3_64_with_seed(&it.group.to_le_bytes(), sum ^ it.sale_id)
-    })
+    let events = map.sales.values().filter(|it| it.state == SaleState::Opened);
+    events.fold(0, |sum, it| xxh3_64_with_seed(&it.group.to_le_bytes(), sum ^ it.sale_id))
 }

@@ -43,11 +43,7 @@ impl Seasons {
     /// Copies the contact that an order has just been given to the other events, if it is a season ticket.
     ///
     /// One event has changed by now, so a failure is an unknown outcome, which a retry completes.
-    pub(crate) async fn share_contact(
-        &self,
-        call: &Call,
-        update: &ContactUpdate,
-    ) -> Result<(), Status> {
+    pub(crate) async fn share_contact(&self, call: &Call, update: &ContactUpdate) -> Result<(), Status> {
         let message = &update.message.0;
         if message.contact.is_none() {
             return Ok(());
@@ -87,8 +83,7 @@ impl Seasons {
             Ok(season) => season,
             Err(error) => {
                 let info = error.get_details_error_info();
-                let first =
-                    info.and_then(|info| info.metadata.get("first_event_id")?.parse::<u64>().ok());
+                let first = info.and_then(|info| info.metadata.get("first_event_id")?.parse::<u64>().ok());
                 read(first.ok_or(error)?).await?
             }
         };

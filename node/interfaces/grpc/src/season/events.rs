@@ -10,11 +10,7 @@ pub(crate) fn add_to(offer: &mut SaleOffer, event_id: u64, partners: &Partners) 
     let Some(map) = partners.router.cluster().map(onsale_cluster::Cluster::map) else {
         return;
     };
-    let Some(event) = map
-        .sales
-        .get(&event_id)
-        .filter(|event| !event.details.season.is_empty())
-    else {
+    let Some(event) = map.sales.get(&event_id).filter(|event| !event.details.season.is_empty()) else {
         return;
     };
     let now_ms = partners.clock.confirmed_ms() as i64;

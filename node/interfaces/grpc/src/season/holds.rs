@@ -19,18 +19,13 @@ use crate::sales::{id_or_key, parse_id};
 use crate::{references, status};
 
 impl Seasons {
-    pub(super) async fn hold(
-        &self,
-        request: Request<pb::HoldSeasonRequest>,
-    ) -> Result<pb::HoldSeasonResponse, Status> {
+    pub(super) async fn hold(&self, request: Request<pb::HoldSeasonRequest>) -> Result<pb::HoldSeasonResponse, Status> {
         let message = request.get_ref();
         let hold = validate(message.hold.clone())?;
         let deadline = self.admit(&request, hold.event_id, &message.other_event_ids)?;
         let call = Call::new(&request);
         let code = Some(&message.renewal_code).filter(|code| !code.is_empty());
-        let renewal_code = code
-            .map(|code| parse_id("renewal_code", code))
-            .transpose()?;
+        let renewal_code = code.map(|code| parse_id("renewal_code", code)).transpose()?;
         let hold = self.hold_or_release(&call, hold, renewal_code, &message.other_event_ids);
         let result = timeout_at(deadline, hold).await;
         result.unwrap_or_else(|_| Err(status::unknown_outcome()))
@@ -46,10 +41,7 @@ impl Seasons {
         others: &[u64],
     ) -> Result<pb::HoldSeasonResponse, Status> {
         let first = hold.event_id;
-        let place = |hold| {
-            self.sales
-                .execute(call.new_request(SeasonHold { hold, renewal_code }))
-        };
+        let place = |hold| self.sales.execute(call.new_request(SeasonHold { hold, renewal_code }));
         let result = place(hold.clone()).await;
         let mut done = result.map_err(|error| with_event_id(first, error))?.done;
         let hold_id = id_or_key(hold.hold_id.clone(), hold.idempotency_key.clone());
@@ -75,10 +67,7 @@ impl Seasons {
         }
         let response = match most_severe(errors) {
             Some(error) => Err(error),
-            None => {
-                self.read_holds(call, &held_in, &hold_id, hold.total_max)
-                    .await
-            }
+            None => self.read_holds(call, &held_in, &hold_id, hold.total_max).await,
         };
         match response {
             Err(error) if is_rejection(&error) => {
@@ -110,15 +99,10 @@ impl Seasons {
             }))
         });
         let read = join_all(read.collect::<Vec<_>>()).await;
-        let mut response = pb::HoldSeasonResponse {
-            hold_id: hold_id.clone(),
-            deadline_ms: u64::MAX,
-            ..Default::default()
-        };
+        let mut response =
+            pb::HoldSeasonResponse { hold_id: hold_id.clone(), deadline_ms: u64::MAX, ..Default::default() };
         for (at, (event_id, read)) in events.iter().copied().zip(read).enumerate() {
-            let hold = read
-                .map_err(|error| with_event_id(event_id, error))?
-                .into_inner();
+            let hold = read.map_err(|error| with_event_id(event_id, error))?.into_inner();
             let refuse = |reason| Err(with_event_id(event_id, status::rejected(reason, 0)));
             if hold.is_event_cancelled {
                 return refuse(Rejection::EventCancelled);
@@ -152,12 +136,7 @@ impl Seasons {
     }
 
     /// Refuses holds whose equal indices are different seats. The purchase itself checks everything else.
-    pub(super) async fn check_same_labels(
-        &self,
-        call: &Call,
-        events: &[u64],
-        hold_id: &Bytes,
-    ) -> Result<(), Status> {
+    pub(super) async fn check_same_labels(&self, call: &Call, events: &[u64], hold_id: &Bytes) -> Result<(), Status> {
         let read = events.iter().map(|event_id| {
             self.sales.get_hold(call.new_request(pb::GetHoldRequest {
                 event_id: *event_id,
@@ -166,26 +145,17 @@ impl Seasons {
             }))
         });
         let read = join_all(read.collect::<Vec<_>>()).await;
-        let mut holds = events
-            .iter()
-            .zip(read)
-            .filter_map(|(id, read)| Some((*id, read.ok()?.into_inner())));
+        let mut holds = events.iter().zip(read).filter_map(|(id, read)| Some((*id, read.ok()?.into_inner())));
         let Some((_, first)) = holds.next() else {
             return Ok(());
         };
         match holds.find(|(_, hold)| hold.seats == first.seats && hold.names != first.names) {
-            Some((id, _)) => Err(with_event_id(
-                id,
-                status::rejected(Rejection::SeasonSeatsDiffer, 0),
-            )),
+            Some((id, _)) => Err(with_event_id(id, status::rejected(Rejection::SeasonSeatsDiffer, 0))),
             None => Ok(()),
         }
     }
 
-    pub(super) async fn release(
-        &self,
-        request: Request<pb::ReleaseSeasonRequest>,
-    ) -> Result<(), Status> {
+    pub(super) async fn release(&self, request: Request<pb::ReleaseSeasonRequest>) -> Result<(), Status> {
         let message = request.get_ref();
         self.admit(&request, message.event_id, &message.other_event_ids)?;
         let events = [&[message.event_id], &message.other_event_ids[..]].concat();
@@ -193,15 +163,9 @@ impl Seasons {
         let results = self.release_in(&call, &events, &message.hold_id, &message.idempotency_key);
         let mut errors = results.await;
         let have_all_failed = errors.len() == events.len();
-        let harmless = [
-            Rejection::HoldExpired,
-            Rejection::HoldReleased,
-            Rejection::UnknownHold,
-        ];
+        let harmless = [Rejection::HoldExpired, Rejection::HoldReleased, Rejection::UnknownHold];
         errors.retain(|error| !harmless.iter().any(|it| is_rejected_with(error, *it)));
-        let is_uniform = errors
-            .windows(2)
-            .all(|pair| pair[0].code() == pair[1].code());
+        let is_uniform = errors.windows(2).all(|pair| pair[0].code() == pair[1].code());
         match most_severe(errors) {
             None => Ok(()),
             // A rejection is final, and so is a failure that all events share. After any other failure, some holds may
@@ -212,26 +176,18 @@ impl Seasons {
     }
 
     /// Releases a hold in several events concurrently, and returns the errors.
-    async fn release_in(
-        &self,
-        call: &Call,
-        events: &[u64],
-        hold_id: &Bytes,
-        key: &Bytes,
-    ) -> Vec<Status> {
+    async fn release_in(&self, call: &Call, events: &[u64], hold_id: &Bytes, key: &Bytes) -> Vec<Status> {
         let results = events.iter().map(|event_id| {
-            self.sales
-                .release_hold(call.new_request(pb::ReleaseHoldRequest {
-                    event_id: *event_id,
-                    idempotency_key: key.clone(),
-                    hold_id: hold_id.clone(),
-                    ..Default::default()
-                }))
+            self.sales.release_hold(call.new_request(pb::ReleaseHoldRequest {
+                event_id: *event_id,
+                idempotency_key: key.clone(),
+                hold_id: hold_id.clone(),
+                ..Default::default()
+            }))
         });
         let results = join_all(results.collect::<Vec<_>>()).await;
         let answers = events.iter().zip(results);
-        let errors =
-            answers.filter_map(|(event, result)| Some(with_event_id(*event, result.err()?)));
+        let errors = answers.filter_map(|(event, result)| Some(with_event_id(*event, result.err()?)));
         errors.collect()
     }
 }
@@ -254,24 +210,15 @@ fn is_best_available(line: &pb::HoldLine) -> bool {
 }
 
 /// Returns the lines that request from another event the same seats that the first event assigned.
-fn same_seats(
-    lines: &[pb::HoldLine],
-    runs: &onsale_domain::outcome::SeatRuns,
-) -> Vec<pb::HoldLine> {
+fn same_seats(lines: &[pb::HoldLine], runs: &onsale_domain::outcome::SeatRuns) -> Vec<pb::HoldLine> {
     let seats = runs.as_slice().iter().flat_map(|run| {
         let seats = (run.first..).take(run.count.into());
-        seats.map(|seat| pb::SeatRef {
-            section: run.section.into(),
-            seat,
-        })
+        seats.map(|seat| pb::SeatRef { section: run.section.into(), seat })
     });
     let mut lines = lines.to_vec();
     if let Some(best) = lines.iter_mut().find(|line| is_best_available(line)) {
         let seats = seats.collect();
-        best.line = Some(Line::Seats(pb::ChosenSeats {
-            seats,
-            ..Default::default()
-        }));
+        best.line = Some(Line::Seats(pb::ChosenSeats { seats, ..Default::default() }));
     }
     lines
 }

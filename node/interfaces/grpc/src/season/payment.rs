@@ -40,10 +40,7 @@ impl Seasons {
         let is_test = |event: SaleId| partners.router.event(event).map(|it| it.test_mode);
         let mut violations = Violations::default();
         if (parts.iter()).any(|(event, _)| is_test(*event) != is_test(SaleId(first))) {
-            violations.add(
-                "other_event_ids",
-                "must all have the same test mode setting as the first event",
-            );
+            violations.add("other_event_ids", "must all have the same test mode setting as the first event");
         }
         // All the money goes to one account, so every event must offer it.
         let offers = |event: SaleId| {
@@ -51,10 +48,7 @@ impl Seasons {
             providers.iter().any(|it| it.name.is(&payment.provider))
         };
         if offers(SaleId(first)) && !parts.iter().all(|(event, _)| offers(*event)) {
-            violations.add(
-                "other_event_ids",
-                "must all offer the payment account that the request names",
-            );
+            violations.add("other_event_ids", "must all offer the payment account that the request names");
         }
         violations.finish(()).map_err(status::bad_request)?;
         let message = request.get_ref();
@@ -66,8 +60,7 @@ impl Seasons {
         let result = timeout_at(deadline, self.check_holds(&call, payment, &parts)).await;
         result.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
         if let Some(checkout) = checkout {
-            self.store_checkout(&call, first, &message.other_event_ids, &checkout)
-                .await?;
+            self.store_checkout(&call, first, &message.other_event_ids, &checkout).await?;
         }
         let result = self.sales.execute(request).await;
         match result.map_err(|error| with_event_id(first, error))?.detail {
@@ -112,10 +105,7 @@ fn check_prices(prices: &[pb::SeasonPrice], parts: &[(SaleId, i64)]) -> Result<(
     };
     let differs = |(event, total): &&(SaleId, i64)| price_of(*event) != *total;
     match parts.iter().find(differs) {
-        Some((event, _)) => Err(with_event_id(
-            event.0,
-            status::rejected(Rejection::SeasonPriceDiffers, 0),
-        )),
+        Some((event, _)) => Err(with_event_id(event.0, status::rejected(Rejection::SeasonPriceDiffers, 0))),
         None => Ok(()),
     }
 }

@@ -15,13 +15,7 @@ use crate::{output, status};
 pub fn season(season: Season) -> pb::GetSeasonResponse {
     let is_undecided = season.is_pinned();
     let Season {
-        terms:
-            Terms {
-                first,
-                partner: _,
-                hold,
-                payment,
-            },
+        terms: Terms { first, partner: _, hold, payment },
         others,
         standing,
         round: _,
@@ -38,13 +32,7 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
         SeasonStatus::Sold => SeasonState::Sold,
         SeasonStatus::Cancelled => SeasonState::Cancelled,
     };
-    let parts = [first]
-        .into_iter()
-        .chain(others)
-        .map(|event| pb::SeasonPart {
-            event_id: event.0,
-            order: None,
-        });
+    let parts = [first].into_iter().chain(others).map(|event| pb::SeasonPart { event_id: event.0, order: None });
     pb::GetSeasonResponse {
         state: state.into(),
         settled: stage == Stage::Settled,
@@ -56,13 +44,7 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
 }
 
 fn refusal_message(Refusal { event, why: reason }: Refusal) -> pb::SeasonRefusal {
-    let Packed {
-        reason,
-        section,
-        seat,
-        a,
-        b,
-    } = reason.pack();
+    let Packed { reason, section, seat, a, b } = reason.pack();
     pb::SeasonRefusal {
         event_id: event.0,
         reason: reason.into(),
@@ -87,9 +69,7 @@ pub(crate) fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
         })?;
         Some(with_event_id(refusal.event_id, status::rejected(reason, 0)))
     };
-    read().unwrap_or_else(|| {
-        status::internal("cannot decode the reason why the season ticket was rejected")
-    })
+    read().unwrap_or_else(|| status::internal("cannot decode the reason why the season ticket was rejected"))
 }
 
 /// Adds the ID of the event that raised an error to its details and message.
@@ -98,8 +78,7 @@ pub(crate) fn with_event_id(event_id: u64, error: Status) -> Status {
     let Some(mut info) = details.error_info().cloned() else {
         return error;
     };
-    info.metadata
-        .insert("event_id".into(), event_id.to_string());
+    info.metadata.insert("event_id".into(), event_id.to_string());
     details.set_error_info(info.reason, info.domain, info.metadata);
     let message = format!("event {event_id}: {}", error.message());
     Status::with_error_details(error.code(), message, details)

@@ -26,9 +26,7 @@ impl Session {
         reference: Option<Reference>,
         id: Option<Bytes>,
     ) {
-        self.partners
-            .metrics
-            .observe_session_calls(CallEncoding::Nested, 1);
+        self.partners.metrics.observe_session_calls(CallEncoding::Nested, 1);
         let (port, gateway) = (Port::Partners(self.partners.clone()), self.gateway.clone());
         let (identity, reader) = (self.identity, ReaderIdentity::of(&self.caller));
         let (deadline, wait_ms) = (self.deadline(), self.partners.config.busy_retry_ms);
@@ -36,23 +34,11 @@ impl Session {
             let plan = seat_labels::read(&port, reader, hold.event_id, deadline).await?;
             hold.resolve(&plan)?;
             let mut record = Vec::new();
-            match input::encode(
-                &hold,
-                identity,
-                port.partners()?.pass_keys.as_ref(),
-                &mut record,
-            ) {
+            match input::encode(&hold, identity, port.partners()?.pass_keys.as_ref(), &mut record) {
                 Err(InputError::PassInvalid(fault)) => {
-                    let at = DecidedAt {
-                        revision: Revision(0),
-                        log_index: 0,
-                    };
+                    let at = DecidedAt { revision: Revision(0), log_index: 0 };
                     let rejection = Rejection::PassInvalid { fault };
-                    return Ok(replies::result(
-                        Answer::Rejected { at, rejection },
-                        None,
-                        None,
-                    ));
+                    return Ok(replies::result(Answer::Rejected { at, rejection }, None, None));
                 }
                 result => result.map_err(status::invalid_input)?,
             }
@@ -64,13 +50,11 @@ impl Session {
                 return Err(status::upgrade_unfinished(level));
             }
             let sale = SaleId(hold.event_id);
-            let (mut answer, detail) =
-                unary::submit_detailed(&gateway, sale, record, deadline, None).await;
+            let (mut answer, detail) = unary::submit_detailed(&gateway, sale, record, deadline, None).await;
             let (id, labels) = match &mut answer {
-                Answer::Done { done, .. } => (
-                    id.map(|id| placed_id(id, done)),
-                    seat_labels::of(Some(&*plan), &done.seats),
-                ),
+                Answer::Done { done, .. } => {
+                    (id.map(|id| placed_id(id, done)), seat_labels::of(Some(&*plan), &done.seats))
+                }
                 _ => (None, Vec::new()),
             };
             let mut outcome = replies::result(answer, detail, None);

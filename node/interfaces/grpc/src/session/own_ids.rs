@@ -17,10 +17,7 @@ pub(super) type Parked = BoxFuture<'static, (SessionRequest, Result<Scope, Statu
 
 impl Session {
     /// Reads the next message. If it has a reference, `scope` is set by the time it is returned.
-    pub(super) fn poll_request(
-        &mut self,
-        cx: &mut Context<'_>,
-    ) -> Poll<Option<Result<SessionRequest, Status>>> {
+    pub(super) fn poll_request(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<SessionRequest, Status>>> {
         loop {
             if let Some(parked) = &mut self.parked {
                 let (request, scope) = ready!(parked.as_mut().poll(cx));
@@ -30,17 +27,9 @@ impl Session {
             match ready!(self.requests.poll_next_unpin(cx)) {
                 Some(Ok(request))
                     if !matches!(self.scope, Some(Ok(_)))
-                        && request
-                            .calls
-                            .iter()
-                            .flat_map(|it| &it.call)
-                            .any(has_reference) =>
+                        && request.calls.iter().flat_map(|it| &it.call).any(has_reference) =>
                 {
-                    let (partners, partner, deadline) = (
-                        self.partners.clone(),
-                        self.identity.partner,
-                        self.deadline(),
-                    );
+                    let (partners, partner, deadline) = (self.partners.clone(), self.identity.partner, self.deadline());
                     self.parked = Some(Box::pin(async move {
                         let scope = Scope::read(&partners, partner, deadline).await;
                         (request, scope)
@@ -51,10 +40,7 @@ impl Session {
         }
     }
 
-    pub(super) fn take_reference(
-        &self,
-        call: &mut Option<Call>,
-    ) -> Result<Option<Reference>, Status> {
+    pub(super) fn take_reference(&self, call: &mut Option<Call>) -> Result<Option<Reference>, Status> {
         match (&self.scope, call) {
             (Some(Ok(scope)), Some(call)) => take(scope, call).map_err(crate::status::bad_request),
             (Some(Err(error)), Some(call)) if has_reference(call) => Err(error.clone()),

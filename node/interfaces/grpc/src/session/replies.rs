@@ -17,8 +17,8 @@ use onsale_engine::answers::{BUSY, CallOutcome, iter_packed};
 use onsale_engine::trace::CallSpan;
 use onsale_proto::channel::v1::session_result::Result as Outcome;
 use onsale_proto::channel::v1::{
-    SessionDone, SessionFailed, SessionPrice, SessionRejected, SessionResponse, SessionResult,
-    SessionUnknown, StartPaymentResponse,
+    SessionDone, SessionFailed, SessionPrice, SessionRejected, SessionResponse, SessionResult, SessionUnknown,
+    StartPaymentResponse,
 };
 use tokio::sync::mpsc;
 
@@ -94,10 +94,7 @@ impl Responder {
             count: self.calls,
             nested: true,
             additions: None,
-            result: Some(SessionResult {
-                call_id: self.call_id,
-                result: Some(result),
-            }),
+            result: Some(SessionResult { call_id: self.call_id, result: Some(result) }),
             span: None,
         });
     }
@@ -122,13 +119,7 @@ impl Replies {
         let (queue, receiver) = mpsc::channel(calls_max.max(1));
         let busy_count = Arc::new(AtomicUsize::new(0));
         let sink = |nested| {
-            Arc::new(Sink {
-                queue: queue.clone(),
-                busy_count: busy_count.clone(),
-                nested,
-                additions: None,
-                span: None,
-            })
+            Arc::new(Sink { queue: queue.clone(), busy_count: busy_count.clone(), nested, additions: None, span: None })
         };
         Replies {
             receiver,
@@ -153,8 +144,7 @@ impl Replies {
 
     /// Returns how many more calls may be outstanding.
     pub fn capacity(&self) -> usize {
-        self.calls_max
-            .saturating_sub(self.outstanding.load(Ordering::Relaxed))
+        self.calls_max.saturating_sub(self.outstanding.load(Ordering::Relaxed))
     }
 
     pub fn is_idle(&self) -> bool {
@@ -187,13 +177,8 @@ impl Replies {
 
     /// Registers one call that is answered outside the sale actors and counts as `calls` outstanding calls.
     pub fn responder(&self, call_id: u32, calls: u32) -> Responder {
-        self.outstanding
-            .fetch_add(calls as usize, Ordering::Relaxed);
-        Responder {
-            queue: self.queue.clone(),
-            call_id,
-            calls,
-        }
+        self.outstanding.fetch_add(calls as usize, Ordering::Relaxed);
+        Responder { queue: self.queue.clone(), call_id, calls }
     }
 
     /// Returns queued answers as one message of at most about 64 KiB.
@@ -202,10 +187,7 @@ impl Replies {
             self.batch.clear();
             self.merged = 0;
             // The queue never closes, because `self` holds a sender.
-            ready!(
-                self.receiver
-                    .poll_recv_many(cx, &mut self.batch, CHUNKS_AT_ONCE)
-            );
+            ready!(self.receiver.poll_recv_many(cx, &mut self.batch, CHUNKS_AT_ONCE));
         }
         Poll::Ready(self.merge())
     }
@@ -233,9 +215,7 @@ impl Replies {
             response.results.extend(chunk.result.take());
             if chunk.nested {
                 let additions = chunk.additions.take();
-                response
-                    .results
-                    .extend(results(&bytes, additions.as_deref()));
+                response.results.extend(results(&bytes, additions.as_deref()));
             } else if bytes.len() == packed_bytes {
                 // This chunk has all the packed bytes, so no copy is needed.
                 response.packed = bytes;
@@ -271,17 +251,13 @@ pub(crate) fn explain_rejections(response: &mut SessionResponse, now_ms: u64) {
         if let Some(Outcome::Rejected(rejected)) = &mut result.result
             && rejected.retry == rejection::retry_name(onsale_domain::rejection::Retry::Later)
         {
-            rejected.retry_after_ms =
-                status::retry_delay(&rejected.metadata, now_ms).as_millis() as u32;
+            rejected.retry_after_ms = status::retry_delay(&rejected.metadata, now_ms).as_millis() as u32;
         }
     }
 }
 
 /// Converts packed answers to nested messages.
-pub fn results(
-    packed: &[u8],
-    additions: Option<&Additions>,
-) -> impl Iterator<Item = SessionResult> {
+pub fn results(packed: &[u8], additions: Option<&Additions>) -> impl Iterator<Item = SessionResult> {
     answer::decode(packed).map(move |(call_id, mut answer, detail)| {
         let page = additions.and_then(|it| it.pages.get(&call_id));
         let id = match (&mut answer, additions.and_then(|it| it.ids.get(&call_id))) {
@@ -292,10 +268,7 @@ pub fn results(
         if let Outcome::Done(done) = &mut outcome {
             done.id = id;
         }
-        SessionResult {
-            call_id,
-            result: Some(outcome),
-        }
+        SessionResult { call_id, result: Some(outcome) }
     })
 }
 
@@ -312,50 +285,28 @@ pub fn result(answer: Answer, detail: Option<AnswerDetail>, page: Option<&Page>)
     };
     match answer {
         Answer::Done { log_index, done } => {
-            let onsale_domain::outcome::Done {
-                revision,
-                deadline_ms,
-                seats,
-            } = done;
+            let onsale_domain::outcome::Done { revision, deadline_ms, seats } = done;
             Outcome::Done(SessionDone {
                 revision: revision.0,
                 log_index,
                 deadline_ms,
                 seats: output::runs(&seats),
-                price: cost.map(|cost| SessionPrice {
-                    total: cost.total,
-                    tax: cost.tax,
-                    tickets: cost.tickets,
-                }),
+                price: cost.map(|cost| SessionPrice { total: cost.total, tax: cost.tax, tickets: cost.tickets }),
                 ..Default::default()
             })
         }
-        Answer::Rejected {
-            at: DecidedAt {
-                revision,
-                log_index,
-            },
-            rejection,
-        } => Outcome::Rejected(SessionRejected {
+        Answer::Rejected { at: DecidedAt { revision, log_index }, rejection } => Outcome::Rejected(SessionRejected {
             message: rejection::explanation(rejection).into_text(),
             retry_after_ms: 0,
             reason: rejection::reason(rejection).into(),
             retry: rejection::retry_name(rejection.retry()).into(),
-            metadata: status::metadata(rejection)
-                .into_iter()
-                .map(|(name, value)| (name.to_owned(), value))
-                .collect(),
+            metadata: status::metadata(rejection).into_iter().map(|(name, value)| (name.to_owned(), value)).collect(),
             revision: revision.0,
             log_index,
         }),
-        Answer::Failed {
-            reason,
-            retry_after_ms,
-        } => Outcome::Failed(SessionFailed {
-            reason: reason.into(),
-            retry_after_ms,
-            detail: String::new(),
-        }),
+        Answer::Failed { reason, retry_after_ms } => {
+            Outcome::Failed(SessionFailed { reason: reason.into(), retry_after_ms, detail: String::new() })
+        }
         Answer::Unknown => Outcome::Unknown(SessionUnknown {}),
     }
 }

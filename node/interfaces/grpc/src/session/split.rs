@@ -115,12 +115,7 @@ impl Splitter {
     /// Collects the packed calls of a message, and returns how many were accepted. Calls beyond `capacity` get BUSY.
     ///
     /// A call with an invalid length gets BAD_REQUEST and ends its message, because the start of the next is unknown.
-    pub fn collect_packed(
-        &mut self,
-        packed: &[u8],
-        capacity: usize,
-        busy_ms: u32,
-    ) -> Result<usize, TruncatedCall> {
+    pub fn collect_packed(&mut self, packed: &[u8], capacity: usize, busy_ms: u32) -> Result<usize, TruncatedCall> {
         let mut rest = packed;
         let mut accepted = 0;
         self.last_join = None;
@@ -133,9 +128,7 @@ impl Splitter {
             let head: &[u8; 8] = rest.first_chunk().ok_or(TruncatedCall)?;
             let call_id = u32::from_le_bytes([head[4], head[5], head[6], head[7]]);
             let len = usize::from(u16::from_le_bytes([head[0], head[1]]));
-            let parts = (len >= CALL_HEADER_LEN)
-                .then(|| rest.split_at_checked(len))
-                .flatten();
+            let parts = (len >= CALL_HEADER_LEN).then(|| rest.split_at_checked(len)).flatten();
             let Some((call, after)) = parts else {
                 self.refuse(call_id, FailureReason::BadRequest, 0);
                 break;
@@ -150,9 +143,7 @@ impl Splitter {
             }
             match kind {
                 None => self.refuse(call_id, FailureReason::BadRequest, 0),
-                Some(_) if accepted == capacity => {
-                    self.refuse(call_id, FailureReason::Busy, busy_ms)
-                }
+                Some(_) if accepted == capacity => self.refuse(call_id, FailureReason::Busy, busy_ms),
                 Some(kind) => accepted += usize::from(self.add_call(call_id, kind, call)),
             }
         }
@@ -168,10 +159,7 @@ impl Splitter {
     pub(crate) fn is_scattered(&self) -> bool {
         self.slots.len() > LINEAR_MAX
             && self.records.len() < GATHERED_BYTES
-            && self
-                .slots
-                .iter()
-                .all(|slot| slot.records_len < GATHERED_SALE_BYTES)
+            && self.slots.iter().all(|slot| slot.records_len < GATHERED_SALE_BYTES)
     }
 
     /// Keeps only the first `calls` of those collected.
@@ -333,11 +321,7 @@ impl Splitter {
         let slot = &mut self.slots[index];
         slot.records_len += len;
         slot.calls += 1;
-        self.items.push(Item {
-            slot: index,
-            call_id,
-            len,
-        });
+        self.items.push(Item { slot: index, call_id, len });
     }
 
     /// Finds or creates the sale's slot. Most messages are for one sale, and most calls for the same sale as the last.
@@ -350,15 +334,10 @@ impl Splitter {
             *self.slot_by_sale.entry(sale).or_insert(next)
         };
         if index == next {
-            self.slots.push(Slot {
-                sale,
-                records_len: 0,
-                calls: 0,
-            });
+            self.slots.push(Slot { sale, records_len: 0, calls: 0 });
             // The slots have just outgrown the linear search, so index them all.
             if index == LINEAR_MAX {
-                self.slot_by_sale
-                    .extend(self.slots.iter().map(|slot| slot.sale).zip(0..));
+                self.slot_by_sale.extend(self.slots.iter().map(|slot| slot.sale).zip(0..));
             }
         }
         index

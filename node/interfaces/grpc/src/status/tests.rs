@@ -8,13 +8,7 @@ const NOW_MS: u64 = 1_000_000;
 
 fn every_rejection() -> impl Iterator<Item = Rejection> {
     Rejection::NUMBERS.iter().filter_map(|reason| {
-        Rejection::unpack(Packed {
-            reason: *reason,
-            section: 7,
-            seat: 99,
-            a: 2,
-            b: NOW_MS + 5000,
-        })
+        Rejection::unpack(Packed { reason: *reason, section: 7, seat: 99, a: 2, b: NOW_MS + 5000 })
     })
 }
 
@@ -28,15 +22,8 @@ fn every_rejection_has_a_reason_and_retry_advice() {
         assert_eq!(info.domain, "onsale.dev");
         assert!(!info.reason.starts_with("REJECTION"), "{}", info.reason);
         assert_ne!(info.reason, "UNSPECIFIED", "{rejection:?}");
-        assert_eq!(
-            info.metadata["retry"],
-            rejection::retry_name(rejection.retry())
-        );
-        assert_eq!(
-            details.retry_info().is_some(),
-            rejection.retry() == Retry::Later,
-            "{rejection:?}"
-        );
+        assert_eq!(info.metadata["retry"], rejection::retry_name(rejection.retry()));
+        assert_eq!(details.retry_info().is_some(), rejection.retry() == Retry::Later, "{rejection:?}");
         assert!(!status.message().is_empty());
         reasons.insert(info.reason.clone());
     }
@@ -45,14 +32,8 @@ fn every_rejection_has_a_reason_and_retry_advice() {
 
 #[test]
 fn seat_taken_names_the_seats() {
-    let taken = Rejection::SeatTaken {
-        seat: onsale_domain::ids::SeatRef {
-            section: 3,
-            seat: 41,
-        },
-        count: 2,
-        which: 0b101,
-    };
+    let taken =
+        Rejection::SeatTaken { seat: onsale_domain::ids::SeatRef { section: 3, seat: 41 }, count: 2, which: 0b101 };
     let status = rejected(taken, NOW_MS);
     let details = status.get_error_details();
     let info = details.error_info().unwrap();
@@ -69,11 +50,7 @@ fn seat_taken_names_the_seats() {
 #[test]
 fn sold_out_delays_until_the_next_hold_expires() {
     let delay = |next_deadline_ms| {
-        let sold_out = Rejection::SoldOut {
-            free: 0,
-            held: 4,
-            next_deadline_ms,
-        };
+        let sold_out = Rejection::SoldOut { free: 0, held: 4, next_deadline_ms };
         let info = rejected(sold_out, NOW_MS).get_details_retry_info();
         info.unwrap().retry_delay.unwrap()
     };
@@ -99,21 +76,11 @@ fn every_failure_has_its_code() {
     for (reason, code, retries) in table {
         let status = failed(reason, 50);
         assert_eq!(status.code(), code, "{reason:?}");
-        assert_eq!(
-            status.get_details_retry_info().is_some(),
-            retries,
-            "{reason:?}"
-        );
+        assert_eq!(status.get_details_retry_info().is_some(), retries, "{reason:?}");
         let info = status.get_details_error_info().unwrap();
-        assert_eq!(
-            format!("FAILURE_REASON_{}", info.reason),
-            reason.as_str_name()
-        );
+        assert_eq!(format!("FAILURE_REASON_{}", info.reason), reason.as_str_name());
     }
     let unknown = unknown_outcome();
     assert_eq!(unknown.code(), Code::Unknown);
-    assert_eq!(
-        unknown.get_details_error_info().unwrap().reason,
-        "UNKNOWN_OUTCOME"
-    );
+    assert_eq!(unknown.get_details_error_info().unwrap().reason, "UNKNOWN_OUTCOME");
 }

@@ -12,8 +12,8 @@ use onsale_engine::seat_names::trip_section_name;
 use onsale_engine::wallets::SignError;
 use onsale_proto::channel::v1::tickets_service_server::TicketsService as _;
 use onsale_proto::channel::v1::{
-    FailureReason, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest,
-    GetGooglePassResponse, GetTicketsRequest, Ticket,
+    FailureReason, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest, GetGooglePassResponse,
+    GetTicketsRequest, Ticket,
 };
 use onsale_tickets::wallet::{PassContent, Seat, Style, apple, google};
 use onsale_units::color::Brand;
@@ -40,8 +40,7 @@ impl Tickets {
                 "must be a numeric issuer ID, or empty if the operator has configured one",
             ));
         }
-        let request =
-            request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
+        let request = request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
         let (content, style) = self.read_content(request, &message.language, false).await?;
         let pass = google::Pass::new(&content, &style, issuer_id);
         // Only a pass under the operator's own issuer ID can be signed here.
@@ -52,9 +51,7 @@ impl Tickets {
             let limit = (deadline - tokio::time::Instant::now()) / 2;
             let origins = &wallets.config.google_origins;
             let signed = account.map(|account| match &wallets.google_api {
-                Some(api) if api.store(account, &pass, now_s, limit) => {
-                    account.sign_stored(&pass, origins, now_s)
-                }
+                Some(api) if api.store(account, &pass, now_s, limit) => account.sign_stored(&pass, origins, now_s),
                 _ => account.sign(&pass, origins, now_s),
             });
             let jwt = signed.transpose().map_err(status::internal)?;
@@ -76,10 +73,7 @@ impl Tickets {
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
         let wallets = Arc::clone(&partners.config.wallets);
         let message = request.get_ref().clone();
-        let operator_id = (
-            &*wallets.config.apple_pass_type_id,
-            &*wallets.config.apple_team_id,
-        );
+        let operator_id = (&*wallets.config.apple_pass_type_id, &*wallets.config.apple_team_id);
         let pass_type_id = non_empty_or(&message.pass_type_id, operator_id.0);
         let team_id = non_empty_or(&message.team_id, operator_id.1);
         if !apple::is_pass_type_id(pass_type_id) {
@@ -96,8 +90,7 @@ impl Tickets {
                  configured one",
             ));
         }
-        let request =
-            request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
+        let request = request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
         let (content, style) = self.read_content(request, &message.language, true).await?;
         if content.code.is_empty() {
             return Err(status::rotating_code_only());
@@ -106,26 +99,19 @@ impl Tickets {
         let is_operator = (pass_type_id, team_id) == operator_id;
         let signature = match wallets.signer.as_ref().filter(|_| is_operator) {
             None => None,
-            Some(signer) => {
-                match tokio::time::timeout_at(deadline, signer.sign(pass.manifest())).await {
-                    Ok(Ok(signature)) => Some(signature),
-                    Ok(Err(SignError::Busy)) => {
-                        return Err(status::failed(
-                            FailureReason::Busy,
-                            partners.config.busy_retry_ms,
-                        ));
-                    }
-                    Ok(Err(SignError::Failed)) => return Err(status::signer_failed()),
-                    Err(_) => return Err(status::failed(FailureReason::DeadlinePassed, 0)),
+            Some(signer) => match tokio::time::timeout_at(deadline, signer.sign(pass.manifest())).await {
+                Ok(Ok(signature)) => Some(signature),
+                Ok(Err(SignError::Busy)) => {
+                    return Err(status::failed(FailureReason::Busy, partners.config.busy_retry_ms));
                 }
-            }
+                Ok(Err(SignError::Failed)) => return Err(status::signer_failed()),
+                Err(_) => return Err(status::failed(FailureReason::DeadlinePassed, 0)),
+            },
         };
         run_blocking(move || {
             let packed = pass.pack(signature.as_deref());
             Ok(GetApplePassResponse {
-                pkpass: packed
-                    .map_err(|error| status::internal(&error.to_string()))?
-                    .into(),
+                pkpass: packed.map_err(|error| status::internal(&error.to_string()))?.into(),
                 is_signed: signature.is_some(),
                 manifest: Bytes::copy_from_slice(pass.manifest()),
             })
@@ -144,9 +130,7 @@ impl Tickets {
         let ticket = self.get_tickets(request).await?.into_inner().tickets.pop();
         let ticket = ticket.ok_or_else(|| status::rejected(Rejection::UnknownTicket, 0))?;
         let router = self.port.router();
-        let mut event = router
-            .event(sale)
-            .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
+        let mut event = router.event(sale).ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
         let tag = non_empty_or(tag.trim(), "en");
         let mut style = Style {
             language: self.port.partners()?.config.notifier.language(tag),
@@ -171,12 +155,7 @@ impl Tickets {
 }
 
 /// Builds the data that a pass displays. It refuses a ticket that is offered for resale, which has no rotating code.
-fn pass_content(
-    event: &Performance,
-    ticket: Ticket,
-    style: &Style,
-    tag: &str,
-) -> Result<PassContent, Status> {
+fn pass_content(event: &Performance, ticket: Ticket, style: &Style, tag: &str) -> Result<PassContent, Status> {
     let visit = event.visit().of_ticket(TicketTimes {
         section: ticket.section,
         own_start_ms: ticket.starts_ms.unwrap_or(0),
@@ -193,9 +172,7 @@ fn pass_content(
         others.clear();
     }
     let seats = first.into_iter().chain(others).map(|seat| Seat {
-        section: style
-            .language
-            .dated_section(&event.translate_section(&seat.section, tag)),
+        section: style.language.dated_section(&event.translate_section(&seat.section, tag)),
         row: seat.row,
         number: seat.first,
     });
@@ -222,12 +199,7 @@ fn pass_content(
 }
 
 fn ticket_request(event_id: u64, order_id: &Bytes, place: u32) -> GetTicketsRequest {
-    GetTicketsRequest {
-        event_id,
-        order_id: order_id.clone(),
-        places: vec![place],
-        ..GetTicketsRequest::default()
-    }
+    GetTicketsRequest { event_id, order_id: order_id.clone(), places: vec![place], ..GetTicketsRequest::default() }
 }
 
 fn non_empty_or<'a>(value: &'a str, fallback: &'a str) -> &'a str {

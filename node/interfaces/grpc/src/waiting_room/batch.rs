@@ -14,10 +14,7 @@ use super::{Rooms, TOKENS_AT_ONCE, VISITORS_MAX, parse_visitor, position};
 use crate::reads::Consistency;
 use crate::{Partners, deadline, policy, status, unary};
 
-pub async fn join(
-    rooms: &Rooms,
-    request: Request<JoinBatchRequest>,
-) -> Result<Vec<JoinResult>, Status> {
+pub async fn join(rooms: &Rooms, request: Request<JoinBatchRequest>) -> Result<Vec<JoinResult>, Status> {
     let partners = rooms.port.partners()?;
     let caller = partners.caller(&request)?;
     let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
@@ -26,10 +23,7 @@ pub async fn join(
     let sale = SaleId(event_id);
     partners.check_visible(&caller, sale)?;
     if !(1..=VISITORS_MAX).contains(&joins.len()) {
-        return Err(status::bad_field(
-            "joins",
-            format!("must have 1 to {VISITORS_MAX} entries"),
-        ));
+        return Err(status::bad_field("joins", format!("must have 1 to {VISITORS_MAX} entries")));
     }
     let mut results = vec![JoinResult::default(); joins.len()];
     let (mut records, mut accepted) = (Vec::new(), Vec::new());
@@ -52,15 +46,7 @@ pub async fn join(
     }
     let is_leader = || matches!(partners.router.leader_location(sale), LeaderLocation::Here);
     let was_leader = is_leader();
-    let answers = unary::submit_all(
-        &partners.gateway,
-        sale,
-        records,
-        accepted.len(),
-        deadline,
-        span,
-    )
-    .await;
+    let answers = unary::submit_all(&partners.gateway, sale, records, accepted.len(), deadline, span).await;
     let (mut joined, mut visitors, now_ms) = (Vec::new(), Vec::new(), partners.clock.now_ms());
     for ((at, visitor), answer) in accepted.into_iter().zip(answers) {
         match status::into_result(answer, now_ms) {
@@ -72,15 +58,8 @@ pub async fn join(
         }
     }
     if !joined.is_empty() {
-        let places = read_places(
-            rooms,
-            ReaderIdentity::of(&caller),
-            sale,
-            visitors,
-            was_leader && is_leader(),
-            deadline,
-        )
-        .await;
+        let places =
+            read_places(rooms, ReaderIdentity::of(&caller), sale, visitors, was_leader && is_leader(), deadline).await;
         // The read's own error would claim that the call had no effect.
         let places = places.map_err(|_| status::unknown_outcome())?;
         for (at, place) in joined.into_iter().zip(places) {
@@ -99,10 +78,7 @@ fn encode(
 ) -> Result<VisitorId, Status> {
     let class = policy::class_of_packed(CommandKind::JoinRoom);
     partners.shedder.admit(class).map_err(status::shed)?;
-    partners
-        .call_limit
-        .check(identity.partner, 1)
-        .map_err(status::over_limit)?;
+    partners.call_limit.check(identity.partner, 1).map_err(status::over_limit)?;
     if join.rejoin
         || join.contact.is_some()
         || !join.holders.is_empty()
@@ -114,8 +90,7 @@ fn encode(
             "cannot have a contact, holders, a CAPTCHA token or `rejoin`. Call Join instead",
         ));
     }
-    join.to_record(identity, records)
-        .map_err(status::bad_request)?;
+    join.to_record(identity, records).map_err(status::bad_request)?;
     parse_visitor(&join.visitor)
 }
 
@@ -129,32 +104,17 @@ async fn read_places(
     deadline: Instant,
 ) -> Result<Vec<Place>, Status> {
     if has_committed {
-        let places = rooms
-            .read(
-                reader,
-                sale,
-                visitors.clone(),
-                Consistency::Leader,
-                deadline,
-            )
-            .await?;
+        let places = rooms.read(reader, sale, visitors.clone(), Consistency::Leader, deadline).await?;
         let is_queued = |it: &Place| it.phase() != VisitorPhase::Unknown && !position::is_final(it);
         if places.iter().all(is_queued) {
             return Ok(places);
         }
     }
-    rooms
-        .read(reader, sale, visitors, Consistency::Linearizable, deadline)
-        .await
+    rooms.read(reader, sale, visitors, Consistency::Linearizable, deadline).await
 }
 
 fn refusal(error: &Status) -> JoinResult {
     let info = error.get_details_error_info();
     let (reason, metadata) = info.map(|it| (it.reason, it.metadata)).unwrap_or_default();
-    JoinResult {
-        place: None,
-        reason,
-        metadata,
-        message: error.message().to_owned(),
-    }
+    JoinResult { place: None, reason, metadata, message: error.message().to_owned() }
 }

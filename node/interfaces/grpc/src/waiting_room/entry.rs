@@ -60,9 +60,7 @@ impl Partners {
             return Err(Refusal::UnknownEvent);
         }
         let address = limit_key(&message.address_hash);
-        self.joins
-            .check(event, partner, visitor, address)
-            .map_err(Refusal::OverLimit)?;
+        self.joins.check(event, partner, visitor, address).map_err(Refusal::OverLimit)?;
         let (keys, now_ms) = (self.pass_keys.as_ref(), self.clock.now_ms());
         // Verify the enqueue token.
         input::authorise_join(message, partner, keys, now_ms).map_err(Refusal::PassInvalid)?;
@@ -74,12 +72,7 @@ impl Partners {
             device: limit_key(&message.device_hash),
             now: Instant::now(),
         };
-        let buyer = Buyer {
-            event,
-            partner,
-            channel,
-            key: visitor.0,
-        };
+        let buyer = Buyer { event, partner, channel, key: visitor.0 };
         // A feature flag can extend challenges to a share of all visitors. It counts the outcomes with and without it.
         let flags = self.gateway.feature_flags();
         let Some((flag, is_on)) = flags.find(Behaviour::JoinChallenge, &buyer) else {
@@ -105,8 +98,7 @@ impl Partners {
     ) -> Result<Option<CaptchaCheck>, Refusal> {
         let (event, partner, visitor) = (arrival.event, arrival.partner, arrival.visitor);
         let captcha = self.config.captchas.find(event, partner);
-        let is_for_everyone =
-            captcha.is_some_and(|captcha| captcha.config.asks == ChallengeScope::Everybody);
+        let is_for_everyone = captcha.is_some_and(|captcha| captcha.config.asks == ChallengeScope::Everybody);
         // A low-risk visitor (`Welcome`) normally gets no challenge. A suspicious one (`Prove`) does, and a very
         // suspicious one (`Slow`) also gets the lowest priority.
         let hardness = match self.risk.judge(arrival) {
@@ -133,12 +125,7 @@ impl Partners {
         }
         Ok(Some(CaptchaCheck {
             captcha: Arc::clone(captcha),
-            token: Submission {
-                event,
-                partner,
-                visitor,
-                token: message.captcha_token.clone(),
-            },
+            token: Submission { event, partner, visitor, token: message.captcha_token.clone() },
             fallback_work: work,
             flag: None,
         }))
@@ -150,12 +137,7 @@ impl Partners {
     }
 
     /// Returns a proof-of-work challenge, unless the join already has a valid solution.
-    fn required_work(
-        &self,
-        arrival: &JoinAttempt,
-        hardness: u8,
-        message: &JoinRequest,
-    ) -> Option<SessionChallenge> {
+    fn required_work(&self, arrival: &JoinAttempt, hardness: u8, message: &JoinRequest) -> Option<SessionChallenge> {
         let keys = self.pass_keys.pass_keys();
         // Without a key there is no waiting room, and the sale rejects the join.
         let key = keys.first()?;
@@ -177,10 +159,6 @@ impl Partners {
         }
         let (event, visitor) = (arrival.event, arrival.visitor);
         let challenge = self.challenge.ask(&secret, event, visitor, now_ms);
-        Some(SessionChallenge {
-            challenge,
-            hardness: hardness.into(),
-            ..SessionChallenge::default()
-        })
+        Some(SessionChallenge { challenge, hardness: hardness.into(), ..SessionChallenge::default() })
     }
 }

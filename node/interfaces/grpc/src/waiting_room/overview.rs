@@ -53,9 +53,7 @@ pub(crate) fn with_view(room: pb::Room, view: &RoomView, rate: Option<AdmissionR
     let left = u64::from(view.free) + u64::from(view.held) + u64::from(view.later);
     let paused = position::is_paused(view);
     // The wait for 1,000 visitors in milliseconds equals the wait for one in microseconds.
-    let wait = rate
-        .filter(|_| !paused)
-        .and_then(|rate| rate.wait_ms(1_000));
+    let wait = rate.filter(|_| !paused).and_then(|rate| rate.wait_ms(1_000));
     pb::Room {
         phase: phase.into(),
         paused,

@@ -13,11 +13,7 @@ use crate::privacy::seal_person;
 use crate::{Port, status};
 
 /// Returns the command for a join that has holders.
-pub(crate) async fn named_join(
-    port: &Port,
-    call: &Call,
-    join: &pb::JoinRequest,
-) -> Result<EncryptedCommand, Status> {
+pub(crate) async fn named_join(port: &Port, call: &Call, join: &pb::JoinRequest) -> Result<EncryptedCommand, Status> {
     let mut violations = Violations::default();
     let visitor = violations.visitor("visitor", &join.visitor);
     let class = violations.byte("priority_class", join.priority_class);
@@ -32,11 +28,7 @@ pub(crate) async fn named_join(
     Ok(EncryptedCommand {
         event_id: join.event_id,
         key: None,
-        service: Service::JoinWithNames {
-            visitor,
-            class,
-            holders,
-        },
+        service: Service::JoinWithNames { visitor, class, holders },
     })
 }
 
@@ -47,10 +39,8 @@ pub(crate) async fn waitlist_entry(
 ) -> Result<EncryptedCommand, Status> {
     let mut violations = Violations::default();
     let party = violations.byte("party_size", join.party_size.max(1));
-    let is_verified =
-        (join.contact.as_ref()).is_some_and(|it| it.buyer_check() == pb::BuyerCheck::Verified);
-    let reservation =
-        (!join.hold_id.is_empty()).then(|| reservation(&join, party, &mut violations));
+    let is_verified = (join.contact.as_ref()).is_some_and(|it| it.buyer_check() == pb::BuyerCheck::Verified);
+    let reservation = (!join.hold_id.is_empty()).then(|| reservation(&join, party, &mut violations));
     let person = violations.notification_contact("contact", &join.contact.unwrap_or_default());
     let person = violations.finish(person).map_err(status::bad_request)?;
     let contact = seal_person(port, call, join.event_id, &person).await?;
@@ -58,23 +48,13 @@ pub(crate) async fn waitlist_entry(
         event_id: join.event_id,
         key: None,
         service: match reservation {
-            Some((hold, buyer, wanted)) => Service::WaitForTickets {
-                hold,
-                buyer,
-                contact,
-                is_verified,
-                wanted,
-            },
+            Some((hold, buyer, wanted)) => Service::WaitForTickets { hold, buyer, contact, is_verified, wanted },
             None => Service::JoinWaitlist { contact, party },
         },
     })
 }
 
-fn reservation(
-    join: &pb::JoinWaitlistRequest,
-    tickets: u8,
-    violations: &mut Violations,
-) -> (HoldId, BuyerId, Wanted) {
+fn reservation(join: &pb::JoinWaitlistRequest, tickets: u8, violations: &mut Violations) -> (HoldId, BuyerId, Wanted) {
     let hold = violations.uuid("hold_id", &join.hold_id);
     // A long hold without a buyer would count as a reservation of the box office.
     let buyer = match violations.buyer("buyer", &join.buyer) {

@@ -14,17 +14,9 @@ use onsale_proto::channel::v1::{Place, VisitorPhase};
 const SAMPLE_MIN: u64 = 50;
 
 /// Builds a visitor's position. Another partner's visitor is reported as unknown.
-pub fn place(
-    room: &RoomView,
-    rate: Option<AdmissionRate>,
-    reader: PartnerId,
-    status: Option<Status>,
-) -> Place {
+pub fn place(room: &RoomView, rate: Option<AdmissionRate>, reader: PartnerId, status: Option<Status>) -> Place {
     let Some(status) = status.filter(|status| status.partner == reader) else {
-        return Place {
-            phase: VisitorPhase::Unknown.into(),
-            ..Place::default()
-        };
+        return Place { phase: VisitorPhase::Unknown.into(), ..Place::default() };
     };
     let mut message = Place {
         number: status.number,
@@ -39,30 +31,19 @@ pub fn place(
             message.opens_at_ms = room.open_at_ms;
             VisitorPhase::Lobby
         }
-        QueueState::Waiting {
-            place,
-            ahead,
-            before,
-            passed_with,
-        } => {
+        QueueState::Waiting { place, ahead, before, passed_with } => {
             // `ahead` counts the visitors in front in the same lane, and `before` those in all lanes.
             message.place = Some(place);
             message.ahead = Some(ahead);
             message.passed_over_with = passed_with.map(u32::from);
             message.paused = is_paused(room);
-            let wait = rate
-                .filter(|_| !message.paused)
-                .and_then(|rate| rate.wait_ms(before));
+            let wait = rate.filter(|_| !message.paused).and_then(|rate| rate.wait_ms(before));
             message.wait_ms = wait.map(|(mean, _)| mean);
             message.wait_p90_ms = wait.map(|(_, p90)| p90);
-            message.out_of_reach =
-                servable_visitors(room).is_some_and(|reach| u64::from(before) >= reach);
+            message.out_of_reach = servable_visitors(room).is_some_and(|reach| u64::from(before) >= reach);
             waiting_phase(room)
         }
-        QueueState::Admitted {
-            ends_ms,
-            tickets_left,
-        } => {
+        QueueState::Admitted { ends_ms, tickets_left } => {
             message.pass_ends_ms = ends_ms;
             message.tickets_left = tickets_left.into();
             message.tickets_max = room.pass_tickets.into();
@@ -152,17 +133,9 @@ mod tests {
             lane: 0,
             rank: 5,
             party: 4,
-            turn: QueueState::Waiting {
-                place: 300,
-                ahead: before / 3,
-                before,
-                passed_with: Some(3),
-            },
+            turn: QueueState::Waiting { place: 300, ahead: before / 3, before, passed_with: Some(3) },
         };
-        let rate = AdmissionRate {
-            mean: 10.0,
-            slow: 5.0,
-        };
+        let rate = AdmissionRate { mean: 10.0, slow: 5.0 };
         place(room, Some(rate), PartnerId(1), Some(status))
     }
 
@@ -173,25 +146,11 @@ mod tests {
         assert!(queued(&room(), 201).out_of_reach);
         let message = queued(&room(), 1);
         assert_eq!((message.party_size, message.passed_over_with), (4, Some(3)));
-        let sold_out = RoomView {
-            free: 0,
-            held: 0,
-            sold: 700,
-            ..room()
-        };
+        let sold_out = RoomView { free: 0, held: 0, sold: 700, ..room() };
         assert_eq!(queued(&sold_out, 1).phase(), VisitorPhase::SoldOut);
-        let early = RoomView {
-            census: VisitorCounts {
-                active: 180,
-                ..room().census
-            },
-            ..room()
-        };
+        let early = RoomView { census: VisitorCounts { active: 180, ..room().census }, ..room() };
         assert!(!queued(&early, 700).out_of_reach, "the sample is too small");
-        let closed = RoomView {
-            sale_phase: Phase::Closed,
-            ..room()
-        };
+        let closed = RoomView { sale_phase: Phase::Closed, ..room() };
         let message = queued(&closed, 1);
         assert_eq!(message.phase(), VisitorPhase::Closed);
         assert!(is_final(&message));
@@ -199,13 +158,7 @@ mod tests {
 
     #[test]
     fn future_batch_counts_as_remaining_stock() {
-        let between_batches = RoomView {
-            free: 0,
-            held: 0,
-            sold: 200,
-            later: 600,
-            ..room()
-        };
+        let between_batches = RoomView { free: 0, held: 0, sold: 200, later: 600, ..room() };
         let message = queued(&between_batches, 199);
         assert_eq!(message.phase(), VisitorPhase::Waiting);
         assert!(!message.out_of_reach);
@@ -230,14 +183,7 @@ mod tests {
 
     #[test]
     fn another_partners_visitor_is_unknown() {
-        let status = Status {
-            number: 5,
-            partner: PartnerId(1),
-            lane: 0,
-            rank: 5,
-            party: 1,
-            turn: QueueState::Served,
-        };
+        let status = Status { number: 5, partner: PartnerId(1), lane: 0, rank: 5, party: 1, turn: QueueState::Served };
         let message = place(&room(), None, PartnerId(2), Some(status));
         assert_eq!(message.phase(), VisitorPhase::Unknown);
         assert_eq!(message.number, 0);

@@ -56,14 +56,10 @@ impl Rooms {
             }
         };
         let report = reads::await_local(deadline, replica.room()).await?;
-        let view = report
-            .ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?
-            .room;
+        let view = report.ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?.room;
         let room = reads::await_local(deadline, replica.read_now(overview::read)).await?;
         let flow = self.waits.flow(sale, Instant::now(), view.census.released);
-        Ok(pb::GetRoomResponse {
-            room: room.map(|room| overview::with_view(room, &view, flow)),
-        })
+        Ok(pb::GetRoomResponse { room: room.map(|room| overview::with_view(room, &view, flow)) })
     }
 
     /// Returns the visitors' queue positions from any replica.
@@ -74,8 +70,7 @@ impl Rooms {
         visitors: Vec<VisitorId>,
         deadline: Instant,
     ) -> Result<Vec<pb::Place>, Status> {
-        self.read(reader, sale, visitors, Consistency::Any, deadline)
-            .await
+        self.read(reader, sale, visitors, Consistency::Any, deadline).await
     }
 
     /// Returns the position of a visitor who claims their pass. A follower may have shown them as admitted before the
@@ -87,16 +82,11 @@ impl Rooms {
         visitor: VisitorId,
         deadline: Instant,
     ) -> Result<pb::Place, Status> {
-        let place = self
-            .read_one(reader, sale, visitor, Consistency::Leader, deadline)
-            .await?;
+        let place = self.read_one(reader, sale, visitor, Consistency::Leader, deadline).await?;
         match place.phase() {
             pb::VisitorPhase::Admitted => Ok(place),
             _ if planted(Bug::ClaimUnproved) => Ok(place),
-            _ => {
-                self.read_one(reader, sale, visitor, Consistency::Linearizable, deadline)
-                    .await
-            }
+            _ => self.read_one(reader, sale, visitor, Consistency::Linearizable, deadline).await,
         }
     }
 
@@ -108,9 +98,7 @@ impl Rooms {
         consistency: Consistency,
         deadline: Instant,
     ) -> Result<pb::Place, Status> {
-        let places = self
-            .read(reader, sale, vec![visitor], consistency, deadline)
-            .await?;
+        let places = self.read(reader, sale, vec![visitor], consistency, deadline).await?;
         Ok(places.into_iter().next().unwrap_or_default())
     }
 
@@ -125,16 +113,14 @@ impl Rooms {
         deadline: Instant,
     ) {
         let all = visitors.iter().copied().zip(places);
-        let (visitors, unknown): (Vec<_>, Vec<_>) = all
-            .filter(|(_, place)| place.phase() == pb::VisitorPhase::Unknown)
-            .unzip();
+        let (visitors, unknown): (Vec<_>, Vec<_>) =
+            all.filter(|(_, place)| place.phase() == pb::VisitorPhase::Unknown).unzip();
         if !unknown.is_empty()
             && let Port::Partners(partners) = &self.port
             && let LeaderLocation::There(channel) = partners.router.leader_location(sale)
         {
             let deadline = deadline.min(Instant::now() + LEADER_WAIT);
-            let resolved =
-                read_remote(channel, reader, sale, visitors, Consistency::Any, deadline).await;
+            let resolved = read_remote(channel, reader, sale, visitors, Consistency::Any, deadline).await;
             for (place, resolved) in unknown.into_iter().zip(resolved.unwrap_or_default()) {
                 *place = resolved;
             }
@@ -155,10 +141,7 @@ impl Rooms {
                 if consistency == Consistency::Linearizable && !planted(Bug::PlaceUnproved) {
                     reads::await_local(deadline, replica.read_barrier()).await?;
                 }
-                let keys: Vec<_> = visitors
-                    .iter()
-                    .map(|visitor| (*visitor, reader.partner))
-                    .collect();
+                let keys: Vec<_> = visitors.iter().map(|visitor| (*visitor, reader.partner)).collect();
                 // Some visitors are sampled and tracked, to compare their estimated wait with the real one.
                 let sample = self.waits.sample_visitor(sale, Instant::now(), &keys);
                 let places = reads::await_local(deadline, replica.queue_positions(keys)).await?;
@@ -173,14 +156,11 @@ impl Rooms {
                     self.waits.follow(sale, visitor, now, place);
                 }
                 if consistency == Consistency::Any {
-                    self.resolve_unknown(reader, sale, &visitors, &mut positions, deadline)
-                        .await;
+                    self.resolve_unknown(reader, sale, &visitors, &mut positions, deadline).await;
                 }
                 Ok(positions)
             }
-            Location::Remote(channel) => {
-                read_remote(channel, reader, sale, visitors, consistency, deadline).await
-            }
+            Location::Remote(channel) => read_remote(channel, reader, sale, visitors, consistency, deadline).await,
         }
     }
 }

@@ -55,13 +55,7 @@ impl Watchers {
         let mut lists = self.lock();
         let list = lists.entry(key).or_insert_with(|| {
             let list = Arc::new(WatchList::default());
-            tokio::spawn(poll(
-                self.clone(),
-                list.clone(),
-                rooms.clone(),
-                reader,
-                sale,
-            ));
+            tokio::spawn(poll(self.clone(), list.clone(), rooms.clone(), reader, sale));
             list
         });
         list.lock().push(Watch { visitor, sender });
@@ -93,13 +87,7 @@ impl WatchList {
 }
 
 /// Polls the list's visitors until it stays empty.
-async fn poll(
-    lists: Watchers,
-    list: Arc<WatchList>,
-    rooms: Rooms,
-    reader: ReaderIdentity,
-    sale: SaleId,
-) {
+async fn poll(lists: Watchers, list: Arc<WatchList>, rooms: Rooms, reader: ReaderIdentity, sale: SaleId) {
     let mut idle_polls = 0;
     let mut answered_at = Instant::now();
     loop {

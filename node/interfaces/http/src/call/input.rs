@@ -40,17 +40,11 @@ pub(super) async fn read_body(
     timeout: Duration,
 ) -> Result<Bytes, Problem> {
     let too_large = || {
-        Problem::new(
-            Reason::TooLarge,
-            format!("the request body must not exceed {max} bytes"),
-        )
-        .with("max_bytes", max)
+        Problem::new(Reason::TooLarge, format!("the request body must not exceed {max} bytes")).with("max_bytes", max)
     };
     // Bodies are never decompressed, because a small one could expand to a huge one.
     if header(request, "content-encoding").is_some_and(is_compression) {
-        return Err(Problem::bad_request(
-            "content-encoding: send the body uncompressed",
-        ));
+        return Err(Problem::bad_request("content-encoding: send the body uncompressed"));
     }
     let content_length = header(request, "content-length").and_then(|n| n.parse().ok());
     if content_length.is_some_and(|length: usize| length > max) {
@@ -59,9 +53,8 @@ pub(super) async fn read_body(
     let collect = async {
         let mut body = BytesMut::with_capacity(content_length.unwrap_or(0));
         while let Some(chunk) = payload.next().await {
-            let chunk = chunk.map_err(|error| {
-                Problem::bad_request(format!("cannot read the request body: {error}"))
-            })?;
+            let chunk =
+                chunk.map_err(|error| Problem::bad_request(format!("cannot read the request body: {error}")))?;
             if body.len() + chunk.len() > max {
                 return Err(too_large());
             }
@@ -77,9 +70,7 @@ pub(super) async fn read_body(
 /// Recognises only compression codings, because some clients put their character set in `Content-Encoding`.
 fn is_compression(encoding: &str) -> bool {
     let codings = ["gzip", "x-gzip", "deflate", "br", "zstd", "compress"];
-    codings
-        .iter()
-        .any(|name| encoding.trim().eq_ignore_ascii_case(name))
+    codings.iter().any(|name| encoding.trim().eq_ignore_ascii_case(name))
 }
 
 /// Returns the token in `authorization: Bearer …`.
@@ -90,10 +81,7 @@ pub(super) fn bearer(request: &HttpRequest) -> Result<&str, Problem> {
         .map(|(_, token)| token.trim())
         .filter(|token| !token.is_empty())
         .ok_or_else(|| {
-            Problem::new(
-                Reason::Unauthenticated,
-                "send an API key in the header `authorization: Bearer <key>`",
-            )
+            Problem::new(Reason::Unauthenticated, "send an API key in the header `authorization: Bearer <key>`")
         })
 }
 
@@ -132,10 +120,7 @@ mod tests {
     #[test]
     fn query_error_names_its_parameter() {
         let read = parse_query::<std::collections::BTreeMap<String, u32>>;
-        assert_eq!(
-            read("page=2&page_size=ten").unwrap_err(),
-            "query: page_size: invalid digit found in string"
-        );
+        assert_eq!(read("page=2&page_size=ten").unwrap_err(), "query: page_size: invalid digit found in string");
     }
 
     #[test]

@@ -163,9 +163,7 @@ fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
             text.parse::<u64>().is_ok()
         }
         "booking_id" => requests::id("id", text).is_ok(),
-        "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" => {
-            requests::id("id", text).is_ok()
-        }
+        "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" => requests::id("id", text).is_ok(),
         "customer_id" => requests::id("id", text).is_ok(),
         "actor_id" | "partner_id" => text.parse::<u64>().is_ok(),
         // A secret looks like any other name, so only existing names count.
@@ -197,9 +195,7 @@ pub(super) fn author(request: &HttpRequest) -> Option<Arc<Author>> {
 }
 
 /// Records a successful request whose handler did not use `Call::run`, before its response is sent.
-pub(crate) async fn ensure_recorded<B: MessageBody>(
-    response: ServiceResponse<B>,
-) -> ServiceResponse<EitherBody<B>> {
+pub(crate) async fn ensure_recorded<B: MessageBody>(response: ServiceResponse<B>) -> ServiceResponse<EitherBody<B>> {
     if response.status().is_success()
         && let Some(recorder) = Recorder::for_request(response.request())
         && let Err(problem) = recorder.record_success().await
@@ -289,9 +285,7 @@ mod tests {
             assert!(posts.any(|(_, path, _)| *path == quiet), "{quiet}");
         }
         for &hashed in HASHED {
-            let mut names = routes
-                .iter()
-                .map(|(method, path, _)| format!("{method} {path}"));
+            let mut names = routes.iter().map(|(method, path, _)| format!("{method} {path}"));
             assert!(names.any(|name| name == hashed), "{hashed}");
         }
     }
@@ -307,22 +301,14 @@ mod tests {
 
     #[test]
     fn prices_are_proposed_and_decided_without_the_root_group() {
-        let mode = |suffix| {
-            Recording::of(
-                "POST",
-                &format!("/v1/events/{{event_id}}/{suffix}"),
-                needs(ManageEvents),
-            )
-        };
+        let mode = |suffix| Recording::of("POST", &format!("/v1/events/{{event_id}}/{suffix}"), needs(ManageEvents));
         assert_eq!(mode("price-proposals"), Recording::Quiet);
         assert_eq!(mode("price-decisions"), Recording::IfPossible);
     }
 
     #[test]
     fn record_omits_path_parameters_that_may_identify_a_buyer() {
-        let path = fill_path("/v1/events/{event_id}/people/{mail}", |name| {
-            (name == "event_id").then_some("7")
-        });
+        let path = fill_path("/v1/events/{event_id}/people/{mail}", |name| (name == "event_id").then_some("7"));
         assert_eq!(path, "/v1/events/7/people/{mail}");
     }
 }

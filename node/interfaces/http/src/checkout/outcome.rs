@@ -14,12 +14,7 @@ use crate::state::AppState;
 
 pub(crate) const RELOAD_QUERY: &str = "outcome";
 
-pub async fn show(
-    request: &HttpRequest,
-    app: &AppState,
-    payment: PaymentId,
-    has_left: bool,
-) -> Response {
+pub async fn show(request: &HttpRequest, app: &AppState, payment: PaymentId, has_left: bool) -> Response {
     let admin = Arc::clone(&app.admin);
     let read = async move { admin.payment_return(payment).await };
     let mut found = app.runtime.spawn(read).await.map_err(task_failed)?;
@@ -27,15 +22,11 @@ pub async fn show(
         found.outcome = Outcome::Cancelled;
     }
     let pages = pages_for(request, app, "");
-    let [heading, text] =
-        ["title", "text"].map(|part| pages.text(&format!("{}.{part}", name(found.outcome))));
+    let [heading, text] = ["title", "text"].map(|part| pages.text(&format!("{}.{part}", name(found.outcome))));
     let mut lines = vec![found.event.as_str(), found.organiser.as_str(), text];
     let mut links = Vec::new();
     if let Some(shop) = &found.shop_url {
-        if !matches!(
-            found.outcome,
-            Outcome::Cancelled | Outcome::Unpaid | Outcome::Refunded | Outcome::InReview
-        ) {
+        if !matches!(found.outcome, Outcome::Cancelled | Outcome::Unpaid | Outcome::Refunded | Outcome::InReview) {
             lines.push(pages.text("find_order"));
             links.push((pages.text("my_tickets"), format!("{shop}/orders")));
         }

@@ -16,18 +16,10 @@ struct Comparison<'d> {
 
 /// Returns each change that is more than an addition.
 pub(crate) fn breaking_changes(old: &Value, new: &Value) -> Vec<String> {
-    let mut comparison = Comparison {
-        old,
-        new,
-        breaks: Vec::new(),
-    };
+    let mut comparison = Comparison { old, new, breaks: Vec::new() };
     for (path, methods) in fields(&old["paths"]) {
         for (method, operation) in fields(methods) {
-            comparison.operation(
-                &format!("{method} {path}"),
-                operation,
-                &new["paths"][path][method],
-            );
+            comparison.operation(&format!("{method} {path}"), operation, &new["paths"][path][method]);
         }
     }
     comparison.breaks
@@ -47,30 +39,17 @@ fn items(value: &Value) -> Vec<&Value> {
 }
 
 fn resolve<'d>(document: &'d Value, value: &'d Value) -> &'d Value {
-    let target = value["$ref"]
-        .as_str()
-        .and_then(|path| document.pointer(&path[1..]));
+    let target = value["$ref"].as_str().and_then(|path| document.pointer(&path[1..]));
     target.unwrap_or(value)
 }
 
 /// Merges the types, values and fields of a schema's `anyOf` and `oneOf` alternatives into one schema.
 fn flatten(document: &Value, schema: &Value) -> Value {
     let schema = resolve(document, schema);
-    let mut merged = if schema.is_object() {
-        schema.clone()
-    } else {
-        json!({})
-    };
+    let mut merged = if schema.is_object() { schema.clone() } else { json!({}) };
     let mut types: Vec<Value> = items(&schema["type"]).into_iter().cloned().collect();
-    let mut values: Vec<Value> = [&schema["enum"], &schema["const"]]
-        .into_iter()
-        .flat_map(items)
-        .cloned()
-        .collect();
-    for choice in [&schema["anyOf"], &schema["oneOf"]]
-        .into_iter()
-        .flat_map(items)
-    {
+    let mut values: Vec<Value> = [&schema["enum"], &schema["const"]].into_iter().flat_map(items).cloned().collect();
+    for choice in [&schema["anyOf"], &schema["oneOf"]].into_iter().flat_map(items) {
         let choice = flatten(document, choice);
         types.extend(items(&choice["type"]).into_iter().cloned());
         values.extend(items(&choice["enum"]).into_iter().cloned());
@@ -108,9 +87,7 @@ impl Comparison<'_> {
         }
         let keeps_name = old["operationId"] == new["operationId"];
         self.check(keeps_name, at, "has another name");
-        let keeps_roles = items(&old["x-roles"])
-            .iter()
-            .all(|role| items(&new["x-roles"]).contains(role));
+        let keeps_roles = items(&old["x-roles"]).iter().all(|role| items(&new["x-roles"]).contains(role));
         self.check(keeps_roles, at, "is for fewer roles");
         let old_params = parameters_schema(self.old, old);
         let new_params = parameters_schema(self.new, new);
@@ -125,23 +102,13 @@ impl Comparison<'_> {
         for (status, response) in fields(&old["responses"]) {
             let (at, current) = (format!("{at} {status}"), &new["responses"][status]);
             self.check(!current.is_null(), &at, "is gone");
-            self.content(
-                &at,
-                Kind::Response,
-                resolve(self.old, response),
-                resolve(self.new, current),
-            );
+            self.content(&at, Kind::Response, resolve(self.old, response), resolve(self.new, current));
         }
     }
 
     fn content(&mut self, at: &str, kind: Kind, old: &Value, new: &Value) {
         for (media, content) in fields(&old["content"]) {
-            self.schema(
-                &format!("{at} {media}"),
-                kind,
-                &content["schema"],
-                &new["content"][media]["schema"],
-            );
+            self.schema(&format!("{at} {media}"), kind, &content["schema"], &new["content"][media]["schema"]);
         }
     }
 
@@ -151,16 +118,11 @@ impl Comparison<'_> {
         }
         let (old, new) = (flatten(self.old, old), flatten(self.new, new));
         // The receiver must accept everything that the sender may send.
-        let (sent, accepted) = if kind == Kind::Request {
-            (&old, &new)
-        } else {
-            (&new, &old)
-        };
+        let (sent, accepted) = if kind == Kind::Request { (&old, &new) } else { (&new, &old) };
         for key in ["type", "enum"] {
             let (sent, accepted) = (items(&sent[key]), items(&accepted[key]));
             // An empty list means that anything is allowed.
-            let fits = accepted.is_empty()
-                || !sent.is_empty() && sent.iter().all(|item| accepted.contains(item));
+            let fits = accepted.is_empty() || !sent.is_empty() && sent.iter().all(|item| accepted.contains(item));
             self.check(fits, at, &format!("has another {key}"));
         }
         let bound = |schema: &Value, key, default| schema[key].as_f64().unwrap_or(default);
@@ -207,47 +169,23 @@ fn only_additions_pass() {
     for (passes, at, value) in [
         (true, "/paths/things/get", json!({})),
         (true, "/paths/things/put/parameters", page(false)),
-        (
-            true,
-            "/schemas/In/properties/note",
-            json!({ "type": "string" }),
-        ),
+        (true, "/schemas/In/properties/note", json!({ "type": "string" })),
         (true, "/schemas/In/required", json!([])),
-        (
-            true,
-            "/schemas/In/properties/state",
-            states(&["on", "off", "half"]),
-        ),
-        (
-            true,
-            "/schemas/Out/properties/note",
-            json!({ "type": "string" }),
-        ),
+        (true, "/schemas/In/properties/state", states(&["on", "off", "half"])),
+        (true, "/schemas/Out/properties/note", json!({ "type": "string" })),
         (false, "/paths/things", json!({})),
         (false, "/paths/things/put/x-roles", json!(["operator"])),
         (false, "/paths/things/put/parameters", json!([])),
         (false, "/paths/things/put/parameters", page(true)),
-        (
-            false,
-            "/paths/things/put/responses",
-            json!({ "201": body("Out") }),
-        ),
+        (false, "/paths/things/put/responses", json!({ "201": body("Out") })),
         (false, "/schemas/In/required", json!(["id", "state"])),
         (false, "/schemas/In/properties/state", states(&["on"])),
         (false, "/schemas/In/properties/id/maximum", json!(9)),
         (false, "/schemas/Out/required", json!([])),
         (false, "/schemas/Out/properties/state", Value::Null),
-        (
-            false,
-            "/schemas/Out/properties/state",
-            states(&["on", "off", "half"]),
-        ),
+        (false, "/schemas/Out/properties/state", states(&["on", "off", "half"])),
         (false, "/schemas/Out/properties/id/type", json!("string")),
-        (
-            false,
-            "/schemas/Out/properties/id/type",
-            json!(["integer", "null"]),
-        ),
+        (false, "/schemas/Out/properties/id/type", json!(["integer", "null"])),
     ] {
         let mut new = old.clone();
         let (parent, key) = at.rsplit_once('/').unwrap();

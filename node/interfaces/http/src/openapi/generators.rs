@@ -33,16 +33,12 @@ fn children(value: Option<&mut Value>) -> std::vec::IntoIter<&mut Value> {
 /// Describes a body as bytes too, unless it can be JSON or a media type that begins with `supported`.
 fn adapt_content(content: &mut Value, supported: &str) {
     children(Some(&mut *content)).for_each(|media| simplify(&mut media["schema"]));
-    let is_supported = |media: &String| {
-        media.ends_with("/json") || media.ends_with("+json") || media.starts_with(supported)
-    };
+    let is_supported =
+        |media: &String| media.ends_with("/json") || media.ends_with("+json") || media.starts_with(supported);
     let binary = json!({ "schema": { "type": "string", "format": "binary" } });
     if content.get(BYTES).is_some() {
         content[BYTES] = binary;
-    } else if content
-        .as_object()
-        .is_some_and(|it| !it.keys().any(is_supported))
-    {
+    } else if content.as_object().is_some_and(|it| !it.keys().any(is_supported)) {
         content[FALLBACK] = binary;
     }
 }
@@ -96,9 +92,7 @@ mod tests {
         assert_eq!(schemas["PlanFile"]["properties"]["plan"], json!({}));
         assert_eq!(schemas["ColumnKind"]["enum"][2], "money");
         assert!(!text.contains("\"schema\": true"));
-        let (_, policy) = text
-            .split_once("\"put_events_by_event_id_policy\"")
-            .unwrap();
+        let (_, policy) = text.split_once("\"put_events_by_event_id_policy\"").unwrap();
         let (request, _) = policy.split_once("\"responses\"").unwrap();
         assert!(request.find("text/plain").unwrap() < request.find(BYTES).unwrap());
     }

@@ -2,10 +2,7 @@
 
 use std::fs;
 
-const PAGE: &str = concat!(
-    env!("CARGO_MANIFEST_DIR"),
-    "/../../../docs/reference/http-api.md"
-);
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/http-api.md");
 const MARKER: &str = "<!-- The rest is generated: DOCS=write cargo test --workspace manual:: -->\n";
 
 #[test]
@@ -16,24 +13,15 @@ fn http_reference_lists_every_route() {
     for route in crate::routes::table().iter() {
         if route.docs.tag != tag {
             tag = route.docs.tag;
-            text +=
-                &format!("\n### {tag}\n\n| Route | Permission | Description |\n|---|---|---|\n");
+            text += &format!("\n### {tag}\n\n| Route | Permission | Description |\n|---|---|---|\n");
         }
-        let right = route
-            .policy
-            .map(|policy| format!("`{}`", policy.right.name()));
+        let right = route.policy.map(|policy| format!("`{}`", policy.right.name()));
         let right = right.as_deref().unwrap_or("No key");
-        text += &format!(
-            "| `{} {}` | {right} | {} |\n",
-            route.method, route.path, route.docs.summary
-        );
+        text += &format!("| `{} {}` | {right} | {} |\n", route.method, route.path, route.docs.summary);
     }
     if std::env::var("DOCS").is_ok_and(|mode| mode == "write") {
         fs::write(PAGE, text).unwrap();
     } else {
-        assert!(
-            page == text,
-            "{PAGE} is out of date. Run this test with DOCS=write."
-        );
+        assert!(page == text, "{PAGE} is out of date. Run this test with DOCS=write.");
     }
 }

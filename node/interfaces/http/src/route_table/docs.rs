@@ -30,14 +30,8 @@ pub struct RouteBuilder<'r> {
 
 impl<'r> RouteBuilder<'r> {
     pub fn new(tag: &'static str, add: impl FnOnce(RouteDocs) + 'r) -> RouteBuilder<'r> {
-        let docs = RouteDocs {
-            tag,
-            ..RouteDocs::default()
-        };
-        RouteBuilder {
-            docs,
-            add: Box::new(add),
-        }
+        let docs = RouteDocs { tag, ..RouteDocs::default() };
+        RouteBuilder { docs, add: Box::new(add) }
     }
 
     pub fn query<Q: JsonSchema>(mut self) -> Self {
@@ -50,9 +44,7 @@ impl<'r> RouteBuilder<'r> {
     }
 
     pub(crate) fn body_as<B: JsonSchema>(mut self, media: &'static str) -> Self {
-        self.docs
-            .bodies
-            .push((media, Some(SchemaGenerator::subschema_for::<B>)));
+        self.docs.bodies.push((media, Some(SchemaGenerator::subschema_for::<B>)));
         self
     }
 
@@ -80,9 +72,7 @@ impl<'r> RouteBuilder<'r> {
 
     /// Declares a server-sent event and the type of its data.
     pub fn streams<D: JsonSchema>(mut self, event: &'static str) -> Self {
-        self.docs
-            .events
-            .push((event, SchemaGenerator::subschema_for::<D>));
+        self.docs.events.push((event, SchemaGenerator::subschema_for::<D>));
         self.file_response("text/event-stream")
     }
 
@@ -93,9 +83,6 @@ impl<'r> RouteBuilder<'r> {
 
     /// Sets the summary, and adds the route to the table.
     pub fn summary(self, summary: &'static str) {
-        (self.add)(RouteDocs {
-            summary,
-            ..self.docs
-        });
+        (self.add)(RouteDocs { summary, ..self.docs });
     }
 }

@@ -25,27 +25,16 @@ impl Job {
     /// Every step derives its key from the request's, so a retry finishes the same copy and undoes no later edit.
     pub(super) async fn copy_event(self, copy: CopyEvent) -> Answer<CopiedEvent> {
         let (admin, key) = (&self.app.admin, self.key);
-        let (source, start_ms) = admin
-            .source_of_copy(&self.caller, self.event_id, key, copy)
-            .boxed()
-            .await?;
+        let (source, start_ms) = admin.source_of_copy(&self.caller, self.event_id, key, copy).boxed().await?;
         let event_id = Admin::event_id_for(key);
         // On a retry, this checks that the event is this request's copy.
         self.create_event(&source, start_ms, key).await?;
-        let mut set_up = self
-            .set_up(&source, event_id, start_ms, false, key)
-            .boxed()
-            .await;
+        let mut set_up = self.set_up(&source, event_id, start_ms, false, key).boxed().await;
         if let Err(Refusal::Problem(problem)) = &mut set_up {
-            problem
-                .in_the_way
-                .insert("copy_id".into(), event_id.to_string());
+            problem.in_the_way.insert("copy_id".into(), event_id.to_string());
         }
         set_up?;
-        Ok(CopiedEvent {
-            event_id,
-            warnings: source.warnings,
-        })
+        Ok(CopiedEvent { event_id, warnings: source.warnings })
     }
 
     pub(super) async fn add_dates(self, rule: Repetition, inherits: bool) -> Answer<SeriesResult> {
@@ -60,10 +49,8 @@ impl Job {
         }
         let (mut rows, mut has_failed, mut is_checked) = (Vec::new(), false, false);
         for start_ms in starts {
-            let mut row = PerformanceResult {
-                starts_at: Some(original.zone.local(start_ms).to_string()),
-                ..Default::default()
-            };
+            let mut row =
+                PerformanceResult { starts_at: Some(original.zone.local(start_ms).to_string()), ..Default::default() };
             match admin.find_performance(&self.caller, original.series_id, start_ms) {
                 // The original itself is the performance on its own date.
                 _ if start_ms == original.starts_at_ms => {
@@ -72,12 +59,11 @@ impl Job {
                 // A complete performance exists for this date. Note if it has been rescheduled since (0 means no date).
                 Ok(Some(member)) if member.creation_key.is_empty() => {
                     (row.event_id, row.outcome) = (Some(member.sale_id), Unchanged);
-                    let moved = admin
-                        .created_event_start_ms(member.sale_id)
-                        .filter(|at_ms| ![0, start_ms].contains(at_ms));
-                    row.notes.extend(moved.map(|at_ms| {
-                        format!("it has moved to {}", original.zone.format_time(at_ms)).into()
-                    }));
+                    let moved =
+                        admin.created_event_start_ms(member.sale_id).filter(|at_ms| ![0, start_ms].contains(at_ms));
+                    row.notes.extend(
+                        moved.map(|at_ms| format!("it has moved to {}", original.zone.format_time(at_ms)).into()),
+                    );
                 }
                 Ok(None) if start_ms < admin.now_ms() as i64 => {
                     (row.outcome, row.notes) = (Skipped, vec!["the date is in the past".into()]);
@@ -99,9 +85,7 @@ impl Job {
             rows.push(row);
         }
         if !rule.dry_run {
-            admin
-                .join_series(&original.summary.entry.organiser, original.series_id)
-                .await;
+            admin.join_series(&original.summary.entry.organiser, original.series_id).await;
         }
         Ok(result(original.series_id, rows, original.warnings))
     }
@@ -116,9 +100,7 @@ impl Job {
         created_event_id: &mut Option<u64>,
     ) -> Answer<(PerformanceOutcome, Vec<Message>)> {
         let admin = &self.app.admin;
-        let member = admin
-            .plan_performance(&self.caller, original, start_ms, self.app.make_key())
-            .await?;
+        let member = admin.plan_performance(&self.caller, original, start_ms, self.app.make_key()).await?;
         let event_id = member.sale_id;
         // Without a creation key, the copy is already complete.
         let Ok(key) = <[u8; 16]>::try_from(&member.creation_key[..]) else {
@@ -132,45 +114,25 @@ impl Job {
         }
         *created_event_id = Some(event_id);
         // A new key, so that a retry does not replay an earlier rejection.
-        let set_up = self.set_up(
-            original,
-            event_id,
-            start_ms,
-            fixed_sale_dates,
-            self.app.make_key(),
-        );
+        let set_up = self.set_up(original, event_id, start_ms, fixed_sale_dates, self.app.make_key());
         let notes = set_up.boxed().await?;
         admin.finish_performance(member).await?;
         Ok((Created, notes))
     }
 
-    async fn create_event(
-        &self,
-        source: &SourceEvent,
-        start_ms: i64,
-        key: IdempotencyKey,
-    ) -> Answer<()> {
+    async fn create_event(&self, source: &SourceEvent, start_ms: i64, key: IdempotencyKey) -> Answer<()> {
         // A repeated creation must match the stored event, including the opening that `set_up` has added.
         let body = new_event(source, start_ms, self.opening_ms(Admin::event_id_for(key)))?;
-        let event = serde_json::from_slice::<CreateEvent<'_>>(&body)
-            .map_err(internal)?
-            .into_event(key, &body, false)?;
+        let event =
+            serde_json::from_slice::<CreateEvent<'_>>(&body).map_err(internal)?.into_event(key, &body, false)?;
         if let Err(refusal) = self.app.admin.create(event).boxed().await {
-            self.forward(refusal, "POST", String::new(), key, body)
-                .await?;
+            self.forward(refusal, "POST", String::new(), key, body).await?;
         }
         Ok(())
     }
 
     fn opening_ms(&self, event_id: u64) -> Option<i64> {
-        let at_ms = self
-            .app
-            .admin
-            .map()
-            .sales
-            .get(&event_id)?
-            .details
-            .sale_opens_at_ms;
+        let at_ms = self.app.admin.map().sales.get(&event_id)?.details.sale_opens_at_ms;
         (at_ms != 0).then_some(at_ms)
     }
 
@@ -189,13 +151,8 @@ impl Job {
         if self.invited_only || admin.map().sellers.restricted.contains(&self.event_id) {
             admin.restrict_new_event(event_id).await?;
         }
-        let [prices, policy] = admin
-            .files_for_copy(source, event_id, fixed_sale_dates)
-            .await?;
-        for (route, key, file) in [
-            ("prices", prices_key, prices),
-            ("policy", policy_key, policy),
-        ] {
+        let [prices, policy] = admin.files_for_copy(source, event_id, fixed_sale_dates).await?;
+        for (route, key, file) in [("prices", prices_key, prices), ("policy", policy_key, policy)] {
             let Some(file) = file.map(Bytes::from) else {
                 continue;
             };
@@ -208,26 +165,15 @@ impl Job {
                 Ok(applied) => applied.warnings,
                 Err(refusal) => {
                     let path = format!("/{event_id}/{route}");
-                    warnings_in(
-                        &self
-                            .forward(refusal, "PUT", path, key, file.clone())
-                            .await?,
-                    )
+                    warnings_in(&self.forward(refusal, "PUT", path, key, file.clone()).await?)
                 }
             };
         }
         // Set the sale's opening time last, because the sale may open at once. A fixed date is not shifted.
-        let to_ms = if fixed_sale_dates {
-            source.starts_at_ms
-        } else {
-            start_ms
-        };
+        let to_ms = if fixed_sale_dates { source.starts_at_ms } else { start_ms };
         let sale_opens_at = shifted(source, source.summary.entry.sale_opens_at.as_deref(), to_ms);
         if sale_opens_at.is_some() && self.opening_ms(event_id).is_none() {
-            let change = ChangeEvent {
-                sale_opens_at,
-                ..Default::default()
-            };
+            let change = ChangeEvent { sale_opens_at, ..Default::default() };
             self.change_event(event_id, change).await?;
         }
         Ok(notes)
@@ -235,11 +181,7 @@ impl Job {
 }
 
 /// Returns the body of `POST /v1/events` for a copy.
-fn new_event(
-    original: &SourceEvent,
-    start_ms: i64,
-    opens_ms: Option<i64>,
-) -> Result<Bytes, Problem> {
+fn new_event(original: &SourceEvent, start_ms: i64, opens_ms: Option<i64>) -> Result<Bytes, Problem> {
     #[derive(Serialize)]
     struct Body<'a> {
         #[serde(flatten)]
@@ -261,10 +203,7 @@ fn new_event(
         "test_mode": entry.test_mode,
         "rules": original.summary.rules,
     });
-    encode(&Body {
-        details,
-        plan: &original.plan,
-    })
+    encode(&Body { details, plan: &original.plan })
 }
 
 /// Moves one of the original's timestamps to the performance that starts at `start_ms`.
@@ -272,8 +211,6 @@ fn shifted(original: &SourceEvent, at: Option<&str>, start_ms: i64) -> Option<St
     if original.starts_at_ms == 0 {
         return at.map(str::to_owned);
     }
-    let at_ms = original
-        .zone
-        .shift(timestamp::parse(at?)?, original.starts_at_ms, start_ms);
+    let at_ms = original.zone.shift(timestamp::parse(at?)?, original.starts_at_ms, start_ms);
     Some(timestamp::format(at_ms))
 }

@@ -62,9 +62,7 @@ impl Search<'_> {
                 // A block is a series of usable seats that no aisle interrupts. Companion seats are usable only by a
                 // party that asked for accessible seating.
                 let blocks = seats.split(|(seat, id)| {
-                    found.contains(id)
-                        || !(self.is_available)(*id, seat)
-                        || !wanted.accessible && seat.companion
+                    found.contains(id) || !(self.is_available)(*id, seat) || !wanted.accessible && seat.companion
                 });
                 let blocks = blocks.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after));
                 for block in blocks {
@@ -86,12 +84,7 @@ impl Search<'_> {
     }
 
     /// Returns `None` if the run does not satisfy the request.
-    fn rank(
-        &self,
-        run: &[RowSeat<'_>],
-        needs_wheelchair: bool,
-        leaves_single_seat: bool,
-    ) -> Option<Rank> {
+    fn rank(&self, run: &[RowSeat<'_>], needs_wheelchair: bool, leaves_single_seat: bool) -> Option<Rank> {
         let Search { map, wanted, .. } = *self;
         let seats = || run.iter().map(|(seat, _)| *seat);
         let wheelchair_seats = seats().filter(|seat| seat.accessible).count();
@@ -127,26 +120,12 @@ mod tests {
             aisle_after: mark == '|',
             ..Default::default()
         });
-        let rows = vec![api::Row {
-            seats: seats.collect(),
-            ..Default::default()
-        }];
-        let sections = vec![api::Section {
-            rows,
-            ..Default::default()
-        }];
+        let rows = vec![api::Row { seats: seats.collect(), ..Default::default() }];
+        let sections = vec![api::Section { rows, ..Default::default() }];
         let mark = |id: api::SeatRef| row.as_bytes()[id.seat as usize];
         let search = Search {
-            map: &api::SeatMap {
-                sections,
-                ..Default::default()
-            },
-            wanted: &api::BestAvailable {
-                quantity,
-                allow_split,
-                accessible,
-                ..Default::default()
-            },
+            map: &api::SeatMap { sections, ..Default::default() },
+            wanted: &api::BestAvailable { quantity, allow_split, accessible, ..Default::default() },
             tables: &[],
             is_available: &|id, _| mark(id) != b'x',
             is_own: &|id| mark(id) == b'o',

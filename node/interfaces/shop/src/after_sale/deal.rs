@@ -54,22 +54,12 @@ impl Deal {
         let (order, total_max) = (Some(order), Some(due));
         match self {
             Deal::SameEvent(deal) => {
-                let request = api::MakeDealRequest {
-                    order,
-                    deal: Some(deal),
-                    total_max,
-                    refund_least,
-                    ..Default::default()
-                };
+                let request =
+                    api::MakeDealRequest { order, deal: Some(deal), total_max, refund_least, ..Default::default() };
                 Ok(cx.call(request).await?.payment)
             }
             Deal::OtherDate(tickets) => {
-                let request = api::ExchangeDateRequest {
-                    order,
-                    tickets: Some(tickets),
-                    total_max,
-                    refund_least,
-                };
+                let request = api::ExchangeDateRequest { order, tickets: Some(tickets), total_max, refund_least };
                 Ok(cx.call(request).await?.payment)
             }
         }
@@ -99,11 +89,7 @@ impl Purchase {
         let order = api::StartPaymentRequest {
             event_id: link.event_id,
             idempotency_key: link.id(),
-            hold_id: if self.is_reserved {
-                reservation::hold_id(cx, link)
-            } else {
-                Bytes::new()
-            },
+            hold_id: if self.is_reserved { reservation::hold_id(cx, link) } else { Bytes::new() },
             provider: cx.value("provider").into(),
             return_url: return_url.clone(),
             options: checkout::page_options(cx, &contact.mail),
@@ -111,8 +97,7 @@ impl Purchase {
             holders,
             ..Default::default()
         };
-        let quote_changed =
-            |key: &str, was| Error::Invalid(cx.tf(key, &[("was", &sale.money(cx, was))]));
+        let quote_changed = |key: &str, was| Error::Invalid(cx.tf(key, &[("was", &sale.money(cx, was))]));
         let payment = match deal.into().make(cx, order, due, refund_least).await {
             Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
                 return Err(quote_changed("after.price_changed", due));
@@ -135,22 +120,14 @@ impl Purchase {
         if url.is_empty() {
             return Err(Error::Invalid(cx.t("after.unsupported").into()));
         }
-        let open = OpenPayment {
-            link,
-            page: page_hash(cx),
-            url,
-        };
+        let open = OpenPayment { link, page: page_hash(cx), url };
         let cookie = cx.seal("open deal", &open, payment.pay_until_ms);
         cx.set_cookie(COOKIE, &cookie, Some(COOKIE_LIFETIME));
         Ok(Response::redirect(&open.url))
     }
 
     fn complete(&self, cx: &Context) -> Reply {
-        let done = if self.old.is_some() {
-            "exchanged"
-        } else {
-            "paid"
-        };
+        let done = if self.old.is_some() { "exchanged" } else { "paid" };
         cx.redirect(format!("{}?done={done}", self.link.path(cx)))
     }
 }
@@ -177,21 +154,11 @@ fn providers(sale: &Sale) -> Vec<api::ProviderOffer> {
 pub(crate) async fn resume_card(cx: &Context) -> Option<Markup> {
     let open = OpenPayment::read(cx).filter(|open| open.page == page_hash(cx))?;
     let (hint, url, label) = match open.link.payment(cx).await.ok()?.state() {
-        api::PaymentState::Awaiting => (
-            cx.t("checkout.paying_hint"),
-            open.url,
-            cx.t("checkout.resume"),
-        ),
-        api::PaymentState::Paid => (
-            cx.t("after.paid"),
-            cx.url(open.link.path(cx)),
-            cx.t("after.view"),
-        ),
+        api::PaymentState::Awaiting => (cx.t("checkout.paying_hint"), open.url, cx.t("checkout.resume")),
+        api::PaymentState::Paid => (cx.t("after.paid"), cx.url(open.link.path(cx)), cx.t("after.view")),
         _ => return None,
     };
-    Some(
-        html! { div.card { p { (hint) } a.button.primary.wide id="resume" href=(url) { (label) } } },
-    )
+    Some(html! { div.card { p { (hint) } a.button.primary.wide id="resume" href=(url) { (label) } } })
 }
 
 /// Renders the quoted amounts as hidden fields, and the choice of provider if there is one.
@@ -221,11 +188,7 @@ pub async fn outcome(cx: Context) -> Reply {
         Err(refusal) if refusal.is("UNKNOWN_PAYMENT") => api::Payment::default(),
         result => result?,
     };
-    let request = api::GetOrderRequest {
-        event_id,
-        order_id: link.id(),
-        name_seats: false,
-    };
+    let request = api::GetOrderRequest { event_id, order_id: link.id(), name_seats: false };
     match cx.call(request).await {
         Ok(_) => return purchase.complete(&cx),
         Err(refusal) if refusal.is("UNKNOWN_ORDER") => {}
@@ -274,8 +237,7 @@ pub async fn outcome(cx: Context) -> Reply {
     };
     let page = Page::new(&cx, title).event(event_id).narrow();
     let page = if is_open {
-        page.script("checkout.js")
-            .head(html! { noscript { meta http-equiv="refresh" content="3"; } })
+        page.script("checkout.js").head(html! { noscript { meta http-equiv="refresh" content="3"; } })
     } else {
         page
     };

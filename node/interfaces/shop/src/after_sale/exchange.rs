@@ -34,20 +34,12 @@ pub async fn choose(cx: Context) -> Reply {
         new = change.ok_or_show_error(result)?;
     }
     let Some(new) = new else {
-        let form = change
-            .selection(
-                |ticket| ticket.can_exchange,
-                cx.t("after.exchange.which"),
-                cx.t("after.continue"),
-            )
-            .await;
+        let form =
+            change.selection(|ticket| ticket.can_exchange, cx.t("after.exchange.which"), cx.t("after.continue")).await;
         return change.show(title, form).await;
     };
     let (event_id, is_other_date) = (new.sale.event.event_id, new.is_other_date(&change));
-    let (url, has_seat_picker) = (
-        choice_url(&change, &places, event_id),
-        new.has_seat_picker(),
-    );
+    let (url, has_seat_picker) = (choice_url(&change, &places, event_id), new.has_seat_picker());
     let mut pass = None;
     if is_other_date {
         match other_date::enter(&cx, event_id, &url).await? {
@@ -60,11 +52,8 @@ pub async fn choose(cx: Context) -> Reply {
         if has_seat_picker && choice.lines().is_empty() {
             return Ok(Response::redirect(&choice.url(&url)));
         }
-        let result = if is_other_date {
-            other_date::hold(&change, &new, pass).await
-        } else {
-            propose(&change, &new).await
-        };
+        let result =
+            if is_other_date { other_date::hold(&change, &new, pass).await } else { propose(&change, &new).await };
         if let Some(path) = change.ok_or_show_error(result)? {
             return cx.redirect(path);
         }
@@ -100,29 +89,14 @@ async fn propose(change: &OrderChange<'_>, new: &NewPlaces) -> Result<String, Er
 
 fn to_api_exchange(change: &OrderChange<'_>, proposal: &Proposal) -> Result<api::Exchange, Error> {
     change.check_own(&proposal.places)?;
-    let seats = proposal.seats.iter().map(|&(section, first)| api::SeatRun {
-        section,
-        first,
-        count: 1,
-    });
-    Ok(api::Exchange {
-        order_id: change.order.link.id(),
-        places: proposal.places.clone(),
-        seats: seats.collect(),
-    })
+    let seats = proposal.seats.iter().map(|&(section, first)| api::SeatRun { section, first, count: 1 });
+    Ok(api::Exchange { order_id: change.order.link.id(), places: proposal.places.clone(), seats: seats.collect() })
 }
 
-async fn quote(
-    change: &OrderChange<'_>,
-    proposal: &Proposal,
-) -> Result<api::QuoteDealResponse, Error> {
+async fn quote(change: &OrderChange<'_>, proposal: &Proposal) -> Result<api::QuoteDealResponse, Error> {
     let exchange = to_api_exchange(change, proposal)?;
     let deal = Some(api::quote_deal_request::Deal::Exchange(exchange));
-    let request = api::QuoteDealRequest {
-        event_id: change.event_id,
-        deal,
-        ..Default::default()
-    };
+    let request = api::QuoteDealRequest { event_id: change.event_id, deal, ..Default::default() };
     Ok(change.cx.call(request).await?)
 }
 
@@ -167,11 +141,7 @@ pub(crate) async fn confirm_date(cx: Context) -> Reply {
     let (title, link) = (cx.t("after.exchange.check"), choice.link(&change));
     if cx.has("again") && cx.is_post() {
         reservation::release(&cx, link).await;
-        return Ok(Response::redirect(&choice_url(
-            &change,
-            &choice.places,
-            link.event_id,
-        )));
+        return Ok(Response::redirect(&choice_url(&change, &choice.places, link.event_id)));
     }
     let hold = match choice.hold(&change).await {
         Err(refusal) if refusal.is("HOLD_CONFIRMED") => return cx.redirect(link.path(&cx)),
@@ -179,15 +149,8 @@ pub(crate) async fn confirm_date(cx: Context) -> Reply {
     };
     let sale = offer::load_complete(&cx, link.event_id).await?;
     if cx.is_post() {
-        let purchase = Purchase {
-            link,
-            old: Some(change.order.link),
-            is_reserved: true,
-        };
-        let (deal, mut contact) = (
-            Deal::OtherDate(choice.tickets(&change)),
-            change.order.contact.clone(),
-        );
+        let purchase = Purchase { link, old: Some(change.order.link), is_reserved: true };
+        let (deal, mut contact) = (Deal::OtherDate(choice.tickets(&change)), change.order.contact.clone());
         contact.buyer_check = sign_in::buyer_check(&cx, &contact.mail);
         let result = match limit_exchanges(&change) {
             Ok(()) => purchase.submit(&cx, &sale, deal, contact, Vec::new()).await,
@@ -210,8 +173,7 @@ pub(crate) async fn confirm_date(cx: Context) -> Reply {
         let result = date_confirmation(&change, &choice, &sale, hold).await;
         form = change.ok_or_show_error(result)?;
     }
-    let again =
-        html! { button.button.wide name="again" value="1" { (cx.t("checkout.choose_others")) } };
+    let again = html! { button.button.wide name="again" value="1" { (cx.t("checkout.choose_others")) } };
     let body = html! { (form.unwrap_or_default()) (cx.form(cx.path(), again)) };
     change.show(title, body).await
 }
@@ -294,18 +256,10 @@ fn quote_form(
     let old_name = cx.t("after.exchange.credit");
     let kept_name = cx.t("after.exchange.kept");
     let (rows, total) = if quote.refund > 0 {
-        let rows = [
-            (old_name, old_value),
-            (new_name, -new_price),
-            (kept_name, -quote.kept),
-        ];
+        let rows = [(old_name, old_value), (new_name, -new_price), (kept_name, -quote.kept)];
         (rows, (cx.t("after.refund"), quote.refund))
     } else {
-        let rows = [
-            (new_name, new_price),
-            (old_name, -old_value),
-            (kept_name, quote.kept),
-        ];
+        let rows = [(new_name, new_price), (old_name, -old_value), (kept_name, quote.kept)];
         (rows, (cx.t("after.exchange.due"), quote.due))
     };
     let form = html! {
@@ -341,19 +295,11 @@ async fn submit(change: &OrderChange<'_>, proposal: &Proposal) -> Reply {
     let (cx, order) = (change.cx, &change.order);
     let unreserved = to_api_exchange(change, proposal)?;
     limit_exchanges(change)?;
-    let link = order
-        .link
-        .related(change.event_id, &cx.idempotency_key("exchange"));
+    let link = order.link.related(change.event_id, &cx.idempotency_key("exchange"));
     let reserved = reservation::reserve(change, proposal, link, quoted_amount(cx, "due")?).await?;
-    let purchase = Purchase {
-        link,
-        old: Some(order.link),
-        is_reserved: reserved.is_some(),
-    };
+    let purchase = Purchase { link, old: Some(order.link), is_reserved: reserved.is_some() };
     let deal = api::make_deal_request::Deal::Exchange(reserved.unwrap_or(unreserved));
-    let result = purchase
-        .submit(cx, &change.sale, deal, order.contact.clone(), Vec::new())
-        .await;
+    let result = purchase.submit(cx, &change.sale, deal, order.contact.clone(), Vec::new()).await;
     // Release the seats only after a definite failure. If the engine was unavailable, the payment may have started.
     if purchase.is_reserved && result.as_ref().is_err_and(|error| !error.is_unavailable()) {
         reservation::release(cx, link).await;

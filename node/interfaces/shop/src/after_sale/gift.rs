@@ -20,27 +20,17 @@ pub async fn page(cx: Context) -> Reply {
     }
     let owned = change.ok_or_show_error(change.check_own(&[place]))?;
     if owned.is_none() || !change.order.actions(place).can_give {
-        change
-            .error
-            .get_or_insert_with(|| cx.t("after.not_possible").into());
+        change.error.get_or_insert_with(|| cx.t("after.not_possible").into());
         return change.show(title, html! {}).await;
     }
     let sale = Arc::clone(&change.sale);
     // Without email, the recipient would never get the new code.
     if !sale.offer.sends_email {
-        return change
-            .show(title, ui::notice(Tone::Info, cx.t("after.give.no_email")))
-            .await;
+        return change.show(title, ui::notice(Tone::Info, cx.t("after.give.no_email"))).await;
     }
     // Recipients enter their own document when they accept.
-    let offer = api::SaleOffer {
-        real_names: false,
-        ..api::SaleOffer::clone(&sale.offer)
-    };
-    let person = Person {
-        cx: &cx,
-        offer: &offer,
-    };
+    let offer = api::SaleOffer { real_names: false, ..api::SaleOffer::clone(&sale.offer) };
+    let person = Person { cx: &cx, offer: &offer };
     let mut form = html! {
         h2 { (cx.t("after.give.who")) }
         (person.fields(false))
@@ -85,9 +75,7 @@ pub async fn recall(cx: Context) -> Reply {
             ..Default::default()
         };
         let result = match cx.call(request).await {
-            Err(refusal) if refusal.is("NOT_ON_OFFER") => {
-                Err(Error::Invalid(cx.t("gift.too_late").into()))
-            }
+            Err(refusal) if refusal.is("NOT_ON_OFFER") => Err(Error::Invalid(cx.t("gift.too_late").into())),
             result => result.map_err(Error::from),
         };
         if change.ok_or_show_error(result)?.is_none() {
@@ -111,28 +99,16 @@ fn review(cx: &Context, recipient: &api::Contact) -> Markup {
     }
 }
 
-async fn give(
-    change: &OrderChange<'_>,
-    place: u32,
-    mut recipient: api::Contact,
-) -> Result<(), Error> {
+async fn give(change: &OrderChange<'_>, place: u32, mut recipient: api::Contact) -> Result<(), Error> {
     let (cx, order) = (change.cx, &change.order);
     sign_in::limit_emails(cx, &recipient.mail)?;
-    let (event_id, order_id, idempotency_key) =
-        (change.event_id, order.link.id(), cx.idempotency_key("give"));
+    let (event_id, order_id, idempotency_key) = (change.event_id, order.link.id(), cx.idempotency_key("give"));
     // Each invitation has its own link, which never opens the ticket of a later recipient.
     let unique = format!("{idempotency_key:x}");
     let link = GiftLink::new(event_id, &order_id, place, &unique);
     recipient.order_url = cx.absolute_url(link.path(cx, ""));
     let recipient = Some(recipient);
-    cx.call(api::OfferGiftRequest {
-        event_id,
-        idempotency_key,
-        order_id,
-        place,
-        recipient,
-        ..Default::default()
-    })
-    .await?;
+    cx.call(api::OfferGiftRequest { event_id, idempotency_key, order_id, place, recipient, ..Default::default() })
+        .await?;
     Ok(())
 }

@@ -45,68 +45,38 @@ pub struct NewPlaces {
 }
 
 impl NewPlaces {
-    pub async fn load(
-        change: &OrderChange<'_>,
-        places: &[u32],
-        sale: Arc<Sale>,
-    ) -> Result<NewPlaces, Error> {
+    pub async fn load(change: &OrderChange<'_>, places: &[u32], sale: Arc<Sale>) -> Result<NewPlaces, Error> {
         let (cx, event_id) = (change.cx, sale.event.event_id);
         change.check_own(places)?;
-        if !places
-            .iter()
-            .all(|place| change.order.actions(*place).can_exchange)
-        {
+        if !places.iter().all(|place| change.order.actions(*place).can_exchange) {
             return Err(Error::Invalid(cx.t("after.not_possible").into()));
         }
-        let own_ms = places
-            .iter()
-            .filter_map(|place| change.order.ticket(*place))
-            .map(|it| it.slot_starts_ms)
-            .max();
-        let own_day =
-            own_ms.map(|at_ms| crate::format::zoned(at_ms as i64, &sale.event.time_zone).date());
+        let own_ms = places.iter().filter_map(|place| change.order.ticket(*place)).map(|it| it.slot_starts_ms).max();
+        let own_day = own_ms.map(|at_ms| crate::format::zoned(at_ms as i64, &sale.event.time_zone).date());
         let sale = crate::offer::on_day(cx, sale, own_day).await?;
-        let request = api::GetInventoryRequest {
-            event_id,
-            trip: None,
-            slot_day: Some(sale.day.clone()),
-        };
+        let request = api::GetInventoryRequest { event_id, trip: None, slot_day: Some(sale.day.clone()) };
         let mut inventory = cx.cached(request, 1).await?;
         let section_of = |place: u32| {
             let name = &change.order.ticket(place)?.seat.as_ref()?.section;
             let names = &sale.offer.section_names;
             let at = names.iter().rposition(|it| it == name)?;
-            Some(
-                sale.offer
-                    .named_sections
-                    .get(at)
-                    .copied()
-                    .unwrap_or(at as u32),
-            )
+            Some(sale.offer.named_sections.get(at).copied().unwrap_or(at as u32))
         };
         let (mut tickets, mut add_ons) = (Vec::new(), Vec::new());
         for place in places {
             match section_of(*place).and_then(|section| find_section(&inventory, section)) {
-                Some(offer) if offer.kind() == api::SectionKind::Addition => {
-                    add_ons.push((*place, offer.section))
-                }
+                Some(offer) if offer.kind() == api::SectionKind::Addition => add_ons.push((*place, offer.section)),
                 _ => tickets.push(*place),
             }
         }
-        let place = *tickets
-            .first()
-            .ok_or_else(|| Refusal::new("ADDITION_ALONE"))?;
+        let place = *tickets.first().ok_or_else(|| Refusal::new("ADDITION_ALONE"))?;
         let first = change.order.ticket(place).cloned().unwrap_or_default();
         let mut trip = first.trip.clone();
         if let Some(trip) = &mut trip {
             if cx.has("from") {
                 (trip.from_stop, trip.to_stop) = (cx.value("from").into(), cx.value("to").into());
             }
-            let request = api::GetInventoryRequest {
-                event_id,
-                trip: Some(trip.clone()),
-                slot_day: None,
-            };
+            let request = api::GetInventoryRequest { event_id, trip: Some(trip.clone()), slot_day: None };
             inventory = match cx.cached(request, 1).await {
                 // The engine rejected the stops. The form reports an empty inventory as an invalid trip.
                 Err(refusal) if !refusal.is_unavailable() => Arc::default(),
@@ -128,12 +98,9 @@ impl NewPlaces {
     /// Returns whether the buyer picks from the seat map. For trips, time slots and passes, they choose from a list of
     /// sections.
     pub(crate) fn has_seat_picker(&self) -> bool {
-        let is_plain = self.inventory.sections.is_empty()
-            || self.section.is_some_and(|section| self.is_seated(section));
-        self.sale.offer.has_seats
-            && is_plain
-            && self.trip.is_none()
-            && self.first_ticket.slot_starts_ms == 0
+        let is_plain =
+            self.inventory.sections.is_empty() || self.section.is_some_and(|section| self.is_seated(section));
+        self.sale.offer.has_seats && is_plain && self.trip.is_none() && self.first_ticket.slot_starts_ms == 0
     }
 
     fn has_wheelchair_place(&self, change: &OrderChange<'_>) -> bool {
@@ -142,11 +109,8 @@ impl NewPlaces {
         seats.any(|old| {
             let sections = self.plan.map.sections.iter();
             let sections = sections.filter(|section| section.name == old.section);
-            let rows = sections
-                .flat_map(|section| &section.rows)
-                .filter(|row| row.label == old.row);
-            rows.flat_map(|row| &row.seats)
-                .any(|seat| seat.accessible && seat.number == old.first)
+            let rows = sections.flat_map(|section| &section.rows).filter(|row| row.label == old.row);
+            rows.flat_map(|row| &row.seats).any(|seat| seat.accessible && seat.number == old.first)
         })
     }
 
@@ -225,44 +189,22 @@ impl NewPlaces {
     fn section_form(&self, change: &OrderChange<'_>, url: &str) -> Markup {
         let (cx, event) = (change.cx, &self.sale.event);
         let zone = &event.time_zone;
-        let day_of = |starts_ms: u64| {
-            crate::format::zoned(starts_ms as i64, zone)
-                .date()
-                .to_string()
-        };
+        let day_of = |starts_ms: u64| crate::format::zoned(starts_ms as i64, zone).date().to_string();
         let mut sections = self.available_sections(change);
         // Another day is listed with only one of its slots, so it counts even if that one is too full.
-        let slots = self
-            .inventory
-            .sections
-            .iter()
-            .filter(|it| it.starts_ms > 0 && it.sold_until_ms > confirmed_ms());
-        let mut days: Vec<_> = slots
-            .map(|it| (day_of(it.starts_ms), cx.date(it.starts_ms, zone)))
-            .collect();
+        let slots = self.inventory.sections.iter().filter(|it| it.starts_ms > 0 && it.sold_until_ms > confirmed_ms());
+        let mut days: Vec<_> = slots.map(|it| (day_of(it.starts_ms), cx.date(it.starts_ms, zone))).collect();
         days.sort();
         days.dedup();
         // Show the slots of the requested day or the old ticket's day. If that has none, use the first day that does.
-        let wanted = if cx.has("day") {
-            cx.value("day").into()
-        } else {
-            day_of(self.first_ticket.slot_starts_ms)
-        };
+        let wanted = if cx.has("day") { cx.value("day").into() } else { day_of(self.first_ticket.slot_starts_ms) };
         let wanted_day = days.iter().find(|(day, _)| *day == wanted);
-        let available = self
-            .inventory
-            .sections
-            .iter()
-            .filter(|it| it.starts_ms > 0 && it.tickets > 0);
+        let available = self.inventory.sections.iter().filter(|it| it.starts_ms > 0 && it.tickets > 0);
         let first_day = available.map(|it| day_of(it.starts_ms)).min();
         let first_day = days.iter().find(|(day, _)| Some(day) == first_day.as_ref());
         let day = wanted_day.or(first_day).map_or("", |(day, _)| day);
         sections.retain(|(_, starts_ms)| *starts_ms == 0 || day_of(*starts_ms) == day);
-        let stops: Vec<_> = event
-            .stops
-            .iter()
-            .map(|stop| (stop.clone(), cx.name(event, stop).to_owned()))
-            .collect();
+        let stops: Vec<_> = event.stops.iter().map(|stop| (stop.clone(), cx.name(event, stop).to_owned())).collect();
         let choices = html! {
             fieldset.choices {
                 legend { (cx.t("after.exchange.new")) }
@@ -326,13 +268,7 @@ impl NewPlaces {
         let chosen = match self.posted_line(change)? {
             Line::Seats(chosen) => chosen.seats,
             Line::BestAvailable(wanted) => self.best_seats(change, &wanted).await?,
-            Line::GeneralAdmission(area) => vec![
-                api::SeatRef {
-                    section: area.section,
-                    seat: 0
-                };
-                self.tickets.len()
-            ],
+            Line::GeneralAdmission(area) => vec![api::SeatRef { section: area.section, seat: 0 }; self.tickets.len()],
         };
         let mut places = self.tickets.clone();
         let mut seats: Vec<_> = chosen.iter().map(|it| (it.section, it.seat)).collect();
@@ -340,31 +276,19 @@ impl NewPlaces {
             places.push(*place);
             seats.push((*section, 0));
         }
-        let included = chosen
-            .iter()
-            .flat_map(|seat| self.included_seats(*seat).skip(1));
+        let included = chosen.iter().flat_map(|seat| self.included_seats(*seat).skip(1));
         seats.extend(included.map(|it| (it.section, it.seat)));
-        Ok(Proposal {
-            places,
-            seats,
-            trip: self.trip.clone().map(|trip| (trip.from_stop, trip.to_stop)),
-        })
+        Ok(Proposal { places, seats, trip: self.trip.clone().map(|trip| (trip.from_stop, trip.to_stop)) })
     }
 
     fn posted_line(&self, change: &OrderChange<'_>) -> Result<Line, Error> {
         let (cx, quantity) = (change.cx, self.tickets.len() as u32);
         if self.has_seat_picker() {
             let choice = Choice::read(cx);
-            let line = choice
-                .lines()
-                .pop()
-                .and_then(|line| line.line)
-                .filter(|_| choice.count() == quantity);
+            let line = choice.lines().pop().and_then(|line| line.line).filter(|_| choice.count() == quantity);
             return line.ok_or_else(|| Error::Invalid(cx.tn("after.exchange.exactly", quantity)));
         }
-        let section = cx
-            .number("section")
-            .ok_or_else(|| Error::Invalid(cx.t("after.exchange.choose").into()))?;
+        let section = cx.number("section").ok_or_else(|| Error::Invalid(cx.t("after.exchange.choose").into()))?;
         Ok(if self.is_seated(section) {
             Line::BestAvailable(api::BestAvailable {
                 quantity,
@@ -385,9 +309,7 @@ impl NewPlaces {
             Some(offer) => offer.leg_sections.get(1..).unwrap_or_default(),
             None => &[],
         };
-        let others = others
-            .iter()
-            .map(move |&section| api::SeatRef { section, ..first });
+        let others = others.iter().map(move |&section| api::SeatRef { section, ..first });
         std::iter::once(first).chain(others)
     }
 
@@ -397,21 +319,14 @@ impl NewPlaces {
             return Vec::new();
         }
         let is_exchanged = |(row, seat): (&api::Row, &api::Seat)| {
-            let mut old = self
-                .tickets
-                .iter()
-                .filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
+            let mut old = self.tickets.iter().filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
             old.any(|it| it.row == row.label && it.first == seat.number)
         };
-        let seats = change.order.order.seats.iter().flat_map(|run| {
-            (run.first..run.first + run.count).map(|seat| api::SeatRef {
-                section: run.section,
-                seat,
-            })
-        });
-        seats
-            .filter(|seat| self.plan.seat(*seat).is_some_and(is_exchanged))
-            .collect()
+        let seats =
+            change.order.order.seats.iter().flat_map(|run| {
+                (run.first..run.first + run.count).map(|seat| api::SeatRef { section: run.section, seat })
+            });
+        seats.filter(|seat| self.plan.seat(*seat).is_some_and(is_exchanged)).collect()
     }
 
     async fn best_seats(
@@ -430,23 +345,15 @@ impl NewPlaces {
             // A seat must be in the requested category or in one with a price, and be free or the buyer's own in every
             // leg.
             is_available: &|place, seat| {
-                (wanted.category == Some(seat.category)
-                    || sale.price(seat.category, None).is_some())
-                    && self
-                        .included_seats(place)
-                        .all(|it| available.contains(it) || own.contains(&it))
+                (wanted.category == Some(seat.category) || sale.price(seat.category, None).is_some())
+                    && self.included_seats(place).all(|it| available.contains(it) || own.contains(&it))
             },
             is_own: &|place| self.included_seats(place).any(|it| own.contains(&it)),
         };
-        search
-            .find()
-            .ok_or_else(|| Error::Invalid(cx.t("after.exchange.no_seats").into()))
+        search.find().ok_or_else(|| Error::Invalid(cx.t("after.exchange.no_seats").into()))
     }
 }
 
 fn find_section(inventory: &api::GetInventoryResponse, section: u32) -> Option<&api::SectionOffer> {
-    inventory
-        .sections
-        .iter()
-        .find(|offer| offer.section == section)
+    inventory.sections.iter().find(|offer| offer.section == section)
 }

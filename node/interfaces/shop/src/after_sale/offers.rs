@@ -21,10 +21,7 @@ pub async fn list(cx: Context) -> Reply {
     let (sale, plan) = (offer::from_path(&cx).await?, plan(&cx, event_id).await?);
     let (mut pages, mut cursor) = (Vec::new(), String::new());
     while pages.is_empty() || !cursor.is_empty() && pages.len() < READS_MAX {
-        let request = api::ListOffersRequest {
-            event_id,
-            from: cursor,
-        };
+        let request = api::ListOffersRequest { event_id, from: cursor };
         let page = cx.cached(request, 1).await?;
         cursor = page.next.clone();
         pages.push(page);
@@ -58,20 +55,13 @@ pub async fn list(cx: Context) -> Reply {
             @if page_number < pages_count { p { a.button href={ "?page=" (page_number + 1) } { (cx.t("after.offers.more")) } } }
         }
     };
-    Page::new(&cx, title)
-        .event(event_id)
-        .narrow()
-        .show(body)
-        .await
+    Page::new(&cx, title).event(event_id).narrow().show(body).await
 }
 
 fn label(cx: &Context, sale: &Sale, plan: &Plan, offer: &api::Offer) -> Markup {
     let (run, event) = (offer.seat.unwrap_or_default(), &sale.event);
     let trip = offer.trip.clone().map(|it| (it.from_stop, it.to_stop));
-    let seat = api::SeatRef {
-        section: run.section,
-        seat: run.first,
-    };
+    let seat = api::SeatRef { section: run.section, seat: run.first };
     html! {
         span.grow {
             b { (super::exchange::seat_name(cx, event, plan, trip.as_ref(), (run.section, run.first))) } br;
@@ -91,18 +81,14 @@ fn label(cx: &Context, sale: &Sale, plan: &Plan, offer: &api::Offer) -> Markup {
 /// Returns whether a buyer would overtake people in the queue. A sold-out waiting room admits nobody, so it is ignored.
 async fn must_queue(cx: &Context, event_id: u64) -> Result<bool, Error> {
     let room = queue::room(cx, event_id).await?;
-    Ok(room.is_some_and(|room| {
-        room.phase() != api::RoomPhase::SoldOut && room.lanes.iter().any(|lane| lane.waiting > 0)
-    }))
+    Ok(room
+        .is_some_and(|room| room.phase() != api::RoomPhase::SoldOut && room.lanes.iter().any(|lane| lane.waiting > 0)))
 }
 
 pub async fn page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     let sale = offer::from_path(&cx).await?;
-    let person = Person {
-        cx: &cx,
-        offer: &sale.offer,
-    };
+    let person = Person { cx: &cx, offer: &sale.offer };
     // A buyer who has already started this purchase is offered to resume it, and need not queue again.
     let resumption = deal::resume_card(&cx).await;
     if resumption.is_none()
@@ -118,11 +104,7 @@ pub async fn page(cx: Context) -> Reply {
             Err(failure) => error = Some(cx.form_error_message(failure)?),
         }
     }
-    let main = if let Some(resumption) = resumption {
-        resumption
-    } else {
-        form(&cx, &sale, &person).await?
-    };
+    let main = if let Some(resumption) = resumption { resumption } else { form(&cx, &sale, &person).await? };
     let title = cx.t("after.offers.checkout");
     let body = html! {
         h1 { (title) }
@@ -131,29 +113,19 @@ pub async fn page(cx: Context) -> Reply {
         (main)
         p { a.button.quiet href=(cx.url(format!("/e/{event_id}/resale"))) { (ui::icon("left")) (cx.t("after.offers.all")) } }
     };
-    Page::new(&cx, title)
-        .event(event_id)
-        .narrow()
-        .status(if error.is_some() { 422 } else { 200 })
-        .show(body)
-        .await
+    Page::new(&cx, title).event(event_id).narrow().status(if error.is_some() { 422 } else { 200 }).show(body).await
 }
 
 async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, Error> {
     let (event, event_id, ticket) = (&sale.event, sale.event.event_id, cx.param("ticket"));
     // Offers can only be listed, so start the list at this ticket and check the first entry.
-    let request = api::ListOffersRequest {
-        event_id,
-        from: ticket.into(),
-    };
+    let request = api::ListOffersRequest { event_id, from: ticket.into() };
     let page = match cx.cached(request, 1).await {
         Err(refusal) if refusal.is("BAD_REQUEST") => return Err(Error::NotFound),
         result => result?,
     };
     let Some(offer) = page.offers.first().filter(|offer| offer.ticket == ticket) else {
-        return Ok(
-            html! { @if !cx.is_post() { (ui::notice(Tone::Info, cx.explain(&Refusal::new("NOT_ON_OFFER")))) } },
-        );
+        return Ok(html! { @if !cx.is_post() { (ui::notice(Tone::Info, cx.explain(&Refusal::new("NOT_ON_OFFER")))) } });
     };
     let plan = plan(cx, event_id).await?;
     let answers = Answers::read(cx, event_id);
@@ -195,12 +167,7 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, 
     }))
 }
 
-fn questionnaire<'a>(
-    cx: &Context,
-    sale: &'a Sale,
-    ticket_type: &str,
-    answers: &'a Answers,
-) -> Questionnaire<'a> {
+fn questionnaire<'a>(cx: &Context, sale: &'a Sale, ticket_type: &str, answers: &'a Answers) -> Questionnaire<'a> {
     Questionnaire {
         event_id: sale.event.event_id,
         questions: &sale.offer.questions,
@@ -241,17 +208,9 @@ async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
         Some(_) => queue::buyer(cx, sale.event.event_id),
         None => crate::buyer_key::for_purchase(cx, sale, cx.buyer(), &cx.idempotency_key("resale")),
     };
-    let resale = api::Resale {
-        ticket: cx.param("ticket").into(),
-        price,
-        buyer: Bytes::copy_from_slice(&buyer),
-    };
+    let resale = api::Resale { ticket: cx.param("ticket").into(), price, buyer: Bytes::copy_from_slice(&buyer) };
     let purchase = Purchase {
-        link: OrderLink::new(
-            sale.event.event_id,
-            &cx.idempotency_key("resale"),
-            cx.buyer(),
-        ),
+        link: OrderLink::new(sale.event.event_id, &cx.idempotency_key("resale"), cx.buyer()),
         old: None,
         is_reserved: false,
     };

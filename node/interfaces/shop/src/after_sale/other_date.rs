@@ -40,18 +40,11 @@ impl HeldChoice {
     }
 
     pub fn link(&self, change: &OrderChange<'_>) -> OrderLink {
-        change
-            .order
-            .link
-            .related(self.new_order.0, &self.new_order.1)
+        change.order.link.related(self.new_order.0, &self.new_order.1)
     }
 
     pub fn tickets(&self, change: &OrderChange<'_>) -> api::OldTickets {
-        api::OldTickets {
-            event_id: change.event_id,
-            order_id: change.order.link.id(),
-            places: self.places.clone(),
-        }
+        api::OldTickets { event_id: change.event_id, order_id: change.order.link.id(), places: self.places.clone() }
     }
 
     pub async fn hold(&self, change: &OrderChange<'_>) -> Result<api::GetHoldResponse, Refusal> {
@@ -64,19 +57,8 @@ impl HeldChoice {
             hold_id: reservation::hold_id(change.cx, self.link(change)),
             tickets: Some(self.tickets(change)),
         };
-        let api::QuoteDateExchangeResponse {
-            due,
-            credit,
-            refund,
-            kept,
-        } = change.cx.call(request).await?;
-        Ok(api::QuoteDealResponse {
-            due,
-            credit,
-            refund,
-            kept,
-            ..Default::default()
-        })
+        let api::QuoteDateExchangeResponse { due, credit, refund, kept } = change.cx.call(request).await?;
+        Ok(api::QuoteDealResponse { due, credit, refund, kept, ..Default::default() })
     }
 }
 
@@ -114,9 +96,7 @@ pub async fn selector(change: &OrderChange<'_>, places: &[u32], chosen: u64) -> 
     };
     let found = cx.cached(request, 10).await.unwrap_or_default();
     let listed = found.events.iter().filter(|event| {
-        let is_on_sale = event.phase() == api::EventPhase::Open
-            && !event.sold_out
-            && event.test_mode == own.test_mode;
+        let is_on_sale = event.phase() == api::EventPhase::Open && !event.sold_out && event.test_mode == own.test_mode;
         is_on_sale || [own.event_id, chosen].contains(&event.event_id)
     });
     let dates = Vec::from_iter(listed.map(|event| (event.event_id, cx.event_dates(event))));
@@ -156,8 +136,7 @@ pub async fn enter(cx: &Context, event_id: u64, url: &str) -> Result<Gate, Error
 
 /// Sends a buyer who has queued for an exchange back to it, once.
 pub(crate) fn resume_exchange(cx: &Context, event_id: u64) -> Option<Response> {
-    let (queued_for, url): (u64, String) =
-        cx.unseal(QUEUE_COOKIE, cx.cookie(QUEUE_COOKIE)?).ok()?;
+    let (queued_for, url): (u64, String) = cx.unseal(QUEUE_COOKIE, cx.cookie(QUEUE_COOKIE)?).ok()?;
     (queued_for == event_id && !cx.is_post()).then(|| {
         cx.set_cookie(QUEUE_COOKIE, "", Some(Duration::ZERO));
         Response::redirect(&url)
@@ -187,11 +166,7 @@ async fn new_order(change: &OrderChange<'_>, event_id: u64) -> OrderLink {
 }
 
 /// Holds the posted choice, and returns the path of its confirmation page.
-pub async fn hold(
-    change: &OrderChange<'_>,
-    new: &NewPlaces,
-    pass: Option<Pass>,
-) -> Result<String, Error> {
+pub async fn hold(change: &OrderChange<'_>, new: &NewPlaces, pass: Option<Pass>) -> Result<String, Error> {
     let (cx, event_id) = (change.cx, new.sale.event.event_id);
     let link = new_order(change, event_id).await;
     if let Some((last, path)) = last_choice(change).await {
@@ -206,8 +181,7 @@ pub async fn hold(
         // A type that the new date does not sell to the public becomes its default type.
         let public = &new.sale.offer.ticket_types;
         for line in &mut request.lines {
-            line.tickets
-                .retain(|old| public.iter().any(|it| it.ticket_type == old.ticket_type));
+            line.tickets.retain(|old| public.iter().any(|it| it.ticket_type == old.ticket_type));
         }
     } else {
         request.codes.push(cx.value("code").into());
@@ -236,18 +210,12 @@ pub async fn hold(
 fn check_names(change: &OrderChange<'_>, places: &[u32], pass: &Pass) -> Result<(), Error> {
     let mut guests = pass.holders.clone();
     let is_named = |ticket: &api::Ticket| {
-        let at = guests
-            .iter()
-            .position(|it| it.name.eq_ignore_ascii_case(&ticket.holder));
+        let at = guests.iter().position(|it| it.name.eq_ignore_ascii_case(&ticket.holder));
         at.map(|at| guests.remove(at)).is_some()
     };
-    let mut tickets = places
-        .iter()
-        .filter_map(|place| change.order.ticket(*place));
+    let mut tickets = places.iter().filter_map(|place| change.order.ticket(*place));
     if pass.is_binding && !tickets.all(is_named) {
-        return Err(Error::Invalid(
-            change.cx.t("after.exchange.other_names").into(),
-        ));
+        return Err(Error::Invalid(change.cx.t("after.exchange.other_names").into()));
     }
     Ok(())
 }

@@ -10,10 +10,7 @@ pub async fn page(cx: Context) -> Reply {
     let mut change = OrderChange::open(&cx).await?;
     let details = &change.order.details;
     // If a season ticket's date cannot be returned on its own, offer to cancel the whole season.
-    if details.season_event_id != 0
-        && !cx.has("ticket")
-        && !details.tickets.iter().any(|ticket| ticket.can_return)
-    {
+    if details.season_event_id != 0 && !cx.has("ticket") && !details.tickets.iter().any(|ticket| ticket.can_return) {
         return season_page(change).await;
     }
     let (title, places) = (cx.t("orders.return"), change.selected());
@@ -34,20 +31,12 @@ pub async fn page(cx: Context) -> Reply {
             return change.show(title, body).await;
         }
     }
-    let body = change
-        .selection(
-            |ticket| ticket.can_return,
-            cx.t("after.return.which"),
-            cx.t("after.return.quote"),
-        )
-        .await;
+    let body =
+        change.selection(|ticket| ticket.can_return, cx.t("after.return.which"), cx.t("after.return.quote")).await;
     change.show(title, body).await
 }
 
-async fn quote(
-    change: &OrderChange<'_>,
-    places: &[u32],
-) -> Result<api::QuoteReturnResponse, Error> {
+async fn quote(change: &OrderChange<'_>, places: &[u32]) -> Result<api::QuoteReturnResponse, Error> {
     change.check_own(places)?;
     let request = api::QuoteReturnRequest {
         event_id: change.event_id,
@@ -75,11 +64,7 @@ async fn submit(change: &OrderChange<'_>, places: &[u32]) -> Result<(), Error> {
     }
 }
 
-fn confirmation(
-    change: &OrderChange<'_>,
-    tickets: &Markup,
-    quote: api::QuoteReturnResponse,
-) -> Markup {
+fn confirmation(change: &OrderChange<'_>, tickets: &Markup, quote: api::QuoteReturnResponse) -> Markup {
     let (cx, refund) = (change.cx, quote.refund + quote.related_refund);
     let rows = [
         (cx.t("after.return.value"), quote.refund + quote.kept),
@@ -119,11 +104,9 @@ async fn season_page(mut change: OrderChange<'_>) -> Reply {
     if refunds.is_empty() {
         return change.show(title, notice(cx.t("after.not_possible"))).await;
     }
-    let tickets = html! { h2 { (cx.tn("after.return.dates", refunds.len())) } p { (cx.t("after.return.season_hint")) } };
-    let quote = api::QuoteReturnResponse {
-        refund: refunds.iter().sum(),
-        ..Default::default()
-    };
+    let tickets =
+        html! { h2 { (cx.tn("after.return.dates", refunds.len())) } p { (cx.t("after.return.season_hint")) } };
+    let quote = api::QuoteReturnResponse { refund: refunds.iter().sum(), ..Default::default() };
     let body = confirmation(&change, &tickets, quote);
     change.show(title, body).await
 }
@@ -140,11 +123,8 @@ async fn season_refunds(change: &OrderChange<'_>) -> Result<Option<Vec<i64>>, Er
         return Ok(Some(Vec::new()));
     }
     for part in season.parts {
-        let request = api::GetTermsRequest {
-            event_id: part.event_id,
-            order_id: change.order.link.id(),
-            ..Default::default()
-        };
+        let request =
+            api::GetTermsRequest { event_id: part.event_id, order_id: change.order.link.id(), ..Default::default() };
         match change.cx.call(request).await {
             Err(refusal) if refusal.is("ORDER_CANCELLED") => {}
             terms => refunds.push(terms?.season_refund),

@@ -35,17 +35,8 @@ pub async fn page(cx: Context) -> Reply {
     change.show(title, body).await
 }
 
-async fn quote(
-    change: &OrderChange<'_>,
-    place: u32,
-    price: Option<i64>,
-) -> Result<api::QuoteResaleResponse, Refusal> {
-    let request = api::QuoteResaleRequest {
-        event_id: change.event_id,
-        order_id: change.order.link.id(),
-        place,
-        price,
-    };
+async fn quote(change: &OrderChange<'_>, place: u32, price: Option<i64>) -> Result<api::QuoteResaleResponse, Refusal> {
+    let request = api::QuoteResaleRequest { event_id: change.event_id, order_id: change.order.link.id(), place, price };
     change.cx.call(request).await
 }
 
@@ -74,10 +65,7 @@ async fn offer_form(change: &OrderChange<'_>, place: u32) -> Result<Markup, Erro
             }),
         },
     };
-    let label = cx.tf(
-        "after.resell.price",
-        &[("currency", &change.sale.offer.currency)],
-    );
+    let label = cx.tf("after.resell.price", &[("currency", &change.sale.offer.currency)]);
     Ok(html! {
         form.stack action=(cx.path()) {
             input type="hidden" name="place" value=(place);
@@ -89,11 +77,7 @@ async fn offer_form(change: &OrderChange<'_>, place: u32) -> Result<Markup, Erro
 
 fn confirmation(change: &OrderChange<'_>, place: u32, quote: api::QuoteResaleResponse) -> Markup {
     let cx = change.cx;
-    let url = format!(
-        "{}?place={place}&price={}",
-        cx.path(),
-        decimal(quote.price, change.sale.offer.decimals)
-    );
+    let url = format!("{}?place={place}&price={}", cx.path(), decimal(quote.price, change.sale.offer.decimals));
     let proceeds = (cx.t("after.resell.proceeds"), quote.refund + quote.profit);
     cx.form(&url, html! {
         (totals(cx, &change.sale, &[(cx.t("after.resell.buyer_pays"), quote.total)], proceeds))
@@ -141,10 +125,7 @@ async fn submit(change: &OrderChange<'_>, place: u32) -> Result<&'static str, Er
         }
         // The seller must get at least the amounts that the page showed.
         let current = quote(change, place, Some(price)).await?;
-        for (name, amount) in [
-            ("proceeds", current.refund + current.profit),
-            ("refund", current.refund),
-        ] {
+        for (name, amount) in [("proceeds", current.refund + current.profit), ("refund", current.refund)] {
             let accepted = quoted_amount(cx, name)?;
             if amount < accepted {
                 return Err(change.refund_changed(accepted));

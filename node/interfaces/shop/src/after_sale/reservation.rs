@@ -30,11 +30,8 @@ pub async fn reserve(
         Err(error) if error.is_unavailable() => return Err(error),
         Err(_) => return Ok(None),
     }
-    let exchange = api::Exchange {
-        order_id: change.order.link.id(),
-        places: proposal.places.clone(),
-        seats: Vec::new(),
-    };
+    let exchange =
+        api::Exchange { order_id: change.order.link.id(), places: proposal.places.clone(), seats: Vec::new() };
     let quote = api::QuoteDealRequest {
         event_id,
         hold_id: hold_id(cx, new_order),
@@ -63,19 +60,10 @@ pub async fn request(
         let ticket_type = change.order.ticket(*place)?.ticket_type.clone();
         Some(api::HoldLine {
             line: Some(match plan.seat(seat) {
-                Some(_) => Line::Seats(api::ChosenSeats {
-                    seats: vec![seat],
-                    ..Default::default()
-                }),
-                None => Line::GeneralAdmission(api::GeneralAdmission {
-                    section,
-                    quantity: 1,
-                }),
+                Some(_) => Line::Seats(api::ChosenSeats { seats: vec![seat], ..Default::default() }),
+                None => Line::GeneralAdmission(api::GeneralAdmission { section, quantity: 1 }),
             }),
-            tickets: vec![api::TicketCount {
-                ticket_type,
-                count: 1,
-            }],
+            tickets: vec![api::TicketCount { ticket_type, count: 1 }],
         })
     };
     // Pair each old ticket's position in the order (its `place`) with its new seat.
@@ -99,11 +87,8 @@ pub fn hold_id(cx: &Context, new_order: OrderLink) -> Bytes {
 }
 
 pub async fn read(cx: &Context, new_order: OrderLink) -> Result<api::GetHoldResponse, Refusal> {
-    let request = api::GetHoldRequest {
-        event_id: new_order.event_id,
-        hold_id: hold_id(cx, new_order),
-        name_seats: false,
-    };
+    let request =
+        api::GetHoldRequest { event_id: new_order.event_id, hold_id: hold_id(cx, new_order), name_seats: false };
     cx.call(request).await
 }
 

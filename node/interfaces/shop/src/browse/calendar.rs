@@ -29,11 +29,7 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) ->
     let response = cx.cached(request, 1).await?;
     let event = response.event.as_ref().ok_or(Error::NotFound)?;
     // An archived event reports no ID.
-    let id = response
-        .offer
-        .as_ref()
-        .map(|it| it.calendar_id.clone())
-        .filter(|it| !it.is_empty());
+    let id = response.offer.as_ref().map(|it| it.calendar_id.clone()).filter(|it| !it.is_empty());
     let id = id.unwrap_or_else(|| own_id(cx, "event", event_id));
     let address = match &event.listing {
         Some(listing) if event.address.is_empty() => cx.name(event, &listing.city),
@@ -44,10 +40,7 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) ->
     let calendar = Calendar {
         entries: calendar::entries(&id, &visits),
         title: cx.title(event),
-        location: &cx
-            .language()
-            .locale()
-            .list(&[cx.name(event, &event.venue), address]),
+        location: &cx.language().locale().list(&[cx.name(event, &event.venue), address]),
         description: cx.description(event),
         ..Calendar::default()
     };
@@ -69,10 +62,7 @@ pub(crate) async fn sale_opening(cx: Context) -> Reply {
 }
 
 fn own_id(cx: &Context, name: &str, event_id: u64) -> String {
-    format!(
-        "{name}-{event_id}@{}",
-        cx.origin().rsplit('/').next().unwrap_or_default()
-    )
+    format!("{name}-{event_id}@{}", cx.origin().rsplit('/').next().unwrap_or_default())
 }
 
 fn download(cx: &Context, event: &api::Event, name: &str, calendar: Calendar<'_>) -> Reply {

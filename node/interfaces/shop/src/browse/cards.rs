@@ -8,12 +8,7 @@ pub(crate) fn event_url(cx: &Context, event: &api::Event) -> String {
 }
 
 /// Returns a titled row of cards, or nothing if there are no events.
-pub(crate) fn carousel(
-    cx: &Context,
-    title: &str,
-    more_url: Option<String>,
-    events: &[&api::Event],
-) -> Markup {
+pub(crate) fn carousel(cx: &Context, title: &str, more_url: Option<String>, events: &[&api::Event]) -> Markup {
     html! {
         @if !events.is_empty() {
             section.stack {

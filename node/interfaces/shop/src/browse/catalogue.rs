@@ -18,11 +18,7 @@ impl Catalogue {
     pub async fn load(cx: &Context) -> Result<Catalogue, Error> {
         let live = Catalogue::search(cx, true).await?;
         // This search covers past events too, so it is made only while nothing is listed.
-        let any_live = api::SearchEventsRequest {
-            only_live: true,
-            page_size: 1,
-            ..Default::default()
-        };
+        let any_live = api::SearchEventsRequest { only_live: true, page_size: 1, ..Default::default() };
         if live.overview.total > 0 || find(cx, any_live).await?.total > 0 {
             return Ok(live);
         }
@@ -37,19 +33,13 @@ impl Catalogue {
             page_size: PAGE_SIZE,
             ..Default::default()
         };
-        let overview = api::SearchEventsRequest {
-            with_facets: true,
-            ..all.clone()
-        };
+        let overview = api::SearchEventsRequest { with_facets: true, ..all.clone() };
         let overview = find(cx, overview).await?;
         Ok(Catalogue { overview, all })
     }
 }
 
-pub async fn find(
-    cx: &Context,
-    request: api::SearchEventsRequest,
-) -> Result<Arc<api::SearchEventsResponse>, Error> {
+pub async fn find(cx: &Context, request: api::SearchEventsRequest) -> Result<Arc<api::SearchEventsResponse>, Error> {
     Ok(cx.cached(request, FRESH_S).await?)
 }
 
@@ -68,10 +58,7 @@ pub(crate) fn kind_name(cx: &Context, kind: &str) -> String {
 
 /// Returns the path of a search. Empty parameters are left out.
 pub(crate) fn search_url(cx: &Context, parameters: &[(&str, &str)]) -> String {
-    let non_empty: Vec<_> = parameters
-        .iter()
-        .filter(|(_, value)| !value.is_empty())
-        .collect();
+    let non_empty: Vec<_> = parameters.iter().filter(|(_, value)| !value.is_empty()).collect();
     let query = serde_urlencoded::to_string(non_empty).unwrap_or_default();
     cx.url(format!("/search?{query}").trim_end_matches('?'))
 }

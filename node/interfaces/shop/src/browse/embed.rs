@@ -28,9 +28,7 @@ pub async fn list(cx: Context) -> Reply {
             a.button.wide href=(search::url_with(&cx, "page", "")) { (cx.t("browse.all_events")) }
         }
     };
-    let mut page = Page::new(&cx, cx.t("browse.home.next"))
-        .embedded()
-        .style("browse.css");
+    let mut page = Page::new(&cx, cx.t("browse.home.next")).embedded().style("browse.css");
     // A list of one organiser's events takes that organiser's branding from the first event.
     let is_for_one_organiser = !cx.value("organiser").is_empty();
     if is_for_one_organiser && let Some(event) = found.events.first() {
@@ -46,12 +44,7 @@ pub async fn button(cx: Context) -> Reply {
         Err(error) if !error.is_unavailable() => {
             let text = cx.t("browse.notice.not_online");
             let body = html! { h1.sr-only { (text) } (ui::notice(Tone::Info, text)) };
-            return Page::new(&cx, text)
-                .embedded()
-                .style("browse.css")
-                .status(404)
-                .show(body)
-                .await;
+            return Page::new(&cx, text).embedded().style("browse.css").status(404).show(body).await;
         }
         Err(error) => return Err(error),
     };
@@ -68,10 +61,5 @@ pub async fn button(cx: Context) -> Reply {
             }
         }
     };
-    Page::new(&cx, cx.title(event))
-        .event(event.event_id)
-        .embedded()
-        .style("browse.css")
-        .show(body)
-        .await
+    Page::new(&cx, cx.title(event)).event(event.event_id).embedded().style("browse.css").show(body).await
 }

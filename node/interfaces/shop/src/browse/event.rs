@@ -39,13 +39,8 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
             terms::for_event(&cx, event.event_id, &event.time_zone).await
         }
     };
-    let (terms, dates, related, has_resale) = join4(
-        terms,
-        other_dates(&cx, event),
-        related(&cx, event),
-        has_resale(&cx, event),
-    )
-    .await;
+    let (terms, dates, related, has_resale) =
+        join4(terms, other_dates(&cx, event), related(&cx, event), has_resale(&cx, event)).await;
     let profile = cx.profile(event.event_id, cx.language()).await;
     let description = cx.description(event);
     // The main button, as a page name and a label. Omit it if that page could not help the visitor.
@@ -54,9 +49,7 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
         Some(("waitlist", _)) if !sale.offer.sends_email => None,
         Some(("tickets", _)) if !status::is_payable(&cx, &sale) => None,
-        Some(("tickets", _)) if sale.offer.sells_gift_cards => {
-            Some(("tickets", cx.t("gift_card.buy")))
-        }
+        Some(("tickets", _)) if sale.offer.sells_gift_cards => Some(("tickets", cx.t("gift_card.buy"))),
         action => action,
     };
     let body = html! {
@@ -119,10 +112,7 @@ pub fn link(cx: &Context, event: &api::Event, page: &str) -> String {
     let path = path.trim_end_matches('/').to_owned();
     match cx.value("code") {
         "" => path,
-        code => format!(
-            "{path}?{}",
-            serde_urlencoded::to_string([("code", code)]).unwrap_or_default()
-        ),
+        code => format!("{path}?{}", serde_urlencoded::to_string([("code", code)]).unwrap_or_default()),
     }
 }
 
@@ -175,15 +165,10 @@ fn hero(cx: &Context, sale: &Sale, action: Option<(&str, &str)>, has_dates: bool
 
 /// Names the cheapest concession. The advertised price leaves it out, because not everybody can have it.
 fn concession(cx: &Context, sale: &Sale) -> Option<String> {
-    let price = sale
-        .concession()
-        .filter(|_| !Status::from_event(&sale.event).is_over())?;
+    let price = sale.concession().filter(|_| !Status::from_event(&sale.event).is_over())?;
     let name = sale.type_name(cx, &price.ticket_type);
     let amount = cx.money(price.total, &sale.offer.currency, sale.offer.decimals);
-    Some(cx.tf(
-        "browse.event.concession",
-        &[("name", &name), ("price", &amount)],
-    ))
+    Some(cx.tf("browse.event.concession", &[("name", &name), ("price", &amount)]))
 }
 
 fn period(cx: &Context, event: &api::Event) -> String {
@@ -203,9 +188,7 @@ fn period(cx: &Context, event: &api::Event) -> String {
 /// Explains why tickets cannot be bought now, and a change of date.
 fn notices(cx: &Context, sale: &Sale) -> Markup {
     let Sale { event, offer, .. } = sale;
-    let at = |key: &'static str, at_ms: u64| {
-        cx.tf(key, &[("time", &cx.date_time(at_ms, &event.time_zone))])
-    };
+    let at = |key: &'static str, at_ms: u64| cx.tf(key, &[("time", &cx.date_time(at_ms, &event.time_zone))]);
     let status = Status::from_event(event);
     let text = match status {
         Status::Cancelled => cx.t("browse.notice.cancelled").to_owned(),
@@ -284,15 +267,9 @@ fn share(cx: &Context, event: &api::Event) -> Markup {
 }
 
 pub(crate) async fn has_resale(cx: &Context, event: &api::Event) -> bool {
-    let request = api::ListOffersRequest {
-        event_id: event.event_id,
-        ..Default::default()
-    };
+    let request = api::ListOffersRequest { event_id: event.event_id, ..Default::default() };
     event.phase() == api::EventPhase::Open
-        && cx
-            .cached(request, 2)
-            .await
-            .is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty())
+        && cx.cached(request, 2).await.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty())
 }
 
 async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
@@ -307,11 +284,7 @@ async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
         ..Default::default()
     };
     let found = find(cx, request).await.unwrap_or_default();
-    let others: Vec<_> = found
-        .events
-        .iter()
-        .filter(|other| other.event_id != event.event_id)
-        .collect();
+    let others: Vec<_> = found.events.iter().filter(|other| other.event_id != event.event_id).collect();
     html! {
         @if !others.is_empty() {
             section.card id="dates" {
@@ -346,25 +319,15 @@ async fn related(cx: &Context, event: &api::Event) -> Markup {
         page_size: RELATED_MAX as u32 + 1,
         ..Default::default()
     };
-    let also_bought = api::SearchEventsRequest {
-        bought_with_event_id: event.event_id,
-        ..popular.clone()
-    };
-    let own = api::SearchEventsRequest {
-        organiser: event.organiser.clone(),
-        ..popular
-    };
-    for (title, request) in [
-        (cx.t("browse.event.also_bought"), also_bought),
-        (cx.t("browse.event.more"), own),
-    ] {
+    let also_bought = api::SearchEventsRequest { bought_with_event_id: event.event_id, ..popular.clone() };
+    let own = api::SearchEventsRequest { organiser: event.organiser.clone(), ..popular };
+    for (title, request) in [(cx.t("browse.event.also_bought"), also_bought), (cx.t("browse.event.more"), own)] {
         let Ok(found) = cx.cached(request, 10).await else {
             break;
         };
         // Other dates of the same series have their own section.
         let others = found.events.iter().filter(|other| {
-            other.event_id != event.event_id
-                && (other.series_id == 0 || other.series_id != event.series_id)
+            other.event_id != event.event_id && (other.series_id == 0 || other.series_id != event.series_id)
         });
         let others: Vec<_> = others.take(RELATED_MAX).collect();
         if !others.is_empty() {

@@ -16,11 +16,7 @@ pub async fn page(cx: Context) -> Reply {
     };
     let hot = find(&cx, ordered(api::EventOrder::Hot)).await?;
     let soon = find(&cx, ordered(api::EventOrder::Upcoming)).await?;
-    let mut hot: Vec<_> = hot
-        .events
-        .iter()
-        .filter(|event| event.popularity > 0)
-        .collect();
+    let mut hot: Vec<_> = hot.events.iter().filter(|event| event.popularity > 0).collect();
     hot.sort_by_key(|event| event.sold_out);
     hot.truncate(RAIL_SIZE);
     let soon: Vec<_> = soon.events.iter().take(RAIL_SIZE).collect();
@@ -57,9 +53,5 @@ pub async fn page(cx: Context) -> Reply {
     let page = Page::new(&cx, cx.t("browse.home.next")).description(cx.t("browse.home.lead"));
     let response = page.style("browse.css").show(body).await?;
     // The visitor of an empty shop is probably the organiser, who is about to add the first event.
-    Ok(if next.is_empty() {
-        response.short_lived()
-    } else {
-        response
-    })
+    Ok(if next.is_empty() { response.short_lived() } else { response })
 }

@@ -19,10 +19,7 @@ struct Pictures {
 
 impl Default for Pictures {
     fn default() -> Pictures {
-        Pictures {
-            recent: Cache::new(RECENT_BYTES),
-            popular: Cache::new(POPULAR_BYTES),
-        }
+        Pictures { recent: Cache::new(RECENT_BYTES), popular: Cache::new(POPULAR_BYTES) }
     }
 }
 
@@ -36,10 +33,7 @@ pub async fn picture(cx: Context) -> Reply {
     let event_id: u64 = cx.param("event").parse().map_err(|_| Error::NotFound)?;
     let key = cache::key(&(event_id, &upload_id));
     let load = async {
-        let request = api::GetUploadRequest {
-            event_id,
-            upload_id,
-        };
+        let request = api::GetUploadRequest { event_id, upload_id };
         match cx.call(request).await {
             Ok(mut file) => {
                 // A slice would keep the connection's larger buffer in memory.
@@ -69,21 +63,13 @@ pub async fn picture(cx: Context) -> Reply {
 }
 
 fn as_file(value: &Value) -> &api::GetUploadResponse {
-    value
-        .downcast_ref()
-        .expect("these caches hold only pictures")
+    value.downcast_ref().expect("these caches hold only pictures")
 }
 
 /// Returns the media for the page's language, or else all of them.
 fn localized_media<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::EventMedium> {
-    let mut media: Vec<_> = event
-        .listing
-        .iter()
-        .flat_map(|listing| &listing.media)
-        .collect();
-    let fits = |medium: &&api::EventMedium| {
-        medium.language.is_empty() || cx.language().matches(&medium.language)
-    };
+    let mut media: Vec<_> = event.listing.iter().flat_map(|listing| &listing.media).collect();
+    let fits = |medium: &&api::EventMedium| medium.language.is_empty() || cx.language().matches(&medium.language);
     if media.iter().any(fits) {
         media.retain(fits);
     }
@@ -107,9 +93,7 @@ pub(crate) fn cover(cx: &Context, event: &api::Event, loading: &str) -> Markup {
 
 /// Returns the absolute URLs of all pictures, for search engines and link previews.
 pub(crate) fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
-    let pictures = localized_media(cx, event)
-        .into_iter()
-        .filter(|medium| !medium.video);
+    let pictures = localized_media(cx, event).into_iter().filter(|medium| !medium.video);
     let url = |medium: &api::EventMedium| match medium.upload_id.as_str() {
         "" => medium.url.clone(),
         id => format!("{}{}", cx.origin(), picture_path(event.event_id, id)),
@@ -119,9 +103,8 @@ pub(crate) fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
 
 /// Renders all media except the cover.
 pub(crate) fn gallery(cx: &Context, event: &api::Event) -> Markup {
-    let (links, uploads): (Vec<_>, Vec<_>) = localized_media(cx, event)
-        .into_iter()
-        .partition(|medium| medium.upload_id.is_empty());
+    let (links, uploads): (Vec<_>, Vec<_>) =
+        localized_media(cx, event).into_iter().partition(|medium| medium.upload_id.is_empty());
     html! {
         @if uploads.len() > 1 {
             div.gallery {

@@ -39,9 +39,7 @@ async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
     });
     match cx.call(api::AskReminderRequest { event_id, contact }).await {
         Ok(_) => Ok(()),
-        Err(refusal) if refusal.fields.iter().any(|field| field.ends_with("mail")) => {
-            Err(invalid())
-        }
+        Err(refusal) if refusal.fields.iter().any(|field| field.ends_with("mail")) => Err(invalid()),
         Err(refusal) => Err(refusal.into()),
     }
 }

@@ -59,13 +59,8 @@ impl Query {
             ..catalogue.all.clone()
         };
         let currencies = &catalogue.overview.currencies;
-        let chosen = currencies
-            .iter()
-            .find(|it| it.value.eq_ignore_ascii_case(cx.value("currency")));
-        if let Some(currency) = chosen
-            .or(currencies.first())
-            .filter(|_| !cx.value("price").is_empty())
-        {
+        let chosen = currencies.iter().find(|it| it.value.eq_ignore_ascii_case(cx.value("currency")));
+        if let Some(currency) = chosen.or(currencies.first()).filter(|_| !cx.value("price").is_empty()) {
             request.price_most = cx.amount("price", currency.decimals);
             if request.price_most.is_some() {
                 request.currency.clone_from(&currency.value);
@@ -88,9 +83,7 @@ fn page_number(cx: &Context) -> u32 {
 
 /// Reads 2027-02-01, 2027/2/1, 2027年2月1日 or 1.2.2027. It refuses 1/2/2027, which has two meanings.
 fn read_day(text: &str) -> Option<Date> {
-    let parts = text
-        .split(['-', '/', '.', ' ', '年', '月', '日'])
-        .filter(|part| !part.is_empty());
+    let parts = text.split(['-', '/', '.', ' ', '年', '月', '日']).filter(|part| !part.is_empty());
     let (year, month, day) = match parts.collect::<Vec<_>>()[..] {
         [year, month, day] if year.len() == 4 => (year, month, day),
         [day, month, year] if year.len() == 4 && text.contains('.') => (year, month, day),
@@ -101,10 +94,7 @@ fn read_day(text: &str) -> Option<Date> {
 
 /// Returns the path of this search's first page, with one parameter changed.
 pub(crate) fn url_with(cx: &Context, name: &str, value: &str) -> String {
-    let others = OTHERS
-        .into_iter()
-        .chain(FILTERS)
-        .filter(|other| *other != name);
+    let others = OTHERS.into_iter().chain(FILTERS).filter(|other| *other != name);
     let mut parameters: Vec<(&str, &str)> = others.map(|other| (other, cx.value(other))).collect();
     parameters.push((name, value));
     search_url(cx, &parameters)
@@ -134,20 +124,11 @@ pub async fn page(cx: Context) -> Reply {
 
 /// Searches for the words as typed. If one such as "concerts" matches nothing, it stands for the kind that it names.
 /// Otherwise, a link leads to the other events of that kind.
-async fn search(
-    cx: &Context,
-    request: &api::SearchEventsRequest,
-    kinds: &[api::Facet],
-) -> Result<Markup, Error> {
-    let with_words = |words: &str| api::SearchEventsRequest {
-        words: words.to_owned(),
-        ..request.clone()
-    };
+async fn search(cx: &Context, request: &api::SearchEventsRequest, kinds: &[api::Facet]) -> Result<Markup, Error> {
+    let with_words = |words: &str| api::SearchEventsRequest { words: words.to_owned(), ..request.clone() };
     let found = find(cx, request.clone()).await?;
     let mut words = request.words.split_whitespace();
-    let listed = words
-        .clone()
-        .map(|word| listed_kind(cx, kinds, word).unwrap_or(word));
+    let listed = words.clone().map(|word| listed_kind(cx, kinds, word).unwrap_or(word));
     let listed = Vec::from_iter(listed).join(" ");
     let replaced = words.find_map(|word| Some((word, listed_kind(cx, kinds, word)?)));
     let Some((word, kind)) = replaced.filter(|_| listed.len() <= TEXT_BYTES_MAX) else {
@@ -178,9 +159,7 @@ fn listed_kind<'a>(cx: &Context, kinds: &'a [api::Facet], word: &str) -> Option<
         let ending = word.strip_prefix(&kind_name(cx, &kind.value).to_lowercase());
         matches!(ending, Some("" | "s" | "es" | "e" | "n" | "en"))
     });
-    named
-        .map(|kind| kind.value.as_str())
-        .filter(|kind| *kind != word)
+    named.map(|kind| kind.value.as_str()).filter(|kind| *kind != word)
 }
 
 fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Markup {
@@ -192,11 +171,7 @@ fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Mark
     if kinds.iter().all(|(kind, _)| kind != cx.value("kind")) {
         kinds.push((cx.value("kind").to_owned(), kind_name(cx, cx.value("kind"))));
     }
-    let currencies: Vec<_> = facets
-        .currencies
-        .iter()
-        .map(|it| (it.value.clone(), it.value.clone()))
-        .collect();
+    let currencies: Vec<_> = facets.currencies.iter().map(|it| (it.value.clone(), it.value.clone())).collect();
     let price_label = match &currencies[..] {
         [(currency, _)] => cx.tf("browse.search.price_in", &[("currency", currency)]),
         _ => cx.t("browse.search.price").to_owned(),
@@ -204,16 +179,10 @@ fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Mark
     let day = |name: &'static str, label: &'static str| {
         // A date control would drop any other spelling.
         let typed = cx.value(name);
-        let is_standard =
-            typed.is_empty() || read_day(typed).is_some_and(|day| day.to_string() == typed);
-        Field::new(cx, name, label)
-            .kind(if is_standard { "date" } else { "text" })
-            .error(query.error(name))
+        let is_standard = typed.is_empty() || read_day(typed).is_some_and(|day| day.to_string() == typed);
+        Field::new(cx, name, label).kind(if is_standard { "date" } else { "text" }).error(query.error(name))
     };
-    let active = FILTERS
-        .iter()
-        .filter(|name| !cx.value(name).is_empty())
-        .count();
+    let active = FILTERS.iter().filter(|name| !cx.value(name).is_empty()).count();
     html! {
         form.stack action=(cx.url("/search")) role="search" {
             div.search-bar {
@@ -341,13 +310,7 @@ mod tests {
 
     #[test]
     fn days_are_read_in_every_unambiguous_spelling() {
-        for text in [
-            "2027-02-01",
-            "2027/2/1",
-            "2027年2月1日",
-            "1.2.2027",
-            "01. 02. 2027",
-        ] {
+        for text in ["2027-02-01", "2027/2/1", "2027年2月1日", "1.2.2027", "01. 02. 2027"] {
             assert_eq!(read_day(text), Date::new(2027, 2, 1).ok(), "{text}");
         }
         for text in ["", "1/2/2027", "2027-02-30", "27-2-1", "tomorrow"] {

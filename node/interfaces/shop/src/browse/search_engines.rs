@@ -17,16 +17,8 @@ const SITEMAP_PAGES_MAX: usize = 10;
 /// Returns one line that describes the event.
 pub fn summary(cx: &Context, event: &api::Event) -> String {
     let description = cx.description(event).lines().next().unwrap_or_default();
-    let parts = [
-        cx.event_dates(event),
-        cx.venue_and_city(event),
-        description.to_owned(),
-    ];
-    let mut summary = parts
-        .into_iter()
-        .filter(|part| !part.is_empty())
-        .collect::<Vec<_>>()
-        .join(" · ");
+    let parts = [cx.event_dates(event), cx.venue_and_city(event), description.to_owned()];
+    let mut summary = parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ");
     if let Some((end, _)) = summary.char_indices().nth(SUMMARY_CHARS_MAX) {
         summary.replace_range(end.., "…");
     }
@@ -47,19 +39,9 @@ pub fn head(cx: &Context, event: &api::Event, organiser: &api::GetProfileRespons
     }
 }
 
-fn structured_data(
-    cx: &Context,
-    event: &api::Event,
-    organiser: &api::GetProfileResponse,
-    url: &str,
-) -> Value {
-    let time = |at_ms: i64| {
-        (at_ms != 0).then(|| {
-            zoned(at_ms, &event.time_zone)
-                .strftime("%Y-%m-%dT%H:%M:%S%:z")
-                .to_string()
-        })
-    };
+fn structured_data(cx: &Context, event: &api::Event, organiser: &api::GetProfileResponse, url: &str) -> Value {
+    let time =
+        |at_ms: i64| (at_ms != 0).then(|| zoned(at_ms, &event.time_zone).strftime("%Y-%m-%dT%H:%M:%S%:z").to_string());
     let city = event.listing.as_ref().map_or("", |listing| &listing.city);
     let previous_start = time(event.previous_starts_at_ms).filter(|_| !event.cancelled);
     let status = match previous_start {
@@ -123,9 +105,7 @@ fn prune(value: &mut Value) -> bool {
 
 pub(crate) async fn sitemap(cx: Context) -> Reply {
     let ttl = Duration::from_secs(10);
-    let pages = cx
-        .get_or_load("sitemap".to_owned(), ttl, listed_pages(&cx))
-        .await?;
+    let pages = cx.get_or_load("sitemap".to_owned(), ttl, listed_pages(&cx)).await?;
     let urls = html! {
         (PreEscaped(r#"<?xml version="1.0" encoding="UTF-8"?>"#))
         urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
@@ -134,10 +114,7 @@ pub(crate) async fn sitemap(cx: Context) -> Reply {
             }
         }
     };
-    Ok(Response::new(
-        "application/xml; charset=utf-8",
-        urls.into_string(),
-    ))
+    Ok(Response::new("application/xml; charset=utf-8", urls.into_string()))
 }
 
 /// A language's position among the offered ones, that language, and an event's ID or 0 for the home page.
@@ -157,10 +134,7 @@ async fn listed_pages(cx: &Context) -> Result<(Vec<ListedPage>, usize), Error> {
         };
         let page = cx.call(request).await?;
         for event in page.events {
-            by_organiser
-                .entry(Some(event.organiser))
-                .or_default()
-                .push(event.event_id);
+            by_organiser.entry(Some(event.organiser)).or_default().push(event.event_id);
         }
         page_token = page.next_page_token;
         if page_token.is_empty() {
@@ -184,15 +158,8 @@ async fn listed_pages(cx: &Context) -> Result<(Vec<ListedPage>, usize), Error> {
 
 pub(crate) async fn robots(cx: Context) -> Reply {
     // Carts, orders, tickets and queues are personal. Searches and an event's subpages are not worth indexing.
-    let disallowed = [
-        "c/", "o/", "t/", "q/", "w/", "basket", "orders", "search?", "e/*/",
-    ];
-    let rules = disallowed
-        .map(|path| format!("Disallow: /*/{path}\n"))
-        .concat();
-    let text = format!(
-        "User-agent: *\n{rules}Sitemap: {}/sitemap.xml\n",
-        cx.origin()
-    );
+    let disallowed = ["c/", "o/", "t/", "q/", "w/", "basket", "orders", "search?", "e/*/"];
+    let rules = disallowed.map(|path| format!("Disallow: /*/{path}\n")).concat();
+    let text = format!("User-agent: *\n{rules}Sitemap: {}/sitemap.xml\n", cx.origin());
     Ok(Response::new("text/plain; charset=utf-8", text))
 }

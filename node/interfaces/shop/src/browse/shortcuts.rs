@@ -12,33 +12,26 @@ const KINDS_MAX: usize = 8;
 /// Renders the shortcuts, except for periods that end before the next event. Days are in that event's time zone.
 pub(crate) fn chips(cx: &Context, overview: &api::SearchEventsResponse) -> Markup {
     let mut links = Vec::new();
-    if let Some(next) = overview
-        .events
-        .first()
-        .filter(|next| next.starts_at_ms != 0)
-    {
+    if let Some(next) = overview.events.first().filter(|next| next.starts_at_ms != 0) {
         let day = |at_ms: i64| zoned(at_ms, &next.time_zone).date();
         let today = day(confirmed_ms() as i64);
-        for (label, (first, last)) in [
-            (cx.t("browse.home.today"), (today, today)),
-            (cx.t("browse.home.weekend"), weekend(today)),
-        ] {
+        for (label, (first, last)) in
+            [(cx.t("browse.home.today"), (today, today)), (cx.t("browse.home.weekend"), weekend(today))]
+        {
             if day(next.starts_at_ms) <= last {
                 let (first, last) = (first.to_string(), last.to_string());
-                links.push((
-                    label.to_owned(),
-                    search_url(cx, &[("from", &first), ("to", &last)]),
-                ));
+                links.push((label.to_owned(), search_url(cx, &[("from", &first), ("to", &last)])));
             }
         }
     }
     if overview.kinds.len() > 1 {
-        links.extend(overview.kinds.iter().take(KINDS_MAX).map(|kind| {
-            (
-                kind_name(cx, facet_name(cx, kind)),
-                search_url(cx, &[("kind", &kind.value)]),
-            )
-        }));
+        links.extend(
+            overview
+                .kinds
+                .iter()
+                .take(KINDS_MAX)
+                .map(|kind| (kind_name(cx, facet_name(cx, kind)), search_url(cx, &[("kind", &kind.value)]))),
+        );
     }
     html! {
         @if overview.total > 1 && !links.is_empty() {

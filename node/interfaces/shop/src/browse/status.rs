@@ -41,10 +41,7 @@ impl Status {
 
 /// Returns whether a checkout could be completed. Without a provider, that takes a free ticket or a promo code.
 pub(crate) fn is_payable(cx: &Context, Sale { offer, .. }: &Sale) -> bool {
-    let mut prices = offer
-        .categories
-        .iter()
-        .flat_map(|category| &category.prices);
+    let mut prices = offer.categories.iter().flat_map(|category| &category.prices);
     !offer.currency.is_empty()
         && (!offer.providers.is_empty() || cx.has("code") || prices.any(|price| price.total == 0))
 }
@@ -56,10 +53,7 @@ pub fn badges(cx: &Context, event: &api::Event) -> Markup {
         Status::Ended => Some(ui::badge(Tone::Info, cx.t("browse.status.ended"))),
         Status::Announced if event.sale_opens_at_ms > confirmed_ms() => {
             let date = cx.date(event.sale_opens_at_ms, &event.time_zone);
-            Some(ui::badge(
-                Tone::Info,
-                cx.tf("browse.status.opens", &[("date", &date)]),
-            ))
+            Some(ui::badge(Tone::Info, cx.tf("browse.status.opens", &[("date", &date)])))
         }
         Status::Announced => Some(ui::badge(Tone::Info, cx.t("browse.status.soon"))),
         Status::Paused => Some(ui::badge(Tone::Warning, cx.t("browse.status.paused"))),
@@ -84,31 +78,20 @@ pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'stati
     let has_lobby = room.is_some_and(|room| room.lobby_at_ms <= confirmed_ms());
     Some(match Status::from_event(event) {
         Status::Cancelled | Status::Ended => return None,
-        Status::Announced if event.takes_reminders && !has_lobby => {
-            ("remind", cx.t("browse.action.remind"))
-        }
+        Status::Announced if event.takes_reminders && !has_lobby => ("remind", cx.t("browse.action.remind")),
         Status::SoldOut if room.is_some() => ("queue", cx.t("browse.action.waitlist")),
-        _ if has_lobby && room.is_some_and(|room| !room.closed) => {
-            ("queue", cx.t("browse.action.queue"))
-        }
+        _ if has_lobby && room.is_some_and(|room| !room.closed) => ("queue", cx.t("browse.action.queue")),
         _ if room.is_some() => ("queue", cx.t("browse.action.room")),
-        Status::Announced if event.sale_opens_at_ms > confirmed_ms() => {
-            ("sale.ics", cx.t("browse.action.calendar"))
-        }
+        Status::Announced if event.sale_opens_at_ms > confirmed_ms() => ("sale.ics", cx.t("browse.action.calendar")),
         Status::Announced | Status::Paused => return None,
-        Status::SoldOut | Status::TemporarilyUnavailable => {
-            ("waitlist", cx.t("browse.action.waitlist"))
-        }
+        Status::SoldOut | Status::TemporarilyUnavailable => ("waitlist", cx.t("browse.action.waitlist")),
         Status::OnSale | Status::Unknown => ("tickets", cx.t("browse.action.buy")),
     })
 }
 
 /// Returns the lowest all-in price, such as "from €31.33".
 pub fn price(cx: &Context, event: &api::Event) -> Option<String> {
-    let prices = event
-        .prices
-        .as_ref()
-        .filter(|_| !Status::from_event(event).is_over())?;
+    let prices = event.prices.as_ref().filter(|_| !Status::from_event(event).is_over())?;
     let least = cx.money(prices.all_in_least, &prices.currency, prices.decimals);
     Some(if prices.all_in_most == 0 {
         cx.t("offer.free").to_owned()

@@ -9,19 +9,11 @@ use crate::prelude::*;
 use crate::{buyer_key, offer};
 
 /// Holds the add-ons instead of the browser's earlier choice for the event, and returns the checkout's full path.
-pub(crate) async fn place_add_ons(
-    cx: &Context,
-    order: &Order,
-    lines: Vec<api::HoldLine>,
-) -> Result<String, Error> {
+pub(crate) async fn place_add_ons(cx: &Context, order: &Order, lines: Vec<api::HoldLine>) -> Result<String, Error> {
     let (event_id, tickets) = (order.link.event_id, count_tickets(&lines));
     let mut key = earlier::skip_released(cx, event_id, cx.idempotency_key("hold")).await;
     let sale = offer::load(cx, event_id).await?;
-    let mut basket = Basket {
-        id: BasketId::new(event_id, &key),
-        browser: cx.buyer(),
-        ..Basket::default()
-    };
+    let mut basket = Basket { id: BasketId::new(event_id, &key), browser: cx.buyer(), ..Basket::default() };
     basket.details.name.clone_from(&order.contact.name);
     basket.details.email.clone_from(&order.contact.mail);
     let mut note = "";
@@ -40,9 +32,7 @@ pub(crate) async fn place_add_ons(
         }
         note = "?note=replaced";
     }
-    unpaid
-        .reserve(cx, &basket.id, Some(basket.browser), tickets)
-        .await?;
+    unpaid.reserve(cx, &basket.id, Some(basket.browser), tickets).await?;
     crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
     let request = api::HoldAddOnsRequest {
         event_id,

@@ -68,21 +68,12 @@ pub struct Ticket {
 
 impl BasketId {
     pub fn new(event_id: u64, hold: &[u8]) -> BasketId {
-        BasketId {
-            event_id,
-            other_event_ids: Vec::new(),
-            hold: hold.to_vec(),
-        }
+        BasketId { event_id, other_event_ids: Vec::new(), hold: hold.to_vec() }
     }
 
     /// Lists the holds of a basket whose payment has started.
     pub(crate) fn all_of(basket: &api::GetBasketResponse) -> Vec<BasketId> {
-        Vec::from_iter(
-            basket
-                .parts
-                .iter()
-                .map(|it| BasketId::new(it.event_id, &it.hold_id)),
-        )
+        Vec::from_iter(basket.parts.iter().map(|it| BasketId::new(it.event_id, &it.hold_id)))
     }
 
     pub fn hold_id(&self) -> Bytes {
@@ -99,19 +90,12 @@ impl BasketId {
 
     /// Returns the order ID of each possible payment. It is also that payment's idempotency key.
     pub(crate) fn payment_attempt_ids(&self, cx: &Context) -> Vec<Bytes> {
-        (0..ATTEMPTS_MAX)
-            .map(|attempt| cx.derive_key(&self.hold, &format!("payment {attempt}")))
-            .collect()
+        (0..ATTEMPTS_MAX).map(|attempt| cx.derive_key(&self.hold, &format!("payment {attempt}"))).collect()
     }
 
     pub async fn read(&self, cx: &Context, event_id: u64) -> Result<api::GetHoldResponse, Refusal> {
         let name_seats = event_id == self.event_id;
-        cx.call(api::GetHoldRequest {
-            event_id,
-            hold_id: self.hold_id(),
-            name_seats,
-        })
-        .await
+        cx.call(api::GetHoldRequest { event_id, hold_id: self.hold_id(), name_seats }).await
     }
 
     pub async fn release(&self, cx: &Context) -> Result<(), Refusal> {
@@ -127,13 +111,7 @@ impl BasketId {
             })
             .await?;
         } else {
-            cx.call(api::ReleaseHoldRequest {
-                event_id,
-                idempotency_key,
-                hold_id,
-                ..Default::default()
-            })
-            .await?;
+            cx.call(api::ReleaseHoldRequest { event_id, idempotency_key, hold_id, ..Default::default() }).await?;
         }
         Ok(())
     }
@@ -141,8 +119,7 @@ impl BasketId {
 
 impl Basket {
     pub fn open(cx: &Context, token: &str) -> Result<Basket, Error> {
-        let Ok((mut first, others, answers, billing, opt_in)) = cx.unseal::<Sealed>(PURPOSE, token)
-        else {
+        let Ok((mut first, others, answers, billing, opt_in)) = cx.unseal::<Sealed>(PURPOSE, token) else {
             return cx.unseal(PURPOSE, token);
         };
         (first.details.billing, first.details.opt_in) = (billing, opt_in);
@@ -153,45 +130,22 @@ impl Basket {
     /// Makes one basket of these parts, if there are any. They share the buyer's name, address and payment method.
     pub fn join(parts: impl IntoIterator<Item = Basket>) -> Option<Basket> {
         let mut parts = Vec::from_iter(parts);
-        let typed = parts
-            .iter()
-            .map(|it| &it.details)
-            .find(|it| !it.email.is_empty())
-            .cloned();
+        let typed = parts.iter().map(|it| &it.details).find(|it| !it.email.is_empty()).cloned();
         for (at, part) in parts.iter_mut().enumerate() {
-            part.prefix = if at == 0 {
-                String::new()
-            } else {
-                format!("part{at}-")
-            };
-            if let Some(Details {
-                name,
-                email,
-                provider,
-                billing,
-                opt_in,
-                ..
-            }) = typed.clone()
-            {
-                (part.details.name, part.details.email, part.details.provider) =
-                    (name, email, provider);
+            part.prefix = if at == 0 { String::new() } else { format!("part{at}-") };
+            if let Some(Details { name, email, provider, billing, opt_in, .. }) = typed.clone() {
+                (part.details.name, part.details.email, part.details.provider) = (name, email, provider);
                 (part.details.billing, part.details.opt_in) = (billing, opt_in);
             }
         }
         let mut parts = parts.into_iter();
         let first = parts.next()?;
-        Some(Basket {
-            others: parts.collect(),
-            ..first
-        })
+        Some(Basket { others: parts.collect(), ..first })
     }
 
     /// Returns each part on its own.
     pub fn split(&self) -> Vec<Basket> {
-        Vec::from_iter(self.parts().map(|part| Basket {
-            others: Vec::new(),
-            ..part.clone()
-        }))
+        Vec::from_iter(self.parts().map(|part| Basket { others: Vec::new(), ..part.clone() }))
     }
 
     pub fn parts(&self) -> impl Iterator<Item = &Basket> {
@@ -219,13 +173,7 @@ impl Basket {
         let expires_at_ms = self.reopened_ms.max(created_ms) + LIFETIME_MS;
         let events = self.parts().count();
         let answers = Vec::from_iter(self.parts().map(|part| part.answers.for_link(events)));
-        let sealed = (
-            self,
-            &self.others,
-            answers,
-            &self.details.billing,
-            &self.details.opt_in,
-        );
+        let sealed = (self, &self.others, answers, &self.details.billing, &self.details.opt_in);
         cx.seal(PURPOSE, &sealed, expires_at_ms)
     }
 
@@ -249,9 +197,7 @@ impl Basket {
     pub(crate) fn own_group(&self, cx: &Context) -> u64 {
         let key = cx.derive_key(&self.id.hold, "group");
         // Put a 1 before the key's last six bytes, so that the number cannot be 0.
-        key[10..]
-            .iter()
-            .fold(1, |number, byte| number << 8 | u64::from(*byte))
+        key[10..].iter().fold(1, |number, byte| number << 8 | u64::from(*byte))
     }
 
     pub fn order_path(&self, cx: &Context, order_id: &[u8]) -> String {
@@ -293,41 +239,23 @@ impl Basket {
 
     pub fn lines(&self) -> Vec<api::HoldLine> {
         use api::hold_line::Line;
-        let groups = self
-            .tickets
-            .chunk_by(|a, b| a.section == b.section && a.ticket_type == b.ticket_type);
+        let groups = self.tickets.chunk_by(|a, b| a.section == b.section && a.ticket_type == b.ticket_type);
         let line = |tickets: &[Ticket]| {
             let (section, count) = (tickets[0].section, tickets.len() as u32);
-            let seats = tickets.iter().map(|ticket| {
-                Some(api::SeatRef {
-                    section,
-                    seat: ticket.seat?,
-                })
-            });
+            let seats = tickets.iter().map(|ticket| Some(api::SeatRef { section, seat: ticket.seat? }));
             api::HoldLine {
                 line: Some(match seats.collect::<Option<Vec<_>>>() {
-                    Some(seats) => Line::Seats(api::ChosenSeats {
-                        seats,
-                        ..Default::default()
-                    }),
-                    None => Line::GeneralAdmission(api::GeneralAdmission {
-                        section,
-                        quantity: count,
-                    }),
+                    Some(seats) => Line::Seats(api::ChosenSeats { seats, ..Default::default() }),
+                    None => Line::GeneralAdmission(api::GeneralAdmission { section, quantity: count }),
                 }),
-                tickets: vec![api::TicketCount {
-                    ticket_type: tickets[0].ticket_type.clone(),
-                    count,
-                }],
+                tickets: vec![api::TicketCount { ticket_type: tickets[0].ticket_type.clone(), count }],
             }
         };
         groups.map(line).collect()
     }
 
     pub fn trip(&self) -> Option<api::Trip> {
-        self.trip
-            .clone()
-            .map(|(from_stop, to_stop)| api::Trip { from_stop, to_stop })
+        self.trip.clone().map(|(from_stop, to_stop)| api::Trip { from_stop, to_stop })
     }
 
     /// Returns the request that gives the hold this basket's tickets and codes.
@@ -360,36 +288,19 @@ mod tests {
         assert!(postcard::from_bytes::<Sealed>(&released).is_err());
         let basket: Basket = postcard::from_bytes(&released).unwrap();
         assert!(basket.id == BasketId::new(7, &[9]));
-        let sealed: Sealed = (
-            basket.clone(),
-            vec![basket],
-            Vec::new(),
-            Billing::default(),
-            None,
-        );
+        let sealed: Sealed = (basket.clone(), vec![basket], Vec::new(), Billing::default(), None);
         let bytes: Vec<u8> = postcard::to_extend(&sealed, Vec::new()).unwrap();
         assert!(bytes.starts_with(&released));
     }
 
     #[test]
     fn names_stay_with_their_seats_when_a_seat_is_added_before_them() {
-        let ticket = |seat| Ticket {
-            section: 0,
-            seat: Some(seat),
-            ticket_type: String::new(),
-        };
+        let ticket = |seat| Ticket { section: 0, seat: Some(seat), ticket_type: String::new() };
         let mut basket = Basket::default();
         basket.set_tickets([5, 6].map(ticket).into());
-        basket.details.holders = ["Ada", "Bob"]
-            .map(|name| Holder {
-                name: name.into(),
-                document: String::new(),
-            })
-            .into();
+        basket.details.holders =
+            ["Ada", "Bob"].map(|name| Holder { name: name.into(), document: String::new() }).into();
         basket.set_tickets([1, 5, 6].map(ticket).into());
-        assert_eq!(
-            [0, 1, 2].map(|at| basket.details.holder(at).name),
-            ["", "Ada", "Bob"]
-        );
+        assert_eq!([0, 1, 2].map(|at| basket.details.holder(at).name), ["", "Ada", "Bob"]);
     }
 }

@@ -12,11 +12,7 @@ use crate::prelude::*;
 const CODES_MAX: usize = 5;
 
 /// Applies the form's changes, and returns the updated holds.
-pub async fn apply(
-    cx: &Context,
-    basket: &mut Basket,
-    held: HeldBasket,
-) -> Result<HeldBasket, Error> {
+pub async fn apply(cx: &Context, basket: &mut Basket, held: HeldBasket) -> Result<HeldBasket, Error> {
     // The holds of a season cannot change together.
     if basket.id.is_season() {
         return Ok(held);
@@ -34,11 +30,7 @@ pub async fn apply(
 }
 
 /// Applies one part's changes with one call. Returns whether there were any.
-async fn apply_to_part(
-    cx: &Context,
-    basket: &mut Basket,
-    held: &HeldBasket,
-) -> Result<bool, Error> {
+async fn apply_to_part(cx: &Context, basket: &mut Basket, held: &HeldBasket) -> Result<bool, Error> {
     let mut wanted = edited(cx, basket);
     if strands_companion(held, &wanted.tickets) {
         return Err(Error::Invalid(cx.t("checkout.companion_first").into()));
@@ -75,8 +67,7 @@ async fn apply_to_part(
             Err(refusal) => Err(refusal.into()),
         }
     };
-    let has_changed =
-        limits::limit_code_attempts(cx, usize::from(!code.is_empty()), apply_changes).await?;
+    let has_changed = limits::limit_code_attempts(cx, usize::from(!code.is_empty()), apply_changes).await?;
     *basket = wanted;
     Ok(has_changed)
 }
@@ -97,10 +88,7 @@ fn request(
         }
         // Only the delivery changes. Leave the tickets out of the request, so that they keep their prices.
         (change.lines, change.codes, change.trip) = (Vec::new(), Vec::new(), None);
-    } else if wanted.tickets == basket.tickets
-        && by_post == had_post
-        && !cx.has(&basket.field("remove_code"))
-    {
+    } else if wanted.tickets == basket.tickets && by_post == had_post && !cx.has(&basket.field("remove_code")) {
         // The only change is a new code, which must not raise the price.
         change.total_max = Some(held.price.total);
     }
@@ -113,9 +101,7 @@ fn strands_companion(held: &HeldBasket, wanted: &[Ticket]) -> bool {
     let mut before = tickets.filter_map(|it| held.seat(it.section, it.seat));
     let seat_of = |ticket: &Ticket| held.seat(ticket.section, ticket.seat);
     let after = || wanted.iter().filter_map(seat_of);
-    before.any(|seat| seat.accessible)
-        && !after().any(|seat| seat.accessible)
-        && after().any(|seat| seat.companion)
+    before.any(|seat| seat.accessible) && !after().any(|seat| seat.accessible) && after().any(|seat| seat.companion)
 }
 
 /// Removes a seat if that is the only change, and returns whether it did. Unlike `ChangeHold`, this also works while
@@ -127,11 +113,8 @@ async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<
         .map(|at| at as usize)
         .filter(|at| *at < rest.len())
         .map(|at| rest.remove(at));
-    let Some(Ticket {
-        section,
-        seat: Some(first),
-        ..
-    }) = removed.filter(|_| rest == wanted.tickets && basket.codes == wanted.codes)
+    let Some(Ticket { section, seat: Some(first), .. }) =
+        removed.filter(|_| rest == wanted.tickets && basket.codes == wanted.codes)
     else {
         return Ok(false);
     };
@@ -139,11 +122,7 @@ async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<
         event_id: basket.id.event_id,
         idempotency_key: cx.idempotency_key("remove"),
         hold_id: basket.id.hold_id(),
-        seats: vec![api::SeatRun {
-            section,
-            first,
-            count: 1,
-        }],
+        seats: vec![api::SeatRun { section, first, count: 1 }],
         ..Default::default()
     };
     match cx.call(request).await {
@@ -185,9 +164,7 @@ async fn enter_code(cx: &Context, basket: &mut Basket, code: &str) -> Result<(),
         }
         basket.voucher = code.into();
     } else if basket.codes.len() >= CODES_MAX {
-        return Err(Error::Invalid(
-            cx.tf("checkout.too_many_codes", &[("n", &CODES_MAX)]),
-        ));
+        return Err(Error::Invalid(cx.tf("checkout.too_many_codes", &[("n", &CODES_MAX)])));
     } else if !basket.codes.contains(&code.to_uppercase()) {
         basket.codes.push(code.into());
     }
@@ -225,12 +202,7 @@ async fn extend_part(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result
 }
 
 /// Returns the picker that adds tickets to one part of the `whole` basket.
-pub(crate) fn picker_url(
-    cx: &Context,
-    whole: &Basket,
-    basket: &Basket,
-    held: &HeldBasket,
-) -> String {
+pub(crate) fn picker_url(cx: &Context, whole: &Basket, basket: &Basket, held: &HeldBasket) -> String {
     let mut query = vec![("basket", whole.token(cx)), ("quantity", "1".into())];
     let seated = held.hold.tickets.iter().find(|it| it.seat.is_some());
     query.extend(seated.map(|ticket| ("category", ticket.category.to_string())));

@@ -17,26 +17,15 @@ pub fn read(cx: &Context) -> Vec<Basket> {
     let Some(token) = cx.cookie(BASKET_COOKIE) else {
         return Vec::new();
     };
-    type Sealed = (
-        BasketId,
-        Vec<(Basket, Answers, super::details::Billing, Option<String>)>,
-    );
+    type Sealed = (BasketId, Vec<(Basket, Answers, super::details::Billing, Option<String>)>);
     if let Ok((_, parts)) = cx.unseal::<Sealed>(PURPOSE, token) {
-        return Vec::from_iter(
-            parts
-                .into_iter()
-                .map(|(mut part, answers, billing, opt_in)| {
-                    (part.answers, part.details.billing, part.details.opt_in) =
-                        (answers, billing, opt_in);
-                    part
-                }),
-        );
+        return Vec::from_iter(parts.into_iter().map(|(mut part, answers, billing, opt_in)| {
+            (part.answers, part.details.billing, part.details.opt_in) = (answers, billing, opt_in);
+            part
+        }));
     }
     // A cookie may have only the ID. `overview` rebuilds a part that has no browser.
-    Vec::from_iter(cx.unseal(PURPOSE, token).ok().map(|id| Basket {
-        id,
-        ..Basket::default()
-    }))
+    Vec::from_iter(cx.unseal(PURPOSE, token).ok().map(|id| Basket { id, ..Basket::default() }))
 }
 
 /// Returns the parts of the cookie and of a link. The link's are newer.
@@ -78,9 +67,7 @@ pub(crate) fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
     for cut in cuts {
         parts.iter_mut().for_each(cut);
         let parts = parts.iter();
-        let parts = Vec::from_iter(
-            parts.map(|it| (it, &it.answers, &it.details.billing, &it.details.opt_in)),
-        );
+        let parts = Vec::from_iter(parts.map(|it| (it, &it.answers, &it.details.billing, &it.details.opt_in)));
         token = cx.seal(PURPOSE, &(&latest, &parts), u64::MAX);
         if token.len() <= BYTES_MAX {
             break;

@@ -44,17 +44,14 @@ impl Details {
     /// Reads the fields that all parts of a basket share, and those of the part with this prefix.
     pub fn read(cx: &Context, prefix: &str) -> Details {
         // Truncate to one character over the limit: this bounds the size, but an overlong text still fails validation.
-        let text =
-            |name: &str, max: usize| cx.value(name).chars().take(max + 1).collect::<String>();
+        let text = |name: &str, max: usize| cx.value(name).chars().take(max + 1).collect::<String>();
         let holder = |at| Holder {
             name: text(&format!("{prefix}holder{at}"), NAME_MAX),
             document: text(&format!("{prefix}document{at}"), DOCUMENT_MAX),
         };
         let posted = cx.fields().iter().filter_map(|(name, _)| {
             let name = name.strip_prefix(prefix)?;
-            let at = name
-                .strip_prefix("holder")
-                .or(name.strip_prefix("document"))?;
+            let at = name.strip_prefix("holder").or(name.strip_prefix("document"))?;
             at.parse::<usize>().ok().filter(|at| *at < HOLDERS_MAX)
         });
         let mut holders: Vec<_> = (0..=posted.max().unwrap_or(0)).map(holder).collect();
@@ -120,10 +117,7 @@ impl FormErrors {
                 match path.rsplit_once("contact.").map(|(_, name)| name) {
                     Some("mail") => self.add("email", cx.t("checkout.email_invalid")),
                     Some("name") => self.add("name", cx.t("checkout.name_missing")),
-                    Some("paper_to") => self.add(
-                        &format!("{prefix}address"),
-                        cx.t("checkout.address_missing"),
-                    ),
+                    Some("paper_to") => self.add(&format!("{prefix}address"), cx.t("checkout.address_missing")),
                     Some(name @ ("invoice_to" | "vat_number")) => {
                         self.add(name, cx.t(&format!("orders.invalid.{name}")));
                     }
@@ -134,10 +128,7 @@ impl FormErrors {
                 field = format!("{prefix}code");
             } else if refusal.is("DOCUMENT_IN_USE") {
                 // `place` is the ticket's position, counted from 1. The form's fields count from 0.
-                let document = format!(
-                    "{prefix}document{}",
-                    refusal.number("place").unwrap_or(1) - 1
-                );
+                let document = format!("{prefix}document{}", refusal.number("place").unwrap_or(1) - 1);
                 if cx.has(&document) {
                     field = document;
                 }

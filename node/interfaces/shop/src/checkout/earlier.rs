@@ -26,15 +26,9 @@ fn last_choice(cx: &Context) -> Option<(Vec<u8>, Vec<u8>)> {
 
 /// Returns whether a hold has another choice than this form's `tickets`. After going back, a buyer can submit a form
 /// again whose choice has since been replaced.
-pub(crate) fn has_other_choice(
-    cx: &Context,
-    id: &BasketId,
-    hold: &api::GetHoldResponse,
-    tickets: u32,
-) -> bool {
+pub(crate) fn has_other_choice(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse, tickets: u32) -> bool {
     hold.tickets.len() != tickets as usize
-        || last_choice(cx)
-            .is_some_and(|(hold, form)| hold == id.hold && form != cx.idempotency_key("hold"))
+        || last_choice(cx).is_some_and(|(hold, form)| hold == id.hold && form != cx.idempotency_key("hold"))
 }
 
 /// Returns the browser's latest hold, even if it has left the basket. In that case it may be another event's.
@@ -114,18 +108,9 @@ pub(crate) fn from_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
 }
 
 /// Returns whether a hold's payment has started. During a basket's payment, only its first hold says so.
-pub(crate) async fn is_being_paid(
-    cx: &Context,
-    id: &BasketId,
-    hold: &api::GetHoldResponse,
-) -> bool {
+pub(crate) async fn is_being_paid(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse) -> bool {
     for other in cookie::without(cx, |other| other == id) {
-        let started = other
-            .id
-            .read(cx, other.id.event_id)
-            .await
-            .ok()
-            .and_then(|it| it.basket);
+        let started = other.id.read(cx, other.id.event_id).await.ok().and_then(|it| it.basket);
         if started.is_some_and(|it| BasketId::all_of(&it).contains(id)) {
             return true;
         }

@@ -22,23 +22,12 @@ struct Form<'a> {
     problems: &'a FormErrors,
 }
 
-pub async fn show(
-    cx: &Context,
-    basket: &Basket,
-    held: &HeldBasket,
-    problems: &FormErrors,
-) -> Reply {
+pub async fn show(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &FormErrors) -> Reply {
     let mut basket = basket.clone();
     held.update(&mut basket);
     let (basket, mut forms) = (&basket, Vec::new());
     for (part, held) in basket.parts().zip(held.parts()) {
-        forms.push(Form {
-            cx,
-            whole: basket,
-            basket: part,
-            held,
-            problems,
-        });
+        forms.push(Form { cx, whole: basket, basket: part, held, problems });
     }
     let (form, others) = (&forms[0], overview::notices(cx, basket).await);
     let (terms, conditions) = summary::conditions(cx, basket, held).await;
@@ -75,9 +64,7 @@ pub async fn show(
             }
         }
     };
-    summary::page(cx, basket, cx.t("checkout.title"))
-        .show(body)
-        .await
+    summary::page(cx, basket, cx.t("checkout.title")).show(body).await
 }
 
 /// Says why the buyer is looking at the form again.
@@ -99,10 +86,7 @@ async fn note(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<Markup
         ("replaced", _) => ui::notice(Tone::Info, cx.t("checkout.replaced")),
         (_, Ok(was)) if was >= 0 && was != held.due() => {
             let (was, now) = (held.money(cx, was), held.money(cx, held.due()));
-            ui::notice(
-                Tone::Warning,
-                cx.tf("checkout.total_changed", &[("was", &was), ("now", &now)]),
-            )
+            ui::notice(Tone::Warning, cx.tf("checkout.total_changed", &[("was", &was), ("now", &now)]))
         }
         _ => html! {},
     })
@@ -155,10 +139,7 @@ impl Form<'_> {
     fn tickets(&self) -> Markup {
         let (cx, basket, held) = (self.cx, self.basket, self.held);
         let (count, can_change) = (basket.tickets.len() as u32, !basket.id.is_season());
-        let max = basket
-            .tickets_max
-            .unwrap_or(TICKETS_MAX)
-            .min(held.sale.tickets_max());
+        let max = basket.tickets_max.unwrap_or(TICKETS_MAX).min(held.sale.tickets_max());
         html! {
             section id=(basket.field("tickets")) class="card" data-live {
                 div class="row between" {
@@ -278,18 +259,8 @@ impl Form<'_> {
             }
         };
         let voucher = match &held.gift_card {
-            Some((_, card)) => Some(cx.tf(
-                "gift_card.applied",
-                &[("amount", &held.money(cx, card.balance))],
-            )),
-            None => Some(
-                cx.t(if held.credit > 0 {
-                    "checkout.voucher"
-                } else {
-                    "gift_card.unused"
-                })
-                .to_owned(),
-            ),
+            Some((_, card)) => Some(cx.tf("gift_card.applied", &[("amount", &held.money(cx, card.balance))])),
+            None => Some(cx.t(if held.credit > 0 { "checkout.voucher" } else { "gift_card.unused" }).to_owned()),
         };
         let voucher = voucher.filter(|_| !basket.voucher.is_empty());
         html! {
@@ -329,10 +300,9 @@ impl Form<'_> {
         let mut types = tickets.flat_map(|ticket| self.types(ticket.category as usize, ""));
         let is_offered = types.any(|id| id.eq_ignore_ascii_case(&unused.name));
         match unused.reason() {
-            Incomplete if is_offered && self.restricted_type(&unused.name).is_some() => cx.tf(
-                "checkout.code_unlocks",
-                &[("type", &self.type_name(&unused.name))],
-            ),
+            Incomplete if is_offered && self.restricted_type(&unused.name).is_some() => {
+                cx.tf("checkout.code_unlocks", &[("type", &self.type_name(&unused.name))])
+            }
             UsedUp | UsedUpByBuyer => cx.t("checkout.code_used_up").into(),
             Time => cx.t("checkout.code_not_now").into(),
             TooFewTickets | TotalTooSmall | Incomplete => cx.t("checkout.code_needs_more").into(),
@@ -344,14 +314,9 @@ impl Form<'_> {
     fn contact(&self, opt_in: &Markup) -> Markup {
         let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
         let details = &basket.details;
-        let hint = if held.sale.offer.sends_email {
-            cx.t("checkout.email_hint")
-        } else {
-            cx.t("checkout.contact_hint")
-        };
-        let email = sign_in::email(cx)
-            .filter(|_| details.email.is_empty())
-            .unwrap_or_else(|| details.email.clone());
+        let hint =
+            if held.sale.offer.sends_email { cx.t("checkout.email_hint") } else { cx.t("checkout.contact_hint") };
+        let email = sign_in::email(cx).filter(|_| details.email.is_empty()).unwrap_or_else(|| details.email.clone());
         html! {
             section.card {
                 h2 { (cx.t("checkout.your_details")) }
@@ -421,11 +386,8 @@ impl Form<'_> {
         let typed = basket.details.holder(at);
         // People who registered in the waiting room are picked from a list. `typed.name` then holds a list index.
         if let Some(registered) = &basket.registered {
-            let people: Vec<_> = registered
-                .iter()
-                .enumerate()
-                .map(|(at, it)| (at.to_string(), it.name.clone()))
-                .collect();
+            let people: Vec<_> =
+                registered.iter().enumerate().map(|(at, it)| (at.to_string(), it.name.clone())).collect();
             let selected = typed.name.parse().unwrap_or(nth).to_string();
             return ui::select(cx, &name, seat, &people, &selected);
         }
@@ -449,11 +411,8 @@ impl Form<'_> {
     fn delivery(&self) -> Markup {
         let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
         let (offer, hold) = (&held.sale.offer, &held.hold);
-        let [delivery, title, address] =
-            ["delivery", "delivery-title", "address"].map(|it| basket.field(it));
-        let by_post = self
-            .posted(&delivery)
-            .map_or(hold.by_post, |method| method == "post");
+        let [delivery, title, address] = ["delivery", "delivery-title", "address"].map(|it| basket.field(it));
+        let by_post = self.posted(&delivery).map_or(hold.by_post, |method| method == "post");
         let digital = if !offer.sends_email {
             cx.t("checkout.on_screen")
         } else if offer.apple_wallet || offer.google_wallet {
@@ -494,13 +453,9 @@ impl Form<'_> {
     fn providers(&self) -> Markup {
         let (cx, basket, held) = (self.cx, self.basket, self.held);
         let providers = &held.providers(basket);
-        let is_reduced = !basket.others.is_empty()
-            && held
-                .parts()
-                .any(|it| it.sale.offer.providers.len() > providers.len());
-        let is_obvious = !is_reduced
-            && providers.len() < 2
-            && providers.iter().all(|it| it.name != BANK_TRANSFER);
+        let is_reduced =
+            !basket.others.is_empty() && held.parts().any(|it| it.sale.offer.providers.len() > providers.len());
+        let is_obvious = !is_reduced && providers.len() < 2 && providers.iter().all(|it| it.name != BANK_TRANSFER);
         html! {
             section id="providers" class="card" hidden[is_obvious || held.due() == 0] data-live {
                 h2 id="providers-title" { (cx.t("checkout.payment")) }
@@ -523,8 +478,7 @@ impl Form<'_> {
             // These tickets are only for people registered in the waiting room, whose names this browser does not have.
             Some(cx.t("pending.other_browser").into())
         } else {
-            (held.due() > 0 && held.providers(self.basket).is_empty())
-                .then(|| cx.t("checkout.no_provider").into())
+            (held.due() > 0 && held.providers(self.basket).is_empty()).then(|| cx.t("checkout.no_provider").into())
         }?;
         if self.whole.others.is_empty() {
             return Some(text);

@@ -29,21 +29,12 @@ pub(crate) async fn condition_notice(cx: &Context, held: &HeldBasket) -> Markup 
 /// Redirects to the order, unless it waits for its group.
 pub(crate) async fn show_or_redirect(cx: &Context, basket: &Basket, order_id: Bytes) -> Reply {
     let (event_id, order) = (basket.id.event_id, basket.order_path(cx, &order_id));
-    let has_no_groups = offer::load(cx, event_id)
-        .await
-        .is_ok_and(|sale| !sale.offer.has_groups);
-    let joined = if has_no_groups {
-        None
-    } else {
-        join(cx, basket, order_id).await?
-    };
+    let has_no_groups = offer::load(cx, event_id).await.is_ok_and(|sale| !sale.offer.has_groups);
+    let joined = if has_no_groups { None } else { join(cx, basket, order_id).await? };
     let Some(name) = joined else {
         return cx.redirect(format!("{order}?done=paid"));
     };
-    let request = api::GetGroupRequest {
-        event_id,
-        group: name.clone(),
-    };
+    let request = api::GetGroupRequest { event_id, group: name.clone() };
     let group = cx.call(request).await?;
     if group.state() != api::GroupState::Waiting {
         return cx.redirect(order);
@@ -52,10 +43,7 @@ pub(crate) async fn show_or_redirect(cx: &Context, basket: &Basket, order_id: By
     let query = serde_urlencoded::to_string([("group", &name)]).unwrap_or_default();
     let invitation = cx.absolute_url(format!("/e/{event_id}/tickets?{query}"));
     let members = group.order_ids.len() as u32;
-    let title = cx.tn(
-        "checkout.group.missing",
-        group.buyers_needed.saturating_sub(members),
-    );
+    let title = cx.tn("checkout.group.missing", group.buyers_needed.saturating_sub(members));
     let body = html! {
         (ui::event_header(cx, &event))
         @if !basket.group.is_empty() && !basket.group.eq_ignore_ascii_case(&name) {
@@ -74,25 +62,14 @@ pub(crate) async fn show_or_redirect(cx: &Context, basket: &Basket, order_id: By
             a class="button wide" href=(cx.url(order)) { (cx.t("checkout.group.order")) }
         }
     };
-    Page::new(cx, title)
-        .event(event_id)
-        .style("checkout.css")
-        .narrow()
-        .step(3)
-        .show(body)
-        .await
+    Page::new(cx, title).event(event_id).style("checkout.css").narrow().step(3).show(body).await
 }
 
 /// Returns the group that the order waits for. If the inviting group is closed by now, the order starts its own.
 async fn join(cx: &Context, basket: &Basket, order_id: Bytes) -> Result<Option<String>, Error> {
     let event_id = basket.id.event_id;
-    let details = cx
-        .call(api::GetOrderDetailsRequest {
-            event_id,
-            order_id: order_id.clone(),
-            with_actions: false,
-        })
-        .await?;
+    let details =
+        cx.call(api::GetOrderDetailsRequest { event_id, order_id: order_id.clone(), with_actions: false }).await?;
     // There is nothing to join if the order needs no group, or already has one.
     if !details.is_waiting_for_group || !details.group.is_empty() {
         return Ok(details.is_waiting_for_group.then_some(details.group));

@@ -74,8 +74,7 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
         }
     };
     let placed = limits::limit_code_attempts(cx, codes, Box::pin(placed)).await;
-    cx.metrics()
-        .count_step(Step::Basket, Outcome::from_result(&placed));
+    cx.metrics().count_step(Step::Basket, Outcome::from_result(&placed));
     if let Err(Error::Refused(refusal)) = &placed
         && refusal.is("PRICE_ABOVE_MAXIMUM")
     {
@@ -85,10 +84,7 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
 }
 
 /// Runs a picker's handler. After a price rise it runs again, to show the same refusal beside the new prices.
-pub(crate) async fn with_current_prices<F: Future<Output = Reply>>(
-    cx: Context,
-    handler: fn(Context) -> F,
-) -> Reply {
+pub(crate) async fn with_current_prices<F: Future<Output = Reply>>(cx: Context, handler: fn(Context) -> F) -> Reply {
     let reply = handler(cx.clone()).await;
     if cx.risen_total().is_none() {
         return reply;
@@ -99,16 +95,8 @@ pub(crate) async fn with_current_prices<F: Future<Output = Reply>>(
 /// Moves a reservation of the waiting list into this browser's basket, and returns the checkout's full path.
 ///
 /// The hold gets a new ID, because an ID leads to its order, and also dates the idempotency keys of its payments.
-pub(crate) async fn adopt(
-    cx: &Context,
-    event_id: u64,
-    place_id: Bytes,
-    hold_id: &[u8],
-) -> Result<String, Error> {
-    let (old, new) = (
-        BasketId::new(event_id, hold_id),
-        BasketId::new(event_id, &cx.idempotency_key("adopt")),
-    );
+pub(crate) async fn adopt(cx: &Context, event_id: u64, place_id: Bytes, hold_id: &[u8]) -> Result<String, Error> {
+    let (old, new) = (BasketId::new(event_id, hold_id), BasketId::new(event_id, &cx.idempotency_key("adopt")));
     if old != new
         && let Ok(hold) = old.read(cx, event_id).await
     {
@@ -117,8 +105,7 @@ pub(crate) async fn adopt(
         }
         if let Some(open) = hold.open_payment {
             let order_id = open.order_id;
-            cx.call(api::AbandonPaymentRequest { event_id, order_id })
-                .await?;
+            cx.call(api::AbandonPaymentRequest { event_id, order_id }).await?;
         }
     }
     let request = api::ChangeWaitlistPlaceRequest {
@@ -132,29 +119,16 @@ pub(crate) async fn adopt(
 }
 
 /// Places a hold that is not a basket, under the same limits.
-pub async fn hold(
-    cx: &Context,
-    request: api::PlaceHoldRequest,
-) -> Result<api::PlaceHoldResponse, Error> {
-    let hold = if request.hold_id.is_empty() {
-        &request.idempotency_key
-    } else {
-        &request.hold_id
-    };
+pub async fn hold(cx: &Context, request: api::PlaceHoldRequest) -> Result<api::PlaceHoldResponse, Error> {
+    let hold = if request.hold_id.is_empty() { &request.idempotency_key } else { &request.hold_id };
     let id = BasketId::new(request.event_id, hold);
     let mut unpaid = UnpaidHolds::lock(cx, id.event_id).await?;
-    unpaid
-        .reserve(cx, &id, None, count_tickets(&request.lines))
-        .await?;
+    unpaid.reserve(cx, &id, None, count_tickets(&request.lines)).await?;
     Ok(cx.call(request).await?)
 }
 
 /// Places a new hold, or changes the browser's existing one.
-pub async fn create(
-    cx: &Context,
-    selection: Selection,
-    mut basket: Basket,
-) -> Result<Placed, Error> {
+pub async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Result<Placed, Error> {
     let (event_id, mut key) = (selection.event_id, cx.idempotency_key("hold"));
     let latest = earlier::latest_hold(cx, event_id);
     for _ in 0..earlier::RETURNS_MAX {
@@ -189,16 +163,7 @@ async fn create_with_key(
     idempotency_key: Bytes,
 ) -> Result<Placed, Error> {
     let held = |basket: &mut Basket, note| Ok(Placed::Held(Box::new(std::mem::take(basket)), note));
-    let Selection {
-        event_id,
-        other_event_ids,
-        lines,
-        codes,
-        trip,
-        total_max,
-        renewal_code,
-        ..
-    } = selection;
+    let Selection { event_id, other_event_ids, lines, codes, trip, total_max, renewal_code, .. } = selection;
     let sale = offer::load(cx, event_id).await?;
     let buyer = buyer_key::for_purchase(cx, &sale, basket.browser, &idempotency_key);
     if sale.offer.currency.is_empty() {
@@ -208,23 +173,14 @@ async fn create_with_key(
         event_id,
         idempotency_key,
         buyer: Bytes::copy_from_slice(&buyer),
-        member: if other_event_ids.is_empty() {
-            ""
-        } else {
-            SEASON_MEMBER
-        }
-        .into(),
+        member: if other_event_ids.is_empty() { "" } else { SEASON_MEMBER }.into(),
         lines,
         codes,
         trip,
         total_max,
         ..Default::default()
     };
-    basket.id = BasketId {
-        event_id,
-        other_event_ids,
-        hold: request.idempotency_key.to_vec(),
-    };
+    basket.id = BasketId { event_id, other_event_ids, hold: request.idempotency_key.to_vec() };
     // The basket's link expires relative to the timestamp in the hold's ID. That timestamp lags while the host's clock
     // is unconfirmed, so count from today instead. Rounding to whole days gives a resubmitted form the same link.
     let today_ms = now_ms() / 86_400_000 * 86_400_000;
@@ -240,8 +196,7 @@ async fn create_with_key(
     let tickets = check_size(cx, basket, &request.lines).await?;
 
     let others = cookie::without(cx, |id| id.event_id == event_id);
-    if others.len() >= cookie::PARTS_MAX
-        && Box::pin(Overview::read(cx, others)).await.live_parts() >= cookie::PARTS_MAX
+    if others.len() >= cookie::PARTS_MAX && Box::pin(Overview::read(cx, others)).await.live_parts() >= cookie::PARTS_MAX
     {
         return Err(Error::Invalid(cx.t("basket.too_many").into()));
     }
@@ -252,8 +207,7 @@ async fn create_with_key(
     let existing = earlier_basket(cx, &unpaid, basket).await?;
     let is_own = |(id, hold): &(BasketId, api::GetHoldResponse)| {
         hold.buyer == request.buyer
-            || request.pass_token.is_empty()
-                && buyer_key::is_guest(cx, &hold.buyer, basket.browser, &id.hold)
+            || request.pass_token.is_empty() && buyer_key::is_guest(cx, &hold.buyer, basket.browser, &id.hold)
     };
     if let Some((id, hold)) = existing.filter(is_own) {
         let has_other_choice = earlier::has_other_choice(cx, &id, &hold, tickets);
@@ -271,9 +225,7 @@ async fn create_with_key(
             id.release(cx).await?;
         } else {
             basket.id = id;
-            unpaid
-                .reserve(cx, &basket.id, Some(basket.browser), tickets)
-                .await?;
+            unpaid.reserve(cx, &basket.id, Some(basket.browser), tickets).await?;
             crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
             // The change uses the form's idempotency key, so resubmitting the form later cannot place a second hold.
             let change = api::ChangeHoldRequest {
@@ -292,19 +244,13 @@ async fn create_with_key(
     }
 
     // Place a new hold.
-    unpaid
-        .reserve(cx, &basket.id, Some(basket.browser), tickets)
-        .await?;
+    unpaid.reserve(cx, &basket.id, Some(basket.browser), tickets).await?;
     if !basket.id.is_season() {
         crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
     }
     let placed = if basket.id.is_season() {
         let other_event_ids = basket.id.other_event_ids.clone();
-        let request = api::HoldSeasonRequest {
-            hold: Some(request),
-            renewal_code,
-            other_event_ids,
-        };
+        let request = api::HoldSeasonRequest { hold: Some(request), renewal_code, other_event_ids };
         cx.call(request).await.map(drop)
     } else {
         place_hold(cx, &sale, request, basket).await
@@ -335,25 +281,11 @@ async fn place_hold(
     let held = cx.call(request).await?;
     let prices = held.price.unwrap_or_default().tickets;
     // A pass or a table has more seats than tickets.
-    if !is_plain
-        || held
-            .seats
-            .iter()
-            .map(|run| run.count as usize)
-            .sum::<usize>()
-            != prices.len()
-    {
+    if !is_plain || held.seats.iter().map(|run| run.count as usize).sum::<usize>() != prices.len() {
         return Ok(());
     }
-    let plan = if sale.offer.has_seats {
-        plan(cx, basket.id.event_id).await.ok()
-    } else {
-        None
-    };
-    let places = held
-        .seats
-        .iter()
-        .flat_map(|run| (run.first..run.first + run.count).map(|seat| (run.section, seat)));
+    let plan = if sale.offer.has_seats { plan(cx, basket.id.event_id).await.ok() } else { None };
+    let places = held.seats.iter().flat_map(|run| (run.first..run.first + run.count).map(|seat| (run.section, seat)));
     let tickets = places.zip(prices).map(|((section, seat), price)| {
         let seat = if standing.contains(&section) {
             None
@@ -361,11 +293,7 @@ async fn place_hold(
             plan.as_ref()?.seat(api::SeatRef { section, seat })?;
             Some(seat)
         };
-        Some(Ticket {
-            section,
-            seat,
-            ticket_type: price.ticket_type,
-        })
+        Some(Ticket { section, seat, ticket_type: price.ticket_type })
     });
     basket.tickets = tickets.collect::<Option<_>>().unwrap_or_default();
     Ok(())
@@ -385,10 +313,7 @@ async fn apply_pass(
     request.buyer = Bytes::copy_from_slice(&pass.buyer);
     request.pass_token = pass.token;
     basket.tickets_max = Some(pass.tickets_max);
-    let holders = pass.holders.into_iter().map(|holder| Holder {
-        name: holder.name,
-        document: holder.document,
-    });
+    let holders = pass.holders.into_iter().map(|holder| Holder { name: holder.name, document: holder.document });
     if pass.is_binding {
         basket.registered = Some(holders.collect());
     } else if basket.details.holders.is_empty() {
@@ -400,10 +325,7 @@ async fn apply_pass(
 /// Adds the selection to its event's part of the basket that it names.
 async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     let whole = Basket::open(cx, &selection.basket)?;
-    let part = whole
-        .split()
-        .into_iter()
-        .find(|it| it.id.event_id == selection.event_id);
+    let part = whole.split().into_iter().find(|it| it.id.event_id == selection.event_id);
     let part = part.filter(|it| !it.id.is_season() && selection.other_event_ids.is_empty());
     let mut basket = part.ok_or(Error::BadLink)?;
     let mut unpaid = UnpaidHolds::lock(cx, selection.event_id).await?;
@@ -428,9 +350,7 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     let new_codes = selection.codes.into_iter().filter(is_new);
     change.codes.extend(new_codes);
     let tickets = check_size(cx, &basket, &change.lines).await?;
-    unpaid
-        .reserve(cx, &basket.id, Some(basket.browser), tickets)
-        .await?;
+    unpaid.reserve(cx, &basket.id, Some(basket.browser), tickets).await?;
     match cx.call(change).await {
         // `KEY_REUSED` means that this form was already applied. Its request differs now, because the basket has grown.
         Err(refusal) if !refusal.is("KEY_REUSED") => Err(refusal.into()),
@@ -477,13 +397,10 @@ async fn check_size(cx: &Context, basket: &Basket, lines: &[api::HoldLine]) -> R
 
 pub(crate) fn count_tickets(lines: &[api::HoldLine]) -> u32 {
     use api::hold_line::Line;
-    let counts = lines
-        .iter()
-        .flat_map(|line| &line.line)
-        .map(|line| match line {
-            Line::Seats(chosen) => chosen.seats.len() as u32,
-            Line::BestAvailable(best) => best.quantity,
-            Line::GeneralAdmission(standing) => standing.quantity,
-        });
+    let counts = lines.iter().flat_map(|line| &line.line).map(|line| match line {
+        Line::Seats(chosen) => chosen.seats.len() as u32,
+        Line::BestAvailable(best) => best.quantity,
+        Line::GeneralAdmission(standing) => standing.quantity,
+    });
     counts.fold(0, u32::saturating_add)
 }

@@ -61,19 +61,13 @@ impl UnpaidHolds {
             if new.len() >= CLIENTS_MAX {
                 *old = std::mem::take(new);
             }
-            Arc::clone(
-                new.entry(key)
-                    .or_insert_with(|| old.remove(&key).unwrap_or_default()),
-            )
+            Arc::clone(new.entry(key).or_insert_with(|| old.remove(&key).unwrap_or_default()))
         };
         Ok(UnpaidHolds(entries.lock_owned().await))
     }
 
     pub(crate) fn latest_of(&self, browser: [u8; 16]) -> Option<BasketId> {
-        self.0
-            .iter()
-            .rfind(|entry| entry.browser == Some(browser))
-            .map(|entry| entry.id.clone())
+        self.0.iter().rfind(|entry| entry.browser == Some(browser)).map(|entry| entry.id.clone())
     }
 
     /// Checks that a hold may have this many tickets, and counts them at once, because a call can succeed although its
@@ -92,9 +86,7 @@ impl UnpaidHolds {
             return Err(too_many(cx, max));
         }
         // A client may hold 5% of the remaining tickets, within fixed bounds.
-        let allowed = (available / 20)
-            .clamp(ALLOWANCE_MIN, 200)
-            .saturating_mul(cx.config().limit_factor);
+        let allowed = (available / 20).clamp(ALLOWANCE_MIN, 200).saturating_mul(cx.config().limit_factor);
         if self.would_exceed(id, tickets, allowed) {
             self.refresh(cx).await?;
             if self.would_exceed(id, tickets, allowed) {
@@ -109,11 +101,7 @@ impl UnpaidHolds {
             self.0.remove(0);
         }
         self.0.reserve_exact(1);
-        self.0.push(Entry {
-            id: id.clone(),
-            browser,
-            tickets,
-        });
+        self.0.push(Entry { id: id.clone(), browser, tickets });
         Ok(())
     }
 
@@ -126,11 +114,7 @@ impl UnpaidHolds {
 
     /// Reads the holds from the engine, and forgets those that are paid or have ended.
     async fn refresh(&mut self, cx: &Context) -> Result<(), Error> {
-        let calls: Vec<_> = self
-            .0
-            .iter()
-            .map(|entry| entry.id.read(cx, entry.id.event_id))
-            .collect();
+        let calls: Vec<_> = self.0.iter().map(|entry| entry.id.read(cx, entry.id.event_id)).collect();
         let holds = join_all(calls).await;
         for (entry, hold) in self.0.iter_mut().zip(holds) {
             entry.tickets = match hold {
@@ -196,10 +180,7 @@ pub(crate) async fn limit_free_order<T>(
     email: &str,
     order: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
-    let (client, tickets) = (
-        sign_in::client(cx, basket.id.event_id),
-        basket.tickets.len() as u32,
-    );
+    let (client, tickets) = (sign_in::client(cx, basket.id.event_id), basket.tickets.len() as u32);
     // Scale the cost so that the largest basket allowed uses up the whole limit. A ticket thus costs more when few are
     // left.
     let available = offer::load(cx, basket.id.event_id).await?.offer.tickets;

@@ -8,15 +8,8 @@ pub const BANK_TRANSFER: &str = "bank_transfer";
 const OPTION_BYTES_MAX: usize = 200;
 
 /// Returns a radio button for each provider. The first is selected unless another is `chosen`.
-pub(crate) fn provider_choices(
-    cx: &Context,
-    providers: &[api::ProviderOffer],
-    chosen: &str,
-) -> Markup {
-    let chosen = providers
-        .iter()
-        .position(|it| it.name == chosen)
-        .unwrap_or(0);
+pub(crate) fn provider_choices(cx: &Context, providers: &[api::ProviderOffer], chosen: &str) -> Markup {
+    let chosen = providers.iter().position(|it| it.name == chosen).unwrap_or(0);
     let label = |provider: &api::ProviderOffer| {
         let title = if provider.name == sandbox::PROVIDER {
             Some(cx.t("sandbox.name"))

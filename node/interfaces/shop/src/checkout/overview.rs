@@ -30,16 +30,11 @@ impl Overview {
                 Err(Error::Refused(refusal)) if refusal.is("HOLD_EXPIRED") => {
                     overview.inactive.push((part, "basket.expired"))
                 }
-                Err(error) if error.is_unavailable() => {
-                    overview.inactive.push((part, "basket.unavailable"))
-                }
+                Err(error) if error.is_unavailable() => overview.inactive.push((part, "basket.unavailable")),
                 Err(_) => {}
             }
         }
-        overview.inactive.retain(|(old, _)| {
-            live.iter()
-                .all(|(new, _)| new.id.event_id != old.id.event_id)
-        });
+        overview.inactive.retain(|(old, _)| live.iter().all(|(new, _)| new.id.event_id != old.id.event_id));
         // A payment keeps its holds together, so sort those first.
         live.sort_by_key(|(_, held)| held.hold.open_payment.is_none());
         for part in live {
@@ -60,10 +55,7 @@ impl Overview {
     }
 
     pub(crate) fn basket_with(&self, id: &BasketId) -> Option<Basket> {
-        self.baskets
-            .iter()
-            .map(|parts| join(parts))
-            .find(|basket| basket.contains(id))
+        self.baskets.iter().map(|parts| join(parts)).find(|basket| basket.contains(id))
     }
 
     /// Makes the cookie list exactly these parts. If they are too many, it drops inactive ones.
@@ -97,50 +89,26 @@ fn join(parts: &[Part]) -> Basket {
 
 /// Returns the key of the text that says why two baskets cannot be paid together.
 fn conflict(one: &[Part], other: &[Part]) -> Option<&'static str> {
-    let (parts, held): (Vec<_>, Vec<_>) = one
-        .iter()
-        .chain(other)
-        .map(|(part, held)| (part, held))
-        .unzip();
+    let (parts, held): (Vec<_>, Vec<_>) = one.iter().chain(other).map(|(part, held)| (part, held)).unzip();
     let (event, offer) = (&held[0].sale.event, &held[0].sale.offer);
     let any = |test: &dyn Fn(&HeldBasket) -> bool| held.iter().any(|it| test(it));
     let has_event = |(part, _): &Part| one.iter().any(|it| it.0.id.event_id == part.id.event_id);
     let reasons = [
-        (
-            any(&|it| it.sale.event.organiser != event.organiser),
-            "basket.apart.organiser",
-        ),
-        (
-            any(&|it| it.sale.event.test_mode != event.test_mode),
-            "basket.apart.test_mode",
-        ),
+        (any(&|it| it.sale.event.organiser != event.organiser), "basket.apart.organiser"),
+        (any(&|it| it.sale.event.test_mode != event.test_mode), "basket.apart.test_mode"),
         (
             any(&|it| (&it.price.currency, it.price.decimals) != (&offer.currency, offer.decimals)),
             "basket.apart.currency",
         ),
-        (
-            parts.iter().any(|it| it.id.is_season()),
-            "basket.apart.season",
-        ),
+        (parts.iter().any(|it| it.id.is_season()), "basket.apart.season"),
         (any(&|it| it.sale.offer.has_groups), "basket.apart.group"),
-        (
-            any(&|it| it.hold.open_payment.is_some()),
-            "basket.apart.paying",
-        ),
+        (any(&|it| it.hold.open_payment.is_some()), "basket.apart.paying"),
         (any(&HeldBasket::has_own_voucher), "basket.apart.voucher"),
-        (
-            any(&|it| it.due() > 0) && state::common_providers(&held).is_empty(),
-            "basket.apart.account",
-        ),
+        (any(&|it| it.due() > 0) && state::common_providers(&held).is_empty(), "basket.apart.account"),
         (other.iter().any(has_event), "basket.apart.same_event"),
-        (
-            parts.len() > offer.basket_events_max as usize,
-            "basket.apart.full",
-        ),
+        (parts.len() > offer.basket_events_max as usize, "basket.apart.full"),
     ];
-    reasons
-        .into_iter()
-        .find_map(|(applies, key)| applies.then_some(key))
+    reasons.into_iter().find_map(|(applies, key)| applies.then_some(key))
 }
 
 /// Tells the buyer on a basket's page about the holds that it does not include.
@@ -149,38 +117,22 @@ pub(crate) async fn notices(cx: &Context, basket: &Basket) -> Markup {
         return html! {};
     }
     let overview = Box::pin(Overview::read(cx, cookie::with(cx, basket))).await;
-    let own = overview
-        .baskets
-        .iter()
-        .find(|parts| parts.iter().any(|it| it.0.id == basket.id));
+    let own = overview.baskets.iter().find(|parts| parts.iter().any(|it| it.0.id == basket.id));
     let notice = |text: String, path: &str, label: &str| {
-        ui::notice(
-            Tone::Info,
-            html! { (text) " " a href=(cx.url(path)) { (label) } },
-        )
+        ui::notice(Tone::Info, html! { (text) " " a href=(cx.url(path)) { (label) } })
     };
     let mut notices = Vec::new();
     for parts in &overview.baskets {
         let others = parts.iter().filter(|it| !basket.contains(&it.0.id));
-        let titles =
-            Vec::from_iter(others.map(|it| summary::title(cx, &it.1.dated_event))).join("; ");
+        let titles = Vec::from_iter(others.map(|it| summary::title(cx, &it.1.dated_event))).join("; ");
         if titles.is_empty() {
             continue;
         }
         let (text, joined) = (cx.tf("basket.also", &[("event", &titles)]), join(parts));
-        notices.push(
-            match own
-                .filter(|_| !joined.contains(&basket.id))
-                .and_then(|own| conflict(own, parts))
-            {
-                Some(reason) => notice(
-                    format!("{text} {}", cx.t(reason)),
-                    "/basket",
-                    cx.t("basket.view_all"),
-                ),
-                None => notice(text, &joined.path(cx), cx.t("basket.together")),
-            },
-        );
+        notices.push(match own.filter(|_| !joined.contains(&basket.id)).and_then(|own| conflict(own, parts)) {
+            Some(reason) => notice(format!("{text} {}", cx.t(reason)), "/basket", cx.t("basket.view_all")),
+            None => notice(text, &joined.path(cx), cx.t("basket.together")),
+        });
     }
     for (part, key) in &overview.inactive {
         let title = summary::title_of(cx, part).await;
@@ -199,14 +151,17 @@ pub async fn page(cx: Context) -> Reply {
     let mut inactive = Vec::new();
     for (part, key) in &overview.inactive {
         let title = summary::title_of(&cx, part).await;
-        inactive.push(cx.form(cx.url("/basket"), html! {
-            h2 { (title) }
-            p.muted { (cx.t(key)) }
-            div.row {
-                a.button href=(cx.url(part.path(&cx))) { (cx.t("basket.open")) }
-                button.button.quiet name="forget" value=(part.id.event_id) { (cx.t("basket.remove")) }
-            }
-        }));
+        inactive.push(cx.form(
+            cx.url("/basket"),
+            html! {
+                h2 { (title) }
+                p.muted { (cx.t(key)) }
+                div.row {
+                    a.button href=(cx.url(part.path(&cx))) { (cx.t("basket.open")) }
+                    button.button.quiet name="forget" value=(part.id.event_id) { (cx.t("basket.remove")) }
+                }
+            },
+        ));
     }
     let body = html! {
         h1 { (cx.t("basket.title")) }
@@ -238,18 +193,13 @@ pub async fn page(cx: Context) -> Reply {
             }))
         }
     };
-    Page::new(&cx, cx.t("basket.title"))
-        .narrow()
-        .show(body)
-        .await
+    Page::new(&cx, cx.t("basket.title")).narrow().show(body).await
 }
 
 /// Removes an inactive part from the list.
 pub async fn forget(cx: Context) -> Reply {
     let mut overview = Overview::read(&cx, cookie::read(&cx)).await;
-    overview
-        .inactive
-        .retain(|(part, _)| part.id.event_id.to_string() != cx.value("forget"));
+    overview.inactive.retain(|(part, _)| part.id.event_id.to_string() != cx.value("forget"));
     overview.save(&cx);
     cx.redirect("/basket")
 }

@@ -74,16 +74,13 @@ async fn next_attempt(
         add_details(cx, basket, held, &mut request);
         match send(cx, basket, held, request).await {
             // The provider has just refused this attempt, and would refuse the next one too.
-            Ok(Some(payment))
-                if !payment.refusal.is_empty() && payment.started_at_ms >= held.hold.now_ms =>
-            {
+            Ok(Some(payment)) if !payment.refusal.is_empty() && payment.started_at_ms >= held.hold.now_ms => {
                 return Err(Error::Invalid(cx.t("after.unsupported").into()));
             }
             Ok(Some(payment)) if payment.state() == api::PaymentState::Over => {}
             // The attempt was abandoned. A season ticket is exempt, because its payment is also `Closing` once it is
             // paid.
-            Ok(Some(payment))
-                if payment.state() == api::PaymentState::Closing && !basket.id.is_season() => {}
+            Ok(Some(payment)) if payment.state() == api::PaymentState::Closing && !basket.id.is_season() => {}
             Ok(payment) => return page_url(cx, basket, payment),
             Err(Error::Refused(refusal)) if is_used_attempt(&refusal) => {
                 if let Some(open) = basket.id.read(cx, basket.id.event_id).await?.open_payment {
@@ -97,13 +94,7 @@ async fn next_attempt(
 }
 
 fn is_used_attempt(refusal: &Refusal) -> bool {
-    [
-        "KEY_REUSED",
-        "UNKNOWN_PAYMENT",
-        "ORDER_ID_IN_USE",
-        "PAYMENT_OPEN",
-    ]
-    .contains(&refusal.reason.as_str())
+    ["KEY_REUSED", "UNKNOWN_PAYMENT", "ORDER_ID_IN_USE", "PAYMENT_OPEN"].contains(&refusal.reason.as_str())
 }
 
 /// Repeats the call that started the open payment, which returns its page again.
@@ -129,10 +120,7 @@ pub async fn resume(
 
 /// Gives up the open payment, and keeps the seats for another.
 pub async fn abandon(cx: &Context, basket: &Basket, open: &api::Payment) -> Result<(), Error> {
-    let request = api::AbandonPaymentRequest {
-        event_id: basket.id.event_id,
-        order_id: open.order_id.clone(),
-    };
+    let request = api::AbandonPaymentRequest { event_id: basket.id.event_id, order_id: open.order_id.clone() };
     let payment = cx.call(request).await?.payment.unwrap_or_default();
     if payment.state() == api::PaymentState::Awaiting {
         return Err(Error::Invalid(cx.t("checkout.on_its_way").into()));
@@ -140,40 +128,24 @@ pub async fn abandon(cx: &Context, basket: &Basket, open: &api::Payment) -> Resu
     Ok(())
 }
 
-fn request(
-    cx: &Context,
-    basket: &Basket,
-    order_id: Bytes,
-    provider: &str,
-) -> api::StartPaymentRequest {
+fn request(cx: &Context, basket: &Basket, order_id: Bytes, provider: &str) -> api::StartPaymentRequest {
     api::StartPaymentRequest {
         event_id: basket.id.event_id,
         hold_id: basket.id.hold_id(),
         provider: provider.into(),
         return_url: return_url(cx, basket, &order_id),
         idempotency_key: order_id,
-        options: page_options(
-            cx,
-            &sign_in::normalize_email(&basket.details.email).unwrap_or_default(),
-        ),
+        options: page_options(cx, &sign_in::normalize_email(&basket.details.email).unwrap_or_default()),
         ..Default::default()
     }
 }
 
 /// Adds the buyer's contact, the holders and the buying group.
-fn add_details(
-    cx: &Context,
-    basket: &Basket,
-    held: &HeldBasket,
-    request: &mut api::StartPaymentRequest,
-) {
+fn add_details(cx: &Context, basket: &Basket, held: &HeldBasket, request: &mut api::StartPaymentRequest) {
     let problems = &mut FormErrors::default();
     let mut contact = contact(cx, basket, held, problems);
     let link = if held.sale.offer.has_groups {
-        request.group_number = basket
-            .group
-            .parse()
-            .unwrap_or_else(|_| basket.own_group(cx));
+        request.group_number = basket.group.parse().unwrap_or_else(|_| basket.own_group(cx));
         // Link to the basket instead of the order, because its page starts a new group if the chosen one has closed.
         basket.permanent_path(cx)
     } else {
@@ -220,11 +192,7 @@ async fn send(
         Ok(cx.call(request).await?.payment)
     } else if held.price.total > 0 {
         let totals = held.totals.clone();
-        let request = api::StartSeasonPaymentRequest {
-            payment: Some(request),
-            other_event_ids,
-            totals,
-        };
+        let request = api::StartSeasonPaymentRequest { payment: Some(request), other_event_ids, totals };
         Ok(cx.call(request).await?.payment)
     } else {
         let confirm = api::ConfirmSeasonRequest {
@@ -273,14 +241,9 @@ fn basket_request(
 }
 
 /// Returns the provider's page, if it asks for the amount that was on the button.
-fn page_url(
-    cx: &Context,
-    basket: &Basket,
-    payment: Option<api::Payment>,
-) -> Result<Option<String>, Error> {
+fn page_url(cx: &Context, basket: &Basket, payment: Option<api::Payment>) -> Result<Option<String>, Error> {
     let is_agreed = |payment: &api::Payment| {
-        payment.state() == api::PaymentState::Awaiting
-            && cx.value("total") == payment.amount.to_string()
+        payment.state() == api::PaymentState::Awaiting && cx.value("total") == payment.amount.to_string()
     };
     let Some(payment) = payment.filter(is_agreed) else {
         return Ok(None);
@@ -294,12 +257,7 @@ fn page_url(
 }
 
 /// Builds the buyer's contact, and adds invalid fields to `problems`. `paper_to` is the postal address.
-fn contact(
-    cx: &Context,
-    basket: &Basket,
-    held: &HeldBasket,
-    problems: &mut FormErrors,
-) -> api::Contact {
+fn contact(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &mut FormErrors) -> api::Contact {
     let details = &basket.details;
     let missing = cx.t("checkout.name_missing");
     problems.require(cx, "name", &details.name, NAME_MAX, missing);
@@ -315,13 +273,7 @@ fn contact(
     let mut paper_to = String::new();
     if held.hold.by_post {
         let missing = cx.t("checkout.address_missing");
-        problems.require(
-            cx,
-            &basket.field("address"),
-            &details.address,
-            usize::MAX,
-            missing,
-        );
+        problems.require(cx, &basket.field("address"), &details.address, usize::MAX, missing);
         paper_to.clone_from(&details.address);
     }
     api::Contact {
@@ -334,8 +286,7 @@ fn contact(
         invoice_to: billing.address.clone(),
         opt_in: crate::consents::posted(cx),
         vat_number: billing.vat_number.clone(),
-        answers: answers::questionnaire(cx, basket, held)
-            .check(cx, |field, error| problems.add(field, error)),
+        answers: answers::questionnaire(cx, basket, held).check(cx, |field, error| problems.add(field, error)),
         ..Default::default()
     }
 }
@@ -350,15 +301,11 @@ fn holders(
     problems: &mut FormErrors,
 ) -> Vec<api::Holder> {
     let tickets = &held.hold.tickets;
-    let (add_ons, admissions): (Vec<usize>, Vec<usize>) =
-        (0..tickets.len()).partition(|at| tickets[*at].is_add_on);
+    let (add_ons, admissions): (Vec<usize>, Vec<usize>) = (0..tickets.len()).partition(|at| tickets[*at].is_add_on);
     let mut assigned: Vec<(usize, Holder)> = Vec::new();
     let name_missing = cx.t("checkout.holder_missing");
     for at in admissions {
-        let (mut holder, field) = (
-            basket.details.holder(at),
-            basket.field(&format!("holder{at}")),
-        );
+        let (mut holder, field) = (basket.details.holder(at), basket.field(&format!("holder{at}")));
         if let Some(registered) = &basket.registered {
             // Only people registered in the waiting room may be holders, so the name field holds an index into that
             // list.
@@ -369,10 +316,7 @@ fn holders(
             }
         } else if held.sale.offer.real_names {
             problems.require(cx, &field, &holder.name, NAME_MAX, name_missing);
-            let (field, missing) = (
-                basket.field(&format!("document{at}")),
-                cx.t("checkout.document_missing"),
-            );
+            let (field, missing) = (basket.field(&format!("document{at}")), cx.t("checkout.document_missing"));
             problems.require(cx, &field, &holder.document, DOCUMENT_MAX, missing);
         } else if holder.name.is_empty() {
             continue;

@@ -58,8 +58,7 @@ pub async fn show(
     let (mut notices, mut has_moved) = (Vec::new(), false);
     for part in Vec::from_iter(held.parts()) {
         let event = &part.sale.event;
-        let until_ms =
-            crate::terms::full_refund_until_ms(cx, event.event_id, part.hold.hold_id.clone()).await;
+        let until_ms = crate::terms::full_refund_until_ms(cx, event.event_id, part.hold.hold_id.clone()).await;
         notices.push(crate::terms::change_notice(cx, event, until_ms));
         has_moved |= until_ms.is_some();
     }
@@ -100,12 +99,7 @@ pub async fn show(
     summary::page(cx, basket, title).narrow().show(body).await
 }
 
-fn instructions(
-    cx: &Context,
-    held: &HeldBasket,
-    payment: &api::Payment,
-    transfer: &api::BankTransfer,
-) -> Markup {
+fn instructions(cx: &Context, held: &HeldBasket, payment: &api::Payment, transfer: &api::BankTransfer) -> Markup {
     let due = payment.amount - transfer.received;
     let plain_amount = format::decimal(due, held.price.decimals);
     // An IBAN starts with a country code. Otherwise the field holds a domestic account number.
@@ -161,13 +155,7 @@ fn in_fours(text: &str) -> String {
 
 /// Returns the text of an EPC QR code, from which banking apps fill in a transfer in euros.
 fn sepa_code(transfer: &api::BankTransfer, currency: &str, amount: &str) -> Option<String> {
-    let api::BankTransfer {
-        account_holder: holder,
-        iban,
-        bic,
-        reference,
-        ..
-    } = transfer;
+    let api::BankTransfer { account_holder: holder, iban, bic, reference, .. } = transfer;
     let fits = holder.chars().count() <= 70 && !holder.contains(char::is_control);
     // The reference is in the free-text field, because not every app or CSV statement has the structured one.
     (currency == "EUR" && fits)

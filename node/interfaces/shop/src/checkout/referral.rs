@@ -18,12 +18,9 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 pub async fn follow(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     // The code is encoded like the name of a form field.
-    let decoded: Vec<(String, String)> =
-        serde_urlencoded::from_str(cx.param("code")).unwrap_or_default();
+    let decoded: Vec<(String, String)> = serde_urlencoded::from_str(cx.param("code")).unwrap_or_default();
     // Another site must not earn commission by loading its link as a picture or in a frame.
-    if cx
-        .header("sec-fetch-dest")
-        .is_none_or(|it| it == "document")
+    if cx.header("sec-fetch-dest").is_none_or(|it| it == "document")
         && let Some((code, _)) = decoded.first()
     {
         remember(&cx, event_id, code.trim());
@@ -33,9 +30,7 @@ pub async fn follow(cx: Context) -> Reply {
 
 /// Returns the event and the code of each link that this browser has followed, newest first.
 fn followed(cx: &Context) -> Vec<(u64, String)> {
-    cx.cookie(COOKIE)
-        .and_then(|it| cx.unseal(COOKIE, it).ok())
-        .unwrap_or_default()
+    cx.cookie(COOKIE).and_then(|it| cx.unseal(COOKIE, it).ok()).unwrap_or_default()
 }
 
 fn remember(cx: &Context, event_id: u64, code: &str) {
@@ -51,11 +46,7 @@ fn remember(cx: &Context, event_id: u64, code: &str) {
 /// Gives each hold of a basket the newest code that its event accepts.
 pub async fn attach(cx: &Context, basket: &Basket) {
     // A code that came with this request is not in the cookie yet.
-    let mut links = Vec::from_iter(
-        basket
-            .parts()
-            .map(|it| (it.id.event_id, cx.value(&it.field("code")).to_owned())),
-    );
+    let mut links = Vec::from_iter(basket.parts().map(|it| (it.id.event_id, cx.value(&it.field("code")).to_owned())));
     links.retain(|it| !it.1.is_empty());
     links.truncate(LINKS_MAX);
     links.extend(followed(cx));
@@ -88,23 +79,14 @@ pub(crate) async fn has_referral_code(cx: &Context, event_id: u64) -> bool {
 }
 
 /// Returns whether the hold has got one of the codes. Another organiser's link never counts, even with the same code.
-async fn attach_to_hold(
-    cx: &Context,
-    event_id: u64,
-    hold_id: Bytes,
-    links: &[(u64, String)],
-) -> bool {
+async fn attach_to_hold(cx: &Context, event_id: u64, hold_id: Bytes, links: &[(u64, String)]) -> bool {
     let mut codes = Vec::new();
     for (source, code) in links {
         if *source == event_id || has_same_organiser(cx, *source, event_id).await {
             codes.push(code.clone());
         }
     }
-    let request = api::AttachReferralRequest {
-        event_id,
-        hold_id,
-        codes,
-    };
+    let request = api::AttachReferralRequest { event_id, hold_id, codes };
     !request.codes.is_empty() && cx.call(request).await.is_ok_and(|it| !it.code.is_empty())
 }
 

@@ -11,9 +11,7 @@ use crate::prelude::*;
 pub async fn renew(cx: &Context, basket: &mut Basket) -> Result<String, Error> {
     let (mut parts, mut note) = (basket.split(), "");
     for (at, part) in basket.split().into_iter().enumerate() {
-        if part.tickets.is_empty()
-            || parts.len() > 1 && (is_cancelled(cx, &part).await || is_live(cx, &part).await?)
-        {
+        if part.tickets.is_empty() || parts.len() > 1 && (is_cancelled(cx, &part).await || is_live(cx, &part).await?) {
             continue;
         }
         match renew_part(cx, &part).await? {
@@ -35,9 +33,7 @@ pub async fn renew(cx: &Context, basket: &mut Basket) -> Result<String, Error> {
 }
 
 pub async fn is_cancelled(cx: &Context, part: &Basket) -> bool {
-    cx.event(part.id.event_id)
-        .await
-        .is_ok_and(|it| it.cancelled)
+    cx.event(part.id.event_id).await.is_ok_and(|it| it.cancelled)
 }
 
 /// Returns whether a part can still go to the checkout.

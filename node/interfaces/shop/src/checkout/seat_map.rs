@@ -16,25 +16,17 @@ pub fn render(cx: &Context, held: &HeldBasket) -> Markup {
         return html! {};
     };
     let (tickets, frame) = (&held.hold.tickets, plan.frame);
-    let seats = Vec::from_iter(BTreeSet::from_iter(
-        tickets.iter().filter_map(|it| Some((it.section, it.seat?))),
-    ));
+    let seats = Vec::from_iter(BTreeSet::from_iter(tickets.iter().filter_map(|it| Some((it.section, it.seat?)))));
     let points = seats.iter().filter_map(|it| held.seat(it.0, Some(it.1)));
     let points = Vec::from_iter(points.map(|seat| [seat.x, seat.y]));
-    let standing = tickets
-        .iter()
-        .filter(|it| it.seat.is_none() && !it.is_add_on);
-    let areas = Vec::from_iter(
-        BTreeSet::from_iter(standing.map(|it| it.section as usize))
-            .into_iter()
-            .filter_map(|at| {
-                let corners = plan.map.sections.get(at)?.outline.as_chunks::<2>().0;
-                (!corners.is_empty()).then(|| frame.polygon(corners, 24))
-            }),
-    );
+    let standing = tickets.iter().filter(|it| it.seat.is_none() && !it.is_add_on);
+    let areas =
+        Vec::from_iter(BTreeSet::from_iter(standing.map(|it| it.section as usize)).into_iter().filter_map(|at| {
+            let corners = plan.map.sections.get(at)?.outline.as_chunks::<2>().0;
+            (!corners.is_empty()).then(|| frame.polygon(corners, 24))
+        }));
     // A plan repeats its seats for every time slot or leg, so the whole of it shows no real place.
-    let has_overview =
-        !tickets.iter().any(|it| it.is_timed && !it.is_add_on) && held.trip.is_none();
+    let has_overview = !tickets.iter().any(|it| it.is_timed && !it.is_add_on) && held.trip.is_none();
     let is_one_section = seats.windows(2).all(|pair| pair[0].0 == pair[1].0);
     let section = seats.first().and_then(|it| plan.points.get(it.0 as usize));
     let section = section.filter(|_| is_one_section && (!has_overview || frame.dot() < CELL));
@@ -85,9 +77,7 @@ fn marks(frame: Frame, points: &[[f64; 2]], dot: i32) -> Markup {
 
 fn close_up(section: &[[f64; 2]], own: &[[f64; 2]], pitch: f64) -> Markup {
     let squared_distance = |[x, y]: [f64; 2]| {
-        let all = own
-            .iter()
-            .map(|own| (own[0] - x).powi(2) + (own[1] - y).powi(2));
+        let all = own.iter().map(|own| (own[0] - x).powi(2) + (own[1] - y).powi(2));
         all.fold(f64::MAX, f64::min)
     };
     let points = section.iter().map(|it| (squared_distance(*it), *it));
@@ -108,10 +98,8 @@ fn close_up(section: &[[f64; 2]], own: &[[f64; 2]], pitch: f64) -> Markup {
 fn are_adjacent(plan: &Plan, seats: &[(u32, u32)]) -> bool {
     let find = |(section, seat): (u32, u32)| plan.seat(api::SeatRef { section, seat });
     seats.windows(2).all(|pair| {
-        find(pair[0])
-            .zip(find(pair[1]))
-            .is_some_and(|((row, seat), (next_row, _))| {
-                std::ptr::eq(row, next_row) && pair[1].1 == pair[0].1 + 1 && !seat.aisle_after
-            })
+        find(pair[0]).zip(find(pair[1])).is_some_and(|((row, seat), (next_row, _))| {
+            std::ptr::eq(row, next_row) && pair[1].1 == pair[0].1 + 1 && !seat.aisle_after
+        })
     })
 }

@@ -73,27 +73,19 @@ impl HeldBasket {
     /// Lets a gift card pay for the parts that have no voucher of their own too, as far as its balance goes.
     async fn share_gift_cards(&mut self, cx: &Context, basket: &Basket) -> Result<(), Error> {
         // The part with the code may get nothing, because an earlier attempt has reserved the card for the others.
-        let entered = basket
-            .parts()
-            .zip(self.parts())
-            .find(|(part, held)| !part.voucher.is_empty() && !held.has_own_voucher());
+        let entered =
+            basket.parts().zip(self.parts()).find(|(part, held)| !part.voucher.is_empty() && !held.has_own_voucher());
         let Some(code) = entered.map(|(part, _)| part.voucher.clone()) else {
             return Ok(());
         };
         let (mut others, mut unreserved) = (std::mem::take(&mut self.others), BTreeMap::new());
-        let parts = Vec::from_iter(
-            basket
-                .parts()
-                .zip(std::iter::once(&mut *self).chain(&mut others)),
-        );
+        let parts = Vec::from_iter(basket.parts().zip(std::iter::once(&mut *self).chain(&mut others)));
         for (part, held) in parts {
             if held.credit == 0 {
                 held.gift_card = apply_voucher(cx, part, &code).await?.1;
             }
             if let Some((_, card)) = &held.gift_card {
-                let left = unreserved
-                    .entry(card.number)
-                    .or_insert(card.balance - card.reserved);
+                let left = unreserved.entry(card.number).or_insert(card.balance - card.reserved);
                 let available = (*left + card.reserved_for_hold).max(0);
                 held.credit = if available < held.price.total {
                     available - available % card.step.max(1)
@@ -110,16 +102,9 @@ impl HeldBasket {
     pub(crate) async fn read_part(cx: &Context, basket: &Basket) -> Result<HeldBasket, Error> {
         let id = &basket.id;
         let mut hold = id.read(cx, id.event_id).await?;
-        let mut price = hold
-            .price
-            .clone()
-            .ok_or_else(|| Refusal::new("NO_PRICES"))?;
+        let mut price = hold.price.clone().ok_or_else(|| Refusal::new("NO_PRICES"))?;
         let mut totals = vec![price.total];
-        let others: Vec<_> = id
-            .other_event_ids
-            .iter()
-            .map(|event_id| id.read(cx, *event_id))
-            .collect();
+        let others: Vec<_> = id.other_event_ids.iter().map(|event_id| id.read(cx, *event_id)).collect();
         for other in join_all(others).await {
             let other = other?;
             hold.deadline_ms = hold.deadline_ms.min(other.deadline_ms);
@@ -129,10 +114,7 @@ impl HeldBasket {
             add_price(&mut price, &part);
         }
         let parts = hold.basket.as_ref().map_or(&[][..], |it| &it.parts);
-        let part = parts
-            .iter()
-            .find(|it| it.event_id == id.event_id)
-            .map(|it| it.total);
+        let part = parts.iter().find(|it| it.event_id == id.event_id).map(|it| it.total);
         let (credit, gift_card) = match part.or(hold.open_payment.as_ref().map(|it| it.amount)) {
             Some(due) => ((price.total - due).max(0), None),
             None if basket.voucher.is_empty() => (0, None),
@@ -146,18 +128,11 @@ impl HeldBasket {
                 .or_else(|| Some(format!("{} → {}", trip.from_stop, trip.to_stop))),
             None => None,
         };
-        let plan = if sale.offer.has_seats {
-            plan(cx, id.event_id).await.ok()
-        } else {
-            None
-        };
+        let plan = if sale.offer.has_seats { plan(cx, id.event_id).await.ok() } else { None };
         let mut price_list = None;
         if !basket.codes.is_empty() {
             let event_id = id.event_id;
-            price_list = cx
-                .cached(api::GetPriceListRequest { event_id }, 5)
-                .await
-                .ok();
+            price_list = cx.cached(api::GetPriceListRequest { event_id }, 5).await.ok();
         }
         Ok(HeldBasket {
             price_list,
@@ -192,9 +167,7 @@ impl HeldBasket {
 
     /// Returns the part that expires first.
     pub(crate) fn soonest(&self) -> &HeldBasket {
-        self.parts()
-            .min_by_key(|it| it.hold.deadline_ms)
-            .unwrap_or(self)
+        self.parts().min_by_key(|it| it.hold.deadline_ms).unwrap_or(self)
     }
 
     /// Copies the tickets and codes of each hold into its part.
@@ -250,15 +223,10 @@ impl HeldBasket {
         // The engine measures the new TTL from when the call arrives, so stay short of the latest allowed deadline.
         const MARGIN_MS: u64 = 5_000;
         let offer = &self.sale.offer;
-        let step_ms =
-            (offer.hold_life_max_ms.saturating_sub(offer.hold_ttl_ms) / 10).clamp(20_000, 600_000);
+        let step_ms = (offer.hold_life_max_ms.saturating_sub(offer.hold_ttl_ms) / 10).clamp(20_000, 600_000);
         let latest_ms = self.hold.latest_deadline_ms;
         let room_ms = latest_ms.saturating_sub(self.hold.deadline_ms);
-        if room_ms < 2 * MARGIN_MS {
-            0
-        } else {
-            (room_ms - MARGIN_MS).min(step_ms.into())
-        }
+        if room_ms < 2 * MARGIN_MS { 0 } else { (room_ms - MARGIN_MS).min(step_ms.into()) }
     }
 }
 
@@ -277,12 +245,7 @@ pub(crate) fn common_providers(parts: &[&HeldBasket]) -> Vec<api::ProviderOffer>
 
 /// Makes a part for a hold that no link describes.
 pub async fn rebuild(cx: &Context, id: BasketId, browser: [u8; 16]) -> Result<Basket, Error> {
-    let mut basket = Basket {
-        id,
-        browser,
-        reopened_ms: now_ms(),
-        ..Basket::default()
-    };
+    let mut basket = Basket { id, browser, reopened_ms: now_ms(), ..Basket::default() };
     let hold = match basket.id.read(cx, basket.id.event_id).await {
         Err(refusal) if is_hold_gone(&refusal) => return Ok(basket),
         hold => hold?,
@@ -300,10 +263,7 @@ pub async fn rebuild(cx: &Context, id: BasketId, browser: [u8; 16]) -> Result<Ba
 /// Returns the people whom this browser has registered in the waiting room for a hold.
 pub fn registered(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse) -> Vec<Holder> {
     let guests = queue::registered_guests(cx, id.event_id, &hold.buyer).into_iter();
-    Vec::from_iter(guests.map(|it| Holder {
-        name: it.name,
-        document: it.document,
-    }))
+    Vec::from_iter(guests.map(|it| Holder { name: it.name, document: it.document }))
 }
 
 fn add_price(sum: &mut api::Price, price: &api::Price) {
@@ -358,30 +318,15 @@ pub fn is_pending(hold: &api::GetHoldResponse) -> bool {
 }
 
 pub(crate) fn is_hold_gone(refusal: &Refusal) -> bool {
-    [
-        "HOLD_EXPIRED",
-        "HOLD_RELEASED",
-        "HOLD_CONFIRMED",
-        "UNKNOWN_HOLD",
-    ]
-    .contains(&refusal.reason.as_str())
+    ["HOLD_EXPIRED", "HOLD_RELEASED", "HOLD_CONFIRMED", "UNKNOWN_HOLD"].contains(&refusal.reason.as_str())
 }
 
 pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     let id = &basket.id;
     // The form shows the terms, and paying compares them.
-    let needs_terms = if cx.is_post() {
-        cx.value("do") == "pay"
-    } else {
-        !cx.has("returned")
-    };
-    let terms =
-        (needs_terms && !id.is_season()).then(|| terms::of_hold(cx, id.event_id, id.hold_id()));
-    let (held, terms) = join(
-        Box::pin(HeldBasket::read(cx, basket)),
-        OptionFuture::from(terms),
-    )
-    .await;
+    let needs_terms = if cx.is_post() { cx.value("do") == "pay" } else { !cx.has("returned") };
+    let terms = (needs_terms && !id.is_season()).then(|| terms::of_hold(cx, id.event_id, id.hold_id()));
+    let (held, terms) = join(Box::pin(HeldBasket::read(cx, basket)), OptionFuture::from(terms)).await;
     let mut held = held.map(|held| HeldBasket { terms, ..held });
     if needs_terms && let Ok(held) = &mut held {
         held.reload_changed_event(cx).await?;
@@ -393,9 +338,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     let ending = match held {
         Ok(held) if id.is_season() && held.hold.open_payment.is_none() => {
             // A paid season ticket keeps its holds until every event has confirmed, so the payment's state comes first.
-            return Ok(payment_state(cx, basket)
-                .await?
-                .unwrap_or(State::Held(Box::new(held))));
+            return Ok(payment_state(cx, basket).await?.unwrap_or(State::Held(Box::new(held))));
         }
         Ok(held) => return live_state(cx, basket, held).await,
         Err(Error::Refused(refusal)) if is_hold_gone(&refusal) => refusal,
@@ -412,9 +355,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
         return Ok(State::Ordered(order_id.into()));
     }
     match payment_state(cx, basket).await? {
-        Some(State::Settling | State::Overdue(_))
-            if ending.is("HOLD_RELEASED") && !id.is_season() =>
-        {
+        Some(State::Settling | State::Overdue(_)) if ending.is("HOLD_RELEASED") && !id.is_season() => {
             return Ok(State::Cancelled);
         }
         Some(state) => return Ok(state),
@@ -424,11 +365,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     // so look the order up by its possible IDs.
     if ending.is("UNKNOWN_HOLD") || ending.is("HOLD_CONFIRMED") {
         for order_id in id.payment_attempt_ids(cx) {
-            let request = api::GetOrderRequest {
-                event_id: id.event_id,
-                order_id,
-                name_seats: false,
-            };
+            let request = api::GetOrderRequest { event_id: id.event_id, order_id, name_seats: false };
             match cx.call(request).await {
                 Ok(order) => return Ok(State::Ordered(order.order_id)),
                 Err(refusal) if refusal.is("UNKNOWN_ORDER") => {}
@@ -436,25 +373,16 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
             }
         }
     }
-    Ok(State::Ended {
-        is_expired: !ending.is("HOLD_RELEASED"),
-    })
+    Ok(State::Ended { is_expired: !ending.is("HOLD_RELEASED") })
 }
 
 /// Returns the state of a basket that has all of its holds. A payment decides which holds belong together.
 async fn live_state(cx: &Context, basket: &Basket, held: HeldBasket) -> Result<State, Error> {
     let own = Vec::from_iter(basket.parts().map(|part| part.id.clone()));
-    let started = own
-        .iter()
-        .zip(held.parts())
-        .find_map(|(id, part)| match &part.hold.basket {
-            Some(started) => Some((BasketId::all_of(started), started.is_settling)),
-            None => part
-                .hold
-                .open_payment
-                .is_some()
-                .then(|| (vec![id.clone()], false)),
-        });
+    let started = own.iter().zip(held.parts()).find_map(|(id, part)| match &part.hold.basket {
+        Some(started) => Some((BasketId::all_of(started), started.is_settling)),
+        None => part.hold.open_payment.is_some().then(|| (vec![id.clone()], false)),
+    });
     match started {
         Some((ids, _)) if ids != own => regroup(cx, basket, ids).await,
         Some((_, true)) => Ok(State::Settling),
@@ -478,17 +406,13 @@ async fn broken_state(cx: &Context, basket: &Basket) -> Result<Option<State>, Er
         hold => hold?,
     };
     if let Some(open) = first.open_payment {
-        let ids = first
-            .basket
-            .as_ref()
-            .map_or_else(|| vec![basket.id.clone()], BasketId::all_of);
+        let ids = first.basket.as_ref().map_or_else(|| vec![basket.id.clone()], BasketId::all_of);
         if !basket.parts().map(|part| &part.id).eq(&ids) {
             return regroup(cx, basket, ids).await.map(Some);
         }
         // The payment can no longer buy all parts, so close its page.
         let order_id = open.order_id;
-        cx.call(api::AbandonPaymentRequest { event_id, order_id })
-            .await?;
+        cx.call(api::AbandonPaymentRequest { event_id, order_id }).await?;
     } else if first.basket.is_some() {
         return Ok(Some(State::Settling));
     } else if unpaid.len() <= basket.others.len() {
@@ -506,9 +430,7 @@ async fn regroup(cx: &Context, basket: &Basket, ids: Vec<BasketId>) -> Result<St
             None => rebuild(cx, id, basket.browser).await?,
         });
     }
-    Ok(State::Regrouped(Box::new(
-        Basket::join(parts).ok_or(Error::BadLink)?,
-    )))
+    Ok(State::Regrouped(Box::new(Basket::join(parts).ok_or(Error::BadLink)?)))
 }
 
 /// Returns the state of a basket that is paid, or may be.
@@ -517,16 +439,12 @@ async fn payment_state(cx: &Context, basket: &Basket) -> Result<Option<State>, E
     let mut payments = payments(cx, basket).await?;
     // An abandoned attempt may still be closing when a later one is paid.
     payments.sort_by_key(|payment| payment.state() != Paid);
-    Ok(payments
-        .into_iter()
-        .find_map(|payment| match payment.state() {
-            Paid => Some(State::Ordered(payment.order_id)),
-            Closing if payment.was_processing && payment.transfer.is_none() => {
-                Some(State::Overdue(payment.order_id))
-            }
-            Awaiting | Processing | Closing => Some(State::Settling),
-            _ => None,
-        }))
+    Ok(payments.into_iter().find_map(|payment| match payment.state() {
+        Paid => Some(State::Ordered(payment.order_id)),
+        Closing if payment.was_processing && payment.transfer.is_none() => Some(State::Overdue(payment.order_id)),
+        Awaiting | Processing | Closing => Some(State::Settling),
+        _ => None,
+    }))
 }
 
 /// Returns all payments of a basket. A refused attempt leaves a gap, so every ID is tried.

@@ -23,25 +23,14 @@ fn checking(cx: &Context, state: &str, hint: &str) -> Markup {
 
 pub(crate) async fn settling(cx: &Context, basket: &Basket) -> Reply {
     let page = summary::page(cx, basket, cx.t("checkout.checking"));
-    page.narrow()
-        .head(refresh())
-        .show(checking(cx, "settling", cx.t("checkout.settling_hint")))
-        .await
+    page.narrow().head(refresh()).show(checking(cx, "settling", cx.t("checkout.settling_hint"))).await
 }
 
 /// Leads back to the open payment, which the buyer must give up before starting another.
-pub async fn paying(
-    cx: &Context,
-    basket: &Basket,
-    held: &HeldBasket,
-    problems: &FormErrors,
-) -> Reply {
+pub async fn paying(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &FormErrors) -> Reply {
     let has_returned = cx.has("returned");
-    let hint = if held.sale.offer.sends_email {
-        cx.t("checkout.checking_hint")
-    } else {
-        cx.t("checkout.settling_hint")
-    };
+    let hint =
+        if held.sale.offer.sends_email { cx.t("checkout.checking_hint") } else { cx.t("checkout.settling_hint") };
     let buttons = html! {
         button id="resume" class={ "button wide" @if !has_returned { " primary" } } name="do" value="pay" {
             (cx.t("checkout.resume"))
@@ -77,47 +66,23 @@ pub async fn paying(
 
 pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &FormErrors) -> Reply {
     let is_expired = matches!(state, State::Ended { is_expired: true });
-    let title = if is_expired {
-        cx.t("checkout.expired")
-    } else {
-        cx.t("checkout.released")
-    };
-    let event = cx
-        .event(basket.id.event_id)
-        .await
-        .ok()
-        .filter(|_| basket.others.is_empty());
+    let title = if is_expired { cx.t("checkout.expired") } else { cx.t("checkout.released") };
+    let event = cx.event(basket.id.event_id).await.ok().filter(|_| basket.others.is_empty());
     let (mut live, mut ended, mut rows) = (Vec::new(), Vec::new(), Vec::new());
     for part in basket.split() {
         if renewal::is_cancelled(cx, &part).await {
-            rows.push((
-                summary::title_of(cx, &part).await,
-                Tone::Danger,
-                cx.t("basket.cancelled"),
-            ));
+            rows.push((summary::title_of(cx, &part).await, Tone::Danger, cx.t("basket.cancelled")));
         } else if basket.others.is_empty() {
             ended.push(part);
         } else if renewal::is_live(cx, &part).await? {
-            rows.push((
-                summary::title_of(cx, &part).await,
-                Tone::Info,
-                cx.t("basket.reserved"),
-            ));
+            rows.push((summary::title_of(cx, &part).await, Tone::Info, cx.t("basket.reserved")));
             live.push(part);
         } else {
-            rows.push((
-                summary::title_of(cx, &part).await,
-                Tone::Warning,
-                cx.t("basket.not_reserved"),
-            ));
+            rows.push((summary::title_of(cx, &part).await, Tone::Warning, cx.t("basket.not_reserved")));
             ended.push(part);
         }
     }
-    let title = if live.is_empty() {
-        title
-    } else {
-        cx.t("basket.partly_ended")
-    };
+    let title = if live.is_empty() { title } else { cx.t("basket.partly_ended") };
     let tickets: usize = ended.iter().map(|part| part.tickets.len()).sum();
     let payments = payments(cx, basket).await?;
     let money = summary::unused_payment_notice(cx, basket, &payments).await?;

@@ -10,11 +10,7 @@ use crate::prelude::*;
 use crate::{offer, plan, terms};
 
 /// The fingerprint of the conditions covers their wording, which differs between releases.
-pub const RELEASE: &str = concat!(
-    env!("CARGO_PKG_VERSION_MAJOR"),
-    ".",
-    env!("CARGO_PKG_VERSION_MINOR")
-);
+pub const RELEASE: &str = concat!(env!("CARGO_PKG_VERSION_MAJOR"), ".", env!("CARGO_PKG_VERSION_MINOR"));
 const COUNTDOWN_MS_MAX: u64 = 2 * 3_600_000;
 
 /// Fingerprints by terms, start and venue, which most buyers of an event share.
@@ -22,11 +18,7 @@ const COUNTDOWN_MS_MAX: u64 = 2 * 3_600_000;
 struct Fingerprints(Memo<(String, i64, String), String>);
 
 pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
-    Page::new(cx, title)
-        .event(basket.id.event_id)
-        .style("checkout.css")
-        .script("checkout.js")
-        .step(2)
+    Page::new(cx, title).event(basket.id.event_id).style("checkout.css").script("checkout.js").step(2)
 }
 
 /// Writes a deadline with the venue's time zone, because the buyer may be in another.
@@ -63,11 +55,7 @@ pub(crate) fn unused_choice_notice(cx: &Context) -> Markup {
 pub fn timer(cx: &Context, held: &HeldBasket) -> Markup {
     let held = held.soonest();
     let can_extend = held.extension_ms() > 0;
-    let warning = if can_extend {
-        cx.t("checkout.warning")
-    } else {
-        cx.t("checkout.last_warning")
-    };
+    let warning = if can_extend { cx.t("checkout.warning") } else { cx.t("checkout.last_warning") };
     html! {
         div id="timer" class="row between" data-live data-left-ms=(held.remaining_ms()) data-warning=(warning) {
             span.timer {
@@ -131,10 +119,7 @@ async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (M
         terms::render(cx, event.event_id, fetched.as_ref(), &event.time_zone).await
     };
     let key = (terms.0.clone(), event.starts_at_ms, event.venue.clone());
-    let shown = cx
-        .state::<Fingerprints>()
-        .0
-        .get(key.clone(), || fingerprint(&key));
+    let shown = cx.state::<Fingerprints>().0.get(key.clone(), || fingerprint(&key));
     (terms, shown)
 }
 
@@ -223,15 +208,11 @@ pub(crate) async fn unused_payment_notice(
         (0, 0) => return Ok(None),
         (0, _) => ("checkout.unmatched", unmatched),
         _ if payments.iter().any(is_returned_transfer) => ("pending.transfer.returned", refunds),
-        _ if payments.iter().any(|payment| payment.refund_due > 0) => {
-            ("checkout.refunding", refunds)
-        }
+        _ if payments.iter().any(|payment| payment.refund_due > 0) => ("checkout.refunding", refunds),
         _ => ("checkout.refunded", refunds),
     };
     let sale = offer::load(cx, basket.id.event_id).await?;
     let amount = cx.money(amount, &sale.offer.currency, sale.offer.decimals);
     let wait = (key == "checkout.refunding").then_some("refunding");
-    Ok(Some(
-        html! { div data-wait=[wait] { (ui::notice(Tone::Info, cx.tf(key, &[("amount", &amount)]))) } },
-    ))
+    Ok(Some(html! { div data-wait=[wait] { (ui::notice(Tone::Info, cx.tf(key, &[("amount", &amount)]))) } }))
 }

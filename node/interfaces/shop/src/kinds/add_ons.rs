@@ -28,30 +28,15 @@ pub async fn page(cx: Context) -> Reply {
         plan: None,
         tickets_max: 0,
     };
-    let allowed = |product: &Product| {
-        order
-            .details
-            .add_ons_allowed
-            .get(product.sections.first()?)
-            .copied()
-    };
-    let add_ons = inventory
-        .sections
-        .iter()
-        .filter(|it| it.kind() == api::SectionKind::Addition);
+    let allowed = |product: &Product| order.details.add_ons_allowed.get(product.sections.first()?).copied();
+    let add_ons = inventory.sections.iter().filter(|it| it.kind() == api::SectionKind::Addition);
     let starts = BTreeSet::from_iter(add_ons.map(|it| it.starts_ms)).into_iter();
-    let (starts, mut other_days): (Vec<u64>, Vec<u64>) =
-        starts.partition(|it| *it == 0 || day_of(*it) == day);
+    let (starts, mut other_days): (Vec<u64>, Vec<u64>) = starts.partition(|it| *it == 0 || day_of(*it) == day);
     other_days.dedup_by_key(|it| day_of(*it));
-    let mut products = Vec::from_iter(
-        starts
-            .into_iter()
-            .flat_map(|at_ms| products::list(&picker, &inventory, Some(at_ms))),
-    );
+    let mut products =
+        Vec::from_iter(starts.into_iter().flat_map(|at_ms| products::list(&picker, &inventory, Some(at_ms))));
     let mut seen = BTreeSet::new();
-    products.retain(|it| {
-        allowed(it).is_some() && !it.prices.is_empty() && seen.insert(it.sections.clone())
-    });
+    products.retain(|it| allowed(it).is_some() && !it.prices.is_empty() && seen.insert(it.sections.clone()));
     let mut problem = None;
     if cx.is_post() && !products.is_empty() {
         match Box::pin(hold(&picker, &order, &products)).await {
@@ -82,22 +67,14 @@ pub async fn page(cx: Context) -> Reply {
         p { a.button.quiet href=(cx.url(order.link.path(&cx))) { (ui::icon("left")) (cx.t("after.back")) } }
     };
     let header = ui::event_header(&cx, &picker.sale.event);
-    picker
-        .show(header, cx.t("kinds.buy_add_ons"), problem, body)
-        .await
+    picker.show(header, cx.t("kinds.buy_add_ons"), problem, body).await
 }
 
-async fn hold(
-    picker: &PickerRequest,
-    order: &Order,
-    products: &[Product],
-) -> Result<String, Error> {
+async fn hold(picker: &PickerRequest, order: &Order, products: &[Product]) -> Result<String, Error> {
     let cx = &picker.cx;
     let placed = place_add_ons(cx, order, products::lines(cx, products)?).await;
     placed.map_err(|error| match error {
-        Error::Refused(refusal) if refusal.is("ADDITION_ALONE") => {
-            Error::Invalid(cx.t("kinds.later_too_many").into())
-        }
+        Error::Refused(refusal) if refusal.is("ADDITION_ALONE") => Error::Invalid(cx.t("kinds.later_too_many").into()),
         error => products::explain_shortage(cx, products, error),
     })
 }

@@ -12,29 +12,18 @@ pub async fn explain(visit: &PickerRequest, inventory: &api::GetInventoryRespons
         return html! {};
     };
     let cx = &visit.cx;
-    let types = Vec::from_iter(terms.ticket_types.iter().map(|name| visit.type_name(name)))
-        .join(cx.t("kinds.comma"));
+    let types = Vec::from_iter(terms.ticket_types.iter().map(|name| visit.type_name(name))).join(cx.t("kinds.comma"));
     let hours = terms.within_ms / 3_600_000;
     let within = if terms.within_ms.is_multiple_of(3_600_000) {
         cx.tn("kinds.hours", hours)
     } else {
         cx.tn("kinds.minutes", terms.within_ms / 60_000)
     };
-    let offer = cx.tf(
-        "kinds.group_offer",
-        &[
-            ("types", &types),
-            ("buyers", &terms.buyers),
-            ("within", &within),
-        ],
-    );
+    let offer = cx.tf("kinds.group_offer", &[("types", &types), ("buyers", &terms.buyers), ("within", &within)]);
     if cx.value("group").is_empty() {
         return ui::notice(Tone::Info, offer);
     }
-    let request = api::GetGroupRequest {
-        event_id: visit.event_id(),
-        group: cx.value("group").to_owned(),
-    };
+    let request = api::GetGroupRequest { event_id: visit.event_id(), group: cx.value("group").to_owned() };
     match cx.cached(request, 1).await {
         Ok(group) if group.state() == api::GroupState::Waiting => {
             let joined = group.order_ids.len();
@@ -43,12 +32,7 @@ pub async fn explain(visit: &PickerRequest, inventory: &api::GetInventoryRespons
                 Tone::Success,
                 cx.tf(
                     "kinds.invited",
-                    &[
-                        ("types", &types),
-                        ("joined", &joined),
-                        ("buyers", &terms.buyers),
-                        ("time", &time),
-                    ],
+                    &[("types", &types), ("joined", &joined), ("buyers", &terms.buyers), ("time", &time)],
                 ),
             )
         }
@@ -65,11 +49,7 @@ pub async fn explain(visit: &PickerRequest, inventory: &api::GetInventoryRespons
 
 /// Restricts an invited visitor to the group's ticket types and add-ons. Other tickets can be added to the basket
 /// later.
-pub(crate) fn restrict(
-    cx: &Context,
-    inventory: &api::GetInventoryResponse,
-    products: &mut [Product],
-) {
+pub(crate) fn restrict(cx: &Context, inventory: &api::GetInventoryResponse, products: &mut [Product]) {
     let is_invited = !cx.value("group").is_empty() && cx.value("basket").is_empty();
     let Some(terms) = inventory.groups.as_ref().filter(|_| is_invited) else {
         return;

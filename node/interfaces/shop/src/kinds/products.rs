@@ -57,11 +57,7 @@ impl Product {
 }
 
 /// Lists the sections of one time slot, then those that have no slot, then the add-ons.
-pub fn list(
-    picker: &PickerRequest,
-    inventory: &api::GetInventoryResponse,
-    slot_ms: Option<u64>,
-) -> Vec<Product> {
+pub fn list(picker: &PickerRequest, inventory: &api::GetInventoryResponse, slot_ms: Option<u64>) -> Vec<Product> {
     let offer = &picker.sale.offer;
     let mut parts: BTreeMap<u32, Vec<_>> = BTreeMap::new();
     for (category, listed) in (0_u32..).zip(&offer.categories) {
@@ -93,10 +89,9 @@ pub fn list(
         for &(category, listed, part) in categories {
             let is_seated = part.has_seats;
             let is_leg = stock.kind() == SectionKind::Leg;
-            let is_ordinary =
-                matches!(stock.kind(), SectionKind::Single | SectionKind::Unspecified)
-                    && stock.starts_ms == 0
-                    && listed.prices.iter().all(|price| price.sections.is_empty());
+            let is_ordinary = matches!(stock.kind(), SectionKind::Single | SectionKind::Unspecified)
+                && stock.starts_ms == 0
+                && listed.prices.iter().all(|price| price.sections.is_empty());
             let own_name = picker.name(product_name(section_name, stock));
             // Sections with the same key merge into one product. Interchangeable seats merge by category, and any other
             // section stays separate.
@@ -119,8 +114,7 @@ pub fn list(
                     validity: validity(picker, stock, &stocks),
                     table_size: sizes.first().copied().filter(|_| sizes.len() == 1),
                     is_seated,
-                    can_be_preset: (!has_slots || stock.starts_ms > 0)
-                        && stock.kind() != SectionKind::Addition,
+                    can_be_preset: (!has_slots || stock.starts_ms > 0) && stock.kind() != SectionKind::Addition,
                     is_add_on: stock.kind() == SectionKind::Addition,
                     category,
                     prices: prices(picker, listed, stock.section),
@@ -129,11 +123,7 @@ pub fn list(
             }
             let product = &mut products[at];
             product.sections.push(stock.section);
-            let left = if is_leg {
-                stock.tickets
-            } else {
-                stock.tickets.min(part.tickets)
-            };
+            let left = if is_leg { stock.tickets } else { stock.tickets.min(part.tickets) };
             product.left = product.left.saturating_add(left).min(listed.tickets);
             product.is_on_sale |= stock.is_on_sale;
             // Keep the earliest time at which more tickets go on sale. Zero means that none will.
@@ -145,19 +135,11 @@ pub fn list(
 }
 
 fn product_name<'a>(section_name: &'a str, stock: &'a api::SectionOffer) -> &'a str {
-    if stock.product_name.is_empty() {
-        section_name
-    } else {
-        &stock.product_name
-    }
+    if stock.product_name.is_empty() { section_name } else { &stock.product_name }
 }
 
 /// Says when a product admits, if the event's products differ in that.
-fn validity(
-    picker: &PickerRequest,
-    stock: &api::SectionOffer,
-    all: &[api::SectionOffer],
-) -> Option<String> {
+fn validity(picker: &PickerRequest, stock: &api::SectionOffer, all: &[api::SectionOffer]) -> Option<String> {
     let period = |it: &api::SectionOffer| (it.valid_from_ms, it.valid_until_ms);
     let (from_ms, until_ms) = period(stock);
     if stock.starts_ms > 0 || from_ms == 0 || all.iter().all(|it| period(it) == period(stock)) {
@@ -191,26 +173,14 @@ fn prices(picker: &PickerRequest, category: &api::CategoryOffer, section: u32) -
 }
 
 fn table_sizes(picker: &PickerRequest, stock: &api::SectionOffer) -> BTreeSet<usize> {
-    let plan = picker
-        .plan
-        .iter()
-        .filter(|_| stock.kind() == SectionKind::Tables);
-    plan.flat_map(|plan| plan.rows(stock.section))
-        .map(|(_, row)| row.seats.len())
-        .collect()
+    let plan = picker.plan.iter().filter(|_| stock.kind() == SectionKind::Tables);
+    plan.flat_map(|plan| plan.rows(stock.section)).map(|(_, row)| row.seats.len()).collect()
 }
 
-fn note(
-    picker: &PickerRequest,
-    stock: &api::SectionOffer,
-    all: &[api::SectionOffer],
-    is_seated: bool,
-) -> String {
+fn note(picker: &PickerRequest, stock: &api::SectionOffer, all: &[api::SectionOffer], is_seated: bool) -> String {
     let cx = &picker.cx;
     // For an add-on, all slots of a product count as one name.
-    let slots = all
-        .iter()
-        .filter(|it| it.starts_ms > 0 && stock.kind() == SectionKind::Addition);
+    let slots = all.iter().filter(|it| it.starts_ms > 0 && stock.kind() == SectionKind::Addition);
     let mut names = Vec::new();
     for section in &stock.related {
         let Some(name) = picker.sale.section_name(*section) else {
@@ -229,8 +199,7 @@ fn note(
         SectionKind::Addition => cx.tf("kinds.with", &[("names", &names)]),
         SectionKind::Tables if picker.plan.is_none() => cx.t("kinds.whole_tables").into(),
         SectionKind::Tables => {
-            let sizes =
-                Vec::from_iter(table_sizes(picker, stock).iter().map(usize::to_string)).join(" / ");
+            let sizes = Vec::from_iter(table_sizes(picker, stock).iter().map(usize::to_string)).join(" / ");
             cx.tf("kinds.tables", &[("sizes", &sizes)])
         }
         _ if stock.starts_ms > 0 => cx.date_time(stock.starts_ms, picker.zone()),
@@ -295,9 +264,7 @@ fn badge(picker: &PickerRequest, product: &Product) -> Markup {
         }
         0 if product.is_on_sale => ui::badge(Tone::Danger, cx.t("kinds.sold_out")),
         0 => ui::badge(Tone::Info, cx.t("kinds.not_on_sale")),
-        1..=LOW_STOCK_THRESHOLD => {
-            ui::badge(Tone::Warning, cx.tf("kinds.left", &[("n", &product.left)]))
-        }
+        1..=LOW_STOCK_THRESHOLD => ui::badge(Tone::Warning, cx.tf("kinds.left", &[("n", &product.left)])),
         _ => html! {},
     }
 }
@@ -309,10 +276,7 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
         let mut tickets = Vec::new();
         for Price { ticket_type, .. } in &product.prices {
             let field = product.field(ticket_type);
-            tickets.push(api::TicketCount {
-                ticket_type: ticket_type.clone(),
-                count: count(cx, &field)?,
-            });
+            tickets.push(api::TicketCount { ticket_type: ticket_type.clone(), count: count(cx, &field)? });
             valid_fields.insert(field);
         }
         let quantity: u32 = tickets.iter().map(|tickets| tickets.count).sum();
@@ -325,30 +289,18 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
             Line::BestAvailable(api::BestAvailable {
                 quantity,
                 category: Some(product.category),
-                sections: if is_listed {
-                    product.sections.clone()
-                } else {
-                    Vec::new()
-                },
+                sections: if is_listed { product.sections.clone() } else { Vec::new() },
                 accessible: cx.has("wheelchair"),
                 allow_split: true,
                 or_cheaper: false,
             })
         } else {
-            Line::GeneralAdmission(api::GeneralAdmission {
-                section: product.sections[0],
-                quantity,
-            })
+            Line::GeneralAdmission(api::GeneralAdmission { section: product.sections[0], quantity })
         };
-        lines.push(api::HoldLine {
-            line: Some(line),
-            tickets,
-        });
+        lines.push(api::HoldLine { line: Some(line), tickets });
     }
-    let mut requested = cx
-        .fields()
-        .iter()
-        .filter(|(field, value)| field.starts_with("n.") && !matches!(value.trim(), "" | "0"));
+    let mut requested =
+        cx.fields().iter().filter(|(field, value)| field.starts_with("n.") && !matches!(value.trim(), "" | "0"));
     if requested.any(|(field, _)| !valid_fields.contains(field)) {
         return Err(Error::Invalid(cx.t("kinds.withdrawn").into()));
     }
@@ -369,10 +321,7 @@ pub(crate) fn explain_shortage(cx: &Context, products: &[Product], error: Error)
     // The candidates are the products of which more were requested than are free. Prefer those with exactly that many
     // left, and name none if the choice is ambiguous.
     let mut short = Vec::from_iter(products.iter().filter(|product| {
-        let counts = product
-            .prices
-            .iter()
-            .filter_map(|price| count(cx, &product.field(&price.ticket_type)).ok());
+        let counts = product.prices.iter().filter_map(|price| count(cx, &product.field(&price.ticket_type)).ok());
         counts.map(i64::from).sum::<i64>() > free
     }));
     if short.iter().any(|it| i64::from(it.left) == free) {
@@ -381,10 +330,7 @@ pub(crate) fn explain_shortage(cx: &Context, products: &[Product], error: Error)
         return error;
     }
     let names = Vec::from_iter(short.iter().map(|it| it.name.as_str())).join(cx.t("terms.comma"));
-    Error::Invalid(cx.tf(
-        "kinds.shortage",
-        &[("names", &names), ("problem", &cx.explain(refusal))],
-    ))
+    Error::Invalid(cx.tf("kinds.shortage", &[("names", &names), ("problem", &cx.explain(refusal))]))
 }
 
 /// Returns the total of the posted steppers at the prices that the form showed, if it showed all of them.

@@ -17,10 +17,7 @@ async fn quote_one(
 ) -> Result<i64, Refusal> {
     let lines = vec![api::QuoteLine {
         category: product.category,
-        tickets: Some(api::TicketCount {
-            ticket_type: ticket_type.to_owned(),
-            count: 1,
-        }),
+        tickets: Some(api::TicketCount { ticket_type: ticket_type.to_owned(), count: 1 }),
         section: product.sections.first().copied(),
     }];
     let request = api::QuoteTicketsRequest {
@@ -29,10 +26,7 @@ async fn quote_one(
         member: visit.sale.viewer.clone().unwrap_or_default().class,
         ..request
     };
-    let quote = visit
-        .cx
-        .cached_prices(request, QUOTE_TTL_S, visit.cx.risen_total())
-        .await?;
+    let quote = visit.cx.cached_prices(request, QUOTE_TTL_S, visit.cx.risen_total()).await?;
     Ok(quote.price.as_ref().map_or(0, |price| price.total))
 }
 
@@ -40,10 +34,7 @@ async fn quote_one(
 pub(crate) async fn set_fares(visit: &PickerRequest, trip: &api::Trip, products: &mut [Product]) {
     for product in products {
         for at in 0..product.prices.len() {
-            let request = api::QuoteTicketsRequest {
-                trip: Some(trip.clone()),
-                ..Default::default()
-            };
+            let request = api::QuoteTicketsRequest { trip: Some(trip.clone()), ..Default::default() };
             let total = quote_one(visit, product, &product.prices[at].ticket_type, request).await;
             product.prices[at].total = total.ok();
         }
@@ -51,11 +42,7 @@ pub(crate) async fn set_fares(visit: &PickerRequest, trip: &api::Trip, products:
 }
 
 /// Adds the ticket types that the buyer's code unlocks. Returns whether the engine has accepted the code.
-pub async fn unlock(
-    visit: &PickerRequest,
-    trip: Option<api::Trip>,
-    products: &mut [Product],
-) -> Result<bool, Error> {
+pub async fn unlock(visit: &PickerRequest, trip: Option<api::Trip>, products: &mut [Product]) -> Result<bool, Error> {
     let (codes, event_id) = (visit.codes(), visit.event_id());
     if codes.is_empty() {
         return Ok(false);
@@ -65,11 +52,7 @@ pub async fn unlock(
     let Ok(list) = visit.cx.cached(list_request, PRICE_LIST_TTL_S).await else {
         return Ok(false);
     };
-    let request = api::QuoteTicketsRequest {
-        codes,
-        trip,
-        ..Default::default()
-    };
+    let request = api::QuoteTicketsRequest { codes, trip, ..Default::default() };
     let mut is_accepted = false;
     for product in products {
         let listed = list.categories.get(product.category as usize);
@@ -80,8 +63,7 @@ pub async fn unlock(
             if is_public && is_accepted {
                 continue;
             }
-            let total = match quote_one(visit, product, &listed.ticket_type, request.clone()).await
-            {
+            let total = match quote_one(visit, product, &listed.ticket_type, request.clone()).await {
                 Ok(total) => Some(total),
                 Err(refusal) if refusal.reason.contains("CODE") => return Err(refusal.into()),
                 Err(_) => continue,
@@ -91,12 +73,7 @@ pub async fn unlock(
             if !is_public && !product.prices.iter().any(is_same_type) {
                 let order_fees = product.prices.first().map_or(0, |price| price.order_fees);
                 let name = type_name(visit, &list, &listed.ticket_type);
-                product.prices.push(Price {
-                    ticket_type: listed.ticket_type.clone(),
-                    name,
-                    total,
-                    order_fees,
-                });
+                product.prices.push(Price { ticket_type: listed.ticket_type.clone(), name, total, order_fees });
             }
         }
     }

@@ -29,9 +29,7 @@ pub async fn page(cx: Context) -> Reply {
     // A season is not on sale until all its dates are published.
     if dates.0.iter().any(|date| date.is_hidden()) {
         (picker.sale, picker.is_open) = (sale, false);
-        return picker
-            .show(html! {}, cx.t("kinds.season_link"), None, html! {})
-            .await;
+        return picker.show(html! {}, cx.t("kinds.season_link"), None, html! {}).await;
     }
     picker.sale = dates.offer(&cx).await?;
     let name = picker.name(&sale.offer.season);
@@ -57,9 +55,7 @@ pub async fn page(cx: Context) -> Reply {
     if !party.is_empty() {
         let load = Box::pin(priced_choices(&picker, &dates, &party));
         match limit_code_attempts(&cx, picker.codes().len(), load).await {
-            Ok(choices) => {
-                seats = seat_form(&picker, party_size(&party), &choices, problem.as_ref())
-            }
+            Ok(choices) => seats = seat_form(&picker, party_size(&party), &choices, problem.as_ref()),
             Err(error) => problem = Some(picker.problem(error, None)?),
         }
     }
@@ -85,10 +81,7 @@ struct Choice {
 fn types(picker: &PickerRequest) -> Vec<(&str, String, u32)> {
     let offers = picker.sale.offer.ticket_types.iter();
     let types = offers.map(|offer| offer.ticket_type.as_str());
-    types
-        .enumerate()
-        .map(|(at, name)| (name, format!("n.{name}"), u32::from(at == 0)))
-        .collect()
+    types.enumerate().map(|(at, name)| (name, format!("n.{name}"), u32::from(at == 0))).collect()
 }
 
 fn party_size(party: &[api::TicketCount]) -> u32 {
@@ -98,20 +91,11 @@ fn party_size(party: &[api::TicketCount]) -> u32 {
 fn party(picker: &PickerRequest) -> Result<Vec<api::TicketCount>, Error> {
     let (cx, mut party) = (&picker.cx, Vec::new());
     for (name, field, default) in types(picker) {
-        let count = if cx.has(&field) {
-            count(cx, &field)?
-        } else {
-            default
-        };
-        party.extend((count > 0).then(|| api::TicketCount {
-            ticket_type: name.to_owned(),
-            count,
-        }));
+        let count = if cx.has(&field) { count(cx, &field)? } else { default };
+        party.extend((count > 0).then(|| api::TicketCount { ticket_type: name.to_owned(), count }));
     }
     if !(1..=picker.tickets_max).contains(&party_size(&party)) {
-        return Err(Error::Invalid(
-            cx.tf("kinds.party_size", &[("n", &picker.tickets_max)]),
-        ));
+        return Err(Error::Invalid(cx.tf("kinds.party_size", &[("n", &picker.tickets_max)])));
     }
     Ok(party)
 }
@@ -151,19 +135,14 @@ async fn suggest_seats(picker: &PickerRequest, dates: &Dates, party: u32) -> Opt
         .ids()
         .into_iter()
         .map(|event_id| {
-            let request = api::GetSeatsRequest {
-                event_id,
-                linearizable: false,
-            };
+            let request = api::GetSeatsRequest { event_id, linearizable: false };
             cx.cached(request, 1)
         })
         .collect();
     let available = dates.available(cx).await.ok()?;
     let dates = try_join_all(reads).await.ok()?;
     let mut choices = Vec::new();
-    for (category, best) in
-        suggestions::find(&plan.map, &dates, &available, party, cx.has("wheelchair"))
-    {
+    for (category, best) in suggestions::find(&plan.map, &dates, &available, party, cx.has("wheelchair")) {
         for places in best {
             let is_table = plan.tables.contains(&places.section);
             choices.push(Choice {
@@ -229,24 +208,14 @@ async fn total(
         tickets: Some(tickets.clone()),
         section: choice.section,
     };
-    let selection = Selection {
-        other_event_ids: ids[1..].to_vec(),
-        ..picker.selection(None)
-    };
+    let selection = Selection { other_event_ids: ids[1..].to_vec(), ..picker.selection(None) };
     let lines = party.iter().map(line).collect();
     crate::total::quote(&picker.cx, &picker.sale, &selection, lines).await
 }
 
-fn seat_form(
-    picker: &PickerRequest,
-    party: u32,
-    choices: &[Choice],
-    problem: Option<&Problem>,
-) -> Markup {
+fn seat_form(picker: &PickerRequest, party: u32, choices: &[Choice], problem: Option<&Problem>) -> Markup {
     let cx = &picker.cx;
-    let posted = choices
-        .iter()
-        .find(|choice| choice.value == cx.value("places"));
+    let posted = choices.iter().find(|choice| choice.value == cx.value("places"));
     let Some(checked) = posted.or(choices.first()) else {
         return ui::notice(Tone::Warning, cx.t("kinds.no_season_seats"));
     };
@@ -292,18 +261,10 @@ fn posted_line(picker: &PickerRequest, quantity: u32) -> Option<Line> {
     let categories = picker.sale.offer.categories.iter();
     let mut parts = categories.flat_map(|category| &category.sections);
     if !parts.find(|part| part.section == section)?.has_seats {
-        return Some(Line::GeneralAdmission(api::GeneralAdmission {
-            section,
-            quantity,
-        }));
+        return Some(Line::GeneralAdmission(api::GeneralAdmission { section, quantity }));
     }
-    let seats = (number..number.checked_add(quantity)?)
-        .map(|seat| api::SeatRef { section, seat })
-        .collect();
-    Some(Line::Seats(api::ChosenSeats {
-        seats,
-        ..Default::default()
-    }))
+    let seats = (number..number.checked_add(quantity)?).map(|seat| api::SeatRef { section, seat }).collect();
+    Some(Line::Seats(api::ChosenSeats { seats, ..Default::default() }))
 }
 
 async fn hold(
@@ -317,10 +278,7 @@ async fn hold(
         return Err(Error::Invalid(picker.cx.t("kinds.none_chosen").into()));
     }
     let selection = Selection {
-        lines: vec![api::HoldLine {
-            line,
-            tickets: party.to_vec(),
-        }],
+        lines: vec![api::HoldLine { line, tickets: party.to_vec() }],
         other_event_ids: ids[1..].to_vec(),
         basket: String::new(),
         ..picker.selection(shown_total)

@@ -14,10 +14,7 @@ use crate::prelude::*;
 type Days = BTreeMap<Date, BTreeMap<u64, u32>>;
 
 /// Returns the calendar, and the start of the slot that the buyer has chosen.
-pub(crate) fn calendar(
-    visit: &PickerRequest,
-    inventory: &api::GetInventoryResponse,
-) -> (Markup, Option<u64>) {
+pub(crate) fn calendar(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> (Markup, Option<u64>) {
     let (cx, now_ms) = (&visit.cx, confirmed_ms());
     let mut days = Days::new();
     let sections = inventory.sections.iter();
@@ -33,10 +30,7 @@ pub(crate) fn calendar(
     let earliest = first_available.or(days.first_key_value());
     let Some((day, slots)) = requested.or(earliest) else {
         let had_slots = inventory.sections.iter().any(|slot| slot.starts_ms > 0);
-        return (
-            html! { @if had_slots { (ui::notice(Tone::Info, cx.t("kinds.no_slots"))) } },
-            None,
-        );
+        return (html! { @if had_slots { (ui::notice(Tone::Info, cx.t("kinds.no_slots"))) } }, None);
     };
     let chosen = cx.value("slot").parse::<u64>().ok();
     let chosen = chosen.filter(|start_ms| slots.contains_key(start_ms));
@@ -75,8 +69,7 @@ fn month(visit: &PickerRequest, days: &Days, chosen: Date) -> Markup {
     // That year began on a Monday.
     let week = (1..=7).map(|day| jiff::civil::date(2024, 1, day));
     let unavailable = cx.t("kinds.unavailable");
-    let dates = std::iter::successors(Some(first), |day| day.tomorrow().ok())
-        .take_while(|day| *day <= last);
+    let dates = std::iter::successors(Some(first), |day| day.tomorrow().ok()).take_while(|day| *day <= last);
     html! {
         div.row {
             h2.grow { (cx.day_as(DateStyle::YearMonth, chosen)) }

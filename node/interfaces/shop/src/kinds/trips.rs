@@ -7,31 +7,17 @@ use crate::prelude::*;
 fn chosen_stops(cx: &Context, line: &api::GetInventoryResponse) -> Option<(usize, usize)> {
     let find = |field: &str, default: usize| {
         let typed = cx.value(field).to_lowercase();
-        if typed.is_empty() {
-            Some(default)
-        } else {
-            line.stops
-                .iter()
-                .position(|stop| stop.to_lowercase() == typed)
-        }
+        if typed.is_empty() { Some(default) } else { line.stops.iter().position(|stop| stop.to_lowercase() == typed) }
     };
-    find("from", 0)
-        .zip(find("to", line.stops.len().checked_sub(1)?))
-        .filter(|(from, to)| from < to)
+    find("from", 0).zip(find("to", line.stops.len().checked_sub(1)?)).filter(|(from, to)| from < to)
 }
 
 pub fn chosen(cx: &Context, line: &api::GetInventoryResponse) -> Option<api::Trip> {
-    chosen_stops(cx, line).map(|(from, to)| api::Trip {
-        from_stop: line.stops[from].clone(),
-        to_stop: line.stops[to].clone(),
-    })
+    chosen_stops(cx, line)
+        .map(|(from, to)| api::Trip { from_stop: line.stops[from].clone(), to_stop: line.stops[to].clone() })
 }
 
-fn stop_time(
-    request: &PickerRequest,
-    line: &api::GetInventoryResponse,
-    stop: usize,
-) -> Option<String> {
+fn stop_time(request: &PickerRequest, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
     crate::timetable::time(&request.cx, &request.sale.event, line, stop)
 }
 
@@ -39,23 +25,14 @@ pub(crate) fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse)
     let cx = &request.cx;
     let option = |(at, stop): (usize, &String)| {
         let name = request.name(stop);
-        (
-            stop.clone(),
-            stop_time(request, line, at).map_or(name.clone(), |time| format!("{name} · {time}")),
-        )
+        (stop.clone(), stop_time(request, line, at).map_or(name.clone(), |time| format!("{name} · {time}")))
     };
     let options: Vec<(String, String)> = line.stops.iter().enumerate().map(option).collect();
-    let (Some((first, destinations)), Some((last, origins))) =
-        (options.split_first(), options.split_last())
-    else {
+    let (Some((first, destinations)), Some((last, origins))) = (options.split_first(), options.split_last()) else {
         return html! {};
     };
     let ends = chosen_stops(cx, line);
-    let minutes = ends.and_then(|(from, to)| {
-        line.stop_minutes
-            .get(to)?
-            .checked_sub(*line.stop_minutes.get(from)?)
-    });
+    let minutes = ends.and_then(|(from, to)| line.stop_minutes.get(to)?.checked_sub(*line.stop_minutes.get(from)?));
     html! {
         // All tickets of a basket make the same trip, so the stops can be chosen only before there is a basket.
         @if cx.value("basket").is_empty() {

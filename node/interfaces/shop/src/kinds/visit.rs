@@ -47,11 +47,7 @@ impl PickerRequest {
                 }
             }
         }
-        let plan = if sale.offer.has_seats {
-            crate::plan::plan(cx, event_id).await.ok()
-        } else {
-            None
-        };
+        let plan = if sale.offer.has_seats { crate::plan::plan(cx, event_id).await.ok() } else { None };
         Ok(Ok(PickerRequest {
             cx: cx.clone(),
             is_referred: false,
@@ -89,8 +85,7 @@ impl PickerRequest {
         pairs.retain(|(_, value)| !value.is_empty());
         pairs.extend(parameters);
         let query = serde_urlencoded::to_string(pairs).unwrap_or_default();
-        self.cx
-            .url(format!("/e/{}/{page}?{query}", self.event_id()).trim_end_matches('?'))
+        self.cx.url(format!("/e/{}/{page}?{query}", self.event_id()).trim_end_matches('?'))
     }
 
     /// Repeats parameters of the request in a form.
@@ -160,22 +155,15 @@ impl PickerRequest {
             _ => None,
         };
         let message = match new_total.zip(shown) {
-            Some((total, shown)) => self.cx.tf(
-                "seats.price_changed",
-                &[("total", &self.money(total)), ("shown", &self.money(shown))],
-            ),
+            Some((total, shown)) => {
+                self.cx.tf("seats.price_changed", &[("total", &self.money(total)), ("shown", &self.money(shown))])
+            }
             None => self.cx.form_error_message(error)?,
         };
         Ok(Problem { message, new_total })
     }
 
-    pub async fn show(
-        &self,
-        header: Markup,
-        title: &str,
-        problem: Option<Problem>,
-        body: Markup,
-    ) -> Reply {
+    pub async fn show(&self, header: Markup, title: &str, problem: Option<Problem>, body: Markup) -> Reply {
         let cx = &self.cx;
         let status = if problem.is_some() { 422 } else { 200 };
         let body = html! {
@@ -207,11 +195,7 @@ pub async fn inventory(
     if !sale.offer.has_inventory && !sale.offer.has_groups {
         return Ok(Arc::default());
     }
-    let request = api::GetInventoryRequest {
-        event_id: sale.event.event_id,
-        trip,
-        slot_day: Some(sale.day.clone()),
-    };
+    let request = api::GetInventoryRequest { event_id: sale.event.event_id, trip, slot_day: Some(sale.day.clone()) };
     Ok(cx.cached(request, 1).await?)
 }
 
@@ -220,7 +204,5 @@ pub fn count(cx: &Context, field: &str) -> Result<u32, Error> {
     if cx.value(field).is_empty() {
         return Ok(0);
     }
-    cx.number(field)
-        .filter(|count| *count <= 1_000)
-        .ok_or_else(|| Error::Invalid(cx.t("kinds.bad_number").into()))
+    cx.number(field).filter(|count| *count <= 1_000).ok_or_else(|| Error::Invalid(cx.t("kinds.bad_number").into()))
 }

@@ -7,11 +7,7 @@ use crate::members;
 use crate::prelude::*;
 
 /// Returns the buyer's cards with the organisers of their orders, the latest first.
-pub async fn load(
-    cx: &Context,
-    email: &str,
-    orders: &[api::ListedOrder],
-) -> Vec<api::MembershipCard> {
+pub async fn load(cx: &Context, email: &str, orders: &[api::ListedOrder]) -> Vec<api::MembershipCard> {
     let (mut by_organiser, mut cards) = (BTreeMap::new(), Vec::new());
     for order in orders {
         // A membership plan has no date.
@@ -21,11 +17,7 @@ pub async fn load(
         }
     }
     for event_id in by_organiser.into_values() {
-        let request = api::CheckMemberRequest {
-            event_id,
-            mail: email.into(),
-            ..Default::default()
-        };
+        let request = api::CheckMemberRequest { event_id, mail: email.into(), ..Default::default() };
         // After a failure, the cards are listed as ordinary orders.
         cards.extend(cx.call(request).await.unwrap_or_default().cards);
     }
@@ -35,20 +27,13 @@ pub async fn load(
 
 pub fn is_in(card: &api::MembershipCard, listed: &api::ListedOrder) -> bool {
     card.event_id == listed.event_id
-        && listed
-            .order
-            .as_ref()
-            .is_some_and(|it| it.order_id == card.order_id)
+        && listed.order.as_ref().is_some_and(|it| it.order_id == card.order_id)
         && [0, card.place].contains(&listed.gift_place)
 }
 
 /// `path` leads to the card's code.
 pub fn render(cx: &Context, card: &api::MembershipCard, plan: &api::Event, path: &str) -> Markup {
-    let tone = if card.status == "active" {
-        Tone::Success
-    } else {
-        Tone::Warning
-    };
+    let tone = if card.status == "active" { Tone::Success } else { Tone::Warning };
     html! {
         div.card {
             div.row.between { b { (cx.title(plan)) } (ui::badge(tone, cx.t(&format!("members.status.{}", card.status)))) }

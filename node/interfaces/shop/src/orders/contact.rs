@@ -26,15 +26,9 @@ impl Problem {
             && let Some(field) = path.strip_prefix("contact.")
             && let Some(message) = cx.text(&format!("orders.invalid.{field}"))
         {
-            return Ok(Problem {
-                field: field.into(),
-                message: message.into(),
-            });
+            return Ok(Problem { field: field.into(), message: message.into() });
         }
-        Ok(Problem {
-            field: String::new(),
-            message: cx.form_error_message(error)?,
-        })
+        Ok(Problem { field: String::new(), message: cx.form_error_message(error)? })
     }
 
     fn get(&self, field: &str) -> Option<&str> {
@@ -53,9 +47,7 @@ fn invalid(field: &str) -> Error {
 fn required(cx: &Context, field: &str) -> Result<String, Error> {
     let lines = cx.value(field).lines().map(str::trim);
     let lines = lines.filter(|line| !line.is_empty());
-    Some(Vec::from_iter(lines).join(", "))
-        .filter(|text| !text.is_empty())
-        .ok_or_else(|| invalid(field))
+    Some(Vec::from_iter(lines).join(", ")).filter(|text| !text.is_empty()).ok_or_else(|| invalid(field))
 }
 
 /// Returns whether the postal address can still be changed. An order without one has not paid for postage.
@@ -66,13 +58,8 @@ fn can_redirect_paper(order: &Order) -> bool {
 /// Opens the contact of an order whose payment is awaited. A basket knows only the order's first link, so a later one
 /// that this browser has opened counts too.
 pub(crate) async fn open_awaited(cx: &Context, link: OrderLink) -> Result<Order, Error> {
-    let is_later = |it: &OrderLink| {
-        !link.is_replacement() && it.is_replacement() && it.order_id == link.order_id
-    };
-    let later = cx
-        .cookie(AWAITED)
-        .and_then(|it| cx.unseal(AWAITED, it).ok())
-        .filter(is_later);
+    let is_later = |it: &OrderLink| !link.is_replacement() && it.is_replacement() && it.order_id == link.order_id;
+    let later = cx.cookie(AWAITED).and_then(|it| cx.unseal(AWAITED, it).ok()).filter(is_later);
     let link = later.map_or(link, |it| it.related(link.event_id, &link.order_id));
     let (order, _) = Order::open_contact(cx, link).await?;
     recent::add(cx, order.link);
@@ -101,9 +88,7 @@ async fn open_editable(cx: &Context) -> Result<Order, Error> {
     Ok(match Order::open(cx).await {
         Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => {
             let awaited = open_awaited(cx, OrderLink::read(cx, cx.param("token"))?).await?;
-            Some(awaited)
-                .filter(|it| !it.contact.mail.is_empty())
-                .ok_or(Error::Refused(refusal))?
+            Some(awaited).filter(|it| !it.contact.mail.is_empty()).ok_or(Error::Refused(refusal))?
         }
         order => order?,
     })
@@ -153,11 +138,8 @@ async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error>
         contact.mail = email;
     }
     sign_in::limit_emails(cx, &contact.mail)?;
-    let request = api::CorrectContactRequest {
-        event_id: link.event_id,
-        order_id: link.id(),
-        contact: Some(contact.clone()),
-    };
+    let request =
+        api::CorrectContactRequest { event_id: link.event_id, order_id: link.id(), contact: Some(contact.clone()) };
     let has_new_codes = match cx.call(request).await {
         Ok(_) => link != order.link,
         // An order whose contact was erased has nothing to correct.
@@ -182,22 +164,15 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
     let (link, season_event_id) = (order.link, order.details.season_event_id);
     let mut event_ids = vec![link.event_id];
     if season_event_id != 0 {
-        let request = api::GetSeasonRequest {
-            event_id: season_event_id,
-            order_id: link.id(),
-            with_orders: false,
-        };
+        let request = api::GetSeasonRequest { event_id: season_event_id, order_id: link.id(), with_orders: false };
         let season = cx.call(request).await?;
         event_ids = season.parts.iter().map(|part| part.event_id).collect();
     }
     for event_id in event_ids {
         let all = tickets(cx, event_id, link.id(), Vec::new()).await?;
         // Skip tickets that were given away or are offered for resale. A `place` is a ticket's position in the order.
-        let places = Vec::from_iter(
-            all.iter()
-                .filter(|it| !it.is_given && it.offered_at.is_none())
-                .map(ticket_position),
-        );
+        let places =
+            Vec::from_iter(all.iter().filter(|it| !it.is_given && it.offered_at.is_none()).map(ticket_position));
         for place in places {
             let idempotency_key = cx.idempotency_key(&format!("reissue {place}"));
             cx.call(api::ReissueTicketRequest {
@@ -281,13 +256,7 @@ async fn save(cx: &Context, order: &Order, contact: api::Contact) -> Result<(), 
     Ok(())
 }
 
-async fn show(
-    cx: &Context,
-    order: &Order,
-    title: &str,
-    problem: &Problem,
-    fields: Markup,
-) -> Reply {
+async fn show(cx: &Context, order: &Order, title: &str, problem: &Problem, fields: Markup) -> Reply {
     let form = cx.form(cx.path(), html! {
         (Field::new(cx, "name", cx.t("orders.contact.name")).autocomplete("name").required().max(120).value(&order.contact.name).error(problem.get("name")))
         (fields)

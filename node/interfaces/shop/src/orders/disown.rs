@@ -20,11 +20,7 @@ pub async fn page(cx: Context) -> Reply {
     let mail = sign_in::normalize_email(&order.contact.mail)
         .ok_or_else(|| Error::Invalid(cx.t("orders.disown.unavailable").into()))?;
     if sign_in::email(&cx).as_ref() != Some(&mail) {
-        return Ok(Response::redirect(&sign_in::url(
-            &cx,
-            cx.path(),
-            link.event_id,
-        )));
+        return Ok(Response::redirect(&sign_in::url(&cx, cx.path(), link.event_id)));
     }
     if cx.is_post() {
         let request = api::DisownOrderRequest {
@@ -49,10 +45,5 @@ pub async fn page(cx: Context) -> Reply {
     };
     let title = cx.t("orders.disown.title");
     let body = html! { (back_to_order(&cx, &order)) h1 { (title) } div.card { (cx.form(cx.path(), form)) } };
-    Page::new(&cx, title)
-        .event(link.event_id)
-        .narrow()
-        .style("orders.css")
-        .show(body)
-        .await
+    Page::new(&cx, title).event(link.event_id).narrow().style("orders.css").show(body).await
 }

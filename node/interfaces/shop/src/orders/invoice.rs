@@ -19,25 +19,12 @@ fn title(cx: &Context, document: &api::Invoice) -> &'static str {
 }
 
 pub(crate) fn request_title(cx: &Context, order: &Order) -> &'static str {
-    if order.contact.invoice_to.is_empty() {
-        cx.t("orders.invoice.request")
-    } else {
-        cx.t("orders.invoice.correct")
-    }
+    if order.contact.invoice_to.is_empty() { cx.t("orders.invoice.request") } else { cx.t("orders.invoice.correct") }
 }
 
 /// Returns an order's documents, oldest first.
-pub async fn documents(
-    cx: &Context,
-    link: OrderLink,
-    replaces_receipt: bool,
-) -> Result<Vec<api::Invoice>, Error> {
-    let request = api::GetInvoicesRequest {
-        event_id: link.event_id,
-        order_id: link.id(),
-        pdf_of: 0,
-        replaces_receipt,
-    };
+pub async fn documents(cx: &Context, link: OrderLink, replaces_receipt: bool) -> Result<Vec<api::Invoice>, Error> {
+    let request = api::GetInvoicesRequest { event_id: link.event_id, order_id: link.id(), pdf_of: 0, replaces_receipt };
     Ok(cx.call(request).await?.invoices)
 }
 
@@ -45,14 +32,8 @@ pub async fn documents(
 pub async fn links(cx: &Context, link: OrderLink, event_ids: Vec<u64>) -> Markup {
     let mut found = Vec::new();
     for event_id in event_ids {
-        let link = if event_id == link.event_id {
-            link
-        } else {
-            link.related(event_id, &link.order_id)
-        };
-        if let Ok(Ok(documents)) =
-            tokio::time::timeout(LINKS_TIMEOUT, documents(cx, link, false)).await
-        {
+        let link = if event_id == link.event_id { link } else { link.related(event_id, &link.order_id) };
+        if let Ok(Ok(documents)) = tokio::time::timeout(LINKS_TIMEOUT, documents(cx, link, false)).await {
             found.push((cx.url(link.path(cx)), documents));
         }
     }
@@ -75,11 +56,7 @@ pub(crate) async fn advance_card(cx: &Context, order: &Order, event_ids: Vec<u64
     if order.contact.mail.is_empty() || seller.vat_number.is_empty() || seller.address.is_empty() {
         return html! {};
     }
-    let billed = if order.contact.invoice_to.is_empty() {
-        Vec::new()
-    } else {
-        event_ids
-    };
+    let billed = if order.contact.invoice_to.is_empty() { Vec::new() } else { event_ids };
     let links = links(cx, order.link, billed).await;
     html! {
         section.card.no-print id="invoices" {
@@ -92,12 +69,9 @@ pub(crate) async fn advance_card(cx: &Context, order: &Order, event_ids: Vec<u64
 /// Opens the order of the request's token, whether or not it is paid.
 async fn open(cx: &Context) -> Result<Order, Error> {
     match Order::open(cx).await {
-        Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => Ok(Order::open_contact(
-            cx,
-            OrderLink::read(cx, cx.param("token"))?,
-        )
-        .await?
-        .0),
+        Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => {
+            Ok(Order::open_contact(cx, OrderLink::read(cx, cx.param("token"))?).await?.0)
+        }
         order => order,
     }
 }
@@ -106,21 +80,10 @@ pub async fn pdf(cx: Context) -> Reply {
     let (position, link) = (cx.id("number")?, open(&cx).await?.link);
     let pdf_of = position.try_into().unwrap_or(0);
     let response = cx
-        .call(api::GetInvoicesRequest {
-            event_id: link.event_id,
-            order_id: link.id(),
-            pdf_of,
-            replaces_receipt: false,
-        })
+        .call(api::GetInvoicesRequest { event_id: link.event_id, order_id: link.id(), pdf_of, replaces_receipt: false })
         .await?;
     let document = response.invoices.get((position as usize).wrapping_sub(1));
-    let name = format!(
-        "{}.pdf",
-        document
-            .filter(|_| !response.pdf.is_empty())
-            .ok_or(Error::NotFound)?
-            .number
-    );
+    let name = format!("{}.pdf", document.filter(|_| !response.pdf.is_empty()).ok_or(Error::NotFound)?.number);
     Ok(Response::new("application/pdf", response.pdf).download(&name))
 }
 
@@ -131,11 +94,7 @@ pub async fn page(cx: Context) -> Reply {
     let document = documents.get(index).ok_or(Error::NotFound)?;
     let heading = document.heading.as_ref().ok_or(Error::NotFound)?;
     let date = |at_ms: u64| {
-        if at_ms == 0 {
-            String::new()
-        } else {
-            cx.date(at_ms, &heading.time_zone)
-        }
+        if at_ms == 0 { String::new() } else { cx.date(at_ms, &heading.time_zone) }
     };
     let (number, refers_to) = if document.number.is_empty() {
         (&document.id, &document.refers_to)
@@ -147,10 +106,7 @@ pub async fn page(cx: Context) -> Reply {
         (cx.t("orders.invoice.refers_to"), refers_to.clone()),
         (cx.t("orders.invoice.issued"), date(document.issued_at_ms)),
         (cx.t("orders.invoice.service"), heading.event_name.clone()),
-        (
-            cx.t("orders.invoice.service_date"),
-            date(document.service_at_ms),
-        ),
+        (cx.t("orders.invoice.service_date"), date(document.service_at_ms)),
     ];
     let body = html! {
         (back_to_order(&cx, &order))
@@ -183,22 +139,12 @@ pub async fn page(cx: Context) -> Reply {
             }
         }
     };
-    Page::new(&cx, title(&cx, document))
-        .event(order.link.event_id)
-        .narrow()
-        .style("orders.css")
-        .show(body)
-        .await
+    Page::new(&cx, title(&cx, document)).event(order.link.event_id).narrow().style("orders.css").show(body).await
 }
 
 fn money(cx: &Context, document: &api::Invoice, amount: i64) -> String {
-    let heading = document
-        .heading
-        .as_ref()
-        .filter(|it| !it.currency.is_empty());
-    heading
-        .map(|it| cx.money(amount, &it.currency, it.decimals))
-        .unwrap_or_default()
+    let heading = document.heading.as_ref().filter(|it| !it.currency.is_empty());
+    heading.map(|it| cx.money(amount, &it.currency, it.decimals)).unwrap_or_default()
 }
 
 fn party(cx: &Context, role: &str, [name, address, vat_number]: [&str; 3]) -> Markup {
@@ -216,9 +162,7 @@ fn party(cx: &Context, role: &str, [name, address, vat_number]: [&str; 3]) -> Ma
 fn amounts(cx: &Context, document: &api::Invoice) -> Markup {
     let percent = |ppm: u32| format!("{}%", f64::from(ppm) / 10_000.0);
     let describe = |line: &api::InvoiceLine| {
-        cx.text(&format!("orders.invoice.line.{}", line.kind))
-            .unwrap_or("{name}")
-            .replace("{name}", &line.description)
+        cx.text(&format!("orders.invoice.line.{}", line.kind)).unwrap_or("{name}").replace("{name}", &line.description)
     };
     html! {
         table {

@@ -34,22 +34,15 @@ impl Entry {
         // `gift_place` is the position of a ticket that this person received as a gift, or 0 for their own order.
         let (path, mut summary) = if listed.gift_place > 0 && listed.order_url.is_empty() {
             // A transfer at the counter stores no link.
-            let given = tickets(cx, event_id, link.id(), vec![listed.gift_place])
-                .await
-                .unwrap_or_default();
-            let path = given
-                .first()
-                .map_or_else(|| "/orders".into(), |it| link.ticket(it).path(cx));
+            let given = tickets(cx, event_id, link.id(), vec![listed.gift_place]).await.unwrap_or_default();
+            let path = given.first().map_or_else(|| "/orders".into(), |it| link.ticket(it).path(cx));
             (path, cx.t("orders.gift_for_you").to_owned())
         } else if listed.gift_place > 0 {
             let url = &listed.order_url;
             let link = GiftLink::new(event_id, &order.order_id, listed.gift_place, url);
             (link.path(cx, url), cx.t("orders.gift_for_you").to_owned())
         } else {
-            (
-                link.path(cx),
-                cx.tf("orders.number", &[("number", &order.number)]),
-            )
+            (link.path(cx), cx.tf("orders.number", &[("number", &order.number)]))
         };
         if listed.ticket_count > 0 {
             let count = cx.tn("orders.tickets", listed.ticket_count);
@@ -62,30 +55,15 @@ impl Entry {
             let tickets = tickets(cx, event_id, order.order_id.clone(), places).await;
             event = Arc::new(at_ticket_time(&event, &tickets.unwrap_or_default()));
         }
-        Entry {
-            event,
-            event_ends_ms,
-            path,
-            summary,
-            ending: no_tickets_texts(cx, &order).map(|[label, _]| label),
-        }
+        Entry { event, event_ends_ms, path, summary, ending: no_tickets_texts(cx, &order).map(|[label, _]| label) }
     }
 
     async fn from_link(cx: &Context, link: OrderLink) -> Option<Entry> {
-        let request = api::GetOrderDetailsRequest {
-            event_id: link.event_id,
-            order_id: link.id(),
-            with_actions: false,
-        };
+        let request = api::GetOrderDetailsRequest { event_id: link.event_id, order_id: link.id(), with_actions: false };
         let Ok(details) = cx.call(request).await else {
             return Entry::pending(cx, link).await;
         };
-        link.authorise(
-            cx,
-            &details.contact.unwrap_or_default(),
-            details.email_changes,
-        )
-        .ok()?;
+        link.authorise(cx, &details.contact.unwrap_or_default(), details.email_changes).ok()?;
         let listed = api::ListedOrder {
             event_id: link.event_id,
             order: details.order,
@@ -129,9 +107,7 @@ impl Entry {
 fn order_link(cx: &Context, listed: &api::ListedOrder) -> OrderLink {
     let order_id = listed.order.as_ref().map_or(&[][..], |it| &it.order_id);
     let stored = OrderLink::read(cx, &listed.order_url);
-    stored
-        .unwrap_or_else(|_| OrderLink::emailed(0, &[], listed.email_changes))
-        .related(listed.event_id, order_id)
+    stored.unwrap_or_else(|_| OrderLink::emailed(0, &[], listed.email_changes)).related(listed.event_id, order_id)
 }
 
 pub async fn page(cx: Context) -> Reply {
@@ -141,11 +117,7 @@ pub async fn page(cx: Context) -> Reply {
     };
     let title = cx.t("orders.title");
     let body = html! { h1 { (title) } (confirmation(&cx)) (body) };
-    Page::new(&cx, title)
-        .narrow()
-        .style("orders.css")
-        .show(body)
-        .await
+    Page::new(&cx, title).narrow().style("orders.css").show(body).await
 }
 
 async fn browser_orders(cx: &Context) -> Markup {
@@ -163,10 +135,7 @@ async fn browser_orders(cx: &Context) -> Markup {
 
 async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
     cx.check_rate_limit(&LISTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
-    let person = Some(api::Person {
-        known_by: Some(api::person::KnownBy::Mail(email.into())),
-        is_verified: true,
-    });
+    let person = Some(api::Person { known_by: Some(api::person::KnownBy::Mail(email.into())), is_verified: true });
     let mut found = cx.call(api::ListOrdersRequest { person }).await?;
     let (all, mut memberships) = (cards::load(cx, email, &found.orders).await, Vec::new());
     for card in &all {
@@ -176,15 +145,10 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
             memberships.push(cards::render(cx, card, &entry.event, &entry.path));
         }
     }
-    found
-        .orders
-        .retain(|it| !all.iter().any(|card| cards::is_in(card, it)));
+    found.orders.retain(|it| !all.iter().any(|card| cards::is_in(card, it)));
     let orders = found.orders.into_iter().enumerate();
-    let entries =
-        join_all(orders.map(|(index, listed)| Entry::load(cx, listed, index < TIMED_ORDERS_MAX)))
-            .await;
-    let (mut upcoming, earlier): (Vec<_>, Vec<_>) =
-        entries.into_iter().partition(Entry::is_upcoming);
+    let entries = join_all(orders.map(|(index, listed)| Entry::load(cx, listed, index < TIMED_ORDERS_MAX))).await;
+    let (mut upcoming, earlier): (Vec<_>, Vec<_>) = entries.into_iter().partition(Entry::is_upcoming);
     let mut on_this_device = recent::all(cx);
     for listed in found.awaited {
         let link = order_link(cx, &listed);
@@ -253,10 +217,7 @@ mod tests {
         let now = now_ms() as i64;
         for (event_ends_ms, expected) in [(0, true), (now + 60_000, true), (now - 60_000, false)] {
             let entry = Entry {
-                event: Arc::new(api::Event {
-                    starts_at_ms: now - 3_600_000,
-                    ..Default::default()
-                }),
+                event: Arc::new(api::Event { starts_at_ms: now - 3_600_000, ..Default::default() }),
                 event_ends_ms,
                 path: String::new(),
                 summary: String::new(),

@@ -43,19 +43,12 @@ pub async fn page(cx: Context) -> Reply {
     let (terms, dates, profile) = join3(terms, season_dates(&cx, &order), profile).await;
     let invoiced = Vec::from_iter(order.details.invoices.first().map(|_| link.event_id));
     let invoices = invoice::links(&cx, order.link, invoiced).await;
-    let view = View {
-        cx: &cx,
-        order: &order,
-        event: &event,
-        path: cx.url(order.link.path(&cx)),
-    };
+    let view = View { cx: &cx, order: &order, event: &event, path: cx.url(order.link.path(&cx)) };
     let has_tickets = !order.tickets.is_empty();
     let is_new = has_tickets && cx.value("done") == "paid";
     let title = match no_tickets_texts(&cx, &order.order) {
         Some([label, _]) => label,
-        None if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => {
-            cx.t("gift_card.yours")
-        }
+        None if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => cx.t("gift_card.yours"),
         None if is_new => cx.t("orders.thanks"),
         None => cx.t("orders.your_tickets"),
     };
@@ -97,9 +90,7 @@ pub async fn page(cx: Context) -> Reply {
             }
         }
     };
-    let page = Page::new(&cx, format!("{title} · {}", cx.title(&event)))
-        .event(link.event_id)
-        .style("orders.css");
+    let page = Page::new(&cx, format!("{title} · {}", cx.title(&event))).event(link.event_id).style("orders.css");
     let page = if is_new { page.step(3) } else { page };
     page.show(body).await
 }
@@ -166,26 +157,14 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
 
 /// Links to the orders that this one's tickets were exchanged for.
 async fn successors(cx: &Context, order: &Order) -> Markup {
-    let same_date = order
-        .order
-        .successor_order_ids
-        .iter()
-        .map(|id| (order.link.event_id, id));
-    let other_dates = order
-        .details
-        .other_dates
-        .iter()
-        .map(|it| (it.event_id, &it.order_id));
+    let same_date = order.order.successor_order_ids.iter().map(|id| (order.link.event_id, id));
+    let other_dates = order.details.other_dates.iter().map(|it| (it.event_id, &it.order_id));
     let (successors, mut links) = (Vec::from_iter(same_date.chain(other_dates)), Vec::new());
     for (event_id, order_id) in successors {
         // Changing the email address revokes older links. If the successor's contact has been erased since such a
         // change, nothing shows whether this link should still open it, so it is omitted.
         if order.details.email_changes > 0 {
-            let request = api::GetOrderDetailsRequest {
-                event_id,
-                order_id: order_id.clone(),
-                with_actions: false,
-            };
+            let request = api::GetOrderDetailsRequest { event_id, order_id: order_id.clone(), with_actions: false };
             let details = cx.call(request).await;
             if !details.is_ok_and(|it| it.contact.is_some() || it.email_changes == 0) {
                 continue;
@@ -228,10 +207,7 @@ async fn basket_parts(cx: &Context, order: &Order) -> Markup {
 /// Shows what the order's buying group still needs, and its link.
 async fn invitation(cx: &Context, order: &Order, event: &api::Event) -> Markup {
     let (event_id, group) = (order.link.event_id, order.details.group.clone());
-    if !order.details.is_waiting_for_group
-        || group.is_empty()
-        || no_tickets_texts(cx, &order.order).is_some()
-    {
+    if !order.details.is_waiting_for_group || group.is_empty() || no_tickets_texts(cx, &order.order).is_some() {
         return Markup::default();
     }
     let query = serde_urlencoded::to_string([("group", &group)]).unwrap_or_default();
@@ -251,21 +227,13 @@ async fn season_dates(cx: &Context, order: &Order) -> Markup {
     if event_id == 0 {
         return Markup::default();
     }
-    let request = |with_orders: bool| api::GetSeasonRequest {
-        event_id,
-        order_id: link.id(),
-        with_orders,
-    };
+    let request = |with_orders: bool| api::GetSeasonRequest { event_id, order_id: link.id(), with_orders };
     // The links must not depend on every date being available.
     let season = match cx.call(request(true)).await {
         Ok(season) => season,
         Err(_) => cx.call(request(false)).await.unwrap_or_default(),
     };
-    let total: Option<i64> = season
-        .parts
-        .iter()
-        .map(|part| Some(part.order.as_ref()?.price.as_ref()?.total))
-        .sum();
+    let total: Option<i64> = season.parts.iter().map(|part| Some(part.order.as_ref()?.price.as_ref()?.total)).sum();
     let parts = season.parts.into_iter();
     let mut events = join_all(parts.map(|part| event(cx, part.event_id))).await;
     events.sort_by_key(|event| event.starts_at_ms);
@@ -416,8 +384,7 @@ impl View<'_> {
         };
         let row = |label: &str, amount: i64| html! { @if amount != 0 { div { dt { (label) } dd { (order.money(cx, amount)) } } } };
         let tickets: i64 = price.tickets.iter().map(|ticket| ticket.price).sum();
-        let is_tax_added =
-            price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
+        let is_tax_added = price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
         let refund_due = details.payment.as_ref().map_or(0, |it| it.refund_due);
         let pending_refund = (refund_due + details.refund_due_elsewhere).min(details.returned);
         let has_changed = details.returned > 0 || !order.order.successor_order_ids.is_empty();

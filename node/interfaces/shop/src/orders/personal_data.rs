@@ -10,10 +10,7 @@ const REQUESTS: Limit = Limit::new("personal_data", 10, Duration::from_secs(3_60
 
 fn rate_limited_person(cx: &Context, email: &str) -> Result<Option<api::Person>, Error> {
     cx.check_rate_limit(&REQUESTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
-    Ok(Some(api::Person {
-        known_by: Some(api::person::KnownBy::Mail(email.into())),
-        is_verified: true,
-    }))
+    Ok(Some(api::Person { known_by: Some(api::person::KnownBy::Mail(email.into())), is_verified: true }))
 }
 
 pub async fn export(cx: Context) -> Reply {
@@ -21,9 +18,7 @@ pub async fn export(cx: Context) -> Reply {
         return cx.redirect("/orders");
     };
     let person = rate_limited_person(&cx, &email)?;
-    let request = api::ListOrdersRequest {
-        person: person.clone(),
-    };
+    let request = api::ListOrdersRequest { person: person.clone() };
     let listed = cx.call(request).await?;
     let mut orders = Vec::new();
     for listed in listed.orders {
@@ -42,9 +37,12 @@ pub async fn export(cx: Context) -> Reply {
             }));
         }
     }
-    let awaited = Vec::from_iter(listed.awaited.into_iter().map(|it| {
-        json!({ "event_id": it.event_id, "order_id": id(&it.order.unwrap_or_default().order_id) })
-    }));
+    let awaited = Vec::from_iter(
+        listed
+            .awaited
+            .into_iter()
+            .map(|it| json!({ "event_id": it.event_id, "order_id": id(&it.order.unwrap_or_default().order_id) })),
+    );
     let entries = cx.call(api::ExportSubjectRequest { person }).await?.entries;
     let file = json!({ "email": email, "orders": orders, "awaited_payments": awaited, "personal_data": Vec::from_iter(entries.iter().map(entry)) });
     Ok(Response::new("application/json", format!("{file:#}\n")).download("my-data.json"))
@@ -109,9 +107,5 @@ pub async fn erase(cx: Context) -> Reply {
             }))
         }
     };
-    Page::new(&cx, title)
-        .narrow()
-        .status(if cx.is_post() { 422 } else { 200 })
-        .show(body)
-        .await
+    Page::new(&cx, title).narrow().status(if cx.is_post() { 422 } else { 200 }).show(body).await
 }

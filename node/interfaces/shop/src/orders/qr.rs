@@ -33,10 +33,7 @@ pub fn rotating_code(rotating: &api::RotatingCode, now_ms: u64, label: &str) -> 
 fn code_at(rotating: &api::RotatingCode, now_ms: u64) -> Option<String> {
     let period_ms = u64::from(rotating.period_ms);
     let counter = now_ms.checked_div(period_ms)?;
-    let key = hmac::Key::new(
-        hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY,
-        &hex::decode(&rotating.key).ok()?,
-    );
+    let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, &hex::decode(&rotating.key).ok()?);
     let tag = hmac::sign(&key, &counter.to_be_bytes());
     let hash = tag.as_ref();
     // The dynamic truncation of RFC 4226, to eight digits.
@@ -92,10 +89,7 @@ mod tests {
 
     #[test]
     fn row_is_traced_as_runs() {
-        for (row, expected) in [
-            ("#.#.", "h1m1 0h1m1 0"),
-            ("..........###########..#", "m10 0h11m2 0h1"),
-        ] {
+        for (row, expected) in [("#.#.", "h1m1 0h1m1 0"), ("..........###########..#", "m10 0h11m2 0h1")] {
             let (row, mut path) = (Vec::from_iter(row.chars().map(|it| it == '#')), Vec::new());
             trace(&row, &mut vec![0; row.len()], &mut path);
             assert_eq!(path, expected.as_bytes());
@@ -105,16 +99,12 @@ mod tests {
     #[test]
     fn rotating_code_follows_rfc_6238() {
         let rotating = api::RotatingCode {
-            value_pattern: "4294967295-65535-65535-9f3a21.{totp_value_0}.{totp_timestamp_seconds}"
-                .into(),
+            value_pattern: "4294967295-65535-65535-9f3a21.{totp_value_0}.{totp_timestamp_seconds}".into(),
             key: hex::encode("12345678901234567890"),
             period_ms: 30_000,
         };
         let code = code_at(&rotating, 1_111_111_109_000).unwrap();
         assert!(code.ends_with(".07081804.1111111080"));
-        assert!(
-            rotating_code(&rotating, 1_111_111_109_000, "").is_some(),
-            "the longest code fits"
-        );
+        assert!(rotating_code(&rotating, 1_111_111_109_000, "").is_some(), "the longest code fits");
     }
 }

@@ -8,9 +8,7 @@ const ORDERS_MAX: usize = 8;
 
 /// Returns the orders, newest first.
 pub fn all(cx: &Context) -> Vec<OrderLink> {
-    cx.cookie(COOKIE)
-        .and_then(|token| cx.unseal(COOKIE, token).ok())
-        .unwrap_or_default()
+    cx.cookie(COOKIE).and_then(|token| cx.unseal(COOKIE, token).ok()).unwrap_or_default()
 }
 
 pub fn add(cx: &Context, link: OrderLink) {

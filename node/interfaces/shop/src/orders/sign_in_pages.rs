@@ -14,11 +14,7 @@ const CODE_LENGTH: usize = 10;
 
 /// Limits sign-in emails per address. Its owner is never locked out, because the codes already sent still work.
 const EMAILS: Limit = Limit::new("sign_in_emails", 3, Duration::from_secs(VALID_MINUTES * 60));
-const GUESSES: Limit = Limit::new(
-    "sign_in_guesses",
-    10,
-    Duration::from_secs(VALID_MINUTES * 60),
-);
+const GUESSES: Limit = Limit::new("sign_in_guesses", 10, Duration::from_secs(VALID_MINUTES * 60));
 
 /// A sign-in attempt. The browser gets a token that opens the code page, and only the email has one that opens the link
 /// page.
@@ -55,16 +51,12 @@ fn event_id(cx: &Context) -> u64 {
 
 /// Returns the page to open after the sign-in. Only the shop's own paths are accepted, which prevents open redirects.
 fn next(cx: &Context) -> String {
-    Some(cx.value("next"))
-        .filter(|path| is_own_page(path))
-        .map_or_else(|| cx.url("/orders"), String::from)
+    Some(cx.value("next")).filter(|path| is_own_page(path)).map_or_else(|| cx.url("/orders"), String::from)
 }
 
 fn is_own_page(path: &str) -> bool {
     path.len() <= sign_in::NEXT_BYTES_MAX
-        && path
-            .bytes()
-            .all(|byte| byte.is_ascii_graphic() && byte != b'\\')
+        && path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\')
         && Language::all().any(|language| path.starts_with(&format!("/{}/", language.code())))
 }
 
@@ -101,20 +93,9 @@ pub async fn send(cx: Context) -> Reply {
     let Some(email) = sign_in::normalize_email(cx.value("email")) else {
         return show_address_page(&cx, Some(cx.t("sign_in.bad_email"))).await;
     };
-    let attempt = Attempt {
-        email,
-        next: next(&cx),
-        event_id: event_id(&cx),
-        minute: now_ms() / MINUTE_MS,
-    };
-    let code_page = format!(
-        "/sign-in/code/{}",
-        cx.seal("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS)
-    );
-    if cx
-        .check_rate_limit(&EMAILS, attempt.email.as_bytes(), 1)
-        .is_err()
-    {
+    let attempt = Attempt { email, next: next(&cx), event_id: event_id(&cx), minute: now_ms() / MINUTE_MS };
+    let code_page = format!("/sign-in/code/{}", cx.seal("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS));
+    if cx.check_rate_limit(&EMAILS, attempt.email.as_bytes(), 1).is_err() {
         return cx.redirect(format!("{code_page}?limited=1"));
     }
     let Err(error) = send_email(&cx, &attempt).await else {
@@ -145,10 +126,7 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
         mail: attempt.email.clone(),
         language: cx.reader_tag(),
         // The token itself never expires. `link_page` checks `minute` instead, so that it can offer a new email.
-        url: cx.absolute_url(format!(
-            "/sign-in/link/{}",
-            cx.seal("sign-in link", attempt, u64::MAX)
-        )),
+        url: cx.absolute_url(format!("/sign-in/link/{}", cx.seal("sign-in link", attempt, u64::MAX))),
         code,
         valid_minutes: VALID_MINUTES as u32,
     };
@@ -158,22 +136,12 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
 
 fn code(cx: &Context, email: &str, minute: u64) -> String {
     let hash = cx.keyed_hash("sign-in code", &[&minute.to_be_bytes(), email.as_bytes()]);
-    hash[..CODE_LENGTH]
-        .iter()
-        .map(|byte| char::from(ALPHABET[usize::from(byte % 32)]))
-        .collect()
+    hash[..CODE_LENGTH].iter().map(|byte| char::from(ALPHABET[usize::from(byte % 32)])).collect()
 }
 
 fn read_code(typed: &str) -> String {
-    let letters = typed
-        .chars()
-        .map(sign_in::half_width)
-        .filter(char::is_ascii_alphanumeric);
-    letters
-        .collect::<String>()
-        .to_ascii_uppercase()
-        .replace('O', "0")
-        .replace(['I', 'L'], "1")
+    let letters = typed.chars().map(sign_in::half_width).filter(char::is_ascii_alphanumeric);
+    letters.collect::<String>().to_ascii_uppercase().replace('O', "0").replace(['I', 'L'], "1")
 }
 
 /// Returns the minutes whose emails are valid. The clock of the instance that sent one may be slightly ahead.
@@ -188,9 +156,7 @@ fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
     let blind = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
     let typed = blind(read_code(cx.value("code")));
     let is_right = valid_minutes(now_ms()).any(|minute| blind(code(cx, email, minute)) == typed);
-    is_right
-        .then_some(())
-        .ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))
+    is_right.then_some(()).ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))
 }
 
 pub(crate) async fn code_page(cx: Context) -> Reply {
@@ -252,10 +218,7 @@ pub(crate) async fn sign_out(cx: Context) -> Reply {
 }
 
 async fn show(cx: &Context, event_id: u64, title: &str, has_failed: bool, body: Markup) -> Reply {
-    let page = Page::new(cx, title)
-        .event(event_id)
-        .narrow()
-        .status(if has_failed { 422 } else { 200 });
+    let page = Page::new(cx, title).event(event_id).narrow().status(if has_failed { 422 } else { 200 });
     page.show(html! { h1 { (title) } (body) }).await
 }
 
@@ -277,13 +240,7 @@ mod tests {
     #[test]
     fn sign_in_leads_only_to_this_shop() {
         assert!(is_own_page("/zh/o/abc/give?place=1"));
-        for path in [
-            "",
-            "//other.example/en/",
-            "https://other.example",
-            "/en/\\other.example",
-            "/en/\r\nx: y",
-        ] {
+        for path in ["", "//other.example/en/", "https://other.example", "/en/\\other.example", "/en/\r\nx: y"] {
             assert!(!is_own_page(path), "{path}");
         }
     }

@@ -35,11 +35,7 @@ async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Opti
     // An exchange moves tickets to a successor order, so search the link's own order first, and then its successors.
     for step in 0..ORDERS_MAX {
         let Some(order_id) = pending.pop() else { break };
-        let request = api::GetOrderDetailsRequest {
-            event_id,
-            order_id: order_id.clone(),
-            with_actions,
-        };
+        let request = api::GetOrderDetailsRequest { event_id, order_id: order_id.clone(), with_actions };
         let details = match cx.call(request).await {
             Err(refusal) if refusal.is("UNKNOWN_ORDER") => continue,
             details => details?,
@@ -49,13 +45,11 @@ async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Opti
             let url = recipient.map_or(&it.recipient_url, |contact| &contact.order_url);
             // A ticket that staff transferred has no stored link, so its recipient signs in.
             let is_signed_in = |to: &api::Contact| {
-                sign_in::email(cx)
-                    .is_some_and(|email| sign_in::normalize_email(&to.mail) == Some(email))
+                sign_in::email(cx).is_some_and(|email| sign_in::normalize_email(&to.mail) == Some(email))
             };
             url.is_empty() && it.place == link.place && recipient.is_some_and(is_signed_in)
                 || last_segment(url) == cx.param("token")
-                || renewed_link
-                    .is_some_and(|link| link.replaces(url) || link.was_accepted_as(cx, url))
+                || renewed_link.is_some_and(|link| link.replaces(url) || link.was_accepted_as(cx, url))
         });
         let gift_place = gift.map(|ticket| ticket.place);
         // A gift is recognised by its recipient's stored link, also in the orders that exchanges created. Any other
@@ -66,23 +60,15 @@ async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Opti
             if let Some(ticket) = tickets.pop() {
                 let place = order_link::ticket_position(&ticket);
                 let actions = details.tickets.iter().find(|it| it.place == place);
-                let gift = actions
-                    .and_then(|it| it.gift.clone())
-                    .filter(|_| gift_place.is_some() || ticket.is_given);
-                let mut found = Lookup {
-                    order_id,
-                    details,
-                    ticket,
-                    gift,
-                };
+                let gift = actions.and_then(|it| it.gift.clone()).filter(|_| gift_place.is_some() || ticket.is_given);
+                let mut found = Lookup { order_id, details, ticket, gift };
                 if found.is_invitation() {
                     (found.ticket.code, found.ticket.rotating) = (String::new(), None);
                     found.ticket.season_code.clear();
                     return Ok(Some(found));
                 }
                 let is_valid = found.ticket.rotating.is_some()
-                    && (gift_place.is_some() && found.ticket.is_given
-                        || found.ticket.generation == link.generation);
+                    && (gift_place.is_some() && found.ticket.is_given || found.ticket.generation == link.generation);
                 return Ok(is_valid.then_some(found));
             }
         }
@@ -100,12 +86,7 @@ pub async fn page(cx: Context) -> Reply {
     if found.is_invitation() {
         return cx.redirect(format!("/t/{}/gift", cx.param("token")));
     }
-    let Lookup {
-        details,
-        ticket,
-        gift,
-        ..
-    } = found;
+    let Lookup { details, ticket, gift, .. } = found;
     let buttons = html! {
         (ticket_card::wallet_buttons(&cx, &details, cx.path()))
         button.button.small.js-only type="button" data-copy={ (cx.origin()) (cx.path()) } data-done=(cx.t("orders.copied")) {
@@ -167,26 +148,17 @@ async fn invalid_page(cx: &Context, event: &api::Event) -> Reply {
         p.lead { @if event.cancelled { (cx.t("orders.event_cancelled")) } @else { (cx.t("orders.ticket.gone_hint")) } }
         p { a.button href=(cx.url("/orders")) { (cx.t("orders.find")) } }
     };
-    Page::new(cx, title)
-        .event(event.event_id)
-        .narrow()
-        .status(410)
-        .show(body)
-        .await
+    Page::new(cx, title).event(event.event_id).narrow().status(410).show(body).await
 }
 
 /// Serves the service worker from beside the tickets, which makes them its default scope.
 pub async fn worker(_: Context) -> Reply {
     let script = crate::assets::content("ticket-worker.js").ok_or(Error::NotFound)?;
-    Ok(Response::new("text/javascript; charset=utf-8", script)
-        .header("service-worker-allowed", "/"))
+    Ok(Response::new("text/javascript; charset=utf-8", script).header("service-worker-allowed", "/"))
 }
 
 /// Returns the event, the order and the place of a ticket for which a wallet is offered.
-async fn for_wallet(
-    cx: &Context,
-    is_offered: fn(&Lookup) -> bool,
-) -> Result<(u64, Bytes, u32), Error> {
+async fn for_wallet(cx: &Context, is_offered: fn(&Lookup) -> bool) -> Result<(u64, Bytes, u32), Error> {
     let link = TicketLink::read(cx)?;
     cx.check_rate_limit(&PASSES, cx.param("token").as_bytes(), 1)?;
     let found = find(cx, link, false).await?.ok_or(Error::ExpiredLink)?;
@@ -198,30 +170,17 @@ async fn for_wallet(
 }
 
 pub(crate) async fn apple_pass(cx: Context) -> Reply {
-    let (event_id, order_id, place) =
-        for_wallet(&cx, |found| found.details.has_apple_wallet).await?;
-    let request = api::GetApplePassRequest {
-        language: cx.reader_tag(),
-        event_id,
-        order_id,
-        place,
-        ..Default::default()
-    };
+    let (event_id, order_id, place) = for_wallet(&cx, |found| found.details.has_apple_wallet).await?;
+    let request =
+        api::GetApplePassRequest { language: cx.reader_tag(), event_id, order_id, place, ..Default::default() };
     let pass = cx.call(request).await?;
-    Ok(Response::new("application/vnd.apple.pkpass", pass.pkpass)
-        .download(&format!("ticket-{place}.pkpass")))
+    Ok(Response::new("application/vnd.apple.pkpass", pass.pkpass).download(&format!("ticket-{place}.pkpass")))
 }
 
 pub(crate) async fn google_pass(cx: Context) -> Reply {
-    let (event_id, order_id, place) =
-        for_wallet(&cx, |found| found.details.has_google_wallet).await?;
-    let request = api::GetGooglePassRequest {
-        language: cx.reader_tag(),
-        event_id,
-        order_id,
-        place,
-        ..Default::default()
-    };
+    let (event_id, order_id, place) = for_wallet(&cx, |found| found.details.has_google_wallet).await?;
+    let request =
+        api::GetGooglePassRequest { language: cx.reader_tag(), event_id, order_id, place, ..Default::default() };
     let pass = cx.call(request).await?;
     Ok(Response::redirect(&pass.save_url))
 }

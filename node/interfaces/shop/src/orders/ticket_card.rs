@@ -20,9 +20,7 @@ pub fn card(
     let included = Vec::from_iter(additions.map(|seat| cx.seats(event, seat, false)));
     let when = cx.event_dates(&at_ticket_time(event, std::slice::from_ref(ticket)));
     let buyer = if ticket.holder.is_empty() { buyer } else { "" };
-    let entry = ticket
-        .entry
-        .filter(|it| ticket.slot_starts_ms > 0 && it.from_ms > 0 && it.until_ms > 0);
+    let entry = ticket.entry.filter(|it| ticket.slot_starts_ms > 0 && it.from_ms > 0 && it.until_ms > 0);
     let entry = entry.map(|it| {
         let (bounds, zone) = ([it.from_ms, it.until_ms], event.time_zone.as_str());
         if cx.date(it.from_ms, zone) == cx.date(it.until_ms, zone) {
@@ -64,10 +62,7 @@ pub fn card(
 
 /// Renders a ticket that is a gift card worth `value`.
 pub fn gift_card(cx: &Context, event: &api::Event, ticket: &api::Ticket, value: &str) -> Markup {
-    let (code, path) = (
-        &ticket.gift_card_code,
-        format!("/e/{}/gift-card", event.event_id),
-    );
+    let (code, path) = (&ticket.gift_card_code, format!("/e/{}/gift-card", event.event_id));
     html! {
         article.ticket {
             header {
@@ -100,11 +95,7 @@ pub fn type_name(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> Stri
 }
 
 /// `path` is the ticket's page. The links need no cookie, because phones fetch passes outside the browser.
-pub(crate) fn wallet_buttons(
-    cx: &Context,
-    details: &api::GetOrderDetailsResponse,
-    path: &str,
-) -> Markup {
+pub(crate) fn wallet_buttons(cx: &Context, details: &api::GetOrderDetailsResponse, path: &str) -> Markup {
     html! {
         @if details.has_apple_wallet {
             a.button.small href={ (path) "/apple" } { (ui::icon("wallet")) (cx.t("orders.ticket.apple")) }
@@ -116,21 +107,10 @@ pub(crate) fn wallet_buttons(
 }
 
 /// Renders notices about anything that would block entry, a changed date, and in-app browsers.
-pub fn warnings(
-    cx: &Context,
-    event: &api::Event,
-    details: &api::GetOrderDetailsResponse,
-) -> Markup {
+pub fn warnings(cx: &Context, event: &api::Event, details: &api::GetOrderDetailsResponse) -> Markup {
     let agent = cx.header("user-agent").unwrap_or_default();
-    let is_in_app = [
-        "MicroMessenger",
-        "AlipayClient",
-        "Instagram",
-        "FBAV",
-        "; wv)",
-    ]
-    .iter()
-    .any(|app| agent.contains(app));
+    let is_in_app =
+        ["MicroMessenger", "AlipayClient", "Instagram", "FBAV", "; wv)"].iter().any(|app| agent.contains(app));
     html! {
         @if details.has_new_seats && !details.is_event_cancelled && !details.tickets.is_empty() {
             (ui::notice(Tone::Info, cx.tf("orders.new_seats", &[("venue", &event.venue)])))

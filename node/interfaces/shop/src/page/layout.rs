@@ -45,19 +45,13 @@ impl Layout {
         let source = Source {
             language: cx.language().code(),
             event_id,
-            name: if profile.name.is_empty() {
-                cx.t("core.shop")
-            } else {
-                profile.name.as_str()
-            },
+            name: if profile.name.is_empty() { cx.t("core.shop") } else { profile.name.as_str() },
             email: &profile.email,
             logo_id: &profile.logo_id,
             color: &profile.color,
             languages: &profile.languages,
         };
-        LAYOUTS.get(cache::key(&source), || {
-            Arc::new(source.render(cx, Language::offered(profile)))
-        })
+        LAYOUTS.get(cache::key(&source), || Arc::new(source.render(cx, Language::offered(profile))))
     }
 
     /// `target` is the page's path and query, without its language.

@@ -32,11 +32,7 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
     // with room for the whole party. `false` sorts first.
     let checked = available.min_by_key(|entry| {
         let wanted = form.choice.area;
-        (
-            entry.area != wanted,
-            is_wheelchair(entry.area) != is_wheelchair(wanted),
-            entry.tickets < quantity,
-        )
+        (entry.area != wanted, is_wheelchair(entry.area) != is_wheelchair(wanted), entry.tickets < quantity)
     });
     let checked = checked.map(|entry| entry.area);
     html! {
@@ -73,11 +69,8 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
 }
 
 fn is_closed(form: &Form<'_>, entry: &Entry<'_>) -> bool {
-    let parts = form.sale.offer.categories[entry.category as usize]
-        .sections
-        .iter();
-    form.sale
-        .are_closed(parts.filter(|it| entry.section.map_or(it.has_seats, |own| own == it.section)))
+    let parts = form.sale.offer.categories[entry.category as usize].sections.iter();
+    form.sale.are_closed(parts.filter(|it| entry.section.map_or(it.has_seats, |own| own == it.section)))
 }
 
 /// Explains how seats are found, and lets a party agree to sit apart.
@@ -97,14 +90,9 @@ pub fn options(form: &Form<'_>) -> Markup {
 /// count as available, because a new choice replaces them.
 fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
     let (cx, offer) = (form.cx, &form.sale.offer);
-    let categories = || {
-        (0_u32..)
-            .zip(&offer.categories)
-            .filter(|(index, _)| form.sells(*index))
-    };
+    let categories = || (0_u32..).zip(&offer.categories).filter(|(index, _)| form.sells(*index));
     let held = |category: u32| {
-        let in_category =
-            |seat: &api::SeatRef| plan.and_then(|plan| plan.category(*seat)) == Some(category);
+        let in_category = |seat: &api::SeatRef| plan.and_then(|plan| plan.category(*seat)) == Some(category);
         form.held().filter(in_category).count() as u32
     };
     let mut entries = Vec::new();
@@ -120,20 +108,12 @@ fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
             _ => String::new(),
         };
         let name = form.name(&category.name);
-        entries.push(Entry {
-            area: Area::Category(index),
-            category: index,
-            section: None,
-            name,
-            hint,
-            tickets,
-        });
+        entries.push(Entry { area: Area::Category(index), category: index, section: None, name, hint, tickets });
     }
     // An event with passes, add-ons or time slots (`has_inventory`) sells its standing areas in another picker. They
     // are listed here only if the quantity is fixed.
     if !offer.has_inventory || form.picker.quantity.is_some() {
-        for (category, area) in standing_areas(offer).filter(|(category, _)| form.sells(*category))
-        {
+        for (category, area) in standing_areas(offer).filter(|(category, _)| form.sells(*category)) {
             let section = area.section;
             let name = form.sale.section_name(section);
             entries.push(Entry {
@@ -142,24 +122,18 @@ fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
                 section: Some(section),
                 name: form.name(name.map_or("", String::as_str)),
                 hint: cx.t("seats.standing").to_owned(),
-                tickets: area.tickets
-                    + form.held().filter(|seat| seat.section == section).count() as u32,
+                tickets: area.tickets + form.held().filter(|seat| seat.section == section).count() as u32,
             });
         }
     }
-    let accessible: Vec<_> = categories()
-        .filter(|(_, category)| category.has_accessible)
-        .collect();
+    let accessible: Vec<_> = categories().filter(|(_, category)| category.has_accessible).collect();
     entries.extend(accessible.iter().map(|(index, category)| Entry {
         // Name the category only if there is a choice, because companions may have to sit in another one.
         area: Area::Wheelchair((accessible.len() > 1).then_some(*index)),
         category: *index,
         section: None,
         name: cx.t("seats.wheelchair"),
-        hint: cx.tf(
-            "seats.wheelchair_hint",
-            &[("category", &form.name(&category.name))],
-        ),
+        hint: cx.tf("seats.wheelchair_hint", &[("category", &form.name(&category.name))]),
         tickets: category.accessible_tickets + held(*index),
     }));
     entries

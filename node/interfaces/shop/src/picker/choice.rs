@@ -40,9 +40,7 @@ impl Area {
     fn parse(text: &str) -> Area {
         match text.split_at_checked(1) {
             Some(("w", category)) => Area::Wheelchair(category.parse().ok()),
-            Some(("s", section)) => section
-                .parse()
-                .map_or(Area::Anywhere, |section| Area::Standing { section }),
+            Some(("s", section)) => section.parse().map_or(Area::Anywhere, |section| Area::Standing { section }),
             _ => text.parse().map_or(Area::Anywhere, Area::Category),
         }
     }
@@ -93,27 +91,17 @@ impl Choice {
                 "list" => View::List,
                 _ => View::Best,
             },
-            area: if cx.has("wheelchair") {
-                Area::Wheelchair(None)
-            } else {
-                Area::parse(cx.value("category"))
-            },
+            area: if cx.has("wheelchair") { Area::Wheelchair(None) } else { Area::parse(cx.value("category")) },
             seats,
             quantity: cx.number("quantity").unwrap_or(0),
             allow_split: cx.has("split"),
             is_browsing: cx.has("show"),
-            params: params
-                .map(|name| (name, cx.value(name).to_owned()))
-                .collect(),
+            params: params.map(|name| (name, cx.value(name).to_owned())).collect(),
         }
     }
 
     pub fn count(&self) -> u32 {
-        if self.view == View::Best {
-            self.quantity
-        } else {
-            self.seats.len() as u32
-        }
+        if self.view == View::Best { self.quantity } else { self.seats.len() as u32 }
     }
 
     /// Returns the lines of a hold, without ticket types. If there are none, redirect to [`Choice::url`].
@@ -134,15 +122,9 @@ impl Choice {
                 allow_split: self.allow_split && !matches!(area, Area::Wheelchair(_)),
                 ..Default::default()
             }),
-            _ => Line::Seats(api::ChosenSeats {
-                seats: self.seats.clone(),
-                ..Default::default()
-            }),
+            _ => Line::Seats(api::ChosenSeats { seats: self.seats.clone(), ..Default::default() }),
         };
-        vec![api::HoldLine {
-            line: Some(line),
-            tickets: Vec::new(),
-        }]
+        vec![api::HoldLine { line: Some(line), tickets: Vec::new() }]
     }
 
     /// Returns the address of the picker at `url` with this choice.
@@ -156,10 +138,7 @@ impl Choice {
         fields.extend_from_slice(&self.params);
         fields.extend(self.seats.iter().map(|seat| ("seat", seat_value(*seat))));
         let separator = if url.contains('?') { '&' } else { '?' };
-        format!(
-            "{url}{separator}{}",
-            serde_urlencoded::to_string(fields).unwrap_or_default()
-        )
+        format!("{url}{separator}{}", serde_urlencoded::to_string(fields).unwrap_or_default())
     }
 }
 
@@ -170,10 +149,7 @@ pub(crate) fn seat_value(seat: api::SeatRef) -> String {
 
 fn parse_seat(text: &str) -> Option<api::SeatRef> {
     let (section, seat) = text.split_once('.')?;
-    Some(api::SeatRef {
-        section: section.parse().ok()?,
-        seat: seat.parse().ok()?,
-    })
+    Some(api::SeatRef { section: section.parse().ok()?, seat: seat.parse().ok()? })
 }
 
 #[cfg(test)]
@@ -183,13 +159,7 @@ mod tests {
     #[test]
     fn areas_survive_a_form() {
         let standing = Area::Standing { section: 7 };
-        for area in [
-            Area::Anywhere,
-            Area::Category(12),
-            Area::Wheelchair(None),
-            Area::Wheelchair(Some(0)),
-            standing,
-        ] {
+        for area in [Area::Anywhere, Area::Category(12), Area::Wheelchair(None), Area::Wheelchair(Some(0)), standing] {
             assert_eq!(Area::parse(&area.value()), area);
         }
         for text in ["池座", "s", "-1", "99999999999"] {

@@ -13,8 +13,7 @@ pub fn render(form: &Form<'_>, seats: &Seats, listed: &[api::SeatRef]) -> Markup
     let name = |seat| plan.seat_name(cx, &form.sale.event, seat);
     let chosen = form.choice.seats.iter().copied();
     let valid = chosen.filter(|seat| plan.seat(*seat).is_some());
-    let (mut shown, taken): (Vec<_>, Vec<_>) =
-        valid.partition(|seat| seats.available.contains(*seat));
+    let (mut shown, taken): (Vec<_>, Vec<_>) = valid.partition(|seat| seats.available.contains(*seat));
     let mut messages = Vec::new();
     for (at, seat) in taken.into_iter().enumerate() {
         messages.push(cx.tf("seats.taken", &[("seat", &name(seat))]));

@@ -14,8 +14,7 @@ pub(crate) async fn check_companions(
     plan: &Plan,
     seats: &[api::SeatRef],
 ) -> Result<(), Error> {
-    let is_wheelchair =
-        |seat: api::SeatRef| plan.seat(seat).is_some_and(|(_, seat)| seat.accessible);
+    let is_wheelchair = |seat: api::SeatRef| plan.seat(seat).is_some_and(|(_, seat)| seat.accessible);
     for &chosen in seats {
         let is_accompanied = seats.iter().any(|other| {
             other.section == chosen.section
@@ -26,16 +25,10 @@ pub(crate) async fn check_companions(
             continue;
         }
         let available = Availability::load(cx, sale.event.event_id, &sale.offer).await?;
-        let beside = [chosen.seat.wrapping_sub(1), chosen.seat + 1]
-            .map(|seat| api::SeatRef { seat, ..chosen });
-        if beside
-            .into_iter()
-            .any(|seat| is_wheelchair(seat) && available.contains(seat))
-        {
+        let beside = [chosen.seat.wrapping_sub(1), chosen.seat + 1].map(|seat| api::SeatRef { seat, ..chosen });
+        if beside.into_iter().any(|seat| is_wheelchair(seat) && available.contains(seat)) {
             let name = plan.seat_name(cx, &sale.event, chosen);
-            return Err(Error::Invalid(
-                cx.tf("seats.companion_alone", &[("seat", &name)]),
-            ));
+            return Err(Error::Invalid(cx.tf("seats.companion_alone", &[("seat", &name)])));
         }
     }
     Ok(())

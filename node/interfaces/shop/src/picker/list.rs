@@ -19,9 +19,7 @@ struct Part<'a> {
 
 impl Part<'_> {
     fn seats(&self) -> impl Iterator<Item = (api::SeatRef, &api::Seat)> {
-        self.rows
-            .iter()
-            .flat_map(|(first, row)| seats_of(self.section, *first, row))
+        self.rows.iter().flat_map(|(first, row)| seats_of(self.section, *first, row))
     }
 }
 
@@ -31,29 +29,17 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> (Markup, Vec<api::SeatRef>) {
     let parts = parts(form, seats);
     let with_choice = || {
         let chosen = form.choice.seats.first()?;
-        parts
-            .iter()
-            .position(|part| part.seats().any(|(seat, _)| seat == *chosen))
+        parts.iter().position(|part| part.seats().any(|(seat, _)| seat == *chosen))
     };
-    let requested = cx
-        .number("part")
-        .map(|at| at as usize)
-        .filter(|at| *at < parts.len());
+    let requested = cx.number("part").map(|at| at as usize).filter(|at| *at < parts.len());
     // Show the requested part, else the one with the first chosen seat, else the first with a free seat.
-    let current = requested
-        .or_else(with_choice)
-        .or_else(|| parts.iter().position(|part| part.available > 0))
-        .unwrap_or(0);
+    let current =
+        requested.or_else(with_choice).or_else(|| parts.iter().position(|part| part.available > 0)).unwrap_or(0);
     let Some(part) = parts.get(current) else {
         return (html! {}, Vec::new());
     };
-    let options = parts
-        .iter()
-        .enumerate()
-        .filter(|(at, part)| part.available > 0 || *at == current);
-    let options: Vec<_> = options
-        .map(|(at, part)| (at.to_string(), part.label.clone()))
-        .collect();
+    let options = parts.iter().enumerate().filter(|(at, part)| part.available > 0 || *at == current);
+    let options: Vec<_> = options.map(|(at, part)| (at.to_string(), part.label.clone())).collect();
     let list = html! {
         @if parts.len() > 1 {
             div.part {
@@ -71,16 +57,9 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> (Markup, Vec<api::SeatRef>) {
 fn render_row(form: &Form<'_>, seats: &Seats, section: u32, first: u32, row: &api::Row) -> Markup {
     let cx = form.cx;
     let all = || seats_of(section, first, row);
-    let available = || {
-        all()
-            .filter(|(seat, _)| seats.available.contains(*seat))
-            .map(|(_, seat)| seat)
-    };
+    let available = || all().filter(|(seat, _)| seats.available.contains(*seat)).map(|(_, seat)| seat);
     let categories: BTreeSet<u32> = available().map(|seat| seat.category).collect();
-    let prices: Vec<_> = categories
-        .iter()
-        .map(|category| form.price(*category, Some(section)))
-        .collect();
+    let prices: Vec<_> = categories.iter().map(|category| form.price(*category, Some(section))).collect();
     let name = cx.tf("seats.row", &[("row", &row.label)]);
     let is_open = all().any(|(seat, _)| form.choice.seats.contains(&seat));
     let has_wheelchair = available().any(|seat| seat.accessible);
@@ -116,15 +95,8 @@ fn render_row(form: &Form<'_>, seats: &Seats, section: u32, first: u32, row: &ap
     }
 }
 
-fn seats_of(
-    section: u32,
-    first: u32,
-    row: &api::Row,
-) -> impl Iterator<Item = (api::SeatRef, &api::Seat)> {
-    (first..)
-        .map(move |seat| api::SeatRef { section, seat })
-        .zip(&row.seats)
-        .filter(|(_, seat)| !seat.retired)
+fn seats_of(section: u32, first: u32, row: &api::Row) -> impl Iterator<Item = (api::SeatRef, &api::Seat)> {
+    (first..).map(move |seat| api::SeatRef { section, seat }).zip(&row.seats).filter(|(_, seat)| !seat.retired)
 }
 
 fn parts<'a>(form: &Form<'_>, seats: &'a Seats) -> Vec<Part<'a>> {
@@ -138,29 +110,16 @@ fn parts<'a>(form: &Form<'_>, seats: &'a Seats) -> Vec<Part<'a>> {
             if let (Some((_, first)), Some((_, last))) = (rows.first(), rows.last())
                 && rows.len() < all.len()
             {
-                labels.push(cx.tf(
-                    "seats.rows",
-                    &[("first", &first.label), ("last", &last.label)],
-                ));
+                labels.push(cx.tf("seats.rows", &[("first", &first.label), ("last", &last.label)]));
             }
-            let mut part = Part {
-                section,
-                rows: rows.to_vec(),
-                label: String::new(),
-                available: 0,
-            };
+            let mut part = Part { section, rows: rows.to_vec(), label: String::new(), available: 0 };
             let (mut available, mut categories, mut has_wheelchair) = (0, BTreeSet::new(), false);
-            for (_, seat) in part
-                .seats()
-                .filter(|(seat, _)| seats.available.contains(*seat))
-            {
+            for (_, seat) in part.seats().filter(|(seat, _)| seats.available.contains(*seat)) {
                 available += 1;
                 categories.insert(seat.category);
                 has_wheelchair |= seat.accessible;
             }
-            let prices = categories
-                .into_iter()
-                .filter_map(|category| form.sale.price(category, Some(section)));
+            let prices = categories.into_iter().filter_map(|category| form.sale.price(category, Some(section)));
             if let Some(lowest) = prices.min() {
                 labels.push(cx.tf("seats.from", &[("price", &form.money(lowest))]));
             }

@@ -30,12 +30,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
         Some(_) => format!("/season-seats/{event_id}"),
         None => format!("/seats/{event_id}"),
     };
-    let texts = TEXTS.map(|key| {
-        (
-            key.to_owned(),
-            Value::from(cx.text(&format!("seats.{key}"))),
-        )
-    });
+    let texts = TEXTS.map(|key| (key.to_owned(), Value::from(cx.text(&format!("seats.{key}")))));
     let mut texts = Map::from_iter(texts);
     for (name, key) in [
         ("row", "common.seat.row"),
@@ -46,9 +41,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
         texts.insert(name.into(), cx.language().locale().text(key).into());
     }
     // The map has one label for all standing areas without tickets.
-    if standing_areas(&form.sale.offer)
-        .any(|(_, area)| form.sale.offer.closed_sections.contains(&area.section))
-    {
+    if standing_areas(&form.sale.offer).any(|(_, area)| form.sale.offer.closed_sections.contains(&area.section)) {
         texts["sold_out"] = cx.t("seats.unavailable").into();
     }
     let sold_out: Vec<u32> = standing_areas(&form.sale.offer)
@@ -106,16 +99,9 @@ fn translated_names(form: &Form<'_>, map: &api::SeatMap) -> Value {
     let shapes = map.stage.iter().chain(&map.shapes);
     let labels = shapes.map(|shape| shape.label.as_str());
     let sections = map.sections.iter().map(|section| section.name.as_str());
-    let names = sections
-        .chain(labels)
-        .map(|name| (name, form.name(name)))
-        .filter(|(name, local)| name != local);
+    let names = sections.chain(labels).map(|name| (name, form.name(name))).filter(|(name, local)| name != local);
     let stage = ("Stage", form.cx.t("seats.stage"));
-    [stage]
-        .into_iter()
-        .chain(names)
-        .map(|pair| json!(pair))
-        .collect()
+    [stage].into_iter().chain(names).map(|pair| json!(pair)).collect()
 }
 
 /// Returns pairs of a section and the uploaded picture whose caption is the section's name.
@@ -129,8 +115,5 @@ fn photos(form: &Form<'_>, map: &api::SeatMap) -> Value {
         let path = offer::picture_path(form.picker.event_id, &medium.upload_id);
         Some(json!([section, path]))
     };
-    media
-        .filter(|medium| !medium.upload_id.is_empty())
-        .filter_map(photo)
-        .collect()
+    media.filter(|medium| !medium.upload_id.is_empty()).filter_map(photo).collect()
 }

@@ -50,11 +50,7 @@ pub fn data(form: &Form<'_>) -> Markup {
         categories: categories.collect(),
         max,
         money: cx.script_money(&offer.currency, offer.decimals),
-        texts: Texts {
-            from: cx.t("seats.from"),
-            max: cx.tn("seats.max", max),
-            single: cx.t("seats.single"),
-        },
+        texts: Texts { from: cx.t("seats.from"), max: cx.tn("seats.max", max), single: cx.t("seats.single") },
     };
     ui::json_script("application/json", "picker-data", &picker)
 }

@@ -28,11 +28,7 @@ impl Watches {
 
 impl Availability {
     /// Returns the seats that this shop can sell.
-    pub async fn load(
-        shop: &Shop,
-        event_id: u64,
-        offer: &api::SaleOffer,
-    ) -> Result<Availability, Error> {
+    pub async fn load(shop: &Shop, event_id: u64, offer: &api::SaleOffer) -> Result<Availability, Error> {
         let mut seats = match from_watch(shop, event_id) {
             Some(seats) => seats,
             None => Availability::new(&*snapshot(shop, event_id).await?),
@@ -57,16 +53,10 @@ impl Availability {
     pub fn new(snapshot: &api::GetSeatsResponse) -> Availability {
         let section = |seats: &api::SectionSeats| {
             // Only standing sections have a capacity. They have no individual seats, and so no bits.
-            let count = if seats.capacity > 0 {
-                0
-            } else {
-                seats.seat_count
-            };
+            let count = if seats.capacity > 0 { 0 } else { seats.seat_count };
             let mut bits = vec![u8::MAX; count.div_ceil(8) as usize];
             for taken in [&seats.held, &seats.sold, &seats.blocked] {
-                bits.iter_mut()
-                    .zip(taken)
-                    .for_each(|(bits, taken)| *bits &= !taken);
+                bits.iter_mut().zip(taken).for_each(|(bits, taken)| *bits &= !taken);
             }
             bits
         };
@@ -90,8 +80,7 @@ impl Availability {
     pub(crate) fn intersect(&mut self, other: &Availability) {
         for (at, bits) in self.0.iter_mut().enumerate() {
             let mut others = other.0.get(at).into_iter().flatten();
-            bits.iter_mut()
-                .for_each(|byte| *byte &= others.next().unwrap_or(&0));
+            bits.iter_mut().for_each(|byte| *byte &= others.next().unwrap_or(&0));
         }
     }
 
@@ -109,10 +98,7 @@ impl Availability {
 }
 
 async fn snapshot(shop: &Shop, event_id: u64) -> Result<Arc<api::GetSeatsResponse>, Refusal> {
-    let request = api::GetSeatsRequest {
-        event_id,
-        linearizable: false,
-    };
+    let request = api::GetSeatsRequest { event_id, linearizable: false };
     shop.cached(request, 1).await
 }
 
@@ -143,20 +129,12 @@ fn from_watch(shop: &Shop, event_id: u64) -> Option<Availability> {
 
 async fn follow(shop: &Shop, watches: &Watches, event_id: u64) -> Result<(), Refusal> {
     let snapshot = snapshot(shop, event_id).await?;
-    let request = api::WatchSeatsRequest {
-        event_id,
-        from_revision: snapshot.revision,
-    };
+    let request = api::WatchSeatsRequest { event_id, from_revision: snapshot.revision };
     let mut stream = shop.watch(request).await?;
-    watches
-        .lock()
-        .insert(event_id, Some(Availability::new(&snapshot)));
+    watches.lock().insert(event_id, Some(Availability::new(&snapshot)));
     while let Some(message) = stream.next().await? {
         if let Some(Some(seats)) = watches.lock().get_mut(&event_id) {
-            message
-                .changes
-                .iter()
-                .for_each(|change| seats.apply(change));
+            message.changes.iter().for_each(|change| seats.apply(change));
         }
     }
     Ok(())
@@ -168,10 +146,7 @@ mod tests {
 
     #[test]
     fn changes_update_the_snapshot() {
-        let standing = api::SectionSeats {
-            capacity: 50,
-            ..Default::default()
-        };
+        let standing = api::SectionSeats { capacity: 50, ..Default::default() };
         let seated = api::SectionSeats {
             section: 1,
             seat_count: 16,
@@ -180,24 +155,12 @@ mod tests {
             ..Default::default()
         };
         let sections = vec![standing, seated];
-        let mut seats = Availability::new(&api::GetSeatsResponse {
-            sections,
-            ..Default::default()
-        });
+        let mut seats = Availability::new(&api::GetSeatsResponse { sections, ..Default::default() });
         let (free, held) = (api::SeatState::Free.into(), api::SeatState::Held.into());
         for (section, first, count, to) in [(0, 0, 9, held), (1, 7, 2, held), (1, 0, 1, free)] {
-            seats.apply(&api::SeatsChange {
-                section,
-                first,
-                count,
-                to,
-                ..Default::default()
-            });
+            seats.apply(&api::SeatsChange { section, first, count, to, ..Default::default() });
         }
         assert_eq!(seats.to_bytes(), [0b0111_1101, 0b1111_1110]);
-        assert!(!seats.contains(api::SeatRef {
-            section: 1,
-            seat: 16
-        }));
+        assert!(!seats.contains(api::SeatRef { section: 1, seat: 16 }));
     }
 }

@@ -20,9 +20,8 @@ pub fn encode(map: &api::SeatMap) -> Value {
     let unit = usual_distance(&seats) / STEPS_PER_SEAT;
     let (mut x, mut y, mut number) = (0, 0, 0);
     let delta = |last: &mut i64, next: i64| Value::from(next - std::mem::replace(last, next));
-    let column = |value: &mut dyn FnMut(&api::Seat) -> Value| -> Value {
-        seats.iter().map(|seat| value(seat)).collect()
-    };
+    let column =
+        |value: &mut dyn FnMut(&api::Seat) -> Value| -> Value { seats.iter().map(|seat| value(seat)).collect() };
     // A plain seat number is stored as a delta. Any other label, such as "03" or "2a", is stored as text.
     let numbers = column(&mut |seat| match seat.number.parse::<u32>() {
         Ok(next) if next.to_string() == seat.number => delta(&mut number, next.into()),
@@ -30,14 +29,10 @@ pub fn encode(map: &api::SeatMap) -> Value {
     });
     let retired = map.sections.iter().enumerate().flat_map(|(section, it)| {
         let seats = it.rows.iter().flat_map(|row| &row.seats).enumerate();
-        seats
-            .filter(|(_, it)| it.retired)
-            .map(move |(seat, _)| [section, seat])
+        seats.filter(|(_, it)| it.retired).map(move |(seat, _)| [section, seat])
     });
     let rows = map.sections.iter().flat_map(|section| &section.rows);
-    let labels = rows
-        .map(|it| &it.label)
-        .chain(seats.iter().map(|it| &it.number));
+    let labels = rows.map(|it| &it.label).chain(seats.iter().map(|it| &it.number));
     let words = BTreeSet::from_iter(labels.filter(|it| onsale_locale::names::has_word(it)));
     json!({
         "words": words,
@@ -55,9 +50,7 @@ pub fn encode(map: &api::SeatMap) -> Value {
 
 /// Returns the median distance from a seat to the next.
 pub(crate) fn usual_distance(seats: &[&api::Seat]) -> f64 {
-    let distances = seats
-        .windows(2)
-        .map(|pair| (pair[0].x - pair[1].x).hypot(pair[0].y - pair[1].y));
+    let distances = seats.windows(2).map(|pair| (pair[0].x - pair[1].x).hypot(pair[0].y - pair[1].y));
     let mut distances: Vec<f64> = distances.filter(|distance| *distance > 0.0).collect();
     distances.sort_unstable_by(f64::total_cmp);
     distances.get(distances.len() / 2).copied().unwrap_or(1.0)
@@ -65,15 +58,8 @@ pub(crate) fn usual_distance(seats: &[&api::Seat]) -> f64 {
 
 /// Packs the category above four bits of attributes.
 fn pack_attributes(seat: &api::Seat) -> Value {
-    let bits = [
-        seat.aisle_after,
-        seat.restricted_view,
-        seat.companion,
-        seat.accessible,
-    ];
-    bits.into_iter()
-        .fold(seat.category, |kind, bit| (kind << 1) | u32::from(bit))
-        .into()
+    let bits = [seat.aisle_after, seat.restricted_view, seat.companion, seat.accessible];
+    bits.into_iter().fold(seat.category, |kind, bit| (kind << 1) | u32::from(bit)).into()
 }
 
 fn shape(shape: &api::Shape) -> Value {
@@ -107,23 +93,11 @@ mod tests {
             ..Default::default()
         };
         let seats = (1..).zip(["5", "03", "2a", "1"]).map(seat).collect();
-        let rows = vec![api::Row {
-            label: "A".into(),
-            seats,
-        }];
-        let sections = vec![api::Section {
-            rows,
-            ..Default::default()
-        }];
-        let plan = encode(&api::SeatMap {
-            sections,
-            ..Default::default()
-        });
+        let rows = vec![api::Row { label: "A".into(), seats }];
+        let sections = vec![api::Section { rows, ..Default::default() }];
+        let plan = encode(&api::SeatMap { sections, ..Default::default() });
         assert_eq!(plan["x"], json!([24, 24, 24, 24]));
         assert_eq!(plan["numbers"], json!([5, "03", "2a", -4]));
-        assert_eq!(
-            plan["kinds"],
-            json!([0b1_0001, 0b1_0000, 0b1_0000, 0b1_1000])
-        );
+        assert_eq!(plan["kinds"], json!([0b1_0001, 0b1_0000, 0b1_0000, 0b1_1000]));
     }
 }

@@ -75,9 +75,7 @@ impl Frame {
 
     /// Returns a closed path with at most `corners_max` of the corners.
     pub(crate) fn polygon(&self, corners: &[[f64; 2]], corners_max: usize) -> String {
-        let kept = corners
-            .iter()
-            .step_by(corners.len().div_ceil(corners_max).max(1));
+        let kept = corners.iter().step_by(corners.len().div_ceil(corners_max).max(1));
         let points = kept.map(|it| self.at(*it)).map(|[x, y]| format!("{x} {y}"));
         format!("M{}z", Vec::from_iter(points).join(" "))
     }
@@ -96,9 +94,7 @@ fn areas(map: &api::SeatMap) -> Vec<Vec<[f64; 2]>> {
     });
     let sections = map.sections.iter().filter(|it| !it.retired);
     let all = stage.chain(sections.map(|it| it.outline.as_chunks::<2>().0.to_vec()));
-    all.filter(|it| !it.is_empty())
-        .take(CORNERS_MAX / 4)
-        .collect()
+    all.filter(|it| !it.is_empty()).take(CORNERS_MAX / 4).collect()
 }
 
 pub fn file(map: &api::SeatMap, frame: Frame) -> String {
@@ -106,20 +102,11 @@ pub fn file(map: &api::SeatMap, frame: Frame) -> String {
     let (path, width, cap) = if frame.dot() >= CELL && points.len() <= 5_000 {
         (frame.dots(&points), frame.dot(), "round")
     } else {
-        let cells = points
-            .iter()
-            .map(|it| frame.at(*it))
-            .map(|[x, y]| (y / CELL, x / CELL));
+        let cells = points.iter().map(|it| frame.at(*it)).map(|[x, y]| (y / CELL, x / CELL));
         let (cells, mut path) = (Vec::from_iter(BTreeSet::from_iter(cells)), String::new());
         for run in cells.chunk_by(|a, b| *b == (a.0, a.1 + 1)) {
             let ((y, x), length) = (run[0], run.len() as i32);
-            let _ = write!(
-                path,
-                "M{} {}h{}",
-                x * CELL,
-                y * CELL + CELL / 2,
-                length * CELL
-            );
+            let _ = write!(path, "M{} {}h{}", x * CELL, y * CELL + CELL / 2, length * CELL);
         }
         (path, CELL, "butt")
     };
@@ -151,14 +138,8 @@ mod tests {
                     ..Default::default()
                 })),
             };
-            let sections = vec![api::Section {
-                rows: (0..side).map(row).collect(),
-                ..Default::default()
-            }];
-            let map = api::SeatMap {
-                sections,
-                ..Default::default()
-            };
+            let sections = vec![api::Section { rows: (0..side).map(row).collect(), ..Default::default() }];
+            let map = api::SeatMap { sections, ..Default::default() };
             file(&map, Frame::of_plan(&map))
         };
         assert_eq!(picture(10).matches("h0").count(), 99);

@@ -92,17 +92,11 @@ async fn read(shop: &Shop, key: Key, visitor: Bytes) -> Result<api::Place, Refus
             while let Some(jobs) = queues.take(key) {
                 let (visitors, replies): (Vec<_>, Vec<_>) = jobs.into_iter().unzip();
                 // A replica that lags would report the old place of a visitor who has joined again.
-                let request = api::StatusManyRequest {
-                    event_id,
-                    visitors,
-                    linearizable: true,
-                };
+                let request = api::StatusManyRequest { event_id, visitors, linearizable: true };
                 let next_at = Instant::now() + pause;
                 let result = client.call(request).await;
                 for (at, reply) in replies.into_iter().enumerate() {
-                    let place = result
-                        .as_ref()
-                        .map(|read| read.places.get(at).copied().unwrap_or_default());
+                    let place = result.as_ref().map(|read| read.places.get(at).copied().unwrap_or_default());
                     _ = reply.send(place.map_err(Refusal::clone));
                 }
                 if Instant::now() < next_at {
@@ -147,16 +141,9 @@ pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place,
 async fn join_all(shop: &Shop, event_id: u64, jobs: Vec<Job<api::JoinRequest, api::Place>>) {
     let (joins, replies): (Vec<_>, Vec<_>) = jobs.into_iter().unzip();
     let response = shop.call(api::JoinBatchRequest { event_id, joins }).await;
-    for (reply, result) in replies
-        .into_iter()
-        .zip(response.unwrap_or_default().results)
-    {
-        let refusal = Refusal {
-            reason: result.reason,
-            message: result.message,
-            metadata: result.metadata,
-            ..Refusal::default()
-        };
+    for (reply, result) in replies.into_iter().zip(response.unwrap_or_default().results) {
+        let refusal =
+            Refusal { reason: result.reason, message: result.message, metadata: result.metadata, ..Refusal::default() };
         _ = reply.send(match result.place {
             Some(place) => Ok(place),
             // Repeating these would only add to the load.
@@ -174,11 +161,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn batch_waits_only_while_it_grows_and_has_room() {
-        for (arrivals, expected) in [
-            (0, GATHER_STEP),
-            (1, GATHER_MAX),
-            (BATCH_MAX, Duration::ZERO),
-        ] {
+        for (arrivals, expected) in [(0, GATHER_STEP), (1, GATHER_MAX), (BATCH_MAX, Duration::ZERO)] {
             let (queues, key) = (Queues::<(), ()>::default(), (1, Duration::ZERO));
             let start = Instant::now();
             let arrive = async {
@@ -210,10 +193,7 @@ mod tests {
         assert_eq!(push(), Some(true));
         assert!((1..WAITING_MAX).all(|_| push() == Some(false)));
         assert_eq!(push(), None);
-        assert_eq!(
-            std::iter::from_fn(|| queues.take(key)).count(),
-            WAITING_MAX / BATCH_MAX
-        );
+        assert_eq!(std::iter::from_fn(|| queues.take(key)).count(), WAITING_MAX / BATCH_MAX);
         assert_eq!(push(), Some(true));
     }
 }

@@ -11,19 +11,13 @@ fn service(kind: &str) -> Option<(&'static str, &'static str, &'static [&'static
             "https://challenges.cloudflare.com/turnstile/v0/api.js",
             &["https://challenges.cloudflare.com"],
         ),
-        "hcaptcha" => (
-            "hCaptcha",
-            "https://js.hcaptcha.com/1/api.js",
-            &["https://hcaptcha.com", "https://*.hcaptcha.com"],
-        ),
+        "hcaptcha" => {
+            ("hCaptcha", "https://js.hcaptcha.com/1/api.js", &["https://hcaptcha.com", "https://*.hcaptcha.com"])
+        }
         "recaptcha-v2" | "recaptcha-v3" => (
             "Google",
             "https://www.recaptcha.net/recaptcha/api.js",
-            &[
-                "https://www.recaptcha.net",
-                "https://www.gstatic.com",
-                "https://www.gstatic.cn",
-            ],
+            &["https://www.recaptcha.net", "https://www.gstatic.com", "https://www.gstatic.cn"],
         ),
         _ => return None,
     })
@@ -31,17 +25,9 @@ fn service(kind: &str) -> Option<(&'static str, &'static str, &'static [&'static
 
 pub async fn page(cx: &Context, entry: &Entry, refusal: &Refusal) -> Reply {
     let service = service(refusal.get("captcha"));
-    let answer = if service.is_some() {
-        "captcha"
-    } else {
-        "proof"
-    };
+    let answer = if service.is_some() { "captcha" } else { "proof" };
     let title = cx.t("queue.challenge.title");
-    let mut page = Page::new(cx, title)
-        .event(entry.event_id)
-        .narrow()
-        .style("queue.css")
-        .script("challenge.js");
+    let mut page = Page::new(cx, title).event(entry.event_id).narrow().style("queue.css").script("challenge.js");
     for origin in service.map_or(&[][..], |(_, _, origins)| origins) {
         page = page.allow_origin(origin);
     }

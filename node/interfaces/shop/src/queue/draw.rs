@@ -15,17 +15,8 @@ pub fn place(seed: &[u8], beacon: &[u8], lane: u8, lobby_len: u32, rank: u32) ->
         return rank;
     }
     let mixed = hash(&[b"onsale lobby beacon", seed, beacon]);
-    let seed = if beacon.is_empty() {
-        seed
-    } else {
-        mixed.as_ref()
-    };
-    let key = hash(&[
-        b"onsale lobby lane",
-        seed,
-        &[lane],
-        &lobby_len.to_le_bytes(),
-    ]);
+    let seed = if beacon.is_empty() { seed } else { mixed.as_ref() };
+    let key = hash(&[b"onsale lobby lane", seed, &[lane], &lobby_len.to_le_bytes()]);
     let hasher = SipHasher24::new_with_key(&std::array::from_fn(|at| key.as_ref()[at]));
     let scramble = |round: u8, half: u32, bits: u32| {
         let [a, b, c, d] = half.to_le_bytes();
@@ -58,9 +49,7 @@ mod tests {
     #[test]
     fn draw_permutes_the_lobby_and_keeps_later_arrivals_in_order() {
         for len in [0, 1, 2, 5, 64, 300] {
-            let mut places: Vec<u32> = (0..len + 3)
-                .map(|rank| place(&[7; 32], &[9; 32], 1, len, rank))
-                .collect();
+            let mut places: Vec<u32> = (0..len + 3).map(|rank| place(&[7; 32], &[9; 32], 1, len, rank)).collect();
             places[..len as usize].sort_unstable();
             assert!(places.into_iter().eq(0..len + 3));
         }

@@ -30,8 +30,7 @@ pub(crate) async fn private_page(cx: Context) -> Reply {
         return cx.redirect(format!("/e/{event_id}"));
     };
     let is_high_demand = overview.room.high_demand;
-    let existing =
-        Entry::from_cookie(&cx, event_id).filter(|entry| entry.is_binding || !is_high_demand);
+    let existing = Entry::from_cookie(&cx, event_id).filter(|entry| entry.is_binding || !is_high_demand);
     match existing {
         Some(entry) if !cx.has("place") => cx.redirect(entry.exact_status_path(&cx)),
         _ if is_high_demand && sign_in::email(&cx).is_none() => to_sign_in(&cx, event_id),
@@ -40,9 +39,7 @@ pub(crate) async fn private_page(cx: Context) -> Reply {
 }
 
 fn promo_code(cx: &Context) -> &str {
-    Some(cx.value("code"))
-        .filter(|code| code.len() <= CODE_BYTES_MAX)
-        .unwrap_or_default()
+    Some(cx.value("code")).filter(|code| code.len() <= CODE_BYTES_MAX).unwrap_or_default()
 }
 
 fn join_url(cx: &Context, event_id: u64, place: Option<&str>) -> String {
@@ -72,11 +69,7 @@ pub async fn submit(cx: Context) -> Reply {
             Ok(()) => {
                 entry.set_cookie(&cx, &overview.room);
                 // Tell the status page if the visitor gave an email address that could not be saved.
-                let query = if email.is_empty() || entry.has_contact {
-                    ""
-                } else {
-                    "?unsaved=1"
-                };
+                let query = if email.is_empty() || entry.has_contact { "" } else { "?unsaved=1" };
                 return cx.redirect(entry.path(&cx) + query);
             }
             Err(Error::Refused(refusal)) if refusal.is("CHALLENGE_REQUIRED") => {
@@ -124,17 +117,8 @@ fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), 
         ..Entry::default()
     });
     let party = join::read_party_size(cx, overview.party_max())?;
-    let email = if cx.value("email").is_empty() {
-        String::new()
-    } else {
-        join::read_email(cx)?
-    };
-    let entry = Entry {
-        party,
-        is_binding: false,
-        code: promo_code(cx).to_owned(),
-        ..existing
-    };
+    let email = if cx.value("email").is_empty() { String::new() } else { join::read_email(cx)? };
+    let entry = Entry { party, is_binding: false, code: promo_code(cx).to_owned(), ..existing };
     Ok((entry, email))
 }
 
@@ -189,9 +173,7 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
         (overview.resale_link(cx).await)
         @if is_selling { (overview.price_card(cx)) }
     };
-    let mut page = Page::new(cx, format!("{title} · {}", cx.title(event)))
-        .event(event.event_id)
-        .narrow();
+    let mut page = Page::new(cx, format!("{title} · {}", cx.title(event))).event(event.event_id).narrow();
     if error.is_some() {
         page = page.status(422);
     } else if (1..RELOAD_WITHIN_S).contains(&until_lobby_s) {
@@ -204,11 +186,7 @@ fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
     let existing = Entry::from_request(cx, overview.event().event_id).filter(|_| is_private);
     let max = overview.party_max();
     let email = |label| {
-        Field::new(cx, "email", label)
-            .kind("email")
-            .autocomplete("email")
-            .max(254)
-            .hint(cx.t("queue.notify.hint"))
+        Field::new(cx, "email", label).kind("email").autocomplete("email").max(254).hint(cx.t("queue.notify.hint"))
     };
     html! {
         @if overview.room.high_demand {

@@ -50,9 +50,7 @@ impl Entry {
     }
 
     fn read(cx: &Context, event_id: u64, token: &str) -> Option<Entry> {
-        cx.unseal::<Entry>(PURPOSE, token)
-            .ok()
-            .filter(|entry| entry.event_id == event_id)
+        cx.unseal::<Entry>(PURPOSE, token).ok().filter(|entry| entry.event_id == event_id)
     }
 
     pub fn set_cookie(&self, cx: &Context, room: &api::Room) {
@@ -77,8 +75,7 @@ impl Entry {
     /// Returns the query that carries the place and its code to another page.
     pub fn query(&self, cx: &Context) -> String {
         let code = Some(&self.code).filter(|code| !code.is_empty());
-        serde_urlencoded::to_string([("place", Some(&self.token(cx))), ("code", code)])
-            .unwrap_or_default()
+        serde_urlencoded::to_string([("place", Some(&self.token(cx))), ("code", code)]).unwrap_or_default()
     }
 
     pub(crate) fn visitor_key(&self) -> Bytes {
@@ -87,8 +84,7 @@ impl Entry {
 
     /// Adopts the position that the engine reports.
     pub fn move_to(&mut self, place: &api::Place) {
-        (self.number, self.lane, self.rank, self.party) =
-            (place.number, place.lane, place.rank, place.party_size);
+        (self.number, self.lane, self.rank, self.party) = (place.number, place.lane, place.rank, place.party_size);
     }
 
     pub fn holders(&self, subject: &str) -> Vec<api::Holder> {

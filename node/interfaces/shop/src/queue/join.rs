@@ -21,9 +21,8 @@ pub(crate) fn anonymous_key(cx: &Context, event_id: u64) -> [u8; 16] {
 }
 
 fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
-    let hash = |purpose: &str, source: [u8; 16]| {
-        Bytes::copy_from_slice(&pseudonym(cx, purpose, entry.event_id, &source))
-    };
+    let hash =
+        |purpose: &str, source: [u8; 16]| Bytes::copy_from_slice(&pseudonym(cx, purpose, entry.event_id, &source));
     api::JoinRequest {
         event_id: entry.event_id,
         visitor: entry.visitor_key(),
@@ -33,11 +32,7 @@ fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
         proof_of_work: Bytes::copy_from_slice(cx.value("proof").as_bytes()),
         captcha_token: cx.value("captcha").to_owned(),
         // A binding entry restricts the tickets to the people named when joining.
-        holders: if entry.is_binding {
-            entry.holders(&sign_in::subject_id(cx, email))
-        } else {
-            Vec::new()
-        },
+        holders: if entry.is_binding { entry.holders(&sign_in::subject_id(cx, email)) } else { Vec::new() },
         ..Default::default()
     }
 }
@@ -69,10 +64,7 @@ pub(crate) async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) ->
     if sign_in::email(cx).as_deref() != Some(email) {
         sign_in::limit_emails(cx, email)?;
     }
-    let mut linked = Entry {
-        has_contact: true,
-        ..entry.clone()
-    };
+    let mut linked = Entry { has_contact: true, ..entry.clone() };
     let mut link = cx.absolute_url(linked.exact_status_path(cx));
     // Shorten the link by dropping the attendees' names, unless tickets are restricted to them.
     if link.len() > LINK_BYTES_MAX && !linked.is_binding {
@@ -80,21 +72,13 @@ pub(crate) async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) ->
         link = cx.absolute_url(linked.exact_status_path(cx));
     }
     let contact = Some(Box::new(contact(cx, email, link)));
-    cx.call(api::JoinRequest {
-        contact,
-        ..request(cx, entry, email)
-    })
-    .await?;
+    cx.call(api::JoinRequest { contact, ..request(cx, entry, email) }).await?;
     entry.has_contact = true;
     Ok(())
 }
 
 pub async fn leave(cx: &Context, entry: &Entry) -> Result<(), Error> {
-    cx.call(api::LeaveRequest {
-        event_id: entry.event_id,
-        visitor: entry.visitor_key(),
-    })
-    .await?;
+    cx.call(api::LeaveRequest { event_id: entry.event_id, visitor: entry.visitor_key() }).await?;
     Ok(())
 }
 
@@ -109,16 +93,11 @@ pub fn contact(cx: &Context, email: &str, link: String) -> api::Contact {
 }
 
 pub(crate) fn read_email(cx: &Context) -> Result<String, Error> {
-    sign_in::normalize_email(cx.value("email"))
-        .ok_or_else(|| Error::Invalid(cx.t("queue.email_invalid").to_owned()))
+    sign_in::normalize_email(cx.value("email")).ok_or_else(|| Error::Invalid(cx.t("queue.email_invalid").to_owned()))
 }
 
 pub(crate) fn read_party_size(cx: &Context, max: u32) -> Result<u32, Error> {
-    let party = if cx.has("party") {
-        cx.number("party")
-    } else {
-        Some(1)
-    };
+    let party = if cx.has("party") { cx.number("party") } else { Some(1) };
     party
         .filter(|party| (1..=max).contains(party))
         .ok_or_else(|| Error::Invalid(cx.tf("queue.party_invalid", &[("most", &max)])))

@@ -21,9 +21,7 @@ pub fn fields(cx: &Context, count: u32, open: u32, guests: &[Guest]) -> Markup {
                 (Field::new(cx, &document, cx.t("queue.names.document")).autocomplete("off").value(&guest.document))
             }
         };
-        let is_filled = [guest.name.as_str(), cx.value(&name), cx.value(&document)]
-            .iter()
-            .any(|text| !text.is_empty());
+        let is_filled = [guest.name.as_str(), cx.value(&name), cx.value(&document)].iter().any(|text| !text.is_empty());
         html! {
             @if at < open || is_filled {
                 fieldset.stack.tight { legend.eyebrow { (title) } (inputs) }
@@ -42,8 +40,7 @@ pub fn fields(cx: &Context, count: u32, open: u32, guests: &[Guest]) -> Markup {
 pub fn read(cx: &Context, count: u32) -> Result<Vec<Guest>, Error> {
     let mut guests = Vec::new();
     for at in 0..count.min(GUESTS_MAX) {
-        let [name, document] =
-            ["holder", "document"].map(|field| one_line(cx.value(&format!("{field}{at}"))));
+        let [name, document] = ["holder", "document"].map(|field| one_line(cx.value(&format!("{field}{at}"))));
         if name.is_empty() && document.is_empty() && at > 0 {
             continue;
         }

@@ -20,9 +20,7 @@ pub struct Overview {
 }
 
 pub async fn json(cx: Context) -> Reply {
-    let overview = Overview::load(&cx, cx.id("event")?)
-        .await?
-        .ok_or(Error::NotFound)?;
+    let overview = Overview::load(&cx, cx.id("event")?).await?.ok_or(Error::NotFound)?;
     let ttl = ttl_near_draw(&overview.room, confirmed_ms());
     Ok(Response::json(&overview.to_json(&cx)).with_ttl_max(ttl))
 }
@@ -54,10 +52,7 @@ impl Overview {
     }
 
     pub fn party_max(&self) -> u32 {
-        self.room
-            .pass_tickets
-            .min(self.sale.tickets_max())
-            .clamp(1, 255)
+        self.room.pass_tickets.min(self.sale.tickets_max()).clamp(1, 255)
     }
 
     pub fn is_sold_out(&self) -> bool {
@@ -90,30 +85,16 @@ impl Overview {
     fn prices(&self, cx: &Context) -> String {
         let offer = &self.sale.offer;
         let categories = || offer.categories.iter().filter(|category| !category.add_on);
-        let available = || {
-            categories()
-                .filter(|category| category.tickets > 0)
-                .filter_map(|category| category.prices.first())
-        };
+        let available =
+            || categories().filter(|category| category.tickets > 0).filter_map(|category| category.prices.first());
         let min = available().map(|price| price.total).min();
-        let Some((min, max)) = min.zip(
-            available()
-                .map(|price| price.total_most.max(price.total))
-                .max(),
-        ) else {
+        let Some((min, max)) = min.zip(available().map(|price| price.total_most.max(price.total)).max()) else {
             return String::new();
         };
         let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
-        let range = if min == max {
-            money(min)
-        } else {
-            format!("{} – {}", money(min), money(max))
-        };
+        let range = if min == max { money(min) } else { format!("{} – {}", money(min), money(max)) };
         // Say so if a cheaper category has sold out.
-        if categories()
-            .filter_map(|category| category.prices.first())
-            .any(|price| price.total < min)
-        {
+        if categories().filter_map(|category| category.prices.first()).any(|price| price.total < min) {
             return cx.tf("queue.prices_dearer", &[("range", &range)]);
         }
         cx.tf("queue.prices_left", &[("range", &range)])
@@ -187,11 +168,7 @@ mod tests {
     #[test]
     fn cached_lobby_expires_at_the_draw() {
         let ttl_ms = |phase: RoomPhase, now_ms| {
-            let room = api::Room {
-                phase: phase.into(),
-                opens_at_ms: 10_000,
-                ..Default::default()
-            };
+            let room = api::Room { phase: phase.into(), opens_at_ms: 10_000, ..Default::default() };
             ttl_near_draw(&room, now_ms).map(|it| it.as_millis())
         };
         assert_eq!(

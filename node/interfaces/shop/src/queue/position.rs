@@ -20,9 +20,7 @@ pub(crate) fn widen_wait(room: &mut api::Room) {
     };
     let is_starting = room.read_at_ms.saturating_sub(room.opens_at_ms) < 60_000;
     room.wait_per_visitor_us = Some(if is_starting { mean / 4 } else { mean / 3 * 2 });
-    room.wait_per_visitor_p90_us = room
-        .wait_per_visitor_p90_us
-        .max(Some(mean.saturating_add(mean / 3)));
+    room.wait_per_visitor_p90_us = room.wait_per_visitor_p90_us.max(Some(mean.saturating_add(mean / 3)));
 }
 
 #[derive(Clone, Copy)]
@@ -37,34 +35,15 @@ pub struct Position {
 impl Position {
     /// Returns `None` before the draw.
     pub(crate) fn estimate(room: &api::Room, entry: &Entry) -> Option<Position> {
-        let lane = room
-            .lanes
-            .get(entry.lane as usize)
-            .filter(|_| !room.seed.is_empty())?;
-        let place = draw::place(
-            &room.seed,
-            &room.beacon,
-            entry.lane as u8,
-            lane.lobby_len,
-            entry.rank,
-        );
+        let lane = room.lanes.get(entry.lane as usize).filter(|_| !room.seed.is_empty())?;
+        let place = draw::place(&room.seed, &room.beacon, entry.lane as u8, lane.lobby_len, entry.rank);
         // `head` is the place that the lane's admissions have reached.
-        let ahead = place
-            .saturating_sub(lane.head)
-            .min(lane.waiting.saturating_sub(1));
-        Some(Position {
-            place,
-            ahead,
-            lane: entry.lane,
-        })
+        let ahead = place.saturating_sub(lane.head).min(lane.waiting.saturating_sub(1));
+        Some(Position { place, ahead, lane: entry.lane })
     }
 
     pub fn exact(place: &api::Place) -> Option<Position> {
-        Some(Position {
-            place: place.place?,
-            ahead: place.ahead?,
-            lane: place.lane,
-        })
+        Some(Position { place: place.place?, ahead: place.ahead?, lane: place.lane })
     }
 
     /// Returns how many visitors of all lanes are admitted first.
@@ -72,23 +51,17 @@ impl Position {
         let ahead = u64::from(self.ahead);
         let own_lane = room.lanes.get(self.lane as usize);
         let weight = own_lane.map_or(1, |lane| u64::from(lane.weight.max(1)));
-        let others = (0..)
-            .zip(&room.lanes)
-            .filter(|(number, _)| *number != self.lane);
+        let others = (0..).zip(&room.lanes).filter(|(number, _)| *number != self.lane);
         // While this lane admits `ahead + 1/2` visitors, each other lane admits that many times the ratio of the
         // weights, but no more than it has waiting.
-        let turns = others.map(|(_, lane)| {
-            ((2 * ahead + 1) * u64::from(lane.weight) / (2 * weight)).min(lane.waiting.into())
-        });
+        let turns =
+            others.map(|(_, lane)| ((2 * ahead + 1) * u64::from(lane.weight) / (2 * weight)).min(lane.waiting.into()));
         ahead + turns.sum::<u64>()
     }
 
     /// Returns whether tickets will probably run out first. `reach` estimates how many more visitors they can serve.
     pub(crate) fn is_out_of_reach(self, room: &api::Room) -> bool {
-        room.phase() == api::RoomPhase::Admitting
-            && room
-                .reach
-                .is_some_and(|reach| self.total_ahead(room) >= reach)
+        room.phase() == api::RoomPhase::Admitting && room.reach.is_some_and(|reach| self.total_ahead(room) >= reach)
     }
 
     /// Returns the wait as a range of minutes.
@@ -103,14 +76,8 @@ impl Position {
         match self.minutes(room) {
             None => cx.t("queue.wait.unknown").to_owned(),
             Some((_, 1)) => cx.t("queue.wait.short").to_owned(),
-            Some((min @ ..120, max)) => cx.tf(
-                "queue.wait.minutes",
-                &[("least", &min.max(1)), ("most", &max)],
-            ),
-            Some((min, max)) => cx.tf(
-                "queue.wait.hours",
-                &[("least", &(min / 60)), ("most", &max.div_ceil(60))],
-            ),
+            Some((min @ ..120, max)) => cx.tf("queue.wait.minutes", &[("least", &min.max(1)), ("most", &max)]),
+            Some((min, max)) => cx.tf("queue.wait.hours", &[("least", &(min / 60)), ("most", &max.div_ceil(60))]),
         }
     }
 }
@@ -129,21 +96,13 @@ mod tests {
                 ..Default::default()
             };
             widen_wait(&mut room);
-            assert_eq!(
-                room.wait_per_visitor_us.zip(room.wait_per_visitor_p90_us),
-                Some((min, 800))
-            );
+            assert_eq!(room.wait_per_visitor_us.zip(room.wait_per_visitor_p90_us), Some((min, 800)));
         }
     }
 
     #[test]
     fn wait_counts_the_turns_of_other_lanes() {
-        let lane = |waiting, weight| api::RoomLane {
-            head: 100,
-            waiting,
-            lobby_len: 0,
-            weight,
-        };
+        let lane = |waiting, weight| api::RoomLane { head: 100, waiting, lobby_len: 0, weight };
         let room = api::Room {
             phase: api::RoomPhase::Admitting.into(),
             seed: vec![1; 32].into(),
@@ -153,10 +112,7 @@ mod tests {
             reach: Some(900),
             ..Default::default()
         };
-        let entry = Entry {
-            rank: 400,
-            ..Entry::default()
-        };
+        let entry = Entry { rank: 400, ..Entry::default() };
         let position = Position::estimate(&room, &entry).unwrap();
         // 300 in the visitor's lane, 601 in the lane with twice the weight, and all 9 in the last.
         assert_eq!((position.ahead, position.total_ahead(&room)), (300, 910));

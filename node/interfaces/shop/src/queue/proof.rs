@@ -9,10 +9,7 @@ const PROOFS: Limit = Limit::new("queue_proof", 20, Duration::from_secs(60));
 pub async fn page(cx: Context) -> Reply {
     let entry = Entry::from_path(&cx)?;
     cx.check_rate_limit(&PROOFS, &crate::sign_in::client(&cx, 0), 1)?;
-    let request = api::ProofRequest {
-        event_id: entry.event_id,
-        visitor: entry.visitor_key(),
-    };
+    let request = api::ProofRequest { event_id: entry.event_id, visitor: entry.visitor_key() };
     let proof = cx.call(request).await?;
     let title = cx.t("queue.draw.entry");
     let body = html! {
@@ -30,10 +27,5 @@ pub async fn page(cx: Context) -> Reply {
             a.button href=(cx.url(entry.path(&cx))) { (cx.t("queue.draw.back")) }
         }
     };
-    Page::new(&cx, title)
-        .event(entry.event_id)
-        .narrow()
-        .style("queue.css")
-        .show(body)
-        .await
+    Page::new(&cx, title).event(entry.event_id).narrow().style("queue.css").show(body).await
 }

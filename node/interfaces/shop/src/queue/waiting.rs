@@ -30,15 +30,12 @@ struct QueuedVisitor {
 impl QueuedVisitor {
     async fn load(cx: &Context) -> Result<QueuedVisitor, Error> {
         let mut entry = Entry::from_path(cx)?;
-        let overview = Overview::load(cx, entry.event_id)
-            .await?
-            .ok_or(Error::NotFound)?;
-        let is_near = Position::estimate(&overview.room, &entry)
-            .is_some_and(|position| position.ahead <= EXACT_STATUS_AHEAD_MAX);
+        let overview = Overview::load(cx, entry.event_id).await?.ok_or(Error::NotFound)?;
+        let is_near =
+            Position::estimate(&overview.room, &entry).is_some_and(|position| position.ahead <= EXACT_STATUS_AHEAD_MAX);
         let mut place = None;
-        let is_outdated = Entry::from_cookie(cx, entry.event_id).is_some_and(|own| {
-            own.visitor == entry.visitor && (own.has_left || own.number != entry.number)
-        });
+        let is_outdated = Entry::from_cookie(cx, entry.event_id)
+            .is_some_and(|own| own.visitor == entry.visitor && (own.has_left || own.number != entry.number));
         // To spare the engine, fetch the exact status only when an estimate will not do: near the front, when the
         // cookie shows that the visitor left or rejoined, on request, or before a change.
         if is_near || is_outdated || cx.has("check") || cx.is_post() {
@@ -59,13 +56,7 @@ impl QueuedVisitor {
                 entry.has_contact = false;
             }
         }
-        Ok(QueuedVisitor {
-            entry,
-            overview,
-            place,
-            now_ms: confirmed_ms(),
-            form_key: OnceLock::new(),
-        })
+        Ok(QueuedVisitor { entry, overview, place, now_ms: confirmed_ms(), form_key: OnceLock::new() })
     }
 
     /// The page's forms can share a key, because they post to different paths.
@@ -80,26 +71,19 @@ impl QueuedVisitor {
     fn phase(&self) -> VisitorPhase {
         match self.place.map(|place| place.phase()) {
             _ if self.overview.room.phase() == RoomPhase::Ended => VisitorPhase::Closed,
-            None | Some(VisitorPhase::Lobby | VisitorPhase::Shuffled | VisitorPhase::SoldOut) => {
-                VisitorPhase::Waiting
-            }
+            None | Some(VisitorPhase::Lobby | VisitorPhase::Shuffled | VisitorPhase::SoldOut) => VisitorPhase::Waiting,
             Some(phase) => phase,
         }
     }
 
     fn position(&self) -> Option<Position> {
-        self.place
-            .as_ref()
-            .and_then(Position::exact)
-            .or_else(|| Position::estimate(&self.overview.room, &self.entry))
+        self.place.as_ref().and_then(Position::exact).or_else(|| Position::estimate(&self.overview.room, &self.entry))
     }
 
     /// Returns the notice for a visitor who was skipped because too few tickets were left for their party, or an empty
     /// string.
     fn skipped_notice(&self, cx: &Context) -> &'static str {
-        self.place
-            .and_then(|place| place.passed_over_with)
-            .map_or("", |_| cx.t("queue.skipped"))
+        self.place.and_then(|place| place.passed_over_with).map_or("", |_| cx.t("queue.skipped"))
     }
 
     fn status(&self, cx: &Context) -> serde_json::Value {
@@ -132,11 +116,7 @@ pub async fn page(cx: Context) -> Reply {
         None => {
             let page = Box::pin(show(&cx, &visit, None)).await?;
             // The page of a visitor who still waits has their own position.
-            Ok(if visit.phase() == VisitorPhase::Admitted {
-                repeats::compress(&cx, page)
-            } else {
-                page
-            })
+            Ok(if visit.phase() == VisitorPhase::Admitted { repeats::compress(&cx, page) } else { page })
         }
     }
 }
@@ -151,12 +131,7 @@ async fn outage_page(cx: &Context) -> Reply {
             a.button href=(cx.path()) { (cx.t("queue.refresh")) }
         }
     };
-    Page::new(cx, title)
-        .narrow()
-        .status(503)
-        .refresh(20)
-        .show(body)
-        .await
+    Page::new(cx, title).narrow().status(503).refresh(20).show(body).await
 }
 
 pub async fn status(cx: Context) -> Reply {
@@ -196,10 +171,7 @@ pub(crate) async fn save_names(cx: Context) -> Reply {
 
 pub async fn leave(cx: Context) -> Reply {
     let visit = QueuedVisitor::load(&cx).await?;
-    if matches!(
-        visit.phase(),
-        VisitorPhase::Waiting | VisitorPhase::Admitted
-    ) {
+    if matches!(visit.phase(), VisitorPhase::Waiting | VisitorPhase::Admitted) {
         join::leave(&cx, &visit.entry).await?;
     }
     cx.redirect(visit.entry.exact_status_path(&cx))
@@ -210,11 +182,7 @@ pub async fn leave(cx: Context) -> Reply {
 async fn show(cx: &Context, visit: &QueuedVisitor, error: Option<String>) -> Reply {
     let (overview, event) = (&visit.overview, visit.overview.event());
     let is_waiting = visit.phase() == VisitorPhase::Waiting;
-    let (title, card) = if is_waiting {
-        (overview.state(cx).0, progress(cx, visit))
-    } else {
-        outcome(cx, visit)
-    };
+    let (title, card) = if is_waiting { (overview.state(cx).0, progress(cx, visit)) } else { outcome(cx, visit) };
     let body = html! {
         (ui::event_header(cx, event))
         @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
@@ -230,20 +198,12 @@ async fn show(cx: &Context, visit: &QueuedVisitor, error: Option<String>) -> Rep
             p.small.center { a href=(cx.url(visit.entry.path(cx) + "/proof")) { (cx.t("queue.draw.entry")) } }
         }
     };
-    let mut page = Page::new(cx, format!("{title} · {}", cx.title(event)))
-        .event(event.event_id)
-        .narrow()
-        .style("queue.css");
+    let mut page =
+        Page::new(cx, format!("{title} · {}", cx.title(event))).event(event.event_id).narrow().style("queue.css");
     if is_waiting {
-        page = page
-            .script("queue.js")
-            .preload("queue-place.js")
-            .preload("draw.js")
-            .preload("hashes.js");
+        page = page.script("queue.js").preload("queue-place.js").preload("draw.js").preload("hashes.js");
     }
-    page.status(if error.is_some() { 422 } else { 200 })
-        .show(body)
-        .await
+    page.status(if error.is_some() { 422 } else { 200 }).show(body).await
 }
 
 /// Returns the title and the card for a visitor who no longer waits.
@@ -253,37 +213,15 @@ fn outcome(cx: &Context, visit: &QueuedVisitor) -> (&'static str, Markup) {
         VisitorPhase::Admitted => {
             let minutes = (place.pass_ends_ms.saturating_sub(confirmed_ms()) / 60_000).max(1);
             let time = cx.time(place.pass_ends_ms, &visit.overview.event().time_zone);
-            (
-                "ticket",
-                cx.t("queue.turn.title"),
-                cx.tf("queue.turn.note", &[("minutes", &minutes), ("time", &time)]),
-            )
+            ("ticket", cx.t("queue.turn.title"), cx.tf("queue.turn.note", &[("minutes", &minutes), ("time", &time)]))
         }
-        VisitorPhase::Expired => (
-            "clock",
-            cx.t("queue.missed.title"),
-            cx.t("queue.missed.note").into(),
-        ),
-        VisitorPhase::Served => (
-            "clock",
-            cx.t("queue.served.title"),
-            cx.t("queue.served.note").into(),
-        ),
-        VisitorPhase::Removed => (
-            "alert",
-            cx.t("queue.removed.title"),
-            cx.tf("queue.removed.note", &[("rule", &place.removal_reason)]),
-        ),
-        VisitorPhase::Closed => (
-            "info",
-            cx.t("queue.ended.title"),
-            cx.t("queue.ended.note").into(),
-        ),
-        _ => (
-            "info",
-            cx.t("queue.left.title"),
-            cx.t("queue.left.note").into(),
-        ),
+        VisitorPhase::Expired => ("clock", cx.t("queue.missed.title"), cx.t("queue.missed.note").into()),
+        VisitorPhase::Served => ("clock", cx.t("queue.served.title"), cx.t("queue.served.note").into()),
+        VisitorPhase::Removed => {
+            ("alert", cx.t("queue.removed.title"), cx.tf("queue.removed.note", &[("rule", &place.removal_reason)]))
+        }
+        VisitorPhase::Closed => ("info", cx.t("queue.ended.title"), cx.t("queue.ended.note").into()),
+        _ => ("info", cx.t("queue.left.title"), cx.t("queue.left.note").into()),
     };
     let (event, query) = (cx.url(format!("/e/{}", entry.event_id)), entry.query(cx));
     let is_admitted = phase == VisitorPhase::Admitted;

@@ -6,9 +6,7 @@ use api::hold_line::Line;
 
 use crate::checkout::Selection;
 use crate::offer::Sale;
-use crate::picker::{
-    Area, COMPANIONS_MAX, Choice, TICKETS_MAX, View, check_companions, standing_areas,
-};
+use crate::picker::{Area, COMPANIONS_MAX, Choice, TICKETS_MAX, View, check_companions, standing_areas};
 use crate::plan::plan;
 use crate::prelude::*;
 
@@ -24,11 +22,7 @@ struct Part {
 }
 
 /// Returns the selection, and its total at the prices that the form showed.
-pub async fn read(
-    cx: &Context,
-    sale: &Sale,
-    choice: &Choice,
-) -> Result<(Selection, Option<i64>), Error> {
+pub async fn read(cx: &Context, sale: &Sale, choice: &Choice) -> Result<(Selection, Option<i64>), Error> {
     let max = sale.tickets_max().min(TICKETS_MAX);
     if choice.count() > max {
         return Err(Error::Invalid(cx.tn("seats.max", max)));
@@ -42,29 +36,18 @@ pub async fn read(
     let tolerance = ROUNDING * (i64::from(choice.count()) - 1);
     let mut lines = Vec::new();
     let mut left = sale.viewer.as_ref().map_or(0, |it| it.tickets_left);
-    for Part {
-        category,
-        count,
-        line,
-    } in parts
-    {
+    for Part { category, count, line } in parts {
         let ticket_type = ticket_type(cx, sale, category).await?;
-        let mut tickets =
-            Vec::from_iter(ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count }));
+        let mut tickets = Vec::from_iter(ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count }));
         // Seats beyond a member's allowance get the public type, if that is on sale.
         if let Some((own, public)) = member_and_public_price(sale, category) {
             let extra = count.saturating_sub(left);
             left -= count - extra;
-            let counts = [(own, count - extra), (public, extra)]
-                .into_iter()
-                .filter(|it| it.1 > 0);
-            tickets = Vec::from_iter(counts.map(|(price, count)| api::TicketCount {
-                ticket_type: price.ticket_type.clone(),
-                count,
-            }));
-            shown = shown.map(|total| {
-                total.saturating_add((public.total_most - own.total_most) * i64::from(extra))
-            });
+            let counts = [(own, count - extra), (public, extra)].into_iter().filter(|it| it.1 > 0);
+            tickets = Vec::from_iter(
+                counts.map(|(price, count)| api::TicketCount { ticket_type: price.ticket_type.clone(), count }),
+            );
+            shown = shown.map(|total| total.saturating_add((public.total_most - own.total_most) * i64::from(extra)));
         }
         lines.push(api::HoldLine { line, tickets });
     }
@@ -83,33 +66,21 @@ pub async fn read(
 }
 
 /// Returns a category's first price if it is for members, together with the first that is not.
-fn member_and_public_price(
-    sale: &Sale,
-    category: Option<u32>,
-) -> Option<(&api::AllInPrice, &api::AllInPrice)> {
-    let prices = &sale
-        .offer
-        .categories
-        .get(category.unwrap_or(0) as usize)?
-        .prices;
+fn member_and_public_price(sale: &Sale, category: Option<u32>) -> Option<(&api::AllInPrice, &api::AllInPrice)> {
+    let prices = &sale.offer.categories.get(category.unwrap_or(0) as usize)?.prices;
     let is_public = |price: &&api::AllInPrice| {
-        sale.offer
-            .ticket_types
-            .iter()
-            .any(|it| it.ticket_type == price.ticket_type && !it.is_for_members)
+        sale.offer.ticket_types.iter().any(|it| it.ticket_type == price.ticket_type && !it.is_for_members)
     };
-    prices
-        .first()
-        .filter(|it| !is_public(it))
-        .zip(prices.iter().find(is_public))
+    prices.first().filter(|it| !is_public(it)).zip(prices.iter().find(is_public))
 }
 
 async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, Error> {
     let event_id = sale.event.event_id;
     if choice.view == View::Best {
         let category = match choice.area {
-            Area::Standing { section } => standing_areas(&sale.offer)
-                .find_map(|(category, area)| (area.section == section).then_some(category)),
+            Area::Standing { section } => {
+                standing_areas(&sale.offer).find_map(|(category, area)| (area.section == section).then_some(category))
+            }
             Area::Wheelchair(_) if choice.count() > 1 + COMPANIONS_MAX => {
                 return Err(Error::Invalid(cx.t("seats.too_many_companions").to_owned()));
             }
@@ -120,11 +91,7 @@ async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, 
             area => area.category(),
         };
         let line = choice.lines().pop().and_then(|line| line.line);
-        return Ok(vec![Part {
-            category,
-            count: choice.count(),
-            line,
-        }]);
+        return Ok(vec![Part { category, count: choice.count(), line }]);
     }
     let plan = plan(cx, event_id).await?;
     check_companions(cx, sale, &plan, &choice.seats).await?;
@@ -136,20 +103,13 @@ async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, 
     let parts = by_category.into_iter().map(|(category, seats)| Part {
         category,
         count: seats.len() as u32,
-        line: Some(Line::Seats(api::ChosenSeats {
-            seats,
-            ..Default::default()
-        })),
+        line: Some(Line::Seats(api::ChosenSeats { seats, ..Default::default() })),
     });
     Ok(parts.collect())
 }
 
 /// Returns the type whose price the form showed. In a presale, which shows none, it is the type that the code unlocks.
-async fn ticket_type(
-    cx: &Context,
-    sale: &Sale,
-    category: Option<u32>,
-) -> Result<Option<String>, Error> {
+async fn ticket_type(cx: &Context, sale: &Sale, category: Option<u32>) -> Result<Option<String>, Error> {
     let (event_id, offer) = (sale.event.event_id, &sale.offer);
     let index = category.unwrap_or(0) as usize;
     let offered = offer.categories.get(index);
@@ -165,17 +125,10 @@ async fn ticket_type(
     // The price list does not say which type a code unlocks, so ask for a quote for each type in turn.
     for (tries, price) in (1..).zip(prices.map_or(&[][..], |category| &category.prices)) {
         crate::sign_in::limit_client(cx, &CODE_QUOTES, 0, 1)?;
-        let tickets = Some(api::TicketCount {
-            ticket_type: price.ticket_type.clone(),
-            count: 1,
-        });
+        let tickets = Some(api::TicketCount { ticket_type: price.ticket_type.clone(), count: 1 });
         let request = api::QuoteTicketsRequest {
             event_id,
-            lines: vec![api::QuoteLine {
-                category: index as u32,
-                tickets,
-                section: None,
-            }],
+            lines: vec![api::QuoteLine { category: index as u32, tickets, section: None }],
             codes: vec![code.to_owned()],
             buyer: Bytes::copy_from_slice(&cx.buyer()),
             ..Default::default()
@@ -195,13 +148,10 @@ async fn ticket_type(
 
 /// Lists each category's highest price for one ticket, and the fee per order that it includes.
 pub(crate) fn shown_prices(offer: &api::SaleOffer) -> String {
-    let prices = offer
-        .categories
-        .iter()
-        .map(|category| match category.prices.first() {
-            Some(price) => format!("{}:{}", price.total_most, price.order_fees),
-            None => String::new(),
-        });
+    let prices = offer.categories.iter().map(|category| match category.prices.first() {
+        Some(price) => format!("{}:{}", price.total_most, price.order_fees),
+        None => String::new(),
+    });
     prices.collect::<Vec<_>>().join(",")
 }
 
@@ -224,11 +174,7 @@ mod tests {
 
     #[test]
     fn shown_total_counts_the_order_fee_once() {
-        let parts = [(0, 2), (2, 1)].map(|(category, count)| Part {
-            category: Some(category),
-            count,
-            line: None,
-        });
+        let parts = [(0, 2), (2, 1)].map(|(category, count)| Part { category: Some(category), count, line: None });
         assert_eq!(shown_total("5200:200,,3200:200", &parts), Some(13_200));
         for unusable in ["", "5200:200,,", "9223372036854775807:0,,1:0"] {
             assert_eq!(shown_total(unusable, &parts), None);

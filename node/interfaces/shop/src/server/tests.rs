@@ -50,10 +50,7 @@ struct Fixture {
 impl Fixture {
     async fn start() -> Fixture {
         let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let endpoint = tonic::transport::Endpoint::from_shared(format!(
-            "http://{}",
-            node.local_addr().unwrap()
-        ));
+        let endpoint = tonic::transport::Endpoint::from_shared(format!("http://{}", node.local_addr().unwrap()));
         let config = Config {
             public_url: "https://shop.example".into(),
             nodes: vec![endpoint.unwrap().connect_lazy()],
@@ -62,16 +59,11 @@ impl Fixture {
             ..Config::default()
         };
         let registry = prometheus::Registry::new();
-        let server =
-            Server::with_routes(config, StartupState::new(&registry).unwrap(), &SAMPLES).unwrap();
+        let server = Server::with_routes(config, StartupState::new(&registry).unwrap(), &SAMPLES).unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         tokio::spawn(server.serve(listener, None, std::future::pending().boxed()));
-        Fixture {
-            address,
-            registry,
-            _silent_node: node,
-        }
+        Fixture { address, registry, _silent_node: node }
     }
 
     async fn send(&self, line: &str, header: &str, body: &str) -> String {
@@ -80,10 +72,7 @@ impl Fixture {
             body.len()
         );
         let mut stream = TcpStream::connect(self.address).await.unwrap();
-        stream
-            .write_all(format!("{}\r\n\r\n{body}", head.trim_end()).as_bytes())
-            .await
-            .unwrap();
+        stream.write_all(format!("{}\r\n\r\n{body}", head.trim_end()).as_bytes()).await.unwrap();
         let mut response = Vec::new();
         stream.read_to_end(&mut response).await.unwrap();
         String::from_utf8_lossy(&response).into_owned()
@@ -96,9 +85,7 @@ impl Fixture {
 
 /// Returns the word that follows `start`.
 fn word_after<'a>(response: &'a str, start: &str) -> &'a str {
-    let (_, rest) = response
-        .split_once(start)
-        .unwrap_or_else(|| panic!("no {start} in {response}"));
+    let (_, rest) = response.split_once(start).unwrap_or_else(|| panic!("no {start} in {response}"));
     rest.split([' ', '"', '\r']).next().unwrap()
 }
 
@@ -120,16 +107,8 @@ async fn public_page_is_shared_and_has_no_visitor_data() {
         let compressed = shop.send(line, "accept-encoding: br, gzip", "").await;
         assert_eq!(word_after(&compressed, "content-encoding: "), "gzip");
     }
-    let private = shop
-        .send("GET /en/form", "cookie: a=é; __Host-secret=mine", "")
-        .await;
-    for expected in [
-        "mine",
-        "set-cookie: __Host-buyer=",
-        "; Secure",
-        "no-store",
-        "referrer-policy: same-origin",
-    ] {
+    let private = shop.send("GET /en/form", "cookie: a=é; __Host-secret=mine", "").await;
+    for expected in ["mine", "set-cookie: __Host-buyer=", "; Secure", "no-store", "referrer-policy: same-origin"] {
         assert!(private.contains(expected), "{private}");
     }
 }
@@ -149,9 +128,7 @@ async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
         let response = shop.send(line, header, "").await;
         assert_eq!(status_of(&response), status, "{line}");
     }
-    let text = prometheus::TextEncoder::new()
-        .encode_to_string(&shop.registry.gather())
-        .unwrap();
+    let text = prometheus::TextEncoder::new().encode_to_string(&shop.registry.gather()).unwrap();
     for (series, value) in [
         (r#"requests_total{method="GET",route="/",status="2xx"}"#, 2),
         (r#"request_seconds_count{method="GET",route="/"}"#, 1),
@@ -159,10 +136,7 @@ async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
         (r#"{method="other",route="other",status="3xx"}"#, 1),
         (r#"responses_total{status="5xx"}"#, 0),
     ] {
-        assert!(
-            text.contains(&format!("{series} {value}\n")),
-            "{series}: {text}"
-        );
+        assert!(text.contains(&format!("{series} {value}\n")), "{series}: {text}");
     }
 }
 
@@ -191,26 +165,15 @@ async fn abandoned_request_is_timed() {
 #[tokio::test]
 async fn form_keeps_its_key_through_an_unknown_outcome() {
     let shop = Fixture::start().await;
-    let filled = |page: &str| {
-        format!(
-            "_key={}&name=Ada",
-            word_after(page, "name=\"_key\" value=\"")
-        )
-    };
+    let filled = |page: &str| format!("_key={}&name=Ada", word_after(page, "name=\"_key\" value=\""));
     let body = filled(&shop.send("GET /en/form", "", "").await);
     let first = shop.post("", &body).await;
     let retry = shop.post("x-fail: 1", &body).await;
     assert_eq!(status_of(&retry), "503");
     assert_eq!(word_after(&retry, "name=\"name\" value=\""), "Ada");
     // The redirect contains the idempotency key: the same for the retried form, and different for changed input.
-    assert_eq!(
-        word_after(&shop.post("", &filled(&retry)).await, "location: "),
-        word_after(&first, "location: ")
-    );
-    assert_ne!(
-        word_after(&shop.post("", &(body + "&more=1")).await, "location: "),
-        word_after(&first, "location: ")
-    );
+    assert_eq!(word_after(&shop.post("", &filled(&retry)).await, "location: "), word_after(&first, "location: "));
+    assert_ne!(word_after(&shop.post("", &(body + "&more=1")).await, "location: "), word_after(&first, "location: "));
 }
 
 #[tokio::test]
@@ -258,10 +221,7 @@ async fn idle_connections_leave_room_for_newcomers() {
     let mut open = Vec::new();
     for number in 1..=6 {
         let mut stream = TcpStream::connect(shop.address).await.unwrap();
-        stream
-            .write_all(b"HEAD /en HTTP/1.1\r\nhost: inner\r\n\r\n")
-            .await
-            .unwrap();
+        stream.write_all(b"HEAD /en HTTP/1.1\r\nhost: inner\r\n\r\n").await.unwrap();
         let mut head = String::new();
         while !head.ends_with("\r\n\r\n") {
             head.push(stream.read_u8().await.unwrap().into());

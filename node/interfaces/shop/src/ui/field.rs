@@ -107,18 +107,8 @@ impl Render for Field {
 }
 
 /// Renders a menu of values and their labels.
-pub fn select(
-    cx: &Context,
-    name: &str,
-    label: &str,
-    options: &[(String, String)],
-    default: &str,
-) -> Markup {
-    let chosen = if cx.has(name) {
-        cx.value(name)
-    } else {
-        default
-    };
+pub fn select(cx: &Context, name: &str, label: &str, options: &[(String, String)], default: &str) -> Markup {
+    let chosen = if cx.has(name) { cx.value(name) } else { default };
     html! {
         div.field {
             label for={ "field-" (name) } { (label) }
@@ -130,14 +120,7 @@ pub fn select(
 }
 
 /// Renders a number between a minus and a plus button. Only screen readers get the label.
-pub(crate) fn stepper(
-    cx: &Context,
-    name: &str,
-    label: &str,
-    default: u32,
-    min: u32,
-    max: u32,
-) -> Markup {
+pub(crate) fn stepper(cx: &Context, name: &str, label: &str, default: u32, min: u32, max: u32) -> Markup {
     let value = cx.number(name).unwrap_or(default);
     html! {
         span.stepper {

@@ -17,14 +17,8 @@ pub fn path(cx: &Context, event_id: u64, hold_id: &[u8]) -> String {
 
 pub async fn page(cx: Context) -> Reply {
     let (event_id, hold): (u64, [u8; 16]) = cx.unseal(PURPOSE, cx.param("token"))?;
-    let (sale, hold_id) = (
-        offer::load(&cx, event_id).await?,
-        Bytes::copy_from_slice(&hold),
-    );
-    let request = api::GetWaitlistPlaceRequest {
-        event_id,
-        hold_id: hold_id.clone(),
-    };
+    let (sale, hold_id) = (offer::load(&cx, event_id).await?, Bytes::copy_from_slice(&hold));
+    let request = api::GetWaitlistPlaceRequest { event_id, hold_id: hold_id.clone() };
     let place = match cx.call(request).await {
         Err(refusal) if refusal.is("UNKNOWN_VISITOR") => None,
         place => Some(place?),
@@ -39,11 +33,7 @@ pub async fn page(cx: Context) -> Reply {
     let mut event = api::Event::clone(&sale.event);
     let (title, body) = match place {
         Some(place) if place.reserved_until_ms > 0 && !event.cancelled => {
-            let request = api::GetHoldRequest {
-                event_id,
-                hold_id: place.hold_id,
-                name_seats: true,
-            };
+            let request = api::GetHoldRequest { event_id, hold_id: place.hold_id, name_seats: true };
             let hold = cx.call(request).await?;
             event = timetable::at_held_time(&sale, &hold);
             (cx.t("waitlist.reserved"), reserved(&cx, &sale, &hold))
@@ -62,12 +52,8 @@ pub async fn page(cx: Context) -> Reply {
         section.card { h1 { (title) } (body) }
         p { a.button.quiet href=(cx.url(format!("/e/{event_id}"))) { (ui::icon("left")) (cx.t("queue.back")) } }
     };
-    let page = Page::new(&cx, format!("{title} · {}", cx.title(&event)))
-        .event(event_id)
-        .narrow();
-    page.status(if error.is_some() { 422 } else { 200 })
-        .show(body)
-        .await
+    let page = Page::new(&cx, format!("{title} · {}", cx.title(&event))).event(event_id).narrow();
+    page.status(if error.is_some() { 422 } else { 200 }).show(body).await
 }
 
 /// Carries out the form's step, and returns the next page.

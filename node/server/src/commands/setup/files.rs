@@ -14,10 +14,7 @@ use super::{ACME_CA_CERT, CONFIG_DIR, CONFIG_FILE, DATA_DIR, MASTER_KEY, random_
 
 /// Copies the ACME directory's CA certificates to where the service can read them. Returns whether they are new.
 pub(crate) fn copy_roots(file: &Path) -> anyhow::Result<bool> {
-    let trust = Trust {
-        ca_cert: Some(file),
-        ..Trust::default()
-    };
+    let trust = Trust { ca_cert: Some(file), ..Trust::default() };
     trust.config().context("--acme-ca-cert")?;
     let (new, old) = (fs::read(file)?, fs::read(ACME_CA_CERT).unwrap_or_default());
     stage(&new)?.persist(ACME_CA_CERT)?;
@@ -31,10 +28,7 @@ pub fn save(old_text: Option<&str>, plan: &Plan) -> anyhow::Result<()> {
     let report = if let Some(old) = old_text {
         let copy = format!("{CONFIG_FILE}.old");
         stage(old.as_bytes())?.persist(&copy)?;
-        format!(
-            "Changed {CONFIG_FILE}, and kept the previous version as {copy}:\n  {}",
-            plan.changes.join("\n  ")
-        )
+        format!("Changed {CONFIG_FILE}, and kept the previous version as {copy}:\n  {}", plan.changes.join("\n  "))
     } else {
         create_master_key()?;
         format!("Created {CONFIG_FILE}.")
@@ -54,9 +48,7 @@ fn create_master_key() -> anyhow::Result<()> {
         return Ok(());
     }
     ensure!(
-        !["log", "data"]
-            .iter()
-            .any(|it| Path::new(DATA_DIR).join(it).exists()),
+        !["log", "data"].iter().any(|it| Path::new(DATA_DIR).join(it).exists()),
         "{DATA_DIR} has data, which a new master key cannot read. Put the earlier files back into {CONFIG_DIR}"
     );
     stage((random_key()? + "\n").as_bytes())?.persist_noclobber(MASTER_KEY)?;
@@ -70,12 +62,9 @@ fn stage(bytes: &[u8]) -> anyhow::Result<NamedTempFile> {
         let mut file = NamedTempFile::new_in(CONFIG_DIR)?;
         file.write_all(bytes)?;
         fchown(file.as_file(), None, Some(fs::metadata(DATA_DIR)?.gid()))?;
-        file.as_file()
-            .set_permissions(Permissions::from_mode(0o640))?;
+        file.as_file().set_permissions(Permissions::from_mode(0o640))?;
         file.as_file().sync_all()?;
         Ok(file)
     };
-    write().with_context(|| {
-        format!("cannot write a file in {CONFIG_DIR} with the group of {DATA_DIR}")
-    })
+    write().with_context(|| format!("cannot write a file in {CONFIG_DIR} with the group of {DATA_DIR}"))
 }

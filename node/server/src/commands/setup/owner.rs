@@ -65,12 +65,9 @@ impl Node {
     /// Invites the named owner. Without a name, it invites the `configured` one only while no operator has joined.
     pub(crate) fn admit_owner(&self, named: Option<&str>, configured: &str) -> anyhow::Result<()> {
         let operators = self.operators()?;
-        let has_joined =
-            |it: &&Member| it.status == "active" && named.is_none_or(|name| name == it.username);
+        let has_joined = |it: &&Member| it.status == "active" && named.is_none_or(|name| name == it.username);
         if let Some(Member { username, .. }) = operators.iter().find(has_joined) {
-            println!(
-                "Sign in as {username}. If you cannot, run `onsale reset-sign-in {username}`."
-            );
+            println!("Sign in as {username}. If you cannot, run `onsale reset-sign-in {username}`.");
             return Ok(());
         }
         let Ok(email) = super::username(named.unwrap_or(configured)) else {
@@ -79,11 +76,7 @@ impl Node {
         };
         let link = match operators.iter().find(|it| it.username == email) {
             Some(invited) => self.call("POST", &invited.path("link"), Some(json!({})))?,
-            None => self.call(
-                "POST",
-                "/v1/team",
-                Some(json!({"email": email, "roles": ["operator"]})),
-            )?,
+            None => self.call("POST", "/v1/team", Some(json!({"email": email, "roles": ["operator"]})))?,
         };
         print_link(&email, &link);
         Ok(())
@@ -111,25 +104,19 @@ impl Node {
         let operators = self.operators()?;
         let Some(member) = operators.iter().find(|it| it.username == email) else {
             let names = Vec::from_iter(operators.iter().map(|it| &it.username));
-            bail!(
-                "{email} is not among the operators {names:?}. To add one, run `onsale setup --email ADDRESS`"
-            );
+            bail!("{email} is not among the operators {names:?}. To add one, run `onsale setup --email ADDRESS`");
         };
         self.call("DELETE", &member.path("second-factor"), None)?;
         println!("The account now has no second factor.");
         println!("Its old password works until the link below is used, so open it now.");
-        print_link(
-            email,
-            &self.call("POST", &member.path("link"), Some(json!({})))?,
-        );
+        print_link(email, &self.call("POST", &member.path("link"), Some(json!({})))?);
         Ok(())
     }
 
     fn operators(&self) -> anyhow::Result<Vec<Member>> {
         let team = self.call("GET", "/v1/team", None)?;
         let mut members = Vec::<Member>::deserialize(&team["members"])?;
-        members
-            .retain(|it| it.organiser.is_empty() && it.roles.iter().any(|role| role == "operator"));
+        members.retain(|it| it.organiser.is_empty() && it.roles.iter().any(|role| role == "operator"));
         Ok(members)
     }
 
@@ -142,26 +129,18 @@ impl Node {
             .body(body.map(|it| it.to_string()).unwrap_or_default())?;
         // The key must not leave this machine through a proxy.
         let request = self.agent.configure_request(request).proxy(None).build();
-        let mut response = self.agent.run(request).with_context(|| {
-            format!(
-                "cannot reach the node at {} (see `systemctl status onsale`)",
-                self.url
-            )
-        })?;
+        let mut response = self
+            .agent
+            .run(request)
+            .with_context(|| format!("cannot reach the node at {} (see `systemctl status onsale`)", self.url))?;
         let body: Value = response.body_mut().read_json().unwrap_or_default();
         let detail = body["detail"].as_str().unwrap_or_default();
-        ensure!(
-            response.status().is_success(),
-            "the node refused {method} {path}: {detail}"
-        );
+        ensure!(response.status().is_success(), "the node refused {method} {path}: {detail}");
         Ok(body)
     }
 }
 
 fn print_link(email: &str, response: &Value) {
-    let [link, expiry] =
-        ["link", "expires_at"].map(|key| response[key].as_str().unwrap_or_default());
-    println!(
-        "Open this link to choose a password for {email}. It works once, until {expiry}.\n\n  {link}"
-    );
+    let [link, expiry] = ["link", "expires_at"].map(|key| response[key].as_str().unwrap_or_default());
+    println!("Open this link to choose a password for {email}. It works once, until {expiry}.\n\n  {link}");
 }

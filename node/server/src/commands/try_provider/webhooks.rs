@@ -46,9 +46,8 @@ impl Receiver {
         let provider = &args.named.provider;
         if let Some(address) = args.listen {
             let socket = TcpListener::bind(address);
-            let socket = socket.with_context(|| {
-                format!("cannot listen on {address}. If a node runs there, use --node")
-            })?;
+            let socket =
+                socket.with_context(|| format!("cannot listen on {address}. If a node runs there, use --node"))?;
             return Self::listen(socket, provider, client);
         }
         if !args.node.is_empty() {
@@ -58,27 +57,18 @@ impl Receiver {
         let address = Config::read(&args.named.config)?.node.http_address;
         match TcpListener::bind(&address) {
             Ok(socket) => Self::listen(socket, provider, client),
-            Err(_) => Ok(
-                Self::watch(vec![format!("http://{address}")]).unwrap_or_else(|error| {
-                    eprintln!("warning: cannot observe webhooks: {error:#}");
-                    Self::Unavailable
-                }),
-            ),
+            Err(_) => Ok(Self::watch(vec![format!("http://{address}")]).unwrap_or_else(|error| {
+                eprintln!("warning: cannot observe webhooks: {error:#}");
+                Self::Unavailable
+            })),
         }
     }
 
-    fn listen(
-        socket: TcpListener,
-        provider: &str,
-        client: &Arc<LiveAccount>,
-    ) -> anyhow::Result<Self> {
+    fn listen(socket: TcpListener, provider: &str, client: &Arc<LiveAccount>) -> anyhow::Result<Self> {
         let [path, alias] = ["webhook", "news"].map(|name| format!("/payments/{provider}/{name}"));
         let address = socket.local_addr()?;
         println!("Listening for webhooks at http://{address}{path}");
-        let inbox = Data::new(Inbox {
-            client: Arc::clone(client),
-            state: Mutex::default(),
-        });
+        let inbox = Data::new(Inbox { client: Arc::clone(client), state: Mutex::default() });
         let shared = inbox.clone();
         let app = move || {
             App::new()
@@ -94,9 +84,7 @@ impl Receiver {
     fn watch(urls: Vec<String>) -> anyhow::Result<Self> {
         let before = counts(&urls)?;
         println!("Watching for webhooks at {}", urls.join(", "));
-        println!(
-            "note: nodes count the webhooks of all accounts together, so test while nobody else pays"
-        );
+        println!("note: nodes count the webhooks of all accounts together, so test while nobody else pays");
         Ok(Self::Nodes { urls, before })
     }
 
@@ -112,10 +100,7 @@ impl Receiver {
             }
             Self::Nodes { urls, before } => {
                 let Counts { accepted, rejected } = counts(urls)?;
-                ensure!(
-                    rejected <= before.rejected,
-                    "a webhook was rejected, and the node's log says why. {ADVICE}"
-                );
+                ensure!(rejected <= before.rejected, "a webhook was rejected, and the node's log says why. {ADVICE}");
                 Ok(accepted > before.accepted)
             }
             Self::Unavailable => Ok(false),
@@ -131,12 +116,8 @@ impl Inbox {
 
 async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpResponse {
     let headers = request.headers().iter();
-    let headers = headers
-        .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())));
-    let message = Message {
-        headers: headers.collect(),
-        body: body.into(),
-    };
+    let headers = headers.filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())));
+    let message = Message { headers: headers.collect(), body: body.into() };
     // `Stands` carries a payment's current status. The `receipt` is the HTTP status and body that the provider expects.
     let (payment, (status, text)) = match inbox.client.parse_webhook(message).await {
         Ok((WebhookEvent::Stands(state), receipt)) => (state.payment.parse().ok(), receipt),
@@ -163,10 +144,8 @@ async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpR
 
 /// Returns how many webhooks the nodes have accepted and rejected.
 fn counts(urls: &[String]) -> anyhow::Result<Counts> {
-    let options = onsale_outbound::Options {
-        timeout: Some(Duration::from_secs(10)),
-        ..onsale_outbound::Options::default()
-    };
+    let options =
+        onsale_outbound::Options { timeout: Some(Duration::from_secs(10)), ..onsale_outbound::Options::default() };
     let agent = onsale_outbound::agent(onsale_outbound::Destination::ClusterApi, options);
     let mut metrics = String::new();
     for url in urls {
@@ -179,16 +158,10 @@ fn counts(urls: &[String]) -> anyhow::Result<Counts> {
             let bearer = format!("Bearer {key}");
             response = agent.get(&url).header("authorization", bearer).call()?;
         }
-        ensure!(
-            response.status() == 200,
-            "{url} answered {}. Check the address and ONSALE_KEY",
-            response.status()
-        );
+        ensure!(response.status() == 200, "{url} answered {}. Check the address and ONSALE_KEY", response.status());
         metrics += &response.body_mut().read_to_string()?;
     }
-    let samples = metrics
-        .lines()
-        .filter(|it| it.starts_with("onsale_provider_webhooks_total{"));
+    let samples = metrics.lines().filter(|it| it.starts_with("onsale_provider_webhooks_total{"));
     let [accepted, rejected] = ["\"accepted\"", "\"rejected\""].map(|outcome| {
         let lines = samples.clone().filter(|it| it.contains(outcome));
         let values = lines.filter_map(|it| it.rsplit(' ').next()?.parse::<u64>().ok());

@@ -94,24 +94,14 @@ pub async fn questions(admin: &Admin, event_id: u64) -> Answer<EventQuestions> {
         });
         EventQuestions {
             questions: questions.collect(),
-            add_on_sections: sale
-                .inventory()
-                .additions
-                .iter()
-                .map(|it| it.section)
-                .collect(),
+            add_on_sections: sale.inventory().additions.iter().map(|it| it.section).collect(),
         }
     });
     read.await
 }
 
 /// Masks the values unless the caller may read personal data.
-pub async fn read(
-    admin: &Admin,
-    caller: &Operator,
-    event_id: u64,
-    order: OrderId,
-) -> Answer<OrderAnswers> {
+pub async fn read(admin: &Admin, caller: &Operator, event_id: u64, order: OrderId) -> Answer<OrderAnswers> {
     let tickets = admin.whole_order(event_id, order).await?.tickets;
     let tickets = Vec::from_iter(tickets.into_iter().map(|it| AskedTicket {
         place: position_of(it.ticket.number.place),
@@ -126,15 +116,8 @@ pub async fn read(
     Ok(OrderAnswers { answers, tickets })
 }
 
-async fn current(
-    admin: &Admin,
-    event_id: u64,
-    order: OrderId,
-    is_masked: bool,
-) -> Answer<Vec<QuestionAnswer>> {
-    let encrypted = admin
-        .query(event_id, move |sale, _| sale.answers(order))
-        .await?;
+async fn current(admin: &Admin, event_id: u64, order: OrderId, is_masked: bool) -> Answer<Vec<QuestionAnswer>> {
+    let encrypted = admin.query(event_id, move |sale, _| sale.answers(order)).await?;
     let decryptor = admin.decryptor(event_id).masked_if(is_masked);
     Ok(decryptor.answers(&encrypted).map_err(Problem::rejected)?)
 }
@@ -150,10 +133,7 @@ pub async fn correct(
     let stored = admin.whole_order(event_id, order).await?.order;
     let seller = (stored.partner, stored.channel);
     let command = command(admin, event_id, (order, seller.0), &change.answers).await?;
-    Ok(admin
-        .command_as(seller, event_id, key, command.into())
-        .await?
-        .applied)
+    Ok(admin.command_as(seller, event_id, key, command.into()).await?.applied)
 }
 
 /// Checks and encrypts changes to the answers of an order, which need not exist yet.
@@ -163,18 +143,13 @@ pub(super) async fn command(
     (order, partner): (OrderId, PartnerId),
     changes: &[NewAnswer],
 ) -> Answer<Service> {
-    let questions = admin
-        .query(event_id, |sale, _| sale.options().questions.clone())
-        .await?;
+    let questions = admin.query(event_id, |sale, _| sale.options().questions.clone()).await?;
     let old = current(admin, event_id, order, false).await?;
     let places = answers::apply(&questions, &old, changes).map_err(Problem::bad_request)?;
     let mut answers = Vec::new();
     for (place, all) in places {
         let person = Person::from_answers(all);
-        answers.push((
-            place,
-            admin.encrypt_person(event_id, partner, &person).await?,
-        ));
+        answers.push((place, admin.encrypt_person(event_id, partner, &person).await?));
     }
     if answers.to_bytes().len() > COMMAND_BYTES_MAX {
         return Err(crate::commands::too_long().into());
@@ -184,15 +159,11 @@ pub(super) async fn command(
 
 pub async fn at_door(admin: &Admin, event_id: u64, query: DoorAnswersQuery) -> Answer<DoorAnswers> {
     let read = admin.query(event_id, move |sale, _| {
-        let ticket = sale
-            .ticket(TicketId::find(sale, event_id, &query.ticket)?)
-            .ok()?;
+        let ticket = sale.ticket(TicketId::find(sale, event_id, &query.ticket)?).ok()?;
         Some(EncryptedForDoor::of(sale, &ticket))
     });
     let encrypted = read.await?.unwrap_or_default();
-    let answers = encrypted
-        .decrypt(&admin.decryptor(event_id))
-        .map_err(Problem::rejected)?;
+    let answers = encrypted.decrypt(&admin.decryptor(event_id)).map_err(Problem::rejected)?;
     if !answers.is_empty() {
         admin.audit_read(event_id, DisclosureKind::Order).await?;
     }
@@ -208,38 +179,23 @@ pub(super) struct EncryptedForDoor {
 
 impl EncryptedForDoor {
     pub fn of(sale: &Sale, ticket: &Ticket) -> Self {
-        let shown = sale
-            .options()
-            .questions
-            .iter()
-            .filter(|it| it.is_shown_at_door);
+        let shown = sale.options().questions.iter().filter(|it| it.is_shown_at_door);
         Self::select(sale, ticket, shown.map(|it| it.id.clone()).collect())
     }
 
     /// A ticket that was given away has none, because the buyer's answers say nothing about its recipient.
     pub fn select(sale: &Sale, ticket: &Ticket, question_ids: Vec<String>) -> Self {
-        if question_ids.is_empty()
-            || sale
-                .ticket_record(ticket.number)
-                .is_some_and(|it| it.is_given)
-        {
+        if question_ids.is_empty() || sale.ticket_record(ticket.number).is_some_and(|it| it.is_given) {
             return Self::default();
         }
         let positions = [WHOLE_ORDER, position_of(ticket.number.place)].into_iter();
-        let envelopes =
-            positions.filter_map(|at| Some((at, Arc::clone(sale.answers_at(ticket.order, at)?))));
-        Self {
-            question_ids,
-            envelopes: envelopes.collect(),
-        }
+        let envelopes = positions.filter_map(|at| Some((at, Arc::clone(sale.answers_at(ticket.order, at)?))));
+        Self { question_ids, envelopes: envelopes.collect() }
     }
 
     /// Changes whenever the result of `decrypt` may have changed.
     pub fn fingerprint(&self) -> (&[String], Vec<u128>) {
-        (
-            &self.question_ids,
-            self.envelopes.iter().map(|it| it.1.fingerprint).collect(),
-        )
+        (&self.question_ids, self.envelopes.iter().map(|it| it.1.fingerprint).collect())
     }
 
     pub(crate) fn decrypt(&self, decryptor: &Decryptor) -> Result<Vec<QuestionAnswer>, Rejection> {

@@ -56,14 +56,7 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<GateReport> {
         name: section.and_then(name).unwrap_or_default(),
         inside,
     }));
-    Ok(GateReport {
-        tickets,
-        entered,
-        inside: counts.values().sum(),
-        areas,
-        doors: Vec::from_iter(doors),
-        conflicts,
-    })
+    Ok(GateReport { tickets, entered, inside: counts.values().sum(), areas, doors: Vec::from_iter(doors), conflicts })
 }
 
 /// Records an exit for everybody inside. After an interruption, another call checks out the rest.
@@ -75,13 +68,9 @@ pub async fn check_out(admin: &Admin, caller: &Operator, event_id: u64) -> Answe
     let replica = admin.fresh_replica(event_id).await?;
     let (mut checked_out, mut next) = (0, Some(TicketNumber::default()));
     while let Some(from) = next {
-        let (tickets, after) = admin
-            .read(&replica, move |sale, _| tickets_inside(sale, from))
-            .await?;
+        let (tickets, after) = admin.read(&replica, move |sale, _| tickets_inside(sale, from)).await?;
         checked_out += tickets.len();
-        admin
-            .run_service(event_id, IdempotencyKey(0), Service::CheckOut { tickets })
-            .await?;
+        admin.run_service(event_id, IdempotencyKey(0), Service::CheckOut { tickets }).await?;
         next = after;
     }
     Ok(CheckedOut { checked_out })
@@ -100,26 +89,18 @@ pub async fn undo(
         (Some(id), Some(gate)) => {
             let gate = onsale_prices::lowercase_non_ascii(gate_name("gate", &gate)?);
             pairing::check_gates(admin, caller, [gate.as_str()])?;
-            Some(Scan {
-                id,
-                gate,
-                ..Scan::default()
-            })
+            Some(Scan { id, gate, ..Scan::default() })
         }
         (None, None) if pairing::limits(admin, caller)?.is_none() => None,
         _ => return Err(Problem::bad_request("specify both scan_id and gate").into()),
     };
     let command = admin.query(event_id, move |sale, _| {
         let ticket = TicketId::find(sale, event_id, &request.ticket)?;
-        let earlier = sale
-            .ticket_record(ticket)
-            .map_or(&[][..], |record| &record.scans);
+        let earlier = sale.ticket_record(ticket).map_or(&[][..], |record| &record.scans);
         let rules = &sale.policy().entry;
         let scan = scan.map(|scan| (scan.id, onsale_tickets::gate_name(rules, earlier, &scan)));
         Some(Service::UndoScan { ticket, scan })
     });
-    let command = command
-        .await?
-        .ok_or_else(|| Problem::rejected(Rejection::UnknownTicket))?;
+    let command = command.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownTicket))?;
     admin.run_service(event_id, key, command).await.map(drop)
 }

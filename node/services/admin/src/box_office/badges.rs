@@ -49,22 +49,12 @@ pub async fn print(
     query: BadgeQuery,
 ) -> Answer<Vec<u8>> {
     if query.codes && !caller.role.may(Right::SellAtCounter) {
-        return Err(Problem::new(
-            Reason::Forbidden,
-            "printing ticket codes needs the right counter:sell",
-        )
-        .into());
+        return Err(Problem::new(Reason::Forbidden, "printing ticket codes needs the right counter:sell").into());
     }
     let replica = admin.fresh_replica(event_id).await?;
-    let read = admin.read(&replica, |sale, _| {
-        (sale.orders_placed(), sale.options().questions.clone())
-    });
+    let read = admin.read(&replica, |sale, _| (sale.orders_placed(), sale.options().questions.clone()));
     let (count, questions) = read.await?;
-    if query
-        .question
-        .as_ref()
-        .is_some_and(|id| questions.iter().all(|it| it.id != *id))
-    {
+    if query.question.as_ref().is_some_and(|id| questions.iter().all(|it| it.id != *id)) {
         return Err(Problem::bad_request(message!("badges.question")).into());
     }
     let start = query.first_order.unwrap_or(1).saturating_sub(1);
@@ -89,10 +79,7 @@ pub async fn print(
     }
     admin.audit_read(event_id, DisclosureKind::List).await?;
     let venue = admin.venue(&replica, key).await?;
-    let (title, decryptor) = (
-        admin.event_entry(event_id)?.name.clone(),
-        admin.decryptor(event_id),
-    );
+    let (title, decryptor) = (admin.event_entry(event_id)?.name.clone(), admin.decryptor(event_id));
     let resources = Arc::clone(admin.dispatcher().resources());
     let print = move || {
         let mut badges = Vec::with_capacity(total);
@@ -101,9 +88,7 @@ pub async fn print(
             badges.extend(party.badges(event_id, &venue.map, key, &decryptor)?);
         }
         badges.sort_by_cached_key(|it| (it.name.is_empty(), fold(&it.name)));
-        let texts = badges
-            .iter()
-            .flat_map(|it| [&it.name, &it.subtitle, &it.product]);
+        let texts = badges.iter().flat_map(|it| [&it.name, &it.subtitle, &it.product]);
         for text in texts {
             resources.printer.can_print(text, Some(event_id));
         }
@@ -123,13 +108,9 @@ impl Party {
         let mut order = WholeOrder::of(sale, sale.nth_order(index)?)?;
         let add_ons = &sale.inventory().additions;
         let is_add_on = |section| add_ons.iter().any(|it| it.section == section);
-        order
-            .tickets
-            .retain(|it| !it.listed.is_blocked && !is_add_on(it.ticket.place.section));
+        order.tickets.retain(|it| !it.listed.is_blocked && !is_add_on(it.ticket.place.section));
         let tickets = order.tickets.iter();
-        let answers = tickets
-            .map(|it| EncryptedForDoor::select(sale, &it.ticket, question_ids.to_vec()))
-            .collect();
+        let answers = tickets.map(|it| EncryptedForDoor::select(sale, &it.ticket, question_ids.to_vec())).collect();
         Some(Party { order, answers })
     }
 
@@ -142,16 +123,9 @@ impl Party {
     ) -> Result<Vec<Badge>, Rejection> {
         self.order.decrypt_holders(decryptor)?;
         // The buyer is one person, so their name goes on one unnamed ticket at most.
-        let (buyer, tickets) = (
-            decryptor.decrypt(self.order.contact.as_ref())?.name,
-            &mut self.order.tickets,
-        );
-        if tickets
-            .iter()
-            .all(|it| fold(&it.listed.holder) != fold(&buyer))
-            && let Some(own) = tickets
-                .iter_mut()
-                .find(|it| it.is_buyers && it.listed.holder.is_empty())
+        let (buyer, tickets) = (decryptor.decrypt(self.order.contact.as_ref())?.name, &mut self.order.tickets);
+        if tickets.iter().all(|it| fold(&it.listed.holder) != fold(&buyer))
+            && let Some(own) = tickets.iter_mut().find(|it| it.is_buyers && it.listed.holder.is_empty())
         {
             own.listed.holder = buyer;
         }
@@ -161,11 +135,7 @@ impl Party {
             let section = map.sections.get(usize::from(ticket.place.section));
             let mut badge = Badge {
                 name: item.listed.holder.clone(),
-                subtitle: answers
-                    .decrypt(decryptor)?
-                    .pop()
-                    .map(|it| it.value)
-                    .unwrap_or_default(),
+                subtitle: answers.decrypt(decryptor)?.pop().map(|it| it.value).unwrap_or_default(),
                 product: section.map(|it| it.name.clone()).unwrap_or_default(),
                 code: String::new(),
                 number: TicketId::short(ticket.number),

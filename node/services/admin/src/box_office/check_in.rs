@@ -72,12 +72,7 @@ impl Admin {
             return Ok(Arc::clone(venue));
         }
         let key = EventKey::new(event_id, secret);
-        let venue = Arc::new(Venue {
-            secret,
-            codes: key.code_keys(),
-            key,
-            map: self.seat_names(replica).await?,
-        });
+        let venue = Arc::new(Venue { secret, codes: key.code_keys(), key, map: self.seat_names(replica).await? });
         let mut cache = cache();
         cache.retain(|venue| venue.secret != secret);
         cache.push_front(Arc::clone(&venue));
@@ -89,19 +84,12 @@ impl Admin {
     ///
     /// Any replica may try to admit a ticket, because the log has the final say. Only the leader refuses one, because a
     /// follower may not know the ticket yet.
-    pub async fn redeem(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        request: Redeem,
-    ) -> Answer<Verdict> {
+    pub async fn redeem(&self, event_id: u64, key: IdempotencyKey, request: Redeem) -> Answer<Verdict> {
         let mut replica = self.replica(event_id)?;
         let venue = self.venue(&replica, key).await?;
         // The claim is what the visitor presents: a barcode, a ticket number, a name, or a wristband or card
         // (`Medium`).
-        let mut claim = request.claim_at(event_id, |code| {
-            venue.codes.verify(code, self.now_ms(), 0).map(Claim::Code)
-        });
+        let mut claim = request.claim_at(event_id, |code| venue.codes.verify(code, self.now_ms(), 0).map(Claim::Code));
         // Unless the input is one of our own codes, look it up among the imported barcodes, which can resemble a ticket
         // number or a name.
         let texts = [&request.code, &request.number, &request.name];
@@ -150,17 +138,15 @@ impl Admin {
                 let verdict = check_claim(sale, &claim, &names, &venue.map, &passage);
                 let id = verdict.ticket.parse::<TicketId>().ok();
                 // A typed number includes check letters, which must match the ticket that was found.
-                let refusal = id.zip(typed).and_then(|(id, typed)| {
-                    id.number_refusal(event_id, &typed, sale.number_generation(id.number))
-                });
+                let refusal = id
+                    .zip(typed)
+                    .and_then(|(id, typed)| id.number_refusal(event_id, &typed, sale.number_generation(id.number)));
                 let verdict = refusal.unwrap_or(verdict);
                 let scan = id.map(|id| (id, with_gate_name(sale, id, scan)));
                 (HolderRecord::read(sale, &verdict), verdict, scan)
             };
             let (holder, verdict, scan) = self.read(&replica, check).await?;
-            let verdict = self
-                .check_holder(event_id, &request, holder, verdict)
-                .await?;
+            let verdict = self.check_holder(event_id, &request, holder, verdict).await?;
             match scan.filter(|_| verdict.passes) {
                 Some((id, scan)) if self.record_scan(event_id, id, scan.clone()).await? => {
                     return Ok(verdict);
@@ -175,11 +161,7 @@ impl Admin {
     }
 
     /// Refuses a typed number without letters if the ticket's letters have changed. Programs may omit them.
-    pub async fn bare_number_refusal(
-        &self,
-        event_id: u64,
-        typed: Option<String>,
-    ) -> Answer<Option<Verdict>> {
+    pub async fn bare_number_refusal(&self, event_id: u64, typed: Option<String>) -> Answer<Option<Verdict>> {
         let Some(text) = typed.filter(|it| !it.contains(char::is_alphabetic)) else {
             return Ok(None);
         };
@@ -201,11 +183,8 @@ impl Admin {
             return Ok(Vec::new());
         };
         let event_id = replica.id().0;
-        let mut exact = master
-            .equivalent_tags(event_id, Field::Name, name)
-            .into_iter();
-        let find_exact =
-            move |sale: &Sale, _| exact.find(|tag| sale.tickets_by_holder(*tag).next().is_some());
+        let mut exact = master.equivalent_tags(event_id, Field::Name, name).into_iter();
+        let find_exact = move |sale: &Sale, _| exact.find(|tag| sale.tickets_by_holder(*tag).next().is_some());
         if let Some(tag) = self.read(replica, find_exact).await? {
             return Ok(vec![tag]);
         }
@@ -215,13 +194,9 @@ impl Admin {
         for tag in tags.into_iter().chain([Tags::UNFOLDED]) {
             let mut next = Some(0);
             while let Some(from) = next {
-                let (page, after) = self
-                    .read(replica, move |sale, _| holders(sale, tag, from))
-                    .await?;
+                let (page, after) = self.read(replica, move |sale, _| holders(sale, tag, from)).await?;
                 for envelope in page {
-                    let holder = master
-                        .decrypt_person(event_id, &envelope)
-                        .map_err(Problem::rejected)?;
+                    let holder = master.decrypt_person(event_id, &envelope).map_err(Problem::rejected)?;
                     if onsale_units::text::person::same(name, &holder.name) {
                         found.insert(envelope.tags.name);
                     }
@@ -234,17 +209,9 @@ impl Admin {
 
     /// Returns whether the sale accepted the scan.
     async fn record_scan(&self, event_id: u64, id: TicketId, scan: Scan) -> Answer<bool> {
-        let record = Service::RecordScan {
-            ticket: id.number,
-            generation: id.generation,
-            scan,
-        };
-        let refusals = [
-            Rejection::EntryRefused,
-            Rejection::UnknownTicket,
-            Rejection::TooMuchToKeep { max: 0 },
-        ]
-        .map(|rejection| Problem::rejected(rejection).reason);
+        let record = Service::RecordScan { ticket: id.number, generation: id.generation, scan };
+        let refusals = [Rejection::EntryRefused, Rejection::UnknownTicket, Rejection::TooMuchToKeep { max: 0 }]
+            .map(|rejection| Problem::rejected(rejection).reason);
         match self.run_service(event_id, IdempotencyKey(0), record).await {
             Ok(_) => Ok(true),
             Err(Refusal::Problem(problem)) if refusals.contains(&problem.reason) => Ok(false),
@@ -256,39 +223,27 @@ impl Admin {
     pub async fn upload_scans(&self, event_id: u64, upload: Upload) -> Answer<Uploaded> {
         // Correct the scans' times by the gate's clock skew, truncated to whole seconds to ignore network latency. If
         // the gate's clock appears 5,300 ms behind, each scan moves 5,000 ms later.
-        let shift_ms = upload.clock_ms.map_or(0, |clock_ms| {
-            (self.now_ms() as i64).saturating_sub_unsigned(clock_ms) / 1_000 * 1_000
-        });
+        let shift_ms = upload
+            .clock_ms
+            .map_or(0, |clock_ms| (self.now_ms() as i64).saturating_sub_unsigned(clock_ms) / 1_000 * 1_000);
         let (replica, total) = (self.fresh_replica(event_id).await?, upload.scans.len());
         let scans = self.read(&replica, move |sale, _| {
             let scans = upload.scans.into_iter();
             let scans = scans.filter_map(|Passed { ticket, passage }| {
                 let id: TicketId = ticket.parse().ok()?;
                 let at_ms = passage.at_ms.saturating_add_signed(shift_ms);
-                let scan = Scan {
-                    at_ms,
-                    is_offline: true,
-                    ..Scan::from(&passage)
-                };
-                id.matches_order(sale.nth_order(id.number.order)?)
-                    .then(|| (id, with_gate_name(sale, id, scan)))
+                let scan = Scan { at_ms, is_offline: true, ..Scan::from(&passage) };
+                id.matches_order(sale.nth_order(id.number.order)?).then(|| (id, with_gate_name(sale, id, scan)))
             });
             scans.collect::<Vec<_>>()
         });
         let scans = scans.await?;
         let numbers: BTreeSet<_> = scans.iter().map(|(id, _)| id.number).collect();
-        let recording =
-            futures::stream::iter(scans).map(|(id, scan)| self.record_scan(event_id, id, scan));
+        let recording = futures::stream::iter(scans).map(|(id, scan)| self.record_scan(event_id, id, scan));
         let accepted: Vec<bool> = recording.buffer_unordered(128).try_collect().await?;
         let recorded = accepted.iter().filter(|accepted| **accepted).count();
-        let conflicts = self
-            .read(&replica, |sale, _| conflicts(sale, numbers.into_iter()))
-            .await?;
-        Ok(Uploaded {
-            recorded: recorded as u32,
-            unknown: (total - recorded) as u32,
-            conflicts,
-        })
+        let conflicts = self.read(&replica, |sale, _| conflicts(sale, numbers.into_iter())).await?;
+        Ok(Uploaded { recorded: recorded as u32, unknown: (total - recorded) as u32, conflicts })
     }
 
     /// Lists the conflicts on all tickets.
@@ -308,11 +263,7 @@ impl Admin {
     }
 
     /// Returns the keys and rules of an offline bundle, without its tickets.
-    pub(crate) async fn empty_offline_bundle(
-        &self,
-        replica: &SaleHandle,
-        venue: &Venue,
-    ) -> Answer<Kit> {
+    pub(crate) async fn empty_offline_bundle(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
         let is_plan = self.read(replica, |sale, _| sale.membership_plan().is_some());
         if is_plan.await? {
             return Err(Problem::bad_request(onsale_units::message!("members.online")).into());
@@ -340,11 +291,7 @@ impl Admin {
         Ok(self.scanner_bundle(event_id, key).await?.contents)
     }
 
-    pub async fn scanner_bundle(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-    ) -> Answer<OfflineBundle> {
+    pub async fn scanner_bundle(&self, event_id: u64, key: IdempotencyKey) -> Answer<OfflineBundle> {
         let mut season_codes = std::collections::BTreeMap::new();
         let mut number_generations = std::collections::BTreeMap::new();
         let replica = self.fresh_replica(event_id).await?;
@@ -355,16 +302,11 @@ impl Admin {
             let numbers = first..bundle.orders.min(first + PAGE_SIZE);
             let map = Arc::clone(&venue.map);
             let page = self.read(&replica, move |sale, _| {
-                let tickets =
-                    numbers.filter_map(|number| sale.tickets(sale.nth_order(number)?).ok());
+                let tickets = numbers.filter_map(|number| sale.tickets(sale.nth_order(number)?).ok());
                 let tickets = Vec::from_iter(tickets.flatten());
-                let codes = Vec::from_iter(tickets.iter().map(|it| {
-                    (
-                        season_code_hash(sale, it),
-                        it.number,
-                        sale.number_generation(it.number),
-                    )
-                }));
+                let codes = Vec::from_iter(
+                    tickets.iter().map(|it| (season_code_hash(sale, it), it.number, sale.number_generation(it.number))),
+                );
                 std::iter::zip(bundle_entries(sale, &map, tickets.into_iter()), codes)
             });
             for ((listed, holder), (code, number, generation)) in page.await? {
@@ -377,19 +319,11 @@ impl Admin {
                 bundle.tickets.push(Listed { holder, ..listed });
             }
         }
-        if bundle
-            .tickets
-            .iter()
-            .any(|listed| !listed.holder.is_empty())
-        {
+        if bundle.tickets.iter().any(|listed| !listed.holder.is_empty()) {
             self.audit_read(event_id, DisclosureKind::Bundle).await?;
         }
         bundle.made_at_ms = self.now_ms();
-        Ok(OfflineBundle {
-            contents: bundle,
-            season_codes,
-            number_generations,
-        })
+        Ok(OfflineBundle { contents: bundle, season_codes, number_generations })
     }
 }
 
@@ -410,10 +344,8 @@ fn bundle_entries(
     tickets: impl Iterator<Item = Ticket>,
 ) -> Vec<(Listed, Option<Arc<Envelope>>)> {
     let list = |ticket: Ticket| {
-        let listed = Listed {
-            place: ticket_seat_name(map, ticket.place, ticket.last_section),
-            ..Listed::of(sale, &ticket)
-        };
+        let listed =
+            Listed { place: ticket_seat_name(map, ticket.place, ticket.last_section), ..Listed::of(sale, &ticket) };
         (listed, sale.holder(ticket.number).cloned())
     };
     tickets.map(list).collect()
@@ -421,21 +353,13 @@ fn bundle_entries(
 
 /// Returns a scan with the gate name under which it is recorded.
 fn with_gate_name(sale: &Sale, id: TicketId, mut scan: Scan) -> Scan {
-    let earlier = sale
-        .ticket_record(id.number)
-        .map_or(&[][..], |record| &record.scans);
+    let earlier = sale.ticket_record(id.number).map_or(&[][..], |record| &record.scans);
     scan.gate = onsale_tickets::gate_name(&sale.policy().entry, earlier, &scan);
     scan
 }
 
 /// Decides whether the presented ticket may pass. If the claim is a name, `names` has the matching holders' tags.
-fn check_claim(
-    sale: &Sale,
-    claim: &Claim,
-    names: &[Tag],
-    map: &SeatMap,
-    passage: &Passage,
-) -> Verdict {
+fn check_claim(sale: &Sale, claim: &Claim, names: &[Tag], map: &SeatMap, passage: &Passage) -> Verdict {
     if sale.after_sale_header().status == EventStatus::Cancelled {
         return Verdict::event_cancelled();
     }
@@ -443,23 +367,13 @@ fn check_claim(
     if sale.membership_plan().is_some() {
         return Verdict::refusal(Reason::Invalid, onsale_units::message!("gate.unknown"));
     }
-    let ticket_of_medium = |id: &String| {
-        sale.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default())
-            .next()
-    };
+    let ticket_of_medium =
+        |id: &String| sale.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default()).next();
     let numbers: Vec<TicketNumber> = match claim {
         Claim::Code(code) => vec![code.ticket.number],
         Claim::Number(number) => vec![*number],
-        Claim::Medium(id) => Vec::from_iter(
-            onsale_units::text::normal_forms(id)
-                .iter()
-                .find_map(ticket_of_medium),
-        ),
-        Claim::Name(_) => names
-            .iter()
-            .flat_map(|name| sale.tickets_by_holder(*name))
-            .take(NAME_MATCHES_MAX)
-            .collect(),
+        Claim::Medium(id) => Vec::from_iter(onsale_units::text::normal_forms(id).iter().find_map(ticket_of_medium)),
+        Claim::Name(_) => names.iter().flat_map(|name| sale.tickets_by_holder(*name)).take(NAME_MATCHES_MAX).collect(),
     };
     let found = Vec::from_iter(numbers.into_iter().map(|number| sale.ticket(number)));
     // Distinguishes a ticket that is no longer valid from one that never existed.
@@ -472,16 +386,14 @@ fn check_claim(
 fn conflicts(sale: &Sale, numbers: impl Iterator<Item = TicketNumber>) -> Vec<Conflict> {
     let at = |scan: &Scan| timestamp::format(scan.at_ms as i64);
     let rows = numbers.flat_map(|number| {
-        sale.conflicts(number)
-            .into_iter()
-            .map(move |conflict| Conflict {
-                ticket: TicketId::short(number),
-                reason: conflict.reason.name().into(),
-                gate: conflict.scan.gate.clone(),
-                at: at(&conflict.scan),
-                earlier_gate: conflict.earlier.as_ref().map(|scan| scan.gate.clone()),
-                earlier_at: conflict.earlier.as_ref().map(at),
-            })
+        sale.conflicts(number).into_iter().map(move |conflict| Conflict {
+            ticket: TicketId::short(number),
+            reason: conflict.reason.name().into(),
+            gate: conflict.scan.gate.clone(),
+            at: at(&conflict.scan),
+            earlier_gate: conflict.earlier.as_ref().map(|scan| scan.gate.clone()),
+            earlier_at: conflict.earlier.as_ref().map(at),
+        })
     });
     rows.collect()
 }

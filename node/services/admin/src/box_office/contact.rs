@@ -48,25 +48,17 @@ pub struct OrderContact {
 }
 
 /// Returns an order's contact, and whether the order has tickets. Its payment may still be awaited.
-async fn stored_contact(
-    admin: &Admin,
-    event_id: u64,
-    order: OrderId,
-) -> Answer<(Option<Arc<Envelope>>, bool)> {
+async fn stored_contact(admin: &Admin, event_id: u64, order: OrderId) -> Answer<(Option<Arc<Envelope>>, bool)> {
     let stored = admin.query(event_id, move |sale, _| {
         let contact = sale.contact_entry(order).map(|it| Arc::clone(&it.envelope));
-        (sale.order(order).is_some() || sale.is_awaited(order))
-            .then(|| (contact, sale.tickets(order).is_ok()))
+        (sale.order(order).is_some() || sale.is_awaited(order)).then(|| (contact, sale.tickets(order).is_ok()))
     });
-    Ok(stored
-        .await?
-        .ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
+    Ok(stored.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
 }
 
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderContact> {
     let (encrypted, _) = stored_contact(admin, event_id, order).await?;
-    let person =
-        (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
+    let person = (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
     let season_event_ids = admin.query(event_id, move |sale, _| {
         let season = sale.season(order).into_iter();
         let events = season.flat_map(|it| std::iter::once(&it.terms.first).chain(&it.others));
@@ -102,18 +94,13 @@ pub async fn correct(
     details: ContactDetails,
 ) -> Answer<Applied> {
     let (encrypted, has_tickets) = stored_contact(admin, event_id, order).await?;
-    let current =
-        (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
-    let keeps_codes = details
-        .keep_codes
-        .unwrap_or_else(|| !is_from_shop(&current));
+    let current = (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
+    let keeps_codes = details.keep_codes.unwrap_or_else(|| !is_from_shop(&current));
     let person = details.apply_to(current.clone())?;
     let is_moved = !has_same_mail(&current, &person);
     if encrypted.is_some() && (is_moved || !has_tickets) {
         let purchase = admin.purchase_contacts(event_id, order).await?;
-        let commands = purchase
-            .corrections(&person, true, keeps_codes)
-            .map_err(Problem::rejected)?;
+        let commands = purchase.corrections(&person, true, keeps_codes).map_err(Problem::rejected)?;
         let applied = send_in_order(admin, key, commands).await?;
         return Ok(applied.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?);
     }
@@ -136,17 +123,10 @@ pub(crate) async fn address_change(
     keeps_codes: impl Into<Option<bool>>,
 ) -> Answer<Vec<(u64, Service)>> {
     let purchase = admin.purchase_contacts(event_id, order).await?;
-    let details = ContactDetails {
-        email: Some(mail.into()),
-        ..ContactDetails::default()
-    };
+    let details = ContactDetails { email: Some(mail.into()), ..ContactDetails::default() };
     let person = details.apply_to(purchase.buyer.clone())?;
-    let keeps_codes = keeps_codes
-        .into()
-        .unwrap_or_else(|| !is_from_shop(&purchase.buyer));
-    Ok(purchase
-        .corrections(&person, true, keeps_codes)
-        .map_err(Problem::rejected)?)
+    let keeps_codes = keeps_codes.into().unwrap_or_else(|| !is_from_shop(&purchase.buyer));
+    Ok(purchase.corrections(&person, true, keeps_codes).map_err(Problem::rejected)?)
 }
 
 /// Returns the last command's result.
@@ -178,10 +158,7 @@ impl Admin {
         keeps_codes: bool,
     ) -> Answer<()> {
         let findings = self.find_contacts(caller, &[(event_id, number)]).await?;
-        let origin = findings
-            .entries()
-            .find(|it| it.number == number)
-            .map(|it| it.kept.origin);
+        let origin = findings.entries().find(|it| it.number == number).map(|it| it.kept.origin);
         if let Some(Origin::Order { order } | Origin::Checkout { order, .. }) = origin {
             let commands = address_change(self, (event_id, order), mail, keeps_codes).await?;
             send_in_order(self, IdempotencyKey(0), commands).await?;
@@ -191,12 +168,7 @@ impl Admin {
 }
 
 /// Queues the order's confirmation again. Refuses if nothing would reach the buyer.
-pub async fn resend(
-    admin: &Admin,
-    event_id: u64,
-    key: IdempotencyKey,
-    order: OrderId,
-) -> Answer<Applied> {
+pub async fn resend(admin: &Admin, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<Applied> {
     let stored = admin.whole_order(event_id, order).await?;
     let channels = admin.message_channels(event_id).await?;
     let contact = stored.contact.unwrap_or_default();
@@ -230,11 +202,7 @@ impl ContactDetails {
             ("phone", self.phone, &mut person.phone),
             ("language", self.language, &mut person.language),
             ("postal_address", self.postal_address, &mut person.paper_to),
-            (
-                "billing_address",
-                self.billing_address,
-                &mut person.invoice_to,
-            ),
+            ("billing_address", self.billing_address, &mut person.invoice_to),
             ("vat_number", self.vat_number, &mut person.vat_number),
         ] {
             // Compare line by line, so that a change of line endings alone is ignored. Storing such an address would
@@ -320,10 +288,7 @@ mod tests {
     }
 
     fn email(address: &str) -> ContactDetails {
-        ContactDetails {
-            email: Some(address.into()),
-            ..ContactDetails::default()
-        }
+        ContactDetails { email: Some(address.into()), ..ContactDetails::default() }
     }
 
     #[test]
@@ -333,10 +298,7 @@ mod tests {
         assert_eq!(shop_buyer.mail, "ada@buyer.example");
         assert_eq!(shop_buyer.subject, "");
         assert_eq!(shop_buyer.order_url, "https://shop.example/zh/orders");
-        assert!(
-            corrected(shop_buyer.clone()) == shop_buyer,
-            "a retry sends the same command"
-        );
+        assert!(corrected(shop_buyer.clone()) == shop_buyer, "a retry sends the same command");
         assert_eq!(corrected(buyer("4711")).subject, "4711");
     }
 

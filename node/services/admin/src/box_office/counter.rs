@@ -38,10 +38,7 @@ pub(crate) fn in_house_only_error() -> Refusal {
 }
 
 pub fn not_for_agents() -> Problem {
-    Problem::new(
-        Reason::Forbidden,
-        onsale_units::message!("agents.forbidden"),
-    )
+    Problem::new(Reason::Forbidden, onsale_units::message!("agents.forbidden"))
 }
 
 pub(crate) fn check_printable(sale: &Sale, seller: PartnerId) -> Result<(), Problem> {
@@ -66,11 +63,7 @@ pub async fn hold(
     let parse_hold_id = |id: &str| requests::id("replaces", id).map(HoldId);
     let replaces = request.replaces.as_deref().map(parse_hold_id).transpose()?;
     let parse_order_id = |id: &str| requests::id("for_order", id).map(OrderId);
-    let for_order = request
-        .for_order
-        .as_deref()
-        .map(parse_order_id)
-        .transpose()?;
+    let for_order = request.for_order.as_deref().map(parse_order_id).transpose()?;
     if let Some(old) = replaces.filter(|_| request.trip.is_none()) {
         let trip = admin.query(event_id, move |sale, _| {
             let trip = sale.hold_details(sale.hold(old)?).trip;
@@ -81,38 +74,27 @@ pub async fn hold(
     let member = request.member.take();
     // Validate the cart by encoding it as a partner's `PlaceHold`.
     let mut record = Vec::new();
-    request
-        .into_request(event_id, key)?
-        .to_record(CallerIdentity { partner, channel }, &mut record)
-        .map_err(|errors| {
-            let errors = errors
-                .iter()
-                .map(|error| format!("{}: {}", error.field, error.description));
+    request.into_request(event_id, key)?.to_record(CallerIdentity { partner, channel }, &mut record).map_err(
+        |errors| {
+            let errors = errors.iter().map(|error| format!("{}: {}", error.field, error.description));
             Problem::bad_request(Vec::from_iter(errors).join("; "))
-        })?;
+        },
+    )?;
 
     // Check that this clerk may sell the cart.
     let replica = admin.leading_replica(event_id)?;
-    let has_waiting_room = admin
-        .read(&replica, move |sale, _| {
-            check_printable(sale, partner).map(|()| sale.room().is_some())
-        })
-        .await??;
+    let has_waiting_room =
+        admin.read(&replica, move |sale, _| check_printable(sale, partner).map(|()| sale.room().is_some())).await??;
     let is_in_house = is_in_house(admin, caller, event_id).await?;
     if is_complimentary
         && !caller.role.may(onsale_auth::role::Right::Refund)
-        && admin
-            .read(&replica, |sale, _| sale.sells_gift_cards())
-            .await?
+        && admin.read(&replica, |sale, _| sale.sells_gift_cards()).await?
     {
         let reason = onsale_units::message!("sell.free_gift_card");
         return Err(Problem::new(Reason::Forbidden, reason).into());
     }
     if admin.agent_of(caller).is_some()
-        && (member.is_some()
-            || admin
-                .read(&replica, |sale, _| sale.sells_gift_cards())
-                .await?)
+        && (member.is_some() || admin.read(&replica, |sale, _| sale.sells_gift_cards()).await?)
     {
         return Err(not_for_agents().into());
     }
@@ -122,14 +104,10 @@ pub async fn hold(
         return Err(in_house_only_error());
     }
     if let Some(old) = replaces {
-        admin
-            .check_in_scope(caller, event_id, Subject::Hold(old))
-            .await?;
+        admin.check_in_scope(caller, event_id, Subject::Hold(old)).await?;
     }
     if let Some(order) = for_order {
-        admin
-            .check_in_scope(caller, event_id, Subject::Order(order))
-            .await?;
+        admin.check_in_scope(caller, event_id, Subject::Order(order)).await?;
     }
     admin.add_house_box_office(caller).await?;
     let map = admin.seat_names(&replica).await?;
@@ -139,27 +117,15 @@ pub async fn hold(
     // Only the counter command can take house seats, give free tickets, sell without a waiting-room pass or change an
     // existing hold. An ordinary `PlaceHold` serves all other carts.
     let cart = decode_cart(&record)?;
-    let result = if needs_in_house || for_order.is_some() || has_waiting_room || replaces.is_some()
-    {
-        let cart = Box::new(CounterCart {
-            replaces,
-            takes_house_seats,
-            is_complimentary,
-            is_in_house,
-            ..cart
-        });
+    let result = if needs_in_house || for_order.is_some() || has_waiting_room || replaces.is_some() {
+        let cart = Box::new(CounterCart { replaces, takes_house_seats, is_complimentary, is_in_house, ..cart });
         let command = Command::from(match for_order {
             Some(order) => Service::HoldForOrder { order, hold, cart },
             None => Service::HoldAtCounter { hold, cart },
         });
-        admin
-            .command_as(seller(caller), event_id, key, command)
-            .await
+        admin.command_as(seller(caller), event_id, key, command).await
     } else {
-        admin
-            .run_encoded(event_id, key, record.into())
-            .await
-            .map_err(Refusal::from)
+        admin.run_encoded(event_id, key, record.into()).await.map_err(Refusal::from)
     };
     result.map_err(|refusal| match refusal {
         Refusal::Problem(problem) => Refusal::from(with_seat_name(problem, &map)),
@@ -169,9 +135,7 @@ pub async fn hold(
     // Read the hold back for the response.
     let held = admin.read(&replica, move |sale, now_ms| {
         // A replaced hold keeps its ID. The new ID is used only if a new hold was placed.
-        let id = replaces
-            .filter(|_| sale.hold(hold).is_none())
-            .unwrap_or(hold);
+        let id = replaces.filter(|_| sale.hold(hold).is_none()).unwrap_or(hold);
         match sale.look_up_hold(id) {
             HoldLookup::Held(held) => Ok(HoldView::new(sale, &held, now_ms)),
             HoldLookup::Ordered(_) => Err(Rejection::HoldConfirmed),
@@ -223,9 +187,7 @@ pub async fn sell(
     // Check first that the tickets can be issued, so that no order is sold without them.
     let replica = admin.leading_replica(event_id)?;
     admin.venue(&replica, key).await?;
-    admin
-        .check_in_scope(caller, event_id, Subject::Hold(hold))
-        .await?;
+    admin.check_in_scope(caller, event_id, Subject::Hold(hold)).await?;
     let mut gift_card = None;
     let voucher = match (code, expected_total) {
         (None, _) => None,
@@ -235,9 +197,7 @@ pub async fn sell(
         }
         (Some(code), Some(left_to_pay)) => {
             gift_card = Box::pin(admin.gift_card_for(event_id, &code)).await?;
-            let voucher = admin.read(&replica, move |sale, _| {
-                onsale_api::voucher::key_in(sale, &code)
-            });
+            let voucher = admin.read(&replica, move |sale, _| onsale_api::voucher::key_in(sale, &code));
             Some((voucher.await?, left_to_pay))
         }
     };
@@ -280,30 +240,13 @@ pub async fn sell(
     }
 
     if let Some((organiser, card)) = gift_card {
-        let reserve = Service::ReserveGiftCard {
-            hold,
-            order,
-            organiser,
-            card: card.key,
-            amount_max: credit,
-        };
+        let reserve = Service::ReserveGiftCard { hold, order, organiser, card: card.key, amount_max: credit };
         Box::pin(admin.command_as(seller(caller), event_id, key, reserve.into())).await?;
     }
-    let tender = Tender {
-        tendered: tendered.unwrap_or(0),
-        ..till::current_tender(admin, caller, event_id, method).await
-    };
-    let sell = Service::SellAtCounter {
-        hold,
-        order,
-        payment,
-        contact,
-        tender,
-        voucher,
-    };
-    admin
-        .command_as(seller(caller), event_id, key, sell.into())
-        .await?;
+    let tender =
+        Tender { tendered: tendered.unwrap_or(0), ..till::current_tender(admin, caller, event_id, method).await };
+    let sell = Service::SellAtCounter { hold, order, payment, contact, tender, voucher };
+    admin.command_as(seller(caller), event_id, key, sell.into()).await?;
     if let Some(command) = set_answers {
         let stored = admin.command_as(seller(caller), event_id, step(key, 0x40), command.into());
         match stored.await {
@@ -319,20 +262,15 @@ pub async fn sell(
 /// Refuses group-buying tickets that would never admit anyone.
 fn check_group(sale: &Sale, hold: &Hold) -> Result<(), Problem> {
     match sale.group_in_cart(hold) {
-        Some((people, needed)) if people < needed => Err(Problem::bad_request(
-            onsale_units::message!("sell.group", needed),
-        )),
+        Some((people, needed)) if people < needed => {
+            Err(Problem::bad_request(onsale_units::message!("sell.group", needed)))
+        }
         _ => Ok(()),
     }
 }
 
 /// Returns the most that a gift card can pay, rounded down like a voucher's balance.
-fn card_balance(
-    sale: &Sale,
-    event_id: u64,
-    card: &onsale_domain::gift_cards::CardView,
-    hold: Option<HoldId>,
-) -> i64 {
+fn card_balance(sale: &Sale, event_id: u64, card: &onsale_domain::gift_cards::CardView, hold: Option<HoldId>) -> i64 {
     let balance = card.spendable(sale, onsale_domain::ids::SaleId(event_id), hold);
     balance - balance % sale.price_step(None).max(1)
 }
@@ -349,11 +287,7 @@ pub async fn voucher_balance(admin: &Admin, event_id: u64, code: String) -> Answ
         .await
 }
 
-pub(crate) fn check_amounts(
-    total: i64,
-    expected: Option<i64>,
-    tendered: Option<i64>,
-) -> Result<(), Problem> {
+pub(crate) fn check_amounts(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Result<(), Problem> {
     if expected.is_some_and(|expected| expected != total) {
         let reason = onsale_units::message!("sell.changed");
         return Err(Problem::new(Reason::Conflict, reason));
@@ -380,10 +314,7 @@ impl HoldView {
         let tickets = sale.hold_details(hold).tickets;
         HoldView {
             hold: hold.clone(),
-            tickets: tickets
-                .iter()
-                .map(|it| (it.place, it.last_section))
-                .collect(),
+            tickets: tickets.iter().map(|it| (it.place, it.last_section)).collect(),
             priced: sale.price_of_hold(hold.id),
             now_ms,
         }

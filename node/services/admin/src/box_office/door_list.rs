@@ -143,20 +143,12 @@ impl DoorLists {
         let type_names = admin.read(&replica, |sale, _| {
             let prices = sale.price_list();
             let types = prices.iter().flat_map(|(_, prices)| &prices.list.types);
-            let names =
-                types.map(|kind| (kind.id.clone(), BTreeMap::from_iter(kind.names.clone())));
+            let names = types.map(|kind| (kind.id.clone(), BTreeMap::from_iter(kind.names.clone())));
             BTreeMap::from_iter(names)
         });
         let type_names = type_names.await?;
         let bundle = admin.empty_offline_bundle(&replica, &venue).await?;
-        Ok(DoorUpdate {
-            cursor,
-            has_more: orders.len() < changed.len(),
-            age_ms,
-            bundle,
-            type_names,
-            orders,
-        })
+        Ok(DoorUpdate { cursor, has_more: orders.len() < changed.len(), age_ms, bundle, type_names, orders })
     }
 
     fn revisions(&self, event_id: u64, epoch: u128) -> SharedRevisions {
@@ -175,11 +167,7 @@ impl DoorLists {
 impl DoorOrder {
     fn has_names(&self) -> bool {
         let mut tickets = self.tickets.iter();
-        tickets.any(|ticket| {
-            !ticket.buyer.is_empty()
-                || !ticket.listed.holder.is_empty()
-                || !ticket.answers.is_empty()
-        })
+        tickets.any(|ticket| !ticket.buyer.is_empty() || !ticket.listed.holder.is_empty() || !ticket.answers.is_empty())
     }
 }
 
@@ -198,10 +186,7 @@ struct Revisions {
 
 impl Revisions {
     fn new(epoch: u128) -> Revisions {
-        Revisions {
-            epoch,
-            ..Revisions::default()
-        }
+        Revisions { epoch, ..Revisions::default() }
     }
 
     /// Compares all orders with their digests, or returns the age of a comparison that can be reused.
@@ -296,10 +281,7 @@ impl RawOrder {
         let issued = sale.issued_ticket_count(id);
         // Collect the imported barcodes (0 means none) of the tickets that are no longer valid.
         let returned = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
-            let number = TicketNumber {
-                order: index,
-                place,
-            };
+            let number = TicketNumber { order: index, place };
             let barcode = sale.ticket_record(number)?.barcode;
             (barcode != 0 && valid.iter().all(|ticket| ticket.number != number)).then_some(barcode)
         });
@@ -310,22 +292,14 @@ impl RawOrder {
             season_code: onsale_tickets::bundle::season_code_hash(sale, &ticket),
             number_generation: sale.number_generation(ticket.number),
             holder: sale.holder(ticket.number).cloned(),
-            is_transferred: sale
-                .ticket_record(ticket.number)
-                .is_some_and(|it| it.is_given),
+            is_transferred: sale.ticket_record(ticket.number).is_some_and(|it| it.is_given),
             ticket,
         });
-        RawOrder {
-            issued,
-            buyer: sale.contact(id).cloned(),
-            tickets: tickets.collect(),
-            returned,
-        }
+        RawOrder { issued, buyer: sale.contact(id).cloned(), tickets: tickets.collect(), returned }
     }
 
     fn digest(&self) -> u64 {
-        let fingerprint =
-            |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.fingerprint);
+        let fingerprint = |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.fingerprint);
         let tickets = self.tickets.iter();
         let tickets = tickets.map(|it| {
             let seat = (it.ticket.place.seat, &it.season_code);
@@ -337,12 +311,7 @@ impl RawOrder {
         BuildHasherDefault::<DefaultHasher>::default().hash_one(content)
     }
 
-    fn decrypt(
-        self,
-        index: u32,
-        map: &SeatMap,
-        decryptor: &Decryptor,
-    ) -> Result<DoorOrder, Rejection> {
+    fn decrypt(self, index: u32, map: &SeatMap, decryptor: &Decryptor) -> Result<DoorOrder, Rejection> {
         let buyer = decryptor.decrypt(self.buyer.as_ref())?.name;
         let mut tickets = Vec::with_capacity(self.tickets.len());
         for encrypted in self.tickets {
@@ -351,11 +320,7 @@ impl RawOrder {
                 holder: decryptor.decrypt(encrypted.holder.as_ref())?.name,
                 ..encrypted.listed
             };
-            let buyer = if encrypted.is_transferred {
-                String::new()
-            } else {
-                buyer.clone()
-            };
+            let buyer = if encrypted.is_transferred { String::new() } else { buyer.clone() };
             let answers = encrypted.answers.decrypt(decryptor)?;
             tickets.push(DoorTicket {
                 season_code: encrypted.season_code.unwrap_or_default(),
@@ -379,11 +344,7 @@ mod tests {
     use super::*;
 
     fn with_orders(count: usize) -> Revisions {
-        Revisions {
-            orders: vec![(0, 0); count],
-            last_comparison: Some((1_000, [0; 3])),
-            ..Revisions::new(7)
-        }
+        Revisions { orders: vec![(0, 0); count], last_comparison: Some((1_000, [0; 3])), ..Revisions::new(7) }
     }
 
     #[test]

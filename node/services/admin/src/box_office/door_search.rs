@@ -46,11 +46,7 @@ fn with_names(sale: &Sale, ticket: Ticket) -> Encrypted {
     let record = sale.ticket_record(ticket.number);
     let is_transferred = record.is_some_and(|it| it.is_given);
     let buyer = sale.contact(ticket.order).filter(|_| !is_transferred);
-    NamedTicket {
-        ticket,
-        holder: sale.holder(ticket.number).cloned(),
-        buyer: buyer.cloned(),
-    }
+    NamedTicket { ticket, holder: sale.holder(ticket.number).cloned(), buyer: buyer.cloned() }
 }
 
 fn decrypt(decryptor: &Decryptor, named: &Encrypted) -> Result<NamedTicket<String>, Rejection> {
@@ -69,14 +65,8 @@ fn page(sale: &Sale, from: u32) -> Vec<(u32, Arc<Envelope>)> {
         if let Some(buyer) = sale.nth_order(number).and_then(|id| sale.contact(id)) {
             page.push((number, Arc::clone(buyer)));
         }
-        for ticket in
-            sale.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default())
-        {
-            page.extend(
-                sale.vault()
-                    .envelope(Some(number))
-                    .map(|it| (ticket.order, Arc::clone(it))),
-            );
+        for ticket in sale.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default()) {
+            page.extend(sale.vault().envelope(Some(number)).map(|it| (ticket.order, Arc::clone(it))));
         }
     }
     page
@@ -92,12 +82,7 @@ enum Rank {
 type Ranking = Arc<dyn Fn(&str) -> Option<Rank> + Send + Sync>;
 
 /// Returns the rank and the order of each matching name on a page.
-async fn search_page(
-    admin: &Admin,
-    replica: &SaleHandle,
-    from: u32,
-    rank: Ranking,
-) -> Answer<Vec<(Rank, u32)>> {
+async fn search_page(admin: &Admin, replica: &SaleHandle, from: u32, rank: Ranking) -> Answer<Vec<(Rank, u32)>> {
     let names = admin.read(replica, move |sale, _| page(sale, from)).await?;
     if names.is_empty() {
         return Ok(Vec::new());
@@ -122,20 +107,11 @@ async fn find_by_name(
     rank: impl Fn(&str) -> Option<Rank> + Send + Sync + 'static,
 ) -> Answer<Vec<NamedTicket<String>>> {
     let rank: Ranking = Arc::new(rank);
-    let end = admin
-        .read(replica, |sale, _| {
-            sale.orders_placed().max(sale.vault().total_stored())
-        })
-        .await?;
+    let end = admin.read(replica, |sale, _| sale.orders_placed().max(sale.vault().total_stored())).await?;
     let pages = Vec::from_iter(
-        (0..end)
-            .step_by(PAGE as usize)
-            .map(|from| search_page(admin, replica, from, Arc::clone(&rank))),
+        (0..end).step_by(PAGE as usize).map(|from| search_page(admin, replica, from, Arc::clone(&rank))),
     );
-    let mut orders: Vec<(Rank, u32)> = stream::iter(pages)
-        .buffered(PAGES_AT_ONCE)
-        .try_concat()
-        .await?;
+    let mut orders: Vec<(Rank, u32)> = stream::iter(pages).buffered(PAGES_AT_ONCE).try_concat().await?;
     orders.sort();
     orders.dedup();
     // A matching name may belong to a ticket that was returned or given away, so each ticket is ranked again.
@@ -146,23 +122,13 @@ async fn find_by_name(
             let mut all = Vec::new();
             for (rank, number) in orders {
                 let tickets = sale.nth_order(number).and_then(|id| sale.tickets(id).ok());
-                all.extend(
-                    tickets
-                        .into_iter()
-                        .flatten()
-                        .map(|it| (rank, with_names(sale, it))),
-                );
+                all.extend(tickets.into_iter().flatten().map(|it| (rank, with_names(sale, it))));
             }
             all
         });
         for (wanted, ticket) in tickets.await? {
             let named = decrypt(&decryptor, &ticket).map_err(Problem::rejected)?;
-            if rank(&named.holder)
-                .into_iter()
-                .chain(rank(&named.buyer))
-                .min()
-                == Some(wanted)
-            {
+            if rank(&named.holder).into_iter().chain(rank(&named.buyer)).min() == Some(wanted) {
                 found.push(named);
             }
             if found.len() > MATCHES_MAX {
@@ -173,11 +139,7 @@ async fn find_by_name(
     Ok(found)
 }
 
-async fn describe(
-    admin: &Admin,
-    replica: &SaleHandle,
-    found: Vec<NamedTicket<String>>,
-) -> Answer<DoorMatches> {
+async fn describe(admin: &Admin, replica: &SaleHandle, found: Vec<NamedTicket<String>>) -> Answer<DoorMatches> {
     let (event_id, has_more) = (replica.id().0, found.len() > MATCHES_MAX);
     let map = admin.seat_names(replica).await?;
     let matches = admin.read(replica, move |sale, _| {
@@ -199,10 +161,7 @@ async fn describe(
                 scans: entry.scans,
             }
         });
-        DoorMatches {
-            tickets: tickets.collect(),
-            has_more,
-        }
+        DoorMatches { tickets: tickets.collect(), has_more }
     });
     matches.await
 }
@@ -222,11 +181,8 @@ fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
         // An imported barcode is valid only until the ticket is reissued.
         Some(number) => sale.ticket(number).ok().filter(|it| it.generation == 0),
         None => {
-            let linked = sale
-                .tickets_indexed_under(TicketIndexKey::medium(text), TicketNumber::default())
-                .next();
-            sale.ticket(TicketId::find(sale, event_id, text).or(linked)?)
-                .ok()
+            let linked = sale.tickets_indexed_under(TicketIndexKey::medium(text), TicketNumber::default()).next();
+            sale.ticket(TicketId::find(sale, event_id, text).or(linked)?).ok()
         }
     }
 }
@@ -249,13 +205,11 @@ pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorM
         None => {
             let rank = move |name: &str| {
                 let name_words = matcher.matches([name]).then(|| text::words(name))?;
-                Some(
-                    if query_words.iter().all(|word| name_words.contains(word)) {
-                        Rank::WholeWords
-                    } else {
-                        Rank::Part
-                    },
-                )
+                Some(if query_words.iter().all(|word| name_words.contains(word)) {
+                    Rank::WholeWords
+                } else {
+                    Rank::Part
+                })
             };
             find_by_name(admin, &replica, rank).await?
         }
@@ -268,12 +222,7 @@ pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorM
 }
 
 /// Checks a ticket in. A full name that matches no holder may be a buyer's, and then selects that order's next ticket.
-pub async fn redeem(
-    admin: &Admin,
-    event_id: u64,
-    key: IdempotencyKey,
-    mut request: Redeem,
-) -> Answer<Verdict> {
+pub async fn redeem(admin: &Admin, event_id: u64, key: IdempotencyKey, mut request: Redeem) -> Answer<Verdict> {
     let verdict = admin.redeem(event_id, key, request.clone()).await?;
     let is_unknown = verdict.reason == Reason::Invalid.name() && verdict.ticket.is_empty();
     if is_unknown && let Some(card) = Box::pin(admin.redeem_card(event_id, key, &request)).await? {
@@ -284,14 +233,11 @@ pub async fn redeem(
         return Ok(verdict);
     };
     let replica = admin.replica(event_id)?;
-    let found = find_by_name(admin, &replica, move |name: &str| {
-        person::same(&typed, name).then_some(Rank::WholeWords)
-    })
-    .await?;
+    let found =
+        find_by_name(admin, &replica, move |name: &str| person::same(&typed, name).then_some(Rank::WholeWords)).await?;
     // Unnamed tickets of one order are interchangeable. Otherwise the staff must choose among the matches.
-    let interchangeable = found
-        .iter()
-        .all(|named| named.holder.is_empty() && named.ticket.order == found[0].ticket.order);
+    let interchangeable =
+        found.iter().all(|named| named.holder.is_empty() && named.ticket.order == found[0].ticket.order);
     let DoorMatches { tickets, has_more } = describe(admin, &replica, found).await?;
     if has_more || (tickets.len() > 1 && !interchangeable) {
         let shown = tickets.iter().take(NAME_MATCHES_MAX);

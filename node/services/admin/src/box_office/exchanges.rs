@@ -119,23 +119,16 @@ impl CounterExchange {
             let reason = format!("seats: must list at most {TICKETS_MAX} places");
             return Err(Problem::bad_request(reason).into());
         }
-        let payment = admin
-            .query(event_id, move |sale, _| payment_reference(sale, order))
-            .await?;
+        let payment = admin.query(event_id, move |sale, _| payment_reference(sale, order)).await?;
         // Only the venue's own staff may hand out house seats, which are kept off public sale.
         let takes_house_seats = is_in_house(admin, caller, event_id).await?;
-        let seats = self.seats.iter().map(|span| SeatRun {
-            section: span.section,
-            count: span.count as u16,
-            first: span.seat,
-        });
+        let seats =
+            self.seats.iter().map(|span| SeatRun { section: span.section, count: span.count as u16, first: span.seat });
         let mut seats = Vec::from_iter(seats);
         if self.first_places {
             let trip = self.trip.clone();
             let all = admin.query(event_id, move |sale, _| complete_places(sale, &seats, trip));
-            seats = all
-                .await?
-                .ok_or_else(|| Problem::rejected(Rejection::TripInvalid))?;
+            seats = all.await?.ok_or_else(|| Problem::rejected(Rejection::TripInvalid))?;
         }
         Ok(command::CounterExchange {
             order,
@@ -153,11 +146,7 @@ impl CounterExchange {
 }
 
 /// Returns all places of the tickets with these first places, or `None` if the event has no such trip.
-fn complete_places(
-    sale: &Sale,
-    heads: &[SeatRun],
-    trip: Option<CounterTrip>,
-) -> Option<Vec<SeatRun>> {
+fn complete_places(sale: &Sale, heads: &[SeatRun], trip: Option<CounterTrip>) -> Option<Vec<SeatRun>> {
     let Some(CounterTrip { from, to }) = trip else {
         return Some(sale.complete_places(heads, None));
     };
@@ -197,20 +186,12 @@ async fn cart_cost(
 ) -> Answer<i64> {
     let (order, places) = (command.order, command.places.clone());
     let basis = admin.query(event_id, move |sale, _| sale.exchange_basis(order, &places));
-    let (Ok(basis), Ok(hold)) = (
-        basis.await?,
-        requests::id("hold_id", &other.hold_id).map(HoldId),
-    ) else {
+    let (Ok(basis), Ok(hold)) = (basis.await?, requests::id("hold_id", &other.hold_id).map(HoldId)) else {
         return Ok(other.total);
     };
     let partner = seller(caller).0;
-    let query = GetCost {
-        hold,
-        partner,
-        basis,
-    };
-    let cart =
-        onsale_engine::exchanges::read(&**admin.router(), SaleId(other.event_id), query).await;
+    let query = GetCost { hold, partner, basis };
+    let cart = onsale_engine::exchanges::read(&**admin.router(), SaleId(other.event_id), query).await;
     let cart = cart.map_err(|failure| Problem::failed(failure, 0))?;
     let cart = cart.ok().filter(|it| it.price.amount == other.total);
     Ok(cart.map_or(other.total, |it| it.cost))
@@ -223,9 +204,7 @@ pub async fn quote(
     key: IdempotencyKey,
     request: CounterExchange,
 ) -> Answer<CounterQuote> {
-    let command = request
-        .command(admin, caller, (event_id, order), key)
-        .await?;
+    let command = request.command(admin, caller, (event_id, order), key).await?;
     let (mut new_count, mut total) = (None, None);
     if let Some(other) = &request.other_event {
         new_count = cart_size(admin, caller, other).await;
@@ -234,26 +213,16 @@ pub async fn quote(
     let map = admin.seat_names(&admin.leading_replica(event_id)?).await?;
     let quote = admin.query(event_id, move |sale, now_ms| {
         let quote = match total {
-            Some(total) => sale.quote_trade_in(
-                (order, &command.places),
-                total,
-                command.is_overridden,
-                now_ms,
-            ),
+            Some(total) => sale.quote_trade_in((order, &command.places), total, command.is_overridden, now_ms),
             None => sale.quote_counter_exchange(&command, now_ms),
         }?;
         // A rebooking must replace the old tickets one for one.
         if let Some(new_count) = new_count {
             let mut tickets = sale.tickets(order)?;
-            tickets.retain(|it| {
-                command.places.is_empty() || command.places.contains(&it.number.place)
-            });
+            tickets.retain(|it| command.places.is_empty() || command.places.contains(&it.number.place));
             let old_count = tickets.len() as u32;
             if old_count != new_count {
-                return Err(Rejection::ExchangeUneven {
-                    given: old_count,
-                    taken: new_count,
-                });
+                return Err(Rejection::ExchangeUneven { given: old_count, taken: new_count });
             }
         }
         Ok(CounterQuote::new(sale, order, quote))
@@ -272,33 +241,20 @@ pub async fn exchange(
     request: CounterExchange,
 ) -> Answer<Exchanged> {
     check_override(caller, request.override_policy, &request.reason)?;
-    let mut command = request
-        .command(admin, caller, (event_id, order), key)
-        .await?;
+    let mut command = request.command(admin, caller, (event_id, order), key).await?;
     command.note = notes::encrypt(admin, event_id, &request.reason).await?;
     admin.add_house_box_office(caller).await?;
     let map = admin.seat_names(&admin.leading_replica(event_id)?).await?;
     let result = match &request.other_event {
         Some(other) => rebook(admin, caller, event_id, other, command).await,
         None => {
-            let exchange = Service::ExchangeAtCounter {
-                ask: Box::new(command),
-            };
-            admin
-                .command_as(seller(caller), event_id, key, exchange.into())
-                .await
-                .map(|_| event_id)
+            let exchange = Service::ExchangeAtCounter { ask: Box::new(command) };
+            admin.command_as(seller(caller), event_id, key, exchange.into()).await.map(|_| event_id)
         }
     };
     match result {
-        Ok(event_id) => Ok(Exchanged {
-            event_id,
-            order_id: id_text(key.0),
-        }),
-        Err(Refusal::Problem(problem)) => Err(reword(
-            with_seat_name(problem, &map),
-            message!("refund.exchange"),
-        )),
+        Ok(event_id) => Ok(Exchanged { event_id, order_id: id_text(key.0) }),
+        Err(Refusal::Problem(problem)) => Err(reword(with_seat_name(problem, &map), message!("refund.exchange"))),
         Err(redirect) => Err(redirect),
     }
 }
@@ -317,10 +273,7 @@ async fn rebook(
     let begun = begin(admin, caller, event_id, other, command).await;
     for _ in 0..POLLS_MAX {
         let read = admin.query(event_id, move |sale, _| {
-            (
-                sale.exchange_transaction(order, new_order).cloned(),
-                sale.rebooked(order, new_order),
-            )
+            (sale.exchange_transaction(order, new_order).cloned(), sale.rebooked(order, new_order))
         });
         let (transaction, decision) = read.await.map_err(retry_with_same_key(key))?;
         let Some(transaction) = transaction else {
@@ -345,11 +298,7 @@ async fn rebook(
 }
 
 fn not_exchanged(has_old_event_refused: bool) -> Refusal {
-    let reason = if has_old_event_refused {
-        message!("refund.undone")
-    } else {
-        message!("refund.unsold")
-    };
+    let reason = if has_old_event_refused { message!("refund.undone") } else { message!("refund.unsold") };
     Problem::new(Reason::Conflict, reason).into()
 }
 
@@ -366,10 +315,7 @@ async fn begin(
     let events = (event_id, other.event_id);
     let cost = cart_cost(admin, caller, event_id, other, &command).await?;
     let read = admin.query(event_id, move |sale, now_ms| {
-        let owner = sale
-            .order(command.order)
-            .ok_or(Rejection::UnknownOrder)?
-            .partner;
+        let owner = sale.order(command.order).ok_or(Rejection::UnknownOrder)?.partner;
         let answers = sale.answers_for_exchange(command.order, &command.places);
         prepare_rebooking(sale, events, cost, command, now_ms).map(|it| (it, owner, answers))
     });
@@ -383,10 +329,7 @@ async fn begin(
     for envelope in personal_data(&mut rebooking).chain(answers.iter_mut().flatten()) {
         *envelope = admin.reseal(envelope, events, owner)?;
     }
-    let (key, seller) = (
-        IdempotencyKey(rebooking.trade_in.new_order.0),
-        seller(caller),
-    );
+    let (key, seller) = (IdempotencyKey(rebooking.trade_in.new_order.0), seller(caller));
     let holders = rebooking.holders.iter().map(|it| it.1.clone());
     let exchange = Box::new(Exchange::new(&rebooking, hold, seller.0, price, payment));
     let stage = Service::StageExchange {
@@ -418,20 +361,9 @@ fn prepare_rebooking(
     command: command::CounterExchange,
     now_ms: u64,
 ) -> Result<(String, Rebooking), Rejection> {
-    let command::CounterExchange {
-        order,
-        places,
-        new_order,
-        is_overridden,
-        difference,
-        note,
-        tender,
-        ..
-    } = command;
+    let command::CounterExchange { order, places, new_order, is_overridden, difference, note, tender, .. } = command;
     // The new order's ID is the idempotency key. If it were reused, one accepted trade-in would pay for two orders.
-    if sale.rebooked(order, new_order).is_some()
-        || sale.exchange_transaction(order, new_order).is_some()
-    {
+    if sale.rebooked(order, new_order).is_some() || sale.exchange_transaction(order, new_order).is_some() {
         return Err(Rejection::OrderIdInUse);
     }
     let quote = sale.quote_trade_in((order, &places), total, is_overridden, now_ms)?;
@@ -454,10 +386,7 @@ fn prepare_rebooking(
         note,
         tender,
     };
-    let currency = sale
-        .price_list()
-        .map(|(_, prices)| prices.list.currency.clone())
-        .unwrap_or_default();
+    let currency = sale.price_list().map(|(_, prices)| prices.list.currency.clone()).unwrap_or_default();
     let rebooking = Rebooking {
         old_event: SaleId(old_event),
         trade_in,

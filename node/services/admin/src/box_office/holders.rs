@@ -42,8 +42,7 @@ pub async fn transfer(
     requests::validate_text("holder", &to.holder, true)?;
     requests::validate_text("email", &to.email, true)?;
     let stored = admin.whole_order(event_id, order).await?;
-    let buyer =
-        (admin.decryptor(event_id).decrypt(stored.contact.as_ref())).map_err(Problem::rejected)?;
+    let buyer = (admin.decryptor(event_id).decrypt(stored.contact.as_ref())).map_err(Problem::rejected)?;
     let holder = Person {
         name: clean_field("holder", &to.holder)?,
         document: clean_field("document", &to.document)?,

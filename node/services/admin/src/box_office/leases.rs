@@ -15,22 +15,12 @@ use crate::{Admin, retry_with_same_key};
 
 impl Admin {
     /// Leases seats and returns their tickets and barcodes. The idempotency key becomes the lease's ID.
-    pub async fn take_lease(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        request: TakeLease,
-    ) -> Answer<Leased> {
+    pub async fn take_lease(&self, event_id: u64, key: IdempotencyKey, request: TakeLease) -> Answer<Leased> {
         let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
         let partner = self.map().partners.get(&request.partner_id).cloned();
-        let partner =
-            partner.ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))?;
+        let partner = partner.ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))?;
         let (order, until_ms) = (OrderId(key.0), request.until_ms(self.confirmed_ms())?);
-        let lease = Service::LeaseSeats {
-            order,
-            seats: request.runs(&venue.map)?,
-            until_ms,
-        };
+        let lease = Service::LeaseSeats { order, seats: request.runs(&venue.map)?, until_ms };
         let seller = (PartnerId(partner.id), ChannelId(partner.channel));
         let result = self.command_as(seller, event_id, key, lease.into()).await;
         result.map_err(|refusal| match refusal {
@@ -54,9 +44,7 @@ impl Admin {
             until_ms,
             sale_ends_ms,
             currency: details.currency,
-            tax_is_added: stored
-                .priced
-                .is_some_and(|priced| !priced.price_list.list.taxes.included),
+            tax_is_added: stored.priced.is_some_and(|priced| !priced.price_list.list.taxes.included),
             tickets: details.tickets,
         })
     }
@@ -71,9 +59,7 @@ impl Admin {
     ) -> Answer<LeaseList> {
         self.leading_replica(event_id)?;
         self.run_service(event_id, key, change).await?;
-        let list = move |sale: &Sale, now_ms| LeaseList {
-            leases: vec![row(sale, order, now_ms)],
-        };
+        let list = move |sale: &Sale, now_ms| LeaseList { leases: vec![row(sale, order, now_ms)] };
         self.query(event_id, list).await
     }
 
@@ -85,9 +71,7 @@ impl Admin {
             let rows = order_ids
                 .filter(|id| own.is_none() || own == sale.order(**id).map(|order| order.partner))
                 .filter_map(|order| row(sale, *order, now_ms));
-            LeaseList {
-                leases: rows.map(Some).collect(),
-            }
+            LeaseList { leases: rows.map(Some).collect() }
         });
         report.await
     }
@@ -108,19 +92,13 @@ fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Lease> {
         .into(),
         until: timestamp::format(lease.until_ms as i64),
         is_event_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
-        currency: sale
-            .price_list()
-            .map(|(_, prices)| prices.list.currency.clone()),
+        currency: sale.price_list().map(|(_, prices)| prices.list.currency.clone()),
         refund_owed: sale.debt(Creditor::Buyer { order }),
         leased: sale.issued_ticket_count(order),
         reported_sold: lease.sold.len() as u32,
         unreported: sale.unreported(order).len() as u32,
 
         // Tickets are numbered from 1 in responses.
-        lost: lease
-            .lost
-            .iter()
-            .map(|place| u32::from(*place) + 1)
-            .collect(),
+        lost: lease.lost.iter().map(|place| u32::from(*place) + 1).collect(),
     })
 }

@@ -66,10 +66,7 @@ pub async fn list(admin: &Admin, caller: &Operator, search: OpenOrderSearch) -> 
     }
     let mut events = admin.select_events(caller, onsale_engine::timeline::EventIndex::current);
     events.retain(|it| search.event.is_none_or(|id| id == it.sale_id));
-    let (is_masked, scope) = (
-        !caller.role.may(Right::ReadPersonal),
-        admin.order_scope(caller),
-    );
+    let (is_masked, scope) = (!caller.role.may(Right::ReadPersonal), admin.order_scope(caller));
     let (text, mut orders) = (search.q.unwrap_or_default(), Vec::new());
     for event in events {
         let event_id = event.sale_id;
@@ -78,24 +75,16 @@ pub async fn list(admin: &Admin, caller: &Operator, search: OpenOrderSearch) -> 
         };
         let text = text.trim().to_owned();
         let has_any = move |sale: &Sale, _: u64| !find(sale, scope, "", None).is_empty();
-        let has_any = replica
-            .read_or_cached(has_any, |_: &ArchiveSummary| Some(false))
-            .await;
+        let has_any = replica.read_or_cached(has_any, |_: &ArchiveSummary| Some(false)).await;
         // A frozen event must not hide the orders of the others.
         if !has_any.unwrap_or(false) {
             continue;
         }
-        let master = if is_masked {
-            None
-        } else {
-            admin.event_master_key(&replica).await?
-        };
+        let master = if is_masked { None } else { admin.event_master_key(&replica).await? };
         let person = master.map(|it| PersonSearch::new(it, event_id, &text));
         let limit = ROWS_MAX - orders.len();
         let read = move |sale: &Sale, _: u64| {
-            let found = find(sale, scope, &text, person.as_ref())
-                .into_iter()
-                .take(limit);
+            let found = find(sale, scope, &text, person.as_ref()).into_iter().take(limit);
             Vec::from_iter(found.map(|order| row(sale, (event_id, &event.name), order)))
         };
         let rows = admin.read(&replica, read).await?;
@@ -104,31 +93,16 @@ pub async fn list(admin: &Admin, caller: &Operator, search: OpenOrderSearch) -> 
         }
         let decryptor = admin.decryptor(event_id).masked_if(is_masked);
         for (row, contact) in rows {
-            let buyer = decryptor
-                .decrypt(contact.as_ref())
-                .map_err(Problem::rejected)?;
-            orders.push(OpenOrder {
-                name: buyer.name,
-                email: buyer.mail,
-                ..row
-            });
+            let buyer = decryptor.decrypt(contact.as_ref()).map_err(Problem::rejected)?;
+            orders.push(OpenOrder { name: buyer.name, email: buyer.mail, ..row });
         }
     }
     Ok(OpenOrders { orders })
 }
 
-fn find(
-    sale: &Sale,
-    scope: Option<OrderScope>,
-    text: &str,
-    person: Option<&PersonSearch>,
-) -> Vec<OrderId> {
+fn find(sale: &Sale, scope: Option<OrderScope>, text: &str, person: Option<&PersonSearch>) -> Vec<OrderId> {
     let mut all = BTreeSet::from_iter(sale.disowned_orders());
-    all.extend(
-        sale.unsettled_payments()
-            .filter(|it| it.is_processing())
-            .map(|it| it.order),
-    );
+    all.extend(sale.unsettled_payments().filter(|it| it.is_processing()).map(|it| it.order));
     all.extend(sale.awaited_basket_parts().map(|(order, _)| order));
     if let Some(scope) = scope.filter(|it| it.is_confined(sale)) {
         all.retain(|order| sale.seller_of(*order) == Some(scope.partner));
@@ -142,20 +116,11 @@ fn find(
             || transfer.is_some_and(|it| folded.len() >= PART_MIN && it.reference.contains(&folded))
             || person.is_some_and(|person| sale.payers(*order).any(|it| person.matches(it)))
     }));
-    found.sort_by_cached_key(|order| {
-        (
-            !sale.is_disowned(*order),
-            sale.payment(*order).map(|it| it.slow_deadline_ms()),
-        )
-    });
+    found.sort_by_cached_key(|order| (!sale.is_disowned(*order), sale.payment(*order).map(|it| it.slow_deadline_ms())));
     found
 }
 
-fn row(
-    sale: &Sale,
-    (event_id, event): (u64, &str),
-    order: OrderId,
-) -> (OpenOrder, Option<Arc<Envelope>>) {
+fn row(sale: &Sale, (event_id, event): (u64, &str), order: OrderId) -> (OpenOrder, Option<Arc<Envelope>>) {
     let payment = sale.payment(order).filter(|it| it.is_processing());
     let row = OpenOrder {
         event_id,
@@ -168,8 +133,5 @@ fn row(
         reference: payment.and_then(|it| Some(it.transfer()?.reference.clone())),
         deadline: payment.map(|it| time_text(it.slow_deadline_ms())),
     };
-    (
-        row,
-        sale.contact_entry(order).map(|it| Arc::clone(&it.envelope)),
-    )
+    (row, sale.contact_entry(order).map(|it| Arc::clone(&it.envelope)))
 }

@@ -91,11 +91,7 @@ impl Admin {
                 self.report_header(list.name(), Some(&facts))
             }
             None => {
-                remote.extend(
-                    self.select_events(caller, EventIndex::current)
-                        .iter()
-                        .map(|it| it.sale_id),
-                );
+                remote.extend(self.select_events(caller, EventIndex::current).iter().map(|it| it.sale_id));
                 remote.retain(|event_id| self.replica(*event_id).is_err());
                 let mut about = self.report_header(list.name(), None);
                 about.events_elsewhere = remote.len();
@@ -111,11 +107,7 @@ impl Admin {
         }
         let is_masked = !caller.role.may(Right::ReadPersonal);
         let mut scan = OrderScan {
-            query: Arc::new(OrderQuery::new(
-                &filter.words,
-                filter.placed_ms.clone(),
-                !is_masked,
-            )),
+            query: Arc::new(OrderQuery::new(&filter.words, filter.placed_ms.clone(), !is_masked)),
             organiser: caller.organiser.clone(),
             answers,
             scope: self.order_scope(caller),
@@ -151,11 +143,7 @@ impl OrderScan {
     }
 
     fn first_below(&self, event_id: u64) -> u32 {
-        if event_id == self.start.0 {
-            self.start.1
-        } else {
-            u32::MAX
-        }
+        if event_id == self.start.0 { self.start.1 } else { u32::MAX }
     }
 
     /// Lists older events until one may match.
@@ -169,10 +157,7 @@ impl OrderScan {
             self.unlisted = batch.first().and_then(|(id, _)| id.checked_sub(1));
             for (id, business) in batch {
                 if business.is_none_or(|it| it.orders.may_match(&self.query))
-                    && map
-                        .sales
-                        .get(&id)
-                        .is_some_and(|it| own.is_none_or(|own| own == it.organiser))
+                    && map.sales.get(&id).is_some_and(|it| own.is_none_or(|own| own == it.organiser))
                     && !self.remote.contains(&id)
                 {
                     self.events.push(id);
@@ -183,15 +168,9 @@ impl OrderScan {
 
     /// Returns whether an event may match, or `None` unless it is archived. `refill` checks only the finished ones.
     async fn check_archived(&self, event_id: u64) -> Option<bool> {
-        let replica = self
-            .admin
-            .replica(event_id)
-            .ok()
-            .filter(SaleHandle::is_archived)?;
+        let replica = self.admin.replica(event_id).ok().filter(SaleHandle::is_archived)?;
         let query = Arc::clone(&self.query);
-        let check = move |it: &ArchiveSummary| {
-            Some(it.business().is_none_or(|it| it.orders.may_match(&query)))
-        };
+        let check = move |it: &ArchiveSummary| Some(it.business().is_none_or(|it| it.orders.may_match(&query)));
         replica.read_or_cached(|_, _| true, check).await.ok()
     }
 
@@ -218,14 +197,8 @@ impl OrderScan {
             // Scan one page backwards. The page is bounded, because the read blocks the sale's actor.
             let page = self.admin.read(&scan.replica, move |sale, _| {
                 let (mut found, mut below) = (Vec::new(), from);
-                let page_size = if search.decrypts(sale) {
-                    DECRYPTED_PER_READ
-                } else {
-                    SCANNED_PER_READ
-                };
-                while below > from.saturating_sub(page_size)
-                    && found.len() < limit.min(PAGE_SIZE as usize)
-                {
+                let page_size = if search.decrypts(sale) { DECRYPTED_PER_READ } else { SCANNED_PER_READ };
+                while below > from.saturating_sub(page_size) && found.len() < limit.min(PAGE_SIZE as usize) {
                     below -= 1;
                     // A lease is an order that assigns seats to a partner for offline sale. Other partners must not see
                     // it.
@@ -244,9 +217,7 @@ impl OrderScan {
             for (answers, order) in &mut found {
                 let has_names = order.decrypt(&decryptor).map_err(Problem::rejected)?;
                 if (has_names || !answers.is_empty()) && !self.is_masked && !scan.is_audited {
-                    self.admin
-                        .audit_read(event_id, DisclosureKind::List)
-                        .await?;
+                    self.admin.audit_read(event_id, DisclosureKind::List).await?;
                     scan.is_audited = true;
                 }
             }
@@ -275,12 +246,8 @@ impl OrderScan {
             return Err(Problem::new(Reason::NotReady, reason).into());
         };
         // A search of all events does not load every hall's plan for a name. Days and slots are standing sections.
-        let has_standing = |sale: &Sale, _: u64| {
-            sale.venue()
-                .sections
-                .iter()
-                .any(|it| matches!(it, SectionPlan::General { .. }))
-        };
+        let has_standing =
+            |sale: &Sale, _: u64| sale.venue().sections.iter().any(|it| matches!(it, SectionPlan::General { .. }));
         let may_name_section = order_search::may_name_section(&self.filter.words)
             && (self.is_one_event || self.admin.read(&replica, has_standing).await?);
         if (self.filter.may_name_seats() || may_name_section) && event.orders > 0 {
@@ -300,16 +267,10 @@ impl OrderScan {
             // The caller asks for another partner's orders, so none can match.
             below = 0;
         }
-        let search = self.admin.read(&replica, move |sale, now_ms| {
-            OrderSearch::new(filter, (event_id, &map), master, sale, now_ms)
-        });
+        let search = self
+            .admin
+            .read(&replica, move |sale, now_ms| OrderSearch::new(filter, (event_id, &map), master, sale, now_ms));
         let search = search.await?;
-        Ok(EventScan {
-            replica,
-            below: below.min(event.orders),
-            event,
-            search: Arc::new(search),
-            is_audited: false,
-        })
+        Ok(EventScan { replica, below: below.min(event.orders), event, search: Arc::new(search), is_audited: false })
     }
 }

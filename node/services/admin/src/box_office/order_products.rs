@@ -50,15 +50,8 @@ struct LinkedOrder {
     places: Vec<String>,
 }
 
-pub async fn read(
-    admin: &Admin,
-    caller: &Operator,
-    event_id: u64,
-    order: OrderId,
-) -> Answer<OrderProducts> {
-    let seller = admin
-        .confined_to(admin.order_scope(caller), Some(event_id))
-        .await?;
+pub async fn read(admin: &Admin, caller: &Operator, event_id: u64, order: OrderId) -> Answer<OrderProducts> {
+    let seller = admin.confined_to(admin.order_scope(caller), Some(event_id)).await?;
     let map = admin.seat_names(&admin.leading_replica(event_id)?).await?;
     let read = admin.query(event_id, move |sale, _| {
         let tickets = |id| sale.tickets(id).unwrap_or_default().into_iter();
@@ -68,40 +61,28 @@ pub async fn read(
             Some(LinkedOrder {
                 order_id: id_text(id.0),
                 number: sale.order_history(id)?.number,
-                places: tickets(id)
-                    .map(|it| ticket_seat_name(&map, it.place, it.last_section))
-                    .collect(),
+                places: tickets(id).map(|it| ticket_seat_name(&map, it.place, it.last_section)).collect(),
             })
         });
         let own = tickets(order).map(|it| TicketProduct {
             place: u32::from(it.number.place) + 1,
             section: it.place.section,
             name: onsale_api::products::name(sale, &map, it.place.section).to_owned(),
-            is_add_on: sale
-                .inventory()
-                .additions
-                .iter()
-                .any(|add_on| add_on.section == it.place.section),
+            is_add_on: sale.inventory().additions.iter().any(|add_on| add_on.section == it.place.section),
         });
         let allowed = sale.add_ons_allowed(order).into_iter();
         Some(OrderProducts {
             number: sale.order_history(order)?.number,
             tickets: own.collect(),
             trip: tickets(order).find_map(|it| stops_of(sale, it.trip?)),
-            add_ons_allowed: allowed
-                .map(|(section, count)| AllowedAddOn { section, count })
-                .collect(),
+            add_ons_allowed: allowed.map(|(section, count)| AllowedAddOn { section, count }).collect(),
             linked_orders: linked.collect(),
         })
     });
-    read.await?
-        .ok_or_else(|| Problem::rejected(Rejection::UnknownOrder).into())
+    read.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder).into())
 }
 
 pub(super) fn stops_of(sale: &Sale, trip: Trip) -> Option<CounterTrip> {
     let stops = &sale.inventory().line.as_ref()?.stops;
-    Some(CounterTrip {
-        from: stops.get(usize::from(trip.from))?.clone(),
-        to: stops.get(usize::from(trip.to))?.clone(),
-    })
+    Some(CounterTrip { from: stops.get(usize::from(trip.from))?.clone(), to: stops.get(usize::from(trip.to))?.clone() })
 }

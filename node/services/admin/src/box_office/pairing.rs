@@ -7,8 +7,7 @@ use std::net::IpAddr;
 
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::pairing::{
-    CreatePairing, DoorDevice, DoorEvent, EVENTS_MAX, NewPairing, PairPhone, PairedKey, Pairing,
-    PairingList,
+    CreatePairing, DoorDevice, DoorEvent, EVENTS_MAX, NewPairing, PairPhone, PairedKey, Pairing, PairingList,
 };
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
@@ -43,30 +42,21 @@ fn view((key_id, access, limits): (&str, &Access, &PairingLimits)) -> Pairing {
         events: limits.events.clone(),
         doors: limits.doors.clone(),
         until: time_text(limits.until_ms),
-        status: if limits.is_paired {
-            "paired"
-        } else {
-            "waiting"
-        },
+        status: if limits.is_paired { "paired" } else { "waiting" },
     }
 }
 
 pub fn list(admin: &Admin, caller: &Operator) -> PairingList {
     let (map, now_ms) = (admin.map(), admin.now_ms());
     let all = map.keys.values().filter_map(as_pairing);
-    let own = all
-        .filter(|(_, access, _)| caller.can_access(&access.organiser) && access.until_ms > now_ms);
+    let own = all.filter(|(_, access, _)| caller.can_access(&access.organiser) && access.until_ms > now_ms);
     let mut pairings: Vec<Pairing> = own.map(view).collect();
     pairings.sort_by(|a, b| a.name.cmp(&b.name));
     PairingList { pairings }
 }
 
 /// Creates a pairing code. If the answer is lost, the code expires unused.
-pub async fn create(
-    admin: &Admin,
-    caller: &Operator,
-    request: CreatePairing,
-) -> Answer<NewPairing> {
+pub async fn create(admin: &Admin, caller: &Operator, request: CreatePairing) -> Answer<NewPairing> {
     let request = request.checked()?;
     let mut events = Vec::new();
     for event_id in &request.events {
@@ -106,9 +96,7 @@ pub async fn create(
         access: Some(access),
         ..PutKey::default()
     };
-    admin
-        .change_for_organiser(organiser, Change::PutKey(put))
-        .await?;
+    admin.change_for_organiser(organiser, Change::PutKey(put)).await?;
     let base = admin.console_url(&request.console_url);
     let link = format!("{base}/gate#pair={}", code.text);
     Ok(NewPairing {
@@ -167,9 +155,7 @@ async fn make_room(admin: &Admin, organiser: &str) -> Result<(), Problem> {
         return Err(Problem::bad_request(message!("pairing.full")));
     }
     for (key_id, ..) in expired.into_iter().take(2) {
-        let revoke = Change::RevokeKey(RevokeKey {
-            key_id: key_id.into(),
-        });
+        let revoke = Change::RevokeKey(RevokeKey { key_id: key_id.into() });
         // Another request may have removed it already.
         let _ = admin.change_for_organiser(organiser, revoke).await;
     }
@@ -213,37 +199,22 @@ pub async fn pair(admin: &Admin, request: PairPhone) -> Result<PairedKey, Proble
     let current = as_pairing(before).filter(|(_, access, _)| access.until_ms > admin.now_ms());
     let (_, access, limits) = current.ok_or_else(refusal)?;
     let phone_key = key::derive(code, &request.device, &before.salt);
-    let is_stored = |text: &str| {
-        key::parse(text).is_some_and(|it| key::matches(it, &before.salt, &before.hash))
-    };
+    let is_stored = |text: &str| key::parse(text).is_some_and(|it| key::matches(it, &before.salt, &before.hash));
     // The phone's key is derived from the code and the device, so a retry by the same phone succeeds again.
     if is_stored(&phone_key.text) {
-        return Ok(PairedKey {
-            key: phone_key.text,
-        });
+        return Ok(PairedKey { key: phone_key.text });
     }
     if limits.is_paired || !is_stored(request.code.trim()) {
         return Err(refusal());
     }
     let access = Access {
         until_ms: limits.until_ms,
-        pairing: Some(Box::new(PairingLimits {
-            is_paired: true,
-            ..limits.clone()
-        })),
+        pairing: Some(Box::new(PairingLimits { is_paired: true, ..limits.clone() })),
         ..access.clone()
     };
-    let after = ApiKey {
-        hash: phone_key.hash,
-        access: Some(access),
-        ..before.clone()
-    };
-    admin
-        .replace_own_key(before, &after, "/v1/gate/pair")
-        .await?;
-    Ok(PairedKey {
-        key: phone_key.text,
-    })
+    let after = ApiKey { hash: phone_key.hash, access: Some(access), ..before.clone() };
+    admin.replace_own_key(before, &after, "/v1/gate/pair").await?;
+    Ok(PairedKey { key: phone_key.text })
 }
 
 /// Returns the limits of a paired phone, or `None` for any other caller.
@@ -255,9 +226,7 @@ pub fn limits(admin: &Admin, caller: &Operator) -> Result<Option<PairingLimits>,
     match map.keys.get(&caller.key_id) {
         Some(key) => Ok(as_pairing(key).map(|(.., limits)| limits.clone())),
         // The key was revoked during this request. Fail, because `None` would mean that it is unrestricted.
-        None if key::is_id(&caller.key_id) => {
-            Err(Problem::new(Reason::Unauthenticated, message!("api.key")))
-        }
+        None if key::is_id(&caller.key_id) => Err(Problem::new(Reason::Unauthenticated, message!("api.key"))),
         None => Ok(None),
     }
 }
@@ -286,11 +255,7 @@ pub fn check_paired_access(
     {
         return Err(Problem::unknown_event(event_id));
     }
-    if right == Right::CheckTickets {
-        Ok(())
-    } else {
-        Err(check_in_only_error())
-    }
+    if right == Right::CheckTickets { Ok(()) } else { Err(check_in_only_error()) }
 }
 
 pub(crate) fn check_in_only_error() -> Problem {
@@ -317,10 +282,7 @@ pub fn check_gates<'a>(
 
 /// Only a number may follow the door's name, because `North East` can be a different door from `North`.
 fn belongs_to(gate: &str, door: &str) -> bool {
-    let unnumbered = gate
-        .trim()
-        .trim_end_matches(char::is_numeric)
-        .trim_end_matches([' ', '-', '_', '#']);
+    let unnumbered = gate.trim().trim_end_matches(char::is_numeric).trim_end_matches([' ', '-', '_', '#']);
     onsale_units::text::same(door, gate) || onsale_units::text::same(door, unnumbered)
 }
 
@@ -343,10 +305,7 @@ pub async fn device(admin: &Admin, caller: &Operator) -> Answer<DoorDevice> {
             Ok(replica) => replica.remarks().await.is_ok_and(|it| it.is_cancelled),
             Err(_) => false,
         };
-        events.push(DoorEvent {
-            entry: admin.view(event),
-            cancelled,
-        });
+        events.push(DoorEvent { entry: admin.view(event), cancelled });
     }
     Ok(DoorDevice {
         name: admin.account(caller).0,
@@ -377,21 +336,12 @@ mod tests {
 
     #[test]
     fn numbered_gate_belongs_to_its_door() {
-        for (gate, door) in [
-            ("North 1", "north"),
-            ("north-1", "North 1"),
-            ("SUED2", "Süd"),
-            ("北门1", "北门"),
-            ("7", "7"),
-        ] {
+        for (gate, door) in
+            [("North 1", "north"), ("north-1", "North 1"), ("SUED2", "Süd"), ("北门1", "北门"), ("7", "7")]
+        {
             assert!(belongs_to(gate, door), "{gate}");
         }
-        for (gate, door) in [
-            ("North East", "north"),
-            ("north", "North 1"),
-            ("Gate 12", "Gate 1"),
-            ("8", "7"),
-        ] {
+        for (gate, door) in [("North East", "north"), ("north", "North 1"), ("Gate 12", "Gate 1"), ("8", "7")] {
             assert!(!belongs_to(gate, door), "{gate}");
         }
     }

@@ -22,16 +22,9 @@ const GIFT_CARD_PRINTABLE_MS: u64 = 30 * 60 * 1_000;
 impl Admin {
     /// Returns the event's ticket types and their prices.
     pub async fn tariff(&self, event_id: u64) -> Answer<Tariff> {
-        let prices = self
-            .read(&self.replica(event_id)?, |sale, _| sale.price_list())
-            .await?;
+        let prices = self.read(&self.replica(event_id)?, |sale, _| sale.price_list()).await?;
         let Some((_, prices)) = prices else {
-            return Ok(Tariff {
-                currency: String::new(),
-                decimals: 0,
-                types: Vec::new(),
-                prices: Vec::new(),
-            });
+            return Ok(Tariff { currency: String::new(), decimals: 0, types: Vec::new(), prices: Vec::new() });
         };
         let list = &prices.list;
         let types = list.types.iter().map(|kind| TariffType {
@@ -78,18 +71,12 @@ impl Admin {
         command: Command<'_>,
     ) -> Answer<PrintedOrder> {
         let sold = self.whole_order(event_id, order).await?.order;
-        self.command_as((sold.partner, sold.channel), event_id, key, command)
-            .await?;
+        self.command_as((sold.partner, sold.channel), event_id, key, command).await?;
         let printed = self.print_order(event_id, key, order).await;
         Ok(printed.map_err(retry_unless_gone(key))?)
     }
 
-    pub async fn print_order(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        order: OrderId,
-    ) -> Answer<PrintedOrder> {
+    pub async fn print_order(&self, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<PrintedOrder> {
         let mut stored = self.whole_order(event_id, order).await?;
         let has_holders = stored.decrypt_holders(&self.decryptor(event_id));
         if has_holders.map_err(Problem::rejected)? {
@@ -106,9 +93,7 @@ impl Admin {
             let tickets = stored.tickets.iter().map(|item| {
                 let gift_card = item.gift_card_code.clone().filter(|_| shows_gift_cards);
                 let is_printable = item.is_printable() && item.gift_card_code.is_none();
-                let code = gift_card
-                    .clone()
-                    .or_else(|| is_printable.then(|| item.code(&venue.key)));
+                let code = gift_card.clone().or_else(|| is_printable.then(|| item.code(&venue.key)));
                 let ticket = &item.ticket;
                 PrintedTicket {
                     number: TicketId::short(ticket.number),
@@ -123,10 +108,7 @@ impl Admin {
             PrintedOrder {
                 order_id: id_text(order.0),
                 number,
-                price: stored
-                    .priced
-                    .as_ref()
-                    .map(|priced| price_message(priced, stored.order.channel).into()),
+                price: stored.priced.as_ref().map(|priced| price_message(priced, stored.order.channel).into()),
                 tickets: tickets.collect(),
             }
         };

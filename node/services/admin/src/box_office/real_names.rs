@@ -29,10 +29,7 @@ impl HolderRecord {
     pub fn read(sale: &Sale, verdict: &Verdict) -> HolderRecord {
         let holder = || {
             let ticket = verdict.ticket.parse::<TicketId>().ok()?.number;
-            Some((
-                sale.ticket_record(ticket)?.holder?,
-                Arc::clone(sale.holder(ticket)?),
-            ))
+            Some((sale.ticket_record(ticket)?.holder?, Arc::clone(sale.holder(ticket)?)))
         };
         HolderRecord {
             holder: (sale.vault().live_count() > 0).then(holder).flatten(),
@@ -66,16 +63,11 @@ impl Admin {
         };
         let master = self.router().master_file().open();
         let master = master.map_err(Problem::rejected)?;
-        let holder = master
-            .decrypt_person(event_id, &stored)
-            .map_err(Problem::rejected)?;
+        let holder = master.decrypt_person(event_id, &stored).map_err(Problem::rejected)?;
         let is_match = master.tag(event_id, Field::Document, document) == stored.tags.document
             || onsale_units::text::fold(document) == onsale_units::text::fold(&holder.document);
         // The sale counts mismatches and locks the holder after too many, so the number cannot be guessed.
-        let check = Service::RecordCheck {
-            envelope: number,
-            is_match,
-        };
+        let check = Service::RecordCheck { envelope: number, is_match };
         let locked = Problem::rejected(Rejection::TooManyGuesses { until_ms: 0 }).reason;
         match self.run_service(event_id, IdempotencyKey(0), check).await {
             Ok(_) if is_match => Ok(verdict),
@@ -86,9 +78,7 @@ impl Admin {
                     let until_ms = entry.map_or(0, |entry| entry.locked_until_ms());
                     until_ms.saturating_sub(now_ms).div_ceil(1_000)
                 });
-                Ok(verdict.refuse_document(DocumentError::Locked {
-                    wait_s: wait.await?,
-                }))
+                Ok(verdict.refuse_document(DocumentError::Locked { wait_s: wait.await? }))
             }
             Err(error) => Err(error),
         }

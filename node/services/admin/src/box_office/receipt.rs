@@ -92,10 +92,7 @@ struct ReceiptPayment {
 
 /// Returns whether a till entry is the value of tickets traded in during an exchange, rather than money.
 pub(crate) fn is_credit(entry: &TillEntry) -> bool {
-    matches!(
-        (entry.purpose, entry.tender.method),
-        (Purpose::Exchange, Method::Other)
-    )
+    matches!((entry.purpose, entry.tender.method), (Purpose::Exchange, Method::Other))
 }
 
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderReceipt> {
@@ -104,24 +101,15 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderR
         let billed = sale.contact(order).filter(|it| it.tags.invoice_to != 0);
         Some((OrderReceipt::new(sale, order, &seats)?, billed.cloned()))
     });
-    let (mut receipt, billed) =
-        (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+    let (mut receipt, billed) = (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     if billed.is_some() {
-        let person =
-            (admin.decryptor(event_id).decrypt(billed.as_ref())).map_err(Problem::rejected)?;
+        let person = (admin.decryptor(event_id).decrypt(billed.as_ref())).map_err(Problem::rejected)?;
         admin.audit_read(event_id, DisclosureKind::Order).await?;
-        receipt.customer = Some(ReceiptParty {
-            name: person.name,
-            address: person.invoice_to,
-            vat_number: person.vat_number,
-        });
+        receipt.customer =
+            Some(ReceiptParty { name: person.name, address: person.invoice_to, vat_number: person.vat_number });
     }
     let profile = Profile::listed(&admin.map(), &admin.event_entry(event_id)?.organiser);
-    receipt.seller = ReceiptParty {
-        name: profile.name,
-        address: profile.address,
-        vat_number: profile.vat_number,
-    };
+    receipt.seller = ReceiptParty { name: profile.name, address: profile.address, vat_number: profile.vat_number };
     Ok(receipt)
 }
 
@@ -130,14 +118,9 @@ impl OrderReceipt {
         let number = sale.printed_number(order)?;
         let (amounts, pricing) = (sale.paid_amounts(order), sale.price_of_order(order));
         let list = pricing.as_ref().map(|priced| &priced.price_list.list);
-        let lines = (amounts.lines.iter())
-            .filter_map(|line| receipt_line(sale, list, seats, number - 1, line));
+        let lines = (amounts.lines.iter()).filter_map(|line| receipt_line(sale, list, seats, number - 1, line));
         let rates = amounts.by_rate().into_iter();
-        let taxes = rates.map(|(tax_ppm, it)| ReceiptTax {
-            tax_ppm,
-            net: it.gross - it.tax,
-            tax: it.tax,
-        });
+        let taxes = rates.map(|(tax_ppm, it)| ReceiptTax { tax_ppm, net: it.gross - it.tax, tax: it.tax });
         let payments = sale.till_entries(order).map(|entry| ReceiptPayment {
             at: time_text(entry.at_ms),
             method: entry.tender.method.into(),
@@ -197,19 +180,9 @@ fn receipt_line(
     order: u32,
     line: &InvoiceLine,
 ) -> Option<ReceiptLine> {
-    let mut row = ReceiptLine {
-        amount: line.amount,
-        tax_ppm: line.rate_ppm,
-        ..ReceiptLine::default()
-    };
+    let mut row = ReceiptLine { amount: line.amount, tax_ppm: line.rate_ppm, ..ReceiptLine::default() };
     row.kind = match line.item {
-        InvoiceItem::Ticket {
-            place,
-            kind,
-            section,
-            seat,
-            last_section,
-        } => {
+        InvoiceItem::Ticket { place, kind, section, seat, last_section } => {
             let ticket_type = list.and_then(|list| list.types.get(usize::from(kind?)));
             if let Some(kind) = ticket_type {
                 row.names.insert(String::new(), kind.id.clone());
@@ -231,8 +204,7 @@ fn receipt_line(
         }
         InvoiceItem::Fee { index } => {
             let fee = list.and_then(|list| list.fees.get(usize::from(index)));
-            row.names
-                .extend(fee.map(|fee| (String::new(), fee.name.clone())));
+            row.names.extend(fee.map(|fee| (String::new(), fee.name.clone())));
             "fee"
         }
         InvoiceItem::Retained => "retained",

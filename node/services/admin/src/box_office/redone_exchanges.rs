@@ -40,30 +40,15 @@ impl Admin {
         }
     }
 
-    async fn copy_contact(
-        &self,
-        (from, old): Link,
-        to: u64,
-        order: OrderId,
-        partner: PartnerId,
-    ) -> Option<()> {
+    async fn copy_contact(&self, (from, old): Link, to: u64, order: OrderId, partner: PartnerId) -> Option<()> {
         let router = Arc::clone(self.router());
         let search = Search::new(router, |_| true, None, Instant::now() + INTERVAL);
         let (entry, _) = search.part(from.0, old).await.ok()??.contact?;
         let contact = self.reseal(&entry.envelope, (from.0, to), partner);
-        let describe = Service::DescribeOrder {
-            order,
-            contact: Some(contact.ok()?),
-            referral: String::new(),
-        };
+        let describe = Service::DescribeOrder { order, contact: Some(contact.ok()?), referral: String::new() };
         // The key has the layout of a UUIDv7: the time, the version, and bits of the order's ID.
         let key = u128::from(self.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | order.0 << 66 >> 66;
-        let result = self.command_as(
-            (partner, ChannelId(0)),
-            to,
-            IdempotencyKey(key),
-            describe.into(),
-        );
+        let result = self.command_as((partner, ChannelId(0)), to, IdempotencyKey(key), describe.into());
         result.await.ok().map(drop)
     }
 }

@@ -30,9 +30,7 @@ pub async fn reserve(
         .parse_time(request.until.trim())
         .ok_or_else(|| Problem::bad_request("until: must be a time such as 2027-02-01T19:00"))?;
     let until_ms = u64::try_from(until_ms).unwrap_or(0);
-    let (ends_ms, now_ms) = admin
-        .read(&replica, |sale, now_ms| (sale.event_ends_ms(), now_ms))
-        .await?;
+    let (ends_ms, now_ms) = admin.read(&replica, |sale, now_ms| (sale.event_ends_ms(), now_ms)).await?;
     let latest_ms = ends_ms.unwrap_or(now_ms + UNDATED_MAX_MS);
     if until_ms <= now_ms || until_ms > latest_ms {
         let reason = onsale_units::message!("sell.until", zone.format_time(latest_ms as i64));
@@ -40,15 +38,8 @@ pub async fn reserve(
     }
     let (partner, _) = seller(caller);
     let contact = admin.encrypt_person(event_id, partner, &person).await?;
-    let reserve = Service::ReserveHold {
-        hold,
-        until_ms,
-        contact,
-    };
-    admin
-        .command_as(seller(caller), event_id, key, reserve.into())
-        .await
-        .map(drop)
+    let reserve = Service::ReserveHold { hold, until_ms, contact };
+    admin.command_as(seller(caller), event_id, key, reserve.into()).await.map(drop)
 }
 
 /// Returns the reservations, sorted by name. An outside point of sale has none.
@@ -71,9 +62,7 @@ pub async fn list(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<Res
     let describe = move || -> Result<Reservations, Problem> {
         let mut reservations = Vec::new();
         for (held, contact) in found {
-            let person = decryptor
-                .decrypt(contact.as_ref())
-                .map_err(Problem::rejected)?;
+            let person = decryptor.decrypt(contact.as_ref()).map_err(Problem::rejected)?;
             reservations.push(Reservation {
                 name: person.name,
                 email: person.mail,

@@ -45,10 +45,7 @@ impl Admin {
             let problem = not_found(Reason::UnknownOrder, &page, &self.remote_sales(caller));
             return Err(problem.with("order_id", id_text(order_id)).into());
         };
-        Ok(OrderRow {
-            places: self.places_of_order(row.sale, OrderId(order_id)).await,
-            ..order_row(row)
-        })
+        Ok(OrderRow { places: self.places_of_order(row.sale, OrderId(order_id)).await, ..order_row(row) })
     }
 
     pub async fn find_hold(&self, hold_id: u128, caller: &Operator) -> Answer<HoldRow> {
@@ -57,10 +54,7 @@ impl Admin {
             let problem = not_found(Reason::UnknownHold, &page, &self.remote_sales(caller));
             return Err(problem.with("hold_id", id_text(hold_id)).into());
         };
-        Ok(HoldRow {
-            places: self.places_of_hold(row.sale, HoldId(hold_id)).await,
-            ..hold_row(row)
-        })
+        Ok(HoldRow { places: self.places_of_hold(row.sale, HoldId(hold_id)).await, ..hold_row(row) })
     }
 
     /// Returns the partner and channel that placed a hold, if it is in this node's index.
@@ -107,15 +101,13 @@ impl Admin {
         let sales: BTreeSet<SaleId> = page.rows.iter().map(|row| row.sale).collect();
         for sale in sales {
             if let Some(own) = self.confined_to(scope, Some(sale.0)).await? {
-                page.rows
-                    .retain(|row| row.sale != sale || row.partner == own);
+                page.rows.retain(|row| row.sale != sale || row.partner == own);
             } else if let Some(scope) = scope {
                 let mut rows = std::mem::take(&mut page.rows);
                 page.rows = self
                     .read(&self.replica(sale.0)?, move |state, _| {
                         rows.retain(|row| {
-                            row.sale != sale
-                                || !row.order.is_some_and(|id| scope.hides_lease(state, id))
+                            row.sale != sale || !row.order.is_some_and(|id| scope.hides_lease(state, id))
                         });
                         rows
                     })
@@ -154,20 +146,14 @@ impl Admin {
 
     pub(crate) fn index(&self) -> Result<&Index, Problem> {
         self.parts.index.as_ref().ok_or_else(|| {
-            let reason =
-                "search is disabled on this node (index.enabled is false). Use another node";
+            let reason = "search is disabled on this node (index.enabled is false). Use another node";
             Problem::new(Reason::IndexOff, reason)
         })
     }
 }
 
 fn by_id(kind: Kind, id: u128) -> Query {
-    Query {
-        kind,
-        id: Some(id),
-        limit: 1,
-        ..Query::default()
-    }
+    Query { kind, id: Some(id), limit: 1, ..Query::default() }
 }
 
 pub(crate) fn query_problem(error: QueryError) -> Problem {
@@ -309,18 +295,12 @@ mod tests {
         page.sales_missing = 2;
         let lagging = not_found(Reason::UnknownOrder, &page, &remote);
         assert_eq!(lagging.status, 503);
-        assert!(
-            lagging.to_string().contains("2 or more events"),
-            "{lagging}"
-        );
+        assert!(lagging.to_string().contains("2 or more events"), "{lagging}");
     }
 
     #[test]
     fn sales_without_a_local_replica_are_remote() {
-        let group = |replicas: &[NodeId]| Placement {
-            replicas: replicas.to_vec(),
-            epoch: 1,
-        };
+        let group = |replicas: &[NodeId]| Placement { replicas: replicas.to_vec(), epoch: 1 };
         let sale = |sale_id, group, state| SaleEntry {
             sale_id,
             group,

@@ -26,53 +26,26 @@ struct ValidTicket {
 
 impl Admin {
     /// Reports whether a barcode belongs to a valid ticket. Ignores the entry rules and records nothing.
-    pub async fn check_ticket(
-        &self,
-        event_id: u64,
-        code: String,
-    ) -> Answer<responses::TicketCheck> {
+    pub async fn check_ticket(&self, event_id: u64, code: String) -> Answer<responses::TicketCheck> {
         let handle = self.leading_replica(event_id)?;
-        let found = self.read(&handle, move |sale, now_ms| {
-            verify(sale, event_id, &code, now_ms)
-        });
-        let ValidTicket {
-            payload,
-            ticket,
-            number_generation,
-            priced,
-        } = match found.await? {
+        let found = self.read(&handle, move |sale, now_ms| verify(sale, event_id, &code, now_ms));
+        let ValidTicket { payload, ticket, number_generation, priced } = match found.await? {
             Ok(found) => found,
             Err(reason) => {
-                return Ok(responses::TicketCheck {
-                    why: reason,
-                    ..responses::TicketCheck::default()
-                });
+                return Ok(responses::TicketCheck { why: reason, ..responses::TicketCheck::default() });
             }
         };
         let map = self.read_layout(event_id).await?.map;
-        let run = onsale_domain::outcome::SeatRun {
-            section: ticket.place.section,
-            count: 1,
-            first: ticket.place.seat,
-        };
+        let run = onsale_domain::outcome::SeatRun { section: ticket.place.section, count: 1, first: ticket.place.seat };
         let kind = priced.and_then(|priced| {
-            let kind = priced
-                .price_list
-                .list
-                .types
-                .get(usize::from(ticket.kind?))?;
+            let kind = priced.price_list.list.types.get(usize::from(ticket.kind?))?;
             Some(kind.id.clone())
         });
         Ok(responses::TicketCheck {
             is_good: true,
             why: Message::default(),
             number: TicketId::short(payload.ticket.number),
-            typed_number: TicketId::current_number(
-                event_id,
-                ticket.number,
-                ticket.order,
-                number_generation,
-            ),
+            typed_number: TicketId::current_number(event_id, ticket.number, ticket.order, number_generation),
             ticket_type: kind.unwrap_or_default(),
             place: places(&map, &[run]).pop().map(|place| place.name),
             is_rotating: payload.is_rotating,
@@ -80,32 +53,20 @@ impl Admin {
     }
 
     /// Returns the public key that verifies the event's barcodes. The first request creates it.
-    pub async fn scanner_key(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-    ) -> Answer<responses::ScannerKey> {
+    pub async fn scanner_key(&self, event_id: u64, key: IdempotencyKey) -> Answer<responses::ScannerKey> {
         let secret = match self.ticket_secret(event_id).await? {
             Some(secret) => secret,
             None => self.ensure_secret(event_id, key).await?,
         };
-        Ok(responses::ScannerKey {
-            event_id,
-            public_key: EventKey::new(event_id, secret).scanner_key(),
-        })
+        Ok(responses::ScannerKey { event_id, public_key: EventKey::new(event_id, secret).scanner_key() })
     }
 
     /// Creates the event's ticket secret unless it exists, and returns the stored secret.
-    pub(crate) async fn ensure_secret(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-    ) -> Answer<[u8; 32]> {
+    pub(crate) async fn ensure_secret(&self, event_id: u64, key: IdempotencyKey) -> Answer<[u8; 32]> {
         self.leading_replica(event_id)?;
         let secret = random().map_err(internal)?;
         let set = Command::SetTicketSecret { secret };
-        self.command(event_id, crate::commands::step(key, 1), set)
-            .await?;
+        self.command(event_id, crate::commands::step(key, 1), set).await?;
         let stored = self.ticket_secret(event_id).await?;
         Ok(stored.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?)
     }
@@ -134,7 +95,8 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
     let current = TicketId::from(&ticket);
     if current != payload.ticket {
         let reissued = "the ticket was reissued, so this code is no longer valid";
-        let order_lost = "the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset";
+        let order_lost =
+            "the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset";
         let is_same_order = current.fingerprint == payload.ticket.fingerprint;
         return Err(if is_same_order { reissued } else { order_lost }.into());
     }
@@ -147,10 +109,7 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
     Ok(ValidTicket {
         number_generation: sale.number_generation(ticket.number),
         // An imported barcode is only exempt from the rule about rotating codes.
-        payload: VerifiedCode {
-            is_rotating: payload.is_rotating && unsigned.is_none(),
-            ..payload
-        },
+        payload: VerifiedCode { is_rotating: payload.is_rotating && unsigned.is_none(), ..payload },
         ticket,
         priced: sale.price_of_order(ticket.order),
     })

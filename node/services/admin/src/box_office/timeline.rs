@@ -101,8 +101,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeli
         let steps = stored_steps(sale, event_id, order, number)?;
         Some((steps, number, sale.audit_log(), sale.outbox_of(number)))
     });
-    let (mut steps, number, log, outbox) =
-        (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+    let (mut steps, number, log, outbox) = (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     // Neither list has an index by order, so their copies are searched on another thread.
     let search = blocking(move || {
         let entries = Vec::from_iter(outbox);
@@ -133,45 +132,28 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeli
 
 impl Step {
     fn new(at_ms: u64, kind: Kind) -> Step {
-        Step {
-            at_ms,
-            at: time_text(at_ms),
-            kind,
-            ..Step::default()
-        }
+        Step { at_ms, at: time_text(at_ms), kind, ..Step::default() }
     }
 }
 
 impl RelatedOrder {
     fn new(event_id: u64, order: OrderId) -> RelatedOrder {
-        RelatedOrder {
-            event_id,
-            order_id: id_text(order.0),
-        }
+        RelatedOrder { event_id, order_id: id_text(order.0) }
     }
 }
 
 /// Formats the number of the ticket at index `place` in an order. A step about no single ticket gets an empty string.
 fn ticket_number(order: u32, place: Option<u16>) -> String {
-    place.map_or_else(String::new, |place| {
-        TicketId::short(TicketNumber { order, place })
-    })
+    place.map_or_else(String::new, |place| TicketId::short(TicketNumber { order, place }))
 }
 
 /// Returns the steps that are stored with the order. The first is its sale.
 fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<Vec<Step>> {
     let step_with_clerk = |at_ms: u64, kind: Kind| {
         let entry = sale.till_entries(order).find(|entry| entry.at_ms == at_ms);
-        Step {
-            by: entry.map(|it| it.tender.clerk.clone()).unwrap_or_default(),
-            ..Step::new(at_ms, kind)
-        }
+        Step { by: entry.map(|it| it.tender.clerk.clone()).unwrap_or_default(), ..Step::new(at_ms, kind) }
     };
-    let origin = if sale.is_imported(order) {
-        Kind::Imported
-    } else {
-        Kind::Sold
-    };
+    let origin = if sale.is_imported(order) { Kind::Imported } else { Kind::Sold };
     let old = sale.exchanged_from(order);
     let mut steps = vec![Step {
         exchange: old.map(|((event, order), _)| RelatedOrder::new(event.0, order)),
@@ -181,18 +163,14 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
         let mut imports = sale.extensions().imports.iter();
         let import = imports.rfind(|it| it.orders.binary_search(&order).is_ok());
         let at_ms = import.and_then(|it| it.undone_at_ms);
-        steps.extend(at_ms.map(|at_ms| Step {
-            detail: "undone".into(),
-            ..Step::new(at_ms, Kind::Imported)
-        }));
+        steps.extend(at_ms.map(|at_ms| Step { detail: "undone".into(), ..Step::new(at_ms, Kind::Imported) }));
     }
     // A reversal takes tickets back, in a refund or an exchange. For an exchange, the order's after-sale record names
     // the new order: under `exchanges` if it is in this event, and under `rebooked` if it is in another.
     for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {
         let after_sale = sale.after_sale_record(order)?;
-        let is_void = sale
-            .till_entries(order)
-            .any(|it| it.at_ms == reversal.at_ms && matches!(it.purpose, Purpose::Void));
+        let is_void =
+            sale.till_entries(order).any(|it| it.at_ms == reversal.at_ms && matches!(it.purpose, Purpose::Void));
         let new_seats = after_sale.exchanges.iter().find(|(at, _)| *at == index);
         let rebookings = &after_sale.rebooked;
         let new_date = rebookings.iter().find(|it| it.reversal == Some(index));
@@ -212,10 +190,7 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
         ..step_with_clerk(entry.at_ms, Kind::Payment)
     }));
     for place in (0..=u16::MAX).take(sale.issued_ticket_count(order) as usize) {
-        let record = sale.ticket_record(TicketNumber {
-            order: number,
-            place,
-        });
+        let record = sale.ticket_record(TicketNumber { order: number, place });
         let scans = record.into_iter().flat_map(|it| it.scans.iter().rev());
         let kind = |is_exit| if is_exit { Kind::Left } else { Kind::Entered };
         steps.extend(scans.take(SCANS_MAX).map(|scan| Step {
@@ -231,9 +206,7 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
 fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number: u32) {
     let records = (0..log.records_len()).filter_map(|at| log.record(at));
     // Skip rejected commands, and records that only note a read of personal data.
-    for record in
-        records.filter(|it| it.rejection == 0 && it.kind != CommandKind::NoteReading as u8)
-    {
+    for record in records.filter(|it| it.rejection == 0 && it.kind != CommandKind::NoteReading as u8) {
         // The principal has the staff member (`actor`), the request's path (`object`) and its idempotency key (`call`).
         let principal = Byline::decode(record.principal.as_slice()).unwrap_or_default();
         let path_param = |name: &str| {
@@ -245,9 +218,8 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
         // A counter order's ID is the idempotency key of the request that placed it, so this record belongs to the
         // sale, which is the first step. If its path names another order, the sale was an exchange for that order.
         if principal.call[..] == order.0.to_be_bytes() {
-            steps[0].exchange = target
-                .filter(|old| *old != order)
-                .map(|old| RelatedOrder::new(principal.event_id, old));
+            steps[0].exchange =
+                target.filter(|old| *old != order).map(|old| RelatedOrder::new(principal.event_id, old));
             steps[0].by = principal.actor;
             continue;
         }
@@ -258,16 +230,12 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
             Some(CommandKind::DescribeOrder | CommandKind::CorrectContact) => Kind::ContactChanged,
             Some(CommandKind::ResendOrder) => Kind::Resent,
             Some(CommandKind::RecordReceipt) => Kind::ReferenceAdded,
-            Some(CommandKind::DescribeTicket) if principal.route.ends_with("/medium") => {
-                Kind::MediumChanged
-            }
+            Some(CommandKind::DescribeTicket) if principal.route.ends_with("/medium") => Kind::MediumChanged,
             Some(CommandKind::DescribeTicket) => Kind::Named,
             Some(CommandKind::ReissueTicket) => Kind::Reissued,
             Some(CommandKind::SendTicket) => Kind::Transferred,
             Some(CommandKind::SettleDebts) => Kind::RefundPaid,
-            Some(CommandKind::NoteReversal) if principal.route.ends_with("/note") => {
-                Kind::ReasonEdited
-            }
+            Some(CommandKind::NoteReversal) if principal.route.ends_with("/note") => Kind::ReasonEdited,
             // Any other command adds no step, but names the author of a reversal with the same timestamp.
             _ => {
                 let reversals = steps.iter_mut().filter(|it| it.kind == Kind::Reversal);
@@ -281,13 +249,8 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
                 continue;
             }
         };
-        let place =
-            path_param("tickets").and_then(|place| place.parse::<u16>().ok()?.checked_sub(1));
-        steps.push(Step {
-            by: principal.actor,
-            ticket: ticket_number(number, place),
-            ..Step::new(record.at_ms, kind)
-        });
+        let place = path_param("tickets").and_then(|place| place.parse::<u16>().ok()?.checked_sub(1));
+        steps.push(Step { by: principal.actor, ticket: ticket_number(number, place), ..Step::new(record.at_ms, kind) });
     }
 }
 
@@ -320,10 +283,7 @@ fn add_outbox_steps(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
         };
         // Actions of staff already have their steps.
         if !by_staff.contains(&entry.at_ms) {
-            steps.push(Step {
-                ticket: ticket_number(entry.subject, place),
-                ..Step::new(entry.at_ms, kind)
-            });
+            steps.push(Step { ticket: ticket_number(entry.subject, place), ..Step::new(entry.at_ms, kind) });
         }
     }
 }

@@ -31,43 +31,19 @@ impl Admin {
         let (organiser, customer) = self.split_customer_id(caller, id)?;
         let (other, duplicate) = self.split_customer_id(caller, duplicate)?;
         if other != organiser || duplicate == customer {
-            return Err(Problem::bad_request(
-                "duplicate_id: must be another customer of the same organiser",
-            )
-            .into());
+            return Err(Problem::bad_request("duplicate_id: must be another customer of the same organiser").into());
         }
-        self.change_customer(
-            &organiser,
-            key,
-            Service::MergeCustomers {
-                customer,
-                duplicate,
-            },
-        )
-        .await
+        self.change_customer(&organiser, key, Service::MergeCustomers { customer, duplicate }).await
     }
 
-    pub async fn separate_customer(
-        &self,
-        caller: &Operator,
-        key: IdempotencyKey,
-        id: u128,
-    ) -> Answer<Applied> {
+    pub async fn separate_customer(&self, caller: &Operator, key: IdempotencyKey, id: u128) -> Answer<Applied> {
         let (organiser, customer) = self.split_customer_id(caller, id)?;
-        self.change_customer(&organiser, key, Service::SeparateCustomer { customer })
-            .await
+        self.change_customer(&organiser, key, Service::SeparateCustomer { customer }).await
     }
 
-    async fn change_customer(
-        &self,
-        organiser: &str,
-        key: IdempotencyKey,
-        command: Service,
-    ) -> Answer<Applied> {
+    async fn change_customer(&self, organiser: &str, key: IdempotencyKey, command: Service) -> Answer<Applied> {
         match self.run_for_organiser(organiser, key, command).await {
-            Err(Refusal::Problem(problem))
-                if problem.reason == Problem::rejected(CHANGED).reason =>
-            {
+            Err(Refusal::Problem(problem)) if problem.reason == Problem::rejected(CHANGED).reason => {
                 Err(unknown().into())
             }
             result => result,
@@ -81,23 +57,13 @@ impl Admin {
         email: &str,
         keeps_codes: bool,
     ) -> Answer<CorrectedCustomer> {
-        let Loaded {
-            marketing,
-            organiser,
-            contacts,
-            ..
-        } = self.whole_customer(caller, id).await?;
-        let master = self
-            .router()
-            .master_file()
-            .open()
-            .map_err(Problem::rejected)?;
+        let Loaded { marketing, organiser, contacts, .. } = self.whole_customer(caller, id).await?;
+        let master = self.router().master_file().open().map_err(Problem::rejected)?;
         let key = address_key(&master, &organiser, email)
             .ok_or_else(|| Problem::bad_request(onsale_units::message!("customer.email")))?;
         let partial = || {
-            Problem::unknown_outcome().with_explanation(
-                "some purchases may still have the old address. Repeat the request",
-            )
+            Problem::unknown_outcome()
+                .with_explanation("some purchases may still have the old address. Repeat the request")
         };
         // The other addresses are wrong or out of use, and the new one's owner must confirm for themselves.
         let stale = Vec::from_iter(marketing.active().map(|it| it.key).filter(|it| *it != key));
@@ -111,64 +77,33 @@ impl Admin {
             if contact.order.is_none() || contact.kind == ContactKind::Gift || contact.is_disowned {
                 unchanged += 1;
             } else if moved.insert((event, contact.number)) {
-                let corrected = self
-                    .correct_address(caller, event, contact.number, email, keeps_codes)
-                    .await;
-                corrected.map_err(|refusal| {
-                    if moved.len() > 1 {
-                        partial().into()
-                    } else {
-                        refusal
-                    }
-                })?;
+                let corrected = self.correct_address(caller, event, contact.number, email, keeps_codes).await;
+                corrected.map_err(|refusal| if moved.len() > 1 { partial().into() } else { refusal })?;
             }
         }
         let client = self.customer_client()?;
-        client
-            .refresh(&organiser, false)
-            .await
-            .map_err(|_| partial())?;
-        let (_, found) = client
-            .find(&organiser, Lookup::Keys { keys: vec![key] }, 0)
-            .await
-            .map_err(|_| partial())?;
+        client.refresh(&organiser, false).await.map_err(|_| partial())?;
+        let (_, found) = client.find(&organiser, Lookup::Keys { keys: vec![key] }, 0).await.map_err(|_| partial())?;
         let customer_id = id_text(found.first().map_or(id, |it| public_id(&organiser, it.id)));
-        Ok(CorrectedCustomer {
-            customer_id,
-            unchanged,
-        })
+        Ok(CorrectedCustomer { customer_id, unchanged })
     }
 
     pub async fn export_customer(&self, caller: &Operator, id: u128) -> Answer<PersonalEntries> {
-        self.export_findings(&self.customer_entries(caller, id).await?)
-            .await
+        self.export_findings(&self.customer_entries(caller, id).await?).await
     }
 
     pub async fn erase_customer(&self, caller: &Operator, id: u128) -> Answer<Erased> {
-        self.erase_findings(&self.customer_entries(caller, id).await?)
-            .await
+        self.erase_findings(&self.customer_entries(caller, id).await?).await
     }
 
     /// Returns the customer's contacts, and what a request for their addresses would cover at this organiser, such as
     /// the names that they gave in a waiting room.
     async fn customer_entries(&self, caller: &Operator, id: u128) -> Answer<Findings> {
-        let Loaded {
-            marketing,
-            organiser,
-            contacts,
-            ..
-        } = self.whole_customer(caller, id).await?;
-        let mut entries =
-            BTreeSet::from_iter(contacts.iter().map(|it| (it.event.0, it.contact.number)));
-        let addresses = BTreeSet::from_iter(
-            contacts
-                .iter()
-                .filter_map(|it| onsale_units::email::address(&it.person.mail)),
-        );
-        let confined = Operator {
-            organiser: Some(organiser.as_str().into()),
-            ..caller.clone()
-        };
+        let Loaded { marketing, organiser, contacts, .. } = self.whole_customer(caller, id).await?;
+        let mut entries = BTreeSet::from_iter(contacts.iter().map(|it| (it.event.0, it.contact.number)));
+        let addresses =
+            BTreeSet::from_iter(contacts.iter().filter_map(|it| onsale_units::email::address(&it.person.mail)));
+        let confined = Operator { organiser: Some(organiser.as_str().into()), ..caller.clone() };
         for address in addresses {
             let query = serde_json::from_value(json!({ "email": address })).map_err(internal)?;
             let found = self.find_entries(&confined, &query).await?;

@@ -36,16 +36,9 @@ const COLUMNS: [&str; 10] = [
 ];
 
 impl Admin {
-    pub(crate) async fn count_subscribers(
-        &self,
-        organiser: &str,
-        tag: Option<TagId>,
-    ) -> Answer<u32> {
+    pub(crate) async fn count_subscribers(&self, organiser: &str, tag: Option<TagId>) -> Answer<u32> {
         let segment = self.segment(organiser, tag, false).await?;
-        Ok(self
-            .query_organiser(organiser, &CountCustomers { segment })
-            .await?
-            .1)
+        Ok(self.query_organiser(organiser, &CountCustomers { segment }).await?.1)
     }
 
     /// Returns a page of subscribers, which may be short or empty, and the `after` of the next.
@@ -57,57 +50,28 @@ impl Admin {
         count: u32,
     ) -> Answer<(Vec<Subscriber>, Option<Key>)> {
         let segment = self.segment(organiser, tag, after.is_some()).await?;
-        let (records, next) = self
-            .consent_page(
-                organiser,
-                ListSubscribers {
-                    segment,
-                    after,
-                    count,
-                },
-            )
-            .await?;
-        let page: Result<Vec<_>, Problem> = records
-            .iter()
-            .map(|it| self.as_subscriber(organiser, it))
-            .collect();
+        let (records, next) = self.consent_page(organiser, ListSubscribers { segment, after, count }).await?;
+        let page: Result<Vec<_>, Problem> = records.iter().map(|it| self.as_subscriber(organiser, it)).collect();
         Ok((page?, next))
     }
 
     /// Returns `None` once a withdrawal or an erasure has been acknowledged.
     pub(crate) async fn subscriber(&self, organiser: &str, key: Key) -> Answer<Option<Subscriber>> {
         let client = self.customer_client()?;
-        let records = client
-            .consents(organiser, vec![key], Reach::Never)
-            .await
-            .map_err(unavailable)?;
-        let found = records
-            .active()
-            .next()
-            .map(|it| self.as_subscriber(organiser, it));
+        let records = client.consents(organiser, vec![key], Reach::Never).await.map_err(unavailable)?;
+        let found = records.active().next().map(|it| self.as_subscriber(organiser, it));
         Ok(found.transpose()?)
     }
 
-    pub async fn export_subscribers(
-        &self,
-        organiser: &str,
-        name: Option<String>,
-    ) -> Answer<Vec<u8>> {
+    pub async fn export_subscribers(&self, organiser: &str, name: Option<String>) -> Answer<Vec<u8>> {
         let mut tag = None;
         if let Some(name) = name {
             tag = Some(self.marketing_tag(organiser, &name).await?);
         }
-        let (client, segment) = (
-            self.customer_client()?,
-            self.segment(organiser, tag, false).await?,
-        );
+        let (client, segment) = (self.customer_client()?, self.segment(organiser, tag, false).await?);
         let (mut rows, mut after) = (Vec::new(), None);
         loop {
-            let query = ListSubscribers {
-                segment: segment.clone(),
-                after,
-                count: EXPORT_PAGE,
-            };
+            let query = ListSubscribers { segment: segment.clone(), after, count: EXPORT_PAGE };
             let (records, next) = self.consent_page(organiser, query).await?;
             for record in records {
                 let (it, to) = (view(&record), self.as_subscriber(organiser, &record)?);
@@ -131,10 +95,7 @@ impl Admin {
             }
         }
         if !rows.is_empty() {
-            client
-                .audit_consents(organiser, DisclosureKind::Export)
-                .await
-                .map_err(unavailable)?;
+            client.audit_consents(organiser, DisclosureKind::Export).await.map_err(unavailable)?;
         }
         let write = move || {
             let columns = COLUMNS.map(|name| Column::new(name, Kind::Text));
@@ -144,29 +105,17 @@ impl Admin {
     }
 
     pub async fn unsubscribe_customer(&self, caller: &Operator, id: u128) -> Answer<Applied> {
-        let ((organiser, id), client) =
-            (self.split_customer_id(caller, id)?, self.customer_client()?);
-        let (_, found) = client
-            .find(&organiser, Lookup::Id { id }, 0)
-            .await
-            .map_err(unavailable)?;
+        let ((organiser, id), client) = (self.split_customer_id(caller, id)?, self.customer_client()?);
+        let (_, found) = client.find(&organiser, Lookup::Id { id }, 0).await.map_err(unavailable)?;
         if found.is_empty() {
             return Err(unknown().into());
         }
         self.withdraw_consents(&organiser, keys_of(&found)).await
     }
 
-    pub(super) async fn withdraw_consents(
-        &self,
-        organiser: &str,
-        keys: Vec<Key>,
-    ) -> Answer<Applied> {
-        let command = Service::WithdrawConsents {
-            keys,
-            by_staff: true,
-        };
-        self.run_for_organiser(organiser, IdempotencyKey(0), command)
-            .await
+    pub(super) async fn withdraw_consents(&self, organiser: &str, keys: Vec<Key>) -> Answer<Applied> {
+        let command = Service::WithdrawConsents { keys, by_staff: true };
+        self.run_for_organiser(organiser, IdempotencyKey(0), command).await
     }
 
     pub(super) async fn visible_consents(
@@ -179,78 +128,48 @@ impl Admin {
             return Ok(Records::default());
         }
         let client = self.customer_client()?;
-        let records = client
-            .consents(organiser, keys_of(customers), Reach::Never)
-            .await;
+        let records = client.consents(organiser, keys_of(customers), Reach::Never).await;
         Ok(records.map_err(unavailable)?)
     }
 
     /// Also returns whether the tags are complete.
-    pub(super) async fn customer_marketing(
-        &self,
-        loaded: &Loaded,
-    ) -> Answer<(CustomerMarketing, bool)> {
+    pub(super) async fn customer_marketing(&self, loaded: &Loaded) -> Answer<(CustomerMarketing, bool)> {
         let consents = Vec::from_iter(loaded.marketing.consents.iter().map(view));
         if !consents.is_empty() {
             let client = self.customer_client()?;
-            client
-                .audit_consents(&loaded.organiser, DisclosureKind::Order)
-                .await
-                .map_err(unavailable)?;
+            client.audit_consents(&loaded.organiser, DisclosureKind::Order).await.map_err(unavailable)?;
         }
         let (tags, is_complete) = self.tags_of(loaded).await?;
         Ok((CustomerMarketing { tags, consents }, is_complete))
     }
 
     /// Fails if an event is unreadable, so that a campaign misses nobody. A deleted tag matches nobody.
-    async fn segment(
-        &self,
-        organiser: &str,
-        tag: Option<TagId>,
-        may_be_stale: bool,
-    ) -> Answer<Option<Segment>> {
+    async fn segment(&self, organiser: &str, tag: Option<TagId>, may_be_stale: bool) -> Answer<Option<Segment>> {
         let Some(tag) = tag else {
             return Ok(None);
         };
-        let (client, mut tags) = (
-            self.customer_client()?,
-            self.query_organiser(organiser, &ListTags).await?,
-        );
+        let (client, mut tags) = (self.customer_client()?, self.query_organiser(organiser, &ListTags).await?);
         tags.retain(|id, it| *id == tag && !it.rules.is_empty());
         if !tags.is_empty() && !may_be_stale {
             client.refresh(organiser, true).await.map_err(unavailable)?;
         }
         let (mut segments, read) = client.segments(organiser, &tags, None, may_be_stale).await;
         read.map_err(unavailable)?;
-        Ok(Some(Segment {
-            tag,
-            ..segments.pop().unwrap_or_default()
-        }))
+        Ok(Some(Segment { tag, ..segments.pop().unwrap_or_default() }))
     }
 
-    async fn consent_page(
-        &self,
-        organiser: &str,
-        query: ListSubscribers,
-    ) -> Answer<(Vec<Record>, Option<Key>)> {
+    async fn consent_page(&self, organiser: &str, query: ListSubscribers) -> Answer<(Vec<Record>, Option<Key>)> {
         let (sealed, next) = self.query_organiser(organiser, &query).await?;
         let records = self.customer_client()?.decrypt_consents(organiser, sealed);
         Ok((records.map_err(unavailable)?, next))
     }
 
     fn as_subscriber(&self, organiser: &str, record: &Record) -> Result<Subscriber, Problem> {
-        let master = self
-            .router()
-            .master_file()
-            .open()
-            .map_err(Problem::rejected)?;
+        let master = self.router().master_file().open().map_err(Problem::rejected)?;
         let token = withdrawal_token(&master, SaleId::of_organiser(organiser, 0), record.key);
         let (stored, partner) = (&record.person.order_url, record.consent.source.partner);
         let dispatcher = self.dispatcher();
-        let current = dispatcher
-            .own_shop
-            .as_ref()
-            .and_then(|it| it.origin(self.router(), stored, partner, organiser));
+        let current = dispatcher.own_shop.as_ref().and_then(|it| it.origin(self.router(), stored, partner, organiser));
         Ok(Subscriber {
             key: record.key,
             person: record.person.clone(),
@@ -260,17 +179,11 @@ impl Admin {
 }
 
 fn keys_of(customers: &[Customer]) -> Vec<Key> {
-    customers
-        .iter()
-        .flat_map(|it| &it.addresses)
-        .map(|it| it.key)
-        .collect()
+    customers.iter().flat_map(|it| &it.addresses).map(|it| it.key).collect()
 }
 
 fn view(record: &Record) -> ConsentRecord {
-    let Record {
-        consent, person, ..
-    } = record;
+    let Record { consent, person, .. } = record;
     ConsentRecord {
         email: person.mail.clone(),
         wording: record.wording().to_owned(),

@@ -25,42 +25,21 @@ const MATCHES_MAX: usize = 10;
 const DOOR_TIMEOUT: Duration = Duration::from_secs(4);
 
 impl Admin {
-    pub async fn find_members(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        text: &str,
-    ) -> Answer<MemberMatches> {
-        let (client, entry, channel) = (
-            self.customer_client()?,
-            self.event_entry(event_id)?,
-            seller(caller).1,
-        );
+    pub async fn find_members(&self, caller: &Operator, event_id: u64, text: &str) -> Answer<MemberMatches> {
+        let (client, entry, channel) = (self.customer_client()?, self.event_entry(event_id)?, seller(caller).1);
         let replica = self.leading_replica(event_id)?;
-        let mut all = client
-            .cards_with_code(&entry.organiser, text)
-            .await
-            .map_err(unavailable)?;
+        let mut all = client.cards_with_code(&entry.organiser, text).await.map_err(unavailable)?;
         if let Some(reason) = all.iter().find_map(|(_, it)| it.refusal) {
             return Err(Problem::bad_request(void_card(reason)).into());
         }
         if all.is_empty() {
             requests::validate_text("q", text, false)?;
-            all = client
-                .cards_with_words(&entry.organiser, text)
-                .await
-                .map_err(unavailable)?;
+            all = client.cards_with_words(&entry.organiser, text).await.map_err(unavailable)?;
         }
         let mut cards = Vec::new();
         for (plan, mut found) in all {
             for card in std::mem::take(&mut found.cards) {
-                cards.push((
-                    plan,
-                    PlanCards {
-                        cards: vec![card],
-                        ..found.clone()
-                    },
-                ));
+                cards.push((plan, PlanCards { cards: vec![card], ..found.clone() }));
             }
         }
         cards.retain(|(_, it)| entry.test_mode || !it.is_test);
@@ -77,18 +56,11 @@ impl Admin {
                 ticket_types: Vec::new(),
                 admits: card.status == CardStatus::Active && found.plan.admits_to(SaleId(event_id)),
             };
-            if let Some((member, left)) = self
-                .benefit_of(event_id, (plan, found), channel, None)
-                .await?
-            {
+            if let Some((member, left)) = self.benefit_of(event_id, (plan, found), channel, None).await? {
                 let types = self.read(&replica, move |sale, now_ms| {
-                    let offer =
-                        Offer::of(sale, Some(&[]), channel, now_ms).for_member(member.class);
+                    let offer = Offer::of(sale, Some(&[]), channel, now_ms).for_member(member.class);
                     Vec::from_iter(
-                        offer
-                            .types()
-                            .filter(|(_, it)| !it.audience.members.is_empty())
-                            .map(|(_, it)| it.id.clone()),
+                        offer.types().filter(|(_, it)| !it.audience.members.is_empty()).map(|(_, it)| it.id.clone()),
                     )
                 });
                 (row.tickets_left, row.ticket_types) = (left, types.await?);
@@ -106,28 +78,16 @@ impl Admin {
         channel: ChannelId,
         hold: Option<HoldId>,
     ) -> Answer<Option<(Member, u32)>> {
-        let (client, organiser) = (
-            self.customer_client()?,
-            self.event_entry(event_id)?.organiser,
-        );
-        let Some(card) = found
-            .cards
-            .first()
-            .filter(|it| it.status == CardStatus::Active)
-        else {
+        let (client, organiser) = (self.customer_client()?, self.event_entry(event_id)?.organiser);
+        let Some(card) = found.cards.first().filter(|it| it.status == CardStatus::Active) else {
             return Ok(None);
         };
         let mut cards = match client.key_of_card(&organiser, plan, card) {
-            Some(key) => Box::pin(client.cards_with_key(&organiser, key))
-                .await
-                .map_err(unavailable)?,
+            Some(key) => Box::pin(client.cards_with_key(&organiser, key)).await.map_err(unavailable)?,
             None => Vec::new(),
         };
         cards.push((plan, found));
-        Ok(client
-            .benefit(SaleId(event_id), &cards, channel, hold)
-            .await
-            .map_err(unavailable)?)
+        Ok(client.benefit(SaleId(event_id), &cards, channel, hold).await.map_err(unavailable)?)
     }
 
     /// Makes the hold that a cart is about to get a member's, or the public's if there is no card.
@@ -143,42 +103,25 @@ impl Admin {
         }
         let replica = self.leading_replica(event_id)?;
         let read = self.read(&replica, move |sale, now_ms| {
-            let live =
-                replaces.filter(|id| sale.hold(*id).is_some_and(|it| it.deadline_ms > now_ms));
+            let live = replaces.filter(|id| sale.hold(*id).is_some_and(|it| it.deadline_ms > now_ms));
             let hold = live.unwrap_or(new);
             // A reservation keeps its member, who need not show the card again.
-            (
-                hold,
-                sale.member_class_of(hold).is_some() && sale.reservation_contact(hold).is_none(),
-            )
+            (hold, sale.member_class_of(hold).is_some() && sale.reservation_contact(hold).is_none())
         });
         let (hold, must_detach) = read.await?;
         let member = match code {
             None if !must_detach => return Ok(()),
             None => None,
             Some(code) => {
-                let (client, organiser) = (
-                    self.customer_client()?,
-                    self.event_entry(event_id)?.organiser,
-                );
+                let (client, organiser) = (self.customer_client()?, self.event_entry(event_id)?.organiser);
                 let refused = || Problem::bad_request(message!("members.no_benefit"));
-                let found = client
-                    .cards_with_code(&organiser, &code)
-                    .await
-                    .map_err(unavailable)?
-                    .pop();
-                let benefit = self.benefit_of(
-                    event_id,
-                    found.ok_or_else(refused)?,
-                    seller(caller).1,
-                    Some(hold),
-                );
+                let found = client.cards_with_code(&organiser, &code).await.map_err(unavailable)?.pop();
+                let benefit = self.benefit_of(event_id, found.ok_or_else(refused)?, seller(caller).1, Some(hold));
                 Some(Box::new(benefit.await?.ok_or_else(refused)?.0))
             }
         };
         let command = Service::AttachMember { hold, member };
-        self.command_as(seller(caller), event_id, IdempotencyKey(0), command.into())
-            .await?;
+        self.command_as(seller(caller), event_id, IdempotencyKey(0), command.into()).await?;
         Ok(())
     }
 
@@ -189,42 +132,30 @@ impl Admin {
         key: IdempotencyKey,
         request: &Redeem,
     ) -> Answer<Option<Verdict>> {
-        let (Ok(client), Some(text)) = (
-            self.customer_client(),
-            request.code.as_ref().or(request.number.as_ref()),
-        ) else {
+        let (Ok(client), Some(text)) = (self.customer_client(), request.code.as_ref().or(request.number.as_ref()))
+        else {
             return Ok(None);
         };
         let entry = self.event_entry(event_id)?;
-        let Ok(Ok(all)) =
-            tokio::time::timeout(DOOR_TIMEOUT, client.cards_with_code(&entry.organiser, text))
-                .await
+        let Ok(Ok(all)) = tokio::time::timeout(DOOR_TIMEOUT, client.cards_with_code(&entry.organiser, text)).await
         else {
             return Ok(None);
         };
         let admits = |plan: SaleId, found: &PlanCards| {
-            (plan.0 == event_id || found.plan.admits_to(SaleId(event_id)))
-                && (entry.test_mode || !found.is_test)
+            (plan.0 == event_id || found.plan.admits_to(SaleId(event_id))) && (entry.test_mode || !found.is_test)
         };
         // An imported barcode may be in several plans.
-        let best = all.into_iter().max_by_key(|(plan, it)| {
-            (
-                admits(*plan, it),
-                it.cards.iter().any(|it| it.status == CardStatus::Active),
-            )
-        });
+        let best = all
+            .into_iter()
+            .max_by_key(|(plan, it)| (admits(*plan, it), it.cards.iter().any(|it| it.status == CardStatus::Active)));
         let Some((plan, found)) = best else {
             return Ok(None);
         };
         let Some(card) = found.cards.first() else {
-            return Ok(found
-                .refusal
-                .map(|reason| Verdict::refusal(reason, void_card(reason))));
+            return Ok(found.refusal.map(|reason| Verdict::refusal(reason, void_card(reason))));
         };
         // A number is not secret, so it must not pass as a barcode.
-        if request.code.is_some()
-            && TicketId::parse_display_number(plan.0, text.trim()).ok() == Some(card.number)
-        {
+        if request.code.is_some() && TicketId::parse_display_number(plan.0, text.trim()).ok() == Some(card.number) {
             return Ok(None);
         }
         let row = self.member_card(plan, card)?;
@@ -232,61 +163,30 @@ impl Admin {
         let is_general = self.read(&replica, move |sale, _| is_general_gate(sale, &gate));
         let may_enter = is_general.await? && admits(plan, &found);
         let verdict = match card.status {
-            CardStatus::Upcoming => Verdict::refusal(
-                Reason::InvalidTime,
-                message!("members.early", row.valid_from),
-            ),
-            CardStatus::Expired => Verdict::refusal(
-                Reason::InvalidTime,
-                message!("members.expired", row.valid_until),
-            ),
+            CardStatus::Upcoming => Verdict::refusal(Reason::InvalidTime, message!("members.early", row.valid_from)),
+            CardStatus::Expired => Verdict::refusal(Reason::InvalidTime, message!("members.expired", row.valid_until)),
             CardStatus::Ended => Verdict::refusal(Reason::Canceled, void_card(Reason::Canceled)),
             CardStatus::Suspended => Verdict::refusal(Reason::Blocked, message!("gate.blocked")),
-            CardStatus::Active if !may_enter => {
-                Verdict::refusal(Reason::Product, message!("members.no_entry"))
-            }
+            CardStatus::Active if !may_enter => Verdict::refusal(Reason::Product, message!("members.no_entry")),
             CardStatus::Active => {
-                let visit = Visit {
-                    day: found.today,
-                    scan_id: request.scan_id_or(key),
-                    is_exit: request.exit,
-                };
-                self.record_visit(
-                    event_id,
-                    Service::RecordVisit {
-                        card: card.key,
-                        visit,
-                    },
-                )
-                .await?
+                let visit = Visit { day: found.today, scan_id: request.scan_id_or(key), is_exit: request.exit };
+                self.record_visit(event_id, Service::RecordVisit { card: card.key, visit }).await?
             }
         };
-        Ok(Some(Verdict {
-            ticket_type: row.plan,
-            place: row.card,
-            holder: row.name,
-            ..verdict
-        }))
+        Ok(Some(Verdict { ticket_type: row.plan, place: row.card, holder: row.name, ..verdict }))
     }
 
     async fn record_visit(&self, event_id: u64, command: Service) -> Answer<Verdict> {
-        let is =
-            |problem: &Problem, rejection| problem.reason == Problem::rejected(rejection).reason;
+        let is = |problem: &Problem, rejection| problem.reason == Problem::rejected(rejection).reason;
         match self.run_service(event_id, IdempotencyKey(0), command).await {
-            Ok(_) => Ok(Verdict {
-                passes: true,
-                ..Verdict::default()
-            }),
-            Err(Refusal::Problem(it)) if is(&it, Rejection::EntryRefused) => Ok(Verdict::refusal(
-                Reason::AlreadyRedeemed,
-                message!("members.inside"),
-            )),
-            Err(Refusal::Problem(it)) if is(&it, Rejection::DocumentNeeded) => Ok(
-                Verdict::refusal(Reason::Product, message!("members.no_entry")),
-            ),
-            Err(Refusal::Problem(it)) if is(&it, Rejection::EventCancelled) => {
-                Ok(Verdict::event_cancelled())
+            Ok(_) => Ok(Verdict { passes: true, ..Verdict::default() }),
+            Err(Refusal::Problem(it)) if is(&it, Rejection::EntryRefused) => {
+                Ok(Verdict::refusal(Reason::AlreadyRedeemed, message!("members.inside")))
             }
+            Err(Refusal::Problem(it)) if is(&it, Rejection::DocumentNeeded) => {
+                Ok(Verdict::refusal(Reason::Product, message!("members.no_entry")))
+            }
+            Err(Refusal::Problem(it)) if is(&it, Rejection::EventCancelled) => Ok(Verdict::event_cancelled()),
             Err(refusal) => Err(refusal),
         }
     }
@@ -296,16 +196,11 @@ impl Admin {
 fn is_general_gate(sale: &onsale_domain::Sale, gate: &str) -> bool {
     let rules = &sale.policy().entry.rules;
     rules.is_empty()
-        || rules.iter().any(|it| {
-            it.doors.is_empty()
-                || it.types.is_empty() && it.sections.is_empty() && it.is_at_gate(gate)
-        })
+        || rules
+            .iter()
+            .any(|it| it.doors.is_empty() || it.types.is_empty() && it.sections.is_empty() && it.is_at_gate(gate))
 }
 
 fn void_card(reason: Reason) -> Message {
-    if reason == Reason::Revoked {
-        message!("members.replaced")
-    } else {
-        message!("members.ended")
-    }
+    if reason == Reason::Revoked { message!("members.replaced") } else { message!("members.ended") }
 }

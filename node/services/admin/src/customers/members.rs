@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use onsale_api::members::{
-    ChangeMembership, MemberCard, MemberList, MemberQuery, MembershipPlan, MembershipPlans,
-    MembershipTerms, day_text, parse_period,
+    ChangeMembership, MemberCard, MemberList, MemberQuery, MembershipPlan, MembershipPlans, MembershipTerms, day_text,
+    parse_period,
 };
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
@@ -41,14 +41,7 @@ impl Admin {
         organisers.retain(|name, _| caller.can_access(name));
         for organiser in organisers.into_keys() {
             let ids = client.plans(&organiser).await.map_err(unavailable)?;
-            let none = Vec::from_iter(ids.into_iter().map(|id| {
-                (
-                    id,
-                    CardSelection::Contacts {
-                        numbers: Vec::new(),
-                    },
-                )
-            }));
+            let none = Vec::from_iter(ids.into_iter().map(|id| (id, CardSelection::Contacts { numbers: Vec::new() })));
             for (id, found) in client.cards(none).await.map_err(unavailable)? {
                 plans.push(MembershipPlan {
                     event_id: id.0,
@@ -63,11 +56,7 @@ impl Admin {
         Ok(MembershipPlans { plans })
     }
 
-    pub async fn set_membership_plan(
-        &self,
-        event_id: u64,
-        terms: MembershipTerms,
-    ) -> Answer<Applied> {
+    pub async fn set_membership_plan(&self, event_id: u64, terms: MembershipTerms) -> Answer<Applied> {
         let plan = Arc::new(terms.into_plan(&self.zone(event_id), self.now_ms())?);
         let entry = self.event_entry(event_id)?;
         let is_undated = entry.starts_at_ms == 0;
@@ -85,11 +74,9 @@ impl Admin {
         }
         // The list comes first, because readers skip an event that is not a plan.
         let (event, key) = (SaleId(event_id), IdempotencyKey(0));
-        self.run_for_organiser(&entry.organiser, key, Service::ListMembershipPlan { event })
-            .await?;
+        self.run_for_organiser(&entry.organiser, key, Service::ListMembershipPlan { event }).await?;
         let change = MembershipChange::Plan { plan };
-        self.run_service(event_id, key, Service::ChangeMemberships { change })
-            .await
+        self.run_service(event_id, key, Service::ChangeMemberships { change }).await
     }
 
     pub async fn change_membership(
@@ -99,46 +86,24 @@ impl Admin {
         request: ChangeMembership,
     ) -> Answer<Applied> {
         let old = self.query(event_id, move |sale, _| -> Result<_, Rejection> {
-            let ticket = sale
-                .tickets(order)?
-                .into_iter()
-                .find(|it| it.number.place == place);
+            let ticket = sale.tickets(order)?.into_iter().find(|it| it.number.place == place);
             Ok(sale.card_period(&ticket.ok_or(Rejection::UnknownTicket)?))
         });
-        let old = old
-            .await?
-            .map_err(Problem::rejected)?
-            .ok_or_else(not_a_plan)?;
+        let old = old.await?.map_err(Problem::rejected)?.ok_or_else(not_a_plan)?;
         let period = parse_period(
             &request.valid_from.unwrap_or_else(|| day_text(old.first)),
             &request.valid_until.unwrap_or_else(|| day_text(old.last)),
         )?;
-        let cards = vec![CardChange {
-            order,
-            place,
-            period: (period != old).then_some(period),
-            is_ended: request.is_ended,
-        }];
+        let cards =
+            vec![CardChange { order, place, period: (period != old).then_some(period), is_ended: request.is_ended }];
         let change = MembershipChange::Cards { cards };
-        self.run_service(
-            event_id,
-            IdempotencyKey(0),
-            Service::ChangeMemberships { change },
-        )
-        .await
+        self.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await
     }
 
     pub(crate) async fn change_cards(&self, event_id: u64, cards: &[CardChange]) -> Answer<()> {
         for cards in cards.chunks(CARDS_PER_COMMAND) {
-            let change = MembershipChange::Cards {
-                cards: cards.to_vec(),
-            };
-            self.run_service(
-                event_id,
-                IdempotencyKey(0),
-                Service::ChangeMemberships { change },
-            )
-            .await?;
+            let change = MembershipChange::Cards { cards: cards.to_vec() };
+            self.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await?;
         }
         Ok(())
     }
@@ -151,16 +116,8 @@ impl Admin {
     pub async fn export_members(&self, event_id: u64, query: MemberQuery) -> Answer<Vec<u8>> {
         let list = self.matching_members(event_id, query, usize::MAX).await?;
         let write = move || {
-            let names = [
-                "name",
-                "email",
-                "phone",
-                "member_number",
-                "onsale_card",
-                "valid_from",
-                "valid_until",
-                "status",
-            ];
+            let names =
+                ["name", "email", "phone", "member_number", "onsale_card", "valid_from", "valid_until", "status"];
             let rows = Vec::from_iter(list.members.into_iter().map(|it| {
                 Vec::from(
                     [
@@ -176,32 +133,19 @@ impl Admin {
                     .map(Cell::Text),
                 )
             }));
-            Export::new(
-                Format::Csv,
-                &Provenance::default(),
-                &names.map(|name| Column::new(name, Kind::Text)),
-            )?
-            .write(&rows)
+            Export::new(Format::Csv, &Provenance::default(), &names.map(|name| Column::new(name, Kind::Text)))?
+                .write(&rows)
         };
         Ok(blocking(write).await?.map_err(internal)?)
     }
 
     /// Returns the newest cards first. A page ends with a whole order.
-    async fn matching_members(
-        &self,
-        event_id: u64,
-        query: MemberQuery,
-        max: usize,
-    ) -> Answer<MemberList> {
+    async fn matching_members(&self, event_id: u64, query: MemberQuery, max: usize) -> Answer<MemberList> {
         let replica = self.fresh_replica(event_id).await?;
-        let count = self.read(&replica, |sale, _| {
-            sale.membership_plan().map_or(0, |_| sale.orders_placed())
-        });
+        let count = self.read(&replica, |sale, _| sale.membership_plan().map_or(0, |_| sale.orders_placed()));
         let mut end = count.await?.min(query.page.unwrap_or(u32::MAX));
-        let (plan, words) = (
-            self.event_entry(event_id)?.name,
-            Vec::from_iter(query.q.split_whitespace().take(8).map(fold)),
-        );
+        let (plan, words) =
+            (self.event_entry(event_id)?.name, Vec::from_iter(query.q.split_whitespace().take(8).map(fold)));
         let (decryptor, mut members) = (self.decryptor(event_id), Vec::new());
         while end > 0 && members.len() < max {
             let indexes = end.saturating_sub(ORDERS_PER_READ)..end;
@@ -214,21 +158,12 @@ impl Admin {
                 }
                 end -= 1;
                 let (number, cards) = order.unwrap_or_default();
-                for card in cards.iter().filter(|card| {
-                    query
-                        .status
-                        .as_ref()
-                        .is_none_or(|it| it == card.status.name())
-                }) {
-                    let row = MemberCard {
-                        member_number: number.clone(),
-                        ..describe(event_id, &plan, card, &decryptor)?
-                    };
+                for card in cards.iter().filter(|card| query.status.as_ref().is_none_or(|it| it == card.status.name()))
+                {
+                    let row =
+                        MemberCard { member_number: number.clone(), ..describe(event_id, &plan, card, &decryptor)? };
                     let texts = [&row.name, &row.email, &row.phone, &row.card, &number];
-                    if words
-                        .iter()
-                        .all(|word| texts.iter().any(|text| fold(text).contains(word)))
-                    {
+                    if words.iter().all(|word| texts.iter().any(|text| fold(text).contains(word))) {
                         members.push(row);
                     }
                 }
@@ -237,38 +172,21 @@ impl Admin {
         if !members.is_empty() {
             self.audit_read(event_id, DisclosureKind::List).await?;
         }
-        Ok(MemberList {
-            members,
-            next_page: (end > 0).then_some(end),
-        })
+        Ok(MemberList { members, next_page: (end > 0).then_some(end) })
     }
 
     pub(super) fn member_card(&self, plan: SaleId, card: &Card) -> Result<MemberCard, Problem> {
-        describe(
-            plan.0,
-            &self.event_entry(plan.0)?.name,
-            card,
-            &self.decryptor(plan.0),
-        )
+        describe(plan.0, &self.event_entry(plan.0)?.name, card, &self.decryptor(plan.0))
     }
 
     /// Returns the cards among the orders of a customer that the caller may see.
     pub(super) async fn memberships_of(&self, loaded: &Loaded) -> Answer<Vec<MemberCard>> {
         let client = self.customer_client()?;
         let plans = client.plans(&loaded.organiser).await.map_err(unavailable)?;
-        let (all, mut rows) = (
-            client
-                .cards_of(&loaded.organiser, &plans, &loaded.customer)
-                .await,
-            Vec::new(),
-        );
+        let (all, mut rows) = (client.cards_of(&loaded.organiser, &plans, &loaded.customer).await, Vec::new());
         for (plan, found) in all.map_err(unavailable)? {
             for card in &found.cards {
-                if loaded
-                    .contacts
-                    .iter()
-                    .any(|it| (it.event, it.contact.order) == (plan, Some(card.order)))
-                {
+                if loaded.contacts.iter().any(|it| (it.event, it.contact.order) == (plan, Some(card.order))) {
                     rows.push(self.member_card(plan, card)?);
                 }
             }
@@ -287,27 +205,13 @@ fn cards_in(sale: &Sale, index: u32, now_ms: u64) -> Option<(String, Vec<Card>)>
     let id = sale.nth_order(index)?;
     let order = sale.order(id).filter(|_| sale.is_imported(id));
     let number = order.map(|it| String::from_utf8_lossy(it.payment.as_bytes()).into_owned());
-    let cards = sale
-        .tickets(id)
-        .ok()?
-        .into_iter()
-        .filter_map(|it| sale.member_card(&it, now_ms));
+    let cards = sale.tickets(id).ok()?.into_iter().filter_map(|it| sale.member_card(&it, now_ms));
     Some((number.unwrap_or_default(), cards.collect()))
 }
 
-fn describe(
-    event_id: u64,
-    plan: &str,
-    card: &Card,
-    decryptor: &Decryptor,
-) -> Result<MemberCard, Problem> {
-    let contact = decryptor
-        .decrypt(card.contact.as_ref())
-        .map_err(Problem::rejected)?;
-    let holder = decryptor
-        .decrypt(card.holder.as_ref())
-        .map_err(Problem::rejected)?
-        .name;
+fn describe(event_id: u64, plan: &str, card: &Card, decryptor: &Decryptor) -> Result<MemberCard, Problem> {
+    let contact = decryptor.decrypt(card.contact.as_ref()).map_err(Problem::rejected)?;
+    let holder = decryptor.decrypt(card.holder.as_ref()).map_err(Problem::rejected)?.name;
     Ok(MemberCard {
         event_id,
         plan: plan.into(),
@@ -315,11 +219,7 @@ fn describe(
         place: u32::from(card.number.place) + 1,
         card: TicketId::current_number(event_id, card.number, card.order, card.number_generation),
         member_number: String::new(),
-        name: if holder.is_empty() {
-            contact.name
-        } else {
-            holder
-        },
+        name: if holder.is_empty() { contact.name } else { holder },
         email: contact.mail,
         phone: contact.phone,
         valid_from: day_text(card.period.first),

@@ -43,11 +43,7 @@ fn counted_order(sale: &Sale, number: u32) -> Option<(OrderFacts, Option<u32>)> 
 impl Admin {
     pub async fn returning_buyers(&self, caller: &Operator, with_names: bool) -> Answer<Table> {
         if with_names && !caller.role.may(Right::ReadPersonal) {
-            return Err(Problem::new(
-                Reason::Forbidden,
-                "names: needs the permission personal:read",
-            )
-            .into());
+            return Err(Problem::new(Reason::Forbidden, "names: needs the permission personal:read").into());
         }
         // The secret belongs to no event or request (hence the zeros), so all nodes compute the same pseudonyms.
         let secret = self.seed(0, IdempotencyKey(0)).await?.0;
@@ -63,44 +59,29 @@ impl Admin {
             };
             for first in (0..facts.orders).step_by(PAGE_SIZE as usize) {
                 let page = first..facts.orders.min(first + PAGE_SIZE);
-                let orders = self.read(&replica, |sale, _| {
-                    Vec::from_iter(page.filter_map(|number| counted_order(sale, number)))
-                });
+                let orders = self
+                    .read(&replica, |sale, _| Vec::from_iter(page.filter_map(|number| counted_order(sale, number))));
                 let (orders, mut ids) = (orders.await?, BTreeMap::new());
                 let numbers = Vec::from_iter(orders.iter().filter_map(|(_, contact)| *contact));
                 if let Some(client) = &client
                     && !numbers.is_empty()
                 {
-                    if refreshed.insert(organiser.clone())
-                        && client.refresh(organiser, true).await.is_err()
-                    {
+                    if refreshed.insert(organiser.clone()) && client.refresh(organiser, true).await.is_err() {
                         behind.insert(organiser.clone());
                     }
                     // Like the other reports, this one needs no leader. It counts an event that lacks customers as missing.
-                    let (is_behind, count) = (
-                        behind.contains(organiser),
-                        BTreeSet::from_iter(&numbers).len(),
-                    );
-                    let freshness = if is_behind {
-                        Freshness::Any
-                    } else {
-                        Freshness::Latest
-                    };
-                    let (organisers, query) =
-                        (self.organiser_client(), GetCustomerIds { event, numbers });
-                    ids = organisers
-                        .query(organiser, &query, freshness)
-                        .await
-                        .map_err(crate::organisers::unavailable)?;
+                    let (is_behind, count) = (behind.contains(organiser), BTreeSet::from_iter(&numbers).len());
+                    let freshness = if is_behind { Freshness::Any } else { Freshness::Latest };
+                    let (organisers, query) = (self.organiser_client(), GetCustomerIds { event, numbers });
+                    ids =
+                        organisers.query(organiser, &query, freshness).await.map_err(crate::organisers::unavailable)?;
                     if is_behind && ids.len() < count {
                         header.events_elsewhere += 1;
                         break;
                     }
                 }
                 for (order, contact) in orders {
-                    let Some((&number, &(id, is_merged))) =
-                        contact.and_then(|it| ids.get_key_value(&it))
-                    else {
+                    let Some((&number, &(id, is_merged))) = contact.and_then(|it| ids.get_key_value(&it)) else {
                         buyers.add(&facts, &order);
                         continue;
                     };
@@ -108,15 +89,7 @@ impl Admin {
                     let buyer = Pseudonym::of(&secret, CUSTOMERS, BuyerId(customer));
                     buyers.add_for(buyer, &order);
                     if with_names && sources.get(&buyer).is_none_or(|it: &Source| it.is_merged) {
-                        sources.insert(
-                            buyer,
-                            Source {
-                                customer,
-                                event,
-                                number,
-                                is_merged,
-                            },
-                        );
+                        sources.insert(buyer, Source { customer, event, number, is_merged });
                     }
                 }
             }
@@ -126,9 +99,7 @@ impl Admin {
         let mut columns = buyers.columns().to_vec();
         let mut rows = blocking(move || buyers.into_rows()).await?;
         if with_names {
-            columns.extend(
-                ["name", "email", "phone", "customer_id"].map(|name| Column::new(name, Kind::Text)),
-            );
+            columns.extend(["name", "email", "phone", "customer_id"].map(|name| Column::new(name, Kind::Text)));
             self.add_buyer_names(caller, &mut rows, &sources).await?;
         }
         let rows = Vec::from_iter(rows.into_iter().map(|(_, mut row)| {
@@ -147,35 +118,26 @@ impl Admin {
         let mut by_event = BTreeMap::<SaleId, BTreeMap<u32, (usize, u128)>>::new();
         for (index, (buyer, _)) in rows.iter().enumerate() {
             if let Some(source) = sources.get(buyer) {
-                by_event
-                    .entry(source.event)
-                    .or_default()
-                    .insert(source.number, (index, source.customer));
+                by_event.entry(source.event).or_default().insert(source.number, (index, source.customer));
             }
         }
         for (event, mut wanted) in by_event {
             self.audit_read(event.0, DisclosureKind::List).await?;
-            let (client, organiser) = (
-                self.customer_client()?,
-                self.event_entry(event.0)?.organiser,
-            );
+            let (client, organiser) = (self.customer_client()?, self.event_entry(event.0)?.organiser);
             let numbers = Vec::from_iter(wanted.keys().copied());
             for page in numbers.chunks(PAGE_SIZE as usize) {
                 let read = client.read(
                     &organiser,
                     event,
-                    Selection::Numbers {
-                        numbers: page.to_vec(),
-                    },
+                    Selection::Numbers { numbers: page.to_vec() },
                     self.customer_viewer(caller),
                 );
                 for found in read.await.map_err(unavailable)? {
                     if let Some((index, customer)) = wanted.remove(&found.contact.number) {
                         let person = found.person;
-                        rows[index].1.extend(
-                            [person.name, person.mail, person.phone, id_text(customer)]
-                                .map(Cell::Text),
-                        );
+                        rows[index]
+                            .1
+                            .extend([person.name, person.mail, person.phone, id_text(customer)].map(Cell::Text));
                     }
                 }
             }

@@ -27,17 +27,11 @@ struct Matches {
 }
 
 impl Admin {
-    pub async fn search_customers(
-        &self,
-        caller: &Operator,
-        query: CustomerQuery,
-    ) -> Answer<CustomerList> {
+    pub async fn search_customers(&self, caller: &Operator, query: CustomerQuery) -> Answer<CustomerList> {
         let (client, viewer) = (self.customer_client()?, self.customer_viewer(caller));
         let selection = selection_of(&query)?;
         let from = query.page.as_deref().map_or(Ok(u64::MAX), str::parse);
-        let from = from.map_err(|_| {
-            Problem::bad_request("page: must be the next_page of an earlier response")
-        })?;
+        let from = from.map_err(|_| Problem::bad_request("page: must be the next_page of an earlier response"))?;
         let mut organisers = events_by_organiser(&self.map());
         // A subscriber may outlive all of the organiser's events.
         for name in self.organisers_visible_to(caller) {
@@ -50,8 +44,7 @@ impl Admin {
                 && (query.event.is_none() || !events.is_empty())
         });
         let searches = Vec::from_iter(organisers.iter().map(|(name, events)| {
-            self.matching_customers(name, events, selection.as_ref(), &query, from, viewer)
-                .boxed()
+            self.matching_customers(name, events, selection.as_ref(), &query, from, viewer).boxed()
         }));
         let results = run_all(searches).await;
 
@@ -74,30 +67,18 @@ impl Admin {
             let (contacts, read) = client.contacts(name, &customers, viewer).await;
             is_complete &= read.is_ok();
             let marketing = self.visible_consents(caller, name, &customers).await?;
-            if marketing
-                .active()
-                .any(|it| contacts.iter().all(|found| found.key != it.key))
-            {
-                client
-                    .audit_consents(name, DisclosureKind::List)
-                    .await
-                    .map_err(unavailable)?;
+            if marketing.active().any(|it| contacts.iter().all(|found| found.key != it.key)) {
+                client.audit_consents(name, DisclosureKind::List).await.map_err(unavailable)?;
             }
             events.extend(contacts.iter().map(|it| it.event));
-            rows.extend(
-                customers
-                    .iter()
-                    .filter_map(|it| Some((it.id, summary(name, it, &contacts, &marketing)?))),
-            );
+            rows.extend(customers.iter().filter_map(|it| Some((it.id, summary(name, it, &contacts, &marketing)?))));
         }
         self.audit_contacts(events, DisclosureKind::List).await?;
         rows.sort_by_key(|(id, _)| Reverse(*id));
         Ok(CustomerList {
             customers: rows.into_iter().map(|(_, row)| row).collect(),
             total: (selection.is_none() && viewer.is_none()).then_some(total),
-            next_page: next
-                .filter(|_| selection.is_none())
-                .map(|id| id.to_string()),
+            next_page: next.filter(|_| selection.is_none()).map(|id| id.to_string()),
             has_more: next.is_some() && selection.is_some(),
             is_complete,
         })
@@ -114,25 +95,16 @@ impl Admin {
     ) -> Answer<Matches> {
         let client = self.customer_client()?;
         let mut is_complete = client.refresh(organiser, true).await.is_ok();
-        let mut lookup = Lookup::Newest {
-            from,
-            count: PAGE_SIZE as u32 + 1,
-        };
+        let mut lookup = Lookup::Newest { from, count: PAGE_SIZE as u32 + 1 };
         if query.tag.is_some() || query.subscribed {
             let mut tags = BTreeMap::new();
             if let Some(name) = &query.tag {
                 tags = self.tags_named(organiser, name).await?;
             }
             if viewer.is_some() || (query.tag.is_some() && tags.is_empty()) {
-                return Ok(Matches {
-                    total: 0,
-                    customers: Vec::new(),
-                    is_complete,
-                });
+                return Ok(Matches { total: 0, customers: Vec::new(), is_complete });
             }
-            let (mut segments, read) = client
-                .segments(organiser, &tags, None, query.page.is_some())
-                .await;
+            let (mut segments, read) = client.segments(organiser, &tags, None, query.page.is_some()).await;
             is_complete &= read.is_ok();
             lookup = Lookup::Filtered {
                 from,
@@ -152,11 +124,8 @@ impl Admin {
             }
             let mut keys = BTreeSet::new();
             for chunk in events.rchunks(CONCURRENT_CALLS) {
-                let reads = Vec::from_iter(
-                    chunk
-                        .iter()
-                        .map(|event| client.read(organiser, *event, selection.clone(), viewer)),
-                );
+                let reads =
+                    Vec::from_iter(chunk.iter().map(|event| client.read(organiser, *event, selection.clone(), viewer)));
                 for found in run_all(reads).await {
                     is_complete &= found.is_ok();
                     keys.extend(found.into_iter().flatten().map(|it| it.key));
@@ -166,21 +135,12 @@ impl Admin {
                     break;
                 }
             }
-            lookup = Lookup::Keys {
-                keys: keys.into_iter().chain(exact).collect(),
-            };
+            lookup = Lookup::Keys { keys: keys.into_iter().chain(exact).collect() };
         }
         // A point of sale's own contact may be an old one.
         let contacts_max = viewer.map_or(SUMMARY_CONTACTS, |_| HISTORY_MAX);
-        let (total, customers) = client
-            .find(organiser, lookup, contacts_max)
-            .await
-            .map_err(unavailable)?;
-        Ok(Matches {
-            total,
-            customers,
-            is_complete,
-        })
+        let (total, customers) = client.find(organiser, lookup, contacts_max).await.map_err(unavailable)?;
+        Ok(Matches { total, customers, is_complete })
     }
 }
 
@@ -188,17 +148,13 @@ fn selection_of(query: &CustomerQuery) -> Result<Option<Selection>, Problem> {
     let text = query.q.trim().to_owned();
     requests::validate_text("q", &text, false)?;
     if (query.tag.is_some() || query.subscribed) && (!text.is_empty() || query.order_id.is_some()) {
-        return Err(Problem::bad_request(
-            "tag and subscribed cannot be combined with q or order_id",
-        ));
+        return Err(Problem::bad_request("tag and subscribed cannot be combined with q or order_id"));
     }
     match (&query.order_id, query.event) {
         (None, None) => Ok((!text.is_empty()).then_some(Selection::Words { text })),
-        (Some(id), Some(_)) if text.is_empty() => Ok(Some(Selection::Order {
-            order: OrderId(requests::id("order_id", id)?),
-        })),
-        _ => Err(Problem::bad_request(
-            "event and order_id must be given together, and without q",
-        )),
+        (Some(id), Some(_)) if text.is_empty() => {
+            Ok(Some(Selection::Order { order: OrderId(requests::id("order_id", id)?) }))
+        }
+        _ => Err(Problem::bad_request("event and order_id must be given together, and without q")),
     }
 }

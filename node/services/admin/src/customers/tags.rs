@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use onsale_api::marketing::{
-    AssignTags, CustomerTag, SaveTag, SavedTag, TagList, TagRule, TagSummary, parse_tag,
-};
+use onsale_api::marketing::{AssignTags, CustomerTag, SaveTag, SavedTag, TagList, TagRule, TagSummary, parse_tag};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::validate_text;
@@ -26,10 +24,7 @@ use crate::Admin;
 impl Admin {
     pub async fn list_tags(&self, caller: &Operator, organiser: &str) -> Answer<TagList> {
         let client = self.customer_client()?;
-        let mut list = TagList {
-            is_complete: true,
-            ..TagList::default()
-        };
+        let mut list = TagList { is_complete: true, ..TagList::default() };
         if self.customer_viewer(caller).is_some() {
             return Ok(list);
         }
@@ -37,22 +32,12 @@ impl Admin {
         let tags = self.query_organiser(organiser, &ListTags).await?;
         let (segments, read) = client.segments(organiser, &tags, None, false).await;
         list.is_complete = refreshed.and(read).is_ok();
-        (list.customers, list.subscribers) = self
-            .query_organiser(organiser, &CountCustomers { segment: None })
-            .await?;
+        (list.customers, list.subscribers) = self.query_organiser(organiser, &CountCustomers { segment: None }).await?;
         for ((tag_id, tag), segment) in tags.into_iter().zip(segments) {
-            let query = CountCustomers {
-                segment: Some(segment),
-            };
+            let query = CountCustomers { segment: Some(segment) };
             let (customers, subscribers) = self.query_organiser(organiser, &query).await?;
             let (name, rules) = (tag.name.clone(), tag.rules.iter().map(rule_view).collect());
-            list.tags.push(TagSummary {
-                tag_id,
-                name,
-                rules,
-                customers,
-                subscribers,
-            });
+            list.tags.push(TagSummary { tag_id, name, rules, customers, subscribers });
         }
         list.tags.sort_by_cached_key(|it| fold(&it.name));
         Ok(list)
@@ -69,9 +54,7 @@ impl Admin {
         let (mut tag, mut old) = (parse_tag(&request.name)?, Arc::<Tag>::default());
         if let Some(id) = id {
             let mut tags = self.query_organiser(organiser, &ListTags).await?;
-            old = tags
-                .remove(&id)
-                .ok_or_else(|| Problem::new(Reason::UnknownPath, message!("tag.unknown")))?;
+            old = tags.remove(&id).ok_or_else(|| Problem::new(Reason::UnknownPath, message!("tag.unknown")))?;
         }
         if request.rules.len() > RULES_MAX {
             return Err(Problem::bad_request(message!("tag.rules", RULES_MAX)).into());
@@ -85,11 +68,8 @@ impl Admin {
             tag.rules.push(rule);
         }
         let taken = Problem::bad_request(message!("tag.taken"));
-        self.change_tags(organiser, key, TagChange::Save { id, tag }, taken)
-            .await?;
-        Ok(SavedTag {
-            tag_id: self.marketing_tag(organiser, &request.name).await?,
-        })
+        self.change_tags(organiser, key, TagChange::Save { id, tag }, taken).await?;
+        Ok(SavedTag { tag_id: self.marketing_tag(organiser, &request.name).await? })
     }
 
     /// Makes the rules follow an event's renamed products. `renames` has their new names by the folded old ones.
@@ -108,15 +88,10 @@ impl Admin {
                 outcome = Err(Problem::bad_request(message!("tag.rules", RULES_MAX)).into());
             } else if rules != old.rules {
                 // The dates of a series may share the request's key.
-                let key =
-                    IdempotencyKey(key.0 ^ (u128::from(event_id as u32) << 32) ^ u128::from(id));
-                let tag = Tag {
-                    rules,
-                    ..Tag::clone(&old)
-                };
+                let key = IdempotencyKey(key.0 ^ (u128::from(event_id as u32) << 32) ^ u128::from(id));
+                let tag = Tag { rules, ..Tag::clone(&old) };
                 let change = Box::new(TagChange::Save { id: Some(id), tag });
-                self.run_for_organiser(&organiser, key, Service::ChangeTags { change })
-                    .await?;
+                self.run_for_organiser(&organiser, key, Service::ChangeTags { change }).await?;
             }
         }
         outcome
@@ -129,18 +104,12 @@ impl Admin {
             || own.any(|it| rule.covers(SaleId(it.sale_id), map.series_of(it.sale_id)))
     }
 
-    pub async fn delete_tag(
-        &self,
-        organiser: &str,
-        key: IdempotencyKey,
-        id: TagId,
-    ) -> Answer<Applied> {
+    pub async fn delete_tag(&self, organiser: &str, key: IdempotencyKey, id: TagId) -> Answer<Applied> {
         let in_use = Problem::new(
             Reason::Conflict,
             "an unfinished campaign uses this tag. Stop it under Messages, or wait until it is sent",
         );
-        self.change_tags(organiser, key, TagChange::Delete { id }, in_use)
-            .await
+        self.change_tags(organiser, key, TagChange::Delete { id }, in_use).await
     }
 
     pub async fn assign_tags(
@@ -152,17 +121,7 @@ impl Admin {
     ) -> Answer<Applied> {
         let (organiser, customer) = self.split_customer_id(caller, id)?;
         let (add, remove) = (parse_tags(&request.add)?, parse_tags(&request.remove)?);
-        self.change_tags(
-            &organiser,
-            key,
-            TagChange::Assign {
-                customer,
-                add,
-                remove,
-            },
-            unknown(),
-        )
-        .await
+        self.change_tags(&organiser, key, TagChange::Assign { customer, add, remove }, unknown()).await
     }
 
     /// Fails with `conflict` if the change does not fit the organiser's current tags or customers.
@@ -173,23 +132,12 @@ impl Admin {
         change: TagChange,
         conflict: Problem,
     ) -> Answer<Applied> {
-        let command = Service::ChangeTags {
-            change: Box::new(change),
-        };
+        let command = Service::ChangeTags { change: Box::new(change) };
         let result = self.run_for_organiser(organiser, key, command).await;
-        let is = |problem: &Problem, rejection: Rejection| {
-            problem.reason == Problem::rejected(rejection).reason
-        };
+        let is = |problem: &Problem, rejection: Rejection| problem.reason == Problem::rejected(rejection).reason;
         match result {
             Err(Refusal::Problem(it)) if is(&it, CHANGED) => Err(conflict.into()),
-            Err(Refusal::Problem(it))
-                if is(
-                    &it,
-                    Rejection::TooMuchToKeep {
-                        max: TAGS_MAX as u32,
-                    },
-                ) =>
-            {
+            Err(Refusal::Problem(it)) if is(&it, Rejection::TooMuchToKeep { max: TAGS_MAX as u32 }) => {
                 Err(too_many().into())
             }
             result => result,
@@ -197,15 +145,8 @@ impl Admin {
     }
 
     /// Returns at most one tag.
-    pub(super) async fn tags_named(
-        &self,
-        organiser: &str,
-        name: &str,
-    ) -> Answer<BTreeMap<TagId, Arc<Tag>>> {
-        let (mut tags, folded) = (
-            self.query_organiser(organiser, &ListTags).await?,
-            fold(name),
-        );
+    pub(super) async fn tags_named(&self, organiser: &str, name: &str) -> Answer<BTreeMap<TagId, Arc<Tag>>> {
+        let (mut tags, folded) = (self.query_organiser(organiser, &ListTags).await?, fold(name));
         tags.retain(|_, tag| tag.folded == folded);
         Ok(tags)
     }
@@ -218,29 +159,14 @@ impl Admin {
     /// Returns a customer's tags, and whether all events were read.
     pub(super) async fn tags_of(&self, loaded: &Loaded) -> Answer<(Vec<CustomerTag>, bool)> {
         let tags = self.query_organiser(&loaded.organiser, &ListTags).await?;
-        let contacts = Vec::from_iter(
-            loaded
-                .customer
-                .addresses
-                .iter()
-                .flat_map(|it| &it.contacts)
-                .copied(),
-        );
-        let (client, events) = (
-            self.customer_client()?,
-            BTreeSet::from_iter(contacts.iter().map(|it| it.0)),
-        );
-        let (segments, read) = client
-            .segments(&loaded.organiser, &tags, Some(&events), false)
-            .await;
-        let all = tags
-            .values()
-            .zip(segments)
-            .map(|(tag, segment)| CustomerTag {
-                name: tag.name.clone(),
-                by_staff: loaded.marketing.tags.contains(&tag.name),
-                by_rule: contacts.iter().any(|it| segment.has_buyer(*it)),
-            });
+        let contacts = Vec::from_iter(loaded.customer.addresses.iter().flat_map(|it| &it.contacts).copied());
+        let (client, events) = (self.customer_client()?, BTreeSet::from_iter(contacts.iter().map(|it| it.0)));
+        let (segments, read) = client.segments(&loaded.organiser, &tags, Some(&events), false).await;
+        let all = tags.values().zip(segments).map(|(tag, segment)| CustomerTag {
+            name: tag.name.clone(),
+            by_staff: loaded.marketing.tags.contains(&tag.name),
+            by_rule: contacts.iter().any(|it| segment.has_buyer(*it)),
+        });
         let own = Vec::from_iter(all.filter(|it| it.by_staff || it.by_rule));
         Ok((own, read.is_ok()))
     }
@@ -258,20 +184,10 @@ fn parse_tags(names: &[String]) -> Result<Vec<Tag>, Problem> {
 }
 
 fn parse_rule(rule: &TagRule) -> Result<Rule, Problem> {
-    let (product, ticket_type) = (
-        rule.product.trim().to_owned(),
-        rule.ticket_type.trim().to_owned(),
-    );
+    let (product, ticket_type) = (rule.product.trim().to_owned(), rule.ticket_type.trim().to_owned());
     validate_text("product", &product, false)?;
     validate_text("ticket_type", &ticket_type, false)?;
-    Ok(Rule {
-        event: rule.event_id.map(SaleId),
-        series: rule.series_id,
-        ticket: TicketFilter {
-            product,
-            ticket_type,
-        },
-    })
+    Ok(Rule { event: rule.event_id.map(SaleId), series: rule.series_id, ticket: TicketFilter { product, ticket_type } })
 }
 
 fn rule_view(rule: &Rule) -> TagRule {
@@ -284,12 +200,7 @@ fn rule_view(rule: &Rule) -> TagRule {
 }
 
 /// A rule for several events also keeps the old name, which the others may still use.
-fn renamed_rules(
-    old: &[Rule],
-    event: SaleId,
-    series: Option<u64>,
-    renames: &BTreeMap<String, String>,
-) -> Vec<Rule> {
+fn renamed_rules(old: &[Rule], event: SaleId, series: Option<u64>, renames: &BTreeMap<String, String>) -> Vec<Rule> {
     let mut rules = Vec::new();
     for rule in old {
         let mut new = rule.clone();

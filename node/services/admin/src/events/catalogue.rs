@@ -18,27 +18,13 @@ use crate::refusals::internal;
 use crate::type_erased::blocking;
 
 impl Admin {
-    pub async fn search_catalogue(
-        &self,
-        request: SearchEventsRequest,
-        caller: &Operator,
-    ) -> Answer<CataloguePage> {
+    pub async fn search_catalogue(&self, request: SearchEventsRequest, caller: &Operator) -> Answer<CataloguePage> {
         // A series' page must show the latest edits, so it bypasses the cache.
         let uncached = catalogue::Catalogue::default();
-        let source = if request.series_id == 0 {
-            &self.catalogue
-        } else {
-            &uncached
-        };
-        let found = source.search(
-            self.router().as_ref(),
-            &request,
-            Viewer::default(),
-            |event| caller.can_access(&event.organiser),
-        );
-        let found = found
-            .await
-            .map_err(|InvalidField(field, reason)| Problem::bad_request(reason.prefixed(field)))?;
+        let source = if request.series_id == 0 { &self.catalogue } else { &uncached };
+        let found = source
+            .search(self.router().as_ref(), &request, Viewer::default(), |event| caller.can_access(&event.organiser));
+        let found = found.await.map_err(|InvalidField(field, reason)| Problem::bad_request(reason.prefixed(field)))?;
         Ok(CataloguePage {
             events: found.events.into_iter().map(Into::into).collect(),
             next_page: Some(found.next_page_token).filter(|token| !token.is_empty()),
@@ -51,9 +37,7 @@ impl Admin {
         let zone = self.zone_of(&self.event_entry(event_id)?);
         let map = self.map();
         let stored = map.listings.get(&event_id);
-        let mut listing = stored
-            .map(|stored| Listing::from(catalogue::listing(&stored.0)))
-            .unwrap_or_default();
+        let mut listing = stored.map(|stored| Listing::from(catalogue::listing(&stored.0))).unwrap_or_default();
         if zone.is_some() || stored.is_some() {
             listing.zone = zone.unwrap_or_default().name().to_owned();
         }
@@ -67,9 +51,7 @@ impl Admin {
         // chosen one. Then keep the listing's stored zone, unless that is UTC or the event's details have their own.
         if put.zone.is_empty() || put.zone == self.zone(put.sale_id).name() {
             let listed = Some(self.listed_zone(put.sale_id));
-            put.zone = listed
-                .filter(|zone| zone != "UTC" && entry.details.zone.is_empty())
-                .unwrap_or_default();
+            put.zone = listed.filter(|zone| zone != "UTC" && entry.details.zone.is_empty()).unwrap_or_default();
         } else {
             Box::pin(self.fix_closed_periods(entry.sale_id)).await?;
         }
@@ -81,10 +63,8 @@ impl Admin {
         let map = self.map();
         // An event keeps its pictures when it changes organiser.
         let is_own = |id: &str| {
-            map.upload_entry(id)
-                .is_some_and(|it| it.organiser == organiser)
-                || crate::team::uploads::events_showing(&map, id)
-                    .any(|it| it.organiser == organiser)
+            map.upload_entry(id).is_some_and(|it| it.organiser == organiser)
+                || crate::team::uploads::events_showing(&map, id).any(|it| it.organiser == organiser)
         };
         let mut ids = put.media.iter().map(|medium| &medium.upload_id);
         match ids.find(|id| !id.is_empty() && !is_own(id)) {
@@ -121,9 +101,7 @@ impl Admin {
         let stage = self.read(&replica, |sale, _| {
             let mut sections = sale.venue().sections.iter();
             sections.find_map(|section| match *section {
-                SectionPlan::Seated {
-                    focal_x, focal_y, ..
-                } => {
+                SectionPlan::Seated { focal_x, focal_y, .. } => {
                     let [x, y] = [focal_x, focal_y].map(|tenths| f64::from(tenths) / 10.0);
                     Some(format!("{x},{y}"))
                 }

@@ -40,8 +40,7 @@ impl Admin {
             test_mode: entry.test_mode,
             has_refund_rule: policy.returns.is_some(),
             has_mail_server: self.sends_email(&entry.organiser),
-            sends_email: has_destination
-                && dispatcher.sends_email(&entry.organiser, &policy.destinations),
+            sends_email: has_destination && dispatcher.sends_email(&entry.organiser, &policy.destinations),
             missing_legal: missing_legal(&Profile::listed(&self.map(), &entry.organiser)),
             shop_url: shop.map(|shop| format!("{}/e/{event_id}", shop.url)),
             shop_is_public: shop.is_some_and(|shop| shop.is_public),
@@ -60,29 +59,24 @@ impl Admin {
             checklist.is_free = list.prices.iter().flatten().flatten().all(|it| *it == 0);
             let bands = map.categories.iter().zip(&list.prices);
             let in_use = onsale_api::price_list::categories_in_use(&map);
-            let unpriced = bands.filter(|(band, prices)| {
-                in_use.contains(band.name.as_str()) && prices.iter().all(Option::is_none)
-            });
+            let unpriced = bands
+                .filter(|(band, prices)| in_use.contains(band.name.as_str()) && prices.iter().all(Option::is_none));
             checklist.unpriced_bands = unpriced.map(|(band, _)| band.name.clone()).collect();
         }
         checklist.payment_providers = self.live_providers(event_id, checklist.currency.as_deref());
         if policy.bank_transfer.is_some() {
-            checklist
-                .payment_providers
-                .push(onsale_domain::Payment::BANK_TRANSFER.to_owned());
+            checklist.payment_providers.push(onsale_domain::Payment::BANK_TRANSFER.to_owned());
         }
         Ok(checklist)
     }
 
     /// Names the event's payment providers that take real money and accept the currency.
     fn live_providers(&self, event_id: u64, currency: Option<&str>) -> Vec<String> {
-        let mut providers = self
-            .providers()
-            .of_event(onsale_domain::ids::SaleId(event_id));
+        let mut providers = self.providers().of_event(onsale_domain::ids::SaleId(event_id));
         providers.retain(|provider| {
-            provider.live_account().is_some_and(|account| {
-                currency.is_none_or(|currency| account.kind_for(currency).is_some())
-            })
+            provider
+                .live_account()
+                .is_some_and(|account| currency.is_none_or(|currency| account.kind_for(currency).is_some()))
         });
         Vec::from_iter(providers.iter().map(|it| it.name.as_str().to_owned()))
     }
@@ -90,11 +84,7 @@ impl Admin {
     async fn preview_url(&self, event_id: u64) -> Option<String> {
         let is_draft = self.performance(event_id).ok()?.listing?.is_draft;
         let shop = self.shop_links.get().filter(|_| is_draft)?;
-        Some(format!(
-            "{}{}",
-            shop.url,
-            self.preview_path(event_id).await?
-        ))
+        Some(format!("{}{}", shop.url, self.preview_path(event_id).await?))
     }
 
     pub(crate) async fn preview_path(&self, event_id: u64) -> Option<String> {
@@ -103,11 +93,7 @@ impl Admin {
             Some(secret) => secret.clone(),
             None => crate::shop::secret(self.shop_master().await.ok()?.as_ref()).into_bytes(),
         };
-        Some((shop.preview_path)(
-            secret,
-            event_id,
-            self.now_ms() + PREVIEW_LIFETIME_MS,
-        ))
+        Some((shop.preview_path)(secret, event_id, self.now_ms() + PREVIEW_LIFETIME_MS))
     }
 }
 
@@ -118,9 +104,5 @@ fn missing_legal(profile: &Profile) -> Vec<&'static str> {
         ("terms", profile.text("", |text| &text.terms)),
         ("privacy", profile.text("", |text| &text.privacy)),
     ];
-    parts
-        .into_iter()
-        .filter(|(_, text)| text.is_empty())
-        .map(|(name, _)| name)
-        .collect()
+    parts.into_iter().filter(|(_, text)| text.is_empty()).map(|(name, _)| name).collect()
 }

@@ -29,9 +29,7 @@ use tokio::time::{Instant, sleep, timeout};
 use self::blueprint::Blueprint;
 use crate::Admin;
 use crate::events::reads::freeze_reason;
-use crate::refusals::{
-    creation_unfinished, internal, map_change_failed, no_leader, plan_too_large,
-};
+use crate::refusals::{creation_unfinished, internal, map_change_failed, no_leader, plan_too_large};
 
 /// How far this node's map may be behind another's.
 const MAP_DELAY_MAX: Duration = Duration::from_secs(2);
@@ -80,8 +78,7 @@ impl Admin {
             return Err(key_reused(sale_id, difference).into());
         }
         if entry.state == SaleState::Reserved {
-            self.finish_creation(sale_id, event.key, &blueprint.blocked)
-                .await?;
+            self.finish_creation(sale_id, event.key, &blueprint.blocked).await?;
         }
         Ok(responses::EventSummary {
             stage: Some(blueprint.stage),
@@ -91,22 +88,14 @@ impl Admin {
     }
 
     /// Runs the last steps, after which the event can go on sale.
-    async fn finish_creation(
-        &self,
-        sale_id: u64,
-        key: IdempotencyKey,
-        blocked: &[SeatRef],
-    ) -> Answer<()> {
+    async fn finish_creation(&self, sale_id: u64, key: IdempotencyKey, blocked: &[SeatRef]) -> Answer<()> {
         for (part, seats) in blocked.chunks(RECORD_SEATS_MAX).enumerate() {
             let block = Command::BlockSeats { seats };
             self.command(sale_id, part_key(key, part), block).await?;
         }
         self.sync_schedule(sale_id).await?;
         self.start_default_email(sale_id).await?;
-        let opened = Change::SetSaleState(SetSaleState {
-            sale_id,
-            state: log::SaleState::Opened.into(),
-        });
+        let opened = Change::SetSaleState(SetSaleState { sale_id, state: log::SaleState::Opened.into() });
         match self.parts.cluster.change_map(opened).await {
             // `BadSaleState` means that this is a retry, and the event has since been closed.
             Ok(_) | Err(MapFailure::Rejected(MapRejection::BadSaleState)) => Ok(()),
@@ -194,9 +183,7 @@ impl Admin {
                 match cluster.change_map(reserve).await {
                     Ok(_) => entry,
                     // Another node reserved it first. This node's map has caught up by now.
-                    Err(MapFailure::Rejected(MapRejection::SaleExists)) => {
-                        self.event_entry(sale_id)?
-                    }
+                    Err(MapFailure::Rejected(MapRejection::SaleExists)) => self.event_entry(sale_id)?,
                     Err(failure) => return Err(map_change_failed(failure)),
                 }
             }
@@ -228,11 +215,7 @@ fn emptiest_first(index: &View<'_>) -> Vec<GroupId> {
 async fn choose_group(groups: &[GroupId], has_leader: impl Fn(GroupId) -> bool) -> Option<GroupId> {
     let (first, deadline) = (*groups.first()?, Instant::now() + ELECTION_WAIT);
     loop {
-        let group = groups
-            .iter()
-            .copied()
-            .find(|it| has_leader(*it))
-            .unwrap_or(first);
+        let group = groups.iter().copied().find(|it| has_leader(*it)).unwrap_or(first);
         if group == first || Instant::now() >= deadline {
             return Some(group);
         }
@@ -300,11 +283,7 @@ mod tests {
     #[test]
     fn unfreezing_fails_if_the_sale_is_still_frozen() {
         assert_eq!(check_unfrozen(None), Ok(()));
-        let state = FreezeState {
-            log_index: 11,
-            command: 3,
-            why: "attempt to add with overflow".into(),
-        };
+        let state = FreezeState { log_index: 11, command: 3, why: "attempt to add with overflow".into() };
         let problem = check_unfrozen(Some(&state)).unwrap_err();
         assert_eq!((problem.status, &*problem.reason), (503, "SALE_FROZEN"));
         assert!(problem.in_the_way["frozen"].ends_with("add with overflow"));

@@ -22,11 +22,7 @@ impl Admin {
     /// Stores an event's description. Without `sets_zone`, it sends an empty time zone, which tells the cluster map to
     /// keep its current one. That may be newer than the zone in `entry`, because a catalogue listing can also change
     /// it.
-    pub(crate) async fn store_description(
-        &self,
-        mut entry: SaleEntry,
-        sets_zone: bool,
-    ) -> Answer<()> {
+    pub(crate) async fn store_description(&self, mut entry: SaleEntry, sets_zone: bool) -> Answer<()> {
         Box::pin(self.add_past_period(&mut entry)).await?;
         if !sets_zone {
             entry.details.zone.clear();
@@ -58,11 +54,7 @@ impl Admin {
                 sleep(DELIVERY_WAIT / 100).await;
             }
             // The sale refuses this too, but it does not know its organisers, whose balances can add up to zero.
-            let was_moved = entry
-                .details
-                .past
-                .iter()
-                .any(|it| it.organiser != entry.organiser);
+            let was_moved = entry.details.past.iter().any(|it| it.organiser != entry.organiser);
             let has_records = handle.read(move |sale| {
                 let has_postings = !sale.rules().test_mode && sale.ledger().postings_len() > 0;
                 sale.has_financial_records() || was_moved && has_postings
@@ -91,10 +83,7 @@ impl Admin {
         if sales.has_copy(group, sale).await {
             return Err(still_moving(event_id).into());
         }
-        let remove = Change::RemoveSale(RemoveSale {
-            sale_id: event_id,
-            moves: assignment.moves,
-        });
+        let remove = Change::RemoveSale(RemoveSale { sale_id: event_id, moves: assignment.moves });
         let organiser = self.event_entry(event_id)?.organiser;
         let is_in_series = self.map().series_of(event_id).is_some();
         self.change_map(remove).await?;
@@ -106,13 +95,7 @@ impl Admin {
 
     /// Explains why an event cannot be deleted.
     async fn explain_refusal(&self, event_id: u64) -> Answer<Problem> {
-        let responses::EventSummary {
-            phase,
-            holds,
-            orders,
-            frozen,
-            ..
-        } = self.summary(event_id).await?;
+        let responses::EventSummary { phase, holds, orders, frozen, .. } = self.summary(event_id).await?;
         let is_busy = |sale: &onsale_domain::Sale, _| !sale.protocol().is_idle();
         let reason = if frozen.is_some() {
             "cannot delete the event: its sale is frozen. Unfreeze it with `onsale ctl \
@@ -126,27 +109,23 @@ impl Admin {
             "cannot delete the event: it is on sale. Close it first with `onsale ctl events \
              close`"
                 .into()
-        } else if self
-            .query(event_id, |sale, _| {
-                matches!(sale.phase(), Phase::Open | Phase::Paused)
-            })
-            .await?
-        {
+        } else if self.query(event_id, |sale, _| matches!(sale.phase(), Phase::Open | Phase::Paused)).await? {
             // The summary's phase accounts for the sales window, but the stored phase does not.
             "cannot delete the event: only its sales window keeps it off sale. Close it first with `onsale ctl events \
-             close`".into()
+             close`"
+                .into()
         } else if self.query(event_id, is_busy).await? {
-            "cannot delete the event yet: it has unfinished work with another event or its organiser. Try again shortly".into()
+            "cannot delete the event yet: it has unfinished work with another event or its organiser. Try again shortly"
+                .into()
         } else if holds == 0 {
             "cannot delete the event: buyers still have money at a payment provider or on \
              vouchers, or its ledger has a balance or a closed period. See `onsale ctl payments list` and \
-             `onsale ctl money balances`".into()
+             `onsale ctl money balances`"
+                .into()
         } else {
             onsale_units::message!("event.holds")
         };
-        let problem = Problem::new(Reason::Conflict, reason)
-            .permanent()
-            .with("phase", phase);
+        let problem = Problem::new(Reason::Conflict, reason).permanent().with("phase", phase);
         Ok(problem.with("orders", orders).with("holds", holds))
     }
 }

@@ -8,9 +8,7 @@ use onsale_api::text::id_text;
 use onsale_api::{responses, timestamp};
 use onsale_auth::secret::random;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
-use onsale_engine::forecast::price::{
-    NoProposal, OneStepPricer, Pricer as _, PricingInputs, Proposal, Suggestion,
-};
+use onsale_engine::forecast::price::{NoProposal, OneStepPricer, Pricer as _, PricingInputs, Proposal, Suggestion};
 use onsale_engine::forecast::{PredictionInterval, State};
 use onsale_prices::{Change, PriceList};
 
@@ -42,8 +40,7 @@ impl Admin {
         categories: &[Category],
     ) -> Answer<responses::PriceProposal> {
         let state = self.forecast_state(event_id)?;
-        let proposed =
-            PricingInputs::of(&state).and_then(|inputs| OneStepPricer.propose(&inputs, categories));
+        let proposed = PricingInputs::of(&state).and_then(|inputs| OneStepPricer.propose(&inputs, categories));
         let (reason, suggestions) = match proposed {
             Ok(proposed) => proposed,
             Err(error @ NoProposal::Unusable(_)) => {
@@ -59,12 +56,7 @@ impl Admin {
             }
         };
         let categories = suggestions.iter().map(suggestion).collect();
-        let proposal = Proposal {
-            id: key.0,
-            made_at_ms: self.now_ms(),
-            why: reason,
-            suggestions,
-        };
+        let proposal = Proposal { id: key.0, made_at_ms: self.now_ms(), why: reason, suggestions };
         self.proposals.put(SaleId(event_id), proposal);
         Ok(responses::PriceProposal {
             event_id,
@@ -84,16 +76,10 @@ impl Admin {
         caller: Operator,
     ) -> Answer<responses::PriceDecision> {
         self.leading_replica(event_id)?;
-        let pending = self
-            .proposals
-            .decide(SaleId(event_id), proposal, self.now_ms());
+        let pending = self.proposals.decide(SaleId(event_id), proposal, self.now_ms());
         let pending = pending.map_err(|error| Problem::new(Reason::Conflict, error.to_string()))?;
-        let result = if approve {
-            self.change_prices(&caller, event_id, key, &pending.suggestions)
-                .await
-        } else {
-            Ok(None)
-        };
+        let result =
+            if approve { self.change_prices(&caller, event_id, key, &pending.suggestions).await } else { Ok(None) };
         let version = result.inspect_err(|_| {
             // No price has changed, so the proposal can be decided again.
             self.proposals.put(SaleId(event_id), pending.clone());
@@ -118,11 +104,9 @@ impl Admin {
             by: key_id,
             note: match version {
                 Some(version) => format!("the event now uses price list {version}"),
-                None if approve => {
-                    "written to this node's log; no price was changed: the event has no \
+                None if approve => "written to this node's log; no price was changed: the event has no \
                      price list, so the shops must change their own prices"
-                        .into()
-                }
+                    .into(),
                 None => "written to this node's log; no price was changed".into(),
             },
         })
@@ -143,8 +127,7 @@ impl Admin {
         };
         let suggestions = suggestions.to_vec();
         let changed = self.parse(event_id, move || {
-            let parsed =
-                PriceList::read_stored(&stored.source, timestamp::parse).map_err(internal)?;
+            let parsed = PriceList::read_stored(&stored.source, timestamp::parse).map_err(internal)?;
             let changes = suggestions.iter().map(|item| Change {
                 category: &item.category.name,
                 from: item.category.price,
@@ -155,41 +138,30 @@ impl Admin {
             changed.map_err(|reason| Problem::new(Reason::Conflict, reason.to_string()))
         });
         let changed = changed.await??;
-        self.set_prices(caller, event_id, key, changed.as_bytes())
-            .await?;
+        self.set_prices(caller, event_id, key, changed.as_bytes()).await?;
         let current = handle.read(|sale| sale.price_list()).await;
         let current = current.map_err(|failure| self.read_failed(failure))?;
         Ok(current.map(|(version, _)| version))
     }
 
-    pub async fn recommend(
-        &self,
-        event_id: u64,
-        caller: &Operator,
-    ) -> Answer<responses::RecommendationList> {
+    pub async fn recommend(&self, event_id: u64, caller: &Operator) -> Answer<responses::RecommendationList> {
         // Each node indexes only the sales of which it has a replica, so require one.
         self.replica(event_id)?;
         let index = self.index()?;
         let pseudonym_key = random().map_err(internal)?;
         let sale = SaleId(event_id);
         let scope = (caller.tenant(), self.visible_event_ids(caller));
-        let found = self
-            .recommendations
-            .of(scope, sale, usize::MAX, index, &pseudonym_key);
-        let found = found
-            .await
-            .map_err(crate::box_office::search::query_problem)?;
+        let found = self.recommendations.of(scope, sale, usize::MAX, index, &pseudonym_key);
+        let found = found.await.map_err(crate::box_office::search::query_problem)?;
         let map = self.map();
         let visible = found.recommendations.iter().filter_map(|item| {
             let event = map.sales.get(&item.event.0)?;
-            caller
-                .can_access(&event.organiser)
-                .then(|| responses::Recommended {
-                    event_id: item.event.0,
-                    name: event.name.clone(),
-                    starts_at: self.view(event).starts_at_local,
-                    likeness: item.likeness,
-                })
+            caller.can_access(&event.organiser).then(|| responses::Recommended {
+                event_id: item.event.0,
+                name: event.name.clone(),
+                starts_at: self.view(event).starts_at_local,
+                likeness: item.likeness,
+            })
         });
         Ok(responses::RecommendationList {
             event_id,
@@ -213,15 +185,7 @@ fn suggestion(item: &Suggestion) -> responses::PriceSuggestion {
 /// Converts a forecast that was made `age_s` ago to its API form. `outlook` is the model's prediction, if it has one,
 /// and a `Band` is a low, a likely and a high estimate.
 fn forecast(event_id: u64, state: &State) -> responses::Forecast {
-    let State {
-        size,
-        phase,
-        now,
-        outlook,
-        age_s,
-        closes_in_s,
-        sold_by_close,
-    } = state;
+    let State { size, phase, now, outlook, age_s, closes_in_s, sold_by_close } = state;
     let remaining_s = |seconds: f64| (seconds - age_s).max(0.0).round() as u64;
     // More seats may have been sold since the forecast was made.
     let seats = |band: PredictionInterval<f64>| {

@@ -26,11 +26,7 @@ pub(crate) struct Funding {
 
 impl Admin {
     /// Returns the agreement that binds the caller, or `None` for an operator.
-    pub(crate) async fn funding(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-    ) -> Answer<Option<Funding>> {
+    pub(crate) async fn funding(&self, caller: &Operator, event_id: u64) -> Answer<Option<Funding>> {
         if caller.role.may(Right::KeepBooks) {
             return Ok(None);
         }
@@ -42,12 +38,7 @@ impl Admin {
     }
 
     /// Takes the event's lock for a change to the promo codes of a rule or ticket type.
-    pub(crate) async fn lock_codes(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        id: &str,
-    ) -> Answer<OwnedMutexGuard<()>> {
+    pub(crate) async fn lock_codes(&self, caller: &Operator, event_id: u64, id: &str) -> Answer<OwnedMutexGuard<()>> {
         let guard = self.event_locks.lock(event_id).await;
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_codes(id)?;
@@ -56,17 +47,9 @@ impl Admin {
     }
 
     /// Refuses to move an event's start into the days or hours (the *slot*) to which a funded rule is limited.
-    pub(crate) async fn check_funded_start(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        starts_at_ms: i64,
-    ) -> Answer<()> {
+    pub(crate) async fn check_funded_start(&self, caller: &Operator, event_id: u64, starts_at_ms: i64) -> Answer<()> {
         let funding = self.funding(caller, event_id).await?;
-        let Some(Funding {
-            policy,
-            prices: Some(prices),
-        }) = funding.filter(|funding| funding.rules().next().is_some())
+        let Some(Funding { policy, prices: Some(prices) }) = funding.filter(|funding| funding.rules().next().is_some())
         else {
             return Ok(());
         };
@@ -103,10 +86,9 @@ impl Funding {
         }
         // `line` is a transport route, whose fares are the prices that a discount applies to.
         match self.rules().find(|rule| rule.limits.budget.is_none()) {
-            Some(rule) if new.inventory.line != self.policy.inventory.line => Err(refuse_uncapped(
-                &rule.limits.id,
-                "change the line or its fares",
-            )),
+            Some(rule) if new.inventory.line != self.policy.inventory.line => {
+                Err(refuse_uncapped(&rule.limits.id, "change the line or its fares"))
+            }
             _ => Ok(()),
         }
     }
@@ -117,13 +99,8 @@ impl Funding {
             return Err(refuse(id, "change its promo codes"));
         }
         let mut uncapped = self.rules().filter(|rule| rule.limits.budget.is_none());
-        match uncapped.find(|rule| {
-            rule.is_limited_to_types() && rule.types().any(|(_, kind)| is_target(&kind.id))
-        }) {
-            Some(rule) => Err(refuse_uncapped(
-                &rule.limits.id,
-                "change the promo codes of its ticket types",
-            )),
+        match uncapped.find(|rule| rule.is_limited_to_types() && rule.types().any(|(_, kind)| is_target(&kind.id))) {
+            Some(rule) => Err(refuse_uncapped(&rule.limits.id, "change the promo codes of its ticket types")),
             None => Ok(()),
         }
     }
@@ -196,19 +173,15 @@ fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
         return Some("lower `floor` or change `step`".into());
     }
     // A "corrected" list uses the newer price calculation, in which a bundle can apply repeatedly.
-    if matches!(new.rule.kind, Kind::Bundle { .. }) && after.is_corrected() != before.is_corrected()
-    {
-        return Some(
-            "replace a list from before the upgrade, in which bundles do not repeat".into(),
-        );
+    if matches!(new.rule.kind, Kind::Bundle { .. }) && after.is_corrected() != before.is_corrected() {
+        return Some("replace a list from before the upgrade, in which bundles do not repeat".into());
     }
     for (index, ticket_type) in new.types() {
         let id = &ticket_type.id;
         let old_type = old.types().find(|(_, it)| it.id.eq_ignore_ascii_case(id));
         // These are the eligible buyers, the quantity limit and the sales period.
         let conditions = |it: &TicketType| (it.audience.clone(), it.most, it.from_ms, it.until_ms);
-        if new.is_limited_to_types()
-            && old_type.is_some_and(|(_, other)| conditions(other) != conditions(ticket_type))
+        if new.is_limited_to_types() && old_type.is_some_and(|(_, other)| conditions(other) != conditions(ticket_type))
         {
             return Some(format!("change who can buy {id:?} tickets"));
         }
@@ -229,12 +202,11 @@ fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
     }
     // Other rules that reduce the funded discount must stay as they are. Rules that need a promo code are exempt:
     // buyers can leave the code out, so the platform could never rely on them.
-    let mut relied_on = RuleRef::all(old.list)
-        .filter(|other| other.reduces(old) && !other.limits.audience.needs_code());
+    let mut relied_on =
+        RuleRef::all(old.list).filter(|other| other.reduces(old) && !other.limits.audience.needs_code());
     let changed = relied_on.find(|other| {
-        RuleRef::find(new.list, &other.limits.id).is_none_or(|now| {
-            !now.equals(*other) || !now.reduces(new) || now.alternatives() != other.alternatives()
-        })
+        RuleRef::find(new.list, &other.limits.id)
+            .is_none_or(|now| !now.equals(*other) || !now.reduces(new) || now.alternatives() != other.alternatives())
     });
     changed.map(|rule| {
         let id = &rule.limits.id;
@@ -254,12 +226,7 @@ struct RuleRef<'a> {
 impl<'a> RuleRef<'a> {
     fn all(list: &'a List) -> impl Iterator<Item = RuleRef<'a>> {
         let rules = list.terms.rules().iter().zip(&list.limits).enumerate();
-        rules.map(move |(at, (rule, limits))| RuleRef {
-            list,
-            at,
-            rule,
-            limits,
-        })
+        rules.map(move |(at, (rule, limits))| RuleRef { list, at, rule, limits })
     }
 
     /// Matches the ID in the same way as the ledger.
@@ -279,9 +246,7 @@ impl<'a> RuleRef<'a> {
     }
 
     fn types(self) -> impl Iterator<Item = (u16, &'a TicketType)> {
-        (0..)
-            .zip(&self.list.types)
-            .filter(move |(type_index, _)| self.covers(*type_index))
+        (0..).zip(&self.list.types).filter(move |(type_index, _)| self.covers(*type_index))
     }
 
     /// Returns the highest tax rate of the rule's ticket types in parts per million, or 0 if prices include tax.
@@ -292,9 +257,8 @@ impl<'a> RuleRef<'a> {
 
     /// Returns the IDs of the rules in its `best_of` group, of which only the best applies.
     fn alternatives(self) -> Vec<&'a String> {
-        let group = RuleRef::all(self.list).filter(|other| {
-            other.rule.best_of.is_some() && other.rule.best_of == self.rule.best_of
-        });
+        let group = RuleRef::all(self.list)
+            .filter(|other| other.rule.best_of.is_some() && other.rule.best_of == self.rule.best_of);
         group.map(|other| &other.limits.id).collect()
     }
 

@@ -4,9 +4,7 @@ mod matching;
 
 use std::sync::Arc;
 
-use onsale_api::hall_move::{
-    HallMove, MoveObstacle, MoveToHall, ProposedParty, ProposedTicket, TicketMove,
-};
+use onsale_api::hall_move::{HallMove, MoveObstacle, MoveToHall, ProposedParty, ProposedTicket, TicketMove};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::id_text;
@@ -38,52 +36,26 @@ impl Admin {
     ) -> Answer<HallMove> {
         self.leading_replica(event_id)?;
         let (change, assigned) = (request.change()?, request.assignments()?);
-        let mut hall = self
-            .wanted_plan(
-                caller,
-                event_id,
-                request.plan.take(),
-                request.hall_id.take(),
-            )
-            .await?;
+        let mut hall = self.wanted_plan(caller, event_id, request.plan.take(), request.hall_id.take()).await?;
         let _guard = self.event_locks.lock(event_id).await;
         let replica = self.fresh_replica(event_id).await?;
         let current = self.seat_names(&replica).await?;
         let read = self.read(&replica, |sale, _| {
             let extensions = sale.extensions();
-            let version = extensions
-                .directory_entry
-                .as_ref()
-                .map_or(0, |it| it.version);
-            let terms = (
-                Arc::clone(sale.policy()),
-                sale.price_list().map(|it| it.1),
-                Arc::clone(&extensions.plan),
-            );
-            (
-                terms,
-                sale.counts().blocked,
-                extensions.moved.last_request,
-                version,
-            )
+            let version = extensions.directory_entry.as_ref().map_or(0, |it| it.version);
+            let terms = (Arc::clone(sale.policy()), sale.price_list().map(|it| it.1), Arc::clone(&extensions.plan));
+            (terms, sale.counts().blocked, extensions.moved.last_request, version)
         });
         let ((policy, prices, state), blocked, last_request, directory_version) = read.await?;
         if !request.preview && key.0 != 0 && last_request == Some(key.0) {
             return self.completed_move(event_id, current.version).await;
         }
 
-        if request
-            .plan_version
-            .is_some_and(|seen| seen != current.version)
-        {
+        if request.plan_version.is_some_and(|seen| seen != current.version) {
             return Err(Problem::rejected(Rejection::PlanChanged).into());
         }
         if let Some(purpose) = self.read(&replica, |sale, _| promised_seats(sale)).await? {
-            return Err(
-                Problem::new(Reason::Conflict, message!("move.promised", purpose))
-                    .permanent()
-                    .into(),
-            );
+            return Err(Problem::new(Reason::Conflict, message!("move.promised", purpose)).permanent().into());
         }
 
         let matching = Matching::new(&current, &policy, &state, &mut hall.seat_map, &request)?;
@@ -94,14 +66,9 @@ impl Admin {
             ..Revision::default()
         };
         let mut prepared = Box::pin(self.prepare_revision(caller, event_id, revision)).await?;
-        let entry = self
-            .entry_after_move(event_id, &change, &current.name)
-            .await?;
+        let entry = self.entry_after_move(event_id, &change, &current.name).await?;
         let announcement = new_schedule(&entry, directory_version);
-        let refund_until = self
-            .zone(event_id)
-            .local(announcement.schedule.refund_until_ms as i64)
-            .to_string();
+        let refund_until = self.zone(event_id).local(announcement.schedule.refund_until_ms as i64).to_string();
         prepared.command.moves = Some(TicketMoves {
             request: key.0,
             assigned,
@@ -115,24 +82,14 @@ impl Admin {
         if !request.preview {
             refuse_obstacles(&parties)?;
             let revised = Box::pin(self.finish_revision(event_id, Some(key), prepared)).await?;
-            let mut done = self
-                .completed_move(event_id, revised.plan_version)
-                .await
-                .map_err(crate::retry_with_same_key(key))?;
+            let mut done =
+                self.completed_move(event_id, revised.plan_version).await.map_err(crate::retry_with_same_key(key))?;
             done.warnings.extend(revised.warnings);
             return Ok(done);
         }
 
-        let new_policy = prepared
-            .command
-            .policy
-            .as_ref()
-            .map_or(&policy, |it| &it.policy);
-        let mut warnings = matching.warnings(
-            &prepared.merged.seat_map,
-            (&policy, new_policy),
-            prices.as_deref(),
-        );
+        let new_policy = prepared.command.policy.as_ref().map_or(&policy, |it| &it.policy);
+        let mut warnings = matching.warnings(&prepared.merged.seat_map, (&policy, new_policy), prices.as_deref());
         warnings.extend((blocked > 0).then(|| message!("move.blocked", blocked)));
         warnings.extend(self.silence_warning(event_id).await?);
         let (map, blocked) = (prepared.merged.seat_map, prepared.merged.blocked);
@@ -142,18 +99,12 @@ impl Admin {
                 applied: false,
                 plan_version: current.version,
                 first_section: current.sections.len() as u16,
-                capacity: new_sections
-                    .iter()
-                    .map(|it| u64::from(onsale_plan::revision::capacity(it)))
-                    .sum(),
+                capacity: new_sections.iter().map(|it| u64::from(onsale_plan::revision::capacity(it))).sum(),
                 blocked: blocked.into_iter().map(Into::into).collect(),
                 categories: matching.categories,
                 sections: matching.sections,
                 refund_until,
-                parties: parties
-                    .iter()
-                    .map(|party| describe_party(party, &map))
-                    .collect(),
+                parties: parties.iter().map(|party| describe_party(party, &map)).collect(),
                 warnings,
             }
         };
@@ -163,15 +114,8 @@ impl Admin {
 
     async fn completed_move(&self, event_id: u64, plan_version: u32) -> Answer<HallMove> {
         self.flush_schedule(event_id).await?;
-        let last = self
-            .event_entry(event_id)?
-            .details
-            .last_move
-            .unwrap_or_default();
-        let refund_until = self
-            .zone(event_id)
-            .local(last.refund_until_ms as i64)
-            .to_string();
+        let last = self.event_entry(event_id)?.details.last_move.unwrap_or_default();
+        let refund_until = self.zone(event_id).local(last.refund_until_ms as i64).to_string();
         Ok(HallMove {
             applied: true,
             plan_version,
@@ -184,20 +128,12 @@ impl Admin {
 
 /// Returns the purpose of seats that are blocked for particular buyers. A move would drop them.
 fn promised_seats(sale: &Sale) -> Option<String> {
-    let all = sale
-        .blocked_by_purpose()
-        .into_iter()
-        .filter(|it| !it.seats.is_empty());
-    all.map(|it| it.name)
-        .find(|name| name == renewal::PURPOSE || name.starts_with(Purpose::LOST_ORDER))
+    let all = sale.blocked_by_purpose().into_iter().filter(|it| !it.seats.is_empty());
+    all.map(|it| it.name).find(|name| name == renewal::PURPOSE || name.starts_with(Purpose::LOST_ORDER))
 }
 
 fn refuse_obstacles(parties: &[Party]) -> Result<(), Problem> {
-    let stuck = Vec::from_iter(
-        parties
-            .iter()
-            .filter(|it| it.obstacle.is_some_and(|it| it != Obstacle::Busy)),
-    );
+    let stuck = Vec::from_iter(parties.iter().filter(|it| it.obstacle.is_some_and(|it| it != Obstacle::Busy)));
     if !stuck.is_empty() {
         let named = Vec::from_iter(stuck.iter().take(NAMED_MAX).map(|it| id_text(it.id())));
         return Err(Problem {
@@ -219,10 +155,7 @@ fn describe_party(party: &Party, map: &SeatMap) -> ProposedParty {
         obstacle: party.obstacle.and_then(MoveObstacle::lasting),
         is_split: party.is_split,
         tickets: Vec::from_iter(moved.map(|ticket| ProposedTicket {
-            places: TicketMove {
-                from: ticket.from.into(),
-                to: ticket.to.map(Into::into),
-            },
+            places: TicketMove { from: ticket.from.into(), to: ticket.to.map(Into::into) },
             from_name: place_name(map, ticket.from),
             to_name: ticket.to.map(|to| place_name(map, to)),
             is_wheelchair: ticket.is_wheelchair,

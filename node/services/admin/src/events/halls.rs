@@ -24,29 +24,17 @@ impl Admin {
             None => Halls::CLUSTER_BYTES_MAX.max(owners.len() * quota),
         };
         let (mut halls, mut used_bytes) = (Vec::new(), 0);
-        for (_, listed) in self
-            .read_each(owners, &ListHalls, Freshness::PreferLatest)
-            .await
-        {
+        for (_, listed) in self.read_each(owners, &ListHalls, Freshness::PreferLatest).await {
             for (hall, bytes) in listed? {
                 halls.push(HallSummary::from(&hall_to_proto(&hall)?));
                 used_bytes += bytes as usize;
             }
         }
         halls.sort_by_cached_key(|hall| (hall.name.to_lowercase(), hall.hall_id.clone()));
-        Ok(HallList {
-            halls,
-            used_bytes,
-            quota_bytes,
-        })
+        Ok(HallList { halls, used_bytes, quota_bytes })
     }
 
-    pub async fn save_hall(
-        &self,
-        id: String,
-        mut hall: SaveHall,
-        caller: &Operator,
-    ) -> Answer<SavedHall> {
+    pub async fn save_hall(&self, id: String, mut hall: SaveHall, caller: &Operator) -> Answer<SavedHall> {
         // An existing hall keeps its owner, whichever organiser the request names.
         let (query, named) = (GetHall { id: id.clone() }, hall.organiser.take());
         let likely = caller.organiser.as_deref().or(named.as_deref());
@@ -62,16 +50,11 @@ impl Admin {
             }
         };
         let (organiser, now_ms) = (owner.clone(), self.now_ms());
-        let (put, warnings) = self
-            .parse_for(&owner, move || hall.into_stored(id, organiser, now_ms))
-            .await??;
+        let (put, warnings) = self.parse_for(&owner, move || hall.into_stored(id, organiser, now_ms)).await??;
         let (summary, hall) = (HallSummary::from(&put), hall_from_proto(&put).into());
-        let errors = [
-            (halls::CHANGED, MapRejection::HallChanged),
-            (halls::QUOTA_EXCEEDED, MapRejection::HallQuotaExceeded),
-        ];
-        self.write_record(&owner, Service::PutHall { hall }, &errors)
-            .await?;
+        let errors =
+            [(halls::CHANGED, MapRejection::HallChanged), (halls::QUOTA_EXCEEDED, MapRejection::HallQuotaExceeded)];
+        self.write_record(&owner, Service::PutHall { hall }, &errors).await?;
         Ok(SavedHall { summary, warnings })
     }
 
@@ -89,16 +72,10 @@ impl Admin {
 
     pub async fn remove_hall(&self, id: String, caller: &Operator) -> Answer<()> {
         let owner = self.hall(&id, caller).await?.organiser;
-        self.write_record(&owner, Service::RemoveHall { id }, &[])
-            .await
+        self.write_record(&owner, Service::RemoveHall { id }, &[]).await
     }
 
-    pub async fn convert_plan(
-        &self,
-        file: Bytes,
-        name: String,
-        caller: &Operator,
-    ) -> Answer<ConvertedPlan> {
+    pub async fn convert_plan(&self, file: Bytes, name: String, caller: &Operator) -> Answer<ConvertedPlan> {
         let owner = caller.organiser.as_deref().unwrap_or_default();
         let convert = move || ConvertedPlan::of(file.into(), name);
         Ok(self.parse_for(owner, convert).await??)

@@ -18,9 +18,7 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::stored::Stored;
 use onsale_engine::privacy_search::verified_master_keys;
 use onsale_engine::season::{OtherEvents, SaleAccess};
-use onsale_imports::{
-    Changes, Event, File, ImportKind, ImportQuery, ImportReport, Performance, SeatListQuery, Seller,
-};
+use onsale_imports::{Changes, Event, File, ImportKind, ImportQuery, ImportReport, Performance, SeatListQuery, Seller};
 use onsale_sheets::mapping::Mappings;
 
 use crate::refusals::{internal, map_change_failed};
@@ -35,12 +33,7 @@ fn has_ended(entry: &SaleEntry, at_ms: u64) -> bool {
 }
 
 impl Admin {
-    pub async fn read_seat_list(
-        &self,
-        caller: &Operator,
-        query: SeatListQuery,
-        bytes: Bytes,
-    ) -> Answer<ImportReport> {
+    pub async fn read_seat_list(&self, caller: &Operator, query: SeatListQuery, bytes: Bytes) -> Answer<ImportReport> {
         let organiser = caller.organiser.as_deref().unwrap_or_default();
         let mappings = self.mappings(organiser, query.mapping.as_deref()).await?;
         let read = move || onsale_imports::seat_list(&bytes, query, &mappings);
@@ -64,35 +57,20 @@ impl Admin {
         let organiser = self.event_entry(event_id)?.organiser;
         let mappings = Arc::new(self.mappings(&organiser, query.mapping.as_deref()).await?);
         let shared = Arc::clone(&mappings);
-        let read = move || {
-            File::read(
-                &bytes,
-                query,
-                &shared,
-                event_id,
-                performances,
-                &zone,
-                now_ms,
-            )
-        };
+        let read = move || File::read(&bytes, query, &shared, event_id, performances, &zone, now_ms);
         let mut file = self.parse(event_id, read).await??;
         if kind == ImportKind::PromoCodes {
             let report = self.import_code_file(caller, event_id, key, file).await?;
             if key.is_some() {
-                self.save_import_mapping(&organiser, &mappings, &report)
-                    .await?;
+                self.save_import_mapping(&organiser, &mappings, &report).await?;
             }
             return Ok(report);
         }
         if kind == ImportKind::Vouchers {
-            file = self
-                .find_issued_vouchers(event_id, file, as_gift_cards)
-                .await?;
+            file = self.find_issued_vouchers(event_id, file, as_gift_cards).await?;
         }
         // Buyers' details are stored encrypted. Check that every event in the file accepts this node's master key.
-        let master = verified_master_keys(Arc::clone(self.router()) as _)
-            .await
-            .map_err(Problem::rejected)?;
+        let master = verified_master_keys(Arc::clone(self.router()) as _).await.map_err(Problem::rejected)?;
         let mut events = Vec::new();
         for performance in file.events() {
             let event = self.copy_for_import(performance).await?;
@@ -107,18 +85,13 @@ impl Admin {
             .map(|it| it.performance.event_id);
         let without_secret = Vec::from_iter(without_secret);
         // The shop shows buyers only its own orders, so imported orders belong to it.
-        let seller = Seller {
-            partner: PartnerId(shop::ID.into()),
-            channel: ChannelId(shop::ID),
-            master,
-        };
+        let seller = Seller { partner: PartnerId(shop::ID.into()), channel: ChannelId(shop::ID), master };
         let check = move || onsale_imports::check(file, events, seller);
         let (mut report, changes) = self.parse(event_id, check).await??;
         // A dry run only reports. A real import is refused if the report has errors.
         if let Some(key) = key {
             report.must_be_clean()?;
-            self.save_import_mapping(&organiser, &mappings, &report)
-                .await?;
+            self.save_import_mapping(&organiser, &mappings, &report).await?;
             for id in without_secret {
                 let secret = onsale_auth::secret::random().map_err(internal)?;
                 let set = onsale_domain::command::Command::SetTicketSecret { secret };
@@ -142,43 +115,24 @@ impl Admin {
         bytes: Bytes,
     ) -> Answer<ImportReport> {
         self.fresh_replica(event_id).await?;
-        let master = verified_master_keys(Arc::clone(self.router()) as _)
-            .await
-            .map_err(Problem::rejected)?;
-        let performance = Performance {
-            event_id,
-            name: self.event_entry(event_id)?.name,
-            starts_at: None,
-        };
+        let master = verified_master_keys(Arc::clone(self.router()) as _).await.map_err(Problem::rejected)?;
+        let performance = Performance { event_id, name: self.event_entry(event_id)?.name, starts_at: None };
         let event = self.copy_for_import(performance).await?;
         let vault = event.sale.vault();
         vault.check_master(master.id()).map_err(Problem::rejected)?;
-        let seller = Seller {
-            partner: PartnerId(shop::ID.into()),
-            channel: ChannelId(shop::ID),
-            master,
-        };
+        let seller = Seller { partner: PartnerId(shop::ID.into()), channel: ChannelId(shop::ID), master };
         let (is_preview, zone, now_ms) = (query.preview, self.zone(event_id), self.now_ms());
         let organiser = self.event_entry(event_id)?.organiser;
         let mappings = Arc::new(self.mappings(&organiser, query.mapping.as_deref()).await?);
         let shared = Arc::clone(&mappings);
         let read = move || {
             let find_card = onsale_tickets::TicketId::find_any;
-            onsale_imports::members::read(
-                &bytes,
-                query,
-                &shared,
-                event,
-                seller,
-                (&zone, now_ms),
-                find_card,
-            )
+            onsale_imports::members::read(&bytes, query, &shared, event, seller, (&zone, now_ms), find_card)
         };
         let mut import = self.parse(event_id, read).await??;
         if !is_preview {
             import.report.must_be_clean()?;
-            self.save_import_mapping(&organiser, &mappings, &import.report)
-                .await?;
+            self.save_import_mapping(&organiser, &mappings, &import.report).await?;
             self.change_cards(event_id, &import.cards).await?;
             if import.has_orders() {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
@@ -189,38 +143,22 @@ impl Admin {
     }
 
     /// Saves nothing for a file without headings, because the next one may have other columns.
-    async fn save_import_mapping(
-        &self,
-        organiser: &str,
-        mappings: &Mappings,
-        report: &ImportReport,
-    ) -> Answer<()> {
+    async fn save_import_mapping(&self, organiser: &str, mappings: &Mappings, report: &ImportReport) -> Answer<()> {
         if report.header_row == 0 {
             return Ok(());
         }
-        self.save_mapping(organiser, mappings, &report.mapping.layout)
-            .await
+        self.save_mapping(organiser, mappings, &report.mapping.layout).await
     }
 
     /// Marks the codes that are gift cards, or vouchers of another event in which they can be spent.
-    async fn find_issued_vouchers(
-        &self,
-        event_id: u64,
-        mut file: File,
-        as_cards: bool,
-    ) -> Answer<File> {
-        let (own, related) = (
-            self.event_entry(event_id)?,
-            self.related_performances(event_id)?,
-        );
+    async fn find_issued_vouchers(&self, event_id: u64, mut file: File, as_cards: bool) -> Answer<File> {
+        let (own, related) = (self.event_entry(event_id)?, self.related_performances(event_id)?);
         for other in self.other_events_since(&own, 0) {
             let is_related = related.iter().any(|it| it.event_id == other.sale_id);
             if !is_related && has_ended(&other, self.now_ms()) {
                 continue;
             }
-            let keys: Vec<u128> = self
-                .ask_other_event(other.sale_id, NodeCall::Vouchers)
-                .await?;
+            let keys: Vec<u128> = self.ask_other_event(other.sale_id, NodeCall::Vouchers).await?;
             if !keys.is_empty() {
                 let other = self.import_performance(&other);
                 let check = move || onsale_imports::refuse_voucher_keys(file, &other, keys);
@@ -228,31 +166,15 @@ impl Admin {
             }
         }
         let cards = self.find_gift_cards(event_id, file.card_keys()).await?;
-        let issued = cards
-            .into_iter()
-            .flatten()
-            .filter(|it| it.issued > 0)
-            .map(|it| it.key);
-        file.set_gift_cards(
-            as_cards.then(|| SaleId::of_organiser(&own.organiser, 0)),
-            issued.collect(),
-        );
+        let issued = cards.into_iter().flatten().filter(|it| it.issued > 0).map(|it| it.key);
+        file.set_gift_cards(as_cards.then(|| SaleId::of_organiser(&own.organiser, 0)), issued.collect());
         Ok(file)
     }
 
-    async fn ask_other_event<T: Stored>(
-        &self,
-        event_id: u64,
-        call: NodeCall,
-    ) -> Result<T, Problem> {
+    async fn ask_other_event<T: Stored>(&self, event_id: u64, call: NodeCall) -> Result<T, Problem> {
         let client = self.customer_client()?;
-        let unavailable = |_| {
-            Problem::new(
-                Reason::NoLeader,
-                onsale_units::message!("import.unavailable"),
-            )
-            .with("event_id", event_id)
-        };
+        let unavailable =
+            |_| Problem::new(Reason::NoLeader, onsale_units::message!("import.unavailable")).with("event_id", event_id);
         client.ask_event(event_id, call).await.map_err(unavailable)
     }
 
@@ -287,26 +209,16 @@ impl Admin {
         file: File,
     ) -> Answer<ImportReport> {
         let sale = self.query(event_id, |sale, _| Sale::clone(sale)).await?;
-        let (report, target, codes) = self
-            .parse(event_id, move || onsale_imports::promo_codes(file, &sale))
-            .await?;
+        let (report, target, codes) = self.parse(event_id, move || onsale_imports::promo_codes(file, &sale)).await?;
         if key.is_some() {
             report.must_be_clean()?;
         }
         if let Some(target) = target {
             // A dry run needs the permission too, because its counts would reveal which codes exist.
-            let locked = self
-                .lock_target_codes(caller, event_id, (target.kind, &target.id))
-                .await?;
+            let locked = self.lock_target_codes(caller, event_id, (target.kind, &target.id)).await?;
             // If no code is new, drop the key. That makes `add_codes` a dry run, which writes nothing.
             let key = key.filter(|_| report.added > 0);
-            self.add_codes(locked, key, move || {
-                Ok(CodeFile {
-                    codes,
-                    ..CodeFile::default()
-                })
-            })
-            .await?;
+            self.add_codes(locked, key, move || Ok(CodeFile { codes, ..CodeFile::default() })).await?;
         }
         Ok(report)
     }
@@ -321,17 +233,14 @@ impl Admin {
                 || !season.is_empty() && other.details.season == *season;
             is_related && (&other.organiser, other.test_mode) == (&own.organiser, own.test_mode)
         });
-        Ok(related
-            .map(|entry| self.import_performance(entry))
-            .collect())
+        Ok(related.map(|entry| self.import_performance(entry)).collect())
     }
 
     fn import_performance(&self, entry: &SaleEntry) -> Performance {
         Performance {
             event_id: entry.sale_id,
             name: entry.name.clone(),
-            starts_at: (entry.starts_at_ms != 0)
-                .then(|| self.zone(entry.sale_id).civil(entry.starts_at_ms)),
+            starts_at: (entry.starts_at_ms != 0).then(|| self.zone(entry.sale_id).civil(entry.starts_at_ms)),
         }
     }
 
@@ -348,21 +257,14 @@ impl Admin {
         })?;
         let map = self.seat_names(&replica).await?;
         let sale = self.read(&replica, |sale, _| Sale::clone(sale)).await?;
-        Ok(Event {
-            performance,
-            sale,
-            map,
-        })
+        Ok(Event { performance, sale, map })
     }
 
     /// Returns once this node's replicas have applied or aborted the import, with its ID.
     async fn commit_import(&self, changes: Changes) -> Answer<String> {
         let id = onsale_auth::secret::random().map_err(internal)?;
         let id = u128::from_le_bytes(id);
-        let access = Arc::new(SaleAccess {
-            gateway: self.parts.gateway.clone(),
-            cluster: self.parts.cluster.clone(),
-        });
+        let access = Arc::new(SaleAccess { gateway: self.parts.gateway.clone(), cluster: self.parts.cluster.clone() });
         let mut event_ids = Vec::new();
         for (event_id, begin) in changes.begin_commands(id) {
             // Only this step carries the caller's name, so each event gets one audit record.
@@ -383,11 +285,8 @@ impl Admin {
         let mut is_committed = None;
         for event_id in event_ids {
             while let Ok(replica) = self.replica(event_id)
-                && let Ok(outcome) = self
-                    .read(&replica, move |sale, _| {
-                        sale.after_sale_header().imports.outcome(id)
-                    })
-                    .await
+                && let Ok(outcome) =
+                    self.read(&replica, move |sale, _| sale.after_sale_header().imports.outcome(id)).await
             {
                 if outcome.is_some() {
                     is_committed = outcome;

@@ -53,12 +53,7 @@ impl Admin {
             return Ok(unmoved);
         }
         match self.parts.mover.move_sale(SaleId(event_id), to).await {
-            Ok(MoveStats {
-                from,
-                pause,
-                copied_bytes,
-                paused_bytes,
-            }) => Ok(responses::Moved {
+            Ok(MoveStats { from, pause, copied_bytes, paused_bytes }) => Ok(responses::Moved {
                 from_group: from,
                 pause_ms: pause.map(|pause| pause.as_millis() as u64),
                 copied_bytes,
@@ -75,9 +70,7 @@ impl Admin {
             MoveFailure::NotLeader(group) => self.redirect_to_leader(group),
             MoveFailure::Map(failure) => map_change_failed(failure),
             error @ (MoveFailure::Refused(_) | MoveFailure::Undone(_)) => {
-                Problem::new(Reason::Conflict, error.to_string())
-                    .with("event_id", event_id)
-                    .into()
+                Problem::new(Reason::Conflict, error.to_string()).with("event_id", event_id).into()
             }
         }
     }
@@ -100,9 +93,5 @@ pub(crate) fn view(Move { from, to, stage }: Move) -> responses::Moving {
         MoveStage::Committed => "committed",
         MoveStage::Undone => "undone",
     };
-    responses::Moving {
-        from_group: from,
-        to_group: to,
-        stage: stage.into(),
-    }
+    responses::Moving { from_group: from, to_group: to, stage: stage.into() }
 }

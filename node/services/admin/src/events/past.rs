@@ -33,15 +33,11 @@ fn has_unpaid_invoice(sale: &Sale) -> bool {
 
 /// Returns why a new organiser would have to pay the debts of the old one.
 fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
-    let mut debtors = sale
-        .debts()
-        .filter_map(|debt| Some(sale.refunding_counter(debt.order?).unwrap_or(debt.partner?)));
+    let mut debtors =
+        sale.debts().filter_map(|debt| Some(sale.refunding_counter(debt.order?).unwrap_or(debt.partner?)));
     if sale.has_gift_cards() {
         Some("it has sold or accepted its organiser's gift cards. Create a new event instead")
-    } else if leaves_cash_behind
-        && debtors.any(|it| counter_of(it).0 == 0)
-        && !sale.rules().test_mode
-    {
+    } else if leaves_cash_behind && debtors.any(|it| counter_of(it).0 == 0) && !sale.rules().test_mode {
         Some("its counter still owes refunds. Pay them first: see `onsale ctl money owed`")
     } else if leaves_cash_behind && has_unpaid_invoice(sale) && !sale.rules().test_mode {
         Some("it has unpaid invoices. Wait for their bank transfers, or cancel them")
@@ -81,9 +77,7 @@ impl Admin {
                 return Err(Problem::new(Reason::Conflict, detail).into());
             }
             // A frozen sale cannot be read, but can still be moved.
-            Err(Refusal::Problem(problem)) if problem.reason == "SALE_FROZEN" => {
-                self.confirmed_ms()
-            }
+            Err(Refusal::Problem(problem)) if problem.reason == "SALE_FROZEN" => self.confirmed_ms(),
             Err(refusal) => return Err(refusal),
         };
         new.details.past.extend(self.past_period(&old, until_ms));
@@ -92,16 +86,13 @@ impl Admin {
 
     /// Fixes the time zone of the closed periods. Call it before the zone changes other than through a description.
     pub(super) async fn fix_closed_periods(&self, event_id: u64) -> Answer<()> {
-        let until_ms = self
-            .query(event_id, |sale, _| closed_until_ms(sale))
-            .await?;
+        let until_ms = self.query(event_id, |sale, _| closed_until_ms(sale)).await?;
         let mut entry = self.event_entry(event_id)?;
         let Some(period) = self.past_period(&entry, until_ms) else {
             return Ok(());
         };
         entry.details.past.push(period);
-        self.change_map(Change::DescribeSale(entry.to_describe_change()))
-            .await
+        self.change_map(Change::DescribeSale(entry.to_describe_change())).await
     }
 
     pub(super) fn has_same_zone(&self, new: &SaleEntry) -> bool {
@@ -140,24 +131,14 @@ impl Admin {
 
     /// Returns a settlement. For a former organiser, the accounts end at the move. Its payouts do not, because later
     /// refunds and transfers still change what it holds.
-    pub async fn visible_settlement(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        period: Period,
-    ) -> Answer<Settlement> {
+    pub async fn visible_settlement(&self, caller: &Operator, event_id: u64, period: Period) -> Answer<Settlement> {
         let entry = self.event_entry(event_id)?;
         let until_ms = period.bounds()?.1.unwrap_or(u64::MAX);
         let left_ms = if caller.can_access(&entry.organiser) {
             u64::MAX
         } else {
-            let last = entry
-                .details
-                .past
-                .iter()
-                .rfind(|it| caller.can_access(&it.organiser));
-            last.ok_or_else(|| Problem::unknown_event(event_id))?
-                .until_ms
+            let last = entry.details.past.iter().rfind(|it| caller.can_access(&it.organiser));
+            last.ok_or_else(|| Problem::unknown_event(event_id))?.until_ms
         };
         let from = period.from.clone();
         let whole = self.settlement(event_id, period).await?;
@@ -167,9 +148,7 @@ impl Admin {
         let until = Some(timestamp::format(left_ms as i64));
         let mut visible = self.settlement(event_id, Period { from, until }).await?;
         visible.payouts = whole.payouts;
-        visible
-            .payouts
-            .retain(|it| caller.can_access(&it.organiser));
+        visible.payouts.retain(|it| caller.can_access(&it.organiser));
         Ok(visible)
     }
 

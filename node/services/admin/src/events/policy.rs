@@ -25,19 +25,11 @@ use crate::notifications::dispatcher::{STORED_SERVER, serves};
 
 impl Admin {
     /// Returns the policy's file, without its referral codes unless the caller may read them.
-    pub async fn read_policy(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-    ) -> Answer<responses::PolicyFile> {
-        let policy = self
-            .query(event_id, |sale, _| Arc::clone(sale.policy()))
-            .await?;
+    pub async fn read_policy(&self, caller: &Operator, event_id: u64) -> Answer<responses::PolicyFile> {
+        let policy = self.query(event_id, |sale, _| Arc::clone(sale.policy())).await?;
         let mut source = stored_policy::convert_text(&policy.source);
         if !caller.reads_codes() {
-            source = self
-                .parse(event_id, move || onsale_prices::redact(&source))
-                .await?;
+            source = self.parse(event_id, move || onsale_prices::redact(&source)).await?;
         }
         Ok(responses::PolicyFile { source })
     }
@@ -98,15 +90,12 @@ impl Admin {
     ) -> Answer<(Arc<Policy>, EventOptions, Vec<Message>)> {
         let event_id = replica.id().0;
         let event = self.event_entry(event_id)?;
-        let before = self
-            .read(replica, |sale, _| Arc::clone(sale.policy()))
-            .await?;
+        let before = self.read(replica, |sale, _| Arc::clone(sale.policy())).await?;
         let names = self.policy_names(&event, map, list, &before);
         let starts = onsale_plan::slots::starts(map);
         let parse = move || onsale_prices::policy::read(&source, &names, &starts, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
-        let (mut policy, options, warnings) =
-            parsed.map_err(|errors| Problem::bad_request(errors.join("; ")))?;
+        let (mut policy, options, warnings) = parsed.map_err(|errors| Problem::bad_request(errors.join("; ")))?;
         // A policy that already has such an account can still be edited.
         let qr_iban = crate::money::bank_transfers::qr_iban_problem(&policy);
         if let Some(problem) = &qr_iban
@@ -115,20 +104,14 @@ impl Admin {
             return Err(Problem::bad_request(problem.clone()).into());
         }
         // `is_silent` turns off the default email, which the oldest events lack.
-        let has_default = self
-            .read(replica, |sale, _| {
-                !sale.after_sale_header().default_email.is_empty()
-            })
-            .await?;
+        let has_default = self.read(replica, |sale, _| !sale.after_sale_header().default_email.is_empty()).await?;
         policy.is_silent &= has_default;
         let no_email = self.default_email_warning(&event.organiser, &policy.destinations);
         let policy = Arc::new(policy);
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_policy(&policy)?;
         }
-        let warnings = warnings
-            .iter()
-            .map(|warning| Message::quoting(format!("policy, {warning}"), warning.ids()));
+        let warnings = warnings.iter().map(|warning| Message::quoting(format!("policy, {warning}"), warning.ids()));
         let warnings = warnings.chain(no_email.filter(|_| has_default));
         Ok((policy, options, warnings.chain(qr_iban).collect()))
     }
@@ -144,8 +127,7 @@ impl Admin {
         let (cluster_map, sections) = (self.map(), &map.sections);
         // An event that was handed over may still name an agent of its former organiser.
         let partners = cluster_map.partners.values().filter(|it| {
-            cluster_map.sellers.is_known_to(&event.organiser, it.id)
-                || before.seller(PartnerId(it.id)).is_some()
+            cluster_map.sellers.is_known_to(&event.organiser, it.id) || before.seller(PartnerId(it.id)).is_some()
         });
         let types = list.iter().flat_map(|list| &list.types);
         let rules = list.iter().flat_map(|list| &list.limits);
@@ -160,9 +142,7 @@ impl Admin {
                 .map(|section| section.rows.iter().map(|row| row.seats.len() as u32).sum())
                 .map(|seats: u32| (seats > 0).then_some(seats))
                 .collect(),
-            partners: partners
-                .map(|it| (PartnerId(it.id), it.name.clone()))
-                .collect(),
+            partners: partners.map(|it| (PartnerId(it.id), it.name.clone())).collect(),
             destinations: destinations
                 .filter(|it| serves(it, &event.organiser))
                 .map(|it| it.name.clone())
@@ -181,20 +161,14 @@ impl Admin {
     }
 
     /// Cancels an event. This cannot be undone, so the caller has to confirm the event's name.
-    pub async fn cancel_event(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        name: &str,
-    ) -> Answer<responses::Returns> {
+    pub async fn cancel_event(&self, event_id: u64, key: IdempotencyKey, name: &str) -> Answer<responses::Returns> {
         self.leading_replica(event_id)?;
         let expected = self.event_entry(event_id)?.name;
         if !onsale_units::text::same_in_order(&expected, name) {
             let reason = onsale_units::message!("input.name", expected, event_id);
             return Err(Problem::bad_request(reason).into());
         }
-        self.run_service(event_id, key, Service::CancelEvent)
-            .await?;
+        self.run_service(event_id, key, Service::CancelEvent).await?;
         self.returns(event_id).await
     }
 
@@ -203,9 +177,9 @@ impl Admin {
         let report = self.query(event_id, |sale, _| {
             let (status, answer_until) = match sale.after_sale_header().status {
                 EventStatus::AsPlanned => ("as planned", None),
-                EventStatus::Postponed {
-                    answer_until_ms, ..
-                } => ("postponed", Some(timestamp::format(answer_until_ms as i64))),
+                EventStatus::Postponed { answer_until_ms, .. } => {
+                    ("postponed", Some(timestamp::format(answer_until_ms as i64)))
+                }
                 EventStatus::Cancelled => ("cancelled", None),
             };
             let (tally, debts) = (sale.after_sale_header().tally, DebtTotals::read(sale));

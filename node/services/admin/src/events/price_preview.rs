@@ -19,12 +19,7 @@ fn invalid_question(error: anyhow::Error) -> Problem {
 
 impl Admin {
     /// Checks a price list on its own, or against an event's seating plan.
-    pub async fn check_prices(
-        &self,
-        caller: &Operator,
-        event_id: Option<u64>,
-        file: Bytes,
-    ) -> Answer<Report> {
+    pub async fn check_prices(&self, caller: &Operator, event_id: Option<u64>, file: Bytes) -> Answer<Report> {
         let map = match event_id {
             Some(event_id) => Some(self.read_layout(event_id).await?.map),
             None => None,
@@ -33,12 +28,7 @@ impl Admin {
         Ok(price_preview::report(list, map.as_ref()))
     }
 
-    pub async fn explain_prices(
-        &self,
-        caller: &Operator,
-        question: Question,
-        file: Bytes,
-    ) -> Answer<Quote> {
+    pub async fn explain_prices(&self, caller: &Operator, question: Question, file: Bytes) -> Answer<Quote> {
         let list = self.parse_price_list(caller, file).await?;
         let quote = price_preview::explain(&list, question, self.now_ms() as i64);
         Ok(quote.map_err(invalid_question)?)
@@ -64,18 +54,12 @@ impl Admin {
         };
         let preview = self.parse(event_id, prepare).await?;
         let preview = preview.map_err(invalid_question)?;
-        let quote = self
-            .read(&handle, move |sale, _| preview.quote(Some(sale)))
-            .await?;
+        let quote = self.read(&handle, move |sale, _| preview.quote(Some(sale))).await?;
         Ok(quote.map_err(|error| Problem::bad_request(error.0))?)
     }
 
     /// Warns of the rules in a list that give no discount in this event.
-    pub(crate) async fn unused_rule_warnings(
-        &self,
-        event_id: u64,
-        source: String,
-    ) -> Answer<Vec<Message>> {
+    pub(crate) async fn unused_rule_warnings(&self, event_id: u64, source: String) -> Answer<Vec<Message>> {
         let map = self.read_layout(event_id).await?.map;
         let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
         let check = move || {

@@ -55,12 +55,7 @@ impl Admin {
     }
 
     /// Checks that the caller may give the event this list.
-    pub(super) async fn check_list(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        list: &List,
-    ) -> Answer<()> {
+    pub(super) async fn check_list(&self, caller: &Operator, event_id: u64, list: &List) -> Answer<()> {
         self.require_level(list.level())?;
         self.check_codes_preserved(event_id, list).await?;
         if let Some(funding) = self.funding(caller, event_id).await? {
@@ -120,10 +115,7 @@ impl Admin {
         let handle = self.replica(event_id)?;
         let stored = handle.read(move |sale| match version {
             None => sale.price_list(),
-            Some(version) => sale
-                .price_list_of(version)
-                .filter(|list| !list.is_abridged())
-                .map(|list| (version, list)),
+            Some(version) => sale.price_list_of(version).filter(|list| !list.is_abridged()).map(|list| (version, list)),
         });
         let stored = stored.await.map_err(|failure| self.read_failed(failure))?;
         let (version, stored) = stored.ok_or_else(|| match version {
@@ -142,10 +134,7 @@ impl Admin {
         let reads_codes = caller.reads_codes();
         let view = self.parse(event_id, move || {
             let names = map.categories.iter().map(|category| category.name.as_str());
-            let event = Event {
-                categories: &names.collect::<Vec<_>>(),
-                ..Event::default()
-            };
+            let event = Event { categories: &names.collect::<Vec<_>>(), ..Event::default() };
             // A stored file should always parse. If it does not, the list is still shown.
             let parsed = price_list::read_stored(&stored.source);
             // That is not so for a file that only the earlier calculation supports.
@@ -157,11 +146,7 @@ impl Admin {
                 currency: stored.list.currency.clone(),
                 outdated,
                 not_in_plan: unmatched.unwrap_or_default().not_in_plan,
-                file: if reads_codes {
-                    stored.source.clone()
-                } else {
-                    onsale_prices::redact(&stored.source)
-                },
+                file: if reads_codes { stored.source.clone() } else { onsale_prices::redact(&stored.source) },
             }
         });
         Ok(view.await?)
@@ -188,18 +173,10 @@ impl Admin {
             lists.collect::<Vec<_>>()
         });
         let lists = lists.await.map_err(|failure| self.read_failed(failure))?;
-        let last = lists
-            .last()
-            .and_then(Option::as_ref)
-            .ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
+        let last = lists.last().and_then(Option::as_ref).ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
         let earnings = handle.earnings().await;
-        let Earnings {
-            earned,
-            orders,
-            without_price,
-            total,
-            tax,
-        } = earnings.map_err(|failure| self.read_failed(failure))?;
+        let Earnings { earned, orders, without_price, total, tax } =
+            earnings.map_err(|failure| self.read_failed(failure))?;
         let map = self.read_layout(event_id).await?.map;
         let row = |sum: EarningsLine| {
             let list = lists.get(sum.list_version as usize - 1).cloned().flatten();
@@ -232,8 +209,7 @@ fn merge_rows(rows: impl Iterator<Item = responses::Earned>) -> Vec<responses::E
     let mut sums: Vec<responses::Earned> = Vec::new();
     for row in rows {
         let is_same = |sum: &&mut responses::Earned| {
-            (&sum.category, &sum.ticket_type, sum.channel)
-                == (&row.category, &row.ticket_type, row.channel)
+            (&sum.category, &sum.ticket_type, sum.channel) == (&row.category, &row.ticket_type, row.channel)
         };
         match sums.iter_mut().find(is_same) {
             Some(sum) => {

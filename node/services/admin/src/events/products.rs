@@ -25,13 +25,8 @@ impl Admin {
         let plan_version = self.read(&replica, |sale, _| sale.plan_version()).await?;
         let (map, zone) = (self.seat_names(&replica).await?, self.zone(event_id));
         let timed = self.seat_name_cache.timed_products(&map);
-        let list = self.read(&replica, move |sale, _| {
-            products::list(sale, &map, &timed, &zone)
-        });
-        Ok(ProductList {
-            plan_version,
-            ..list.await?
-        })
+        let list = self.read(&replica, move |sale, _| products::list(sale, &map, &timed, &zone));
+        Ok(ProductList { plan_version, ..list.await? })
     }
 
     pub async fn edit_products(
@@ -68,9 +63,7 @@ impl Admin {
         {
             let mut change = EventChange::default();
             change.details.ends_at = Some(timestamp::format(until_ms));
-            self.change_locked(caller, event_id, step(key, 0x40), change)
-                .boxed()
-                .await?;
+            self.change_locked(caller, event_id, step(key, 0x40), change).boxed().await?;
         }
         Ok(revised)
     }
@@ -82,34 +75,18 @@ impl Admin {
         key: IdempotencyKey,
         request: EventFromProducts,
     ) -> Answer<(NewEvent, [String; 2])> {
-        let (event_id, owner) = (
-            sale_id(key),
-            caller.organiser.as_deref().unwrap_or_default(),
-        );
+        let (event_id, owner) = (sale_id(key), caller.organiser.as_deref().unwrap_or_default());
         let (event, edited) = self.parse_for(owner, move || request.build(key)).await??;
-        let Edited {
-            map,
-            prices,
-            policy,
-            ..
-        } = edited;
+        let Edited { map, prices, policy, .. } = edited;
         let saved = Saved {
             known: self.policy_names(&entry(event_id, 0, &event), &map, None, &Policy::default()),
             map: Arc::new(map),
             starts_at_ms: event.starts_at_ms,
             ..Saved::default()
         };
-        let file = |text: &str| FileEdit {
-            text: Some(text.to_owned()),
-            ..FileEdit::default()
-        };
-        let files = ChangeTerms {
-            prices: Some(file(&prices)),
-            policy: Some(file(&policy)),
-            ..ChangeTerms::default()
-        };
-        self.parse_for(owner, move || saved.draft(&files)?.check())
-            .await??;
+        let file = |text: &str| FileEdit { text: Some(text.to_owned()), ..FileEdit::default() };
+        let files = ChangeTerms { prices: Some(file(&prices)), policy: Some(file(&policy)), ..ChangeTerms::default() };
+        self.parse_for(owner, move || saved.draft(&files)?.check()).await??;
         Ok((event, [prices, policy]))
     }
 
@@ -124,14 +101,10 @@ impl Admin {
         let event_id = self.create(event).boxed().await?.entry.event_id;
         let _guard = self.event_locks.lock(event_id).await;
         if !prices.is_empty() {
-            self.put_prices(caller, event_id, step(key, 0x10), prices)
-                .boxed()
-                .await?;
+            self.put_prices(caller, event_id, step(key, 0x10), prices).boxed().await?;
         }
         if !policy.is_empty() {
-            self.put_policy(caller, event_id, step(key, 0x20), policy)
-                .boxed()
-                .await?;
+            self.put_policy(caller, event_id, step(key, 0x20), policy).boxed().await?;
         }
         self.summary(event_id).await
     }

@@ -54,10 +54,7 @@ impl Admin {
         let secret = self.seed(!event_id, key).await?.0;
         let make = move || {
             let codes = generate(&secret, &request.prefix.unwrap_or_default(), request.count)?;
-            Ok(CodeFile {
-                codes,
-                ..CodeFile::default()
-            })
+            Ok(CodeFile { codes, ..CodeFile::default() })
         };
         self.add_codes(locked, Some(key), make).await
     }
@@ -91,13 +88,7 @@ impl Admin {
         key: Option<IdempotencyKey>,
         make: impl FnOnce() -> Result<CodeFile, Problem> + Send + 'static,
     ) -> Answer<CodesAdded> {
-        let LockedCodes {
-            event_id,
-            target,
-            prices,
-            added,
-            guard: _guard,
-        } = locked;
+        let LockedCodes { event_id, target, prices, added, guard: _guard } = locked;
         let owner = self.owner_of_codes(event_id, &target).await?;
         // `added` moves into the closure, so that it is dropped before the command runs. It shares the sale's codes,
         // which the sale would otherwise have to copy to add one.
@@ -110,16 +101,9 @@ impl Admin {
                     describe(&target)
                 ))
             })?;
-            let CodeFile {
-                codes,
-                duplicates,
-                notes,
-            } = make()?;
+            let CodeFile { codes, duplicates, notes } = make()?;
             let existing = added.0.get(&target);
-            let new = codes
-                .keys()
-                .filter(|key| existing.is_none_or(|it| !it.contains_key(*key)))
-                .count();
+            let new = codes.keys().filter(|key| existing.is_none_or(|it| !it.contains_key(*key))).count();
             if added.count() + new > ADDED_MAX {
                 return Err(conflict(format!(
                     "an event can have {ADDED_MAX} generated and imported codes, and this one has {}. Remove some first",
@@ -128,11 +112,7 @@ impl Admin {
             }
             let count = existing.map_or(0, |it| it.len()) + new;
             if owner.is_some() && count > CODES_MAX {
-                return Err(conflict(onsale_units::message!(
-                    "shared.many",
-                    CODES_MAX,
-                    count
-                )));
+                return Err(conflict(onsale_units::message!("shared.many", CODES_MAX, count)));
             }
             let response = CodesAdded {
                 codes: codes.values().map(|code| display(code)).collect(),
@@ -145,17 +125,9 @@ impl Admin {
         };
         let (target, codes, response) = self.parse(event_id, prepare).await??;
         if let Some((key, offer)) = key.zip(owner) {
-            Box::pin(self.change_shared_codes(
-                event_id,
-                key,
-                offer,
-                Arc::new(codes),
-                Some(Vec::new()),
-            ))
-            .await?;
+            Box::pin(self.change_shared_codes(event_id, key, offer, Arc::new(codes), Some(Vec::new()))).await?;
         } else if let Some(key) = key {
-            self.run_service(event_id, key, Service::AddCodes { target, codes })
-                .await?;
+            self.run_service(event_id, key, Service::AddCodes { target, codes }).await?;
         }
         Ok(response)
     }
@@ -173,13 +145,7 @@ impl Admin {
         }
         let target = code_target(&request.rule, &request.ticket_type)?;
         let locked = self.lock_target_codes(caller, event_id, target).await?;
-        let LockedCodes {
-            target,
-            prices,
-            added,
-            guard: _guard,
-            ..
-        } = locked;
+        let LockedCodes { target, prices, added, guard: _guard, .. } = locked;
         let prepare = move || {
             // Codes are stored under their normalised text, which `fold` returns.
             let keys: BTreeSet<String> = request.codes.iter().map(|code| fold(code)).collect();
@@ -195,22 +161,16 @@ impl Admin {
             let found = keys.iter().filter(|it| existing.contains_key(*it)).count();
             let response = CodesRemoved {
                 removed: if request.all { existing.len() } else { found },
-                unknown: request
-                    .codes
-                    .into_iter()
-                    .filter(|code| !existing.contains_key(&fold(code)))
-                    .collect(),
+                unknown: request.codes.into_iter().filter(|code| !existing.contains_key(&fold(code))).collect(),
             };
             let keys = (!request.all).then(|| Vec::from_iter(keys));
             Ok((target, keys, response))
         };
         let (target, keys, response) = self.parse(event_id, prepare).await??;
         if let Some(offer) = self.owner_of_codes(event_id, &target).await? {
-            self.change_shared_codes(event_id, key, offer, Arc::default(), keys.clone())
-                .await?;
+            self.change_shared_codes(event_id, key, offer, Arc::default(), keys.clone()).await?;
         }
-        self.run_service(event_id, key, Service::RemoveCodes { target, keys })
-            .await?;
+        self.run_service(event_id, key, Service::RemoveCodes { target, keys }).await?;
         Ok(response)
     }
 
@@ -241,13 +201,7 @@ impl Admin {
         let guard = self.lock_codes(caller, event_id, ids[at]).await?;
         // Read again, because the codes may have changed before the lock was taken.
         let (prices, added) = self.query(event_id, read_codes).await??;
-        Ok(LockedCodes {
-            event_id,
-            target,
-            prices,
-            added,
-            guard,
-        })
+        Ok(LockedCodes { event_id, target, prices, added, guard })
     }
 
     /// Refuses a price list under which added codes would stop working. The caller holds the event's lock.
@@ -281,18 +235,12 @@ impl Admin {
             report = step.await?;
         }
         let queries;
-        (queries, report) = self
-            .read(&replica, move |sale, _| {
-                (report.allowance_queries(sale), report)
-            })
-            .await?;
+        (queries, report) = self.read(&replica, move |sale, _| (report.allowance_queries(sale), report)).await?;
         report.set_allowances(allowances(&**self.router(), queries).await);
         let mut rows = Vec::new();
         loop {
             let step = self.read(&replica, move |sale, _| {
-                let rows: Vec<_> = (0..PAGE_SIZE)
-                    .map_while(|_| report.next_row(sale))
-                    .collect();
+                let rows: Vec<_> = (0..PAGE_SIZE).map_while(|_| report.next_row(sale)).collect();
                 (report, rows)
             });
             let more;
@@ -307,9 +255,7 @@ impl Admin {
 }
 
 fn read_codes(sale: &Sale, _now_ms: u64) -> Result<(Arc<PriceList>, AddedCodes), Problem> {
-    let (_, prices) = sale
-        .price_list()
-        .ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
+    let (_, prices) = sale.price_list().ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
     Ok((prices, sale.added_and_shared_codes()))
 }
 

@@ -5,9 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures::{StreamExt as _, stream};
 use onsale_actors::SaleHandle;
-use onsale_actors::sale::{
-    ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange,
-};
+use onsale_actors::sale::{ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange};
 use onsale_actors::sales::encode_sale;
 use onsale_api::operation::{Answer, Dump, Layout, Operator};
 use onsale_api::problem::{Problem, Reason};
@@ -81,9 +79,7 @@ impl Admin {
             let mut seen = std::collections::BTreeMap::new();
             events.reverse();
             events.retain(|it| {
-                let rank = seen
-                    .entry((it.organiser.clone(), it.test_mode))
-                    .or_insert(0);
+                let rank = seen.entry((it.organiser.clone(), it.test_mode)).or_insert(0);
                 *rank += 1;
                 *rank <= count
             });
@@ -95,41 +91,21 @@ impl Admin {
     }
 
     /// Returns up to `count` of the caller's events, starting at the ID `from`, and the ID of the next one.
-    pub fn event_page(
-        &self,
-        caller: &Operator,
-        from: u64,
-        count: usize,
-    ) -> (Vec<responses::EventEntry>, Option<u64>) {
+    pub fn event_page(&self, caller: &Operator, from: u64, count: usize) -> (Vec<responses::EventEntry>, Option<u64>) {
         let map = self.map();
-        let agent = self.agent_of(caller).map(|id| {
-            (
-                id,
-                onsale_engine::sellers::SellerRule::new(self.map(), self.now_ms()),
-            )
-        });
+        let agent =
+            self.agent_of(caller).map(|id| (id, onsale_engine::sellers::SellerRule::new(self.map(), self.now_ms())));
         let mut visible = map
             .sales
             .range(from..)
-            .filter(|(_, sale)| {
-                agent
-                    .as_ref()
-                    .is_none_or(|(id, rule)| rule.admits(sale, *id))
-            })
+            .filter(|(_, sale)| agent.as_ref().is_none_or(|(id, rule)| rule.admits(sale, *id)))
             .filter(|(_, sale)| caller.can_access(&sale.organiser));
-        let events = visible
-            .by_ref()
-            .take(count)
-            .map(|(_, sale)| self.view(sale));
+        let events = visible.by_ref().take(count).map(|(_, sale)| self.view(sale));
         (events.collect(), visible.next().map(|(id, _)| *id))
     }
 
     pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
-        let moving = self
-            .map()
-            .assignments
-            .get(&sale.sale_id)
-            .and_then(|it| it.moving);
+        let moving = self.map().assignments.get(&sale.sale_id).and_then(|it| it.moving);
         let (zone, details) = (self.zone_of(sale), &sale.details);
         let zone = zone.unwrap_or_default();
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
@@ -219,9 +195,7 @@ impl Admin {
             seats,
             without_purpose: seats.saturating_sub(with_purpose),
             purposes,
-            including_sold: including_sold
-                .map(|purpose| purpose_view(purpose, &map))
-                .collect(),
+            including_sold: including_sold.map(|purpose| purpose_view(purpose, &map)).collect(),
         })
     }
 
@@ -233,11 +207,7 @@ impl Admin {
         Ok(Layout { etag, map })
     }
 
-    pub async fn read_seats(
-        &self,
-        event_id: u64,
-        is_linearizable: bool,
-    ) -> Answer<responses::Seats> {
+    pub async fn read_seats(&self, event_id: u64, is_linearizable: bool) -> Answer<responses::Seats> {
         let handle = self.replica(event_id)?;
         let seats = handle.seats(is_linearizable).await;
         let seats = seats.map_err(|failure| self.read_failed(failure))?;
@@ -258,12 +228,11 @@ impl Admin {
             )
             .with("from", from)
             .into()),
-            Err(WatchFailure::FromTheFuture) => Err(Problem::new(
-                Reason::Conflict,
-                "this node has not reached that revision yet",
-            )
-            .with("from", from)
-            .into()),
+            Err(WatchFailure::FromTheFuture) => {
+                Err(Problem::new(Reason::Conflict, "this node has not reached that revision yet")
+                    .with("from", from)
+                    .into())
+            }
             Err(WatchFailure::Stopped) => Err(crate::refusals::no_leader()),
         }
     }
@@ -289,10 +258,7 @@ impl Admin {
         let exported = exported.map_err(|failure| self.read_failed(failure))?;
         let applied_index = exported.applied_index;
         let bytes = encode_sale(SaleId(event_id), layout, &exported).encode_to_vec();
-        Ok(Dump {
-            applied_index,
-            bytes: bytes.into(),
-        })
+        Ok(Dump { applied_index, bytes: bytes.into() })
     }
 
     /// Returns this replica's view of a sale, for debugging.
@@ -308,11 +274,7 @@ impl Admin {
 fn purpose_view(purpose: Purpose, map: &SeatMap) -> responses::Kept {
     let house_seats = purpose.is_house();
     let Purpose { name, seats } = purpose;
-    let spans = seats.iter().map(|run| Span {
-        section: run.section,
-        seat: run.first,
-        count: u32::from(run.count),
-    });
+    let spans = seats.iter().map(|run| Span { section: run.section, seat: run.first, count: u32::from(run.count) });
     responses::Kept {
         purpose: name,
         house_seats,

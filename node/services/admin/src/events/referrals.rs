@@ -27,17 +27,9 @@ impl Admin {
         let organiser = self.event_entry(event_id)?.organiser;
         let dates = self.dates_in_scope(event_id, &organiser, is_series);
         if dates.len() > 1 {
-            self.edit_dates(
-                caller,
-                (event_id, dates),
-                key,
-                json!({ "referral_link": edit }),
-            )
-            .await
+            self.edit_dates(caller, (event_id, dates), key, json!({ "referral_link": edit })).await
         } else {
-            Box::pin(self.set_referral(caller, event_id, key, edit))
-                .await
-                .map(drop)
+            Box::pin(self.set_referral(caller, event_id, key, edit)).await.map(drop)
         }
     }
 
@@ -55,9 +47,7 @@ impl Admin {
             self.await_latest_map().await?;
             let (map, organiser) = (self.map(), self.event_entry(event_id)?.organiser);
             if !map.partners.contains_key(&id) || !map.sellers.is_known_to(&organiser, id) {
-                return Err(map_change_failed(MapFailure::Rejected(
-                    MapRejection::UnknownPartner,
-                )));
+                return Err(map_change_failed(MapFailure::Rejected(MapRejection::UnknownPartner)));
             }
         }
         let saved = self.saved_terms(event_id).await?;
@@ -65,8 +55,7 @@ impl Admin {
         let draft = self.parse(event_id, move || saved.draft(&change)).await??;
         draft.check()?;
         if draft.sets_policy {
-            self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text)
-                .await?;
+            self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text).await?;
         }
         Ok(draft.sets_policy)
     }
@@ -82,10 +71,7 @@ fn with_referral(saved: &Saved, edit: &ReferralEdit) -> Result<ChangeTerms, Prob
     };
     let codes = Vec::from_iter(saved.policy.referrals.iter().map(|it| it.code.clone()));
     let code = edit.code.trim();
-    match (
-        find_referral(&codes, code).filter(|at| *at < rows.len()),
-        edit.ended,
-    ) {
+    match (find_referral(&codes, code).filter(|at| *at < rows.len()), edit.ended) {
         (Some(at), true) => drop(rows.remove(at)),
         (Some(at), false) if edit.only_new && rows[at] != row(code, edit)? => {
             return Err(Problem::bad_request(message!("referrals.exists")));
@@ -99,38 +85,23 @@ fn with_referral(saved: &Saved, edit: &ReferralEdit) -> Result<ChangeTerms, Prob
         values.insert("referrals".into(), rows.into());
     }
     Ok(ChangeTerms {
-        policy: Some(FileEdit {
-            base: file.text,
-            text: None,
-            values: Some(values),
-        }),
+        policy: Some(FileEdit { base: file.text, text: None, values: Some(values) }),
         ..ChangeTerms::default()
     })
 }
 
 fn row(code: &str, edit: &ReferralEdit) -> Result<Value, Problem> {
-    let percent = edit
-        .percent
-        .as_deref()
-        .map(str::trim)
-        .filter(|it| !it.is_empty());
+    let percent = edit.percent.as_deref().map(str::trim).filter(|it| !it.is_empty());
     match (edit.partner_id, percent) {
         (None, None | Some("0")) => Ok(json!({ "code": code })),
-        (Some(id), Some(percent)) => {
-            Ok(json!({ "code": code, "partner": id.to_string(), "percent": percent }))
-        }
+        (Some(id), Some(percent)) => Ok(json!({ "code": code, "partner": id.to_string(), "percent": percent })),
         _ => Err(Problem::bad_request(message!("referrals.commission"))),
     }
 }
 
 /// Returns whether a code stays whole when its link is pasted into a message.
 fn suits_link(code: &str) -> bool {
-    let is_break = |it: char| {
-        it.is_whitespace()
-            || it.is_control()
-            || (it.is_ascii_punctuation() && !matches!(it, '-' | '_'))
-    };
-    code.len() <= ShortString::LEN_MAX
-        && code.contains(char::is_alphanumeric)
-        && !code.contains(is_break)
+    let is_break =
+        |it: char| it.is_whitespace() || it.is_control() || (it.is_ascii_punctuation() && !matches!(it, '-' | '_'));
+    code.len() <= ShortString::LEN_MAX && code.contains(char::is_alphanumeric) && !code.contains(is_break)
 }

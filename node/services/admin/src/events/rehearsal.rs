@@ -12,9 +12,7 @@ use futures::stream::FuturesUnordered;
 use onsale_actors::codec::record;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, VisitorId};
 use onsale_domain::rejection::{Phase, Rejection};
 use onsale_domain::venue::SectionPlan;
@@ -47,12 +45,7 @@ struct Target {
 
 impl Admin {
     /// Starts the simulation in the background. A retry with the same key creates the same visitors, and no new orders.
-    pub async fn rehearse(
-        self: Arc<Self>,
-        event_id: u64,
-        key: IdempotencyKey,
-        visitors: u16,
-    ) -> Answer<()> {
+    pub async fn rehearse(self: Arc<Self>, event_id: u64, key: IdempotencyKey, visitors: u16) -> Answer<()> {
         if !(1..=VISITORS_MAX).contains(&visitors) {
             let reason = format!("visitors: must be 1 to {VISITORS_MAX}");
             return Err(Problem::bad_request(reason).into());
@@ -78,9 +71,7 @@ impl Admin {
             };
             let takes_visitors = match sale.room() {
                 Some(room) => {
-                    room.plan().lobby_at_ms <= now_ms
-                        && !room.is_closed()
-                        && sale.phase_at(now_ms) != Phase::Closed
+                    room.plan().lobby_at_ms <= now_ms && !room.is_closed() && sale.phase_at(now_ms) != Phase::Closed
                 }
                 None => sale.phase_at(now_ms) == Phase::Open,
             };
@@ -93,9 +84,8 @@ impl Admin {
         let reason = "too many simulations are running on this node. Wait for one to finish";
         let permit = permit.map_err(|_| Problem::new(Reason::Busy, reason))?;
         tokio::spawn(async move {
-            let crowd: FuturesUnordered<_> = (0..visitors)
-                .map(|number| self.simulate_visitor(&target, key, number))
-                .collect();
+            let crowd: FuturesUnordered<_> =
+                (0..visitors).map(|number| self.simulate_visitor(&target, key, number)).collect();
             let _result = timeout(TIMEOUT, crowd.count()).await;
             drop(permit);
         });
@@ -103,18 +93,12 @@ impl Admin {
     }
 
     /// Simulates one visitor, who gives up at the first error.
-    async fn simulate_visitor(
-        &self,
-        target: &Target,
-        rehearsal: IdempotencyKey,
-        number: u16,
-    ) -> Option<()> {
+    async fn simulate_visitor(&self, target: &Target, rehearsal: IdempotencyKey, number: u16) -> Option<()> {
         let event_id = target.event_id;
         // Each visitor has a key for each step: 1 joins the room, 2 holds seats, and 3 confirms or releases them.
         let key = |step: u128| IdempotencyKey(rehearsal.0 ^ (u128::from(number) << 4 | step));
         // Returns a repeatable number below `bound`. Each decision has its own seed, so that they are independent.
-        let random =
-            |seed: u64, bound: u64| xxh3_64_with_seed(&key(1).0.to_le_bytes(), seed) % bound;
+        let random = |seed: u64, bound: u64| xxh3_64_with_seed(&key(1).0.to_le_bytes(), seed) % bound;
         let (seller, visitor_id) = ((OPERATOR, NO_CHANNEL), key(1).0);
         // Most visitors arrive early.
         let delay_ms = random(0, ARRIVAL_MS) * random(1, 1_000) / 1_000;
@@ -122,11 +106,7 @@ impl Admin {
         let quantity = [1, 1, 2, 2, 2, 2, 3, 4][random(2, 8) as usize];
         if target.has_room {
             let visitor = VisitorId(visitor_id);
-            let join = Command::JoinRoom {
-                visitor,
-                class: 0,
-                party: 1,
-            };
+            let join = Command::JoinRoom { visitor, class: 0, party: 1 };
             self.command_as(seller, event_id, key(1), join).await.ok()?;
             self.wait_for_pass(event_id, visitor).await?;
         }
@@ -143,10 +123,7 @@ impl Admin {
                 accessible: false,
                 split: false,
             },
-            areas => HoldLine::General {
-                section: areas[random(5, areas.len() as u64) as usize],
-                quantity,
-            },
+            areas => HoldLine::General { section: areas[random(5, areas.len() as u64) as usize], quantity },
         };
         let hold = HoldId(key(2).0);
         let command = Command::PlaceHold(PlaceHold {
@@ -161,29 +138,17 @@ impl Admin {
         });
         // Encode the hold here, so that it can be marked as having a verified pass.
         let mut record = Vec::new();
-        let request = Request {
-            partner: OPERATOR,
-            channel: NO_CHANNEL,
-            key: key(2),
-            hash: 0,
-            command,
-        };
+        let request = Request { partner: OPERATOR, channel: NO_CHANNEL, key: key(2), hash: 0, command };
         record::encode(&request, &mut record).ok()?;
         if target.has_room {
             record::mark_pass_verified(&mut record);
         }
-        self.run_encoded(event_id, key(2), record.into())
-            .await
-            .ok()?;
+        self.run_encoded(event_id, key(2), record.into()).await.ok()?;
         sleep(Duration::from_millis(1_000 + random(6, 4_000))).await;
         // One in eight visitors abandons the hold.
         let end = match random(7, 8) {
             roll if roll == 0 || !self.is_same_run(target).await => Command::ReleaseHold { hold },
-            _ => Command::ConfirmHold {
-                hold,
-                order: OrderId(key(3).0),
-                payment: PaymentReference::new(b"rehearsal")?,
-            },
+            _ => Command::ConfirmHold { hold, order: OrderId(key(3).0), payment: PaymentReference::new(b"rehearsal")? },
         };
         self.command_as(seller, event_id, key(3), end).await.ok()?;
         Some(())
@@ -206,8 +171,7 @@ impl Admin {
             let places = read.await.ok()??;
             match places.statuses.first()?.as_ref()?.turn {
                 QueueState::Admitted { .. } => return Some(()),
-                QueueState::Lobby | QueueState::Waiting { .. }
-                    if places.room.sale_phase != Phase::Closed => {}
+                QueueState::Lobby | QueueState::Waiting { .. } if places.room.sale_phase != Phase::Closed => {}
                 _ => return None,
             }
         }

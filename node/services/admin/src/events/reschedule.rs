@@ -119,10 +119,7 @@ impl Admin {
             let entry = self.view(&new);
             // `false` says that this request does not set the time zone.
             self.store_description(new, false).await?;
-            return Ok(ChangedEvent {
-                entry,
-                ..ChangedEvent::default()
-            });
+            return Ok(ChangedEvent { entry, ..ChangedEvent::default() });
         }
         let zone = self.zone_of(&new).unwrap_or_default();
         let sale = self.query(event_id, OldState::read).await?;
@@ -133,18 +130,20 @@ impl Admin {
             let now_ms = self.confirmed_ms() as i64;
             let is_past = new.starts_at_ms != 0 && new.starts_at_ms < now_ms - 86_400_000;
             if is_past && old.starts_at_ms > now_ms && sale.has_buyers && !change.is_correction {
-                return Err(Problem::bad_request(format!("starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
-                     then, use `onsale ctl events change --correction`", zone.format_time(new.starts_at_ms))).into());
+                return Err(Problem::bad_request(format!(
+                    "starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
+                     then, use `onsale ctl events change --correction`",
+                    zone.format_time(new.starts_at_ms)
+                ))
+                .into());
             }
-            self.check_funded_start(caller, event_id, new.starts_at_ms)
-                .await?;
+            self.check_funded_start(caller, event_id, new.starts_at_ms).await?;
             if sale.has_buyers || deadline_ms.is_some() {
                 check_entry((&sale.policy, &old), (&policy, &new))?;
             }
         }
         // Decide whether to notify buyers. Correcting a mistake, or editing a finished event, is no change of venue.
-        let is_same_place =
-            change.is_correction || sale.is_over && new.starts_at_ms == old.starts_at_ms;
+        let is_same_place = change.is_correction || sale.is_over && new.starts_at_ms == old.starts_at_ms;
         let announcement = rescheduling(&old, &new, is_same_place).or_else(|| {
             // A new refund deadline announces the last change again.
             let is_new = !sale.offers_refunds_until(deadline_ms?);
@@ -152,57 +151,36 @@ impl Admin {
         });
         let starts_at_ms = new.starts_at_ms.max(0) as u64;
         let until_ms = deadline_ms.unwrap_or(self.default_refund_deadline(&new));
-        let notifies =
-            announcement.is_some() && sale.has_buyers && sale.status != EventStatus::Cancelled;
+        let notifies = announcement.is_some() && sale.has_buyers && sale.status != EventStatus::Cancelled;
         // Warn of side effects on the address, the displayed start and the entry rules.
         let entry_rules = &policy.entry.rules;
         let mut warnings = Vec::new();
-        let has_new_venue = !change.is_correction
-            && !old.venue.is_empty()
-            && !same_in_order(&old.venue, &new.venue);
+        let has_new_venue = !change.is_correction && !old.venue.is_empty() && !same_in_order(&old.venue, &new.venue);
         if has_new_venue && change.details.address.is_none() && !old.details.address.is_empty() {
             new.details.address.clear();
             warnings.push(
-                format!(
-                    "the old venue's address, {:?}, was removed. Set the new one",
-                    old.details.address
-                )
-                .into(),
+                format!("the old venue's address, {:?}, was removed. Set the new one", old.details.address).into(),
             );
         }
         if new.starts_at_ms == old.starts_at_ms {
-            let [old_text, new_text] =
-                [&self.zone(event_id), &zone].map(|zone| zone.format_time(new.starts_at_ms));
+            let [old_text, new_text] = [&self.zone(event_id), &zone].map(|zone| zone.format_time(new.starts_at_ms));
             if old_text != new_text && starts_at_ms > 0 {
-                warnings.push(format!(
-                    "the event has not moved, but its start now reads {new_text} instead of {old_text}").into());
+                warnings.push(
+                    format!("the event has not moved, but its start now reads {new_text} instead of {old_text}").into(),
+                );
             }
-        } else if policy.entry == sale.policy.entry
-            && entry_rules
-                .iter()
-                .any(|it| it.from_ms > 0 || it.until_ms > 0)
-        {
-            warnings.push(
-                "the entry rules and time slots have not moved: check that they suit the new date"
-                    .into(),
-            );
+        } else if policy.entry == sale.policy.entry && entry_rules.iter().any(|it| it.from_ms > 0 || it.until_ms > 0) {
+            warnings.push("the entry rules and time slots have not moved: check that they suit the new date".into());
         }
         // Number the announcement, so that the sale makes it only once.
         if let Some(announcement) = announcement {
             let last = old.details.last_move.as_ref().map_or(0, |last| last.number);
-            new.details.last_move = Some(Rescheduling {
-                number: last.max(sale.moves) + 1,
-                refund_until_ms: until_ms,
-                ..announcement
-            });
+            new.details.last_move =
+                Some(Rescheduling { number: last.max(sale.moves) + 1, refund_until_ms: until_ms, ..announcement });
         }
 
         let sets_zone = change.details.time_zone.is_some();
-        let mut renamed = SaleEntry {
-            name: new.name.clone(),
-            organiser: new.organiser.clone(),
-            ..old.clone()
-        };
+        let mut renamed = SaleEntry { name: new.name.clone(), organiser: new.organiser.clone(), ..old.clone() };
         renamed.details.zone.clone_from(&new.details.zone);
         if renamed != old {
             self.store_description(renamed, sets_zone).await?;
@@ -212,10 +190,7 @@ impl Admin {
         // Offer refunds if the caller set a deadline. This has no effect if the schedule has already made the same
         // offer. `step` derives the command's idempotency key.
         if deadline_ms.is_some() {
-            let postpone = Service::PostponeEvent {
-                starts_at_ms,
-                answer_until_ms: until_ms,
-            };
+            let postpone = Service::PostponeEvent { starts_at_ms, answer_until_ms: until_ms };
             self.run_service(event_id, step(key, 3), postpone).await?;
         }
         let more = self.change_warnings(event_id, notifies).await;
@@ -271,19 +246,12 @@ impl Admin {
     /// By default, buyers can ask for a refund until the new start.
     fn default_refund_deadline(&self, new: &SaleEntry) -> u64 {
         let (now_ms, starts_at_ms) = (self.confirmed_ms(), new.starts_at_ms.max(0) as u64);
-        if starts_at_ms > now_ms {
-            starts_at_ms
-        } else {
-            now_ms + REFUND_PERIOD_MS
-        }
+        if starts_at_ms > now_ms { starts_at_ms } else { now_ms + REFUND_PERIOD_MS }
     }
 
     fn updated_entry(&self, old: &SaleEntry, change: &EventChange) -> Result<SaleEntry, Problem> {
         let (starts_at, listed_zone) = (change.starts_at.as_deref(), self.listed_zone(old.sale_id));
-        let (starts_at_ms, details) =
-            change
-                .details
-                .change(starts_at, old.starts_at_ms, &old.details, &listed_zone)?;
+        let (starts_at_ms, details) = change.details.change(starts_at, old.starts_at_ms, &old.details, &listed_zone)?;
         let (change, old) = (change.clone(), old.clone());
         Ok(SaleEntry {
             name: change.name.unwrap_or(old.name),
@@ -309,8 +277,7 @@ impl Admin {
         let now_ms = self.now_ms() as i64;
         // The start limits the deadline only if it is in the future or is being set, so that an event that is under way
         // can still offer refunds for a change of venue.
-        let has_limit =
-            new.starts_at_ms > now_ms || new.starts_at_ms != 0 && change.starts_at.is_some();
+        let has_limit = new.starts_at_ms > now_ms || new.starts_at_ms != 0 && change.starts_at.is_some();
         if until_ms < now_ms || has_limit && until_ms > new.starts_at_ms {
             let reason = format!("{field}: must be between now and the new start time");
             return Err(Problem::bad_request(reason));
@@ -332,11 +299,9 @@ impl Admin {
     /// Returns a warning if no message would reach the event's buyers.
     pub(super) async fn silence_warning(&self, event_id: u64) -> Answer<Option<Message>> {
         // The sale keeps one outbox position for each destination of its messages.
-        let destinations = self
-            .query(event_id, |sale, _| sale.after_sale_header().positions.len())
-            .await?;
-        let can_send = !self.parts.settings.destinations.is_empty()
-            || self.sends_email(&self.event_entry(event_id)?.organiser);
+        let destinations = self.query(event_id, |sale, _| sale.after_sale_header().positions.len()).await?;
+        let can_send =
+            !self.parts.settings.destinations.is_empty() || self.sends_email(&self.event_entry(event_id)?.organiser);
         Ok((destinations == 0 || !can_send).then(|| onsale_units::message!("move.silent")))
     }
 }
@@ -346,13 +311,8 @@ impl Admin {
 /// With `is_same_place`, the caller knows that the event has not changed location, so only a new date counts.
 fn rescheduling(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option<Rescheduling> {
     let has_new_date = old.starts_at_ms != new.starts_at_ms;
-    let places = [
-        (&old.venue, &new.venue),
-        (&old.details.address, &new.details.address),
-    ];
-    let replaced = places
-        .into_iter()
-        .find(|(old, new)| !is_same_place && !old.is_empty() && !same_in_order(old, new));
+    let places = [(&old.venue, &new.venue), (&old.details.address, &new.details.address)];
+    let replaced = places.into_iter().find(|(old, new)| !is_same_place && !old.is_empty() && !same_in_order(old, new));
     (has_new_date || replaced.is_some()).then(|| Rescheduling {
         previous_starts_at_ms: if has_new_date { old.starts_at_ms } else { 0 },
         previous_venue: replaced.map(|(old, _)| old.clone()).unwrap_or_default(),
@@ -364,8 +324,7 @@ fn rescheduling(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option
 fn check_entry(old: (&Policy, &SaleEntry), new: (&Policy, &SaleEntry)) -> Result<(), Problem> {
     // Count the entry rules that miss the event's date. Only an increase is refused, so that a rule that was already
     // wrong does not block the change.
-    let [before, after] =
-        [old, new].map(|(policy, entry)| missed_rules(policy, entry.details.ends_at_ms as u64));
+    let [before, after] = [old, new].map(|(policy, entry)| missed_rules(policy, entry.details.ends_at_ms as u64));
     if after <= before {
         return Ok(());
     }

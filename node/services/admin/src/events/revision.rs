@@ -92,24 +92,16 @@ impl Admin {
         // If the plan changes between these reads, the sale refuses the command for its outdated version.
         let before = self.whole_map(&replica).await?;
         let venue = self.read(&replica, |sale, _| sale.venue().clone()).await?;
-        let (current, wanted, hints) = (
-            Arc::clone(&before),
-            std::mem::take(&mut revision.plan),
-            revision.hints.clone(),
-        );
+        let (current, wanted, hints) =
+            (Arc::clone(&before), std::mem::take(&mut revision.plan), revision.hints.clone());
         let merge = move || {
             let merged = onsale_plan::revision::merge(&current, &venue, wanted, &hints);
             let mut merged = merged.map_err(|error| Problem::new(Reason::InvalidPlan, error))?;
             let changed = merged.seat_map != *current;
-            let report = Revised {
-                changed,
-                ..summarise(&current, &merged)
-            };
+            let report = Revised { changed, ..summarise(&current, &merged) };
             merged.seat_map.version += 1;
             let map = &merged.seat_map;
-            let retired = (0..=u16::MAX)
-                .zip(&map.sections)
-                .filter(|(_, it)| it.retired);
+            let retired = (0..=u16::MAX).zip(&map.sections).filter(|(_, it)| it.retired);
             let command = PlanRevision {
                 replaces: current.version,
                 venue: merged.venue.clone(),
@@ -121,22 +113,14 @@ impl Admin {
                 blocked: merged.blocked.clone(),
                 ..PlanRevision::default()
             };
-            Ok::<_, Problem>(Prepared {
-                before: current,
-                merged,
-                command,
-                report,
-            })
+            Ok::<_, Problem>(Prepared { before: current, merged, command, report })
         };
         let mut prepared = self.parse(event_id, merge).await??;
         if prepared.report.capacity == 0 {
             return Err(Problem::new(Reason::InvalidPlan, message!("revision.empty")).into());
         }
-        let is_outdated = revision
-            .plan_version
-            .is_some_and(|seen| seen != before.version);
-        self.revise_terms(caller, &replica, revision, &mut prepared)
-            .await?;
+        let is_outdated = revision.plan_version.is_some_and(|seen| seen != before.version);
+        self.revise_terms(caller, &replica, revision, &mut prepared).await?;
         // A retry of a revision that was applied has an outdated version too, but changes nothing.
         if is_outdated && prepared.report.changed {
             return Err(Problem::rejected(Rejection::PlanChanged).into());
@@ -150,70 +134,43 @@ impl Admin {
         key: Option<IdempotencyKey>,
         prepared: Prepared,
     ) -> Answer<Revised> {
-        let Prepared {
-            before,
-            merged,
-            command,
-            mut report,
-        } = prepared;
+        let Prepared { before, merged, command, mut report } = prepared;
         let revision = Arc::new(command);
         if !report.changed {
             return Ok(report);
         }
-        self.find_conflicts(event_id, &before, &revision, &mut report)
-            .await?;
+        self.find_conflicts(event_id, &before, &revision, &mut report).await?;
         let wanted = Arc::clone(&revision);
-        let check = self.query(event_id, move |sale: &Sale, _| {
-            retired_renewal_seats(sale, &wanted)
-        });
+        let check = self.query(event_id, move |sale: &Sale, _| retired_renewal_seats(sale, &wanted));
         let kept = check.await?;
         if !kept.is_empty() {
-            let names = kept
-                .iter()
-                .take(NAMED_MAX)
-                .map(|it| place_name(&before, *it));
+            let names = kept.iter().take(NAMED_MAX).map(|it| place_name(&before, *it));
             let names = Vec::from_iter(names).join(", ");
-            return Err(
-                Problem::new(Reason::Conflict, message!("revision.renewals", names)).into(),
-            );
+            return Err(Problem::new(Reason::Conflict, message!("revision.renewals", names)).into());
         }
         let Some(key) = key else {
             return Ok(report);
         };
         refuse_conflicts(&report)?;
         if !report.unpriced.is_empty() {
-            return Err(Problem::bad_request(message!(
-                "revision.unpriced",
-                report.unpriced.join(", ")
-            ))
-            .into());
+            return Err(Problem::bad_request(message!("revision.unpriced", report.unpriced.join(", "))).into());
         }
         if revision.policy.is_some() {
             // A policy may send notifications, whose barcodes need the event's ticket secret.
             self.venue(&self.replica(event_id)?, key).await?;
         }
         let previous = self.file_warnings(event_id).await.unwrap_or_default();
-        let command = Service::RevisePlan {
-            revision: Arc::clone(&revision),
-        };
+        let command = Service::RevisePlan { revision: Arc::clone(&revision) };
         let result = self.run_service(event_id, key, command).await;
         // Somebody may have taken a place since the check.
-        if matches!(&result, Err(Refusal::Problem(problem)) if problem.reason == "INVENTORY_IN_USE")
-        {
-            self.find_conflicts(event_id, &before, &revision, &mut report)
-                .await?;
+        if matches!(&result, Err(Refusal::Problem(problem)) if problem.reason == "INVENTORY_IN_USE") {
+            self.find_conflicts(event_id, &before, &revision, &mut report).await?;
             refuse_conflicts(&report)?;
         }
         let warnings = self.with_file_warnings(result?).await.warnings;
-        report
-            .warnings
-            .extend(super::terms::new_warnings(warnings, &previous));
+        report.warnings.extend(super::terms::new_warnings(warnings, &previous));
         let renames = renamed_products(&before, &merged.seat_map);
-        if !renames.is_empty()
-            && Box::pin(self.rename_tagged_products(event_id, key, &renames))
-                .await
-                .is_err()
-        {
+        if !renames.is_empty() && Box::pin(self.rename_tagged_products(event_id, key, &renames)).await.is_err() {
             let warning = "the rules of customer tags may still have a product's old name. Check them under Customers";
             report.warnings.push(warning.into());
         }
@@ -223,13 +180,8 @@ impl Admin {
 
     /// Returns the seat map with its seats' IDs, which the cached one lacks.
     pub(super) async fn whole_map(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
-        let packed = replica
-            .layout()
-            .await
-            .map_err(|failure| self.read_failed(failure))?;
-        let decoded = self.parse(replica.id().0, move || {
-            onsale_plan::layout_from_bytes(&packed)
-        });
+        let packed = replica.layout().await.map_err(|failure| self.read_failed(failure))?;
+        let decoded = self.parse(replica.id().0, move || onsale_plan::layout_from_bytes(&packed));
         Ok(Arc::new(decoded.await?.map_err(internal)?.1))
     }
 
@@ -243,41 +195,29 @@ impl Admin {
         let revision = Arc::clone(revision);
         let check = self.query(event_id, move |sale: &Sale, _| {
             let found = sale.check_revision(&revision)?;
-            let orders = found.orders.iter().filter_map(|id| {
-                Some((Some(id.0), None, sale.order(*id)?.seats.as_slice().to_vec()))
-            });
-            let holds = found.holds.iter().filter_map(|id| {
-                Some((None, Some(id.0), sale.hold(*id)?.seats.as_slice().to_vec()))
-            });
-            let listed: Vec<(_, _, Vec<SeatRun>)> =
-                orders.chain(holds).take(CONFLICTS_MAX).collect();
+            let orders = found
+                .orders
+                .iter()
+                .filter_map(|id| Some((Some(id.0), None, sale.order(*id)?.seats.as_slice().to_vec())));
+            let holds =
+                found.holds.iter().filter_map(|id| Some((None, Some(id.0), sale.hold(*id)?.seats.as_slice().to_vec())));
+            let listed: Vec<(_, _, Vec<SeatRun>)> = orders.chain(holds).take(CONFLICTS_MAX).collect();
             Ok::<_, Rejection>((listed, found))
         });
         let (listed, found) = check.await?.map_err(|rejection| match rejection {
-            Rejection::RulesInvalid => Problem {
-                detail: message!("revision.rules"),
-                ..Problem::rejected(rejection)
-            },
+            Rejection::RulesInvalid => Problem { detail: message!("revision.rules"), ..Problem::rejected(rejection) },
             _ => Problem::rejected(rejection),
         })?;
         let conflicts = listed.into_iter().map(|(order, hold, seats)| PlanConflict {
             order_id: order.map(id_text),
             hold_id: hold.map(id_text),
-            places: crate::seats::places(map, &seats)
-                .into_iter()
-                .take(NAMED_MAX)
-                .map(|it| it.name)
-                .collect(),
+            places: crate::seats::places(map, &seats).into_iter().take(NAMED_MAX).map(|it| it.name).collect(),
         });
         report.conflicts = conflicts.collect();
         report.conflict_count = found.orders.len() + found.holds.len();
         let overfull = found.overfull.iter().take(NAMED_MAX);
-        let overfull = overfull.filter_map(|(section, taken)| {
-            Some((
-                map.sections.get(usize::from(*section))?.name.clone(),
-                *taken,
-            ))
-        });
+        let overfull = overfull
+            .filter_map(|(section, taken)| Some((map.sections.get(usize::from(*section))?.name.clone(), *taken)));
         report.overfull = overfull.collect();
         Ok(())
     }
@@ -299,12 +239,7 @@ fn retired_renewal_seats(sale: &Sale, revision: &PlanRevision) -> Vec<SeatRef> {
 }
 
 fn summarise(before: &SeatMap, merged: &Merged) -> Revised {
-    let total = |map: &SeatMap| {
-        map.sections
-            .iter()
-            .map(|it| u64::from(capacity(it)))
-            .sum::<u64>()
-    };
+    let total = |map: &SeatMap| map.sections.iter().map(|it| u64::from(capacity(it))).sum::<u64>();
     let mut warnings = Vec::new();
     if merged.ignores_blocks {
         warnings.push(message!("revision.blocks"));
@@ -316,12 +251,7 @@ fn summarise(before: &SeatMap, merged: &Merged) -> Revised {
         plan_version: before.version,
         capacity_before: total(before),
         capacity: total(&merged.seat_map),
-        changes: merged
-            .changes
-            .iter()
-            .take(CHANGES_MAX)
-            .map(Into::into)
-            .collect(),
+        changes: merged.changes.iter().take(CHANGES_MAX).map(Into::into).collect(),
         changed_sections: merged.changes.len(),
         warnings,
         ..Revised::default()
@@ -344,14 +274,7 @@ fn refuse_conflicts(report: &Revised) -> Result<(), Problem> {
     };
     let orders = Vec::from_iter(all.clone().filter_map(|it| it.order_id.as_deref()));
     let holds = Vec::from_iter(all.filter_map(|it| it.hold_id.as_deref()));
-    let problem = Problem {
-        detail,
-        ..Problem::rejected(Rejection::InventoryInUse)
-    };
-    let lists = [("orders", orders), ("holds", holds)]
-        .into_iter()
-        .filter(|(_, ids)| !ids.is_empty());
-    Err(lists.fold(problem, |problem, (name, ids)| {
-        problem.with(name, ids.join(","))
-    }))
+    let problem = Problem { detail, ..Problem::rejected(Rejection::InventoryInUse) };
+    let lists = [("orders", orders), ("holds", holds)].into_iter().filter(|(_, ids)| !ids.is_empty());
+    Err(lists.fold(problem, |problem, (name, ids)| problem.with(name, ids.join(","))))
 }

@@ -42,11 +42,7 @@ pub(super) fn new_schedule(entry: &SaleEntry, stored_version: u64) -> NewSchedul
     let listed = ScheduleSale {
         venue: entry.venue.clone(),
         starts_at_ms: entry.starts_at_ms,
-        details: Some(SaleDetails {
-            version: 0,
-            past: Vec::new(),
-            ..entry.details.clone()
-        }),
+        details: Some(SaleDetails { version: 0, past: Vec::new(), ..entry.details.clone() }),
         ..ScheduleSale::default()
     };
     NewSchedule {
@@ -75,10 +71,8 @@ impl Admin {
     /// Reads the sale's schedule without loading an archived sale.
     pub(crate) async fn stored_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
         let replica = self.replica(event_id)?;
-        let stored = replica.read_or_cached(
-            |sale, _| ArchiveSummary::schedule_of(sale),
-            |note: &ArchiveSummary| Some(note.schedule),
-        );
+        let stored = replica
+            .read_or_cached(|sale, _| ArchiveSummary::schedule_of(sale), |note: &ArchiveSummary| Some(note.schedule));
         stored.await.map_err(|failure| self.read_failed(failure))
     }
 
@@ -95,14 +89,7 @@ impl Admin {
         if !self.has_same_zone(entry) {
             self.fix_closed_periods(event_id).await?;
         }
-        let stored = || {
-            self.query(event_id, |sale, _| {
-                sale.extensions()
-                    .directory_entry
-                    .clone()
-                    .unwrap_or_default()
-            })
-        };
+        let stored = || self.query(event_id, |sale, _| sale.extensions().directory_entry.clone().unwrap_or_default());
         let slots = self.price_slots(event_id, entry.starts_at_ms).await?;
         let new = Box::new(NewSchedule {
             policy,
@@ -110,38 +97,25 @@ impl Admin {
             ..new_schedule(entry, stored().await?.version)
         });
         let details = Arc::clone(&new.entry.details);
-        self.run_service(event_id, key, Service::Reschedule { new })
-            .await?;
+        self.run_service(event_id, key, Service::Reschedule { new }).await?;
         if stored().await?.details != details {
             let reason = "another request has just changed the event. Try again";
             return Err(Problem::new(Reason::Busy, reason).into());
         }
-        Ok(self
-            .flush_schedule(event_id)
-            .await
-            .map_err(crate::retry_with_same_key(key))?)
+        Ok(self.flush_schedule(event_id).await.map_err(crate::retry_with_same_key(key))?)
     }
 
     /// Makes sure that this node's map has the sale's date and place, without waiting for its message.
     pub(super) async fn flush_schedule(&self, event_id: u64) -> Answer<()> {
-        let own = self.query(event_id, move |sale, _| {
-            directory::own_schedule(event_id, sale)
-        });
-        match own
-            .await?
-            .filter(|change| directory::is_missing(&self.map(), change))
-        {
+        let own = self.query(event_id, move |sale, _| directory::own_schedule(event_id, sale));
+        match own.await?.filter(|change| directory::is_missing(&self.map(), change)) {
             Some(change) => self.change_map(Change::ScheduleSale(change)).await,
             None => Ok(()),
         }
     }
 
     /// Returns the policy with its times shifted to match the event's start time in the map, if it has one.
-    pub(crate) async fn policy_for(
-        &self,
-        entry: &SaleEntry,
-        policy: &Arc<Policy>,
-    ) -> Answer<Arc<Policy>> {
+    pub(crate) async fn policy_for(&self, entry: &SaleEntry, policy: &Arc<Policy>) -> Answer<Arc<Policy>> {
         let (from_ms, to_ms) = (policy.starts_at_ms as i64, entry.starts_at_ms);
         let policy = Arc::clone(policy);
         if to_ms <= 0 || to_ms == from_ms {
@@ -171,19 +145,14 @@ impl Admin {
         let list = list.map(|(_, list)| ("price list", list.source.clone()));
         let files = [("policy", policy.source.clone())].into_iter().chain(list);
         // Parse only the files that might name a time zone.
-        let files: Vec<_> = files
-            .filter(|(_, source)| source.to_ascii_lowercase().contains("zone"))
-            .collect();
+        let files: Vec<_> = files.filter(|(_, source)| source.to_ascii_lowercase().contains("zone")).collect();
         if files.is_empty() {
             return Ok(Vec::new());
         }
         let zones = self.parse(event_id, move || {
-            let zones = files.iter().filter_map(|(file, source)| {
-                Some((
-                    *file,
-                    Zone::find(&onsale_prices::policy::named_zone(source)?)?,
-                ))
-            });
+            let zones = files
+                .iter()
+                .filter_map(|(file, source)| Some((*file, Zone::find(&onsale_prices::policy::named_zone(source)?)?)));
             zones.collect::<Vec<_>>()
         });
         let (zones, mut entry) = (zones.await?, self.event_entry(event_id)?);
@@ -200,9 +169,7 @@ impl Admin {
         }
         let event_zone = self.zone(event_id);
         let at_ms = entry.starts_at_ms.max(self.now_ms() as i64);
-        let others = zones
-            .iter()
-            .filter(|(_, zone)| zone.local(at_ms) != event_zone.local(at_ms));
+        let others = zones.iter().filter(|(_, zone)| zone.local(at_ms) != event_zone.local(at_ms));
         Ok(Vec::from_iter(others.map(|(file, zone)| {
             format!(
                 "the {file} uses the time zone {}, but buyers see the event's times in {}. Change one of them",

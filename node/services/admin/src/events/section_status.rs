@@ -32,23 +32,12 @@ impl Admin {
         let replica = self.fresh_replica(event_id).await?;
         let map = self.seat_names(&replica).await?;
         let sections = request.indices(&map)?;
-        let (status, keeps_passes, named) = (
-            SectionStatus::from(request.status),
-            request.keep_passes,
-            sections.clone(),
-        );
+        let (status, keeps_passes, named) =
+            (SectionStatus::from(request.status), request.keep_passes, sections.clone());
         let read = self.read(&replica, move |sale, _| {
-            let currency = sale
-                .price_list()
-                .map(|(_, it)| (it.list.currency.clone(), it.list.decimals));
-            let is_final = named
-                .iter()
-                .all(|it| sale.section_status(*it) == SectionStatus::Cancelled);
-            (
-                sale.preview_section_status(&named, status, keeps_passes),
-                currency,
-                is_final,
-            )
+            let currency = sale.price_list().map(|(_, it)| (it.list.currency.clone(), it.list.decimals));
+            let is_final = named.iter().all(|it| sale.section_status(*it) == SectionStatus::Cancelled);
+            (sale.preview_section_status(&named, status, keeps_passes), currency, is_final)
         });
         let (preview, currency, is_final) = read.await?;
         let preview = preview.map_err(Problem::rejected)?;
@@ -58,17 +47,12 @@ impl Admin {
             )
             .into());
         }
-        let passes = preview
-            .changed
-            .keys()
-            .filter(|it| sections.binary_search(it).is_err());
+        let passes = preview.changed.keys().filter(|it| sections.binary_search(it).is_err());
         let (currency, decimals) = currency.unwrap_or_default();
         let change = SectionStatusChange {
             applied: !request.preview,
             sections: preview.changed.keys().copied().collect(),
-            passes: passes
-                .filter_map(|it| Some(map.sections.get(usize::from(*it))?.name.clone()))
-                .collect(),
+            passes: passes.filter_map(|it| Some(map.sections.get(usize::from(*it))?.name.clone())).collect(),
             orders: preview.orders.len(),
             tickets: preview.orders.iter().map(|it| u64::from(it.tickets)).sum(),
             holds: preview.holds.len(),
@@ -77,16 +61,7 @@ impl Admin {
             currency,
         };
         if change.applied {
-            self.run_service(
-                event_id,
-                key,
-                Service::SetSectionStatus {
-                    sections,
-                    status,
-                    keeps_passes,
-                },
-            )
-            .await?;
+            self.run_service(event_id, key, Service::SetSectionStatus { sections, status, keeps_passes }).await?;
         }
         Ok(change)
     }

@@ -27,24 +27,12 @@ impl Admin {
         let (event, map) = (self.event_entry(event_id)?, self.map());
         let rule = SellerRule::new(Arc::clone(&map), self.now_ms());
         self.query(event_id, move |sale, _| {
-            let currency = sale
-                .price_list()
-                .and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
+            let currency = sale.price_list().and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
             let view = |partner: &Partner| {
-                let (seller, channel) = (
-                    sale.policy().seller(PartnerId(partner.id)),
-                    ChannelId(partner.channel),
-                );
-                let quota = sale
-                    .rules()
-                    .channels
-                    .iter()
-                    .find(|it| it.channel == channel);
-                let is_series = map
-                    .grants(&event, partner.id)
-                    .filter(|it| !it.is_withdrawn)
-                    .map(|it| it.is_series)
-                    .max();
+                let (seller, channel) = (sale.policy().seller(PartnerId(partner.id)), ChannelId(partner.channel));
+                let quota = sale.rules().channels.iter().find(|it| it.channel == channel);
+                let is_series =
+                    map.grants(&event, partner.id).filter(|it| !it.is_withdrawn).map(|it| it.is_series).max();
                 let fixed = seller.filter(|it| it.per_ticket > 0).zip(currency.as_ref());
                 EventSeller {
                     partner_id: partner.id,
@@ -59,9 +47,10 @@ impl Admin {
                     per_ticket: fixed.map(|(it, currency)| currency.format_amount(it.per_ticket)),
                 }
             };
-            let known = map.partners.values().filter(|it| {
-                map.sellers.is_known_to(&event.organiser, it.id) && !rule.is_built_in(it.id)
-            });
+            let known = map
+                .partners
+                .values()
+                .filter(|it| map.sellers.is_known_to(&event.organiser, it.id) && !rule.is_built_in(it.id));
             EventSellers {
                 invited_only: map.sellers.restricted.contains(&event_id),
                 sellers: known.map(view).collect(),
@@ -70,33 +59,19 @@ impl Admin {
         .await
     }
 
-    pub async fn restrict_sellers(
-        &self,
-        event_id: u64,
-        is_series: bool,
-        is_restricted: bool,
-    ) -> Answer<()> {
+    pub async fn restrict_sellers(&self, event_id: u64, is_series: bool, is_restricted: bool) -> Answer<()> {
         if !is_restricted {
             self.require_owner()?;
         }
         let organiser = self.event_entry(event_id)?.organiser;
         let event_ids = self.dates_in_scope(event_id, &organiser, is_series);
-        self.change_sellers(
-            &organiser,
-            0,
-            Action::Restrict(RestrictEvents {
-                event_ids,
-                is_restricted,
-            }),
-        )
-        .await
+        self.change_sellers(&organiser, 0, Action::Restrict(RestrictEvents { event_ids, is_restricted })).await
     }
 
     /// Admits only invited partners to a new event.
     pub async fn restrict_new_event(&self, event_id: u64) -> Answer<()> {
         // The creation has its own audit record.
-        onsale_cluster::author::scope(None, Box::pin(self.restrict_sellers(event_id, false, true)))
-            .await
+        onsale_cluster::author::scope(None, Box::pin(self.restrict_sellers(event_id, false, true))).await
     }
 
     /// The invitation comes last, so that the partner never sells without its allotment and commission.
@@ -112,8 +87,7 @@ impl Admin {
         let (organiser, partner) = (self.event_entry(event_id)?.organiser, edit.partner_id);
         let dates = self.dates_in_scope(event_id, &organiser, is_series);
         if dates.len() > 1 {
-            self.edit_dates(caller, (event_id, dates), key, json!({ "seller": edit }))
-                .await?;
+            self.edit_dates(caller, (event_id, dates), key, json!({ "seller": edit })).await?;
         } else {
             Box::pin(self.set_seller_terms(caller, event_id, key, edit)).await?;
         }
@@ -122,17 +96,11 @@ impl Admin {
         if !is_series && self.is_invited(event_id, partner, true)? {
             return Ok(());
         }
-        self.change_sellers(&organiser, partner, Action::Grant(grant))
-            .await
+        self.change_sellers(&organiser, partner, Action::Grant(grant)).await
     }
 
     /// Withdraws an invitation. The terms stay, because they apply to the partner's open holds.
-    pub async fn withdraw_seller(
-        &self,
-        event_id: u64,
-        is_series: bool,
-        partner: u32,
-    ) -> Answer<()> {
+    pub async fn withdraw_seller(&self, event_id: u64, is_series: bool, partner: u32) -> Answer<()> {
         let organiser = self.event_entry(event_id)?.organiser;
         if !is_series && self.is_invited(event_id, partner, true)? {
             return Err(Problem::bad_request(message!("agents.series")).into());
@@ -142,12 +110,8 @@ impl Admin {
         scopes.push((event_id, true));
         for (date, is_series) in scopes {
             if self.is_invited(date, partner, is_series)? {
-                let grant = AgentGrant {
-                    is_withdrawn: true,
-                    ..self.grant_for(date, is_series)
-                };
-                self.change_sellers(&organiser, partner, Action::Grant(grant))
-                    .await?;
+                let grant = AgentGrant { is_withdrawn: true, ..self.grant_for(date, is_series) };
+                self.change_sellers(&organiser, partner, Action::Grant(grant)).await?;
             }
         }
         Ok(())
@@ -163,11 +127,8 @@ impl Admin {
     ) -> Answer<bool> {
         let (id, terms) = (edit.partner_id, edit.terms);
         let has_commission = terms.percent.is_some() || terms.per_ticket.is_some();
-        if (terms.keep_allotment && terms.allotment.is_some())
-            || (terms.keep_commission && has_commission)
-        {
-            let reason =
-                "an allotment or a commission cannot be both set and kept. Omit one of the two";
+        if (terms.keep_allotment && terms.allotment.is_some()) || (terms.keep_commission && has_commission) {
+            let reason = "an allotment or a commission cannot be both set and kept. Omit one of the two";
             return Err(Problem::bad_request(reason).into());
         }
         self.leading_replica(event_id)?;
@@ -177,50 +138,29 @@ impl Admin {
             self.await_latest_map().await?;
         }
         let (map, organiser) = (self.map(), self.event_entry(event_id)?.organiser);
-        let partner = map
-            .partners
-            .get(&id)
-            .filter(|_| map.sellers.is_known_to(&organiser, id));
-        let channel = partner
-            .ok_or_else(|| map_change_failed(MapFailure::Rejected(MapRejection::UnknownPartner)))?
-            .channel;
+        let partner = map.partners.get(&id).filter(|_| map.sellers.is_known_to(&organiser, id));
+        let channel =
+            partner.ok_or_else(|| map_change_failed(MapFailure::Rejected(MapRejection::UnknownPartner)))?.channel;
         if SellerRule::new(self.map(), self.now_ms()).is_built_in(id) {
-            return Err(Problem::bad_request(
-                "the shop and the counter need no invitation. Choose another partner",
-            )
-            .into());
+            return Err(
+                Problem::bad_request("the shop and the counter need no invitation. Choose another partner").into()
+            );
         }
         let old = self.query(event_id, |sale, _| sale.rules().clone()).await?;
-        let rules = with_cap(
-            &old,
-            ChannelId(channel),
-            terms.allotment.unwrap_or(u32::MAX),
-        );
+        let rules = with_cap(&old, ChannelId(channel), terms.allotment.unwrap_or(u32::MAX));
         let sets_rules = !terms.keep_allotment && rules != old;
         let is_shared = channel == crate::commands::NO_CHANNEL.0
-            || map
-                .partners
-                .values()
-                .any(|it| it.channel == channel && it.id != id);
+            || map.partners.values().any(|it| it.channel == channel && it.id != id);
         if sets_rules && is_shared {
             return Err(Problem::bad_request(message!("agents.channel")).into());
         }
         // A point of sale may print tickets even where buyers get only rotating codes.
-        let kind = if map.sellers.owner(id).is_some() {
-            "point of sale"
-        } else {
-            "reseller"
-        };
+        let kind = if map.sellers.owner(id).is_some() { "point of sale" } else { "reseller" };
         let saved = self.saved_terms(event_id).await?;
-        let draft = self
-            .parse(event_id, move || {
-                saved.draft(&with_commission(&saved, id, kind, terms))
-            })
-            .await??;
+        let draft = self.parse(event_id, move || saved.draft(&with_commission(&saved, id, kind, terms))).await??;
         draft.check()?;
         if draft.sets_policy {
-            self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text)
-                .await?;
+            self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text).await?;
         }
         if sets_rules {
             self.set_rules(event_id, step(key, 0x30), rules).await?;
@@ -236,85 +176,45 @@ impl Admin {
         key: IdempotencyKey,
         edit: Value,
     ) -> Answer<()> {
-        let edits = vec![SeriesEdit {
-            events: Some(dates),
-            edit,
-        }];
+        let edits = vec![SeriesEdit { events: Some(dates), edit }];
         let task = SeriesTask::Edit(EditSeries { edits });
         let (_, rows) = Box::pin(self.change_series(caller, event_id, key, task)).await?;
-        if let Some(row) = rows
-            .into_iter()
-            .find(|it| !matches!(it.outcome, Changed | Unchanged))
-        {
+        if let Some(row) = rows.into_iter().find(|it| !matches!(it.outcome, Changed | Unchanged)) {
             let problem = row.error.unwrap_or_else(Problem::unknown_outcome);
-            return Err(problem
-                .with("event_id", row.event_id.unwrap_or(event_id))
-                .into());
+            return Err(problem.with("event_id", row.event_id.unwrap_or(event_id)).into());
         }
         Ok(())
     }
 
-    pub(crate) fn dates_in_scope(
-        &self,
-        event_id: u64,
-        organiser: &str,
-        is_series: bool,
-    ) -> Vec<u64> {
+    pub(crate) fn dates_in_scope(&self, event_id: u64, organiser: &str, is_series: bool) -> Vec<u64> {
         let map = self.map();
         let Some(series) = map.series_of(event_id).filter(|_| is_series) else {
             return vec![event_id];
         };
         let dates = map.series_members(series).map(|it| it.sale_id);
-        dates
-            .filter(|id| {
-                map.sales
-                    .get(id)
-                    .is_some_and(|it| it.organiser == organiser)
-            })
-            .collect()
+        dates.filter(|id| map.sales.get(id).is_some_and(|it| it.organiser == organiser)).collect()
     }
 
     fn grant_for(&self, event_id: u64, is_series: bool) -> AgentGrant {
-        let id = self
-            .map()
-            .series_of(event_id)
-            .filter(|_| is_series)
-            .unwrap_or(event_id);
-        AgentGrant {
-            id,
-            is_series,
-            is_withdrawn: false,
-        }
+        let id = self.map().series_of(event_id).filter(|_| is_series).unwrap_or(event_id);
+        AgentGrant { id, is_series, is_withdrawn: false }
     }
 
     fn is_invited(&self, event_id: u64, partner: u32, is_series: bool) -> Result<bool, Problem> {
         let (map, event) = (self.map(), self.event_entry(event_id)?);
-        Ok(map
-            .grants(&event, partner)
-            .any(|it| !it.is_withdrawn && it.is_series == is_series))
+        Ok(map.grants(&event, partner).any(|it| !it.is_withdrawn && it.is_series == is_series))
     }
 }
 
 fn with_cap(rules: &SaleRules, channel: ChannelId, cap: u32) -> SaleRules {
     let mut rules = rules.clone();
-    match rules
-        .channels
-        .binary_search_by_key(&channel, |it| it.channel)
-    {
+    match rules.channels.binary_search_by_key(&channel, |it| it.channel) {
         Ok(at) => {
             let quota = &mut rules.channels[at];
             (quota.floor, quota.cap) = (quota.floor.min(cap), cap);
         }
         Err(_) if cap == u32::MAX => {}
-        Err(at) => rules.channels.insert(
-            at,
-            ChannelRules {
-                channel,
-                floor: 0,
-                cap,
-                hold_ttl_ms: 0,
-            },
-        ),
+        Err(at) => rules.channels.insert(at, ChannelRules { channel, floor: 0, cap, hold_ttl_ms: 0 }),
     }
     rules
 }
@@ -327,11 +227,7 @@ fn with_commission(saved: &Saved, partner: u32, kind: &str, terms: SellerTerms) 
         Some(Value::Array(rows)) => rows,
         single => Vec::from_iter(single),
     };
-    let listed = saved
-        .policy
-        .sellers
-        .iter()
-        .position(|it| it.partner.0 == partner);
+    let listed = saved.policy.sellers.iter().position(|it| it.partner.0 == partner);
     let at = listed.unwrap_or_else(|| {
         rows.push(json!({ "partner": partner.to_string(), "kind": kind }));
         rows.len() - 1
@@ -348,11 +244,7 @@ fn with_commission(saved: &Saved, partner: u32, kind: &str, terms: SellerTerms) 
     }
     values.insert("sellers".into(), rows.into());
     ChangeTerms {
-        policy: Some(FileEdit {
-            base: file.text,
-            text: None,
-            values: Some(values),
-        }),
+        policy: Some(FileEdit { base: file.text, text: None, values: Some(values) }),
         ..ChangeTerms::default()
     }
 }

@@ -44,21 +44,14 @@ impl Admin {
         let (entry, map) = (self.event_entry(event_id)?, self.map());
         let series_id = map.series_of(event_id);
         let mut sales = match series_id {
-            Some(id) => map
-                .series_members(id)
-                .filter_map(|member| map.sales.get(&member.sale_id))
-                .collect(),
+            Some(id) => map.series_members(id).filter_map(|member| map.sales.get(&member.sale_id)).collect(),
             None => vec![&entry],
         };
         sales.retain(|sale| caller.can_access(&sale.organiser));
         sales.sort_by_key(|sale| (sale.starts_at_ms, sale.sale_id));
         Ok(Series {
             series_id,
-            unfinished: sales
-                .iter()
-                .map(|sale| sale.sale_id)
-                .filter(|id| self.require_set_up(*id).is_err())
-                .collect(),
+            unfinished: sales.iter().map(|sale| sale.sale_id).filter(|id| self.require_set_up(*id).is_err()).collect(),
             events: sales.into_iter().map(|sale| self.view(sale)).collect(),
         })
     }
@@ -79,32 +72,21 @@ impl Admin {
             let reason = "nothing to change: specify prices, policy, published or state";
             return Err(Problem::bad_request(reason).into());
         }
-        let (series_id, events) = (
-            self.series_id(event_id)?,
-            self.series(caller, event_id)?.events,
-        );
+        let (series_id, events) = (self.series_id(event_id)?, self.series(caller, event_id)?.events);
         Ok((series_id, change.only.select(events, &self.zone(event_id))?))
     }
 
     fn series_id(&self, event_id: u64) -> Answer<u64> {
         let label = self.performance(event_id)?.label();
-        let reason =
-            format!("{label} is not part of a series. Create one with `onsale ctl series create`");
-        Ok(self
-            .map()
-            .series_of(event_id)
-            .ok_or_else(|| Problem::bad_request(reason))?)
+        let reason = format!("{label} is not part of a series. Create one with `onsale ctl series create`");
+        Ok(self.map().series_of(event_id).ok_or_else(|| Problem::bad_request(reason))?)
     }
 
     /// Returns the created performances of a series that belong to one organiser, earliest first.
     fn dates_of(&self, organiser: &str, series_id: u64) -> Vec<u64> {
         let map = self.map();
-        let sales = map
-            .series_members(series_id)
-            .filter_map(|it| map.sales.get(&it.sale_id));
-        let mut sales = Vec::from_iter(
-            sales.filter(|it| it.organiser == organiser && it.state != SaleState::Reserved),
-        );
+        let sales = map.series_members(series_id).filter_map(|it| map.sales.get(&it.sale_id));
+        let mut sales = Vec::from_iter(sales.filter(|it| it.organiser == organiser && it.state != SaleState::Reserved));
         sales.sort_by_key(|it| (it.starts_at_ms, it.sale_id));
         sales.iter().map(|it| it.sale_id).collect()
     }
@@ -112,9 +94,7 @@ impl Admin {
     /// Returns an idempotency key for one attempt. As in a UUIDv7, the top 48 bits are the time.
     fn attempt_key(&self) -> Result<IdempotencyKey, Problem> {
         let nonce = u64::from_le_bytes(random().map_err(internal)?);
-        Ok(IdempotencyKey(
-            u128::from(self.confirmed_ms()) << 80 | u128::from(nonce),
-        ))
+        Ok(IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(nonce)))
     }
 
     async fn apply_change(
@@ -144,8 +124,7 @@ impl Admin {
         if let Some(policy) = change.policy.clone()
             && self.require_set_up(event_id).is_ok()
         {
-            self.check_policy_date(event_id, written_for, policy)
-                .await?;
+            self.check_policy_date(event_id, written_for, policy).await?;
         }
         let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
         // An identical file is still set again if the stored list uses the price calculation of an earlier release.
@@ -159,15 +138,10 @@ impl Admin {
             notes = applied.await?.warnings;
             is_changed = true;
         }
-        let shared = if change.prices.is_some() {
-            Box::pin(self.share_saved_codes(event_id)).await?
-        } else {
-            Vec::new()
-        };
+        let shared =
+            if change.prices.is_some() { Box::pin(self.share_saved_codes(event_id)).await? } else { Vec::new() };
         if let Some(text) = policy.filter(|text| old_policy.source != *text) {
-            let mut applied = self
-                .set_policy(caller, event_id, step(key, 0x20), text.as_bytes())
-                .await;
+            let mut applied = self.set_policy(caller, event_id, step(key, 0x20), text.as_bytes()).await;
             if let Err(Refusal::Problem(problem)) = &mut applied
                 && change.prices.is_some()
             {
@@ -209,12 +183,7 @@ impl Admin {
 
     /// Refuses a policy whose entry times are for another date. They would be shifted to the wrong day for every
     /// performance.
-    async fn check_policy_date(
-        &self,
-        event_id: u64,
-        event: &Performance,
-        policy: String,
-    ) -> Answer<()> {
+    async fn check_policy_date(&self, event_id: u64, event: &Performance, policy: String) -> Answer<()> {
         let Some(start_ms) = event.starts_at_ms else {
             return Ok(());
         };
@@ -256,8 +225,7 @@ impl Admin {
             let shifted = |at_ms| zone.local(zone.shift(at_ms, from_ms, to_ms)).to_string();
             // With fixed sale dates, only the entry times move. Otherwise every date in both files does.
             if is_fixed {
-                let policy =
-                    policy.map(|it| onsale_prices::policy::shift(&it, timestamp::parse, shifted));
+                let policy = policy.map(|it| onsale_prices::policy::shift(&it, timestamp::parse, shifted));
                 return (list, policy);
             }
             let all = |text: String| onsale_prices::dates::shift(&text, timestamp::parse, shifted);
@@ -273,12 +241,7 @@ impl Admin {
         if is_published == published {
             return Ok(false);
         }
-        let put = PutListing {
-            sale_id,
-            is_draft: !published,
-            zone: String::new(),
-            ..PutListing::clone(&listing)
-        };
+        let put = PutListing { sale_id, is_draft: !published, zone: String::new(), ..PutListing::clone(&listing) };
         self.put_listing(put).await?;
         Ok(true)
     }
@@ -289,7 +252,8 @@ impl Admin {
         let member = map.series.get(&event_id);
         // The idempotency key of a performance's creation is stored until its last step, which clears it.
         if member.is_some_and(|member| !member.creation_key.is_empty()) {
-            let reason = "the creation of this performance was interrupted. Repeat `onsale ctl series create` to finish it";
+            let reason =
+                "the creation of this performance was interrupted. Repeat `onsale ctl series create` to finish it";
             return Err(Problem::new(Reason::Conflict, reason).with("event_id", event_id));
         }
         Ok(())
@@ -297,31 +261,18 @@ impl Admin {
 }
 
 /// Returns the command that brings a sale to a state, `None` if it is there already, or why it is left alone.
-fn transition(
-    sale: &Sale,
-    now_ms: u64,
-    state: SeriesState,
-) -> Result<Option<Command<'static>>, Message> {
+fn transition(sale: &Sale, now_ms: u64, state: SeriesState) -> Result<Option<Command<'static>>, Message> {
     match (state, sale.phase()) {
         (SeriesState::Closed, phase) => Ok((phase != Phase::Closed).then_some(Command::CloseSale)),
         _ if sale.phase_at(now_ms) == Phase::Closed => Err("the sale is closed".into()),
         (SeriesState::Paused, Phase::Open) => Ok(Some(Command::PauseSale)),
-        (SeriesState::Paused, Phase::Announced)
-            if sale.sale_opens_ms().is_some() || sale.room().is_some() =>
-        {
-            Err(
-                "the sale will still open by itself: change its sale_opens_at or its waiting room"
-                    .into(),
-            )
+        (SeriesState::Paused, Phase::Announced) if sale.sale_opens_ms().is_some() || sale.room().is_some() => {
+            Err("the sale will still open by itself: change its sale_opens_at or its waiting room".into())
         }
         (SeriesState::Paused, Phase::Announced) => Err("the sale has not opened yet".into()),
         (SeriesState::Open, Phase::Paused) => Ok(Some(Command::ResumeSale)),
-        (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => {
-            Err(onsale_units::message!("setup.window"))
-        }
-        (SeriesState::Open, Phase::Announced) if sale.room().is_some() => {
-            Err(onsale_units::message!("setup.queue"))
-        }
+        (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => Err(onsale_units::message!("setup.window")),
+        (SeriesState::Open, Phase::Announced) if sale.room().is_some() => Err(onsale_units::message!("setup.queue")),
         (SeriesState::Open, Phase::Announced) => Ok(Some(Command::OpenSale)),
         _ => Ok(None),
     }

@@ -21,10 +21,7 @@ use onsale_units::{Message, message};
 use crate::Admin;
 use crate::commands::step;
 
-const ALL_OFFERS: ListOffers = ListOffers {
-    series: None,
-    with_members: false,
-};
+const ALL_OFFERS: ListOffers = ListOffers { series: None, with_members: false };
 
 impl Admin {
     /// Lists the offers that cover an event, with their total use.
@@ -32,10 +29,7 @@ impl Admin {
         let offers = self.offers_with_members(event_id).await?;
         let test_mode = self.event_entry(event_id)?.test_mode;
         Ok(SharedOffers {
-            offers: offers
-                .into_iter()
-                .map(|offer| view(offer, test_mode))
-                .collect(),
+            offers: offers.into_iter().map(|offer| view(offer, test_mode)).collect(),
             warnings: Vec::new(),
         })
     }
@@ -54,10 +48,7 @@ impl Admin {
         } else {
             self.start_sharing(caller, event_id, key, &request).await?
         };
-        Ok(SharedOffers {
-            warnings,
-            ..self.shared_offers(event_id).await?
-        })
+        Ok(SharedOffers { warnings, ..self.shared_offers(event_id).await? })
     }
 
     async fn start_sharing(
@@ -79,11 +70,7 @@ impl Admin {
         let mut terms = old.map_or(&own, |it| &it.terms).clone();
         terms.series = (request.scope == CodeScope::Series).then_some(series);
         request.set_limits(&mut terms, own.currency.clone())?;
-        if overview
-            .offers
-            .iter()
-            .any(|it| Some(it.id) != offer && it.terms.overlaps(&terms))
-        {
+        if overview.offers.iter().any(|it| Some(it.id) != offer && it.terms.overlaps(&terms)) {
             return Err(conflict(message!("shared.overlap", target.id)).into());
         }
         let codes = locked.added.0.get(target).cloned().unwrap_or_default();
@@ -101,16 +88,14 @@ impl Admin {
 
         self.update_offer_events(&organiser, &overview).await?;
         if old.is_none_or(|old| old.terms != terms) {
-            self.run_for_organiser(&organiser, key, Service::ShareOffer { offer, terms })
-                .await?;
+            self.run_for_organiser(&organiser, key, Service::ShareOffer { offer, terms }).await?;
         }
         self.await_offers(event_id, None).await?;
         // The event's generated and imported codes now belong to the offer.
         if !codes.is_empty()
             && let Some(offer) = self.owner_of_codes(event_id, target).await?
         {
-            self.change_shared_codes(event_id, step(key, 1), offer, codes, Some(Vec::new()))
-                .await?;
+            self.change_shared_codes(event_id, step(key, 1), offer, codes, Some(Vec::new())).await?;
         }
         Ok(warnings)
     }
@@ -134,10 +119,7 @@ impl Admin {
         offers.retain(|it| it.terms.target.kind == kind && it.terms.covers(series));
         let Some(at) = find(offers.iter().map(|it| it.terms.target.id.as_str()), typed) else {
             // It is not shared, but a mistyped name is still an error.
-            return self
-                .lock_target_codes(caller, event_id, (kind, typed))
-                .await
-                .map(drop);
+            return self.lock_target_codes(caller, event_id, (kind, typed)).await.map(drop);
         };
         let (offer, target) = (offers[at].id, offers[at].terms.target.clone());
         let _guard = self.lock_codes(caller, event_id, &target.id).await?;
@@ -145,34 +127,24 @@ impl Admin {
             self.check_unused(event_id, offer).await?;
         }
         // Generated and imported codes stay valid in one event, so that they are neither lost nor multiplied.
-        let codes = self
-            .query_organiser(&organiser, &GetOfferCodes { offer })
-            .await?;
+        let codes = self.query_organiser(&organiser, &GetOfferCodes { offer }).await?;
         let prices = self.query(event_id, |sale, _| sale.price_list()).await?;
         if !codes.is_empty() {
             if prices.is_none_or(|(_, it)| target.audience_in(&it.list).is_none()) {
                 return Err(conflict(message!("shared.codes", target.id)).into());
             }
             let codes = Arc::unwrap_or_clone(codes);
-            self.run_service(event_id, step(key, 2), Service::AddCodes { target, codes })
-                .await?;
+            self.run_service(event_id, step(key, 2), Service::AddCodes { target, codes }).await?;
         }
-        self.run_for_organiser(&organiser, key, Service::EndOffer { offer })
-            .await?;
+        self.run_for_organiser(&organiser, key, Service::EndOffer { offer }).await?;
         self.await_offer_end(event_id, offer).await
     }
 
     /// Returns the offer that keeps a target's generated and imported codes, or `None` if the event does.
-    pub(crate) async fn owner_of_codes(
-        &self,
-        event_id: u64,
-        target: &Target,
-    ) -> Answer<Option<Serial>> {
+    pub(crate) async fn owner_of_codes(&self, event_id: u64, target: &Target) -> Answer<Option<Serial>> {
         let target = target.clone();
         let read = self.query(event_id, move |sale, _| {
-            let (_, offer, _) = sale
-                .shared_offers()
-                .find(|(.., terms)| terms.target == target)?;
+            let (_, offer, _) = sale.shared_offers().find(|(.., terms)| terms.target == target)?;
             sale.takes_shared_codes(&target).then_some(offer)
         });
         read.await
@@ -188,22 +160,13 @@ impl Admin {
         remove: Option<Vec<String>>,
     ) -> Answer<()> {
         let (organiser, _) = self.offer_scope(event_id)?;
-        self.run_for_organiser(
-            &organiser,
-            key,
-            Service::ChangeOfferCodes { offer, add, remove },
-        )
-        .await?;
+        self.run_for_organiser(&organiser, key, Service::ChangeOfferCodes { offer, add, remove }).await?;
         self.await_offers(event_id, None).await
     }
 }
 
 fn limits(terms: &Terms) -> [Option<i64>; 3] {
-    [
-        terms.uses.map(i64::from),
-        terms.uses_per_code.map(i64::from),
-        terms.budget,
-    ]
+    [terms.uses.map(i64::from), terms.uses_per_code.map(i64::from), terms.budget]
 }
 
 /// Warns if this event cannot use all that is shared.
@@ -219,23 +182,11 @@ fn own_limit_warnings(own: &Terms, shared: &Terms) -> Vec<Message> {
 }
 
 fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
-    let Terms {
-        target,
-        series,
-        uses,
-        uses_per_code,
-        budget,
-        currency: (currency, decimals),
-    } = offer.terms;
-    let members = offer
-        .members
-        .iter()
-        .filter(|it| it.is_test == test_mode && (it.uses > 0 || it.is_offered && !it.has_left));
-    let events = Vec::from_iter(members.map(|it| SharedOfferUse {
-        event_id: it.event.0,
-        used: it.uses,
-        discount: it.discount,
-    }));
+    let Terms { target, series, uses, uses_per_code, budget, currency: (currency, decimals) } = offer.terms;
+    let members =
+        offer.members.iter().filter(|it| it.is_test == test_mode && (it.uses > 0 || it.is_offered && !it.has_left));
+    let events =
+        Vec::from_iter(members.map(|it| SharedOfferUse { event_id: it.event.0, used: it.uses, discount: it.discount }));
     let id = |kind| (target.kind == kind).then(|| target.id.clone());
     SharedOffer {
         rule: id(TargetKind::Rule),
@@ -249,10 +200,7 @@ fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
         codes: offer.codes,
         test_mode,
         used: events.iter().map(|it| it.used).sum(),
-        discount: events
-            .iter()
-            .map(|it| it.discount)
-            .fold(0, i64::saturating_add),
+        discount: events.iter().map(|it| it.discount).fold(0, i64::saturating_add),
         events,
         waiting_for: offer.unconfirmed.iter().map(|event| event.0).collect(),
     }

@@ -67,55 +67,31 @@ struct SlotDay {
     status: &'static str,
 }
 
-pub async fn list(
-    admin: &Admin,
-    caller: &Operator,
-    event_id: u64,
-    query: SlotQuery,
-) -> Answer<SlotList> {
+pub async fn list(admin: &Admin, caller: &Operator, event_id: u64, query: SlotQuery) -> Answer<SlotList> {
     let day = query.day.as_deref().map(read_day).transpose()?;
     let (replica, zone) = (admin.replica(event_id)?, admin.zone(event_id));
     let (map, channel) = (admin.seat_names(&replica).await?, Some(seller(caller).1));
     let read = admin.read(&replica, move |sale, now_ms| {
-        let calendar = Calendar {
-            sale,
-            slots: sale.slots(),
-            zone: &zone,
-            channel,
-            now_ms,
-        };
+        let calendar = Calendar { sale, slots: sale.slots(), zone: &zone, channel, now_ms };
         let Some(last) = sale.slots().last() else {
             return SlotList::default();
         };
         let upcoming = sale.upcoming_slots(now_ms);
-        let (started, later) =
-            upcoming.split_at(upcoming.partition_point(|it| it.starts_ms <= now_ms));
+        let (started, later) = upcoming.split_at(upcoming.partition_point(|it| it.starts_ms <= now_ms));
         let started = started.chunk_by(|a, b| a.starts_ms == b.starts_ms).rev();
-        let current = started
-            .chain([later])
-            .find_map(|slots| calendar.first_with_tickets(slots));
-        let day =
-            day.unwrap_or_else(|| calendar.day_of(current.or(upcoming.first()).unwrap_or(last)));
+        let current = started.chain([later]).find_map(|slots| calendar.first_with_tickets(slots));
+        let day = day.unwrap_or_else(|| calendar.day_of(current.or(upcoming.first()).unwrap_or(last)));
         let mut list = SlotList {
             day: Some(day.to_string()),
             today: zone.civil(now_ms as i64).date().to_string(),
             last_day: calendar.day_of(last).to_string(),
             current: current.map(|slot| slot.section),
-            slots: Vec::from_iter(
-                calendar.split(day, day)[1]
-                    .iter()
-                    .filter_map(|slot| row(&calendar, &map, slot)),
-            ),
+            slots: Vec::from_iter(calendar.split(day, day)[1].iter().filter_map(|slot| row(&calendar, &map, slot))),
             ..SlotList::default()
         };
         if query.calendar {
             let [_, month, _] = calendar.split(day.first_of_month(), day.last_of_month());
-            list.days.extend(
-                calendar
-                    .days(month)
-                    .into_iter()
-                    .map(|(day, slots)| totals(sale, day, slots)),
-            );
+            list.days.extend(calendar.days(month).into_iter().map(|(day, slots)| totals(sale, day, slots)));
             list.hours = usual_hours(sale, &map);
         }
         list
@@ -125,9 +101,7 @@ pub async fn list(
 
 fn row(calendar: &Calendar<'_>, map: &SeatMap, slot: &Slot) -> Option<SlotRow> {
     let (sale, section) = (calendar.sale, map.sections.get(usize::from(slot.section))?);
-    let stock = sale
-        .availability_of(&[slot.section], calendar.channel, calendar.now_ms)
-        .pop()?;
+    let stock = sale.availability_of(&[slot.section], calendar.channel, calendar.now_ms).pop()?;
     let [free, held, sold] = sale.slot_tally(slot.section);
     let seat = section.rows.iter().find_map(|row| row.seats.first());
     Some(SlotRow {
@@ -136,11 +110,7 @@ fn row(calendar: &Calendar<'_>, map: &SeatMap, slot: &Slot) -> Option<SlotRow> {
         name: section.name.clone(),
         category: seat.map_or(section.category, |seat| seat.category),
         has_seats: seat.is_some(),
-        time: calendar
-            .zone
-            .civil(slot.starts_ms as i64)
-            .strftime("%H:%M")
-            .to_string(),
+        time: calendar.zone.civil(slot.starts_ms as i64).strftime("%H:%M").to_string(),
         starts_at_ms: slot.starts_ms,
         capacity: free + held + sold,
         held,
@@ -161,10 +131,5 @@ fn totals(sale: &Sale, day: Date, slots: &[Slot]) -> SlotDay {
             status = sale.section_status(slot.section);
         }
     }
-    SlotDay {
-        day: day.to_string(),
-        capacity,
-        sold,
-        status: status_name(status),
-    }
+    SlotDay { day: day.to_string(), capacity, sold, status: status_name(status) }
 }

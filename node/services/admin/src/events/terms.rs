@@ -5,9 +5,7 @@ use std::sync::Arc;
 use onsale_api::operation::{Answer, EventChange, Operator};
 use onsale_api::performance::Details;
 use onsale_api::problem::Problem;
-use onsale_api::terms::{
-    ChangeTerms, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved,
-};
+use onsale_api::terms::{ChangeTerms, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved};
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_units::Message;
@@ -21,42 +19,26 @@ impl Admin {
         Ok(self.parse(event_id, move || saved.terms()).await?)
     }
 
-    pub async fn preview_terms(
-        &self,
-        event_id: u64,
-        mut change: ChangeTerms,
-    ) -> Answer<TermsPreview> {
+    pub async fn preview_terms(&self, event_id: u64, mut change: ChangeTerms) -> Answer<TermsPreview> {
         let (saved, now_ms) = (self.saved_terms(event_id).await?, self.now_ms());
         // A preview shows the caller's edits, even if they conflict with what was saved in the meantime.
         change.on_conflict = Some(OnConflict::Replace);
         let prepare = move || {
             let draft = saved.draft(&change)?;
-            let example =
-                draft.prepare_example(&saved, &change.example.unwrap_or_default(), now_ms);
+            let example = draft.prepare_example(&saved, &change.example.unwrap_or_default(), now_ms);
             Ok::<_, Problem>((example, draft))
         };
         let (example, draft) = self.parse(event_id, prepare).await??;
         let replica = self.replica(event_id)?;
-        let examples = self.read(&replica, move |sale, _| {
-            example.map(|example| example.finish(Some(sale)))
-        });
-        Ok(TermsPreview {
-            examples: examples.await?,
-            prices: draft.prices,
-            policy: draft.policy,
-            errors: draft.errors,
-        })
+        let examples = self.read(&replica, move |sale, _| example.map(|example| example.finish(Some(sale))));
+        Ok(TermsPreview { examples: examples.await?, prices: draft.prices, policy: draft.policy, errors: draft.errors })
     }
 
     pub async fn check_terms(&self, event_id: u64, change: ChangeTerms) -> Answer<TermsCheck> {
         let saved = self.saved_terms(event_id).await?;
         let cancelled = saved.is_cancelled;
         let draft = self.parse(event_id, move || saved.draft(&change)).await??;
-        Ok(TermsCheck {
-            errors: draft.errors,
-            conflicts: draft.conflicts,
-            cancelled,
-        })
+        Ok(TermsCheck { errors: draft.errors, conflicts: draft.conflicts, cancelled })
     }
 
     /// Merges edits with the saved terms. It writes only what differs, so a request can be repeated under any key.
@@ -77,8 +59,7 @@ impl Admin {
             self.require_created(event_id).await?;
         }
         if draft.sets_prices && draft.sets_policy {
-            self.check_destinations(event_id, &draft.parsed_policy)
-                .await?;
+            self.check_destinations(event_id, &draft.parsed_policy).await?;
         }
         let previous = self.file_warnings(event_id).await.unwrap_or_default();
         // Each write reports the warnings of both the prices and the policy, so keep only the last write's. `step`
@@ -94,17 +75,11 @@ impl Admin {
         }
         // The window comes last, because it may open the sale at once.
         if sets_window {
-            let change = EventChange {
-                details: draft.window,
-                ..EventChange::default()
-            };
+            let change = EventChange { details: draft.window, ..EventChange::default() };
             let applied = self.change_locked(caller, event_id, key, change);
             warnings = Some(applied.await?.warnings);
         }
-        Ok(TermsSaved {
-            changed: warnings.is_some(),
-            warnings: new_warnings(warnings.unwrap_or_default(), &previous),
-        })
+        Ok(TermsSaved { changed: warnings.is_some(), warnings: new_warnings(warnings.unwrap_or_default(), &previous) })
     }
 
     pub(super) async fn saved_terms(&self, event_id: u64) -> Answer<Saved> {
@@ -136,9 +111,7 @@ impl Admin {
 /// Removes the warnings that already applied before the change, ignoring their line numbers.
 pub(super) fn new_warnings(mut warnings: Vec<Message>, previous: &[Message]) -> Vec<Message> {
     fn text(warning: &str) -> &str {
-        let parts = warning
-            .split_once(": ")
-            .filter(|(location, _)| location.contains(", line "));
+        let parts = warning.split_once(": ").filter(|(location, _)| location.contains(", line "));
         parts.map_or(warning, |(_, text)| text)
     }
     for old in previous {

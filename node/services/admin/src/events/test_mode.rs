@@ -17,9 +17,7 @@ impl Admin {
     pub async fn leave_test_mode(&self, event_id: u64) -> Answer<LeftTestMode> {
         self.require_created(event_id).await?;
         let _guard = self.event_locks.lock(event_id).await;
-        let read = self.query(event_id, |sale, _| {
-            (sale.rules().test_mode, sale.has_used_room())
-        });
+        let read = self.query(event_id, |sale, _| (sale.rules().test_mode, sale.has_used_room()));
         let (changed, has_used_room) = read.await?;
         let mut warnings = Vec::new();
         if changed {
@@ -29,8 +27,7 @@ impl Admin {
             let secret = random().map_err(failed)?;
             let nonce = u64::from_le_bytes(random().map_err(failed)?);
             let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(nonce));
-            self.run_service(event_id, key, Service::LeaveTestMode { secret })
-                .await?;
+            self.run_service(event_id, key, Service::LeaveTestMode { secret }).await?;
             if has_used_room {
                 warnings.push(onsale_units::message!("setup.room"));
             }
@@ -42,16 +39,12 @@ impl Admin {
     /// Copies the sale's mode to the map. The caller holds the event's lock.
     pub(crate) async fn sync_test_mode(&self, sale_id: u64) -> Answer<()> {
         let replica = self.replica(sale_id)?;
-        let local = replica.read_or_cached(
-            |sale, _| sale.rules().test_mode,
-            |note: &ArchiveSummary| Some(note.test_mode),
-        );
+        let local =
+            replica.read_or_cached(|sale, _| sale.rules().test_mode, |note: &ArchiveSummary| Some(note.test_mode));
         let local = local.await.map_err(|failure| self.read_failed(failure))?;
         if local != self.event_entry(sale_id)?.test_mode {
             // The local replica may be behind, so read again with a proof of leadership.
-            let test_mode = self
-                .query(sale_id, |sale, _| sale.rules().test_mode)
-                .await?;
+            let test_mode = self.query(sale_id, |sale, _| sale.rules().test_mode).await?;
             let change = Change::SetTestMode(SetTestMode { sale_id, test_mode });
             self.change_map(change).await?;
         }

@@ -44,19 +44,12 @@ impl Admin {
         let report = handle.room().await;
         let report = report.map_err(|failure| self.read_failed(failure))?;
         let report = report.ok_or_else(no_room)?;
-        let options = handle
-            .read(|sale| sale.after_sale_header().room_options.clone())
-            .await;
+        let options = handle.read(|sale| sale.after_sale_header().room_options.clone()).await;
         let options = options.map_err(|failure| self.read_failed(failure))?;
         Ok(view(event_id, &report, options, &handle))
     }
 
-    pub async fn open_room(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        room: NewRoom,
-    ) -> Answer<responses::Applied> {
+    pub async fn open_room(&self, event_id: u64, key: IdempotencyKey, room: NewRoom) -> Answer<responses::Applied> {
         self.event_entry(event_id)?;
         let error = room_error(&room, self.now_ms(), &self.zone(event_id));
         let plan = Plan {
@@ -81,10 +74,7 @@ impl Admin {
         room: NewRoom,
     ) -> Answer<responses::Applied> {
         self.open_room(event_id, key, room).await?;
-        let switch = QueueOptions {
-            high_demand: Some(true),
-            message: None,
-        };
+        let switch = QueueOptions { high_demand: Some(true), message: None };
         // The second command's key differs from the call's in its random bits only.
         let key = IdempotencyKey(key.0 ^ 0x1e37_79b9_7f4a_7c15);
         self.set_room_options(event_id, key, switch).await
@@ -138,14 +128,10 @@ impl Admin {
         self.event_entry(event_id)?;
         // Only high-demand mode needs a secret, from which it derives aliases. Zeros stand for none.
         let secret = match options.high_demand {
-            Some(true) => {
-                self.room_secret("onsale aliases of an event", event_id, key)
-                    .await?
-            }
+            Some(true) => self.room_secret("onsale aliases of an event", event_id, key).await?,
             _ => [0; 32],
         };
-        self.command(event_id, key, options.into_domain(secret)?)
-            .await
+        self.command(event_id, key, options.into_domain(secret)?).await
     }
 
     pub async fn move_room(
@@ -156,10 +142,7 @@ impl Admin {
         open_at_ms: u64,
     ) -> Answer<responses::Applied> {
         let error = times_error(lobby_at_ms, open_at_ms, self.now_ms(), &self.zone(event_id));
-        let command = Command::MoveRoom {
-            lobby_at_ms,
-            open_at_ms,
-        };
+        let command = Command::MoveRoom { lobby_at_ms, open_at_ms };
         explain_room(self.command(event_id, key, command).await, error)
     }
 
@@ -181,9 +164,7 @@ impl Admin {
         let published = published.map_err(|failure| self.read_failed(failure))?;
         let published = published.ok_or_else(no_room)?;
         let keys = self.router().pass_keys();
-        let key = keys
-            .last()
-            .ok_or_else(|| internal("cannot sign the evidence: there is no signing key"))?;
+        let key = keys.last().ok_or_else(|| internal("cannot sign the evidence: there is no signing key"))?;
         let mut file = Evidence::new(event_id, &published, key).to_bytes();
         file.push(b'\n');
         Ok(file.into())
@@ -196,33 +177,21 @@ impl Admin {
             public_key: hex::encode(key.public),
             made_at: timestamp::format(key.made_at_ms as i64),
         });
-        responses::PassKeyList {
-            keys: keys.collect(),
-        }
+        responses::PassKeyList { keys: keys.collect() }
     }
 
     /// Rotates the signing key. The new key is used once every node has it, and the previous one stays valid.
     pub async fn make_pass_key(&self) -> Answer<responses::PassKeyList> {
         let secret = random().map_err(internal)?;
         let key = PassKey::new(secret, self.parts.components.wall.confirmed_ms());
-        let put = StoredKey {
-            key_id: key.key_id,
-            secret: key.secret,
-            public: key.public,
-            made_at_ms: key.made_at_ms,
-        }
-        .to_proto();
+        let put = StoredKey { key_id: key.key_id, secret: key.secret, public: key.public, made_at_ms: key.made_at_ms }
+            .to_proto();
         self.change_map(Change::PutPassKey(put)).await?;
         Ok(self.list_pass_keys())
     }
 
     /// Sets or removes the key with which a partner's own tokens are verified for an event.
-    pub async fn put_trust(
-        &self,
-        event_id: u64,
-        partner_id: u32,
-        trust: Option<Trust>,
-    ) -> Answer<()> {
+    pub async fn put_trust(&self, event_id: u64, partner_id: u32, trust: Option<Trust>) -> Answer<()> {
         self.event_entry(event_id)?;
         let put = match trust {
             Some(Trust { key, purpose }) => {
@@ -239,17 +208,10 @@ impl Admin {
 
     /// Derives a room's shuffle seed. It is unpredictable, but the same for a retry.
     pub(crate) async fn seed(&self, event_id: u64, key: IdempotencyKey) -> Answer<Seed> {
-        self.room_secret("onsale lobby seed of an event", event_id, key)
-            .await
-            .map(Seed)
+        self.room_secret("onsale lobby seed of an event", event_id, key).await.map(Seed)
     }
 
-    async fn room_secret(
-        &self,
-        purpose: &str,
-        event_id: u64,
-        key: IdempotencyKey,
-    ) -> Answer<[u8; 32]> {
+    async fn room_secret(&self, purpose: &str, event_id: u64, key: IdempotencyKey) -> Answer<[u8; 32]> {
         if self.router().pass_keys().is_empty() {
             self.make_pass_key().await?;
         }
@@ -272,12 +234,7 @@ fn no_room() -> Problem {
     Problem::rejected(onsale_domain::rejection::Rejection::NoRoom)
 }
 
-fn view(
-    event_id: u64,
-    report: &RoomReport,
-    options: RoomOptions,
-    handle: &SaleHandle,
-) -> responses::Queue {
+fn view(event_id: u64, report: &RoomReport, options: RoomOptions, handle: &SaleHandle) -> responses::Queue {
     let RoomReport { room, plan, lanes } = report;
     let (counts, rates) = (room.census, handle.admission_rates());
     let per_s = |thousandths: u64| thousandths as f64 / 1000.0;
@@ -316,8 +273,7 @@ fn view(
         free: room.free.into(),
         held: room.held.into(),
         sold: room.sold.into(),
-        sell_out_in_s: (sold_per_s > 0.0)
-            .then(|| ((f64::from(room.free) + f64::from(room.held)) / sold_per_s) as u64),
+        sell_out_in_s: (sold_per_s > 0.0).then(|| ((f64::from(room.free) + f64::from(room.held)) / sold_per_s) as u64),
         pass_life_s: room.pass_ttl_ms / 1000,
         pass_tickets: room.pass_tickets,
         per_minute: plan.ceilings.per_minute,
@@ -325,20 +281,13 @@ fn view(
         hold_ms: plan.ceilings.hold_ms,
         high_demand: options.is_high_demand,
         message: options.message.into_iter().collect(),
-        lanes: lanes
-            .iter()
-            .map(|(rules, waiting)| lane(rules, *waiting))
-            .collect(),
+        lanes: lanes.iter().map(|(rules, waiting)| lane(rules, *waiting)).collect(),
     }
 }
 
 fn lane(rules: &LaneRules, waiting: u64) -> responses::QueueLaneView {
     responses::QueueLaneView {
-        rules: QueueLane {
-            channel: rules.channel.map(|channel| channel.0),
-            class: rules.class,
-            weight: rules.weight,
-        },
+        rules: QueueLane { channel: rules.channel.map(|channel| channel.0), class: rules.class, weight: rules.weight },
         waiting,
     }
 }

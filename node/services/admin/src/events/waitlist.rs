@@ -23,14 +23,7 @@ fn parties(sale: &Sale) -> impl Iterator<Item = (&VaultEntry, Wanted, Option<u64
         let Origin::Waitlist { party: tickets, .. } = contact.origin else {
             return None;
         };
-        Some((
-            contact,
-            Wanted {
-                tickets,
-                ..Wanted::default()
-            },
-            None,
-        ))
+        Some((contact, Wanted { tickets, ..Wanted::default() }, None))
     });
     reserving.chain(notified)
 }
@@ -38,24 +31,17 @@ fn parties(sale: &Sale) -> impl Iterator<Item = (&VaultEntry, Wanted, Option<u64
 impl Admin {
     pub async fn waiting_list(&self, caller: &Operator, event_id: u64) -> Answer<WaitingList> {
         // An outside seller sees only its own customers.
-        let seller = self
-            .confined_to(self.order_scope(caller), Some(event_id))
-            .await?;
+        let seller = self.confined_to(self.order_scope(caller), Some(event_id)).await?;
         let read = self.query(event_id, move |sale, _| {
-            let visible = || {
-                parties(sale).filter(|(contact, ..)| seller.is_none_or(|it| it == contact.partner))
-            };
+            let visible = || parties(sale).filter(|(contact, ..)| seller.is_none_or(|it| it == contact.partner));
             let list = WaitingList {
                 reserve_for_s: sale.options().waitlist_reserve_ms.map(|ms| ms / 1_000),
                 party_count: visible().count(),
-                ticket_count: visible()
-                    .map(|(_, wanted, _)| u64::from(wanted.tickets))
-                    .sum(),
+                ticket_count: visible().map(|(_, wanted, _)| u64::from(wanted.tickets)).sum(),
                 parties: Vec::new(),
             };
-            let first = visible()
-                .take(LISTED_MAX)
-                .map(|(contact, wanted, until_ms)| (contact.clone(), wanted, until_ms));
+            let first =
+                visible().take(LISTED_MAX).map(|(contact, wanted, until_ms)| (contact.clone(), wanted, until_ms));
             (list, Vec::from_iter(first))
         });
         let (mut list, first) = read.await?;
@@ -67,21 +53,11 @@ impl Admin {
         let decryptor = self.decryptor(event_id);
         let describe = move || -> Result<WaitingList, Problem> {
             for (contact, wanted, until_ms) in first {
-                let person = decryptor
-                    .decrypt(Some(&contact.envelope))
-                    .map_err(Problem::rejected)?;
-                let section = wanted
-                    .section
-                    .and_then(|it| Some(map.sections.get(usize::from(it))?.name.clone()));
-                let trip = wanted
-                    .trip
-                    .map(|it| format!("{} → {}", it.0.as_str(), it.1.as_str()));
+                let person = decryptor.decrypt(Some(&contact.envelope)).map_err(Problem::rejected)?;
+                let section = wanted.section.and_then(|it| Some(map.sections.get(usize::from(it))?.name.clone()));
+                let trip = wanted.trip.map(|it| format!("{} → {}", it.0.as_str(), it.1.as_str()));
                 list.parties.push(WaitingParty {
-                    contact: if person.mail.is_empty() {
-                        person.phone
-                    } else {
-                        person.mail
-                    },
+                    contact: if person.mail.is_empty() { person.phone } else { person.mail },
                     tickets: wanted.tickets,
                     wants: trip.or(section).unwrap_or_default(),
                     joined_at: timestamp::format(contact.at_ms as i64),

@@ -37,7 +37,8 @@ impl Admin {
         }
         let late = is_late.then(|| {
             "gates admit some tickets only after the event. Check `from` and `weekdays` in the policy's entry rules, \
-             or set a later end for the event".into()
+             or set a later end for the event"
+                .into()
         });
         if gaps.is_empty() {
             return Ok(Vec::from_iter(late));
@@ -45,12 +46,9 @@ impl Admin {
         let map = self.read_layout(event_id).await?.map;
         // Each gap is a ticket type, and the sections in which no entry rule admits it.
         let warning = |(ticket_type, sections): (String, Vec<u16>)| {
-            let affected = sections
-                .iter()
-                .filter_map(|at| map.sections.get(usize::from(*at)));
+            let affected = sections.iter().filter_map(|at| map.sections.get(usize::from(*at)));
             let mut section_names =
-                Vec::from_iter(affected.take(NAMED_MAX).map(|it| format!("{:?}", it.name)))
-                    .join(", ");
+                Vec::from_iter(affected.take(NAMED_MAX).map(|it| format!("{:?}", it.name))).join(", ");
             if sections.len() == map.sections.len() {
                 section_names = "any section".into();
             } else if sections.len() > NAMED_MAX {
@@ -72,44 +70,31 @@ impl Admin {
         let now_ms = self.now_ms();
         let (prices, policy, times) = self
             .read(&self.replica(event_id)?, move |sale, _| {
-                let times = Times {
-                    now_ms,
-                    starts_ms: sale.event_starts_ms(),
-                    ends_ms: sale.event_ends_ms(),
-                };
+                let times = Times { now_ms, starts_ms: sale.event_starts_ms(), ends_ms: sale.event_ends_ms() };
                 (sale.price_list(), Arc::clone(sale.policy()), times)
             })
             .await?;
         let mut all = match &prices {
-            Some((_, list)) => self
-                .unused_rule_warnings(event_id, list.source.clone())
-                .await
-                .unwrap_or_default(),
+            Some((_, list)) => self.unused_rule_warnings(event_id, list.source.clone()).await.unwrap_or_default(),
             None => Vec::new(),
         };
         all.extend(self.entry_warnings(event_id).await.unwrap_or_default());
         all.extend(zone_warnings.into_iter().map(Message::from));
-        let check =
-            move || {
-                let list = prices.iter().map(|(_, list)| ("price list", &list.source));
-                for (file, source) in list.chain([("policy", &policy.source)]) {
-                    let warnings = lint::warnings(source, times, timestamp::parse);
-                    all.extend(warnings.iter().map(|warning| {
-                        Message::quoting(format!("{file}, {warning}"), warning.ids())
-                    }));
-                }
-                all
-            };
+        let check = move || {
+            let list = prices.iter().map(|(_, list)| ("price list", &list.source));
+            for (file, source) in list.chain([("policy", &policy.source)]) {
+                let warnings = lint::warnings(source, times, timestamp::parse);
+                all.extend(
+                    warnings.iter().map(|warning| Message::quoting(format!("{file}, {warning}"), warning.ids())),
+                );
+            }
+            all
+        };
         Ok(self.parse(event_id, check).await?)
     }
 
     /// Warns if a new API key has already expired, or if its organiser's name resembles another's.
-    pub(crate) fn key_warnings(
-        &self,
-        caller: &Operator,
-        organiser: &str,
-        until_ms: u64,
-    ) -> Vec<String> {
+    pub(crate) fn key_warnings(&self, caller: &Operator, organiser: &str, until_ms: u64) -> Vec<String> {
         let mut warnings = Vec::new();
         // 0 means that the key never expires.
         if (1..=self.now_ms()).contains(&until_ms) {
@@ -118,9 +103,7 @@ impl Admin {
         // Organisers' names must match exactly, because they separate tenants. A near match is probably a mistake.
         let map = self.map();
         let others = map.sales.values().map(|sale| &sale.organiser);
-        let others = others.filter(|other| {
-            !organiser.is_empty() && *other != organiser && caller.can_access(other)
-        });
+        let others = others.filter(|other| !organiser.is_empty() && *other != organiser && caller.can_access(other));
         let mut others = std::collections::BTreeSet::from_iter(others).into_iter();
         if let Some(other) = others.find(|other| onsale_units::text::same(other, organiser)) {
             warnings.push(format!(

@@ -39,10 +39,7 @@ struct CallSite {
 impl Limit {
     /// A rate of zero disables the limit.
     pub fn new(lines_per_s: u32) -> Limit {
-        Limit {
-            lines_per_s,
-            call_sites: Arc::default(),
-        }
+        Limit { lines_per_s, call_sites: Arc::default() }
     }
 
     pub(crate) fn call_sites(&self) -> Arc<CallSites> {
@@ -60,12 +57,8 @@ impl<S: Subscriber> Layer<S> for Limit {
         }
         let now = Instant::now();
         let mut sites = self.call_sites.lock();
-        let site = sites
-            .entry(metadata.callsite())
-            .or_insert_with(|| CallSite {
-                metadata,
-                throttle: Throttle::new(now),
-            });
+        let site =
+            sites.entry(metadata.callsite()).or_insert_with(|| CallSite { metadata, throttle: Throttle::new(now) });
         site.throttle.admits(self.lines_per_s, now)
     }
 }
@@ -95,13 +88,7 @@ pub(super) async fn report(call_sites: Arc<CallSites>) {
         for (metadata, lines_left_out) in call_sites.take_dropped() {
             let (target, line) = (metadata.target(), metadata.line());
             let level = metadata.level().as_str();
-            tracing::warn!(
-                lines_left_out,
-                target,
-                line,
-                level,
-                "log lines were dropped by the rate limit"
-            );
+            tracing::warn!(lines_left_out, target, line, level, "log lines were dropped by the rate limit");
         }
     }
 }

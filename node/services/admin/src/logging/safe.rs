@@ -31,8 +31,7 @@ impl<'w, W: MakeWriter<'w>> MakeWriter<'w> for SafeJson<W> {
 
 impl<W: io::Write> io::Write for SafeJson<W> {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        self.0
-            .write_all(safe_json(&String::from_utf8_lossy(line)).as_bytes())?;
+        self.0.write_all(safe_json(&String::from_utf8_lossy(line)).as_bytes())?;
         Ok(line.len())
     }
 

@@ -87,12 +87,7 @@ impl Listing {
 pub(super) fn create(data_dir: &Path) -> anyhow::Result<()> {
     let copy = data_dir.join(MIGRATION_COPY);
     let partial = data_dir.join(format!("{MIGRATION_COPY}.tmp"));
-    let context = || {
-        format!(
-            "cannot copy the data to {} before its migration",
-            copy.display()
-        )
-    };
+    let context = || format!("cannot copy the data to {} before its migration", copy.display());
     discard(&copy, &partial).with_context(context)?;
     let listing = Listing::read(data_dir).with_context(context)?;
     let disk = rustix::fs::statvfs(data_dir).with_context(context)?;
@@ -170,14 +165,8 @@ mod tests {
         create(directory.path()).unwrap();
         let copy = directory.path().join(MIGRATION_COPY);
         let listing = Listing::read(&copy).unwrap();
-        assert_eq!(
-            listing.files,
-            ["log/1.wal", "snapshots/life"].map(PathBuf::from)
-        );
-        assert_eq!(
-            fs::read_to_string(copy.join("log/1.wal")).unwrap(),
-            "entries"
-        );
+        assert_eq!(listing.files, ["log/1.wal", "snapshots/life"].map(PathBuf::from));
+        assert_eq!(fs::read_to_string(copy.join("log/1.wal")).unwrap(), "entries");
         assert!(!is_current(&copy) && !copy.join("index").exists());
         assert!(!directory.path().join("before-migration.tmp").exists());
     }
@@ -188,9 +177,6 @@ mod tests {
         let listing = Listing::read(directory.path()).unwrap();
         listing.check_room(13).unwrap();
         let error = listing.check_room(12).unwrap_err().to_string();
-        assert!(
-            error.contains("needs 1 MiB, but the disk has 0 MiB free"),
-            "{error}"
-        );
+        assert!(error.contains("needs 1 MiB, but the disk has 0 MiB free"), "{error}");
     }
 }

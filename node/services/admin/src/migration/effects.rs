@@ -20,10 +20,7 @@ pub fn changes(level: u32, event: Option<(&Sale, &SaleEntry)>) -> Vec<BehaviourC
     for &feature in Feature::ALL.iter().filter(|it| !it.is_active_at(level)) {
         for (description, affects) in effects(feature) {
             if event.is_none_or(|(sale, entry)| affects(sale, entry)) {
-                changes.push(BehaviourChange {
-                    feature: format!("{feature:?}"),
-                    description: description.into(),
-                });
+                changes.push(BehaviourChange { feature: format!("{feature:?}"), description: description.into() });
             }
         }
     }
@@ -113,10 +110,7 @@ fn is_in_use(sale: &Sale) -> bool {
 }
 
 fn resells(sale: &Sale) -> bool {
-    matches!(
-        sale.policy().transfer,
-        TransferPolicy::FaceValue | TransferPolicy::Free
-    )
+    matches!(sale.policy().transfer, TransferPolicy::FaceValue | TransferPolicy::Free)
 }
 
 fn notifies(sale: &Sale) -> bool {
@@ -142,10 +136,7 @@ fn lacks_end(sale: &Sale, entry: &SaleEntry) -> bool {
 /// Returns whether all entry rules end more than a day before the event starts. This mirrors
 /// `Sale::entry_misses_event`, which works only at the new log level.
 pub(super) fn is_misdated(sale: &Sale, entry: &SaleEntry) -> bool {
-    let starts_ms = u64::try_from(entry.starts_at_ms)
-        .ok()
-        .max(sale.event_starts_ms());
+    let starts_ms = u64::try_from(entry.starts_at_ms).ok().max(sale.event_starts_ms());
     let day_before_ms = starts_ms.unwrap_or(0).saturating_sub(86_400_000);
-    sale.policy().inventory.slots.is_empty()
-        && entry_ends_ms(sale).is_some_and(|ends_ms| ends_ms < day_before_ms)
+    sale.policy().inventory.slots.is_empty() && entry_ends_ms(sale).is_some_and(|ends_ms| ends_ms < day_before_ms)
 }

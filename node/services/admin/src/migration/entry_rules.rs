@@ -45,18 +45,13 @@ fn missing_rules(sale: &Sale, entry: &SaleEntry) -> Vec<EntryRule> {
         types_by_sections.entry(sections).or_default().extend(named);
     }
     let policy = sale.policy();
-    let existing = policy
-        .entry
-        .rules
-        .len()
-        .saturating_sub(policy.inventory.slots.len());
+    let existing = policy.entry.rules.len().saturating_sub(policy.inventory.slots.len());
     let room = ROWS_MAX.saturating_sub(existing);
     if is_misdated(sale, entry) || types_by_sections.len() > room {
         return vec![rule(Vec::new(), Vec::new())];
     }
     let gaps = types_by_sections.into_iter();
-    gaps.map(|(sections, types)| rule(sections, types))
-        .collect()
+    gaps.map(|(sections, types)| rule(sections, types)).collect()
 }
 
 /// Adds the rules to a policy's file, so that its next edit keeps them. `sections` names the sections by index.
@@ -69,10 +64,7 @@ fn add_to_source(source: &str, rules: &[EntryRule], sections: &[&str]) -> Option
         Some(row) => Array::from_iter([row.ok()?]),
     };
     for rule in rules {
-        let names = rule
-            .sections
-            .iter()
-            .map(|at| sections.get(usize::from(*at)).copied());
+        let names = rule.sections.iter().map(|at| sections.get(usize::from(*at)).copied());
         let mut row = InlineTable::new();
         for (key, values) in [
             ("types", Array::from_iter(&rule.types)),
@@ -94,24 +86,15 @@ impl Admin {
     /// Reads this node's replica.
     pub(super) async fn lacks_entry_rules(&self, event_id: u64) -> Answer<bool> {
         let (replica, entry) = (self.replica(event_id)?, self.event_entry(event_id)?);
-        self.read(&replica, move |sale, _| stop_sales(sale, &entry))
-            .await
+        self.read(&replica, move |sale, _| stop_sales(sale, &entry)).await
     }
 
     pub(super) async fn add_entry_rules(&self, event_id: u64) -> Answer<()> {
         let _guard = self.event_locks.lock(event_id).await;
-        let (replica, entry) = (
-            self.fresh_replica(event_id).await?,
-            self.event_entry(event_id)?,
-        );
+        let (replica, entry) = (self.fresh_replica(event_id).await?, self.event_entry(event_id)?);
         let read = self.read(&replica, move |sale, now_ms| {
             let policy = Policy::clone(sale.policy());
-            (
-                missing_rules(sale, &entry),
-                policy,
-                sale.options().clone(),
-                now_ms,
-            )
+            (missing_rules(sale, &entry), policy, sale.options().clone(), now_ms)
         });
         let (rules, mut policy, options, now_ms) = read.await?;
         if rules.is_empty() {
@@ -120,8 +103,7 @@ impl Admin {
         let plan = self.seat_names(&replica).await?;
         let sections = Vec::from_iter(plan.sections.iter().map(|it| it.name.as_str()));
         let source = add_to_source(&policy.source, &rules, &sections);
-        policy.source =
-            source.ok_or_else(|| internal("cannot add an entry rule to the policy's file"))?;
+        policy.source = source.ok_or_else(|| internal("cannot add an entry rule to the policy's file"))?;
         policy.entry.rules.extend(rules);
         // Each attempt reads the policy afresh, and so has its own key. As in a UUIDv7, the top 48 bits are the time.
         let hash = xxh3_64(policy.source.as_bytes());
@@ -138,11 +120,7 @@ mod tests {
 
     #[test]
     fn rule_is_added_in_any_notation() {
-        let rule = EntryRule {
-            sections: vec![1],
-            doors: vec![DOOR.to_owned()],
-            ..EntryRule::default()
-        };
+        let rule = EntryRule { sections: vec![1], doors: vec![DOOR.to_owned()], ..EntryRule::default() };
         for source in [
             "transfer = 'gift'\nentry.sections = 'Floor'",
             "entry = { sections = 'Floor' }\ntransfer = 'gift'",
@@ -150,20 +128,11 @@ mod tests {
             "transfer = 'gift'\n[entry]\nsections = 'Floor'\n[returns]",
             "transfer = 'gift'\n[[entry]]\nsections = 'Floor'\n[returns]",
         ] {
-            let text =
-                add_to_source(source, std::slice::from_ref(&rule), &["Floor", "Roof"]).unwrap();
+            let text = add_to_source(source, std::slice::from_ref(&rule), &["Floor", "Roof"]).unwrap();
             let file: DocumentMut = text.parse().unwrap();
             assert_eq!(file["transfer"].as_str(), Some("gift"), "{text}");
-            assert_eq!(
-                file["entry"][0]["sections"].as_str(),
-                Some("Floor"),
-                "{text}"
-            );
-            assert_eq!(
-                file["entry"][1]["sections"][0].as_str(),
-                Some("Roof"),
-                "{text}"
-            );
+            assert_eq!(file["entry"][0]["sections"].as_str(), Some("Floor"), "{text}");
+            assert_eq!(file["entry"][1]["sections"][0].as_str(), Some("Roof"), "{text}");
             assert_eq!(file["entry"][1]["doors"][0].as_str(), Some(DOOR), "{text}");
         }
     }

@@ -56,10 +56,7 @@ impl Admin {
             if !cluster.ready() {
                 continue;
             }
-            let scope = Scope {
-                includes_archived: true,
-                ..Scope::led(cluster)
-            };
+            let scope = Scope { includes_archived: true, ..Scope::led(cluster) };
             for (sale, mut is_done) in sweep.next_round(sales, scope) {
                 is_done |= sale.id().is_organiser();
                 // Loading archived events must not compete with an on-sale.
@@ -82,8 +79,7 @@ impl Admin {
 
     async fn adopt_level(&self, replica: &SaleHandle) -> Answer<()> {
         if !self.has_served_level(replica).await? {
-            self.command(replica.id().0, IdempotencyKey(0), Command::ExpireHolds)
-                .await?;
+            self.command(replica.id().0, IdempotencyKey(0), Command::ExpireHolds).await?;
         }
         Ok(())
     }

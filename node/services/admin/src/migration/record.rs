@@ -23,12 +23,7 @@ pub(super) struct Record {
 
 impl Record {
     pub fn new(from_level: Level) -> Record {
-        Record {
-            from_level,
-            events: None,
-            lacking_entry: BTreeSet::new(),
-            is_finished: false,
-        }
+        Record { from_level, events: None, lacking_entry: BTreeSet::new(), is_finished: false }
     }
 
     pub fn read(data_dir: &Path) -> anyhow::Result<Option<Record>> {
@@ -37,9 +32,7 @@ impl Record {
             json => json.with_context(|| format!("cannot read {MIGRATION_RECORD}"))?,
         };
         let record = serde_json::from_slice(&json);
-        record.with_context(|| {
-            format!("{MIGRATION_RECORD} is damaged. Delete it, which loses only its report")
-        })
+        record.with_context(|| format!("{MIGRATION_RECORD} is damaged. Delete it, which loses only its report"))
     }
 
     /// Replaces the file atomically and durably.

@@ -40,14 +40,8 @@ impl Admin {
                 continue;
             }
             for organiser in self.unfinished_organisers() {
-                if let Err(Refusal::Problem(problem)) =
-                    self.maintain(&organiser, &mut migrated_at).await
-                {
-                    tracing::warn!(
-                        organiser,
-                        why = problem.detail.as_str(),
-                        "cannot set up an organiser yet"
-                    );
+                if let Err(Refusal::Problem(problem)) = self.maintain(&organiser, &mut migrated_at).await {
+                    tracing::warn!(organiser, why = problem.detail.as_str(), "cannot set up an organiser yet");
                 }
             }
         }
@@ -58,25 +52,17 @@ impl Admin {
         let entries = map.organisers.values();
         let reserved = entries.filter(|it| it.state == SaleState::Reserved);
         let names = reserved.map(|it| it.organiser.as_str());
-        names
-            .chain(map.owners_of_records())
-            .map(str::to_owned)
-            .collect()
+        names.chain(map.owners_of_records()).map(str::to_owned).collect()
     }
 
-    async fn maintain(
-        &self,
-        name: &str,
-        migrated_at: &mut BTreeMap<String, Instant>,
-    ) -> Answer<()> {
+    async fn maintain(&self, name: &str, migrated_at: &mut BTreeMap<String, Instant>) -> Answer<()> {
         if self.migrate(name).await? {
             migrated_at.remove(name);
         }
         let since = *migrated_at.entry(name.into()).or_insert(Instant::now());
         if since.elapsed() >= KEEP_FOR {
             let organiser = name.to_owned();
-            self.change_map(Change::DropMigrated(DropMigrated { organiser }))
-                .await?;
+            self.change_map(Change::DropMigrated(DropMigrated { organiser })).await?;
         }
         Ok(())
     }
@@ -89,11 +75,7 @@ impl Admin {
             return Ok(false);
         }
         let adopt = |sessions, halls, is_last| {
-            let command = Service::AdoptRecords {
-                sessions,
-                halls,
-                is_last,
-            };
+            let command = Service::AdoptRecords { sessions, halls, is_last };
             author::scope(None, self.run_for_actor(id.0, IdempotencyKey(0), command))
         };
         let halls = legacy::halls(name, map.halls.of(None));
@@ -111,10 +93,7 @@ impl Admin {
             }
         }
         adopt(batch, Vec::new(), true).await?;
-        tracing::info!(
-            organiser = name,
-            "moved cash sessions and halls to their organiser"
-        );
+        tracing::info!(organiser = name, "moved cash sessions and halls to their organiser");
         Ok(true)
     }
 }

@@ -39,13 +39,10 @@ impl Admin {
         if let Some((stored, slots)) = self.price_slots(event_id, entry.starts_at_ms).await? {
             let list = Arc::new(RuleSlots::apply(&slots, &stored));
             if list.list != stored.list {
-                self.command(event_id, key, Command::SetPrices(list))
-                    .await?;
+                self.command(event_id, key, Command::SetPrices(list)).await?;
             }
         }
-        let latest = self.query(event_id, |sale, _| {
-            sale.after_sale_header().policies.last().cloned()
-        });
+        let latest = self.query(event_id, |sale, _| sale.after_sale_header().policies.last().cloned());
         if let Some((_, stored)) = latest.await? {
             let policy = self.policy_for(&entry, &stored).await?;
             if policy != stored {
@@ -73,8 +70,7 @@ impl Admin {
                 for (event_id, schedule) in wanted {
                     let position = before.binary_search_by_key(&event_id, |(id, _)| *id);
                     // Skip a sale whose schedule is unchanged since it was last synced.
-                    if position.is_ok_and(|at| before[at].1 == schedule)
-                        || self.repair_schedule(event_id).await.is_ok()
+                    if position.is_ok_and(|at| before[at].1 == schedule) || self.repair_schedule(event_id).await.is_ok()
                     {
                         synced.push((event_id, schedule));
                     } else {
@@ -98,32 +94,19 @@ impl Admin {
 
     fn schedules_in(&self, groups: &[GroupId]) -> Vec<(u64, Schedule)> {
         let map = self.map();
-        let entries = map
-            .sales
-            .values()
-            .filter(|entry| entry.state != SaleState::Reserved && groups.contains(&entry.group));
-        entries
-            .map(|entry| (entry.sale_id, schedule_of(entry)))
-            .collect()
+        let entries =
+            map.sales.values().filter(|entry| entry.state != SaleState::Reserved && groups.contains(&entry.group));
+        entries.map(|entry| (entry.sale_id, schedule_of(entry))).collect()
     }
 
     /// Returns the sale's schedule and that of the map, unless the map must not be copied.
-    async fn schedules_to_sync(
-        &self,
-        event_id: u64,
-    ) -> Answer<Option<(Option<Schedule>, Schedule)>> {
-        let (replica, version) = (
-            self.replica(event_id)?,
-            self.event_entry(event_id)?.details.version,
-        );
+    async fn schedules_to_sync(&self, event_id: u64) -> Answer<Option<(Option<Schedule>, Schedule)>> {
+        let (replica, version) = (self.replica(event_id)?, self.event_entry(event_id)?.details.version);
         let is_owner = replica.read_or_cached(
             |sale, _| sale.extensions().directory_entry.is_some(),
             move |_: &ArchiveSummary| Some(version > 0),
         );
-        if is_owner
-            .await
-            .map_err(|failure| self.read_failed(failure))?
-        {
+        if is_owner.await.map_err(|failure| self.read_failed(failure))? {
             return Ok(None);
         }
         let stored = self.stored_schedule(event_id).await?;

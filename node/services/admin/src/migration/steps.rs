@@ -43,8 +43,7 @@ impl Admin {
         cluster.allow_migration();
 
         let has_risen = || cluster.map().log_level() >= level::SERVED && sales.serves_all_groups();
-        self.wait_in_migration(|| has_risen() && cluster.is_caught_up())
-            .await;
+        self.wait_in_migration(|| has_risen() && cluster.is_caught_up()).await;
         tracing::info!(level = level::SERVED, "migration: the log level has risen");
 
         self.run_jobs(&record.lacking_entry).await;
@@ -80,10 +79,7 @@ impl Admin {
     /// Returns the events that have a replica on this node, beginning with those that may be selling.
     fn local_events(&self) -> Vec<SaleEntry> {
         let (map, router) = (self.map(), self.router());
-        let created = map
-            .sales
-            .values()
-            .filter(|it| it.state != SaleState::Reserved);
+        let created = map.sales.values().filter(|it| it.state != SaleState::Reserved);
         let local = created.filter(|it| router.assigned_replica(SaleId(it.sale_id)).is_some());
         let mut entries = Vec::from_iter(local.cloned());
         entries.sort_by_key(|entry| entry.state);
@@ -98,9 +94,7 @@ impl Admin {
             record.from_level = from_level;
             for entry in self.local_events() {
                 let (event, lacks_entry) = self.examine_event(entry, from_level).await;
-                record
-                    .lacking_entry
-                    .extend(lacks_entry.then_some(event.event_id));
+                record.lacking_entry.extend(lacks_entry.then_some(event.event_id));
                 events.extend((!event.changes.is_empty()).then_some(event));
             }
         }
@@ -116,24 +110,15 @@ impl Admin {
             Some(replica) => {
                 let read = replica.peek(move |sale| {
                     let changes = effects::changes(from_level, Some((sale, &entry)));
-                    (
-                        changes,
-                        !is_guarded && entry_rules::stop_sales(sale, &entry),
-                    )
+                    (changes, !is_guarded && entry_rules::stop_sales(sale, &entry))
                 });
                 read.await.ok()
             }
             None => None,
         };
         let examined = found.is_some();
-        let (changes, lacks_entry) =
-            found.unwrap_or_else(|| (effects::changes(from_level, None), false));
-        let event = AffectedEvent {
-            event_id,
-            name,
-            examined,
-            changes,
-        };
+        let (changes, lacks_entry) = found.unwrap_or_else(|| (effects::changes(from_level, None), false));
+        let event = AffectedEvent { event_id, name, examined, changes };
         (event, lacks_entry)
     }
 
@@ -151,11 +136,7 @@ impl Admin {
                     Ok(true) => advanced_at = Instant::now(),
                     _ if advanced_at.elapsed() < PATIENCE => jobs.push(job),
                     Err(Refusal::Problem(problem)) => {
-                        tracing::warn!(
-                            ?job,
-                            why = problem.detail.as_str(),
-                            "migration: a job keeps failing"
-                        );
+                        tracing::warn!(?job, why = problem.detail.as_str(), "migration: a job keeps failing");
                     }
                     _ => tracing::warn!(?job, "migration: another node has not finished a job"),
                 }
@@ -165,15 +146,13 @@ impl Admin {
     }
 
     fn migration_jobs(&self, lacking_entry: &BTreeSet<u64>) -> Vec<Job> {
-        let events = self.local_events().into_iter().map(|entry| Job::Event {
-            id: entry.sale_id,
-            lacks_entry: lacking_entry.contains(&entry.sale_id),
-        });
+        let events = self
+            .local_events()
+            .into_iter()
+            .map(|entry| Job::Event { id: entry.sale_id, lacks_entry: lacking_entry.contains(&entry.sale_id) });
         let map = self.map();
         let owners = map.owners_of_records().into_iter();
-        events
-            .chain(owners.map(|name| Job::Organiser(name.to_owned())))
-            .collect()
+        events.chain(owners.map(|name| Job::Organiser(name.to_owned()))).collect()
     }
 
     /// Returns the job, and whether it is done.
@@ -219,10 +198,7 @@ impl Migration {
                     tracing::error!(%error, "migration: cannot store the progress: check the disk")
                 }
                 Err(problem) => {
-                    tracing::error!(
-                        why = problem.detail.as_str(),
-                        "migration: cannot store the progress"
-                    )
+                    tracing::error!(why = problem.detail.as_str(), "migration: cannot store the progress")
                 }
             }
             sleep(RETRY_INTERVAL).await;

@@ -30,9 +30,7 @@ impl Admin {
         let selected = query.events()?;
         for &id in selected.iter().flatten().chain(&query.series) {
             let entry = self.event_entry(id)?;
-            if entry.state == SaleState::Reserved
-                || own.is_some_and(|it| !entry.has_belonged_to(it))
-            {
+            if entry.state == SaleState::Reserved || own.is_some_and(|it| !entry.has_belonged_to(it)) {
                 return Err(Problem::unknown_event(id).into());
             }
         }
@@ -48,10 +46,10 @@ impl Admin {
             && let Some(entry) = entries.iter().find(|it| it.test_mode != query.test_mode)
         {
             return Err(Problem::bad_request(format!(
-                    "events: test money and real money are reported separately. Report {:?} with test_mode={}",
-                    entry.name, entry.test_mode
-                ))
-                .into());
+                "events: test money and real money are reported separately. Report {:?} with test_mode={}",
+                entry.name, entry.test_mode
+            ))
+            .into());
         }
         if let Some(member) = query.series {
             let series = self.series(caller, member)?.events;
@@ -59,13 +57,11 @@ impl Admin {
         }
         entries.retain(|entry| entry.test_mode == query.test_mode);
         if let Some(organiser) = &query.organiser {
-            entries
-                .retain(|entry| caller.can_access(organiser) && entry.has_belonged_to(organiser));
+            entries.retain(|entry| caller.can_access(organiser) && entry.has_belonged_to(organiser));
         }
 
         // On a performance basis, the period selects events by their start, and all of their revenue counts.
-        let start_period = (query.basis == Some(AccountingBasis::Performance))
-            .then(|| std::mem::take(&mut period));
+        let start_period = (query.basis == Some(AccountingBasis::Performance)).then(|| std::mem::take(&mut period));
         let (start_period, mut events) = (start_period.unwrap_or_default(), Vec::new());
         // An event without a start time (0) cannot be placed before the end of a period.
         entries.retain(|entry| entry.starts_at_ms != 0 || start_period.until.is_none());
@@ -85,11 +81,7 @@ impl Admin {
                 });
             }
         }
-        let name = if query.test_mode {
-            "accounting-test-mode"
-        } else {
-            "accounting"
-        };
+        let name = if query.test_mode { "accounting-test-mode" } else { "accounting" };
         let report = Accounting::new(self.report_header(name, None), query.by.unwrap_or_default());
         Ok((report, events, period))
     }
@@ -113,14 +105,10 @@ impl Admin {
             let (archived_size, parts) = (Arc::clone(&page_size), parts.clone());
             let if_archived = move |summary: &ArchiveSummary| {
                 archived_size.store(u32::MAX, Ordering::Relaxed);
-                let is_active = parts
-                    .iter()
-                    .any(|(part, _)| overlaps(part, &summary.revenue_period_ms));
+                let is_active = parts.iter().any(|(part, _)| overlaps(part, &summary.revenue_period_ms));
                 (!is_active).then_some(None)
             };
-            let step = move |sale: &Sale, _: u64| {
-                Some((walk.step(sale, page_size.load(Ordering::Relaxed)), walk))
-            };
+            let step = move |sale: &Sale, _: u64| Some((walk.step(sale, page_size.load(Ordering::Relaxed)), walk));
             let read = replica.read_or_cached(step, if_archived).await;
             match read.map_err(|failure| self.read_failed(failure))? {
                 Some((is_complete, finished)) if is_complete => return Ok(finished.finish()),

@@ -35,8 +35,7 @@ const DELIVERY_TIMEOUT: Duration = Duration::from_secs(10);
 const LATE_MONEY_MS: i64 = 90 * 86_400_000;
 
 /// Changes a draft, and returns the numbers of the bookings that the caller wants to see.
-pub(super) type Edit =
-    Arc<dyn Fn(&mut Draft<'_>) -> Result<Vec<Option<u32>>, Message> + Send + Sync>;
+pub(super) type Edit = Arc<dyn Fn(&mut Draft<'_>) -> Result<Vec<Option<u32>>, Message> + Send + Sync>;
 
 pub(super) struct Book<'a> {
     pub admin: &'a Admin,
@@ -58,14 +57,8 @@ pub(super) fn organisers(admin: &Admin, caller: &Operator) -> BTreeSet<String> {
 
 impl<'a> Book<'a> {
     pub async fn of_event(admin: &'a Admin, event_id: u64) -> Answer<Self> {
-        let is_test = admin
-            .query(event_id, |sale, _| sale.rules().test_mode)
-            .await?;
-        Ok(Book {
-            admin,
-            organiser: admin.event_entry(event_id)?.organiser,
-            is_stored: !is_test,
-        })
+        let is_test = admin.query(event_id, |sale, _| sale.rules().test_mode).await?;
+        Ok(Book { admin, organiser: admin.event_entry(event_id)?.organiser, is_stored: !is_test })
     }
 
     /// Opens the book of the named organiser, of the events that have none, or of the only one.
@@ -76,47 +69,26 @@ impl<'a> Book<'a> {
             None => all.pop_first().filter(|it| it.is_empty() || all.is_empty()),
         };
         let reason = "organiser: name the organiser whose events use this bank account";
-        Ok(Book {
-            admin,
-            organiser: organiser.ok_or_else(|| Problem::bad_request(reason))?,
-            is_stored: true,
-        })
+        Ok(Book { admin, organiser: organiser.ok_or_else(|| Problem::bad_request(reason))?, is_stored: true })
     }
 
-    async fn query_event(
-        &self,
-        event: SaleId,
-        query: GetTransfers,
-    ) -> Answer<Vec<(EventOrder, Transfer)>> {
+    async fn query_event(&self, event: SaleId, query: GetTransfers) -> Answer<Vec<(EventOrder, Transfer)>> {
         let result = if self.is_stored {
             let read = onsale_engine::exchanges::read(&**self.admin.router(), event, query);
-            read.boxed()
-                .await
-                .map_err(|failure| Problem::failed(failure, 0))?
+            read.boxed().await.map_err(|failure| Problem::failed(failure, 0))?
         } else {
-            self.admin
-                .query(event.0, move |sale, now_ms| query.run(sale, now_ms))
-                .await?
+            self.admin.query(event.0, move |sale, now_ms| query.run(sale, now_ms)).await?
         };
         let (is_test, transfers) = result.map_err(Problem::rejected)?;
-        let real = transfers
-            .into_iter()
-            .filter(|_| !(is_test && self.is_stored));
-        Ok(real
-            .map(|(order, transfer)| ((event, order), transfer))
-            .collect())
+        let real = transfers.into_iter().filter(|_| !(is_test && self.is_stored));
+        Ok(real.map(|(order, transfer)| ((event, order), transfer)).collect())
     }
 
     pub(crate) async fn transfers_in(&self, event: SaleId) -> Answer<Transfers> {
         let mut all = Transfers::new();
         loop {
-            let (after, limit) = (
-                all.keys().next_back().map(|it| it.1),
-                ITEMS_PER_QUERY as u32,
-            );
-            let page = self
-                .query_event(event, GetTransfers::Page { after, limit })
-                .await?;
+            let (after, limit) = (all.keys().next_back().map(|it| it.1), ITEMS_PER_QUERY as u32);
+            let page = self.query_event(event, GetTransfers::Page { after, limit }).await?;
             let is_last = page.len() < ITEMS_PER_QUERY;
             all.extend(page);
             if is_last {
@@ -127,9 +99,7 @@ impl<'a> Book<'a> {
 
     /// Returns the transfers of the organiser's events other than `known`, and the events that did not answer.
     pub(crate) async fn other_transfers(&self, known: Option<SaleId>) -> (Transfers, Vec<u64>) {
-        let mut events = events_by_organiser(&self.admin.map())
-            .remove(&self.organiser)
-            .unwrap_or_default();
+        let mut events = events_by_organiser(&self.admin.map()).remove(&self.organiser).unwrap_or_default();
         events.retain(|it| self.is_stored && Some(*it) != known);
         let reads = Vec::from_iter(events.iter().map(|it| self.recent_transfers(*it).boxed()));
         let results: Vec<_> = stream::iter(reads).buffered(CALLS_AT_ONCE).collect().await;
@@ -144,12 +114,9 @@ impl<'a> Book<'a> {
     }
 
     async fn recent_transfers(&self, event: SaleId) -> Answer<Transfers> {
-        if self.admin.event_entry(event.0)?.starts_at_ms
-            < self.admin.now_ms() as i64 - LATE_MONEY_MS
+        if self.admin.event_entry(event.0)?.starts_at_ms < self.admin.now_ms() as i64 - LATE_MONEY_MS
             && let Ok(replica) = self.admin.replica(event.0)
-            && let Ok(true) = replica
-                .read_or_cached(|_: &Sale, _| false, |_: &ArchiveSummary| Some(true))
-                .await
+            && let Ok(true) = replica.read_or_cached(|_: &Sale, _| false, |_: &ArchiveSummary| Some(true)).await
         {
             return Ok(Transfers::new());
         }
@@ -162,23 +129,11 @@ impl<'a> Book<'a> {
         for (event, order) in orders {
             by_event.entry(event).or_default().push(order);
         }
-        by_event.retain(|event, _| {
-            self.admin
-                .check_event_owner(event.0, &self.organiser)
-                .is_ok()
-        });
+        by_event.retain(|event, _| self.admin.check_event_owner(event.0, &self.organiser).is_ok());
         let mut all = Transfers::new();
         for (event, orders) in by_event {
             for chunk in orders.chunks(ITEMS_PER_QUERY) {
-                all.extend(
-                    self.query_event(
-                        event,
-                        GetTransfers::Of {
-                            orders: chunk.to_vec(),
-                        },
-                    )
-                    .await?,
-                );
+                all.extend(self.query_event(event, GetTransfers::Of { orders: chunk.to_vec() }).await?);
             }
         }
         Ok(all)
@@ -188,10 +143,7 @@ impl<'a> Book<'a> {
         if !self.is_stored {
             return Ok(Excerpt::default());
         }
-        self.admin
-            .query_organiser(&self.organiser, &query)
-            .boxed()
-            .await
+        self.admin.query_organiser(&self.organiser, &query).boxed().await
     }
 
     /// Applies an edit to the bookings with these keys, again if another node was faster. Returns the bookings that it
@@ -203,21 +155,13 @@ impl<'a> Book<'a> {
         edit: Edit,
         texts: &[String],
     ) -> Answer<(Vec<Option<Booking>>, Vec<Share>)> {
-        let _guard = self
-            .admin
-            .event_locks
-            .lock(SaleId::of_organiser(&self.organiser, 0).0)
-            .await;
+        let _guard = self.admin.event_locks.lock(SaleId::of_organiser(&self.organiser, 0).0).await;
         let keys = Vec::from_iter(keys);
         'attempts: for attempt in 0..ATTEMPTS {
             sleep(Duration::from_millis(20) * attempt).await;
             let mut excerpt = Excerpt::default();
             for (index, chunk) in keys.chunks(ITEMS_PER_QUERY).enumerate() {
-                let part = self
-                    .read(ReadBook::Keys {
-                        keys: chunk.to_vec(),
-                    })
-                    .await?;
+                let part = self.read(ReadBook::Keys { keys: chunk.to_vec() }).await?;
                 if index == 0 {
                     excerpt = part;
                 } else if part.version == excerpt.version {
@@ -226,29 +170,19 @@ impl<'a> Book<'a> {
                     continue 'attempts;
                 }
             }
-            let (version, edit, known) =
-                (excerpt.version, Arc::clone(&edit), Arc::clone(transfers));
+            let (version, edit, known) = (excerpt.version, Arc::clone(&edit), Arc::clone(transfers));
             let drafted = blocking(move || {
                 let mut draft = Draft::new(excerpt, &known);
-                let named = edit(&mut draft)?
-                    .into_iter()
-                    .map(|it| Some(draft.get(it?).clone()));
+                let named = edit(&mut draft)?.into_iter().map(|it| Some(draft.get(it?).clone()));
                 Ok::<_, Message>((Vec::from_iter(named), draft.changes()))
             });
-            let (named, changes) = drafted
-                .await?
-                .map_err(|it| Problem::new(Reason::Conflict, it))?;
+            let (named, changes) = drafted.await?.map_err(|it| Problem::new(Reason::Conflict, it))?;
             if is_dry_run {
                 return Ok((named, Vec::new()));
             }
             let mut open = BTreeMap::new();
             for (booking, text) in named.iter().zip(texts) {
-                open.extend(
-                    booking
-                        .as_ref()
-                        .filter(|it| it.reason().is_some())
-                        .map(|it| (it.id, text.clone())),
-                );
+                open.extend(booking.as_ref().filter(|it| it.reason().is_some()).map(|it| (it.id, text.clone())));
             }
             match self.write(version, &changes, open).boxed().await {
                 Err(Refusal::Problem(it)) if it.reason == Problem::rejected(CHANGED).reason => {
@@ -256,111 +190,52 @@ impl<'a> Book<'a> {
                 }
                 result => result?,
             }
-            let mut sent =
-                Vec::from_iter(changes.iter().flat_map(|it| it.counted_shares()).cloned());
-            sent.retain(|share| {
-                transfers
-                    .get(&share.order)
-                    .is_some_and(|it| !it.has(&share.name))
-            });
+            let mut sent = Vec::from_iter(changes.iter().flat_map(|it| it.counted_shares()).cloned());
+            sent.retain(|share| transfers.get(&share.order).is_some_and(|it| !it.has(&share.name)));
             return Ok((named, sent));
         }
         let reason = "others are changing the bank book. Try again: nothing is recorded twice";
         Err(Problem::new(Reason::Busy, reason).into())
     }
 
-    async fn write(
-        &self,
-        mut version: u64,
-        changes: &[Arc<Booking>],
-        mut texts: BTreeMap<u128, String>,
-    ) -> Answer<()> {
+    async fn write(&self, mut version: u64, changes: &[Arc<Booking>], mut texts: BTreeMap<u128, String>) -> Answer<()> {
         if !self.is_stored {
             let mut by_order = BTreeMap::<EventOrder, Vec<_>>::new();
             for booking in changes {
                 for share in booking.counted_shares() {
-                    let money = Money {
-                        amount: share.amount,
-                        ..booking.money
-                    };
-                    by_order
-                        .entry(share.order)
-                        .or_default()
-                        .push((share.name.clone(), money));
+                    let money = Money { amount: share.amount, ..booking.money };
+                    by_order.entry(share.order).or_default().push((share.name.clone(), money));
                 }
             }
-            let work = Vec::from_iter(
-                by_order
-                    .into_iter()
-                    .map(|it| self.record_in_event(it.0, it.1).boxed()),
-            );
-            return stream::iter(work)
-                .buffered(CALLS_AT_ONCE)
-                .try_collect()
-                .await;
+            let work = Vec::from_iter(by_order.into_iter().map(|it| self.record_in_event(it.0, it.1).boxed()));
+            return stream::iter(work).buffered(CALLS_AT_ONCE).try_collect().await;
         }
         // Without the master key, the list has no texts.
-        let master = if texts.is_empty() {
-            None
-        } else {
-            self.admin.shop_master().await.ok()
-        };
+        let master = if texts.is_empty() { None } else { self.admin.shop_master().await.ok() };
         let actor = SaleId::of_organiser(&self.organiser, 0);
         let mut encrypt = |id: u128| {
-            let payer = Person {
-                name: texts.remove(&id)?,
-                ..Person::default()
-            };
-            let envelope = master
-                .as_ref()?
-                .encrypt_person(actor.0, PartnerId(0), &payer)
-                .ok()?;
-            Some((
-                id,
-                Arc::new(Envelope {
-                    fingerprint: 0,
-                    tags: Tags::default(),
-                    ..envelope
-                }),
-            ))
+            let payer = Person { name: texts.remove(&id)?, ..Person::default() };
+            let envelope = master.as_ref()?.encrypt_person(actor.0, PartnerId(0), &payer).ok()?;
+            Some((id, Arc::new(Envelope { fingerprint: 0, tags: Tags::default(), ..envelope })))
         };
         for chunk in changes.chunks(BOOKINGS_PER_COMMAND) {
             let texts = Texts::from_iter(chunk.iter().filter_map(|it| encrypt(it.id)));
-            let command = Service::WriteBookings {
-                version,
-                bookings: chunk.to_vec(),
-                texts,
-            };
-            self.admin
-                .run_for_organiser(&self.organiser, IdempotencyKey(0), command)
-                .await?;
+            let command = Service::WriteBookings { version, bookings: chunk.to_vec(), texts };
+            self.admin.run_for_organiser(&self.organiser, IdempotencyKey(0), command).await?;
             version += 1;
         }
         Ok(())
     }
 
-    async fn record_in_event(
-        &self,
-        (event, order): EventOrder,
-        credits: Vec<(String, Money)>,
-    ) -> Answer<()> {
+    async fn record_in_event(&self, (event, order): EventOrder, credits: Vec<(String, Money)>) -> Answer<()> {
         for (name, money) in credits {
             let charge = ChargeName {
                 provider: ShortString::new(Payment::BANK_TRANSFER).unwrap_or_default(),
                 reference: PaymentReference::new(name.as_bytes()).unwrap_or_default(),
             };
-            let command = Command::RecordCharge {
-                order,
-                charge: charge.into(),
-                money,
-                is_open: true,
-            };
+            let command = Command::RecordCharge { order, charge: charge.into(), money, is_open: true };
             // The name already makes the command idempotent, so it needs no key.
-            match self
-                .admin
-                .command(event.0, IdempotencyKey(0), command)
-                .await
-            {
+            match self.admin.command(event.0, IdempotencyKey(0), command).await {
                 Ok(_) => {}
                 // An order that takes no more bookings must not block the others. The caller sees what is missing.
                 Err(Refusal::Problem(problem)) if problem.status < 500 => {}

@@ -111,25 +111,12 @@ pub enum BookingAction {
 
 pub async fn list(admin: &Admin, caller: &Operator, query: BookingQuery) -> Answer<BankBookings> {
     let organisers = Vec::from_iter(organisers(admin, caller));
-    let organiser =
-        crate::organiser(query.organiser, caller)?.or_else(|| organisers.first().cloned());
-    let book = Book {
-        admin,
-        organiser: organiser.unwrap_or_default(),
-        is_stored: true,
-    };
+    let organiser = crate::organiser(query.organiser, caller)?.or_else(|| organisers.first().cloned());
+    let book = Book { admin, organiser: organiser.unwrap_or_default(), is_stored: true };
     let (skip, limit) = (query.page.saturating_mul(PAGE_SIZE), PAGE_SIZE);
-    let read = if query.all {
-        ReadBook::All { skip, limit }
-    } else {
-        ReadBook::Open { skip, limit }
-    };
+    let read = if query.all { ReadBook::All { skip, limit } } else { ReadBook::Open { skip, limit } };
     let excerpt = book.read(read).await?;
-    let total = if query.all {
-        excerpt.count
-    } else {
-        excerpt.open_count
-    };
+    let total = if query.all { excerpt.count } else { excerpt.open_count };
     Ok(BankBookings {
         bookings: views(&book, caller, &excerpt.bookings, &excerpt.texts).await,
         organiser: book.organiser,
@@ -147,61 +134,37 @@ pub async fn decide(
 ) -> Answer<BankBooking> {
     let book = Book::of_organiser(admin, request.organiser.clone(), caller)?;
     let unknown = || {
-        Problem::new(
-            problem::Reason::UnknownPath,
-            "the organiser has no such booking. List the bookings for their IDs",
-        )
+        Problem::new(problem::Reason::UnknownPath, "the organiser has no such booking. List the bookings for their IDs")
     };
     let mut keys = BTreeSet::from([Key::Id { id }.digest()]);
-    let by_id = ReadBook::Keys {
-        keys: Vec::from_iter(keys.clone()),
-    };
+    let by_id = ReadBook::Keys { keys: Vec::from_iter(keys.clone()) };
     let booking = book.read(by_id).await?.bookings.pop().ok_or_else(unknown)?;
-    let (decision, number) = (
-        decision_of(&request, booking.money.amount > 0)?,
-        booking.number,
-    );
+    let (decision, number) = (decision_of(&request, booking.money.amount > 0)?, booking.number);
     let orders = match decision {
-        Decision::Count {
-            order: Some(order), ..
-        } => vec![order],
+        Decision::Count { order: Some(order), .. } => vec![order],
         _ => Vec::from_iter(booking.all_orders()),
     };
     keys.extend(orders.iter().map(|&order| Key::Order { order }.digest()));
     let transfers = Arc::new(book.transfers_of(orders).await?);
-    let edit: Edit = Arc::new(move |draft| {
-        draft
-            .decide(number, decision, key.0)
-            .map(|()| vec![Some(number)])
-    });
+    let edit: Edit = Arc::new(move |draft| draft.decide(number, decision, key.0).map(|()| vec![Some(number)]));
     let (mut decided, sent) = book.update((keys, &transfers), false, edit, &[]).await?;
     book.wait_for(&sent).await?;
     let decided = decided.pop().flatten().map(Arc::new);
-    Ok(views(&book, caller, decided.as_slice(), &Texts::new())
-        .await
-        .pop()
-        .ok_or_else(unknown)?)
+    Ok(views(&book, caller, decided.as_slice(), &Texts::new()).await.pop().ok_or_else(unknown)?)
 }
 
 fn decision_of(request: &BookingDecision, is_credit: bool) -> Result<Decision, Problem> {
     use BookingAction::*;
     let refuse = |reason: &str| Err(Problem::bad_request(reason));
     let order = match (request.event_id, &request.order_id) {
-        (Some(event), Some(order)) => Some((
-            SaleId(event),
-            OrderId(onsale_api::requests::id("order_id", order)?),
-        )),
+        (Some(event), Some(order)) => Some((SaleId(event), OrderId(onsale_api::requests::id("order_id", order)?))),
         (None, None) => None,
         _ => return refuse("event_id and order_id: give both or neither"),
     };
     let amount = request.amount;
     match request.action {
-        AcceptReversal if is_credit => {
-            refuse("action: this booking is a credit. Assign it, pay it back or dismiss it")
-        }
-        Assign | PayBack if !is_credit => {
-            refuse("action: this booking is a debit. Accept the reversal or dismiss it")
-        }
+        AcceptReversal if is_credit => refuse("action: this booking is a credit. Assign it, pay it back or dismiss it"),
+        Assign | PayBack if !is_credit => refuse("action: this booking is a debit. Accept the reversal or dismiss it"),
         Assign | AcceptReversal => Ok(Decision::Count { order, amount }),
         _ if order.is_some() || amount.is_some() => {
             refuse("action: it applies to all unassigned money. Leave out the order and the amount")
@@ -212,19 +175,12 @@ fn decision_of(request: &BookingDecision, is_credit: bool) -> Result<Decision, P
     }
 }
 
-async fn views(
-    book: &Book<'_>,
-    caller: &Operator,
-    bookings: &[Arc<Booking>],
-    texts: &Texts,
-) -> Vec<BankBooking> {
+async fn views(book: &Book<'_>, caller: &Operator, bookings: &[Arc<Booking>], texts: &Texts) -> Vec<BankBooking> {
     let orders = Vec::from_iter(bookings.iter().flat_map(|it| it.all_orders()));
     // An event that does not answer must not hide the list.
     let transfers = book.transfers_of(orders).await.unwrap_or_default();
     let has_texts = caller.role.may(Right::Refund) && !texts.is_empty();
-    let master = has_texts
-        .then(|| book.admin.router().master_file().open().ok())
-        .flatten();
+    let master = has_texts.then(|| book.admin.router().master_file().open().ok()).flatten();
     let (map, actor) = (book.admin.map(), SaleId::of_organiser(&book.organiser, 0));
     let view = |booking: &Arc<Booking>| {
         let mut shares = BTreeMap::from_iter(booking.orders.iter().map(|it| (*it, 0)));
@@ -232,29 +188,17 @@ async fn views(
             *shares.entry(share.order).or_default() += share.amount;
         }
         let orders = shares.into_iter().map(|((event, order), amount)| {
-            let entry = map
-                .sales
-                .get(&event.0)
-                .filter(|it| it.organiser == book.organiser);
+            let entry = map.sales.get(&event.0).filter(|it| it.organiser == book.organiser);
             BookingOrder {
                 event_id: event.0,
                 event_name: entry.map(|it| it.name.clone()).unwrap_or_default(),
                 order_id: id_text(order.0),
-                reference: transfers
-                    .get(&(event, order))
-                    .map(|it| it.reference.clone())
-                    .unwrap_or_default(),
+                reference: transfers.get(&(event, order)).map(|it| it.reference.clone()).unwrap_or_default(),
                 amount,
             }
         });
         let mut ids = booking.sources.iter().map(|it| &it.bank_id);
-        let text = master.as_ref().and_then(|it| {
-            Some(
-                it.decrypt_person(actor.0, texts.get(&booking.id)?)
-                    .ok()?
-                    .name,
-            )
-        });
+        let text = master.as_ref().and_then(|it| Some(it.decrypt_person(actor.0, texts.get(&booking.id)?).ok()?.name));
         BankBooking {
             booking_id: id_text(booking.id),
             account: booking.account.clone(),
@@ -306,34 +250,17 @@ impl Admin {
             return Vec::new();
         }
         let names = self.organisers_visible_to(caller);
-        let reads = Vec::from_iter(
-            names
-                .into_iter()
-                .map(|it| self.open_bookings_of(it).boxed()),
-        );
+        let reads = Vec::from_iter(names.into_iter().map(|it| self.open_bookings_of(it).boxed()));
         join_all(reads).await.into_iter().flatten().collect()
     }
 
     async fn open_bookings_of(&self, organiser: String) -> Option<Matter> {
-        let (client, query) = (
-            self.organiser_client(),
-            ReadBook::Open { skip: 0, limit: 1 },
-        );
+        let (client, query) = (self.organiser_client(), ReadBook::Open { skip: 0, limit: 1 });
         let read = client.query(&organiser, &query, Freshness::Any);
-        let excerpt = tokio::time::timeout(ATTENTION_TIMEOUT, read)
-            .await
-            .ok()?
-            .ok()?;
+        let excerpt = tokio::time::timeout(ATTENTION_TIMEOUT, read).await.ok()?.ok()?;
         let map = self.map();
-        let named = excerpt
-            .bookings
-            .first()?
-            .orders
-            .iter()
-            .filter_map(|it| map.sales.get(&it.0.0));
-        let event = named
-            .chain(map.sales.values().rev())
-            .find(|it| it.organiser == organiser)?;
+        let named = excerpt.bookings.first()?.orders.iter().filter_map(|it| map.sales.get(&it.0.0));
+        let event = named.chain(map.sales.values().rev()).find(|it| it.organiser == organiser)?;
         Some(Matter {
             what: "bank_bookings",
             count: excerpt.open_count.into(),

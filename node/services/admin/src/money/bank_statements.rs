@@ -124,15 +124,10 @@ pub async fn import(
     query: StatementQuery,
     file: impl AsRef<[u8]> + Send + 'static,
 ) -> Answer<StatementReport> {
-    let options = StatementOptions {
-        dry_run: query.dry_run,
-        date_order: query.date_order,
-        ..StatementOptions::default()
-    };
+    let options =
+        StatementOptions { dry_run: query.dry_run, date_order: query.date_order, ..StatementOptions::default() };
     let file = file.as_ref().to_vec().into();
-    Ok(upload_to_event(admin, event_id, options, file)
-        .await?
-        .report)
+    Ok(upload_to_event(admin, event_id, options, file).await?.report)
 }
 
 pub async fn upload_to_event(
@@ -142,9 +137,7 @@ pub async fn upload_to_event(
     file: bytes::Bytes,
 ) -> Answer<StatementResult> {
     let book = Book::of_event(admin, event_id).await?;
-    add_to_book(book, Some(SaleId(event_id)), options, file)
-        .boxed()
-        .await
+    add_to_book(book, Some(SaleId(event_id)), options, file).boxed().await
 }
 
 pub async fn upload(
@@ -174,30 +167,14 @@ async fn add_to_book(
     for mut line in found {
         // The currency may only have been assumed from this event.
         let is_foreign = event.is_some_and(|it| line.is_for_other_events(it))
-            && line
-                .booking
-                .orders
-                .iter()
-                .any(|it| before[it].price.currency != line.booking.money.currency);
+            && line.booking.orders.iter().any(|it| before[it].price.currency != line.booking.money.currency);
         if is_foreign || line.row.currency == NO_CURRENCY {
-            lines.push(plain_line(
-                &line.row,
-                LineOutcome::NoMatch,
-                "upload the file for an event in its currency",
-            ));
+            lines.push(plain_line(&line.row, LineOutcome::NoMatch, "upload the file for an event in its currency"));
         } else if !(-AMOUNT_MAX..=AMOUNT_MAX).contains(&line.row.amount) {
-            lines.push(plain_line(
-                &line.row,
-                LineOutcome::Unreadable,
-                "the amount is too large. Check its column",
-            ));
+            lines.push(plain_line(&line.row, LineOutcome::Unreadable, "the amount is too large. Check its column"));
         } else {
-            if only.is_some_and(|it| line.is_for_other_events(it))
-                && line.booking.reason().is_none()
-            {
-                line.booking.status = Status::Open {
-                    reason: Reason::OtherEvent,
-                };
+            if only.is_some_and(|it| line.is_for_other_events(it)) && line.booking.reason().is_none() {
+                line.booking.status = Status::Open { reason: Reason::OtherEvent };
             }
             kept.push(line);
         }
@@ -206,19 +183,12 @@ async fn add_to_book(
     let texts = Vec::from_iter(kept.iter().map(|it| text_of(&it.row)));
     let to_add = Arc::clone(&kept);
     let edit: Edit = Arc::new(move |draft| Ok(draft.add_statement(&to_add)));
-    let (bookings, sent) = book
-        .update((keys, &before), options.dry_run, edit, &texts)
-        .await?;
+    let (bookings, sent) = book.update((keys, &before), options.dry_run, edit, &texts).await?;
     book.wait_for(&sent).await?;
     let orders = Vec::from_iter(sent.iter().map(|it| it.order));
     let after = book.transfers_of(orders).await?;
 
-    let mut outcomes = Outcomes {
-        before: &before,
-        after,
-        only,
-        added: BTreeMap::new(),
-    };
+    let mut outcomes = Outcomes { before: &before, after, only, added: BTreeMap::new() };
     let (mut other_debits, mut open) = (0, 0);
     for (line, booking) in kept.iter().zip(bookings) {
         let Some(booking) = booking else {
@@ -233,10 +203,7 @@ async fn add_to_book(
     for line in &lines {
         *counts.entry(line.outcome).or_default() += 1;
     }
-    let currencies = lines
-        .iter()
-        .map(|it| &it.currency)
-        .filter(|it| !it.is_empty());
+    let currencies = lines.iter().map(|it| &it.currency).filter(|it| !it.is_empty());
     Ok(StatementResult {
         decimals: currencies.map(|it| (it.clone(), decimals(it))).collect(),
         report: StatementReport { counts, lines },
@@ -256,79 +223,44 @@ async fn read(
     transfers: &Arc<Transfers>,
 ) -> Answer<(Vec<Line>, Vec<StatementLine>, Reading)> {
     let given = |text: &Option<String>| text.clone().filter(|it| !it.is_empty());
-    let date_order =
-        given(&options.date_order).map(|it| it.parse::<onsale_statements::DateOrder>());
+    let date_order = given(&options.date_order).map(|it| it.parse::<onsale_statements::DateOrder>());
     let how = Options {
         date_order: date_order.transpose().map_err(Problem::bad_request)?,
         currency: given(&options.currency).or_else(|| default_currency(event, transfers)),
         ..Options::default()
     };
-    let account =
-        onsale_units::text::fold(options.account.as_deref().unwrap_or_default()).to_uppercase();
-    let mappings = book
-        .admin
-        .mappings(&book.organiser, options.mapping.as_deref())
-        .await?;
+    let account = onsale_units::text::fold(options.account.as_deref().unwrap_or_default()).to_uppercase();
+    let mappings = book.admin.mappings(&book.organiser, options.mapping.as_deref()).await?;
     let (permit, transfers) = (READERS.acquire().await, Arc::clone(transfers));
     let read = blocking(move || {
         let _permit = permit;
         let mut statement = statement::read(&file, &how, &mappings)?;
-        for booking in statement
-            .bookings
-            .iter_mut()
-            .filter(|it| it.account.is_empty())
-        {
+        for booking in statement.bookings.iter_mut().filter(|it| it.account.is_empty()) {
             booking.account.clone_from(&account);
         }
-        Ok((
-            lines::lines(&file, &statement, &transfers),
-            statement,
-            mappings,
-        ))
+        Ok((lines::lines(&file, &statement, &transfers), statement, mappings))
     });
-    let refuse =
-        |why: Message| Problem::bad_request(onsale_units::message!("payments.statement", why));
+    let refuse = |why: Message| Problem::bad_request(onsale_units::message!("payments.statement", why));
     let (lines, statement, mappings) = read.await?.map_err(refuse)?;
     // A caller that knows about mappings gets a proposal from a dry run.
-    let wants_proposal =
-        options.dry_run && (event.is_none() || options.all_events || options.mapping.is_some());
+    let wants_proposal = options.dry_run && (event.is_none() || options.all_events || options.mapping.is_some());
     if let Some(why) = statement.refusal().filter(|_| !wants_proposal) {
         return Err(refuse(why).into());
     }
-    if let Some(proposal) = statement
-        .reading
-        .mapping
-        .as_ref()
-        .filter(|_| !options.dry_run)
-    {
-        book.admin
-            .save_mapping(&book.organiser, &mappings, &proposal.layout)
-            .await?;
+    if let Some(proposal) = statement.reading.mapping.as_ref().filter(|_| !options.dry_run) {
+        book.admin.save_mapping(&book.organiser, &mappings, &proposal.layout).await?;
     }
     let unreadable = statement.unreadable.into_iter().map(|it| {
-        plain_line(
-            &Row {
-                line: it.line,
-                hints: it.text,
-                ..Row::default()
-            },
-            LineOutcome::Unreadable,
-            it.cause,
-        )
+        plain_line(&Row { line: it.line, hints: it.text, ..Row::default() }, LineOutcome::Unreadable, it.cause)
     });
     Ok((lines, unreadable.collect(), statement.reading))
 }
 
 fn default_currency(event: Option<SaleId>, transfers: &Transfers) -> Option<String> {
-    let own = transfers
-        .iter()
-        .find(|(order, _)| Some(order.0) == event)
-        .map(|it| it.1.price.currency());
+    let own = transfers.iter().find(|(order, _)| Some(order.0) == event).map(|it| it.1.price.currency());
     let mut all = transfers.values().map(|it| it.price.currency());
     let only = all.next().filter(|first| all.all(|it| it == *first));
-    own.or(only)
-        .or(event.map(|_| NO_CURRENCY))
-        .map(str::to_owned)
+    own.or(only).or(event.map(|_| NO_CURRENCY)).map(str::to_owned)
 }
 
 struct Outcomes<'a> {
@@ -345,23 +277,14 @@ impl Outcomes<'_> {
     fn of_line(&mut self, row: &Row, booking: &Booking) -> Vec<StatementLine> {
         let (before, only) = (self.before, self.only);
         let is_covered = |order: &EventOrder| only.is_none_or(|it| it == order.0);
-        let line = |order: Option<&EventOrder>, amount, (outcome, detail): (LineOutcome, &str)| {
-            StatementLine {
-                amount,
-                order_id: order.map(|it| id_text(it.1.0)),
-                reference: order
-                    .and_then(|it| before.get(it))
-                    .map(|it| it.reference.clone()),
-                ..plain_line(row, outcome, detail)
-            }
+        let line = |order: Option<&EventOrder>, amount, (outcome, detail): (LineOutcome, &str)| StatementLine {
+            amount,
+            order_id: order.map(|it| id_text(it.1.0)),
+            reference: order.and_then(|it| before.get(it)).map(|it| it.reference.clone()),
+            ..plain_line(row, outcome, detail)
         };
-        if booking.all_orders().next().is_some() && !booking.all_orders().any(|it| is_covered(&it))
-        {
-            return vec![plain_line(
-                row,
-                LineOutcome::NoMatch,
-                "it belongs to another event",
-            )];
+        if booking.all_orders().next().is_some() && !booking.all_orders().any(|it| is_covered(&it)) {
+            return vec![plain_line(row, LineOutcome::NoMatch, "it belongs to another event")];
         }
         let mut lines = Vec::new();
         for share in booking.shares.iter().filter(|it| is_covered(&it.order)) {
@@ -373,11 +296,7 @@ impl Outcomes<'_> {
             let order = booking.orders.first().filter(|_| is_clear);
             let entries = order.and_then(|it| before.get(it)).map(|it| &it.entries);
             let has_manual = entries.is_some_and(|all| all.iter().any(|it| is_manual(&it.0)));
-            lines.push(line(
-                order,
-                booking.unassigned(),
-                outcome_of_rest(booking.status, has_manual),
-            ));
+            lines.push(line(order, booking.unassigned(), outcome_of_rest(booking.status, has_manual)));
         }
         lines
     }
@@ -390,26 +309,16 @@ impl Outcomes<'_> {
                 format!("staff recorded {amount}. Check that this is the same money"),
             );
         }
-        let Some(before) = self
-            .before
-            .get(&share.order)
-            .filter(|it| share.amount > 0 && !it.has(&share.name))
-        else {
+        let Some(before) = self.before.get(&share.order).filter(|it| share.amount > 0 && !it.has(&share.name)) else {
             return (LineOutcome::AlreadyRecorded, String::new());
         };
         // A dry run has no state afterwards.
         let after = self.after.get(&share.order);
         if after.is_some_and(|it| !it.has(&share.name)) {
-            return (
-                LineOutcome::Unreadable,
-                "the order has not counted it yet. Upload the file again".into(),
-            );
+            return (LineOutcome::Unreadable, "the order has not counted it yet. Upload the file again".into());
         }
         if currency != before.price.currency() {
-            let detail = format!(
-                "the order is in {}, so the money is unmatched",
-                before.price.currency()
-            );
+            let detail = format!("the order is in {}, so the money is unmatched", before.price.currency());
             return (LineOutcome::WrongCurrency, detail);
         }
         let Some(after) = after else {
@@ -423,15 +332,9 @@ impl Outcomes<'_> {
             let detail = "the order was already paid, has ended or can no longer be fulfilled. Refund the money";
             (LineOutcome::RefundDue, detail.into())
         } else if share.amount < due || after.is_awaited {
-            (
-                LineOutcome::Underpaid,
-                format!("{difference} is still to be paid"),
-            )
+            (LineOutcome::Underpaid, format!("{difference} is still to be paid"))
         } else if share.amount > due {
-            (
-                LineOutcome::Overpaid,
-                format!("the order is paid. Refund {difference}"),
-            )
+            (LineOutcome::Overpaid, format!("the order is paid. Refund {difference}"))
         } else {
             (LineOutcome::Paid, String::new())
         }
@@ -444,10 +347,7 @@ fn outcome_of_rest(status: Status, has_manual_entry: bool) -> (LineOutcome, &'st
     let reason = match status {
         Status::Open { reason } => reason,
         Status::Cancelled => {
-            return (
-                Returned,
-                "the bank reversed the credit, so it does not count",
-            );
+            return (Returned, "the bank reversed the credit, so it does not count");
         }
         Status::PaidBack => return (AlreadyRecorded, "staff paid it back"),
         Status::Dismissed => return (AlreadyRecorded, "staff dismissed it"),
@@ -457,18 +357,11 @@ fn outcome_of_rest(status: Status, has_manual_entry: bool) -> (LineOutcome, &'st
         Reason::NoMatch | Reason::OtherEvent => (NoMatch, ""),
         Reason::Similar => (Similar, "the reference is not exact. Confirm the order"),
         Reason::Ambiguous => (Ambiguous, "several orders may be meant. Assign each share"),
-        Reason::Duplicate if has_manual_entry => (
-            RecordedByHand,
-            "staff may have recorded it. Check that this is the same money",
-        ),
-        Reason::Duplicate => (
-            Ambiguous,
-            "it may repeat a recorded booking. Count it only if it is a second payment",
-        ),
-        Reason::Returned | Reason::Debit => (
-            Returned,
-            "money went back. No order changes until you record that",
-        ),
+        Reason::Duplicate if has_manual_entry => {
+            (RecordedByHand, "staff may have recorded it. Check that this is the same money")
+        }
+        Reason::Duplicate => (Ambiguous, "it may repeat a recorded booking. Count it only if it is a second payment"),
+        Reason::Returned | Reason::Debit => (Returned, "money went back. No order changes until you record that"),
         Reason::Refused => (Unreadable, "not recorded: the order cannot take it"),
     }
 }
@@ -481,11 +374,7 @@ fn text_of(row: &Row) -> String {
 fn plain_line(row: &Row, outcome: LineOutcome, detail: impl Into<Message>) -> StatementLine {
     StatementLine {
         line: row.line,
-        booked_on: if row.currency.is_empty() {
-            String::new()
-        } else {
-            day_of(row).to_string()
-        },
+        booked_on: if row.currency.is_empty() { String::new() } else { day_of(row).to_string() },
         amount: row.amount,
         currency: row.currency.clone(),
         text: text_of(row),

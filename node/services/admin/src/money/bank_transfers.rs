@@ -91,18 +91,13 @@ pub async fn list(
             part => {
                 order == Some(payment.order)
                     || reference(payment).contains(part)
-                    || person.as_ref().is_some_and(|person| {
-                        sale.payers(payment.order).any(|it| person.matches(it))
-                    })
+                    || person.as_ref().is_some_and(|person| sale.payers(payment.order).any(|it| person.matches(it)))
             }
         };
         let mut found = Vec::from_iter(sale.bank_transfers().filter(matches));
         found.sort_unstable_by_key(|payment| (payment.slow_deadline_ms(), payment.order));
         let awaited = sale.bank_transfers().filter(|it| it.is_processing());
-        BankTransfers {
-            awaited: awaited.count(),
-            transfers: found.into_iter().take(ROWS_MAX).map(view).collect(),
-        }
+        BankTransfers { awaited: awaited.count(), transfers: found.into_iter().take(ROWS_MAX).map(view).collect() }
     });
     list.await
 }
@@ -120,9 +115,10 @@ pub async fn record_by_hand(
     let now = Timestamp::from_millisecond(admin.now_ms() as i64).unwrap_or_default();
     let today = TimeZone::UTC.to_datetime(now).date();
     let day = match &receipt.booked_on {
-        Some(text) => text.trim().parse().map_err(|_| {
-            Problem::bad_request(format!("booked_on: {text:?} is not a date like 2026-09-04"))
-        })?,
+        Some(text) => text
+            .trim()
+            .parse()
+            .map_err(|_| Problem::bad_request(format!("booked_on: {text:?} is not a date like 2026-09-04")))?,
         None => today,
     };
     // Time zones and weekends can put a booking date a few days ahead.
@@ -151,10 +147,7 @@ pub async fn record_by_hand(
         let reason = format!("amount: must be between 1 and {AMOUNT_MAX} minor units");
         return Err(Problem::bad_request(reason).into());
     }
-    let money = Money {
-        amount,
-        ..payment.money
-    };
+    let money = Money { amount, ..payment.money };
     let book = Book::of_event(admin, event_id).await?;
     let is_dated = receipt.booked_on.is_some();
     let entry = ManualEntry {
@@ -165,10 +158,7 @@ pub async fn record_by_hand(
         is_additional: is_dated || receipt.amount.is_none() || !book.is_stored,
         money,
     };
-    let (keys, transfers) = (
-        entry.keys(),
-        Arc::new(Transfers::from([(entry.order, transfer)])),
-    );
+    let (keys, transfers) = (entry.keys(), Arc::new(Transfers::from([(entry.order, transfer)])));
     let edit: Edit = Arc::new(move |draft| {
         draft.add_manual(&entry);
         Ok(Vec::new())
@@ -178,7 +168,8 @@ pub async fn record_by_hand(
     let payment = read(admin, event_id, order).await?;
     let transfer = Transfer::of(&payment).unwrap_or_default();
     if sent.iter().any(|it| !transfer.has(&it.name)) {
-        let reason = "the order has not counted the money yet. Check the order and the open bookings before you enter it again";
+        let reason =
+            "the order has not counted the money yet. Check the order and the open bookings before you enter it again";
         return Err(Problem::new(Reason::Conflict, reason).into());
     }
     Ok(view(&payment))
@@ -197,21 +188,14 @@ fn reference(payment: &Payment) -> &str {
 /// Explains why buyers cannot pay into a policy's account, if it is a Swiss or Liechtenstein QR-IBAN.
 pub(crate) fn qr_iban_problem(policy: &onsale_domain::policy::Policy) -> Option<Message> {
     let iban = &policy.bank_transfer.as_ref()?.account.iban;
-    let is_qr = matches!(
-        (iban.get(..2)?, iban.get(4..6)?),
-        ("CH" | "LI", "30" | "31")
-    );
+    let is_qr = matches!((iban.get(..2)?, iban.get(4..6)?), ("CH" | "LI", "30" | "31"));
     is_qr.then(|| onsale_units::message!("bank.qr_iban", iban))
 }
 
 fn view(payment: &Payment) -> BankTransfer {
     let charges = payment.charges.iter();
     let same_currency = charges.filter(|it| it.money.currency == payment.money.currency);
-    let reversed: i64 = same_currency
-        .clone()
-        .filter(|it| it.is_lost())
-        .map(|it| it.disputed())
-        .sum();
+    let reversed: i64 = same_currency.clone().filter(|it| it.is_lost()).map(|it| it.disputed()).sum();
     BankTransfer {
         order_id: id_text(payment.order.0),
         hold_id: id_text(payment.hold.0),

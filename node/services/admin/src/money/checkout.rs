@@ -13,9 +13,7 @@ use onsale_engine::providers::unsettled::Work;
 use onsale_engine::providers::{self, LiveAccount, Provider, Providers};
 use onsale_payments::PaymentId;
 use onsale_payments::account::wire::Message;
-use onsale_payments::account::{
-    Failure, NextAction, PaymentTerms, WebhookEvent, is_signature_test,
-};
+use onsale_payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent, is_signature_test};
 use onsale_payments::link::Link;
 use onsale_payments::sandbox::PaymentStatus;
 
@@ -42,10 +40,7 @@ impl Admin {
     /// Finds a real provider by its name.
     pub fn checkout(&self, name: &str) -> Option<Checkout> {
         let provider = self.providers().get(name).filter(|_| !name.is_empty())?;
-        Some(Checkout {
-            real: Arc::clone(provider.live_account()?),
-            provider,
-        })
+        Some(Checkout { real: Arc::clone(provider.live_account()?), provider })
     }
 
     /// Starts the payment of a link, and returns the page or QR code at which the buyer pays.
@@ -53,11 +48,7 @@ impl Admin {
     /// The error is `Busy` at a rate limit, `BadRequest` if the provider has refused the payment permanently,
     /// `Conflict` if the account currently takes no payments, and `AlreadyExists` if the payment is open on another
     /// device.
-    pub async fn start_payment(
-        &self,
-        checkout: &Checkout,
-        link: &Link,
-    ) -> Result<NextAction, Problem> {
+    pub async fn start_payment(&self, checkout: &Checkout, link: &Link) -> Result<NextAction, Problem> {
         let is_late = self.now_ms() / 1_000 >= link.until_s;
         if is_late || matches!(self.payment_state(link.terms.id).await, LocalState::Ended) {
             return Ok(NextAction::Ended);
@@ -67,18 +58,10 @@ impl Admin {
             return Ok(NextAction::Code(link.code.clone()));
         }
         let fee = self.recorded_fee(checkout, &link.terms).await?;
-        let result = checkout
-            .real
-            .begin(link.terms.clone(), link.until_s, link.purchase.clone(), fee)
-            .await;
+        let result = checkout.real.begin(link.terms.clone(), link.until_s, link.purchase.clone(), fee).await;
         // The link may be older than the account's key, and the response may be the first sign of test mode.
-        if self
-            .providers()
-            .is_barred(&checkout.provider, SaleId(link.terms.id.event))
-        {
-            return self
-                .end_refused(checkout, &link.terms, Providers::BARRED.into())
-                .await;
+        if self.providers().is_barred(&checkout.provider, SaleId(link.terms.id.event)) {
+            return self.end_refused(checkout, &link.terms, Providers::BARRED.into()).await;
         }
         let failure = match result {
             Ok(target) => {
@@ -109,18 +92,12 @@ impl Admin {
     }
 
     /// Returns the platform's fee that the ledger will post, or `None` if that is certainly the account's current one.
-    async fn recorded_fee(
-        &self,
-        checkout: &Checkout,
-        terms: &PaymentTerms,
-    ) -> Result<Option<i64>, Problem> {
+    async fn recorded_fee(&self, checkout: &Checkout, terms: &PaymentTerms) -> Result<Option<i64>, Problem> {
         if checkout.real.connect().is_none() {
             return Ok(None);
         }
         // An account in the configuration file has no time of change, and may differ between nodes.
-        let changed_ms = (self.map().payment_accounts)
-            .get(checkout.provider.name.as_str())
-            .map(|it| it.changed_at_ms);
+        let changed_ms = (self.map().payment_accounts).get(checkout.provider.name.as_str()).map(|it| it.changed_at_ms);
         if changed_ms.is_some_and(|at_ms| at_ms == 0 || at_ms / 1_000 < terms.started_s) {
             return Ok(None);
         }
@@ -135,10 +112,7 @@ impl Admin {
                 }
             }
         };
-        let fee = tokio::time::timeout(READ_TIMEOUT, read)
-            .await
-            .ok()
-            .flatten();
+        let fee = tokio::time::timeout(READ_TIMEOUT, read).await.ok().flatten();
         // The buyer's page reloads, and may then reach another node.
         let reason = "this node does not know the payment's fee. Try again, or try another node";
         fee.ok_or_else(|| Problem::new(Reason::Busy, reason))
@@ -164,29 +138,18 @@ impl Admin {
         // An earlier visit may have opened a page, which may even be paid.
         let mut status = match checkout.real.close_for_buyer(terms.clone()).await {
             Ok(status) => status,
-            Err(Failure::Refused(_)) => PaymentStatus {
-                payment: terms.id.to_string(),
-                ..PaymentStatus::default()
-            },
+            Err(Failure::Refused(_)) => PaymentStatus { payment: terms.id.to_string(), ..PaymentStatus::default() },
             Err(failure) => return Err(checkout.to_problem(&failure)),
         };
         let is_unpaid = status.charges.is_empty() && !status.is_processing;
         status.refusal = is_unpaid.then(|| reason.clone());
         self.record_status(&checkout.provider, status).await?;
-        if is_unpaid {
-            Err(Problem::bad_request(reason))
-        } else {
-            Ok(NextAction::Ended)
-        }
+        if is_unpaid { Err(Problem::bad_request(reason)) } else { Ok(NextAction::Ended) }
     }
 
     /// Polls the provider when a buyer returns from its page, so that the shop sees the order as paid.
     /// Returns whether the provider confirms that no money is paid or on its way.
-    pub async fn record_return(
-        &self,
-        checkout: &Checkout,
-        terms: PaymentTerms,
-    ) -> Result<bool, Problem> {
+    pub async fn record_return(&self, checkout: &Checkout, terms: PaymentTerms) -> Result<bool, Problem> {
         // Polling may capture the money. Without a local replica, leave that to the leader's payment worker.
         if !matches!(self.payment_state(terms.id).await, LocalState::Awaited(_)) {
             return Ok(false);
@@ -199,11 +162,7 @@ impl Admin {
     }
 
     /// Records a webhook, and returns the HTTP status and body that the provider expects.
-    pub async fn handle_webhook(
-        &self,
-        checkout: &Checkout,
-        webhook: Message,
-    ) -> Result<(u16, &'static str), Problem> {
+    pub async fn handle_webhook(&self, checkout: &Checkout, webhook: Message) -> Result<(u16, &'static str), Problem> {
         let is_test = is_signature_test(&webhook);
         let event = checkout.real.parse_webhook(webhook).await;
         match &event {
@@ -211,16 +170,12 @@ impl Admin {
             // The provider will retry, and that may succeed.
             Err(Failure::Unknown(_) | Failure::Limited(_)) => {}
             Err(Failure::Signature(_)) if is_test => {}
-            Err(failure @ Failure::Signature(_)) => {
-                checkout.provider.note_rejected_webhook(failure)
-            }
+            Err(failure @ Failure::Signature(_)) => checkout.provider.note_rejected_webhook(failure),
             // The webhook is genuine, so the account is the cause.
             Err(failure) => {
                 checkout.provider.note_rejected_webhook(failure);
                 let name = checkout.provider.name.as_str();
-                self.providers()
-                    .unsettled()
-                    .record(name, Work::Webhook, None, Some(failure));
+                self.providers().unsettled().record(name, Work::Webhook, None, Some(failure));
             }
         }
         let (event, receipt) = event.map_err(|failure| match failure {
@@ -229,9 +184,7 @@ impl Admin {
         })?;
         match event {
             // The webhook reports the payment's current status.
-            WebhookEvent::Stands(status) => {
-                self.record_reported(&checkout.provider, status).await?
-            }
+            WebhookEvent::Stands(status) => self.record_reported(&checkout.provider, status).await?,
             WebhookEvent::Approved(payment) => {
                 // Without a local replica, the leader's payment worker captures it.
                 if let LocalState::Awaited(terms) = self.payment_state(payment).await
@@ -246,23 +199,12 @@ impl Admin {
     }
 
     /// Records a webhook's status. Money that cannot be recorded raises an alert, because no poll may ever find it.
-    async fn record_reported(
-        &self,
-        provider: &Provider,
-        status: PaymentStatus,
-    ) -> Result<(), Problem> {
-        let paid = status
-            .payment
-            .parse::<PaymentId>()
-            .ok()
-            .filter(|_| !status.charges.is_empty());
+    async fn record_reported(&self, provider: &Provider, status: PaymentStatus) -> Result<(), Problem> {
+        let paid = status.payment.parse::<PaymentId>().ok().filter(|_| !status.charges.is_empty());
         let result = self.record_status(provider, status).await;
         if paid.is_some() {
             let (unsettled, name) = (self.providers().unsettled(), provider.name.as_str());
-            let failure = result
-                .as_ref()
-                .err()
-                .map(|it| Failure::Unknown(it.detail.to_string()));
+            let failure = result.as_ref().err().map(|it| Failure::Unknown(it.detail.to_string()));
             unsettled.record(name, Work::Webhook, paid, failure.as_ref());
             if result.is_ok() {
                 unsettled.record(name, Work::Payment, paid, None);
@@ -296,9 +238,7 @@ impl Checkout {
     fn to_problem(&self, failure: &Failure) -> Problem {
         let provider = self.provider.name.as_str();
         if let Failure::Limited(_) = failure {
-            let detail = format!(
-                "the payment provider {provider:?} is at its rate limit. Try again shortly"
-            );
+            let detail = format!("the payment provider {provider:?} is at its rate limit. Try again shortly");
             return Problem::new(Reason::Busy, detail);
         }
         tracing::warn!(provider, why = %failure, "a call to a payment provider failed");

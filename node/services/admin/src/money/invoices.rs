@@ -109,14 +109,7 @@ struct ListedInvoice {
 pub type Pdf = (String, Vec<u8>);
 
 impl ListedInvoice {
-    fn new(
-        Record {
-            document,
-            refers_to,
-            ..
-        }: Record,
-        customer: Person,
-    ) -> ListedInvoice {
+    fn new(Record { document, refers_to, .. }: Record, customer: Person) -> ListedInvoice {
         let (heading, day) = (&document.heading, document.day);
         ListedInvoice {
             invoice_id: document.id.clone(),
@@ -142,53 +135,29 @@ impl ListedInvoice {
 impl InvoiceQuery {
     fn range(&self, is_newest_first: bool, limit: u32) -> Result<ListInvoices, Problem> {
         let day = |field: &str, text: &Option<String>| {
-            let day = text
-                .as_ref()
-                .map(|it| it.parse().map(day_number))
-                .transpose();
-            day.map_err(|_| {
-                Problem::bad_request(format!("{field}: must be a date such as 2027-01-31"))
-            })
+            let day = text.as_ref().map(|it| it.parse().map(day_number)).transpose();
+            day.map_err(|_| Problem::bad_request(format!("{field}: must be a date such as 2027-01-31")))
         };
         let mut last = (day("until", &self.until)?.unwrap_or(u32::MAX) - 1, u32::MAX);
         if let Some(page) = &self.page {
-            let position = page
-                .split_once('.')
-                .and_then(|(day, index)| day.parse::<u32>().ok().zip(index.parse::<u32>().ok()));
-            last =
-                last.min(position.ok_or_else(|| {
-                    Problem::bad_request("page: must be the `next_page` of a list")
-                })?);
+            let position =
+                page.split_once('.').and_then(|(day, index)| day.parse::<u32>().ok().zip(index.parse::<u32>().ok()));
+            last = last.min(position.ok_or_else(|| Problem::bad_request("page: must be the `next_page` of a list"))?);
         }
-        Ok(ListInvoices {
-            first: (day("from", &self.from)?.unwrap_or(0), 0),
-            last,
-            is_newest_first,
-            limit,
-        })
+        Ok(ListInvoices { first: (day("from", &self.from)?.unwrap_or(0), 0), last, is_newest_first, limit })
     }
 }
 
 /// Returns the organiser that a request names, or else the caller's, or else the only one.
 fn owner(admin: &Admin, caller: &Operator, named: Option<String>) -> Answer<String> {
-    let only = || {
-        <[String; 1]>::try_from(organisers(admin, caller))
-            .ok()
-            .map(|[name]| name)
-    };
-    Ok(crate::organiser(named, caller)?
-        .or_else(only)
-        .unwrap_or_default())
+    let only = || <[String; 1]>::try_from(organisers(admin, caller)).ok().map(|[name]| name);
+    Ok(crate::organiser(named, caller)?.or_else(only).unwrap_or_default())
 }
 
 fn organisers(admin: &Admin, caller: &Operator) -> Vec<String> {
     let map = admin.map();
     let names = BTreeSet::from_iter(map.actors().map(|it| it.organiser.as_str()));
-    names
-        .into_iter()
-        .filter(|it| caller.can_access(it))
-        .map(Into::into)
-        .collect()
+    names.into_iter().filter(|it| caller.can_access(it)).map(Into::into).collect()
 }
 
 /// Returns a decryptor for an actor's customers, after auditing the read unless it is masked.
@@ -201,13 +170,8 @@ async fn disclose(
 ) -> Answer<Decryptor> {
     let may_read = caller.role.may(Right::ReadPersonal);
     if may_read && !records.is_empty() {
-        let note = Service::NoteReading {
-            reading,
-            numbers: Vec::new(),
-        };
-        admin
-            .run_for_actor(actor.0, IdempotencyKey(0), note)
-            .await?;
+        let note = Service::NoteReading { reading, numbers: Vec::new() };
+        admin.run_for_actor(actor.0, IdempotencyKey(0), note).await?;
     }
     Ok(admin.decryptor(actor.0).masked_if(!may_read))
 }
@@ -235,18 +199,14 @@ fn sort_series<T: Clone>(documents: &mut [T], number: fn(&T) -> &str) {
 
 pub async fn list(admin: &Admin, caller: &Operator, query: InvoiceQuery) -> Answer<InvoiceList> {
     let organiser = owner(admin, caller, query.organiser.clone())?;
-    let (mut records, next) = admin
-        .query_organiser(&organiser, &query.range(true, PAGE_SIZE)?)
-        .await?;
+    let (mut records, next) = admin.query_organiser(&organiser, &query.range(true, PAGE_SIZE)?).await?;
     let actor = SaleId::of_organiser(&organiser, 0);
     let decryptor = disclose(admin, caller, actor, &records, DisclosureKind::List).await?;
     records.reverse();
     sort_series::<Record>(&mut records, |it| it.document.number.as_str());
     let mut invoices = Vec::new();
     for record in records.into_iter().rev() {
-        let customer = decryptor
-            .decrypt(record.customer.as_ref())
-            .map_err(Problem::rejected)?;
+        let customer = decryptor.decrypt(record.customer.as_ref()).map_err(Problem::rejected)?;
         invoices.push(ListedInvoice::new(record, customer));
     }
     Ok(InvoiceList {
@@ -267,28 +227,19 @@ pub async fn export(admin: &Admin, caller: &Operator, query: InvoiceQuery) -> An
         records.extend(page);
         let Some(next) = next else { break };
         if records.len() >= EXPORT_MAX {
-            let reason =
-                format!("the period has more than {EXPORT_MAX} documents. Export a shorter one");
+            let reason = format!("the period has more than {EXPORT_MAX} documents. Export a shorter one");
             return Err(Problem::bad_request(reason).into());
         }
         range.first = next;
     }
     let actor = SaleId::of_organiser(&organiser, 0);
     let decryptor = disclose(admin, caller, actor, &records, DisclosureKind::List).await?;
-    let about = Provenance {
-        report: "invoices".into(),
-        made_at: time_text(admin.now_ms()),
-        ..Provenance::default()
-    };
+    let about = Provenance { report: "invoices".into(), made_at: time_text(admin.now_ms()), ..Provenance::default() };
     Ok(blocking(move || table(about, records, &decryptor)).await??)
 }
 
 /// Writes one row for each tax rate of each document.
-fn table(
-    about: Provenance,
-    mut records: Vec<Record>,
-    decryptor: &Decryptor,
-) -> Result<Table, Problem> {
+fn table(about: Provenance, mut records: Vec<Record>, decryptor: &Decryptor) -> Result<Table, Problem> {
     sort_series::<Record>(&mut records, |it| it.document.number.as_str());
     let texts = "number kind refers_to customer address vat_number seller seller_vat_number event order_id invoice_id currency tax_percent";
     let mut columns = vec![Column::new("issued_at", Kind::Timestamp)];
@@ -296,15 +247,8 @@ fn table(
     columns.extend(["net", "tax", "total"].map(|name| Column::summed(name, Kind::Money)));
     columns.push(Column::new("service_at", Kind::Timestamp));
     let mut rows = Vec::new();
-    for Record {
-        document,
-        refers_to,
-        customer,
-    } in records
-    {
-        let to = decryptor
-            .decrypt(customer.as_ref())
-            .map_err(Problem::rejected)?;
+    for Record { document, refers_to, customer } in records {
+        let to = decryptor.decrypt(customer.as_ref()).map_err(Problem::rejected)?;
         let (heading, mut rates) = (&document.heading, document.amounts.by_rate());
         let zone = Zone::find(&heading.time_zone).unwrap_or_default();
         let time = |at_ms: u64| Cell::Timestamp(zone.local(at_ms as i64));
@@ -313,10 +257,7 @@ fn table(
             rates.insert(0, Default::default());
         }
         for (rate_ppm, it) in rates {
-            let (order_id, percent) = (
-                id_text(document.order.0),
-                (f64::from(rate_ppm) / 10_000.0).to_string(),
-            );
+            let (order_id, percent) = (id_text(document.order.0), (f64::from(rate_ppm) / 10_000.0).to_string());
             let texts: [&str; 13] = [
                 &document.number,
                 document.kind(),
@@ -335,8 +276,7 @@ fn table(
             let mut row = vec![time(document.issued_at_ms)];
             row.extend(texts.map(Cell::text));
             row.extend(
-                [it.gross - it.tax, it.tax, it.gross]
-                    .map(|it| Cell::Money(document.sign() * it, heading.decimals)),
+                [it.gross - it.tax, it.tax, it.gross].map(|it| Cell::Money(document.sign() * it, heading.decimals)),
             );
             row.push(document.service_at_ms.map_or(Cell::Empty, time));
             rows.push(row);
@@ -346,27 +286,13 @@ fn table(
 }
 
 /// Prints one of the organiser's documents, even if its event has moved or is gone.
-pub async fn print(
-    admin: &Admin,
-    caller: &Operator,
-    named: Option<String>,
-    id: &str,
-) -> Answer<Pdf> {
+pub async fn print(admin: &Admin, caller: &Operator, named: Option<String>, id: &str) -> Answer<Pdf> {
     let organiser = owner(admin, caller, named)?;
     let (event, rest) = id.split_once('-').ok_or_else(not_found)?;
     let order = requests::id("invoice_id", rest.rsplit_once('-').ok_or_else(not_found)?.0)?;
-    let query = GetInvoices {
-        event: SaleId(event.parse().map_err(|_| not_found())?),
-        orders: vec![OrderId(order)],
-    };
+    let query = GetInvoices { event: SaleId(event.parse().map_err(|_| not_found())?), orders: vec![OrderId(order)] };
     let (_, found) = admin.query_organiser(&organiser, &query).await?;
-    print_one(
-        admin,
-        caller,
-        (SaleId::of_organiser(&organiser, 0), found.concat()),
-        id,
-    )
-    .await
+    print_one(admin, caller, (SaleId::of_organiser(&organiser, 0), found.concat()), id).await
 }
 
 pub async fn print_of_order(
@@ -387,27 +313,14 @@ async fn print_one(
     records.retain(|it| it.document.id == id);
     let decryptor = disclose(admin, caller, actor, &records, DisclosureKind::Order).await?;
     let record = records.pop().ok_or_else(not_found)?;
-    let customer = decryptor
-        .decrypt(record.customer.as_ref())
-        .map_err(Problem::rejected)?;
-    let (name, resources) = (
-        format!("{}.pdf", record.document.number),
-        Arc::clone(admin.dispatcher().resources()),
-    );
-    Ok((
-        name,
-        blocking(move || resources.print_invoice(&record, &customer)).await?,
-    ))
+    let customer = decryptor.decrypt(record.customer.as_ref()).map_err(Problem::rejected)?;
+    let (name, resources) = (format!("{}.pdf", record.document.number), Arc::clone(admin.dispatcher().resources()));
+    Ok((name, blocking(move || resources.print_invoice(&record, &customer)).await?))
 }
 
 pub async fn of_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderInvoices> {
     let (_, records) = read_order(admin, event_id, order).await?;
-    Ok(OrderInvoices {
-        invoices: records
-            .into_iter()
-            .map(|it| ListedInvoice::new(it, Person::default()))
-            .collect(),
-    })
+    Ok(OrderInvoices { invoices: records.into_iter().map(|it| ListedInvoice::new(it, Person::default())).collect() })
 }
 
 async fn read_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<(SaleId, Vec<Record>)> {
@@ -419,28 +332,17 @@ async fn read_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<(Sal
     let found = customers.invoices_of(event, vec![order], false).await;
     let mut found = found.map_err(|_| unavailable())?;
     let (actor, records) = found.pop().unwrap_or((event, Vec::new()));
-    Ok((
-        actor,
-        records.into_iter().map(|(record, _)| record).collect(),
-    ))
+    Ok((actor, records.into_iter().map(|(record, _)| record).collect()))
 }
 
 fn not_found() -> Problem {
-    Problem::new(
-        Reason::UnknownPath,
-        "no invoice has this ID. Use an `invoice_id` from the list",
-    )
+    Problem::new(Reason::UnknownPath, "no invoice has this ID. Use an `invoice_id` from the list")
 }
 
 async fn zero_rate_reason(admin: &Admin, organiser: &str) -> Answer<String> {
-    let query = GetInvoices {
-        event: SaleId(0),
-        orders: Vec::new(),
-    };
+    let query = GetInvoices { event: SaleId(0), orders: Vec::new() };
     let client = admin.organiser_client();
-    let found = client
-        .query(organiser, &query, Freshness::PreferLatest)
-        .await;
+    let found = client.query(organiser, &query, Freshness::PreferLatest).await;
     Ok(found.map_err(crate::organisers::unavailable)?.0)
 }
 
@@ -451,14 +353,9 @@ pub async fn configure(
     named: Option<String>,
     settings: InvoiceSettings,
 ) -> Answer<Applied> {
-    let (organiser, reason) = (
-        owner(admin, caller, named)?,
-        settings.zero_rate_reason.trim().to_owned(),
-    );
+    let (organiser, reason) = (owner(admin, caller, named)?, settings.zero_rate_reason.trim().to_owned());
     requests::validate_text("zero_rate_reason", &reason, false)?;
-    admin
-        .run_for_organiser(&organiser, key, Service::SetZeroRateReason { reason })
-        .await
+    admin.run_for_organiser(&organiser, key, Service::SetZeroRateReason { reason }).await
 }
 
 /// Returns the particulars that an event's invoices would lack.
@@ -467,16 +364,11 @@ pub async fn missing_particulars(admin: &Admin, event_id: u64) -> Answer<Vec<&'s
     let has_zero_rate = admin.query(event_id, |sale, _| {
         !sale.sells_gift_cards()
             && sale.price_list().is_some_and(|(_, it)| {
-                it.list.types.iter().any(|it| it.tax_ppm == 0)
-                    || it.list.fees.iter().any(|it| it.tax_ppm == 0)
+                it.list.types.iter().any(|it| it.tax_ppm == 0) || it.list.fees.iter().any(|it| it.tax_ppm == 0)
             })
     });
     let mut missing = seller(&admin.map(), &organiser).missing();
-    if has_zero_rate.await?
-        && zero_rate_reason(admin, &organiser)
-            .await
-            .is_ok_and(|it| it.is_empty())
-    {
+    if has_zero_rate.await? && zero_rate_reason(admin, &organiser).await.is_ok_and(|it| it.is_empty()) {
         missing.push("zero_rate_reason");
     }
     Ok(missing)
@@ -488,9 +380,6 @@ mod tests {
     fn each_series_is_in_order() {
         let mut numbers = ["INV-100000", "REC-00001", "INV-99999", "INV-99998"].map(String::from);
         super::sort_series::<String>(&mut numbers, String::as_str);
-        assert_eq!(
-            numbers,
-            ["INV-99998", "REC-00001", "INV-99999", "INV-100000"]
-        );
+        assert_eq!(numbers, ["INV-99998", "REC-00001", "INV-99999", "INV-100000"]);
     }
 }

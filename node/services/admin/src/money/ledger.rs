@@ -30,41 +30,21 @@ use crate::type_erased::blocking;
 
 impl Admin {
     /// Returns a copy of the ledger, and the end of each closed period.
-    pub(crate) async fn read_ledger(
-        &self,
-        event_id: u64,
-    ) -> Answer<(onsale_domain::ledger::Ledger, Vec<u64>)> {
-        self.query(event_id, |sale, _| {
-            (
-                sale.ledger().clone(),
-                sale.after_sale_header().closed_ms.clone(),
-            )
-        })
-        .await
+    pub(crate) async fn read_ledger(&self, event_id: u64) -> Answer<(onsale_domain::ledger::Ledger, Vec<u64>)> {
+        self.query(event_id, |sale, _| (sale.ledger().clone(), sale.after_sale_header().closed_ms.clone())).await
     }
 
     pub async fn balances(&self, event_id: u64) -> Answer<responses::Balances> {
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
-        let closed = closed_ms
-            .iter()
-            .map(|end_ms| timestamp::format(*end_ms as i64))
-            .collect();
+        let closed = closed_ms.iter().map(|end_ms| timestamp::format(*end_ms as i64)).collect();
         let balances = ledger::legs(&ledger, ledger.balances());
-        Ok(responses::Balances {
-            imbalance: ledger.imbalance(),
-            closed,
-            balances,
-        })
+        Ok(responses::Balances { imbalance: ledger.imbalance(), closed, balances })
     }
 
     pub async fn postings(&self, event_id: u64, after: u32) -> Answer<responses::PostingList> {
         let (ledger, _) = self.read_ledger(event_id).await?;
-        let rows = (after..u32::MAX)
-            .take(ROWS_MAX)
-            .map_while(|number| ledger::posting(&ledger, number));
-        Ok(responses::PostingList {
-            postings: rows.collect(),
-        })
+        let rows = (after..u32::MAX).take(ROWS_MAX).map_while(|number| ledger::posting(&ledger, number));
+        Ok(responses::PostingList { postings: rows.collect() })
     }
 
     /// Returns the settlement of a period. By default, it starts at the end of the previous closed period.
@@ -72,19 +52,11 @@ impl Admin {
         let (from_ms, until_ms) = period.bounds()?;
         let unknown_holders = self.record_holders(event_id).await?;
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
-        let holders = self
-            .query(event_id, |sale, _| Arc::clone(&sale.extensions().holders))
-            .await?;
+        let holders = self.query(event_id, |sale, _| Arc::clone(&sale.extensions().holders)).await?;
         let end_ms = until_ms.unwrap_or(u64::MAX);
         let from_ms = from_ms.or(closed_ms.iter().copied().rfind(|closed| *closed < end_ms));
         let (map, event) = (self.map(), self.event_entry(event_id)?);
-        let mut organisers = Vec::from_iter(
-            event
-                .details
-                .past
-                .iter()
-                .map(|it| (it.until_ms, it.organiser.clone())),
-        );
+        let mut organisers = Vec::from_iter(event.details.past.iter().map(|it| (it.until_ms, it.organiser.clone())));
         organisers.push((u64::MAX, event.organiser.clone()));
         let parties = ledger::Parties {
             agents: map
@@ -93,30 +65,21 @@ impl Admin {
                 .filter(|it| it.is_own)
                 .map(|it| (PartnerId(it.partner_id), it.organiser.clone()))
                 .collect(),
-            partners: map
-                .partners
-                .values()
-                .map(|it| (it.id, it.name.clone()))
-                .collect(),
+            partners: map.partners.values().map(|it| (it.id, it.name.clone())).collect(),
             organisers,
             holders,
         };
         let period_ms = from_ms.unwrap_or(0)..end_ms;
         let replica = self.replica(event_id)?;
         let sums = onsale_engine::account::partner_sums(&replica, period_ms.clone()).await;
-        let partners = sums
-            .map_err(|failure| self.read_failed(failure))?
-            .amounts(&parties.partners);
+        let partners = sums.map_err(|failure| self.read_failed(failure))?.amounts(&parties.partners);
         let settled = blocking(move || parties.settle(&ledger, period_ms)).await?;
         // Only the current debts are known, so they are left out of a period with an end, whose report must not change.
         let debts = match until_ms {
             Some(_) => Vec::new(),
             None => {
                 let owner = event.organiser.clone();
-                self.query(event_id, move |sale, _| {
-                    DebtTotals::read(sale).rows(sale, &owner)
-                })
-                .await?
+                self.query(event_id, move |sale, _| DebtTotals::read(sale).rows(sale, &owner)).await?
             }
         };
         let past = event.details.past.iter().find(|it| end_ms <= it.until_ms);
@@ -139,21 +102,14 @@ impl Admin {
     }
 
     /// Closes a settlement period. An `until_ms` of 0 means now.
-    pub async fn close_period(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        until_ms: u64,
-    ) -> Answer<responses::Applied> {
+    pub async fn close_period(&self, event_id: u64, key: IdempotencyKey, until_ms: u64) -> Answer<responses::Applied> {
         self.record_holders(event_id).await?;
-        self.run_service(event_id, key, Service::ClosePeriod { until_ms })
-            .await
+        self.run_service(event_id, key, Service::ClosePeriod { until_ms }).await
     }
 
     async fn event_currency(&self, event_id: u64) -> Answer<onsale_prices::Currency> {
         let list = self.query(event_id, |sale, _| sale.price_list()).await?;
-        let currency =
-            list.and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
+        let currency = list.and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
         Ok(currency.ok_or_else(|| Problem::rejected(Rejection::NoPrices))?)
     }
 
@@ -166,8 +122,7 @@ impl Admin {
         amount: &str,
     ) -> Answer<responses::Applied> {
         let refund = move |amount| Service::RefundAmount { order, amount };
-        self.run_with_typed_amount(event_id, key, amount, "left to refund", refund)
-            .await
+        self.run_with_typed_amount(event_id, key, amount, "left to refund", refund).await
     }
 
     pub async fn mark_paid(
@@ -177,11 +132,8 @@ impl Admin {
         creditor: Creditor,
         amount: &str,
     ) -> Answer<responses::Applied> {
-        let settle = move |amount| Service::SettleDebts {
-            debts: vec![(creditor, amount)],
-        };
-        self.run_with_typed_amount(event_id, key, amount, "still owed", settle)
-            .await
+        let settle = move |amount| Service::SettleDebts { debts: vec![(creditor, amount)] };
+        self.run_with_typed_amount(event_id, key, amount, "still owed", settle).await
     }
 
     /// Sends a command with an amount that a person typed. `limit` describes the maximum for the error message.
@@ -200,8 +152,7 @@ impl Admin {
             let reason = message!("money.positive").prefixed("amount");
             return Err(Problem::bad_request(reason).into());
         }
-        self.run_explaining_amount(event_id, key, service(amount), amount, limit)
-            .await
+        self.run_explaining_amount(event_id, key, service(amount), amount, limit).await
     }
 
     /// Sends a command, and says why its amount is refused.
@@ -215,9 +166,7 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let order = match &service {
             Service::RefundAmount { order, .. } => Some(*order),
-            Service::SettleDebts { debts } => {
-                debts.first().and_then(|(creditor, _)| creditor.order())
-            }
+            Service::SettleDebts { debts } => debts.first().and_then(|(creditor, _)| creditor.order()),
             _ => None,
         };
         let mut answer = self.run_service(event_id, key, service).await;
@@ -232,8 +181,7 @@ impl Admin {
             // An amount within the maximum was refused for not being a multiple of the price step, which is the
             // rounding unit. For example, a step of 0.05 rules out 1.02.
             problem.detail = if max == 0 {
-                format!("amount: nothing is {limit}. Check the ID, and whether it was already paid")
-                    .into()
+                format!("amount: nothing is {limit}. Check the ID, and whether it was already paid").into()
             } else if amount.saturating_abs() > max {
                 message!("money.most", shown, limit)
             } else {
@@ -254,15 +202,10 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let currency = self.event_currency(event_id).await?;
         self.record_holders(event_id).await?;
-        let holders = self
-            .query(event_id, |sale, _| Arc::clone(&sale.extensions().holders))
-            .await?;
+        let holders = self.query(event_id, |sale, _| Arc::clone(&sale.extensions().holders)).await?;
         // The last fees and payouts of an account arrive after it was deleted.
         let provider = request.provider.as_deref().map(|name| {
-            let known = holders
-                .records
-                .iter()
-                .find(|it| it.iban.is_empty() && it.provider.is(name));
+            let known = holders.records.iter().find(|it| it.iban.is_empty() && it.provider.is(name));
             known.map_or_else(|| self.provider(event_id, name), |it| Ok(it.provider))
         });
         let provider = provider.transpose()?;
@@ -272,29 +215,17 @@ impl Admin {
         let code = request.code.clone().unwrap_or_default();
         let mut service = request.into_service(&currency, provider, partner)?;
         if let Some(organiser) = organiser {
-            self.direct_payout(event_id, &mut service, organiser.trim())
-                .await?;
+            self.direct_payout(event_id, &mut service, organiser.trim()).await?;
         }
         // A voucher is identified by a key that is derived from its code, which needs the sale's state.
-        if let Service::RecordTransfer {
-            transfer: Transfer::VoucherSold { key: voucher, .. },
-            amount,
-            ..
-        } = &mut service
+        if let Service::RecordTransfer { transfer: Transfer::VoucherSold { key: voucher, .. }, amount, .. } =
+            &mut service
         {
-            let lookup = self.query(event_id, move |sale, _| {
-                onsale_api::voucher::key_in(sale, &code)
-            });
+            let lookup = self.query(event_id, move |sale, _| onsale_api::voucher::key_in(sale, &code));
             *voucher = lookup.await?;
             let amount = *amount;
-            let limit = if amount < 0 {
-                "left on the voucher"
-            } else {
-                "allowed"
-            };
-            return self
-                .run_explaining_amount(event_id, key, service, amount, limit)
-                .await;
+            let limit = if amount < 0 { "left on the voucher" } else { "allowed" };
+            return self.run_explaining_amount(event_id, key, service, amount, limit).await;
         }
         let applied = self.run_service(event_id, key, service).await?;
         // The account may be new to this event.
@@ -312,10 +243,7 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         validate_text("reference", &request.reference, true)?;
         let (map, event, id) = (self.map(), self.event_entry(event_id)?, request.partner_id);
-        let is_own = map
-            .sellers
-            .owner(id)
-            .is_some_and(|it| caller.can_access(it) && event.has_belonged_to(it));
+        let is_own = map.sellers.owner(id).is_some_and(|it| caller.can_access(it) && event.has_belonged_to(it));
         if !is_own {
             let reason = "partner_id: is not one of the organiser's own agents. Other partners settle with the \
                  platform, so ask the operator to record their payments";
@@ -327,9 +255,7 @@ impl Admin {
         let service = Service::RecordTransfer {
             // The prefix keeps these apart from the platform's references.
             reference: format!("agent {id}: {}", request.reference.trim()),
-            transfer: Transfer::AgentPaidIn {
-                partner: PartnerId(id),
-            },
+            transfer: Transfer::AgentPaidIn { partner: PartnerId(id) },
             amount,
         };
         self.run_service(event_id, key, service).await
@@ -343,10 +269,7 @@ impl Admin {
         let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
         let default = self.providers().of_event(sale).into_iter().next();
         let unknown = || {
-            Problem::bad_request(format!(
-                "provider: must be one of the configured providers: [{}]",
-                names.join(", ")
-            ))
+            Problem::bad_request(format!("provider: must be one of the configured providers: [{}]", names.join(", ")))
         };
         providers
             .iter()
@@ -359,9 +282,7 @@ impl Admin {
     /// Checks the ID of a seller that collects money, which includes the organiser's own counter.
     fn partner_id(&self, id: u32) -> Result<PartnerId, Problem> {
         let is_known = PartnerId(id) == OPERATOR || self.map().partners.contains_key(&id);
-        is_known
-            .then_some(PartnerId(id))
-            .ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))
+        is_known.then_some(PartnerId(id)).ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))
     }
 
     /// Returns Onsale's side of a reconciliation as NDJSON, with one order on each line.
@@ -372,16 +293,12 @@ impl Admin {
                 return Err(Problem::bad_request(reason).into());
             }
             (Some(id), None) => Collector::Partner(self.partner_id(id)?),
-            (None, Some(name)) if name == onsale_domain::Payment::BANK_TRANSFER => {
-                Collector::Provider(name)
-            }
+            (None, Some(name)) if name == onsale_domain::Payment::BANK_TRANSFER => Collector::Provider(name),
             (None, name) => {
                 // Prefer a provider named in the ledger, as its account may have been deleted. Then accept any
                 // configured one, as a statement is also compared with events that its provider does not serve.
                 let name = name.unwrap_or_default();
-                let used = self
-                    .query(event_id, |sale, _| sale.ledger().providers())
-                    .await?;
+                let used = self.query(event_id, |sale, _| sale.ledger().providers()).await?;
                 let found = used.into_iter().find(|it| it.is(&name));
                 let found = found.or_else(|| Some(self.providers().get(&name)?.name));
                 let provider = found.map_or_else(|| self.provider(event_id, &name), Ok)?;
@@ -395,8 +312,8 @@ impl Admin {
         for first in (0..).step_by(PAGE_SIZE as usize) {
             let (collector, times) = (collector.clone(), Arc::clone(&times));
             let page = self.read(&replica, move |sale, _| {
-                let orders = (first..first + PAGE_SIZE)
-                    .filter_map(|index| collector.order_at((event_id, sale), index, &times));
+                let orders =
+                    (first..first + PAGE_SIZE).filter_map(|index| collector.order_at((event_id, sale), index, &times));
                 // `None` ends the loop. An empty page does not, because all of its orders may belong to other
                 // collectors.
                 (first < collector.count(sale)).then(|| orders.collect::<Vec<_>>())

@@ -46,57 +46,28 @@ impl Admin {
         test_mode: bool,
     ) -> Answer<Table> {
         // The organiser's own clerks may not read its revenue.
-        let own = caller
-            .sells_as
-            .filter(|it| *it != SELLER)
-            .map(|(partner, _)| partner.0);
+        let own = caller.sells_as.filter(|it| *it != SELLER).map(|(partner, _)| partner.0);
         let id = partner_id.or(own).ok_or_else(|| {
-            Problem::new(
-                Reason::Forbidden,
-                "only a partner or an agent has a statement. Use a key of one",
-            )
+            Problem::new(Reason::Forbidden, "only a partner or an agent has a statement. Use a key of one")
         })?;
         let (map, organiser) = (self.map(), caller.organiser.as_deref());
-        let partner = map
-            .partners
-            .get(&id)
-            .filter(|_| organiser.is_none_or(|it| map.sellers.is_known_to(it, id)));
-        let partner = partner
-            .ok_or_else(|| Problem::new(Reason::UnknownPartner, "there is no such partner"))?;
-        let account = Account {
-            partner: PartnerId(id),
-            organiser: organiser.map(str::to_owned),
-        };
-        let lines = account.statement(
-            &**self.router(),
-            period,
-            test_mode,
-            Instant::now() + TIMEOUT,
-        );
+        let partner = map.partners.get(&id).filter(|_| organiser.is_none_or(|it| map.sellers.is_known_to(it, id)));
+        let partner = partner.ok_or_else(|| Problem::new(Reason::UnknownPartner, "there is no such partner"))?;
+        let account = Account { partner: PartnerId(id), organiser: organiser.map(str::to_owned) };
+        let lines = account.statement(&**self.router(), period, test_mode, Instant::now() + TIMEOUT);
         let mut lines = lines.await.map_err(|error| match error {
             AccountError::Failed(reason) => Problem::failed(reason, 0),
             other => Problem::bad_request(other.to_string()),
         })?;
         lines.sort_by_key(|line| line.starts_at_ms);
-        let rows = lines
-            .into_iter()
-            .map(|line| self.partner_statement_row(&partner.name, line));
-        let name = if test_mode {
-            "statement-test-mode"
-        } else {
-            "statement"
-        };
-        Ok(Table::new(
-            self.report_header(name, None),
-            COLUMNS,
-            rows.collect(),
-        ))
+        let rows = lines.into_iter().map(|line| self.partner_statement_row(&partner.name, line));
+        let name = if test_mode { "statement-test-mode" } else { "statement" };
+        Ok(Table::new(self.report_header(name, None), COLUMNS, rows.collect()))
     }
 
     fn partner_statement_row(&self, partner: &str, line: StatementLine) -> Row {
         let (zone, sums) = (self.zone(line.event_id), line.amounts.unwrap_or_default());
-        let decimals =
-            onsale_prices::Currency::from_code(&sums.currency).map_or(0, |it| it.exponent as u8);
+        let decimals = onsale_prices::Currency::from_code(&sums.currency).map_or(0, |it| it.exponent as u8);
         let start = match line.starts_at_ms {
             0 => Cell::Empty,
             at_ms => Cell::Timestamp(zone.local(at_ms)),
@@ -112,11 +83,7 @@ impl Admin {
             sums.owed,
             line.commission_per_ticket,
         ];
-        let mut row = vec![
-            Cell::Text(line.event_name),
-            start,
-            Cell::Text(sums.currency),
-        ];
+        let mut row = vec![Cell::Text(line.event_name), start, Cell::Text(sums.currency)];
         row.extend(amounts.map(|amount| Cell::Money(amount, decimals)));
         row.extend([
             Cell::Share(f64::from(line.commission_ppm) / 1e6),

@@ -85,9 +85,7 @@ pub fn list(admin: &Admin, filter: Option<String>, caller: &Operator) -> Answer<
     let (organiser, map) = (crate::organiser(filter, caller)?, admin.map());
     let all = || map.payment_accounts.values();
     let own = all().filter(|it| organiser.as_ref().is_none_or(|name| it.organiser == *name));
-    let allowed = admin
-        .providers()
-        .allowed(&map, organiser.as_deref().unwrap_or_default(), true);
+    let allowed = admin.providers().allowed(&map, organiser.as_deref().unwrap_or_default(), true);
     Ok(PaymentAccounts {
         accounts: own.map(|it| show(admin, it)).collect(),
         configured: allowed
@@ -113,9 +111,8 @@ pub async fn save(caller: &Caller, name: &str, form: PaymentAccountForm) -> Answ
         // Only the events remember former fees. Each records the current one when it reports its usage.
         let usage = events::usage(caller, &account).await?;
         if let Some(event_id) = usage.unavailable_events.first() {
-            let reason = format!(
-                "the fee cannot change while event {event_id} is unavailable. Try again when it is back"
-            );
+            let reason =
+                format!("the fee cannot change while event {event_id} is unavailable. Try again when it is back");
             return Err(Problem::new(Reason::Conflict, reason).into());
         }
         account.changed_at_ms = admin.now_ms();
@@ -190,28 +187,15 @@ pub(crate) fn trial_terms(admin: &Admin, currency: &str, amount: i64) -> Payment
     let now_ms = admin.now_ms();
     PaymentTerms {
         // No cluster has an event 0, so this payment cannot be mistaken for a real one.
-        id: PaymentId {
-            event: 0,
-            order: now_ms.into(),
-        },
+        id: PaymentId { event: 0, order: now_ms.into() },
         amount: amount.max(10_000),
         currency: currency.to_ascii_uppercase(),
         started_s: now_ms / 1_000,
     }
 }
 
-pub(crate) async fn open_and_close(
-    account: &LiveAccount,
-    terms: PaymentTerms,
-) -> Result<(), Failure> {
-    account
-        .begin(
-            terms.clone(),
-            terms.started_s + 600,
-            Default::default(),
-            None,
-        )
-        .await?;
+pub(crate) async fn open_and_close(account: &LiveAccount, terms: PaymentTerms) -> Result<(), Failure> {
+    account.begin(terms.clone(), terms.started_s + 600, Default::default(), None).await?;
     account.close(terms).await.map(drop)
 }
 

@@ -22,8 +22,7 @@ pub(crate) fn list(sale: &Sale) -> responses::Payments {
     let others = unsettled.filter(|it| !it.has_stopped_refund());
     let newest_slots = (0..sale.payment_slot_count()).rev().take(SEARCHED_MAX);
     let recent = newest_slots.filter_map(|index| sale.payment_at(index));
-    let mut refused =
-        Vec::from_iter(recent.filter(|it| it.charges.is_empty() && !it.refusal().is_empty()));
+    let mut refused = Vec::from_iter(recent.filter(|it| it.charges.is_empty() && !it.refusal().is_empty()));
     refused.sort_by_key(|it| std::cmp::Reverse(it.asked_at_ms));
     let payments = sale.stopped_payments().chain(others);
     responses::Payments {
@@ -64,20 +63,12 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
         ChargeDisposition::Pays if charge.owed() > 0 => "part due back",
         ChargeDisposition::Owed if charge.owed() > 0 => "refund due",
         // If a lost dispute has replaced a full refund, the charge is like any other that was charged back.
-        ChargeDisposition::Pays | ChargeDisposition::Owed
-            if charge.refunded() < charge.money.amount =>
-        {
-            "pays"
-        }
-        ChargeDisposition::Pays | ChargeDisposition::Owed | ChargeDisposition::Refunded => {
-            "refunded"
-        }
+        ChargeDisposition::Pays | ChargeDisposition::Owed if charge.refunded() < charge.money.amount => "pays",
+        ChargeDisposition::Pays | ChargeDisposition::Owed | ChargeDisposition::Refunded => "refunded",
         ChargeDisposition::Unmatched => "unmatched",
     };
     let refused = |is_temporary: bool| {
-        let matching = charge
-            .refused()
-            .filter(|(_, stop)| stop.is_temporary == is_temporary);
+        let matching = charge.refused().filter(|(_, stop)| stop.is_temporary == is_temporary);
         Vec::from_iter(matching.map(|(refund, stop)| RefusedRefund {
             amount: refund.amount,
             reason: stop.reason.clone(),
@@ -89,12 +80,7 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
     let reported = outside.refunds.iter().map(|it| ("provider", it));
     let others = reported.chain(outside.manual.iter().map(|it| ("bank", it)));
     let others = others.map(|(method, (at_ms, it))| OtherRefund {
-        method: if it.kind == OutsideKind::Reversal {
-            "reversal"
-        } else {
-            method
-        }
-        .to_owned(),
+        method: if it.kind == OutsideKind::Reversal { "reversal" } else { method }.to_owned(),
         reference: it.reference.clone(),
         amount: it.amount,
         has_failed: it.has_failed,

@@ -38,38 +38,17 @@ pub enum Outcome {
 impl Admin {
     pub async fn payment_return(&self, id: PaymentId) -> PaymentReturn {
         let payment = self.local_payment(id).await;
-        let organiser = self
-            .map()
-            .sales
-            .get(&id.event)
-            .map(|it| it.organiser.clone())
-            .unwrap_or_default();
-        let partner = payment
-            .as_ref()
-            .map_or(PartnerId(OWN_SHOP.0.into()), |it| it.partner);
-        let own = self
-            .shop_links
-            .get()
-            .filter(|_| is_own_shop(Some(&self.parts.cluster), partner));
+        let organiser = self.map().sales.get(&id.event).map(|it| it.organiser.clone()).unwrap_or_default();
+        let partner = payment.as_ref().map_or(PartnerId(OWN_SHOP.0.into()), |it| it.partner);
+        let own = self.shop_links.get().filter(|_| is_own_shop(Some(&self.parts.cluster), partner));
         let announced = self.router().shops().map(|it| it.of(partner, &organiser));
-        let running = announced
-            .iter()
-            .flatten()
-            .filter(|(_, is_running)| *is_running);
-        let shops = own
-            .map(|it| (&it.url, it.is_public))
-            .into_iter()
-            .chain(running.map(|(it, _)| (&it.url, it.is_public_url)));
-        let shop_url = shops
-            .min_by_key(|(_, is_public)| !is_public)
-            .map(|(url, _)| url.clone());
+        let running = announced.iter().flatten().filter(|(_, is_running)| *is_running);
+        let shops =
+            own.map(|it| (&it.url, it.is_public)).into_iter().chain(running.map(|(it, _)| (&it.url, it.is_public_url)));
+        let shop_url = shops.min_by_key(|(_, is_public)| !is_public).map(|(url, _)| url.clone());
         PaymentReturn {
             outcome: payment.as_ref().map_or(Outcome::Unknown, outcome),
-            event: self
-                .performance(id.event)
-                .unwrap_or_default()
-                .title("")
-                .to_owned(),
+            event: self.performance(id.event).unwrap_or_default().title("").to_owned(),
             organiser,
             shop_url,
         }
@@ -78,10 +57,7 @@ impl Admin {
 
 fn outcome(payment: &Payment) -> Outcome {
     let kept = |disposition| {
-        let mut charges = payment
-            .charges
-            .iter()
-            .filter(|it| it.disposition == disposition);
+        let mut charges = payment.charges.iter().filter(|it| it.disposition == disposition);
         charges.any(|it| it.refunded().saturating_add(it.owed()) < it.money.amount)
     };
     match payment.stage {

@@ -34,26 +34,20 @@ impl Admin {
             let reason = format!("there is no payment provider {name:?}");
             return Err(Problem::new(Reason::UnknownPath, reason));
         };
-        let status = provider
-            .verify(headers, body, self.now_ms())
-            .map_err(|error| {
-                provider.note_rejected_webhook(&error);
-                let reason = match error {
-                    WebhookError::Signature(_) => Reason::Unauthenticated,
-                    WebhookError::Unreadable | WebhookError::NotOurs(_) => Reason::BadRequest,
-                };
-                Problem::new(reason, error.to_string())
-            })?;
+        let status = provider.verify(headers, body, self.now_ms()).map_err(|error| {
+            provider.note_rejected_webhook(&error);
+            let reason = match error {
+                WebhookError::Signature(_) => Reason::Unauthenticated,
+                WebhookError::Unreadable | WebhookError::NotOurs(_) => Reason::BadRequest,
+            };
+            Problem::new(reason, error.to_string())
+        })?;
         provider.note_accepted_webhook();
         Ok((provider, status))
     }
 
     /// Records the state of a payment as its provider reports it, after checking the amounts of its refunds.
-    pub async fn record_status(
-        &self,
-        provider: &Provider,
-        mut status: PaymentStatus,
-    ) -> Result<(), Problem> {
+    pub async fn record_status(&self, provider: &Provider, mut status: PaymentStatus) -> Result<(), Problem> {
         if let Ok(id) = status.payment.parse()
             && !self.may_report(provider, id).await?
         {
@@ -73,8 +67,7 @@ impl Admin {
             }
         }
         let result = self.providers().commands(provider, &status);
-        let (payment, commands) =
-            result.map_err(|error| Problem::bad_request(error.to_string()))?;
+        let (payment, commands) = result.map_err(|error| Problem::bad_request(error.to_string()))?;
         if commands.is_empty() {
             return Ok(());
         }
@@ -95,34 +88,22 @@ impl Admin {
             return Box::pin(self.store_unmatched(payment, &commands)).await;
         }
         for command in commands {
-            self.record_update(payment.event, command)
-                .await
-                .inspect_err(|problem| {
-                    tracing::warn!(%payment, %problem, "a payment update could not be recorded");
-                })?;
+            self.record_update(payment.event, command).await.inspect_err(|problem| {
+                tracing::warn!(%payment, %problem, "a payment update could not be recorded");
+            })?;
         }
         Ok(())
     }
 
     async fn record_update(&self, event_id: u64, command: Command<'static>) -> Result<(), Problem> {
         self.require_level(command.kind().about().level)?;
-        let request = Request {
-            partner: OPERATOR,
-            channel: NO_CHANNEL,
-            key: NO_KEY,
-            hash: 0,
-            command,
-        };
+        let request = Request { partner: OPERATOR, channel: NO_CHANNEL, key: NO_KEY, hash: 0, command };
         let mut encoded = Vec::with_capacity(256);
         record::encode(&request, &mut encoded).map_err(|_| too_long())?;
         let updates = &self.payment_updates;
         match updates.execute(SaleId(event_id), encoded.into()).await {
             // For an unknown payment, a retry would change nothing.
-            Outcome::Done { .. }
-            | Outcome::Rejected {
-                rejection: Rejection::UnknownPayment,
-                ..
-            } => Ok(()),
+            Outcome::Done { .. } | Outcome::Rejected { rejection: Rejection::UnknownPayment, .. } => Ok(()),
             failed => to_result(event_id, NO_KEY, failed).map(drop),
         }
     }

@@ -48,10 +48,7 @@ impl Member {
     fn read(sale: &Sale, number: u32, now_ms: u64) -> Option<Member> {
         let id = sale.nth_order(number)?;
         let (own, order) = (sale.group_membership(id)?, sale.order(id)?);
-        let (is_paid, group) = (
-            order.state == OrderState::Paid,
-            sale.group(order.partner, &own.group, now_ms),
-        );
+        let (is_paid, group) = (order.state == OrderState::Paid, sale.group(order.partner, &own.group, now_ms));
         let group = group.as_ref();
         // Members may have spelled the name differently.
         let founder = group.and_then(|it| sale.group_membership(*it.orders.first()?));
@@ -64,10 +61,7 @@ impl Member {
             group: founder.unwrap_or(own).group.clone(),
             stage: group.map_or(own.stage, |it| it.stage),
             buyers: group.map_or(usize::from(is_paid), |it| it.orders.len()),
-            buyers_needed: group
-                .map(|it| it.buyers_needed)
-                .or_else(needed)
-                .unwrap_or(0),
+            buyers_needed: group.map(|it| it.buyers_needed).or_else(needed).unwrap_or(0),
             until_ms: group.map_or(own.until_ms, |it| it.until_ms),
         })
     }
@@ -86,12 +80,7 @@ impl Admin {
             members.extend(page.await?);
         }
         members.sort_by_cached_key(|it| {
-            (
-                it.stage != GroupStage::Waiting,
-                Reverse(it.until_ms),
-                it.partner,
-                it.group.clone(),
-            )
+            (it.stage != GroupStage::Waiting, Reverse(it.until_ms), it.partner, it.group.clone())
         });
         let rows = members.into_iter().map(|it| {
             vec![
@@ -117,33 +106,20 @@ impl Admin {
     /// Returns the visits that shops have reported, and their orders since they began to. It is empty before a report.
     pub async fn shop_funnel(&self, event_id: u64) -> Answer<Table> {
         let (replica, event) = self.event_facts(event_id).await?;
-        let (entry, query) = (
-            self.event_entry(event_id)?,
-            GetVisits {
-                event: SaleId(event_id),
-            },
-        );
+        let (entry, query) = (self.event_entry(event_id)?, GetVisits { event: SaleId(event_id) });
         let mut shops = self.query_organiser(&entry.organiser, &query).await?;
         shops.retain(|_, (_, visits)| visits.is_test == entry.test_mode);
-        let (header, columns) = (
-            self.report_header("shop-funnel", Some(&event)),
-            Funnel::default().columns(),
-        );
+        let (header, columns) = (self.report_header("shop-funnel", Some(&event)), Funnel::default().columns());
         if shops.is_empty() {
             return Ok(Table::new(header, columns, Vec::new()));
         }
         let mut orders = 0_u64;
         for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
             let numbers = first..event.orders.min(first + PAGE_SIZE);
-            let page = self.read(&replica, |sale, _| {
-                Vec::from_iter(numbers.filter_map(|number| purchase(sale, number)))
-            });
+            let page =
+                self.read(&replica, |sale, _| Vec::from_iter(numbers.filter_map(|number| purchase(sale, number))));
             for (shop, at_ms) in page.await? {
-                orders += u64::from(
-                    shops
-                        .get(&shop)
-                        .is_some_and(|it| at_ms + REPORT_DELAY_MS >= it.0),
-                );
+                orders += u64::from(shops.get(&shop).is_some_and(|it| at_ms + REPORT_DELAY_MS >= it.0));
             }
         }
         let mut total = Visits::default();
@@ -162,10 +138,6 @@ impl Admin {
 fn purchase(sale: &Sale, number: u32) -> Option<(PartnerId, u64)> {
     let id = sale.nth_order(number)?;
     let is_derived = sale.exchanged_from(id).is_some()
-        || sale
-            .after_sale_record(id)
-            .is_some_and(|it| it.chosen_at_ms.is_some() || it.imported.is_some());
-    sale.order(id)
-        .filter(|_| !is_derived)
-        .map(|it| (it.partner, it.placed_at_ms))
+        || sale.after_sale_record(id).is_some_and(|it| it.chosen_at_ms.is_some() || it.imported.is_some());
+    sale.order(id).filter(|_| !is_derived).map(|it| (it.partner, it.placed_at_ms))
 }

@@ -27,21 +27,13 @@ impl Admin {
 
     /// Returns the account that receives a webhook. A Stripe platform's endpoint serves all its connected accounts.
     pub fn webhook_receiver(&self, endpoint: Checkout, webhook: &Message) -> Checkout {
-        let connected = self
-            .providers()
-            .connected_account(endpoint.provider.name.as_str(), webhook);
-        connected
-            .and_then(|name| self.checkout(&name))
-            .unwrap_or(endpoint)
+        let connected = self.providers().connected_account(endpoint.provider.name.as_str(), webhook);
+        connected.and_then(|name| self.checkout(&name)).unwrap_or(endpoint)
     }
 
     /// Returns whether to trust an account's report on a payment. A valid signature is not enough, because the
     /// account's organiser knows its secrets.
-    pub(crate) async fn may_report(
-        &self,
-        provider: &Provider,
-        id: PaymentId,
-    ) -> Result<bool, Problem> {
+    pub(crate) async fn may_report(&self, provider: &Provider, id: PaymentId) -> Result<bool, Problem> {
         let (providers, sale, map) = (self.providers(), SaleId(id.event), self.map());
         let may_collect = providers.may_collect(provider, sale);
         // Without organisers' own accounts, every account is from the operator's configuration, and trusted.
@@ -63,13 +55,11 @@ impl Admin {
             return Ok(may_collect);
         };
         let has_collected = |charge| payment.provider_of(charge) == provider.name;
-        let is_payments_account =
-            payment.provider == provider.name || payment.charges.iter().any(has_collected);
+        let is_payments_account = payment.provider == provider.name || payment.charges.iter().any(has_collected);
         // Another account may report only if neither it nor the payment's account belongs to an organiser. An organiser
         // can connect one merchant twice. Each charge would then be reported twice, and refunded as a duplicate.
-        let involves_organiser_account = [payment.provider, provider.name]
-            .iter()
-            .any(|it| map.payment_accounts.contains_key(it.as_str()));
+        let involves_organiser_account =
+            [payment.provider, provider.name].iter().any(|it| map.payment_accounts.contains_key(it.as_str()));
         Ok(is_payments_account || may_collect && !involves_organiser_account)
     }
 }

@@ -40,49 +40,25 @@ struct Link {
 }
 
 impl Admin {
-    pub async fn referral_report(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        is_series: bool,
-    ) -> Answer<Table> {
+    pub async fn referral_report(&self, caller: &Operator, event_id: u64, is_series: bool) -> Answer<Table> {
         let event = self.event_entry(event_id)?;
         let mut links = BTreeMap::new();
         for date in self.dates_in_scope(event_id, &event.organiser, is_series) {
             add_date(self, date, &mut links).await?;
         }
         merge_late_orders(&mut links);
-        let (map, shop) = (
-            self.map(),
-            self.shop_links.get().filter(|_| caller.reads_codes()),
-        );
+        let (map, shop) = (self.map(), self.shop_links.get().filter(|_| caller.reads_codes()));
         let rows = links.into_iter().map(|((_, currency, partner), link)| {
-            let money = |minor| {
-                currency
-                    .as_ref()
-                    .map_or(Cell::Empty, |it| Cell::Money(minor, it.1))
-            };
-            let partner = partner.filter(|it| it.0 != 0).map(|PartnerId(id)| {
-                map.partners
-                    .get(&id)
-                    .map_or_else(|| id.to_string(), |it| it.name.clone())
-            });
+            let money = |minor| currency.as_ref().map_or(Cell::Empty, |it| Cell::Money(minor, it.1));
+            let partner = partner
+                .filter(|it| it.0 != 0)
+                .map(|PartnerId(id)| map.partners.get(&id).map_or_else(|| id.to_string(), |it| it.name.clone()));
             let rates = link.rates.iter().filter(|_| partner.is_some());
             let rates = Vec::from_iter(rates.map(|ppm| (f64::from(*ppm) / 10_000.0).to_string()));
-            let date = link
-                .dates
-                .iter()
-                .find(|it| **it == event_id)
-                .or(link.dates.last());
-            let url = shop
-                .zip(date)
-                .map(|(shop, date)| link_url(&shop.url, *date, &link.code));
+            let date = link.dates.iter().find(|it| **it == event_id).or(link.dates.last());
+            let url = shop.zip(date).map(|(shop, date)| link_url(&shop.url, *date, &link.code));
             vec![
-                Cell::text(if caller.reads_codes() {
-                    link.code.as_str()
-                } else {
-                    "(hidden)"
-                }),
+                Cell::text(if caller.reads_codes() { link.code.as_str() } else { "(hidden)" }),
                 Cell::text(if date.is_some() { "active" } else { "ended" }),
                 partner.map_or(Cell::Empty, Cell::Text),
                 Cell::Text(rates.join(" / ")),
@@ -90,9 +66,7 @@ impl Admin {
                 Cell::count(link.sales.tickets),
                 money(link.sales.revenue),
                 money(link.sales.commission),
-                currency
-                    .as_ref()
-                    .map_or(Cell::Empty, |it| Cell::text(&it.0)),
+                currency.as_ref().map_or(Cell::Empty, |it| Cell::text(&it.0)),
                 url.map_or(Cell::Empty, Cell::Text),
             ]
         });
@@ -102,30 +76,20 @@ impl Admin {
     }
 }
 
-async fn add_date(
-    admin: &Admin,
-    date: u64,
-    links: &mut BTreeMap<Key, Link>,
-) -> Result<(), Problem> {
+async fn add_date(admin: &Admin, date: u64, links: &mut BTreeMap<Key, Link>) -> Result<(), Problem> {
     let (mut next, mut currency) = (Some(0), None);
     while let Some(first) = next {
         let page = read(admin, date, SumReferrals { first }).await?;
         (next, currency) = (page.next, page.currency);
         for ((code, partner), sales) in page.sales {
-            let link = links
-                .entry((code.to_ascii_lowercase(), currency.clone(), partner))
-                .or_default();
+            let link = links.entry((code.to_ascii_lowercase(), currency.clone(), partner)).or_default();
             link.code = code;
             link.sales.add(sales);
         }
     }
     let (_, policy) = read(admin, date, GetPolicy).await?;
     for referral in &policy.referrals {
-        let key = (
-            referral.code.to_ascii_lowercase(),
-            currency.clone(),
-            Some(referral.partner),
-        );
+        let key = (referral.code.to_ascii_lowercase(), currency.clone(), Some(referral.partner));
         let link = links.entry(key).or_default();
         link.code.clone_from(&referral.code);
         link.dates.push(date);
@@ -136,9 +100,7 @@ async fn add_date(
 
 async fn read<Q: EventQuery>(admin: &Admin, date: u64, query: Q) -> Result<Q::Output, Problem> {
     let result = Box::pin(exchanges::read(&**admin.router(), SaleId(date), query)).await;
-    result
-        .map_err(|reason| Problem::failed(reason, 0))?
-        .map_err(Problem::rejected)
+    result.map_err(|reason| Problem::failed(reason, 0))?.map_err(Problem::rejected)
 }
 
 /// Counts the orders whose code has no terms, such as one from `DescribeOrder` after an exchange, in that code's row.
@@ -155,9 +117,5 @@ fn merge_late_orders(links: &mut BTreeMap<Key, Link>) {
 
 fn link_url(shop: &str, event_id: u64, code: &str) -> String {
     let field = serde_urlencoded::to_string([("", code)]).unwrap_or_default();
-    format!(
-        "{}/r/{event_id}/{}",
-        shop.trim_end_matches('/'),
-        field.trim_start_matches('=')
-    )
+    format!("{}/r/{event_id}/{}", shop.trim_end_matches('/'), field.trim_start_matches('='))
 }

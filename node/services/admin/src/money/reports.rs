@@ -12,9 +12,7 @@ use onsale_api::text::time_text;
 use onsale_cluster::map::SaleEntry;
 use onsale_domain::order::OrderState;
 use onsale_reports::tallies::{self, Tally};
-use onsale_reports::{
-    Cell, Column, EventFacts, Kind, OrderFacts, Provenance, Row, Table, section_counts,
-};
+use onsale_reports::{Cell, Column, EventFacts, Kind, OrderFacts, Provenance, Row, Table, section_counts};
 use serde_json::json;
 
 use crate::Admin;
@@ -49,14 +47,13 @@ impl Admin {
         }
         let (replica, event) = self.event_facts(event_id).await?;
         let event = self.with_plan(&replica, event).await?;
-        let mut header =
-            self.report_header(json!(report).as_str().unwrap_or_default(), Some(&event));
+        let mut header = self.report_header(json!(report).as_str().unwrap_or_default(), Some(&event));
         let mut tally: Box<dyn Tally> = match report {
             Report::Sales => Box::new(tallies::Sales::by(query.step)),
             Report::Channels => Box::<tallies::Channels>::default(),
-            Report::Sections => Box::new(tallies::Sections::new(
-                self.read(&replica, |sale, _| section_counts(sale)).await?,
-            )),
+            Report::Sections => {
+                Box::new(tallies::Sections::new(self.read(&replica, |sale, _| section_counts(sale)).await?))
+            }
             Report::Prices => Box::<tallies::Prices>::default(),
             Report::Pace => Box::<tallies::WeeklySales>::default(),
             Report::Funnel => Box::<tallies::Funnel>::default(),
@@ -75,9 +72,7 @@ impl Admin {
         let mut rows = self.tally(&replica, &event, tally.as_mut()).await?;
         for other in others {
             match self.local_event_facts(other).await? {
-                Some((replica, other)) => {
-                    rows.extend(self.tally(&replica, &other, tally.as_mut()).await?)
-                }
+                Some((replica, other)) => rows.extend(self.tally(&replica, &other, tally.as_mut()).await?),
                 None => header.events_elsewhere += 1,
             }
         }
@@ -97,13 +92,7 @@ impl Admin {
             for order in orders.iter().filter(|it| it.state == OrderState::Paid) {
                 let sold = order.seats.as_slice().iter();
                 runs.extend(sold.map(|run| {
-                    [
-                        run.section.into(),
-                        run.first.into(),
-                        run.count.into(),
-                        order.channel.0.into(),
-                        order.placed_at_ms,
-                    ]
+                    [run.section.into(), run.first.into(), run.count.into(), order.channel.0.into(), order.placed_at_ms]
                 }));
             }
             if runs.len() > SEAT_RUNS_MAX {
@@ -112,11 +101,7 @@ impl Admin {
         }
         let is_complete = runs.len() <= SEAT_RUNS_MAX;
         runs.truncate(SEAT_RUNS_MAX);
-        Ok(SeatSales {
-            revision: event.revision,
-            runs,
-            is_whole: is_complete,
-        })
+        Ok(SeatSales { revision: event.revision, runs, is_whole: is_complete })
     }
 
     pub(crate) fn report_header(&self, report: &str, event: Option<&EventFacts>) -> Provenance {
@@ -152,10 +137,7 @@ impl Admin {
     }
 
     /// Returns `None` for an event that only another node can read.
-    pub(crate) async fn local_event_facts(
-        &self,
-        event_id: u64,
-    ) -> Answer<Option<(SaleHandle, EventFacts)>> {
+    pub(crate) async fn local_event_facts(&self, event_id: u64) -> Answer<Option<(SaleHandle, EventFacts)>> {
         match self.event_facts(event_id).await {
             Err(Refusal::Elsewhere { .. }) => Ok(None),
             Err(Refusal::Problem(problem)) if problem.reason == "NO_LEADER" => Ok(None),
@@ -163,26 +145,16 @@ impl Admin {
         }
     }
 
-    pub(crate) async fn with_plan(
-        &self,
-        replica: &SaleHandle,
-        event: EventFacts,
-    ) -> Answer<EventFacts> {
+    pub(crate) async fn with_plan(&self, replica: &SaleHandle, event: EventFacts) -> Answer<EventFacts> {
         let map = self.seat_names(replica).await?;
         Ok(EventFacts { map, ..event })
     }
 
-    async fn tally(
-        &self,
-        replica: &SaleHandle,
-        event: &EventFacts,
-        tally: &mut dyn Tally,
-    ) -> Answer<Vec<Row>> {
+    async fn tally(&self, replica: &SaleHandle, event: &EventFacts, tally: &mut dyn Tally) -> Answer<Vec<Row>> {
         for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
             let numbers = first..event.orders.min(first + PAGE_SIZE);
-            let orders = self.read(replica, |sale, _| {
-                Vec::from_iter(numbers.filter_map(|number| OrderFacts::of(sale, number)))
-            });
+            let orders =
+                self.read(replica, |sale, _| Vec::from_iter(numbers.filter_map(|number| OrderFacts::of(sale, number))));
             for order in orders.await? {
                 tally.add(event, &order);
             }
@@ -219,8 +191,7 @@ impl Admin {
                 .collect();
         }
         let is_earlier = |other: &SaleEntry| {
-            (&other.organiser, &other.venue, other.test_mode)
-                == (&this.organiser, &this.venue, this.test_mode)
+            (&other.organiser, &other.venue, other.test_mode) == (&this.organiser, &this.venue, this.test_mode)
                 && other.starts_at_ms != 0
                 && other.starts_at_ms < this.starts_at_ms
         };

@@ -28,9 +28,7 @@ struct Till {
     session: Arc<Session>,
 }
 
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum PaymentMethod {
     #[default]
@@ -78,12 +76,7 @@ impl From<Method> for PaymentMethod {
 /// Returns the tender for money that the caller handles now, in their current cash session if they have one.
 ///
 /// It needs no quorum. If no replica of the organiser answers, it uses the sessions that this node last saw.
-pub(crate) async fn current_tender(
-    admin: &Admin,
-    caller: &Operator,
-    event_id: u64,
-    method: Method,
-) -> Tender {
+pub(crate) async fn current_tender(admin: &Admin, caller: &Operator, event_id: u64, method: Method) -> Tender {
     let organiser = admin.event_entry(event_id).map(|event| event.organiser);
     let organiser = organiser.unwrap_or_default();
     let owners = admin.record_owners(caller.organiser.as_deref());
@@ -109,15 +102,8 @@ fn tender_in(tills: &[Till], organiser: &str, caller: &Operator, method: Method)
 }
 
 /// Returns the caller's latest open session with each of the owners, or the known ones if an owner cannot be read.
-async fn joined(
-    admin: &Admin,
-    caller: &Operator,
-    owners: Vec<String>,
-    freshness: Freshness,
-) -> Vec<Till> {
-    let query = CurrentSession {
-        clerk: caller.key_id.clone(),
-    };
+async fn joined(admin: &Admin, caller: &Operator, owners: Vec<String>, freshness: Freshness) -> Vec<Till> {
+    let query = CurrentSession { clerk: caller.key_id.clone() };
     let results = admin.read_each(owners, &query, freshness).await;
     let (known, mut tills) = (&admin.known_tills, Vec::new());
     for (organiser, result) in results {
@@ -132,10 +118,7 @@ async fn joined(
 }
 
 fn warn_unread(problem: &Problem) {
-    tracing::warn!(
-        why = problem.detail.as_str(),
-        "cannot look up a clerk's cash session"
-    );
+    tracing::warn!(why = problem.detail.as_str(), "cannot look up a clerk's cash session");
 }
 
 /// Returns the name of a key's holder, or else the key ID.
@@ -143,10 +126,7 @@ pub(crate) fn clerk_name(admin: &Admin, key_id: &str) -> String {
     let map = admin.map();
     let access = map.keys.get(key_id).and_then(|key| key.access.as_ref());
     let holder = access.map(|access| access.holder.as_str());
-    holder
-        .filter(|name| !name.is_empty())
-        .unwrap_or(key_id)
-        .to_owned()
+    holder.filter(|name| !name.is_empty()).unwrap_or(key_id).to_owned()
 }
 
 /// Returns the open session that the caller opened or joined last.
@@ -163,8 +143,7 @@ fn covers(owner: &str, organiser: &str) -> bool {
 
 /// A clerk sees the open sessions of their own counter, and those in which they took part.
 fn is_visible(session: &Session, caller: &Operator) -> bool {
-    let can_join =
-        session.closing().is_none() && counter_of(session.partner) == counter_of(seller(caller).0);
+    let can_join = session.closing().is_none() && counter_of(session.partner) == counter_of(seller(caller).0);
     caller.role.may(Right::ReadMoney) || can_join || session.has_clerk(&caller.key_id)
 }
 
@@ -173,22 +152,14 @@ async fn find(admin: &Admin, caller: &Operator, id: u128) -> Result<Till, Proble
 }
 
 /// Looks a session up, first among those of the `likely` organiser.
-async fn find_from(
-    admin: &Admin,
-    caller: &Operator,
-    likely: &str,
-    id: u128,
-) -> Result<Till, Problem> {
+async fn find_from(admin: &Admin, caller: &Operator, likely: &str, id: u128) -> Result<Till, Problem> {
     let only = caller.organiser.as_deref();
     match admin.find_record(only, likely, &GetSession { id }).await? {
         Some((organiser, session)) if is_visible(&session, caller) => {
             admin.known_tills.update(&organiser, Arc::clone(&session));
             Ok(Till { organiser, session })
         }
-        _ => Err(Problem::new(
-            Reason::UnknownTill,
-            onsale_units::message!("till.unknown"),
-        )),
+        _ => Err(Problem::new(Reason::UnknownTill, onsale_units::message!("till.unknown"))),
     }
 }
 
@@ -198,8 +169,7 @@ mod tests {
 
     #[test]
     fn method_is_the_first_word_of_a_reference() {
-        let methods =
-            [" CASH", "现金", "Card#4411", "cashier's cheque", ""].map(PaymentMethod::of_reference);
+        let methods = [" CASH", "现金", "Card#4411", "cashier's cheque", ""].map(PaymentMethod::of_reference);
         assert_eq!(methods, [Cash, Cash, Card, Other, Other]);
     }
 }

@@ -27,11 +27,7 @@ use crate::refusals::map_change_failed;
 
 impl Admin {
     /// Stores a provider's updates about a payment for an unknown event.
-    pub(crate) async fn store_unmatched(
-        &self,
-        payment: PaymentId,
-        commands: &[Command<'_>],
-    ) -> Result<(), Problem> {
+    pub(crate) async fn store_unmatched(&self, payment: PaymentId, commands: &[Command<'_>]) -> Result<(), Problem> {
         for entry in map_entries(payment, commands) {
             let put = self.parts.cluster.change_map(Change::PutStray(entry));
             match put.await {
@@ -55,8 +51,7 @@ impl Admin {
     pub fn unmatched_payments(&self, event_id: Option<u64>) -> responses::Payments {
         let map = self.map();
         let matches = |id: &&UnmatchedId| event_id.is_none_or(|event_id| id.sale_id == event_id);
-        let mut orders: BTreeMap<(u64, u128), Vec<(&UnmatchedId, &UnmatchedPayment)>> =
-            BTreeMap::new();
+        let mut orders: BTreeMap<(u64, u128), Vec<(&UnmatchedId, &UnmatchedPayment)>> = BTreeMap::new();
         for (id, entry) in map.unmatched_payments.iter().filter(|(id, _)| matches(id)) {
             let charges = orders.entry((id.sale_id, id.order)).or_default();
             charges.push((id, entry));
@@ -83,26 +78,16 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let map = self.map();
         let matches = |id: &UnmatchedId| {
-            (id.sale_id, id.order) == (event_id, order)
-                && id.charge.as_bytes() == reference.as_bytes()
+            (id.sale_id, id.order) == (event_id, order) && id.charge.as_bytes() == reference.as_bytes()
         };
         let Some((id, entry)) = map.unmatched_payments.iter().find(|(id, _)| matches(id)) else {
-            return Err(
-                if map
-                    .unmatched_payments
-                    .keys()
-                    .any(|id| id.sale_id == event_id)
-                {
-                    Problem::rejected(Rejection::UnknownPayment).into()
-                } else {
-                    Problem::unknown_event(event_id).into()
-                },
-            );
+            return Err(if map.unmatched_payments.keys().any(|id| id.sale_id == event_id) {
+                Problem::rejected(Rejection::UnknownPayment).into()
+            } else {
+                Problem::unknown_event(event_id).into()
+            });
         };
-        let terms = PaymentLookup {
-            money: Money::new(&entry.currency, entry.amount),
-            ..PaymentLookup::default()
-        };
+        let terms = PaymentLookup { money: Money::new(&entry.currency, entry.amount), ..PaymentLookup::default() };
         let refund = PaymentTask::Refund {
             order: OrderId(order),
             provider: ShortString::new(&id.provider).unwrap_or_default(),
@@ -124,12 +109,8 @@ impl Admin {
             return Err(Problem::new(Reason::NodeUnreachable, reason).into());
         };
         if let [Command::Service(refusal)] = &updates[..]
-            && let Service::StopRefund {
-                reason, request_id, ..
-            }
-            | Service::DelayRefund {
-                reason, request_id, ..
-            } = &**refusal
+            && let Service::StopRefund { reason, request_id, .. } | Service::DelayRefund { reason, request_id, .. } =
+                &**refusal
         {
             let detail = format!(
                 "the payment provider {:?} refused the refund: {reason} (request ID {request_id:?}). Remove the cause, or \
@@ -171,18 +152,8 @@ impl Admin {
         let number = u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX);
         // Imitate a provider's report of a completed refund. `map_entries` needs the charge before its refund.
         let updates = [
-            Command::RecordCharge {
-                order: OrderId(order),
-                charge: charge.clone(),
-                money,
-                is_open: false,
-            },
-            Command::RecordRefund {
-                order: OrderId(order),
-                charge,
-                number,
-                is_done: true,
-            },
+            Command::RecordCharge { order: OrderId(order), charge: charge.clone(), money, is_open: false },
+            Command::RecordRefund { order: OrderId(order), charge, number, is_done: true },
         ];
         self.update_unmatched(event_id, order, &updates).await
     }
@@ -193,10 +164,7 @@ impl Admin {
         order: u128,
         updates: &[Command<'_>],
     ) -> Answer<responses::Applied> {
-        let payment = PaymentId {
-            event: event_id,
-            order,
-        };
+        let payment = PaymentId { event: event_id, order };
         self.store_unmatched(payment, updates).await?;
         // No sale applied a command, so there is no revision or log index to report.
         Ok(responses::Applied {
@@ -232,9 +200,7 @@ fn map_entries(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
                 });
             }
             // Refunds follow their charge, in the order in which they were made.
-            Command::RecordRefund {
-                number, is_done, ..
-            } => {
+            Command::RecordRefund { number, is_done, .. } => {
                 if let Some(entry) = entries.last_mut() {
                     entry.is_refunded = *is_done;
                     // Attempts are numbered from 0, and all earlier ones have failed.
@@ -256,16 +222,10 @@ fn map_entries(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
     entries
 }
 
-fn row(
-    event_id: u64,
-    order: u128,
-    charges: &[(&UnmatchedId, &UnmatchedPayment)],
-) -> responses::Payment {
+fn row(event_id: u64, order: u128, charges: &[(&UnmatchedId, &UnmatchedPayment)]) -> responses::Payment {
     let (provider, currency) = charges
         .first()
-        .map_or((String::new(), String::new()), |(id, entry)| {
-            (id.provider.clone(), entry.currency.clone())
-        });
+        .map_or((String::new(), String::new()), |(id, entry)| (id.provider.clone(), entry.currency.clone()));
     responses::Payment {
         event_id: Some(event_id),
         order_id: id_text(order),

@@ -53,32 +53,19 @@ impl Resources {
     pub fn new(config: &onsale_post::Config) -> anyhow::Result<Resources> {
         let languages = Languages::load(&config.languages_dir).map_err(anyhow::Error::msg)?;
         let fonts = Fonts::load(&config.fonts)?;
-        Ok(Resources {
-            languages,
-            printer: Printer::new(fonts),
-        })
+        Ok(Resources { languages, printer: Printer::new(fonts) })
     }
 }
 
 impl Resources {
     /// Returns the organiser as the head and the foot of an email show it.
-    pub fn organiser(
-        &self,
-        profile: &Profile,
-        tag: &str,
-        with_logo: bool,
-    ) -> onsale_post::Organiser {
+    pub fn organiser(&self, profile: &Profile, tag: &str, with_logo: bool) -> onsale_post::Organiser {
         let logo = profile.logo.as_ref();
         let logo = logo.filter(|_| with_logo).map(|logo| {
             let upright = self.printer.upright_logo(&logo.content);
             let (media_type, content, width, height) = match &upright {
                 Some((png, width, height)) => ("image/png", &png[..], *width, *height),
-                None => (
-                    logo.media_type.as_str(),
-                    &logo.content[..],
-                    logo.width,
-                    logo.height,
-                ),
+                None => (logo.media_type.as_str(), &logo.content[..], logo.width, logo.height),
             };
             let picture = onsale_post::Attachment {
                 name: media_type.replace("image/", "logo."),
@@ -159,7 +146,6 @@ impl RenderContext {
     pub(crate) fn seat_label(&self, ticket: &Ticket, language: &str) -> String {
         let texts = self.resources.languages.find(language).locale();
         let place = (ticket.place, ticket.last_section);
-        self.performance
-            .seat_name(texts, language, &self.map, &self.tables, place)
+        self.performance.seat_name(texts, language, &self.map, &self.tables, place)
     }
 }

@@ -90,9 +90,8 @@ fn partner_of(map: &Map, config: &DestinationConfig) -> anyhow::Result<Option<Pa
         return Ok(None);
     }
     // Organisers choose their agents' names, which must not affect an operator's destination.
-    let partners = (map.partners.values()).filter(|it| {
-        (it.name == *wanted && map.sellers.owner(it.id).is_none()) || it.id.to_string() == *wanted
-    });
+    let partners = (map.partners.values())
+        .filter(|it| (it.name == *wanted && map.sellers.owner(it.id).is_none()) || it.id.to_string() == *wanted);
     match partners.collect::<Vec<_>>()[..] {
         [partner] => Ok(Some(PartnerId(partner.id))),
         _ => anyhow::bail!("{wanted:?} does not identify exactly one partner"),
@@ -135,11 +134,7 @@ impl Dispatcher {
     }
 
     /// Publishes the metrics, and applies the node's priority for background work.
-    pub fn with_metrics_and_priority(
-        mut self,
-        registry: &Registry,
-        niceness: i32,
-    ) -> anyhow::Result<Dispatcher> {
+    pub fn with_metrics_and_priority(mut self, registry: &Registry, niceness: i32) -> anyhow::Result<Dispatcher> {
         self.metrics.register(registry)?;
         self.niceness = niceness;
         Ok(self)
@@ -248,8 +243,7 @@ impl Dispatcher {
             self.router.upgrade().filter(|router| router.is_ready())?;
         }
         let read = sale.read(|sale| {
-            (sale.after_sale_header().uses_default_email())
-                .then(|| (sale.reset_count(), sale.outbox_len()))
+            (sale.after_sale_header().uses_default_email()).then(|| (sale.reset_count(), sale.outbox_len()))
         });
         let (resets, next) = read.await.ok()??;
         let destination = self.default_email(&organiser, &from.destination).to_owned();
@@ -257,13 +251,7 @@ impl Dispatcher {
             return Some(Service::SetDefaultEmail { destination });
         }
         // Advancing the destination's position to the end of the outbox skips the pending emails.
-        let attempts = Attempts {
-            destination,
-            resets,
-            from: from.next,
-            next,
-            ..Attempts::default()
-        };
+        let attempts = Attempts { destination, resets, from: from.next, next, ..Attempts::default() };
         (from.destination == NO_SERVER).then_some(Service::RecordAttempts { attempts })
     }
 }
@@ -277,19 +265,13 @@ impl Destinations for Dispatcher {
         let current_server = || self.stored_server(&self.organiser(event_id)?);
         let initial_server = current_server();
         if let Some(record) = self.redirect(sale, &from).await {
-            return DeliveryRound {
-                records: vec![record],
-                failed: None,
-            };
+            return DeliveryRound { records: vec![record], failed: None };
         }
         let organiser = self.organiser(event_id).unwrap_or_default();
-        let failure = DeliveryRound {
-            records: Vec::new(),
-            failed: Some(Duration::ZERO),
-        };
+        let failure = DeliveryRound { records: Vec::new(), failed: Some(Duration::ZERO) };
         if let Ok(destination) = self.destination(&from.destination, &organiser) {
-            let is_smtp = destination.config.carries == PayloadKind::Email
-                && !destination::is_webhook(&destination.config);
+            let is_smtp =
+                destination.config.carries == PayloadKind::Email && !destination::is_webhook(&destination.config);
             let stopping = is_smtp.then(|| self.stopping.subscribe());
             let is_stopping = || stopping.as_ref().is_some_and(|it| *it.borrow());
             // An email session ends when the node stops, or the organiser's server settings change.
@@ -298,8 +280,7 @@ impl Destinations for Dispatcher {
                     destination.close();
                     return true;
                 }
-                destination.config.carries == PayloadKind::Email
-                    && current_server() != initial_server
+                destination.config.carries == PayloadKind::Email && current_server() != initial_server
             };
             if is_stopping() {
                 return failure;

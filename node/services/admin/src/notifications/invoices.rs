@@ -64,8 +64,8 @@ impl InvoiceDraft {
     /// Returns `None` if this outbox entry is not an invoice or credit note, or belongs to a partner other than `only`.
     pub fn read(sale: &Sale, number: u32, only: Option<PartnerId>) -> Option<InvoiceDraft> {
         let issued = sale.invoice_in_outbox(number)?;
-        let stored = WholeOrder::of(sale, issued.order)
-            .filter(|it| only.is_none_or(|only| only == it.order.partner))?;
+        let stored =
+            WholeOrder::of(sale, issued.order).filter(|it| only.is_none_or(|only| only == it.order.partner))?;
         let customer = sale.vault().envelope(Some(issued.document.customer));
         let all_filed = sale.filed_invoices(issued.order);
         let filed = |index: Option<usize>| sale.filed_as(issued.order, index?, all_filed).cloned();
@@ -89,11 +89,7 @@ impl InvoiceDraft {
     }
 
     pub fn kind(&self) -> &'static str {
-        if self.issued.document.is_credit_note() {
-            "invoice.credited"
-        } else {
-            "invoice.requested"
-        }
+        if self.issued.document.is_credit_note() { "invoice.credited" } else { "invoice.requested" }
     }
 
     pub fn data(&self, to: &Person, event: &EventFacts<'_>) -> Value {
@@ -117,14 +113,7 @@ impl InvoiceDraft {
         }
         data["event_id"] = event.event_id.into();
         data["event"] = event_json(event.performance, &to.language);
-        let Seller {
-            name,
-            address,
-            vat_number,
-        } = self
-            .filed
-            .as_ref()
-            .map_or(&event.seller, |it| &it.heading.seller);
+        let Seller { name, address, vat_number } = self.filed.as_ref().map_or(&event.seller, |it| &it.heading.seller);
         data["seller"] = json!({ "name": name, "address": address, "vat_number": vat_number });
         data["name"] = json!(to.name);
         data["to"] = json!(to.invoice_to);
@@ -135,19 +124,13 @@ impl InvoiceDraft {
     }
 
     fn document_json(&self, event: &EventFacts<'_>) -> Value {
-        let IssuedInvoice {
-            order,
-            number,
-            refers_to,
-            document,
-            ..
-        } = &self.issued;
+        let IssuedInvoice { order, number, refers_to, document, .. } = &self.issued;
         // The ID includes the event, because the parts of a season ticket share their order ID.
         let id = |number: usize| format!("{}-{}-{}", event.event_id, id_text(order.0), number + 1);
         let (zone, amounts) = (&event.performance.zone, &document.amounts);
-        let taxes = amounts.by_rate().into_iter().map(|(rate_ppm, it)| {
-            json!({ "tax_ppm": rate_ppm, "net": it.gross - it.tax, "tax": it.tax, "total": it.gross })
-        });
+        let taxes = amounts.by_rate().into_iter().map(
+            |(rate_ppm, it)| json!({ "tax_ppm": rate_ppm, "net": it.gross - it.tax, "tax": it.tax, "total": it.gross }),
+        );
         let is_refund = matches!(document.kind, InvoiceKind::Credit { .. });
         let lines = amounts.lines.iter().filter_map(|line| {
             let (kind, description) = self.describe(line, is_refund, event.map)?;
@@ -179,8 +162,7 @@ impl InvoiceDraft {
             json["id"] = json!(filed.id);
             json["number"] = json!(filed.number);
             json["refers_to"] = json!(self.filed_reference.as_ref().map(|it| &it.id));
-            json["refers_to_number"] =
-                json!(filed.previous_invoice(&self.all_filed).map(|it| &it.number));
+            json["refers_to_number"] = json!(filed.previous_invoice(&self.all_filed).map(|it| &it.number));
             json["is_receipt"] = json!(filed.heading.is_receipt);
             json["zero_rate_reason"] = json!(filed.heading.zero_rate_reason);
         }
@@ -225,14 +207,7 @@ impl InvoiceDraft {
     }
 
     fn ticket_json(&self, line: &InvoiceLine, map: &SeatMap) -> Option<Value> {
-        let InvoiceItem::Ticket {
-            place,
-            kind,
-            section,
-            seat,
-            last_section,
-        } = line.item
-        else {
+        let InvoiceItem::Ticket { place, kind, section, seat, last_section } = line.item else {
             return None;
         };
         // `place` is the ticket's index in the order. The ticket may have been returned since the document was issued,
@@ -253,35 +228,20 @@ impl InvoiceDraft {
     }
 
     /// Returns the kind and the description of an item. Tax has no line in a payload.
-    fn describe(
-        &self,
-        line: &InvoiceLine,
-        is_refund: bool,
-        map: &SeatMap,
-    ) -> Option<(&'static str, String)> {
+    fn describe(&self, line: &InvoiceLine, is_refund: bool, map: &SeatMap) -> Option<(&'static str, String)> {
         Some(match line.item {
-            InvoiceItem::Ticket {
-                kind,
-                section,
-                seat,
-                last_section,
-                ..
-            } => {
+            InvoiceItem::Ticket { kind, section, seat, last_section, .. } => {
                 let place = ticket_seat_name(map, SeatRef { section, seat }, last_section);
                 let type_id = self.type_id(kind);
                 let kind = type_id.map(|id| format!(" ({id})")).unwrap_or_default();
                 ("ticket", format!("Ticket{kind}, {place}"))
             }
             InvoiceItem::Fee { index } => {
-                let fee = self
-                    .price_list()
-                    .and_then(|it| it.fees.get(usize::from(index)));
+                let fee = self.price_list().and_then(|it| it.fees.get(usize::from(index)));
                 ("fee", fee.map_or("Fee", |fee| &fee.name).to_owned())
             }
             InvoiceItem::Retained if is_refund && line.amount > 0 => ("retained", "Refund".into()),
-            InvoiceItem::Retained if !is_refund && line.amount < 0 => {
-                ("retained", "Earlier refund".into())
-            }
+            InvoiceItem::Retained if !is_refund && line.amount < 0 => ("retained", "Earlier refund".into()),
             InvoiceItem::Retained => ("retained", "Amount not refunded".into()),
             InvoiceItem::ResalePremium => ("resale_premium", "Resale premium".into()),
             InvoiceItem::Unitemised => ("other", "Tickets and fees".into()),
@@ -290,10 +250,7 @@ impl InvoiceDraft {
     }
 
     fn price_list(&self) -> Option<&List> {
-        self.stored
-            .priced
-            .as_ref()
-            .map(|priced| &priced.price_list.list)
+        self.stored.priced.as_ref().map(|priced| &priced.price_list.list)
     }
 
     fn type_id(&self, kind: Option<u16>) -> Option<&str> {

@@ -47,9 +47,7 @@ impl OwnShop {
         let map = router.map()?;
         // The third slash ends the origin, as in `https://host/path`.
         let (origin, path) = stored.split_at(stored.match_indices('/').nth(2)?.0);
-        let announced = router
-            .shops()?
-            .of(partner, &map.sales.get(&target.event_id)?.organiser);
+        let announced = router.shops()?.of(partner, &map.sales.get(&target.event_id)?.organiser);
         let own_url = (self.partner(&map) == Some(partner.0)).then_some(self.url.as_str());
         let origin = current_origin(origin, own_url, &announced);
         // Use the secrets of the shop at that origin: a separate instance's, or else those of this node's shop, which
@@ -95,21 +93,13 @@ impl OwnShop {
 
 /// Chooses a link's origin. The stored one stays while a shop still serves it. Otherwise this node's configured URL is
 /// preferred, then a running instance's public URL. Each announced instance comes with whether it is running.
-fn current_origin<'a>(
-    stored: &'a str,
-    own: Option<&'a str>,
-    announced: &'a [(Announced, bool)],
-) -> &'a str {
+fn current_origin<'a>(stored: &'a str, own: Option<&'a str>, announced: &'a [(Announced, bool)]) -> &'a str {
     let mut running = announced.iter().filter(|(_, is_running)| *is_running);
     if own == Some(stored) || running.clone().any(|(it, _)| it.url == stored) {
         return stored;
     }
-    let public = running
-        .find(|(it, _)| it.is_public_url)
-        .map(|(it, _)| it.url.as_str());
-    own.filter(|url| !url.is_empty())
-        .or(public)
-        .unwrap_or(stored)
+    let public = running.find(|(it, _)| it.is_public_url).map(|(it, _)| it.url.as_str());
+    own.filter(|url| !url.is_empty()).or(public).unwrap_or(stored)
 }
 
 #[cfg(test)]
@@ -118,16 +108,8 @@ mod tests {
 
     #[test]
     fn link_moves_only_from_an_abandoned_origin_to_a_chosen_one() {
-        let shop = |url: &str, is_public_url| Announced {
-            url: url.into(),
-            is_public_url,
-            ..Announced::default()
-        };
-        let shops = [
-            (shop("test", false), true),
-            (shop("old", true), false),
-            (shop("new", true), true),
-        ];
+        let shop = |url: &str, is_public_url| Announced { url: url.into(), is_public_url, ..Announced::default() };
+        let shops = [(shop("test", false), true), (shop("old", true), false), (shop("new", true), true)];
         assert_eq!(current_origin("old", Some(""), &shops), "new");
         assert_eq!(current_origin("old", Some("own"), &[]), "own");
         assert_eq!(current_origin("old", None, &shops[..2]), "old");

@@ -26,17 +26,12 @@ impl Admin {
         language: &str,
         rehearsed_event: &str,
     ) -> Result<(), MailError> {
-        let adapter = self
-            .dispatcher()
-            .staff_adapter(organiser, false)
-            .map_err(|cause| MailError {
-                cause,
-                remedy: message!("smtp.remedy.settings"),
-                is_unproven: false,
-            })?;
-        let result = self
-            .send_test_email(adapter, organiser, to, language, Some(rehearsed_event))
-            .await;
+        let adapter = self.dispatcher().staff_adapter(organiser, false).map_err(|cause| MailError {
+            cause,
+            remedy: message!("smtp.remedy.settings"),
+            is_unproven: false,
+        })?;
+        let result = self.send_test_email(adapter, organiser, to, language, Some(rehearsed_event)).await;
         result.map_err(|problem| MailError {
             cause: problem.detail,
             remedy: message!("smtp.remedy.later"),
@@ -69,18 +64,11 @@ impl Admin {
             organiser: organiser.into(),
             to: to.into(),
             language: language.into(),
-            occasion: if rehearsed_event.is_some() {
-                "rehearsal_test"
-            } else {
-                "test"
-            },
+            occasion: if rehearsed_event.is_some() { "rehearsal_test" } else { "test" },
             values: Vec::from_iter(rehearsed_event.map(|name| ("title", name.to_owned()))),
             ..Default::default()
         };
-        Ok(self
-            .attempt_email(adapter, email)
-            .await?
-            .map_err(MailError::from))
+        Ok(self.attempt_email(adapter, email).await?.map_err(MailError::from))
     }
 }
 
@@ -91,11 +79,7 @@ impl From<DeliveryError> for MailError {
             (None, DeliveryError::Later { .. }) => message!("smtp.remedy.destination"),
             (None, _) => message!("smtp.remedy.later"),
         };
-        MailError {
-            cause: error.reason().into(),
-            remedy,
-            is_unproven: error.is_unconfirmed(),
-        }
+        MailError { cause: error.reason().into(), remedy, is_unproven: error.is_unconfirmed() }
     }
 }
 
@@ -107,11 +91,7 @@ impl From<MailError> for Problem {
             fault.remedy
         );
         let problem = Problem::new(Reason::Conflict, detail);
-        if fault.is_unproven {
-            problem.with("email", "unconfirmed")
-        } else {
-            problem
-        }
+        if fault.is_unproven { problem.with("email", "unconfirmed") } else { problem }
     }
 }
 
@@ -152,28 +132,13 @@ mod tests {
         use SmtpStep::{Connection, Message, Recipient, Sender, StartTls, Token};
         let reply = SmtpFailure::reply;
         for (failure, advice) in [
-            (
-                SmtpFailure::timeout(Connection),
-                "name, port and encryption",
-            ),
-            (
-                SmtpFailure::new(StartTls, "invalid peer certificate"),
-                "not trusted",
-            ),
-            (
-                SmtpFailure::new(Token, "HTTP 401 invalid_client"),
-                "client ID",
-            ),
-            (
-                reply(Sender, 530, "5.7.57 not authenticated"),
-                "refused the login",
-            ),
+            (SmtpFailure::timeout(Connection), "name, port and encryption"),
+            (SmtpFailure::new(StartTls, "invalid peer certificate"), "not trusted"),
+            (SmtpFailure::new(Token, "HTTP 401 invalid_client"), "client ID"),
+            (reply(Sender, 530, "5.7.57 not authenticated"), "refused the login"),
             (reply(Recipient, 554, "5.7.1 denied"), "other domains"),
             (reply(Message, 432, "4.3.2 too many"), "busy"),
-            (
-                reply(Message, 554, "5.2.2 mailbox full"),
-                "sender's mailbox",
-            ),
+            (reply(Message, 554, "5.2.2 mailbox full"), "sender's mailbox"),
             (SmtpFailure::timeout(Message), "inbox"),
         ] {
             let fault = MailError::from(DeliveryError::Refused(Cause::Smtp(failure)));

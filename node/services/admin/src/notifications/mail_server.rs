@@ -12,11 +12,7 @@ use crate::refusals::internal;
 use crate::{Admin, organiser};
 
 impl Admin {
-    pub fn read_mail_server(
-        &self,
-        owner: Option<String>,
-        caller: &Operator,
-    ) -> Answer<MailSettings> {
+    pub fn read_mail_server(&self, owner: Option<String>, caller: &Operator) -> Answer<MailSettings> {
         let (organiser, map) = (organiser(owner, caller)?.unwrap_or_default(), self.map());
         let server = map.mail_servers.get(&organiser);
         Ok(MailSettings {
@@ -33,11 +29,8 @@ impl Admin {
         caller: &Operator,
     ) -> Answer<MailSettings> {
         let put = self.stored_mail_server(owner, server, caller).await?;
-        self.dispatcher()
-            .open_server(&put)
-            .map_err(Problem::bad_request)?;
-        self.change_for_organiser(&put.organiser, Change::PutMailServer(put.clone()))
-            .await?;
+        self.dispatcher().open_server(&put).map_err(Problem::bad_request)?;
+        self.change_for_organiser(&put.organiser, Change::PutMailServer(put.clone())).await?;
         Ok(MailSettings {
             server: Some(MailServer::from(&put)),
             is_sending: true,
@@ -48,29 +41,15 @@ impl Admin {
     pub async fn remove_mail_server(&self, owner: Option<String>, caller: &Operator) -> Answer<()> {
         let organiser = organiser(owner, caller)?.unwrap_or_default();
         // Empty settings delete the organiser's server.
-        let put = PutMailServer {
-            organiser: organiser.clone(),
-            ..Default::default()
-        };
-        self.change_for_organiser(&organiser, Change::PutMailServer(put))
-            .await
+        let put = PutMailServer { organiser: organiser.clone(), ..Default::default() };
+        self.change_for_organiser(&organiser, Change::PutMailServer(put)).await
     }
 
     /// Sends one email with settings that need not be stored yet.
-    pub async fn test_mail_server(
-        &self,
-        owner: Option<String>,
-        test: TestMailServer,
-        caller: &Operator,
-    ) -> Answer<()> {
+    pub async fn test_mail_server(&self, owner: Option<String>, test: TestMailServer, caller: &Operator) -> Answer<()> {
         let put = self.stored_mail_server(owner, test.server, caller).await?;
-        let (_, adapter) = self
-            .dispatcher()
-            .open_server(&put)
-            .map_err(Problem::bad_request)?;
-        let result = self
-            .send_test_email(adapter, &put.organiser, &test.to, &test.language, None)
-            .await?;
+        let (_, adapter) = self.dispatcher().open_server(&put).map_err(Problem::bad_request)?;
+        let result = self.send_test_email(adapter, &put.organiser, &test.to, &test.language, None).await?;
         Ok(result.map_err(Problem::from)?)
     }
 
@@ -94,16 +73,12 @@ impl Admin {
                 Problem::new(Reason::Conflict, reason)
             })?;
             let encrypted = master.encrypt_secret(&mail_context(&put), &secret);
-            put.encrypted_password = encrypted
-                .ok_or_else(|| internal("cannot encrypt the password"))?
-                .into();
+            put.encrypted_password = encrypted.ok_or_else(|| internal("cannot encrypt the password"))?.into();
         } else if let Some(old) = old.filter(|old| mail_context(old) == mail_context(&put)) {
             // Reuse the stored password only for the same server and user, so that it cannot be sent to another host.
             (put.encrypted_password, put.is_trusted) = (old.encrypted_password, old.is_trusted);
         } else if put.oauth.is_some() {
-            return Err(Problem::bad_request(onsale_units::message!(
-                "smtp.oauth.secret"
-            )));
+            return Err(Problem::bad_request(onsale_units::message!("smtp.oauth.secret")));
         } else if !put.username.is_empty() {
             let reason = "password: is required for a new server, port, encryption or username";
             return Err(Problem::bad_request(reason));

@@ -17,8 +17,8 @@ use std::time::Duration;
 
 use onsale_actors::SaleHandle;
 use onsale_api::mailings::{
-    Mailing, MailingAudience, MailingFailure, MailingList, MailingPreview, MailingQuery,
-    MailingTest, MailingTestResult, MailingText, NewMailing,
+    Mailing, MailingAudience, MailingFailure, MailingList, MailingPreview, MailingQuery, MailingTest,
+    MailingTestResult, MailingText, NewMailing,
 };
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
@@ -26,9 +26,7 @@ use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
-use onsale_domain::organiser::mailings::{
-    self as stored, Audience, GetMailing, ListMailings, Status,
-};
+use onsale_domain::organiser::mailings::{self as stored, Audience, GetMailing, ListMailings, Status};
 use tokio::time::{Instant, timeout_at};
 
 use self::compose::Composer;
@@ -46,50 +44,29 @@ impl Admin {
         tokio::spawn(reminders::run(Arc::clone(self)));
     }
 
-    pub async fn list_mailings(
-        &self,
-        caller: &Operator,
-        query: MailingQuery,
-    ) -> Answer<MailingList> {
+    pub async fn list_mailings(&self, caller: &Operator, query: MailingQuery) -> Answer<MailingList> {
         let organiser = self.mailing_owner(caller, query.organiser, query.event)?;
         let skip = query.page.unwrap_or(0);
         let event = query.event.map(|id| (SaleId(id), self.map().series_of(id)));
-        let list = ListMailings {
-            event,
-            skip,
-            count: PAGE_MAX + 1,
-        };
+        let list = ListMailings { event, skip, count: PAGE_MAX + 1 };
         let found = self.query_organiser(&organiser, &list).await?;
         Ok(MailingList {
             time_zone: self.mailing_zone(&organiser, query.event).name().to_owned(),
             has_server: self.sends_email(&organiser),
             next_page: (found.len() > PAGE_MAX as usize).then(|| skip + PAGE_MAX),
-            mailings: found
-                .iter()
-                .take(PAGE_MAX as usize)
-                .map(|it| self.show_mailing(&organiser, it))
-                .collect(),
+            mailings: found.iter().take(PAGE_MAX as usize).map(|it| self.show_mailing(&organiser, it)).collect(),
             organiser,
         })
     }
 
-    pub async fn preview_mailing(
-        &self,
-        caller: &Operator,
-        request: NewMailing,
-    ) -> Answer<MailingPreview> {
+    pub async fn preview_mailing(&self, caller: &Operator, request: NewMailing) -> Answer<MailingPreview> {
         let (organiser, content) = draft::check(self, caller, request, 0).await?;
         draft::check_time(&content, self.now_ms())?;
         let (recipients, sample) = Recipients::new(self, &organiser, &content).count().await?;
-        let (mut composer, mut emails) =
-            (Composer::new(self, &organiser, &content).await?, Vec::new());
+        let (mut composer, mut emails) = (Composer::new(self, &organiser, &content).await?, Vec::new());
         for text in &content.texts {
             let email = composer.notice(&sample.in_language(&text.language)).email();
-            emails.push(MailingText {
-                language: text.language.clone(),
-                subject: email.subject,
-                body: email.text,
-            });
+            emails.push(MailingText { language: text.language.clone(), subject: email.subject, body: email.text });
         }
         Ok(MailingPreview {
             recipients,
@@ -110,11 +87,8 @@ impl Admin {
             text.subject.insert_str(0, "[TEST] ");
         }
         let to = request.to.trim();
-        onsale_units::email::to_ascii(to).map_err(|reason| {
-            Problem::bad_request(format!(
-                "to: is not a valid email address, because {reason}"
-            ))
-        })?;
+        onsale_units::email::to_ascii(to)
+            .map_err(|reason| Problem::bad_request(format!("to: is not a valid email address, because {reason}")))?;
         let mut sample = Recipients::new(self, &organiser, &content).sample().await?;
         sample.person.mail = to.to_owned();
         let limit = "too many emails were sent to staff in the last hour. Try again later";
@@ -125,69 +99,41 @@ impl Admin {
         for text in &content.texts {
             sample.key = u128::from(sent);
             let message = composer.message(&sample.in_language(&text.language));
-            let result = timeout_at(
-                deadline,
-                sample.route.send_directly(message, &sample.person),
-            )
-            .await;
+            let result = timeout_at(deadline, sample.route.send_directly(message, &sample.person)).await;
             let cause = match &result {
                 Ok(Ok(())) => None,
                 Ok(Err(error)) => Some(error.reason()),
                 Err(_) => Some("the mail server did not answer in time".into()),
             };
             if let Some(cause) = cause {
-                return Err(Problem::new(
-                    Reason::Conflict,
-                    format!("cannot send the email: {cause}"),
-                )
-                .into());
+                return Err(Problem::new(Reason::Conflict, format!("cannot send the email: {cause}")).into());
             }
             sent += 1;
         }
         Ok(MailingTestResult { sent })
     }
 
-    pub async fn create_mailing(
-        &self,
-        caller: &Operator,
-        key: IdempotencyKey,
-        request: NewMailing,
-    ) -> Answer<Mailing> {
+    pub async fn create_mailing(&self, caller: &Operator, key: IdempotencyKey, request: NewMailing) -> Answer<Mailing> {
         let (organiser, mut content) = draft::check(self, caller, request, key.0).await?;
         // A retry must succeed even if the time has passed, or the recipients have gone.
-        if self
-            .query_organiser(&organiser, &GetMailing { id: key.0 })
-            .await?
-            .is_none()
-        {
+        if self.query_organiser(&organiser, &GetMailing { id: key.0 }).await?.is_none() {
             draft::check_time(&content, self.now_ms())?;
             let (count, _) = Recipients::new(self, &organiser, &content).count().await?;
             if count == 0 && content.send_at_ms == 0 {
-                return Err(Problem::new(
-                    Reason::Conflict,
-                    onsale_units::message!("mailing.nobody"),
-                )
-                .into());
+                return Err(Problem::new(Reason::Conflict, onsale_units::message!("mailing.nobody")).into());
             }
             content.expected = count;
         }
         // The sender compares them with the events as they are when the message is due.
         let events = match content.send_at_ms {
             0 => stored::Events::new(),
-            _ => {
-                Recipients::new(self, &organiser, &content)
-                    .event_states()
-                    .await?
-            }
+            _ => Recipients::new(self, &organiser, &content).event_states().await?,
         };
-        let command = Service::CreateMailing {
-            content: Box::new(content),
-        };
+        let command = Service::CreateMailing { content: Box::new(content) };
         self.run_for_organiser(&organiser, key, command).await?;
         if !events.is_empty() {
             let command = Service::CheckMailing { id: key.0, events };
-            self.run_for_organiser(&organiser, IdempotencyKey(0), command)
-                .await?;
+            self.run_for_organiser(&organiser, IdempotencyKey(0), command).await?;
         }
         self.read_mailing(&organiser, key.0).await
     }
@@ -200,8 +146,7 @@ impl Admin {
         id: u128,
     ) -> Answer<Mailing> {
         let organiser = self.mailing_owner(caller, organiser, None)?;
-        self.change_mailing(&organiser, key, id, Service::CancelMailing { id }, "sent")
-            .await
+        self.change_mailing(&organiser, key, id, Service::CancelMailing { id }, "sent").await
     }
 
     pub async fn resume_mailing(
@@ -212,14 +157,7 @@ impl Admin {
         id: u128,
     ) -> Answer<Mailing> {
         let organiser = self.mailing_owner(caller, organiser, None)?;
-        self.change_mailing(
-            &organiser,
-            key,
-            id,
-            Service::ResumeMailing { id },
-            "cancelled",
-        )
-        .await
+        self.change_mailing(&organiser, key, id, Service::ResumeMailing { id }, "cancelled").await
     }
 
     /// Fails if the mailing turns out to be in the state `too_late`.
@@ -237,36 +175,24 @@ impl Admin {
         let after = self.query_organiser(organiser, &GetMailing { id }).await?;
         let mailing = after.map_or(before, |it| self.show_mailing(organiser, &it));
         if mailing.state == too_late {
-            return Err(
-                Problem::new(Reason::Conflict, onsale_units::message!("mailing.finished")).into(),
-            );
+            return Err(Problem::new(Reason::Conflict, onsale_units::message!("mailing.finished")).into());
         }
         Ok(mailing)
     }
 
     async fn read_mailing(&self, organiser: &str, id: u128) -> Answer<Mailing> {
         let found = self.query_organiser(organiser, &GetMailing { id }).await?;
-        let unknown =
-            "the organiser has no such mailing. Check the ID and the parameter `organiser`";
+        let unknown = "the organiser has no such mailing. Check the ID and the parameter `organiser`";
         let found = found.ok_or_else(|| Problem::new(Reason::UnknownPath, unknown))?;
         Ok(self.show_mailing(organiser, &found))
     }
 
     /// Returns the event's organiser, or else the one that is named, the key's, or the only one.
-    fn mailing_owner(
-        &self,
-        caller: &Operator,
-        name: Option<String>,
-        event: Option<u64>,
-    ) -> Result<String, Problem> {
+    fn mailing_owner(&self, caller: &Operator, name: Option<String>, event: Option<u64>) -> Result<String, Problem> {
         let name = crate::organiser(name, caller)?;
         if let Some(id) = event {
             let owner = self.event_entry(id)?.organiser;
-            return if name.is_none_or(|it| it == owner) {
-                Ok(owner)
-            } else {
-                Err(Problem::unknown_event(id))
-            };
+            return if name.is_none_or(|it| it == owner) { Ok(owner) } else { Err(Problem::unknown_event(id)) };
         }
         let map = self.map();
         let mut all = BTreeSet::from_iter(map.sales.values().map(|it| &it.organiser));
@@ -276,42 +202,22 @@ impl Admin {
 
     fn mailing_zone(&self, organiser: &str, event: Option<u64>) -> Zone {
         let map = self.map();
-        let mut own = map
-            .sales
-            .values()
-            .rev()
-            .filter(|it| it.organiser == organiser);
-        event
-            .map(|id| self.zone(id))
-            .or_else(|| own.find_map(|it| self.zone_of(it)))
-            .unwrap_or_default()
+        let mut own = map.sales.values().rev().filter(|it| it.organiser == organiser);
+        event.map(|id| self.zone(id)).or_else(|| own.find_map(|it| self.zone_of(it))).unwrap_or_default()
     }
 
     fn show_mailing(&self, organiser: &str, mailing: &stored::Mailing) -> Mailing {
         let content = &mailing.content;
-        let mut audience = MailingAudience {
-            organiser: Some(organiser.to_owned()),
-            ..MailingAudience::default()
-        };
+        let mut audience = MailingAudience { organiser: Some(organiser.to_owned()), ..MailingAudience::default() };
         let kind = match &content.audience {
-            Audience::Holders {
-                event,
-                series,
-                filter,
-            } => {
+            Audience::Holders { event, series, filter } => {
                 audience.event_id = Some(event.0);
                 audience.whole_series = series.is_some();
                 audience.upcoming_only = filter.is_upcoming;
-                audience.day = filter
-                    .day_ms
-                    .map(|it| self.zone(event.0).civil(it.0 as i64).date().to_string());
+                audience.day = filter.day_ms.map(|it| self.zone(event.0).civil(it.0 as i64).date().to_string());
                 audience.section = filter.section;
                 audience.ticket_type.clone_from(&filter.ticket_type);
-                if content.is_reminder() {
-                    "reminder"
-                } else {
-                    "message"
-                }
+                if content.is_reminder() { "reminder" } else { "message" }
             }
             Audience::Subscribers { tag } => {
                 audience.subscribers = true;
@@ -320,41 +226,28 @@ impl Admin {
             }
         };
         let state = match mailing.status {
-            Status::Active if mailing.step == 0 && content.send_at_ms > self.now_ms() => {
-                "scheduled"
-            }
+            Status::Active if mailing.step == 0 && content.send_at_ms > self.now_ms() => "scheduled",
             Status::Active => "sending",
             Status::Paused => "paused",
             Status::Sent => "sent",
             Status::Cancelled => "cancelled",
         };
-        let texts = content.texts.iter().cloned().map(
-            |stored::Text {
-                 language,
-                 subject,
-                 body,
-             }| MailingText {
-                language,
-                subject,
-                body,
-            },
-        );
-        let failures = mailing
-            .failures
-            .iter()
-            .map(|(customer, cause)| MailingFailure {
-                customer_id: customer.map(|id| id_text(public_id(organiser, id))),
-                cause: cause.clone(),
-            });
+        let texts = content.texts.iter().cloned().map(|stored::Text { language, subject, body }| MailingText {
+            language,
+            subject,
+            body,
+        });
+        let failures = mailing.failures.iter().map(|(customer, cause)| MailingFailure {
+            customer_id: customer.map(|id| id_text(public_id(organiser, id))),
+            cause: cause.clone(),
+        });
         let event = audience.event_id.and_then(|id| self.event_entry(id).ok());
         Mailing {
             mailing_id: id_text(content.id),
             kind: kind.into(),
             state: state.into(),
             event_changed: mailing.is_outdated,
-            event_name: event
-                .filter(|it| it.organiser == organiser)
-                .map(|it| it.name),
+            event_name: event.filter(|it| it.organiser == organiser).map(|it| it.name),
             audience,
             texts: texts.collect(),
             send_at: time_text(content.send_at_ms),
@@ -372,7 +265,6 @@ impl Admin {
 fn led_replica(admin: &Admin, actor: u64) -> Option<SaleHandle> {
     let cluster = &admin.parts.cluster;
     admin.router().assigned_actor(SaleId(actor)).filter(|it| {
-        cluster.leader(it.group()) == Some(cluster.node_id())
-            && cluster.takeover_term() == admin.map().fencing.term
+        cluster.leader(it.group()) == Some(cluster.node_id()) && cluster.takeover_term() == admin.map().fencing.term
     })
 }

@@ -23,13 +23,7 @@ mod tests {
     #[test]
     fn fingerprint_depends_on_time_order_and_topic_but_not_delivery() {
         let hash = |at_ms, order, topic, delivered| {
-            let entry = OutboxEntry {
-                at_ms,
-                subject: 0,
-                topic,
-                delivered,
-                has_stable_id: true,
-            };
+            let entry = OutboxEntry { at_ms, subject: 0, topic, delivered, has_stable_id: true };
             fingerprint(entry, Some(OrderId(order)))
         };
         let expected = 916_362_683;

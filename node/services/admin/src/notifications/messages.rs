@@ -53,17 +53,11 @@ enum Subject {
 impl Draft {
     /// Reads the outbox entry at index `number`. Returns `None` if this kind of destination does not receive it, or if
     /// `only_partner` is set and the entry concerns another partner.
-    pub fn read(
-        sale: &Sale,
-        number: u32,
-        payload_kind: PayloadKind,
-        only_partner: Option<PartnerId>,
-    ) -> Option<Draft> {
+    pub fn read(sale: &Sale, number: u32, payload_kind: PayloadKind, only_partner: Option<PartnerId>) -> Option<Draft> {
         let entry = sale.outbox_entry(number)?;
         let topic = entry.topic;
         // `entry.subject` is the index of the record concerned, which is an order except for these topics.
-        let has_order = !matches!(topic, OutboxTopic::Posting | OutboxTopic::Reminder)
-            && !topic.is_for_visitor();
+        let has_order = !matches!(topic, OutboxTopic::Posting | OutboxTopic::Reminder) && !topic.is_for_visitor();
         let order = sale.nth_order(entry.subject).filter(|_| has_order);
         let reversal = match topic {
             OutboxTopic::Reversed { number } => {
@@ -75,17 +69,11 @@ impl Draft {
             }
             _ => None,
         };
-        let is_allowed =
-            |partner: PartnerId| only_partner.is_none_or(|only_partner| only_partner == partner);
-        let read_order = || {
-            WholeOrder::of(sale, order?)
-                .filter(|stored| is_allowed(stored.order.partner))
-                .map(Box::new)
-        };
+        let is_allowed = |partner: PartnerId| only_partner.is_none_or(|only_partner| only_partner == partner);
+        let read_order =
+            || WholeOrder::of(sale, order?).filter(|stored| is_allowed(stored.order.partner)).map(Box::new);
         let subject = match (payload_kind, topic) {
-            (PayloadKind::Invoices, _) => {
-                Subject::Invoice(Box::new(InvoiceDraft::read(sale, number, only_partner)?))
-            }
+            (PayloadKind::Invoices, _) => Subject::Invoice(Box::new(InvoiceDraft::read(sale, number, only_partner)?)),
             (PayloadKind::Accounting, OutboxTopic::Posting) => {
                 Subject::Posting(posting(sale, entry.subject, only_partner)?)
             }
@@ -101,18 +89,14 @@ impl Draft {
             (PayloadKind::Accounting | PayloadKind::Paper, _)
             | (
                 PayloadKind::Orders | PayloadKind::Sms,
-                OutboxTopic::HolderNamed { .. }
-                | OutboxTopic::RenewalInvited
-                | OutboxTopic::PassShortened,
+                OutboxTopic::HolderNamed { .. } | OutboxTopic::RenewalInvited | OutboxTopic::PassShortened,
             )
-            | (PayloadKind::Orders, OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. }) =>
-            {
+            | (PayloadKind::Orders, OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. }) => {
                 return None;
             }
             // The first event of its basket sends this confirmation.
             (PayloadKind::Email, OutboxTopic::Addressed { .. })
-                if sale.shares_basket_email(order?)
-                    && sale.order(order?)?.placed_at_ms == entry.at_ms =>
+                if sale.shares_basket_email(order?) && sale.order(order?)?.placed_at_ms == entry.at_ms =>
             {
                 return None;
             }
@@ -135,17 +119,12 @@ impl Draft {
                 if let Some(reversal) = &reversal
                     && reversals::is_imposed_without_money(reversal)
                     && !sale.is_section_refund(order?, reversal)
-                    && (sale.after_sale_header().status == EventStatus::Cancelled
-                        || sale.season(order?).is_some())
+                    && (sale.after_sale_header().status == EventStatus::Cancelled || sale.season(order?).is_some())
                 {
                     return None;
                 }
                 let (partner, contact) = recipient(sale, entry, order)?;
-                let address_tag = if payload_kind == PayloadKind::Sms {
-                    contact.tags.phone
-                } else {
-                    contact.tags.mail
-                };
+                let address_tag = if payload_kind == PayloadKind::Sms { contact.tags.phone } else { contact.tags.mail };
                 // A tag of 0 means that the contact has no such address.
                 if address_tag == 0 || !is_allowed(partner) {
                     return None;
@@ -186,10 +165,7 @@ impl Draft {
         let entry = OutboxEntry {
             at_ms: sale.order(order)?.placed_at_ms,
             subject: sale.tickets(order).ok()?.first()?.number.order,
-            topic: OutboxTopic::Addressed {
-                paper: false,
-                invoice: false,
-            },
+            topic: OutboxTopic::Addressed { paper: false, invoice: false },
             delivered: 0,
             has_stable_id: false,
         };
@@ -209,19 +185,11 @@ impl Draft {
     }
 
     /// Writes the content of an email. See `render`.
-    pub(super) fn notice(
-        &self,
-        context: &RenderContext,
-        with_files: bool,
-    ) -> Option<onsale_post::Notice> {
+    pub(super) fn notice(&self, context: &RenderContext, with_files: bool) -> Option<onsale_post::Notice> {
         let Subject::Notice(facts, ..) = &self.subject else {
             return None;
         };
-        let format = if with_files {
-            Format::Email
-        } else {
-            Format::Text
-        };
+        let format = if with_files { Format::Email } else { Format::Text };
         Some(notices::write(facts, context, &self.to, format))
     }
 
@@ -267,8 +235,7 @@ impl Draft {
 
     /// Returns the order, if the message confirms a purchase to its buyer.
     pub(super) fn confirmed_order(&self) -> Option<OrderId> {
-        let is_purchase =
-            matches!(&self.subject, Subject::Notice(facts, ..) if facts.occasion.is_checkout());
+        let is_purchase = matches!(&self.subject, Subject::Notice(facts, ..) if facts.occasion.is_checkout());
         self.order.filter(|_| is_purchase)
     }
 
@@ -293,12 +260,7 @@ impl Draft {
             Subject::Paper(stored) => paper(stored, context, contact),
             Subject::Invoice(invoice) => invoice.data(contact, &invoice_facts(context)),
             Subject::Notice(facts, ..) => {
-                let content = notice.insert(notices::write(
-                    facts,
-                    context,
-                    contact,
-                    format_for(destination),
-                ));
+                let content = notice.insert(notices::write(facts, context, contact, format_for(destination)));
                 json!({ "name": content.name, "to": content.to })
             }
         };
@@ -315,16 +277,9 @@ impl Draft {
                 data["refund"]["counter"] = (*by_counter).into();
             }
         }
-        let id_suffix = if self.has_stable_id {
-            fingerprint(self.entry, self.order)
-        } else {
-            context.resets
-        };
+        let id_suffix = if self.has_stable_id { fingerprint(self.entry, self.order) } else { context.resets };
         Notification {
-            id: format!(
-                "{}-{}-{id_suffix}-{}",
-                destination.name, context.event_id, self.sequence
-            ),
+            id: format!("{}-{}-{id_suffix}-{}", destination.name, context.event_id, self.sequence),
             kind: format!("onsale.{}", self.kind()),
             source: format!("/v1/events/{}", context.event_id),
             subject: self.order.map(|order| id_text(order.0)).unwrap_or_default(),
@@ -360,9 +315,7 @@ impl Draft {
             (_, OutboxTopic::PassShortened) => "ticket.day_cancelled",
             (_, OutboxTopic::WaitlistJoined) => "visitor.waitlisted",
             (_, OutboxTopic::EventMoved | OutboxTopic::GiftMoved { .. }) => "event.moved",
-            (_, OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. }) => {
-                "event.cancelled"
-            }
+            (_, OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. }) => "event.cancelled",
             (_, OutboxTopic::Reminder) => "event.opening_soon",
             (_, OutboxTopic::Admitted { .. }) => "visitor.admitted",
             (_, OutboxTopic::AvailableAgain { .. }) => "event.available_again",
@@ -388,11 +341,7 @@ fn is_sent_by_first_event(sale: &Sale, order: OrderId, entry: OutboxEntry) -> bo
 }
 
 /// Returns the contact that an email or SMS goes to, and the partner that gave it.
-fn recipient(
-    sale: &Sale,
-    entry: OutboxEntry,
-    order: Option<OrderId>,
-) -> Option<(PartnerId, &Arc<Envelope>)> {
+fn recipient(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> Option<(PartnerId, &Arc<Envelope>)> {
     let contact = match entry.topic {
         OutboxTopic::Reminder => sale.reminder(entry.subject)?,
         topic if topic.is_for_guest() => sale.guest(entry)?,
@@ -406,9 +355,7 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
         OutboxTopic::SlowPayment { order, .. } => (Some(OrderId(u128::from_be_bytes(order))), None),
         // The link to a place on the waiting list names its ID.
         OutboxTopic::AvailableAgain { .. } | OutboxTopic::WaitlistJoined => {
-            let place = sale
-                .waitlist_places()
-                .find(|it| it.party.visitor == entry.subject);
+            let place = sale.waitlist_places().find(|it| it.party.visitor == entry.subject);
             (place.map(|it| OrderId(it.party.id.0)), None)
         }
         OutboxTopic::GiftCameBack { .. } => (order, None),
@@ -420,9 +367,7 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
     };
     LinkTarget {
         order_id: order.map(|order| order.0.to_be_bytes()),
-        email_changes: order
-            .and_then(|order| sale.after_sale_record(order))
-            .map_or(0, |record| record.email_changes),
+        email_changes: order.and_then(|order| sale.after_sale_record(order)).map_or(0, |record| record.email_changes),
         gift_place: gift.map(|place| u32::from(place) + 1),
         ..LinkTarget::default()
     }

@@ -17,8 +17,7 @@ use onsale_api::text::id_text;
 use onsale_domain::TicketNumber;
 use onsale_domain::after_sale::{EventStatus, GroupStage};
 use onsale_post::{
-    Details, EventChange, Language, Notice, NoticeKind, NoticeTicket, Organiser, RefundMethod,
-    TicketOutcome,
+    Details, EventChange, Language, Notice, NoticeKind, NoticeTicket, Organiser, RefundMethod, TicketOutcome,
 };
 use onsale_tickets::TicketId;
 
@@ -64,18 +63,8 @@ struct Writer<'a> {
 pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format) -> Notice {
     let languages = &context.resources.languages;
     let language = languages.find(&to.language);
-    let tag = if to.language.is_empty() {
-        language.tag()
-    } else {
-        &to.language
-    };
-    let writer = Writer {
-        facts,
-        context,
-        language,
-        tag,
-        format,
-    };
+    let tag = if to.language.is_empty() { language.tag() } else { &to.language };
+    let writer = Writer { facts, context, language, tag, format };
     let (performance, purchase) = (&context.performance, facts.purchase.as_ref());
     let (about, refunds) = writer.with_cancelled_sections(writer.kind());
     let mut details = Details {
@@ -100,11 +89,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         details.moved_tickets = writer.tickets();
     }
     let mut notice = Notice {
-        to: if format.is_sms() {
-            to.phone.clone()
-        } else {
-            to.mail.clone()
-        },
+        to: if format.is_sms() { to.phone.clone() } else { to.mail.clone() },
         name: to.name.clone(),
         language: to.language.clone(),
         event: performance.title(tag).to_owned(),
@@ -129,28 +114,14 @@ impl Writer<'_> {
         let bill = self.bill().filter(|_| self.facts.occasion.is_purchase());
         let total = bill.map(|bill| self.amount(bill.total)).unwrap_or_default();
         match self.facts.occasion {
-            Occasion::Confirmation if bill.is_some() => NoticeKind::Order {
-                total,
-                tickets: self.tickets(),
-            },
-            Occasion::Confirmation | Occasion::Reissued => NoticeKind::Tickets {
-                tickets: self.tickets(),
-            },
-            Occasion::Issued(reason) => NoticeKind::Issued {
-                reason,
-                total,
-                tickets: self.tickets(),
-            },
-            Occasion::Given(ticket) => NoticeKind::Given {
-                ticket: self.ticket_name(ticket),
-            },
-            Occasion::Offered(ticket, price) => NoticeKind::Offered {
-                ticket: self.ticket_name(ticket),
-                price: self.ticket_price(price),
-            },
-            Occasion::Refund(amount) => NoticeKind::Refund {
-                amount: self.amount(amount),
-            },
+            Occasion::Confirmation if bill.is_some() => NoticeKind::Order { total, tickets: self.tickets() },
+            Occasion::Confirmation | Occasion::Reissued => NoticeKind::Tickets { tickets: self.tickets() },
+            Occasion::Issued(reason) => NoticeKind::Issued { reason, total, tickets: self.tickets() },
+            Occasion::Given(ticket) => NoticeKind::Given { ticket: self.ticket_name(ticket) },
+            Occasion::Offered(ticket, price) => {
+                NoticeKind::Offered { ticket: self.ticket_name(ticket), price: self.ticket_price(price) }
+            }
+            Occasion::Refund(amount) => NoticeKind::Refund { amount: self.amount(amount) },
             Occasion::GiftCancelled => self.phrased("section_cancelled_gift", &[]),
             Occasion::PassShortened(ref days) => {
                 let names = Vec::from_iter(days.iter().map(|day| self.translated_section(*day)));
@@ -158,11 +129,7 @@ impl Writer<'_> {
             }
             Occasion::Reversal(ref reversal, status) => {
                 // A gift card stays usable when the event is cancelled.
-                let status = if self.facts.refunds_to_gift_card {
-                    EventStatus::default()
-                } else {
-                    status
-                };
+                let status = if self.facts.refunds_to_gift_card { EventStatus::default() } else { status };
                 let mut about = reversals::notice(reversal, &|amount| self.amount(amount), status);
                 // The sale records a bank transfer as a provider's payment, but the buyer needs its real name.
                 if self.facts.is_bank_transfer
@@ -176,26 +143,14 @@ impl Writer<'_> {
             Occasion::SlowPayment(ref payment) => self.slow_payment(payment),
             Occasion::Moved => self.moved(),
             Occasion::Cancelled => NoticeKind::Cancelled,
-            Occasion::Reminder { opens_at_ms } => NoticeKind::OpeningSoon {
-                at: self.time(opens_at_ms),
-            },
-            Occasion::YourTurn { until_ms } => NoticeKind::YourTurn {
-                until: self.deadline(until_ms),
-            },
+            Occasion::Reminder { opens_at_ms } => NoticeKind::OpeningSoon { at: self.time(opens_at_ms) },
+            Occasion::YourTurn { until_ms } => NoticeKind::YourTurn { until: self.deadline(until_ms) },
             Occasion::GiftOffered(ticket, _, ref giver) => {
-                let giver = if giver.is_empty() {
-                    self.language.text("gift_offered.unknown_giver")
-                } else {
-                    giver.as_str()
-                };
-                self.phrased(
-                    "gift_offered",
-                    &[("giver", giver), ("ticket", &self.gift_seat(ticket))],
-                )
+                let giver =
+                    if giver.is_empty() { self.language.text("gift_offered.unknown_giver") } else { giver.as_str() };
+                self.phrased("gift_offered", &[("giver", giver), ("ticket", &self.gift_seat(ticket))])
             }
-            Occasion::GiftCameBack(ticket) => {
-                self.phrased("gift_came_back", &[("ticket", &self.ticket_name(ticket))])
-            }
+            Occasion::GiftCameBack(ticket) => self.phrased("gift_came_back", &[("ticket", &self.ticket_name(ticket))]),
             Occasion::Renewal(ref invitation, _) => {
                 let (season, time) = (&invitation.season, self.time(invitation.period.until_ms));
                 self.phrased("season_renewal", &[("name", season), ("time", &time)])
@@ -205,9 +160,7 @@ impl Writer<'_> {
                 self.phrased("waiting_list_reserved", &[("time", &self.time(until_ms))])
             }
             Occasion::WaitingList { until_ms } | Occasion::WaitlistReserved { until_ms } => {
-                NoticeKind::WaitingList {
-                    until: self.deadline(until_ms),
-                }
+                NoticeKind::WaitingList { until: self.deadline(until_ms) }
             }
         }
     }
@@ -216,16 +169,13 @@ impl Writer<'_> {
     fn phrased(&self, occasion: &'static str, values: &[(&'static str, &str)]) -> NoticeKind {
         let event = ("event", self.context.performance.title(self.tag));
         let values = values.iter().copied().chain([event]);
-        let values = values
-            .map(|(name, value)| (name, value.to_owned()))
-            .collect();
+        let values = values.map(|(name, value)| (name, value.to_owned())).collect();
         NoticeKind::Phrased { occasion, values }
     }
 
     /// Rewords the email about a refund that cancelled sections have caused, and returns its sentences about money.
     fn with_cancelled_sections(&self, about: NoticeKind) -> (NoticeKind, Vec<String>) {
-        let (Occasion::Reversal(reversal, _), NoticeKind::Reversal { refunds, .. }) =
-            (&self.facts.occasion, &about)
+        let (Occasion::Reversal(reversal, _), NoticeKind::Reversal { refunds, .. }) = (&self.facts.occasion, &about)
         else {
             return (about, Vec::new());
         };
@@ -256,21 +206,15 @@ impl Writer<'_> {
 
     /// Names an offered ticket without its number, which staff accept at the entrance.
     fn gift_seat(&self, number: TicketNumber) -> String {
-        let item = self
-            .facts
-            .tickets
-            .iter()
-            .find(|it| it.ticket.number == number);
-        item.map(|it| self.context.seat_label(&it.ticket, self.tag))
-            .unwrap_or_default()
+        let item = self.facts.tickets.iter().find(|it| it.ticket.number == number);
+        item.map(|it| self.context.seat_label(&it.ticket, self.tag)).unwrap_or_default()
     }
 
     /// Classifies the event's last rescheduling. Tickets for fixed time slots are not affected by a new date.
     fn change(&self) -> EventChange {
         let last = self.context.performance.last_move.as_ref();
         // A rescheduling records the previous value of whatever it changed. Without a record, assume a new date.
-        let has_new_date =
-            last.is_none_or(|last| last.previous_starts_at_ms.is_some()) && !self.facts.has_slots;
+        let has_new_date = last.is_none_or(|last| last.previous_starts_at_ms.is_some()) && !self.facts.has_slots;
         let has_new_venue = last.is_some_and(|last| last.previous_venue.is_some());
         match (has_new_date, has_new_venue) {
             (true, _) if self.visits().is_empty() => EventChange::DateRemoved,
@@ -289,9 +233,7 @@ impl Writer<'_> {
         let until_ms = purchase.and_then(|purchase| purchase.refund_until_ms);
         NoticeKind::Moved {
             to: match self.change() {
-                EventChange::Venue => self
-                    .language
-                    .list(&[venue, &self.context.performance.address]),
+                EventChange::Venue => self.language.list(&[venue, &self.context.performance.address]),
                 EventChange::DateAndVenue => self.language.list(&[&date, venue]),
                 _ => date,
             },
@@ -327,11 +269,7 @@ impl Writer<'_> {
             if let NoticeKind::Reversal { tickets, .. } = about
                 && matches!(tickets, TicketOutcome::Returned)
             {
-                let key = if reversal.tickets == 1 {
-                    "remark.returned_one"
-                } else {
-                    "remark.returned"
-                };
+                let key = if reversal.tickets == 1 { "remark.returned_one" } else { "remark.returned" };
                 remarks.push(language.fill(key, &[("count", &reversal.tickets.to_string())]));
             }
             if (1..=NoticeTicket::SHOWN_MAX).contains(&facts.tickets.len()) {
@@ -351,21 +289,15 @@ impl Writer<'_> {
             remarks.push(language.text("gift_card.use").to_owned());
         }
         if let Some(until_ms) = facts.gift_refund_until_ms.filter(|_| has_codes) {
-            let key = if purchase.is_some() {
-                "remark.giver_refund"
-            } else {
-                "remark.recipient_refund"
-            };
+            let key = if purchase.is_some() { "remark.giver_refund" } else { "remark.recipient_refund" };
             remarks.push(language.fill(key, &[("time", &self.time(until_ms))]));
         }
         let is_waiting = facts.group == Some(GroupStage::Waiting);
         // `LetGo` means that a group booking was not completed.
         let has_failed = facts.group == Some(GroupStage::LetGo);
         let has_hidden = purchase.is_some_and(|it| it.has_hidden_tickets);
-        let is_refunded =
-            *about == NoticeKind::Cancelled && purchase.is_some_and(|it| it.is_refunded);
-        let updates_calendar =
-            is_moved && self.format == Format::Email && !self.visits().is_empty();
+        let is_refunded = *about == NoticeKind::Cancelled && purchase.is_some_and(|it| it.is_refunded);
+        let updates_calendar = is_moved && self.format == Format::Email && !self.visits().is_empty();
         let has_new_seats = is_moved && facts.has_new_seats && self.change() != EventChange::Date;
         let conditional = [
             ("remark.new_seats", has_new_seats),
@@ -384,11 +316,7 @@ impl Writer<'_> {
 
     fn organiser(&self) -> Organiser {
         let profile = &self.context.profile;
-        let message = if self.facts.occasion.has_codes() {
-            profile.message(self.tag)
-        } else {
-            ""
-        };
+        let message = if self.facts.occasion.has_codes() { profile.message(self.tag) } else { "" };
         let resources = &self.context.resources;
         Organiser {
             message: message.to_owned(),
@@ -398,9 +326,7 @@ impl Writer<'_> {
 
     fn order_number(&self) -> String {
         let purchase = self.facts.purchase.as_ref();
-        purchase
-            .map(|purchase| (u64::from(purchase.number) + 1).to_string())
-            .unwrap_or_default()
+        purchase.map(|purchase| (u64::from(purchase.number) + 1).to_string()).unwrap_or_default()
     }
 
     /// Names a ticket by its seat, and by its number if the seat does not identify it or has left the order.
@@ -429,8 +355,6 @@ impl Writer<'_> {
         let (performance, language) = (&self.context.performance, self.language.locale());
         names
             .split_last()
-            .map_or_else(String::new, |((_, id), names)| {
-                performance.type_name(language, self.tag, id, names)
-            })
+            .map_or_else(String::new, |((_, id), names)| performance.type_name(language, self.tag, id, names))
     }
 }

@@ -73,12 +73,7 @@ impl Channels {
             } else {
                 MessageState::NotSent
             };
-            Some(OrderMessage {
-                sequence,
-                channel,
-                state,
-                cause: failed.or(retried).unwrap_or_default(),
-            })
+            Some(OrderMessage { sequence, channel, state, cause: failed.or(retried).unwrap_or_default() })
         }))
     }
 }

@@ -33,9 +33,7 @@ impl Admin {
         before: Option<u32>,
     ) -> Answer<EmailList> {
         let end = before.map_or(u32::MAX, |sequence| sequence.saturating_sub(1));
-        let (emails, unread) = self
-            .render_emails(caller, event_id, key, 0..end, |summary, _| summary)
-            .await?;
+        let (emails, unread) = self.render_emails(caller, event_id, key, 0..end, |summary, _| summary).await?;
         let read = self.query(event_id, |sale, _| {
             let chosen = sale.policy().destinations.clone();
             (sale.after_sale_header().uses_default_email(), chosen)
@@ -43,24 +41,19 @@ impl Admin {
         let (uses_default, chosen) = read.await?;
         let organiser = self.event_entry(event_id)?.organiser;
         // The candidates are the servers in the node's configuration, and the organiser's stored one.
-        let stored = self
-            .dispatcher()
-            .stored_server(&organiser)
-            .map(|_| DestinationConfig {
-                name: STORED_SERVER.into(),
-                carries: PayloadKind::Email,
-                ..Default::default()
-            });
+        let stored = self.dispatcher().stored_server(&organiser).map(|_| DestinationConfig {
+            name: STORED_SERVER.into(),
+            carries: PayloadKind::Email,
+            ..Default::default()
+        });
         let servers = self.parts.settings.destinations.iter().chain(&stored);
-        let servers = Vec::from_iter(
-            servers.filter(|it| it.carries == PayloadKind::Email && serves(it, &organiser)),
-        );
+        let servers = Vec::from_iter(servers.filter(|it| it.carries == PayloadKind::Email && serves(it, &organiser)));
         Ok(EmailList {
             has_server: !servers.is_empty(),
             // A server sends if the event's policy names it, or by default unless it is reserved for a partner.
-            is_sending: servers.iter().any(|server| {
-                (uses_default && server.partner.is_empty()) || chosen.contains(&server.name)
-            }),
+            is_sending: servers
+                .iter()
+                .any(|server| (uses_default && server.partner.is_empty()) || chosen.contains(&server.name)),
             emails,
             before: (unread > 0).then_some(unread + 1),
         })
@@ -76,20 +69,16 @@ impl Admin {
         attachment: Option<String>,
     ) -> Answer<(String, Vec<u8>)> {
         let part = move |_: EmailSummary, email: Email| match &attachment {
-            None => Some((
-                "text/html; charset=utf-8".to_owned(),
-                email.standalone_html().into_bytes(),
-            )),
+            None => Some(("text/html; charset=utf-8".to_owned(), email.standalone_html().into_bytes())),
             Some(name) => {
                 let file = email.attachments.iter().find(|file| file.name == *name)?;
                 Some((file.content_type.clone(), file.bytes.to_vec()))
             }
         };
         let entries = sequence.saturating_sub(1)..sequence;
-        let (mut parts, _) = self
-            .render_emails(caller, event_id, key, entries, part)
-            .await?;
-        let reason = "the email or attachment does not exist, or its recipient was erased. List the event's emails again";
+        let (mut parts, _) = self.render_emails(caller, event_id, key, entries, part).await?;
+        let reason =
+            "the email or attachment does not exist, or its recipient was erased. List the event's emails again";
         let part = parts.pop().flatten();
         Ok(part.ok_or_else(|| Problem::new(Reason::UnknownPath, reason))?)
     }
@@ -115,14 +104,9 @@ impl Admin {
             let drafts: Vec<Draft> = (entries.by_ref().rev().take(PAGE_ENTRIES_MAX))
                 .filter_map(|number| Draft::read(sale, number, PayloadKind::Email, None))
                 // Hide emails about other partners' leases, which contain the codes of unsold tickets.
+                .filter(|draft| !scope.zip(draft.order()).is_some_and(|(scope, id)| scope.hides_lease(sale, id)))
                 .filter(|draft| {
-                    !scope
-                        .zip(draft.order())
-                        .is_some_and(|(scope, id)| scope.hides_lease(sale, id))
-                })
-                .filter(|draft| {
-                    let has_card =
-                        |id| sale.sells_gift_cards() || sale.refund_gift_card(id).is_some();
+                    let has_card = |id| sale.sells_gift_cards() || sale.refund_gift_card(id).is_some();
                     sees_gift_cards || !draft.order().is_some_and(has_card)
                 })
                 .take(PAGE_EMAILS_MAX)
@@ -148,10 +132,7 @@ impl Admin {
             let _permit = permit;
             let context = RenderContext::new(&resources, &map, &event, facts, seats);
             let context = context.with_logo(Some(&cluster));
-            let destination = DestinationConfig {
-                carries: PayloadKind::Email,
-                ..Default::default()
-            };
+            let destination = DestinationConfig { carries: PayloadKind::Email, ..Default::default() };
             let mut results = Vec::new();
             for mut draft in drafts {
                 draft.decrypt(&decryptor).map_err(Problem::rejected)?;

@@ -45,16 +45,8 @@ pub fn describe(data: &mut Value, reversal: &Reversal) {
     data["reason"] = json!(crate::order_details::reason_name(reversal.reason));
 }
 
-pub fn notice(
-    reversal: &Reversal,
-    money: &dyn Fn(i64) -> String,
-    status: EventStatus,
-) -> NoticeKind {
-    let voucher = if status == EventStatus::Cancelled {
-        RefundMethod::VoucherPayout
-    } else {
-        RefundMethod::Voucher
-    };
+pub fn notice(reversal: &Reversal, money: &dyn Fn(i64) -> String, status: EventStatus) -> NoticeKind {
+    let voucher = if status == EventStatus::Cancelled { RefundMethod::VoucherPayout } else { RefundMethod::Voucher };
     let to_provider = reversal.to_provider - reversal.on_hold;
     let parts = [
         (RefundMethod::Provider, to_provider),
@@ -63,24 +55,20 @@ pub fn notice(
         (voucher, reversal.to_voucher),
     ];
     let parts = parts.into_iter().filter(|(_, amount)| *amount > 0);
-    let resold = reversal.resale_profit.map(|profit| TicketOutcome::Resold {
-        profit: (profit > 0).then(|| money(profit)),
-    });
+    let resold =
+        reversal.resale_profit.map(|profit| TicketOutcome::Resold { profit: (profit > 0).then(|| money(profit)) });
     NoticeKind::Reversal {
         amount: money(reversal.amount()),
-        refunds: parts
-            .map(|(method, amount)| (method, money(amount)))
-            .collect(),
+        refunds: parts.map(|(method, amount)| (method, money(amount))).collect(),
         tickets: match reversal.reason {
             ReversalReason::Goodwill => TicketOutcome::Unchanged,
             ReversalReason::Voided => TicketOutcome::Voided(reversal.tickets),
             _ if is_imposed_without_money(reversal) => TicketOutcome::Voided(reversal.tickets),
             ReversalReason::Dispute if reversal.tickets > 0 => TicketOutcome::ChargedBack,
             ReversalReason::Requested if reversal.credit > 0 => TicketOutcome::Exchanged,
-            ReversalReason::Dispute
-            | ReversalReason::Requested
-            | ReversalReason::Imposed
-            | ReversalReason::Unsold => resold.unwrap_or(TicketOutcome::Returned),
+            ReversalReason::Dispute | ReversalReason::Requested | ReversalReason::Imposed | ReversalReason::Unsold => {
+                resold.unwrap_or(TicketOutcome::Returned)
+            }
         },
     }
 }
@@ -91,34 +79,16 @@ mod tests {
 
     #[test]
     fn buyer_is_notified_when_staff_cancel_free_tickets() {
-        let reversal = Reversal {
-            tickets: 2,
-            ..Reversal::default()
-        };
+        let reversal = Reversal { tickets: 2, ..Reversal::default() };
         assert!(is_sent_to(PayloadKind::Email, &reversal));
-        let about = notice(
-            &reversal,
-            &|minor| minor.to_string(),
-            EventStatus::AsPlanned,
-        );
-        assert!(matches!(
-            about,
-            NoticeKind::Reversal {
-                tickets: TicketOutcome::Voided(2),
-                ..
-            }
-        ));
+        let about = notice(&reversal, &|minor| minor.to_string(), EventStatus::AsPlanned);
+        assert!(matches!(about, NoticeKind::Reversal { tickets: TicketOutcome::Voided(2), .. }));
     }
 
     #[test]
     fn chargeback_of_retained_money_sends_no_second_email() {
         for (tickets, is_sent) in [(1, true), (0, false)] {
-            let reversal = Reversal {
-                reason: ReversalReason::Dispute,
-                tickets,
-                disputed: 200,
-                ..Reversal::default()
-            };
+            let reversal = Reversal { reason: ReversalReason::Dispute, tickets, disputed: 200, ..Reversal::default() };
             assert_eq!(is_sent_to(PayloadKind::Email, &reversal), is_sent);
         }
     }

@@ -34,13 +34,8 @@ pub(crate) struct StaffEmail {
 
 impl StaffEmail {
     /// Makes one blocking attempt, which is short enough for a request and for the runtime's threads.
-    pub(crate) fn deliver(
-        adapter: &dyn Adapter,
-        message: &Notification,
-    ) -> Result<(), DeliveryError> {
-        adapter
-            .deliver_by(message, Instant::now() + SEND_TIMEOUT)
-            .map(drop)
+    pub(crate) fn deliver(adapter: &dyn Adapter, message: &Notification) -> Result<(), DeliveryError> {
+        adapter.deliver_by(message, Instant::now() + SEND_TIMEOUT).map(drop)
     }
 }
 
@@ -52,18 +47,12 @@ impl Admin {
 
     /// Sends an email, without retrying.
     pub(crate) async fn send_staff_email(&self, email: StaffEmail) -> Result<(), Problem> {
-        let adapter = self
-            .dispatcher()
-            .staff_adapter(&email.organiser, email.is_privileged);
+        let adapter = self.dispatcher().staff_adapter(&email.organiser, email.is_privileged);
         let adapter = adapter.map_err(|reason| Problem::new(Reason::Conflict, reason))?;
         self.send_through(adapter, email).await
     }
 
-    pub(crate) async fn send_through(
-        &self,
-        adapter: Arc<dyn Adapter>,
-        email: StaffEmail,
-    ) -> Result<(), Problem> {
+    pub(crate) async fn send_through(&self, adapter: Arc<dyn Adapter>, email: StaffEmail) -> Result<(), Problem> {
         match self.attempt_email(adapter, email).await? {
             // A slow server already has the email, and another attempt would deliver it twice.
             Err(error) if !error.is_unconfirmed() => {
@@ -94,11 +83,8 @@ impl Admin {
 
     pub(crate) fn staff_message(&self, email: StaffEmail) -> Result<Notification, Problem> {
         let to = email.to.trim().to_owned();
-        onsale_units::email::to_ascii(&to).map_err(|reason| {
-            Problem::bad_request(format!(
-                "to: is not a valid email address, because {reason}"
-            ))
-        })?;
+        onsale_units::email::to_ascii(&to)
+            .map_err(|reason| Problem::bad_request(format!("to: is not a valid email address, because {reason}")))?;
         let id = random::<16>().map_err(internal)?;
         let profile = Profile::listed(&self.map(), &email.organiser);
         let details = Details {
@@ -123,10 +109,7 @@ impl Admin {
                 language: email.language,
                 event: String::new(),
                 order: String::new(),
-                about: NoticeKind::Phrased {
-                    occasion: email.occasion,
-                    values: email.values,
-                },
+                about: NoticeKind::Phrased { occasion: email.occasion, values: email.values },
                 details,
             }),
             ..Notification::default()

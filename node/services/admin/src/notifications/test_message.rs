@@ -16,14 +16,8 @@ use crate::refusals::internal;
 
 impl Admin {
     /// Makes one attempt from this node, even if the destination's circuit breaker is open.
-    pub async fn send_test_message(
-        &self,
-        key: IdempotencyKey,
-        request: TestMessage,
-    ) -> Answer<TestMessageSent> {
-        let destination = find_destination(&self.parts.settings.destinations, &request)?
-            .name
-            .clone();
+    pub async fn send_test_message(&self, key: IdempotencyKey, request: TestMessage) -> Answer<TestMessageSent> {
+        let destination = find_destination(&self.parts.settings.destinations, &request)?.name.clone();
         let adapter = self.dispatcher().adapter(&destination);
         let adapter = adapter.ok_or_else(|| internal("the destination has no adapter"))?;
         let busy = "the node is sending other test messages. Try again in a moment";
@@ -51,22 +45,15 @@ impl Admin {
             StaffEmail::deliver(&*adapter, &message)
         });
         let Err(MailError { cause, remedy, .. }) = sending.await?.map_err(MailError::from) else {
-            return Ok(TestMessageSent {
-                destination,
-                node_id,
-            });
+            return Ok(TestMessageSent { destination, node_id });
         };
-        let reason =
-            format!("node {node_id} cannot send through {destination:?}: {cause}. {remedy}");
+        let reason = format!("node {node_id} cannot send through {destination:?}: {cause}. {remedy}");
         Err(Problem::new(Reason::Conflict, reason).into())
     }
 }
 
 /// Finds the destination, and checks that it can reach the recipient.
-fn find_destination<'a>(
-    all: &'a [DestinationConfig],
-    request: &TestMessage,
-) -> Result<&'a DestinationConfig, Problem> {
+fn find_destination<'a>(all: &'a [DestinationConfig], request: &TestMessage) -> Result<&'a DestinationConfig, Problem> {
     let destination = match &request.destination {
         Some(name) => all.iter().find(|it| it.name.eq_ignore_ascii_case(name.trim())).ok_or_else(|| {
             let names = Vec::from_iter(all.iter().map(|it| &it.name));
@@ -83,10 +70,9 @@ fn find_destination<'a>(
         PayloadKind::Email => onsale_units::email::to_ascii(to)
             .map(drop)
             .map_err(|reason| format!("to: is not a valid email address, because {reason}")),
-        PayloadKind::Sms if destination.service == Some(SmsService::Aliyun) => Err(
-            "destination: Alibaba Cloud sends only approved templates. Place an order to test it"
-                .into(),
-        ),
+        PayloadKind::Sms if destination.service == Some(SmsService::Aliyun) => {
+            Err("destination: Alibaba Cloud sends only approved templates. Place an order to test it".into())
+        }
         PayloadKind::Sms => onsale_units::phone::read(to)
             .map(drop)
             .map_err(|reason| format!("to: is not a valid phone number, because {reason}")),

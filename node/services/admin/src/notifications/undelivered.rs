@@ -24,8 +24,7 @@ use crate::box_office::contact;
 impl Admin {
     /// Enables emails to buyers for a new event. Its policy can turn them off.
     pub(crate) async fn start_default_email(&self, event_id: u64) -> Answer<()> {
-        self.set_default_email(event_id, self.default_email(event_id, NO_SERVER)?)
-            .await?;
+        self.set_default_email(event_id, self.default_email(event_id, NO_SERVER)?).await?;
         Ok(())
     }
 
@@ -36,17 +35,13 @@ impl Admin {
 
     fn default_email(&self, event_id: u64, current: &str) -> Answer<String> {
         let organiser = self.event_entry(event_id)?.organiser;
-        Ok(self
-            .dispatcher()
-            .default_email(&organiser, current)
-            .to_owned())
+        Ok(self.dispatcher().default_email(&organiser, current).to_owned())
     }
 
     /// Returns the server that has been configured for an event since its last message, if any.
     async fn new_default_email(&self, event_id: u64) -> Answer<Option<String>> {
         let read = self.query(event_id, |sale, _| {
-            (sale.after_sale_header().uses_default_email())
-                .then(|| sale.after_sale_header().default_email.clone())
+            (sale.after_sale_header().uses_default_email()).then(|| sale.after_sale_header().default_email.clone())
         });
         let Some(current) = read.await? else {
             return Ok(None);
@@ -63,18 +58,13 @@ impl Admin {
     }
 
     /// Returns a warning if a list of destinations leaves out the email that the event would send without it.
-    pub(crate) fn default_email_warning(
-        &self,
-        organiser: &str,
-        listed: &[String],
-    ) -> Option<Message> {
+    pub(crate) fn default_email_warning(&self, organiser: &str, listed: &[String]) -> Option<Message> {
         let dispatcher = self.dispatcher();
         let default = dispatcher.default_email(organiser, NO_SERVER);
-        let has_email = listed
-            .iter()
-            .any(|name| dispatcher.kind(name) == Some(PayloadKind::Email));
+        let has_email = listed.iter().any(|name| dispatcher.kind(name) == Some(PayloadKind::Email));
         (default != NO_SERVER && !listed.is_empty() && !has_email).then(|| {
-            format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}").into()
+            format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}")
+                .into()
         })
     }
 
@@ -127,10 +117,7 @@ impl Admin {
             let retried = position.retrying.iter().filter(|it| !it.cause.is_empty());
             messages.extend(retried.map(|message| row(message, true)));
         }
-        Ok(responses::PostReport {
-            destinations,
-            undelivered: messages,
-        })
+        Ok(responses::PostReport { destinations, undelivered: messages })
     }
 
     /// Sends everything after a sequence number again.
@@ -142,8 +129,7 @@ impl Admin {
         next: u32,
     ) -> Answer<Applied> {
         self.sync_default_email(event_id).await?;
-        self.run_service(event_id, key, Service::RewindPost { destination, next })
-            .await
+        self.run_service(event_id, key, Service::RewindPost { destination, next }).await
     }
 
     /// Resends or dismisses messages. `to` first replaces the recipient's email address or phone number.
@@ -159,14 +145,12 @@ impl Admin {
         let read = self.query(event_id, move |sale, _| {
             let position = sale.position(&name)?;
             let message = sequence.and_then(|sequence| sale.undelivered(position, sequence));
-            let has_others =
-                (message.as_ref()).is_some_and(|it| has_other_failures(&position.failed, it));
+            let has_others = (message.as_ref()).is_some_and(|it| has_other_failures(&position.failed, it));
             let count = position.retrying.len() + position.failed_count() as usize;
             Some((message, has_others, count))
         });
-        let (message, has_others, count) = read
-            .await?
-            .ok_or_else(|| Problem::rejected(Rejection::UnknownDestination))?;
+        let (message, has_others, count) =
+            read.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownDestination))?;
         if let (Some(sequence), None) = (sequence, &message) {
             let reason = format!(
                 "message {sequence} is not on the list of undelivered messages. It may have been delivered or \
@@ -175,19 +159,16 @@ impl Admin {
             return Err(Problem::new(Reason::Conflict, reason).permanent().into());
         }
         if let Some((message, to)) = message.zip(to) {
-            resolution.contact = Some(
-                self.corrected_contact(event_id, &resolution.destination, message, to.trim())
-                    .await?,
-            );
+            resolution.contact =
+                Some(self.corrected_contact(event_id, &resolution.destination, message, to.trim()).await?);
         }
         // Without a sequence number, the request covers every undelivered message, which may be more than can be
         // retried at once.
         let is_partial = sequence.is_none() && !resolution.is_dismissal && count > RETRYING_MAX;
-        let mut applied = self
-            .run_service(event_id, key, Service::ResolveMessages { resolution })
-            .await?;
+        let mut applied = self.run_service(event_id, key, Service::ResolveMessages { resolution }).await?;
         applied.warnings.extend(is_partial.then(|| {
-            format!("at most {RETRYING_MAX} messages are retried at a time. Repeat this when they have been sent").into()
+            format!("at most {RETRYING_MAX} messages are retried at a time. Repeat this when they have been sent")
+                .into()
         }));
         applied.warnings.extend(has_others.then(|| {
             format!("the order has other failed messages. `onsale ctl notifications show {event_id}` lists them").into()
@@ -196,36 +177,21 @@ impl Admin {
     }
 
     /// Moves the purchase of a buyer's undelivered email to a corrected address.
-    async fn move_purchase_of(
-        &self,
-        event_id: u64,
-        message: &UndeliveredMessage,
-        to: &str,
-    ) -> Answer<()> {
+    async fn move_purchase_of(&self, event_id: u64, message: &UndeliveredMessage, to: &str) -> Answer<()> {
         let (sequence, order) = (message.sequence, message.order);
         let read = self.query(event_id, move |sale, _| {
             let entry = sale.outbox_entry(sequence - 1)?;
-            let awaited = sale
-                .slow_payment_of(entry)
-                .filter(|_| sale.guest(entry).is_some());
-            let order = order
-                .filter(|_| !entry.topic.is_for_guest())
-                .or(awaited.map(|it| it.order))?;
+            let awaited = sale.slow_payment_of(entry).filter(|_| sale.guest(entry).is_some());
+            let order = order.filter(|_| !entry.topic.is_for_guest()).or(awaited.map(|it| it.order))?;
             sale.contact_entry(order).map(|_| (order, entry.topic))
         });
         if let Some((order, topic)) = read.await? {
             // An address that did not get the first email has no codes or links, and the resent one changes its order.
             let is_first = matches!(
                 topic,
-                OutboxTopic::Addressed { .. }
-                    | OutboxTopic::SlowPayment {
-                        stage: SlowPaymentStage::Started,
-                        ..
-                    }
+                OutboxTopic::Addressed { .. } | OutboxTopic::SlowPayment { stage: SlowPaymentStage::Started, .. }
             );
-            let mut commands =
-                contact::address_change(self, (event_id, order), to, is_first.then_some(true))
-                    .await?;
+            let mut commands = contact::address_change(self, (event_id, order), to, is_first.then_some(true)).await?;
             if is_first {
                 commands.pop();
             }
@@ -264,30 +230,21 @@ impl Admin {
             if entry.topic.is_for_guest() {
                 return sale.guest(entry).cloned();
             }
-            sale.vault()
-                .get(sale.after_sale_record(message.order?)?.contact?)
-                .cloned()
+            sale.vault().get(sale.after_sale_record(message.order?)?.contact?).cloned()
         });
-        let Some((contact, master)) = read.await?.zip(self.event_master_key(&replica).await?)
-        else {
+        let Some((contact, master)) = read.await?.zip(self.event_master_key(&replica).await?) else {
             let reason = "the address cannot be corrected, because the message is a reminder, is out of date, or its \
                  contact details were erased. Resend it unchanged, or dismiss it";
             return Err(Problem::new(Reason::Conflict, reason).permanent().into());
         };
-        let mut person = master
-            .decrypt_person(event_id, &contact.envelope)
-            .map_err(Problem::rejected)?;
+        let mut person = master.decrypt_person(event_id, &contact.envelope).map_err(Problem::rejected)?;
         *address(&mut person) = to.to_owned();
-        self.encrypt_person(event_id, contact.partner, &person)
-            .await
+        self.encrypt_person(event_id, contact.partner, &person).await
     }
 }
 
 fn has_other_failures(failed: &[UndeliveredMessage], message: &UndeliveredMessage) -> bool {
-    message.order.is_some()
-        && failed
-            .iter()
-            .any(|it| it.order == message.order && it.sequence != message.sequence)
+    message.order.is_some() && failed.iter().any(|it| it.order == message.order && it.sequence != message.sequence)
 }
 
 #[cfg(test)]
@@ -298,13 +255,7 @@ mod tests {
 
     #[test]
     fn only_failures_of_the_same_order_are_pointed_out() {
-        let orders = [
-            (1, Some(7)),
-            (2, Some(8)),
-            (3, Some(7)),
-            (4, None),
-            (5, None),
-        ];
+        let orders = [(1, Some(7)), (2, Some(8)), (3, Some(7)), (4, None), (5, None)];
         let failed = orders.map(|(sequence, order)| UndeliveredMessage {
             sequence,
             order: order.map(OrderId),

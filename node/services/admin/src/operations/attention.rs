@@ -36,9 +36,7 @@ impl Admin {
             let (totals, [awaited, disowned]) = match totals {
                 Ok(totals) => totals,
                 // The first and most urgent kind is a frozen sale.
-                Err(ReadFailure::Frozen) => {
-                    (std::array::from_fn(|kind| u64::from(kind == 0)), [0; 2])
-                }
+                Err(ReadFailure::Frozen) => (std::array::from_fn(|kind| u64::from(kind == 0)), [0; 2]),
                 Err(_) => {
                     events_elsewhere += 1;
                     continue;
@@ -48,10 +46,7 @@ impl Admin {
             let reported = (("disowned_orders", Right::ReadOrders), disowned);
             let lacks_font = without_font.contains(&event.sale_id);
             let font = (("font_missing", Right::ManageEvents), u64::from(lacks_font));
-            let kinds = KINDS
-                .into_iter()
-                .zip(totals)
-                .chain([at_cap, reported, font]);
+            let kinds = KINDS.into_iter().zip(totals).chain([at_cap, reported, font]);
             for (urgency, ((kind, right), count)) in kinds.enumerate() {
                 if count > 0 && caller.role.may(right) {
                     let issue = Matter {

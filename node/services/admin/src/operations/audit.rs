@@ -66,9 +66,7 @@ fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
                 "the sale of event {event_id} is frozen. Unfreeze it with `onsale ctl \
                  events release`"
             );
-            Problem::new(Reason::SaleFrozen, reason)
-                .with("event_id", event_id)
-                .into()
+            Problem::new(Reason::SaleFrozen, reason).with("event_id", event_id).into()
         }
         other => other,
     }
@@ -104,12 +102,7 @@ impl Admin {
         Ok(())
     }
 
-    pub async fn search_audit(
-        &self,
-        caller: &Operator,
-        credentials: &(String, String),
-        query: Query,
-    ) -> Answer<Page> {
+    pub async fn search_audit(&self, caller: &Operator, credentials: &(String, String), query: Query) -> Answer<Page> {
         let map = self.map();
         if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {
             self.check_event_owner(event_id, organiser)?;
@@ -134,10 +127,7 @@ impl Admin {
         }
         let mut pages = Vec::new();
         for group in [ROOT_GROUP].into_iter().chain(map.groups.keys().copied()) {
-            let params = Query {
-                group: Some(group),
-                ..query.clone()
-            };
+            let params = Query { group: Some(group), ..query.clone() };
             let params = serde_urlencoded::to_string(params).unwrap_or_default();
             let local = || self.search_group(group, &search, is_limited);
             let remote = ("GET", format!("/v1/audit?{params}"));
@@ -147,18 +137,9 @@ impl Admin {
         Ok(search.merge(pages))
     }
 
-    async fn search_group(
-        &self,
-        group: GroupId,
-        search: &Search,
-        is_limited: bool,
-    ) -> Answer<Page> {
+    async fn search_group(&self, group: GroupId, search: &Search, is_limited: bool) -> Answer<Page> {
         // A search that is limited to one organiser cannot see deleted events.
-        let scope = if search.is_bound {
-            AuditScope::Undeleted
-        } else {
-            AuditScope::All
-        };
+        let scope = if search.is_bound { AuditScope::Undeleted } else { AuditScope::All };
         let (map, mut search, mut archived) = (self.map(), search.clone(), Vec::new());
         for (id, event) in &map.sales {
             if is_limited
@@ -192,28 +173,19 @@ impl Admin {
         let log = self.cluster_audit_log(size).await?;
         let size = log.size() as u64;
         let root = self.with_trees(ROOT_GROUP, move |trees| trees.root(&log));
-        Ok(SignedCheckpoint {
-            checkpoint: signer.checkpoint(size, root.await?),
-            key: signer.key.to_string(),
-            size,
-        })
+        Ok(SignedCheckpoint { checkpoint: signer.checkpoint(size, root.await?), key: signer.key.to_string(), size })
     }
 
     /// Records the tree head of each of a group's audit logs that has grown. A frozen sale keeps its earlier heads.
     pub async fn record_tree_heads(&self, group: GroupId) -> Answer<RecordedTreeHeads> {
         let cluster = &self.parts.cluster;
-        let logs = self
-            .audit_logs(group, AuditScope::Unfrozen, |_| true)
-            .await?;
+        let logs = self.audit_logs(group, AuditScope::Unfrozen, |_| true).await?;
         if group != ROOT_GROUP {
             let cluster_log = cluster.audit_log();
-            let heads = self.with_trees(group, move |trees| {
-                trees.new_tree_heads(group, &logs, &cluster_log)
-            });
+            let heads = self.with_trees(group, move |trees| trees.new_tree_heads(group, &logs, &cluster_log));
             for heads in heads.await?.chunks(HEADS_MAX) {
                 let heads = heads.to_vec();
-                self.change_map(Change::ExtendTrail(ExtendTrail { tree_heads: heads }))
-                    .await?;
+                self.change_map(Change::ExtendTrail(ExtendTrail { tree_heads: heads })).await?;
             }
         }
         let size = cluster.audit_log().len() as u64;
@@ -226,15 +198,11 @@ impl Admin {
         let log = match event_of(name) {
             Some(event_id) => {
                 let logs = self.audit_logs(request.group, AuditScope::All, |id| id == event_id);
-                let logs = logs
-                    .await
-                    .map_err(|refusal| name_frozen(refusal, event_id))?;
+                let logs = logs.await.map_err(|refusal| name_frozen(refusal, event_id))?;
                 let log = logs.into_iter().find(|log| log.name == name);
                 let assignment = self.map().assignment(event_id);
                 // If the event has moved to another group, an empty page would wrongly look like the end of its log.
-                if log.is_none()
-                    && assignment.is_some_and(|it| it.moves > 0 && it.group != request.group)
-                {
+                if log.is_none() && assignment.is_some_and(|it| it.moves > 0 && it.group != request.group) {
                     return Err(event_moved(event_id).into());
                 }
                 log
@@ -273,19 +241,13 @@ impl Admin {
     ) -> Answer<Vec<AuditLog>> {
         self.check_group(group)?;
         let cluster = &self.parts.cluster;
-        let replica = cluster
-            .group(group)
-            .ok_or_else(|| self.redirect_to_leader(group))?;
+        let replica = cluster.group(group).ok_or_else(|| self.redirect_to_leader(group))?;
         if group == ROOT_GROUP {
             let proof = replica.read_barrier().await;
             proof.map_err(|failure| self.read_failed(ReadFailure::Unproved(failure)))?;
             return Ok(vec![AuditLog::of_cluster(cluster.audit_log())]);
         }
-        let sales = self
-            .router()
-            .sales
-            .audit_logs(group, scope, |id| wanted(id.0))
-            .await;
+        let sales = self.router().sales.audit_logs(group, scope, |id| wanted(id.0)).await;
         let sales = sales.map_err(|failure| self.read_failed(failure))?;
         // A sale that is paused for a move is in neither group. If an event of this group is missing for that reason,
         // fail with an error that the caller retries.
@@ -296,9 +258,7 @@ impl Admin {
         if expected.any(|(id, it)| it.moving.is_some() && is_missing(*id)) {
             return Err(no_leader());
         }
-        let logs = sales
-            .iter()
-            .flat_map(|(id, logs)| AuditLog::of_event(id.0, logs));
+        let logs = sales.iter().flat_map(|(id, logs)| AuditLog::of_event(id.0, logs));
         Ok(logs.collect())
     }
 
@@ -328,9 +288,7 @@ impl Admin {
             Some(AuditLog::of_cluster(cluster.audit_log()))
         };
         let log = timeout(CATCH_UP_TIMEOUT, log).await.ok().flatten();
-        let reason = || {
-            format!("the cluster's audit log has fewer than {size} records on this node. Try again")
-        };
+        let reason = || format!("the cluster's audit log has fewer than {size} records on this node. Try again");
         log.ok_or_else(|| Problem::new(Reason::NotReady, reason()))
     }
 
@@ -340,8 +298,7 @@ impl Admin {
         if cluster.audit_log().secret().is_none() {
             let secret: [u8; 32] = random().map_err(internal)?;
             let secret = secret.to_vec().into();
-            self.change_map(Change::PutAuditKey(PutAuditKey { secret }))
-                .await?;
+            self.change_map(Change::PutAuditKey(PutAuditKey { secret })).await?;
         }
         let secret = cluster.audit_log().secret();
         let secret = secret.ok_or_else(|| internal("the cluster has no audit key"))?;
@@ -394,8 +351,7 @@ impl Admin {
             Err(Refusal::Elsewhere { node, address }) => (node, address),
         };
         let unreachable = |reason: String| {
-            Problem::new(Reason::NodeUnreachable, format!("node {node} {reason}"))
-                .with("node_id", node)
+            Problem::new(Reason::NodeUnreachable, format!("node {node} {reason}")).with("node_id", node)
         };
         let hop = ForwardedRequest {
             method: method.into(),
@@ -407,9 +363,7 @@ impl Admin {
         let response = response.map_err(|failure| unreachable(failure.to_string()))?;
         let is_success = response.status == 200;
         let parts = response.into_stream().try_collect::<Vec<Bytes>>().await;
-        let body = parts
-            .map_err(|failure| unreachable(failure.to_string()))?
-            .concat();
+        let body = parts.map_err(|failure| unreachable(failure.to_string()))?.concat();
         let invalid = |error| unreachable(format!("returned an invalid response: {error}"));
         if is_success {
             serde_json::from_slice(&body).map_err(invalid)

@@ -44,9 +44,7 @@ fn conflict(reason: impl Into<Message>) -> Refusal {
     Problem::new(Reason::Conflict, reason).into()
 }
 
-async fn run_probe(
-    probe: impl FnOnce() -> Result<(), ProbeFailure> + Send + 'static,
-) -> Result<(), ProbeFailure> {
+async fn run_probe(probe: impl FnOnce() -> Result<(), ProbeFailure> + Send + 'static) -> Result<(), ProbeFailure> {
     match timeout(PROBE_TIMEOUT, blocking(probe)).await {
         Ok(Ok(result)) => result,
         _ => Err(ProbeFailure::explain("it did not respond")),
@@ -55,10 +53,7 @@ async fn run_probe(
 
 impl Admin {
     pub async fn backup_status(&self) -> BackupStatus {
-        let mut status = BackupStatus {
-            state: "off".into(),
-            ..Default::default()
-        };
+        let mut status = BackupStatus { state: "off".into(), ..Default::default() };
         let Some(service) = self.backup.service.get().cloned() else {
             return status;
         };
@@ -69,32 +64,22 @@ impl Admin {
         status.is_from_file = file.is_on();
         status.needs_recovery_file = self.needs_recovery_file();
         status.destination = if file.is_on() {
-            Some(BackupDestination {
-                location: file.to,
-                keep_days: Some(file.keep_days),
-                ..Default::default()
-            })
+            Some(BackupDestination { location: file.to, keep_days: Some(file.keep_days), ..Default::default() })
         } else {
             self.map().backup.as_ref().map(stored::without_secrets)
         };
         // A failing directory may hang.
-        if let Some(shown) = status
-            .destination
-            .clone()
-            .filter(|_| matches!(status.state.as_str(), "starting" | "working"))
+        if let Some(shown) =
+            status.destination.clone().filter(|_| matches!(status.state.as_str(), "starting" | "working"))
         {
             let is_same = blocking(move || service.is_on_data_disk(&shown.location));
-            status.is_on_data_disk =
-                matches!(timeout(Duration::from_secs(2), is_same).await, Ok(Ok(true)));
+            status.is_on_data_disk = matches!(timeout(Duration::from_secs(2), is_same).await, Ok(Ok(true)));
         }
         status
     }
 
     fn has_backup_in_file(&self) -> bool {
-        self.backup
-            .service
-            .get()
-            .is_some_and(|it| it.config.is_on())
+        self.backup.service.get().is_some_and(|it| it.config.is_on())
     }
 
     pub(crate) fn has_backup(&self) -> bool {
@@ -105,8 +90,7 @@ impl Admin {
         let map = self.map();
         let rotated_to = map.keyring.as_ref().and_then(|it| it.key_ids.last());
         let in_file = map.active_backup().map(|it| it.recovery_key_id);
-        !self.has_backup_in_file()
-            && in_file.is_some_and(|id| id == 0 || rotated_to.is_some_and(|it| *it != id))
+        !self.has_backup_in_file() && in_file.is_some_and(|id| id == 0 || rotated_to.is_some_and(|it| *it != id))
     }
 
     /// Writes to the running backup and reads it. Returns its location, or `None` if there is no backup.
@@ -120,9 +104,7 @@ impl Admin {
         }
         let store = service.store();
         if let Some(store) = store.clone() {
-            let probe = service
-                .probe(store, service.progress().complete_until.is_some())
-                .await;
+            let probe = service.probe(store, service.progress().complete_until.is_some()).await;
             run_probe(move || probe.run()).await?;
         }
         let progress = service.progress();
@@ -130,9 +112,7 @@ impl Admin {
             Some(store) => Ok(Some(store.to_string())),
             None => Err(ProbeFailure {
                 cause: "behind",
-                detail: progress
-                    .last_failure
-                    .unwrap_or_else(|| message!("backup.behind")),
+                detail: progress.last_failure.unwrap_or_else(|| message!("backup.behind")),
             }),
         }
     }
@@ -142,13 +122,8 @@ impl Admin {
         if let Some(settings) = settings {
             return self.tested_backup(settings).await.map(drop);
         }
-        let location = self
-            .probe_backup()
-            .await
-            .map_err(|it| conflict(it.detail))?;
-        location
-            .map(drop)
-            .ok_or_else(|| conflict(message!("backup.none")))
+        let location = self.probe_backup().await.map_err(|it| conflict(it.detail))?;
+        location.map(drop).ok_or_else(|| conflict(message!("backup.none")))
     }
 
     pub async fn put_backup(&self, settings: BackupDestination) -> Answer<BackupStatus> {
@@ -172,16 +147,11 @@ impl Admin {
         self.changeable_backup()?;
         let put = self.map().active_backup().cloned();
         let mut put = put.ok_or_else(|| conflict(message!("backup.none")))?;
-        let master = self
-            .shop_master()
-            .await
-            .map_err(|it| conflict(it.to_string()))?;
-        let Destination { settings, key } =
-            stored::decrypt(&put, &master).map_err(|it| conflict(it.to_string()))?;
+        let master = self.shop_master().await.map_err(|it| conflict(it.to_string()))?;
+        let Destination { settings, key } = stored::decrypt(&put, &master).map_err(|it| conflict(it.to_string()))?;
         put.recovery_key_id = master.key_id();
         // The keys leave the node only once the audit log has recorded that.
-        let change =
-            DestinationChange::new(RECOVERY_FILE, "").value("recovery file", "", "downloaded");
+        let change = DestinationChange::new(RECOVERY_FILE, "").value("recovery file", "", "downloaded");
         self.store_backup(put, change).await?;
         Ok(RecoveryFile {
             instructions: INSTRUCTIONS.into(),
@@ -199,45 +169,27 @@ impl Admin {
     }
 
     /// Completes and tests typed settings. Returns them with the revision that they are based on.
-    async fn tested_backup(
-        &self,
-        settings: BackupDestination,
-    ) -> Answer<(PutBackup, DestinationChange)> {
+    async fn tested_backup(&self, settings: BackupDestination) -> Answer<(PutBackup, DestinationChange)> {
         let service = Arc::clone(self.changeable_backup()?);
         let mut settings = settings.checked()?;
-        let master = self
-            .shop_master()
-            .await
-            .map_err(|it| conflict(it.to_string()))?;
+        let master = self.shop_master().await.map_err(|it| conflict(it.to_string()))?;
         let old = self.map().backup.clone().unwrap_or_default();
         let known = stored::decrypt(&old, &master).ok();
-        let mut before = known
-            .as_ref()
-            .map(|it| it.settings.clone())
-            .unwrap_or_default();
+        let mut before = known.as_ref().map(|it| it.settings.clone()).unwrap_or_default();
         if settings.is_bucket() && settings.secret_access_key.is_empty() {
-            if (&settings.endpoint, &settings.access_key_id)
-                != (&before.endpoint, &before.access_key_id)
-            {
+            if (&settings.endpoint, &settings.access_key_id) != (&before.endpoint, &before.access_key_id) {
                 let reason = message!("backup.required").prefixed("secret_access_key");
                 return Err(Problem::bad_request(reason).into());
             }
-            settings
-                .secret_access_key
-                .clone_from(&before.secret_access_key);
+            settings.secret_access_key.clone_from(&before.secret_access_key);
         }
-        settings
-            .keep_days
-            .get_or_insert(before.keep_days.unwrap_or(service.config.keep_days));
+        settings.keep_days.get_or_insert(before.keep_days.unwrap_or(service.config.keep_days));
         // A backup has one key for good, so only a new location gets a new one.
         let key = match known.filter(|_| before.location == settings.location) {
             Some(known) => known.key,
             None => random().map_err(internal)?,
         };
-        let destination = Destination {
-            settings: settings.clone(),
-            key,
-        };
+        let destination = Destination { settings: settings.clone(), key };
         let patience_s = service.config.patience_s;
         let tested = self.probe_destination(service, &destination).await;
         tested.map_err(|it| Problem::bad_request(it.detail))?;
@@ -256,15 +208,8 @@ impl Admin {
             .value("region", &old.region, &put.region)
             .value("virtual_hosted", old.virtual_hosted, put.virtual_hosted)
             .value("access_key_id", &old.access_key_id, &put.access_key_id)
-            .value(
-                "keep_days",
-                old_days.map(|it| it.to_string()).unwrap_or_default(),
-                put.keep_days,
-            )
-            .secret(
-                "secret access key",
-                before.secret_access_key != settings.secret_access_key,
-            );
+            .value("keep_days", old_days.map(|it| it.to_string()).unwrap_or_default(), put.keep_days)
+            .secret("secret access key", before.secret_access_key != settings.secret_access_key);
         Ok((put, change))
     }
 
@@ -274,16 +219,10 @@ impl Admin {
         destination: &Destination,
     ) -> Result<(), ProbeFailure> {
         let store = stored::open(destination, &self.parts.settings.allow_private)?;
-        let (probe, settings) = (
-            service.probe(store, false).await,
-            destination.settings.clone(),
-        );
+        let (probe, settings) = (service.probe(store, false).await, destination.settings.clone());
         run_probe(move || {
             if !settings.is_bucket() && service.is_in_data_dir(&settings.location) {
-                return Err(ProbeFailure {
-                    cause: "invalid",
-                    detail: message!("backup.inside"),
-                });
+                return Err(ProbeFailure { cause: "invalid", detail: message!("backup.inside") });
             }
             probe.run()
         })
@@ -294,9 +233,7 @@ impl Admin {
         put.revision += 1;
         let store = async {
             match self.parts.cluster.change_map(Change::PutBackup(put)).await {
-                Err(MapFailure::Rejected(MapRejection::KeyExists)) => {
-                    Err(conflict(message!("backup.changed")))
-                }
+                Err(MapFailure::Rejected(MapRejection::KeyExists)) => Err(conflict(message!("backup.changed"))),
                 result => result.map(drop).map_err(map_change_failed),
             }
         };

@@ -35,8 +35,7 @@ impl Admin {
 
     pub fn confirm_clock(&self, node_id: u64, time: &str) -> Answer<ClockStatus> {
         let Some(stated_ms) = timestamp::parse(time).and_then(|ms| u64::try_from(ms).ok()) else {
-            let reason =
-                "time: must be the present time with its offset, such as 2027-01-04T09:30:00+01:00";
+            let reason = "time: must be the present time with its offset, such as 2027-01-04T09:30:00+01:00";
             return Err(Problem::bad_request(reason).into());
         };
         let clock = self.clock_of(node_id)?;
@@ -49,14 +48,11 @@ impl Admin {
             let reason = if status.disagrees {
                 format!(
                     "cannot confirm that time on node {node_id}, because the other nodes' clocks show {proposed}. \
-                     Correct the system clocks that are wrong").into()
-            } else {
-                onsale_units::message!(
-                    "clock.differs",
-                    node_id,
-                    proposed,
-                    format_whole_seconds(stated_ms)
+                     Correct the system clocks that are wrong"
                 )
+                .into()
+            } else {
+                onsale_units::message!("clock.differs", node_id, proposed, format_whole_seconds(stated_ms))
             };
             return Err(Problem::new(Reason::Conflict, reason).into());
         }
@@ -79,8 +75,7 @@ impl Admin {
         } else {
             (minutes, "min")
         };
-        (status.state == ClockState::Provisional)
-            .then(|| format!("{:+} {unit}", size.round() as i64))
+        (status.state == ClockState::Provisional).then(|| format!("{:+} {unit}", size.round() as i64))
     }
 
     /// Returns the IDs of the events whose own clock is ahead of this node's.

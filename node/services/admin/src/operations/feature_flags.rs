@@ -47,10 +47,7 @@ impl Admin {
                 off: window.map(|[off, _]| off),
             }
         });
-        ReleaseList {
-            node_id: self.parts.cluster.node_id(),
-            releases: releases.collect(),
-        }
+        ReleaseList { node_id: self.parts.cluster.node_id(), releases: releases.collect() }
     }
 
     pub async fn set_feature_flag(&self, request: SetRelease) -> Answer<ReleaseList> {
@@ -81,9 +78,7 @@ fn build_change(map: &Map, request: &SetRelease) -> Result<PutRelease, Problem> 
     let existing = map.feature_flags.get(&request.name);
     let put = request.apply_to(existing, seed)?;
     if existing.is_none() && map.feature_flags.len() >= FEATURE_FLAGS_MAX {
-        let reason = format!(
-            "the limit of {FEATURE_FLAGS_MAX} feature flags has been reached. Remove one first"
-        );
+        let reason = format!("the limit of {FEATURE_FLAGS_MAX} feature flags has been reached. Remove one first");
         return Err(Problem::new(Reason::Conflict, reason).permanent());
     }
     let mut events = request.event_ids.iter().flatten();

@@ -12,12 +12,7 @@ const LIFETIME_MS: u64 = 3_600_000;
 impl Admin {
     pub async fn keep_invitation(&self, (id, encrypted): (String, Vec<u8>)) -> Answer<()> {
         let made_at_ms = self.now_ms();
-        let put = PutInvitation {
-            id,
-            sealed: encrypted.into(),
-            made_at_ms,
-            until_ms: made_at_ms + LIFETIME_MS,
-        };
+        let put = PutInvitation { id, sealed: encrypted.into(), made_at_ms, until_ms: made_at_ms + LIFETIME_MS };
         self.change_map(Change::PutInvitation(put)).await
     }
 
@@ -36,10 +31,7 @@ impl Admin {
         match self.change_map(take).await {
             Ok(()) => Ok(encrypted),
             Err(Refusal::Problem(problem)) => Err(problem),
-            Err(Refusal::Elsewhere { .. }) => Err(Problem::new(
-                Reason::NoLeader,
-                "the leader is changing. Try again",
-            )),
+            Err(Refusal::Elsewhere { .. }) => Err(Problem::new(Reason::NoLeader, "the leader is changing. Try again")),
         }
     }
 }

@@ -87,31 +87,25 @@ impl Admin {
             keyring.key_ids.extend(keys.and_then(|(first, _)| first));
         }
         let nodes = map.nodes.keys().zip(statuses);
-        let nodes =
-            Vec::from_iter(nodes.map(|(id, status)| describe(*id, status, &keyring.key_ids)));
+        let nodes = Vec::from_iter(nodes.map(|(id, status)| describe(*id, status, &keyring.key_ids)));
         MasterKey {
             key_id: keyring.key_ids.pop().map(key_name),
             retired_key_ids: keyring.key_ids.into_iter().map(key_name).collect(),
-            is_finished: nodes
-                .iter()
-                .all(|it| it.state == "ok" && it.remaining == 0 && it.unread_events.is_empty()),
+            is_finished: nodes.iter().all(|it| it.state == "ok" && it.remaining == 0 && it.unread_events.is_empty()),
             link_revocations: keyring.link_revocations,
             nodes,
         }
     }
 
     pub async fn rotate_master_key(&self, request: RotateMasterKey) -> Answer<MasterKey> {
-        let key_id = u64::from_str_radix(&request.key_id, 16).map_err(|_| {
-            Problem::bad_request("key_id: must be the 16-digit ID of a key, not the key itself")
-        })?;
+        let key_id = u64::from_str_radix(&request.key_id, 16)
+            .map_err(|_| Problem::bad_request("key_id: must be the 16-digit ID of a key, not the key itself"))?;
         let (name, before) = (key_name(key_id), self.master_key().await);
         if before.key_id.as_ref() == Some(&name) {
             return Ok(before);
         }
         if before.retired_key_ids.contains(&name) {
-            return Err(conflict(format!(
-                "the key {name} is retired and cannot be used again. Generate a new one"
-            )));
+            return Err(conflict(format!("the key {name} is retired and cannot be used again. Generate a new one")));
         }
         // Every node needs both keys: the current one to read existing data, and the new one to read it after the
         // rotation.
@@ -124,10 +118,7 @@ impl Admin {
                 }
                 _ => continue,
             };
-            return Err(conflict(format!(
-                "cannot rotate to the key {name}: node {} {error}",
-                node.node_id
-            )));
+            return Err(conflict(format!("cannot rotate to the key {name}: node {} {error}", node.node_id)));
         }
         let rotated = self.shop_master().await.map_err(conflict)?.rotated(key_id);
         let rotated = rotated.ok_or_else(|| conflict("the keys have just changed. Try again"))?;
@@ -138,9 +129,7 @@ impl Admin {
         let master = self.shop_master().await.map_err(conflict)?;
         // A node with the wrong key must not write a keyring, because the first one fixes the cluster's key for good.
         if self.master_key().await.key_id != Some(key_name(master.key_id())) {
-            return Err(conflict(
-                "this node lacks the current key. See `onsale ctl master-key show`",
-            ));
+            return Err(conflict("this node lacks the current key. See `onsale ctl master-key show`"));
         }
         let failed = || internal("cannot generate a random key");
         let revoked = master.with_links_revoked().ok_or_else(failed)?;
@@ -148,11 +137,7 @@ impl Admin {
         self.put_keyring(&revoked, Some(shop_key)).await
     }
 
-    async fn put_keyring(
-        &self,
-        master: &MasterKeys,
-        shop_key: Option<PutKey>,
-    ) -> Answer<MasterKey> {
+    async fn put_keyring(&self, master: &MasterKeys, shop_key: Option<PutKey>) -> Answer<MasterKey> {
         let keyring = Some(master.keyring().clone());
         let change = Change::PutKeyring(PutKeyring { keyring, shop_key });
         let result = self.parts.cluster.change_map(change).await;
@@ -231,11 +216,7 @@ impl Admin {
                 && let Err(Refusal::Problem(problem)) = self.rewrap_event(&sale, master).await
             {
                 let (event_id, reason) = (sale.id().0, problem.detail.as_str());
-                tracing::warn!(
-                    event_id,
-                    why = reason,
-                    "cannot move an event to the new master key yet"
-                );
+                tracing::warn!(event_id, why = reason, "cannot move an event to the new master key yet");
             }
         }
     }
@@ -243,13 +224,10 @@ impl Admin {
     async fn rewrap_event(&self, replica: &SaleHandle, master: &MasterKeys) -> Answer<()> {
         let event_id = replica.id().0;
         // The number of entries ever stored, including erased ones.
-        let end = self
-            .read(replica, |sale, _| sale.vault().total_stored())
-            .await?;
+        let end = self.read(replica, |sale, _| sale.vault().total_stored()).await?;
         for from in (0..end).step_by(BATCH as usize) {
             let read = self.read(replica, move |sale, _| {
-                let envelope =
-                    |number| Some((number, Arc::clone(&sale.vault().get(number)?.envelope)));
+                let envelope = |number| Some((number, Arc::clone(&sale.vault().get(number)?.envelope)));
                 Vec::from_iter((from..from + BATCH).filter_map(envelope))
             });
             let mut keys = Vec::new();
@@ -265,8 +243,7 @@ impl Admin {
             }
             if !keys.is_empty() {
                 let rewrap = Service::RewrapEnvelopes { keys };
-                self.run_for_actor(event_id, IdempotencyKey(0), rewrap)
-                    .await?;
+                self.run_for_actor(event_id, IdempotencyKey(0), rewrap).await?;
             }
         }
         Ok(())

@@ -3,9 +3,7 @@
 use onsale_api::operation::{Answer, NewNode};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::SetAddresses;
-use onsale_api::responses::{
-    FatalZone, GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling,
-};
+use onsale_api::responses::{FatalZone, GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling};
 use onsale_cluster::map::NodeState;
 use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
 use onsale_cluster::{DigestStatus, GroupStatus, ReplicaState};
@@ -19,8 +17,7 @@ impl Admin {
         self.require_local(node_id)?;
         let logs = &self.parts.logs;
         if let Some(filter) = filter {
-            logs.set_filter(&filter)
-                .map_err(|reason| Problem::bad_request(format!("filter: {reason}")))?;
+            logs.set_filter(&filter).map_err(|reason| Problem::bad_request(format!("filter: {reason}")))?;
             tracing::info!(filter, "the log filter was changed");
         }
         let filter = logs.filter();
@@ -32,9 +29,7 @@ impl Admin {
         self.require_local(node_id)?;
         let tracer = &self.parts.tracer;
         if let Some(ratio) = ratio {
-            tracer
-                .set_ratio(ratio)
-                .map_err(|reason| Problem::bad_request(format!("ratio: {reason}")))?;
+            tracer.set_ratio(ratio).map_err(|reason| Problem::bad_request(format!("ratio: {reason}")))?;
             tracing::info!(ratio, "the trace sampling ratio was changed");
         }
         let ratio = tracer.ratio();
@@ -56,10 +51,8 @@ impl Admin {
     pub fn list_nodes(&self) -> NodeList {
         let cluster = &self.parts.cluster;
         let map = cluster.map();
-        let leaders: Vec<Option<NodeId>> = std::iter::once(ROOT_GROUP)
-            .chain(map.groups.keys().copied())
-            .map(|group| cluster.leader(group))
-            .collect();
+        let leaders: Vec<Option<NodeId>> =
+            std::iter::once(ROOT_GROUP).chain(map.groups.keys().copied()).map(|group| cluster.leader(group)).collect();
         let replaceable = cluster.replaceable();
         let levels = cluster.levels();
         let nodes = map.nodes.values().map(|node| NodeView {
@@ -86,9 +79,7 @@ impl Admin {
         });
         let exposed = cluster.groups_by_critical_zone().into_iter();
         NodeList {
-            fatal_zones: exposed
-                .map(|((site, zone), groups)| FatalZone { site, zone, groups })
-                .collect(),
+            fatal_zones: exposed.map(|((site, zone), groups)| FatalZone { site, zone, groups }).collect(),
             underreplicated_groups: cluster.underreplicated_groups(),
             nodes: nodes.collect(),
             log_level: levels.reached,
@@ -149,9 +140,7 @@ impl Admin {
         let partner = request.partner_address.as_deref();
         let http = request.http_address.as_deref();
         let cluster = &self.parts.cluster;
-        let result = cluster
-            .set_addresses(node_id, &request.peer_address, partner, http)
-            .await;
+        let result = cluster.set_addresses(node_id, &request.peer_address, partner, http).await;
         result.map_err(|failure| self.admin_failed(failure))
     }
 
@@ -170,11 +159,8 @@ impl Admin {
         let status = cluster.status();
         let digests = cluster.digest_statuses();
         let local_status = |group: GroupId| status.iter().find(|status| status.group == group);
-        let root = GroupView {
-            group_id: ROOT_GROUP,
-            replicas: map.nodes.keys().copied().collect(),
-            ..GroupView::default()
-        };
+        let root =
+            GroupView { group_id: ROOT_GROUP, replicas: map.nodes.keys().copied().collect(), ..GroupView::default() };
         let sale_groups = map.groups.iter().map(|(group, placement)| GroupView {
             group_id: *group,
             replicas: placement.replicas.clone(),
@@ -200,10 +186,7 @@ impl Admin {
                 },
             }
         });
-        GroupList {
-            groups: groups.collect(),
-            silent_nodes: Vec::new(),
-        }
+        GroupList { groups: groups.collect(), silent_nodes: Vec::new() }
     }
 
     /// Transfers a group's leadership.
@@ -250,13 +233,7 @@ impl Admin {
 /// Describes a replica that was stopped because its state differed from that of the others.
 fn stopped_member(node_id: NodeId, check: DigestStatus) -> MemberView {
     let (digest, digest_index) = digest_status(check);
-    MemberView {
-        node_id,
-        state: "stopped".into(),
-        digest: digest.into(),
-        digest_index,
-        ..MemberView::default()
-    }
+    MemberView { node_id, state: "stopped".into(), digest: digest.into(), digest_index, ..MemberView::default() }
 }
 
 /// Describes the last comparison of a replica's state digest with its peers', and gives its log index.
@@ -270,12 +247,7 @@ fn digest_status(check: DigestStatus) -> (&'static str, Option<u64>) {
 }
 
 /// Adds this node's replica to a group's view. A leader also knows how far the other replicas lag.
-fn with_replica(
-    view: GroupView,
-    node_id: NodeId,
-    status: &GroupStatus,
-    check: Option<&DigestStatus>,
-) -> GroupView {
+fn with_replica(view: GroupView, node_id: NodeId, status: &GroupStatus, check: Option<&DigestStatus>) -> GroupView {
     let (digest, digest_index) = check.map_or(("", None), |check| digest_status(*check));
     let own = MemberView {
         node_id,

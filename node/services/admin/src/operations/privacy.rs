@@ -44,10 +44,7 @@ fn problem(failure: SearchFailure) -> Problem {
             );
             Problem::new(Reason::NoLeader, reason).with("event_id", event_id)
         }
-        SearchFailure::NotReady => Problem::new(
-            Reason::NotReady,
-            "this node is still catching up. Try again shortly",
-        ),
+        SearchFailure::NotReady => Problem::new(Reason::NotReady, "this node is still catching up. Try again shortly"),
     }
 }
 
@@ -57,10 +54,7 @@ impl Admin {
     }
 
     /// Returns the master key, from which an event's search tags are derived, or `None` if it has no personal data.
-    pub(crate) async fn event_master_key(
-        &self,
-        replica: &SaleHandle,
-    ) -> Answer<Option<Arc<MasterKeys>>> {
+    pub(crate) async fn event_master_key(&self, replica: &SaleHandle) -> Answer<Option<Arc<MasterKeys>>> {
         let entry_count = self.read(replica, |sale, _| sale.vault().live_count());
         if entry_count.await? == 0 {
             return Ok(None);
@@ -74,14 +68,8 @@ impl Admin {
     }
 
     /// Encrypts a person's details. Fails if the event uses a different master key from this node's.
-    pub async fn encrypt_person(
-        &self,
-        event_id: u64,
-        partner: PartnerId,
-        person: &Person,
-    ) -> Answer<Arc<Envelope>> {
-        self.event_master_key(&self.leading_replica(event_id)?)
-            .await?;
+    pub async fn encrypt_person(&self, event_id: u64, partner: PartnerId, person: &Person) -> Answer<Arc<Envelope>> {
+        self.event_master_key(&self.leading_replica(event_id)?).await?;
         let router = Arc::clone(self.router());
         let envelope = privacy_search::encrypt_person(router as _, (event_id, partner), person);
         Ok(envelope.await.map_err(Problem::rejected)?)
@@ -91,9 +79,7 @@ impl Admin {
     pub(crate) async fn audit_read(&self, event_id: u64, reading: DisclosureKind) -> Answer<()> {
         let numbers = Vec::new();
         let note = Service::NoteReading { reading, numbers };
-        self.run_service(event_id, IdempotencyKey(0), note)
-            .await
-            .map(drop)
+        self.run_service(event_id, IdempotencyKey(0), note).await.map(drop)
     }
 
     pub async fn privacy(&self, event_id: u64) -> Answer<responses::Privacy> {
@@ -127,41 +113,26 @@ impl Admin {
     ) -> Answer<responses::Privacy> {
         let current = self.query(event_id, |sale, _| sale.vault().terms().clone());
         let terms = Arc::new(change.apply_to(current.await?)?);
-        self.run_service(event_id, key, Service::SetPrivacy { terms })
-            .await?;
+        self.run_service(event_id, key, Service::SetPrivacy { terms }).await?;
         self.privacy(event_id).await
     }
 
     /// Lists a person's entries with their data masked, which needs no audit record.
-    pub async fn find_subject(
-        &self,
-        caller: &Operator,
-        query: SubjectQuery,
-    ) -> Answer<responses::PersonalEntries> {
+    pub async fn find_subject(&self, caller: &Operator, query: SubjectQuery) -> Answer<responses::PersonalEntries> {
         let findings = self.find_entries(caller, &query).await?;
         Ok(view(&findings, Person::masked))
     }
 
-    pub async fn export_subject(
-        &self,
-        caller: &Operator,
-        query: SubjectQuery,
-    ) -> Answer<responses::PersonalEntries> {
-        self.export_findings(&self.find_person(caller, &query).await?)
-            .await
+    pub async fn export_subject(&self, caller: &Operator, query: SubjectQuery) -> Answer<responses::PersonalEntries> {
+        self.export_findings(&self.find_person(caller, &query).await?).await
     }
 
     /// Erases a person's data, and reports the invoices that are kept.
-    pub async fn erase_subject(
-        &self,
-        caller: &Operator,
-        query: SubjectQuery,
-    ) -> Answer<responses::Erased> {
+    pub async fn erase_subject(&self, caller: &Operator, query: SubjectQuery) -> Answer<responses::Erased> {
         let (mut findings, router) = (self.find_person(caller, &query).await?, &**self.router());
         // An event that is being moved has a copy that no erasure reaches, and `scrub_indexes` fails for it. Wait for
         // the move to finish, and search again.
-        let is_moving =
-            |findings: &Findings| privacy_search::scrub_indexes(router, findings, &[]).is_err();
+        let is_moving = |findings: &Findings| privacy_search::scrub_indexes(router, findings, &[]).is_err();
         if is_moving(&findings) {
             let until = Instant::now() + MOVE_TIMEOUT;
             while is_moving(&findings) && Instant::now() < until {
@@ -172,44 +143,26 @@ impl Admin {
         self.erase_findings(&findings).await
     }
 
-    pub(crate) async fn export_findings(
-        &self,
-        findings: &Findings,
-    ) -> Answer<responses::PersonalEntries> {
+    pub(crate) async fn export_findings(&self, findings: &Findings) -> Answer<responses::PersonalEntries> {
         self.run_commands(findings.audit_commands()).await?;
-        findings
-            .audit_marketing(&**self.router())
-            .await
-            .map_err(problem)?;
+        findings.audit_marketing(&**self.router()).await.map_err(problem)?;
         Ok(view(findings, Person::clone))
     }
 
     /// Finds these contacts, given by event and entry number, and the entries that they own.
-    pub(crate) async fn find_contacts(
-        &self,
-        caller: &Operator,
-        contacts: &[(u64, u32)],
-    ) -> Answer<Findings> {
+    pub(crate) async fn find_contacts(&self, caller: &Operator, contacts: &[(u64, u32)]) -> Answer<Findings> {
         let search = self.personal_search(|it| caller.can_access(it), None);
         Ok(search.of_contacts(contacts).await.map_err(problem)?)
     }
 
     /// Reads the contacts of an order's purchase in the events of its organiser. It works on any node.
-    pub(crate) async fn purchase_contacts(
-        &self,
-        event_id: u64,
-        order: OrderId,
-    ) -> Answer<Purchase> {
+    pub(crate) async fn purchase_contacts(&self, event_id: u64, order: OrderId) -> Answer<Purchase> {
         let event = self.event_entry(event_id)?;
         let search = self.personal_search(|it| it == event.organiser, None);
         Ok(search.purchase(event_id, order).await.map_err(problem)?)
     }
 
-    fn personal_search(
-        &self,
-        knows_organiser: impl Fn(&str) -> bool,
-        partner: Option<PartnerId>,
-    ) -> Search {
+    fn personal_search(&self, knows_organiser: impl Fn(&str) -> bool, partner: Option<PartnerId>) -> Search {
         let (router, until) = (Arc::clone(self.router()), Instant::now() + RETRY_TIMEOUT);
         Search::new(router, knows_organiser, partner, until)
     }
@@ -218,14 +171,9 @@ impl Admin {
         let router = &**self.router();
         let invoices_kept_until = findings.keep_invoices(router).await.map_err(problem)?;
         // Some events may already have erased their part, so any later failure has an unknown outcome.
-        let unknown = || {
-            Problem::unknown_outcome()
-                .with_explanation("the erasure may be incomplete. Repeat the request")
-        };
-        let consents = findings
-            .erase_consents(router)
-            .await
-            .map_err(|_| unknown())?;
+        let unknown =
+            || Problem::unknown_outcome().with_explanation("the erasure may be incomplete. Repeat the request");
+        let consents = findings.erase_consents(router).await.map_err(|_| unknown())?;
         let mut applied = Vec::new();
         for round in findings.erasures(router) {
             applied.extend(self.run_commands(round).await.map_err(|_| unknown())?);
@@ -235,10 +183,7 @@ impl Admin {
                  the move has finished";
             Problem::unknown_outcome().with_explanation(reason)
         })?;
-        findings
-            .scrub_customers(router, &mut indexes)
-            .await
-            .map_err(|_| unknown())?;
+        findings.scrub_customers(router, &mut indexes).await.map_err(|_| unknown())?;
         Ok(responses::Erased {
             erased: findings.entries().len() as u32 + consents,
             erasure: self.scrub_report(&indexes),
@@ -283,11 +228,7 @@ impl Admin {
         Ok(findings)
     }
 
-    pub(crate) async fn find_entries(
-        &self,
-        caller: &Operator,
-        query: &SubjectQuery,
-    ) -> Answer<Findings> {
+    pub(crate) async fn find_entries(&self, caller: &Operator, query: &SubjectQuery) -> Answer<Findings> {
         let search = self.personal_search(|it| caller.can_access(it), query.partner());
         let criterion = query.criterion()?;
         let findings = match &criterion {
@@ -295,25 +236,17 @@ impl Admin {
             criterion => search.find(criterion).await,
         };
         let mut findings = findings.map_err(problem)?;
-        search
-            .add_marketing(&criterion, Reach::Always, &mut findings)
-            .await
-            .map_err(problem)?;
+        search.add_marketing(&criterion, Reach::Always, &mut findings).await.map_err(problem)?;
         Ok(findings)
     }
 
     /// Runs each command on its event. Returns each event's ID with the log index of its command.
     async fn run_commands(&self, commands: Vec<(u64, Service)>) -> Answer<Vec<(u64, u64)>> {
         let results = stream::iter(commands).map(|(event_id, service)| async move {
-            let applied = self
-                .run_service(event_id, IdempotencyKey(0), service)
-                .await?;
+            let applied = self.run_service(event_id, IdempotencyKey(0), service).await?;
             Ok((event_id, applied.log_index))
         });
-        results
-            .buffer_unordered(CONCURRENT_EVENTS)
-            .try_collect()
-            .await
+        results.buffer_unordered(CONCURRENT_EVENTS).try_collect().await
     }
 }
 
@@ -345,21 +278,11 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> responses::Personal
         }));
         for tag in &records.tags {
             // A tag is masked like a note.
-            let tag = show(&Person {
-                note: tag.clone(),
-                ..Person::default()
-            })
-            .note;
-            entries.push(marketing_entry(vec![
-                ("organiser".into(), organiser.clone()),
-                ("tag".into(), tag),
-            ]));
+            let tag = show(&Person { note: tag.clone(), ..Person::default() }).note;
+            entries.push(marketing_entry(vec![("organiser".into(), organiser.clone()), ("tag".into(), tag)]));
         }
     }
-    responses::PersonalEntries {
-        entries,
-        incomplete_events: findings.incomplete.iter().copied().collect(),
-    }
+    responses::PersonalEntries { entries, incomplete_events: findings.incomplete.iter().copied().collect() }
 }
 
 /// Describes a consent or a tag. It is in no event's vault, so it has no ID and no retention period.

@@ -75,10 +75,7 @@ kinds! {
 }
 
 /// Names the events behind `FONT_MISSING` for their organisers. It is not listed or emailed by itself.
-const EVENT_WITHOUT_FONT: Kind = Kind {
-    name: "event_without_font",
-    is_urgent: false,
-};
+const EVENT_WITHOUT_FONT: Kind = Kind { name: "event_without_font", is_urgent: false };
 
 pub struct Settings {
     pub registry: Registry,
@@ -119,28 +116,16 @@ impl Admin {
             let found = kind.find(&reports);
             (!found.nodes.is_empty()).then(|| self.describe_problem(*kind, &found, language))
         });
-        PlatformProblems {
-            problems: problems.collect(),
-            emails: self.problem_emails(),
-        }
+        PlatformProblems { problems: problems.collect(), emails: self.problem_emails() }
     }
 
     /// Returns the events whose PDFs have lacked a font on any node.
     pub(crate) fn events_without_font(&self) -> BTreeSet<u64> {
         let found = EVENT_WITHOUT_FONT.find(&self.parts.cluster.problem_reports());
-        found
-            .subjects
-            .iter()
-            .filter_map(|id| id.parse().ok())
-            .collect()
+        found.subjects.iter().filter_map(|id| id.parse().ok()).collect()
     }
 
-    fn describe_problem(
-        &self,
-        kind: Kind,
-        found: &Findings,
-        language: &Language,
-    ) -> PlatformProblem {
+    fn describe_problem(&self, kind: Kind, found: &Findings, language: &Language) -> PlatformProblem {
         let map = self.map();
         kind.describe(found, language, |id| {
             let name = format!("{} #{id}", map.sales.get(&id)?.name);
@@ -177,16 +162,8 @@ impl Kind {
         let names = if self == Kind::NODE_DOWN {
             name_nodes(&subjects, language)
         } else if self == Kind::SHOP_CANNOT_SELL {
-            language.list(&Vec::from_iter(
-                subjects.iter().map(|it| explain_shop(it, language)),
-            ))
-        } else if [
-            Kind::TEST_ACCOUNT,
-            Kind::MONEY_UNMATCHED,
-            Kind::REHEARSAL_FAILED,
-        ]
-        .contains(&self)
-        {
+            language.list(&Vec::from_iter(subjects.iter().map(|it| explain_shop(it, language))))
+        } else if [Kind::TEST_ACCOUNT, Kind::MONEY_UNMATCHED, Kind::REHEARSAL_FAILED].contains(&self) {
             language.list(&Vec::from_iter(subjects.iter().map(|id| {
                 let name = id.parse::<u64>().ok().and_then(&name_event);
                 name.unwrap_or_else(|| format!("#{id}"))
@@ -209,21 +186,13 @@ impl Kind {
 }
 
 fn name_nodes(ids: &[String], language: &Language) -> String {
-    let key = if ids.len() == 1 {
-        "problem.node"
-    } else {
-        "problem.nodes"
-    };
+    let key = if ids.len() == 1 { "problem.node" } else { "problem.nodes" };
     language.fill(key, &[("ids", &language.list(ids))])
 }
 
 fn explain_shop<'a>(reason: &str, language: &'a Language) -> &'a str {
     let key = format!("problem_shop_cannot_sell.{reason}");
-    language.text(if language.has(&key) {
-        &key
-    } else {
-        "problem_shop_cannot_sell.other"
-    })
+    language.text(if language.has(&key) { &key } else { "problem_shop_cannot_sell.other" })
 }
 
 #[cfg(test)]
@@ -234,14 +203,8 @@ mod tests {
     fn events_are_named_unless_they_are_gone() {
         let (languages, mut found) = (onsale_post::Languages::default(), Findings::default());
         found.subjects.extend(["1", "2"].map(String::from));
-        for kind in [
-            Kind::TEST_ACCOUNT,
-            Kind::MONEY_UNMATCHED,
-            Kind::REHEARSAL_FAILED,
-        ] {
-            let problem = kind.describe(&found, languages.find("en"), |id| {
-                (id == 1).then(|| "Gala".to_owned())
-            });
+        for kind in [Kind::TEST_ACCOUNT, Kind::MONEY_UNMATCHED, Kind::REHEARSAL_FAILED] {
+            let problem = kind.describe(&found, languages.find("en"), |id| (id == 1).then(|| "Gala".to_owned()));
             assert!(problem.cause.contains("Gala, #2"), "{}", problem.cause);
             assert_eq!(problem.subjects, ["1", "2"]);
         }

@@ -29,8 +29,7 @@ impl Admin {
         let dry_run = tokio::task::spawn_blocking(move || {
             let (recording, choices) = onsale_backup::reapply::read_request(&request)?;
             let merged = recording.merge(&image.state(), &choices, now_ms);
-            let (_, report) =
-                merged.map_err(|error| Problem::new(Reason::Conflict, format!("{error:#}")))?;
+            let (_, report) = merged.map_err(|error| Problem::new(Reason::Conflict, format!("{error:#}")))?;
             Ok::<_, Problem>((recording, choices, report))
         });
         let interrupted = || internal("the merge was interrupted");

@@ -30,19 +30,12 @@ const TOKEN_TTL_MS: u64 = 60_000;
 
 impl Admin {
     /// Brings an order to the last state that was acknowledged to its partner.
-    pub async fn reinstate(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        lost: LostOperation,
-    ) -> Answer<Reinstated> {
+    pub async fn reinstate(&self, event_id: u64, key: IdempotencyKey, lost: LostOperation) -> Answer<Reinstated> {
         if lost.only_keeps_seats {
             return self.block_lost_seats(event_id, key, &lost).await;
         }
         let (partner, order) = (lost.seller.0, lost.order);
-        let existing = self
-            .query(event_id, move |sale, _| sale.order(order))
-            .await?;
+        let existing = self.query(event_id, move |sale, _| sale.order(order)).await?;
         // Partner 0 is the operator, which is not in the map.
         if partner.0 != 0 && !self.map().partners.contains_key(&partner.0) {
             return Err(Problem::new(Reason::UnknownPartner, "there is no such partner").into());
@@ -52,8 +45,7 @@ impl Admin {
             result.changed = self.release_lost(event_id, key, &lost).await?;
             return Ok(result);
         }
-        let is_different =
-            |existing: &Order| existing.hold != lost.hold || existing.partner != partner;
+        let is_different = |existing: &Order| existing.hold != lost.hold || existing.partner != partner;
         if existing.as_ref().is_some_and(is_different) {
             let reason = "another order has the same ID";
             return Err(Problem::new(Reason::AlreadyExists, reason).into());
@@ -78,8 +70,7 @@ impl Admin {
                     // not mistaken for a retry.
                     let key = step(key, 8).0 ^ (u128::from(place) << 16 | u128::from(generation));
                     let reissue = Command::ReissueTicket { order, place };
-                    self.command_as(lost.seller, event_id, IdempotencyKey(key), reissue)
-                        .await?;
+                    self.command_as(lost.seller, event_id, IdempotencyKey(key), reissue).await?;
                     result.changed = true;
                 }
             }
@@ -87,8 +78,7 @@ impl Admin {
             result.has_new_codes = number.zip(lost.number).is_some_and(|(new, old)| new != old);
         } else if existing.is_none_or(|existing| existing.state == OrderState::Paid) {
             let cancel = Command::CancelOrder { order };
-            self.release_and_reblock(event_id, step(key, 1), lost.seller, cancel, &blocks)
-                .await?;
+            self.release_and_reblock(event_id, step(key, 1), lost.seller, cancel, &blocks).await?;
             result.changed = true;
         }
         Ok(result)
@@ -99,9 +89,7 @@ impl Admin {
         let Some(number) = lost.number.filter(|_| lost.keeps_codes) else {
             return Ok(());
         };
-        let next = self
-            .query(event_id, |sale, _| sale.counts().orders + 1)
-            .await?;
+        let next = self.query(event_id, |sale, _| sale.counts().orders + 1).await?;
         if next == number as usize {
             return Ok(());
         }
@@ -113,27 +101,18 @@ impl Admin {
     }
 
     /// Releases the hold, and returns whether it still existed.
-    async fn release_lost(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        lost: &LostOperation,
-    ) -> Answer<bool> {
+    async fn release_lost(&self, event_id: u64, key: IdempotencyKey, lost: &LostOperation) -> Answer<bool> {
         let is_held = self.is_held(event_id, lost).await?;
         if is_held {
             let release = Command::ReleaseHold { hold: lost.hold };
-            self.command_as(lost.seller, event_id, step(key, 2), release)
-                .await?;
+            self.command_as(lost.seller, event_id, step(key, 2), release).await?;
         }
         Ok(is_held)
     }
 
     async fn is_held(&self, event_id: u64, lost: &LostOperation) -> Answer<bool> {
         let id = lost.hold;
-        self.query(event_id, move |sale, now_ms| {
-            sale.hold(id).is_some_and(|hold| hold.deadline_ms > now_ms)
-        })
-        .await
+        self.query(event_id, move |sale, now_ms| sale.hold(id).is_some_and(|hold| hold.deadline_ms > now_ms)).await
     }
 
     /// Recreates the hold if necessary, and then confirms it or replays its payment at the provider.
@@ -156,8 +135,7 @@ impl Admin {
             if let Some(reason) = self.hold_mismatch(event_id, lost).await? {
                 if !was_held {
                     let release = Command::ReleaseHold { hold };
-                    self.release_and_reblock(event_id, step(key, 2), lost.seller, release, blocks)
-                        .await?;
+                    self.release_and_reblock(event_id, step(key, 2), lost.seller, release, blocks).await?;
                 }
                 return Err(Problem::new(Reason::Conflict, reason).into());
             }
@@ -165,31 +143,18 @@ impl Admin {
         // Without a provider, the partner collected the money, and confirming the hold is enough.
         let Some((provider, (total, currency))) = lost.provider.zip(lost.price.as_ref()) else {
             let payment = lost.payment.clone();
-            let confirm = Command::ConfirmHold {
-                hold,
-                order,
-                payment,
-            };
-            self.command_as(lost.seller, event_id, step(key, 3), confirm)
-                .await?;
+            let confirm = Command::ConfirmHold { hold, order, payment };
+            self.command_as(lost.seller, event_id, step(key, 3), confirm).await?;
             return Ok(());
         };
         if !has_pending_payment {
-            let start = Command::StartPayment {
-                hold,
-                order,
-                provider,
-            };
-            self.command_as(lost.seller, event_id, step(key, 4), start)
-                .await?;
+            let start = Command::StartPayment { hold, order, provider };
+            self.command_as(lost.seller, event_id, step(key, 4), start).await?;
         }
         let reference = lost.payment.clone();
         let charge = Command::RecordCharge {
             order,
-            charge: Box::new(ChargeName {
-                provider,
-                reference,
-            }),
+            charge: Box::new(ChargeName { provider, reference }),
             money: Money::new(currency, *total),
             is_open: false,
         };
@@ -198,8 +163,7 @@ impl Admin {
         if sold.await? {
             return Ok(());
         }
-        let reason =
-            "the payment was recorded, but no order was created. See `onsale ctl payments list`";
+        let reason = "the payment was recorded, but no order was created. See `onsale ctl payments list`";
         Err(Problem::new(Reason::Conflict, reason).into())
     }
 
@@ -212,14 +176,11 @@ impl Admin {
                 return Some("the order's hold has different seats".to_owned());
             }
             let priced = sale.price_of_hold(lost.hold);
-            let new =
-                priced.map(|priced| (priced.price.total, priced.price_list.list.currency.clone()));
+            let new = priced.map(|priced| (priced.price.total, priced.price_list.list.currency.clone()));
             // There is no mismatch if the original price is unknown, or equals the current one.
             let (total, currency) = lost.price.filter(|old| Some(old) != new.as_ref())?;
             let new = new.map_or("nothing".into(), |(total, code)| format!("{total} {code}"));
-            Some(format!(
-                "it cost {total} {currency} in minor units, and would cost {new} now"
-            ))
+            Some(format!("it cost {total} {currency} in minor units, and would cost {new} now"))
         })
         .await
     }
@@ -238,9 +199,7 @@ impl Admin {
             let (mut lines, mut seats) = (Vec::new(), Vec::new());
             for run in runs {
                 let (section, quantity) = (run.section, run.count);
-                if let Some(SectionPlan::General { .. }) =
-                    sale.venue().sections.get(usize::from(section))
-                {
+                if let Some(SectionPlan::General { .. }) = sale.venue().sections.get(usize::from(section)) {
                     lines.push(HoldLine::General { section, quantity });
                     continue;
                 }
@@ -251,10 +210,7 @@ impl Admin {
                     _ => lines.push(HoldLine::Seats { count: quantity }),
                 }
             }
-            let token = sale.room().map(|_| Token {
-                ends_ms: now_ms + TOKEN_TTL_MS,
-                tickets: u16::MAX,
-            });
+            let token = sale.room().map(|_| Token { ends_ms: now_ms + TOKEN_TTL_MS, tickets: u16::MAX });
             (lines, seats, token)
         });
         let (lines, seats, token) = read.await?;
@@ -274,12 +230,8 @@ impl Admin {
         match result.await {
             // A buyer whose own pass is still valid has to use it instead of the token.
             Err(Refusal::Problem(problem)) if problem.reason == own_pass_reason => {
-                let on_pass = PlaceHold {
-                    token: None,
-                    ..hold
-                };
-                self.submit_hold(event_id, step(key, 7), lost, on_pass, blocks)
-                    .await
+                let on_pass = PlaceHold { token: None, ..hold };
+                self.submit_hold(event_id, step(key, 7), lost, on_pass, blocks).await
             }
             result => result,
         }
@@ -293,9 +245,8 @@ impl Admin {
         hold: PlaceHold<'_>,
         blocks: &[Block],
     ) -> Answer<()> {
-        let mut record = encode(lost.seller, key, Command::PlaceHold(hold)).map_err(|_| {
-            Problem::bad_request("seats and price: exceed the limits of a single hold")
-        })?;
+        let mut record = encode(lost.seller, key, Command::PlaceHold(hold))
+            .map_err(|_| Problem::bad_request("seats and price: exceed the limits of a single hold"))?;
         record::mark_pass_verified(&mut record);
         let names = self.seat_names(&self.leading_replica(event_id)?).await?;
         let result = self.hold_blocked(event_id, key, record, blocks).await;

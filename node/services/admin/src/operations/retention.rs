@@ -45,11 +45,7 @@ impl Admin {
                 }
                 if let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
                     let reason = problem.detail.as_str();
-                    tracing::warn!(
-                        event_id,
-                        why = reason,
-                        "expired personal data could not be erased yet"
-                    );
+                    tracing::warn!(event_id, why = reason, "expired personal data could not be erased yet");
                 }
             }
         }
@@ -59,12 +55,10 @@ impl Admin {
     async fn needs_retention(&self, replica: &SaleHandle) -> Answer<bool> {
         let entry = self.event_entry(replica.id().0)?;
         let starts_at_ms = entry.starts_at_ms.try_into().unwrap_or(0);
-        let read = move |sale: &Sale, now_ms| {
-            has_overdue_data(sale, starts_at_ms, now_ms) || sale.vault().has_checkouts()
-        };
+        let read =
+            move |sale: &Sale, now_ms| has_overdue_data(sale, starts_at_ms, now_ms) || sale.vault().has_checkouts();
         let now_ms = self.confirmed_ms();
-        let archived =
-            move |summary: &ArchiveSummary| Some(summary.expiries.are_due(starts_at_ms, now_ms));
+        let archived = move |summary: &ArchiveSummary| Some(summary.expiries.are_due(starts_at_ms, now_ms));
         let needs = replica.read_or_cached(read, archived).await;
         needs.map_err(|failure| self.read_failed(failure))
     }
@@ -80,28 +74,21 @@ impl Admin {
             let replica = self.leading_replica(event_id)?;
             let now_ms = self.confirmed_ms();
             // Use the earlier of the two times, because a wrong clock may have left the sale's time in the future.
-            let is_due = move |sale: &Sale, sale_ms: u64| {
-                has_overdue_data(sale, starts_at_ms, sale_ms.min(now_ms))
-            };
+            let is_due = move |sale: &Sale, sale_ms: u64| has_overdue_data(sale, starts_at_ms, sale_ms.min(now_ms));
             // An archived sale's summary can only rule the work out. Otherwise the sale is loaded and checked.
-            let archived = move |summary: &ArchiveSummary| {
-                (!summary.expiries.are_due(starts_at_ms, now_ms)).then_some(false)
-            };
+            let archived =
+                move |summary: &ArchiveSummary| (!summary.expiries.are_due(starts_at_ms, now_ms)).then_some(false);
             let is_due = replica.read_or_cached(is_due, archived).await;
             if !is_due.map_err(|failure| self.read_failed(failure))? {
                 break;
             }
             // The organiser must have the customers of the invoices first.
             if let Some(customers) = Customers::of(&**self.router()) {
-                let filed = customers
-                    .invoices
-                    .file_from(&replica, Default::default())
-                    .await;
+                let filed = customers.invoices.file_from(&replica, Default::default()).await;
                 filed.map_err(|error| Problem::new(Reason::NoLeader, error.to_string()))?;
             }
             let expire = Service::ExpireEnvelopes { starts_at_ms };
-            self.run_service(event_id, IdempotencyKey(0), expire)
-                .await?;
+            self.run_service(event_id, IdempotencyKey(0), expire).await?;
         }
         self.drop_checkouts(event_id).await
     }
@@ -109,13 +96,9 @@ impl Admin {
     /// Deletes the invoices and the payers' texts whose retention has ended, if this node leads their organiser.
     async fn expire_records(&self, organiser: &SaleEntry) -> Answer<()> {
         let cluster = &self.parts.cluster;
-        let may_erase = cluster.leader(organiser.group) == Some(cluster.node_id())
-            && self.parts.components.wall.is_confirmed();
-        let Some(replica) = self
-            .router()
-            .assigned_actor(SaleId(organiser.sale_id))
-            .filter(|_| may_erase)
-        else {
+        let may_erase =
+            cluster.leader(organiser.group) == Some(cluster.node_id()) && self.parts.components.wall.is_confirmed();
+        let Some(replica) = self.router().assigned_actor(SaleId(organiser.sale_id)).filter(|_| may_erase) else {
             return Ok(());
         };
         let now_ms = self.confirmed_ms();
@@ -123,25 +106,17 @@ impl Admin {
         let numbers = expired.await?;
         if !numbers.is_empty() {
             let erase = Service::EraseEnvelopes { numbers };
-            self.run_for_actor(organiser.sale_id, IdempotencyKey(0), erase)
-                .await?;
+            self.run_for_actor(organiser.sale_id, IdempotencyKey(0), erase).await?;
         }
         // A day later, the year has ended in every time zone.
-        let year = Zone::default()
-            .civil(self.confirmed_ms() as i64 - 86_400_000)
-            .year();
+        let year = Zone::default().civil(self.confirmed_ms() as i64 - 86_400_000).year();
         let before_day = (year as u32).saturating_sub(KEEP_YEARS) * 10_000;
         for _ in 0..COMMANDS_MAX {
             let first_day = self.read(&replica, |host, _| host.organiser()?.invoices.first_day());
             if first_day.await?.is_none_or(|day| day >= before_day) {
                 break;
             }
-            self.run_for_actor(
-                organiser.sale_id,
-                IdempotencyKey(0),
-                Service::ExpireInvoices { before_day },
-            )
-            .await?;
+            self.run_for_actor(organiser.sale_id, IdempotencyKey(0), Service::ExpireInvoices { before_day }).await?;
         }
         Ok(())
     }
@@ -153,14 +128,11 @@ impl Admin {
             let replica = self.leading_replica(event_id)?;
             let read = move |sale: &Sale, now_ms| sale.abandoned_checkouts(from, now_ms);
             // An event with checkouts is not archived.
-            let found = replica
-                .read_or_cached(read, |_: &ArchiveSummary| Some((Vec::new(), None)))
-                .await;
+            let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some((Vec::new(), None))).await;
             let (orders, rest) = found.map_err(|failure| self.read_failed(failure))?;
             if !orders.is_empty() {
                 let command = Service::DropCheckouts { orders };
-                self.run_service(event_id, IdempotencyKey(0), command)
-                    .await?;
+                self.run_service(event_id, IdempotencyKey(0), command).await?;
             }
             next = rest;
         }

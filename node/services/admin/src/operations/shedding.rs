@@ -16,9 +16,7 @@ impl Admin {
     pub fn read_shedding(&self) -> Shedding {
         let manual = self.active_override("");
         Shedding {
-            by_hand: manual
-                .as_ref()
-                .and_then(|manual| Class::from_depth(manual.classes)),
+            by_hand: manual.as_ref().and_then(|manual| Class::from_depth(manual.classes)),
             until: manual.as_ref().map(expiry),
             node_id: self.parts.cluster.node_id(),
             by_pressure: self.parts.shedder.by_pressure(),
@@ -40,9 +38,7 @@ impl Admin {
             let map = self.map();
             breaker.apply_override(map.overrides.get(&name), self.confirmed_ms());
             let state = breaker.current_state();
-            let manual = self
-                .active_override(&name)
-                .filter(|_| state == BreakerState::HeldOpen);
+            let manual = self.active_override(&name).filter(|_| state == BreakerState::HeldOpen);
             BreakerView {
                 name,
                 state,
@@ -51,19 +47,13 @@ impl Admin {
                 deferred: breaker.deferred(),
             }
         });
-        BreakerList {
-            node_id: self.parts.cluster.node_id(),
-            breakers: breakers.collect(),
-        }
+        BreakerList { node_id: self.parts.cluster.node_id(), breakers: breakers.collect() }
     }
 
     pub async fn set_breaker(&self, name: String, open_for_s: Option<u32>) -> Answer<BreakerList> {
         let names: Vec<String> = self.parts.breakers.all().into_keys().collect();
         if !names.contains(&name) {
-            let reason = format!(
-                "name: must be one of this node's circuit breakers: [{}]",
-                names.join(", ")
-            );
+            let reason = format!("name: must be one of this node's circuit breakers: [{}]", names.join(", "));
             return Err(Problem::bad_request(reason).into());
         }
         self.put_override(name, 0, open_for_s).await?;

@@ -36,12 +36,7 @@ impl Admin {
     }
 
     /// Makes a site take over by force, accepting the given loss of data. `without` lists the site's own dead nodes.
-    pub async fn force_takeover(
-        &self,
-        site: &str,
-        loss: &AcceptedLoss,
-        without: &[u64],
-    ) -> Answer<TakenOver> {
+    pub async fn force_takeover(&self, site: &str, loss: &AcceptedLoss, without: &[u64]) -> Answer<TakenOver> {
         let (cluster, without) = (&self.parts.cluster, without.iter().copied().collect());
         let takeover = cluster.force_takeover(site, loss, &without).await;
         self.finish_takeover(takeover).await
@@ -54,19 +49,12 @@ impl Admin {
                        can never return with their data. If they are gone for good, pass --accept-data-loss";
             return Err(Problem::bad_request(reason).into());
         }
-        let loss = AcceptedLoss {
-            since_ms: 0,
-            sales: request.lose_events.into_iter().collect(),
-        };
+        let loss = AcceptedLoss { since_ms: 0, sales: request.lose_events.into_iter().collect() };
         let lost = request.lost_nodes.into_iter().collect();
-        self.finish_takeover(self.parts.cluster.recover(&lost, &loss).await)
-            .await
+        self.finish_takeover(self.parts.cluster.recover(&lost, &loss).await).await
     }
 
-    async fn finish_takeover(
-        &self,
-        takeover: Result<Option<ForcedTakeover>, AdminFailure>,
-    ) -> Answer<TakenOver> {
+    async fn finish_takeover(&self, takeover: Result<Option<ForcedTakeover>, AdminFailure>) -> Answer<TakenOver> {
         let cluster = &self.parts.cluster;
         // `None` means that the site is already active.
         let Some(takeover) = takeover.map_err(|failure| self.admin_failed(failure))? else {
@@ -87,10 +75,7 @@ impl Admin {
         })?;
         let texts = |sales: Vec<SaleId>| sales.iter().map(|sale| sale.0.to_string()).collect();
         let report = TakenOver {
-            forced_from: Some(Standby {
-                unfinished: false,
-                ..self.standby_view(&takeover.survey)
-            }),
+            forced_from: Some(Standby { unfinished: false, ..self.standby_view(&takeover.survey) }),
             relisted_events: texts(relisted),
             lost_events: texts(mover.lost().await),
         };

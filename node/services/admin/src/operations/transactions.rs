@@ -5,9 +5,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
-use onsale_api::transactions::{
-    DiscrepancyView, ITEMS_MAX, PendingWork, ResolverStarted, TransactionList,
-};
+use onsale_api::transactions::{DiscrepancyView, ITEMS_MAX, PendingWork, ResolverStarted, TransactionList};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
@@ -42,19 +40,14 @@ impl Admin {
             let pending = sale.pending_work(actor).take(ITEMS_MAX);
             let found = sale.protocol().discrepancies.iter().take(ITEMS_MAX);
             TransactionList {
-                pending: pending
-                    .map(|it| PendingWork::new(actor, &it, now_ms))
-                    .collect(),
-                discrepancies: found
-                    .map(|it| DiscrepancyView::new(actor, sale, it, now_ms))
-                    .collect(),
+                pending: pending.map(|it| PendingWork::new(actor, &it, now_ms)).collect(),
+                discrepancies: found.map(|it| DiscrepancyView::new(actor, sale, it, now_ms)).collect(),
                 ..TransactionList::default()
             }
         };
         let replica = self.router().assigned_actor(actor)?;
         // A sale that has anything to list is not archived.
-        let found =
-            replica.read_or_cached(read, |_: &ArchiveSummary| Some(TransactionList::default()));
+        let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some(TransactionList::default()));
         timeout(READ_TIMEOUT, found).await.ok()?.ok()
     }
 
@@ -65,19 +58,14 @@ impl Admin {
             actors.retain(|actor| *actor == only);
             actors.first().ok_or_else(|| Problem::unknown_event(only))?;
         }
-        let mut result = ResolverStarted {
-            actors: 0,
-            unreachable_actors: actors.iter().copied().collect(),
-        };
+        let mut result = ResolverStarted { actors: 0, unreachable_actors: actors.iter().copied().collect() };
         let epoch = self.now_ms();
         let start = |id: u64| async move {
             let resolve = Service::Resolve { epoch, since_ms: 0 };
             let outcome = self.run_for_actor(id, IdempotencyKey(0), resolve).await;
             outcome.is_ok().then_some(id)
         };
-        let started = futures::stream::iter(actors)
-            .map(start)
-            .buffer_unordered(CONCURRENT_COMMANDS);
+        let started = futures::stream::iter(actors).map(start).buffer_unordered(CONCURRENT_COMMANDS);
         let started: Vec<Option<u64>> = started.take_until(sleep(START_TIMEOUT)).collect().await;
         for actor in started.into_iter().flatten() {
             result.actors += 1;
@@ -94,9 +82,7 @@ impl Admin {
 
     fn created_actors(&self) -> Vec<u64> {
         let map = self.map();
-        let created = map
-            .actors()
-            .filter(|it| it.state != onsale_cluster::map::SaleState::Reserved);
+        let created = map.actors().filter(|it| it.state != onsale_cluster::map::SaleState::Reserved);
         created.map(|it| it.sale_id).collect()
     }
 }

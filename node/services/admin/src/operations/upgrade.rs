@@ -32,14 +32,12 @@ impl Admin {
     /// Returns every event by ID, with what finishing the upgrade would change. Only local replicas are examined.
     pub async fn preview_upgrade(&self) -> Upgrade {
         let upgrade = self.read_upgrade().await;
-        let is_pending =
-            |entry: &&SaleEntry| !upgrade.finished && entry.state != SaleState::Reserved;
+        let is_pending = |entry: &&SaleEntry| !upgrade.finished && entry.state != SaleState::Reserved;
         let mut entries = Vec::from_iter(self.map().sales.values().filter(is_pending).cloned());
         // Examine the events that are still selling first, in case time runs out.
         entries.sort_by_key(|entry| entry.state);
         let (level, deadline) = (upgrade.log_level, Instant::now() + EXAMINE_TIMEOUT);
-        let events =
-            futures::stream::iter(entries).map(|entry| self.examine(entry, level, deadline));
+        let events = futures::stream::iter(entries).map(|entry| self.examine(entry, level, deadline));
         let mut events: Vec<_> = events.buffer_unordered(EXAMINED_AT_ONCE).collect().await;
         events.sort_by_key(|event| event.event_id);
         Upgrade { events, ..upgrade }
@@ -72,9 +70,7 @@ impl Admin {
         // `missing` is the reason why a node is not ready, and is empty if it is.
         let ready = upgrade.nodes.iter().filter(|node| node.missing.is_empty());
         let peers = ready.filter(|node| node.node_id != own_id);
-        peers
-            .filter_map(|node| Some(map.nodes.get(&node.node_id)?.http_address.clone()))
-            .collect()
+        peers.filter_map(|node| Some(map.nodes.get(&node.node_id)?.http_address.clone())).collect()
     }
 
     /// Raises the log level. A migration, which otherwise starts by itself, does not wait for the `lost` nodes.

@@ -9,9 +9,7 @@ use onsale_api::text::id_text;
 use onsale_cluster::map::Map;
 use onsale_domain::ids::PartnerId;
 use onsale_domain::organiser::halls::{GetHall, Hall, ListHalls};
-use onsale_domain::organiser::tills::{
-    Action, CurrentSession, GetSession, ListSessions, Session, Step,
-};
+use onsale_domain::organiser::tills::{Action, CurrentSession, GetSession, ListSessions, Session, Step};
 use onsale_domain::organiser::{NumberedQuery, Organiser};
 use onsale_proto::log::v1::{PutHall, Till, TillAction, TillStep};
 use prost::Message as _;
@@ -57,14 +55,9 @@ impl RecordQuery for ListHalls {
 }
 
 /// Converts those of the sessions that belong to `owner`.
-pub(crate) fn sessions<'a>(
-    owner: &str,
-    tills: impl IntoIterator<Item = &'a Till>,
-) -> Vec<Arc<Session>> {
+pub(crate) fn sessions<'a>(owner: &str, tills: impl IntoIterator<Item = &'a Till>) -> Vec<Arc<Session>> {
     // Nodes write both kinds of ID with `id_text`.
-    let id = |text: &str| {
-        requests::id("id", text).unwrap_or_else(|_| onsale_domain::after_sale::hash_key(text))
-    };
+    let id = |text: &str| requests::id("id", text).unwrap_or_else(|_| onsale_domain::after_sale::hash_key(text));
     let step = |step: &TillStep| Step {
         action: match step.action() {
             TillAction::Open | TillAction::Unspecified => Action::Open,
@@ -94,25 +87,13 @@ pub(crate) fn sessions<'a>(
 /// Converts those of the map's halls that belong to `owner`.
 pub(crate) fn halls<'a>(owner: &str, halls: impl IntoIterator<Item = &'a PutHall>) -> Vec<Hall> {
     let own = halls.into_iter().filter(|hall| hall.organiser == owner);
-    own.map(|put| Hall {
-        is_adopted: true,
-        ..hall_from_proto(put)
-    })
-    .collect()
+    own.map(|put| Hall { is_adopted: true, ..hall_from_proto(put) }).collect()
 }
 
 /// Splits the message into two that merge into the original again.
 pub(crate) fn hall_from_proto(put: &PutHall) -> Hall {
-    let summary = PutHall {
-        plan: Bytes::new(),
-        document: Bytes::new(),
-        ..put.clone()
-    };
-    let content = PutHall {
-        plan: put.plan.clone(),
-        document: put.document.clone(),
-        ..PutHall::default()
-    };
+    let summary = PutHall { plan: Bytes::new(), document: Bytes::new(), ..put.clone() };
+    let content = PutHall { plan: put.plan.clone(), document: put.document.clone(), ..PutHall::default() };
     Hall {
         id: put.id.clone(),
         name: put.name.clone(),

@@ -26,34 +26,17 @@ pub(super) async fn at_provider(
     steps: &mut Steps,
 ) -> Option<()> {
     let account = provider.live_account()?;
-    steps.plan(&[
-        "credentials",
-        "sale",
-        "refund",
-        "dispute",
-        "mode",
-        "payee",
-        "webhook",
-        "currency",
-        "webhook_secret",
-    ]);
+    steps.plan(&["credentials", "sale", "refund", "dispute", "mode", "payee", "webhook", "currency", "webhook_secret"]);
     let before = provider.webhooks();
     let mut can_sell = true;
     for probe in admin.providers().probe(provider, SaleId(event_id)).await {
         let has_failed = matches!(probe.verdict, probe::Verdict::Failed);
         let finding = reported(&probe.detail, &probe.remedy).unproven_if(!has_failed);
-        steps.set(
-            probe.subject.name(),
-            require(matches!(probe.verdict, probe::Verdict::Passed), finding),
-        );
+        steps.set(probe.subject.name(), require(matches!(probe.verdict, probe::Verdict::Passed), finding));
         if matches!(probe.subject, probe::Subject::Payee) {
             steps.note(probe.subject.name(), &probe.detail);
         }
-        can_sell &= !(has_failed
-            && matches!(
-                probe.subject,
-                probe::Subject::Credentials | probe::Subject::Sale
-            ));
+        can_sell &= !(has_failed && matches!(probe.subject, probe::Subject::Credentials | probe::Subject::Sale));
     }
     let terms = terms?;
     if !account.accepts(terms) {
@@ -62,53 +45,33 @@ pub(super) async fn at_provider(
     // Only Stripe sends a webhook about a payment that nobody has made.
     if account.kind() != "stripe" {
         steps.set("currency", Ok(()));
-        return steps.set(
-            "webhook_secret",
-            webhooks_since(provider, WebhookCounts::default(), "no_webhook_yet"),
-        );
+        return steps.set("webhook_secret", webhooks_since(provider, WebhookCounts::default(), "no_webhook_yet"));
     }
     if !can_sell {
         return None;
     }
     let trial = open_and_close(account, terms.clone()).await;
-    steps.set(
-        "currency",
-        trial.map_err(|error| failed("trial_payment").value(error)),
-    )?;
+    steps.set("currency", trial.map_err(|error| failed("trial_payment").value(error)))?;
     let deadline = Instant::now() + WEBHOOK_WAIT;
     while provider.webhooks() == before && Instant::now() < deadline {
         sleep(Duration::from_millis(100)).await;
     }
-    steps.set(
-        "webhook_secret",
-        webhooks_since(provider, before, "no_webhook"),
-    )
+    steps.set("webhook_secret", webhooks_since(provider, before, "no_webhook"))
 }
 
 /// One accepted webhook proves the secret, whatever else was rejected: anyone can send one.
 fn webhooks_since(provider: &Provider, before: WebhookCounts, silence: &str) -> Verdict {
     let now = provider.webhooks();
-    let finding = if now.rejected > before.rejected {
-        failed("webhook_rejected")
-    } else {
-        unproven(silence)
-    };
+    let finding = if now.rejected > before.rejected { failed("webhook_rejected") } else { unproven(silence) };
     require(now.accepted > before.accepted, finding)
 }
 
-pub(super) async fn at_public_url(
-    admin: &Admin,
-    provider: &Provider,
-    steps: &mut Steps,
-) -> Option<()> {
+pub(super) async fn at_public_url(admin: &Admin, provider: &Provider, steps: &mut Steps) -> Option<()> {
     let (account, name) = (provider.live_account()?, provider.name.as_str());
     steps.plan(&["webhook_path", "payment_pages"]);
     let base = account.base();
     let (url, _) = base.rsplit_once("/payments/")?;
-    steps.set(
-        "webhook_path",
-        webhook_path(admin, account, name, url).await,
-    );
+    steps.set("webhook_path", webhook_path(admin, account, name, url).await);
     steps.set("payment_pages", pages(admin, account, name, url).await)
 }
 
@@ -125,12 +88,8 @@ async fn open(admin: &Admin, name: &str, url: &str) -> Verdict<Browser> {
 }
 
 async fn pages(admin: &Admin, account: &LiveAccount, name: &str, url: &str) -> Verdict {
-    let (browser, token) = (
-        open(admin, name, url).await?,
-        console::new_token(admin).await?,
-    );
-    let (echo, page) =
-        proxy::echo(&browser, &format!("/payments/{name}/page/echo/{token}")).await?;
+    let (browser, token) = (open(admin, name, url).await?, console::new_token(admin).await?);
+    let (echo, page) = proxy::echo(&browser, &format!("/payments/{name}/page/echo/{token}")).await?;
     proxy::not_cached(&browser, &format!("/payments/{name}/back/echo/{token}")).await?;
     let is_unpublished = is_local(url) && echo.peer == Some(page.source);
     if url != admin.public_url() && !is_unpublished {
@@ -146,15 +105,9 @@ async fn pages(admin: &Admin, account: &LiveAccount, name: &str, url: &str) -> V
 async fn webhook_path(admin: &Admin, account: &LiveAccount, name: &str, url: &str) -> Verdict {
     let map = admin.map();
     // The webhooks of a Stripe Connect account arrive at its platform's address.
-    let platform = map
-        .payment_accounts
-        .get(name)
-        .and_then(|it| map.payment_accounts.get(&it.platform));
+    let platform = map.payment_accounts.get(name).and_then(|it| map.payment_accounts.get(&it.platform));
     let (name, url) = platform.map_or((name, url), |it| (it.name.as_str(), it.public_url.as_str()));
-    let (browser, token) = (
-        open(admin, name, url).await?,
-        console::new_token(admin).await?,
-    );
+    let (browser, token) = (open(admin, name, url).await?, console::new_token(admin).await?);
     let headers: &[&str] = match account.kind() {
         "stripe" => &["stripe-signature"],
         "paypal" => &[
@@ -164,26 +117,10 @@ async fn webhook_path(admin: &Admin, account: &LiveAccount, name: &str, url: &st
             "paypal-transmission-sig",
             "paypal-transmission-time",
         ],
-        "wechatpay" => &[
-            "wechatpay-nonce",
-            "wechatpay-serial",
-            "wechatpay-signature",
-            "wechatpay-timestamp",
-        ],
+        "wechatpay" => &["wechatpay-nonce", "wechatpay-serial", "wechatpay-signature", "wechatpay-timestamp"],
         _ => &[],
     };
     // The spacing and the escape would not survive a gateway that parses the JSON.
-    let body = format!(
-        "{}{token}\",\n  \"text\": \"\\u00e9{}\"}}",
-        Echo::WEBHOOK_PREFIX,
-        "é".repeat(8_000)
-    );
-    console::arrives_intact(
-        &browser,
-        "POST",
-        &format!("/payments/{name}/webhook"),
-        headers,
-        &body,
-    )
-    .await
+    let body = format!("{}{token}\",\n  \"text\": \"\\u00e9{}\"}}", Echo::WEBHOOK_PREFIX, "é".repeat(8_000));
+    console::arrives_intact(&browser, "POST", &format!("/payments/{name}/webhook"), headers, &body).await
 }

@@ -47,30 +47,19 @@ pub(super) struct Page {
 
 fn host(url: &str) -> String {
     let uri: Uri = url.parse().unwrap_or_default();
-    uri.host()
-        .unwrap_or_default()
-        .trim_matches(['[', ']', '.'])
-        .to_ascii_lowercase()
+    uri.host().unwrap_or_default().trim_matches(['[', ']', '.']).to_ascii_lowercase()
 }
 
 /// Returns whether a URL has one of the names that RFC 2606 reserves for documentation and tests.
 pub(super) fn is_reserved(url: &str) -> bool {
     let host = format!(".{}", host(url));
-    let names = [
-        ".example",
-        ".invalid",
-        ".test",
-        ".example.com",
-        ".example.net",
-        ".example.org",
-    ];
+    let names = [".example", ".invalid", ".test", ".example.com", ".example.net", ".example.org"];
     names.iter().any(|name| host.ends_with(name))
 }
 
 pub(super) fn is_local(url: &str) -> bool {
     let host = host(url);
-    host.rsplit('.').next() == Some("localhost")
-        || host.parse().is_ok_and(|it: IpAddr| it.is_loopback())
+    host.rsplit('.').next() == Some("localhost") || host.parse().is_ok_and(|it: IpAddr| it.is_loopback())
 }
 
 impl Browser {
@@ -78,55 +67,33 @@ impl Browser {
     pub async fn open(url: &str, guard: Option<AddressGuard>) -> Verdict<Browser> {
         require(!is_reserved(url), failed("placeholder").at(url))?;
         let unresolved = |reason: String| failed("dns").at(url).value(reason);
-        let uri = url
-            .parse::<Uri>()
-            .map_err(|it| unresolved(it.to_string()))?;
+        let uri = url.parse::<Uri>().map_err(|it| unresolved(it.to_string()))?;
         let (host, is_https) = (host(url), uri.scheme_str() == Some("https"));
         let port = uri.port_u16().unwrap_or(if is_https { 443 } else { 80 });
         let addresses = if let Some(guard) = guard {
             let url = url.to_owned();
             let found = crate::blocking(move || guard.addresses(&url, TIMEOUT)).await;
-            found
-                .map_err(|it| unresolved(it.detail.into_text()))?
-                .map_err(unresolved)?
+            found.map_err(|it| unresolved(it.detail.into_text()))?.map_err(unresolved)?
         } else if host.rsplit('.').next() == Some("localhost") {
-            vec![
-                (Ipv4Addr::LOCALHOST, port).into(),
-                (Ipv6Addr::LOCALHOST, port).into(),
-            ]
+            vec![(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()]
         } else {
             let found = timeout(TIMEOUT, lookup_host((host, port))).await;
             let found = found.unwrap_or_else(|elapsed| Err(elapsed.into()));
             found.map_err(|it| unresolved(it.to_string()))?.collect()
         };
         let tls = if is_https {
-            Some(
-                crate::blocking(connector)
-                    .await
-                    .map_err(|it| failed("certificate").at(url).value(it.detail))?,
-            )
+            Some(crate::blocking(connector).await.map_err(|it| failed("certificate").at(url).value(it.detail))?)
         } else {
             None
         };
-        Ok(Browser {
-            url: url.into(),
-            uri,
-            addresses,
-            tls,
-        })
+        Ok(Browser { url: url.into(), uri, addresses, tls })
     }
 
     pub async fn get(&self, path: &str) -> Verdict<Page> {
         self.send("GET", path, &[], "").await
     }
 
-    pub async fn send(
-        &self,
-        method: &str,
-        path: &str,
-        headers: &[(&str, &str)],
-        body: &str,
-    ) -> Verdict<Page> {
+    pub async fn send(&self, method: &str, path: &str, headers: &[(&str, &str)], body: &str) -> Verdict<Page> {
         let url = without_token(&format!("{}{path}", self.url));
         let mut request = Request::builder()
             .method(method)
@@ -146,10 +113,7 @@ impl Browser {
     }
 
     fn explain(&self, error: &io::Error) -> Finding {
-        let cause = match error
-            .get_ref()
-            .and_then(|it| it.downcast_ref::<rustls::Error>())
-        {
+        let cause = match error.get_ref().and_then(|it| it.downcast_ref::<rustls::Error>()) {
             Some(rustls::Error::InvalidCertificate(_)) => "certificate",
             Some(_) => "handshake",
             None => "unreachable",
@@ -165,9 +129,7 @@ impl Browser {
                 let name = ServerName::try_from(host(&self.url)).map_err(io::Error::other)?;
                 let stream = connector.connect(name, tcp).await?;
                 let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
-                certificate_ends_s = chain
-                    .first()
-                    .and_then(|it| onsale_tls::directory::not_after_s(it).ok());
+                certificate_ends_s = chain.first().and_then(|it| onsale_tls::directory::not_after_s(it).ok());
                 Box::new(stream)
             }
             None => Box::new(tcp),
@@ -177,10 +139,7 @@ impl Browser {
         // Dropping the set closes the connection.
         let mut task = JoinSet::new();
         task.spawn(connection);
-        let response = sender
-            .send_request(request)
-            .await
-            .map_err(io::Error::other)?;
+        let response = sender.send_request(request).await.map_err(io::Error::other)?;
         let (head, mut body) = response.into_parts();
         let kind = head.headers.get("content-type");
         let is_stream = kind.is_some_and(|it| it.as_bytes().starts_with(b"text/event-stream"));
@@ -188,12 +147,7 @@ impl Browser {
         while bytes.len() < max
             && let Some(frame) = body.frame().await
         {
-            bytes.extend_from_slice(
-                &frame
-                    .map_err(io::Error::other)?
-                    .into_data()
-                    .unwrap_or_default(),
-            );
+            bytes.extend_from_slice(&frame.map_err(io::Error::other)?.into_data().unwrap_or_default());
         }
         Ok(Page {
             url,
@@ -218,11 +172,7 @@ impl Browser {
 }
 
 async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
-    let socket = if address.is_ipv4() {
-        TcpSocket::new_v4()?
-    } else {
-        TcpSocket::new_v6()?
-    };
+    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
     if address.is_ipv4() && address.ip().is_loopback() {
         // Some systems have only one loopback address. The client's address then stays unproven.
         _ = socket.bind((LOOPBACK_SOURCE, 0).into());
@@ -248,11 +198,7 @@ fn without_token(url: &str) -> String {
 
 impl Page {
     pub fn lines(&self, name: &str) -> Vec<&str> {
-        self.headers
-            .get_all(name)
-            .iter()
-            .filter_map(|it| it.to_str().ok())
-            .collect()
+        self.headers.get_all(name).iter().filter_map(|it| it.to_str().ok()).collect()
     }
 
     /// Returns all lines of a header, in lower case.
@@ -270,9 +216,7 @@ impl Page {
             200 => return Ok(self),
             _ if self.header("onsale-echo") == "refused" => "other_cluster",
             300..=399 => {
-                return Err(self
-                    .failed("redirect")
-                    .value(without_token(&self.header("location"))));
+                return Err(self.failed("redirect").value(without_token(&self.header("location"))));
             }
             401 | 403 | 405 | 406 => "blocked",
             413 => "too_large",
@@ -290,9 +234,7 @@ mod tests {
 
     #[test]
     fn hosts_are_classified_by_whole_labels() {
-        assert!(
-            is_reserved("https://Tickets.Example.:8443") && is_reserved("https://example.org/a")
-        );
+        assert!(is_reserved("https://Tickets.Example.:8443") && is_reserved("https://example.org/a"));
         assert!(!is_reserved("https://example.localhost"));
         assert!(is_local("http://[::1]:80") && is_local("https://shop.localhost"));
         assert!(!is_local("https://localhost.example"));

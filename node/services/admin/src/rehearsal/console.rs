@@ -16,35 +16,24 @@ const TOKEN_LIFETIME_MS: u64 = 600_000;
 const UPLOAD_BYTES: usize = 2 << 20;
 
 fn token(master: &MasterKeys, until_ms: u64) -> String {
-    format!(
-        "{until_ms}-{}",
-        hex::encode(master.derive("echo", &until_ms.to_be_bytes()))
-    )
+    format!("{until_ms}-{}", hex::encode(master.derive("echo", &until_ms.to_be_bytes())))
 }
 
 pub(super) async fn new_token(admin: &Admin) -> Verdict<String> {
-    let master = admin
-        .shop_master()
-        .await
-        .map_err(|_| failed("master_key"))?;
+    let master = admin.shop_master().await.map_err(|_| failed("master_key"))?;
     Ok(token(&master, admin.now_ms() + TOKEN_LIFETIME_MS))
 }
 
 impl Admin {
     /// Returns whether a node of this cluster has recently issued a token.
     pub fn is_echo_token(&self, text: &str) -> bool {
-        let until_ms: u64 = text
-            .split('-')
-            .next()
-            .and_then(|it| it.parse().ok())
-            .unwrap_or(0);
+        let until_ms: u64 = text.split('-').next().and_then(|it| it.parse().ok()).unwrap_or(0);
         until_ms > self.now_ms()
-            && self.router().master_file().read().is_ok_and(|master| {
-                token(&master, until_ms)
-                    .as_bytes()
-                    .ct_eq(text.as_bytes())
-                    .into()
-            })
+            && self
+                .router()
+                .master_file()
+                .read()
+                .is_ok_and(|master| token(&master, until_ms).as_bytes().ct_eq(text.as_bytes()).into())
     }
 }
 
@@ -63,10 +52,7 @@ pub(super) async fn rehearse(admin: &Admin, steps: &mut Steps) -> Option<()> {
     steps.set("console_https", https(admin, &browser.url, &page));
     steps.set("console_pages", pages(&browser).await);
     steps.set("console_requests", requests(&browser, &base).await);
-    steps.set(
-        "console_address",
-        proxy::client_address(&browser.url, page.source, &first),
-    );
+    steps.set("console_address", proxy::client_address(&browser.url, page.source, &first));
     let is_unpublished = is_local(&browser.url) && first.peer == Some(page.source);
     let mut metrics = proxy::private_metrics(&browser).await;
     if let Some(shop) = admin.shop_links.get().filter(|_| metrics.is_ok())
@@ -74,29 +60,14 @@ pub(super) async fn rehearse(admin: &Admin, steps: &mut Steps) -> Option<()> {
     {
         metrics = proxy::private_metrics(&shop).await;
     }
-    steps.set(
-        "metrics",
-        metrics.map_err(|it| {
-            if is_unpublished {
-                it.unproven_if(true)
-            } else {
-                it
-            }
-        }),
-    );
+    steps.set("metrics", metrics.map_err(|it| if is_unpublished { it.unproven_if(true) } else { it }));
     let (path, upload) = (format!("{base}/upload"), "0".repeat(UPLOAD_BYTES));
     steps.set(
         "uploads",
-        arrives_intact(&browser, "POST", &path, &[], &upload)
-            .await
-            .map_err(|it| {
-                // A proxy may hang up while the body is still being sent.
-                if it.0.cause == "unreachable" {
-                    failed("too_large").at(&browser.url)
-                } else {
-                    it
-                }
-            }),
+        arrives_intact(&browser, "POST", &path, &[], &upload).await.map_err(|it| {
+            // A proxy may hang up while the body is still being sent.
+            if it.0.cause == "unreachable" { failed("too_large").at(&browser.url) } else { it }
+        }),
     );
     steps.set("streams", stream(&browser, &base).await)
 }
@@ -111,30 +82,21 @@ async fn reach(admin: &Admin) -> Verdict<(Browser, String, Echo, Page)> {
 
 /// Beside a public shop, a local URL is an error and not a trial installation.
 pub(super) fn https(admin: &Admin, url: &str, page: &Page) -> Verdict {
-    let is_public = admin
-        .shop_links
-        .get()
-        .is_some_and(|shop| !is_local(&shop.url));
+    let is_public = admin.shop_links.get().is_some_and(|shop| !is_local(&shop.url));
     require(!(is_public && is_local(url)), failed("local").at(url))?;
     proxy::https(url, page, admin.now_ms())
 }
 
 async fn pages(browser: &Browser) -> Verdict {
     let door = browser.get("/gate").await?.success()?;
-    require(
-        !door.header("permissions-policy").contains("camera=()"),
-        door.failed("camera"),
-    )?;
+    require(!door.header("permissions-policy").contains("camera=()"), door.failed("camera"))?;
     // The scripts keep their names in an upgrade.
     proxy::private_header(&browser.get("/console/app.js").await?.success()?)?;
     proxy::assets(browser, &browser.get("/").await?.success()?, "console/").await
 }
 
 async fn requests(browser: &Browser, base: &str) -> Verdict {
-    let (path, headers) = (
-        format!("{base}/write"),
-        ["authorization", "idempotency-key", "x-onsale-console"],
-    );
+    let (path, headers) = (format!("{base}/write"), ["authorization", "idempotency-key", "x-onsale-console"]);
     for (method, body) in [("PUT", "{}"), ("PATCH", "{}"), ("DELETE", "")] {
         arrives_intact(browser, method, &path, &headers, body).await?;
     }
@@ -144,49 +106,30 @@ async fn requests(browser: &Browser, base: &str) -> Verdict {
     proxy::cookies(browser, base).await
 }
 
-pub(super) async fn arrives_intact(
-    browser: &Browser,
-    method: &str,
-    path: &str,
-    names: &[&str],
-    body: &str,
-) -> Verdict {
+pub(super) async fn arrives_intact(browser: &Browser, method: &str, path: &str, names: &[&str], body: &str) -> Verdict {
     let mut headers = Vec::from_iter(names.iter().map(|name| (*name, Echo::MARK)));
     headers.push(("content-type", "application/json"));
     let mut page = browser.send(method, path, &headers, body).await?;
     page.url = format!("{method} {}", page.url);
     // Without its body, a webhook is not recognised as the rehearsal's, and its signature is refused.
-    let is_refused = matches!(page.status, 400 | 401)
-        && page.header("content-type") == "application/problem+json";
+    let is_refused = matches!(page.status, 400 | 401) && page.header("content-type") == "application/problem+json";
     require(!is_refused, page.failed("body"))?;
     let (echo, page) = echo_in(page)?;
     for name in names {
-        require(
-            echo.headers.iter().any(|it| it == name),
-            page.failed("header").value(name),
-        )?;
+        require(echo.headers.iter().any(|it| it == name), page.failed("header").value(name))?;
     }
-    require(
-        echo.body == xxh3_64(body.as_bytes()).to_string(),
-        page.failed("body"),
-    )
+    require(echo.body == xxh3_64(body.as_bytes()).to_string(), page.failed("body"))
 }
 
 async fn stream(browser: &Browser, base: &str) -> Verdict {
     // A proxy that compresses a stream may hold it back.
     let headers = [("accept-encoding", "gzip")];
     let buffered = failed("buffered").at(&browser.url);
-    match browser
-        .send("GET", &format!("{base}/live"), &headers, "")
-        .await
-    {
+    match browser.send("GET", &format!("{base}/live"), &headers, "").await {
         Err(finding) if finding.0.cause == "timeout" => Err(buffered),
         result => {
             let page = result?.success()?;
-            require(
-                page.text.starts_with(':'),
-                buffered.unproven_if(page.header("content-encoding") == "gzip"),
-            )
+            require(page.text.starts_with(':'), buffered.unproven_if(page.header("content-encoding") == "gzip"))
         }
     }
 }

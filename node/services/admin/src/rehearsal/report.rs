@@ -2,9 +2,7 @@
 
 use onsale_api::checklist::Checklist;
 use onsale_api::operation::{Answer, Operator};
-use onsale_api::rehearsal::{
-    Readiness, RehearsalReport, RehearsalStep, RehearsalSummary, RehearsalVerdict,
-};
+use onsale_api::rehearsal::{Readiness, RehearsalReport, RehearsalStep, RehearsalSummary, RehearsalVerdict};
 use onsale_auth::role::Right;
 use onsale_cluster::map::SaleEntry;
 use onsale_domain::ids::SaleId;
@@ -24,12 +22,7 @@ pub(super) fn reads_private(caller: &Operator) -> bool {
 }
 
 impl Admin {
-    pub async fn latest_rehearsal(
-        &self,
-        event_id: u64,
-        language: &str,
-        caller: &Operator,
-    ) -> Answer<RehearsalReport> {
+    pub async fn latest_rehearsal(&self, event_id: u64, language: &str, caller: &Operator) -> Answer<RehearsalReport> {
         let checklist = self.checklist(event_id).await?;
         Ok(self.stored_report(event_id, &checklist, language, reads_private(caller)))
     }
@@ -40,21 +33,14 @@ impl Admin {
         let sign_in = self.buyer_sign_in(&self.event_entry(event_id)?.organiser);
         Ok(Readiness {
             test_accounts: providers.iter().map(|it| it.name.as_str().into()).collect(),
-            sign_in_problem: sign_in
-                .err()
-                .map(|it| vec![it.cause, it.remedy])
-                .unwrap_or_default(),
+            sign_in_problem: sign_in.err().map(|it| vec![it.cause, it.remedy]).unwrap_or_default(),
             rehearsal: self.stored_report(event_id, checklist, "", false).summary,
         })
     }
 
     pub(crate) fn failed_step_titles(&self, event_id: u64, language: &Language) -> String {
         let map = self.map();
-        let steps = map
-            .rehearsals
-            .get(&event_id)
-            .into_iter()
-            .flat_map(|it| &it.steps);
+        let steps = map.rehearsals.get(&event_id).into_iter().flat_map(|it| &it.steps);
         let failures = steps.filter(|it| has_failed(it));
         let titles = Vec::from_iter(failures.map(|it| describe(it, language, false).title));
         language.list(&titles)
@@ -70,13 +56,8 @@ impl Admin {
         let map = self.map();
         // After a change of organiser, the result describes somebody else's accounts.
         let organiser = map.sales.get(&event_id).map(|it| &it.organiser);
-        let stored = map
-            .rehearsals
-            .get(&event_id)
-            .filter(|it| Some(&it.organiser) == organiser);
-        stored
-            .map(|it| self.rehearsal_report(it, checklist, language, reads_private))
-            .unwrap_or_default()
+        let stored = map.rehearsals.get(&event_id).filter(|it| Some(&it.organiser) == organiser);
+        stored.map(|it| self.rehearsal_report(it, checklist, language, reads_private)).unwrap_or_default()
     }
 
     pub(super) fn rehearsal_report(
@@ -87,22 +68,12 @@ impl Admin {
         reads_private: bool,
     ) -> RehearsalReport {
         let language = self.dispatcher().resources().languages.find(language);
-        let steps = Vec::from_iter(
-            result
-                .steps
-                .iter()
-                .map(|it| describe(it, language, reads_private)),
-        );
+        let steps = Vec::from_iter(result.steps.iter().map(|it| describe(it, language, reads_private)));
         let count = |verdict| steps.iter().filter(|it| it.verdict == verdict).count();
-        let settings = self
-            .event_entry(result.sale_id)
-            .map(|entry| self.settings_digest(&entry, checklist));
-        let was_published =
-            checklist.preview_url.is_none() && result.steps.iter().any(|it| it.cause == "draft");
+        let settings = self.event_entry(result.sale_id).map(|entry| self.settings_digest(&entry, checklist));
+        let was_published = checklist.preview_url.is_none() && result.steps.iter().any(|it| it.cause == "draft");
         let summary = RehearsalSummary {
-            rehearsed_at: jiff::Timestamp::from_second((result.at_ms / 1_000) as i64)
-                .ok()
-                .map(|it| it.to_string()),
+            rehearsed_at: jiff::Timestamp::from_second((result.at_ms / 1_000) as i64).ok().map(|it| it.to_string()),
             is_stale: was_published
                 || settings.ok() != Some(result.settings)
                 || self.now_ms().abs_diff(result.at_ms) > LIFETIME_MS,
@@ -120,63 +91,29 @@ impl Admin {
         let accounts = Vec::from_iter(providers.iter().map(|provider| {
             let stored = map.payment_accounts.get(provider.name.as_str());
             let platform = stored.and_then(|it| map.payment_accounts.get(&it.platform));
-            (
-                provider.name.as_str(),
-                [stored, platform].map(|it| it.map(|it| (it.revision, it.changed_at_ms))),
-            )
+            (provider.name.as_str(), [stored, platform].map(|it| it.map(|it| (it.revision, it.changed_at_ms))))
         }));
         let settings = (
             (self.sale_rehearsals.configuration.get(), self.public_url()),
-            (
-                checklist.test_mode,
-                details.sale_closes_at_ms,
-                details.ends_at_ms,
-            ),
-            (
-                &checklist.currency,
-                checklist.is_free,
-                &checklist.unpriced_bands,
-                &checklist.warnings,
-            ),
-            (
-                accounts,
-                &checklist.payment_providers,
-                map.payment_bindings.get(&entry.sale_id),
-            ),
-            (
-                checklist.sends_email,
-                self.dispatcher().stored_server(organiser),
-                self.buyer_sign_in(organiser).is_ok(),
-            ),
+            (checklist.test_mode, details.sale_closes_at_ms, details.ends_at_ms),
+            (&checklist.currency, checklist.is_free, &checklist.unpriced_bands, &checklist.warnings),
+            (accounts, &checklist.payment_providers, map.payment_bindings.get(&entry.sale_id)),
+            (checklist.sends_email, self.dispatcher().stored_server(organiser), self.buyer_sign_in(organiser).is_ok()),
             &map.backup,
         );
         let master = self.router().master_file().read();
-        master.map_or(0, |it| {
-            xxh3_64(&it.derive("rehearsal", format!("{settings:?}").as_bytes()))
-        })
+        master.map_or(0, |it| xxh3_64(&it.derive("rehearsal", format!("{settings:?}").as_bytes())))
     }
 }
 
 fn describe(step: &pb::RehearsalStep, language: &Language, reads_private: bool) -> RehearsalStep {
     let is_hidden = step.is_private && !reads_private;
-    let code = if is_hidden && !step.cause.is_empty() {
-        "private"
-    } else {
-        step.cause.as_str()
-    };
-    let values = [
-        ("url", step.url.as_str()),
-        ("value", step.value.as_str()),
-        ("remedy", step.remedy.as_str()),
-    ];
+    let code = if is_hidden && !step.cause.is_empty() { "private" } else { step.cause.as_str() };
+    let values = [("url", step.url.as_str()), ("value", step.value.as_str()), ("remedy", step.remedy.as_str())];
     let text = |table: &str, name: &str| {
         let key = format!("rehearsal_{table}.{name}");
         // A step that passed has no cause, and a newer node may have stored a name that this one lacks.
-        if language.has(&key) {
-            language.fill(&key, &values)
-        } else {
-            name.to_owned()
-        }
+        if language.has(&key) { language.fill(&key, &values) } else { name.to_owned() }
     };
     RehearsalStep {
         name: step.name.clone(),
@@ -190,11 +127,7 @@ fn describe(step: &pb::RehearsalStep, language: &Language, reads_private: bool) 
         code: code.into(),
         cause: text("cause", code),
         remedy: text("remedy", code),
-        note: if code.is_empty() && !is_hidden {
-            step.value.clone()
-        } else {
-            String::new()
-        },
+        note: if code.is_empty() && !is_hidden { step.value.clone() } else { String::new() },
     }
 }
 
@@ -203,19 +136,10 @@ mod tests {
     #[test]
     fn every_step_has_a_title_and_every_cause_a_remedy() {
         let languages = onsale_post::Languages::default();
-        for file in [
-            "accounts", "browser", "console", "proxy", "run", "shop", "steps",
-        ] {
+        for file in ["accounts", "browser", "console", "proxy", "run", "shop", "steps"] {
             let path = format!("{}/src/rehearsal/{file}.rs", env!("CARGO_MANIFEST_DIR"));
-            let code = std::fs::read_to_string(path)
-                .unwrap()
-                .replace([' ', '\n'], "")
-                .replace("unproven(", "failed(");
-            for (call, table) in [
-                (".set(\"", "step"),
-                ("failed(\"", "cause"),
-                ("failed(\"", "remedy"),
-            ] {
+            let code = std::fs::read_to_string(path).unwrap().replace([' ', '\n'], "").replace("unproven(", "failed(");
+            for (call, table) in [(".set(\"", "step"), ("failed(\"", "cause"), ("failed(\"", "remedy")] {
                 for rest in code.split(call).skip(1) {
                     let key = format!("rehearsal_{table}.{}", rest.split('"').next().unwrap());
                     assert!(languages.find("en").has(&key), "{key}");

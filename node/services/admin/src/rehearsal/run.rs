@@ -39,50 +39,25 @@ impl Admin {
         request.to = request.to.trim().into();
         if request.to.is_empty() {
             let profile = Profile::listed(&self.map(), &entry.organiser);
-            let known = [
-                username::without_suffix(&caller.key_id),
-                profile.email.as_str(),
-            ];
-            request.to = known
-                .into_iter()
-                .find(|it| onsale_units::email::to_ascii(it).is_ok())
-                .unwrap_or_default()
-                .into();
+            let known = [username::without_suffix(&caller.key_id), profile.email.as_str()];
+            request.to =
+                known.into_iter().find(|it| onsale_units::email::to_ascii(it).is_ok()).unwrap_or_default().into();
         } else if let Err(reason) = onsale_units::email::to_ascii(&request.to) {
-            return Err(Problem::bad_request(format!(
-                "to: is not a valid email address, because {reason}"
-            ))
-            .into());
+            return Err(Problem::bad_request(format!("to: is not a valid email address, because {reason}")).into());
         }
         self.admit_account_test(&entry.organiser)?;
-        let permit = self
-            .sale_rehearsals
-            .permits
-            .take(&entry.organiser, &caller.key_id);
+        let permit = self.sale_rehearsals.permits.take(&entry.organiser, &caller.key_id);
         let busy = "other rehearsals are running. Try again in a minute";
         let _permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
         let mut result = self.new_rehearsal(&entry, &checklist).await;
         result.steps = self.run_steps(&entry, &checklist, &request).boxed().await?;
-        result.opens_at_ms = self
-            .map()
-            .rehearsals
-            .get(&event_id)
-            .map_or(0, |it| it.opens_at_ms);
+        result.opens_at_ms = self.map().rehearsals.get(&event_id).map_or(0, |it| it.opens_at_ms);
         self.store_rehearsal(result.clone()).await?;
-        Ok(self.rehearsal_report(
-            &result,
-            &checklist,
-            &request.language,
-            reads_private(caller),
-        ))
+        Ok(self.rehearsal_report(&result, &checklist, &request.language, reads_private(caller)))
     }
 
     /// Records the settings before any step runs, so that a change in the meantime makes the result stale.
-    pub(super) async fn new_rehearsal(
-        &self,
-        entry: &SaleEntry,
-        checklist: &Checklist,
-    ) -> PutRehearsal {
+    pub(super) async fn new_rehearsal(&self, entry: &SaleEntry, checklist: &Checklist) -> PutRehearsal {
         // A new cluster creates the digest's key here. The steps report a failure.
         _ = self.shop_master().await;
         PutRehearsal {
@@ -109,15 +84,9 @@ impl Admin {
         request: &StartRehearsal,
     ) -> Answer<Vec<RehearsalStep>> {
         let event_id = entry.sale_id;
-        let (prices, opens_ms) = self
-            .query(event_id, |sale, _| (sale.price_list(), opens_at_ms(sale)))
-            .await?;
-        let highest =
-            prices.and_then(|(_, it)| it.list.prices.iter().flatten().flatten().max().copied());
-        let terms = checklist
-            .currency
-            .as_ref()
-            .map(|it| trial_terms(self, it, highest.unwrap_or(0)));
+        let (prices, opens_ms) = self.query(event_id, |sale, _| (sale.price_list(), opens_at_ms(sale))).await?;
+        let highest = prices.and_then(|(_, it)| it.list.prices.iter().flatten().flatten().max().copied());
+        let terms = checklist.currency.as_ref().map(|it| trial_terms(self, it, highest.unwrap_or(0)));
         let mut providers = self.providers().named_by_event(SaleId(event_id));
         providers.retain(|_| !checklist.is_free);
 
@@ -129,49 +98,31 @@ impl Admin {
         event.set("nodes", self.nodes_verdict());
         email.plan(&["email", "sign_in"]);
         if checklist.has_mail_server {
-            email.set(
-                "sign_in",
-                self.buyer_sign_in(&entry.organiser)
-                    .map_err(|it| reported(&it.cause, &it.remedy)),
-            );
+            email.set("sign_in", self.buyer_sign_in(&entry.organiser).map_err(|it| reported(&it.cause, &it.remedy)));
         }
         backup.plan(&["backup"]);
         let mut parts = vec![
             shop::rehearse(self, event_id, checklist, storefront).boxed(),
             console::rehearse(self, console).boxed(),
-            async { email.set("email", self.email_verdict(entry, checklist, request).await) }
-                .boxed(),
+            async { email.set("email", self.email_verdict(entry, checklist, request).await) }.boxed(),
             async { backup.set("backup", self.backup_verdict().await) }.boxed(),
         ];
         for (provider, [remote, own]) in providers.iter().zip(&mut by_account) {
-            parts.push(
-                accounts::at_provider(self, event_id, provider, terms.as_ref(), remote).boxed(),
-            );
+            parts.push(accounts::at_provider(self, event_id, provider, terms.as_ref(), remote).boxed());
             parts.push(accounts::at_public_url(self, provider, own).boxed());
         }
         _ = tokio::time::timeout(TIMEOUT, join_all(parts)).await;
 
-        let (mut steps, map) = (
-            Vec::from_iter(general.into_iter().flat_map(|it| it.0)),
-            self.map(),
-        );
+        let (mut steps, map) = (Vec::from_iter(general.into_iter().flat_map(|it| it.0)), self.map());
         for (provider, parts) in providers.iter().zip(by_account) {
             let name = provider.name.as_str();
-            let is_own = map
-                .payment_accounts
-                .get(name)
-                .is_some_and(|it| it.platform.is_empty());
-            steps.extend(
-                parts
-                    .into_iter()
-                    .flat_map(|it| it.0)
-                    .map(|step| RehearsalStep {
-                        account: name.into(),
-                        // A provider's errors can quote the operator's credentials.
-                        is_private: step.is_private || !is_own && !step.value.is_empty(),
-                        ..step
-                    }),
-            );
+            let is_own = map.payment_accounts.get(name).is_some_and(|it| it.platform.is_empty());
+            steps.extend(parts.into_iter().flat_map(|it| it.0).map(|step| RehearsalStep {
+                account: name.into(),
+                // A provider's errors can quote the operator's credentials.
+                is_private: step.is_private || !is_own && !step.value.is_empty(),
+                ..step
+            }));
         }
         Ok(steps)
     }
@@ -179,23 +130,11 @@ impl Admin {
     fn event_verdict(&self, entry: &SaleEntry, checklist: &Checklist, opens_ms: u64) -> Verdict {
         let (details, past) = (&entry.details, 1..=self.now_ms() as i64);
         require(checklist.currency.is_some(), failed("no_prices"))?;
-        require(
-            !past.contains(&details.sale_closes_at_ms) && !past.contains(&details.ends_at_ms),
-            failed("over"),
-        )?;
-        require(
-            checklist.warnings.is_empty(),
-            failed("warnings").value(checklist.warnings.join("; ")),
-        )?;
-        require(
-            opens_ms == 0 || checklist.preview_url.is_none(),
-            unproven("draft"),
-        )?;
+        require(!past.contains(&details.sale_closes_at_ms) && !past.contains(&details.ends_at_ms), failed("over"))?;
+        require(checklist.warnings.is_empty(), failed("warnings").value(checklist.warnings.join("; ")))?;
+        require(opens_ms == 0 || checklist.preview_url.is_none(), unproven("draft"))?;
         require(!checklist.test_mode, unproven("test_mode"))?;
-        require(
-            checklist.unpriced_bands.is_empty(),
-            unproven("unpriced").value(checklist.unpriced_bands.join(", ")),
-        )
+        require(checklist.unpriced_bands.is_empty(), unproven("unpriced").value(checklist.unpriced_bands.join(", ")))
     }
 
     fn methods_verdict(&self, entry: &SaleEntry, checklist: &Checklist) -> Verdict {
@@ -209,60 +148,32 @@ impl Admin {
             None => providers.defaults(&map, &entry.organiser),
         };
         for name in names {
-            let is_usable = usable
-                .iter()
-                .any(|it| it.name.is(name) && !it.is_manually_disabled());
+            let is_usable = usable.iter().any(|it| it.name.is(name) && !it.is_manually_disabled());
             require(is_usable, failed("account_missing").value(name))?;
         }
-        require(
-            !checklist.payment_providers.is_empty(),
-            failed("no_payment"),
-        )
+        require(!checklist.payment_providers.is_empty(), failed("no_payment"))
     }
 
     fn nodes_verdict(&self) -> Verdict {
         let mut problems = self.list_problems("").problems.into_iter();
         // Other kinds have a step of their own, or may concern another organiser.
-        let kinds = [
-            "disk_full",
-            "disk_low",
-            "master_key",
-            "node_down",
-            "clock_provisional",
-            "clock_wrong",
-        ];
+        let kinds = ["disk_full", "disk_low", "master_key", "node_down", "clock_provisional", "clock_wrong"];
         match problems.find(|it| kinds.contains(&it.kind.as_str())) {
-            Some(it) => Err(reported(&it.cause, &it.remedy)
-                .unproven_if(!it.urgent)
-                .private_if(true)),
+            Some(it) => Err(reported(&it.cause, &it.remedy).unproven_if(!it.urgent).private_if(true)),
             None => Ok(()),
         }
     }
 
-    async fn email_verdict(
-        &self,
-        entry: &SaleEntry,
-        checklist: &Checklist,
-        request: &StartRehearsal,
-    ) -> Verdict {
+    async fn email_verdict(&self, entry: &SaleEntry, checklist: &Checklist, request: &StartRehearsal) -> Verdict {
         require(checklist.has_mail_server, failed("no_mail_server"))?;
         require(checklist.sends_email, failed("email_off"))?;
         require(!request.to.is_empty(), unproven("no_recipient"))?;
         let is_shared = !self.map().mail_servers.contains_key(&entry.organiser);
-        let sent = self
-            .probe_mail(
-                &entry.organiser,
-                &request.to,
-                &request.language,
-                &entry.name,
-            )
-            .await;
+        let sent = self.probe_mail(&entry.organiser, &request.to, &request.language, &entry.name).await;
         sent.map_err(|it| {
             // The result is stored where erasure does not reach.
             let cause = it.cause.replace(&request.to, "…");
-            reported(&cause, &it.remedy)
-                .unproven_if(it.is_unproven)
-                .private_if(is_shared)
+            reported(&cause, &it.remedy).unproven_if(it.is_unproven).private_if(is_shared)
         })
     }
 

@@ -29,15 +29,8 @@ const RECIPIENTS_MAX: usize = 10;
 
 impl Admin {
     /// Notes the node's own settings, and starts the automatic rehearsals if the shop has a configured URL.
-    pub fn watch_on_sales(
-        self: &Arc<Self>,
-        configuration: String,
-        has_shop: bool,
-        language: String,
-    ) {
-        self.sale_rehearsals
-            .configuration
-            .get_or_init(|| configuration);
+    pub fn watch_on_sales(self: &Arc<Self>, configuration: String, has_shop: bool, language: String) {
+        self.sale_rehearsals.configuration.get_or_init(|| configuration);
         if has_shop {
             tokio::spawn(Arc::clone(self).rehearse_on_sales(language));
         }
@@ -48,18 +41,13 @@ impl Admin {
         let mut done = BTreeSet::<(u64, i64)>::new();
         while !*self.parts.leaving.borrow() {
             let current = self.read_on_sales().await;
-            let previous =
-                std::mem::replace(&mut *lock(&self.sale_rehearsals.on_sales), current.clone());
+            let previous = std::mem::replace(&mut *lock(&self.sale_rehearsals.on_sales), current.clone());
             done.retain(|(_, opens_at_ms)| *opens_at_ms > self.now_ms() as i64);
             // An event waits for one round, so that one which is just being set up is not reported.
             for (event_id, opens_at_ms) in &current & &previous {
                 if !done.contains(&(event_id, opens_at_ms))
                     && self.is_rehearsal_due(event_id, opens_at_ms)
-                    && self
-                        .rehearse_on_sale(event_id, opens_at_ms, &language)
-                        .boxed()
-                        .await
-                        .is_ok()
+                    && self.rehearse_on_sale(event_id, opens_at_ms, &language).boxed().await.is_ok()
                 {
                     done.insert((event_id, opens_at_ms));
                 }
@@ -77,11 +65,7 @@ impl Admin {
             {
                 let read = replica.read_or_cached(
                     move |sale, _| {
-                        if sale.phase_at(now_ms as u64) == Phase::Closed {
-                            0
-                        } else {
-                            offer::opens_at_ms(sale) as i64
-                        }
+                        if sale.phase_at(now_ms as u64) == Phase::Closed { 0 } else { offer::opens_at_ms(sale) as i64 }
                     },
                     |_: &ArchiveSummary| Some(0),
                 );
@@ -101,17 +85,11 @@ impl Admin {
         let series = |id: u64| map.series.get(&id).map_or(id, |it| it.series_id);
         let mut stored = map.rehearsals.values();
         LEAD_MS.contains(&(opens_at_ms - self.now_ms() as i64))
-            && !stored
-                .any(|it| it.opens_at_ms == opens_at_ms && series(it.sale_id) == series(event_id))
+            && !stored.any(|it| it.opens_at_ms == opens_at_ms && series(it.sale_id) == series(event_id))
     }
 
     /// Fails only before anything has been sent, so the caller may try again.
-    async fn rehearse_on_sale(
-        &self,
-        event_id: u64,
-        opens_at_ms: i64,
-        language: &str,
-    ) -> Answer<()> {
+    async fn rehearse_on_sale(&self, event_id: u64, opens_at_ms: i64, language: &str) -> Answer<()> {
         let (checklist, entry) = (self.checklist(event_id).await?, self.event_entry(event_id)?);
         let mut result = self.new_rehearsal(&entry, &checklist).await;
         result.opens_at_ms = opens_at_ms;
@@ -126,29 +104,17 @@ impl Admin {
         if owners.is_empty() {
             owners = self.owner_addresses("");
         }
-        let request = StartRehearsal {
-            to: owners.first().cloned().unwrap_or_default(),
-            language: language.into(),
-        };
+        let request = StartRehearsal { to: owners.first().cloned().unwrap_or_default(), language: language.into() };
         result.steps = self.run_steps(&entry, &checklist, &request).await?;
-        let mut failures = self
-            .rehearsal_report(&result, &checklist, language, false)
-            .steps;
+        let mut failures = self.rehearsal_report(&result, &checklist, language, false).steps;
         failures.retain(|it| it.verdict == RehearsalVerdict::Failed);
         let is_stored = self.store_rehearsal(result).await.is_ok();
-        tracing::info!(
-            event = event_id,
-            failed = failures.len(),
-            is_stored,
-            "rehearsed an on-sale"
-        );
+        tracing::info!(event = event_id, failed = failures.len(), is_stored, "rehearsed an on-sale");
         if failures.is_empty() {
             return Ok(());
         }
         let languages = &self.dispatcher().resources().languages;
-        let titles = languages
-            .find(language)
-            .list(&Vec::from_iter(failures.into_iter().map(|it| it.title)));
+        let titles = languages.find(language).list(&Vec::from_iter(failures.into_iter().map(|it| it.title)));
         for to in owners.into_iter().take(RECIPIENTS_MAX) {
             let email = StaffEmail {
                 organiser: entry.organiser.clone(),
@@ -160,11 +126,7 @@ impl Admin {
                 ..StaffEmail::default()
             };
             if let Err(problem) = self.send_staff_email(email).await {
-                tracing::warn!(
-                    event = event_id,
-                    why = problem.detail.as_str(),
-                    "cannot email a failed rehearsal"
-                );
+                tracing::warn!(event = event_id, why = problem.detail.as_str(), "cannot email a failed rehearsal");
             }
         }
         Ok(())
@@ -173,9 +135,10 @@ impl Admin {
     /// Lists the events around their on-sale whose latest rehearsal failed.
     pub(crate) fn failed_rehearsals(&self) -> Vec<String> {
         let (map, on_sales) = (self.map(), lock(&self.sale_rehearsals.on_sales));
-        let failures = map.rehearsals.values().filter(|it| {
-            on_sales.contains(&(it.sale_id, it.opens_at_ms)) && it.steps.iter().any(has_failed)
-        });
+        let failures = map
+            .rehearsals
+            .values()
+            .filter(|it| on_sales.contains(&(it.sale_id, it.opens_at_ms)) && it.steps.iter().any(has_failed));
         failures.map(|it| it.sale_id.to_string()).collect()
     }
 }

@@ -18,12 +18,7 @@ const CLOCK_OFFSET_S_MAX: u64 = 30;
 /// Addresses for documentation, which are only ever sent as a header's value.
 const FORGED: [&str; 2] = ["192.0.2.1", "198.51.100.1"];
 
-pub(super) async fn rehearse(
-    admin: &Admin,
-    event_id: u64,
-    checklist: &Checklist,
-    steps: &mut Steps,
-) -> Option<()> {
+pub(super) async fn rehearse(admin: &Admin, event_id: u64, checklist: &Checklist, steps: &mut Steps) -> Option<()> {
     steps.plan(&[
         "shop",
         "shop_https",
@@ -44,10 +39,7 @@ pub(super) async fn rehearse(
     steps.set("clock", clock(admin, &first, &page));
     steps.set("shop_https", https(&browser, &page, admin.now_ms()).await);
     steps.set("selling", selling(&browser).await);
-    let link = checklist
-        .preview_url
-        .as_ref()
-        .or(checklist.shop_url.as_ref())?;
+    let link = checklist.preview_url.as_ref().or(checklist.shop_url.as_ref())?;
     let link = link.strip_prefix(browser.url.as_str())?;
     let language = steps.set("event_page", event_page(&browser, link, event_id).await);
     let language = language.as_deref().unwrap_or("en");
@@ -55,19 +47,10 @@ pub(super) async fn rehearse(
     steps.set("cookies", proxy::cookies(&browser, &base).await);
     let address = proxy::client_address(&browser.url, page.source, &first);
     let verdicts = [address, forged_address(&browser, &base).await];
-    let worst = verdicts
-        .into_iter()
-        .filter_map(Result::err)
-        .min_by_key(|it| it.0.is_unproven);
+    let worst = verdicts.into_iter().filter_map(Result::err).min_by_key(|it| it.0.is_unproven);
     steps.set("client_address", worst.map_or(Ok(()), Err));
-    steps.set(
-        "private_pages",
-        private_pages(&browser, &base, language, event_id).await,
-    );
-    steps.set(
-        "live_pages",
-        live_pages(&browser, &base, language, event_id).await,
-    )
+    steps.set("private_pages", private_pages(&browser, &base, language, event_id).await);
+    steps.set("live_pages", live_pages(&browser, &base, language, event_id).await)
 }
 
 /// Returns a browser, and the path under which the shop echoes requests.
@@ -80,28 +63,17 @@ async fn open(admin: &Admin) -> Verdict<(Browser, String)> {
 
 async fn reach(browser: &Browser, base: &str) -> Verdict<(Echo, Page)> {
     let (echo, page) = echo(browser, &format!("{base}/first")).await?;
-    require(
-        echo.origin == browser.url,
-        failed("other_origin").at(&browser.url).value(&echo.origin),
-    )?;
+    require(echo.origin == browser.url, failed("other_origin").at(&browser.url).value(&echo.origin))?;
     Ok((echo, page))
 }
 
 fn clock(admin: &Admin, echo: &Echo, page: &Page) -> Verdict {
-    require(
-        matches!(admin.clock_state(), ClockState::Confirmed),
-        failed("clock_unconfirmed"),
-    )?;
+    require(matches!(admin.clock_state(), ClockState::Confirmed), failed("clock_unconfirmed"))?;
     let date = jiff::fmt::rfc2822::parse(&page.lines("date").concat());
-    let proxy_ms = date.map_or(echo.now_ms, |it| {
-        it.timestamp().as_millisecond().unsigned_abs()
-    });
+    let proxy_ms = date.map_or(echo.now_ms, |it| it.timestamp().as_millisecond().unsigned_abs());
     let now_ms = admin.now_ms();
     let offset_s = now_ms.abs_diff(echo.now_ms).max(now_ms.abs_diff(proxy_ms)) / 1_000;
-    require(
-        offset_s <= CLOCK_OFFSET_S_MAX,
-        page.failed("clock").value(offset_s),
-    )
+    require(offset_s <= CLOCK_OFFSET_S_MAX, page.failed("clock").value(offset_s))
 }
 
 async fn https(browser: &Browser, page: &Page, now_ms: u64) -> Verdict {
@@ -130,20 +102,13 @@ async fn selling(browser: &Browser) -> Verdict {
     require(!is_refusal, failed("cannot_sell").value(page.text.trim()))?;
     // A proxy may keep health checks to itself.
     let page = page.success().map_err(|it| it.unproven_if(true))?;
-    require(
-        page.text == "ok\n",
-        page.failed("misrouted")
-            .value(page.status)
-            .unproven_if(true),
-    )
+    require(page.text == "ok\n", page.failed("misrouted").value(page.status).unproven_if(true))
 }
 
 /// Returns the language and the rest of the path, if a page redirects within the shop.
 fn redirect_target(browser: &Browser, page: &Page) -> Option<(String, String)> {
     let location = page.lines("location").concat();
-    let path = location
-        .trim_start_matches(browser.url.as_str())
-        .strip_prefix('/')?;
+    let path = location.trim_start_matches(browser.url.as_str()).strip_prefix('/')?;
     let (language, rest) = path.split_at(path.find('/').unwrap_or(path.len()));
     Some((onsale_locale::canonical_tag(language)?, rest.to_owned()))
 }
@@ -170,16 +135,10 @@ async fn event_page(browser: &Browser, link: &str, event_id: u64) -> Verdict<Str
     let Some(language) = language else {
         return Err(page.success()?.failed("misrouted").value(200));
     };
-    require(
-        page.status != 404 || !is_from_shop(&page),
-        page.failed("event_unknown"),
-    )?;
+    require(page.status != 404 || !is_from_shop(&page), page.failed("event_unknown"))?;
     let page = page.success()?;
     // Whether these exist depends on the event and the visitor, but the shop must be the one that answers.
-    for path in live_paths(&language, event_id)
-        .into_iter()
-        .chain(private_paths(&language, event_id))
-    {
+    for path in live_paths(&language, event_id).into_iter().chain(private_paths(&language, event_id)) {
         let next = browser.get(&path).await?;
         if !is_from_shop(&next) && redirect_target(browser, &next).is_none() {
             next.success()?;
@@ -194,11 +153,7 @@ fn is_from_shop(page: &Page) -> bool {
 }
 
 fn live_paths(language: &str, event_id: u64) -> [String; 3] {
-    [
-        format!("/{language}/e/{event_id}"),
-        format!("/{language}/e/{event_id}/room.json"),
-        format!("/seats/{event_id}"),
-    ]
+    [format!("/{language}/e/{event_id}"), format!("/{language}/e/{event_id}/room.json"), format!("/seats/{event_id}")]
 }
 
 fn private_paths(language: &str, event_id: u64) -> [String; 4] {
@@ -214,38 +169,20 @@ async fn forms(browser: &Browser, base: &str) -> Verdict {
     // As large as the form of a big group, with characters that firewalls tend to distrust.
     let text = "O'Brien & Müller, 王.".repeat(400);
     let body = serde_urlencoded::to_string([("text", &text)]).unwrap_or_default();
-    let headers = [
-        ("content-type", "application/x-www-form-urlencoded"),
-        ("origin", browser.url.as_str()),
-    ];
-    let (echo, page) = echo_in(
-        browser
-            .send("POST", &format!("{base}/form?n=1"), &headers, &body)
-            .await?,
-    )?;
+    let headers = [("content-type", "application/x-www-form-urlencoded"), ("origin", browser.url.as_str())];
+    let (echo, page) = echo_in(browser.send("POST", &format!("{base}/form?n=1"), &headers, &body).await?)?;
     require(echo.body == text, page.failed("body"))?;
     require(echo.query == "n=1", page.failed("query"))
 }
 
 async fn forged_address(browser: &Browser, base: &str) -> Verdict {
     let chain = FORGED.join(", ");
-    let headers = [
-        ("x-forwarded-for", chain.as_str()),
-        ("x-real-ip", FORGED[0]),
-    ];
-    let (echo, _) = echo_in(
-        browser
-            .send("GET", &format!("{base}/forged"), &headers, "")
-            .await?,
-    )?;
+    let headers = [("x-forwarded-for", chain.as_str()), ("x-real-ip", FORGED[0])];
+    let (echo, _) = echo_in(browser.send("GET", &format!("{base}/forged"), &headers, "").await?)?;
     let client = echo.client.map(|it| it.to_string()).unwrap_or_default();
     // The proxy has added this node's address, but the shop trusts that too. It would not trust a buyer's.
     let is_trusted = client == FORGED[1] && !echo.forwarded.ends_with(FORGED[1]);
-    let finding = if is_trusted {
-        unproven("node_is_proxy")
-    } else {
-        failed("address_forged")
-    };
+    let finding = if is_trusted { unproven("node_is_proxy") } else { failed("address_forged") };
     require(!FORGED.contains(&client.as_str()), finding.private_if(true))
 }
 
@@ -287,13 +224,6 @@ async fn live_pages(browser: &Browser, base: &str, language: &str, event_id: u64
 
 fn live_header(page: &Page) -> Verdict {
     let is_short = proxy::lifetime_s(page).is_some_and(|it| it <= LIVE_S_MAX);
-    require(
-        is_short,
-        page.failed("cache_header")
-            .value(page.header("cache-control")),
-    )?;
-    require(
-        page.header("age").parse::<u64>().unwrap_or(0) <= 2 * LIVE_S_MAX,
-        page.failed("live_cached"),
-    )
+    require(is_short, page.failed("cache_header").value(page.header("cache-control")))?;
+    require(page.header("age").parse::<u64>().unwrap_or(0) <= 2 * LIVE_S_MAX, page.failed("live_cached"))
 }

@@ -12,10 +12,7 @@ pub(super) type Verdict<T = ()> = Result<T, Finding>;
 pub(super) struct Finding(pub RehearsalStep);
 
 pub(super) fn failed(cause: &str) -> Finding {
-    Finding(RehearsalStep {
-        cause: cause.into(),
-        ..Default::default()
-    })
+    Finding(RehearsalStep { cause: cause.into(), ..Default::default() })
 }
 
 pub(super) fn unproven(cause: &str) -> Finding {
@@ -57,11 +54,8 @@ impl Finding {
 }
 
 fn bounded(text: &str) -> String {
-    let kept = text
-        .char_indices()
-        .take_while(|(at, _)| *at < TEXT_BYTES_MAX);
-    kept.map(|(_, it)| if it.is_control() { ' ' } else { it })
-        .collect()
+    let kept = text.char_indices().take_while(|(at, _)| *at < TEXT_BYTES_MAX);
+    kept.map(|(_, it)| if it.is_control() { ' ' } else { it }).collect()
 }
 
 #[derive(Default)]
@@ -83,11 +77,7 @@ impl Steps {
 
     /// Adds what a step that passed has found, for a person to confirm.
     pub fn note(&mut self, name: &str, text: &str) {
-        if let Some(step) = self
-            .0
-            .iter_mut()
-            .find(|it| it.name == name && it.cause.is_empty())
-        {
+        if let Some(step) = self.0.iter_mut().find(|it| it.name == name && it.cause.is_empty()) {
             step.value = bounded(text);
         }
     }

@@ -12,34 +12,21 @@ use crate::team::members::member;
 use crate::team::partners::roles_of;
 
 impl Admin {
-    pub(super) fn owner_deliveries(
-        &self,
-        by: &Requester,
-        change: &DestinationChange,
-    ) -> Vec<OwnerEmail> {
+    pub(super) fn owner_deliveries(&self, by: &Requester, change: &DestinationChange) -> Vec<OwnerEmail> {
         let dispatcher = self.dispatcher();
         let mut recipients = BTreeMap::new();
         for organiser in change.successor.iter().chain([&change.organiser]) {
             let mut owners = self.owners(organiser);
             // Somebody besides the person who made the change must learn of it.
-            if owners
-                .keys()
-                .all(|it| it == username::without_suffix(&by.key_id))
-            {
+            if owners.keys().all(|it| it == username::without_suffix(&by.key_id)) {
                 owners.extend(self.owners(""));
             }
-            recipients.extend(
-                owners
-                    .into_iter()
-                    .map(|(to, language)| (to, (language, organiser))),
-            );
+            recipients.extend(owners.into_iter().map(|(to, language)| (to, (language, organiser))));
         }
         let mut deliveries = Vec::new();
         for (to, (language, organiser)) in recipients {
             let server = |name: &str| dispatcher.staff_server(name);
-            let has_own = dispatcher
-                .stored_server(organiser)
-                .is_some_and(|it| !it.organiser.is_empty());
+            let has_own = dispatcher.stored_server(organiser).is_some_and(|it| !it.organiser.is_empty());
             let routes = match (server(organiser), has_own.then(|| server("")).flatten()) {
                 // The same person may control the old server too, but not the platform's.
                 (Some(own), Some(shared)) if change.kind == MAIL_SERVER => {
@@ -64,11 +51,7 @@ impl Admin {
         let language = self.dispatcher().resources().languages.find(&tag);
         let sentences = change.values.iter().map(|[name, old, new]| {
             let label = format!("destination_value.{name}");
-            let name = if language.has(&label) {
-                language.text(&label)
-            } else {
-                name.as_str()
-            };
+            let name = if language.has(&label) { language.text(&label) } else { name.as_str() };
             let phrase = match (old.as_str(), new.as_str()) {
                 ("", _) => "destination.added",
                 (_, "") => "destination.removed",
@@ -107,18 +90,12 @@ impl Admin {
     fn owners(&self, organiser: &str) -> BTreeMap<String, String> {
         let map = self.map();
         let owners = map.keys.values().filter(|key| {
-            member(key).is_some_and(|it| {
-                it.organiser == organiser && it.invited_until_ms == 0 && it.until_ms == 0
-            }) && roles_of(key).may(Right::ManageKeys)
+            member(key).is_some_and(|it| it.organiser == organiser && it.invited_until_ms == 0 && it.until_ms == 0)
+                && roles_of(key).may(Right::ManageKeys)
                 && self.authenticator().identify_certified(&key.key_id).is_ok()
         });
         owners
-            .filter_map(|key| {
-                Some((
-                    username::without_suffix(&key.key_id).to_owned(),
-                    member(key)?.language.clone(),
-                ))
-            })
+            .filter_map(|key| Some((username::without_suffix(&key.key_id).to_owned(), member(key)?.language.clone())))
             .filter(|(name, _)| onsale_units::email::to_ascii(name).is_ok())
             .collect()
     }

@@ -57,13 +57,7 @@ impl Admin {
         let text = format!("{} {} {}", by.key_id, change.subject, change.audit_text());
         let id = xxh3_64_with_seed(text.as_bytes(), by.call);
         let unsent = self.owner_deliveries(by, change);
-        if unsent.is_empty()
-            || self
-                .map()
-                .owner_emails
-                .get(&id)
-                .is_some_and(|it| it.undecided == 0)
-        {
+        if unsent.is_empty() || self.map().owner_emails.get(&id).is_some_and(|it| it.undecided == 0) {
             return Ok(None);
         }
         let step = Step::Prepare(OwnerEmails {
@@ -92,14 +86,8 @@ impl Admin {
     pub(super) async fn change_outbox(&self, outbox: Outbox, step: Step) -> Result<(), MapFailure> {
         let change = Change::ChangeOwnerEmails(ChangeOwnerEmails { step: Some(step) });
         match outbox {
-            Outbox::Local => lock(&self.owner_emails.0)
-                .apply(&change)
-                .map_err(MapFailure::Rejected),
-            Outbox::Replicated => {
-                author::scope(None, self.parts.cluster.change_map(change).boxed())
-                    .await
-                    .map(drop)
-            }
+            Outbox::Local => lock(&self.owner_emails.0).apply(&change).map_err(MapFailure::Rejected),
+            Outbox::Replicated => author::scope(None, self.parts.cluster.change_map(change).boxed()).await.map(drop),
         }
     }
 
@@ -113,26 +101,13 @@ impl Admin {
             sending.retain(|_, task| !task.is_finished());
             let (map, local, now_ms) = (self.map(), lock(&self.owner_emails.0), self.now_ms());
             let leads = cluster.leader(ROOT_GROUP) == Some(cluster.node_id());
-            let replicated = map
-                .owner_emails
-                .values()
-                .filter(|_| leads)
-                .map(|it| (Outbox::Replicated, it));
-            for (outbox, emails) in
-                replicated.chain(local.owner_emails.values().map(|it| (Outbox::Local, it)))
-            {
+            let replicated = map.owner_emails.values().filter(|_| leads).map(|it| (Outbox::Replicated, it));
+            for (outbox, emails) in replicated.chain(local.owner_emails.values().map(|it| (Outbox::Local, it))) {
                 // A time beyond any pause came from a wrong clock.
-                let is_due =
-                    emails.due_ms <= now_ms || emails.due_ms > now_ms + 2 * PAUSE_S_MAX * 1_000;
+                let is_due = emails.due_ms <= now_ms || emails.due_ms > now_ms + 2 * PAUSE_S_MAX * 1_000;
                 if is_due && sending.len() < CONCURRENCY {
-                    let attempt = || {
-                        tokio::spawn(
-                            Arc::clone(&self).send_owner_emails(outbox, (**emails).clone()),
-                        )
-                    };
-                    sending
-                        .entry(emails.organiser.clone())
-                        .or_insert_with(attempt);
+                    let attempt = || tokio::spawn(Arc::clone(&self).send_owner_emails(outbox, (**emails).clone()));
+                    sending.entry(emails.organiser.clone()).or_insert_with(attempt);
                 }
             }
         }
@@ -154,9 +129,7 @@ impl Admin {
         if emails.unsent.is_empty() || emails.attempts >= ATTEMPTS_MAX {
             return Step::Remove(emails.id);
         }
-        emails
-            .unsent
-            .retain(|it| !self.deliver_to_owner(it, attempt));
+        emails.unsent.retain(|it| !self.deliver_to_owner(it, attempt));
         let pause_s = if emails.unsent.is_empty() {
             REMEMBERED_S
         } else {
@@ -177,17 +150,8 @@ impl Admin {
 
     /// Returns whether a server has taken the email.
     fn deliver_to_owner(&self, email: &OwnerEmail, attempt: usize) -> bool {
-        let OwnerEmail {
-            to,
-            language,
-            organiser,
-            is_recovery_download,
-            what,
-            person,
-            values,
-            link,
-            mut servers,
-        } = email.clone();
+        let OwnerEmail { to, language, organiser, is_recovery_download, what, person, values, link, mut servers } =
+            email.clone();
         // A new server could discard the email, so it is used only when the old ones have failed for hours.
         if attempt >= PAUSES_S.len() {
             servers.extend(self.dispatcher().staff_server(&organiser));
@@ -196,24 +160,14 @@ impl Admin {
             organiser,
             to,
             language,
-            occasion: if is_recovery_download {
-                "recovery_download"
-            } else {
-                "destination"
-            },
+            occasion: if is_recovery_download { "recovery_download" } else { "destination" },
             values: vec![("what", what), ("person", person), ("values", values)],
             link,
             ..StaffEmail::default()
         });
-        let mut adapters = servers
-            .iter()
-            .filter_map(|it| self.dispatcher().former_adapter(it));
+        let mut adapters = servers.iter().filter_map(|it| self.dispatcher().former_adapter(it));
         message.is_ok_and(|message| {
-            adapters.any(|it| {
-                StaffEmail::deliver(&*it, &message)
-                    .err()
-                    .is_none_or(|error| error.is_unconfirmed())
-            })
+            adapters.any(|it| StaffEmail::deliver(&*it, &message).err().is_none_or(|error| error.is_unconfirmed()))
         })
     }
 }

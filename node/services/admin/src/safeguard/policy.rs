@@ -47,42 +47,24 @@ impl Payees {
         let share = |kind: &'static str, PartnerId(id): PartnerId, ppm: u32, per_ticket: i64| {
             (ppm != 0 || per_ticket != 0).then_some((kind, id, ppm, per_ticket))
         };
-        let sellers = policy
-            .sellers
-            .iter()
-            .map(|it| share("seller", it.partner, it.share_ppm, it.per_ticket));
-        let referrals = policy
+        let sellers = policy.sellers.iter().map(|it| share("seller", it.partner, it.share_ppm, it.per_ticket));
+        let referrals = policy.referrals.iter().map(|it| share("referrer", it.partner, it.share_ppm, 0));
+        let suppliers = policy.suppliers.iter().map(|it| share("supplier", it.partner, it.share_ppm, 0));
+        let codes = policy
             .referrals
             .iter()
-            .map(|it| share("referrer", it.partner, it.share_ppm, 0));
-        let suppliers = policy
-            .suppliers
-            .iter()
-            .map(|it| share("supplier", it.partner, it.share_ppm, 0));
-        let codes = policy.referrals.iter().filter_map(|it| {
-            share("referrer", it.partner, it.share_ppm, 0).map(|share| (share, it.code.clone()))
-        });
+            .filter_map(|it| share("referrer", it.partner, it.share_ppm, 0).map(|share| (share, it.code.clone())));
         Payees {
             codes: codes.collect(),
             is_silent: policy.is_silent,
-            account: policy
-                .bank_transfer
-                .as_ref()
-                .map(|it| Arc::clone(&it.account)),
-            shares: sellers
-                .chain(referrals)
-                .chain(suppliers)
-                .flatten()
-                .collect(),
+            account: policy.bank_transfer.as_ref().map(|it| Arc::clone(&it.account)),
+            shares: sellers.chain(referrals).chain(suppliers).flatten().collect(),
         }
     }
 
     fn without(&self, other: &Payees) -> Payees {
         Payees {
-            account: self
-                .account
-                .clone()
-                .filter(|_| self.account != other.account),
+            account: self.account.clone().filter(|_| self.account != other.account),
             shares: &self.shares - &other.shares,
             codes: &self.codes - &other.codes,
             is_silent: self.is_silent && !other.is_silent,
@@ -90,11 +72,7 @@ impl Payees {
     }
 }
 
-fn describe_share(
-    share: Share,
-    name: Option<&str>,
-    currency: Option<&onsale_prices::Currency>,
-) -> String {
+fn describe_share(share: Share, name: Option<&str>, currency: Option<&onsale_prices::Currency>) -> String {
     let (kind, id, ppm, per_ticket) = share;
     let percent = f64::from(ppm) / 10_000.0;
     let text = match name {
@@ -103,11 +81,7 @@ fn describe_share(
     };
     match currency {
         _ if per_ticket == 0 => text,
-        Some(it) => format!(
-            "{text} + {} {} per ticket",
-            it.format_amount(per_ticket),
-            it.code
-        ),
+        Some(it) => format!("{text} + {} {} per ticket", it.format_amount(per_ticket), it.code),
         None => format!("{text} + {per_ticket} minor units per ticket"),
     }
 }
@@ -132,10 +106,7 @@ fn widened_sections(old: &Policy, new: &Policy, moves: Option<&TicketMoves>) -> 
         let earned = |section: u16| before.get(&section).copied().unwrap_or(0);
         for (section, share) in supplied(new, supplier.partner) {
             let pairs = moves.into_iter().flat_map(|it| &it.sections);
-            let inherited = pairs
-                .filter(|it| *it.1 == section)
-                .map(|it| earned(*it.0))
-                .min();
+            let inherited = pairs.filter(|it| *it.1 == section).map(|it| earned(*it.0)).min();
             if share > earned(section).max(inherited.unwrap_or(0)) {
                 widened.insert(section);
             }
@@ -145,11 +116,7 @@ fn widened_sections(old: &Policy, new: &Policy, moves: Option<&TicketMoves>) -> 
 }
 
 fn notifications(policy: &Policy) -> String {
-    if policy.is_silent {
-        "[]".to_owned()
-    } else {
-        policy.destinations.join(", ")
-    }
+    if policy.is_silent { "[]".to_owned() } else { policy.destinations.join(", ") }
 }
 
 /// Returns an account's recorded holder. An operator's latest correction takes precedence.
@@ -185,11 +152,7 @@ impl Admin {
     /// Refuses early what setting this policy would refuse, so that a request of several steps changes nothing.
     pub(crate) async fn check_destinations(&self, event_id: u64, policy: &Policy) -> Answer<()> {
         if let Err(problem) = self.require_owner()
-            && self
-                .policy_destination(event_id, policy, None)
-                .boxed()
-                .await?
-                .is_guarded()
+            && self.policy_destination(event_id, policy, None).boxed().await?.is_guarded()
         {
             return Err(problem.into());
         }
@@ -197,17 +160,10 @@ impl Admin {
     }
 
     /// Does the same for a new event that will get the policy of this one.
-    pub(crate) async fn check_copied_destinations(
-        &self,
-        event_id: u64,
-        policy: &Policy,
-    ) -> Answer<()> {
+    pub(crate) async fn check_copied_destinations(&self, event_id: u64, policy: &Policy) -> Answer<()> {
         let organiser = self.event_entry(event_id)?.organiser;
         if let Err(problem) = self.require_owner()
-            && !self
-                .is_in_use(&organiser, Payees::of(policy), None)
-                .boxed()
-                .await?
+            && !self.is_in_use(&organiser, Payees::of(policy), None).boxed().await?
         {
             return Err(problem.into());
         }
@@ -215,27 +171,15 @@ impl Admin {
     }
 
     async fn holder_destination(&self, event_id: u64, new: &Holding) -> Answer<DestinationChange> {
-        let holders = self
-            .query(event_id, |sale, _| Arc::clone(&sale.extensions().holders))
-            .await?;
-        let old = holder(&holders, |it| {
-            it.provider == new.provider && it.iban == new.iban
-        });
-        let account = if new.iban.is_empty() {
-            new.provider.as_str()
-        } else {
-            &new.iban
-        };
+        let holders = self.query(event_id, |sale, _| Arc::clone(&sale.extensions().holders)).await?;
+        let old = holder(&holders, |it| it.provider == new.provider && it.iban == new.iban);
+        let account = if new.iban.is_empty() { new.provider.as_str() } else { &new.iban };
         let text = |holder: &str| match holder {
             "" => format!("{account}: platform"),
             name => format!("{account}: organiser {name}"),
         };
         let change = self.event_destination(event_id)?;
-        Ok(change.value(
-            "account_holder",
-            old.map(text).unwrap_or_default(),
-            text(&new.organiser),
-        ))
+        Ok(change.value("account_holder", old.map(text).unwrap_or_default(), text(&new.organiser)))
     }
 
     async fn policy_destination(
@@ -246,9 +190,8 @@ impl Admin {
     ) -> Answer<DestinationChange> {
         let (old, phase, currency) = self
             .query(event_id, |sale, _| {
-                let currency = sale
-                    .price_list()
-                    .and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
+                let currency =
+                    sale.price_list().and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
                 (Arc::clone(sale.policy()), sale.phase(), currency)
             })
             .await?;
@@ -298,71 +241,42 @@ impl Admin {
             .secret("referral_code", removed.codes != added.codes)
             .value("notifications", notifications(&old), notifications(new));
         // Naming any destination turns the default email off too.
-        let [had_email, has_email] = [&*old, new].map(|it| {
-            !it.is_silent
-                && self
-                    .dispatcher()
-                    .sends_email(&change.organiser, &it.destinations)
-        });
-        let diverts = !added.shares.is_empty()
-            || !added.codes.is_empty()
-            || added.is_silent
-            || (had_email && !has_email);
+        let [had_email, has_email] =
+            [&*old, new].map(|it| !it.is_silent && self.dispatcher().sends_email(&change.organiser, &it.destinations));
+        let diverts =
+            !added.shares.is_empty() || !added.codes.is_empty() || added.is_silent || (had_email && !has_email);
         // A policy can name only the notification destinations that are set up for its organiser.
         let only_adds = removed.account.is_none()
             && removed.shares.is_empty()
             && removed.codes.is_empty()
             && widened.is_empty()
-            && old
-                .destinations
-                .iter()
-                .all(|it| new.destinations.contains(it));
+            && old.destinations.iter().all(|it| new.destinations.contains(it));
         change.is_notable = diverts && Requester::current().is_some_and(|it| it.is_temporary);
         change.is_routine = only_adds
             && (phase == Phase::Announced || !diverts)
-            && self
-                .is_in_use(&change.organiser, added, Some(event_id))
-                .await?;
+            && self.is_in_use(&change.organiser, added, Some(event_id)).await?;
         Ok(change)
     }
 
     /// Returns whether the organiser's other events already pay all these payees.
-    async fn is_in_use(
-        &self,
-        organiser: &str,
-        payees: Payees,
-        except: Option<u64>,
-    ) -> Answer<bool> {
+    async fn is_in_use(&self, organiser: &str, payees: Payees, except: Option<u64>) -> Answer<bool> {
         if payees == Payees::default() {
             return Ok(true);
         }
-        let mut events = events_by_organiser(&self.map())
-            .remove(organiser)
-            .unwrap_or_default();
+        let mut events = events_by_organiser(&self.map()).remove(organiser).unwrap_or_default();
         events.retain(|it| Some(it.0) != except);
         events.reverse(); // Newest first.
         if Requester::current().is_some_and(|it| it.is_temporary) {
             return self.find_payees(organiser, payees, events).await;
         }
         events.truncate(QUICK_SEARCH_EVENTS);
-        let search = timeout(
-            QUICK_SEARCH_TIMEOUT,
-            self.find_payees(organiser, payees, events),
-        );
+        let search = timeout(QUICK_SEARCH_TIMEOUT, self.find_payees(organiser, payees, events));
         Ok(matches!(search.await, Ok(Ok(true))))
     }
 
-    async fn find_payees(
-        &self,
-        organiser: &str,
-        mut missing: Payees,
-        events: Vec<SaleId>,
-    ) -> Answer<bool> {
+    async fn find_payees(&self, organiser: &str, mut missing: Payees, events: Vec<SaleId>) -> Answer<bool> {
         for event in events {
-            let (holders, policy) = match exchanges::read(&**self.router(), event, GetPolicy)
-                .boxed()
-                .await
-            {
+            let (holders, policy) = match exchanges::read(&**self.router(), event, GetPolicy).boxed().await {
                 Ok(Ok(found)) => found,
                 Err(failure @ onsale_actors::codec::answer::FailureReason::NoLeader) => {
                     return Err(Problem::failed(failure, 0).into());
@@ -373,8 +287,7 @@ impl Admin {
             let mut used = Payees::of(&policy);
             // An event that was moved here may still have its former organiser's account.
             used.account = used.account.filter(|account| {
-                holder(&holders, |it| it.iban == account.iban)
-                    .is_none_or(|name| ["", organiser].contains(&name))
+                holder(&holders, |it| it.iban == account.iban).is_none_or(|name| ["", organiser].contains(&name))
             });
             missing = missing.without(&used);
             if missing == Payees::default() {
@@ -390,8 +303,7 @@ mod tests {
     #[test]
     fn share_names_its_partner_and_currency() {
         let pounds = onsale_prices::Currency::from_code("GBP");
-        let text =
-            super::describe_share(("seller", 7, 125_000, 150), Some("Kiosk"), pounds.as_ref());
+        let text = super::describe_share(("seller", 7, 125_000, 150), Some("Kiosk"), pounds.as_ref());
         assert_eq!(text, "Kiosk (seller 7): 12.5% + 1.50 GBP per ticket");
     }
 }

@@ -16,32 +16,16 @@ impl Admin {
             Change::PutMailServer(new) => mail_server(&map, new),
             Change::PutPaymentAccount(new) => self.account_destination(&map, new),
             Change::PutProfile(new) => {
-                let old = map
-                    .profile(&new.organiser)
-                    .map_or("", |it| it.email.as_str());
-                DestinationChange::new("reply_address", &new.organiser).value(
-                    "reply_address",
-                    old,
-                    &new.email,
-                )
+                let old = map.profile(&new.organiser).map_or("", |it| it.email.as_str());
+                DestinationChange::new("reply_address", &new.organiser).value("reply_address", old, &new.email)
             }
             Change::BindPaymentAccounts(new) => {
                 let mut change = self.event_destination(new.sale_id).ok()?;
                 let defaults = self.providers().defaults(&map, &change.organiser);
-                let old = map
-                    .payment_bindings
-                    .get(&new.sale_id)
-                    .cloned()
-                    .unwrap_or_default();
-                let [before, after] = [&old, &new.names].map(|names| {
-                    if names.is_empty() {
-                        defaults.join(", ")
-                    } else {
-                        names.join(", ")
-                    }
-                });
-                change.is_routine =
-                    old.is_empty() && new.names.iter().all(|it| defaults.contains(&it.as_str()));
+                let old = map.payment_bindings.get(&new.sale_id).cloned().unwrap_or_default();
+                let [before, after] = [&old, &new.names]
+                    .map(|names| if names.is_empty() { defaults.join(", ") } else { names.join(", ") });
+                change.is_routine = old.is_empty() && new.names.iter().all(|it| defaults.contains(&it.as_str()));
                 change.value("payment_accounts", before, after)
             }
             Change::DescribeSale(new) => {
@@ -56,10 +40,7 @@ impl Admin {
 
     fn account_destination(&self, map: &Map, new: &PutPaymentAccount) -> DestinationChange {
         let none = PutPaymentAccount::default();
-        let old = map
-            .payment_accounts
-            .get(&new.name)
-            .map_or(&none, |it| &**it);
+        let old = map.payment_accounts.get(&new.name).map_or(&none, |it| &**it);
         let mut change = DestinationChange::new("payment_account", &new.organiser)
             .value("provider", &old.kind, &new.kind)
             .value("is_active", old.is_active, new.is_active)
@@ -69,11 +50,7 @@ impl Admin {
         let master = self.router().master_file().open().ok();
         let secrets = [old, new].map(|it| stored::decrypt(it, master.as_ref()?));
         let settings = [old, new].map(stored::settings);
-        let kind = if new.kind.is_empty() {
-            &old.kind
-        } else {
-            &new.kind
-        };
+        let kind = if new.kind.is_empty() { &old.kind } else { &new.kind };
         for (name, field) in stored::fields(kind) {
             change = if *field == Field::Secret {
                 let is_changed = match &secrets {
@@ -82,9 +59,7 @@ impl Admin {
                 };
                 change.secret(name, is_changed)
             } else {
-                let [old, new] = settings
-                    .each_ref()
-                    .map(|it| it.get(*name).map_or("", String::as_str));
+                let [old, new] = settings.each_ref().map(|it| it.get(*name).map_or("", String::as_str));
                 change.value(name, old, new)
             };
         }
@@ -93,11 +68,7 @@ impl Admin {
 }
 
 fn mail_server(map: &Map, new: &PutMailServer) -> DestinationChange {
-    let old = &map
-        .mail_servers
-        .get(&new.organiser)
-        .cloned()
-        .unwrap_or_default();
+    let old = &map.mail_servers.get(&new.organiser).cloned().unwrap_or_default();
     let address = |server: &PutMailServer| {
         let security = match server.security() {
             _ if server.host.is_empty() => return String::new(),

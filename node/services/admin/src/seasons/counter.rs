@@ -55,12 +55,7 @@ pub struct ReleasedSeason {
 
 /// Returns the events of a new season ticket, starting with the one that the request names.
 async fn events(admin: &Admin, first: u64) -> Answer<Vec<u64>> {
-    let mut ids = Vec::from_iter(
-        events_to_sell(admin, first)
-            .await?
-            .into_iter()
-            .map(|it| it.0),
-    );
+    let mut ids = Vec::from_iter(events_to_sell(admin, first).await?.into_iter().map(|it| it.0));
     ids.sort_by_key(|id| *id != first);
     if ids[0] != first {
         return Err(conflict(message!("season.past")));
@@ -79,20 +74,15 @@ pub async fn hold(
     let (ids, hold) = (events(admin, event_id).await?, HoldId(key.0));
     let cart = Box::new(read_cart(caller, event_id, key, request.cart)?);
     let command = match request.renewal_code {
-        Some(code) => Service::HoldRenewal {
-            hold,
-            buyer: BuyerId(0),
-            code: requests::id("renewal_code", &code)?,
-            cart,
-        },
+        Some(code) => {
+            Service::HoldRenewal { hold, buyer: BuyerId(0), code: requests::id("renewal_code", &code)?, cart }
+        }
         None => Service::HoldAtCounter { hold, cart },
     };
     admin.add_house_box_office(caller).await?;
     let place = async {
         for &id in &ids {
-            let placed = admin
-                .command_as(seller(caller), id, key, command.clone().into())
-                .await;
+            let placed = admin.command_as(seller(caller), id, key, command.clone().into()).await;
             if let Err(Refusal::Problem(problem)) = placed {
                 let plan = seat_names(admin, id).await?;
                 return Err(with_seat_name(problem, &plan).with("event_id", id).into());
@@ -108,51 +98,26 @@ pub async fn hold(
     cart
 }
 
-fn read_cart(
-    caller: &Operator,
-    event_id: u64,
-    key: IdempotencyKey,
-    cart: CounterHold,
-) -> Result<CounterCart, Problem> {
+fn read_cart(caller: &Operator, event_id: u64, key: IdempotencyKey, cart: CounterHold) -> Result<CounterCart, Problem> {
     let ((partner, channel), mut record) = (seller(caller), Vec::new());
     let (takes_house_seats, is_complimentary) = (cart.house_seats, cart.complimentary);
     let is_change = cart.replaces.is_some();
     let mut request = cart.into_request(event_id, key)?;
     request.member = MEMBER.into();
-    request
-        .to_record(CallerIdentity { partner, channel }, &mut record)
-        .map_err(|errors| {
-            let errors = errors
-                .iter()
-                .map(|it| format!("cart.{}: {}", it.field, it.description));
-            Problem::bad_request(Vec::from_iter(errors).join("; "))
-        })?;
-    let cart = CounterCart {
-        takes_house_seats,
-        is_complimentary,
-        is_in_house: true,
-        ..decode_cart(&record)?
-    };
-    if is_change
-        || cart
-            .lines
-            .iter()
-            .any(|it| matches!(it, HoldLine::BestAvailable { .. }))
-    {
-        return Err(Problem::bad_request(
-            "cart: must name seats or standing areas, and cannot replace a hold",
-        ));
+    request.to_record(CallerIdentity { partner, channel }, &mut record).map_err(|errors| {
+        let errors = errors.iter().map(|it| format!("cart.{}: {}", it.field, it.description));
+        Problem::bad_request(Vec::from_iter(errors).join("; "))
+    })?;
+    let cart = CounterCart { takes_house_seats, is_complimentary, is_in_house: true, ..decode_cart(&record)? };
+    if is_change || cart.lines.iter().any(|it| matches!(it, HoldLine::BestAvailable { .. })) {
+        return Err(Problem::bad_request("cart: must name seats or standing areas, and cannot replace a hold"));
     }
     Ok(cart)
 }
 
 /// Adds up the holds, after checking that they have the same places.
 async fn read_holds(admin: &Admin, ids: &[u64], hold: HoldId) -> Answer<SeasonCart> {
-    let mut cart = SeasonCart {
-        hold_id: id_text(hold.0),
-        event_ids: ids.to_vec(),
-        ..SeasonCart::default()
-    };
+    let mut cart = SeasonCart { hold_id: id_text(hold.0), event_ids: ids.to_vec(), ..SeasonCart::default() };
     for &id in ids {
         let part = admin.event_query(id, GetPart { id: hold.0 }).await?;
         let plan = seat_names(admin, id).await?;
@@ -165,9 +130,7 @@ async fn read_holds(admin: &Admin, ids: &[u64], hold: HoldId) -> Answer<SeasonCa
             let name = admin.event_entry(id)?.name.clone();
             return Err(conflict(message!("season.plan", name)));
         } else if part.currency != cart.currency {
-            return Err(Problem::rejected(Rejection::AnotherCurrency)
-                .with("event_id", id)
-                .into());
+            return Err(Problem::rejected(Rejection::AnotherCurrency).with("event_id", id).into());
         }
         cart.total += part.total;
     }
@@ -184,14 +147,10 @@ pub async fn release(
 ) -> Answer<ReleasedSeason> {
     let (own, mut released) = (admin.event_entry(event_id)?, Vec::new());
     for id in event_ids(admin, event_id, &own.details.season)? {
-        let result = admin
-            .command_as(seller(caller), id, key, Command::ReleaseHold { hold })
-            .await;
+        let result = admin.command_as(seller(caller), id, key, Command::ReleaseHold { hold }).await;
         released.extend(result.is_ok().then_some(id));
     }
-    Ok(ReleasedSeason {
-        event_ids: released,
-    })
+    Ok(ReleasedSeason { event_ids: released })
 }
 
 /// Turns the holds into a season ticket, and returns its tickets for printing.
@@ -212,13 +171,8 @@ pub async fn sell(
     while Instant::now() < deadline {
         let season = read().await.map_err(retry_with_same_key(key))?;
         if let Some(season) = season.filter(|it| it.is_idle()) {
-            if let Some(refusal) = season
-                .refusal
-                .filter(|_| season.standing == SeasonStatus::Unsold)
-            {
-                return Err(Problem::rejected(refusal.why)
-                    .with("event_id", refusal.event.0)
-                    .into());
+            if let Some(refusal) = season.refusal.filter(|_| season.standing == SeasonStatus::Unsold) {
+                return Err(Problem::rejected(refusal.why).with("event_id", refusal.event.0).into());
             }
             let printed = admin.print_order(event_id, key, order).await;
             return Ok(printed.map_err(retry_unless_gone(key))?);
@@ -236,28 +190,17 @@ async fn begin(
     request: CounterOrder,
 ) -> Answer<()> {
     if request.voucher.is_some() || !request.answers.is_empty() {
-        return Err(Problem::bad_request(
-            "a season ticket takes no voucher or answers at the counter. Leave them out",
-        )
-        .into());
+        return Err(
+            Problem::bad_request("a season ticket takes no voucher or answers at the counter. Leave them out").into()
+        );
     }
     let method = PaymentMethod::of_reference(&request.payment_reference).into();
     let (expected, tendered) = (request.total, request.tendered);
     let (hold, payment, contact) = request.into_domain()?;
-    let (ids, partner, order) = (
-        events(admin, event_id).await?,
-        seller(caller).0,
-        OrderId(key.0),
-    );
-    check_amounts(
-        read_holds(admin, &ids, hold).await?.total,
-        expected,
-        tendered,
-    )?;
+    let (ids, partner, order) = (events(admin, event_id).await?, seller(caller).0, OrderId(key.0));
+    check_amounts(read_holds(admin, &ids, hold).await?.total, expected, tendered)?;
     let replica = admin.leading_replica(event_id)?;
-    admin
-        .read(&replica, move |sale, _| check_printable(sale, partner))
-        .await??;
+    admin.read(&replica, move |sale, _| check_printable(sale, partner)).await??;
     // The season code is derived from the ticket secret.
     admin.venue(&replica, key).await?;
     if contact != Person::default() {
@@ -269,9 +212,7 @@ async fn begin(
                 holders: Vec::new(),
                 group: 0,
             };
-            admin
-                .command_as(seller(caller), id, step(key, 4), describe.into())
-                .await?;
+            admin.command_as(seller(caller), id, step(key, 4), describe.into()).await?;
         }
     }
     let sell = Service::SellSeasonAtCounter {
@@ -281,8 +222,6 @@ async fn begin(
         payment,
         tender: till::current_tender(admin, caller, event_id, method).await,
     };
-    admin
-        .command_as(seller(caller), event_id, key, sell.into())
-        .await?;
+    admin.command_as(seller(caller), event_id, key, sell.into()).await?;
     Ok(())
 }

@@ -65,20 +65,14 @@ struct Holder {
 }
 
 pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer<RenewalReport> {
-    let (season, previous) = (
-        admin.event_entry(event_id)?.details.season.clone(),
-        request.previous_season,
-    );
-    let (new_ids, overviews): (Vec<_>, Vec<_>) =
-        events_to_sell(admin, event_id).await?.into_iter().unzip();
+    let (season, previous) = (admin.event_entry(event_id)?.details.season.clone(), request.previous_season);
+    let (new_ids, overviews): (Vec<_>, Vec<_>) = events_to_sell(admin, event_id).await?.into_iter().unzip();
     let until_ms = (admin.zone(event_id).parse_time(request.until.trim()))
         .and_then(|ms| u64::try_from(ms).ok())
         .ok_or_else(|| Problem::bad_request("until: must be a time such as 2027-06-30T23:59"))?;
     let (old_ids, now_ms) = (event_ids(admin, event_id, &previous)?, admin.now_ms());
     let periods = || overviews.iter().map(|it| &it.renewal);
-    let secret = periods()
-        .find(|it| it.previous == previous && it.until_ms > 0)
-        .map(|it| it.secret);
+    let secret = periods().find(|it| it.previous == previous && it.until_ms > 0).map(|it| it.secret);
     if let Some(open) = periods().find(|it| it.previous != previous && now_ms < it.until_ms) {
         return Err(conflict(message!("season.renewing", open.previous)));
     } else if secret.is_none() && (old_ids.is_empty() || previous == season) {
@@ -98,23 +92,14 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
     } else if secret.is_none() && holders.is_empty() {
         return Err(conflict(message!("season.no_holders", previous)));
     }
-    let secret = secret.unwrap_or(u128::from_le_bytes(
-        onsale_auth::secret::random().map_err(internal)?,
-    ));
-    let period = Period {
-        previous,
-        until_ms,
-        secret,
-    };
+    let secret = secret.unwrap_or(u128::from_le_bytes(onsale_auth::secret::random().map_err(internal)?));
+    let period = Period { previous, until_ms, secret };
     for &id in &new_ids {
         // Withdrawals come last, so that a seat with a new holder is never released.
         let mut all = Vec::from_iter(holders.iter().map(|it| it.offer.clone()));
         all.extend_from_slice(&withdrawn);
         for offers in batches(all.into_iter()) {
-            let command = Service::OfferRenewals {
-                period: period.clone(),
-                offers,
-            };
+            let command = Service::OfferRenewals { period: period.clone(), offers };
             admin.run_for_actor(id, IdempotencyKey(0), command).await?;
         }
     }
@@ -123,23 +108,11 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
         season,
         event: SaleId(new_ids[new_ids.len() - 1]),
         events: new_ids.iter().copied().map(SaleId).collect(),
-        shop_url: admin
-            .shop_links
-            .get()
-            .map(|it| it.url.clone())
-            .unwrap_or_default(),
+        shop_url: admin.shop_links.get().map(|it| it.url.clone()).unwrap_or_default(),
     });
     for id in old_ids {
-        for orders in batches(
-            holders
-                .iter()
-                .filter(|it| it.event_id == id)
-                .map(|it| it.offer.order),
-        ) {
-            let command = Service::InviteRenewals {
-                invitation: Arc::clone(&invitation),
-                orders,
-            };
+        for orders in batches(holders.iter().filter(|it| it.event_id == id).map(|it| it.offer.order)) {
+            let command = Service::InviteRenewals { invitation: Arc::clone(&invitation), orders };
             admin.run_for_actor(id, IdempotencyKey(0), command).await?;
         }
     }
@@ -157,21 +130,13 @@ fn batches<T>(items: impl Iterator<Item = T>) -> Vec<Vec<T>> {
 
 /// Gives each old order its places in the event where most of them match the new plan. So a date that was returned, or
 /// played in another hall, costs nobody a seat. Also returns an empty offer for each order that has no tickets left.
-async fn find_holders(
-    admin: &Admin,
-    old_ids: &[u64],
-    new_id: u64,
-) -> Answer<(Vec<Holder>, Vec<Offer>)> {
-    let (new_plan, mut holders) = (
-        Arc::new(full_plan(admin, new_id).await?),
-        BTreeMap::<OrderId, Holder>::new(),
-    );
+async fn find_holders(admin: &Admin, old_ids: &[u64], new_id: u64) -> Answer<(Vec<Holder>, Vec<Offer>)> {
+    let (new_plan, mut holders) = (Arc::new(full_plan(admin, new_id).await?), BTreeMap::<OrderId, Holder>::new());
     let mut owners = BTreeMap::<SeatRef, OrderId>::new();
     let mut returned = BTreeMap::<OrderId, Offer>::new();
     for &event_id in old_ids.iter().rev() {
         let (old_plan, new) = (full_plan(admin, event_id).await?, Arc::clone(&new_plan));
-        let (matches, old_plan) =
-            blocking(move || (seats::matching(&old_plan, &new), old_plan)).await?;
+        let (matches, old_plan) = blocking(move || (seats::matching(&old_plan, &new), old_plan)).await?;
         let mut next = Some(0);
         while let Some(from) = next {
             let (page, after) = admin.event_query(event_id, ListHolders { from }).await?;
@@ -181,8 +146,7 @@ async fn find_holders(
                     returned.insert(found.offer.order, found.offer);
                     continue;
                 }
-                let (order, mut places, mut unavailable) =
-                    (found.offer.order, Vec::new(), Vec::new());
+                let (order, mut places, mut unavailable) = (found.offer.order, Vec::new(), Vec::new());
                 for (old, ticket_type) in found.offer.places {
                     let Some(&new) = matches.get(&old) else {
                         unavailable.push(place_name(&old_plan, old));
@@ -194,27 +158,18 @@ async fn find_holders(
                         places.push((new, ticket_type));
                     }
                 }
-                let holder = Holder {
-                    event_id,
-                    has_email: found.has_email,
-                    offer: Offer { order, places },
-                    unavailable,
-                };
+                let holder =
+                    Holder { event_id, has_email: found.has_email, offer: Offer { order, places }, unavailable };
                 match holders.get_mut(&order) {
                     Some(known) if known.offer.places.len() >= holder.offer.places.len() => {}
-                    Some(known) => {
-                        (known.offer, known.unavailable) = (holder.offer, holder.unavailable)
-                    }
+                    Some(known) => (known.offer, known.unavailable) = (holder.offer, holder.unavailable),
                     None => drop(holders.insert(order, holder)),
                 }
             }
         }
     }
     returned.retain(|order, _| !holders.contains_key(order));
-    Ok((
-        holders.into_values().collect(),
-        returned.into_values().collect(),
-    ))
+    Ok((holders.into_values().collect(), returned.into_values().collect()))
 }
 
 async fn drop_unavailable(admin: &Admin, new_ids: &[u64], holders: &mut [Holder]) -> Answer<()> {
@@ -227,13 +182,8 @@ async fn drop_unavailable(admin: &Admin, new_ids: &[u64], holders: &mut [Holder]
         }
     }
     for holder in holders {
-        let lost = holder
-            .offer
-            .places
-            .extract_if(.., |(place, _)| unavailable.contains(place));
-        holder
-            .unavailable
-            .extend(lost.map(|(place, _)| place_name(&plan, place)));
+        let lost = holder.offer.places.extract_if(.., |(place, _)| unavailable.contains(place));
+        holder.unavailable.extend(lost.map(|(place, _)| place_name(&plan, place)));
     }
     Ok(())
 }
@@ -241,9 +191,7 @@ async fn drop_unavailable(admin: &Admin, new_ids: &[u64], holders: &mut [Holder]
 /// Returns a plan with its GUIDs, which the cache of seat names drops.
 async fn full_plan(admin: &Admin, event_id: u64) -> Answer<SeatMap> {
     let layout = layout(admin, event_id).await?;
-    let (_, map) = blocking(move || onsale_plan::layout_from_bytes(&layout))
-        .await?
-        .map_err(internal)?;
+    let (_, map) = blocking(move || onsale_plan::layout_from_bytes(&layout)).await?.map_err(internal)?;
     Ok(map)
 }
 

@@ -30,10 +30,7 @@ pub(super) fn require_recent(session: &AccessClaims, now_ms: u64) -> Result<(), 
     if now_ms.saturating_sub(session.authenticated_ms) < CONFIRMATION_MS {
         return Ok(());
     }
-    Err(Problem::new(
-        Reason::ConfirmationRequired,
-        message!("team.confirm"),
-    ))
+    Err(Problem::new(Reason::ConfirmationRequired, message!("team.confirm")))
 }
 
 fn check(credential: &str, keys: &[PassKey], now_ms: u64) -> Result<(), Problem> {
@@ -51,9 +48,7 @@ impl Admin {
     /// outside a request's task, are never refused.
     pub(crate) fn require_confirmation(&self) -> Result<(), Problem> {
         let router = self.router();
-        CREDENTIAL
-            .try_with(|it| check(it.trim(), &router.pass_keys(), router.latest_ms()))
-            .unwrap_or(Ok(()))
+        CREDENTIAL.try_with(|it| check(it.trim(), &router.pass_keys(), router.latest_ms())).unwrap_or(Ok(()))
     }
 
     /// Checks a session's password, and returns a confirmed session that ends at the same time.
@@ -80,18 +75,9 @@ impl Admin {
     }
 
     /// Signs a session again, without extending it.
-    pub(super) async fn continue_session(
-        &self,
-        user: &ApiKey,
-        session: &AccessClaims,
-    ) -> Result<Token, Problem> {
+    pub(super) async fn continue_session(&self, user: &ApiKey, session: &AccessClaims) -> Result<Token, Problem> {
         let left_ms = session.ends_ms.saturating_sub(self.router().latest_ms());
-        self.user_token(
-            user,
-            Duration::from_millis(left_ms),
-            Some(session.authenticated_ms),
-        )
-        .await
+        self.user_token(user, Duration::from_millis(left_ms), Some(session.authenticated_ms)).await
     }
 }
 
@@ -102,11 +88,7 @@ mod tests {
     #[test]
     fn only_a_console_session_is_asked_after_ten_minutes() {
         let (keys, hour) = ([PassKey::new([1; 32], 0)], Duration::from_secs(3600));
-        let sign = |at_ms| {
-            access_token::sign(&keys, "user", b"", hour, 0, at_ms)
-                .unwrap()
-                .0
-        };
+        let sign = |at_ms| access_token::sign(&keys, "user", b"", hour, 0, at_ms).unwrap().0;
         let refusal = |token: &str, now_ms| check(token, &keys, now_ms).err().map(|it| it.reason);
         assert_eq!(refusal(&sign(Some(0)), 599_999), None);
         // A provider's clock that is ahead does not lengthen the time.

@@ -41,10 +41,7 @@ impl Admin {
     }
 
     pub(crate) fn link_source(&self, caller: &Operator) -> Result<String, Problem> {
-        Ok(self
-            .creator(caller)?
-            .map(|key| key.key_id)
-            .unwrap_or_default())
+        Ok(self.creator(caller)?.map(|key| key.key_id).unwrap_or_default())
     }
 
     /// Tries a member's removal or change on a copy of the map, and lists what else it would end.
@@ -104,11 +101,7 @@ impl Admin {
             {
                 // This voids the link's signature, and the invitation then expires with the member's access.
                 let mut after = before.clone();
-                after
-                    .access
-                    .get_or_insert_default()
-                    .link_source
-                    .clone_from(&former);
+                after.access.get_or_insert_default().link_source.clone_from(&former);
                 self.replace_key(before, &after).await?;
             }
         }
@@ -117,11 +110,8 @@ impl Admin {
             if is_taken(before) {
                 let mut after = before.clone();
                 // A login becomes independent, because it may be the caller or the caller's source.
-                after.access.get_or_insert_default().source = if member(before).is_some() {
-                    String::new()
-                } else {
-                    source.clone()
-                };
+                after.access.get_or_insert_default().source =
+                    if member(before).is_some() { String::new() } else { source.clone() };
                 self.replace_key(before, &after).await?;
             }
         }
@@ -132,17 +122,13 @@ impl Admin {
 /// With each change of a key, the map follows sources by one level. Takes that step, and returns a key that it affects.
 fn end_next_level(map: &mut Map) -> Option<ApiKey> {
     let keys = map.keys.clone();
-    let derived = keys
-        .values()
-        .find(|key| key.access.as_ref().is_some_and(|it| !it.source.is_empty()))?;
+    let derived = keys.values().find(|key| key.access.as_ref().is_some_and(|it| !it.source.is_empty()))?;
     let unchanged = Change::ReplaceKey(ReplaceKey {
         before: Some(derived.to_proto().into()),
         after: Some(derived.to_proto().into()),
     });
     map.apply(&unchanged).ok()?;
-    keys.values()
-        .find(|key| map.keys.get(&key.key_id) != Some(*key))
-        .cloned()
+    keys.values().find(|key| map.keys.get(&key.key_id) != Some(*key)).cloned()
 }
 
 fn planned(member: &ApiKey, plan: DerivedAccessQuery) -> Result<Change, Problem> {
@@ -156,8 +142,5 @@ fn planned(member: &ApiKey, plan: DerivedAccessQuery) -> Result<Change, Problem>
     team::roles(&roles, &access.organiser)?.write(access);
     let until_ms = plan.until.map(|it| requests::parse_unix_ms("until", &it));
     access.until_ms = until_ms.transpose()?.unwrap_or(0);
-    Ok(Change::ReplaceKey(ReplaceKey {
-        before: Some(member.to_proto().into()),
-        after: Some(after.into()),
-    }))
+    Ok(Change::ReplaceKey(ReplaceKey { before: Some(member.to_proto().into()), after: Some(after.into()) }))
 }

@@ -75,11 +75,7 @@ impl KeyHistory {
     fn add(&mut self, key_id: &str, created: Option<(usize, u64)>) -> usize {
         let index = self.entries.len();
         self.latest.insert(key_id.into(), index);
-        self.entries.push(Entry {
-            key_id: key_id.into(),
-            is_revoked: false,
-            created,
-        });
+        self.entries.push(Entry { key_id: key_id.into(), is_revoked: false, created });
         index
     }
 }

@@ -23,15 +23,11 @@ pub(crate) fn no_signing_key() -> Problem {
 /// Returns the error for a password that was not checked or hashed because of a rate limit.
 pub(crate) fn throttled(error: Throttled) -> Problem {
     match error {
-        Throttled::Busy => Problem::new(
-            Reason::Busy,
-            "too many people are signing in at once. Try again shortly",
-        )
-        .retry_after_ms(1000),
-        Throttled::TooOften(limit) => {
-            Problem::new(Reason::Busy, onsale_units::message!("team.often"))
-                .retry_after_ms(limit.retry_after.as_millis() as u32)
+        Throttled::Busy => {
+            Problem::new(Reason::Busy, "too many people are signing in at once. Try again shortly").retry_after_ms(1000)
         }
+        Throttled::TooOften(limit) => Problem::new(Reason::Busy, onsale_units::message!("team.often"))
+            .retry_after_ms(limit.retry_after.as_millis() as u32),
     }
 }
 
@@ -62,16 +58,11 @@ impl Admin {
         self.ensure_signing_key().await?;
         let (keys, now_ms) = (self.router().pass_keys(), self.router().latest_ms());
         let (id, fingerprint) = (&user.key_id, user.fingerprint());
-        access_token::sign(&keys, id, &fingerprint, lifetime, now_ms, authenticated_ms)
-            .ok_or_else(no_signing_key)
+        access_token::sign(&keys, id, &fingerprint, lifetime, now_ms, authenticated_ms).ok_or_else(no_signing_key)
     }
 
     /// Returns the user as stored before the check.
-    pub(crate) async fn check_password(
-        &self,
-        name: &str,
-        password: String,
-    ) -> Result<ApiKey, Problem> {
+    pub(crate) async fn check_password(&self, name: &str, password: String) -> Result<ApiKey, Problem> {
         // The same answer for a wrong name and a wrong password reveals no usernames.
         let mut refusal = Problem::new(Reason::Unauthenticated, "incorrect username or password");
         let map = self.map();
@@ -88,20 +79,9 @@ impl Admin {
     }
 
     /// Issues a token for an API key. `secret` is either the whole key or its secret part.
-    pub async fn exchange(
-        &self,
-        key_id: &str,
-        secret: &str,
-        lifetime: Duration,
-    ) -> Result<Token, Problem> {
-        let text = if secret.starts_with("onsale_") {
-            secret.to_owned()
-        } else {
-            format!("onsale_{key_id}_{secret}")
-        };
-        let identity = self
-            .authenticator()
-            .identify(Some(&format!("Bearer {text}")));
+    pub async fn exchange(&self, key_id: &str, secret: &str, lifetime: Duration) -> Result<Token, Problem> {
+        let text = if secret.starts_with("onsale_") { secret.to_owned() } else { format!("onsale_{key_id}_{secret}") };
+        let identity = self.authenticator().identify(Some(&format!("Bearer {text}")));
         let identity = identity.map_err(auth_problem)?;
         if *identity.key_id != *key_id {
             return Err(auth_problem(Refused::Invalid));
@@ -109,14 +89,8 @@ impl Admin {
         self.issue_token(key_id, lifetime).await
     }
 
-    pub(crate) async fn issue_token(
-        &self,
-        key_id: &str,
-        lifetime: Duration,
-    ) -> Result<Token, Problem> {
+    pub(crate) async fn issue_token(&self, key_id: &str, lifetime: Duration) -> Result<Token, Problem> {
         self.ensure_signing_key().await?;
-        self.authenticator()
-            .issue_token(key_id, lifetime)
-            .ok_or_else(no_signing_key)
+        self.authenticator().issue_token(key_id, lifetime).ok_or_else(no_signing_key)
     }
 }

@@ -38,9 +38,7 @@ const LANGUAGE_CHARS_MAX: usize = 35;
 
 /// Returns a member's settings, or `None` for an API key.
 pub(crate) fn member(key: &ApiKey) -> Option<&Access> {
-    key.access
-        .as_ref()
-        .filter(|access| !access.password_hash.is_empty() && roles_of(key) != Role::Partner)
+    key.access.as_ref().filter(|access| !access.password_hash.is_empty() && roles_of(key) != Role::Partner)
 }
 
 /// Returns whether a member was invited to sell for an agent.
@@ -49,24 +47,18 @@ pub(super) fn is_agent(key: &ApiKey) -> bool {
 }
 
 /// Finds a member within the caller's scope.
-pub(super) fn find_member<'a>(
-    map: &'a Map,
-    caller: &Operator,
-    key_id: &str,
-) -> Result<&'a ApiKey, Problem> {
+pub(super) fn find_member<'a>(map: &'a Map, caller: &Operator, key_id: &str) -> Result<&'a ApiKey, Problem> {
     let key = match &caller.organiser {
         Some(own) => usernames::find(map, key_id, own),
         None => map.keys.get(key_id),
     };
-    key.filter(|key| member(key).is_some())
-        .ok_or_else(|| Problem::new(Reason::UnknownKey, message!("team.unknown")))
+    key.filter(|key| member(key).is_some()).ok_or_else(|| Problem::new(Reason::UnknownKey, message!("team.unknown")))
 }
 
 /// Returns the organiser whose mail server and identity provider serve a member. Both give access to the account, so
 /// a member whom an organiser could not have invited uses those of the platform.
 pub(crate) fn serving_organiser(key: &ApiKey) -> &str {
-    if (key.partner == 0 || is_agent(key)) && Roles::from(Role::Organiser).may_manage(roles_of(key))
-    {
+    if (key.partner == 0 || is_agent(key)) && Roles::from(Role::Organiser).may_manage(roles_of(key)) {
         organiser_of(key)
     } else {
         ""
@@ -76,9 +68,7 @@ pub(crate) fn serving_organiser(key: &ApiKey) -> &str {
 /// Returns the names of all organisers.
 pub(crate) fn organisers(map: &Map) -> BTreeSet<&str> {
     let from_events = map.sales.values().map(|sale| sale.organiser.as_str());
-    let names = from_events
-        .chain(map.keys.values().map(organiser_of))
-        .chain(map.profiles.keys().map(String::as_str));
+    let names = from_events.chain(map.keys.values().map(organiser_of)).chain(map.profiles.keys().map(String::as_str));
     names.filter(|name| !name.is_empty()).collect()
 }
 
@@ -87,29 +77,22 @@ pub(crate) fn salt() -> Result<[u8; 16], Problem> {
 }
 
 pub(crate) fn console_url(input: &str) -> Result<&str, Problem> {
-    team::console_url(input)
-        .map_err(|reason| Problem::bad_request(format!("console_url: {reason}")))
+    team::console_url(input).map_err(|reason| Problem::bad_request(format!("console_url: {reason}")))
 }
 
 impl Admin {
     pub fn list_team(&self, caller: &Operator) -> Team {
         let map = self.map();
-        let members = map.keys.values().filter(|key| {
-            member(key).is_some() && !is_agent(key) && caller.can_access(organiser_of(key))
-        });
-        let roles = Role::ALL
-            .into_iter()
-            .filter(|role| *role != Role::Partner && caller.role.may_manage((*role).into()));
+        let members = map
+            .keys
+            .values()
+            .filter(|key| member(key).is_some() && !is_agent(key) && caller.can_access(organiser_of(key)));
+        let roles =
+            Role::ALL.into_iter().filter(|role| *role != Role::Partner && caller.role.may_manage((*role).into()));
         Team {
-            members: members
-                .map(|key| self.member_view(key, Some(caller)))
-                .collect(),
+            members: members.map(|key| self.member_view(key, Some(caller))).collect(),
             grantable_roles: roles.map(Role::name).collect(),
-            organisers: organisers(&map)
-                .into_iter()
-                .filter(|name| caller.can_access(name))
-                .map(String::from)
-                .collect(),
+            organisers: organisers(&map).into_iter().filter(|name| caller.can_access(name)).map(String::from).collect(),
         }
     }
 
@@ -121,10 +104,7 @@ impl Admin {
         request: InviteMember,
     ) -> Answer<MemberLink> {
         let as_agent = false;
-        Ok(self
-            .invite_as(caller, request_key, request, as_agent)
-            .await?
-            .1)
+        Ok(self.invite_as(caller, request_key, request, as_agent).await?.1)
     }
 
     /// Also returns the member's partner. With `as_agent`, that is the agent with the request's name.
@@ -149,11 +129,7 @@ impl Admin {
             all_orders: as_agent.then_some(false),
             ..Access::default()
         };
-        let settings = EditMember {
-            name: request.name,
-            roles: request.roles,
-            until: request.until,
-        };
+        let settings = EditMember { name: request.name, roles: request.roles, until: request.until };
         self.grant(caller, &settings, &mut access)?;
         self.ensure_signing_key().await?;
         let key_id = if let Some(earlier) = self.key_added_with(caller, request_key).await? {
@@ -167,19 +143,9 @@ impl Admin {
                 let reason = "a team has at most 1,000 members. Remove some first";
                 return Err(Problem::bad_request(reason).into());
             }
-            let partner_id = if as_agent {
-                Box::pin(self.agent_named(&organiser, &access.holder)).await?
-            } else {
-                0
-            };
-            let put = PutKey {
-                partner_id,
-                key_id: key_id.clone(),
-                access: Some(access),
-                ..PutKey::default()
-            };
-            self.change_for_organiser(&organiser, Change::PutKey(put))
-                .await?;
+            let partner_id = if as_agent { Box::pin(self.agent_named(&organiser, &access.holder)).await? } else { 0 };
+            let put = PutKey { partner_id, key_id: key_id.clone(), access: Some(access), ..PutKey::default() };
+            self.change_for_organiser(&organiser, Change::PutKey(put)).await?;
             key_id
         };
         let key = self.editable_member(caller, &key_id)?;
@@ -196,15 +162,11 @@ impl Admin {
         Ok((key.partner, link.await?))
     }
 
-    pub async fn edit_member(
-        &self,
-        caller: &Operator,
-        key_id: &str,
-        request: EditMember,
-    ) -> Answer<TeamMember> {
+    pub async fn edit_member(&self, caller: &Operator, key_id: &str, request: EditMember) -> Answer<TeamMember> {
         let before = self.editable_member(caller, key_id)?;
         if is_agent(&before) {
-            let reason = "this person sells for an agent, and cannot have roles. Remove them, and invite them to the team";
+            let reason =
+                "this person sells for an agent, and cannot have roles. Remove them, and invite them to the team";
             return Err(Problem::bad_request(reason).into());
         }
         let mut after = before.clone();
@@ -212,9 +174,7 @@ impl Admin {
         let until_ms = access.until_ms;
         let roles = self.grant(caller, &request, access)?;
         // Members cannot demote themselves, or change when their own access ends.
-        if before.key_id == caller.key_id
-            && (!roles.may_manage(caller.role) || access.until_ms != until_ms)
-        {
+        if before.key_id == caller.key_id && (!roles.may_manage(caller.role) || access.until_ms != until_ms) {
             let reason = message!("team.self");
             return Err(Problem::new(Reason::Forbidden, reason).into());
         }
@@ -240,22 +200,14 @@ impl Admin {
     }
 
     /// Sends another invitation, or a reset link to a member who has joined. Earlier links stop working.
-    pub async fn renew_link(
-        &self,
-        caller: &Operator,
-        key_id: &str,
-        request: RenewLink,
-    ) -> Answer<MemberLink> {
+    pub async fn renew_link(&self, caller: &Operator, key_id: &str, request: RenewLink) -> Answer<MemberLink> {
         let before = self.editable_member(caller, key_id)?;
         if self.member_view(&before, None).status == "expired" {
             let reason = "this member's access has ended. Extend it first";
             return Err(Problem::bad_request(reason).into());
         }
         self.require_confirmation()?;
-        let mut after = ApiKey {
-            salt: salt()?.into(),
-            ..before.clone()
-        };
+        let mut after = ApiKey { salt: salt()?.into(), ..before.clone() };
         let access = after.access.get_or_insert_default();
         access.link_source = self.link_source(caller)?;
         if !request.console_url.is_empty() {
@@ -271,12 +223,7 @@ impl Admin {
     }
 
     /// Checks that the caller may give these settings, and writes them to `access`.
-    fn grant(
-        &self,
-        caller: &Operator,
-        settings: &EditMember,
-        access: &mut Access,
-    ) -> Result<Roles, Problem> {
+    fn grant(&self, caller: &Operator, settings: &EditMember, access: &mut Access) -> Result<Roles, Problem> {
         let roles = team::roles(&settings.roles, &access.organiser)?;
         if !caller.role.may_manage(roles) {
             let reason = "only an operator can give the roles operator, auditor and sre";
@@ -287,14 +234,11 @@ impl Admin {
             return Err(Problem::bad_request("name: must have at most 255 bytes"));
         }
         let until = settings.until.as_deref();
-        let until_ms = until
-            .map(|it| requests::parse_unix_ms("until", it))
-            .transpose()?;
+        let until_ms = until.map(|it| requests::parse_unix_ms("until", it)).transpose()?;
         // A new end must be in the future, but an unchanged one may have passed, so that an expired member can still be
         // edited. 0 would be stored as "never".
-        if until_ms.is_some_and(|until_ms| {
-            until_ms == 0 || (until_ms != access.until_ms && until_ms <= self.now_ms())
-        }) {
+        if until_ms.is_some_and(|until_ms| until_ms == 0 || (until_ms != access.until_ms && until_ms <= self.now_ms()))
+        {
             return Err(Problem::bad_request(message!("team.past")));
         }
         access.until_ms = until_ms.unwrap_or(0);
@@ -309,23 +253,17 @@ impl Admin {
     fn may_edit(&self, caller: &Operator, key: &ApiKey) -> bool {
         caller.role.may_manage(roles_of(key))
             && (key.partner == 0 || is_agent(key) || caller.role.may_appoint(Role::BoxOffice))
-            && member(key)
-                .is_some_and(|access| self.must_not_outlive(caller, access.until_ms).is_ok())
+            && member(key).is_some_and(|access| self.must_not_outlive(caller, access.until_ms).is_ok())
     }
 
     /// Temporary staff must not lock out members whose access lasts longer.
     pub(crate) fn may_remove(&self, caller: &Operator, key: &ApiKey) -> bool {
         caller.role.may_manage(roles_of(key))
             && (caller.organiser.is_none()
-                || member(key)
-                    .is_none_or(|access| self.must_not_outlive(caller, access.until_ms).is_ok()))
+                || member(key).is_none_or(|access| self.must_not_outlive(caller, access.until_ms).is_ok()))
     }
 
-    pub(super) fn editable_member(
-        &self,
-        caller: &Operator,
-        key_id: &str,
-    ) -> Result<ApiKey, Problem> {
+    pub(super) fn editable_member(&self, caller: &Operator, key_id: &str) -> Result<ApiKey, Problem> {
         let map = self.map();
         let key = find_member(&map, caller, key_id)?;
         if !self.may_edit(caller, key) {
@@ -337,10 +275,7 @@ impl Admin {
 
     /// Stores a changed member, unless somebody else has changed it first.
     pub(crate) async fn replace_key(&self, before: &ApiKey, after: &ApiKey) -> Answer<()> {
-        let replace = ReplaceKey {
-            before: Some(before.to_proto().into()),
-            after: Some(after.to_proto().into()),
-        };
+        let replace = ReplaceKey { before: Some(before.to_proto().into()), after: Some(after.to_proto().into()) };
         let result = self.change_for_organiser(organiser_of(before), Change::ReplaceKey(replace));
         match result.await {
             Err(Refusal::Problem(problem)) if problem.is(Reason::AlreadyExists) => {
@@ -368,17 +303,11 @@ impl Admin {
         let signing = self.router().pass_keys().pop();
         let signing = signing.ok_or_else(no_signing_key)?;
         let token = password_link::sign(&signing, key, expires_ms);
-        let link = format!(
-            "{}/#{fragment}={token}",
-            self.console_url(&access.console_url)
-        );
-        let is_throttled =
-            |caller: &Operator| self.link_emails.check(caller.tenant().into(), 1).is_err();
+        let link = format!("{}/#{fragment}={token}", self.console_url(&access.console_url));
+        let is_throttled = |caller: &Operator| self.link_emails.check(caller.tenant().into(), 1).is_err();
         let sent = match self.email_to(key, occasion) {
             None => None,
-            Some(_) if caller.is_some_and(is_throttled) => {
-                Some(Err("a team can send 200 links an hour".into()))
-            }
+            Some(_) if caller.is_some_and(is_throttled) => Some(Err("a team can send 200 links an hour".into())),
             Some(mut email) => {
                 (email.language, email.link) = (language.into(), link.clone());
                 let result = self.send_staff_email(email).await;
@@ -398,11 +327,7 @@ impl Admin {
     pub(super) fn email_to(&self, key: &ApiKey, occasion: &'static str) -> Option<StaffEmail> {
         let (access, server_owner) = (key.access.as_ref()?, serving_organiser(key));
         let to = username::without_suffix(&key.key_id);
-        let team = if access.organiser.is_empty() {
-            "Onsale"
-        } else {
-            &access.organiser
-        };
+        let team = if access.organiser.is_empty() { "Onsale" } else { &access.organiser };
         (self.sends_email(server_owner) && team::username(to).is_ok()).then(|| StaffEmail {
             organiser: server_owner.into(),
             to: to.into(),
@@ -431,9 +356,7 @@ impl Admin {
         // `past` excludes 0, which means that there is no deadline.
         let (access, past) = (key.access.clone().unwrap_or_default(), 1..=self.now_ms());
         // A key ID may end with its organiser's name. That suffix is hidden from viewers in the same team.
-        let viewer = caller.map_or(Some(organiser_of(key)), |caller| {
-            caller.organiser.as_deref()
-        });
+        let viewer = caller.map_or(Some(organiser_of(key)), |caller| caller.organiser.as_deref());
         TeamMember {
             key_id: username::strip_own_suffix(&key.key_id, viewer).into(),
             username: username::without_suffix(&key.key_id).into(),

@@ -33,9 +33,7 @@ use crate::{Admin, house_box_office, shop};
 impl Admin {
     pub fn list_partners(&self) -> PartnerList {
         let map = self.map();
-        PartnerList {
-            partners: map.partners.values().map(view).collect(),
-        }
+        PartnerList { partners: map.partners.values().map(view).collect() }
     }
 
     /// Adds a partner. This runs on the root group's leader, so that two nodes cannot assign the same ID.
@@ -52,9 +50,7 @@ impl Admin {
         }
         let _guard = self.partner_id_lock.lock().await;
         // This may be a retry whose first attempt a new leader has not applied yet, so catch up first.
-        let root = cluster
-            .group(ROOT_GROUP)
-            .ok_or_else(|| self.redirect_to_leader(ROOT_GROUP))?;
+        let root = cluster.group(ROOT_GROUP).ok_or_else(|| self.redirect_to_leader(ROOT_GROUP))?;
         let proof = root.read_barrier().await;
         proof.map_err(|failure| self.read_failed(ReadFailure::Unproved(failure)))?;
         let audit_log = cluster.audit_log();
@@ -64,18 +60,11 @@ impl Admin {
             let is_retry = added.name == name
                 && partner_id.is_none_or(|id| id == added.id)
                 && channel.map_or(added.id, u32::from) == u32::from(added.channel);
-            return if is_retry {
-                Ok(view(added))
-            } else {
-                Err(Problem::rejected(Rejection::KeyReused).into())
-            };
+            return if is_retry { Ok(view(added)) } else { Err(Problem::rejected(Rejection::KeyReused).into()) };
         }
         // Skip the reserved IDs of the shop and the venue's own box office, which are consecutive.
         let reserved = [shop::partner(), house_box_office::partner()];
-        let last = map
-            .partners
-            .values()
-            .rfind(|it| !reserved.contains(it) && map.sellers.owner(it.id).is_none());
+        let last = map.partners.values().rfind(|it| !reserved.contains(it) && map.sellers.owner(it.id).is_none());
         let mut last = last.map_or(0, |partner| partner.id);
         while map.sellers.owner(last.saturating_add(1)).is_some() {
             last += 1;
@@ -97,21 +86,17 @@ impl Admin {
         };
         let channel = match channel {
             Some(channel) => channel,
-            None => u16::try_from(id).map_err(|_| {
-                Problem::bad_request("channel: is required when the partner ID is above 65535")
-            })?,
+            None => u16::try_from(id)
+                .map_err(|_| Problem::bad_request("channel: is required when the partner ID is above 65535"))?,
         };
         let partner = Partner { id, name, channel };
         if let Some(other) = map.partners.get(&id)
             && *other != partner
         {
             let reason = format!("partner {id} already exists with the name {:?}", other.name);
-            return Err(Problem::new(Reason::AlreadyExists, reason)
-                .with("partner_id", id)
-                .into());
+            return Err(Problem::new(Reason::AlreadyExists, reason).with("partner_id", id).into());
         }
-        self.change_map(Change::PutPartner(partner.to_proto()))
-            .await?;
+        self.change_map(Change::PutPartner(partner.to_proto())).await?;
         Ok(view(&partner))
     }
 
@@ -121,9 +106,7 @@ impl Admin {
         let history = self.key_history().await?;
         let keys = map.keys.values();
         let keys = keys.filter(|key| caller.can_access(organiser_of(key)));
-        Ok(KeyList {
-            keys: keys.map(|key| key_view(key, caller, &history)).collect(),
-        })
+        Ok(KeyList { keys: keys.map(|key| key_view(key, caller, &history)).collect() })
     }
 
     async fn key_history(&self) -> Result<KeyHistory, Problem> {
@@ -140,16 +123,7 @@ impl Admin {
         request_key: IdempotencyKey,
         request: NewKeyParams,
     ) -> Answer<NewKey> {
-        let NewKeyParams {
-            partner_id,
-            role,
-            organiser,
-            from_ms,
-            until_ms,
-            holder,
-            person,
-            all_orders,
-        } = request;
+        let NewKeyParams { partner_id, role, organiser, from_ms, until_ms, holder, person, all_orders } = request;
         if !caller.role.may_appoint(role) || !caller.can_access(&organiser) {
             let own = caller.organiser.as_deref().unwrap_or("all organisers");
             let reason = format!(
@@ -160,8 +134,7 @@ impl Admin {
             return Err(Problem::new(Reason::Forbidden, reason).into());
         }
         if partner_id.is_some_and(|id| !self.map().sellers.is_known_to(&organiser, id)) {
-            let reason =
-                "organiser: this partner is an organiser's agent. Bind its key to that organiser";
+            let reason = "organiser: this partner is an organiser's agent. Bind its key to that organiser";
             return Err(Problem::bad_request(reason).into());
         }
         self.must_not_outlive(caller, until_ms)?;
@@ -174,17 +147,16 @@ impl Admin {
             && holder.is_empty()
             && source.is_empty()
             && person.is_none();
-        let access =
-            (!is_plain || !matches!(role, Role::Partner | Role::Operator)).then(|| log::Access {
-                role: role.to_stored().into(),
-                organiser: organiser.clone(),
-                from_ms,
-                until_ms,
-                holder,
-                all_orders,
-                source,
-                ..Default::default()
-            });
+        let access = (!is_plain || !matches!(role, Role::Partner | Role::Operator)).then(|| log::Access {
+            role: role.to_stored().into(),
+            organiser: organiser.clone(),
+            from_ms,
+            until_ms,
+            holder,
+            all_orders,
+            source,
+            ..Default::default()
+        });
         // Derive the key from this process's random seed and the request, so that a retry yields the same key.
         let fresh = random().map_err(internal)?;
         let seed = hmac::Key::new(hmac::HMAC_SHA512, self.key_seed.get_or_init(|| fresh));
@@ -196,9 +168,7 @@ impl Admin {
         let (put, secret) = match (person, access) {
             (Some(person), Some(access)) => {
                 let key_id = match &earlier {
-                    Some(key_id) if username::without_suffix(key_id) == person.name => {
-                        key_id.clone()
-                    }
+                    Some(key_id) if username::without_suffix(key_id) == person.name => key_id.clone(),
                     _ => usernames::new_id(&self.map(), &person.name, &organiser)?,
                 };
                 // Without a chosen password, use the secret part of the derived key.
@@ -207,16 +177,9 @@ impl Admin {
                 let salt = std::array::from_fn(|index| new_key.salt[index]);
                 let hash = self.passwords.hash(password.clone(), salt).await;
                 let hash = hash.map_err(throttled)?.map_err(internal)?;
-                let access = log::Access {
-                    password_hash: hash,
-                    ..access
-                };
-                let put = PutKey {
-                    key_id,
-                    partner_id: partner_id.unwrap_or(0),
-                    access: Some(access),
-                    ..PutKey::default()
-                };
+                let access = log::Access { password_hash: hash, ..access };
+                let put =
+                    PutKey { key_id, partner_id: partner_id.unwrap_or(0), access: Some(access), ..PutKey::default() };
                 (put, password)
             }
             (_, access) => {
@@ -240,24 +203,21 @@ impl Admin {
         // another secret, its key is replaced.
         if map.keys.get(&key_id).is_none_or(|it| it.to_proto() != put) {
             if let Some(earlier) = earlier {
-                let first = map.keys.get(&earlier).filter(|first| {
-                    without_secret(first.to_proto()) == without_secret(put.clone())
-                });
+                let first = map
+                    .keys
+                    .get(&earlier)
+                    .filter(|first| without_secret(first.to_proto()) == without_secret(put.clone()));
                 let first = first.ok_or_else(|| Problem::rejected(Rejection::KeyReused))?;
                 self.revoke(caller, &earlier, Some(first)).await?;
             }
             let put = self.parts.cluster.change_map(Change::PutKey(put));
-            map = author::with_organiser(&organiser, put)
-                .await
-                .map_err(map_change_failed)?;
+            map = author::with_organiser(&organiser, put).await.map_err(map_change_failed)?;
         }
         let history = self.key_history().await?;
         let stored = map.keys.get(&key_id);
         let view = stored.map(|key| key_view(key, caller, &history));
         Ok(NewKey {
-            view: view.ok_or_else(|| {
-                Problem::new(Reason::UnknownKey, "the new key has already been revoked")
-            })?,
+            view: view.ok_or_else(|| Problem::new(Reason::UnknownKey, "the new key has already been revoked"))?,
             key: secret,
             warnings: self.key_warnings(caller, &organiser, until_ms),
         })
@@ -270,9 +230,7 @@ impl Admin {
         request_key: IdempotencyKey,
     ) -> Answer<Option<String>> {
         // Once this empty entry is applied here, so is any earlier attempt.
-        author::scope(None, self.record_call())
-            .await
-            .map_err(map_change_failed)?;
+        author::scope(None, self.record_call()).await.map_err(map_change_failed)?;
         let (audit_log, actor) = (self.parts.cluster.audit_log(), caller.key_id.clone());
         let find = move || {
             let own = added_with(&audit_log, "put_key", request_key).filter(|(it, _)| *it == actor);
@@ -296,12 +254,7 @@ impl Admin {
     }
 
     /// Revokes a key. `with_created` adds the keys that it created, even if it is already revoked itself.
-    pub async fn remove_key(
-        &self,
-        caller: &Operator,
-        key_id: String,
-        with_created: bool,
-    ) -> Answer<()> {
+    pub async fn remove_key(&self, caller: &Operator, key_id: String, with_created: bool) -> Answer<()> {
         if key::parse(key_id.trim()).is_some() && !self.has_key(&key_id) {
             // A secret must not reach the log.
             let reason = "this is a complete API key. Specify only its ID, the eight characters after \
@@ -318,8 +271,7 @@ impl Admin {
             self.require_confirmation()?;
         }
         let result = self.revoke(caller, &key_id, key).await;
-        let is_unknown =
-            matches!(&result, Err(Refusal::Problem(problem)) if problem.is(Reason::UnknownKey));
+        let is_unknown = matches!(&result, Err(Refusal::Problem(problem)) if problem.is(Reason::UnknownKey));
         // An unknown key may have been revoked earlier, so its descendants are still looked for.
         if !with_created || result.is_err() && !is_unknown {
             return result;
@@ -364,8 +316,7 @@ impl Admin {
                 return Err(Problem::new(Reason::Forbidden, reason).into());
             }
             if !self.may_remove(caller, key) {
-                let reason =
-                    "this member has more or longer access than you can give. Ask an operator";
+                let reason = "this member has more or longer access than you can give. Ask an operator";
                 return Err(Problem::new(Reason::Forbidden, reason).into());
             }
         }
@@ -384,13 +335,10 @@ fn added_with<'a>(
     change: &'a str,
     key: IdempotencyKey,
 ) -> impl Iterator<Item = (String, &'a str)> {
-    let records = audit_log
-        .iter()
-        .filter(move |record| record.change == change && record.rejection == 0);
+    let records = audit_log.iter().filter(move |record| record.change == change && record.rejection == 0);
     records.filter_map(move |record| {
         let principal = log::Byline::decode(record.principal.clone()).ok()?;
-        (principal.call[..] == key.0.to_be_bytes())
-            .then_some((principal.actor, record.subject.as_str()))
+        (principal.call[..] == key.0.to_be_bytes()).then_some((principal.actor, record.subject.as_str()))
     })
 }
 
@@ -412,18 +360,13 @@ fn without_secret(mut put: PutKey) -> PutKey {
 }
 
 pub(crate) fn roles_of(key: &ApiKey) -> Roles {
-    let plain = if key.operator {
-        Role::Operator
-    } else {
-        Role::Partner
-    };
+    let plain = if key.operator { Role::Operator } else { Role::Partner };
     let roles = key.access.as_ref().and_then(Roles::of);
     roles.unwrap_or(plain.into())
 }
 
 fn key_view(key: &ApiKey, caller: &Operator, history: &KeyHistory) -> KeyView {
-    let shown =
-        |key_id: &str| username::strip_own_suffix(key_id, caller.organiser.as_deref()).to_owned();
+    let shown = |key_id: &str| username::strip_own_suffix(key_id, caller.organiser.as_deref()).to_owned();
     let (creator, created_ms) = history.creation(&key.key_id).unzip();
     let access = key.access.clone().unwrap_or_default();
     let role = roles_of(key);
@@ -447,9 +390,5 @@ fn key_view(key: &ApiKey, caller: &Operator, history: &KeyHistory) -> KeyView {
 }
 
 fn view(partner: &Partner) -> PartnerView {
-    PartnerView {
-        partner_id: partner.id,
-        name: partner.name.clone(),
-        channel: partner.channel,
-    }
+    PartnerView { partner_id: partner.id, name: partner.name.clone(), channel: partner.channel }
 }

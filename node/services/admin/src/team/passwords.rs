@@ -32,9 +32,7 @@ impl Admin {
 
     fn verify_link(&self, token: &str) -> Result<ApiKey, Problem> {
         let (map, keys) = (self.map(), self.router().pass_keys());
-        let key = password_link::verify(&keys, token.trim(), self.now_ms(), |key_id| {
-            map.keys.get(key_id)
-        });
+        let key = password_link::verify(&keys, token.trim(), self.now_ms(), |key_id| map.keys.get(key_id));
         let reason = message!("team.link");
         // `identify_certified` checks that the account is still valid.
         key.filter(|key| self.authenticator().identify_certified(&key.key_id).is_ok())
@@ -43,11 +41,7 @@ impl Admin {
     }
 
     /// Sets a password, which ends the member's sessions and links, and returns a new session.
-    pub async fn set_password(
-        &self,
-        request: SetPassword,
-        lifetime: Duration,
-    ) -> Result<Token, Problem> {
+    pub async fn set_password(&self, request: SetPassword, lifetime: Duration) -> Result<Token, Problem> {
         let code = request.code.as_deref();
         if !password::LEN.contains(&request.new_password.chars().count()) {
             let (min, max) = password::LEN.into_inner();
@@ -78,8 +72,7 @@ impl Admin {
         if member(&key).is_some_and(|access| access.invited_until_ms == 0) {
             self.email_member(&user, "password_changed").await;
         }
-        self.user_token(&user, lifetime, Some(self.router().latest_ms()))
-            .await
+        self.user_token(&user, lifetime, Some(self.router().latest_ms())).await
     }
 
     /// Notifies a member of a change to their credentials. The change stands even if the email fails.
@@ -100,12 +93,7 @@ impl Admin {
     }
 
     /// Stores a password hash and ends the invitation. Returns the member as stored.
-    pub(crate) async fn activate(
-        &self,
-        before: &ApiKey,
-        password_hash: String,
-        path: &str,
-    ) -> Result<ApiKey, Problem> {
+    pub(crate) async fn activate(&self, before: &ApiKey, password_hash: String, path: &str) -> Result<ApiKey, Problem> {
         let mut after = before.clone();
         let access = after.access.get_or_insert_default();
         (access.password_hash, access.invited_until_ms) = (password_hash, 0);
@@ -120,12 +108,7 @@ impl Admin {
 
     /// Changes a key for its holder, who is not signed in yet. The audit record names that key and the HTTP route
     /// `path`.
-    pub(crate) async fn replace_own_key(
-        &self,
-        before: &ApiKey,
-        after: &ApiKey,
-        path: &str,
-    ) -> Result<(), Problem> {
+    pub(crate) async fn replace_own_key(&self, before: &ApiKey, after: &ApiKey, path: &str) -> Result<(), Problem> {
         let actor = Author::new(&Byline {
             actor: before.key_id.clone(),
             role: roles_of(before).to_string(),
@@ -149,9 +132,7 @@ impl Admin {
             let may_reset = |key: &&ApiKey| match member(key) {
                 // A member who has only used single sign-on may not set a password, which would outlive their account
                 // at the identity provider.
-                Some(access) if access.invited_until_ms == 0 => {
-                    password::is_set(&access.password_hash)
-                }
+                Some(access) if access.invited_until_ms == 0 => password::is_set(&access.password_hash),
                 Some(access) => self.now_ms() < access.invited_until_ms,
                 None => false,
             };
@@ -172,15 +153,9 @@ impl Admin {
         };
         let reason = match sent.await {
             Ok(link) if link.emailed => return,
-            Ok(link) => link
-                .email_error
-                .unwrap_or_else(|| "there is no mail server or email address".into()),
+            Ok(link) => link.email_error.unwrap_or_else(|| "there is no mail server or email address".into()),
             Err(problem) => problem.detail,
         };
-        tracing::warn!(
-            user = key.key_id,
-            why = reason.as_str(),
-            "cannot email a password reset link"
-        );
+        tracing::warn!(user = key.key_id, why = reason.as_str(), "cannot email a password reset link");
     }
 }

@@ -16,12 +16,7 @@ impl Admin {
         Ok(map.profile(&organiser).cloned().unwrap_or_default().into())
     }
 
-    pub async fn put_profile(
-        &self,
-        owner: Option<String>,
-        profile: Profile,
-        caller: &Operator,
-    ) -> Answer<Profile> {
+    pub async fn put_profile(&self, owner: Option<String>, profile: Profile, caller: &Operator) -> Answer<Profile> {
         let put = profile.into_stored(organiser(owner, caller)?.unwrap_or_default())?;
         if !put.logo_id.is_empty() {
             let logo = self.find_upload(&put.logo_id, caller).ok();
@@ -30,22 +25,14 @@ impl Admin {
                 Problem::new(Reason::UnknownUpload, reason)
             })?;
             let logo = self.load_upload(logo).await?;
-            let decoded = self
-                .parse_for(&put.organiser, move || Logo::decode(&logo.content))
-                .await?;
-            decoded
-                .map_err(|error| Problem::bad_request(Message::from(error).prefixed("logo_id")))?;
+            let decoded = self.parse_for(&put.organiser, move || Logo::decode(&logo.content)).await?;
+            decoded.map_err(|error| Problem::bad_request(Message::from(error).prefixed("logo_id")))?;
         }
-        self.change_for_organiser(&put.organiser, Change::PutProfile(put.clone()))
-            .await?;
+        self.change_for_organiser(&put.organiser, Change::PutProfile(put.clone())).await?;
         Ok(put.into())
     }
 
-    pub fn read_offered_languages(
-        &self,
-        owner: Option<String>,
-        caller: &Operator,
-    ) -> Answer<OfferedLanguages> {
+    pub fn read_offered_languages(&self, owner: Option<String>, caller: &Operator) -> Answer<OfferedLanguages> {
         let organiser = organiser(owner, caller)?.unwrap_or_default();
         Ok(self.with_available_languages(self.map().offered_languages(&organiser)))
     }
@@ -58,12 +45,7 @@ impl Admin {
     ) -> Answer<OfferedLanguages> {
         let organiser = organiser(owner, caller)?.unwrap_or_default();
         let (known, mut languages) = (self.languages(), Vec::<String>::new());
-        for typed in choice
-            .offered
-            .iter()
-            .map(|tag| tag.trim())
-            .filter(|tag| !tag.is_empty())
-        {
+        for typed in choice.offered.iter().map(|tag| tag.trim()).filter(|tag| !tag.is_empty()) {
             let language = known.closest(typed).ok_or_else(|| {
                 let tags = Vec::from_iter(known.all().iter().map(|it| it.tag())).join(", ");
                 Problem::bad_request(format!(
@@ -74,12 +56,8 @@ impl Admin {
                 languages.push(language.tag().to_owned());
             }
         }
-        let offer = OfferLanguages {
-            organiser: organiser.clone(),
-            languages: languages.clone(),
-        };
-        self.change_for_organiser(&organiser, Change::OfferLanguages(offer))
-            .await?;
+        let offer = OfferLanguages { organiser: organiser.clone(), languages: languages.clone() };
+        self.change_for_organiser(&organiser, Change::OfferLanguages(offer)).await?;
         Ok(self.with_available_languages(languages))
     }
 
@@ -88,13 +66,7 @@ impl Admin {
             .languages()
             .all()
             .iter()
-            .map(|language| AvailableLanguage {
-                tag: language.tag().to_owned(),
-                name: language.name().to_owned(),
-            });
-        OfferedLanguages {
-            offered,
-            available: available.collect(),
-        }
+            .map(|language| AvailableLanguage { tag: language.tag().to_owned(), name: language.name().to_owned() });
+        OfferedLanguages { offered, available: available.collect() }
     }
 }

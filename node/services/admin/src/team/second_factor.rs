@@ -60,11 +60,7 @@ impl Admin {
     ///
     /// Right or wrong, the attempt is stored before its result is returned, and only if no other came first. All nodes
     /// together therefore accept a code once, and share one limit.
-    pub(super) async fn check_second_factor(
-        &self,
-        user: ApiKey,
-        code: Option<&str>,
-    ) -> Result<ApiKey, Problem> {
+    pub(super) async fn check_second_factor(&self, user: ApiKey, code: Option<&str>) -> Result<ApiKey, Problem> {
         let Some(mut factor) = user.second_factor().cloned() else {
             return Ok(user);
         };
@@ -80,8 +76,7 @@ impl Admin {
             let context = second_factor_context(&user.key_id);
             let master = self.shop_master().await.ok();
             let secret = master.and_then(|it| it.decrypt_secret(&context, &factor.sealed_secret));
-            let secret = secret
-                .ok_or_else(|| Problem::new(Reason::Conflict, message!("team.code.sealed")))?;
+            let secret = secret.ok_or_else(|| Problem::new(Reason::Conflict, message!("team.code.sealed")))?;
             codes::use_app_code(&mut factor, &secret, code, now_ms)
         };
         let (mut after, failures) = (user.clone(), factor.failures);
@@ -97,11 +92,7 @@ impl Admin {
         } else if failures == codes::FAILURES_MAX {
             self.email_member(&after, "second_factor_locked").await;
         }
-        if is_correct {
-            Ok(after)
-        } else {
-            Err(code_required().with_explanation(message!("team.code.wrong")))
-        }
+        if is_correct { Ok(after) } else { Err(code_required().with_explanation(message!("team.code.wrong"))) }
     }
 
     /// Opens a session after single sign-on. A provider's response works only once, so a member with a second factor
@@ -114,17 +105,13 @@ impl Admin {
     ) -> Result<Token, Problem> {
         self.ensure_signing_key().await?;
         let user = self.map().keys.get(key_id).cloned();
-        let user =
-            user.ok_or_else(|| Problem::new(Reason::Unauthenticated, message!("team.expired")))?;
+        let user = user.ok_or_else(|| Problem::new(Reason::Unauthenticated, message!("team.expired")))?;
         if user.second_factor().is_none() {
-            return self
-                .user_token(&user, lifetime, Some(authenticated_ms))
-                .await;
+            return self.user_token(&user, lifetime, Some(authenticated_ms)).await;
         }
         let (keys, now_ms) = (self.router().pass_keys(), self.router().latest_ms());
         let fingerprint = challenge_fingerprint(&user);
-        let challenge =
-            access_token::sign(&keys, key_id, &fingerprint, CHALLENGE_TTL, now_ms, None);
+        let challenge = access_token::sign(&keys, key_id, &fingerprint, CHALLENGE_TTL, now_ms, None);
         Err(code_required().with("challenge", challenge.ok_or_else(no_signing_key)?.0))
     }
 
@@ -135,14 +122,11 @@ impl Admin {
         lifetime: Duration,
     ) -> Result<Token, Problem> {
         let (keys, now_ms) = (self.router().pass_keys(), self.router().latest_ms());
-        let user = access_token::read(&keys, challenge, now_ms)
-            .ok()
-            .and_then(|claims| {
-                let user = self.map().keys.get(&claims.key_id).cloned();
-                user.filter(|user| claims.is_for(&challenge_fingerprint(user)))
-            });
-        let user =
-            user.ok_or_else(|| Problem::new(Reason::Unauthenticated, message!("team.code.late")))?;
+        let user = access_token::read(&keys, challenge, now_ms).ok().and_then(|claims| {
+            let user = self.map().keys.get(&claims.key_id).cloned();
+            user.filter(|user| claims.is_for(&challenge_fingerprint(user)))
+        });
+        let user = user.ok_or_else(|| Problem::new(Reason::Unauthenticated, message!("team.code.late")))?;
         let user = self.check_second_factor(user, code).await?;
         self.user_token(&user, lifetime, Some(now_ms)).await
     }
@@ -150,15 +134,8 @@ impl Admin {
     /// Refuses a member whose team requires a second factor that they do not have. This runs for every request.
     pub fn check_enrolment(&self, caller: &Operator) -> Result<(), Problem> {
         let map = self.map();
-        if map
-            .keys
-            .get(&caller.key_id)
-            .is_some_and(|key| map.lacks_second_factor(key))
-        {
-            return Err(Problem::new(
-                Reason::SecondFactorNotSetUp,
-                message!("team.factor.missing"),
-            ));
+        if map.keys.get(&caller.key_id).is_some_and(|key| map.lacks_second_factor(key)) {
+            return Err(Problem::new(Reason::SecondFactorNotSetUp, message!("team.factor.missing")));
         }
         Ok(())
     }
@@ -201,11 +178,7 @@ impl Admin {
     ) -> Result<(Token, RecoveryCodes), Problem> {
         let (user, session) = self.confirmed_account(token)?;
         // Finding a code of the old factor takes time, so the new code may be up to ten minutes old.
-        let ages = if user.second_factor().is_some() {
-            0..10
-        } else {
-            0..1
-        };
+        let ages = if user.second_factor().is_some() { 0..10 } else { 0..1 };
         let mut times_ms = ages.map(|minutes| self.now_ms().saturating_sub(minutes * 60_000));
         let last_step = times_ms
             .find_map(|at_ms| codes::step_of(&request.secret, &request.new_code, at_ms))
@@ -217,52 +190,36 @@ impl Admin {
         }
         let factor = SecondFactor {
             sealed_secret: sealed_secret.into(),
-            recovery_hashes: recovery_codes
-                .iter()
-                .map(|it| codes::recovery_hash(it))
-                .collect(),
+            recovery_hashes: recovery_codes.iter().map(|it| codes::recovery_hash(it)).collect(),
             last_step,
             ..SecondFactor::default()
         };
-        let before = self
-            .check_second_factor(user, request.code.as_deref())
-            .await?;
+        let before = self.check_second_factor(user, request.code.as_deref()).await?;
         let after = with_factor(&before, Some(factor));
-        self.replace_own_key(&before, &after, "/v1/second-factor")
-            .await?;
+        self.replace_own_key(&before, &after, "/v1/second-factor").await?;
         self.email_member(&after, "second_factor_set").await;
         let token = self.continue_session(&after, &session).await?;
         Ok((token, RecoveryCodes { recovery_codes }))
     }
 
     async fn seal_factor(&self, key_id: &str, secret: &str) -> Result<Vec<u8>, Problem> {
-        let master = self.shop_master().await.map_err(|error| {
-            Problem::new(
-                Reason::Conflict,
-                format!("cannot store second factors: {error}"),
-            )
-        })?;
+        let master = self
+            .shop_master()
+            .await
+            .map_err(|error| Problem::new(Reason::Conflict, format!("cannot store second factors: {error}")))?;
         let sealed = master.encrypt_secret(&second_factor_context(key_id), secret);
         sealed.ok_or_else(|| internal("cannot encrypt the second factor"))
     }
 
-    pub async fn remove_second_factor(
-        &self,
-        token: &str,
-        code: Option<&str>,
-    ) -> Result<Token, Problem> {
+    pub async fn remove_second_factor(&self, token: &str, code: Option<&str>) -> Result<Token, Problem> {
         let (mut user, session) = self.confirmed_account(token)?;
         if self.map().second_factor_teams.contains(organiser_of(&user)) {
-            return Err(Problem::new(
-                Reason::Forbidden,
-                message!("team.factor.required"),
-            ));
+            return Err(Problem::new(Reason::Forbidden, message!("team.factor.required")));
         }
         if user.second_factor().is_some() {
             let before = self.check_second_factor(user, code).await?;
             user = with_factor(&before, None);
-            self.replace_own_key(&before, &user, "/v1/second-factor-removal")
-                .await?;
+            self.replace_own_key(&before, &user, "/v1/second-factor-removal").await?;
             self.email_member(&user, "second_factor_removed").await;
         }
         self.continue_session(&user, &session).await
@@ -272,37 +229,23 @@ impl Admin {
     pub async fn reset_second_factor(&self, caller: &Operator, key_id: &str) -> Answer<()> {
         let before = self.editable_member(caller, &key_id.trim().to_lowercase())?;
         if !caller.role.has(Role::Operator) {
-            let reason =
-                "only an operator can reset a second factor. Ask one, or use a recovery code";
+            let reason = "only an operator can reset a second factor. Ask one, or use a recovery code";
             return Err(Problem::new(Reason::Forbidden, reason).into());
         }
         self.require_confirmation()?;
         if before.second_factor().is_some() {
-            self.replace_key(&before, &with_factor(&before, None))
-                .await?;
+            self.replace_key(&before, &with_factor(&before, None)).await?;
             self.email_member(&before, "second_factor_removed").await;
         }
         Ok(())
     }
 
-    pub fn second_factor_policy(
-        &self,
-        caller: &Operator,
-        requested: Option<String>,
-    ) -> Answer<SecondFactorPolicy> {
-        let (map, team) = (
-            self.map(),
-            organiser(requested, caller)?.unwrap_or_default(),
-        );
+    pub fn second_factor_policy(&self, caller: &Operator, requested: Option<String>) -> Answer<SecondFactorPolicy> {
+        let (map, team) = (self.map(), organiser(requested, caller)?.unwrap_or_default());
         let enrolled = (map.keys.values())
             .filter(|key| key.second_factor().is_some() && caller.can_access(organiser_of(key)))
-            .map(|key| {
-                username::strip_own_suffix(&key.key_id, caller.organiser.as_deref()).to_owned()
-            });
-        Ok(SecondFactorPolicy {
-            required: map.second_factor_teams.contains(&team),
-            enrolled: enrolled.collect(),
-        })
+            .map(|key| username::strip_own_suffix(&key.key_id, caller.organiser.as_deref()).to_owned());
+        Ok(SecondFactorPolicy { required: map.second_factor_teams.contains(&team), enrolled: enrolled.collect() })
     }
 
     pub async fn require_second_factor(
@@ -319,11 +262,7 @@ impl Admin {
             // The team would be locked out if nobody could set up a factor.
             self.seal_factor("", "").await?;
         }
-        let put = RequireSecondFactor {
-            organiser: team.clone(),
-            is_required,
-        };
-        self.change_for_organiser(&team, Change::RequireSecondFactor(put))
-            .await
+        let put = RequireSecondFactor { organiser: team.clone(), is_required };
+        self.change_for_organiser(&team, Change::RequireSecondFactor(put)).await
     }
 }

@@ -49,19 +49,11 @@ impl Admin {
     pub fn offer_link(&self, key_id: String) -> anyhow::Result<String> {
         let secret = hex::encode(random::<16>()?);
         let until_ms = self.now_ms() + LINK_TTL_MS;
-        *self.first_link.lock() = Some(Link {
-            secret: secret.clone(),
-            key_id,
-            until_ms,
-        });
+        *self.first_link.lock() = Some(Link { secret: secret.clone(), key_id, until_ms });
         Ok(secret)
     }
 
-    pub async fn session_by_link(
-        &self,
-        secret: &str,
-        lifetime: Duration,
-    ) -> Result<Token, Problem> {
+    pub async fn session_by_link(&self, secret: &str, lifetime: Duration) -> Result<Token, Problem> {
         // Do this first, so that a failure does not use up the link.
         self.ensure_signing_key().await?;
         let reason = onsale_units::message!("first.link");
@@ -92,8 +84,7 @@ impl Admin {
         let first = Identity::first_operator();
         let secret = self.parts.settings.operator_key.as_bytes();
         let claims = access_token::read(&self.router().pass_keys(), token, self.now_ms()).ok()?;
-        let is_valid =
-            !secret.is_empty() && *claims.key_id == *first.key_id && claims.is_for(secret);
+        let is_valid = !secret.is_empty() && *claims.key_id == *first.key_id && claims.is_for(secret);
         is_valid.then_some(first)
     }
 
@@ -101,9 +92,7 @@ impl Admin {
     /// has to distinguish two clusters on one host.
     pub fn cookie_names(&self) -> Vec<String> {
         let keys = self.router().pass_keys();
-        keys.iter()
-            .map(|key| format!("onsale_{}", key.key_id))
-            .collect()
+        keys.iter().map(|key| format!("onsale_{}", key.key_id)).collect()
     }
 
     pub fn speaks_tls(&self) -> bool {
@@ -125,11 +114,7 @@ mod tests {
     use super::*;
 
     fn new_link() -> FirstLink {
-        FirstLink(Mutex::new(Some(Link {
-            secret: "right".into(),
-            key_id: "first".into(),
-            until_ms: 10,
-        })))
+        FirstLink(Mutex::new(Some(Link { secret: "right".into(), key_id: "first".into(), until_ms: 10 })))
     }
 
     #[test]

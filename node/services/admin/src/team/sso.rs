@@ -9,8 +9,7 @@ use std::time::Duration;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::sso::{
-    FinishSignOn, IdentityProvider, SetIdentityProvider, SignOnOption, SignOnOptions,
-    SignOnStarted, StartSignOn,
+    FinishSignOn, IdentityProvider, SetIdentityProvider, SignOnOption, SignOnOptions, SignOnStarted, StartSignOn,
 };
 use onsale_api::{requests, team};
 use onsale_auth::Refused;
@@ -51,14 +50,8 @@ fn describe(error: anyhow::Error) -> Message {
 }
 
 impl Admin {
-    pub fn identity_provider(
-        &self,
-        caller: &Operator,
-        requested: Option<String>,
-    ) -> Answer<IdentityProvider> {
-        let stored = self
-            .stored_provider(&organiser(requested, caller)?.unwrap_or_default())
-            .unwrap_or_default();
+    pub fn identity_provider(&self, caller: &Operator, requested: Option<String>) -> Answer<IdentityProvider> {
+        let stored = self.stored_provider(&organiser(requested, caller)?.unwrap_or_default()).unwrap_or_default();
         Ok(IdentityProvider {
             has_secret: !stored.sealed_secret.is_empty(),
             name: stored.name,
@@ -78,39 +71,27 @@ impl Admin {
         let owner = organiser(requested, caller)?.unwrap_or_default();
         // The provider can sign in as any member for as long as it is set up, so the caller's own access must have no
         // end (0).
-        self.must_not_outlive(caller, 0)
-            .map_err(|problem| problem.with_explanation(message!("team.temporary")))?;
+        self.must_not_outlive(caller, 0).map_err(|problem| problem.with_explanation(message!("team.temporary")))?;
         self.require_confirmation()?;
-        let mut put = PutIdentityProvider {
-            organiser: owner.clone(),
-            ..Default::default()
-        };
+        let mut put = PutIdentityProvider { organiser: owner.clone(), ..Default::default() };
         if let Some(request) = request {
-            for (field, text) in [
-                ("name", &request.name),
-                ("issuer", &request.issuer),
-                ("client_id", &request.client_id),
-            ] {
+            for (field, text) in
+                [("name", &request.name), ("issuer", &request.issuer), ("client_id", &request.client_id)]
+            {
                 requests::validate_text(field, text, true)?;
             }
             // Only a provider that the cluster's operator sets up may be on the node's private network.
             put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
             let issuer = request.issuer.trim().trim_end_matches(flow::DISCOVERY_PATH);
-            put.issuer = if issuer.contains("://") {
-                issuer.into()
-            } else {
-                format!("https://{issuer}")
-            };
-            (put.name, put.client_id) =
-                (request.name.trim().into(), request.client_id.trim().into());
+            put.issuer = if issuer.contains("://") { issuer.into() } else { format!("https://{issuer}") };
+            (put.name, put.client_id) = (request.name.trim().into(), request.client_id.trim().into());
             let (client, id) = (self.stored_client(&put), format!("{STORED}{owner}"));
             let document = self.call_provider(&id, Reason::BadRequest, move || client.discover());
             put.issuer = document.await?.issuer;
             // An omitted secret keeps the stored one, but only for the same issuer and client, so that it is never sent
             // to another provider.
-            let unchanged_provider = self
-                .stored_provider(&owner)
-                .filter(|old| old.issuer == put.issuer && old.client_id == put.client_id);
+            let unchanged_provider =
+                self.stored_provider(&owner).filter(|old| old.issuer == put.issuer && old.client_id == put.client_id);
             put.sealed_secret = match request.client_secret.as_deref().map(str::trim) {
                 None => unchanged_provider.unwrap_or_default().sealed_secret,
                 Some("") => Default::default(),
@@ -126,8 +107,7 @@ impl Admin {
                 }
             };
         }
-        self.change_for_organiser(&owner, Change::PutIdentityProvider(put))
-            .await
+        self.change_for_organiser(&owner, Change::PutIdentityProvider(put)).await
     }
 
     /// Lists the sign-in buttons. If several organisers share the cluster, an organiser's provider appears only on
@@ -138,45 +118,30 @@ impl Admin {
         let is_single_tenant = !map.identity_providers.is_empty() && organisers(&map).len() <= 1;
         let stored = map.identity_providers.values();
         let stored = stored.filter(|it| is_single_tenant || is_shown(&it.organiser));
-        let stored = stored.map(|it| SignOnOption {
-            provider: format!("{STORED}{}", it.organiser),
-            name: it.name.clone(),
-        });
+        let stored =
+            stored.map(|it| SignOnOption { provider: format!("{STORED}{}", it.organiser), name: it.name.clone() });
         let configured = self
             .authenticator()
             .issuers()
             .clients()
-            .map(|it| SignOnOption {
-                provider: it.issuer.clone(),
-                name: it.label().into(),
-            });
-        SignOnOptions {
-            providers: stored.chain(configured).collect(),
-        }
+            .map(|it| SignOnOption { provider: it.issuer.clone(), name: it.label().into() });
+        SignOnOptions { providers: stored.chain(configured).collect() }
     }
 
     pub async fn start_sign_on(&self, request: StartSignOn) -> Result<SignOnStarted, Problem> {
         let secret = hex::encode([salt()?, salt()?].concat());
         let (client, attempt) = self.prepare_sign_on(&request, secret.clone()).await?;
         let start = move || client.start(&attempt);
-        let url = self
-            .call_provider(&request.provider, Reason::Unauthenticated, start)
-            .await?;
+        let url = self.call_provider(&request.provider, Reason::Unauthenticated, start).await?;
         Ok(SignOnStarted { url, secret })
     }
 
-    pub async fn finish_sign_on(
-        &self,
-        request: FinishSignOn,
-        lifetime: Duration,
-    ) -> Result<Token, Problem> {
+    pub async fn finish_sign_on(&self, request: FinishSignOn, lifetime: Duration) -> Result<Token, Problem> {
         let (start, response) = (request.start, request.response);
         let (client, attempt) = self.prepare_sign_on(&start, request.secret).await?;
         let (config, now_ms) = (client.config.clone(), self.now_ms());
         let finish = move || client.finish(&attempt, &response, now_ms);
-        let claims = self
-            .call_provider(&start.provider, Reason::Unauthenticated, finish)
-            .await?;
+        let claims = self.call_provider(&start.provider, Reason::Unauthenticated, finish).await?;
         if let Some(owner) = start.provider.strip_prefix(STORED) {
             return self.member_session(owner, &claims, lifetime).await;
         }
@@ -185,22 +150,15 @@ impl Admin {
         session.map_err(|error| Problem::new(Reason::Unauthenticated, describe(error)))
     }
 
-    async fn member_session(
-        &self,
-        owner: &str,
-        claims: &Claims,
-        lifetime: Duration,
-    ) -> Result<Token, Problem> {
+    async fn member_session(&self, owner: &str, claims: &Claims, lifetime: Duration) -> Result<Token, Problem> {
         let refuse = |reason: Message| Problem::new(Reason::Unauthenticated, reason);
         // Normalising the local part could turn a look-alike address into a member's.
-        let email = claims
-            .email()
-            .filter(|email| email.split('@').next().is_some_and(str::is_ascii));
+        let email = claims.email().filter(|email| email.split('@').next().is_some_and(str::is_ascii));
         let name = email.and_then(|email| team::username(email).ok());
         let name = name.ok_or_else(|| refuse(message!("team.unverified")))?;
         let map = self.map();
-        let members = usernames::all_named(&map, &name)
-            .filter(|key| member(key).is_some() && serving_organiser(key) == owner);
+        let members =
+            usernames::all_named(&map, &name).filter(|key| member(key).is_some() && serving_organiser(key) == owner);
         // The platform's provider may find the address in several teams. Prefer an unexpired account, then one of the
         // platform's own staff.
         let key = members.min_by_key(|key| {
@@ -212,21 +170,15 @@ impl Admin {
             "active" => {}
             // Signing in through the provider accepts the invitation, without setting a usable password.
             "invited" => {
-                self.activate(key, password::placeholder_hash(salt()?), "/v1/sso-session")
-                    .await?;
+                self.activate(key, password::placeholder_hash(salt()?), "/v1/sso-session").await?;
             }
             _ => return Err(refuse(message!("team.expired"))),
         }
         let authenticated_ms = claims.authenticated_ms(self.router().latest_ms());
-        self.session_or_challenge(&key.key_id, lifetime, authenticated_ms)
-            .await
+        self.session_or_challenge(&key.key_id, lifetime, authenticated_ms).await
     }
 
-    async fn prepare_sign_on(
-        &self,
-        request: &StartSignOn,
-        secret: String,
-    ) -> Result<(Client, Attempt), Problem> {
+    async fn prepare_sign_on(&self, request: &StartSignOn, secret: String) -> Result<(Client, Attempt), Problem> {
         let base = self.console_url(console_url(&request.console_url)?);
         let redirect_uri = format!("{base}/sso/callback");
         let unknown = || Problem::bad_request("provider: is not set up. Reload the sign-in page");
@@ -235,28 +187,17 @@ impl Admin {
             let mut client = self.stored_client(&stored);
             if !stored.sealed_secret.is_empty() {
                 let master = self.shop_master().await.map_err(no_master_key)?;
-                let secret =
-                    master.decrypt_secret(&sign_on_context(&stored), &stored.sealed_secret);
+                let secret = master.decrypt_secret(&sign_on_context(&stored), &stored.sealed_secret);
                 let reason = "the client secret was saved under another master key. Enter it again on the Team page";
                 client.config.client_secret =
                     secret.ok_or_else(|| Problem::new(Reason::Conflict, reason).permanent())?;
             }
             client
         } else {
-            let config = self
-                .authenticator()
-                .issuers()
-                .clients()
-                .find(|it| it.issuer == request.provider);
-            Client {
-                config: config.ok_or_else(unknown)?.clone(),
-                connect: Box::new(flow::connect_configured),
-            }
+            let config = self.authenticator().issuers().clients().find(|it| it.issuer == request.provider);
+            Client { config: config.ok_or_else(unknown)?.clone(), connect: Box::new(flow::connect_configured) }
         };
-        let attempt = Attempt {
-            secret,
-            redirect_uri,
-        };
+        let attempt = Attempt { secret, redirect_uri };
         Ok((client, attempt))
     }
 
@@ -277,9 +218,7 @@ impl Admin {
             connect: if stored.is_trusted {
                 Box::new(flow::connect_configured)
             } else {
-                Box::new(move |url: &str| {
-                    onsale_post::guarded_agent(url, &allowed, flow::CALL_TIMEOUT)
-                })
+                Box::new(move |url: &str| onsale_post::guarded_agent(url, &allowed, flow::CALL_TIMEOUT))
             },
         }
     }
@@ -297,9 +236,7 @@ impl Admin {
             Problem::new(Reason::Busy, reason)
         };
         // Limit both the rate and the number of concurrent calls.
-        self.provider_calls
-            .check(provider.into(), 1)
-            .map_err(|_| busy())?;
+        self.provider_calls.check(provider.into(), 1).map_err(|_| busy())?;
         let permit = self.sign_ons.take(provider, provider).map_err(|_| busy())?;
         let outcome = blocking(move || {
             // The thread owns the permit, so the call counts until it ends, even if the request is cancelled.

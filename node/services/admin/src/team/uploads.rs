@@ -3,9 +3,7 @@
 use bytes::Bytes;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::uploads::{
-    UnusedUpload, UnusedUploads, UploadList, UploadQuery, UploadSettings, UploadedPicture,
-};
+use onsale_api::uploads::{UnusedUpload, UnusedUploads, UploadList, UploadQuery, UploadSettings, UploadedPicture};
 use onsale_api::{requests, timestamp};
 use onsale_cluster::author;
 use onsale_cluster::map::{Map, MapRejection, SaleEntry};
@@ -18,18 +16,11 @@ use crate::refusals::{map_change_failed, rejected};
 use crate::{Admin, organiser};
 
 impl Admin {
-    pub async fn add_upload(
-        &self,
-        query: UploadQuery,
-        content: Bytes,
-        caller: &Operator,
-    ) -> Answer<UploadedPicture> {
+    pub async fn add_upload(&self, query: UploadQuery, content: Bytes, caller: &Operator) -> Answer<UploadedPicture> {
         let owner = organiser(query.organiser, caller)?.unwrap_or_default();
         requests::validate_text("name", &query.name, false)?;
         let (organiser, name) = (owner.clone(), query.name);
-        let put = self
-            .parse_for(&owner, move || upload_record(organiser, name, content))
-            .await??;
+        let put = self.parse_for(&owner, move || upload_record(organiser, name, content)).await??;
         let uploaded = UploadedPicture::from(self.map().upload_entry(&put.id).unwrap_or(&put));
         match author::with_organiser(&owner, self.parts.cluster.put_upload(put)).await {
             Ok(()) => Ok(uploaded),
@@ -55,25 +46,18 @@ impl Admin {
         })
     }
 
-    pub fn list_unused_uploads(
-        &self,
-        filter: Option<String>,
-        caller: &Operator,
-    ) -> Answer<UnusedUploads> {
+    pub fn list_unused_uploads(&self, filter: Option<String>, caller: &Operator) -> Answer<UnusedUploads> {
         let (owner, map) = (organiser(filter, caller)?, self.map());
         let used = map.uploads_in_use();
         let unused = map.uploads.entries().filter(|upload| {
-            owner.as_ref().is_none_or(|own| *own == upload.organiser)
-                && !used.contains(upload.id.as_str())
+            owner.as_ref().is_none_or(|own| *own == upload.organiser) && !used.contains(upload.id.as_str())
         });
         let format = |ms: u64| timestamp::format(ms.min(onsale_domain::sale::TIME_MAX_MS) as i64);
         let uploads = unused.map(|upload| UnusedUpload {
             upload_id: upload.id.clone(),
             freed_at: map.upload_freed_at_ms(upload).map(format),
         });
-        Ok(UnusedUploads {
-            uploads: uploads.collect(),
-        })
+        Ok(UnusedUploads { uploads: uploads.collect() })
     }
 
     pub fn upload_settings(&self) -> UploadSettings {
@@ -110,22 +94,15 @@ impl Admin {
     /// Returns an upload's entry. Another organiser's upload is reported as not found.
     pub fn find_upload(&self, id: &str, caller: &Operator) -> Result<PutUpload, Problem> {
         let map = self.map();
-        let upload = map
-            .upload_entry(&id.to_ascii_lowercase())
-            .filter(|upload| caller.can_access(&upload.organiser));
-        upload
-            .cloned()
-            .ok_or_else(|| rejected(MapRejection::UnknownUpload))
+        let upload = map.upload_entry(&id.to_ascii_lowercase()).filter(|upload| caller.can_access(&upload.organiser));
+        upload.cloned().ok_or_else(|| rejected(MapRejection::UnknownUpload))
     }
 
     pub async fn remove_upload(&self, id: &str, caller: &Operator) -> Answer<()> {
         let PutUpload { id, organiser, .. } = self.find_upload(id, caller)?;
-        let shown_by = events_showing(&self.map(), &id)
-            .find(|it| caller.can_access(&it.organiser))
-            .map(|it| it.sale_id);
-        let result = self
-            .change_for_organiser(&organiser, Change::RemoveUpload(RemoveUpload { id }))
-            .await;
+        let shown_by =
+            events_showing(&self.map(), &id).find(|it| caller.can_access(&it.organiser)).map(|it| it.sale_id);
+        let result = self.change_for_organiser(&organiser, Change::RemoveUpload(RemoveUpload { id })).await;
         match (result, shown_by) {
             (Err(Refusal::Problem(problem)), Some(event_id)) if problem.is(Reason::Conflict) => {
                 Err(problem.with("event_id", event_id).into())
@@ -151,11 +128,7 @@ pub(crate) fn events_showing<'a>(map: &'a Map, id: &'a str) -> impl Iterator<Ite
 fn with_content(upload: PutUpload, content: Option<Bytes>) -> Result<PutUpload, Problem> {
     let missing = || Problem::new(Reason::NotReady, onsale_units::message!("upload.missing"));
     let content = content.ok_or_else(missing)?;
-    Ok(PutUpload {
-        content,
-        file_bytes: 0,
-        ..upload
-    })
+    Ok(PutUpload { content, file_bytes: 0, ..upload })
 }
 
 /// Validates a picture and builds its record. The ID is a hash, so uploading the same picture again stores no second

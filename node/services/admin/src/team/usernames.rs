@@ -12,16 +12,10 @@ pub(crate) fn organiser_of(key: &ApiKey) -> &str {
 }
 
 /// Returns the keys whose ID is `name`, with or without an organiser's suffix.
-pub(crate) fn all_named<'a>(
-    map: &'a Map,
-    name: &str,
-) -> impl Iterator<Item = &'a ApiKey> + use<'a> {
+pub(crate) fn all_named<'a>(map: &'a Map, name: &str) -> impl Iterator<Item = &'a ApiKey> + use<'a> {
     let prefix = format!("{name}{SEPARATOR}");
     let suffixed = map.keys.range(prefix.clone()..).map(|(_, key)| key);
-    map.keys
-        .get(name)
-        .into_iter()
-        .chain(suffixed.take_while(move |key| key.key_id.starts_with(&prefix)))
+    map.keys.get(name).into_iter().chain(suffixed.take_while(move |key| key.key_id.starts_with(&prefix)))
 }
 
 /// Finds one of an organiser's keys by its ID or username.
@@ -38,11 +32,7 @@ pub(crate) fn new_id(map: &Map, name: &str, organiser: &str) -> Result<String, P
         );
         return Err(Problem::new(Reason::AlreadyExists, reason));
     }
-    Ok(if map.keys.contains_key(name) {
-        with_suffix(name, organiser)
-    } else {
-        name.to_owned()
-    })
+    Ok(if map.keys.contains_key(name) { with_suffix(name, organiser) } else { name.to_owned() })
 }
 
 /// Returns the key IDs to try for a sign-in as `name` or `organiser/name`. There is always at least
@@ -52,9 +42,7 @@ pub(crate) fn candidates(map: &Map, input: &str) -> Vec<String> {
     let (organiser, name) = input.rsplit_once('/').unzip();
     let name = name.unwrap_or(&input).trim();
     // An invitation stores an address in its ASCII spelling.
-    let ascii = onsale_api::team::username(name)
-        .ok()
-        .filter(|ascii| ascii != name);
+    let ascii = onsale_api::team::username(name).ok().filter(|ascii| ascii != name);
     let users = all_named(map, name)
         .chain(ascii.iter().flat_map(|ascii| all_named(map, ascii)))
         .filter(|key| organiser.is_none_or(|own| organiser_of(key).to_lowercase() == own.trim()));

@@ -46,32 +46,22 @@ pub struct SettledAccounts {
 impl Parties {
     pub fn settle(&self, ledger: &Ledger, period_ms: Range<u64>) -> SettledAccounts {
         // The organiser also holds the cash of its clerks, so both are settled as one account.
-        let has_clerks = self
-            .partners
-            .get(&HOUSE_BOX_OFFICE.0)
-            .is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
+        let has_clerks = self.partners.get(&HOUSE_BOX_OFFICE.0).is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
         let holders = self.custodian_holders(ledger, period_ms.end);
         let mut owed: BTreeMap<_, PeriodSums> = BTreeMap::new();
         for posting in ledger.postings().take_while(|it| it.at_ms < period_ms.end) {
-            let owner = self
-                .organisers
-                .iter()
-                .find(|(until_ms, _)| posting.at_ms < *until_ms);
+            let owner = self.organisers.iter().find(|(until_ms, _)| posting.at_ms < *until_ms);
             let owner = owner.map_or("", |(_, name)| name.as_str());
             for leg in posting.legs.iter() {
                 let account = match leg.account {
-                    Account::Partner { partner } if has_clerks => Account::Partner {
-                        partner: counter_of(partner),
-                    },
+                    Account::Partner { partner } if has_clerks => Account::Partner { partner: counter_of(partner) },
                     other => other,
                 };
                 let organiser = match account {
                     Account::Organiser => Some(owner),
                     Account::Partner { partner } if partner.0 == 0 => Some(owner),
                     Account::Partner { partner } => self.agents.get(&partner).map(String::as_str),
-                    _ => account
-                        .custodian()
-                        .and_then(|at| *holders.get(at as usize)?),
+                    _ => account.custodian().and_then(|at| *holders.get(at as usize)?),
                 };
                 // Within a currency, parties sort first.
                 let key = (leg.currency, !is_party(account), account, organiser);
@@ -121,22 +111,16 @@ impl Parties {
             }
             accounts.push(row);
         }
-        let payouts = payouts
-            .into_iter()
-            .map(|((currency, organiser), [owed, cash, held])| Payout {
-                organiser: organiser.into(),
-                currency: currency_name(currency),
-                owed,
-                decimals: onsale_units::currency::exponent(&currency_name(currency)).unwrap_or(0),
-                counter_cash: cash,
-                in_own_accounts: held,
-                net: owed.wrapping_sub(cash).wrapping_sub(held),
-            });
-        SettledAccounts {
-            accounts,
-            parties,
-            payouts: payouts.collect(),
-        }
+        let payouts = payouts.into_iter().map(|((currency, organiser), [owed, cash, held])| Payout {
+            organiser: organiser.into(),
+            currency: currency_name(currency),
+            owed,
+            decimals: onsale_units::currency::exponent(&currency_name(currency)).unwrap_or(0),
+            counter_cash: cash,
+            in_own_accounts: held,
+            net: owed.wrapping_sub(cash).wrapping_sub(held),
+        });
+        SettledAccounts { accounts, parties, payouts: payouts.collect() }
     }
 
     /// Returns the organiser that holds each of the ledger's custodians, or `None` for the platform.
@@ -149,10 +133,7 @@ impl Parties {
                 Custodian::AgentPayments(agent) => self.agents.get(&agent).map(String::as_str),
                 _ => None,
             };
-            owner.or(self
-                .holders
-                .holder(custodian)
-                .filter(|name| is_recorded && !name.is_empty()))
+            owner.or(self.holders.holder(custodian).filter(|name| is_recorded && !name.is_empty()))
         });
         holders.collect()
     }
@@ -160,10 +141,7 @@ impl Parties {
 
 /// Returns whether the account belongs to somebody with whom the platform settles.
 fn is_party(account: Account) -> bool {
-    matches!(
-        account,
-        Account::Organiser | Account::Partner { .. } | Account::Tax { .. } | Account::ResaleProfit
-    )
+    matches!(account, Account::Organiser | Account::Partner { .. } | Account::Tax { .. } | Account::ResaleProfit)
 }
 
 /// Returns an account's display name, for readers who do not know the ledger.

@@ -36,10 +36,7 @@ struct Extent {
 
 impl PartnerSums {
     pub fn new(period_ms: Range<u64>) -> PartnerSums {
-        PartnerSums {
-            period_ms,
-            ..PartnerSums::default()
-        }
+        PartnerSums { period_ms, ..PartnerSums::default() }
     }
 
     /// Reads up to `count` more orders and postings. Returns whether that was all.
@@ -56,28 +53,23 @@ impl PartnerSums {
             now_ms: sale.now_ms(),
         });
         let (first, end) = (self.next, self.next.saturating_add(count));
-        let mut add =
-            |partner: PartnerId, currency: Currency, at_ms: u64, item: PartnerItem, amount: i64| {
-                if at_ms >= self.period_ms.end || at_ms > extent.now_ms {
-                    return;
-                }
-                let sums = self.sums.entry((partner, currency)).or_default();
-                let owed = if item == PartnerItem::Gross {
-                    amount
-                } else {
-                    amount.wrapping_neg()
-                };
-                sums.owed = sums.owed.wrapping_add(owed);
-                let (sum, amount) = match item {
-                    _ if at_ms < self.period_ms.start => (&mut sums.opening, owed),
-                    PartnerItem::Gross => (&mut sums.gross, amount),
-                    PartnerItem::Refunds => (&mut sums.refunds, amount),
-                    PartnerItem::Commission => (&mut sums.commission, amount),
-                    PartnerItem::CollectedByOthers => (&mut sums.collected_by_others, amount),
-                    PartnerItem::Settled => (&mut sums.settled, amount),
-                };
-                *sum = sum.wrapping_add(amount);
+        let mut add = |partner: PartnerId, currency: Currency, at_ms: u64, item: PartnerItem, amount: i64| {
+            if at_ms >= self.period_ms.end || at_ms > extent.now_ms {
+                return;
+            }
+            let sums = self.sums.entry((partner, currency)).or_default();
+            let owed = if item == PartnerItem::Gross { amount } else { amount.wrapping_neg() };
+            sums.owed = sums.owed.wrapping_add(owed);
+            let (sum, amount) = match item {
+                _ if at_ms < self.period_ms.start => (&mut sums.opening, owed),
+                PartnerItem::Gross => (&mut sums.gross, amount),
+                PartnerItem::Refunds => (&mut sums.refunds, amount),
+                PartnerItem::Commission => (&mut sums.commission, amount),
+                PartnerItem::CollectedByOthers => (&mut sums.collected_by_others, amount),
+                PartnerItem::Settled => (&mut sums.settled, amount),
             };
+            *sum = sum.wrapping_add(amount);
+        };
         for number in first..end.min(extent.postings) {
             sale.partner_items_of_posting(number, &mut add);
         }
@@ -90,16 +82,8 @@ impl PartnerSums {
 
     /// Returns a line for each partner and currency with any amount. The lines do not name the event.
     pub fn lines(&self) -> impl Iterator<Item = (PartnerId, StatementLine)> {
-        let used = self
-            .sums
-            .iter()
-            .filter(|(_, sums)| **sums != StatementAmounts::default());
-        used.map(|(&(partner, currency), sums)| {
-            (
-                partner,
-                line(&self.sellers, partner, currency, sums.clone()),
-            )
-        })
+        let used = self.sums.iter().filter(|(_, sums)| **sums != StatementAmounts::default());
+        used.map(|(&(partner, currency), sums)| (partner, line(&self.sellers, partner, currency, sums.clone())))
     }
 
     /// Returns the `partners` of a `responses::Settlement`. The organiser's own counter is not among them.
@@ -128,18 +112,10 @@ impl PartnerSums {
 }
 
 /// Completes amounts with their currency, their net and the partner's rate.
-pub fn line(
-    sellers: &[Seller],
-    partner: PartnerId,
-    currency: Currency,
-    mut sums: StatementAmounts,
-) -> StatementLine {
+pub fn line(sellers: &[Seller], partner: PartnerId, currency: Currency, mut sums: StatementAmounts) -> StatementLine {
     let seller = sellers.iter().find(|it| it.partner == partner);
     sums.currency = currency_name(currency);
-    sums.net = sums
-        .gross
-        .wrapping_sub(sums.refunds)
-        .wrapping_sub(sums.commission);
+    sums.net = sums.gross.wrapping_sub(sums.refunds).wrapping_sub(sums.commission);
     StatementLine {
         commission_ppm: seller.map_or(0, |it| it.share_ppm),
         commission_per_ticket: seller.map_or(0, |it| it.per_ticket),

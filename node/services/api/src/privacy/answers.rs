@@ -53,31 +53,14 @@ pub struct StoredAnswer {
 
 impl StoredAnswer {
     pub fn at(self, place: u16) -> QuestionAnswer {
-        QuestionAnswer {
-            question_id: self.question_id,
-            place,
-            label: self.label,
-            kind: self.kind,
-            value: self.value,
-        }
+        QuestionAnswer { question_id: self.question_id, place, label: self.label, kind: self.kind, value: self.value }
     }
 }
 
 impl From<QuestionAnswer> for StoredAnswer {
     fn from(answer: QuestionAnswer) -> StoredAnswer {
-        let QuestionAnswer {
-            question_id,
-            place: _,
-            label,
-            kind,
-            value,
-        } = answer;
-        StoredAnswer {
-            question_id,
-            label,
-            kind,
-            value,
-        }
+        let QuestionAnswer { question_id, place: _, label, kind, value } = answer;
+        StoredAnswer { question_id, label, kind, value }
     }
 }
 
@@ -90,9 +73,7 @@ pub fn apply(
     let mut places = BTreeMap::new();
     for change in changes {
         let old = current.iter().filter(|it| it.place == change.place);
-        let answers = places
-            .entry(change.place)
-            .or_insert_with(|| Vec::from_iter(old.cloned()));
+        let answers = places.entry(change.place).or_insert_with(|| Vec::from_iter(old.cloned()));
         answers.retain(|it| it.question_id != change.question_id);
         if !change.value.trim().is_empty() {
             answers.push(change.check(questions)?);
@@ -102,11 +83,7 @@ pub fn apply(
         }
     }
     let sorted = places.into_iter().map(|(place, mut answers)| {
-        answers.sort_by_key(|it| {
-            questions
-                .iter()
-                .position(|asked| asked.id == it.question_id)
-        });
+        answers.sort_by_key(|it| questions.iter().position(|asked| asked.id == it.question_id));
         (place, answers.into_iter().map(StoredAnswer::from).collect())
     });
     Ok(sorted.collect())
@@ -119,28 +96,16 @@ impl NewAnswer {
         let question = question.ok_or_else(|| message!("questions.unknown"))?;
         let (label, value) = (&question.label, self.value.trim());
         let is_line = value.chars().count() <= TEXT_CHARS_MAX
-            && !value.contains(|letter: char| {
-                letter.is_control() || onsale_units::text::is_forbidden(letter)
-            });
-        let is_date = || {
-            value
-                .parse::<jiff::civil::Date>()
-                .is_ok_and(|it| it.year() > 0 && it.to_string() == value)
-        };
+            && !value.contains(|letter: char| letter.is_control() || onsale_units::text::is_forbidden(letter));
+        let is_date = || value.parse::<jiff::civil::Date>().is_ok_and(|it| it.year() > 0 && it.to_string() == value);
         match question.kind {
-            _ if question.is_per_ticket == (self.place == WHOLE_ORDER) => {
-                Err(message!("questions.place", label))
-            }
-            QuestionKind::Text if !is_line => {
-                Err(message!("questions.text", label, TEXT_CHARS_MAX))
-            }
+            _ if question.is_per_ticket == (self.place == WHOLE_ORDER) => Err(message!("questions.place", label)),
+            QuestionKind::Text if !is_line => Err(message!("questions.text", label, TEXT_CHARS_MAX)),
             QuestionKind::Choice if question.choices.iter().all(|it| it != value) => {
                 Err(message!("questions.choice", label))
             }
             QuestionKind::Date if !is_date() => Err(message!("questions.date", label)),
-            QuestionKind::YesNo if !["yes", "no"].contains(&value) => {
-                Err(message!("questions.yes_no", label))
-            }
+            QuestionKind::YesNo if !["yes", "no"].contains(&value) => Err(message!("questions.yes_no", label)),
             kind => Ok(QuestionAnswer {
                 question_id: question.id.clone(),
                 place: self.place,
@@ -167,11 +132,7 @@ mod tests {
     }
 
     fn answer(id: &str, value: &str) -> NewAnswer {
-        NewAnswer {
-            question_id: id.into(),
-            place: 0,
-            value: value.into(),
-        }
+        NewAnswer { question_id: id.into(), place: 0, value: value.into() }
     }
 
     #[test]
@@ -185,32 +146,19 @@ mod tests {
             ("yes_no", "no", "maybe"),
             ("removed", "", "x"),
         ] {
-            assert!(
-                is_valid(answer(id, good)) && !is_valid(answer(id, bad)),
-                "{id}"
-            );
+            assert!(is_valid(answer(id, good)) && !is_valid(answer(id, bad)), "{id}");
         }
-        assert!(!is_valid(NewAnswer {
-            place: 1,
-            ..answer("text", "x")
-        }));
+        assert!(!is_valid(NewAnswer { place: 1, ..answer("text", "x") }));
     }
 
     #[test]
     fn correction_leaves_the_other_answers_their_labels() {
         let mut current = Vec::new();
-        for (label, change) in [
-            ("Old", answer("text", "x")),
-            ("New", answer("yes_no", "no")),
-        ] {
-            let (place, answers) = apply(&questions(label), &current, &[change])
-                .unwrap()
-                .remove(0);
+        for (label, change) in [("Old", answer("text", "x")), ("New", answer("yes_no", "no"))] {
+            let (place, answers) = apply(&questions(label), &current, &[change]).unwrap().remove(0);
             current = answers.into_iter().map(|it| it.at(place)).collect();
         }
-        let texts = current
-            .iter()
-            .map(|it| format!("{} {}", it.label, it.value));
+        let texts = current.iter().map(|it| format!("{} {}", it.label, it.value));
         assert_eq!(Vec::from_iter(texts), ["Old x", "New no"]);
     }
 }

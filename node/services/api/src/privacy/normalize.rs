@@ -26,9 +26,7 @@ pub fn fold_text(text: &str) -> String {
 pub fn digit_separator_positions(text: &str) -> String {
     let letters = Vec::from_iter(half_width(text).chars().filter(|letter| *letter != ' '));
     let from_digits = letters.windows(3).filter(|it| it[0].is_ascii_digit());
-    let breaks = from_digits
-        .enumerate()
-        .filter(|(_, it)| "-–/".contains(it[1]) && it[2].is_ascii_digit());
+    let breaks = from_digits.enumerate().filter(|(_, it)| "-–/".contains(it[1]) && it[2].is_ascii_digit());
     Vec::from_iter(breaks.map(|(at, _)| at.to_string())).join("x")
 }
 
@@ -40,10 +38,7 @@ pub fn mail(text: &str) -> String {
 pub fn words(text: &str) -> impl Iterator<Item = String> + use<> {
     let text = half_width(text);
     let words = text.split(|letter: char| letter.is_ascii() && !letter.is_ascii_alphanumeric());
-    let words: Vec<String> = words
-        .filter(|word| !word.is_empty())
-        .map(normalize_name)
-        .collect();
+    let words: Vec<String> = words.filter(|word| !word.is_empty()).map(normalize_name).collect();
     words.into_iter()
 }
 
@@ -51,8 +46,7 @@ pub fn words(text: &str) -> impl Iterator<Item = String> + use<> {
 pub fn phone(text: &str) -> String {
     let text = half_width(text).replace("(0)", "");
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
-    let is_international =
-        text.trim_start_matches([' ', '(']).starts_with('+') || digits.starts_with("00");
+    let is_international = text.trim_start_matches([' ', '(']).starts_with('+') || digits.starts_with("00");
     match digits.trim_start_matches('0') {
         "" => text.trim().to_owned(),
         digits if is_international => format!("+{digits}"),
@@ -69,9 +63,7 @@ pub fn phone_tail(text: &str) -> String {
 pub(crate) fn is_same_phone(a: &str, b: &str) -> bool {
     let (a, b) = (phone(a), phone(b));
     let adds_country_code = |long: &str, short: &str| {
-        let country = long
-            .strip_prefix('+')
-            .and_then(|long| long.strip_suffix(short));
+        let country = long.strip_prefix('+').and_then(|long| long.strip_suffix(short));
         country.is_some_and(|country| country.len() <= 3)
     };
     a == b || adds_country_code(&a, &b) || adds_country_code(&b, &a)
@@ -87,16 +79,8 @@ mod tests {
         assert_eq!(fold_text("ZOË\u{a0}MÜLLER"), fold_text("Zoë Müller"));
         assert_eq!(mail(" A.B@Example.org"), "a.b@example.org");
         let number = "+44 7700 900123";
-        for same in [
-            "0044 7700-900123",
-            "+44 (0)7700 900123",
-            "07700 900 123",
-            "447700900123",
-        ] {
-            assert!(
-                is_same_phone(number, same) && is_same_phone(same, number),
-                "{same}"
-            );
+        for same in ["0044 7700-900123", "+44 (0)7700 900123", "07700 900 123", "447700900123"] {
+            assert!(is_same_phone(number, same) && is_same_phone(same, number), "{same}");
             assert_eq!(phone_tail(same), phone_tail(number));
         }
         for other in ["+49 7700 900123", "07800 900123", "0900123", ""] {

@@ -85,63 +85,43 @@ impl Person {
 
     /// Wraps answers for an envelope.
     pub fn from_answers(answers: Vec<StoredAnswer>) -> Person {
-        Person {
-            answers: Some(answers),
-            ..Person::default()
-        }
+        Person { answers: Some(answers), ..Person::default() }
     }
 
     /// Returns the lowest log level at which all nodes can read these fields.
     pub fn level(&self) -> u32 {
-        let has_only_old_fields = self.fields()[LEVEL_2_FIELDS..]
-            .iter()
-            .all(|(_, text)| text.is_empty())
+        let has_only_old_fields = self.fields()[LEVEL_2_FIELDS..].iter().all(|(_, text)| text.is_empty())
             && self.opt_in.is_none()
             && self.answers.is_none();
-        let feature = if has_only_old_fields {
-            Feature::PersonalData
-        } else {
-            Feature::ContactDetails
-        };
+        let feature = if has_only_old_fields { Feature::PersonalData } else { Feature::ContactDetails };
         feature.level()
     }
 
     /// Returns the name of each invalid field, with an error message that never repeats the value.
     pub fn errors(&self) -> Vec<(&'static str, Message)> {
-        let check = |field, text: &str| {
-            match field {
+        let check = |field, text: &str| match field {
             _ if text.is_empty() => None,
-            "mail" => onsale_units::email::to_ascii(text)
-                .err()
-                .map(|error| onsale_units::message!("order.email", error)),
-            "phone" => onsale_units::phone::read(text).err().map(|error| {
-                format!("must be a phone number such as +44 7700 900123, but {error}").into()
-            }),
-            "order_url" if !is_web_address(text) => Some(format!(
-                "must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces").into()),
-            "vat_number" if text.len() > VAT_BYTES_MAX => {
-                Some(onsale_units::message!("order.bytes", VAT_BYTES_MAX))
+            "mail" => {
+                onsale_units::email::to_ascii(text).err().map(|error| onsale_units::message!("order.email", error))
             }
+            "phone" => onsale_units::phone::read(text)
+                .err()
+                .map(|error| format!("must be a phone number such as +44 7700 900123, but {error}").into()),
+            "order_url" if !is_web_address(text) => Some(
+                format!("must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces").into(),
+            ),
+            "vat_number" if text.len() > VAT_BYTES_MAX => Some(onsale_units::message!("order.bytes", VAT_BYTES_MAX)),
             _ => None,
-        }
         };
         let fields = self.fields().into_iter();
-        fields
-            .filter_map(|(field, text)| Some((field, check(field, text)?)))
-            .collect()
+        fields.filter_map(|(field, text)| Some((field, check(field, text)?))).collect()
     }
 
     /// Returns the names and values of the fields that are not empty.
     pub fn non_empty_fields<C: FromIterator<(String, String)>>(&self) -> C {
-        let texts = self
-            .fields()
-            .into_iter()
-            .filter(|(_, text)| !text.is_empty());
+        let texts = self.fields().into_iter().filter(|(_, text)| !text.is_empty());
         let texts = texts.map(|(name, text)| (name.to_owned(), text.clone()));
-        let opt_in = self
-            .opt_in
-            .iter()
-            .map(|it| ("opt_in".to_owned(), it.wording.clone()));
+        let opt_in = self.opt_in.iter().map(|it| ("opt_in".to_owned(), it.wording.clone()));
         let answers = self.answers.iter().flatten().map(|it| {
             let name = format!("answer_{}", it.question_id);
             (name, format!("{}: {}", it.label, it.value))
@@ -168,10 +148,7 @@ impl Person {
                 None => STARS.into(),
             }
         };
-        let mask_answer = |answer: &StoredAnswer| StoredAnswer {
-            value: STARS.into(),
-            ..answer.clone()
-        };
+        let mask_answer = |answer: &StoredAnswer| StoredAnswer { value: STARS.into(), ..answer.clone() };
         Person {
             subject: mask(&self.subject, 0, 0),
             name: mask(&self.name, 1, 0),
@@ -184,38 +161,19 @@ impl Person {
             order_url: mask(&self.order_url, 0, 0),
             vat_number: mask(&self.vat_number, 0, 0),
             note: mask(&self.note, 0, 0),
-            opt_in: self.opt_in.as_ref().map(|_| OptIn {
-                organiser: String::new(),
-                wording: STARS.into(),
-            }),
-            answers: self
-                .answers
-                .as_ref()
-                .map(|all| all.iter().map(mask_answer).collect()),
+            opt_in: self.opt_in.as_ref().map(|_| OptIn { organiser: String::new(), wording: STARS.into() }),
+            answers: self.answers.as_ref().map(|all| all.iter().map(mask_answer).collect()),
         }
     }
 
     /// Redacts this person's data from another service's message, such as an SMTP error, so that it can be logged.
     pub fn redact(&self, message: &str) -> String {
-        let texts = [
-            &self.name,
-            &self.mail,
-            &self.phone,
-            &self.paper_to,
-            &self.invoice_to,
-        ];
-        let personal: Vec<String> = texts
-            .into_iter()
-            .flat_map(|text| onsale_units::text::words(text))
-            .collect();
+        let texts = [&self.name, &self.mail, &self.phone, &self.paper_to, &self.invoice_to];
+        let personal: Vec<String> = texts.into_iter().flat_map(|text| onsale_units::text::words(text)).collect();
         let redact = |piece| {
             let mut words = onsale_units::text::words(piece).into_iter();
             // A longer personal word also matches inside another word. A short one would match too much.
-            let is_personal = |word: String| {
-                personal
-                    .iter()
-                    .any(|it| *it == word || it.len() > 3 && word.contains(it))
-            };
+            let is_personal = |word: String| personal.iter().any(|it| *it == word || it.len() > 3 && word.contains(it));
             if words.any(is_personal) { STARS } else { piece }
         };
         message.split(' ').map(redact).collect::<Vec<_>>().join(" ")
@@ -225,11 +183,7 @@ impl Person {
         let mut bytes = Vec::new();
         // Empty newer fields are omitted, so that a contact keeps the bytes that earlier versions gave it. Otherwise a
         // repeated call would look like a change, and notify the buyer again.
-        let count = if Feature::ContactDetails.is_active_at(self.level()) {
-            usize::MAX
-        } else {
-            LEVEL_2_FIELDS
-        };
+        let count = if Feature::ContactDetails.is_active_at(self.level()) { usize::MAX } else { LEVEL_2_FIELDS };
         let (last, mut texts) = (note::encode(self), self.fields().map(|(_, text)| text));
         let [.., stored_note] = &mut texts;
         *stored_note = &last;
@@ -267,9 +221,7 @@ impl Person {
 fn is_web_address(url: &str) -> bool {
     let (scheme, rest) = url.split_once("://").unwrap_or_default();
     url.len() <= URL_BYTES_MAX
-        && ["https", "http"]
-            .iter()
-            .any(|web| web.eq_ignore_ascii_case(scheme))
+        && ["https", "http"].iter().any(|web| web.eq_ignore_ascii_case(scheme))
         && rest.starts_with(|c: char| c.is_alphanumeric() || c == '[')
         && !rest.contains(|c: char| c.is_whitespace() || onsale_units::text::is_forbidden(c))
 }
@@ -292,13 +244,7 @@ mod tests {
     #[test]
     fn order_url_must_be_http_or_https() {
         assert!(is_web_address("HTTPS://shop.example/o/1?t=a&b#c"));
-        for url in [
-            "javascript://a",
-            "shop.example",
-            "https://",
-            "https://a b",
-            "https://a\nb",
-        ] {
+        for url in ["javascript://a", "shop.example", "https://", "https://a b", "https://a\nb"] {
             assert!(!is_web_address(url), "{url}");
         }
     }
@@ -315,9 +261,6 @@ mod tests {
         let masked: Vec<_> = person.masked().non_empty_fields();
         let masked: Vec<_> = masked.iter().map(|(_, text)| text.as_str()).collect();
         assert_eq!(masked, ["王***", "F***", "***23", "***"]);
-        assert_eq!(
-            person.redact("550 <fang.wang@example.org>: no +447700900123 for 王芳"),
-            "550 *** no *** for ***"
-        );
+        assert_eq!(person.redact("550 <fang.wang@example.org>: no +447700900123 for 王芳"), "550 *** no *** for ***");
     }
 }

@@ -10,16 +10,9 @@ pub const PREDATES_RESTORE: &str = "was issued before the cluster was restored f
 const GROUPS_MAX: usize = 4_096;
 
 pub fn write(indexes: &Indexes) -> String {
-    let parts: Vec<String> = indexes
-        .iter()
-        .map(|(group, index)| format!("{group}.{index}"))
-        .collect();
+    let parts: Vec<String> = indexes.iter().map(|(group, index)| format!("{group}.{index}")).collect();
     // Every node has applied index 0, so this receipt is always satisfied.
-    if parts.is_empty() {
-        "0.0".into()
-    } else {
-        parts.join("-")
-    }
+    if parts.is_empty() { "0.0".into() } else { parts.join("-") }
 }
 
 pub fn read(text: &str) -> Option<Indexes> {

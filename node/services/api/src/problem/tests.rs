@@ -8,10 +8,7 @@ use onsale_proto::channel::v1::{FailureReason, RejectionReason};
 
 use super::{Problem, Reason};
 
-const SEAT: SeatRef = SeatRef {
-    section: 2,
-    seat: 17,
-};
+const SEAT: SeatRef = SeatRef { section: 2, seat: 17 };
 
 #[test]
 fn every_rejection_has_its_grpc_code_and_an_error_status() {
@@ -25,10 +22,7 @@ fn every_rejection_has_its_grpc_code_and_an_error_status() {
         let rejection = Rejection::unpack(packed).expect("a valid rejection number");
         let problem = Problem::rejected(rejection);
         let reason = RejectionReason::try_from(i32::from(*number)).unwrap();
-        assert_eq!(
-            format!("REJECTION_REASON_{}", problem.reason),
-            reason.as_str_name()
-        );
+        assert_eq!(format!("REJECTION_REASON_{}", problem.reason), reason.as_str_name());
         let is_bug = rejection == Rejection::Bug;
         assert_eq!(problem.status >= 500, is_bug, "{problem}");
         assert!((400..=599).contains(&problem.status));
@@ -75,10 +69,7 @@ fn every_failure_is_mapped() {
     assert_eq!(busy.retry_after_ms, Some(1_200));
     let response = busy.error_response();
     assert_eq!(response.headers().get("retry-after").unwrap(), "2");
-    assert_eq!(
-        response.headers().get("content-type").unwrap(),
-        "application/problem+json"
-    );
+    assert_eq!(response.headers().get("content-type").unwrap(), "application/problem+json");
 }
 
 #[test]
@@ -91,17 +82,12 @@ fn problem_round_trips_through_json() {
 
 #[test]
 fn reasons_are_documented_with_their_status() {
-    let page = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../../docs/reference/errors.md"
-    );
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/errors.md");
     let page = std::fs::read_to_string(page).unwrap();
     for reason in <Reason as clap::ValueEnum>::value_variants() {
         let (status, name, ..) = reason.properties();
         let (start, cell) = (format!("| `{name}` |"), format!("| {status} |"));
-        let is_listed = page
-            .lines()
-            .any(|row| row.starts_with(&start) && row.contains(&cell));
+        let is_listed = page.lines().any(|row| row.starts_with(&start) && row.contains(&cell));
         assert!(is_listed, "errors.md lacks {name} with status {status}");
     }
 }
@@ -112,8 +98,5 @@ fn response_lists_the_ids_of_its_detail() {
     let response = Problem::bad_request(detail.clone()).error_response();
     let body = response.into_body().try_into_bytes().unwrap();
     assert_eq!(onsale_units::message::listed_ids(&body), detail.ids());
-    assert_eq!(
-        serde_json::from_slice::<Problem>(&body).unwrap().detail,
-        detail
-    );
+    assert_eq!(serde_json::from_slice::<Problem>(&body).unwrap().detail, detail);
 }

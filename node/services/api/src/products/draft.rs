@@ -12,9 +12,7 @@ use crate::terms::rewrite::rewrite;
 use crate::terms::values::Notation;
 use crate::time_zone::Zone;
 
-const COLOURS: [&str; 6] = [
-    "#2f5fd0", "#d1843b", "#7a5195", "#4c8f8b", "#a3262a", "#6b7a2f",
-];
+const COLOURS: [&str; 6] = ["#2f5fd0", "#d1843b", "#7a5195", "#4c8f8b", "#a3262a", "#6b7a2f"];
 /// The size of a new section on the map, and the space around it.
 const AREA: (f64, f64) = (400.0, 100.0);
 const MARGIN: f64 = 30.0;
@@ -49,16 +47,11 @@ impl Draft {
     /// Returns the text of the price list and of the policy.
     pub fn texts(&mut self, saved: &Saved) -> (String, String) {
         if let Some(policy) = self.policy.as_object_mut() {
-            policy.retain(|key, value| {
-                !["pass", "addition"].contains(&key.as_str()) || *value != json!([])
-            });
+            policy.retain(|key, value| !["pass", "addition"].contains(&key.as_str()) || *value != json!([]));
         }
         let mut notation = notation(saved);
         let prices = rewrite(&saved.prices, &self.prices, &mut notation);
-        (
-            prices,
-            rewrite(&saved.policy.source, &self.policy, &mut notation),
-        )
+        (prices, rewrite(&saved.policy.source, &self.policy, &mut notation))
     }
 
     /// Finds or adds a price category.
@@ -66,10 +59,7 @@ impl Draft {
         let all = &mut self.map.categories;
         let found = all.iter().position(|it| same_in_order(&it.name, name));
         found.unwrap_or_else(|| {
-            all.push(Category {
-                name: name.to_owned(),
-                color: COLOURS[all.len() % COLOURS.len()].to_owned(),
-            });
+            all.push(Category { name: name.to_owned(), color: COLOURS[all.len() % COLOURS.len()].to_owned() });
             all.len() - 1
         }) as u32
     }
@@ -90,17 +80,11 @@ impl Draft {
     /// Renames a category that is named after its product, unless the new name is taken.
     pub(crate) fn rename_category(&mut self, category: u32, old: &str, new: &str) {
         let all = &mut self.map.categories;
-        if all
-            .iter()
-            .all(|it| it.name == old || !same_in_order(&it.name, new))
+        if all.iter().all(|it| it.name == old || !same_in_order(&it.name, new))
             && let Some(own) = all.get_mut(category as usize).filter(|it| it.name == old)
         {
             new.clone_into(&mut own.name);
-            if let Some(row) = self
-                .prices
-                .get_mut("prices")
-                .and_then(|rows| remove_key(rows, old))
-            {
+            if let Some(row) = self.prices.get_mut("prices").and_then(|rows| remove_key(rows, old)) {
                 self.prices["prices"][new] = row;
             }
         }
@@ -189,11 +173,8 @@ impl Draft {
         if self.policy["time_zone"].is_null() {
             // A policy takes only named zones. Those for fixed offsets have the opposite sign.
             let name = self.zone.name();
-            let hours = name
-                .strip_suffix(":00")
-                .and_then(|it| it.parse::<i8>().ok());
-            self.policy["time_zone"] =
-                json!(hours.map_or(name.to_owned(), |it| format!("Etc/GMT{:+}", -it)));
+            let hours = name.strip_suffix(":00").and_then(|it| it.parse::<i8>().ok());
+            self.policy["time_zone"] = json!(hours.map_or(name.to_owned(), |it| format!("Etc/GMT{:+}", -it)));
         }
     }
 
@@ -260,9 +241,7 @@ pub(super) fn remove_key(table: &mut Value, key: &str) -> Option<Value> {
 
 /// Returns the items of a list, for which a single value is a shorthand.
 pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    let all = list
-        .as_array()
-        .map_or(std::slice::from_ref(list), Vec::as_slice);
+    let all = list.as_array().map_or(std::slice::from_ref(list), Vec::as_slice);
     all.iter().filter(|item| !item.is_null())
 }
 

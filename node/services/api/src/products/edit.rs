@@ -117,10 +117,7 @@ impl EventFromProducts {
         if let Some((line, start)) = edits.line.as_ref().zip(event.starts_at.as_ref()) {
             line.check_departure(&zone, zone.parse_time(start).unwrap_or(0), &Value::Null)?;
         }
-        let saved = Saved {
-            zone,
-            ..Saved::default()
-        };
+        let saved = Saved { zone, ..Saved::default() };
         // The key's time stands for the present, so that a retry builds the same plan.
         let mut edited = edits.apply(&saved, &[], key.made_at_ms())?;
         if edited.map.sections.is_empty() {
@@ -142,8 +139,7 @@ impl EventFromProducts {
             season: None,
             test_mode: event.test_mode,
             rules: Default::default(),
-            plan: serde_json::from_slice(&plan)
-                .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?,
+            plan: serde_json::from_slice(&plan).map_err(|error| Problem::new(Reason::Internal, error.to_string()))?,
             dedupe: false,
             stage: None,
         };
@@ -154,14 +150,8 @@ impl EventFromProducts {
 impl ProductEdits {
     /// `before` lists the products of the saved event.
     pub fn apply(&self, saved: &Saved, before: &[Product], now_ms: u64) -> Result<Edited, Problem> {
-        let lists = self
-            .products
-            .iter()
-            .flat_map(|it| [&it.doors, &it.includes, &it.requires]);
-        let mut lengths = lists
-            .flatten()
-            .map(Vec::len)
-            .chain([self.products.len(), self.types.len()]);
+        let lists = self.products.iter().flat_map(|it| [&it.doors, &it.includes, &it.requires]);
+        let mut lengths = lists.flatten().map(Vec::len).chain([self.products.len(), self.types.len()]);
         if lengths.any(|length| length > ITEMS_MAX) {
             return invalid(format!("a list can have at most {ITEMS_MAX} items"));
         }
@@ -175,10 +165,7 @@ impl ProductEdits {
         for step in &steps {
             step.place(&mut draft)?;
             // A day without a price is sold only as part of its passes.
-            let mut included = self
-                .products
-                .iter()
-                .flat_map(|it| it.includes.iter().flatten());
+            let mut included = self.products.iter().flat_map(|it| it.includes.iter().flatten());
             if step.old.is_none()
                 && draft.has_price_list()
                 && step.edit.prices.is_empty()
@@ -214,13 +201,7 @@ impl ProductEdits {
         if self.products.is_empty() {
             policy = crate::revision::admit_new_sections(&policy, &saved.map, &draft.map);
         }
-        Ok(Edited {
-            map: draft.map,
-            prices,
-            policy,
-            warnings,
-            span_ms: draft.span_ms,
-        })
+        Ok(Edited { map: draft.map, prices, policy, warnings, span_ms: draft.span_ms })
     }
 
     /// Returns the IDs of the ticket types that it added.
@@ -249,9 +230,7 @@ impl ProductEdits {
         for edit in &self.products {
             // Outdated edits are refused unless they change nothing, as when a retry finds the product that it added.
             let is_outdated = self.plan_version.is_some_and(|seen| seen != version);
-            let added = before
-                .iter()
-                .find(|it| is_outdated && edit.name.as_ref() == Some(&it.name));
+            let added = before.iter().find(|it| is_outdated && edit.name.as_ref() == Some(&it.name));
             let id = edit.id.or(added.map(|it| it.id));
             let old = id.and_then(|id| unedited.remove(&id));
             if old.is_none() && (edit.id.is_some() || edit.remove) {
@@ -285,17 +264,11 @@ impl<'a> Step<'a> {
             edit.requires.take_if(|it| *it == old.requires);
         }
         let listed = old.cloned().unwrap_or_default();
-        edit.from
-            .take_if(|it| *it == listed.from.unwrap_or_default());
-        edit.until
-            .take_if(|it| *it == listed.until.unwrap_or_default());
-        edit.prices
-            .retain(|id, price| price.trim() != listed.prices.get(id).map_or("", String::as_str));
+        edit.from.take_if(|it| *it == listed.from.unwrap_or_default());
+        edit.until.take_if(|it| *it == listed.until.unwrap_or_default());
+        edit.prices.retain(|id, price| price.trim() != listed.prices.get(id).map_or("", String::as_str));
         Step {
-            name: edit
-                .name
-                .as_ref()
-                .map_or(listed.name, |it| it.trim().to_owned()),
+            name: edit.name.as_ref().map_or(listed.name, |it| it.trim().to_owned()),
             kind: edit.kind.unwrap_or(listed.kind),
             edit,
             old,
@@ -303,22 +276,15 @@ impl<'a> Step<'a> {
     }
 
     fn is_timed(&self) -> bool {
-        self.old
-            .map_or(self.edit.hours.is_some(), |old| old.slots > 0)
+        self.old.map_or(self.edit.hours.is_some(), |old| old.slots > 0)
     }
 
     /// Changes the plan and the prices.
     fn place(&self, draft: &mut Draft) -> Result<(), Problem> {
         let (edit, name) = (&self.edit, self.name.as_str());
-        let members = self
-            .old
-            .map(|old| members(&draft.map, old))
-            .unwrap_or_default();
+        let members = self.old.map(|old| members(&draft.map, old)).unwrap_or_default();
         self.check(draft, &members)?;
-        let capacity = edit
-            .capacity
-            .or(self.old.map(|old| old.capacity))
-            .unwrap_or(0);
+        let capacity = edit.capacity.or(self.old.map(|old| old.capacity)).unwrap_or(0);
         let category = match self.old {
             Some(old) if edit.remove => return remove(draft, old, &members),
             Some(old) => self.change(draft, old, &members)?,
@@ -341,8 +307,7 @@ impl<'a> Step<'a> {
                 return invalid(message!("products.name", NAME_CHARS_MAX));
             }
             let sections = draft.map.sections.iter().enumerate();
-            let others =
-                sections.filter(|(at, it)| !it.retired && members.binary_search(at).is_err());
+            let others = sections.filter(|(at, it)| !it.retired && members.binary_search(at).is_err());
             let names = BTreeSet::from_iter(others.map(|(_, it)| product_name(it)));
             if names.iter().any(|other| same_in_order(other, name)) {
                 return invalid(message!("products.twice", name));
@@ -352,16 +317,12 @@ impl<'a> Step<'a> {
         let is_valid_kind = if self.is_timed() {
             edit.kind.is_none() || is_new && self.kind == Kind::TimedEntry
         } else {
-            let can_change =
-                is_convertible(self.kind) && self.old.is_none_or(|it| is_convertible(it.kind));
+            let can_change = is_convertible(self.kind) && self.old.is_none_or(|it| is_convertible(it.kind));
             edit.hours.is_none() && (edit.kind.is_none() || can_change)
         };
         if !is_valid_kind || edit.capacity.is_some() && self.old.is_some_and(|old| old.seated) {
             invalid(message!("products.fixed", name))
-        } else if edit
-            .capacity
-            .map_or(is_new, |it| !(1..=SEATS_MAX).contains(&it))
-        {
+        } else if edit.capacity.map_or(is_new, |it| !(1..=SEATS_MAX).contains(&it)) {
             invalid(message!("products.capacity", name, SEATS_MAX))
         } else {
             Ok(())
@@ -382,12 +343,7 @@ impl<'a> Step<'a> {
             }
             if self.name != old.name {
                 let old_name = section.name.clone();
-                match section
-                    .slot
-                    .as_ref()
-                    .filter(|_| old.slots > 0)
-                    .map(|it| it.local_start_ms)
-                {
+                match section.slot.as_ref().filter(|_| old.slots > 0).map(|it| it.local_start_ms) {
                     Some(start_ms) => onsale_plan::slots::assign(section, &self.name, start_ms),
                     None => section.name = old_name.replacen(&old.name, &self.name, 1),
                 }
@@ -397,16 +353,9 @@ impl<'a> Step<'a> {
         draft.rename_in_terms(&renames);
         let has_new_prices = !self.edit.prices.is_empty();
         let Some(category) = old.category else {
-            return if has_new_prices {
-                invalid(message!("products.fixed", self.name))
-            } else {
-                Ok(0)
-            };
+            return if has_new_prices { invalid(message!("products.fixed", self.name)) } else { Ok(0) };
         };
-        if draft
-            .sections_in(category)
-            .all(|at| members.binary_search(&at).is_ok())
-        {
+        if draft.sections_in(category).all(|at| members.binary_search(&at).is_ok()) {
             draft.rename_category(category, &old.name, &self.name);
         } else if has_new_prices {
             return Ok(draft.split_category(category, members, &self.name));
@@ -424,17 +373,12 @@ impl<'a> Step<'a> {
             if self.edit.kind.is_none() && names.is_none() {
                 continue;
             }
-            let names = names
-                .iter()
-                .flatten()
-                .map(|name| find_name(&draft.map, name));
+            let names = names.iter().flatten().map(|name| find_name(&draft.map, name));
             let names = names.collect::<Result<Vec<_>, _>>()?;
             let rows = draft.rows(table);
             if kind != self.kind {
                 if !names.is_empty() {
-                    return invalid(
-                        "only a pass can have `includes`, and only an add-on `requires`",
-                    );
+                    return invalid("only a pass can have `includes`, and only an add-on `requires`");
                 }
                 rows.retain(|row| !is_own(row));
                 continue;
@@ -462,21 +406,12 @@ impl<'a> Step<'a> {
             && (edit.kind.is_some() || edit.doors.is_some())
             && doors.is_none_or(Vec::is_empty);
         let own_door = needs_door.then(|| vec![door_name(name)]);
-        let mut validity = Validity {
-            periods: None,
-            limit: edit.entry,
-            doors: own_door.as_deref().or(edit.doors.as_deref()),
-        };
+        let mut validity =
+            Validity { periods: None, limit: edit.entry, doors: own_door.as_deref().or(edit.doors.as_deref()) };
         let mut follows_days = self.old.is_none_or(|old| old.follows_days);
         if edit.from.is_some() || edit.until.is_some() {
-            let from = edit
-                .from
-                .as_ref()
-                .or(self.old.and_then(|it| it.from.as_ref()));
-            let until = edit
-                .until
-                .as_ref()
-                .or(self.old.and_then(|it| it.until.as_ref()));
+            let from = edit.from.as_ref().or(self.old.and_then(|it| it.from.as_ref()));
+            let until = edit.until.as_ref().or(self.old.and_then(|it| it.until.as_ref()));
             let texts = [from, until].map(|it| it.map_or("", String::as_str));
             follows_days = texts == ["", ""];
             // One period in place of several would also admit between them.
@@ -486,40 +421,25 @@ impl<'a> Step<'a> {
             validity.periods = Some(BTreeSet::from([draft.read_period(name, texts)?]));
         }
         if self.kind == Kind::Pass && follows_days {
-            let own =
-                items(&draft.policy["pass"]).filter(|row| strings(&row["section"]).eq([name]));
+            let own = items(&draft.policy["pass"]).filter(|row| strings(&row["section"]).eq([name]));
             let days = own.flat_map(|row| strings(&row["includes"]));
             let periods = BTreeSet::from_iter(days.flat_map(|day| draft.periods_of(day)));
             validity.periods = Some(periods).filter(|it| !it.is_empty());
         }
         validity.periods.take_if(|it| *it == draft.periods_of(name));
         // A pass that admits once would be refused on its second day.
-        let gains_days = validity.periods.as_ref().is_some_and(|it| it.len() > 1)
-            && draft.periods_of(name).len() <= 1;
-        if (edit.kind == Some(Kind::Pass) || gains_days)
-            && self.old.is_none_or(|old| old.entry == EntryLimit::Once)
-        {
+        let gains_days = validity.periods.as_ref().is_some_and(|it| it.len() > 1) && draft.periods_of(name).len() <= 1;
+        if (edit.kind == Some(Kind::Pass) || gains_days) && self.old.is_none_or(|old| old.entry == EntryLimit::Once) {
             validity.limit.get_or_insert(EntryLimit::OnceADay);
         }
         let is_unchanged = validity == Validity::default();
         if self.is_timed() || self.kind == Kind::Trip {
-            return if is_unchanged {
-                Ok(false)
-            } else {
-                invalid(message!("products.rules", name))
-            };
+            return if is_unchanged { Ok(false) } else { invalid(message!("products.rules", name)) };
         } else if is_unchanged && self.old.is_some() {
             return Ok(false);
         }
-        for period in validity
-            .periods
-            .iter()
-            .flatten()
-            .filter(|_| self.kind != Kind::AddOn)
-        {
-            if let [Some(from_ms), Some(until_ms)] =
-                period.each_ref().map(|it| draft.zone.parse_time(it))
-            {
+        for period in validity.periods.iter().flatten().filter(|_| self.kind != Kind::AddOn) {
+            if let [Some(from_ms), Some(until_ms)] = period.each_ref().map(|it| draft.zone.parse_time(it)) {
                 draft.cover(from_ms, until_ms);
             }
         }
@@ -530,13 +450,9 @@ impl<'a> Step<'a> {
 
 fn remove(draft: &mut Draft, product: &Product, members: &[usize]) -> Result<(), Problem> {
     let name = product.name.as_str();
-    let passes =
-        items(&draft.policy["pass"]).filter(|row| strings(&row["includes"]).any(|it| it == name));
+    let passes = items(&draft.policy["pass"]).filter(|row| strings(&row["includes"]).any(|it| it == name));
     let add_ons = items(&draft.policy["addition"]).filter(|row| strings(&row["with"]).eq([name]));
-    if let Some(other) = passes
-        .chain(add_ons)
-        .find_map(|row| strings(&row["section"]).next())
-    {
+    if let Some(other) = passes.chain(add_ons).find_map(|row| strings(&row["section"]).next()) {
         return invalid(message!("products.needed", name, other));
     }
     let mut names = BTreeMap::from([(product.name.clone(), None)]);
@@ -558,21 +474,14 @@ fn remove(draft: &mut Draft, product: &Product, members: &[usize]) -> Result<(),
 /// Returns the indices of a product's sections, in ascending order.
 fn members(map: &SeatMap, product: &Product) -> Vec<usize> {
     let sections = (0..=u16::MAX).zip(&map.sections).filter(|(at, section)| {
-        let is_slot = product.slots > 0
-            && section
-                .slot
-                .as_ref()
-                .is_some_and(|it| it.product == product.name);
+        let is_slot = product.slots > 0 && section.slot.as_ref().is_some_and(|it| it.product == product.name);
         !section.retired && (is_slot || product.sections.contains(at))
     });
     sections.map(|(at, _)| usize::from(at)).collect()
 }
 
 fn product_name(section: &Section) -> &str {
-    section
-        .slot
-        .as_ref()
-        .map_or(&section.name, |slot| &slot.product)
+    section.slot.as_ref().map_or(&section.name, |slot| &slot.product)
 }
 
 /// Returns a product's name as the plan spells it.

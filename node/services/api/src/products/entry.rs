@@ -38,22 +38,12 @@ impl Draft {
         let times = texts.map(|text| self.zone.parse_time(text));
         let is_invalid = |at: usize| times[at].is_none() && !texts[at].is_empty();
         if is_invalid(0) || is_invalid(1) || times[1].is_some() && times[1] <= times[0] {
-            return Err(Problem::bad_request(onsale_units::message!(
-                "products.period",
-                name
-            )));
+            return Err(Problem::bad_request(onsale_units::message!("products.period", name)));
         }
-        Ok(times.map(|it| {
-            it.map(|at_ms| local_text(&self.zone, at_ms))
-                .unwrap_or_default()
-        }))
+        Ok(times.map(|it| it.map(|at_ms| local_text(&self.zone, at_ms)).unwrap_or_default()))
     }
 
-    pub(super) fn set_validity(
-        &mut self,
-        name: &str,
-        validity: &Validity<'_>,
-    ) -> Result<(), Problem> {
+    pub(super) fn set_validity(&mut self, name: &str, validity: &Validity<'_>) -> Result<(), Problem> {
         let old = self.rules_of(name);
         let mut rules = old.clone();
         if rules.is_empty() {
@@ -65,9 +55,8 @@ impl Draft {
         if let Some(periods) = &validity.periods
             && *periods != self.periods_of(name)
         {
-            rules = in_periods(&rules, periods).ok_or_else(|| {
-                Problem::bad_request(onsale_units::message!("products.rules", name))
-            })?;
+            rules = in_periods(&rules, periods)
+                .ok_or_else(|| Problem::bad_request(onsale_units::message!("products.rules", name)))?;
         }
         if rules == old {
             return Ok(());
@@ -81,9 +70,7 @@ impl Draft {
         });
         // Products share a row where they can, because a policy has room for only 64.
         for rule in &rules {
-            let at = rows
-                .iter()
-                .position(|row| without(row, &["sections"]) == *rule);
+            let at = rows.iter().position(|row| without(row, &["sections"]) == *rule);
             let at = at.unwrap_or_else(|| {
                 rows.push(rule.clone());
                 rows.len() - 1
@@ -115,13 +102,9 @@ impl Draft {
         };
         let current = self.policy["day_begins_at_hour"].as_str();
         let current = current.and_then(|hour| hour.parse().ok()).unwrap_or(0);
-        let mut hours = [current]
-            .into_iter()
-            .chain(MORNING_HOUR..24)
-            .chain(0..MORNING_HOUR);
+        let mut hours = [current].into_iter().chain(MORNING_HOUR..24).chain(0..MORNING_HOUR);
         let hour = hours.find(suits);
-        let hour = hour
-            .ok_or_else(|| Problem::bad_request(onsale_units::message!("products.days", name)))?;
+        let hour = hour.ok_or_else(|| Problem::bad_request(onsale_units::message!("products.days", name)))?;
         if hour != current {
             self.policy["day_begins_at_hour"] = json!(hour.to_string());
         }
@@ -130,17 +113,9 @@ impl Draft {
 
     /// Returns the wall-clock periods of the rules that count entries by day.
     fn daily_periods(&self, rules: &[Value]) -> BTreeSet<(i64, i64)> {
-        let clock_ms = |time: &Value| {
-            Some(
-                self.zone
-                    .local(self.zone.parse_time(time.as_str()?)?)
-                    .clock_ms(),
-            )
-        };
+        let clock_ms = |time: &Value| Some(self.zone.local(self.zone.parse_time(time.as_str()?)?).clock_ms());
         let daily = rules.iter().filter(|rule| !rule["times_a_day"].is_null());
-        daily
-            .filter_map(|rule| clock_ms(&rule["from"]).zip(clock_ms(&rule["until"])))
-            .collect()
+        daily.filter_map(|rule| clock_ms(&rule["from"]).zip(clock_ms(&rule["until"]))).collect()
     }
 
     /// Returns the rules that admit a product, without their sections. A rule without keys admits once.
@@ -148,14 +123,8 @@ impl Draft {
         let Some(rows) = self.policy["entry"].as_array().filter(|it| !it.is_empty()) else {
             return vec![json!({})];
         };
-        let applies = |row: &&Value| {
-            row["sections"].is_null() || strings(&row["sections"]).any(|it| it == name)
-        };
-        Vec::from_iter(
-            rows.iter()
-                .filter(applies)
-                .map(|row| without(row, &["sections"])),
-        )
+        let applies = |row: &&Value| row["sections"].is_null() || strings(&row["sections"]).any(|it| it == name);
+        Vec::from_iter(rows.iter().filter(applies).map(|row| without(row, &["sections"])))
     }
 
     /// Lists the sections in each rule that applies to all, so that one of them can leave it.
@@ -171,10 +140,7 @@ impl Draft {
         for row in rows.iter_mut().filter(|row| row["sections"].is_null()) {
             let mut seen = BTreeSet::from([""]);
             if let Some(name) = names.iter().find(|name| !seen.insert(name.as_str())) {
-                return Err(Problem::bad_request(onsale_units::message!(
-                    "products.ambiguous",
-                    name
-                )));
+                return Err(Problem::bad_request(onsale_units::message!("products.ambiguous", name)));
             }
             row["sections"] = json!(names);
         }

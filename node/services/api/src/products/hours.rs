@@ -80,10 +80,7 @@ pub(super) fn apply(
     hours: &OpeningHours,
 ) -> Result<(), Problem> {
     let existing = slots_of(&draft.map.sections, name);
-    if existing
-        .values()
-        .any(|at| !draft.map.sections[*at].rows.is_empty())
-    {
+    if existing.values().any(|at| !draft.map.sections[*at].rows.is_empty()) {
         return Err(Problem::bad_request(message!("slots.seated")));
     }
     let now = draft.zone.civil(draft.now_ms as i64);
@@ -91,8 +88,7 @@ pub(super) fn apply(
     if let Some(prices) = &hours.weekday_prices {
         categories = weekday_categories(draft, name, category, prices)?;
         for (start, at) in existing.range(now.start_of_day()..) {
-            draft.map.sections[*at].category =
-                *categories.get(&weekday(start.date())).unwrap_or(&category);
+            draft.map.sections[*at].category = *categories.get(&weekday(start.date())).unwrap_or(&category);
         }
     } else {
         // A later slot overwrites an earlier one.
@@ -150,18 +146,11 @@ impl OpeningHours {
         let mut starts = BTreeSet::new();
         for row in &self.weekly {
             check_weekdays(&row.weekdays)?;
-            let times = read_time(&row.first)
-                .zip(read_time(&row.last))
-                .filter(|(opens, closes)| opens <= closes);
-            let (opens, closes) =
-                times.ok_or_else(|| Problem::bad_request(message!("slots.times")))?;
+            let times = read_time(&row.first).zip(read_time(&row.last)).filter(|(opens, closes)| opens <= closes);
+            let (opens, closes) = times.ok_or_else(|| Problem::bad_request(message!("slots.times")))?;
             let days = first.series(1.day()).take_while(|day| *day <= last);
-            for day in
-                days.filter(|day| row.weekdays.contains(&weekday(*day)) && !closed.contains(day))
-            {
-                let times = day
-                    .to_datetime(opens)
-                    .series(i64::from(self.every_minutes).minutes());
+            for day in days.filter(|day| row.weekdays.contains(&weekday(*day)) && !closed.contains(day)) {
+                let times = day.to_datetime(opens).series(i64::from(self.every_minutes).minutes());
                 starts.extend(times.take_while(|start| *start <= day.to_datetime(closes)));
                 if starts.len() > SECTIONS_MAX {
                     return Err(Problem::bad_request(message!("slots.many")));
@@ -181,9 +170,7 @@ impl OpeningHours {
         if let Some(valid) = self.valid_minutes.or(default) {
             // A slot is sold until the next one starts. Without new hours, it is sold as long as before.
             let sold_for = match (self.every_minutes, draft.inventory.slots.first()) {
-                (0, Some(slot)) => {
-                    slot.sold_until_ms.saturating_sub(slot.starts_ms) / MINUTE_MS as u64
-                }
+                (0, Some(slot)) => slot.sold_until_ms.saturating_sub(slot.starts_ms) / MINUTE_MS as u64,
                 (every, _) => u64::from(every),
             };
             let sold_for = sold_for.min(u64::from(valid));
@@ -222,11 +209,7 @@ fn weekday_categories(
             *draft.price_row(category) = prices;
         }
         draft.set_prices(category, &row.prices);
-        if row
-            .weekdays
-            .iter()
-            .any(|day| categories.insert(*day, category).is_some())
-        {
+        if row.weekdays.iter().any(|day| categories.insert(*day, category).is_some()) {
             return Err(Problem::bad_request(message!("slots.twice")));
         }
     }
@@ -234,10 +217,7 @@ fn weekday_categories(
 }
 
 fn check_size(sections: &[Section], name: &str) -> Result<(), Problem> {
-    let (own, places) = (
-        slots_of(sections, name),
-        sections.iter().map(|it| u64::from(it.capacity)),
-    );
+    let (own, places) = (slots_of(sections, name), sections.iter().map(|it| u64::from(it.capacity)));
     let reason = if own.is_empty() {
         message!("slots.none")
     } else if sections.len() > SECTIONS_MAX {
@@ -253,10 +233,7 @@ fn check_size(sections: &[Section], name: &str) -> Result<(), Problem> {
 /// Returns the positions of a product's slots, by start.
 fn slots_of(sections: &[Section], product: &str) -> BTreeMap<DateTime, usize> {
     let own = sections.iter().enumerate().filter_map(|(at, section)| {
-        let slot = section
-            .slot
-            .as_ref()
-            .filter(|slot| slot.product == product && !section.retired)?;
+        let slot = section.slot.as_ref().filter(|slot| slot.product == product && !section.retired)?;
         Some((from_local_ms(slot.local_start_ms), at))
     });
     own.collect()
@@ -274,11 +251,7 @@ fn check_weekdays(days: &[i8]) -> Result<(), Problem> {
 }
 
 pub fn read_day(text: &str) -> Result<Date, Problem> {
-    let day = text
-        .trim()
-        .parse::<Date>()
-        .ok()
-        .filter(|day| (1970..9999).contains(&day.year()));
+    let day = text.trim().parse::<Date>().ok().filter(|day| (1970..9999).contains(&day.year()));
     day.ok_or_else(|| Problem::bad_request(message!("slots.day", text)))
 }
 

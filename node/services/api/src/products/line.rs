@@ -57,12 +57,7 @@ pub(crate) struct VehicleEdit {
 
 impl LineEdit {
     /// Refuses a new time at the first stop. Later times count from the event's start, so they would move instead.
-    pub(super) fn check_departure(
-        &self,
-        zone: &Zone,
-        start_ms: i64,
-        policy: &Value,
-    ) -> Result<(), Problem> {
+    pub(super) fn check_departure(&self, zone: &Zone, start_ms: i64, policy: &Value) -> Result<(), Problem> {
         let clock = |text: &str| {
             let mut parts = text.trim().split([':', '.']).map(str::parse::<u8>);
             parts.next()?.ok().zip(parts.next()?.ok())
@@ -85,20 +80,12 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
     if !(2..=STOPS_MAX).contains(&stops.len()) || !are_names(&stops) {
         return Err(Problem::bad_request(message!("line.stops", STOPS_MAX)));
     }
-    let currency = draft.prices["currency"]
-        .as_str()
-        .and_then(Currency::from_code);
-    let currency = currency
-        .ok_or_else(|| Problem::bad_request("currency: a line needs a currency, such as EUR"))?;
+    let currency = draft.prices["currency"].as_str().and_then(Currency::from_code);
+    let currency = currency.ok_or_else(|| Problem::bad_request("currency: a line needs a currency, such as EUR"))?;
     let fares = read_fares(&line.fares, &stops, &currency)?;
     let unit = fares.iter().flatten().copied().fold(0, gcd);
     let total: i128 = fares.iter().map(|row| row[0]).sum();
-    if fares
-        .iter()
-        .flatten()
-        .chain([&total])
-        .any(|fare| fare / unit > u16::MAX.into())
-    {
+    if fares.iter().flatten().chain([&total]).any(|fare| fare / unit > u16::MAX.into()) {
         return Err(Problem::bad_request(message!("line.precise")));
     }
     let base = first_class(draft);
@@ -110,8 +97,7 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
     for (from, row) in fares.iter().enumerate() {
         for (to, fare) in (from + 1..).zip(row) {
             if *fare != fares[from..to].iter().map(|row| row[0]).sum::<i128>() {
-                through
-                    .push(json!({ "from": stops[from], "to": stops[to], "fare": multiple(*fare) }));
+                through.push(json!({ "from": stops[from], "to": stops[to], "fare": multiple(*fare) }));
             }
         }
     }
@@ -131,42 +117,25 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
 fn are_names<'a>(names: impl IntoIterator<Item = &'a String>) -> bool {
     let mut seen = BTreeSet::from([String::new()]);
     names.into_iter().all(|name| {
-        name.len() <= onsale_domain::price::ID_MAX
-            && seen.insert(onsale_domain::check_in::normalize_name(name))
+        name.len() <= onsale_domain::price::ID_MAX && seen.insert(onsale_domain::check_in::normalize_name(name))
     })
 }
 
 /// Returns the fares in minor units, indexed as `[from][to - from - 1]`.
-fn read_fares(
-    texts: &[Vec<String>],
-    stops: &[String],
-    currency: &Currency,
-) -> Result<Vec<Vec<i128>>, Problem> {
+fn read_fares(texts: &[Vec<String>], stops: &[String], currency: &Currency) -> Result<Vec<Vec<i128>>, Problem> {
     let text = |from: usize, to: usize| {
         let cell = texts.get(from).and_then(|row| row.get(to - from - 1));
         cell.map_or("", |it| it.trim())
     };
     let amount = |from: usize, to: usize| match onsale_prices::amount(text(from, to), currency) {
         Ok(fare @ 1..) => Ok(i128::from(fare)),
-        _ => Err(Problem::bad_request(message!(
-            "line.fare",
-            stops[from],
-            stops[to]
-        ))),
+        _ => Err(Problem::bad_request(message!("line.fare", stops[from], stops[to]))),
     };
-    let legs: Vec<i128> = (1..stops.len())
-        .map(|to| amount(to - 1, to))
-        .collect::<Result<_, _>>()?;
+    let legs: Vec<i128> = (1..stops.len()).map(|to| amount(to - 1, to)).collect::<Result<_, _>>()?;
     let fare = |from, to| {
-        if text(from, to).is_empty() {
-            Ok(legs[from..to].iter().sum())
-        } else {
-            amount(from, to)
-        }
+        if text(from, to).is_empty() { Ok(legs[from..to].iter().sum()) } else { amount(from, to) }
     };
-    (0..legs.len())
-        .map(|from| (from + 1..stops.len()).map(|to| fare(from, to)).collect())
-        .collect()
+    (0..legs.len()).map(|from| (from + 1..stops.len()).map(|to| fare(from, to)).collect()).collect()
 }
 
 /// Returns the class to which the fares refer. It stays the base of an edit that renames or removes it.
@@ -216,15 +185,9 @@ fn set_prices(
             let Some(of_type) = line.percents.get(kind).copied().map(share).or(kept) else {
                 continue;
             };
-            let (scaled, divisor) = (
-                (unit * of_class.0).checked_mul(of_type.0),
-                of_class.1 * of_type.1,
-            );
-            let price = scaled
-                .filter(|it| it % divisor == 0)
-                .and_then(|it| i64::try_from(it / divisor).ok());
-            let price = price
-                .ok_or_else(|| Problem::bad_request(message!("line.fraction", kind, class)))?;
+            let (scaled, divisor) = ((unit * of_class.0).checked_mul(of_type.0), of_class.1 * of_type.1);
+            let price = scaled.filter(|it| it % divisor == 0).and_then(|it| i64::try_from(it / divisor).ok());
+            let price = price.ok_or_else(|| Problem::bad_request(message!("line.fraction", kind, class)))?;
             row.insert(kind.into(), currency.format_amount(price).into());
         }
         draft.prices["prices"][class] = Value::Object(row);
@@ -235,10 +198,7 @@ fn set_prices(
 fn categories(section: &Section) -> BTreeSet<u32> {
     let seats = onsale_plan::revision::seats(section).filter(|(_, seat)| !seat.retired);
     let standing = section.rows.is_empty().then_some(section.category);
-    seats
-        .map(|(_, seat)| seat.category)
-        .chain(standing)
-        .collect()
+    seats.map(|(_, seat)| seat.category).chain(standing).collect()
 }
 
 fn gcd(a: i128, b: i128) -> i128 {

@@ -40,8 +40,7 @@ pub fn read_file(file: &[u8], options: &ImportCodes) -> Result<CodeFile, Problem
         let sheets = onsale_sheets::read(file)?;
         Ok(read_sheet(choose_sheet(&sheets, options)?, options)?)
     };
-    read()
-        .map_err(|reason: Message| Problem::bad_request(reason.prefixed("no codes were imported")))
+    read().map_err(|reason: Message| Problem::bad_request(reason.prefixed("no codes were imported")))
 }
 
 fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sheet, Message> {
@@ -53,9 +52,7 @@ fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sh
     match (&matching[..], sheets) {
         ([sheet], _) => Ok(*sheet),
         (_, []) => Err(onsale_units::message!("import.empty")),
-        (_, [only]) if only.name.is_empty() => {
-            Err("a CSV file has no sheets. Leave out the option `sheet`".into())
-        }
+        (_, [only]) if only.name.is_empty() => Err("a CSV file has no sheets. Leave out the option `sheet`".into()),
         _ => Err(format!(
             "cannot tell which sheet has the codes. Set the option `sheet` to one of: {}",
             quoted(sheets.iter().map(|sheet| &*sheet.name))
@@ -86,11 +83,7 @@ fn is_placeholder(cell: &Cell) -> bool {
 }
 
 fn is_heading(cell: &Cell) -> bool {
-    folded(cell).is_some_and(|text| {
-        HEADINGS
-            .split(' ')
-            .any(|word| word == text.trim_end_matches('s'))
-    })
+    folded(cell).is_some_and(|text| HEADINGS.split(' ').any(|word| word == text.trim_end_matches('s')))
 }
 
 /// Returns the header cells that match `name`, or by default one of `HEADINGS`. A title above the header can match too.
@@ -109,9 +102,10 @@ fn headings<'a>(sheet: &'a Sheet, name: Option<&str>) -> Vec<&'a Cell> {
             if row.len() > 1 {
                 break;
             }
-        } else if row.iter().any(|cell| {
-            !cell.text.contains(' ') && header.first().is_some_and(|it| it.column == cell.column)
-        }) {
+        } else if row
+            .iter()
+            .any(|cell| !cell.text.contains(' ') && header.first().is_some_and(|it| it.column == cell.column))
+        {
             // A single word in the heading's column is the first code, so the search ends.
             break;
         }
@@ -125,16 +119,9 @@ fn resembles_code(cell: &Cell) -> bool {
 }
 
 /// Returns the column of the codes, and its heading if it has one.
-fn choose_column<'a>(
-    sheet: &'a Sheet,
-    options: &ImportCodes,
-) -> Result<(u32, Option<&'a Cell>), String> {
+fn choose_column<'a>(sheet: &'a Sheet, options: &ImportCodes) -> Result<(u32, Option<&'a Cell>), String> {
     let find = |name| {
-        if options.no_header {
-            Vec::new()
-        } else {
-            headings(sheet, name)
-        }
+        if options.no_header { Vec::new() } else { headings(sheet, name) }
     };
     let found = find(options.column.as_deref());
     // Records for each column whether all of its cells look like codes.
@@ -143,21 +130,13 @@ fn choose_column<'a>(
     for cell in sheet.cells.iter().filter(is_relevant) {
         *columns.entry(cell.column).or_insert(true) &= resembles_code(cell);
     }
-    let mut candidates = columns
-        .iter()
-        .filter(|(_, has_codes)| **has_codes || columns.len() == 1);
+    let mut candidates = columns.iter().filter(|(_, has_codes)| **has_codes || columns.len() == 1);
     // Use the only matching heading. Without a heading or an option, use the only column that looks like codes.
     // Otherwise read the option as a column's number or letter.
     let column = match (&found[..], &options.column) {
         ([heading], _) => return Ok((heading.column, Some(*heading))),
-        ([], None) => candidates
-            .next()
-            .filter(|_| candidates.next().is_none())
-            .map(|(column, _)| *column),
-        (_, Some(name)) => name
-            .parse()
-            .ok()
-            .or_else(|| onsale_sheets::column_number(name)),
+        ([], None) => candidates.next().filter(|_| candidates.next().is_none()).map(|(column, _)| *column),
+        (_, Some(name)) => name.parse().ok().or_else(|| onsale_sheets::column_number(name)),
         _ => None,
     };
     let column = column.filter(|it| columns.contains_key(it)).ok_or_else(|| {
@@ -183,9 +162,7 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
     for row in rows(sheet).filter(|row| heading.is_none_or(|it| it.row != row[0].row)) {
         let is_footer = !options.no_header && Some(row[0].row) == last_row && is_total(&row[0]);
         // A file made by concatenating several exports repeats its header, which is not a code.
-        let is_data = |cell: &&Cell| {
-            heading.is_none_or(|it| cell.row > it.row && folded(cell) != heading_text)
-        };
+        let is_data = |cell: &&Cell| heading.is_none_or(|it| cell.row > it.row && folded(cell) != heading_text);
         let code_cell = row.iter().find(|cell| cell.column == column);
         match code_cell.filter(is_data) {
             Some(cell) if is_placeholder(cell) && !options.no_header => placeholders.push(cell),
@@ -193,15 +170,10 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
             _ => skipped.push(row[0].row),
         }
         if cells.len() > BATCH_MAX {
-            return Err(format!(
-                "the file has more than {BATCH_MAX} codes. Split it"
-            ));
+            return Err(format!("the file has more than {BATCH_MAX} codes. Split it"));
         }
     }
-    let (first, last) = cells
-        .first()
-        .zip(cells.last())
-        .ok_or("the file has no codes below its header")?;
+    let (first, last) = cells.first().zip(cells.last()).ok_or("the file has no codes below its header")?;
     let mut file = CodeFile::default();
     for cell in &cells {
         let (key, spelling) = parse_code(cell).map_err(|reason| cell_error(cell, &reason))?;
@@ -212,11 +184,8 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
     }
     file.duplicates = cells.len() - file.codes.len();
     // Tell the organiser what was read and what was skipped.
-    let sheet_suffix = if sheet.name.is_empty() {
-        String::new()
-    } else {
-        format!(" of sheet {}", quoted([&*sheet.name]))
-    };
+    let sheet_suffix =
+        if sheet.name.is_empty() { String::new() } else { format!(" of sheet {}", quoted([&*sheet.name])) };
     file.notes.push(
         format!(
             "Read column {column}{sheet_suffix}, from {:?} in row {} to {:?} in row {}.",
@@ -226,11 +195,8 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
     );
     if let Some(row) = skipped.first() {
         file.notes.push(
-            format!(
-                "Rows skipped as titles, totals or without a code: {}, starting with row {row}.",
-                skipped.len()
-            )
-            .into(),
+            format!("Rows skipped as titles, totals or without a code: {}, starting with row {row}.", skipped.len())
+                .into(),
         );
     }
     if let Some(cell) = placeholders.first() {
@@ -252,9 +218,7 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
 fn check_widths(sheet: &Sheet, column: u32, heading: Option<&Cell>) -> Result<(), String> {
     let data = || {
         rows(sheet).filter(|row| {
-            row[0].row_width >= column
-                && !is_total(&row[0])
-                && heading.is_none_or(|it| row[0].row > it.row)
+            row[0].row_width >= column && !is_total(&row[0]) && heading.is_none_or(|it| row[0].row > it.row)
         })
     };
     // Some programs end every row but the header with a separator.
@@ -262,10 +226,9 @@ fn check_widths(sheet: &Sheet, column: u32, heading: Option<&Cell>) -> Result<()
     let width = heading.map_or(narrowest, |it| it.row_width);
     // A row is too wide if it has a value beyond the header. An extra empty field counts too, unless the codes are in
     // the first column, which cannot shift.
-    let wide = data().filter_map(<[Cell]>::last).find(|last| {
-        heading.is_some() && last.column > width
-            || column > 1 && last.row_width > width.max(narrowest)
-    });
+    let wide = data()
+        .filter_map(<[Cell]>::last)
+        .find(|last| heading.is_some() && last.column > width || column > 1 && last.row_width > width.max(narrowest));
     wide.map_or(Ok(()), |cell| Err(format!(
         "row {} has {} columns instead of {width}. Put quotation marks around values that contain the separator, and give each code its own row",
         cell.row, cell.row_width
@@ -279,21 +242,22 @@ pub fn code_in(cell: &Cell) -> Option<Result<(String, String), String>> {
 
 fn parse_code(cell: &Cell) -> Result<(String, String), String> {
     if !cell.is_exact && cell.text.starts_with('=') {
-        return Err("is a formula without a saved result. Recalculate the workbook in a spreadsheet program and save it".into());
+        return Err(
+            "is a formula without a saved result. Recalculate the workbook in a spreadsheet program and save it".into(),
+        );
     }
     // Exports protect leading zeros as `="007"` or `'007`.
-    let formula = cell
-        .text
-        .strip_prefix("=\"")
-        .and_then(|it| it.strip_suffix('"'));
+    let formula = cell.text.strip_prefix("=\"").and_then(|it| it.strip_suffix('"'));
     let text = formula.unwrap_or(cell.text.trim_start_matches('\''));
     // A spreadsheet rewrites a numeric code as `1.2E+15` or `1234.0`.
-    let is_rounded = (text.contains('+') || text.ends_with(".0"))
-        && text.replace(',', ".").parse::<f64>().is_ok();
+    let is_rounded = (text.contains('+') || text.ends_with(".0")) && text.replace(',', ".").parse::<f64>().is_ok();
     let is_error = text == "#N/A" || text.starts_with('#') && text.ends_with(['!', '?']);
     if !cell.is_exact || is_rounded || is_error {
-        return Err("is a date, an error, or a number that the spreadsheet has formatted or rounded. Format the column \
-            as text and enter the codes again".into());
+        return Err(
+            "is a date, an error, or a number that the spreadsheet has formatted or rounded. Format the column \
+            as text and enter the codes again"
+                .into(),
+        );
     }
     to_entry(text)
 }
@@ -301,9 +265,7 @@ fn parse_code(cell: &Cell) -> Result<(String, String), String> {
 /// Refuses a cell that differs so much from the other codes that it is probably a remark or an unknown heading.
 fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
     // A property is rare if at most half of the cells have it.
-    let is_rare = |test: &dyn Fn(&str) -> bool| {
-        cells.iter().filter(|it| test(&it.text)).count() * 2 <= cells.len()
-    };
+    let is_rare = |test: &dyn Fn(&str) -> bool| cells.iter().filter(|it| test(&it.text)).count() * 2 <= cells.len();
     if let [first, second, ..] = cells
         && !has_header
     {
@@ -333,10 +295,7 @@ fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
 
 /// Warns if the codes may be corrupted by a guessed encoding, or by the loss of leading zeros.
 fn warning(sheet: &Sheet, cells: &[&Cell]) -> Option<String> {
-    if let Some((encoding, cell)) = sheet
-        .guessed_encoding
-        .zip(cells.iter().find(|it| !it.text.is_ascii()))
-    {
+    if let Some((encoding, cell)) = sheet.guessed_encoding.zip(cells.iter().find(|it| !it.text.is_ascii())) {
         return Some(format!(
             "The file was read as {encoding}. If {:?} in row {} is wrong, remove the codes and import the file as UTF-8.",
             cell.text, cell.row
@@ -346,24 +305,19 @@ fn warning(sheet: &Sheet, cells: &[&Cell]) -> Option<String> {
     let longest = cells.iter().map(|it| it.text.len()).max()?;
     let short = cells.iter().find(|it| it.text.len() < longest)?;
     cells.iter().all(|it| it.text.bytes().all(|byte| byte.is_ascii_digit())).then(|| {
-        format!("{:?} in row {} is shorter than other codes. Check that it has not lost leading zeros.", short.text, short.row)
+        format!(
+            "{:?} in row {} is shorter than other codes. Check that it has not lost leading zeros.",
+            short.text, short.row
+        )
     })
 }
 
 fn cell_error(cell: &Cell, reason: &str) -> String {
-    format!(
-        "row {}, column {}: {} {reason}",
-        cell.row,
-        cell.column,
-        quoted([&*cell.text])
-    )
+    format!("row {}, column {}: {} {reason}", cell.row, cell.column, quoted([&*cell.text]))
 }
 
 /// Quotes the beginnings of the first few texts.
 fn quoted<'a>(texts: impl IntoIterator<Item = &'a str>) -> String {
-    let short = texts
-        .into_iter()
-        .take(12)
-        .map(|text| format!("{:?}", text.chars().take(50).collect::<String>()));
+    let short = texts.into_iter().take(12).map(|text| format!("{:?}", text.chars().take(50).collect::<String>()));
     short.collect::<Vec<_>>().join(", ")
 }

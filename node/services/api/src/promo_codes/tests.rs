@@ -20,19 +20,10 @@ fn read(file: impl AsRef<[u8]>) -> String {
 
 /// Returns a workbook with one cell in each row.
 fn workbook(cells: &[&str]) -> Vec<u8> {
-    let sheet = format!(
-        "<worksheet><row>{}</row></worksheet>",
-        cells.join("</row><row>")
-    );
+    let sheet = format!("<worksheet><row>{}</row></worksheet>", cells.join("</row><row>"));
     let parts = [
-        (
-            "workbook.xml",
-            r#"<workbook><sheet name="Guests" r:id="a"/></workbook>"#,
-        ),
-        (
-            "_rels/workbook.xml.rels",
-            r#"<Relationship Id="a" Target="one.xml"/>"#,
-        ),
+        ("workbook.xml", r#"<workbook><sheet name="Guests" r:id="a"/></workbook>"#),
+        ("_rels/workbook.xml.rels", r#"<Relationship Id="a" Target="one.xml"/>"#),
         (
             "sharedStrings.xml",
             "<sst><si><t>Code</t></si><si><r><t>R&amp;</t></r><r><t>B1</t></r><rPh><t>x</t></rPh></si></sst>",
@@ -81,15 +72,9 @@ fn ambiguous_files_are_refused_with_the_cause() {
         ("AB-12,Anna\nCD-34,Bert\n", "which column"),
         ("code\n\n1.23457E+11\n", "row 3, column 1"),
         ("code\nAB-12\nCD-34\nsent in May\n", "looks like a remark"),
-        (
-            "code,name\nAB-12,\"Ann\nCD-34,Bo\n",
-            "row 2: a quotation mark",
-        ),
+        ("code,name\nAB-12,\"Ann\nCD-34,Bo\n", "row 2: a quotation mark"),
         ("Name,Code\nLee, Ann,A100\n", "row 2 has 3 columns"),
-        (
-            "Name,Code,Note\nBo,B200,\nLee, Ann,A100,\n",
-            "row 3 has 4 columns",
-        ),
+        ("Name,Code,Note\nBo,B200,\nLee, Ann,A100,\n", "row 3 has 4 columns"),
         ("Code\nA100,B200\n", "row 2 has 2 columns"),
         ("Anna,AB-12\nBert,n/a\n", "which column"),
         ("%PDF-1.7", "PDF"),
@@ -100,15 +85,9 @@ fn ambiguous_files_are_refused_with_the_cause() {
 
 #[test]
 fn options_resolve_ambiguous_files() {
-    assert_eq!(
-        read_with("Nummer\nAB-12\n", json!({ "column": "nummer" })),
-        "AB-12"
-    );
+    assert_eq!(read_with("Nummer\nAB-12\n", json!({ "column": "nummer" })), "AB-12");
     assert_eq!(read_with("Anna,AB-12\n", json!({ "column": "B" })), "AB-12");
-    assert_eq!(
-        read_with("COUPON\nAB-12\n", json!({ "no_header": true })),
-        "AB-12 COUPON"
-    );
+    assert_eq!(read_with("COUPON\nAB-12\n", json!({ "no_header": true })), "AB-12 COUPON");
 }
 
 #[test]
@@ -124,10 +103,7 @@ fn workbook_cells_are_read_as_displayed() {
     ];
     assert_eq!(read(workbook(&cells)), "00712 123456789012 R&B1 X9");
     assert!(read(workbook(&["<c><f>A1</f><v/></c>"])).contains("without a saved result"));
-    for changed in [
-        r#"<c s="2"><v>46000</v></c>"#,
-        "<c><v>1234567890123450</v></c>",
-    ] {
+    for changed in [r#"<c s="2"><v>46000</v></c>"#, "<c><v>1234567890123450</v></c>"] {
         assert!(read(workbook(&[changed])).contains("as text"), "{changed}");
     }
 }
@@ -145,8 +121,7 @@ fn workbook_size_is_bounded_whatever_the_archive_claims() {
 
 #[test]
 fn generated_codes_depend_only_on_the_secret() {
-    let [codes, again, others] =
-        [b"a", b"a", b"b"].map(|secret| generate(secret, "vip-", 500).unwrap());
+    let [codes, again, others] = [b"a", b"a", b"b"].map(|secret| generate(secret, "vip-", 500).unwrap());
     assert_eq!((codes.len(), &codes), (500, &again));
     for (key, code) in codes {
         assert!(!others.contains_key(&key) && code.starts_with("VIP-") && code.len() == 18);

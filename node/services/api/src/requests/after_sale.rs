@@ -110,30 +110,22 @@ pub struct Receipt {
 /// Converts ticket positions from one-based to zero-based.
 pub fn ticket_indexes(field: &str, one_based: &[u16]) -> Result<Vec<u16>, Problem> {
     let places: Option<Vec<u16>> = one_based.iter().map(|place| place.checked_sub(1)).collect();
-    let invalid = || {
-        Problem::bad_request(format!(
-            "{field}: must list at most 1,000 tickets, numbered from 1"
-        ))
-    };
-    places
-        .filter(|places| places.len() <= TICKETS_MAX)
-        .ok_or_else(invalid)
+    let invalid = || Problem::bad_request(format!("{field}: must list at most 1,000 tickets, numbered from 1"));
+    places.filter(|places| places.len() <= TICKETS_MAX).ok_or_else(invalid)
 }
 
 impl TakeLease {
     pub fn until_ms(&self, now_ms: u64) -> Result<u64, Problem> {
         let until_ms = parse_unix_ms("until", &self.until)?;
-        (until_ms > now_ms).then_some(until_ms).ok_or_else(|| {
-            Problem::bad_request(onsale_units::message!("input.future").prefixed("until"))
-        })
+        (until_ms > now_ms)
+            .then_some(until_ms)
+            .ok_or_else(|| Problem::bad_request(onsale_units::message!("input.future").prefixed("until")))
     }
 
     /// Resolves the names of seats and standing areas against the seat map.
     pub fn runs(&self, map: &SeatMap) -> Result<Vec<SeatRun>, Problem> {
         if self.seats.len() + self.standing.len() > TICKETS_MAX {
-            return Err(Problem::bad_request(
-                "a lease can have at most 1,000 tickets: create several leases",
-            ));
+            return Err(Problem::bad_request("a lease can have at most 1,000 tickets: create several leases"));
         }
         let seats = self.seats.iter().map(|name| {
             let by_number = super::Span::read(name).map(|span| onsale_plan::names::SeatRange {
@@ -145,11 +137,7 @@ impl TakeLease {
                 .or_else(|_| onsale_plan::names::resolve(map, name))
                 .map_err(|error| Problem::bad_request(format!("seats: {error}")))?;
             let count = u16::try_from(range.count).unwrap_or(u16::MAX);
-            Ok(SeatRun {
-                section: range.section,
-                first: range.first,
-                count,
-            })
+            Ok(SeatRun { section: range.section, first: range.first, count })
         });
         let sections = map.sections.iter().enumerate();
         let areas = Vec::from_iter(sections.filter(|(_, it)| it.rows.is_empty()));
@@ -157,15 +145,9 @@ impl TakeLease {
         let standing = self.standing.iter().map(|(name, &count)| {
             let found = names.find(name).map(|at| areas[at].0);
             let section = found.ok_or_else(|| {
-                Problem::bad_request(format!(
-                    "standing: {name:?} is not a standing area of this event"
-                ))
+                Problem::bad_request(format!("standing: {name:?} is not a standing area of this event"))
             })?;
-            Ok(SeatRun {
-                section: section as u16,
-                first: 0,
-                count,
-            })
+            Ok(SeatRun { section: section as u16, first: 0, count })
         });
         seats.chain(standing).collect()
     }

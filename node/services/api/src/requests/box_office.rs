@@ -134,16 +134,10 @@ pub struct Rehearsal {
 
 impl CounterHold {
     /// Returns the request that a partner would send for the same tickets.
-    pub fn into_request(
-        self,
-        event_id: u64,
-        key: IdempotencyKey,
-    ) -> Result<pb::PlaceHoldRequest, Problem> {
+    pub fn into_request(self, event_id: u64, key: IdempotencyKey) -> Result<pb::PlaceHoldRequest, Problem> {
         let tickets: u64 = self.lines.iter().map(CounterLine::ticket_count).sum();
         if tickets > TICKETS_MAX {
-            return Err(Problem::bad_request(format!(
-                "lines: must add up to {TICKETS_MAX} tickets or fewer"
-            )));
+            return Err(Problem::bad_request(format!("lines: must add up to {TICKETS_MAX} tickets or fewer")));
         }
         let lines = self.lines.into_iter().map(CounterLine::into_line);
         Ok(pb::PlaceHoldRequest {
@@ -151,10 +145,7 @@ impl CounterHold {
             idempotency_key: Bytes::copy_from_slice(&key.0.to_be_bytes()),
             lines: lines.collect::<Result<_, _>>()?,
             codes: self.codes,
-            trip: self.trip.map(|trip| pb::Trip {
-                from_stop: trip.from,
-                to_stop: trip.to,
-            }),
+            trip: self.trip.map(|trip| pb::Trip { from_stop: trip.from, to_stop: trip.to }),
             ..pb::PlaceHoldRequest::default()
         })
     }
@@ -169,9 +160,7 @@ impl CounterLine {
     fn into_line(self) -> Result<pb::HoldLine, Problem> {
         let count = self.ticket_count() as u32;
         if !self.sections.is_empty() && (self.section.is_some() || !self.seats.is_empty()) {
-            return Err(Problem::bad_request(
-                "lines: sections cannot be combined with seats or section",
-            ));
+            return Err(Problem::bad_request("lines: sections cannot be combined with seats or section"));
         }
         let line = match (&self.seats[..], self.quantity, self.section, self.category) {
             ([], quantity @ 1.., None, category) => Line::BestAvailable(pb::BestAvailable {
@@ -191,10 +180,7 @@ impl CounterLine {
                         seat: span.seat.saturating_add(offset),
                     })
                 });
-                Line::Seats(pb::ChosenSeats {
-                    seats: seats.collect(),
-                    ..Default::default()
-                })
+                Line::Seats(pb::ChosenSeats { seats: seats.collect(), ..Default::default() })
             }
             _ => {
                 return Err(Problem::bad_request(
@@ -203,14 +189,9 @@ impl CounterLine {
                 ));
             }
         };
-        let tickets = (!self.ticket_type.is_empty()).then_some(pb::TicketCount {
-            ticket_type: self.ticket_type,
-            count,
-        });
-        Ok(pb::HoldLine {
-            line: Some(line),
-            tickets: tickets.into_iter().collect(),
-        })
+        let tickets =
+            (!self.ticket_type.is_empty()).then_some(pb::TicketCount { ticket_type: self.ticket_type, count });
+        Ok(pb::HoldLine { line: Some(line), tickets: tickets.into_iter().collect() })
     }
 }
 
@@ -218,8 +199,7 @@ impl CounterOrder {
     pub fn into_domain(self) -> Result<(HoldId, PaymentReference, Person), Problem> {
         validate_text("payment_reference", &self.payment_reference, true)?;
         let payment = PaymentReference::new(self.payment_reference.trim().as_bytes());
-        let payment =
-            payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
+        let payment = payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
         let mail = email(&self.email)?;
         let contact = Person {
             subject: personal("subject", &self.subject)?,
@@ -237,10 +217,7 @@ fn phone(input: &str) -> Result<String, Problem> {
     if !phone.is_empty()
         && let Err(detail) = onsale_units::phone::read(&phone)
     {
-        return Err(Problem::bad_request(onsale_units::message!(
-            "sell.phone",
-            detail
-        )));
+        return Err(Problem::bad_request(onsale_units::message!("sell.phone", detail)));
     }
     Ok(phone)
 }
@@ -284,9 +261,7 @@ fn email(value: &str) -> Result<String, Problem> {
     if !mail.is_empty()
         && let Err(detail) = onsale_units::email::to_ascii(&mail)
     {
-        return Err(Problem::bad_request(format!(
-            "email: {mail:?} is not a valid email address: {detail}"
-        )));
+        return Err(Problem::bad_request(format!("email: {mail:?} is not a valid email address: {detail}")));
     }
     Ok(mail)
 }

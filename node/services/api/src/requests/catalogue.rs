@@ -54,15 +54,11 @@ enum CatalogueOrder {
 
 impl CatalogueQuery {
     pub fn into_request(self) -> Result<SearchEventsRequest, Problem> {
-        let time = |field, text: &Option<String>| {
-            text.as_deref()
-                .map_or(Ok(0), |text| parse_time(field, text))
-        };
+        let time = |field, text: &Option<String>| text.as_deref().map_or(Ok(0), |text| parse_time(field, text));
         let amount = |field: &str, text: &Option<String>| {
             let Some(text) = text else { return Ok(None) };
             let currency = onsale_prices::Currency::from_code(&self.currency);
-            let currency =
-                currency.ok_or_else(|| Problem::bad_request(message!("input.currency")))?;
+            let currency = currency.ok_or_else(|| Problem::bad_request(message!("input.currency")))?;
             onsale_prices::amount(text, &currency)
                 .map(Some)
                 .map_err(|detail| Problem::bad_request(detail.prefixed(field)))
@@ -93,14 +89,7 @@ impl CatalogueQuery {
 
 /// Validates a listing, and returns it in the form that the cluster map stores.
 pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
-    let Listing {
-        kind,
-        city,
-        zone,
-        texts,
-        media,
-        draft,
-    } = listing;
+    let Listing { kind, city, zone, texts, media, draft } = listing;
     validate_text("kind", &kind, false)?;
     validate_text("city", &city, false)?;
     let unknown = || Problem::bad_request(message!("input.zone", zone));
@@ -121,10 +110,7 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
             name => Zone::find(name).ok_or_else(unknown)?.name().to_owned(),
         },
         texts,
-        media: media
-            .into_iter()
-            .map(listed_medium)
-            .collect::<Result<_, _>>()?,
+        media: media.into_iter().map(listed_medium).collect::<Result<_, _>>()?,
         is_draft: draft,
     };
     if put.encoded_len() > LISTING_BYTES_MAX {
@@ -137,9 +123,7 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
 fn listed_text((tag, input): (String, Text)) -> Result<ListedText, Problem> {
     validate_text("texts.title", &input.title, false)?;
     let description = input.description.replace("\r\n", "\n");
-    if description.contains(|letter: char| {
-        onsale_units::text::is_forbidden(letter) && !"\n\t".contains(letter)
-    }) {
+    if description.contains(|letter: char| onsale_units::text::is_forbidden(letter) && !"\n\t".contains(letter)) {
         return Err(Problem::bad_request(
             "texts.description: must not contain control characters other than line breaks \
              and tabs",
@@ -149,62 +133,41 @@ fn listed_text((tag, input): (String, Text)) -> Result<ListedText, Problem> {
         validate_text("texts.names", name, true)?;
         validate_text("texts.names", translation, true)?;
     }
-    let names = input
-        .names
-        .into_iter()
-        .map(|(name, text)| ListedName { name, text });
-    Ok(ListedText {
-        names: names.collect(),
-        language: language("texts", &tag)?,
-        title: input.title,
-        description,
-    })
+    let names = input.names.into_iter().map(|(name, text)| ListedName { name, text });
+    Ok(ListedText { names: names.collect(), language: language("texts", &tag)?, title: input.title, description })
 }
 
 fn listed_medium(medium: Medium) -> Result<ListedMedium, Problem> {
     validate_text("media.caption", &medium.caption, false)?;
     let url = medium.url.trim();
     // Shops embed the URL in HTML, so refuse other schemes and any character that could end an attribute.
-    let is_web = url.split_once("://").is_some_and(|(scheme, rest)| {
-        ["http", "https"].contains(&scheme.to_lowercase().as_str()) && !rest.is_empty()
-    });
+    let is_web = url
+        .split_once("://")
+        .is_some_and(|(scheme, rest)| ["http", "https"].contains(&scheme.to_lowercase().as_str()) && !rest.is_empty());
     let upload_id = medium.upload.trim().to_ascii_lowercase();
     if !upload_id.is_empty() {
         if medium.video || !url.is_empty() {
-            return Err(Problem::bad_request(
-                "media.upload: an upload is a picture, so leave out url and video",
-            ));
+            return Err(Problem::bad_request("media.upload: an upload is a picture, so leave out url and video"));
         }
-    } else if !is_web
-        || url.contains(|letter: char| letter.is_control() || " \"<>".contains(letter))
-    {
+    } else if !is_web || url.contains(|letter: char| letter.is_control() || " \"<>".contains(letter)) {
         return Err(Problem::bad_request(message!("input.url", url)));
     }
     let language = match medium.language.as_str() {
         "" => String::new(),
         tag => language("media.language", tag)?,
     };
-    Ok(ListedMedium {
-        url: url.to_owned(),
-        upload_id,
-        is_video: medium.video,
-        language,
-        caption: medium.caption,
-    })
+    Ok(ListedMedium { url: url.to_owned(), upload_id, is_video: medium.video, language, caption: medium.caption })
 }
 
 /// Validates and normalises a language tag, such as `en`, `zh-Hant` or `pt_BR`.
 pub fn language(field: &str, tag: &str) -> Result<String, Problem> {
     let language = tag.trim().to_lowercase().replace('_', "-");
     let mut parts = language.split('-');
-    let is_tag = parts.next().is_some_and(|first| {
-        (2..=3).contains(&first.len()) && first.bytes().all(|byte| byte.is_ascii_lowercase())
-    }) && parts.all(|part| {
-        (1..=8).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_alphanumeric())
-    });
-    is_tag
-        .then_some(language)
-        .ok_or_else(|| Problem::bad_request(message!("input.language", field, tag)))
+    let is_tag = parts
+        .next()
+        .is_some_and(|first| (2..=3).contains(&first.len()) && first.bytes().all(|byte| byte.is_ascii_lowercase()))
+        && parts.all(|part| (1..=8).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_alphanumeric()));
+    is_tag.then_some(language).ok_or_else(|| Problem::bad_request(message!("input.language", field, tag)))
 }
 
 #[cfg(test)]
@@ -214,13 +177,13 @@ mod tests {
     use super::*;
 
     fn read(body: Value) -> Result<PutListing, String> {
-        listing(7, serde_json::from_value(body).unwrap())
-            .map_err(|problem| problem.detail.into_text())
+        listing(7, serde_json::from_value(body).unwrap()).map_err(|problem| problem.detail.into_text())
     }
 
     #[test]
     fn kind_zone_and_language_are_normalised() {
-        let put = read(json!({ "kind": " Opera", "zone": "asia/shanghai", "texts": { "pt_BR": {}, "EN": {} } })).unwrap();
+        let put =
+            read(json!({ "kind": " Opera", "zone": "asia/shanghai", "texts": { "pt_BR": {}, "EN": {} } })).unwrap();
         assert_eq!((&*put.kind, &*put.zone), ("opera", "Asia/Shanghai"));
         let languages = put.texts.iter().map(|text| &text.language);
         assert!(languages.eq(["en", "pt-br"]));
@@ -230,23 +193,11 @@ mod tests {
     fn errors_name_their_cause() {
         for (body, cause) in [
             (json!({ "zone": "Berlin" }), "not a valid time zone"),
-            (
-                json!({ "texts": { "English": {} } }),
-                "not a valid language",
-            ),
+            (json!({ "texts": { "English": {} } }), "not a valid language"),
             (json!({ "texts": { "en": {}, "EN": {} } }), "twice"),
-            (
-                json!({ "texts": { "en": { "description": "x".repeat(16_000) } } }),
-                "16,000 bytes",
-            ),
-            (
-                json!({ "media": [{ "url": "javascript://%0aalert(1)" }] }),
-                "not a valid URL",
-            ),
-            (
-                json!({ "media": [{ "url": "https://example.org/\"onload=x" }] }),
-                "not a valid URL",
-            ),
+            (json!({ "texts": { "en": { "description": "x".repeat(16_000) } } }), "16,000 bytes"),
+            (json!({ "media": [{ "url": "javascript://%0aalert(1)" }] }), "not a valid URL"),
+            (json!({ "media": [{ "url": "https://example.org/\"onload=x" }] }), "not a valid URL"),
         ] {
             let error = read(body).unwrap_err();
             assert!(error.contains(cause), "{error}");

@@ -64,9 +64,7 @@ impl Redeem {
         }
         let identifiers = [&self.code, &self.number, &self.medium, &self.name];
         if identifiers.into_iter().flatten().count() != 1 {
-            return Err(Problem::bad_request(
-                "specify exactly one of code, number, medium and name",
-            ));
+            return Err(Problem::bad_request("specify exactly one of code, number, medium and name"));
         }
         Ok(self)
     }
@@ -94,14 +92,9 @@ impl Redeem {
     }
 
     /// Returns how the scan identifies its ticket. `read_code` decodes a barcode.
-    pub fn claim(
-        &self,
-        read_code: impl FnOnce(&str) -> Result<Claim, CodeError>,
-    ) -> Result<Claim, CodeError> {
+    pub fn claim(&self, read_code: impl FnOnce(&str) -> Result<Claim, CodeError>) -> Result<Claim, CodeError> {
         match (&self.number, &self.medium, &self.name) {
-            (Some(number), _, _) => TicketId::read_short(number)
-                .map(Claim::Number)
-                .ok_or(CodeError::NoNumber),
+            (Some(number), _, _) => TicketId::read_short(number).map(Claim::Number).ok_or(CodeError::NoNumber),
             (_, Some(medium), _) => Ok(Claim::Medium(medium.clone())),
             (_, _, Some(name)) => Ok(Claim::Name(name.clone())),
             _ => read_code(self.code.as_deref().unwrap_or_default()),

@@ -123,19 +123,13 @@ pub struct ChangeEvent {
 
 impl ChangeEvent {
     pub fn into_change(self) -> Result<EventChange, Problem> {
-        for (field, value) in [
-            ("name", &self.name),
-            ("venue", &self.venue),
-            ("organiser", &self.organiser),
-        ] {
+        for (field, value) in [("name", &self.name), ("venue", &self.venue), ("organiser", &self.organiser)] {
             if let Some(value) = value {
                 validate_text(field, value, field == "name")?;
             }
         }
         if self == ChangeEvent::default() {
-            return Err(Problem::bad_request(
-                "nothing to change: specify a field, such as name, venue or starts_at",
-            ));
+            return Err(Problem::bad_request("nothing to change: specify a field, such as name, venue or starts_at"));
         }
         Ok(EventChange {
             name: self.name,
@@ -159,12 +153,7 @@ impl ChangeEvent {
 impl CreateEvent<'_> {
     /// Validates the request. `body` must be the buffer that `self` was parsed from, because the plan is sliced from it
     /// without a copy. `dedupe` is the query parameter of that name.
-    pub fn into_event(
-        self,
-        key: IdempotencyKey,
-        body: &Bytes,
-        dedupe: bool,
-    ) -> Result<NewEvent, Problem> {
+    pub fn into_event(self, key: IdempotencyKey, body: &Bytes, dedupe: bool) -> Result<NewEvent, Problem> {
         let plan = body.slice_ref(self.plan.get().as_bytes());
         let rules = self.rules.into_domain(self.test_mode)?;
         let details = Details {
@@ -197,10 +186,7 @@ impl CreateEventQuery {
         rules.hold_ttl_s = self.hold_ttl_s.unwrap_or(rules.hold_ttl_s);
         rules.buyer_limit = self.buyer_limit.unwrap_or(rules.buyer_limit);
         if plan.is_empty() {
-            return Err(Problem::new(
-                Reason::InvalidPlan,
-                "the body must be a seating plan",
-            ));
+            return Err(Problem::new(Reason::InvalidPlan, "the body must be a seating plan"));
         }
         let details = Details {
             time_zone: self.time_zone,
@@ -239,8 +225,7 @@ mod tests {
 
     #[test]
     fn plan_keeps_its_original_bytes() {
-        let body =
-            Bytes::from_static(br#"{"name": "Aida", "plan": {"name": "plan",  "zones": []}}"#);
+        let body = Bytes::from_static(br#"{"name": "Aida", "plan": {"name": "plan",  "zones": []}}"#);
         let create: CreateEvent<'_> = serde_json::from_slice(&body).unwrap();
         let event = create.into_event(IdempotencyKey(1), &body, false);
         assert_eq!(event.unwrap().plan, r#"{"name": "plan",  "zones": []}"#);

@@ -45,14 +45,10 @@ pub struct SetRelease {
 impl SetRelease {
     /// Applies the request to the existing flag, and returns the record for the cluster map. `seed` is only used for a
     /// new flag.
-    pub fn apply_to(
-        &self,
-        existing: Option<&PutRelease>,
-        seed: [u8; 16],
-    ) -> Result<PutRelease, Problem> {
+    pub fn apply_to(&self, existing: Option<&PutRelease>, seed: [u8; 16]) -> Result<PutRelease, Problem> {
         let name = &self.name;
-        let behaviour = Behaviour::of(name)
-            .ok_or_else(|| Problem::bad_request(format!("name: must be {}", Behaviour::NAMES)))?;
+        let behaviour =
+            Behaviour::of(name).ok_or_else(|| Problem::bad_request(format!("name: must be {}", Behaviour::NAMES)))?;
         let mut put = existing.cloned().unwrap_or_else(|| PutRelease {
             name: name.clone(),
             seed: seed.to_vec().into(),
@@ -62,9 +58,7 @@ impl SetRelease {
         });
         if existing.is_none() && (self.remove || self.percent == Some(0.0)) {
             // Otherwise, disabling a flag under a mistyped name would appear to succeed.
-            return Err(Problem::bad_request(format!(
-                "name: there is no feature flag {name}"
-            )));
+            return Err(Problem::bad_request(format!("name: there is no feature flag {name}")));
         }
         if self.remove {
             return self.removal(put);
@@ -88,20 +82,11 @@ impl SetRelease {
     }
 
     fn removal(&self, put: PutRelease) -> Result<PutRelease, Problem> {
-        let expected = SetRelease {
-            name: self.name.clone(),
-            remove: true,
-            ..SetRelease::default()
-        };
+        let expected = SetRelease { name: self.name.clone(), remove: true, ..SetRelease::default() };
         if *self != expected {
-            return Err(Problem::bad_request(
-                "remove: cannot be combined with any field except name",
-            ));
+            return Err(Problem::bad_request("remove: cannot be combined with any field except name"));
         }
-        Ok(PutRelease {
-            is_removed: true,
-            ..put
-        })
+        Ok(PutRelease { is_removed: true, ..put })
     }
 }
 
@@ -117,11 +102,7 @@ fn buckets(percent: f64) -> Result<u32, Problem> {
 fn check(put: &PutRelease, behaviour: Behaviour) -> Result<(), Problem> {
     let (values, meaning) = behaviour.values();
     let detail = if !values.contains(&put.value) {
-        format!(
-            "value: must be {meaning}, {} to {}",
-            values.start(),
-            values.end()
-        )
+        format!("value: must be {meaning}, {} to {}", values.start(), values.end())
     } else if put.tolerance > 100 {
         format!("tolerance: must be 0 to 100, not {}", put.tolerance)
     } else if put.channels.len().max(put.sale_ids.len()) > LIST_LEN_MAX {

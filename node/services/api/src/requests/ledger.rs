@@ -97,15 +97,9 @@ pub struct RefundPaid {
 
 impl Period {
     pub fn bounds(&self) -> Result<(Option<u64>, Option<u64>), Problem> {
-        let parse = |field, text: &Option<String>| {
-            text.as_deref()
-                .map(|text| parse_unix_ms(field, text))
-                .transpose()
-        };
+        let parse = |field, text: &Option<String>| text.as_deref().map(|text| parse_unix_ms(field, text)).transpose();
         match (parse("from", &self.from)?, parse("until", &self.until)?) {
-            (from, Some(until)) if until <= from.unwrap_or(0) => {
-                Err(Problem::bad_request("until: must be after from"))
-            }
+            (from, Some(until)) if until <= from.unwrap_or(0) => Err(Problem::bad_request("until: must be after from")),
             bounds => Ok(bounds),
         }
     }
@@ -125,41 +119,26 @@ impl BookTransfer {
         let kind = self.kind.to_lowercase().replace(['-', ' '], "_");
         let mut direction = 1;
         let transfer = match (kind.as_str(), provider, partner, rate, &self.code) {
-            ("provider_fee", Some(provider), None, None, None) => {
-                Transfer::ProviderFee { provider }
-            }
-            ("provider_payout", Some(provider), None, None, None) => {
-                Transfer::ProviderPayout { provider }
-            }
+            ("provider_fee", Some(provider), None, None, None) => Transfer::ProviderFee { provider },
+            ("provider_payout", Some(provider), None, None, None) => Transfer::ProviderPayout { provider },
             ("organiser_paid", None, None, None, None) => Transfer::OrganiserPaid,
             ("organiser_paid_in", None, None, None, None) => {
                 direction = -1;
                 Transfer::OrganiserPaid
             }
-            ("tax_passed_on", None, None, Some(rate_ppm), None) => {
-                Transfer::TaxPassedOn { rate_ppm }
-            }
+            ("tax_passed_on", None, None, Some(rate_ppm), None) => Transfer::TaxPassedOn { rate_ppm },
             ("resale_profit_paid", None, None, None, None) => Transfer::ResaleProfitPaid,
             ("partner_paid", None, Some(partner), None, None) => Transfer::PartnerPaid { partner },
-            ("commission_back", None, Some(partner), None, None) => {
-                Transfer::CommissionBack { partner }
-            }
+            ("commission_back", None, Some(partner), None, None) => Transfer::CommissionBack { partner },
             // This uses the same two accounts as a returned commission, in the opposite direction.
             // Partner 0 is the organiser's own counter.
             ("counter_cash_kept", None, None | Some(PartnerId(0)), None, None) => {
                 direction = -1;
-                Transfer::CommissionBack {
-                    partner: PartnerId(0),
-                }
+                Transfer::CommissionBack { partner: PartnerId(0) }
             }
             ("tax_paid", None, None, Some(rate_ppm), None) => Transfer::TaxPaid { rate_ppm },
-            ("voucher_sold", provider, None, None, Some(code))
-                if normalize_name(code).len() >= VOUCHER_LEN_MIN =>
-            {
-                Transfer::VoucherSold {
-                    key: voucher_key(code),
-                    provider,
-                }
+            ("voucher_sold", provider, None, None, Some(code)) if normalize_name(code).len() >= VOUCHER_LEN_MIN => {
+                Transfer::VoucherSold { key: voucher_key(code), provider }
             }
             _ => {
                 return Err(Problem::bad_request(

@@ -51,8 +51,7 @@ pub struct Invite {
 
 impl Invite {
     pub fn into_invitation(self) -> Result<(String, Vec<u8>), Problem> {
-        let is_valid_id =
-            self.id.len() == 32 && self.id.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_valid_id = self.id.len() == 32 && self.id.bytes().all(|byte| byte.is_ascii_hexdigit());
         let encrypted = STANDARD.decode(&self.sealed).ok().filter(|_| is_valid_id);
         let invalid = || {
             Problem::bad_request(
@@ -96,14 +95,10 @@ impl TakeOver {
             if self.without.is_empty() && self.lose_events.is_empty() {
                 return Ok(None);
             }
-            return Err(Problem::bad_request(
-                "without and lose_events: can only be used with lose_since",
-            ));
+            return Err(Problem::bad_request("without and lose_events: can only be used with lose_since"));
         };
         let since_ms = timestamp::parse(text).and_then(|ms| u64::try_from(ms).ok());
-        let invalid = || {
-            Problem::bad_request("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z")
-        };
+        let invalid = || Problem::bad_request("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z");
         Ok(Some(AcceptedLoss {
             since_ms: since_ms.ok_or_else(invalid)?,
             sales: self.lose_events.iter().copied().collect(),

@@ -21,9 +21,7 @@ impl AddPartner {
     pub fn check(&self) -> Result<(), Problem> {
         validate_text("name", &self.name, true)?;
         match self.partner_id {
-            Some(0) => Err(Problem::bad_request(
-                onsale_units::message!("input.one").prefixed("partner_id"),
-            )),
+            Some(0) => Err(Problem::bad_request(onsale_units::message!("input.one").prefixed("partner_id"))),
             _ => Ok(()),
         }
     }
@@ -71,18 +69,7 @@ pub struct RevokeKeyQuery {
 
 impl AddKey {
     pub fn into_key(self) -> Result<NewKeyParams, Problem> {
-        let AddKey {
-            partner_id,
-            operator,
-            role,
-            organiser,
-            from,
-            until,
-            holder,
-            log_in,
-            password,
-            all_orders,
-        } = self;
+        let AddKey { partner_id, operator, role, organiser, from, until, holder, log_in, password, all_orders } = self;
         let role = match role {
             Some(text) => Role::read(&text).ok_or_else(|| {
                 let roles = Role::ALL.map(Role::name).join(", ");
@@ -99,9 +86,7 @@ impl AddKey {
             None => Role::Partner,
         };
         if operator && role != Role::Operator {
-            return Err(Problem::bad_request(format!(
-                "operator: cannot be combined with the role {role}"
-            )));
+            return Err(Problem::bad_request(format!("operator: cannot be combined with the role {role}")));
         }
         match (role.may(Right::Sell), partner_id) {
             (true, None) => {
@@ -120,9 +105,7 @@ impl AddKey {
             _ => {}
         }
         if all_orders.is_some() && role != Role::BoxOffice {
-            return Err(Problem::bad_request(
-                "all_orders: applies only to the role box-office",
-            ));
+            return Err(Problem::bad_request("all_orders: applies only to the role box-office"));
         }
         for (field, value) in [("organiser", &organiser), ("holder", &holder)] {
             validate_text(field, value.as_deref().unwrap_or_default(), false)?;
@@ -132,8 +115,7 @@ impl AddKey {
             let detail = format!("organiser: is required for the role {role}");
             return Err(Problem::bad_request(detail));
         }
-        let time =
-            |field, text: Option<String>| text.map(|text| parse_unix_ms(field, &text)).transpose();
+        let time = |field, text: Option<String>| text.map(|text| parse_unix_ms(field, &text)).transpose();
         let from_ms = time("from", from)?.unwrap_or(0);
         let until_ms = time("until", until)?;
         if until_ms.is_some_and(|until_ms| until_ms <= from_ms) {
@@ -155,19 +137,14 @@ impl AddKey {
 fn person(log_in: Option<String>, password: Option<String>) -> Result<Option<Person>, Problem> {
     let Some(name) = log_in else {
         return match password {
-            Some(_) => Err(Problem::bad_request(
-                "password: requires a username in log_in",
-            )),
+            Some(_) => Err(Problem::bad_request("password: requires a username in log_in")),
             None => Ok(None),
         };
     };
     let name = name.trim().to_lowercase();
     let is_allowed = |letter: char| letter.is_alphanumeric() || "._-@+".contains(letter);
     // A name of eight hexadecimal digits could be mistaken for a key ID.
-    if !(2..=100).contains(&name.chars().count())
-        || !name.chars().all(is_allowed)
-        || is_key_id(&name)
-    {
+    if !(2..=100).contains(&name.chars().count()) || !name.chars().all(is_allowed) || is_key_id(&name) {
         let detail = "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and must not look \
              like a key ID";
         return Err(Problem::bad_request(detail));
@@ -175,9 +152,7 @@ fn person(log_in: Option<String>, password: Option<String>) -> Result<Option<Per
     let length = password.as_ref().map(|it| it.chars().count());
     if length.is_some_and(|length| !password::LEN.contains(&length)) {
         let (min, max) = (password::LEN.start(), password::LEN.end());
-        return Err(Problem::bad_request(format!(
-            "password: must have {min} to {max} characters"
-        )));
+        return Err(Problem::bad_request(format!("password: must have {min} to {max} characters")));
     }
     Ok(Some(Person { name, password }))
 }

@@ -35,9 +35,7 @@ pub struct DecidePrices {
 impl ProposePrices {
     pub fn into_categories(self) -> Result<Vec<Category>, Problem> {
         if !(1..=CATEGORIES_MAX).contains(&self.categories.len()) {
-            return Err(Problem::bad_request(format!(
-                "categories: must be 1 to {CATEGORIES_MAX}"
-            )));
+            return Err(Problem::bad_request(format!("categories: must be 1 to {CATEGORIES_MAX}")));
         }
         let mut categories = Vec::with_capacity(self.categories.len());
         for category in self.categories {

@@ -70,9 +70,7 @@ impl ChangePrivacy {
         ] {
             term.keep_days = change.keep_days.unwrap_or(term.keep_days);
             if term.keep_days > KEEP_DAYS_MAX {
-                return Err(Problem::bad_request(format!(
-                    "keep_days: must be {KEEP_DAYS_MAX} or fewer"
-                )));
+                return Err(Problem::bad_request(format!("keep_days: must be {KEEP_DAYS_MAX} or fewer")));
             }
             if let Some(statement) = change.statement {
                 validate_text("statement", &statement, false)?;
@@ -97,12 +95,11 @@ impl SubjectQuery {
             ("document", &self.document, Some(Field::Document)),
             ("name", &self.name, Some(Field::Name)),
         ];
-        let present = criteria
-            .into_iter()
-            .filter_map(|(name, value, field)| Some((name, value.as_ref()?, field)));
+        let present = criteria.into_iter().filter_map(|(name, value, field)| Some((name, value.as_ref()?, field)));
         match (&present.collect::<Vec<_>>()[..], &self.entry) {
-            ([], Some(id)) => Criterion::entry(id)
-                .ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3")),
+            ([], Some(id)) => {
+                Criterion::entry(id).ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3"))
+            }
             ([(name, value, Some(field))], None) => {
                 validate_text(name, value, true).map(|()| Criterion::Text(*field, (*value).clone()))
             }
@@ -110,9 +107,7 @@ impl SubjectQuery {
                 "subject: requires partner_id, because each partner has its own customer \
                  numbers",
             )),
-            _ => Err(Problem::bad_request(
-                "specify exactly one of subject, email, phone, document, entry and name",
-            )),
+            _ => Err(Problem::bad_request("specify exactly one of subject, email, phone, document, entry and name")),
         }
     }
 
@@ -131,9 +126,6 @@ impl ErasureQuery {
     /// Parses the receipt into the log index at which each Raft group applied the erasure.
     pub fn indexes(&self) -> Result<Option<Indexes>, Problem> {
         let invalid = || Problem::bad_request("receipt: is not a valid erasure receipt");
-        self.receipt
-            .as_deref()
-            .map(|text| receipt::read(text).ok_or_else(invalid))
-            .transpose()
+        self.receipt.as_deref().map(|text| receipt::read(text).ok_or_else(invalid)).transpose()
     }
 }

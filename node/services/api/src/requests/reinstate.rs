@@ -67,9 +67,7 @@ pub struct Reapply {
     pub dry_run: bool,
 }
 
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "Told")]
 pub enum Acknowledged {
@@ -140,38 +138,27 @@ impl Reinstate {
         let invalid = |detail: &str| Problem::bad_request(detail);
         let order = match (&self.order_id, self.acknowledged) {
             (_, Acknowledged::Shrunk | Acknowledged::Given) => {
-                return Err(invalid(
-                    "told: only the partner can repeat this kind of request",
-                ));
+                return Err(invalid("told: only the partner can repeat this kind of request"));
             }
             (Some(order), _) => id("order_id", order)?,
             (None, Acknowledged::Released) => 0,
             (None, _) => return Err(invalid("order_id: is required")),
         };
         if self.only_keep_seats && self.acknowledged != Acknowledged::Confirmed {
-            return Err(invalid(
-                "only_keep_seats: only a confirmed order has seats to keep",
-            ));
+            return Err(invalid("only_keep_seats: only a confirmed order has seats to keep"));
         }
         let tickets: usize = self.seats.iter().map(|run| usize::from(run.count)).sum();
-        let is_valid = |run: &ReinstatedSeats| {
-            run.count > 0 && run.first.checked_add(run.count.into()).is_some()
-        };
+        let is_valid = |run: &ReinstatedSeats| run.count > 0 && run.first.checked_add(run.count.into()).is_some();
         // Only `Confirmed` and `ConfirmedAndCancelled` create an order.
         let needs_seats = self.acknowledged >= Acknowledged::Confirmed;
-        if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_valid))
-        {
+        if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_valid)) {
             return Err(invalid("seats: must list 1 to 1000 seats"));
         }
         let reissues: usize = self.reissues.iter().copied().map(usize::from).sum();
         if reissues > TICKETS_MAX {
             return Err(invalid("reissues: must add up to 1000 or fewer"));
         }
-        let seats = self.seats.iter().map(|run| SeatRun {
-            section: run.section,
-            count: run.count,
-            first: run.first,
-        });
+        let seats = self.seats.iter().map(|run| SeatRun { section: run.section, count: run.count, first: run.first });
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
         let provider = self.price.as_ref().and_then(|it| it.provider.as_deref());
         let price = self.price.as_ref();
@@ -192,9 +179,7 @@ impl Reinstate {
             reissues: self.reissues.clone(),
             options: self.purchase_options()?,
             price: price.map(|price| (price.total, price.currency.clone())),
-            provider: provider
-                .map(|name| short_string("price.provider", name))
-                .transpose()?,
+            provider: provider.map(|name| short_string("price.provider", name)).transpose()?,
         })
     }
 
@@ -202,9 +187,7 @@ impl Reinstate {
         let mut options = PurchaseOptions::default();
         match self.trip.as_slice() {
             [] => {}
-            [from, to] => {
-                options.trip = Some((short_string("trip", from)?, short_string("trip", to)?))
-            }
+            [from, to] => options.trip = Some((short_string("trip", from)?, short_string("trip", to)?)),
             _ => return Err(Problem::bad_request("trip: must be two stops")),
         }
         if let Some(price) = &self.price {
@@ -214,10 +197,7 @@ impl Reinstate {
                     count: u16::try_from(group.len()).unwrap_or(u16::MAX),
                 });
             }
-            let codes = price
-                .codes
-                .iter()
-                .map(|code| short_string("price.codes", code));
+            let codes = price.codes.iter().map(|code| short_string("price.codes", code));
             options.codes = codes.collect::<Result<_, _>>()?;
             options.member = short_string("price.member", &price.member)?;
         }
@@ -226,6 +206,5 @@ impl Reinstate {
 }
 
 fn short_string(field: &str, text: &str) -> Result<ShortString, Problem> {
-    ShortString::new(text)
-        .ok_or_else(|| Problem::bad_request(format!("{field}: {text:?} is too long")))
+    ShortString::new(text).ok_or_else(|| Problem::bad_request(format!("{field}: {text:?} is too long")))
 }

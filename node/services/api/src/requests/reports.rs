@@ -68,11 +68,8 @@ impl ReportQuery {
         let parse = |text: &String| {
             let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
             let ids: Option<Vec<u64>> = ids.map(|id| id.parse().ok()).collect();
-            let invalid = || {
-                Problem::bad_request("compare: must be up to five event IDs, separated by commas")
-            };
-            ids.filter(|ids| ids.len() <= COMPARED_MAX)
-                .ok_or_else(invalid)
+            let invalid = || Problem::bad_request("compare: must be up to five event IDs, separated by commas");
+            ids.filter(|ids| ids.len() <= COMPARED_MAX).ok_or_else(invalid)
         };
         self.compare.as_ref().map(parse).transpose()
     }
@@ -81,13 +78,10 @@ impl ReportQuery {
 impl OrderQuery {
     pub fn filter(&self) -> Result<Filter, Problem> {
         if self.q.len() > WORDS_BYTES_MAX {
-            return Err(Problem::bad_request(
-                onsale_units::message!("input.bytes", WORDS_BYTES_MAX).prefixed("q"),
-            ));
+            return Err(Problem::bad_request(onsale_units::message!("input.bytes", WORDS_BYTES_MAX).prefixed("q")));
         }
         let time = |field, text: &Option<String>, default| {
-            text.as_deref()
-                .map_or(Ok(default), |text| parse_unix_ms(field, text))
+            text.as_deref().map_or(Ok(default), |text| parse_unix_ms(field, text))
         };
         Ok(Filter {
             words: self.q.clone(),
@@ -103,24 +97,17 @@ impl OrderQuery {
     /// Returns the page size and the cursor. The cursor is an event ID and an exclusive upper bound on order numbers.
     pub fn page(&self) -> Result<(usize, Option<(u64, u32)>), Problem> {
         if self.format.is_some() && (self.page.is_some() || self.page_size.is_some()) {
-            return Err(Problem::bad_request(
-                "page: cannot be used with format, because an export contains all rows",
-            ));
+            return Err(Problem::bad_request("page: cannot be used with format, because an export contains all rows"));
         }
         let size = self.page_size.unwrap_or(100);
         if !(1..=PAGE_SIZE_MAX).contains(&size) {
-            return Err(Problem::bad_request(format!(
-                "page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}"
-            )));
+            return Err(Problem::bad_request(format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}")));
         }
         let start = self.page.as_ref().map(|token| {
-            let start = token
-                .split_once('.')
-                .and_then(|(event, below)| Some((event.parse().ok()?, below.parse().ok()?)));
+            let start =
+                token.split_once('.').and_then(|(event, below)| Some((event.parse().ok()?, below.parse().ok()?)));
             start.ok_or_else(|| {
-                Problem::bad_request(
-                    "page: is not a valid page token: use next_page from the previous response",
-                )
+                Problem::bad_request("page: is not a valid page token: use next_page from the previous response")
             })
         });
         Ok((size, start.transpose()?))

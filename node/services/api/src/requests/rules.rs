@@ -96,31 +96,19 @@ impl Rules {
 
 impl Channel {
     fn into_domain(self, max_s: u32) -> Result<ChannelRules, Problem> {
-        let Channel {
-            channel,
-            floor,
-            cap,
-            hold_ttl_s,
-        } = self;
+        let Channel { channel, floor, cap, hold_ttl_s } = self;
         let hold_ttl_ms = milliseconds("rules.channels.hold_ttl_s", hold_ttl_s)?;
         check_ttl("rules.channels.hold_ttl_s", hold_ttl_s, max_s)
             .map_err(|problem| problem.with("channel", channel))?;
         if let Some(cap) = cap
             && floor > cap
         {
-            return Err(
-                Problem::bad_request(message!("input.floor", floor, channel, cap))
-                    .with("channel", channel)
-                    .with("floor", floor)
-                    .with("cap", cap),
-            );
+            return Err(Problem::bad_request(message!("input.floor", floor, channel, cap))
+                .with("channel", channel)
+                .with("floor", floor)
+                .with("cap", cap));
         }
-        Ok(ChannelRules {
-            channel: ChannelId(channel),
-            floor,
-            cap: cap.unwrap_or(u32::MAX),
-            hold_ttl_ms,
-        })
+        Ok(ChannelRules { channel: ChannelId(channel), floor, cap: cap.unwrap_or(u32::MAX), hold_ttl_ms })
     }
 }
 
@@ -128,10 +116,8 @@ fn check_ttl(field: &str, ttl_s: u32, max_s: u32) -> Result<(), Problem> {
     if ttl_s <= max_s {
         Ok(())
     } else {
-        Err(
-            Problem::bad_request(message!("input.hold", field, ttl_s, max_s))
-                .with("hold_ttl_s", ttl_s)
-                .with("hold_life_max_s", max_s),
-        )
+        Err(Problem::bad_request(message!("input.hold", field, ttl_s, max_s))
+            .with("hold_ttl_s", ttl_s)
+            .with("hold_life_max_s", max_s))
     }
 }

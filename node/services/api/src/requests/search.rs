@@ -29,16 +29,11 @@ impl SearchQuery {
         if let Some(state) = &self.state
             && !states.contains(&state.as_str())
         {
-            return Err(Problem::bad_request(format!(
-                "state: must be one of {}, not {state:?}",
-                states.join(", ")
-            )));
+            return Err(Problem::bad_request(format!("state: must be one of {}, not {state:?}", states.join(", "))));
         }
         let page_size = self.page_size.unwrap_or(DEFAULT_PAGE_SIZE);
         if !(1..=PAGE_SIZE_MAX).contains(&page_size) {
-            return Err(Problem::bad_request(format!(
-                "page_size: must be 1 to {PAGE_SIZE_MAX}, not {page_size}"
-            )));
+            return Err(Problem::bad_request(format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {page_size}")));
         }
         let buyer = self.buyer.map(|text| parse_partner_key("buyer", &text));
         Ok(Search {
@@ -46,10 +41,7 @@ impl SearchQuery {
             partner: self.partner,
             buyer: buyer.transpose()?,
             state: self.state,
-            from_ms: self
-                .from
-                .map(|text| parse_unix_ms("from", &text))
-                .transpose()?,
+            from_ms: self.from.map(|text| parse_unix_ms("from", &text)).transpose()?,
             to_ms: self.to.map(|text| parse_unix_ms("to", &text)).transpose()?,
             page: self.page,
             page_size,
@@ -82,17 +74,10 @@ mod tests {
 
     #[test]
     fn buyer_key_is_accepted_as_text_or_uuid() {
-        let key = |text| {
-            parse_partner_key("buyer", text)
-                .map(crate::text::key_text)
-                .ok()
-        };
+        let key = |text| parse_partner_key("buyer", text).map(crate::text::key_text).ok();
         assert_eq!(key("1001"), Some(Some("1001".into())));
         assert_eq!(key("31303031-0000-0000-0000-000000000000"), key("1001"));
-        assert_eq!(
-            key("a key of 16 byte"),
-            Some(Some("a key of 16 byte".into()))
-        );
+        assert_eq!(key("a key of 16 byte"), Some(Some("a key of 16 byte".into())));
         assert_eq!(key("a key of 17 bytes"), Some(None));
         assert_eq!(key(""), None);
         assert_eq!(key(" 1001\t"), key("1001"));

@@ -53,8 +53,7 @@ impl SeatList {
         if let Some(purpose) = &self.purpose {
             validate_text("purpose", purpose, true)?;
             if purpose.len() > PURPOSE_BYTES_MAX {
-                let detail =
-                    onsale_units::message!("input.bytes", PURPOSE_BYTES_MAX).prefixed("purpose");
+                let detail = onsale_units::message!("input.bytes", PURPOSE_BYTES_MAX).prefixed("purpose");
                 return Err(Problem::bad_request(detail));
             }
         }
@@ -104,11 +103,7 @@ impl SeatList {
             ranges.extend(parts.map_err(|error| Problem::bad_request(format!("names: {error}")))?);
         }
         for range in ranges {
-            self.seats.push(Span {
-                section: range.section,
-                seat: range.first,
-                count: range.count,
-            });
+            self.seats.push(Span { section: range.section, seat: range.first, count: range.count });
             let (section, more) = (range.section, onsale_plan::names::rest_of_range(map, range));
             non_adjacent.extend(more.into_iter().map(|seat| SeatRef { section, seat }));
         }
@@ -125,8 +120,7 @@ impl SeatList {
         seats.extend(non_adjacent);
         // A named row or range may span retired seats.
         if !self.names.is_empty() {
-            let retired =
-                std::collections::BTreeSet::from_iter(onsale_plan::revision::retired(map));
+            let retired = std::collections::BTreeSet::from_iter(onsale_plan::revision::retired(map));
             seats.retain(|seat| !retired.contains(seat));
         }
         Ok(seats)
@@ -136,19 +130,14 @@ impl SeatList {
 impl Span {
     /// Reads `2:15` or `2:15-18`.
     pub fn read(text: &str) -> Result<Span, String> {
-        let invalid =
-            || format!("{text:?} is not SECTION/ROW/SEAT, SECTION:SEAT or SECTION:FIRST-LAST");
+        let invalid = || format!("{text:?} is not SECTION/ROW/SEAT, SECTION:SEAT or SECTION:FIRST-LAST");
         let (section, seats) = text.split_once(':').ok_or_else(invalid)?;
         let (first, last) = seats.split_once('-').unwrap_or((seats, seats));
         let section = section.parse().map_err(|_| invalid())?;
         let first: u32 = first.parse().map_err(|_| invalid())?;
         let last: u32 = last.parse().map_err(|_| invalid())?;
         let count = last.checked_sub(first).ok_or_else(invalid)?;
-        Ok(Span {
-            section,
-            seat: first,
-            count: count.saturating_add(1),
-        })
+        Ok(Span { section, seat: first, count: count.saturating_add(1) })
     }
 
     /// Returns the exclusive end of the range, or `None` on overflow.
@@ -186,10 +175,7 @@ mod tests {
 
     #[test]
     fn too_many_names_are_refused_before_lookup() {
-        let list = |count| SeatList {
-            names: vec!["Stalls/A".into(); count],
-            ..SeatList::default()
-        };
+        let list = |count| SeatList { names: vec!["Stalls/A".into(); count], ..SeatList::default() };
         assert!(list(NAMES_MAX).check().is_ok());
         let error = list(NAMES_MAX + 1).check().expect_err("too many");
         assert_eq!(error.reason, "TOO_LARGE");

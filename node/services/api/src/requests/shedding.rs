@@ -27,9 +27,7 @@ impl SetShedding {
         match (self.through, self.for_s) {
             (Some(class), Some(for_s)) => Ok(Some((class, seconds("for_s", for_s)?))),
             (None, None) => Ok(None),
-            _ => Err(Problem::bad_request(
-                "through and for_s: specify both or neither",
-            )),
+            _ => Err(Problem::bad_request("through and for_s: specify both or neither")),
         }
     }
 }

@@ -85,16 +85,11 @@ impl EnableQueue {
 
     /// Returns a warning if the limits admit nobody.
     pub fn warning(&self) -> Option<Message> {
-        check_limits(self.per_minute, self.max_active, self.hold_ms)
-            .err()
-            .map(|problem| problem.detail)
+        check_limits(self.per_minute, self.max_active, self.hold_ms).err().map(|problem| problem.detail)
     }
 
     pub fn into_domain(self) -> Result<NewRoom, Problem> {
-        let times = MoveQueue {
-            lobby_at: self.lobby_at,
-            opens_at: self.opens_at,
-        };
+        let times = MoveQueue { lobby_at: self.lobby_at, opens_at: self.opens_at };
         let (lobby_at_ms, open_at_ms) = times.into_domain()?;
         let lane = |lane: QueueLane| LaneRules {
             channel: lane.channel.map(ChannelId),
@@ -103,11 +98,7 @@ impl EnableQueue {
         };
         let mut lanes = self.lanes;
         if lanes.is_empty() {
-            lanes.push(QueueLane {
-                channel: None,
-                class: None,
-                weight: 1,
-            });
+            lanes.push(QueueLane { channel: None, class: None, weight: 1 });
         }
         Ok(NewRoom {
             lobby_at_ms,
@@ -205,28 +196,19 @@ impl QueueOptions {
 fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>, Problem> {
     let refuse = |detail: String| Err(Problem::bad_request(format!("message: {detail}")));
     if texts.len() > MESSAGE_LANGUAGES_MAX {
-        return refuse(format!(
-            "can have at most {MESSAGE_LANGUAGES_MAX} languages"
-        ));
+        return refuse(format!("can have at most {MESSAGE_LANGUAGES_MAX} languages"));
     }
     let mut message = BTreeMap::new();
     for (tag, text) in &texts {
         let language = tag.split(['-', '_']).next().unwrap_or_default();
         let language = language.to_ascii_lowercase();
-        if !(2..=3).contains(&language.len())
-            || !language.bytes().all(|byte| byte.is_ascii_lowercase())
-        {
+        if !(2..=3).contains(&language.len()) || !language.bytes().all(|byte| byte.is_ascii_lowercase()) {
             return refuse("each language must be a code such as en or zh".into());
         }
-        let words = text
-            .split(|it: char| it.is_whitespace() || it.is_control())
-            .filter(|word| !word.is_empty());
+        let words = text.split(|it: char| it.is_whitespace() || it.is_control()).filter(|word| !word.is_empty());
         let text = words.collect::<Vec<_>>().join(" ");
         if text.len() > MESSAGE_BYTES_MAX {
-            return refuse(format!(
-                "the text has {} bytes. Shorten it to {MESSAGE_BYTES_MAX}",
-                text.len()
-            ));
+            return refuse(format!("the text has {} bytes. Shorten it to {MESSAGE_BYTES_MAX}", text.len()));
         }
         message.insert(language, text);
     }
@@ -235,11 +217,7 @@ fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>
 }
 
 /// Returns an error for a limit of 0, which means "no limit" elsewhere but would stop admission here.
-fn check_limits(
-    per_minute: Option<u32>,
-    max_active: Option<u32>,
-    hold_ms: u32,
-) -> Result<(), Problem> {
+fn check_limits(per_minute: Option<u32>, max_active: Option<u32>, hold_ms: u32) -> Result<(), Problem> {
     for (field, limit) in [("per_minute", per_minute), ("max_active", max_active)] {
         if limit == Some(0) {
             return Err(Problem::bad_request(format!(
@@ -270,9 +248,7 @@ impl MoveQueue {
         if opens_at >= lobby_at {
             Ok((lobby_at, opens_at))
         } else {
-            Err(Problem::bad_request(
-                "opens_at: must not be before lobby_at",
-            ))
+            Err(Problem::bad_request("opens_at: must not be before lobby_at"))
         }
     }
 }
@@ -285,8 +261,7 @@ pub struct Beacon {
 }
 
 fn hex_field(field: &str, text: &str) -> Result<[u8; 32], Problem> {
-    hex::FromHex::from_hex(text)
-        .map_err(|_| Problem::bad_request(format!("{field} must be 32 bytes in hexadecimal")))
+    hex::FromHex::from_hex(text).map_err(|_| Problem::bad_request(format!("{field} must be 32 bytes in hexadecimal")))
 }
 
 impl Beacon {
@@ -330,9 +305,7 @@ pub struct Trust {
 }
 
 /// The purpose of the tokens that a partner signs.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, JsonSchema,
-)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TrustPurpose {
     /// Tokens are passes from the partner's own waiting room.

@@ -137,10 +137,7 @@ pub struct SeatSales {
 }
 
 fn parts(parts: Vec<pb::PricePart>) -> Vec<NamedAmount> {
-    parts
-        .into_iter()
-        .map(|pb::PricePart { name, amount }| NamedAmount { name, amount })
-        .collect()
+    parts.into_iter().map(|pb::PricePart { name, amount }| NamedAmount { name, amount }).collect()
 }
 
 impl From<pb::Price> for CartPrice {

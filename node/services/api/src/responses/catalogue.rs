@@ -137,8 +137,7 @@ impl From<pb::Event> for CatalogueEvent {
             }),
             popularity: event.popularity,
             sale_opens_at: (event.sale_opens_at_ms != 0).then(|| time_text(event.sale_opens_at_ms)),
-            sale_closes_at: (event.sale_closes_at_ms != 0)
-                .then(|| time_text(event.sale_closes_at_ms)),
+            sale_closes_at: (event.sale_closes_at_ms != 0).then(|| time_text(event.sale_closes_at_ms)),
             takes_reminders: event.takes_reminders,
             sold_out: event.sold_out,
         }

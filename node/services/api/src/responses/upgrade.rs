@@ -49,10 +49,7 @@ impl MigrationReport {
     /// Adds the events that another node has examined. `self.events` must be sorted by ID.
     pub fn complete_with(&mut self, other: MigrationReport) {
         for event in other.events {
-            match self
-                .events
-                .binary_search_by_key(&event.event_id, |it| it.event_id)
-            {
+            match self.events.binary_search_by_key(&event.event_id, |it| it.event_id) {
                 Ok(index) if !self.events[index].examined => self.events[index] = event,
                 Ok(_) => {}
                 Err(index) => self.events.insert(index, event),

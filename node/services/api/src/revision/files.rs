@@ -20,14 +20,9 @@ pub fn rename_sections(text: &str, names: &[String], renames: &[(String, String)
     if renames.is_empty() {
         return text.into();
     }
-    let (lookup, renames) = (
-        Names::new(names),
-        HashMap::<_, _>::from_iter(renames.iter().cloned()),
-    );
+    let (lookup, renames) = (Names::new(names), HashMap::<_, _>::from_iter(renames.iter().cloned()));
     edit_file(text, &|name| {
-        let new = renames
-            .get(name)
-            .or_else(|| renames.get(&names[lookup.find(name)?]));
+        let new = renames.get(name).or_else(|| renames.get(&names[lookup.find(name)?]));
         Some(new.map_or(name, String::as_str).into())
     })
 }
@@ -55,44 +50,26 @@ pub fn admit_new_sections(policy: &str, before: &SeatMap, after: &SeatMap) -> St
         return policy;
     };
     let add_ons = Names::new(rows.iter().filter_map(|row| row.get("section")?.as_str()));
-    admit_alike(&policy, [before, after], &|it| {
-        add_ons.find(&it.name).is_none()
-    })
+    admit_alike(&policy, [before, after], &|it| add_ons.find(&it.name).is_none())
 }
 
 /// Adds the new sections of a kind to the entry rules that name all earlier ones of that kind.
-fn admit_alike(
-    policy: &str,
-    [before, after]: [&SeatMap; 2],
-    is_of_kind: &dyn Fn(&Section) -> bool,
-) -> String {
-    let added = after
-        .sections
-        .get(before.sections.len()..)
-        .unwrap_or_default();
+fn admit_alike(policy: &str, [before, after]: [&SeatMap; 2], is_of_kind: &dyn Fn(&Section) -> bool) -> String {
+    let added = after.sections.get(before.sections.len()..).unwrap_or_default();
     let [old, new] = [before.sections.as_slice(), added].map(|sections| {
-        let alike = sections
-            .iter()
-            .filter(|it| !it.retired && it.slot.is_none() && is_of_kind(it));
+        let alike = sections.iter().filter(|it| !it.retired && it.slot.is_none() && is_of_kind(it));
         Vec::from_iter(alike.map(|it| it.name.as_str()))
     });
     let file = policy.parse::<DocumentMut>().ok();
     let Some(mut file) = file.filter(|_| !old.is_empty() && !new.is_empty()) else {
         return policy.into();
     };
-    let rules = file
-        .as_table_mut()
-        .get_mut("entry")
-        .and_then(Item::as_array_of_tables_mut);
+    let rules = file.as_table_mut().get_mut("entry").and_then(Item::as_array_of_tables_mut);
     let rules = rules.into_iter().flat_map(|rules| rules.iter_mut());
     for list in rules.filter_map(|rule| rule.get_mut("sections")?.as_array_mut()) {
         let listed = Names::new(list.iter().filter_map(Value::as_str));
         if old.iter().all(|name| listed.find(name).is_some()) {
-            list.extend(
-                new.iter()
-                    .copied()
-                    .filter(|name| listed.find(name).is_none()),
-            );
+            list.extend(new.iter().copied().filter(|name| listed.find(name).is_none()));
         }
     }
     file.to_string()
@@ -108,9 +85,7 @@ pub fn add_prices(text: &str, category: &str, price: Option<&CategoryPrice>) -> 
         Some(CategoryPrice::ByType(amounts)) => InlineTable::from_iter(amounts).into(),
         None => InlineTable::new().into(),
     };
-    let prices = file
-        .iter_mut()
-        .find(|(key, _)| key.get().eq_ignore_ascii_case("prices"));
+    let prices = file.iter_mut().find(|(key, _)| key.get().eq_ignore_ascii_case("prices"));
     if let Some(prices) = prices.and_then(|(_, item)| item.as_table_like_mut()) {
         prices.insert(category, Item::Value(value));
     }
@@ -137,8 +112,7 @@ fn edit_table(table: &mut dyn TableLike, edit: Edit<'_>) -> bool {
             Item::Value(value) => edit_value(value, has_names, edit),
             Item::Table(table) => edit_table(table, edit),
             Item::ArrayOfTables(rows) => {
-                let mut kept =
-                    Vec::from_iter(rows.iter_mut().map(|row| edit_table(row, edit))).into_iter();
+                let mut kept = Vec::from_iter(rows.iter_mut().map(|row| edit_table(row, edit))).into_iter();
                 rows.retain(|_| kept.next() == Some(true));
                 true
             }
@@ -160,9 +134,7 @@ fn edit_value(value: &mut Value, has_names: bool, edit: Edit<'_>) -> bool {
     let old = match value {
         Value::InlineTable(table) => return edit_table(table, edit),
         Value::Array(items) if !items.is_empty() => {
-            let kept = items
-                .iter_mut()
-                .map(|item| edit_value(item, has_names, edit));
+            let kept = items.iter_mut().map(|item| edit_value(item, has_names, edit));
             let mut kept = Vec::from_iter(kept).into_iter();
             items.retain(|_| kept.next() == Some(true));
             return !items.is_empty();
@@ -186,34 +158,22 @@ fn edit_value(value: &mut Value, has_names: bool, edit: Edit<'_>) -> bool {
 mod tests {
     use super::*;
 
-    const FILE: &str = "tables = 'Left'\n[[rule]]\nid = 'Left'\nsections = ['Right', 'left'] # Both.\n[[rule]]\nsections = 'Left'\n";
+    const FILE: &str =
+        "tables = 'Left'\n[[rule]]\nid = 'Left'\nsections = ['Right', 'left'] # Both.\n[[rule]]\nsections = 'Left'\n";
 
     #[test]
     fn sections_can_swap_their_names() {
         let names = ["Left", "Right"].map(String::from);
         let [left, right] = names.clone();
-        let text = rename_sections(
-            FILE,
-            &names,
-            &[(left.clone(), right.clone()), (right, left)],
-        );
-        assert!(
-            text.contains("id = 'Left'\nsections = [\"Left\", \"Right\"] # Both."),
-            "{text}"
-        );
+        let text = rename_sections(FILE, &names, &[(left.clone(), right.clone()), (right, left)]);
+        assert!(text.contains("id = 'Left'\nsections = [\"Left\", \"Right\"] # Both."), "{text}");
     }
 
     #[test]
     fn new_section_joins_only_the_rules_for_all_seats() {
-        let section = |name: &&str| Section {
-            name: (*name).into(),
-            rows: vec![Default::default()],
-            ..Section::default()
-        };
-        let map = |names: &[&str]| SeatMap {
-            sections: names.iter().map(section).collect(),
-            ..SeatMap::default()
-        };
+        let section =
+            |name: &&str| Section { name: (*name).into(), rows: vec![Default::default()], ..Section::default() };
+        let map = |names: &[&str]| SeatMap { sections: names.iter().map(section).collect(), ..SeatMap::default() };
         let policy = "[[entry]]\nsections = ['A']\n[[entry]]\nsections = ['A', 'B']\n";
         let text = admit_new_sections(policy, &map(&["A", "B"]), &map(&["A", "B", "C"]));
         assert_eq!(text, policy.replace("'B'", "'B', \"C\""));
@@ -221,19 +181,9 @@ mod tests {
 
     #[test]
     fn rule_for_retired_sections_is_removed_and_not_widened() {
-        let section = |name: &str| Section {
-            name: name.into(),
-            capacity: 1,
-            retired: name == "Left",
-            ..Section::default()
-        };
-        let map = SeatMap {
-            sections: ["Left", "Right"].map(section).into(),
-            ..SeatMap::default()
-        };
-        assert_eq!(
-            without_retired(FILE, &map),
-            "[[rule]]\nid = 'Left'\nsections = ['Right'] # Both.\n"
-        );
+        let section =
+            |name: &str| Section { name: name.into(), capacity: 1, retired: name == "Left", ..Section::default() };
+        let map = SeatMap { sections: ["Left", "Right"].map(section).into(), ..SeatMap::default() };
+        assert_eq!(without_retired(FILE, &map), "[[rule]]\nid = 'Left'\nsections = ['Right'] # Both.\n");
     }
 }

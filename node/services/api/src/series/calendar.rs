@@ -8,15 +8,7 @@ use jiff::civil::{Date, DateTime, Time, Weekday};
 use crate::problem::Problem;
 use crate::time_zone::Zone;
 
-const WEEKDAYS: [&str; 7] = [
-    "monday",
-    "tuesday",
-    "wednesday",
-    "thursday",
-    "friday",
-    "saturday",
-    "sunday",
-];
+const WEEKDAYS: [&str; 7] = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 
 /// Reads a whole day, one instant, or `FIRST..LAST`, as wall-clock times.
 pub fn period(field: &str, text: &str, zone: &Zone) -> Result<RangeInclusive<DateTime>, Problem> {
@@ -24,38 +16,21 @@ pub fn period(field: &str, text: &str, zone: &Zone) -> Result<RangeInclusive<Dat
     let first = parse_bound(field, first, Time::MIN, zone)?;
     let last = parse_bound(field, last, Time::MAX, zone)?;
     if last < first {
-        return Err(Problem::bad_request(format!(
-            "{field}: {text:?} ends before it starts"
-        )));
+        return Err(Problem::bad_request(format!("{field}: {text:?} ends before it starts")));
     }
     Ok(first..=last)
 }
 
 /// Reads a date with or without a time. A date alone gets the `default` time.
-pub(crate) fn parse_bound(
-    field: &str,
-    text: &str,
-    default: Time,
-    zone: &Zone,
-) -> Result<DateTime, Problem> {
+pub(crate) fn parse_bound(field: &str, text: &str, default: Time, zone: &Zone) -> Result<DateTime, Problem> {
     let text = text.trim();
     let (day, clock) = text.split_once(['T', 't', ' ']).unwrap_or((text, ""));
-    let clock = if clock.is_empty() {
-        Some(default)
-    } else {
-        parse_time(clock)
-    };
-    let local = parse_date(day)
-        .zip(clock)
-        .map(|(day, clock)| day.to_datetime(clock));
+    let clock = if clock.is_empty() { Some(default) } else { parse_time(clock) };
+    let local = parse_date(day).zip(clock).map(|(day, clock)| day.to_datetime(clock));
     // Otherwise, the text may be a timestamp with an offset, which is converted to the zone's local time.
-    local
-        .or_else(|| Some(zone.civil(zone.parse_time(text)?)))
-        .ok_or_else(|| {
-            Problem::bad_request(format!(
-                "{field}: {text:?} is not a valid date, such as 2083-06-10 or 2083-06-10T19:30"
-            ))
-        })
+    local.or_else(|| Some(zone.civil(zone.parse_time(text)?))).ok_or_else(|| {
+        Problem::bad_request(format!("{field}: {text:?} is not a valid date, such as 2083-06-10 or 2083-06-10T19:30"))
+    })
 }
 
 /// Parses a date. The year must come first, so that day and month cannot be confused.
@@ -75,16 +50,10 @@ pub(crate) fn wall_clock(text: &str) -> Option<DateTime> {
 pub fn weekdays(texts: &[String]) -> Result<HashSet<Weekday>, Problem> {
     let weekday = |text: &str| {
         let name = text.trim().to_lowercase();
-        let found = WEEKDAYS
-            .iter()
-            .position(|day| name.len() >= 2 && day.starts_with(&name));
-        found
-            .map(|offset| Weekday::Monday.wrapping_add(offset as i64))
-            .ok_or_else(|| {
-                Problem::bad_request(format!(
-                    "weekdays: {text:?} is not a valid weekday, such as tue or tue-sat"
-                ))
-            })
+        let found = WEEKDAYS.iter().position(|day| name.len() >= 2 && day.starts_with(&name));
+        found.map(|offset| Weekday::Monday.wrapping_add(offset as i64)).ok_or_else(|| {
+            Problem::bad_request(format!("weekdays: {text:?} is not a valid weekday, such as tue or tue-sat"))
+        })
     };
     let mut days = HashSet::new();
     for text in texts {
@@ -98,11 +67,8 @@ pub fn weekdays(texts: &[String]) -> Result<HashSet<Weekday>, Problem> {
 
 pub fn times(texts: &[String]) -> Result<BTreeSet<Time>, Problem> {
     let read = |text: &String| {
-        parse_time(text).ok_or_else(|| {
-            Problem::bad_request(format!(
-                "times: {text:?} is not a valid time of day, such as 19:30"
-            ))
-        })
+        parse_time(text)
+            .ok_or_else(|| Problem::bad_request(format!("times: {text:?} is not a valid time of day, such as 19:30")))
     };
     texts.iter().map(read).collect()
 }
@@ -118,10 +84,7 @@ fn parse_time(text: &str) -> Option<Time> {
         (hour @ 1..=12, "pm") => hour % 12 + 12,
         _ => return None,
     };
-    let mut next_two_digits = || {
-        parts.next().map_or(Some(0), |part| {
-            part.parse::<i8>().ok().filter(|_| part.len() == 2)
-        })
-    };
+    let mut next_two_digits =
+        || parts.next().map_or(Some(0), |part| part.parse::<i8>().ok().filter(|_| part.len() == 2));
     Time::new(hour, next_two_digits()?, next_two_digits()?, 0).ok()
 }

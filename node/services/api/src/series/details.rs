@@ -66,13 +66,7 @@ impl SharedDetails {
     }
 
     pub fn with_listing(self, listing: Listing) -> SharedDetails {
-        SharedDetails {
-            kind: listing.kind,
-            city: listing.city,
-            texts: listing.texts,
-            media: listing.media,
-            ..self
-        }
+        SharedDetails { kind: listing.kind, city: listing.city, texts: listing.texts, media: listing.media, ..self }
     }
 
     pub fn to_listing(&self, draft: bool) -> Listing {

@@ -50,9 +50,7 @@ pub struct Repetition {
     pub dry_run: bool,
 }
 
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "snake_case")]
 pub enum Frequency {
     /// Repeats daily.
@@ -66,9 +64,7 @@ pub enum Frequency {
 impl Repetition {
     /// Returns all start times in Unix milliseconds, including `first_ms`.
     pub fn starts(&self, first_ms: i64, zone: &Zone) -> Result<BTreeSet<i64>, Problem> {
-        if self.dates.len().max(self.except.len()) > PERFORMANCES_MAX
-            || self.times.len() > TIMES_MAX
-        {
+        if self.dates.len().max(self.except.len()) > PERFORMANCES_MAX || self.times.len() > TIMES_MAX {
             return Err(Problem::bad_request(format!(
                 "a rule can list at most {PERFORMANCES_MAX} dates, {PERFORMANCES_MAX} exceptions and {TIMES_MAX} times"
             )));
@@ -77,21 +73,15 @@ impl Repetition {
         if times.is_empty() {
             times.insert(zone.civil(first_ms).time());
         }
-        let except = self
-            .except
-            .iter()
-            .map(|text| calendar::period("except", text, zone));
+        let except = self.except.iter().map(|text| calendar::period("except", text, zone));
         let except = except.collect::<Result<Vec<_>, _>>()?;
         let is_included = |start: &DateTime| !except.iter().any(|period| period.contains(start));
-        let has_rule_parts =
-            self.count.is_some() || self.until.is_some() || self.interval.is_some();
+        let has_rule_parts = self.count.is_some() || self.until.is_some() || self.interval.is_some();
         let default = (!self.weekdays.is_empty()).then_some(Frequency::Week);
         let mut starts = match self.every.or(default) {
             Some(every) => self.expand(every, first_ms, zone, &times, is_included)?,
             None if has_rule_parts || self.dates.is_empty() => {
-                return Err(Problem::bad_request(
-                    "every: specify day, week or month, or list only dates",
-                ));
+                return Err(Problem::bad_request("every: specify day, week or month, or list only dates"));
             }
             None => BTreeSet::from([first_ms]),
         };
@@ -125,9 +115,7 @@ impl Repetition {
             Some(text) => calendar::parse_bound("until", text, Time::MAX, zone)?,
             None if self.count.is_some() => DateTime::MAX,
             None => {
-                return Err(Problem::bad_request(
-                    "the rule has no end: specify count or until",
-                ));
+                return Err(Problem::bad_request("the rule has no end: specify count or until"));
             }
         };
         let count = self.count.map_or(usize::MAX, |count| count as usize);
@@ -140,8 +128,7 @@ impl Repetition {
         let (first, weekdays) = (zone.civil(first_ms), calendar::weekdays(&self.weekdays)?);
         // Whether the rule selects `day`, which is `days` after the first performance.
         let matches = |days: i32, day: Date| {
-            let months =
-                i32::from(day.year() - first.year()) * 12 + i32::from(day.month() - first.month());
+            let months = i32::from(day.year() - first.year()) * 12 + i32::from(day.month() - first.month());
             let weeks = (days + i32::from(first.weekday().to_monday_zero_offset())) / 7;
             let (periods, day_matches) = match every {
                 Frequency::Day => (days, true),
@@ -150,9 +137,7 @@ impl Repetition {
                 // With weekdays, a monthly rule keeps the week of the month, as in "the fourth Friday".
                 Frequency::Month => (months, (day.day() - 1) / 7 == (first.day() - 1) / 7),
             };
-            periods % interval == 0
-                && day_matches
-                && (weekdays.is_empty() || weekdays.contains(&day.weekday()))
+            periods % interval == 0 && day_matches && (weekdays.is_empty() || weekdays.contains(&day.weekday()))
         };
         let mut starts = BTreeSet::from([first_ms]);
         let dates = std::iter::successors(Some(first.date()), |day| day.tomorrow().ok());
@@ -194,13 +179,9 @@ mod tests {
     fn starts(first: &str, rule: Value) -> Result<String, String> {
         let zone = Zone::find("Europe/London").unwrap();
         let rule: Repetition = serde_json::from_value(rule).unwrap();
-        let starts = rule
-            .starts(zone.parse_time(first).unwrap(), &zone)
-            .map_err(|problem| problem.detail.into_text())?;
-        let texts = starts
-            .into_iter()
-            .skip(1)
-            .map(|at_ms| zone.format_time(at_ms)[5..].to_owned());
+        let starts =
+            rule.starts(zone.parse_time(first).unwrap(), &zone).map_err(|problem| problem.detail.into_text())?;
+        let texts = starts.into_iter().skip(1).map(|at_ms| zone.format_time(at_ms)[5..].to_owned());
         Ok(texts.collect::<Vec<_>>().join(", "))
     }
 
@@ -209,51 +190,19 @@ mod tests {
         // The clocks change on 28 March and 31 October. 26 March is the fourth Friday.
         let friday = "2027-03-26T19:30";
         for (first, rule, expected) in [
-            (
-                friday,
-                json!({ "every": "week", "count": 3 }),
-                "04-02 19:30, 04-09 19:30",
-            ),
-            (
-                friday,
-                json!({ "every": "day", "until": "2027/3/28" }),
-                "03-27 19:30, 03-28 19:30",
-            ),
-            (
-                friday,
-                json!({ "weekdays": ["Sun-MO"], "interval": 2, "count": 3 }),
-                "03-28 19:30, 04-05 19:30",
-            ),
-            (
-                friday,
-                json!({ "every": "month", "weekdays": ["fri"], "count": 3 }),
-                "04-23 19:30, 05-28 19:30",
-            ),
-            (
-                friday,
-                json!({ "dates": ["2027-05-01", "2027-05-01T10:00Z"] }),
-                "05-01 11:00, 05-01 19:30",
-            ),
+            (friday, json!({ "every": "week", "count": 3 }), "04-02 19:30, 04-09 19:30"),
+            (friday, json!({ "every": "day", "until": "2027/3/28" }), "03-27 19:30, 03-28 19:30"),
+            (friday, json!({ "weekdays": ["Sun-MO"], "interval": 2, "count": 3 }), "03-28 19:30, 04-05 19:30"),
+            (friday, json!({ "every": "month", "weekdays": ["fri"], "count": 3 }), "04-23 19:30, 05-28 19:30"),
+            (friday, json!({ "dates": ["2027-05-01", "2027-05-01T10:00Z"] }), "05-01 11:00, 05-01 19:30"),
             (
                 friday,
                 json!({ "every": "day", "times": ["2:30 PM", "19.30"], "count": 3, "except": ["2027-03-27 19:30", "2027-03-28..2027-03-29"] }),
                 "03-27 14:30, 03-30 14:30",
             ),
-            (
-                "2027-01-31T19:30",
-                json!({ "every": "month", "count": 2 }),
-                "03-31 19:30",
-            ),
-            (
-                "2027-03-27T01:30",
-                json!({ "every": "day", "count": 3 }),
-                "03-28 02:30, 03-29 01:30",
-            ),
-            (
-                "2027-10-30T01:30",
-                json!({ "every": "day", "count": 3 }),
-                "10-31 01:30, 11-01 01:30",
-            ),
+            ("2027-01-31T19:30", json!({ "every": "month", "count": 2 }), "03-31 19:30"),
+            ("2027-03-27T01:30", json!({ "every": "day", "count": 3 }), "03-28 02:30, 03-29 01:30"),
+            ("2027-10-30T01:30", json!({ "every": "day", "count": 3 }), "10-31 01:30, 11-01 01:30"),
         ] {
             assert_eq!(starts(first, rule).as_deref(), Ok(expected));
         }
@@ -265,24 +214,12 @@ mod tests {
             (json!({ "count": 3 }), "every:"),
             (json!({ "every": "day" }), "no end"),
             (json!({ "every": "day", "count": 501 }), "at most 500"),
-            (
-                json!({ "every": "day", "interval": 7, "weekdays": ["mon"], "count": 2 }),
-                "within 10 years",
-            ),
-            (
-                json!({ "every": "day", "interval": 0, "count": 2 }),
-                "interval:",
-            ),
-            (
-                json!({ "every": "day", "until": "2027-03-01" }),
-                "adds no performance",
-            ),
+            (json!({ "every": "day", "interval": 7, "weekdays": ["mon"], "count": 2 }), "within 10 years"),
+            (json!({ "every": "day", "interval": 0, "count": 2 }), "interval:"),
+            (json!({ "every": "day", "until": "2027-03-01" }), "adds no performance"),
             (json!({ "weekdays": ["t"], "count": 2 }), "valid weekday"),
             (json!({ "dates": ["03/04/27"] }), "valid date"),
-            (
-                json!({ "dates": ["2027-04-03"], "times": ["25:00"] }),
-                "valid time",
-            ),
+            (json!({ "dates": ["2027-04-03"], "times": ["25:00"] }), "valid time"),
         ] {
             let detail = starts("2027-03-26T19:30", rule).unwrap_err();
             assert!(detail.contains(cause), "{detail}");

@@ -17,9 +17,7 @@ use toml::de::DeTable;
 use super::merge::Merge;
 use super::rewrite::{keep_comments, rewrite};
 use super::values::{Notation, local_text};
-use super::{
-    ChangeTerms, FileEdit, OnConflict, SalesWindow, Terms, TermsConflict, TermsError, TermsFile,
-};
+use super::{ChangeTerms, FileEdit, OnConflict, SalesWindow, Terms, TermsConflict, TermsError, TermsFile};
 use crate::performance::{self, Details};
 use crate::problem::{Problem, Reason};
 use crate::time_zone::Zone;
@@ -79,14 +77,8 @@ impl Saved {
             prices: file(self.prices.clone(), &mut notation),
             policy: file(self.policy.source.clone(), &mut notation),
             window: self.window(),
-            categories: categories
-                .filter(|name| in_use.contains(name.as_str()))
-                .cloned()
-                .collect(),
-            sections: sections
-                .filter(|name| seen.insert(*name))
-                .cloned()
-                .collect(),
+            categories: categories.filter(|name| in_use.contains(name.as_str())).cloned().collect(),
+            sections: sections.filter(|name| seen.insert(*name)).cloned().collect(),
             shop_channel: self.shop_channel,
         }
     }
@@ -95,16 +87,12 @@ impl Saved {
     /// that performance's start, and their times are shifted to this event's date.
     pub fn draft(&self, change: &ChangeTerms) -> Result<Draft, Problem> {
         let written_for = change.written_for.as_deref();
-        let from_ms = written_for
-            .map(|text| performance::parse_timestamp(&self.zone, "written_for", text))
-            .transpose()?;
+        let from_ms =
+            written_for.map(|text| performance::parse_timestamp(&self.zone, "written_for", text)).transpose()?;
         let mut editor = Editor {
             saved: self,
             notation: self.notation(),
-            merge: Merge {
-                on_conflict: change.on_conflict.unwrap_or_default(),
-                conflicts: Vec::new(),
-            },
+            merge: Merge { on_conflict: change.on_conflict.unwrap_or_default(), conflicts: Vec::new() },
             // Times are not shifted if this event has no date (0) or the same start.
             from_ms: from_ms.filter(|from_ms| ![0, *from_ms].contains(&self.starts_at_ms)),
             has_fixed_sale_dates: change.fixed_sale_dates,
@@ -136,9 +124,7 @@ impl Draft {
     pub fn check(&self) -> Result<(), Problem> {
         if let Some(conflict) = self.conflicts.first() {
             let detail = onsale_units::message!("terms.changed");
-            return Err(
-                Problem::new(Reason::Conflict, detail).with("setting", conflict.path.join("."))
-            );
+            return Err(Problem::new(Reason::Conflict, detail).with("setting", conflict.path.join(".")));
         }
         match self.errors.first() {
             Some(error) => {
@@ -151,10 +137,7 @@ impl Draft {
 }
 
 fn file(text: String, notation: &mut Notation<'_>) -> TermsFile {
-    TermsFile {
-        values: notation.read(&text),
-        text,
-    }
+    TermsFile { values: notation.read(&text), text }
 }
 
 struct Editor<'a> {
@@ -219,15 +202,10 @@ impl Editor<'_> {
             }
             names
         };
-        let parser = if is_edited {
-            onsale_prices::policy::read_strictly
-        } else {
-            onsale_prices::policy::read
-        };
+        let parser = if is_edited { onsale_prices::policy::read_strictly } else { onsale_prices::policy::read };
         let starts = onsale_plan::slots::starts(&saved.map);
         let parse = |list: Option<&PriceList>| {
-            parser(&text, &policy_context(list), &starts, timestamp::parse)
-                .map(|(policy, ..)| policy)
+            parser(&text, &policy_context(list), &starts, timestamp::parse).map(|(policy, ..)| policy)
         };
         let new = parse(self.draft.list.as_ref());
         // An unedited policy is left alone unless the new price list changes its meaning.
@@ -235,9 +213,7 @@ impl Editor<'_> {
             return Ok(());
         }
         match new {
-            Ok(policy) => {
-                (self.draft.parsed_policy, self.draft.sets_policy) = (Arc::new(policy), true)
-            }
+            Ok(policy) => (self.draft.parsed_policy, self.draft.sets_policy) = (Arc::new(policy), true),
             Err(errors) => self.report("policy", &text, errors),
         }
         Ok(())
@@ -263,9 +239,7 @@ impl Editor<'_> {
         });
         let old = json!(saved.window());
         let new = self.merge.merge(&["window"], [&base, &edited, &old]);
-        let changed = |key: &str| {
-            (new[key] != old[key]).then(|| new[key].as_str().unwrap_or_default().to_owned())
-        };
+        let changed = |key: &str| (new[key] != old[key]).then(|| new[key].as_str().unwrap_or_default().to_owned());
         self.draft.window.sale_opens_at = changed("sale_opens_at");
         self.draft.window.sale_closes_at = changed("sale_closes_at");
         let window = &self.draft.window;
@@ -284,12 +258,7 @@ impl Editor<'_> {
     }
 
     /// Applies an edit to a file, merging it with any changes that were saved since the edit's base.
-    fn apply_edit(
-        &mut self,
-        part: &str,
-        saved: &str,
-        edit: Option<&FileEdit>,
-    ) -> Result<String, Problem> {
+    fn apply_edit(&mut self, part: &str, saved: &str, edit: Option<&FileEdit>) -> Result<String, Problem> {
         let Some(edit) = edit else {
             return Ok(saved.to_owned());
         };
@@ -322,8 +291,7 @@ impl Editor<'_> {
         let merged = self.merge.merge(&[part], versions);
         // Write the merged values into the saved text if the user did not edit the text itself, or if this edit is
         // already saved. Otherwise keep the user's text, and add the comments that others have saved.
-        let is_already_saved =
-            merged == saved_json && keep_comments(saved.to_owned(), &text, &base) == saved;
+        let is_already_saved = merged == saved_json && keep_comments(saved.to_owned(), &text, &base) == saved;
         if input == edit.base || is_already_saved {
             return Ok(rewrite(saved, &merged, &mut self.notation));
         }
@@ -336,26 +304,19 @@ impl Editor<'_> {
         let shifted = |at_ms| self.saved.zone.local(self.shift_ms(at_ms)).to_string();
         match self.from_ms {
             None => text.to_owned(),
-            Some(_) if self.has_fixed_sale_dates => {
-                onsale_prices::policy::shift(text, timestamp::parse, shifted)
-            }
+            Some(_) if self.has_fixed_sale_dates => onsale_prices::policy::shift(text, timestamp::parse, shifted),
             Some(_) => onsale_prices::dates::shift(text, timestamp::parse, shifted),
         }
     }
 
     fn shift_ms(&self, at_ms: i64) -> i64 {
         let (zone, to_ms) = (&self.saved.zone, self.saved.starts_at_ms);
-        self.from_ms
-            .map_or(at_ms, |from_ms| zone.shift(at_ms, from_ms, to_ms))
+        self.from_ms.map_or(at_ms, |from_ms| zone.shift(at_ms, from_ms, to_ms))
     }
 
     fn error(&mut self, path: &[&str], message: Message) {
         let path = path.iter().map(|key| (*key).to_owned()).collect();
-        self.draft.errors.push(TermsError {
-            path,
-            line: None,
-            message,
-        });
+        self.draft.errors.push(TermsError { path, line: None, message });
     }
 
     /// Records parse errors, each with the path of the setting at its line and column.
@@ -366,17 +327,12 @@ impl Editor<'_> {
             let line_offset: usize = lines.map(str::len).sum();
             let chars = text[line_offset..].chars().take(error.column - 1);
             let column_offset: usize = chars.map(char::len_utf8).sum();
-            let found = table.as_ref().and_then(|table| {
-                self.notation
-                    .locate(&[], table.get_ref(), line_offset + column_offset)
-            });
+            let found = table
+                .as_ref()
+                .and_then(|table| self.notation.locate(&[], table.get_ref(), line_offset + column_offset));
             let mut path = [vec![part.to_owned()], found.unwrap_or_default()].concat();
             path.extend(error.what.strip_suffix(" is missing").map(str::to_owned));
-            self.draft.errors.push(TermsError {
-                path,
-                line: Some(error.line),
-                message: error.what,
-            });
+            self.draft.errors.push(TermsError { path, line: Some(error.line), message: error.what });
         }
     }
 }

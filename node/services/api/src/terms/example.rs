@@ -80,20 +80,14 @@ pub struct UnpricedExample {
 
 impl Draft {
     /// Prepares an example. Returns `None` if the draft has errors.
-    pub fn prepare_example(
-        &self,
-        saved: &Saved,
-        order: &ExampleOrder,
-        now_ms: u64,
-    ) -> Option<UnpricedExample> {
+    pub fn prepare_example(&self, saved: &Saved, order: &ExampleOrder, now_ms: u64) -> Option<UnpricedExample> {
         if !self.errors.is_empty() {
             return None;
         }
         let if_set = |at_ms: i64| (at_ms > 0).then_some(at_ms as u64);
         let schedule = Schedule {
             starts_at_ms: if_set(saved.starts_at_ms),
-            ends_at_ms: if_set(self.details.ends_at_ms)
-                .or(self.details.open_ended.then_some(Schedule::NO_END)),
+            ends_at_ms: if_set(self.details.ends_at_ms).or(self.details.open_ended.then_some(Schedule::NO_END)),
             sale_opens_at_ms: if_set(self.details.sale_opens_at_ms),
             sale_closes_at_ms: if_set(self.details.sale_closes_at_ms),
             ..Schedule::default()
@@ -116,9 +110,7 @@ impl Draft {
             section: section.map(|at| saved.map.sections[usize::from(at)].name.as_str()),
         });
         let placed_at = order.at.as_deref();
-        let placed_ms = placed_at
-            .and_then(|at| saved.zone.parse_time(at))
-            .and_then(if_set);
+        let placed_ms = placed_at.and_then(|at| saved.zone.parse_time(at)).and_then(if_set);
         let request = QuoteRequest {
             tickets: tickets.collect(),
             now_ms: placed_ms.unwrap_or(now_ms.max(schedule.sale_opens_at_ms.unwrap_or(0))),
@@ -126,27 +118,20 @@ impl Draft {
             codes: Vec::from_iter(order.code.clone()),
             ..QuoteRequest::default()
         };
-        let kind =
-            onsale_prices::lowercase_non_ascii(order.tickets.first().map_or("", String::as_str));
+        let kind = onsale_prices::lowercase_non_ascii(order.tickets.first().map_or("", String::as_str));
         let list = self.list.clone().filter(|_| !request.tickets.is_empty());
-        let ticket = TicketClass {
-            kind: &kind,
-            section,
-        };
+        let ticket = TicketClass { kind: &kind, section };
         Some(UnpricedExample {
             examples: Examples {
                 decimals: list.as_ref().map_or(0, |it| it.list.decimals),
                 scans: scans(&self.parsed_policy.entry, ticket, starts_ms),
                 sale_opens_at: schedule.sale_opens_at_ms.map(format_time),
-                sale_closes_at: schedule
-                    .sale_closes_ms(&self.parsed_policy)
-                    .map(format_time),
+                sale_closes_at: schedule.sale_closes_ms(&self.parsed_policy).map(format_time),
                 ..Examples::default()
             },
             order: list.map(|list| {
                 with_event(&saved.map, saved.starts_at_ms, |event| {
-                    list.preview(&request, Some(event))
-                        .map(|it| it.with_fare(fare))
+                    list.preview(&request, Some(event)).map(|it| it.with_fare(fare))
                 })
             }),
             policy: Arc::clone(&self.parsed_policy),
@@ -157,9 +142,7 @@ impl Draft {
 
 impl UnpricedExample {
     pub fn finish(mut self, sale: Option<&Sale>) -> Examples {
-        if let Some(Err(QuoteError(detail))) =
-            self.order.take().map(|order| self.price(&order?, sale))
-        {
+        if let Some(Err(QuoteError(detail))) = self.order.take().map(|order| self.price(&order?, sale)) {
             self.examples.refusal = Some(detail);
         }
         self.examples
@@ -179,8 +162,7 @@ impl UnpricedExample {
             Some(returns) => (&returns.refund_tiers[..], returns.with_fees),
         };
         let refunds = tiers.iter().map(|tier| ExampleRefund {
-            until: (*tier != RefundTier::UNTIL_END)
-                .then(|| format_time(self.starts_ms.saturating_sub(tier.before_ms))),
+            until: (*tier != RefundTier::UNTIL_END).then(|| format_time(self.starts_ms.saturating_sub(tier.before_ms))),
             amount: tier.refund_of(list, &price, with_fees),
         });
         self.examples.refunds = refunds.collect();
@@ -199,19 +181,14 @@ fn section_of(saved: &Saved, category: &str) -> Option<u16> {
     let category = categories.iter().position(|it| it.name == category)? as u32;
     let section = saved.map.sections.iter().position(|section| {
         let mut seats = section.rows.iter().flat_map(|row| &row.seats);
-        seats.any(|seat| seat.category == category)
-            || section.rows.is_empty() && section.category == category
+        seats.any(|seat| seat.category == category) || section.rows.is_empty() && section.category == category
     });
     u16::try_from(section?).ok()
 }
 
 /// Simulates scanning a ticket early, on time and late, and then twice more after the on-time entry.
 fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec<ExampleScan> {
-    let scan = |at_ms, is_exit| Scan {
-        at_ms,
-        is_exit,
-        ..Scan::default()
-    };
+    let scan = |at_ms, is_exit| Scan { at_ms, is_exit, ..Scan::default() };
     let simulate = |visit, at_ms, history: &[Scan]| {
         let mut door = String::new();
         let result = match policy.evaluate(ticket, history, &scan(at_ms, false)) {
@@ -229,18 +206,11 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
             Err(EntryViolation::Weekday { .. }) => "weekday",
             Err(EntryViolation::NoRule) => "no_rule",
         };
-        ExampleScan {
-            visit,
-            at: format_time(at_ms),
-            door,
-            result,
-        }
+        ExampleScan { visit, at: format_time(at_ms), door, result }
     };
     // "On time" is 15 minutes before the start, or when entry opens if that is later.
     let mut at_ms = starts_ms.saturating_sub(15 * MINUTE_MS);
-    if let Err(EntryViolation::Early { from_ms }) =
-        policy.evaluate(ticket, &[], &scan(at_ms, false))
-    {
+    if let Err(EntryViolation::Early { from_ms }) = policy.evaluate(ticket, &[], &scan(at_ms, false)) {
         at_ms = from_ms;
     }
     let early_ms = at_ms.saturating_sub(105 * MINUTE_MS);

@@ -40,11 +40,7 @@ impl Merge {
             return Value::Object(fields.filter(|(_, value)| !value.is_null()).collect());
         }
         if let Some(rows) = self.merge_rows(path, versions) {
-            return if rows.is_empty() {
-                Value::Null
-            } else {
-                Value::Array(rows)
-            };
+            return if rows.is_empty() { Value::Null } else { Value::Array(rows) };
         }
         // Both sides changed the value and it cannot be merged in parts, so this is a conflict.
         if self.on_conflict == OnConflict::Refuse && self.conflicts.len() < CONFLICTS_MAX {
@@ -54,26 +50,17 @@ impl Merge {
                 edited: edited.clone(),
             });
         }
-        if self.on_conflict == OnConflict::Keep {
-            saved.clone()
-        } else {
-            edited.clone()
-        }
+        if self.on_conflict == OnConflict::Keep { saved.clone() } else { edited.clone() }
     }
 
     /// Merges lists row by row, if every row has an identity. Their order matters, so an edit may only append rows.
-    fn merge_rows(
-        &mut self,
-        path: &[&str],
-        [base, edited, saved]: [&Value; 3],
-    ) -> Option<Vec<Value>> {
+    fn merge_rows(&mut self, path: &[&str], [base, edited, saved]: [&Value; 3]) -> Option<Vec<Value>> {
         let base_rows = by_identity(base)?;
         let (edited_rows, saved_rows) = (by_identity(edited)?, by_identity(saved)?);
         let all = [&base_rows, &edited_rows, &saved_rows];
         // New rows count as last, so the positions are sorted unless the edit reordered rows or inserted one in
         // between.
-        let old_positions =
-            identities(edited).map(|id| base_rows.get(id).map_or(usize::MAX, |(index, _)| *index));
+        let old_positions = identities(edited).map(|id| base_rows.get(id).map_or(usize::MAX, |(index, _)| *index));
         if !old_positions.is_sorted() {
             return None;
         }

@@ -14,8 +14,8 @@ use super::values::{Notation, identity, is_list, is_time};
 
 /// New keys are written in this order, before any others.
 const ORDER: [&str; 14] = [
-    "id", "name", "section", "sections", "kind", "currency", "rate", "type", "prices", "off",
-    "before", "percent", "from", "until",
+    "id", "name", "section", "sections", "kind", "currency", "rate", "type", "prices", "off", "before", "percent",
+    "from", "until",
 ];
 /// A longer list is replaced as a whole, because matching its old and new rows takes quadratic time.
 const PAIRED_MAX: usize = 200;
@@ -39,18 +39,13 @@ pub(crate) fn rewrite(source: &str, values: &Value, notation: &mut Notation<'_>)
         return text;
     }
     let text = keep_comments(text, source, "");
-    if source.contains("\r\n") {
-        text.replace("\r\n", "\n").replace('\n', "\r\n")
-    } else {
-        text
-    }
+    if source.contains("\r\n") { text.replace("\r\n", "\n").replace('\n', "\r\n") } else { text }
 }
 
 /// Appends the comments of `source` that are neither in `text` nor in `except`.
 pub(super) fn keep_comments(text: String, source: &str, except: &str) -> String {
     let present = BTreeSet::from_iter(comments(&text).chain(comments(except)));
-    let lost =
-        Vec::from_iter(comments(source).filter(|comment| !present.contains(comment))).join("\n");
+    let lost = Vec::from_iter(comments(source).filter(|comment| !present.contains(comment))).join("\n");
     if lost.is_empty() {
         text
     } else if text.contains(ORPHAN_HEADING) {
@@ -61,9 +56,7 @@ pub(super) fn keep_comments(text: String, source: &str, except: &str) -> String 
 }
 
 fn comments(text: &str) -> impl Iterator<Item = &str> {
-    let tokens = Source::new(text)
-        .lex()
-        .filter(|token| token.kind() == TokenKind::Comment);
+    let tokens = Source::new(text).lex().filter(|token| token.kind() == TokenKind::Comment);
     tokens.map(move |token| &text[token.span().start()..token.span().end()])
 }
 
@@ -74,17 +67,11 @@ impl Notation<'_> {
         let is_single = is_list(path) && !item.is_array() && !item.is_array_of_tables();
         match (old, new) {
             _ if old == new => {}
-            (Value::Object(old), Value::Object(new)) if item.is_table_like() => {
-                self.update_table(item, path, old, new)
-            }
-            (Value::Array(old), Value::Array(new))
-                if is_single && old.len() == 1 && new.len() == 1 =>
-            {
+            (Value::Object(old), Value::Object(new)) if item.is_table_like() => self.update_table(item, path, old, new),
+            (Value::Array(old), Value::Array(new)) if is_single && old.len() == 1 && new.len() == 1 => {
                 self.update(item, path, &old[0], &new[0]);
             }
-            (Value::Array(old), Value::Array(new))
-                if !is_single && old.len().max(new.len()) <= PAIRED_MAX =>
-            {
+            (Value::Array(old), Value::Array(new)) if !is_single && old.len().max(new.len()) <= PAIRED_MAX => {
                 self.update_list(item, path, old, new);
             }
             // Replace the whole value, but keep the whitespace and comments around it.
@@ -98,13 +85,7 @@ impl Notation<'_> {
         }
     }
 
-    fn update_table(
-        &self,
-        item: &mut Item,
-        path: &[&str],
-        old: &Map<String, Value>,
-        new: &Map<String, Value>,
-    ) {
+    fn update_table(&self, item: &mut Item, path: &[&str], old: &Map<String, Value>, new: &Map<String, Value>) {
         let is_inline = item.is_inline_table();
         let Some(table) = item.as_table_like_mut() else {
             return;
@@ -112,8 +93,7 @@ impl Notation<'_> {
         // Maps each canonical key to its spelling in the file. Keys are taken out as they are matched, so those left
         // after the loop are the ones to delete.
         let keys = table.iter().map(|(key, _)| key);
-        let mut old_keys =
-            BTreeMap::from_iter(keys.map(|key| (self.key(path, key), key.to_owned())));
+        let mut old_keys = BTreeMap::from_iter(keys.map(|key| (self.key(path, key), key.to_owned())));
         for (key, value) in ordered(new) {
             let inner = [path, &[key.as_str()]].concat();
             if let Some(old_key) = old_keys.remove(key)
@@ -146,18 +126,13 @@ impl Notation<'_> {
 
     fn update_list(&self, item: &mut Item, path: &[&str], old: &[Value], new: &[Value]) {
         // Edit a copy of the matching old row, which keeps its formatting. A row without a match is written afresh.
-        let rows = match_rows(old, new)
-            .into_iter()
-            .zip(new)
-            .map(|(index, new)| {
-                let Some((index, mut row)) =
-                    index.and_then(|index| Some((index, item.get(index)?.clone())))
-                else {
-                    return Item::Value(self.inline(path, new));
-                };
-                self.update(&mut row, path, &old[index], new);
-                row
-            });
+        let rows = match_rows(old, new).into_iter().zip(new).map(|(index, new)| {
+            let Some((index, mut row)) = index.and_then(|index| Some((index, item.get(index)?.clone()))) else {
+                return Item::Value(self.inline(path, new));
+            };
+            self.update(&mut row, path, &old[index], new);
+            row
+        });
         let rows = Vec::from_iter(rows);
         if let Some(array) = item.as_array_mut() {
             // In a multi-line array, new rows get the indentation of the last old one.
@@ -195,9 +170,7 @@ impl Notation<'_> {
                 }
                 inline.into()
             }
-            Value::Array(items) => {
-                Array::from_iter(items.iter().map(|item| self.inline(path, item))).into()
-            }
+            Value::Array(items) => Array::from_iter(items.iter().map(|item| self.inline(path, item))).into(),
             Value::Bool(flag) => (*flag).into(),
             Value::String(text) => self.scalar(path, text),
             Value::Number(number) => self.scalar(path, &number.to_string()),
@@ -218,16 +191,7 @@ impl Notation<'_> {
                 if number.to_string() == text
                     && !matches!(
                         path,
-                        [
-                            ..,
-                            "id" | "name"
-                                | "codes"
-                                | "section"
-                                | "sections"
-                                | "includes"
-                                | "with"
-                                | "stops"
-                        ]
+                        [.., "id" | "name" | "codes" | "section" | "sections" | "includes" | "with" | "stops"]
                     ) =>
             {
                 number.into()
@@ -241,9 +205,7 @@ impl Notation<'_> {
 fn with_headers(item: Item) -> Item {
     match item.into_table() {
         Ok(table) => Item::Table(table),
-        Err(item) => item
-            .into_array_of_tables()
-            .map_or_else(|item| item, Item::ArrayOfTables),
+        Err(item) => item.into_array_of_tables().map_or_else(|item| item, Item::ArrayOfTables),
     }
 }
 
@@ -258,16 +220,14 @@ fn ordered(table: &Map<String, Value>) -> Vec<(&String, &Value)> {
 
 /// Returns, for each new row, the index of the corresponding old row. Reordered rows count as new.
 fn match_rows(old: &[Value], new: &[Value]) -> Vec<Option<usize>> {
-    let is_same =
-        |a: &Value, b: &Value| a == b || identity(a).is_some() && identity(a) == identity(b);
+    let is_same = |a: &Value, b: &Value| a == b || identity(a).is_some() && identity(a) == identity(b);
     // The search only moves forward, from `next`. Old rows `[A, B, C]` and new rows `[A, C, B]` give `[Some(0),
     // Some(2), None]`.
     let mut next = 0;
     let pairs = new.iter().map(|row| {
         let same = (next..old.len()).find(|at| is_same(&old[*at], row));
         // If the next old row has no ID and matches no new row, this row is taken to be an edit of it.
-        let is_edited =
-            |old: &Value| old["id"].is_null() && !new.iter().any(|row| is_same(old, row));
+        let is_edited = |old: &Value| old["id"].is_null() && !new.iter().any(|row| is_same(old, row));
         let at = same.or_else(|| old.get(next).is_some_and(is_edited).then_some(next))?;
         next = at + 1;
         Some(at)

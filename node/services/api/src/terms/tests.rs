@@ -14,16 +14,11 @@ const POLICY: &str = include_str!("../../../../../config/policies/theatre.toml")
 const START: &str = "2083-03-26T19:30:00+01:00";
 
 fn saved(prices: &str, policy: &str) -> Saved {
-    let map = onsale_plan::read(onsale_plan::THEATRE, &onsale_plan::Options::default())
-        .unwrap()
-        .seat_map;
+    let map = onsale_plan::read(onsale_plan::THEATRE, &onsale_plan::Options::default()).unwrap().seat_map;
     let starts_at_ms = timestamp::parse(START).unwrap();
     Saved {
         prices: prices.into(),
-        policy: Arc::new(onsale_domain::policy::Policy {
-            source: policy.into(),
-            ..Default::default()
-        }),
+        policy: Arc::new(onsale_domain::policy::Policy { source: policy.into(), ..Default::default() }),
         known: PolicyContext {
             sections: map.sections.iter().map(|it| it.name.clone()).collect(),
             starts_at_ms: starts_at_ms as u64,
@@ -38,24 +33,11 @@ fn saved(prices: &str, policy: &str) -> Saved {
 
 /// Edits the values of the price list and the policy as a form does.
 fn edit(saved: &Saved, change: impl FnOnce(&mut Value, &mut Value)) -> ChangeTerms {
-    let Terms {
-        mut prices,
-        mut policy,
-        ..
-    } = saved.terms();
+    let Terms { mut prices, mut policy, .. } = saved.terms();
     change(&mut prices.values, &mut policy.values);
-    let [prices, policy] = [prices, policy].map(|file| {
-        Some(FileEdit {
-            base: file.text,
-            text: None,
-            values: file.values.as_object().cloned(),
-        })
-    });
-    ChangeTerms {
-        prices,
-        policy,
-        ..ChangeTerms::default()
-    }
+    let [prices, policy] = [prices, policy]
+        .map(|file| Some(FileEdit { base: file.text, text: None, values: file.values.as_object().cloned() }));
+    ChangeTerms { prices, policy, ..ChangeTerms::default() }
 }
 
 fn rows(list: &mut Value) -> &mut Vec<Value> {
@@ -81,13 +63,8 @@ fn edit_changes_only_its_own_bytes() {
             policy["returns"]["refund_tiers"][1]["percent"] = json!("50");
         });
         let draft = saved.draft(&change).unwrap();
-        let expected = prices
-            .replace("child = 31", "child = \"29,50\"")
-            .replace("tax = 7", "tax = 20");
-        assert_eq!(
-            draft.prices.text,
-            expected.replace("01-15T00:00:00+01", "07-01T12:00:00+02")
-        );
+        let expected = prices.replace("child = 31", "child = \"29,50\"").replace("tax = 7", "tax = 20");
+        assert_eq!(draft.prices.text, expected.replace("01-15T00:00:00+01", "07-01T12:00:00+02"));
         assert_eq!(draft.policy.text, POLICY.replace("80", "50"));
         draft.check().unwrap();
     }
@@ -101,28 +78,21 @@ fn every_notation_takes_edits_and_keeps_its_comments() {
     for (prices, policy) in [
         (PRICES.to_owned(), POLICY),
         (
-            format!(
-                "Currency = 'EUR' # a\ntype = {{ id = 'adult' }} # b\nprices = {{ STALLS = 9.50, {others} }}"
-            ),
+            format!("Currency = 'EUR' # a\ntype = {{ id = 'adult' }} # b\nprices = {{ STALLS = 9.50, {others} }}"),
             "# c\ntransfer = 'none'\nreturns.refund_tiers.before = '1d'",
         ),
         (
-            format!(
-                "currency = 'EUR'\n# a\ntype.id = 'adult'\ntax.rate = 1\n[prices]\nStalls.Adult = 9 # b\n{lines}"
-            ),
+            format!("currency = 'EUR'\n# a\ntype.id = 'adult'\ntax.rate = 1\n[prices]\nStalls.Adult = 9 # b\n{lines}"),
             "# c\n[returns.exchange]\nbefore = '1d'",
         ),
         (
-            format!(
-                "currency = 'EUR'\n# a\n[type]\nid = 'adult'\n[prices]\n{lines}\n[prices.Stalls]\nadult = 9 # b"
-            ),
+            format!("currency = 'EUR'\n# a\n[type]\nid = 'adult'\n[prices]\n{lines}\n[prices.Stalls]\nadult = 9 # b"),
             "[[returns]] # c\nnever = 'ADULT'",
         ),
     ] {
         let saved = saved(&prices, policy);
         let change = edit(&saved, |prices, policy| {
-            rows(&mut prices["type"])
-                .push(json!({ "id": "学生", "name": "\"Student\" # 1", "codes": ["007"] }));
+            rows(&mut prices["type"]).push(json!({ "id": "学生", "name": "\"Student\" # 1", "codes": ["007"] }));
             prices["prices"]["Stalls"] = json!({});
             prices["prices"]["Boxes"]["学生"] = json!("4");
             prices["tax"] = json!({ "rate": "8.875", "included": false });
@@ -130,17 +100,8 @@ fn every_notation_takes_edits_and_keeps_its_comments() {
             *policy = json!({ "transfer": "free", "returns": {}, "entry": [{ "times": "any" }] });
         });
         let draft = saved.draft(&change).unwrap();
-        assert_eq!(
-            draft.errors,
-            [],
-            "{}\n{}",
-            draft.prices.text,
-            draft.policy.text
-        );
-        for (file, edit) in [
-            (draft.prices, change.prices.unwrap()),
-            (draft.policy, change.policy.unwrap()),
-        ] {
+        assert_eq!(draft.errors, [], "{}\n{}", draft.prices.text, draft.policy.text);
+        for (file, edit) in [(draft.prices, change.prices.unwrap()), (draft.policy, change.policy.unwrap())] {
             assert_eq!(file.values.as_object(), edit.values.as_ref());
             let lines = edit.base.lines();
             for comment in lines.filter_map(|line| Some(&line[line.find('#')?..])) {
@@ -160,21 +121,14 @@ fn errors_name_their_fields() {
     });
     assert_eq!(
         paths(&saved.draft(&change).unwrap()),
-        [
-            "prices.prices.Boxes.child",
-            "prices.fee.1.amount",
-            "prices.rule.0.off"
-        ]
+        ["prices.prices.Boxes.child", "prices.fee.1.amount", "prices.rule.0.off"]
     );
     let without_press = edit(&saved, |prices, _| {
         rows(&mut prices["type"]).pop();
         prices["prices"]["Stalls"]["press"].take();
         prices["prices"]["Stalls front"]["press"].take();
     });
-    assert_eq!(
-        paths(&saved.draft(&without_press).unwrap()),
-        ["policy.entry.1.types.0", "policy.returns.never.0"]
-    );
+    assert_eq!(paths(&saved.draft(&without_press).unwrap()), ["policy.entry.1.types.0", "policy.returns.never.0"]);
 }
 
 #[test]
@@ -185,10 +139,7 @@ fn concurrent_edits_merge_and_conflicts_need_a_choice() {
         prices["rule"][2]["price"] = json!("140");
     });
     // Meanwhile, Ben saves another child price and a new rule. Both edits survive.
-    let theirs = format!(
-        "{}\n# Ben\n[[rule]]\nid = 'ben'\nkind = 'set'\nprice = 9\n",
-        PRICES.replace("= 31", "= 33")
-    );
+    let theirs = format!("{}\n# Ben\n[[rule]]\nid = 'ben'\nkind = 'set'\nprice = 9\n", PRICES.replace("= 31", "= 33"));
     let both = theirs.replace("= 62", "= 64").replace("= 150", "= 140");
     let draft = saved(&theirs, POLICY).draft(&change).unwrap();
     assert_eq!((draft.prices.text, draft.conflicts), (both.clone(), vec![]));
@@ -201,10 +152,7 @@ fn concurrent_edits_merge_and_conflicts_need_a_choice() {
     assert_eq!(draft.check().unwrap_err().status, 409);
     for (choice, price) in [(OnConflict::Keep, "= 70"), (OnConflict::Overwrite, "= 64")] {
         change.on_conflict = Some(choice);
-        assert_eq!(
-            clashing.draft(&change).unwrap().prices.text,
-            both.replace("= 64", price)
-        );
+        assert_eq!(clashing.draft(&change).unwrap().prices.text, both.replace("= 64", price));
     }
 
     // Editing the text itself keeps the comments of both sides.
@@ -217,25 +165,13 @@ fn concurrent_edits_merge_and_conflicts_need_a_choice() {
 
 #[test]
 fn renamed_fee_is_never_charged_twice() {
-    let versions = [
-        ("Booking fee", "Service"),
-        ("Booking fee", "Handling"),
-        ("amount = 2", "amount = 3"),
-    ]
-    .map(|(old, new)| PRICES.replace(old, new));
+    let versions = [("Booking fee", "Service"), ("Booking fee", "Handling"), ("amount = 2", "amount = 3")]
+        .map(|(old, new)| PRICES.replace(old, new));
     // Indices into `versions`: both sides rename the fee, or one renames it while the other changes its amount.
     for (mine, theirs) in [(0, 1), (0, 2), (2, 0)] {
         for choice in [OnConflict::Keep, OnConflict::Overwrite] {
-            let prices = Some(FileEdit {
-                base: PRICES.into(),
-                text: Some(versions[mine].clone()),
-                values: None,
-            });
-            let change = ChangeTerms {
-                prices,
-                on_conflict: Some(choice),
-                ..ChangeTerms::default()
-            };
+            let prices = Some(FileEdit { base: PRICES.into(), text: Some(versions[mine].clone()), values: None });
+            let change = ChangeTerms { prices, on_conflict: Some(choice), ..ChangeTerms::default() };
             let mut draft = saved(&versions[theirs], "").draft(&change).unwrap();
             assert_eq!(rows(&mut draft.prices.values["fee"]).len(), 1);
         }
@@ -245,32 +181,19 @@ fn renamed_fee_is_never_charged_twice() {
 #[test]
 fn times_move_to_another_performance() {
     let mut other = saved(PRICES, "");
-    let mut change = edit(&other, |_, policy| {
-        policy["entry"] = json!([{ "from": "2083-03-26T18:30" }])
-    });
-    let values = SalesWindow {
-        sale_opens_at: Some("2083-01-10T10:00".into()),
-        sale_closes_at: Some("2083-03-26T19:00".into()),
-    };
-    change.window = Some(WindowEdit {
-        values,
-        base: SalesWindow::default(),
-    });
+    let mut change = edit(&other, |_, policy| policy["entry"] = json!([{ "from": "2083-03-26T18:30" }]));
+    let values =
+        SalesWindow { sale_opens_at: Some("2083-01-10T10:00".into()), sale_closes_at: Some("2083-03-26T19:00".into()) };
+    change.window = Some(WindowEdit { values, base: SalesWindow::default() });
     change.written_for = Some(START.into());
     // The other performance starts three days later and five hours earlier in the day, after summer time has begun.
     other.starts_at_ms = timestamp::parse("2083-03-29T14:30+02:00").unwrap();
     for (is_fixed, opens_at) in [(true, "2083-01-10T10:00"), (false, "2083-01-13T05:00")] {
         change.fixed_sale_dates = is_fixed;
         let draft = other.draft(&change).unwrap();
-        assert_eq!(
-            draft.policy.text,
-            "[[entry]]\nfrom = 2083-03-29T13:30:00+02:00\n"
-        );
+        assert_eq!(draft.policy.text, "[[entry]]\nfrom = 2083-03-29T13:30:00+02:00\n");
         assert_eq!(draft.window.sale_opens_at.as_deref(), Some(opens_at));
-        assert_eq!(
-            draft.window.sale_closes_at.as_deref(),
-            Some("2083-03-29T14:00")
-        );
+        assert_eq!(draft.window.sale_closes_at.as_deref(), Some("2083-03-29T14:00"));
         assert!(!draft.sets_prices);
     }
 }
@@ -291,30 +214,12 @@ fn example_follows_the_unsaved_terms() {
         counter: false,
     };
     let draft = saved.draft(&change).unwrap();
-    let examples = draft
-        .prepare_example(&saved, &order, 0)
-        .unwrap()
-        .finish(None);
+    let examples = draft.prepare_example(&saved, &order, 0).unwrap().finish(None);
     // Two tickets at 50.00, less the code's discount, plus fees.
     assert_eq!(examples.quote.unwrap().total, 9_400);
-    let refunds = examples
-        .refunds
-        .iter()
-        .map(|it| (it.until.as_deref().unwrap(), it.amount));
-    assert_eq!(
-        Vec::from_iter(refunds),
-        [
-            ("2083-02-24T18:30:00Z", 9_000),
-            ("2083-03-24T18:30:00Z", 6_900)
-        ]
-    );
+    let refunds = examples.refunds.iter().map(|it| (it.until.as_deref().unwrap(), it.amount));
+    assert_eq!(Vec::from_iter(refunds), [("2083-02-24T18:30:00Z", 9_000), ("2083-03-24T18:30:00Z", 6_900)]);
     let results = Vec::from_iter(examples.scans.iter().map(|it| it.result));
-    assert_eq!(
-        results,
-        ["early", "admitted", "admitted", "inside", "admitted"]
-    );
-    assert_eq!(
-        examples.sale_closes_at.as_deref(),
-        Some("2083-03-27T18:30:00Z")
-    );
+    assert_eq!(results, ["early", "admitted", "admitted", "inside", "admitted"]);
+    assert_eq!(examples.sale_closes_at.as_deref(), Some("2083-03-27T18:30:00Z"));
 }

@@ -92,10 +92,11 @@ impl<'a> Notation<'a> {
                 Map::from_iter(types.map(|id| (id.clone(), json!(price)))).into()
             }
             // These are single tables, even when written as `[[table]]`.
-            (
-                ["returns" | "slow_payments" | "bank_transfer"] | ["returns", "exchange"],
-                Value::Array(mut rows),
-            ) if rows.len() == 1 => rows.remove(0),
+            (["returns" | "slow_payments" | "bank_transfer"] | ["returns", "exchange"], Value::Array(mut rows))
+                if rows.len() == 1 =>
+            {
+                rows.remove(0)
+            }
             (_, value) if is_list(path) && !value.is_array() => json!([value]),
             (_, value) => value,
         }
@@ -119,14 +120,9 @@ impl<'a> Notation<'a> {
             ["question", "types"] => self.types.resolve(&text),
             ["question", "kind" | "per"] => text.to_lowercase(),
             [_, "sections"] | ["pass" | "addition", _] | ["tables"] => self.sections.resolve(&text),
-            ["rule", "kind"] | ["fee", "per"] | ["entry", "times"] | ["transfer"] => {
-                text.to_lowercase()
-            }
+            ["rule", "kind"] | ["fee", "per"] | ["entry", "times"] | ["transfer"] => text.to_lowercase(),
             ["entry", "weekdays"] => text.to_lowercase().chars().take(3).collect(),
-            _ if is_time(path) => self
-                .zone
-                .parse_time(&text)
-                .map_or(text, |at_ms| local_text(self.zone, at_ms)),
+            _ if is_time(path) => self.zone.parse_time(&text).map_or(text, |at_ms| local_text(self.zone, at_ms)),
             _ => text,
         })
     }
@@ -143,10 +139,7 @@ impl<'a> Notation<'a> {
             };
             let element = |i: usize, item| Some([vec![i.to_string()], within(item)?].concat());
             let rest = match value.get_ref() {
-                DeValue::Array(items) => items
-                    .iter()
-                    .enumerate()
-                    .find_map(|(i, item)| element(i, item)),
+                DeValue::Array(items) => items.iter().enumerate().find_map(|(i, item)| element(i, item)),
                 _ if is_list(&path) => element(0, value),
                 _ => within(value),
             };
@@ -172,10 +165,7 @@ pub(super) fn is_list(path: &[&str]) -> bool {
 }
 
 pub(super) fn is_time(path: &[&str]) -> bool {
-    matches!(
-        path,
-        ["type" | "rule" | "entry" | "batch", "from" | "until"] | ["reminder", "at" | "sale_opens"]
-    )
+    matches!(path, ["type" | "rule" | "entry" | "batch", "from" | "until"] | ["reminder", "at" | "sale_opens"])
 }
 
 /// Returns the ID or name that identifies a ticket type, rule or fee in its list.

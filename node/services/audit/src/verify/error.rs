@@ -23,22 +23,11 @@ pub enum VerifyError {
          but the export has {size}: the export is older than the checkpoint, or history was \
          truncated"
     )]
-    Behind {
-        name: String,
-        size: u64,
-        kept_size: u64,
-    },
+    Behind { name: String, size: u64, kept_size: u64 },
     #[error("record {number} of {log:?} was changed: line {line} does not match its hash")]
     Changed { log: String, number: u64, line: u64 },
-    #[error(
-        "record {number} of {log:?} was removed or moved: line {line} has {found:?} in its place"
-    )]
-    Misplaced {
-        log: String,
-        number: u64,
-        line: u64,
-        found: String,
-    },
+    #[error("record {number} of {log:?} was removed or moved: line {line} has {found:?} in its place")]
+    Misplaced { log: String, number: u64, line: u64, found: String },
     #[error("record {number} of {log:?} was added: no signature covers line {line}")]
     Added { log: String, number: u64, line: u64 },
     #[error(
@@ -50,12 +39,7 @@ pub enum VerifyError {
         "records {first} to {last} of {log:?} do not match {said_by}: at least one was \
          rewritten"
     )]
-    Rewritten {
-        log: String,
-        first: u64,
-        last: u64,
-        said_by: String,
-    },
+    Rewritten { log: String, first: u64, last: u64, said_by: String },
     #[error("the audit log {0:?} was signed but is missing")]
     Dropped(String),
     #[error("line {line} starts the audit log {log:?}, which has no tree head or appears twice")]

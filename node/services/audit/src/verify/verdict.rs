@@ -22,21 +22,11 @@ pub struct Verdict {
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let status = if self.key_is_known {
-            "verified"
-        } else {
-            "consistent"
-        };
+        let status = if self.key_is_known { "verified" } else { "consistent" };
         let (records, logs, key) = (self.records, self.trails, self.key.escape_debug());
-        writeln!(
-            f,
-            "{status}: {records} records in {logs} audit logs, signed by {key}"
-        )?;
+        writeln!(f, "{status}: {records} records in {logs} audit logs, signed by {key}")?;
         for log in &self.ended_trials {
-            writeln!(
-                f,
-                "Not checked: {log:?} was discarded when the event's test data was reset."
-            )?;
+            writeln!(f, "Not checked: {log:?} was discarded when the event's test data was reset.")?;
         }
         let covered = self.kept_records;
         match (self.kept_checkpoints, self.key_is_known) {

@@ -90,9 +90,7 @@ impl CaptchaConfig {
             _ if !self.address.is_empty() => &self.address,
             Service::Turnstile => "https://challenges.cloudflare.com/turnstile/v0/siteverify",
             Service::Hcaptcha => "https://api.hcaptcha.com/siteverify",
-            Service::RecaptchaV2 | Service::RecaptchaV3 => {
-                "https://www.google.com/recaptcha/api/siteverify"
-            }
+            Service::RecaptchaV2 | Service::RecaptchaV3 => "https://www.google.com/recaptcha/api/siteverify",
         }
     }
 
@@ -103,38 +101,13 @@ impl CaptchaConfig {
         let checks = [
             (self.site_key.is_empty(), "site_key", "must be set"),
             (self.secret.is_empty(), "secret", "must be set"),
-            (
-                is_v3 && self.action.is_empty(),
-                "action",
-                "must be set for recaptcha-v3",
-            ),
-            (
-                !has_actions && !self.action.is_empty(),
-                "action",
-                "is only for turnstile and recaptcha-v3",
-            ),
-            (
-                !is_v3 && self.score_min.is_some(),
-                "score_min",
-                "is only for recaptcha-v3",
-            ),
-            (
-                self.score_min
-                    .is_some_and(|score| !(0.0..=1.0).contains(&score)),
-                "score_min",
-                "must be 0 to 1",
-            ),
+            (is_v3 && self.action.is_empty(), "action", "must be set for recaptcha-v3"),
+            (!has_actions && !self.action.is_empty(), "action", "is only for turnstile and recaptcha-v3"),
+            (!is_v3 && self.score_min.is_some(), "score_min", "is only for recaptcha-v3"),
+            (self.score_min.is_some_and(|score| !(0.0..=1.0).contains(&score)), "score_min", "must be 0 to 1"),
             // Requests carry the secret, so they must not be readable in transit.
-            (
-                !is_secure(self.address()),
-                "address",
-                "must begin with https://, unless it is a loopback address",
-            ),
-            (
-                !(1..=30_000).contains(&self.timeout_ms),
-                "timeout_ms",
-                "must be 1 to 30000",
-            ),
+            (!is_secure(self.address()), "address", "must begin with https://, unless it is a loopback address"),
+            (!(1..=30_000).contains(&self.timeout_ms), "timeout_ms", "must be 1 to 30000"),
         ];
         match checks.into_iter().find(|(is_wrong, ..)| *is_wrong) {
             Some((_, key, message)) => Err((key, message)),

@@ -11,18 +11,10 @@ const SCORE_MIN: f64 = 0.5;
 /// Codes that mean that the service cannot verify tokens. Over its quota, reCAPTCHA reports success for any token.
 const OUTAGE_CODES: [&str; 2] = ["internal-error", "Over free quota."];
 /// Error codes of wrong keys. A token made for another site can cause some, so they never count as an outage.
-const KEY_CODES: [&str; 4] = [
-    "missing-input-secret",
-    "invalid-input-secret",
-    "sitekey-secret-mismatch",
-    "not-using-dummy-passcode",
-];
-const SPENT_CODES: [&str; 4] = [
-    "timeout-or-duplicate",
-    "expired-input-response",
-    "already-seen-response",
-    "invalid-or-already-seen-response",
-];
+const KEY_CODES: [&str; 4] =
+    ["missing-input-secret", "invalid-input-secret", "sitekey-secret-mismatch", "not-using-dummy-passcode"];
+const SPENT_CODES: [&str; 4] =
+    ["timeout-or-duplicate", "expired-input-response", "already-seen-response", "invalid-or-already-seen-response"];
 
 /// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,15 +45,8 @@ pub(super) fn may_be_token(config: &CaptchaConfig, token: &str) -> bool {
 }
 
 /// Verifies a token. `digest` is the idempotency key, for which Turnstile repeats its earlier answer.
-pub(super) fn verify(
-    agent: &ureq::Agent,
-    config: &CaptchaConfig,
-    token: &str,
-    digest: [u8; 16],
-) -> Finding {
-    let key = uuid::Builder::from_random_bytes(digest)
-        .into_uuid()
-        .to_string();
+pub(super) fn verify(agent: &ureq::Agent, config: &CaptchaConfig, token: &str, digest: [u8; 16]) -> Finding {
+    let key = uuid::Builder::from_random_bytes(digest).into_uuid().to_string();
     let mut form = vec![("secret", &*config.secret), ("response", token)];
     match config.service {
         Service::Turnstile => form.push(("idempotency_key", &key)),
@@ -73,14 +58,8 @@ pub(super) fn verify(
         Err(error) => return Finding::Down(error.to_string()),
     };
     let status = response.status().as_u16();
-    let body = response
-        .body_mut()
-        .with_config()
-        .limit(RESPONSE_BYTES_MAX)
-        .read_to_vec();
-    let answer = body
-        .ok()
-        .and_then(|body| serde_json::from_slice::<Answer>(&body).ok());
+    let body = response.body_mut().with_config().limit(RESPONSE_BYTES_MAX).read_to_vec();
+    let answer = body.ok().and_then(|body| serde_json::from_slice::<Answer>(&body).ok());
     match (status, answer) {
         (200, Some(answer)) => evaluate(config, &answer),
         (400, Some(answer)) if !answer.success => evaluate(config, &answer),
@@ -97,28 +76,16 @@ fn evaluate(config: &CaptchaConfig, answer: &Answer) -> Finding {
     }
     if let Some(code) = KEY_CODES.into_iter().find(has) {
         let service = config.service.name();
-        tracing::warn!(
-            service,
-            code,
-            "a CAPTCHA service rejected the site key or secret"
-        );
+        tracing::warn!(service, code, "a CAPTCHA service rejected the site key or secret");
         return Finding::Refused("keys");
     }
     if !answer.success || !codes.is_empty() {
-        return Finding::Refused(if SPENT_CODES.iter().any(has) {
-            "spent"
-        } else {
-            "invalid"
-        });
+        return Finding::Refused(if SPENT_CODES.iter().any(has) { "spent" } else { "invalid" });
     }
-    let origin = answer
-        .hostname
-        .as_ref()
-        .or(answer.apk_package_name.as_ref());
+    let origin = answer.hostname.as_ref().or(answer.apk_package_name.as_ref());
     let is_origin = |name: &String| origin.is_some_and(|origin| origin.eq_ignore_ascii_case(name));
     // Under heavy traffic, as in an on-sale, hCaptcha withholds the host name. It still checks the site key.
-    let is_withheld = config.service == Service::Hcaptcha
-        && origin.is_some_and(|origin| origin == "not-provided");
+    let is_withheld = config.service == Service::Hcaptcha && origin.is_some_and(|origin| origin == "not-provided");
     if !config.hostnames.is_empty() && !is_withheld && !config.hostnames.iter().any(is_origin) {
         return Finding::Refused("hostname");
     }

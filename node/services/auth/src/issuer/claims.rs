@@ -60,18 +60,13 @@ impl Claims {
     }
 
     pub(super) fn text(&self, name: &str) -> Option<&str> {
-        self.more
-            .get(name)?
-            .as_str()
-            .filter(|text| !text.trim().is_empty())
+        self.more.get(name)?.as_str().filter(|text| !text.trim().is_empty())
     }
 
     /// Returns the email address, unless the provider marks it as unverified. Some providers send no such mark.
     pub fn email(&self) -> Option<&str> {
-        let is_true =
-            |value: &Value| value.as_bool() == Some(true) || value.as_str() == Some("true");
-        self.text("email")
-            .filter(|_| self.more.get("email_verified").is_none_or(is_true))
+        let is_true = |value: &Value| value.as_bool() == Some(true) || value.as_str() == Some("true");
+        self.text("email").filter(|_| self.more.get("email_verified").is_none_or(is_true))
     }
 
     /// Returns `NAME (SUBJECT at ISSUER)`. People may be able to change their name, but not their subject.
@@ -81,18 +76,14 @@ impl Claims {
         let Some(name) = name.or(self.text("name")).or(self.text("unique_name")) else {
             return subject;
         };
-        let letters = name
-            .chars()
-            .filter(|letter| !onsale_units::text::is_forbidden(*letter) && !"()".contains(*letter));
+        let letters =
+            name.chars().filter(|letter| !onsale_units::text::is_forbidden(*letter) && !"()".contains(*letter));
         let name = String::from_iter(letters.take(NAME_CHARS_MAX));
         format!("{name} ({subject})")
     }
 
     pub(super) fn identity(&self, config: &IssuerConfig) -> Result<Identity, Refused> {
-        let roles = self
-            .values(&config.role_claim)
-            .iter()
-            .filter_map(|value| config.role(value.as_str()?));
+        let roles = self.values(&config.role_claim).iter().filter_map(|value| config.role(value.as_str()?));
         let roles = Roles::new(roles).ok_or(Refused::NoRole)?;
         let organiser = match self.values(&config.organiser_claim) {
             _ if !config.organiser.trim().is_empty() => Some(config.organiser.trim()),
@@ -103,12 +94,7 @@ impl Claims {
         };
         let applies = |role: &Role| organiser.is_some() || !role.needs_organiser();
         let roles = Roles::new(roles.iter().filter(applies)).ok_or(Refused::NoOrganiser)?;
-        Ok(Identity::external(
-            &self.actor(),
-            roles,
-            organiser.map(Into::into),
-            (self.exp * 1000.0) as u64,
-        ))
+        Ok(Identity::external(&self.actor(), roles, organiser.map(Into::into), (self.exp * 1000.0) as u64))
     }
 }
 
@@ -128,26 +114,15 @@ mod tests {
 
     fn read(config: &IssuerConfig, more: Value) -> Identity {
         let more = serde_json::from_value(more).unwrap();
-        let claims = Claims {
-            iss: "idp".into(),
-            sub: "7".into(),
-            aud: Value::Null,
-            exp: 0.0,
-            nbf: None,
-            more,
-        };
+        let claims = Claims { iss: "idp".into(), sub: "7".into(), aud: Value::Null, exp: 0.0, nbf: None, more };
         claims.identity(config).unwrap()
     }
 
     #[test]
     fn roles_add_up_but_staff_roles_need_an_organiser() {
         for (organiser, roles) in [(json!("Opera"), "organiser+sre"), (Value::Null, "sre")] {
-            let claims =
-                json!({ "onsale_role": ["sre", "organiser"], "onsale_organiser": organiser });
-            assert_eq!(
-                read(&IssuerConfig::default(), claims).role.to_string(),
-                roles
-            );
+            let claims = json!({ "onsale_role": ["sre", "organiser"], "onsale_organiser": organiser });
+            assert_eq!(read(&IssuerConfig::default(), claims).role.to_string(), roles);
         }
     }
 
@@ -155,12 +130,8 @@ mod tests {
     fn configuration_maps_groups_and_fixes_the_organiser() {
         for name in ["realm.groups", "https://a.example/groups"] {
             let roles = [("ushers".into(), "scanner".into())].into();
-            let config = IssuerConfig {
-                role_claim: name.into(),
-                organiser: "Opera".into(),
-                roles,
-                ..IssuerConfig::default()
-            };
+            let config =
+                IssuerConfig { role_claim: name.into(), organiser: "Opera".into(), roles, ..IssuerConfig::default() };
             let groups = ["ushers", "operator"];
             let claims = json!({ "realm": { "groups": groups }, "https://a.example/groups": groups, "onsale_organiser": "Arena" });
             let person = read(&config, claims);
@@ -173,14 +144,8 @@ mod tests {
     fn actor_has_the_name_and_the_subject() {
         for (mut claims, actor) in [
             (json!({}), "7 at idp"),
-            (
-                json!({ "email": "a@b.test", "name": "Anna" }),
-                "a@b.test (7 at idp)",
-            ),
-            (
-                json!({ "email": "a@b.test", "email_verified": false, "name": "Anna (8)\n" }),
-                "Anna 8 (7 at idp)",
-            ),
+            (json!({ "email": "a@b.test", "name": "Anna" }), "a@b.test (7 at idp)"),
+            (json!({ "email": "a@b.test", "email_verified": false, "name": "Anna (8)\n" }), "Anna 8 (7 at idp)"),
         ] {
             claims["onsale_role"] = "sre".into();
             assert_eq!(&*read(&IssuerConfig::default(), claims).key_id, actor);

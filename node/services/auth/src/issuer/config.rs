@@ -53,11 +53,7 @@ impl Default for IssuerConfig {
 impl IssuerConfig {
     /// Returns the role for a value of the role claim. Partners have keys, never an issuer's token.
     pub fn role(&self, value: &str) -> Option<Role> {
-        let name = if self.roles.is_empty() {
-            value
-        } else {
-            self.roles.get(value)?.as_str()
-        };
+        let name = if self.roles.is_empty() { value } else { self.roles.get(value)?.as_str() };
         Role::read(name).filter(|role| *role != Role::Partner)
     }
 

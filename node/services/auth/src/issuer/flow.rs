@@ -68,10 +68,7 @@ struct Tokens {
 pub fn is_secure(url: &str) -> bool {
     let url: Uri = url.parse().unwrap_or_default();
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
-    let is_local = host == "localhost"
-        || host
-            .parse()
-            .is_ok_and(|ip: std::net::IpAddr| ip.is_loopback());
+    let is_local = host == "localhost" || host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback());
     url.scheme_str() == Some("https") || (url.scheme_str() == Some("http") && is_local)
 }
 
@@ -80,18 +77,9 @@ pub fn connect_configured(url: &str) -> Result<Agent, Message> {
     if !is_secure(url) {
         return Err("the URL must begin with https://".into());
     }
-    let tls = Trust::default()
-        .config()
-        .map_err(|error| error.to_string())?;
-    let options = onsale_outbound::Options {
-        tls: Some(tls),
-        timeout: Some(CALL_TIMEOUT),
-        ..Default::default()
-    };
-    Ok(onsale_outbound::agent(
-        onsale_outbound::Destination::IdentityProvider,
-        options,
-    ))
+    let tls = Trust::default().config().map_err(|error| error.to_string())?;
+    let options = onsale_outbound::Options { tls: Some(tls), timeout: Some(CALL_TIMEOUT), ..Default::default() };
+    Ok(onsale_outbound::agent(onsale_outbound::Destination::IdentityProvider, options))
 }
 
 impl Client {
@@ -99,16 +87,9 @@ impl Client {
         let issuer = self.config.issuer.trim_end_matches('/');
         let url = format!("{issuer}{DISCOVERY_PATH}");
         let text = self.call(&url, |agent| agent.get(&url).call())?;
-        let metadata: Discovery =
-            serde_json::from_str(&text).map_err(|_| anyhow!(message!("team.discovery", url)))?;
-        ensure!(
-            metadata.issuer.trim_end_matches('/') == issuer,
-            message!("team.issuer", metadata.issuer)
-        );
-        ensure!(
-            is_secure(&metadata.authorization_endpoint),
-            "the provider's sign-in page must use https://"
-        );
+        let metadata: Discovery = serde_json::from_str(&text).map_err(|_| anyhow!(message!("team.discovery", url)))?;
+        ensure!(metadata.issuer.trim_end_matches('/') == issuer, message!("team.issuer", metadata.issuer));
+        ensure!(is_secure(&metadata.authorization_endpoint), "the provider's sign-in page must use https://");
         Ok(metadata)
     }
 
@@ -120,10 +101,7 @@ impl Client {
             ("response_type", "code"),
             ("client_id", self.config.client_id.as_str()),
             ("redirect_uri", attempt.redirect_uri.as_str()),
-            (
-                "scope",
-                format!("openid {}", self.config.scopes.join(" ")).trim_end(),
-            ),
+            ("scope", format!("openid {}", self.config.scopes.join(" ")).trim_end()),
             ("state", self.derive("state", attempt).as_str()),
             ("nonce", self.derive("nonce", attempt).as_str()),
             ("code_challenge", challenge.as_str()),
@@ -138,11 +116,9 @@ impl Client {
         let code = self.code(attempt, response)?;
         let provider = self.discover()?;
         let tokens = self.redeem(&provider, attempt, &code)?;
-        let keys = read_keys(&self.call(&provider.jwks_uri, |agent| {
-            agent.get(&provider.jwks_uri).call()
-        })?)?;
-        let claims = verify(&tokens.id_token, &keys, || ())
-            .context("cannot verify the signature of the provider's ID token")?;
+        let keys = read_keys(&self.call(&provider.jwks_uri, |agent| agent.get(&provider.jwks_uri).call())?)?;
+        let claims =
+            verify(&tokens.id_token, &keys, || ()).context("cannot verify the signature of the provider's ID token")?;
         let mut claims = self.accept(claims, &provider.issuer, attempt, now_ms)?;
         let Some(token) = &tokens.access_token else {
             return Ok(claims);
@@ -172,30 +148,20 @@ impl Client {
 
     /// Adds the claims that the provider left out of the ID token. Returns false if UserInfo refuses the access token,
     /// as that of AD FS does. Any other failure is an error, because a missing claim may be one that limits access.
-    fn add_user_info(
-        &self,
-        claims: &mut Claims,
-        provider: &Discovery,
-        token: &str,
-    ) -> anyhow::Result<bool> {
+    fn add_user_info(&self, claims: &mut Claims, provider: &Discovery, token: &str) -> anyhow::Result<bool> {
         let Some(url) = &provider.userinfo_endpoint else {
             return Ok(true);
         };
         let mut is_refused = false;
         let text = self.call(url, |agent| {
-            let request = agent
-                .get(url)
-                .header("authorization", format!("Bearer {token}"));
-            request
-                .call()
-                .inspect(|response| is_refused = response.status() == 401)
+            let request = agent.get(url).header("authorization", format!("Bearer {token}"));
+            request.call().inspect(|response| is_refused = response.status() == 401)
         });
         if is_refused {
             return Ok(false);
         }
-        let mut more: BTreeMap<String, Value> = serde_json::from_str(&text?).map_err(|_| {
-            anyhow!("the URL {url} did not return plain JSON. Turn off signed UserInfo responses")
-        })?;
+        let mut more: BTreeMap<String, Value> = serde_json::from_str(&text?)
+            .map_err(|_| anyhow!("the URL {url} did not return plain JSON. Turn off signed UserInfo responses"))?;
         ensure!(
             more.get("sub").and_then(Value::as_str) == Some(claims.sub.as_str()),
             "the URL {url} describes another person than the ID token"
@@ -217,51 +183,32 @@ impl Client {
     ) -> Option<Claims> {
         let mut fields: serde_json::Map<String, Value> = verify(token, keys, || ()).ok()?;
         // The audience is an API, such as Keycloak's `account`, so check the party that the token was issued to.
-        let party = ["azp", "appid", "client_id"]
-            .into_iter()
-            .find_map(|name| fields.get(name))?
-            .clone();
+        let party = ["azp", "appid", "client_id"].into_iter().find_map(|name| fields.get(name))?.clone();
         fields.insert("aud".into(), party);
         // AD FS names no subject here. The token came in one response with the ID token.
         fields.entry("sub").or_insert(subject.into());
         let claims: Claims = serde_json::from_value(fields.into()).ok()?;
-        let issuer = provider
-            .access_token_issuer
-            .as_ref()
-            .unwrap_or(&provider.issuer);
+        let issuer = provider.access_token_issuer.as_ref().unwrap_or(&provider.issuer);
         claims.check(issuer, &self.config.client_id, now_ms).ok()?;
         (claims.sub == subject).then_some(claims)
     }
 
     fn code(&self, attempt: &Attempt, response: &str) -> anyhow::Result<String> {
         let mut fields: BTreeMap<String, String> = serde_urlencoded::from_str(response)?;
-        let is_ours = |issuer: &String| {
-            issuer.trim_end_matches('/') == self.config.issuer.trim_end_matches('/')
-        };
+        let is_ours = |issuer: &String| issuer.trim_end_matches('/') == self.config.issuer.trim_end_matches('/');
         ensure!(
-            fields.get("state") == Some(&self.derive("state", attempt))
-                && fields.get("iss").is_none_or(is_ours),
+            fields.get("state") == Some(&self.derive("state", attempt)) && fields.get("iss").is_none_or(is_ours),
             message!("team.attempt")
         );
         if let Some(error) = fields.get("error_description").or(fields.get("error")) {
             bail!(message!("team.refused", error));
         }
-        fields
-            .remove("code")
-            .context("the provider sent no authorization code. Allow that flow for the client")
+        fields.remove("code").context("the provider sent no authorization code. Allow that flow for the client")
     }
 
-    fn accept(
-        &self,
-        claims: Claims,
-        issuer: &str,
-        attempt: &Attempt,
-        now_ms: u64,
-    ) -> anyhow::Result<Claims> {
+    fn accept(&self, claims: Claims, issuer: &str, attempt: &Attempt, now_ms: u64) -> anyhow::Result<Claims> {
         let client_id = self.config.client_id.as_str();
-        claims
-            .check(issuer, client_id, now_ms)
-            .context("cannot accept the provider's ID token")?;
+        claims.check(issuer, client_id, now_ms).context("cannot accept the provider's ID token")?;
         ensure!(
             claims.text("nonce") == Some(self.derive("nonce", attempt).as_str())
                 && claims.text("azp").is_none_or(|party| party == client_id),
@@ -270,12 +217,7 @@ impl Client {
         Ok(claims)
     }
 
-    fn redeem(
-        &self,
-        provider: &Discovery,
-        attempt: &Attempt,
-        code: &str,
-    ) -> anyhow::Result<Tokens> {
+    fn redeem(&self, provider: &Discovery, attempt: &Attempt, code: &str) -> anyhow::Result<Tokens> {
         let id = self.config.client_id.as_str();
         let secret = self.config.client_secret.as_str();
         let verifier = self.derive("verifier", attempt);
@@ -286,8 +228,7 @@ impl Client {
             ("code_verifier", verifier.as_str()),
         ];
         let methods = provider.token_endpoint_auth_methods_supported.as_ref();
-        let takes_basic =
-            methods.is_none_or(|all| all.iter().any(|method| method == "client_secret_basic"));
+        let takes_basic = methods.is_none_or(|all| all.iter().any(|method| method == "client_secret_basic"));
         // Both halves are form-encoded (RFC 6749, section 2.3.1).
         let basic = STANDARD.encode(serde_urlencoded::to_string([(id, secret)])?.replace('=', ":"));
         let text = self.call(&provider.token_endpoint, |agent| {
@@ -301,20 +242,13 @@ impl Client {
             }
             request.send_form(form)
         })?;
-        serde_json::from_str(&text).map_err(|_| {
-            anyhow!("the provider sent no ID token. Allow the scope openid for the client")
-        })
+        serde_json::from_str(&text)
+            .map_err(|_| anyhow!("the provider sent no ID token. Allow the scope openid for the client"))
     }
 
     /// Derives the state, nonce or code verifier from the browser's secret, bound to this provider and client.
     fn derive(&self, purpose: &str, attempt: &Attempt) -> String {
-        let parts = [
-            purpose,
-            &self.config.issuer,
-            &self.config.client_id,
-            &attempt.redirect_uri,
-            &attempt.secret,
-        ];
+        let parts = [purpose, &self.config.issuer, &self.config.client_id, &attempt.redirect_uri, &attempt.secret];
         URL_SAFE_NO_PAD.encode(Sha256::digest(parts.join("\n")))
     }
 
@@ -326,11 +260,7 @@ impl Client {
         let unreachable = |cause: Message| anyhow!(message!("team.reach", url, cause));
         let agent = (self.connect)(url).map_err(unreachable)?;
         let mut response = send(agent).map_err(|error| unreachable(error.to_string().into()))?;
-        let text = response
-            .body_mut()
-            .with_config()
-            .limit(RESPONSE_BYTES_MAX)
-            .read_to_string();
+        let text = response.body_mut().with_config().limit(RESPONSE_BYTES_MAX).read_to_string();
         let text = text.map_err(|error| unreachable(error.to_string().into()))?;
         if response.status().is_success() {
             return Ok(text);
@@ -358,16 +288,9 @@ mod tests {
     use super::*;
 
     fn client() -> (Client, Attempt) {
-        let config = IssuerConfig {
-            issuer: "idp".into(),
-            client_id: "console".into(),
-            ..IssuerConfig::default()
-        };
+        let config = IssuerConfig { issuer: "idp".into(), client_id: "console".into(), ..IssuerConfig::default() };
         let connect: Connect = Box::new(|_| Err("offline".into()));
-        let attempt = Attempt {
-            secret: "one".into(),
-            redirect_uri: "here".into(),
-        };
+        let attempt = Attempt { secret: "one".into(), redirect_uri: "here".into() };
         (Client { config, connect }, attempt)
     }
 

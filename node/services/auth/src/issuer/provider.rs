@@ -45,12 +45,10 @@ impl Verifier<Vec<u8>> for RingVerifier {
                 RsaPublicKeyComponents { n, e }.verify(scheme, message, signature)
             }
             (Algorithm::ES256, DecodingKeyKind::SecretOrDer(point)) => {
-                UnparsedPublicKey::new(&schemes::ECDSA_P256_SHA256_FIXED, point)
-                    .verify(message, signature)
+                UnparsedPublicKey::new(&schemes::ECDSA_P256_SHA256_FIXED, point).verify(message, signature)
             }
             (Algorithm::ES384, DecodingKeyKind::SecretOrDer(point)) => {
-                UnparsedPublicKey::new(&schemes::ECDSA_P384_SHA384_FIXED, point)
-                    .verify(message, signature)
+                UnparsedPublicKey::new(&schemes::ECDSA_P384_SHA384_FIXED, point).verify(message, signature)
             }
             (Algorithm::EdDSA, DecodingKeyKind::SecretOrDer(point)) => {
                 UnparsedPublicKey::new(&schemes::ED25519, point).verify(message, signature)

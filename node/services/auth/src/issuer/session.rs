@@ -24,14 +24,8 @@ impl Claims {
 
 impl IssuerConfig {
     fn fingerprint(&self) -> Vec<u8> {
-        let settings = (
-            &self.issuer,
-            &self.client_id,
-            &self.role_claim,
-            &self.roles,
-            &self.organiser_claim,
-            &self.organiser,
-        );
+        let settings =
+            (&self.issuer, &self.client_id, &self.role_claim, &self.roles, &self.organiser_claim, &self.organiser);
         serde_json::to_vec(&settings).unwrap_or_default()
     }
 
@@ -44,11 +38,7 @@ impl IssuerConfig {
         now_ms: u64,
     ) -> anyhow::Result<(String, u64)> {
         let person = claims.identity(self)?;
-        let fields = (
-            &*person.key_id,
-            person.role.to_string(),
-            person.organiser.as_deref(),
-        );
+        let fields = (&*person.key_id, person.role.to_string(), person.organiser.as_deref());
         let subject = format!("{PREFIX}{}", serde_json::to_string(&fields)?);
         let (fingerprint, at_ms) = (self.fingerprint(), Some(claims.authenticated_ms(now_ms)));
         let token = access_token::sign(keys, &subject, &fingerprint, lifetime, now_ms, at_ms);
@@ -65,10 +55,8 @@ impl Issuers {
     /// Returns the person of a session token, if an issuer still has the configuration that it was signed for.
     pub(crate) fn session(&self, token: &AccessClaims) -> Option<Identity> {
         let fields = token.key_id.strip_prefix(PREFIX)?;
-        self.clients()
-            .find(|config| token.is_for(&config.fingerprint()))?;
-        let (actor, roles, organiser): (String, String, Option<String>) =
-            serde_json::from_str(fields).ok()?;
+        self.clients().find(|config| token.is_for(&config.fingerprint()))?;
+        let (actor, roles, organiser): (String, String, Option<String>) = serde_json::from_str(fields).ok()?;
         let roles = Roles::new(roles.split('+').filter_map(Role::read))?;
         let organiser = organiser.map(Into::into);
         Some(Identity::external(&actor, roles, organiser, token.ends_ms))
@@ -81,21 +69,14 @@ mod tests {
 
     #[test]
     fn session_outlasts_the_providers_token_but_not_the_configuration() {
-        let claims =
-            r#"{"iss": "idp", "sub": "7", "aud": "", "exp": 1, "onsale_role": ["sre", "auditor"]}"#;
-        let config = IssuerConfig {
-            client_id: "console".into(),
-            ..IssuerConfig::default()
-        };
+        let claims = r#"{"iss": "idp", "sub": "7", "aud": "", "exp": 1, "onsale_role": ["sre", "auditor"]}"#;
+        let config = IssuerConfig { client_id: "console".into(), ..IssuerConfig::default() };
         let keys = [PassKey::new([1; 32], 0)];
         let claims: Claims = serde_json::from_str(claims).unwrap();
         let ttl = Duration::from_secs(600);
         let (token, _) = config.session(&claims, &keys, ttl, 0).unwrap();
         let token = access_token::read(&keys, &token, 500_000).unwrap();
-        let changed = IssuerConfig {
-            organiser: "Opera".into(),
-            ..config.clone()
-        };
+        let changed = IssuerConfig { organiser: "Opera".into(), ..config.clone() };
         let user = Issuers::new(&[config]).session(&token).unwrap();
         assert_eq!(user.role.to_string(), "auditor+sre");
         assert!(Issuers::new(&[changed]).session(&token).is_none());

@@ -68,9 +68,7 @@ impl Abandonment {
         let all = u64::from(*ordered) + u64::from(*abandoned);
         let is_too_many = u64::from(*abandoned) * 100 > all * u64::from(self.percent_max);
         if *abandoned >= self.count_min && is_too_many {
-            Verdict::Prove {
-                hardness: hardness_for(*abandoned / self.count_min),
-            }
+            Verdict::Prove { hardness: hardness_for(*abandoned / self.count_min) }
         } else {
             Verdict::Welcome
         }

@@ -19,11 +19,7 @@ pub struct GenerationalCache<K, V> {
 impl<K: Hash + Eq, V> GenerationalCache<K, V> {
     /// Creates a map of at most `capacity` entries, of which at least the most recently touched half is retained.
     pub fn new(capacity: usize) -> GenerationalCache<K, V> {
-        GenerationalCache {
-            young: HashMap::default(),
-            old: HashMap::default(),
-            half: (capacity / 2).max(1),
-        }
+        GenerationalCache { young: HashMap::default(), old: HashMap::default(), half: (capacity / 2).max(1) }
     }
 
     /// Returns an entry without marking it as used.

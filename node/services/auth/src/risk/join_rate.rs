@@ -34,11 +34,7 @@ pub(super) struct Window {
 
 impl JoinRate {
     pub fn new(per_min: u32, slow_beyond: u32) -> JoinRate {
-        JoinRate {
-            per_min,
-            slow_beyond,
-            windows: Mutex::new(GenerationalCache::new(SOURCES_MAX)),
-        }
+        JoinRate { per_min, slow_beyond, windows: Mutex::new(GenerationalCache::new(SOURCES_MAX)) }
     }
 
     /// Counts and scores a join. One without a source is always welcome.
@@ -62,12 +58,7 @@ impl JoinRate {
     /// Returns the source's joins in the current minute. Those that look automated count double.
     fn count(&self, key: (SaleId, u128), now: Instant) -> u32 {
         let mut table = self.windows.lock().unwrap_or_else(PoisonError::into_inner);
-        let window = table.touch(key, || Window {
-            start: now,
-            last: now,
-            joins: 0,
-            bursts: 0,
-        });
+        let window = table.touch(key, || Window { start: now, last: now, joins: 0, bursts: 0 });
         if now.duration_since(window.start) >= WINDOW {
             (window.start, window.joins, window.bursts) = (now, 0, 0);
         }

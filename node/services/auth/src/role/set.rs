@@ -7,15 +7,8 @@ use onsale_proto::log::v1::Access;
 use super::{Right, Role};
 
 /// The roles, from the one with the most permissions to the one with the fewest.
-const WIDEST_FIRST: [Role; Role::ALL.len()] = [
-    Role::Operator,
-    Role::Organiser,
-    Role::Auditor,
-    Role::BoxOffice,
-    Role::Sre,
-    Role::Scanner,
-    Role::Partner,
-];
+const WIDEST_FIRST: [Role; Role::ALL.len()] =
+    [Role::Operator, Role::Organiser, Role::Auditor, Role::BoxOffice, Role::Sre, Role::Scanner, Role::Partner];
 
 /// A set of roles that is never empty.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -70,9 +63,7 @@ impl Roles {
 
     /// Returns whether the caller may invite, change and remove somebody who has all these roles.
     pub fn may_manage(self, others: Roles) -> bool {
-        others
-            .iter()
-            .all(|other| self.iter().any(|role| role.may_dismiss(other)))
+        others.iter().all(|other| self.iter().any(|role| role.may_dismiss(other)))
     }
 
     /// Returns whether the caller may change orders only as a box office, and so may be limited to one partner's.
@@ -118,10 +109,7 @@ mod tests {
         let mut access = Access::default();
         roles.write(&mut access);
         assert_eq!(Roles::of(&access).unwrap().to_string(), "auditor+scanner");
-        assert_eq!(
-            Roles::new(Role::ALL).unwrap().iter().count(),
-            Role::ALL.len()
-        );
+        assert_eq!(Roles::new(Role::ALL).unwrap().iter().count(), Role::ALL.len());
         assert!(Roles::new([]).is_none());
     }
 

@@ -35,17 +35,11 @@ pub struct Events<'a> {
 impl<'a> Events<'a> {
     /// Takes the newest copy of an event that is being moved.
     pub fn new(groups: &'a Groups) -> Events<'a> {
-        let mut copies = Vec::from_iter(
-            groups
-                .values()
-                .flat_map(|state| state.sales.iter().map(move |it| (it, state))),
-        );
+        let mut copies =
+            Vec::from_iter(groups.values().flat_map(|state| state.sales.iter().map(move |it| (it, state))));
         copies.sort_by_key(|(copy, _)| copy.applied_index);
         Events {
-            stored: copies
-                .into_iter()
-                .map(|it| (SaleId(it.0.sale_id), it))
-                .collect(),
+            stored: copies.into_iter().map(|it| (SaleId(it.0.sale_id), it)).collect(),
             packed: BTreeMap::new(),
             unpacked: BTreeMap::new(),
             changed: BTreeMap::new(),
@@ -53,12 +47,7 @@ impl<'a> Events<'a> {
     }
 
     pub(crate) fn from_unpacked(unpacked: BTreeMap<SaleId, Sale>) -> Events<'a> {
-        Events {
-            stored: BTreeMap::new(),
-            packed: BTreeMap::new(),
-            unpacked,
-            changed: BTreeMap::new(),
-        }
+        Events { stored: BTreeMap::new(), packed: BTreeMap::new(), unpacked, changed: BTreeMap::new() }
     }
 
     pub(crate) fn into_unpacked(self) -> BTreeMap<SaleId, Sale> {
@@ -99,12 +88,7 @@ impl<'a> Events<'a> {
 
     /// Packs all events once there are too many. Organisers stay, because most messages reach one.
     fn make_room(&mut self) -> anyhow::Result<()> {
-        let events = Vec::from_iter(
-            self.unpacked
-                .keys()
-                .copied()
-                .filter(|id| !id.is_organiser()),
-        );
+        let events = Vec::from_iter(self.unpacked.keys().copied().filter(|id| !id.is_organiser()));
         if events.len() < UNPACKED_MAX {
             return Ok(());
         }
@@ -122,9 +106,7 @@ impl<'a> Events<'a> {
 
     pub(crate) fn takes_commands(&self, event: SaleId) -> bool {
         let stored = self.stored.get(&event);
-        stored.map_or(self.unpacked.contains_key(&event), |(it, _)| {
-            it.frozen.is_none()
-        })
+        stored.map_or(self.unpacked.contains_key(&event), |(it, _)| it.frozen.is_none())
     }
 
     /// Starts to change an event, unless it is missing or frozen.
@@ -133,20 +115,13 @@ impl<'a> Events<'a> {
         let takes_commands = self.takes_commands(event);
         let sale = self.unpacked.get_mut(&event).filter(|_| takes_commands);
         if let Some(sale) = &sale {
-            self.changed
-                .entry(event)
-                .or_insert(sale.vault().total_stored());
+            self.changed.entry(event).or_insert(sale.vault().total_stored());
         }
         Ok(sale)
     }
 
     /// Applies a command no earlier than `at_ms`, unless the event is missing or frozen. The state shows the outcome.
-    pub(crate) fn apply_command(
-        &mut self,
-        event: SaleId,
-        at_ms: u64,
-        command: Service,
-    ) -> anyhow::Result<()> {
+    pub(crate) fn apply_command(&mut self, event: SaleId, at_ms: u64, command: Service) -> anyhow::Result<()> {
         if let Some(sale) = self.get_mut(event)? {
             advance_clock(sale, at_ms);
             apply(sale, PartnerId(0), command.into());
@@ -174,12 +149,8 @@ impl<'a> Events<'a> {
     }
 
     pub(crate) fn into_changed(mut self) -> Changed {
-        self.unpacked
-            .retain(|event, _| self.changed.contains_key(event));
-        Changed {
-            packed: self.packed,
-            unpacked: self.unpacked,
-        }
+        self.unpacked.retain(|event, _| self.changed.contains_key(event));
+        Changed { packed: self.packed, unpacked: self.unpacked }
     }
 }
 

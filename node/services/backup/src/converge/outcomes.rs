@@ -14,14 +14,7 @@ pub fn repeat(events: &mut Events<'_>, later: &mut Events<'_>) -> anyhow::Result
     for actor in events.find(|it| !it.protocol().open.is_empty())? {
         for (id, record) in events.get(actor)?.iter().flat_map(|it| &it.protocol().open) {
             open.insert(*id);
-            actors.extend(
-                record
-                    .plan
-                    .participants
-                    .iter()
-                    .chain([&id.coordinator])
-                    .copied(),
-            );
+            actors.extend(record.plan.participants.iter().chain([&id.coordinator]).copied());
         }
     }
     for actor in actors {
@@ -43,22 +36,14 @@ pub fn repeat(events: &mut Events<'_>, later: &mut Events<'_>) -> anyhow::Result
 }
 
 /// Adds placeholders for the orders that were placed after the restore point, but before this transaction's.
-fn reserve_earlier_numbers(
-    sale: &mut Sale,
-    last: &Sale,
-    record: &Transaction,
-) -> anyhow::Result<()> {
+fn reserve_earlier_numbers(sale: &mut Sale, last: &Sale, record: &Transaction) -> anyhow::Result<()> {
     let mut orders = record.plan.orders().into_iter();
     let own = orders.find(|(event, order)| *event == record.actor && sale.order(*order).is_none());
     let next = sale.orders_placed();
-    let number = own.and_then(|(_, order)| {
-        (next..last.orders_placed()).find(|it| last.nth_order(*it) == Some(order))
-    });
+    let number = own.and_then(|(_, order)| (next..last.orders_placed()).find(|it| last.nth_order(*it) == Some(order)));
     if let Some(number) = number.filter(|number| *number > next) {
         let mut state = sale.export();
-        state
-            .orders
-            .extend((next..number).map(|it| placeholder(it, sale.now_ms())));
+        state.orders.extend((next..number).map(|it| placeholder(it, sale.now_ms())));
         *sale = Sale::restore(state)?;
     }
     Ok(())

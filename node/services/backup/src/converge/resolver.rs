@@ -36,24 +36,14 @@ struct Run<'a, 'b> {
 pub fn run(actors: &mut Events<'_>, since_ms: u64, now_ms: u64) -> anyhow::Result<Vec<String>> {
     let (empty, mut epoch) = (Extensions::default(), now_ms);
     let involved = actors.find(|it| {
-        *it.extensions() != empty
-            || it.can_advance_seasons()
-            || it.import_command_due(u64::MAX).is_some()
+        *it.extensions() != empty || it.can_advance_seasons() || it.import_command_due(u64::MAX).is_some()
     })?;
     for actor in &involved {
-        let used = actors
-            .get(*actor)?
-            .map_or(0, |it| it.protocol().serial.epoch);
+        let used = actors.get(*actor)?.map_or(0, |it| it.protocol().serial.epoch);
         epoch = epoch.max(used + 1);
     }
-    let mut run = Run {
-        actors,
-        epoch,
-        since_ms,
-        started: BTreeSet::new(),
-        due: BTreeSet::new(),
-        open: BTreeMap::new(),
-    };
+    let mut run =
+        Run { actors, epoch, since_ms, started: BTreeSet::new(), due: BTreeSet::new(), open: BTreeMap::new() };
     for actor in involved {
         run.start(actor)?;
     }
@@ -86,8 +76,7 @@ impl Run<'_, '_> {
             return Ok(false);
         };
         if self.started.insert(actor) {
-            self.open
-                .extend(sale.protocol().open.keys().map(|id| (*id, actor)));
+            self.open.extend(sale.protocol().open.keys().map(|id| (*id, actor)));
             let (epoch, since_ms) = (self.epoch, self.since_ms);
             self.apply(actor, Service::Resolve { epoch, since_ms })?;
         }
@@ -96,18 +85,11 @@ impl Run<'_, '_> {
 
     /// Delivers the first packet of a channel, if it still has this priority.
     fn deliver(&mut self, priority: u64, from: SaleId, to: SaleId) -> anyhow::Result<()> {
-        let first = self
-            .actors
-            .get(from)?
-            .and_then(|it| it.protocol().outgoing.get(&to)?.front());
+        let first = self.actors.get(from)?.and_then(|it| it.protocol().outgoing.get(&to)?.front());
         let Some(packet) = first.filter(|it| priority_of(it) == priority).cloned() else {
             return Ok(());
         };
-        let batch = Batch {
-            from,
-            to,
-            packets: vec![packet],
-        };
+        let batch = Batch { from, to, packets: vec![packet] };
         if self.start(to)? {
             self.apply(to, batch.delivery())?;
             self.apply(from, batch.acknowledgement(false))?;
@@ -121,11 +103,7 @@ impl Run<'_, '_> {
     fn advance_seasons(&mut self) -> anyhow::Result<bool> {
         let mut has_advanced = false;
         for actor in self.started.clone() {
-            if self
-                .actors
-                .get(actor)?
-                .is_some_and(Sale::can_advance_seasons)
-            {
+            if self.actors.get(actor)?.is_some_and(Sale::can_advance_seasons) {
                 self.apply(actor, Service::AdvanceSeasons)?;
                 has_advanced = true;
             }
@@ -155,10 +133,7 @@ impl Run<'_, '_> {
     fn finish(self) -> anyhow::Result<Vec<String>> {
         let mut notes = Vec::new();
         for (id, actor) in self.open {
-            let record = self
-                .actors
-                .get(actor)?
-                .and_then(|it| it.protocol().transaction(id));
+            let record = self.actors.get(actor)?.and_then(|it| it.protocol().transaction(id));
             notes.extend(record.map(|it| {
                 let work = name_work(it.plan.work.name(), &AffectedOrder::list(&it.plan.orders()));
                 let mut note = format!("{work} was in progress, and is now {}", it.status.name());
@@ -174,7 +149,10 @@ impl Run<'_, '_> {
                 && let Some(abort) = sale.import_command_due(u64::MAX)
             {
                 apply_with_imports(sale, actor, abort)?;
-                notes.push(format!("an unfinished import into event {} is undone. Import the file again, after any `orders reinstate`", actor.0));
+                notes.push(format!(
+                    "an unfinished import into event {} is undone. Import the file again, after any `orders reinstate`",
+                    actor.0
+                ));
             }
             if let Some(sale) = self.actors.get(actor)? {
                 let found = sale.protocol().discrepancies.iter();
@@ -198,11 +176,7 @@ fn apply_with_imports(sale: &mut Sale, actor: SaleId, command: Service) -> anyho
     let mut next = Some(command);
     while let Some(command) = next {
         let outcome = apply(sale, PartnerId(0), command.into());
-        ensure!(
-            matches!(outcome, Outcome::Done(_)),
-            "cannot resolve the work of actor {}: {outcome:?}",
-            actor.0
-        );
+        ensure!(matches!(outcome, Outcome::Done(_)), "cannot resolve the work of actor {}: {outcome:?}", actor.0);
         next = sale.import_command_due(0);
     }
     Ok(())

@@ -55,9 +55,7 @@ fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut
         if let Some(index) = price.version.checked_sub(FOREIGN + 1)
             && let Some(list) = recorded.get(index as usize)
         {
-            let number = numbers
-                .entry(price.version)
-                .or_insert_with(|| index_or_push(lists, list) + 1);
+            let number = numbers.entry(price.version).or_insert_with(|| index_or_push(lists, list) + 1);
             Arc::make_mut(price).version = *number;
         }
     }
@@ -80,8 +78,7 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
     };
     let base = versions.base.state.vault.as_ref();
     let vault = state.vault.get_or_insert_default();
-    plan.report.has_missed_erasures =
-        vault.ledger.erasures > base.map_or(0, |it| it.ledger.erasures);
+    plan.report.has_missed_erasures = vault.ledger.erasures > base.map_or(0, |it| it.ledger.erasures);
     // `kept` lists the envelopes by number. Those below `base_len` have the same number in all three states.
     let base_len = base.map_or(0, |it| it.kept.len() as u32);
     let newest = vault.kept.iter().flatten().next_back();
@@ -97,13 +94,10 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
             // `replaces` links an envelope to its predecessor. An erasure follows these links, so skip the predecessors
             // from after the restore point, whose numbers are not valid in the merged state.
             while let Some(number) = entry.replaces.filter(|number| *number >= base_len) {
-                entry.replaces = envelope(number)
-                    .and_then(|it| it.replaces)
-                    .filter(|it| *it < number);
+                entry.replaces = envelope(number).and_then(|it| it.replaces).filter(|it| *it < number);
             }
         }
-        same.iter_mut()
-            .for_each(|number| **number = vault.kept.len() as u32);
+        same.iter_mut().for_each(|number| **number = vault.kept.len() as u32);
         vault.kept.push(entry);
     }
 }
@@ -154,12 +148,8 @@ fn put_orders(state: &mut SaleState, versions: &Versions<'_>, plan: &Plan) {
 /// Rebuilds the prices, season tickets, payments, reissued tickets and holds from the records.
 fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan: &Plan) {
     let all = || records.iter().map(|(id, record)| (**id, *record));
-    state.prices.of_orders = all()
-        .filter_map(|(id, it)| Some((id, it.price.clone()?)))
-        .collect();
-    state.seasons = all()
-        .filter_map(|(id, it)| Some((id, it.season.clone()?)))
-        .collect();
+    state.prices.of_orders = all().filter_map(|(id, it)| Some((id, it.price.clone()?))).collect();
+    state.seasons = all().filter_map(|(id, it)| Some((id, it.season.clone()?))).collect();
     state.payments = all().filter_map(|(_, it)| it.payment.clone()).collect();
 
     let mut reissued = Vec::new();
@@ -187,9 +177,7 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
         }
         state.holds.push(hold);
     }
-    state
-        .holds
-        .sort_unstable_by_key(|hold| (hold.deadline_ms, hold.id));
+    state.holds.sort_unstable_by_key(|hold| (hold.deadline_ms, hold.id));
     state.prices.of_holds.sort_unstable_by_key(|(id, _)| *id);
 }
 
@@ -197,12 +185,7 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
 fn put_tickets(merged: &mut AfterSaleState, records: &BTreeMap<&OrderId, &Record>) {
     (merged.records, merged.ticket_records) = Default::default();
     for (id, record) in records {
-        merged.records.extend(
-            record
-                .after_sale
-                .clone()
-                .map(|after_sale| (id.0, after_sale)),
-        );
+        merged.records.extend(record.after_sale.clone().map(|after_sale| (id.0, after_sale)));
         if let Some(number) = record.number() {
             for (&place, ticket) in &record.tickets {
                 let key = u128::from(number) << 16 | u128::from(place);
@@ -211,10 +194,7 @@ fn put_tickets(merged: &mut AfterSaleState, records: &BTreeMap<&OrderId, &Record
         }
     }
     merged.ticket_records.sort_unstable_by_key(|(key, _)| *key);
-    let entered = merged
-        .ticket_records
-        .iter()
-        .filter(|(_, it)| it.has_entered());
+    let entered = merged.ticket_records.iter().filter(|(_, it)| it.has_entered());
     merged.header.tally.entered = entered.count() as u32;
 }
 
@@ -259,12 +239,7 @@ fn put_policies(
 }
 
 /// Appends the missing postings, and the notifications that the backed-up cluster had not sent yet.
-fn put_ledger(
-    merged: &mut AfterSaleState,
-    recorded: &AfterSaleState,
-    versions: &Versions<'_>,
-    plan: &Plan,
-) {
+fn put_ledger(merged: &mut AfterSaleState, recorded: &AfterSaleState, versions: &Versions<'_>, plan: &Plan) {
     merged.custodians.clone_from(&versions.custodians);
     let mut missing: Vec<_> = plan.records.values().flat_map(|it| &it.postings).collect();
     missing.sort_by_key(|(number, _)| *number);
@@ -336,17 +311,10 @@ fn put_unsent_notifications(
 }
 
 /// Updates the lists and sums that mention orders.
-fn put_lists(
-    merged: &mut AfterSaleState,
-    recorded: &AfterSaleState,
-    versions: &Versions<'_>,
-    plan: &Plan,
-) {
+fn put_lists(merged: &mut AfterSaleState, recorded: &AfterSaleState, versions: &Versions<'_>, plan: &Plan) {
     let changed = || plan.records.keys().copied();
     // The orders that the current version (index 2) lacks.
-    let new: BTreeSet<OrderId> = changed()
-        .filter(|id| versions.get(*id)[2].order.is_none())
-        .collect();
+    let new: BTreeSet<OrderId> = changed().filter(|id| versions.get(*id)[2].order.is_none()).collect();
     let leases = recorded.header.leases.iter().filter(|id| new.contains(id));
     merged.header.leases.extend(leases);
     let unusual = recorded.unusual.iter().filter(|it| new.contains(&it.order));
@@ -355,15 +323,12 @@ fn put_lists(
     let group_deadlines = group_deadlines.filter(|(_, id)| new.contains(id));
     merged.group_deadlines.extend(group_deadlines);
     // Sort only the deadlines of group purchases that are not processed yet.
-    merged.group_deadlines[merged.header.processed_group_deadlines as usize..]
-        .sort_by_key(|(until_ms, _)| *until_ms);
+    merged.group_deadlines[merged.header.processed_group_deadlines as usize..].sort_by_key(|(until_ms, _)| *until_ms);
 
     // Take the recorded version of a buying group with a reinstated order, unless the current one has more members.
     let mut groups: BTreeMap<_, _> = merged.groups.drain(..).collect();
     for (key, group) in &recorded.groups {
-        let is_behind = groups
-            .get(key)
-            .is_some_and(|now| now.orders.len() > group.orders.len());
+        let is_behind = groups.get(key).is_some_and(|now| now.orders.len() > group.orders.len());
         if !is_behind && group.orders.iter().any(|id| plan.records.contains_key(id)) {
             groups.insert(*key, group.clone());
         }

@@ -31,19 +31,13 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     // family, but orders that were changed after the restore can join one.
     let (mut certain, mut possible, mut starts) = (Vec::new(), Vec::new(), Vec::new());
     // Gift cards use the same account, but each order has its own entries.
-    let mut after_sale = [&versions.recorded, &versions.current]
-        .into_iter()
-        .flat_map(|it| &it.state.after_sale);
+    let mut after_sale = [&versions.recorded, &versions.current].into_iter().flat_map(|it| &it.state.after_sale);
     let has_vouchers = after_sale.any(|it| !it.vouchers.is_empty());
     for (side, is_recorded) in [(&versions.recorded, true), (&versions.current, false)] {
         for (&id, record) in &side.records {
             let [base, ..] = versions.get(id);
             if record != base {
-                certain.extend(
-                    links(record, base, has_vouchers)
-                        .into_iter()
-                        .map(|link| (id, link)),
-                );
+                certain.extend(links(record, base, has_vouchers).into_iter().map(|link| (id, link)));
                 possible.extend(possible_links(record, base).map(|link| (id, link)));
                 starts.extend(is_recorded.then_some((record.number(), id)));
             }
@@ -92,12 +86,7 @@ fn links(record: &Record, base: &Record, has_vouchers: bool) -> Vec<Link> {
     // The after-sale record names the orders that its tickets went to or came from, the sellers in a resale, the
     // payments that fund it, and its group purchase.
     for after_sale in record.after_sale.iter().chain(&base.after_sale) {
-        links.extend(
-            after_sale
-                .exchanges
-                .iter()
-                .map(|(_, new)| Link::Order(*new)),
-        );
+        links.extend(after_sale.exchanges.iter().map(|(_, new)| Link::Order(*new)));
         links.extend(after_sale.funded_orders.iter().copied().map(Link::Order));
         let original = after_sale.lineage.as_ref().and_then(|it| it.first);
         links.extend(original.map(Link::Order));
@@ -126,8 +115,7 @@ fn possible_links(record: &Record, base: &Record) -> impl Iterator<Item = Link> 
     let chosen_ms = priced_ms.or(record.order.as_ref().map(|(_, order)| order.placed_at_ms));
     let exchange = chosen_ms.filter(|_| record.has_lost_more_than(base));
     let mut places = record.tickets.keys();
-    let may_be_resold =
-        places.any(|place| record.has_lost_ticket(*place) && !base.has_lost_ticket(*place));
+    let may_be_resold = places.any(|place| record.has_lost_ticket(*place) && !base.has_lost_ticket(*place));
     let resale = may_be_resold.then_some(Link::Resale);
     exchange.map(Link::Exchange).into_iter().chain(resale)
 }

@@ -9,11 +9,7 @@ use onsale_domain::state::SaleState;
 use onsale_domain::vault::Origin;
 
 /// Gives each order that has taken its recorded places the numbering of tickets that goes with them.
-pub(crate) fn adopt_numbering(
-    merged: &mut SaleState,
-    recorded: &SaleState,
-    changed: &BTreeSet<OrderId>,
-) {
+pub(crate) fn adopt_numbering(merged: &mut SaleState, recorded: &SaleState, changed: &BTreeSet<OrderId>) {
     let places = BTreeMap::from_iter(recorded.orders.iter().map(|it| (it.id, &it.seats)));
     let own = Arc::make_mut(&mut merged.extensions.moved.orders);
     for order in &merged.orders {
@@ -27,10 +23,7 @@ pub(crate) fn adopt_numbering(
 }
 
 /// Takes over the venue and the refund offer of a recorded move, unless staff have rescheduled since the restore.
-pub(crate) fn adopt_announcement(
-    merged: &mut SaleState,
-    [base, recorded, current]: [&SaleState; 3],
-) {
+pub(crate) fn adopt_announcement(merged: &mut SaleState, [base, recorded, current]: [&SaleState; 3]) {
     let request = recorded.extensions.moved.last_request;
     if std::mem::replace(&mut merged.extensions.moved.last_request, request) == request {
         return;
@@ -46,41 +39,20 @@ pub(crate) fn adopt_announcement(
             }
         }
     }
-    let moves = |state: &SaleState| {
-        state
-            .after_sale
-            .as_ref()
-            .and_then(|it| it.header.schedule)
-            .map_or(0, |it| it.moves)
-    };
-    let Some((own, later)) = merged
-        .after_sale
-        .as_mut()
-        .zip(recorded.after_sale.as_ref())
-        .filter(|_| moves(base) == moves(current))
+    let moves =
+        |state: &SaleState| state.after_sale.as_ref().and_then(|it| it.header.schedule).map_or(0, |it| it.moves);
+    let Some((own, later)) =
+        merged.after_sale.as_mut().zip(recorded.after_sale.as_ref()).filter(|_| moves(base) == moves(current))
     else {
         return;
     };
-    merged
-        .extensions
-        .directory_entry
-        .clone_from(&recorded.extensions.directory_entry);
+    merged.extensions.directory_entry.clone_from(&recorded.extensions.directory_entry);
     own.header.schedule = later.header.schedule;
-    if let EventStatus::Postponed {
-        starts_at_ms,
-        answer_until_ms,
-        orders,
-        at_ms,
-    } = later.header.status
+    if let EventStatus::Postponed { starts_at_ms, answer_until_ms, orders, at_ms } = later.header.status
         && own.header.status != EventStatus::Cancelled
     {
         let orders = orders.min(merged.orders.len() as u32);
-        own.header.status = EventStatus::Postponed {
-            starts_at_ms,
-            answer_until_ms,
-            orders,
-            at_ms,
-        };
+        own.header.status = EventStatus::Postponed { starts_at_ms, answer_until_ms, orders, at_ms };
         own.header.swept = notified_orders(later).min(orders);
     }
 }
@@ -88,15 +60,10 @@ pub(crate) fn adopt_announcement(
 /// Returns the number of the first order whose notice of the move had not been sent.
 fn notified_orders(state: &AfterSaleState) -> u32 {
     let sent = state.header.positions.iter().flat_map(|position| {
-        let retries = position
-            .retrying
-            .iter()
-            .map(|it| it.sequence.saturating_sub(1));
+        let retries = position.retrying.iter().map(|it| it.sequence.saturating_sub(1));
         retries.chain([position.next])
     });
     let unsent = state.outbox.iter().skip(sent.min().unwrap_or(0) as usize);
     let notices = unsent.filter(|it| it.topic == OutboxTopic::EventMoved);
-    notices
-        .map(|it| it.subject)
-        .fold(state.header.swept, u32::min)
+    notices.map(|it| it.subject).fold(state.header.swept, u32::min)
 }

@@ -31,10 +31,7 @@ type Conflict = (OrderId, String);
 
 /// The lost parts of `reversed` orders are refused, because other events have compensated the buyer for them.
 pub fn make(versions: &Versions<'_>, choices: &Choices, reversed: &BTreeSet<OrderId>) -> Plan {
-    let mut plan = Plan {
-        is_complete: true,
-        ..Plan::default()
-    };
+    let mut plan = Plan { is_complete: true, ..Plan::default() };
     let mut families = Vec::new();
     for family in family::all(versions) {
         match merge_family(versions, &family, choices, reversed) {
@@ -70,9 +67,7 @@ pub fn make(versions: &Versions<'_>, choices: &Choices, reversed: &BTreeSet<Orde
             && is_number_taken(versions, id, *number)
         {
             (*number, next) = (next, next + 1);
-            plan.report
-                .renumbered
-                .extend((!record.is_cancelled()).then_some(id));
+            plan.report.renumbered.extend((!record.is_cancelled()).then_some(id));
         }
         plan.records.insert(id, record);
     }
@@ -106,8 +101,7 @@ impl Plan {
             // skips it in the other event.
             for new in recorded.rebookings_missing_from(current) {
                 if !choices.skipped.contains(&new.order.0) {
-                    let reason =
-                        format!("it depends on order {}, which {reason}", id_text(culprit.0));
+                    let reason = format!("it depends on order {}, which {reason}", id_text(culprit.0));
                     self.report.unfit.insert(new.order, reason);
                 }
             }
@@ -129,12 +123,7 @@ impl Plan {
     }
 
     /// Ends or shrinks the holds from before the restore point as recorded. A refused order's hold keeps its seats.
-    fn keep_holds(
-        &mut self,
-        versions: &Versions<'_>,
-        families: &[Vec<(OrderId, Record)>],
-        choices: &Choices,
-    ) {
+    fn keep_holds(&mut self, versions: &Versions<'_>, families: &[Vec<(OrderId, Record)>], choices: &Choices) {
         let base = record::holds(versions.base.state);
         let recorded = record::holds(versions.recorded.state);
         self.holds = record::holds(versions.current.state);
@@ -158,10 +147,7 @@ impl Plan {
         // A hold that is unchanged since the restore takes its recorded state, or is released if it has none.
         self.holds.retain(|id, (hold, price)| {
             let is_same = |(other, _): &&PricedHold| other.placed_at_ms == hold.placed_at_ms;
-            let is_untouched = base
-                .get(id)
-                .filter(is_same)
-                .is_some_and(|(old, _)| old.seats == hold.seats);
+            let is_untouched = base.get(id).filter(is_same).is_some_and(|(old, _)| old.seats == hold.seats);
             if !is_untouched || needed.contains(id) || choices.skipped.contains(&id.0) {
                 return true;
             }
@@ -191,13 +177,12 @@ fn merge_family(
     // One version is ahead of another if it has a sale, return, exchange or ledger posting that the other lacks. The
     // family is in conflict if each side is ahead. An early report, in which a provider reported a payment that the
     // restore had lost, does not put the current side ahead.
-    let is_backup_ahead = members().any(|(_, [_, recorded, current])| {
-        recorded.is_ahead_of(current) || current.is_early_report_of(recorded)
-    });
+    let is_backup_ahead = members()
+        .any(|(_, [_, recorded, current])| recorded.is_ahead_of(current) || current.is_early_report_of(recorded));
     let changed_since_restore = members().find(|(_, [_, recorded, current])| {
         // A free ticket that was returned instead of exchanged has no posting to show it.
-        let was_returned = !recorded.rebookings_missing_from(current).is_empty()
-            && !recorded.has_lost_more_than(current);
+        let was_returned =
+            !recorded.rebookings_missing_from(current).is_empty() && !recorded.has_lost_more_than(current);
         was_returned || (current.is_ahead_of(recorded) && !current.is_early_report_of(recorded))
     });
     if let Some((id, _)) = changed_since_restore.filter(|_| is_backup_ahead) {
@@ -205,13 +190,11 @@ fn merge_family(
         return Err((id, reason.into()));
     }
     let is_untouched = members().all(|(_, [base, _, current])| {
-        (&base.payment, &base.season, &base.hold)
-            == (&current.payment, &current.season, &current.hold)
+        (&base.payment, &base.season, &base.hold) == (&current.payment, &current.season, &current.hold)
     });
     // The recorded payment, season ticket and hold win if the backup is ahead, or if they have not changed since the
     // restore.
-    let uses_recorded_payment =
-        is_backup_ahead || (is_untouched && changed_since_restore.is_none());
+    let uses_recorded_payment = is_backup_ahead || (is_untouched && changed_since_restore.is_none());
     let mut records = Vec::new();
     for (id, sides @ [_, recorded, current]) in members() {
         if is_backup_ahead && current.hold.is_some() && *recorded == Record::default() {
@@ -233,9 +216,7 @@ fn merge_family(
         let mut rebooked = recorded.rebookings_missing_from(current).into_iter();
         if let Some(new) = rebooked.find(|new| choices.skipped.contains(&new.order.0)) {
             let (order, event) = (id_text(new.order.0), new.event.0);
-            let reason = format!(
-                "was exchanged for order {order} of event {event}, which is not reinstated"
-            );
+            let reason = format!("was exchanged for order {order} of event {event}, which is not reinstated");
             return Err((id, reason));
         }
         if let Some(number) = merged.number()
@@ -250,10 +231,10 @@ fn merge_family(
             );
             return Err((id, reason));
         }
-        let is_reinstated =
-            current.order.is_none() && merged.order.is_some() && !merged.is_cancelled();
+        let is_reinstated = current.order.is_none() && merged.order.is_some() && !merged.is_cancelled();
         if is_reinstated && !choices.allows_new_codes && versions.has_lost_secret() {
-            let reason = "would get new ticket codes, because the event's ticket secret was lost (see --allow-new-codes)";
+            let reason =
+                "would get new ticket codes, because the event's ticket secret was lost (see --allow-new-codes)";
             return Err((id, reason.into()));
         }
         merged.postings = postings;
@@ -288,18 +269,12 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
             merged.price.clone_from(&recorded.price);
         }
         // `merge_value` takes the recorded value, unless the current one has changed since the restore.
-        merged
-            .after_sale
-            .clone_from(merge_value(sides.map(|it| &it.after_sale)));
+        merged.after_sale.clone_from(merge_value(sides.map(|it| &it.after_sale)));
     }
     if let Some(record) = &mut merged.after_sale {
         record.contact = merge_value(sides.map(|it| it.after_sale.as_ref()?.contact));
         // Issued invoices remain valid, regardless of which side's payments are used.
-        let invoices = sides.map(|it| {
-            it.after_sale
-                .as_ref()
-                .map_or(&[][..], |record| &record.invoices)
-        });
+        let invoices = sides.map(|it| it.after_sale.as_ref().map_or(&[][..], |record| &record.invoices));
         record.invoices = merge_value(invoices).to_vec();
     }
     // Each ticket keeps its highest reissue count, so that no replaced code becomes valid again.
@@ -329,10 +304,7 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
     }
     // A ticket that has left the order loses its resale offer and its wristband or card (`medium`).
     let mut tickets = std::mem::take(&mut merged.tickets);
-    for (_, ticket) in tickets
-        .iter_mut()
-        .filter(|(place, _)| merged.has_lost_ticket(**place))
-    {
+    for (_, ticket) in tickets.iter_mut().filter(|(place, _)| merged.has_lost_ticket(**place)) {
         (ticket.offer, ticket.medium) = (None, String::new());
     }
     Record { tickets, ..merged }
@@ -343,9 +315,7 @@ fn missing_postings(recorded: &Record, current: &Record) -> Vec<(usize, Posting)
     let mut postings = recorded.postings_missing_from(current);
     if current.is_early_report_of(recorded) {
         for (_, mut posting) in current.postings_missing_from(recorded) {
-            Arc::make_mut(&mut posting.legs)
-                .iter_mut()
-                .for_each(|leg| leg.amount = leg.amount.wrapping_neg());
+            Arc::make_mut(&mut posting.legs).iter_mut().for_each(|leg| leg.amount = leg.amount.wrapping_neg());
             // The highest ledger number sorts the reversal after all recorded postings.
             postings.push((usize::MAX, posting));
         }
@@ -365,11 +335,7 @@ mod tests {
         let ticket = scanned.tickets.entry(0).or_default();
         ticket.scans.push(Scan::default());
         let mut undone = scanned.clone();
-        undone
-            .tickets
-            .entry(0)
-            .or_default()
-            .undo((0, String::new()));
+        undone.tickets.entry(0).or_default().undo((0, String::new()));
         for [recorded, current] in [[&scanned, &undone], [&undone, &scanned]] {
             let merged = merge_record([&Record::default(), recorded, current], false, false);
             assert_eq!(merged.tickets, undone.tickets);

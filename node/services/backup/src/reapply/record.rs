@@ -65,16 +65,13 @@ pub struct Versions<'a> {
 
 impl<'a> Versions<'a> {
     pub fn new(base: &'a SaleState, recorded: &'a SaleState, current: &'a SaleState) -> Self {
-        let custodians_of =
-            |state: &'a SaleState| state.after_sale.iter().flat_map(|it| &it.custodians);
+        let custodians_of = |state: &'a SaleState| state.after_sale.iter().flat_map(|it| &it.custodians);
         let mut custodians: Vec<Custodian> = custodians_of(current).copied().collect();
-        let custodian_numbers =
-            custodians_of(recorded).map(|it| index_or_push(&mut custodians, it));
+        let custodian_numbers = custodians_of(recorded).map(|it| index_or_push(&mut custodians, it));
         let custodian_numbers: Vec<u32> = custodian_numbers.collect();
         let lists = recorded.prices.lists.iter().zip(&current.prices.lists);
-        let is_shared: Vec<bool> = lists
-            .map(|(list, other)| list.is_copy_of(other) || other.is_copy_of(list))
-            .collect();
+        let is_shared: Vec<bool> =
+            lists.map(|(list, other)| list.is_copy_of(other) || other.is_copy_of(list)).collect();
         let base_envelopes = base.vault.as_ref().map_or(0, |vault| vault.kept.len());
 
         let [base, mut recorded, current] = [base, recorded, current].map(|state| Version {
@@ -90,20 +87,13 @@ impl<'a> Versions<'a> {
                     Arc::make_mut(price).version |= FOREIGN;
                 }
             }
-            let added = record
-                .envelopes_mut()
-                .filter(|it| **it as usize >= base_envelopes);
+            let added = record.envelopes_mut().filter(|it| **it as usize >= base_envelopes);
             added.for_each(|number| *number |= FOREIGN);
             for (_, posting) in &mut record.postings {
                 renumber_custodians(posting, &custodian_numbers);
             }
         }
-        Versions {
-            base,
-            recorded,
-            current,
-            custodians,
-        }
+        Versions { base, recorded, current, custodians }
     }
 
     /// Returns whether the recorded tickets were signed with a secret that the event does not have.
@@ -114,8 +104,7 @@ impl<'a> Versions<'a> {
 
     /// Returns an order's base, recorded and current record.
     pub fn get(&self, id: OrderId) -> [&Record; 3] {
-        [&self.base, &self.recorded, &self.current]
-            .map(|it| it.records.get(&id).unwrap_or(&it.empty))
+        [&self.base, &self.recorded, &self.current].map(|it| it.records.get(&id).unwrap_or(&it.empty))
     }
 }
 
@@ -128,9 +117,7 @@ pub fn fingerprint(secret: [u8; 32]) -> [u8; 32] {
 fn renumber_custodians(posting: &mut Posting, numbers: &[u32]) {
     let legs = Arc::make_mut(&mut posting.legs);
     for leg in legs.iter_mut() {
-        if let Account::Held {
-            custodian: provider,
-        }
+        if let Account::Held { custodian: provider }
         | Account::Disputed { provider }
         | Account::RefundsDue { provider }
         | Account::Unmatched { provider } = &mut leg.account
@@ -226,14 +213,9 @@ pub(crate) fn placeholder(number: u32, placed_at_ms: u64) -> Order {
         buyer: BuyerId(id),
         partner: PartnerId(0),
         channel: ChannelId(0),
-        payment: onsale_domain::command::PaymentReference::new(PLACEHOLDER_REFERENCE)
-            .unwrap_or_default(),
+        payment: onsale_domain::command::PaymentReference::new(PLACEHOLDER_REFERENCE).unwrap_or_default(),
         placed_at_ms,
-        seats: SeatRuns::One(SeatRun {
-            section: 0,
-            count: 1,
-            first: 0,
-        }),
+        seats: SeatRuns::One(SeatRun { section: 0, count: 1, first: 0 }),
         state: OrderState::Cancelled,
     }
 }
@@ -255,18 +237,13 @@ impl Record {
 
     /// Returns whether the ticket at this position no longer belongs to the order.
     pub(crate) fn has_lost_ticket(&self, place: u16) -> bool {
-        self.is_cancelled()
-            || self
-                .after_sale
-                .iter()
-                .any(|record| record.gone.contains(&place))
+        self.is_cancelled() || self.after_sale.iter().any(|record| record.gone.contains(&place))
     }
 
     /// Returns whether it has a cancellation or a removed ticket (`gone`) that the other record lacks.
     pub(crate) fn has_lost_more_than(&self, other: &Record) -> bool {
         let mut returned = self.after_sale.iter().flat_map(|record| &record.gone);
-        (self.is_cancelled() && !other.is_cancelled())
-            || returned.any(|place| !other.has_lost_ticket(*place))
+        (self.is_cancelled() && !other.is_cancelled()) || returned.any(|place| !other.has_lost_ticket(*place))
     }
 
     /// Returns the exchanges for tickets of other events that the other record lacks.
@@ -328,9 +305,7 @@ impl Record {
     /// Returns the amount that providers were asked to pay back.
     pub fn refunded(&self) -> i128 {
         let charges = self.payment.iter().flat_map(|payment| &payment.charges);
-        charges
-            .map(|charge: &Charge| i128::from(charge.refunded()) + i128::from(charge.owed()))
-            .sum()
+        charges.map(|charge: &Charge| i128::from(charge.refunded()) + i128::from(charge.owed())).sum()
     }
 
     /// Returns the places that it has bought or holds.
@@ -345,10 +320,7 @@ impl Record {
     pub(crate) fn prices_mut(&mut self) -> impl Iterator<Item = &mut Arc<Price>> {
         let lapsed = self.payment.iter_mut().flat_map(|it| &mut it.lapsed);
         let held = self.hold.iter_mut().flat_map(|(_, price)| price);
-        self.price
-            .iter_mut()
-            .chain(held)
-            .chain(lapsed.map(|it| &mut it.price))
+        self.price.iter_mut().chain(held).chain(lapsed.map(|it| &mut it.price))
     }
 
     /// Returns the record's references to envelopes, the encrypted personal data in the vault.

@@ -15,22 +15,15 @@ use super::seats::{bits, cleared, rebuild_planes};
 /// Returns whether `later` has every section and seat of `base`.
 pub fn covers(base: &SaleState, later: &SaleState) -> bool {
     base.planes.len() <= later.planes.len()
-        && base
-            .planes
-            .iter()
-            .zip(&later.planes)
-            .all(|pair| match pair {
-                (Seated { seats: old, .. }, Seated { seats, .. }) => old <= seats,
-                (General { .. }, General { .. }) => true,
-                _ => false,
-            })
+        && base.planes.iter().zip(&later.planes).all(|pair| match pair {
+            (Seated { seats: old, .. }, Seated { seats, .. }) => old <= seats,
+            (General { .. }, General { .. }) => true,
+            _ => false,
+        })
 }
 
 /// Returns `current` with the recorded venue, or `None` if it has all recorded revisions already.
-pub(crate) fn widen(
-    recorded: &SaleState,
-    current: &SaleState,
-) -> anyhow::Result<Option<SaleState>> {
+pub(crate) fn widen(recorded: &SaleState, current: &SaleState) -> anyhow::Result<Option<SaleState>> {
     let [lost, own] = [recorded, current].map(|it| &it.extensions.plan.revisions);
     if own.starts_with(lost) && covers(recorded, current) {
         return Ok(None);
@@ -44,15 +37,7 @@ pub(crate) fn widen(
     state.venue = recorded.venue.clone();
     state.planes = cleared(&recorded.planes);
     for pair in state.planes.iter_mut().zip(&current.planes) {
-        if let (
-            Seated { blocked, .. },
-            Seated {
-                seats,
-                blocked: old,
-                ..
-            },
-        ) = pair
-        {
+        if let (Seated { blocked, .. }, Seated { seats, blocked: old, .. }) = pair {
             // The existing seats are blocked as they are now, and the new ones as recorded.
             for seat in 0..*seats as usize {
                 let (word, bit) = (seat / 64, 1_u64 << (seat % 64));
@@ -71,9 +56,8 @@ pub fn adopt(merged: &mut SaleState, sides: [&SaleState; 3]) -> anyhow::Result<(
     let mut plan = PlanState::clone(&recorded.extensions.plan);
     retire(merged, &plan)?;
     let own = &current.extensions.plan;
-    plan.statuses.retain(|section, status| {
-        *status == SectionStatus::Retired || usize::from(*section) >= current.planes.len()
-    });
+    plan.statuses
+        .retain(|section, status| *status == SectionStatus::Retired || usize::from(*section) >= current.planes.len());
     for (section, status) in &own.statuses {
         plan.statuses.entry(*section).or_insert(*status);
     }
@@ -86,8 +70,7 @@ pub fn adopt(merged: &mut SaleState, sides: [&SaleState; 3]) -> anyhow::Result<(
     if merged.prices.lists.last() != list {
         merged.prices.lists.extend(list.cloned());
     }
-    let policy =
-        merge_value(sides.map(|it| Some(&it.after_sale.as_ref()?.header.policies.last()?.1)));
+    let policy = merge_value(sides.map(|it| Some(&it.after_sale.as_ref()?.header.policies.last()?.1)));
     let next = merged.orders.len() as u32;
     if let Some((policy, after_sale)) = policy.zip(merged.after_sale.as_mut()) {
         after_sale.header.policies.retain(|(from, _)| *from < next);
@@ -98,21 +81,11 @@ pub fn adopt(merged: &mut SaleState, sides: [&SaleState; 3]) -> anyhow::Result<(
 
 fn retire(state: &mut SaleState, plan: &PlanState) -> anyhow::Result<()> {
     let mut is_clear = state.planes.iter().all(|section| match section {
-        General {
-            capacity,
-            held,
-            sold,
-        } => held + sold <= *capacity,
+        General { capacity, held, sold } => held + sold <= *capacity,
         Seated { .. } => true,
     });
     for run in &plan.retired {
-        let Some(Seated {
-            held,
-            sold,
-            blocked,
-            ..
-        }) = state.planes.get_mut(usize::from(run.section))
-        else {
+        let Some(Seated { held, sold, blocked, .. }) = state.planes.get_mut(usize::from(run.section)) else {
             continue;
         };
         for (word, bit) in bits(run).take_while(|(word, _)| *word < held.len()) {

@@ -36,10 +36,7 @@ impl Occupancy {
             }
         }
         let purposes = versions.current.state.purposes.iter();
-        for run in purposes
-            .filter(|it| it.name.starts_with(LOST_ORDER_PURPOSE))
-            .flat_map(|it| &it.seats)
-        {
+        for run in purposes.filter(|it| it.name.starts_with(LOST_ORDER_PURPOSE)).flat_map(|it| &it.seats) {
             if let Seated { blocked, .. } = &mut planes[usize::from(run.section)] {
                 bits(run).for_each(|(word, bit)| blocked[word] &= !bit);
             }
@@ -94,17 +91,8 @@ pub(crate) fn rebuild_planes(state: &mut SaleState) {
     for purpose in &mut state.purposes {
         for run in std::mem::take(&mut purpose.seats) {
             let section = usize::from(run.section);
-            let (
-                Seated {
-                    held,
-                    sold,
-                    blocked,
-                    ..
-                },
-                Seated {
-                    blocked: before, ..
-                },
-            ) = (&mut planes[section], &state.planes[section])
+            let (Seated { held, sold, blocked, .. }, Seated { blocked: before, .. }) =
+                (&mut planes[section], &state.planes[section])
             else {
                 continue;
             };
@@ -114,16 +102,11 @@ pub(crate) fn rebuild_planes(state: &mut SaleState) {
                 blocked[word] |= bit & !(held[word] | sold[word]);
             }
             // Only a seat that was blocked before, and no longer is, loses its purpose.
-            let remaining = (run.first..)
-                .zip(bits(&run))
-                .filter(|(_, (word, bit))| (blocked[*word] | !before[*word]) & bit != 0);
+            let remaining =
+                (run.first..).zip(bits(&run)).filter(|(_, (word, bit))| (blocked[*word] | !before[*word]) & bit != 0);
             let remaining: Vec<u32> = remaining.map(|(seat, _)| seat).collect();
             let runs = remaining.chunk_by(|prev, next| prev + 1 == *next);
-            purpose.seats.extend(runs.map(|seats| SeatRun {
-                first: seats[0],
-                count: seats.len() as u16,
-                ..run
-            }));
+            purpose.seats.extend(runs.map(|seats| SeatRun { first: seats[0], count: seats.len() as u16, ..run }));
         }
     }
     state.purposes.retain(|purpose| !purpose.seats.is_empty());
@@ -136,12 +119,7 @@ pub(crate) fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: 
     let old_count = all.len();
     for &(section, seat) in occupied_seats(recorded).difference(&occupied_seats(base)) {
         let (word, bit) = bit_of(seat);
-        if let Seated {
-            held,
-            sold,
-            blocked,
-            ..
-        } = &mut state.planes[usize::from(section)]
+        if let Seated { held, sold, blocked, .. } = &mut state.planes[usize::from(section)]
             && (held[word] | sold[word] | blocked[word]) & bit == 0
         {
             blocked[word] |= bit;
@@ -155,16 +133,9 @@ pub(crate) fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: 
     // Join adjacent seats of a section into runs, and split any run whose count would not fit in a `u16`.
     let runs = all.chunk_by(|prev, next| (prev.0, prev.1 + 1) == *next);
     let runs = runs.flat_map(|seats| seats.chunks(u16::MAX.into()));
-    let runs = runs.map(|seats| SeatRun {
-        section: seats[0].0,
-        first: seats[0].1,
-        count: seats.len() as u16,
-    });
+    let runs = runs.map(|seats| SeatRun { section: seats[0].0, first: seats[0].1, count: seats.len() as u16 });
     state.purposes.retain(|purpose| purpose.name != OCCUPIED);
-    state.purposes.push(Purpose {
-        name: OCCUPIED.into(),
-        seats: runs.collect(),
-    });
+    state.purposes.push(Purpose { name: OCCUPIED.into(), seats: runs.collect() });
     state.purposes.sort_by(|a, b| a.name.cmp(&b.name));
 }
 
@@ -186,12 +157,7 @@ pub(crate) fn cleared(planes: &[SectionPlanes]) -> Vec<SectionPlanes> {
 fn occupy(planes: &mut [SectionPlanes], run: &SeatRun, is_sold: bool) {
     match &mut planes[usize::from(run.section)] {
         General { held, sold, .. } => *(if is_sold { sold } else { held }) += u32::from(run.count),
-        Seated {
-            held,
-            sold,
-            blocked,
-            ..
-        } => {
+        Seated { held, sold, blocked, .. } => {
             let plane = if is_sold { sold } else { held };
             for (word, bit) in bits(run) {
                 plane[word] |= bit;

@@ -83,8 +83,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         let own = Arc::make_mut(gift_cards.get_or_insert_default());
         own.keep_later(later);
         // Their holders cannot pay until they are reinstated.
-        let [before, after] =
-            [&*own, &**later].map(|it| it.entries().filter(|(id, _)| id.0 == OrderId(0)).count());
+        let [before, after] = [&*own, &**later].map(|it| it.entries().filter(|(id, _)| id.0 == OrderId(0)).count());
         undone.list_and_pause("converted or imported gift cards", after > before);
     }
     let has_new_period = renewals.offers.period != last.renewals.offers.period;
@@ -171,9 +170,7 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         ));
     }
     if series.all != last.series.all {
-        notes.push(format!(
-            "undone: changes to the series of organiser {name:?}"
-        ));
+        notes.push(format!("undone: changes to the series of organiser {name:?}"));
     }
     notes
 }
@@ -208,10 +205,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         checkout_terms: Arc::default(),
         exchange_requests: Arc::default(),
         options: last.options,
-        plan: Arc::new(PlanState {
-            to_refund: BTreeSet::new(),
-            ..Arc::unwrap_or_clone(last.plan)
-        }),
+        plan: Arc::new(PlanState { to_refund: BTreeSet::new(), ..Arc::unwrap_or_clone(last.plan) }),
         season_cards: last.season_cards,
         renewals: last.renewals,
         // The organiser's series is undone, and would take later details back from this date.
@@ -226,12 +220,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
 }
 
 /// Completes the merge of an event whose `changed` orders have been reinstated.
-pub fn reinstate(
-    merged: &mut Sale,
-    recorded: &Extensions,
-    changed: &BTreeSet<OrderId>,
-    now_ms: u64,
-) {
+pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<OrderId>, now_ms: u64) {
     let Extensions {
         protocol,
         // `reapply` has merged them.

@@ -48,8 +48,7 @@ pub fn run(shared: &Shared) {
             shared.metrics.retention_failing.set(0);
         } else if pruned_at.is_none_or(|at| at.elapsed() > RETENTION_INTERVAL) {
             pruned_at = Some(Instant::now());
-            let outcome =
-                prune(shared).context("cannot delete backup objects older than backup.keep_days");
+            let outcome = prune(shared).context("cannot delete backup objects older than backup.keep_days");
             let has_failed = outcome.is_err();
             shared.metrics.retention_failing.set(has_failed.into());
             errors.record(shared, outcome);
@@ -75,11 +74,7 @@ fn prune(shared: &Shared) -> anyhow::Result<()> {
 }
 
 /// Maintains each group, even if others fail. Returns the last error.
-fn run_pass(
-    shared: &Shared,
-    led_groups: &[GroupId],
-    groups: &mut BTreeMap<GroupId, GroupState>,
-) -> anyhow::Result<()> {
+fn run_pass(shared: &Shared, led_groups: &[GroupId], groups: &mut BTreeMap<GroupId, GroupState>) -> anyhow::Result<()> {
     let store = &shared.store;
     shared.claim()?;
     // An object in this directory, named after a group, requests a new snapshot of that group.
@@ -104,9 +99,7 @@ fn run_pass(
             state.delete_contained(shared, group, &history)?;
             state.merge(shared, group, &history)
         });
-        outcome = result
-            .with_context(|| format!("group {group}"))
-            .and(outcome);
+        outcome = result.with_context(|| format!("group {group}")).and(outcome);
     }
     outcome
 }
@@ -122,12 +115,7 @@ impl GroupState {
     }
 
     /// Deletes the chunks that have been contained in a merged one for more than `GRACE_PASSES`.
-    fn delete_contained(
-        &mut self,
-        shared: &Shared,
-        group: GroupId,
-        history: &History,
-    ) -> anyhow::Result<()> {
+    fn delete_contained(&mut self, shared: &Shared, group: GroupId, history: &History) -> anyhow::Result<()> {
         let outer = BTreeSet::from_iter(history.outer_chunks().into_iter().map(|(it, _)| it));
         let contained = history.chunks.iter().map(|(chunk, _)| *chunk);
         let contained = contained.filter(|chunk| !outer.contains(chunk));
@@ -141,10 +129,7 @@ impl GroupState {
             return Ok(());
         }
         // The merged chunks are about to become the only copies, so they are verified first.
-        let contains = |outer: &Chunk| {
-            due.iter()
-                .any(|chunk| outer.first <= chunk.first && chunk.last <= outer.last)
-        };
+        let contains = |outer: &Chunk| due.iter().any(|chunk| outer.first <= chunk.first && chunk.last <= outer.last);
         for chunk in outer.iter().filter(|chunk| contains(chunk)) {
             let read = crate::read_ahead::read_chunk(&shared.store, group, *chunk);
             read.inspect_err(|error| self.record_damage(error))?;

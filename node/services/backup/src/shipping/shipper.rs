@@ -59,12 +59,7 @@ struct Cursor {
 
 impl Shipper {
     pub fn new(shared: Arc<Shared>, group: GroupId) -> Shipper {
-        Shipper {
-            shared,
-            group,
-            cursor: None,
-            upload: None,
-        }
+        Shipper { shared, group, cursor: None, upload: None }
     }
 
     /// Ships the committed entries. A leader also proves that nothing else has been acknowledged.
@@ -125,18 +120,13 @@ impl Shipper {
         let (end, mut window) = (History::new(group, &[], &heads).end(), LISTED_ENTRIES);
         loop {
             let from = end.saturating_sub(window);
-            let listing =
-                store.list_after(&layout::group_dir(group), &layout::before_chunk(from))?;
+            let listing = store.list_after(&layout::group_dir(group), &layout::before_chunk(from))?;
             let mut history = History::new(group, &listing, &heads);
             match history.chunks.first() {
                 _ if from == 0 => return Ok(history),
                 Some((chunk, _)) if chunk.first < end => {
                     // A dummy chunk stands for the entries that were not listed, so that they do not look like a hole.
-                    let earlier = Chunk {
-                        first: 0,
-                        last: chunk.first - 1,
-                        as_of_ms: 0,
-                    };
+                    let earlier = Chunk { first: 0, last: chunk.first - 1, as_of_ms: 0 };
                     history.chunks.insert(0, (earlier, 0));
                     return Ok(history);
                 }
@@ -156,10 +146,7 @@ impl Shipper {
         }
         let start = history.starts().pop();
         let next = start.map_or(0, |start| start.end);
-        let beginning = BaseSnapshot {
-            index: 0,
-            at_ms: claim.started_ms(),
-        };
+        let beginning = BaseSnapshot { index: 0, at_ms: claim.started_ms() };
         let base = start.and_then(|start| start.base).unwrap_or(beginning);
         let since = history.chunks.iter();
         let since = since.filter(|(chunk, _)| chunk.last > base.index);
@@ -187,9 +174,7 @@ impl Shipper {
             LogPiece::Nothing => false,
             // The entry can no longer be compared, so it is assumed to match.
             LogPiece::Purged => true,
-            LogPiece::Entries {
-                entries, last_term, ..
-            } => match read_chunk(store, group, newest) {
+            LogPiece::Entries { entries, last_term, .. } => match read_chunk(store, group, newest) {
                 Ok(chunk) => {
                     let stored = chunk.entries.last().filter(|it| it.index == newest.last);
                     chunk.last_term == last_term
@@ -204,39 +189,25 @@ impl Shipper {
             },
         };
         if !is_same {
-            let reason = format!(
-                "the backup contains log entry {}, which this cluster does not have",
-                newest.last
-            );
+            let reason = format!("the backup contains log entry {}, which this cluster does not have", newest.last);
             return Err(self.shared.mark_diverged(reason));
         }
         Ok(true)
     }
 
-    fn ship_log(
-        &self,
-        claim: &Claim,
-        cursor: &mut Cursor,
-        proof: Option<Mark>,
-    ) -> anyhow::Result<()> {
+    fn ship_log(&self, claim: &Claim, cursor: &mut Cursor, proof: Option<Mark>) -> anyhow::Result<()> {
         let goal = self.status()?.applied.max(proof.map_or(0, |it| it.index));
         while cursor.next <= goal {
             match self.read(cursor.next, CHUNK_BYTES)? {
                 LogPiece::Nothing => break,
                 LogPiece::Purged => self.skip_hole(claim, cursor)?,
-                LogPiece::Entries {
-                    entries,
-                    last_index,
-                    last_term,
-                } => {
+                LogPiece::Entries { entries, last_index, last_term } => {
                     let chunk = Chunk {
                         first: cursor.next,
                         last: last_index,
                         // The proof dates this chunk only if the chunk reaches the proof's index. Otherwise the
                         // previous time still applies.
-                        as_of_ms: proof
-                            .filter(|it| it.index <= last_index)
-                            .map_or(cursor.as_of_ms, |it| it.as_of_ms),
+                        as_of_ms: proof.filter(|it| it.index <= last_index).map_or(cursor.as_of_ms, |it| it.as_of_ms),
                     };
                     cursor.bytes_since_base += self.put_chunk(claim, chunk, last_term, entries)?;
                     cursor.next = last_index + 1;
@@ -246,13 +217,7 @@ impl Shipper {
         Ok(())
     }
 
-    fn put_chunk(
-        &self,
-        claim: &Claim,
-        chunk: Chunk,
-        last_term: u64,
-        entries: Vec<Committed>,
-    ) -> anyhow::Result<u64> {
+    fn put_chunk(&self, claim: &Claim, chunk: Chunk, last_term: u64, entries: Vec<Committed>) -> anyhow::Result<u64> {
         if self.group == ROOT_GROUP {
             self.shared.ship_added_uploads(claim, &entries)?;
         }
@@ -272,9 +237,7 @@ impl Shipper {
             last_term,
             written_ms: self.shared.now_ms(),
             entries: entries.collect(),
-            digests: digests
-                .map(|(&index, &digest)| BackupDigest { index, digest })
-                .collect(),
+            digests: digests.map(|(&index, &digest)| BackupDigest { index, digest }).collect(),
         };
         let name = Object::Chunk(chunk).name(self.group);
         let bytes = layout::encode(&name, &message);
@@ -297,12 +260,7 @@ impl Shipper {
         if last.is_some() {
             self.shared.metrics.holes.inc();
             let (from, until) = (format_time(as_of_ms), format_time(base.at_ms));
-            tracing::error!(
-                group,
-                from,
-                until,
-                "the backup has a hole; no point in time within it can be restored"
-            );
+            tracing::error!(group, from, until, "the backup has a hole; no point in time within it can be restored");
         }
         (cursor.next, cursor.base, cursor.bytes_since_base) = (base.index + 1, base, 0);
         Ok(())
@@ -322,9 +280,7 @@ impl Shipper {
         }
         // A snapshot whose time is far ahead was stamped by a wrong clock.
         let is_old = self.shared.now_ms().abs_diff(cursor.base.at_ms) >= BASE_INTERVAL_MS;
-        if self.shared.take_snapshot_request(group)
-            || (is_old && status.applied > cursor.base.index)
-        {
+        if self.shared.take_snapshot_request(group) || (is_old && status.applied > cursor.base.index) {
             cursor.requested.get_or_insert(status.applied);
         }
         // A requested snapshot is taken if necessary. One that is due only to the log's size waits until the node takes
@@ -361,33 +317,18 @@ impl Shipper {
 }
 
 /// Ships the node's newest snapshot of a group, which must include `min_index`.
-fn put_base(
-    shared: &Shared,
-    claim: &Claim,
-    group: GroupId,
-    min_index: u64,
-) -> anyhow::Result<BaseSnapshot> {
+fn put_base(shared: &Shared, claim: &Claim, group: GroupId, min_index: u64) -> anyhow::Result<BaseSnapshot> {
     let _only_one_in_memory = lock(&shared.uploading);
     // Nodes of earlier releases verify snapshots too, and read only one object.
     let has_parts = shared.cluster.map().log_level() >= onsale_cluster::level::SNAPSHOT_PARTS;
-    let part_bytes = if has_parts {
-        base::PART_BYTES
-    } else {
-        usize::MAX
-    };
+    let part_bytes = if has_parts { base::PART_BYTES } else { usize::MAX };
     let read = shared.cluster.snapshot_parts(group, part_bytes);
     let newest = shared.runtime.block_on(read)?;
     let newest = newest.filter(|(index, _)| *index >= min_index);
-    let (index, mut file) =
-        newest.with_context(|| format!("no snapshot includes entry {min_index} yet"))?;
-    let base = BaseSnapshot {
-        index,
-        at_ms: shared.now_ms(),
-    };
+    let (index, mut file) = newest.with_context(|| format!("no snapshot includes entry {min_index} yet"))?;
+    let base = BaseSnapshot { index, at_ms: shared.now_ms() };
     let parts = std::iter::from_fn(|| shared.runtime.block_on(file.next()));
-    let length = base::write(&shared.store, group, base, parts, |name, part| {
-        shared.put(claim, name, part)
-    })?;
+    let length = base::write(&shared.store, group, base, parts, |name, part| shared.put(claim, name, part))?;
     shared.metrics.written.inc_by(length);
     Ok(base)
 }

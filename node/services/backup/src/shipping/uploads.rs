@@ -17,11 +17,7 @@ pub(crate) type StoredUploads = Option<BTreeSet<String>>;
 
 impl Shared {
     /// Ships the pictures that entries of the root group add.
-    pub(super) fn ship_added_uploads(
-        &self,
-        claim: &Claim,
-        entries: &[Committed],
-    ) -> anyhow::Result<()> {
+    pub(super) fn ship_added_uploads(&self, claim: &Claim, entries: &[Committed]) -> anyhow::Result<()> {
         for upload in entries.iter().flat_map(added_by) {
             // A lost picture must not stop the backup of everything else.
             if !self.is_upload_stored(&upload.id)
@@ -48,10 +44,7 @@ impl Shared {
         *cached = Some(stored);
         drop(cached);
         let deadline = Instant::now() + self.interval;
-        for upload in missing
-            .into_iter()
-            .take_while(|_| Instant::now() < deadline)
-        {
+        for upload in missing.into_iter().take_while(|_| Instant::now() < deadline) {
             if let Some(content) = self.cluster.read_local_upload(upload) {
                 self.put_upload(claim, &upload.id, content)?;
             }
@@ -61,9 +54,7 @@ impl Shared {
 
     /// Deletes expired pictures. The next round lists the store again, and replaces any that have disappeared.
     pub(super) fn prune_uploads(&self) -> anyhow::Result<usize> {
-        let deleted = prune(&self.store, |id| {
-            self.cluster.map().upload_entry(id).is_some()
-        });
+        let deleted = prune(&self.store, |id| self.cluster.map().upload_entry(id).is_some());
         *lock(&self.stored_uploads) = None;
         deleted
     }
@@ -77,10 +68,7 @@ impl Shared {
             return Ok(());
         }
         for id in list(&self.store, REPAIRS)? {
-            if let Some(content) = map
-                .upload_entry(&id)
-                .and_then(|it| cluster.read_local_upload(it))
-            {
+            if let Some(content) = map.upload_entry(&id).and_then(|it| cluster.read_local_upload(it)) {
                 self.put_upload(&self.claim()?, &id, content)?;
             }
             self.store.delete(&format!("{REPAIRS}/{id}"))?;
@@ -90,8 +78,7 @@ impl Shared {
                 && self.is_upload_stored(&upload.id)
                 && let Ok(content) = read(&self.store, upload)
             {
-                self.runtime
-                    .block_on(cluster.repair_upload(upload, content))?;
+                self.runtime.block_on(cluster.repair_upload(upload, content))?;
             }
         }
         Ok(())

@@ -11,9 +11,7 @@ use bytes::Bytes;
 use futures::TryStreamExt as _;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey};
 use object_store::path::Path;
-use object_store::{
-    ClientOptions, Error, ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig,
-};
+use object_store::{ClientOptions, Error, ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig};
 use tokio::runtime::Runtime;
 
 use super::guarded::{AddressFilter, Connector};
@@ -32,29 +30,14 @@ const RACE_WINDOW: Duration = Duration::from_secs(2);
 
 /// The variables by which AWS tells a process where the credentials of its role are.
 const ROLE_VARIABLES: [(&str, AmazonS3ConfigKey); 8] = [
-    (
-        "AWS_WEB_IDENTITY_TOKEN_FILE",
-        AmazonS3ConfigKey::WebIdentityTokenFile,
-    ),
+    ("AWS_WEB_IDENTITY_TOKEN_FILE", AmazonS3ConfigKey::WebIdentityTokenFile),
     ("AWS_ROLE_ARN", AmazonS3ConfigKey::RoleArn),
     ("AWS_ROLE_SESSION_NAME", AmazonS3ConfigKey::RoleSessionName),
     ("AWS_ENDPOINT_URL_STS", AmazonS3ConfigKey::StsEndpoint),
-    (
-        "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
-        AmazonS3ConfigKey::ContainerCredentialsRelativeUri,
-    ),
-    (
-        "AWS_CONTAINER_CREDENTIALS_FULL_URI",
-        AmazonS3ConfigKey::ContainerCredentialsFullUri,
-    ),
-    (
-        "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
-        AmazonS3ConfigKey::ContainerAuthorizationTokenFile,
-    ),
-    (
-        "AWS_EC2_METADATA_SERVICE_ENDPOINT",
-        AmazonS3ConfigKey::MetadataEndpoint,
-    ),
+    ("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", AmazonS3ConfigKey::ContainerCredentialsRelativeUri),
+    ("AWS_CONTAINER_CREDENTIALS_FULL_URI", AmazonS3ConfigKey::ContainerCredentialsFullUri),
+    ("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", AmazonS3ConfigKey::ContainerAuthorizationTokenFile),
+    ("AWS_EC2_METADATA_SERVICE_ENDPOINT", AmazonS3ConfigKey::MetadataEndpoint),
 ];
 
 pub(super) struct Bucket {
@@ -93,17 +76,11 @@ impl Bucket {
         let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
         let region = region.unwrap_or_else(|| "us-east-1".into());
         // The client puts the region into a header, and would panic on an invalid character.
-        ensure!(
-            region.chars().all(is_plain),
-            "{region:?} is not a valid region"
-        );
+        ensure!(region.chars().all(is_plain), "{region:?} is not a valid region");
 
         // `run` sets a timeout for each request instead, because large objects need longer.
         let options = ClientOptions::new().with_timeout_disabled();
-        let retry = RetryConfig {
-            max_retries: 2,
-            ..RetryConfig::default()
-        };
+        let retry = RetryConfig { max_retries: 2, ..RetryConfig::default() };
         let builder = AmazonS3Builder::new()
             .with_client_options(options)
             .with_retry(retry)
@@ -114,9 +91,7 @@ impl Bucket {
             .with_disable_bulk_delete(true);
         let mut builder = with_credentials(builder, config, &variable)?;
         let endpoint = non_empty(&config.endpoint).or_else(|| variable("AWS_ENDPOINT_URL"));
-        let amazon = filter
-            .is_some()
-            .then(|| format!("https://s3.{region}.amazonaws.com"));
+        let amazon = filter.is_some().then(|| format!("https://s3.{region}.amazonaws.com"));
         if let Some(endpoint) = endpoint.or(amazon) {
             let uri = endpoint.parse::<ureq::http::Uri>().ok();
             ensure!(
@@ -136,14 +111,9 @@ impl Bucket {
             if let Some(filter) = filter {
                 builder = builder.with_http_connector(Connector::new(&endpoint, filter)?);
             }
-            builder = builder
-                .with_allow_http(is_plain_text)
-                .with_endpoint(endpoint);
+            builder = builder.with_allow_http(is_plain_text).with_endpoint(endpoint);
         }
-        Ok(Bucket {
-            client: Arc::new(builder.build()?),
-            prefix: Path::parse(prefix)?,
-        })
+        Ok(Bucket { client: Arc::new(builder.build()?), prefix: Path::parse(prefix)? })
     }
 
     fn path(&self, name: &str) -> Path {
@@ -209,9 +179,7 @@ fn with_credentials(
     if let Some(token) = token {
         builder = builder.with_token(token);
     }
-    Ok(builder
-        .with_access_key_id(id)
-        .with_secret_access_key(secret))
+    Ok(builder.with_access_key_id(id).with_secret_access_key(secret))
 }
 
 /// Returns whether a store has refused a request for a feature that it lacks.
@@ -233,19 +201,14 @@ impl Backend for Bucket {
                 object => object.map(Some),
             }
         })?;
-        let download = |object: object_store::GetResult| {
-            self.run(timeout_for(object.meta.size as usize), |_| object.bytes())
-        };
+        let download =
+            |object: object_store::GetResult| self.run(timeout_for(object.meta.size as usize), |_| object.bytes());
         object.map(download).transpose()
     }
 
     fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
         let path = self.path(name);
-        let mode = if replace {
-            PutMode::Overwrite
-        } else {
-            PutMode::Create
-        };
+        let mode = if replace { PutMode::Overwrite } else { PutMode::Create };
         let payload = bytes.clone().into();
         let result = self.run(timeout_for(bytes.len()), |client| async move {
             match client.put_opts(&path, payload, mode.into()).await {
@@ -269,18 +232,13 @@ impl Backend for Bucket {
         let prefix = self.path(dir);
         let mut objects = match after {
             "" => self.client.list(Some(&prefix)),
-            _ => {
-                (self.client).list_with_offset(Some(&prefix), &self.path(&format!("{dir}/{after}")))
-            }
+            _ => (self.client).list_with_offset(Some(&prefix), &self.path(&format!("{dir}/{after}"))),
         };
         self.run(LIST_TIMEOUT, |_| async move {
             let mut listing = Vec::new();
             loop {
                 let next = tokio::time::timeout(TIMEOUT, objects.try_next()).await;
-                let timed_out = |elapsed| Error::Generic {
-                    store: "S3",
-                    source: Box::new(elapsed),
-                };
+                let timed_out = |elapsed| Error::Generic { store: "S3", source: Box::new(elapsed) };
                 let Some(object) = next.map_err(timed_out)?? else {
                     return Ok(listing);
                 };
@@ -293,9 +251,7 @@ impl Backend for Bucket {
 
     fn dirs(&self) -> anyhow::Result<Vec<String>> {
         let prefix = self.prefix.clone();
-        let listing = self.run(TIMEOUT, |client| async move {
-            client.list_with_delimiter(Some(&prefix)).await
-        })?;
+        let listing = self.run(TIMEOUT, |client| async move { client.list_with_delimiter(Some(&prefix)).await })?;
         let names = listing.common_prefixes.iter().filter_map(Path::filename);
         Ok(names.map(str::to_owned).collect())
     }

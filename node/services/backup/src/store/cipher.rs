@@ -21,21 +21,18 @@ pub(super) fn is_encrypted(bytes: &[u8]) -> bool {
 impl Cipher {
     pub fn read(key_file: &Path) -> anyhow::Result<Cipher> {
         let key = onsale_auth::secret::read_key(key_file);
-        let key = key
-            .with_context(|| format!("cannot use the backup's key file {}", key_file.display()))?;
+        let key = key.with_context(|| format!("cannot use the backup's key file {}", key_file.display()))?;
         Cipher::new(&key)
     }
 
     pub fn new(key: &[u8]) -> anyhow::Result<Cipher> {
-        let key =
-            UnboundKey::new(&AES_256_GCM, key).map_err(|_| anyhow!("the key is too short"))?;
+        let key = UnboundKey::new(&AES_256_GCM, key).map_err(|_| anyhow!("the key is too short"))?;
         Ok(Cipher(LessSafeKey::new(key)))
     }
 
     pub fn encrypt(&self, name: &str, bytes: &[u8]) -> anyhow::Result<Bytes> {
         let nonce: [u8; NONCE_LEN] = random()?;
-        let mut object =
-            Vec::with_capacity(MAGIC.len() + NONCE_LEN + bytes.len() + AES_256_GCM.tag_len());
+        let mut object = Vec::with_capacity(MAGIC.len() + NONCE_LEN + bytes.len() + AES_256_GCM.tag_len());
         for part in [&MAGIC[..], &nonce, bytes] {
             object.extend_from_slice(part);
         }

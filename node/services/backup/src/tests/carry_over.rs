@@ -5,9 +5,7 @@ use onsale_api::gap::Line;
 use onsale_api::text::id_text;
 use onsale_cluster::map::sale_index;
 use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::rules::SaleRules;
 use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
@@ -35,43 +33,25 @@ impl Fixture {
     /// Returns a backup in which the event sells twice in group 1, and group 2 has no event. The timed `changes` are
     /// appended to the cluster map's log, and the `steps` of a move to group 1's. Without them, the next free log
     /// indexes of groups 0, 1 and 2 are 6, 7 and 1.
-    pub(crate) fn backup_with_sales(
-        changes: Vec<(u64, Change)>,
-        steps: Vec<(u64, Step)>,
-    ) -> Fixture {
-        let (fixture, level) = (Fixture::new(), || {
-            onsale_cluster::level::to_proto(2).unwrap()
-        });
+    pub(crate) fn backup_with_sales(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Fixture {
+        let (fixture, level) = (Fixture::new(), || onsale_cluster::level::to_proto(2).unwrap());
         let node = log::PutNode {
             node_id: 1,
             peer_address: "127.0.0.1:0".into(),
             state: log::NodeState::Active.into(),
             ..Default::default()
         };
-        let group = |group_id| {
-            Change::PutGroup(log::PutGroup {
-                group_id,
-                replicas: vec![1],
-                expected_epoch: 0,
-            })
-        };
+        let group = |group_id| Change::PutGroup(log::PutGroup { group_id, replicas: vec![1], expected_epoch: 0 });
         let (sale_id, state) = (EVENT, log::SaleState::Opened.into());
         let founding = [
             Change::PutNode(node),
             Change::RaiseLevel(level()),
             group(1),
             group(2),
-            Change::ReserveSale(log::ReserveSale {
-                sale_id,
-                group_id: 1,
-                ..Default::default()
-            }),
+            Change::ReserveSale(log::ReserveSale { sale_id, group_id: 1, ..Default::default() }),
             Change::SetSaleState(log::SetSaleState { sale_id, state }),
         ];
-        let changes = founding
-            .map(|change| (START_MS, change))
-            .into_iter()
-            .chain(changes);
+        let changes = founding.map(|change| (START_MS, change)).into_iter().chain(changes);
         fixture.log(ROOT_GROUP, 0, changes.map(map_entry));
 
         let mut parts = vec![
@@ -96,12 +76,7 @@ impl Fixture {
     }
 
     /// Writes entries as one chunk, from the index `first` on.
-    pub fn log(
-        &self,
-        group: GroupId,
-        first: u64,
-        payloads: impl IntoIterator<Item = Bytes>,
-    ) -> String {
+    pub fn log(&self, group: GroupId, first: u64, payloads: impl IntoIterator<Item = Bytes>) -> String {
         self.log_until(group, first, COMPLETE_MS, payloads)
     }
 
@@ -112,67 +87,33 @@ impl Fixture {
         as_of_ms: u64,
         payloads: impl IntoIterator<Item = Bytes>,
     ) -> String {
-        let entries = (first..).zip(payloads).map(|(index, payload)| BackupEntry {
-            index,
-            term: 1,
-            payload,
-            written_ms: 0,
-        });
-        let chunk = BackupChunk {
-            entries: entries.collect(),
-            written_ms: COMPLETE_MS + 60_000,
-            ..BackupChunk::default()
-        };
+        let entries =
+            (first..).zip(payloads).map(|(index, payload)| BackupEntry { index, term: 1, payload, written_ms: 0 });
+        let chunk =
+            BackupChunk { entries: entries.collect(), written_ms: COMPLETE_MS + 60_000, ..BackupChunk::default() };
         let last = first + chunk.entries.len() as u64 - 1;
-        let name = Object::Chunk(Chunk {
-            first,
-            last,
-            as_of_ms,
-        })
-        .name(group);
-        self.store
-            .put(&name, layout::encode(&name, &chunk))
-            .unwrap();
+        let name = Object::Chunk(Chunk { first, last, as_of_ms }).name(group);
+        self.store.put(&name, layout::encode(&name, &chunk)).unwrap();
         name
     }
 }
 
 pub fn map_entry((at_ms, change): (u64, Change)) -> Bytes {
-    let change = log::MapChange {
-        at_ms,
-        change: Some(change),
-        ..Default::default()
-    };
+    let change = log::MapChange { at_ms, change: Some(change), ..Default::default() };
     let changes = vec![change];
     log::MapEntry { changes }.encode_to_vec().into()
 }
 
 pub(crate) fn sale_entry((at_ms, body): (u64, Body)) -> Bytes {
-    let part = log::Part {
-        sale_id: EVENT,
-        at_ms,
-        body: Some(body),
-        ..Default::default()
-    };
+    let part = log::Part { sale_id: EVENT, at_ms, body: Some(body), ..Default::default() };
     log::Entry { parts: vec![part] }.encode_to_vec().into()
 }
 
 pub fn creation() -> Body {
-    let seats = (0..4).map(|x| SeatPlan {
-        x,
-        y: 0,
-        category: 0,
-        attributes: Attributes::default(),
-        aisle_after: x == 3,
-    });
-    let rows = vec![RowPlan {
-        seats: seats.collect(),
-    }];
-    let sections = vec![SectionPlan::Seated {
-        focal_x: 0,
-        focal_y: 0,
-        rows,
-    }];
+    let seats =
+        (0..4).map(|x| SeatPlan { x, y: 0, category: 0, attributes: Attributes::default(), aisle_after: x == 3 });
+    let rows = vec![RowPlan { seats: seats.collect() }];
+    let sections = vec![SectionPlan::Seated { focal_x: 0, focal_y: 0, rows }];
     Body::CreateSale(log::CreateSale {
         venue: Some(venue::to_proto(&Venue { sections })),
         rules: Some(rules::to_proto(&SaleRules::default())),
@@ -214,22 +155,12 @@ pub fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
         seats: &[],
         sections: &[],
     };
-    let confirm = Command::ConfirmHold {
-        hold,
-        order,
-        payment: PaymentReference::new(b"paid").unwrap(),
-    };
-    [
-        command(at_ms, 2, Command::PlaceHold(request)),
-        command(at_ms, 3, confirm),
-    ]
+    let confirm = Command::ConfirmHold { hold, order, payment: PaymentReference::new(b"paid").unwrap() };
+    [command(at_ms, 2, Command::PlaceHold(request)), command(at_ms, 3, confirm)]
 }
 
 pub(crate) fn restore_options_at(at_ms: u64) -> restore::Options {
-    restore::Options {
-        at_ms: Some(at_ms),
-        ..Default::default()
-    }
+    restore::Options { at_ms: Some(at_ms), ..Default::default() }
 }
 
 /// Returns the step that stops an event in its old group for a move. `came_by: 0` means that it has not moved before.
@@ -286,28 +217,17 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
         buckets,
         ..Default::default()
     };
-    let rolled_back = |name| log::PutRelease {
-        returned: "too slow".into(),
-        ..put(name, 500)
-    };
+    let rolled_back = |name| log::PutRelease { returned: "too slow".into(), ..put(name, 500) };
     // Each flag has 500 buckets at the restore point, and is named after what happens to it later.
     let later = [
         put("off", 0),
         put("lowered", 100),
         put("raised", 900),
         rolled_back("returned"),
-        log::PutRelease {
-            is_removed: true,
-            ..put("removed", 500)
-        },
+        log::PutRelease { is_removed: true, ..put("removed", 500) },
     ];
-    let names = later
-        .iter()
-        .map(|it| it.name.as_str())
-        .chain(["behind a hole"]);
-    let mut changes: Vec<_> = names
-        .map(|name| (START_MS, Change::PutRelease(put(name, 500))))
-        .collect();
+    let names = later.iter().map(|it| it.name.as_str()).chain(["behind a hole"]);
+    let mut changes: Vec<_> = names.map(|name| (START_MS, Change::PutRelease(put(name, 500)))).collect();
     let unchanged = Fixture::backup_with_sales(changes.clone(), Vec::new());
     let initial = unchanged.backup().map().unwrap().feature_flags;
     for put in later.into_iter().chain([put("new", 500)]) {
@@ -350,36 +270,18 @@ async fn hole_after_the_restore_point_is_reported() {
 
 #[tokio::test]
 async fn unfenced_copy_lists_manual_steps_for_the_running_cluster() {
-    let key = log::PutKey {
-        key_id: "lost".into(),
-        operator: true,
-        hash: vec![1].into(),
-        ..Default::default()
-    };
-    let revocation = log::RevokeKey {
-        key_id: "lost".into(),
-    };
-    let changes = vec![
-        (START_MS, Change::PutKey(key)),
-        (LATER_MS, Change::RevokeKey(revocation)),
-    ];
+    let key = log::PutKey { key_id: "lost".into(), operator: true, hash: vec![1].into(), ..Default::default() };
+    let revocation = log::RevokeKey { key_id: "lost".into() };
+    let changes = vec![(START_MS, Change::PutKey(key)), (LATER_MS, Change::RevokeKey(revocation))];
     let fixture = Fixture::backup_with_sales(changes, Vec::new());
     let later = [
         command(LATER_MS, 90, Command::SetTicketSecret { secret: [7; 32] }),
-        command(
-            LATER_MS,
-            91,
-            onsale_domain::command::Service::CancelEvent.into(),
-        ),
+        command(LATER_MS, 91, onsale_domain::command::Service::CancelEvent.into()),
     ];
     fixture.log(1, 7, later.map(sale_entry));
     let options = restore_options_at(POINT_MS);
     let output = fixture.restore(&options).await.unwrap().to_string();
-    for step in [
-        "pause event 7 now",
-        "test a ticket code of event 7",
-        "revoke key lost again",
-    ] {
+    for step in ["pause event 7 now", "test a ticket code of event 7", "revoke key lost again"] {
         assert!(output.contains(step), "{output}");
     }
 }
@@ -388,22 +290,12 @@ async fn unfenced_copy_lists_manual_steps_for_the_running_cluster() {
 async fn user_who_changed_the_password_later_is_kept() {
     let user = |password: &str| log::PutKey {
         key_id: "anna".into(),
-        access: Some(log::Access {
-            role: log::Role::Sre.into(),
-            password_hash: password.into(),
-            ..Default::default()
-        }),
+        access: Some(log::Access { role: log::Role::Sre.into(), password_hash: password.into(), ..Default::default() }),
         ..Default::default()
     };
-    let replace = log::ReplaceKey {
-        before: Some(user("old").into()),
-        after: Some(user("new").into()),
-    };
+    let replace = log::ReplaceKey { before: Some(user("old").into()), after: Some(user("new").into()) };
     let changes = vec![
-        (
-            START_MS,
-            Change::RaiseLevel(onsale_cluster::level::to_proto(3).unwrap()),
-        ),
+        (START_MS, Change::RaiseLevel(onsale_cluster::level::to_proto(3).unwrap())),
         (START_MS, Change::PutKey(user("old"))),
         (LATER_MS, Change::ReplaceKey(replace)),
     ];

@@ -9,13 +9,9 @@ use std::sync::Arc;
 use onsale_api::text::id_text;
 use onsale_domain::Sale;
 use onsale_domain::after_sale::{Rebooking, TradeIn};
-use onsale_domain::command::{
-    Command, CounterCart, HoldLine, PaymentReference, RebookStep, Service,
-};
+use onsale_domain::command::{Command, CounterCart, HoldLine, PaymentReference, RebookStep, Service};
 use onsale_domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use onsale_domain::import::{
-    ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step,
-};
+use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step};
 use onsale_domain::order::OrderState;
 use onsale_proto::log::v1 as log;
 use onsale_proto::log::v1::part::Body;
@@ -36,18 +32,9 @@ fn truncated_backup(logs: &Logs, ends: [usize; 3]) -> Fixture {
     fixture.log(0, 0, [bytes::Bytes::new()]);
     for ((group, log), end) in (1_u32..).zip(logs).zip(ends) {
         let level = Body::RaiseLevel(onsale_cluster::level::to_proto(3).unwrap());
-        let opening = [
-            (START_MS, level),
-            (START_MS, creation()),
-            command(START_MS, 1, Command::OpenSale),
-        ];
+        let opening = [(START_MS, level), (START_MS, creation()), command(START_MS, 1, Command::OpenSale)];
         let entry = |(at_ms, body): (u64, Body)| {
-            let part = log::Part {
-                sale_id: group.into(),
-                at_ms,
-                body: Some(body),
-                ..Default::default()
-            };
+            let part = log::Part { sale_id: group.into(), at_ms, body: Some(body), ..Default::default() };
             bytes::Bytes::from(log::Entry { parts: vec![part] }.encode_to_vec())
         };
         fixture.log_until(group, 0, START_MS, opening.map(entry));
@@ -60,11 +47,7 @@ fn truncated_backup(logs: &Logs, ends: [usize; 3]) -> Fixture {
 
 /// Restores the truncated logs. `groups` has the states as replayed, and `later_groups` has them after unfinished work
 /// is settled. Also returns the notes for the operator.
-async fn restore_truncated(
-    logs: &Logs,
-    ends: [usize; 3],
-    complete_ms: u64,
-) -> (RestoreState, String) {
+async fn restore_truncated(logs: &Logs, ends: [usize; 3], complete_ms: u64) -> (RestoreState, String) {
     let fixture = truncated_backup(logs, ends);
     let mut restored = RestoreState::latest(&fixture.backup()).await.unwrap();
     let notes = converge::settle_sales(&fixture.backup(), complete_ms, &mut restored.later_groups);
@@ -128,18 +111,12 @@ fn exchange_chain() -> Logs {
         };
         let cart = Box::new(CounterCart {
             lines: vec![HoldLine::Seats { count: 1 }],
-            seats: vec![SeatRef {
-                section: 0,
-                seat: 0,
-            }],
+            seats: vec![SeatRef { section: 0, seat: 0 }],
             ..CounterCart::default()
         });
         let hold = HoldId(order.0);
         let hold = command(at(0), 2, Service::HoldAtCounter { hold, cart }.into());
-        let finish = RebookStep::Finish {
-            order,
-            is_agreed: true,
-        };
+        let finish = RebookStep::Finish { order, is_agreed: true };
         // Event N has the log at index N - 1, so the first line extends the new event's log, and the second the old's.
         logs[usize::from(old)].extend([hold, rebook(0, begin), rebook(2, finish)]);
         logs[usize::from(old) - 1].push(rebook(1, RebookStep::Decide { trade_in }));
@@ -193,12 +170,10 @@ async fn exchange_at_the_restore_point_ends_as_it_did_and_can_be_reinstated() {
         converge::settle_restore_point(&mut restored).unwrap();
         assert_eq!(paid_orders(restored.groups.values()), [2]);
         for group in 1..=3_u32 {
-            let [base, last, current] = [&base, &restored.later_groups, &restored.groups]
-                .map(|it| sale(&it[&group]).export());
+            let [base, last, current] =
+                [&base, &restored.later_groups, &restored.groups].map(|it| sale(&it[&group]).export());
             let recording = Recording::new(base, last).unwrap();
-            let (merged, report) = recording
-                .merge(&current, &Choices::default(), current.now_ms)
-                .unwrap();
+            let (merged, report) = recording.merge(&current, &Choices::default(), current.now_ms).unwrap();
             let state = merged.order(OrderId(group.into())).unwrap().state;
             assert!(report.unfit.is_empty(), "{report:?}");
             assert_eq!(state == OrderState::Paid, group == 3);
@@ -208,9 +183,7 @@ async fn exchange_at_the_restore_point_ends_as_it_did_and_can_be_reinstated() {
 
 #[tokio::test]
 async fn skipped_or_conflicting_half_of_an_exchange_blocks_the_other() {
-    let old_event = async |logs, ends| {
-        sale(&restore_truncated(&logs, ends, hour(9)).await.0.groups[&1]).export()
-    };
+    let old_event = async |logs, ends| sale(&restore_truncated(&logs, ends, hour(9)).await.0.groups[&1]).export();
     let base = old_event(exchange_chain(), [2, 0, 0]).await;
     let recorded = old_event(exchange_chain(), WHOLE_CHAIN).await;
     let mut logs = exchange_chain();
@@ -219,16 +192,10 @@ async fn skipped_or_conflicting_half_of_an_exchange_blocks_the_other() {
     let recording = Recording::new(base.clone(), recorded.clone()).unwrap();
     // Each row has the old event's current state, the order to skip, and the orders that must be refused. Order 9 does
     // not exist, so skipping it skips nothing.
-    for (current, skipped, refused) in [
-        (&base, 1, vec![2]),
-        (&base, 2, vec![1]),
-        (&refunded, 9, vec![1, 2]),
-        (&recorded, 1, vec![]),
-    ] {
-        let choices = Choices {
-            skipped: [skipped].into(),
-            ..Choices::default()
-        };
+    for (current, skipped, refused) in
+        [(&base, 1, vec![2]), (&base, 2, vec![1]), (&refunded, 9, vec![1, 2]), (&recorded, 1, vec![])]
+    {
+        let choices = Choices { skipped: [skipped].into(), ..Choices::default() };
         let (_, report) = recording.merge(current, &choices, current.now_ms).unwrap();
         assert!(report.changes_nothing());
         assert_eq!(Vec::from_iter(report.unfit.keys().map(|id| id.0)), refused);
@@ -246,9 +213,7 @@ fn import() -> Logs {
             Step::Decide { is_committed: true },
             Step::Apply,
         ];
-        steps
-            .map(|step| command(hour(1), 0, Service::Import { id: 5, step }.into()))
-            .to_vec()
+        steps.map(|step| command(hour(1), 0, Service::Import { id: 5, step }.into())).to_vec()
     })
 }
 
@@ -274,48 +239,18 @@ async fn import_and_its_undo_are_reinstated() {
     let (mut sale, id, event) = (sale(&restored.groups[&1]), 5, SaleId(1));
     sale.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
     let empty = sale.export();
-    let parts = vec![StagedPart {
-        event,
-        batches: 1,
-        orders: vec![OrderId(1)],
-    }];
+    let parts = vec![StagedPart { event, batches: 1, orders: vec![OrderId(1)] }];
     let [_, _, imported, undone] = [
-        Service::Import {
-            id,
-            step: Step::Begin {
-                event,
-                home: NO_HOME,
-            },
-        },
-        Service::Import {
-            id,
-            step: Step::Stage {
-                batch: 0,
-                items: imported_order(1),
-            },
-        },
-        Service::CommitImport {
-            manifest: Box::new(Manifest {
-                id,
-                parts,
-                card_issuer: None,
-            }),
-        },
-        Service::UndoImport {
-            id,
-            event,
-            deleted: Vec::new(),
-        },
+        Service::Import { id, step: Step::Begin { event, home: NO_HOME } },
+        Service::Import { id, step: Step::Stage { batch: 0, items: imported_order(1) } },
+        Service::CommitImport { manifest: Box::new(Manifest { id, parts, card_issuer: None }) },
+        Service::UndoImport { id, event, deleted: Vec::new() },
     ]
     .map(|service| {
         let _ = crate::carry_over::apply(&mut sale, PartnerId(0), service.into());
         sale.export()
     });
-    for (base, last, is_undone) in [
-        (&empty, &imported, false),
-        (&empty, &undone, true),
-        (&imported, &undone, true),
-    ] {
+    for (base, last, is_undone) in [(&empty, &imported, false), (&empty, &undone, true), (&imported, &undone, true)] {
         let recording = Recording::new(base.clone(), last.clone()).unwrap();
         let (merged, _) = recording.merge(base, &Choices::default(), hour(9)).unwrap();
         assert_eq!(merged.is_undone_order(OrderId(1)), is_undone);
@@ -331,17 +266,10 @@ async fn import_is_completed_undone_or_listed_wherever_the_logs_end() {
         let mut staged = vec![1_u128, 2];
         // An event has staged its order after two steps, and committed the import after three.
         staged.retain(|id| ends[*id as usize - 1] >= 2);
-        assert!(
-            staged.iter().all(|id| notes.contains(&id_text(*id))),
-            "{ends:?}: {notes}"
-        );
+        assert!(staged.iter().all(|id| notes.contains(&id_text(*id))), "{ends:?}: {notes}");
         let is_committed = ends.iter().any(|end| *end >= 3);
         let expected = if is_committed { staged } else { Vec::new() };
-        assert_eq!(
-            paid_orders(restored.later_groups.values()),
-            expected,
-            "{ends:?}"
-        );
+        assert_eq!(paid_orders(restored.later_groups.values()), expected, "{ends:?}");
     }
     let (mut restored, notes) = restore_truncated(&logs, [4, 4, 0], hour(2)).await;
     assert_eq!(notes, "");

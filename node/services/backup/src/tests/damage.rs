@@ -36,10 +36,7 @@ async fn latest_restore_needs_neither_heads_nor_the_claim() {
     let (fixture, _) = with_a_late_order();
     fixture.store.put("heads/1", Bytes::new()).unwrap();
     fixture.store.delete(layout::CLUSTER).unwrap();
-    let options = restore::Options {
-        fences: true,
-        ..Default::default()
-    };
+    let options = restore::Options { fences: true, ..Default::default() };
     let restored = fixture.restore(&options).await.unwrap();
     assert_eq!((restored.orders(), restored.gap.channels.len()), (3, 0));
     let output = restored.to_string();

@@ -18,20 +18,11 @@ const CHUNKS: u64 = 43_200;
 
 fn day_of_sales() -> Fixture {
     let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
-    let Body::CreateSale(mut create) = creation() else {
-        unreachable!()
-    };
-    let sections = vec![SectionPlan::General {
-        capacity: 50_000,
-        category: 0,
-    }];
+    let Body::CreateSale(mut create) = creation() else { unreachable!() };
+    let sections = vec![SectionPlan::General { capacity: 50_000, category: 0 }];
     create.venue = Some(venue::to_proto(&Venue { sections }));
     let level = Body::RaiseLevel(onsale_cluster::level::to_proto(2).unwrap());
-    let opening = [
-        (START_MS, level),
-        (START_MS, Body::CreateSale(create)),
-        command(START_MS, 1, Command::OpenSale),
-    ];
+    let opening = [(START_MS, level), (START_MS, Body::CreateSale(create)), command(START_MS, 1, Command::OpenSale)];
     std::fs::remove_dir_all(fixture.dir.path().join("backup/group-1")).unwrap();
     // Group 1's log starts with these three entries, and each round below appends two more.
     fixture.log_until(1, 0, START_MS, opening.map(sale_entry));
@@ -40,10 +31,7 @@ fn day_of_sales() -> Fixture {
         let hold = PlaceHold {
             hold: HoldId(id),
             buyer: BuyerId(id),
-            lines: &[HoldLine::General {
-                section: 0,
-                quantity: 1,
-            }],
+            lines: &[HoldLine::General { section: 0, quantity: 1 }],
             token: None,
             options: None,
             ttl_ms: 0,
@@ -57,18 +45,8 @@ fn day_of_sales() -> Fixture {
     // Idle groups are backed up too. A restore reads everything after the end of the shortest log a second time.
     let end_ms = START_MS + CHUNKS * 2_000;
     let level = || onsale_cluster::level::to_proto(2).unwrap();
-    fixture.log_until(
-        0,
-        6,
-        end_ms,
-        [map_entry((end_ms, Change::RaiseLevel(level())))],
-    );
-    fixture.log_until(
-        2,
-        1,
-        end_ms,
-        [sale_entry((end_ms, Body::RaiseLevel(level())))],
-    );
+    fixture.log_until(0, 6, end_ms, [map_entry((end_ms, Change::RaiseLevel(level())))]);
+    fixture.log_until(2, 1, end_ms, [sale_entry((end_ms, Body::RaiseLevel(level())))]);
     fixture
 }
 
@@ -88,10 +66,7 @@ fn restore_from_bucket(fixture: &Fixture, label: &str) -> usize {
         }
     }
     let start = Instant::now();
-    let config = BackupConfig {
-        to: "s3://tickets/backup".into(),
-        ..config("127.0.0.1", port)
-    };
+    let config = BackupConfig { to: "s3://tickets/backup".into(), ..config("127.0.0.1", port) };
     let backup = Backup::of(Store::open(&config).unwrap()).unwrap();
     let (options, directory) = (restore::Options::default(), fixture.dir.path().join(label));
     let restored = playback::block_on(restore::restore(&backup, &options, &directory)).unwrap();

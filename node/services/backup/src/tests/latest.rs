@@ -28,18 +28,9 @@ async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
     (arrived.moved[0].came_by, arrived.moved[0].fenced_by) = (1, 0);
     state.later_groups = [(1, older), (2, arrived)].into();
     let (from, to, stage) = (1, 2, MoveStage::Copying);
-    let assignment = |group, came_by, moving| Assignment {
-        group,
-        came_by,
-        moves: 1,
-        moving,
-        ..Assignment::default()
-    };
+    let assignment = |group, came_by, moving| Assignment { group, came_by, moves: 1, moving, ..Assignment::default() };
     // The map's assignments still show the event being copied from group 1 to group 2.
-    state
-        .map
-        .assignments
-        .insert(EVENT, assignment(1, 0, Some(Move { from, to, stage })));
+    state.map.assignments.insert(EVENT, assignment(1, 0, Some(Move { from, to, stage })));
 
     converge::settle_sales(&fixture.backup(), COMPLETE_MS, &mut state.later_groups).unwrap();
     state.groups.clone_from(&state.later_groups);
@@ -59,10 +50,7 @@ async fn upgrade_that_the_root_log_lacks_is_reported() {
     let root = state.later_map.log_level();
     for (level, is_reported) in [(root, false), (root + 1, true)] {
         state.later_groups.get_mut(&1).unwrap().log_level = onsale_cluster::level::to_proto(level);
-        assert_eq!(
-            converge::describe_lost_upgrade(&state).is_some(),
-            is_reported
-        );
+        assert_eq!(converge::describe_lost_upgrade(&state).is_some(), is_reported);
     }
 }
 
@@ -107,15 +95,10 @@ async fn reissue_of_an_older_season_ticket_outlasts_lost_data_and_a_deleted_firs
     let state = RestoreState::latest(&fixture.backup()).await.unwrap();
     let held = unpack(&state.groups[&1].sales[0]).unwrap();
     let mut sales = season_histories(held.clone(), held).map(|history| {
-        let is_sold =
-            |sale: &Sale| sale.tickets(ORDER).is_ok() && sale.season(ORDER).unwrap().is_idle();
+        let is_sold = |sale: &Sale| sale.tickets(ORDER).is_ok() && sale.season(ORDER).unwrap().is_idle();
         let mut sale = history.into_iter().find(is_sold).unwrap();
         sale.raise_level(onsale_cluster::level::HIGHEST);
-        apply(
-            &mut sale,
-            PartnerId(0),
-            Command::SetTicketSecret { secret: [1; 32] },
-        );
+        apply(&mut sale, PartnerId(0), Command::SetTicketSecret { secret: [1; 32] });
         sale
     });
     let relay = |sales: &mut [Sale; 3], deleted: u64| {
@@ -123,17 +106,9 @@ async fn reissue_of_an_older_season_ticket_outlasts_lost_data_and_a_deleted_firs
             for batch in Vec::from_iter(sales[from].deliveries(SaleId(from as u64 + 1))) {
                 let is_gone = batch.to.0 == deleted;
                 if !is_gone {
-                    apply(
-                        &mut sales[batch.to.0 as usize - 1],
-                        PartnerId(0),
-                        batch.delivery().into(),
-                    );
+                    apply(&mut sales[batch.to.0 as usize - 1], PartnerId(0), batch.delivery().into());
                 }
-                apply(
-                    &mut sales[from],
-                    PartnerId(0),
-                    batch.acknowledgement(is_gone).into(),
-                );
+                apply(&mut sales[from], PartnerId(0), batch.acknowledgement(is_gone).into());
             }
         }
     };
@@ -141,13 +116,7 @@ async fn reissue_of_an_older_season_ticket_outlasts_lost_data_and_a_deleted_firs
         let ticket = sale.tickets(ORDER).unwrap()[0];
         (ticket.generation, sale.season_code(&ticket).unwrap())
     };
-    let (reissue, before) = (
-        Command::ReissueTicket {
-            order: ORDER,
-            place: 0,
-        },
-        sales[2].clone(),
-    );
+    let (reissue, before) = (Command::ReissueTicket { order: ORDER, place: 0 }, sales[2].clone());
     apply(&mut sales[1], SHOP, reissue.clone());
     relay(&mut sales, 0);
     let reissued = card(&sales[1]);
@@ -155,10 +124,7 @@ async fn reissue_of_an_older_season_ticket_outlasts_lost_data_and_a_deleted_firs
 
     sales[2] = before;
     for sale in &mut sales {
-        let resolve = Service::Resolve {
-            epoch: sale.now_ms(),
-            since_ms: 0,
-        };
+        let resolve = Service::Resolve { epoch: sale.now_ms(), since_ms: 0 };
         apply(sale, PartnerId(0), resolve.into());
     }
     relay(&mut sales, 0);
@@ -201,29 +167,18 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
     let [hold, _] = purchase(COMPLETE_MS, 9);
     fixture.log(1, 7, [sale_entry(hold)]);
     let histories = season_histories(without_hold, sale_now().await);
-    let status = |sale: &Sale| {
-        sale.season(ORDER)
-            .map_or(SeasonStatus::Unsold, |season| season.standing)
-    };
+    let status = |sale: &Sale| sale.season(ORDER).map_or(SeasonStatus::Unsold, |season| season.standing);
 
     // Restore every combination of the three events' states.
     let backup = fixture.backup();
     let [first, second, third] = &histories;
-    let combinations = first.iter().flat_map(|a| {
-        second
-            .iter()
-            .flat_map(move |b| third.iter().map(move |c| [a, b, c]))
-    });
+    let combinations = first.iter().flat_map(|a| second.iter().flat_map(move |b| third.iter().map(move |c| [a, b, c])));
     for backed_up in combinations {
         let case = format!("{:?}", backed_up.map(|sale| sale.season(ORDER)));
         let group = |(sale_id, sale): (u64, &Sale)| {
             let chapters = onsale_actors::codec::snapshot::write(&sale.image().state(), 2).chapters;
             let state = log::GroupSnapshot {
-                sales: vec![log::SaleSnapshot {
-                    sale_id,
-                    chapters,
-                    ..Default::default()
-                }],
+                sales: vec![log::SaleSnapshot { sale_id, chapters, ..Default::default() }],
                 log_level: onsale_cluster::level::to_proto(2),
                 ..Default::default()
             };
@@ -235,10 +190,7 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
         let mut sales: Vec<Sale> = restored.collect();
         run_coordinator(&mut sales);
 
-        let is_paid = |sale: &&Sale| {
-            sale.order(ORDER)
-                .is_some_and(|order| order.state == OrderState::Paid)
-        };
+        let is_paid = |sale: &&Sale| sale.order(ORDER).is_some_and(|order| order.state == OrderState::Paid);
         let paid = sales.iter().filter(is_paid).count();
         assert!(paid == 0 || paid == 3, "{paid} parts of {case}");
         let is_settled = |sale: &Sale| sale.season(ORDER).is_none_or(|it| it.is_idle());
@@ -246,18 +198,14 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
         // A cancellation in any log must win. A sale must be completed if every event still has its seats.
         let any_was = |expected| backed_up.iter().any(|sale| status(sale) == expected);
         // Round 0 is the purchase, so a later round is a cancellation.
-        let is_cancelling = backed_up
-            .iter()
-            .any(|sale| sale.season(ORDER).is_some_and(|it| it.round > 0));
+        let is_cancelling = backed_up.iter().any(|sale| sale.season(ORDER).is_some_and(|it| it.round > 0));
         if any_was(SeasonStatus::Cancelled) {
             assert_eq!(paid, 0, "{case}");
         } else if any_was(SeasonStatus::Sold) && !is_cancelling {
-            let has_seats =
-                |sale: &&Sale| sale.season(ORDER).is_some() || sale.hold(HoldId(9)).is_some();
+            let has_seats = |sale: &&Sale| sale.season(ORDER).is_some() || sale.hold(HoldId(9)).is_some();
             // The coordinator's log must also know of the purchase. Otherwise it is undone, with a note for the
             // operator.
-            let can_be_sold =
-                backed_up[0].season(ORDER).is_some() && backed_up.iter().all(has_seats);
+            let can_be_sold = backed_up[0].season(ORDER).is_some() && backed_up.iter().all(has_seats);
             assert_eq!(paid == 3, can_be_sold, "{case}");
             let was_split = any_was(SeasonStatus::Unsold);
             assert_eq!(notes.is_empty(), !was_split, "{case}");

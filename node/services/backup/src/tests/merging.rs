@@ -20,9 +20,7 @@ fn entries(fixture: &Fixture) -> Vec<String> {
 async fn merged_chunks_have_the_same_entries_and_times() {
     let fixture = Fixture::new();
     // Each chunk has two entries, and is dated one millisecond after the previous one.
-    let names: Vec<String> = (0..500)
-        .map(|n| fixture.put_chunk(2 * n, 2 * n + 1, 100 + n, "a"))
-        .collect();
+    let names: Vec<String> = (0..500).map(|n| fixture.put_chunk(2 * n, 2 * n + 1, 100 + n, "a")).collect();
     // A second leader has repeated some entries.
     fixture.put_chunk(11, 14, 106, "a");
     fixture.put_snapshot(99, 150).await;

@@ -48,13 +48,10 @@ impl Mock {
             let Some(rest) = key.strip_prefix(prefix) else {
                 break;
             };
-            let item = match rest
-                .split_once('/')
-                .filter(|_| query.contains_key("delimiter"))
-            {
-                Some((directory, _)) => format!(
-                    "<CommonPrefixes><Prefix>{prefix}{directory}/</Prefix></CommonPrefixes>"
-                ),
+            let item = match rest.split_once('/').filter(|_| query.contains_key("delimiter")) {
+                Some((directory, _)) => {
+                    format!("<CommonPrefixes><Prefix>{prefix}{directory}/</Prefix></CommonPrefixes>")
+                }
                 None => format!(
                     "<Contents><Key>{key}</Key><Size>{}</Size><LastModified>2026-09-01T10:00:00Z</LastModified></Contents>",
                     bytes.len()
@@ -85,9 +82,7 @@ impl Mock {
                 (200, Vec::new())
             }
             ("get", path) if path.contains("list-type=2") => (200, self.list(path).into()),
-            ("get", path) => {
-                (self.objects.get(path)).map_or((404, Vec::new()), |bytes| (200, bytes.clone()))
-            }
+            ("get", path) => (self.objects.get(path)).map_or((404, Vec::new()), |bytes| (200, bytes.clone())),
             ("delete", path) => {
                 self.objects.remove(path);
                 (204, Vec::new())
@@ -95,9 +90,8 @@ impl Mock {
             _ => (501, "<Error><Code>NotImplemented</Code></Error>".into()),
         };
         self.requests.push(head);
-        let head = format!(
-            "{status} -\r\nconnection: close\r\netag: \"1\"\r\nlast-modified: Tue, 01 Sep 2026 10:00:00 GMT"
-        );
+        let head =
+            format!("{status} -\r\nconnection: close\r\netag: \"1\"\r\nlast-modified: Tue, 01 Sep 2026 10:00:00 GMT");
         respond_with(stream, &head, body)
     }
 }

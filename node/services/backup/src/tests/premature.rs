@@ -12,8 +12,7 @@ use onsale_domain::vault::Envelope;
 use onsale_proto::log::v1::part::Body;
 
 use super::carry_over::{
-    COMPLETE_MS, EVENT, LATER_MS, POINT_MS, START_MS, command, purchase, restore_options_at,
-    sale_entry,
+    COMPLETE_MS, EVENT, LATER_MS, POINT_MS, START_MS, command, purchase, restore_options_at, sale_entry,
 };
 use super::*;
 use crate::carry_over::prepare;
@@ -25,12 +24,7 @@ const YEAR_MS: u64 = 365 * 86_400_000;
 /// The timestamped commands in `rest` follow.
 fn with_contacts(rest: Vec<(u64, Body)>) -> Fixture {
     let contacts = [(LATER_MS, 1), (COMPLETE_MS, 2)].map(|(at_ms, number)| {
-        let envelope = Envelope {
-            key: vec![1],
-            sealed: vec![1],
-            fingerprint: number,
-            ..Default::default()
-        };
+        let envelope = Envelope { key: vec![1], sealed: vec![1], fingerprint: number, ..Default::default() };
         let describe = Service::DescribeOrder {
             order: OrderId(number),
             contact: Some(Arc::new(envelope)),
@@ -55,16 +49,9 @@ fn erasure(number: u32) -> (u64, Body) {
 
 /// Sets the event's start, and undoes premature expiries. Returns the event at the restore point and at the backup's
 /// end.
-async fn finish_restore(
-    fixture: &Fixture,
-    mut state: RestoreState,
-    at_ms: Option<u64>,
-    starts_ms: u64,
-) -> [Sale; 2] {
+async fn finish_restore(fixture: &Fixture, mut state: RestoreState, at_ms: Option<u64>, starts_ms: u64) -> [Sale; 2] {
     state.map.sales.get_mut(&EVENT).unwrap().starts_at_ms = starts_ms as i64;
-    crate::premature::undo(&fixture.backup(), &mut state, at_ms)
-        .await
-        .unwrap();
+    crate::premature::undo(&fixture.backup(), &mut state, at_ms).await.unwrap();
     prepare(&mut state).unwrap();
     [state.groups, state.later_groups].map(|groups| unpack(&groups[&1].sales[0]).unwrap())
 }
@@ -77,20 +64,12 @@ async fn only_requested_and_due_erasures_are_repeated() {
         ("wrong clock", vec![expiry(future_ms)], now_ms, [1, 2]),
         ("wrong date", vec![expiry(now_ms)], now_ms, [1, 2]),
         ("due", vec![expiry(now_ms)], LATER_MS, [0, 0]),
-        (
-            "requested",
-            vec![erasure(0), expiry(future_ms)],
-            now_ms,
-            [0, 1],
-        ),
+        ("requested", vec![erasure(0), expiry(future_ms)], now_ms, [0, 1]),
     ] {
         let fixture = with_contacts(rest);
         let state = RestoreState::at(&fixture.backup(), LATER_MS).await.unwrap();
         let sales = finish_restore(&fixture, state, Some(LATER_MS), starts_ms).await;
-        assert!(
-            sales.iter().all(|it| it.now_ms() <= crate::now_ms()),
-            "{case}"
-        );
+        assert!(sales.iter().all(|it| it.now_ms() <= crate::now_ms()), "{case}");
         assert_eq!(sales.map(|it| it.vault().live_count()), remaining, "{case}");
     }
 }
@@ -100,11 +79,8 @@ async fn expiry_in_a_log_gap_is_undone_unless_the_gap_may_hide_a_requested_erasu
     for (hidden, remaining) in [(None, 1), (Some(erasure(1)), 0)] {
         // The states come from the complete log, but the log that is searched lacks the expiry and any erasure.
         let complete = with_contacts(hidden.into_iter().chain([expiry(now_ms())]).collect());
-        let state = RestoreState::at(&complete.backup(), LATER_MS)
-            .await
-            .unwrap();
-        let [sale, _] =
-            finish_restore(&with_contacts(Vec::new()), state, Some(LATER_MS), now_ms()).await;
+        let state = RestoreState::at(&complete.backup(), LATER_MS).await.unwrap();
+        let [sale, _] = finish_restore(&with_contacts(Vec::new()), state, Some(LATER_MS), now_ms()).await;
         assert_eq!(sale.vault().live_count(), remaining);
     }
 }
@@ -137,14 +113,11 @@ async fn point_in_provisional_time_excludes_later_orders() {
     let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     // The log's clock ran a year behind, until `SkipGap` moved it to the confirmed time.
     let (since_ms, to_ms) = (START_MS, COMPLETE_MS + YEAR_MS);
-    let raise =
-        Body::RaiseLevel(onsale_cluster::level::to_proto(onsale_cluster::level::HIGHEST).unwrap());
+    let raise = Body::RaiseLevel(onsale_cluster::level::to_proto(onsale_cluster::level::HIGHEST).unwrap());
     let skip = command(COMPLETE_MS, 13, Service::SkipGap { since_ms, to_ms }.into());
     fixture.log_until(1, 7, to_ms, [(COMPLETE_MS, raise), skip].map(sale_entry));
     fixture.log_until(0, 6, to_ms, [Bytes::new()]);
     fixture.log_until(2, 1, to_ms, [Bytes::new()]);
-    let restored = fixture
-        .restore(&restore_options_at(POINT_MS + YEAR_MS))
-        .await;
+    let restored = fixture.restore(&restore_options_at(POINT_MS + YEAR_MS)).await;
     assert_eq!(restored.unwrap().orders(), 1);
 }

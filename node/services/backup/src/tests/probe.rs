@@ -23,11 +23,7 @@ fn open(location: &str, endpoint: &str, key: u8, allowed: Option<u16>) -> anyhow
         let addresses = allowed.map(|port| vec![SocketAddr::from(([127, 0, 0, 1], port))]);
         addresses.ok_or_else(|| "not in allow_private".to_owned())
     });
-    Destination {
-        settings,
-        key: [key; 32],
-    }
-    .open(Some(filter))
+    Destination { settings, key: [key; 32] }.open(Some(filter))
 }
 
 fn cause(store: anyhow::Result<Store>, incarnation: u64, is_in_use: bool) -> &'static str {
@@ -37,10 +33,7 @@ fn cause(store: anyhow::Result<Store>, incarnation: u64, is_in_use: bool) -> &'s
         takeover_term: 0,
         is_in_use,
     });
-    probe
-        .and_then(|it| it.run())
-        .err()
-        .map_or("", |it| it.cause)
+    probe.and_then(|it| it.run()).err().map_or("", |it| it.cause)
 }
 
 #[test]
@@ -49,12 +42,7 @@ fn directory_must_be_empty_or_hold_this_clusters_backup() {
     let store = |name: &str, key| open(dir.path().join(name).to_str().unwrap(), "", key, None);
     assert_eq!(cause(store("a", 1), 7, true), "emptied");
     assert_eq!(cause(store("a", 1), 7, false), "");
-    Claim::acquire(
-        &store("a", 1).unwrap(),
-        &[(1, 7)].into(),
-        Takeover::default(),
-    )
-    .unwrap();
+    Claim::acquire(&store("a", 1).unwrap(), &[(1, 7)].into(), Takeover::default()).unwrap();
     assert_eq!(cause(store("a", 1), 7, false), "");
     assert_eq!(cause(store("a", 1), 8, false), "other_cluster");
     assert_eq!(cause(store("a", 2), 7, false), "wrong_key");
@@ -66,11 +54,7 @@ fn directory_must_be_empty_or_hold_this_clusters_backup() {
 fn bucket_is_reached_only_at_allowed_addresses_and_its_refusals_are_named() {
     let bucket = |host: &str, port: u16, is_allowed: bool| {
         let endpoint = format!("http://{host}:{port}");
-        cause(
-            open("s3://b/p", &endpoint, 1, is_allowed.then_some(port)),
-            7,
-            false,
-        )
+        cause(open("s3://b/p", &endpoint, 1, is_allowed.then_some(port)), 7, false)
     };
     let (port, mock) = Mock::start();
     for host in ["127.0.0.1", "2130706433", "localhost"] {
@@ -83,13 +67,8 @@ fn bucket_is_reached_only_at_allowed_addresses_and_its_refusals_are_named() {
         (307, "", "failed"),
     ] {
         let refusing = serve(move |_, stream| {
-            let head =
-                format!("{status} -\r\nconnection: close\r\nlocation: http://127.0.0.1:{port}/b");
-            respond_with(
-                stream,
-                &head,
-                format!("<Error><Code>{code}</Code></Error>").into_bytes(),
-            )
+            let head = format!("{status} -\r\nconnection: close\r\nlocation: http://127.0.0.1:{port}/b");
+            respond_with(stream, &head, format!("<Error><Code>{code}</Code></Error>").into_bytes())
         });
         assert_eq!(bucket("127.0.0.1", refusing.port(), true), expected);
     }

@@ -47,23 +47,13 @@ fn hold(id: u128, seat: u32) -> Service {
         seats: vec![SeatRef { section: 0, seat }],
         ..CounterCart::default()
     });
-    Service::HoldAtCounter {
-        hold: HoldId(id),
-        cart,
-    }
+    Service::HoldAtCounter { hold: HoldId(id), cart }
 }
 
 fn sell(sale: &mut Sale, id: u128, seat: u32) {
     run(sale, hold(id, seat));
     let (hold, order, payment) = (HoldId(id), OrderId(id), Default::default());
-    run(
-        sale,
-        Command::ConfirmHold {
-            hold,
-            order,
-            payment,
-        },
-    );
+    run(sale, Command::ConfirmHold { hold, order, payment });
 }
 
 fn exchange(old: u64, new: u64) -> Service {
@@ -88,19 +78,13 @@ fn exchange(old: u64, new: u64) -> Service {
         by_buyer: false,
         payment: Default::default(),
     });
-    Service::BeginExchange {
-        exchange,
-        note: None,
-    }
+    Service::BeginExchange { exchange, note: None }
 }
 
 /// Stores each actor in a group of its own.
 fn pack(sales: &Sales) -> Groups {
     let groups = sales.iter().map(|(id, sale)| log::GroupSnapshot {
-        sales: vec![log::SaleSnapshot {
-            sale_id: id.0,
-            ..snapshot::write(&sale.export(), HIGHEST)
-        }],
+        sales: vec![log::SaleSnapshot { sale_id: id.0, ..snapshot::write(&sale.export(), HIGHEST) }],
         log_level: onsale_cluster::level::to_proto(HIGHEST),
         ..Default::default()
     });
@@ -109,9 +93,7 @@ fn pack(sales: &Sales) -> Groups {
 
 fn unpack_all<'a>(groups: impl IntoIterator<Item = &'a log::GroupSnapshot>) -> Sales {
     let stored = groups.into_iter().flat_map(|group| &group.sales);
-    stored
-        .map(|it| (SaleId(it.sale_id), unpack(it).unwrap()))
-        .collect()
+    stored.map(|it| (SaleId(it.sale_id), unpack(it).unwrap())).collect()
 }
 
 /// Delivers all messages, and returns the state after each step.
@@ -120,19 +102,14 @@ fn deliver_all(sales: &mut Sales) -> Vec<Groups> {
     let mut states = Vec::new();
     while let Some(batch) = next(sales) {
         run(sales.get_mut(&batch.to).unwrap(), batch.delivery());
-        run(
-            sales.get_mut(&batch.from).unwrap(),
-            batch.acknowledgement(false),
-        );
+        run(sales.get_mut(&batch.from).unwrap(), batch.acknowledgement(false));
         states.push(pack(sales));
     }
     states
 }
 
 fn open_sales() -> Sales {
-    let log::part::Body::CreateSale(created) = creation() else {
-        unreachable!()
-    };
+    let log::part::Body::CreateSale(created) = creation() else { unreachable!() };
     let venue = onsale_actors::codec::venue::from_proto(&created.venue.unwrap()).unwrap();
     Sales::from([1, 2, 3].map(|id| {
         let mut sale = Sale::new(&venue, Default::default(), id, HIGHEST).unwrap();
@@ -148,17 +125,11 @@ fn history() -> Vec<Groups> {
     sell(sales.get_mut(&SaleId(1)).unwrap(), 1, 0);
     let mut states = vec![pack(&sales)];
     for (old, new) in [(1_u64, 2_u64), (2, 3)] {
-        sales
-            .values_mut()
-            .for_each(|it| advance_clock(it, START_MS + old));
+        sales.values_mut().for_each(|it| advance_clock(it, START_MS + old));
         run(sales.get_mut(&SaleId(new)).unwrap(), hold(new.into(), 0));
         run(sales.get_mut(&SaleId(old)).unwrap(), exchange(old, new));
         states.push(pack(&sales));
-        sell(
-            sales.get_mut(&SaleId(new)).unwrap(),
-            10 + u128::from(new),
-            1,
-        );
+        sell(sales.get_mut(&SaleId(new)).unwrap(), 10 + u128::from(new), 1);
         states.extend(deliver_all(&mut sales));
     }
     states
@@ -171,17 +142,11 @@ fn paid(sales: &Sales) -> Vec<u128> {
         assert_eq!(onsale_domain::invariants::check(sale), []);
     }
     let orders = sales.values().flat_map(Sale::orders);
-    orders
-        .filter(|it| it.state == OrderState::Paid && it.id.0 < 10)
-        .map(|it| it.id.0)
-        .collect()
+    orders.filter(|it| it.state == OrderState::Paid && it.id.0 < 10).map(|it| it.id.0).collect()
 }
 
 fn discrepancies(sales: &Sales) -> usize {
-    sales
-        .values()
-        .map(|it| it.protocol().discrepancies.len())
-        .sum()
+    sales.values().map(|it| it.protocol().discrepancies.len()).sum()
 }
 
 /// Does what the leaders of a running cluster do. Returns the number of actors in which the resolver was due.
@@ -210,16 +175,11 @@ fn buyer_has_one_ticket_or_is_named_wherever_the_logs_end() {
         for (b, second) in second.iter().enumerate() {
             for (c, third) in third.iter().enumerate() {
                 let mut sales = unpack_all([*first, second, third]);
-                let notes = resolve_sales(&mut sales, START_MS, NOW_MS)
-                    .unwrap()
-                    .join("\n");
+                let notes = resolve_sales(&mut sales, START_MS, NOW_MS).unwrap().join("\n");
                 let orders = paid(&sales);
                 // If no log has the first exchange's commit, the second can only be reported.
                 let is_named = a < 3 && b < 4 && notes.contains(&id_text(3));
-                assert!(
-                    orders.len() == 1 || is_named,
-                    "{a} {b} {c} leaves {orders:?}: {notes}"
-                );
+                assert!(orders.len() == 1 || is_named, "{a} {b} {c} leaves {orders:?}: {notes}");
                 let again = resolve_sales(&mut sales, START_MS, NOW_MS).unwrap();
                 assert_eq!((paid(&sales), again), (orders, Vec::new()), "{a} {b} {c}");
             }
@@ -245,9 +205,7 @@ fn reinstate(sales: &mut Sales, base: &Groups, last: &Groups, events: &[u32]) {
         let [base, last] = [base, last].map(|it| unpack(&it[event].sales[0]).unwrap().export());
         let (recording, id) = (Recording::new(base, last).unwrap(), SaleId((*event).into()));
         let recording = Recording::decode(&recording.encode().unwrap()).unwrap();
-        let (merged, report) = recording
-            .merge(&sales[&id].export(), &Choices::default(), NOW_MS)
-            .unwrap();
+        let (merged, report) = recording.merge(&sales[&id].export(), &Choices::default(), NOW_MS).unwrap();
         assert!(report.unfit.is_empty(), "{report:?}");
         sales.insert(id, merged);
     }
@@ -257,14 +215,9 @@ fn reinstate(sales: &mut Sales, base: &Groups, last: &Groups, events: &[u32]) {
 fn every_restore_point_is_reinstated_with_the_original_order_numbers() {
     let history = history();
     let last = history.last().unwrap();
-    let numbers =
-        |sales: &Sales| Vec::from_iter(sales.values().flat_map(Sale::orders).map(|it| it.id));
+    let numbers = |sales: &Sales| Vec::from_iter(sales.values().flat_map(Sale::orders).map(|it| it.id));
     for base in &history {
-        let mut restore = RestoreState {
-            groups: base.clone(),
-            later_groups: last.clone(),
-            ..Default::default()
-        };
+        let mut restore = RestoreState { groups: base.clone(), later_groups: last.clone(), ..Default::default() };
         settle_restore_point(&mut restore).unwrap();
         let mut sales = unpack_all(restore.groups.values());
         assert_eq!(paid(&sales).len(), 1);
@@ -291,12 +244,8 @@ fn interrupted_reinstatement_is_completed_after_a_delay() {
 #[test]
 fn new_order_is_not_reinstated_without_its_old_one() {
     let history = history();
-    let [base, last] =
-        [&history[0], history.last().unwrap()].map(|it| unpack(&it[&3].sales[0]).unwrap().export());
-    let choices = Choices {
-        skipped: [2].into(),
-        ..Choices::default()
-    };
+    let [base, last] = [&history[0], history.last().unwrap()].map(|it| unpack(&it[&3].sales[0]).unwrap().export());
+    let choices = Choices { skipped: [2].into(), ..Choices::default() };
     let recording = Recording::new(base.clone(), last).unwrap();
     let (merged, report) = recording.merge(&base, &choices, NOW_MS).unwrap();
     assert!(report.unfit[&OrderId(3)].contains("of event 2"));
@@ -316,15 +265,12 @@ fn reverse_last_exchange(history: &[Groups]) -> Sale {
 #[test]
 fn lost_part_of_a_reversed_exchange_is_not_reinstated() {
     let history = history();
-    let [base, last] =
-        [&history[0], history.last().unwrap()].map(|it| unpack(&it[&3].sales[0]).unwrap().export());
+    let [base, last] = [&history[0], history.last().unwrap()].map(|it| unpack(&it[&3].sales[0]).unwrap().export());
     // The seat is free again.
     let mut current = base.clone();
     current.extensions = reverse_last_exchange(&history).extensions().clone();
     let recording = Recording::new(base, last).unwrap();
-    let (merged, report) = recording
-        .merge(&current, &Choices::default(), NOW_MS)
-        .unwrap();
+    let (merged, report) = recording.merge(&current, &Choices::default(), NOW_MS).unwrap();
     assert!(report.unfit[&OrderId(3)].contains("was reversed"));
     assert!(merged.order(OrderId(3)).is_none());
     assert!(merged.order(OrderId(13)).is_some());
@@ -342,8 +288,7 @@ fn lost_part_of_a_reversed_exchange_names_the_difference_paid() {
     }
     protocol.closed.insert(id, record);
     let sale = Sale::restore(state).unwrap();
-    let detail =
-        DiscrepancyView::new(SaleId(3), &sale, &sale.protocol().discrepancies[0], 0).detail;
+    let detail = DiscrepancyView::new(SaleId(3), &sale, &sale.protocol().discrepancies[0], 0).detail;
     assert!(detail.contains("a difference of 10.00 EUR"), "{detail}");
     assert!(detail.contains("one of its seats"), "{detail}");
 }
@@ -351,13 +296,8 @@ fn lost_part_of_a_reversed_exchange_names_the_difference_paid() {
 #[test]
 fn lost_event_is_reported_until_dismissed() {
     let mut sales = unpack_all(history().last().unwrap().values().take(2));
-    let notes = resolve_sales(&mut sales, START_MS, NOW_MS)
-        .unwrap()
-        .concat();
-    assert!(
-        notes.contains(&id_text(2)) && notes.contains("event 3 is lost"),
-        "{notes}"
-    );
+    let notes = resolve_sales(&mut sales, START_MS, NOW_MS).unwrap().concat();
+    assert!(notes.contains(&id_text(2)) && notes.contains("event 3 is lost"), "{notes}");
     let sale = sales.get_mut(&SaleId(2)).unwrap();
     let serial = sale.protocol().discrepancies[0].serial;
     run(sale, Service::DismissDiscrepancy { serial });
@@ -367,34 +307,19 @@ fn lost_event_is_reported_until_dismissed() {
 
 #[tokio::test]
 async fn organiser_from_after_the_restore_point_keeps_its_cash_sessions() {
-    let raise =
-        log::map_change::Change::RaiseLevel(onsale_cluster::level::to_proto(HIGHEST).unwrap());
+    let raise = log::map_change::Change::RaiseLevel(onsale_cluster::level::to_proto(HIGHEST).unwrap());
     let fixture = Fixture::backup_with_sales(vec![(START_MS, raise)], Vec::new());
     let mut restore = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-    let (id, mut sale) = (
-        SaleId::of_organiser("Opera", 0),
-        Sale::named_organiser("Opera", 1).unwrap(),
-    );
-    let change = Box::new(Session {
-        name: "Foyer".into(),
-        steps: vec![Default::default()],
-        ..Default::default()
-    });
+    let (id, mut sale) = (SaleId::of_organiser("Opera", 0), Sale::named_organiser("Opera", 1).unwrap());
+    let change = Box::new(Session { name: "Foyer".into(), steps: vec![Default::default()], ..Default::default() });
     run(&mut sale, Service::AppendToTill { change });
     let expected = sale.organiser().cloned();
-    restore
-        .later_groups
-        .insert(2, pack(&[(id, sale)].into())[&1].clone());
+    restore.later_groups.insert(2, pack(&[(id, sale)].into())[&1].clone());
 
     organisers::add_later(&mut restore).unwrap();
     let report = prepare(&mut restore).unwrap();
     assert!(report.notes.concat().contains("kept: till \"Foyer\""));
-    assert_eq!(
-        unpack_all(restore.groups.values())[&id]
-            .organiser()
-            .cloned(),
-        expected
-    );
+    assert_eq!(unpack_all(restore.groups.values())[&id].organiser().cloned(), expected);
     assert_eq!(restore.map.actor(id.0).unwrap().organiser, "Opera");
     assert_eq!((report.orders.len(), restore.map.sales.len()), (1, 1));
 }

@@ -29,17 +29,11 @@ impl Scenario {
         let raise = (START_MS, Change::RaiseLevel(level.clone().unwrap()));
         let fixture = Fixture::backup_with_sales(vec![raise], Vec::new());
         let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-        for group in state
-            .groups
-            .values_mut()
-            .chain(state.later_groups.values_mut())
-        {
+        for group in state.groups.values_mut().chain(state.later_groups.values_mut()) {
             group.log_level.clone_from(&level);
         }
         let mut case = Scenario(state);
-        case.edit(BEFORE, |sale| {
-            sale.raise_level(onsale_cluster::level::HIGHEST)
-        });
+        case.edit(BEFORE, |sale| sale.raise_level(onsale_cluster::level::HIGHEST));
         case
     }
 
@@ -73,10 +67,7 @@ impl Scenario {
         later_orders::keep_events_live(state, &mut notes).unwrap();
         notes.extend(prepare(state).unwrap().notes);
         assert_eq!(Map::decode(state.map.encode()).unwrap(), state.map);
-        (
-            unpack(&state.groups[&1].sales[0]).unwrap(),
-            notes.join("\n"),
-        )
+        (unpack(&state.groups[&1].sales[0]).unwrap(), notes.join("\n"))
     }
 }
 
@@ -111,24 +102,19 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
     let mut case = Scenario::new().await;
     case.edit(LATER, |sale| sale.clone_from(&participant));
     let Scenario(mut state) = case;
-    state.later_groups.get_mut(&2).unwrap().sales = vec![log::SaleSnapshot {
-        sale_id: 1,
-        ..onsale_actors::codec::snapshot::write(&coordinator.export(), 2)
-    }];
+    state.later_groups.get_mut(&2).unwrap().sales =
+        vec![log::SaleSnapshot { sale_id: 1, ..onsale_actors::codec::snapshot::write(&coordinator.export(), 2) }];
 
     // The restore replaces the later orders with placeholders, which reserve their numbers. It saves the real orders in
     // a recording, and merging that brings them back.
     let report = prepare(&mut state).unwrap();
-    let [restored, last] =
-        [&state.groups, &state.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap().export());
+    let [restored, last] = [&state.groups, &state.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap().export());
     assert_eq!(restored.orders.len(), last.orders.len());
     assert_ne!(restored.orders, last.orders);
     assert_eq!(restored.seasons.len(), 1);
     assert_eq!(restored.seasons, last.seasons);
     let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
-    let (merged, _) = recording
-        .merge(&restored, &Default::default(), restored.now_ms)
-        .unwrap();
+    let (merged, _) = recording.merge(&restored, &Default::default(), restored.now_ms).unwrap();
     assert_eq!(merged.export().orders, last.orders);
 }
 
@@ -136,11 +122,8 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
 async fn later_plan_is_undone_and_comes_back_with_its_orders() {
     use onsale_domain::plan::{PlanRevision, SectionStatus};
     let revise = |sale: &mut Sale, layout: u8| {
-        let mut revision = PlanRevision {
-            venue: sale.venue().clone(),
-            layout: Arc::new(vec![layout]),
-            ..PlanRevision::default()
-        };
+        let mut revision =
+            PlanRevision { venue: sale.venue().clone(), layout: Arc::new(vec![layout]), ..PlanRevision::default() };
         // The unsold seats are retired, so the next order gets a new one.
         revision.venue.sections.extend_from_within(..);
         let seats = [2, 3].map(|seat| SeatRef { section: 0, seat });
@@ -157,21 +140,15 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
                 unreachable!("a purchase consists of commands");
             };
             let mut scratch = Default::default();
-            let request =
-                onsale_actors::codec::record::decode(&batch.records, &mut scratch).unwrap();
+            let request = onsale_actors::codec::record::decode(&batch.records, &mut scratch).unwrap();
             apply(sale, PartnerId(1), request.command);
         }
     });
-    let close = Service::SetSectionStatus {
-        sections: vec![0],
-        status: SectionStatus::Closed,
-        keeps_passes: false,
-    };
+    let close = Service::SetSectionStatus { sections: vec![0], status: SectionStatus::Closed, keeps_passes: false };
     case.send(LATER, close.into());
     let Scenario(mut state) = case;
     let report = prepare(&mut state).unwrap();
-    let [mut restored, last] =
-        [&state.groups, &state.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap());
+    let [mut restored, last] = [&state.groups, &state.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap());
     assert_eq!(restored.plan_version(), 0);
     assert_eq!(restored.phase(), Phase::Paused);
     assert_eq!(restored.section_status(0), SectionStatus::Closed);
@@ -197,10 +174,7 @@ async fn reinstated_payments_have_their_platform_fee_once() {
         let reference = onsale_domain::command::PaymentReference::new(&[order]).unwrap();
         let command = Command::RecordCharge {
             order: OrderId(order.into()),
-            charge: Box::new(onsale_domain::ChargeName {
-                provider,
-                reference,
-            }),
+            charge: Box::new(onsale_domain::ChargeName { provider, reference }),
             money: onsale_domain::Money::new("EUR", 1_000),
             is_open: false,
         };
@@ -209,18 +183,10 @@ async fn reinstated_payments_have_their_platform_fee_once() {
     let record = |sale: &mut Sale| {
         let holdings = vec![Holding {
             provider,
-            fee: Some(PlatformFee {
-                basis_points: 0,
-                fixed: 30,
-                step: 1,
-            }),
+            fee: Some(PlatformFee { basis_points: 0, fixed: 30, step: 1 }),
             ..Holding::default()
         }];
-        apply(
-            sale,
-            PartnerId(0),
-            Service::RecordHolders { holdings }.into(),
-        );
+        apply(sale, PartnerId(0), Service::RecordHolders { holdings }.into());
     };
     let Scenario(state) = Scenario::new().await;
     for is_recorded_again in [false, true] {
@@ -234,10 +200,7 @@ async fn reinstated_payments_have_their_platform_fee_once() {
         if is_recorded_again {
             record(&mut restored);
         }
-        let (merged, _) = recording
-            .unwrap()
-            .merge(&restored.export(), &Default::default(), 0)
-            .unwrap();
+        let (merged, _) = recording.unwrap().merge(&restored.export(), &Default::default(), 0).unwrap();
         let mut balances = merged.ledger().balances();
         let fees = balances.find(|leg| leg.account == onsale_domain::ledger::Account::FeeIncome);
         assert_eq!(fees.map(|leg| leg.amount), Some(-60));
@@ -251,27 +214,17 @@ async fn later_plan_comes_back_without_orders_unless_it_was_replaced() {
         let revision = Arc::new(onsale_domain::plan::PlanRevision {
             venue: sale.venue().clone(),
             layout: Arc::new(vec![layout]),
-            retired_seats: vec![SeatRef {
-                section: 0,
-                seat: 3,
-            }],
+            retired_seats: vec![SeatRef { section: 0, seat: 3 }],
             ..Default::default()
         });
         let outcome = apply(sale, PartnerId(0), Service::RevisePlan { revision }.into());
         assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     };
     let Scenario(state) = Scenario::new().await;
-    let [mut restored, mut last] =
-        [(); 2].map(|()| unpack(&state.later_groups[&1].sales[0]).unwrap());
+    let [mut restored, mut last] = [(); 2].map(|()| unpack(&state.later_groups[&1].sales[0]).unwrap());
     revise(&mut last, 1);
-    let recording =
-        crate::later_orders::record(&mut restored.export(), last.export(), &Default::default())
-            .unwrap();
-    let merge = |sale: &Sale| {
-        recording
-            .merge(&sale.export(), &Default::default(), 0)
-            .unwrap()
-    };
+    let recording = crate::later_orders::record(&mut restored.export(), last.export(), &Default::default()).unwrap();
+    let merge = |sale: &Sale| recording.merge(&sale.export(), &Default::default(), 0).unwrap();
     let (merged, report) = merge(&restored);
     assert!(!report.changes_nothing());
     assert_eq!(merged.export().planes, last.export().planes);
@@ -282,51 +235,28 @@ async fn later_plan_comes_back_without_orders_unless_it_was_replaced() {
 }
 
 fn draft() -> Change {
-    Change::PutListing(log::PutListing {
-        sale_id: EVENT,
-        is_draft: true,
-        ..Default::default()
-    })
+    Change::PutListing(log::PutListing { sale_id: EVENT, is_draft: true, ..Default::default() })
 }
 
 fn removal() -> Change {
-    Change::RemoveSale(log::RemoveSale {
-        sale_id: EVENT,
-        moves: 0,
-    })
+    Change::RemoveSale(log::RemoveSale { sale_id: EVENT, moves: 0 })
 }
 
 fn prices(amount: i64, codes: &[&str]) -> Command<'static> {
     let mut list = List::plain(&[amount]);
     list.types[0].audience.codes = codes.iter().map(|code| code.to_string()).collect();
-    Command::SetPrices(Arc::new(onsale_domain::PriceList {
-        list,
-        source: String::new(),
-    }))
+    Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source: String::new() }))
 }
 
 #[tokio::test]
 async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
     use onsale_domain::command::{CounterCart, HoldLine};
     use onsale_domain::season::renewal::{Offer, Period};
-    let (seat, hold, order) = (
-        SeatRef {
-            section: 0,
-            seat: 3,
-        },
-        HoldId(9),
-        OrderId(9),
-    );
+    let (seat, hold, order) = (SeatRef { section: 0, seat: 3 }, HoldId(9), OrderId(9));
     let offer = |until_ms| {
         Command::from(Service::OfferRenewals {
-            period: Period {
-                until_ms,
-                ..Period::default()
-            },
-            offers: vec![Offer {
-                order,
-                places: vec![(seat, String::new())],
-            }],
+            period: Period { until_ms, ..Period::default() },
+            offers: vec![Offer { order, places: vec![(seat, String::new())] }],
         })
     };
     let cart = Box::new(CounterCart {
@@ -334,30 +264,11 @@ async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
         seats: vec![seat],
         ..CounterCart::default()
     });
-    let (buyer, code) = (
-        onsale_domain::ids::BuyerId(9),
-        Period::default().code(order),
-    );
+    let (buyer, code) = (onsale_domain::ids::BuyerId(9), Period::default().code(order));
     let mut case = Scenario::new().await;
     case.send(BEFORE, offer(u64::MAX));
-    case.send(
-        LATER,
-        Service::HoldRenewal {
-            hold,
-            buyer,
-            code,
-            cart,
-        }
-        .into(),
-    );
-    case.send(
-        LATER,
-        Command::ConfirmHold {
-            hold,
-            order,
-            payment: Default::default(),
-        },
-    );
+    case.send(LATER, Service::HoldRenewal { hold, buyer, code, cart }.into());
+    case.send(LATER, Command::ConfirmHold { hold, order, payment: Default::default() });
 
     let report = prepare(&mut case.0).unwrap();
     let restored = unpack(&case.0.groups[&1].sales[0]).unwrap();
@@ -370,21 +281,14 @@ async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
 #[tokio::test]
 async fn undone_restriction_pauses_the_event() {
     let seats = &[2, 3].map(|seat| SeatRef { section: 0, seat });
-    let limit = Box::new(SaleRules {
-        buyer_limit: 1,
-        ..Default::default()
-    });
+    let limit = Box::new(SaleRules { buyer_limit: 1, ..Default::default() });
     // Each row has a later change, words that the notes must contain, and the restored phase. Requiring a code
     // restricts sales, but changing an amount does not.
     for (command, expected, phase) in [
         (Command::PauseSale, "is paused", Phase::Paused),
         (Command::CloseSale, "end of the sale", Phase::Paused),
         (Service::CancelEvent.into(), "cancellation", Phase::Paused),
-        (
-            Command::BlockSeats { seats },
-            "blocked seats 0:2-3",
-            Phase::Paused,
-        ),
+        (Command::BlockSeats { seats }, "blocked seats 0:2-3", Phase::Paused),
         (Command::SetRules(limit), "rules", Phase::Paused),
         (prices(30, &["MEMBERS"]), "price list", Phase::Paused),
         (prices(20, &[]), "price list", Phase::Open),
@@ -409,10 +313,7 @@ async fn scheduled_opening_that_was_removed_later_does_not_happen() {
             state.phase = Phase::Announced;
             *sale = Sale::restore(state).unwrap();
         });
-        let schedule = Schedule {
-            sale_opens_at_ms: Some(opens_ms),
-            ..Default::default()
-        };
+        let schedule = Schedule { sale_opens_at_ms: Some(opens_ms), ..Default::default() };
         case.send(AT_POINT_ONLY, Service::SetSchedule { schedule }.into());
         let entry = case.0.map.sales.get_mut(&EVENT).unwrap();
         entry.details.sale_opens_at_ms = opens_ms as i64;
@@ -433,11 +334,7 @@ async fn later_event_keeps_its_series_listing_and_accounts() {
     case.0.groups.get_mut(&1).unwrap().sales.clear();
     let (sale_id, names) = (EVENT, vec!["other".into()]);
     case.change_map(LATER, draft());
-    let member = log::PutSeriesMember {
-        sale_id,
-        series_id: 1,
-        ..Default::default()
-    };
+    let member = log::PutSeriesMember { sale_id, series_id: 1, ..Default::default() };
     case.change_map(LATER, Change::PutSeriesMember(member));
     let accounts = log::BindPaymentAccounts { sale_id, names };
     case.change_map(LATER, Change::BindPaymentAccounts(accounts));
@@ -458,15 +355,8 @@ async fn deleted_event_comes_back_as_a_paused_draft() {
 #[tokio::test]
 async fn tills_and_sign_on_are_kept_and_profiles_are_listed() {
     let till = |action: log::TillAction| {
-        let step = log::TillStep {
-            action: action.into(),
-            ..Default::default()
-        };
-        Change::AppendToTill(log::Till {
-            id: "1".into(),
-            steps: vec![step],
-            ..Default::default()
-        })
+        let step = log::TillStep { action: action.into(), ..Default::default() };
+        Change::AppendToTill(log::Till { id: "1".into(), steps: vec![step], ..Default::default() })
     };
     let provider = |secret: &'static str| {
         Change::PutIdentityProvider(log::PutIdentityProvider {
@@ -481,10 +371,7 @@ async fn tills_and_sign_on_are_kept_and_profiles_are_listed() {
     case.change_map(BEFORE, provider("old"));
     case.change_map(LATER, till(log::TillAction::Close));
     case.change_map(LATER, provider("new"));
-    let profile = log::PutProfile {
-        name: "Opera".into(),
-        ..Default::default()
-    };
+    let profile = log::PutProfile { name: "Opera".into(), ..Default::default() };
     case.change_map(LATER, Change::PutProfile(profile));
     let (sale, notes) = case.restore();
     assert_eq!(sale.phase(), Phase::Open, "{notes}");
@@ -496,12 +383,7 @@ async fn tills_and_sign_on_are_kept_and_profiles_are_listed() {
 
 #[tokio::test]
 async fn event_does_not_return_to_test_mode() {
-    let mode = |test_mode| {
-        Change::SetTestMode(log::SetTestMode {
-            sale_id: EVENT,
-            test_mode,
-        })
-    };
+    let mode = |test_mode| Change::SetTestMode(log::SetTestMode { sale_id: EVENT, test_mode });
     let mut case = Scenario::new().await;
     case.edit(BEFORE, |sale| {
         let mut state = sale.export();
@@ -534,8 +416,7 @@ async fn longer_retention_is_kept_and_a_shorter_one_is_undone() {
 async fn orders_after_an_upgrade_are_recorded() {
     use super::carry_over::{LATER_MS, restore_options_at, sale_entry};
     let level = || onsale_cluster::level::to_proto(onsale_cluster::level::HIGHEST).unwrap();
-    let fixture =
-        Fixture::backup_with_sales(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
+    let fixture = Fixture::backup_with_sales(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
     let raise = log::part::Body::RaiseLevel(level());
     fixture.log(1, 7, [sale_entry((LATER_MS, raise))]);
     let options = restore_options_at(POINT_MS);

@@ -10,38 +10,14 @@ use crate::uploads::{object_name, prune, verify};
 #[tokio::test]
 async fn deleted_picture_is_kept_and_verified_until_its_restore_points_expire() {
     let fixture = Fixture::new();
-    let (store, id) = (
-        &fixture.store,
-        onsale_cluster::uploads::id_of("", b"picture"),
-    );
+    let (store, id) = (&fixture.store, onsale_cluster::uploads::id_of("", b"picture"));
     let object = object_name(&id);
-    let change = Some(Change::PutUpload(PutUpload {
-        id,
-        file_bytes: 7,
-        ..PutUpload::default()
-    }));
-    let entry = MapEntry {
-        changes: vec![MapChange {
-            change,
-            ..MapChange::default()
-        }],
-    };
+    let change = Some(Change::PutUpload(PutUpload { id, file_bytes: 7, ..PutUpload::default() }));
+    let entry = MapEntry { changes: vec![MapChange { change, ..MapChange::default() }] };
     for (index, payload) in [(0, entry.encode_to_vec()), (1, vec![]), (2, vec![])] {
-        let entries = vec![BackupEntry {
-            index,
-            payload: payload.into(),
-            ..BackupEntry::default()
-        }];
-        let chunk = BackupChunk {
-            entries,
-            ..BackupChunk::default()
-        };
-        let name = Object::Chunk(Chunk {
-            first: index,
-            last: index,
-            as_of_ms: 100 * (index + 1),
-        })
-        .name(0);
+        let entries = vec![BackupEntry { index, payload: payload.into(), ..BackupEntry::default() }];
+        let chunk = BackupChunk { entries, ..BackupChunk::default() };
+        let name = Object::Chunk(Chunk { first: index, last: index, as_of_ms: 100 * (index + 1) }).name(0);
         store.put(&name, layout::encode(&name, &chunk)).unwrap();
     }
     // This snapshot no longer lists the picture.

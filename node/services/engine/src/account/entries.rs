@@ -6,9 +6,7 @@
 use onsale_domain::sale::partner_feed::{OrderUpdate, Update};
 use onsale_domain::stored::Stored as _;
 use onsale_domain::{OrderCursor, Sale};
-use onsale_proto::channel::v1::{
-    FeedCheckIn, FeedDateChange, FeedEntry, FeedEntryKind as Kind, FeedRefund,
-};
+use onsale_proto::channel::v1::{FeedCheckIn, FeedDateChange, FeedEntry, FeedEntryKind as Kind, FeedRefund};
 use onsale_proto::cluster::v1::GroupPosition;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128_with_seed};
 
@@ -20,11 +18,8 @@ pub(super) fn entry(
     cursor: OrderCursor,
     update: Update<'_>,
 ) -> Option<FeedEntry> {
-    let mut entry = FeedEntry {
-        event_id: position.event_id,
-        test_mode: sale.rules().test_mode,
-        ..FeedEntry::default()
-    };
+    let mut entry =
+        FeedEntry { event_id: position.event_id, test_mode: sale.rules().test_mode, ..FeedEntry::default() };
     let id = |subject: (u128, u64), kind: Kind, facts: [u64; 3]| {
         let bytes = (subject, (kind as u32, facts.to_vec())).to_bytes();
         format!("{:032x}", xxh3_128_with_seed(&bytes, position.event_id))
@@ -44,8 +39,7 @@ pub(super) fn entry(
         }
     };
     let subject = (order.id.0, order.placed_at_ms);
-    let scan_facts =
-        |place: u16, scan: u64, gate: &str| [u64::from(place), scan, xxh3_64(gate.as_bytes())];
+    let scan_facts = |place: u16, scan: u64, gate: &str| [u64::from(place), scan, xxh3_64(gate.as_bytes())];
     let (kind, at_ms, facts) = match update {
         OrderUpdate::Placed => (Kind::OrderPlaced, order.placed_at_ms, [0; 3]),
         OrderUpdate::Changed => (Kind::OrderChanged, 0, place_in_feed),
@@ -57,11 +51,7 @@ pub(super) fn entry(
                 exchanged: reversal.credit,
             });
             // An exchange whose new tickets are lost becomes a refund, which needs a new ID.
-            (
-                Kind::Refund,
-                reversal.at_ms,
-                [index.into(), reversal.at_ms, reversal.amount() as u64],
-            )
+            (Kind::Refund, reversal.at_ms, [index.into(), reversal.at_ms, reversal.amount() as u64])
         }
         OrderUpdate::Scan { place, scan } => {
             entry.check_in = Some(FeedCheckIn {
@@ -70,17 +60,9 @@ pub(super) fn entry(
                 is_exit: scan.is_exit,
                 undone_id: String::new(),
             });
-            (
-                Kind::CheckIn,
-                scan.at_ms,
-                scan_facts(place, scan.id, &scan.gate),
-            )
+            (Kind::CheckIn, scan.at_ms, scan_facts(place, scan.id, &scan.gate))
         }
-        OrderUpdate::ScanUndone {
-            place,
-            id: scan,
-            gate,
-        } => {
+        OrderUpdate::ScanUndone { place, id: scan, gate } => {
             let facts = scan_facts(place, scan, gate);
             entry.check_in = Some(FeedCheckIn {
                 place: u32::from(place) + 1,

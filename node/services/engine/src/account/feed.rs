@@ -34,19 +34,11 @@ impl Account {
         let (mut groups, mut turn) = (Vec::new(), stored.turn);
         for &group_id in started_cluster(router)?.map().groups.keys() {
             let known = stored.groups.iter().find(|it| it.group_id == group_id);
-            groups.push(known.copied().unwrap_or(GroupPosition {
-                group_id,
-                ..Default::default()
-            }));
+            groups.push(known.copied().unwrap_or(GroupPosition { group_id, ..Default::default() }));
         }
-        let limit = if limit == 0 {
-            PAGE_MAX
-        } else {
-            limit.min(PAGE_MAX)
-        };
+        let limit = if limit == 0 { PAGE_MAX } else { limit.min(PAGE_MAX) };
         // The answer must reach the caller before its deadline.
-        let deadline =
-            Instant::now() + PATIENCE.min(deadline.duration_since(Instant::now()) * 9 / 10);
+        let deadline = Instant::now() + PATIENCE.min(deadline.duration_since(Instant::now()) * 9 / 10);
         let ask = |position: GroupPosition, limit: u32| {
             let query = AccountQuery {
                 active: None,
@@ -79,8 +71,7 @@ impl Account {
             if !behind.is_empty() {
                 let at = behind[turn as usize % behind.len()];
                 turn = turn.wrapping_add(1);
-                if let Ok(part) = ask(groups[at], limit.saturating_sub(entries.len() as u32)).await
-                {
+                if let Ok(part) = ask(groups[at], limit.saturating_sub(entries.len() as u32)).await {
                     groups[at] = part.position.unwrap_or(groups[at]);
                     unavailable.extend(part.unavailable_event_ids);
                     behind.retain(|it| *it != at || !part.caught_up);
@@ -107,14 +98,13 @@ impl Account {
             return Ok(FeedPosition::default());
         }
         let bytes = URL_SAFE_NO_PAD.decode(text).unwrap_or_default();
-        let checked = bytes
-            .split_last_chunk::<4>()
-            .filter(|(body, sum)| **sum == self.checksum(body));
+        let checked = bytes.split_last_chunk::<4>().filter(|(body, sum)| **sum == self.checksum(body));
         let position = checked.and_then(|(body, _)| FeedPosition::decode(body).ok());
         position.ok_or_else(|| AccountError::Invalid {
             field: "position",
-            why: "must be empty, \"now\", or a position that this feed gave to a key with the same partner and organiser"
-                .into(),
+            why:
+                "must be empty, \"now\", or a position that this feed gave to a key with the same partner and organiser"
+                    .into(),
         })
     }
 

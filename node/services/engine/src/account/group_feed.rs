@@ -41,12 +41,7 @@ pub(super) async fn read(
 ) -> Result<AccountPart, FailureReason> {
     let (cluster, sales) = router.cluster().zip(router.local_sales()).ok_or(NoLeader)?;
     let history = history(cluster).ok_or(NoLeader)?;
-    let after = |read_index| GroupPosition {
-        group_id,
-        history,
-        read_index,
-        ..Default::default()
-    };
+    let after = |read_index| GroupPosition { group_id, history, read_index, ..Default::default() };
     let mut position = match query.position {
         None => after(index),
         Some(it) if it.history == history && it.read_index.max(it.pass_index) <= index => it,
@@ -59,57 +54,33 @@ pub(super) async fn read(
             position.pass_index = index;
         }
         let pass = (position.read_index, position.pass_index);
-        let changed = sales
-            .changed_after(group_id, pass.0)
-            .await
-            .map_err(|_| NoLeader)?;
+        let changed = sales.changed_after(group_id, pass.0).await.map_err(|_| NoLeader)?;
         let first = position.event_id;
         for sale in changed {
             let event_id = sale.id().0;
             let is_visible = match &query.organiser {
-                Some(name) => cluster
-                    .map()
-                    .sales
-                    .get(&event_id)
-                    .map(|it| it.organiser == *name),
+                Some(name) => cluster.map().sales.get(&event_id).map(|it| it.organiser == *name),
                 None => Some(true),
             };
             if event_id < first || is_visible == Some(false) {
                 continue;
             }
             if event_id > first {
-                position = GroupPosition {
-                    pass_index: pass.1,
-                    event_id,
-                    ..after(pass.0)
-                };
+                position = GroupPosition { pass_index: pass.1, event_id, ..after(pass.0) };
                 if started.elapsed() > TIME_MAX {
                     break 'page;
                 }
             }
-            let room = (
-                limit - entries.len(),
-                (limit * ENTRY_BYTES).saturating_sub(bytes),
-            );
-            let read = move |sale: &Sale, start, end| {
-                read_event(sale, partner, position, start..end, room)
-            };
-            let Some(part) = sale
-                .read_feed(partner, pass, read)
-                .await
-                .map_err(|_| NoLeader)?
-            else {
+            let room = (limit - entries.len(), (limit * ENTRY_BYTES).saturating_sub(bytes));
+            let read = move |sale: &Sale, start, end| read_event(sale, partner, position, start..end, room);
+            let Some(part) = sale.read_feed(partner, pass, read).await.map_err(|_| NoLeader)? else {
                 continue;
             };
             // The map may lag. The event can be neither shown nor passed over until its organiser is known.
             if is_visible.is_none() && !part.entries.is_empty() {
                 return Err(NoLeader);
             }
-            bytes += part
-                .entries
-                .iter()
-                .map(|it| it.encoded_len())
-                .sum::<usize>();
+            bytes += part.entries.iter().map(|it| it.encoded_len()).sum::<usize>();
             entries.extend(part.entries);
             if let Some(unfinished) = part.position {
                 position = unfinished;
@@ -121,8 +92,7 @@ pub(super) async fn read(
     let mut unavailable_event_ids = sales.frozen_events(group_id).await.map_err(|_| NoLeader)?;
     if let Some(name) = &query.organiser {
         let map = cluster.map();
-        unavailable_event_ids
-            .retain(|id| map.sales.get(id).is_some_and(|it| it.organiser == *name));
+        unavailable_event_ids.retain(|id| map.sales.get(id).is_some_and(|it| it.organiser == *name));
     }
     Ok(AccountPart {
         entries,
@@ -141,10 +111,7 @@ fn read_event(
     span: std::ops::Range<OrderCursor>,
     (count, mut bytes): (usize, usize),
 ) -> AccountPart {
-    let mut cursor = OrderCursor {
-        epoch: span.end.epoch,
-        ..span.start
-    };
+    let mut cursor = OrderCursor { epoch: span.end.epoch, ..span.start };
     if position.epoch == cursor.epoch {
         cursor.placed = cursor.placed.max(position.placed);
         cursor.changed = cursor.changed.max(position.changed);
@@ -163,16 +130,7 @@ fn read_event(
         }
         cursor = next;
     }
-    let OrderCursor {
-        epoch,
-        placed,
-        changed,
-    } = cursor;
-    part.position = Some(GroupPosition {
-        epoch,
-        placed,
-        changed,
-        ..position
-    });
+    let OrderCursor { epoch, placed, changed } = cursor;
+    part.position = Some(GroupPosition { epoch, placed, changed, ..position });
     part
 }

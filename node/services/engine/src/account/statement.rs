@@ -42,23 +42,14 @@ impl Account {
             return Err(AccountError::Failed(NoLeader));
         }
         let mut organisers = BTreeMap::new();
-        let active = super::active_events(
-            router,
-            self.organiser.as_deref(),
-            period_ms,
-            Some(self.partner),
-        )
-        .await;
+        let active = super::active_events(router, self.organiser.as_deref(), period_ms, Some(self.partner)).await;
         for id in active.unwrap_or_else(|| map.sales.keys().copied().collect()) {
             let Some(event) = map.sales.get(&id) else {
                 continue;
             };
             if event.state != SaleState::Reserved
                 && event.test_mode == test_mode
-                && self
-                    .organiser
-                    .as_ref()
-                    .is_none_or(|it| event.has_belonged_to(it))
+                && self.organiser.as_ref().is_none_or(|it| event.has_belonged_to(it))
             {
                 let whole = event_period(&map, event, period)?;
                 let last = event.organiser_at(whole.until_ms.saturating_sub(1));
@@ -111,20 +102,10 @@ impl Account {
 /// Returns the parts of a period in which the event belonged to an organiser, oldest first.
 fn owned_parts(event: &SaleEntry, whole: EventPeriod, organiser: &str) -> Vec<EventPeriod> {
     let (mut parts, mut from_ms) = (Vec::new(), whole.from_ms);
-    for end_ms in event
-        .details
-        .past
-        .iter()
-        .map(|it| it.until_ms)
-        .chain([u64::MAX])
-    {
+    for end_ms in event.details.past.iter().map(|it| it.until_ms).chain([u64::MAX]) {
         let until_ms = end_ms.min(whole.until_ms);
         if from_ms < until_ms && event.organiser_at(from_ms) == organiser {
-            parts.push(EventPeriod {
-                from_ms,
-                until_ms,
-                ..whole
-            });
+            parts.push(EventPeriod { from_ms, until_ms, ..whole });
         }
         from_ms = from_ms.max(until_ms);
     }
@@ -133,12 +114,7 @@ fn owned_parts(event: &SaleEntry, whole: EventPeriod, organiser: &str) -> Vec<Ev
 
 /// Sorts the lines, and leaves one for each event and currency. An event's parts must come oldest first.
 fn join_parts(lines: &mut Vec<StatementLine>) {
-    let key = |line: &StatementLine| {
-        (
-            line.event_id,
-            line.amounts.as_ref().map(|it| it.currency.clone()),
-        )
-    };
+    let key = |line: &StatementLine| (line.event_id, line.amounts.as_ref().map(|it| it.currency.clone()));
     lines.sort_by_cached_key(key);
     lines.dedup_by(|later, earlier| {
         if key(later) != key(earlier) {
@@ -167,23 +143,13 @@ fn in_zone(period: &LocalPeriod, zone: &Zone) -> Result<Range<u64>, AccountError
     period.at(zone).map_err(|problem| {
         let (field, why) = problem.detail.split_once(": ").unwrap_or_default();
         let field = if field == "from" { "from" } else { "until" };
-        AccountError::Invalid {
-            field,
-            why: why.to_owned(),
-        }
+        AccountError::Invalid { field, why: why.to_owned() }
     })
 }
 
 /// Reads each end of the period in the time zone that the event had then.
-fn event_period(
-    map: &Map,
-    event: &SaleEntry,
-    period: &LocalPeriod,
-) -> Result<EventPeriod, AccountError> {
-    let listed = map
-        .listings
-        .get(&event.sale_id)
-        .map_or("", |it| it.0.zone.as_str());
+fn event_period(map: &Map, event: &SaleEntry, period: &LocalPeriod) -> Result<EventPeriod, AccountError> {
+    let listed = map.listings.get(&event.sale_id).map_or("", |it| it.0.zone.as_str());
     let mut range = in_zone(period, &zone_of(&event.details, listed).unwrap_or_default())?;
     for past in event.details.past.iter().rev() {
         let then = in_zone(period, &Zone::find(&past.zone).unwrap_or_default())?;
@@ -193,11 +159,7 @@ fn event_period(
             }
         }
     }
-    Ok(EventPeriod {
-        event_id: event.sale_id,
-        from_ms: range.start,
-        until_ms: range.end,
-    })
+    Ok(EventPeriod { event_id: event.sale_id, from_ms: range.start, until_ms: range.end })
 }
 
 /// Reads events of a group that this node leads.
@@ -208,66 +170,38 @@ pub(super) async fn read(
     events: Vec<EventPeriod>,
 ) -> Result<AccountPart, FailureReason> {
     let mut part = AccountPart::default();
-    for EventPeriod {
-        event_id,
-        from_ms,
-        until_ms,
-    } in events
-    {
+    for EventPeriod { event_id, from_ms, until_ms } in events {
         let sale = router.replica(SaleId(event_id));
         let sale = sale.filter(|it| it.group() == group).ok_or(NoLeader)?;
         let summary = sale.archived_partners().await;
         let lines = match summary.and_then(|it| archived_lines(&it, partner, from_ms..until_ms)) {
             Some(lines) => lines,
             None => match partner_sums(&sale, from_ms..until_ms).await {
-                Ok(sums) => sums
-                    .lines()
-                    .filter(|it| it.0 == partner)
-                    .map(|it| it.1)
-                    .collect(),
+                Ok(sums) => sums.lines().filter(|it| it.0 == partner).map(|it| it.1).collect(),
                 Err(ReadFailure::Frozen) => return Err(SaleFrozen),
                 Err(_) => return Err(NoLeader),
             },
         };
-        part.lines.extend(
-            lines
-                .into_iter()
-                .map(|line| StatementLine { event_id, ..line }),
-        );
+        part.lines.extend(lines.into_iter().map(|line| StatementLine { event_id, ..line }));
     }
     Ok(part)
 }
 
 /// Returns `None` if the event has to be loaded, because the partner may have had business in the period.
-fn archived_lines(
-    summary: &PartnerSummary,
-    partner: PartnerId,
-    period_ms: Range<u64>,
-) -> Option<Vec<StatementLine>> {
+fn archived_lines(summary: &PartnerSummary, partner: PartnerId, period_ms: Range<u64>) -> Option<Vec<StatementLine>> {
     if !summary.partners.contains(&partner) || period_ms.end <= summary.period_ms.start {
         return Some(Vec::new());
     }
     let account = ledger::Account::Partner { partner };
-    let lines = summary
-        .balances
-        .iter()
-        .filter(|it| it.account == account)
-        .map(|it| {
-            let sums = StatementAmounts {
-                opening: it.amount,
-                owed: it.amount,
-                ..Default::default()
-            };
-            line(&summary.sellers, partner, it.currency, sums)
-        });
+    let lines = summary.balances.iter().filter(|it| it.account == account).map(|it| {
+        let sums = StatementAmounts { opening: it.amount, owed: it.amount, ..Default::default() };
+        line(&summary.sellers, partner, it.currency, sums)
+    });
     (summary.period_ms.end <= period_ms.start).then(|| lines.collect())
 }
 
 /// Adds up all partners' amounts in an event. An archived one is loaded once, outside its actor.
-pub async fn partner_sums(
-    sale: &SaleHandle,
-    period_ms: Range<u64>,
-) -> Result<PartnerSums, ReadFailure> {
+pub async fn partner_sums(sale: &SaleHandle, period_ms: Range<u64>) -> Result<PartnerSums, ReadFailure> {
     let step = sale.archived_partners().await.map_or(STEP, |_| u32::MAX);
     let (mut is_complete, mut sums) = (false, PartnerSums::new(period_ms));
     while !is_complete {

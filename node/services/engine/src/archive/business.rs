@@ -25,13 +25,10 @@ impl Business {
         sale.revenue_lines(0..sale.revenue_len(), &mut |line| add(line.at_ms));
         sale.ledger().postings().for_each(|it| add(it.at_ms));
         sale.all_till_entries().for_each(|it| add(it.at_ms));
-        let unsettled = sale
-            .ledger()
-            .balances()
-            .filter_map(|leg| match leg.account {
-                Account::Partner { partner } => Some(partner),
-                _ => None,
-            });
+        let unsettled = sale.ledger().balances().filter_map(|leg| match leg.account {
+            Account::Partner { partner } => Some(partner),
+            _ => None,
+        });
         Business {
             period_ms: first_ms..=last_ms,
             unsettled: unsettled.collect(),

@@ -29,19 +29,14 @@ impl Directory {
     pub fn open(path: &Path) -> io::Result<Directory> {
         match fs::remove_dir_all(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(Directory {
-                path: path.to_owned(),
-                next: AtomicU64::new(1),
-            }),
+            _ => Ok(Directory { path: path.to_owned(), next: AtomicU64::new(1) }),
         }
     }
 
     pub fn put(&self, mut bytes: Vec<u8>) -> io::Result<File> {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
-        let file = File {
-            path: self.path.join(format!("{number}.sealed")),
-            secret: random().map_err(io::Error::other)?,
-        };
+        let file =
+            File { path: self.path.join(format!("{number}.sealed")), secret: random().map_err(io::Error::other)? };
         let (key, nonce) = file.key()?;
         bytes.reserve_exact(AES_256_GCM.tag_len());
         let sealed = key.seal_in_place_append_tag(nonce, Aad::empty(), &mut bytes);
@@ -57,18 +52,13 @@ impl File {
     fn key(&self) -> io::Result<(LessSafeKey, Nonce)> {
         let key = UnboundKey::new(&AES_256_GCM, &self.secret);
         let key = key.map_err(|_| io::Error::other("the key has the wrong length"))?;
-        Ok((
-            LessSafeKey::new(key),
-            Nonce::assume_unique_for_key([0; NONCE_LEN]),
-        ))
+        Ok((LessSafeKey::new(key), Nonce::assume_unique_for_key([0; NONCE_LEN])))
     }
 }
 
 impl ArchivedBytes for File {
     fn read(&self) -> io::Result<Vec<u8>> {
-        let with_path = |reason: &dyn std::fmt::Display| {
-            io::Error::other(format!("{}: {reason}", self.path.display()))
-        };
+        let with_path = |reason: &dyn std::fmt::Display| io::Error::other(format!("{}: {reason}", self.path.display()));
         let mut bytes = fs::read(&self.path).map_err(|error| with_path(&error))?;
         let (key, nonce) = self.key()?;
         let opened = key.open_in_place(nonce, Aad::empty(), &mut bytes);

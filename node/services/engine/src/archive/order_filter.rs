@@ -83,11 +83,7 @@ fn add_person(hashes: &mut Vec<u64>, number: u64, person: &Person) {
     hashes.extend(contact_hashes(&person.name, &person.phone));
     let text = format!("{} {}", person.name, person.mail);
     let terms = person.terms().into_all().map(|term| Kind::Word.hash(term));
-    hashes.extend(
-        terms
-            .chain(typed_words(&text))
-            .map(|it| in_lane(it, number)),
-    );
+    hashes.extend(terms.chain(typed_words(&text)).map(|it| in_lane(it, number)));
 }
 
 /// A set of hashes. The high bits of one select a bucket, which stores its three low bytes.
@@ -110,21 +106,15 @@ impl Hashes {
         hashes.sort_unstable();
         hashes.dedup();
         let buckets = hashes.len() / ENTRIES_PER_BUCKET + 1;
-        let start =
-            |bucket: usize| hashes.partition_point(|it| bucket_of(*it, buckets) < bucket) as u32;
-        Hashes {
-            starts: (0..=buckets).map(start).collect(),
-            entries: hashes.iter().copied().map(entry_of).collect(),
-        }
+        let start = |bucket: usize| hashes.partition_point(|it| bucket_of(*it, buckets) < bucket) as u32;
+        Hashes { starts: (0..=buckets).map(start).collect(), entries: hashes.iter().copied().map(entry_of).collect() }
     }
 
     /// Returns a bit for each lane that has the hash.
     fn lanes(&self, hash: u64) -> u64 {
         let (bucket, wanted) = (bucket_of(hash, self.starts.len() - 1), entry_of(hash));
         let mut lanes = 0;
-        for &[a, b, c] in
-            &self.entries[self.starts[bucket] as usize..self.starts[bucket + 1] as usize]
-        {
+        for &[a, b, c] in &self.entries[self.starts[bucket] as usize..self.starts[bucket + 1] as usize] {
             if c == wanted[2] && b == wanted[1] && u64::from(a ^ wanted[0]) < LANES {
                 lanes |= 1 << (u64::from(a) % LANES);
             }
@@ -133,9 +123,7 @@ impl Hashes {
     }
 
     fn has_any(&self, hashes: &[u64]) -> bool {
-        hashes
-            .iter()
-            .any(|it| self.lanes(*it) & (1 << (it % LANES)) != 0)
+        hashes.iter().any(|it| self.lanes(*it) & (1 << (it % LANES)) != 0)
     }
 
     fn has_in_one_lane(&self, hashes: &[u64]) -> bool {
@@ -153,20 +141,13 @@ pub struct OrderFilter {
 }
 
 impl OrderFilter {
-    pub(super) fn of(
-        event_id: u64,
-        sale: &Sale,
-        layout: &[u8],
-        master: Option<&MasterKeys>,
-    ) -> OrderFilter {
+    pub(super) fn of(event_id: u64, sale: &Sale, layout: &[u8], master: Option<&MasterKeys>) -> OrderFilter {
         let (mut hashes, mut first_ms, mut last_ms) = (Vec::new(), u64::MAX, 0);
         for order in (0..sale.orders_placed()).filter_map(|it| sale.order(sale.nth_order(it)?)) {
             first_ms = order.placed_at_ms.min(first_ms);
             last_ms = order.placed_at_ms.max(last_ms);
             hashes.push(order_hash(order.id));
-            let ids = [order.hold.0, order.buyer.0]
-                .into_iter()
-                .filter(|id| *id != order.id.0);
+            let ids = [order.hold.0, order.buyer.0].into_iter().filter(|id| *id != order.id.0);
             hashes.extend(ids.map(|id| Kind::Id.hash(id.to_le_bytes())));
             hashes.push(Kind::Reference.hash(order.payment.as_bytes().to_ascii_lowercase()));
             let references = sale.order_references(order.id);
@@ -181,12 +162,7 @@ impl OrderFilter {
                 }
             }
             // A search of all events tries the names of sections only where there are standing ones.
-            if sale
-                .venue()
-                .sections
-                .iter()
-                .any(|it| matches!(it, SectionPlan::General { .. }))
-            {
+            if sale.venue().sections.iter().any(|it| matches!(it, SectionPlan::General { .. })) {
                 let (_, map) = onsale_plan::layout_from_bytes(layout).ok()?;
                 for (number, section) in (0..).zip(&map.sections) {
                     let words = section_hashes(onsale_units::text::words(&section.name));
@@ -196,19 +172,12 @@ impl OrderFilter {
             }
             Some(Hashes::new(hashes))
         };
-        OrderFilter {
-            event_id,
-            orders: sale.orders_placed(),
-            placed_ms: first_ms..=last_ms,
-            hashes: complete(),
-        }
+        OrderFilter { event_id, orders: sale.orders_placed(), placed_ms: first_ms..=last_ms, hashes: complete() }
     }
 
     pub fn may_match(&self, query: &OrderQuery) -> bool {
-        let is_ticket = |text: &String| {
-            TicketId::parse_display_number(self.event_id, text)
-                .is_ok_and(|it| it.order < self.orders)
-        };
+        let is_ticket =
+            |text: &String| TicketId::parse_display_number(self.event_id, text).is_ok_and(|it| it.order < self.orders);
         query.placed_ms.start <= *self.placed_ms.end()
             && *self.placed_ms.start() < query.placed_ms.end
             && (query.matches_all
@@ -248,22 +217,13 @@ impl OrderQuery {
         }
         let mut tickets = CodeKeys::claimed_tickets(text);
         tickets.extend(text.parse::<TicketId>().ok());
-        whole.extend(
-            tickets
-                .iter()
-                .map(|it| Kind::Order.hash(it.fingerprint.to_le_bytes())),
-        );
+        whole.extend(tickets.iter().map(|it| Kind::Order.hash(it.fingerprint.to_le_bytes())));
         // A season code has its order's ID after one letter.
-        let season = text
-            .get(1..33)
-            .and_then(|id| u128::from_str_radix(id, 16).ok());
+        let season = text.get(1..33).and_then(|id| u128::from_str_radix(id, 16).ok());
         whole.extend(season.map(|id| order_hash(OrderId(id))));
         let section = if text.contains('@') { "" } else { text };
         whole.extend(section_hashes(onsale_units::text::keys(section)));
-        let is_number = !matches!(
-            TicketId::parse_display_number(0, text),
-            Err(CodeError::NoNumber)
-        );
+        let is_number = !matches!(TicketId::parse_display_number(0, text), Err(CodeError::NoNumber));
         OrderQuery {
             placed_ms,
             matches_all: text.is_empty() || (text.contains('/') && tickets.is_empty()),
@@ -292,16 +252,7 @@ mod tests {
         let mut hashes = Vec::new();
         for (number, (name, mail)) in (0..).zip(people) {
             let phone = format!("+49 170 55{number:05}");
-            add_person(
-                &mut hashes,
-                number,
-                &Person {
-                    name,
-                    mail,
-                    phone,
-                    ..Person::default()
-                },
-            );
+            add_person(&mut hashes, number, &Person { name, mail, phone, ..Person::default() });
         }
         Hashes::new(hashes)
     }
@@ -311,14 +262,8 @@ mod tests {
         let names = ["Zoë Ann Groß", "Jörg D’Arcy", "ヤマダタロウ", "Amy Lee"];
         let hashes = hashes_of(names.map(|name| (name.to_owned(), "a.b@example.org".to_owned())));
         let finds = |text: &str, people: bool| OrderQuery::new(text, 0..1, people).is_in(&hashes);
-        for text in [
-            "gross zoe",
-            "DARCY JOERG",
-            "ﾀﾛｳ ﾔﾏﾀﾞ",
-            "LeeAmy",
-            "A.B@example.org",
-            "0170 5500002",
-        ] {
+        for text in ["gross zoe", "DARCY JOERG", "ﾀﾛｳ ﾔﾏﾀﾞ", "LeeAmy", "A.B@example.org", "0170 5500002"]
+        {
             assert!(finds(text, true) && !finds(text, false), "{text}");
         }
         assert!(!finds("Zoe Lee", true) && !finds("c@example.org", true));

@@ -16,19 +16,12 @@ impl Expiries {
         let (vault, mut oldest) = (sale.vault(), BTreeMap::new());
         // Everything is overdue at the end of time, so this visits all envelopes. With an event end of 0, `retained_until_ms` is
         // an envelope's creation time plus its retention period.
-        for envelope in vault
-            .overdue(0, u64::MAX)
-            .filter_map(|number| vault.get(number))
-        {
-            let oldest_ms = oldest
-                .entry(vault.retained_until_ms(envelope, 0) - envelope.at_ms)
-                .or_insert(envelope.at_ms);
+        for envelope in vault.overdue(0, u64::MAX).filter_map(|number| vault.get(number)) {
+            let oldest_ms =
+                oldest.entry(vault.retained_until_ms(envelope, 0) - envelope.at_ms).or_insert(envelope.at_ms);
             *oldest_ms = envelope.at_ms.min(*oldest_ms);
         }
-        Expiries {
-            ends_ms: sale.retention_starts_ms(0),
-            oldest,
-        }
+        Expiries { ends_ms: sale.retention_starts_ms(0), oldest }
     }
 
     /// Returns whether any envelope has expired. Retention runs from the event's end, or from the envelope's creation
@@ -36,8 +29,6 @@ impl Expiries {
     pub fn are_due(&self, starts_at_ms: u64, now_ms: u64) -> bool {
         let ends_ms = self.ends_ms.max(starts_at_ms);
         let mut oldest = self.oldest.iter();
-        oldest.any(|(retention_ms, at_ms)| {
-            ends_ms.max(*at_ms).saturating_add(*retention_ms) <= now_ms
-        })
+        oldest.any(|(retention_ms, at_ms)| ends_ms.max(*at_ms).saturating_add(*retention_ms) <= now_ms)
     }
 }

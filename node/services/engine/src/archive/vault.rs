@@ -47,11 +47,7 @@ impl VaultSummary {
     pub(crate) fn with_mirror(self, sale: &Sale) -> VaultSummary {
         let mirror = sale.customer_mirror();
         let unfiled = sale.orders_to_file(&mut Default::default(), false);
-        VaultSummary {
-            mirror,
-            has_unfiled_invoices: !unfiled.is_empty(),
-            ..self
-        }
+        VaultSummary { mirror, has_unfiled_invoices: !unfiled.is_empty(), ..self }
     }
 
     pub(crate) fn may_have(&self, tag: Tag) -> bool {
@@ -73,8 +69,7 @@ impl VaultSummary {
             Ok(FindEnvelopesResponse {
                 has_taken_any: self.has_taken_any,
                 // A search for the marker tag `UNFOLDED` reports such names as skipped, instead of loading the event.
-                is_skipped: self.has_unfolded
-                    && Tag::from_bytes(&request.tag) == Some(Tags::UNFOLDED),
+                is_skipped: self.has_unfolded && Tag::from_bytes(&request.tag) == Some(Tags::UNFOLDED),
                 ..FindEnvelopesResponse::default()
             })
         })
@@ -87,15 +82,9 @@ mod tests {
 
     #[test]
     fn archived_event_reports_the_names_that_it_skips() {
-        let request = FindEnvelopesRequest {
-            tag: Tags::UNFOLDED.to_bytes().into(),
-            ..Default::default()
-        };
+        let request = FindEnvelopesRequest { tag: Tags::UNFOLDED.to_bytes().into(), ..Default::default() };
         for has_unfolded in [false, true] {
-            let summary = VaultSummary {
-                has_unfolded,
-                ..VaultSummary::of(&Vault::default())
-            };
+            let summary = VaultSummary { has_unfolded, ..VaultSummary::of(&Vault::default()) };
             let response = summary.answer(&request).unwrap().unwrap();
             assert_eq!(response.is_skipped, has_unfolded);
         }

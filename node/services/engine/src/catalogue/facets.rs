@@ -11,12 +11,8 @@ use super::Hit;
 const VALUES_MAX: usize = 100;
 
 pub(super) fn add(response: &mut SearchEventsResponse, hits: &[Hit]) {
-    response.kinds = count(hits, |(entry, _)| {
-        Some((entry.listing.as_ref()?.kind.as_str(), 0))
-    });
-    response.cities = count(hits, |(entry, _)| {
-        Some((entry.listing.as_ref()?.city.as_str(), 0))
-    });
+    response.kinds = count(hits, |(entry, _)| Some((entry.listing.as_ref()?.kind.as_str(), 0)));
+    response.cities = count(hits, |(entry, _)| Some((entry.listing.as_ref()?.city.as_str(), 0)));
     response.currencies = count(hits, |(_, summary)| {
         let prices = summary.as_ref()?.prices.as_ref()?;
         Some((prices.currency.as_str(), prices.decimals))
@@ -38,19 +34,10 @@ fn count(hits: &[Hit], value_of: fn(&Hit) -> Option<(&str, u32)>) -> Vec<Facet> 
         facet.events += 1;
         // Keep the first translation of the value that is found for each language.
         for text in hit.0.listing.iter().flat_map(|listing| &listing.texts) {
-            if facet
-                .names
-                .iter()
-                .all(|name| name.language != text.language)
-                && let Some(display) = text
-                    .names
-                    .iter()
-                    .find(|display| display.name.eq_ignore_ascii_case(value))
+            if facet.names.iter().all(|name| name.language != text.language)
+                && let Some(display) = text.names.iter().find(|display| display.name.eq_ignore_ascii_case(value))
             {
-                facet.names.push(LocalName {
-                    language: text.language.clone(),
-                    name: display.text.clone(),
-                });
+                facet.names.push(LocalName { language: text.language.clone(), name: display.text.clone() });
             }
         }
     }

@@ -91,10 +91,7 @@ impl Search {
             ("organiser", organiser, NAME_BYTES_MAX),
         ] {
             if text.len() > max {
-                return Err(InvalidField(
-                    field,
-                    onsale_units::message!("input.bytes", max),
-                ));
+                return Err(InvalidField(field, onsale_units::message!("input.bytes", max)));
             }
         }
         let currency = currency.trim().to_uppercase();
@@ -104,19 +101,14 @@ impl Search {
         }
         let price_range = price_least.unwrap_or(0)..=price_most.unwrap_or(i64::MAX);
         // `until_ms` is exclusive, and 0 means no limit.
-        let last_ms = if *until_ms == 0 {
-            i64::MAX
-        } else {
-            until_ms.saturating_sub(1)
-        };
+        let last_ms = if *until_ms == 0 { i64::MAX } else { until_ms.saturating_sub(1) };
         Ok(Search {
             series_id: *series_id,
             event_ids: event_ids.iter().copied().collect(),
             organiser: (!organiser.trim().is_empty()).then(|| text::Names::new([organiser])),
             only_live: *only_live,
             current_ms: only_current.then_some(now_ms as i64),
-            days: (first_day.or(last_day))
-                .map(|_| first_day.unwrap_or(Date::MIN)..=last_day.unwrap_or(Date::MAX)),
+            days: (first_day.or(last_day)).map(|_| first_day.unwrap_or(Date::MIN)..=last_day.unwrap_or(Date::MAX)),
             ranking: None,
             words: Words::new(words),
             distances: BTreeMap::new(),
@@ -146,33 +138,23 @@ impl Search {
 
     /// Returns the events that can match. A search for what is on sale or still to come skips the finished ones.
     pub fn candidates(&self, router: &dyn Router) -> Vec<EventEntry> {
-        let is_current = self.current_ms.is_some()
-            || matches!(self.order, EventOrder::Hot | EventOrder::Upcoming);
+        let is_current = self.current_ms.is_some() || matches!(self.order, EventOrder::Hot | EventOrder::Upcoming);
         // With words, the other events decide how far they are relaxed.
         let ids = if !self.event_ids.is_empty() && self.words.is_empty() {
             let map = router.cluster().map(onsale_cluster::Cluster::map);
             map.map(|map| {
-                let is_created = |id: &u64| {
-                    map.sales
-                        .get(id)
-                        .is_some_and(|it| it.state != SaleState::Reserved)
-                };
+                let is_created = |id: &u64| map.sales.get(id).is_some_and(|it| it.state != SaleState::Reserved);
                 Vec::from_iter(self.event_ids.iter().copied().filter(is_created))
             })
         } else if is_current {
             router.timeline().map(|it| it.current(None))
         } else if let Some(range) = self.starts_ms.as_ref().filter(|it| *it.start() > 0) {
-            router
-                .timeline()
-                .map(|it| it.since(None, range.start().unsigned_abs()))
+            router.timeline().map(|it| it.since(None, range.start().unsigned_abs()))
         } else {
             None
         };
         match ids {
-            Some(ids) => ids
-                .into_iter()
-                .filter_map(|id| router.event(SaleId(id)))
-                .collect(),
+            Some(ids) => ids.into_iter().filter_map(|id| router.event(SaleId(id))).collect(),
             None => router.events_after(SaleId(0), usize::MAX),
         }
     }
@@ -185,17 +167,12 @@ impl Search {
     /// Applies the other filters that do not need the sale's summary.
     pub(crate) fn matches_entry(&self, entry: &EventEntry) -> bool {
         let kind = entry.listing.as_deref().map_or("", |listing| &listing.kind);
-        let starts = |range: &RangeInclusive<i64>| {
-            entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms)
-        };
+        let starts = |range: &RangeInclusive<i64>| entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms);
         has_name(self.kind.as_ref(), kind)
             && self.starts_ms.as_ref().is_none_or(starts)
             && (self.series_id == 0 || entry.series_id == Some(self.series_id))
             && (self.event_ids.is_empty() || self.event_ids.contains(&entry.sale.0))
-            && self
-                .ranking
-                .as_ref()
-                .is_none_or(|events| events.contains(&entry.sale))
+            && self.ranking.as_ref().is_none_or(|events| events.contains(&entry.sale))
     }
 
     /// Looks for the words in each event's place, name, kind, organiser and texts. Translations count too.
@@ -212,18 +189,13 @@ impl Search {
         if self.words.is_empty() {
             return;
         }
-        let events = hits
-            .iter()
-            .map(|(entry, summary)| (entry, summary.as_ref()));
+        let events = hits.iter().map(|(entry, summary)| (entry, summary.as_ref()));
         let events = events.chain(excluded.iter().map(|entry| (entry, None)));
         let documents = events.map(|(entry, summary)| {
             let profile = map.and_then(|map| map.profile(&entry.organiser));
             let organiser = profile.map(|it| &it.name).filter(|name| !name.is_empty());
             let (mut names, mut descriptions) = (places(entry, summary), Vec::new());
-            names.extend([
-                entry.name.as_str(),
-                organiser.unwrap_or(&entry.organiser).as_str(),
-            ]);
+            names.extend([entry.name.as_str(), organiser.unwrap_or(&entry.organiser).as_str()]);
             if let Some(listing) = &entry.listing {
                 names.extend(with_translations(entry, vec![listing.kind.as_str()]));
                 names.extend(listing.texts.iter().map(|text| text.title.as_str()));
@@ -231,12 +203,8 @@ impl Search {
             }
             cache.get(&names, &descriptions)
         });
-        let found = hits
-            .iter()
-            .zip(self.words.distances(&documents.collect::<Vec<_>>()));
-        self.distances = found
-            .filter_map(|((entry, _), distance)| Some((entry.sale, distance?)))
-            .collect();
+        let found = hits.iter().zip(self.words.distances(&documents.collect::<Vec<_>>()));
+        self.distances = found.filter_map(|((entry, _), distance)| Some((entry.sale, distance?))).collect();
     }
 
     /// Checks `place`, and that `find_words` has found the event.
@@ -257,9 +225,7 @@ impl Search {
         // Closing exactly a day after the start is the default, which says nothing about the event's end.
         let closes_ms = summary.map(|summary| summary.sale_closes_at_ms as i64);
         let closes_ms = closes_ms.filter(|at_ms| *at_ms != starts_ms + DAY_MS);
-        let ends_ms = starts_ms
-            .max(entry.details.ends_at_ms)
-            .max(closes_ms.unwrap_or(0));
+        let ends_ms = starts_ms.max(entry.details.ends_at_ms).max(closes_ms.unwrap_or(0));
         self.current_ms.is_none_or(|now_ms| now_ms < ends_ms)
             && self.days.as_ref().is_none_or(|days| {
                 let zone = Performance::of(entry).zone;
@@ -280,8 +246,7 @@ impl Search {
             })
         });
         let live = summary.filter(|summary| !summary.cancelled);
-        let has_ended =
-            summary.is_some_and(|summary| summary.cancelled || summary.phase == EventPhase::Closed);
+        let has_ended = summary.is_some_and(|summary| summary.cancelled || summary.phase == EventPhase::Closed);
         is_affordable
             && (self.current_ms.is_none() || !has_ended)
             && match self.order {
@@ -289,9 +254,7 @@ impl Search {
                     EventPhase::Announced => summary.popularity > 0,
                     phase => phase == EventPhase::Open,
                 }),
-                EventOrder::Upcoming => {
-                    live.is_some_and(|summary| summary.phase == EventPhase::Announced)
-                }
+                EventOrder::Upcoming => live.is_some_and(|summary| summary.phase == EventPhase::Announced),
                 EventOrder::Unspecified | EventOrder::Start | EventOrder::Price => true,
             }
     }
@@ -301,13 +264,11 @@ impl Search {
         // The string groups prices by currency. The other orders leave it empty.
         let primary = summary.and_then(|summary| match self.order {
             EventOrder::Unspecified | EventOrder::Start => None,
-            EventOrder::Price => summary
-                .prices
-                .as_ref()
-                .map(|prices| (prices.currency.clone(), prices.all_in_least)),
+            EventOrder::Price => summary.prices.as_ref().map(|prices| (prices.currency.clone(), prices.all_in_least)),
             EventOrder::Hot => Some((String::new(), -(summary.popularity as i64))),
-            EventOrder::Upcoming => (summary.sale_opens_at_ms != 0)
-                .then(|| (String::new(), summary.sale_opens_at_ms as i64)),
+            EventOrder::Upcoming => {
+                (summary.sale_opens_at_ms != 0).then(|| (String::new(), summary.sale_opens_at_ms as i64))
+            }
         });
         let mut ranking = self.ranking.iter().flatten();
         // `false` sorts before `true`, so each flag puts the events that lack the next value last.
@@ -340,10 +301,7 @@ fn with_translations<'a>(entry: &'a EventEntry, mut names: Vec<&'a str>) -> Vec<
     let count = names.len();
     let texts = entry.listing.iter().flat_map(|listing| &listing.texts);
     for display in texts.flat_map(|text| &text.names) {
-        if names[..count]
-            .iter()
-            .any(|name| display.name.eq_ignore_ascii_case(name))
-        {
+        if names[..count].iter().any(|name| display.name.eq_ignore_ascii_case(name)) {
             names.push(&display.text);
         }
     }
@@ -365,30 +323,23 @@ mod tests {
     use super::*;
 
     fn sample_events() -> Vec<(EventEntry, Option<SaleSummary>)> {
-        let event =
-            |id, name: &str, (kind, city, title): (&str, &str, &str), starts_at_ms| EventEntry {
-                sale: SaleId(id),
-                name: name.into(),
-                venue: "Große Halle".into(),
-                organiser: String::new(),
-                starts_at_ms,
-                test_mode: false,
-                details: Default::default(),
-                series_id: None,
-                listing: Some(Arc::new(PutListing {
-                    kind: kind.into(),
-                    city: city.into(),
-                    texts: vec![ListedText {
-                        title: title.into(),
-                        ..ListedText::default()
-                    }],
-                    ..PutListing::default()
-                })),
-            };
-        let summary = |phase,
-                       (currency, least, most): (&str, _, _),
-                       popularity,
-                       sale_opens_at_ms| SaleSummary {
+        let event = |id, name: &str, (kind, city, title): (&str, &str, &str), starts_at_ms| EventEntry {
+            sale: SaleId(id),
+            name: name.into(),
+            venue: "Große Halle".into(),
+            organiser: String::new(),
+            starts_at_ms,
+            test_mode: false,
+            details: Default::default(),
+            series_id: None,
+            listing: Some(Arc::new(PutListing {
+                kind: kind.into(),
+                city: city.into(),
+                texts: vec![ListedText { title: title.into(), ..ListedText::default() }],
+                ..PutListing::default()
+            })),
+        };
+        let summary = |phase, (currency, least, most): (&str, _, _), popularity, sale_opens_at_ms| SaleSummary {
             phase,
             prices: Some(PriceRange {
                 currency: currency.into(),
@@ -404,22 +355,10 @@ mod tests {
         };
         use EventPhase::{Announced, Open};
         vec![
-            (
-                event(1, "Aida", ("opera", "Köln", "阿依达"), 300),
-                Some(summary(Open, ("EUR", 40, 90), 5, 0)),
-            ),
-            (
-                event(2, "Derby", ("sport", "Berlin", ""), 100),
-                Some(summary(Open, ("EUR", 10, 30), 70, 0)),
-            ),
-            (
-                event(3, "Tosca", ("opera", "Berlin", ""), 0),
-                Some(summary(Announced, ("USD", 5, 20), 0, 9)),
-            ),
-            (
-                event(4, "Gala", ("opera", "Wien", ""), 200),
-                Some(summary(Announced, ("EUR", 50, 60), 900, 7)),
-            ),
+            (event(1, "Aida", ("opera", "Köln", "阿依达"), 300), Some(summary(Open, ("EUR", 40, 90), 5, 0))),
+            (event(2, "Derby", ("sport", "Berlin", ""), 100), Some(summary(Open, ("EUR", 10, 30), 70, 0))),
+            (event(3, "Tosca", ("opera", "Berlin", ""), 0), Some(summary(Announced, ("USD", 5, 20), 0, 9))),
+            (event(4, "Gala", ("opera", "Wien", ""), 200), Some(summary(Announced, ("EUR", 50, 60), 900, 7))),
             (event(5, "Unread", ("talk", "Wien", ""), 400), None),
         ]
     }
@@ -447,22 +386,10 @@ mod tests {
         assert_eq!(find(|it| it.place = "Koeln".into()), Ok(vec![1]));
         assert_eq!(find(|it| it.words = "依达".into()), Ok(vec![1]));
         assert_eq!(find(|it| it.words = "aida berlin".into()), Ok(vec![]));
-        assert_eq!(
-            find(|it| (it.kind, it.place) = ("Opera".into(), "berl".into())),
-            Ok(vec![3])
-        );
-        assert_eq!(
-            find(|it| (it.from_ms, it.until_ms) = (100, 300)),
-            Ok(vec![2, 4])
-        );
-        assert_eq!(
-            find(|it| (it.currency, it.price_most) = ("eur".into(), Some(40))),
-            Ok(vec![2, 1])
-        );
-        assert_eq!(
-            find(|it| (it.currency, it.price_least) = ("EUR".into(), Some(61))),
-            Ok(vec![1])
-        );
+        assert_eq!(find(|it| (it.kind, it.place) = ("Opera".into(), "berl".into())), Ok(vec![3]));
+        assert_eq!(find(|it| (it.from_ms, it.until_ms) = (100, 300)), Ok(vec![2, 4]));
+        assert_eq!(find(|it| (it.currency, it.price_most) = ("eur".into(), Some(40))), Ok(vec![2, 1]));
+        assert_eq!(find(|it| (it.currency, it.price_least) = ("EUR".into(), Some(61))), Ok(vec![1]));
     }
 
     #[test]
@@ -474,15 +401,9 @@ mod tests {
     #[test]
     fn unknown_values_sort_last_or_are_omitted() {
         assert_eq!(find(|_| ()), Ok(vec![2, 4, 1, 5, 3]));
-        assert_eq!(
-            find(|it| it.set_order(EventOrder::Price)),
-            Ok(vec![2, 1, 4, 3, 5])
-        );
+        assert_eq!(find(|it| it.set_order(EventOrder::Price)), Ok(vec![2, 1, 4, 3, 5]));
         assert_eq!(find(|it| it.set_order(EventOrder::Hot)), Ok(vec![4, 2, 1]));
-        assert_eq!(
-            find(|it| it.set_order(EventOrder::Upcoming)),
-            Ok(vec![4, 3])
-        );
+        assert_eq!(find(|it| it.set_order(EventOrder::Upcoming)), Ok(vec![4, 3]));
     }
 
     #[test]
@@ -504,23 +425,15 @@ mod tests {
                 last_day: format!("1970-01-0{day}"),
                 ..SearchEventsRequest::default()
             };
-            Search::parse(&request, 0)
-                .unwrap()
-                .matches_days(&entry, None)
+            Search::parse(&request, 0).unwrap().matches_days(&entry, None)
         });
         assert_eq!(days.collect::<Vec<_>>(), [2, 3, 4, 5]);
     }
 
     #[test]
     fn trains_are_found_by_their_stops() {
-        let summary = SaleSummary {
-            stops: vec!["Zürich".into()],
-            ..SaleSummary::default()
-        };
-        let request = SearchEventsRequest {
-            place: "zurich".into(),
-            ..SearchEventsRequest::default()
-        };
+        let summary = SaleSummary { stops: vec!["Zürich".into()], ..SaleSummary::default() };
+        let request = SearchEventsRequest { place: "zurich".into(), ..SearchEventsRequest::default() };
         let search = Search::parse(&request, 0).unwrap();
         let (entry, _) = sample_events().remove(0);
         assert!(search.matches_words(&entry, Some(&summary)));

@@ -42,10 +42,7 @@ impl Document {
         }
         words.sort_unstable();
         words.dedup();
-        Document {
-            text: all,
-            names: words,
-        }
+        Document { text: all, names: words }
     }
 }
 
@@ -56,9 +53,7 @@ pub(crate) struct Documents(BTreeMap<u64, Arc<Document>>);
 impl Documents {
     pub fn get(&mut self, names: &[&str], descriptions: &[&str]) -> Arc<Document> {
         let texts = names.iter().chain(descriptions);
-        let hash = texts.fold(names.len() as u64, |hash, text| {
-            xxh3_64_with_seed(text.as_bytes(), hash)
-        });
+        let hash = texts.fold(names.len() as u64, |hash, text| xxh3_64_with_seed(text.as_bytes(), hash));
         let entry = self.0.entry(hash);
         Arc::clone(entry.or_insert_with(|| Arc::new(Document::new(names, descriptions))))
     }
@@ -102,9 +97,7 @@ impl Words {
             let distances: Vec<_> = distances.collect();
             distances.iter().any(Option::is_some).then_some(distances)
         };
-        let closest = |words: &[&Word]| {
-            attempt(words, Word::occurs).or_else(|| attempt(words, Word::nearly_occurs))
-        };
+        let closest = |words: &[&Word]| attempt(words, Word::occurs).or_else(|| attempt(words, Word::nearly_occurs));
         let mut words: Vec<&Word> = self.required.iter().collect();
         let found = closest(&words).or_else(|| {
             let is_unknown = |word: &&Word| !documents.iter().any(|it| word.nearly_occurs(it));
@@ -122,10 +115,7 @@ impl Words {
     fn distance(&self, document: &Document) -> usize {
         let is_present = |word: &Word| {
             if is_conjunction(&word.keys[0]) {
-                document
-                    .names
-                    .iter()
-                    .any(|name| is_conjunction(name) || name.contains('&'))
+                document.names.iter().any(|name| is_conjunction(name) || name.contains('&'))
             } else {
                 word.occurs(document)
             }
@@ -151,10 +141,8 @@ impl Word {
         } else if parts.iter().any(|part| part.len() < 3) {
             parts = vec![typed];
         }
-        let words = parts.into_iter().map(|part| Word {
-            keys: text::keys(part),
-            has_digit: part.contains(char::is_numeric),
-        });
+        let words =
+            parts.into_iter().map(|part| Word { keys: text::keys(part), has_digit: part.contains(char::is_numeric) });
         words.filter(|word| !word.keys.is_empty()).collect()
     }
 
@@ -168,18 +156,13 @@ impl Word {
     }
 
     fn occurs(&self, document: &Document) -> bool {
-        self.keys
-            .iter()
-            .any(|key| document.text.contains(key.as_str()))
+        self.keys.iter().any(|key| document.text.contains(key.as_str()))
     }
 
     fn nearly_occurs(&self, document: &Document) -> bool {
         let is_near = |key: &String| {
             key.chars().count() >= TYPO_CHARS_MIN
-                && document
-                    .names
-                    .iter()
-                    .any(|name| key == name || is_one_edit_apart(key, name))
+                && document.names.iter().any(|name| key == name || is_one_edit_apart(key, name))
         };
         self.occurs(document) || (!self.has_digit && self.keys.iter().any(is_near))
     }
@@ -192,8 +175,7 @@ fn is_conjunction(word: &str) -> bool {
 /// Returns whether one letter is added, missing, wrong or swapped with its neighbour.
 fn is_one_edit_apart(typed: &str, word: &str) -> bool {
     // One edit leaves an end of the word intact. Testing that and the length first avoids most of the work.
-    (typed.chars().next() == word.chars().next()
-        || typed.chars().next_back() == word.chars().next_back())
+    (typed.chars().next() == word.chars().next() || typed.chars().next_back() == word.chars().next_back())
         && typed.chars().count().abs_diff(word.chars().count()) <= 1
         && strsim::osa_distance(typed, word) == 1
 }
@@ -222,10 +204,7 @@ mod tests {
         let documents = EVENTS.map(|name| Arc::new(Document::new(&[name], &["Wonderful"])));
         for query in queries {
             let distances = Words::new(query).distances(&documents).into_iter();
-            let mut hits: Vec<_> = distances
-                .zip(EVENTS)
-                .filter(|hit| hit.0.is_some())
-                .collect();
+            let mut hits: Vec<_> = distances.zip(EVENTS).filter(|hit| hit.0.is_some()).collect();
             hits.sort_by_key(|hit| hit.0);
             let names: Vec<&str> = hits.iter().map(|hit| hit.1).collect();
             assert_eq!(names, expected, "{query}");
@@ -243,14 +222,8 @@ mod tests {
 
     #[test]
     fn typing_error_is_forgiven_if_nothing_matches_exactly() {
-        assert_finds(
-            &["beyonse", "ebyonce", "beyonec", "beynce", "beyonnce"],
-            &["Beyoncé"],
-        );
-        assert_finds(
-            &["theater", "nihgt theater", "theatrenight"],
-            &["Theatre Night"],
-        );
+        assert_finds(&["beyonse", "ebyonce", "beyonec", "beynce", "beyonnce"], &["Beyoncé"]);
+        assert_finds(&["theater", "nihgt theater", "theatrenight"], &["Theatre Night"]);
         assert_finds(&["spidreman", "spyder"], &["Spider-Man"]);
         assert_finds(&["rock"], &["Rock"]);
         assert_finds(&["ruck"], &["Rock", "Rick"]);
@@ -270,29 +243,14 @@ mod tests {
             &["Beyoncé"],
         );
         assert_finds(&["茶花女门票", "茶花女 门票"], &["茶花女"]);
-        assert_finds(
-            &["ハムレットのチケット", "ハムレット前売り券"],
-            &["ハムレット"],
-        );
+        assert_finds(&["ハムレットのチケット", "ハムレット前売り券"], &["ハムレット"]);
         assert_finds(&["ticket", "the ticket"], &["The Golden Ticket"]);
     }
 
     #[test]
     fn one_unknown_word_is_ignored() {
-        assert_finds(
-            &["cheap beyonce", "beyonse tour tickets", "beyonce 2027"],
-            &["Beyoncé"],
-        );
-        assert_finds(
-            &[
-                "cheap",
-                "cheap tickets",
-                "cheap beyonce tour",
-                "beyonce rock",
-                "symphony 9",
-            ],
-            &[],
-        );
+        assert_finds(&["cheap beyonce", "beyonse tour tickets", "beyonce 2027"], &["Beyoncé"]);
+        assert_finds(&["cheap", "cheap tickets", "cheap beyonce tour", "beyonce rock", "symphony 9"], &[]);
     }
 
     #[test]

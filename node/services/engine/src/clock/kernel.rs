@@ -5,8 +5,7 @@ use std::sync::LazyLock;
 /// Returns whether the kernel's clock is synchronised and shows this time. The process may be using a fake clock.
 pub(crate) fn is_synchronised_at(system_ms: u64) -> bool {
     static IS_ALLOWED: LazyLock<bool> = LazyLock::new(is_allowed);
-    *IS_ALLOWED
-        && synchronised_s().is_some_and(|kernel_s| kernel_s.abs_diff(system_ms / 1_000) <= 1)
+    *IS_ALLOWED && synchronised_s().is_some_and(|kernel_s| kernel_s.abs_diff(system_ms / 1_000) <= 1)
 }
 
 fn synchronised_s() -> Option<u64> {

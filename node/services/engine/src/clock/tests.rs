@@ -42,12 +42,7 @@ impl Node {
             log_ms: Some(START_MS),
             ..Readings::default()
         };
-        let mut node = Node {
-            clock,
-            system,
-            started: Instant::now(),
-            readings,
-        };
+        let mut node = Node { clock, system, started: Instant::now(), readings };
         node.run(0, offsets).await;
         node
     }
@@ -71,19 +66,14 @@ impl Node {
     }
 }
 
-const CHECKPOINT: Option<ClockCheckpoint> = Some(ClockCheckpoint {
-    confirmed_ms: START_MS,
-    provisional_since_ms: None,
-});
+const CHECKPOINT: Option<ClockCheckpoint> =
+    Some(ClockCheckpoint { confirmed_ms: START_MS, provisional_since_ms: None });
 
 #[tokio::test(start_paused = true)]
 async fn wrong_clock_at_boot_leaves_no_trace() {
-    for (checkpoint, error_ms) in [
-        (CHECKPOINT, HOUR),
-        (CHECKPOINT, 730 * DAY),
-        (None, 2 * DAY),
-        (CHECKPOINT, -20_000 * DAY),
-    ] {
+    for (checkpoint, error_ms) in
+        [(CHECKPOINT, HOUR), (CHECKPOINT, 730 * DAY), (None, 2 * DAY), (CHECKPOINT, -20_000 * DAY)]
+    {
         let first = Node::start(checkpoint, &[error_ms]).await;
         let mut node = Node::start(first.clock.checkpoint(), &[error_ms]).await;
         assert_eq!(node.run(100, &[error_ms]).await, (Provisional, 0));
@@ -108,8 +98,7 @@ async fn long_downtime_is_confirmed_by_a_second_source() {
         }
         assert_eq!(node.run(0, &[gap]).await, (Confirmed, gap), "{source}");
         // The gap applies only to timestamps from the provisional period.
-        let ends = [START_MS, START_MS + 1, node.at(DAY)]
-            .map(|ms| node.clock.gap_after(ms).map(|it| it.to_ms));
+        let ends = [START_MS, START_MS + 1, node.at(DAY)].map(|ms| node.clock.gap_after(ms).map(|it| it.to_ms));
         assert_eq!(ends, [None, Some(node.at(gap)), None]);
     }
 }
@@ -120,8 +109,7 @@ async fn correction_in_either_direction_needs_no_restart() {
         let mut node = Node::start(CHECKPOINT, &[0]).await;
         assert_eq!(node.run(99, &[HOUR / 6]).await, (Provisional, 0));
         assert_eq!(node.run(20, &[-HOUR / 6]).await, (Confirmed, -HOUR / 6));
-        node.clock
-            .update_events_ahead(&[(1, node.at(0)), (2, node.at(-HOUR / 6))]);
+        node.clock.update_events_ahead(&[(1, node.at(0)), (2, node.at(-HOUR / 6))]);
         assert_eq!(node.clock.events_ahead(), [1]);
         node.run(0, &[jump]).await;
         assert_eq!(node.run(100, &[jump]).await, (Provisional, -HOUR / 6));
@@ -148,10 +136,7 @@ async fn running_cluster_follows_only_a_lasting_jump_of_all_clocks() {
     let mut node = Node::start(CHECKPOINT, &[DAY; 3]).await;
     assert_eq!(node.run(0, &[DAY; 3]).await, (Confirmed, DAY));
     assert_eq!(node.run(10, &[9 * DAY; 3]).await, (Provisional, DAY));
-    assert_eq!(
-        node.run(99, &[9 * DAY, 9 * DAY, DAY]).await,
-        (Provisional, DAY)
-    );
+    assert_eq!(node.run(99, &[9 * DAY, 9 * DAY, DAY]).await, (Provisional, DAY));
     assert_eq!(node.run(99, &[9 * DAY; 2]).await, (Provisional, DAY));
     let restarted = Node::start(node.clock.checkpoint(), &[9 * DAY; 2]).await;
     assert_eq!(restarted.clock.status().state, Provisional);
@@ -178,8 +163,5 @@ async fn two_restores_of_an_old_backup_start_different_invoice_series() {
     let first = Node::start(None, &[2 * DAY]).await.clock;
     let second = Node::start(None, &[2 * DAY + HOUR]).await.clock;
     assert_eq!(first.confirmed_ms(), second.confirmed_ms());
-    assert_ne!(
-        crate::invoices::series_name((1, 0), &first),
-        crate::invoices::series_name((2, 0), &second)
-    );
+    assert_ne!(crate::invoices::series_name((1, 0), &first), crate::invoices::series_name((2, 0), &second));
 }

@@ -20,11 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Customers {
     /// Returns `None` if the address has no key, so that every event must be searched.
-    pub(crate) async fn events_to_search(
-        &self,
-        organisers: &BTreeSet<String>,
-        address: &str,
-    ) -> Option<Vec<u64>> {
+    pub(crate) async fn events_to_search(&self, organisers: &BTreeSet<String>, address: &str) -> Option<Vec<u64>> {
         let master = self.router.master_file().read().ok()?;
         let deadline = Instant::now() + TIMEOUT;
         let (mut events, mut lookups) = (BTreeSet::new(), Vec::new());
@@ -32,11 +28,7 @@ impl Customers {
         {
             let timeline = self.router.timeline()?;
             for name in organisers {
-                lists.push((
-                    name,
-                    timeline.current(Some(name.as_str())),
-                    timeline.finished_checksum(name),
-                ));
+                lists.push((name, timeline.current(Some(name.as_str())), timeline.finished_checksum(name)));
             }
         }
         for (organiser, current, checksum) in lists {
@@ -45,10 +37,7 @@ impl Customers {
                     key: address_key(&master, organiser, address)?,
                     except: current.iter().copied().map(SaleId).collect(),
                 };
-                lookups.push(
-                    self.finished_events(organiser, query, checksum, deadline)
-                        .boxed(),
-                );
+                lookups.push(self.finished_events(organiser, query, checksum, deadline).boxed());
             }
             events.extend(current);
         }
@@ -67,9 +56,7 @@ impl Customers {
     ) -> Option<Vec<u64>> {
         let lookup = self.organisers.query(organiser, &query, Freshness::Any);
         match timeout_at(deadline, lookup).await {
-            Ok(Ok((mirrored, events))) if mirrored == checksum => {
-                Some(events.into_iter().map(|it| it.0).collect())
-            }
+            Ok(Ok((mirrored, events))) if mirrored == checksum => Some(events.into_iter().map(|it| it.0).collect()),
             _ => Some(self.router.timeline()?.all(Some(organiser))),
         }
     }

@@ -14,9 +14,7 @@ use onsale_cluster::types::GroupId;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::customers::{
-    BLOCK_BITS, Block, GetChecksums, GetMirrors, Mirror, Scanned, updates,
-};
+use onsale_domain::organiser::customers::{BLOCK_BITS, Block, GetChecksums, GetMirrors, Mirror, Scanned, updates};
 use onsale_domain::rejection::Rejection;
 use tokio::task::yield_now;
 use tokio::time::sleep;
@@ -87,9 +85,7 @@ impl Customers {
             let all = events_by_organiser(&map);
             if round.is_multiple_of(FULL_ROUND) {
                 last_events.clear();
-                self.progress
-                    .slots()
-                    .retain(|event, _| self.led_replica(*event).is_some());
+                self.progress.slots().retain(|event, _| self.led_replica(*event).is_some());
             }
             let last_versions = std::mem::take(&mut versions);
             for (organiser, events) in &all {
@@ -97,9 +93,7 @@ impl Customers {
                 let (unchanged, changed): (BTreeMap<_, _>, BTreeMap<_, _>) = events
                     .iter()
                     .filter_map(|id| Some((*id, version(&self.led_replica(*id)?))))
-                    .partition(|(id, now)| {
-                        !is_due && now.is_some() && last_versions.get(id) == Some(now)
-                    });
+                    .partition(|(id, now)| !is_due && now.is_some() && last_versions.get(id) == Some(now));
                 versions.extend(unchanged);
                 let ids = Vec::from_iter(changed.keys().copied());
                 if !ids.is_empty() && self.feed(organiser, ids, false).await.is_ok() {
@@ -127,15 +121,9 @@ impl Customers {
                 continue;
             }
             let organiser = entry.organiser.as_str();
-            for event in self
-                .query(organiser, &GetMirrors)
-                .await
-                .unwrap_or_default()
-                .into_keys()
-            {
+            for event in self.query(organiser, &GetMirrors).await.unwrap_or_default().into_keys() {
                 if !belongs_to(&self.cluster.map(), event, organiser)
-                    && (!last.contains(&(*id, event))
-                        || self.drop_event(organiser, event).await.is_err())
+                    && (!last.contains(&(*id, event)) || self.drop_event(organiser, event).await.is_err())
                 {
                     missing.insert((*id, event));
                 }
@@ -145,50 +133,23 @@ impl Customers {
     }
 
     async fn drop_event(&self, organiser: &str, event: SaleId) -> Result<Mirror, FailureReason> {
-        let (mirror, known) = self
-            .query(
-                organiser,
-                &GetChecksums {
-                    event,
-                    first_block: 0,
-                },
-            )
-            .await?;
-        let blocks = Vec::from_iter(known.keys().map(|&index| Block {
-            index,
-            ..Block::default()
-        }));
-        self.send(organiser, updates(event, (mirror, &known), blocks, 0))
-            .await
+        let (mirror, known) = self.query(organiser, &GetChecksums { event, first_block: 0 }).await?;
+        let blocks = Vec::from_iter(known.keys().map(|&index| Block { index, ..Block::default() }));
+        self.send(organiser, updates(event, (mirror, &known), blocks, 0)).await
     }
 
     /// Feeds events that this node leads. One that fails does not stop the others.
-    pub(super) async fn feed(
-        &self,
-        organiser: &str,
-        events: Vec<SaleId>,
-        is_quick: bool,
-    ) -> Result<(), FailureReason> {
-        let (map, mut by_group) = (
-            self.cluster.map(),
-            BTreeMap::<GroupId, Vec<SaleHandle>>::new(),
-        );
+    pub(super) async fn feed(&self, organiser: &str, events: Vec<SaleId>, is_quick: bool) -> Result<(), FailureReason> {
+        let (map, mut by_group) = (self.cluster.map(), BTreeMap::<GroupId, Vec<SaleHandle>>::new());
         let mut result = Ok(());
         for event in events {
-            match self
-                .led_replica(event)
-                .filter(|_| belongs_to(&map, event, organiser))
-            {
+            match self.led_replica(event).filter(|_| belongs_to(&map, event, organiser)) {
                 Some(replica) => by_group.entry(replica.group()).or_default().push(replica),
                 None => result = Err(FailureReason::NoLeader),
             }
         }
         let mirrors = self.query(organiser, &GetMirrors).await?;
-        let barriers = Vec::from_iter(
-            by_group
-                .values()
-                .map(|replicas| replicas[0].read_barrier().boxed()),
-        );
+        let barriers = Vec::from_iter(by_group.values().map(|replicas| replicas[0].read_barrier().boxed()));
         let barriers = run_all(barriers).await;
         for (replicas, barrier) in by_group.into_values().zip(barriers) {
             if barrier.is_err() {
@@ -197,10 +158,7 @@ impl Customers {
             }
             for replica in replicas {
                 let mirror = mirrors.get(&replica.id()).copied().unwrap_or_default();
-                result = self
-                    .feed_event(organiser, &replica, mirror, is_quick)
-                    .await
-                    .and(result);
+                result = self.feed_event(organiser, &replica, mirror, is_quick).await.and(result);
             }
         }
         result
@@ -220,46 +178,27 @@ impl Customers {
             return Ok(());
         }
         let head = read_head(replica).await?;
-        let Head {
-            envelopes, erased, ..
-        } = head;
+        let Head { envelopes, erased, .. } = head;
         let is_current = last.is_some_and(|it| it.is_whole && it.head == head)
             || head.archived.or((envelopes == 0).then(Mirror::default)) == Some(mirror);
         let first = last
             .filter(|_| is_quick && envelopes > LARGE_VAULT && erased == mirror.erased)
             .map_or(0, |it| it.head.envelopes);
-        let mut fed = Fed {
-            is_whole: is_current || first == 0,
-            version,
-            head,
-            mirror,
-        };
+        let mut fed = Fed { is_whole: is_current || first == 0, version, head, mirror };
         if !is_current && (first == 0 || first != envelopes) {
             let _turn = slot.turn.lock().await;
             let first_block = first >> BLOCK_BITS;
-            let (base, known) = self
-                .query(organiser, &GetChecksums { event, first_block })
-                .await?;
+            let (base, known) = self.query(organiser, &GetChecksums { event, first_block }).await?;
             let known = Arc::new(known);
             let changed = scan(replica, first_block, &known).await?;
-            let blocks = self
-                .decrypt(organiser, event, changed)
-                .await
-                .map_err(|_| FailureReason::Forbidden)?;
-            fed.mirror = self
-                .send(organiser, updates(event, (base, &known), blocks, erased))
-                .await?;
+            let blocks = self.decrypt(organiser, event, changed).await.map_err(|_| FailureReason::Forbidden)?;
+            fed.mirror = self.send(organiser, updates(event, (base, &known), blocks, erased)).await?;
         }
         self.progress.slots().entry(event).or_default().last = Some(fed);
         Ok(())
     }
 
-    async fn decrypt(
-        &self,
-        organiser: &str,
-        event: SaleId,
-        changed: Vec<Scanned>,
-    ) -> Result<Vec<Block>, Rejection> {
+    async fn decrypt(&self, organiser: &str, event: SaleId, changed: Vec<Scanned>) -> Result<Vec<Block>, Rejection> {
         let mut blocks = Vec::new();
         for scanned in changed {
             let master = self.router.master_file().open()?;
@@ -276,14 +215,9 @@ impl Customers {
         Ok(blocks)
     }
 
-    async fn send(
-        &self,
-        organiser: &str,
-        (commands, result): (Vec<Service>, Mirror),
-    ) -> Result<Mirror, FailureReason> {
+    async fn send(&self, organiser: &str, (commands, result): (Vec<Service>, Mirror)) -> Result<Mirror, FailureReason> {
         for command in commands {
-            self.submit(self.organisers.ensure(organiser).await?, command)
-                .await?;
+            self.submit(self.organisers.ensure(organiser).await?, command).await?;
         }
         Ok(result)
     }
@@ -298,16 +232,9 @@ pub(super) async fn read_head(replica: &SaleHandle) -> Result<Head, FailureReaso
         archived: None,
     };
     let archived = |summary: &ArchiveSummary| {
-        Some(Head {
-            erased: summary.vault.mirror.erased,
-            archived: Some(summary.vault.mirror),
-            ..Head::default()
-        })
+        Some(Head { erased: summary.vault.mirror.erased, archived: Some(summary.vault.mirror), ..Head::default() })
     };
-    replica
-        .read_or_cached(live, archived)
-        .await
-        .map_err(read_failed)
+    replica.read_or_cached(live, archived).await.map_err(read_failed)
 }
 
 /// Returns the changed blocks from `first` on. It reads upwards, so it cannot miss a contact that moves meanwhile.
@@ -322,11 +249,7 @@ async fn scan(
     while from < u32::MAX {
         let (known, to) = (Arc::clone(known), from.saturating_add(step));
         let read = replica.peek(move |sale: &Sale| {
-            let to = if to < sale.contact_blocks() {
-                to
-            } else {
-                u32::MAX
-            };
+            let to = if to < sale.contact_blocks() { to } else { u32::MAX };
             (sale.changed_blocks(from..to, &known), to)
         });
         let (blocks, next) = read.await.map_err(read_failed)?;

@@ -25,35 +25,20 @@ pub struct FoundHolder {
 
 impl Customers {
     /// Waits until the organiser has every acknowledged contact of these events.
-    pub async fn refresh_events(
-        &self,
-        organiser: &str,
-        events: BTreeSet<SaleId>,
-    ) -> Result<(), Unavailable> {
+    pub async fn refresh_events(&self, organiser: &str, events: BTreeSet<SaleId>) -> Result<(), Unavailable> {
         let mut calls = Vec::new();
         for event in events {
-            let feed = NodeCall::Feed {
-                organiser: organiser.to_owned(),
-                events: vec![event],
-                is_quick: true,
-            };
+            let feed = NodeCall::Feed { organiser: organiser.to_owned(), events: vec![event], is_quick: true };
             calls.push(self.call_with_retries(event, feed));
         }
-        run_all(calls)
-            .await
-            .into_iter()
-            .try_for_each(|it| it.map(drop))
+        run_all(calls).await.into_iter().try_for_each(|it| it.map(drop))
     }
 
     /// Asks the events' leaders for their starts, and whether they are cancelled.
     pub async fn event_states(&self, events: BTreeSet<SaleId>) -> Result<Events, Unavailable> {
         let mut calls = Vec::new();
         for event in &events {
-            let call = NodeCall::Holders {
-                numbers: Vec::new(),
-                filter: Filter::default(),
-                with_envelopes: false,
-            };
+            let call = NodeCall::Holders { numbers: Vec::new(), filter: Filter::default(), with_envelopes: false };
             calls.push(self.call_with_retries(*event, call));
         }
         let (answers, mut states) = (run_all(calls).await, Events::new());
@@ -75,11 +60,8 @@ impl Customers {
         let (by_event, next): (BTreeMap<_, _>, _) = self.query(organiser, &query).await?;
         let mut calls = Vec::new();
         for (event, keys) in &by_event {
-            let call = NodeCall::Holders {
-                numbers: keys.keys().copied().collect(),
-                filter: filter.clone(),
-                with_envelopes,
-            };
+            let call =
+                NodeCall::Holders { numbers: keys.keys().copied().collect(), filter: filter.clone(), with_envelopes };
             calls.push(self.call_with_retries(*event, call));
         }
         let (answers, mut all) = (run_all(calls).await, Vec::new());
@@ -87,22 +69,13 @@ impl Customers {
             let holders = Holders::from_bytes(&answer?).ok_or(Unavailable(event.0))?;
             let destinations: Option<Arc<[String]>> = holders.destinations.map(Arc::from);
             all.extend(holders.found.into_iter().filter_map(|holder| {
-                Some(FoundHolder {
-                    key: *keys.get(&holder.number)?,
-                    event,
-                    destinations: destinations.clone(),
-                    holder,
-                })
+                Some(FoundHolder { key: *keys.get(&holder.number)?, event, destinations: destinations.clone(), holder })
             }));
         }
         Ok((all, next))
     }
 
-    fn call_with_retries(
-        &self,
-        event: SaleId,
-        call: NodeCall,
-    ) -> BoxFuture<'_, Result<Bytes, Unavailable>> {
+    fn call_with_retries(&self, event: SaleId, call: NodeCall) -> BoxFuture<'_, Result<Bytes, Unavailable>> {
         retry(event, move || self.call(event, &call)).boxed()
     }
 
@@ -116,8 +89,7 @@ impl Customers {
         let replica = self.router.replica(event).ok_or(FailureReason::NoLeader)?;
         replica.read_barrier().await.map_err(read_failed)?;
         // This keeps an archived event in memory, because more reads follow.
-        let read =
-            replica.read_now(move |sale, now_ms| sale.ticket_holders(&numbers, &filter, now_ms));
+        let read = replica.read_now(move |sale, now_ms| sale.ticket_holders(&numbers, &filter, now_ms));
         let mut holders = read.await.map_err(read_failed)?;
         if !with_envelopes {
             holders.found.iter_mut().for_each(|it| it.envelope = None);

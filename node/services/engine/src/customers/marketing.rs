@@ -14,9 +14,7 @@ use onsale_api::privacy::Person;
 use onsale_api::text::time_text;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
-use onsale_domain::organiser::customers::consents::{
-    Consent, GetConsents, Reach, SealedConsent, Source,
-};
+use onsale_domain::organiser::customers::consents::{Consent, GetConsents, Reach, SealedConsent, Source};
 use onsale_domain::organiser::customers::{Key, Lookup, NodeCall, Selection};
 use onsale_domain::stored::Stored;
 use onsale_domain::vault::{DisclosureKind, Tags};
@@ -64,15 +62,8 @@ impl Record {
     pub fn texts(&self, organiser: &str, show: fn(&Person) -> Person) -> Vec<(String, String)> {
         let mut texts: Vec<_> = show(&self.person).non_empty_fields();
         texts.push(("organiser".to_owned(), organiser.to_owned()));
-        texts.push((
-            "confirmed_at".to_owned(),
-            time_text(self.consent.confirmed_ms),
-        ));
-        texts.extend(
-            self.consent
-                .withdrawn_ms
-                .map(|at_ms| ("withdrawn_at".to_owned(), time_text(at_ms))),
-        );
+        texts.push(("confirmed_at".to_owned(), time_text(self.consent.confirmed_ms)));
+        texts.extend(self.consent.withdrawn_ms.map(|at_ms| ("withdrawn_at".to_owned(), time_text(at_ms))));
         texts
     }
 }
@@ -85,9 +76,7 @@ impl Records {
 
 /// Returns the scheme and the host of a URL.
 pub fn origin_of(url: &str) -> &str {
-    url.match_indices(['/', '?', '#'])
-        .nth(2)
-        .map_or(url, |(at, _)| &url[..at])
+    url.match_indices(['/', '?', '#']).nth(2).map_or(url, |(at, _)| &url[..at])
 }
 
 pub fn confirmation_token(master: &MasterKeys, event: SaleId, order: OrderId, key: Key) -> String {
@@ -103,20 +92,14 @@ pub fn withdrawal_token(master: &MasterKeys, organiser: SaleId, key: Key) -> Str
 
 /// Returns the organiser's actor and the address's key.
 pub fn read_withdrawal_token(master: &MasterKeys, token: &str) -> Option<(SaleId, Key)> {
-    verify(master, token, |(organiser, key): (SaleId, Key)| {
-        withdrawal_token(master, organiser, key)
-    })
+    verify(master, token, |(organiser, key): (SaleId, Key)| withdrawal_token(master, organiser, key))
 }
 
 fn token(bytes: &[u8], signature: [u8; 32]) -> String {
     URL_SAFE_NO_PAD.encode([bytes, &signature[..SIGNATURE_BYTES]].concat())
 }
 
-fn verify<T: Stored + Copy>(
-    master: &MasterKeys,
-    token: &str,
-    issue: impl Fn(T) -> String,
-) -> Option<T> {
+fn verify<T: Stored + Copy>(master: &MasterKeys, token: &str, issue: impl Fn(T) -> String) -> Option<T> {
     let bytes = URL_SAFE_NO_PAD.decode(token).ok()?;
     let value = T::take(&mut bytes.as_slice())?;
     // The time that it takes to compare keyed digests reveals nothing about the right token.
@@ -138,66 +121,35 @@ impl Customers {
         })
     }
 
-    pub fn decrypt_consents(
-        &self,
-        organiser: &str,
-        sealed: Vec<SealedConsent>,
-    ) -> Result<Vec<Record>, Unavailable> {
+    pub fn decrypt_consents(&self, organiser: &str, sealed: Vec<SealedConsent>) -> Result<Vec<Record>, Unavailable> {
         let (actor, mut records) = (SaleId::of_organiser(organiser, 0).0, Vec::new());
-        for SealedConsent {
-            key,
-            consent,
-            envelope,
-        } in sealed
-        {
+        for SealedConsent { key, consent, envelope } in sealed {
             let master = self.router.master_file().open();
             let person = master.and_then(|it| it.decrypt_person(actor, &envelope));
-            records.push(Record {
-                key,
-                consent,
-                person: person.map_err(|_| Unavailable(actor))?,
-            });
+            records.push(Record { key, consent, person: person.map_err(|_| Unavailable(actor))? });
         }
         Ok(records)
     }
 
     /// Returns the opt-in of a confirmation token, if its order still has that address and organiser.
-    pub async fn opt_in(
-        &self,
-        master: &MasterKeys,
-        token: &str,
-    ) -> Result<Option<OptIn>, Unavailable> {
-        let issue = |((event, order), key): ((SaleId, OrderId), Key)| {
-            confirmation_token(master, event, order, key)
-        };
+    pub async fn opt_in(&self, master: &MasterKeys, token: &str) -> Result<Option<OptIn>, Unavailable> {
+        let issue = |((event, order), key): ((SaleId, OrderId), Key)| confirmation_token(master, event, order, key);
         let Some(((event, order), key)) = verify(master, token, issue) else {
             return Ok(None);
         };
         let Some(organiser) = self.router.event(event).map(|it| it.organiser) else {
             return Ok(None);
         };
-        let mut found = self
-            .read(&organiser, event, Selection::Order { order }, None)
-            .await?;
+        let mut found = self.read(&organiser, event, Selection::Order { order }, None).await?;
         found.retain(|it| {
-            it.key == key
-                && it
-                    .person
-                    .opt_in
-                    .as_ref()
-                    .is_some_and(|ticked| ticked.organiser == organiser)
+            it.key == key && it.person.opt_in.as_ref().is_some_and(|ticked| ticked.organiser == organiser)
         });
         // An exchange adds a later order, but the box was ticked for the first.
         let first = found.into_iter().min_by_key(|it| it.contact.at_ms);
         Ok(first.map(|found| OptIn {
             organiser,
             key,
-            source: Source {
-                event,
-                order,
-                partner: found.contact.partner,
-                at_ms: found.contact.at_ms,
-            },
+            source: Source { event, order, partner: found.contact.partner, at_ms: found.contact.at_ms },
             person: Person {
                 order_url: origin_of(&found.person.order_url).to_owned(),
                 name: found.person.name,
@@ -212,58 +164,26 @@ impl Customers {
     pub async fn confirm(&self, master: &MasterKeys, opt_in: &OptIn) -> Result<(), Unavailable> {
         let (organiser, key, source) = (&opt_in.organiser, opt_in.key, opt_in.source);
         let (actor, event) = (SaleId::of_organiser(organiser, 0), source.event);
-        let (_, known) = self
-            .find(organiser, Lookup::Keys { keys: vec![key] }, 0)
-            .await?;
+        let (_, known) = self.find(organiser, Lookup::Keys { keys: vec![key] }, 0).await?;
         if known.is_empty() {
-            let call = NodeCall::Feed {
-                organiser: organiser.clone(),
-                events: vec![event],
-                is_quick: true,
-            };
-            retry(event, move || self.call(event, &call))
-                .boxed()
-                .await?;
+            let call = NodeCall::Feed { organiser: organiser.clone(), events: vec![event], is_quick: true };
+            retry(event, move || self.call(event, &call)).boxed().await?;
         }
         let sealed = master.encrypt_person(actor.0, source.partner, &opt_in.person);
         let mut envelope = sealed.map_err(|_| Unavailable(actor.0))?;
         // It is found by its key alone.
         envelope.tags = Tags::default();
         let (source, envelope) = (Box::new(source), Arc::new(envelope));
-        self.submit(
-            actor,
-            Service::ConfirmConsent {
-                key,
-                source,
-                envelope,
-            },
-        )
-        .await
-        .map(drop)
+        self.submit(actor, Service::ConfirmConsent { key, source, envelope }).await.map(drop)
     }
 
     /// Records that consents are about to be shown unmasked.
-    pub async fn audit_consents(
-        &self,
-        organiser: &str,
-        reading: DisclosureKind,
-    ) -> Result<(), Unavailable> {
-        self.run(
-            organiser,
-            Service::NoteReading {
-                reading,
-                numbers: Vec::new(),
-            },
-        )
-        .await
+    pub async fn audit_consents(&self, organiser: &str, reading: DisclosureKind) -> Result<(), Unavailable> {
+        self.run(organiser, Service::NoteReading { reading, numbers: Vec::new() }).await
     }
 
     /// Runs a repeatable command on behalf of the current request.
-    pub fn run<'a>(
-        &'a self,
-        organiser: &'a str,
-        command: Service,
-    ) -> BoxFuture<'a, Result<(), Unavailable>> {
+    pub fn run<'a>(&'a self, organiser: &'a str, command: Service) -> BoxFuture<'a, Result<(), Unavailable>> {
         Box::pin(async move {
             let actor = SaleId::of_organiser(organiser, 0);
             let answer = self.organisers.submit(actor, IdempotencyKey(0), command);
@@ -284,17 +204,9 @@ mod tests {
         let master = MasterKeys::new(&[1; 32]);
         let token = withdrawal_token(&master, SaleId(7), 9);
         let revoked = master.with_links_revoked().unwrap();
-        assert_eq!(
-            read_withdrawal_token(&revoked, &token),
-            Some((SaleId(7), 9))
-        );
+        assert_eq!(read_withdrawal_token(&revoked, &token), Some((SaleId(7), 9)));
         let confirmation = confirmation_token(&master, SaleId(7), OrderId(9), 9);
-        for other in [
-            "",
-            &token[..32],
-            &token.replacen('A', "B", 1),
-            &confirmation,
-        ] {
+        for other in ["", &token[..32], &token.replacen('A', "B", 1), &confirmation] {
             assert_eq!(read_withdrawal_token(&master, other), None);
         }
     }

@@ -17,9 +17,7 @@ use onsale_domain::{Sale, Ticket};
 use onsale_tickets::{Claim, EventKey, TicketId};
 
 use super::reads::Words;
-use super::{
-    CONTACTS_MAX, Customers, Unavailable, belongs_to, key_of, read_failed, retry, run_all,
-};
+use super::{CONTACTS_MAX, Customers, Unavailable, belongs_to, key_of, read_failed, retry, run_all};
 use crate::archive::ArchiveSummary;
 use crate::offer::Offer;
 use crate::privacy::MasterKeys;
@@ -35,22 +33,16 @@ impl Customers {
     pub async fn plans(&self, organiser: &str) -> Result<Vec<SaleId>, Unavailable> {
         let plans = self.query(organiser, &ListPlans).await?;
         let map = self.cluster.map();
-        Ok(Vec::from_iter(
-            plans
-                .into_iter()
-                .filter(|it| belongs_to(&map, *it, organiser)),
-        ))
+        Ok(Vec::from_iter(plans.into_iter().filter(|it| belongs_to(&map, *it, organiser))))
     }
 
-    pub async fn cards(
-        &self,
-        selections: Vec<(SaleId, CardSelection)>,
-    ) -> Result<Cards, Unavailable> {
+    pub async fn cards(&self, selections: Vec<(SaleId, CardSelection)>) -> Result<Cards, Unavailable> {
         let plans = Vec::from_iter(selections.iter().map(|it| it.0));
-        let reads = Vec::from_iter(selections.into_iter().map(|(plan, selection)| {
-            self.ask::<Option<PlanCards>>(plan, NodeCall::Cards { selection })
-                .boxed()
-        }));
+        let reads = Vec::from_iter(
+            selections
+                .into_iter()
+                .map(|(plan, selection)| self.ask::<Option<PlanCards>>(plan, NodeCall::Cards { selection }).boxed()),
+        );
         let (results, mut all) = (run_all(reads).await, Vec::new());
         for (plan, found) in plans.into_iter().zip(results) {
             all.extend(found?.map(|it| (plan, it)));
@@ -65,9 +57,7 @@ impl Customers {
 
     /// Returns the plans that know a barcode or a card number.
     pub async fn cards_with_code(&self, organiser: &str, code: &str) -> Result<Cards, Unavailable> {
-        let selection = CardSelection::Code {
-            text: code.trim().into(),
-        };
+        let selection = CardSelection::Code { text: code.trim().into() };
         let plans = self.plans(organiser).await?;
         let selections = Vec::from_iter(plans.into_iter().map(|plan| (plan, selection.clone())));
         let mut found = self.cards(selections).await?;
@@ -76,19 +66,10 @@ impl Customers {
     }
 
     /// Finds cards by words of a name or an email address, or by a phone number.
-    pub async fn cards_with_words(
-        &self,
-        organiser: &str,
-        text: &str,
-    ) -> Result<Cards, Unavailable> {
+    pub async fn cards_with_words(&self, organiser: &str, text: &str) -> Result<Cards, Unavailable> {
         let mut selections = Vec::new();
         for plan in self.plans(organiser).await? {
-            selections.push((
-                plan,
-                CardSelection::Words {
-                    text: text.trim().into(),
-                },
-            ));
+            selections.push((plan, CardSelection::Words { text: text.trim().into() }));
         }
         self.cards(selections).await
     }
@@ -100,39 +81,21 @@ impl Customers {
             return Ok(Vec::new());
         }
         let feeds = Vec::from_iter(plans.iter().map(|plan| {
-            self.call(
-                *plan,
-                &NodeCall::Feed {
-                    organiser: organiser.into(),
-                    events: vec![*plan],
-                    is_quick: true,
-                },
-            )
+            self.call(*plan, &NodeCall::Feed { organiser: organiser.into(), events: vec![*plan], is_quick: true })
         }));
         // If this fails, only the cards of the last seconds are missing.
         run_all(feeds).await;
-        let (_, mut found) = self
-            .find(organiser, Lookup::Keys { keys: vec![key] }, CONTACTS_MAX)
-            .await?;
+        let (_, mut found) = self.find(organiser, Lookup::Keys { keys: vec![key] }, CONTACTS_MAX).await?;
         let Some(mut customer) = found.pop() else {
             return Ok(Vec::new());
         };
-        if customer
-            .addresses
-            .iter()
-            .any(|it| it.key == key && it.is_merged)
-        {
+        if customer.addresses.iter().any(|it| it.key == key && it.is_merged) {
             customer.addresses.retain(|it| it.key == key);
         }
         self.cards_of(organiser, &plans, &customer).await
     }
 
-    pub async fn cards_of(
-        &self,
-        organiser: &str,
-        plans: &[SaleId],
-        customer: &Customer,
-    ) -> Result<Cards, Unavailable> {
+    pub async fn cards_of(&self, organiser: &str, plans: &[SaleId], customer: &Customer) -> Result<Cards, Unavailable> {
         let selections = Vec::from_iter(plans.iter().filter_map(|plan| {
             let contacts = customer.addresses.iter().flat_map(|it| &it.contacts);
             let numbers = Vec::from_iter(contacts.filter(|it| it.0 == *plan).map(|it| it.1));
@@ -169,21 +132,11 @@ impl Customers {
         if members.is_empty() {
             return Ok(None);
         }
-        self.ask(
-            event,
-            NodeCall::Benefit {
-                members,
-                channel,
-                hold,
-            },
-        )
-        .await
+        self.ask(event, NodeCall::Benefit { members, channel, hold }).await
     }
 
     async fn ask<T: Stored>(&self, event: SaleId, call: NodeCall) -> Result<T, Unavailable> {
-        let bytes = retry(event, move || self.call(event, &call))
-            .boxed()
-            .await?;
+        let bytes = retry(event, move || self.call(event, &call)).boxed().await?;
         T::from_bytes(&bytes).ok_or(Unavailable(event.0))
     }
 
@@ -194,22 +147,13 @@ impl Customers {
     ) -> Result<Bytes, FailureReason> {
         let replica = self.router.replica(event).ok_or(FailureReason::NoLeader)?;
         replica.read_barrier().await.map_err(read_failed)?;
-        let bytes = replica
-            .read_or_cached(read, |_: &ArchiveSummary| None)
-            .await;
+        let bytes = replica.read_or_cached(read, |_: &ArchiveSummary| None).await;
         bytes.map(Bytes::from).map_err(read_failed)
     }
 
-    pub(super) async fn read_cards(
-        &self,
-        event: SaleId,
-        selection: CardSelection,
-    ) -> Result<Bytes, FailureReason> {
+    pub(super) async fn read_cards(&self, event: SaleId, selection: CardSelection) -> Result<Bytes, FailureReason> {
         let master = self.router.master_file().read().ok();
-        self.read_latest(event, move |sale, now_ms| {
-            select(sale, event, selection, master, now_ms).to_bytes()
-        })
-        .await
+        self.read_latest(event, move |sale, now_ms| select(sale, event, selection, master, now_ms).to_bytes()).await
     }
 
     pub(super) async fn read_benefit(
@@ -222,17 +166,12 @@ impl Customers {
         let read = move |sale: &Sale, now_ms| {
             let classes = sale.member_classes();
             let mut usable = Vec::from_iter(members.into_iter().filter_map(|member| {
-                let left = member
-                    .tickets_max
-                    .saturating_sub(sale.member_tickets(&member.cards, hold));
+                let left = member.tickets_max.saturating_sub(sale.member_tickets(&member.cards, hold));
                 (left > 0 && classes.iter().any(|it| member.class.is(it))).then_some((member, left))
             }));
             usable.sort_by_cached_key(|(member, _)| {
                 let offer = Offer::of(sale, Some(&[]), channel, now_ms).for_member(member.class);
-                (
-                    offer.types_open_at_ms(),
-                    offer.range().map_or(i64::MAX, |it| it.0),
-                )
+                (offer.types_open_at_ms(), offer.range().map_or(i64::MAX, |it| it.0))
             });
             usable.into_iter().next().to_bytes()
         };
@@ -245,18 +184,12 @@ fn members_of(cards: &Cards, is_test: bool) -> Vec<Member> {
     let mut members = BTreeMap::new();
     for (_, found) in cards.iter().filter(|(_, it)| is_test || !it.is_test) {
         let class = found.plan.class;
-        for card in found
-            .cards
-            .iter()
-            .filter(|it| it.status == CardStatus::Active)
-        {
-            let member = members
-                .entry(class.as_str().to_ascii_lowercase())
-                .or_insert(Member {
-                    class,
-                    cards: BTreeSet::new(),
-                    tickets_max: 0,
-                });
+        for card in found.cards.iter().filter(|it| it.status == CardStatus::Active) {
+            let member = members.entry(class.as_str().to_ascii_lowercase()).or_insert(Member {
+                class,
+                cards: BTreeSet::new(),
+                tickets_max: 0,
+            });
             if member.cards.len() < CARDS_MAX && member.cards.insert(card.key) {
                 member.tickets_max += u32::from(found.plan.tickets_per_event);
             }
@@ -274,18 +207,11 @@ fn select(
 ) -> Option<PlanCards> {
     let plan = sale.membership_plan()?.clone();
     let (cards, refusal) = match selection {
-        CardSelection::Contacts { numbers } => {
-            (sale.cards_of(&BTreeSet::from_iter(numbers), now_ms), None)
-        }
+        CardSelection::Contacts { numbers } => (sale.cards_of(&BTreeSet::from_iter(numbers), now_ms), None),
         CardSelection::Words { text } => {
             let words = Words::new(master?, event.0, &text);
-            let owners = words
-                .matches(sale)
-                .filter_map(|number| sale.owner_of(number));
-            (
-                sale.cards_of(&owners.take(CARDS_MAX).collect(), now_ms),
-                None,
-            )
+            let owners = words.matches(sale).filter_map(|number| sale.owner_of(number));
+            (sale.cards_of(&owners.take(CARDS_MAX).collect(), now_ms), None)
         }
         CardSelection::Code { text } => match ticket_with_code(sale, event.0, &text, now_ms) {
             Some(Ok(ticket)) => (Vec::from_iter(sale.member_card(&ticket, now_ms)), None),
@@ -303,18 +229,9 @@ fn select(
 }
 
 /// Returns `None` if the text is not of this plan.
-fn ticket_with_code(
-    sale: &Sale,
-    event_id: u64,
-    text: &str,
-    now_ms: u64,
-) -> Option<Result<Ticket, Reason>> {
-    let signed = sale
-        .ticket_secret()
-        .and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
-    let claim = signed
-        .map(Claim::Code)
-        .or_else(|| Claim::imported_in(sale, onsale_domain::import::barcode_key(text)));
+fn ticket_with_code(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Result<Ticket, Reason>> {
+    let signed = sale.ticket_secret().and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
+    let claim = signed.map(Claim::Code).or_else(|| Claim::imported_in(sale, onsale_domain::import::barcode_key(text)));
     let (number, code) = match claim {
         Some(Claim::Code(code)) => (code.ticket.number, Some(code)),
         Some(Claim::Number(number)) => (number, None),
@@ -331,12 +248,7 @@ fn ticket_with_code(
         return Some(Err(Reason::Canceled));
     };
     let is_replaced = code.is_some_and(|it| {
-        it.ticket != TicketId::from(&ticket)
-            || !it.is_rotating && sale.is_rotating_only(ticket.order)
+        it.ticket != TicketId::from(&ticket) || !it.is_rotating && sale.is_rotating_only(ticket.order)
     });
-    Some(if is_replaced {
-        Err(Reason::Revoked)
-    } else {
-        Ok(ticket)
-    })
+    Some(if is_replaced { Err(Reason::Revoked) } else { Ok(ticket) })
 }

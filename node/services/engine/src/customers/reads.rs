@@ -31,11 +31,9 @@ pub(super) async fn read(
     let replica = router.replica(event).ok_or(FailureReason::NoLeader)?;
     replica.read_barrier().await.map_err(read_failed)?;
     let search = match &selection {
-        Selection::Words { text } => router
-            .master_file()
-            .read()
-            .ok()
-            .map(|master| Arc::new(Words::new(master, event.0, text))),
+        Selection::Words { text } => {
+            router.master_file().read().ok().map(|master| Arc::new(Words::new(master, event.0, text)))
+        }
         _ => None,
     };
     let words = search.clone();
@@ -47,17 +45,10 @@ pub(super) async fn read(
                 return words.map_or_else(Vec::new, |it| it.find(sale, viewer));
             }
         };
-        Vec::from_iter(
-            numbers
-                .into_iter()
-                .flat_map(|number| sale.customer_history(number, viewer)),
-        )
+        Vec::from_iter(numbers.into_iter().flat_map(|number| sale.customer_history(number, viewer)))
     };
     let archived = move |summary: &ArchiveSummary| (!search?.may_occur(summary)).then(Vec::new);
-    replica
-        .read_or_cached(read, archived)
-        .await
-        .map_err(read_failed)
+    replica.read_or_cached(read, archived).await.map_err(read_failed)
 }
 
 /// A search that takes its candidates from the vault's index of tags.
@@ -72,23 +63,13 @@ pub(super) struct Words {
 impl Words {
     pub(super) fn new(master: Arc<MasterKeys>, event_id: u64, text: &str) -> Words {
         let mut whole = master.name_tags(event_id, text);
-        whole
-            .extend([Field::Name, Field::PhoneTail].map(|field| master.tag(event_id, field, text)));
-        let words = text
-            .split(|letter: char| letter.is_whitespace() || "@.,".contains(letter))
-            .map(|word| {
-                let folded = master.term_tags(event_id, &Terms::new(word)).into_all();
-                BTreeSet::from_iter(folded.chain(master.word_tags(event_id, word)))
-            });
-        let words = words
-            .filter(|tags| !tags.is_empty())
-            .take(WORDS_MAX)
-            .collect();
-        Words {
-            whole,
-            words,
-            search: PersonSearch::new(master, event_id, text),
-        }
+        whole.extend([Field::Name, Field::PhoneTail].map(|field| master.tag(event_id, field, text)));
+        let words = text.split(|letter: char| letter.is_whitespace() || "@.,".contains(letter)).map(|word| {
+            let folded = master.term_tags(event_id, &Terms::new(word)).into_all();
+            BTreeSet::from_iter(folded.chain(master.word_tags(event_id, word)))
+        });
+        let words = words.filter(|tags| !tags.is_empty()).take(WORDS_MAX).collect();
+        Words { whole, words, search: PersonSearch::new(master, event_id, text) }
     }
 
     fn may_occur(&self, summary: &ArchiveSummary) -> bool {
@@ -102,20 +83,9 @@ impl Words {
     pub(super) fn matches<'a>(&'a self, sale: &'a Sale) -> impl Iterator<Item = u32> {
         let vault = sale.vault();
         let tagged = move |tag: &Tag| vault.tagged(*tag, 0).rev();
-        let rarest = self
-            .words
-            .iter()
-            .min_by_key(|tags| tags.iter().flat_map(tagged).take(COMMON).count());
-        let candidates = rarest
-            .into_iter()
-            .flatten()
-            .chain(&self.whole)
-            .flat_map(tagged);
-        candidates.filter(move |number| {
-            vault
-                .get(*number)
-                .is_some_and(|it| self.search.matches(&it.envelope))
-        })
+        let rarest = self.words.iter().min_by_key(|tags| tags.iter().flat_map(tagged).take(COMMON).count());
+        let candidates = rarest.into_iter().flatten().chain(&self.whole).flat_map(tagged);
+        candidates.filter(move |number| vault.get(*number).is_some_and(|it| self.search.matches(&it.envelope)))
     }
 
     fn find(&self, sale: &Sale, viewer: Option<Viewer>) -> Vec<Contact> {

@@ -52,33 +52,22 @@ impl Customers {
         may_be_stale: bool,
     ) -> (Vec<Segment>, Result<(), Unavailable>) {
         let (map, mut asked, mut calls) = (self.cluster.map(), Vec::new(), Vec::new());
-        for event in events_by_organiser(&map)
-            .remove(organiser)
-            .unwrap_or_default()
-        {
+        for event in events_by_organiser(&map).remove(organiser).unwrap_or_default() {
             let applies = |rule: &&Rule| rule.covers(event, map.series_of(event.0));
             let (indexes, filters): (Vec<usize>, Filters) = tags
                 .values()
-                .map(|tag| {
-                    Vec::from_iter(tag.rules.iter().filter(applies).map(|it| it.ticket.clone()))
-                })
+                .map(|tag| Vec::from_iter(tag.rules.iter().filter(applies).map(|it| it.ticket.clone())))
                 .enumerate()
                 .filter(|(_, filters)| !filters.is_empty())
                 .unzip();
             if !filters.is_empty() && only.is_none_or(|it| it.contains(&event)) {
-                let call = NodeCall::Buyers {
-                    filters,
-                    may_be_stale,
-                };
+                let call = NodeCall::Buyers { filters, may_be_stale };
                 asked.push((event, indexes));
                 calls.push(retry(event, move || self.call(event, &call)).boxed());
             }
         }
         let answers = run_all(calls).await;
-        let mut segments = Vec::from_iter(tags.keys().map(|&tag| Segment {
-            tag,
-            ..Segment::default()
-        }));
+        let mut segments = Vec::from_iter(tags.keys().map(|&tag| Segment { tag, ..Segment::default() }));
         let mut outcome = Ok(());
         for ((event, indexes), answer) in asked.into_iter().zip(answers) {
             let Some(all) = answer.ok().and_then(|it| Vec::<Buyers>::from_bytes(&it)) else {
@@ -103,30 +92,23 @@ impl Customers {
         let (head, key) = (read_head(&replica).await?, (event, filters));
         let cached = self.buyers.lock().get(&key).cloned();
         if let Some((seen, at, bytes)) = cached
-            && ((seen == head && at.elapsed() < CACHED_FOR)
-                || (may_be_stale && at.elapsed() < STALE_FOR))
+            && ((seen == head && at.elapsed() < CACHED_FOR) || (may_be_stale && at.elapsed() < STALE_FOR))
         {
             return Ok(bytes);
         }
         let mut products = Vec::new();
         if key.1.iter().flatten().any(|it| !it.product.is_empty()) {
             let layout = self.organisers.layout(event).await?;
-            let parsed =
-                tokio::task::spawn_blocking(move || SeatNames::default().map(&layout).ok()).await;
+            let parsed = tokio::task::spawn_blocking(move || SeatNames::default().map(&layout).ok()).await;
             let map = parsed.ok().flatten().ok_or(FailureReason::BadRequest)?;
-            products.extend(
-                map.sections
-                    .iter()
-                    .map(|it| fold(onsale_plan::slots::product_name(it))),
-            );
+            products.extend(map.sections.iter().map(|it| fold(onsale_plan::slots::product_name(it))));
         }
         // Each read of an archived event would load it again.
         let step = head.archived.map_or(ORDERS_PER_READ, |_| u32::MAX);
         let (mut sold, mut from, mut count) = (Sold::new(), 0u32, 1u32);
         while from < count {
             let to = from.saturating_add(step);
-            let read = replica
-                .peek(move |sale: &Sale| (add_sold(sold, sale, from..to), sale.orders_placed()));
+            let read = replica.peek(move |sale: &Sale| (add_sold(sold, sale, from..to), sale.orders_placed()));
             (sold, count) = read.await.map_err(read_failed)?;
             from = to;
         }
@@ -143,30 +125,18 @@ impl Customers {
 
 /// Adds the tickets that these orders still have.
 fn add_sold(mut sold: Sold, sale: &Sale, orders: Range<u32>) -> Sold {
-    for order in
-        (orders.start..orders.end.min(sale.orders_placed())).filter_map(|it| sale.nth_order(it))
-    {
-        let Some(contact) = sale
-            .buyer_contact(order)
-            .filter(|_| !sale.is_disowned(order))
-        else {
+    for order in (orders.start..orders.end.min(sale.orders_placed())).filter_map(|it| sale.nth_order(it)) {
+        let Some(contact) = sale.buyer_contact(order).filter(|_| !sale.is_disowned(order)) else {
             continue;
         };
         let priced = sale.price_of_order(order);
         for ticket in sale.tickets(order).unwrap_or_default() {
-            let kind = priced
-                .as_ref()
-                .and_then(|it| it.price_list.list.types.get(usize::from(ticket.kind?)));
+            let kind = priced.as_ref().and_then(|it| it.price_list.list.types.get(usize::from(ticket.kind?)));
             let id = kind.map(|it| it.id.clone()).unwrap_or_default();
-            let (_, contacts) =
-                sold.entry((ticket.place.section, id))
-                    .or_insert_with_key(|(_, id)| {
-                        let names = kind
-                            .into_iter()
-                            .flat_map(|it| &it.names)
-                            .map(|(_, name)| fold(name));
-                        (names.chain([fold(id)]).collect(), Vec::new())
-                    });
+            let (_, contacts) = sold.entry((ticket.place.section, id)).or_insert_with_key(|(_, id)| {
+                let names = kind.into_iter().flat_map(|it| &it.names).map(|(_, name)| fold(name));
+                (names.chain([fold(id)]).collect(), Vec::new())
+            });
             contacts.push(contact);
         }
     }

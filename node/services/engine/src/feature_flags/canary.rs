@@ -53,18 +53,14 @@ impl Canary {
             return None;
         }
         (self.current, self.challenged, self.solved) = Default::default();
-        let symptoms = [
-            ("failed", off.failed, on.failed),
-            ("were slow", off.slow, on.slow),
-        ];
-        let worse = symptoms.into_iter().find(|(_, bad_off, bad_on)| {
-            is_worse((*bad_on, on.calls), (*bad_off, off.calls), tolerance)
-        });
+        let symptoms = [("failed", off.failed, on.failed), ("were slow", off.slow, on.slow)];
+        let worse = symptoms
+            .into_iter()
+            .find(|(_, bad_off, bad_on)| is_worse((*bad_on, on.calls), (*bad_off, off.calls), tolerance));
         self.strikes = worse.map_or(0, |_| self.strikes + 1);
         if let Some((symptom, bad_off, bad_on)) = worse.filter(|_| self.strikes >= STRIKES) {
             let (on, off) = (on.calls, off.calls);
-            let finding =
-                format!("{bad_on} of {on} calls with it {symptom}, {bad_off} of {off} without");
+            let finding = format!("{bad_on} of {on} calls with it {symptom}, {bad_off} of {off} without");
             self.finding.get_or_insert(finding);
         }
         self.last = Some([off, on]);

@@ -53,12 +53,8 @@ impl FeatureFlags {
             calls.records = records.into();
         }
         if !holds.is_empty() {
-            calls.answers = Arc::new(Observer {
-                flags,
-                holds,
-                started: Instant::now(),
-                answers: Arc::clone(&calls.answers),
-            });
+            calls.answers =
+                Arc::new(Observer { flags, holds, started: Instant::now(), answers: Arc::clone(&calls.answers) });
         }
     }
 }
@@ -67,12 +63,7 @@ impl FeatureFlags {
 fn parse_hold(event: SaleId, bytes: &[u8]) -> Option<(Buyer, u32)> {
     let (header, body) = record::split(bytes)?;
     let (buyer, ttl_s) = record::hold_terms(header.kind, body)?;
-    let buyer = Buyer {
-        event,
-        partner: header.partner,
-        channel: header.channel,
-        key: buyer.0,
-    };
+    let buyer = Buyer { event, partner: header.partner, channel: header.channel, key: buyer.0 };
     Some((buyer, ttl_s))
 }
 

@@ -4,9 +4,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use onsale_domain::waiting_room::pace::{
-    AdmissionLimits, AdmissionPacer as Controller, LoadSample,
-};
+use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer as Controller, LoadSample};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -146,10 +144,7 @@ fn with_waiting_room(seed: u64) -> Replay {
     let (mut queue, mut used) = (VecDeque::new(), Vec::new());
     // The controller's input. `active` counts admitted visitors who have not used their pass yet, and `released` all
     // who were ever admitted.
-    let mut load = LoadSample {
-        waiting: u64::from(u32::MAX),
-        ..LoadSample::default()
-    };
+    let mut load = LoadSample { waiting: u64::from(u32::MAX), ..LoadSample::default() };
     replay(&mut rng, move |now_s, hall, rng| {
         queue.extend(arrivals.remove(&now_s).unwrap_or_default());
         load.active -= expiries.remove(&now_s).unwrap_or(0);
@@ -221,8 +216,7 @@ fn trickle(seed: u64) -> Replay {
     replay(&mut rng, move |now_s, hall, rng| {
         let day = now_s as f64 / DAY_S;
         let daily_cycle = 1.0 - 0.85 * (std::f64::consts::TAU * day).cos();
-        let rate =
-            hall.capacity as f64 / 2.2 / days / DAY_S * daily_cycle * (1.0 - decay).powf(day);
+        let rate = hall.capacity as f64 / 2.2 / days / DAY_S * daily_cycle * (1.0 - decay).powf(day);
         for _ in 0..rng.poisson(rate) {
             hall.place_hold(now_s, rng);
         }
@@ -238,19 +232,14 @@ struct Prediction {
 
 fn predict(forecaster: &dyn Forecaster, sale: &Replay, percent: u32) -> Option<Prediction> {
     let mut curve = Curve::default();
-    let checkpoint = sale
-        .iter()
-        .position(|sample| sample.taken * 100 >= sample.capacity * percent)?;
+    let checkpoint = sale.iter().position(|sample| sample.taken * 100 >= sample.capacity * percent)?;
     for (at_s, sample) in sale.iter().enumerate().take(checkpoint + 1) {
         // Sample every two seconds, as a real node does.
         if at_s % 2 == 0 || at_s == checkpoint {
             curve.add_sample(*sample);
         }
     }
-    Some(Prediction {
-        actual_s: (sale.len() - 1 - checkpoint) as f64,
-        outlook: forecaster.forecast(&curve, &[])?,
-    })
+    Some(Prediction { actual_s: (sale.len() - 1 - checkpoint) as f64, outlook: forecaster.forecast(&curve, &[])? })
 }
 
 #[derive(Debug)]
@@ -264,10 +253,7 @@ struct Score {
 }
 
 fn score(forecaster: &dyn Forecaster, sales: &[Replay], percent: u32) -> Score {
-    let cases: Vec<Prediction> = sales
-        .iter()
-        .filter_map(|sale| predict(forecaster, sale, percent))
-        .collect();
+    let cases: Vec<Prediction> = sales.iter().filter_map(|sale| predict(forecaster, sale, percent)).collect();
     let mut errors: Vec<f64> = cases
         .iter()
         .map(|case| match case.outlook.sell_out_s.likely {
@@ -283,8 +269,7 @@ fn score(forecaster: &dyn Forecaster, sales: &[Replay], percent: u32) -> Score {
         error: errors.get(errors.len() / 2).copied().unwrap_or(f64::NAN),
         covered: share(&|case| {
             let band = case.outlook.sell_out_s;
-            band.low.is_some_and(|low| low <= case.actual_s)
-                && band.high.is_none_or(|high| case.actual_s <= high)
+            band.low.is_some_and(|low| low <= case.actual_s) && band.high.is_none_or(|high| case.actual_s <= high)
         }),
         smoothed: share(&|case| case.outlook.model == Model::Smoothing),
     }
@@ -292,11 +277,7 @@ fn score(forecaster: &dyn Forecaster, sales: &[Replay], percent: u32) -> Score {
 
 type Scenario = (&'static str, fn(u64) -> Replay);
 
-const SCENARIOS: [Scenario; 3] = [
-    ("behind a room", with_waiting_room),
-    ("a rush", rush),
-    ("days of trickle", trickle),
-];
+const SCENARIOS: [Scenario; 3] = [("behind a room", with_waiting_room), ("a rush", rush), ("days of trickle", trickle)];
 
 const FORECASTERS: [(&str, &dyn Forecaster); 3] = [
     ("smoothing", &Smoothing::DEFAULT),
@@ -349,12 +330,7 @@ fn degenerate_curves_get_a_simple_forecast_or_none() {
         let mut curve = Curve::default();
         for point in 0..points {
             let taken = taken(point);
-            curve.add_sample(Sample {
-                at_ms: u64::from(point) * 2000,
-                sold: taken,
-                taken,
-                capacity: 1_000_000,
-            });
+            curve.add_sample(Sample { at_ms: u64::from(point) * 2000, sold: taken, taken, capacity: 1_000_000 });
         }
         Smoothing::DEFAULT.forecast(&curve, &[60.0, 1e12])
     };

@@ -118,12 +118,7 @@ mod tests {
     use super::*;
 
     fn sample(at_ms: u64, taken: u32) -> Sample {
-        Sample {
-            at_ms,
-            sold: taken / 2,
-            taken,
-            capacity: 2_000_000,
-        }
+        Sample { at_ms, sold: taken / 2, taken, capacity: 2_000_000 }
     }
 
     #[test]
@@ -149,10 +144,7 @@ mod tests {
         assert!((POINTS_MAX / 2..=POINTS_MAX).contains(&curve.taken().len()));
         let step_s = curve.step_s();
         for (number, taken) in curve.taken().iter().enumerate() {
-            assert!(
-                (number as f64 * step_s - taken).abs() < 1.0,
-                "{number}: {taken}"
-            );
+            assert!((number as f64 * step_s - taken).abs() < 1.0, "{number}: {taken}");
         }
     }
 

@@ -36,21 +36,12 @@ impl Smoothed {
         let (l, t) = (dot(&by_level, &from_zero), dot(&by_trend, &from_zero));
         // Solves the normal equations by Cramer's rule.
         let determinant = ll * tt - lt * lt;
-        let initial = (
-            (lt * t - tt * l) / determinant,
-            (lt * l - ll * t) / determinant,
-        );
+        let initial = ((lt * t - tt * l) / determinant, (lt * l - ll * t) / determinant);
         let (errors, level, trend) = factors.run(points.iter().copied(), initial);
         // Fitting the initial level and trend uses up two degrees of freedom.
         let freedom = points.len().checked_sub(2).filter(|free| *free > 0)?;
-        let smoothed = Smoothed {
-            factors,
-            level,
-            trend,
-            variance: dot(&errors, &errors) / freedom as f64,
-        };
-        (level.is_finite() && trend.is_finite() && smoothed.variance.is_finite())
-            .then_some(smoothed)
+        let smoothed = Smoothed { factors, level, trend, variance: dot(&errors, &errors) / freedom as f64 };
+        (level.is_finite() && trend.is_finite() && smoothed.variance.is_finite()).then_some(smoothed)
     }
 
     /// Returns the forecast `steps` ahead, and its standard deviation.
@@ -65,11 +56,7 @@ impl Smoothed {
 
 impl Factors {
     /// Returns the one-step errors, the final level and the final trend.
-    fn run(
-        self,
-        points: impl Iterator<Item = f64>,
-        (mut level, mut trend): (f64, f64),
-    ) -> (Vec<f64>, f64, f64) {
+    fn run(self, points: impl Iterator<Item = f64>, (mut level, mut trend): (f64, f64)) -> (Vec<f64>, f64, f64) {
         let errors = points.map(|point| {
             let error = point - level - trend;
             level += trend + self.level * error;
@@ -84,10 +71,7 @@ impl Factors {
 mod tests {
     use super::*;
 
-    const FACTORS: Factors = Factors {
-        level: 0.3,
-        trend: 0.01,
-    };
+    const FACTORS: Factors = Factors { level: 0.3, trend: 0.01 };
 
     fn is_near(a: f64, b: f64) -> bool {
         (a - b).abs() < 1e-6
@@ -106,9 +90,7 @@ mod tests {
 
     #[test]
     fn initial_state_minimises_squared_errors() {
-        let points: Vec<f64> = (0..30_i32)
-            .map(|at| f64::from(at * at % 17) + 0.4 * f64::from(at))
-            .collect();
+        let points: Vec<f64> = (0..30_i32).map(|at| f64::from(at * at % 17) + 0.4 * f64::from(at)).collect();
         let best = Smoothed::fit(&points, FACTORS).unwrap().variance * 28.0;
         for level in -20..20 {
             for trend in -20..20 {

@@ -44,22 +44,14 @@ impl Totals {
             beyond_horizon: 0,
             sold: Default::default(),
             sold_by_close: PredictionInterval::default(),
-            sell_out: PredictionInterval {
-                low: f64::NAN,
-                likely: f64::NAN,
-                high: f64::NAN,
-            },
+            sell_out: PredictionInterval { low: f64::NAN, likely: f64::NAN, high: f64::NAN },
         };
         for state in states.iter().filter(|state| state.size == size) {
             let sold_so_far = f64::from(state.now.sold);
-            let add = |sum: &mut PredictionInterval<f64>,
-                       forecast: Option<PredictionInterval<f64>>| {
+            let add = |sum: &mut PredictionInterval<f64>, forecast: Option<PredictionInterval<f64>>| {
                 // A sale without a forecast contributes its current count.
-                let band = forecast.unwrap_or(PredictionInterval {
-                    low: sold_so_far,
-                    likely: sold_so_far,
-                    high: sold_so_far,
-                });
+                let band =
+                    forecast.unwrap_or(PredictionInterval { low: sold_so_far, likely: sold_so_far, high: sold_so_far });
                 sum.low += band.low;
                 sum.likely += band.likely;
                 sum.high += band.high;
@@ -105,11 +97,7 @@ impl ForecastMetrics {
             registry.register(Box::new(gauges.clone()))?;
             prometheus::Result::Ok(gauges)
         };
-        let sales = counts(
-            "onsale_forecast_sales",
-            "Open sales this node leads, by forecast model.",
-            "model",
-        )?;
+        let sales = counts("onsale_forecast_sales", "Open sales this node leads, by forecast model.", "model")?;
         let beyond_horizon = counts(
             "onsale_forecast_out_of_sight_sales",
             "Open sales this node leads whose sell-out time is unknown or beyond the \
@@ -134,10 +122,7 @@ impl ForecastMetrics {
         )?;
         let forecasts = IntCounter::new("onsale_forecast_made_total", "Forecasts made.")?;
         registry.register(Box::new(forecasts.clone()))?;
-        let seconds = Counter::new(
-            "onsale_forecast_seconds_total",
-            "Time spent on forecasts, in seconds.",
-        )?;
+        let seconds = Counter::new("onsale_forecast_seconds_total", "Time spent on forecasts, in seconds.")?;
         registry.register(Box::new(seconds.clone()))?;
         let models = [Model::Smoothing.name(), Model::Pace.name(), NO_MODEL];
         Ok(ForecastMetrics {
@@ -145,11 +130,9 @@ impl ForecastMetrics {
             by_size: Size::ALL.map(|size| SizeGauges {
                 size,
                 beyond_horizon: beyond_horizon.with_label_values(&[size.name()]),
-                sold: LOOK_AHEADS.map(|(_, ahead)| {
-                    BOUNDS.map(|bound| sold.with_label_values(&[size.name(), ahead, bound]))
-                }),
-                sold_by_close: BOUNDS
-                    .map(|bound| sold_by_close.with_label_values(&[size.name(), bound])),
+                sold: LOOK_AHEADS
+                    .map(|(_, ahead)| BOUNDS.map(|bound| sold.with_label_values(&[size.name(), ahead, bound]))),
+                sold_by_close: BOUNDS.map(|bound| sold_by_close.with_label_values(&[size.name(), bound])),
                 sell_out: BOUNDS.map(|bound| sell_out.with_label_values(&[size.name(), bound])),
             }),
             forecasts,
@@ -201,27 +184,14 @@ mod tests {
     use crate::forecast::{Outlook, Sample};
 
     fn state(sold: u32, sell_out_s: Option<f64>) -> State {
-        let band = PredictionInterval {
-            low: 90.0,
-            likely: 95.0,
-            high: 100.0,
-        };
+        let band = PredictionInterval { low: 90.0, likely: 95.0, high: 100.0 };
         State {
             size: Size::Small,
             phase: Phase::Open,
-            now: Sample {
-                at_ms: 0,
-                sold,
-                taken: sold,
-                capacity: 100,
-            },
+            now: Sample { at_ms: 0, sold, taken: sold, capacity: 100 },
             outlook: sell_out_s.map(|likely| Outlook {
                 model: Model::Pace,
-                sell_out_s: PredictionInterval {
-                    low: Some(likely / 2.0),
-                    likely: Some(likely),
-                    high: None,
-                },
+                sell_out_s: PredictionInterval { low: Some(likely / 2.0), likely: Some(likely), high: None },
                 sold_at: vec![Some(band), None],
             }),
             age_s: 4.0,

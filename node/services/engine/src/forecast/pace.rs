@@ -47,11 +47,7 @@ impl Forecaster for RecentRateForecaster {
             (!is_far || likely >= capacity).then(|| PredictionInterval {
                 low: at(selling / SPREAD),
                 likely,
-                high: if is_far {
-                    capacity
-                } else {
-                    at(selling * SPREAD)
-                },
+                high: if is_far { capacity } else { at(selling * SPREAD) },
             })
         };
         Some(Outlook {

@@ -34,9 +34,7 @@ pub enum Reason {
 impl Reason {
     pub fn text(self) -> &'static str {
         match self {
-            Reason::SellsOutEarly => {
-                "the event is forecast to sell out in less than half of the remaining time"
-            }
+            Reason::SellsOutEarly => "the event is forecast to sell out in less than half of the remaining time",
             Reason::WillNotSellOut => {
                 "the event will not sell out before it closes, even on the most optimistic \
                  forecast"
@@ -114,11 +112,7 @@ impl Pricer for OneStepPricer {
             .map(|category| suggest(category, reason))
             .filter(|suggestion| suggestion.proposed != suggestion.category.price)
             .collect();
-        if suggestions.is_empty() {
-            Err(NoProposal::NoStepLeft)
-        } else {
-            Ok((reason, suggestions))
-        }
+        if suggestions.is_empty() { Err(NoProposal::NoStepLeft) } else { Ok((reason, suggestions)) }
     }
 }
 
@@ -174,13 +168,7 @@ mod tests {
     use super::*;
 
     fn category(price: i64) -> Category {
-        Category {
-            name: "stalls".into(),
-            price,
-            floor: 4_000,
-            cap: 12_000,
-            step: 500,
-        }
+        Category { name: "stalls".into(), price, floor: 4_000, cap: 12_000, step: 500 }
     }
 
     fn prospect(sell_out_s: [Option<f64>; 3], sold_by_close: [f64; 3]) -> PricingInputs {
@@ -198,9 +186,7 @@ mod tests {
     #[test]
     fn a_sale_that_sells_out_early_costs_a_step_more() {
         let early = prospect([Some(500.0), Some(800.0), Some(1_200.0)], [1_000.0; 3]);
-        let (reason, suggestions) = OneStepPricer
-            .propose(&early, &[category(6_000), category(12_000)])
-            .unwrap();
+        let (reason, suggestions) = OneStepPricer.propose(&early, &[category(6_000), category(12_000)]).unwrap();
         assert_eq!((reason, suggestions.len()), (Reason::SellsOutEarly, 1));
         assert_eq!(suggestions[0].proposed, 6_500);
         assert!((suggestions[0].break_even - 500.0 / 6_500.0).abs() < 1e-9);
@@ -212,25 +198,15 @@ mod tests {
     fn a_sale_that_will_not_sell_out_costs_a_step_less() {
         let slow = prospect([None; 3], [500.0, 550.0, 600.0]);
         let (reason, suggestions) = OneStepPricer.propose(&slow, &[category(4_200)]).unwrap();
-        assert_eq!(
-            (reason, suggestions[0].proposed),
-            (Reason::WillNotSellOut, 4_000)
-        );
+        assert_eq!((reason, suggestions[0].proposed), (Reason::WillNotSellOut, 4_000));
     }
 
     #[test]
     fn uncertain_or_on_course_sale_gets_no_proposal() {
         let wide = prospect([Some(500.0), Some(900.0), Some(9_000.0)], [1_000.0; 3]);
-        let error = |prospect: &PricingInputs| {
-            OneStepPricer
-                .propose(prospect, &[category(6_000)])
-                .unwrap_err()
-        };
+        let error = |prospect: &PricingInputs| OneStepPricer.propose(prospect, &[category(6_000)]).unwrap_err();
         assert_eq!(error(&wide), NoProposal::TooUncertain);
-        assert_eq!(
-            error(&prospect([None; 3], [300.0, 500.0, 900.0])),
-            NoProposal::TooUncertain
-        );
+        assert_eq!(error(&prospect([None; 3], [300.0, 500.0, 900.0])), NoProposal::TooUncertain);
         let on_course = prospect([Some(7e4), Some(8e4), Some(9e4)], [950.0, 990.0, 1_000.0]);
         assert_eq!(error(&on_course), NoProposal::OnCourse);
     }

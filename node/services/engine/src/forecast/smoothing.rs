@@ -11,10 +11,7 @@ const POINTS_MIN: usize = 12;
 /// they are correlated, for example overnight (see `backtest`).
 const SIGMAS: f64 = 2.5;
 /// These are fixed, because fitting them to each curve overfits to nights and noise (see `backtest`).
-const FACTORS: Factors = Factors {
-    level: 0.3,
-    trend: 0.01,
-};
+const FACTORS: Factors = Factors { level: 0.3, trend: 0.01 };
 /// The minimum ratio between a bound and the median, because a smooth curve understates the uncertainty.
 const SPREAD: f64 = 1.25;
 /// The sell-out time may differ from the fallback's by at most this factor, because early growth is explosive.
@@ -26,9 +23,7 @@ pub struct Smoothing {
 }
 
 impl Smoothing {
-    pub const DEFAULT: Smoothing = Smoothing {
-        simple: RecentRateForecaster::DEFAULT,
-    };
+    pub const DEFAULT: Smoothing = Smoothing { simple: RecentRateForecaster::DEFAULT };
 }
 
 impl Forecaster for Smoothing {
@@ -42,9 +37,7 @@ impl Forecaster for Smoothing {
 
 fn is_plausible(smoothed: &Outlook, simple: &Outlook) -> bool {
     match (smoothed.sell_out_s.likely, simple.sell_out_s.likely) {
-        (Some(smoothed), Some(simple)) => {
-            smoothed <= simple * RATIO_MAX && simple <= smoothed * RATIO_MAX
-        }
+        (Some(smoothed), Some(simple)) => smoothed <= simple * RATIO_MAX && simple <= smoothed * RATIO_MAX,
         // Sales have stalled, and no model can predict when they will resume.
         (Some(_), None) => false,
         (None, _) => true,
@@ -101,11 +94,7 @@ impl Projection {
             });
             Path::new(shares, f64::from(current), capacity, curve)
         };
-        Some(Projection {
-            low: path(-SIGMAS)?,
-            likely: path(0.0)?,
-            high: path(SIGMAS)?,
-        })
+        Some(Projection { low: path(-SIGMAS)?, likely: path(0.0)?, high: path(SIGMAS)? })
     }
 
     fn at(&self, seconds: f64) -> Option<PredictionInterval<f64>> {
@@ -134,12 +123,7 @@ struct Path {
 }
 
 impl Path {
-    fn new(
-        shares: impl Iterator<Item = f64>,
-        current: f64,
-        capacity: f64,
-        curve: &Curve,
-    ) -> Option<Path> {
+    fn new(shares: impl Iterator<Item = f64>, current: f64, capacity: f64, curve: &Curve) -> Option<Path> {
         let mut seats = Vec::new();
         let mut highest = current;
         for share in shares {
@@ -164,11 +148,7 @@ impl Path {
         let before = at.checked_sub(1).and_then(|at| self.seats.get(at));
         let (from, to) = (before.copied().unwrap_or(self.current), self.seats[at]);
         // Interpolate within the step in which the goal is crossed.
-        let part = if to > from {
-            (goal - from) / (to - from)
-        } else {
-            1.0
-        };
+        let part = if to > from { (goal - from) / (to - from) } else { 1.0 };
         Some((self.first_s + (at as f64 - 1.0 + part) * self.step_s).max(0.0))
     }
 

@@ -70,10 +70,7 @@ impl State {
 
 impl Default for ForecastStore {
     fn default() -> ForecastStore {
-        ForecastStore {
-            started: Instant::now(),
-            entries: Mutex::default(),
-        }
+        ForecastStore { started: Instant::now(), entries: Mutex::default() }
     }
 }
 
@@ -95,12 +92,8 @@ impl ForecastStore {
     pub(crate) fn add_sample(&self, sale: SaleId, stats: &SaleStats) {
         let counts = &stats.counts;
         let taken = counts.held.saturating_add(counts.sold);
-        let sample = Sample {
-            at_ms: self.now_ms(),
-            sold: counts.sold,
-            taken,
-            capacity: counts.free.saturating_add(taken),
-        };
+        let sample =
+            Sample { at_ms: self.now_ms(), sold: counts.sold, taken, capacity: counts.free.saturating_add(taken) };
         let mut entries = self.entries();
         let entry = entries.entry(sale).or_insert_with(|| Entry {
             size: Size::of(counts),
@@ -138,10 +131,7 @@ impl ForecastStore {
             .filter(|(at_ms, ..)| *at_ms == 0 || at_ms + REFRESH_MS <= now_ms)
             .collect();
         due.sort_unstable_by_key(|(at_ms, sale, _)| (*at_ms, *sale));
-        let due = due.into_iter().take(limit).map(|(_, sale, entry)| Due {
-            sale,
-            curve: entry.curve.clone(),
-        });
+        let due = due.into_iter().take(limit).map(|(_, sale, entry)| Due { sale, curve: entry.curve.clone() });
         due.collect()
     }
 
@@ -153,10 +143,7 @@ impl ForecastStore {
             // The sale may have ended meanwhile.
             && !entry.curve.is_empty()
         {
-            let forecast = outlook.map(|outlook| Forecast {
-                outlook,
-                closes_in_s,
-            });
+            let forecast = outlook.map(|outlook| Forecast { outlook, closes_in_s });
             entry.latest = Some((now_ms, forecast));
         }
     }
@@ -172,10 +159,7 @@ impl ForecastStore {
 
     pub(super) fn states(&self) -> Vec<State> {
         let now_ms = self.now_ms();
-        self.entries()
-            .values()
-            .map(|entry| entry.state(now_ms))
-            .collect()
+        self.entries().values().map(|entry| entry.state(now_ms)).collect()
     }
 }
 
@@ -219,11 +203,7 @@ mod tests {
     fn stats(sold: u32, phase: Phase) -> SaleStats {
         SaleStats {
             phase,
-            counts: Counts {
-                free: 5_000 - sold,
-                sold,
-                ..Counts::default()
-            },
+            counts: Counts { free: 5_000 - sold, sold, ..Counts::default() },
             oversold_seats: 0,
             orphan_seats: 0,
             channel_seats: Vec::new(),

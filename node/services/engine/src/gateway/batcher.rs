@@ -33,12 +33,7 @@ pub struct Batcher {
 impl Batcher {
     /// Must be called on the main runtime. `timeout` limits the attempts to deliver a command.
     pub fn new(gateway: Gateway, timeout: Duration) -> Batcher {
-        Batcher {
-            gateway,
-            runtime: Handle::current(),
-            timeout,
-            open: Mutex::default(),
-        }
+        Batcher { gateway, runtime: Handle::current(), timeout, open: Mutex::default() }
     }
 
     /// Submits one command record and returns its answer. May be called on any runtime.
@@ -78,12 +73,7 @@ impl Batcher {
 
 impl Gateway {
     /// Submits records as one batch, and returns their answers in the same order.
-    pub async fn execute_all(
-        &self,
-        sale: SaleId,
-        records: &[Bytes],
-        deadline: Instant,
-    ) -> Vec<Answer> {
+    pub async fn execute_all(&self, sale: SaleId, records: &[Bytes], deadline: Instant) -> Vec<Answer> {
         let mut missing = records.len();
         let (sender, mut parts) = mpsc::channel(missing.max(1));
         let calls = Calls {

@@ -32,11 +32,7 @@ impl ChannelCalls {
             &["channel", "outcome"],
             registry
         )?;
-        Ok(ChannelCalls {
-            others: counters(&calls, OTHER_CHANNELS),
-            calls,
-            slots: Default::default(),
-        })
+        Ok(ChannelCalls { others: counters(&calls, OTHER_CHANNELS), calls, slots: Default::default() })
     }
 
     pub fn count(&self, channel: ChannelId, tally: &Tally) {
@@ -56,10 +52,7 @@ impl ChannelCalls {
     }
 
     fn lookup(&self, channel: ChannelId) -> &[IntCounter; 3] {
-        let claim = || Slot {
-            channel,
-            counters: counters(&self.calls, &channel.0.to_string()),
-        };
+        let claim = || Slot { channel, counters: counters(&self.calls, &channel.0.to_string()) };
         let mut slots = self.slots.iter().map(|slot| slot.get_or_init(claim));
         let slot = slots.find(|slot| slot.channel == channel);
         slot.map_or(&self.others, |slot| &slot.counters)

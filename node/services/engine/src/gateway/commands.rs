@@ -52,10 +52,7 @@ impl Commands {
             counts[class as usize] += 1;
             mixed.push(class);
         }
-        Commands {
-            counts,
-            classes: Classes::Mixed(mixed.into(), AtomicUsize::new(0)),
-        }
+        Commands { counts, classes: Classes::Mixed(mixed.into(), AtomicUsize::new(0)) }
     }
 
     /// Returns the number of calls in each class, in the order of `MetricCategory::ALL`.
@@ -157,14 +154,8 @@ mod tests {
     fn uniform_batch_needs_no_call_ids() {
         let commands = Commands::new(&records(&[CommandKind::ConfirmHold; 3]), 3);
         assert_eq!(commands.counts(), [0, 3, 0, 0]);
-        assert!(matches!(
-            commands.classes,
-            Classes::Uniform(MetricCategory::Checkout)
-        ));
-        assert_eq!(
-            commands.find(&CallIds::default(), 7),
-            MetricCategory::Checkout
-        );
+        assert!(matches!(commands.classes, Classes::Uniform(MetricCategory::Checkout)));
+        assert_eq!(commands.find(&CallIds::default(), 7), MetricCategory::Checkout);
     }
 
     #[test]

@@ -22,17 +22,13 @@ pub enum Route {
 }
 
 /// A type-erased channel to another node's peer listener. It is called only once per stream.
-pub type PeerChannel =
-    BoxCloneSyncService<http::Request<Body>, http::Response<Body>, tonic::transport::Error>;
+pub type PeerChannel = BoxCloneSyncService<http::Request<Body>, http::Response<Body>, tonic::transport::Error>;
 
 /// Erases a channel's type.
 pub fn boxed<S, B>(channel: S) -> PeerChannel
 where
-    S: tower::Service<
-            http::Request<Body>,
-            Response = http::Response<B>,
-            Error = tonic::transport::Error,
-        > + Clone
+    S: tower::Service<http::Request<Body>, Response = http::Response<B>, Error = tonic::transport::Error>
+        + Clone
         + Send
         + Sync
         + 'static,

@@ -66,10 +66,7 @@ impl Buffer {
     fn new(records: Bytes, gateway: &Gateway) -> Buffer {
         let in_flight = &gateway.inner.bytes_in_flight;
         in_flight.fetch_add(records.len(), Ordering::Relaxed);
-        Buffer {
-            records,
-            gateway: gateway.clone(),
-        }
+        Buffer { records, gateway: gateway.clone() }
     }
 }
 
@@ -98,13 +95,7 @@ impl InFlightBatch {
         calls: Calls,
         parent: Option<Arc<CallSpan>>,
     ) -> Arc<InFlightBatch> {
-        let Calls {
-            records,
-            call_ids,
-            deadline,
-            answers,
-            trace: _,
-        } = calls;
+        let Calls { records, call_ids, deadline, answers, trace: _ } = calls;
         let span = parent.and_then(|call| call.start_attempt(sale.0, call_ids.len(), 0));
         let channel = match gateway.entry {
             EntryPoint::Operator => None,
@@ -168,20 +159,14 @@ impl InFlightBatch {
 
     fn verdict(&self, answer: PackedAnswer<'_>, time_left: bool) -> Verdict {
         match answer.ending {
-            CallOutcome::Rejected if time_left && answer.is_pending() => Verdict::Retry {
-                uncertain: self.uncertain,
-            },
+            CallOutcome::Rejected if time_left && answer.is_pending() => Verdict::Retry { uncertain: self.uncertain },
             CallOutcome::Rejected if self.uncertain && answer.is_pending() => Verdict::Unknown,
             // `planted` enables a deliberate bug, only in mutation tests.
             CallOutcome::Failed(_) if planted(Bug::DoubtForgotten) && !time_left => Verdict::Pass,
-            CallOutcome::Failed(NO_LEADER) if time_left => Verdict::Retry {
-                uncertain: self.uncertain,
-            },
+            CallOutcome::Failed(NO_LEADER) if time_left => Verdict::Retry { uncertain: self.uncertain },
             // Returning BUSY would claim that the call had no effect, although an earlier attempt may have been
             // applied. Keep retrying to learn its outcome.
-            CallOutcome::Failed(BUSY) if self.uncertain && time_left => {
-                Verdict::Retry { uncertain: true }
-            }
+            CallOutcome::Failed(BUSY) if self.uncertain && time_left => Verdict::Retry { uncertain: true },
             CallOutcome::Unknown if time_left => Verdict::Retry { uncertain: true },
             CallOutcome::Failed(_) | CallOutcome::KeyExpired if self.uncertain => Verdict::Unknown,
             CallOutcome::Done
@@ -226,9 +211,7 @@ impl InFlightBatch {
         }
         // `uncertain` applies to a whole batch, so certain and uncertain calls are retried separately.
         for uncertain in [false, true] {
-            self.retry(uncertain, |call_id| {
-                retries.get(&call_id) == Some(&uncertain)
-            });
+            self.retry(uncertain, |call_id| retries.get(&call_id) == Some(&uncertain));
         }
     }
 
@@ -312,11 +295,7 @@ impl InFlightBatch {
         metrics.observe_undecided(self.gateway.entry, command, failure, calls);
         // Every BUSY that the caller gets counts, including one from a remote leader.
         if failure == Some(BUSY) {
-            let cause = if self.link_full.load(Ordering::Relaxed) {
-                BusyCause::Link
-            } else {
-                BusyCause::Owner
-            };
+            let cause = if self.link_full.load(Ordering::Relaxed) { BusyCause::Link } else { BusyCause::Owner };
             metrics.observe_busy(cause, calls as usize);
             if command == MetricCategory::Checkout && self.attempt == 0 {
                 self.gateway.inner.checkouts.observe_refusals(calls);

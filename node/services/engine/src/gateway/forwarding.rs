@@ -64,10 +64,7 @@ impl Forwarding {
 impl ForwardService for Forwarding {
     type ForwardStream = Forwarded;
 
-    async fn forward(
-        &self,
-        request: Request<Streaming<ForwardRequest>>,
-    ) -> Result<Response<Forwarded>, Status> {
+    async fn forward(&self, request: Request<Streaming<ForwardRequest>>) -> Result<Response<Forwarded>, Status> {
         // Every queued answer is for at least one outstanding call, so this is never full.
         let (sender, answers) = mpsc::channel(self.calls_max + 1);
         Ok(Response::new(Forwarded {
@@ -104,14 +101,7 @@ pub struct Forwarded {
 impl Forwarded {
     /// Submits a batch to its sale. Returns the answers if it is refused immediately.
     fn submit(&self, batch: ForwardBatch) -> Result<Option<ForwardAnswers>, Status> {
-        let ForwardBatch {
-            batch_id,
-            sale_id,
-            records,
-            call_ids,
-            timeout_ms,
-            trace,
-        } = batch;
+        let ForwardBatch { batch_id, sale_id, records, call_ids, timeout_ms, trace } = batch;
         let mismatch = || Status::invalid_argument("the numbers of records and call IDs differ");
         let call_ids = CallIds::packed(call_ids).ok_or_else(mismatch)?;
         let count = call_ids.len();
@@ -121,11 +111,7 @@ impl Forwarded {
         let span = ForwardedSpan::begin(&self.tracer, &trace, sale_id, count).map(Box::new);
         let refuse = |call_ids: &CallIds, reason, retry_after_ms| {
             let (packed, count) = pack_failures(call_ids, reason, retry_after_ms);
-            Ok(Some(ForwardAnswers {
-                batch_id,
-                packed,
-                count,
-            }))
+            Ok(Some(ForwardAnswers { batch_id, packed, count }))
         };
         if self.outstanding.load(Ordering::Relaxed) + count > self.calls_max {
             return refuse(&call_ids, FailureReason::Busy, self.busy_retry_ms);
@@ -136,11 +122,7 @@ impl Forwarded {
             call_ids,
             deadline: Instant::now() + Duration::from_millis(timeout_ms.into()),
             trace: span.as_ref().map(|span| span.traced()),
-            answers: Arc::new(Batch {
-                batch_id,
-                sender: self.sender.clone(),
-                span,
-            }),
+            answers: Arc::new(Batch { batch_id, sender: self.sender.clone(), span }),
         };
         let route = self.directory.route_here(SaleId(sale_id), calls);
         let (calls, reason, retry_after_ms) = match route {
@@ -174,11 +156,7 @@ impl Stream for Forwarded {
                 return Poll::Ready(Some(Ok(ForwardResponse { answers })));
             }
             if this.requests_ended {
-                return if this.outstanding.load(Ordering::Relaxed) == 0 {
-                    Poll::Ready(None)
-                } else {
-                    Poll::Pending
-                };
+                return if this.outstanding.load(Ordering::Relaxed) == 0 { Poll::Ready(None) } else { Poll::Pending };
             }
             match ready!(Pin::new(&mut this.requests).poll_next(cx)) {
                 Some(Ok(ForwardRequest { batches })) => {
@@ -210,10 +188,6 @@ impl AnswerReceiver for Batch {
             span.answered();
         }
         // This fails only if the peer's stream has closed, in which case nothing awaits the answers.
-        let _ = self.sender.try_send(ForwardAnswers {
-            batch_id: self.batch_id,
-            packed,
-            count,
-        });
+        let _ = self.sender.try_send(ForwardAnswers { batch_id: self.batch_id, packed, count });
     }
 }

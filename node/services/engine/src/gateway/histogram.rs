@@ -11,9 +11,7 @@ use prometheus::core::{Collector, Desc};
 use prometheus::proto::{Bucket, Histogram, LabelPair, Metric, MetricFamily, MetricType};
 
 /// The same buckets as for unary calls, so that the same latency objective applies.
-const BOUNDS: [f64; 13] = [
-    0.000_5, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0, 10.0,
-];
+const BOUNDS: [f64; 13] = [0.000_5, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0, 10.0];
 
 /// One histogram for each set of labels. Clones share them.
 #[derive(Clone)]
@@ -129,9 +127,7 @@ mod tests {
         histogram.observe(1, 1, Duration::from_millis(375));
         histogram.observe(1, 2, Duration::from_secs(60));
         histogram.observe(7, 9, Duration::ZERO);
-        let text = prometheus::TextEncoder::new()
-            .encode_to_string(&registry.gather())
-            .unwrap();
+        let text = prometheus::TextEncoder::new().encode_to_string(&registry.gather()).unwrap();
         let labels = "command=\"hold\",entry=\"session\"";
         for line in [
             format!("took_seconds_bucket{{{labels},le=\"0.1\"}} 0"),

@@ -78,11 +78,7 @@ impl Links {
         }
         let (queue, queued) = mpsc::channel(self.batches_max);
         let outstanding = Arc::new(AtomicUsize::new(0));
-        let link = Arc::new(Link {
-            queue,
-            outstanding: outstanding.clone(),
-            calls_max: self.calls_max,
-        });
+        let link = Arc::new(Link { queue, outstanding: outstanding.clone(), calls_max: self.calls_max });
         tokio::spawn(run(self.directory.clone(), node, queued, outstanding));
         let mut links = BTreeMap::clone(&links);
         links.insert(node, link.clone());
@@ -138,12 +134,8 @@ async fn run(
         let opening = tokio::time::timeout(CONNECT_TIMEOUT, opening);
         match await_open(opening, &mut unsent, &mut queued, &outstanding).await {
             Ok(Some(response)) => {
-                let mut stream = Stream {
-                    requests,
-                    pending: BTreeMap::new(),
-                    last_batch_id: 0,
-                    outstanding: &outstanding,
-                };
+                let mut stream =
+                    Stream { requests, pending: BTreeMap::new(), last_batch_id: 0, outstanding: &outstanding };
                 let unsent = std::mem::take(&mut unsent);
                 stream.run(unsent, &mut queued, response.into_inner()).await;
             }
@@ -290,17 +282,10 @@ impl Stream<'_> {
 
     /// Registers a batch as pending and returns its message. Fails the batch instead if its deadline has passed.
     fn register(&mut self, sale: SaleId, calls: Calls) -> Option<ForwardBatch> {
-        let Calls {
-            records,
-            call_ids,
-            deadline,
-            answers,
-            trace,
-        } = calls;
+        let Calls { records, call_ids, deadline, answers, trace } = calls;
         let timeout_ms = deadline.duration_since(Instant::now()).as_millis();
         if timeout_ms == 0 {
-            self.outstanding
-                .fetch_sub(call_ids.len(), Ordering::Relaxed);
+            self.outstanding.fetch_sub(call_ids.len(), Ordering::Relaxed);
             let (packed, count) = pack_failures(&call_ids, FailureReason::DeadlinePassed, 0);
             answers.answer(packed, count);
             return None;
@@ -311,14 +296,7 @@ impl Stream<'_> {
             context::pack(traced.context())
         });
         self.last_batch_id += 1;
-        self.pending.insert(
-            self.last_batch_id,
-            Pending {
-                answers,
-                call_ids,
-                expires_at: deadline + GRACE,
-            },
-        );
+        self.pending.insert(self.last_batch_id, Pending { answers, call_ids, expires_at: deadline + GRACE });
         Some(ForwardBatch {
             batch_id: self.last_batch_id,
             sale_id: sale.0,
@@ -330,11 +308,7 @@ impl Stream<'_> {
     }
 
     fn deliver_answers(&mut self, answers: ForwardAnswers) {
-        let ForwardAnswers {
-            batch_id,
-            packed,
-            count,
-        } = answers;
+        let ForwardAnswers { batch_id, packed, count } = answers;
         // The batch has timed out, and its callers have already been answered.
         let Some(pending) = self.pending.get_mut(&batch_id) else {
             return;
@@ -349,8 +323,7 @@ impl Stream<'_> {
         if is_complete || pending.call_ids.is_empty() {
             self.pending.remove(&batch_id);
         }
-        self.outstanding
-            .fetch_sub(count as usize, Ordering::Relaxed);
+        self.outstanding.fetch_sub(count as usize, Ordering::Relaxed);
         answers.answer(packed, count);
     }
 
@@ -370,13 +343,8 @@ impl Stream<'_> {
     }
 
     fn answer_unknown(&self, pending: Pending) {
-        let Pending {
-            answers,
-            call_ids,
-            expires_at: _,
-        } = pending;
-        self.outstanding
-            .fetch_sub(call_ids.len(), Ordering::Relaxed);
+        let Pending { answers, call_ids, expires_at: _ } = pending;
+        self.outstanding.fetch_sub(call_ids.len(), Ordering::Relaxed);
         // `planted` enables a deliberate bug, only in mutation tests.
         let (packed, count) = if planted(Bug::SentIsNeverSent) {
             pack_failures(&call_ids, FailureReason::NoLeader, 0)
@@ -393,9 +361,7 @@ impl Pending {
         let mut open: Vec<Option<u32>> = self.call_ids.iter().map(Some).collect();
         let mut at = 0;
         for head in iter_packed(packed) {
-            let found = (at..open.len())
-                .chain(0..at)
-                .find(|index| open[*index] == Some(head.call_id));
+            let found = (at..open.len()).chain(0..at).find(|index| open[*index] == Some(head.call_id));
             if let Some(index) = found {
                 open[index] = None;
                 at = index + 1;
@@ -421,11 +387,8 @@ mod tests {
 
     #[test]
     fn answered_ids_are_removed_in_any_order() {
-        let mut pending = Pending {
-            answers: Arc::new(Discard),
-            call_ids: ids(&[5, 6, 7, 6, 8]),
-            expires_at: Instant::now(),
-        };
+        let mut pending =
+            Pending { answers: Arc::new(Discard), call_ids: ids(&[5, 6, 7, 6, 8]), expires_at: Instant::now() };
         pending.remove_answered(&pack_unknown(&ids(&[7, 6])).0);
         assert_eq!(pending.call_ids, ids(&[5, 6, 8]));
         pending.remove_answered(&pack_unknown(&ids(&[99, 8, 5])).0);

@@ -5,8 +5,8 @@ use std::time::Duration;
 use onsale_domain::command::MetricCategory;
 use onsale_domain::ids::ChannelId;
 use prometheus::{
-    IntCounter, IntGauge, Registry, register_int_counter_vec_with_registry,
-    register_int_counter_with_registry, register_int_gauge_with_registry,
+    IntCounter, IntGauge, Registry, register_int_counter_vec_with_registry, register_int_counter_with_registry,
+    register_int_gauge_with_registry,
 };
 
 use super::channels::ChannelCalls;
@@ -61,12 +61,7 @@ pub(crate) enum BusyCause {
 }
 
 impl BusyCause {
-    const ALL: [BusyCause; 4] = [
-        BusyCause::Calls,
-        BusyCause::Bytes,
-        BusyCause::Link,
-        BusyCause::Owner,
-    ];
+    const ALL: [BusyCause; 4] = [BusyCause::Calls, BusyCause::Bytes, BusyCause::Link, BusyCause::Owner];
 
     fn label(self) -> &'static str {
         match self {
@@ -151,8 +146,7 @@ impl GatewayMetrics {
         )?;
         let to = |owner: &str| Destination {
             batches: batches.with_label_values(&[owner]),
-            calls: MetricCategory::ALL
-                .map(|command| calls.with_label_values(&[owner, command.label()])),
+            calls: MetricCategory::ALL.map(|command| calls.with_label_values(&[owner, command.label()])),
         };
         let answered = register_int_counter_vec_with_registry!(
             "onsale_gateway_answered_calls_total",
@@ -197,8 +191,7 @@ impl GatewayMetrics {
             answer_seconds,
             answered_calls: SERIES.map(|(entry, command)| {
                 let (entry, command) = (entry.label(), command.label());
-                Outcome::ALL
-                    .map(|outcome| answered.with_label_values(&[entry, command, outcome.label()]))
+                Outcome::ALL.map(|outcome| answered.with_label_values(&[entry, command, outcome.label()]))
             }),
             undecided_calls: SERIES.map(|(entry, command)| {
                 let (entry, command) = (entry.label(), command.label());
@@ -213,13 +206,7 @@ impl GatewayMetrics {
     }
 
     /// Records the answers to one batch. `channel` is `None` for operators' calls.
-    pub(super) fn observe_answers(
-        &self,
-        entry: EntryPoint,
-        channel: Option<ChannelId>,
-        tally: &Tally,
-        took: Duration,
-    ) {
+    pub(super) fn observe_answers(&self, entry: EntryPoint, channel: Option<ChannelId>, tally: &Tally, took: Duration) {
         let mut total = 0;
         for command in MetricCategory::ALL {
             let calls = tally.for_command(command);
@@ -285,10 +272,7 @@ mod tests {
         for (at, (entry, command)) in SERIES.into_iter().enumerate() {
             assert_eq!(series_index(entry, command), at);
         }
-        assert_eq!(
-            series_index(EntryPoint::Operator, MetricCategory::Hold),
-            SERIES.len() - 1
-        );
+        assert_eq!(series_index(EntryPoint::Operator, MetricCategory::Hold), SERIES.len() - 1);
     }
 
     #[test]

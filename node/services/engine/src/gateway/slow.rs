@@ -27,10 +27,7 @@ pub struct SlowBatch {
 
 impl SlowBatches {
     pub fn new(limit: Duration) -> SlowBatches {
-        SlowBatches {
-            limit,
-            throttle: Mutex::new(Throttle::new(Instant::now())),
-        }
+        SlowBatches { limit, throttle: Mutex::new(Throttle::new(Instant::now())) }
     }
 
     pub fn is_slow(&self, took: Duration) -> bool {

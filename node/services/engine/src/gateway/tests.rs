@@ -48,10 +48,7 @@ struct Script {
 
 impl Script {
     fn new(steps: impl IntoIterator<Item = Step>) -> Arc<Script> {
-        Arc::new(Script {
-            steps: Mutex::new(steps.into_iter().collect()),
-            ..Script::default()
-        })
+        Arc::new(Script { steps: Mutex::new(steps.into_iter().collect()), ..Script::default() })
     }
 
     fn batches(&self) -> Vec<Vec<u32>> {
@@ -60,9 +57,7 @@ impl Script {
 }
 
 fn keys(records: &[u8]) -> Vec<u32> {
-    Records::new(records)
-        .map(|bytes| record::split(bytes).unwrap().0.key.0 as u32)
-        .collect()
+    Records::new(records).map(|bytes| record::split(bytes).unwrap().0.key.0 as u32).collect()
 }
 
 impl Directory for Script {
@@ -102,9 +97,7 @@ type Inbox = mpsc::UnboundedReceiver<(u32, Answer)>;
 
 impl AnswerReceiver for Caller {
     fn answer(&self, packed: Bytes, count: u32) {
-        let answers: Vec<_> = answer::decode(&packed)
-            .map(|(call_id, answer, _)| (call_id, answer))
-            .collect();
+        let answers: Vec<_> = answer::decode(&packed).map(|(call_id, answer, _)| (call_id, answer)).collect();
         assert_eq!(answers.len(), count as usize);
         for answer in answers {
             self.0.send(answer).unwrap();
@@ -173,9 +166,7 @@ fn with_metrics(config: Config, script: &Arc<Script>) -> (Gateway, prometheus::R
 
 /// Returns the value of a series, or 0 if it is absent.
 fn metric(registry: &prometheus::Registry, series: &str) -> f64 {
-    let text = prometheus::TextEncoder::new()
-        .encode_to_string(&registry.gather())
-        .unwrap();
+    let text = prometheus::TextEncoder::new().encode_to_string(&registry.gather()).unwrap();
     let value = text.lines().find_map(|line| line.strip_prefix(series));
     value.map_or(0.0, |value| value.trim().parse().expect("a number"))
 }
@@ -185,24 +176,15 @@ fn gateway(script: &Arc<Script>) -> Gateway {
 }
 
 fn done() -> Answer {
-    Answer::Done {
-        log_index: 1,
-        done: Done::default(),
-    }
+    Answer::Done { log_index: 1, done: Done::default() }
 }
 
 fn no_leader() -> Answer {
-    Answer::Failed {
-        reason: FailureReason::NoLeader,
-        retry_after_ms: 0,
-    }
+    Answer::Failed { reason: FailureReason::NoLeader, retry_after_ms: 0 }
 }
 
 fn rejected(rejection: Rejection) -> Answer {
-    Answer::Rejected {
-        at: Default::default(),
-        rejection,
-    }
+    Answer::Rejected { at: Default::default(), rejection }
 }
 
 const WAIT: Duration = Duration::from_secs(2);
@@ -225,24 +207,12 @@ async fn leader_change_delays_a_call_without_failing_it() {
 async fn only_undecided_calls_are_retried() {
     let unknown_hold = rejected(Rejection::UnknownHold);
     let script = Script::new([
-        Step::Answers(vec![
-            done(),
-            no_leader(),
-            Answer::Unknown,
-            unknown_hold.clone(),
-            no_leader(),
-        ]),
+        Step::Answers(vec![done(), no_leader(), Answer::Unknown, unknown_hold.clone(), no_leader()]),
         Step::Answers(vec![done(), done()]),
         Step::Answers(vec![unknown_hold.clone()]),
     ]);
     let answers = send(&gateway(&script), &[1, 2, 3, 4, 5], WAIT).await;
-    let expected = [
-        (1, done()),
-        (2, done()),
-        (3, unknown_hold.clone()),
-        (4, unknown_hold),
-        (5, done()),
-    ];
+    let expected = [(1, done()), (2, done()), (3, unknown_hold.clone()), (4, unknown_hold), (5, done())];
     assert_eq!(answers, expected);
     assert_eq!(script.batches(), [vec![1, 2, 3, 4, 5], vec![2, 5], vec![3]]);
 }
@@ -251,10 +221,7 @@ async fn only_undecided_calls_are_retried() {
 async fn without_a_leader_the_failure_is_certain_at_the_deadline() {
     let script = Script::new([]);
     let started = Instant::now();
-    assert_eq!(
-        send(&gateway(&script), &[5], WAIT).await,
-        [(5, no_leader())]
-    );
+    assert_eq!(send(&gateway(&script), &[5], WAIT).await, [(5, no_leader())]);
     assert!(started.elapsed() > WAIT - Duration::from_millis(300) && started.elapsed() <= WAIT);
     assert!(script.batches().len() > 5);
 }
@@ -266,34 +233,22 @@ async fn unknown_outcome_stays_unknown_if_the_retry_fails() {
         vec![],
         // The key has expired, so the first attempt's outcome is lost.
         vec![Step::Answers(vec![rejected(Rejection::KeyExpired)])],
-        vec![Step::Answers(vec![Answer::Failed {
-            reason: FailureReason::DeadlinePassed,
-            retry_after_ms: 0,
-        }])],
+        vec![Step::Answers(vec![Answer::Failed { reason: FailureReason::DeadlinePassed, retry_after_ms: 0 }])],
         vec![Step::UnknownSale],
     ] {
         let steps = std::iter::once(Step::Answers(vec![Answer::Unknown])).chain(after);
         let script = Script::new(steps);
-        assert_eq!(
-            send(&gateway(&script), &[5], WAIT).await,
-            [(5, Answer::Unknown)]
-        );
+        assert_eq!(send(&gateway(&script), &[5], WAIT).await, [(5, Answer::Unknown)]);
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn definite_failure_of_a_first_attempt_is_not_retried() {
-    let cases = [
-        (Step::Full, FailureReason::Busy),
-        (Step::UnknownSale, FailureReason::UnknownEvent),
-    ];
+    let cases = [(Step::Full, FailureReason::Busy), (Step::UnknownSale, FailureReason::UnknownEvent)];
     for (step, expected) in cases {
         let script = Script::new([step]);
         let answers = send(&gateway(&script), &[5], WAIT).await;
-        assert!(
-            matches!(answers[0].1, Answer::Failed { reason, .. } if reason == expected),
-            "{answers:?}"
-        );
+        assert!(matches!(answers[0].1, Answer::Failed { reason, .. } if reason == expected), "{answers:?}");
         assert_eq!(script.batches().len(), 1);
     }
     let script = Script::new([Step::Answers(vec![rejected(Rejection::KeyExpired)])]);
@@ -312,17 +267,11 @@ async fn two_calls_with_one_id_are_not_sent_again() {
 #[tokio::test(start_paused = true)]
 async fn calls_over_the_count_limit_are_busy() {
     let script = Script::new([Step::Silence, Step::Answers(vec![done(), done()])]);
-    let config = Config {
-        calls_max: 4,
-        ..Config::default()
-    };
+    let config = Config { calls_max: 4, ..Config::default() };
     let (gateway, registry) = with_metrics(config, &script);
     let submit = |ids: &[u32]| enqueue(&gateway, ids, WAIT);
     let _waiting = submit(&[1, 2, 3]);
-    let busy = Answer::Failed {
-        reason: FailureReason::Busy,
-        retry_after_ms: 50,
-    };
+    let busy = Answer::Failed { reason: FailureReason::Busy, retry_after_ms: 50 };
     let mut refused = submit(&[4, 5]);
     assert_eq!(refused.recv().await, Some((4, busy.clone())));
     assert_eq!(refused.recv().await, Some((5, busy)));
@@ -346,10 +295,7 @@ async fn calls_over_the_byte_limit_are_busy() {
         Step::Answers(vec![done()]),
     ]);
     let record_len = records(&[1]).len();
-    let config = Config {
-        call_bytes_max: record_len,
-        ..Config::default()
-    };
+    let config = Config { call_bytes_max: record_len, ..Config::default() };
     let (gateway, registry) = with_metrics(config, &script);
     let submit = |id: u32| enqueue(&gateway, &[id], WAIT);
     let answer = submit(1).recv().await;
@@ -359,10 +305,7 @@ async fn calls_over_the_byte_limit_are_busy() {
     let mut waiting = submit(2);
     assert_eq!(gateway.bytes_in_flight(), record_len);
     assert!(gateway.is_over_half_full(), "more than half");
-    let busy = Answer::Failed {
-        reason: FailureReason::Busy,
-        retry_after_ms: 50,
-    };
+    let busy = Answer::Failed { reason: FailureReason::Busy, retry_after_ms: 50 };
     assert_eq!(submit(3).recv().await, Some((3, busy)));
     let by_bytes = "onsale_gateway_busy_calls_total{bound=\"node_bytes\"}";
     assert_eq!(metric(&registry, by_bytes), 1.0);
@@ -379,12 +322,7 @@ async fn calls_over_the_byte_limit_are_busy() {
 async fn calls_are_counted_by_command_when_answered_out_of_order() {
     let script = Script::new([Step::Silence]);
     let (gateway, registry) = with_metrics(Config::default(), &script);
-    let kinds = [
-        CommandKind::PlaceHold,
-        CommandKind::ConfirmHold,
-        CommandKind::PlaceHold,
-        CommandKind::JoinRoom,
-    ];
+    let kinds = [CommandKind::PlaceHold, CommandKind::ConfirmHold, CommandKind::PlaceHold, CommandKind::JoinRoom];
     let mut records = Vec::new();
     for (kind, key) in kinds.into_iter().zip(1_u128..) {
         let header = record::Header {
@@ -398,18 +336,10 @@ async fn calls_are_counted_by_command_when_answered_out_of_order() {
     }
     let (mut calls, mut answers) = batch(&[1, 2, 3, 4], WAIT);
     calls.records = records.into();
-    gateway
-        .with_entry_point(EntryPoint::Session)
-        .submit(SALE, calls, None);
+    gateway.with_entry_point(EntryPoint::Session).submit(SALE, calls, None);
     let calls = script.unanswered.lock().unwrap().pop().unwrap();
-    let failed = Answer::Failed {
-        reason: FailureReason::SaleFrozen,
-        retry_after_ms: 0,
-    };
-    let parts = [
-        vec![(3, rejected(Rejection::UnknownHold)), (2, done())],
-        vec![(1, done()), (4, failed)],
-    ];
+    let failed = Answer::Failed { reason: FailureReason::SaleFrozen, retry_after_ms: 0 };
+    let parts = [vec![(3, rejected(Rejection::UnknownHold)), (2, done())], vec![(1, done()), (4, failed)]];
     for part in parts {
         tokio::time::advance(Duration::from_millis(200)).await;
         let mut packed = Vec::new();
@@ -444,11 +374,7 @@ async fn calls_are_counted_by_command_when_answered_out_of_order() {
 
 #[tokio::test(start_paused = true)]
 async fn each_attempt_of_a_traced_call_is_a_span() {
-    let script = Script::new([
-        Step::NoLeader,
-        Step::Answers(vec![no_leader()]),
-        Step::Answers(vec![done()]),
-    ]);
+    let script = Script::new([Step::NoLeader, Step::Answers(vec![no_leader()]), Step::Answers(vec![done()])]);
     let (tracer, recorder) = tracer(1.0, 100);
     let call = tracer.start_call("place_hold", None, || None);
     let (calls, mut answers) = batch(&[1], WAIT);
@@ -473,22 +399,12 @@ async fn each_attempt_of_a_traced_call_is_a_span() {
 #[tokio::test(start_paused = true)]
 async fn simultaneous_commands_share_a_batch_and_get_their_own_answers() {
     // The retry delay carries the command's key, which makes every answer distinct.
-    let answer = |retry_after_ms| Answer::Failed {
-        reason: FailureReason::Busy,
-        retry_after_ms,
-    };
+    let answer = |retry_after_ms| Answer::Failed { reason: FailureReason::Busy, retry_after_ms };
     let batches = [0..256, 256..300, 300..301];
-    let script = Script::new(
-        batches
-            .clone()
-            .map(|keys| Step::Answers(keys.map(answer).collect())),
-    );
+    let script = Script::new(batches.clone().map(|keys| Step::Answers(keys.map(answer).collect())));
     let batcher = Batcher::new(gateway(&script), Duration::from_secs(1));
     for keys in batches.clone() {
-        let mut calls: Vec<_> = keys
-            .clone()
-            .map(|key| Box::pin(batcher.execute(SALE, records(&[key]))))
-            .collect();
+        let mut calls: Vec<_> = keys.clone().map(|key| Box::pin(batcher.execute(SALE, records(&[key])))).collect();
         for call in &mut calls {
             assert!(futures::poll!(call).is_pending());
         }

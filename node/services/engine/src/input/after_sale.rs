@@ -10,8 +10,8 @@ use onsale_domain::price::{ShortString, TICKETS_MAX};
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::make_deal_request::Deal as DealKind;
 use onsale_proto::channel::v1::{
-    AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest,
-    JoinGroupRequest, MakeDealRequest, OfferTicketRequest, ReturnTicketsRequest,
+    AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest, JoinGroupRequest,
+    MakeDealRequest, OfferTicketRequest, ReturnTicketsRequest,
 };
 use onsale_tickets::TicketId;
 
@@ -43,10 +43,7 @@ impl Violations {
 
     fn typed_ticket(&mut self, field: &str, event_id: u64, text: &str) -> TicketNumber {
         TicketId::parse_display_number(event_id, text).unwrap_or_else(|_| {
-            self.add(
-                field,
-                "must be a ticket number of this event, such as 1042-3",
-            );
+            self.add(field, "must be a ticket number of this event, such as 1042-3");
             TicketNumber::default()
         })
     }
@@ -69,10 +66,7 @@ impl Violations {
             Some(DealKind::Resale(resale)) => (None, self.buyer("resale.buyer", &resale.buyer)),
             Some(DealKind::Exchange(old)) if !old.seats.is_empty() => {
                 if !hold_id.is_empty() {
-                    self.add(
-                        "exchange.seats",
-                        "cannot be combined with a hold: leave one of the two empty",
-                    );
+                    self.add("exchange.seats", "cannot be combined with a hold: leave one of the two empty");
                 }
                 (None, 0)
             }
@@ -84,9 +78,7 @@ impl Violations {
                 ticket: self.typed_ticket("resale.ticket", event_id, &resale.ticket),
                 price: resale.price,
             },
-            Some(DealKind::Voucher(code)) => Deal::Voucher {
-                key: voucher_key(code),
-            },
+            Some(DealKind::Voucher(code)) => Deal::Voucher { key: voucher_key(code) },
             None => {
                 self.add("deal", "must be an exchange, a voucher or a resale");
                 Deal::Voucher { key: 0 }
@@ -108,21 +100,14 @@ impl Violations {
             count: self.quantity("exchange.seats", run.count),
             first: run.first,
         });
-        Deal::Move {
-            old,
-            places,
-            seats: seats.collect(),
-        }
+        Deal::Move { old, places, seats: seats.collect() }
     }
 
     /// Reads one trimmed line of text.
     pub fn text_line(&mut self, field: &str, text: &str) -> String {
         let text = text.trim();
         if text.len() > TEXT_MAX || text.contains(onsale_units::text::is_forbidden) {
-            self.add(
-                field,
-                format!("must be at most {TEXT_MAX} bytes, without control characters"),
-            );
+            self.add(field, format!("must be at most {TEXT_MAX} bytes, without control characters"));
         }
         text.to_owned()
     }
@@ -140,12 +125,7 @@ macro_rules! order_request {
                 Some(&self.idempotency_key)
             }
 
-            fn command<'a>(
-                &'a self,
-                _: u128,
-                $check: &mut Violations,
-                _: &'a mut CommandBuffers,
-            ) -> Command<'a> {
+            fn command<'a>(&'a self, _: u128, $check: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
                 let ($request, $order) = (self, OrderId($check.uuid("order_id", &self.order_id)));
                 Command::from($service)
             }
@@ -161,19 +141,10 @@ order_request!(ReturnTicketsRequest, |request, check, order| {
     }
 });
 order_request!(GiveTicketRequest, |request, check, order| {
-    Service::GiveTicket {
-        order,
-        place: check.ticket_index("place", request.place),
-        holder: request.unsealed(check),
-    }
+    Service::GiveTicket { order, place: check.ticket_index("place", request.place), holder: request.unsealed(check) }
 });
 order_request!(pb::RecallGiftRequest, |request, check, order| {
-    Service::EndGift {
-        order,
-        place: check.ticket_index("place", request.place),
-        gift: request.gift_id,
-        by_giver: true,
-    }
+    Service::EndGift { order, place: check.ticket_index("place", request.place), gift: request.gift_id, by_giver: true }
 });
 order_request!(pb::GiveBackGiftRequest, |request, check, order| {
     Service::EndGift {
@@ -184,37 +155,25 @@ order_request!(pb::GiveBackGiftRequest, |request, check, order| {
     }
 });
 order_request!(OfferTicketRequest, |request, check, order| {
-    Service::OfferTicket {
-        order,
-        place: check.ticket_index("place", request.place),
-        price: request.price,
-    }
+    Service::OfferTicket { order, place: check.ticket_index("place", request.place), price: request.price }
 });
 order_request!(DescribeTicketRequest, |request, check, order| {
     Service::DescribeTicket {
         order,
         place: check.ticket_index("place", request.place),
         holder: request.unsealed(check),
-        medium: request
-            .medium
-            .as_ref()
-            .map(|text| check.text_line("medium", text)),
+        medium: request.medium.as_ref().map(|text| check.text_line("medium", text)),
         by_staff: false,
     }
 });
 order_request!(JoinGroupRequest, |request, check, order| {
-    Service::JoinGroup {
-        order,
-        name: check.text_line("group", &request.group),
-    }
+    Service::JoinGroup { order, name: check.text_line("group", &request.group) }
 });
 order_request!(DescribeOrderRequest, |request, check, order| {
     Service::DescribeOrder {
         order,
         contact: request.unsealed(check),
-        referral: onsale_prices::lowercase_non_ascii(
-            &check.text_line("referral", &request.referral),
-        ),
+        referral: onsale_prices::lowercase_non_ascii(&check.text_line("referral", &request.referral)),
     }
 });
 
@@ -227,12 +186,7 @@ impl ToRecord for AskReminderRequest {
         None
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let contact = self.unsealed(violations).unwrap_or_default();
         Command::from(Service::AskReminder { contact })
     }
@@ -255,58 +209,31 @@ impl ToRecord for MakeDealRequest {
         Some(order.map_or(&[], |order| &order.idempotency_key))
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let new_order = self.order.clone().unwrap_or_default();
         let order = OrderId(violations.uuid_or("order.order_id", &new_order.order_id, key));
-        let (deal, hold, buyer) = violations.deal(
-            self.deal.as_ref(),
-            new_order.event_id,
-            ("order.hold_id", &new_order.hold_id),
-        );
-        let reference =
-            PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
-                violations.add(
-                    "payment_reference",
-                    onsale_units::message!("order.bytes", 255),
-                );
-                PaymentReference::default()
-            });
+        let (deal, hold, buyer) =
+            violations.deal(self.deal.as_ref(), new_order.event_id, ("order.hold_id", &new_order.hold_id));
+        let reference = PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
+            violations.add("payment_reference", onsale_units::message!("order.bytes", 255));
+            PaymentReference::default()
+        });
         let provider = ShortString::new(&new_order.provider).unwrap_or_default();
         // With a payment reference, the partner has collected the money. Otherwise a provider does, within the quoted
         // amounts if the request has any.
         let is_quoted = self.total_max.is_some() || self.refund_least != 0;
         let payer = if !self.payment_reference.is_empty() {
             if is_quoted {
-                violations.add(
-                    "payment_reference",
-                    "cannot be combined with total_max or refund_least: use collected_most",
-                );
+                violations
+                    .add("payment_reference", "cannot be combined with total_max or refund_least: use collected_most");
             }
-            Payer::Partner {
-                reference,
-                most: self.collected_most,
-            }
+            Payer::Partner { reference, most: self.collected_most }
         } else if is_quoted {
-            Payer::Quoted {
-                provider,
-                most: self.total_max.unwrap_or(i64::MAX),
-                refund_least: self.refund_least,
-            }
+            Payer::Quoted { provider, most: self.total_max.unwrap_or(i64::MAX), refund_least: self.refund_least }
         } else {
             Payer::Provider { provider }
         };
-        let ask = MakeDeal {
-            order,
-            hold: HoldId(hold.unwrap_or(order.0)),
-            buyer: BuyerId(buyer),
-            deal,
-            payer,
-        };
+        let ask = MakeDeal { order, hold: HoldId(hold.unwrap_or(order.0)), buyer: BuyerId(buyer), deal, payer };
         Command::from(Service::MakeDeal { ask })
     }
 }

@@ -53,14 +53,9 @@ impl Checkout {
             key: second_key(key),
             order,
             hold,
-            contact: contact
-                .map(|contact| violations.contact(&format!("{prefix}contact"), contact)),
+            contact: contact.map(|contact| violations.contact(&format!("{prefix}contact"), contact)),
             holders: violations.holders(&format!("{prefix}holders"), holders, tickets),
-            answers: answers
-                .into_iter()
-                .filter(|it| !it.value.trim().is_empty())
-                .map(NewAnswer::from)
-                .collect(),
+            answers: answers.into_iter().filter(|it| !it.value.trim().is_empty()).map(NewAnswer::from).collect(),
             group: 0,
         });
         violations.finish(checkout)
@@ -73,9 +68,7 @@ fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
     let (order, hold) = match command {
         Command::StartPayment { order, hold, .. } => (order, hold),
         Command::Service(service) => match &**service {
-            Service::BuySeason { order, hold, .. } | Service::PaySeason { order, hold, .. } => {
-                (order, hold)
-            }
+            Service::BuySeason { order, hold, .. } | Service::PaySeason { order, hold, .. } => (order, hold),
             Service::MakeDeal { ask } => match &ask.deal {
                 Deal::Resale { .. } => return Some((ask.order, None, 1)),
                 Deal::Move { seats, .. } => {
@@ -94,33 +87,20 @@ fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
 impl Violations {
     /// Reads the ticket holders, each with its ticket's index in the order. A holder's `place` is the ticket's
     /// position, counted from 1. If it is 0, the holder's own position in the list is used.
-    pub fn holders(
-        &mut self,
-        field: &str,
-        entries: &[pb::Holder],
-        tickets: u32,
-    ) -> Vec<(u16, Person)> {
+    pub fn holders(&mut self, field: &str, entries: &[pb::Holder], tickets: u32) -> Vec<(u16, Person)> {
         let mut holders: Vec<(u16, Person)> = Vec::new();
         if entries.len() > CHECKOUT_HOLDERS_MAX {
-            let message = format!(
-                "must have at most {CHECKOUT_HOLDERS_MAX} entries. Name the others with DescribeTicket"
-            );
+            let message =
+                format!("must have at most {CHECKOUT_HOLDERS_MAX} entries. Name the others with DescribeTicket");
             self.add(field, message);
             return holders;
         }
         for (at, holder) in (0_u32..).zip(entries) {
             let field = |name: &str| format!("{field}[{at}].{name}");
-            let position = if holder.place == 0 {
-                at + 1
-            } else {
-                holder.place
-            };
+            let position = if holder.place == 0 { at + 1 } else { holder.place };
             let place = self.ticket_index(&field("place"), position);
             if position > tickets || holders.iter().any(|(taken, _)| *taken == place) {
-                self.add(
-                    &field("place"),
-                    "must be a ticket of the order that has no other holder",
-                );
+                self.add(&field("place"), "must be a ticket of the order that has no other holder");
             }
             let person = Person {
                 name: self.text_line(&field("name"), &holder.name),
@@ -160,12 +140,7 @@ impl ToRecord for EncryptedCommand {
         self.key.as_deref()
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         if self.service.to_bytes().len() > BODY_BYTES_MAX {
             violations.add(
                 "holders",

@@ -8,9 +8,7 @@ use onsale_domain::check_in::normalize_name;
 use onsale_domain::command::Command;
 use onsale_domain::vault::Envelope;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::{
-    AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest,
-};
+use onsale_proto::channel::v1::{AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest};
 
 use super::{CommandBuffers, ToRecord, Violations};
 
@@ -39,12 +37,7 @@ impl<M: HasPersonalData> ToRecord for WithEnvelope<M> {
         self.0.key()
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        lists: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
         let mut command = self.0.command(key, violations, lists);
         if let Command::Service(service) = &mut command
             && let Some((blank, sealed)) = service.envelope_mut().zip(self.1.as_ref())
@@ -68,22 +61,15 @@ impl Violations {
     fn lenient_contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let mut contact = contact.clone();
         // Silently strip forbidden characters such as direction overrides. Control characters are left for validation.
-        for text in [
-            &mut contact.name,
-            &mut contact.mail,
-            &mut contact.phone,
-            &mut contact.paper_to,
-            &mut contact.invoice_to,
-        ] {
+        for text in
+            [&mut contact.name, &mut contact.mail, &mut contact.phone, &mut contact.paper_to, &mut contact.invoice_to]
+        {
             text.retain(|letter| letter.is_control() || !onsale_units::text::is_forbidden(letter));
         }
         let person = self.contact_texts(field, &contact);
         let others = [&person.phone, &person.paper_to, &person.invoice_to];
-        let is_reachable =
-            others.iter().any(|text| !text.is_empty()) || is_private_address(&person.mail);
-        self.add_errors(field, &person, |name| {
-            name == "phone" || name == "mail" && is_reachable
-        });
+        let is_reachable = others.iter().any(|text| !text.is_empty()) || is_private_address(&person.mail);
+        self.add_errors(field, &person, |name| name == "phone" || name == "mail" && is_reachable);
         person
     }
 
@@ -115,13 +101,10 @@ impl Violations {
             self.add(&format!("{field}.answers"), reason);
         }
         if let Some(pb::OptIn { organiser, wording }) = opt_in {
-            let is_line = |text: &str| {
-                text.len() <= WORDING_BYTES_MAX && !text.contains(onsale_units::text::is_forbidden)
-            };
+            let is_line =
+                |text: &str| text.len() <= WORDING_BYTES_MAX && !text.contains(onsale_units::text::is_forbidden);
             if wording.trim().is_empty() || !is_line(wording) || !is_line(organiser) {
-                let reason = format!(
-                    "must have a wording of one line, and texts of at most {WORDING_BYTES_MAX} bytes"
-                );
+                let reason = format!("must have a wording of one line, and texts of at most {WORDING_BYTES_MAX} bytes");
                 self.add(&format!("{field}.opt_in"), reason);
             }
         }
@@ -139,10 +122,7 @@ impl Violations {
             order_url: order_url.trim().into(),
             vat_number: line("vat_number", vat_number),
             note: String::new(),
-            opt_in: opt_in.as_ref().map(|it| OptIn {
-                organiser: it.organiser.clone(),
-                wording: it.wording.clone(),
-            }),
+            opt_in: opt_in.as_ref().map(|it| OptIn { organiser: it.organiser.clone(), wording: it.wording.clone() }),
             answers: None,
         }
     }
@@ -150,9 +130,7 @@ impl Violations {
     /// Reads a contact whose only purpose is to be notified. Without an email address, the phone number must be valid.
     pub fn notification_contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let person = self.contact_texts(field, contact);
-        self.add_errors(field, &person, |name| {
-            name == "phone" && !person.mail.is_empty()
-        });
+        self.add_errors(field, &person, |name| name == "phone" && !person.mail.is_empty());
         self.require_address(field, person)
     }
 
@@ -180,9 +158,7 @@ impl Violations {
 
 /// Returns whether an email address lacks only a dot in its domain. A private SMTP server can deliver to it.
 fn is_private_address(address: &str) -> bool {
-    address
-        .rsplit_once('@')
-        .is_some_and(|(_, domain)| !domain.contains('.'))
+    address.rsplit_once('@').is_some_and(|(_, domain)| !domain.contains('.'))
         && onsale_units::email::to_ascii(&format!("{address}.example")).is_ok()
 }
 
@@ -200,16 +176,13 @@ impl HasPersonalData for DescribeTicketRequest {
 
 impl HasPersonalData for DescribeOrderRequest {
     fn person(&self, violations: &mut Violations) -> Option<Person> {
-        self.contact
-            .as_ref()
-            .map(|contact| violations.lenient_contact("contact", contact))
+        self.contact.as_ref().map(|contact| violations.lenient_contact("contact", contact))
     }
 }
 
 impl HasPersonalData for AskReminderRequest {
     fn person(&self, violations: &mut Violations) -> Option<Person> {
-        let person =
-            violations.lenient_contact("contact", &self.contact.clone().unwrap_or_default());
+        let person = violations.lenient_contact("contact", &self.contact.clone().unwrap_or_default());
         Some(violations.require_address("contact", person))
     }
 }
@@ -235,16 +208,10 @@ mod tests {
                 paper_to: paper_to.into(),
                 ..Default::default()
             };
-            let request = DescribeOrderRequest {
-                contact: Some(contact),
-                ..Default::default()
-            };
+            let request = DescribeOrderRequest { contact: Some(contact), ..Default::default() };
             let mut violations = Violations::default();
             let person = request.person(&mut violations).unwrap();
-            assert_eq!(
-                [person.name, person.mail, person.phone],
-                ["Ada", mail, phone]
-            );
+            assert_eq!([person.name, person.mail, person.phone], ["Ada", mail, phone]);
             assert_eq!(violations.0.is_empty(), is_accepted, "{mail}, {phone}");
         }
     }

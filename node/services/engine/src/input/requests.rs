@@ -8,9 +8,8 @@ use onsale_domain::ids::{BuyerId, HoldId, OrderId};
 use onsale_domain::outcome::{SeatRun, SeatRuns};
 use onsale_domain::price::ShortString;
 use onsale_proto::channel::v1::{
-    CancelOrderRequest, ChangeHoldRequest, ConfirmHoldRequest, ExtendHoldRequest, JoinRequest,
-    LeaveRequest, PlaceHoldRequest, ReissueTicketRequest, ReleaseHoldRequest, ReleaseSeatsRequest,
-    StartPaymentRequest,
+    CancelOrderRequest, ChangeHoldRequest, ConfirmHoldRequest, ExtendHoldRequest, JoinRequest, LeaveRequest,
+    PlaceHoldRequest, ReissueTicketRequest, ReleaseHoldRequest, ReleaseSeatsRequest, StartPaymentRequest,
 };
 
 use super::{CommandBuffers, ToRecord, Violations};
@@ -26,12 +25,7 @@ impl ToRecord for PlaceHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        lists: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid_or("hold_id", &self.hold_id, key));
         let buyer = BuyerId(violations.buyer("buyer", &self.buyer));
         lists.read(&self.lines, violations);
@@ -62,17 +56,13 @@ impl ToRecord for ChangeHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        lists: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         if !self.lines.is_empty() {
             lists.read(&self.lines, violations);
         } else if !self.codes.is_empty() || !self.member.is_empty() || self.trip.is_some() {
-            violations.add("lines", "must list the hold's tickets if codes, member or trip is set. GetHold returns them");
+            violations
+                .add("lines", "must list the hold's tickets if codes, member or trip is set. GetHold returns them");
         }
         // The pricing options are those of a new hold, so reuse its parser.
         let contents = PlaceHoldRequest {
@@ -104,12 +94,7 @@ impl ToRecord for onsale_proto::channel::v1::HoldAddOnsRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        lists: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
         let asked = PlaceHoldRequest {
             lines: self.lines.clone(),
             codes: self.codes.clone(),
@@ -138,12 +123,7 @@ impl ToRecord for ExtendHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         Command::ExtendHold {
             hold: HoldId(violations.uuid("hold_id", &self.hold_id)),
             ttl_ms: self.ttl_s.saturating_mul(1000),
@@ -160,12 +140,7 @@ impl ToRecord for ReleaseHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         Command::ReleaseHold { hold }
     }
@@ -180,12 +155,7 @@ impl ToRecord for ReleaseSeatsRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         if self.seats.is_empty() || self.seats.len() > SEATS_MAX {
             let len = self.seats.len();
@@ -214,12 +184,7 @@ impl ToRecord for ConfirmHoldRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         let order = OrderId(violations.uuid_or("order_id", &self.order_id, key));
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
@@ -227,11 +192,7 @@ impl ToRecord for ConfirmHoldRequest {
             let max = PaymentReference::LEN_MAX;
             violations.add("payment_reference", format!("must be 1 to {max} bytes"));
         }
-        Command::ConfirmHold {
-            hold,
-            order,
-            payment: payment.unwrap_or_default(),
-        }
+        Command::ConfirmHold { hold, order, payment: payment.unwrap_or_default() }
     }
 }
 
@@ -244,23 +205,14 @@ impl ToRecord for StartPaymentRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         let order = OrderId(violations.uuid_or("order_id", &self.order_id, key));
         let provider = ShortString::new(&self.provider).unwrap_or_else(|| {
             violations.add("provider", "is too long");
             ShortString::default()
         });
-        Command::StartPayment {
-            hold,
-            order,
-            provider,
-        }
+        Command::StartPayment { hold, order, provider }
     }
 }
 
@@ -273,12 +225,7 @@ impl ToRecord for CancelOrderRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let order = OrderId(violations.uuid("order_id", &self.order_id));
         Command::CancelOrder { order }
     }
@@ -293,12 +240,7 @@ impl ToRecord for ReissueTicketRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let order = OrderId(violations.uuid("order_id", &self.order_id));
         let place = violations.ticket_index("place", self.place);
         Command::ReissueTicket { order, place }
@@ -314,12 +256,7 @@ impl ToRecord for JoinRequest {
         None
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let visitor = violations.visitor("visitor", &self.visitor);
         violations.padded_key("address_hash", &self.address_hash);
         violations.padded_key("device_hash", &self.device_hash);
@@ -348,12 +285,7 @@ impl ToRecord for LeaveRequest {
         None
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let visitor = violations.visitor("visitor", &self.visitor);
         Command::LeaveRoom { visitor }
     }

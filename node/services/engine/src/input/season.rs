@@ -5,8 +5,7 @@ use onsale_domain::ids::{HoldId, OrderId, SaleId};
 use onsale_domain::price::ShortString;
 use onsale_domain::season::EVENTS_MAX;
 use onsale_proto::channel::v1::{
-    CancelSeasonRequest, ConfirmSeasonRequest, PlaceHoldRequest, StartPaymentRequest,
-    StartSeasonPaymentRequest,
+    CancelSeasonRequest, ConfirmSeasonRequest, PlaceHoldRequest, StartPaymentRequest, StartSeasonPaymentRequest,
 };
 
 use super::{CommandBuffers, ToRecord, Violations};
@@ -42,14 +41,8 @@ impl Violations {
             _ if request.totals.len() != 1 + request.other_event_ids.len() => {
                 self.add("totals", "must have one amount for each event");
             }
-            None => self.add(
-                "totals",
-                "must not be negative, and their sum must fit in 64 bits",
-            ),
-            Some(0) => self.add(
-                "totals",
-                "there is nothing to pay: call ConfirmSeason instead",
-            ),
+            None => self.add("totals", "must not be negative, and their sum must fit in 64 bits"),
+            Some(0) => self.add("totals", "there is nothing to pay: call ConfirmSeason instead"),
             Some(_) => {}
         }
         events.into_iter().zip(request.totals.clone()).collect()
@@ -71,12 +64,7 @@ impl ToRecord for SeasonHold {
         self.hold.key()
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        lists: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
         match (self.hold.command(key, violations, lists), self.renewal_code) {
             (Command::PlaceHold(hold), Some(code)) => Command::from(Service::HoldRenewal {
                 hold: hold.hold,
@@ -94,11 +82,7 @@ impl ToRecord for SeasonHold {
     }
 
     fn pass(&self) -> &[u8] {
-        if self.renewal_code.is_some() {
-            &[]
-        } else {
-            self.hold.pass()
-        }
+        if self.renewal_code.is_some() { &[] } else { self.hold.pass() }
     }
 }
 
@@ -111,12 +95,7 @@ impl ToRecord for ConfirmSeasonRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
         let payment = payment.filter(|payment| !payment.as_bytes().is_empty());
         if payment.is_none() {
@@ -145,12 +124,7 @@ impl ToRecord for StartSeasonPaymentRequest {
         Some(payment.map_or(&[], |payment| &payment.idempotency_key))
     }
 
-    fn command<'a>(
-        &'a self,
-        key: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let missing = StartPaymentRequest::default();
         let payment = self.payment.as_ref().unwrap_or(&missing);
         let provider = ShortString::new(&payment.provider).unwrap_or_else(|| {
@@ -175,12 +149,7 @@ impl ToRecord for CancelSeasonRequest {
         Some(&self.idempotency_key)
     }
 
-    fn command<'a>(
-        &'a self,
-        _: u128,
-        violations: &mut Violations,
-        _: &'a mut CommandBuffers,
-    ) -> Command<'a> {
+    fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let order = OrderId(violations.uuid("order_id", &self.order_id));
         Command::from(Service::CancelSeason { order })
     }

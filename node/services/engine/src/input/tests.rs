@@ -6,16 +6,12 @@ use onsale_domain::command::{CategoryChoice, HoldLine, PlaceHold};
 use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
 use onsale_proto::channel::v1::hold_line::Line;
 use onsale_proto::channel::v1::{
-    BestAvailable, ChosenSeats, ConfirmHoldRequest, GeneralAdmission, HoldLine as LineMessage,
-    PlaceHoldRequest,
+    BestAvailable, ChosenSeats, ConfirmHoldRequest, GeneralAdmission, HoldLine as LineMessage, PlaceHoldRequest,
 };
 
 use super::*;
 
-const CALLER: CallerIdentity = CallerIdentity {
-    partner: PartnerId(7),
-    channel: ChannelId(3),
-};
+const CALLER: CallerIdentity = CallerIdentity { partner: PartnerId(7), channel: ChannelId(3) };
 
 /// Returns a UUIDv7.
 fn uuid(byte: u8) -> bytes::Bytes {
@@ -29,17 +25,11 @@ fn uuid_as_u128(byte: u8) -> u128 {
 }
 
 fn line(line: Line) -> LineMessage {
-    LineMessage {
-        line: Some(line),
-        ..Default::default()
-    }
+    LineMessage { line: Some(line), ..Default::default() }
 }
 
 fn best(quantity: u32) -> BestAvailable {
-    BestAvailable {
-        quantity,
-        ..BestAvailable::default()
-    }
+    BestAvailable { quantity, ..BestAvailable::default() }
 }
 
 fn hold(lines: Vec<LineMessage>) -> PlaceHoldRequest {
@@ -85,10 +75,7 @@ fn idempotency_key_must_be_a_uuid_v7() {
 fn a_hold_becomes_its_record() {
     let wire_seat = |seat| onsale_proto::channel::v1::SeatRef { section: 2, seat };
     let request = hold(vec![
-        line(Line::Seats(ChosenSeats {
-            seats: vec![wire_seat(70_000), wire_seat(1)],
-            ..Default::default()
-        })),
+        line(Line::Seats(ChosenSeats { seats: vec![wire_seat(70_000), wire_seat(1)], ..Default::default() })),
         line(Line::BestAvailable(BestAvailable {
             quantity: 4,
             category: Some(1),
@@ -97,20 +84,14 @@ fn a_hold_becomes_its_record() {
             accessible: false,
             allow_split: true,
         })),
-        line(Line::GeneralAdmission(GeneralAdmission {
-            section: 9,
-            quantity: 3,
-        })),
+        line(Line::GeneralAdmission(GeneralAdmission { section: 9, quantity: 3 })),
     ]);
     let mut out = Vec::new();
     request.to_record(CALLER, &mut out).unwrap();
     let mut scratch = Scratch::default();
     let decoded = record::decode(&out, &mut scratch).expect("a record");
     let seat = |section, seat| SeatRef { section, seat };
-    assert_eq!(
-        (decoded.partner, decoded.channel),
-        (PartnerId(7), ChannelId(3))
-    );
+    assert_eq!((decoded.partner, decoded.channel), (PartnerId(7), ChannelId(3)));
     let key = uuid_as_u128(1);
     assert_eq!(decoded.key, IdempotencyKey(key));
     let mut buyer = [0; 16];
@@ -132,10 +113,7 @@ fn a_hold_becomes_its_record() {
                     accessible: false,
                     split: true,
                 },
-                HoldLine::General {
-                    section: 9,
-                    quantity: 3
-                },
+                HoldLine::General { section: 9, quantity: 3 },
             ],
             seats: &[seat(2, 70_000), seat(2, 1)],
             sections: &[5, 6],
@@ -151,15 +129,9 @@ fn each_bad_field_of_a_hold_is_named() {
     let blank = vec![LineMessage::default()];
     assert_eq!(bad_fields(&hold(blank)), ["lines[0]"]);
     for quantity in [0, SEATS_MAX as u32 + 1, u32::MAX] {
-        assert_eq!(
-            bad_fields(&hold(vec![line(Line::BestAvailable(best(quantity)))])),
-            ["lines[0].quantity"]
-        );
+        assert_eq!(bad_fields(&hold(vec![line(Line::BestAvailable(best(quantity)))])), ["lines[0].quantity"]);
     }
-    let general = GeneralAdmission {
-        section: 65_536,
-        quantity: 0,
-    };
+    let general = GeneralAdmission { section: 65_536, quantity: 0 };
     assert_eq!(
         bad_fields(&hold(vec![line(Line::GeneralAdmission(general))])),
         ["lines[0].section", "lines[0].quantity"]
@@ -171,14 +143,8 @@ fn each_bad_field_of_a_hold_is_named() {
         bad_fields(&hold(vec![line(Line::BestAvailable(categories))])),
         ["lines[0].category", "lines[0].sections"]
     );
-    let none = ChosenSeats {
-        seats: vec![],
-        ..Default::default()
-    };
-    assert_eq!(
-        bad_fields(&hold(vec![line(Line::Seats(none))])),
-        ["lines[0].seats"]
-    );
+    let none = ChosenSeats { seats: vec![], ..Default::default() };
+    assert_eq!(bad_fields(&hold(vec![line(Line::Seats(none))])), ["lines[0].seats"]);
     let mut ids = hold(vec![line(Line::BestAvailable(best(1)))]);
     ids.idempotency_key = bytes::Bytes::new();
     ids.hold_id = vec![1; 15].into();
@@ -201,10 +167,7 @@ fn a_payment_reference_has_1_to_255_bytes() {
         ..Default::default()
     };
     assert_eq!(bad_fields(&confirm("")), ["payment_reference"]);
-    assert_eq!(
-        bad_fields(&confirm(&"x".repeat(256))),
-        ["payment_reference"]
-    );
+    assert_eq!(bad_fields(&confirm(&"x".repeat(256))), ["payment_reference"]);
     let mut out = Vec::new();
     let longest = confirm(&"x".repeat(255));
     longest.to_record(CALLER, &mut out).unwrap();

@@ -50,17 +50,8 @@ pub(super) struct Composer {
 }
 
 pub fn seller(map: &Map, organiser: &str) -> Seller {
-    let Profile {
-        name,
-        address,
-        vat_number,
-        ..
-    } = Profile::listed(map, organiser);
-    Seller {
-        name,
-        address,
-        vat_number,
-    }
+    let Profile { name, address, vat_number, .. } = Profile::listed(map, organiser);
+    Seller { name, address, vat_number }
 }
 
 /// Returns a date as `Document::day` has it.
@@ -70,40 +61,16 @@ pub fn day_number(date: jiff::civil::Date) -> u32 {
 
 /// Returns the ID of the document that follows `earlier` others. After a loss of data, a lost document may have had
 /// that position, so the time of issue is added.
-pub fn document_id(
-    (event_id, order): (u64, OrderId),
-    earlier: usize,
-    draft: &Draft,
-    history: History,
-) -> String {
+pub fn document_id((event_id, order): (u64, OrderId), earlier: usize, draft: &Draft, history: History) -> String {
     let id = format!("{event_id}-{}-{}", id_text(order.0), earlier + 1);
-    if draft.is_legacy || history == History::default() {
-        id
-    } else {
-        format!("{id}.{}", draft.issued_at_ms)
-    }
+    if draft.is_legacy || history == History::default() { id } else { format!("{id}.{}", draft.issued_at_ms) }
 }
 
 impl OrderFacts {
-    pub fn read(
-        sale: &Sale,
-        id: OrderId,
-        filed: Vec<Record>,
-        replaces_receipt: bool,
-        now_ms: u64,
-    ) -> OrderFacts {
+    pub fn read(sale: &Sale, id: OrderId, filed: Vec<Record>, replaces_receipt: bool, now_ms: u64) -> OrderFacts {
         let mut missing = event_copy(sale, id);
-        missing.retain(|own| {
-            filed
-                .iter()
-                .all(|it| it.document.number != own.document.number)
-        });
-        let documents = Vec::from_iter(
-            filed
-                .iter()
-                .chain(&missing)
-                .map(|it| Arc::clone(&it.document)),
-        );
+        missing.retain(|own| filed.iter().all(|it| it.document.number != own.document.number));
+        let documents = Vec::from_iter(filed.iter().chain(&missing).map(|it| Arc::clone(&it.document)));
         let reissues = replaces_receipt && documents.last().is_some_and(|it| it.heading.is_receipt);
         let mut drafts = sale.invoice_drafts(id, &documents, reissues);
         let mut price = sale.price_of_order(id);
@@ -117,14 +84,8 @@ impl OrderFacts {
             }
         }
         OrderFacts {
-            recorded: sale
-                .extensions()
-                .invoices
-                .get(&id)
-                .map(|it| it.documents.len()),
-            transfer: sale
-                .payment(id)
-                .and_then(|it| Some((it.transfer()?.clone(), it.money.amount))),
+            recorded: sale.extensions().invoices.get(&id).map(|it| it.documents.len()),
+            transfer: sale.payment(id).and_then(|it| Some((it.transfer()?.clone(), it.money.amount))),
             is_for_gift_cards: sale.sells_gift_cards(),
             id,
             filed,
@@ -141,10 +102,7 @@ impl Composer {
         let mut records = order.filed.clone();
         for record in &order.missing {
             let (customer, _) = self.customer(record.customer.as_ref())?;
-            records.push(Record {
-                customer,
-                ..record.clone()
-            });
+            records.push(Record { customer, ..record.clone() });
         }
         for draft in &order.drafts {
             // Without the seller's particulars it would be a receipt, for money that has not arrived.
@@ -155,29 +113,16 @@ impl Composer {
         Ok(records)
     }
 
-    fn compose(
-        &self,
-        order: &OrderFacts,
-        draft: &Draft,
-        earlier: &[Record],
-    ) -> Result<Record, Rejection> {
+    fn compose(&self, order: &OrderFacts, draft: &Draft, earlier: &[Record]) -> Result<Record, Rejection> {
         let invoice = earlier.last().filter(|_| draft.is_credit_note);
         // The event may have erased a customer whom the organiser still has.
         let (customer, digest, language) = match (&draft.customer, earlier.last()) {
-            (None, Some(last)) => (
-                last.customer.clone(),
-                last.document.customer,
-                last.document.heading.language.clone(),
-            ),
+            (None, Some(last)) => {
+                (last.customer.clone(), last.document.customer, last.document.heading.language.clone())
+            }
             (contact, _) => {
                 let (customer, language) = self.customer(contact.as_ref())?;
-                (
-                    customer,
-                    contact
-                        .as_ref()
-                        .map_or(0, |it| customer_digest(order.id, it)),
-                    language,
-                )
+                (customer, contact.as_ref().map_or(0, |it| customer_digest(order.id, it)), language)
             }
         };
         let mut labels = BTreeMap::new();
@@ -196,10 +141,7 @@ impl Composer {
         } else {
             String::new()
         };
-        let heading = invoice.map_or_else(
-            || self.heading(order, draft, language),
-            |it| it.document.heading.clone(),
-        );
+        let heading = invoice.map_or_else(|| self.heading(order, draft, language), |it| it.document.heading.clone());
         let zone = onsale_api::time_zone::Zone::find(&heading.time_zone).unwrap_or_default();
         let document = Document {
             id,
@@ -208,42 +150,23 @@ impl Composer {
             customer: digest,
             heading,
             labels,
-            transfer: order
-                .transfer
-                .clone()
-                .filter(|_| matches!(draft.source, Source::Advance { .. })),
+            transfer: order.transfer.clone().filter(|_| matches!(draft.source, Source::Advance { .. })),
             ..draft.document(SaleId(event_id), order.id)
         };
-        Ok(Record {
-            document: Arc::new(document),
-            refers_to: String::new(),
-            customer,
-        })
+        Ok(Record { document: Arc::new(document), refers_to: String::new(), customer })
     }
 
     fn heading(&self, order: &OrderFacts, draft: &Draft, language: String) -> Heading {
         let list = order.price.as_ref().map(|it| &it.price_list.list);
-        let has_zero_rate = !order.is_for_gift_cards
-            && draft
-                .amounts
-                .by_rate()
-                .get(&0)
-                .is_some_and(|it| it.gross != 0);
+        let has_zero_rate = !order.is_for_gift_cards && draft.amounts.by_rate().get(&0).is_some_and(|it| it.gross != 0);
         Heading {
             seller: self.seller.clone(),
             event_name: self.performance.title(&language).into(),
-            venue: self
-                .performance
-                .translate(&self.performance.venue, &language)
-                .into(),
+            venue: self.performance.translate(&self.performance.venue, &language).into(),
             time_zone: self.performance.zone.name().into(),
             currency: list.map(|it| it.currency.clone()).unwrap_or_default(),
             decimals: list.map_or(0, |it| it.decimals),
-            zero_rate_reason: if has_zero_rate {
-                self.zero_rate_reason.clone()
-            } else {
-                String::new()
-            },
+            zero_rate_reason: if has_zero_rate { self.zero_rate_reason.clone() } else { String::new() },
             is_for_gift_cards: order.is_for_gift_cards,
             // A document that an earlier release issued as an invoice remains one.
             is_receipt: !self.seller.is_complete() && !draft.is_legacy,
@@ -255,16 +178,9 @@ impl Composer {
     fn label(&self, order: &OrderFacts, item: InvoiceItem, language: &str) -> Option<String> {
         let list = order.price.as_ref().map(|it| &it.price_list.list);
         match item {
-            InvoiceItem::Ticket {
-                kind,
-                section,
-                seat,
-                last_section,
-                ..
-            } => {
+            InvoiceItem::Ticket { kind, section, seat, last_section, .. } => {
                 // Any node may freeze an invoice, so this uses no node's own language files.
-                static LANGUAGES: LazyLock<onsale_locale::Languages> =
-                    LazyLock::new(Default::default);
+                static LANGUAGES: LazyLock<onsale_locale::Languages> = LazyLock::new(Default::default);
                 let (texts, event) = (LANGUAGES.find(language), &self.performance);
                 let place = (SeatRef { section, seat }, last_section);
                 let place = event.seat_name(texts, language, &self.seats, &self.tables, place);
@@ -281,31 +197,18 @@ impl Composer {
     }
 
     /// Encrypts only a contact's billing details for the organiser, without search tags. Also returns its language.
-    fn customer(
-        &self,
-        contact: Option<&Arc<Envelope>>,
-    ) -> Result<(Option<Arc<Envelope>>, String), Rejection> {
+    fn customer(&self, contact: Option<&Arc<Envelope>>) -> Result<(Option<Arc<Envelope>>, String), Rejection> {
         let Some(contact) = contact else {
             return Ok(Default::default());
         };
         let master = self.master.open()?;
-        let Person {
-            name,
-            invoice_to,
-            vat_number,
-            language,
-            ..
-        } = match master.decrypt_person(self.performance.event_id, contact) {
-            // A damaged envelope must not hold up the other orders.
-            Err(Rejection::NotSealed) => return Ok(Default::default()),
-            result => result?,
-        };
-        let billed = Person {
-            name,
-            invoice_to,
-            vat_number,
-            ..Person::default()
-        };
+        let Person { name, invoice_to, vat_number, language, .. } =
+            match master.decrypt_person(self.performance.event_id, contact) {
+                // A damaged envelope must not hold up the other orders.
+                Err(Rejection::NotSealed) => return Ok(Default::default()),
+                result => result?,
+            };
+        let billed = Person { name, invoice_to, vat_number, ..Person::default() };
         let envelope = Envelope {
             fingerprint: 0,
             tags: Tags::default(),

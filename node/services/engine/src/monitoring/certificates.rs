@@ -18,11 +18,7 @@ pub struct Certificates {
 }
 
 impl Certificates {
-    pub fn register(
-        registry: &Registry,
-        tls: Arc<Tls>,
-        wall: Arc<dyn WallClock>,
-    ) -> prometheus::Result<()> {
+    pub fn register(registry: &Registry, tls: Arc<Tls>, wall: Arc<dyn WallClock>) -> prometheus::Result<()> {
         registry.register(Box::new(Certificates {
             tls,
             wall,
@@ -49,15 +45,11 @@ impl Certificates {
     fn refresh(&self) {
         let now_s = self.wall.now_ms() as f64 / 1000.0;
         for validity in self.tls.expiries() {
-            self.remaining
-                .with_label_values(&[validity.certificate])
-                .set(validity.ends_s as f64 - now_s);
+            self.remaining.with_label_values(&[validity.certificate]).set(validity.ends_s as f64 - now_s);
         }
-        self.unusable
-            .set(self.tls.last_reload_error().is_some().into());
+        self.unusable.set(self.tls.last_reload_error().is_some().into());
         let refused = self.tls.refused();
-        self.refused
-            .inc_by(refused.saturating_sub(self.refused.get()));
+        self.refused.inc_by(refused.saturating_sub(self.refused.get()));
     }
 
     fn collectors(&self) -> [&dyn Collector; 3] {
@@ -67,17 +59,11 @@ impl Certificates {
 
 impl Collector for Certificates {
     fn desc(&self) -> Vec<&Desc> {
-        self.collectors()
-            .into_iter()
-            .flat_map(Collector::desc)
-            .collect()
+        self.collectors().into_iter().flat_map(Collector::desc).collect()
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
         self.refresh();
-        self.collectors()
-            .into_iter()
-            .flat_map(Collector::collect)
-            .collect()
+        self.collectors().into_iter().flat_map(Collector::collect).collect()
     }
 }

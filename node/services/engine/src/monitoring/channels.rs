@@ -27,10 +27,7 @@ impl ChannelMetrics {
             &["channel"],
         )?;
         registry.register(Box::new(seats.clone()))?;
-        Ok(ChannelMetrics {
-            seats,
-            gauges: BTreeMap::new(),
-        })
+        Ok(ChannelMetrics { seats, gauges: BTreeMap::new() })
     }
 
     pub fn update(&mut self, totals: &BTreeMap<ChannelId, u64>) {

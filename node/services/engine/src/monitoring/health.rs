@@ -49,17 +49,18 @@ impl Health {
                 "Space available to the node on the disk that holds its data directory, in \
                  bytes.",
             )?,
-            disk: Gauge::new("onsale_node_disk_bytes", "Size of the disk that holds the node's data directory, in bytes.")?,
+            disk: Gauge::new(
+                "onsale_node_disk_bytes",
+                "Size of the disk that holds the node's data directory, in bytes.",
+            )?,
         }))
     }
 
     fn refresh(&self) {
-        let ready =
-            !*self.leaving.borrow() && self.cluster.ready() && self.cluster.has_copied_uploads();
+        let ready = !*self.leaving.borrow() && self.cluster.ready() && self.cluster.has_copied_uploads();
         self.ready.set(ready.into());
         self.stopped.set(self.cluster.stopped_groups().len() as i64);
-        self.disputed
-            .set(self.cluster.disputed_groups().len() as i64);
+        self.disputed.set(self.cluster.disputed_groups().len() as i64);
         if let Some(space) = disk_space(&self.directory) {
             self.disk_free.set(space.free as f64);
             self.disk.set(space.total as f64);
@@ -67,30 +68,18 @@ impl Health {
     }
 
     fn collectors(&self) -> [&dyn Collector; 5] {
-        [
-            &self.ready,
-            &self.stopped,
-            &self.disputed,
-            &self.disk_free,
-            &self.disk,
-        ]
+        [&self.ready, &self.stopped, &self.disputed, &self.disk_free, &self.disk]
     }
 }
 
 impl Collector for Health {
     fn desc(&self) -> Vec<&Desc> {
-        self.collectors()
-            .into_iter()
-            .flat_map(Collector::desc)
-            .collect()
+        self.collectors().into_iter().flat_map(Collector::desc).collect()
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
         self.refresh();
-        self.collectors()
-            .into_iter()
-            .flat_map(Collector::collect)
-            .collect()
+        self.collectors().into_iter().flat_map(Collector::collect).collect()
     }
 }
 
@@ -111,10 +100,7 @@ fn disk_space(directory: &Path) -> Option<DiskSpace> {
         stat.assume_init()
     };
     let block = stat.f_frsize;
-    Some(DiskSpace {
-        free: stat.f_bavail.saturating_mul(block),
-        total: stat.f_blocks.saturating_mul(block),
-    })
+    Some(DiskSpace { free: stat.f_bavail.saturating_mul(block), total: stat.f_blocks.saturating_mul(block) })
 }
 
 #[cfg(test)]

@@ -15,10 +15,7 @@ use onsale_cluster::types::GroupId;
 use onsale_domain::ids::ChannelId;
 use onsale_domain::rejection::Phase;
 use onsale_domain::waiting_room::VisitorCounts;
-use prometheus::{
-    IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
-    register_int_gauge_with_registry,
-};
+use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, register_int_gauge_with_registry};
 
 use self::sales::{SaleGauges, SaleMetrics, SaleTotals};
 use self::waiting_room::{RoomGauges, RoomMetrics, RoomTotals};
@@ -98,10 +95,7 @@ pub struct PreviousPoll {
 impl PreviousPoll {
     pub fn new(stats: &SaleStats) -> PreviousPoll {
         let room = stats.room.as_ref();
-        PreviousPoll {
-            phase: stats.phase,
-            census: room.map_or_else(VisitorCounts::default, |room| room.census),
-        }
+        PreviousPoll { phase: stats.phase, census: room.map_or_else(VisitorCounts::default, |room| room.census) }
     }
 }
 
@@ -147,8 +141,7 @@ impl Totals {
 
 impl LeaderMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<LeaderMetrics> {
-        let gauge =
-            |name: &str, help: &str| register_int_gauge_with_registry!(name, help, registry);
+        let gauge = |name: &str, help: &str| register_int_gauge_with_registry!(name, help, registry);
         let phase_changes = IntCounterVec::new(
             Opts::new(
                 "onsale_sale_phase_changes_total",
@@ -214,13 +207,9 @@ impl LeaderMetrics {
                  admission intervals at the target rate, although visitors are waiting and \
                  seats are available.",
             )?,
-            blocked_rooms: AdmissionBlocker::ALL
-                .map(|reason| held_up.with_label_values(&[reason.name()])),
+            blocked_rooms: AdmissionBlocker::ALL.map(|reason| held_up.with_label_values(&[reason.name()])),
             phase_changes: PHASES.map(|phase| phase_changes.with_label_values(&[phase])),
-            by_size: Size::ALL.map(|size| SizeMetrics {
-                sales: sales.for_size(size),
-                rooms: rooms.for_size(size),
-            }),
+            by_size: Size::ALL.map(|size| SizeMetrics { sales: sales.for_size(size), rooms: rooms.for_size(size) }),
             channels: ChannelMetrics::new(registry)?,
             rounds,
         })
@@ -265,12 +254,7 @@ impl LeaderMetrics {
     }
 }
 
-fn gauges(
-    registry: &Registry,
-    name: &str,
-    help: &str,
-    labels: &[&str],
-) -> prometheus::Result<IntGaugeVec> {
+fn gauges(registry: &Registry, name: &str, help: &str, labels: &[&str]) -> prometheus::Result<IntGaugeVec> {
     let gauges = IntGaugeVec::new(Opts::new(name, help), labels)?;
     registry.register(Box::new(gauges.clone()))?;
     Ok(gauges)

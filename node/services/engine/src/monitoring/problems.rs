@@ -63,41 +63,26 @@ impl ProblemLog {
     pub fn report(&mut self, current: &BTreeSet<(SaleId, Problem)>, now: Instant) {
         let (due, resolved) = self.update(current, now);
         for (sale, problem) in due.iter().take(LINES_MAX) {
-            tracing::warn!(
-                event = sale.0,
-                why = problem.name(),
-                "an event has a problem"
-            );
+            tracing::warn!(event = sale.0, why = problem.name(), "an event has a problem");
         }
         if due.len() > LINES_MAX {
             let events = due.len() - LINES_MAX;
             tracing::warn!(events, "more events have problems");
         }
         for (sale, problem) in resolved.iter().take(LINES_MAX) {
-            tracing::info!(
-                event = sale.0,
-                why = problem.name(),
-                "an event's problem is resolved"
-            );
+            tracing::info!(event = sale.0, why = problem.name(), "an event's problem is resolved");
         }
     }
 
     /// Returns the problems to log now, and the logged ones that have been resolved.
-    fn update(
-        &mut self,
-        current: &BTreeSet<(SaleId, Problem)>,
-        now: Instant,
-    ) -> (Problems, Problems) {
+    fn update(&mut self, current: &BTreeSet<(SaleId, Problem)>, now: Instant) -> (Problems, Problems) {
         let was_logged = self.ongoing.iter().filter(|(_, it)| it.logged_at.is_some());
         let logged = was_logged.map(|(key, _)| *key);
         let resolved = logged.filter(|key| !current.contains(key)).collect();
         self.ongoing.retain(|key, _| current.contains(key));
         let mut due = Vec::new();
         for key in current {
-            let new = Ongoing {
-                since: now,
-                logged_at: None,
-            };
+            let new = Ongoing { since: now, logged_at: None };
             let ongoing = self.ongoing.entry(*key).or_insert(new);
             let is_due = match ongoing.logged_at {
                 Some(logged_at) => now.duration_since(logged_at) >= LOG_EVERY,

@@ -22,32 +22,17 @@ pub struct Process {
 impl Process {
     pub fn register(registry: &Registry, started_ms: u64) -> prometheus::Result<()> {
         let process = Process {
-            cpu: Counter::new(
-                "process_cpu_seconds_total",
-                "CPU time of the process, in seconds.",
-            )?,
-            resident: Gauge::new(
-                "process_resident_memory_bytes",
-                "Resident memory of the process, in bytes.",
-            )?,
+            cpu: Counter::new("process_cpu_seconds_total", "CPU time of the process, in seconds.")?,
+            resident: Gauge::new("process_resident_memory_bytes", "Resident memory of the process, in bytes.")?,
             open_files: Gauge::new("process_open_fds", "Open file descriptors.")?,
-            open_files_max: Gauge::new(
-                "process_max_fds",
-                "Maximum number of open file descriptors.",
-            )?,
+            open_files_max: Gauge::new("process_max_fds", "Maximum number of open file descriptors.")?,
             threads: Gauge::new("process_threads", "Threads of the process.")?,
-            started: Gauge::new(
-                "process_start_time_seconds",
-                "Start time of the process, in Unix seconds.",
-            )?,
+            started: Gauge::new("process_start_time_seconds", "Start time of the process, in Unix seconds.")?,
         };
         process.started.set(started_ms as f64 / 1000.0);
         registry.register(Box::new(process))?;
         let build = IntGaugeVec::new(
-            Opts::new(
-                "onsale_build_info",
-                "Always 1. The label gives the running version.",
-            ),
+            Opts::new("onsale_build_info", "Always 1. The label gives the running version."),
             &["version"],
         )?;
         build.with_label_values(&[env!("CARGO_PKG_VERSION")]).set(1);
@@ -81,46 +66,29 @@ impl Process {
     }
 
     fn collectors(&self) -> [&dyn Collector; 6] {
-        [
-            &self.cpu,
-            &self.resident,
-            &self.open_files,
-            &self.open_files_max,
-            &self.threads,
-            &self.started,
-        ]
+        [&self.cpu, &self.resident, &self.open_files, &self.open_files_max, &self.threads, &self.started]
     }
 }
 
 impl Collector for Process {
     fn desc(&self) -> Vec<&Desc> {
-        self.collectors()
-            .into_iter()
-            .flat_map(Collector::desc)
-            .collect()
+        self.collectors().into_iter().flat_map(Collector::desc).collect()
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
         self.refresh();
-        self.collectors()
-            .into_iter()
-            .flat_map(Collector::collect)
-            .collect()
+        self.collectors().into_iter().flat_map(Collector::collect).collect()
     }
 }
 
 /// `Max open files            1024                 524288               files`
 fn parse_file_limit(limits: &str) -> Option<f64> {
-    let line = limits
-        .lines()
-        .find_map(|line| line.strip_prefix("Max open files"))?;
+    let line = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?;
     line.split_ascii_whitespace().next()?.parse().ok()
 }
 
 fn parse_threads(status: &str) -> Option<f64> {
-    let line = status
-        .lines()
-        .find_map(|line| line.strip_prefix("Threads:"))?;
+    let line = status.lines().find_map(|line| line.strip_prefix("Threads:"))?;
     line.trim().parse().ok()
 }
 
@@ -142,9 +110,7 @@ mod tests {
         Process::register(&registry, 1_700_000_000_000).unwrap();
         let cpu = || {
             let families = registry.gather();
-            let cpu = families
-                .iter()
-                .find(|family| family.name() == "process_cpu_seconds_total");
+            let cpu = families.iter().find(|family| family.name() == "process_cpu_seconds_total");
             cpu.unwrap().get_metric()[0].get_counter().get_value()
         };
         let before = cpu();

@@ -186,11 +186,7 @@ async fn poll_once(
         }
         readings.push((id, reading));
     }
-    *last = LastRound {
-        readings: readings.into_iter().collect(),
-        rooms,
-        local: is_caught_up.then_some(local),
-    };
+    *last = LastRound { readings: readings.into_iter().collect(), rooms, local: is_caught_up.then_some(local) };
     (totals, led_count, problems)
 }
 

@@ -35,11 +35,8 @@ pub enum AdmissionBlocker {
 }
 
 impl AdmissionBlocker {
-    pub const ALL: [AdmissionBlocker; 3] = [
-        AdmissionBlocker::AwaitsBeacon,
-        AdmissionBlocker::Paused,
-        AdmissionBlocker::SaleNotOpen,
-    ];
+    pub const ALL: [AdmissionBlocker; 3] =
+        [AdmissionBlocker::AwaitsBeacon, AdmissionBlocker::Paused, AdmissionBlocker::SaleNotOpen];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -58,9 +55,7 @@ impl AdmissionBlocker {
             (RoomPhase::AwaitsBeacon, _) => Some(AdmissionBlocker::AwaitsBeacon),
             (RoomPhase::Open, _) if room.is_paused => Some(AdmissionBlocker::Paused),
             (RoomPhase::Open, Phase::Open) => None,
-            (RoomPhase::Open, Phase::Announced | Phase::Paused) => {
-                Some(AdmissionBlocker::SaleNotOpen)
-            }
+            (RoomPhase::Open, Phase::Announced | Phase::Paused) => Some(AdmissionBlocker::SaleNotOpen),
         }
     }
 }
@@ -79,17 +74,10 @@ pub struct RoomStatus {
 }
 
 impl RoomStatus {
-    pub fn new(
-        room: &RoomView,
-        control: Controller,
-        before: Option<&RoomStatus>,
-        now: Instant,
-    ) -> RoomStatus {
+    pub fn new(room: &RoomView, control: Controller, before: Option<&RoomStatus>, now: Instant) -> RoomStatus {
         let released = room.census.released;
         // The idle timer carries over from the previous poll only if nobody has been admitted since.
-        let since = before
-            .filter(|before| before.released == released)
-            .and_then(|before| before.idle_since);
+        let since = before.filter(|before| before.released == released).and_then(|before| before.idle_since);
         let is_due = should_admit(room, control);
         RoomStatus {
             released,
@@ -112,8 +100,7 @@ fn should_admit(room: &RoomView, control: Controller) -> bool {
     let claimable_seats = unused_passes * u64::from(room.pass_tickets);
     // A running controller rightly targets zero while admitted visitors could take all remaining seats. Any other
     // reason for admitting nobody counts as a stall.
-    let is_expected =
-        control.target > 0 || !control.is_on || claimable_seats < u64::from(room.free);
+    let is_expected = control.target > 0 || !control.is_on || claimable_seats < u64::from(room.free);
     // `finds_enough` means that the available seats suffice for at least one waiting party.
     let finds_seats = room.free > 0 && room.finds_enough;
     room.is_admitting() && !room.is_paused && room.census.waiting > 0 && finds_seats && is_expected
@@ -133,21 +120,12 @@ mod tests {
     use super::*;
     use crate::example::open_room;
 
-    const ON: Controller = Controller {
-        is_on: true,
-        is_halted: false,
-        target: 1_000,
-    };
+    const ON: Controller = Controller { is_on: true, is_halted: false, target: 1_000 };
 
     fn room(waiting: u64, admitted: u64, free: u32) -> RoomView {
         RoomView {
             pass_tickets: 1,
-            census: VisitorCounts {
-                waiting,
-                released: 10,
-                active: admitted,
-                ..VisitorCounts::default()
-            },
+            census: VisitorCounts { waiting, released: 10, active: admitted, ..VisitorCounts::default() },
             free,
             ..open_room()
         }
@@ -168,10 +146,7 @@ mod tests {
     #[test]
     fn room_is_stalled_only_if_it_should_be_admitting() {
         let idle = Controller { target: 0, ..ON };
-        let dead = Controller {
-            is_on: false,
-            ..idle
-        };
+        let dead = Controller { is_on: false, ..idle };
         assert_eq!(stalls_after(&room(9, 0, 5), idle), Some(60), "no buyers");
         assert_eq!(stalls_after(&room(9, 1, 5), ON), Some(60), "below target");
         assert_eq!(stalls_after(&room(9, 1, 5), dead), Some(60), "not running");
@@ -186,20 +161,14 @@ mod tests {
         let mut paused = room(9, 1, 5);
         paused.is_paused = true;
         assert_eq!(stalls_after(&paused, ON), None, "on purpose");
-        let halted = Controller {
-            is_halted: true,
-            ..idle
-        };
+        let halted = Controller { is_halted: true, ..idle };
         assert_eq!(stalls_after(&room(9, 0, 5), halted), None, "polls are shed");
         assert!(RoomStatus::new(&room(9, 0, 5), halted, None, Instant::now()).is_halted);
     }
 
     #[test]
     fn slow_room_may_miss_three_admissions() {
-        let per_minute = |visitors: u64| Controller {
-            target: visitors * 1_000 / 60,
-            ..ON
-        };
+        let per_minute = |visitors: u64| Controller { target: visitors * 1_000 / 60, ..ON };
         assert_eq!(stalls_after(&room(9, 1, 5), per_minute(10)), Some(60));
         // The target rounds to 16 per 1,000 s, or one visitor in 62.5 s.
         assert_eq!(stalls_after(&room(9, 1, 5), per_minute(1)), Some(188));

@@ -34,10 +34,7 @@ impl ActorServer {
 
 #[tonic::async_trait]
 impl ActorService for ActorServer {
-    async fn call_actor(
-        &self,
-        request: Request<CallActorRequest>,
-    ) -> Result<Response<CallActorResponse>, Status> {
+    async fn call_actor(&self, request: Request<CallActorRequest>) -> Result<Response<CallActorResponse>, Status> {
         let CallActorRequest { actor_id, call } = request.into_inner();
         let call = call.ok_or_else(|| Status::invalid_argument("call: is missing"))?;
         let (failure, result) = match serve(&self.0, SaleId(actor_id), call).await {
@@ -48,11 +45,7 @@ impl ActorService for ActorServer {
     }
 }
 
-pub(super) async fn serve(
-    router: &ClusterRouter,
-    id: SaleId,
-    call: Call,
-) -> Result<Bytes, FailureReason> {
+pub(super) async fn serve(router: &ClusterRouter, id: SaleId, call: Call) -> Result<Bytes, FailureReason> {
     match call {
         Call::Create(name) => create(router, id, &name).await.map(|()| Bytes::new()),
         Call::Submit(document) => submit(router, id, document).await,
@@ -83,46 +76,32 @@ async fn create(router: &ClusterRouter, id: SaleId, name: &str) -> Result<(), Fa
         Err(CreateFailure::DiskFull) => return Err(FailureReason::DiskFull),
         Err(_) => return Err(NoLeader),
     }
-    let open = Change::SetSaleState(SetSaleState {
-        sale_id: id.0,
-        state: log::SaleState::Opened.into(),
-    });
+    let open = Change::SetSaleState(SetSaleState { sale_id: id.0, state: log::SaleState::Opened.into() });
     cluster.change_map(open).await.map_err(|_| NoLeader)?;
     Ok(())
 }
 
-async fn submit(
-    router: &ClusterRouter,
-    id: SaleId,
-    document: Document,
-) -> Result<Bytes, FailureReason> {
+async fn submit(router: &ClusterRouter, id: SaleId, document: Document) -> Result<Bytes, FailureReason> {
     let actor = router.assigned_actor(id).ok_or(NoLeader)?;
     let deadline = Instant::now() + TIMEOUT;
     let (answers, reply) = reply_channel();
     actor.import(document, answers, deadline);
     let mut packed = Vec::new();
     match reply.wait_until(deadline).await {
-        Answer::Failed {
-            reason: NoLeader, ..
-        } => return Err(NoLeader),
+        Answer::Failed { reason: NoLeader, .. } => return Err(NoLeader),
         result => answer::encode(0, &result, &mut packed),
     }
     Ok(packed.into())
 }
 
-async fn read(
-    router: &ClusterRouter,
-    id: SaleId,
-    query: OrganiserQuery,
-) -> Result<Bytes, FailureReason> {
+async fn read(router: &ClusterRouter, id: SaleId, query: OrganiserQuery) -> Result<Bytes, FailureReason> {
     let actor = router.assigned_actor(id).ok_or(NoLeader)?;
     if query.needs_leader {
         actor.read_barrier().await.map_err(|_| NoLeader)?;
     } else if !router.has_caught_up(&actor) {
         return Err(NoLeader);
     }
-    let result =
-        actor.read_now(move |host, now_ms| host.answer(query.number, &query.arguments, now_ms));
+    let result = actor.read_now(move |host, now_ms| host.answer(query.number, &query.arguments, now_ms));
     match result.await {
         Ok(bytes) => bytes.map(Bytes::from).ok_or(FailureReason::BadRequest),
         Err(ReadFailure::Frozen) => Err(FailureReason::SaleFrozen),

@@ -17,11 +17,7 @@ pub struct PrivacyConfig {
 
 impl Default for PrivacyConfig {
     fn default() -> Self {
-        PrivacyConfig {
-            master_key: PathBuf::new(),
-            scrub_pause_s: 300,
-            retention_every_s: 60,
-        }
+        PrivacyConfig { master_key: PathBuf::new(), scrub_pause_s: 300, retention_every_s: 60 }
     }
 }
 

@@ -19,11 +19,7 @@ pub struct Decryptor {
 impl Decryptor {
     /// Creates a decryptor that does not mask its output.
     pub fn unmasked(file: Arc<MasterKeyFile>, event_id: u64) -> Decryptor {
-        Decryptor {
-            file,
-            event_id,
-            is_masked: false,
-        }
+        Decryptor { file, event_id, is_masked: false }
     }
 
     pub fn masked_if(self, is_masked: bool) -> Decryptor {
@@ -39,15 +35,8 @@ impl Decryptor {
         let Some(envelope) = envelope else {
             return Ok(Person::default());
         };
-        let person = Person {
-            document: String::new(),
-            ..self.file.open()?.decrypt_person(self.event_id, envelope)?
-        };
-        Ok(if self.is_masked {
-            person.masked()
-        } else {
-            person
-        })
+        let person = Person { document: String::new(), ..self.file.open()?.decrypt_person(self.event_id, envelope)? };
+        Ok(if self.is_masked { person.masked() } else { person })
     }
 
     /// Decrypts the result of `Sale::answers`.

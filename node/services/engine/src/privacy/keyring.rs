@@ -15,9 +15,7 @@ impl MasterKeys {
         let file_keys: Vec<Key> = secrets.iter().map(Key::new).collect();
         let mut master = MasterKeys::new(secrets.first()?);
         if let Some(keyring) = keyring {
-            let current = file_keys
-                .iter()
-                .find(|key| keyring.key_ids.last() == Some(&key.id))?;
+            let current = file_keys.iter().find(|key| keyring.key_ids.last() == Some(&key.id))?;
             let content = current.decrypt(CONTEXT, &keyring.encrypted_keys)?;
             // The plaintext is the link key, followed by the retired secrets, oldest first.
             let (link_key, retired) = content.as_chunks::<32>().0.split_first()?;
@@ -41,8 +39,7 @@ impl MasterKeys {
             return None;
         }
         let mut next = self.clone();
-        next.keys
-            .push(self.spare.iter().find(|key| key.id == key_id)?.clone());
+        next.keys.push(self.spare.iter().find(|key| key.id == key_id)?.clone());
         next.with_new_keyring()
     }
 
@@ -85,17 +82,11 @@ mod tests {
         let first = MasterKeys::new(&[1; 32]);
         let second = rotate(&first, 2);
         let third = rotate(&second, 3);
-        let ada = Person {
-            name: "Ada".into(),
-            ..Person::default()
-        };
+        let ada = Person { name: "Ada".into(), ..Person::default() };
         let new = third.encrypt_person(5, PartnerId(1), &ada).unwrap();
         for retired in [&first, &second] {
             let mut old = retired.encrypt_person(5, PartnerId(1), &ada).unwrap();
-            assert_eq!(
-                (old.master, old.fingerprint, &old.tags),
-                (new.master, new.fingerprint, &new.tags)
-            );
+            assert_eq!((old.master, old.fingerprint, &old.tags), (new.master, new.fingerprint, &new.tags));
             old.key = third.rewrap(5, &old).unwrap();
             for envelope in [&old, &new] {
                 assert!(third.decrypt_person(5, envelope) == Ok(ada.clone()));

@@ -55,9 +55,7 @@ impl Key {
             id: u64::from_le_bytes(std::array::from_fn(|at| id[at])) | 1,
             secret: *secret,
             deriving: sign(secret, b"onsale deriving"),
-            wrapping: Arc::new(
-                cipher(&sign(secret, b"onsale wrapping")).expect("SHA-256 gives 32 bytes"),
-            ),
+            wrapping: Arc::new(cipher(&sign(secret, b"onsale wrapping")).expect("SHA-256 gives 32 bytes")),
         }
     }
 }
@@ -71,25 +69,13 @@ pub(super) fn derive(key: &[u8; 32], purpose: &str, salt: &[u8]) -> [u8; 32] {
     sign(key, &[purpose.as_bytes(), &[0], salt].concat())
 }
 
-fn encrypt(
-    cipher: &LessSafeKey,
-    nonce: [u8; NONCE_LEN],
-    event_id: u64,
-    mut bytes: Vec<u8>,
-) -> Option<Vec<u8>> {
+fn encrypt(cipher: &LessSafeKey, nonce: [u8; NONCE_LEN], event_id: u64, mut bytes: Vec<u8>) -> Option<Vec<u8>> {
     let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.to_le_bytes());
-    cipher
-        .seal_in_place_append_tag(nonce, Aad::from(event), &mut bytes)
-        .ok()?;
+    cipher.seal_in_place_append_tag(nonce, Aad::from(event), &mut bytes).ok()?;
     Some(bytes)
 }
 
-fn decrypt(
-    cipher: &LessSafeKey,
-    nonce: [u8; NONCE_LEN],
-    event_id: u64,
-    bytes: &[u8],
-) -> Option<Vec<u8>> {
+fn decrypt(cipher: &LessSafeKey, nonce: [u8; NONCE_LEN], event_id: u64, bytes: &[u8]) -> Option<Vec<u8>> {
     let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.to_le_bytes());
     let mut bytes = bytes.to_vec();
     let opened = cipher.open_in_place(nonce, Aad::from(event), &mut bytes);
@@ -99,9 +85,7 @@ fn decrypt(
 }
 
 fn cipher(key: &[u8]) -> Option<LessSafeKey> {
-    UnboundKey::new(&AES_256_GCM, key)
-        .ok()
-        .map(LessSafeKey::new)
+    UnboundKey::new(&AES_256_GCM, key).ok().map(LessSafeKey::new)
 }
 
 impl MasterKeys {
@@ -149,12 +133,7 @@ impl MasterKeys {
         self.keys.iter().map(|it| hex::encode(it.secret)).collect()
     }
 
-    pub fn encrypt_person(
-        &self,
-        event_id: u64,
-        partner: PartnerId,
-        person: &Person,
-    ) -> Result<Envelope, Rejection> {
+    pub fn encrypt_person(&self, event_id: u64, partner: PartnerId, person: &Person) -> Result<Envelope, Rejection> {
         let mut plain = person.to_bytes();
         let fingerprint = self.hash(event_id, "print", &plain);
         plain.resize(plain.len().next_multiple_of(PADDED_BYTES), 0);
@@ -182,9 +161,7 @@ impl MasterKeys {
 
     fn plain_text(&self, event_id: u64, envelope: &Envelope) -> Result<Vec<u8>, Rejection> {
         let key = self.unwrap_key(event_id, envelope)?;
-        cipher(&key)
-            .and_then(|it| decrypt(&it, FIXED_NONCE, event_id, &envelope.sealed))
-            .ok_or(Rejection::NotSealed)
+        cipher(&key).and_then(|it| decrypt(&it, FIXED_NONCE, event_id, &envelope.sealed)).ok_or(Rejection::NotSealed)
     }
 
     /// Returns an envelope's own key, wrapped under the current master key.
@@ -203,9 +180,7 @@ impl MasterKeys {
     }
 
     fn unwrap_key(&self, event_id: u64, envelope: &Envelope) -> Result<Vec<u8>, Rejection> {
-        let key = self
-            .all_keys()
-            .find(|key| key.id == envelope.key_id() && envelope.master == self.id());
+        let key = self.all_keys().find(|key| key.id == envelope.key_id() && envelope.master == self.id());
         let key = key.ok_or(Rejection::OtherMasterKey)?;
         let unwrapped = || {
             let bytes = envelope.key.get(..Envelope::WRAPPED_BYTES)?;
@@ -237,9 +212,7 @@ impl MasterKeys {
     pub(crate) fn word_tags(&self, event_id: u64, text: &str) -> Vec<Tag> {
         // One tag is left for the last digits of the phone number.
         let words = normalize::words(text).take(WORDS_MAX - 1);
-        words
-            .map(|word| self.tag(event_id, Field::Word, &word))
-            .collect()
+        words.map(|word| self.tag(event_id, Field::Word, &word)).collect()
     }
 
     /// Returns the tags of a text in each Unicode encoding, starting with the typed one.
@@ -252,16 +225,12 @@ impl MasterKeys {
         if matches!(field, Field::Mail) {
             encodings.extend(onsale_units::email::spellings(text));
         }
-        encodings
-            .into_iter()
-            .map(|text| self.tag(event_id, field, &text))
-            .collect()
+        encodings.into_iter().map(|text| self.tag(event_id, field, &text)).collect()
     }
 
     /// Returns the tags that the spellings of a whole name share. Decrypt a hit and confirm it with `person::same`.
     pub fn name_tags(&self, event_id: u64, name: &str) -> Vec<Tag> {
-        let tag =
-            |key: &String| self.hash(event_id, "folded name", key.as_bytes()) | Tags::FOLDED_NAME;
+        let tag = |key: &String| self.hash(event_id, "folded name", key.as_bytes()) | Tags::FOLDED_NAME;
         person::keys(name).iter().map(tag).collect()
     }
 
@@ -282,10 +251,7 @@ impl MasterKeys {
 
     fn tags(&self, event_id: u64, partner: PartnerId, person: &Person) -> Tags {
         if person.answers.is_some() {
-            return Tags {
-                answers_at: Some(0),
-                ..Tags::default()
-            };
+            return Tags { answers_at: Some(0), ..Tags::default() };
         }
         let tag = |field, text| self.tag(event_id, field, text);
         let mut words = self.word_tags(event_id, &format!("{} {}", person.name, person.mail));
@@ -336,9 +302,7 @@ impl MasterKeys {
 
 impl fmt::Debug for MasterKeys {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Master")
-            .field("id", &self.id())
-            .finish_non_exhaustive()
+        f.debug_struct("Master").field("id", &self.id()).finish_non_exhaustive()
     }
 }
 
@@ -348,16 +312,10 @@ mod tests {
 
     #[test]
     fn only_punctuation_within_a_number_changes_an_invoice_address() {
-        let [plain, respelled, range] =
-            ["Weg 12, 10115", "WEG 12 10115.", "Weg 1-2, 10115"].map(|address| {
-                let person = Person {
-                    invoice_to: address.into(),
-                    ..Person::default()
-                };
-                MasterKeys::new(&[1; 32])
-                    .tags(5, PartnerId(1), &person)
-                    .invoice_to
-            });
+        let [plain, respelled, range] = ["Weg 12, 10115", "WEG 12 10115.", "Weg 1-2, 10115"].map(|address| {
+            let person = Person { invoice_to: address.into(), ..Person::default() };
+            MasterKeys::new(&[1; 32]).tags(5, PartnerId(1), &person).invoice_to
+        });
         assert_eq!(plain, respelled);
         assert_ne!(plain, range);
     }
@@ -365,34 +323,20 @@ mod tests {
     #[test]
     fn envelope_is_bound_to_its_content_event_and_master_key() {
         let (master, shop) = (MasterKeys::new(&[1; 32]), PartnerId(1));
-        let ada = Person {
-            subject: "7".into(),
-            name: "Ada Byron".into(),
-            ..Person::default()
-        };
+        let ada = Person { subject: "7".into(), name: "Ada Byron".into(), ..Person::default() };
         let [first, second] = [(); 2].map(|()| master.encrypt_person(5, shop, &ada).unwrap());
         assert!(master.decrypt_person(5, &first) == Ok(ada.clone()));
         assert!(first.key != second.key && first.sealed != second.sealed);
-        assert_eq!(
-            (first.fingerprint, &first.tags),
-            (second.fingerprint, &second.tags)
-        );
+        assert_eq!((first.fingerprint, &first.tags), (second.fingerprint, &second.tags));
         assert_eq!(first.tags.name, master.tag(5, Field::Name, " ada  BYRON"));
 
         let other_shop = master.encrypt_person(5, PartnerId(2), &ada).unwrap();
         assert_ne!(first.tags.subject, other_shop.tags.subject);
         assert_ne!(first.tags.name, master.tag(6, Field::Name, &ada.name));
-        let refusal =
-            |master: &MasterKeys, event, envelope| master.decrypt_person(event, envelope).err();
-        assert_eq!(
-            refusal(&MasterKeys::new(&[2; 32]), 5, &first),
-            Some(Rejection::OtherMasterKey)
-        );
+        let refusal = |master: &MasterKeys, event, envelope| master.decrypt_person(event, envelope).err();
+        assert_eq!(refusal(&MasterKeys::new(&[2; 32]), 5, &first), Some(Rejection::OtherMasterKey));
         assert_eq!(refusal(&master, 6, &first), Some(Rejection::NotSealed));
-        let mixed = Envelope {
-            key: second.key,
-            ..first.clone()
-        };
+        let mixed = Envelope { key: second.key, ..first.clone() };
         assert_eq!(refusal(&master, 5, &mixed), Some(Rejection::NotSealed));
     }
 }

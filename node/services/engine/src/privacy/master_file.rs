@@ -66,13 +66,8 @@ impl MasterKeyFile {
     pub fn new(config: &PrivacyConfig, data_dir: &Path, is_shared: bool) -> anyhow::Result<Self> {
         let data_dir = data_dir.canonicalize()?;
         let path = MasterKeyFile::locate(config, &data_dir);
-        let is_inside = path
-            .canonicalize()
-            .is_ok_and(|it| it.starts_with(&data_dir));
-        ensure!(
-            !is_inside,
-            "privacy.master_key must be outside node.data_dir"
-        );
+        let is_inside = path.canonicalize().is_ok_and(|it| it.starts_with(&data_dir));
+        ensure!(!is_inside, "privacy.master_key must be outside node.data_dir");
         Ok(MasterKeyFile {
             path,
             keyring_copy: data_dir.join(KEYRING_COPY),
@@ -87,22 +82,15 @@ impl MasterKeyFile {
             return config.master_key.clone();
         }
         let resolved = data_dir.canonicalize();
-        resolved
-            .as_deref()
-            .unwrap_or(data_dir)
-            .with_file_name(DEFAULT_NAME)
+        resolved.as_deref().unwrap_or(data_dir).with_file_name(DEFAULT_NAME)
     }
 
     /// Reads the keys of a file, in their order. There is at least one.
     pub fn read_keys(path: &Path) -> anyhow::Result<Vec<[u8; 32]>> {
-        let text =
-            onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)?;
+        let text = onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)?;
         let lines = text.split_ascii_whitespace();
-        let keys: Option<Vec<[u8; 32]>> = lines
-            .map(|line| hex::FromHex::from_hex(line).ok())
-            .collect();
-        keys.filter(|keys| !keys.is_empty())
-            .context("the file must contain 64 hexadecimal digits on each line")
+        let keys: Option<Vec<[u8; 32]>> = lines.map(|line| hex::FromHex::from_hex(line).ok()).collect();
+        keys.filter(|keys| !keys.is_empty()).context("the file must contain 64 hexadecimal digits on each line")
     }
 
     /// Returns the key, or logs why there is none.
@@ -136,10 +124,7 @@ impl MasterKeyFile {
         // An unreadable file matters only now that the cached keys have proved insufficient.
         file?;
         let needed = cache.keyring.as_ref().and_then(|it| it.key_ids.last());
-        anyhow::bail!(
-            "the file lacks the cluster's current key, {:016x}",
-            needed.unwrap_or(&0)
-        )
+        anyhow::bail!("the file lacks the cluster's current key, {:016x}", needed.unwrap_or(&0))
     }
 
     /// Reads the file again. Returns the IDs in it, and the keys that the node uses or would use.
@@ -203,14 +188,9 @@ impl MasterKeyFile {
         let suffix = format!("{:x}", u64::from_le_bytes(random()?));
         let draft = self.path.with_extension(suffix);
         let mut options = fs::OpenOptions::new();
-        let mut file = options
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&draft)?;
-        let linked = writeln!(file, "{digits}")
-            .and_then(|()| file.sync_all())
-            .and_then(|()| fs::hard_link(&draft, &self.path));
+        let mut file = options.write(true).create_new(true).mode(0o600).open(&draft)?;
+        let linked =
+            writeln!(file, "{digits}").and_then(|()| file.sync_all()).and_then(|()| fs::hard_link(&draft, &self.path));
         fs::remove_file(&draft)?;
         match linked {
             Ok(()) => tracing::warn!(
@@ -250,10 +230,7 @@ mod tests {
         let (data, key) = (root.path().join("data"), root.path().join(DEFAULT_NAME));
         fs::create_dir(&data).unwrap();
         let file = |master_key: &Path, is_shared| {
-            let config = PrivacyConfig {
-                master_key: master_key.into(),
-                ..PrivacyConfig::default()
-            };
+            let config = PrivacyConfig { master_key: master_key.into(), ..PrivacyConfig::default() };
             MasterKeyFile::new(&config, &data, is_shared)
         };
         let id = |file: anyhow::Result<MasterKeyFile>| Ok(file.unwrap().open_or_create()?.id());

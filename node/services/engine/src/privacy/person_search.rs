@@ -62,8 +62,7 @@ impl PersonSearch {
             return true;
         }
         // Two cases need the plain text: a hit on the folded whole name, which may be false, and an older envelope.
-        let is_candidate =
-            self.name_tags.iter().any(has) || (tags.is_unfolded() && self.may_be_name());
+        let is_candidate = self.name_tags.iter().any(has) || (tags.is_unfolded() && self.may_be_name());
         if !is_candidate {
             return false;
         }
@@ -93,10 +92,7 @@ mod tests {
             ("Amy Lee", "LeeAmy", "May Lee"),
             ("Äa Äb Äc Äd Äe Äf Äg Äh", "aeh aa", "az"),
         ] {
-            let person = Person {
-                name: name.into(),
-                ..Person::default()
-            };
+            let person = Person { name: name.into(), ..Person::default() };
             let new = master.encrypt_person(5, PartnerId(1), &person).unwrap();
             let mut old = new.clone();
             old.tags.words = master.word_tags(5, name);
@@ -104,8 +100,7 @@ mod tests {
             let is_retained = |tag: &Tag| new.tags.words.contains(tag);
             assert!(old.tags.words.iter().all(is_retained));
             for envelope in [new, old] {
-                let finds =
-                    |text| PersonSearch::new(Arc::clone(&master), 5, text).matches(&envelope);
+                let finds = |text| PersonSearch::new(Arc::clone(&master), 5, text).matches(&envelope);
                 assert!(finds(name) && finds(same) && !finds(other), "{name}");
             }
         }

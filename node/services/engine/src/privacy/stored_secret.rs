@@ -16,18 +16,14 @@ impl MasterKeys {
     }
 
     pub fn decrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<String> {
-        let secret = self
-            .all_keys()
-            .find_map(|it| it.decrypt(context, encrypted));
+        let secret = self.all_keys().find_map(|it| it.decrypt(context, encrypted));
         String::from_utf8(secret?).ok()
     }
 
     /// Returns the change that re-encrypts a secret under the current key, if it is under a retired one.
     pub fn reencrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<ReplaceSecret> {
         let (_, retired) = self.keys.split_last()?;
-        let secret = retired
-            .iter()
-            .find_map(|key| key.decrypt(context, encrypted))?;
+        let secret = retired.iter().find_map(|key| key.decrypt(context, encrypted))?;
         Some(ReplaceSecret {
             old_salt: Bytes::copy_from_slice(&encrypted[..SALT_BYTES]),
             encrypted: self.current().encrypt(context, secret)?.into(),
@@ -39,28 +35,21 @@ impl Key {
     pub fn encrypt(&self, context: &str, mut bytes: Vec<u8>) -> Option<Vec<u8>> {
         let salt = random::<SALT_BYTES>().ok()?;
         let (key, nonce) = self.secret_key(&salt)?;
-        key.seal_in_place_append_tag(nonce, Aad::from(context), &mut bytes)
-            .ok()?;
+        key.seal_in_place_append_tag(nonce, Aad::from(context), &mut bytes).ok()?;
         Some([&salt[..], &bytes[..]].concat())
     }
 
     pub fn decrypt(&self, context: &str, encrypted: &[u8]) -> Option<Vec<u8>> {
         let (salt, bytes) = encrypted.split_first_chunk::<SALT_BYTES>()?;
         let ((key, nonce), mut bytes) = (self.secret_key(salt)?, bytes.to_vec());
-        let secret = key
-            .open_in_place(nonce, Aad::from(context), &mut bytes)
-            .ok()?;
+        let secret = key.open_in_place(nonce, Aad::from(context), &mut bytes).ok()?;
         Some(secret.to_vec())
     }
 
     /// Each key encrypts one message, so its nonce can be fixed.
     fn secret_key(&self, salt: &[u8]) -> Option<(LessSafeKey, Nonce)> {
-        let key =
-            UnboundKey::new(&AES_256_GCM, &derive(&self.deriving, "stored secret", salt)).ok()?;
-        Some((
-            LessSafeKey::new(key),
-            Nonce::assume_unique_for_key([0; NONCE_LEN]),
-        ))
+        let key = UnboundKey::new(&AES_256_GCM, &derive(&self.deriving, "stored secret", salt)).ok()?;
+        Some((LessSafeKey::new(key), Nonce::assume_unique_for_key([0; NONCE_LEN])))
     }
 }
 

@@ -33,15 +33,9 @@ impl Search {
             let keys = if let Criterion::Text(Field::Mail, mail) = wanted {
                 Vec::from_iter(address_key(&master, organiser, mail))
             } else {
-                let own = findings
-                    .matched
-                    .iter()
-                    .filter(|it| self.events.organiser(it.0) == Some(organiser));
+                let own = findings.matched.iter().filter(|it| self.events.organiser(it.0) == Some(organiser));
                 let entries = own.filter_map(|it| findings.entries.get(it));
-                Vec::from_iter(
-                    entries
-                        .filter_map(|it| key_of(&master, organiser, it.kept.partner, &it.person)),
-                )
+                Vec::from_iter(entries.filter_map(|it| key_of(&master, organiser, it.kept.partner, &it.person)))
             };
             if !keys.is_empty() {
                 names.push(organiser.clone());
@@ -55,9 +49,7 @@ impl Search {
                 // Like their notes, staff's tags are exported only by staff.
                 records.tags.clear();
                 let sees_all = is_own_shop(self.router.cluster(), partner);
-                records
-                    .consents
-                    .retain(|it| sees_all || it.consent.source.partner == partner);
+                records.consents.retain(|it| sees_all || it.consent.source.partner == partner);
             }
             if !records.consents.is_empty() || !records.tags.is_empty() {
                 findings.marketing.insert(organiser, records);
@@ -71,10 +63,7 @@ impl Findings {
     pub async fn audit_marketing(&self, router: &dyn Router) -> Result<(), SearchFailure> {
         for organiser in self.marketing.keys() {
             let customers = Customers::of(router).ok_or(SearchFailure::NotReady)?;
-            customers
-                .audit_consents(organiser, DisclosureKind::Export)
-                .await
-                .map_err(unread)?;
+            customers.audit_consents(organiser, DisclosureKind::Export).await.map_err(unread)?;
         }
         Ok(())
     }
@@ -84,13 +73,8 @@ impl Findings {
         let mut count = 0;
         for (organiser, records) in &self.marketing {
             let customers = Customers::of(router).ok_or(SearchFailure::NotReady)?;
-            let keys = Vec::from_iter(BTreeSet::from_iter(
-                records.consents.iter().map(|it| it.key),
-            ));
-            customers
-                .run(organiser, Service::EraseConsents { keys })
-                .await
-                .map_err(unread)?;
+            let keys = Vec::from_iter(BTreeSet::from_iter(records.consents.iter().map(|it| it.key)));
+            customers.run(organiser, Service::EraseConsents { keys }).await.map_err(unread)?;
             count += records.consents.len() as u32;
         }
         Ok(count)

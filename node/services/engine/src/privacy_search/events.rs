@@ -31,9 +31,7 @@ impl Events {
         match self {
             Events::OfOrganisers(map, known) => {
                 let entry = map.sales.get(&event_id)?;
-                known
-                    .get(&entry.organiser)
-                    .filter(|_| entry.state != SaleState::Reserved)
+                known.get(&entry.organiser).filter(|_| entry.state != SaleState::Reserved)
             }
             Events::Listed(events) => events.get(&event_id),
         }
@@ -49,10 +47,7 @@ impl Events {
             Events::OfOrganisers(map, _) => map.sales.keys().copied().collect(),
             Events::Listed(events) => events.keys().copied().collect(),
         };
-        ids.retain(|id| {
-            self.organiser(*id)
-                .is_some_and(|own| organiser.is_none_or(|it| it == own))
-        });
+        ids.retain(|id| self.organiser(*id).is_some_and(|own| organiser.is_none_or(|it| it == own)));
         ids
     }
 }

@@ -8,9 +8,7 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::stored::Stored as _;
 use onsale_domain::vault::{Origin, Tag};
 use onsale_proto::cluster::v1::vault_service_client::VaultServiceClient;
-use onsale_proto::cluster::v1::{
-    FindEnvelopesRequest, FindEnvelopesResponse, FoundEnvelope, FoundOrder,
-};
+use onsale_proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse, FoundEnvelope, FoundOrder};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::SearchFailure;
@@ -33,14 +31,13 @@ pub(super) async fn fetch(
             // `None` means retry: only a wrong master key is a final error.
             let page = match router.leader_location(SaleId(request.event_id)) {
                 LeaderLocation::Here => fetch_local(router, request.clone()).await,
-                LeaderLocation::There(channel) => match VaultServiceClient::new(channel)
-                    .find_envelopes(request.clone())
-                    .await
-                {
-                    Ok(page) => Some(Ok(page.into_inner())),
-                    Err(status) => is_rejected_with(&status, Rejection::OtherMasterKey)
-                        .then_some(Err(Rejection::OtherMasterKey)),
-                },
+                LeaderLocation::There(channel) => {
+                    match VaultServiceClient::new(channel).find_envelopes(request.clone()).await {
+                        Ok(page) => Some(Ok(page.into_inner())),
+                        Err(status) => is_rejected_with(&status, Rejection::OtherMasterKey)
+                            .then_some(Err(Rejection::OtherMasterKey)),
+                    }
+                }
                 LeaderLocation::Nobody => None,
             };
             match page {
@@ -62,20 +59,13 @@ pub async fn fetch_local(router: &dyn Router, request: FindEnvelopesRequest) -> 
     let query = request.clone();
     // An archived event's summary may be able to answer without loading the event.
     let from_summary = move |summary: &ArchiveSummary| summary.vault.answer(&query);
-    let read = replica.read_or_cached(
-        move |sale, _| page(sale, &request, starts_at_ms),
-        from_summary,
-    );
+    let read = replica.read_or_cached(move |sale, _| page(sale, &request, starts_at_ms), from_summary);
     read.await.ok()
 }
 
 /// Returns the records with the request's search tag, from number `from` on. Without a tag, returns the
 /// contact of its order, or else only record `from`.
-fn page(
-    sale: &Sale,
-    request: &FindEnvelopesRequest,
-    starts_at_ms: u64,
-) -> Result<FindEnvelopesResponse, Rejection> {
+fn page(sale: &Sale, request: &FindEnvelopesRequest, starts_at_ms: u64) -> Result<FindEnvelopesResponse, Rejection> {
     let (vault, retention_starts_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
     vault.check_master(request.master)?;
     let is_visible = |partner: PartnerId, order: Option<OrderId>| {
@@ -90,42 +80,27 @@ fn page(
         (is_visible(record.partner, record.origin.order()) && !is_disowned).then(|| FoundEnvelope {
             number,
             kept: record.to_bytes().into(),
-            statement: vault
-                .terms_at(number)
-                .of(record.origin.purpose())
-                .statement
-                .clone(),
+            statement: vault.terms_at(number).of(record.origin.purpose()).statement.clone(),
             until_ms: vault.retained_until_ms(record, retention_starts_ms),
             is_through_owner,
             has_other_owner: owner != Some(number),
             has_other_subject: subject(owner) != subject(Some(number)),
         })
     };
-    let mut page = FindEnvelopesResponse {
-        has_taken_any: vault.total_stored() > 0,
-        ..Default::default()
-    };
+    let mut page = FindEnvelopesResponse { has_taken_any: vault.total_stored() > 0, ..Default::default() };
     let numbers = if let Some(order) = OrderId::from_bytes(&request.order_id) {
-        let seller = sale
-            .seller_of(order)
-            .filter(|it| is_visible(*it, Some(order)));
+        let seller = sale.seller_of(order).filter(|it| is_visible(*it, Some(order)));
         page.order = seller.map(|_| FoundOrder {
             email_changes: sale.email_changes(order),
             is_disowned: sale.is_disowned(order),
             is_awaited: sale.is_awaited(order),
         });
         if request.with_neighbours && seller.is_some() {
-            page.neighbours = sale
-                .purchase_neighbours(SaleId(request.event_id), order)
-                .to_bytes()
-                .into();
+            page.neighbours = sale.purchase_neighbours(SaleId(request.event_id), order).to_bytes().into();
         }
         Vec::from_iter(sale.contact_number(order))
     } else if let Some(tag) = Tag::from_bytes(&request.tag) {
-        vault
-            .tagged(tag, request.from)
-            .take(PAGE_SIZE + 1)
-            .collect()
+        vault.tagged(tag, request.from).take(PAGE_SIZE + 1).collect()
     } else {
         vec![request.from]
     };
@@ -134,19 +109,14 @@ fn page(
             page.next = Some(number);
             break;
         }
-        let owner = if request.with_owned {
-            sale.owner_of(number)
-        } else {
-            Some(number)
-        };
+        let owner = if request.with_owned { sale.owner_of(number) } else { Some(number) };
         let Some(envelope) = found(number, owner, false) else {
             continue;
         };
         page.envelopes.push(envelope);
         if request.with_owned && owner == Some(number) {
             let owned = sale.owned_by(number).into_iter();
-            page.envelopes
-                .extend(owned.filter_map(|it| found(it, owner, true)));
+            page.envelopes.extend(owned.filter_map(|it| found(it, owner, true)));
         }
     }
     Ok(page)

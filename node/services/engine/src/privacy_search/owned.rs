@@ -18,22 +18,13 @@ use crate::{customers, shops};
 impl Search {
     /// Lets Onsale's own shop see the orders that the organiser itself has sold, and what staff have entered.
     pub fn across_channels(self) -> Search {
-        let is_own_shop = self
-            .partner
-            .is_some_and(|it| shops::is_own_shop(self.router.cluster(), it));
-        Search {
-            includes_in_house: is_own_shop,
-            includes_staff: self.includes_staff || is_own_shop,
-            ..self
-        }
+        let is_own_shop = self.partner.is_some_and(|it| shops::is_own_shop(self.router.cluster(), it));
+        Search { includes_in_house: is_own_shop, includes_staff: self.includes_staff || is_own_shop, ..self }
     }
 
     /// Leaves out the purchases that were reported as somebody else's.
     pub fn without_disowned(self) -> Search {
-        Search {
-            skips_disowned: true,
-            ..self
-        }
+        Search { skips_disowned: true, ..self }
     }
 
     /// Returns the entries of an address's purchases, gifts and subscriptions.
@@ -59,37 +50,18 @@ impl Search {
             return Err(SearchFailure::NotReady);
         }
         let (search, mut findings) = (self.following_owners(), Findings::default());
-        search
-            .add_matches(
-                &Criterion::Text(Field::Mail, mail.into()),
-                events,
-                &mut findings,
-            )
-            .await?;
-        findings
-            .matched
-            .retain(|it| findings.entries.contains_key(it));
+        search.add_matches(&Criterion::Text(Field::Mail, mail.into()), events, &mut findings).await?;
+        findings.matched.retain(|it| findings.entries.contains_key(it));
         Ok(findings)
     }
 
     /// Adds the entries of the customers that staff have merged into the one with this address.
-    pub async fn add_merged(
-        &self,
-        mail: &str,
-        is_staff: bool,
-        findings: &mut Findings,
-    ) -> Result<(), SearchFailure> {
-        let organisers = BTreeSet::from_iter(
-            findings
-                .entries()
-                .filter_map(|it| self.events.organiser(it.event_id)),
-        );
+    pub async fn add_merged(&self, mail: &str, is_staff: bool, findings: &mut Findings) -> Result<(), SearchFailure> {
+        let organisers = BTreeSet::from_iter(findings.entries().filter_map(|it| self.events.organiser(it.event_id)));
         for organiser in organisers {
             let merged = customers::merged_contacts(&*self.router, organiser, mail, is_staff).await;
             let merged = merged.map_err(|it| SearchFailure::Unread(it.0))?;
-            findings
-                .entries
-                .extend(self.of_contacts(&merged).await?.entries);
+            findings.entries.extend(self.of_contacts(&merged).await?.entries);
         }
         Ok(())
     }
@@ -102,9 +74,7 @@ impl Search {
         visible.retain(|(event_id, _)| self.events.contains(*event_id));
         let (search, master) = (&search, master.as_deref());
         let queries = stream::iter(visible).map(|(event_id, number)| async move {
-            search
-                .in_event(event_id, master, &Criterion::Entry(event_id, number))
-                .await
+            search.in_event(event_id, master, &Criterion::Entry(event_id, number)).await
         });
         let mut answers = queries.buffer_unordered(CONCURRENT_EVENTS);
         while let Some(found) = answers.try_next().await? {
@@ -112,9 +82,7 @@ impl Search {
             check_limit(findings.entries.len(), ENTRIES_MAX)?;
         }
         findings.entries.retain(|_, entry| self.is_visible(entry));
-        findings
-            .matched
-            .retain(|it| findings.entries.contains_key(it));
+        findings.matched.retain(|it| findings.entries.contains_key(it));
         Ok(findings)
     }
 
@@ -128,18 +96,11 @@ impl Search {
         let is_trusted = |it: &Entry| {
             is_staff
                 && !(may_be_shops(&it.person.subject)
-                    && (!it.person.order_url.is_empty()
-                        || shops::is_own_shop(self.router.cluster(), it.kept.partner)))
+                    && (!it.person.order_url.is_empty() || shops::is_own_shop(self.router.cluster(), it.kept.partner)))
         };
-        let others = self
-            .of_subjects(&findings, |it| is_match(it) && is_trusted(it))
-            .await?;
-        let mut entrants = self
-            .of_subjects(&findings, |it| is_match(it) && !is_trusted(it))
-            .await?;
-        entrants
-            .entries
-            .retain(|_, it| matches!(it.kept.origin, Origin::Entrant { .. }));
+        let others = self.of_subjects(&findings, |it| is_match(it) && is_trusted(it)).await?;
+        let mut entrants = self.of_subjects(&findings, |it| is_match(it) && !is_trusted(it)).await?;
+        entrants.entries.retain(|_, it| matches!(it.kept.origin, Origin::Entrant { .. }));
         findings.add(others);
         findings.add(entrants);
         self.add_replaced(&mut findings).await?;
@@ -147,33 +108,16 @@ impl Search {
     }
 
     fn following_owners(&self) -> Search {
-        Search {
-            follows_owners: true,
-            ..self.clone()
-        }
+        Search { follows_owners: true, ..self.clone() }
     }
 }
 
 impl Findings {
     /// Completes an erasure: removes the erased addresses from the organisers' customers, and extends its receipt.
-    pub async fn scrub_customers(
-        &self,
-        router: &dyn Router,
-        indexes: &mut Indexes,
-    ) -> Result<(), SearchFailure> {
-        let mut actors = Vec::from_iter(
-            self.events
-                .iter()
-                .filter_map(|(id, has_data)| has_data.then_some(*id)),
-        );
-        actors.extend(
-            self.marketing
-                .keys()
-                .map(|name| SaleId::of_organiser(name, 0).0),
-        );
-        customers::scrub(router, actors, indexes)
-            .await
-            .map_err(|it| SearchFailure::Unread(it.0))
+    pub async fn scrub_customers(&self, router: &dyn Router, indexes: &mut Indexes) -> Result<(), SearchFailure> {
+        let mut actors = Vec::from_iter(self.events.iter().filter_map(|(id, has_data)| has_data.then_some(*id)));
+        actors.extend(self.marketing.keys().map(|name| SaleId::of_organiser(name, 0).0));
+        customers::scrub(router, actors, indexes).await.map_err(|it| SearchFailure::Unread(it.0))
     }
 }
 
@@ -181,11 +125,7 @@ impl Findings {
 /// differs from the buyer's is another person, and is found only by its own details.
 pub(super) fn is_wanted(found: &FoundEnvelope, person: &Person) -> bool {
     let is_separate = found.has_other_subject && !may_be_shops(&person.subject);
-    if found.is_through_owner {
-        !is_separate
-    } else {
-        is_separate || !found.has_other_owner
-    }
+    if found.is_through_owner { !is_separate } else { is_separate || !found.has_other_owner }
 }
 
 /// The shop's subjects are empty, or 32 hexadecimal digits.

@@ -45,10 +45,7 @@ impl Search {
 
     /// Fails with `UnknownOrder` if the named order has no contact.
     pub async fn purchase(&self, event_id: u64, order: OrderId) -> Result<Purchase, SearchFailure> {
-        let named = self
-            .read_part(event_id, order, true)
-            .await?
-            .ok_or(Rejection::UnknownOrder)?;
+        let named = self.read_part(event_id, order, true).await?.ok_or(Rejection::UnknownOrder)?;
         let (_, buyer) = named.contact.clone().ok_or(Rejection::UnknownOrder)?;
         let mut seen = BTreeSet::from([(SaleId(event_id), order)]);
         let (mut pending, mut parts) = (named.neighbours.clone(), Vec::new());
@@ -58,20 +55,18 @@ impl Search {
             {
                 check_limit(seen.len(), ORDERS_MAX)?;
                 pending.append(&mut part.neighbours);
-                if part.contact.as_ref().is_some_and(|(_, it)| {
-                    has_same_mail(it, &buyer) || is_same_address(&it.mail, &buyer.mail)
-                }) {
+                if part
+                    .contact
+                    .as_ref()
+                    .is_some_and(|(_, it)| has_same_mail(it, &buyer) || is_same_address(&it.mail, &buyer.mail))
+                {
                     parts.push(part);
                 }
             }
         }
         parts.push(named);
         let master = self.router.master_file().open()?;
-        Ok(Purchase {
-            buyer,
-            parts,
-            master,
-        })
+        Ok(Purchase { buyer, parts, master })
     }
 
     async fn read_part(
@@ -103,13 +98,7 @@ impl Search {
             contact = Some((entry, person));
         }
         let neighbours = BTreeSet::from_bytes(&page.neighbours).unwrap_or_default();
-        Ok(page.order.map(|state| Part {
-            event_id,
-            order,
-            state,
-            contact,
-            neighbours,
-        }))
+        Ok(page.order.map(|state| Part { event_id, order, state, contact, neighbours }))
     }
 }
 
@@ -125,12 +114,7 @@ impl Purchase {
         by_staff: bool,
         keeps_codes: bool,
     ) -> Result<Vec<(u64, Service)>, Rejection> {
-        let email_changes = self
-            .parts
-            .iter()
-            .map(|it| it.state.email_changes)
-            .max()
-            .unwrap_or(0);
+        let email_changes = self.parts.iter().map(|it| it.state.email_changes).max().unwrap_or(0);
         let (mut checks, mut commands) = (Vec::new(), Vec::new());
         for part in &self.parts {
             let Some((entry, person)) = &part.contact else {
@@ -140,24 +124,15 @@ impl Purchase {
             let correction = Correction {
                 order: part.order,
                 replaces: entry.envelope.fingerprint(),
-                contact: Arc::new(self.master.encrypt_person(
-                    part.event_id,
-                    entry.partner,
-                    &person,
-                )?),
+                contact: Arc::new(self.master.encrypt_person(part.event_id, entry.partner, &person)?),
                 email_changes,
                 // Without an address, the codes were sent to nobody.
-                keeps_codes: keeps_codes
-                    || self.buyer.mail.is_empty()
-                    || self.has_address(&new.mail),
+                keeps_codes: keeps_codes || self.buyer.mail.is_empty() || self.has_address(&new.mail),
                 by_staff,
                 is_dry_run: false,
             };
             if !by_staff && self.parts.len() > 1 {
-                let correction = Correction {
-                    is_dry_run: true,
-                    ..correction.clone()
-                };
+                let correction = Correction { is_dry_run: true, ..correction.clone() };
                 checks.push((part.event_id, Service::CorrectContact { correction }));
             }
             commands.push((part.event_id, Service::CorrectContact { correction }));
@@ -169,22 +144,14 @@ impl Purchase {
     pub fn reports(&self, is_disowned: bool) -> Vec<(u64, Service)> {
         let report = |part: &Part| {
             let (order, contact) = (part.order, part.contact.as_ref()?.0.envelope.fingerprint());
-            Some((
-                part.event_id,
-                Service::DisownOrder {
-                    order,
-                    contact,
-                    is_disowned,
-                },
-            ))
+            Some((part.event_id, Service::DisownOrder { order, contact, is_disowned }))
         };
         self.parts.iter().filter_map(report).collect()
     }
 }
 
 fn is_same_address(one: &str, other: &str) -> bool {
-    onsale_units::email::address(one)
-        .is_some_and(|it| onsale_units::email::address(other) == Some(it))
+    onsale_units::email::address(one).is_some_and(|it| onsale_units::email::address(other) == Some(it))
 }
 
 /// Compares two addresses as a sale does, to which another spelling of the domain is a change.
@@ -226,10 +193,7 @@ mod tests {
             invoice_to: invoice_to.into(),
             ..Person::default()
         };
-        let (old, new) = (
-            person(["typo", "/o/1", ""]),
-            person(["ada", "/o/3", "Home"]),
-        );
+        let (old, new) = (person(["typo", "/o/1", ""]), person(["ada", "/o/3", "Home"]));
         let changed = with_changes(person(["Typo", "/o/2", "Office"]), &old, &new);
         assert!(changed == person(["ada", "/o/3", "Office"]));
         assert!(with_changes(old.clone(), &old, &new) == new);

@@ -103,8 +103,7 @@ struct Rate(Option<(Instant, f64)>);
 
 impl Rate {
     fn at(self, now: Instant) -> f64 {
-        self.0
-            .map_or(0.0, |(at, rate)| rate / (now - at).as_secs_f64().exp())
+        self.0.map_or(0.0, |(at, rate)| rate / (now - at).as_secs_f64().exp())
     }
 }
 
@@ -114,9 +113,7 @@ struct Slowdown(Option<(Instant, f64)>);
 
 impl Slowdown {
     fn factor(self, now: Instant) -> f64 {
-        self.0.map_or(1.0, |(at, factor)| {
-            (factor + RECOVERY * (now - at).as_secs_f64()).min(1.0)
-        })
+        self.0.map_or(1.0, |(at, factor)| (factor + RECOVERY * (now - at).as_secs_f64()).min(1.0))
     }
 
     fn is_within(self, time: Duration, now: Instant) -> bool {
@@ -134,10 +131,7 @@ impl State {
     fn cluster_rate(&mut self, name: &str, now: Instant) -> f64 {
         let own = self.limit(name).rates.map(|rate| rate.at(now));
         let peers = self.peers.iter().filter(|it| it.limit == name);
-        peers
-            .map(|it| f64::from(it.requests_per_1000_s) / 1_000.0)
-            .chain(own)
-            .sum()
+        peers.map(|it| f64::from(it.requests_per_1000_s) / 1_000.0).chain(own).sum()
     }
 
     fn limit(&mut self, name: &str) -> &mut Limit {
@@ -161,11 +155,7 @@ impl Budget {
             0 => f64::INFINITY,
             rate => rate.into(),
         };
-        Budget {
-            per_endpoint,
-            total: per_endpoint * total_factor,
-            state: Mutex::default(),
-        }
+        Budget { per_endpoint, total: per_endpoint * total_factor, state: Mutex::default() }
     }
 
     pub fn is_limited(&self) -> bool {
@@ -194,9 +184,7 @@ impl Budget {
         // The request needs a slot in both limits. Neither is reserved unless both meet the deadline.
         for name in [TOTAL, endpoint] {
             let limit = *state.limit(name);
-            let mut slot = limit
-                .paused_until
-                .map_or(earliest, |until| until.max(earliest));
+            let mut slot = limit.paused_until.map_or(earliest, |until| until.max(earliest));
             // Buyers are paced only after a recent 429. Pacing spaces the slots by 1 / allowance: 50 ms at 20 requests
             // a second.
             if priority != Priority::Buyer || limit.slowdown.is_within(CAUTION, now) {
@@ -230,19 +218,11 @@ impl Budget {
     }
 
     /// Learns from a response's status and its `Retry-After` header.
-    pub fn observe(
-        &self,
-        endpoint: &str,
-        priority: Priority,
-        status: u16,
-        retry_after: &str,
-        now: Instant,
-    ) {
+    pub fn observe(&self, endpoint: &str, priority: Priority, status: u16, retry_after: &str, now: Instant) {
         let mut state = self.lock();
         // Only this endpoint pauses: a webhook, which anybody can send, must not stop the checkout.
         if let (429 | 503, Ok(pause_s)) = (status, retry_after.parse()) {
-            state.limit(endpoint).paused_until =
-                Some(now + Duration::from_secs(pause_s).min(PAUSE_MAX));
+            state.limit(endpoint).paused_until = Some(now + Duration::from_secs(pause_s).min(PAUSE_MAX));
         }
         if status == 429 {
             state.counts.rate_limited += 1;
@@ -260,9 +240,7 @@ impl Budget {
     /// Returns the payments per second that an event's waiting room may cause. Admitting rooms get equal shares.
     pub(crate) fn payments_per_s(&self, event: u64, is_admitting: bool, now: Instant) -> f64 {
         let mut state = self.lock();
-        state
-            .rooms
-            .retain(|other, at| *other != event && now - *at < ROOM_IDLE);
+        state.rooms.retain(|other, at| *other != event && now - *at < ROOM_IDLE);
         let remote = state.peers.iter().filter(|it| it.limit == ROOMS);
         let others = state.rooms.len() as f64 + remote.map(|it| f64::from(it.claims)).sum::<f64>();
         if is_admitting {
@@ -290,8 +268,7 @@ impl Budget {
         for (name, limit) in &state.limits {
             for (rank, rate) in limit.rates.iter().map(|rate| rate.at(now)).enumerate() {
                 let allowance = self.allowance(name, limit, rank, &state.peers, now);
-                let is_saturated =
-                    rate >= SATURATED * allowance || limit.next[rank] > Some(now + BURST);
+                let is_saturated = rate >= SATURATED * allowance || limit.next[rank] > Some(now + BURST);
                 rows.push(row(name, rank, rate, is_saturated.into()));
             }
         }
@@ -309,19 +286,8 @@ impl Budget {
     }
 
     /// Returns the requests per second that this node may send at one priority.
-    fn allowance(
-        &self,
-        name: &str,
-        limit: &Limit,
-        rank: usize,
-        peers: &[Usage],
-        now: Instant,
-    ) -> f64 {
-        let capacity = if name == TOTAL {
-            self.total
-        } else {
-            self.per_endpoint
-        };
+    fn allowance(&self, name: &str, limit: &Limit, rank: usize, peers: &[Usage], now: Instant) -> f64 {
+        let capacity = if name == TOTAL { self.total } else { self.per_endpoint };
         let mut left = capacity * FILL[rank];
         if rank != Priority::Buyer as usize {
             left *= limit.slowdown.factor(now);
@@ -354,14 +320,9 @@ pub(super) fn endpoint(method: &str, url: &str) -> String {
     if address.contains("/notifications/certs/") {
         return CERTIFICATES.into();
     }
-    let is_id = |part: &str| {
-        part.len() > 32 || part.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase())
-    };
+    let is_id =
+        |part: &str| part.len() > 32 || part.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase());
     // The first three parts are the scheme, an empty string and the host.
-    let words = address
-        .split('/')
-        .skip(3)
-        .take(8)
-        .map(|part| if is_id(part) { "*" } else { part });
+    let words = address.split('/').skip(3).take(8).map(|part| if is_id(part) { "*" } else { part });
     format!("{method} {}", words.collect::<Vec<_>>().join("/"))
 }

@@ -19,10 +19,7 @@ pub fn pay_command(order: OrderId, money: Money) -> Command<'static> {
     let reference = reference.expect("a reference can have 37 bytes");
     Command::RecordCharge {
         order,
-        charge: Box::new(ChargeName {
-            provider: provider(),
-            reference,
-        }),
+        charge: Box::new(ChargeName { provider: provider(), reference }),
         money,
         is_open: false,
     }
@@ -30,10 +27,7 @@ pub fn pay_command(order: OrderId, money: Money) -> Command<'static> {
 
 /// Records that the buyer gave up.
 pub fn close_command(order: OrderId) -> Command<'static> {
-    Command::ClosePayment {
-        order,
-        provider: provider(),
-    }
+    Command::ClosePayment { order, provider: provider() }
 }
 
 /// Returns the commands that complete a payment worker's task. `Ask` polls a payment, and closes it once its time is
@@ -42,17 +36,9 @@ pub(super) fn settle(due: &PaymentTask) -> Vec<Command<'static>> {
     match due {
         PaymentTask::Ask { is_over: false, .. } => Vec::new(),
         PaymentTask::Ask { order, .. } => vec![close_command(*order)],
-        PaymentTask::Refund {
-            order,
-            reference,
-            number,
-            ..
-        } => vec![Command::RecordRefund {
+        PaymentTask::Refund { order, reference, number, .. } => vec![Command::RecordRefund {
             order: *order,
-            charge: Box::new(ChargeName {
-                provider: provider(),
-                reference: reference.clone(),
-            }),
+            charge: Box::new(ChargeName { provider: provider(), reference: reference.clone() }),
             number: *number,
             is_done: true,
         }],

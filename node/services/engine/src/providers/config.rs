@@ -63,10 +63,7 @@ pub struct StoredParts {
 }
 
 impl ProviderConfig {
-    pub(super) fn open_account(
-        &self,
-        context: AccountContext,
-    ) -> Result<Arc<dyn Account>, Message> {
+    pub(super) fn open_account(&self, context: AccountContext) -> Result<Arc<dyn Account>, Message> {
         let account = self.account.as_ref().ok_or("a sandbox has no account")?;
         let Some(stored) = &self.stored else {
             return account.open(context, &onsale_payments::account::read_key_file);

@@ -22,9 +22,7 @@ impl FailedStarts {
             None => *streak = None,
             // A rate limit, or a payment that is already open, says nothing about the account's credentials.
             Some(Failure::Limited(_) | Failure::BegunElsewhere) => {}
-            Some(_) => {
-                *streak = Some((streak.map_or(1, |(count, _)| count.saturating_add(1)), now))
-            }
+            Some(_) => *streak = Some((streak.map_or(1, |(count, _)| count.saturating_add(1)), now)),
         }
     }
 

@@ -34,9 +34,7 @@ impl Pages {
     }
 
     pub fn text(&self, name: &str) -> &str {
-        self.0
-            .get(&format!("common.payment.{name}"))
-            .unwrap_or_default()
+        self.0.get(&format!("common.payment.{name}")).unwrap_or_default()
     }
 
     pub fn explanation(&self, lines: &[&str], shop: &str) -> String {
@@ -56,9 +54,7 @@ impl Pages {
     }
 
     pub fn link(&self, url: &str) -> String {
-        self.document(
-            &html! { a href=(url) { (self.text("continue")) } script { (PreEscaped(FOLLOW)) } },
-        )
+        self.document(&html! { a href=(url) { (self.text("continue")) } script { (PreEscaped(FOLLOW)) } })
     }
 
     pub fn form(&self, url: &str, fields: &[(String, String)]) -> String {

@@ -6,7 +6,8 @@ use onsale_payments::account::probe::{Probe, Subject};
 
 use super::{Provider, Providers};
 
-const GO_LIVE: &str = "Enter the live credentials, API address and webhook under Payment accounts before you sell real tickets.";
+const GO_LIVE: &str =
+    "Enter the live credentials, API address and webhook under Payment accounts before you sell real tickets.";
 
 impl Provider {
     /// Returns one result for each subject, or only that of the credentials if they do not work. A sandbox has none.
@@ -20,10 +21,7 @@ impl Provider {
         };
         probes.push(Subject::Credentials.passed("The provider accepts the credentials."));
         probes.push(if self.is_test_mode() {
-            Subject::Mode.not_proven(
-                "The account is in test mode, and takes no real money.",
-                GO_LIVE,
-            )
+            Subject::Mode.not_proven("The account is in test mode, and takes no real money.", GO_LIVE)
         } else {
             Subject::Mode.passed("The account is in live mode.")
         });
@@ -39,10 +37,7 @@ impl Providers {
         if self.is_barred(provider, sale)
             && let Some(mode) = probes.iter_mut().find(|it| it.subject == Subject::Mode)
         {
-            *mode = Subject::Mode.failed(
-                "The account is in test mode, so this real event does not offer it.",
-                GO_LIVE,
-            );
+            *mode = Subject::Mode.failed("The account is in test mode, so this real event does not offer it.", GO_LIVE);
         }
         probes
     }

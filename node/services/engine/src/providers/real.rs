@@ -10,8 +10,8 @@ use onsale_auth::breaker::Breaker;
 use onsale_payments::account::probe::Probe;
 use onsale_payments::account::wire::Message;
 use onsale_payments::account::{
-    Account, AccountConfig, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase,
-    RefundRequest, WebhookEvent,
+    Account, AccountConfig, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest,
+    WebhookEvent,
 };
 use onsale_payments::link::Link;
 use onsale_payments::sandbox::PaymentStatus;
@@ -52,11 +52,7 @@ impl Eq for LiveAccount {}
 
 impl LiveAccount {
     /// Returns `None` for a sandbox.
-    pub(super) fn new(
-        config: &ProviderConfig,
-        breaker: &Breaker,
-        budget: &Arc<Budget>,
-    ) -> Option<LiveAccount> {
+    pub(super) fn new(config: &ProviderConfig, breaker: &Breaker, budget: &Arc<Budget>) -> Option<LiveAccount> {
         Some(LiveAccount {
             settings: config.account.clone()?,
             config: config.clone(),
@@ -82,9 +78,7 @@ impl LiveAccount {
 
     /// Returns the kind of the account, if it takes this currency.
     pub fn kind_for(&self, currency: &str) -> Option<&'static str> {
-        self.settings
-            .supports_currency(currency)
-            .then(|| self.settings.kind())
+        self.settings.supports_currency(currency).then(|| self.settings.kind())
     }
 
     /// Returns whether the account accepts this payment.
@@ -159,8 +153,7 @@ impl LiveAccount {
     }
 
     pub(super) fn is_test_mode(&self) -> bool {
-        self.settings.is_test_mode()
-            || matches!(self.account.get(), Some(Ok(account)) if account.has_seen_test_mode())
+        self.settings.is_test_mode() || matches!(self.account.get(), Some(Ok(account)) if account.has_seen_test_mode())
     }
 
     pub(super) async fn probe(&self) -> Result<Vec<Probe>, Failure> {
@@ -176,8 +169,7 @@ impl LiveAccount {
 
     /// Polls a payment's status.
     pub async fn poll_status(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
-        self.step(Priority::Poll, move |account| account.ask(&terms))
-            .await
+        self.step(Priority::Poll, move |account| account.ask(&terms)).await
     }
 
     /// Polls despite the circuit breaker, because the buyer has just returned and polling may capture the money.
@@ -199,11 +191,7 @@ impl LiveAccount {
     pub fn has_mobile_page(&self) -> bool {
         matches!(
             self.settings,
-            AccountConfig::Wechatpay { h5: true, .. }
-                | AccountConfig::Alipay {
-                    mobile_web: true,
-                    ..
-                }
+            AccountConfig::Wechatpay { h5: true, .. } | AccountConfig::Alipay { mobile_web: true, .. }
         )
     }
 
@@ -213,30 +201,22 @@ impl LiveAccount {
     }
 
     pub async fn close(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
-        self.step(Priority::Bulk, move |account| account.close(&terms))
-            .await
+        self.step(Priority::Bulk, move |account| account.close(&terms)).await
     }
 
     pub async fn refund(&self, refund: RefundRequest) -> Result<PaymentStatus, Failure> {
-        self.step(Priority::Bulk, move |account| account.refund(&refund))
-            .await
+        self.step(Priority::Bulk, move |account| account.refund(&refund)).await
     }
 
     /// Verifies and parses a webhook. Also returns the HTTP status and body to reply with once it is committed.
-    pub async fn parse_webhook(
-        &self,
-        webhook: Message,
-    ) -> Result<(WebhookEvent, (u16, &'static str)), Failure> {
+    pub async fn parse_webhook(&self, webhook: Message) -> Result<(WebhookEvent, (u16, &'static str)), Failure> {
         let parse = move |account: &dyn Account| Ok((account.hear(&webhook)?, account.receipt()));
-        self.run(Priority::Buyer, &self.webhooks, &Breaker::default(), parse)
-            .await
+        self.run(Priority::Buyer, &self.webhooks, &Breaker::default(), parse).await
     }
 
     /// Fetches a day's statement. It blocks, and may take minutes.
     pub fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
-        self.account()
-            .map_err(|it| Failure::Refused(it.into_text()))?
-            .statement(day)
+        self.account().map_err(|it| Failure::Refused(it.into_text()))?.statement(day)
     }
 
     async fn step<T: Send + 'static>(
@@ -254,8 +234,7 @@ impl LiveAccount {
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
         let slots = &self.steps[Priority::Buyer as usize];
-        self.run(Priority::Buyer, slots, &Breaker::default(), step)
-            .await
+        self.run(Priority::Buyer, slots, &Breaker::default(), step).await
     }
 
     async fn run<T: Send + 'static>(
@@ -265,9 +244,7 @@ impl LiveAccount {
         breaker: &Breaker,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let account = self
-            .account()
-            .map_err(|it| Failure::Blocked(it.into_text()))?;
+        let account = self.account().map_err(|it| Failure::Blocked(it.into_text()))?;
         let mut deadline = Instant::now() + WAIT_MAX;
         let slot = timeout_at(deadline, Arc::clone(slots).acquire_owned()).await;
         let slot = slot.map_err(|_| exhausted())?;
@@ -304,8 +281,5 @@ impl LiveAccount {
 }
 
 fn return_url(base: &str, secret: &str, terms: &PaymentTerms) -> String {
-    format!(
-        "{base}/back/{}",
-        Link::for_return(terms).sign(secret.as_bytes())
-    )
+    format!("{base}/back/{}", Link::for_return(terms).sign(secret.as_bytes()))
 }

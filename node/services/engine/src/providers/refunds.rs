@@ -29,67 +29,29 @@ pub(crate) fn delay_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'s
 
 /// Stops the task's refund if `is_final`, and otherwise only records why it is delayed.
 fn refusal_for(task: &PaymentTask, reason: &str, is_final: bool) -> Vec<Command<'static>> {
-    let PaymentTask::Refund {
-        order,
-        provider,
-        reference,
-        number,
-        ..
-    } = task.clone()
-    else {
+    let PaymentTask::Refund { order, provider, reference, number, .. } = task.clone() else {
         return Vec::new();
     };
-    let charge = ChargeName {
-        provider,
-        reference,
-    };
+    let charge = ChargeName { provider, reference };
     vec![refusal(order, charge, number, reason, is_final)]
 }
 
 /// Builds the command for a provider's refusal. `message` has the form `REASON` or `REASON (request ID ID)`.
-fn refusal(
-    order: OrderId,
-    charge: ChargeName,
-    number: u16,
-    message: &str,
-    is_final: bool,
-) -> Command<'static> {
-    let parts = message
-        .strip_suffix(')')
-        .and_then(|it| it.rsplit_once(" (request ID "));
+fn refusal(order: OrderId, charge: ChargeName, number: u16, message: &str, is_final: bool) -> Command<'static> {
+    let parts = message.strip_suffix(')').and_then(|it| it.rsplit_once(" (request ID "));
     let [reason, request_id] = <[&str; 2]>::from(parts.unwrap_or((message, ""))).map(|text| {
-        let truncated = text
-            .char_indices()
-            .take_while(|(at, it)| at + it.len_utf8() <= TEXT_MAX);
+        let truncated = text.char_indices().take_while(|(at, it)| at + it.len_utf8() <= TEXT_MAX);
         String::from_iter(truncated.map(|(_, it)| it))
     });
     if is_final {
-        Service::StopRefund {
-            order,
-            charge,
-            number,
-            reason,
-            request_id,
-        }
-        .into()
+        Service::StopRefund { order, charge, number, reason, request_id }.into()
     } else {
-        Service::DelayRefund {
-            order,
-            charge,
-            number,
-            reason,
-            request_id,
-        }
-        .into()
+        Service::DelayRefund { order, charge, number, reason, request_id }.into()
     }
 }
 
 /// Returns the command that notes why a refund failed. It has to precede the failure, which renumbers the refund.
-pub(super) fn failure_reason(
-    order: OrderId,
-    name: &ChargeName,
-    charge: &Charge,
-) -> Option<Command<'static>> {
+pub(super) fn failure_reason(order: OrderId, name: &ChargeName, charge: &Charge) -> Option<Command<'static>> {
     let refunds = charge.refunds.iter();
     let failed = refunds.filter(|it| it.state == RefundState::Failed);
     let number = failed.map(|it| it.number).max()?;
@@ -99,22 +61,13 @@ pub(super) fn failure_reason(
 
 impl Provider {
     /// Returns the commands for refunds and reversals that the sale did not request.
-    pub(super) fn outside_refunds(
-        &self,
-        order: OrderId,
-        name: &ChargeName,
-        charge: &Charge,
-    ) -> Vec<Command<'static>> {
-        let is_won = charge
-            .dispute
-            .is_some_and(|it| it.state == DisputeState::Won);
+    pub(super) fn outside_refunds(&self, order: OrderId, name: &ChargeName, charge: &Charge) -> Vec<Command<'static>> {
+        let is_won = charge.dispute.is_some_and(|it| it.state == DisputeState::Won);
         // Failures come first, or a refund and its replacement could add up to the whole charge.
         let mut all = Vec::from_iter(&charge.outside);
         all.sort_by_key(|it| it.state != RefundState::Failed);
         Vec::from_iter(all.into_iter().filter_map(|outside| {
-            let amount = self
-                .units
-                .from_provider(&charge.currency, outside.amount.min(charge.amount));
+            let amount = self.units.from_provider(&charge.currency, outside.amount.min(charge.amount));
             // `overlaps_dispute` means that the provider may also report this money as a lost dispute.
             let kind = match (outside.overlaps_dispute, outside.is_reversal) {
                 (true, true) => OutsideKind::Reversal,
@@ -126,14 +79,9 @@ impl Provider {
                 amount: amount.filter(|amount| *amount > 0)?,
                 kind,
                 // Winning the dispute undoes a reversal.
-                has_failed: outside.state == RefundState::Failed
-                    || kind == OutsideKind::Reversal && is_won,
+                has_failed: outside.state == RefundState::Failed || kind == OutsideKind::Reversal && is_won,
             };
-            Some(Command::from(Service::RecordOutsideRefund {
-                order,
-                charge: name.clone(),
-                refund,
-            }))
+            Some(Command::from(Service::RecordOutsideRefund { order, charge: name.clone(), refund }))
         }))
     }
 
@@ -144,10 +92,10 @@ impl Provider {
     pub fn check_refunds(&self, status: &mut PaymentStatus, payment: Option<&Payment>) {
         for charge in &mut status.charges {
             let recorded = payment.and_then(|payment| {
-                payment.charges.iter().find(|it| {
-                    it.reference.as_bytes() == charge.id.as_bytes()
-                        && payment.provider_of(it) == self.name
-                })
+                payment
+                    .charges
+                    .iter()
+                    .find(|it| it.reference.as_bytes() == charge.id.as_bytes() && payment.provider_of(it) == self.name)
             });
             self.check_charge(charge, recorded);
         }
@@ -162,9 +110,7 @@ impl Provider {
             let amount = requested.find(|part| part.number == number)?.amount;
             self.units.to_provider(recorded.money.currency(), amount)
         };
-        drop_unconfirmed_refunds(charge, |refund| {
-            owed(refund.number).is_some_and(|owed| refund.amount >= owed)
-        });
+        drop_unconfirmed_refunds(charge, |refund| owed(refund.number).is_some_and(|owed| refund.amount >= owed));
 
         // `pay_rest` may have completed a full refund under later numbers, which the sale does not know. If one of
         // those fails, report the failure under the sale's own number, `next_refund_number`.
@@ -174,10 +120,7 @@ impl Provider {
         let was_refunded_whole = recorded.disposition == ChargeDisposition::Refunded
             && recorded.partial_refunds().is_empty()
             && recorded.outside_refunds().withdrawn.is_empty();
-        let mut later = charge
-            .refunds
-            .iter()
-            .filter(|it| it.number > recorded.next_refund_number);
+        let mut later = charge.refunds.iter().filter(|it| it.number > recorded.next_refund_number);
         let has_later_failure = later.any(|it| it.state == RefundState::Failed);
         if was_refunded_whole && has_later_failure && !is_fully_refunded(charge) {
             charge.refunds.push(Refund {
@@ -200,24 +143,12 @@ impl ProviderClient {
         terms: PaymentLookup,
         charge: &Charge,
     ) -> Option<u16> {
-        let PaymentTask::Refund {
-            reference,
-            number,
-            money,
-            is_part,
-            ..
-        } = task
-        else {
+        let PaymentTask::Refund { reference, number, money, is_part, .. } = task else {
             return None;
         };
         // A matching refund number counts only on the charge that the task refers to.
-        let paid =
-            paid_under(charge, *number).filter(|_| reference.as_bytes() == charge.id.as_bytes())?;
-        let owed = if *is_part {
-            provider.units.to_provider(money.currency(), money.amount)?
-        } else {
-            charge.amount
-        };
+        let paid = paid_under(charge, *number).filter(|_| reference.as_bytes() == charge.id.as_bytes())?;
+        let owed = if *is_part { provider.units.to_provider(money.currency(), money.amount)? } else { charge.amount };
         // 0 means that the provider omitted the amount, which the sandbox's protocol allows.
         if paid == owed || paid == 0 {
             return Some(*number);
@@ -256,20 +187,12 @@ impl ProviderClient {
         mut rest: i64,
     ) -> Option<()> {
         while rest > 0 {
-            let PaymentTask::Refund {
-                reference,
-                number,
-                money,
-                is_part,
-                ..
-            } = &mut task
-            else {
+            let PaymentTask::Refund { reference, number, money, is_part, .. } = &mut task else {
                 return None;
             };
             let amount = provider.units.from_provider(money.currency(), rest)?;
             // Turn the task into a partial refund of the remainder, under the next number.
-            (*number, *money, *is_part) =
-                (number.checked_add(1)?, Money { amount, ..*money }, true);
+            (*number, *money, *is_part) = (number.checked_add(1)?, Money { amount, ..*money }, true);
             let (reference, number) = (reference.clone(), *number);
             let Reply::Status(status) = self.call(provider, payment, &task, terms).await? else {
                 return None;
@@ -285,9 +208,7 @@ impl ProviderClient {
 /// Removes the completed refunds that `is_paid` does not confirm, unless the whole charge has been refunded.
 pub(super) fn drop_unconfirmed_refunds(charge: &mut Charge, is_paid: impl Fn(&Refund) -> bool) {
     if !is_fully_refunded(charge) {
-        charge
-            .refunds
-            .retain(|it| it.state != RefundState::Done || is_paid(it));
+        charge.refunds.retain(|it| it.state != RefundState::Done || is_paid(it));
     }
 }
 

@@ -77,10 +77,7 @@ impl Providers {
             let provider = Provider::new(config, breaker_of(&config.name));
             (Arc::new(provider), config.organiser.clone())
         });
-        Providers {
-            configured: configured.collect(),
-            ..Providers::default()
-        }
+        Providers { configured: configured.collect(), ..Providers::default() }
     }
 
     /// Counts a webhook for an unknown account as rejected.
@@ -94,10 +91,7 @@ impl Providers {
 
     /// Sets the private addresses that organisers' accounts may call.
     pub fn allowing(self, allow_private: Vec<String>) -> Providers {
-        Providers {
-            allow_private,
-            ..self
-        }
+        Providers { allow_private, ..self }
     }
 
     /// Adds the accounts in the cluster map, for all clones.
@@ -107,9 +101,7 @@ impl Providers {
 
     /// Reads the keys of all configured accounts, so that a node with a wrong file does not start.
     pub fn open(&self) -> anyhow::Result<()> {
-        self.configured
-            .iter()
-            .try_for_each(|(provider, _)| provider.open())
+        self.configured.iter().try_for_each(|(provider, _)| provider.open())
     }
 
     /// Finds a configured account by name. An empty name selects the first.
@@ -156,50 +148,33 @@ impl Providers {
             }
             None => self.defaults(&map, organiser),
         };
-        names
-            .into_iter()
-            .filter_map(|name| self.get_in(&map, name))
-            .collect()
+        names.into_iter().filter_map(|name| self.get_in(&map, name)).collect()
     }
 
     /// Returns the accounts used by an organiser's events that are not bound to specific ones.
     pub fn defaults<'a>(&'a self, map: &'a Map, organiser: &'a str) -> Vec<&'a str> {
         // Shared accounts are the default only for the operator (an empty name) and for organisers without an account.
         // Even a disabled account counts, so that the organiser's money does not quietly go to the operator.
-        let has_own = map
-            .payment_accounts_of(organiser)
-            .any(|it| it.kind != stored::PLATFORM)
-            || self
-                .visible_configured(map)
-                .any(|(_, owner)| owner == Some(organiser));
+        let has_own = map.payment_accounts_of(organiser).any(|it| it.kind != stored::PLATFORM)
+            || self.visible_configured(map).any(|(_, owner)| owner == Some(organiser));
         self.allowed(map, organiser, organiser.is_empty() || !has_own)
     }
 
     /// Returns the accounts to which an organiser's events can be bound.
-    pub fn allowed<'a>(
-        &'a self,
-        map: &'a Map,
-        organiser: &'a str,
-        with_shared: bool,
-    ) -> Vec<&'a str> {
-        let configured = self
-            .visible_configured(map)
-            .filter(|(_, owner)| owner.map_or(with_shared, |owner| owner == organiser));
+    pub fn allowed<'a>(&'a self, map: &'a Map, organiser: &'a str, with_shared: bool) -> Vec<&'a str> {
+        let configured =
+            self.visible_configured(map).filter(|(_, owner)| owner.map_or(with_shared, |owner| owner == organiser));
         // Switching a platform off also disables its connected accounts.
         let own = map.payment_accounts_of(organiser).filter(|it| {
             let platform = map.payment_accounts.get(&it.platform);
             it.is_active && it.kind != stored::PLATFORM && platform.is_none_or(|it| it.is_active)
         });
-        configured
-            .map(|(name, _)| name)
-            .chain(own.map(|it| it.name.as_str()))
-            .collect()
+        configured.map(|(name, _)| name).chain(own.map(|it| it.name.as_str())).collect()
     }
 
     /// Finds the account of a payment that an event has already begun.
     pub fn for_event(&self, sale: SaleId, name: &str) -> Option<Arc<Provider>> {
-        self.get(name)
-            .filter(|provider| self.serves(provider, sale))
+        self.get(name).filter(|provider| self.serves(provider, sale))
     }
 
     /// Returns who holds one of an event's accounts today, and the platform's fee for payments in `currency`.
@@ -246,17 +221,11 @@ impl Providers {
             (Some(account), _) if account.kind == stored::PLATFORM => false,
             (Some(account), Some(organiser)) => account.organiser == organiser,
             // The event is unknown, so the payment would join the cluster's unmatched payments.
-            (Some(_), None) => {
-                map.unmatched_payments
-                    .keys()
-                    .filter(|id| id.provider == name)
-                    .count()
-                    < UNMATCHED_MAX
-            }
+            (Some(_), None) => map.unmatched_payments.keys().filter(|id| id.provider == name).count() < UNMATCHED_MAX,
             // A configured account qualifies if it is shared, the event is unknown, or the event's organiser owns it.
-            (None, _) => self.visible_configured(&map).any(|(other, owner)| {
-                other == name && (owner.is_none() || organiser.is_none() || owner == organiser)
-            }),
+            (None, _) => self
+                .visible_configured(&map)
+                .any(|(other, owner)| other == name && (owner.is_none() || organiser.is_none() || owner == organiser)),
         }
     }
 
@@ -268,13 +237,11 @@ impl Providers {
             Some(account) => Some(account.kind.as_str()),
             None => provider.live_account().map(|real| real.kind()),
         };
-        let stored = map
-            .payment_accounts_of(organiser)
-            .filter(|it| Some(it.kind.as_str()) == kind)
-            .count();
-        let is_configured = self.configured.iter().any(|(other, _)| {
-            other.live_account().map(|real| real.kind()) == kind && self.may_collect(other, sale)
-        });
+        let stored = map.payment_accounts_of(organiser).filter(|it| Some(it.kind.as_str()) == kind).count();
+        let is_configured = self
+            .configured
+            .iter()
+            .any(|(other, _)| other.live_account().map(|real| real.kind()) == kind && self.may_collect(other, sale));
         // Accounts of the same kind, such as Stripe, may be one merchant. All configured ones together count as one.
         stored + usize::from(is_configured) > 1
     }
@@ -282,9 +249,7 @@ impl Providers {
     /// Returns the connected account that a webhook to a Stripe platform concerns. That account verifies the webhook.
     pub fn connected_account(&self, platform: &str, webhook: &Message) -> Option<String> {
         let map = self.map();
-        map.payment_accounts
-            .get(platform)
-            .filter(|it| it.kind == stored::PLATFORM)?;
+        map.payment_accounts.get(platform).filter(|it| it.kind == stored::PLATFORM)?;
         let id = onsale_payments::account::connected_account(webhook)?;
         Some(stored::connected(&map, platform, &id)?.name.clone())
     }
@@ -314,16 +279,10 @@ impl Providers {
     }
 
     /// Returns the name and organiser of each configured account that no stored one hides.
-    fn visible_configured<'a>(
-        &'a self,
-        map: &'a Map,
-    ) -> impl Iterator<Item = (&'a str, Option<&'a str>)> {
+    fn visible_configured<'a>(&'a self, map: &'a Map) -> impl Iterator<Item = (&'a str, Option<&'a str>)> {
         let all = self.configured.iter();
         let all = all.map(|(provider, owner)| (provider.name.as_str(), owner.as_deref()));
-        all.filter(|(name, _)| {
-            !map.payment_accounts
-                .contains_key(&name.to_ascii_lowercase())
-        })
+        all.filter(|(name, _)| !map.payment_accounts.contains_key(&name.to_ascii_lowercase()))
     }
 
     fn get_in(&self, map: &Map, name: &str) -> Option<Arc<Provider>> {
@@ -354,12 +313,7 @@ impl Providers {
                     "this node cannot use a payment account"
                 );
             })
-            .map(|config| {
-                Arc::new(Provider::new(
-                    &config,
-                    self.breakers.get_or_create(Kind::Payment, &account.name),
-                ))
-            })
+            .map(|config| Arc::new(Provider::new(&config, self.breakers.get_or_create(Kind::Payment, &account.name))))
             .ok();
         opened.retain(|name, _| map.payment_accounts.contains_key(name));
         opened.insert(

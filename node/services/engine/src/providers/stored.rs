@@ -69,51 +69,29 @@ pub fn addresses(account: &PutPaymentAccount) -> Settings {
 
 /// Returns the encryption context. It binds secrets to their owner and addresses, so they cannot be redirected.
 pub(crate) fn context(account: &PutPaymentAccount) -> String {
-    json!([
-        "payment account",
-        account.name,
-        account.organiser,
-        account.kind,
-        addresses(account)
-    ])
-    .to_string()
+    json!(["payment account", account.name, account.organiser, account.kind, addresses(account)]).to_string()
 }
 
-pub fn encrypt(
-    account: &PutPaymentAccount,
-    secrets: &Settings,
-    master: &MasterKeys,
-) -> Option<Vec<u8>> {
+pub fn encrypt(account: &PutPaymentAccount, secrets: &Settings, master: &MasterKeys) -> Option<Vec<u8>> {
     master.encrypt_secret(&context(account), &json!(secrets).to_string())
 }
 
 pub fn decrypt(account: &PutPaymentAccount, master: &MasterKeys) -> Option<Settings> {
-    serde_json::from_str(&master.decrypt_secret(&context(account), &account.encrypted_secrets)?)
-        .ok()
+    serde_json::from_str(&master.decrypt_secret(&context(account), &account.encrypted_secrets)?).ok()
 }
 
 /// Finds a platform's connected account by its ID at Stripe.
 pub fn connected<'a>(map: &'a Map, platform: &str, id: &str) -> Option<&'a PutPaymentAccount> {
     let mut accounts = map.payment_accounts.values().map(|it| &**it);
-    accounts.find(|it| {
-        it.platform == platform
-            && settings(it)
-                .get("account_id")
-                .is_some_and(|other| other == id)
-    })
+    accounts.find(|it| it.platform == platform && settings(it).get("account_id").is_some_and(|other| other == id))
 }
 
-pub(super) fn check_addresses(
-    account: &PutPaymentAccount,
-    allow_private: &[String],
-) -> Result<(), Message> {
+pub(super) fn check_addresses(account: &PutPaymentAccount, allow_private: &[String]) -> Result<(), Message> {
     if account.is_trusted {
         return Ok(());
     }
     let guard = AddressGuard::new(allow_private)?;
-    addresses(account)
-        .iter()
-        .try_for_each(|(name, url)| guard.check(url).map_err(|error| error.prefixed(name)))
+    addresses(account).iter().try_for_each(|(name, url)| guard.check(url).map_err(|error| error.prefixed(name)))
 }
 
 /// Builds the JSON that a configuration file would have for this account, and parses it. An error starts with the
@@ -129,19 +107,12 @@ pub(super) fn config(
     if account.kind == CONNECTED {
         let platform = map.payment_accounts.get(&account.platform);
         let platform = platform.filter(|it| it.kind == PLATFORM);
-        source = platform
-            .ok_or("platform: must name a Stripe Connect platform. Add one first")?
-            .as_ref();
+        source = platform.ok_or("platform: must name a Stripe Connect platform. Add one first")?.as_ref();
         value["connect"] = connect_settings(&settings(account))?;
     }
-    value["kind"] = json!(if source.kind == PLATFORM {
-        "stripe"
-    } else {
-        source.kind.as_str()
-    });
-    let secrets = decrypt(source, master).ok_or(
-        "secrets: cannot be decrypted with this node's master key. Install the cluster's key",
-    )?;
+    value["kind"] = json!(if source.kind == PLATFORM { "stripe" } else { source.kind.as_str() });
+    let secrets = decrypt(source, master)
+        .ok_or("secrets: cannot be decrypted with this node's master key. Install the cluster's key")?;
     if source.kind == "alipay" {
         // Mobile web payments default to on for a stored account, whose settings may override this below. In a
         // configuration file they default to off, because older accounts may lack Alipay's contract for them.
@@ -152,26 +123,19 @@ pub(super) fn config(
         let name = name.as_str();
         // The configuration expects a file path here. Use the field's name as the path, and keep the key in `keys`.
         if KEYS.contains(&name) {
-            keys.insert(
-                name.to_owned(),
-                Secret(std::mem::replace(&mut text, name.to_owned())),
-            );
+            keys.insert(name.to_owned(), Secret(std::mem::replace(&mut text, name.to_owned())));
         }
         match name {
             // WeChat Pay's two fields become one entry in a map from key ID to path.
             "wechatpay_key" => {}
             "wechatpay_key_id" => value["wechatpay_keys"][text.as_str()] = json!("wechatpay_key"),
-            _ if fields(&source.kind).contains(&(name, Field::Flag)) => {
-                value[name] = json!(text == "true")
-            }
+            _ if fields(&source.kind).contains(&(name, Field::Flag)) => value[name] = json!(text == "true"),
             _ => value[name] = json!(text),
         }
     }
-    let settings: AccountConfig = serde_json::from_value(value)
-        .map_err(|_| "settings: this version of Onsale cannot read them")?;
-    settings
-        .check()
-        .map_err(|(name, error)| format!("{name}: {error}"))?;
+    let settings: AccountConfig =
+        serde_json::from_value(value).map_err(|_| "settings: this version of Onsale cannot read them")?;
+    settings.check().map_err(|(name, error)| format!("{name}: {error}"))?;
     let owner = format!("{}\n{}", account.name, account.organiser);
     Ok(ProviderConfig {
         name: account.name.clone(),
@@ -193,8 +157,7 @@ fn connect_settings(settings: &Settings) -> Result<serde_json::Value, Message> {
     if !text("account_id").starts_with("acct_") {
         return Err("account_id: must begin with acct_".into());
     }
-    let share =
-        basis_points(text("fee_percent")).ok_or_else(|| onsale_units::message!("accounts.fee"))?;
+    let share = basis_points(text("fee_percent")).ok_or_else(|| onsale_units::message!("accounts.fee"))?;
     let fixed: u32 = text("fee_fixed")
         .parse()
         .map_err(|_| "fee_fixed: must be a whole number of minor units, such as 30 for 0.30 EUR")?;
@@ -214,13 +177,7 @@ mod tests {
 
     #[test]
     fn platform_fee_accepts_ordinary_spellings() {
-        for (typed, points) in [
-            ("2", 200),
-            ("2.5", 250),
-            ("2,05 %", 205),
-            (".5", 50),
-            ("0", 0),
-        ] {
+        for (typed, points) in [("2", 200), ("2.5", 250), ("2,05 %", 205), (".5", 50), ("0", 0)] {
             assert_eq!(basis_points(typed), Some(points), "{typed}");
         }
         for typed in ["100", "-1", "1.234", "1.2.", "two"] {

@@ -18,8 +18,7 @@ impl Provider {
 }
 
 impl Providers {
-    pub const BARRED: &'static str =
-        "the payment account is in test mode, and test money buys no real ticket";
+    pub const BARRED: &'static str = "the payment account is in test mode, and test money buys no real ticket";
 
     /// Sets the URL of this node's shop, which may be empty, and whether test money may buy real tickets there.
     pub fn for_shop(mut self, url: &str, allows_test_payments: bool) -> Providers {
@@ -35,8 +34,7 @@ impl Providers {
         let (map, router) = (self.map(), self.router());
         let shops = router.as_ref().and_then(|it| it.shops());
         map.sales.get(&sale.0).is_some_and(|event| {
-            !event.test_mode
-                && (self.has_public_shop || shops.is_some_and(|it| it.has_public(&event.organiser)))
+            !event.test_mode && (self.has_public_shop || shops.is_some_and(|it| it.has_public(&event.organiser)))
         })
     }
 
@@ -51,15 +49,7 @@ impl Providers {
         if !status.charges.is_empty() && self.is_barred(provider, SaleId(id.event)) {
             let (order, provider) = (OrderId(id.order), provider.name);
             let note = onsale_domain::PaymentNote::refused(Self::BARRED);
-            commands.insert(
-                0,
-                Service::NotePayment {
-                    order,
-                    provider,
-                    note,
-                }
-                .into(),
-            );
+            commands.insert(0, Service::NotePayment { order, provider, note }.into());
             commands.insert(1, Command::ClosePayment { order, provider });
         }
         Ok((id, commands))

@@ -26,11 +26,8 @@ pub enum Work {
 }
 
 impl Work {
-    pub(super) const NAMES: [(Work, &'static str); 3] = [
-        (Work::Payment, "payment"),
-        (Work::Refund, "refund"),
-        (Work::Webhook, "webhook"),
-    ];
+    pub(super) const NAMES: [(Work, &'static str); 3] =
+        [(Work::Payment, "payment"), (Work::Refund, "refund"), (Work::Webhook, "webhook")];
 
     pub(super) fn of(task: &PaymentTask) -> Work {
         match task {
@@ -56,23 +53,11 @@ struct Entry {
 
 impl Unsettled {
     /// Records an attempt. A success clears only its own payment, because unpaid ones need fewer permissions.
-    pub fn record(
-        &self,
-        account: &str,
-        work: Work,
-        payment: Option<PaymentId>,
-        failure: Option<&Failure>,
-    ) {
+    pub fn record(&self, account: &str, work: Work, payment: Option<PaymentId>, failure: Option<&Failure>) {
         self.record_at((work, account.to_owned()), payment, failure, Instant::now());
     }
 
-    fn record_at(
-        &self,
-        key: (Work, String),
-        payment: Option<PaymentId>,
-        failure: Option<&Failure>,
-        now: Instant,
-    ) {
+    fn record_at(&self, key: (Work, String), payment: Option<PaymentId>, failure: Option<&Failure>, now: Instant) {
         let mut accounts = self.lock();
         let reason = match (key.0, failure) {
             (_, Some(Failure::Limited(_))) => return,
@@ -83,19 +68,12 @@ impl Unsettled {
                 }
                 return;
             }
-            (_, Some(Failure::Blocked(it) | Failure::Refused(it) | Failure::Unknown(it))) => {
-                it.clone()
-            }
+            (_, Some(Failure::Blocked(it) | Failure::Refused(it) | Failure::Unknown(it))) => it.clone(),
             (_, Some(other)) => other.to_string(),
         };
         let entries = accounts.entry(key).or_default();
         if entries.len() < FAILURES_MAX && entries.iter().all(|it| it.payment != payment) {
-            entries.push(Entry {
-                payment,
-                cause: None,
-                first: now,
-                last: now,
-            });
+            entries.push(Entry { payment, cause: None, first: now, last: now });
         }
         if let Some(entry) = entries.iter_mut().find(|it| it.payment == payment) {
             entry.last = now;
@@ -110,11 +88,7 @@ impl Unsettled {
     pub fn causes(&self, work: Work, now: Instant) -> Vec<String> {
         let mut accounts = self.lock();
         accounts.retain(|(work, _), entries| {
-            let ttl = if *work == Work::Webhook {
-                WEBHOOK_TTL
-            } else {
-                STEP_TTL
-            };
+            let ttl = if *work == Work::Webhook { WEBHOOK_TTL } else { STEP_TTL };
             entries.retain(|it| now < it.last + ttl);
             !entries.is_empty()
         });

@@ -49,15 +49,11 @@ pub fn spawn(
     )?;
     let failing = Work::NAMES.map(|(work, name)| (work, failing.with_label_values(&[name])));
     let requests = Priority::NAMES.map(|name| requests.with_label_values(&[name]));
-    let [accepted, rejected] =
-        ["accepted", "rejected"].map(|name| webhooks.with_label_values(&[name]));
+    let [accepted, rejected] = ["accepted", "rejected"].map(|name| webhooks.with_label_values(&[name]));
     tokio::spawn(async move {
         while sales.strong_count() > 0 {
             let (all, now) = (providers.all(), Instant::now());
-            let own = all
-                .iter()
-                .flat_map(|it| it.budget.usage(it.name.as_str(), now))
-                .collect();
+            let own = all.iter().flat_map(|it| it.budget.usage(it.name.as_str(), now)).collect();
             let peers = cluster.exchange_usage(own);
             for provider in all {
                 let usage = peers.iter().filter(|it| provider.name.is(&it.account));

@@ -88,10 +88,7 @@ impl Provider {
         let mut webhooks = self.lock_webhooks();
         let now = webhooks.counts;
         let before = std::mem::replace(&mut webhooks.exported, now);
-        WebhookCounts {
-            accepted: now.accepted - before.accepted,
-            rejected: now.rejected - before.rejected,
-        }
+        WebhookCounts { accepted: now.accepted - before.accepted, rejected: now.rejected - before.rejected }
     }
 
     fn lock_webhooks(&self) -> MutexGuard<'_, Webhooks> {

@@ -41,11 +41,7 @@ pub fn is_up(status: u16) -> bool {
 }
 
 /// Runs blocking work at a priority. Also returns the last request that it sent.
-pub(super) fn run_step<T>(
-    priority: Priority,
-    deadline: Instant,
-    work: impl FnOnce() -> T,
-) -> (T, Option<Exchange>) {
+pub(super) fn run_step<T>(priority: Priority, deadline: Instant, work: impl FnOnce() -> T) -> (T, Option<Exchange>) {
     STEP.set(Some((priority, deadline)));
     LAST_EXCHANGE.set(None);
     let result = work();
@@ -75,16 +71,11 @@ impl Https {
             idle_connections: Some(connections),
             ..Default::default()
         };
-        Ok(Https {
-            agent: onsale_outbound::agent(destination, options),
-            budget,
-        })
+        Ok(Https { agent: onsale_outbound::agent(destination, options), budget })
     }
 
     fn exchange(&self, request: &Request) -> Result<Response, ureq::Error> {
-        let mut builder = ureq::http::Request::builder()
-            .method(request.method)
-            .uri(&request.url);
+        let mut builder = ureq::http::Request::builder().method(request.method).uri(&request.url);
         for (name, value) in &request.message.headers {
             builder = builder.header(name, value);
         }
@@ -95,15 +86,9 @@ impl Https {
         let headers = (response.headers().iter())
             .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())))
             .collect();
-        let body = response
-            .body_mut()
-            .with_config()
-            .limit(request.answer_bytes_max());
+        let body = response.body_mut().with_config().limit(request.answer_bytes_max());
         let body = body.read_to_vec()?;
-        Ok(Response {
-            status: response.status().as_u16(),
-            message: Message { headers, body },
-        })
+        Ok(Response { status: response.status().as_u16(), message: Message { headers, body } })
     }
 
     fn run(
@@ -115,8 +100,7 @@ impl Https {
             return self.agent.run(request);
         }
         let builder = self.agent.configure_request(request);
-        self.agent
-            .run(builder.timeout_global(Some(FILE_TIMEOUT)).build())
+        self.agent.run(builder.timeout_global(Some(FILE_TIMEOUT)).build())
     }
 }
 
@@ -142,10 +126,8 @@ impl Transport for Https {
                 continue;
             }
             let response = self.exchange(request);
-            LAST_EXCHANGE.set(Some(Exchange {
-                endpoint: endpoint.clone(),
-                status: response.as_ref().ok().map(|it| it.status),
-            }));
+            LAST_EXCHANGE
+                .set(Some(Exchange { endpoint: endpoint.clone(), status: response.as_ref().ok().map(|it| it.status) }));
             let response = response.map_err(|error| {
                 Failure::Unknown(match error {
                     // This error would quote the URL, which may contain a signature.
@@ -154,8 +136,7 @@ impl Transport for Https {
                 })
             })?;
             let (retry_after, now) = (response.message.header("retry-after"), Instant::now());
-            self.budget
-                .observe(&endpoint, priority, response.status, retry_after, now);
+            self.budget.observe(&endpoint, priority, response.status, retry_after, now);
             match pauses.next() {
                 Some(pause) if response.status == 429 && now + pause < deadline => sleep(pause),
                 _ => return Ok(response),

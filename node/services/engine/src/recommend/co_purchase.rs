@@ -55,14 +55,8 @@ impl Recommender for CoPurchases {
             .map(|(other, (all, both))| {
                 // This cosine similarity, from 0 to 1, is only reported. It does not affect the ranking.
                 let likeness = both as f64 / ((all * event_buyers) as f64).sqrt();
-                let recommendation = Recommendation {
-                    event: other,
-                    likeness: (likeness * 100.0).round() / 100.0,
-                };
-                (
-                    log_likelihood_ratio(total, event_buyers, all, both),
-                    recommendation,
-                )
+                let recommendation = Recommendation { event: other, likeness: (likeness * 100.0).round() / 100.0 };
+                (log_likelihood_ratio(total, event_buyers, all, both), recommendation)
             })
             .filter(|(ratio, _)| *ratio >= RATIO_MIN)
             .collect();
@@ -81,9 +75,7 @@ fn log_likelihood_ratio(total: u64, first: u64, second: u64, both: u64) -> f64 {
     let log_likelihood = |counts: &[u64]| -> f64 {
         let all: u64 = counts.iter().sum();
         let parts = counts.iter().filter(|count| **count > 0);
-        parts
-            .map(|count| *count as f64 * (*count as f64 / all as f64).ln())
-            .sum()
+        parts.map(|count| *count as f64 * (*count as f64 / all as f64).ln()).sum()
     };
     2.0 * (log_likelihood(&cells) - log_likelihood(&rows) - log_likelihood(&columns))
 }

@@ -46,10 +46,7 @@ impl AlsoBought {
         let task = tokio::spawn(async move {
             let (_permit, (organiser, events)) = (permit, scope);
             let scope = (organiser.as_str(), events);
-            self.recommendations
-                .of(scope, event, EVENTS_MAX, &self.index, &key)
-                .await
-                .ok()
+            self.recommendations.of(scope, event, EVENTS_MAX, &self.index, &key).await.ok()
         });
         let answer = tokio::time::timeout(WAIT_MAX, task).await;
         // A timeout, a panic and a failed query all mean that there are no recommendations.

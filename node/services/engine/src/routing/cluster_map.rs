@@ -241,17 +241,7 @@ impl Router for ClusterRouter {
 }
 
 pub(crate) fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
-    let SaleEntry {
-        sale_id,
-        group: _,
-        name,
-        venue,
-        organiser,
-        starts_at_ms,
-        test_mode,
-        state: _,
-        details,
-    } = entry;
+    let SaleEntry { sale_id, group: _, name, venue, organiser, starts_at_ms, test_mode, state: _, details } = entry;
     EventEntry {
         sale: SaleId(*sale_id),
         name: name.clone(),
@@ -305,11 +295,7 @@ impl Keys for ClusterRouter {
         };
         // A key without access settings has one of the two basic roles, and no restrictions.
         let Some(access) = &key.access else {
-            return Some(base(if key.operator {
-                Role::Operator.into()
-            } else {
-                Role::Partner.into()
-            }));
+            return Some(base(if key.operator { Role::Operator.into() } else { Role::Partner.into() }));
         };
         let non_empty = |text: &str| (!text.is_empty()).then(|| text.into());
         Some(KeyRecord {
@@ -335,8 +321,7 @@ impl Keys for ClusterRouter {
     }
 
     fn is_agent(&self, partner: PartnerId) -> bool {
-        self.map()
-            .is_some_and(|map| map.sellers.owner(partner.0).is_some())
+        self.map().is_some_and(|map| map.sellers.owner(partner.0).is_some())
     }
 
     fn signing_keys(&self) -> Vec<PassKey> {
@@ -365,8 +350,7 @@ impl PassKeys for ClusterRouter {
 
     /// Returns the partner's public key whose waiting-room tokens this event accepts.
     fn trust(&self, event: SaleId, partner: PartnerId) -> Option<Trust> {
-        let onsale_cluster::map::TrustedKey { key, purpose } =
-            *self.map()?.trusts.get(&(event.0, partner.0))?;
+        let onsale_cluster::map::TrustedKey { key, purpose } = *self.map()?.trusts.get(&(event.0, partner.0))?;
         let purpose = match purpose {
             TrustPurpose::Room => Purpose::Room,
             TrustPurpose::Enqueue => Purpose::Enqueue,

@@ -25,19 +25,11 @@ pub struct ReaderIdentity {
 impl ReaderIdentity {
     /// Returns the reader that stands for staff between nodes. It sees the tickets of all channels.
     pub fn staff() -> ReaderIdentity {
-        ReaderIdentity {
-            partner: PartnerId(0),
-            channel: ChannelId(0),
-            bound: OrganiserScope::default(),
-        }
+        ReaderIdentity { partner: PartnerId(0), channel: ChannelId(0), bound: OrganiserScope::default() }
     }
 
     pub fn of(caller: &Caller) -> ReaderIdentity {
-        ReaderIdentity {
-            partner: caller.partner,
-            channel: caller.channel,
-            bound: caller.organiser_scope(),
-        }
+        ReaderIdentity { partner: caller.partner, channel: caller.channel, bound: caller.organiser_scope() }
     }
 }
 
@@ -45,11 +37,7 @@ impl ReaderIdentity {
 pub const READER_HEADER: &str = "x-onsale-reader";
 
 /// Builds a request for a peer, with the reader's identity and the remaining time.
-pub fn peer_request<T>(
-    message: T,
-    reader: ReaderIdentity,
-    deadline: Option<Instant>,
-) -> Request<T> {
+pub fn peer_request<T>(message: T, reader: ReaderIdentity, deadline: Option<Instant>) -> Request<T> {
     let mut request = Request::new(message);
     // `bound` is not sent, because this node has already checked that the reader may see the event.
     let identity = format!("{}/{}", reader.partner.0, reader.channel.0);

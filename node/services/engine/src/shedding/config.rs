@@ -16,11 +16,6 @@ pub struct SheddingConfig {
 
 impl Default for SheddingConfig {
     fn default() -> Self {
-        SheddingConfig {
-            automatic: true,
-            slow_ms: 1_000,
-            calls_least: 8_192,
-            reads_per_s_least: 1_000,
-        }
+        SheddingConfig { automatic: true, slow_ms: 1_000, calls_least: 8_192, reads_per_s_least: 1_000 }
     }
 }

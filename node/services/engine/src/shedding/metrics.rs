@@ -3,8 +3,7 @@
 use onsale_api::shedding::Class;
 use onsale_auth::breaker::{BreakerState, Breakers, Kind};
 use prometheus::{
-    IntCounter, IntGauge, Registry, register_int_counter_vec_with_registry,
-    register_int_gauge_vec_with_registry,
+    IntCounter, IntGauge, Registry, register_int_counter_vec_with_registry, register_int_gauge_vec_with_registry,
 };
 
 pub struct ShedMetrics {

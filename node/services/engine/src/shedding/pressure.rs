@@ -49,14 +49,7 @@ pub struct Pressure {
 
 impl Pressure {
     pub fn new(config: SheddingConfig) -> Pressure {
-        Pressure {
-            config,
-            depth: 0,
-            limit: 0,
-            pending: Checkouts::default(),
-            bad_streak: 0,
-            calm_streak: 0,
-        }
+        Pressure { config, depth: 0, limit: 0, pending: Checkouts::default(), bad_streak: 0, calm_streak: 0 }
     }
 
     /// Returns how many classes are shed, the rationed one included.
@@ -103,9 +96,7 @@ impl Pressure {
         let offered = load.reads + load.shed.iter().sum::<u64>();
         // Compare the calls per second with the configured threshold, cross-multiplied to avoid a division.
         let min = u128::from(self.config.reads_per_s_least) * load.elapsed.as_millis();
-        load.checkouts.refused > 0
-            || load.in_flight >= self.config.calls_least
-            || u128::from(offered) * 1_000 > min
+        load.checkouts.refused > 0 || load.in_flight >= self.config.calls_least || u128::from(offered) * 1_000 > min
     }
 
     fn evaluate(&mut self, load: &Sample) {
@@ -115,30 +106,18 @@ impl Pressure {
         if self.pending.answered < CHECKOUTS_MIN {
             return;
         }
-        let Checkouts {
-            answered,
-            slow,
-            refused,
-        } = std::mem::take(&mut self.pending);
+        let Checkouts { answered, slow, refused } = std::mem::take(&mut self.pending);
         let exceeds = |percent: u64| (slow + refused) * 100 > answered * percent;
         if exceeds(CALM_PERCENT) {
             self.calm_streak = 0;
         }
-        self.bad_streak = if exceeds(BAD_PERCENT) {
-            self.bad_streak + 1
-        } else {
-            0
-        };
+        self.bad_streak = if exceeds(BAD_PERCENT) { self.bad_streak + 1 } else { 0 };
     }
 
     /// Returns whether commands, not reads, cause the load, so that rationing them would help.
     fn is_loaded_by_commands(&self, load: &Sample) -> bool {
         // Rationing itself keeps the number of calls in flight low, so compare with the current limit while it applies.
-        let min = if self.is_rationing() {
-            self.limit / 2
-        } else {
-            self.config.calls_least
-        };
+        let min = if self.is_rationing() { self.limit / 2 } else { self.config.calls_least };
         load.checkouts.refused > 0 || load.in_flight >= min
     }
 
@@ -176,11 +155,7 @@ mod tests {
     fn load(in_flight: usize, reads: u64, [answered, slow, refused]: [u64; 3]) -> Sample {
         Sample {
             elapsed: Duration::from_millis(500),
-            checkouts: Checkouts {
-                answered,
-                slow,
-                refused,
-            },
+            checkouts: Checkouts { answered, slow, refused },
             in_flight,
             reads,
             ..Sample::default()
@@ -211,21 +186,14 @@ mod tests {
             let depth = depth_after(&mut pressure, 1, fast);
             assert_eq!(depth, 0, "only one bad sample");
         }
-        let mut off = Pressure::new(SheddingConfig {
-            automatic: false,
-            ..SheddingConfig::default()
-        });
+        let mut off = Pressure::new(SheddingConfig { automatic: false, ..SheddingConfig::default() });
         let overloaded = load(60_000, 0, [900, 900, 0]);
         assert_eq!(depth_after(&mut off, 100, overloaded), 0);
     }
 
     #[test]
     fn full_queues_many_calls_or_many_reads_trigger_shedding() {
-        for load in [
-            load(1_000, 0, [100, 0, 11]),
-            load(8_192, 0, [100, 11, 0]),
-            load(5, 501, [100, 11, 0]),
-        ] {
+        for load in [load(1_000, 0, [100, 0, 11]), load(8_192, 0, [100, 11, 0]), load(5, 501, [100, 11, 0])] {
             assert_eq!(depth_after(&mut fresh(), 2, load), 1, "{load:?}");
         }
         let slow_disk = load(5, 5_000, [100, 100, 0]);
@@ -250,13 +218,7 @@ mod tests {
         });
         // Each step is (classes shed, classes refused entirely, in-flight limit of the rationed class).
         let reads = [(1, 1, 0), (2, 2, 0), (3, 3, 0)];
-        let rations = [
-            (4, 3, 1_024),
-            (4, 3, 512),
-            (4, 3, 256),
-            (5, 4, 256),
-            (5, 4, 256),
-        ];
+        let rations = [(4, 3, 1_024), (4, 3, 512), (4, 3, 256), (5, 4, 256), (5, 4, 256)];
         assert_eq!((&steps[..3], &steps[3..]), (&reads[..], &rations[..]));
     }
 
@@ -268,17 +230,11 @@ mod tests {
         let neither_bad_nor_calm = load(1_000, 0, [100, 0, 5]);
         assert_eq!(depth_after(&mut pressure, 50, neither_bad_nor_calm), 4);
         // While holds are still being refused, their limit grows by half and the depth is unchanged.
-        let backlog = Sample {
-            shed: [0, 0, 0, 9_000, 0],
-            ..load(1_024, 0, [100, 0, 0])
-        };
+        let backlog = Sample { shed: [0, 0, 0, 9_000, 0], ..load(1_024, 0, [100, 0, 0]) };
         assert_eq!(depth_after(&mut pressure, CALM_SAMPLES, backlog), 4);
         assert_eq!(pressure.limit(), 1_536);
         // Shed calls without any checkout must not keep the node shedding.
-        let only_reads = Sample {
-            shed: [9_000, 0, 0, 0, 0],
-            ..load(0, 0, [0, 0, 0])
-        };
+        let only_reads = Sample { shed: [9_000, 0, 0, 0, 0], ..load(0, 0, [0, 0, 0]) };
         let depths = [(); 5].map(|()| depth_after(&mut pressure, CALM_SAMPLES, only_reads));
         assert_eq!(depths, [3, 2, 1, 0, 0]);
     }

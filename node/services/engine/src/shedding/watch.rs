@@ -48,8 +48,7 @@ impl Watch {
             self.admission.set(sheds_polls);
             let depths = (manual, automatic);
             if std::mem::replace(&mut logged_depths, depths) != depths {
-                let name =
-                    |depth: u8| Class::from_depth(depth.into()).map_or("nothing", Class::name);
+                let name = |depth: u8| Class::from_depth(depth.into()).map_or("nothing", Class::name);
                 let (by_hand, by_pressure) = (name(manual), name(automatic));
                 tracing::warn!(by_hand, by_pressure, "the load-shedding level changed");
             }
@@ -82,10 +81,7 @@ impl Watch {
             breaker.apply_override(map.overrides.get(&name), now_ms);
         }
         // Overrides are keyed by circuit breaker. The empty name holds the override for load shedding.
-        let manual = map
-            .overrides
-            .get("")
-            .filter(|manual| now_ms < manual.until_ms);
+        let manual = map.overrides.get("").filter(|manual| now_ms < manual.until_ms);
         let last = manual.and_then(|manual| Class::from_depth(manual.classes));
         last.map_or(0, Class::depth)
     }

@@ -65,11 +65,7 @@ impl EventIndex {
     }
 
     pub fn all(&self, organiser: Option<&str>) -> Vec<u64> {
-        self.list(organiser)
-            .into_iter()
-            .flat_map(|it| it.by_id.keys())
-            .copied()
-            .collect()
+        self.list(organiser).into_iter().flat_map(|it| it.by_id.keys()).copied().collect()
     }
 
     /// Returns the finished events in which a partner has a balance.
@@ -80,16 +76,8 @@ impl EventIndex {
     }
 
     /// Returns the last `count` events up to an ID, each with its summary if it is finished.
-    pub fn page(
-        &self,
-        organiser: Option<&str>,
-        last: u64,
-        count: usize,
-    ) -> Vec<(u64, Option<Arc<Business>>)> {
-        let found = self
-            .list(organiser)
-            .into_iter()
-            .flat_map(|it| it.by_id.range(..=last).rev());
+    pub fn page(&self, organiser: Option<&str>, last: u64, count: usize) -> Vec<(u64, Option<Arc<Business>>)> {
+        let found = self.list(organiser).into_iter().flat_map(|it| it.by_id.range(..=last).rev());
         let mut page = Vec::from_iter(found.take(count).map(|(id, it)| (*id, it.upgrade())));
         page.reverse();
         page
@@ -97,10 +85,7 @@ impl EventIndex {
 
     /// Returns the `count` newest real events and test events that one organiser, or each, has now.
     pub fn newest(&self, organiser: Option<&str>, count: usize) -> Vec<u64> {
-        let lists = self
-            .organisers
-            .iter()
-            .filter(|(name, _)| organiser.is_none_or(|it| it == name.as_str()));
+        let lists = self.organisers.iter().filter(|(name, _)| organiser.is_none_or(|it| it == name.as_str()));
         let owned = lists.flat_map(|(_, list)| &list.owned);
         let mut ids = Vec::from_iter(owned.flat_map(|ids| ids.iter().rev().take(count)).copied());
         ids.sort_unstable();
@@ -110,9 +95,7 @@ impl EventIndex {
     /// Returns the organisers that have an event now.
     pub fn organisers(&self) -> impl Iterator<Item = &str> {
         let lists = self.organisers.iter();
-        lists
-            .filter(|(_, list)| list.owned.iter().any(|it| !it.is_empty()))
-            .map(|(name, _)| name.as_str())
+        lists.filter(|(_, list)| list.owned.iter().any(|it| !it.is_empty())).map(|(name, _)| name.as_str())
     }
 
     /// Returns the XOR of the contacts' checksums in the finished events that an organiser has now.
@@ -130,33 +113,20 @@ impl EventIndex {
     }
 
     fn select(&self, organiser: Option<&str>, from_ms: u64, to_ms: u64) -> Vec<u64> {
-        let later = self
-            .list(organiser)
-            .into_iter()
-            .flat_map(|it| it.by_end.range((from_ms, 0)..));
-        let mut ids = Vec::from_iter(
-            later
-                .filter(|(_, first_ms)| **first_ms <= to_ms)
-                .map(|((_, id), _)| *id),
-        );
+        let later = self.list(organiser).into_iter().flat_map(|it| it.by_end.range((from_ms, 0)..));
+        let mut ids = Vec::from_iter(later.filter(|(_, first_ms)| **first_ms <= to_ms).map(|((_, id), _)| *id));
         ids.sort_unstable();
         ids
     }
 
     pub(super) fn insert(&mut self, entry: &SaleEntry, finished: Option<Finished>) {
-        let Finished {
-            period_ms,
-            unsettled,
-            checksum,
-            business,
-        } = finished.unwrap_or(Finished {
+        let Finished { period_ms, unsettled, checksum, business } = finished.unwrap_or(Finished {
             period_ms: 0..=u64::MAX,
             unsettled: Vec::new(),
             checksum: 0,
             business: Weak::new(),
         });
-        let [starts_ms, ends_ms] =
-            [entry.starts_at_ms, entry.details.ends_at_ms].map(|it| it.max(0) as u64);
+        let [starts_ms, ends_ms] = [entry.starts_at_ms, entry.details.ends_at_ms].map(|it| it.max(0) as u64);
         let (id, first_ms) = (entry.sale_id, starts_ms.min(*period_ms.start()));
         let past = entry.details.past.iter().map(|it| &it.organiser);
         let row = Row {
@@ -169,8 +139,7 @@ impl EventIndex {
         let add = |list: &mut List| {
             list.by_id.insert(id, Weak::clone(&business));
             list.by_end.insert((row.last_ms, id), first_ms);
-            list.unsettled
-                .extend(row.unsettled.iter().map(|it| (*it, id)));
+            list.unsettled.extend(row.unsettled.iter().map(|it| (*it, id)));
         };
         if entry.state != SaleState::Reserved {
             add(&mut self.platform);
@@ -243,10 +212,7 @@ mod tests {
             }
             assert_eq!(index.current(None), [2_000, 2_001]);
             assert_eq!(index.since(Some("Opera"), 199_800), [1_998, 2_000]);
-            assert_eq!(
-                index.during(None, 199_000..199_001),
-                [1_990, 1_991, 2_000, 2_001]
-            );
+            assert_eq!(index.during(None, 199_000..199_001), [1_990, 1_991, 2_000, 2_001]);
             assert_eq!(index.unsettled(None, PartnerId(7)), [1_950]);
             assert!(index.unsettled(Some("Circus"), PartnerId(7)).is_empty());
             assert_eq!(index.newest(None, 1), [2_000, 2_001]);
@@ -259,10 +225,7 @@ mod tests {
     #[test]
     fn moved_event_stays_in_the_accounts_of_its_former_organiser() {
         let (mut index, (mut entry, finished)) = (EventIndex::default(), event(1_950));
-        entry.details.past.push(PastPeriod {
-            organiser: "Circus".into(),
-            ..PastPeriod::default()
-        });
+        entry.details.past.push(PastPeriod { organiser: "Circus".into(), ..PastPeriod::default() });
         index.insert(&entry, Some(finished));
         assert_eq!(index.since(Some("Circus"), 0), [1_950]);
         let checksums = ["Opera", "Circus"].map(|name| index.finished_checksum(name));

@@ -15,10 +15,6 @@ pub struct TraceConfig {
 
 impl Default for TraceConfig {
     fn default() -> Self {
-        TraceConfig {
-            ratio: 0.0,
-            calls_per_s: 100,
-            otlp_endpoint: String::new(),
-        }
+        TraceConfig { ratio: 0.0, calls_per_s: 100, otlp_endpoint: String::new() }
     }
 }

@@ -52,11 +52,7 @@ pub fn read(header: &str) -> Option<Parent> {
     if version == 0 && fields.next().is_some() {
         return None;
     }
-    Some(Parent {
-        trace_id,
-        span_id: span_id as u64,
-        is_sampled: flags as u8 & SAMPLED != 0,
-    })
+    Some(Parent { trace_id, span_id: span_id as u64, is_sampled: flags as u8 & SAMPLED != 0 })
 }
 
 /// Formats the `traceparent` of a sampled span.
@@ -76,11 +72,8 @@ pub fn pack(context: &Context) -> Bytes {
 pub fn unpack(packed: &[u8]) -> Option<Context> {
     let (trace_id, rest) = packed.split_first_chunk()?;
     let (span_id, state) = rest.split_first_chunk()?;
-    let parent = Parent {
-        trace_id: u128::from_be_bytes(*trace_id),
-        span_id: u64::from_be_bytes(*span_id),
-        is_sampled: true,
-    };
+    let parent =
+        Parent { trace_id: u128::from_be_bytes(*trace_id), span_id: u64::from_be_bytes(*span_id), is_sampled: true };
     Some(parent.context(std::str::from_utf8(state).ok()))
 }
 

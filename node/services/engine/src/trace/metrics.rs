@@ -1,9 +1,6 @@
 //! Metrics about tracing itself, which show why a trace is missing.
 
-use prometheus::{
-    IntCounter, Registry, register_int_counter_vec_with_registry,
-    register_int_counter_with_registry,
-};
+use prometheus::{IntCounter, Registry, register_int_counter_vec_with_registry, register_int_counter_with_registry};
 
 #[derive(Clone)]
 pub struct TraceMetrics {

@@ -98,12 +98,7 @@ impl Batch {
     }
 }
 
-async fn export(
-    channel: Channel,
-    node_id: u64,
-    mut queue: mpsc::Receiver<Queued>,
-    metrics: TraceMetrics,
-) {
+async fn export(channel: Channel, node_id: u64, mut queue: mpsc::Receiver<Queued>, metrics: TraceMetrics) {
     let mut client = TraceServiceClient::new(channel);
     let mut is_down = false;
     while let Some(first) = queue.recv().await {
@@ -139,10 +134,7 @@ async fn send(
         Err(status) => {
             metrics.observe_dropped(spans);
             if !*is_down {
-                tracing::warn!(
-                    why = status.message(),
-                    "spans are dropped because the collector is not accepting them"
-                );
+                tracing::warn!(why = status.message(), "spans are dropped because the collector is not accepting them");
             }
             *is_down = true;
         }
@@ -170,11 +162,7 @@ fn request(node_id: u64, parts: Vec<TracePart>) -> ExportTraceServiceRequest {
     ExportTraceServiceRequest {
         resource_spans: vec![ResourceSpans {
             resource: Some(resource),
-            scope_spans: vec![ScopeSpans {
-                scope: Some(scope),
-                spans: spans.collect(),
-                ..ScopeSpans::default()
-            }],
+            scope_spans: vec![ScopeSpans { scope: Some(scope), spans: spans.collect(), ..ScopeSpans::default() }],
             ..ResourceSpans::default()
         }],
     }
@@ -186,11 +174,7 @@ fn to_otlp(trace_id: u128, state: &str, span: Span) -> OtlpSpan {
         Kind::Client => SpanKind::Client,
         Kind::Internal => SpanKind::Internal,
     };
-    let code = if span.is_failed {
-        StatusCode::Error
-    } else {
-        StatusCode::Unset
-    };
+    let code = if span.is_failed { StatusCode::Error } else { StatusCode::Unset };
     let attributes = span.attributes.into_iter().map(|(key, value)| match value {
         Value::Number(it) => attribute(key, Any::IntValue(it.try_into().unwrap_or(i64::MAX))),
         Value::Word(text) => string_attribute(key, text),
@@ -209,10 +193,7 @@ fn to_otlp(trace_id: u128, state: &str, span: Span) -> OtlpSpan {
         start_time_unix_nano: span.from_ns,
         end_time_unix_nano: span.to_ns,
         attributes: attributes.collect(),
-        status: Some(Status {
-            code: code.into(),
-            ..Status::default()
-        }),
+        status: Some(Status { code: code.into(), ..Status::default() }),
         ..OtlpSpan::default()
     }
 }
@@ -222,9 +203,5 @@ fn string_attribute(key: &str, text: &str) -> KeyValue {
 }
 
 fn attribute(key: &str, value: Any) -> KeyValue {
-    KeyValue {
-        key: key.to_owned(),
-        value: Some(AnyValue { value: Some(value) }),
-        ..KeyValue::default()
-    }
+    KeyValue { key: key.to_owned(), value: Some(AnyValue { value: Some(value) }), ..KeyValue::default() }
 }

@@ -118,12 +118,7 @@ pub(super) struct SaleSpan<'a> {
 }
 
 impl SaleSpan<'_> {
-    pub(crate) fn append_to(
-        &self,
-        anchor: Anchor,
-        mut new_id: impl FnMut() -> u64,
-        spans: &mut Vec<Span>,
-    ) {
+    pub(crate) fn append_to(&self, anchor: Anchor, mut new_id: impl FnMut() -> u64, spans: &mut Vec<Span>) {
         let began = self.traced.began();
         let span = |name: &'static str, id, parent_id, kind, from, to, attributes| Span {
             name: name.into(),
@@ -135,10 +130,8 @@ impl SaleSpan<'_> {
             is_failed: false,
             attributes,
         };
-        let mut tags = vec![
-            ("onsale.event_id", Value::Number(self.event)),
-            ("onsale.calls", Value::Number(self.calls)),
-        ];
+        let mut tags =
+            vec![("onsale.event_id", Value::Number(self.event)), ("onsale.calls", Value::Number(self.calls))];
         let entry = self.traced.log_index().map(Value::Number);
         tags.extend(entry.map(|index| ("onsale.log_index", index)));
         let batch = self.traced.batch_commands().map(Value::Number);

@@ -36,10 +36,7 @@ impl Default for Settings {
 
 impl From<&super::TraceConfig> for Settings {
     fn from(config: &super::TraceConfig) -> Settings {
-        Settings {
-            ratio: config.ratio,
-            calls_per_s: config.calls_per_s,
-        }
+        Settings { ratio: config.ratio, calls_per_s: config.calls_per_s }
     }
 }
 
@@ -163,11 +160,7 @@ impl Tracer {
     }
 
     /// Returns the context for a stream's messages, if its opening headers request tracing.
-    pub fn asked<'a>(
-        &self,
-        parent: Option<&str>,
-        state: impl FnOnce() -> Option<&'a str>,
-    ) -> Option<Context> {
+    pub fn asked<'a>(&self, parent: Option<&str>, state: impl FnOnce() -> Option<&'a str>) -> Option<Context> {
         let parent = parent.and_then(context::read)?;
         parent.is_sampled.then(|| parent.context(state()))
     }
@@ -188,9 +181,7 @@ impl Tracer {
         context: impl FnOnce() -> Context,
     ) -> Option<Arc<CallSpan>> {
         let inner = &self.inner;
-        let permit = self
-            .throttle()
-            .try_acquire(inner.calls_per_s, Instant::now());
+        let permit = self.throttle().try_acquire(inner.calls_per_s, Instant::now());
         if permit.is_none() {
             inner.metrics.observe_over_limit();
             return None;
@@ -218,11 +209,7 @@ impl Tracer {
 
     fn new_trace(&self) -> Context {
         let (high, low) = (self.new_id(), self.new_id());
-        let parent = Parent {
-            trace_id: u128::from(high) << 64 | u128::from(low),
-            span_id: 0,
-            is_sampled: true,
-        };
+        let parent = Parent { trace_id: u128::from(high) << 64 | u128::from(low), span_id: 0, is_sampled: true };
         parent.context(None)
     }
 
@@ -247,10 +234,7 @@ impl Tracer {
 
     /// Reads the monotonic and wall clocks together, so that a span's `Instant`s can be converted to timestamps.
     pub(super) fn anchor(&self) -> Anchor {
-        Anchor {
-            at: Instant::now(),
-            ns: self.inner.wall.now_ns(),
-        }
+        Anchor { at: Instant::now(), ns: self.inner.wall.now_ns() }
     }
 
     pub fn node_id(&self) -> u64 {

@@ -19,24 +19,13 @@ pub struct ForwardedSpan {
 
 impl ForwardedSpan {
     /// Returns `None` if the forwarding node does not trace these calls.
-    pub fn begin(
-        tracer: &Tracer,
-        packed: &[u8],
-        event: u64,
-        calls: usize,
-    ) -> Option<ForwardedSpan> {
+    pub fn begin(tracer: &Tracer, packed: &[u8], event: u64, calls: usize) -> Option<ForwardedSpan> {
         if packed.is_empty() {
             return None;
         }
         let traced = Arc::new(CallTrace::begin(context::unpack(packed)?));
         tracer.observe_visit();
-        Some(ForwardedSpan {
-            anchor: tracer.anchor(),
-            tracer: tracer.clone(),
-            traced,
-            event,
-            calls,
-        })
+        Some(ForwardedSpan { anchor: tracer.anchor(), tracer: tracer.clone(), traced, event, calls })
     }
 
     pub fn traced(&self) -> Arc<CallTrace> {

@@ -30,11 +30,7 @@ impl AdmissionRate {
         }
         let mean = wait(self.mean)?;
         // If admission stopped for a whole interval, assume twice the expected wait.
-        let slow = if self.slow > 0.0 {
-            wait(self.slow)?
-        } else {
-            mean * 2
-        };
+        let slow = if self.slow > 0.0 { wait(self.slow)? } else { mean * 2 };
         Some((mean, slow.max(mean)))
     }
 }
@@ -79,9 +75,7 @@ impl Samples {
     }
 
     fn is_fresh(&self, now: Instant) -> bool {
-        self.0
-            .back()
-            .is_some_and(|(last, _)| now.duration_since(*last) < WINDOW)
+        self.0.back().is_some_and(|(last, _)| now.duration_since(*last) < WINDOW)
     }
 
     fn rate(&self) -> Option<AdmissionRate> {

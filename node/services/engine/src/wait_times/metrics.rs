@@ -64,14 +64,8 @@ impl WaitMetrics {
     }
 
     /// `quoted` must not be zero.
-    pub(crate) fn observe_admitted(
-        &self,
-        quoted: Duration,
-        quoted_p90: Duration,
-        waited: Duration,
-    ) {
-        self.error_seconds
-            .observe(waited.abs_diff(quoted).as_secs_f64());
+    pub(crate) fn observe_admitted(&self, quoted: Duration, quoted_p90: Duration, waited: Duration) {
+        self.error_seconds.observe(waited.abs_diff(quoted).as_secs_f64());
         self.ratio.observe(waited.div_duration_f64(quoted));
         if waited > quoted_p90 {
             self.beyond_p90.inc();

@@ -14,12 +14,7 @@ const SALE: SaleId = SaleId(1);
 
 fn room(waiting: u64, admitted: u64) -> RoomView {
     RoomView {
-        census: VisitorCounts {
-            joined: waiting + admitted,
-            waiting,
-            released: admitted,
-            ..VisitorCounts::default()
-        },
+        census: VisitorCounts { joined: waiting + admitted, waiting, released: admitted, ..VisitorCounts::default() },
         ..open_room()
     }
 }
@@ -34,14 +29,7 @@ fn quoted_wait(seconds: u64) -> Place {
 }
 
 fn status(turn: QueueState) -> Option<Status> {
-    Some(Status {
-        number: 5,
-        partner: PartnerId(1),
-        lane: 0,
-        rank: 5,
-        party: 1,
-        turn,
-    })
+    Some(Status { number: 5, partner: PartnerId(1), lane: 0, rank: 5, party: 1, turn })
 }
 
 struct Fixture {
@@ -53,11 +41,7 @@ struct Fixture {
 impl Fixture {
     fn new() -> Fixture {
         let registry = Registry::new();
-        Fixture {
-            waits: WaitTimes::new(&registry).unwrap(),
-            registry,
-            start: Instant::now(),
-        }
+        Fixture { waits: WaitTimes::new(&registry).unwrap(), registry, start: Instant::now() }
     }
 
     fn at(&self, second: u64) -> Instant {
@@ -77,10 +61,7 @@ impl Fixture {
 
     /// Reports a tracked visitor's status, as a poll of the sale would.
     fn poll(&self, second: u64, visitor: u128, room: RoomView, turn: QueueState) {
-        let places = QueuePositions {
-            room,
-            statuses: vec![status(turn)],
-        };
+        let places = QueuePositions { room, statuses: vec![status(turn)] };
         let visitors = [(VisitorId(visitor), PartnerId(1))];
         self.waits.update(SALE, self.at(second), &visitors, &places);
     }
@@ -95,10 +76,7 @@ impl Fixture {
     /// Returns a counter's values, sorted by label.
     fn counter(&self, name: &str) -> Vec<f64> {
         let metrics = self.metrics(name);
-        metrics
-            .iter()
-            .map(|it| it.get_counter().get_value())
-            .collect()
+        metrics.iter().map(|it| it.get_counter().get_value()).collect()
     }
 
     /// Returns a histogram's count and sum.
@@ -120,12 +98,7 @@ const ADMITTED: QueueState = QueueState::Admitted {
     ends_ms: 1_000_000 - 10_000 + 600_000,
     tickets_left: 4,
 };
-const WAITING: QueueState = QueueState::Waiting {
-    place: 9,
-    ahead: 9,
-    before: 9,
-    passed_with: None,
-};
+const WAITING: QueueState = QueueState::Waiting { place: 9, ahead: 9, before: 9, passed_with: None };
 
 #[test]
 fn wait_is_measured_from_the_quote_to_the_admission_in_log_time() {
@@ -156,10 +129,7 @@ fn wait_without_an_admission_is_counted_but_not_measured() {
     node.poll(50, 0, room(9, 9), QueueState::Left);
     node.poll(50, 1, room(9, 9), QueueState::Removed { reason: 3 });
     node.poll(50, 2, room(9, 9), QueueState::Expired);
-    let closed = RoomView {
-        sale_phase: Phase::Closed,
-        ..room(9, 9)
-    };
+    let closed = RoomView { sale_phase: Phase::Closed, ..room(9, 9) };
     node.poll(50, 3, closed, WAITING);
     assert_eq!(node.tracked_count(), 0);
     // In label order: one visitor waited in vain, two left or were removed, and none was admitted.
@@ -172,15 +142,9 @@ fn wait_without_an_admission_is_counted_but_not_measured() {
 fn long_waits_are_sampled_less_often_and_memory_is_bounded() {
     let node = Fixture::new();
     assert!(!node.quote(0, 1, &quoted_wait(4)), "too short");
-    let hopeless = Place {
-        out_of_reach: true,
-        ..quoted_wait(100)
-    };
+    let hopeless = Place { out_of_reach: true, ..quoted_wait(100) };
     assert!(!node.quote(0, 1, &hopeless));
-    let admitted = Place {
-        phase: VisitorPhase::Admitted.into(),
-        ..Place::default()
-    };
+    let admitted = Place { phase: VisitorPhase::Admitted.into(), ..Place::default() };
     assert!(!node.quote(0, 1, &admitted));
 
     // Each second a new visitor is quoted an hour, so about one in 112 is sampled.
@@ -192,10 +156,7 @@ fn long_waits_are_sampled_less_often_and_memory_is_bounded() {
         node.quote(at, at.into(), &quoted_wait(hour));
     }
     assert_eq!(node.tracked_count(), PER_SALE_MAX);
-    assert!(
-        !node.quote(10 * hour, 0, &quoted_wait(hour)),
-        "the sample is full"
-    );
+    assert!(!node.quote(10 * hour, 0, &quoted_wait(hour)), "the sample is full");
 
     // Many sales together reach the node's limit.
     for sale in 2..200 {
@@ -215,9 +176,7 @@ fn long_waits_are_sampled_less_often_and_memory_is_bounded() {
 #[test]
 fn visitors_are_sampled_uniformly() {
     let node = Fixture::new();
-    let visitors: Vec<_> = (0..10)
-        .map(|visitor| (VisitorId(visitor), PartnerId(1)))
-        .collect();
+    let visitors: Vec<_> = (0..10).map(|visitor| (VisitorId(visitor), PartnerId(1))).collect();
     let mut picks = [0; 10];
     for second in 0..1_000 {
         let sampled = node.waits.sample_visitor(SALE, node.at(second), &visitors);
@@ -234,21 +193,11 @@ fn a_newcomer_waits_behind_all_who_wait() {
     let wait = |second, room: &RoomView| node.waits.newcomer_wait_ms(SALE, node.at(second), room);
     assert_eq!(wait(0, &room(600, 0)), None, "no pace is known");
     assert_eq!(wait(10, &room(500, 100)), Some(50_000));
-    let paused = RoomView {
-        is_paused: true,
-        ..room(400, 200)
-    };
+    let paused = RoomView { is_paused: true, ..room(400, 200) };
     assert_eq!(wait(20, &paused), None);
     assert_eq!(wait(30, &room(0, 600)), Some(0));
-    let sold_out = RoomView {
-        free: 0,
-        held: 0,
-        ..room(9, 600)
-    };
+    let sold_out = RoomView { free: 0, held: 0, ..room(9, 600) };
     assert_eq!(wait(35, &sold_out), None);
-    let lobby = RoomView {
-        phase: RoomPhase::Gathering,
-        ..room(9, 0)
-    };
+    let lobby = RoomView { phase: RoomPhase::Gathering, ..room(9, 0) };
     assert_eq!(wait(40, &lobby), None);
 }

@@ -26,10 +26,7 @@ pub struct GoogleApi {
 
 impl GoogleApi {
     pub(super) fn new(url: &str) -> anyhow::Result<GoogleApi> {
-        let options = onsale_outbound::Options {
-            tls: Some(Trust::default().config()?),
-            ..Default::default()
-        };
+        let options = onsale_outbound::Options { tls: Some(Trust::default().config()?), ..Default::default() };
         Ok(GoogleApi {
             url: format!("{}/walletobjects/v1", url.trim_end_matches('/')),
             agent: onsale_outbound::agent(onsale_outbound::Destination::GoogleWallet, options),
@@ -50,23 +47,12 @@ impl GoogleApi {
         stored.is_ok()
     }
 
-    fn try_store(
-        &self,
-        account: &Account,
-        pass: &Pass,
-        now_s: u64,
-        deadline: Instant,
-    ) -> anyhow::Result<()> {
-        let _call = self
-            .calls
-            .try_acquire()
-            .ok()
-            .context("too many calls are in progress")?;
+    fn try_store(&self, account: &Account, pass: &Pass, now_s: u64, deadline: Instant) -> anyhow::Result<()> {
+        let _call = self.calls.try_acquire().ok().context("too many calls are in progress")?;
         let bearer = format!("Bearer {}", self.token(account, now_s, deadline)?);
         let send = |request: RequestBuilder<WithBody>, resource: &Value| -> anyhow::Result<u16> {
-            let mut response = with_deadline(deadline, request)?
-                .header("authorization", &bearer)
-                .send_json(resource)?;
+            let mut response =
+                with_deadline(deadline, request)?.header("authorization", &bearer).send_json(resource)?;
             // Reading the body lets the next request use the connection.
             response.body_mut().read_to_vec()?;
             let status = response.status();
@@ -74,10 +60,7 @@ impl GoogleApi {
             Ok(status.as_u16())
         };
         // A class's ID changes with its contents, so one that exists is up to date.
-        send(
-            self.agent.post(format!("{}/eventTicketClass", self.url)),
-            &pass.class,
-        )?;
+        send(self.agent.post(format!("{}/eventTicketClass", self.url)), &pass.class)?;
         let objects = format!("{}/eventTicketObject", self.url);
         if send(self.agent.post(&objects), &pass.object)? == CONFLICT {
             let id = pass.object["id"].as_str().unwrap_or_default();
@@ -93,31 +76,19 @@ impl GoogleApi {
             return Ok(token);
         }
         let assertion = account.assertion(now_s).map_err(|error| anyhow!(error))?;
-        let mut response = with_deadline(deadline, self.agent.post(account.token_url()))?
-            .send_form([
-                ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"),
-                ("assertion", assertion.as_str()),
-            ])?;
-        ensure!(
-            response.status().is_success(),
-            "the token request failed with HTTP {}",
-            response.status()
-        );
+        let mut response = with_deadline(deadline, self.agent.post(account.token_url()))?.send_form([
+            ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"),
+            ("assertion", assertion.as_str()),
+        ])?;
+        ensure!(response.status().is_success(), "the token request failed with HTTP {}", response.status());
         let body: Value = response.body_mut().read_json()?;
-        let token = body["access_token"]
-            .as_str()
-            .context("the response has no access token")?;
+        let token = body["access_token"].as_str().context("the response has no access token")?;
         *cached() = (token.into(), now_s + TOKEN_USE_S);
         Ok(token.into())
     }
 }
 
-fn with_deadline(
-    deadline: Instant,
-    request: RequestBuilder<WithBody>,
-) -> anyhow::Result<RequestBuilder<WithBody>> {
-    let left = deadline
-        .checked_duration_since(Instant::now())
-        .context("timed out")?;
+fn with_deadline(deadline: Instant, request: RequestBuilder<WithBody>) -> anyhow::Result<RequestBuilder<WithBody>> {
+    let left = deadline.checked_duration_since(Instant::now()).context("timed out")?;
     Ok(request.config().timeout_global(Some(left)).build())
 }

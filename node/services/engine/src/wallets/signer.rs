@@ -58,19 +58,11 @@ impl Signer {
                  it, or set wallet.apple_certificate instead"
             );
         }
-        Some(Signer::new(Method::Program(Program {
-            program: program.clone(),
-            arguments: arguments.to_vec(),
-            timeout,
-        })))
+        Some(Signer::new(Method::Program(Program { program: program.clone(), arguments: arguments.to_vec(), timeout })))
     }
 
     fn new(method: Method) -> Signer {
-        Signer {
-            method,
-            calls: Semaphore::new(CALLS_MAX),
-            running: Semaphore::new(RUNNING_MAX),
-        }
+        Signer { method, calls: Semaphore::new(CALLS_MAX), running: Semaphore::new(RUNNING_MAX) }
     }
 
     /// Returns the detached signature of a manifest. Dropping the future kills the program.
@@ -78,23 +70,14 @@ impl Signer {
         let _call = self.calls.try_acquire().map_err(|_| SignError::Busy)?;
         let _running = self.running.acquire().await.map_err(|_| SignError::Busy)?;
         let (key, signed) = match &self.method {
-            Method::InProcess(identity) => (
-                "apple_certificate",
-                sign(Arc::clone(identity), manifest.to_vec()).await,
-            ),
+            Method::InProcess(identity) => ("apple_certificate", sign(Arc::clone(identity), manifest.to_vec()).await),
             Method::Program(program) => {
                 let signed = tokio::time::timeout(program.timeout, program.run(manifest)).await;
-                (
-                    "apple_signer",
-                    signed.unwrap_or_else(|_| Err(anyhow!("the signer timed out"))),
-                )
+                ("apple_signer", signed.unwrap_or_else(|_| Err(anyhow!("the signer timed out"))))
             }
         };
         signed.map_err(|error| {
-            tracing::warn!(
-                why = format!("{error:#}"),
-                "wallet.{key} failed to sign a pass"
-            );
+            tracing::warn!(why = format!("{error:#}"), "wallet.{key} failed to sign a pass");
             SignError::Failed
         })
     }
@@ -106,10 +89,8 @@ async fn sign(identity: Arc<Identity>, manifest: Vec<u8>) -> anyhow::Result<Vec<
 }
 
 fn is_installed(program: &str) -> bool {
-    let is_executable = |path: &Path| {
-        path.metadata()
-            .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
-    };
+    let is_executable =
+        |path: &Path| path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0);
     if program.contains('/') {
         return is_executable(Path::new(program));
     }
@@ -135,21 +116,12 @@ impl Program {
         let written = input.write_all(manifest).await;
         drop(input);
         let mut signature = Vec::new();
-        output
-            .take(SIGNATURE_BYTES_MAX as u64 + 1)
-            .read_to_end(&mut signature)
-            .await?;
-        ensure!(
-            signature.len() <= SIGNATURE_BYTES_MAX,
-            "the signer wrote more than 64 KiB"
-        );
+        output.take(SIGNATURE_BYTES_MAX as u64 + 1).read_to_end(&mut signature).await?;
+        ensure!(signature.len() <= SIGNATURE_BYTES_MAX, "the signer wrote more than 64 KiB");
         let status = child.wait().await?;
         ensure!(status.success(), "the signer failed with {status}");
         written.context("the signer did not read the manifest")?;
-        ensure!(
-            apple::is_signature(&signature),
-            "the signer's output is not a DER-encoded CMS signature"
-        );
+        ensure!(apple::is_signature(&signature), "the signer's output is not a DER-encoded CMS signature");
         Ok(signature)
     }
 }

@@ -31,11 +31,7 @@ const CLOCK_MARGIN_MS: u64 = 3_000;
 
 /// Returns whether an entry is known to be from before the webhook.
 fn predates(entry: &FeedEntry, progress: &WebhookProgress) -> bool {
-    let margin_ms = if progress.is_established {
-        0
-    } else {
-        CLOCK_MARGIN_MS
-    };
+    let margin_ms = if progress.is_established { 0 } else { CLOCK_MARGIN_MS };
     (1..progress.since_ms.saturating_sub(margin_ms)).contains(&entry.at_ms)
 }
 
@@ -57,12 +53,7 @@ impl Webhooks {
     /// Returns a webhook if this node has to deliver it.
     fn deliverable(&self, id: &str) -> Option<Arc<PartnerWebhook>> {
         let leads = self.cluster.leader(ROOT_GROUP) == Some(self.cluster.node_id());
-        self.cluster
-            .map()
-            .webhooks
-            .get(id)
-            .filter(|it| leads && !it.is_paused)
-            .cloned()
+        self.cluster.map().webhooks.get(id).filter(|it| leads && !it.is_paused).cloned()
     }
 }
 
@@ -76,10 +67,7 @@ struct Interruption {
 
 impl From<String> for Interruption {
     fn from(error: String) -> Self {
-        Interruption {
-            error,
-            ..Default::default()
-        }
+        Interruption { error, ..Default::default() }
     }
 }
 
@@ -114,8 +102,7 @@ impl Sender {
     }
 
     fn is_current(&self) -> bool {
-        self.latest()
-            .is_some_and(|it| it.revision == self.webhook.revision)
+        self.latest().is_some_and(|it| it.revision == self.webhook.revision)
     }
 
     async fn run(mut self) -> Option<()> {
@@ -135,9 +122,8 @@ impl Sender {
                 other => (self, other),
             };
             let has_entries = result.as_ref().is_ok_and(|page| !page.entries.is_empty());
-            self.progress.is_established |= self.progress.since_ms > 0
-                && is_past_margin
-                && result.as_ref().is_ok_and(|page| page.caught_up);
+            self.progress.is_established |=
+                self.progress.since_ms > 0 && is_past_margin && result.as_ref().is_ok_and(|page| page.caught_up);
             let resume_at = Instant::now() + self.advance(result);
             let mut stored = progress_of(&self.webhook);
             if !has_entries && saved_at.elapsed() < IDLE_SAVE_INTERVAL {
@@ -163,14 +149,7 @@ impl Sender {
 
     async fn read(&self) -> Result<ReadFeedResponse, Interruption> {
         let (account, deadline) = (self.account()?, Instant::now() + READ_TIMEOUT);
-        let page = account
-            .read_feed(
-                &*self.node.router,
-                &self.progress.position,
-                PAGE_ENTRIES,
-                deadline,
-            )
-            .await;
+        let page = account.read_feed(&*self.node.router, &self.progress.position, PAGE_ENTRIES, deadline).await;
         page.map_err(|error| match error {
             AccountError::Failed(_) => Interruption::default(),
             error => error.to_string().into(),
@@ -187,11 +166,7 @@ impl Sender {
                 (progress.error, progress.failing_since_ms) = (String::new(), 0);
                 self.answered.clear();
                 self.backoff = Duration::ZERO;
-                if is_idle {
-                    POLL_INTERVAL
-                } else {
-                    Duration::ZERO
-                }
+                if is_idle { POLL_INTERVAL } else { Duration::ZERO }
             }
             Err(Interruption { error, .. }) if error.is_empty() => POLL_INTERVAL,
             Err(Interruption { error, retry_after }) => {
@@ -225,13 +200,8 @@ impl Sender {
             match self.endpoint()?.deliver(&message) {
                 Ok(()) => self.progress.delivered_at_ms = self.node.now_ms(),
                 Err(DeliveryError::Refused(error)) => self.record_failure(entry, error.to_string()),
-                Err(
-                    DeliveryError::Deferred { why, after } | DeliveryError::Later { why, after },
-                ) => {
-                    return Err(Interruption {
-                        error: why.to_string(),
-                        retry_after: after.unwrap_or_default(),
-                    });
+                Err(DeliveryError::Deferred { why, after } | DeliveryError::Later { why, after }) => {
+                    return Err(Interruption { error: why.to_string(), retry_after: after.unwrap_or_default() });
                 }
             }
             self.answered.insert(entry.id.clone());
@@ -242,9 +212,8 @@ impl Sender {
 
     fn endpoint(&mut self) -> Result<&Endpoint, String> {
         let secrets = self.node.secrets(&self.webhook);
-        let secrets = secrets.ok_or(
-            "the sending node cannot decrypt the secret. Ask the operator to check its master key",
-        )?;
+        let secrets =
+            secrets.ok_or("the sending node cannot decrypt the secret. Ask the operator to check its master key")?;
         let settings = (self.webhook.url.clone(), secrets);
         let endpoint = match self.endpoint.take() {
             Some((opened_for, endpoint)) if opened_for == settings => endpoint,
@@ -254,29 +223,16 @@ impl Sender {
     }
 
     fn message(&self, entry: &FeedEntry) -> Result<Notification, String> {
-        let mut data =
-            (self.node.to_json)(entry).ok_or("internal error: cannot encode an entry")?;
+        let mut data = (self.node.to_json)(entry).ok_or("internal error: cannot encode an entry")?;
         data["redeliver_from"] = self.progress.position.as_str().into();
-        let kind = entry
-            .kind()
-            .as_str_name()
-            .trim_start_matches("FEED_ENTRY_KIND_");
-        let order_id = entry
-            .order
-            .as_ref()
-            .and_then(|it| it.order_id.first_chunk());
+        let kind = entry.kind().as_str_name().trim_start_matches("FEED_ENTRY_KIND_");
+        let order_id = entry.order.as_ref().and_then(|it| it.order_id.first_chunk());
         Ok(Notification {
             id: entry.id.clone(),
             kind: format!("onsale.feed.{}", kind.to_ascii_lowercase()),
             source: format!("/v1/events/{}", entry.event_id),
-            subject: order_id
-                .map(|id| id_text(u128::from_be_bytes(*id)))
-                .unwrap_or_default(),
-            at_ms: if entry.at_ms == 0 {
-                self.node.now_ms()
-            } else {
-                entry.at_ms
-            },
+            subject: order_id.map(|id| id_text(u128::from_be_bytes(*id))).unwrap_or_default(),
+            at_ms: if entry.at_ms == 0 { self.node.now_ms() } else { entry.at_ms },
             data,
             ..Notification::default()
         })
@@ -288,20 +244,14 @@ impl Sender {
             return;
         }
         if progress.failure_count == 0 {
-            progress
-                .first_failure_position
-                .clone_from(&progress.position);
+            progress.first_failure_position.clone_from(&progress.position);
         }
         progress.failure_count += 1;
         progress.failures.truncate(FAILURES_MAX - 1);
         let failure = RefusedEntry {
             entry_id: entry.id.clone(),
             sale_id: entry.event_id,
-            order_id: entry
-                .order
-                .as_ref()
-                .map(|it| it.order_id.clone())
-                .unwrap_or_default(),
+            order_id: entry.order.as_ref().map(|it| it.order_id.clone()).unwrap_or_default(),
             at_ms: self.node.now_ms(),
             error,
         };
@@ -316,20 +266,8 @@ mod tests {
     #[test]
     fn webhook_skips_only_entries_that_are_known_to_predate_it() {
         let skipped = |since_ms, is_established| {
-            let progress = WebhookProgress {
-                since_ms,
-                is_established,
-                ..Default::default()
-            };
-            [0, 1_000, 8_999, 9_000].map(|at_ms| {
-                predates(
-                    &FeedEntry {
-                        at_ms,
-                        ..Default::default()
-                    },
-                    &progress,
-                )
-            })
+            let progress = WebhookProgress { since_ms, is_established, ..Default::default() };
+            [0, 1_000, 8_999, 9_000].map(|at_ms| predates(&FeedEntry { at_ms, ..Default::default() }, &progress))
         };
         assert_eq!(skipped(0, false), [false; 4]);
         assert_eq!(skipped(9_000, false), [false, true, false, false]);

@@ -54,39 +54,20 @@ pub struct Requests {
 impl Requests {
     /// Admits a request, and brings this node's map up to date, because the previous one may have gone to another node.
     pub async fn begin(node: Arc<Webhooks>, caller: Caller) -> Result<Requests> {
-        node.request_limit
-            .check(caller.partner, 1)
-            .map_err(WebhookError::OverLimit)?;
-        let map = node
-            .cluster
-            .change_map(Change::ExtendTrail(Default::default()))
-            .await;
+        node.request_limit.check(caller.partner, 1).map_err(WebhookError::OverLimit)?;
+        let map = node.cluster.change_map(Change::ExtendTrail(Default::default())).await;
         let map = map.map_err(|_| WebhookError::Failed(FailureReason::NoLeader))?;
-        let key = map
-            .keys
-            .get(caller.key_id())
-            .filter(|_| node.auth.still_valid(&caller));
+        let key = map.keys.get(caller.key_id()).filter(|_| node.auth.still_valid(&caller));
         let key_digest = key.ok_or(WebhookError::KeyRevoked)?.access_digest();
-        Ok(Requests {
-            node,
-            caller,
-            key_digest,
-        })
+        Ok(Requests { node, caller, key_digest })
     }
 
-    pub async fn create(
-        &self,
-        request: pb::CreateWebhookRequest,
-    ) -> Result<pb::CreateWebhookResponse> {
+    pub async fn create(&self, request: pb::CreateWebhookRequest) -> Result<pb::CreateWebhookResponse> {
         let id = self.request_id(&request.idempotency_key)?;
         let (url, kinds) = (request.url.trim(), kinds(request.kinds)?);
         if self.find(&id).is_err() {
             self.check_url(url).await?;
-            let (start, since_ms) = if request.include_history {
-                ("", 0)
-            } else {
-                ("now", self.node.now_ms())
-            };
+            let (start, since_ms) = if request.include_history { ("", 0) } else { ("now", self.node.now_ms()) };
             let progress = WebhookProgress {
                 webhook_id: id.clone(),
                 position: self.position(start).await?,
@@ -110,32 +91,21 @@ impl Requests {
         if webhook.url != url || webhook.kinds != kinds || webhook.secret_request != id {
             return Err(WebhookError::Rejected(Rejection::KeyReused));
         }
-        Ok(pb::CreateWebhookResponse {
-            secret: self.secret(&webhook)?,
-            webhook: Some(view(&webhook)),
-        })
+        Ok(pb::CreateWebhookResponse { secret: self.secret(&webhook)?, webhook: Some(view(&webhook)) })
     }
 
     pub fn list(&self) -> pb::ListWebhooksResponse {
         let map = self.node.cluster.map();
         let own = map.webhooks.values().filter(|it| self.owns(it));
-        pb::ListWebhooksResponse {
-            webhooks: own.map(|it| view(it)).collect(),
-        }
+        pb::ListWebhooksResponse { webhooks: own.map(|it| view(it)).collect() }
     }
 
-    pub async fn update(
-        &self,
-        request: pb::UpdateWebhookRequest,
-    ) -> Result<pb::UpdateWebhookResponse> {
+    pub async fn update(&self, request: pb::UpdateWebhookRequest) -> Result<pb::UpdateWebhookResponse> {
         let mut webhook = self.find(&request.webhook_id)?;
         let (url, kinds) = (request.url.trim(), kinds(request.kinds)?);
         match (request.all_kinds, kinds.is_empty()) {
             (true, false) => {
-                return Err(WebhookError::Invalid(
-                    "kinds",
-                    "must be empty with all_kinds".into(),
-                ));
+                return Err(WebhookError::Invalid("kinds", "must be empty with all_kinds".into()));
             }
             (false, true) => {}
             _ => webhook.kinds = kinds,
@@ -149,15 +119,10 @@ impl Requests {
             self.take_over(&mut webhook);
         }
         webhook.is_paused = request.paused.unwrap_or(webhook.is_paused);
-        Ok(pb::UpdateWebhookResponse {
-            webhook: Some(view(&self.store(webhook).await?)),
-        })
+        Ok(pb::UpdateWebhookResponse { webhook: Some(view(&self.store(webhook).await?)) })
     }
 
-    pub async fn delete(
-        &self,
-        request: pb::DeleteWebhookRequest,
-    ) -> Result<pb::DeleteWebhookResponse> {
+    pub async fn delete(&self, request: pb::DeleteWebhookRequest) -> Result<pb::DeleteWebhookResponse> {
         let Ok(webhook) = self.find(&request.webhook_id) else {
             return Ok(pb::DeleteWebhookResponse { deleted: false });
         };
@@ -165,23 +130,15 @@ impl Requests {
         Ok(pb::DeleteWebhookResponse { deleted: true })
     }
 
-    pub async fn rotate(
-        &self,
-        request: pb::RotateWebhookSecretRequest,
-    ) -> Result<pb::RotateWebhookSecretResponse> {
+    pub async fn rotate(&self, request: pb::RotateWebhookSecretRequest) -> Result<pb::RotateWebhookSecretResponse> {
         let mut webhook = self.find(&request.webhook_id)?;
         let request_id = format!("rotation {}", self.request_id(&request.idempotency_key)?);
         if webhook.secret_request != request_id {
-            let previous = (!request.revoke_previous)
-                .then(|| self.secret(&webhook))
-                .transpose()?;
+            let previous = (!request.revoke_previous).then(|| self.secret(&webhook)).transpose()?;
             self.set_secret(&mut webhook, request_id, previous).await?;
             webhook = self.store(webhook).await?;
         }
-        Ok(pb::RotateWebhookSecretResponse {
-            secret: self.secret(&webhook)?,
-            webhook: Some(view(&webhook)),
-        })
+        Ok(pb::RotateWebhookSecretResponse { secret: self.secret(&webhook)?, webhook: Some(view(&webhook)) })
     }
 
     pub async fn test(&self, request: pb::TestWebhookRequest) -> Result<pb::TestWebhookResponse> {
@@ -197,25 +154,16 @@ impl Requests {
             ..Notification::default()
         };
         let error = self.probe(webhook.url, secrets, Some(message)).await?;
-        Ok(pb::TestWebhookResponse {
-            delivered: error.is_none(),
-            error: error.unwrap_or_default(),
-        })
+        Ok(pb::TestWebhookResponse { delivered: error.is_none(), error: error.unwrap_or_default() })
     }
 
-    pub async fn redeliver(
-        &self,
-        request: pb::RedeliverWebhookRequest,
-    ) -> Result<pb::RedeliverWebhookResponse> {
+    pub async fn redeliver(&self, request: pb::RedeliverWebhookRequest) -> Result<pb::RedeliverWebhookResponse> {
         let redelivery_request = self.request_id(&request.idempotency_key)?;
         let position = match request.start {
             Some(Start::Failures(true)) => None,
             Some(Start::Position(position)) => Some(self.position(position.trim()).await?),
             _ => {
-                return Err(WebhookError::Invalid(
-                    "start",
-                    "set either failures or position".into(),
-                ));
+                return Err(WebhookError::Invalid("start", "set either failures or position".into()));
             }
         };
         let old = progress_of(&self.find(&request.webhook_id)?);
@@ -235,9 +183,7 @@ impl Requests {
             };
             self.change(Change::PutWebhookProgress(progress)).await?;
         }
-        Ok(pb::RedeliverWebhookResponse {
-            webhook: Some(view(&self.find(&request.webhook_id)?)),
-        })
+        Ok(pb::RedeliverWebhookResponse { webhook: Some(view(&self.find(&request.webhook_id)?)) })
     }
 
     fn organiser(&self) -> &str {
@@ -250,13 +196,8 @@ impl Requests {
 
     fn find(&self, id: &str) -> Result<PartnerWebhook> {
         let map = self.node.cluster.map();
-        let webhook = map
-            .webhooks
-            .get(&id.trim().to_ascii_lowercase())
-            .filter(|it| self.owns(it));
-        webhook
-            .map(|it| (**it).clone())
-            .ok_or(WebhookError::NotFound)
+        let webhook = map.webhooks.get(&id.trim().to_ascii_lowercase()).filter(|it| self.owns(it));
+        webhook.map(|it| (**it).clone()).ok_or(WebhookError::NotFound)
     }
 
     /// A URL or a secret must not outlive the key that chose it.
@@ -267,22 +208,13 @@ impl Requests {
     /// Returns an ID that only a retry by the same API key shares.
     fn request_id(&self, idempotency_key: &[u8]) -> Result<String> {
         let fresh = random::<16>().map_err(|_| WebhookError::NoSecret)?;
-        let key = if idempotency_key.is_empty() {
-            &fresh[..]
-        } else {
-            idempotency_key
-        };
+        let key = if idempotency_key.is_empty() { &fresh[..] } else { idempotency_key };
         let digest = Sha256::digest([self.caller.key_id().as_bytes(), b"\n", key].concat());
         Ok(hex::encode(&digest[..16]))
     }
 
     fn secret(&self, webhook: &PartnerWebhook) -> Result<String> {
-        self.node
-            .secrets(webhook)
-            .into_iter()
-            .flatten()
-            .next()
-            .ok_or(WebhookError::NoSecret)
+        self.node.secrets(webhook).into_iter().flatten().next().ok_or(WebhookError::NoSecret)
     }
 
     async fn set_secret(
@@ -295,10 +227,7 @@ impl Requests {
         let master = master.map_err(|_| WebhookError::NoSecret)?;
         let secret = STANDARD.encode(random::<32>().map_err(|_| WebhookError::NoSecret)?);
         let (secrets, until_ms) = match previous {
-            Some(previous) => (
-                format!("whsec_{secret} {previous}"),
-                self.node.now_ms() + PREVIOUS_SECRET_MS,
-            ),
+            Some(previous) => (format!("whsec_{secret} {previous}"), self.node.now_ms() + PREVIOUS_SECRET_MS),
             None => (format!("whsec_{secret}"), 0),
         };
         let sealed = master.encrypt_secret(&webhook_context(&webhook.id), &secrets);
@@ -311,10 +240,7 @@ impl Requests {
     /// Checks a position of the caller's feed, and resolves "now".
     async fn position(&self, text: &str) -> Result<String> {
         let (account, deadline) = (Account::of(&self.caller), Instant::now() + READ_TIMEOUT);
-        match account
-            .read_feed(&*self.node.router, text, 1, deadline)
-            .await
-        {
+        match account.read_feed(&*self.node.router, text, 1, deadline).await {
             Ok(page) if text.eq_ignore_ascii_case("now") => Ok(page.position),
             Ok(_) => Ok(text.to_owned()),
             Err(AccountError::Invalid { why, .. }) => Err(WebhookError::Invalid("position", why)),
@@ -326,19 +252,13 @@ impl Requests {
         let error = if url.len() > URL_BYTES_MAX {
             Some(onsale_units::message!("order.bytes", URL_BYTES_MAX).into_text())
         } else {
-            self.probe(url.to_owned(), vec!["unused".into()], None)
-                .await?
+            self.probe(url.to_owned(), vec!["unused".into()], None).await?
         };
         error.map_or(Ok(()), |why| Err(WebhookError::Invalid("url", why)))
     }
 
     /// Checks a URL, sends it the message if there is one, and returns the error. A partner gets one thread for this.
-    async fn probe(
-        &self,
-        url: String,
-        secrets: Vec<String>,
-        message: Option<Notification>,
-    ) -> Result<Option<String>> {
+    async fn probe(&self, url: String, secrets: Vec<String>, message: Option<Notification>) -> Result<Option<String>> {
         let turn = Turn::take(&self.node, self.caller.partner).ok_or(BUSY)?;
         let probe = move || match turn.open(&url, &secrets) {
             Ok(endpoint) => Some(endpoint.deliver(&message?).err()?.reason()),
@@ -360,9 +280,7 @@ impl Requests {
             MapFailure::Rejected(MapRejection::TooLarge) => WebhookError::TooMany,
             MapFailure::Rejected(MapRejection::UnknownKey) => WebhookError::KeyRevoked,
             MapFailure::Rejected(_) => WebhookError::Failed(FailureReason::BadRequest),
-            MapFailure::NoLeader | MapFailure::Migrating => {
-                WebhookError::Failed(FailureReason::NoLeader)
-            }
+            MapFailure::NoLeader | MapFailure::Migrating => WebhookError::Failed(FailureReason::NoLeader),
             MapFailure::Unknown => WebhookError::UnknownOutcome,
         })
     }
@@ -373,11 +291,7 @@ struct Turn(Arc<Webhooks>, PartnerId);
 
 impl Turn {
     fn take(node: &Arc<Webhooks>, partner: PartnerId) -> Option<Turn> {
-        let is_first = node
-            .calling
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .insert(partner);
+        let is_first = node.calling.lock().unwrap_or_else(PoisonError::into_inner).insert(partner);
         is_first.then(|| Turn(Arc::clone(node), partner))
     }
 
@@ -388,23 +302,13 @@ impl Turn {
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        self.0
-            .calling
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .remove(&self.1);
+        self.0.calling.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.1);
     }
 }
 
 fn kinds(kinds: Vec<i32>) -> Result<Vec<i32>> {
-    if kinds
-        .iter()
-        .any(|it| *it == 0 || pb::FeedEntryKind::try_from(*it).is_err())
-    {
-        return Err(WebhookError::Invalid(
-            "kinds",
-            "contains an unknown or unspecified kind".into(),
-        ));
+    if kinds.iter().any(|it| *it == 0 || pb::FeedEntryKind::try_from(*it).is_err()) {
+        return Err(WebhookError::Invalid("kinds", "contains an unknown or unspecified kind".into()));
     }
     Ok(Vec::from_iter(BTreeSet::from_iter(kinds)))
 }

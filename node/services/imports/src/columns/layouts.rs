@@ -30,10 +30,5 @@ static LAYOUTS: [Layout; 4] = [
 
 pub(super) fn find(headings: &BTreeMap<u32, String>) -> Option<&'static Layout> {
     let headings = Vec::from_iter(headings.values().map(|it| fold(it)));
-    LAYOUTS.iter().find(|layout| {
-        layout
-            .marks
-            .iter()
-            .all(|mark| headings.iter().any(|it| it == mark))
-    })
+    LAYOUTS.iter().find(|layout| layout.marks.iter().all(|mark| headings.iter().any(|it| it == mark)))
 }

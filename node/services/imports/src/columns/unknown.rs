@@ -17,8 +17,7 @@ use crate::status::{self, Kind, is_in, is_set, yes_or_no};
 const SUBJECTS: &str = "is the order ticket attendee guest booking registration approval payment item card gift voucher \
     code member membership rsvp mode";
 /// Headings under which "yes" means valid.
-const CONFIRMING: &str =
-    "valid active enabled paid approved confirmed attending gultig aktiv bezahlt 是否有效";
+const CONFIRMING: &str = "valid active enabled paid approved confirmed attending gultig aktiv bezahlt 是否有效";
 /// Headings under which "yes" means not valid.
 const DENYING: &str = "blocked refunded cancelled canceled void voided deleted revoked expired declined test testmode \
     gesperrt storniert erstattet testgutschein testmodus 已退款";
@@ -75,8 +74,7 @@ pub(super) fn is_denying(heading: &str) -> bool {
 
 impl Unknown<'_> {
     pub fn judge(&self) -> Judgement {
-        let is_unrelated =
-            self.mentions(UNRELATED) || self.kind != "members" && self.mentions("membership");
+        let is_unrelated = self.mentions(UNRELATED) || self.kind != "members" && self.mentions("membership");
         if self.cells.is_empty() || is_unrelated || matches!(self.kind, "seats" | "house-seats") {
             return Judgement::Harmless;
         }
@@ -95,9 +93,7 @@ impl Unknown<'_> {
             && (2..=(self.cells.len() / 2).min(4)).contains(&values.len())
             && values.iter().all(|it| it.chars().all(char::is_alphabetic));
         let is_count = self.mentions(COUNTING) && values.iter().all(|it| it.parse::<u8>().is_ok());
-        if varies
-            && (is_flag || is_count || could_be_status || fold(self.heading).contains("status"))
-        {
+        if varies && (is_flag || is_count || could_be_status || fold(self.heading).contains("status")) {
             Judgement::Unclear
         } else {
             Judgement::Harmless
@@ -107,19 +103,15 @@ impl Unknown<'_> {
     fn mentions(&self, stems: &str) -> bool {
         let words = words(self.heading);
         // Chinese has no spaces between words.
-        stems.split(' ').any(|stem| {
-            words
-                .iter()
-                .any(|it| it.starts_with(stem) || !stem.is_ascii() && it.contains(stem))
-        })
+        stems
+            .split(' ')
+            .any(|stem| words.iter().any(|it| it.starts_with(stem) || !stem.is_ascii() && it.contains(stem)))
     }
 
     fn certain_field(&self, values: &BTreeSet<&str>) -> Option<&'static str> {
         let (keyword, has) = (keyword(self.heading), |field| self.table.has(field));
         // Under "Paid", 0 and 1 could be amounts.
-        let is_flag = values
-            .iter()
-            .all(|it| yes_or_no(it).is_some() && (keyword != "paid" || *it != "0"));
+        let is_flag = values.iter().all(|it| yes_or_no(it).is_some() && (keyword != "paid" || *it != "0"));
         let is_currency = |it: &&str| {
             let code = it.to_uppercase();
             onsale_units::currency::exponent(&code).is_some() && !is_in("ALL TOP CUP BOB", &code)
@@ -130,10 +122,7 @@ impl Unknown<'_> {
             Some(SKIP_IF_SET)
         } else if keyword == "status" || is_flag && is_in(CONFIRMING, &keyword) {
             Some(STATUS)
-        } else if (has("price") || has("balance"))
-            && !has("currency")
-            && values.iter().all(is_currency)
-        {
+        } else if (has("price") || has("balance")) && !has("currency") && values.iter().all(is_currency) {
             Some("currency")
         } else {
             None
@@ -143,27 +132,19 @@ impl Unknown<'_> {
     fn doubtful_values(&self, values: &BTreeSet<&str>) -> BTreeSet<String> {
         let is_ending = (self.mentions(ENDING) || words(self.heading).contains(&"refund".into()))
             && !self.mentions("policy insurance protection deadline terms");
-        let is_spending =
-            self.mentions(SPENDING) && matches!(self.kind, "orders" | "vouchers" | "promo-codes");
-        let is_expiry =
-            self.mentions(EXPIRY) && !self.mentions("from since start ab von order payment");
+        let is_spending = self.mentions(SPENDING) && matches!(self.kind, "orders" | "vouchers" | "promo-codes");
+        let is_expiry = self.mentions(EXPIRY) && !self.mentions("from since start ab von order payment");
         let (is_party, zone) = (self.is_party_size(), Zone::default());
         // Beside a word such as "paid", every other value is a status too.
         let is_valid = |text: &str| status::is_valid("orders", text) == Some(true);
         let is_status = values.len() <= 10
             && !self.mentions("note comment remark bemerkung 备注")
-            && values
-                .iter()
-                .any(|it| it.len() > 2 && is_valid(it) && !is_in("free comp printed", &fold(it)));
+            && values.iter().any(|it| it.len() > 2 && is_valid(it) && !is_in("free comp printed", &fold(it)));
         let is_past = |text: &str| {
             let parsed = ParsedDate::parse(text, &zone);
             [DateOrder::DayFirst, DateOrder::MonthFirst]
                 .into_iter()
-                .any(|order| {
-                    parsed
-                        .and_then(|it| it.date(Some(order)))
-                        .is_some_and(|date| date < self.today)
-                })
+                .any(|order| parsed.and_then(|it| it.date(Some(order))).is_some_and(|date| date < self.today))
         };
         let is_spent = |text: &str| {
             yes_or_no(text) == Some(true)
@@ -173,17 +154,10 @@ impl Unknown<'_> {
         let reports_ending = |text: &str| {
             let first = text.split(' ').next().unwrap_or_default();
             let has_stem = || ENDING.split(' ').any(|stem| fold(text).starts_with(stem));
-            first.len() >= 7
-                && if first == text {
-                    values.len() <= 4 && has_stem()
-                } else {
-                    status::is_warning(first)
-                }
+            first.len() >= 7 && if first == text { values.len() <= 4 && has_stem() } else { status::is_warning(first) }
         };
-        let is_percentage = |text: &str| {
-            self.kind == "vouchers"
-                && is_in("% percent percentage prozent 百分比", &text.to_lowercase())
-        };
+        let is_percentage =
+            |text: &str| self.kind == "vouchers" && is_in("% percent percentage prozent 百分比", &text.to_lowercase());
         let is_doubtful = |text: &&str| {
             status::is_warning(text)
                 || is_status && !is_valid(text)
@@ -194,12 +168,7 @@ impl Unknown<'_> {
                 || is_expiry && is_past(text)
                 || is_party && *text != "1"
         };
-        values
-            .iter()
-            .copied()
-            .filter(is_doubtful)
-            .map(str::to_owned)
-            .collect()
+        values.iter().copied().filter(is_doubtful).map(str::to_owned).collect()
     }
 
     /// Returns whether the column could hold the number of tickets, in a file that does not otherwise give it.
@@ -221,9 +190,6 @@ impl Unknown<'_> {
         self.kind == "guests"
             && !is_numbering
             && numbers.len() == self.cells.len()
-            && numbers
-                .iter()
-                .max()
-                .is_some_and(|it| (2..=PARTY_MAX).contains(it))
+            && numbers.iter().max().is_some_and(|it| (2..=PARTY_MAX).contains(it))
     }
 }

@@ -12,30 +12,20 @@ use onsale_domain::protocol::Finding;
 
 use super::*;
 
-const SEASON: &str = "Order,Barcode,Section,Row,Seat,Price,Name\nS1,1111,Stalls,A,1,100,Ada\nS2,2222,Stalls,A,2,100,Bo\n";
+const SEASON: &str =
+    "Order,Barcode,Section,Row,Seat,Price,Name\nS1,1111,Stalls,A,1,100,Ada\nS2,2222,Stalls,A,2,100,Bo\n";
 /// Three commands for each of three events (begin, stage and heartbeat), the commit, and three that follow it.
 const COMMANDS: usize = 13;
 
 #[tokio::test]
 async fn import_is_atomic_when_its_node_crashes() {
-    let house_seats = (
-        json!({ "kind": "house-seats", "events": "1,2,3" }),
-        "Row,Seat\nB,1-2\n",
-        [0, 0, 2],
-    );
+    let house_seats = (json!({ "kind": "house-seats", "events": "1,2,3" }), "Row,Seat\nB,1-2\n", [0, 0, 2]);
     let seasons = (kind("season-tickets"), SEASON, [2, 0, 0]);
-    for (is_legacy, (query, file, complete)) in [
-        (true, seasons.clone()),
-        (false, seasons),
-        (false, house_seats),
-    ] {
+    for (is_legacy, (query, file, complete)) in [(true, seasons.clone()), (false, seasons), (false, house_seats)] {
         let mut outcomes = BTreeSet::new();
         // A transaction takes more commands, and its relays can be interrupted too.
         for at in 0..COMMANDS + if is_legacy { 0 } else { 8 } {
-            let theatre = Theatre {
-                is_legacy,
-                ..Theatre::new()
-            };
+            let theatre = Theatre { is_legacy, ..Theatre::new() };
             theatre.with(|state| state.interruption = Some((at, |_| true)));
             assert_eq!(theatre.import(query.clone(), file).await, None);
             let counts = theatre.counts();
@@ -63,10 +53,7 @@ async fn seat_goes_to_either_a_buyer_or_the_whole_import() {
             buyer: BuyerId(9),
             ttl_ms: 0,
             lines: &[HoldLine::Seats { count: 1 }],
-            seats: &[SeatRef {
-                section: 0,
-                seat: 1,
-            }],
+            seats: &[SeatRef { section: 0, seat: 1 }],
             sections: &[],
             token: None,
             options: None,
@@ -91,10 +78,7 @@ async fn staged_orders_cannot_be_released_or_reset() {
     fn interfere(state: &mut State) -> bool {
         let hold = state.sales[1].holds().next().unwrap().id;
         assert!(state.apply(1, Command::ReleaseHold { hold }).is_err());
-        assert_eq!(
-            state.apply(1, Command::ReopenSale),
-            Err(Rejection::ImportUnderWay)
-        );
+        assert_eq!(state.apply(1, Command::ReopenSale), Err(Rejection::ImportUnderWay));
         false
     }
     let theatre = Theatre::new();
@@ -108,14 +92,8 @@ async fn staged_orders_cannot_be_released_or_reset() {
 #[tokio::test]
 async fn largest_order_fits_at_end_of_full_batch() {
     let small = (0..60).map(|order| format!("N{order},Pit,1,Guest Number {order}\n"));
-    let file = format!(
-        "Order,Section,Quantity,Name\n{}Big,Pit,1000,Ada\nLast,Pit,1,Bo\n",
-        String::from_iter(small)
-    );
-    assert_eq!(
-        Theatre::new().import(kind("orders"), &file).await,
-        Some((1_061, 0))
-    );
+    let file = format!("Order,Section,Quantity,Name\n{}Big,Pit,1000,Ada\nLast,Pit,1,Bo\n", String::from_iter(small));
+    assert_eq!(Theatre::new().import(kind("orders"), &file).await, Some((1_061, 0)));
 }
 
 #[tokio::test]
@@ -137,16 +115,10 @@ async fn repeated_import_adds_the_season_parts_that_an_event_has_lost() {
     for event in [0, 2] {
         let theatre = Theatre::new();
         let before = theatre.sale(event);
-        theatre
-            .import(kind("season-tickets"), SEASON)
-            .await
-            .unwrap();
+        theatre.import(kind("season-tickets"), SEASON).await.unwrap();
         theatre.with(|state| state.sales[event] = before);
         for expected in [(2, 0), (0, 2)] {
-            assert_eq!(
-                theatre.import(kind("season-tickets"), SEASON).await,
-                Some(expected)
-            );
+            assert_eq!(theatre.import(kind("season-tickets"), SEASON).await, Some(expected));
             assert_eq!(theatre.counts(), [[2, 0, 0]; 3]);
         }
     }
@@ -173,13 +145,7 @@ async fn import_is_completed_or_reported_wherever_the_logs_end() {
                 state.now_ms = START_MS + 1_000;
             });
             for event in [0, 1] {
-                theatre.apply(
-                    event,
-                    Service::Resolve {
-                        epoch: 1,
-                        since_ms: 0,
-                    },
-                );
+                theatre.apply(event, Service::Resolve { epoch: 1, since_ms: 0 });
             }
             theatre.run_relays().await;
             theatre.with(|state| state.now_ms += ABORT_AFTER_MS);

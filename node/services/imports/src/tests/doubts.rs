@@ -10,11 +10,7 @@ fn preview(name: &str, map: &[&str], file: &str) -> (ImportReport, Changes) {
 }
 
 fn names(changes: &Changes) -> Vec<&str> {
-    let people = changes
-        .by_event
-        .values()
-        .flatten()
-        .filter_map(|it| it.person.as_ref());
+    let people = changes.by_event.values().flatten().filter_map(|it| it.person.as_ref());
     people.map(|it| it.name.as_str()).collect()
 }
 
@@ -115,18 +111,11 @@ fn exported_order_keeps_its_places_and_its_total() {
     let file = "number,state,places,tickets,total,fees,placed_at,zone,event_id,order_id\
         |1,partly returned,\"Stalls/A/1-2, Pit: 1 standing\",3,102.00,2.00,,UTC,9,K7|2,cancelled,Stalls/A/1,0,0,0,,UTC,9,K8";
     let (report, changes) = preview("orders", &[], file);
-    assert_eq!(
-        (report.added, report.skipped, report.error_count),
-        (3, 1, 0),
-        "{report:?}"
-    );
+    assert_eq!((report.added, report.skipped, report.error_count), (3, 1, 0), "{report:?}");
     let Item::Order { order } = &changes.by_event[&1][0].item else {
         panic!("the first item is not an order");
     };
-    assert_eq!(
-        Vec::from_iter(order.tickets.iter().map(|it| it.price)),
-        [3_333, 3_333, 3_334]
-    );
+    assert_eq!(Vec::from_iter(order.tickets.iter().map(|it| it.price)), [3_333, 3_333, 3_334]);
 }
 
 #[tokio::test]
@@ -141,10 +130,6 @@ async fn corrected_guest_gets_no_second_set_of_tickets() {
         (format!("{first}Ann Smyth,jo@example.org\n"), 0),
         (first.replace("Jon Smyth", "Ada Wu"), 0),
     ] {
-        assert_eq!(
-            theatre.preview(kind("guests"), &file).0.error_count,
-            errors,
-            "{file}"
-        );
+        assert_eq!(theatre.preview(kind("guests"), &file).0.error_count, errors, "{file}");
     }
 }

@@ -8,18 +8,9 @@ use super::*;
 use crate::dates::ParsedDate;
 
 /// Returns each item with its event and the name of its person.
-fn items(
-    theatre: &Theatre,
-    query: Value,
-    file: impl AsRef<[u8]>,
-) -> Vec<(u64, Item, Option<String>)> {
+fn items(theatre: &Theatre, query: Value, file: impl AsRef<[u8]>) -> Vec<(u64, Item, Option<String>)> {
     let (report, changes) = theatre.preview(query, &file);
-    assert!(
-        report.errors.is_empty(),
-        "{:?} in {}",
-        report.errors,
-        String::from_utf8_lossy(file.as_ref())
-    );
+    assert!(report.errors.is_empty(), "{:?} in {}", report.errors, String::from_utf8_lossy(file.as_ref()));
     let mut items = Vec::new();
     for (event_id, planned) in changes.by_event {
         for entry in planned {
@@ -36,12 +27,7 @@ fn workbook(settings: &str, cells: &str) -> Vec<u8> {
         Some((style, number)) => format!("<c s='{style}'><v>{number}</v></c>"),
         None => format!("<c t='inlineStr'><is><t>{text}</t></is></c>"),
     };
-    let row = |line: &str| {
-        format!(
-            "<row>{}</row>",
-            String::from_iter(line.split(',').map(cell))
-        )
-    };
+    let row = |line: &str| format!("<row>{}</row>", String::from_iter(line.split(',').map(cell)));
     let sheet = |cells: &str| String::from_iter(cells.lines().map(row));
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
     for (name, text) in [
@@ -60,8 +46,7 @@ fn workbook(settings: &str, cells: &str) -> Vec<u8> {
 #[test]
 fn layouts_encodings_and_spellings_give_the_same_order() {
     let theatre = Theatre::new();
-    let plain =
-        "Barcode,Date,Section,Row,Seat,Price,Name\n004711,2027-03-02,Stalls,B,7,19.99,Zoë Groß\n";
+    let plain = "Barcode,Date,Section,Row,Seat,Price,Name\n004711,2027-03-02,Stalls,B,7,19.99,Zoë Groß\n";
     let expected = items(&theatre, kind("orders"), plain);
     // The date selects the second event.
     assert_eq!(Vec::from_iter(expected.iter().map(|it| it.0)), [2]);
@@ -83,8 +68,7 @@ fn layouts_encodings_and_spellings_give_the_same_order() {
     let roman = json!({ "kind": "orders", "map": ["encoding=macintosh"] });
     let file = b"Barcode,Date,Seat,Price,Name\n4711,2027-03-02,B7,19.99,Zo\x91 Gro\xa7\n";
     assert_eq!(items(&theatre, roman, file), expected);
-    let mapped =
-        json!({ "kind": "orders", "columns": "barcode:1,event_date:B,seat:3,price:4,name:5" });
+    let mapped = json!({ "kind": "orders", "columns": "barcode:1,event_date:B,seat:3,price:4,name:5" });
     for header in ["", "Kod,Dzień,Miejsce,Cena,Klient\n"] {
         let file = format!("{header}4711,02/03/2027,B7,19.99,Zoë Groß\n");
         assert_eq!(items(&theatre, mapped.clone(), file), expected);
@@ -99,10 +83,16 @@ fn dates_are_read_in_any_spelling_but_never_guessed() {
         let time = parsed.time.unwrap_or_default();
         Some(parsed.date(None)?.to_datetime(time).to_string())
     };
-    for text in "20270313|13/3/27|3/13/2027|13-Mar-27|Sat, March 13th, 2027|13. März 2027|2027/3/13|46459|2027-03-13 00:00:00".split('|') {
+    for text in
+        "20270313|13/3/27|3/13/2027|13-Mar-27|Sat, March 13th, 2027|13. März 2027|2027/3/13|46459|2027-03-13 00:00:00"
+            .split('|')
+    {
         assert_eq!(read(text).as_deref(), Some("2027-03-13T00:00:00"), "{text}");
     }
-    for text in "2027-03-13T18:30:00Z|13.03.2027 19.30 Uhr|13 mars 2027 19h30|Mar 13, 2027 7:30 p.m.|2027年3月13日 晚上7点30分".split('|') {
+    for text in
+        "2027-03-13T18:30:00Z|13.03.2027 19.30 Uhr|13 mars 2027 19h30|Mar 13, 2027 7:30 p.m.|2027年3月13日 晚上7点30分"
+            .split('|')
+    {
         assert_eq!(read(text).as_deref(), Some("2027-03-13T19:30:00"), "{text}");
     }
     for text in ["01/02/2027", "13 March 19:30", "31.02.2027", "soon", ""] {
@@ -139,26 +129,10 @@ fn every_invalid_row_is_reported_with_its_cause() {
         assert!(error.message.contains(cause), "{error:?}");
     }
     for (name, file, cause) in [
-        (
-            "house-seats",
-            workbook("", "Row,Seat\nB,1=46026"),
-            "into the date 2026-01-04",
-        ),
-        (
-            "orders",
-            workbook("", "Barcode,Seat\n0=1234567890123450,B1"),
-            "rounded",
-        ),
-        (
-            "guests",
-            "Name,Tickets\nAda,20\nBo,20\n".into(),
-            "too few places",
-        ),
-        (
-            "vouchers",
-            "Code\nGIFT-0001\n".into(),
-            "column with the balances",
-        ),
+        ("house-seats", workbook("", "Row,Seat\nB,1=46026"), "into the date 2026-01-04"),
+        ("orders", workbook("", "Barcode,Seat\n0=1234567890123450,B1"), "rounded"),
+        ("guests", "Name,Tickets\nAda,20\nBo,20\n".into(), "too few places"),
+        ("vouchers", "Code\nGIFT-0001\n".into(), "column with the balances"),
     ] {
         let (report, _) = theatre.preview(kind(name), file);
         let problem = report.must_be_clean().unwrap_err();
@@ -170,16 +144,8 @@ fn every_invalid_row_is_reported_with_its_cause() {
 fn costly_assumptions_are_noted() {
     let theatre = Theatre::new();
     for (name, file, note) in [
-        (
-            "orders",
-            workbook("", "Seat\nB1"),
-            "Only the sheet \"Sales\"",
-        ),
-        (
-            "orders",
-            "Order #,Row #,Seat #,Amount\n1,B,1-3,96\n".into(),
-            "for each ticket",
-        ),
+        ("orders", workbook("", "Seat\nB1"), "Only the sheet \"Sales\""),
+        ("orders", "Order #,Row #,Seat #,Amount\n1,B,1-3,96\n".into(), "for each ticket"),
         ("house-seats", "Row,From,To\nB,1,4\n".into(), "whole row"),
     ] {
         let (report, _) = theatre.preview(kind(name), file);

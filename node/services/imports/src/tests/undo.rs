@@ -21,10 +21,7 @@ fn begin_undo(theatre: &Theatre) -> Result<(), Rejection> {
 
 fn enter(theatre: &Theatre, event: usize) -> Result<(), Rejection> {
     let command = Service::RecordScan {
-        ticket: theatre
-            .sale(event)
-            .imported_ticket(barcode_key("9001"))
-            .unwrap(),
+        ticket: theatre.sale(event).imported_ticket(barcode_key("9001")).unwrap(),
         generation: 0,
         scan: Scan::default(),
     };
@@ -43,28 +40,13 @@ async fn undone_import_leaves_no_seats_money_or_names_and_can_be_repeated() {
     ] {
         let theatre = Theatre::new();
         for _ in 0..3 {
-            assert_eq!(
-                theatre.import(kind(name), file).await,
-                Some((2, 0)),
-                "{name}"
-            );
-            assert_eq!(
-                theatre.import(kind(name), file).await,
-                Some((0, 2)),
-                "{name}"
-            );
+            assert_eq!(theatre.import(kind(name), file).await, Some((2, 0)), "{name}");
+            assert_eq!(theatre.import(kind(name), file).await, Some((0, 2)), "{name}");
             begin_undo(&theatre).unwrap();
             theatre.run_relays().await;
             assert_eq!(theatre.counts(), [[0; 3]; 3], "{name}");
             let sale = theatre.sale(0);
-            assert_eq!(
-                (
-                    sale.ledger().balances().count(),
-                    sale.vault().live_count(),
-                    sale.has_debts()
-                ),
-                (0, 0, false)
-            );
+            assert_eq!((sale.ledger().balances().count(), sale.vault().live_count(), sale.has_debts()), (0, 0, false));
         }
     }
 }
@@ -72,10 +54,7 @@ async fn undone_import_leaves_no_seats_money_or_names_and_can_be_repeated() {
 #[tokio::test]
 async fn ticket_that_is_used_on_one_date_keeps_all_dates() {
     let theatre = Theatre::new();
-    theatre
-        .import(kind("season-tickets"), ORDERS)
-        .await
-        .unwrap();
+    theatre.import(kind("season-tickets"), ORDERS).await.unwrap();
     begin_undo(&theatre).unwrap();
     assert_eq!(enter(&theatre, 0), Err(Rejection::ImportUnderWay));
     enter(&theatre, 2).unwrap();
@@ -91,12 +70,7 @@ async fn import_after_an_undo_restores_no_refunded_order_or_erased_name() {
     theatre.import(kind("orders"), ORDERS).await.unwrap();
     let order = theatre.sale(0).nth_order(1).unwrap();
     theatre.apply(0, Command::CancelOrder { order });
-    theatre.apply(
-        0,
-        Service::EraseEnvelopes {
-            numbers: vec![0, 1],
-        },
-    );
+    theatre.apply(0, Service::EraseEnvelopes { numbers: vec![0, 1] });
     begin_undo(&theatre).unwrap();
     assert_eq!(theatre.import(kind("orders"), ORDERS).await, Some((1, 1)));
     assert_eq!(theatre.sale(0).vault().live_count(), 0);
@@ -105,13 +79,9 @@ async fn import_after_an_undo_restores_no_refunded_order_or_erased_name() {
 
 #[tokio::test]
 async fn imported_pass_takes_a_place_on_each_day_until_it_is_undone() {
-    let theatre =
-        Theatre::with_hall("Section,Row,Seat,Places\nFriday,,,3\nSaturday,,,3\nWeekend,,,9\n");
+    let theatre = Theatre::with_hall("Section,Row,Seat,Places\nFriday,,,3\nSaturday,,,3\nWeekend,,,9\n");
     let mut policy = Policy::default();
-    policy.inventory.passes.push(Pass {
-        section: 2,
-        includes: vec![0, 1],
-    });
+    policy.inventory.passes.push(Pass { section: 2, includes: vec![0, 1] });
     let policy = policy.into();
     theatre.apply(0, Service::SetPolicy { policy });
     let fits = |row: &str| {

@@ -9,9 +9,7 @@ use onsale_actors::sale::Bookings;
 use onsale_domain::Sale;
 use onsale_domain::change::{Change, Fact};
 use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{
-    BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision, SaleId,
-};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision, SaleId};
 use onsale_domain::rules::SaleRules;
 use onsale_domain::venue::{SectionPlan, Venue};
 
@@ -55,16 +53,8 @@ pub enum Action {
 
 impl ModelSale {
     pub fn new() -> ModelSale {
-        let venue = Venue {
-            sections: vec![SectionPlan::General {
-                capacity: 10_000,
-                category: 0,
-            }],
-        };
-        let rules = SaleRules {
-            test_mode: true,
-            ..SaleRules::default()
-        };
+        let venue = Venue { sections: vec![SectionPlan::General { capacity: 10_000, category: 0 }] };
+        let rules = SaleRules { test_mode: true, ..SaleRules::default() };
         let mut model = ModelSale {
             sale: Sale::new(&venue, rules, 7, onsale_domain::sale::FIRST_LEVEL).unwrap(),
             rows: Vec::new(),
@@ -74,13 +64,7 @@ impl ModelSale {
         model
     }
 
-    fn command(
-        &mut self,
-        id: SaleId,
-        partner: u8,
-        at_ms: u64,
-        command: Command<'_>,
-    ) -> Vec<Change> {
+    fn command(&mut self, id: SaleId, partner: u8, at_ms: u64, command: Command<'_>) -> Vec<Change> {
         self.last_key += 1;
         let request = Request {
             partner: PartnerId(partner.into()),
@@ -94,9 +78,7 @@ impl ModelSale {
         // Actions need not be valid, so rejections are ignored. The model follows only the changes that the sale
         // reports.
         let _ = self.sale.apply(at_ms, &request, &mut changes);
-        changes
-            .iter()
-            .for_each(|change| self.update_rows(id, change));
+        changes.iter().for_each(|change| self.update_rows(id, change));
         changes
     }
 
@@ -119,10 +101,7 @@ impl ModelSale {
                     hold: HoldId(self.last_key << 8),
                     buyer: BuyerId(buyer.into()),
                     ttl_ms: 0,
-                    lines: &[HoldLine::General {
-                        section: 0,
-                        quantity: 2,
-                    }],
+                    lines: &[HoldLine::General { section: 0, quantity: 2 }],
                     seats: &[],
                     sections: &[],
                 };
@@ -133,11 +112,7 @@ impl ModelSale {
                 // Some partners use the same ID for the hold and the order.
                 let order = OrderId(hold.0 + u128::from(n % 3 == 0));
                 let payment = PaymentReference::new(b"paid").unwrap();
-                let command = Command::ConfirmHold {
-                    hold,
-                    order,
-                    payment,
-                };
+                let command = Command::ConfirmHold { hold, order, payment };
                 self.command(id, partner, now + 10, command)
             }
             Action::Release(n) => {
@@ -155,10 +130,7 @@ impl ModelSale {
             }
             Action::Return(n) => {
                 let (_, order, partner) = nth(&self.rows, n);
-                let refund = onsale_domain::command::Service::TakeBack {
-                    order,
-                    places: vec![0],
-                };
+                let refund = onsale_domain::command::Service::TakeBack { order, places: vec![0] };
                 self.command(id, partner, now, refund.into())
             }
             Action::Wait(minutes) => {
@@ -172,14 +144,7 @@ impl ModelSale {
     fn update_rows(&mut self, sale: SaleId, change: &Change) {
         let rows = &mut self.rows;
         match change.fact {
-            Fact::HoldPlaced {
-                hold,
-                buyer,
-                partner,
-                channel,
-                seats,
-                deadline_ms,
-            } => {
+            Fact::HoldPlaced { hold, buyer, partner, channel, seats, deadline_ms } => {
                 rows.push(Row {
                     sale,
                     at_ms: change.at_ms,
@@ -194,11 +159,7 @@ impl ModelSale {
                     deadline_ms,
                 });
             }
-            Fact::HoldChanged {
-                hold,
-                seats,
-                deadline_ms,
-            } => {
+            Fact::HoldChanged { hold, seats, deadline_ms } => {
                 let row = active_hold(rows, hold);
                 row.seats = seats;
                 row.deadline_ms = deadline_ms;
@@ -209,9 +170,7 @@ impl ModelSale {
             Fact::HoldExpired { hold, .. } => {
                 active_hold(rows, hold).state = RowState::Expired;
             }
-            Fact::OrderPlaced {
-                order, hold, seats, ..
-            } => {
+            Fact::OrderPlaced { order, hold, seats, .. } => {
                 let row = active_hold(rows, hold);
                 row.order = Some(order);
                 row.state = RowState::Paid;
@@ -227,10 +186,7 @@ impl ModelSale {
                 row.unwrap().seats = seats;
             }
             Fact::SaleReopened { .. } => rows.retain(|row| row.order.is_none()),
-            Fact::SeatsChanged { .. }
-            | Fact::PhaseChanged { .. }
-            | Fact::PlanRevised { .. }
-            | Fact::RulesSet => {}
+            Fact::SeatsChanged { .. } | Fact::PhaseChanged { .. } | Fact::PlanRevised { .. } | Fact::RulesSet => {}
         }
     }
 
@@ -278,20 +234,8 @@ impl MockSales {
 
 /// Implements the filter independently of the code under test.
 fn matches(query: &Query, row: &Row) -> bool {
-    let Query {
-        kind,
-        event,
-        among,
-        partner,
-        buyer,
-        states,
-        id,
-        from_ms,
-        to_ms,
-        newest: _,
-        limit: _,
-        page_token: _,
-    } = query;
+    let Query { kind, event, among, partner, buyer, states, id, from_ms, to_ms, newest: _, limit: _, page_token: _ } =
+        query;
     if *kind == Kind::Orders && row.order.is_none() {
         return false;
     }

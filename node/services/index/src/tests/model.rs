@@ -85,11 +85,7 @@ fn index(sales: &[u64]) -> IndexState {
     let mut index = index.unwrap();
     for sale in sales {
         let epoch = index.begin_rebuild(SaleId(*sale)).unwrap();
-        let watermark = Watermark {
-            revision: 1,
-            epoch,
-            ..Watermark::default()
-        };
+        let watermark = Watermark { revision: 1, epoch, ..Watermark::default() };
         index.finish_rebuild(SaleId(*sale), watermark).unwrap();
     }
     index
@@ -155,10 +151,7 @@ proptest! {
 #[test]
 fn duplicate_changes_are_skipped_and_missing_ones_are_detected() {
     let sales = MockSales::with(&[3]);
-    let hold = Action::Hold {
-        buyer: 1,
-        partner: 1,
-    };
+    let hold = Action::Hold { buyer: 1, partner: 1 };
     let (first, second, third) = (sales.act(3, hold), sales.act(3, hold), sales.act(3, hold));
     let mut index = index(&[3]);
     let apply = |drain: &mut Drain<'_>, changes| drain.apply(SaleId(3), changes);
@@ -168,11 +161,7 @@ fn duplicate_changes_are_skipped_and_missing_ones_are_detected() {
     assert_eq!(apply(&mut drain, &third), Outcome::Mismatch);
     let writes = drain.finish().unwrap();
     assert_eq!((writes.rows, writes.watermarks.len()), (0, 0));
-    let query = Query {
-        kind: Kind::Holds,
-        limit: 9,
-        ..Query::default()
-    };
+    let query = Query { kind: Kind::Holds, limit: 9, ..Query::default() };
     assert_eq!(search_all(&index, &query), []);
 
     let mut drain = Drain::new(&index);
@@ -189,11 +178,7 @@ fn with_orders() -> (MockSales, IndexState) {
     let (sales, mut index) = (MockSales::with(&[3]), index(&[3]));
     for buyer in 0..24 {
         let mut drain = Drain::new(&index);
-        for act in [
-            Action::Hold { buyer, partner: 1 },
-            Action::Confirm(buyer.into()),
-            Action::Wait(1),
-        ] {
+        for act in [Action::Hold { buyer, partner: 1 }, Action::Confirm(buyer.into()), Action::Wait(1)] {
             drain.apply(SaleId(3), &sales.act(3, act));
         }
         let writes = drain.finish().unwrap();
@@ -222,11 +207,7 @@ fn restart_repeats_only_an_unfinished_sweep() {
 #[test]
 fn search_for_newest_rows_skips_old_ones() {
     let (sales, index) = with_orders();
-    let query = Query {
-        newest: Some(8),
-        limit: 5,
-        ..Query::default()
-    };
+    let query = Query { newest: Some(8), limit: 5, ..Query::default() };
     let (all, newest) = (sales.rows(&query), search_all(&index, &query));
     assert_eq!(all.len(), 24);
     assert!((8..=16).contains(&newest.len()) && all.ends_with(&newest));

@@ -16,12 +16,7 @@ fn batches() -> impl Strategy<Value = Vec<Vec<Write>>> {
     prop::collection::vec(batch, 0..8)
 }
 
-fn scan(
-    store: &dyn IndexStore,
-    from: &[u8],
-    end: Option<&[u8]>,
-    max: usize,
-) -> Vec<(Vec<u8>, Vec<u8>)> {
+fn scan(store: &dyn IndexStore, from: &[u8], end: Option<&[u8]>, max: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
     let mut entries = Vec::new();
     let each: &mut dyn FnMut(&[u8], &[u8]) -> bool = &mut |key, value| {
         entries.push((key.to_vec(), value.to_vec()));

@@ -15,15 +15,12 @@ use super::super::TICKS_PER_S;
 use super::super::store::Visitor;
 use super::super::worker::{BUSY_CHANGES, Backoff};
 use super::super::{
-    Batch, Cause, Config, Index, IndexMetrics, IndexStore, Kind, MemoryStore, Opener, Page, Query,
-    QueryError, SledOpener, StoreError,
+    Batch, Cause, Config, Index, IndexMetrics, IndexStore, Kind, MemoryStore, Opener, Page, Query, QueryError,
+    SledOpener, StoreError,
 };
 use super::mock_sales::{Action, MockSales};
 
-const HOLD: Action = Action::Hold {
-    buyer: 1,
-    partner: 1,
-};
+const HOLD: Action = Action::Hold { buyer: 1, partner: 1 };
 
 /// A running index over mock sales.
 struct Harness {
@@ -42,16 +39,8 @@ impl Harness {
         let metrics = IndexMetrics::new(&prometheus::Registry::new()).unwrap();
         let config = Config { rows_per_s_max };
         let source = Arc::new(sales.clone());
-        let (index, worker) =
-            Index::with_ticks(config, opener, source, receiver, metrics.clone(), ticks);
-        Harness {
-            sales: sales.clone(),
-            index,
-            feed,
-            ticker,
-            metrics,
-            worker: tokio::spawn(worker.run()),
-        }
+        let (index, worker) = Index::with_ticks(config, opener, source, receiver, metrics.clone(), ticks);
+        Harness { sales: sales.clone(), index, feed, ticker, metrics, worker: tokio::spawn(worker.run()) }
     }
 
     fn in_memory(sales: &MockSales) -> Harness {
@@ -69,29 +58,19 @@ impl Harness {
     async fn act(&self, sale: u64, act: Action) {
         let changes = self.sales.act(sale, act);
         let sale = SaleId(sale);
-        let item = FeedItem::Changes {
-            sale,
-            changes,
-            room: Reservation::default(),
-        };
+        let item = FeedItem::Changes { sale, changes, room: Reservation::default() };
         self.feed.send(item).await.unwrap();
     }
 
     async fn holds(&self) -> Page {
-        let query = Query {
-            kind: Kind::Holds,
-            ..Query::default()
-        };
+        let query = Query { kind: Kind::Holds, ..Query::default() };
         self.index.search(query).await.unwrap()
     }
 
     /// Asserts that the index has the same rows as the model.
     async fn assert_in_sync(&self) {
         let page = self.holds().await;
-        let query = Query {
-            kind: Kind::Holds,
-            ..Query::default()
-        };
+        let query = Query { kind: Kind::Holds, ..Query::default() };
         assert_eq!(page.rows, self.sales.rows(&query));
         assert_eq!(page.sales_missing, 0);
     }
@@ -196,11 +175,7 @@ async fn busy_sale_is_written_less_often() {
     // The burst pauses writing for four ticks, so the next hold does not appear at once.
     for (ticks, rows) in [(2, 0), (2, 1)] {
         harness.ticks(ticks).await;
-        let query = Query {
-            kind: Kind::Holds,
-            event: Some(SaleId(2)),
-            ..Query::default()
-        };
+        let query = Query { kind: Kind::Holds, event: Some(SaleId(2)), ..Query::default() };
         assert_eq!(harness.index.search(query).await.unwrap().rows.len(), rows);
     }
     harness.stop().await;
@@ -212,11 +187,7 @@ async fn watermarks_of_many_sales_are_written_less_often() {
     let harness = Harness::in_memory(&sales);
     harness.ticks(6).await;
     let last_sale_rows = || async {
-        let query = Query {
-            kind: Kind::Holds,
-            event: Some(SaleId(200)),
-            ..Query::default()
-        };
+        let query = Query { kind: Kind::Holds, event: Some(SaleId(200)), ..Query::default() };
         let page = harness.index.search(query).await;
         page.unwrap().rows.len()
     };
@@ -230,11 +201,7 @@ async fn watermarks_of_many_sales_are_written_less_often() {
     assert_eq!(last_sale_rows().await, 1);
     hold_in_all_sales().await;
     harness.ticks(1).await;
-    assert_eq!(
-        last_sale_rows().await,
-        1,
-        "the worker should pause for a tick"
-    );
+    assert_eq!(last_sale_rows().await, 1, "the worker should pause for a tick");
     harness.ticks(1).await;
     assert_eq!(last_sale_rows().await, 2);
     harness.stop().await;
@@ -422,10 +389,7 @@ struct FailingOpener(Arc<AtomicU32>);
 
 impl Opener for FailingOpener {
     fn open(&mut self) -> Result<Box<dyn IndexStore>, StoreError> {
-        Ok(Box::new(FailingStore {
-            store: MemoryStore::default(),
-            writes_left: Arc::clone(&self.0),
-        }))
+        Ok(Box::new(FailingStore { store: MemoryStore::default(), writes_left: Arc::clone(&self.0) }))
     }
 
     fn renew(&mut self) -> Result<Box<dyn IndexStore>, StoreError> {
@@ -449,10 +413,7 @@ async fn index_recovers_from_any_failed_write() {
         harness.ticks(100).await;
         let page = harness.holds().await;
         assert_eq!(page.sales_missing, 0, "write {nth}");
-        let query = Query {
-            kind: Kind::Holds,
-            ..Query::default()
-        };
+        let query = Query { kind: Kind::Holds, ..Query::default() };
         let ids = |rows: &[super::super::Row]| rows.iter().map(|row| row.id()).collect::<Vec<_>>();
         assert_eq!(ids(&page.rows), ids(&sales.rows(&query)), "write {nth}");
         harness.stop().await;
@@ -463,10 +424,7 @@ async fn index_recovers_from_any_failed_write() {
 async fn invalid_page_token_is_refused() {
     let harness = Harness::in_memory(&MockSales::with(&[1]));
     for token in ["", "x", &"é".repeat(32), &"g".repeat(64)] {
-        let query = Query {
-            page_token: Some(token.to_owned()),
-            ..Query::default()
-        };
+        let query = Query { page_token: Some(token.to_owned()), ..Query::default() };
         let error = harness.index.search(query).await.unwrap_err();
         assert!(matches!(error, QueryError::PageToken), "{token}");
     }

@@ -59,12 +59,7 @@ impl Funnel {
     pub fn stage_rows(stages: &[(&str, u64)]) -> Vec<Row> {
         let rows = stages.iter().enumerate().map(|(index, &(stage, count))| {
             let share_of = |other: usize| Cell::share(count, stages[other].1);
-            vec![
-                Cell::text(stage),
-                Cell::count(count),
-                share_of(0),
-                index.checked_sub(1).map_or(Cell::Empty, share_of),
-            ]
+            vec![Cell::text(stage), Cell::count(count), share_of(0), index.checked_sub(1).map_or(Cell::Empty, share_of)]
         });
         rows.collect()
     }
@@ -93,11 +88,7 @@ impl Tally for Entries {
             for scan in scans {
                 let from_ms = event.zone.local(scan.at_ms as i64).floor(15 * MINUTE_MS);
                 // The index into the counts: 0 for a first entry, 1 for a re-entry, and 2 for an exit.
-                let kind = if scan.is_exit {
-                    2
-                } else {
-                    usize::from(std::mem::replace(&mut has_entered, true))
-                };
+                let kind = if scan.is_exit { 2 } else { usize::from(std::mem::replace(&mut has_entered, true)) };
                 self.0.entry((from_ms, scan.gate.clone())).or_default()[kind] += 1;
             }
         }
@@ -133,11 +124,7 @@ struct Purchases {
 impl ReturningBuyers {
     /// `key` is used to derive the buyers' pseudonyms.
     pub fn new(key: [u8; 32]) -> ReturningBuyers {
-        ReturningBuyers {
-            key,
-            buyers: HashMap::new(),
-            events: 0,
-        }
+        ReturningBuyers { key, buyers: HashMap::new(), events: 0 }
     }
 
     pub fn add_for(&mut self, buyer: Pseudonym, facts: &OrderFacts) {
@@ -167,14 +154,7 @@ impl ReturningBuyers {
 
 impl Tally for ReturningBuyers {
     fn columns(&self) -> &'static [Column] {
-        const {
-            &[
-                Column::new("pseudonym", Text),
-                Column::new("events", Count),
-                ORDERS,
-                TICKETS,
-            ]
-        }
+        const { &[Column::new("pseudonym", Text), Column::new("events", Count), ORDERS, TICKETS] }
     }
 
     fn add(&mut self, event: &EventFacts, facts: &OrderFacts) {
@@ -184,11 +164,7 @@ impl Tally for ReturningBuyers {
             return;
         }
         // Two shops may reuse customer numbers. If they share their buyers, one placeholder stands for all shops.
-        let partner = if event.shares_buyers {
-            PartnerId(u32::MAX)
-        } else {
-            order.partner
-        };
+        let partner = if event.shares_buyers { PartnerId(u32::MAX) } else { order.partner };
         let buyer = Pseudonym::of(&self.key, partner, order.buyer);
         self.add_for(buyer, facts);
     }

@@ -121,16 +121,7 @@ type RowSales = (u64, Vec<u32>);
 
 impl Tally for HeatMap {
     fn columns(&self) -> &'static [Column] {
-        const {
-            &[
-                SECTION,
-                Column::new("row", Text),
-                PLACES,
-                TICKETS,
-                SHARE_SOLD,
-                Column::new("median_seconds", Count),
-            ]
-        }
+        const { &[SECTION, Column::new("row", Text), PLACES, TICKETS, SHARE_SOLD, Column::new("median_seconds", Count)] }
     }
 
     fn add(&mut self, event: &EventFacts, order: &OrderFacts) {

@@ -17,10 +17,7 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         last_section: 0,
         number: TicketNumber { order: 0, place },
         number_generation: 0,
-        place: SeatRef {
-            section: 0,
-            seat: 0,
-        },
+        place: SeatRef { section: 0, seat: 0 },
         kind: None,
         price: None,
         sealed_holder: None,
@@ -69,33 +66,22 @@ fn report(tally: &mut dyn Tally, orders: &[OrderFacts], columns: &[usize]) -> Va
     let event = in_shanghai();
     orders.iter().for_each(|order| tally.add(&event, order));
     let rows = tally.rows(&event).into_iter();
-    rows.map(|row| columns.iter().map(|at| json!(row[*at])).collect::<Value>())
-        .collect()
+    rows.map(|row| columns.iter().map(|at| json!(row[*at])).collect::<Value>()).collect()
 }
 
 #[test]
 fn day_ends_at_local_midnight() {
-    let orders = [
-        ("2027-01-05T15:59Z", 1),
-        ("2027-01-05T16:00Z", 2),
-        ("2027-01-06T01:00Z", 3),
-    ]
-    .map(|(at, tickets)| order(at, tickets, (1, 1)));
+    let orders = [("2027-01-05T15:59Z", 1), ("2027-01-05T16:00Z", 2), ("2027-01-06T01:00Z", 3)]
+        .map(|(at, tickets)| order(at, tickets, (1, 1)));
     // The columns are the day, its tickets, and the running total.
     let days = report(&mut Sales::by(Some(Step::Day)), &orders, &[0, 2, 6]);
-    assert_eq!(
-        days,
-        json!([
-            ["2027-01-05T00:00:00+08:00", 1, 1],
-            ["2027-01-06T00:00:00+08:00", 5, 6]
-        ])
-    );
+    assert_eq!(days, json!([["2027-01-05T00:00:00+08:00", 1, 1], ["2027-01-06T00:00:00+08:00", 5, 6]]));
 }
 
 #[test]
 fn pace_includes_empty_weeks_and_counts_late_sales_in_week_zero() {
-    let orders = [("2027-01-12", 1), ("2027-01-31", 2), ("2027-02-02", 1)]
-        .map(|(at, tickets)| order(at, tickets, (1, 1)));
+    let orders =
+        [("2027-01-12", 1), ("2027-01-31", 2), ("2027-02-02", 1)].map(|(at, tickets)| order(at, tickets, (1, 1)));
     // The columns are the weeks before the event, the tickets, and the share sold so far.
     assert_eq!(
         report(&mut WeeklySales::default(), &orders, &[2, 3, 5]),
@@ -121,11 +107,7 @@ fn same_customer_number_at_two_shops_is_two_buyers() {
 #[test]
 fn unsold_lease_seats_are_not_refunds() {
     // A lease is an order that assigns seats to an offline box office.
-    let shrunk = |is_lease| OrderFacts {
-        issued: 3,
-        is_lease,
-        ..order("2027-01-12", 1, (1, 1))
-    };
+    let shrunk = |is_lease| OrderFacts { issued: 3, is_lease, ..order("2027-01-12", 1, (1, 1)) };
     // The columns are the tickets issued and the tickets returned.
     let rows = report(&mut Refunds::default(), &[true, false].map(shrunk), &[1, 2]);
     assert_eq!(rows, json!([[3, 2]]));

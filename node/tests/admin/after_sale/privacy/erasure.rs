@@ -42,18 +42,12 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
 
     // Erase Ada while one node is down. The receipt lists that node as pending until it returns.
     sale.local.kill(2);
-    let person = Some(pb::Person {
-        known_by: Some(pb::person::KnownBy::Subject(ADA.subject.into())),
-        is_verified: false,
-    });
-    let erase = pb::EraseSubjectRequest {
-        person: person.clone(),
-    };
+    let person =
+        Some(pb::Person { known_by: Some(pb::person::KnownBy::Subject(ADA.subject.into())), is_verified: false });
+    let erase = pb::EraseSubjectRequest { person: person.clone() };
     let receipt = rpc!(sale, AfterSale.erase_subject, erase).unwrap().receipt;
     until("the two running nodes have scrubbed", || {
-        let request = pb::GetErasureRequest {
-            receipt: receipt.clone(),
-        };
+        let request = pb::GetErasureRequest { receipt: receipt.clone() };
         let response = rpc!(sale, AfterSale.get_erasure, request).unwrap();
         assert!(response.pending_nodes.contains(&3));
         (response.scrubbed_nodes == [1, 2]).then_some(())
@@ -73,9 +67,8 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     sale.until_scrubbed(&json!({ "receipt": receipt }));
     let export = pb::ExportSubjectRequest { person };
     let remaining = |shop: &TicketClient| {
-        let response = shop.call(export.clone(), |node, request| async {
-            Client::new(node).export_subject(request).await
-        });
+        let response =
+            shop.call(export.clone(), |node, request| async { Client::new(node).export_subject(request).await });
         sale.block_on(response).entries.len()
     };
     assert_eq!((remaining(&sale.shop), remaining(&other_shop)), (0, 2));
@@ -152,9 +145,7 @@ fn expired_data_is_also_erased_from_a_former_replica() {
     });
 
     for (purpose, remaining) in [("admission", 1), ("contact", 0)] {
-        sale.ctl(&format!(
-            "privacy set EVENT --purpose {purpose} --keep-days 0"
-        ));
+        sale.ctl(&format!("privacy set EVENT --purpose {purpose} --keep-days 0"));
         until("the purpose's data has expired", || {
             (sale.ctl("privacy show EVENT")["entries"] == remaining).then_some(())
         });
@@ -173,8 +164,7 @@ fn expired_data_is_also_erased_from_a_former_replica() {
 
 #[test]
 fn erasure_covers_the_former_group_of_a_moved_event() {
-    let sale =
-        open(|config| (config.sale.move_keep_s, config.sale.move_pause_max_ms) = (0, 20_000));
+    let sale = open(|config| (config.sale.move_keep_s, config.sale.move_pause_max_ms) = (0, 20_000));
     let (api, dir) = (sale.local.api(), sale.local.directory().to_owned());
     sale.sell(&sale.shop, sale.event, &ADA);
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
@@ -207,12 +197,9 @@ fn archived_event_supports_reads_and_erasure() {
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
     sale.ctl("events close EVENT");
     let metric = |node: usize, name: &str| {
-        let scrape =
-            || onsale_tools::local::api::metrics(&sale.local.nodes()[node].http_address).ok();
+        let scrape = || onsale_tools::local::api::metrics(&sale.local.nodes()[node].http_address).ok();
         let metrics = until("the node shows its metrics", scrape);
-        let value = metrics
-            .lines()
-            .find_map(|line| line.strip_prefix(name)?.trim().parse::<u64>().ok());
+        let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.trim().parse::<u64>().ok());
         value.unwrap()
     };
     let await_archived = || {
@@ -265,8 +252,7 @@ fn expires_while_archived(starts_in_s: u64) -> bool {
     let (node, mut was_archived) = (&sale.local.nodes()[0], false);
     while std::time::Instant::now() < starts {
         let metrics = onsale_tools::local::api::metrics(&node.http_address).unwrap_or_default();
-        was_archived |=
-            std::time::Instant::now() < starts && metrics.contains("\nonsale_sale_resting 1\n");
+        was_archived |= std::time::Instant::now() < starts && metrics.contains("\nonsale_sale_resting 1\n");
         std::thread::sleep(std::time::Duration::from_millis(250));
     }
     until("the contact has expired", || {

@@ -22,24 +22,18 @@ impl Footprint {
     /// Finds and decrypts the envelopes of the person with this name.
     pub fn collect(dir: &Path, events: &[u64], name: &str) -> Footprint {
         let digits = std::fs::read_to_string(dir.join("master.key")).unwrap();
-        let secret =
-            std::array::from_fn(|at| u8::from_str_radix(&digits[2 * at..][..2], 16).unwrap());
+        let secret = std::array::from_fn(|at| u8::from_str_radix(&digits[2 * at..][..2], 16).unwrap());
         let master = MasterKeys::new(&secret);
-        let (mut texts, mut keys, mut derived) =
-            (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        let (mut texts, mut keys, mut derived) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         // Another person's phone number may end in the same digits, so hashes that others share are excluded.
         let mut shared = BTreeSet::new();
         for (_, bytes) in contents(dir) {
             // An encoded envelope starts with the master key's ID, so try to decode one at each occurrence.
             let id = master.id().to_le_bytes();
-            for envelope in
-                match_offsets(&bytes, &id).filter_map(|at| Envelope::take(&mut &bytes[at..]))
-            {
-                let decrypted = events.iter().find_map(|event| {
-                    Some((*event, master.decrypt_person(*event, &envelope).ok()?))
-                });
-                let Some((event, person)) = decrypted.filter(|(_, person)| person.name == name)
-                else {
+            for envelope in match_offsets(&bytes, &id).filter_map(|at| Envelope::take(&mut &bytes[at..])) {
+                let decrypted =
+                    events.iter().find_map(|event| Some((*event, master.decrypt_person(*event, &envelope).ok()?)));
+                let Some((event, person)) = decrypted.filter(|(_, person)| person.name == name) else {
                     shared.extend(envelope.tags.words.iter().map(|tag| tag.to_bytes()));
                     continue;
                 };
@@ -53,11 +47,7 @@ impl Footprint {
             }
         }
         derived.retain(|bytes| !shared.contains(bytes));
-        Footprint {
-            texts,
-            keys,
-            derived,
-        }
+        Footprint { texts, keys, derived }
     }
 
     pub fn envelope_count(&self) -> usize {
@@ -88,10 +78,7 @@ fn unwrap_key(secret: &[u8; 32], event: u64, wrapped: &[u8]) -> Vec<u8> {
     let (nonce, key) = wrapped.split_first_chunk().unwrap();
     let nonce = aead::Nonce::assume_unique_for_key(*nonce);
     let event = aead::Aad::from(event.to_le_bytes());
-    cipher
-        .open_in_place(nonce, event, &mut key.to_vec())
-        .unwrap()
-        .to_vec()
+    cipher.open_in_place(nonce, event, &mut key.to_vec()).unwrap().to_vec()
 }
 
 fn match_offsets<'a>(bytes: &'a [u8], needle: &'a [u8]) -> impl Iterator<Item = usize> + 'a {
@@ -104,15 +91,10 @@ fn files_with(dir: &Path, needles: &[&Vec<u8>]) -> BTreeSet<PathBuf> {
         by_first_byte[usize::from(needle[0])].push(needle);
     }
     let has_match = |bytes: &[u8]| {
-        (0..bytes.len()).any(|at| {
-            by_first_byte[usize::from(bytes[at])]
-                .iter()
-                .any(|needle| bytes[at..].starts_with(needle))
-        })
+        (0..bytes.len())
+            .any(|at| by_first_byte[usize::from(bytes[at])].iter().any(|needle| bytes[at..].starts_with(needle)))
     };
-    let found = contents(dir)
-        .into_iter()
-        .filter(|(_, bytes)| has_match(bytes));
+    let found = contents(dir).into_iter().filter(|(_, bytes)| has_match(bytes));
     found.map(|(file, _)| file).collect()
 }
 
@@ -139,10 +121,7 @@ fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
             }
             Some("wal") => {
                 // Each 512-byte sector ends with a 4-byte trailer. Unused sectors are all zeros.
-                let used: Vec<_> = bytes
-                    .chunks(512)
-                    .filter(|sector| *sector != [0; 512])
-                    .collect();
+                let used: Vec<_> = bytes.chunks(512).filter(|sector| *sector != [0; 512]).collect();
                 let data: Vec<_> = used.iter().map(|sector| &sector[..508]).collect();
                 all.push((path.clone(), data.concat()));
                 bytes = used.concat();

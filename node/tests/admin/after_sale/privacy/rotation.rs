@@ -24,9 +24,7 @@ fn rotation_requires_every_node_and_makes_the_old_key_unnecessary() {
     fs::write(&shared, format!("{old}{new}")).unwrap();
     until("the rotation is refused", || {
         let refusal = sale.run(0, "ctl master-key rotate", "").stderr;
-        String::from_utf8_lossy(&refusal)
-            .contains("node 3 lacks that key")
-            .then_some(())
+        String::from_utf8_lossy(&refusal).contains("node 3 lacks that key").then_some(())
     });
     fs::copy(&shared, &own).unwrap();
     let rotated = sale.ctl("master-key rotate");
@@ -38,17 +36,12 @@ fn rotation_requires_every_node_and_makes_the_old_key_unnecessary() {
     fs::write(&own, &old).unwrap();
     sale.restart(2);
     let export = |mail: &str| sale.call(2, "POST /v1/subjects/export", json!({ "email": mail }));
-    until("node 3 reports its key", || {
-        (sale.ctl("master-key show")["nodes"][2]["state"] == "wrong_key").then_some(())
-    });
+    until("node 3 reports its key", || (sale.ctl("master-key show")["nodes"][2]["state"] == "wrong_key").then_some(()));
     assert!(export(ADA.mail).status >= 400);
     fs::write(&own, &new).unwrap();
     for customer in [&ADA, &BOB] {
         until("the new key alone finds and decrypts the contact", || {
-            export(customer.mail)
-                .text()
-                .contains(customer.name)
-                .then_some(())
+            export(customer.mail).text().contains(customer.name).then_some(())
         });
     }
 }

@@ -12,10 +12,7 @@ impl TestSale {
     }
 
     fn export_ids(&self, known_by: pb::person::KnownBy) -> Vec<String> {
-        let person = Some(pb::Person {
-            known_by: Some(known_by),
-            is_verified: false,
-        });
+        let person = Some(pb::Person { known_by: Some(known_by), is_verified: false });
         let request = pb::ExportSubjectRequest { person };
         let export = rpc!(self, AfterSale.export_subject, request).unwrap();
         export.entries.into_iter().map(|it| it.entry).collect()
@@ -28,14 +25,7 @@ fn partner_export_includes_replaced_entries_but_not_staff_entries() {
     let sale = open(|_| {});
     let order = sale.block_on(sale.shop.buy(2)).order_id;
     // The partner names the first ticket's holder twice, and staff name the second's. `subject` is a customer ID.
-    for customer in [
-        Customer {
-            subject: "",
-            document: "",
-            ..ADA
-        },
-        ADA,
-    ] {
+    for customer in [Customer { subject: "", document: "", ..ADA }, ADA] {
         let request = holder_request(&sale.shop, sale.event, &order, &customer);
         sale.set_holder(&sale.shop, request).unwrap();
     }
@@ -45,10 +35,7 @@ fn partner_export_includes_replaced_entries_but_not_staff_entries() {
         json!({ "holder": BOB.name, "document": BOB.document, "subject": ADA.subject }),
     );
     let [first, second, by_staff] = [0, 1, 2].map(|number| format!("{}.{number}", sale.event));
-    assert_eq!(
-        sale.export_ids(Subject(ADA.subject.into())),
-        [first, second]
-    );
+    assert_eq!(sale.export_ids(Subject(ADA.subject.into())), [first, second]);
     assert!(sale.export_ids(Entry(by_staff)).is_empty());
     assert!(sale.export_ids(Document(BOB.document.into())).is_empty());
     assert_eq!(sale.ctl("privacy erase --document C01X00T47")["erased"], 3);
@@ -81,10 +68,7 @@ fn box_office_customer_ids_are_scoped_to_their_organiser() {
     let circus = new_event("Clowns", "Tent", 600, &plan);
     let circus = api.open_event(&circus).unwrap().event_id;
     api.set_prices(circus, PRICES).unwrap();
-    sale.call_ok(
-        &format!("PATCH /v1/events/{circus}"),
-        json!({ "organiser": "Circus" }),
-    );
+    sale.call_ok(&format!("PATCH /v1/events/{circus}"), json!({ "organiser": "Circus" }));
     for (event, customer) in [(sale.event, ADA), (circus, BOB)] {
         let cart = json!({ "lines": [{ "quantity": 1 }] });
         let cart: Value = api.post(event, "counter/holds", &cart).unwrap();
@@ -105,8 +89,5 @@ fn box_office_customer_ids_are_scoped_to_their_organiser() {
         assert_eq!(response.status, 400);
     }
     let erased = sale.call_ok("POST /v1/subjects/erase", json!({ "email": ADA.mail }));
-    assert_eq!(
-        (&erased["erased"], &search()[0]["event_id"]),
-        (&json!(1), &json!(circus))
-    );
+    assert_eq!((&erased["erased"], &search()[0]["event_id"]), (&json!(1), &json!(circus)));
 }

@@ -14,10 +14,7 @@ async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let open = |parts: &[&str]| {
         std::fs::write(&file, parts.join("\nBag Attributes\n")).unwrap();
-        let config = WalletConfig {
-            apple_certificate: file.path().into(),
-            ..WalletConfig::default()
-        };
+        let config = WalletConfig { apple_certificate: file.path().into(), ..WalletConfig::default() };
         Wallets::open(&config).map(|wallets| wallets.signer.unwrap())
     };
     // The numbers are years of expiry: 2049 and 2020.
@@ -31,10 +28,7 @@ async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
         (open(&["text"]), "apple_certificate"),
         (open(&[&valid, &issuer]), "apple_key"),
         (open(&[&valid, &key]), "apple_intermediate"),
-        (
-            open(&[&valid, &issuer, &PROVIDER.private_pem()]),
-            "apple_certificate",
-        ),
+        (open(&[&valid, &issuer, &PROVIDER.private_pem()]), "apple_certificate"),
     ] {
         let error = opened.err().unwrap().to_string();
         assert!(error.starts_with(&format!("wallet.{setting}")), "{error}");
@@ -57,23 +51,14 @@ fn stored_google_pass_has_a_short_link() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     // The responses are for: the token; a new class and object; both again, as conflicts, and the update; a refusal.
-    let mock =
-        std::thread::spawn(move || google_mock(&listener, &[200, 200, 200, 409, 409, 200, 403]));
+    let mock = std::thread::spawn(move || google_mock(&listener, &[200, 200, 200, 409, 409, 200, 403]));
     let file = tempfile::NamedTempFile::new().unwrap();
     let account = json!({ "client_email": "a@shop.example", "private_key": MERCHANT.private_pem(), "token_uri": url });
     std::fs::write(&file, account.to_string()).unwrap();
-    let config = WalletConfig {
-        google_key_file: file.path().into(),
-        google_api_url: url,
-        ..WalletConfig::default()
-    };
+    let config = WalletConfig { google_key_file: file.path().into(), google_api_url: url, ..WalletConfig::default() };
     let wallets = Wallets::open(&config).unwrap();
     let (api, account) = (wallets.google_api.unwrap(), wallets.account.unwrap());
-    let content = PassContent {
-        event: "Aida ".repeat(200),
-        rotating_pattern: "1-2".into(),
-        ..PassContent::default()
-    };
+    let content = PassContent { event: "Aida ".repeat(200), rotating_pattern: "1-2".into(), ..PassContent::default() };
     let pass = google::Pass::new(&content, &Default::default(), "33");
     let stored = [0, 1, 2].map(|now_s| api.store(&account, &pass, now_s, Duration::from_secs(60)));
     assert_eq!(stored, [true, true, false]);
@@ -106,7 +91,8 @@ async fn openssl_verifies_a_signature_made_in_the_process() {
     let signer = Wallets::open(&config).unwrap().signer.unwrap();
     let signature = signer.sign(b"{}").await.unwrap();
     std::fs::write(directory.join("signature"), signature).unwrap();
-    let verify = "openssl cms -verify -binary -inform DER -in signature -content manifest -CAfile wwdr.pem -purpose any";
+    let verify =
+        "openssl cms -verify -binary -inform DER -in signature -content manifest -CAfile wwdr.pem -purpose any";
     for (manifest, is_valid) in [("{}", true), ("{ }", false)] {
         std::fs::write(directory.join("manifest"), manifest).unwrap();
         assert_eq!(shell(directory, verify).is_some(), is_valid);

@@ -11,10 +11,7 @@ pub fn serve<F>(handle: F) -> SocketAddr
 where
     F: Fn(Request, &TcpStream) -> io::Result<()> + Send + Sync + 'static,
 {
-    Server::start(listen(), move |stream| {
-        handle(Request::read(stream)?, stream)
-    })
-    .detach()
+    Server::start(listen(), move |stream| handle(Request::read(stream)?, stream)).detach()
 }
 
 /// Writes the last response of a connection.

@@ -33,9 +33,8 @@ impl Smtp {
     pub fn start() -> Smtp {
         let inbox = Arc::new(Mutex::new(Vec::new()));
         let shared = Arc::clone(&inbox);
-        let server = Server::start(listen(), move |stream| {
-            run_session(stream, |email| shared.lock().unwrap().push(email))
-        });
+        let server =
+            Server::start(listen(), move |stream| run_session(stream, |email| shared.lock().unwrap().push(email)));
         let port = server.detach().port();
         Smtp { port, inbox }
     }

@@ -23,11 +23,7 @@ pub fn cores() -> usize {
 
 impl Server {
     /// Starts `onsale shop`, and also returns the address of its metrics.
-    pub async fn shop(
-        executable: &Path,
-        local: &LocalCluster,
-        key: &str,
-    ) -> anyhow::Result<(Server, String)> {
+    pub async fn shop(executable: &Path, local: &LocalCluster, key: &str) -> anyhow::Result<(Server, String)> {
         let (mut server, metrics) = Server::new()?;
         let config = server.directory.path().join("shop.toml");
         let settings = format!(
@@ -38,29 +34,16 @@ impl Server {
         );
         std::fs::write(&config, settings)?;
         let nodes = local.partner_addresses().join(",");
-        let arguments = [
-            "shop",
-            "--nodes",
-            &nodes,
-            "--metrics-listen",
-            &metrics,
-            "--config",
-        ];
+        let arguments = ["shop", "--nodes", &nodes, "--metrics-listen", &metrics, "--config"];
         server.run(executable, &arguments, &config).await?;
         Ok((server, metrics))
     }
 
     /// Starts one nginx process per core, which serve this response at `path`. Returns `None` if nginx is not installed.
-    pub(crate) async fn nginx(
-        path: &str,
-        response: &Response<'_>,
-    ) -> anyhow::Result<Option<Server>> {
+    pub(crate) async fn nginx(path: &str, response: &Response<'_>) -> anyhow::Result<Option<Server>> {
         let search = std::env::var_os("PATH").unwrap_or_default();
         let directories = std::env::split_paths(&search).chain([PathBuf::from("/usr/sbin")]);
-        let Some(executable) = directories
-            .map(|directory| directory.join("nginx"))
-            .find(|file| file.is_file())
-        else {
+        let Some(executable) = directories.map(|directory| directory.join("nginx")).find(|file| file.is_file()) else {
             return Ok(None);
         };
         let (mut server, _) = Server::new()?;
@@ -95,10 +78,7 @@ impl Server {
     }
 
     pub fn cpu(&self) -> std::io::Result<Duration> {
-        self.processes
-            .iter()
-            .map(|process| process.usage().map(|usage| usage.cpu))
-            .sum()
+        self.processes.iter().map(|process| process.usage().map(|usage| usage.cpu)).sum()
     }
 
     pub(crate) fn peak_bytes(&self) -> std::io::Result<u64> {
@@ -107,38 +87,20 @@ impl Server {
 
     /// Returns a server without processes, and a second available address.
     fn new() -> anyhow::Result<(Server, String)> {
-        let [address, second, _] =
-            ports::reserve(|_| false)?.map(|port| format!("127.0.0.1:{port}"));
-        let server = Server {
-            address,
-            processes: Vec::new(),
-            directory: tempfile::tempdir()?,
-        };
+        let [address, second, _] = ports::reserve(|_| false)?.map(|port| format!("127.0.0.1:{port}"));
+        let server = Server { address, processes: Vec::new(), directory: tempfile::tempdir()? };
         Ok((server, second))
     }
 
     /// Starts a process with `config` as its last argument, and waits until the server listens.
-    async fn run(
-        &mut self,
-        executable: &Path,
-        arguments: &[&str],
-        config: &Path,
-    ) -> anyhow::Result<()> {
-        let arguments: Vec<&OsStr> = arguments
-            .iter()
-            .map(OsStr::new)
-            .chain([config.as_os_str()])
-            .collect();
+    async fn run(&mut self, executable: &Path, arguments: &[&str], config: &Path) -> anyhow::Result<()> {
+        let arguments: Vec<&OsStr> = arguments.iter().map(OsStr::new).chain([config.as_os_str()]).collect();
         let (log, start) = (self.directory.path().join("log"), Instant::now());
         let mut process = Process::run(executable, &arguments, &log)
             .with_context(|| format!("cannot start {}", executable.display()))?;
         while Connection::open(&self.address).await.is_err() {
             if process.try_wait()?.is_some() || start.elapsed() > READY_WITHIN {
-                bail!(
-                    "{} did not start: {}",
-                    executable.display(),
-                    std::fs::read_to_string(log)?
-                );
+                bail!("{} did not start: {}", executable.display(), std::fs::read_to_string(log)?);
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }

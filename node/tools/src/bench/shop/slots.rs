@@ -14,7 +14,8 @@ use crate::local::api::{self, Api, NewEvent, time_in};
 
 const FEW: u32 = 100;
 const SLOTS_A_DAY: u32 = 50;
-const PRICES: &str = "currency = 'EUR'\ntype = [{ id = 'adult' }, { id = 'child' }]\nprices.Entry = { adult = 16, child = 8 }";
+const PRICES: &str =
+    "currency = 'EUR'\ntype = [{ id = 'adult' }, { id = 'child' }]\nprices.Entry = { adult = 16, child = 8 }";
 const POLICY: &str = "time_zone = 'UTC'\nslots.lasts = '30 min'";
 /// Longer than the shop caches an offer or a page, so that every request reaches the engine.
 const PAUSE: Duration = Duration::from_millis(2_500);
@@ -28,10 +29,7 @@ pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
     let local = LocalCluster::start_async(settings).await?;
     let operator = local.api();
     let (key, events) = api::run_blocking(move || {
-        Ok((
-            operator.create_partner("bench shop")?.key,
-            [create(&operator, FEW)?, create(&operator, slots)?],
-        ))
+        Ok((operator.create_partner("bench shop")?.key, [create(&operator, FEW)?, create(&operator, slots)?]))
     })
     .await?;
     let (shop, _) = Server::shop(&executable, &local, &key).await?;
@@ -44,16 +42,9 @@ pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
         connection.send(&http::get("/en", ""), "200").await?;
         for at in [round % 2, 1 - round % 2] {
             let (event, operator) = (events[at], local.api());
-            let paths = [
-                String::new(),
-                "/tickets".into(),
-                format!("/places?day={}", day(2)),
-            ];
+            let paths = [String::new(), "/tickets".into(), format!("/places?day={}", day(2))];
             for (path, page) in paths.iter().zip(&mut samples) {
-                let (request, start) = (
-                    http::get(&format!("/en/e/{event}{path}"), ""),
-                    Instant::now(),
-                );
+                let (request, start) = (http::get(&format!("/en/e/{event}{path}"), ""), Instant::now());
                 let bytes = connection.send(&request, "200").await?.body.len();
                 page[at].push((start.elapsed(), bytes));
             }
@@ -65,10 +56,7 @@ pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
     for (name, page) in PAGES.into_iter().zip(samples) {
         let [(few_ms, few_bytes), (many_ms, many_bytes)] = page.map(|mut rounds| {
             rounds.sort_unstable();
-            (
-                rounds[ROUNDS / 2].0.as_secs_f64() * 1e3,
-                rounds[ROUNDS / 2].1 as f64,
-            )
+            (rounds[ROUNDS / 2].0.as_secs_f64() * 1e3, rounds[ROUNDS / 2].1 as f64)
         });
         let (time, size) = (many_ms / few_ms, many_bytes / few_bytes);
         writeln!(
@@ -83,10 +71,7 @@ pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
 /// Reads what the counter's page needs of an event.
 fn open_counter(operator: &Api, event: u64) -> anyhow::Result<(Duration, usize)> {
     let start = Instant::now();
-    let mut bytes = operator
-        .get_json(&format!("/v1/events/{event}"))?
-        .to_string()
-        .len();
+    let mut bytes = operator.get_json(&format!("/v1/events/{event}"))?.to_string().len();
     for route in ["tariff", "products", "slots", "questions"] {
         bytes += operator.read(event, route)?.len();
     }
@@ -99,10 +84,8 @@ fn day(ahead: u32) -> String {
 
 fn create(operator: &Api, slots: u32) -> anyhow::Result<u64> {
     let days = Vec::from_iter((1..=slots / SLOTS_A_DAY).map(day));
-    let times =
-        Vec::from_iter((0..SLOTS_A_DAY).map(|at| format!("{}:{:02}", 8 + at / 4, at % 4 * 15)));
-    let sketch =
-        format!("[[section]]\nname = 'Entry'\nplaces = 60\ndays = {days:?}\ntimes = {times:?}");
+    let times = Vec::from_iter((0..SLOTS_A_DAY).map(|at| format!("{}:{:02}", 8 + at / 4, at % 4 * 15)));
+    let sketch = format!("[[section]]\nname = 'Entry'\nplaces = 60\ndays = {days:?}\ntimes = {times:?}");
     let event = operator.open_event(&NewEvent {
         name: "Museum",
         venue: "Benchmark",

@@ -39,10 +39,7 @@ pub struct StoredOrder {
 #[derive(Debug, thiserror::Error)]
 pub enum DumpError {
     #[error("cannot decode the snapshot of node {node}: {source}")]
-    Envelope {
-        node: u64,
-        source: prost::DecodeError,
-    },
+    Envelope { node: u64, source: prost::DecodeError },
     #[error("the snapshot of node {node} is empty")]
     Empty { node: u64 },
     #[error("the sale is frozen on node {node}: {why}")]
@@ -54,35 +51,21 @@ pub enum DumpError {
 }
 
 pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, DumpError> {
-    let snapshot =
-        SaleSnapshot::decode(bytes).map_err(|source| DumpError::Envelope { node, source })?;
+    let snapshot = SaleSnapshot::decode(bytes).map_err(|source| DumpError::Envelope { node, source })?;
     if let Some(frozen) = snapshot.frozen {
-        return Err(DumpError::Frozen {
-            node,
-            why: frozen.why,
-        });
+        return Err(DumpError::Frozen { node, why: frozen.why });
     }
     let contents = snapshot.contents.ok_or(DumpError::Empty { node })?;
     let ones = |plane: &[u8]| -> u64 { plane.iter().map(|b| u64::from(b.count_ones())).sum() };
-    let sold_in_planes = contents
-        .planes
-        .iter()
-        .map(|plane| ones(&plane.sold) + u64::from(plane.sold_count))
-        .sum();
-    let mut reader = Reader {
-        bytes: &contents.orders,
-        at: 0,
-    };
+    let sold_in_planes = contents.planes.iter().map(|plane| ones(&plane.sold) + u64::from(plane.sold_count)).sum();
+    let mut reader = Reader { bytes: &contents.orders, at: 0 };
     let mut orders = Vec::new();
     while reader.at < reader.bytes.len() {
         let at = reader.at;
         let order = reader.order().ok_or(DumpError::Orders { node, at })?;
         orders.push(order);
     }
-    let prices = snapshot
-        .chapters
-        .iter()
-        .find(|chapter| chapter.kind == PRICES);
+    let prices = snapshot.chapters.iter().find(|chapter| chapter.kind == PRICES);
     if let Some(prices) = prices {
         let totals = PricesChapter::decode(prices.body.clone()).ok();
         let totals = totals.and_then(|prices| read_totals(&prices.of_orders));

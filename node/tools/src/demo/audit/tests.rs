@@ -19,18 +19,11 @@ fn assert_fault(findings: &Findings, index: usize, text: &str) {
 
 /// Returns `count` consecutive seats, starting at `first`.
 fn run(section: u16, first: u32, count: u16) -> Run {
-    Run {
-        section,
-        count,
-        first,
-    }
+    Run { section, count, first }
 }
 
 fn confirmed(order: u8, seats: &[Run]) -> ConfirmedOrder {
-    ConfirmedOrder {
-        order: [order; 16],
-        seats: seats.to_vec(),
-    }
+    ConfirmedOrder { order: [order; 16], seats: seats.to_vec() }
 }
 
 /// Encodes an order as a snapshot stores it.
@@ -60,16 +53,8 @@ fn snapshot_of(orders: &[Vec<u8>], sold: &[u8], standing_sold: u32) -> SaleSnaps
             revision: 30,
             digest: 0xd16e57,
             planes: vec![
-                SectionPlanes {
-                    seats: 16,
-                    sold: Bytes::copy_from_slice(sold),
-                    ..SectionPlanes::default()
-                },
-                SectionPlanes {
-                    capacity: 5,
-                    sold_count: standing_sold,
-                    ..SectionPlanes::default()
-                },
+                SectionPlanes { seats: 16, sold: Bytes::copy_from_slice(sold), ..SectionPlanes::default() },
+                SectionPlanes { capacity: 5, sold_count: standing_sold, ..SectionPlanes::default() },
             ],
             orders: Bytes::from(orders.concat()),
             ..SaleContents::default()
@@ -89,10 +74,7 @@ fn standing() -> BTreeMap<u16, u32> {
 /// Returns two confirmed orders and a matching snapshot. The snapshot stores the second order's seats as different
 /// runs, and also has a cancelled order.
 fn valid_sale() -> (Vec<ConfirmedOrder>, SaleSnapshot) {
-    let orders = vec![
-        confirmed(1, &[run(0, 0, 3), run(1, 0, 1)]),
-        confirmed(2, &[run(0, 8, 2)]),
-    ];
+    let orders = vec![confirmed(1, &[run(0, 0, 3), run(1, 0, 1)]), confirmed(2, &[run(0, 8, 2)])];
     let stored = [
         encode_order(1, PAID, &[run(0, 0, 3), run(1, 0, 1)]),
         encode_order(2, PAID, &[run(0, 9, 1), run(0, 8, 1)]),
@@ -118,16 +100,10 @@ fn valid_sale_passes() {
 fn a_seat_sold_twice_is_found() {
     let (mut orders, snapshot) = valid_sale();
     let valid = replica(1, &snapshot);
-    let twice = [
-        encode_order(1, PAID, &[run(0, 0, 3), run(1, 0, 1)]),
-        encode_order(2, PAID, &[run(0, 2, 1)]),
-    ];
+    let twice = [encode_order(1, PAID, &[run(0, 0, 3), run(1, 0, 1)]), encode_order(2, PAID, &[run(0, 2, 1)])];
     let broken = replica(2, &snapshot_of(&twice, &[0b111, 0], 1));
     let findings = audit(&orders[..1], &[valid.clone(), broken], &standing());
-    assert_eq!(
-        findings.oversold, 2,
-        "the duplicate seat, and the mismatch with the bitmap"
-    );
+    assert_eq!(findings.oversold, 2, "the duplicate seat, and the mismatch with the bitmap");
     assert_fault(&findings, 0, "seat 2 of section 0");
 
     orders.push(confirmed(9, &[run(0, 1, 1)]));
@@ -149,10 +125,8 @@ fn standing_places_beyond_the_capacity_are_found() {
 fn lost_and_changed_orders_are_found() {
     let (orders, snapshot) = valid_sale();
     let valid = replica(1, &snapshot);
-    let other_seats = [
-        encode_order(1, PAID, &[run(0, 4, 3), run(1, 0, 1)]),
-        encode_order(2, CANCELLED, &[run(0, 8, 2)]),
-    ];
+    let other_seats =
+        [encode_order(1, PAID, &[run(0, 4, 3), run(1, 0, 1)]), encode_order(2, CANCELLED, &[run(0, 8, 2)])];
     let broken = replica(2, &snapshot_of(&other_seats, &[0b111_0000, 0], 1));
     let findings = audit(&orders, &[valid, broken], &standing());
     assert_eq!((findings.oversold, findings.lost_orders), (0, 2));
@@ -181,16 +155,10 @@ fn unreadable_snapshot_is_an_error() {
     let mut cut = snapshot.clone();
     let orders = &mut cut.contents.as_mut().unwrap().orders;
     *orders = orders.slice(..orders.len() - 1);
-    assert!(matches!(
-        read(1, &cut.encode_to_vec()),
-        Err(DumpError::Orders { node: 1, .. })
-    ));
+    assert!(matches!(read(1, &cut.encode_to_vec()), Err(DumpError::Orders { node: 1, .. })));
     let mut frozen = snapshot;
     frozen.frozen = Some(FrozenSale::default());
-    assert!(matches!(
-        read(1, &frozen.encode_to_vec()),
-        Err(DumpError::Frozen { .. })
-    ));
+    assert!(matches!(read(1, &frozen.encode_to_vec()), Err(DumpError::Frozen { .. })));
 }
 
 #[test]

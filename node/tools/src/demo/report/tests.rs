@@ -3,13 +3,7 @@
 use super::*;
 
 fn earned(category: &str, channel: u16, price: i64) -> Earned {
-    Earned {
-        category: category.into(),
-        ticket_type: "adult".into(),
-        channel,
-        tickets: 1_200,
-        amount: 1_200 * price,
-    }
+    Earned { category: category.into(), ticket_type: "adult".into(), channel, tickets: 1_200, amount: 1_200 * price }
 }
 
 fn report() -> Report {

@@ -52,22 +52,18 @@ impl Scenario {
             };
             replicas.iter().map(convert).collect()
         };
-        let overspent_passes =
-            audit::passes_spent_twice(&one_place_per_ticket(false), queue::PASS_TICKETS);
+        let overspent_passes = audit::passes_spent_twice(&one_place_per_ticket(false), queue::PASS_TICKETS);
 
         // Compare each replica's orders with the price list and the provider's statement, and keep the worst result.
         let checked = replicas.iter().map(|replica| self.prices.check(replica));
-        let (revenue, discrepancy) = checked
-            .max_by_key(|(_, discrepancy)| *discrepancy)
-            .unwrap_or_default();
+        let (revenue, discrepancy) = checked.max_by_key(|(_, discrepancy)| *discrepancy).unwrap_or_default();
         let (api, event) = (self.api.clone(), self.sale.event);
         let earnings = api::run_blocking(move || api.earnings(event)).await?;
         let statement = self.cluster.provider.statement()?;
         let hold_ttl_ms = u64::from(HOLD_TTL_S) * 1_000;
-        let compared = (one_place_per_ticket(true).into_iter())
-            .map(|replica| takings::compare(&replica, &statement, hold_ttl_ms));
-        let mismatches =
-            |takings: &PaymentAudit| takings.paid_without_ticket + takings.ticket_without_payment;
+        let compared =
+            (one_place_per_ticket(true).into_iter()).map(|replica| takings::compare(&replica, &statement, hold_ttl_ms));
+        let mismatches = |takings: &PaymentAudit| takings.paid_without_ticket + takings.ticket_without_payment;
 
         eprintln!("  Refunding some tickets and checking in at two gates ...");
         let (before, has_kinds) = (&replicas[0], self.sale.kinds.is_some());
@@ -76,16 +72,12 @@ impl Scenario {
         let later = self.replicas().await?;
         findings.replicas_agree &= later.iter().all(|it| it.digest == later[0].digest);
         let (remaining, later_discrepancy) = self.prices.check(&later[0]);
-        let unexplained =
-            after_sale::audit(&self.cluster, &mut results, before, &later[0], remaining)?;
+        let unexplained = after_sale::audit(&self.cluster, &mut results, before, &later[0], remaining)?;
         let summary = Revenue {
             after_sale: results,
             takings: compared.max_by_key(mismatches).unwrap_or_default(),
             revenue,
-            imbalance: discrepancy
-                + later_discrepancy
-                + unexplained
-                + (revenue - earnings.total).abs(),
+            imbalance: discrepancy + later_discrepancy + unexplained + (revenue - earnings.total).abs(),
             earnings,
         };
         Ok((findings, overspent_passes, summary))

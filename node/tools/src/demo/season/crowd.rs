@@ -77,11 +77,7 @@ pub fn party_size(visitor: &Id) -> u8 {
 }
 
 fn runs(seats: &[pb::SeatRun]) -> Vec<Run> {
-    let run = |run: &pb::SeatRun| Run {
-        section: run.section as u16,
-        count: run.count as u16,
-        first: run.first,
-    };
+    let run = |run: &pb::SeatRun| Run { section: run.section as u16, count: run.count as u16, first: run.first };
     seats.iter().map(run).collect()
 }
 
@@ -123,11 +119,7 @@ impl Crowd {
     }
 
     /// Simulates an admitted visitor until the party has its seats, its pass expires, or the season is sold out.
-    pub(crate) async fn run_visitor(
-        self: Arc<Self>,
-        visitor: Admitted,
-        mut rng: StdRng,
-    ) -> anyhow::Result<()> {
+    pub(crate) async fn run_visitor(self: Arc<Self>, visitor: Admitted, mut rng: StdRng) -> anyhow::Result<()> {
         // Each special profile has a chance of 1 in 12. Late buyers never draw the first three, which give up their
         // seats, so that the end of the sale does not drag on.
         let is_late = self.sold() > self.for_sale() * 9 / 10;
@@ -145,16 +137,11 @@ impl Crowd {
                 return Ok(());
             }
             let is_open = self.sold() < self.stop_at.load(Ordering::Relaxed);
-            let choice =
-                is_open.then(|| self.choose_seats(party_size(&visitor.visitor).into(), &mut rng));
+            let choice = is_open.then(|| self.choose_seats(party_size(&visitor.visitor).into(), &mut rng));
             let Some(line) = choice.flatten() else {
                 continue;
             };
-            let ttl_s = if profile == Profile::WalksAway {
-                WALK_AWAY_TTL_S
-            } else {
-                HOLD_TTL_S
-            };
+            let ttl_s = if profile == Profile::WalksAway { WALK_AWAY_TTL_S } else { HOLD_TTL_S };
             let (hold, start) = (self.shop.id(), Instant::now());
             let held = match self.shop.hold(hold, &visitor, line, ttl_s).await? {
                 Ok(held) => held,
@@ -166,9 +153,7 @@ impl Crowd {
                 }
                 Err(_) => continue,
             };
-            self.record
-                .stats()
-                .record_hold(start.elapsed(), Instant::now());
+            self.record.stats().record_hold(start.elapsed(), Instant::now());
             let seats = runs(&held.seats);
             self.paying().extend(seats_of(&seats));
             let has_ticket = self.buy(hold, &held, profile, permit, &mut rng).await?;
@@ -197,23 +182,14 @@ impl Crowd {
         }
         // Once only a fifth of the seats remain, always pick specific ones, because few are still adjacent.
         if available.len() > self.seats.len() / 5 && rng.random_bool(0.5) {
-            return Some(Line::BestAvailable(pb::BestAvailable {
-                quantity,
-                ..Default::default()
-            }));
+            return Some(Line::BestAvailable(pb::BestAvailable { quantity, ..Default::default() }));
         }
         let chosen = available[rng.random_range(0..available.len())..].iter();
         let seats = chosen
             .take(quantity as usize)
-            .map(|(section, seat)| pb::SeatRef {
-                section: u32::from(*section),
-                seat: *seat,
-            });
+            .map(|(section, seat)| pb::SeatRef { section: u32::from(*section), seat: *seat });
         let seats = seats.collect();
-        Some(Line::Seats(pb::ChosenSeats {
-            seats,
-            ..Default::default()
-        }))
+        Some(Line::Seats(pb::ChosenSeats { seats, ..Default::default() }))
     }
 
     /// Pays for a hold or abandons it. Returns whether the buyer ends up with a season ticket.
@@ -248,8 +224,7 @@ impl Crowd {
                 drop(permit);
                 maybe_lose_hold.await
             };
-            self.pay_the_provider(held, order, profile, leave_shop)
-                .await?
+            self.pay_the_provider(held, order, profile, leave_shop).await?
         };
         self.tally().submitted_twice += u64::from(profile == Profile::PressesTwice);
         if !is_bought {
@@ -257,19 +232,14 @@ impl Crowd {
             let _released = shop.release(hold).await?;
             return Ok(false);
         }
-        ensure!(
-            profile != Profile::LosesAHold,
-            "a season ticket was sold without one of its holds"
-        );
+        ensure!(profile != Profile::LosesAHold, "a season ticket was sold without one of its holds");
         if profile == Profile::Cancels {
             self.cancel(order).await?;
             return Ok(false);
         }
         let seats = runs(&held.seats);
         self.tally().totals.insert(order, held.total);
-        self.record
-            .stats()
-            .record_order(ConfirmedOrder { order, seats }, Instant::now());
+        self.record.stats().record_order(ConfirmedOrder { order, seats }, Instant::now());
         Ok(true)
     }
 
@@ -283,14 +253,9 @@ impl Crowd {
         let bought = self.shop.confirm(hold, order).await?;
         if profile == Profile::PressesTwice {
             let second = self.shop.confirm(hold, order).await?;
-            ensure!(
-                second == bought,
-                "one idempotency key got two different responses: {bought:?}, {second:?}"
-            );
+            ensure!(second == bought, "one idempotency key got two different responses: {bought:?}, {second:?}");
         }
-        let seats_differ = bought
-            .as_ref()
-            .is_ok_and(|bought| bought.seats != held.seats);
+        let seats_differ = bought.as_ref().is_ok_and(|bought| bought.seats != held.seats);
         ensure!(!seats_differ, "the seats sold differ from the seats held");
         Ok(bought.is_ok())
     }
@@ -306,21 +271,11 @@ impl Crowd {
         let Ok(payment) = self.shop.start_payment(held, order).await? else {
             return Ok(false);
         };
-        ensure!(
-            payment.amount == held.total,
-            "the payment amount is {}, expected {}",
-            payment.amount,
-            held.total
-        );
+        ensure!(payment.amount == held.total, "the payment amount is {}, expected {}", payment.amount, held.total);
         if profile == Profile::PressesTwice {
             let second = self.shop.start_payment(held, order).await?;
-            let is_same = second
-                .as_ref()
-                .is_ok_and(|it| it.started_at_ms == payment.started_at_ms);
-            ensure!(
-                is_same,
-                "one idempotency key started two payments: {payment:?}, {second:?}"
-            );
+            let is_same = second.as_ref().is_ok_and(|it| it.started_at_ms == payment.started_at_ms);
+            ensure!(is_same, "one idempotency key started two payments: {payment:?}, {second:?}");
         }
         meanwhile.await?;
         if !payment.url.is_empty() {
@@ -344,10 +299,7 @@ impl Crowd {
             tally.void_codes.entry(*event).or_default().extend(codes);
         }
         let cancelled = self.shop.cancel(order).await?;
-        ensure!(
-            cancelled.is_ok(),
-            "a cancellation was rejected: {cancelled:?}"
-        );
+        ensure!(cancelled.is_ok(), "a cancellation was rejected: {cancelled:?}");
         self.tally().cancelled.insert(order);
         Ok(())
     }

@@ -84,10 +84,7 @@ impl Findings {
         findings.compare(tally, replicas);
         for (count, message) in [
             (findings.partly_sold, "orders differ between the events"),
-            (
-                findings.against_the_answer,
-                "orders contradict the response to the buyer",
-            ),
+            (findings.against_the_answer, "orders contradict the response to the buyer"),
             (findings.mispriced, "order totals differ from the quote"),
             ((seats - findings.seats_sold) as usize, "seats are not sold"),
         ] {
@@ -103,43 +100,16 @@ impl Findings {
         let after_sale = &settlement.after_sale;
         for (count, message) in [
             (room.out_of_order, "visitors were admitted out of order"),
-            (
-                u64::from(!room.is_verified),
-                "draw evidence file is invalid",
-            ),
+            (u64::from(!room.is_verified), "draw evidence file is invalid"),
             (room.join_lost, "visitors lost their queue position"),
-            (
-                room.passes_spent_twice,
-                "queue passes were used beyond their ticket limit",
-            ),
-            (
-                settlement.paid_without_ticket,
-                "buyers paid but received no ticket",
-            ),
-            (
-                settlement.ticket_without_payment,
-                "season tickets were not paid",
-            ),
-            (
-                settlement.wrong_refunds,
-                "payments were not refunded exactly once",
-            ),
-            (
-                settlement.ledger_imbalance.unsigned_abs(),
-                "minor units are missing or extra in the ledger",
-            ),
-            (
-                after_sale.wrong_entries,
-                "tickets were wrongly accepted or rejected at check-in",
-            ),
-            (
-                after_sale.recon_mismatches,
-                "mismatches with the provider's statement",
-            ),
-            (
-                after_sale.recon_overlooked,
-                "injected errors were missed by reconciliation",
-            ),
+            (room.passes_spent_twice, "queue passes were used beyond their ticket limit"),
+            (settlement.paid_without_ticket, "buyers paid but received no ticket"),
+            (settlement.ticket_without_payment, "season tickets were not paid"),
+            (settlement.wrong_refunds, "payments were not refunded exactly once"),
+            (settlement.ledger_imbalance.unsigned_abs(), "minor units are missing or extra in the ledger"),
+            (after_sale.wrong_entries, "tickets were wrongly accepted or rejected at check-in"),
+            (after_sale.recon_mismatches, "mismatches with the provider's statement"),
+            (after_sale.recon_overlooked, "injected errors were missed by reconciliation"),
         ] {
             if count > 0 {
                 self.faults.push(format!("{count} {message}"));
@@ -163,9 +133,8 @@ impl Findings {
             let part = (stored.cancelled, stored.seats.as_slice());
             parts.entry(stored.order).or_default().push(part);
         }
-        let is_consistent = |parts: &[(bool, &[Run])]| {
-            parts.len() == self.replicas && parts.iter().collect::<BTreeSet<_>>().len() == 1
-        };
+        let is_consistent =
+            |parts: &[(bool, &[Run])]| parts.len() == self.replicas && parts.iter().collect::<BTreeSet<_>>().len() == 1;
         self.partly_sold = parts.values().filter(|parts| !is_consistent(parts)).count();
 
         // A rejected order must not exist anywhere, and a cancelled one must be cancelled everywhere.
@@ -233,11 +202,7 @@ impl Findings {
             ..
         } = after_sale;
         let (at_provider, ledger_imbalance) = (euros(*at_provider), euros(*ledger_imbalance));
-        let verdict = if faults.is_empty() {
-            "passed"
-        } else {
-            "FAILED"
-        };
+        let verdict = if faults.is_empty() { "passed" } else { "FAILED" };
         format!(
             "
   Box office
@@ -277,11 +242,7 @@ mod tests {
 
     #[test]
     fn order_missing_or_cancelled_in_one_event_is_detected() {
-        let seats = vec![Run {
-            section: 0,
-            count: 2,
-            first: 0,
-        }];
+        let seats = vec![Run { section: 0, count: 2, first: 0 }];
         let order = [1; 16];
         // Builds an event's only replica. With `None`, it lacks the order.
         let event = |cancelled: Option<bool>| {
@@ -298,10 +259,7 @@ mod tests {
                 ..Replica::default()
             }]
         };
-        let confirmed = [ConfirmedOrder {
-            order,
-            seats: seats.clone(),
-        }];
+        let confirmed = [ConfirmedOrder { order, seats: seats.clone() }];
         let mut tally = Tally::default();
         tally.totals.insert(order, 100);
         let check = |tally: &Tally, second| {
@@ -310,10 +268,7 @@ mod tests {
         };
         assert_eq!(check(&tally, Some(false)).faults, [""; 0]);
         let lacking = check(&tally, None);
-        assert_eq!(
-            (lacking.partly_sold, lacking.lost_orders, lacking.mispriced),
-            (1, 1, 1)
-        );
+        assert_eq!((lacking.partly_sold, lacking.lost_orders, lacking.mispriced), (1, 1, 1));
         assert_eq!(check(&tally, Some(true)).partly_sold, 1);
         tally.refused.insert(order);
         tally.cancelled.insert(order);

@@ -74,14 +74,8 @@ impl Settlement {
             *totals.entry(part.order).or_default() += part.total.unwrap_or(0);
         }
         let paid = active_orders(parts[0]).filter(|part| part.payment != COLLECTED);
-        let combined = paid.map(|part| StoredOrder {
-            total: totals.get(&part.order).copied(),
-            ..part.clone()
-        });
-        let combined = Replica {
-            orders: combined.collect(),
-            ..Replica::default()
-        };
+        let combined = paid.map(|part| StoredOrder { total: totals.get(&part.order).copied(), ..part.clone() });
+        let combined = Replica { orders: combined.collect(), ..Replica::default() };
         let takings = takings::compare(&combined, statement, u64::from(HOLD_TTL_S) * 1_000);
         let mut by_payment: BTreeMap<&str, Vec<i64>> = BTreeMap::new();
         for row in statement {
@@ -103,12 +97,7 @@ impl Settlement {
     }
 
     /// Refunds some parts, then scans a sample and all cancelled season tickets at each event.
-    async fn check_in(
-        &mut self,
-        local: &LocalCluster,
-        crowd: &Crowd,
-        first: &Replica,
-    ) -> anyhow::Result<()> {
+    async fn check_in(&mut self, local: &LocalCluster, crowd: &Crowd, first: &Replica) -> anyhow::Result<()> {
         let (api, events) = (local.api(), &crowd.shop.events);
         let sold: Vec<&StoredOrder> = active_orders(first).collect();
         let sample = sold.iter().step_by(sold.len() / SAMPLE + 1);
@@ -118,11 +107,7 @@ impl Settlement {
             for (index, stored) in sample.clone().enumerate() {
                 let issued = crowd.shop.codes(event, stored.order).await?;
                 let seats: usize = stored.seats.iter().map(|run| usize::from(run.count)).sum();
-                ensure!(
-                    issued.len() == seats,
-                    "event {event} has issued {} tickets for {seats} seats",
-                    issued.len()
-                );
+                ensure!(issued.len() == seats, "event {event} has issued {} tickets for {seats} seats", issued.len());
                 // Every second sampled season ticket is refunded in one event, and the events take turns.
                 let is_valid = index % (2 * events.len()) != 2 * event_index;
                 if !is_valid {
@@ -137,17 +122,11 @@ impl Settlement {
         settle(&api, events).await
     }
 
-    fn check_ledgers(
-        &mut self,
-        api: &Api,
-        events: &[u64],
-        parts: &[Replica],
-    ) -> anyhow::Result<()> {
+    fn check_ledgers(&mut self, api: &Api, events: &[u64], parts: &[Replica]) -> anyhow::Result<()> {
         let (mut booked, mut paid_for) = (0, 0);
         for (event, part) in events.iter().zip(parts) {
             let sales = |is_collected: bool| -> i64 {
-                let orders =
-                    active_orders(part).filter(|it| (it.payment == COLLECTED) == is_collected);
+                let orders = active_orders(part).filter(|it| (it.payment == COLLECTED) == is_collected);
                 orders.filter_map(|it| it.total).sum()
             };
             let balances = after_sale::balances(api, *event)?;
@@ -167,8 +146,7 @@ impl Settlement {
             booked += balance("provider:");
             paid_for += via_provider;
         }
-        self.ledger_imbalance +=
-            (self.at_provider - booked).abs() + (self.at_provider - paid_for).abs();
+        self.ledger_imbalance += (self.at_provider - booked).abs() + (self.at_provider - paid_for).abs();
         Ok(())
     }
 }
@@ -190,10 +168,7 @@ pub async fn settle(api: &Api, events: &[u64]) -> anyhow::Result<()> {
         if in_transit == 0 {
             return scenario::settle(api, events[0]).await;
         }
-        ensure!(
-            Instant::now() < deadline,
-            "the events' season ticket accounts are unbalanced by {in_transit}"
-        );
+        ensure!(Instant::now() < deadline, "the events' season ticket accounts are unbalanced by {in_transit}");
         sleep(STEP).await;
     }
 }
@@ -205,11 +180,7 @@ mod tests {
     #[test]
     fn payment_must_cover_all_parts_or_be_refunded_once() {
         let event = Replica {
-            orders: vec![StoredOrder {
-                payment: "ch_1".into(),
-                total: Some(50),
-                ..StoredOrder::default()
-            }],
+            orders: vec![StoredOrder { payment: "ch_1".into(), total: Some(50), ..StoredOrder::default() }],
             ..Replica::default()
         };
         let row = |order: u8, reference: &str, amount: i64| Row {
@@ -220,17 +191,10 @@ mod tests {
         };
         let check = |statement: &[Row]| {
             let settlement = Settlement::from_statement(&[&event, &event], statement);
-            [
-                settlement.ticket_without_payment,
-                settlement.paid_without_ticket,
-                settlement.wrong_refunds,
-            ]
+            [settlement.ticket_without_payment, settlement.paid_without_ticket, settlement.wrong_refunds]
         };
         let (paid, late) = (row(0, "ch_1", 100), row(1, "ch_2", 100));
-        assert_eq!(
-            check(&[paid.clone(), late.clone(), row(1, "ch_2/0", -100)]),
-            [0, 0, 0]
-        );
+        assert_eq!(check(&[paid.clone(), late.clone(), row(1, "ch_2/0", -100)]), [0, 0, 0]);
         assert_eq!(check(&[row(0, "ch_1", 50), late.clone()]), [1, 1, 0]);
         assert_eq!(check(&[paid, late, row(1, "ch_2/0", -50)]), [0, 0, 1]);
     }

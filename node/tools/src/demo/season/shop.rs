@@ -37,16 +37,8 @@ fn bytes(id: Id) -> Bytes {
 }
 
 impl Shop {
-    pub fn new(
-        local: &LocalCluster,
-        key: &str,
-        events: Vec<u64>,
-        seed: u64,
-    ) -> anyhow::Result<Shop> {
-        let client = local
-            .partner_client(key)?
-            .round_robin(true)
-            .timeout(CALL_MAX);
+    pub fn new(local: &LocalCluster, key: &str, events: Vec<u64>, seed: u64) -> anyhow::Result<Shop> {
+        let client = local.partner_client(key)?.round_robin(true).timeout(CALL_MAX);
         let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
         Ok(Shop {
             events,
@@ -77,10 +69,7 @@ impl Shop {
                 buyer: bytes(visitor.visitor),
                 pass_token: visitor.pass.text.clone(),
                 ttl_s,
-                lines: vec![pb::HoldLine {
-                    line: Some(line),
-                    tickets: Vec::new(),
-                }],
+                lines: vec![pb::HoldLine { line: Some(line), tickets: Vec::new() }],
                 member: "season".into(),
                 ..Default::default()
             }),
@@ -101,11 +90,7 @@ impl Shop {
     }
 
     /// Releases the hold in one event alone.
-    pub(crate) async fn release_in(
-        &self,
-        event_id: u64,
-        hold: Id,
-    ) -> Outcome<pb::ReleaseHoldResponse> {
+    pub(crate) async fn release_in(&self, event_id: u64, hold: Id) -> Outcome<pb::ReleaseHoldResponse> {
         let request = pb::ReleaseHoldRequest {
             event_id,
             idempotency_key: bytes(self.id()),
@@ -130,11 +115,7 @@ impl Shop {
     }
 
     /// Starts the payment at the provider. `order` is both the order ID and the idempotency key.
-    pub async fn start_payment(
-        &self,
-        held: &pb::HoldSeasonResponse,
-        order: Id,
-    ) -> Outcome<pb::Payment> {
+    pub async fn start_payment(&self, held: &pb::HoldSeasonResponse, order: Id) -> Outcome<pb::Payment> {
         let prices = held.prices.iter().flat_map(|it| &it.price);
         let request = pb::StartSeasonPaymentRequest {
             payment: Some(pb::StartPaymentRequest {
@@ -151,28 +132,17 @@ impl Shop {
     }
 
     pub async fn payment(&self, order: Id) -> anyhow::Result<pb::Payment> {
-        let request = pb::GetPaymentRequest {
-            event_id: self.events[0],
-            order_id: bytes(order),
-        };
+        let request = pb::GetPaymentRequest { event_id: self.events[0], order_id: bytes(order) };
         let reply = self.call(request);
-        let reply = reply
-            .await?
-            .map_err(|reason| anyhow!("cannot read a payment: {reason}"))?;
+        let reply = reply.await?.map_err(|reason| anyhow!("cannot read a payment: {reason}"))?;
         Ok(reply.payment.unwrap_or_default())
     }
 
     /// Returns a season ticket's codes for one event.
     pub async fn codes(&self, event_id: u64, order: Id) -> anyhow::Result<Vec<String>> {
-        let request = pb::GetTicketsRequest {
-            event_id,
-            order_id: bytes(order),
-            ..Default::default()
-        };
+        let request = pb::GetTicketsRequest { event_id, order_id: bytes(order), ..Default::default() };
         let reply = self.call(request);
-        let reply = reply
-            .await?
-            .map_err(|reason| anyhow!("cannot read an order's tickets: {reason}"))?;
+        let reply = reply.await?.map_err(|reason| anyhow!("cannot read an order's tickets: {reason}"))?;
         Ok(reply.tickets.into_iter().map(|it| it.code).collect())
     }
 

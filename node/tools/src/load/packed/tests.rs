@@ -2,11 +2,7 @@
 
 use super::*;
 
-const HEAD: CallHeader = CallHeader {
-    call_id: 0x0102_0304,
-    event: 0x1112_1314_1516_1718,
-    key: [0xaa; 16],
-};
+const HEAD: CallHeader = CallHeader { call_id: 0x0102_0304, event: 0x1112_1314_1516_1718, key: [0xaa; 16] };
 
 /// Returns the 32 bytes of `HEAD` for a call of this `kind`. `length` includes the header.
 fn header(length: u16, kind: u8) -> Vec<u8> {
@@ -43,10 +39,7 @@ fn hold_encodes_every_kind_of_line() {
                 sections: vec![7, 0x0108],
             },
             Line::best(2),
-            Line::General {
-                section: 9,
-                quantity: 6,
-            },
+            Line::General { section: 9, quantity: 6 },
         ],
     };
     let mut body = vec![1; 16];
@@ -72,14 +65,7 @@ fn other_calls_match_their_layouts() {
     confirm.extend([1; 16]);
     confirm.extend([2; 16]);
     confirm.extend([5, b'p', b's', b'p', b'-', b'7']);
-    assert_eq!(
-        encode(&Call::ConfirmHold {
-            hold,
-            order,
-            payment
-        }),
-        confirm
-    );
+    assert_eq!(encode(&Call::ConfirmHold { hold, order, payment }), confirm);
 
     let mut extend = header(32 + 20, 2);
     extend.extend([1; 16]);
@@ -149,24 +135,8 @@ fn every_kind_of_answer_is_decoded() {
     let Outcome::Rejected(rejection) = decoded[1].outcome else {
         panic!("{:?}", decoded[1]);
     };
-    assert_eq!(
-        rejection,
-        Rejected {
-            reason: 17,
-            retry: 2,
-            section: 3,
-            seat: 5,
-            a: 2,
-            b: 6
-        }
-    );
-    assert!(matches!(
-        decoded[2].outcome,
-        Outcome::Failed {
-            reason: 3,
-            retry_after_ms: 50
-        }
-    ));
+    assert_eq!(rejection, Rejected { reason: 17, retry: 2, section: 3, seat: 5, a: 2, b: 6 });
+    assert!(matches!(decoded[2].outcome, Outcome::Failed { reason: 3, retry_after_ms: 50 }));
     assert!(matches!(decoded[3].outcome, Outcome::Unknown));
 }
 
@@ -177,10 +147,7 @@ fn malformed_answers_are_errors() {
     let whole = answer(0, 0, &done);
     for length in 1..whole.len() {
         let decoded: Vec<_> = Answers::new(&whole[..length]).collect();
-        assert!(
-            matches!(decoded[..], [Err(Malformed { at: 0 })]),
-            "{length}"
-        );
+        assert!(matches!(decoded[..], [Err(Malformed { at: 0 })]), "{length}");
     }
     // An answer starts with its two-byte length and its status. 3 is shorter than the 24-byte header, and 9 is no
     // status.

@@ -19,9 +19,8 @@ pub fn draw(study: &Study) -> Markup {
     if study.scenarios.len() < 2 {
         return Markup::default();
     }
-    let mut charts = vec![chart(study, "Seats sold", format_count, |it| {
-        (it.all.seats_sold, it.all.seats_sold_assumed)
-    })];
+    let mut charts =
+        vec![chart(study, "Seats sold", format_count, |it| (it.all.seats_sold, it.all.seats_sold_assumed))];
     if let Some(code) = &study.scenarios[0].result.currency {
         let show = |amount| money(amount, code);
         charts.push(chart(study, "Revenue with fees and taxes", show, |it| {
@@ -29,24 +28,13 @@ pub fn draw(study: &Study) -> Markup {
             (all.money.unsigned_abs(), all.money_assumed.unsigned_abs())
         }));
     }
-    charts.push(chart(study, "Holds expired", format_count, |it| {
-        (it.holds_lapsed, 0)
-    }));
-    charts.push(chart(study, "Buyers turned away", format_count, |it| {
-        (it.all.turned_away, it.all.turned_away_assumed)
-    }));
-    charts.push(chart(study, "Wait, median", duration, |it| {
-        (it.all.wait_median_ms.unwrap_or(0), 0)
-    }));
-    charts.push(chart(study, "Wait, 90th percentile", duration, |it| {
-        (it.all.wait_p90_ms.unwrap_or(0), 0)
-    }));
+    charts.push(chart(study, "Holds expired", format_count, |it| (it.holds_lapsed, 0)));
+    charts
+        .push(chart(study, "Buyers turned away", format_count, |it| (it.all.turned_away, it.all.turned_away_assumed)));
+    charts.push(chart(study, "Wait, median", duration, |it| (it.all.wait_median_ms.unwrap_or(0), 0)));
+    charts.push(chart(study, "Wait, 90th percentile", duration, |it| (it.all.wait_p90_ms.unwrap_or(0), 0)));
     let channels = study.active_channels();
-    for channel in channels
-        .iter()
-        .filter(|_| channels.len() > 1)
-        .take(CHANNELS_MAX)
-    {
+    for channel in channels.iter().filter(|_| channels.len() > 1).take(CHANNELS_MAX) {
         let title = format!("Seats sold by {}", study.channel_name(*channel));
         charts.push(chart(study, &title, format_count, |it| {
             let share = it.channels.get(channel);
@@ -61,12 +49,7 @@ pub fn draw(study: &Study) -> Markup {
 }
 
 /// `metric` returns a scenario's value and the assumed part of it.
-fn chart(
-    study: &Study,
-    title: &str,
-    show: impl Fn(u64) -> String,
-    metric: impl Fn(&Metrics) -> (u64, u64),
-) -> Markup {
+fn chart(study: &Study, title: &str, show: impl Fn(u64) -> String, metric: impl Fn(&Metrics) -> (u64, u64)) -> Markup {
     let scenarios = study.scenarios.iter();
     let values: Vec<(u64, u64)> = scenarios.map(|it| metric(&it.result.metrics)).collect();
     let max = values.iter().map(|(all, _)| *all).max().unwrap_or(0).max(1);

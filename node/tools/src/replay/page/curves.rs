@@ -13,9 +13,7 @@ const WIDTH: f64 = 474.0;
 const BOTTOM: f64 = 262.0;
 const HEIGHT: f64 = 250.0;
 const SAMPLES: u64 = 300;
-const STEPS_S: [u64; 16] = [
-    1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 43_200,
-];
+const STEPS_S: [u64; 16] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 43_200];
 
 /// Returns the length of the rush: the time from the opening until sales reached 99% of their peak.
 pub(crate) fn main_selling_ms(result: &SaleResult) -> u64 {
@@ -24,9 +22,7 @@ pub(crate) fn main_selling_ms(result: &SaleResult) -> u64 {
     let mut timeline = result.timeline.iter();
     let reached = timeline.find(|point| u64::from(point.sold) * 100 >= max * 99);
     let reached = reached.zip(result.opened_ms);
-    reached.map_or(0, |(point, opened_ms)| {
-        point.at_ms.saturating_sub(opened_ms)
-    })
+    reached.map_or(0, |(point, opened_ms)| point.at_ms.saturating_sub(opened_ms))
 }
 
 /// Returns the charts' time range. It covers the longest rush, but not the weeks of returns that may follow.
@@ -57,9 +53,7 @@ pub fn draw(study: &Study, span_ms: u64) -> Markup {
 
 fn chart(study: &Study, title: &str, span_ms: u64, metric: impl Fn(&Point) -> u64) -> Markup {
     let scenarios = study.scenarios.iter();
-    let lines: Vec<Vec<u64>> = scenarios
-        .map(|it| sample(&it.result, span_ms, &metric))
-        .collect();
+    let lines: Vec<Vec<u64>> = scenarios.map(|it| sample(&it.result, span_ms, &metric)).collect();
     let max = lines.iter().flatten().copied().max().unwrap_or(0).max(1);
     let step = round_step(max);
     let top = max.div_ceil(step) * step;
@@ -89,9 +83,7 @@ fn chart(study: &Study, title: &str, span_ms: u64, metric: impl Fn(&Point) -> u6
 fn sample(result: &SaleResult, span_ms: u64, metric: impl Fn(&Point) -> u64) -> Vec<u64> {
     let at = |sample: u64| {
         let at_ms = result.opened_ms.unwrap_or(0) + span_ms * sample / SAMPLES;
-        let before = result
-            .timeline
-            .partition_point(|point| point.at_ms <= at_ms);
+        let before = result.timeline.partition_point(|point| point.at_ms <= at_ms);
         result.timeline[..before].last().map_or(0, &metric)
     };
     (0..=SAMPLES).map(at).collect()

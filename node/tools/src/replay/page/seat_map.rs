@@ -10,9 +10,7 @@ use crate::replay::study::Study;
 use crate::replay::tally::SaleResult;
 
 /// One colour for each time step, followed by the colours for "later" and "not sold".
-const COLOURS: [&str; 6] = [
-    "#fcd34d", "#86c94f", "#22a394", "#3069b0", "#2b1a5e", "#e11d48",
-];
+const COLOURS: [&str; 6] = ["#fcd34d", "#86c94f", "#22a394", "#3069b0", "#2b1a5e", "#e11d48"];
 const STEPS: usize = COLOURS.len() - 2;
 /// In a larger venue, only a sample of the seats is drawn.
 const SEATS_MAX: usize = 30_000;
@@ -72,12 +70,7 @@ fn dots(venue: &Venue) -> Vec<Dot> {
     let all = || {
         let sections = venue.sections.iter().enumerate();
         sections.flat_map(|(section, plan)| {
-            seats(plan).enumerate().map(move |(seat, at)| Dot {
-                section,
-                seat,
-                x: at.x.into(),
-                y: at.y.into(),
-            })
+            seats(plan).enumerate().map(move |(seat, at)| Dot { section, seat, x: at.x.into(), y: at.y.into() })
         })
     };
     let stride = all().count().div_ceil(SEATS_MAX).max(1);
@@ -95,13 +88,10 @@ fn dots(venue: &Venue) -> Vec<Dot> {
 
 /// Returns the median distance between neighbouring seats.
 fn dot_size(dots: &[Dot]) -> i64 {
-    let distance =
-        |two: &[Dot]| ((two[0].x - two[1].x).pow(2) + (two[0].y - two[1].y).pow(2)).isqrt();
+    let distance = |two: &[Dot]| ((two[0].x - two[1].x).pow(2) + (two[0].y - two[1].y).pow(2)).isqrt();
     let mut distances: Vec<i64> = dots.windows(2).map(distance).collect();
     distances.sort_unstable();
-    distances
-        .get(distances.len() / 2)
-        .map_or(5, |median| (*median).clamp(5, 40))
+    distances.get(distances.len() / 2).map_or(5, |median| (*median).clamp(5, 40))
 }
 
 /// Draws all seats of one colour as one path. Unsold ones come last, so that they show.

@@ -15,9 +15,7 @@ use onsale_api::price_list;
 use onsale_backup::Item;
 use onsale_cluster::machine::Committed;
 use onsale_cluster::map::{SaleEntry, SaleState};
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
-};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use onsale_domain::ids::*;
 use onsale_domain::outcome::Outcome;
 use onsale_domain::price::ShortString;
@@ -135,23 +133,11 @@ impl Fixture {
 
     fn prepare(params: Params) -> Fixture {
         let hall = hall(params.seats);
-        let rules = SaleRules {
-            hold_ttl_ms: params.hold_ttl_s * 1000,
-            ..SaleRules::default()
-        };
-        let ceilings = AdmissionLimits {
-            per_minute: params.per_minute,
-            ..AdmissionLimits::default()
-        };
+        let rules = SaleRules { hold_ttl_ms: params.hold_ttl_s * 1000, ..SaleRules::default() };
+        let ceilings = AdmissionLimits { per_minute: params.per_minute, ..AdmissionLimits::default() };
         let mut fixture = Fixture {
             params,
-            sale: Sale::new(
-                &hall.venue,
-                rules.clone(),
-                params.seed,
-                onsale_domain::sale::FIRST_LEVEL,
-            )
-            .unwrap(),
+            sale: Sale::new(&hall.venue, rules.clone(), params.seed, onsale_domain::sale::FIRST_LEVEL).unwrap(),
             entries: Vec::new(),
             unlogged: 0,
             now_ms: LOBBY_AT_MS,
@@ -173,10 +159,7 @@ impl Fixture {
         // The group also has another event, which the replay must ignore. It runs version (level) 2 of the log's rules.
         fixture.write(EVENT + 1, create.clone());
         fixture.write(EVENT, create);
-        fixture.write(
-            0,
-            Body::RaiseLevel(onsale_cluster::level::to_proto(2).unwrap()),
-        );
+        fixture.write(0, Body::RaiseLevel(onsale_cluster::level::to_proto(2).unwrap()));
         fixture.sale.raise_level(2);
         if let Some(euros) = params.price {
             let source = price_file(params.seats, euros);
@@ -193,11 +176,7 @@ impl Fixture {
                 pass_ttl_ms: PASS_TTL_MS,
                 pass_tickets: PASS_TICKETS,
                 ceilings,
-                lanes: vec![LaneRules {
-                    channel: None,
-                    class: None,
-                    weight: 1,
-                }],
+                lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
             })));
         } else {
             fixture.now_ms = OPEN_AT_MS;
@@ -239,11 +218,7 @@ impl Fixture {
     }
 
     fn join(&mut self, fan: usize) {
-        let join = Command::JoinRoom {
-            visitor: VisitorId(BUYER + fan as u128),
-            class: 0,
-            party: self.fans[fan].party,
-        };
+        let join = Command::JoinRoom { visitor: VisitorId(BUYER + fan as u128), class: 0, party: self.fans[fan].party };
         self.joined.push(fan);
         self.as_fan(fan, join);
     }
@@ -264,10 +239,7 @@ impl Fixture {
             accessible: false,
             split: true,
         };
-        let tries = [
-            (HoldLine::Seats { count: quantity }, &chosen[..]),
-            (best, &[]),
-        ];
+        let tries = [(HoldLine::Seats { count: quantity }, &chosen[..]), (best, &[])];
         // A fan without a favourite section skips the first attempt.
         for (line, seats) in tries.into_iter().skip(usize::from(chosen.is_empty())) {
             let command = Command::PlaceHold(PlaceHold {
@@ -296,16 +268,8 @@ impl Fixture {
         let command = match fan.roll {
             0..6 => Command::ReleaseHold { hold },
             6..16 => return,
-            _ if uses_provider => Command::StartPayment {
-                hold,
-                order,
-                provider: ShortString::new("sandbox").unwrap(),
-            },
-            _ => Command::ConfirmHold {
-                hold,
-                order,
-                payment: PaymentReference::default(),
-            },
+            _ if uses_provider => Command::StartPayment { hold, order, provider: ShortString::new("sandbox").unwrap() },
+            _ => Command::ConfirmHold { hold, order, payment: PaymentReference::default() },
         };
         let is_done = self.as_fan(number, command);
         if is_done && uses_provider && fan.roll >= 16 {
@@ -332,10 +296,7 @@ impl Fixture {
         }
         let charge = Command::RecordCharge {
             order,
-            charge: Box::new(ChargeName {
-                provider,
-                reference: PaymentReference::new(b"ch_1").unwrap(),
-            }),
+            charge: Box::new(ChargeName { provider, reference: PaymentReference::new(b"ch_1").unwrap() }),
             money: payment.money,
             is_open: false,
         };
@@ -413,9 +374,7 @@ impl Fixture {
         record::encode(&request, &mut bytes).unwrap();
         let request = record::decode(&bytes, &mut scratch).unwrap();
         // Like a real leader, reject a request that cannot succeed after the sell-out without logging it.
-        if self.sale.available_admissions() == 0
-            && self.sale.early_rejection(&request, self.now_ms).is_some()
-        {
+        if self.sale.available_admissions() == 0 && self.sale.early_rejection(&request, self.now_ms).is_some() {
             self.unlogged += 1;
             return false;
         }
@@ -429,12 +388,7 @@ impl Fixture {
     }
 
     fn write(&mut self, sale_id: u64, body: Body) {
-        let part = pb::Part {
-            sale_id,
-            at_ms: self.now_ms,
-            body: Some(body),
-            ..pb::Part::default()
-        };
+        let part = pb::Part { sale_id, at_ms: self.now_ms, body: Some(body), ..pb::Part::default() };
         self.entries.push(Committed {
             group: GROUP,
             term: 1,
@@ -488,10 +442,5 @@ pub(crate) fn source_in(group: u32, backup: &[GroupBackup]) -> anyhow::Result<So
         Ok((snapshot, items.into_iter().map(Ok)))
     })?;
     let channels = [(1, "Web"), (2, SHOP)].map(|(id, name)| (id, vec![name.to_owned()]));
-    Ok(Source {
-        event,
-        channels: channels.into(),
-        log,
-        proof,
-    })
+    Ok(Source { event, channels: channels.into(), log, proof })
 }

@@ -26,22 +26,12 @@ struct Group {
 
 impl Group {
     fn new(id: u32) -> Group {
-        Group {
-            id,
-            replica: ShadowReplica::start(id).unwrap(),
-            index: 0,
-            backup: GroupBackup::default(),
-        }
+        Group { id, replica: ShadowReplica::start(id).unwrap(), index: 0, backup: GroupBackup::default() }
     }
 
     fn commit(&mut self, payload: Bytes) {
         self.index += 1;
-        let entry = Committed {
-            group: self.id,
-            term: 1,
-            index: self.index,
-            payload,
-        };
+        let entry = Committed { group: self.id, term: 1, index: self.index, payload };
         self.replica.deliver(entry.clone()).unwrap();
         let written_ms = 0;
         self.backup.1.push(Item::Entry { entry, written_ms });
@@ -77,11 +67,8 @@ impl Group {
         let mut head = pb::GroupSnapshot::decode(self.replica.snapshot().unwrap()).unwrap();
         head.sales.retain(|sale| sale.sale_id == EVENT);
         self.step(number, Step::Fence(pb::FenceSale { came_by }));
-        let piece = pb::MovePiece {
-            bytes: head.encode_length_delimited_to_vec().into(),
-            digest,
-            ..pb::MovePiece::default()
-        };
+        let piece =
+            pb::MovePiece { bytes: head.encode_length_delimited_to_vec().into(), digest, ..pb::MovePiece::default() };
         to.step(number, Step::Piece(piece));
     }
 }

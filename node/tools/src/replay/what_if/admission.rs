@@ -153,8 +153,7 @@ impl Simulation<'_> {
                 self.admit(internal_request(Command::ReleaseVisitors { up_to }));
             }
             // The scenario was cut off if it ran out of time while visitors could still be admitted.
-            self.guesses.was_cut_off =
-                self.next_tick_ms().is_none() && self.active_room().is_some();
+            self.guesses.was_cut_off = self.next_tick_ms().is_none() && self.active_room().is_some();
         }
     }
 
@@ -167,15 +166,10 @@ impl Simulation<'_> {
         // The log does not record the nodes' load, so use the real peak rate as their capacity.
         let real = [plan.ceilings.per_minute, self.inputs.intent.peak_per_minute];
         let real = real.into_iter().flatten().min();
-        let ceilings = AdmissionLimits {
-            per_minute: self.settings.per_minute.or(real),
-            ..plan.ceilings
-        };
+        let ceilings = AdmissionLimits { per_minute: self.settings.per_minute.or(real), ..plan.ceilings };
         let (free, _) = self.sale.tickets_left(self.now_ms);
         let admitter = &mut self.admitter;
-        let pace = admitter
-            .pace
-            .get_or_insert_with(|| AdmissionPacer::new(ceilings));
+        let pace = admitter.pace.get_or_insert_with(|| AdmissionPacer::new(ceilings));
         pace.set_ceilings(ceilings);
         let up_to = pace.sample(&LoadSample {
             at_ms: self.now_ms,
@@ -200,11 +194,7 @@ impl Simulation<'_> {
     pub(super) fn count_pass(&mut self, person: &Person, done: &Done) {
         let Some(room) = self.sale.room() else { return };
         let status = room.status(VisitorId(person.buyer.0), person.partner);
-        let Some(QueueState::Admitted {
-            ends_ms,
-            tickets_left,
-        }) = status.map(|status| status.turn)
-        else {
+        let Some(QueueState::Admitted { ends_ms, tickets_left }) = status.map(|status| status.turn) else {
             return;
         };
         let (tickets, plan) = (self.sale.counted_tickets(&done.seats), room.plan());

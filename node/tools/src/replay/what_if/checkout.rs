@@ -26,33 +26,21 @@ impl Simulation<'_> {
         if intent.purchases[purchase].grant.is_none() {
             self.guesses.holds_never_granted += 1;
             self.tally.assume(current.hold);
-            template =
-                (self.inputs.stand_ins).holder(current.person, &intent.people[current.person]);
+            template = (self.inputs.stand_ins).holder(current.person, &intent.people[current.person]);
         }
-        let Some((template, Some(grant))) =
-            template.map(|template| (template, &intent.purchases[template].grant))
+        let Some((template, Some(grant))) = template.map(|template| (template, &intent.purchases[template].grant))
         else {
             return;
         };
         for (number, (recorded, _)) in grant.steps.iter().enumerate() {
-            let due = Due::Step {
-                task,
-                template,
-                number,
-            };
+            let due = Due::Step { task, template, number };
             let at_ms = self.now_ms + (recorded.at_ms - grant.at_ms);
             self.schedule.add(at_ms, recorded.line, due);
         }
     }
 
     /// Replays step `number` of the template for the task's hold.
-    pub(super) fn take_step(
-        &mut self,
-        task: usize,
-        template: usize,
-        number: usize,
-        scratch: &mut Scratch,
-    ) {
+    pub(super) fn take_step(&mut self, task: usize, template: usize, number: usize, scratch: &mut Scratch) {
         let (inputs, state) = (self.inputs, &self.tasks[task]);
         let Some(grant) = &inputs.intent.purchases[template].grant else {
             return;
@@ -118,12 +106,7 @@ impl Simulation<'_> {
                 provider: payment.provider,
                 reference: PaymentReference::new(b"assumed").unwrap_or_default(),
             });
-            self.apply(internal_request(Command::RecordCharge {
-                order,
-                charge,
-                money: payment.money,
-                is_open: false,
-            }));
+            self.apply(internal_request(Command::RecordCharge { order, charge, money: payment.money, is_open: false }));
         }
         self.tally.on_payment(hold);
     }
@@ -152,11 +135,7 @@ impl Simulation<'_> {
             };
             wanted -= u32::from(count);
             let section = run.section;
-            last.extend((count > 0).then_some(SeatRun {
-                section,
-                count,
-                first,
-            }));
+            last.extend((count > 0).then_some(SeatRun { section, count, first }));
         }
         SeatRuns::from_slice(&last)
     }
@@ -165,9 +144,9 @@ impl Simulation<'_> {
 /// Rewrites a stand-in's step for the hold `to`, with a new order ID. Returns false if the step cannot be copied.
 fn retarget(command: &mut Command<'_>, to: HoldId) -> bool {
     let (hold, order) = match command {
-        Command::ExtendHold { hold, .. }
-        | Command::ReleaseHold { hold }
-        | Command::ReleaseSeats { hold, .. } => (Some(hold), None),
+        Command::ExtendHold { hold, .. } | Command::ReleaseHold { hold } | Command::ReleaseSeats { hold, .. } => {
+            (Some(hold), None)
+        }
         Command::ConfirmHold { hold, order, .. } | Command::StartPayment { hold, order, .. } => {
             (Some(hold), Some(order))
         }

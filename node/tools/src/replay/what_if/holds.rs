@@ -41,10 +41,7 @@ impl Task {
             purchase: number,
             is_copied: false,
             retry_of: purchase.retry_of,
-            hold: purchase
-                .grant
-                .as_ref()
-                .map_or(new_hold(number), |grant| grant.hold),
+            hold: purchase.grant.as_ref().map_or(new_hold(number), |grant| grant.hold),
             is_over: false,
             refused_since_ms: None,
         });
@@ -65,9 +62,7 @@ impl Simulation<'_> {
         let has_no_trace = person.purchases.is_empty() && person.left_at.is_none();
         // A no-show after the sell-out reveals nothing about what the visitor would have done earlier.
         let is_unknown = |at_ms: u64| {
-            has_no_trace
-                && self.admitter.is_simulated()
-                && intent.sold_out_at_ms.is_some_and(|over_ms| at_ms > over_ms)
+            has_no_trace && self.admitter.is_simulated() && intent.sold_out_at_ms.is_some_and(|over_ms| at_ms > over_ms)
         };
         let logged_ms = person.admitted_ms.filter(|at_ms| !is_unknown(*at_ms));
         if let Some(admitted_ms) = logged_ms {
@@ -251,11 +246,9 @@ impl Simulation<'_> {
         may_fall_back: bool,
         agreed: Option<&PurchaseOptions>,
     ) -> (Outcome, bool) {
-        let first = self.apply(Request {
-            command: Command::PlaceHold(place),
-            ..*request
-        });
-        let seats_taken = matches!(first, Outcome::Rejected(reason) if Cause::classify(&self.sale, reason) == Cause::Seats);
+        let first = self.apply(Request { command: Command::PlaceHold(place), ..*request });
+        let seats_taken =
+            matches!(first, Outcome::Rejected(reason) if Cause::classify(&self.sale, reason) == Cause::Seats);
         if !may_fall_back || !seats_taken {
             return (first, false);
         }

@@ -16,11 +16,7 @@ pub enum Due {
     /// A task is one person's purchase in the simulation.
     Try { task: usize, number: usize },
     /// Applies step `number` of the recorded purchase `template` to the task's hold.
-    Step {
-        task: usize,
-        template: usize,
-        number: usize,
-    },
+    Step { task: usize, template: usize, number: usize },
     /// Completes a payment that could not start in the real sale.
     Pay { order: OrderId },
     /// Gives up a waiting-room pass, by repeating the command in this line of the log.

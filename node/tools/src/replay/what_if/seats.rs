@@ -25,22 +25,13 @@ pub(crate) struct Substitute {
 
 impl Substitute {
     pub fn apply_to<'a>(&'a self, hold: PlaceHold<'a>) -> PlaceHold<'a> {
-        PlaceHold {
-            lines: &self.lines,
-            seats: &self.seats,
-            sections: &self.sections,
-            ..hold
-        }
+        PlaceHold { lines: &self.lines, seats: &self.seats, sections: &self.sections, ..hold }
     }
 }
 
 impl Fallback {
     /// The order in which fallbacks are tried.
-    pub const ALL: [Fallback; 3] = [
-        Fallback::SameCategory,
-        Fallback::AnyCategory,
-        Fallback::Leftovers,
-    ];
+    pub const ALL: [Fallback; 3] = [Fallback::SameCategory, Fallback::AnyCategory, Fallback::Leftovers];
 
     /// Returns the seats to request instead, or `None` if this fallback does not apply.
     pub(crate) fn substitute(self, sale: &Sale, hold: &PlaceHold<'_>) -> Option<Substitute> {
@@ -107,21 +98,12 @@ fn leftovers(sale: &Sale, mut wanted: u16) -> Substitute {
             break;
         };
         let line = match planes {
-            SectionPlanes::General {
-                capacity,
-                held,
-                sold,
-            } => {
+            SectionPlanes::General { capacity, held, sold } => {
                 let free = capacity.saturating_sub(held + sold);
                 let quantity = free.min(wanted.into()) as u16;
                 HoldLine::General { section, quantity }
             }
-            SectionPlanes::Seated {
-                seats,
-                held,
-                sold,
-                blocked,
-            } => {
+            SectionPlanes::Seated { seats, held, sold, blocked } => {
                 let words = (0_u32..).zip(held.iter().zip(&sold).zip(&blocked));
                 let free = words
                     .map(|(word, ((held, sold), blocked))| (word, !(held | sold | blocked)))
@@ -132,9 +114,7 @@ fn leftovers(sale: &Sale, mut wanted: u16) -> Substitute {
                     });
                 let free = free.take_while(|seat| *seat < seats).take(wanted.into());
                 let before = result.seats.len();
-                result
-                    .seats
-                    .extend(free.map(|seat| SeatRef { section, seat }));
+                result.seats.extend(free.map(|seat| SeatRef { section, seat }));
                 let count = (result.seats.len() - before) as u16;
                 HoldLine::Seats { count }
             }

@@ -34,9 +34,7 @@ impl StandIns {
             }
         }
         let purchases = intent.purchases.iter().enumerate();
-        let retries = purchases
-            .clone()
-            .filter_map(|(index, purchase)| Some((purchase.retry_of?, index)));
+        let retries = purchases.clone().filter_map(|(index, purchase)| Some((purchase.retry_of?, index)));
         let retries: BTreeMap<usize, usize> = retries.collect();
         let late_payers = purchases.filter_map(|(index, purchase)| {
             let late_ms = purchase.grant.as_ref()?.late_ms?;
@@ -67,10 +65,7 @@ impl StandIns {
     /// Picks the purchase whose checkout is copied by a buyer who never had a hold.
     pub fn holder(&self, person_index: usize, person: &Person) -> Option<usize> {
         let same_channel = self.holders.get(&Some(person.channel));
-        Some(pick(
-            same_channel.or(self.holders.get(&None))?,
-            person_index,
-        ))
+        Some(pick(same_channel.or(self.holders.get(&None))?, person_index))
     }
 }
 

@@ -61,9 +61,7 @@ static NONE: OutsideRefunds = OutsideRefunds {
 impl OutsideRefunds {
     /// Returns the sum of the outside refunds that the provider itself has reported.
     pub fn reported(&self) -> i64 {
-        let reported = self
-            .effective()
-            .filter(|it| it.kind != OutsideKind::Recorded);
+        let reported = self.effective().filter(|it| it.kind != OutsideKind::Recorded);
         sum(reported.map(|it| it.amount))
     }
 
@@ -97,9 +95,7 @@ impl Charge {
         let refunds = self.outside_refunds().effective();
         let same = refunds.filter(|it| match it.kind {
             OutsideKind::Reversal => true,
-            OutsideKind::Unspecified => {
-                self.is_lost() && [it.amount, total].contains(&dispute.amount)
-            }
+            OutsideKind::Unspecified => self.is_lost() && [it.amount, total].contains(&dispute.amount),
             OutsideKind::Refund | OutsideKind::Recorded => false,
         });
         sum(same.map(|it| it.amount)).min(dispute.amount)
@@ -107,15 +103,12 @@ impl Charge {
 
     /// Returns the part of `overlap` that was reported as a dispute first, and so does not count as a refund.
     fn counted_by_dispute(&self) -> i64 {
-        self.overlap()
-            .saturating_sub(self.outside_refunds().of_dispute)
+        self.overlap().saturating_sub(self.outside_refunds().of_dispute)
     }
 
     /// Returns the disputed amount, less what is counted as a refund.
     pub fn disputed(&self) -> i64 {
-        self.dispute().map_or(0, |it| {
-            it.amount.saturating_sub(self.outside_refunds().of_dispute)
-        })
+        self.dispute().map_or(0, |it| it.amount.saturating_sub(self.outside_refunds().of_dispute))
     }
 
     /// Stores a dispute, without counting money twice that is also reported as a refund. Winning it undoes its
@@ -140,10 +133,7 @@ impl Charge {
 
     /// Prepares for a new dispute that is still open, which the refunds reported so far therefore did not settle.
     pub(crate) fn separate_earlier_refunds(&mut self) {
-        let outside = self
-            .history
-            .as_mut()
-            .and_then(|it| it.outside.as_deref_mut());
+        let outside = self.history.as_mut().and_then(|it| it.outside.as_deref_mut());
         for (_, refund) in outside.into_iter().flat_map(|it| &mut it.refunds) {
             if refund.kind == OutsideKind::Unspecified {
                 refund.kind = OutsideKind::Refund;
@@ -155,8 +145,7 @@ impl Charge {
         let outside = self.outside_refunds();
         let executed = outside.withdrawn.iter().filter(|it| it.is_done);
         let late = executed.map(|it| it.amount);
-        sum(outside.effective().map(|it| it.amount).chain(late))
-            .saturating_sub(self.counted_by_dispute())
+        sum(outside.effective().map(|it| it.amount).chain(late)).saturating_sub(self.counted_by_dispute())
     }
 
     /// Returns the part of `refunded` that did not go through the provider.
@@ -174,8 +163,7 @@ impl Charge {
     /// Returns the outside refunds that are not offset yet. This is negative only within a command, after an offset
     /// refund has failed.
     pub(crate) fn advance(&self) -> i64 {
-        self.refunded_outside()
-            .saturating_sub(self.outside_refunds().offset)
+        self.refunded_outside().saturating_sub(self.outside_refunds().offset)
     }
 
     /// Returns the unrefunded amount of a charge whose disposition is unmatched, unless a dispute took it.
@@ -216,13 +204,9 @@ impl Charge {
         let is_recorded = |it: &OutsideRefund| it.kind == OutsideKind::Recorded;
         let counted = self.counted_by_dispute();
         let all = &mut self.outside_refunds_mut().refunds;
-        let index = all
-            .iter()
-            .position(|(_, it)| !it.reference.is_empty() && it.reference == refund.reference);
+        let index = all.iter().position(|(_, it)| !it.reference.is_empty() && it.reference == refund.reference);
         let Some((_, existing)) = index.and_then(|at| all.get_mut(at)) else {
-            if matches!(refund.kind, OutsideKind::Refund | OutsideKind::Unspecified)
-                && !refund.has_failed
-            {
+            if matches!(refund.kind, OutsideKind::Refund | OutsideKind::Unspecified) && !refund.has_failed {
                 // The provider's reports replace what staff have recorded, however it is split.
                 let mut left = refund.amount;
                 for (_, it) in all.iter_mut().filter(|(_, it)| is_recorded(it)) {
@@ -272,17 +256,14 @@ impl Charge {
         if self.disposition == ChargeDisposition::Unmatched && advance >= self.money.amount {
             self.disposition = ChargeDisposition::Owed;
         }
-        let refundable =
-            sum([self.money.amount, self.refunded_manually()]).saturating_sub(self.refunded());
+        let refundable = sum([self.money.amount, self.refunded_manually()]).saturating_sub(self.refunded());
         let replaces_all = is_last_resort || advance == self.owed();
         let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
         // Visit exact matches first, then stopped refunds, then the newest.
         owed.sort_by_key(|it| (it.amount == advance, self.is_stopped(it), it.number));
         for refund in owed.into_iter().rev() {
-            let may_replace = replaces_all
-                || self.is_stopped(&refund)
-                || refund.amount > refundable
-                || refund.amount == advance;
+            let may_replace =
+                replaces_all || self.is_stopped(&refund) || refund.amount > refundable || refund.amount == advance;
             if may_replace && self.advance() > 0 {
                 // The rest of a stopped refund stays stopped. The exception is a refund that was too large for the
                 // charge: its smaller rest can go ahead, unless staff have already refunded some money by hand.

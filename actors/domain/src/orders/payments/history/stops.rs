@@ -37,8 +37,7 @@ impl Charge {
 
     /// Returns the owed refunds that the provider has refused, temporarily or permanently.
     pub fn refused(&self) -> impl Iterator<Item = (Refund, &RefundStop)> {
-        self.refunds()
-            .filter_map(|it| Some((it, self.stop_of(&it)?)))
+        self.refunds().filter_map(|it| Some((it, self.stop_of(&it)?)))
     }
 
     /// Returns the owed refunds that are no longer tried.
@@ -55,15 +54,15 @@ impl Charge {
     /// Records a refusal, unless the refund has already stopped. A completed refund accepts a temporary reason, which
     /// explains the failure that is reported next.
     pub(crate) fn stop(&mut self, mut stop: RefundStop) {
-        if !self.refunds().any(|it| {
-            it.number == stop.number && (!it.is_done || stop.is_temporary) && !self.is_stopped(&it)
-        }) {
+        if !self
+            .refunds()
+            .any(|it| it.number == stop.number && (!it.is_done || stop.is_temporary) && !self.is_stopped(&it))
+        {
             return;
         }
         // Keep the time of the first refusal, so that repeated temporary ones stop the refund after seven days.
         if let Some(earlier) = self.take_stop(stop.number) {
-            stop.has_timed_out =
-                stop.is_temporary && stop.at_ms.saturating_sub(earlier.at_ms) >= DELAY_MS_MAX;
+            stop.has_timed_out = stop.is_temporary && stop.at_ms.saturating_sub(earlier.at_ms) >= DELAY_MS_MAX;
             stop.is_temporary &= !stop.has_timed_out;
             stop.at_ms = earlier.at_ms;
         }
@@ -86,34 +85,18 @@ impl Charge {
                 is_temporary: true,
                 ..RefundStop::default()
             });
-            self.stop(RefundStop {
-                number,
-                at_ms,
-                is_temporary: is_temporary && stop.is_temporary,
-                ..stop
-            });
+            self.stop(RefundStop { number, at_ms, is_temporary: is_temporary && stop.is_temporary, ..stop });
         }
     }
 
     pub(super) fn add_stopped_refund(&mut self, amount: i64, reason: &str, at_ms: u64) {
         let number = self.next_refund_number;
         self.schedule_partial_refund(amount, at_ms);
-        self.stop(RefundStop {
-            number,
-            reason: reason.into(),
-            at_ms,
-            ..RefundStop::default()
-        });
+        self.stop(RefundStop { number, reason: reason.into(), at_ms, ..RefundStop::default() });
     }
 
     /// Withdraws a refund, and owes `amount` under a new number instead.
-    pub(super) fn replace(
-        &mut self,
-        refund: Refund,
-        amount: i64,
-        stop: Option<RefundStop>,
-        at_ms: u64,
-    ) {
+    pub(super) fn replace(&mut self, refund: Refund, amount: i64, stop: Option<RefundStop>, at_ms: u64) {
         self.withdraw(refund);
         let number = self.next_refund_number;
         self.schedule_partial_refund(amount, at_ms);
@@ -147,14 +130,11 @@ impl Charge {
         owed.sort_by_key(|it| (!self.is_stopped(it), it.amount != left));
         for refund in owed {
             if left > 0 {
-                let stop = self
-                    .take_stop(refund.number)
-                    .filter(|it| !it.is_temporary)
-                    .unwrap_or_else(|| RefundStop {
-                        reason: "a part of this refund was paid another way".into(),
-                        at_ms,
-                        ..RefundStop::default()
-                    });
+                let stop = self.take_stop(refund.number).filter(|it| !it.is_temporary).unwrap_or_else(|| RefundStop {
+                    reason: "a part of this refund was paid another way".into(),
+                    at_ms,
+                    ..RefundStop::default()
+                });
                 // Paying 30 of 50 leaves a stopped refund of 20. A rest of 0 or less schedules nothing.
                 let rest = refund.amount.saturating_sub(left);
                 self.replace(refund, rest, Some(stop), at_ms);

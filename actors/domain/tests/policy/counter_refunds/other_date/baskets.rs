@@ -30,12 +30,7 @@ fn bought(quantity: u16) -> Dates {
         });
     }
     let mut dates = Dates::new(shops);
-    dates.shops[0].run(Command::RecordCharge {
-        order: ORDER,
-        charge: charge(),
-        money: basket.total(),
-        is_open: false,
-    });
+    dates.shops[0].run(Command::RecordCharge { order: ORDER, charge: charge(), money: basket.total(), is_open: false });
     dates.settle();
     dates
 }
@@ -61,9 +56,7 @@ fn reversed_basket_ends_the_tickets_from_its_exchanges() {
                 "{quantity} {turns:?}"
             );
             assert_eq!(dates.money()[1], 0);
-            assert!(
-                (dates.findings(1).iter()).any(|it| *it == Finding::Compensated { peer: id(0) })
-            );
+            assert!((dates.findings(1).iter()).any(|it| *it == Finding::Compensated { peer: id(0) }));
         }
     }
 }

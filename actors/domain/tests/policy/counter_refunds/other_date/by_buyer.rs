@@ -8,27 +8,12 @@ use super::*;
 /// Sells a ticket for 103.00, and asks to exchange it for one in `section`.
 fn request(section: u16, meanwhile: fn(&mut Shop, OrderId)) -> (Dates, Exchange) {
     let mut shops = vec![open(); 2];
-    let (order, hold, partner) = (
-        shops[OLD].buy(1, ""),
-        shops[NEW].hold(section, 1, ""),
-        PARTNER,
-    );
-    let query = GetOldTickets {
-        order,
-        places: Vec::new(),
-        partner,
-    };
+    let (order, hold, partner) = (shops[OLD].buy(1, ""), shops[NEW].hold(section, 1, ""), PARTNER);
+    let query = GetOldTickets { order, places: Vec::new(), partner };
     let old = query.run(&shops[OLD].sale, 0).unwrap();
-    let query = GetCost {
-        hold,
-        partner,
-        basis: old.basis.clone(),
-    };
+    let query = GetCost { hold, partner, basis: old.basis.clone() };
     let cart = query.run(&shops[NEW].sale, 0).unwrap();
-    let quote = shops[OLD]
-        .sale
-        .quote_trade_in((order, &[]), cart.cost, false, 0)
-        .unwrap();
+    let quote = shops[OLD].sale.quote_trade_in((order, &[]), cart.cost, false, 0).unwrap();
     let links = [(id(OLD), order), (id(NEW), NEW_ORDER)];
     let exchange = Exchange::quoted(links, (hold, partner), &old, &cart, quote).unwrap();
     meanwhile(&mut shops[OLD], order);
@@ -54,18 +39,12 @@ fn pay(dates: &mut Dates) {
         money: Money::new("EUR", 10_200),
         is_open: false,
     });
-    shop.run(Service::DropCheckouts {
-        orders: vec![NEW_ORDER],
-    });
+    shop.run(Service::DropCheckouts { orders: vec![NEW_ORDER] });
     dates.history[NEW].push(shop.clone());
 }
 
 fn progress(dates: &Dates, hold: HoldId) -> Option<Progress> {
-    let query = GetProgress {
-        order: NEW_ORDER,
-        hold,
-        partner: PARTNER,
-    };
+    let query = GetProgress { order: NEW_ORDER, hold, partner: PARTNER };
     query.run(&dates.shops[NEW].sale, 0).unwrap()
 }
 
@@ -83,10 +62,7 @@ fn cheaper_date_refunds_the_card() {
 fn refusal_without_a_payment_is_reported() {
     let (mut dates, exchange) = request(2, scan);
     dates.settle();
-    assert!(matches!(
-        progress(&dates, exchange.hold),
-        Some(Progress::Refused { .. })
-    ));
+    assert!(matches!(progress(&dates, exchange.hold), Some(Progress::Refused { .. })));
     assert_eq!(dates.sold(), [1, 0]);
 }
 
@@ -99,15 +75,9 @@ fn dearer_date_waits_for_its_payment_and_is_refunded_to_both() {
     dates.settle();
     assert_eq!(dates.sold(), [0, 1]);
     assert!(dates.shops[NEW].sale.contact(NEW_ORDER).is_some());
-    dates.shops[NEW].run(Service::TakeBack {
-        order: NEW_ORDER,
-        places: Vec::new(),
-    });
+    dates.shops[NEW].run(Service::TakeBack { order: NEW_ORDER, places: Vec::new() });
     dates.settle();
-    let refunds = [
-        dates.shops[OLD].owed(exchange.trade_in.order),
-        dates.shops[NEW].owed(NEW_ORDER),
-    ];
+    let refunds = [dates.shops[OLD].owed(exchange.trade_in.order), dates.shops[NEW].owed(NEW_ORDER)];
     assert_eq!((refunds, dates.money()), ([10_100, 10_200], [0, 0]));
 }
 
@@ -159,14 +129,10 @@ fn buyer_has_tickets_or_money_wherever_the_logs_end() {
             dates.resolve(&[OLD, NEW]);
             pay(&mut dates);
             dates.settle();
-            let refunds =
-                dates.shops[OLD].owed(exchange.trade_in.order) + dates.shops[NEW].owed(NEW_ORDER);
+            let refunds = dates.shops[OLD].owed(exchange.trade_in.order) + dates.shops[NEW].owed(NEW_ORDER);
             let result = (dates.sold(), refunds);
             assert!(
-                matches!(
-                    (&result.0[..], refunds),
-                    ([0, 1], 0) | ([1, 0], 10_200) | ([0, 0], 20_300..=20_500)
-                ),
+                matches!((&result.0[..], refunds), ([0, 1], 0) | ([1, 0], 10_200) | ([0, 0], 20_300..=20_500)),
                 "{old} {new}: {result:?}"
             );
             assert_eq!(dates.money(), [0, 0], "{old} {new}");

@@ -71,10 +71,7 @@ fn check_lost_step(lost: &[usize], exchanges: impl Fn(&mut Dates, OrderId)) {
         }
         assert_eq!((dates.sold(), dates.money()[1]), (vec![1, 0, 0], 0));
         assert_eq!(dates.shops[OLD].owed(order), 0);
-        assert!(matches!(
-            dates.findings(2)[..],
-            [Finding::Compensated { .. }]
-        ));
+        assert!(matches!(dates.findings(2)[..], [Finding::Compensated { .. }]));
     }
 }
 
@@ -172,11 +169,7 @@ fn chain_with_two_lost_ends_leaves_one_ticket_wherever_the_logs_end() {
             dates.resolve(&TURNS[(old + new) % 2]);
             report_charge(&mut dates, order);
             let sold = dates.sold();
-            assert_eq!(
-                (sold.iter().sum::<u32>(), dates.money()[1]),
-                (1, 0),
-                "{old} {new}: {sold:?}"
-            );
+            assert_eq!((sold.iter().sum::<u32>(), dates.money()[1]), (1, 0), "{old} {new}: {sold:?}");
         }
     }
 }

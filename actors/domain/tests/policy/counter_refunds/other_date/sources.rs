@@ -14,32 +14,15 @@ fn dispute(order: OrderId, stage: DisputeStage) -> Service {
 }
 
 fn dispute_of(order: OrderId, stage: DisputeStage, amount: i64) -> Service {
-    let dispute = Dispute {
-        stage,
-        amount,
-        fee: 0,
-    };
+    let dispute = Dispute { stage, amount, fee: 0 };
     let charge = *charge();
-    Service::RecordDispute {
-        order,
-        charge,
-        dispute,
-    }
+    Service::RecordDispute { order, charge, dispute }
 }
 
 pub(super) fn dashboard_refund(order: OrderId, amount: i64) -> Service {
-    let refund = OutsideRefund {
-        reference: amount.to_string(),
-        amount,
-        kind: OutsideKind::Refund,
-        has_failed: false,
-    };
+    let refund = OutsideRefund { reference: amount.to_string(), amount, kind: OutsideKind::Refund, has_failed: false };
     let charge = *charge();
-    Service::RecordOutsideRefund {
-        order,
-        charge,
-        refund,
-    }
+    Service::RecordOutsideRefund { order, charge, refund }
 }
 
 /// Moves a ticket that was paid by card to the second date, and begins to move it to the third.
@@ -69,16 +52,10 @@ fn cancellation_refunds_card_and_cash_after_a_round_trip() {
     assert_eq!(shop.sale.purchase_id(last), Some((id(OLD), paid)));
 
     cancel(&mut dates, NEW);
-    assert_eq!(
-        (dates.sold(), dates.shops[OLD].owed(paid)),
-        (vec![1, 0, 0], 0)
-    );
+    assert_eq!((dates.sold(), dates.shops[OLD].owed(paid)), (vec![1, 0, 0], 0));
     cancel(&mut dates, OLD);
     dates.resolve(&[0, 1, 2]);
-    assert_eq!(
-        [paid, last].map(|it| dates.shops[OLD].owed(it)),
-        [10_300, 10_200]
-    );
+    assert_eq!([paid, last].map(|it| dates.shops[OLD].owed(it)), [10_300, 10_200]);
     assert_eq!((dates.money(), dates.debt(OLD, last)), ([600, 0], 600));
 }
 
@@ -88,14 +65,7 @@ fn money_that_the_provider_returns_ends_the_tickets_at_any_step_of_an_exchange()
         for is_dispute in [false, true] {
             let (mut dates, paid) = moving_on();
             (0..steps).for_each(|step| dates.deliver(1 + step % 2));
-            dates.run(
-                OLD,
-                if is_dispute {
-                    dispute(paid, DisputeStage::Lost)
-                } else {
-                    dashboard_refund(paid, 10_300)
-                },
-            );
+            dates.run(OLD, if is_dispute { dispute(paid, DisputeStage::Lost) } else { dashboard_refund(paid, 10_300) });
             dates.settle();
             assert_eq!((dates.sold(), dates.shops[OLD].owed(paid)), (vec![0; 3], 0));
             let cash = dates.debt(NEW, NEW_ORDER) + dates.debt(2, LAST_ORDER);
@@ -117,10 +87,7 @@ fn partial_refund_at_the_provider_is_not_paid_again() {
             assert_eq!(dates.shops[OLD].owed(paid), 0);
         }
         cancel(&mut dates, 2);
-        assert_eq!(
-            (dates.shops[OLD].owed(paid), dates.money()),
-            (7_300, [400, 0])
-        );
+        assert_eq!((dates.shops[OLD].owed(paid), dates.money()), (7_300, [400, 0]));
     }
 }
 
@@ -128,10 +95,7 @@ fn partial_refund_at_the_provider_is_not_paid_again() {
 fn open_dispute_blocks_the_new_order_until_it_is_won() {
     let (mut dates, paid) = moving_on();
     dates.settle();
-    for (stage, refundable) in [
-        (DisputeStage::Open, Err(Rejection::OrderDisputed)),
-        (DisputeStage::Won, Ok(10_300)),
-    ] {
+    for (stage, refundable) in [(DisputeStage::Open, Err(Rejection::OrderDisputed)), (DisputeStage::Won, Ok(10_300))] {
         dates.run(OLD, dispute(paid, stage));
         dates.settle();
         assert_eq!(dates.shops[2].sale.refundable(LAST_ORDER), refundable);
@@ -151,12 +115,7 @@ fn chargeback_replaces_an_unpaid_refund_however_far_it_has_travelled() {
             // The first refund is paid: 4.00 in cash, and 10.00 to the card.
             refund(&mut dates, 1_400);
             dates.settle();
-            dates.shops[OLD].run(Command::RecordRefund {
-                order: paid,
-                charge: charge(),
-                number: 0,
-                is_done: true,
-            });
+            dates.shops[OLD].run(Command::RecordRefund { order: paid, charge: charge(), number: 0, is_done: true });
             dates.settle();
 
             refund(&mut dates, 2_000);
@@ -170,8 +129,7 @@ fn chargeback_replaces_an_unpaid_refund_however_far_it_has_travelled() {
 
             // The payment's own order shows the refund of what was not disputed, less its exchange fee of 2.00.
             let orders = [(OLD, paid), (NEW, NEW_ORDER), (2, LAST_ORDER)];
-            let refunded =
-                orders.map(|(at, it)| dates.shops[at].sale.after_sale_record(it).unwrap().returned);
+            let refunded = orders.map(|(at, it)| dates.shops[at].sale.after_sale_record(it).unwrap().returned);
             assert_eq!(
                 (refunded, dates.shops[OLD].owed(paid)),
                 ([rest, 0, 1_400], rest),
@@ -231,10 +189,7 @@ fn refund_is_made_once_whichever_event_loses_it() {
             assert_eq!(dates.findings(NEW), [Finding::Kept { peer: id(2) }]);
             cancel(&mut dates, 2);
         }
-        assert_eq!(
-            (dates.shops[OLD].owed(paid), dates.money()),
-            (10_300, [400, 0])
-        );
+        assert_eq!((dates.shops[OLD].owed(paid), dates.money()), (10_300, [400, 0]));
     }
 }
 
@@ -243,10 +198,7 @@ fn voucher_gets_its_money_back() {
     let mut dates = Dates::new(vec![open(); 2]);
     dates.shops[OLD].run(Service::RecordTransfer {
         reference: "gift".into(),
-        transfer: Transfer::VoucherSold {
-            key: 7,
-            provider: None,
-        },
+        transfer: Transfer::VoucherSold { key: 7, provider: None },
         amount: 20_000,
     });
     let order = dates.shops[OLD].deal(Deal::Voucher { key: 7 }, 0).unwrap();
@@ -254,47 +206,34 @@ fn voucher_gets_its_money_back() {
     dates.settle();
     cancel(&mut dates, NEW);
     assert_eq!(dates.shops[OLD].sale.voucher(7), Some(20_000));
-    assert_eq!(
-        dates.shops[NEW].sale.reversals(NEW_ORDER)[0].to_voucher,
-        10_100
-    );
+    assert_eq!(dates.shops[NEW].sale.reversals(NEW_ORDER)[0].to_voucher, 10_100);
 }
 
 #[test]
 fn new_order_keeps_the_buyer_the_goodwill_and_the_refund_terms() {
     let mut dates = Dates::new(vec![open(), Shop::at_level(NEWEST_LEVEL, PRICES, "")]);
     let order = dates.shops[OLD].buy(1, "");
-    dates.shops[OLD].run(Service::RefundAmount {
-        order,
-        amount: 2_000,
-    });
+    dates.shops[OLD].run(Service::RefundAmount { order, amount: 2_000 });
     dates.begin(OLD, order, NEW, 0);
     dates.settle();
     assert_eq!(dates.money(), [200, 0]);
     let buyer = |event: usize, order| dates.shops[event].sale.order(order).unwrap().buyer;
     assert_eq!(buyer(NEW, NEW_ORDER), buyer(OLD, order));
-    let quote = dates.shops[NEW]
-        .sale
-        .quote_return(NEW_ORDER, &[], PARTNER, 0);
+    let quote = dates.shops[NEW].sale.quote_return(NEW_ORDER, &[], PARTNER, 0);
     assert_eq!(quote.unwrap().refund, 4_000);
 }
 
 #[test]
 fn later_date_does_not_reopen_a_refund_tier() {
     let mut dates = Dates::new(vec![open(); 2]);
-    dates.shops[OLD].set_policy(
-        "returns = { refund_tiers = [{ before = '300 days' }], exchange.before = '1 h' }",
-    );
+    dates.shops[OLD].set_policy("returns = { refund_tiers = [{ before = '300 days' }], exchange.before = '1 h' }");
     let mut policy = onsale_domain::policy::Policy::clone(dates.shops[NEW].sale.policy());
     policy.starts_at_ms += 400 * DAY_MS;
     dates.shops[NEW].run(Service::for_policy(Arc::new(policy), Default::default()));
     let order = dates.shops[OLD].buy(1, "");
     dates.begin(OLD, order, NEW, 0);
     dates.settle();
-    assert_eq!(
-        dates.shops[NEW].refund(NEW_ORDER, &[]),
-        Err(Rejection::NotReturnable { until_ms: 0 })
-    );
+    assert_eq!(dates.shops[NEW].refund(NEW_ORDER, &[]), Err(Rejection::NotReturnable { until_ms: 0 }));
 }
 
 #[test]
@@ -304,9 +243,6 @@ fn reset_of_any_event_refunds_the_card_and_ends_the_tickets() {
         dates.settle();
         dates.shops[event].run(Command::ReopenSale);
         dates.settle();
-        assert_eq!(
-            (dates.sold(), dates.shops[OLD].owed(paid)),
-            (vec![0; 3], refund)
-        );
+        assert_eq!((dates.sold(), dates.shops[OLD].owed(paid)), (vec![0; 3], refund));
     }
 }

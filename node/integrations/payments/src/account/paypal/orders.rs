@@ -25,11 +25,7 @@ pub struct Orders {
 
 impl Paypal {
     /// Fetches the payment's order, and creates it if necessary. The inner error is a permanent refusal.
-    pub(super) fn order(
-        &self,
-        terms: &PaymentTerms,
-        purchase: &Purchase,
-    ) -> Result<Result<Value, String>, Failure> {
+    pub(super) fn order(&self, terms: &PaymentTerms, purchase: &Purchase) -> Result<Result<Value, String>, Failure> {
         let order_id = match self.orders.ids.get(terms.id) {
             Some(order_id) => order_id,
             None => match self.create(terms, purchase) {
@@ -84,8 +80,7 @@ impl Paypal {
         });
         let response = self.post(PATH, &format!("order-{}", terms.id), &body)?;
         // A duplicate means that an order exists, which may be paid.
-        let is_final =
-            matches!(response.status, 400 | 422) && !error_code(&response).starts_with("DUPLICATE");
+        let is_final = matches!(response.status, 400 | 422) && !error_code(&response).starts_with("DUPLICATE");
         if is_final {
             return Err(Failure::Refused(error_reason(&response)));
         }
@@ -107,41 +102,23 @@ impl Paypal {
     }
 
     /// Adds the description to an order that polling created before the buyer arrived.
-    pub(super) fn describe(
-        &self,
-        order: &Value,
-        terms: &PaymentTerms,
-        purchase: &Purchase,
-    ) -> Result<(), Failure> {
+    pub(super) fn describe(&self, order: &Value, terms: &PaymentTerms, purchase: &Purchase) -> Result<(), Failure> {
         // Such an order has the account's generic title as its description.
-        if purchase.event.is_empty()
-            || order["purchase_units"][0]["description"] != self.context.title
-        {
+        if purchase.event.is_empty() || order["purchase_units"][0]["description"] != self.context.title {
             return Ok(());
         }
         let url = format!("{}{PATH}/{}", self.api, id(&order["id"])?);
         let path = "/purchase_units/@reference_id=='default'";
         let patch = json!([{ "op": "replace", "path": path, "value": self.purchase_unit(terms, purchase)? }]);
         // The buyer can pay whatever the response is.
-        let _ = self.send(|| Request {
-            method: "PATCH",
-            ..Request::json(url.clone(), &patch)
-        });
+        let _ = self.send(|| Request { method: "PATCH", ..Request::json(url.clone(), &patch) });
         Ok(())
     }
 
     /// Captures the payment for an approved order.
-    pub(super) fn capture(
-        &self,
-        payment: PaymentId,
-        order: &Value,
-    ) -> Result<PaymentStatus, Failure> {
+    pub(super) fn capture(&self, payment: PaymentId, order: &Value) -> Result<PaymentStatus, Failure> {
         let path = format!("{PATH}/{}", id(&order["id"])?);
-        let response = self.post(
-            &format!("{path}/capture"),
-            &format!("capture-{payment}"),
-            &json!({}),
-        )?;
+        let response = self.post(&format!("{path}/capture"), &format!("capture-{payment}"), &json!({}))?;
         if response.status != 422 {
             return self.order_status(payment, &parse(response)?);
         }
@@ -153,31 +130,19 @@ impl Paypal {
         let error = response.message.json();
         let buyer_page = page(&error).or(page(&order));
         match (error_code(&response).as_str(), buyer_page) {
-            (
-                "PAYER_ACTION_REQUIRED"
-                | "REDIRECT_PAYER_FOR_ALTERNATE_FUNDING"
-                | "ORDER_NOT_APPROVED",
-                Some(page),
-            ) => {
+            ("PAYER_ACTION_REQUIRED" | "REDIRECT_PAYER_FOR_ALTERNATE_FUNDING" | "ORDER_NOT_APPROVED", Some(page)) => {
                 self.orders.pages.put(payment, page);
                 Ok(unpaid(payment, true))
             }
-            (
-                "ORDER_ALREADY_CAPTURED"
-                | "ORDER_COMPLETION_IN_PROGRESS"
-                | "PREVIOUS_REQUEST_IN_PROGRESS",
-                _,
-            ) => Err(Failure::Unknown(error_reason(&response))),
+            ("ORDER_ALREADY_CAPTURED" | "ORDER_COMPLETION_IN_PROGRESS" | "PREVIOUS_REQUEST_IN_PROGRESS", _) => {
+                Err(Failure::Unknown(error_reason(&response)))
+            }
             // Every other issue is final, including those that PayPal adds later.
             _ => Ok(refused(payment, error_reason(&response))),
         }
     }
 
-    pub(super) fn order_status(
-        &self,
-        payment: PaymentId,
-        order: &Value,
-    ) -> Result<PaymentStatus, Failure> {
+    pub(super) fn order_status(&self, payment: PaymentId, order: &Value) -> Result<PaymentStatus, Failure> {
         let captures = items(&order["purchase_units"][0]["payments"]["captures"]);
         let statuses = captures.iter().map(|it| super::capture_status(payment, it));
         let statuses = statuses.collect::<Result<Vec<_>, _>>()?.into_iter();
@@ -199,7 +164,5 @@ impl Paypal {
 
 /// Returns the buyer's page that an order or an error links to.
 pub fn page(object: &Value) -> Option<&str> {
-    ["payer-action", "redirect", "approve"]
-        .into_iter()
-        .find_map(|relation| link(object, relation))
+    ["payer-action", "redirect", "approve"].into_iter().find_map(|relation| link(object, relation))
 }

@@ -26,26 +26,13 @@ pub fn run(paypal: &Paypal, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
         other => other,
     });
     let capture = format!("/v2/payments/captures/{PROBE_ORDER_ID}");
-    let sale = [
-        ("create orders", merchant.clone().map(drop)),
-        ("read captures", read(&capture)),
-    ];
+    let sale = [("create orders", merchant.clone().map(drop)), ("read captures", read(&capture))];
     let now_s = paypal.context.transport.now_s();
     let body = json!({ "amount": to_paypal(1, "USD")? });
-    let created = paypal.post(
-        &format!("{capture}/refund"),
-        &format!("probe-{now_s}"),
-        &body,
-    );
+    let created = paypal.post(&format!("{capture}/refund"), &format!("probe-{now_s}"), &body);
     let refund = [
-        (
-            "create refunds",
-            or_missing(created.and_then(parse), &["HTTP 404"]),
-        ),
-        (
-            "read refunds",
-            read(&format!("/v2/payments/refunds/{PROBE_ORDER_ID}")),
-        ),
+        ("create refunds", or_missing(created.and_then(parse), &["HTTP 404"])),
+        ("read refunds", read(&format!("/v2/payments/refunds/{PROBE_ORDER_ID}"))),
     ];
     let disputes = read(&format!("{}?page_size=1", refunds::DISPUTES));
     let from_s = now_s.saturating_sub(DAY_S);
@@ -55,19 +42,13 @@ pub fn run(paypal: &Paypal, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
         ("page", "1".to_owned()),
     ]);
     let search = read(&format!("/v1/reporting/transactions?{period}"));
-    let payments =
-        "Let the PayPal app accept payments, and resolve any limitation of the account at PayPal.";
-    let enable = |feature: &str| {
-        format!("Switch on {feature} in the PayPal app's features. That can take nine hours.")
-    };
+    let payments = "Let the PayPal app accept payments, and resolve any limitation of the account at PayPal.";
+    let enable = |feature: &str| format!("Switch on {feature} in the PayPal app's features. That can take nine hours.");
     Ok(vec![
         Subject::Sale.needs(&sale, payments),
         Subject::Refund.needs(&refund, payments),
         Subject::Dispute.needs(&[("read disputes", disputes)], &enable("Disputes")),
-        Subject::Statement.needs(
-            &[("search transactions", search)],
-            &enable("Transaction Search"),
-        ),
+        Subject::Statement.needs(&[("search transactions", search)], &enable("Transaction Search")),
         payee(&merchant.unwrap_or_default(), &paypal.merchant_id),
         webhook(paypal, webhook_url),
     ])
@@ -90,29 +71,19 @@ fn payee(actual: &str, entered: &str) -> Probe {
 }
 
 fn webhook(paypal: &Paypal, url: &str) -> Probe {
-    let found = safe_id(&paypal.webhook_id).map_or(Ok(None), |id| {
-        paypal.find(&format!("/v1/notifications/webhooks/{id}"))
-    });
-    let register =
-        format!("Register {url} as a webhook of this PayPal app, and enter that webhook's ID.");
+    let found =
+        safe_id(&paypal.webhook_id).map_or(Ok(None), |id| paypal.find(&format!("/v1/notifications/webhooks/{id}")));
+    let register = format!("Register {url} as a webhook of this PayPal app, and enter that webhook's ID.");
     match found {
         Ok(Some(hook)) if is_same_webhook(string(&hook["url"]), url) => {
-            let events = items(&hook["event_types"])
-                .iter()
-                .filter(|it| it["status"] != "DISABLED");
-            webhook_events(
-                &Vec::from_iter(events.map(|it| string(&it["name"]))),
-                &EVENTS,
-            )
+            let events = items(&hook["event_types"]).iter().filter(|it| it["status"] != "DISABLED");
+            webhook_events(&Vec::from_iter(events.map(|it| string(&it["name"]))), &EVENTS)
         }
         Ok(Some(hook)) => {
             let other = string(&hook["url"]).split('?').next().unwrap_or_default();
             Subject::Webhook.failed(&format!("PayPal sends this webhook to {other}."), &register)
         }
-        Ok(None) => Subject::Webhook.failed(
-            "The PayPal app has no webhook with the account's webhook ID.",
-            &register,
-        ),
+        Ok(None) => Subject::Webhook.failed("The PayPal app has no webhook with the account's webhook ID.", &register),
         Err(error) => Subject::Webhook.not_proven(
             &format!("The webhook could not be read [{error}]."),
             "Check its ID, address and events in PayPal's developer dashboard.",

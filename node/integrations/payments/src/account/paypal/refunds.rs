@@ -16,9 +16,7 @@ pub(crate) const DISPUTES: &str = "/v1/customer/disputes";
 impl Paypal {
     /// Adds all refunds of a capture, which only its order lists.
     pub(super) fn list_refunds(&self, charge: &mut Charge) -> Result<(), Failure> {
-        let capture = self
-            .find(&format!("/v2/payments/captures/{}", charge.id))?
-            .unwrap_or_default();
+        let capture = self.find(&format!("/v2/payments/captures/{}", charge.id))?.unwrap_or_default();
         if let Ok(order_id) = id(&capture["supplementary_data"]["related_ids"]["order_id"])
             && let Some(order) = self.find(&format!("{}/{order_id}", orders::PATH))?
         {
@@ -30,9 +28,7 @@ impl Paypal {
     pub(super) fn add_refunds(&self, charge: &mut Charge, order: &Value) -> Result<(), Failure> {
         for listed in items(&order["purchase_units"][0]["payments"]["refunds"]) {
             // The order's copy may lack the `custom_id` that identifies our own refunds.
-            if let Some(refund) =
-                self.find(&format!("/v2/payments/refunds/{}", id(&listed["id"])?))?
-            {
+            if let Some(refund) = self.find(&format!("/v2/payments/refunds/{}", id(&listed["id"])?))? {
                 self.add_refund(charge, &refund, false, &listed["create_time"])?;
             }
         }
@@ -113,11 +109,7 @@ fn refund_number(refund: &Value) -> Option<u16> {
     payment.parse::<PaymentId>().ok().and(number.parse().ok())
 }
 
-pub(crate) fn add_own_refund(
-    charge: &mut Charge,
-    number: u16,
-    refund: &Value,
-) -> Result<(), Failure> {
+pub(crate) fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -> Result<(), Failure> {
     let (state, (amount, _)) = (refund_state(refund), from_paypal(&refund["amount"])?);
     if state == RefundState::Failed {
         let status = string(&refund["status"]);
@@ -125,11 +117,7 @@ pub(crate) fn add_own_refund(
         let subject = format!("refund {}", string(&refund["id"]));
         charge.refund_failure = Some(reason(&code, &subject, ""));
     }
-    charge.refunds.push(Refund {
-        number,
-        state,
-        amount,
-    });
+    charge.refunds.push(Refund { number, state, amount });
     Ok(())
 }
 
@@ -144,9 +132,7 @@ pub(crate) fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
         (items(&case["money_movements"]).iter())
             .filter(|it| it["affected_party"] == "SELLER")
             .filter(|it| reasons.contains(&string(&it["reason"])))
-            .filter_map(|it| {
-                Some(amount_of(&it["amount"])? * if it["type"] == "CREDIT" { -1 } else { 1 })
-            })
+            .filter_map(|it| Some(amount_of(&it["amount"])? * if it["type"] == "CREDIT" { -1 } else { 1 }))
             .reduce(i64::saturating_add)
     };
     let settlement = paid_by_seller(&["DISPUTE_SETTLEMENT"]);
@@ -158,20 +144,14 @@ pub(crate) fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
         (DisputeState::Lost, Some(lost)) => (DisputeState::Lost, lost),
         (state, _) => (state, claimed),
     };
-    Ok(Dispute {
-        state,
-        amount,
-        fee: fees.unwrap_or(0).max(0),
-    })
+    Ok(Dispute { state, amount, fee: fees.unwrap_or(0).max(0) })
 }
 
 fn dispute_state(dispute: &Value) -> DisputeState {
     match string(&dispute["dispute_outcome"]["outcome_code"]) {
         _ if dispute["status"] != "RESOLVED" => DisputeState::Open,
         "RESOLVED_BUYER_FAVOUR" | "ACCEPTED" => DisputeState::Lost,
-        "RESOLVED_SELLER_FAVOUR" | "RESOLVED_WITH_PAYOUT" | "CANCELED_BY_BUYER" | "DENIED" => {
-            DisputeState::Won
-        }
+        "RESOLVED_SELLER_FAVOUR" | "RESOLVED_WITH_PAYOUT" | "CANCELED_BY_BUYER" | "DENIED" => DisputeState::Won,
         // A new dispute about the same payment has replaced this one.
         _ => DisputeState::Open,
     }

@@ -45,9 +45,7 @@ fn search(paypal: &Paypal, first_s: u64, last_s: u64) -> Result<Vec<Value>, Fail
             return Ok(entries);
         }
     }
-    Err(Failure::Unknown(
-        "the transaction search returned too many pages".into(),
-    ))
+    Err(Failure::Unknown("the transaction search returned too many pages".into()))
 }
 
 fn add(rows: &mut Rows, entry: &Value) -> Result<(), Failure> {

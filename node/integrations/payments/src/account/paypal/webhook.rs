@@ -48,9 +48,7 @@ pub fn handle(paypal: &Paypal, webhook: &Message) -> Result<WebhookEvent, Failur
 /// Returns the certificate that a callback names. Only its name is taken from the header: it is always fetched from the
 /// configured API, so a forger cannot choose the host.
 fn certificate(paypal: &Paypal, url: &str) -> Result<String, Failure> {
-    let (_, name) = url
-        .rsplit_once("/v1/notifications/certs/")
-        .ok_or(VerifyError::Unreadable)?;
+    let (_, name) = url.rsplit_once("/v1/notifications/certs/").ok_or(VerifyError::Unreadable)?;
     let name = safe_id(name).map_err(|_| VerifyError::Unreadable)?;
     if let Some(cached) = lock(&paypal.certificates).get(name) {
         return Ok(cached.clone());
@@ -107,9 +105,7 @@ fn handle_refund(paypal: &Paypal, event: &Value) -> Result<Option<PaymentStatus>
         // `COMPLETED`.
         let is_intact = capture["status"] == "COMPLETED";
         paypal.add_refund(charge, refund, is_reversal, &event["create_time"])?;
-        let is_won = charge
-            .dispute
-            .is_some_and(|it| it.state == DisputeState::Won);
+        let is_won = charge.dispute.is_some_and(|it| it.state == DisputeState::Won);
         if is_reversal && is_won && is_intact {
             // The merchant has all the money, whatever the timestamps suggest.
             charge.outside.clear();

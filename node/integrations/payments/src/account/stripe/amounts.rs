@@ -28,10 +28,7 @@ impl Connect {
     /// Returns the platform's fee, rounded down to an amount that Stripe accepts. It never exceeds the payment.
     pub fn fee(&self, terms: &PaymentTerms) -> i64 {
         let share = terms.amount.saturating_mul(self.fee_basis_points.into()) / 10_000;
-        let fee = share
-            .saturating_add(self.fee_fixed)
-            .min(terms.amount)
-            .max(0);
+        let fee = share.saturating_add(self.fee_fixed).min(terms.amount).max(0);
         fee - fee % step(&terms.currency)
     }
 }
@@ -52,14 +49,8 @@ pub(crate) fn chargeable(amount: i64, currency: &str) -> Result<i64, Failure> {
         _ => 1,
     };
     if amount < minimum {
-        let minimum = if currency == "JPY" {
-            minimum.to_string()
-        } else {
-            format_hundredths(minimum)
-        };
-        return Err(Failure::Refused(format!(
-            "amount_too_small: Stripe's minimum is {minimum} {currency}"
-        )));
+        let minimum = if currency == "JPY" { minimum.to_string() } else { format_hundredths(minimum) };
+        return Err(Failure::Refused(format!("amount_too_small: Stripe's minimum is {minimum} {currency}")));
     }
     to_stripe(amount, currency)
 }
@@ -84,20 +75,12 @@ fn ratio(currency: &str) -> (i64, i64) {
 pub(crate) fn to_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
     let (stripe_units, iso_units) = ratio(currency);
     let step = step(currency);
-    let converted = (amount / iso_units)
-        .checked_mul(stripe_units)
-        .filter(|_| amount % step == 0);
-    converted.ok_or_else(|| {
-        Failure::Refused(format!(
-            "{currency} amounts must be multiples of {step} minor units"
-        ))
-    })
+    let converted = (amount / iso_units).checked_mul(stripe_units).filter(|_| amount % step == 0);
+    converted.ok_or_else(|| Failure::Refused(format!("{currency} amounts must be multiples of {step} minor units")))
 }
 
 pub(crate) fn from_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
     let (stripe_units, iso_units) = ratio(currency);
-    let converted = (amount / stripe_units)
-        .checked_mul(iso_units)
-        .filter(|_| amount % stripe_units == 0);
+    let converted = (amount / stripe_units).checked_mul(iso_units).filter(|_| amount % stripe_units == 0);
     converted.ok_or_else(|| missing("an amount"))
 }

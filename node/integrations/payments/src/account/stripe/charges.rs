@@ -14,11 +14,7 @@ use crate::sandbox::{Charge, Dispute, DisputeState, PaymentStatus, Refund, Refun
 const PAGES_MAX: usize = 20;
 
 impl Stripe {
-    pub(super) fn session_status(
-        &self,
-        payment: PaymentId,
-        session: &Value,
-    ) -> Result<PaymentStatus, Failure> {
+    pub(super) fn session_status(&self, payment: PaymentId, session: &Value) -> Result<PaymentStatus, Failure> {
         let intent = id(&session["payment_intent"]);
         if session["payment_status"] == "paid" {
             self.paid_status(payment, intent?)
@@ -45,11 +41,7 @@ impl Stripe {
                 fallback = status;
             }
         }
-        Ok(if charges.is_empty() {
-            fallback
-        } else {
-            paid(payment, charges)
-        })
+        Ok(if charges.is_empty() { fallback } else { paid(payment, charges) })
     }
 
     /// Derives the status from a PaymentIntent whose checkout has ended.
@@ -59,10 +51,7 @@ impl Stripe {
             "requires_payment_method" | "canceled" => {
                 let error = &intent["last_payment_error"];
                 let code = error["code"].as_str().unwrap_or("payment_failed");
-                Ok(refused(
-                    payment,
-                    reason(code, string(&error["message"]), ""),
-                ))
+                Ok(refused(payment, reason(code, string(&error["message"]), "")))
             }
             _ => Ok(processing(payment)),
         }
@@ -71,9 +60,7 @@ impl Stripe {
     fn paid_status(&self, payment: PaymentId, intent: &str) -> Result<PaymentStatus, Failure> {
         let list = self.get(&format!("/v1/charges?payment_intent={intent}&limit=100"))?;
         let captured = items(&list["data"]).iter().filter(|it| is_captured(it));
-        let charges = captured
-            .map(|it| self.read_charge(it, false))
-            .collect::<Result<Vec<_>, _>>()?;
+        let charges = captured.map(|it| self.read_charge(it, false)).collect::<Result<Vec<_>, _>>()?;
         if charges.is_empty() {
             return Err(missing("the charge of a paid session"));
         }
@@ -110,8 +97,7 @@ impl Stripe {
                 match parse_dispute(listed)? {
                     first if charge.dispute.is_none() => charge.dispute = first,
                     Some(further) if further.state == DisputeState::Lost => {
-                        let refund =
-                            outside_refund(id(&listed["id"])?, RefundState::Done, further.amount);
+                        let refund = outside_refund(id(&listed["id"])?, RefundState::Done, further.amount);
                         charge.outside.push(refund);
                     }
                     _ => {}
@@ -144,16 +130,10 @@ pub fn add_refund(charge: &mut Charge, json: &Value) -> Result<(), Failure> {
     let at = charge.refunds.partition_point(|it| it.number < number);
     // Keep the reason of the failed refund with the highest number, which is the latest.
     if state == RefundState::Failed && charge.refunds[at..].iter().all(|it| it.state != state) {
-        let code = json["failure_reason"]
-            .as_str()
-            .unwrap_or(string(&json["status"]));
+        let code = json["failure_reason"].as_str().unwrap_or(string(&json["status"]));
         charge.refund_failure = Some(reason(code, &format!("refund {}", string(&json["id"])), ""));
     }
-    let refund = Refund {
-        number,
-        state,
-        amount,
-    };
+    let refund = Refund { number, state, amount };
     charge.refunds.insert(at, refund);
     Ok(())
 }

@@ -14,12 +14,7 @@ const LOCALES: &str = "bg cs da de el en en-GB es es-419 et fi fil fr fr-CA hr h
     pt-BR ro ru sk sl sv th tr vi zh zh-HK zh-TW";
 const NAME_BYTES_MAX: usize = 250;
 
-pub fn fields(
-    stripe: &Stripe,
-    terms: &PaymentTerms,
-    purchase: &Purchase,
-    fee: i64,
-) -> Result<Fields, Failure> {
+pub fn fields(stripe: &Stripe, terms: &PaymentTerms, purchase: &Purchase, fee: i64) -> Result<Fields, Failure> {
     let (payment, return_url) = (terms.id.to_string(), (stripe.context.return_url)(terms));
     let amount = chargeable(terms.amount, &terms.currency)?.to_string();
     let currency = terms.currency.to_ascii_lowercase();

@@ -35,9 +35,7 @@ pub fn run(stripe: &Stripe, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
     if !is_denied {
         balance.clone()?;
     }
-    let grant = |permissions: &str| {
-        format!("In Stripe's dashboard, give the key these permissions: {permissions}.")
-    };
+    let grant = |permissions: &str| format!("In Stripe's dashboard, give the key these permissions: {permissions}.");
     let expire = format!("{}/cs_{PROBE_ORDER_ID}/expire", sessions::PATH);
     let sale = [
         ("read Checkout Sessions", read("checkout/sessions")),
@@ -47,28 +45,13 @@ pub fn run(stripe: &Stripe, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
     ];
     let refund = [
         ("read refunds", read("refunds")),
-        (
-            "create refunds",
-            write(
-                "/v1/refunds",
-                format!("charge=ch_{PROBE_ORDER_ID}&amount=1"),
-            ),
-        ),
+        ("create refunds", write("/v1/refunds", format!("charge=ch_{PROBE_ORDER_ID}&amount=1"))),
     ];
     Ok(vec![
-        Subject::Sale.needs(
-            &sale,
-            &grant("Checkout Sessions (write), PaymentIntents (read) and Charges (read)"),
-        ),
+        Subject::Sale.needs(&sale, &grant("Checkout Sessions (write), PaymentIntents (read) and Charges (read)")),
         Subject::Refund.needs(&refund, &grant("Charges and Refunds (write)")),
-        Subject::Dispute.needs(
-            &[("read disputes", read("disputes"))],
-            &grant("Disputes (read)"),
-        ),
-        Subject::Statement.needs(
-            &[("read balance transactions", balance)],
-            &grant("Balance (read)"),
-        ),
+        Subject::Dispute.needs(&[("read disputes", read("disputes"))], &grant("Disputes (read)")),
+        Subject::Statement.needs(&[("read balance transactions", balance)], &grant("Balance (read)")),
         payee(stripe),
         webhook(stripe, webhook_url),
     ])
@@ -84,9 +67,7 @@ fn payee(stripe: &Stripe) -> Probe {
             );
         }
     };
-    let name = [&account["id"], &account["business_profile"]["name"]]
-        .map(string)
-        .join(" ");
+    let name = [&account["id"], &account["business_profile"]["name"]].map(string).join(" ");
     let name = name.trim();
     // A test key works before the account is activated.
     if account["charges_enabled"] == false && !stripe.secret_key.0.contains("_test_") {
@@ -109,33 +90,20 @@ fn webhook(stripe: &Stripe, url: &str) -> Probe {
             );
         }
     };
-    let ours = items(&list["data"])
-        .iter()
-        .filter(|it| is_same_webhook(string(&it["url"]), url));
-    let (disabled, enabled): (Vec<&Value>, Vec<&Value>) =
-        ours.partition(|it| it["status"] == "disabled");
+    let ours = items(&list["data"]).iter().filter(|it| is_same_webhook(string(&it["url"]), url));
+    let (disabled, enabled): (Vec<&Value>, Vec<&Value>) = ours.partition(|it| it["status"] == "disabled");
     let (detail, remedy) = match enabled[..] {
         [] if disabled.is_empty() => (
             "Stripe has no webhook endpoint",
             "Register this address in Stripe's dashboard, in the same mode as the key, and enter its signing secret.",
         ),
-        [] => (
-            "Stripe has disabled the webhook endpoint",
-            "Enable it in Stripe's dashboard.",
+        [] => ("Stripe has disabled the webhook endpoint", "Enable it in Stripe's dashboard."),
+        [only] if stripe.connect.is_some() && only.get("application").is_some_and(Value::is_null) => (
+            "Stripe sends no events of connected accounts to the webhook endpoint",
+            "Replace it with an endpoint for events on connected accounts, and enter its signing secret.",
         ),
-        [only]
-            if stripe.connect.is_some() && only.get("application").is_some_and(Value::is_null) =>
-        {
-            (
-                "Stripe sends no events of connected accounts to the webhook endpoint",
-                "Replace it with an endpoint for events on connected accounts, and enter its signing secret.",
-            )
-        }
         [only] => {
-            return webhook_events(
-                &Vec::from_iter(items(&only["enabled_events"]).iter().map(string)),
-                &EVENTS,
-            );
+            return webhook_events(&Vec::from_iter(items(&only["enabled_events"]).iter().map(string)), &EVENTS);
         }
         _ => (
             "Stripe has several webhook endpoints, each with its own secret,",

@@ -71,11 +71,7 @@ impl Stripe {
         self.look_up(terms, &self.sessions.listing)
     }
 
-    fn look_up(
-        &self,
-        terms: &PaymentTerms,
-        listing: &Mutex<Listing>,
-    ) -> Result<Option<Value>, Failure> {
+    fn look_up(&self, terms: &PaymentTerms, listing: &Mutex<Listing>) -> Result<Option<Value>, Failure> {
         let since_s = terms.started_s.saturating_sub(SKEW_S);
         let mut scans_before_lookup = None;
         for _ in 0..PAGES_MAX {
@@ -95,48 +91,26 @@ impl Stripe {
             }
             self.read_page(&mut listing, since_s)?;
         }
-        Err(Failure::Unknown(
-            "Stripe's list of sessions is not read to its end yet".into(),
-        ))
+        Err(Failure::Unknown("Stripe's list of sessions is not read to its end yet".into()))
     }
 
     /// Caches the next page of the current scan. If none is running, it starts one that reaches back to `since_s`.
     fn read_page(&self, listing: &mut Listing, since_s: u64) -> Result<(), Failure> {
-        let Listing {
-            scans_started: begun,
-            finished,
-            current,
-        } = listing;
+        let Listing { scans_started: begun, finished, current } = listing;
         let scan = current.get_or_insert_with(|| {
             *begun += 1;
             // If the cached period includes `since_s` or ends shortly before it, read only the newer sessions.
-            let extends_last_scan =
-                (finished.from_s..finished.until_s + GAP_MAX_S).contains(&since_s);
-            let (from_s, stop_s) = if extends_last_scan {
-                (finished.from_s, finished.until_s)
-            } else {
-                (since_s, since_s)
-            };
+            let extends_last_scan = (finished.from_s..finished.until_s + GAP_MAX_S).contains(&since_s);
+            let (from_s, stop_s) =
+                if extends_last_scan { (finished.from_s, finished.until_s) } else { (since_s, since_s) };
             // The scan pages backwards in time to `stop_s`. When it ends, the cache is complete from `from_s` to
             // `until_s`, which is at least the time at which the scan began, less the possible clock skew.
             let until_s = stop_s.max(self.context.transport.now_s().saturating_sub(SKEW_S));
-            Scan {
-                number: *begun,
-                from_s,
-                until_s,
-                stop_s,
-                after: None,
-            }
+            Scan { number: *begun, from_s, until_s, stop_s, after: None }
         });
-        let params = [
-            ("created[gte]", scan.stop_s.to_string()),
-            ("limit", "100".to_owned()),
-        ];
+        let params = [("created[gte]", scan.stop_s.to_string()), ("limit", "100".to_owned())];
         let after = scan.after.clone().map(|id| ("starting_after", id));
-        let page = self.get(&format!(
-            "{PATH}?{}",
-            query(params.into_iter().chain(after))
-        ))?;
+        let page = self.get(&format!("{PATH}?{}", query(params.into_iter().chain(after))))?;
         let sessions = page["data"].as_array().ok_or_else(|| missing("a list"))?;
         for session in sessions {
             self.sessions.remember(session);
@@ -182,12 +156,7 @@ impl Stripe {
                 continue;
             }
             // If Stripe rejected an optional parameter, retry without it.
-            if status == 400
-                && checkout::omit(
-                    &mut fields,
-                    string(&response.message.json()["error"]["param"]),
-                )
-            {
+            if status == 400 && checkout::omit(&mut fields, string(&response.message.json()["error"]["param"])) {
                 continue;
             }
             let session = match parse(response) {

@@ -17,9 +17,7 @@ pub fn fetch(stripe: &Stripe, day: Date) -> Result<Vec<u8>, Failure> {
     stripe.list(&path, PAGES_MAX, |entry| {
         let kind = match string(&entry["reporting_category"]) {
             // A debit is listed when it is submitted. Its failure may be in the statement of a later day.
-            "charge" if matches!(string(&entry["source"]["status"]), "pending" | "failed") => {
-                "charge_pending"
-            }
+            "charge" if matches!(string(&entry["source"]["status"]), "pending" | "failed") => "charge_pending",
             "charge" => "charge",
             "charge_failure" => "charge_failed",
             "refund" => "refund",

@@ -3,9 +3,7 @@
 use jiff::tz::Offset;
 
 use super::Unionpay;
-use crate::account::probe::{
-    Probe, Subject, no_disputes, or_missing, trial_payment, webhook_in_request,
-};
+use crate::account::probe::{Probe, Subject, no_disputes, or_missing, trial_payment, webhook_in_request};
 use crate::account::text::{DAY_S, missing, timestamp};
 use crate::account::{Account as _, Failure, PROBE_ORDER_ID, RefundRequest};
 

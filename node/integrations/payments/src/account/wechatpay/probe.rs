@@ -27,19 +27,14 @@ pub fn run(wechat: &Wechatpay, webhook_url: &str) -> Result<Vec<Probe>, Failure>
         ("read refunds", get(&format!("{REFUNDS}/{PROBE_ORDER_ID}"))),
         ("create refunds", check(wechat, wechat.post(REFUNDS, &body))),
     ];
-    let day = format_beijing_time(
-        wechat.context.transport.now_s().saturating_sub(2 * DAY_S),
-        "%Y-%m-%d",
-    );
+    let day = format_beijing_time(wechat.context.transport.now_s().saturating_sub(2 * DAY_S), "%Y-%m-%d");
     let bill = get(&format!("/v3/bill/tradebill?bill_date={day}&bill_type=ALL"));
     let remedy = "Resolve the account's restrictions on WeChat Pay's merchant platform.";
     Ok(vec![
         Subject::Refund.needs(&refund, remedy),
         no_disputes(),
         Subject::Statement.needs(&[("download bills", bill)], remedy),
-        Subject::Payee.passed(&format!(
-            "The money goes to the WeChat Pay merchant {merchant}."
-        )),
+        Subject::Payee.passed(&format!("The money goes to the WeChat Pay merchant {merchant}.")),
         webhook(wechat, webhook_url),
     ])
 }
@@ -73,9 +68,7 @@ pub fn sale(wechat: &Wechatpay) -> Probe {
 fn check(wechat: &Wechatpay, response: Result<Response, Failure>) -> Result<(), Failure> {
     let response = response?;
     let message = &response.message;
-    if !["ORDERNOTEXIST", "RESOURCENOTEXISTS", "NOSTATEMENTEXIST"]
-        .contains(&error_code(&response).as_str())
-    {
+    if !["ORDERNOTEXIST", "RESOURCENOTEXISTS", "NOSTATEMENTEXIST"].contains(&error_code(&response).as_str()) {
         wechat.parse(response)?;
     } else if !message.header("wechatpay-signature").is_empty() && !is_signature_test(message) {
         wechat.verify(message)?;
@@ -85,9 +78,7 @@ fn check(wechat: &Wechatpay, response: Result<Response, Failure>) -> Result<(), 
 
 /// Tries the key that decrypts webhooks on the platform certificates, which only older accounts have.
 fn webhook(wechat: &Wechatpay, url: &str) -> Probe {
-    let list = wechat
-        .get("/v3/certificates")
-        .and_then(|it| wechat.parse(it));
+    let list = wechat.get("/v3/certificates").and_then(|it| wechat.parse(it));
     match wechat.decrypt(&list.unwrap_or_default()["data"][0]["encrypt_certificate"]) {
         Ok(_) => webhook_in_request(url),
         Err(Failure::Blocked(_)) => Subject::Webhook.failed(

@@ -74,9 +74,7 @@ impl Balances {
         for ((_, currency), mut account) in self.accounts {
             // A difference is not an error, because people filter their exports.
             let mut check = |(stated, line): Stated, sum| {
-                if let Some([stated, sum]) =
-                    context.compare_balance(stated, sum, money::decimals(&currency))
-                {
+                if let Some([stated, sum]) = context.compare_balance(stated, sum, money::decimals(&currency)) {
                     let note = onsale_units::message!("statement.balance", line, stated, sum);
                     context.reading.notes.push(note);
                 }
@@ -84,15 +82,11 @@ impl Balances {
             if let Some((stated, sum)) = account.latest {
                 account.oldest_first.add(stated, sum);
             }
-            let best = std::cmp::min_by_key(account.oldest_first, account.newest_first, |it| {
-                it.break_count
-            });
+            let best = std::cmp::min_by_key(account.oldest_first, account.newest_first, |it| it.break_count);
             if let Some((stated, sum)) = best.comparison {
                 check(stated, sum);
             }
-            if let ([(opening, _)], [closing], true) =
-                (&self.opening[..], &self.closing[..], has_one_account)
-            {
+            if let ([(opening, _)], [closing], true) = (&self.opening[..], &self.closing[..], has_one_account) {
                 check(*closing, i128::from(*opening) + account.sum);
             }
         }

@@ -41,8 +41,7 @@ pub fn cell(row: &[String], at: usize) -> &str {
 }
 
 pub(crate) fn has_sign(amount: &str) -> bool {
-    amount.contains(char::is_numeric)
-        && (amount.contains(['-', '−', '+', '(']) || split_mark(amount).1.is_some())
+    amount.contains(char::is_numeric) && (amount.contains(['-', '−', '+', '(']) || split_mark(amount).1.is_some())
 }
 
 /// Splits off a mark after the number, and returns whether it means a debit. S is the German Soll, and H is Haben.
@@ -58,28 +57,18 @@ fn split_mark(amount: &str) -> (&str, Option<bool>) {
 impl Reader {
     pub fn new(sample: &Sample, context: &Context<'_>) -> Result<Reader, Message> {
         let (layout, fields) = (sample.layout(), FIELDS.map(|it| it.1));
-        context
-            .mappings
-            .given
-            .check(&fields, sample.width() as u32)?;
+        context.mappings.given.check(&fields, sample.width() as u32)?;
         let mapping = context.mappings.for_layout(&layout);
         let columns = Columns::new(sample, &mapping)?;
-        let values = |fields: &[Field]| {
-            Vec::from_iter(columns.each(fields).flat_map(|at| sample.values(at)))
-        };
+        let values = |fields: &[Field]| Vec::from_iter(columns.each(fields).flat_map(|at| sample.values(at)));
         let dates = Vec::from_iter(values(&[Date, ValueDate]).into_iter().map(str::to_owned));
         let date_order = (context.options.date_order)
             .or(columns.find(&[DateDayFirst]).map(|_| DateOrder::DayFirst))
-            .or(columns
-                .find(&[DateMonthFirst])
-                .map(|_| DateOrder::MonthFirst))
+            .or(columns.find(&[DateMonthFirst]).map(|_| DateOrder::MonthFirst))
             .or_else(|| DateOrder::infer(&dates));
         let mut debits = values(&[Debit]);
         debits.retain(|it| it.contains(|digit| matches!(digit, '1'..='9')));
-        let negative_debits = debits
-            .iter()
-            .filter(|it| has_sign(it) && !it.contains('+'))
-            .count();
+        let negative_debits = debits.iter().filter(|it| has_sign(it) && !it.contains('+')).count();
         let marks_booked = |at: &usize| sample.values(*at).any(words::is_booked);
         let heading_currency = (columns.each(AMOUNTS).chain(columns.each(&[Debit, Balance])))
             .find_map(|at| columns.all[at].heading.currency.clone());
@@ -98,19 +87,12 @@ impl Reader {
             default_currency: context.options.currency.as_deref().map(str::to_uppercase),
             zone: context.zone.clone(),
             date_order,
-            decimal_mark: money::decimal_mark(&values(&[
-                Amount,
-                AmountInverted,
-                Credit,
-                Debit,
-                Balance,
-            ])),
+            decimal_mark: money::decimal_mark(&values(&[Amount, AmountInverted, Credit, Debit, Balance])),
             has_negative_debits: negative_debits * 2 > debits.len(),
             explicit_statuses,
             columns,
         };
-        reader.proposal.columns =
-            Vec::from_iter((0..sample.width()).map(|at| reader.propose(sample, at)));
+        reader.proposal.columns = Vec::from_iter((0..sample.width()).map(|at| reader.propose(sample, at)));
         if let Some(at) = reader.columns.find(&[Amount])
             && !reader.columns.all[at].is_mapped
             && reader.has_positive_debits(sample, at)
@@ -129,9 +111,7 @@ impl Reader {
             Status => STATUSES.into(),
             Currency => {
                 let own = default.filter(|it| words::currency(it).is_some());
-                own.into_iter()
-                    .chain(CURRENCIES.split(' ').filter(|it| Some(*it) != default))
-                    .collect()
+                own.into_iter().chain(CURRENCIES.split(' ').filter(|it| Some(*it) != default)).collect()
             }
             _ => Vec::new(),
         };
@@ -146,8 +126,7 @@ impl Reader {
         }
         if let Some(card) = self.columns.headed(words::CARD) {
             let purchases = sample.rows.iter().filter(|row| !cell(row, card).is_empty());
-            if purchases.filter(|row| !has_sign(cell(row, amount))).count() * 2 > sample.rows.len()
-            {
+            if purchases.filter(|row| !has_sign(cell(row, amount))).count() * 2 > sample.rows.len() {
                 return true;
             }
         }
@@ -160,29 +139,20 @@ impl Reader {
         // Count the credits that raise and that lower the balance, in each order that the dates allow.
         let (mut rises, mut falls) = (0, 0);
         for _ in 0..2 {
-            let steps = |sign: i64| {
-                rows.windows(2)
-                    .filter(|it| it[1].1 > 0 && it[1].2 - it[0].2 == sign * it[1].1)
-                    .count()
-            };
+            let steps =
+                |sign: i64| rows.windows(2).filter(|it| it[1].1 > 0 && it[1].2 - it[0].2 == sign * it[1].1).count();
             if rows.first().map(|it| it.0) <= rows.last().map(|it| it.0) {
                 (rises, falls) = (rises.max(steps(1)), falls.max(steps(-1)));
             }
             rows.reverse();
         }
-        if self.columns.is_signed {
-            falls > rises
-        } else {
-            falls > 0 && rises + 1 < rows.len()
-        }
+        if self.columns.is_signed { falls > rises } else { falls > 0 && rises + 1 < rows.len() }
     }
 
     /// Returns the first cell of these fields that is not blank.
     pub fn get<'a>(&self, row: &'a [String], fields: &[Field]) -> &'a str {
         let mut cells = self.columns.each(fields).map(|at| cell(row, at));
-        cells
-            .find(|it| !matches!(*it, "" | "-" | "--"))
-            .unwrap_or_default()
+        cells.find(|it| !matches!(*it, "" | "-" | "--")).unwrap_or_default()
     }
 
     pub fn name(&self, at: usize) -> String {
@@ -244,16 +214,12 @@ impl Reader {
     /// Returns `booked` only if every status column says so.
     pub fn status(&self, row: &[String]) -> Result<String, Message> {
         let mut statuses = self.columns.each(&[Status]).map(|at| self.meaning(row, at));
-        statuses
-            .find(|it| it.as_deref() != Ok("booked"))
-            .unwrap_or_else(|| Ok("booked".into()))
+        statuses.find(|it| it.as_deref() != Ok("booked")).unwrap_or_else(|| Ok("booked".into()))
     }
 
     /// Returns whether a booking text is only a word such as "Reversal".
     pub(crate) fn is_labelled_as_return(&self, row: &[String]) -> bool {
-        self.columns
-            .each(&[Text])
-            .any(|at| words::status(&words::value(cell(row, at))) == Some("reversed"))
+        self.columns.each(&[Text]).any(|at| words::status(&words::value(cell(row, at))) == Some("reversed"))
     }
 
     fn currency_code(&self, text: &str) -> Option<String> {
@@ -263,10 +229,7 @@ impl Reader {
     }
 
     pub fn currency(&self, row: &[String]) -> Result<String, Message> {
-        let mut stated = self
-            .columns
-            .each(&[Currency])
-            .filter(|at| !cell(row, *at).is_empty());
+        let mut stated = self.columns.each(&[Currency]).filter(|at| !cell(row, *at).is_empty());
         if let Some(at) = stated.next() {
             return match stated.find(|other| cell(row, *other) != cell(row, at)) {
                 Some(other) => Err(message!("statement.conflict", at + 1, other + 1)),
@@ -274,33 +237,22 @@ impl Reader {
             };
         }
         if let Some(sign) = &self.file_currency {
-            let unknown = || {
-                format!("the amounts are in {sign:?}. Set the currency that this stands for").into()
-            };
+            let unknown = || format!("the amounts are in {sign:?}. Set the currency that this stands for").into();
             return self.currency_code(sign).ok_or_else(unknown);
         }
         let default = self.default_currency.as_deref();
-        let default = default
-            .ok_or("the row names no currency. Add a Currency column, or set the currency")?;
+        let default = default.ok_or("the row names no currency. Add a Currency column, or set the currency")?;
         Ok(words::currency(default).map_or_else(|| money::parse_currency(default), Ok)?)
     }
 
     pub fn number(&self, text: &str, currency: &str) -> Result<i64, String> {
         let (text, is_debit) = split_mark(text);
         let decimals = money::decimals(currency);
-        let number = Unit::Major(currency, decimals)
-            .parse(text)
-            .or_else(|cause| {
-                let marked = self
-                    .decimal_mark
-                    .and_then(|mark| money::parse_with_mark(text, mark, decimals));
-                marked.ok_or(cause)
-            })?;
-        Ok(if is_debit == Some(true) {
-            -number.abs()
-        } else {
-            number
-        })
+        let number = Unit::Major(currency, decimals).parse(text).or_else(|cause| {
+            let marked = self.decimal_mark.and_then(|mark| money::parse_with_mark(text, mark, decimals));
+            marked.ok_or(cause)
+        })?;
+        Ok(if is_debit == Some(true) { -number.abs() } else { number })
     }
 
     /// Returns the amount, which is negative for a debit.
@@ -310,13 +262,13 @@ impl Reader {
             let field = self.columns.all[at].field;
             let number = match self.get(row, &[field]) {
                 "" => 0,
-                text => self
-                    .number(text, currency)
-                    .map_err(|cause| self.error(at, &cause))?,
+                text => self.number(text, currency).map_err(|cause| self.error(at, &cause))?,
             };
             amount += match field {
                 Debit if number != 0 && (number < 0) != self.has_negative_debits => {
-                    return Err(self.error(at, "the sign differs from that of the other debits. Check this booking by hand").into());
+                    return Err(self
+                        .error(at, "the sign differs from that of the other debits. Check this booking by hand")
+                        .into());
                 }
                 Debit => -number.abs(),
                 AmountInverted => -number,
@@ -340,40 +292,26 @@ impl Reader {
         let date = self.get(row, DATES);
         // A date such as 31.12. takes the year that brings it closest to the value date.
         let with_year = || {
-            let (value_ms, _) = parse(self.get(row, &[ValueDate]))
-                .ok()
-                .filter(|_| date.contains('.'))?;
+            let (value_ms, _) = parse(self.get(row, &[ValueDate])).ok().filter(|_| date.contains('.'))?;
             let value = jiff::Timestamp::from_millisecond(value_ms as i64).ok()?;
             let year = self.zone.to_datetime(value).year();
-            let times =
-                (year - 1..=year + 1).filter_map(|year| parse(&format!("{date}.{year}")).ok());
+            let times = (year - 1..=year + 1).filter_map(|year| parse(&format!("{date}.{year}")).ok());
             times.min_by_key(|(at_ms, _)| at_ms.abs_diff(value_ms))
         };
-        parse(date).or_else(|cause| {
-            with_year().ok_or_else(|| self.error(self.columns.find(DATES).unwrap_or(0), &cause))
-        })
+        parse(date)
+            .or_else(|cause| with_year().ok_or_else(|| self.error(self.columns.find(DATES).unwrap_or(0), &cause)))
     }
 
     /// Checks that no cell has slipped, and that no column without a field contradicts a booking.
     pub fn check(&mut self, row: &[String], is_credit: bool) -> Result<(), Message> {
         let mut beyond = row.iter().skip(self.columns.all.len());
         if row.len() < self.header_width || beyond.any(|it| !it.is_empty()) {
-            let width = if self.header_width == 0 {
-                self.columns.all.len()
-            } else {
-                self.header_width
-            };
-            return Err(
-                format!("the row has {} cells and the header has {width}", row.len()).into(),
-            );
+            let width = if self.header_width == 0 { self.columns.all.len() } else { self.header_width };
+            return Err(format!("the row has {} cells and the header has {width}", row.len()).into());
         }
-        let (has_one_amount, lacks_direction) = (
-            self.columns.find(&[Credit]).is_none(),
-            self.columns.lacks_direction(),
-        );
-        let lacks_amount = self
-            .get(row, &[Amount, AmountInverted, Credit, Debit, Part, Balance])
-            .is_empty();
+        let (has_one_amount, lacks_direction) =
+            (self.columns.find(&[Credit]).is_none(), self.columns.lacks_direction());
+        let lacks_amount = self.get(row, &[Amount, AmountInverted, Credit, Debit, Part, Balance]).is_empty();
         let mut outcome = Ok(());
         for (at, (column, value)) in self.columns.all.iter().zip(row).enumerate() {
             if column.is_mapped || value.is_empty() {
@@ -417,8 +355,7 @@ impl Reader {
         let others = self.columns.each(&[Other, Id]).filter(|&at| {
             // A short value is a code, unless its column names people.
             let value = cell(row, at);
-            (value.len() > 3 || self.columns.all[at].is_party())
-                && value.contains(char::is_alphabetic)
+            (value.len() > 3 || self.columns.all[at].is_party()) && value.contains(char::is_alphabetic)
         });
         let columns = self.columns.each(&[Text]).chain(others);
         Vec::from_iter(columns.flat_map(|at| cell(row, at).split_whitespace())).join(" ")
@@ -428,13 +365,8 @@ impl Reader {
     pub fn id<'a>(&self, row: &'a [String]) -> &'a str {
         let id = self.get(row, &[Id]);
         let is_counter = id.len() < 6 && id.bytes().all(|it| it.is_ascii_digit());
-        let is_text =
-            id.contains(' ') || id.starts_with("RF") || !id.contains(|it| matches!(it, '1'..='9'));
-        if is_counter || is_text || is_rounded(id) {
-            ""
-        } else {
-            id
-        }
+        let is_text = id.contains(' ') || id.starts_with("RF") || !id.contains(|it| matches!(it, '1'..='9'));
+        if is_counter || is_text || is_rounded(id) { "" } else { id }
     }
 
     /// Returns the folded label of a row such as "Closing balance". A row with any other text is not such a row.
@@ -442,10 +374,7 @@ impl Reader {
         let label = |cell: &str| {
             let folded = words::value(cell);
             let lists = [words::OPENING, words::CLOSING, words::BALANCE];
-            lists
-                .iter()
-                .any(|list| is_among(&folded, list))
-                .then_some(folded)
+            lists.iter().any(|list| is_among(&folded, list)).then_some(folded)
         };
         let mut texts = self.columns.each(&[Text]).map(|at| cell(row, at));
         if texts.any(|it| !it.is_empty() && !is_number(it) && label(it).is_none()) {

@@ -58,17 +58,11 @@ pub const AMOUNTS: &[Field] = &[Amount, AmountInverted, Credit];
 
 impl Field {
     pub fn name(self) -> &'static str {
-        FIELDS
-            .iter()
-            .find(|it| it.0 == self)
-            .map_or(IGNORE, |it| it.1)
+        FIELDS.iter().find(|it| it.0 == self).map_or(IGNORE, |it| it.1)
     }
 
     fn named(name: &str) -> Field {
-        FIELDS
-            .iter()
-            .find(|it| it.1 == name)
-            .map_or(Ignore, |it| it.0)
+        FIELDS.iter().find(|it| it.1 == name).map_or(Ignore, |it| it.0)
     }
 }
 
@@ -87,8 +81,7 @@ impl Column {
     }
 
     pub(crate) fn is_party(&self) -> bool {
-        has_part(&self.heading.whole, words::PARTY_PARTS)
-            && !has_part(&self.heading.whole, "typ transaction activity")
+        has_part(&self.heading.whole, words::PARTY_PARTS) && !has_part(&self.heading.whole, "typ transaction activity")
     }
 
     fn is_harmless(&self) -> bool {
@@ -114,25 +107,10 @@ impl Columns {
             }
         };
         let all = Vec::from_iter((0..sample.width()).map(column));
-        let mut columns = Columns {
-            all,
-            is_signed: false,
-        };
-        for fields in [
-            DATES,
-            AMOUNTS,
-            &[Amount, AmountInverted, Debit],
-            &[Balance],
-            &[Part],
-            &[Id],
-            &[Account],
-        ] {
+        let mut columns = Columns { all, is_signed: false };
+        for fields in [DATES, AMOUNTS, &[Amount, AmountInverted, Debit], &[Balance], &[Part], &[Id], &[Account]] {
             if let [first, second, ..] = Vec::from_iter(columns.each(fields))[..] {
-                return Err(onsale_units::message!(
-                    "statement.conflict",
-                    first + 1,
-                    second + 1
-                ));
+                return Err(onsale_units::message!("statement.conflict", first + 1, second + 1));
             }
         }
         columns.assign_by_heading(sample);
@@ -162,19 +140,12 @@ impl Columns {
 
     pub fn missing(&self) -> Vec<String> {
         let required = [DATES, AMOUNTS, &[Text]].into_iter();
-        required
-            .filter(|it| self.find(it).is_none())
-            .map(|it| it[0].name().into())
-            .collect()
+        required.filter(|it| self.find(it).is_none()).map(|it| it[0].name().into()).collect()
     }
 
     /// Finds the free column with the best of these headings.
     pub(crate) fn headed(&self, list: &str) -> Option<usize> {
-        list.split(' ').find_map(|name| {
-            self.all
-                .iter()
-                .position(|it| it.is_free() && it.heading.is_among(name))
-        })
+        list.split(' ').find_map(|name| self.all.iter().position(|it| it.is_free() && it.heading.is_among(name)))
     }
 
     /// Gives a column the first of `fields`, unless another column has one of them.
@@ -194,9 +165,7 @@ impl Columns {
         let (credit, debit) = (self.headed(words::CREDIT), self.headed(words::DEBIT));
         if credit.and(debit).is_none() {
             // "Amount (debit)" is not the amount.
-            let amount = self
-                .headed(words::AMOUNT)
-                .filter(|at| ![credit, debit].contains(&Some(*at)));
+            let amount = self.headed(words::AMOUNT).filter(|at| ![credit, debit].contains(&Some(*at)));
             self.assign(amount, &[Amount, AmountInverted, Credit, Debit]);
         }
         self.assign(credit, &[Credit, Amount, AmountInverted]);
@@ -212,9 +181,7 @@ impl Columns {
         }
         // A plain "IBAN" is the payer's, unless it comes before the date and never changes.
         let is_own = |at: &usize| {
-            Some(*at) < self.find(DATES)
-                && sample.rows.len() > 1
-                && BTreeSet::from_iter(sample.values(*at)).len() == 1
+            Some(*at) < self.find(DATES) && sample.rows.len() > 1 && BTreeSet::from_iter(sample.values(*at)).len() == 1
         };
         self.assign(self.headed("iban").filter(is_own), &[Account]);
     }
@@ -224,10 +191,7 @@ impl Columns {
             return true;
         };
         sample.values(amount).any(super::cells::has_sign)
-            || self
-                .all
-                .iter()
-                .any(|it| it.heading.is_among(words::SIGNED_LAYOUTS))
+            || self.all.iter().any(|it| it.heading.is_among(words::SIGNED_LAYOUTS))
     }
 
     fn infer(&self, at: usize, sample: &Sample) -> Field {
@@ -246,8 +210,7 @@ impl Columns {
         {
             Status
         } else if has_one_amount
-            && (heading.is_among(words::DIRECTION)
-                || has_part(&heading.whole, words::DIRECTION_PARTS))
+            && (heading.is_among(words::DIRECTION) || has_part(&heading.whole, words::DIRECTION_PARTS))
         {
             Direction
         } else if has_part(&heading.stem, words::TEXT_PARTS) {
@@ -259,16 +222,13 @@ impl Columns {
             && (heading.is_among("valuta")
                 || has_part(&heading.whole, "currency wahrung waehrung 币种")
                 || sample.holds(at, |it| {
-                    (it == it.to_uppercase() && words::currency(it).is_some())
-                        || (!it.is_ascii() && is_sign(it))
+                    (it == it.to_uppercase() && words::currency(it).is_some()) || (!it.is_ascii() && is_sign(it))
                 }))
         {
             Currency
         } else if column.is_harmless() {
             Other
-        } else if sample.holds(at, is_status)
-            && (heading.is_among("info") || sample.values(at).any(words::is_booked))
-        {
+        } else if sample.holds(at, is_status) && (heading.is_among("info") || sample.values(at).any(words::is_booked)) {
             Status
         } else if !self.is_signed && sample.holds(at, |it| words::direction(it).is_some()) {
             Direction
@@ -282,16 +242,14 @@ impl Columns {
         let is_type = |it: &Column| {
             it.is_free()
                 && !has_part(&it.heading.stem, "account konto customer")
-                && (has_part(&it.heading.stem, words::TYPE_PARTS)
-                    || is_among(&it.heading.stem, "art"))
+                && (has_part(&it.heading.stem, words::TYPE_PARTS) || is_among(&it.heading.stem, "art"))
         };
         let mut filled = (0..self.all.len()).filter(|at| sample.values(*at).next().is_some());
         if let Some(at) = filled.find(|at| is_type(&self.all[*at])) {
             self.all[at].field = Direction;
             return;
         }
-        let is_code =
-            |cell: &str| cell.len() <= 2 || (cell.len() <= 40 && !cell.contains(char::is_numeric));
+        let is_code = |cell: &str| cell.len() <= 2 || (cell.len() <= 40 && !cell.contains(char::is_numeric));
         for (at, column) in self.all.iter_mut().enumerate() {
             column.is_doubtful = column.is_free()
                 && !column.is_harmless()

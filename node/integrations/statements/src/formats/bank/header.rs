@@ -49,37 +49,18 @@ impl Sample {
             let booking = top().position(|it| is_booking(it))?;
             let width = filled(&rows[booking]);
             let is_header = |row: &Vec<String>| {
-                filled(row) >= (width - 1).max(3)
-                    && !row.iter().any(|it| is_date(it) || is_number(it))
+                filled(row) >= (width - 1).max(3) && !row.iter().any(|it| is_date(it) || is_number(it))
             };
-            Some(
-                rows[..booking]
-                    .iter()
-                    .rposition(is_header)
-                    .unwrap_or(booking),
-            )
+            Some(rows[..booking].iter().rposition(is_header).unwrap_or(booking))
         })?;
         let mut below = rows.split_off(first);
-        let header = if is_booking(&below[0]) {
-            Vec::new()
-        } else {
-            below.remove(0)
-        };
+        let header = if is_booking(&below[0]) { Vec::new() } else { below.remove(0) };
         below.retain(|it| is_booking(it));
-        Some(Sample {
-            delimiter,
-            first_line: lines[first],
-            header,
-            titles: rows,
-            rows: below,
-        })
+        Some(Sample { delimiter, first_line: lines[first], header, titles: rows, rows: below })
     }
 
     pub fn width(&self) -> usize {
-        self.rows
-            .iter()
-            .map(Vec::len)
-            .fold(self.header.len(), usize::max)
+        self.rows.iter().map(Vec::len).fold(self.header.len(), usize::max)
     }
 
     /// Returns a column's cells that are not blank.
@@ -96,10 +77,7 @@ impl Sample {
     /// Returns the key of the saved mapping. Without a header, the delimiter and the shape of the columns must do.
     pub fn layout(&self) -> String {
         if !self.header.is_empty() {
-            return onsale_sheets::mapping::layout(
-                "statement",
-                self.header.iter().map(String::as_str),
-            );
+            return onsale_sheets::mapping::layout("statement", self.header.iter().map(String::as_str));
         }
         let shape = (0..self.width()).map(|it| if self.holds(it, is_date) { "date" } else { "" });
         onsale_sheets::mapping::layout(&format!("statement-{}", self.delimiter), shape)
@@ -107,11 +85,7 @@ impl Sample {
 
     /// Returns the only IBAN above the table.
     pub fn account(&self) -> Option<String> {
-        let parts = self
-            .titles
-            .iter()
-            .flatten()
-            .flat_map(|it| it.split([':', '/', ',']));
+        let parts = self.titles.iter().flatten().flat_map(|it| it.split([':', '/', ',']));
         only(parts.filter_map(words::iban))
     }
 
@@ -123,15 +97,9 @@ impl Sample {
 
 /// Returns the only currency that is a whole value, stands beside a number, or follows "in".
 pub(crate) fn currency_in(cells: &[&String]) -> Option<String> {
-    let values = cells
-        .iter()
-        .filter_map(|it| it.rsplit(':').next()?.rsplit(" in ").next());
+    let values = cells.iter().filter_map(|it| it.rsplit(':').next()?.rsplit(" in ").next());
     let codes = values.map(|it| it.trim_matches(|letter: char| !letter.is_alphabetic()));
-    only(
-        codes
-            .filter(|it| *it == it.to_uppercase())
-            .filter_map(words::currency),
-    )
+    only(codes.filter(|it| *it == it.to_uppercase()).filter_map(words::currency))
 }
 
 fn only(values: impl Iterator<Item = String>) -> Option<String> {
@@ -161,9 +129,7 @@ pub(crate) fn is_known_header(row: &[String]) -> bool {
     let has = |list| headings.iter().any(|it| it.is_among(list));
     (has(words::DATE) || has(words::VALUE_DATE))
         && (has(words::AMOUNT) || has(words::CREDIT))
-        && headings
-            .iter()
-            .any(|it| has_part(&it.stem, words::TEXT_PARTS))
+        && headings.iter().any(|it| has_part(&it.stem, words::TEXT_PARTS))
 }
 
 fn is_booking(row: &[String]) -> bool {
@@ -176,9 +142,7 @@ pub(crate) fn is_date(cell: &str) -> bool {
     let fits = |order| time::parse(cell, &TimeZone::UTC, Some(order)).is_ok();
     // A spreadsheet's day number has no decimals, unlike most amounts of that size.
     let is_amount = cell.contains(['.', ',']) && money::parse(cell, 3).is_ok();
-    (5..40).contains(&cell.len())
-        && !is_amount
-        && (fits(DateOrder::DayFirst) || fits(DateOrder::MonthFirst))
+    (5..40).contains(&cell.len()) && !is_amount && (fits(DateOrder::DayFirst) || fits(DateOrder::MonthFirst))
 }
 
 /// Returns whether a cell is a number, with at most a sign and a currency beside it.
@@ -214,11 +178,7 @@ impl Heading {
             }
             None => (name.split('(').next().unwrap_or_default(), None),
         };
-        Heading {
-            whole: fold(&name),
-            stem: fold(stem),
-            currency,
-        }
+        Heading { whole: fold(&name), stem: fold(stem), currency }
     }
 
     pub(crate) fn is_among(&self, list: &str) -> bool {

@@ -21,8 +21,7 @@ pub const DEBIT: &str = "debit debits debitamount amountdebit paidout moneyout w
     记账金额支出 交易金额支出 支出 支出金额 借方金额 借方发生额";
 pub(crate) const PART: &str =
     "individualamount betragdetail einzelbetrag betrageinzelzahlung sousmontant importosingolo";
-pub(crate) const BALANCE: &str =
-    "balance runningbalance saldo saldonachbuchung kontostand solde 余额 账户余额";
+pub(crate) const BALANCE: &str = "balance runningbalance saldo saldonachbuchung kontostand solde 余额 账户余额";
 pub const CURRENCY: &str = "currency currencycode ccy wahrung waehrung whg whrg munt devise monnaie monn moneda moneta \
     mon divisa 记账币种 币种";
 pub const ID: &str = "transactionid banktransactionid transactionno transactionnumber bookingid bankreference \
@@ -44,8 +43,7 @@ pub(crate) const TEXT_PARTS: &str = "zweck remittance purpose referen descriptio
 pub(crate) const DIRECTION_PARTS: &str = "direction richtung sollhaben debitcredit creditdebit debitkredit debitocredito \
     belastunggutschrift gutschriftbelastung addebitoaccredito cdtdbt 借贷 收支";
 pub(crate) const STATUS_PARTS: &str = "status statut statetype estado 状态";
-pub(crate) const TYPE_PARTS: &str =
-    "typ tipo kind umsatzart auftragsart buchungsart transaktionsart 类型";
+pub(crate) const TYPE_PARTS: &str = "typ tipo kind umsatzart auftragsart buchungsart transaktionsart 类型";
 /// People, whose names can be any word.
 pub(crate) const PARTY_PARTS: &str = "name naam nom payer payee party partner sender recipient beneficia customer holder \
     debtor creditor auftraggeber empfanger empfaenger begunstigt beguenstigt zahlungspflicht inhaber ordinante \
@@ -70,8 +68,10 @@ const NOT_BOOKED: &str = "pending pdng processing scheduled declined failed reje
     交易失败 处理中";
 const REVERSED: &str = "reversed reversal reverted returned recalled storno storniert zuruckgebucht stornato \
     ruckuberweisung rueckueberweisung ruckbuchung rueckbuchung retoure 冲正 已退回";
-pub(crate) const OPENING: &str = "openingbalance balancebroughtforward alterkontostand anfangssaldo soldeinitial saldoiniziale 期初余额";
-pub(crate) const CLOSING: &str = "closingbalance balancecarriedforward neuerkontostand endsaldo schlusssaldo soldefinal saldofinale 期末余额";
+pub(crate) const OPENING: &str =
+    "openingbalance balancebroughtforward alterkontostand anfangssaldo soldeinitial saldoiniziale 期初余额";
+pub(crate) const CLOSING: &str =
+    "closingbalance balancecarriedforward neuerkontostand endsaldo schlusssaldo soldefinal saldofinale 期末余额";
 /// No listed value is longer, so longer cells need not be folded.
 const VALUE_BYTES_MAX: usize = 60;
 
@@ -85,11 +85,7 @@ pub(crate) fn has_part(folded: &str, parts: &str) -> bool {
 
 /// Folds a cell that may be a listed value. Any other gives an empty text.
 pub fn value(cell: &str) -> String {
-    if cell.len() > VALUE_BYTES_MAX {
-        String::new()
-    } else {
-        fold(cell)
-    }
+    if cell.len() > VALUE_BYTES_MAX { String::new() } else { fold(cell) }
 }
 
 /// Returns the meaning of a cell in a direction column.
@@ -103,9 +99,7 @@ pub fn direction(cell: &str) -> Option<&'static str> {
     let is_neutral = |word: &String| {
         let neutral = "transfer payment sepa bank cash wire uberweisung ueberweisung per date \
             transferencia virement bonifico";
-        [INCOMING, INCOMING_ALONE, neutral]
-            .iter()
-            .any(|list| is_among(word, list))
+        [INCOMING, INCOMING_ALONE, neutral].iter().any(|list| is_among(word, list))
     };
     match (is_incoming, is_outgoing) {
         (true, false) if words.iter().all(is_neutral) => Some("incoming"),
@@ -116,12 +110,7 @@ pub fn direction(cell: &str) -> Option<&'static str> {
 
 /// Returns whether a cell casts doubt on an amount without a sign.
 pub(crate) fn suggests_outgoing(cell: &str) -> bool {
-    let is_doubtful = |word: &String| {
-        is_among(
-            word,
-            "out payout refund erstattung remboursement rimborso 退款",
-        )
-    };
+    let is_doubtful = |word: &String| is_among(word, "out payout refund erstattung remboursement rimborso 退款");
     direction(cell) == Some("outgoing") || words(cell).iter().any(is_doubtful)
 }
 
@@ -135,33 +124,21 @@ pub(crate) fn is_booked(cell: &str) -> bool {
 }
 
 pub fn status(folded: &str) -> Option<&'static str> {
-    let mut negated = ["not", "non", "nicht", "niet", "un"]
-        .iter()
-        .filter_map(|it| folded.strip_prefix(it));
+    let mut negated = ["not", "non", "nicht", "niet", "un"].iter().filter_map(|it| folded.strip_prefix(it));
     if negated.any(|rest| is_among(rest, BOOKED)) {
         return Some("not_booked");
     }
-    let lists = [
-        (BOOKED, "booked"),
-        (NOT_BOOKED, "not_booked"),
-        (REVERSED, "reversed"),
-    ];
-    lists
-        .into_iter()
-        .find_map(|(list, meaning)| is_among(folded, list).then_some(meaning))
+    let lists = [(BOOKED, "booked"), (NOT_BOOKED, "not_booked"), (REVERSED, "reversed")];
+    lists.into_iter().find_map(|(list, meaning)| is_among(folded, list).then_some(meaning))
 }
 
 /// Recognises a title such as "Pending transactions".
 pub(crate) fn is_pending_title(title: &str) -> bool {
     let nouns = "transactions payments transfers umsatze umsaetze buchungen zahlungen operations movimenti 交易";
     let folded = value(title.trim_end_matches(':'));
-    let rest = nouns
-        .split(' ')
-        .fold(folded, |rest, noun| rest.replace(noun, ""));
+    let rest = nouns.split(' ').fold(folded, |rest, noun| rest.replace(noun, ""));
     // An adjective may have a plural ending.
-    [&rest, rest.trim_end_matches(['e', 's'])]
-        .iter()
-        .any(|it| status(it) == Some("not_booked"))
+    [&rest, rest.trim_end_matches(['e', 's'])].iter().any(|it| status(it) == Some("not_booked"))
 }
 
 pub fn currency(text: &str) -> Option<String> {
@@ -179,16 +156,10 @@ pub fn currency(text: &str) -> Option<String> {
 pub fn iban(text: &str) -> Option<String> {
     let iban = text.replace(' ', "").to_ascii_uppercase();
     let (head, tail) = iban.split_at_checked(4)?;
-    let rest = tail
-        .chars()
-        .chain(head.chars())
-        .try_fold(0, |rest, letter| {
-            let value = letter.to_digit(36)?;
-            Some((rest * if value < 10 { 10 } else { 100 } + value) % 97)
-        })?;
-    let has_country = matches!(
-        head.as_bytes(),
-        [b'A'..=b'Z', b'A'..=b'Z', b'0'..=b'9', b'0'..=b'9']
-    );
+    let rest = tail.chars().chain(head.chars()).try_fold(0, |rest, letter| {
+        let value = letter.to_digit(36)?;
+        Some((rest * if value < 10 { 10 } else { 100 } + value) % 97)
+    })?;
+    let has_country = matches!(head.as_bytes(), [b'A'..=b'Z', b'A'..=b'Z', b'0'..=b'9', b'0'..=b'9']);
     (has_country && rest == 1 && (15..=34).contains(&iban.len())).then_some(iban)
 }

@@ -21,33 +21,25 @@ pub(super) const SAME: [Rule; 5] = [
     (bank_id, |line, old| {
         let day = line.booking.day;
         let is_in_time = day == old.day
-            || (is_near(day, old.day) || swapped(day) == old.day)
-                && (shares_order(line, old) || resembles(line, old));
+            || (is_near(day, old.day) || swapped(day) == old.day) && (shares_order(line, old) || resembles(line, old));
         may_be(line, old) && is_in_time
     }),
     (|line| text(line, line.booking.day), is_on_day),
     (order, |line, old| {
         // A camt.053 may add to the text of its camt.054. Within another layout, a booking keeps its text.
         let new = line.source();
-        let extends =
-            |it: &Source| is_camt(it) && [it.words, new.words].contains(&(it.words & new.words));
+        let extends = |it: &Source| is_camt(it) && [it.words, new.words].contains(&(it.words & new.words));
         is_on_day(line, old) && in_layout(line, old).is_none_or(extends)
     }),
     (day, |line, old| {
-        is_on_day(line, old)
-            && old.orders.is_empty()
-            && in_layout(line, old).is_none()
-            && resembles(line, old)
+        is_on_day(line, old) && old.orders.is_empty() && in_layout(line, old).is_none() && resembles(line, old)
     }),
 ];
 
 pub(super) const DOUBTFUL: [Rule; 5] = [
     (row, |_, _| true),
     // A buyer is given one account, so one of the two may be mistyped.
-    (order, |line, old| {
-        (old.day, old.money) == (line.booking.day, line.booking.money)
-            && !is_same_account(line, old)
-    }),
+    (order, |line, old| (old.day, old.money) == (line.booking.day, line.booking.money) && !is_same_account(line, old)),
     (order, |line, old| {
         let day = line.booking.day;
         // Another layout may give the value date.
@@ -64,9 +56,7 @@ pub(super) const DOUBTFUL: [Rule; 5] = [
 ];
 
 fn row(line: &Line) -> Option<Key> {
-    Some(Key::Row {
-        row: line.source().row,
-    })
+    Some(Key::Row { row: line.source().row })
 }
 
 pub(super) fn bank_id(line: &Line) -> Option<Key> {
@@ -75,26 +65,16 @@ pub(super) fn bank_id(line: &Line) -> Option<Key> {
 }
 
 pub(super) fn order(line: &Line) -> Option<Key> {
-    line.booking
-        .orders
-        .first()
-        .map(|&order| Key::Order { order })
+    line.booking.orders.first().map(|&order| Key::Order { order })
 }
 
 fn text(line: &Line, day: i64) -> Option<Key> {
-    Some(Key::Text {
-        day,
-        money: line.booking.money,
-        text: line.source().text,
-    })
+    Some(Key::Text { day, money: line.booking.money, text: line.source().text })
 }
 
 fn day(line: &Line) -> Option<Key> {
     let Booking { day, money, .. } = line.booking;
-    line.booking
-        .orders
-        .is_empty()
-        .then_some(Key::Day { day, money })
+    line.booking.orders.is_empty().then_some(Key::Day { day, money })
 }
 
 fn in_layout<'a>(line: &Line, old: &'a Booking) -> Option<&'a Source> {
@@ -118,9 +98,7 @@ pub(super) fn shares_order(line: &Line, old: &Booking) -> bool {
 /// Returns whether most words of the shorter text are in the other.
 fn resembles(line: &Line, old: &Booking) -> bool {
     let new = line.source().words;
-    old.sources
-        .iter()
-        .any(|it| 2 * (it.words & new).count_ones() > it.words.count_ones().min(new.count_ones()))
+    old.sources.iter().any(|it| 2 * (it.words & new).count_ones() > it.words.count_ones().min(new.count_ones()))
 }
 
 /// Returns whether nothing but the date and the text can tell them apart.

@@ -29,30 +29,20 @@ impl Draft<'_> {
         for days in [0, NEAR_DAYS] {
             for &(line, number) in &undecided {
                 for part in &line.parts {
-                    if lacks(self.get(number), part.0)
-                        && line.booking.reason() != Some(Reason::Returned)
-                    {
+                    if lacks(self.get(number), part.0) && line.booking.reason() != Some(Reason::Returned) {
                         self.confirm(number, *part, days);
                     }
                 }
             }
         }
         undecided.retain(|(_, number)| self.get(*number).unassigned() != 0);
-        let originals = self.recognise(
-            &Vec::from_iter(undecided.iter().map(|it| it.0)),
-            &DOUBTFUL,
-            &mut taken,
-        );
+        let originals = self.recognise(&Vec::from_iter(undecided.iter().map(|it| it.0)), &DOUBTFUL, &mut taken);
         // The bookings that are still to be decided, and the credits that have reached no event.
         let mut later: HashSet<u32> = undecided.iter().map(|it| it.1).collect();
         let mut unsent = HashSet::new();
         for ((line, number), original) in undecided.into_iter().zip(originals) {
             if original.is_some() || self.may_be_counted(line, number) {
-                self.change(number, |it| {
-                    it.status = Status::Open {
-                        reason: Reason::Duplicate,
-                    }
-                });
+                self.change(number, |it| it.status = Status::Open { reason: Reason::Duplicate });
                 self.suggest(number, original);
             } else {
                 unsent.extend(self.get(number).shares.is_empty().then_some(number));
@@ -60,8 +50,7 @@ impl Draft<'_> {
             }
             later.remove(&number);
         }
-        let listed =
-            |(line, number): (&Line, Option<u32>)| self.list_reversal(line, number?).or(number);
+        let listed = |(line, number): (&Line, Option<u32>)| self.list_reversal(line, number?).or(number);
         lines.iter().zip(numbers).map(listed).collect()
     }
 
@@ -71,28 +60,15 @@ impl Draft<'_> {
         if old.shares.is_empty() || old.sources.iter().any(|it| it.row == source.row) {
             return None;
         }
-        let key = Key::Text {
-            day: debit.day,
-            money: debit.money,
-            text: source.text,
-        };
-        let known = self
-            .latest(key)
-            .chain(self.opposites(line))
-            .next()
-            .map(|it| it.number);
+        let key = Key::Text { day: debit.day, money: debit.money, text: source.text };
+        let known = self.latest(key).chain(self.opposites(line)).next().map(|it| it.number);
         let number = known.unwrap_or_else(|| self.add(debit));
         self.suggest(number, Some(credit));
         Some(number)
     }
 
     /// Finds a booking for each line that no other has taken. Each rule is tried on all lines before the next.
-    fn recognise(
-        &self,
-        lines: &[&Line],
-        rules: &[Rule],
-        taken: &mut HashSet<u32>,
-    ) -> Vec<Option<u32>> {
+    fn recognise(&self, lines: &[&Line], rules: &[Rule], taken: &mut HashSet<u32>) -> Vec<Option<u32>> {
         let mut found = vec![None; lines.len()];
         for (key, fits) in rules {
             let mut queues = HashMap::<u64, VecDeque<&Booking>>::new();
@@ -101,14 +77,11 @@ impl Draft<'_> {
                     continue;
                 };
                 let is_available = |it: &&Booking| !taken.contains(&it.number);
-                let queue = queues
-                    .entry(key)
-                    .or_insert_with(|| self.find(key).filter(is_available).collect());
+                let queue = queues.entry(key).or_insert_with(|| self.find(key).filter(is_available).collect());
                 // Files list their bookings in either order.
                 let from_both_ends = (0..queue.len()).flat_map(|at| [at, queue.len() - 1 - at]);
-                let at = from_both_ends
-                    .take(CANDIDATES_MAX)
-                    .find(|at| is_available(&queue[*at]) && fits(line, queue[*at]));
+                let at =
+                    from_both_ends.take(CANDIDATES_MAX).find(|at| is_available(&queue[*at]) && fits(line, queue[*at]));
                 *found = at.and_then(|at| queue.remove(at)).map(|it| it.number);
                 taken.extend(*found);
             }
@@ -121,17 +94,11 @@ impl Draft<'_> {
         let (old, new, source) = (self.get(number), &line.booking, line.source());
         let is_duplicate = old.reason() == Some(Reason::Duplicate);
         let is_undecided = old.shares.is_empty()
-            && old
-                .reason()
-                .is_some_and(|it| !matches!(it, Reason::Duplicate | Reason::Refused))
+            && old.reason().is_some_and(|it| !matches!(it, Reason::Duplicate | Reason::Refused))
             && (!line.parts.is_empty() || old.money != new.money);
         // Writing it again also repairs an event that has lost its share.
         let mut shares = old.counted_shares().iter();
-        if shares.any(|it| {
-            self.transfers
-                .get(&it.order)
-                .is_some_and(|order| !order.has(&it.name))
-        }) {
+        if shares.any(|it| self.transfers.get(&it.order).is_some_and(|order| !order.has(&it.name))) {
             self.changed.insert(number);
         }
         self.change(number, |it| {
@@ -151,9 +118,7 @@ impl Draft<'_> {
             // It was dismissed before anybody knew its order.
             if it.status == Status::Dismissed && it.orders.is_empty() && !new.orders.is_empty() {
                 it.orders.clone_from(&new.orders);
-                it.status = Status::Open {
-                    reason: new.reason().unwrap_or(Reason::Duplicate),
-                };
+                it.status = Status::Open { reason: new.reason().unwrap_or(Reason::Duplicate) };
             }
             if is_undecided {
                 it.orders.clone_from(&new.orders);
@@ -172,19 +137,14 @@ impl Draft<'_> {
         let mut parts = line.parts.iter().filter(|it| lacks(self.get(number), it.0));
         parts.any(|&(order, amount)| {
             let repeats_id = self.shares(order).any(|(old, _)| {
-                old.money == *money
-                    && !id.is_empty()
-                    && old.sources.iter().any(|it| it.bank_id == *id)
+                old.money == *money && !id.is_empty() && old.sources.iter().any(|it| it.bank_id == *id)
             });
             // A bank may give a payment one ID in its notification, and another in its statement.
             let has_other_id = is_camt(line.source())
                 && self.shares(order).any(|(old, _)| {
                     (old.day, old.money) == (*day, *money)
                         && old.sources.iter().any(is_camt)
-                        && old
-                            .sources
-                            .iter()
-                            .all(|it| it.layout != line.source().layout)
+                        && old.sources.iter().all(|it| it.layout != line.source().layout)
                 });
             let is_awaited = self.transfers[&order].is_awaited;
             repeats_id
@@ -209,15 +169,9 @@ impl Draft<'_> {
     /// Returns the credits that a debit may reverse, or the debits that may reverse a credit.
     fn opposites(&self, line: &Line) -> impl Iterator<Item = &Booking> {
         let new = &line.booking;
-        let keys = [identity::order(line), identity::bank_id(line)]
-            .into_iter()
-            .flatten();
+        let keys = [identity::order(line), identity::bank_id(line)].into_iter().flatten();
         keys.flat_map(|key| self.latest(key)).filter(move |old| {
-            let is_in_order = if new.money.amount < 0 {
-                old.day <= new.day
-            } else {
-                new.day <= old.day
-            };
+            let is_in_order = if new.money.amount < 0 { old.day <= new.day } else { new.day <= old.day };
             let is_related = if new.orders.is_empty() || old.orders.is_empty() {
                 !line.is_expense || is_near(old.day, new.day)
             } else {
@@ -239,32 +193,18 @@ impl Draft<'_> {
             Some(reason) => reason != Reason::Duplicate && it.shares.is_empty(),
             None => it.status == Status::Recorded && unsent.contains(&it.number),
         };
-        let opposites = Vec::from_iter(
-            self.opposites(line)
-                .filter(|it| !later.contains(&it.number)),
-        );
-        let pair = opposites
-            .iter()
-            .copied()
-            .find(has_no_effect)
-            .map(|it| it.number);
+        let opposites = Vec::from_iter(self.opposites(line).filter(|it| !later.contains(&it.number)));
+        let pair = opposites.iter().copied().find(has_no_effect).map(|it| it.number);
         let was_reversed = is_credit && opposites.iter().any(|it| it.status == Status::Dismissed);
         let related = opposites.first().map(|it| it.number);
-        let is_full = line
-            .parts
-            .iter()
-            .any(|it| self.shares(it.0).count() >= SHARES_MAX);
+        let is_full = line.parts.iter().any(|it| self.shares(it.0).count() >= SHARES_MAX);
         if let Some(other) = pair.filter(|_| unsent.contains(&number) && !line.is_expense) {
             self.close(other, Status::Cancelled);
             self.close(number, Status::Cancelled);
         } else if reason.is_some() {
             self.suggest(number, related);
         } else if was_reversed || is_full {
-            let reason = if is_full {
-                Reason::Refused
-            } else {
-                Reason::Returned
-            };
+            let reason = if is_full { Reason::Refused } else { Reason::Returned };
             self.change(number, |it| it.status = Status::Open { reason });
         } else {
             for part in &line.parts {

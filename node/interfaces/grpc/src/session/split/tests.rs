@@ -13,10 +13,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-const STAMP: CallerIdentity = CallerIdentity {
-    partner: PartnerId(7),
-    channel: ChannelId(3),
-};
+const STAMP: CallerIdentity = CallerIdentity { partner: PartnerId(7), channel: ChannelId(3) };
 
 /// Packs a call: length, kind, a reserved byte, call ID, event ID, idempotency key and body.
 fn call(kind: CommandKind, call_id: u32, sale: u64, body: &[u8]) -> Vec<u8> {
@@ -54,28 +51,18 @@ fn calls_are_grouped_by_sale_in_order() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     for round in 0..3 {
         let sales = 1 + round * LINEAR_MAX as u64;
-        let packed: Vec<u8> = (0..60)
-            .flat_map(|call_id| release(call_id, u64::from(call_id) % sales))
-            .collect();
+        let packed: Vec<u8> = (0..60).flat_map(|call_id| release(call_id, u64::from(call_id) % sales)).collect();
         assert_eq!(splitter.collect_packed(&packed, 100, 50), Ok(60));
         assert_eq!(refusals(&mut splitter), []);
         let mut count = 0;
-        for SaleBatch {
-            sale,
-            records,
-            call_ids,
-        } in splitter.take_sales()
-        {
+        for SaleBatch { sale, records, call_ids } in splitter.take_sales() {
             assert!(call_ids.iter().is_sorted());
             let mut scratch = Scratch::default();
             let mut all = Records::new(&records);
             for call_id in call_ids.iter() {
                 assert_eq!(u64::from(call_id) % sales, sale.0);
                 let request = record::decode(all.next().unwrap(), &mut scratch).expect("a record");
-                assert_eq!(
-                    (request.partner, request.channel),
-                    (STAMP.partner, STAMP.channel)
-                );
+                assert_eq!((request.partner, request.channel), (STAMP.partner, STAMP.channel));
                 let key = u128::from_be_bytes([call_id as u8; 16]);
                 assert_eq!(request.key, IdempotencyKey(key));
                 let hold = HoldId(u128::from_be_bytes([9; 16]));
@@ -90,11 +77,7 @@ fn calls_are_grouped_by_sale_in_order() {
 
 #[test]
 fn scattered_messages_merge_except_a_truncated_one() {
-    let message = |sales: u32| -> Vec<u8> {
-        (0..sales)
-            .flat_map(|sale| release(sale, sale.into()))
-            .collect()
-    };
+    let message = |sales: u32| -> Vec<u8> { (0..sales).flat_map(|sale| release(sale, sale.into())).collect() };
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     for sales in [20, 20, 30] {
         splitter.collect_packed(&message(sales), 100, 50).unwrap();
@@ -149,10 +132,7 @@ fn oversized_hold_is_refused_before_it_is_queued() {
         (vec![0; *BODY_LENS.start() - 1], true),
     ] {
         let len = body.len();
-        for (kind, body) in [
-            (CommandKind::PlaceHold, body.clone()),
-            (CommandKind::PlaceHoldWithPass, pass(0, body)),
-        ] {
+        for (kind, body) in [(CommandKind::PlaceHold, body.clone()), (CommandKind::PlaceHoldWithPass, pass(0, body))] {
             let hold = call(kind, 1, 1, &body);
             assert_eq!(valid_kind(&hold).is_none(), is_refused, "{kind:?} {len}");
         }
@@ -184,10 +164,7 @@ fn invalid_length_is_refused_and_ends_the_message() {
         assert_eq!(refusals(&mut splitter), [(2, FailureReason::BadRequest)]);
     }
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
-    assert_eq!(
-        splitter.collect_packed(&release(1, 1)[..7], 100, 50),
-        Err(TruncatedCall)
-    );
+    assert_eq!(splitter.collect_packed(&release(1, 1)[..7], 100, 50), Err(TruncatedCall));
 }
 
 #[test]
@@ -195,10 +172,7 @@ fn calls_beyond_capacity_are_busy() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     let packed: Vec<u8> = (0..5).flat_map(|call_id| release(call_id, 1)).collect();
     assert_eq!(splitter.collect_packed(&packed, 3, 50), Ok(3));
-    assert_eq!(
-        refusals(&mut splitter),
-        [(3, FailureReason::Busy), (4, FailureReason::Busy)]
-    );
+    assert_eq!(refusals(&mut splitter), [(3, FailureReason::Busy), (4, FailureReason::Busy)]);
 }
 
 proptest! {

@@ -27,15 +27,7 @@ impl Dates {
     pub async fn offer(&self, cx: &Context) -> Result<Arc<Sale>, Error> {
         let reads = self.ids().into_iter().map(|event_id| {
             let member = "season".into();
-            cx.cached_prices(
-                api::GetOfferRequest {
-                    event_id,
-                    member,
-                    ..Default::default()
-                },
-                1,
-                cx.risen_total(),
-            )
+            cx.cached_prices(api::GetOfferRequest { event_id, member, ..Default::default() }, 1, cx.risen_total())
         });
         let responses = try_join_all(Vec::from_iter(reads)).await?;
         let mut offer = responses[0].offer.clone().unwrap_or_default();
@@ -46,20 +38,12 @@ impl Dates {
         for (index, category) in offer.categories.iter_mut().enumerate() {
             category.prices.retain_mut(|sum| {
                 let mut others = responses[1..].iter().flat_map(|it| &it.offer);
-                offer
-                    .ticket_types
-                    .iter()
-                    .any(|it| it.ticket_type == sum.ticket_type)
+                offer.ticket_types.iter().any(|it| it.ticket_type == sum.ticket_type)
                     && others.all(|other| add_price(sum, other, index).is_some())
             });
         }
         let event = self.0[0].event.clone();
-        Ok(Arc::new(Sale {
-            event,
-            offer,
-            day: String::new(),
-            viewer: None,
-        }))
+        Ok(Arc::new(Sale { event, offer, day: String::new(), viewer: None }))
     }
 
     /// Returns the seats that are available, and are the same seat, on every date.
@@ -72,10 +56,7 @@ impl Dates {
             if first.offer.plan_version.max(date.offer.plan_version) > 0
                 || first.offer.section_names != date.offer.section_names
             {
-                let (own, other) = (
-                    plan(cx, first.event.event_id).await?,
-                    plan(cx, date.event.event_id).await?,
-                );
+                let (own, other) = (plan(cx, first.event.event_id).await?, plan(cx, date.event.event_id).await?);
                 if own.version != other.version {
                     remove_differing(&mut seats, &own, &other);
                 }
@@ -113,10 +94,7 @@ fn add_price(sum: &mut api::AllInPrice, date: &api::SaleOffer, category: usize) 
     sum.total_most += price.total_most;
     sum.order_fees += price.order_fees;
     for section in &mut sum.sections {
-        let own = price
-            .sections
-            .iter()
-            .find(|it| it.section == section.section);
+        let own = price.sections.iter().find(|it| it.section == section.section);
         section.total += own.map_or(price.total, |it| it.total);
     }
     Some(())
@@ -124,11 +102,7 @@ fn add_price(sum: &mut api::AllInPrice, date: &api::SaleOffer, category: usize) 
 
 fn remove_differing(seats: &mut Availability, first: &Plan, other: &Plan) {
     fn labels(section: &api::Section) -> impl Iterator<Item = [&String; 3]> {
-        section.rows.iter().flat_map(move |row| {
-            row.seats
-                .iter()
-                .map(move |it| [&section.name, &row.label, &it.number])
-        })
+        section.rows.iter().flat_map(move |row| row.seats.iter().map(move |it| [&section.name, &row.label, &it.number]))
     }
     for (section, (own, other)) in (0..).zip(first.map.sections.iter().zip(&other.map.sections)) {
         let mut others = labels(other);

@@ -9,23 +9,11 @@ use crate::total;
 
 /// Returns the address of the season's page for a party.
 fn url(request: &PickerRequest) -> String {
-    let fields = request
-        .cx
-        .fields()
-        .iter()
-        .filter(|(name, _)| name.starts_with("n."));
-    request.url(
-        "season",
-        &Vec::from_iter(fields.map(|(name, value)| (name.as_str(), value.as_str()))),
-    )
+    let fields = request.cx.fields().iter().filter(|(name, _)| name.starts_with("n."));
+    request.url("season", &Vec::from_iter(fields.map(|(name, value)| (name.as_str(), value.as_str()))))
 }
 
-pub async fn page(
-    request: &PickerRequest,
-    dates: &Dates,
-    mut party: Vec<api::TicketCount>,
-    title: &str,
-) -> Reply {
+pub async fn page(request: &PickerRequest, dates: &Dates, mut party: Vec<api::TicketCount>, title: &str) -> Reply {
     let (cx, url) = (&request.cx, url(request));
     let (choice, mut problem) = (Choice::read(cx), None);
     // With several ticket types, only the party says how many there are of each.
@@ -33,9 +21,7 @@ pub async fn page(
     // The map shows the prices of the first type.
     let mut offer = request.sale.offer.clone();
     for category in &mut offer.categories {
-        category
-            .prices
-            .retain(|it| it.ticket_type == party[0].ticket_type);
+        category.prices.retain(|it| it.ticket_type == party[0].ticket_type);
     }
     if cx.is_post() || total::is_requested(cx) {
         let Some(api::HoldLine { line, .. }) = choice.lines().pop() else {
@@ -53,10 +39,7 @@ pub async fn page(
                 check_companions(cx, &request.sale, plan, &choice.seats).await?;
             }
             let selection = Selection {
-                lines: vec![api::HoldLine {
-                    line,
-                    tickets: party,
-                }],
+                lines: vec![api::HoldLine { line, tickets: party }],
                 other_event_ids: dates.ids()[1..].to_vec(),
                 basket: String::new(),
                 ..request.selection(None)
@@ -82,45 +65,27 @@ pub async fn page(
         is_quoted: true,
         party: Some((1, request.tickets_max)),
         season: Some(Season {
-            sale: Arc::new(crate::offer::Sale {
-                event,
-                offer,
-                day: String::new(),
-                viewer: None,
-            }),
+            sale: Arc::new(crate::offer::Sale { event, offer, day: String::new(), viewer: None }),
             available: dates.available(cx).await?,
         }),
         extra: quantity.map(|_| html! { p.muted.small { (cx.t("kinds.season_mixed")) } }),
         ..Picker::default()
     };
-    let (seats, status) = (
-        picker(cx, options).await?,
-        if problem.is_some() { 422 } else { 200 },
-    );
+    let (seats, status) = (picker(cx, options).await?, if problem.is_some() { 422 } else { 200 });
     let body = html! {
         h1 { (title) }
         p.muted { (cx.tf("kinds.season_dates", &[("n", &dates.0.len())])) }
         @if let Some(problem) = problem { (ui::notice(Tone::Danger, problem)) }
         (seats)
     };
-    Page::new(cx, title)
-        .event(request.event_id())
-        .step(1)
-        .status(status)
-        .show(body)
-        .await
+    Page::new(cx, title).event(request.event_id()).step(1).status(status).show(body).await
 }
 
 /// Serves the seats that are available on all dates, for the map's script.
 pub(crate) async fn seats_file(cx: Context) -> Reply {
     let sale = crate::offer::load(&cx, cx.id("event")?).await?;
-    let dates = Dates::load(&cx, &sale)
-        .await?
-        .filter(|_| cx.query_string().is_empty());
+    let dates = Dates::load(&cx, &sale).await?.filter(|_| cx.query_string().is_empty());
     let dates = dates.ok_or(Error::NotFound)?;
-    let response = Response::new(
-        "application/octet-stream",
-        dates.available(&cx).await?.to_bytes(),
-    );
+    let response = Response::new("application/octet-stream", dates.available(&cx).await?.to_bytes());
     Ok(response.header("plan-version", &dates.0[0].offer.plan_version.to_string()))
 }

@@ -9,9 +9,7 @@ use crate::plan::{Plan, plan};
 use crate::prelude::*;
 
 pub async fn page(cx: Context) -> Reply {
-    let code = hex::decode(cx.param("code"))
-        .ok()
-        .filter(|it| it.len() == 16);
+    let code = hex::decode(cx.param("code")).ok().filter(|it| it.len() == 16);
     let (event_id, code) = (cx.id("event")?, Bytes::from(code.ok_or(Error::NotFound)?));
     // Holders can renew before the season is published.
     let linked = offer::load(&cx, event_id).await?;
@@ -19,10 +17,7 @@ pub async fn page(cx: Context) -> Reply {
         return closed(&cx, event_id, cx.t("kinds.renewal_over")).await;
     };
     let ids = dates.ids();
-    let request = api::GetRenewalRequest {
-        event_id: ids[0],
-        renewal_code: code.clone(),
-    };
+    let request = api::GetRenewalRequest { event_id: ids[0], renewal_code: code.clone() };
     let renewal = match cx.call(request).await {
         Err(refusal) if refusal.is("HOLD_CONFIRMED") => {
             return closed(&cx, event_id, cx.t("kinds.renewal_done")).await;
@@ -68,13 +63,7 @@ pub async fn page(cx: Context) -> Reply {
         (dates.list(&cx, name))
         (cx.form(cx.path(), form))
     };
-    Page::new(&cx, title)
-        .event(event_id)
-        .narrow()
-        .step(1)
-        .status(status)
-        .show(body)
-        .await
+    Page::new(&cx, title).event(event_id).narrow().step(1).status(status).show(body).await
 }
 
 async fn closed(cx: &Context, event_id: u64, reason: &str) -> Reply {
@@ -84,31 +73,16 @@ async fn closed(cx: &Context, event_id: u64, reason: &str) -> Reply {
         p.lead { (reason) }
         p { a.button href=(cx.url("/orders")) { (cx.t("orders.title")) } }
     };
-    Page::new(cx, title)
-        .event(event_id)
-        .narrow()
-        .show(body)
-        .await
+    Page::new(cx, title).event(event_id).narrow().show(body).await
 }
 
 fn seat_of(place: &api::RenewalPlace) -> api::SeatRef {
-    api::SeatRef {
-        section: place.section,
-        seat: place.seat,
-    }
+    api::SeatRef { section: place.section, seat: place.seat }
 }
 
 /// Offers each ticket type with its price for all dates, and the choice to give the seat up.
-fn type_field(
-    cx: &Context,
-    sale: &Sale,
-    plan: &Plan,
-    at: usize,
-    place: &api::RenewalPlace,
-) -> Markup {
-    let category = plan
-        .category(seat_of(place))
-        .and_then(|it| sale.offer.categories.get(it as usize));
+fn type_field(cx: &Context, sale: &Sale, plan: &Plan, at: usize, place: &api::RenewalPlace) -> Markup {
+    let category = plan.category(seat_of(place)).and_then(|it| sale.offer.categories.get(it as usize));
     let mut options = Vec::from_iter(category.iter().flat_map(|it| &it.prices).map(|price| {
         let own = price.sections.iter().find(|it| it.section == place.section);
         let total = sale.money(cx, own.map_or(price.total, |it| it.total));
@@ -117,13 +91,8 @@ fn type_field(
     }));
     options.push((String::new(), cx.t("kinds.renewal_skip").to_owned()));
     // An imported ticket has a type such as `child`, whose season ticket the console calls `season-child`.
-    let is_same = |id: &str| {
-        id == place.ticket_type || id.strip_prefix("season-") == Some(place.ticket_type.as_str())
-    };
-    let (default, _) = options
-        .iter()
-        .find(|(id, _)| !id.is_empty() && is_same(id))
-        .unwrap_or(&options[0]);
+    let is_same = |id: &str| id == place.ticket_type || id.strip_prefix("season-") == Some(place.ticket_type.as_str());
+    let (default, _) = options.iter().find(|(id, _)| !id.is_empty() && is_same(id)).unwrap_or(&options[0]);
     let label = plan.seat_name(cx, &sale.event, seat_of(place));
     ui::select(cx, &format!("type.{at}"), &label, &options, default)
 }
@@ -137,20 +106,14 @@ fn lines(cx: &Context, plan: &Plan, places: &[api::RenewalPlace]) -> Vec<api::Ho
             let area = plan.seat(seat_of(place)).is_none().then_some(place.section);
             let (seats, tickets) = groups.entry(area).or_default();
             seats.push(seat_of(place));
-            tickets.push(api::TicketCount {
-                ticket_type,
-                count: 1,
-            });
+            tickets.push(api::TicketCount { ticket_type, count: 1 });
         }
     }
     Vec::from_iter(groups.into_iter().map(|(area, (seats, tickets))| {
         let quantity = seats.len() as u32;
         let line = Some(match area {
             Some(section) => Line::GeneralAdmission(api::GeneralAdmission { section, quantity }),
-            None => Line::Seats(api::ChosenSeats {
-                seats,
-                ..Default::default()
-            }),
+            None => Line::Seats(api::ChosenSeats { seats, ..Default::default() }),
         });
         api::HoldLine { line, tickets }
     }))

@@ -32,12 +32,7 @@ pub async fn page(cx: Context) -> Reply {
         let body = html! { p { (text) } };
         return show(&cx, &sale.event, cx.t("gift.done"), None, body).await;
     };
-    let received = Received {
-        cx: &cx,
-        sale: &sale,
-        found,
-        gift,
-    };
+    let received = Received { cx: &cx, sale: &sale, found, gift };
     let mut error = None;
     if cx.is_post() {
         match received.submit().await {
@@ -48,11 +43,7 @@ pub async fn page(cx: Context) -> Reply {
     let body = html! {
         p { (ui::icon("ticket")) " " b { (ticket_title(&cx, &sale.event, &received.found.ticket)) } }
     };
-    let forms = if received.gift.is_pending {
-        received.invitation()
-    } else {
-        received.options().await?
-    };
+    let forms = if received.gift.is_pending { received.invitation() } else { received.options().await? };
     let title = match &received.found.details.contact {
         Some(giver) if !giver.name.is_empty() => cx.tf("gift.from", &[("name", &giver.name)]),
         _ => cx.t("orders.gift_for_you").to_owned(),
@@ -61,13 +52,7 @@ pub async fn page(cx: Context) -> Reply {
     show(&cx, &event, &title, error, html! { (body) (forms) }).await
 }
 
-async fn show(
-    cx: &Context,
-    event: &api::Event,
-    title: &str,
-    error: Option<String>,
-    body: Markup,
-) -> Reply {
+async fn show(cx: &Context, event: &api::Event, title: &str, error: Option<String>, body: Markup) -> Reply {
     let body = html! {
         h1 { (title) }
         (ui::event_header(cx, event))
@@ -75,9 +60,7 @@ async fn show(
         section.card { (body) }
     };
     let page = Page::new(cx, title).event(event.event_id).narrow();
-    page.status(if error.is_some() { 422 } else { 200 })
-        .show(body)
-        .await
+    page.status(if error.is_some() { 422 } else { 200 }).show(body).await
 }
 
 impl Received<'_> {
@@ -91,11 +74,7 @@ impl Received<'_> {
 
     /// Returns the sign-in page, if the visitor has to prove that they are the recipient.
     fn sign_in_url(&self) -> Option<String> {
-        let recipient = self
-            .gift
-            .recipient
-            .as_ref()
-            .filter(|_| !self.gift.is_pending)?;
+        let recipient = self.gift.recipient.as_ref().filter(|_| !self.gift.is_pending)?;
         let address = sign_in::normalize_email(&recipient.mail)?;
         (sign_in::email(self.cx) != Some(address))
             .then(|| sign_in::url(self.cx, self.cx.path(), self.sale.event.event_id))
@@ -162,11 +141,7 @@ impl Received<'_> {
     async fn submit(&self) -> Result<String, Error> {
         let (cx, step, is_pending) = (self.cx, self.cx.value("step"), self.gift.is_pending);
         if step == "accept" {
-            return if is_pending {
-                self.accept().await
-            } else {
-                Ok(self.ticket_url())
-            };
+            return if is_pending { self.accept().await } else { Ok(self.ticket_url()) };
         }
         if let Some(url) = self.sign_in_url() {
             return Ok(url);
@@ -206,8 +181,7 @@ impl Received<'_> {
     async fn accept(&self) -> Result<String, Error> {
         let cx = self.cx;
         let (name, document) = (cx.value("name"), cx.value("document"));
-        let is_valid =
-            |text: &str| text.contains(char::is_alphanumeric) && text.chars().count() <= NAME_MAX;
+        let is_valid = |text: &str| text.contains(char::is_alphanumeric) && text.chars().count() <= NAME_MAX;
         if !is_valid(name) {
             return Err(Error::Invalid(cx.t("checkout.holder_missing").into()));
         }
@@ -215,9 +189,7 @@ impl Received<'_> {
             return Err(Error::Invalid(cx.t("checkout.document_missing").into()));
         }
         let invitation: GiftLink = cx.unseal("ticket", cx.param("token"))?;
-        let path = invitation
-            .accepted(&self.found.order_id, &self.found.ticket)
-            .path(cx, "");
+        let path = invitation.accepted(&self.found.order_id, &self.found.ticket).path(cx, "");
         let recipient = api::Contact {
             name: name.into(),
             language: cx.reader_tag(),

@@ -41,13 +41,7 @@ pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response
     }
     let values = personal_values(cx, visit);
     let lengths: Vec<usize> = values.iter().map(String::len).collect();
-    let Entry {
-        event_id,
-        lane,
-        party,
-        has_contact,
-        ..
-    } = *entry;
+    let Entry { event_id, lane, party, has_contact, .. } = *entry;
     let language = cx.language().code();
     let room = xxh3_64(&visit.overview.room.encode_to_vec());
     // A template's gaps have fixed sizes, so the lengths of the values are part of the key.
@@ -57,13 +51,7 @@ pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response
         Some(cached) => cached,
         None => {
             let dummy = QueuedVisitor {
-                entry: Entry {
-                    event_id,
-                    lane,
-                    party,
-                    has_contact,
-                    ..Entry::default()
-                },
+                entry: Entry { event_id, lane, party, has_contact, ..Entry::default() },
                 overview: visit.overview.clone(),
                 place: None,
                 now_ms: 0,
@@ -104,11 +92,7 @@ fn personal_values(cx: &Context, visit: &QueuedVisitor) -> Vec<String> {
 
 /// Renders the dummy's page, and cuts gaps of `lengths` bytes where its personal values appear. Returns the cache value
 /// and an estimate of its size.
-async fn render(
-    cx: &Context,
-    dummy: QueuedVisitor,
-    lengths: Vec<usize>,
-) -> Result<(Value, usize), Error> {
+async fn render(cx: &Context, dummy: QueuedVisitor, lengths: Vec<usize>) -> Result<(Value, usize), Error> {
     let request = Request {
         uri: cx.url(dummy.entry.path(cx)).parse().unwrap_or_default(),
         params: vec![("token", dummy.entry.token(cx))],

@@ -54,12 +54,7 @@ impl Blueprint {
             return Err(problem);
         }
         let hash_seed = hash_seed(event, &etag, &imported.venue, &imported.blocked);
-        let sale = Sale::new(
-            &imported.venue,
-            event.rules.clone(),
-            hash_seed,
-            onsale_cluster::level::HIGHEST,
-        );
+        let sale = Sale::new(&imported.venue, event.rules.clone(), hash_seed, onsale_cluster::level::HIGHEST);
         sale.map_err(|error| match error {
             VenueError::RulesInvalid => Problem::rejected(Rejection::RulesInvalid),
             error => invalid_plan(error.to_string()),
@@ -145,16 +140,10 @@ mod tests {
         assert_eq!(seed(&first), seed(&first.clone()));
 
         let mut others = vec![event(onsale_plan::bowl(500).to_json())];
-        others.push(NewEvent {
-            key: IdempotencyKey(first.key.0 ^ 1),
-            ..first.clone()
-        });
+        others.push(NewEvent { key: IdempotencyKey(first.key.0 ^ 1), ..first.clone() });
         let mut rules = first.rules.clone();
         rules.buyer_limit = 4;
-        others.push(NewEvent {
-            rules,
-            ..first.clone()
-        });
+        others.push(NewEvent { rules, ..first.clone() });
         for other in &others {
             assert_ne!(seed(&first), seed(other));
         }

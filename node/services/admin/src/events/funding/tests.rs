@@ -15,10 +15,7 @@ rule = [
 "#;
 
 fn list(source: &str) -> List {
-    let event = onsale_prices::Event {
-        categories: &["Hall"],
-        ..onsale_prices::Event::default()
-    };
+    let event = onsale_prices::Event { categories: &["Hall"], ..onsale_prices::Event::default() };
     price_list::read(source).unwrap().for_event(&event, &[]).0
 }
 
@@ -46,10 +43,7 @@ fn unrelated_edits_are_allowed() {
             ("full = 40", "full = 90"),
             ("student = 20", "student = 18"),
             ("type = [", "type = [{ id = 'child' }, "),
-            (
-                "rule = [",
-                "rule = [{ id = 'own', kind = 'amount', off = 1 },",
-            ),
+            ("rule = [", "rule = [{ id = 'own', kind = 'amount', off = 1 },"),
             ("off = 2 }", "off = 3 }"),
             ("tax = 7", "tax = 19"),
         ],

@@ -19,45 +19,25 @@ use crate::Admin;
 const NAMED_ORDERS_MAX: usize = 10;
 
 fn used(detail: impl Into<Message>) -> Refusal {
-    Problem::rejected(Rejection::TicketUsed)
-        .with_explanation(detail)
-        .into()
+    Problem::rejected(Rejection::TicketUsed).with_explanation(detail).into()
 }
 
 impl Admin {
     pub async fn list_imports(&self, event_id: u64) -> Answer<ImportList> {
-        let history = self
-            .query(event_id, |sale, _| Arc::clone(&sale.extensions().imports))
-            .await?;
-        let is_plan = self
-            .query(event_id, |sale, _| sale.membership_plan().is_some())
-            .await?;
-        let imports = history
-            .iter()
-            .rev()
-            .map(|it| PastImport::new(it, is_plan))
-            .collect();
-        Ok(ImportList {
-            imports,
-            has_gift_cards: true,
-        })
+        let history = self.query(event_id, |sale, _| Arc::clone(&sale.extensions().imports)).await?;
+        let is_plan = self.query(event_id, |sale, _| sale.membership_plan().is_some()).await?;
+        let imports = history.iter().rev().map(|it| PastImport::new(it, is_plan)).collect();
+        Ok(ImportList { imports, has_gift_cards: true })
     }
 
     pub async fn undo_import(&self, event_id: u64, id: u128) -> Answer<PastImport> {
-        let (record, organiser) = (
-            self.import_record(event_id, id).await?,
-            self.event_entry(event_id)?.organiser,
-        );
+        let (record, organiser) = (self.import_record(event_id, id).await?, self.event_entry(event_id)?.organiser);
         let mut deleted = Vec::new();
         for event in &record.events {
             match self.event_entry(event.0) {
                 Ok(entry) if entry.organiser == organiser => {}
                 Ok(_) => {
-                    return Err(
-                        Problem::new(Reason::Conflict, message!("import.undo_moved"))
-                            .permanent()
-                            .into(),
-                    );
+                    return Err(Problem::new(Reason::Conflict, message!("import.undo_moved")).permanent().into());
                 }
                 Err(_) => deleted.push(*event),
             }
@@ -68,24 +48,14 @@ impl Admin {
             self.check_cards_unused(event_id, &record).await?;
         }
 
-        let command = Service::UndoImport {
-            id,
-            event: SaleId(event_id),
-            deleted,
-        };
-        self.run_service(event_id, IdempotencyKey(0), command)
-            .await?;
+        let command = Service::UndoImport { id, event: SaleId(event_id), deleted };
+        self.run_service(event_id, IdempotencyKey(0), command).await?;
         loop {
-            match self
-                .query(event_id, move |sale, _| sale.import_undo_status(id))
-                .await?
-            {
+            match self.query(event_id, move |sale, _| sale.import_undo_status(id)).await? {
                 Some((Status::Committed, true)) => break,
                 Some((Status::Aborted { refusal }, _)) => {
                     self.check_orders_unused(refusal.event.0, id).await?;
-                    return Err(Problem::rejected(refusal.why)
-                        .with("event_id", refusal.event.0)
-                        .into());
+                    return Err(Problem::rejected(refusal.why).with("event_id", refusal.event.0).into());
                 }
                 Some((_, false)) => tokio::time::sleep(POLL_INTERVAL).await,
                 _ => return Err(Problem::unknown_outcome().into()),
@@ -95,18 +65,13 @@ impl Admin {
             self.await_delivery(event_id).await;
         }
         let undone = self.import_record(event_id, id).await?;
-        let is_plan = self
-            .query(event_id, |sale, _| sale.membership_plan().is_some())
-            .await?;
+        let is_plan = self.query(event_id, |sale, _| sale.membership_plan().is_some()).await?;
         Ok(PastImport::new(&undone, is_plan))
     }
 
     async fn import_record(&self, event_id: u64, id: u128) -> Answer<Arc<Record>> {
-        let record = self
-            .query(event_id, move |sale, _| sale.import_record(id).cloned())
-            .await?;
-        Ok(record
-            .ok_or_else(|| Problem::new(Reason::UnknownPath, message!("import.undo_unknown")))?)
+        let record = self.query(event_id, move |sale, _| sale.import_record(id).cloned()).await?;
+        Ok(record.ok_or_else(|| Problem::new(Reason::UnknownPath, message!("import.undo_unknown")))?)
     }
 
     /// Names the orders for which an event refuses, if this node has a replica of it.
@@ -123,9 +88,7 @@ impl Admin {
             return Ok(());
         }
         let event = self.import_performance(&self.event_entry(event_id)?);
-        let date = event
-            .starts_at
-            .map(|it| it.strftime(" %Y-%m-%d %H:%M").to_string());
+        let date = event.starts_at.map(|it| it.strftime(" %Y-%m-%d %H:%M").to_string());
         Err(used(message!(
             "import.undo_used",
             format!("{}{}", event.name, date.unwrap_or_default()),
@@ -138,15 +101,10 @@ impl Admin {
         let is_spent = if record.card_issuer.is_some() {
             let keys = vouchers.iter().map(|(key, _)| *key).collect();
             let cards = self.find_gift_cards(event_id, keys).await?;
-            cards
-                .iter()
-                .flatten()
-                .any(|it| it.balance - it.reserved() < it.issued)
+            cards.iter().flatten().any(|it| it.balance - it.reserved() < it.issued)
         } else {
             self.query(event_id, move |sale, _| {
-                vouchers
-                    .iter()
-                    .any(|(key, amount)| sale.voucher(*key) != Some(*amount))
+                vouchers.iter().any(|(key, amount)| sale.voucher(*key) != Some(*amount))
             })
             .await?
         };
@@ -161,9 +119,7 @@ impl Admin {
         let shared = Arc::clone(record);
         let cards = self.query(event_id, move |sale, now_ms| {
             let orders = sale.membership_plan().map_or(&[][..], |_| &shared.orders);
-            let tickets = orders
-                .iter()
-                .flat_map(|it| sale.tickets(*it).unwrap_or_default());
+            let tickets = orders.iter().flat_map(|it| sale.tickets(*it).unwrap_or_default());
             Vec::from_iter(tickets.filter_map(|it| Some(sale.member_card(&it, now_ms)?.key)))
         });
         let cards = cards.await?;
@@ -171,9 +127,7 @@ impl Admin {
             return Ok(());
         }
         for other in self.other_events_since(&self.event_entry(event_id)?, record.at_ms) {
-            let call = NodeCall::CardUse {
-                cards: cards.clone(),
-            };
+            let call = NodeCall::CardUse { cards: cards.clone() };
             if self.ask_other_event::<bool>(other.sale_id, call).await? {
                 return Err(used(message!("import.undo_member", other.name)));
             }

@@ -25,41 +25,22 @@ impl Admin {
         request: RevisePlan,
     ) -> Answer<Revised> {
         self.leading_replica(event_id)?;
-        let sources = [
-            request.plan.is_some(),
-            request.hall_id.is_some(),
-            !request.capacities.is_empty(),
-        ];
+        let sources = [request.plan.is_some(), request.hall_id.is_some(), !request.capacities.is_empty()];
         if sources.iter().filter(|is_set| **is_set).count() != 1 {
-            return Err(
-                Problem::bad_request("set exactly one of plan, hall_id and capacities").into(),
-            );
+            return Err(Problem::bad_request("set exactly one of plan, hall_id and capacities").into());
         }
         let _guard = self.event_locks.lock(event_id).await;
         let replica = self.fresh_replica(event_id).await?;
         let map = self.whole_map(&replica).await?;
-        let mut hints = Hints {
-            keep: Vec::new(),
-            renames: request.renames.into_iter().collect(),
-            trusts_ids: request.match_ids,
-        };
+        let mut hints =
+            Hints { keep: Vec::new(), renames: request.renames.into_iter().collect(), trusts_ids: request.match_ids };
         if request.hall_id.is_some() {
-            let policy = self
-                .read(&replica, |sale, _| Arc::clone(sale.policy()))
-                .await?;
+            let policy = self.read(&replica, |sale, _| Arc::clone(sale.policy())).await?;
             let inventory = &policy.inventory;
-            hints
-                .keep
-                .extend(inventory.passes.iter().flat_map(|it| &it.includes));
-            hints
-                .keep
-                .extend(inventory.passes.iter().map(|it| it.section));
-            hints
-                .keep
-                .extend(inventory.additions.iter().map(|it| it.section));
-            hints
-                .keep
-                .extend(inventory.slots.iter().map(|it| it.section));
+            hints.keep.extend(inventory.passes.iter().flat_map(|it| &it.includes));
+            hints.keep.extend(inventory.passes.iter().map(|it| it.section));
+            hints.keep.extend(inventory.additions.iter().map(|it| it.section));
+            hints.keep.extend(inventory.slots.iter().map(|it| it.section));
         }
         let plan_version = request.plan_version.or(Some(map.version));
         let plan = if request.capacities.is_empty() {
@@ -73,20 +54,8 @@ impl Admin {
             };
             Wanted::Edited(self.parse(event_id, edit).await??)
         };
-        let revision = Revision {
-            plan,
-            hints,
-            new_prices: request.prices,
-            plan_version,
-            ..Revision::default()
-        };
-        self.revise(
-            caller,
-            event_id,
-            (!request.preview).then_some(key),
-            revision,
-        )
-        .await
+        let revision = Revision { plan, hints, new_prices: request.prices, plan_version, ..Revision::default() };
+        self.revise(caller, event_id, (!request.preview).then_some(key), revision).await
     }
 
     /// Reads a plan from a request, or from a hall that the caller may see.
@@ -98,15 +67,10 @@ impl Admin {
         hall_id: Option<String>,
     ) -> Answer<Imported> {
         match (plan, hall_id) {
-            (Some(plan), None) => Ok(self
-                .parse(event_id, move || import(plan.get().as_bytes()))
-                .await??),
+            (Some(plan), None) => Ok(self.parse(event_id, move || import(plan.get().as_bytes())).await??),
             (None, Some(id)) => {
                 let id = id_text(requests::id("hall_id", &id)?);
-                self.read_hall(&id, caller, |hall| {
-                    import(&onsale_plan::unpack(&hall.plan).map_err(internal)?)
-                })
-                .await
+                self.read_hall(&id, caller, |hall| import(&onsale_plan::unpack(&hall.plan).map_err(internal)?)).await
             }
             _ => Err(Problem::bad_request("set exactly one of plan and hall_id").into()),
         }
@@ -115,9 +79,6 @@ impl Admin {
 
 fn import(json: &[u8]) -> Result<Imported, Problem> {
     // The event may have been created from a file with duplicate IDs. Such seats are matched by their labels.
-    let options = onsale_plan::Options {
-        dedupe: true,
-        ..onsale_plan::Options::default()
-    };
+    let options = onsale_plan::Options { dedupe: true, ..onsale_plan::Options::default() };
     onsale_plan::read(json, &options).map_err(|error| Problem::new(Reason::InvalidPlan, error))
 }

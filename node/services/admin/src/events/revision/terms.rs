@@ -26,20 +26,12 @@ impl Admin {
         prepared: &mut Prepared,
     ) -> Answer<()> {
         let event_id = replica.id().0;
-        let read = self.read(replica, |sale, _| {
-            (
-                sale.price_list(),
-                Arc::clone(sale.policy()),
-                sale.policy_fingerprint(),
-            )
-        });
+        let read =
+            self.read(replica, |sale, _| (sale.price_list(), Arc::clone(sale.policy()), sale.policy_fingerprint()));
         let (prices, policy, fingerprint) = read.await?;
         let policy = onsale_api::stored_policy::convert(&policy);
         let (version, prices) = prices.unzip();
-        let (before, map) = (
-            Arc::clone(&prepared.before),
-            std::mem::take(&mut prepared.merged.seat_map),
-        );
+        let (before, map) = (Arc::clone(&prepared.before), std::mem::take(&mut prepared.merged.seat_map));
         let (stored, stored_policy) = (prices.clone(), Arc::clone(&policy));
         let start_ms = self.event_entry(event_id)?.starts_at_ms;
         let compile = move || {
@@ -51,43 +43,23 @@ impl Admin {
         };
         let (source, list, keeps_sections, map) = self.parse(event_id, compile).await?;
         let (list, unpriced) = list?;
-        let Prepared {
-            command,
-            report,
-            merged,
-            ..
-        } = prepared;
+        let Prepared { command, report, merged, .. } = prepared;
         report.unpriced = unpriced;
-        let list = list
-            .filter(|new| prices.as_deref() != Some(new))
-            .map(Arc::new);
+        let list = list.filter(|new| prices.as_deref() != Some(new)).map(Arc::new);
         if let Some(list) = &list {
             self.check_list(caller, event_id, &list.list).await?;
             report.changed |= prices.as_ref().is_none_or(|old| old.source != list.source);
-            command.prices = Some(NewPrices {
-                replaces: version.unwrap_or(0),
-                list: Arc::clone(list),
-            });
+            command.prices = Some(NewPrices { replaces: version.unwrap_or(0), list: Arc::clone(list) });
         }
         // A policy that nothing affects stays as it was compiled, perhaps by an earlier release.
         let is_edited = source != policy.source;
         if is_edited || !(keeps_sections || source.is_empty()) {
             let list = list.as_ref().or(prices.as_ref()).map(|it| &it.list);
-            let (policy, options, _) = self
-                .compile_policy(caller, replica, &map, list, source)
-                .await?;
+            let (policy, options, _) = self.compile_policy(caller, replica, &map, list, source).await?;
             report.changed |= is_edited;
-            command.policy = Some(NewPolicy {
-                replaces: fingerprint,
-                policy,
-                options: Arc::new(options),
-            });
+            command.policy = Some(NewPolicy { replaces: fingerprint, policy, options: Arc::new(options) });
         }
-        check_legs(
-            command.policy.as_ref().map_or(&policy, |it| &it.policy),
-            &map,
-            &merged.changes,
-        )?;
+        check_legs(command.policy.as_ref().map_or(&policy, |it| &it.policy), &map, &merged.changes)?;
         merged.seat_map = map;
         Ok(())
     }
@@ -107,8 +79,7 @@ impl Renames {
     fn new(before: &SeatMap, after: &SeatMap, stated: &[(String, String)]) -> Renames {
         let pairs = before.sections.iter().zip(&after.sections);
         let renamed = pairs.clone().filter(|(old, new)| old.name != new.name);
-        let mut all =
-            Vec::from_iter(renamed.map(|(old, new)| (old.name.clone(), new.name.clone())));
+        let mut all = Vec::from_iter(renamed.map(|(old, new)| (old.name.clone(), new.name.clone())));
         all.extend_from_slice(stated);
         let names = BTreeSet::from_iter(after.sections.iter().map(|it| &it.name));
         Renames {
@@ -116,11 +87,7 @@ impl Renames {
                 && before.sections.len() == after.sections.len()
                 && pairs.clone().all(|(old, new)| old.retired == new.retired),
             old_names: section_names(before),
-            vanished: all
-                .iter()
-                .filter(|(old, _)| !names.contains(old))
-                .cloned()
-                .collect(),
+            vanished: all.iter().filter(|(old, _)| !names.contains(old)).cloned().collect(),
             all,
         }
     }
@@ -151,30 +118,15 @@ fn compile_prices(
     let mut is_edited = revision.prices.as_ref().is_some_and(|text| text != old);
     let is_corrected = is_edited || stored.is_none_or(|it| it.list.terms.is_corrected());
     let read = |text: &str, is_edited: bool| {
-        if is_edited {
-            price_list::read(text)
-        } else {
-            price_list::read_stored(text)
-        }
+        if is_edited { price_list::read(text) } else { price_list::read_stored(text) }
     };
     let categories = Vec::from_iter(map.categories.iter().map(|it| it.name.as_str()));
-    let event = onsale_prices::Event {
-        categories: &categories,
-        ..onsale_prices::Event::default()
-    };
+    let event = onsale_prices::Event { categories: &categories, ..onsale_prices::Event::default() };
     let (in_use, mut unpriced) = (price_list::categories_in_use(map), Vec::new());
-    let missing = read(&source, is_edited)?
-        .for_event(&event, &[])
-        .1
-        .without_price;
-    for name in missing
-        .into_iter()
-        .filter(|it| in_use.contains(it.as_str()))
-    {
+    let missing = read(&source, is_edited)?.for_event(&event, &[]).1.without_price;
+    for name in missing.into_iter().filter(|it| in_use.contains(it.as_str())) {
         let mut given = revision.new_prices.iter();
-        let price = given
-            .find(|(other, _)| onsale_units::text::same_in_order(other, &name))
-            .map(|(_, price)| price);
+        let price = given.find(|(other, _)| onsale_units::text::same_in_order(other, &name)).map(|(_, price)| price);
         source = add_prices(&source, &name, price);
         is_edited |= price.is_some();
         unpriced.extend(price.is_none().then_some(name));
@@ -186,11 +138,7 @@ fn compile_prices(
 }
 
 /// Checks that an index means the same seat on every leg of a changed vehicle, because a trip takes it on all of them.
-fn check_legs(
-    policy: &Policy,
-    map: &SeatMap,
-    changes: &[onsale_plan::revision::SectionChange],
-) -> Result<(), Problem> {
+fn check_legs(policy: &Policy, map: &SeatMap, changes: &[onsale_plan::revision::SectionChange]) -> Result<(), Problem> {
     let labels = |leg: u16| {
         let seats = seats(&map.sections[usize::from(leg)]);
         seats.map(|(row, seat)| (!seat.retired).then_some((row, &seat.number)))
@@ -200,10 +148,7 @@ fn check_legs(
     for legs in coaches.filter(|legs| legs.iter().any(|leg| changed.contains(leg))) {
         if let Some(leg) = legs.iter().find(|leg| labels(**leg).ne(labels(legs[0]))) {
             let name = &map.sections[usize::from(*leg)].name;
-            return Err(Problem::new(
-                Reason::InvalidPlan,
-                onsale_units::message!("revision.legs", name),
-            ));
+            return Err(Problem::new(Reason::InvalidPlan, onsale_units::message!("revision.legs", name)));
         }
     }
     Ok(())

@@ -63,12 +63,9 @@ impl Admin {
     pub async fn original(&self, caller: &Operator, event_id: u64) -> Answer<SourceEvent> {
         let mut original = self.read_source(caller, event_id).await?;
         let label = self.performance(event_id)?.label();
-        let refuse =
-            |reason| Err(Problem::bad_request(format!("cannot repeat {label}: {reason}")).into());
+        let refuse = |reason| Err(Problem::bad_request(format!("cannot repeat {label}: {reason}")).into());
         if original.starts_at_ms == 0 {
-            return refuse(
-                "it has no start time. Set one with `onsale ctl events change --starts-at`",
-            );
+            return refuse("it has no start time. Set one with `onsale ctl events change --starts-at`");
         }
         if original.has_slots {
             return refuse(
@@ -76,16 +73,12 @@ impl Admin {
             );
         }
         if original.is_funded_by_platform {
-            return refuse(
-                "the platform funds some of its discounts. Ask an operator to create the series",
-            );
+            return refuse("the platform funds some of its discounts. Ask an operator to create the series");
         }
         // A fixed offset does not follow daylight saving time, so the copies could start at the wrong local time.
         let zone = original.zone.name();
         if zone == "UTC" || zone.starts_with(['+', '-']) {
-            original
-                .warnings
-                .push(onsale_units::message!("setup.zone", zone));
+            original.warnings.push(onsale_units::message!("setup.zone", zone));
         }
         Ok(original)
     }
@@ -94,12 +87,10 @@ impl Admin {
     pub async fn drop_overrides(&self, source: &mut SourceEvent) -> Answer<()> {
         let entry = &mut source.summary.entry;
         if entry.series_id.is_some() {
-            let details =
-                SharedDetails::from_values(&self.series_details(entry.event_id).await?.values);
+            let details = SharedDetails::from_values(&self.series_details(entry.event_id).await?.values);
             let listing = details.to_listing(source.listing.as_ref().is_some_and(|it| it.is_draft));
             source.listing = Some(Arc::new(requests::listing(entry.event_id, listing)?));
-            (entry.name, entry.venue, entry.address) =
-                (details.name, details.venue, Some(details.address));
+            (entry.name, entry.venue, entry.address) = (details.name, details.venue, Some(details.address));
         }
         Ok(())
     }
@@ -127,11 +118,7 @@ impl Admin {
             return Err(Problem::bad_request(reason).into());
         }
         // The key's time stands for the present, so that a retry decides alike.
-        let (zone, from_ms, now_ms) = (
-            source.zone.clone(),
-            source.starts_at_ms,
-            key.made_at_ms() as i64,
-        );
+        let (zone, from_ms, now_ms) = (source.zone.clone(), source.starts_at_ms, key.made_at_ms() as i64);
         let start_ms = match &copy.starts_at {
             Some(text) => parse_timestamp(&zone, "starts_at", text)?,
             None if copy.rehearsal && from_ms < now_ms => 0,
@@ -153,12 +140,9 @@ impl Admin {
         }
         let layout = self.read_layout(event_id).await?.map;
         let slots = MovedSlots::new(&onsale_plan::slots::starts(&layout), by_ms);
-        source.plan.plan =
-            RawValue::from_string(slots.rename(source.plan.plan.get())).map_err(internal)?;
+        source.plan.plan = RawValue::from_string(slots.rename(source.plan.plan.get())).map_err(internal)?;
         if !slots.is_empty() && by_ms % WEEK_MS != 0 {
-            source
-                .warnings
-                .push(onsale_units::message!("setup.weekdays"));
+            source.warnings.push(onsale_units::message!("setup.weekdays"));
         }
         let listing = Arc::make_mut(source.listing.get_or_insert_default());
         listing.is_draft = true;
@@ -175,15 +159,9 @@ impl Admin {
         let opens_ms = entry.sale_opens_at.as_deref().and_then(timestamp::parse);
         if opens_ms.is_some_and(|at_ms| at_ms + by_ms <= now_ms) {
             entry.sale_opens_at = None;
-            source
-                .warnings
-                .push(onsale_units::message!("setup.opening"));
+            source.warnings.push(onsale_units::message!("setup.opening"));
         }
-        if source
-            .price_list
-            .iter()
-            .any(|it| it.list.single_use_targets().next().is_some())
-        {
+        if source.price_list.iter().any(|it| it.list.single_use_targets().next().is_some()) {
             source.warnings.push(onsale_units::message!("setup.codes"));
         }
         if copy.rehearsal {
@@ -202,9 +180,7 @@ impl Admin {
 
     /// Checks that a copy can get this event's policy, so that a refusal leaves no event behind.
     pub async fn check_copied_policy(&self, event_id: u64) -> Answer<()> {
-        let policy = self
-            .query(event_id, |sale, _| Arc::clone(sale.policy()))
-            .await?;
+        let policy = self.query(event_id, |sale, _| Arc::clone(sale.policy())).await?;
         if let Some(terms) = &policy.bank_transfer
             && crate::money::bank_transfers::qr_iban_problem(&policy).is_some()
         {
@@ -264,13 +240,8 @@ impl Admin {
             .map_err(|failure| self.read_failed(failure))?;
         let series_id = self.map().series_of(event_id).unwrap_or(event_id);
         // A copy would sell tickets that look like gift cards, but are worth nothing.
-        if self
-            .read(&replica, |sale, _| sale.sells_gift_cards())
-            .await?
-        {
-            return Err(
-                Problem::rejected(onsale_domain::rejection::Rejection::NotForGiftCards).into(),
-            );
+        if self.read(&replica, |sale, _| sale.sells_gift_cards()).await? {
+            return Err(Problem::rejected(onsale_domain::rejection::Rejection::NotForGiftCards).into());
         }
         // A copy starts without the retired seats and sections, so its indices may differ.
         let map = self.whole_map(&replica).await?;
@@ -278,10 +249,7 @@ impl Admin {
         if map.version > 0 {
             let indices = onsale_plan::revision::compact_indices(&map);
             for (_, seats) in &mut blocked {
-                *seats = seats
-                    .iter()
-                    .filter_map(|seat| indices.get(seat).copied())
-                    .collect();
+                *seats = seats.iter().filter_map(|seat| indices.get(seat).copied()).collect();
             }
         }
         let policy = onsale_api::stored_policy::convert(&policy);
@@ -290,8 +258,7 @@ impl Admin {
             series_id,
             starts_at_ms: event.starts_at_ms.unwrap_or(0),
             has_slots: !policy.inventory.slots.is_empty(),
-            is_funded_by_platform: !policy.platform_pays.is_empty()
-                && self.funding(caller, event_id).await?.is_some(),
+            is_funded_by_platform: !policy.platform_pays.is_empty() && self.funding(caller, event_id).await?.is_some(),
             moved_slots: MovedSlots::default(),
             offers: Vec::new(),
             price_list: prices.as_ref().map(|(_, list)| Arc::clone(list)),
@@ -307,9 +274,7 @@ impl Admin {
         };
         // These reads belong together only if no revision came between them.
         if self.read(&replica, |sale, _| sale.plan_version()).await? != version {
-            return Err(
-                Problem::new(Reason::Busy, onsale_units::message!("revision.outdated")).into(),
-            );
+            return Err(Problem::new(Reason::Busy, onsale_units::message!("revision.outdated")).into());
         }
         Ok(source)
     }
@@ -319,11 +284,8 @@ impl Admin {
     pub fn rule_start_ms(&self, original: &SourceEvent) -> i64 {
         let (map, event_id) = (self.map(), original.summary.entry.event_id);
         let has_others = map.series_members(original.series_id).count() > 1;
-        let own = map
-            .series_members(original.series_id)
-            .find(|member| member.sale_id == event_id);
-        own.filter(|_| has_others)
-            .map_or(original.starts_at_ms, |member| member.planned_start_ms)
+        let own = map.series_members(original.series_id).find(|member| member.sale_id == event_id);
+        own.filter(|_| has_others).map_or(original.starts_at_ms, |member| member.planned_start_ms)
     }
 
     /// Returns the performance that starts at this time, or else the one that was planned for it and has moved.
@@ -338,14 +300,8 @@ impl Admin {
         let found = map
             .series_members(series_id)
             .find(|member| sale(member).is_some_and(|sale| sale.starts_at_ms == start_ms))
-            .or_else(|| {
-                map.series_members(series_id)
-                    .find(|member| member.planned_start_ms == start_ms)
-            });
-        if found
-            .and_then(sale)
-            .is_some_and(|it| !caller.can_access(&it.organiser))
-        {
+            .or_else(|| map.series_members(series_id).find(|member| member.planned_start_ms == start_ms));
+        if found.and_then(sale).is_some_and(|it| !caller.can_access(&it.organiser)) {
             let reason = "this performance now belongs to another organiser. Leave its date out with `except`";
             return Err(Problem::new(Reason::Forbidden, reason));
         }
@@ -414,20 +370,14 @@ impl Admin {
         // A retry keeps the listing, which may have been edited since.
         let has_listing = self.map().listings.contains_key(&sale_id);
         if let Some(listing) = original.listing.as_ref().filter(|_| !has_listing) {
-            let put = PutListing {
-                sale_id,
-                zone: String::new(),
-                ..PutListing::clone(listing)
-            };
+            let put = PutListing { sale_id, zone: String::new(), ..PutListing::clone(listing) };
             self.put_listing(put).await?;
         }
         let terms = Arc::clone(&original.privacy);
         let note = original.summary.note.as_str();
-        self.run_service(sale_id, key(), Service::SetPrivacy { terms })
-            .await?;
+        self.run_service(sale_id, key(), Service::SetPrivacy { terms }).await?;
         if !note.is_empty() {
-            self.command(sale_id, key(), Command::SetNote { note })
-                .await?;
+            self.command(sale_id, key(), Command::SetNote { note }).await?;
         }
         for (purpose, seats) in &original.blocked {
             // Leave half of each command record for the purpose and the audit principal.
@@ -438,8 +388,7 @@ impl Admin {
                 };
                 match self.command(sale_id, key(), block).await {
                     // An earlier attempt has blocked them.
-                    Err(Refusal::Problem(problem))
-                        if purpose.is_none() && problem.reason == "SEAT_NOT_FREE" => {}
+                    Err(Refusal::Problem(problem)) if purpose.is_none() && problem.reason == "SEAT_NOT_FREE" => {}
                     answer => drop(answer?),
                 }
             }
@@ -455,18 +404,12 @@ impl Admin {
 }
 
 /// Groups the blocked seats by purpose. Seats that were blocked without a purpose are under `None`.
-fn blocked_by_purpose(
-    seats: &SeatsView,
-    purposes: Vec<Purpose>,
-) -> Vec<(Option<String>, Vec<SeatRef>)> {
+fn blocked_by_purpose(seats: &SeatsView, purposes: Vec<Purpose>) -> Vec<(Option<String>, Vec<SeatRef>)> {
     let mut unnamed = BTreeSet::new();
     for (section, view) in (0..=u16::MAX).zip(&seats.sections) {
         // `blocked` has one bit per seat, lowest bit first. For example, seat 10 is bit 2 of byte 1.
-        let is_blocked = |seat: &u32| {
-            view.blocked
-                .get(*seat as usize / 8)
-                .is_some_and(|byte| (byte >> (seat % 8)) & 1 == 1)
-        };
+        let is_blocked =
+            |seat: &u32| view.blocked.get(*seat as usize / 8).is_some_and(|byte| (byte >> (seat % 8)) & 1 == 1);
         let seats = (0..view.seat_count).filter(is_blocked);
         unnamed.extend(seats.map(|seat| SeatRef { section, seat }));
     }
@@ -483,8 +426,7 @@ fn blocked_by_purpose(
         }
         // Seats that were blocked for a buyer whose order was lost in a restore concern only the original,
         // and so do those kept for the renewal of season tickets.
-        if !name.starts_with(LOST_ORDER_PURPOSE) && name != onsale_domain::season::renewal::PURPOSE
-        {
+        if !name.starts_with(LOST_ORDER_PURPOSE) && name != onsale_domain::season::renewal::PURPOSE {
             groups.push((Some(name), seats));
         }
     }

@@ -23,10 +23,7 @@ fn get<'a>(values: &'a Values, name: &str) -> &'a str {
 
 fn differences(one: &Values, other: &Values) -> BTreeSet<String> {
     let names = one.keys().chain(other.keys());
-    names
-        .filter(|name| one.get(*name) != other.get(*name))
-        .cloned()
-        .collect()
+    names.filter(|name| one.get(*name) != other.get(*name)).cloned().collect()
 }
 
 /// Returns the most frequent value of each field. Of equally frequent ones, that of the earliest date wins.
@@ -37,10 +34,7 @@ fn most_common(dates: &[Values]) -> Values {
         for date in dates {
             *counts.entry(get(date, name)).or_default() += 1;
         }
-        let winner = dates
-            .iter()
-            .rev()
-            .max_by_key(|date| counts[get(date, name)])?;
+        let winner = dates.iter().rev().max_by_key(|date| counts[get(date, name)])?;
         Some((name.clone(), winner.get(name)?.clone()))
     });
     winners.collect()
@@ -68,9 +62,7 @@ impl Admin {
             address: entry.details.address,
             ..SharedDetails::default()
         };
-        Ok(details
-            .with_listing(self.read_listing(event_id)?)
-            .into_values())
+        Ok(details.with_listing(self.read_listing(event_id)?).into_values())
     }
 
     /// Returns a change that only gives the organiser the series and its dates.
@@ -88,22 +80,12 @@ impl Admin {
 
     /// Returns the details of an event's series. Until the organiser has it, they are what most dates have.
     pub(crate) async fn series_details(&self, event_id: u64) -> Answer<SeriesDetails> {
-        let (series, organiser) = (
-            self.series_id(event_id)?,
-            self.event_entry(event_id)?.organiser,
-        );
-        if let Some(stored) = self
-            .query_organiser(&organiser, &GetSeries { series })
-            .await?
-        {
+        let (series, organiser) = (self.series_id(event_id)?, self.event_entry(event_id)?.organiser);
+        if let Some(stored) = self.query_organiser(&organiser, &GetSeries { series }).await? {
             return Ok(Arc::unwrap_or_clone(stored.details));
         }
         let values = self.empty_change(&organiser, series).initial;
-        Ok(SeriesDetails {
-            series,
-            values,
-            ..SeriesDetails::default()
-        })
+        Ok(SeriesDetails { series, values, ..SeriesDetails::default() })
     }
 
     pub async fn describe_series(&self, event_id: u64) -> Answer<SeriesDescription> {
@@ -135,17 +117,14 @@ impl Admin {
                 return Err(Problem::bad_request(reason).into());
             }
             if let Some(name) = fields.iter().find(|name| !SharedDetails::is_field(name)) {
-                let reason = format!(
-                    "reset: {name:?} is not a detail of a series. Use a name such as venue or title.en"
-                );
+                let reason =
+                    format!("reset: {name:?} is not a detail of a series. Use a name such as venue or title.en");
                 return Err(Problem::bad_request(reason).into());
             }
         }
         let (before, request) = (SharedDetails::from_values(&old.values), request.clone());
         let moves = |old: &str, new: &Option<String>| {
-            !request.correction
-                && !old.is_empty()
-                && new.as_deref().is_some_and(|new| !same_in_order(old, new))
+            !request.correction && !old.is_empty() && new.as_deref().is_some_and(|new| !same_in_order(old, new))
         };
         let has_new_venue = moves(&before.venue, &request.venue);
         change.is_move = has_new_venue || moves(&before.address, &request.address);
@@ -153,10 +132,7 @@ impl Admin {
             name: request.name,
             venue: request.venue,
             // As for one event, a new venue does not keep the old address.
-            address: request
-                .address
-                .or(has_new_venue.then(String::new))
-                .or(Some(before.address)),
+            address: request.address.or(has_new_venue.then(String::new)).or(Some(before.address)),
             ..ChangeEvent::default()
         };
         let (event, sets_media) = (event.into_change()?, request.media.is_some());
@@ -173,9 +149,7 @@ impl Admin {
         if sets_media {
             self.check_pictures(&listing, &organiser)?;
         }
-        let new = new
-            .with_listing(onsale_engine::catalogue::listing(&listing).into())
-            .into_values();
+        let new = new.with_listing(onsale_engine::catalogue::listing(&listing).into()).into_values();
         for name in differences(&old.values, &new) {
             let value = get(&new, &name).to_owned();
             change.set.insert(name, value);
@@ -195,11 +169,7 @@ impl Admin {
         request: &DescribeSeries,
     ) -> Answer<(Option<PutListing>, Option<ChangeEvent>)> {
         let (entry, own) = (self.event_entry(event_id)?, self.values_of(event_id)?);
-        let listed_since = self
-            .map()
-            .series
-            .get(&event_id)
-            .map_or(0, |it| it.details_version);
+        let listed_since = self.map().series.get(&event_id).map_or(0, |it| it.details_version);
         let resets = request.reset.iter().filter(|it| it.event_id == event_id);
         let mut reset = BTreeSet::from_iter(resets.flat_map(|it| &it.fields).map(String::as_str));
         let (is_move, venue) = (details.moved_version > since, get(&own, "venue"));
@@ -210,23 +180,15 @@ impl Admin {
         let last_ms = entry.starts_at_ms.max(entry.details.ends_at_ms);
         let has_taken_place = (1..self.confirmed_ms() as i64).contains(&last_ms);
         // A performance at another venue does not take the series' address, and one in the past cannot move.
-        let shares_venue =
-            venue == get(&details.values, "venue") || details.has_replaced("venue", venue, since);
-        let follows_place =
-            reset.contains("venue") || shares_venue && !(is_move && has_taken_place);
+        let shares_venue = venue == get(&details.values, "venue") || details.has_replaced("venue", venue, since);
+        let follows_place = reset.contains("venue") || shares_venue && !(is_move && has_taken_place);
         let new = inherit(&own, &details.values, |name, value| {
-            let since = if matches!(name, "venue" | "address") {
-                since
-            } else {
-                listed_since
-            };
+            let since = if matches!(name, "venue" | "address") { since } else { listed_since };
             reset.contains(name)
-                || details.has_replaced(name, value, since)
-                    && (follows_place || !PLACE.contains(&name))
+                || details.has_replaced(name, value, since) && (follows_place || !PLACE.contains(&name))
         });
 
-        let changed =
-            |name: &str| (own.get(name) != new.get(name)).then(|| get(&new, name).to_owned());
+        let changed = |name: &str| (own.get(name) != new.get(name)).then(|| get(&new, name).to_owned());
         let mut change = ChangeEvent {
             name: changed("name"),
             venue: changed("venue"),
@@ -239,14 +201,9 @@ impl Admin {
         }
         let is_changed = change != ChangeEvent::default();
         let resets_place = reset.contains("venue") || reset.contains("address");
-        change.correction = if resets_place {
-            request.correction
-        } else {
-            !is_move
-        };
+        change.correction = if resets_place { request.correction } else { !is_move };
         let draft = self.read_listing(event_id)?.draft;
-        let [before, after] =
-            [&own, &new].map(|it| SharedDetails::from_values(it).to_listing(draft));
+        let [before, after] = [&own, &new].map(|it| SharedDetails::from_values(it).to_listing(draft));
         let listing = (before != after).then(|| requests::listing(event_id, after));
         Ok((listing.transpose()?, is_changed.then_some(change)))
     }

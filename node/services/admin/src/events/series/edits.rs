@@ -82,16 +82,14 @@ impl SeriesTask {
 
 impl EditSeries {
     pub fn of(&self, event_id: u64) -> Vec<&SeriesEdit> {
-        let applies =
-            |it: &&SeriesEdit| it.events.as_ref().is_none_or(|ids| ids.contains(&event_id));
+        let applies = |it: &&SeriesEdit| it.events.as_ref().is_none_or(|ids| ids.contains(&event_id));
         self.edits.iter().filter(applies).collect()
     }
 }
 
 impl SeriesEdit {
     pub fn parse(&self) -> Result<EventEdit, Problem> {
-        EventEdit::deserialize(&self.edit)
-            .map_err(|error| Problem::bad_request(format!("edit: {error}")))
+        EventEdit::deserialize(&self.edit).map_err(|error| Problem::bad_request(format!("edit: {error}")))
     }
 }
 
@@ -124,10 +122,7 @@ impl Admin {
                         return Err(crate::commands::too_long().into());
                     }
                 }
-                let only = PerformanceFilter {
-                    events: Some(ids),
-                    ..PerformanceFilter::default()
-                };
+                let only = PerformanceFilter { events: Some(ids), ..PerformanceFilter::default() };
                 events = only.select(events, &self.zone(event_id))?;
             }
         }
@@ -157,8 +152,7 @@ impl Admin {
                 return Ok((true, Vec::new()));
             }
             EventEdit::Seller(edit) => {
-                let is_changed =
-                    Box::pin(self.set_seller_terms(caller, event_id, key, edit)).await?;
+                let is_changed = Box::pin(self.set_seller_terms(caller, event_id, key, edit)).await?;
                 return Ok((is_changed, Vec::new()));
             }
             EventEdit::ReferralLink(edit) => {

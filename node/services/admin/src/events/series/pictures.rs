@@ -28,8 +28,7 @@ impl Admin {
         ids.extend(pictures(&change.initial).chain(pictures(&change.set)));
         let has_pictures = !ids.is_empty();
         self.pin_uploads(organiser, series, ids).await?;
-        self.run_for_organiser(organiser, key, Service::ChangeSeries { change })
-            .await?;
+        self.run_for_organiser(organiser, key, Service::ChangeSeries { change }).await?;
         if has_pictures {
             // The change is committed. If this fails, the next one releases the old pictures.
             let _ = self.release_old_pictures(organiser, series).await;
@@ -39,16 +38,11 @@ impl Admin {
 
     async fn release_old_pictures(&self, organiser: &str, series: u64) -> Answer<()> {
         for _ in 0..ATTEMPTS {
-            let stored = self
-                .query_organiser(organiser, &GetSeries { series })
-                .await?;
+            let stored = self.query_organiser(organiser, &GetSeries { series }).await?;
             let map = self.map();
             // Some dates may have been transferred to another organiser, which has its own details.
             let mut ids = map.pinned_uploads(series);
-            ids.retain(|id| {
-                map.upload_entry(id)
-                    .is_some_and(|it| it.organiser != organiser)
-            });
+            ids.retain(|id| map.upload_entry(id).is_some_and(|it| it.organiser != organiser));
             ids.extend(pictures(&stored.unwrap_or_default().details.values));
             if !self.pin_uploads(organiser, series, ids).await? {
                 break;
@@ -58,12 +52,7 @@ impl Admin {
     }
 
     /// Returns whether the pins had to change.
-    async fn pin_uploads(
-        &self,
-        organiser: &str,
-        series_id: u64,
-        mut ids: BTreeSet<String>,
-    ) -> Answer<bool> {
+    async fn pin_uploads(&self, organiser: &str, series_id: u64, mut ids: BTreeSet<String>) -> Answer<bool> {
         let map = self.map();
         ids.retain(|id| map.upload_entry(id).is_some());
         if ids == map.pinned_uploads(series_id) {

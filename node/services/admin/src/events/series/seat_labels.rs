@@ -25,11 +25,7 @@ pub(super) struct SeatLabels(BTreeMap<String, BTreeMap<String, RowSeats>>);
 impl Admin {
     /// Looks up the indices in a task in the plan of the event for which it was written.
     pub(super) async fn seat_labels(&self, event_id: u64, task: &SeriesTask) -> Answer<SeatLabels> {
-        let mut listed = SeatList {
-            seats: Vec::new(),
-            names: Vec::new(),
-            purpose: None,
-        };
+        let mut listed = SeatList { seats: Vec::new(), names: Vec::new(), purpose: None };
         if let SeriesTask::Edit(request) = task {
             for edit in &request.edits {
                 if let EventEdit::Block(list) | EventEdit::Unblock(list) = edit.parse()? {
@@ -46,9 +42,7 @@ impl Admin {
         for ((section, seat), [name, row, number]) in labels(&map) {
             if seats.contains(&SeatRef { section, seat }) {
                 let rows = found.0.entry(name.into()).or_default();
-                rows.entry(row.into())
-                    .or_default()
-                    .push(((section, seat), number.into()));
+                rows.entry(row.into()).or_default().push(((section, seat), number.into()));
             }
         }
         Ok(found)
@@ -61,42 +55,27 @@ impl SeatLabels {
         let mut wanted = BTreeMap::<Index, Label<'_>>::new();
         for (name, rows) in &self.0 {
             for (row, seats) in rows {
-                wanted.extend(
-                    seats
-                        .iter()
-                        .map(|(index, number)| (*index, [name, row, number].map(String::as_str))),
-                );
+                wanted.extend(seats.iter().map(|(index, number)| (*index, [name, row, number].map(String::as_str))));
             }
         }
         let mut own = BTreeMap::<Label<'_>, Vec<Index>>::new();
         for (index, label) in labels(map) {
             own.entry(label).or_default().push(index);
         }
-        let indices = spans.iter().flat_map(|it| {
-            (it.seat..it.seat.saturating_add(it.count)).map(move |seat| (it.section, seat))
-        });
+        let indices =
+            spans.iter().flat_map(|it| (it.seat..it.seat.saturating_add(it.count)).map(move |seat| (it.section, seat)));
         let found = indices.map(|index| {
-            let label = wanted.get(&index).ok_or_else(|| {
-                Problem::bad_request(format!(
-                    "seats: the plan has no seat {}:{}",
-                    index.0, index.1
-                ))
-            })?;
+            let label = wanted
+                .get(&index)
+                .ok_or_else(|| Problem::bad_request(format!("seats: the plan has no seat {}:{}", index.0, index.1)))?;
             let (section, seat) = match own.get(label).map(Vec::as_slice) {
                 Some([only]) => *only,
                 Some(several) if several.contains(&index) => index,
                 _ => {
-                    return Err(Problem::bad_request(onsale_units::message!(
-                        "series.seat",
-                        label.join("/")
-                    )));
+                    return Err(Problem::bad_request(onsale_units::message!("series.seat", label.join("/"))));
                 }
             };
-            Ok(Span {
-                section,
-                seat,
-                count: 1,
-            })
+            Ok(Span { section, seat, count: 1 })
         });
         found.collect()
     }
@@ -107,11 +86,6 @@ fn labels(map: &SeatMap) -> impl Iterator<Item = (Index, Label<'_>)> {
     (0..=u16::MAX).zip(&map.sections).flat_map(|(at, section)| {
         let seats = (0..).zip(onsale_plan::revision::seats(section));
         let live = seats.filter(|(_, (_, seat))| !seat.retired);
-        live.map(move |(index, (row, seat))| {
-            (
-                (at, index),
-                [section.name.as_str(), row, seat.number.as_str()],
-            )
-        })
+        live.map(move |(index, (row, seat))| ((at, index), [section.name.as_str(), row, seat.number.as_str()]))
     })
 }

@@ -63,8 +63,7 @@ impl Admin {
         // There are several only if an operator has handed a performance over.
         let organisers = BTreeSet::from_iter(events.iter().map(|it| it.organiser.clone()));
         let mut reports = Reports::new();
-        let may_be_refused =
-            request.task.may_change_destinations() && self.require_owner().is_err();
+        let may_be_refused = request.task.may_change_destinations() && self.require_owner().is_err();
         for organiser in &organisers {
             let mut change = Box::new(match &request.task {
                 SeriesTask::Describe(describe) => {
@@ -100,24 +99,15 @@ impl Admin {
             let result = match reports.get(&SaleId(event.event_id)) {
                 Some(Some(report)) => read_report(report),
                 Some(None) if heard_at.elapsed() < SILENCE_MAX => PerformanceResult::default(),
-                Some(None) => failed(Problem::new(
-                    Reason::UnknownOutcome,
-                    onsale_units::message!("setup.unreached"),
-                )),
+                Some(None) => failed(Problem::new(Reason::UnknownOutcome, onsale_units::message!("setup.unreached"))),
                 None => failed(creation_unfinished(event.event_id)),
             };
-            PerformanceResult {
-                event_id: Some(event.event_id),
-                starts_at: event.starts_at_local,
-                ..result
-            }
+            PerformanceResult { event_id: Some(event.event_id), starts_at: event.starts_at_local, ..result }
         });
         let rows: Vec<_> = rows.collect();
         let mut errors = rows.iter().filter_map(|it| it.error.as_ref());
         let refusal = errors.find(|it| !it.is(Reason::UnknownOutcome));
-        let has_changed = rows
-            .iter()
-            .any(|it| matches!(it.outcome, PerformanceOutcome::Changed));
+        let has_changed = rows.iter().any(|it| matches!(it.outcome, PerformanceOutcome::Changed));
         if refusal.is_some() || (may_be_refused && !has_changed) {
             Box::pin(self.record_series_outcome(refusal, waiting > 0)).await;
         }
@@ -135,11 +125,7 @@ impl Admin {
             ..record
         });
         // A series can be paused while the root group has no majority.
-        let recorded = timeout(
-            OPTIONAL_WAIT,
-            author::scope(Some(author), self.record_call()),
-        )
-        .await;
+        let recorded = timeout(OPTIONAL_WAIT, author::scope(Some(author), self.record_call())).await;
         if !matches!(recorded, Ok(Ok(()))) {
             tracing::warn!("the audit record of a request may be missing");
         }
@@ -152,19 +138,15 @@ impl Admin {
 
     /// Tells the organiser about a deleted date. If this fails, it finds out with its next message.
     pub(crate) async fn leave_series(&self, organiser: &str, date: SaleId) {
-        let leave =
-            self.run_for_organiser(organiser, IdempotencyKey(0), Service::LeaveSeries { date });
+        let leave = self.run_for_organiser(organiser, IdempotencyKey(0), Service::LeaveSeries { date });
         let _ = timeout(OPTIONAL_WAIT, leave).await;
     }
 
     async fn register_series(&self, organiser: &str, series: u64) -> Answer<()> {
-        let stored = self
-            .query_organiser(organiser, &GetSeries { series })
-            .await?;
+        let stored = self.query_organiser(organiser, &GetSeries { series }).await?;
         let change = Box::new(self.empty_change(organiser, series));
         if !change.dates.is_subset(&stored.unwrap_or_default().dates) {
-            self.submit_series_change(organiser, IdempotencyKey(0), change)
-                .await?;
+            self.submit_series_change(organiser, IdempotencyKey(0), change).await?;
         }
         Ok(())
     }
@@ -172,9 +154,7 @@ impl Admin {
     /// Lets this node's sales carry out updates. Then, once the upgrade is finished and this node leads the root group,
     /// gives each organiser the series that it lacks.
     pub async fn run_series(self: Arc<Self>) {
-        self.router()
-            .sales
-            .set_series_editor(Arc::new(Worker::new(&self)));
+        self.router().sales.set_series_editor(Arc::new(Worker::new(&self)));
         let cluster = &self.parts.cluster;
         let mut version = cluster.map_version();
         loop {
@@ -193,10 +173,9 @@ impl Admin {
 
     async fn migrate_series(&self) -> Answer<()> {
         let map = self.map();
-        let all =
-            BTreeSet::from_iter(map.series.values().filter_map(|it| {
-                Some((map.sales.get(&it.sale_id)?.organiser.clone(), it.series_id))
-            }));
+        let all = BTreeSet::from_iter(
+            map.series.values().filter_map(|it| Some((map.sales.get(&it.sale_id)?.organiser.clone(), it.series_id))),
+        );
         drop(map);
         for (organiser, series) in all {
             self.register_series(&organiser, series).await?;
@@ -206,11 +185,7 @@ impl Admin {
 }
 
 fn failed(problem: Problem) -> PerformanceResult {
-    PerformanceResult {
-        outcome: PerformanceOutcome::Failed,
-        error: Some(problem),
-        ..PerformanceResult::default()
-    }
+    PerformanceResult { outcome: PerformanceOutcome::Failed, error: Some(problem), ..PerformanceResult::default() }
 }
 
 fn read_report(bytes: &[u8]) -> PerformanceResult {

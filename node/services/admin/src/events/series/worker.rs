@@ -73,16 +73,9 @@ impl Report {
 
     /// Returns the result, whose messages have their IDs again.
     pub fn into_result(self) -> PerformanceResult {
-        let Report {
-            mut result,
-            messages,
-        } = self;
+        let Report { mut result, messages } = self;
         let ids = messages.into_iter();
-        let ids = Vec::from_iter(ids.map(|(text, (id, arguments))| MessageId {
-            id,
-            arguments,
-            text,
-        }));
+        let ids = Vec::from_iter(ids.map(|(text, (id, arguments))| MessageId { id, arguments, text }));
         let detail = result.error.as_mut().map(|it| &mut it.detail);
         for message in result.notes.iter_mut().chain(detail) {
             *message = Message::quoting(message.as_str(), &ids);
@@ -98,10 +91,7 @@ impl Report {
             }
             self.messages.clear();
             self.result.notes.truncate(self.result.notes.len() / 2);
-            if let Some(Problem {
-                detail, in_the_way, ..
-            }) = &mut self.result.error
-            {
+            if let Some(Problem { detail, in_the_way, .. }) = &mut self.result.error {
                 *detail = format!("{detail:.2000}").into();
                 in_the_way.clear();
             }
@@ -117,10 +107,7 @@ pub(super) struct Worker {
 
 impl Worker {
     pub fn new(admin: &Arc<Admin>) -> Worker {
-        Worker {
-            admin: Arc::downgrade(admin),
-            permits: Semaphore::new(CONCURRENCY),
-        }
+        Worker { admin: Arc::downgrade(admin), permits: Semaphore::new(CONCURRENCY) }
     }
 }
 
@@ -136,9 +123,7 @@ impl SeriesEditor for Worker {
         // Wait if this node's map does not have the event yet, or the node no longer leads it.
         admin.fresh_replica(event_id).await.ok()?;
         let request = Request::of(&update);
-        let record = request
-            .as_ref()
-            .and_then(|it| Byline::decode(it.author.as_deref()?).ok());
+        let record = request.as_ref().and_then(|it| Byline::decode(it.author.as_deref()?).ok());
         let author = record.map(|record| Author::new(&Byline { event_id, ..record }));
         let requester = request.as_ref().and_then(|it| it.requester.clone());
         let work = Box::pin(admin.apply_update(event_id, &update, request));
@@ -149,14 +134,12 @@ impl SeriesEditor for Worker {
                 (result.outcome, result.error) = (Failed, Some(problem));
             }
             Err(_) => {
-                if self.only_inherits(&update) || !admin.blocks_later_edits(event_id, &update).await
-                {
+                if self.only_inherits(&update) || !admin.blocks_later_edits(event_id, &update).await {
                     return None;
                 }
                 let reason = "the change may be incomplete, because the root group is unavailable and later \
                      changes were waiting. Check the performance, and send a new request";
-                (result.outcome, result.error) =
-                    (Failed, Some(Problem::new(Reason::Conflict, reason)));
+                (result.outcome, result.error) = (Failed, Some(Problem::new(Reason::Conflict, reason)));
             }
         }
         Some(Report::new(result).encode())
@@ -172,9 +155,7 @@ impl Admin {
         let version = edit.version;
         let has_later = self.query(event_id, move |sale, _| {
             let updates = sale.extensions().series.updates.iter();
-            updates
-                .flat_map(|it| &it.edit)
-                .any(|it| it.version > version)
+            updates.flat_map(|it| &it.edit).any(|it| it.version > version)
         });
         update.details.version <= update.since
             && self.confirmed_ms().saturating_sub(version) >= BLOCKING_MS_MAX
@@ -198,19 +179,11 @@ impl Admin {
             let reason = "this performance now belongs to another organiser";
             return Err(Problem::new(Reason::Forbidden, reason).into());
         }
-        let roles = Roles::new(
-            request
-                .iter()
-                .flat_map(|it| &it.roles)
-                .filter_map(|it| Role::read(it)),
-        );
+        let roles = Roles::new(request.iter().flat_map(|it| &it.roles).filter_map(|it| Role::read(it)));
         let caller = Operator {
             key_id: String::new(),
             role: roles.unwrap_or(Role::Organiser.into()),
-            organiser: request
-                .as_ref()
-                .and_then(|it| it.organiser.as_deref())
-                .map(Arc::from),
+            organiser: request.as_ref().and_then(|it| it.organiser.as_deref()).map(Arc::from),
             sells_as: None,
         };
         let describe = match request.as_ref().map(|it| &it.task) {
@@ -220,40 +193,19 @@ impl Admin {
         let (mut is_changed, mut notes) = (false, Vec::new());
         // Inheriting needs the root group, which an edit such as a pause does not.
         if update.details.version > update.since
-            || request
-                .as_ref()
-                .is_none_or(|it| matches!(it.task, SeriesTask::Describe(_)))
+            || request.as_ref().is_none_or(|it| matches!(it.task, SeriesTask::Describe(_)))
         {
-            (is_changed, notes) =
-                Box::pin(self.inherit_details(&caller, event_id, update, &describe)).await?;
+            (is_changed, notes) = Box::pin(self.inherit_details(&caller, event_id, update, &describe)).await?;
         }
         match request.zip(update.edit.as_ref()) {
-            Some((
-                Request {
-                    task: SeriesTask::Change(mut change),
-                    written_for: (id, starts_at_ms),
-                    ..
-                },
-                _,
-            )) => {
+            Some((Request { task: SeriesTask::Change(mut change), written_for: (id, starts_at_ms), .. }, _)) => {
                 // An update that was stored before an upgrade may have former keys.
                 change.policy = change.policy.as_deref().map(convert_text);
-                let written_for = Performance {
-                    starts_at_ms,
-                    ..self.performance(id).unwrap_or_default()
-                };
+                let written_for = Performance { starts_at_ms, ..self.performance(id).unwrap_or_default() };
                 let key = self.attempt_key()?;
-                return Box::pin(self.apply_change(&caller, event_id, key, &written_for, &change))
-                    .await;
+                return Box::pin(self.apply_change(&caller, event_id, key, &written_for, &change)).await;
             }
-            Some((
-                Request {
-                    task: SeriesTask::Edit(edits),
-                    seat_labels,
-                    ..
-                },
-                sent,
-            )) => {
+            Some((Request { task: SeriesTask::Edit(edits), seat_labels, .. }, sent)) => {
                 let age_ms = self.confirmed_ms().saturating_sub(sent.version);
                 let at_ms = sent.version + age_ms / SAME_KEY_MS * SAME_KEY_MS;
                 for (number, edit) in edits.of(event_id).into_iter().enumerate() {
@@ -270,8 +222,7 @@ impl Admin {
                         let map = self.read_layout(event_id).await?.map;
                         list.seats = seat_labels.find(&list.seats, &map)?;
                     }
-                    let (changed, warnings) =
-                        Box::pin(self.edit_event(&caller, event_id, key, edit)).await?;
+                    let (changed, warnings) = Box::pin(self.edit_event(&caller, event_id, key, edit)).await?;
                     is_changed |= changed;
                     notes.extend(warnings);
                 }
@@ -293,12 +244,10 @@ impl Admin {
         // A recent override must be seen.
         self.await_latest_map().await?;
         self.flush_schedule(event_id).await?;
-        let (listing, change) =
-            self.inherited_changes(event_id, &update.details, update.since, request)?;
+        let (listing, change) = self.inherited_changes(event_id, &update.details, update.since, request)?;
         let (is_changed, mut notes) = (listing.is_some() || change.is_some(), Vec::new());
         if let Some(change) = change {
-            let changing =
-                self.change_locked(caller, event_id, self.attempt_key()?, change.into_change()?);
+            let changing = self.change_locked(caller, event_id, self.attempt_key()?, change.into_change()?);
             let changed = Box::pin(changing).await?;
             // Unless buyers are notified, the warnings are about files that this change does not touch.
             if changed.refund_until.is_some() {
@@ -334,9 +283,7 @@ mod tests {
             ..PerformanceResult::default()
         })
         .encode();
-        let result = serde_json::from_slice::<Report>(&bytes)
-            .unwrap()
-            .into_result();
+        let result = serde_json::from_slice::<Report>(&bytes).unwrap().into_result();
         assert_eq!(result.notes[0].ids(), note.ids());
         assert_eq!(result.error.unwrap().detail.ids(), detail.ids());
     }

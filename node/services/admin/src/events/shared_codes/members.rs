@@ -35,10 +35,7 @@ impl Admin {
     pub(crate) async fn join_offers(&self, event_id: u64) -> Answer<()> {
         let (organiser, series) = self.offer_scope(event_id)?;
         let (client, query) = (self.organiser_client(), covering(series));
-        let overview = client
-            .query(&organiser, &query, Freshness::PreferLatest)
-            .await
-            .map_err(unavailable)?;
+        let overview = client.query(&organiser, &query, Freshness::PreferLatest).await.map_err(unavailable)?;
         if has_confirmed(&overview, SaleId(event_id), series) {
             return Ok(());
         }
@@ -54,10 +51,7 @@ impl Admin {
             let overview = self.query_organiser(&organiser, &covering(series)).await?;
             let missing = match only {
                 Some(event) => only.filter(|_| !has_confirmed(&overview, event, series)),
-                None => overview
-                    .offers
-                    .iter()
-                    .find_map(|it| it.unconfirmed.first().copied()),
+                None => overview.offers.iter().find_map(|it| it.unconfirmed.first().copied()),
             };
             let Some(missing) = missing else {
                 return Ok(());
@@ -69,40 +63,21 @@ impl Admin {
 
     pub(super) async fn await_offer_end(&self, event_id: u64, offer: Serial) -> Answer<()> {
         let deadline = Instant::now() + RETRY_TIMEOUT;
-        while self
-            .query(event_id, move |sale, _| {
-                sale.shared_offers().any(|it| it.1 == offer)
-            })
-            .await?
-        {
+        while self.query(event_id, move |sale, _| sale.shared_offers().any(|it| it.1 == offer)).await? {
             pause(deadline, event_id).await?;
         }
         Ok(())
     }
 
     /// Sends the organiser its events, if `known` differs from the map.
-    pub(super) async fn update_offer_events(
-        &self,
-        organiser: &str,
-        known: &Overview,
-    ) -> Answer<()> {
+    pub(super) async fn update_offer_events(&self, organiser: &str, known: &Overview) -> Answer<()> {
         let map = self.map();
-        let own = map
-            .sales
-            .values()
-            .filter(|it| it.organiser == organiser && it.state != SaleState::Reserved);
-        let events = Events::from_iter(own.map(|it| {
-            (
-                SaleId(it.sale_id),
-                map.series_of(it.sale_id).unwrap_or(it.sale_id),
-            )
-        }));
+        let own = map.sales.values().filter(|it| it.organiser == organiser && it.state != SaleState::Reserved);
+        let events =
+            Events::from_iter(own.map(|it| (SaleId(it.sale_id), map.series_of(it.sale_id).unwrap_or(it.sale_id))));
         if known.events.as_deref() != Some(&events) {
             let id = self.ensure_organiser(organiser).await?;
-            let list = Service::ListOfferEvents {
-                map_version: map.version,
-                events,
-            };
+            let list = Service::ListOfferEvents { map_version: map.version, events };
             author::scope(None, self.run_for_actor(id.0, IdempotencyKey(0), list)).await?;
         }
         Ok(())
@@ -117,9 +92,7 @@ impl Admin {
             for entry in map.organisers.values() {
                 if cluster.ready()
                     && cluster.leader(entry.group) == Some(cluster.node_id())
-                    && let Ok(overview) = client
-                        .query(&entry.organiser, &ALL_OFFERS, Freshness::Any)
-                        .await
+                    && let Ok(overview) = client.query(&entry.organiser, &ALL_OFFERS, Freshness::Any).await
                     && !overview.offers.is_empty()
                 {
                     // A failure is retried in the next round.
@@ -132,29 +105,17 @@ impl Admin {
 }
 
 fn covering(series: u64) -> ListOffers {
-    ListOffers {
-        series: Some(series),
-        with_members: false,
-    }
+    ListOffers { series: Some(series), with_members: false }
 }
 
 fn has_confirmed(overview: &Overview, event: SaleId, series: u64) -> bool {
-    let is_listed = overview
-        .events
-        .as_ref()
-        .is_some_and(|it| it.get(&event) == Some(&series));
-    overview
-        .offers
-        .iter()
-        .all(|it| is_listed && !it.unconfirmed.contains(&event))
+    let is_listed = overview.events.as_ref().is_some_and(|it| it.get(&event) == Some(&series));
+    overview.offers.iter().all(|it| is_listed && !it.unconfirmed.contains(&event))
 }
 
 async fn pause(deadline: Instant, event_id: u64) -> Result<(), Problem> {
     if Instant::now() >= deadline {
-        return Err(Problem::new(
-            Reason::Busy,
-            onsale_units::message!("shared.waiting", event_id),
-        ));
+        return Err(Problem::new(Reason::Busy, onsale_units::message!("shared.waiting", event_id)));
     }
     sleep(POLL_INTERVAL).await;
     Ok(())

@@ -15,15 +15,10 @@ use crate::Admin;
 
 impl Admin {
     /// Shares the single-use codes of a price list with the event's series, before new dates copy it. Returns warnings.
-    pub(crate) async fn share_single_use_codes(
-        &self,
-        event_id: u64,
-        list: &List,
-    ) -> Answer<Vec<Message>> {
+    pub(crate) async fn share_single_use_codes(&self, event_id: u64, list: &List) -> Answer<Vec<Message>> {
         let (organiser, series) = self.offer_scope(event_id)?;
         let targets = list.single_use_targets();
-        let wanted =
-            Vec::from_iter(targets.filter_map(|it| Terms::from_list(list, it, Some(series))));
+        let wanted = Vec::from_iter(targets.filter_map(|it| Terms::from_list(list, it, Some(series))));
         let mut warnings = Vec::new();
         for terms in wanted {
             if self.ensure_offer(&organiser, &terms).await? {
@@ -39,9 +34,7 @@ impl Admin {
             return Ok(Vec::new());
         }
         let prices = self.query(event_id, |sale, _| sale.price_list()).await?;
-        let Some((_, prices)) =
-            prices.filter(|(_, it)| it.list.single_use_targets().next().is_some())
-        else {
+        let Some((_, prices)) = prices.filter(|(_, it)| it.list.single_use_targets().next().is_some()) else {
             return Ok(Vec::new());
         };
         let warnings = self.share_single_use_codes(event_id, &prices.list).await?;
@@ -56,8 +49,7 @@ impl Admin {
                 let (_, prices) = sale.price_list()?;
                 let own = Terms::from_list(&prices.list, terms.target.clone(), None)?;
                 let mut pairs = limits(&own).into_iter().zip(limits(terms));
-                let is_stricter =
-                    pairs.any(|(own, shared)| shared.unwrap_or(i64::MAX) < own.unwrap_or(i64::MAX));
+                let is_stricter = pairs.any(|(own, shared)| shared.unwrap_or(i64::MAX) < own.unwrap_or(i64::MAX));
                 (terms.series.is_some() && is_stricter).then(|| terms.clone())
             }))
         });
@@ -77,11 +69,7 @@ impl Admin {
         let test_mode = self.event_entry(event_id)?.test_mode;
         let mut warnings = Vec::new();
         for offer in self.offers_with_members(event_id).await? {
-            if offer
-                .members
-                .iter()
-                .any(|it| it.event.0 == event_id && it.is_offered)
-            {
+            if offer.members.iter().any(|it| it.event.0 == event_id && it.is_offered) {
                 let name = &offer.terms.target.id;
                 if has_used_codes(&offer, test_mode) {
                     return Err(conflict(message!("shared.organiser", name)).into());
@@ -96,10 +84,7 @@ impl Admin {
     pub(super) async fn check_unused(&self, event_id: u64, id: Serial) -> Answer<()> {
         let test_mode = self.event_entry(event_id)?.test_mode;
         let offers = self.offers_with_members(event_id).await?;
-        match offers
-            .iter()
-            .find(|it| it.id == id && has_used_codes(it, test_mode))
-        {
+        match offers.iter().find(|it| it.id == id && has_used_codes(it, test_mode)) {
             Some(offer) => Err(conflict(message!("shared.used", offer.terms.target.id)).into()),
             None => Ok(()),
         }
@@ -107,10 +92,7 @@ impl Admin {
 
     pub(super) async fn offers_with_members(&self, event_id: u64) -> Answer<Vec<OfferSummary>> {
         let (organiser, series) = self.offer_scope(event_id)?;
-        let query = ListOffers {
-            series: Some(series),
-            with_members: true,
-        };
+        let query = ListOffers { series: Some(series), with_members: true };
         Ok(self.query_organiser(&organiser, &query).await?.offers)
     }
 
@@ -125,10 +107,7 @@ impl Admin {
         // Each attempt compares states afresh, so it has its own key. The top 48 bits are the time.
         let hash = xxh3_64(format!("{terms:?}").as_bytes());
         let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
-        let share = Service::ShareOffer {
-            offer: None,
-            terms: terms.clone(),
-        };
+        let share = Service::ShareOffer { offer: None, terms: terms.clone() };
         // Another date of the series may have created it meanwhile.
         if let Err(refusal) = self.run_for_organiser(organiser, key, share).await
             && !exists(&self.query_organiser(organiser, &ALL_OFFERS).await?)
@@ -142,8 +121,5 @@ impl Admin {
 /// Returns whether an offer limits each code, and has been used. Test orders matter only to an event in test mode.
 fn has_used_codes(offer: &OfferSummary, test_mode: bool) -> bool {
     (offer.terms.uses_per_code.is_some() || offer.terms.uses == Some(1))
-        && offer
-            .members
-            .iter()
-            .any(|it| it.uses > 0 && (test_mode || !it.is_test))
+        && offer.members.iter().any(|it| it.uses > 0 && (test_mode || !it.is_test))
 }

@@ -38,11 +38,7 @@ impl DebtTotals {
             unassigned = sum.saturating_sub(sale.profit_owed()).max(0);
             *sum -= unassigned;
         }
-        DebtTotals {
-            unassigned,
-            currency: crate::money::currency(sale).0,
-            kinds,
-        }
+        DebtTotals { unassigned, currency: crate::money::currency(sale).0, kinds }
     }
 
     pub(crate) fn count(&self, kind: DebtKind) -> u64 {
@@ -60,22 +56,17 @@ impl DebtTotals {
         });
         let mut transfers = BTreeMap::<_, (u64, i64)>::new();
         for (payment, money) in owed_transfers(sale) {
-            let key = (
-                holder(sale, payment).unwrap_or(owner),
-                money.currency().to_owned(),
-            );
+            let key = (holder(sale, payment).unwrap_or(owner), money.currency().to_owned());
             let (count, sum) = transfers.entry(key).or_default();
             (*count, *sum) = (*count + 1, sum.saturating_add(money.amount));
         }
-        let transfers = transfers
-            .into_iter()
-            .map(|((organiser, currency), (count, amount))| DebtTotal {
-                kind: DebtKind::Refund,
-                organiser: Some(organiser.into()),
-                currency,
-                count,
-                amount,
-            });
+        let transfers = transfers.into_iter().map(|((organiser, currency), (count, amount))| DebtTotal {
+            kind: DebtKind::Refund,
+            organiser: Some(organiser.into()),
+            currency,
+            count,
+            amount,
+        });
         rows.chain(transfers).collect()
     }
 }
@@ -98,20 +89,12 @@ impl Admin {
                     rows.push(row(sale, debt));
                 }
             }
-            let DebtTotals {
-                currency,
-                unassigned,
-                ..
-            } = DebtTotals::read(sale);
+            let DebtTotals { currency, unassigned, .. } = DebtTotals::read(sale);
             // Unassigned payouts belong to no particular debt, so they reduce only the unfiltered total.
             if id.is_none() && partner.is_none() {
                 total -= unassigned;
             }
-            let mut transfers = if partner.is_none() {
-                transfer_rows(sale, event_id, id)
-            } else {
-                Vec::new()
-            };
+            let mut transfers = if partner.is_none() { transfer_rows(sale, event_id, id) } else { Vec::new() };
             let amounts = transfers.iter().filter(|row| row.currency == currency);
             let amounts = amounts.map(|row| row.amount);
             let transfers_total = amounts.fold(0, i64::saturating_add);
@@ -138,10 +121,7 @@ fn payer(sale: &Sale, debt: &Debt) -> Option<PartnerId> {
 
 /// Returns the recorded holder of the account into which a transfer was paid.
 fn holder<'a>(sale: &'a Sale, payment: &Payment) -> Option<&'a str> {
-    iban_holder(
-        &sale.extensions().holders,
-        &payment.transfer()?.account.iban,
-    )
+    iban_holder(&sale.extensions().holders, &payment.transfer()?.account.iban)
 }
 
 /// Returns what must be paid back of each bank transfer to this event.
@@ -149,13 +129,7 @@ fn owed_transfers(sale: &Sale) -> impl Iterator<Item = (&Payment, Money)> {
     sale.owing_payments().flat_map(|payment| {
         payment.charges.iter().filter_map(move |charge| {
             let (amount, provider) = (charge.owed(), payment.provider_of(charge));
-            (amount > 0 && provider.is(Payment::BANK_TRANSFER)).then_some((
-                payment,
-                Money {
-                    amount,
-                    ..charge.money
-                },
-            ))
+            (amount > 0 && provider.is(Payment::BANK_TRANSFER)).then_some((payment, Money { amount, ..charge.money }))
         })
     })
 }
@@ -180,17 +154,9 @@ fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<Transfe
             ..row(event_id, payment.order.0, money, reference)
         });
     }
-    for share in sale
-        .borrowed_transfers()
-        .filter(|it| it.refund_due > 0 && is_wanted(it.order.0))
-    {
+    for share in sale.borrowed_transfers().filter(|it| it.refund_due > 0 && is_wanted(it.order.0)) {
         let (event, order) = share.lender;
-        rows.push(row(
-            event.0,
-            order.0,
-            Money::new(&currency, share.refund_due),
-            "",
-        ));
+        rows.push(row(event.0, order.0, Money::new(&currency, share.refund_due), ""));
     }
     rows
 }
@@ -202,9 +168,7 @@ fn row(sale: &Sale, debt: Debt) -> responses::Debt {
     let order = debt.order.filter(|_| kind != DebtKind::Voucher);
     let reference = order
         .and_then(|id| sale.order(id))
-        .map_or(debt.reference, |order| {
-            String::from_utf8_lossy(order.payment.as_bytes()).into_owned()
-        });
+        .map_or(debt.reference, |order| String::from_utf8_lossy(order.payment.as_bytes()).into_owned());
     responses::Debt {
         kind,
         debt_id: id_text(id),

@@ -31,8 +31,7 @@ struct Accounts {
 impl Accounts {
     fn read(sale: &Sale, _: u64) -> Accounts {
         let payments = (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index));
-        let ibans =
-            BTreeSet::from_iter(payments.filter_map(|it| Some(&it.transfer()?.account.iban)));
+        let ibans = BTreeSet::from_iter(payments.filter_map(|it| Some(&it.transfer()?.account.iban)));
         let mut providers = sale.ledger().providers();
         providers.extend(accounts_awaiting_first_money(sale));
         providers.retain(|it| !it.is(Payment::TEST_PROVIDER));
@@ -71,9 +70,7 @@ fn bank_account(iban: String, organiser: &str) -> Holding {
 /// Returns the organiser that holds an IBAN, an empty name for the platform, or `None` if it is not recorded yet.
 pub(super) fn iban_holder<'a>(holders: &'a Holders, iban: &str) -> Option<&'a str> {
     let records = holders.records.iter().filter(|it| it.iban == iban);
-    records
-        .max_by_key(|it| it.is_override)
-        .map(|it| it.organiser.as_str())
+    records.max_by_key(|it| it.is_override).map(|it| it.organiser.as_str())
 }
 
 impl Admin {
@@ -87,10 +84,7 @@ impl Admin {
         let mut holdings = Vec::from_iter(ibans.map(|iban| bank_account(iban, &organiser)));
         let mut unknown = Vec::new();
         for name in used.providers {
-            match self
-                .providers()
-                .holding(SaleId(event_id), name.as_str(), &used.currency)
-            {
+            match self.providers().holding(SaleId(event_id), name.as_str(), &used.currency) {
                 Some(holding) => holdings.push(holding),
                 None if used.holders.holder(Custodian::Provider(name)).is_none() => {
                     unknown.push(name.as_str().to_owned())
@@ -100,12 +94,7 @@ impl Admin {
         }
         holdings.retain(|it| used.holders.is_new(it));
         if !holdings.is_empty() {
-            self.run_service(
-                event_id,
-                IdempotencyKey(0),
-                Service::RecordHolders { holdings },
-            )
-            .await?;
+            self.run_service(event_id, IdempotencyKey(0), Service::RecordHolders { holdings }).await?;
         }
         Ok(unknown)
     }
@@ -117,8 +106,7 @@ impl Admin {
         let holder = iban_holder(&used.holders, &iban)?;
         (holder != self.event_entry(event_id).ok()?.organiser).then(|| {
             let holder = if holder.is_empty() { "the platform" } else { holder };
-            format!(
-                "buyers still pay into {iban}, which belongs to {holder}. Change the IBAN in the policy").into()
+            format!("buyers still pay into {iban}, which belongs to {holder}. Change the IBAN in the policy").into()
         })
     }
 
@@ -137,51 +125,30 @@ impl Admin {
             AccountHolder::Organiser => self.event_entry(event_id)?.organiser,
         };
         let name = request.account.trim();
-        let iban = name
-            .replace(|it: char| !it.is_alphanumeric(), "")
-            .to_uppercase();
+        let iban = name.replace(|it: char| !it.is_alphanumeric(), "").to_uppercase();
         let mut holding = match used.providers.into_iter().find(|it| it.is(name)) {
-            Some(provider) => Holding {
-                provider,
-                organiser,
-                ..Holding::default()
-            },
+            Some(provider) => Holding { provider, organiser, ..Holding::default() },
             None if used.ibans.contains(&iban) => bank_account(iban, &organiser),
             None => return Ok(HolderChange { is_used: false }),
         };
         holding.is_override = true;
         let holdings = vec![holding];
-        self.run_service(event_id, key, Service::RecordHolders { holdings })
-            .await?;
+        self.run_service(event_id, key, Service::RecordHolders { holdings }).await?;
         Ok(HolderChange { is_used: true })
     }
 
     /// Makes a payout go to the named organiser. The account `organiser` is the current one's, so a former organiser is
     /// paid through one of its own.
-    pub(super) async fn direct_payout(
-        &self,
-        event_id: u64,
-        service: &mut Service,
-        organiser: &str,
-    ) -> Answer<()> {
-        let Service::RecordTransfer {
-            transfer: transfer @ Transfer::OrganiserPaid,
-            amount,
-            ..
-        } = service
-        else {
+    pub(super) async fn direct_payout(&self, event_id: u64, service: &mut Service, organiser: &str) -> Answer<()> {
+        let Service::RecordTransfer { transfer: transfer @ Transfer::OrganiserPaid, amount, .. } = service else {
             let reason = "organiser: applies only to organiser_paid and organiser_paid_in";
             return Err(Problem::bad_request(reason).into());
         };
         let event = self.event_entry(event_id)?;
-        let holders = self
-            .query(event_id, |sale, _| Arc::clone(&sale.extensions().holders))
-            .await?;
-        let is_holder =
-            !organiser.is_empty() && holders.records.iter().any(|it| it.organiser == organiser);
+        let holders = self.query(event_id, |sale, _| Arc::clone(&sale.extensions().holders)).await?;
+        let is_holder = !organiser.is_empty() && holders.records.iter().any(|it| it.organiser == organiser);
         if !event.has_belonged_to(organiser) && !is_holder {
-            let reason =
-                "organiser: has no part in this event. Use the name that the settlement shows";
+            let reason = "organiser: has no part in this event. Use the name that the settlement shows";
             return Err(Problem::bad_request(reason).into());
         }
         if organiser != event.organiser {

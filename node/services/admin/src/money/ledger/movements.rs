@@ -44,21 +44,13 @@ impl Collector {
     }
 
     /// Returns the order at `index`, or `None` if this collector moved no money for it.
-    pub(crate) fn order_at(
-        &self,
-        (event, sale): (u64, &Sale),
-        index: u32,
-        times: &PostingTimes,
-    ) -> Option<Order> {
+    pub(crate) fn order_at(&self, (event, sale): (u64, &Sale), index: u32, times: &PostingTimes) -> Option<Order> {
         let (id, source, reference, mut movements) = match self {
             Collector::Provider(name) => {
                 let payment = sale.payment_at(index)?;
                 let order = payment.order;
                 let times = times.get(&order).cloned().unwrap_or_default();
-                let id = PaymentId {
-                    event,
-                    order: order.0,
-                };
+                let id = PaymentId { event, order: order.0 };
                 let reference = payment.transfer().map(|it| it.reference.clone());
                 let reference = reference.unwrap_or_else(|| id.to_string());
                 let movements = provider_movements(payment, name, times, sale.now_ms());
@@ -75,13 +67,8 @@ impl Collector {
             }
         };
         // After an exchange, the money pays for the tickets of the new orders.
-        let successors = sale
-            .after_sale_record(id)
-            .into_iter()
-            .flat_map(|it| &it.funded_orders)
-            .copied();
-        let is_funded =
-            |order: &OrderId| sale.funds(*order).iter().any(|fund| fund.source == source);
+        let successors = sale.after_sale_record(id).into_iter().flat_map(|it| &it.funded_orders).copied();
+        let is_funded = |order: &OrderId| sale.funds(*order).iter().any(|fund| fund.source == source);
         let funded: Vec<OrderId> = successors.chain([id]).filter(is_funded).collect();
         let tickets = funded.iter().filter_map(|order| sale.tickets(*order).ok());
         let parts = season_parts(sale, id) + usize::from(sale.lent(source) > 0);
@@ -106,11 +93,7 @@ impl Collector {
         let is_paid_elsewhere = source == FundSource::Partner && net <= 0;
         (!movements.is_empty()).then(|| Order {
             reference,
-            tickets: if has_charge {
-                (tickets.flatten().count() + parts) as u32
-            } else {
-                0
-            },
+            tickets: if has_charge { (tickets.flatten().count() + parts) as u32 } else { 0 },
             is_paid: has_charge && pays_for_tickets && !is_paid_elsewhere,
             movements,
         })
@@ -120,27 +103,19 @@ impl Collector {
 /// Returns whether money that pays for no ticket was kept on purpose, as when tickets are voided or exchanged.
 fn is_retained(sale: &Sale, order: OrderId) -> bool {
     let mut charges = sale.payment(order).into_iter().flat_map(|it| &it.charges);
-    sale.after_sale_record(order).is_some()
-        && charges.all(|charge| charge.disposition != ChargeDisposition::Unmatched)
+    sale.after_sale_record(order).is_some() && charges.all(|charge| charge.disposition != ChargeDisposition::Unmatched)
 }
 
 /// Counts the events in which a payment still pays for a part of a season ticket. Each has at least one ticket.
 fn season_parts(sale: &Sale, order: OrderId) -> usize {
-    let sold = sale
-        .season(order)
-        .filter(|it| it.standing == SeasonStatus::Sold);
+    let sold = sale.season(order).filter(|it| it.standing == SeasonStatus::Sold);
     // `kept` has each event's share of the payment that has not been refunded.
     let shares = sold.into_iter().flat_map(|season| &season.kept);
     shares.filter(|(_, amount)| *amount > 0).count()
 }
 
 /// Lists a payment's charges, refunds and disputes at one provider.
-fn provider_movements(
-    payment: &Payment,
-    provider: &str,
-    mut times: Vec<(i64, u64)>,
-    now_ms: u64,
-) -> Vec<Movement> {
+fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u64)>, now_ms: u64) -> Vec<Movement> {
     let mut movements = Vec::new();
     let charges = payment.charges.iter();
     for charge in charges.filter(|charge| payment.provider_of(charge).is(provider)) {
@@ -152,15 +127,7 @@ fn provider_movements(
             let posted = times.iter().rposition(|(it, _)| *it == net && is_done);
             let at_ms = posted.map_or(now_ms, |at| times.remove(at).1);
             let currency = charge.money.currency().to_owned();
-            movements.push(Movement {
-                kind,
-                theirs: their_id,
-                amount,
-                currency,
-                at_ms,
-                is_done,
-                fee,
-            });
+            movements.push(Movement { kind, theirs: their_id, amount, currency, at_ms, is_done, fee });
         };
         // The `overlap` is the part of a dispute that was also reported as a refund or reversal, and is listed below as
         // that. So a dispute of 100 with an overlap of 30 is listed here as -70.
@@ -197,11 +164,7 @@ fn provider_movements(
         let reported = reported.map(|(at_ms, it)| (*at_ms, it, it.amount));
         for (at_ms, refund, amount) in reported.chain(manual) {
             movements.push(Movement {
-                kind: if refund.kind == onsale_domain::OutsideKind::Reversal {
-                    Kind::Dispute
-                } else {
-                    Kind::Refund
-                },
+                kind: if refund.kind == onsale_domain::OutsideKind::Reversal { Kind::Dispute } else { Kind::Refund },
                 theirs: refund.reference.clone(),
                 amount: -amount,
                 currency: charge.money.currency().to_owned(),
@@ -243,9 +206,7 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
         // The bank lists each incoming transfer separately, so those replace the ledger's charges.
         movements.retain(|it| it.kind != Kind::Charge || it.currency != payment.money.currency());
         movements.extend(transfer.bookings.iter().map(|(name, amount)| {
-            let at_ms = onsale_statements::transfers::booked_at_ms(&String::from_utf8_lossy(
-                name.as_bytes(),
-            ));
+            let at_ms = onsale_statements::transfers::booked_at_ms(&String::from_utf8_lossy(name.as_bytes()));
             charge(*amount, at_ms.unwrap_or(payment.asked_at_ms), true)
         }));
     } else if payment.charges.is_empty() && (payment.is_pending() || payment.was_processing()) {
@@ -263,11 +224,7 @@ fn partner_movements(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
     let currency = &sale.price_of_order(order)?.price_list.list.currency;
     let cash_flows = sale.partner_cash_flows(order).into_iter();
     let movements = cash_flows.map(|(at_ms, amount)| Movement {
-        kind: if amount < 0 {
-            Kind::Refund
-        } else {
-            Kind::Charge
-        },
+        kind: if amount < 0 { Kind::Refund } else { Kind::Charge },
         theirs: String::new(),
         amount,
         currency: currency.clone(),

@@ -63,33 +63,22 @@ pub async fn show(admin: &Admin, event_id: u64, caller: &Operator) -> Answer<Eve
     })
 }
 
-pub async fn bind(
-    admin: &Admin,
-    event_id: u64,
-    request: BindAccounts,
-    caller: &Operator,
-) -> Answer<()> {
+pub async fn bind(admin: &Admin, event_id: u64, request: BindAccounts, caller: &Operator) -> Answer<()> {
     let organiser = admin.event_entry(event_id)?.organiser;
     let allowed = available(admin, event_id, &organiser, caller);
     let mut names: Vec<String> = Vec::new();
     for input in &request.accounts {
-        let name = allowed
-            .iter()
-            .find(|name| name.eq_ignore_ascii_case(input.trim()))
-            .ok_or_else(|| {
-                Problem::bad_request(format!(
-                    "accounts: must be active accounts of the event's organiser: [{}]",
-                    allowed.join(", ")
-                ))
-            })?;
+        let name = allowed.iter().find(|name| name.eq_ignore_ascii_case(input.trim())).ok_or_else(|| {
+            Problem::bad_request(format!(
+                "accounts: must be active accounts of the event's organiser: [{}]",
+                allowed.join(", ")
+            ))
+        })?;
         if !names.contains(name) {
             names.push(name.clone());
         }
     }
-    let change = Change::BindPaymentAccounts(BindPaymentAccounts {
-        sale_id: event_id,
-        names,
-    });
+    let change = Change::BindPaymentAccounts(BindPaymentAccounts { sale_id: event_id, names });
     admin.change_for_organiser(&organiser, change).await
 }
 
@@ -102,39 +91,28 @@ fn available(admin: &Admin, event_id: u64, organiser: &str, caller: &Operator) -
     let allowed = admin.providers().allowed(&map, organiser, true);
     let all = allowed.into_iter().map(str::to_owned);
     all.filter(|name| {
-        is_operator(caller)
-            || defaults.contains(&name.as_str())
-            || bound.is_some_and(|it| it.contains(name))
+        is_operator(caller) || defaults.contains(&name.as_str()) || bound.is_some_and(|it| it.contains(name))
     })
     .collect()
 }
 
 /// Adds up what still depends on an account, in all events that could have used it.
-pub(super) async fn usage(
-    caller: &Caller,
-    account: &PutPaymentAccount,
-) -> Result<AccountRemoval, Problem> {
+pub(super) async fn usage(caller: &Caller, account: &PutPaymentAccount) -> Result<AccountRemoval, Problem> {
     let (admin, map) = (&*caller.admin, caller.admin.map());
     let events: Vec<_> = map
         .sales
         .values()
         .filter(|it| it.state != onsale_cluster::map::SaleState::Reserved)
-        .filter(|it| {
-            it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id)
-        })
+        .filter(|it| it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id))
         .cloned()
         .collect();
     let (results, unavailable) = caller
-        .query_each_event(&events, "payment-accounts", |event_id| {
-            show(admin, event_id, &caller.by).boxed()
-        })
+        .query_each_event(&events, "payment-accounts", |event_id| show(admin, event_id, &caller.by).boxed())
         .await?;
     let usages = || results.iter().filter_map(|it| it.usage.get(&account.name));
     // The map holds the unmatched payments for events that no longer exist.
     let unmatched_payments = map.unmatched_payments.keys();
-    let unmatched = unmatched_payments
-        .filter(|id| id.provider == account.name)
-        .count() as u64;
+    let unmatched = unmatched_payments.filter(|id| id.provider == account.name).count() as u64;
     Ok(AccountRemoval {
         is_deleted: false,
         unfinished_payments: unmatched + usages().map(|it| it.unfinished_payments).sum::<u64>(),
@@ -152,14 +130,10 @@ fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
         }
         // A charge counts for the provider that collected it, which may differ from the payment's current one.
         for charge in &payment.charges {
-            let usage = usage
-                .entry(payment.provider_of(charge).as_str().to_owned())
-                .or_default();
+            let usage = usage.entry(payment.provider_of(charge).as_str().to_owned()).or_default();
             if charge.owed() > 0 || charge.disposition == ChargeDisposition::Unmatched {
                 usage.unfinished_payments += 1;
-            } else if charge.disposition == ChargeDisposition::Pays
-                && charge.refunded() < charge.money.amount
-            {
+            } else if charge.disposition == ChargeDisposition::Pays && charge.refunded() < charge.money.amount {
                 usage.paid_orders += 1;
             }
         }

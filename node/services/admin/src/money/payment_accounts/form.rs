@@ -71,12 +71,7 @@ impl PaymentAccountForm {
                 return Err(Problem::bad_request(reason));
             }
             Some(old) => (**old).clone(),
-            None => new_account(
-                admin,
-                name,
-                organiser.unwrap_or_default(),
-                kind.unwrap_or_default(),
-            )?,
+            None => new_account(admin, name, organiser.unwrap_or_default(), kind.unwrap_or_default())?,
         };
         check_can_manage(admin, &account.kind, caller)?;
         account.revision += 1;
@@ -106,9 +101,7 @@ impl PaymentAccountForm {
         secrets.extend(entered);
         for (name, field) in stored::fields(&account.kind) {
             let reason = match field {
-                Field::Address | Field::Text if !settings.contains_key(*name) => {
-                    "is required".into()
-                }
+                Field::Address | Field::Text if !settings.contains_key(*name) => "is required".into(),
                 Field::Secret if !secrets.contains_key(*name) => {
                     onsale_units::message!("accounts.again")
                 }
@@ -119,35 +112,24 @@ impl PaymentAccountForm {
         // Only a Stripe Connect account has these settings. It may be connected to its platform only once.
         if let (Some(platform), Some(id)) = (settings.get("platform"), settings.get("account_id")) {
             account.platform = platform.to_ascii_lowercase();
-            if let Some(other) =
-                stored::connected(&map, &account.platform, id).filter(|it| it.name != account.name)
-            {
+            if let Some(other) = stored::connected(&map, &account.platform, id).filter(|it| it.name != account.name) {
                 let reason = format!("account_id: is already connected as {}", other.name);
                 return Err(Problem::bad_request(reason));
             }
         }
         let encrypted = stored::encrypt(&account, &secrets, master);
-        account.encrypted_secrets = encrypted
-            .ok_or_else(|| internal("cannot encrypt the secrets"))?
-            .into();
+        account.encrypted_secrets = encrypted.ok_or_else(|| internal("cannot encrypt the secrets"))?.into();
         Ok(account)
     }
 }
 
-fn new_account(
-    admin: &Admin,
-    name: String,
-    organiser: String,
-    kind: String,
-) -> Result<PutPaymentAccount, Problem> {
+fn new_account(admin: &Admin, name: String, organiser: String, kind: String) -> Result<PutPaymentAccount, Problem> {
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     if !(1..=NAME_MAX).contains(&name.len()) || !name.bytes().all(is_valid) {
         let reason = format!("name: must be 1 to {NAME_MAX} letters, digits or hyphens");
         return Err(Problem::bad_request(reason));
     }
-    if [Payment::TEST_PROVIDER, "sandbox"].contains(&name.as_str())
-        || admin.providers().find(&name).is_some()
-    {
+    if [Payment::TEST_PROVIDER, "sandbox"].contains(&name.as_str()) || admin.providers().find(&name).is_some() {
         return Err(name_in_use());
     }
     if stored::fields(&kind).is_empty() {
@@ -155,11 +137,7 @@ fn new_account(
         let reason = format!("kind: must be one of {kinds}");
         return Err(Problem::bad_request(reason));
     }
-    let organiser = if kind == stored::PLATFORM {
-        String::new()
-    } else {
-        organiser
-    };
+    let organiser = if kind == stored::PLATFORM { String::new() } else { organiser };
     Ok(PutPaymentAccount {
         name,
         organiser,

@@ -76,11 +76,7 @@ impl From<RefundTerms> for command::RefundTerms {
 }
 
 impl CounterQuote {
-    pub(crate) fn new(
-        sale: &Sale,
-        order: OrderId,
-        quote: onsale_domain::sale::CounterQuote,
-    ) -> CounterQuote {
+    pub(crate) fn new(sale: &Sale, order: OrderId, quote: onsale_domain::sale::CounterQuote) -> CounterQuote {
         CounterQuote {
             difference: quote.difference(),
             due: quote.due,
@@ -93,25 +89,15 @@ impl CounterQuote {
     }
 }
 
-pub(crate) fn check_override(
-    caller: &Operator,
-    is_overridden: bool,
-    reason: &str,
-) -> Result<(), Problem> {
+pub(crate) fn check_override(caller: &Operator, is_overridden: bool, reason: &str) -> Result<(), Problem> {
     if is_overridden && !caller.role.may(Right::Refund) {
-        let detail =
-            "overriding the event policy requires the permission money:refund. Ask a manager";
+        let detail = "overriding the event policy requires the permission money:refund. Ask a manager";
         return Err(Problem::new(Reason::Forbidden, detail).with("right", Right::Refund));
     }
     requests::validate_text("reason", reason, is_overridden)
 }
 
-pub(crate) async fn tender(
-    admin: &Admin,
-    caller: &Operator,
-    event_id: u64,
-    method: Option<PaymentMethod>,
-) -> Tender {
+pub(crate) async fn tender(admin: &Admin, caller: &Operator, event_id: u64, method: Option<PaymentMethod>) -> Tender {
     Tender {
         defers_refund: method.is_none(),
         ..till::current_tender(admin, caller, event_id, method.unwrap_or_default().into()).await
@@ -144,22 +130,13 @@ pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: Message) -> Refus
 
 impl RefundTerms {
     fn not_allowed(self) -> Message {
-        if self == RefundTerms::Void {
-            message!("refund.void")
-        } else {
-            message!("refund.policy")
-        }
+        if self == RefundTerms::Void { message!("refund.void") } else { message!("refund.policy") }
     }
 }
 
 impl CounterRefund {
     /// Returns what the request takes back in the other events of a season ticket.
-    async fn other_parts(
-        &self,
-        admin: &Admin,
-        order: (u64, OrderId),
-        places: &[u16],
-    ) -> Answer<Vec<PartRefund>> {
+    async fn other_parts(&self, admin: &Admin, order: (u64, OrderId), places: &[u16]) -> Answer<Vec<PartRefund>> {
         if !self.whole_season && self.terms != RefundTerms::Void {
             return Ok(Vec::new());
         }
@@ -168,17 +145,10 @@ impl CounterRefund {
     }
 }
 
-pub async fn quote(
-    admin: &Admin,
-    event_id: u64,
-    order: OrderId,
-    request: CounterRefund,
-) -> Answer<CounterQuote> {
+pub async fn quote(admin: &Admin, event_id: u64, order: OrderId, request: CounterRefund) -> Answer<CounterQuote> {
     let places = requests::ticket_indexes("places", &request.places)?;
     let terms = request.terms;
-    let others = request
-        .other_parts(admin, (event_id, order), &places)
-        .await?;
+    let others = request.other_parts(admin, (event_id, order), &places).await?;
     let quote = admin.query(event_id, move |sale, now_ms| {
         let mut quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
         for other in others {
@@ -188,9 +158,7 @@ pub async fn quote(
         }
         Ok::<_, Rejection>(CounterQuote::new(sale, order, quote))
     });
-    quote
-        .await?
-        .map_err(|reason| reword(Problem::rejected(reason), terms.not_allowed()))
+    quote.await?.map_err(|reason| reword(Problem::rejected(reason), terms.not_allowed()))
 }
 
 pub async fn refund(
@@ -204,25 +172,20 @@ pub async fn refund(
     let places = requests::ticket_indexes("places", &request.places)?;
     let note = notes::encrypt(admin, event_id, &request.reason).await?;
     admin.add_house_box_office(caller).await?;
-    let others = request
-        .other_parts(admin, (event_id, order), &places)
-        .await?;
+    let others = request.other_parts(admin, (event_id, order), &places).await?;
     let mut difference = request.difference;
     if request.whole_season || request.terms == RefundTerms::Void {
         // A retry must send the same command, however many events are left. So the total is checked here, unless this
         // event has been refunded already.
         let (places, terms) = (places.clone(), request.terms.into());
         let own = admin.query(event_id, move |sale, now_ms| {
-            sale.season(order)
-                .map(|_| sale.quote_counter_refund(order, &places, terms, now_ms))
+            sale.season(order).map(|_| sale.quote_counter_refund(order, &places, terms, now_ms))
         });
         if let Some(own) = own.await?
             && let (expected, Ok(mut total)) = (difference.take(), own)
         {
             total.refund += others.iter().map(|it| it.quote.refund).sum::<i64>();
-            total
-                .check(expected)
-                .map_err(|reason| reword(Problem::rejected(reason), Message::default()))?;
+            total.check(expected).map_err(|reason| reword(Problem::rejected(reason), Message::default()))?;
         }
     }
     let refund = Box::new(command::CounterRefund {
@@ -233,31 +196,14 @@ pub async fn refund(
         note,
         tender: tender(admin, caller, event_id, request.method).await,
     });
-    let command = Service::RefundAtCounter {
-        ask: refund.clone(),
-    }
-    .into();
-    let result = admin
-        .command_as(seller(caller), event_id, key, command)
-        .await;
+    let command = Service::RefundAtCounter { ask: refund.clone() }.into();
+    let result = admin.command_as(seller(caller), event_id, key, command).await;
     let result = result.map_err(|refusal| reword(refusal, request.terms.not_allowed()))?;
-    for PartRefund {
-        event_id, places, ..
-    } in others
-    {
+    for PartRefund { event_id, places, .. } in others {
         // The reason stays with the event that the request names.
         let note = None;
-        let ask = Box::new(command::CounterRefund {
-            places,
-            note,
-            ..(*refund).clone()
-        });
-        let sent = admin.command_as(
-            seller(caller),
-            event_id,
-            key,
-            Service::RefundAtCounter { ask }.into(),
-        );
+        let ask = Box::new(command::CounterRefund { places, note, ..(*refund).clone() });
+        let sent = admin.command_as(seller(caller), event_id, key, Service::RefundAtCounter { ask }.into());
         sent.await.map_err(retry_with_same_key(key))?;
     }
     Ok(admin.with_places(result).await)
@@ -273,21 +219,13 @@ pub async fn cancel(
 ) -> Answer<Applied> {
     let void_method = admin.query(event_id, move |sale, now_ms| {
         // An order that is already voided counts too, because a retry has to send the same command again.
-        let is_void = sale
-            .till_entries(order)
-            .any(|entry| entry.purpose == Purpose::Void)
-            || sale
-                .quote_counter_refund(order, &[], command::RefundTerms::Void, now_ms)
-                .is_ok();
+        let is_void = sale.till_entries(order).any(|entry| entry.purpose == Purpose::Void)
+            || sale.quote_counter_refund(order, &[], command::RefundTerms::Void, now_ms).is_ok();
         is_void.then(|| sale.counter_method(order).map(PaymentMethod::from))
     });
     let Some(method) = void_method.await? else {
         return admin.cancel_order(event_id, key, order).await;
     };
-    let void = CounterRefund {
-        terms: RefundTerms::Void,
-        method,
-        ..CounterRefund::default()
-    };
+    let void = CounterRefund { terms: RefundTerms::Void, method, ..CounterRefund::default() };
     refund(admin, caller, (event_id, order), key, void).await
 }

@@ -13,23 +13,13 @@ use onsale_domain::vault::Envelope;
 use crate::{Admin, retry_with_same_key, step};
 
 /// Returns `None` for an empty note.
-pub(crate) async fn encrypt(
-    admin: &Admin,
-    event_id: u64,
-    note: &str,
-) -> Answer<Option<Arc<Envelope>>> {
-    let person = Person {
-        note: note.trim().into(),
-        ..Person::default()
-    };
+pub(crate) async fn encrypt(admin: &Admin, event_id: u64, note: &str) -> Answer<Option<Arc<Envelope>>> {
+    let person = Person { note: note.trim().into(), ..Person::default() };
     if person.note.is_empty() {
         return Ok(None);
     }
     // A staff note belongs to no partner, which ID 0 stands for.
-    admin
-        .encrypt_person(event_id, PartnerId(0), &person)
-        .await
-        .map(Some)
+    admin.encrypt_person(event_id, PartnerId(0), &person).await.map(Some)
 }
 
 /// Replaces or removes the note of the order's refund at `index`, and has every node purge the old text from disk.
@@ -45,13 +35,8 @@ pub async fn edit(
     let command = Service::NoteReversal { order, index, note };
     let applied = admin.run_service(event_id, key, command).await?;
     // An erasure of no entries only triggers the purge.
-    let purge = Service::EraseEnvelopes {
-        numbers: Vec::new(),
-    };
-    admin
-        .run_service(event_id, IdempotencyKey(0), purge)
-        .await
-        .map_err(retry_with_same_key(key))?;
+    let purge = Service::EraseEnvelopes { numbers: Vec::new() };
+    admin.run_service(event_id, IdempotencyKey(0), purge).await.map_err(retry_with_same_key(key))?;
     Ok(applied)
 }
 
@@ -69,11 +54,7 @@ pub async fn refund_with_note(
     let mut applied = refund.await?;
     let is_stored = match note {
         Some(note) => {
-            let command = Service::NoteReversal {
-                order,
-                index: None,
-                note,
-            };
+            let command = Service::NoteReversal { order, index: None, note };
             // The note needs an idempotency key of its own, which is derived from the refund's.
             let stored = admin.run_service(event_id, step(key, 1), command).await;
             stored.is_ok()

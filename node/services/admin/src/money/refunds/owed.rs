@@ -75,20 +75,12 @@ pub async fn list_all(caller: &Caller) -> Answer<RefundsOwed> {
     let (admin, user) = (&*caller.admin, &caller.by);
     // A finished event owes nothing.
     let (router, future) = (admin.router().as_ref(), admin.now_ms()..u64::MAX);
-    let active =
-        onsale_engine::account::active_events(router, user.organiser.as_deref(), future, None)
-            .await;
+    let active = onsale_engine::account::active_events(router, user.organiser.as_deref(), future, None).await;
     let events = admin.select_events(user, |index, own| active.unwrap_or_else(|| index.all(own)));
-    let (mut events, unavailable) = caller
-        .query_each_event(&events, "refunds-owed", move |id| {
-            of_event(admin, user, id).boxed()
-        })
-        .await?;
+    let (mut events, unavailable) =
+        caller.query_each_event(&events, "refunds-owed", move |id| of_event(admin, user, id).boxed()).await?;
     events.retain(|event| event.count > 0);
-    Ok(RefundsOwed {
-        events,
-        unavailable,
-    })
+    Ok(RefundsOwed { events, unavailable })
 }
 
 /// Lists the refunds that the caller can pay out in one event.
@@ -155,9 +147,7 @@ fn describe_refund(sale: &Sale, order: OrderId) -> Option<RefundOwed> {
     // Take the method from the order's last payment at a till, or else guess it from the payment reference.
     let method = match sale.till_entries(order).rfind(|entry| entry.amount > 0) {
         Some(entry) => entry.tender.method.into(),
-        None => PaymentMethod::of_reference(&String::from_utf8_lossy(
-            sale.order(order)?.payment.as_bytes(),
-        )),
+        None => PaymentMethod::of_reference(&String::from_utf8_lossy(sale.order(order)?.payment.as_bytes())),
     };
     Some(RefundOwed {
         is_asked_of_partner: false,
@@ -171,9 +161,7 @@ fn describe_refund(sale: &Sale, order: OrderId) -> Option<RefundOwed> {
 
 /// Returns the refund that is owed for one order.
 pub async fn of_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<RefundOwed> {
-    let found = admin
-        .query(event_id, move |sale, _| describe_refund(sale, order))
-        .await?;
+    let found = admin.query(event_id, move |sale, _| describe_refund(sale, order)).await?;
     Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
 }
 
@@ -184,10 +172,8 @@ pub async fn payable(caller: &Caller, event_id: u64, order: OrderId) -> Answer<R
         .admin
         .query(event_id, move |sale, _| {
             let amount = sale.payable_at_till(order, partner);
-            describe_refund(sale, order).map(|refund| RefundOwed {
-                is_asked_of_partner: amount < refund.amount,
-                ..refund
-            })
+            describe_refund(sale, order)
+                .map(|refund| RefundOwed { is_asked_of_partner: amount < refund.amount, ..refund })
         })
         .await?;
     Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
@@ -204,11 +190,7 @@ pub async fn pay_out(
     let (admin, user, amount) = (&caller.admin, &caller.by, body.amount);
     let tender = current_tender(admin, user, event_id, body.method.into()).await;
     admin.add_house_box_office(user).await?;
-    let command = Service::PayOut {
-        order,
-        amount,
-        tender,
-    };
+    let command = Service::PayOut { order, amount, tender };
     let mut result = admin.run_service(event_id, key, command).await;
     // The amount must equal the debt, so a mismatch usually means that a colleague has just paid it.
     if let Err(Refusal::Problem(problem)) = &mut result

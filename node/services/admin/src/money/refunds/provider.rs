@@ -47,9 +47,7 @@ pub enum ManualRefundMethod {
 }
 
 pub async fn payment(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Payment> {
-    let found = admin
-        .query(event_id, move |sale, _| sale.payment(order).cloned())
-        .await?;
+    let found = admin.query(event_id, move |sale, _| sale.payment(order).cloned()).await?;
     Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?)
 }
 
@@ -64,9 +62,7 @@ pub async fn retry(
     let (charge, _) = select_charge(&payment, request.charge.as_deref())?;
     let retry = Service::RetryRefund { order, charge };
     let answer = admin.run_service(event_id, key, retry).await;
-    explain(answer, |_| {
-        "no refund of this charge has stopped. It is paid, or is still being tried".into()
-    })
+    explain(answer, |_| "no refund of this charge has stopped. It is paid, or is still being tried".into())
 }
 
 /// Records a refund that staff made by bank transfer or in the provider's dashboard.
@@ -86,9 +82,7 @@ pub async fn record(
     let order_id = onsale_api::text::id_text(order.0);
     let unmatched = admin.unmatched_payments(Some(event_id)).payments;
     if unmatched.iter().any(|it| it.order_id == order_id) {
-        return admin
-            .mark_unmatched_refunded(event_id, order.0, request.charge.as_deref(), request.amount)
-            .await;
+        return admin.mark_unmatched_refunded(event_id, order.0, request.charge.as_deref(), request.amount).await;
     }
     let payment = payment(admin, event_id, order).await?;
     let (name, charge) = select_charge(&payment, request.charge.as_deref())?;
@@ -111,7 +105,9 @@ pub async fn record(
             format!(
                 "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
                  further one, repeat with force",
-                format_amount(outside.reported(), charge.money.currency())).into()
+                format_amount(outside.reported(), charge.money.currency())
+            )
+            .into()
         } else if !at_provider && max < charge.owed() {
             // The provider may still pay the rest, so a bank transfer could refund it twice.
             message!("payments.twice")
@@ -124,10 +120,7 @@ pub async fn record(
 }
 
 /// Finds the charge with this reference. Without one, there must be only one charge, or only one with a refund.
-fn select_charge<'a>(
-    payment: &'a Payment,
-    reference: Option<&str>,
-) -> Result<(ChargeName, &'a Charge), Problem> {
+fn select_charge<'a>(payment: &'a Payment, reference: Option<&str>) -> Result<(ChargeName, &'a Charge), Problem> {
     // Paid refunds count too, so that a repeated request means the same charge.
     let has_refund = |it: &Charge| it.owed() > 0 || it.refunded() > 0 || it.unmatched() > 0;
     let candidates = payment.charges.iter().filter(|it| match reference {
@@ -143,13 +136,8 @@ fn select_charge<'a>(
         )));
     }
     // Two providers may use the same ID. Prefer the charge on which the largest refund is owed.
-    let charge = candidates
-        .max_by_key(|it| it.owed())
-        .ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?;
-    let name = ChargeName {
-        provider: payment.provider_of(charge),
-        reference: charge.reference.clone(),
-    };
+    let charge = candidates.max_by_key(|it| it.owed()).ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?;
+    let name = ChargeName { provider: payment.provider_of(charge), reference: charge.reference.clone() };
     Ok((name, charge))
 }
 

@@ -90,10 +90,7 @@ impl Caller {
             Err(Refusal::Elsewhere { address, .. }) => address,
         };
         let path = format!("/v1/events/{}/{route}", event.sale_id);
-        Ok(self
-            .forward
-            .get_json(&address, &path, self.credentials.clone(), REMOTE_TIMEOUT)
-            .await)
+        Ok(self.forward.get_json(&address, &path, self.credentials.clone(), REMOTE_TIMEOUT).await)
     }
 }
 

@@ -31,8 +31,7 @@ impl KnownTills {
     /// Records a clerk's current session with an owner. Any that they joined later must have been closed.
     pub(super) fn set_current(&self, owner: &str, clerk: &str, session: Option<Arc<Session>>) {
         let joined_ms = session.as_ref().and_then(|it| it.joined_ms(clerk));
-        lock(&self.0)
-            .retain(|_, it| it.organiser != owner || it.session.joined_ms(clerk) <= joined_ms);
+        lock(&self.0).retain(|_, it| it.organiser != owner || it.session.joined_ms(clerk) <= joined_ms);
         if let Some(session) = session {
             self.update(owner, session);
         }
@@ -53,17 +52,8 @@ mod tests {
     use super::*;
 
     fn session(id: u64, action: Action) -> Arc<Session> {
-        let step = Step {
-            action,
-            clerk: "clerk".to_owned(),
-            at_ms: id,
-            ..Step::default()
-        };
-        Arc::new(Session {
-            id: id.into(),
-            steps: vec![step],
-            ..Session::default()
-        })
+        let step = Step { action, clerk: "clerk".to_owned(), at_ms: id, ..Step::default() };
+        Arc::new(Session { id: id.into(), steps: vec![step], ..Session::default() })
     }
 
     fn ids(known: &KnownTills) -> Vec<u128> {

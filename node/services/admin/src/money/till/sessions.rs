@@ -135,15 +135,9 @@ pub async fn page(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer
     };
     let owners = admin.record_owners(caller.organiser.as_deref());
     let mut tills = Vec::new();
-    for (owner, sessions) in admin
-        .read_each(owners, &query, Freshness::PreferLatest)
-        .await
-    {
+    for (owner, sessions) in admin.read_each(owners, &query, Freshness::PreferLatest).await {
         let visible = sessions?.into_iter().filter(|it| is_visible(it, caller));
-        tills.extend(visible.map(|session| Till {
-            organiser: owner.clone(),
-            session,
-        }));
+        tills.extend(visible.map(|session| Till { organiser: owner.clone(), session }));
     }
     tills.sort_by_key(|till| Reverse(till.session.id));
     let is_open = |till: &Till| till.session.closing().is_none();
@@ -189,12 +183,7 @@ pub async fn join(caller: &Caller, key: IdempotencyKey, id: u128) -> Answer<Till
     append(caller, till, step(caller, key, Action::Join)).await
 }
 
-pub async fn move_cash(
-    caller: &Caller,
-    key: IdempotencyKey,
-    id: u128,
-    body: MoveCash,
-) -> Answer<TillSession> {
+pub async fn move_cash(caller: &Caller, key: IdempotencyKey, id: u128, body: MoveCash) -> Answer<TillSession> {
     let till = find(&caller.admin, &caller.by, id).await?;
     requests::validate_text("note", &body.note, true)?;
     let (amount, note) = (in_range("amount", body.amount, -AMOUNT_MAX)?, body.note);
@@ -206,12 +195,7 @@ pub async fn move_cash(
     append(caller, till, step).await
 }
 
-pub async fn close(
-    caller: &Caller,
-    key: IdempotencyKey,
-    id: u128,
-    body: CloseTill,
-) -> Answer<TillSession> {
+pub async fn close(caller: &Caller, key: IdempotencyKey, id: u128, body: CloseTill) -> Answer<TillSession> {
     let till = find(&caller.admin, &caller.by, id).await?;
     requests::validate_text("note", &body.note, false)?;
     let (amount, note) = (in_range("counted", body.counted, 0)?, body.note);
@@ -229,34 +213,20 @@ pub async fn close(
         let problem = Problem::new(Reason::TillChanged, message!("till.changed"));
         return Err(problem.with("expected", expected).into());
     }
-    let step = Step {
-        amount,
-        expected,
-        note,
-        ..step(caller, key, Action::Close)
-    };
+    let step = Step { amount, expected, note, ..step(caller, key, Action::Close) };
     append(caller, till, step).await
 }
 
 pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
-    let query = TakingsQuery {
-        till_id: Some(id_text(id)),
-        ..TakingsQuery::default()
-    };
+    let query = TakingsQuery { till_id: Some(id_text(id)), ..TakingsQuery::default() };
     let all = takings::of_all(caller, &query).await?;
     let session = view(&caller.admin, &find(&caller.admin, &caller.by, id).await?);
-    let (events, not_counted): (Vec<EventTakings>, Vec<EventTakings>) =
-        all.events.into_iter().partition(|it| {
-            (&it.currency, it.decimals, it.event.test_mode)
-                == (&session.currency, session.decimals, session.test_mode)
-        });
-    let cash = events
-        .iter()
-        .flat_map(|event| &event.totals)
-        .filter(|total| total.method == PaymentMethod::Cash);
-    let (cash_taken, cash_paid_out) = cash.fold((0_i64, 0_i64), |(taken, paid), total| {
-        (taken + total.taken, paid + total.paid_out)
+    let (events, not_counted): (Vec<EventTakings>, Vec<EventTakings>) = all.events.into_iter().partition(|it| {
+        (&it.currency, it.decimals, it.event.test_mode) == (&session.currency, session.decimals, session.test_mode)
     });
+    let cash = events.iter().flat_map(|event| &event.totals).filter(|total| total.method == PaymentMethod::Cash);
+    let (cash_taken, cash_paid_out) =
+        cash.fold((0_i64, 0_i64), |(taken, paid), total| (taken + total.taken, paid + total.paid_out));
     let moved: i64 = session.movements.iter().map(|it| it.amount).sum();
     // The float is the cash at opening. With a float of 100, 50 removed, 300 taken and 20 refunded, expect 330.
     let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
@@ -266,15 +236,7 @@ pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
         (Some(closing), Some(difference)) if may_be_reset => closing.amount - difference,
         _ => expected,
     };
-    Ok(TillReport {
-        session,
-        cash_taken,
-        cash_paid_out,
-        expected,
-        events,
-        not_counted,
-        unavailable: all.unavailable,
-    })
+    Ok(TillReport { session, cash_taken, cash_paid_out, expected, events, not_counted, unavailable: all.unavailable })
 }
 
 fn in_range(field: &str, amount: i64, min: i64) -> Result<i64, Problem> {
@@ -286,31 +248,19 @@ fn in_range(field: &str, amount: i64, min: i64) -> Result<i64, Problem> {
 }
 
 fn step(caller: &Caller, key: IdempotencyKey, action: Action) -> Step {
-    Step {
-        action,
-        call: key.0,
-        clerk: caller.by.key_id.clone(),
-        at_ms: caller.admin.confirmed_ms(),
-        ..Step::default()
-    }
+    Step { action, call: key.0, clerk: caller.by.key_id.clone(), at_ms: caller.admin.confirmed_ms(), ..Step::default() }
 }
 
 async fn append(caller: &Caller, till: Till, step: Step) -> Answer<TillSession> {
     let (admin, owner) = (&*caller.admin, till.organiser.as_str());
     let mut appended = Session::clone(&till.session);
     appended.steps.push(step.clone());
-    let change = Box::new(Session {
-        steps: vec![step],
-        ..Session::clone(&till.session)
-    });
+    let change = Box::new(Session { steps: vec![step], ..Session::clone(&till.session) });
     let errors = [
         (tills::INVALID, MapRejection::BadValue),
         (tills::NAME_IN_USE, MapRejection::TillAlreadyOpen),
         (tills::CLOSED, MapRejection::TillClosed),
-        (
-            Rejection::TooMuchToKeep { max: 0 },
-            MapRejection::TillLimitReached,
-        ),
+        (Rejection::TooMuchToKeep { max: 0 }, MapRejection::TillLimitReached),
     ];
     // Colleagues who join the session handle money as its partner.
     admin.add_house_box_office(&caller.by).await?;

@@ -105,20 +105,14 @@ impl TakingsQuery {
     }
 
     fn period(&self) -> LocalPeriod {
-        LocalPeriod {
-            from: self.from.clone(),
-            until: self.until.clone(),
-        }
+        LocalPeriod { from: self.from.clone(), until: self.until.clone() }
     }
 }
 
 /// Returns the takings of all of the caller's events, asking each event's leader.
 pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
     let (admin, user) = (&*caller.admin, &caller.by);
-    let (mut period_ms, own) = (
-        query.period().at(&Zone::default())?,
-        user.organiser.as_deref(),
-    );
+    let (mut period_ms, own) = (query.period().at(&Zone::default())?, user.organiser.as_deref());
     let (mut session, mut organiser) = (None, String::new());
     if let Some(id) = query.session()? {
         let till = find(admin, user, id).await?;
@@ -127,8 +121,7 @@ pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
         (session, organiser) = (Some(till.session), till.organiser);
     }
     let period_ms = onsale_engine::timeline::in_any_zone(period_ms);
-    let active =
-        onsale_engine::account::active_events(admin.router().as_ref(), own, period_ms, None).await;
+    let active = onsale_engine::account::active_events(admin.router().as_ref(), own, period_ms, None).await;
     let mut events = {
         let index = admin.event_index();
         index.newest_first(active.unwrap_or_else(|| index.all(own)))
@@ -137,25 +130,14 @@ pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
     let session = session.as_deref();
     let params = serde_urlencoded::to_string(query).expect("the query has only strings");
     let route = format!("takings?{params}");
-    let (mut events, unavailable) = caller
-        .query_each_event(&events, &route, move |id| {
-            of_session(admin, user, id, query, session).boxed()
-        })
-        .await?;
+    let (mut events, unavailable) =
+        caller.query_each_event(&events, &route, move |id| of_session(admin, user, id, query, session).boxed()).await?;
     events.retain(|event| !event.totals.is_empty());
-    Ok(Takings {
-        events,
-        unavailable,
-    })
+    Ok(Takings { events, unavailable })
 }
 
 /// Returns the takings of one event.
-pub async fn of_event(
-    admin: &Admin,
-    caller: &Operator,
-    event_id: u64,
-    query: &TakingsQuery,
-) -> Answer<EventTakings> {
+pub async fn of_event(admin: &Admin, caller: &Operator, event_id: u64, query: &TakingsQuery) -> Answer<EventTakings> {
     let mut session = None;
     if let Some(id) = query.session()? {
         let organiser = admin.event_entry(event_id)?.organiser;
@@ -182,32 +164,21 @@ async fn of_session(
     if let Some(till) = till {
         let opened_ms = till.steps.first().map_or(0, |step| step.at_ms);
         from_ms = opened_ms.saturating_sub(SLACK_MS);
-        until_ms = till
-            .closing()
-            .map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
+        until_ms = till.closing().map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
     }
     // Outside a session, a caller who may not read the finances sees only their own payments.
-    let only_clerk =
-        (session.is_none() && !caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone());
+    let only_clerk = (session.is_none() && !caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone());
     let is_wanted = move |entry: &TillEntry| {
         entry.amount != 0
             && parts.iter().any(|(part, _)| part.contains(&entry.at_ms))
             && session.is_none_or(|id| id == entry.tender.session)
-            && only_clerk
-                .as_ref()
-                .is_none_or(|id| *id == entry.tender.clerk)
+            && only_clerk.as_ref().is_none_or(|id| *id == entry.tender.clerk)
     };
     // An archived event is loaded only if its till entries overlap the period or session.
     let is_relevant = move |summary: &ArchiveSummary| {
-        summary
-            .till_period_ms
-            .is_some_and(|(first, last)| from_ms <= last && first < until_ms)
+        summary.till_period_ms.is_some_and(|(first, last)| from_ms <= last && first < until_ms)
     };
-    let is_visible = move |at_ms| {
-        organiser
-            .as_deref()
-            .is_none_or(|name| name == event.organiser_at(at_ms))
-    };
+    let is_visible = move |at_ms| organiser.as_deref().is_none_or(|name| name == event.organiser_at(at_ms));
     let sum = move |sale: &Sale, _| add_up(sale, is_wanted, is_visible);
     let mut takings = read(admin, event_id, is_relevant, sum).await?;
     takings.event = TillEvent::load(admin, event_id)?;
@@ -221,25 +192,19 @@ async fn of_session(
 }
 
 /// Totals the wanted entries. Each payment's `clerk` is still a key ID, which the caller replaces with a name.
-fn add_up(
-    sale: &Sale,
-    is_wanted: impl Fn(&TillEntry) -> bool,
-    is_visible: impl Fn(u64) -> bool,
-) -> EventTakings {
+fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry) -> bool, is_visible: impl Fn(u64) -> bool) -> EventTakings {
     let mut entries = Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry)));
     entries.sort_by_key(|entry| Reverse(entry.at_ms));
     let mut totals = BTreeMap::new();
     for entry in &entries {
         let tender = &entry.tender;
         let (method, in_session) = (PaymentMethod::from(tender.method), tender.session != 0);
-        let total = totals
-            .entry((tender.clerk.clone(), method, in_session))
-            .or_insert_with(|| TakingsTotal {
-                key_id: tender.clerk.clone(),
-                method,
-                in_session,
-                ..TakingsTotal::default()
-            });
+        let total = totals.entry((tender.clerk.clone(), method, in_session)).or_insert_with(|| TakingsTotal {
+            key_id: tender.clerk.clone(),
+            method,
+            in_session,
+            ..TakingsTotal::default()
+        });
         total.count += 1;
         total.taken += entry.amount.max(0);
         total.paid_out -= entry.amount.min(0);
@@ -250,11 +215,7 @@ fn add_up(
         currency,
         decimals,
         totals: totals.into_values().collect(),
-        payments: entries
-            .iter()
-            .take(PAYMENTS_MAX)
-            .map(|entry| payment(sale, entry))
-            .collect(),
+        payments: entries.iter().take(PAYMENTS_MAX).map(|entry| payment(sale, entry)).collect(),
         reconciliation: reconcile(sale, &entries, is_visible),
     }
 }
@@ -280,11 +241,7 @@ fn payment(sale: &Sale, entry: &TillEntry) -> TillPayment {
 
 /// Explains the difference between these entries and the ledger balance of the counters that made them. `is_visible`
 /// excludes the times at which the event was another organiser's.
-fn reconcile(
-    sale: &Sale,
-    entries: &[&TillEntry],
-    is_visible: impl Fn(u64) -> bool,
-) -> TillReconciliation {
+fn reconcile(sale: &Sale, entries: &[&TillEntry], is_visible: impl Fn(u64) -> bool) -> TillReconciliation {
     if entries.is_empty() {
         return TillReconciliation::default();
     }

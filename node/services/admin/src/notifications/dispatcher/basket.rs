@@ -46,12 +46,7 @@ impl Sections {
     }
 
     /// Returns the sections of a basket's other orders that go to this address.
-    pub async fn collect(
-        &self,
-        basket: &Basket,
-        to: &str,
-        with_files: bool,
-    ) -> anyhow::Result<Vec<EmailSection>> {
+    pub async fn collect(&self, basket: &Basket, to: &str, with_files: bool) -> anyhow::Result<Vec<EmailSection>> {
         let (started, mut sections) = (Instant::now(), Vec::new());
         for part in &basket.parts[1..] {
             let request = RenderSectionRequest {
@@ -64,12 +59,8 @@ impl Sections {
                 let result = timeout_at(started + TIMEOUT, self.fetch(request.clone())).await;
                 let result = result.unwrap_or_else(|elapsed| Err(elapsed.into()));
                 if result.is_ok() || started.elapsed() >= RETRY_WITHIN {
-                    break result.with_context(|| {
-                        format!(
-                            "cannot read the basket's tickets for event {}",
-                            part.event.0
-                        )
-                    })?;
+                    break result
+                        .with_context(|| format!("cannot read the basket's tickets for event {}", part.event.0))?;
                 }
                 sleep(RETRY_PAUSE).await;
             };
@@ -98,8 +89,7 @@ impl Sections {
         match router.leader_location(event) {
             LeaderLocation::Here => self.render(request).await,
             LeaderLocation::There(channel) => {
-                let mut client =
-                    NoticeServiceClient::new(channel).max_decoding_message_size(SECTION_BYTES_MAX);
+                let mut client = NoticeServiceClient::new(channel).max_decoding_message_size(SECTION_BYTES_MAX);
                 Ok(client.render_section(request).await?.into_inner())
             }
             LeaderLocation::Nobody => Err(anyhow!("it has no leader")),
@@ -107,15 +97,10 @@ impl Sections {
     }
 
     /// Renders an order of an event that this node leads.
-    pub async fn render(
-        &self,
-        request: RenderSectionRequest,
-    ) -> anyhow::Result<RenderSectionResponse> {
+    pub async fn render(&self, request: RenderSectionRequest) -> anyhow::Result<RenderSectionResponse> {
         let (router, event_id) = (self.router()?, request.event_id);
         let order = OrderId(u128::from_be_bytes(request.order_id[..].try_into()?));
-        let replica = router
-            .replica(SaleId(event_id))
-            .context("it is not on this node")?;
+        let replica = router.replica(SaleId(event_id)).context("it is not on this node")?;
         replica.read_barrier().await?;
         let read = replica.read(move |sale| {
             (
@@ -138,11 +123,7 @@ impl Sections {
             return Ok(RenderSectionResponse::default());
         }
         draft.renew_link(self.own_shop.as_ref(), &router, event_id);
-        let (names, resources, layout) = (
-            self.names.clone(),
-            Arc::clone(&self.resources),
-            replica.layout().await?,
-        );
+        let (names, resources, layout) = (self.names.clone(), Arc::clone(&self.resources), replica.layout().await?);
         let render = move || -> anyhow::Result<Option<Notice>> {
             let map = router.map().context("the node is shutting down")?;
             let event = map.sales.get(&event_id).context("it was deleted")?;
@@ -176,16 +157,11 @@ pub fn describe(notice: &mut Notice, basket: &Basket, router: &ClusterRouter, fo
     let is_unpaid = matches!(notice.about, NoticeKind::SlowPayment { .. });
     let events = basket.others().filter_map(|part| {
         let event = Performance::of(&router.event(part.event)?);
-        let date = event
-            .starts_at_ms
-            .filter(|_| is_unpaid)
-            .map(|at_ms| language.date("date.short", event.zone.civil(at_ms)));
+        let date =
+            event.starts_at_ms.filter(|_| is_unpaid).map(|at_ms| language.date("date.short", event.zone.civil(at_ms)));
         Some(language.list(&[event.title(&notice.language), &date.unwrap_or_default()]))
     });
-    let remark = language.fill(
-        "remark.basket",
-        &[("event", &Vec::from_iter(events).join("; "))],
-    );
+    let remark = language.fill("remark.basket", &[("event", &Vec::from_iter(events).join("; "))]);
     notice.details.remarks.insert(0, remark);
     if let NoticeKind::Order { total, .. } = &mut notice.about {
         let sum = basket.total();

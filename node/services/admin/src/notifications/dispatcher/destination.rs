@@ -14,9 +14,7 @@ use onsale_domain::ids::PartnerId;
 use onsale_engine::customers::Customers;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::ClusterRouter;
-use onsale_post::{
-    Adapter, Cause, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind,
-};
+use onsale_post::{Adapter, Cause, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
@@ -81,26 +79,18 @@ pub fn is_webhook(config: &DestinationConfig) -> bool {
 impl EventState {
     /// Makes sure that the document of an outbox entry has its number.
     async fn file_invoice(&self, index: u32) -> anyhow::Result<()> {
-        let customers =
-            Customers::of(&*self.router).ok_or_else(|| anyhow::anyhow!("the node is starting"))?;
+        let customers = Customers::of(&*self.router).ok_or_else(|| anyhow::anyhow!("the node is starting"))?;
         let due = self.sale.read(move |sale| {
             let order = sale.nth_order(sale.outbox_entry(index)?.subject)?;
             sale.needs_filing(order).then_some(order)
         });
         let due = due.await?;
-        customers
-            .invoices
-            .file(&self.sale, due.as_slice(), false)
-            .await
+        customers.invoices.file(&self.sale, due.as_slice(), false).await
     }
 }
 
 impl Destination {
-    pub fn new(
-        (config, adapter): onsale_post::Destination,
-        breaker: Breaker,
-        metrics: DeliveryMetrics,
-    ) -> Destination {
+    pub fn new((config, adapter): onsale_post::Destination, breaker: Breaker, metrics: DeliveryMetrics) -> Destination {
         let min = if is_webhook(&config) { EVENTS_MAX } else { 1 };
         Destination {
             connections: Arc::new(Semaphore::new(config.connections().max(min))),
@@ -116,18 +106,12 @@ impl Destination {
         }
     }
 
-    pub async fn attempt(
-        self: Arc<Self>,
-        event: Arc<EventState>,
-        job: Job,
-        claim: Claim,
-    ) -> AttemptResult {
+    pub async fn attempt(self: Arc<Self>, event: Arc<EventState>, job: Job, claim: Claim) -> AttemptResult {
         let event_id = event.sale.id().0;
         match Arc::clone(&self).start(event, job, claim).await {
             Ok(result) => result,
             Err(mut error) => {
-                self.metrics
-                    .count_attempt(self.config.carries, Some(&error));
+                self.metrics.count_attempt(self.config.carries, Some(&error));
                 self.record_error(event_id, error.reason());
                 make_storable(error.cause_mut(), is_webhook(&self.config));
                 (Outcome::Undelivered(error), None, None)
@@ -148,10 +132,7 @@ impl Destination {
         let niceness = (kind == PayloadKind::Email).then_some(event.niceness);
         let rendering = niceness.and(event.rendering.upgrade());
         if kind == PayloadKind::Invoices {
-            event
-                .file_invoice(job.sequence - 1)
-                .await
-                .map_err(unavailable)?;
+            event.file_invoice(job.sequence - 1).await.map_err(unavailable)?;
         }
         // Reading only now lets a correction or an erasure apply to a message that has waited.
         let draft = event.sale.read(move |sale| {
@@ -176,41 +157,26 @@ impl Destination {
             if let Some(billed) = billed
                 && let Ok(context) = event.context.as_ref()
             {
-                sections.extend(
-                    billed
-                        .iter()
-                        .map(|it| invoices::attach(&context.resources, it)),
-                );
+                sections.extend(billed.iter().map(|it| invoices::attach(&context.resources, it)));
             }
             let _connection = connection;
             self.send(&event, draft, sections, job.previous, rendering, claim)
         };
         let sending = threads::spawn(niceness, send).map_err(unavailable)?;
-        let panicked = |_| {
-            DeliveryError::Refused("the message could not be rendered; see the node's log".into())
-        };
+        let panicked = |_| DeliveryError::Refused("the message could not be rendered; see the node's log".into());
         sending.await.map_err(panicked)?
     }
 
     /// Returns the other orders that a basket's confirmation includes.
-    async fn sections(
-        &self,
-        event: &EventState,
-        draft: &mut Draft,
-    ) -> Result<Vec<EmailSection>, DeliveryError> {
+    async fn sections(&self, event: &EventState, draft: &mut Draft) -> Result<Vec<EmailSection>, DeliveryError> {
         let Some(basket) = draft.basket.clone().filter(|_| draft.order().is_some()) else {
             return Ok(Vec::new());
         };
         let result = draft.decrypt(&event.decryptor);
         result.map_err(|reason| unavailable(onsale_api::rejection::explanation(reason)))?;
-        let sections = event
-            .sections
-            .collect(&basket, &draft.to.mail, !is_webhook(&self.config));
+        let sections = event.sections.collect(&basket, &draft.to.mail, !is_webhook(&self.config));
         // Another event's outage delays only this message.
-        sections.await.map_err(|error| DeliveryError::Deferred {
-            why: format!("{error:#}").into(),
-            after: None,
-        })
+        sections.await.map_err(|error| DeliveryError::Deferred { why: format!("{error:#}").into(), after: None })
     }
 
     fn send(
@@ -233,19 +199,9 @@ impl Destination {
             basket::describe(notice, basket, &event.router, format_for(&self.config));
         }
         if let (Some(notice), PayloadKind::Email) = (&message.notice, self.config.carries) {
-            sections.extend(super::opt_in::section(
-                &event.router,
-                event.sale.id(),
-                &draft,
-                notice,
-            ));
+            sections.extend(super::opt_in::section(&event.router, event.sale.id(), &draft, notice));
         }
-        let ready = || {
-            claim
-                .wait()
-                .then_some(())
-                .ok_or_else(|| unavailable("the delivery was interrupted"))
-        };
+        let ready = || claim.wait().then_some(()).ok_or_else(|| unavailable("the delivery was interrupted"));
         let result = self.adapter.deliver_when(&message, &sections, &ready);
         if claim.was_refused() {
             return Ok((Outcome::Cancelled, None, None));
@@ -257,32 +213,20 @@ impl Destination {
         })?;
         self.metrics.count_attempt(self.config.carries, None);
         // Printing and invoicing services return a reference, which is stored with the order.
-        let has_receipt = matches!(
-            self.config.carries,
-            PayloadKind::Paper | PayloadKind::Invoices
-        ) && !receipt.reference.is_empty();
-        let record = draft
-            .order()
-            .filter(|_| has_receipt)
-            .map(|order| Service::RecordReceipt {
-                order,
-                destination: self.config.name.clone(),
-                text: receipt.reference,
-            });
+        let has_receipt =
+            matches!(self.config.carries, PayloadKind::Paper | PayloadKind::Invoices) && !receipt.reference.is_empty();
+        let record = draft.order().filter(|_| has_receipt).map(|order| Service::RecordReceipt {
+            order,
+            destination: self.config.name.clone(),
+            text: receipt.reference,
+        });
         Ok((Outcome::Delivered, record, claim.into_slot()))
     }
 
     /// Makes one attempt at a message that is in no outbox.
-    pub(crate) async fn send_directly(
-        &self,
-        message: Notification,
-        to: &Person,
-    ) -> Result<(), DeliveryError> {
+    pub(crate) async fn send_directly(&self, message: Notification, to: &Person) -> Result<(), DeliveryError> {
         let connection = self.turn().await?;
-        let permit = self
-            .breaker
-            .admit()
-            .map_err(|_| unavailable("the circuit breaker is open"))?;
+        let permit = self.breaker.admit().map_err(|_| unavailable("the circuit breaker is open"))?;
         let adapter = Arc::clone(&self.adapter);
         let sending = threads::spawn(None, move || {
             let _connection = connection;
@@ -294,8 +238,7 @@ impl Destination {
         if failure.is_none_or(|it| it.concerns_sender()) {
             permit.record_outcome(!matches!(result, Err(DeliveryError::Later { .. })));
         }
-        self.metrics
-            .count_attempt(self.config.carries, result.as_ref().err());
+        self.metrics.count_attempt(self.config.carries, result.as_ref().err());
         if let Err(error) = &result {
             // Such a message may contain a sign-in link, which the response could quote. It has no event, hence ID 0.
             let mut cause = error.cause().clone();
@@ -351,21 +294,13 @@ impl Destination {
     }
 
     pub(crate) fn record_error(&self, event_id: u64, reason: String) {
-        tracing::warn!(
-            destination = self.config.name,
-            event_id,
-            why = reason,
-            "a notification could not be delivered"
-        );
+        tracing::warn!(destination = self.config.name, event_id, why = reason, "a notification could not be delivered");
         *lock(&self.last_error) = reason;
     }
 }
 
 fn unavailable(reason: impl ToString) -> DeliveryError {
-    DeliveryError::Later {
-        why: reason.to_string().into(),
-        after: None,
-    }
+    DeliveryError::Later { why: reason.to_string().into(), after: None }
 }
 
 /// Masks addresses that a server quotes in a different form from the one that the buyer typed.
@@ -409,28 +344,15 @@ mod tests {
 
     #[test]
     fn long_smtp_reply_is_cut_to_fit_with_its_step_and_code() {
-        let mut cause = Cause::Smtp(SmtpFailure::reply(
-            SmtpStep::Recipient,
-            550,
-            &"x".repeat(300),
-        ));
+        let mut cause = Cause::Smtp(SmtpFailure::reply(SmtpStep::Recipient, 550, &"x".repeat(300)));
         make_storable(&mut cause, false);
-        assert_eq!(
-            cause.to_string(),
-            format!("{:x<CAUSE_MAX$}", "SMTP recipient: 550 ")
-        );
+        assert_eq!(cause.to_string(), format!("{:x<CAUSE_MAX$}", "SMTP recipient: 550 "));
     }
 
     #[test]
     fn stored_causes_are_short_and_anonymous() {
-        assert_eq!(
-            without_addresses("550 <a@b.example> at xn--mller-kva.example"),
-            "550 *** at ***"
-        );
+        assert_eq!(without_addresses("550 <a@b.example> at xn--mller-kva.example"), "550 *** at ***");
         assert_eq!(storable("HTTP 422 unknown holder Ada", true), "HTTP 422");
-        assert_eq!(
-            storable(&"满".repeat(99), false),
-            "满".repeat(CAUSE_MAX / 3)
-        );
+        assert_eq!(storable(&"满".repeat(99), false), "满".repeat(CAUSE_MAX / 3));
     }
 }

@@ -20,11 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 /// A document may precede its email's cause by this much, such as in another event of a basket.
 const MARGIN_MS: u64 = 60_000;
 
-pub async fn find(
-    router: &ClusterRouter,
-    event: SaleId,
-    draft: &Draft,
-) -> Option<Vec<(Record, Person)>> {
+pub async fn find(router: &ClusterRouter, event: SaleId, draft: &Draft) -> Option<Vec<(Record, Person)>> {
     let (order, partner, at_ms) = draft.billed_order()?;
     let customers = Customers::of(router).filter(|_| is_own_shop(router.cluster(), partner))?;
     let mut events = vec![event];
@@ -36,14 +32,9 @@ pub async fn find(
         let read = timeout_at(deadline, customers.invoices_of(event, vec![order], false));
         for (actor, records) in read.await.ok()?.ok()? {
             let decryptor = Decryptor::unmasked(router.master_file(), actor.0);
-            let sources = Vec::from_iter(
-                records
-                    .iter()
-                    .map(|(it, is_known)| (it.document.source, *is_known)),
-            );
+            let sources = Vec::from_iter(records.iter().map(|(it, is_known)| (it.document.source, *is_known)));
             for (index, (record, is_known)) in records.into_iter().enumerate() {
-                let is_readable = is_known
-                    || (record.customer.is_some() && starts_with_correction(&sources[index..]));
+                let is_readable = is_known || (record.customer.is_some() && starts_with_correction(&sources[index..]));
                 if is_readable && record.document.issued_at_ms + MARGIN_MS >= at_ms {
                     let customer = decryptor.decrypt(record.customer.as_ref()).ok()?;
                     found.push((record, customer));
@@ -58,9 +49,7 @@ pub async fn find(
 /// customer, but knows a later one, so there was no erasure.
 fn starts_with_correction(documents: &[(Source, bool)]) -> bool {
     matches!(documents.first(), Some((Source::Void, _)))
-        && documents
-            .iter()
-            .any(|it| matches!(it, (Source::Advance { .. }, true)))
+        && documents.iter().any(|it| matches!(it, (Source::Advance { .. }, true)))
 }
 
 /// Draws the PDF, which blocks.
@@ -70,10 +59,7 @@ pub fn attach(resources: &Resources, (record, customer): &(Record, Person)) -> E
         content_type: "application/pdf".into(),
         bytes: resources.print_invoice(record, customer).into(),
     };
-    EmailSection {
-        attachments: vec![file],
-        ..EmailSection::default()
-    }
+    EmailSection { attachments: vec![file], ..EmailSection::default() }
 }
 
 #[cfg(test)]

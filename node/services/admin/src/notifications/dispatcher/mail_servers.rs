@@ -32,17 +32,10 @@ impl Dispatcher {
         map.mail_servers.get(organiser).or(shared).cloned()
     }
 
-    pub(super) fn destination(
-        &self,
-        name: &str,
-        organiser: &str,
-    ) -> Result<Arc<Destination>, Message> {
+    pub(super) fn destination(&self, name: &str, organiser: &str) -> Result<Arc<Destination>, Message> {
         if name != STORED_SERVER {
-            let reason = if name == NO_SERVER {
-                NOT_SET_UP
-            } else {
-                "the leader's configuration has no such destination"
-            };
+            let reason =
+                if name == NO_SERVER { NOT_SET_UP } else { "the leader's configuration has no such destination" };
             let destination = self.destinations.get(name).cloned();
             return destination.ok_or_else(|| reason.into());
         }
@@ -71,11 +64,8 @@ impl Dispatcher {
     fn may_carry_sign_in(&self, server: &PutMailServer) -> bool {
         let map = self.router.upgrade().and_then(|router| router.map());
         server.is_trusted
-            || map.is_some_and(|map| {
-                map.sales
-                    .values()
-                    .all(|sale| sale.test_mode || sale.organiser == server.organiser)
-            })
+            || map
+                .is_some_and(|map| map.sales.values().all(|sale| sale.test_mode || sale.organiser == server.organiser))
     }
 
     /// Returns whether an organiser's server must not carry sign-in links, and no other server can.
@@ -114,39 +104,25 @@ impl Dispatcher {
         let configured = self.destinations.values();
         stored
             .chain(configured.map(|it| (it.config.name.clone(), it)))
-            .filter(|(_, it)| {
-                it.config.carries == onsale_post::PayloadKind::Email && it.breaker.failures() > 1
-            })
+            .filter(|(_, it)| it.config.carries == onsale_post::PayloadKind::Email && it.breaker.failures() > 1)
             .map(|(name, _)| name)
             .collect()
     }
 
     /// Returns the adapter for an email to staff. A privileged link is never sent through an untrusted server.
-    pub(crate) fn staff_adapter(
-        &self,
-        organiser: &str,
-        is_privileged: bool,
-    ) -> Result<Arc<dyn Adapter>, Message> {
-        let stored = self
-            .stored_server(organiser)
-            .filter(|server| server.is_trusted || !is_privileged);
+    pub(crate) fn staff_adapter(&self, organiser: &str, is_privileged: bool) -> Result<Arc<dyn Adapter>, Message> {
+        let stored = self.stored_server(organiser).filter(|server| server.is_trusted || !is_privileged);
         match stored {
             Some(server) => Ok(Arc::clone(&self.stored_destination(server)?.adapter)),
-            None => self
-                .adapter(self.configured_email(organiser, NO_SERVER))
-                .ok_or_else(|| NOT_SET_UP.into()),
+            None => self.adapter(self.configured_email(organiser, NO_SERVER)).ok_or_else(|| NOT_SET_UP.into()),
         }
     }
 
     /// Describes the organiser's current server for `former_adapter`, if there is one.
     pub(crate) fn staff_server(&self, organiser: &str) -> Option<PutMailServer> {
-        let configured = PutMailServer {
-            organiser: organiser.to_owned(),
-            ..Default::default()
-        };
+        let configured = PutMailServer { organiser: organiser.to_owned(), ..Default::default() };
         let is_configured = self.configured_email(organiser, NO_SERVER) != NO_SERVER;
-        self.stored_server(organiser)
-            .or(is_configured.then_some(configured))
+        self.stored_server(organiser).or(is_configured.then_some(configured))
     }
 
     /// Returns the adapter of a server that may have been replaced since.
@@ -161,13 +137,9 @@ impl Dispatcher {
     }
 
     /// Validates a server's settings and creates its adapter, without connecting.
-    pub(crate) fn open_server(
-        &self,
-        server: &PutMailServer,
-    ) -> Result<onsale_post::Destination, Message> {
-        let password = self
-            .password(server)
-            .ok_or("password: cannot be decrypted with this node's master key. Enter it again")?;
+    pub(crate) fn open_server(&self, server: &PutMailServer) -> Result<onsale_post::Destination, Message> {
+        let password =
+            self.password(server).ok_or("password: cannot be decrypted with this node's master key. Enter it again")?;
         let security = match server.security() {
             MailSecurity::Unspecified | MailSecurity::Starttls => Security::StartTls,
             MailSecurity::Tls => Security::Tls,

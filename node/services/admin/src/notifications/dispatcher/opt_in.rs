@@ -10,24 +10,14 @@ use onsale_post::{EmailSection, Notice};
 
 use crate::notifications::messages::Draft;
 
-pub fn section(
-    router: &ClusterRouter,
-    event: SaleId,
-    draft: &Draft,
-    notice: &Notice,
-) -> Option<EmailSection> {
+pub fn section(router: &ClusterRouter, event: SaleId, draft: &Draft, notice: &Notice) -> Option<EmailSection> {
     let (opt_in, order) = (draft.to.opt_in.as_ref()?, draft.confirmed_order()?);
     let url = &draft.to.order_url;
     if url.is_empty() || router.event(event)?.organiser != opt_in.organiser {
         return None;
     }
     let master = router.master_file().open().ok()?;
-    let token = confirmation_token(
-        &master,
-        event,
-        order,
-        address_key(&master, &opt_in.organiser, &draft.to.mail)?,
-    );
+    let token = confirmation_token(&master, event, order, address_key(&master, &opt_in.organiser, &draft.to.mail)?);
     let tag = notice.details.languages.find(&notice.language).tag();
     let link = format!("{}/subscribe/{token}?lang={tag}", origin_of(url));
     Some(notice.opt_in_section(&opt_in.wording, &link))

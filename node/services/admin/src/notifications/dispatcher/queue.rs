@@ -105,11 +105,7 @@ impl Queue {
     pub fn new(position: &OutboxCursor, reordering: Reordering, connections: usize) -> Queue {
         Queue {
             reordering,
-            connections: if reordering == Reordering::Never {
-                1
-            } else {
-                connections
-            },
+            connections: if reordering == Reordering::Never { 1 } else { connections },
             items: BTreeMap::new(),
             recorded: position.next,
             scanned: position.next,
@@ -148,9 +144,7 @@ impl Queue {
 
     /// Returns whether a connection is idle because no message is ready.
     pub(crate) fn is_starved(&self, now_ms: u64) -> bool {
-        self.outage.is_none()
-            && self.sending < self.connections
-            && self.ready(now_ms).next().is_none()
+        self.outage.is_none() && self.sending < self.connections && self.ready(now_ms).next().is_none()
     }
 
     /// Adopts the sale's retry list, which staff may have edited. An edit ends a pause.
@@ -161,9 +155,7 @@ impl Queue {
         self.items.retain(|sequence, item| {
             *sequence > self.recorded
                 || is_busy(item)
-                || retrying
-                    .binary_search_by_key(sequence, |it| it.sequence)
-                    .is_ok()
+                || retrying.binary_search_by_key(sequence, |it| it.sequence).is_ok()
         });
         let mut is_edited = self.items.len() < before;
         for message in retrying {
@@ -211,11 +203,7 @@ impl Queue {
 
     /// Returns the message to attempt now, if any.
     pub fn next(&self, now_ms: u64) -> Option<Job> {
-        let limit = if self.outage.is_some() {
-            1
-        } else {
-            self.connections
-        };
+        let limit = if self.outage.is_some() { 1 } else { self.connections };
         if self.sending >= limit || now_ms < self.quiet_until_ms {
             return None;
         }
@@ -264,15 +252,11 @@ impl Queue {
             }
             Outcome::Cancelled => return None,
             // A receiver may refuse a probe only because it is out of order.
-            Outcome::Undelivered(DeliveryError::Refused(reason))
-                if reorders_freely || !job.is_probe =>
-            {
+            Outcome::Undelivered(DeliveryError::Refused(reason)) if reorders_freely || !job.is_probe => {
                 item.defer(reason.to_string(), now_ms);
                 item.end(State::Failed);
             }
-            Outcome::Undelivered(DeliveryError::Deferred { why: reason, after })
-                if reorders_freely =>
-            {
+            Outcome::Undelivered(DeliveryError::Deferred { why: reason, after }) if reorders_freely => {
                 let delay_ms = after.unwrap_or_default().as_millis() as u64;
                 item.defer(reason.to_string(), now_ms + delay_ms);
                 if item.message.attempts >= ATTEMPTS_MAX {
@@ -342,9 +326,7 @@ impl Queue {
             Reordering::Free => PROBES_MAX,
             Reordering::Never => 0,
             Reordering::LastResort if after.is_some() => 0,
-            Reordering::LastResort if is_out_of_order || blames_message && failures >= 3 => {
-                PROBES_MAX
-            }
+            Reordering::LastResort if is_out_of_order || blames_message && failures >= 3 => PROBES_MAX,
             // Without evidence against the message, allow a single probe per pause, from the sixth failure on.
             Reordering::LastResort => u32::from(failures >= 6),
         };
@@ -364,12 +346,7 @@ impl Queue {
     pub(crate) fn take_progress(&mut self) -> Option<Attempts> {
         let (next, previous) = self.frontier();
         let from = std::mem::replace(&mut self.recorded, next);
-        let mut progress = Attempts {
-            from,
-            next,
-            previous,
-            ..Attempts::default()
-        };
+        let mut progress = Attempts { from, next, previous, ..Attempts::default() };
         let mut listed = 0;
         self.items.retain(|&sequence, item| {
             let is_listed = sequence <= from;
@@ -380,9 +357,7 @@ impl Queue {
             }
             listed += usize::from(is_listed);
             item.is_changed = false;
-            progress
-                .delivered
-                .extend(item.is_delivered.then_some(sequence));
+            progress.delivered.extend(item.is_delivered.then_some(sequence));
             match item.state {
                 State::Waiting | State::Sending => progress.retrying.push(item.message.clone()),
                 State::Failed => progress.failed.push(item.message.clone()),
@@ -403,15 +378,12 @@ impl Queue {
         let blocked: HashSet<OrderId> = open.filter_map(|(_, item)| item.message.order).collect();
         let mut rest = self.items.range(passed + 1..).map(|(_, it)| &it.message);
         let first = rest.find(|it| it.order.is_none_or(|order| !blocked.contains(&order)));
-        first.map_or((self.scanned, self.previous), |first| {
-            (first.sequence - 1, first.previous)
-        })
+        first.map_or((self.scanned, self.previous), |first| (first.sequence - 1, first.previous))
     }
 
     /// Returns the messages that are due and the oldest of their order.
     fn ready(&self, now_ms: u64) -> impl Iterator<Item = &Item> {
-        let mut orders =
-            HashSet::with_capacity_and_hasher(BATCH_MAX, foldhash::fast::RandomState::default());
+        let mut orders = HashSet::with_capacity_and_hasher(BATCH_MAX, foldhash::fast::RandomState::default());
         self.items.values().filter(move |item| {
             item.is_open()
                 && item.message.order.is_none_or(|order| orders.insert(order))

@@ -132,10 +132,7 @@ impl<'a> Session<'a> {
         let map = router.map().context(STOPPING)?;
         let decryptor = Decryptor::unmasked(router.master_file(), event_id);
         let event = map.sales.get(&event_id).context(NO_EVENT)?;
-        ensure!(
-            serves(config, &event.organiser),
-            "the destination is restricted to another organiser"
-        );
+        ensure!(serves(config, &event.organiser), "the destination is restricted to another organiser");
         let partner = super::partner_of(&map, config)?;
 
         let (name, payload_kind) = (config.name.clone(), config.carries);
@@ -195,16 +192,11 @@ impl<'a> Session<'a> {
 
     /// Keeps the connections busy until it is time to record. Attempts in flight continue afterwards.
     /// Without an event, none is started.
-    async fn send(
-        &mut self,
-        event: Option<&Arc<EventState>>,
-        mut until: Instant,
-    ) -> anyhow::Result<()> {
+    async fn send(&mut self, event: Option<&Arc<EventState>>, mut until: Instant) -> anyhow::Result<()> {
         loop {
             self.start_attempts(event);
             // Refill early if a connection is idle while the outbox has more entries.
-            let is_starved =
-                event.is_some() && self.is_behind && self.queue.is_starved(self.now_ms());
+            let is_starved = event.is_some() && self.is_behind && self.queue.is_starved(self.now_ms());
             if is_starved || self.destination.window.is_short_of(self.unrecorded.count()) {
                 return Ok(());
             }
@@ -247,17 +239,14 @@ impl<'a> Session<'a> {
             let permit = breaker.admit().ok();
             // A probe may bypass an open breaker, because one bad message may have opened it, unless an operator holds
             // it open.
-            if permit.is_none()
-                && (!job.is_probe || breaker.current_state() == BreakerState::HeldOpen)
-            {
+            if permit.is_none() && (!job.is_probe || breaker.current_state() == BreakerState::HeldOpen) {
                 return self.destination.record_open_breaker();
             }
             self.queue.begin(job);
             self.in_flight = Some(Arc::clone(&in_flight));
             let claim = self.unrecorded.claim(&self.destination.window);
             let attempt = Arc::clone(self.destination).attempt(Arc::clone(event), job, claim);
-            self.attempts
-                .spawn(async move { (job, permit, attempt.await) });
+            self.attempts.spawn(async move { (job, permit, attempt.await) });
         }
     }
 
@@ -268,11 +257,7 @@ impl<'a> Session<'a> {
         }
         let (sale, receipts) = (self.sale, std::mem::take(&mut self.receipts));
         let progress = self.take_progress();
-        let receipts = Vec::from_iter(
-            receipts
-                .into_iter()
-                .map(|it| record_with_retries(sale, it.into())),
-        );
+        let receipts = Vec::from_iter(receipts.into_iter().map(|it| record_with_retries(sale, it.into())));
         let mut recording = pin!(async move {
             futures::future::try_join_all(receipts).await?;
             if let Some(record) = progress {
@@ -290,8 +275,7 @@ impl<'a> Session<'a> {
                 Some(joined) = self.attempts.join_next() => self.finish(joined?),
             }
         }
-        self.unrecorded
-            .retain(|sequence| self.queue.contains(sequence));
+        self.unrecorded.retain(|sequence| self.queue.contains(sequence));
         Ok(())
     }
 
@@ -300,12 +284,7 @@ impl<'a> Session<'a> {
         let (destination, resets) = (self.destination.config.name.clone(), self.reset_count);
         let payload_kind = self.destination.config.carries;
         let channel = CHANNELS.iter().find(|(kind, ..)| *kind == payload_kind);
-        let attempts = Attempts {
-            channel: channel.map_or(0, |(_, bit, _)| *bit),
-            destination,
-            resets,
-            ..progress
-        };
+        let attempts = Attempts { channel: channel.map_or(0, |(_, bit, _)| *bit), destination, resets, ..progress };
         Some(Service::RecordAttempts { attempts })
     }
 
@@ -328,10 +307,7 @@ async fn make_ticket_secret(sale: &SaleHandle) -> anyhow::Result<()> {
     let secret = onsale_auth::secret::random()?;
     propose_with_key(sale, key, Command::SetTicketSecret { secret }).await;
     let is_set = sale.read(|sale| sale.ticket_secret().is_some()).await?;
-    ensure!(
-        is_set,
-        "the sale did not record the secret of its ticket codes"
-    );
+    ensure!(is_set, "the sale did not record the secret of its ticket codes");
     Ok(())
 }
 
@@ -363,9 +339,7 @@ impl Scan {
             // Find the message's order, because the messages of one order must not overtake each other.
             let order = match entry.topic {
                 OutboxTopic::Posting => sale.ledger().posting(entry.subject).map(|it| it.order),
-                topic if topic.is_for_guest() && !topic.is_for_visitor() => {
-                    sale.nth_order(entry.subject)
-                }
+                topic if topic.is_for_guest() && !topic.is_for_visitor() => sale.nth_order(entry.subject),
                 _ => draft.order(),
             };
             Some((number + 1, order.filter(|order| order.0 != 0)))
@@ -378,9 +352,7 @@ impl Scan {
             matches!(payload_kind, PayloadKind::Email | PayloadKind::Sms)
                 && matches!(topic, Some(OutboxTopic::Addressed { .. }))
         };
-        let confirmations = messages
-            .iter()
-            .filter(|(sequence, _)| is_confirmation(*sequence));
+        let confirmations = messages.iter().filter(|(sequence, _)| is_confirmation(*sequence));
         let confirmed: HashSet<OrderId> = confirmations.filter_map(|(_, order)| *order).collect();
         let superseded = (position.retrying.iter().chain(&position.failed))
             .filter(|it| it.order.is_some_and(|order| confirmed.contains(&order)))
@@ -397,10 +369,7 @@ impl Scan {
 
 /// Decides whether messages may overtake each other. Release 0.2 promised webhooks in strict order. That still holds
 /// for a destination that is set to one connection, and by default for *legacy* events, which that release created.
-fn allowed_reordering(
-    config: &onsale_post::DestinationConfig,
-    is_legacy_event: bool,
-) -> Reordering {
+fn allowed_reordering(config: &onsale_post::DestinationConfig, is_legacy_event: bool) -> Reordering {
     if !is_webhook(config) {
         Reordering::Free
     } else if config.connections.map_or(is_legacy_event, |it| it == 1) {

@@ -12,9 +12,7 @@ use onsale_domain::ids::{IdempotencyKey, PartnerId};
 use onsale_domain::organiser::invoices::Record;
 use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
 use onsale_engine::profile::Profile;
-use onsale_post::{
-    DeliveryError, Details, Notice, NoticeKind, Notification, Organiser, PayloadKind,
-};
+use onsale_post::{DeliveryError, Details, Notice, NoticeKind, Notification, Organiser, PayloadKind};
 use onsale_proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse};
 
 use super::destination::SIGN_INS_MAX;
@@ -34,10 +32,7 @@ pub(super) struct SignIns {
 
 impl Default for SignIns {
     fn default() -> Self {
-        SignIns {
-            recent: Mutex::default(),
-            limit: RateLimit::per_hour(PER_MAILBOX_AND_HOUR),
-        }
+        SignIns { recent: Mutex::default(), limit: RateLimit::per_hour(PER_MAILBOX_AND_HOUR) }
     }
 }
 
@@ -47,9 +42,7 @@ impl Notifications for Dispatcher {
     }
 
     fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
-        let destination = self
-            .sign_in_destination(&email.organiser)
-            .ok_or(NotQueued::NoServer)?;
+        let destination = self.sign_in_destination(&email.organiser).ok_or(NotQueued::NoServer)?;
         let map = self.router.upgrade().and_then(|router| router.map());
         let map = map.ok_or(NotQueued::Busy)?;
         let limit = &self.sign_ins.limit;
@@ -67,12 +60,8 @@ impl Notifications for Dispatcher {
             .check((email.partner, hash_key(inbox)), 1)
             .or_else(|over| {
                 // A stranger can use up the inbox's allowance with tags, so an address without one has a reserve.
-                let address =
-                    onsale_units::email::address(&email.to.mail).filter(|it| !it.contains('+'));
-                limit.check(
-                    (email.partner, !hash_key(address.ok_or(over)?)),
-                    RESERVE_COST,
-                )
+                let address = onsale_units::email::address(&email.to.mail).filter(|it| !it.contains('+'));
+                limit.check((email.partner, !hash_key(address.ok_or(over)?)), RESERVE_COST)
             })
             .map_err(NotQueued::OverLimit)?;
         recent.push_front((email.partner, email.key));
@@ -99,9 +88,7 @@ impl Notifications for Dispatcher {
         if listed.is_empty() {
             return self.default_email(organiser, NO_SERVER) != NO_SERVER;
         }
-        listed
-            .iter()
-            .any(|name| self.kind(name) == Some(PayloadKind::Email))
+        listed.iter().any(|name| self.kind(name) == Some(PayloadKind::Email))
     }
 
     fn render_section(
@@ -150,9 +137,7 @@ impl Dispatcher {
                 language: to.language.clone(),
                 event: String::new(),
                 order: String::new(),
-                about: NoticeKind::SignIn {
-                    code: email.code.clone(),
-                },
+                about: NoticeKind::SignIn { code: email.code.clone() },
                 details,
             }),
             ..Notification::default()

@@ -17,10 +17,7 @@ const THREADS_MAX: usize = 16_384;
 static POOLS: [LazyLock<io::Result<Runtime>>; 2] = [const { LazyLock::new(pool) }; 2];
 
 fn pool() -> io::Result<Runtime> {
-    Builder::new_current_thread()
-        .thread_name("notification")
-        .max_blocking_threads(THREADS_MAX)
-        .build()
+    Builder::new_current_thread().thread_name("notification").max_blocking_threads(THREADS_MAX).build()
 }
 
 /// Starts `work` on an idle or new thread. Without a niceness, it has the node's priority.

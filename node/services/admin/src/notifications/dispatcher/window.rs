@@ -86,16 +86,12 @@ impl Unrecorded {
 impl Window {
     pub fn new(connections: usize, is_webhook: bool) -> Window {
         let size = connections.max(if is_webhook { WEBHOOK_SLOTS_MIN } else { 1 });
-        Window {
-            size,
-            slots: Arc::new(Semaphore::new(size)),
-        }
+        Window { size, slots: Arc::new(Semaphore::new(size)) }
     }
 
     /// Returns whether sending would stall if these slots stayed occupied any longer.
     pub(crate) fn is_short_of(&self, occupied: usize) -> bool {
-        2 * occupied >= self.size
-            || (8 * occupied >= self.size && self.slots.available_permits() == 0)
+        2 * occupied >= self.size || (8 * occupied >= self.size && self.slots.available_permits() == 0)
     }
 
     fn claim(&self, recorder: &Arc<()>) -> Claim {
@@ -111,11 +107,7 @@ impl Window {
 impl Claim {
     /// Blocks until it has a slot, and returns whether the message may still be sent.
     pub fn wait(&self) -> bool {
-        let acquire = || {
-            Handle::current()
-                .block_on(Arc::clone(&self.slots).acquire_owned())
-                .ok()
-        };
+        let acquire = || Handle::current().block_on(Arc::clone(&self.slots).acquire_owned()).ok();
         let is_wanted = || self.recorder.strong_count() > 0;
         let may_send = is_wanted() && self.slot.get_or_init(acquire).is_some() && is_wanted();
         self.was_refused.set(!may_send);

@@ -28,8 +28,7 @@ impl Admin {
     }
 
     async fn paused_mailings_of(&self, organiser: String) -> Vec<Matter> {
-        let Ok(Ok(paused)) = timeout(TIMEOUT, self.query_organiser(&organiser, &ListPaused)).await
-        else {
+        let Ok(Ok(paused)) = timeout(TIMEOUT, self.query_organiser(&organiser, &ListPaused)).await else {
             return Vec::new();
         };
         let (map, mut matters) = (self.map(), BTreeMap::new());
@@ -38,20 +37,14 @@ impl Admin {
             let named = id.and_then(|id| map.sales.get(&id.0));
             let mut events = named.into_iter().chain(map.sales.values().rev());
             if let Some(event) = events.find(|it| it.organiser == organiser) {
-                let what = if id.is_some() {
-                    "messages_paused"
-                } else {
-                    "campaigns_paused"
-                };
-                let matter = matters
-                    .entry((what, event.sale_id))
-                    .or_insert_with(|| Matter {
-                        what,
-                        count: 0,
-                        event_id: event.sale_id,
-                        name: event.name.clone(),
-                        starts_at: self.view(event).starts_at_local,
-                    });
+                let what = if id.is_some() { "messages_paused" } else { "campaigns_paused" };
+                let matter = matters.entry((what, event.sale_id)).or_insert_with(|| Matter {
+                    what,
+                    count: 0,
+                    event_id: event.sale_id,
+                    name: event.name.clone(),
+                    starts_at: self.view(event).starts_at_local,
+                });
                 matter.count += 1;
             }
         }

@@ -29,26 +29,14 @@ pub(crate) struct Composer<'a> {
 }
 
 impl<'a> Composer<'a> {
-    pub async fn new(
-        admin: &'a Admin,
-        organiser: &str,
-        content: &'a Content,
-    ) -> Result<Self, Problem> {
-        let (mut profile, cluster) = (
-            Profile::listed(&admin.map(), organiser),
-            admin.parts.cluster.clone(),
-        );
+    pub async fn new(admin: &'a Admin, organiser: &str, content: &'a Content) -> Result<Self, Problem> {
+        let (mut profile, cluster) = (Profile::listed(&admin.map(), organiser), admin.parts.cluster.clone());
         let profile = crate::blocking(move || {
             load_logo(&mut profile, Some(&cluster));
             profile
         })
         .await?;
-        Ok(Composer {
-            admin,
-            content,
-            profile,
-            layouts: BTreeMap::new(),
-        })
+        Ok(Composer { admin, content, profile, layouts: BTreeMap::new() })
     }
 
     pub fn message(&mut self, to: &Recipient) -> Notification {
@@ -61,10 +49,7 @@ impl<'a> Composer<'a> {
         };
         Notification {
             // A repeated email has the same ID, by which mail programs drop it.
-            id: format!(
-                "mailing-{:032x}",
-                hash_key((self.content.id, to.key).to_bytes())
-            ),
+            id: format!("mailing-{:032x}", hash_key((self.content.id, to.key).to_bytes())),
             kind: kind.into(),
             source: format!("/v1/mailings/{}", id_text(self.content.id)),
             at_ms: self.admin.now_ms(),
@@ -81,14 +66,9 @@ impl<'a> Composer<'a> {
         let person = &to.person;
         let text = closest(&self.content.texts, &person.language);
         // The dates in a text, and the layout around it, are in the text's language.
-        let tag = text
-            .map(|it| &it.language)
-            .filter(|it| !it.is_empty())
-            .unwrap_or(&person.language);
+        let tag = text.map(|it| &it.language).filter(|it| !it.is_empty()).unwrap_or(&person.language);
         let prepared = self.layouts.entry((tag.clone(), to.visit));
-        let mut notice = prepared
-            .or_insert_with(|| layout(self.admin, &self.profile, tag, to.visit))
-            .clone();
+        let mut notice = prepared.or_insert_with(|| layout(self.admin, &self.profile, tag, to.visit)).clone();
         (notice.to, notice.name) = (person.mail.clone(), person.name.clone());
         if to.visit.is_some() {
             notice.details.link.clone_from(&person.order_url);
@@ -96,25 +76,15 @@ impl<'a> Composer<'a> {
         }
         if let Some(text) = text {
             let date = notice.details.dates.first().map_or("", String::as_str);
-            let values = [
-                person.name.trim(),
-                &self.profile.name,
-                &notice.event,
-                date,
-                &notice.details.venue,
-            ];
-            let [subject, body] = [&text.subject, &text.body]
-                .map(|it| template::fill(it, &values).unwrap_or_else(|_| it.clone()));
+            let values = [person.name.trim(), &self.profile.name, &notice.event, date, &notice.details.venue];
+            let [subject, body] =
+                [&text.subject, &text.body].map(|it| template::fill(it, &values).unwrap_or_else(|_| it.clone()));
             let mut link = to.unsubscribe_url.clone();
             if !link.is_empty() {
                 link.push_str("?lang=");
                 link.push_str(notice.details.languages.find(tag).tag());
             }
-            notice.about = NoticeKind::Mailing {
-                subject,
-                body,
-                unsubscribe_url: link,
-            };
+            notice.about = NoticeKind::Mailing { subject, body, unsubscribe_url: link };
         }
         notice
     }
@@ -125,10 +95,7 @@ fn closest<'t>(texts: &'t [Text], language: &str) -> Option<&'t Text> {
     let wanted = language.trim().to_lowercase().replace('_', "-");
     texts.iter().min_by_key(|text| {
         let own = text.language.to_lowercase();
-        (
-            own != wanted,
-            own.split('-').next() != wanted.split('-').next(),
-        )
+        (own != wanted, own.split('-').next() != wanted.split('-').next())
     })
 }
 
@@ -155,9 +122,7 @@ fn layout(admin: &Admin, profile: &Profile, tag: &str, visit: Visit) -> Notice {
             details.time_zone = performance.zone.name().to_owned();
         }
         if map.sales.get(&id.0).is_some_and(|it| it.test_mode) {
-            details
-                .remarks
-                .push(language.text("remark.test_mode").to_owned());
+            details.remarks.push(language.text("remark.test_mode").to_owned());
         }
     }
     Notice {
@@ -165,10 +130,7 @@ fn layout(admin: &Admin, profile: &Profile, tag: &str, visit: Visit) -> Notice {
         name: String::new(),
         language: tag.to_owned(),
         order: String::new(),
-        about: NoticeKind::Phrased {
-            occasion: "event_reminder",
-            values: vec![("event", event.clone())],
-        },
+        about: NoticeKind::Phrased { occasion: "event_reminder", values: vec![("event", event.clone())] },
         event,
         details,
     }
@@ -180,12 +142,8 @@ mod tests {
 
     #[test]
     fn reader_gets_the_closest_language_or_the_first_text() {
-        let texts = ["fr", "de", "de-CH"].map(|tag| Text {
-            language: tag.into(),
-            ..Text::default()
-        });
-        let chosen =
-            ["de_ch", "de-AT", "ja", ""].map(|tag| closest(&texts, tag).unwrap().language.as_str());
+        let texts = ["fr", "de", "de-CH"].map(|tag| Text { language: tag.into(), ..Text::default() });
+        let chosen = ["de_ch", "de-AT", "ja", ""].map(|tag| closest(&texts, tag).unwrap().language.as_str());
         assert_eq!(chosen, ["de-CH", "de", "fr", "fr"]);
     }
 }

@@ -56,11 +56,7 @@ impl Recipient {
 
 impl<'a> Recipients<'a> {
     pub fn new(admin: &'a Admin, organiser: &'a str, content: &'a Content) -> Self {
-        Recipients {
-            admin,
-            organiser,
-            audience: &content.audience,
-        }
+        Recipients { admin, organiser, audience: &content.audience }
     }
 
     /// Returns their number, and a `sample`.
@@ -68,10 +64,7 @@ impl<'a> Recipients<'a> {
         let sample = self.sample().await?;
         if let Audience::Subscribers { tag } = self.audience {
             let tag = tag.as_ref().map(|it| it.0);
-            return Ok((
-                self.admin.count_subscribers(self.organiser, tag).await?,
-                sample,
-            ));
+            return Ok((self.admin.count_subscribers(self.organiser, tag).await?, sample));
         }
         let (mut count, mut from) = (0, Some(0));
         while let Some(key) = from {
@@ -83,8 +76,7 @@ impl<'a> Recipients<'a> {
 
     /// Returns a recipient without personal data, who has the date of a real one.
     pub async fn sample(self) -> Answer<Recipient> {
-        let (mut visit, mut unsubscribe_url, mut route) =
-            (None, String::new(), self.default_route());
+        let (mut visit, mut unsubscribe_url, mut route) = (None, String::new(), self.default_route());
         if let Audience::Holders { event, filter, .. } = self.audience {
             let starts_ms = self.admin.event_entry(event.0)?.starts_at_ms;
             visit = Some((*event, (starts_ms > 0).then_some(starts_ms as u64)));
@@ -101,18 +93,8 @@ impl<'a> Recipients<'a> {
         } else {
             unsubscribe_url.push_str("https://unsubscribe.example/");
         }
-        let person = Person {
-            name: "[Name]".into(),
-            ..Person::default()
-        };
-        Ok(Recipient {
-            key: 0,
-            person,
-            visit,
-            order_number: String::new(),
-            unsubscribe_url,
-            route: route?,
-        })
+        let person = Person { name: "[Name]".into(), ..Person::default() };
+        Ok(Recipient { key: 0, person, visit, order_number: String::new(), unsubscribe_url, route: route? })
     }
 
     /// Returns some ascending keys, possibly none, and the start of the next page.
@@ -125,14 +107,9 @@ impl<'a> Recipients<'a> {
                 }
                 Audience::Subscribers { tag } => {
                     let (tag, after) = (tag.as_ref().map(|it| it.0), from.checked_sub(1));
-                    let (found, last) = self
-                        .admin
-                        .subscribers(self.organiser, tag, after, SUBSCRIBERS_PER_PAGE)
-                        .await?;
-                    Ok((
-                        found.iter().map(|it| it.key).collect(),
-                        last.and_then(|it| it.checked_add(1)),
-                    ))
+                    let (found, last) =
+                        self.admin.subscribers(self.organiser, tag, after, SUBSCRIBERS_PER_PAGE).await?;
+                    Ok((found.iter().map(|it| it.key).collect(), last.and_then(|it| it.checked_add(1))))
                 }
             }
         })
@@ -145,17 +122,12 @@ impl<'a> Recipients<'a> {
             if let Audience::Holders { filter, .. } = self.audience {
                 let (found, _) = self.holders(KeyRange::Exactly { keys }, filter).await?;
                 for (key, (found, route)) in found {
-                    let index = found
-                        .holder
-                        .order_index
-                        .filter(|_| found.holder.gift.is_none());
+                    let index = found.holder.order_index.filter(|_| found.holder.gift.is_none());
                     let recipient = self.decrypt(&found).ok().map(|person| Recipient {
                         key,
                         person,
                         visit: Some((found.event, found.holder.starts_ms)),
-                        order_number: index
-                            .map(|it| (u64::from(it) + 1).to_string())
-                            .unwrap_or_default(),
+                        order_number: index.map(|it| (u64::from(it) + 1).to_string()).unwrap_or_default(),
                         unsubscribe_url: String::new(),
                         route,
                     });
@@ -184,20 +156,14 @@ impl<'a> Recipients<'a> {
         if !self.admin.sends_email(self.organiser) {
             return Err(conflict(onsale_units::message!("mailing.no_server")));
         }
-        self.admin
-            .dispatcher()
-            .default_route(self.organiser)
-            .map_err(conflict)
+        self.admin.dispatcher().default_route(self.organiser).map_err(conflict)
     }
 
     /// Waits until the organiser has every acknowledged contact.
     pub fn refresh(self) -> BoxFuture<'a, Result<(), Problem>> {
         Box::pin(async move {
             let (client, events) = (self.admin.customer_client()?, self.events());
-            client
-                .refresh_events(self.organiser, events)
-                .await
-                .map_err(unavailable)?;
+            client.refresh_events(self.organiser, events).await.map_err(unavailable)?;
             Ok(())
         })
     }
@@ -213,9 +179,7 @@ impl<'a> Recipients<'a> {
     fn events(self) -> BTreeSet<SaleId> {
         let map = self.admin.map();
         let ids = match self.audience {
-            Audience::Holders {
-                series: Some(id), ..
-            } => map.series_members(*id).map(|it| it.sale_id).collect(),
+            Audience::Holders { series: Some(id), .. } => map.series_members(*id).map(|it| it.sale_id).collect(),
             Audience::Holders { event, .. } => vec![event.0],
             Audience::Subscribers { .. } => Vec::new(),
         };
@@ -226,11 +190,7 @@ impl<'a> Recipients<'a> {
             .collect()
     }
 
-    fn holders(
-        self,
-        range: KeyRange,
-        filter: &'a Filter,
-    ) -> BoxFuture<'a, Result<(Routed, Option<Key>), Problem>> {
+    fn holders(self, range: KeyRange, filter: &'a Filter) -> BoxFuture<'a, Result<(Routed, Option<Key>), Problem>> {
         Box::pin(async move {
             let (client, events) = (self.admin.customer_client()?, self.events());
             if matches!(range, KeyRange::Page { from: 0 }) {
@@ -256,9 +216,7 @@ impl<'a> Recipients<'a> {
                     .map_err(conflict)?,
             };
             if let Some(route) = route
-                && routed
-                    .get(&found.key)
-                    .is_none_or(|it| start(&found) <= start(&it.0))
+                && routed.get(&found.key).is_none_or(|it| start(&found) <= start(&it.0))
             {
                 routed.insert(found.key, (found, route));
             }
@@ -268,11 +226,8 @@ impl<'a> Recipients<'a> {
 
     fn decrypt(self, found: &FoundHolder) -> Result<Person, Problem> {
         let (router, holder) = (self.admin.router(), &found.holder);
-        let decryptor =
-            onsale_engine::privacy::Decryptor::unmasked(router.master_file(), found.event.0);
-        let mut person = decryptor
-            .decrypt(holder.envelope.as_ref())
-            .map_err(Problem::rejected)?;
+        let decryptor = onsale_engine::privacy::Decryptor::unmasked(router.master_file(), found.event.0);
+        let mut person = decryptor.decrypt(holder.envelope.as_ref()).map_err(Problem::rejected)?;
         let target = LinkTarget {
             event_id: found.event.0,
             order_id: Some(holder.order.0.to_be_bytes()),

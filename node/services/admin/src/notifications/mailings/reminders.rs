@@ -55,8 +55,7 @@ pub async fn run(admin: Arc<Admin>) {
             };
             let entries = replica.applied_entries();
             if (seen.entries.replace(entries) != Some(entries) || is_full_round)
-                && let Ok(Some(starts_ms)) =
-                    timeout(TIMEOUT, remind(&admin, &entry.organiser, &replica, &seen)).await
+                && let Ok(Some(starts_ms)) = timeout(TIMEOUT, remind(&admin, &entry.organiser, &replica, &seen)).await
             {
                 seen.starts_ms = starts_ms;
             }
@@ -66,21 +65,11 @@ pub async fn run(admin: Arc<Admin>) {
 }
 
 /// Returns the due starts, if it has given new ones to the organiser.
-async fn remind(
-    admin: &Admin,
-    organiser: &str,
-    replica: &SaleHandle,
-    seen: &Seen,
-) -> Option<BTreeSet<u64>> {
+async fn remind(admin: &Admin, organiser: &str, replica: &SaleHandle, seen: &Seen) -> Option<BTreeSet<u64>> {
     let read = |sale: &Sale, now_ms: u64| {
-        let before_ms = sale
-            .event_reminder_ms()
-            .filter(|_| !sale.policy().is_silent && sale.vault().live_count() > 0)?;
-        Some((
-            before_ms,
-            sale.starts_to_remind_of(now_ms),
-            sale.policy().destinations.clone(),
-        ))
+        let before_ms =
+            sale.event_reminder_ms().filter(|_| !sale.policy().is_silent && sale.vault().live_count() > 0)?;
+        Some((before_ms, sale.starts_to_remind_of(now_ms), sale.policy().destinations.clone()))
     };
     let read = replica.read_or_cached(read, |_: &ArchiveSummary| Some(None));
     let (before_ms, due, listed) = read.await.ok()??;
@@ -90,26 +79,11 @@ async fn remind(
     if !admin.dispatcher().sends_email(organiser, &listed) {
         return None;
     }
-    let filter = Filter {
-        reminded_starts_ms,
-        ..Filter::default()
-    };
-    let audience = Audience::Holders {
-        event: replica.id(),
-        series: None,
-        filter,
-    };
-    let content = Box::new(Content {
-        id: hash_key(audience.to_bytes()),
-        audience,
-        texts: Vec::new(),
-        send_at_ms,
-        expected: 0,
-    });
+    let filter = Filter { reminded_starts_ms, ..Filter::default() };
+    let audience = Audience::Holders { event: replica.id(), series: None, filter };
+    let content =
+        Box::new(Content { id: hash_key(audience.to_bytes()), audience, texts: Vec::new(), send_at_ms, expected: 0 });
     let command = Service::CreateMailing { content };
-    admin
-        .run_for_organiser(organiser, IdempotencyKey(0), command)
-        .await
-        .ok()?;
+    admin.run_for_organiser(organiser, IdempotencyKey(0), command).await.ok()?;
     Some(due)
 }

@@ -15,9 +15,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::organiser::customers::Key;
-use onsale_domain::organiser::mailings::{
-    Audience, Content, Mailing, Progress, RETRIES_MAX, Retry, WINDOW,
-};
+use onsale_domain::organiser::mailings::{Audience, Content, Mailing, Progress, RETRIES_MAX, Retry, WINDOW};
 use onsale_post::DeliveryError;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
@@ -70,9 +68,7 @@ async fn due_mailings(admin: &Admin, actor: u64) -> Option<(Vec<Arc<Mailing>>, u
     let (replica, term) = (led_replica(admin, actor)?, admin.map().fencing.term);
     let read = replica.read_now(move |sale, now_ms| {
         // After a takeover, the resolver is about to pause them.
-        let organiser = sale
-            .organiser()
-            .filter(|_| sale.due_resolution(term, now_ms).is_none())?;
+        let organiser = sale.organiser().filter(|_| sale.due_resolution(term, now_ms).is_none())?;
         let due = organiser.mailings.all.iter().filter(|it| it.is_due(now_ms));
         Some((Vec::from_iter(due.cloned()), now_ms))
     });
@@ -129,29 +125,17 @@ impl Sender {
                 step = step.wrapping_add(1);
             }
             drop(stopping);
-            self.pause = window.outage.map_or(Duration::ZERO, |asked| {
-                asked.max(2 * self.pause).clamp(PAUSE_MIN, PAUSE_MAX)
-            });
+            self.pause =
+                window.outage.map_or(Duration::ZERO, |asked| asked.max(2 * self.pause).clamp(PAUSE_MIN, PAUSE_MAX));
             sleep(self.pause).await;
         }
     }
 
     async fn open(&self, id: u128, step: u32) -> Option<Window> {
-        led_replica(&self.admin, self.actor)?
-            .read_barrier()
-            .await
-            .ok()?;
+        led_replica(&self.admin, self.actor)?.read_barrier().await.ok()?;
         let (due, now_ms) = due_mailings(&self.admin, self.actor).await?;
-        let mailing = due
-            .into_iter()
-            .find(|it| it.content.id == id && it.step == step)?;
-        Some(Window {
-            progress: mailing.progress(),
-            mailing,
-            now_ms,
-            attempts: JoinSet::new(),
-            outage: None,
-        })
+        let mailing = due.into_iter().find(|it| it.content.id == id && it.step == step)?;
+        Some(Window { progress: mailing.progress(), mailing, now_ms, attempts: JoinSet::new(), outage: None })
     }
 
     async fn start_emails(&mut self, window: &mut Window) -> Answer<()> {
@@ -162,9 +146,7 @@ impl Sender {
             let (id, events) = (content.id, recipients.event_states().await?);
             if events != *window.mailing.events {
                 let command = Service::CheckMailing { id, events };
-                self.admin
-                    .run_for_organiser(&self.organiser, IdempotencyKey(0), command)
-                    .await?;
+                self.admin.run_for_organiser(&self.organiser, IdempotencyKey(0), command).await?;
                 return Ok(());
             }
         }
@@ -181,15 +163,8 @@ impl Sender {
         let keys = self.choose(window);
         let is_campaign = matches!(content.audience, Audience::Subscribers { .. });
         let mut composer = Composer::new(&self.admin, &self.organiser, &content).await?;
-        let mut people = if is_campaign {
-            BTreeMap::new()
-        } else {
-            recipients.read(keys.clone()).await?
-        };
-        let (deadline, niceness) = (
-            Instant::now() + WINDOW_TIME,
-            self.admin.dispatcher().niceness(),
-        );
+        let mut people = if is_campaign { BTreeMap::new() } else { recipients.read(keys.clone()).await? };
+        let (deadline, niceness) = (Instant::now() + WINDOW_TIME, self.admin.dispatcher().niceness());
         for key in keys {
             if self.admin.dispatcher().is_rendering() {
                 sleep(GIVE_WAY).await;
@@ -197,10 +172,7 @@ impl Sender {
             let route = if is_campaign {
                 Some(recipients.default_route()?)
             } else {
-                people
-                    .get(&key)
-                    .and_then(Option::as_ref)
-                    .map(|it| Arc::clone(&it.route))
+                people.get(&key).and_then(Option::as_ref).map(|it| Arc::clone(&it.route))
             };
             let mut turn = None;
             if let Some(route) = route {
@@ -221,14 +193,11 @@ impl Sender {
             }
             let found = people.remove(&key);
             if matches!(found, Some(None)) {
-                let why =
-                    "a buyer's contact cannot be decrypted. Check this node's master key".into();
+                let why = "a buyer's contact cannot be decrypted. Check this node's master key".into();
                 window.settle(key, Err(DeliveryError::Deferred { why, after: None }));
             } else if let Some((turn, to)) = turn.zip(found.flatten()) {
                 let sending = turn.send(composer.message(&to), to.person, niceness);
-                window
-                    .attempts
-                    .spawn(async move { (key, contain_panic(sending).await) });
+                window.attempts.spawn(async move { (key, contain_panic(sending).await) });
             } else {
                 window.end_retries(key);
             }
@@ -250,16 +219,8 @@ impl Sender {
         let mut due = Vec::from_iter(retries.iter().filter(|it| it.1.due_ms <= window.now_ms));
         due.sort_by_key(|it| it.1.due_ms);
         let due = due.into_iter().map(|it| *it.0);
-        let new = self
-            .listed
-            .iter()
-            .copied()
-            .take(RETRIES_MAX.saturating_sub(retries.len()));
-        if self.pause.is_zero() {
-            due.chain(new).take(WINDOW).collect()
-        } else {
-            new.chain(due).take(1).collect()
-        }
+        let new = self.listed.iter().copied().take(RETRIES_MAX.saturating_sub(retries.len()));
+        if self.pause.is_zero() { due.chain(new).take(WINDOW).collect() } else { new.chain(due).take(1).collect() }
     }
 
     /// Keeps trying while this node leads, even after a rejection, because giving up would repeat the window.
@@ -267,15 +228,11 @@ impl Sender {
         let recipients = Recipients::new(&self.admin, &self.organiser, content);
         let client = self.admin.organiser_client();
         loop {
-            let command = Service::RecordMailing {
-                progress: Box::new(progress.clone()),
-            };
+            let command = Service::RecordMailing { progress: Box::new(progress.clone()) };
             // It must not finish while a corrected address is on its way to the organiser.
             let is_current = progress.next.is_some() || recipients.refresh().await.is_ok();
             if is_current
-                && let Decision::Done { .. } = client
-                    .submit(SaleId(self.actor), IdempotencyKey(0), command)
-                    .await
+                && let Decision::Done { .. } = client.submit(SaleId(self.actor), IdempotencyKey(0), command).await
             {
                 return true;
             }
@@ -289,18 +246,12 @@ impl Sender {
 
 impl Window {
     fn settle(&mut self, key: Key, result: Result<(), DeliveryError>) {
-        let attempts = self
-            .mailing
-            .retries
-            .get(&key)
-            .map_or(1, |it| it.attempts.saturating_add(1));
+        let attempts = self.mailing.retries.get(&key).map_or(1, |it| it.attempts.saturating_add(1));
         match result {
             Ok(()) => self.progress.sent += 1,
             // A slow server has the whole email, and each retry would deliver it again.
             Err(error) if error.is_unconfirmed() => self.progress.sent += 1,
-            Err(DeliveryError::Refused(cause)) => {
-                self.progress.failures.push((key, cause.to_string()))
-            }
+            Err(DeliveryError::Refused(cause)) => self.progress.failures.push((key, cause.to_string())),
             Err(DeliveryError::Deferred { why, .. }) if attempts >= ATTEMPTS_MAX => {
                 self.progress.failures.push((key, why.to_string()))
             }
@@ -310,9 +261,7 @@ impl Window {
                 }
                 self.progress.problem = error.reason();
                 let due_ms = self.now_ms + RETRY_MS_MAX.min(1_000 << attempts.min(10));
-                self.progress
-                    .retries
-                    .push((key, Some(Retry { attempts, due_ms })));
+                self.progress.retries.push((key, Some(Retry { attempts, due_ms })));
                 return;
             }
         }
@@ -334,15 +283,9 @@ impl Window {
 }
 
 /// Makes a panic fail one email, so that the others of its window are recorded.
-async fn contain_panic(
-    sending: impl Future<Output = Result<(), DeliveryError>>,
-) -> Result<(), DeliveryError> {
+async fn contain_panic(sending: impl Future<Output = Result<(), DeliveryError>>) -> Result<(), DeliveryError> {
     let caught = AssertUnwindSafe(sending).catch_unwind().await;
-    caught.unwrap_or_else(|_| {
-        Err(DeliveryError::Refused(
-            "internal error. See the node's log".into(),
-        ))
-    })
+    caught.unwrap_or_else(|_| Err(DeliveryError::Refused("internal error. See the node's log".into())))
 }
 
 /// Returns the roundest position above one key and up to the next. Unlike a key, it identifies nobody, so erasure need

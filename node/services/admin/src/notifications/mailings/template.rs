@@ -27,10 +27,7 @@ pub fn fill(template: &str, values: &[&str]) -> Result<String, Unknown> {
             let index = NAMES.iter().position(|it| it.eq_ignore_ascii_case(name));
             let value = index
                 .and_then(|index| values.get(index))
-                .ok_or_else(|| Unknown {
-                    line,
-                    text: whole.trim_end().chars().take(40).collect(),
-                })?;
+                .ok_or_else(|| Unknown { line, text: whole.trim_end().chars().take(40).collect() })?;
             // "Hello {name}," becomes "Hello," for a buyer without a name.
             if value.is_empty() && filled.ends_with(' ') {
                 filled.pop();

@@ -4,9 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_api::prices::price_message;
-use onsale_domain::after_sale::{
-    CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal,
-};
+use onsale_domain::after_sale::{CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal};
 use onsale_domain::ids::OrderId;
 use onsale_domain::order::Order;
 use onsale_domain::outcome::{SeatRun, SeatRuns};
@@ -189,10 +187,7 @@ impl Terms {
 impl Occasion {
     /// Returns whether the message has the codes of its tickets.
     pub fn has_codes(&self) -> bool {
-        matches!(
-            self,
-            Occasion::Confirmation | Occasion::Reissued | Occasion::Issued(_) | Occasion::Moved
-        )
+        matches!(self, Occasion::Confirmation | Occasion::Reissued | Occasion::Issued(_) | Occasion::Moved)
     }
 
     /// Returns the type of a message that only email carries.
@@ -210,10 +205,7 @@ impl Occasion {
 
     pub(crate) fn is_purchase(&self) -> bool {
         use IssueReason::{Exchange, Resale, Season};
-        matches!(
-            self,
-            Occasion::Confirmation | Occasion::Issued(Season | Exchange | Resale)
-        )
+        matches!(self, Occasion::Confirmation | Occasion::Issued(Season | Exchange | Resale))
     }
 
     /// Returns whether the buyer has entered their details for this purchase. An exchange inherits them.
@@ -242,16 +234,9 @@ impl Facts {
             Some(HoldLookup::Ordered(_)) => return None,
             _ => None,
         };
-        let reservation = entry
-            .topic
-            .is_for_visitor()
-            .then(|| sale.waitlist_reservation(entry.subject))
-            .flatten();
+        let reservation = entry.topic.is_for_visitor().then(|| sale.waitlist_reservation(entry.subject)).flatten();
         let hold = hold.or_else(|| reservation.cloned());
-        let ticket = |place| TicketNumber {
-            order: entry.subject,
-            place,
-        };
+        let ticket = |place| TicketNumber { order: entry.subject, place };
         // `place` is the position of the one ticket that the message concerns, or `None` for all.
         let (occasion, place) = match entry.topic {
             OutboxTopic::Addressed { .. } => (purchase_occasion(sale, &order()?), None),
@@ -271,9 +256,7 @@ impl Facts {
                 let kept = shortened_passes(sale, sale.ticket(ticket(place)).ok());
                 (kept.unwrap_or(Occasion::GiftCancelled), Some(place))
             }
-            OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => {
-                (Occasion::Cancelled, None)
-            }
+            OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => (Occasion::Cancelled, None),
             OutboxTopic::SlowPayment { order, stage } => {
                 let order = OrderId(u128::from_be_bytes(order));
                 let held_until_ms = hold.as_ref().map(|hold| hold.deadline_ms);
@@ -288,24 +271,15 @@ impl Facts {
             }
             // A cancellation makes all the remaining topics obsolete.
             _ if status == EventStatus::Cancelled => return None,
-            OutboxTopic::PassShortened => (
-                shortened_passes(sale, sale.tickets(order()?.id).ok()?)?,
-                None,
-            ),
-            OutboxTopic::HolderNamed { place } => {
-                (Occasion::Issued(IssueReason::Named), Some(place))
-            }
-            OutboxTopic::GiftCameBack { place } => {
-                (Occasion::GiftCameBack(ticket(place)), Some(place))
-            }
+            OutboxTopic::PassShortened => (shortened_passes(sale, sale.tickets(order()?.id).ok()?)?, None),
+            OutboxTopic::HolderNamed { place } => (Occasion::Issued(IssueReason::Named), Some(place)),
+            OutboxTopic::GiftCameBack { place } => (Occasion::GiftCameBack(ticket(place)), Some(place)),
             OutboxTopic::Given { place, .. } if sale.invitee(ticket(place)).is_some() => {
                 let giver = sale.contact(order()?.id).cloned();
                 let occasion = Occasion::GiftOffered(ticket(place), giver, String::new());
                 (occasion, Some(place))
             }
-            OutboxTopic::GiftPassedOn { place, .. } => {
-                (Occasion::Given(ticket(place)), Some(place))
-            }
+            OutboxTopic::GiftPassedOn { place, .. } => (Occasion::Given(ticket(place)), Some(place)),
             OutboxTopic::EventMoved => (Occasion::Moved, None),
             OutboxTopic::GiftMoved { place } => (Occasion::Moved, Some(place)),
             OutboxTopic::Given { place, .. } => (Occasion::Issued(IssueReason::Gift), Some(place)),
@@ -359,11 +333,7 @@ impl Facts {
         let Some(reversal) = reversal.filter(|it| sale.is_section_refund(order, it)) else {
             return;
         };
-        let runs = reversal.seats.iter().map(|&(section, first)| SeatRun {
-            section,
-            count: 1,
-            first,
-        });
+        let runs = reversal.seats.iter().map(|&(section, first)| SeatRun { section, count: 1, first });
         self.own_starts_ms = own_starts_of(sale, &SeatRuns::Many(runs.collect()));
         self.is_section_cancelled = true;
     }
@@ -371,11 +341,7 @@ impl Facts {
     pub(crate) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
         if let Occasion::GiftOffered(_, contact, giver) = &mut self.occasion {
             let person = decryptor.decrypt(contact.as_ref())?;
-            *giver = if person.name.is_empty() {
-                person.mail
-            } else {
-                person.name
-            };
+            *giver = if person.name.is_empty() { person.mail } else { person.name };
         }
         for ticket in &mut self.tickets {
             ticket.holder = decryptor.decrypt(ticket.encrypted_holder.as_ref())?.name;
@@ -384,41 +350,25 @@ impl Facts {
     }
 
     /// Adds the order, with all its tickets or the one at `place`.
-    fn add_order(
-        &mut self,
-        sale: &Sale,
-        entry: OutboxEntry,
-        order: &Order,
-        place: Option<u16>,
-    ) -> Option<()> {
+    fn add_order(&mut self, sale: &Sale, entry: OutboxEntry, order: &Order, place: Option<u16>) -> Option<()> {
         let is_buyer = !entry.topic.is_for_guest();
         let mut tickets = tickets_of(sale, order.id);
         let bill = is_buyer.then(|| bill(sale, order, &tickets)).flatten();
         tickets.retain(|item| place.is_none_or(|place| place == item.ticket.number.place));
-        let starts = tickets
-            .iter()
-            .filter_map(|item| Some((item.ticket.place.section, item.terms.own_start_ms?)));
+        let starts = tickets.iter().filter_map(|item| Some((item.ticket.place.section, item.terms.own_start_ms?)));
         self.own_starts_ms = starts.collect();
         if tickets.is_empty() {
             self.own_starts_ms = ticket_starts_of(sale, &order.seats);
         }
         let has_slot = |section: u16| sale.product(section).slot.is_some();
-        self.has_slots = self
-            .own_starts_ms
-            .iter()
-            .any(|(section, _)| has_slot(*section));
+        self.has_slots = self.own_starts_ms.iter().any(|(section, _)| has_slot(*section));
         let card = |it: &TicketFacts| Some((it.ticket.number, sale.sold_gift_card(&it.ticket)?));
         self.gift_cards = tickets.iter().filter_map(card).collect();
         self.refunds_to_gift_card = sale.uses_gift_card(order.id);
-        self.refund_card = sale
-            .refund_gift_card(order.id)
-            .filter(|_| is_buyer)
-            .map(|it| it.0);
+        self.refund_card = sale.refund_gift_card(order.id).filter(|_| is_buyer).map(|it| it.0);
         let all_count = tickets.len();
         let mut gifts = tickets.iter().filter_map(|it| sale.gift(it.ticket.number));
-        if let EventStatus::Postponed {
-            answer_until_ms, ..
-        } = sale.after_sale_header().status
+        if let EventStatus::Postponed { answer_until_ms, .. } = sale.after_sale_header().status
             && sale.has_full_refund(order.id, entry.at_ms)
             && gifts.any(|gift| !gift.is_pending)
         {
@@ -441,21 +391,18 @@ impl Facts {
             number: entry.subject,
             bill,
             is_season: sale.season(order.id).is_some(),
-            is_refunded: sale
-                .after_sale_record(order.id)
-                .is_some_and(|after_sale| after_sale.returned > 0),
+            is_refunded: sale.after_sale_record(order.id).is_some_and(|after_sale| after_sale.returned > 0),
             has_hidden_tickets: tickets.len() < all_count,
             refund_until_ms: match sale.after_sale_header().status {
-                EventStatus::Postponed {
-                    answer_until_ms, ..
-                } if sale.has_full_refund(order.id, entry.at_ms) => Some(answer_until_ms),
+                EventStatus::Postponed { answer_until_ms, .. } if sale.has_full_refund(order.id, entry.at_ms) => {
+                    Some(answer_until_ms)
+                }
                 _ => None,
             },
         });
         self.group = sale.group_membership(order.id).map(|it| it.stage);
         if let Some(season) = sale.season(order.id).filter(|_| is_buyer) {
-            let code =
-                |it: &TicketFacts| Some((it.ticket.number, sale.shown_season_code(&it.ticket)?));
+            let code = |it: &TicketFacts| Some((it.ticket.number, sale.shown_season_code(&it.ticket)?));
             let first = season.is_coordinator().then_some(&season.terms.first);
             self.season = SeasonFacts {
                 codes: tickets.iter().filter_map(code).collect(),
@@ -476,42 +423,28 @@ impl Facts {
 fn arrival_ms(sale: &Sale, ticket: &Ticket) -> Option<u64> {
     let line = sale.inventory().line.as_ref()?;
     let minutes = *line.minutes.get(usize::from(ticket.trip?.to))?;
-    Some(
-        sale.event_starts_ms()?
-            .saturating_add(u64::from(minutes) * 60_000),
-    )
+    Some(sale.event_starts_ms()?.saturating_add(u64::from(minutes) * 60_000))
 }
 
 fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
     // Only exchanges and resales set `chosen_at_ms`. An exchange inherits that time from the old order, so it precedes
     // the new order.
-    match sale
-        .after_sale_record(order.id)
-        .and_then(|record| record.chosen_at_ms)
-    {
+    match sale.after_sale_record(order.id).and_then(|record| record.chosen_at_ms) {
         Some(at_ms) if at_ms < order.placed_at_ms => Occasion::Issued(IssueReason::Exchange),
         Some(_) => Occasion::Issued(IssueReason::Resale),
         None if sale.season(order.id).is_some() => Occasion::Issued(IssueReason::Season),
         None if sale.exchanged_from(order.id).is_some() => Occasion::Issued(IssueReason::Exchange),
-        None if rebooking_credit(sale, order.id).is_some() => {
-            Occasion::Issued(IssueReason::Exchange)
-        }
+        None if rebooking_credit(sale, order.id).is_some() => Occasion::Issued(IssueReason::Exchange),
         None => Occasion::Confirmation,
     }
 }
 
 /// Returns the value of the old tickets if the order was paid for in an exchange from another event.
 fn rebooking_credit(sale: &Sale, order: OrderId) -> Option<i64> {
-    let record = sale
-        .after_sale_record(order)
-        .filter(|it| it.chosen_at_ms.is_none())?;
+    let record = sale.after_sale_record(order).filter(|it| it.chosen_at_ms.is_none())?;
     // Such an order's first till entry is the credit, with the method `Other`, unless there was no credit.
     let first = record.till.first()?;
-    let credit = if first.tender.method == Method::Other && sale.purchase(order).is_none() {
-        first.amount
-    } else {
-        0
-    };
+    let credit = if first.tender.method == Method::Other && sale.purchase(order).is_none() { first.amount } else { 0 };
     (first.purpose == Purpose::Exchange && first.amount > 0).then_some(credit)
 }
 
@@ -524,27 +457,23 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
         // An exchange can have ended some tiers for single tickets.
         let ends_ms = Vec::from_iter(refunds.iter().map(|(end_ms, _)| *end_ms));
         let period = sale.card_period(&ticket);
-        let terms = cache
-            .entry((ticket.place.section, ticket.kind, ends_ms, period))
-            .or_insert_with(|| {
-                let kind = priced
-                    .and_then(|priced| priced.price_list.list.types.get(usize::from(ticket.kind?)));
-                let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
-                names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
-                let product = sale.product_of_ticket(&ticket);
-                Arc::new(Terms {
-                    is_timed: product.slot.is_some()
-                        || sale.departs_ms(ticket.place.section).is_some(),
-                    is_undated: sale.is_undated(&product),
-                    last_entry_ms: product.validity().1,
-                    names,
-                    // A membership card has a period, but is not an appointment.
-                    own_start_ms: product.starts_ms.filter(|_| period.is_none()),
-                    entry_ms: product.periods,
-                    refunds,
-                    refunds_fees,
-                })
-            });
+        let terms = cache.entry((ticket.place.section, ticket.kind, ends_ms, period)).or_insert_with(|| {
+            let kind = priced.and_then(|priced| priced.price_list.list.types.get(usize::from(ticket.kind?)));
+            let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
+            names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
+            let product = sale.product_of_ticket(&ticket);
+            Arc::new(Terms {
+                is_timed: product.slot.is_some() || sale.departs_ms(ticket.place.section).is_some(),
+                is_undated: sale.is_undated(&product),
+                last_entry_ms: product.validity().1,
+                names,
+                // A membership card has a period, but is not an appointment.
+                own_start_ms: product.starts_ms.filter(|_| period.is_none()),
+                entry_ms: product.periods,
+                refunds,
+                refunds_fees,
+            })
+        });
         TicketFacts {
             ticket,
             number_generation: sale.number_generation(ticket.number),
@@ -588,9 +517,7 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
     let premium = sale.premium(order.id);
     let mut lines = BTreeMap::new();
     for item in tickets {
-        *lines
-            .entry((item.terms.names.clone(), item.price.unwrap_or(0)))
-            .or_default() += 1;
+        *lines.entry((item.terms.names.clone(), item.price.unwrap_or(0))).or_default() += 1;
     }
     let funds = sale.funds(order.id).into_iter();
     let vouchers = funds.filter(|fund| sale.source_kind(fund.source) == SourceKind::Voucher);

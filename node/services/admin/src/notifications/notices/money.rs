@@ -29,10 +29,7 @@ impl Writer<'_> {
         if self.context.resources.printer.can_print(&amount, None) {
             return text;
         }
-        text.replace(
-            &amount,
-            &self.language.money_with_code(price, self.currency()),
-        )
+        text.replace(&amount, &self.language.money_with_code(price, self.currency()))
     }
 
     /// Formats a ticket's price, and says so if tax is added to it.
@@ -54,8 +51,7 @@ impl Writer<'_> {
             amount: self.amount(amount),
             is_total: false,
         };
-        let optional =
-            |key: &str, amount: i64| (amount != 0).then(|| line(self.language.text(key), amount));
+        let optional = |key: &str, amount: i64| (amount != 0).then(|| line(self.language.text(key), amount));
         let tickets = bill.tickets.iter();
         let mut lines = Vec::from_iter(tickets.map(|((names, price), count)| {
             let label = format!("{count} × {}", self.type_name(names));
@@ -68,10 +64,7 @@ impl Writer<'_> {
         lines.extend(optional("price.premium", bill.premium));
         // Tax appears once: above the total if it is added to the prices, or below it if they include it.
         lines.extend(optional("price.tax", bill.tax).filter(|_| bill.is_tax_added));
-        lines.push(PriceLine {
-            is_total: true,
-            ..line(self.language.text("price.total"), bill.total)
-        });
+        lines.push(PriceLine { is_total: true, ..line(self.language.text("price.total"), bill.total) });
         lines.extend(optional("price.tax_included", bill.tax).filter(|_| !bill.is_tax_added));
         lines.extend(optional("price.voucher", bill.by_voucher));
         lines.extend(optional("price.exchange", bill.for_exchange));
@@ -80,9 +73,7 @@ impl Writer<'_> {
 
     /// Describes the refund terms: once if all tickets share them, or else for each ticket type and date.
     pub(super) fn refund_terms(&self) -> Vec<String> {
-        let bill = self
-            .bill()
-            .filter(|bill| bill.total > 0 && self.facts.gift_cards.is_empty());
+        let bill = self.bill().filter(|bill| bill.total > 0 && self.facts.gift_cards.is_empty());
         let (Some(purchase), Some(bill)) = (&self.facts.purchase, bill) else {
             return Vec::new();
         };
@@ -93,9 +84,7 @@ impl Writer<'_> {
         }
         let mut distinct = Vec::from_iter(self.facts.tickets.iter().map(|item| &*item.terms));
         distinct.dedup();
-        let is_uniform = distinct
-            .windows(2)
-            .all(|pair| pair[0].refunds == pair[1].refunds);
+        let is_uniform = distinct.windows(2).all(|pair| pair[0].refunds == pair[1].refunds);
         for terms in distinct {
             let tiers = self.tiers(terms, bill);
             if is_uniform {
@@ -122,9 +111,7 @@ impl Writer<'_> {
     fn tiers(&self, terms: &Terms, bill: &Bill) -> Vec<String> {
         let (language, mut lines) = (self.language, Vec::new());
         let purchase = self.facts.purchase.as_ref();
-        let from_ms = purchase
-            .and_then(|purchase| purchase.refund_until_ms)
-            .unwrap_or(self.facts.at_ms);
+        let from_ms = purchase.and_then(|purchase| purchase.refund_until_ms).unwrap_or(self.facts.at_ms);
         let mut footnotes = Vec::new();
         let keeps_fees = !terms.refunds_fees && bill.fees.iter().any(|(_, amount)| *amount > 0);
         let is_season = purchase.is_some_and(|purchase| purchase.is_season);
@@ -137,11 +124,7 @@ impl Writer<'_> {
                 lines.push(language.text("terms.any_time").to_owned());
                 break;
             }
-            let key = if tier.share_ppm == WHOLE_PPM && tier.fee == 0 {
-                "terms.full"
-            } else {
-                "terms.share"
-            };
+            let key = if tier.share_ppm == WHOLE_PPM && tier.fee == 0 { "terms.full" } else { "terms.share" };
             let percent = language.locale().percentage(tier.share_ppm);
             let time = self.date("date.short", *end_ms);
             let mut sentences = vec![language.fill(key, &[("time", &time), ("percent", &percent)])];

@@ -9,11 +9,7 @@ impl Writer<'_> {
     /// Returns the season's name if the message's codes admit to all of its events.
     pub(super) fn season_name(&self) -> Option<&str> {
         let (performance, name) = (&self.context.performance, &self.context.season.name);
-        let name = if name.is_empty() {
-            performance.title(self.tag)
-        } else {
-            performance.translate(name, self.tag)
-        };
+        let name = if name.is_empty() { performance.title(self.tag) } else { performance.translate(name, self.tag) };
         (self.facts.occasion.has_codes() && !self.facts.season.codes.is_empty()).then_some(name)
     }
 
@@ -26,25 +22,16 @@ impl Writer<'_> {
             details.remarks.clear();
             // Otherwise the link leads to the order, whose page offers the renewal.
             if !invitation.shop_url.is_empty() {
-                details.link = format!(
-                    "{}/e/{}/renew/{code:032x}",
-                    invitation.shop_url, invitation.event.0
-                );
+                details.link = format!("{}/e/{}/renew/{code:032x}", invitation.shop_url, invitation.event.0);
             }
         } else if let Some(name) = self.season_name() {
-            details
-                .remarks
-                .insert(0, language.text("remark.season_code").to_owned());
+            details.remarks.insert(0, language.text("remark.season_code").to_owned());
             // A change of date or seat concerns only this event.
             if let NoticeKind::Issued { total, .. } = &mut notice.about {
                 notice.event = name.to_owned();
                 (details.dates, details.short_date) = (self.season_dates(), String::new());
                 details.calendar = Default::default();
-                let paid = facts
-                    .season
-                    .paid
-                    .filter(|_| is_purchase)
-                    .map(|paid| self.amount(paid));
+                let paid = facts.season.paid.filter(|_| is_purchase).map(|paid| self.amount(paid));
                 *total = paid.clone().unwrap_or_default();
                 details.price = Vec::from_iter(paid.map(|amount| PriceLine {
                     label: language.text("price.total").to_owned(),
@@ -53,9 +40,7 @@ impl Writer<'_> {
                 }));
             }
         } else if is_purchase && facts.purchase.as_ref().is_some_and(|it| it.is_season) {
-            details
-                .remarks
-                .insert(0, language.text("remark.season_part").to_owned());
+            details.remarks.insert(0, language.text("remark.season_part").to_owned());
         }
         notice
     }

@@ -33,10 +33,8 @@ impl SlowPayment {
         held_until_ms: Option<u64>,
     ) -> SlowPayment {
         // The payment instructions are sent again after a move.
-        let moved_since = |since_ms| {
-            sale.refund_deadline_if_moved(since_ms)
-                .filter(|_| stage == SlowPaymentStage::Started)
-        };
+        let moved_since =
+            |since_ms| sale.refund_deadline_if_moved(since_ms).filter(|_| stage == SlowPaymentStage::Started);
         let Some(payment) = sale.payment(order) else {
             // Another event of the basket has the payment.
             return SlowPayment {

@@ -26,19 +26,9 @@ const NOW_MS: u64 = START_MS - 30 * DAY_MS;
 const ORDER: OrderId = OrderId(0x01a2_b710_7ad6_7e8e_b64b_5400_ee5c_be77);
 
 fn context() -> RenderContext {
-    let seats = (18..50).map(|number| Seat {
-        number: format!("{number}"),
-        ..Seat::default()
-    });
-    let rows = vec![Row {
-        label: "6".into(),
-        seats: seats.collect(),
-    }];
-    let sections = vec![Section {
-        name: "Stalls".into(),
-        rows,
-        ..Section::default()
-    }];
+    let seats = (18..50).map(|number| Seat { number: format!("{number}"), ..Seat::default() });
+    let rows = vec![Row { label: "6".into(), seats: seats.collect() }];
+    let sections = vec![Section { name: "Stalls".into(), rows, ..Section::default() }];
     let mut profile = Profile::default();
     profile.name = "Riverside Company".into();
     profile.email = "tickets@riverside.example".into();
@@ -47,10 +37,7 @@ fn context() -> RenderContext {
         event_id: 7,
         resets: 0,
         test_mode: false,
-        map: Arc::new(SeatMap {
-            sections,
-            ..SeatMap::default()
-        }),
+        map: Arc::new(SeatMap { sections, ..SeatMap::default() }),
         tables: Vec::new(),
         key: Some(EventKey::new(7, [7; 32])),
         calendar_id: "07".into(),
@@ -71,24 +58,14 @@ fn context() -> RenderContext {
 /// tiers.
 fn facts(occasion: Occasion, count: u16) -> Facts {
     let names = [("en", "Adult"), ("zh", "成人票"), ("", "adult")];
-    let names = names
-        .map(|(tag, name)| (tag.to_owned(), name.to_owned()))
-        .to_vec();
+    let names = names.map(|(tag, name)| (tag.to_owned(), name.to_owned())).to_vec();
     let tier = |before_ms: u64, share_ppm, fee| {
-        let tier = RefundTier {
-            before_ms,
-            share_ppm,
-            fee,
-        };
+        let tier = RefundTier { before_ms, share_ppm, fee };
         (START_MS - before_ms, tier)
     };
     let terms = Arc::new(Terms {
         names: names.clone(),
-        refunds: vec![
-            tier(60 * DAY_MS, 1_000_000, 0),
-            tier(7 * DAY_MS, 800_000, 0),
-            tier(DAY_MS, 500_000, 100),
-        ],
+        refunds: vec![tier(60 * DAY_MS, 1_000_000, 0), tier(7 * DAY_MS, 800_000, 0), tier(DAY_MS, 500_000, 100)],
         ..Terms::default()
     });
     let tickets = (0..count).map(|place| TicketFacts {
@@ -98,10 +75,7 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
             order: ORDER,
             generation: 0,
             kind: Some(0),
-            place: SeatRef {
-                section: 0,
-                seat: place.into(),
-            },
+            place: SeatRef { section: 0, seat: place.into() },
             trip: None,
             last_section: 0,
         },
@@ -128,13 +102,7 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
         has_hidden_tickets: false,
         refund_until_ms: matches!(occasion, Occasion::Moved).then_some(NOW_MS + 14 * DAY_MS),
     };
-    Facts {
-        occasion,
-        at_ms: NOW_MS,
-        purchase: Some(purchase),
-        tickets: tickets.collect(),
-        ..Facts::default()
-    }
+    Facts { occasion, at_ms: NOW_MS, purchase: Some(purchase), tickets: tickets.collect(), ..Facts::default() }
 }
 
 fn recipient(language: &str) -> Person {
@@ -149,30 +117,17 @@ fn recipient(language: &str) -> Person {
 /// Returns each sample's name, its facts, and words that its English email and SMS must have.
 fn samples() -> Vec<(&'static str, Facts, &'static str)> {
     let issued = |reason| facts(Occasion::Issued(reason), 1);
-    let guest = |occasion, count| Facts {
-        purchase: None,
-        ..facts(occasion, count)
-    };
+    let guest = |occasion, count| Facts { purchase: None, ..facts(occasion, count) };
     // A reversal undoes part of an order. `remaining` tickets are left afterwards, and `change` says where the money
     // goes.
     let reversal = |remaining, change: fn(&mut Reversal)| {
-        let mut reversal = Reversal {
-            reason: ReversalReason::Requested,
-            tickets: 1,
-            ..Reversal::default()
-        };
+        let mut reversal = Reversal { reason: ReversalReason::Requested, tickets: 1, ..Reversal::default() };
         change(&mut reversal);
         let occasion = Occasion::Reversal(reversal, EventStatus::AsPlanned);
         facts(occasion, remaining)
     };
-    let to_voucher = Reversal {
-        to_voucher: 4_500,
-        ..Reversal::default()
-    };
-    let ticket = TicketNumber {
-        order: 41,
-        place: 0,
-    };
+    let to_voucher = Reversal { to_voucher: 4_500, ..Reversal::default() };
+    let ticket = TicketNumber { order: 41, place: 0 };
     let until_ms = NOW_MS + HOUR_MS / 4;
     let opens_at_ms = until_ms;
 
@@ -183,9 +138,7 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
     let offer = facts(Occasion::Offered(ticket, 4_000), 1);
     let withdrawal = issued(IssueReason::Withdrawn);
     let resale_purchase = issued(IssueReason::Resale);
-    let resale = reversal(0, |it| {
-        (it.by_partner, it.resale_profit) = (4_500, Some(500))
-    });
+    let resale = reversal(0, |it| (it.by_partner, it.resale_profit) = (4_500, Some(500)));
     let provider = reversal(1, |it| it.to_provider = 4_500);
     let mut transfer = provider.clone();
     transfer.is_bank_transfer = true;
@@ -194,9 +147,7 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
     let voucher = reversal(0, |it| it.to_voucher = 4_500);
     let payout = facts(Occasion::Reversal(to_voucher, EventStatus::Cancelled), 0);
     let exchange = reversal(0, |it| (it.by_partner, it.credit) = (500, 4_000));
-    let goodwill = reversal(1, |it| {
-        (it.reason, it.tickets, it.by_partner) = (ReversalReason::Goodwill, 0, 500)
-    });
+    let goodwill = reversal(1, |it| (it.reason, it.tickets, it.by_partner) = (ReversalReason::Goodwill, 0, 500));
     let void = reversal(1, |it| it.reason = ReversalReason::Voided);
     let chargeback = reversal(0, |it| it.reason = ReversalReason::Dispute);
     let reminder = guest(Occasion::Reminder { opens_at_ms }, 0);
@@ -273,10 +224,8 @@ fn email_samples_say_what_happened_and_when() {
             previous_starts_at_ms: (name == "new-date").then_some((START_MS - 7 * DAY_MS) as i64),
             previous_venue: (name == "new-venue").then(|| "Town Hall".into()),
         });
-        let languages = [
-            ("en", "1 Mar 2031, 19:30", "on its way", "refund"),
-            ("zh-CN", "2031年3月1日 19:30", "正在原路", "退款"),
-        ];
+        let languages =
+            [("en", "1 Mar 2031, 19:30", "on its way", "refund"), ("zh-CN", "2031年3月1日 19:30", "正在原路", "退款")];
         for (tag, date, under_way, refund) in languages {
             let (email, sms) = render(name, &facts, &context, tag);
             assert!(email.subject.contains(date), "{name}: {}", email.subject);
@@ -331,10 +280,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
             until_ms,
             transfer: is_transfer.then(|| (account.clone(), "RF18539007547034".into())),
         };
-        let facts = Facts {
-            occasion: Occasion::SlowPayment(Box::new(payment)),
-            ..Facts::default()
-        };
+        let facts = Facts { occasion: Occasion::SlowPayment(Box::new(payment)), ..Facts::default() };
         let is_expected = is_transfer && !matches!(stage, Lapsed | Cancelled);
         for tag in ["en", "zh-CN"] {
             let (email, sms) = render(name, &facts, &context, tag);
@@ -342,8 +288,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
                 assert!(tag != "en" || text.contains(words), "{name}: {text}");
                 // The IBAN appears only while the buyer should pay. The payment reference is in every notice about a
                 // transfer.
-                let has = ["DE89 3704 0044 0532 0130 00", "RF18 5390 0754 7034"]
-                    .map(|it| text.contains(it));
+                let has = ["DE89 3704 0044 0532 0130 00", "RF18 5390 0754 7034"].map(|it| text.contains(it));
                 assert_eq!(has, [is_expected, is_transfer], "{name}: {text}");
                 assert!(text.contains("shop.example/o/") && !text.contains("BIC"));
             }
@@ -391,10 +336,7 @@ fn amounts_follow_the_language_and_keep_an_sms_in_gsm_7() {
 fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
     let mut context = context();
     for (occasion, expected) in [
-        (
-            Occasion::Confirmation,
-            ["SEQUENCE:0", "DTSTART:20310301T183000Z"],
-        ),
+        (Occasion::Confirmation, ["SEQUENCE:0", "DTSTART:20310301T183000Z"]),
         (Occasion::Moved, ["SEQUENCE:1", "DTSTART:20310302T183000Z"]),
         (Occasion::Cancelled, ["SEQUENCE:2", "STATUS:CANCELLED"]),
     ] {
@@ -404,10 +346,7 @@ fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
         assert!(file.contains("07-0-1\r\n"), "the UID has changed: {file}");
         assert!(!file.contains("shop.example"), "{file}");
         context.performance.starts_at_ms = Some((START_MS + DAY_MS) as i64);
-        context.performance.last_move = Some(Move {
-            number: 1,
-            ..Move::default()
-        });
+        context.performance.last_move = Some(Move { number: 1, ..Move::default() });
     }
 }
 
@@ -424,8 +363,7 @@ fn full_refund_after_a_move_hides_the_tiers_that_end_before_it() {
 #[test]
 fn default_terms_state_the_enforced_deadline() {
     let mut facts = facts(Occasion::Confirmation, 1);
-    Arc::make_mut(&mut facts.tickets[0].terms).refunds =
-        vec![(START_MS + DAY_MS, RefundTier::UNTIL_END)];
+    Arc::make_mut(&mut facts.tickets[0].terms).refunds = vec![(START_MS + DAY_MS, RefundTier::UNTIL_END)];
     let text = email_as(Format::Text, &facts).text;
     assert!(text.contains("Until 2 Mar 2031, 19:30: full"), "{text}");
     assert!(text.contains("once a ticket has been used"), "{text}");
@@ -447,10 +385,7 @@ fn slot_ticket_has_its_own_time() {
     let terms = Arc::make_mut(&mut facts.tickets[0].terms);
     (terms.own_start_ms, terms.entry_ms) = (Some(slot_ms), [(slot_ms, slot_ms + HOUR_MS)].into());
     let email = email_as(Format::Email, &facts);
-    assert_eq!(
-        email.subject,
-        "Your order: Twelfth Night, 9 Jun 2031, 20:30"
-    );
+    assert_eq!(email.subject, "Your order: Twelfth Night, 9 Jun 2031, 20:30");
     assert!(email.text.contains("Entry: 9 Jun 2031, 20:30 – 21:30"));
     assert!(!email.text.contains("March"));
     assert!(calendar(&email).contains("DTSTART:20310609T183000Z"));
@@ -466,10 +401,7 @@ fn pass_keeps_the_first_day_beside_a_later_day_ticket() {
     facts.own_starts_ms.insert((0, START_MS + DAY_MS));
     Arc::make_mut(&mut facts.tickets[1].terms).own_start_ms = Some(START_MS + DAY_MS);
     let email = email_as(Format::Text, &facts);
-    assert_eq!(
-        email.subject,
-        "Your order: Twelfth Night, 1 Mar 2031, 19:30"
-    );
+    assert_eq!(email.subject, "Your order: Twelfth Night, 1 Mar 2031, 19:30");
 }
 
 #[test]
@@ -482,18 +414,12 @@ fn season_ticket_promises_no_partial_refund() {
 
 #[test]
 fn user_input_is_escaped() {
-    let (mut context, mut to, mut facts) =
-        (context(), recipient(""), facts(Occasion::Confirmation, 1));
+    let (mut context, mut to, mut facts) = (context(), recipient(""), facts(Occasion::Confirmation, 1));
     let (performance, profile) = (&mut context.performance, &mut context.profile);
     let holder = &mut facts.tickets[0].holder;
-    for field in [
-        &mut performance.name,
-        &mut performance.venue,
-        &mut profile.name,
-        &mut profile.address,
-        &mut to.name,
-        holder,
-    ] {
+    for field in
+        [&mut performance.name, &mut performance.venue, &mut profile.name, &mut profile.address, &mut to.name, holder]
+    {
         *field = "\"><script>{amount}\r\nBcc: x".into();
     }
     to.order_url = "javascript://%0Aalert(1)".into();
@@ -518,24 +444,12 @@ fn closed_sale_sends_no_reminder() {
     use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
     use onsale_domain::venue::{SectionPlan, Venue};
 
-    let sections = vec![SectionPlan::General {
-        capacity: 1,
-        category: 0,
-    }];
-    let mut sale = onsale_domain::Sale::new(
-        &Venue { sections },
-        Default::default(),
-        1,
-        onsale_domain::Feature::HIGHEST_LEVEL,
-    )
-    .unwrap();
-    let reminder = OutboxEntry {
-        at_ms: NOW_MS,
-        subject: 0,
-        topic: OutboxTopic::Reminder,
-        delivered: 0,
-        has_stable_id: false,
-    };
+    let sections = vec![SectionPlan::General { capacity: 1, category: 0 }];
+    let mut sale =
+        onsale_domain::Sale::new(&Venue { sections }, Default::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL)
+            .unwrap();
+    let reminder =
+        OutboxEntry { at_ms: NOW_MS, subject: 0, topic: OutboxTopic::Reminder, delivered: 0, has_stable_id: false };
     assert!(Facts::read(&sale, reminder, None).is_some());
     let close = Request {
         partner: PartnerId(0),
@@ -556,31 +470,14 @@ fn held_pass_is_not_dated_by_its_second_day() {
     use onsale_domain::outcome::{SeatRun, SeatRuns};
     use onsale_domain::venue::{SectionPlan, Venue};
 
-    let sections = Vec::from([1, 1, 1].map(|capacity| SectionPlan::General {
-        capacity,
-        category: 0,
-    }));
-    let mut sale = onsale_domain::Sale::new(
-        &Venue { sections },
-        Default::default(),
-        1,
-        onsale_domain::Feature::HIGHEST_LEVEL,
-    )
-    .unwrap();
+    let sections = Vec::from([1, 1, 1].map(|capacity| SectionPlan::General { capacity, category: 0 }));
+    let mut sale =
+        onsale_domain::Sale::new(&Venue { sections }, Default::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL)
+            .unwrap();
     let mut policy = onsale_domain::policy::Policy::default();
-    policy
-        .inventory
-        .passes
-        .push(onsale_domain::inventory::Pass {
-            section: 2,
-            includes: vec![0, 1],
-        });
+    policy.inventory.passes.push(onsale_domain::inventory::Pass { section: 2, includes: vec![0, 1] });
     for (sections, from_ms) in [(vec![0, 2], 0), (vec![1, 2], START_MS)] {
-        policy.entry.rules.push(onsale_domain::check_in::EntryRule {
-            sections,
-            from_ms,
-            ..Default::default()
-        });
+        policy.entry.rules.push(onsale_domain::check_in::EntryRule { sections, from_ms, ..Default::default() });
     }
     let policy = policy.into();
     let request = Request {
@@ -592,15 +489,8 @@ fn held_pass_is_not_dated_by_its_second_day() {
     };
     let outcome = sale.apply(NOW_MS, &request, &mut Vec::new());
     let starts = |sections: &[u16]| {
-        let runs = sections.iter().map(|&section| SeatRun {
-            section,
-            first: 0,
-            count: 1,
-        });
-        Vec::from_iter(facts::ticket_starts_of(
-            &sale,
-            &SeatRuns::Many(runs.collect()),
-        ))
+        let runs = sections.iter().map(|&section| SeatRun { section, first: 0, count: 1 });
+        Vec::from_iter(facts::ticket_starts_of(&sale, &SeatRuns::Many(runs.collect())))
     };
     assert_eq!(starts(&[1]), [(1, START_MS)], "{outcome:?}");
     assert_eq!(starts(&[0, 1]), [(0, 0), (1, START_MS)]);
@@ -623,10 +513,7 @@ fn both_ends_of_a_pass_have_one_style() {
     let mut facts = facts(Occasion::Confirmation, 1);
     Arc::make_mut(&mut facts.tickets[0].terms).last_entry_ms = START_MS + 2 * DAY_MS;
     let notice = write(&facts, &context(), &recipient("en"), Format::Text);
-    assert_eq!(
-        notice.details.dates,
-        ["Saturday, 1 March 2031 at 19:30 – Monday, 3 March 2031 at 19:30"]
-    );
+    assert_eq!(notice.details.dates, ["Saturday, 1 March 2031 at 19:30 – Monday, 3 March 2031 at 19:30"]);
 }
 
 #[test]

@@ -18,10 +18,7 @@ impl Writer<'_> {
                 ticket.details.insert(0, date);
             }
             // The body shows only the first few tickets, so only those need an image of their code.
-            if self.format == Format::Email
-                && index < NoticeTicket::SHOWN_MAX
-                && !ticket.code.is_empty()
-            {
+            if self.format == Format::Email && index < NoticeTicket::SHOWN_MAX && !ticket.code.is_empty() {
                 ticket.png = onsale_tickets::png(&ticket.code).unwrap_or_default();
             }
             ticket
@@ -32,9 +29,7 @@ impl Writer<'_> {
         let (context, ticket) = (self.context, &item.ticket);
         if let Some((code, value)) = self.facts.gift_cards.get(&ticket.number) {
             return NoticeTicket {
-                place: self
-                    .language
-                    .fill("gift_card.value", &[("amount", &self.amount(*value))]),
+                place: self.language.fill("gift_card.value", &[("amount", &self.amount(*value))]),
                 code: code.clone(),
                 details: vec![self.detail("gift_card.code", code.clone())],
                 ..NoticeTicket::default()
@@ -57,12 +52,7 @@ impl Writer<'_> {
         NoticeTicket {
             place: context.seat_label(ticket, self.tag),
             code: code.unwrap_or_default(),
-            number: TicketId::current_number(
-                context.event_id,
-                ticket.number,
-                ticket.order,
-                item.number_generation,
-            ),
+            number: TicketId::current_number(context.event_id, ticket.number, ticket.order, item.number_generation),
             details,
             ..NoticeTicket::default()
         }
@@ -89,12 +79,7 @@ impl Writer<'_> {
         if self.check_text(&(samples.concat() + &date)) {
             return self.print(written);
         }
-        Writer {
-            language: resources.languages.find("en"),
-            tag: "en",
-            ..*self
-        }
-        .print(&[])
+        Writer { language: resources.languages.find("en"), tag: "en", ..*self }.print(&[])
     }
 
     /// Returns whether the fonts can print a text, and otherwise reports it to the event's staff.
@@ -121,9 +106,7 @@ impl Writer<'_> {
         };
         let pages = self.facts.tickets.iter().enumerate().map(|(index, item)| {
             // The body may have added a ticket's own date to its details.
-            let ticket = written
-                .get(index)
-                .filter(|_| item.terms.own_start_ms.is_none());
+            let ticket = written.get(index).filter(|_| item.terms.own_start_ms.is_none());
             let ticket = ticket.cloned().unwrap_or_else(|| self.ticket(item));
             let mut details = ticket.details;
             if let Some(price) = item.price.filter(|_| has_prices) {
@@ -132,24 +115,15 @@ impl Writer<'_> {
             details.push(self.detail("label.order", self.order_number()));
             pdf::Ticket {
                 title: season.unwrap_or(performance.title(self.tag)).to_owned(),
-                when: self
-                    .ticket_date(item)
-                    .filter(|_| season.is_none())
-                    .unwrap_or_else(|| first_date.clone()),
-                venue: performance
-                    .translate(&performance.venue, self.tag)
-                    .to_owned(),
+                when: self.ticket_date(item).filter(|_| season.is_none()).unwrap_or_else(|| first_date.clone()),
+                venue: performance.translate(&performance.venue, self.tag).to_owned(),
                 address: performance.address_or_city(self.tag).to_owned(),
                 seat: ticket.place,
                 details,
                 code: ticket.code,
                 number: ticket.number,
                 caption: language.fill(
-                    if is_gift_card {
-                        "gift_card.caption"
-                    } else {
-                        "ticket.caption"
-                    },
+                    if is_gift_card { "gift_card.caption" } else { "ticket.caption" },
                     &[("number", &(index + 1).to_string()), ("count", &count)],
                 ),
             }
@@ -170,12 +144,7 @@ impl Writer<'_> {
             notes.push(message.to_owned());
         }
         notes.push(language.paragraph(&self.refund_terms()));
-        notes.push(language.list(&[
-            &profile.name,
-            &profile.email,
-            &profile.phone,
-            &profile.website,
-        ]));
+        notes.push(language.list(&[&profile.name, &profile.email, &profile.phone, &profile.website]));
         notes.retain(|note| !note.is_empty());
         let document = pdf::Document {
             language: language.tag(),
@@ -186,13 +155,7 @@ impl Writer<'_> {
         };
         for page in &document.tickets {
             let details = page.details.iter().map(|it| &it.1);
-            for text in details.chain([
-                &page.title,
-                &page.venue,
-                &page.address,
-                &page.seat,
-                &profile.name,
-            ]) {
+            for text in details.chain([&page.title, &page.venue, &page.address, &page.seat, &profile.name]) {
                 self.check_text(text);
             }
         }

@@ -20,11 +20,7 @@ impl Writer<'_> {
     pub(super) fn date(&self, pattern: &str, at_ms: u64) -> String {
         let local_time = self.context.performance.zone.civil(at_ms as i64);
         let text = self.language.date(pattern, local_time);
-        if self.zone_name().is_some() {
-            text
-        } else {
-            text + " UTC"
-        }
+        if self.zone_name().is_some() { text } else { text + " UTC" }
     }
 
     /// Writes a time for use in a sentence.
@@ -63,10 +59,7 @@ impl Writer<'_> {
 
     fn event_visit(&self) -> Visit {
         let listed = self.context.performance.visit();
-        let starts_ms = self
-            .facts
-            .starts_at_ms
-            .map_or(listed.starts_ms, |at_ms| at_ms as i64);
+        let starts_ms = self.facts.starts_at_ms.map_or(listed.starts_ms, |at_ms| at_ms as i64);
         Visit::of_event(starts_ms, listed.ends_ms)
     }
 
@@ -74,15 +67,12 @@ impl Writer<'_> {
     pub(super) fn visits(&self) -> Vec<Visit> {
         let facts = self.facts;
         // Held, refunded and cancelled seats have no tickets, so only their starts are known.
-        let starts = facts
-            .own_starts_ms
-            .iter()
-            .map(|&(section, own_start_ms)| TicketTimes {
-                section: section.into(),
-                own_start_ms,
-                is_timed: true,
-                last_entry_ms: 0,
-            });
+        let starts = facts.own_starts_ms.iter().map(|&(section, own_start_ms)| TicketTimes {
+            section: section.into(),
+            own_start_ms,
+            is_timed: true,
+            last_entry_ms: 0,
+        });
         let tickets = facts.tickets.iter().filter(|_| !facts.is_section_cancelled);
         let times = Vec::from_iter(tickets.filter_map(TicketFacts::times).chain(starts));
         let mut visits = self.event_visit().of_tickets(&times);
@@ -94,9 +84,7 @@ impl Writer<'_> {
 
     fn extend_to_arrival(&self, visits: &mut [Visit], item: &TicketFacts) {
         if let Some(arrival_ms) = self.facts.arrivals_ms.get(&item.ticket.number)
-            && let Some(visit) = visits
-                .iter_mut()
-                .find(|it| Some(it.starts_ms as u64) == item.terms.own_start_ms)
+            && let Some(visit) = visits.iter_mut().find(|it| Some(it.starts_ms as u64) == item.terms.own_start_ms)
         {
             visit.ends_ms = visit.ends_ms.max(*arrival_ms as i64);
         }
@@ -122,19 +110,14 @@ impl Writer<'_> {
     }
 
     pub(super) fn short_date(&self) -> String {
-        self.first_start_ms()
-            .map(|at_ms| self.date("date.short", at_ms))
-            .unwrap_or_default()
+        self.first_start_ms().map(|at_ms| self.date("date.short", at_ms)).unwrap_or_default()
     }
 
     pub(super) fn entry_times(&self, terms: &Terms) -> String {
         if !terms.has_entry_times() || terms.entry_ms.len() > PERIODS_MAX {
             return String::new();
         }
-        let open_ended = |key: &str, at_ms: u64| {
-            self.language
-                .fill(key, &[("time", &self.date("date.short", at_ms))])
-        };
+        let open_ended = |key: &str, at_ms: u64| self.language.fill(key, &[("time", &self.date("date.short", at_ms))]);
         // A bound of 0 leaves that side of the period open.
         let periods = terms.entry_ms.iter().map(|period| match *period {
             (0, until_ms) => open_ended("ticket.until", until_ms),

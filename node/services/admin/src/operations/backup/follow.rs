@@ -43,9 +43,7 @@ impl Admin {
         let Some(settings) = settings.filter(|it| followed.settings.as_ref() != Some(it)) else {
             return;
         };
-        let switched = self
-            .switch_backup(service, &settings, &mut followed.running)
-            .await;
+        let switched = self.switch_backup(service, &settings, &mut followed.running).await;
         if let Err(error) = &switched {
             service.report_broken(error);
         }
@@ -55,10 +53,7 @@ impl Admin {
         if error.is_none() {
             followed.settings = Some(settings);
         } else if error != followed.last_error {
-            tracing::error!(
-                why = error.as_deref(),
-                "cannot apply the backup's settings yet"
-            );
+            tracing::error!(why = error.as_deref(), "cannot apply the backup's settings yet");
         }
         followed.last_error = error;
     }
@@ -74,14 +69,8 @@ impl Admin {
             service.stop().await;
             return Ok(());
         }
-        let wanted = self
-            .shop_master()
-            .await
-            .and_then(|it| stored::decrypt(settings, &it));
-        if running
-            .take_if(|it| wanted.as_ref().ok() != Some(&*it))
-            .is_some()
-        {
+        let wanted = self.shop_master().await.and_then(|it| stored::decrypt(settings, &it));
+        if running.take_if(|it| wanted.as_ref().ok() != Some(&*it)).is_some() {
             service.stop().await;
         }
         if running.is_none() {

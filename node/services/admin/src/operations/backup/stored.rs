@@ -41,35 +41,25 @@ pub(crate) fn encrypt(destination: Destination, master: &MasterKeys) -> Option<P
         ..Default::default()
     };
     let secrets = format!("{}{}", hex::encode(key), settings.secret_access_key);
-    put.encrypted_secrets = master
-        .encrypt_secret(&backup_context(&put), &secrets)?
-        .into();
+    put.encrypted_secrets = master.encrypt_secret(&backup_context(&put), &secrets)?.into();
     Some(put)
 }
 
 pub(crate) fn decrypt(stored: &PutBackup, master: &MasterKeys) -> anyhow::Result<Destination> {
     let secrets = master.decrypt_secret(&backup_context(stored), &stored.encrypted_secrets);
     let parts = secrets.as_deref().and_then(|it| it.split_at_checked(64));
-    let (key, secret) = parts.context(
-        "the master key does not open the backup's settings. See `onsale ctl master-key show`",
-    )?;
+    let (key, secret) =
+        parts.context("the master key does not open the backup's settings. See `onsale ctl master-key show`")?;
     Ok(Destination {
-        settings: BackupDestination {
-            secret_access_key: secret.into(),
-            ..without_secrets(stored)
-        },
-        key: hex::FromHex::from_hex(key)
-            .ok()
-            .context("the backup's key is damaged")?,
+        settings: BackupDestination { secret_access_key: secret.into(), ..without_secrets(stored) },
+        key: hex::FromHex::from_hex(key).ok().context("the backup's key is damaged")?,
     })
 }
 
 /// Opens a store whose endpoint must be public or listed in `allow_private`.
 pub fn open(destination: &Destination, allow_private: &[String]) -> anyhow::Result<Store> {
     let guard = onsale_post::AddressGuard::new(allow_private).map_err(anyhow::Error::msg)?;
-    destination.open(Some(Arc::new(move |url: &str| {
-        guard.addresses(url, LOOKUP_TIMEOUT)
-    })))
+    destination.open(Some(Arc::new(move |url: &str| guard.addresses(url, LOOKUP_TIMEOUT))))
 }
 
 pub(crate) fn write_copy(data_dir: &Path, stored: &PutBackup) -> io::Result<()> {
@@ -87,9 +77,7 @@ pub fn open_stored_backup(
     moved_to: Option<&str>,
 ) -> anyhow::Result<Store> {
     let stored = PutBackup::decode(&fs::read(data_dir.join(SETTINGS_COPY))?[..])?;
-    let master = master
-        .open_offline()
-        .context("cannot read the master key")?;
+    let master = master.open_offline().context("cannot read the master key")?;
     let mut destination = decrypt(&stored, &master)?;
     if let Some(location) = moved_to {
         destination.settings.location = location.into();

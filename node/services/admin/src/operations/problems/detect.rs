@@ -36,12 +36,7 @@ impl Admin {
             let metrics = metrics.unwrap_or_default();
             let mut current = self.own_problems(&metrics);
             for (kind, subjects) in money.find(&self, &metrics).await {
-                current.extend(
-                    subjects
-                        .into_iter()
-                        .take(SUBJECTS_MAX)
-                        .map(|it| finding(kind, it)),
-                );
+                current.extend(subjects.into_iter().take(SUBJECTS_MAX).map(|it| finding(kind, it)));
             }
             barred = barred_events(&self, &barred).await;
             for event in barred.iter().take(SUBJECTS_MAX) {
@@ -55,17 +50,14 @@ impl Admin {
                 current.push(finding(EVENT_WITHOUT_FONT, event.to_string()));
             }
             // A finding must last for two rounds, so that a startup or an election does not raise one.
-            let mut findings =
-                Vec::from_iter(current.iter().filter(|it| previous.contains(*it)).cloned());
+            let mut findings = Vec::from_iter(current.iter().filter(|it| previous.contains(*it)).cloned());
             if self.needs_recovery_file() {
                 findings.push(finding(Kind::NO_RECOVERY_FILE, String::new()));
             }
             if !self.has_backup() {
                 findings.push(finding(Kind::NO_BACKUP, String::new()));
             }
-            self.parts
-                .cluster
-                .update_problem_report(|report| report.findings = findings);
+            self.parts.cluster.update_problem_report(|report| report.findings = findings);
             previous = current;
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -74,8 +66,7 @@ impl Admin {
     /// Returns the scripts that PDFs could not show, and logs those that are new.
     async fn scripts_without_font(&self, known: &[String]) -> Vec<String> {
         let resources = Arc::clone(self.dispatcher().resources());
-        let scripts =
-            tokio::task::spawn_blocking(move || resources.printer.missing_scripts()).await;
+        let scripts = tokio::task::spawn_blocking(move || resources.printer.missing_scripts()).await;
         let scripts = scripts.unwrap_or_default();
         for script in scripts.iter().filter(|it| !known.contains(it)) {
             tracing::warn!(
@@ -126,10 +117,7 @@ impl Admin {
 
     pub(super) fn organisers_without_sign_in(&self) -> Vec<String> {
         let map = self.map();
-        let blocking = map
-            .mail_servers
-            .values()
-            .filter(|it| self.dispatcher().blocks_sign_in(it));
+        let blocking = map.mail_servers.values().filter(|it| self.dispatcher().blocks_sign_in(it));
         blocking.map(|it| it.organiser.clone()).collect()
     }
 
@@ -147,18 +135,12 @@ impl Admin {
         let stored = map.payment_accounts.values();
         let stored = stored.filter(|it| it.is_active && it.kind != PLATFORM);
         let names = stored.map(|it| it.name.as_str()).chain(providers.names());
-        names
-            .filter(|name| providers.get(name).is_none_or(|it| it.is_failing()))
-            .map(String::from)
-            .collect()
+        names.filter(|name| providers.get(name).is_none_or(|it| it.is_failing())).map(String::from).collect()
     }
 }
 
 fn finding(kind: Kind, subject: String) -> ProblemFinding {
-    ProblemFinding {
-        kind: kind.name.into(),
-        subject,
-    }
+    ProblemFinding { kind: kind.name.into(), subject }
 }
 
 /// Returns why the shop inside this node cannot sell.
@@ -188,10 +170,7 @@ fn from_gauges(gauge: impl Fn(&str) -> Option<f64>) -> Vec<Kind> {
         (Kind::DISK_LOW, is_low),
         (Kind::BACKUP_UNTESTED, exceeds("onsale_backup_drill_age_seconds", DRILL_AGE_S_MAX)),
     ];
-    conditions
-        .into_iter()
-        .filter_map(|(kind, holds)| holds.then_some(kind))
-        .collect()
+    conditions.into_iter().filter_map(|(kind, holds)| holds.then_some(kind)).collect()
 }
 
 #[cfg(test)]
@@ -200,10 +179,7 @@ mod tests {
 
     #[test]
     fn every_gauge_exists_and_a_missing_one_is_no_problem() {
-        let path = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/../../../docs/reference/metrics.md"
-        );
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/metrics.md");
         let reference = std::fs::read_to_string(path).unwrap();
         let found = from_gauges(|name| {
             let row = format!("| `{name}` | gauge |  |");
@@ -215,12 +191,7 @@ mod tests {
 
     #[test]
     fn disk_is_low_only_below_both_limits() {
-        for (free, size, is_low) in [
-            (3e9, 40e9, true),
-            (5e9, 40e9, false),
-            (90e9, 2e12, false),
-            (0.0, 0.0, false),
-        ] {
+        for (free, size, is_low) in [(3e9, 40e9, true), (5e9, 40e9, false), (90e9, 2e12, false), (0.0, 0.0, false)] {
             let found = from_gauges(|name| match name {
                 "onsale_node_disk_free_bytes" => Some(free),
                 "onsale_node_disk_bytes" => Some(size),

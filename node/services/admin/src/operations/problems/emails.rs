@@ -68,14 +68,12 @@ impl Admin {
         let bytes = std::fs::read(&file).unwrap_or_default();
         let mut saved = ProblemReport::decode(bytes.as_slice()).unwrap_or_default();
         let mut saved_at = Instant::now();
-        let mut schedules =
-            Vec::from_iter(Kind::ALL.iter().map(|kind| Schedule::new(*kind, saved_at)));
+        let mut schedules = Vec::from_iter(Kind::ALL.iter().map(|kind| Schedule::new(*kind, saved_at)));
         for schedule in &mut schedules {
             schedule.adopt(&saved.emails, saved_at);
         }
         // Each kind of problem counts its emails in `sequence`, so the sum grows whenever any email is sent.
-        let emails_sent =
-            |report: &ProblemReport| report.emails.iter().map(|it| it.sequence).sum::<u64>();
+        let emails_sent = |report: &ProblemReport| report.emails.iter().map(|it| it.sequence).sum::<u64>();
         while !*self.parts.leaving.borrow() && !cluster.is_removed() {
             let mut current = ProblemReport::default();
             for schedule in &mut schedules {
@@ -84,9 +82,7 @@ impl Admin {
             }
             cluster.update_problem_report(|report| report.emails.clone_from(&current.emails));
             // Save at once after a new email, and only occasionally if just the ages have changed.
-            if emails_sent(&current) != emails_sent(&saved)
-                || (current != saved && saved_at.elapsed() > SAVE_EVERY)
-            {
+            if emails_sent(&current) != emails_sent(&saved) || (current != saved && saved_at.elapsed() > SAVE_EVERY) {
                 let (file, bytes) = (file.clone(), current.encode_to_vec());
                 spawn_blocking(move || std::fs::write(file, bytes));
                 (saved, saved_at) = (current, Instant::now());
@@ -116,39 +112,26 @@ impl Admin {
     }
 
     /// Returns whether any recipient was reached. One dead address must not make the others get the email again.
-    async fn email_problem(
-        &self,
-        kind: Kind,
-        found: &Findings,
-        occasion: Occasion,
-        language: &str,
-    ) -> bool {
+    async fn email_problem(&self, kind: Kind, found: &Findings, occasion: Occasion, language: &str) -> bool {
         if kind == Kind::SIGN_IN_OFF && occasion != Occasion::Resolved {
             // There is no shared server, so each organiser's own carries the email about it, also to the operators.
-            let emails =
-                self.organisers_without_sign_in()
-                    .into_iter()
-                    .map(|organiser| async move {
-                        let found = Findings {
-                            subjects: [organiser.clone()].into(),
-                            ..Findings::default()
-                        };
-                        let mut recipients = self.owner_addresses(&organiser);
-                        recipients.extend(self.problem_recipients());
-                        let email = StaffEmail {
-                            link: format!("{}/#/settings/mail?organiser=", self.console_url("")),
-                            ..self.problem_email(organiser, kind, &found, occasion, language)
-                        };
-                        self.send_problem(kind, email, recipients).await
-                    });
+            let emails = self.organisers_without_sign_in().into_iter().map(|organiser| async move {
+                let found = Findings { subjects: [organiser.clone()].into(), ..Findings::default() };
+                let mut recipients = self.owner_addresses(&organiser);
+                recipients.extend(self.problem_recipients());
+                let email = StaffEmail {
+                    link: format!("{}/#/settings/mail?organiser=", self.console_url("")),
+                    ..self.problem_email(organiser, kind, &found, occasion, language)
+                };
+                self.send_problem(kind, email, recipients).await
+            });
             return join_all(emails).await.contains(&true);
         }
         let Some(organiser) = self.problem_mail_server() else {
             return false;
         };
         let email = self.problem_email(organiser, kind, found, occasion, language);
-        self.send_problem(kind, email, self.problem_recipients())
-            .await
+        self.send_problem(kind, email, self.problem_recipients()).await
     }
 
     fn problem_email(
@@ -169,22 +152,13 @@ impl Admin {
                 Occasion::Reminder => "problem_reminder",
                 Occasion::Resolved => "problem_resolved",
             },
-            values: vec![
-                ("title", problem.title),
-                ("cause", problem.cause),
-                ("remedy", problem.remedy),
-            ],
+            values: vec![("title", problem.title), ("cause", problem.cause), ("remedy", problem.remedy)],
             link: format!("{}/#/cluster", self.console_url("")),
             ..StaffEmail::default()
         }
     }
 
-    async fn send_problem(
-        &self,
-        kind: Kind,
-        mut email: StaffEmail,
-        recipients: BTreeSet<String>,
-    ) -> bool {
+    async fn send_problem(&self, kind: Kind, mut email: StaffEmail, recipients: BTreeSet<String>) -> bool {
         let (mut is_sent, mut error) = (false, None);
         for to in recipients {
             email.to = to;
@@ -211,9 +185,7 @@ impl Admin {
         }
         let map = self.map();
         let all = organisers(&map);
-        let only = all
-            .first()
-            .filter(|it| all.len() == 1 && self.sends_email(it))?;
+        let only = all.first().filter(|it| all.len() == 1 && self.sends_email(it))?;
         Some((*only).to_owned())
     }
 
@@ -224,8 +196,7 @@ impl Admin {
                 // Select the platform's own members who have accepted their invitation, manage nodes and still have
                 // access.
                 let operators = map.keys.values().filter(|key| {
-                    member(key)
-                        .is_some_and(|it| it.organiser.is_empty() && it.invited_until_ms == 0)
+                    member(key).is_some_and(|it| it.organiser.is_empty() && it.invited_until_ms == 0)
                         && roles_of(key).may(Right::ManageNodes)
                         && self.authenticator().identify_certified(&key.key_id).is_ok()
                 });
@@ -242,9 +213,7 @@ impl Admin {
     pub(super) fn problem_emails(&self) -> ProblemEmails {
         let recipients = Vec::from_iter(self.problem_recipients());
         let error = lock(&self.problems.email_error).clone();
-        let error = error
-            .filter(|(_, at)| at.elapsed() < ERROR_TTL)
-            .map(|(reason, _)| reason);
+        let error = error.filter(|(_, at)| at.elapsed() < ERROR_TTL).map(|(reason, _)| reason);
         let state = if self.problems.recipients.get() == Some(&Recipients::Off) {
             "off"
         } else if recipients.is_empty() {
@@ -256,11 +225,7 @@ impl Admin {
         } else {
             "on"
         };
-        ProblemEmails {
-            state: state.into(),
-            recipients,
-            error,
-        }
+        ProblemEmails { state: state.into(), recipients, error }
     }
 }
 

@@ -22,11 +22,7 @@ pub(super) struct MoneyProblems {
 }
 
 impl MoneyProblems {
-    pub(super) async fn find(
-        &mut self,
-        admin: &Admin,
-        metrics: &[MetricFamily],
-    ) -> [(Kind, Vec<String>); 4] {
+    pub(super) async fn find(&mut self, admin: &Admin, metrics: &[MetricFamily]) -> [(Kind, Vec<String>); 4] {
         if !has_money_to_settle(metrics) {
             *self = MoneyProblems::default();
         } else if self.scanned.is_none_or(|at| at.elapsed() >= SCAN_EVERY) {
@@ -36,10 +32,7 @@ impl MoneyProblems {
         [
             (Kind::PAYMENTS_UNCONFIRMED, causes(Work::Payment)),
             (Kind::PAYMENT_WEBHOOKS, causes(Work::Webhook)),
-            (
-                Kind::REFUNDS_FAILING,
-                [causes(Work::Refund), self.stopped_refunds.clone()].concat(),
-            ),
+            (Kind::REFUNDS_FAILING, [causes(Work::Refund), self.stopped_refunds.clone()].concat()),
             (Kind::MONEY_UNMATCHED, self.unmatched.clone()),
         ]
     }
@@ -49,12 +42,7 @@ impl MoneyProblems {
         for sale in admin.router().sales.all() {
             let id = sale.id().0;
             if !sale.is_archived_and_settled() && admin.leading_replica(id).is_ok() {
-                reads.push(async move {
-                    Some((
-                        id,
-                        timeout(READ_TIMEOUT, sale.read(inspect)).await.ok()?.ok()?,
-                    ))
-                });
+                reads.push(async move { Some((id, timeout(READ_TIMEOUT, sale.read(inspect)).await.ok()?.ok()?)) });
             }
         }
         let results = futures::future::join_all(reads).await;
@@ -87,15 +75,9 @@ fn has_money_to_settle(metrics: &[MetricFamily]) -> bool {
 /// hand, so those are no problem.
 fn inspect(sale: &Sale) -> (Option<String>, bool) {
     let at_provider = |it: &&Payment| !it.provider.is(Payment::BANK_TRANSFER);
-    let stop = sale
-        .stopped_payments()
-        .filter(at_provider)
-        .find_map(|payment| {
-            let (_, stop) = payment
-                .charges
-                .iter()
-                .find_map(|it| it.stopped_refunds().next())?;
-            Some(format!("{} ({})", payment.provider.as_str(), stop.reason))
-        });
+    let stop = sale.stopped_payments().filter(at_provider).find_map(|payment| {
+        let (_, stop) = payment.charges.iter().find_map(|it| it.stopped_refunds().next())?;
+        Some(format!("{} ({})", payment.provider.as_str(), stop.reason))
+    });
     (stop, sale.unmatched_payments().any(|it| at_provider(&it)))
 }

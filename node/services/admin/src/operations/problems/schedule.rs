@@ -59,10 +59,7 @@ impl Schedule {
     pub fn new(kind: Kind, now: Instant) -> Schedule {
         Schedule {
             kind,
-            last: ProblemEmail {
-                kind: kind.name.into(),
-                ..ProblemEmail::default()
-            },
+            last: ProblemEmail { kind: kind.name.into(), ..ProblemEmail::default() },
             sent_at: now,
             duration: Duration::ZERO,
             seen_at: now,
@@ -102,20 +99,12 @@ impl Schedule {
     fn due(&self, subjects: &BTreeSet<String>, now: Instant) -> Option<Occasion> {
         let age = now - self.sent_at;
         if subjects.is_empty() {
-            let limit = if self.last.is_recurring {
-                RECURRING_OVER_AFTER
-            } else {
-                OVER_AFTER
-            };
+            let limit = if self.last.is_recurring { RECURRING_OVER_AFTER } else { OVER_AFTER };
             // Both the last email and the last sighting of the problem must be at least `limit` ago.
             let is_over = self.is_announced() && age.min(now - self.seen_at) >= limit;
             is_over.then_some(Occasion::Resolved)
         } else if !self.is_announced() {
-            let limit = if self.kind.is_urgent {
-                URGENT_AFTER
-            } else {
-                HOUR
-            };
+            let limit = if self.kind.is_urgent { URGENT_AFTER } else { HOUR };
             (self.duration >= limit).then_some(Occasion::Began)
         } else if subjects.iter().any(|it| !self.last.subjects.contains(it)) {
             // One organiser's broken account must not hide another's for a day.
@@ -130,12 +119,7 @@ impl Schedule {
         !self.last.subjects.is_empty()
     }
 
-    pub(crate) fn mark_sent(
-        &mut self,
-        occasion: Occasion,
-        mut subjects: BTreeSet<String>,
-        now: Instant,
-    ) {
+    pub(crate) fn mark_sent(&mut self, occasion: Occasion, mut subjects: BTreeSet<String>, now: Instant) {
         if !self.is_announced() {
             // A problem that returns within a day of its resolution is flapping.
             self.last.is_recurring = self.last.sequence > 0 && now - self.sent_at < DAY;
@@ -151,22 +135,17 @@ impl Schedule {
 
     /// Learns of newer emails, from a peer or from before a restart.
     pub fn adopt(&mut self, emails: &[ProblemEmail], now: Instant) {
-        let is_newer =
-            |it: &&ProblemEmail| it.kind == self.kind.name && it.sequence > self.last.sequence;
+        let is_newer = |it: &&ProblemEmail| it.kind == self.kind.name && it.sequence > self.last.sequence;
         if let Some(email) = emails.iter().find(is_newer) {
             self.last = email.clone();
-            self.sent_at = now
-                .checked_sub(Duration::from_secs(email.age_s.into()))
-                .unwrap_or(now);
+            self.sent_at = now.checked_sub(Duration::from_secs(email.age_s.into())).unwrap_or(now);
             self.turn_at = None;
         }
     }
 
     pub(crate) fn last_email(&self, now: Instant) -> Option<ProblemEmail> {
-        (self.last.sequence > 0).then(|| ProblemEmail {
-            age_s: (now - self.sent_at).min(DAY).as_secs() as u32,
-            ..self.last.clone()
-        })
+        (self.last.sequence > 0)
+            .then(|| ProblemEmail { age_s: (now - self.sent_at).min(DAY).as_secs() as u32, ..self.last.clone() })
     }
 }
 
@@ -203,17 +182,12 @@ mod tests {
             if minute == scenario.first_node_restarts_at {
                 nodes[0] = Schedule::new(scenario.kind, now);
             }
-            let subjects =
-                BTreeSet::from_iter((scenario.subjects)(minute).chars().map(String::from));
+            let subjects = BTreeSet::from_iter((scenario.subjects)(minute).chars().map(String::from));
             let gossip = Vec::from_iter(nodes.iter().filter_map(|it| it.last_email(now)));
             let is_complete = (scenario.is_complete)(minute);
             for (rank, node) in (0..).zip(&mut nodes) {
                 node.adopt(&gossip, now);
-                let round = Round {
-                    now,
-                    rank,
-                    is_complete,
-                };
+                let round = Round { now, rank, is_complete };
                 if let Some(occasion) = node.poll(&subjects, &round)
                     && (scenario.can_send)(rank, minute)
                 {
@@ -227,10 +201,7 @@ mod tests {
 
     #[test]
     fn cluster_sends_each_email_once_even_across_a_restart() {
-        let sent = emails(Scenario {
-            first_node_restarts_at: 500,
-            ..OUTAGE
-        });
+        let sent = emails(Scenario { first_node_restarts_at: 500, ..OUTAGE });
         // The problem is announced after 2 minutes, repeated a day (1,440 minutes) later, and resolved 5 minutes after
         // its end.
         assert_eq!(sent, [(2, Began), (1_442, Reminder), (2_005, Resolved)]);
@@ -273,10 +244,7 @@ mod tests {
 
     #[test]
     fn problem_is_not_resolved_while_a_node_is_unreachable() {
-        let sent = emails(Scenario {
-            is_complete: |minute| minute > 3_000,
-            ..OUTAGE
-        });
+        let sent = emails(Scenario { is_complete: |minute| minute > 3_000, ..OUTAGE });
         assert_eq!(sent[2..], [(3_005, Resolved)]);
     }
 }

@@ -28,10 +28,8 @@ pub(super) async fn barred_events(admin: &Admin, known: &[u64]) -> Vec<u64> {
             && !providers.named_by_event(SaleId(id)).is_empty()
         {
             reads.push(async move {
-                let read = replica.read_or_cached(
-                    move |sale, _| takes_money(sale, now_ms),
-                    |_: &ArchiveSummary| Some(false),
-                );
+                let read =
+                    replica.read_or_cached(move |sale, _| takes_money(sale, now_ms), |_: &ArchiveSummary| Some(false));
                 timeout(READ_TIMEOUT, read).await.ok()?.ok()?.then_some(id)
             });
         }
@@ -46,12 +44,5 @@ pub(super) async fn barred_events(admin: &Admin, known: &[u64]) -> Vec<u64> {
 
 fn takes_money(sale: &Sale, now_ms: u64) -> bool {
     sale.phase_at(now_ms) == Phase::Open
-        && sale.price_list().is_some_and(|(_, it)| {
-            it.list
-                .prices
-                .iter()
-                .flatten()
-                .flatten()
-                .any(|price| *price > 0)
-        })
+        && sale.price_list().is_some_and(|(_, it)| it.list.prices.iter().flatten().flatten().any(|price| *price > 0))
 }

@@ -99,9 +99,7 @@ impl Admin {
     async fn seat_snapshot(&self, event_id: u64, lost: &LostOperation) -> Answer<Option<Snapshot>> {
         let lost = lost.clone();
         self.query(event_id, move |sale, now_ms| {
-            let exists = sale
-                .order(lost.order)
-                .is_some_and(|it| it.hold == lost.hold);
+            let exists = sale.order(lost.order).is_some_and(|it| it.hold == lost.hold);
             (!exists).then(|| Snapshot::new(sale, &lost, now_ms))
         })
         .await
@@ -109,30 +107,20 @@ impl Admin {
 
     /// Returns the blocked seats that an order may take. Those are its own, but an order that was later cancelled may
     /// also borrow the blocks of other lost orders.
-    pub(super) async fn usable_blocks(
-        &self,
-        event_id: u64,
-        lost: &LostOperation,
-    ) -> Answer<Vec<Block>> {
+    pub(super) async fn usable_blocks(&self, event_id: u64, lost: &LostOperation) -> Answer<Vec<Block>> {
         // Only `Confirmed` and `ConfirmedAndCancelled` create an order and so need seats.
         if lost.acknowledged < Acknowledged::Confirmed {
             return Ok(Vec::new());
         }
         let (lost, own) = (lost.clone(), purpose(lost.order));
         self.query(event_id, move |sale, _| {
-            let (wanted, may_borrow) = (
-                seats(sale, &lost),
-                lost.acknowledged != Acknowledged::Confirmed,
-            );
+            let (wanted, may_borrow) = (seats(sale, &lost), lost.acknowledged != Acknowledged::Confirmed);
             let purposes = sale.purposes().iter();
-            let purposes = purposes.filter(|it| {
-                it.name == own || may_borrow && it.name.starts_with(LOST_ORDER_PURPOSE)
-            });
+            let purposes =
+                purposes.filter(|it| it.name == own || may_borrow && it.name.starts_with(LOST_ORDER_PURPOSE));
             let blocks = purposes.map(|it| Block {
                 purpose: it.name.clone(),
-                seats: seats_in(&it.seats)
-                    .filter(|seat| wanted.contains(seat))
-                    .collect(),
+                seats: seats_in(&it.seats).filter(|seat| wanted.contains(seat)).collect(),
             });
             blocks.filter(|block| !block.seats.is_empty()).collect()
         })
@@ -191,20 +179,14 @@ impl Admin {
     }
 
     /// Unblocks the seats that a reinstated order has left over, for example because it was given other seats.
-    pub(super) async fn unblock_unused(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        order: OrderId,
-    ) -> Answer<()> {
+    pub(super) async fn unblock_unused(&self, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<()> {
         let has_block = self.query(event_id, move |sale, _| {
             let own = purpose(order);
             sale.purposes().iter().any(|it| it.name == own)
         });
         if has_block.await? {
             let purpose = &purpose(order);
-            self.command(event_id, step(key, 10), Command::UnblockPurpose { purpose })
-                .await?;
+            self.command(event_id, step(key, 10), Command::UnblockPurpose { purpose }).await?;
         }
         Ok(())
     }
@@ -229,12 +211,9 @@ impl Snapshot {
         let held: BTreeSet<SeatRef> = held.collect();
         let mut planes = BTreeMap::new();
         let seats = seats(sale, lost).into_iter().map(|place| {
-            let planes =
-                (planes.entry(place.section)).or_insert_with(|| sale.planes(place.section));
+            let planes = (planes.entry(place.section)).or_insert_with(|| sale.planes(place.section));
             let seat = match hold {
-                Some(hold) if held.contains(&place) => SeatState::InOwnHold {
-                    until_ms: hold.deadline_ms,
-                },
+                Some(hold) if held.contains(&place) => SeatState::InOwnHold { until_ms: hold.deadline_ms },
                 _ if blocked.contains(&place) => SeatState::InOwnBlock,
                 _ => SeatState::from_planes(planes.as_ref(), place.seat),
             };
@@ -244,9 +223,8 @@ impl Snapshot {
         standing.retain(|run| is_standing(sale, run.section));
         // A block cannot replace the hold if it has standing places (which cannot be blocked), if a payment depends on
         // it, or if the sale is closed (where no new hold can be placed).
-        let needs_hold = !standing.is_empty()
-            || sale.payment(lost.order).is_some()
-            || sale.phase_at(now_ms) == Phase::Closed;
+        let needs_hold =
+            !standing.is_empty() || sale.payment(lost.order).is_some() || sale.phase_at(now_ms) == Phase::Closed;
         Snapshot {
             seats: seats.collect(),
             standing,
@@ -256,15 +234,10 @@ impl Snapshot {
     }
 
     fn report(&self, changed: bool) -> Reinstated {
-        let mut report = Reinstated {
-            changed,
-            ..Reinstated::default()
-        };
+        let mut report = Reinstated { changed, ..Reinstated::default() };
         let seats: Vec<_> = self.seats.iter().collect();
         let runs = seats.chunk_by(|(previous, state), (next, next_state)| {
-            state == next_state
-                && previous.section == next.section
-                && previous.seat + 1 == next.seat
+            state == next_state && previous.section == next.section && previous.seat + 1 == next.seat
         });
         let held = |until_ms: u64| {
             let until = timestamp::format(until_ms as i64);
@@ -299,13 +272,7 @@ impl Snapshot {
 impl SeatState {
     /// Looks a seat up in its section's bitmaps.
     fn from_planes(planes: Option<&SectionPlanes>, seat: u32) -> SeatState {
-        let Some(SectionPlanes::Seated {
-            seats,
-            held,
-            sold,
-            blocked,
-        }) = planes
-        else {
+        let Some(SectionPlanes::Seated { seats, held, sold, blocked }) = planes else {
             return SeatState::Unknown;
         };
         if seat >= *seats {
@@ -313,11 +280,7 @@ impl SeatState {
         }
         // Each bitmap has one bit for each seat: seat 70 is bit 6 of word 1.
         let has = |plane: &[u64]| plane[seat as usize / 64] >> (seat % 64) & 1 == 1;
-        let states = [
-            (held, SeatState::Held),
-            (sold, SeatState::Sold),
-            (blocked, SeatState::Blocked),
-        ];
+        let states = [(held, SeatState::Held), (sold, SeatState::Sold), (blocked, SeatState::Blocked)];
         let found = states.into_iter().find(|(plane, _)| has(plane));
         found.map_or(SeatState::Free, |(_, state)| state)
     }
@@ -369,13 +332,7 @@ pub(super) fn encode(
     key: IdempotencyKey,
     command: Command<'_>,
 ) -> Result<Vec<u8>, Problem> {
-    let request = Request {
-        partner,
-        channel,
-        key,
-        hash: 0,
-        command,
-    };
+    let request = Request { partner, channel, key, hash: 0, command };
     let mut record = Vec::new();
     record::encode(&request, &mut record).map_err(|_| too_long())?;
     Ok(record)

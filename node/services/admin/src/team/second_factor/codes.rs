@@ -33,10 +33,7 @@ pub(super) fn recovery_code(random: [u8; 10]) -> String {
 
 pub(super) fn recovery_hash(typed: &str) -> Bytes {
     // Base32 lacks these digits, so they are misread letters.
-    let code = normalize(typed)
-        .replace('0', "O")
-        .replace('1', "I")
-        .replace('8', "B");
+    let code = normalize(typed).replace('0', "O").replace('1', "I").replace('8', "B");
     Sha256::digest(code).to_vec().into()
 }
 
@@ -65,12 +62,7 @@ pub(super) fn use_recovery_code(factor: &mut SecondFactor, typed: &str, now_ms: 
 }
 
 /// Uses up a code from the app, or counts the failure. The caller has checked the lock.
-pub(super) fn use_app_code(
-    factor: &mut SecondFactor,
-    secret: &str,
-    typed: &str,
-    now_ms: u64,
-) -> bool {
+pub(super) fn use_app_code(factor: &mut SecondFactor, secret: &str, typed: &str, now_ms: u64) -> bool {
     if let Some(step) = step_of(secret, typed, now_ms).filter(|step| *step > factor.last_step) {
         (factor.last_step, factor.failures, factor.locked_until_ms) = (step, 0, 0);
         return true;
@@ -101,20 +93,14 @@ mod tests {
             ("３３８３１４", true),
             ("969429", false),
         ] {
-            assert_eq!(
-                use_app_code(&mut factor, SECRET, code, 3 * STEP_MS),
-                is_accepted,
-                "{code}"
-            );
+            assert_eq!(use_app_code(&mut factor, SECRET, code, 3 * STEP_MS), is_accepted, "{code}");
         }
     }
 
     #[test]
     fn lock_doubles_until_a_recovery_code_lifts_it() {
-        let mut factor = SecondFactor {
-            recovery_hashes: vec![recovery_hash("OIBA-AAAA-AAAA-AAAA")],
-            ..SecondFactor::default()
-        };
+        let mut factor =
+            SecondFactor { recovery_hashes: vec![recovery_hash("OIBA-AAAA-AAAA-AAAA")], ..SecondFactor::default() };
         let minutes = [(); 80].map(|()| {
             use_app_code(&mut factor, SECRET, "000000", 0);
             factor.locked_until_ms / 60_000

@@ -44,10 +44,7 @@ pub(super) fn decode(text: String) -> Person {
     } else if let Some(parts) = text.strip_prefix(OPT_IN)
         && let Some((organiser, wording)) = parts.rsplit_once(OPT_IN)
     {
-        person.opt_in = Some(OptIn {
-            organiser: organiser.into(),
-            wording: wording.into(),
-        });
+        person.opt_in = Some(OptIn { organiser: organiser.into(), wording: wording.into() });
     } else {
         person.note = text;
     }
@@ -59,29 +56,15 @@ mod tests {
     use super::*;
 
     fn answer(value: &str) -> StoredAnswer {
-        StoredAnswer {
-            question_id: "diet".into(),
-            label: "Diet".into(),
-            kind: "text".into(),
-            value: value.into(),
-        }
+        StoredAnswer { question_id: "diet".into(), label: "Diet".into(), kind: "text".into(), value: value.into() }
     }
 
     fn with_opt_in(wording: &str) -> Person {
-        Person {
-            opt_in: Some(OptIn {
-                organiser: "globe".into(),
-                wording: wording.into(),
-            }),
-            ..Person::default()
-        }
+        Person { opt_in: Some(OptIn { organiser: "globe".into(), wording: wording.into() }), ..Person::default() }
     }
 
     fn with_note(note: &str) -> Person {
-        Person {
-            note: note.into(),
-            ..Person::default()
-        }
+        Person { note: note.into(), ..Person::default() }
     }
 
     #[test]
@@ -110,10 +93,7 @@ mod tests {
             (with_note("\x1eglobe\x1eNews"), with_note("globe\x1eNews")),
             (with_note("\x1f\x1ea\x1fb"), with_note("a\x1fb")),
             (with_opt_in("a\x1eb"), with_opt_in("ab")),
-            (
-                Person::from_answers(vec![answer("a\x1fb")]),
-                Person::from_answers(vec![answer("ab")]),
-            ),
+            (Person::from_answers(vec![answer("a\x1fb")]), Person::from_answers(vec![answer("ab")])),
         ] {
             assert!(Person::from_bytes(&typed.to_bytes()) == Some(stored));
         }
@@ -123,12 +103,7 @@ mod tests {
     fn export_lists_answers_and_opt_ins_and_masking_hides_them() {
         for (person, name, plain, masked) in [
             (with_opt_in("News"), "opt_in", "News", "***"),
-            (
-                Person::from_answers(vec![answer("Vegan")]),
-                "answer_diet",
-                "Diet: Vegan",
-                "Diet: ***",
-            ),
+            (Person::from_answers(vec![answer("Vegan")]), "answer_diet", "Diet: Vegan", "Diet: ***"),
         ] {
             for (person, text) in [(person.masked(), masked), (person, plain)] {
                 let fields: Vec<_> = person.non_empty_fields();

@@ -41,18 +41,9 @@ fn open(draft: &mut Draft, period: [&str; 4], changes: Value) -> String {
 #[test]
 fn slots_follow_the_clocks_from_the_current_one_on() {
     for (period, expected) in [
-        (
-            ["02-01", "03-01", "9:00", "11:30"],
-            "03-01 10:00, 03-01 11:00",
-        ),
-        (
-            ["03-28", "03-28", "01:00", "03:00"],
-            "03-28 01:00, 03-28 03:00",
-        ),
-        (
-            ["10-31", "10-31", "02:00", "03:00"],
-            "10-31 02:00, 10-31 03:00",
-        ),
+        (["02-01", "03-01", "9:00", "11:30"], "03-01 10:00, 03-01 11:00"),
+        (["03-28", "03-28", "01:00", "03:00"], "03-28 01:00, 03-28 03:00"),
+        (["10-31", "10-31", "02:00", "03:00"], "10-31 02:00, 10-31 03:00"),
     ] {
         assert_eq!(open(&mut draft(), period, json!({})), expected);
     }
@@ -61,16 +52,8 @@ fn slots_follow_the_clocks_from_the_current_one_on() {
 #[test]
 fn replaced_hours_keep_past_slots_and_other_days() {
     let mut draft = draft();
-    open(
-        &mut draft,
-        ["03-01", "03-03", "10:00", "11:00"],
-        json!({ "closed": ["2027-03-02"] }),
-    );
-    let slots = open(
-        &mut draft,
-        ["03-01", "03-01", "12:00", "12:00"],
-        json!({ "replace": true }),
-    );
+    open(&mut draft, ["03-01", "03-03", "10:00", "11:00"], json!({ "closed": ["2027-03-02"] }));
+    let slots = open(&mut draft, ["03-01", "03-01", "12:00", "12:00"], json!({ "replace": true }));
     assert_eq!(slots, "03-01 10:00, 03-03 10:00, 03-03 11:00, 03-01 12:00");
 }
 
@@ -82,10 +65,7 @@ fn added_weeks_keep_the_weekday_prices() {
     open(&mut draft, ["03-13", "03-15", "10:00", "10:00"], json!({}));
     let categories = draft.map.sections.iter().map(|it| it.category);
     assert_eq!(Vec::from_iter(categories), [0, 1, 0, 1, 0]);
-    assert_eq!(
-        draft.prices["prices"]["Sunday"],
-        json!({ "adult": "14", "child": "5" })
-    );
+    assert_eq!(draft.prices["prices"]["Sunday"], json!({ "adult": "14", "child": "5" }));
 }
 
 #[test]
@@ -95,11 +75,7 @@ fn usual_hours_ignore_a_closing_day_and_a_late_opening() {
         { "weekdays": [2, 3, 6], "first": "09:00", "last": "11:00" },
         { "weekdays": [2, 3], "first": "14:00", "last": "17:00" },
     ]);
-    open(
-        &mut draft,
-        ["03-01", "03-31", "", ""],
-        json!({ "weekly": weekly, "closed": ["2027-03-30"] }),
-    );
+    open(&mut draft, ["03-01", "03-31", "", ""], json!({ "weekly": weekly, "closed": ["2027-03-30"] }));
     open(&mut draft, ["03-31", "03-31", "18:00", "21:00"], json!({}));
     let found = usual::weekly(slots_of(&draft.map.sections, "Entry").into_keys());
     assert_eq!(json!(found), json!([60, weekly]));
@@ -113,19 +89,10 @@ fn unusable_hours_are_refused() {
         (json!({ "until": "2027-03-01" }), "the last day"),
         (json!({ "every_minutes": 0 }), "minutes apart"),
         (json!({ "weekly": [] }), "no time slot"),
-        (
-            json!({ "until": "2028-03-01", "every_minutes": 5 }),
-            "65,535",
-        ),
+        (json!({ "until": "2028-03-01", "every_minutes": 5 }), "65,535"),
         (json!({ "capacity": 1_000_000 }), "10,000,000"),
-        (
-            json!({ "weekday_prices": [price("Entry")] }),
-            "another name",
-        ),
-        (
-            json!({ "weekday_prices": [price("A"), price("B")] }),
-            "two prices",
-        ),
+        (json!({ "weekday_prices": [price("Entry")] }), "another name"),
+        (json!({ "weekday_prices": [price("A"), price("B")] }), "two prices"),
     ] {
         let hours = hours(["03-02", "03-02", "00:00", "23:00"], changes);
         let problem = apply(&mut draft(), "Entry", 0, 20, &hours).unwrap_err();

@@ -43,21 +43,12 @@ pub fn usual_hours(sale: &Sale, map: &SeatMap) -> Vec<UsualHours> {
 
 fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct) -> Option<UsualHours> {
     let slots = slots_of(&map.sections, &product.name);
-    let (slot, rule) = (
-        sale.slot(product.first)?,
-        sale.entry_rules(product.first).last()?,
-    );
+    let (slot, rule) = (sale.slot(product.first)?, sale.entry_rules(product.first).last()?);
     let (every_minutes, weekly) = weekly(slots.keys().copied())?;
     let mut weekdays: BTreeMap<u32, Vec<i8>> = BTreeMap::new();
     for day in 1..=7 {
-        if let Some((_, at)) = slots
-            .iter()
-            .rfind(|(start, _)| weekday(start.date()) == day)
-        {
-            weekdays
-                .entry(map.sections[*at].category)
-                .or_default()
-                .push(day);
+        if let Some((_, at)) = slots.iter().rfind(|(start, _)| weekday(start.date()) == day) {
+            weekdays.entry(map.sections[*at].category).or_default().push(day);
         }
     }
     weekdays.remove(&product.category);
@@ -68,19 +59,11 @@ fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct) -> Option<UsualHo
             prices: crate::products::list_prices(sale, category)?,
         })
     });
-    let (first, last) = (
-        slots.keys().next()?.date(),
-        slots.keys().next_back()?.date(),
-    );
-    let days = last
-        .series((-1).days())
-        .take(PERIOD_DAYS_MAX as usize)
-        .take_while(|day| *day >= first);
+    let (first, last) = (slots.keys().next()?.date(), slots.keys().next_back()?.date());
+    let days = last.series((-1).days()).take(PERIOD_DAYS_MAX as usize).take_while(|day| *day >= first);
     let closed = days.filter(|day| {
         let mut own = slots.range(day.to_datetime(Time::MIN)..=day.to_datetime(Time::MAX));
-        weekly
-            .iter()
-            .any(|row| row.weekdays.contains(&weekday(*day)))
+        weekly.iter().any(|row| row.weekdays.contains(&weekday(*day)))
             && own.all(|(_, at)| sale.section_status(*at as u16) != SectionStatus::Open)
     });
     let closed = Vec::from_iter(closed.map(|day| day.to_string()));
@@ -105,35 +88,21 @@ pub(super) fn weekly(starts: impl Iterator<Item = DateTime>) -> Option<(i64, Vec
         days.entry(start.date()).or_default().push(start.time());
     }
     let (first, last) = (*days.keys().next()?, *days.keys().next_back()?);
-    let recent = last
-        .series((-1).days())
-        .take(RECENT_DAYS)
-        .take_while(|day| *day >= first);
-    let recent = Vec::from_iter(
-        recent.map(|day| (weekday(day), days.get(&day).map_or(&[][..], Vec::as_slice))),
-    );
+    let recent = last.series((-1).days()).take(RECENT_DAYS).take_while(|day| *day >= first);
+    let recent = Vec::from_iter(recent.map(|day| (weekday(day), days.get(&day).map_or(&[][..], Vec::as_slice))));
     let gap = |earlier: Time, later: Time| later.duration_since(earlier).as_mins();
     let pairs = recent.iter().flat_map(|(_, times)| times.windows(2));
     let every_minutes = most_frequent(pairs.map(|pair| gap(pair[0], pair[1]))).unwrap_or(60);
     let mut rows: BTreeMap<[Time; 2], Vec<i8>> = BTreeMap::new();
     for day in 1..=7 {
         let times = most_frequent(recent.iter().filter(|it| it.0 == day).map(|it| it.1));
-        for run in times
-            .unwrap_or_default()
-            .chunk_by(|a, b| gap(*a, *b) == every_minutes)
-        {
-            rows.entry([run[0], run[run.len() - 1]])
-                .or_default()
-                .push(day);
+        for run in times.unwrap_or_default().chunk_by(|a, b| gap(*a, *b) == every_minutes) {
+            rows.entry([run[0], run[run.len() - 1]]).or_default().push(day);
         }
     }
     let rows = rows.into_iter().map(|(times, weekdays)| {
         let [first, last] = times.map(|time| time.strftime("%H:%M").to_string());
-        WeeklyHours {
-            weekdays,
-            first,
-            last,
-        }
+        WeeklyHours { weekdays, first, last }
     });
     Some((every_minutes, rows.collect()))
 }

@@ -15,54 +15,33 @@ const VEHICLES_MAX: usize = 100;
 const PITCH: f64 = 30.0;
 
 /// Returns the first section of each vehicle.
-pub(super) fn apply(
-    draft: &mut Draft,
-    stops: &[String],
-    vehicles: &[VehicleEdit],
-) -> Result<Vec<usize>, Problem> {
-    if !(1..=VEHICLES_MAX).contains(&vehicles.len())
-        || !are_names(vehicles.iter().map(|it| &it.name))
-    {
-        return Err(Problem::bad_request(message!(
-            "line.vehicles",
-            VEHICLES_MAX
-        )));
+pub(super) fn apply(draft: &mut Draft, stops: &[String], vehicles: &[VehicleEdit]) -> Result<Vec<usize>, Problem> {
+    if !(1..=VEHICLES_MAX).contains(&vehicles.len()) || !are_names(vehicles.iter().map(|it| &it.name)) {
+        return Err(Problem::bad_request(message!("line.vehicles", VEHICLES_MAX)));
     }
     let before = draft.inventory.line.clone();
     let (old_stops, mut coaches) = before.map(|it| (it.stops, it.coaches)).unwrap_or_default();
     // A stop that moves to another position would change the trips that have been sold.
     let is_same_route = old_stops.len() == stops.len()
-        && old_stops
-            .iter()
-            .zip(stops)
-            .all(|(old, new)| old == new || !stops.contains(old));
+        && old_stops.iter().zip(stops).all(|(old, new)| old == new || !stops.contains(old));
     let (mut firsts, mut unused, mut seat_legs) = (Vec::new(), Vec::new(), 0);
     for vehicle in vehicles {
         let known = coaches.iter().position(|legs| Some(legs[0]) == vehicle.id);
         let mut legs = known.map(|at| coaches.remove(at)).unwrap_or_default();
-        let model = legs
-            .first()
-            .map(|it| draft.map.sections[usize::from(*it)].clone());
+        let model = legs.first().map(|it| draft.map.sections[usize::from(*it)].clone());
         if vehicle.id.is_some() && model.as_ref().is_none_or(|it| it.retired) {
             return Err(Problem::bad_request(message!("revision.outdated")));
         }
         if !(1..=onsale_domain::venue::SEATS_MAX).contains(&vehicle.capacity) {
             return Err(Problem::bad_request(message!("revision.capacity")));
         }
-        if model
-            .as_ref()
-            .map_or(vehicle.row_seats > 0, |it| !it.rows.is_empty())
-        {
+        if model.as_ref().map_or(vehicle.row_seats > 0, |it| !it.rows.is_empty()) {
             seat_legs += u64::from(vehicle.capacity) * (stops.len() as u64 - 1);
         }
         if seat_legs > SEAT_LEGS_MAX.into() {
             return Err(Problem::bad_request(message!("line.seats", SEAT_LEGS_MAX)));
         }
-        let class = vehicle
-            .class
-            .as_deref()
-            .map(str::trim)
-            .filter(|it| !it.is_empty());
+        let class = vehicle.class.as_deref().map(str::trim).filter(|it| !it.is_empty());
         let class = class.or(model.is_none().then_some(vehicle.name.trim()));
         crate::requests::validate_text("class", class.unwrap_or_default(), false)?;
         let category = class.map(|name| draft.category(name));
@@ -71,9 +50,7 @@ pub(super) fn apply(
         }
         let model = model.unwrap_or_else(|| first_row(vehicle));
         for (at, leg) in stops.windows(2).enumerate() {
-            let index = legs
-                .get(at)
-                .map_or_else(|| append(draft, model.clone()), |it| usize::from(*it));
+            let index = legs.get(at).map_or_else(|| append(draft, model.clone()), |it| usize::from(*it));
             firsts.extend((at == 0).then_some(index));
             let section = &mut draft.map.sections[index];
             section.name = format!("{} ({} – {})", vehicle.name.trim(), leg[0], leg[1]);
@@ -107,14 +84,8 @@ fn first_row(vehicle: &VehicleEdit) -> Section {
         aisle_after: number == left || number == width,
         ..Seat::default()
     };
-    let row = Row {
-        label: "1".into(),
-        seats: (1..=width).map(seat).collect(),
-    };
-    Section {
-        rows: Vec::from_iter((width > 0).then_some(row)),
-        ..Section::default()
-    }
+    let row = Row { label: "1".into(), seats: (1..=width).map(seat).collect() };
+    Section { rows: Vec::from_iter((width > 0).then_some(row)), ..Section::default() }
 }
 
 /// Adds a section at the right edge of the map, where it has room to grow downwards. Returns its index.
@@ -122,21 +93,9 @@ fn append(draft: &mut Draft, mut section: Section) -> usize {
     let (index, left) = (draft.map.sections.len(), draft.map.width + PITCH);
     let mut right = left + 8.0 * PITCH;
     if section.rows.is_empty() {
-        section.outline = vec![
-            left,
-            PITCH,
-            right,
-            PITCH,
-            right,
-            5.0 * PITCH,
-            left,
-            5.0 * PITCH,
-        ];
+        section.outline = vec![left, PITCH, right, PITCH, right, 5.0 * PITCH, left, 5.0 * PITCH];
     }
-    let shift = left
-        - seats(&section)
-            .map(|(_, seat)| seat.x)
-            .fold(f64::MAX, f64::min);
+    let shift = left - seats(&section).map(|(_, seat)| seat.x).fold(f64::MAX, f64::min);
     for row in &mut section.rows {
         row.seats.retain(|seat| !seat.retired);
         for seat in &mut row.seats {
@@ -157,25 +116,15 @@ fn resize(section: &mut Section, index: usize, wanted: u32) {
         section.capacity = wanted;
         return;
     };
-    live_seats(section)
-        .skip(wanted as usize)
-        .for_each(|seat| seat.retired = true);
+    live_seats(section).skip(wanted as usize).for_each(|seat| seat.retired = true);
     let mut missing = wanted.saturating_sub(capacity(section)) as usize;
     let live = || seats(section).filter(|(_, seat)| !seat.retired);
-    let taken =
-        BTreeSet::from_iter(live().map(|(row, seat)| (row.to_owned(), seat.number.clone())));
-    let last = live()
-        .last()
-        .map(|(row, seat)| (row.to_owned(), seat.y, seat.category));
-    let (mut label, mut y, category) =
-        last.unwrap_or_else(|| ("1".into(), model[0].y, model[0].category));
-    let mut number = label
-        .parse::<u32>()
-        .map_or(section.rows.len(), |it| it as usize);
+    let taken = BTreeSet::from_iter(live().map(|(row, seat)| (row.to_owned(), seat.number.clone())));
+    let last = live().last().map(|(row, seat)| (row.to_owned(), seat.y, seat.category));
+    let (mut label, mut y, category) = last.unwrap_or_else(|| ("1".into(), model[0].y, model[0].category));
+    let mut number = label.parse::<u32>().map_or(section.rows.len(), |it| it as usize);
     while missing > 0 {
-        let absent = model
-            .iter()
-            .filter(|it| !taken.contains(&(label.clone(), it.number.clone())));
+        let absent = model.iter().filter(|it| !taken.contains(&(label.clone(), it.number.clone())));
         let mut seats = Vec::from_iter(absent.take(missing).map(|it| Seat {
             guid: format!("{index}-{label}-{}", it.number),
             number: it.number.clone(),

@@ -41,10 +41,7 @@ fn ad_fs() -> Provider {
 }
 
 fn merged(mut object: Value, more: &Value) -> String {
-    object
-        .as_object_mut()
-        .unwrap()
-        .extend(more.as_object().unwrap().clone());
+    object.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
     object.to_string()
 }
 
@@ -53,13 +50,8 @@ fn key(seed: u8) -> Ed25519KeyPair {
 }
 
 fn sign(seed: u8, claims: &str) -> String {
-    let text = [r#"{"alg": "EdDSA"}"#, claims]
-        .map(|part| URL_SAFE_NO_PAD.encode(part))
-        .join(".");
-    format!(
-        "{text}.{}",
-        URL_SAFE_NO_PAD.encode(key(seed).sign(text.as_bytes()))
-    )
+    let text = [r#"{"alg": "EdDSA"}"#, claims].map(|part| URL_SAFE_NO_PAD.encode(part)).join(".");
+    format!("{text}.{}", URL_SAFE_NO_PAD.encode(key(seed).sign(text.as_bytes())))
 }
 
 fn sign_in(provider: Provider, role_claim: &str) -> anyhow::Result<(Claims, IssuerConfig)> {
@@ -72,25 +64,15 @@ fn sign_in(provider: Provider, role_claim: &str) -> anyhow::Result<(Claims, Issu
         ..IssuerConfig::default()
     };
     let agent = connect_configured(&url);
-    let client = Client {
-        config,
-        connect: Box::new(move |_| agent.clone()),
-    };
-    let attempt = Attempt {
-        secret: "one".into(),
-        redirect_uri: url.clone(),
-    };
+    let client = Client { config, connect: Box::new(move |_| agent.clone()) };
+    let attempt = Attempt { secret: "one".into(), redirect_uri: url.clone() };
     let id = json!({ "iss": url, "sub": "7", "aud": "console", "exp": 200, "nonce": client.derive("nonce", &attempt) });
     let access = merged(json!({ "iss": url, "exp": 200 }), &provider.access);
     let tokens = json!({ "id_token": sign(SEED, &merged(id, &provider.id)), "access_token": sign(provider.access_seed, &access) });
-    let keys = json!({ "keys": [{ "kty": "OKP", "crv": "Ed25519", "x": URL_SAFE_NO_PAD.encode(key(SEED).public_key()) }] });
+    let keys =
+        json!({ "keys": [{ "kty": "OKP", "crv": "Ed25519", "x": URL_SAFE_NO_PAD.encode(key(SEED).public_key()) }] });
     let mut discovery = json!({ "issuer": url });
-    for name in [
-        "authorization_endpoint",
-        "token_endpoint",
-        "jwks_uri",
-        "userinfo_endpoint",
-    ] {
+    for name in ["authorization_endpoint", "token_endpoint", "jwks_uri", "userinfo_endpoint"] {
         discovery[name] = format!("{url}/{name}").into();
     }
     let discovery = merged(discovery, &provider.discovery);
@@ -99,9 +81,7 @@ fn sign_in(provider: Provider, role_claim: &str) -> anyhow::Result<(Claims, Issu
             match Request::read(stream)?.path() {
                 "/token_endpoint" => respond(stream, 200, tokens.to_string()),
                 "/jwks_uri" => respond(stream, 200, keys.to_string()),
-                "/userinfo_endpoint" => {
-                    respond(stream, provider.user_info_status, r#"{"sub": "7"}"#)
-                }
+                "/userinfo_endpoint" => respond(stream, provider.user_info_status, r#"{"sub": "7"}"#),
                 _ => respond(stream, 200, &discovery),
             }?;
         }
@@ -128,16 +108,8 @@ fn invalid_access_token_gives_no_role() {
         claims.identity(&config).is_ok()
     };
     assert!(has_role(keycloak()));
-    assert!(!has_role(Provider {
-        access_seed: 2,
-        ..keycloak()
-    }));
-    for (name, value) in [
-        ("iss", json!("other")),
-        ("azp", json!("other")),
-        ("sub", json!("8")),
-        ("exp", json!(1)),
-    ] {
+    assert!(!has_role(Provider { access_seed: 2, ..keycloak() }));
+    for (name, value) in [("iss", json!("other")), ("azp", json!("other")), ("sub", json!("8")), ("exp", json!(1))] {
         let mut provider = keycloak();
         provider.access[name] = value;
         assert!(!has_role(provider), "{name}");
@@ -146,27 +118,15 @@ fn invalid_access_token_gives_no_role() {
 
 #[test]
 fn principal_name_is_an_address_only_at_ad_fs() {
-    assert_eq!(
-        sign_in(ad_fs(), "role").unwrap().0.email(),
-        Some("staff@opera.example")
-    );
-    let other = Provider {
-        id: ad_fs().id,
-        ..keycloak()
-    };
+    assert_eq!(sign_in(ad_fs(), "role").unwrap().0.email(), Some("staff@opera.example"));
+    let other = Provider { id: ad_fs().id, ..keycloak() };
     assert_eq!(sign_in(other, "role").unwrap().0.email(), None);
 }
 
 #[test]
 fn refused_user_info_needs_a_valid_access_token_in_its_place() {
-    for (user_info_status, access_seed, succeeds) in
-        [(401, SEED, true), (401, 2, false), (503, SEED, false)]
-    {
-        let provider = Provider {
-            access_seed,
-            user_info_status,
-            ..keycloak()
-        };
+    for (user_info_status, access_seed, succeeds) in [(401, SEED, true), (401, 2, false), (503, SEED, false)] {
+        let provider = Provider { access_seed, user_info_status, ..keycloak() };
         assert_eq!(sign_in(provider, "role").is_ok(), succeeds);
     }
 }

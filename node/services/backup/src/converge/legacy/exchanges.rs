@@ -41,18 +41,11 @@ impl Exchanges {
         let protocol = sale.protocol();
         let records = protocol.open.values().chain(protocol.closed.values());
         let in_transactions = BTreeSet::from_iter(records.filter_map(|it| match &it.plan.work {
-            Work::Exchange(work) => Some((
-                work.exchange.trade_in.new_event,
-                work.exchange.trade_in.new_order,
-            )),
+            Work::Exchange(work) => Some((work.exchange.trade_in.new_event, work.exchange.trade_in.new_order)),
             _ => None,
         }));
         for order in (0..sale.orders_placed()).filter_map(|number| sale.nth_order(number)) {
-            for decision in sale
-                .after_sale_record(order)
-                .into_iter()
-                .flat_map(|record| &record.rebooked)
-            {
+            for decision in sale.after_sale_record(order).into_iter().flat_map(|record| &record.rebooked) {
                 if let Some(index) = decision.reversal
                     && let Some(reversal) = sale.reversals(order).get(index as usize)
                     && !in_transactions.contains(&(decision.event, decision.order))
@@ -67,10 +60,7 @@ impl Exchanges {
     /// Notes a finished exchange that the old event knows nothing of. Call it after `add_state`.
     pub(crate) fn add_finish(&mut self, event: SaleId, command: &Service) {
         if let Service::Rebook { step } = command
-            && let RebookStep::Finish {
-                order,
-                is_agreed: true,
-            } = **step
+            && let RebookStep::Finish { order, is_agreed: true } = **step
             && !self.traded_in.contains_key(&(event, order))
         {
             self.open.insert((event, order), Some(true));
@@ -126,29 +116,22 @@ impl Exchanges {
     }
 
     /// Lists the exchanges since `from_ms` whose new order is not in the backup.
-    pub(crate) fn list_lost(
-        &self,
-        events: &mut Events<'_>,
-        from_ms: u64,
-    ) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn list_lost(&self, events: &mut Events<'_>, from_ms: u64) -> anyhow::Result<Vec<String>> {
         let mut notes = Vec::new();
         for (new, (old, reversal)) in &self.traded_in {
-            if reversal.at_ms < from_ms
-                || events
-                    .get(new.0)?
-                    .is_some_and(|sale| sale.order(new.1).is_some())
-            {
+            if reversal.at_ms < from_ms || events.get(new.0)?.is_some_and(|sale| sale.order(new.1).is_some()) {
                 continue;
             }
             let prices = events.get(old.0)?.and_then(Sale::price_list);
-            let credit = prices.map_or("nothing".to_owned(), |(_, it)| {
-                ledger::format_amount(reversal.credit, &it.list.currency)
-            });
+            let credit = prices
+                .map_or("nothing".to_owned(), |(_, it)| ledger::format_amount(reversal.credit, &it.list.currency));
             notes.push(format!(
                 "{} was exchanged for {}, which is not in the backup. The buyer has lost {} tickets, for which \
                  {credit} was credited. Unless the new order is listed as exchanged again, sell the new tickets at the \
                  counter without taking money again",
-                name(*old), name(*new), reversal.tickets
+                name(*old),
+                name(*new),
+                reversal.tickets
             ));
         }
         Ok(notes)
@@ -164,9 +147,7 @@ fn finish(
 ) -> anyhow::Result<Option<String>> {
     let old = (terms.old_event, terms.trade_in.order);
     let new = (terms.trade_in.new_event, terms.trade_in.new_order);
-    let command = |step| Service::Rebook {
-        step: Box::new(step),
-    };
+    let command = |step| Service::Rebook { step: Box::new(step) };
     // A decision that the old event has already stored overrides the expected outcome.
     let stored_decision = decision(events, terms)?;
     let outcome = stored_decision.or(outcome);
@@ -185,9 +166,7 @@ fn finish(
     let (order, is_agreed) = (new.1, outcome.or(final_decision) == Some(true));
     let step = RebookStep::Finish { order, is_agreed };
     events.apply_command(new.0, at_ms, command(step))?;
-    let has_old_order = events
-        .get(old.0)?
-        .is_some_and(|sale| sale.order(old.1).is_some());
+    let has_old_order = events.get(old.0)?.is_some_and(|sale| sale.order(old.1).is_some());
     // The operator needs no note if the old event had already decided, or the exchange was refused anyway.
     let result = if stored_decision.is_some() || outcome == Some(false) {
         return Ok(None);

@@ -109,15 +109,11 @@ impl Import {
 
     fn describe(&self) -> String {
         let parts = self.orders.iter().map(|(SaleId(event), orders)| {
-            let ids =
-                Vec::from_iter(orders.iter().take(NAMED_MAX).map(|id| id_text(id.0))).join(", ");
+            let ids = Vec::from_iter(orders.iter().take(NAMED_MAX).map(|id| id_text(id.0))).join(", ");
             match orders.len() {
                 0 => format!("event {event}"),
                 1..=NAMED_MAX => format!("event {event} (orders {ids})"),
-                count => format!(
-                    "event {event} (orders {ids} and {} more)",
-                    count - NAMED_MAX
-                ),
+                count => format!("event {event} (orders {ids} and {} more)", count - NAMED_MAX),
             }
         });
         Vec::from_iter(parts).join(", ")

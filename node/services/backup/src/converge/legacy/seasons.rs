@@ -44,10 +44,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
     // Collect every season ticket, keyed by its first event and order, with the other events that it involves.
     let (mut sales, mut tickets) = (BTreeMap::new(), BTreeMap::new());
     let mut with_transaction = BTreeSet::new();
-    for (event, packed) in stored
-        .iter()
-        .filter(|(_, sale)| snapshot::chapters::has_seasons(&sale.chapters))
-    {
+    for (event, packed) in stored.iter().filter(|(_, sale)| snapshot::chapters::has_seasons(&sale.chapters)) {
         let sale = unpack(packed)?;
         for (order, season) in sale.image().state().seasons {
             let ticket = tickets.entry((season.terms.first, order));
@@ -55,10 +52,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
             let events = season.others.iter().chain([event]);
             others.extend(events.filter(|other| **other != terms.first));
         }
-        let rounds = sale
-            .protocol()
-            .transactions()
-            .filter_map(|(_, it)| Round::of(it));
+        let rounds = sale.protocol().transactions().filter_map(|(_, it)| Round::of(it));
         with_transaction.extend(rounds.map(|round| (round.terms.first, round.order)));
         sales.insert(*event, sale);
     }
@@ -74,12 +68,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
         // A deleted or frozen event takes no part.
         others.retain(|event| sales.contains_key(event));
         let has_first = sales.contains_key(&first);
-        let mut ticket = Ticket {
-            sales: &mut sales,
-            order,
-            terms,
-            others,
-        };
+        let mut ticket = Ticket { sales: &mut sales, order, terms, others };
         if has_first && !ticket.is_consistent() && !ticket.is_left_to_protocol() {
             notes.extend(ticket.repair());
             changed.extend(ticket.events());
@@ -102,20 +91,16 @@ impl Ticket<'_> {
     }
 
     fn status(&self, event: SaleId) -> SeasonStatus {
-        self.part(event)
-            .map_or(SeasonStatus::Unsold, |part| part.standing)
+        self.part(event).map_or(SeasonStatus::Unsold, |part| part.standing)
     }
 
     fn any_is(&self, status: SeasonStatus) -> bool {
-        self.events()
-            .into_iter()
-            .any(|event| self.status(event) == status)
+        self.events().into_iter().any(|event| self.status(event) == status)
     }
 
     fn is_imported(&self) -> bool {
         let events = self.events().into_iter();
-        let mut records =
-            events.filter_map(|event| self.sales[&event].after_sale_record(self.order));
+        let mut records = events.filter_map(|event| self.sales[&event].after_sale_record(self.order));
         records.any(|record| record.imported.is_some())
     }
 
@@ -124,8 +109,7 @@ impl Ticket<'_> {
         let first = self.terms.first;
         let is_missing_parts = self.events().iter().any(|it| self.part(*it).is_none());
         self.sales[&first].has(Feature::Protocol)
-            && (self.part(first).is_some_and(|it| !it.is_idle())
-                || is_missing_parts && self.is_imported())
+            && (self.part(first).is_some_and(|it| !it.is_idle()) || is_missing_parts && self.is_imported())
     }
 
     /// Returns whether every event has its part, and has finished the same round as the first event.
@@ -143,8 +127,7 @@ impl Ticket<'_> {
         // A cancellation always follows the sale, so it wins. Otherwise complete the sale, and cancel it if that fails.
         if self.any_is(SeasonStatus::Cancelled) {
             if !self.cancel() {
-                note =
-                    Some("was cancelled, but is still valid for some events. Refund those parts");
+                note = Some("was cancelled, but is still valid for some events. Refund those parts");
             }
         } else if self.any_is(SeasonStatus::Sold) && !self.sell() {
             let is_cancelled = self.cancel();
@@ -159,8 +142,7 @@ impl Ticket<'_> {
                  remaining ones"
             });
         } else if was_partly_sold {
-            note =
-                Some("has been completed. Its codes may have changed, so send the tickets again");
+            note = Some("has been completed. Its codes may have changed, so send the tickets again");
         }
         // Abort the rounds that the first event has ended or has no record of, because no decision will come for them.
         let busy_first_part = self.part(first).filter(|it| !it.is_idle());
@@ -181,17 +163,13 @@ impl Ticket<'_> {
         let Some(first_part) = self.part(first) else {
             return false;
         };
-        let money = self.sales[&first]
-            .payment(order)
-            .map(|payment| payment.money);
+        let money = self.sales[&first].payment(order).map(|payment| payment.money);
         for event in self.others.clone() {
             let hold = self.sales[&event].hold(self.terms.hold);
             let seats = hold.map_or_else(Vec::new, |hold| hold.seats.as_slice().to_vec());
             // `kept` lists each event's share of the payment.
             let share = first_part.kept.iter().find(|(id, _)| *id == event);
-            let paid = share
-                .zip(money)
-                .map(|(&(_, amount), money)| (event, Money { amount, ..money }));
+            let paid = share.zip(money).map(|(&(_, amount), money)| (event, Money { amount, ..money }));
             self.pin(event, PURCHASE_ROUND, seats, paid);
         }
         let is_ready = |part: Season| part.standing == SeasonStatus::Sold || part.is_pinned();
@@ -199,11 +177,7 @@ impl Ticket<'_> {
         if !events.iter().all(|it| self.part(*it).is_some_and(is_ready)) {
             return false;
         }
-        let decide = Service::DecideSeason {
-            order,
-            round: PURCHASE_ROUND,
-            refusal: None,
-        };
+        let decide = Service::DecideSeason { order, round: PURCHASE_ROUND, refusal: None };
         self.send(first, decide);
         for event in self.others.clone() {
             self.settle_part(event, PURCHASE_ROUND, true);
@@ -221,15 +195,8 @@ impl Ticket<'_> {
         // Decide the first event's open round: abort a purchase, but commit a cancellation.
         if let Some(Season { round, .. }) = self.part(first) {
             let reason = Rejection::SeasonTimedOut;
-            let refusal = (round == PURCHASE_ROUND).then_some(Refusal {
-                event: first,
-                why: reason,
-            });
-            let decide = Service::DecideSeason {
-                order,
-                round,
-                refusal,
-            };
+            let refusal = (round == PURCHASE_ROUND).then_some(Refusal { event: first, why: reason });
+            let decide = Service::DecideSeason { order, round, refusal };
             self.send(first, decide);
         }
         let round = self.part(first).map_or(PURCHASE_ROUND, |part| part.round);
@@ -239,11 +206,7 @@ impl Ticket<'_> {
                 continue;
             };
             // A pinned part is already in a cancellation round. Any other needs a round newer than its last.
-            let round = if part.is_pinned() {
-                part.round
-            } else {
-                round.max(part.round + 1)
-            };
+            let round = if part.is_pinned() { part.round } else { round.max(part.round + 1) };
             self.pin(event, round, Vec::new(), None);
             self.settle_part(event, round, true);
         }
@@ -254,41 +217,19 @@ impl Ticket<'_> {
     /// Ends the first event's decided round, so that its leader sends nothing more.
     fn finish(&mut self) {
         let (order, first) = (self.order, self.terms.first);
-        if let Some(Season {
-            round,
-            stage: Stage::Decided,
-            ..
-        }) = self.part(first)
-        {
+        if let Some(Season { round, stage: Stage::Decided, .. }) = self.part(first) {
             self.send(first, Service::FinishSeason { order, round });
         }
     }
 
-    fn pin(
-        &mut self,
-        event: SaleId,
-        round: u32,
-        seats: Vec<SeatRun>,
-        paid: Option<(SaleId, Money)>,
-    ) {
-        let command = Service::PinSeason {
-            order: self.order,
-            round,
-            terms: self.terms.clone(),
-            seats,
-            paid,
-        };
+    fn pin(&mut self, event: SaleId, round: u32, seats: Vec<SeatRun>, paid: Option<(SaleId, Money)>) {
+        let command = Service::PinSeason { order: self.order, round, terms: self.terms.clone(), seats, paid };
         self.send(event, command);
     }
 
     /// Commits an event's part of a round if `is_agreed`, and aborts it otherwise.
     fn settle_part(&mut self, event: SaleId, round: u32, is_agreed: bool) {
-        let command = Service::SettleSeason {
-            order: self.order,
-            round,
-            terms: self.terms.clone(),
-            is_agreed,
-        };
+        let command = Service::SettleSeason { order: self.order, round, terms: self.terms.clone(), is_agreed };
         self.send(event, command);
     }
 

@@ -14,17 +14,11 @@ use crate::layout::Damage;
 use crate::read_ahead::ReadAhead;
 
 /// Visits each step with its event and time, from `from_ms` or somewhat earlier. A step may have been refused.
-pub fn read(
-    backup: &Backup,
-    from_ms: u64,
-    mut visit: impl FnMut(SaleId, u64, &Service),
-) -> anyhow::Result<()> {
+pub fn read(backup: &Backup, from_ms: u64, mut visit: impl FnMut(SaleId, u64, &Service)) -> anyhow::Result<()> {
     for group in backup.groups().into_iter().filter(|it| *it != ROOT_GROUP) {
         let mut chunks = backup.history(group)?.outer_chunks();
         // Skip the chunks that were complete before `from_ms`. An `as_of_ms` of 0 means that the time is unknown.
-        let last_older = chunks
-            .iter()
-            .rposition(|(chunk, _)| (1..from_ms).contains(&chunk.as_of_ms));
+        let last_older = chunks.iter().rposition(|(chunk, _)| (1..from_ms).contains(&chunk.as_of_ms));
         chunks.drain(..last_older.map_or(0, |last| last + 1));
         for (_, chunk) in ReadAhead::new(&backup.store, group, chunks) {
             // The replay succeeded without this chunk, so it can be skipped.

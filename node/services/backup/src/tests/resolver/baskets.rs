@@ -10,35 +10,20 @@ use onsale_domain::price::{List, ShortString};
 use onsale_domain::{ChargeName, Money, Payment, PriceList};
 
 use super::{
-    NOW_MS, Sales, deliver_all, discrepancies, hold, open_sales, pack, paid, reinstate,
-    resolve_online, run, unpack_all,
+    NOW_MS, Sales, deliver_all, discrepancies, hold, open_sales, pack, paid, reinstate, resolve_online, run, unpack_all,
 };
 
 pub const ORDER: OrderId = OrderId(1);
 pub const PRICE: i64 = 1_000;
 
 pub(crate) fn priced_sales() -> Sales {
-    let account = BankAccount {
-        holder: "Opera".into(),
-        iban: "DE89370400440532013000".into(),
-        ..Default::default()
-    };
-    let terms = BankTransferPolicy {
-        account: Arc::new(account),
-        within_ms: 7 * 86_400_000,
-        ..Default::default()
-    };
-    let policy = Arc::new(Policy {
-        bank_transfer: Some(terms),
-        ..Policy::default()
-    });
+    let account = BankAccount { holder: "Opera".into(), iban: "DE89370400440532013000".into(), ..Default::default() };
+    let terms = BankTransferPolicy { account: Arc::new(account), within_ms: 7 * 86_400_000, ..Default::default() };
+    let policy = Arc::new(Policy { bank_transfer: Some(terms), ..Policy::default() });
     let mut sales = open_sales();
     for sale in sales.values_mut() {
         let (list, source) = (List::plain(&[PRICE]), String::new());
-        run(
-            sale,
-            Command::SetPrices(Arc::new(PriceList { list, source })),
-        );
+        run(sale, Command::SetPrices(Arc::new(PriceList { list, source })));
         let policy = Arc::clone(&policy);
         run(sale, Service::SetPolicy { policy });
     }
@@ -49,18 +34,9 @@ pub fn start_payment(sales: &mut Sales, provider: &str) {
     for sale in sales.values_mut() {
         run(sale, hold(1, 0));
     }
-    let parts = sales.keys().map(|&event| BasketPart {
-        event,
-        hold: HoldId(1),
-        total: PRICE,
-    });
-    let basket = Basket {
-        order: ORDER,
-        partner: PartnerId(0),
-        currency: *b"EUR",
-        is_test: false,
-        parts: parts.collect(),
-    };
+    let parts = sales.keys().map(|&event| BasketPart { event, hold: HoldId(1), total: PRICE });
+    let basket =
+        Basket { order: ORDER, partner: PartnerId(0), currency: *b"EUR", is_test: false, parts: parts.collect() };
     let command = Service::PayBasket {
         event: SaleId(1),
         basket: Arc::new(basket),
@@ -81,12 +57,7 @@ pub fn record_charge(sales: &mut Sales, provider: &str, is_open: bool) {
         provider: ShortString::new(provider).unwrap(),
         reference: PaymentReference::new(b"charge").unwrap(),
     });
-    let command = Command::RecordCharge {
-        order: ORDER,
-        charge,
-        money: Money::new("EUR", 3 * PRICE),
-        is_open,
-    };
+    let command = Command::RecordCharge { order: ORDER, charge, money: Money::new("EUR", 3 * PRICE), is_open };
     run(sales.get_mut(&SaleId(1)).unwrap(), command);
     deliver_all(sales);
 }

@@ -32,27 +32,15 @@ fn charge() -> Box<ChargeName> {
 
 impl Theatre {
     fn new() -> Theatre {
-        let mut theatre = Theatre {
-            sales: open_sales(),
-            card: 0,
-        };
+        let mut theatre = Theatre { sales: open_sales(), card: 0 };
         let mut actor = Sale::named_organiser("Opera", 1).unwrap();
         advance_clock(&mut actor, START_MS);
         theatre.sales.insert(organiser(), actor);
         for (event, price) in [(1, 50), (2, 30), (3, 30)] {
             let (list, source) = (List::plain(&[price]), String::new());
-            theatre
-                .send(
-                    event,
-                    Command::SetPrices(Arc::new(PriceList { list, source })),
-                )
-                .unwrap();
+            theatre.send(event, Command::SetPrices(Arc::new(PriceList { list, source }))).unwrap();
         }
-        let sell = Service::IssueGiftCards {
-            organiser: organiser(),
-            secret: [1; 32],
-            issue: Issue::Sell,
-        };
+        let sell = Service::IssueGiftCards { organiser: organiser(), secret: [1; 32], issue: Issue::Sell };
         theatre.send(1, sell).unwrap();
         theatre
     }
@@ -61,21 +49,10 @@ impl Theatre {
         let mut theatre = Theatre::new();
         let (order, provider) = (OrderId(1), charge().provider);
         theatre.send(1, hold(1, 0)).unwrap();
-        theatre
-            .send(
-                1,
-                Command::StartPayment {
-                    hold: HoldId(1),
-                    order,
-                    provider,
-                },
-            )
-            .unwrap();
+        theatre.send(1, Command::StartPayment { hold: HoldId(1), order, provider }).unwrap();
         theatre.pay(1, 50);
         let seller = &theatre.sales[&SaleId(1)];
-        let (code, _) = seller
-            .sold_gift_card(&seller.tickets(order).unwrap()[0])
-            .unwrap();
+        let (code, _) = seller.sold_gift_card(&seller.tickets(order).unwrap()[0]).unwrap();
         theatre.card = voucher_key(&code);
         theatre
     }
@@ -84,11 +61,7 @@ impl Theatre {
     fn send<'a>(&mut self, event: u64, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
         let command = command.into();
         for _ in 0..3 {
-            let outcome = apply(
-                self.sales.get_mut(&SaleId(event)).unwrap(),
-                PartnerId(0),
-                command.clone(),
-            );
+            let outcome = apply(self.sales.get_mut(&SaleId(event)).unwrap(), PartnerId(0), command.clone());
             deliver_all(&mut self.sales);
             match outcome {
                 Outcome::Rejected(rejection) if rejection.is_pending() => {}
@@ -103,72 +76,32 @@ impl Theatre {
     fn spend(&mut self, event: u64, amount_max: i64) -> Result<(), Rejection> {
         let _exists = self.send(event, hold(event.into(), 0));
         let (hold, order, card) = (HoldId(event.into()), OrderId(event.into()), self.card);
-        self.send(
-            event,
-            Service::ReserveGiftCard {
-                hold,
-                order,
-                organiser: organiser(),
-                card,
-                amount_max,
-            },
-        )?;
-        let payer = Payer::Provider {
-            provider: charge().provider,
-        };
-        let ask = MakeDeal {
-            order,
-            hold,
-            buyer: BuyerId(0),
-            deal: Deal::Voucher { key: card },
-            payer,
-        };
+        self.send(event, Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max })?;
+        let payer = Payer::Provider { provider: charge().provider };
+        let ask = MakeDeal { order, hold, buyer: BuyerId(0), deal: Deal::Voucher { key: card }, payer };
         self.send(event, Service::MakeDeal { ask })
     }
 
     fn pay(&mut self, event: u64, amount: i64) {
         let (order, money) = (OrderId(event.into()), Money::new("EUR", amount));
-        self.send(
-            event,
-            Command::RecordCharge {
-                order,
-                charge: charge(),
-                money,
-                is_open: false,
-            },
-        )
-        .unwrap();
+        self.send(event, Command::RecordCharge { order, charge: charge(), money, is_open: false }).unwrap();
     }
 
     fn refund(&mut self, event: u64) -> Result<(), Rejection> {
-        self.send(
-            event,
-            Service::TakeBack {
-                order: OrderId(event.into()),
-                places: Vec::new(),
-            },
-        )
+        self.send(event, Service::TakeBack { order: OrderId(event.into()), places: Vec::new() })
     }
 
     /// Restores one event to an earlier state.
     fn rewind(&mut self, event: u64, point: &Sale) {
         let (mut state, last) = (point.export(), &self.sales[&SaleId(event)]);
         let epoch = last.protocol().serial.epoch.max(NOW_MS) + 1;
-        crate::rewind::extensions::rewind(
-            &mut state.extensions,
-            last.extensions(),
-            &mut Default::default(),
-        );
-        self.sales
-            .insert(SaleId(event), Sale::restore(state).unwrap());
+        crate::rewind::extensions::rewind(&mut state.extensions, last.extensions(), &mut Default::default());
+        self.sales.insert(SaleId(event), Sale::restore(state).unwrap());
         resolve_sales(&mut self.sales, 0, epoch).unwrap();
     }
 
     fn available(&self) -> i64 {
-        let query = FindCards {
-            is_test: false,
-            keys: vec![self.card],
-        };
+        let query = FindCards { is_test: false, keys: vec![self.card] };
         let cards = query.run(self.sales[&organiser()].organiser().unwrap());
         cards[0].as_ref().map_or(0, |it| it.available())
     }
@@ -177,9 +110,7 @@ impl Theatre {
     fn liability(&self) -> i64 {
         paid(&self.sales);
         let legs = self.sales.values().flat_map(|it| it.ledger().balances());
-        legs.filter(|it| it.account == Account::Vouchers)
-            .map(|it| -it.amount)
-            .sum()
+        legs.filter(|it| it.account == Account::Vouchers).map(|it| -it.amount).sum()
     }
 }
 
@@ -189,10 +120,7 @@ fn reservation_keeps_others_out_until_its_hold_expires() {
     theatre.spend(2, 25).unwrap();
     assert_eq!(theatre.spend(3, 30), Err(Rejection::UnknownVoucher));
     assert_eq!(theatre.refund(1), Err(Rejection::GiftCardSpent));
-    advance_clock(
-        theatre.sales.get_mut(&SaleId(2)).unwrap(),
-        START_MS + 86_400_000,
-    );
+    advance_clock(theatre.sales.get_mut(&SaleId(2)).unwrap(), START_MS + 86_400_000);
     theatre.send(2, Command::ExpireHolds).unwrap();
     theatre.spend(3, 30).unwrap();
     theatre.pay(2, 5);
@@ -205,21 +133,8 @@ fn chargeback_of_a_spent_card_is_written_off_and_later_refunds_do_not_revive_it(
     let mut theatre = Theatre::with_card();
     theatre.spend(2, 30).unwrap();
     for stage in [DisputeStage::Open, DisputeStage::Lost] {
-        let dispute = Dispute {
-            stage,
-            amount: 50,
-            fee: 0,
-        };
-        theatre
-            .send(
-                1,
-                Service::RecordDispute {
-                    order: OrderId(1),
-                    charge: *charge(),
-                    dispute,
-                },
-            )
-            .unwrap();
+        let dispute = Dispute { stage, amount: 50, fee: 0 };
+        theatre.send(1, Service::RecordDispute { order: OrderId(1), charge: *charge(), dispute }).unwrap();
         assert_eq!(theatre.spend(3, 10), Err(Rejection::UnknownVoucher));
     }
     assert_eq!((theatre.available(), theatre.liability()), (0, 0));
@@ -233,41 +148,11 @@ fn chargeback_takes_back_the_card_of_a_refund() {
     theatre.spend(2, 10).unwrap();
     theatre.pay(2, 20);
     let (order, issue) = (OrderId(2), Issue::Prepare);
-    theatre
-        .send(
-            2,
-            Service::IssueGiftCards {
-                organiser: organiser(),
-                secret: [2; 32],
-                issue,
-            },
-        )
-        .unwrap();
-    theatre
-        .send(
-            2,
-            Service::RefundToGiftCard {
-                order,
-                places: Vec::new(),
-            },
-        )
-        .unwrap();
+    theatre.send(2, Service::IssueGiftCards { organiser: organiser(), secret: [2; 32], issue }).unwrap();
+    theatre.send(2, Service::RefundToGiftCard { order, places: Vec::new() }).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (50, 70));
-    let dispute = Dispute {
-        stage: DisputeStage::Lost,
-        amount: 20,
-        fee: 0,
-    };
-    theatre
-        .send(
-            2,
-            Service::RecordDispute {
-                order,
-                charge: *charge(),
-                dispute,
-            },
-        )
-        .unwrap();
+    let dispute = Dispute { stage: DisputeStage::Lost, amount: 20, fee: 0 };
+    theatre.send(2, Service::RecordDispute { order, charge: *charge(), dispute }).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (50, 50));
 }
 
@@ -275,22 +160,10 @@ fn chargeback_takes_back_the_card_of_a_refund() {
 fn blocked_card_completes_its_payment_and_keeps_its_refund() {
     let mut theatre = Theatre::with_card();
     theatre.spend(2, 25).unwrap();
-    theatre
-        .send(
-            organiser().0,
-            Service::BlockGiftCard {
-                is_test: false,
-                number: 1,
-                is_blocked: true,
-            },
-        )
-        .unwrap();
+    theatre.send(organiser().0, Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true }).unwrap();
     assert_eq!(theatre.spend(3, 10), Err(Rejection::UnknownVoucher));
     theatre.pay(2, 5);
-    let void = Service::VoidTickets {
-        order: OrderId(1),
-        places: Vec::new(),
-    };
+    let void = Service::VoidTickets { order: OrderId(1), places: Vec::new() };
     assert_eq!(theatre.send(1, void), Err(Rejection::GiftCardSpent));
     theatre.refund(2).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (50, 50));
@@ -317,34 +190,13 @@ fn restore_offers_no_spent_money_and_reinstating_brings_the_balance_back() {
     last.refund(2).unwrap();
     last.spend(3, 25).unwrap();
     for (point, available) in points.into_iter().zip([0, 50, 20]) {
-        let (base, mut theatre) = (
-            pack(&point.sales),
-            Theatre {
-                card: last.card,
-                ..point
-            },
-        );
-        theatre
-            .sales
-            .insert(organiser(), last.sales[&organiser()].clone());
+        let (base, mut theatre) = (pack(&point.sales), Theatre { card: last.card, ..point });
+        theatre.sales.insert(organiser(), last.sales[&organiser()].clone());
         resolve_sales(&mut theatre.sales, 0, NOW_MS).unwrap();
         assert_eq!(theatre.available(), available);
-        reinstate(
-            &mut theatre.sales,
-            &base,
-            &pack(&last.sales),
-            &[1, 2, 3, 1, 2, 3],
-        );
+        reinstate(&mut theatre.sales, &base, &pack(&last.sales), &[1, 2, 3, 1, 2, 3]);
         for event in 1..=3 {
-            theatre
-                .send(
-                    event,
-                    Service::Resolve {
-                        epoch: 2 * NOW_MS,
-                        since_ms: 0,
-                    },
-                )
-                .unwrap();
+            theatre.send(event, Service::Resolve { epoch: 2 * NOW_MS, since_ms: 0 }).unwrap();
         }
         assert_eq!(theatre.liability(), 50);
         theatre.pay(3, 5);
@@ -374,14 +226,7 @@ fn takeover_withdraws_a_grant_that_overlooked_lost_spending() {
     run(actor, request.delivery());
     assert!(actor.next_batch(organiser(), SaleId(3)).grants_gift_card());
     let events = [1, 2, 3].map(SaleId).into();
-    run(
-        actor,
-        Service::ResolveTakeover {
-            epoch: NOW_MS,
-            term: 2,
-            events,
-        },
-    );
+    run(actor, Service::ResolveTakeover { epoch: NOW_MS, term: 2, events });
     assert!(!actor.next_batch(organiser(), SaleId(3)).grants_gift_card());
     deliver_all(&mut theatre.sales);
     assert_eq!(theatre.spend(3, 30), Err(Rejection::UnknownVoucher));
@@ -390,24 +235,9 @@ fn takeover_withdraws_a_grant_that_overlooked_lost_spending() {
 
 #[test]
 fn voucher_whose_conversion_is_undone_pays_only_its_rest() {
-    let mut theatre = Theatre {
-        card: 7,
-        ..Theatre::new()
-    };
-    let transfer = onsale_domain::command::Transfer::VoucherSold {
-        key: 7,
-        provider: None,
-    };
-    theatre
-        .send(
-            2,
-            Service::RecordTransfer {
-                reference: "voucher".into(),
-                transfer,
-                amount: 50,
-            },
-        )
-        .unwrap();
+    let mut theatre = Theatre { card: 7, ..Theatre::new() };
+    let transfer = onsale_domain::command::Transfer::VoucherSold { key: 7, provider: None };
+    theatre.send(2, Service::RecordTransfer { reference: "voucher".into(), transfer, amount: 50 }).unwrap();
     let point = theatre.sales[&SaleId(2)].clone();
     let convert = Service::IssueGiftCards {
         organiser: organiser(),
@@ -418,21 +248,10 @@ fn voucher_whose_conversion_is_undone_pays_only_its_rest() {
     theatre.spend(3, 30).unwrap();
     theatre.rewind(2, &point);
     assert_eq!(theatre.sales[&SaleId(2)].spendable(7), 0);
-    let payer = Payer::Provider {
-        provider: charge().provider,
-    };
-    let ask = MakeDeal {
-        order: OrderId(2),
-        hold: HoldId(2),
-        buyer: BuyerId(0),
-        deal: Deal::Voucher { key: 7 },
-        payer,
-    };
+    let payer = Payer::Provider { provider: charge().provider };
+    let ask = MakeDeal { order: OrderId(2), hold: HoldId(2), buyer: BuyerId(0), deal: Deal::Voucher { key: 7 }, payer };
     theatre.send(2, hold(2, 0)).unwrap();
-    assert_eq!(
-        theatre.send(2, Service::MakeDeal { ask }),
-        Err(Rejection::UnknownVoucher)
-    );
+    assert_eq!(theatre.send(2, Service::MakeDeal { ask }), Err(Rejection::UnknownVoucher));
     theatre.send(2, convert).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (20, 20));
 }
@@ -443,15 +262,11 @@ fn replaced_code_stays_invalid_after_a_restore() {
     theatre.spend(2, 30).unwrap();
     let (point, order) = (theatre.sales[&SaleId(1)].clone(), OrderId(1));
     for _ in 0..2 {
-        theatre
-            .send(1, Command::ReissueTicket { order, place: 0 })
-            .unwrap();
+        theatre.send(1, Command::ReissueTicket { order, place: 0 }).unwrap();
         theatre.rewind(1, &point);
         assert_eq!(theatre.available(), 0);
         let seller = &theatre.sales[&SaleId(1)];
-        let (code, _) = seller
-            .sold_gift_card(&seller.tickets(order).unwrap()[0])
-            .unwrap();
+        let (code, _) = seller.sold_gift_card(&seller.tickets(order).unwrap()[0]).unwrap();
         theatre.card = voucher_key(&code);
         assert_eq!((theatre.available(), theatre.liability()), (20, 20));
     }

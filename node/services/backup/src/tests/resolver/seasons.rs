@@ -7,9 +7,7 @@ use onsale_domain::ids::{HoldId, SaleId};
 use onsale_domain::price::ShortString;
 
 use super::baskets::{self, ORDER, PRICE, priced_sales, record_charge};
-use super::{
-    NOW_MS, Sales, deliver_all, discrepancies, hold, pack, paid, resolve_online, run, unpack_all,
-};
+use super::{NOW_MS, Sales, deliver_all, discrepancies, hold, pack, paid, resolve_online, run, unpack_all};
 use crate::carry_over::prepare;
 use crate::converge::settle_restore_point;
 use crate::cut::RestoreState;
@@ -48,17 +46,10 @@ fn paid_purchase_is_reinstated_even_if_its_payment_is_still_open() {
             finish_seasons(&mut last);
             assert_eq!(paid(&last), [1; 3]);
 
-            let mut restore = RestoreState {
-                groups,
-                later_groups: pack(&last),
-                ..Default::default()
-            };
+            let mut restore = RestoreState { groups, later_groups: pack(&last), ..Default::default() };
             for group in restore.groups.keys() {
                 let (replicas, epoch) = (vec![1], 1);
-                restore
-                    .map
-                    .groups
-                    .insert(*group, Placement { replicas, epoch });
+                restore.map.groups.insert(*group, Placement { replicas, epoch });
             }
             let report = prepare(&mut restore).unwrap();
             assert_eq!(settle_restore_point(&mut restore).unwrap(), [""; 0]);

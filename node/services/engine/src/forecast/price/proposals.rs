@@ -47,12 +47,7 @@ impl Proposals {
     }
 
     /// Removes and returns a pending proposal, so that it is decided only once.
-    pub fn decide(
-        &self,
-        sale: SaleId,
-        id: u128,
-        now_ms: u64,
-    ) -> Result<Proposal, ProposalNotFound> {
+    pub fn decide(&self, sale: SaleId, id: u128, now_ms: u64) -> Result<Proposal, ProposalNotFound> {
         let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
         let is_valid = |it: &Proposal| it.id == id && now_ms <= it.made_at_ms + TTL_MS;
         if pending.get(&sale).is_some_and(is_valid) {
@@ -70,12 +65,8 @@ mod tests {
     #[test]
     fn the_latest_proposal_is_decided_once_while_it_is_fresh() {
         let store = Proposals::default();
-        let proposal = |id, made_at_ms| Proposal {
-            id,
-            made_at_ms,
-            why: Reason::SellsOutEarly,
-            suggestions: Vec::new(),
-        };
+        let proposal =
+            |id, made_at_ms| Proposal { id, made_at_ms, why: Reason::SellsOutEarly, suggestions: Vec::new() };
         let sale = SaleId(1);
         store.put(sale, proposal(7, 1_000));
         store.put(sale, proposal(8, 2_000));

@@ -25,11 +25,7 @@ fn peer(owner: &Arc<Script>) -> (PeerChannel, tokio::task::JoinHandle<()>) {
     let client = Mutex::new(Some(client));
     let connector = tower::service_fn(move |_: tonic::codegen::http::Uri| {
         let client = client.lock().unwrap().take();
-        async move {
-            client
-                .map(hyper_util::rt::TokioIo::new)
-                .ok_or_else(|| std::io::Error::other("the peer is gone"))
-        }
+        async move { client.map(hyper_util::rt::TokioIo::new).ok_or_else(|| std::io::Error::other("the peer is gone")) }
     });
     let channel = Endpoint::from_static("http://peer").connect_with_connector_lazy(connector);
     (boxed(channel), wire)
@@ -46,10 +42,7 @@ async fn calls_reach_the_owner_on_another_node() {
     let (channel, _wire) = peer(&owner);
     *local.peer.lock().unwrap() = Some(channel);
     let gateway = gateway(&local);
-    assert_eq!(
-        send(&gateway, &[1, 2], WAIT).await,
-        [(1, done()), (2, rejected(Rejection::UnknownHold))]
-    );
+    assert_eq!(send(&gateway, &[1, 2], WAIT).await, [(1, done()), (2, rejected(Rejection::UnknownHold))]);
     // The peer briefly loses leadership, so the gateway routes the call again.
     assert_eq!(send(&gateway, &[3], WAIT).await, [(3, done())]);
     assert_eq!(owner.batches(), [vec![1, 2], vec![3], vec![3]]);
@@ -76,26 +69,16 @@ async fn link_reconnects_to_a_replaced_node() {
 #[tokio::test]
 async fn busy_metric_names_the_limit_that_was_hit() {
     let owner = Script::new([Step::Full]);
-    let local = Script::new([
-        Step::Full,
-        Step::Remote(2),
-        Step::Remote(3),
-        Step::Answers(vec![done()]),
-    ]);
+    let local = Script::new([Step::Full, Step::Remote(2), Step::Remote(3), Step::Answers(vec![done()])]);
     let (channel, _wire) = peer(&owner);
     *local.peer.lock().unwrap() = Some(channel);
-    let config = Config {
-        link_calls_max: 2,
-        ..Config::default()
-    };
+    let config = Config { link_calls_max: 2, ..Config::default() };
     let (gateway, registry) = with_metrics(config, &local);
     // The first batch meets a full local queue, and the second a full remote one, which add to the same counter. The
     // third exceeds the link's limit of two calls.
-    for (ids, bound, expected) in [
-        (vec![1], "owner_queue", 1.0),
-        (vec![2, 3], "owner_queue", 3.0),
-        (vec![4, 5, 6], "link", 3.0),
-    ] {
+    for (ids, bound, expected) in
+        [(vec![1], "owner_queue", 1.0), (vec![2, 3], "owner_queue", 3.0), (vec![4, 5, 6], "link", 3.0)]
+    {
         for (_, answer) in send(&gateway, &ids, WAIT).await {
             let busy = FailureReason::Busy;
             assert!(matches!(answer, Answer::Failed { reason, .. } if reason == busy));
@@ -133,9 +116,7 @@ async fn a_peer_that_cannot_be_reached_is_a_certain_failure() {
 async fn hanging_connection_fails_calls_at_their_deadlines() {
     let local = Script::new(std::iter::repeat_with(|| Step::Remote(2)).take(1000));
     let hanging = tower::service_fn(|_: tonic::codegen::http::Uri| {
-        std::future::pending::<
-            Result<hyper_util::rt::TokioIo<tokio::io::DuplexStream>, std::io::Error>,
-        >()
+        std::future::pending::<Result<hyper_util::rt::TokioIo<tokio::io::DuplexStream>, std::io::Error>>()
     });
     let channel = Endpoint::from_static("http://peer").connect_with_connector_lazy(hanging);
     *local.peer.lock().unwrap() = Some(boxed(channel));
@@ -144,15 +125,9 @@ async fn hanging_connection_fails_calls_at_their_deadlines() {
     let checks = waits.map(async |wait| {
         let started = Instant::now();
         let answers = send_concurrently(&gateway, &[7], wait).await;
-        assert!(
-            matches!(answers[..], [(7, Answer::Failed { .. })]),
-            "{answers:?}"
-        );
+        assert!(matches!(answers[..], [(7, Answer::Failed { .. })]), "{answers:?}");
         let late = started.elapsed().saturating_sub(wait);
-        assert!(
-            late <= Duration::from_millis(150),
-            "{late:?} after {wait:?}"
-        );
+        assert!(late <= Duration::from_millis(150), "{late:?} after {wait:?}");
     });
     futures::future::join_all(checks).await;
     assert_eq!(gateway.calls_in_flight(), 0);

@@ -22,14 +22,7 @@ pub struct AfterSaleMetrics {
 
 impl AfterSaleTotals {
     pub fn add(&mut self, counts: &AfterSaleCounts) {
-        let AfterSaleCounts {
-            tally,
-            imbalance,
-            unusual,
-            overdue_leases,
-            set_aside,
-            outbox_lag_ms,
-        } = *counts;
+        let AfterSaleCounts { tally, imbalance, unusual, overdue_leases, set_aside, outbox_lag_ms } = *counts;
         let tickets = [tally.entered, tally.returned, tally.exchanged, tally.resold];
         // Suspicious orders, offline box offices whose final report is overdue, and notifications that failed
         // permanently.
@@ -50,8 +43,7 @@ impl AfterSaleMetrics {
         let help = "Items that need attention from staff, in sales this node leads.";
         let waiting = gauges(registry, "onsale_office_waiting", help, &["reason"])?;
         Ok(AfterSaleMetrics {
-            tickets: ["entered", "returned", "exchanged", "resold"]
-                .map(|state| tickets.with_label_values(&[state])),
+            tickets: ["entered", "returned", "exchanged", "resold"].map(|state| tickets.with_label_values(&[state])),
             waiting: ["unusual_order", "overdue_lease", "refused_letter"]
                 .map(|kind| waiting.with_label_values(&[kind])),
             imbalance: register_int_gauge_with_registry!(

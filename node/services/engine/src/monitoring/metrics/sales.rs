@@ -86,12 +86,7 @@ impl SaleGauges {
                  leads.",
                 &["size"],
             )?,
-            holds: gauges(
-                registry,
-                "onsale_sale_holds_active",
-                "Active holds in sales this node leads.",
-                &["size"],
-            )?,
+            holds: gauges(registry, "onsale_sale_holds_active", "Active holds in sales this node leads.", &["size"])?,
             orders: gauges(
                 registry,
                 "onsale_sale_orders",

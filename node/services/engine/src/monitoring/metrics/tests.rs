@@ -9,53 +9,29 @@ use crate::example::open_room;
 /// Returns an open sale's statistics. `released` counts all visitors ever admitted, and `admitted` those with an unused
 /// pass.
 fn stats(waiting: u64, released: u64, admitted: u64, free: u32) -> SaleStats {
-    let census = VisitorCounts {
-        joined: waiting + released,
-        waiting,
-        released,
-        active: admitted,
-        ..VisitorCounts::default()
-    };
+    let census =
+        VisitorCounts { joined: waiting + released, waiting, released, active: admitted, ..VisitorCounts::default() };
     SaleStats {
         phase: Phase::Open,
-        counts: Counts {
-            free,
-            held: 2,
-            sold: 3,
-            holds: 1,
-            orders: 5,
-            orders_cancelled: 2,
-            ..Counts::default()
-        },
+        counts: Counts { free, held: 2, sold: 3, holds: 1, orders: 5, orders_cancelled: 2, ..Counts::default() },
         oversold_seats: 0,
         orphan_seats: 1,
         channel_seats: vec![(ChannelId(1), 3), (ChannelId(2), 2)],
         after_sale: Default::default(),
         payments: Default::default(),
-        room: Some(RoomView {
-            census,
-            free,
-            ..open_room()
-        }),
+        room: Some(RoomView { census, free, ..open_room() }),
     }
 }
 
 fn pace(target: u64) -> AdmissionRates {
-    AdmissionRates {
-        target,
-        ..AdmissionRates::default()
-    }
+    AdmissionRates { target, ..AdmissionRates::default() }
 }
 
 #[test]
 fn sales_and_rooms_are_added_up() {
     let mut totals = Totals::default();
     let (before, now) = (stats(90, 10, 5, 50), stats(80, 30, 5, 50));
-    let rates = AdmissionRates {
-        target: 4_000,
-        capacity: 9_000,
-        wait_ms: Some(20_000),
-    };
+    let rates = AdmissionRates { target: 4_000, capacity: 9_000, wait_ms: Some(20_000) };
     totals.add(&now, Some(&PreviousPoll::new(&before)), rates);
     totals.add(&stats(7, 0, 0, 1), None, pace(1_000));
     let [small, middle, large] = totals.by_size;
@@ -122,10 +98,8 @@ fn series_is_removed_when_its_group_leaves_the_node() {
         });
         series.collect::<Vec<_>>()
     };
-    let totals = |unapplied: &[(GroupId, u64)]| Totals {
-        unapplied: unapplied.iter().copied().collect(),
-        ..Totals::default()
-    };
+    let totals =
+        |unapplied: &[(GroupId, u64)]| Totals { unapplied: unapplied.iter().copied().collect(), ..Totals::default() };
     metrics.update(&totals(&[(1, 0), (2, 700)]));
     assert_eq!(series(), [("1".to_owned(), 0.0), ("2".to_owned(), 700.0)]);
     metrics.update(&totals(&[(1, 3)]));

@@ -3,9 +3,7 @@
 use onsale_actors::sale::RoomView;
 use onsale_actors::size::Size;
 use onsale_domain::waiting_room::{RoomPhase, VisitorCounts};
-use prometheus::{
-    Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
-};
+use prometheus::{Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
 
 use super::{gauges, set_all};
 
@@ -73,14 +71,7 @@ impl RoomTotals {
 
 /// Returns the cumulative counts in the order of `VISITOR_EVENTS`.
 fn counts(visitors: &VisitorCounts) -> [u64; 6] {
-    [
-        visitors.joined,
-        visitors.released,
-        visitors.served,
-        visitors.expired,
-        visitors.left,
-        visitors.removed,
-    ]
+    [visitors.joined, visitors.released, visitors.served, visitors.expired, visitors.left, visitors.removed]
 }
 
 /// The metric families, which cover all event sizes.
@@ -154,8 +145,7 @@ impl RoomGauges {
         RoomMetrics {
             rooms: ROOM_STATES.map(|state| self.rooms.with_label_values(&[size, state])),
             visitors: VISITOR_STATES.map(|state| self.visitors.with_label_values(&[size, state])),
-            visitor_events: VISITOR_EVENTS
-                .map(|event| self.visitor_events.with_label_values(&[size, event])),
+            visitor_events: VISITOR_EVENTS.map(|event| self.visitor_events.with_label_values(&[size, event])),
             target: self.target.with_label_values(&[size]),
             capacity: self.capacity.with_label_values(&[size]),
             wait: self.wait.with_label_values(&[size]),

@@ -33,22 +33,12 @@ struct Source {
 impl Source {
     /// Returns more refunds than the provider allows.
     fn refunds_on(node: usize) -> Source {
-        Source {
-            node,
-            priority: Bulk,
-            callers: 32,
-            gap_ms: 150,
-        }
+        Source { node, priority: Bulk, callers: 32, gap_ms: 150 }
     }
 
     /// Returns one buyer that makes ten requests per second.
     fn buyer_on(node: usize) -> Source {
-        Source {
-            node,
-            priority: Buyer,
-            callers: 1,
-            gap_ms: 100,
-        }
+        Source { node, priority: Buyer, callers: 1, gap_ms: 100 }
     }
 }
 
@@ -57,8 +47,7 @@ impl Source {
 fn simulate<const N: usize>(provider_limit: f64, sources: [Source; N]) -> ([f64; N], u32) {
     let (nodes, start) = ([stripe(), stripe(), stripe()], Instant::now());
     // Each caller is (its source, when it next acts, whether it has reserved a slot).
-    let callers =
-        (0..N).flat_map(|source| (0..sources[source].callers).map(move |_| (source, start, false)));
+    let callers = (0..N).flat_map(|source| (0..sources[source].callers).map(move |_| (source, start, false)));
     let mut callers: Vec<_> = callers.collect();
     let (mut tokens, mut rates, mut refused) = (provider_limit, [0.0; N], 0);
     for ms in (0..90_000).step_by(5) {
@@ -106,11 +95,7 @@ fn refunds_use_most_of_the_limit_on_one_node_or_three() {
 
 #[test]
 fn a_node_with_little_to_do_leaves_its_share_to_the_others() {
-    let trickle = Source {
-        callers: 1,
-        gap_ms: 1_000,
-        ..Source::refunds_on(1)
-    };
+    let trickle = Source { callers: 1, gap_ms: 1_000, ..Source::refunds_on(1) };
     let ([busy, quiet], refused) = simulate(25.0, [Source::refunds_on(0), trickle]);
     assert!(busy > 21.0 && quiet > 0.9, "{busy} {quiet}");
     assert_eq!(refused, 0);
@@ -119,24 +104,12 @@ fn a_node_with_little_to_do_leaves_its_share_to_the_others() {
 #[test]
 fn buyers_come_before_refunds_and_refunds_before_polls_on_any_node() {
     for [buyer_node, refund_node, poll_node] in [[0, 0, 0], [0, 1, 2]] {
-        let polling = Source {
-            node: poll_node,
-            priority: Poll,
-            callers: 8,
-            gap_ms: 150,
-        };
-        let sources = [
-            Source::buyer_on(buyer_node),
-            Source::refunds_on(refund_node),
-            polling,
-        ];
+        let polling = Source { node: poll_node, priority: Poll, callers: 8, gap_ms: 150 };
+        let sources = [Source::buyer_on(buyer_node), Source::refunds_on(refund_node), polling];
         let (rates, refused) = simulate(25.0, sources);
         let [buyers, refunds, polls] = rates;
         // Of 25 requests a second, buyers take 10 and refunds fill up to 95%. Polls get only their guaranteed 4%, or 1.
-        assert!(
-            buyers > 9.7 && refunds > 11.0 && (0.5..2.0).contains(&polls),
-            "{rates:?}"
-        );
+        assert!(buyers > 9.7 && refunds > 11.0 && (0.5..2.0).contains(&polls), "{rates:?}");
         assert!(refused <= 2, "{refused}");
     }
 }
@@ -149,10 +122,7 @@ fn a_lower_limit_than_expected_is_found_from_429s() {
 
 #[test]
 fn buyers_get_a_higher_limit_than_expected() {
-    let buyers = Source {
-        callers: 10,
-        ..Source::buyer_on(0)
-    };
+    let buyers = Source { callers: 10, ..Source::buyer_on(0) };
     let ([rate], _) = simulate(200.0, [buyers]);
     assert!(rate > 99.0, "{rate}");
 }
@@ -183,8 +153,7 @@ fn a_429_slows_other_endpoints_only_if_its_own_is_quiet() {
 #[test]
 fn waiting_rooms_share_an_account_across_nodes() {
     let (nodes, now) = ([stripe(), stripe()], Instant::now());
-    let rate =
-        |node: usize, event, now| nodes[node].payments_per_s(event, true, now).round() as u32;
+    let rate = |node: usize, event, now| nodes[node].payments_per_s(event, true, now).round() as u32;
     // Event 9 admits nobody, so it takes no share. Before gossip, each node divides 20 per second among its own events.
     let (idle_event, is_admitting) = (9, false);
     nodes[0].payments_per_s(idle_event, is_admitting, now);

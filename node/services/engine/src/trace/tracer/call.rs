@@ -74,10 +74,7 @@ impl CallSpan {
 
     /// Returns the context of a child span, to send to another node.
     pub(super) fn child_context(&self, span_id: u64) -> Context {
-        Context {
-            span_id,
-            ..self.context.clone()
-        }
+        Context { span_id, ..self.context.clone() }
     }
 
     /// Sets a name that was not known at the start. It must never contain the caller's input.
@@ -103,12 +100,7 @@ impl CallSpan {
     }
 
     /// Starts a span for one gateway attempt, or returns `None` if the limit on those is reached.
-    pub fn start_attempt(
-        self: &Arc<Self>,
-        event: u64,
-        calls: usize,
-        attempt: u32,
-    ) -> Option<Box<AttemptSpan>> {
+    pub fn start_attempt(self: &Arc<Self>, event: u64, calls: usize, attempt: u32) -> Option<Box<AttemptSpan>> {
         if self.gateway_attempts.fetch_add(1, Ordering::Relaxed) >= ATTEMPTS_MAX {
             self.tracer.count_dropped(1);
             return None;

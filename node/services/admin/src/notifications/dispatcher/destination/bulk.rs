@@ -13,9 +13,7 @@ use onsale_post::{DeliveryError, Notification};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
-use super::{
-    Destination, STOPPING, is_webhook, make_storable, threads, unavailable, without_addresses,
-};
+use super::{Destination, STOPPING, is_webhook, make_storable, threads, unavailable, without_addresses};
 use crate::locks::lock;
 
 /// The timer cannot wait for less.
@@ -24,7 +22,8 @@ const TICK: Duration = Duration::from_millis(1);
 const SLOW_HOST: &str = "://smtp.office365.com";
 const SLOW_INTERVAL: Duration = Duration::from_secs(2);
 const DAY: Duration = Duration::from_secs(86_400);
-const QUOTA_USED: &str = "the rest of the mail provider's daily quota is kept for tickets. Wait, or use a bulk email service";
+const QUOTA_USED: &str =
+    "the rest of the mail provider's daily quota is kept for tickets. Wait, or use a bulk email service";
 
 pub(super) struct Share {
     connections: Arc<Semaphore>,
@@ -54,19 +53,13 @@ impl Share {
 fn daily_share(server: &str, user: &str) -> Option<usize> {
     let (server, user) = (server.to_ascii_lowercase(), user.to_ascii_lowercase());
     if server.contains("://smtp.gmail.com") {
-        let is_workspace = user
-            .split_once('@')
-            .is_some_and(|it| !matches!(it.1, "gmail.com" | "googlemail.com"));
+        let is_workspace = user.split_once('@').is_some_and(|it| !matches!(it.1, "gmail.com" | "googlemail.com"));
         return Some(if is_workspace { 1_600 } else { 400 });
     }
     server.contains(SLOW_HOST).then_some(8_000)
 }
 
-fn count_turn(
-    recent: &mut VecDeque<Instant>,
-    max: usize,
-    now: Instant,
-) -> Result<(), &'static str> {
+fn count_turn(recent: &mut VecDeque<Instant>, max: usize, now: Instant) -> Result<(), &'static str> {
     recent.retain(|at| now.duration_since(*at) < DAY);
     if recent.len() >= max {
         return Err(QUOTA_USED);
@@ -82,10 +75,7 @@ impl Destination {
             return Err("the mail server's circuit breaker is open");
         }
         let mut own_start = self.bulk.next_start.lock().await;
-        let share = Arc::clone(&self.bulk.connections)
-            .acquire_owned()
-            .await
-            .map_err(|_| STOPPING)?;
+        let share = Arc::clone(&self.bulk.connections).acquire_owned().await.map_err(|_| STOPPING)?;
         loop {
             let start = Instant::max(*own_start, *lock(&self.next_start));
             if start <= Instant::now() + TICK {
@@ -93,18 +83,12 @@ impl Destination {
             }
             sleep_until(start).await;
         }
-        let connection = Arc::clone(&self.connections)
-            .acquire_owned()
-            .await
-            .map_err(|_| STOPPING)?;
+        let connection = Arc::clone(&self.connections).acquire_owned().await.map_err(|_| STOPPING)?;
         if let Some(max) = daily_share(&self.config.to, &self.config.user) {
             let mut recent = self.bulk.recent.lock().await;
             count_turn(&mut recent, max, Instant::now())?;
         }
-        let (now, interval) = (
-            Instant::now(),
-            Duration::from_secs(1) / self.config.per_s.max(1),
-        );
+        let (now, interval) = (Instant::now(), Duration::from_secs(1) / self.config.per_s.max(1));
         let mut needed = interval.max(self.adapter.interval());
         if self.config.to.to_ascii_lowercase().contains(SLOW_HOST) {
             needed = needed.max(SLOW_INTERVAL);
@@ -112,25 +96,14 @@ impl Destination {
         *own_start = now.max(*own_start) + 2 * needed;
         let mut next = lock(&self.next_start);
         *next = now.max(*next) + interval;
-        Ok(Turn {
-            destination: Arc::clone(&self),
-            permits: [share, connection],
-        })
+        Ok(Turn { destination: Arc::clone(&self), permits: [share, connection] })
     }
 }
 
 impl Turn {
     /// Renders and sends an email. An error has no personal data.
-    pub async fn send(
-        self,
-        message: Notification,
-        to: Person,
-        niceness: i32,
-    ) -> Result<(), DeliveryError> {
-        let Turn {
-            destination,
-            permits,
-        } = self;
+    pub async fn send(self, message: Notification, to: Person, niceness: i32) -> Result<(), DeliveryError> {
+        let Turn { destination, permits } = self;
         let adapter = Arc::clone(&destination.adapter);
         let sending = threads::spawn(Some(niceness), move || {
             let _permits = permits;
@@ -153,15 +126,10 @@ mod tests {
 
     #[test]
     fn mailings_leave_a_part_of_the_daily_quota() {
-        assert_eq!(
-            daily_share("smtps://mail.example", "box@opera.example"),
-            None
-        );
+        assert_eq!(daily_share("smtps://mail.example", "box@opera.example"), None);
         let max = daily_share("smtps://SMTP.gmail.com", "box@opera.example").unwrap();
         let (mut recent, now) = (VecDeque::new(), Instant::now());
-        let granted = (0..2_000)
-            .filter(|_| count_turn(&mut recent, max, now).is_ok())
-            .count();
+        let granted = (0..2_000).filter(|_| count_turn(&mut recent, max, now).is_ok()).count();
         assert_eq!(granted, 1_600);
         count_turn(&mut recent, max, now + DAY).unwrap();
     }

@@ -21,11 +21,7 @@ struct Simulation {
 }
 
 impl Simulation {
-    fn new(
-        reordering: Reordering,
-        connections: usize,
-        orders: impl IntoIterator<Item = u128>,
-    ) -> Simulation {
+    fn new(reordering: Reordering, connections: usize, orders: impl IntoIterator<Item = u128>) -> Simulation {
         Simulation {
             queue: Queue::new(&OutboxCursor::default(), reordering, connections),
             orders: orders.into_iter().collect(),
@@ -44,12 +40,8 @@ impl Simulation {
             self.queue.sync_retries(self.position.retrying.clone());
             let all = (1..).zip(self.orders.iter().map(|order| Some(OrderId(*order))));
             let first = self.queue.scanned();
-            let new: Vec<_> = all
-                .skip(first as usize)
-                .take(self.queue.capacity())
-                .collect();
-            self.queue
-                .extend(&new, first + new.len() as u32, self.now_ms);
+            let new: Vec<_> = all.skip(first as usize).take(self.queue.capacity()).collect();
+            self.queue.extend(&new, first + new.len() as u32, self.now_ms);
             while self.send(&answer) {}
             self.record();
         }
@@ -66,8 +58,7 @@ impl Simulation {
         for job in jobs.iter().rev() {
             self.attempts += 1;
             let error = answer(job.sequence);
-            self.received
-                .extend(error.is_none().then_some((job.sequence, job.previous)));
+            self.received.extend(error.is_none().then_some((job.sequence, job.previous)));
             let outcome = error.map_or(Outcome::Delivered, Outcome::Undelivered);
             self.queue.finish(*job, outcome, self.now_ms);
         }
@@ -85,13 +76,8 @@ impl Simulation {
         assert_eq!(progress.from, position.next);
         (position.next, position.previous) = (progress.next, progress.previous);
         let listed = progress.retrying.iter().chain(&progress.failed);
-        let updated: HashSet<u32> = listed
-            .map(|it| it.sequence)
-            .chain(progress.finished)
-            .collect();
-        position
-            .retrying
-            .retain(|it| !updated.contains(&it.sequence));
+        let updated: HashSet<u32> = listed.map(|it| it.sequence).chain(progress.finished).collect();
+        position.retrying.retain(|it| !updated.contains(&it.sequence));
         position.retrying.extend(progress.retrying);
         position.retrying.sort_by_key(|it| it.sequence);
         position.failed.extend(progress.failed);
@@ -103,17 +89,11 @@ impl Simulation {
 }
 
 fn deferred() -> DeliveryError {
-    DeliveryError::Deferred {
-        why: "x".repeat(CAUSE_MAX).into(),
-        after: None,
-    }
+    DeliveryError::Deferred { why: "x".repeat(CAUSE_MAX).into(), after: None }
 }
 
 fn unavailable() -> DeliveryError {
-    DeliveryError::Later {
-        why: "down".into(),
-        after: None,
-    }
+    DeliveryError::Later { why: "down".into(), after: None }
 }
 
 #[test]
@@ -173,12 +153,7 @@ fn an_exhausted_quota_pauses_the_destination_and_loses_nothing() {
 
 #[test]
 fn webhooks_stay_in_order_through_an_outage() {
-    for (error, waiting) in [
-        (deferred(), 1),
-        (deferred(), 9),
-        (unavailable(), 1),
-        (unavailable(), 9),
-    ] {
+    for (error, waiting) in [(deferred(), 1), (deferred(), 9), (unavailable(), 1), (unavailable(), 9)] {
         let mut sim = Simulation::new(Reordering::LastResort, 1, 0..waiting);
         sim.advance(10 * MINUTE_MS, |_| Some(error.clone()));
         sim.orders = (0..10).collect();

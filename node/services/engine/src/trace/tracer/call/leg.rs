@@ -81,10 +81,7 @@ impl Drop for AttemptSpan {
             is_failed: answered_at.is_none(),
             attributes: Vec::new(),
         };
-        let mut spans = vec![Span {
-            attributes,
-            ..span("gateway", self.id, call.id, kind, ended)
-        }];
+        let mut spans = vec![Span { attributes, ..span("gateway", self.id, call.id, kind, ended) }];
         let new_id = || call.tracer.new_id();
         // A local sale's stages become child spans. A remote sale exports its own, so only the wait for the connection
         // to its node (`link`) is added here.
